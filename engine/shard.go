@@ -197,6 +197,10 @@ func setStamp(ch *change.Change, stamp int64) {
 			p.Stamp = stamp
 		case *change.Objects:
 			p.Stamp = stamp
+		case *change.Delete:
+			p.Stamp = stamp
+		case *change.KeepOrder:
+			p.Stamp = stamp
 		case *change.Maintain:
 			p.Stamp = stamp
 		}

@@ -48,6 +48,9 @@ func (p *Prepared) convert(was *schema.Schema) error {
 		if k, ok := p.s.findColumn(schema.AttrID(from)); ok {
 			st.cols = append(st.cols, p.convertColumn(a.ID, &p.s.cols[k], v, st.misfitsOf(0, uint32(a.ID))))
 		}
+		if k, ok := p.s.findColumn(schema.AttrID(from) | hiddenColumn); ok {
+			st.cols = append(st.cols, cloneColumn(&p.s.cols[k], a.ID|hiddenColumn))
+		}
 	}
 	props, err := p.conversions(was, st)
 	if err != nil {
@@ -104,6 +107,15 @@ func (p *Prepared) convertColumn(to schema.AttrID, from *attrColumn, v *column.C
 			misfits.Add(p.s.ID(uint32(c<<16|i)), chunk.Value(i))
 		}))
 		p.s.settleChunk(&out, c)
+	}
+	return out
+}
+
+// cloneColumn returns a copy of a column without a dictionary, under another id.
+func cloneColumn(col *attrColumn, id schema.AttrID) attrColumn {
+	out := attrColumn{id: id, typ: col.typ, chunks: make([]column.AttrChunk, len(col.chunks))}
+	for c := range col.chunks {
+		out.chunks[c] = col.chunks[c].Clone()
 	}
 	return out
 }

@@ -45,7 +45,9 @@ func (p *Prepared) Effects() *Effects {
 		case *upsertStep:
 			w := Written{Rows: st.rows}
 			for i := range st.cols {
-				w.Attrs = append(w.Attrs, st.cols[i].attr)
+				if attr := st.cols[i].attr; attr&hiddenColumn == 0 {
+					w.Attrs = append(w.Attrs, attr)
+				}
 			}
 			e.Written = append(e.Written, w)
 		case *deleteStep:

@@ -3,6 +3,7 @@ package storage
 import (
 	"fmt"
 	"io"
+	"math"
 	"math/bits"
 	"slices"
 
@@ -27,13 +28,14 @@ const (
 
 // The kinds of sections, in the order in which they occur.
 const (
-	sectionEnd    = 0 // nothing: the image is complete
-	sectionHead   = 1 // version, schema, row lists
-	sectionIDs    = 2 // one per chunk: live bits and ids
-	sectionColumn = 3 // one per attribute with data: id and dictionary
-	sectionChunk  = 4 // the column's chunks, after it
-	sectionEvents = 5 // nothing; package tile's own image follows
-	sectionMember = 6 // one per static segment and chunk with members, before the events
+	sectionEnd        = 0 // nothing: the image is complete
+	sectionHead       = 1 // version, schema, row lists
+	sectionIDs        = 2 // one per chunk: live bits and ids
+	sectionColumn     = 3 // one per attribute with data: id and dictionary
+	sectionChunk      = 4 // the column's chunks, after it
+	sectionEvents     = 5 // nothing; package tile's own image follows
+	sectionMember     = 6 // one per static segment and chunk with members, before the events
+	sectionWatermarks = 7 // as many as they need, after the members
 )
 
 // WriteImage writes all of a view, of a shard under its latch or of a pin. Shards that applied the same
@@ -78,6 +80,9 @@ func (v *View) writeImage(out io.Writer, version uint64, writeEvents func(io.Wri
 	if err := v.writeMembers(w, &e); err != nil {
 		return err
 	}
+	if err := v.watermarks.write(w, &e); err != nil {
+		return err
+	}
 	if err := w.Section(sectionEvents, nil); err != nil {
 		return err
 	}
@@ -99,6 +104,10 @@ func (v *View) appendHead(e *section.Encoder, version uint64) []byte {
 	e.Uint(uint64(v.sweep.from.Span))
 	e.Uint(uint64(len(v.cols)))
 	e.Uint(uint64(v.memberChunks()))
+	if v.orderedSince != 0 || len(v.watermarks.log) > 0 { // else programs from before there was order can read the image
+		e.Uint(uint64(v.orderedSince))
+		e.Uint(uint64(v.watermarks.sections()))
+	}
 	return e.B
 }
 
@@ -174,6 +183,11 @@ func (s *Shard) read(r *section.Reader, in io.Reader) error {
 			return err
 		}
 	}
+	for range head.watermarks {
+		if err := s.watermarks.readSection(r); err != nil {
+			return err
+		}
+	}
 	if err := s.checkCreated(r); err != nil {
 		return err
 	}
@@ -189,8 +203,8 @@ func (s *Shard) read(r *section.Reader, in io.Reader) error {
 
 // imageHead is what the first section of an image says about the others.
 type imageHead struct {
-	version          uint64
-	columns, members int // numbers of sections
+	version                      uint64
+	columns, members, watermarks int // numbers of sections
 }
 
 func (s *Shard) readHead(r *section.Reader) (imageHead, error) {
@@ -215,9 +229,14 @@ func (s *Shard) readHead(r *section.Reader) (imageHead, error) {
 	}
 	s.sweep.from = tile.Cursor{Event: schema.EventID(d.Uint32()), Span: d.Uint32()}
 	head := imageHead{version: version}
-	head.columns = d.Count(2*schema.MaxAttributes + schema.MaxSegments + 1) // conversions under way have a column each
+	// Conversions under way have a column each, and every column may have a hidden one.
+	head.columns = d.Count(2*(2*schema.MaxAttributes+1) + schema.MaxSegments + 1)
 	if version >= memberImage {
 		head.members = d.Count(schema.MaxSegments * s.Chunks())
+	}
+	if d.Left() > 0 {
+		s.orderedSince = int64(d.Uint())
+		head.watermarks = d.Count(math.MaxUint32 / watermarksPerSection)
 	}
 	return head, d.End()
 }
@@ -381,6 +400,10 @@ func (s *Shard) readColumn(r *section.Reader, version uint64) error {
 
 // typeOf returns the type of an attribute that may have a column, the values of a conversion under way included.
 func (s *Shard) typeOf(id schema.AttrID) (schema.Type, bool) {
+	if id&hiddenColumn != 0 {
+		_, ok := s.typeOf(ownerOf(id))
+		return hiddenType(id), ok
+	}
 	if a, ok := s.schema.AttrByID(id); ok {
 		return a.Type, id != schema.AttrIDOf
 	}

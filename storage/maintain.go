@@ -32,7 +32,7 @@ type maintainStep struct {
 // NeedsMaintain says whether a Maintain at this stamp (ms) would remove something or give memory back. It needs the latch
 // that a reader needs.
 func (s *Shard) NeedsMaintain(stamp int64) bool {
-	return s.Unswept() > 0 || s.store.NeedsMaintain(stamp)
+	return s.Unswept() > 0 || s.store.NeedsMaintain(stamp) || s.watermarks.needsCompaction(stamp)
 }
 
 func (p *Prepared) maintain(c *change.Maintain) error {
@@ -41,6 +41,9 @@ func (p *Prepared) maintain(c *change.Maintain) error {
 		if !st.begin() || !st.run(p.tx) {
 			break
 		}
+	}
+	if p.s.watermarks.needsCompaction(c.Stamp) {
+		p.compacted = new(p.s.watermarks.compacted(c.Stamp))
 	}
 	st.left = p.tx.Maintain(c.Stamp, maintainBudget) || len(st.sweep.rows)+len(st.dead) > 0
 	p.steps = append(p.steps, st)

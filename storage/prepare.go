@@ -30,6 +30,11 @@ type Prepared struct {
 	gone   map[uint32]bool                // existing rows that the change deletes
 	dicts  map[schema.AttrID]*column.Dict // of columns that the change makes
 	each   []change.Result                // what each step did
+
+	order     pendingOrder
+	raised    watermarks    // that the change enters
+	compacted *watermarks   // take the place of the shard's; nil unless a Maintain has made them
+	dropped   change.Result // counts the rows of messages that are out of date
 }
 
 // step is the prepared work of one part. It cannot fail.
@@ -59,13 +64,15 @@ func (s *Shard) PrepareFew(ch *change.Change, most int) (*Prepared, error) {
 	if s.records {
 		p.tx.Record()
 	}
-	for i := 0; i < len(ch.Parts); {
-		tracks := tracksFrom(ch.Parts[i:])
+	p.order.since = s.orderedSince
+	parts := p.current(ch.Parts)
+	for i := 0; i < len(parts); {
+		tracks := tracksFrom(parts[i:])
 		var err error
 		if len(tracks) > 0 {
 			err = p.track(i, tracks)
 		} else {
-			err = p.part(i, ch.Parts[i])
+			err = p.part(i, parts[i])
 		}
 		if err != nil {
 			p.Abort()
@@ -109,6 +116,12 @@ func (p *Prepared) part(i int, part change.Part) error {
 		return p.maintain(c)
 	case *change.Forget:
 		return p.forget()
+	case *change.Tombstones:
+		p.tombstones(c)
+		return nil
+	case *change.KeepOrder:
+		p.keepOrder(c.Stamp)
+		return nil
 	case *change.DropBase:
 		return ErrDropped
 	}
@@ -121,7 +134,8 @@ func (p *Prepared) Commit() change.Result {
 	p.s.commit++
 	first := p.s.rows >> 16
 	p.s.free = p.s.free[:len(p.s.free)-p.reuse]
-	var total change.Result
+	p.commitOrder()
+	total := p.dropped
 	p.each = make([]change.Result, len(p.steps))
 	for i, st := range p.steps {
 		st.commit(p.s, &p.each[i])
@@ -131,6 +145,19 @@ func (p *Prepared) Commit() change.Result {
 	p.s.level(min(first, p.s.rows>>16))
 	p.s.Settle()
 	return total
+}
+
+// commitOrder commits what the change does to the shard's watermarks, and whether it keeps order.
+func (p *Prepared) commitOrder() {
+	if p.order.since != 0 {
+		p.s.orderedSince = p.order.since
+	}
+	if p.compacted != nil {
+		p.s.watermarks = *p.compacted
+	}
+	for _, m := range p.raised.log {
+		p.s.watermarks.raise(m)
+	}
 }
 
 // Each returns what each part did of a change that was committed and only adds events.
@@ -347,6 +374,9 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 			if batches[i].IDs, err = eventIDs(ev, c); err != nil {
 				return err
 			}
+			if c.Messages.Resent {
+				p.removeResent(batches[i])
+			}
 		}
 		steps[i] = &trackStep{targets: t, event: event, stamp: c.Stamp, events: len(batches[i].Rows), rejected: late.reasons()}
 		p.steps = append(p.steps, steps[i])
@@ -401,6 +431,9 @@ func (p *Prepared) delete(c *change.Delete) error {
 		row, ok := p.resolve(&k)
 		if c.IfHash != 0 && (!ok || p.s.match.find(&k) != nil || p.s.ContactHash(row) != c.IfHash) {
 			return ErrContactChanged
+		}
+		if c.Tombstone != change.NoTombstone {
+			p.leaveTombstone(c, i)
 		}
 		if !ok {
 			st.missing++

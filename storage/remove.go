@@ -41,6 +41,19 @@ func (p *Prepared) deleteEvents(c *change.DeleteEvents) error {
 	return nil
 }
 
+// removeResent removes the stored events that those of a batch are to replace.
+func (p *Prepared) removeResent(b *tile.Batch) {
+	r := tile.Removal{Event: b.Event, ByID: true}
+	for i, id := range b.IDs {
+		if id != 0 && int(b.Rows[i]) < p.s.rows {
+			r.Rows = append(r.Rows, b.Rows[i])
+			r.Times = append(r.Times, b.Times[i])
+			r.Hashes = append(r.Hashes, id)
+		}
+	}
+	p.steps = append(p.steps, removeStep{event: b.Event, rows: r.Rows, removed: p.tx.Remove(&r)})
+}
+
 // rowsOf returns the rows of contacts, and which of them exist.
 func (p *Prepared) rowsOf(ids *change.Strings) (rows []uint32, known []bool) {
 	rows, known = make([]uint32, ids.Len()), make([]bool, ids.Len())

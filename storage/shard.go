@@ -166,7 +166,7 @@ func (s *Shard) level(c int) {
 func (s *Shard) dropColumns(stay map[schema.AttrID]schema.Type) {
 	kept := make([]attrColumn, 0, len(s.cols))
 	for i := range s.cols {
-		if _, ok := stay[s.cols[i].id]; ok {
+		if _, ok := stay[ownerOf(s.cols[i].id)]; ok {
 			kept = append(kept, s.cols[i])
 		} else {
 			s.freeColumn(&s.cols[i])

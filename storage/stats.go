@@ -11,6 +11,8 @@ import (
 type Stats struct {
 	Contacts, Rows, Unswept, Free int // Unswept and Free count deleted rows
 	IDs, Index, Live              int64
+	Order                         int64            // the write times of attributes, and the ids of messages
+	Watermarks                    int64            // tombstones, and the write times of objects; on the Go heap
 	Attributes                    []AttributeStats // the hidden ones of static segments come last
 	Events                        []EventStats     // ascending by id
 	Dropped                       int64            // events of dropped types that are yet to be freed
@@ -65,8 +67,14 @@ func (s *Shard) Stats() Stats {
 		st.Live += int64(cap(s.live[c].words)) * 8
 	}
 	for k := range s.cols {
-		st.Attributes = append(st.Attributes, s.cols[k].stats())
+		col := s.cols[k].stats()
+		if col.ID&hiddenColumn != 0 {
+			st.Order += col.Values + col.Dict
+		} else {
+			st.Attributes = append(st.Attributes, col)
+		}
 	}
+	st.Watermarks = s.watermarks.bytes()
 	for k := range s.rosters {
 		st.Attributes = append(st.Attributes, s.rosters[k].stats())
 	}

@@ -13,14 +13,15 @@ import (
 // operation depends on the value before it and may not fit, rows are.
 type upsertStep struct {
 	*targets
-	part    int
-	stamp   int64
-	cols    []upsertColumn
-	byRow   bool
-	missing int
-	skipped int
-	origin  []uint32 // of an Existing or an OnlyNew: the part's rows that take effect; nil if all do
-	late    *late    // of a change that was made before a change of type, else nil
+	part     int
+	stamp    int64
+	cols     []upsertColumn
+	byRow    bool
+	missing  int
+	skipped  int
+	repeated int      // rows whose contact remembers their message
+	origin   []uint32 // of an Existing or an OnlyNew: the part's rows that take effect; nil if all do
+	late     *late    // of a change that was made before a change of type, else nil
 }
 
 // upsertColumn is one column of an upsert with its texts resolved to codes.
@@ -60,16 +61,20 @@ func (p *Prepared) upsert(part int, c *change.Upsert) error {
 	}
 	t := st.targets
 	p.serve = p.s.alive + len(t.created)
+	ordered := p.orderRows(c, t.rows)
 	for i := range c.Cols {
 		if p.droppedAttr(c.Cols[i].ID) {
 			continue
 		}
-		col, err := p.upsertColumn(&c.Cols[i], t.rows)
+		col, err := p.upsertColumn(&c.Cols[i], t.rows, ordered)
 		if err != nil {
 			return err
 		}
 		st.cols = append(st.cols, col)
 		st.byRow = st.byRow || slices.Contains(c.Cols[i].Ops, change.OpAdd)
+	}
+	if ordered != nil {
+		ordered.finish(st)
 	}
 	p.steps = append(p.steps, st)
 	return nil
@@ -82,7 +87,8 @@ func (p *Prepared) droppedAttr(id uint32) bool {
 	return !ok && id >= uint32(schema.FirstAttrID) && id < uint32(p.schema.NextAttr)
 }
 
-func (p *Prepared) upsertColumn(c *change.Column, rows []uint32) (upsertColumn, error) {
+// upsertColumn checks and resolves a column. ordered is nil unless the shard keeps order.
+func (p *Prepared) upsertColumn(c *change.Column, rows []uint32, ordered *orderedRows) (upsertColumn, error) {
 	a, ok := p.schema.AttrByID(schema.AttrID(c.ID))
 	switch {
 	case !ok:
@@ -96,10 +102,13 @@ func (p *Prepared) upsertColumn(c *change.Column, rows []uint32) (upsertColumn, 
 		return upsertColumn{}, fmt.Errorf("attribute %q: %w", a.Name, err)
 	}
 	u := upsertColumn{src: c, name: a.Name, attr: a.ID, members: a.Name == "" && p.schema.HidesMembers(a.ID)}
+	if ordered != nil && !u.members { // first, so that no text that is out of date gets into a dictionary
+		u.src = ordered.decide(c)
+	}
 	switch a.Type.Kind {
 	case schema.KindText:
 		u.dict = p.dictOf(a.ID)
-		u.codes = textCodes(c, u.dict, len(rows), p.s.plain(a.ID, rows))
+		u.codes = textCodes(u.src, u.dict, len(rows), p.s.plain(a.ID, rows))
 	case schema.KindSet:
 		u.dict = p.dictOf(a.ID)
 		u.setCodes(len(rows))
@@ -282,7 +291,8 @@ func (st *upsertStep) commit(s *Shard, r *change.Result) {
 		s.touchRows(st.rows)
 	}
 	r.Created += uint64(len(st.created))
-	r.Updated += uint64(len(st.rows) - len(st.created) - rejected)
+	r.Updated += uint64(len(st.rows) - len(st.created) - rejected - st.repeated)
+	r.Duplicates += uint64(st.repeated)
 	r.Missing += uint64(st.missing)
 	r.Skipped += uint64(st.skipped)
 	r.Rejected = append(r.Rejected, st.late.reasons()...)

@@ -34,6 +34,9 @@ type View struct {
 
 	rosters     []roster // of static segments, ascending by id
 	rostersBorn uint64   // epoch of rosters
+
+	orderedSince int64 // since when write times are noted (order.go), ms; 0 if they are not
+	watermarks   watermarks
 }
 
 // liveBits tells which rows of a chunk hold a contact.
@@ -202,6 +205,7 @@ func (s *Shard) Pin() *Pin {
 	p := &Pin{arena: s.arena, epoch: s.arena.Pin(), view: s.View}
 	v := &p.view
 	v.index, v.journals = nil, nil
+	v.watermarks.index = nil
 	v.live = append([]liveBits(nil), v.live...)
 	v.ids = append([]*IDs(nil), v.ids...)
 	v.cols = append([]attrColumn(nil), v.cols...)

@@ -17,7 +17,7 @@ type Change struct {
 	Parts []Part
 }
 
-// Part is one of *Schema, *Upsert, *Track, *Objects, *Delete, *DeleteEvents, *DropBase, *Maintain and *Forget.
+// Part is one of *Schema, *Upsert, *Track, *Objects, *Delete, *DeleteEvents, *DropBase, *Maintain, *Forget, *Tombstones and *KeepOrder.
 type Part interface{ part() }
 
 // Schema brings the shard to a version of the base's schema: it always holds the whole of it, so a
@@ -163,9 +163,10 @@ type Upsert struct {
 	// Existing creates nobody: rows whose contact does not exist do nothing and are counted as Missing.
 	Existing bool
 	// OnlyNew changes nobody: rows whose contact exists, be it by an earlier row, do nothing and are counted as Skipped. It excludes Existing.
-	OnlyNew bool
-	IDs     Strings
-	Cols    []Column
+	OnlyNew  bool
+	IDs      Strings
+	Cols     []Column
+	Messages Messages
 }
 
 // Track adds events of one type. A contact that does not exist is created with created_at = Stamp.
@@ -180,6 +181,7 @@ type Track struct {
 	EventIDs []uint64 // xxh3 of the event id; 0 is none; nil if no row has one
 	NearIDs  bool     // an id repeats only one at most schema.NearIDs away: so programs before format 4 took their changes
 	Props    []Column
+	Messages Messages // only Earliest and Resent count
 }
 
 // Rows returns the number of events.
@@ -216,13 +218,14 @@ func (d *DeleteEvents) Contact(i int) []byte { return contact(&d.IDs, d.Codes, i
 // (schema.EventType.Object). A contact that does not exist is created with created_at = Stamp, unless Delete. Rows
 // apply in order, so the last row of an id wins; properties without a column, and those that are skipped, stay.
 type Objects struct {
-	Stamp   int64 // ms: the time of writing
-	Event   schema.EventID
-	Delete  bool     // the rows' objects are removed; what is not there is counted as Missing; Props is empty
-	IDs     Strings  // contact ids
-	Codes   []uint32 // if not nil, row i's contact is IDs.At(Codes[i])
-	Objects Strings  // the object's id of each row
-	Props   []Column // without the property schema.ObjectID; Ops are OpSkip, OpSet and OpNull
+	Stamp    int64 // ms: the time of writing
+	Event    schema.EventID
+	Delete   bool     // the rows' objects are removed; what is not there is counted as Missing; Props is empty
+	IDs      Strings  // contact ids
+	Codes    []uint32 // if not nil, row i's contact is IDs.At(Codes[i])
+	Objects  Strings  // the object's id of each row
+	Props    []Column // without the property schema.ObjectID; Ops are OpSkip, OpSet and OpNull
+	Messages Messages
 }
 
 // Rows returns the number of objects.
@@ -237,6 +240,10 @@ type Delete struct {
 	// IfHash, unless 0, has the whole change refused if a contact is missing or had another hash before the change
 	// (storage.View.ContactHash).
 	IfHash uint64
+	// Tombstone says whether each id leaves one. Its time is Stamp, or that of Times if the deletions come from messages.
+	Tombstone Tombstone
+	Stamp     int64   // ms: the time of writing
+	Times     []int64 // ms; nil, or one for each id
 }
 
 // Maintain does one bounded slice of the shard's own housekeeping at an instant: sweeps of deleted rows'
@@ -264,12 +271,14 @@ type Result struct {
 	Created    uint64 // contacts that did not exist before
 	Updated    uint64 // upsert rows whose contact existed
 	Events     uint64 // events stored
-	Duplicates uint64 // events dropped by their id
+	Duplicates uint64 // events, and rows of messages, dropped by their id
 	Deleted    uint64 // contacts deleted
 	Objects    uint64 // rows that created or changed an object, or left it as it was
 	Removed    uint64 // events or objects deleted one by one
 	Missing    uint64 // rows for contacts, or events or objects to delete, that did not exist
 	Skipped    uint64 // rows for contacts that existed, and were only to be created
+	Outdated   uint64 // rows of messages that left a value, or an object, as a later write had made it
+	Erased     uint64 // rows of messages that were dropped because their contact was deleted later
 	Pending    bool   // housekeeping is left to do: propose Maintain
 	Rejected   []Rejection
 	Misfits    []Misfits // of changes of types that made values null
@@ -317,6 +326,8 @@ func addMisfits(all []Misfits, by *Misfits) []Misfits {
 type Rejection struct {
 	Part, Row int
 	Reason    string
+	// Suppressed says that the row has an id or a value that an erasure has suppressed. Such rows reach no shard.
+	Suppressed bool
 }
 
 // Add adds what another change did.
@@ -330,6 +341,8 @@ func (r *Result) Add(by *Result) {
 	r.Removed += by.Removed
 	r.Missing += by.Missing
 	r.Skipped += by.Skipped
+	r.Outdated += by.Outdated
+	r.Erased += by.Erased
 	r.Pending = r.Pending || by.Pending
 	r.Rejected = append(r.Rejected, by.Rejected...)
 	for i := range by.Misfits {

@@ -23,6 +23,11 @@ func Validate(ch *Change) error {
 }
 
 func validatePart(p Part) error {
+	if m := MessagesOf(p); m != nil {
+		if err := m.check(PartRowCount(p)); err != nil {
+			return err
+		}
+	}
 	switch p := p.(type) {
 	case *Upsert:
 		if err := checkIDs(&p.IDs); err != nil {
@@ -32,7 +37,14 @@ func validatePart(p Part) error {
 	case *Track:
 		return checkTrack(p)
 	case *Delete:
+		if p.Times != nil && len(p.Times) != p.IDs.Len() {
+			return fmt.Errorf("%d times for %d deletions", len(p.Times), p.IDs.Len())
+		}
 		return checkIDs(&p.IDs)
+	case *Tombstones:
+		if len(p.Times) != len(p.Keys) {
+			return fmt.Errorf("%d times for %d tombstones", len(p.Times), len(p.Keys))
+		}
 	case *DeleteEvents:
 		return checkDeleteEvents(p)
 	case *Objects:

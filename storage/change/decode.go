@@ -229,6 +229,14 @@ func (d *decoder) part() Part {
 		return &Delete{IDs: d.strings(MaxRows)}
 	case kindDeleteIf:
 		return &Delete{IfHash: d.uint(), IDs: d.strings(MaxRows)}
+	case kindDeleteWithTombstone:
+		return d.deleteWithTombstone()
+	case kindMessages:
+		return d.partOfMessages()
+	case kindTombstones:
+		return d.tombstones()
+	case kindKeepOrder:
+		return &KeepOrder{d.int()}
 	case kindDeleteEvents:
 		return d.deleteEvents()
 	case kindObjects:

@@ -33,6 +33,10 @@ const (
 	kindConverting    // a Schema with conversions
 	kindDeleteIf      // a Delete with IfHash
 	kindOnlyNew       // an Upsert with OnlyNew
+	kindMessages      // the Messages of the part that follows
+	kindDeleteWithTombstone
+	kindTombstones
+	kindKeepOrder
 )
 
 // Encode appends the bytes of a valid change to dst. Equal changes have equal bytes.
@@ -83,6 +87,9 @@ func (e *encoder) bool(v bool) {
 }
 
 func (e *encoder) part(p Part) {
+	if m := MessagesOf(p); m != nil && m.Any() {
+		e.messages(m, PartRowCount(p))
+	}
 	switch p := p.(type) {
 	case *Schema:
 		if len(p.To.Conversions) > 0 {
@@ -118,13 +125,12 @@ func (e *encoder) part(p Part) {
 		}
 		e.track(p)
 	case *Delete:
-		if p.IfHash == 0 {
-			e.byte(kindDelete)
-		} else {
-			e.byte(kindDeleteIf)
-			e.uint(p.IfHash)
-		}
-		e.strings(&p.IDs)
+		e.delete(p)
+	case *Tombstones:
+		e.tombstones(p)
+	case *KeepOrder:
+		e.byte(kindKeepOrder)
+		e.int(p.Stamp)
 	case *DeleteEvents:
 		e.byte(kindDeleteEvents)
 		e.deleteEvents(p)

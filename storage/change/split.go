@@ -249,12 +249,39 @@ func Pick(p Part, rows []uint32) Part { return pick(nil, p, rows) }
 // PickIn is Pick with the arrays in m.
 func PickIn(m *Memory, p Part, rows []uint32) Part { return pick(m, p, rows) }
 
+// Filter returns a part with the rows that keep wants, which is asked for each in their order. That is the part itself if it wants
+// all, and nil if it wants none. The part must be one with rows.
+func Filter(p Part, keep func(row int) bool) Part {
+	all := PartRowCount(p)
+	rows := make([]uint32, 0, all)
+	for row := range all {
+		if keep(row) {
+			rows = append(rows, uint32(row))
+		}
+	}
+	switch len(rows) {
+	case all:
+		return p
+	case 0:
+		return nil
+	}
+	return Pick(p, rows)
+}
+
 func pick(m *Memory, p Part, rows []uint32) Part {
+	picked := pickValues(m, p, rows)
+	if messages := MessagesOf(p); messages != nil {
+		*MessagesOf(picked) = messages.pick(m, rows)
+	}
+	return picked
+}
+
+func pickValues(m *Memory, p Part, rows []uint32) Part {
 	switch p := p.(type) {
 	case *Upsert:
 		return &Upsert{Stamp: p.Stamp, Existing: p.Existing, OnlyNew: p.OnlyNew, IDs: pickStrings(m, &p.IDs, rows), Cols: pickColumns(m, p.Cols, rows)}
 	case *Delete:
-		return &Delete{IDs: pickStrings(m, &p.IDs, rows), IfHash: p.IfHash}
+		return &Delete{IDs: pickStrings(m, &p.IDs, rows), IfHash: p.IfHash, Tombstone: p.Tombstone, Stamp: p.Stamp, Times: pickSlice(m, p.Times, rows)}
 	case *Track:
 		t := &Track{
 			Stamp: p.Stamp, Event: p.Event, NearIDs: p.NearIDs,
@@ -383,11 +410,16 @@ func Size(ch *Change) int {
 	size := perPart
 	for _, p := range ch.Parts {
 		size += perPart
+		if m := MessagesOf(p); m != nil && m.Any() {
+			size += perPart + m.size()
+		}
 		switch p := p.(type) {
 		case *Upsert:
 			size += stringsSize(&p.IDs) + columnsSize(p.Cols, perColumn)
 		case *Delete:
-			size += stringsSize(&p.IDs)
+			size += stringsSize(&p.IDs) + 8*len(p.Times)
+		case *Tombstones:
+			size += 16 * len(p.Keys)
 		case *DeleteEvents:
 			size += stringsSize(&p.IDs) + 4*len(p.Codes) + 8*len(p.Times) + 8*len(p.Hashes)
 		case *Objects:

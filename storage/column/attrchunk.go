@@ -122,6 +122,18 @@ func (a AttrChunk) Writable() AttrChunk {
 	return AttrChunk{values, index}
 }
 
+// Clone returns a deep copy with memory of its own; the dictionary is shared.
+func (a AttrChunk) Clone() AttrChunk {
+	if a.values == nil {
+		return a
+	}
+	out := AttrChunk{values: a.values.Clone()}
+	if a.index != nil {
+		out.index = a.index.clone(a.values.alloc)
+	}
+	return out
+}
+
 // CellToWrite returns where the value of a row is to be stored, in a writable chunk of n rows. A sparse chunk gets a cell for the
 // row if it has none, and becomes dense if it would have too many.
 func (a *AttrChunk) CellToWrite(row, n int) (c *Chunk, place int) {

@@ -15,6 +15,7 @@ type Removal struct {
 	Rows   []uint32 // shard row of each event's contact
 	Times  []int64  // ms
 	Hashes []uint64 // as View.ContentHashes gives them
+	ByID   bool     // Hashes are the ids of the events, whatever their content
 }
 
 // victim is what is known of events to remove.
@@ -71,7 +72,7 @@ func (tx *Tx) removeFrom(d *draft, r *Removal, elements []uint32) int {
 		for from > 0 && victims[from-1].slot == victims[end-1].slot {
 			from--
 		}
-		lost = tx.removeIn(d, victims[from:end], lost)
+		lost = tx.removeIn(d, victims[from:end], r.ByID, lost)
 		end = from
 	}
 	tx.liveFewer(d, lost)
@@ -92,14 +93,20 @@ func joinEqual(sorted []victim) []victim {
 }
 
 // removeIn removes victims of one block and appends them to lost.
-func (tx *Tx) removeIn(d *draft, victims []victim, lost []lostEvent) []lostEvent {
+func (tx *Tx) removeIn(d *draft, victims []victim, byID bool, lost []lostEvent) []lostEvent {
 	h := d.blocks[victims[0].slot].h
 	found := h.among(victims)
 	if len(found) == 0 {
 		return lost
 	}
 	sums := make([]uint64, len(found))
-	h.contents(sums, found, d.info)
+	if !byID {
+		h.contents(sums, found, d.info)
+	} else if ids := (Block{h}).IDs(); ids != nil {
+		for i, e := range found {
+			sums[i] = ids[e]
+		}
+	}
 	keep := make([]uint32, 0, h.n)
 	rows := h.rows()
 	for e := range h.n {

@@ -18,6 +18,9 @@ type Contact struct {
 	Events  []ContactEvent // the newest first
 	More    int            // older events that were left out
 
+	Written    map[schema.AttrID]int64 // when attributes were written or cleared, ms, as far as the shard has noted it
+	MessageIDs []uint64                // of its last messages, the oldest first
+
 	Hash          uint64 // of all that the shard has of the contact, for change.Delete
 	SchemaVersion uint64 // of the shard; under an older one, something may have been left out
 }
@@ -58,7 +61,14 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 		if val := attrAt(v, a.ID, chunk, at); !val.Null() {
 			c.Attrs = append(c.Attrs, ContactAttr{a.ID, val})
 		}
+		if time, noted := v.WriteTime(a.ID, row); noted {
+			if c.Written == nil {
+				c.Written = map[schema.AttrID]int64{}
+			}
+			c.Written[a.ID] = time
+		}
 	}
+	c.MessageIDs = v.MessageIDs(row)
 	for i := range sch.Segments {
 		if seg := &sch.Segments[i]; seg.Static() && !seg.Building {
 			if val := attrAt(v, seg.Attr, chunk, at); !val.Null() {

@@ -1,0 +1,180 @@
+package change
+
+import (
+	"fmt"
+
+	"github.com/zeebo/xxh3"
+)
+
+// Messages describes, row by row, the messages that the rows of an Upsert, a Track or an Objects come from. Messages come late,
+// twice and out of order, and a shard decides by these arrays which rows still count. Each array is nil, or as long as the part
+// has rows. The rows of statements and files have none: they count as written at the stamp of their command.
+type Messages struct {
+	// Times are when the messages were made, in ms. A row leaves the attributes, or the object, that were written later as they are.
+	Times []int64
+	// Earliest are when they were made at the earliest, in ms, whatever the sender's clock was. A row is dropped if its contact was
+	// deleted with a tombstone at that instant or later.
+	Earliest []int64
+	// IDs are hashes of the ids of the messages; 0 is none. A row of an Upsert does nothing if its contact remembers the id.
+	IDs []uint64
+	// Resent says that the rows of a Track take the place of the stored events that have their contacts, times and event ids.
+	Resent bool
+}
+
+// Any says whether the rows come from messages.
+func (m *Messages) Any() bool { return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Resent }
+
+// MessagesOf returns the messages of a part, or nil for a kind of part that has none.
+func MessagesOf(p Part) *Messages {
+	switch p := p.(type) {
+	case *Upsert:
+		return &p.Messages
+	case *Track:
+		return &p.Messages
+	case *Objects:
+		return &p.Messages
+	}
+	return nil
+}
+
+// Tombstone says for how long a shard remembers that a contact was deleted, so that no older message brings it back.
+type Tombstone uint8
+
+// The kinds of tombstones.
+const (
+	NoTombstone       Tombstone = iota // the contact was merged into another, or has expired
+	ExpiringTombstone                  // for storage.WatermarkLife
+	LastingTombstone                   // for ever
+)
+
+// TombstoneKey returns what a tombstone has of a contact's id. Logs, images and the ledgers of backups hold such keys, so the way
+// to compute them must never change.
+func TombstoneKey(id []byte) uint64 { return xxh3.HashSeed(id, 0x746f6d62) }
+
+// Tombstones leaves lasting tombstones of contacts whose ids are not known. It repeats erasures in a restored backup.
+type Tombstones struct {
+	Keys  []uint64 // TombstoneKey of each id
+	Times []int64  // of the erasures, ms
+}
+
+// KeepOrder has the shard note from now on when each attribute of each contact is written, unless it does already.
+type KeepOrder struct {
+	Stamp int64 // ms: the time of writing
+}
+
+func (*Tombstones) part() {}
+func (*KeepOrder) part()  {}
+
+// NeedsOrder says whether a part is unknown to the programs from before there were messages and tombstones.
+func NeedsOrder(p Part) bool {
+	switch p := p.(type) {
+	case *Tombstones, *KeepOrder:
+		return true
+	case *Delete:
+		return p.Tombstone != NoTombstone
+	}
+	m := MessagesOf(p)
+	return m != nil && m.Any()
+}
+
+func (m *Messages) pick(mem *Memory, rows []uint32) Messages {
+	return Messages{Times: pickSlice(mem, m.Times, rows), Earliest: pickSlice(mem, m.Earliest, rows), IDs: pickSlice(mem, m.IDs, rows), Resent: m.Resent}
+}
+
+func (m *Messages) size() int { return 8 * (len(m.Times) + len(m.Earliest) + len(m.IDs)) }
+
+func (m *Messages) check(rows int) error {
+	if m.Times != nil && len(m.Times) != rows || m.Earliest != nil && len(m.Earliest) != rows || m.IDs != nil && len(m.IDs) != rows {
+		return fmt.Errorf("%d times, %d earliest times and %d ids of messages for %d rows", len(m.Times), len(m.Earliest), len(m.IDs), rows)
+	}
+	return nil
+}
+
+// messages writes what stands before a part whose rows come from messages.
+func (e *encoder) messages(m *Messages, rows int) {
+	e.byte(kindMessages)
+	e.uint(uint64(rows))
+	e.optionalInts(m.Times)
+	e.optionalInts(m.Earliest)
+	e.bool(m.IDs != nil)
+	e.hashes(m.IDs)
+	e.bool(m.Resent)
+}
+
+// optionalInts writes an array that may be nil. The reader knows how long it is otherwise.
+func (e *encoder) optionalInts(v []int64) {
+	e.bool(v != nil)
+	e.ints(v)
+}
+
+// partOfMessages reads the messages, and the part that follows them.
+func (d *decoder) partOfMessages() Part {
+	rows := d.count(MaxRows, "rows")
+	var m Messages
+	m.Times = d.optionalInts(rows)
+	m.Earliest = d.optionalInts(rows)
+	if d.bool() {
+		m.IDs = d.hashes(rows)
+	}
+	m.Resent = d.bool()
+	if len(d.b) > 0 && d.b[0] == kindMessages { // or a few bytes could nest without end
+		d.fail("messages follow messages")
+	}
+	p := d.part()
+	if of := MessagesOf(p); of != nil {
+		*of = m
+	} else {
+		d.fail("a %T has no messages", p)
+	}
+	return p
+}
+
+func (d *decoder) optionalInts(n int) []int64 {
+	if !d.bool() {
+		return nil
+	}
+	return d.ints(n)
+}
+
+func (e *encoder) delete(p *Delete) {
+	switch {
+	case p.Tombstone != NoTombstone:
+		e.byte(kindDeleteWithTombstone)
+		e.byte(byte(p.Tombstone))
+		e.uint(p.IfHash)
+		e.int(p.Stamp)
+		e.strings(&p.IDs)
+		e.optionalInts(p.Times)
+	case p.IfHash != 0:
+		e.byte(kindDeleteIf)
+		e.uint(p.IfHash)
+		e.strings(&p.IDs)
+	default:
+		e.byte(kindDelete)
+		e.strings(&p.IDs)
+	}
+}
+
+func (d *decoder) deleteWithTombstone() *Delete {
+	p := &Delete{Tombstone: Tombstone(d.byteBelow(byte(LastingTombstone)+1, "kind of tombstone"))}
+	if p.Tombstone == NoTombstone {
+		d.fail("no tombstone where there is one")
+	}
+	p.IfHash = d.uint()
+	p.Stamp = d.int()
+	p.IDs = d.strings(MaxRows)
+	p.Times = d.optionalInts(p.IDs.Len())
+	return p
+}
+
+func (e *encoder) tombstones(t *Tombstones) {
+	e.byte(kindTombstones)
+	e.uint(uint64(len(t.Keys)))
+	e.hashes(t.Keys)
+	e.ints(t.Times)
+}
+
+func (d *decoder) tombstones() *Tombstones {
+	n := d.count(MaxRows, "tombstones")
+	return &Tombstones{Keys: d.hashes(n), Times: d.ints(n)}
+}

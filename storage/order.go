@@ -1,0 +1,290 @@
+package storage
+
+import (
+	"math"
+	"slices"
+
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A shard that keeps order knows when each attribute of each contact was written, and the ids of each contact's last messages.
+// Both are hidden columns among those of the attributes, so pins, images and deletions treat them as any other. An upsert is
+// decided while it is prepared: the cells that are out of date become OpSkip, and the hidden columns are added to its own.
+
+const (
+	// hiddenColumn is set in the id of a hidden column. Beside it stands the id of the attribute whose write times the column has.
+	hiddenColumn schema.AttrID = 1 << 31
+	// messageIDsColumn is a TEXT of ids of messageIDBytes each, the oldest first.
+	messageIDsColumn = hiddenColumn
+)
+
+// RememberedMessages is how many ids of messages a contact remembers. Older repetitions are known by their times alone.
+const RememberedMessages = 64
+
+// Of the hash of a message's id 49 bits are kept, as 7 bytes of ASCII: one new message in 10^13 is taken for a repetition.
+const (
+	messageIDBytes = 7
+	messageIDMask  = 1<<(7*messageIDBytes) - 1
+)
+
+// never is the write time of an attribute that any message may overwrite.
+const never = math.MinInt64
+
+var (
+	instantType = schema.Type{Kind: schema.KindTimestamp}
+	textType    = schema.Type{Kind: schema.KindText}
+)
+
+// hiddenType returns the type of a hidden column.
+func hiddenType(id schema.AttrID) schema.Type {
+	if id == messageIDsColumn {
+		return textType
+	}
+	return instantType
+}
+
+// ownerOf returns the attribute that a column goes with when it is dropped. The ids of messages go with no declared one.
+func ownerOf(id schema.AttrID) schema.AttrID {
+	if id == messageIDsColumn {
+		return schema.AttrCreatedAt
+	}
+	return id &^ hiddenColumn
+}
+
+// WriteTime returns when an attribute of the contact in a row was last written or cleared, in ms, if the shard has noted that.
+func (v *View) WriteTime(attr schema.AttrID, row uint32) (time int64, ok bool) {
+	return intAt(v.AttrChunks(attr|hiddenColumn), row)
+}
+
+// MessageIDs returns what the contact in a row remembers of the ids of its last messages, the oldest first.
+func (v *View) MessageIDs(row uint32) []uint64 {
+	var buf column.TextBuffer
+	var ids []uint64
+	for text := range slices.Chunk(textAt(v.AttrChunks(messageIDsColumn), &buf, row), messageIDBytes) {
+		id := uint64(0)
+		for _, b := range text {
+			id = id<<7 | uint64(b)
+		}
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+// messageIDText returns an id as messageIDsColumn has it.
+func messageIDText(id uint64) (text [messageIDBytes]byte) {
+	for i := len(text) - 1; i >= 0; i-- {
+		text[i] = byte(id & 0x7f)
+		id >>= 7
+	}
+	return text
+}
+
+// hasValue says whether a row has a value in a column. The row may be one that a change is about to create.
+func hasValue(chunks []column.AttrChunk, row uint32) bool {
+	c, _ := column.CellAt(chunks, row)
+	return c != nil
+}
+
+func intAt(chunks []column.AttrChunk, row uint32) (value int64, ok bool) {
+	if c, place := column.CellAt(chunks, row); c != nil {
+		return c.Int(place), true
+	}
+	return 0, false
+}
+
+func textAt(chunks []column.AttrChunk, buf *column.TextBuffer, row uint32) []byte {
+	if c, place := column.CellAt(chunks, row); c != nil {
+		return c.TextIn(buf, place)
+	}
+	return nil
+}
+
+// pendingOrder is what the rows of a change so far will do to the order of a shard. Later rows are decided by it.
+type pendingOrder struct {
+	since      int64 // as View.orderedSince
+	times      map[cell]int64
+	messageIDs map[uint32][]byte // by row
+}
+
+// cell is an attribute of the contact in a row.
+type cell struct {
+	row  uint32
+	attr schema.AttrID
+}
+
+func (p *Prepared) keepOrder(stamp int64) {
+	if p.order.since == 0 {
+		p.order.since = max(stamp, 1)
+	}
+}
+
+// orderedRows decides the cells of one upsert.
+type orderedRows struct {
+	*Prepared
+	part     *change.Upsert
+	rows     []uint32 // of the shard, for each of the part
+	repeated []bool   // for each of the part: its contact remembers its message; nil if none does
+	outdated []bool   // for each of the part: one of its cells is older than what it would overwrite
+	stamps   []int64  // the stamp, for each of the part
+	hidden   []upsertColumn
+}
+
+// orderRows returns nil if the shard keeps no order.
+func (p *Prepared) orderRows(part *change.Upsert, rows []uint32) *orderedRows {
+	if part.Messages.Times != nil || part.Messages.IDs != nil {
+		p.keepOrder(part.Stamp)
+	}
+	if p.order.since == 0 {
+		return nil
+	}
+	o := &orderedRows{Prepared: p, part: part, rows: rows}
+	if part.Messages.Times != nil {
+		o.outdated = make([]bool, len(rows))
+	}
+	if part.Messages.IDs != nil {
+		o.rememberMessages()
+	}
+	return o
+}
+
+// rememberMessages finds the rows that are repetitions, and makes the column that adds the ids of the others to their contacts.
+func (o *orderedRows) rememberMessages() {
+	if o.order.messageIDs == nil {
+		o.order.messageIDs = make(map[uint32][]byte, len(o.rows))
+	}
+	o.repeated = make([]bool, len(o.rows))
+	stored := o.s.AttrChunks(messageIDsColumn)
+	col := &change.Column{ID: uint32(messageIDsColumn), Type: textType, Ops: make([]change.Op, len(o.rows))}
+	var buf column.TextBuffer
+	for i, row := range o.rows {
+		known, pending := o.order.messageIDs[row]
+		if !pending {
+			known = textAt(stored, &buf, row)
+		}
+		id := messageIDText(o.part.Messages.IDs[i])
+		hasID := o.part.Messages.IDs[i] != 0
+		o.repeated[i] = hasID && remembers(known, id)
+		if !hasID || o.repeated[i] {
+			col.Texts.Append(nil)
+			continue
+		}
+		oldest := max(0, len(known)-(RememberedMessages-1)*messageIDBytes)
+		known = slices.Concat(known[oldest:], id[:])
+		o.order.messageIDs[row] = known
+		col.Ops[i] = change.OpSet
+		col.Texts.Append(known)
+	}
+	dict := o.dictOf(messageIDsColumn)
+	codes := textCodes(col, dict, len(o.rows), o.s.plain(messageIDsColumn, o.rows))
+	o.hidden = append(o.hidden, upsertColumn{src: col, attr: messageIDsColumn, dict: dict, codes: codes})
+}
+
+func remembers(known []byte, id [messageIDBytes]byte) bool {
+	for ; len(known) >= messageIDBytes; known = known[messageIDBytes:] {
+		if [messageIDBytes]byte(known) == id {
+			return true
+		}
+	}
+	return false
+}
+
+// decide returns a column of the part without the cells that are repeated or out of date, and notes the write times of the others.
+func (o *orderedRows) decide(c *change.Column) *change.Column {
+	attr := schema.AttrID(c.ID)
+	times := &change.Column{ID: uint32(attr | hiddenColumn), Type: instantType}
+	o.hidden = append(o.hidden, upsertColumn{src: times, attr: attr | hiddenColumn})
+	if o.outdated == nil && o.repeated == nil {
+		o.stampCells(c, times)
+		return c
+	}
+	decided := *c
+	decided.Ops = make([]change.Op, len(o.rows))
+	times.Ops = make([]change.Op, len(o.rows))
+	times.Ints = make([]int64, len(o.rows))
+	if o.order.times == nil {
+		o.order.times = make(map[cell]int64, len(o.rows))
+	}
+	values, written := o.s.AttrChunks(attr), o.s.AttrChunks(attr|hiddenColumn)
+	for i, row := range o.rows {
+		op := c.Op(i)
+		if op == change.OpSkip || o.repeated != nil && o.repeated[i] {
+			continue
+		}
+		// A sender's clock must not put a value beyond the reach of the writes that follow.
+		time := o.part.Stamp
+		if o.part.Messages.Times != nil {
+			time = min(o.part.Messages.Times[i], time)
+		}
+		last := o.lastWrite(cell{row, attr}, values, written)
+		switch {
+		case op == change.OpFill && hasValue(values, row):
+			continue
+		case op != change.OpSet && op != change.OpNull: // it overwrites nothing
+			time = max(time, last)
+		case o.outdated != nil && time < last:
+			o.outdated[i] = true
+			continue
+		}
+		decided.Ops[i] = op
+		times.Ops[i] = change.OpSet
+		times.Ints[i] = time
+		o.order.times[cell{row, attr}] = time
+	}
+	return &decided
+}
+
+// lastWrite returns when a cell was last written, in ms.
+func (o *orderedRows) lastWrite(at cell, values, written []column.AttrChunk) int64 {
+	if time, ok := o.order.times[at]; ok {
+		return time
+	}
+	if time, ok := intAt(written, at.row); ok {
+		return time
+	}
+	if at.attr == schema.AttrCreatedAt || !hasValue(values, at.row) {
+		return never
+	}
+	// The value is from before the shard kept order. All that is known of it is that it is not older than its contact.
+	created, _ := intAt(o.s.AttrChunks(schema.AttrCreatedAt), at.row)
+	return min(created, o.order.since)
+}
+
+// stampCells fills the write times of a column of a statement or a file, whose cells all count.
+func (o *orderedRows) stampCells(c, times *change.Column) {
+	if o.stamps == nil {
+		o.stamps = slices.Repeat([]int64{o.part.Stamp}, len(o.rows))
+	}
+	times.Ints = o.stamps
+	if c.Ops == nil {
+		return
+	}
+	times.Ops = make([]change.Op, len(o.rows))
+	values, written := o.s.AttrChunks(schema.AttrID(c.ID)), o.s.AttrChunks(schema.AttrID(times.ID))
+	for i, row := range o.rows {
+		writes := c.Ops[i] != change.OpSkip
+		switch c.Ops[i] {
+		case change.OpNull: // a time for each empty cell of a wide file would cost more than all its values
+			writes = hasValue(values, row) || hasValue(written, row)
+		case change.OpFill:
+			writes = !hasValue(values, row)
+		}
+		if writes {
+			times.Ops[i] = change.OpSet
+		}
+	}
+}
+
+// finish gives a step the hidden columns and the counts.
+func (o *orderedRows) finish(st *upsertStep) {
+	st.cols = append(st.cols, o.hidden...)
+	for i := range o.rows {
+		switch {
+		case o.repeated != nil && o.repeated[i]:
+			st.repeated++
+		case o.outdated != nil && o.outdated[i]:
+			o.dropped.Outdated++
+		}
+	}
+}

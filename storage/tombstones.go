@@ -1,0 +1,159 @@
+package storage
+
+import (
+	"encoding/binary"
+	"math"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A deleted contact leaves a tombstone, and rows of messages that are not newer than it are dropped before they can create the
+// contact again. Objects have watermarks of the same kind, against messages that are older than their last one.
+
+// DeletedAt returns the time of a contact's tombstone in ms. The view must be the shard's own.
+func (v *View) DeletedAt(id []byte) (time int64, ok bool) {
+	return v.watermarks.get(change.TombstoneKey(id))
+}
+
+// messageKey returns the key of the watermark of one message, or one event, of a contact.
+func messageKey(contact, message uint64) uint64 {
+	var id [8]byte
+	binary.LittleEndian.PutUint64(id[:], message&messageIDMask)
+	return xxh3.HashSeed(id[:], contact)
+}
+
+// objectKey returns the key of the watermark of an object.
+func objectKey(contact []byte, typ schema.EventID, object []byte) uint64 {
+	return xxh3.HashSeed(object, change.TombstoneKey(contact)+uint64(typ))
+}
+
+// expiryAfter returns when a watermark expires that is entered at a stamp.
+func expiryAfter(stamp int64) int64 { return stamp + WatermarkLife.Milliseconds() }
+
+// current returns the parts of a change without the rows that are out of date by a watermark.
+func (p *Prepared) current(parts []change.Part) []change.Part {
+	var kept []change.Part // nil while it would equal the parts so far
+	for i, part := range parts {
+		rest := p.withoutErased(part)
+		if objects, ok := rest.(*change.Objects); ok {
+			rest = p.withoutOutdated(objects)
+		}
+		if rest != part && kept == nil {
+			kept = append(make([]change.Part, 0, len(parts)), parts[:i]...)
+		}
+		if rest != nil && kept != nil {
+			kept = append(kept, rest)
+		}
+	}
+	if kept == nil {
+		return parts
+	}
+	return kept
+}
+
+// withoutErased returns a part without the rows whose messages are not newer than the tombstones of their contacts; nil if none is left.
+func (p *Prepared) withoutErased(part change.Part) change.Part {
+	messages := change.MessagesOf(part)
+	if messages == nil || messages.Earliest == nil || len(p.s.watermarks.log) == 0 {
+		return part
+	}
+	messageIDs := messages.IDs
+	if events, ok := part.(*change.Track); ok {
+		messageIDs = events.EventIDs
+	}
+	contacts, codes := change.ContactIDs(part), change.ContactCodes(part)
+	return change.Filter(part, func(row int) bool {
+		at := row
+		if codes != nil {
+			at = int(codes[row])
+		}
+		contact := change.TombstoneKey(contacts.At(at))
+		deletedAt, deleted := p.s.watermarks.get(contact)
+		if !deleted {
+			return true
+		}
+		// A message without a time of its own looks new each time, so only its id can tell that it was erased.
+		erased := messages.Earliest[row] <= deletedAt
+		if !erased && messageIDs != nil && messageIDs[row] != 0 {
+			_, erased = p.s.watermarks.get(messageKey(contact, messageIDs[row]))
+		}
+		if erased {
+			p.dropped.Erased++
+		}
+		return !erased
+	})
+}
+
+// withoutOutdated returns a part without the rows whose objects were written later than their messages; nil if none is left.
+// A statement raises only the watermarks that there are, so objects that no source writes cost nothing. Messages without
+// times leave them alone.
+func (p *Prepared) withoutOutdated(c *change.Objects) change.Part {
+	timed := c.Messages.Times != nil
+	if !timed && (c.Messages.Any() || len(p.s.watermarks.log) == 0) {
+		return c
+	}
+	return change.Filter(c, func(row int) bool {
+		key := objectKey(c.Contact(row), c.Event, c.Objects.At(row))
+		written, known := p.raised.get(key)
+		if !known {
+			written, known = p.s.watermarks.get(key)
+		}
+		time := c.Stamp
+		if timed {
+			time = min(c.Messages.Times[row], c.Stamp)
+		}
+		if timed && known && time < written {
+			p.dropped.Outdated++
+			return false
+		}
+		if timed || known {
+			p.raised.raise(watermark{key, time, expiryAfter(c.Stamp)})
+		}
+		return true
+	})
+}
+
+// leaveTombstone enters the tombstone of element i of a Delete. It does so whether or not the contact exists: its first message
+// may still be on its way.
+func (p *Prepared) leaveTombstone(c *change.Delete, i int) {
+	id := c.IDs.At(i)
+	tombstone := watermark{change.TombstoneKey(id), c.Stamp, expiryAfter(c.Stamp)}
+	if c.Times != nil {
+		tombstone.time = min(c.Times[i], c.Stamp)
+	}
+	if c.Tombstone == change.LastingTombstone {
+		tombstone.expires = forever
+		for _, message := range p.s.recentIDs(id) {
+			p.raised.raise(watermark{messageKey(tombstone.key, message), math.MaxInt64, expiryAfter(c.Stamp)})
+		}
+	}
+	p.raised.raise(tombstone)
+}
+
+// erasedEventIDs is how many of an erased contact's newest events are remembered by their ids.
+const erasedEventIDs = 256
+
+// recentIDs returns the ids of a contact's last messages and events.
+func (v *View) recentIDs(contact []byte) []uint64 {
+	row, ok := v.Lookup(contact)
+	if !ok {
+		return nil
+	}
+	ids := v.MessageIDs(row)
+	events := v.Events.Timeline(nil, row)
+	for _, e := range events[max(0, len(events)-erasedEventIDs):] {
+		if all := e.Block.IDs(); all != nil && all[e.Index] != 0 {
+			ids = append(ids, all[e.Index])
+		}
+	}
+	return ids
+}
+
+func (p *Prepared) tombstones(c *change.Tombstones) {
+	for i, key := range c.Keys {
+		p.raised.raise(watermark{key, c.Times[i], forever})
+	}
+}

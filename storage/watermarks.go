@@ -1,0 +1,127 @@
+package storage
+
+import (
+	"math"
+	"slices"
+	"time"
+	"unsafe"
+
+	"github.com/musterdb/muster/storage/section"
+)
+
+// WatermarkLife is for how long a shard remembers a deletion that is no erasure, and the time of an object's last message.
+const WatermarkLife = 90 * 24 * time.Hour
+
+// expirySlack is how long watermarks may outlive their time, in ms. Dropping some reads all of them, so it is done once a day at most.
+const expirySlack = int64(24 * time.Hour / time.Millisecond)
+
+// forever is the expiry of a watermark that never expires.
+const forever = math.MaxInt64
+
+// watermark says up to which instant messages about something are out of date. Its key is a hash: of a deleted contact (a
+// tombstone), of a message that an erased contact had, or of an object.
+type watermark struct {
+	key     uint64
+	time    int64 // ms
+	expires int64 // ms
+}
+
+// watermarks are those of a shard.
+type watermarks struct {
+	// log is only appended to, so a pin keeps its state by its copy of the slice. The last entry of a key counts.
+	log []watermark
+	// index has the place of the last entry of each key. It is nil in a pin.
+	index map[uint64]uint32
+	// firstExpiry is the earliest expiry in the log, if that has entries.
+	firstExpiry int64
+}
+
+// get returns the time of a key.
+func (w *watermarks) get(key uint64) (time int64, ok bool) {
+	at, ok := w.index[key]
+	if !ok {
+		return 0, false
+	}
+	return w.log[at].time, true
+}
+
+// raise enters a watermark. Neither the time nor the expiry of a key ever falls.
+func (w *watermarks) raise(m watermark) {
+	if at, ok := w.index[m.key]; ok {
+		old := w.log[at]
+		m.time = max(m.time, old.time)
+		m.expires = max(m.expires, old.expires)
+		if m == old {
+			return
+		}
+	}
+	w.append(m)
+}
+
+func (w *watermarks) append(m watermark) {
+	if len(w.log) == 0 {
+		w.index = map[uint64]uint32{}
+		w.firstExpiry = forever
+	}
+	w.index[m.key] = uint32(len(w.log))
+	w.log = append(w.log, m)
+	w.firstExpiry = min(w.firstExpiry, m.expires)
+}
+
+// needsCompaction says whether some watermarks are long expired at an instant in ms, or most of the log is superseded.
+func (w *watermarks) needsCompaction(now int64) bool {
+	const fewEntries = 1024
+	return len(w.log) > 0 && w.firstExpiry < now-expirySlack || len(w.log) > 2*len(w.index)+fewEntries
+}
+
+// compacted returns the watermarks that count at an instant in ms, in memory of their own.
+func (w *watermarks) compacted(now int64) watermarks {
+	var out watermarks
+	for at, m := range w.log {
+		if m.expires >= now && w.index[m.key] == uint32(at) {
+			out.append(m)
+		}
+	}
+	return out
+}
+
+// bytes returns about how much of the Go heap they take.
+func (w *watermarks) bytes() int64 {
+	const indexEntry = 24 // a key and a place, in a map that is about two thirds full
+	return int64(cap(w.log))*int64(unsafe.Sizeof(watermark{})) + int64(len(w.index))*indexEntry
+}
+
+// watermarksPerSection keeps the sections of an image short.
+const watermarksPerSection = 1 << 16
+
+func (w *watermarks) sections() int {
+	return (len(w.log) + watermarksPerSection - 1) / watermarksPerSection
+}
+
+func (w *watermarks) write(out *section.Writer, e *section.Encoder) error {
+	for some := range slices.Chunk(w.log, watermarksPerSection) {
+		e.Reset()
+		e.Uint(uint64(len(some)))
+		for _, m := range some {
+			e.Uint(m.key)
+			e.Uint(uint64(m.time))
+			e.Uint(uint64(m.expires))
+		}
+		if err := out.Section(sectionWatermarks, e.B); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readSection appends the entries of one section.
+func (w *watermarks) readSection(r *section.Reader) error {
+	d, err := r.Next(sectionWatermarks)
+	if err != nil {
+		return err
+	}
+	for n := d.Count(watermarksPerSection); n > 0 && d.Err() == nil; n-- {
+		w.append(watermark{key: d.Uint(), time: int64(d.Uint()), expires: int64(d.Uint())})
+	}
+	return d.End()
+}
