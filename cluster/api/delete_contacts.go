@@ -36,7 +36,7 @@ func (x *execution) deleteContacts(ctx context.Context, stmt *ast.DeleteContacts
 	}
 	done, err := x.node.DeleteContacts(ctx, q, sch, func(rec arrow.Record) (*change.Delete, error) {
 		x.query.done.Add(rec.NumRows())
-		part := &change.Delete{}
+		part := &change.Delete{Tombstone: x.node.TombstoneOf(sch, false)}
 		if err := appendIDs(&part.IDs, rec); err != nil {
 			return nil, err
 		}
@@ -44,7 +44,7 @@ func (x *execution) deleteContacts(ctx context.Context, stmt *ast.DeleteContacts
 		for i := range ids {
 			ids[i] = string(part.IDs.At(i))
 		}
-		_, err := x.sources.Forget(ctx, sch, ids)
+		_, err := x.sources.Forget(ctx, sch, ids, part.Tombstone)
 		return part, err
 	})
 	if x.add(done, 0); err != nil {

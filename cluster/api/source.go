@@ -8,6 +8,8 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/cluster/source/tracking"
+	"github.com/musterdb/muster/cluster/source/webhook"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
@@ -21,10 +23,10 @@ func (s *Service) Sources() *source.Writer { return s.sources }
 
 func (s *Service) newSources() *source.Writer {
 	return source.New(s.node, source.Config{
-		Intake: s.intake, Bind: s.Local().plan, Wrote: s.metrics.wrote, Logger: s.cfg.Logger,
+		Intake: s.intake, Bind: s.Local().plan, Wrote: s.metrics.wrote, Logger: s.cfg.Logger, Memory: s.node.MemoryLimit(),
 		Merging: func(sch *schema.Schema, from string) bool { return merge.Unfinished(s.node.Catalog(), sch, from) },
 		Merge: func(ctx context.Context, sch *schema.Schema, from, into string) error {
-			_, err := merge.Contacts(ctx, s.node, sch, from, into)
+			_, err := merge.Visitor(ctx, s.node, sch, from, into)
 			return err
 		},
 	})
@@ -85,6 +87,9 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 			did += "; its key" + protocol.SecretFollows + key
 		}
 	}
+	if err := x.sources.KeepOrder(ctx, sch, ch.Definition); err != nil {
+		return err
+	}
 	return x.done(x.node.ChangeSource(ctx, sch, catalog.OpPutSource, ch), "source %s %s", ch.Name, did)
 }
 
@@ -126,6 +131,8 @@ func (x *execution) controlSource(ctx context.Context, stmt *ast.ControlSource) 
 	case ast.DropSourceParked:
 		dropped, err := x.sources.DropParked(ctx, src)
 		return x.done(err, "source %s dropped %d parked", src.Name, dropped)
+	case ast.ResendSourceParked:
+		return x.resendParked(ctx, src)
 	case ast.RotateKey:
 		return x.rotateKey(ctx, stmt, sch, ch)
 	}
@@ -135,6 +142,16 @@ func (x *execution) controlSource(ctx context.Context, stmt *ast.ControlSource) 
 		ch.From = catalog.FromNow
 	}
 	return x.done(change(catalog.OpResumeSource), "source %s resumed", src.Name)
+}
+
+// resendParked carries out RESEND PARKED OF SOURCE.
+func (x *execution) resendParked(ctx context.Context, src *catalog.Source) error {
+	send := webhook.Resend
+	if src.Kind == catalog.Tracking {
+		send = tracking.Resend
+	}
+	done, err := x.sources.Resend(ctx, src, send)
+	return x.done(err, "source %s stored %d parked, and %d stay parked", src.Name, done.Stored, done.Parked)
 }
 
 func (x *execution) rotateKey(ctx context.Context, stmt *ast.ControlSource, sch *schema.Schema, ch *catalog.SourceChange) error {

@@ -50,7 +50,8 @@ func statementTable() []tableRow {
 		conditionalHandler(policy.Base("UPDATE", auth.Ingest|auth.Read), (*execution).boundUpdate, (*execution).update),
 		conditionalHandler(policy.Base("DELETE FROM", auth.Erase|auth.Read), (*execution).boundDeletion, (*execution).deleteEvents),
 		writeHandler(alter, write.AlterList, withBase((*execution).alterList)),
-		handler[*ast.DeleteContact]{rule: policy.Base("DELETE CONTACT", auth.Erase), run: (*execution).deleteContact},
+		handler[*ast.DeleteContact]{rule: policy.Base("DELETE CONTACT", auth.Erase), check: binds(write.Suppress), run: (*execution).deleteContact},
+		handler[*ast.Unsuppress]{rule: policy.Base("UNSUPPRESS", auth.Erase), check: binds(write.Unsuppress), run: (*execution).unsuppress},
 		conditionalHandler(policy.Base("DELETE FROM", auth.Erase|auth.Read), (*execution).boundContactDeletion, (*execution).deleteContacts),
 		handler[*ast.MergeContact]{rule: policy.Base("MERGE CONTACT", auth.Ingest|auth.Erase), check: checkMerge, run: (*execution).mergeContact},
 

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
@@ -47,7 +48,7 @@ func (x *execution) upsert(ctx context.Context, stmt *ast.Upsert) error {
 				return err
 			}
 		default:
-			return x.apply(ctx, sch, part, nil)
+			return x.apply(ctx, sch, part)
 		}
 	}
 }
@@ -121,7 +122,7 @@ func (x *execution) track(ctx context.Context, stmt *ast.Track) error {
 				return err
 			}
 		default:
-			return x.apply(ctx, sch, part, nil)
+			return x.apply(ctx, sch, part)
 		}
 	}
 }
@@ -159,56 +160,11 @@ func (x *execution) trackPart(sch *schema.Schema, p *write.TrackPlan) (*change.T
 	return part, nil
 }
 
-// deleteContact carries out DELETE CONTACT. With NOW it answers when nothing of the contact is left on
-// this node's disk.
-func (x *execution) deleteContact(ctx context.Context, stmt *ast.DeleteContact) error {
-	sch, err := x.schema()
-	if err != nil {
-		return err
-	}
-	id, err := write.ContactID(stmt.ID, x.options(sch))
-	if err != nil {
-		return err
-	}
-	forgotten, err := x.sources.Forget(ctx, sch, []string{id})
-	if err != nil {
-		return err
-	}
-	part := &change.Delete{}
-	part.IDs.AppendString(id)
-	var after func() error
-	if stmt.Now {
-		after = func() error {
-			return cmp.Or(x.erase(ctx, sch, append(forgotten.Visitors, id)), x.sources.EraseNow(ctx, forgotten))
-		}
-	}
-	return x.apply(ctx, sch, part, after)
-}
-
-// erase names no store in its warning: who may erase need not be an operator.
-func (x *execution) erase(ctx context.Context, sch *schema.Schema, contacts []string) error {
-	ids := make([][]byte, len(contacts))
-	for i, id := range contacts {
-		ids[i] = []byte(id)
-	}
-	err := x.node.EraseNow(ctx, sch, ids)
-	if err == nil && len(x.node.StoresWithoutErasures(ctx)) > 0 {
-		x.warnOf("the erasure has not reached every store of backups, and until it does a restore brings the contact back; muster admin status says why")
-	}
-	return err
-}
-
-// apply writes a part and answers what it did, once after has run too.
-func (x *execution) apply(ctx context.Context, sch *schema.Schema, part change.Part, after func() error) error {
+// apply writes a part and answers what it did.
+func (x *execution) apply(ctx context.Context, sch *schema.Schema, part change.Part) error {
 	res, err := x.node.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, x.batch(sch))
 	if err != nil {
 		return err
-	}
-	if after != nil {
-		if err := after(); err != nil {
-			x.add(res, 0)
-			return err
-		}
 	}
 	return x.wrote(res)
 }
@@ -222,6 +178,9 @@ func (x *execution) add(res node.Written, rejected int) {
 // wrote answers what the write of a statement did.
 func (x *execution) wrote(res node.Written) error {
 	x.add(res, len(res.Rejected))
+	if len(res.Rejected) > 0 && res.Rejected[0].Suppressed {
+		return diag.New(diag.Invalid, diag.Span{}, "%s", res.Rejected[0].Reason).WithHint("nothing was changed")
+	}
 	if len(res.Rejected) > 0 {
 		if x.under == nil || !x.policy(x.under).Roles.Has(auth.Read) { // the reason may have a stored value
 			res.Rejected[0].Reason = "the result does not fit its type or a limit"

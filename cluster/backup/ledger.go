@@ -31,6 +31,7 @@ func (s Salt) Hash(base uint32, id []byte) ContactHash {
 
 // Erasure is an entry of the ledger: the base (u32, little endian), the ContactHash, and 8 random bytes, which tell two erasures of
 // one id apart. A backup has seen an erasure if and only if its own catalog has the entry, so no clocks are compared.
+// Entries of other kinds (EntryKind) have the same length.
 type Erasure [4 + 16 + 8]byte
 
 // NewErasure returns the entry for a contact that was erased just now.
@@ -43,7 +44,7 @@ func (s Salt) NewErasure(base uint32, id []byte) (e Erasure) {
 }
 
 // Base returns the id of the contact's base.
-func (e Erasure) Base() uint32 { return binary.LittleEndian.Uint32(e[:]) }
+func (e Erasure) Base() uint32 { return binary.LittleEndian.Uint32(e[:]) & (1<<kindShift - 1) }
 
 // Contact returns the hash of the contact.
 func (e Erasure) Contact() ContactHash { return ContactHash(e[4:]) }

@@ -78,6 +78,7 @@ const (
 
 var ops = slices.Concat([]Op{
 	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret, OpSetStalls, OpChangeStore,
+	OpChangeSuppressions,
 }, firstOps, sourceOps)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -103,6 +104,8 @@ type Command struct {
 	Trigger *TriggerChange `json:"trigger,omitempty"`
 	// Source is about a source of the base Base.
 	Source *SourceChange `json:"source,omitempty"`
+	// Suppression is for OpChangeSuppressions.
+	Suppression *SuppressionChange `json:"suppression,omitempty"`
 	// Stalls is for OpSetStalls.
 	Stalls []Stall `json:"stalls,omitempty"`
 	// Principal is for OpChangePrincipal.
@@ -157,6 +160,8 @@ type state struct {
 	Triggers map[schema.BaseID][]*Trigger `json:"triggers,omitempty"`
 	// Sources are those of each base, the oldest first.
 	Sources map[schema.BaseID][]*Source `json:"sources,omitempty"`
+	// Suppressions are those of each base that has had some.
+	Suppressions map[schema.BaseID]*Suppressions `json:"suppressions,omitempty"`
 	// Stalls has the bases with live segments that cannot go on.
 	Stalls map[schema.BaseID][]Stall `json:"stalls,omitempty"`
 	// Principals are the tokens and users.
@@ -297,8 +302,10 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return Result{}, c.changeTrigger(index, in)
 	case OpAdvanceTrigger:
 		return Result{}, c.advanceTrigger(in)
-	case OpPutSource, OpDropSource, OpPauseSource, OpResumeSource, OpRotateKey, OpClaimNames, OpAdvanceSource:
+	case OpPutSource, OpDropSource, OpPauseSource, OpResumeSource, OpRotateKey, OpClaimNames, OpAdvanceSource, OpNoteNested:
 		return Result{}, c.changeSource(index, in)
+	case OpChangeSuppressions:
+		return Result{}, c.changeSuppressions(in)
 	case OpSetStalls:
 		c.setStalls(in)
 		return Result{}, nil
@@ -357,6 +364,7 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 	delete(c.st.Sources, s.Base)
 	delete(c.st.Bases, annexName(s.Base))
 	c.indexKeys()
+	delete(c.st.Suppressions, s.Base)
 	delete(c.st.Stalls, s.Base)
 	delete(c.st.Operations, s.Base)
 	c.signalRevised()
@@ -406,6 +414,8 @@ func (c *Catalog) setSchema(in *Command) (Result, error) {
 	if err := c.keepSources(now, in.Schema); err != nil {
 		return Result{}, err
 	}
+	c.keepNested(in.Schema)
+	c.keepSuppressions(now, in.Schema)
 	c.st.Bases[in.Schema.Name] = in.Schema
 	return Result{Schema: in.Schema}, nil
 }

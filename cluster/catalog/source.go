@@ -22,7 +22,7 @@ const (
 	OpAdvanceSource Op = "advance_source"
 )
 
-var sourceOps = []Op{OpPutSource, OpDropSource, OpPauseSource, OpResumeSource, OpRotateKey, OpClaimNames, OpAdvanceSource}
+var sourceOps = []Op{OpPutSource, OpDropSource, OpPauseSource, OpResumeSource, OpRotateKey, OpClaimNames, OpAdvanceSource, OpNoteNested}
 
 // Limits of sources.
 const (
@@ -96,6 +96,8 @@ type Source struct {
 	OldKeys map[string]int64 `json:"old_keys,omitempty"`
 	// Claimed are the names that the source was allowed to add to the base's schema, and that were not dropped since.
 	Claimed []SchemaName `json:"claimed,omitempty"`
+	// Nested are the attributes that the source has taken from objects of traits.
+	Nested []NestedTrait `json:"nested,omitempty"`
 
 	// Moves counts the changes of Position and From, which say how far a topic is read. Only its reader knows the members of Position.
 	Moves    uint64          `json:"moves,omitempty"`
@@ -116,6 +118,7 @@ type SourceChange struct {
 	From       string            `json:"from,omitempty"`       // OpResumeSource
 	Names      []SchemaName      `json:"names,omitempty"`      // OpClaimNames: those that Budget has room for are granted, in this order
 	Budget     *Budget           `json:"budget,omitempty"`     // OpClaimNames
+	Nested     []NestedTrait     `json:"nested,omitempty"`     // OpNoteNested
 	Moves      uint64            `json:"moves,omitempty"`      // OpAdvanceSource: those that the source must have; it then has one more
 	Position   json.RawMessage   `json:"position,omitempty"`   // OpAdvanceSource
 }
@@ -243,7 +246,7 @@ func (c *Catalog) addSource(index uint64, sch *schema.Schema, ch *SourceChange) 
 }
 
 func (s *Source) revise(op Op, ch *SourceChange) error {
-	if op != OpClaimNames && op != OpAdvanceSource {
+	if op != OpClaimNames && op != OpAdvanceSource && op != OpNoteNested {
 		s.Revision++
 	}
 	switch op {
@@ -262,6 +265,8 @@ func (s *Source) revise(op Op, ch *SourceChange) error {
 		return s.rotateKey(ch)
 	case OpClaimNames:
 		s.Claimed = slices.Concat(s.Claimed, ch.Budget.Grant(s.Claimed, ch.Names))
+	case OpNoteNested:
+		s.noteNested(ch.Nested)
 	case OpAdvanceSource:
 		if s.Moves != ch.Moves {
 			return ErrStale

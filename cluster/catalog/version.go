@@ -51,11 +51,16 @@ const VersionOfDroppedIDs = 5
 // VersionOfSourceOptions is the first version of the cluster under which a source has WHERE, and more than its first options.
 const VersionOfSourceOptions = 6
 
+// VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
+const VersionOfOrder = 6
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.Source != nil && c.Source.Definition != nil:
 		return c.Source.Definition.NeedsVersion()
+	case c.Op == OpChangeSuppressions, c.Op == OpNoteNested:
+		return VersionOfOrder
 	case c.Schema != nil && c.Schema.HasCurrencies():
 		return VersionOfCurrencies
 	case c.Source != nil, c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.Produces():

@@ -67,6 +67,18 @@ func (s *server) openSource(w http.ResponseWriter, r *http.Request, key string, 
 	return src
 }
 
+// readSourceBody reads a body, and waits for the memory that it takes when it is decoded. Unless it fails, release must follow.
+func (s *server) readSourceBody(w http.ResponseWriter, r *http.Request, most int64) (body []byte, release func(), err error) {
+	body, err = readBody(w, r, most)
+	if err != nil {
+		return nil, nil, err
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), source.Patience)
+	defer cancel()
+	release, err = s.svc.Sources().Reserve(ctx, len(body))
+	return body, release, err
+}
+
 // putOff answers a failure of the server. Its words may name bases and nodes, and whoever has a key is a stranger.
 func putOff(w http.ResponseWriter, err error) {
 	w.Header().Set("Retry-After", sourceRetryAfter)
@@ -118,11 +130,14 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 	if src == nil {
 		return
 	}
-	var block source.Block
-	body, err := readBody(w, r, webhook.MaxBodyBytes)
-	if err == nil {
-		err = s.authenticate(r, src, body)
+	body, release, err := s.readSourceBody(w, r, webhook.MaxBodyBytes)
+	if err != nil {
+		s.refuseBody(w, src, err)
+		return
 	}
+	defer release()
+	var block source.Block
+	err = s.authenticate(r, src, body)
 	if err == nil {
 		block, err = webhook.Read(body, src.Options[source.OptionEnvelope])
 	}

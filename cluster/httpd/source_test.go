@@ -185,7 +185,7 @@ func TestLateEventDoesNotBringAFormerOwnerBack(t *testing.T) {
 	d.track(key, late("1"))
 	d.is(allContacts, "ann,0\ncy,0\ndan,1")
 	d.must("shop", "DELETE FROM contacts WHERE DID viewed")
-	d.track(key, late("2"))
+	d.track(key, late("2"), event(device, "3", "")) // the first was the deleted contact's
 	d.is(allContacts, "ann,0\nanon:device,1\ncy,0")
 }
 
@@ -213,7 +213,7 @@ func TestAValueThatDoesNotFitKeepsNoOtherOut(t *testing.T) {
 	d, key := openSources(t, "", "TRACKING")
 	d.track(key, event(ann, "1", `"a":1,"b":1,"at":"2026-01-02"`))
 	d.track(key, event(ann, "2", `"a":"n/a","b":0.3333333333333333,"at":"never"`), event(ann, "3", `"a":2.5,"b":2.5,"at":"2026-01-02T03:04:05Z"`))
-	d.is("SELECT sum(a), sum(b), count(at) FROM viewed", "3.50,3.50,2")
+	d.is("SELECT sum(a), sum(b), count(at) FROM viewed", "3.50,3.833333333,2")
 }
 
 func TestTextsAreNumbersOnlyIfNothingIsLost(t *testing.T) {

@@ -102,11 +102,13 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	var req *tracking.Request
-	body, err := readBody(w, r, tracking.MaxBodyBytes)
-	if err == nil {
-		req, err = tracking.Read(string(body), trackingTypes[r.URL.Path])
+	body, release, err := s.readSourceBody(w, r, tracking.MaxBodyBytes)
+	if err != nil {
+		s.refuseBody(w, src, err)
+		return
 	}
+	defer release()
+	req, err := tracking.Read(string(body), trackingTypes[r.URL.Path])
 	if err != nil {
 		s.refuseBody(w, src, err)
 		return

@@ -291,6 +291,9 @@ func hasProps(sch *schema.Schema, ev *schema.EventType, cols []change.Column) bo
 func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change, replaces bool) error {
 	latest := w.node.Clock(sch) + schema.MaxAheadOfClock.Milliseconds()
 	for _, p := range ch.Parts {
+		if change.NeedsOrder(p) {
+			return errors.New("a block holds the rows of a file, not messages")
+		}
 		switch p := p.(type) {
 		case *change.Upsert:
 			if slices.ContainsFunc(p.Cols, increments) {

@@ -27,6 +27,8 @@ const (
 	ledgerSaltName = "erasures-salt"
 	// erasuresAtOnce keeps the commands of a replay small, also with the longest ids.
 	erasuresAtOnce = 128
+	// lastingAtOnce is how many tombstones, or suppressed values, one command of a replay has.
+	lastingAtOnce = 4096
 	// erasuresPerImage is how many hashes fit into one command for a feed, with room to spare.
 	erasuresPerImage = 100_000
 )
@@ -36,22 +38,36 @@ func (bk *backupKeeper) addToBackups(ctx context.Context, more catalog.Backups) 
 	return err
 }
 
-// recordErasure enters contacts into the ledger, once their groups are rid of them, and has it written to the stores. A store that
-// cannot be reached does not fail the erasure.
-func (bk *backupKeeper) recordErasure(ctx context.Context, e erasure) error {
+// recordErasure enters contacts into the ledger, once their groups are rid of them. Each also gets an entry for its tombstone,
+// which a backup needs even if it is older than the contact.
+func (bk *backupKeeper) recordErasure(ctx context.Context, sch *schema.Schema, e erasure) error {
+	if e.replayed {
+		return nil
+	}
+	hasTombstones := bk.node.KnowsOrder() && !catalog.IsAnnex(sch.Name)
+	return bk.record(ctx, func(salt backup.Salt) (entries backup.Ledger) {
+		for _, id := range e.IDs {
+			entry := salt.NewErasure(uint32(sch.Base), id)
+			entries = append(entries, entry[:]...)
+			if hasTombstones {
+				entry = salt.NewTombstone(uint32(sch.Base), change.TombstoneKey(id), bk.node.Clock(sch))
+				entries = append(entries, entry[:]...)
+			}
+		}
+		return entries
+	})
+}
+
+// record adds entries to the ledger, if there is one, and has it written to the stores. A store that cannot be reached is no failure.
+func (bk *backupKeeper) record(ctx context.Context, entries func(backup.Salt) backup.Ledger) error {
 	if err := bk.node.SyncCatalog(ctx); err != nil {
 		return err
 	}
-	known := bk.node.cat.Backups()
-	if known.Salt == "" || e.replayed {
+	salt := backup.Salt(bk.node.cat.Backups().Salt)
+	if salt == "" {
 		return nil
 	}
-	var entries backup.Ledger
-	for _, id := range e.IDs {
-		entry := backup.Salt(known.Salt).NewErasure(uint32(e.Schema.Base), id)
-		entries = append(entries, entry[:]...)
-	}
-	if err := bk.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
+	if err := bk.addToBackups(ctx, catalog.Backups{Ledger: entries(salt)}); err != nil {
 		return err
 	}
 	return bk.carryErasures(ctx, carryTimeout, func(catalog.BackupStore) bool { return true })
@@ -67,10 +83,19 @@ func (rs *restorer) replayErasures(ctx context.Context, stored storedLedger) err
 		return fmt.Errorf("the contacts that were erased after the backup cannot be found, because the file %s is gone; restore it again", ledgerSaltName)
 	}
 	hashes := map[schema.BaseID][]backup.ContactHash{}
+	lasting := map[schema.BaseID][]backup.Erasure{}
 	for e := range later.All() {
-		hashes[schema.BaseID(e.Base())] = append(hashes[schema.BaseID(e.Base())], e.Contact())
+		base := schema.BaseID(e.Base())
+		if e.Kind() == backup.ErasedContact {
+			hashes[base] = append(hashes[base], e.Contact())
+		} else {
+			lasting[base] = append(lasting[base], e)
+		}
 	}
 	for _, sch := range n.cat.Bases() {
+		if err := rs.replayLasting(ctx, sch, salt, lasting[sch.Base]); err != nil {
+			return fmt.Errorf("repeat the tombstones and suppressions that base %s got after the backup: %w", n.cat.ShownName(sch), err)
+		}
 		if len(hashes[sch.Base]) == 0 {
 			continue
 		}
@@ -83,6 +108,48 @@ func (rs *restorer) replayErasures(ctx context.Context, stored storedLedger) err
 	}
 	for entries := range slices.Chunk(later, erasuresAtOnce*len(backup.Erasure{})) {
 		if err := n.backups.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replayLasting repeats the tombstones and the changes of suppressions among the entries of one base, in the order of their times.
+func (rs *restorer) replayLasting(ctx context.Context, sch *schema.Schema, salt backup.Salt, entries []backup.Erasure) error {
+	n := rs.node
+	if len(entries) > 0 && !n.KnowsOrder() { // the database had finished its upgrade since the backup
+		if err := n.finalize(ctx); err != nil {
+			return err
+		}
+	}
+	slices.SortStableFunc(entries, func(a, b backup.Erasure) int { return cmp.Compare(a.Time(), b.Time()) })
+	for some := range slices.Chunk(entries, lastingAtOnce) {
+		tombstones := &change.Tombstones{}
+		lastChange := map[backup.ContactHash]backup.EntryKind{}
+		for _, e := range some {
+			if e.Kind() == backup.Tombstone {
+				tombstones.Keys = append(tombstones.Keys, salt.TombstoneKey(e))
+				tombstones.Times = append(tombstones.Times, e.Time())
+			} else {
+				lastChange[e.Contact()] = e.Kind()
+			}
+		}
+		if _, err := n.Write(ctx, sch, &change.Change{Parts: []change.Part{tombstones}}, Batch{}); err != nil {
+			return err
+		}
+		if len(lastChange) == 0 {
+			continue
+		}
+		// A base that got its key after the backup got the salt.
+		suppressions := &catalog.SuppressionChange{Key: string(salt)}
+		for hash, kind := range lastChange {
+			if kind == backup.Suppressed {
+				suppressions.Add = append(suppressions.Add, hash[:]...)
+			} else {
+				suppressions.Lift = append(suppressions.Lift, hash[:]...)
+			}
+		}
+		if err := n.proposeSuppressions(ctx, sch, suppressions); err != nil {
 			return err
 		}
 	}

@@ -105,7 +105,9 @@ func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(bl
 		if err != nil {
 			return err
 		}
-		for i, p := range pieces {
+		for i := range pieces {
+			p, suppressed := w.n.withoutSuppressed(w.sch, pieces[i])
+			w.done[b].Rejected = append(w.done[b].Rejected, suppressed...)
 			from := len(w.buf)
 			w.buf = blocks[b].appendPayload(w.buf, w.sch.Base, p)
 			next := w.n.proposal(w.sch, p, w.buf[from:], blocks[b].Batch.part(i))

@@ -77,7 +77,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		}
 	}
 	// From here on a step that fails does not keep the others from erasing what they can.
-	unrecorded := cmp.Or(n.delivery.eraseFromGuards(ctx, sch, e.IDs, held), n.backups.recordErasure(ctx, e))
+	unrecorded := cmp.Or(n.delivery.eraseFromGuards(ctx, sch, e.IDs, held), n.backups.recordErasure(ctx, sch, e))
 	unpurged := forGroups(purged, func(_ int, id groupID) error {
 		_, err := purgeLogCall.ask(ctx, n, id, none{})
 		return err

@@ -24,6 +24,7 @@ func (n *Node) serveReads() {
 	knownInspection.serve(n)
 	scalarsInspection.serve(n)
 	hashesInspection.serve(n)
+	deletionsInspection.serve(n)
 	stayingInspection.serve(n)
 	statsInspection.serve(n)
 	sinceInspection.serve(n)

@@ -19,6 +19,15 @@ var knownInspection = inspection[[]string, []bool]{knownCall, func(_ context.Con
 
 // eachContact calls f for the index of each id that a contact of the fragment has, under the read latch of its shard.
 func (in inspected) eachContact(ids []string, f func(i int, view *storage.View, row uint32)) error {
+	return in.eachID(ids, func(i int, view *storage.View) {
+		if row, ok := view.Lookup([]byte(ids[i])); ok {
+			f(i, view, row)
+		}
+	})
+}
+
+// eachID calls f for the index of each id that belongs to a shard of the fragment, under the read latch of that shard.
+func (in inspected) eachID(ids []string, f func(i int, view *storage.View)) error {
 	var byGroup [schema.Groups][]int
 	for i, id := range ids {
 		home := groupOfContact([]byte(id), in.schema)
@@ -31,9 +40,7 @@ func (in inspected) eachContact(ids []string, f func(i int, view *storage.View, 
 		}
 		err := shard.Read(func(view *storage.View) error {
 			for _, i := range byGroup[g.id] {
-				if row, ok := view.Lookup([]byte(ids[i])); ok {
-					f(i, view, row)
-				}
+				f(i, view)
 			}
 			return nil
 		})

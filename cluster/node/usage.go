@@ -82,6 +82,8 @@ func (n *Node) usage(sch *schema.Schema, all shareStats) []Usage {
 		st.IDs += one.IDs
 		st.Index += one.Index
 		st.Live += one.Live
+		st.Order += one.Order
+		st.Watermarks += one.Watermarks
 		st.Dropped += one.Dropped
 		st.Pinned += one.Pinned
 		for _, a := range one.Attributes {
@@ -125,6 +127,12 @@ func (n *Node) usage(sch *schema.Schema, all shareStats) []Usage {
 			part = "list"
 		}
 		out = append(out, Usage{part, t.Name, held.Table(t.ID).Bytes()})
+	}
+	if st.Order > 0 {
+		out = append(out, Usage{"order", "write times and ids of messages", st.Order})
+	}
+	if st.Watermarks > 0 {
+		out = append(out, Usage{"order", "tombstones and write times of objects", st.Watermarks})
 	}
 	if st.Dropped > 0 {
 		out = append(out, Usage{"event", "(dropped)", st.Dropped})

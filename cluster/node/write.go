@@ -49,6 +49,9 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 
 // checkKnown refuses a change that a node of the release before could not apply.
 func (n *Node) checkKnown(ch *change.Change) error {
+	if slices.ContainsFunc(ch.Parts, change.NeedsOrder) {
+		return n.needVersion(catalog.VersionOfOrder)
+	}
 	for _, part := range ch.Parts {
 		if u, ok := part.(*change.Upsert); ok && u.OnlyNew {
 			return n.needVersion(catalog.VersionOfOnlyNew)
@@ -153,7 +156,10 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 			short = short || change.RowCount(part) < fsm.BulkRows
 		}
 		req.Commands = make([]replica.Proposal, len(pieces), len(pieces)+1)
-		for k, piece := range pieces {
+		for k := range pieces {
+			piece, suppressed := n.withoutSuppressed(sch, pieces[k])
+			pieces[k] = piece
+			total.Rejected = append(total.Rejected, suppressed...)
 			req.Commands[k] = n.proposal(sch, piece, fsm.EncodeData(nil, sch.Base, piece), batch.part(k))
 			req.Commands[k].NotBefore = notBefore
 		}
@@ -298,16 +304,15 @@ func (n *Node) proposal(sch *schema.Schema, ch *change.Change, payload []byte, p
 }
 
 // onlyFrees says whether a change only gives room back; such changes pass when the disk is nearly full.
-func onlyFrees(ch *change.Change) bool {
-	for _, p := range ch.Parts {
-		switch p := p.(type) {
-		case *change.Upsert, *change.Track:
-			return false
-		case *change.Objects:
-			if !p.Delete {
-				return false
-			}
-		}
+func onlyFrees(ch *change.Change) bool { return !slices.ContainsFunc(ch.Parts, addsData) }
+
+// addsData says whether a part stores values, and may create contacts.
+func addsData(p change.Part) bool {
+	switch p := p.(type) {
+	case *change.Upsert, *change.Track:
+		return true
+	case *change.Objects:
+		return !p.Delete
 	}
-	return true
+	return false
 }

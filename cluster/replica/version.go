@@ -26,7 +26,7 @@ var behaviours = []Behaviour{
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true},
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // sources, and triggers that produce to Kafka
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // rows that only create contacts, and compact texts in images
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // the order of messages, and marks of erased contacts
+	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // the order of messages, tombstones and suppressions
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.

@@ -25,18 +25,19 @@ import (
 
 // Sender is who sent a message.
 type Sender struct {
-	User    string // empty if it is not known
-	Visitor string // empty, or the id of a visitor; with a User the message links the two
-	Time    int64  // of the message, ms
+	User     string // empty if it is not known
+	Visitor  string // empty, or the id of a visitor; with a User the message links the two
+	Time     int64  // of the message, ms
+	Earliest int64  // as Row.Earliest
 }
 
 // alias is what the annex has of a visitor.
 type alias struct {
-	owner, former string
-	linked, seen  int64
+	owner, former         string
+	linked, seen, pending int64
 }
 
-var aliasAttrs = []schema.AttrID{catalog.AnnexOwner, catalog.AnnexFormer, catalog.AnnexLinked, catalog.AnnexSeen}
+var aliasAttrs = []schema.AttrID{catalog.AnnexOwner, catalog.AnnexFormer, catalog.AnnexLinked, catalog.AnnexSeen, catalog.AnnexPending}
 
 // Known says of each id whether the base of a source has such a contact.
 func (w *Writer) Known(ctx context.Context, src *catalog.Source, ids []string) ([]bool, error) {
@@ -53,6 +54,8 @@ type Identified struct {
 	Contacts []string
 	// Unsure are the visitors that may have to be merged once the messages are written.
 	Unsure []string
+	// linked are the visitors that have an owner, and whose merges may be unfinished.
+	linked []string
 }
 
 // visit is what one batch has of a visitor.
@@ -65,20 +68,31 @@ type visit struct {
 
 // Identify finds the contacts of messages, and writes the aliases that they bring. Settle must follow once the messages are written.
 func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Sender) (Identified, error) {
-	_, annex, err := w.bases(src)
+	base, annex, err := w.bases(src)
 	if err != nil {
 		return Identified{}, err
 	}
 	visitors, visits, visitOf := visitsOf(senders)
 	err = w.node.Scalars(ctx, annex, visitors, aliasAttrs, func(i int, v []node.Scalar) {
-		visits[i].alias = alias{owner: v[0].S, former: v[1].S, linked: v[2].I, seen: v[3].I}
+		visits[i].alias = alias{owner: v[0].S, former: v[1].S, linked: v[2].I, seen: v[3].I, pending: v[4].I}
 	})
+	if err != nil {
+		return Identified{}, err
+	}
+	void, err := w.voidLinks(ctx, base, senders, func(i int) *visit { return &visits[visitOf[i]] })
 	if err != nil {
 		return Identified{}, err
 	}
 	who, now, stored := Identified{Contacts: make([]string, len(senders))}, w.Now(), src.Options[optionAnonymous] != none
 	for i, s := range senders {
-		if who.Contacts[i] = s.User; s.Visitor != "" {
+		if s.Visitor != "" && !void[i] {
+			v := &visits[visitOf[i]]
+			v.first = cmp.Or(v.first, s.User)
+		}
+	}
+	for i, s := range senders {
+		who.Contacts[i] = s.User
+		if s.Visitor != "" && !void[i] {
 			who.Contacts[i] = visits[visitOf[i]].contactOf(s, now, stored)
 		}
 	}
@@ -89,6 +103,9 @@ func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Se
 		case v.relinked:
 			u.link(id, v, now)
 			who.Unsure = append(who.Unsure, id)
+			who.linked = append(who.linked, id)
+		case v.pending != 0:
+			who.linked = append(who.linked, id)
 		case v.owner == "" && v.anonymous && stored:
 			if who.Unsure = append(who.Unsure, id); now-v.seen >= renewal {
 				u.begin(id)
@@ -98,6 +115,30 @@ func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Se
 		}
 	}
 	return who, w.write(ctx, annex, &u, false)
+}
+
+// voidLinks returns the indexes of the senders whose links are from before their user's deletion. The alias of such a link would
+// name that user again, and its merge would bring the contact back.
+func (w *Writer) voidLinks(ctx context.Context, base *schema.Schema, senders []Sender, visitOf func(sender int) *visit) (map[int]bool, error) {
+	var links []int
+	var users []mention
+	for i, s := range senders {
+		if s.User != "" && s.Visitor != "" && s.User != visitOf(i).owner {
+			links = append(links, i)
+			users = append(users, mention{s.User, s.Earliest})
+		}
+	}
+	if len(links) == 0 {
+		return nil, nil
+	}
+	erased, err := w.erased(ctx, base, users)
+	void := map[int]bool{}
+	for k := range erased {
+		if erased[k] {
+			void[links[k]] = true
+		}
+	}
+	return void, err
 }
 
 // visitsOf returns the visitors among senders, each once and with its visit. visitOf has their index for each sender that has one.
@@ -119,7 +160,7 @@ func visitsOf(senders []Sender) (visitors []string, visits []visit, visitOf []in
 			visitors, visits = append(visitors, s.Visitor), append(visits, visit{})
 		}
 		visitOf[i] = k
-		visits[k].anonymous, visits[k].first = visits[k].anonymous || s.User == "", cmp.Or(visits[k].first, s.User)
+		visits[k].anonymous = visits[k].anonymous || s.User == ""
 	}
 	return visitors, visits, visitOf
 }

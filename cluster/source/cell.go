@@ -1,6 +1,7 @@
 package source
 
 import (
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -23,10 +24,21 @@ const (
 	CellSet
 )
 
+// Hint is what a protocol knows of a name, whatever its first value looks like.
+type Hint uint8
+
+// The hints, which are bits.
+const (
+	HoldsText   Hint = 1 << iota // a new name is a TEXT
+	HoldsNumber                  // a text that is a number makes a new name numeric
+	FixedName                    // it is one of a few that the protocol has, and takes nothing of a source's budget
+)
+
 // Cell is a value under the name of its attribute or property.
 type Cell struct {
 	Name string
 	Kind CellKind
+	Hint Hint
 	Text string   // UTF-8: a text, true or false, or a number as JSON has it
 	Set  []string // UTF-8
 
@@ -41,11 +53,13 @@ const exactDigits = 15
 
 // widens returns the type that a new name gets for earlier values of a type, and this one. The first value decides the family.
 func (c *Cell) widens(seen schema.Type) schema.Type {
-	switch {
-	case c.Kind == CellNumber && (seen.Kind == schema.KindNull || seen.Numeric()):
-		return schema.Widen(seen, numberType(c.Text))
-	case c.Kind == CellText && seen.Numeric() && !c.moreThanNumber():
-		return widened(seen, numberType(c.Text))
+	switch isNew := seen.Kind == schema.KindNull; {
+	case isNew && c.Hint&HoldsText != 0 && (c.Kind == CellNumber || c.Kind == CellText && c.Text != ""):
+		return textType
+	case isNew && (c.Kind == CellNumber || c.Hint&HoldsNumber != 0 && c.isNumber()):
+		return numberType(c.Text)
+	case seen.Numeric() && c.isNumber():
+		return schema.Widen(seen, roundedType(c.Text))
 	case c.Kind == CellText && (seen.Kind == schema.KindNull || seen.Kind == schema.KindDate) && c.Text != "":
 		if t := textOrTime(c.Text); seen.Kind == schema.KindNull || t.Kind == schema.KindTimestamp {
 			return t
@@ -64,10 +78,33 @@ var plainNumber = regexp.MustCompile(`^(-?(0|[1-9][0-9]*)(\.[0-9]+)?)?$`)
 // moreThanNumber says whether the cell is a text that no number stands for, such as a postcode "01234" or a telephone's "+47".
 func (c *Cell) moreThanNumber() bool { return c.Kind == CellText && !plainNumber.MatchString(c.Text) }
 
-// widened returns the type that a stored name gets for values of a type. It stays exact, and stays a number or a time.
+// isNumber says whether the cell is a number, or a text that is nothing but one.
+func (c *Cell) isNumber() bool {
+	return c.Kind == CellNumber || c.Kind == CellText && c.Text != "" && !c.moreThanNumber()
+}
+
+// roundedType returns the type of a number that may be rounded to the most decimals that a source gives. So a computed amount such as
+// 19.99 / 1.19 makes no FLOAT of exact amounts. Only a number that is too large for them does.
+func roundedType(number string) schema.Type {
+	t := numberType(number)
+	if t.Kind != schema.KindFloat {
+		return t
+	}
+	f, err := strconv.ParseFloat(number, 64)
+	if err != nil {
+		return t
+	}
+	for _, scale := range slices.Backward(scales[:]) {
+		if rounded := numberType(strconv.FormatFloat(f, 'f', int(scale), 64)); rounded.Kind != schema.KindFloat {
+			return rounded
+		}
+	}
+	return t
+}
+
+// widened returns the type that a stored name gets for values of a type. It stays a number or a time.
 func widened(have, seen schema.Type) schema.Type {
-	exact := func(t schema.Type) bool { return t.Kind == schema.KindInt || t.Kind == schema.KindDecimal }
-	if exact(have) && exact(seen) || have.Kind == schema.KindDate && seen.Kind == schema.KindTimestamp {
+	if have.Numeric() && seen.Numeric() || have.Kind == schema.KindDate && seen.Kind == schema.KindTimestamp {
 		return schema.Widen(have, seen)
 	}
 	return have
@@ -122,6 +159,30 @@ func textOrTime(text string) schema.Type {
 		return schema.Type{Kind: schema.KindDate}
 	}
 	return instantType
+}
+
+// nearest returns the value of an INT or a DECIMAL that is nearest to a number with more decimals; halves go away from zero.
+func (c *Cell) nearest(t schema.Type) (v schema.Value, ok bool) {
+	if t.Kind != schema.KindInt && t.Kind != schema.KindDecimal || !c.isNumber() {
+		return v, false
+	}
+	whole, decimals, _ := strings.Cut(meant(c.Text), ".")
+	if len(decimals) <= int(t.Scale) || strings.ContainsAny(decimals, "eE") {
+		return v, false
+	}
+	truncated, err := scalar.ParseFixed(strings.TrimSuffix(whole+"."+decimals[:t.Scale], "."), t.Scale)
+	if err != nil || truncated == math.MaxInt64 || truncated == math.MinInt64 {
+		return v, false
+	}
+	v = schema.Value{Kind: t.Kind, Scale: t.Scale, I: truncated}
+	switch {
+	case decimals[t.Scale] < '5':
+	case strings.HasPrefix(whole, "-"):
+		v.I--
+	default:
+		v.I++
+	}
+	return v, true
 }
 
 // as returns the cell as a value of a type, and whether it is one. The empty text is null in every type but TEXT.

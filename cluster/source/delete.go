@@ -1,7 +1,9 @@
 package source
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -60,6 +62,9 @@ func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block
 	var part change.Part
 	if ev, isObject := m.sch.Event(src.Target); isObject {
 		part, err = m.deleteObjects(ctx, ev, rows)
+		if part != nil {
+			m.describeObjectDeletion(src, part)
+		}
 	} else {
 		part, err = m.deleteContacts(ctx, rows)
 	}
@@ -119,25 +124,37 @@ func (m *mapping) deleteContacts(ctx context.Context, rows []row) (change.Part, 
 	if err != nil {
 		return nil, err
 	}
+	deletedAt := map[string]int64{}
 	for i, id := range ids {
 		if id == "" {
 			m.reject(rows[i], "a row was deleted, and the mapping finds no contact in its key")
+		} else {
+			deletedAt[id] = max(deletedAt[id], cmp.Or(rows[i].time, Untimed))
 		}
 	}
-	ids = slices.DeleteFunc(ids, func(id string) bool { return id == "" })
-	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	ids = slices.Sorted(maps.Keys(deletedAt))
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	if OnDelete(&m.src.SourceDefinition) == OnDeleteClear {
-		return m.clearing(ids)
+	times := make([]int64, len(ids))
+	for i, id := range ids {
+		times[i] = deletedAt[id]
 	}
-	_, err = m.Forget(ctx, m.sch, ids)
-	return deletion(ids...), err
+	if OnDelete(&m.src.SourceDefinition) == OnDeleteClear {
+		return m.clearing(ids, times)
+	}
+	part := deletion(ids...)
+	part.Tombstone = m.node.TombstoneOf(m.sch, false)
+	if part.Tombstone != change.NoTombstone {
+		part.Times = times // the reader may be behind, and the rows that follow are older than this write
+	}
+	_, err = m.Forget(ctx, m.sch, ids, part.Tombstone)
+	return part, err
 }
 
-// clearing returns the part that makes null of each attribute which a row with all columns of the table would set.
-func (m *mapping) clearing(ids []string) (change.Part, error) {
+// clearing returns the part that makes null of each attribute which a row with all columns of the table would set. times are those
+// of the deletions.
+func (m *mapping) clearing(ids []string, times []int64) (change.Part, error) {
 	keys := slices.Compact(slices.Sorted(slices.Values(slices.Concat(keysOf(m.spec.stmt), m.block.Columns))))
 	columns := make([]bind.Column, len(keys))
 	for i, key := range keys {
@@ -156,7 +173,9 @@ func (m *mapping) clearing(ids []string) (change.Part, error) {
 			}
 		}
 	}
-	return &change.Upsert{Existing: true, IDs: cleared.ids, Cols: cleared.rows.Columns()}, nil
+	part := &change.Upsert{Existing: true, IDs: cleared.ids, Cols: cleared.rows.Columns()}
+	m.describe(m.src, part, change.Messages{Times: times})
+	return part, nil
 }
 
 // MergeRecords follows a changed primary key: the block has the records of the old key and of the new one. It can be repeated until

@@ -21,8 +21,8 @@ type Forgotten struct {
 }
 
 // Forget removes what sources keep of contacts: their aliases and their parked messages. It comes before the contacts are deleted,
-// since after that an unfinished merge would bring them back.
-func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string) (f Forgotten, err error) {
+// since after that an unfinished merge would bring them back. Their visitors leave tombstones of the kind that they will.
+func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, tombstone change.Tombstone) (f Forgotten, err error) {
 	if f.annex = w.node.Catalog().Annex(sch.Base); f.annex == nil {
 		return f, nil
 	}
@@ -44,7 +44,9 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string) (
 		}
 		// The aliases go last: a call that is repeated finds the visitors by them.
 		if len(visitors) > 0 {
-			if _, err := w.apply(ctx, sch, deletion(visitors...)); err != nil {
+			part := deletion(visitors...)
+			part.Tombstone = tombstone
+			if _, err := w.apply(ctx, sch, part); err != nil {
 				return f, err
 			}
 		}

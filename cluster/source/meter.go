@@ -3,6 +3,7 @@ package source
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,7 +19,10 @@ import (
 type Counts struct {
 	Received   uint64 // messages or records that were taken
 	Stored     uint64 // events, objects and changes of contacts that they became
-	Duplicates uint64 // events that their contact had
+	Duplicates uint64 // events that their contact had, and messages that it remembers
+	Outdated   uint64 // messages that left a value as a later write had made it
+	Erased     uint64 // rows that were dropped because their contact was deleted later
+	Suppressed uint64 // rows with an id or a value that is suppressed
 	Parked     uint64 // messages that were parked, whole or for one of their values
 	Lost       uint64 // messages that would have been parked, had there been room
 	Refused    uint64 // requests that their senders will not repeat
@@ -43,6 +47,9 @@ func (c *Counts) add(o Counts) {
 	c.Parked, c.Lost, c.Refused, c.Failures = c.Parked+o.Parked, c.Lost+o.Lost, c.Refused+o.Refused, c.Failures+o.Failures
 	c.Skipped += o.Skipped
 	c.Deleted += o.Deleted
+	c.Outdated += o.Outdated
+	c.Erased += o.Erased
+	c.Suppressed += o.Suppressed
 	c.Rounded += o.Rounded
 	c.PerSecond, c.Lag = c.PerSecond+o.PerSecond, c.Lag+o.Lag
 	c.LastAt, c.Behind = max(c.LastAt, o.LastAt), max(c.Behind, o.Behind)
@@ -107,6 +114,9 @@ func (m *Meter) Fail(err error) { m.note(err, &m.counts.Failures, 1) }
 // Refuse counts a request that its sender will not repeat.
 func (m *Meter) Refuse(err error) { m.note(err, &m.counts.Refused, 1) }
 
+// warn shows something that makes no request fail, but that somebody should mend.
+func (m *Meter) warn(err error) { m.note(err, new(uint64), 0) }
+
 func (m *Meter) note(err error, count *uint64, n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -127,14 +137,31 @@ func (m *Meter) SetLag(records, oldest int64) {
 // wrote counts a write. Its result does not tell the contacts that rows of attributes made from those that events did.
 func (m *Meter) wrote(parts []change.Part, done node.Written, whole bool) {
 	stored := done.Events + done.Objects
-	for _, p := range parts {
-		if u, ok := p.(*change.Upsert); ok && whole && done.Repeated == 0 {
-			stored += uint64(u.IDs.Len())
-		}
+	if whole && done.Repeated == 0 && slices.ContainsFunc(parts, isUpsert) {
+		rows := uint64(change.RowCount(&change.Change{Parts: slices.DeleteFunc(slices.Clone(parts), isDeletion)}))
+		stored = rows - min(rows, done.Duplicates+done.Outdated+done.Erased+uint64(len(done.Rejected)))
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.counts.Stored, m.counts.Duplicates = m.counts.Stored+stored, m.counts.Duplicates+done.Duplicates
+	m.counts.Stored += stored
+	m.counts.Duplicates += done.Duplicates
+	m.counts.Outdated += done.Outdated
+	m.counts.Erased += done.Erased
+	for _, r := range done.Rejected {
+		if r.Suppressed {
+			m.counts.Suppressed++
+		}
+	}
+}
+
+func isUpsert(p change.Part) bool {
+	_, is := p.(*change.Upsert)
+	return is
+}
+
+func isDeletion(p change.Part) bool {
+	objects, isObjects := p.(*change.Objects)
+	return change.MessagesOf(p) == nil || isObjects && objects.Delete
 }
 
 func (m *Meter) parked(n uint64, bytes int64) {

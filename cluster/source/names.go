@@ -92,6 +92,7 @@ func (w *Writer) claimAll(ctx context.Context, src *catalog.Source, sch *schema.
 	}
 	within := w.withinBudget(src, wanted)
 	if i := slices.IndexFunc(wanted, func(n catalog.SchemaName) bool { return !within[n] }); i >= 0 {
+		w.Meter(src).warn(overBudget(wanted[i]))
 		return overBudget(wanted[i])
 	}
 	claimed, err := w.claim(ctx, src, sch, wanted)

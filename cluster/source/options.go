@@ -69,7 +69,7 @@ var dialectOptions = []string{"timezone", "dates", "decimal", "sets", "ids"}
 
 // recordOptions are the options of all sources with a target.
 var recordOptions = slices.Concat(
-	[]string{OptionEnvelope, optionEach, ast.SettingTime, optionNull}, dialectOptions, []string{optionAttributes, optionProperties, optionParked})
+	[]string{OptionEnvelope, optionEach, ast.SettingTime, optionNull}, dialectOptions, []string{optionAttributes, optionProperties, optionParked, optionOrder})
 
 var registryOptions = []string{broker.OptionRegistry, broker.OptionRegistryCA, broker.OptionRegistryUser, broker.OptionRegistryPassword}
 
@@ -78,7 +78,7 @@ var secretOptions = []string{optionPassword, optionSecret, broker.OptionRegistry
 
 // optionsOf has the names of the options of each kind.
 var optionsOf = map[catalog.SourceKind][]string{
-	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties, optionParked},
+	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties, optionParked, optionOrder},
 	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate, optionPreset, optionContactKey, optionSignature, optionSecret}),
 	catalog.Kafka:    slices.Concat(recordOptions, []string{OptionBegin, optionOnDelete, optionOnKeyChange}, ast.BrokerOptions, registryOptions),
 }
@@ -221,6 +221,8 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (takes string) {
 	case optionAnonymous:
 		d, err := calendar.ParseDuration(s.Values[0])
 		return unless(s.Values[0] == none || err == nil && d.Months == 0 && d.MS >= 1000, "how long a silent visitor is kept, like 30d, or none to store no visitors")
+	case optionOrder:
+		return unless(s.Values[0] == orderByTime || s.Values[0] == orderByArrival, "time, or arrival to let each message overwrite")
 	case optionRate:
 		return upTo(1, maxRate)
 	case optionParked:

@@ -26,6 +26,8 @@ type Parked struct {
 	// Key tells it from the contact's other parked messages, so that one that is sent again is parked once. Empty: its text does.
 	Key string
 	At  int64 // when it was parked, ms; only ShowParked sets it
+	// Earliest is when it was made at the earliest, ms; 0 if that is not known. One from before its contact's deletion is not parked.
+	Earliest int64
 }
 
 // Limits of parked messages. Longer texts are cut.
@@ -47,7 +49,11 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 	if len(parked) == 0 {
 		return nil
 	}
-	_, annex, err := w.bases(src)
+	base, annex, err := w.bases(src)
+	if err != nil {
+		return err
+	}
+	parked, err = w.notErased(ctx, base, parked)
 	if err != nil {
 		return err
 	}
@@ -85,6 +91,21 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 	done, err := w.apply(ctx, annex, part)
 	meter.parked(done.Events, total)
 	return err
+}
+
+// notErased leaves out the messages that would bring back what an erasure has removed.
+func (w *Writer) notErased(ctx context.Context, base *schema.Schema, parked []Parked) (kept []Parked, _ error) {
+	mentions := make([]mention, len(parked))
+	for i, p := range parked {
+		mentions[i] = mention{p.Contact, p.Earliest}
+	}
+	erased, err := w.erased(ctx, base, mentions)
+	for i := range erased {
+		if !erased[i] {
+			kept = append(kept, parked[i])
+		}
+	}
+	return kept, err
 }
 
 // parkedPlace is the contact and the event id that a parked message has in an annex.
@@ -160,10 +181,13 @@ func (m *Meter) outdateParkedBytes() {
 	m.parkedAt = 0
 }
 
+// cutMark ends a text that was cut.
+const cutMark = "…"
+
 // cut returns a text as UTF-8 of about so many bytes.
 func cut(text string, most int) string {
 	if len(text) > most {
-		text = text[:most] + "…"
+		text = text[:most] + cutMark
 	}
 	return strings.ToValidUTF8(text, "\uFFFD")
 }
@@ -199,11 +223,16 @@ func (w *Writer) DropParked(ctx context.Context, src *catalog.Source) (uint64, e
 	if err != nil {
 		return 0, err
 	}
-	stmt, err := parse.Statement("DELETE FROM parked WHERE source = $1")
+	return w.dropParked(ctx, src, annex, "source = $1", []schema.Value{intValue(src.ID)})
+}
+
+// dropParked removes those that fit a condition.
+func (w *Writer) dropParked(ctx context.Context, src *catalog.Source, annex *schema.Schema, where string, values []schema.Value) (uint64, error) {
+	stmt, err := parse.Statement("DELETE FROM parked WHERE " + where)
 	if err != nil {
 		return 0, err
 	}
-	q, err := write.DeleteEvents(stmt.(*ast.DeleteEvents), annex, w.options(annex, intValue(src.ID)))
+	q, err := write.DeleteEvents(stmt.(*ast.DeleteEvents), annex, w.options(annex, values...))
 	if err != nil {
 		return 0, err
 	}

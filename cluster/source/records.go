@@ -39,6 +39,8 @@ type Block struct {
 	// Ready, unless nil, is called when the records are mapped and nothing is written yet. Its error ends the write. cuts is 0 if
 	// each group takes its rows in one command, and else a digest of which records are in which command.
 	Ready func(cuts uint64) error
+	// Resending is nil unless the records are parked ones.
+	Resending *Resending
 }
 
 // WriteRecords takes records through the mapping of a source, as COPY would. Those that do not fit are parked, and the others are
@@ -123,6 +125,7 @@ func (m *mapping) count() {
 func (m *mapping) write(ctx context.Context) error {
 	var parts []change.Part
 	for _, p := range m.parts {
+		m.describe(m.src, p.Part, m.messagesOf(p))
 		parts = append(parts, p.Part)
 	}
 	moved, err := m.leaveFormerOwners(ctx)
@@ -130,6 +133,7 @@ func (m *mapping) write(ctx context.Context) error {
 		return err
 	}
 	if moved != nil {
+		m.describeObjectDeletion(m.src, moved)
 		parts = append(parts, moved)
 	}
 	if m.block.Ready != nil {
@@ -141,7 +145,7 @@ func (m *mapping) write(ctx context.Context) error {
 			return err
 		}
 	}
-	return m.deliver(ctx, m.src, delivery{m.sch, parts, m.parked, m.block.As})
+	return m.deliver(ctx, m.src, delivery{m.sch, parts, m.parked, m.block.As, m.block.Resending})
 }
 
 func (m *mapping) cuts(parts []change.Part) (uint64, error) {
@@ -431,7 +435,7 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 		if i > 0 && contacts[i] == contacts[i-1] && m.cameTogether(r.row, rows[i-1]) {
 			continue
 		}
-		p := Parked{Contact: contacts[i], Reason: r.reason, Message: r.alone(m.block.Records[r.record])}
+		p := Parked{Contact: contacts[i], Reason: r.reason, Message: r.alone(m.block.Records[r.record]), Earliest: r.time}
 		if m.block.Sent != nil {
 			p.Message = string(m.block.Sent[r.record])
 		}

@@ -6,9 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/phrase"
@@ -19,11 +23,15 @@ import (
 
 // Row is an event, or attributes of a contact, from a source that has no mapping. Unlike a record it loses only the values that do not fit.
 type Row struct {
-	Contact string
-	Target  string // the event type, or bind.ContactsTable
-	Time    int64  // of an event, ms; from 1970 to schema.MaxAheadOfClock after now
-	ID      uint64 // the hash of an event's id
-	Cells   []Cell // each name once
+	Contact  string
+	Target   string // the event type, or bind.ContactsTable
+	Time     int64  // of its message, ms; from 1970 to its arrival
+	Earliest int64  // when that was made at the earliest, whatever the sender's clock was, ms; or Untimed
+	ID       uint64 // the hash of an event's id; of attributes that of their message's, or 0
+	// Element counts the events that the elements of an event's arrays become, from 1 in each array; 0 in other rows. Such a row
+	// follows that of its event.
+	Element int
+	Cells   []Cell // of two with one name the later counts
 	Message int    // the index of its message
 }
 
@@ -33,6 +41,8 @@ type Messages struct {
 	Reasons map[int]string // why some are parked, whether or not their rows fit
 	// Parked returns a message as it is parked, but for the reason. It is asked only for those that are.
 	Parked func(message int) Parked
+	// Resending is nil unless the messages are parked ones. Their events then take the place of those that lack a value.
+	Resending *Resending
 }
 
 // WriteRows stores rows, and parks the messages that have a reason or get one. They are durable when it returns. After an error
@@ -42,26 +52,37 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 	if err != nil {
 		return err
 	}
-	p := &placing{Writer: w, src: src, sch: sch, tables: tablesOf(sch, m.Rows), refused: map[catalog.SchemaName]string{}, reasons: map[int]string{}}
+	p := &placing{Writer: w, src: src, sch: sch, tables: tablesOf(sch, m.Rows), refused: map[catalog.SchemaName]string{}, reasons: map[int]string{}, resent: m.Resending != nil}
 	for _, t := range p.tables {
 		if err := p.makeRoom(ctx, t); err != nil {
 			return err
 		}
 	}
-	d := delivery{under: p.sch}
+	d := delivery{under: p.sch, resending: m.Resending}
 	if p.zone, err = calendar.OfBase(p.sch.ZoneName()); err != nil {
 		return err
 	}
 	maps.Copy(p.reasons, m.Reasons)
 	for _, t := range p.tables {
+		for name, f := range t.fields {
+			f.id, f.typ, f.inferred = lookUp(p.sch, t.target, name)
+		}
+	}
+	p.identifyEvents(m.Rows)
+	for _, t := range p.tables {
 		d.parts = append(d.parts, p.parts(t)...)
 	}
+	p.parkNoSuppressed()
 	for _, i := range slices.Sorted(maps.Keys(p.reasons)) {
 		parked := m.Parked(i)
 		parked.Reason = p.reasons[i]
 		d.parked = append(d.parked, parked)
 	}
-	return w.deliver(ctx, src, d)
+	if err := w.deliver(ctx, src, d); err != nil {
+		return err
+	}
+	w.Meter(src).add(Counts{Rounded: p.roundings})
+	return nil
 }
 
 // table is the rows of one target.
@@ -79,6 +100,7 @@ type field struct {
 	id       uint32      // 0 if the schema lacks it
 	typ      schema.Type
 	inferred bool
+	fixed    bool // it has the hint FixedName
 	last     *Row // the first row of the last part that has it
 }
 
@@ -106,6 +128,7 @@ func tablesOf(sch *schema.Schema, rows []Row) []*table {
 				next = widened(f.seen, next)
 			}
 			f.seen, c.field = next, f
+			f.fixed = f.fixed || c.Hint&FixedName != 0
 		}
 	}
 	return all
@@ -114,12 +137,14 @@ func tablesOf(sch *schema.Schema, rows []Row) []*table {
 // placing finds the rows of one call their places in the schema.
 type placing struct {
 	*Writer
-	src     *catalog.Source
-	sch     *schema.Schema
-	zone    *calendar.Zone
-	tables  []*table
-	refused map[catalog.SchemaName]string // why the schema lacks a name
-	reasons map[int]string                // why a message is parked
+	src       *catalog.Source
+	sch       *schema.Schema
+	zone      *calendar.Zone
+	tables    []*table
+	refused   map[catalog.SchemaName]string // why the schema lacks a name
+	reasons   map[int]string                // why a message is parked
+	resent    bool
+	roundings uint64
 }
 
 // makeRoom gives the schema the names and the wider types that a table asks for, as far as the source may.
@@ -165,11 +190,11 @@ func (p *placing) add(ctx context.Context, t *table, lacking []catalog.SchemaNam
 		p.refused[n] = "" // over the budget, unless it is refused for another reason or made
 	}
 	lacking = p.allowed(t, lacking)
-	claimed, err := p.claim(ctx, p.src, p.sch, lacking)
+	claimed, err := p.claim(ctx, p.src, p.sch, t.budgeted(lacking))
 	if err != nil {
 		return err
 	}
-	lacking = slices.DeleteFunc(lacking, func(n catalog.SchemaName) bool { return !slices.Contains(claimed, n) })
+	lacking = slices.DeleteFunc(lacking, func(n catalog.SchemaName) bool { return !t.isFixed(n) && !slices.Contains(claimed, n) })
 	if own := catalog.NameIn(t.target, ""); len(lacking) == 0 || own.Event != "" && !own.In(p.sch) && lacking[0] != own {
 		return nil
 	}
@@ -189,9 +214,9 @@ func (p *placing) add(ctx context.Context, t *table, lacking []catalog.SchemaNam
 // allowed returns the names that the base would make. It tries no more of them than the budget has room for, since each try copies
 // the schema.
 func (p *placing) allowed(t *table, lacking []catalog.SchemaName) []catalog.SchemaName {
-	within := p.withinBudget(p.src, lacking)
+	within := p.withinBudget(p.src, t.budgeted(lacking))
 	return slices.DeleteFunc(lacking, func(n catalog.SchemaName) bool {
-		if !within[n] && p.sch.Options.Mode == schema.Open {
+		if !within[n] && !t.isFixed(n) && p.sch.Options.Mode == schema.Open {
 			return true
 		}
 		_, err := write.Fit(p.sch, t.target, t.fieldsOf(n))
@@ -202,6 +227,13 @@ func (p *placing) allowed(t *table, lacking []catalog.SchemaName) []catalog.Sche
 		}
 		return p.refused[n] != ""
 	})
+}
+
+func (t *table) isFixed(n catalog.SchemaName) bool { return n.Field != "" && t.fields[n.Field].fixed }
+
+// budgeted returns those of some names that count for the budget of a source.
+func (t *table) budgeted(names []catalog.SchemaName) []catalog.SchemaName {
+	return slices.DeleteFunc(slices.Clone(names), t.isFixed)
 }
 
 func (t *table) fieldsOf(names ...catalog.SchemaName) (fields []write.Field) {
@@ -280,9 +312,6 @@ func (p *placing) parts(t *table) (parts []change.Part) {
 		}
 		return nil
 	}
-	for name, f := range t.fields {
-		f.id, f.typ, f.inferred = lookUp(p.sch, t.target, name)
-	}
 	for rest := t.rows; len(rest) > 0; {
 		n := dense(rest)
 		parts, rest = append(parts, p.part(ev, rest[:n])), rest[n:]
@@ -317,39 +346,79 @@ func dense(rows []*Row) int {
 func (p *placing) part(ev *schema.EventType, rows []*Row) change.Part {
 	var ids change.Strings
 	var values change.Rows
-	for _, r := range rows {
+	times, earliest, hashes := make([]int64, len(rows)), make([]int64, len(rows)), make([]uint64, len(rows))
+	for i, r := range rows {
 		ids.AppendString(r.Contact)
 		values.Begin()
-		p.put(&values, r)
+		times[i] = r.Time
+		if ev == nil && r.Earliest == Untimed {
+			times[i] = Untimed
+		}
+		earliest[i] = r.Earliest
+		hashes[i] = p.put(&values, r)
 	}
 	if ev == nil {
-		return &change.Upsert{IDs: ids, Cols: values.Columns()}
+		part := &change.Upsert{IDs: ids, Cols: values.Columns()}
+		p.describe(p.src, part, change.Messages{Times: times, Earliest: earliest, IDs: hashes})
+		return part
 	}
-	part := &change.Track{Event: ev.ID, IDs: ids, Props: values.Columns(), Times: make([]int64, len(rows)), EventIDs: make([]uint64, len(rows))}
-	for i, r := range rows {
-		part.Times[i], part.EventIDs[i] = r.Time, r.ID
-	}
-	if ev.IDProp != 0 {
-		keyedByProperty(part, ev)
-	}
+	part := &change.Track{Event: ev.ID, IDs: ids, Props: values.Columns(), Times: times, EventIDs: hashes}
+	p.describe(p.src, part, change.Messages{Earliest: earliest, Resent: p.resent})
 	return part
 }
 
-// keyedByProperty gives the events that have the property of their type's ID the id that every other write would give them.
-func keyedByProperty(part *change.Track, ev *schema.EventType) {
-	for k := range part.Props {
-		if c := &part.Props[k]; c.ID == uint32(ev.IDProp) {
-			for i := range part.EventIDs {
-				if v := c.Stored(i); !v.Null() {
-					part.EventIDs[i] = idOf(v)
-				}
-			}
+// identifyEvents gives the events that have the property of their type's ID the id that every other write would give them. The ids
+// of their elements then follow from that one, so that elements are duplicates whenever their event is.
+func (p *placing) identifyEvents(rows []Row) {
+	idProps := map[string]uint32{}
+	for _, t := range p.tables {
+		if ev, ok := p.sch.Event(t.target); ok && ev.IDProp != 0 {
+			idProps[t.target] = uint32(ev.IDProp)
+		}
+	}
+	if len(idProps) == 0 {
+		return
+	}
+	parent := uint64(0) // the id of the last event that is no element, if a property has given it
+	for i := range rows {
+		r := &rows[i]
+		own := p.idByProperty(r, idProps[r.Target])
+		switch {
+		case own != 0:
+			r.ID = own
+		case r.Element > 0 && parent != 0:
+			r.ID = scalar.HashKey(strconv.FormatUint(parent, 16) + "/" + strconv.Itoa(r.Element))
+		}
+		if r.Element == 0 {
+			parent = own
 		}
 	}
 }
 
-// put adds the values of a row that fit.
-func (p *placing) put(values *change.Rows, r *Row) {
+// idByProperty returns the hash of the id that a property gives an event, or 0.
+func (p *placing) idByProperty(r *Row, prop uint32) (id uint64) {
+	for k := range r.Cells {
+		if c := &r.Cells[k]; prop != 0 && c.field.id == prop {
+			if v, fits := p.exactValue(c); fits && !v.Null() {
+				id = idOf(v)
+			}
+		}
+	}
+	return id
+}
+
+// exactValue returns a cell as a value of its field, if it is one as it stands.
+func (p *placing) exactValue(c *Cell) (v schema.Value, fits bool) {
+	f := c.field
+	v, fits = c.as(f.typ, p.zone)
+	return v, fits && (!f.inferred || !f.typ.Numeric() || !c.moreThanNumber()) // nobody has said that it is a number
+}
+
+// put adds the values of a row that fit, and returns the id by which a repetition of the row is known. That of attributes covers the
+// values too: a message that brings one which was left out before is no repetition, and neither is another one under its id.
+func (p *placing) put(values *change.Rows, r *Row) (id uint64) {
+	id = r.ID
+	ofContact := r.Target == bind.ContactsTable
 	for k := range r.Cells {
 		c := &r.Cells[k]
 		f := c.field
@@ -359,24 +428,48 @@ func (p *placing) put(values *change.Rows, r *Row) {
 			}
 			continue
 		}
-		v, fits := c.as(f.typ, p.zone)
-		fits = fits && (!f.inferred || !f.typ.Numeric() || !c.moreThanNumber()) // nobody has said that it is a number
+		v, fits := p.exactValue(c)
+		if !fits {
+			v, fits = c.nearest(f.typ)
+			if fits {
+				p.roundings++
+			}
+		}
 		switch {
-		case !fits && r.Target == bind.ContactsTable && f.id == uint32(schema.AttrCreatedAt):
+		case !fits && ofContact && f.id == uint32(schema.AttrCreatedAt):
 			p.note(r, func() string { return "the value of created_at is left out, because it is no instant of ISO 8601" })
 		case !fits:
 			p.note(r, func() string {
 				return fmt.Sprintf("the value of %s is left out, because it is no %s; %s gives it another type",
 					phrase.Name(c.Name), f.typ, write.Retype(p.sch, r.Target, c.Name, schema.Widen(f.typ, c.widens(schema.Type{}))))
 			})
-		case !v.Null() || r.Target == bind.ContactsTable && f.id != uint32(schema.AttrCreatedAt):
+		case !v.Null() || ofContact && f.id != uint32(schema.AttrCreatedAt):
 			values.Put(f.id, f.typ, change.OpSet, v)
+			if ofContact && r.ID != 0 && !v.Null() { // a sum, since the order of keys may differ
+				id += xxh3.HashStringSeed(c.Text, xxh3.HashString(c.Name))
+			}
+		}
+	}
+	return id
+}
+
+// parkNoSuppressed keeps the messages from being parked that have a suppressed value among their traits.
+func (p *placing) parkNoSuppressed() {
+	suppressions := p.node.Catalog().Suppressions(p.sch.Base)
+	if len(p.reasons) == 0 || suppressions.Len() == 0 {
+		return
+	}
+	for _, r := range p.tables[0].rows { // those of attributes
+		isSuppressed := func(c Cell) bool { return c.Kind == CellText && suppressions.Has(c.Name, []byte(c.Text)) }
+		if p.reasons[r.Message] != "" && slices.ContainsFunc(r.Cells, isSuppressed) {
+			delete(p.reasons, r.Message)
 		}
 	}
 }
 
 func (p *placing) whyLacking(n catalog.SchemaName) string {
 	if p.refused[n] == "" {
+		p.Meter(p.src).warn(overBudget(n))
 		return misfit(overBudget(n))
 	}
 	return p.refused[n]

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -27,7 +28,15 @@ const (
 )
 
 // Upkeep runs Tend whenever this node leads the catalog and a base has an annex, until ctx ends.
+// On every node it finishes the requests that wait for merges.
 func (w *Writer) Upkeep(ctx context.Context) {
+	var finishing sync.WaitGroup
+	defer finishing.Wait()
+	finishing.Go(func() {
+		for w.awaitAnnex(ctx); wait.For(ctx, upkeepEvery) == nil; w.awaitAnnex(ctx) {
+			_ = w.finishRequests(ctx) // the catalog's leader logs merges that fail
+		}
+	})
 	w.node.WhileLeadingCatalog(ctx, func(ctx context.Context) {
 		var last string
 		for w.awaitAnnex(ctx); wait.For(ctx, upkeepEvery) == nil; w.awaitAnnex(ctx) {
@@ -66,7 +75,7 @@ func (w *Writer) Tend(ctx context.Context) (err error) {
 		}
 		if base := cat.BaseByID(catalog.AnnexOf(annex.Name)); base != nil {
 			ctx, cancel := context.WithTimeout(ctx, upkeepWithin)
-			failed := errors.Join(w.finishMerges(ctx, base, annex), w.expire(ctx, base, annex))
+			failed := errors.Join(w.keepOrderOfAll(ctx, base), w.finishMerges(ctx, base, annex), w.expire(ctx, base, annex))
 			if forgets {
 				failed = errors.Join(failed, w.node.ForgetTexts(ctx, annex))
 			}
@@ -76,7 +85,7 @@ func (w *Writer) Tend(ctx context.Context) (err error) {
 			cancel()
 		}
 	}
-	return err
+	return errors.Join(err, w.finishRequests(ctx))
 }
 
 func (w *Writer) finishMerges(ctx context.Context, base, annex *schema.Schema) error {

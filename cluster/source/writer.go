@@ -32,20 +32,25 @@ type Config struct {
 	// Wrote is told what each write did to a base, for the metrics.
 	Wrote  func(done change.Result, rejected int)
 	Logger *slog.Logger
+	// Memory is how many bytes the process may use; 0 is no limit.
+	Memory int64
 }
 
 // Writer takes the rows of sources into the bases of a node. Its methods are safe for concurrent use.
 type Writer struct {
-	node        *node.Node
-	cfg         Config
-	meters      sync.Map // of *Meter, by the id of the source
-	unknownKeys atomic.Uint64
-	tendedIn    atomic.Int64 // the period of forgetEvery in which Tend last ran
+	node         *node.Node
+	cfg          Config
+	meters       sync.Map // of *Meter, by the id of the source
+	unknownKeys  atomic.Uint64
+	tendedIn     atomic.Int64 // the period of forgetEvery in which Tend last ran
+	keepingOrder sync.Map     // the ids of the bases whose shards this node has told to keep order
+	unfinished   unfinishedRequests
+	memory       requestMemory
 }
 
 // New returns the writer of a node. Somebody must run its Upkeep.
 func New(n *node.Node, cfg Config) *Writer {
-	w := &Writer{node: n, cfg: cfg}
+	w := &Writer{node: n, cfg: cfg, memory: newRequestMemory(cfg.Memory)}
 	w.tendedIn.Store(w.Now() / forgetEvery.Milliseconds())
 	countsBroadcast.Serve(n, func(_ context.Context, base schema.BaseID) (map[uint64]Counts, error) { return w.ownCounts(base), nil })
 	return w
@@ -68,10 +73,11 @@ func (w *Writer) bases(src *catalog.Source) (base, annex *schema.Schema, err err
 
 // delivery is what some messages or records of a source have become.
 type delivery struct {
-	under  *schema.Schema
-	parts  []change.Part
-	parked []Parked
-	as     node.Batch
+	under     *schema.Schema
+	parts     []change.Part
+	parked    []Parked
+	as        node.Batch
+	resending *Resending // nil unless they were parked
 }
 
 // deliver is the one way by which a source writes. It parks first: a batch that is repeated under a wider schema is dropped by the
@@ -80,7 +86,7 @@ func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) e
 	if err := w.node.AdmitRows(); err != nil {
 		return err
 	}
-	if err := w.park(ctx, src, d.parked); err != nil || len(d.parts) == 0 {
+	if err := d.park(ctx, w, src, d.parked); err != nil || len(d.parts) == 0 {
 		return err
 	}
 	done, err := w.node.Write(ctx, d.under, &change.Change{Parts: d.parts}, d.as)
@@ -92,9 +98,22 @@ func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) e
 	// Only a shard knows these, such as one object too many, and it does not say whose they are.
 	var refused []Parked
 	for _, r := range done.Rejected {
-		refused = append(refused, Parked{Reason: r.Reason})
+		if !r.Suppressed {
+			refused = append(refused, Parked{Reason: r.Reason})
+		}
 	}
-	return w.park(ctx, src, refused)
+	return d.park(ctx, w, src, refused)
+}
+
+// park parks messages, unless they are parked already and were sent again.
+func (d *delivery) park(ctx context.Context, w *Writer, src *catalog.Source, parked []Parked) error {
+	if d.resending == nil {
+		return w.park(ctx, src, parked)
+	}
+	for _, p := range parked {
+		d.resending.failed[p.Message] = true
+	}
+	return nil
 }
 
 // Patience is how long a request to a source waits for the server.
@@ -114,6 +133,7 @@ func Patiently(ctx context.Context, attempt func() error) error {
 		err := attempt()
 		known, _ := errors.AsType[*diag.Error](err)
 		passes := known != nil && (known.Code == diag.Conflict || known.Code == diag.Unavailable) && !errors.As(err, new(lastingError))
+		passes = passes && known.Reason != diag.MemoryFull // the requests that wait would hold what is lacking
 		if !passes || wait.For(ctx, backOff.After(failures)) != nil {
 			return err
 		}

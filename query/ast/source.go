@@ -64,14 +64,15 @@ const (
 	DropSource
 	DropSourceParked
 	RotateKey
+	ResendSourceParked
 )
 
 // String returns the words before SOURCE.
 func (a SourceAction) String() string {
-	return [...]string{"PAUSE", "RESUME", "DROP", "DROP PARKED OF", "ROTATE KEY OF"}[a]
+	return [...]string{"PAUSE", "RESUME", "DROP", "DROP PARKED OF", "ROTATE KEY OF", "RESEND PARKED OF"}[a]
 }
 
-// ControlSource is PAUSE | DROP | DROP PARKED OF SOURCE name, RESUME SOURCE name [FROM START | FROM NOW], or
+// ControlSource is PAUSE | DROP | DROP PARKED OF | RESEND PARKED OF SOURCE name, RESUME SOURCE name [FROM START | FROM NOW], or
 // ROTATE KEY OF SOURCE name [OVERLAP duration].
 type ControlSource struct {
 	Action  SourceAction

@@ -124,6 +124,7 @@ func statementTable() []row {
 		}),
 		of[*ControlSource]("control_source", defines, nil),
 		of[*ShowSourceParked]("show_source_parked", shows, nil),
+		of("unsuppress", defines, func(s *Unsuppress, e *expressions) { e.assigns(s.Values) }),
 	}
 }
 

@@ -292,11 +292,15 @@ type Track struct {
 	Props   []Assign `ast:"optional"`
 }
 
-// DeleteContact is DELETE CONTACT 'id' [NOW].
+// DeleteContact is DELETE CONTACT 'id' [NOW [SUPPRESS (attribute, …)]].
 type DeleteContact struct {
-	ID  Expr
-	Now bool
+	ID       Expr
+	Now      bool
+	Suppress []Ident `ast:"optional"`
 }
+
+// Unsuppress is UNSUPPRESS (attribute = 'value', …).
+type Unsuppress struct{ Values []Assign }
 
 // DeleteContacts is DELETE FROM contacts WHERE condition.
 type DeleteContacts struct {
@@ -379,6 +383,7 @@ func (*Count) stmt()           {}
 func (*Select) stmt()          {}
 func (*CreateBase) stmt()      {}
 func (*AlterBase) stmt()       {}
+func (*Unsuppress) stmt()      {}
 func (*MergeContact) stmt()    {}
 func (*Use) stmt()             {}
 func (*CreateAttribute) stmt() {}

@@ -223,7 +223,7 @@ func TestComplete(t *testing.T) {
 		{"COUNT mode(purchase.category, 1 BY sum(|", "amount"},
 		{"COUNT mode(hour(|", "purchase"},
 		{"SELECT count(*) FROM purchase AS p WHERE DID open WITHIN 1d AFTER p.|", "amount · time"},
-		{"DELETE CONTACT 'c1' |", "= NOW"},
+		{"DELETE CONTACT 'c1' |", "= NOW"}, {"DELETE CONTACT 'c1' NOW |", "= SUPPRESS"},
 		{"COPY |", "contacts · purchase"},
 		{"COPY contacts |", "= FROM"},
 		{"COPY contacts FROM 'x.csv' |", "ON ERROR SKIP · AGAIN"},

@@ -113,7 +113,7 @@ var hookSlots = map[string]slot{
 	"itemsHook": slotItems, "groupHook": slotGroup, "orderHook": slotOrder, "limitHook": slotNumber, "numberHook": slotNumber,
 	"tableName": slotTable, "fromHook": slotTable, "offsetHook": slotNumber, "updateTable": slotContacts, "eventName": slotEvent, "baseName": slotBase, "segmentName": slotSegment,
 	"anyName": slotNew, "propertyName": slotNew, "principalName": slotNew, "scopeHook": slotNew, "describedHook": slotDescribe,
-	"keyHook": slotID, "urlHook": slotID, "topicHook": slotID, "sourceName": slotNew, "settingsHook": slotNew, "secretHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
+	"keyHook": slotID, "urlHook": slotID, "topicHook": slotID, "sourceName": slotNew, "suppressedHook": slotAttribute, "settingsHook": slotNew, "secretHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
 	"fileHook": slotFile, "fieldsHook": slotFields, "assignsHook": slotAssign, "durationHook": slotDuration,
 	"segmentsHook": slotSegments, "watchedHook": slotSegments, "partsHook": slotParts, "stepsHook": slotSteps, "basketHook": slotBasket,
 	"AffinityStmt": slotBasket,
@@ -146,6 +146,7 @@ var narrowed = map[string][]clause{
 	"ALTER ATTRIBUTE": {{"TYPE", slotCast, true}, {"ON ERROR NULL", noSlot, false}},
 	"EXPLAIN CONTACT": {{"IN SEGMENT", slotSegment, false}, {"WHERE", slotCondition, false}, {"AS OF", slotInstant, false}},
 	"CREATE SOURCE":   {{"TRACKING", noSlot, false}, {"WEBHOOK", noSlot, false}, {"FROM", slotID, false}, {"INTO", slotTable, false}, {"WHERE", slotCondition, false}},
+	"DELETE CONTACT":  {{"NOW", noSlot, true}, {"SUPPRESS", slotAttribute, false}},
 	"GRANT":           {{"ON", slotBase, true}, {"TO", slotNew, true}},
 	"REVOKE":          {{"ON", slotBase, true}, {"FROM", slotNew, true}},
 }

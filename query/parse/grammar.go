@@ -89,8 +89,13 @@ type trackStmt struct {
 }
 
 type deleteContactStmt struct {
-	ID  keyHook `parser:"'DELETE' 'CONTACT' @@"`
-	Now bool    `parser:"@'NOW'?"`
+	ID       keyHook         `parser:"'DELETE' 'CONTACT' @@"`
+	Now      bool            `parser:"( @'NOW'"`
+	Suppress *suppressedHook `parser:"( 'SUPPRESS' '(' @@ ')' )? )?"`
+}
+
+type unsuppressStmt struct {
+	Values assignsHook `parser:"'UNSUPPRESS' '(' @@ ')'"`
 }
 
 type mergeContactStmt struct {
@@ -126,6 +131,7 @@ type grammar struct {
 	Upsert          *upsertStmt          `parser:"| @@"`
 	Track           *trackStmt           `parser:"| @@"`
 	DeleteContact   *deleteContactStmt   `parser:"| @@"`
+	Unsuppress      *unsuppressStmt      `parser:"| @@"`
 	MergeContact    *mergeContactStmt    `parser:"| @@"`
 	CopyFrom        *copyFromStmt        `parser:"| @@"`
 	CopyTo          *copyToStmt          `parser:"| @@"`

@@ -136,7 +136,22 @@ func (s *trackStmt) node() (ast.Stmt, error) {
 }
 
 func (s *deleteContactStmt) node() (ast.Stmt, error) {
-	return &ast.DeleteContact{ID: s.ID.X, Now: s.Now}, nil
+	n := &ast.DeleteContact{ID: s.ID.X, Now: s.Now}
+	if s.Suppress != nil {
+		n.Suppress = s.Suppress.L
+	}
+	return n, nil
+}
+
+// suppressedHook reads name { "," name }.
+type suppressedHook struct{ L []ast.Ident }
+
+func (h *suppressedHook) Parse(t *lexer.PeekingLexer) error {
+	return read(t, &h.L, listOf(func(p *parser) (ast.Ident, error) { return p.ident("id or the name of an attribute") }))
+}
+
+func (s *unsuppressStmt) node() (ast.Stmt, error) {
+	return &ast.Unsuppress{Values: s.Values.L}, nil
 }
 
 func (s *mergeContactStmt) node() (ast.Stmt, error) {

@@ -63,7 +63,7 @@ var everyNode = []reflect.Type{
 	reflect.TypeFor[ast.AlterList](), reflect.TypeFor[ast.UpsertObject](), reflect.TypeFor[ast.DeleteObject](), reflect.TypeFor[ast.UpsertLookup](),
 	reflect.TypeFor[ast.DeleteLookup](), reflect.TypeFor[ast.CreateWaterfall](), reflect.TypeFor[ast.Overlap](), reflect.TypeFor[ast.Watch](),
 	reflect.TypeFor[ast.Funnel](), reflect.TypeFor[ast.Affinity](),
-	reflect.TypeFor[ast.DeleteContacts](), reflect.TypeFor[ast.CreateSource](), reflect.TypeFor[ast.ControlSource](), reflect.TypeFor[ast.ShowSourceParked](),
+	reflect.TypeFor[ast.Unsuppress](), reflect.TypeFor[ast.DeleteContacts](), reflect.TypeFor[ast.CreateSource](), reflect.TypeFor[ast.ControlSource](), reflect.TypeFor[ast.ShowSourceParked](),
 }
 
 // withoutBrackets returns a copy of a tree without Paren nodes, positions and quotes.

@@ -187,7 +187,8 @@ func (g *generator) change() ast.Stmt {
 		if g.one(2) {
 			return &ast.MergeContact{From: g.key(), Into: g.key()}
 		}
-		return &ast.DeleteContact{ID: g.key(), Now: g.one(2)}
+		return choose[ast.Stmt](g, &ast.DeleteContact{ID: g.key(), Now: g.one(2)}, &ast.DeleteContact{ID: g.key(), Now: true, Suppress: []ast.Ident{g.ident(), g.ident()}},
+			&ast.Unsuppress{Values: []ast.Assign{{Name: ast.Name{Parts: []ast.Ident{g.ident()}}, X: g.key()}}})
 	case 3:
 		s := &ast.CopyFrom{Target: g.ident(), File: g.text(), Star: g.one(2), Map: g.assigns(0), Options: g.fileOptions(ast.FileOptions), SkipBad: g.one(2), Again: g.one(2)}
 		if s.SkipBad && g.one(2) {
@@ -315,7 +316,7 @@ func (g *generator) trigger() ast.Stmt {
 
 func (g *generator) source() ast.Stmt {
 	if g.one(2) {
-		return choose[ast.Stmt](g, &ast.ShowSourceParked{Source: g.ident()}, &ast.ControlSource{Action: ast.SourceAction(g.IntN(5)), Name: g.ident()},
+		return choose[ast.Stmt](g, &ast.ShowSourceParked{Source: g.ident()}, &ast.ControlSource{Action: ast.SourceAction(g.IntN(6)), Name: g.ident()},
 			&ast.ControlSource{Action: ast.ResumeSource, Name: g.ident(), Start: true}, &ast.ControlSource{Action: ast.RotateKey, Name: g.ident(), Overlap: g.duration()},
 			&ast.DeleteContacts{Where: g.cond()}, &ast.AlterEvent{Name: g.ident(), ID: g.identPtr()},
 			&ast.AlterEvent{Name: g.ident(), DropID: g.identPtr()})

@@ -95,13 +95,17 @@ func (s *rotateKeyStmt) node() (ast.Stmt, error) {
 }
 
 type sourceParkedStmt struct {
-	Show bool       `parser:"( @'SHOW' | 'DROP' )"`
-	Name sourceName `parser:"'PARKED' 'OF' 'SOURCE' @@"`
+	Show   bool       `parser:"( @'SHOW'"`
+	Resend bool       `parser:"| @'RESEND' | 'DROP' )"`
+	Name   sourceName `parser:"'PARKED' 'OF' 'SOURCE' @@"`
 }
 
 func (s *sourceParkedStmt) node() (ast.Stmt, error) {
 	if s.Show {
 		return &ast.ShowSourceParked{Source: s.Name.Ident}, nil
+	}
+	if s.Resend {
+		return &ast.ControlSource{Action: ast.ResendSourceParked, Name: s.Name.Ident}, nil
 	}
 	return &ast.ControlSource{Action: ast.DropSourceParked, Name: s.Name.Ident}, nil
 }

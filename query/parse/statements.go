@@ -80,8 +80,10 @@ var forms = map[string]*form{
 		[]clause{{words: "UPSERT CONTACT"}, {words: "SET", joins: ","}}, production[upsertStmt](), nil},
 	"TRACK": {"TRACK event FOR 'id' [AT instant] [ID 'id'] [(property = value, …)]",
 		[]clause{{words: "TRACK"}, {words: "FOR", need: true}, {words: "AT"}, {words: "ID"}, {words: "("}}, production[trackStmt](), nil},
-	"DELETE CONTACT": {"DELETE CONTACT 'id' [NOW]",
-		[]clause{{words: "DELETE CONTACT"}, {words: "NOW"}}, production[deleteContactStmt](), nil},
+	"DELETE CONTACT": {"DELETE CONTACT 'id' [NOW [SUPPRESS (attribute, …)]]",
+		[]clause{{words: "DELETE CONTACT"}, {words: "NOW"}, {words: "SUPPRESS (", silent: true}}, production[deleteContactStmt](),
+		map[string]string{"SUPPRESS": "only an erasure suppresses: write DELETE CONTACT 'id' NOW SUPPRESS (id, email)"}},
+	"UNSUPPRESS": {"UNSUPPRESS (attribute = 'value', …)", []clause{{words: "UNSUPPRESS"}, {words: "(", need: true}}, production[unsuppressStmt](), nil},
 	"MERGE CONTACT": {"MERGE CONTACT 'id' INTO 'id'",
 		[]clause{{words: "MERGE CONTACT"}, {words: "INTO", need: true}}, production[mergeContactStmt](),
 		map[string]string{"WITH": "the first contact goes INTO the second, which stays"}},
@@ -110,7 +112,7 @@ var forms = map[string]*form{
 	"RESUME SOURCE": {"RESUME SOURCE name [FROM START | FROM NOW]", []clause{{words: "RESUME SOURCE"}, {words: "FROM START"}, {words: "FROM NOW"}},
 		production[resumeSourceStmt](), nil},
 	"ROTATE KEY":            {"ROTATE KEY OF SOURCE name [OVERLAP 24h]", []clause{{words: "ROTATE KEY OF SOURCE"}, {words: "OVERLAP"}}, production[rotateKeyStmt](), nil},
-	"SHOW PARKED OF SOURCE": sourceParkedForm("SHOW"), "DROP PARKED OF SOURCE": sourceParkedForm("DROP"),
+	"SHOW PARKED OF SOURCE": sourceParkedForm("SHOW"), "DROP PARKED OF SOURCE": sourceParkedForm("DROP"), "RESEND PARKED OF SOURCE": sourceParkedForm("RESEND"),
 
 	"CREATE TOKEN": {"CREATE TOKEN name [ROLES role, … ON base, … | *] [" + principalOptionsShape + "]",
 		[]clause{{words: "CREATE TOKEN"}, {words: "ROLES", joins: ","}, {words: "WITH ("}}, production[createPrincipalStmt](), nil},
@@ -135,7 +137,7 @@ var insideCopy = &form{shape: forms["COPY ("].shape, clauses: selectClauses}
 
 // firstWords are the words that begin a statement, for messages.
 var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "UPSERT", "UPDATE", "TRACK", "DELETE", "MERGE", "COPY", "OVERLAP", "FUNNEL", "AFFINITY",
-	"WATCH", "PAUSE", "RESUME", "RESEND", "ROTATE", "SHOW", "DESCRIBE", "EXPLAIN", "KILL", "GRANT", "REVOKE"}
+	"WATCH", "PAUSE", "RESUME", "RESEND", "ROTATE", "SHOW", "DESCRIBE", "EXPLAIN", "KILL", "GRANT", "REVOKE", "UNSUPPRESS"}
 
 // namedKinds are the kinds of things that have names.
 var namedKinds = []string{"BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "WATERFALL", "OBJECT", "LOOKUP", "LIST"}

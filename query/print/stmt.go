@@ -64,6 +64,15 @@ func (p *printer) change(s ast.Stmt) {
 		p.WriteString("DELETE CONTACT ")
 		p.expr(s.ID, levelSum)
 		p.flag(s.Now, " NOW")
+		if len(s.Suppress) > 0 {
+			p.WriteString(" SUPPRESS (")
+			list(p, s.Suppress, func(name ast.Ident) { p.named("", name) })
+			p.WriteString(")")
+		}
+	case *ast.Unsuppress:
+		p.WriteString("UNSUPPRESS (")
+		list(p, s.Values, p.assign)
+		p.WriteString(")")
 	case *ast.MergeContact:
 		p.optional("MERGE CONTACT ", s.From, levelSum)
 		p.optional(" INTO ", s.Into, levelSum)

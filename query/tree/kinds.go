@@ -73,7 +73,7 @@ var words = map[reflect.Type][]string{
 	reflect.TypeFor[ast.Direction]():     {"both", "entered", "left"},
 	reflect.TypeFor[ast.TriggerAction](): {"pause", "resume", "drop", "resend_parked", "drop_parked", "rotate_secret"},
 	reflect.TypeFor[ast.SourceKind]():    {"tracking", "webhook", "kafka"},
-	reflect.TypeFor[ast.SourceAction]():  {"pause", "resume", "drop", "drop_parked", "rotate_key"},
+	reflect.TypeFor[ast.SourceAction]():  {"pause", "resume", "drop", "drop_parked", "rotate_key", "resend_parked"},
 	reflect.TypeFor[ast.PrincipalKind](): {"token", "user"},
 }
 

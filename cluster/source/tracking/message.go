@@ -7,13 +7,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -25,13 +23,15 @@ type batch struct {
 	previous map[int]string  // of an alias: the id that it gives up, if that may be a user's
 	rows     []source.Row    // without their contacts
 	cells    []source.Cell
+	joins    []join
 }
 
 // message is what is needed to park one.
 type message struct {
-	raw     string
-	id      string // its own, or the one that its events were given
-	contact string // that it names
+	raw      string
+	id       string // its own, or the one that its events were given
+	contact  string // that it names
+	earliest int64  // as source.Row.Earliest; 0 if that is not known
 }
 
 // mapper turns the messages of one request into rows.
@@ -43,6 +43,7 @@ type mapper struct {
 	// sharedFault says why the batch has a context that is not used.
 	sharedFault error
 	names       names
+	nested      nesting
 	batch
 
 	// Of the message at hand.
@@ -155,7 +156,7 @@ func (m *mapper) add(raw string) {
 	}
 	m.head = headOf(m.tree)
 	sender := source.Sender{User: m.head.userID, Visitor: visitor(m.head.anonymousID)}
-	m.messages = append(m.messages, message{raw, m.head.messageID, cmp.Or(sender.User, sender.Visitor)})
+	m.messages = append(m.messages, message{raw: raw, id: m.head.messageID, contact: cmp.Or(sender.User, sender.Visitor)})
 	m.senders = append(m.senders, source.Sender{})
 	switch {
 	case err != nil:
@@ -183,61 +184,26 @@ func visitor(anonymousID string) string {
 
 // store makes the rows of a message that has a sender.
 func (m *mapper) store(sender source.Sender) {
-	var timely bool
-	sender.Time, timely = m.time()
+	when := m.time()
+	sender.Time, sender.Earliest = when.at, when.earliest
+	if when.earliest != source.Untimed {
+		m.messages[len(m.messages)-1].earliest = when.earliest
+	}
 	switch typ := cmp.Or(m.head.typ, m.request.typ); strings.ToLower(typ) {
 	case "track":
-		m.event(m.names.of("", m.head.event), sender.Time, timely)
+		m.event(m.names.of("", m.head.event), when)
 	case "page", "screen":
-		m.event(strings.ToLower(typ), sender.Time, timely, "category", "name")
+		m.event(strings.ToLower(typ), when, "category", "name")
 	case "identify":
-		m.identify()
+		m.identify(when)
 	case "group":
-		m.group()
+		m.group(when)
 	case "alias":
 		sender = m.alias(sender)
 	default:
 		m.park("the type of the message is none of identify, track, page, screen, group and alias")
 	}
 	m.senders[len(m.senders)-1] = sender
-}
-
-// clockSlack is how far a device's clock may seem to be off before its times are corrected. Some SDKs keep the first sentAt through
-// minutes of retries, which would move their events.
-const clockSlack = 5 * time.Minute
-
-// time returns when the message happened. If it has a time that cannot be, that is its arrival, and not timely.
-func (m *mapper) time() (ms int64, timely bool) {
-	arrival := m.arrival
-	if first, ok := instant(m.head.receivedAt); ok && first >= 0 { // it was parked, or is passed on
-		arrival = min(arrival, first)
-	}
-	stamp, original := m.head.timestamp, m.head.originalTimestamp
-	if stamp == "" && original == "" {
-		return arrival, true
-	}
-	ms, ok := instant(cmp.Or(stamp, original))
-	if stamp == "" || original == "" { // a timestamp beside the original one is the caller's own, or corrected already
-		if sent, known := instant(cmp.Or(m.head.sentAt, m.request.sentAt)); known && max(arrival-sent, sent-arrival) > clockSlack.Milliseconds() {
-			ms += arrival - sent
-		}
-	}
-	if !ok || ms < 0 || ms > arrival+schema.MaxAheadOfClock.Milliseconds() {
-		return arrival, false
-	}
-	return ms, true
-}
-
-// instant reads ISO 8601. Without an offset it is UTC, as the API has it.
-func instant(text string) (int64, bool) {
-	if len(text) < len("2006-01-02") || text[4] != '-' {
-		return 0, false
-	}
-	if t, err := time.Parse(time.RFC3339Nano, text); err == nil {
-		return t.UnixMilli(), true
-	}
-	ms, err := scalar.ParseInstant(text, calendar.UTC)
-	return ms, err == nil
 }
 
 // row ends a row, whose cells are those from an index on.
@@ -254,12 +220,12 @@ func (m *mapper) row(r source.Row, from int) {
 }
 
 // event makes an event of the message's properties, its context and some of its own members. Of two cells with one name the later counts.
-func (m *mapper) event(name string, at int64, timely bool, members ...string) {
+func (m *mapper) event(name string, when moment, members ...string) {
 	if name == "" || name == bind.ContactsTable {
 		m.park("the event has no name of 1 to %d letters and digits, or is called %s", maxNameBytes, bind.ContactsTable)
 		return
 	}
-	if !timely {
+	if !when.plausible {
 		m.park("the event has the time of its arrival, because its own is no instant of ISO 8601 between 1970 and tomorrow")
 	}
 	msg := &m.messages[len(m.messages)-1]
@@ -269,13 +235,13 @@ func (m *mapper) event(name string, at int64, timely bool, members ...string) {
 	from := len(m.cells)
 	m.context()
 	m.elements = m.elements[:0]
-	m.members(m.tree, m.top("properties"), "", true)
+	m.members(m.tree, m.top("properties"), "", ofEvent)
 	for _, key := range members {
 		if i := m.top(key); m.tree.textAt(i) != "" {
-			m.cell(m.tree, i, key, false)
+			m.cell(m.tree, i, key, ofElement)
 		}
 	}
-	m.row(source.Row{Target: name, Time: at, ID: scalar.HashKey(msg.id)}, from)
+	m.row(source.Row{Target: name, Time: when.at, Earliest: when.earliest, ID: scalar.HashKey(msg.id)}, from)
 	m.elementEvents(m.rows[len(m.rows)-1], msg.id)
 }
 
@@ -291,7 +257,7 @@ func (m *mapper) context() {
 			t, at = m.shared, m.shared.follow(0, p.keys)
 		}
 		if at != absent {
-			m.cell(t, at, p.name, false)
+			m.cell(t, at, p.name, ofContext)
 		}
 	}
 }
@@ -303,20 +269,21 @@ func (t tree) follow(from int, path []string) int {
 	return from
 }
 
-// elementEvents makes an event of each element of the arrays of objects that an event had. They get its order_id, and not its total.
+// elementEvents makes an event of each element of the arrays of objects that an event had.
 func (m *mapper) elementEvents(parent source.Row, id string) {
 	if len(m.elements) == 0 {
 		return
 	}
-	var order []source.Cell
-	for i := range parent.Cells {
-		if parent.Cells[i].Name == "order_id" {
-			order = parent.Cells[i : i+1]
+	var inherited []source.Cell
+	for _, c := range parent.Cells {
+		switch {
+		case !isInherited(c.Name):
+		case c.Kind == source.CellSet || len(c.Text) > maxInheritedBytes:
+			m.park("the events of elements lack the %s, because it is an array or has more than %d bytes", c.Name, maxInheritedBytes)
+		default: // each name once, however often the message has it
+			inherited = slices.DeleteFunc(inherited, func(earlier source.Cell) bool { return earlier.Name == c.Name })
+			inherited = append(inherited, c)
 		}
-	}
-	if len(order) > 0 && (order[0].Kind == source.CellSet || len(order[0].Text) > maxOrderIDBytes) {
-		m.park("the events of elements lack the order_id, because it is an array or has more than %d bytes", maxOrderIDBytes)
-		order = nil
 	}
 	made := 0
 	for _, list := range m.elements {
@@ -327,32 +294,12 @@ func (m *mapper) elementEvents(parent source.Row, id string) {
 				continue
 			}
 			from := len(m.cells)
-			m.cells = append(m.cells, order...)
-			m.members(m.tree, i, "", false)
-			m.row(source.Row{Target: name, Time: parent.Time, ID: scalar.HashKey(id + "/" + strconv.Itoa(index))}, from)
+			m.cells = append(m.cells, inherited...)
+			m.members(m.tree, i, "", ofElement)
+			own := scalar.HashKey(id + "/" + strconv.Itoa(index))
+			m.row(source.Row{Target: name, Time: parent.Time, Earliest: parent.Earliest, ID: own, Element: index + 1}, from)
 		}
 	}
-}
-
-func (m *mapper) identify() {
-	from, traits := len(m.cells), m.top("traits")
-	if traits == absent || int(m.tree[traits].end) == traits+1 && (m.tree[traits].kind == object || m.tree[traits].kind == null) {
-		traits = m.tree.member(m.top("context"), "traits")
-	}
-	m.members(m.tree, traits, "", false)
-	m.row(source.Row{Target: bind.ContactsTable}, from)
-}
-
-func (m *mapper) group() {
-	id := idOf(m.tree.textAt(m.top("groupId")))
-	if id == "" {
-		m.park("the message has no groupId")
-		return
-	}
-	from := len(m.cells)
-	m.members(m.tree, m.top("traits"), "group", false)
-	m.cells = append(m.cells, source.Cell{Name: "group_id", Kind: source.CellText, Text: id})
-	m.row(source.Row{Target: bind.ContactsTable}, from)
 }
 
 // alias returns the link that the message asks for, or no sender.
@@ -369,8 +316,18 @@ func (m *mapper) alias(sender source.Sender) source.Sender {
 	return sender
 }
 
+// owner says what a value belongs to.
+type owner uint8
+
+const (
+	ofEvent owner = iota
+	ofElement
+	ofContext
+	ofTraits
+)
+
 // members adds the cells of the object at an index, which may be absent or null.
-func (m *mapper) members(t tree, of int, within string, ofEvent bool) {
+func (m *mapper) members(t tree, of int, within string, belongs owner) {
 	if of == absent || t[of].kind == null || t[of].kind == array && int(t[of].end) == of+1 { // PHP writes [] for {}
 		return
 	}
@@ -379,26 +336,43 @@ func (m *mapper) members(t tree, of int, within string, ofEvent bool) {
 		return
 	}
 	for i := of + 1; i < int(t[of].end); i = int(t[i].end) {
-		m.cell(t, i, m.names.of(within, t[i].key), ofEvent)
+		m.cell(t, i, m.names.of(within, t[i].key), belongs)
 	}
 }
 
 var cellKinds = [...]source.CellKind{null: source.CellNull, boolean: source.CellBool, number: source.CellNumber, text: source.CellText}
 
 // cell adds what the value at an index becomes. Arrays of objects have a place only among the properties of an event.
-func (m *mapper) cell(t tree, at int, name string, ofEvent bool) {
+func (m *mapper) cell(t tree, at int, name string, belongs owner) {
 	switch v := &t[at]; {
 	case name == "":
 		m.park("a value is left out, because its key makes no name of 1 to %d letters and digits", maxNameBytes)
 	case v.kind == object:
-		m.members(t, at, name, ofEvent)
+		from := len(m.cells)
+		m.members(t, at, name, belongs)
+		if belongs == ofTraits {
+			m.nested.note(name, m.cells[from:])
+		}
 	case v.kind != array:
-		m.cells = append(m.cells, source.Cell{Name: name, Kind: cellKinds[v.kind], Text: v.text})
-	case ofEvent && int(v.end) > at+1 && t[at+1].kind == object:
+		m.scalar(source.Cell{Name: name, Kind: cellKinds[v.kind], Text: v.text}, belongs)
+	case belongs == ofEvent && int(v.end) > at+1 && t[at+1].kind == object:
 		m.elements = append(m.elements, elements{name, at})
 	default:
 		m.set(t, at, name)
 	}
+}
+
+// scalar adds a cell that is no set.
+func (m *mapper) scalar(c source.Cell, belongs owner) {
+	switch {
+	case belongs == ofContext:
+		c.Hint = contextHint(&c)
+	case belongs != ofTraits:
+		c.Hint = propertyHint(c.Name)
+	case c.Kind == source.CellNull && len(m.cells) < maxCells:
+		m.cells = m.nested.clear(m.cells, c.Name)
+	}
+	m.cells = append(m.cells, c)
 }
 
 func (m *mapper) set(t tree, at int, name string) {

@@ -27,9 +27,9 @@ const (
 
 // Limits of what is sent once and stored with many events. Without them a small body could take much memory.
 const (
-	maxSharedBytes  = 1024 // of the context of a batch
-	maxOrderIDBytes = 256
-	maxInstantBytes = 64
+	maxSharedBytes    = 1024 // of the context of a batch
+	maxInheritedBytes = 256  // of a property that elements get of their event
+	maxInstantBytes   = 64
 )
 
 // Request is a body that is cut into its messages.

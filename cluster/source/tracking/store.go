@@ -14,67 +14,105 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 )
 
-// A request is written in steps of about so many messages, rows or cells. They bound its memory.
+// A request is written in batches of about so many messages, rows or cells. They bound its memory.
 const (
 	rowsAtOnce  = 4096
 	cellsAtOnce = 1 << 17
+	// maxCells is beyond what a batch and one more message have, unless that repeats a null which clears many traits.
+	maxCells = 2 * cellsAtOnce
 )
 
 // Store takes the messages of a request that arrived at an instant in ms. Each is durable when it returns: stored, known as a
 // duplicate, or parked. It waits for the server until ctx ends. After an error the request may be sent again.
 func Store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Request, arrival int64) error {
+	err := store(ctx, w, src, r, arrival, nil)
+	if err == nil {
+		w.Meter(src).Receive(len(r.messages))
+	}
+	return err
+}
+
+// Resend is the source.Resender of messages. A parked one has all that its request gave it.
+func Resend(ctx context.Context, w *source.Writer, src *catalog.Source, messages []string, as *source.Resending) error {
+	return store(ctx, w, src, &Request{messages: messages}, w.Now(), as)
+}
+
+func store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Request, arrival int64, resending *source.Resending) error {
 	m := newMapper(r, src.Lists[source.OptionContext], arrival)
-	var unsure []string
+	m.nested.load = func() []catalog.NestedTrait { return w.NestedTraits(src.Base) }
+	// Merges come last, so that they take none of the time that the messages need.
+	request := w.BeginRequest(src)
+	defer request.Finish(ctx)
 	for i, raw := range r.messages {
 		m.add(raw)
-		if i+1 < len(r.messages) && max(len(m.messages), len(m.rows)) < rowsAtOnce && len(m.cells) < cellsAtOnce {
+		isLast := i+1 == len(r.messages)
+		if !isLast && max(len(m.messages), len(m.rows)) < rowsAtOnce && len(m.cells) < cellsAtOnce {
 			continue
 		}
-		err := source.Patiently(ctx, func() error {
-			visitors, err := m.write(ctx, w, src)
-			unsure = append(unsure, visitors...)
-			return err
-		})
-		if err != nil {
+		if !isLast {
+			request.Hold()
+		}
+		if err := source.Patiently(ctx, func() error { return m.write(ctx, w, src, request, resending) }); err != nil {
 			return err
 		}
-		m.batch = batch{m.messages[:0], m.senders[:0], map[int]string{}, map[int]string{}, m.rows[:0], m.cells[:0]}
+		m.batch.reset()
 	}
-	// Merges come last, so that they take none of the time that the messages need. The server finishes those that fail.
-	unsure = slices.Compact(slices.Sorted(slices.Values(unsure)))
-	if err := source.Patiently(ctx, func() error { return w.Settle(ctx, src, unsure) }); err != nil {
-		w.Meter(src).Fail(err)
-	}
-	w.Meter(src).Receive(len(r.messages))
 	return nil
 }
 
 func newBatch(messages int) batch {
 	const usualCells = 4
 	return batch{
-		make([]message, 0, messages), make([]source.Sender, 0, messages), map[int]string{}, map[int]string{},
-		make([]source.Row, 0, messages), make([]source.Cell, 0, usualCells*messages),
+		messages: make([]message, 0, messages),
+		senders:  make([]source.Sender, 0, messages),
+		reasons:  map[int]string{},
+		previous: map[int]string{},
+		rows:     make([]source.Row, 0, messages),
+		cells:    make([]source.Cell, 0, usualCells*messages),
 	}
 }
 
-// write may be repeated. It returns the visitors that may have to be merged, also after an error: a repetition finds their aliases written.
-func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Source) (unsure []string, _ error) {
+// reset empties a batch, which keeps its memory.
+func (b *batch) reset() {
+	b.messages = b.messages[:0]
+	b.senders = b.senders[:0]
+	b.rows = b.rows[:0]
+	b.cells = b.cells[:0]
+	b.joins = b.joins[:0]
+	clear(b.reasons)
+	clear(b.previous)
+}
+
+// write stores the batch at hand. It may be repeated.
+func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Source, request *source.Request, resending *source.Resending) error {
 	if err := m.parkAliasesOfUsers(ctx, w, src); err != nil {
-		return nil, err
+		return err
 	}
-	who, err := w.Identify(ctx, src, m.senders)
+	who, err := request.Identify(ctx, m.senders)
 	if err != nil {
-		return who.Unsure, err
+		return err
 	}
 	for i := range m.rows {
 		m.rows[i].Contact = who.Contacts[m.rows[i].Message]
 	}
-	all := source.Messages{Rows: m.rows, Reasons: m.reasons, Parked: func(i int) source.Parked { return m.parked(i, who.Contacts[i]) }}
+	if err := m.keepTraitsOfGroups(ctx, w, src); err != nil {
+		return err
+	}
+	all := source.Messages{Rows: m.rows, Reasons: m.reasons, Resending: resending}
+	all.Parked = func(i int) source.Parked { return m.parked(i, who.Contacts[i]) }
 	if slices.Contains(who.Contacts, "") { // a source that stores no visitors parks nothing of theirs either
 		all.Rows, all.Reasons = slices.DeleteFunc(slices.Clone(m.rows), func(r source.Row) bool { return r.Contact == "" }), maps.Clone(m.reasons)
 		maps.DeleteFunc(all.Reasons, func(i int, _ string) bool { return who.Contacts[i] == "" && m.senders[i].Visitor != "" })
 	}
-	return who.Unsure, w.WriteRows(ctx, src, all)
+	if err := request.WriteRows(ctx, all); err != nil {
+		return err
+	}
+	// Only now do the attributes exist that the traits have become.
+	if err := w.NoteNested(ctx, src, m.nested.fresh); err != nil {
+		return err
+	}
+	m.nested.fresh = nil
+	return nil
 }
 
 // maxParkedContextBytes bounds the context of a batch that each of its parked messages gets.
@@ -83,7 +121,7 @@ const maxParkedContextBytes = 4 << 10
 // parked returns a message with what it had from its request, so that it means the same when it is posted again, alone and days later.
 func (m *mapper) parked(i int, contact string) source.Parked {
 	msg := m.messages[i]
-	p := source.Parked{Contact: cmp.Or(contact, msg.contact), Message: msg.raw, Key: msg.raw}
+	p := source.Parked{Contact: cmp.Or(contact, msg.contact), Message: msg.raw, Key: msg.raw, Earliest: msg.earliest}
 	if m.tree.parse(msg.raw) != nil || len(m.tree) == 1 {
 		return p
 	}

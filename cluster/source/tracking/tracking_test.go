@@ -65,6 +65,10 @@ func TestMessagesBecomeRows(t *testing.T) {
 		track + `"timestamp":"2026-03-01T09:59:00Z","sentAt":"2026-03-01T10:00:00Z"}`:                                            "e@-1m0s",
 		track + `"originalTimestamp":"2026-03-03T11:59:00Z","sentAt":"2026-03-03T12:00:00Z"}`:                                    "e@-1m0s",
 		track + `"timestamp":"2026-03-01T09:00:00Z","originalTimestamp":"2026-03-01T10:00:00Z","sentAt":"2026-03-01T10:00:00Z"}`: "e@-3h0m0s",
+		track + `"timestamp":"2026-03-01T12:00:07Z","sentAt":"2026-03-01T12:00:08Z"}`:                                            "e@-1s",
+		track + `"timestamp":"2026-03-01T13:00:00Z"}`:                                                                            "e",
+		track + `"timestamp":"2026-03-01T12:00:08Z","originalTimestamp":"2026-03-01T12:00:08Z"}`:                                 "e",
+		track + `"properties":{"cart_id":"c","currency":"EUR","total":3,"items":[{"currency":"NOK"}]}}`:                          "e cart_id=c currency=EUR total=3; e_items cart_id=c currency=EUR currency=NOK",
 		track + `"timestamp":"2030-01-01T00:00:00Z"}`:                                                                            "e; parked: the event has the time of its arrival",
 
 		`{"type":"track","userId":"undefined","anonymousId":" None ","event":"e"}`:          "parked: the message has neither",

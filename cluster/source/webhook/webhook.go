@@ -28,8 +28,16 @@ func Read(body []byte, envelope string) (source.Block, error) {
 	if err != nil && !errors.Is(err, errTooMany) {
 		err = diag.New(diag.Invalid, diag.Span{}, "the body is no JSON: %s", fault(err)).WithHint("send an object, or an array of objects")
 	}
-	if err != nil || envelope == "" {
+	if err != nil {
 		return source.Block{Records: records}, err
+	}
+	return blockOf(records, envelope), nil
+}
+
+// blockOf takes records out of their envelopes, if they have some.
+func blockOf(records [][]byte, envelope string) source.Block {
+	if envelope == "" {
+		return source.Block{Records: records}
 	}
 	var b source.Block
 	for _, notification := range records {
@@ -39,7 +47,7 @@ func Read(body []byte, envelope string) (source.Block, error) {
 			b.Records, b.Sent = append(b.Records, record), append(b.Sent, notification)
 		}
 	}
-	return b, nil
+	return b
 }
 
 // fault says what is wrong without a byte of the body, since SHOW SOURCES shows it.

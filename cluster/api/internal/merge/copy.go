@@ -32,7 +32,7 @@ func (m *merger) copyProfile(ctx context.Context, source *eval.Contact) error {
 	if err != nil {
 		return err
 	}
-	if _, err := m.write(ctx, node.Batch{}, m.attributes(source, &target)); err != nil {
+	if _, err := m.write(ctx, node.Batch{}, m.attributes(source, &target)...); err != nil {
 		return err
 	}
 	type object struct {
@@ -48,33 +48,6 @@ func (m *merger) copyProfile(ctx context.Context, source *eval.Contact) error {
 		_, err = m.write(ctx, node.Batch{}, m.parts(lacking)...)
 	}
 	return err
-}
-
-// attributes fills what is null in the target, unites sets, and keeps the earlier created_at.
-func (m *merger) attributes(source, target *eval.Contact) *change.Upsert {
-	var rows change.Rows
-	part := &change.Upsert{}
-	for _, a := range slices.Concat(source.Attrs, source.Lists) {
-		op := change.OpFill
-		switch {
-		case a.ID == schema.AttrIDOf:
-			continue
-		case a.ID == schema.AttrCreatedAt:
-			op = change.OpSet
-			if i := slices.IndexFunc(target.Attrs, func(t eval.ContactAttr) bool { return t.ID == a.ID }); i >= 0 {
-				a.Value.I = min(a.Value.I, target.Attrs[i].Value.I)
-			}
-		case a.Value.Kind == schema.KindSet:
-			op = change.OpAdd
-		}
-		if rows.Len() == 0 || len(a.Value.S) > roundBytes/16 { // long texts may not fit into one row together
-			rows.Begin()
-			part.IDs.AppendString(m.target)
-		}
-		rows.Put(uint32(a.ID), a.Value.Type(), op, a.Value)
-	}
-	part.Cols = rows.Columns()
-	return part
 }
 
 // copyEvents writes the journal's last round again, and then new rounds of the events that the journal lacks.

@@ -1,7 +1,7 @@
 // Package merge owns the merge of one contact into another. The two may lie in different groups, which share no
 // transaction, so every step can be repeated, by any node and by several at once:
 //
-//   - Attributes, static segments and objects only fill gaps of the target.
+//   - Attributes, static segments and objects only fill gaps of the target. At a login the newer value of an attribute wins.
 //   - Events are copied in rounds. A round is entered in a journal in the catalog before it is written, and is written
 //     as a batch that takes effect once.
 //   - The source stays whole until it is deleted, and is deleted only if it is still as it was read.
@@ -62,6 +62,7 @@ type merger struct {
 	store          Store
 	sch            *schema.Schema
 	source, target string
+	newestWins     bool
 	journal        catalog.Merge
 	result         Result
 }
@@ -79,11 +80,21 @@ func overtaken(err error) error {
 // Contacts moves all that the source has to the target, which it creates if need be, and deletes the source. After an
 // error both may have some of the events, and the same call finishes the merge.
 func Contacts(ctx context.Context, store Store, sch *schema.Schema, source, target string) (Result, error) {
-	if source == target {
+	return (&merger{store: store, sch: sch, source: source, target: target}).run(ctx)
+}
+
+// Visitor is Contacts for a visitor who has logged in. Both contacts are one person, so of two values of an attribute the one
+// that was written later stays, as it would have had all messages come after the login.
+func Visitor(ctx context.Context, store Store, sch *schema.Schema, visitor, user string) (Result, error) {
+	return (&merger{store: store, sch: sch, source: visitor, target: user, newestWins: true}).run(ctx)
+}
+
+func (m *merger) run(ctx context.Context) (Result, error) {
+	store, sch, source := m.store, m.sch, m.source
+	if source == m.target {
 		return Result{}, diag.New(diag.Invalid, diag.Span{}, "a contact cannot be merged into itself")
 	}
 	consistency.Of(ctx).Raise() // a stale source would lack events of the journal
-	m := &merger{store: store, sch: sch, source: source, target: target}
 	if _, exists, err := m.read(ctx, source, 0); err == nil && !exists && !store.Catalog().Merging(m.key(source)) {
 		return Result{}, nil
 	}
@@ -193,6 +204,9 @@ func (m *merger) writeUnder(ctx context.Context, operation uint64, batch node.Ba
 	m.result.Events += done.Events
 	m.result.Duplicates += done.Duplicates
 	m.result.Objects += done.Objects
+	if err == nil && len(done.Rejected) > 0 && done.Rejected[0].Suppressed {
+		return done, diag.New(diag.Invalid, diag.Span{}, "the contacts cannot be merged: %s", done.Rejected[0].Reason)
+	}
 	if err == nil && len(done.Rejected) > 0 {
 		return done, diag.New(diag.Overflow, diag.Span{}, "the two contacts do not fit into one: %s", done.Rejected[0].Reason).
 			WithHint("remove what is too much, and send the merge again")

@@ -192,7 +192,7 @@ func OfCreateSource(s *ast.CreateSource) Rule {
 // OfControlSource returns the rule of a statement about a source that exists.
 func OfControlSource(s *ast.ControlSource) Rule {
 	rule := Base(s.Action.String()+" SOURCE", auth.Define|auth.Ingest)
-	rule.Announced = s.Action == ast.ResumeSource || s.Action == ast.RotateKey
+	rule.Announced = s.Action == ast.ResumeSource || s.Action == ast.RotateKey || s.Action == ast.ResendSourceParked
 	return rule
 }
 

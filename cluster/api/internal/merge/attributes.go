@@ -1,0 +1,94 @@
+package merge
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// assignment is what a merge does to one attribute of the target.
+type assignment struct {
+	attr  schema.AttrID
+	typ   schema.Type
+	op    change.Op
+	value schema.Value
+}
+
+// attributes returns the parts that give the target the source's attributes and static segments, and create it if need be. Values
+// keep the times at which they were written, so that a late message is decided as if there had been one contact all along.
+func (m *merger) attributes(source, target *eval.Contact) []change.Part {
+	var untimed []assignment
+	byTime := map[int64][]assignment{}
+	for _, a := range m.assignments(source, target) {
+		if time, noted := source.Written[a.attr]; noted && a.attr != schema.AttrCreatedAt {
+			if m.newestWins { // of two messages with one time, the visitor's came before the login
+				time--
+			}
+			byTime[time] = append(byTime[time], a)
+		} else {
+			untimed = append(untimed, a)
+		}
+	}
+	parts := []change.Part{m.upsert(untimed)}
+	for _, time := range slices.Sorted(maps.Keys(byTime)) {
+		part := m.upsert(byTime[time])
+		part.Messages.Times = slices.Repeat([]int64{time}, part.IDs.Len())
+		parts = append(parts, part)
+	}
+	if len(source.MessageIDs) > 0 { // their repetitions go to the target from now on
+		part := &change.Upsert{Messages: change.Messages{IDs: source.MessageIDs}}
+		for range source.MessageIDs {
+			part.IDs.AppendString(m.target)
+		}
+		parts = append(parts, part)
+	}
+	return parts
+}
+
+// assignments fill what is null in the target, unite sets, and keep the earlier created_at. Where the newest value wins, those
+// with a time are set or cleared instead, and the target's shard drops the ones that are older than its own.
+func (m *merger) assignments(source, target *eval.Contact) (all []assignment) {
+	hasValue := map[schema.AttrID]bool{}
+	for _, a := range slices.Concat(source.Attrs, source.Lists) {
+		hasValue[a.ID] = true
+		_, timed := source.Written[a.ID]
+		op := change.OpFill
+		switch {
+		case a.ID == schema.AttrIDOf:
+			continue
+		case a.ID == schema.AttrCreatedAt:
+			op = change.OpSet
+			if i := slices.IndexFunc(target.Attrs, func(t eval.ContactAttr) bool { return t.ID == a.ID }); i >= 0 {
+				a.Value.I = min(a.Value.I, target.Attrs[i].Value.I)
+			}
+		case m.newestWins && timed:
+			op = change.OpSet
+		case a.Value.Kind == schema.KindSet:
+			op = change.OpAdd
+		}
+		all = append(all, assignment{a.ID, a.Value.Type(), op, a.Value})
+	}
+	for _, a := range m.sch.Attrs {
+		if _, timed := source.Written[a.ID]; m.newestWins && timed && !hasValue[a.ID] {
+			all = append(all, assignment{attr: a.ID, typ: a.Type, op: change.OpNull})
+		}
+	}
+	return all
+}
+
+func (m *merger) upsert(assignments []assignment) *change.Upsert {
+	var rows change.Rows
+	part := &change.Upsert{}
+	for _, a := range assignments {
+		if rows.Len() == 0 || len(a.value.S) > roundBytes/16 { // long texts may not fit into one row together
+			rows.Begin()
+			part.IDs.AppendString(m.target)
+		}
+		rows.Put(uint32(a.attr), a.typ, a.op, a.value)
+	}
+	part.Cols = rows.Columns()
+	return part
+}

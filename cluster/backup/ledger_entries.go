@@ -1,0 +1,56 @@
+package backup
+
+import (
+	"crypto/rand"
+	"encoding/binary"
+)
+
+// EntryKind says what an entry of the ledger records. It stands in the two highest bits of the entry's base, so programs that know
+// only ErasedContact take the others for erasures in a base that is not there.
+type EntryKind uint8
+
+// The kinds. All but the first have their time in ms in 6 of their 8 last bytes.
+const (
+	ErasedContact EntryKind = iota
+	Tombstone               // the hash is the key of an erased contact's tombstone, masked by the salt
+	Suppressed              // the hash is that of a value which the base refuses from then on
+	Unsuppressed            // and no longer
+)
+
+const (
+	kindShift = 30
+	timeBits  = 48
+)
+
+// NewEntry returns an entry of a kind that has a time.
+func NewEntry(kind EntryKind, base uint32, hash [16]byte, ms int64) (e Erasure) {
+	binary.LittleEndian.PutUint32(e[:], base|uint32(kind)<<kindShift)
+	copy(e[4:], hash[:])
+	binary.LittleEndian.PutUint64(e[20:], uint64(ms))
+	_, _ = rand.Read(e[20+timeBits/8:]) // never fails
+	return e
+}
+
+// Kind returns what the entry records.
+func (e Erasure) Kind() EntryKind { return EntryKind(binary.LittleEndian.Uint32(e[:]) >> kindShift) }
+
+// Time returns when an entry of NewEntry was made, in ms.
+func (e Erasure) Time() int64 { return int64(binary.LittleEndian.Uint64(e[20:]) & (1<<timeBits - 1)) }
+
+// NewTombstone returns the entry for the tombstone that an erasure has left.
+func (s Salt) NewTombstone(base uint32, key uint64, ms int64) Erasure {
+	var hash [16]byte
+	binary.LittleEndian.PutUint64(hash[:], key^s.tombstoneMask(base))
+	return NewEntry(Tombstone, base, hash, ms)
+}
+
+// TombstoneKey returns the key of an entry of NewTombstone.
+func (s Salt) TombstoneKey(e Erasure) uint64 {
+	return binary.LittleEndian.Uint64(e[4:]) ^ s.tombstoneMask(e.Base())
+}
+
+// tombstoneMask keeps who lacks the salt from testing a guess of an id. No contact has the empty id.
+func (s Salt) tombstoneMask(base uint32) uint64 {
+	hash := s.Hash(base, nil)
+	return binary.LittleEndian.Uint64(hash[:])
+}

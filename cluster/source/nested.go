@@ -1,0 +1,57 @@
+package source
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// NestedTraits returns those that the sources of a base have noted.
+func (w *Writer) NestedTraits(base schema.BaseID) (all []catalog.NestedTrait) {
+	for _, src := range w.node.Catalog().Sources(base) {
+		all = append(all, src.Nested...)
+	}
+	return all
+}
+
+// NoteNested has a source remember those of some nested traits that have become attributes.
+func (w *Writer) NoteNested(ctx context.Context, src *catalog.Source, traits []catalog.NestedTrait) error {
+	if len(traits) == 0 || !w.node.KnowsOrder() {
+		return nil
+	}
+	sch, _, err := w.bases(src)
+	now := w.node.Catalog().SourceByID(src.Base, src.ID)
+	if err != nil || now == nil {
+		return err
+	}
+	traits = slices.DeleteFunc(slices.Clone(traits), func(t catalog.NestedTrait) bool { return !catalog.SchemaName{Field: t.Attribute}.In(sch) })
+	traits = traits[:min(len(traits), catalog.MaxNestedTraits-len(now.Nested))]
+	if len(traits) == 0 {
+		return nil
+	}
+	return w.node.ChangeSource(ctx, sch, catalog.OpNoteNested, &catalog.SourceChange{Name: src.Name, ID: src.ID, Nested: traits})
+}
+
+// Texts returns the values that some contacts have in a TEXT or an INT attribute, by their ids. It lacks those who have none.
+func (w *Writer) Texts(ctx context.Context, src *catalog.Source, attribute string, ids []string) (map[string]string, error) {
+	sch, _, err := w.bases(src)
+	if err != nil {
+		return nil, err
+	}
+	texts := map[string]string{}
+	a, _ := sch.Attr(attribute)
+	if a.Type != textType && a.Type != intType {
+		return texts, nil
+	}
+	return texts, w.node.Scalars(ctx, sch, ids, []schema.AttrID{a.ID}, func(i int, v []node.Scalar) {
+		if v[0].I != 0 {
+			texts[ids[i]] = strconv.FormatInt(v[0].I, 10)
+		} else if v[0].S != "" {
+			texts[ids[i]] = v[0].S
+		}
+	})
+}

@@ -1,0 +1,20 @@
+package webhook
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/source"
+)
+
+// Resend is the source.Resender of records that are posted.
+func Resend(ctx context.Context, w *source.Writer, src *catalog.Source, messages []string, as *source.Resending) error {
+	records := make([][]byte, len(messages))
+	for i, m := range messages {
+		records[i] = []byte(m)
+	}
+	block := blockOf(records, src.Options[source.OptionEnvelope])
+	block.Clock = w.Now()
+	block.Resending = as
+	return source.Patiently(ctx, func() error { return w.WriteRecords(ctx, src, block) })
+}

@@ -1,0 +1,72 @@
+package write
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Suppress binds the list behind SUPPRESS, and returns its attributes. The id is one of them.
+func Suppress(s *ast.DeleteContact, sch *schema.Schema, _ bind.Options) ([]schema.Attribute, error) {
+	var attrs []schema.Attribute
+	for _, name := range s.Suppress {
+		a, err := suppressible(name, sch)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(attrs, func(other schema.Attribute) bool { return other.ID == a.ID }) {
+			return nil, diag.New(diag.Invalid, name.At, "%s is named twice", phrase.Name(name.Name)).WithHint("leave one out")
+		}
+		attrs = append(attrs, a)
+	}
+	return attrs, nil
+}
+
+// SuppressedValue is a text of an attribute, or an id.
+type SuppressedValue struct {
+	Attribute, Value string
+}
+
+// Unsuppress binds UNSUPPRESS.
+func Unsuppress(s *ast.Unsuppress, sch *schema.Schema, opt bind.Options) ([]SuppressedValue, error) {
+	if err := bind.CheckParameters(s, opt.Params); err != nil {
+		return nil, err
+	}
+	b, err := constants(&schema.Schema{}, opt)
+	if err != nil {
+		return nil, err
+	}
+	var values []SuppressedValue
+	for _, assign := range s.Values {
+		a, err := suppressible(ast.Ident{Name: ast.Dotted(assign.Name.Parts), At: assign.Name.Span()}, sch)
+		if err != nil {
+			return nil, err
+		}
+		text, err := b.idText(assign.X, "a suppressed value")
+		if err != nil {
+			return nil, err
+		}
+		values = append(values, SuppressedValue{a.Name, text})
+	}
+	return values, nil
+}
+
+func suppressible(name ast.Ident, sch *schema.Schema) (schema.Attribute, error) {
+	a, ok := sch.Attr(name.Name)
+	if !ok {
+		known := []string{"id"}
+		for _, other := range sch.Attrs {
+			known = append(known, other.Name)
+		}
+		return a, phrase.Unknown(name.At, "attribute", name.Name, known)
+	}
+	if a.Type.Kind != schema.KindText {
+		return a, diag.New(diag.Type, name.At, "%s is %s, and only texts can be suppressed", phrase.Name(a.Name), a.Type).
+			WithHint("name id, or a TEXT attribute that tells who somebody is, such as an address")
+	}
+	return a, nil
+}
