@@ -36,6 +36,7 @@ func TestAnIDWithoutAValueOfTheRecordIsParked(t *testing.T) {
 		{"keyed", "contact = who, time = now(), ref = concat(x, '/', y)", 1},
 		{"thing", "contact = who, id = concat(x, '/', y)", 1},
 		{"e", "contact = who, time = now(), event_id = y", 3},
+		{"g", "contact = who, time = now(), event_id = lower(y)", 3},
 		{"f", "contact = coalesce(y, 'guest'), time = now()", 3},
 	} {
 		name := fmt.Sprint("s", i)
@@ -58,6 +59,10 @@ func TestNoArrayOrObjectVanishes(t *testing.T) {
 	d.has("SELECT items FROM e_named", "price")
 	d.wantParked("within", 1, "each = 'items'")
 	d.wantParked("whole", 1, "to is an object", "to.city")
+	for name, where := range map[string]string{"element": "items.sku = 'A'", "object": `"to" IS NOT NULL`} {
+		d.post(name, d.key("CREATE SOURCE "+name+" WEBHOOK INTO contacts (id = who) WHERE "+where), order)
+		d.wantParked(name, 1, "WHERE has no value")
+	}
 }
 
 func TestElementsFollowTheIDOfTheirEvent(t *testing.T) {

@@ -84,6 +84,9 @@ func (m *mapping) evaluateBatch(ctx context.Context, stmt *ast.CopyFrom, rows []
 			o.instant = part.Cols[0].Stored(k).I
 		}
 	}
+	for i, reason := range misreadKeys(stmt.Map[len(stmt.Map)-1].X, batch) {
+		outcomes[batch.Row[i]-1].reason = reason
+	}
 	return outcomes, nil
 }
 

@@ -115,7 +115,8 @@ func (m *mapping) leaveFormerOwners(ctx context.Context) (change.Part, error) {
 		return nil, err
 	}
 	var held []ownedObject
-	owners := map[string]string{}
+	owners := map[string]string{} // by id; empty if its row has no contact any more
+	lastRecord := map[string]int{}
 	for _, p := range m.parts {
 		part := p.Part.(*change.Objects)
 		for k, r := range p.rows {
@@ -123,7 +124,16 @@ func (m *mapping) leaveFormerOwners(ctx context.Context) (change.Part, error) {
 			if named[r.record] == (ownedObject{id: o.id}) {
 				held = append(held, o)
 				owners[o.id] = o.contact
+				lastRecord[o.id] = r.record
 			}
+		}
+	}
+	// Only Debezium's key is known to be the id without a row that agrees.
+	for _, r := range m.rejected {
+		o := named[r.record]
+		isSought := o.id != "" && o.contact == "" && m.src.Options[OptionEnvelope] != ""
+		if isSought && r.record >= lastRecord[o.id] && m.spec.hasNullContact(m.block.Records[r.record]) {
+			owners[o.id] = ""
 		}
 	}
 	stored, err := m.storedObjects(ctx, ev, slices.Collect(maps.Keys(owners)))
@@ -132,6 +142,15 @@ func (m *mapping) leaveFormerOwners(ctx context.Context) (change.Part, error) {
 	}
 	former := slices.DeleteFunc(append(held, stored...), func(o ownedObject) bool { return owners[o.id] == o.contact })
 	return objectDeletion(ev, former), nil
+}
+
+// hasNullContact says whether a record has the keys of its contact, and null in all. One that lacks them may only be misread.
+func (s *Spec) hasNullContact(record []byte) bool {
+	keys := keysIn(s.contact())
+	return len(keys) > 0 && !slices.ContainsFunc(keys, func(key string) bool {
+		at, found := memberAt(record, key)
+		return !found || string(at.of(record)) != "null"
+	})
 }
 
 func objectDeletion(ev *schema.EventType, objects []ownedObject) change.Part {

@@ -328,7 +328,7 @@ func (m *mapping) finish(res ingest.Result, batch *tabular.Batch, p *write.Mappi
 	if events, ok := res.Part.(*change.Track); ok && m.spec.each != "" {
 		m.spec.numberElements(events, batch, p, accepted, rows)
 	}
-	losses := m.spec.silentLosses(batch, p)
+	losses := m.spec.silentLosses(res.Part, batch, p, accepted)
 	part := mappedPart{res.Part, make([]row, 0, len(accepted))}
 	kept := make([]uint32, 0, len(accepted))
 	for k, i := range accepted {

@@ -18,55 +18,74 @@ import (
 // A key that a record lacks is null, so a list with a mistake fits every record. These checks find the rows that would lose data by that.
 
 // silentLosses returns why rows of a batch are parked though they fit, by their index.
-func (s *Spec) silentLosses(batch *tabular.Batch, p *write.MappingPlan) map[int]string {
+// accepted are the rows of the batch that the part has.
+func (s *Spec) silentLosses(part change.Part, batch *tabular.Batch, p *write.MappingPlan, accepted []int) map[int]string {
 	reasons := map[int]string{}
 	keys := keysOf(s.stmt)
-	for c := range batch.Columns {
-		column := &batch.Columns[c]
-		if column.HasObjects && !slices.Contains(keys, column.Name) {
-			noteKeysWithinArray(reasons, column, keys)
-		}
-	}
+	noteKeysWithinArrays(reasons, batch, keys)
 	for _, a := range s.stmt.Map {
-		if name, direct := a.X.(*ast.Name); direct && !takesAll(s.stmt) {
-			noteWholeObject(reasons, batch, ast.Dotted(name.Parts), keys)
+		if name, direct := a.X.(*ast.Name); direct && !takesAll(s.stmt) && !slices.ContainsFunc(keys, isBelow(ast.Dotted(name.Parts))) {
+			noteWholeObject(reasons, batch, ast.Dotted(name.Parts))
 		}
 	}
 	ofContact := columnsUnder(batch, p.Contact)
 	if !hasFallback(p.Contact) {
-		noteIDWithoutValue(reasons, batch, "the contact", ofContact)
+		noteIDWithoutValue(reasons, "the contact", ofContact, accepted)
 	}
 	if !hasFallback(p.Key) {
-		noteIDWithoutValue(reasons, batch, "the id", without(columnsUnder(batch, p.Key), ofContact))
+		noteIDWithoutValue(reasons, "the id", without(columnsUnder(batch, p.Key), ofContact), accepted)
 	}
-	// An id that is null is none, and drops nothing.
-	if _, direct := withoutCasts(p.EventID).(*plan.Prop); !direct {
-		noteIDWithoutValue(reasons, batch, "the id of the event", without(columnsUnder(batch, p.EventID), ofContact))
+	if events, ok := part.(*change.Track); ok && events.EventIDs != nil {
+		var withID []int // an id that is null is none, and drops nothing
+		for k, id := range events.EventIDs {
+			if id != 0 {
+				withID = append(withID, accepted[k])
+			}
+		}
+		noteIDWithoutValue(reasons, "the id of the event", without(columnsUnder(batch, p.EventID), ofContact), withID)
 	}
 	return reasons
 }
 
-// noteKeysWithinArray finds items.sku where items is an array.
-func noteKeysWithinArray(reasons map[int]string, column *tabular.Column, keys []string) {
-	at := slices.IndexFunc(keys, isBelow(column.Name))
-	for i, kind := range column.Kinds {
-		if at >= 0 && kind == tabular.CellObjects {
-			reasons[i] = fmt.Sprintf("%s has no value, because %s is an array of objects; the option each = '%[2]s' makes a row of each", keys[at], column.Name)
+// misreadKeys returns why an expression cannot be trusted for rows of a batch, by their index: it takes for null what they have.
+func misreadKeys(expr ast.Expr, batch *tabular.Batch) map[int]string {
+	reasons := map[int]string{}
+	noteKeysWithinArrays(reasons, batch, keysIn(expr))
+	ast.Walk(expr, func(x ast.Expr) bool {
+		if test, ok := x.(*ast.IsNull); ok {
+			if name, direct := test.X.(*ast.Name); direct {
+				noteWholeObject(reasons, batch, ast.Dotted(name.Parts))
+			}
+		}
+		return true
+	})
+	return reasons
+}
+
+// noteKeysWithinArrays finds items.sku where items is an array, unless that is named too.
+func noteKeysWithinArrays(reasons map[int]string, batch *tabular.Batch, keys []string) {
+	for c := range batch.Columns {
+		column := &batch.Columns[c]
+		if !column.HasObjects || slices.Contains(keys, column.Name) {
+			continue
+		}
+		at := slices.IndexFunc(keys, isBelow(column.Name))
+		for i, kind := range column.Kinds {
+			if at >= 0 && kind == tabular.CellObjects {
+				reasons[i] = fmt.Sprintf("%s has no value, because %s is an array of objects; the option each = '%[2]s' makes a row of each", keys[at], column.Name)
+			}
 		}
 	}
 }
 
-// noteWholeObject finds address = shipping where that is an object, of which the list names no key.
-func noteWholeObject(reasons map[int]string, batch *tabular.Batch, key string, keys []string) {
+// noteWholeObject finds the rows in which a key is an object.
+func noteWholeObject(reasons map[int]string, batch *tabular.Batch, key string) {
 	isMember := isBelow(key)
-	if slices.ContainsFunc(keys, isMember) {
-		return
-	}
 	for c := range batch.Columns {
 		column := &batch.Columns[c]
 		for i := 0; isMember(column.Name) && i < batch.Rows; i++ {
 			if !column.Null(i) && reasons[i] == "" {
-				reasons[i] = fmt.Sprintf("%s is an object, and no value; name its keys in the list, such as %s", key, column.Name)
+				reasons[i] = fmt.Sprintf("%s is an object, and no value; name its keys, such as %s", key, column.Name)
 			}
 		}
 	}
@@ -78,12 +97,12 @@ func isBelow(key string) func(string) bool {
 }
 
 // noteIDWithoutValue finds concat(a, '/', b) where a row has neither key. All such rows would have the same id.
-func noteIDWithoutValue(reasons map[int]string, batch *tabular.Batch, what string, columns []*tabular.Column) {
+func noteIDWithoutValue(reasons map[int]string, what string, columns []*tabular.Column, rows []int) {
 	if len(columns) == 0 {
 		return
 	}
 	var reason string
-	for i := range batch.Rows {
+	for _, i := range rows {
 		if hasValue(columns, i) || reasons[i] != "" {
 			continue
 		}

@@ -73,6 +73,8 @@ func TestObjectsFollowTheirTable(t *testing.T) {
 	f.await("SELECT contact, id FROM subs ORDER BY id", "d 1\na 2\na 4")
 	f.await("SELECT count(*) FROM parks", "6")
 	f.await("SELECT contact FROM shared WHERE id = 'a' ORDER BY contact", "k1\nk2\nk4")
+	f.transact(true, changeOf("u", 1, ""), changeOf("u", 2, `,"notes":null`), changeOf("u", 4, `,"notes":null`), owned("u", 4, "e"))
+	f.await("SELECT contact, id FROM subs ORDER BY id", "d 1\ne 4")
 	f.wantAll(f.ask("SHOW PARKED OF SOURCE p"), "on_delete = delete")
 	f.wantAll(f.ask("SHOW PARKED OF SOURCE h"), "its key names no object")
 }
