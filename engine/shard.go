@@ -29,6 +29,8 @@ type Shard struct {
 	closed bool // under the latch
 	leaves *cache.Set
 
+	indexes valueIndexes
+
 	observer Observer // of the goroutine that applies
 
 	snapshot *Pin          // of a shard of a Snapshot: it is read as the pin has it, and nothing else is used
@@ -331,5 +333,7 @@ func (s *Shard) Stats() storage.Stats {
 	if s.closed {
 		return storage.Stats{}
 	}
-	return s.st.Stats()
+	stats := s.st.Stats()
+	stats.ValueIndexes = s.indexes.bytes.Load()
+	return stats
 }

@@ -25,6 +25,7 @@ func (n *Node) serveReads() {
 	scalarsInspection.serve(n)
 	hashesInspection.serve(n)
 	deletionsInspection.serve(n)
+	holdersInspection.serve(n)
 	stayingInspection.serve(n)
 	statsInspection.serve(n)
 	sinceInspection.serve(n)

@@ -83,6 +83,7 @@ func (n *Node) usage(sch *schema.Schema, all shareStats) []Usage {
 		st.Index += one.Index
 		st.Live += one.Live
 		st.Order += one.Order
+		st.ValueIndexes += one.ValueIndexes
 		st.Watermarks += one.Watermarks
 		st.Dropped += one.Dropped
 		st.Pinned += one.Pinned
@@ -127,6 +128,9 @@ func (n *Node) usage(sch *schema.Schema, all shareStats) []Usage {
 			part = "list"
 		}
 		out = append(out, Usage{part, t.Name, held.Table(t.ID).Bytes()})
+	}
+	if st.ValueIndexes > 0 {
+		out = append(out, Usage{"index", "addresses", st.ValueIndexes})
 	}
 	if st.Order > 0 {
 		out = append(out, Usage{"order", "write times and ids of messages", st.Order})

@@ -8,6 +8,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -60,6 +62,8 @@ type Question struct {
 	Values []string // of each row; an empty one names nobody
 	More   bool     // further blocks are likely to follow
 	Permit Permit
+	// Kept has the shards keep an index of a TEXT attribute, for a caller that asks by it all the time.
+	Kept bool
 }
 
 // Finder finds the contacts of the blocks of one file or request. It is used by one goroutine at a time.
@@ -118,7 +122,7 @@ func (f *Finder) Find(ctx context.Context, q Question) ([]ingest.Match, error) {
 	if f.index != nil && (f.index.base != s.sch.Base || f.index.attr != s.attr.ID) {
 		f.Close()
 	}
-	if f.index == nil && q.More && !f.tooLarge {
+	if f.index == nil && q.More && !q.Kept && !f.tooLarge {
 		f.index, err = f.readIndex(ctx, &s)
 		if f.tooLarge = errors.Is(err, errNoRoom); err != nil && !f.tooLarge {
 			return nil, err
@@ -185,24 +189,56 @@ func (f *Finder) ask(ctx context.Context, s *search, values []string) ([]ingest.
 	if len(byKey) == 0 {
 		return found, nil
 	}
-	q := *s.all
-	if narrow := mayHave(s.attr, byKey); narrow != nil {
-		q.Where = narrow
-	}
-	err := f.each(ctx, s, &q, func(id string, v schema.Value) error {
-		Keys(v, func(key string) {
-			if m := byKey[key]; m != nil {
-				add(m, id)
-			}
-		})
-		return nil
-	})
+	err := f.eachHolder(ctx, s, slices.Collect(maps.Keys(byKey)), func(key, id string) { add(byKey[key], id) })
 	for i, value := range values {
 		if m := byKey[Folded(value)]; m != nil {
 			found[i] = *m
 		}
 	}
 	return found, err
+}
+
+// EachHolder calls visit for each contact that has one of some folded values in an attribute, of which the shards keep an index from
+// then on. It is for the server itself, and asks nobody's permission.
+func (f *Finder) EachHolder(ctx context.Context, base, attribute string, keys []string, visit func(key, id string)) error {
+	s, err := f.bind(Question{Base: base, By: attribute, Kept: true, Permit: func(*plan.Query, *schema.Schema) error { return nil }})
+	if err != nil {
+		return err
+	}
+	return f.eachHolder(ctx, &s, keys, func(key, id string) { visit(key, strings.Clone(id)) })
+}
+
+// eachHolder is EachHolder for a search. The id is valid during the call.
+func (f *Finder) eachHolder(ctx context.Context, s *search, keys []string, visit func(key, id string)) error {
+	sought := make(map[string]bool, len(keys))
+	for _, key := range keys {
+		sought[key] = true
+	}
+	candidate := func(id string, v schema.Value) error {
+		Keys(v, func(key string) {
+			if sought[key] {
+				visit(key, id)
+			}
+		})
+		return nil
+	}
+	if s.Kept && s.attr.Type.Kind == schema.KindText && f.node.KnowsOrder() {
+		holders, complete, err := f.node.Holders(ctx, s.sch, s.attr.ID, keys)
+		if err != nil {
+			return err
+		}
+		if complete {
+			for _, h := range holders {
+				_ = candidate(h.ID, schema.Value{Kind: schema.KindText, S: h.Value}) // it never fails
+			}
+			return nil
+		}
+	}
+	q := *s.all
+	if narrow := mayHave(s.attr, keys); narrow != nil {
+		q.Where = narrow
+	}
+	return f.each(ctx, s, &q, candidate)
 }
 
 // add notes that a contact has a value. Two values of its SET may fold into one.
@@ -218,17 +254,17 @@ func add(m *ingest.Match, id string) {
 
 // mayHave returns a condition that holds for all contacts with one of the keys and for few others; nil of a SET, whose values
 // no function folds.
-func mayHave(attr schema.Attribute, keys map[string]*ingest.Match) plan.Expr {
+func mayHave(attr schema.Attribute, keys []string) plan.Expr {
 	in := &plan.In{X: names.Attr(attr)}
 	switch text := plan.Of(schema.KindText); attr.Type.Kind {
 	case schema.KindText:
 		trimmed := &plan.Call{Fn: plan.FnTrim, Args: []plan.Expr{in.X, plan.TextConst(blanks)}, T: text}
 		in.X = &plan.Call{Fn: plan.FnLower, Args: []plan.Expr{trimmed}, T: text}
-		for key := range keys {
+		for _, key := range keys {
 			in.Values = append(in.Values, schema.Value{Kind: schema.KindText, S: strings.ToLower(key)})
 		}
 	case schema.KindInt:
-		for key := range keys {
+		for _, key := range keys {
 			n, _ := strconv.ParseInt(key, 10, 64) // what is no number asks for 0, and finds nobody by its key
 			in.Values = append(in.Values, schema.Value{Kind: schema.KindInt, I: n})
 		}
