@@ -29,6 +29,7 @@ type Sender struct {
 	Visitor  string // empty, or the id of a visitor; with a User the message links the two
 	Time     int64  // of the message, ms
 	Earliest int64  // as Row.Earliest
+	Address  string // among its traits, under the option address
 }
 
 // alias is what the annex has of a visitor.
@@ -68,6 +69,20 @@ type visit struct {
 
 // Identify finds the contacts of messages, and writes the aliases that they bring. Settle must follow once the messages are written.
 func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Sender) (Identified, error) {
+	if src.Options[OptionAddress] == "" {
+		return w.link(ctx, src, senders)
+	}
+	all, err := w.withAddressLinks(ctx, src, senders)
+	if err != nil {
+		return Identified{}, err
+	}
+	who, err := w.link(ctx, src, all)
+	who.Contacts = who.Contacts[:min(len(who.Contacts), len(senders))]
+	return who, err
+}
+
+// link is Identify by the ids of the senders alone.
+func (w *Writer) link(ctx context.Context, src *catalog.Source, senders []Sender) (Identified, error) {
 	base, annex, err := w.bases(src)
 	if err != nil {
 		return Identified{}, err
@@ -225,18 +240,32 @@ func (w *Writer) mergeLinked(ctx context.Context, base, annex *schema.Schema, vi
 		return nil, err
 	}
 	failed = make([]error, len(visitors))
+	// Leads come last, since some of the others may be merged into them.
+	for _, leads := range []bool{false, true} {
+		w.mergeSome(ctx, base, visitors, heirs, failed, func(i int) bool {
+			id := visitors[i]
+			return isLead(id) == leads && heirs[i] != "" && (leads || exist[i] || w.cfg.Merging(base, id))
+		})
+	}
+	return failed, nil
+}
+
+// mergeSome merges the visitors that are due into their heirs, and notes the error of each.
+func (w *Writer) mergeSome(ctx context.Context, base *schema.Schema, visitors, heirs []string, failed []error, due func(i int) bool) {
 	var wg sync.WaitGroup
 	turns := make(chan struct{}, mergesAtOnce)
 	for i, id := range visitors {
-		if heirs[i] == "" || !exist[i] && !w.cfg.Merging(base, id) {
+		if !due(i) {
 			continue
 		}
 		turns <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-turns }()
 			failed[i] = w.cfg.Merge(ctx, base, id, heirs[i])
+			if failed[i] == nil && isLead(id) { // its devices follow it
+				failed[i] = w.Merged(ctx, base, id, heirs[i])
+			}
 		})
 	}
 	wg.Wait()
-	return failed, nil
 }

@@ -38,7 +38,7 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 		var visitors []string
 		gone := slices.Clone(some)
 		for _, r := range rows {
-			if gone = append(gone, r[0].S); catalog.IsVisitor(r[0].S) {
+			if gone = append(gone, r[0].S); catalog.IsVisitor(r[0].S) || isLead(r[0].S) {
 				visitors = append(visitors, r[0].S)
 			}
 		}

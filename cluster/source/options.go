@@ -78,7 +78,7 @@ var secretOptions = []string{optionPassword, optionSecret, broker.OptionRegistry
 
 // optionsOf has the names of the options of each kind.
 var optionsOf = map[catalog.SourceKind][]string{
-	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties, optionParked, optionOrder},
+	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties, optionParked, optionOrder, OptionAddress},
 	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate, optionPreset, optionContactKey, optionSignature, optionSecret}),
 	catalog.Kafka:    slices.Concat(recordOptions, []string{OptionBegin, optionOnDelete, optionOnKeyChange}, ast.BrokerOptions, registryOptions),
 }
@@ -221,6 +221,8 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (takes string) {
 	case optionAnonymous:
 		d, err := calendar.ParseDuration(s.Values[0])
 		return unless(s.Values[0] == none || err == nil && d.Months == 0 && d.MS >= 1000, "how long a silent visitor is kept, like 30d, or none to store no visitors")
+	case OptionAddress:
+		return unless(s.Values[0] != "" && s.Values[0] != "id" && len(s.Values[0]) <= schema.MaxNameBytes, "the name of the trait with the address, like email")
 	case optionOrder:
 		return unless(s.Values[0] == orderByTime || s.Values[0] == orderByArrival, "time, or arrival to let each message overwrite")
 	case optionRate:

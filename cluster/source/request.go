@@ -54,7 +54,7 @@ func (r *Request) Identify(ctx context.Context, senders []Sender) (Identified, e
 		return who, err
 	}
 	for i, visitor := range who.linked {
-		if exist[i] {
+		if exist[i] || isLead(visitor) { // a lead may be made by this very request
 			r.Hold()
 			r.unsure = append(r.unsure, visitor) // the request that linked it may have failed
 		}

@@ -43,6 +43,7 @@ type mapper struct {
 	// sharedFault says why the batch has a context that is not used.
 	sharedFault error
 	names       names
+	address     string // the name of the trait that has one, under the option address
 	nested      nesting
 	batch
 
@@ -195,7 +196,7 @@ func (m *mapper) store(sender source.Sender) {
 	case "page", "screen":
 		m.event(strings.ToLower(typ), when, "category", "name")
 	case "identify":
-		m.identify(when)
+		sender.Address = m.identify(when)
 	case "group":
 		m.group(when)
 	case "alias":

@@ -39,6 +39,7 @@ func Resend(ctx context.Context, w *source.Writer, src *catalog.Source, messages
 
 func store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Request, arrival int64, resending *source.Resending) error {
 	m := newMapper(r, src.Lists[source.OptionContext], arrival)
+	m.address = src.Options[source.OptionAddress]
 	m.nested.load = func() []catalog.NestedTrait { return w.NestedTraits(src.Base) }
 	// Merges come last, so that they take none of the time that the messages need.
 	request := w.BeginRequest(src)

@@ -67,13 +67,20 @@ func (n *nesting) clear(cells []source.Cell, object string) []source.Cell {
 	return cells
 }
 
-func (m *mapper) identify(when moment) {
+// identify makes the row of the traits, and returns the address among them.
+func (m *mapper) identify(when moment) (address string) {
 	from, traits := len(m.cells), m.top("traits")
 	if traits == absent || int(m.tree[traits].end) == traits+1 && (m.tree[traits].kind == object || m.tree[traits].kind == null) {
 		traits = m.tree.member(m.top("context"), "traits")
 	}
 	m.members(m.tree, traits, "", ofTraits)
 	m.traitsRow(when, from)
+	for _, c := range m.cells[from:] {
+		if c.Name == m.address {
+			address = c.Text
+		}
+	}
+	return address
 }
 
 // group makes a row that begins with a null for each trait of groups. keepTraitsOfGroups takes these away where the contact is
