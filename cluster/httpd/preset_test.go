@@ -59,6 +59,10 @@ func TestShopifyPresetWithItsSignature(t *testing.T) {
 	send(http.StatusOK, "orders/create", "Hunter2", strings.Replace(order, `{"id":115310627314723954}`, "null", 1)+"}")
 	send(http.StatusOK, "customers/delete", "Hunter2", `{"id":115310627314723954}`)
 	d.wantParked("web", 2, "the contact is empty", ",115310627314723954,\"the customer was deleted")
+	d.key("CREATE OR REPLACE SOURCE web WEBHOOK INTO purchase (contact = coalesce(contact, 'guest')) WITH (preset = shopify)")
+	d.must("shop", "RESEND PARKED OF SOURCE web")
+	d.is("SELECT count(purchase), count(purchase_items) FROM contacts WHERE id = 'guest'", "1,2")
+	d.wantParked("web", 1)
 	if r := d.ask("shop", "DROP EVENT purchase_items", "csv"); !strings.Contains(r.body, "writes into purchase_items") {
 		t.Errorf("DROP EVENT: %s", r.body)
 	}
@@ -76,6 +80,19 @@ func TestStripePreset(t *testing.T) {
 	d.is("SELECT id, email, sum(payment.amount), sum(payment_refunds.amount) FROM contacts", "stripe:cus_1,a@example.com,19.99,5.00")
 	d.is("SELECT id, status FROM subscription", "sub_1,canceled")
 	d.wantParked("web", 0)
+
+	// Stripe keeps no order, and repeats for days.
+	d.must("shop", "UPSERT CONTACT 'stripe:cus_1' SET email = 'new@example.com'")
+	late := []string{
+		event(3, "customer.subscription.updated", `"id":"sub_1","status":"active"`), event(6, "customer.updated", `"id":"cus_1","email":"old@example.com"`),
+		event(0, "charge.succeeded", charge),
+	}
+	d.post("web", key, late...)
+	d.is("SELECT status FROM subscription", "canceled")
+	d.is("SELECT email FROM contacts", "new@example.com")
+	d.must("shop", "DELETE CONTACT 'stripe:cus_1' NOW")
+	d.post("web", key, late...)
+	d.is("SELECT count(*) FROM contacts", "0")
 }
 
 func TestAKeyInTheURLNeedsASignedBody(t *testing.T) {

@@ -53,8 +53,8 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 			messages.Earliest[i]++
 		}
 	}
-	// The write time of an object takes memory, so it is noted only for a source that names one. A topic has them in order anyway.
-	if _, isObjects := p.Part.(*change.Objects); isObjects && m.spec.time == nil {
+	// The write time of an object takes memory, so it is noted only for a source that names one or has a preset. A topic has them in order anyway.
+	if _, isObjects := p.Part.(*change.Objects); isObjects && m.spec.time == nil && m.spec.provider == nil {
 		messages.Times = nil
 	}
 	return messages
@@ -68,7 +68,8 @@ func (w *Writer) describeObjectDeletion(src *catalog.Source, part change.Part) {
 // KeepOrder has the shards of a base note when attributes are written, if a source may write some. They must do so before its
 // first message comes, which may be older than a statement.
 func (w *Writer) KeepOrder(ctx context.Context, sch *schema.Schema, d *catalog.SourceDefinition) error {
-	if d.Kind != catalog.Tracking && d.Target != bind.ContactsTable || !w.node.KnowsOrder() {
+	writesAttributes := d.Kind == catalog.Tracking || d.Target == bind.ContactsTable || presetWritesAttributes(d)
+	if !writesAttributes || !w.node.KnowsOrder() {
 		return nil
 	}
 	if _, told := w.keepingOrder.Load(sch.Base); told {

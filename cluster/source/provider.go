@@ -128,6 +128,11 @@ func checkListOfPreset(stmt *ast.CreateSource, p *preset.Preset) error {
 	return nil
 }
 
+func presetWritesAttributes(d *catalog.SourceDefinition) bool {
+	p := preset.Named(d.Options[optionPreset])
+	return p != nil && slices.ContainsFunc(p.Targets, func(t preset.Target) bool { return t.Kind == preset.Contacts })
+}
+
 // SignatureOf returns how the requests to a source must be signed, or nil.
 func SignatureOf(src *catalog.Source) (scheme *signature.Scheme, secret string) {
 	return signature.Named(src.Options[optionSignature]), src.Secrets[optionSecret]

@@ -42,13 +42,14 @@ func TestAChangedKeyMerges(t *testing.T) {
 	f.ask("TRACK visit FOR '5'")
 	f.ask("CREATE SOURCE s FROM URL INTO contacts (*, id = no) WITH (envelope = debezium)")
 	f.transact(true,
-		changeOf("c", 1, `,"notes":"long"`), keyChange(1, `{"no":2}`), tombstone(`{"no":1}`), changeOf("c", 2, `,"notes":"__debezium_unavailable_value"`),
+		changeOf("c", 1, `,"notes":"long","ltv":"AQ=="`), keyChange(1, `{"no":2}`), tombstone(`{"no":1}`), changeOf("c", 2, `,"notes":"__debezium_unavailable_value"`),
 		changeOf("c", 1, `,"notes":"another"`),
-		keyChange(2, `{"schema":{},"payload":{"no":3}}`), changeOf("c", 3, ""),
+		keyChange(2, `{"schema":{},"payload":{"no":3}}`), changeOf("c", 3, `,"ltv":"Ag=="`),
 		changeOf("c", 5, `,"notes":"stays"`), keyChange(5, "Struct{no=6}"))
 	f.read(0)
 	f.awaitEnd()
 	f.await("SELECT id, notes, count(visit) FROM contacts ORDER BY id", "1 another 0\n3 long 1\n5 stays 1")
+	f.await("SELECT ltv = 0.02 FROM contacts WHERE id = '3'", "true") // though its record is older than the merge
 	f.wantAll(f.ask("SHOW PARKED OF SOURCE s"), "MERGE CONTACT joins the two")
 }
 
