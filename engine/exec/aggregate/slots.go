@@ -30,7 +30,7 @@ func (t *Table) Slots(slots []int32, numbers [][]int32, rows []uint32) ([]int32,
 			for k, row := range batch {
 				packed[k] = packPair(prefixes[k], second[row])
 			}
-			if err := t.numberAll(&t.pairs[i], prefixes[:], packed[:], firstRows[:len(batch)]); err != nil {
+			if err := t.numberPairs(i, prefixes[:], packed[:len(batch)]); err != nil {
 				return nil, err
 			}
 		}

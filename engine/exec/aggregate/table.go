@@ -16,7 +16,7 @@ import (
 type Table struct {
 	query   *plan.Query
 	terms   []termValues
-	pairs   []WordTable // combine the numbers of the terms; see Slots
+	pairs   []pairTable // combine the numbers of the terms; see Slots
 	seeded  bool        // of a query without terms: its one group exists
 	contact int         // the first term that is the contact; −1: none
 	byKeys  bool        // groups have come by their keys, as in records, so that a contact may come again
@@ -44,7 +44,7 @@ func New(q *plan.Query, budget int64) *Table {
 	t := &Table{
 		query:   q,
 		terms:   make([]termValues, len(q.Group)),
-		pairs:   make([]WordTable, max(0, len(q.Group)-1)),
+		pairs:   make([]pairTable, max(0, len(q.Group)-1)),
 		contact: slices.IndexFunc(q.Group, plan.IsContact),
 		budget:  min(budget, maxBudget),
 	}
