@@ -85,8 +85,8 @@ const TextBatch = 256
 // span is entries from and to a place.
 type span struct{ from, to uint32 }
 
-// RowBytes is the most memory that ByColumns takes for a row: two entries, and its share of three lists of spans.
-const RowBytes = 2*16 + 3*4
+// RowBytes is the most memory that ByColumns takes for a row: two entries, a second digit, and its share of three lists of spans.
+const RowBytes = 2*16 + 8 + 3*4
 
 // ByColumns sorts rows in place, and returns the first limit of them. Rows that all columns leave tied stay in their order.
 //
@@ -133,6 +133,10 @@ type columnSorter struct {
 	// A batch of setDigits: the places of its entries, their cells, and the texts of these.
 	places, cells []uint32
 	texts         [][]byte
+
+	// second has by cell the second digit of each text that has one. It is taken with the first, while the texts are read in the
+	// order in which they lie. Most ids and names need no more.
+	second []uint64
 }
 
 // sortBy sorts each of some spans by a column, and returns the spans whose cells are equal.
@@ -171,15 +175,27 @@ func (s *columnSorter) setDigits(c *Column, spans []span, depth int) {
 		}
 		return
 	}
+	if depth == 1 {
+		for _, t := range spans {
+			for i := t.from; i < t.to; i++ {
+				s.entries[i].word = s.second[s.entries[i].cell]
+			}
+		}
+		return
+	}
 	size := min(len(s.entries), TextBatch)
 	if s.texts == nil {
 		s.places, s.cells, s.texts = make([]uint32, size), make([]uint32, size), make([][]byte, size)
+		s.second = make([]uint64, len(s.entries))
 	}
 	n := 0
 	read := func() {
 		c.Texts(s.cells[:n], s.texts[:n])
 		for i, place := range s.places[:n] {
 			s.entries[place].word = c.textDigit(s.texts[i], depth)
+			if depth == 0 && len(s.texts[i]) > textBytes {
+				s.second[s.cells[i]] = c.textDigit(s.texts[i], 1)
+			}
 		}
 		n = 0
 	}
