@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/storage/kernel"
 )
@@ -161,16 +160,25 @@ func (g *same) addHashes(ctx context.Context, filter repeatFilter, shard int) (h
 	return hashes, nil
 }
 
-// setSingles takes the hashes of the chunk's rows with a value, or nil if it has codes.
+// setSingles takes the hashes of the chunk's rows with a value, or nil if it has codes. It overwrites them.
 func (c *sameChunk) setSingles(filter repeatFilter, hashes []uint64) {
 	if len(hashes) == 0 {
 		return
 	}
 	c.singles = make([]uint64, len(c.valued))
-	next := 0
-	for row := range scan.RowsOf(c.valued) {
-		c.singles[row>>6] |= kernel.Bit(!filter.repeats(hashes[next])) << (row & 63)
-		next++
+	// The filter is read in a loop of its own, in which the waits for memory overlap.
+	for i, hash := range hashes {
+		hashes[i] = kernel.Bit(!filter.repeats(hash))
+	}
+	for k, rows := range c.valued {
+		var singles uint64
+		n := bits.OnesCount64(rows)
+		for _, isSingle := range hashes[:n] {
+			singles |= rows & -rows & -isSingle
+			rows &= rows - 1
+		}
+		c.singles[k] = singles
+		hashes = hashes[n:]
 	}
 }
 
