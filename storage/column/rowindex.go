@@ -34,8 +34,13 @@ func (x *rowIndex) find(row int) (at int, found bool) {
 	if row >= end {
 		return len(x.byRow), false
 	}
-	// Rows with values are mostly spread evenly. A search from the interpolated position then reads few cache lines.
-	at = x.searchFrom(int(uint32(row*len(x.byRow))/uint32(end)), row)
+	// Rows with values are mostly spread evenly. Interpolating, and correcting by the row found there, then comes within a few positions.
+	density := float32(len(x.byRow)) / float32(end)
+	for range 3 {
+		at += int(float32(row-x.rowAt(at)) * density)
+		at = min(max(at, 0), len(x.byRow)-1)
+	}
+	at = x.searchFrom(at, row)
 	return at, x.rowAt(at) == row
 }
 
