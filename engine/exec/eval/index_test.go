@@ -10,7 +10,9 @@ import (
 
 // TestIndexInPieces asks a chunk whose events are too many for one index.
 func TestIndexInPieces(t *testing.T) {
-	_, s := evaltest.NewModel(t, evaltest.Rand(t), 300)
+	rng := evaltest.Rand(t)
+	m, s := evaltest.NewModel(t, rng, 300)
+	m.Track(t, rng, s, evaltest.EventBuy, 900, nil) // a model may have none
 	defer func(n int) { indexPiece = n }(indexPiece)
 	whole := indexPiece
 	for _, cond := range []string{"DID buy PER qty [count(*) > 1]", "count(buy PER qty) > 1", "mode(buy.qty, 2 BY max(time)) > 3"} {
