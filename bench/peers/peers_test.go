@@ -7,6 +7,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -68,7 +69,7 @@ func TestPeersAgree(t *testing.T) {
 	}
 	var table strings.Builder
 	writeTable(&table, new(bench.Fixed(cfg)), asked, peers, figures)
-	if !regexp.MustCompile("(?s)\\| listed ids \\| `COUNT id IN \\(… 1667 ids …\\) AND sms_opt_in` \\| [0-9].*Over all 56 queries").MatchString(table.String()) {
+	if !regexp.MustCompile("(?s)\\| listed ids \\| `COUNT id IN \\(… 1667 ids …\\) AND sms_opt_in` \\| [0-9].*Over all " + strconv.Itoa(len(asked)) + " queries").MatchString(table.String()) {
 		t.Errorf("the table is\n%s", &table)
 	}
 
