@@ -219,14 +219,17 @@ func (c *cursor) eventsOfAny(contacts *[kernel.RowWords]uint64) ([]uint64, error
 	return c.eventsOf(contacts)
 }
 
-// indexPiece is the number of events that are sorted at once, unless one contact has more. Tests change it.
+// indexPiece is the most events that are sorted at once, unless one contact has more. Tests change it.
 var indexPiece = 1 << 20
 
 // cutPieces divides all contacts of a chunk into pieces.
 func (x *chunkIndex) cutPieces(w *Worker, chunk int) {
 	contacts := w.view.ChunkLen(chunk)
 	x.pieces = append(x.pieces[:0], piece{to: contacts, events: kernel.Count(x.taken)})
-	if x.pieces[0].events <= indexPiece {
+	// The scratch of a sort takes as much as its entries, so a small budget gets small pieces.
+	const budgetPerEvent, shortestPiece = 256, 4096
+	most := int(min(int64(indexPiece), max(w.prog.Budget()/budgetPerEvent, shortestPiece)))
+	if x.pieces[0].events <= most {
 		return
 	}
 	acc := w.acc()
@@ -242,7 +245,7 @@ func (x *chunkIndex) cutPieces(w *Worker, chunk int) {
 	x.pieces = x.pieces[:0]
 	var p piece
 	for _, n := range counts {
-		if p.events > 0 && p.events+int(n) > indexPiece {
+		if p.events > 0 && p.events+int(n) > most {
 			x.pieces = append(x.pieces, p)
 			p = piece{from: p.to, to: p.to}
 		}

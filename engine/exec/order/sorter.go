@@ -98,6 +98,8 @@ func (s *Sorter) Send(ctx context.Context, out *Output) error {
 		return nil
 	}
 	err := s.copySorted(ctx, out, func() {
+		// Trim expects nothing: its batch has no bound, and the first rows may be far longer than the others.
+		out.Batch.Expect(len(s.keys.entries))
 		if s.limit < math.MaxInt32 {
 			s.bound.finish(s.keys, s.limit)
 		}
@@ -124,7 +126,6 @@ func (s *Sorter) copySorted(ctx context.Context, out *Output, sorted func()) err
 	}
 	sorted()
 	from := out.sources([][]gather.Array{arrays})
-	out.Batch.Expect(len(k.entries))
 	places := make([]gather.Place, min(len(k.entries), gather.Stride))
 	for left := k.entries; len(left) > 0 && ctx.Err() == nil; left = left[len(places):] {
 		places = places[:min(len(places), len(left))]
