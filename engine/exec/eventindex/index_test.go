@@ -54,8 +54,8 @@ func entriesOf(x *Index) (entries []entry) {
 func indexOf(rng *rand.Rand, all *Batch, contacts int, keyed bool, least int) *Index {
 	x := New()
 	x.Reset(len(all.Events), keyed, []*Coder{NewCoder(schema.Type{Kind: schema.KindInt})})
-	for from, to := 0, 0; from < contacts; from = to {
-		to = min(from+1+rng.IntN(2*contacts), contacts)
+	for from := 0; from < contacts; {
+		to := min(from+1+rng.IntN(2*contacts), contacts)
 		b := *all
 		b.Events = nil
 		refs, valid := make([]int64, len(all.Times)), make([]uint64, kernel.Words(len(all.Times)))
@@ -69,6 +69,7 @@ func indexOf(rng *rand.Rand, all *Batch, contacts int, keyed bool, least int) *I
 		x.Add(&b)
 		x.Columns[0].Add(b.Events, refs, valid)
 		x.Sort(from, to, least)
+		from = to
 	}
 	return x
 }
