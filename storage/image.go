@@ -15,16 +15,17 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// ImageVersion is the version of the format of docs/contributing/format-image.md that WriteImage writes.
-// ReadImage also reads version 4, whose chunks are all dense, version 3, which holds members of static segments as columns, version 2, whose schema knows no types of objects, and version 1, whose schema knows no
-// segments either.
-const ImageVersion = 5
-
+// The versions of the format of docs/contributing/format-image.md. ReadImage reads them all: in version 3 the members of static segments
+// are columns, the schema of version 2 knows no types of objects, and that of version 1 no segments either.
 const (
-	oldestImage = 1 // that ReadImage reads
+	oldestImage = 1
 	memberImage = 4 // the first that holds members as sets of rows
 	denseImage  = 4 // the last without sparse chunks
+	newestImage = 5 // what WriteImage writes
 )
+
+// ImageVersion is the version of the format that WriteDenseImage and WritePlainImage write.
+const ImageVersion = denseImage
 
 // The kinds of sections, in the order in which they occur.
 const (
@@ -41,7 +42,7 @@ const (
 // WriteImage writes all of a view, of a shard under its latch or of a pin. Shards that applied the same
 // changes write the same bytes, also if one of them was restored from an image in between.
 func WriteImage(v *View, out io.Writer) error {
-	return v.writeImage(out, ImageVersion, v.Events.WriteTo)
+	return v.writeImage(out, newestImage, v.Events.WriteTo)
 }
 
 // WriteDenseImage is WriteImage for programs from before the chunks of mostly empty attributes were sparse. The image is larger.
@@ -213,8 +214,8 @@ func (s *Shard) readHead(r *section.Reader) (imageHead, error) {
 		return imageHead{}, err
 	}
 	version := d.Uint()
-	if d.Err() == nil && (version < oldestImage || version > ImageVersion) {
-		d.Fail("version %d of the format, this program knows %d to %d", version, oldestImage, ImageVersion)
+	if d.Err() == nil && (version < oldestImage || version > newestImage) {
+		d.Fail("version %d of the format, this program knows %d to %d", version, oldestImage, newestImage)
 		return imageHead{}, d.Err()
 	}
 	sch, err := change.DecodeSchema(d.Bytes(d.Left()))
