@@ -84,6 +84,9 @@ func (w Words) valid() bool {
 
 // union returns those of the allowed characters that one of two texts has.
 func union(a, b, allowed string) string {
+	if a == "" && b == "" {
+		return ""
+	}
 	return strings.Map(func(r rune) rune {
 		if strings.ContainsRune(a, r) || strings.ContainsRune(b, r) {
 			return r
