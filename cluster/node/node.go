@@ -120,6 +120,8 @@ type Node struct {
 	pacedUntil   atomic.Int64  // likewise
 	bulkCores    fsm.BulkCores
 
+	gatherer gatherer
+
 	confirmed confirmations
 	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms
 

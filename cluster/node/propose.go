@@ -17,6 +17,7 @@ import (
 const writeCall groupCall[writeRequest, writeAnswer] = "write"
 
 func (n *Node) serveWrites() {
+	n.gatherer.send = func(round []*smallWrite) { go n.sendRound(round) }
 	writeCall.serve(n, n.writeHere)
 	claimCall.serve(n, n.claimHere)
 	compareCall.serve(n, n.compareHere)
@@ -62,6 +63,7 @@ type groupWrite struct {
 	forGroup[writeRequest]
 	answer writeAnswer // beside an error, what is known to be done
 	err    error
+	tried  bool // answer and err are those of a first attempt, which a bundle or a round has made
 
 	releaseBytes, releaseSession func()
 }
@@ -97,6 +99,10 @@ func (n *Node) beginWrite(w *groupWrite) {
 func (n *Node) sendWrite(ctx context.Context, w *groupWrite) {
 	defer w.end(ctx)
 	w.err = n.retryWrite(ctx, w.Group, w.Request.Again, func(again bool) (err error) {
+		if w.tried {
+			w.tried = false
+			return cmp.Or(w.err, w.answer.err())
+		}
 		w.Request.Again = again
 		w.answer, err = writeCall.askOnce(ctx, n, w.Group, w.Request)
 		return cmp.Or(err, w.answer.err())

@@ -29,11 +29,18 @@ type bundledAnswer struct {
 
 // proposeAll is propose for writes to different groups, all at once.
 func (n *Node) proposeAll(ctx context.Context, writes []*groupWrite) {
+	for _, w := range writes {
+		n.beginWrite(w)
+	}
+	n.sendAll(ctx, writes)
+}
+
+// sendAll is sendWrite for writes to different groups, all at once.
+func (n *Node) sendAll(ctx context.Context, writes []*groupWrite) {
 	var sending sync.WaitGroup
 	bundles := map[string][]*groupWrite{}
 	for _, w := range writes {
-		n.beginWrite(w)
-		if node := n.leaderOf(w.Group); node != n.id && node != "" && payloadBytes(w.Request.Commands) < maxBundledBytes {
+		if node := n.bundleNodeOf(w); node != "" {
 			bundles[node] = append(bundles[node], w)
 		} else {
 			sending.Go(func() { n.sendWrite(ctx, w) })
@@ -41,19 +48,31 @@ func (n *Node) proposeAll(ctx context.Context, writes []*groupWrite) {
 	}
 	for node, bundle := range bundles {
 		sending.Go(func() {
-			for _, w := range n.sendBundle(ctx, node, bundle) {
-				sending.Go(func() { n.sendWrite(ctx, w) })
+			if len(bundle) > 1 {
+				n.sendBundle(ctx, node, bundle)
+			}
+			for _, w := range bundle {
+				if w.tried {
+					n.sendWrite(ctx, w) // it has its answer
+				} else {
+					sending.Go(func() { n.sendWrite(ctx, w) })
+				}
 			}
 		})
 	}
 	sending.Wait()
 }
 
-// sendBundle returns the writes that have no answer yet.
-func (n *Node) sendBundle(ctx context.Context, node string, bundle []*groupWrite) (unanswered []*groupWrite) {
-	if len(bundle) == 1 {
-		return bundle
+// bundleNodeOf returns the node in whose bundle a write travels, or nothing if it goes by itself.
+func (n *Node) bundleNodeOf(w *groupWrite) string {
+	if node := n.leaderOf(w.Group); node != n.id && payloadBytes(w.Request.Commands) < maxBundledBytes {
+		return node
 	}
+	return ""
+}
+
+// sendBundle marks the writes that get an answer as tried.
+func (n *Node) sendBundle(ctx context.Context, node string, bundle []*groupWrite) {
 	requests := make([]forGroup[writeRequest], len(bundle))
 	for i, w := range bundle {
 		requests[i] = w.forGroup
@@ -64,15 +83,13 @@ func (n *Node) sendBundle(ctx context.Context, node string, bundle []*groupWrite
 		answers = slices.Repeat([]bundledAnswer{{Unknown: arrived}}, len(bundle))
 	}
 	for i, w := range bundle {
-		if answers[i].Answered {
-			w.answer, w.err = answers[i].Answer, answers[i].Answer.err()
-			w.end(ctx)
-			continue
+		w.tried = answers[i].Answered
+		if w.tried {
+			w.answer = answers[i].Answer
+		} else {
+			w.Request.Again = answers[i].Unknown
 		}
-		w.Request.Again = answers[i].Unknown
-		unanswered = append(unanswered, w)
 	}
-	return unanswered
 }
 
 // writeBundleHere answers writeCall for each part.

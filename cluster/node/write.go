@@ -44,7 +44,7 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if n.network != nil {
 		defer n.guards.writes.Add(change.RowCount(ch))()
 	}
-	return n.writeParts(ctx, groupsOfBase(sch), sch, splitByGroup(sch, ch), batch)
+	return n.writeParts(ctx, groupsOfBase(sch), sch, splitByGroup(sch, ch), batch, !sch.Converting())
 }
 
 // checkKnown refuses a change that a node of the release before could not apply.
@@ -127,16 +127,17 @@ func sum(results []Written) Written {
 
 // writeGroup is writeParts for one group.
 func (n *Node) writeGroup(ctx context.Context, id groupID, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
-	return n.writeParts(ctx, []groupID{id}, sch, []*change.Change{ch}, batch)
+	return n.writeParts(ctx, []groupID{id}, sch, []*change.Change{ch}, batch, false)
 }
 
 // writeParts brings each group its part, which may be nil, in as many commands as its size needs. Beside an error it returns what
-// is known to be done.
-func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Schema, parts []*change.Change, batch Batch) (total Written, _ error) {
+// is known to be done. With gather, a small write may wait for others and share entries with them.
+func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Schema, parts []*change.Change, batch Batch, gather bool) (total Written, _ error) {
 	if n.cat.ClusterVersion() < catalog.VersionOfShares {
 		batch.Purpose = command.ForAnything
 	}
 	notBefore, short := int64(0), false
+	bytes := int64(0)
 	if n.network != nil {
 		notBefore = n.Clock(sch)
 	}
@@ -169,13 +170,20 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 			pieces = append(pieces, nothing)
 			req.Commands = append(req.Commands, replica.Proposal{Kind: KindData, Payload: fsm.EncodeData(nil, sch.Base, nothing), SchemaVersion: sch.Version, Producer: batch.claim()})
 		}
+		bytes += payloadBytes(req.Commands)
 		writes, piecesOf = append(writes, &groupWrite{forGroup: forGroup[writeRequest]{groups[i], req}}), append(piecesOf, pieces)
 	}
 	if short {
 		yield.BeginWrite()
 		defer yield.EndWrite()
 	}
-	n.proposeAll(ctx, writes)
+	if gather && short && bytes <= maxGatheredBytes {
+		if err := n.proposeSmall(ctx, writes, bytes); err != nil {
+			return total, err
+		}
+	} else {
+		n.proposeAll(ctx, writes)
+	}
 	errs := make([]error, len(writes))
 	for i, w := range writes {
 		for k := range w.answer.Outcomes {

@@ -161,20 +161,36 @@ func (m *machine) applyTogether(index uint64, list []command.Command) (results [
 	return results, err
 }
 
-// allFresh makes all commands of a list have the stamp of the group's clock, and says whether they are of one producer,
-// in the order of their numbers, and none has taken effect before: recording one does not change then what the next is.
+// allFresh makes all commands of a list have the stamp of the group's clock, and says whether none has taken effect before, and
+// recording one does not change what the next is.
 func (m *machine) allFresh(list []command.Command) bool {
 	for i := range list {
-		p, last := list[i].Producer, list[max(0, i-1)].Producer
-		if list[i].Kind == command.KindMark || p.IsZero() || list[i].Stamp != list[0].Stamp ||
-			i > 0 && (p.ID != last.ID || p.Epoch != last.Epoch || p.Seq <= last.Seq) {
+		if list[i].Kind == command.KindMark || list[i].Stamp != list[0].Stamp || !m.mayFollow(list[:i], list[i].Producer) {
 			return false
 		}
 	}
 	m.advance(list[0].Stamp)
 	for i := range list {
 		list[i].Stamp, list[i].Cluster = m.stamp, m.version.Load()
-		if m.producers.judge(list[i].Producer, m.steady) != fresh {
+		if p := list[i].Producer; !p.IsZero() && m.producers.judge(p, m.steady) != fresh {
+			return false
+		}
+	}
+	return true
+}
+
+// mayFollow says whether a producer's command may be applied together with earlier ones of its list: those of the same producer
+// are of its epoch and have lower numbers.
+func (m *machine) mayFollow(earlier []command.Command, p command.Producer) bool {
+	mixes := m.behaviours[m.version.Load()-1].MixesProducers
+	if p.IsZero() {
+		return mixes
+	}
+	for _, cmd := range slices.Backward(earlier) {
+		if last := cmd.Producer; last.ID == p.ID {
+			return last.Epoch == p.Epoch && last.Seq < p.Seq
+		}
+		if !mixes {
 			return false
 		}
 	}

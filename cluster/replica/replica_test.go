@@ -433,6 +433,37 @@ func (j *joint) ApplyTogether(index uint64, cmds []command.Command) (results []a
 	return results
 }
 
+func TestListsMixProducersByTheVersion(t *testing.T) {
+	j := &joint{}
+	two := []Behaviour{{MaxProducers: 9, ProducerTTL: time.Hour}, {MaxProducers: 9, ProducerTTL: time.Hour, MixesProducers: true}}
+	g, err := Open(Config{Name: "j", StateMachine: j, Behaviours: two})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closeGroup(t, g)
+	send := func(calls, entries int, producers ...byte) { // 0 is none
+		t.Helper()
+		var list []Proposal
+		for _, id := range producers {
+			p := Proposal{Kind: kindAdd, Payload: []byte{id}}
+			if id != 0 {
+				p.Producer = command.Producer{ID: command.ProducerID{id}, Epoch: 1, Seq: 1}
+			}
+			list = append(list, p)
+		}
+		if _, err := g.ProposeList(t.Context(), list); err != nil || j.calls != calls || len(j.entries) != entries {
+			t.Errorf("%v: %d calls and %d entries, want %d and %d (%v)", producers, j.calls, len(j.entries), calls, entries, err)
+		}
+	}
+	send(0, 2, 1, 2)
+	send(0, 4, 0, 0)
+	if err := g.Raise(t.Context(), 2); err != nil {
+		t.Fatal(err)
+	}
+	send(1, 8, 3, 0, 4, 0)
+	send(1, 10, 5, 6, 5) // the third repeats the first
+}
+
 // TestListTogether holds that a state machine gets the commands of a list at once if none of them took effect before, and
 // else, or if it does not take them, one by one.
 func TestListTogether(t *testing.T) {

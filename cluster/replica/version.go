@@ -12,9 +12,10 @@ import (
 // Behaviour is what all replicas of a group must do alike beside what the bytes of a command say. It stands under the
 // version of the cluster, which a group takes over at one place of its log.
 type Behaviour struct {
-	MaxProducers int           // sessions that are remembered; the least recently used in log order go first
-	ProducerTTL  time.Duration // for which a session is remembered, by command stamps
-	Shares       bool          // MaxProducers holds for each owner and purpose, not for the whole group
+	MaxProducers   int           // sessions that are remembered; the least recently used in log order go first
+	ProducerTTL    time.Duration // for which a session is remembered, by command stamps
+	Shares         bool          // MaxProducers holds for each owner and purpose, not for the whole group
+	MixesProducers bool          // the commands of a list may be applied together though they are of several producers, or of none
 }
 
 // behaviours are those of the versions that this program knows, from version 1 on. What was released is never changed: a
@@ -26,7 +27,8 @@ var behaviours = []Behaviour{
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true},
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // sources, and triggers that produce to Kafka
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // rows that only create contacts, and compact texts in images
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // the order of messages, tombstones and suppressions
+	// The order of messages, tombstones and suppressions.
+	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.

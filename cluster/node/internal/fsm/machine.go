@@ -222,15 +222,23 @@ func (m *Machine) applyLive(cmd *command.Command) (any, error) {
 	return res, err
 }
 
+// OnlyEvents says whether a command does nothing but add events of one type.
+func OnlyEvents(kind uint8, payload []byte) bool {
+	return kind == KindData && len(payload) >= 4 && change.OnlyEvents(payload[4:])
+}
+
 // ApplyTogether applies changes that add events of one type to one base.
 func (m *Machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
+	if m.areOwnSteps(cmds) {
+		return nil
+	}
 	mem := memories.Get().(*change.Memory)
 	defer memories.Put(mem)
 	mem.Reset()
 	list := make([]*change.Change, len(cmds))
 	var base schema.BaseID
 	for i := range cmds {
-		if cmds[i].Kind != KindData || len(cmds[i].Payload) < 4 || !change.OnlyEvents(cmds[i].Payload[4:]) {
+		if !OnlyEvents(cmds[i].Kind, cmds[i].Payload) {
 			return nil
 		}
 		d, err := decodeData(mem, &cmds[i])
@@ -256,6 +264,15 @@ func (m *Machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 		out[i] = m.cfg.Recent.Add(cmds[i].Producer, done[i])
 	}
 	return out
+}
+
+// areOwnSteps says whether commands are the writes of several clients to a shard with live segments, for which each is a step.
+func (m *Machine) areOwnSteps(cmds []command.Command) bool {
+	first := &cmds[0]
+	if len(first.Payload) < 4 || m.Live(schema.BaseID(binary.LittleEndian.Uint32(first.Payload))) == nil {
+		return false
+	}
+	return first.Producer.IsZero() || slices.ContainsFunc(cmds, func(c command.Command) bool { return c.Producer.ID != first.Producer.ID })
 }
 
 // eventOf returns the type of the events that a change adds.

@@ -1,0 +1,189 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
+)
+
+// A round makes the first attempt for the parts of several small writes. The commands for one shard become one entry of its group's
+// log, which has an outcome for each. Every further attempt is the write's own, under its own context and its own producers.
+
+// smallWrite is the parts of a write of a few rows.
+type smallWrite struct {
+	parts []*groupWrite
+	bytes int64
+	sent  time.Time // by the gatherer
+
+	caller  context.Context
+	pending atomic.Int32  // parts whose attempt has not ended
+	tried   chan struct{} // closed when none is left; the round no longer touches the parts then
+}
+
+// proposeSmall is proposeAll for a write that may share entries with others. After an error the parts must not be read: their
+// caller has given up while a round has them.
+func (n *Node) proposeSmall(ctx context.Context, parts []*groupWrite, bytes int64) error {
+	for _, part := range parts {
+		n.beginWrite(part)
+	}
+	w := &smallWrite{parts: parts, bytes: bytes, caller: ctx, tried: make(chan struct{})}
+	w.pending.Store(int32(len(parts)))
+	if !n.gatherer.enter(w) {
+		defer n.gatherer.leave(w)
+		n.sendAll(ctx, parts)
+		return nil
+	}
+
+	select {
+	case <-w.tried:
+	case <-ctx.Done():
+		go func() { // its producers are in use until the round has ended
+			<-w.tried
+			n.gatherer.leave(w)
+			for _, part := range parts {
+				part.end(context.Background())
+			}
+		}()
+		return refusal(ctx.Err())
+	}
+	n.gatherer.leave(w)
+
+	var retrying sync.WaitGroup
+	for _, part := range parts {
+		if part.tried && part.err == nil {
+			n.sendWrite(ctx, part) // it has its answer
+		} else {
+			retrying.Go(func() { n.sendWrite(ctx, part) })
+		}
+	}
+	retrying.Wait()
+	return nil
+}
+
+// sharedWrite is one request for parts of several writes, each with one command, or for a single part of any kind.
+type sharedWrite struct {
+	groupWrite
+	parts  []*groupWrite
+	owners []*smallWrite // of each part
+}
+
+// sendRound tries all parts of some writes once.
+func (n *Node) sendRound(writes []*smallWrite) {
+	// One caller that gives up must not cancel the writes of others.
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	var callers atomic.Int32
+	callers.Store(int32(len(writes)))
+	for _, w := range writes {
+		stop := context.AfterFunc(w.caller, func() {
+			if callers.Add(-1) == 0 {
+				cancel()
+			}
+		})
+		defer stop()
+	}
+
+	var sending sync.WaitGroup
+	bundles := map[string][]*sharedWrite{}
+	sendOne := func(s *sharedWrite) {
+		s.answer, s.err = writeCall.askOnce(ctx, n, s.Group, s.Request)
+		s.tried = true
+		s.distribute()
+	}
+	for _, s := range shareEntries(writes) {
+		if node := n.bundleNodeOf(&s.groupWrite); node != "" {
+			bundles[node] = append(bundles[node], s)
+		} else {
+			sending.Go(func() { sendOne(s) })
+		}
+	}
+	for node, bundle := range bundles {
+		sending.Go(func() {
+			if len(bundle) == 1 {
+				sendOne(bundle[0])
+				return
+			}
+			requests := make([]*groupWrite, len(bundle))
+			for i, s := range bundle {
+				requests[i] = &s.groupWrite
+			}
+			n.sendBundle(ctx, node, requests)
+			for _, s := range bundle {
+				s.distribute()
+			}
+		})
+	}
+	sending.Wait()
+}
+
+// shareEntries returns the requests of a round. Parts share one if nothing but their own rows could have one refused and not the
+// other.
+func shareEntries(writes []*smallWrite) (all []*sharedWrite) {
+	type shard struct {
+		group    groupID
+		rows     schemaRef
+		critical bool
+		events   bool // a shard applies an entry faster that has nothing else
+	}
+	shared := map[shard]*sharedWrite{}
+	for _, w := range writes {
+		for _, part := range w.parts {
+			commands := part.Request.Commands
+			key := shard{part.Group, part.Request.Rows, commands[0].Critical, fsm.OnlyEvents(commands[0].Kind, commands[0].Payload)}
+			if s := shared[key]; s != nil && len(commands) == 1 {
+				s.add(w, part)
+				continue
+			}
+			s := &sharedWrite{parts: []*groupWrite{part}, owners: []*smallWrite{w}}
+			s.forGroup = part.forGroup
+			s.Request.Commands = slices.Clip(commands)
+			all = append(all, s)
+			if len(commands) == 1 {
+				shared[key] = s
+			}
+		}
+	}
+	return all
+}
+
+func (s *sharedWrite) add(owner *smallWrite, part *groupWrite) {
+	commands := s.Request.Commands
+	next := part.Request.Commands[0]
+	next.NotBefore = max(next.NotBefore, commands[len(commands)-1].NotBefore) // that of an entry's last command counts
+	s.Request.Commands = append(commands, next)
+	s.Request.OneEntry = true
+	s.parts = append(s.parts, part)
+	s.owners = append(s.owners, owner)
+}
+
+// distribute tells each part what became of it.
+func (s *sharedWrite) distribute() {
+	outcomes := s.answer.Outcomes
+	for i, part := range s.parts {
+		switch {
+		case !s.tried: // a bundle left it without an answer
+			part.Request.Again = s.Request.Again
+		case len(s.parts) == 1 || len(outcomes) == 0 || s.err != nil: // what happened, happened to all
+			part.tried = true
+			part.err = s.err
+			part.answer.Refusal = s.answer.Refusal
+			if len(s.parts) == 1 {
+				part.answer = s.answer
+			}
+		case i < len(outcomes):
+			part.tried = true
+			part.answer = writeAnswer{Outcomes: outcomes[i : i+1], Index: s.answer.Index}
+			if i == len(outcomes)-1 { // an entry ends at its first refusal
+				part.answer.Refusal = s.answer.Refusal
+			}
+		default: // it stands after a refusal, took no effect, and is sent by itself
+		}
+		if owner := s.owners[i]; owner.pending.Add(-1) == 0 {
+			close(owner.tried)
+		}
+	}
+}
