@@ -344,10 +344,11 @@ func (n *Node) Close(ctx context.Context) error {
 // shortReplay is the replay time up to which a group stops without an image: a base that was only read has none to write.
 const shortReplay = 10 * time.Millisecond
 
-// WriteImages writes an image of each group whose log would take a while to replay. Without one nothing is lost.
+// WriteImages writes an image of each group whose log would take a while to replay, or whose image is from before an upgrade.
+// Without one nothing is lost.
 func (n *Node) WriteImages(ctx context.Context) {
 	for _, g := range n.replicas() {
-		if g.ReplayTime() <= shortReplay {
+		if g.ReplayTime() <= shortReplay && !g.HasOldImage() {
 			continue
 		}
 		err := ctx.Err()

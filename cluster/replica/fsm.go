@@ -53,16 +53,17 @@ type machine struct {
 	onPoison   func(*PoisonError, entryNote)
 	onHashMark func(index uint64, mark command.Mark) // nil while the log is replayed
 
-	progress  progress // published; any goroutine
-	published atomic.Int64
-	leaps     atomic.Int64          // stamp less steady
-	reached   atomic.Uint64         // index of the newest entry that was more than a mark, or a later one
-	halted    atomic.Pointer[error] // why nothing more is applied
-	purge     purge
-	rate      applyRate
-	bytes     atomic.Int64 // command bytes applied since the start of this process
-	captured  atomic.Int64 // bytes at the last Snapshot
-	stall     atomic.Int64 // ns for which it held Apply back
+	progress        progress // published; any goroutine
+	published       atomic.Int64
+	leaps           atomic.Int64          // stamp less steady
+	reached         atomic.Uint64         // index of the newest entry that was more than a mark, or a later one
+	halted          atomic.Pointer[error] // why nothing more is applied
+	purge           purge
+	rate            applyRate
+	bytes           atomic.Int64  // command bytes applied since the start of this process
+	captured        atomic.Int64  // bytes at the last Snapshot
+	capturedVersion atomic.Uint64 // of the cluster, at the last Snapshot or restore
+	stall           atomic.Int64  // ns for which it held Apply back
 	// spent is the ns that applying has taken since the start of this process, spentBefore up to the last Snapshot.
 	spent, spentBefore atomic.Int64
 }
@@ -320,6 +321,7 @@ func (m *machine) capture() (*pinned, error) {
 	}
 	m.stall.Store(int64(time.Since(began)))
 	m.captured.Store(m.bytes.Load())
+	m.capturedVersion.Store(m.version.Load())
 	m.spentBefore.Store(m.spent.Load())
 	return state, nil
 }
@@ -403,6 +405,7 @@ func (m *machine) restoreAt(r io.Reader, image *manifest) error {
 	}
 	m.applied, m.term, m.config, m.configData = max(m.applied, image.index), image.term, image.configIndex, image.config
 	m.captured.Store(m.bytes.Load())
+	m.capturedVersion.Store(m.version.Load())
 	m.spentBefore.Store(m.spent.Load())
 	m.publish()
 	return nil

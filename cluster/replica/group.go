@@ -52,15 +52,16 @@ type Group struct {
 	broken    chan struct{} // closed when stopped is set
 	stopped   atomic.Pointer[error]
 
-	imaging     semaphore                 // one image at a time in this group, written or received
-	received    atomic.Pointer[imageSink] // an image that waits for raft to take it
-	installing  *manifest                 // of the one that raft took last
-	distrusted  atomic.Pointer[string]    // the id of an image that could not be read
-	purge       *purge
-	lastImage   atomic.Int64  // monotonic ms of the last image
-	imageBytes  atomic.Uint64 // of the newest image that was written since Open
-	imagedBytes atomic.Int64  // machine.bytes covered by the newest image
-	imagedSpent atomic.Int64  // machine.spent, likewise
+	imaging      semaphore                 // one image at a time in this group, written or received
+	received     atomic.Pointer[imageSink] // an image that waits for raft to take it
+	installing   *manifest                 // of the one that raft took last
+	distrusted   atomic.Pointer[string]    // the id of an image that could not be read
+	purge        *purge
+	lastImage    atomic.Int64  // monotonic ms of the last image
+	imageVersion atomic.Uint64 // of the cluster, under which the newest image was written; 0 without one
+	imageBytes   atomic.Uint64 // of the newest image that was written since Open
+	imagedBytes  atomic.Int64  // machine.bytes covered by the newest image
+	imagedSpent  atomic.Int64  // machine.spent, likewise
 }
 
 // Open recovers the group in cfg.Dir, or begins a new one, and returns when
@@ -197,6 +198,7 @@ func (g *Group) startRaft(r *recovery) (err error) {
 	if err != nil {
 		return fmt.Errorf("group %s: starting raft: %w", g.cfg.Name, err)
 	}
+	g.imageVersion.Store(g.fsm.capturedVersion.Load())
 	g.chooseSegmentSize()
 	g.startLoops()
 	return nil

@@ -18,7 +18,7 @@ const (
 )
 
 // policy writes an image when replaying the log would take too long, when the
-// log has become large, or when the group is quiet.
+// log has become large, when the group is quiet, or after an upgrade.
 func (g *Group) policy() {
 	tick := time.NewTicker(policyTick)
 	defer tick.Stop()
@@ -56,7 +56,7 @@ func (g *Group) distrustImage(id string, err error) {
 
 // wantsImage takes the time of the last write in monotonic ms.
 func (g *Group) wantsImage(lastWrite int64) bool {
-	if g.distrusted.Load() != nil {
+	if g.distrusted.Load() != nil || g.HasOldImage() {
 		return true
 	}
 	l, now := g.cfg.Limits, g.monotonic()
@@ -72,6 +72,13 @@ func (g *Group) wantsImage(lastWrite int64) bool {
 	}
 	quiet := now-lastWrite > l.QuietAfter.Milliseconds()
 	return quiet && replay > l.QuietReplay && now-g.lastImage.Load() > l.SnapshotInterval.Milliseconds()
+}
+
+// HasOldImage says whether the newest image is from before the last raise of the cluster's version. Each start would have to
+// convert it again.
+func (g *Group) HasOldImage() bool {
+	version := g.imageVersion.Load()
+	return version != 0 && version < g.Version()
 }
 
 // ReplayTime estimates how long a restart would replay the log. Bytes alone do not tell: a tick of live segments has few, and may
@@ -172,6 +179,7 @@ func (g *Group) writeImage(paced bool) error {
 func (g *Group) noteImage() {
 	g.imagedBytes.Store(g.fsm.captured.Load())
 	g.imagedSpent.Store(g.fsm.spentBefore.Load())
+	g.imageVersion.Store(g.fsm.capturedVersion.Load())
 	g.lastImage.Store(g.monotonic())
 	if m := g.images.newest(); m != nil {
 		g.imageBytes.Store(m.bytes)

@@ -87,3 +87,30 @@ func TestOldHeads(t *testing.T) {
 		}
 	}
 }
+
+func TestImageOfAnOlderVersionIsReplaced(t *testing.T) {
+	t.Parallel()
+	cfg := Config{Dir: t.TempDir(), Behaviours: behaviours[:2]}
+	g, _ := start(t, cfg)
+	addN(t, g, 0, 3)
+	snapshot(t, g)
+	closeGroup(t, g)
+
+	g, _ = start(t, cfg)
+	old := g.Stats().ImageIndex
+	if g.HasOldImage() {
+		t.Error("the image is old before the upgrade")
+	}
+	if err := g.Raise(t.Context(), 2); err != nil {
+		t.Fatal(err)
+	}
+	for deadline := time.Now().Add(time.Minute); g.Stats().ImageIndex == old; time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("no new image")
+		}
+	}
+	closeGroup(t, g)
+	if g, _ = start(t, cfg); g.HasOldImage() {
+		t.Error("the new image is old too")
+	}
+}
