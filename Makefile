@@ -228,13 +228,16 @@ bench-watch:      ## from a write to its transition, at the leader and through a
 test-clients:     ## the clients for Python, TypeScript and Go: linters, cases against a server, and their page; needs Python and Node; PARTS=lint
 	.ci/small-clients $(PARTS)
 
-.PHONY: clients bench-doors
+.PHONY: clients bench-batches bench-doors
 clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
 	python3 -B bench/clients/table.py
 	python3 -B bench/clients/page.py
 	python3 -B bench/clients/postgres.py
 	python3 -B bench/clients/failover.py
 	python3 -B bench/clients/tracking.py
+
+bench-batches: build ## what small batches of events from many clients cost; ARGS may have options and an earlier program to compare with
+	$(GO) run ./bench/batches $(ARGS) ./muster
 
 bench-doors: build ## TLS, Flight SQL and PostgreSQL's protocol beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
 	$(GO) run ./bench/doors $(ARGS)
