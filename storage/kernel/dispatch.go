@@ -32,6 +32,8 @@ type version struct {
 
 	find func(out []uint64, x []byte, n *Needle) bool
 
+	spells bool // it has the kernels of a Speller
+
 	setRows func(out *[RowWords]uint64, rows []uint16)
 	fetch   func(p *byte, lines int)
 	rows32  func(dst []uint32, x []uint64, first uint32) []uint32

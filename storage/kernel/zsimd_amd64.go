@@ -110,6 +110,16 @@ func few16AVX2(out *uint64, x *uint16, n int, t *[4][16]uint8)
 //go:noescape
 func findAVX2(out *uint64, x *uint8, n int, at *[4]int, want *[4]uint8, caseBit uint8, highBit uint8) uint64
 
+// spell16AVX2 writes 16 bytes of a text for each of n > 0 steps. It reads 16 bytes of the record for each.
+//
+//go:noescape
+func spell16AVX2(out *uint8, record *uint8, steps *[12]uint64, n int, alphabet *[64]uint8, shift uint64)
+
+// spell64AVX2 writes 16 bytes of a text for each of n > 0 steps. It reads 16 bytes of the record for each.
+//
+//go:noescape
+func spell64AVX2(out *uint8, record *uint8, steps *[12]uint64, n int, alphabet *[64]uint8, shift uint64)
+
 // lookUp16BT sets bit i of out where bit x[i] of a set of 65,536 is set, for n > 0 words of 64 values.
 //
 //go:noescape

@@ -1064,6 +1064,91 @@ findAVX2:
 	VZEROUPPER
 	RET
 
+// func spell16AVX2(out *uint8, record *uint8, steps *[12]uint64, n int, alphabet *[64]uint8, shift uint64)
+// Requires: AVX, AVX2
+TEXT ·spell16AVX2(SB), NOSPLIT, $0-48
+	MOVQ  out+0(FP), AX
+	MOVQ  record+8(FP), CX
+	MOVQ  steps+16(FP), DX
+	MOVQ  n+24(FP), BX
+	MOVQ  alphabet+32(FP), SI
+	MOVQ  shift+40(FP), DI
+	VMOVQ DI, X0
+
+spell16AVX2:
+	MOVQ           80(DX), DI
+	VBROADCASTI128 (CX)(DI*1), Y1
+	VPSHUFB        (DX), Y1, Y1
+	VPMULLW        32(DX), Y1, Y1
+	VPSRLW         X0, Y1, Y1
+	VEXTRACTI128   $0x01, Y1, X2
+	VPACKUSWB      X2, X1, X2
+	VMOVDQU        64(DX), X1
+	VMOVDQU        (SI), X3
+	VPSHUFB        X2, X3, X3
+	VPXOR          X3, X1, X1
+	VMOVDQU        X1, (AX)
+	ADDQ           $0x10, AX
+	ADDQ           $0x60, DX
+	DECQ           BX
+	JNZ            spell16AVX2
+	VZEROUPPER
+	RET
+
+// func spell64AVX2(out *uint8, record *uint8, steps *[12]uint64, n int, alphabet *[64]uint8, shift uint64)
+// Requires: AVX, AVX2
+TEXT ·spell64AVX2(SB), NOSPLIT, $0-48
+	MOVQ         out+0(FP), AX
+	MOVQ         record+8(FP), CX
+	MOVQ         steps+16(FP), DX
+	MOVQ         n+24(FP), BX
+	MOVQ         alphabet+32(FP), SI
+	MOVQ         shift+40(FP), DI
+	VMOVQ        DI, X0
+	MOVQ         $0x1010101010101010, DI
+	VMOVQ        DI, X1
+	VPBROADCASTQ X1, X1
+	MOVQ         $0x7070707070707070, DI
+	VMOVQ        DI, X2
+	VPBROADCASTQ X2, X2
+
+spell64AVX2:
+	MOVQ           80(DX), DI
+	VBROADCASTI128 (CX)(DI*1), Y3
+	VPSHUFB        (DX), Y3, Y3
+	VPMULLW        32(DX), Y3, Y3
+	VPSRLW         X0, Y3, Y3
+	VEXTRACTI128   $0x01, Y3, X4
+	VPACKUSWB      X4, X3, X4
+	VMOVDQU        64(DX), X3
+	VPADDUSB       X2, X4, X6
+	VPSUBB         X1, X4, X4
+	VMOVDQU        (SI), X5
+	VPSHUFB        X6, X5, X5
+	VPXOR          X5, X3, X3
+	VPADDUSB       X2, X4, X6
+	VPSUBB         X1, X4, X4
+	VMOVDQU        16(SI), X5
+	VPSHUFB        X6, X5, X5
+	VPXOR          X5, X3, X3
+	VPADDUSB       X2, X4, X6
+	VPSUBB         X1, X4, X4
+	VMOVDQU        32(SI), X5
+	VPSHUFB        X6, X5, X5
+	VPXOR          X5, X3, X3
+	VPADDUSB       X2, X4, X5
+	VPSUBB         X1, X4, X4
+	VMOVDQU        48(SI), X4
+	VPSHUFB        X5, X4, X4
+	VPXOR          X4, X3, X3
+	VMOVDQU        X3, (AX)
+	ADDQ           $0x10, AX
+	ADDQ           $0x60, DX
+	DECQ           BX
+	JNZ            spell64AVX2
+	VZEROUPPER
+	RET
+
 // func lookUp16BT(out *uint64, x *uint16, n int, set *uint64)
 TEXT ·lookUp16BT(SB), NOSPLIT, $0-32
 	MOVQ out+0(FP), AX

@@ -31,6 +31,8 @@ func main() {
 	low256("in8TwoAVX2", 2)
 	few256()
 	find256()
+	spell256("spell16AVX2", 1)
+	spell256("spell64AVX2", 4)
 	lookUp16()
 	setRows()
 	listRows()

@@ -1,0 +1,6 @@
+//go:build !amd64 || noasm
+
+package kernel
+
+// spell is not called: no version of this build makes a Speller.
+func (s *Speller) spell(_, _ []byte) {}
