@@ -1,5 +1,7 @@
 package column
 
+import "github.com/musterdb/muster/storage/internal/textpack"
+
 // Text returns the text of a code below Len. It is read only, and valid as long as the dictionary. In a dictionary of
 // NewPackedDict the texts after the first PlainCodes are allocated, which AppendText, TextIn and TextReader avoid.
 func (d *Dict) Text(code uint32) string {
@@ -26,6 +28,31 @@ func (d *Dict) AppendText(dst []byte, code uint32) []byte {
 	return append(dst, text...)
 }
 
+// AppendTexts appends the texts of codes below Len to dst, and where each ends to ends. It stops once dst has limit bytes, which
+// must leave room for one more text below 2 GiB. It may write to all the spare capacity of dst.
+func (d *Dict) AppendTexts(dst []byte, ends []int32, codes []uint32, limit int) ([]byte, []int32) {
+	for len(codes) > 0 && len(dst) < limit {
+		before := len(ends)
+		if packed, first := d.packedOf(codes[0]); packed != nil {
+			dst, ends = packed.AppendTexts(dst, ends, codes, first, limit)
+		} else {
+			dst = d.AppendText(dst, codes[0])
+			ends = append(ends, int32(len(dst)))
+		}
+		codes = codes[len(ends)-before:]
+	}
+	return dst, ends
+}
+
+// packedOf returns the packed segment of a code and its first code; nil if the code's text is plain or forgotten.
+func (d *Dict) packedOf(code uint32) (*textpack.Segment, uint32) {
+	if code < d.headLen {
+		return nil, 0
+	}
+	k, _ := d.segmentOf(code)
+	return d.segment(k).packed, d.firstCode(k)
+}
+
 // read returns a plain text where it lies, or dst with a packed one appended.
 func (d *Dict) read(dst []byte, code uint32) (text []byte, appended bool) {
 	if code < d.headLen {
@@ -42,7 +69,7 @@ func (d *Dict) read(dst []byte, code uint32) (text []byte, appended bool) {
 }
 
 // decodeRoom is the size of a buffer in which usual texts are decoded fastest: with room to spare after them.
-const decodeRoom = 256
+const decodeRoom = textpack.DecodeRoom
 
 // TextReader reads texts of dictionaries without allocating for each. It belongs to one goroutine, and its zero value is
 // ready for use.

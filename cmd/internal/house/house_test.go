@@ -83,7 +83,8 @@ var floors = [][]string{
 	{"storage"},
 	{"storage/tile", "storage/member"},
 	{"storage/column", "storage/change", "storage/bitmap"},
-	{"storage/kernel", "storage/slab", "storage/section", "storage/internal/textpack"},
+	{"storage/internal/textpack"},
+	{"storage/kernel", "storage/slab", "storage/section"},
 	{"storage/schema"},
 	{"storage/testseed", "storage/testtext"},
 }

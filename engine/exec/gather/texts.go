@@ -28,6 +28,9 @@ func (c *cells) addTexts(from *column.Chunk, rows []uint32, most int) int {
 	text, ends := c.text, c.ends // kept in registers: a store into c would be seen by the collector each time
 	defer func() { c.text, c.ends = text, ends }()
 	for i, row := range rows {
+		if i%column.FetchCodes == 0 {
+			from.FetchRows(rows[i:])
+		}
 		if valid == nil || valid[row>>6]>>(row&63)&1 != 0 {
 			text = dict.AppendText(text, from.Code(int(row)))
 		}

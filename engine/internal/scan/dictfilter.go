@@ -20,6 +20,8 @@ type DictFilter struct {
 	size int // the codes that the dictionary had when the filter was made
 	test *text.Test
 
+	searches *literalSearches // nil unless the dictionary packs its texts
+
 	complete atomic.Pointer[CodeSet]
 	cache    atomic.Pointer[resultCache] // nil until enough rows were asked to pay for clearing it
 
@@ -44,6 +46,9 @@ func NewDictFilter(ctx context.Context, w *Stack, d *column.Dict, t *text.Test) 
 	if list := t.List(); list != nil && len(list.Texts()) <= f.size {
 		f.complete.Store(codesOfList(d, f.size, list))
 		return f, nil
+	}
+	if d.Packs() {
+		f.searches = newLiteralSearches(d, t)
 	}
 	if f.size > ManyTexts {
 		return f, nil
@@ -93,27 +98,62 @@ func (f *DictFilter) Complete(ctx context.Context, w *Stack) (*CodeSet, error) {
 		return set, nil
 	}
 	set := NewCodeSet(f.size)
+	complete := f.completeInPlace
+	if f.searches != nil {
+		complete = f.completePacked
+	}
+	if err := complete(ctx, w.textScratch(), set); err != nil {
+		return nil, err
+	}
+	f.complete.Store(set)
+	return set, nil
+}
+
+// completeInPlace adds the codes that pass to a set. In the order of their codes plain texts follow each other in memory, so they
+// are tested where they lie.
+func (f *DictFilter) completeInPlace(ctx context.Context, s *textScratch, set *CodeSet) error {
 	cache := f.cache.Load()
-	// In the order of their codes the texts follow each other in memory, so they are tested where they lie.
-	scratch := w.textScratch()
-	passes := func(b []byte) bool { return f.test.Passes(&scratch.Buffers, b) }
+	passes := func(b []byte) bool { return f.test.Passes(&s.Buffers, b) }
 	if f.size > ManyTexts && f.test.Shortcuts().PassesWhole != nil {
 		passes = f.test.Shortcuts().PassesWhole
 	}
 	for code := range uint32(f.size) {
 		result := cache.get(code)
-		if result == resultPasses || result == resultUnknown && passes(scratch.reader.Text(f.dict, code)) {
+		if result == resultPasses || result == resultUnknown && passes(s.reader.Text(f.dict, code)) {
 			set.Add(code)
 		}
 		if code%textsPerCheck != 0 {
 			continue
 		}
 		if err := Ended(ctx); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	f.complete.Store(set)
-	return set, nil
+	return nil
+}
+
+// completePacked is completeInPlace for packed texts, which are tested in batches.
+func (f *DictFilter) completePacked(ctx context.Context, s *textScratch, set *CodeSet) error {
+	cache := f.cache.Load()
+	var room [64]uint32
+	for first := 0; first < f.size; first += len(room) {
+		untested := room[:0]
+		for code := uint32(first); code < uint32(min(first+len(room), f.size)); code++ {
+			switch cache.get(code) {
+			case resultPasses:
+				set.Add(code)
+			case resultUnknown:
+				untested = append(untested, code)
+			}
+		}
+		for i := range BitsOf(s.testCodes(f.dict, untested, f.test, f.searches)) {
+			set.Add(untested[i])
+		}
+		if err := Ended(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Test finds the rows of a chunk of codes whose texts pass. Only the rows that are alive and not null are sure to be right.
@@ -220,7 +260,8 @@ func (b *codeBatch) flush(f *DictFilter, s *textScratch, out []uint64) {
 
 // testAndCache tests at most 64 codes, and returns a bit for each that passes.
 func (f *DictFilter) testAndCache(s *textScratch, codes []uint32) uint64 {
-	passed := s.testCodes(f.dict, codes, f.test)
+	f.dict.Fetch(codes)
+	passed := s.testCodes(f.dict, codes, f.test, f.searches)
 	f.tested.Add(int64(len(codes)))
 	f.passed.Add(int64(bits.OnesCount64(passed)))
 	if cache := f.cache.Load(); cache != nil {

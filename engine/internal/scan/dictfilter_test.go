@@ -18,8 +18,8 @@ import (
 )
 
 // urlDict returns a dictionary of n texts. A few are empty, longer than the buffer that texts are joined in, or not ASCII.
-func urlDict(t *testing.T, rng *rand.Rand, n int) *column.Dict {
-	d := column.NewDict(slab.NewArena(slab.New()))
+func urlDict(t *testing.T, rng *rand.Rand, n int, newDict func(*slab.Arena) *column.Dict) *column.Dict {
+	d := newDict(slab.NewArena(slab.New()))
 	t.Cleanup(d.Free)
 	words := []string{"shoes", "Shoes", "sho", "es", "\u212Aim", "kim", "bags", "a@b"}
 	d.Add(nil)
@@ -106,7 +106,7 @@ func TestDictFilter(t *testing.T) {
 	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	for _, size := range []int{200, 1500, 70_000} {
-		d := urlDict(t, rng, size)
+		d := urlDict(t, rng, size, []func(*slab.Arena) *column.Dict{column.NewDict, column.NewPackedDict}[rng.IntN(2)])
 		for round := range 12 {
 			f, err := NewDictFilter(t.Context(), new(Stack), d, randomTest(t, rng))
 			if err != nil {
@@ -132,7 +132,7 @@ func TestDictFilter(t *testing.T) {
 // TestDictFilterTestsWhatRowsShow counts the texts that are read.
 func TestDictFilterTestsWhatRowsShow(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
-	d, w := urlDict(t, rng, 20_000), new(Stack)
+	d, w := urlDict(t, rng, 20_000, column.NewDict), new(Stack)
 	const shown = 500
 	read := 0
 	test := text.Chain{}.Where(func([]byte) bool {
@@ -151,5 +151,41 @@ func TestDictFilterTestsWhatRowsShow(t *testing.T) {
 	}
 	if read > 2*shown {
 		t.Errorf("%d texts were tested for rows that have %d different ones", read, shown)
+	}
+}
+
+// TestPackedTextsAreSearched compares the searches in packed texts with testing each text, for all codes.
+func TestPackedTextsAreSearched(t *testing.T) {
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
+	d, w := urlDict(t, rng, 10_000, column.NewPackedDict), new(Stack)
+	long := strings.Repeat("x", 60)
+	for _, tc := range []struct {
+		op      plan.MatchOp
+		pattern string
+		decides bool
+	}{
+		{plan.Contains, "shoes", true}, {plan.Like, "%7/b%", true}, {plan.ILike, "%KIM%", true}, {plan.Contains, long + "kim", true},
+		{plan.Contains, "a@b/1", false}, {plan.ILike, "%sho_s%", false}, {plan.ILike, "shoes%", false}, {plan.EndsWith, "sho", false},
+		{plan.Matches, `bags/1|7/kim`, false},
+	} {
+		m, err := text.NewMatcher(tc.op, tc.pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		test := text.Chain{}.Matches(m)
+		f, err := NewDictFilter(t.Context(), w, d, test)
+		if err != nil || len(f.searches.each) == 0 || f.searches.decides != tc.decides {
+			t.Fatalf("%s: the searches are %+v (%v)", tc.pattern, f.searches, err)
+		}
+		checkChunk(t, rng, w, f, d.Len())
+		set, err := f.Complete(t.Context(), w)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for code := range uint32(d.Len()) {
+			if want := test.Passes(w.Texts(), []byte(d.Text(code))); set.Has(code) != want {
+				t.Fatalf("%s: %.60q passes: %v", tc.pattern, d.Text(code), !want)
+			}
+		}
 	}
 }

@@ -8,18 +8,60 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// testCodes tests the texts of at most 64 codes, and returns a bit for each that passes.
-func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test) (passed uint64) {
-	d.Fetch(codes)
-	for done := 0; done < len(codes); {
-		texts, ends := s.joined[:0], s.ends[:0]
-		for _, code := range codes[done:] {
-			texts = d.AppendText(texts, code)
-			ends = append(ends, int32(len(texts)))
-			if len(texts) >= joinedBytes {
-				break
-			}
+// literalSearches look for the literals of a test in the packed texts of one dictionary, of which most then need not be decoded.
+type literalSearches struct {
+	each    []*column.DictSearch
+	decides bool // a text passes if one of them finds its literal
+}
+
+// maxSearches is the number of literals up to which searching a packed text for each is faster than decoding it.
+const maxSearches = 3
+
+// newLiteralSearches returns the searches of a test, which are none if it has no literals or too many.
+func newLiteralSearches(d *column.Dict, t *text.Test) *literalSearches {
+	shortcuts := t.Shortcuts()
+	searches := &literalSearches{decides: shortcuts.LiteralsDecide}
+	if len(shortcuts.Literals) <= maxSearches {
+		for _, l := range shortcuts.Literals {
+			searches.each = append(searches.each, d.Search(l.Text, l.Fold))
 		}
+	}
+	return searches
+}
+
+// testCodes tests the texts of at most 64 codes, and returns a bit for each that passes. searches may be nil.
+func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test, searches *literalSearches) (passed uint64) {
+	if searches == nil || len(searches.each) == 0 {
+		return s.testDecoded(d, codes, t)
+	}
+	var open uint64
+	for _, search := range searches.each {
+		found, unsure := search.Find(codes)
+		open |= unsure
+		if searches.decides {
+			passed |= found
+		} else {
+			open |= found
+		}
+	}
+	var openCodes [64]uint32
+	n := 0
+	for i := range BitsOf(open) {
+		openCodes[n] = codes[i]
+		n++
+	}
+	results := s.testDecoded(d, openCodes[:n], t)
+	for i := range BitsOf(open) {
+		passed |= results & 1 << i
+		results >>= 1
+	}
+	return passed
+}
+
+// testDecoded is testCodes that reads each text.
+func (s *textScratch) testDecoded(d *column.Dict, codes []uint32, t *text.Test) (passed uint64) {
+	for done := 0; done < len(codes); {
+		texts, ends := d.AppendTexts(s.joined[:0], s.ends[:0], codes[done:], joinedBytes)
 		passed |= s.testByShortcuts(t, texts, ends) << done
 		done += len(ends)
 	}

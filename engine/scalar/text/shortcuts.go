@@ -16,6 +16,9 @@ import (
 type Shortcuts struct {
 	// Needles are texts without an @, one of which is found in each text that passes; nil if none are known.
 	Needles []kernel.Needle
+	// Literals are the texts of the needles. LiteralsDecide says that each text passes in which one is found.
+	Literals       []Literal
+	LiteralsDecide bool
 	// Heads has the head of each text that passes; nil if the test is no long list.
 	Heads *HeadFilter
 	// PassesParts tests the text that a head and an ending make without putting it together; nil if there is no such way. It takes
@@ -25,7 +28,6 @@ type Shortcuts struct {
 	PassesWhole func(text []byte) bool
 
 	test      *Test
-	literals  []literal  // of the needles
 	automaton *automaton // reads the text before the chain is applied; nil if there is none
 	behindAt  []state    // the states in which it can be behind a head and its @
 }
@@ -45,10 +47,11 @@ func newShortcuts(t *Test) *Shortcuts {
 	}
 	// The results of the other functions are parts of their arguments, but for their case.
 	if !t.chain.has(plan.FnReplace) {
-		s.literals = t.literals(t.chain.has(plan.FnLower, plan.FnUpper, plan.FnDomain))
+		s.Literals = t.literals(t.chain.has(plan.FnLower, plan.FnUpper, plan.FnDomain))
 	}
-	for _, l := range s.literals {
-		s.Needles = append(s.Needles, kernel.NewNeedle(l.text, l.fold))
+	s.LiteralsDecide = len(s.Literals) == 1 && t.isSearchFor(s.Literals[0])
+	for _, l := range s.Literals {
+		s.Needles = append(s.Needles, kernel.NewNeedle(l.Text, l.Fold))
 	}
 	if t.list != nil && s.Needles == nil && t.chain.onlyCase() {
 		s.Heads = t.list.heads()
@@ -74,11 +77,11 @@ func (s *Shortcuts) ByEnding(b *Buffers, ending []byte) (passes, known bool) {
 
 // NeedleIn says whether an ending may contain the text of a needle.
 func (s *Shortcuts) NeedleIn(ending []byte) bool {
-	return slices.ContainsFunc(s.literals, func(l literal) bool {
-		if l.fold {
-			return !IsASCII(ending) || strings.Contains(strings.ToLower(String(ending)), strings.ToLower(l.text))
+	return slices.ContainsFunc(s.Literals, func(l Literal) bool {
+		if l.Fold {
+			return !IsASCII(ending) || strings.Contains(strings.ToLower(String(ending)), strings.ToLower(l.Text))
 		}
-		return strings.Contains(String(ending), l.text)
+		return strings.Contains(String(ending), l.Text)
 	})
 }
 
@@ -128,17 +131,33 @@ func (a *automaton) statesBehindAt() []state {
 	return slices.Compact(out)
 }
 
-// literal is a text that must be found, in either case if fold.
-type literal struct {
-	text string
-	fold bool
+// Literal is a text that must be found, in either case if Fold.
+type Literal struct {
+	Text string
+	Fold bool
+}
+
+// isSearchFor says whether the test asks nothing but that a text contains a literal of it.
+func (t *Test) isSearchFor(l Literal) bool {
+	m := t.matcher
+	switch {
+	case m == nil:
+		return false
+	case m.op == plan.Contains && len(t.chain) == 0:
+		return m.pattern == l.Text
+	case m.op == plan.Contains && len(t.chain) == 1 && t.chain[0].fn == plan.FnLower:
+		return m.pattern == strings.ToLower(l.Text)
+	case m.op == plan.ILike && len(t.chain) == 0:
+		return strings.EqualFold(m.pattern, "%"+l.Text+"%")
+	}
+	return false
 }
 
 // maxLiterals is the number of alternatives up to which searching for each is faster than testing every text.
 const maxLiterals = 8
 
 // literals returns alternatives of which each text that passes contains one; nil if none are known.
-func (t *Test) literals(fold bool) (out []literal) {
+func (t *Test) literals(fold bool) (out []Literal) {
 	switch {
 	case t.matcher != nil:
 		if tree := t.matcher.tree(); tree != nil {
@@ -157,7 +176,7 @@ func (t *Test) literals(fold bool) (out []literal) {
 }
 
 // literalsOf returns alternatives of which each match contains one. The parser bounds the depth of the tree.
-func literalsOf(re *syntax.Regexp, fold bool) (out []literal) {
+func literalsOf(re *syntax.Regexp, fold bool) (out []Literal) {
 	switch re.Op {
 	case syntax.OpLiteral:
 		return pieceOf(string(re.Rune), fold || re.Flags&syntax.FoldCase != 0)
@@ -181,17 +200,17 @@ func literalsOf(re *syntax.Regexp, fold bool) (out []literal) {
 }
 
 // rarity ranks alternatives by their shortest one, and then by their number; it is 0 for none.
-func rarity(alternatives []literal) int {
+func rarity(alternatives []Literal) int {
 	if len(alternatives) == 0 {
 		return 0
 	}
-	shortest := slices.MinFunc(alternatives, func(a, b literal) int { return len(a.text) - len(b.text) })
-	return (min(len(shortest.text), 4)+1)*maxLiterals - len(alternatives)
+	shortest := slices.MinFunc(alternatives, func(a, b Literal) int { return len(a.Text) - len(b.Text) })
+	return (min(len(shortest.Text), 4)+1)*maxLiterals - len(alternatives)
 }
 
 // pieceOf returns a long part of a text that can be searched for by its bytes, or nil. It has no @, where a stored
 // text may be cut; no U+FFFD, which also stands for broken bytes; and with fold only ASCII.
-func pieceOf(text string, fold bool) []literal {
+func pieceOf(text string, fold bool) []Literal {
 	if head, _, _ := strings.Cut(text, "@"); len(head) >= 4 { // a domain is seldom as rare
 		text = head
 	}
@@ -204,5 +223,5 @@ func pieceOf(text string, fold bool) []literal {
 	if longest == "" {
 		return nil
 	}
-	return []literal{{longest, fold}}
+	return []Literal{{longest, fold}}
 }

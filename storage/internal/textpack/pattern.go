@@ -5,6 +5,8 @@ import (
 	"math/bits"
 	"slices"
 	"unsafe"
+
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // maxPatternBytes is the length of the longest text that a pattern can describe.
@@ -19,6 +21,8 @@ type pattern struct {
 	alphabet  []byte // 1<<digitBits bytes
 	digitBits uint8  // 1 to 8
 	hex       bool   // the alphabet is hexDigits, as that of most ids; set by readPattern
+
+	speller *kernel.Speller // of a segment that is open; nil if there is none for the pattern or the processor
 }
 
 // patternOf returns the pattern of texts that have one length, of at most maxPatternBytes.
@@ -148,6 +152,11 @@ func (p *pattern) putHex(text, data []byte) {
 
 // appendText appends the text of the record that data begins with. At least 8 bytes follow the record in data.
 func (p *pattern) appendText(dst, data []byte) []byte {
+	if p.speller != nil {
+		if out, ok := p.speller.Append(dst, data); ok {
+			return out
+		}
+	}
 	dst = append(dst, p.skeleton...)
 	text := dst[len(dst)-len(p.skeleton):]
 	if p.hex {

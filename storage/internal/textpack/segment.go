@@ -13,8 +13,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"math/bits"
+	"runtime"
 	"slices"
 	"unsafe"
+
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // Texts is the number of places of a segment. It is a little less than a power of two, so that records of a fixed size
@@ -88,12 +91,9 @@ func (s *Segment) Presence() Presence {
 
 // AppendText appends the text of a place below Texts; nothing if it holds none. It may write to the spare capacity of dst.
 func (s *Segment) AppendText(dst []byte, place int) []byte {
-	i := place
-	if s.present != nil {
-		if !s.present.Has(place) {
-			return dst
-		}
-		i = int(s.ranks[place>>6]) + bits.OnesCount64(s.present[place>>6]&(1<<(place&63)-1))
+	i, ok := s.entryOf(place)
+	if !ok {
+		return dst
 	}
 	if s.fixed {
 		return s.patterns[0].appendText(dst, s.data[i*s.recordBytes:])
@@ -113,16 +113,63 @@ func (s *Segment) AppendText(dst []byte, place int) []byte {
 	return s.symbols.appendDecoded(dst, s.data[from:], to-from)
 }
 
-// FirstByte returns the first stored byte of a place below Texts, so that its entry is in the processor's cache afterwards. Of a
-// segment with empty places it reads nothing.
-func (s *Segment) FirstByte(place int) byte {
-	switch {
-	case s.present != nil:
-		return 0
-	case s.fixed:
-		return s.data[place*s.recordBytes]
+// AppendTexts appends the texts of the places codes[i] - first to dst, and where each ends to ends. It stops before a code that is
+// no place of the segment, and once dst has limit bytes. It leaves room after each text, with which they are decoded fastest.
+func (s *Segment) AppendTexts(dst []byte, ends []int32, codes []uint32, first uint32, limit int) ([]byte, []int32) {
+	var speller *kernel.Speller
+	if s.fixed && s.present == nil {
+		speller = s.patterns[0].speller
 	}
-	return s.data[s.offset(place)]
+	for _, code := range codes {
+		place := code - first
+		if place >= Texts || len(dst) >= limit {
+			break
+		}
+		dst = slices.Grow(dst, DecodeRoom)
+		spelled := false
+		if speller != nil {
+			dst, spelled = speller.Append(dst, s.data[int(place)*s.recordBytes:])
+		}
+		if !spelled {
+			dst = s.AppendText(dst, int(place))
+		}
+		ends = append(ends, int32(len(dst)))
+	}
+	return dst, ends
+}
+
+// DecodeRoom is the spare capacity with which usual texts are decoded fastest.
+const DecodeRoom = 256
+
+// entryOf returns the number of the entry of a place; false if the place holds no text.
+func (s *Segment) entryOf(place int) (int, bool) {
+	if s.present == nil {
+		return place, true
+	}
+	word, bit := s.present[place>>6], uint64(1)<<(place&63)
+	return int(s.ranks[place>>6]) + bits.OnesCount64(word&(bit-1)), word&bit != 0
+}
+
+// FetchTexts is the most texts of one Fetch.
+const FetchTexts = 64
+
+// Fetch brings the entry of places[i] of each segments[i] into the processor's cache. It reads all offsets and then all entries, in
+// loops so short that the processor waits for many loads at once.
+func Fetch(segments []*Segment, places []int) {
+	var offsets [FetchTexts]int
+	for k, s := range segments {
+		i, _ := s.entryOf(places[k]) // without a text, that of the next one or of the padding
+		if s.fixed {
+			offsets[k] = i * s.recordBytes
+		} else {
+			offsets[k] = s.offset(i)
+		}
+	}
+	var read byte
+	for k, s := range segments {
+		read += s.data[offsets[k]]
+	}
+	runtime.KeepAlive(read)
 }
 
 func (s *Segment) offset(i int) int { return int(s.bases[i>>(s.groupShift&7)]) + int(s.deltas[i]) }
@@ -164,6 +211,7 @@ func Open(mem []byte) (*Segment, error) {
 		if !ok {
 			return nil, errPattern
 		}
+		p.speller = kernel.NewSpeller(p.skeleton, p.positions, p.alphabet, p.digitBits)
 		s.patterns = append(s.patterns, p)
 	}
 	s.prefix = r.take(prefixBytes)
