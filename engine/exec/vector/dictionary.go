@@ -64,7 +64,7 @@ func (d *idTexts) Text(row int, buf *column.TextBuffer) []byte {
 // Texts is computed texts, one after the other as in an Arrow array of strings.
 type Texts struct {
 	bytes   []byte
-	ends    []uint32
+	ends    []int32
 	lasting bool
 }
 
@@ -97,7 +97,7 @@ func (t *Texts) add(s []byte) int64 {
 
 // end makes a text of the bytes that were appended since the last one, and returns its code.
 func (t *Texts) end() int64 {
-	t.ends = append(t.ends, uint32(len(t.bytes)))
+	t.ends = append(t.ends, int32(len(t.bytes)))
 	return int64(len(t.ends) - 1)
 }
 

@@ -119,10 +119,14 @@ func (r *repeatFilter) drop(s *Scratch, rows []uint16, words []int64) ([]uint16,
 		return rows, words
 	}
 	last, stay := r.last, zeros[uint64](s, kernel.Words(len(rows)))
-	for i, row := range rows {
-		word := words[i]
-		stay[i>>6] |= (kernel.Bit(word != last[row]) | kernel.Bit(word == 0)) << (i & 63) // 0 may be the first
-		last[row] = word
+	for k := range stay {
+		some, bits := rows[k<<6:min(k<<6+64, len(rows))], uint64(0)
+		for i, word := range words[k<<6:][:len(some)] {
+			before := &last[some[i]]
+			bits |= (kernel.Bit(word != *before) | kernel.Bit(word == 0)) << (i & 63) // 0 may be the first
+			*before = word
+		}
+		stay[k] = bits
 	}
 	n := kernel.Count(stay)
 	r.seen += len(rows)

@@ -23,6 +23,9 @@ type tabulated struct {
 	asked  atomic.Int64 // rows that were evaluated without a table
 	mu     sync.Mutex   // of those who add a table
 	tables atomic.Pointer[[]*table]
+
+	askedWithoutMemo atomic.Int64
+	memos            atomic.Pointer[[]*memo]
 }
 
 // table has the results for the integers from lo to hi, which may be the codes of a dictionary, and then that for null.
@@ -37,8 +40,12 @@ type table struct {
 }
 
 func (t *tabulated) eval(b *batch) *Vector {
-	if out := t.byTable(b, t.input.eval(b)); out != nil {
+	x := t.input.eval(b)
+	if out := t.byTable(b, x); out != nil {
 		return out
+	}
+	if x.isPacked() {
+		return t.evalPacked(b, x)
 	}
 	return t.inner.eval(b)
 }
@@ -82,7 +89,11 @@ func (t *tabulated) make(b *batch, x *Vector) *table {
 		made.lo, made.hi = x.Lo-(x.Hi-x.Lo)/8, x.Hi+(x.Hi-x.Lo)/8
 	}
 	size := int(made.hi - made.lo + 1)
-	if size > 64 && int64(size) > t.asked.Add(int64(kernel.Count(b.wanted)))+int64(kernel.Count(b.all)) {
+	cost := int64(size) // in rows without a table
+	if t.remembers(x) && size <= maxCodeTable {
+		cost *= lookupsPerText
+	}
+	if size > 64 && cost > t.asked.Add(int64(kernel.Count(b.wanted)))+int64(kernel.Count(b.all)) {
 		return nil
 	}
 	t.asked.Store(0)

@@ -38,14 +38,17 @@ type textFunction struct {
 // arguments is the arguments of a textFunction for one row.
 type arguments struct {
 	vectors []*Vector
+	ints    [][]int64 // of the vectors
 	i       int
 	spare   *[3]column.TextBuffer
 }
 
 // text returns an argument that is a TEXT. It lasts until the third next is asked for.
-func (a *arguments) text(k int) []byte { return a.vectors[k].Text(a.i, &a.spare[k%len(a.spare)]) }
+func (a *arguments) text(k int) []byte {
+	return a.vectors[k].Dict.Text(int(a.int(k)), &a.spare[k%len(a.spare)])
+}
 
-func (a *arguments) int(k int) int64 { return a.vectors[k].Int(a.i) }
+func (a *arguments) int(k int) int64 { return a.ints[k][a.i] }
 
 func (f *textFunction) eval(b *batch) *Vector {
 	row, rows := &arguments{vectors: make([]*Vector, len(f.args)), spare: &b.spare}, b.copyOfRows(b.n, b.wanted)
@@ -54,7 +57,9 @@ func (f *textFunction) eval(b *batch) *Vector {
 		if v == nil || v.Den != nil || v.Scale > 0 || v.wide != nil || v.Kind == schema.KindFloat {
 			return nil
 		}
-		if row.vectors[k] = v; !f.lenient && v.Valid != nil {
+		row.vectors[k] = v
+		row.ints = append(row.ints, b.Ints(v))
+		if !f.lenient && v.Valid != nil {
 			kernel.And(rows, v.Valid)
 		}
 	}

@@ -1,0 +1,81 @@
+package vector
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// decodeRoom is the spare capacity with which usual texts are decoded fastest.
+const decodeRoom = 256
+
+// AppendText appends the text of a code to dst. A packed text is decoded straight into dst. buf is scratch.
+func AppendText(dst []byte, d Dictionary, code int, buf *column.TextBuffer) []byte {
+	if stored, ok := d.(*storedTexts); ok {
+		return (*column.Dict)(stored).AppendText(slices.Grow(dst, decodeRoom), uint32(code))
+	}
+	return append(dst, d.Text(code, buf)...)
+}
+
+// Stored returns the dictionary of the column whose codes a TEXT has; nil if it has others.
+func (v *Vector) Stored() *column.Dict {
+	stored, _ := v.Dict.(*storedTexts)
+	return (*column.Dict)(stored)
+}
+
+// isPacked says whether reading a text of a vector may mean decoding it.
+func (v *Vector) isPacked() bool {
+	d := v.Stored()
+	return d != nil && d.Packs()
+}
+
+// TextCodes returns the codes of the first column.FetchCodes of some rows of a TEXT, none of them null, in buf. It brings packed
+// texts of these into the processor's cache.
+func (v *Vector) TextCodes(buf *[column.FetchCodes]uint32, rows []uint32) []uint32 {
+	codes := buf[:min(len(rows), len(buf))]
+	switch v.width {
+	case 2:
+		takeCodes(codes, v.U16(), v.base, rows)
+	case 4:
+		takeCodes(codes, v.U32(), v.base, rows)
+	default:
+		for i := range codes {
+			codes[i] = uint32(v.Int(int(rows[i])))
+		}
+	}
+	if v.isPacked() {
+		v.Stored().Fetch(codes)
+	}
+	return codes
+}
+
+func takeCodes[T uint16 | uint32](codes []uint32, stored []T, base int64, rows []uint32) {
+	for i, row := range rows[:len(codes)] {
+		codes[i] = uint32(base) + uint32(stored[row])
+	}
+}
+
+// TakeTexts is Take of some rows of a TEXT, none of them null. The result has copies of their texts, so that packed ones are
+// decoded once and together. It is nil if they are too long, or not those of a column's dictionary.
+func (s *Scratch) TakeTexts(v *Vector, rows []uint32) *Vector {
+	d := v.Stored()
+	if d == nil {
+		return nil
+	}
+	texts := s.newTexts()
+	var buf [column.FetchCodes]uint32
+	for texts.Len() < len(rows) {
+		texts.bytes, texts.ends = d.AppendTexts(texts.bytes, texts.ends, v.TextCodes(&buf, rows[texts.Len():]), maxTextsBytes+1)
+		if texts.full() {
+			return nil
+		}
+	}
+	codes := Buffer[int64](s, len(rows))
+	for i := range codes {
+		codes[i] = int64(i)
+	}
+	out := s.OfInts(schema.KindText, codes, nil, 0, max(int64(len(rows))-1, 0))
+	out.Dict = texts
+	return out
+}
