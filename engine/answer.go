@@ -136,7 +136,7 @@ func (a asked[P]) answer(ctx context.Context, s *Shard, f func(context.Context, 
 }
 
 func (a asked[P]) pinned(s *Shard, f func(P) error) error {
-	pin, err := s.Pin()
+	pin, err := s.pinForStatement()
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,7 @@
 package engine
 
+import "github.com/musterdb/muster/storage"
+
 // lazySnapshot reads the live shard until PinNow is called, and the pinned state from then on.
 type lazySnapshot struct {
 	of     *Shard
@@ -25,9 +27,9 @@ func (s *Shard) PinNow() error {
 }
 
 // pin is Pin of a view of Lazy.
-func (l *lazySnapshot) pin() (*Pin, error) {
+func (l *lazySnapshot) pin(pin func(*storage.Shard) *storage.Pin) (*Pin, error) {
 	if l.pinned == nil {
-		return l.of.Pin()
+		return l.of.pinBy(pin)
 	}
 	return &Pin{pin: l.pinned.pin, lent: true, leaves: l.pinned.leaves}, nil
 }

@@ -231,7 +231,7 @@ func (s *Shard) Read(f func(*storage.View) error) error {
 		return f(s.snapshot.View())
 	}
 	if s.lazy != nil {
-		pin, err := s.Pin()
+		pin, err := s.pinForStatement()
 		if err != nil {
 			return err
 		}
@@ -255,7 +255,12 @@ type Pin struct {
 }
 
 // Pin takes a pin, which costs a copy of the headers. It must be released.
-func (s *Shard) Pin() (*Pin, error) {
+func (s *Shard) Pin() (*Pin, error) { return s.pinBy((*storage.Shard).Pin) }
+
+// pinForStatement takes a cheaper pin, of which no image may be written.
+func (s *Shard) pinForStatement() (*Pin, error) { return s.pinBy((*storage.Shard).PinForReading) }
+
+func (s *Shard) pinBy(pin func(*storage.Shard) *storage.Pin) (*Pin, error) {
 	if s.snapshot != nil {
 		return &Pin{pin: s.snapshot.pin, lent: true, known: s.known, leaves: s.leaves}, nil
 	}
@@ -265,9 +270,9 @@ func (s *Shard) Pin() (*Pin, error) {
 		return nil, ErrShardClosed
 	}
 	if s.lazy != nil {
-		return s.lazy.pin()
+		return s.lazy.pin(pin)
 	}
-	return &Pin{pin: s.st.Pin(), leaves: s.leaves}, nil
+	return &Pin{pin: pin(s.st), leaves: s.leaves}, nil
 }
 
 // View returns the pinned state, valid until Release.

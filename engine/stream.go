@@ -282,7 +282,7 @@ func (s *stream[T]) shard() (*openShard, error) {
 		if s.open != nil {
 			s.letGo(s.open)
 		}
-		pin, err := s.shards[0].Pin()
+		pin, err := s.shards[0].pinForStatement()
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/musterdb/muster/storage/column"
@@ -201,7 +202,12 @@ func (p *Pin) Release() {
 }
 
 // Pin returns a pin of the shard as it is now. Commits must be kept out while it is taken.
-func (s *Shard) Pin() *Pin {
+func (s *Shard) Pin() *Pin { return s.pinWith(s.store.Pin) }
+
+// PinForReading is Pin for a caller that writes no image. It is cheaper where there are many properties.
+func (s *Shard) PinForReading() *Pin { return s.pinWith(s.store.PinForReading) }
+
+func (s *Shard) pinWith(pinEvents func() *tile.View) *Pin {
 	p := &Pin{arena: s.arena, epoch: s.arena.Pin(), view: s.View}
 	v := &p.view
 	v.index, v.journals = nil, nil
@@ -209,17 +215,29 @@ func (s *Shard) Pin() *Pin {
 	v.live = append([]liveBits(nil), v.live...)
 	v.ids = append([]*IDs(nil), v.ids...)
 	v.cols = append([]attrColumn(nil), v.cols...)
+	// A base may have hundreds of attributes, whose short lists share one allocation.
+	chunks := make([]column.AttrChunk, 0, len(v.cols)*v.Chunks())
+	stamps := make([]uint64, 0, (len(v.cols)+len(v.marks))*v.Chunks())
 	for i := range v.cols {
-		v.cols[i].chunks = append([]column.AttrChunk(nil), v.cols[i].chunks...)
-		v.cols[i].changed = append([]uint64(nil), v.cols[i].changed...)
+		v.cols[i].chunks = copyInto(&chunks, v.cols[i].chunks)
+		v.cols[i].changed = copyInto(&stamps, v.cols[i].changed)
 	}
 	v.marks = append([]eventMarks(nil), v.marks...)
 	for i := range v.marks {
-		v.marks[i].at = append([]uint64(nil), v.marks[i].at...)
+		v.marks[i].at = copyInto(&stamps, v.marks[i].at)
 	}
 	v.dead = append([]uint32(nil), v.dead...)
 	v.sweep.rows = append([]uint32(nil), v.sweep.rows...)
 	v.free = append([]uint32(nil), v.free...)
-	v.Events = s.store.Pin()
+	v.Events = pinEvents()
 	return p
+}
+
+// copyInto appends a list to room, and returns the copy; nil for an empty list.
+func copyInto[T any](room *[]T, list []T) []T {
+	if len(list) == 0 {
+		return nil
+	}
+	*room = append(*room, list...)
+	return slices.Clip((*room)[len(*room)-len(list):])
 }

@@ -167,11 +167,19 @@ func (v *View) find(event schema.EventID) *eventType {
 // Pin returns a copy of the view that stays as it is. It must be taken under the shard's latch, after
 // slab.Arena.Pin, and used no longer than until that pin's release.
 func (s *Store) Pin() *View {
+	v := s.PinForReading()
+	for i := range v.types {
+		v.types[i].dicts = v.types[i].lens()
+	}
+	return v
+}
+
+// PinForReading is Pin for a caller that writes no image: it does not note how far each dictionary is.
+func (s *Store) PinForReading() *View {
 	v := &View{types: append([]eventType(nil), s.types...), released: s.released}
 	for i := range v.types {
 		t := &v.types[i]
 		t.tiles = append([]*Tile(nil), t.tiles...)
-		t.dicts = t.lens()
 	}
 	return v
 }
