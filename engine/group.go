@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/groupby"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -18,19 +19,119 @@ import (
 // A worker adds shard after shard to one table, so that a group that is in all shards is made once for each
 // worker and not once for each shard; the tables are joined pairwise by the workers as well.
 func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (*aggregate.Table, error) {
-	t := groupTables{query: q}
-	err := pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
-		table := t.take()
-		if err := shards[i].GroupInto(ctx, q, sch, table); err != nil {
-			return err
-		}
-		t.give(table)
-		return nil
+	t := groupTables{newTable: func() *aggregate.Table { return aggregate.New(q, answer.GroupBudgetOf(q)) }}
+	err := t.fill(ctx, pool, len(shards), func(ctx context.Context, i int, table *aggregate.Table) error {
+		return shards[i].GroupInto(ctx, q, sch, table)
 	})
 	if err != nil {
 		return nil, err
 	}
 	return t.join(ctx, pool)
+}
+
+// FinalGroupTable is GroupTable of all shards that a statement reads. The table may lack groups that are not in the answer, and
+// its states may be final. So it serves to make the answer, but not to be joined or sent. See groupby.Speculation.
+func FinalGroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (*aggregate.Table, error) {
+	sample := func(prop schema.PropID) groupby.TextSample { return sampleTexts(shards, q.From, prop) }
+	for sp := groupby.Speculate(q, len(shards), sample); sp != nil; sp = sp.Next() {
+		table, err := speculate(ctx, pool, shards, asked[*groupby.Program]{q, sch, groupby.Compile}, sp)
+		if table != nil || err != nil {
+			return table, err
+		}
+	}
+	return GroupTable(ctx, pool, shards, q, sch)
+}
+
+// speculate takes the shards through the steps of a speculation, and returns its table; nil if it does not hold.
+func speculate(ctx context.Context, pool *Pool, shards []*Shard, a asked[*groupby.Program], sp *groupby.Speculation) (*aggregate.Table, error) {
+	defer sp.Release()
+	pins := make([]*Pin, len(shards))
+	defer func() {
+		for _, pin := range pins {
+			if pin != nil {
+				pin.Release()
+			}
+		}
+	}()
+	err := pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
+		if sp.Abandoned() {
+			return nil
+		}
+		pin, err := shards[i].pinForStatement()
+		if err != nil {
+			return err
+		}
+		pins[i] = pin
+		return a.compiled(pin.View(), pin.known, pin.leaves, func(p *groupby.Program) error { return sp.Prepare(ctx, i, p) })
+	})
+	if err != nil || sp.Abandoned() {
+		return nil, err
+	}
+	if err := sp.Choose(ctx); err != nil {
+		return nil, err
+	}
+
+	tables := groupTables{newTable: sp.NewTable}
+	defer tables.release()
+	err = tables.fill(ctx, pool, len(shards), func(ctx context.Context, i int, table *aggregate.Table) error {
+		if sp.Abandoned() {
+			return nil
+		}
+		return sp.GroupInto(ctx, i, table)
+	})
+	if err != nil || sp.Abandoned() {
+		return nil, err
+	}
+	if err := sp.Reconcile(ctx); err != nil {
+		return nil, err
+	}
+	table, err := tables.join(ctx, pool)
+	if err != nil {
+		return nil, err
+	}
+	if !sp.Verify(table) {
+		table.Release()
+		return nil, nil
+	}
+	return table, nil
+}
+
+// sampleTexts looks up some texts of a property's dictionary in the first shard in that of the second. A shard that is closed counts
+// as empty: reading it will report that.
+func sampleTexts(shards []*Shard, event schema.EventID, prop schema.PropID) (sample groupby.TextSample) {
+	if len(shards) == 0 {
+		return sample
+	}
+	const sampled = 32
+	var texts [][]byte
+	_ = shards[0].Read(func(v *storage.View) error {
+		d := v.Events.Texts(event, prop)
+		if d == nil || !d.Packs() {
+			return nil
+		}
+		// The first codes are left out: a text such as "unknown" comes early.
+		step := d.Len() / (sampled + 1)
+		for i := range sampled {
+			if text := d.AppendText(nil, uint32((i+1)*step)); len(text) > 0 {
+				texts = append(texts, text)
+			}
+		}
+		return nil
+	})
+	sample.Texts = len(texts)
+	if len(shards) == 1 || len(texts) == 0 {
+		return sample
+	}
+	_ = shards[1].Read(func(v *storage.View) error {
+		d := v.Events.Texts(event, prop)
+		for i := 0; i < len(texts) && d != nil; i++ {
+			if _, ok := d.Code(texts[i]); ok {
+				sample.Shared++
+			}
+		}
+		return nil
+	})
+	return sample
 }
 
 // Groups hands the shard's groups of a grouped plan to emit, in records of aggregate.Schema. emit must not wait.
@@ -47,9 +148,28 @@ func (s *Shard) GroupInto(ctx context.Context, q *plan.Query, sch *schema.Schema
 
 // groupTables are the tables that no worker is adding to. There are as many as workers were at it at once.
 type groupTables struct {
-	query *plan.Query
-	mu    sync.Mutex
-	free  []*aggregate.Table
+	newTable func() *aggregate.Table
+	mu       sync.Mutex
+	free     []*aggregate.Table
+}
+
+// fill has the workers add each of so many shards to a table.
+func (g *groupTables) fill(ctx context.Context, pool *Pool, shards int, add func(context.Context, int, *aggregate.Table) error) error {
+	return pool.Each(ctx, shards, func(ctx context.Context, i int) error {
+		table := g.take()
+		if err := add(ctx, i, table); err != nil {
+			return err
+		}
+		g.give(table)
+		return nil
+	})
+}
+
+// release gives back the memory of the tables that were not joined.
+func (g *groupTables) release() {
+	for _, t := range g.free {
+		t.Release()
+	}
 }
 
 func (g *groupTables) take() *aggregate.Table {
@@ -57,7 +177,7 @@ func (g *groupTables) take() *aggregate.Table {
 	defer g.mu.Unlock()
 	last := len(g.free) - 1
 	if last < 0 {
-		return aggregate.New(g.query, answer.GroupBudgetOf(g.query))
+		return g.newTable()
 	}
 	t := g.free[last]
 	g.free = g.free[:last]
@@ -83,5 +203,7 @@ func (g *groupTables) join(ctx context.Context, pool *Pool) (*aggregate.Table, e
 	if len(g.free) == 0 {
 		return nil, nil
 	}
-	return g.free[0], nil
+	table := g.free[0]
+	g.free = nil
+	return table, nil
 }

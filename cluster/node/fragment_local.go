@@ -21,6 +21,7 @@ type localFragment struct {
 	n     *Node
 	of    []groupID
 	first bool // of the reading's fragments: it does what only one has to
+	alone bool // the statement is this node's, and has no other fragment
 
 	groups     []*dataGroup
 	shards     [schema.Groups]*engine.Shard // nil where a group has nothing of the base
@@ -91,7 +92,11 @@ func (p *localFragment) evaluate(ctx context.Context, add func(groupID, arrow.Re
 	case opCount:
 		out.rows, err = p.count(ctx, shards)
 	case opGroups:
-		out.table, err = engine.GroupTable(ctx, p.n.pool, shards, p.query, p.schema)
+		group := engine.GroupTable
+		if p.alone && p.inspect == nil {
+			group = engine.FinalGroupTable
+		}
+		out.table, err = group(ctx, p.n.pool, shards, p.query, p.schema)
 	case opRanked:
 		err = engine.Ranked(ctx, p.n.pool, shards, p.query, p.schema, func(i int, rec arrow.Record) error { return add(groups[i].id, rec) })
 	case opExplain, opAnalyze:

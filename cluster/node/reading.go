@@ -148,7 +148,7 @@ func (r *reading) open(ctx context.Context) error {
 	var encode func() (wire.Encoded, error)
 	for i, s := range r.fragments {
 		if s.node == r.n.id {
-			r.opened = append(r.opened, &localFragment{task: r.task, n: r.n, of: s.of, first: i == 0})
+			r.opened = append(r.opened, &localFragment{task: r.task, n: r.n, of: s.of, first: i == 0, alone: len(r.fragments) == 1})
 			continue
 		}
 		if encode == nil {

@@ -48,6 +48,7 @@ func (b *Base) Eval(statement string, clockMS int64) (oracle.Answer, error) {
 type reading struct {
 	readers  []reader
 	shards   []*engine.Shard // the same, counted together; nil of pins
+	final    bool            // as Base.Final
 	pool     *engine.Pool
 	overall  []*scalar.Value
 	affinity func(*plan.Query) (*affinity.Result, error)
@@ -57,7 +58,7 @@ type reading struct {
 // reading holds the shards still if the plan has to know of all contacts.
 func (b *Base) reading(q *plan.Query) (*reading, error) {
 	if len(q.Relatives) == 0 && q.Affinity == nil {
-		return &reading{readers: readersOf(b.shards), shards: b.shards, pool: b.pool, end: func() {}}, nil
+		return &reading{readers: readersOf(b.shards), shards: b.shards, final: b.Final, pool: b.pool, end: func() {}}, nil
 	}
 	snapshot, err := engine.NewSnapshot(context.Background(), b.pool, b.shards, q, b.schema, nil, nil)
 	if err != nil {
@@ -66,7 +67,7 @@ func (b *Base) reading(q *plan.Query) (*reading, error) {
 	find := func(q *plan.Query) (*affinity.Result, error) {
 		return snapshot.Affinity(context.Background(), b.pool, q, b.schema, nil, true)
 	}
-	return &reading{readersOf(snapshot.Shards()), snapshot.Shards(), b.pool, engine.Overall(snapshot.Shards()), find, snapshot.Release}, nil
+	return &reading{readersOf(snapshot.Shards()), snapshot.Shards(), b.Final, b.pool, engine.Overall(snapshot.Shards()), find, snapshot.Release}, nil
 }
 
 func readersOf(shards []*engine.Shard) []reader {
@@ -217,6 +218,16 @@ func (r *reading) groups(sch *schema.Schema, q *plan.Query, emit func(arrow.Reco
 	m := answer.NewGroupMerger(q, 1, emit)
 	m.Know(r.overall)
 	defer m.Close()
+	if r.final {
+		table, err := engine.FinalGroupTable(context.Background(), r.pool, r.shards, q, sch)
+		if err == nil {
+			err = m.Join(table)
+		}
+		if err != nil {
+			return err
+		}
+		return m.Done(0)
+	}
 	table := aggregate.New(q, answer.DefaultBudget)
 	for i, of := range r.readers {
 		var err error

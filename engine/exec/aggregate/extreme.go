@@ -1,13 +1,14 @@
 package aggregate
 
 import (
-	"cmp"
+	"strings"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -54,13 +55,13 @@ func (e *extreme) add(slot int32, v scalar.Value) int64 {
 }
 
 // addText is add of a text, which is copied only if it is kept.
-func (e *extreme) addText(slot int32, text []byte) int64 {
+func (e *extreme) addText(slot int32, s []byte) int64 {
 	b := &e.best[slot]
-	if !b.Null() && cmp.Compare(string(text), b.S)*e.sign <= 0 {
+	if !b.Null() && strings.Compare(text.String(s), b.S)*e.sign <= 0 {
 		return 0
 	}
-	grew := int64(len(text) - len(b.S))
-	*b = scalar.Text(string(text))
+	grew := int64(len(s) - len(b.S))
+	*b = scalar.Text(string(s))
 	return max(grew, 0)
 }
 

@@ -17,7 +17,7 @@ const (
 	cellsPerPair = 32
 )
 
-func (p *pairTable) allBytes() int64 { return p.bytes() + 4*int64(len(p.grid)) }
+func (p *pairTable) allBytes() int64 { return p.Bytes() + 4*int64(len(p.grid)) }
 
 // fit chooses between the grid and the hash index, for halves below two bounds. A grid may take so many bytes. The bounds only grow, so
 // the choice changes a few times for each doubling at most.

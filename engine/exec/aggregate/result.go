@@ -108,7 +108,7 @@ func (t *Table) TotalWords(i int, slots []int32, out *Column) bool {
 		out.setCounts(y.n, slots)
 		return true
 	case *textSets:
-		out.setCounts(y.counts(), slots)
+		out.setCounts(y.Counts(), slots)
 		return true
 	case *wordSets:
 		for _, slot := range slots {

@@ -191,8 +191,8 @@ func (t *Table) CloseContacts() {
 		return
 	}
 	for i := max(0, t.contact-1); i < len(t.pairs); i++ {
-		t.used -= t.pairs[i].bytes()
+		t.used -= t.pairs[i].Bytes()
 		t.pairs[i].clearIndex()
-		t.used += t.pairs[i].bytes()
+		t.used += t.pairs[i].Bytes()
 	}
 }

@@ -30,10 +30,10 @@ func TestWordTable(t *testing.T) {
 		for i := range words {
 			words[i] = []int64{0, math.MinInt64, rng.Int64N(cachedEntries), rng.Int64N(cachedEntries) << 32}[rng.IntN(4)]
 		}
-		promised := table.bytes() + table.Growth(len(words))
+		promised := table.Bytes() + table.Growth(len(words))
 		table.Number(numbers, words, firstRows[:len(words)])
-		if table.bytes() != promised {
-			t.Fatalf("the table has %d bytes, and %d were reserved", table.bytes(), promised)
+		if table.Bytes() != promised {
+			t.Fatalf("the table has %d bytes, and %d were reserved", table.Bytes(), promised)
 		}
 		for i, w := range words {
 			if _, ok := want[w]; !ok {

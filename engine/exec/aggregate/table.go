@@ -150,6 +150,9 @@ func (t *Table) check() error {
 	return t.lease.Cover(t.used)
 }
 
+// Release gives back the memory that the table has reserved. It must not be used afterwards.
+func (t *Table) Release() { t.lease.Release() }
+
 // Rows adds n rows to total i of a slot, which must be a count, or of contacts as ByContact says.
 func (t *Table) Rows(i int, slot int32, n uint64) { t.tallies[i].(*count).n[slot] += n }
 
@@ -195,6 +198,9 @@ func (t *Table) CountsTexts(i int) bool {
 	return ok
 }
 
+// DistinctCounts returns total i of all slots, a count of different TEXTs. It is read only.
+func (t *Table) DistinctCounts(i int) []uint64 { return t.tallies[i].(*textSets).Counts() }
+
 // AddText adds a text to total i of a slot, which is of TEXTs.
 func (t *Table) AddText(i int, slot int32, text []byte) error {
 	grew := int64(0)
@@ -224,7 +230,7 @@ func (t *Table) NumberDistinct(i int, numbers []int32, batch *TextBatch) error {
 
 // AddDistinct adds the text of each row to total i of its slot, by the number that NumberDistinct gave it.
 func (t *Table) AddDistinct(i int, slots, numbers []int32, rows []uint32) error {
-	return t.added(i, t.tallies[i].(*textSets).addNumbers(slots, numbers, rows))
+	return t.added(i, t.tallies[i].(*textSets).Add(slots, numbers, rows))
 }
 
 // added counts the bytes by which total i grew.

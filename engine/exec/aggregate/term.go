@@ -146,7 +146,7 @@ func (t *Table) Number(term int, key []byte) (int32, error) {
 
 // bytes returns the memory of the values, without that of the inputs.
 func (v *termValues) bytes() int64 {
-	return v.texts.bytes() + v.words.bytes() + 8*int64(cap(v.boxed)) + 4*int64(cap(v.boxedNumber))
+	return v.texts.bytes() + v.words.Bytes() + 8*int64(cap(v.boxed)) + 4*int64(cap(v.boxedNumber))
 }
 
 // numberOf finds or adds a value by its key, which is complete.
@@ -192,9 +192,9 @@ func (t *Table) NumberBy(term int, input int64, key func() ([]byte, error)) (int
 	// Each shard asks for the same hours or days in the same order, so the input after the last one is tried before the hash index.
 	at := v.nextInput
 	if int(at) >= v.inputs.Len() || v.inputs.words[at] != input {
-		before := v.inputs.bytes()
+		before := v.inputs.Bytes()
 		at = v.inputs.numberOf(input)
-		t.used += v.inputs.bytes() - before
+		t.used += v.inputs.Bytes() - before
 	}
 	v.nextInput = at + 1
 	if int(at) == len(v.results) {

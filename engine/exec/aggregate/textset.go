@@ -2,7 +2,6 @@ package aggregate
 
 import (
 	"math"
-	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -13,15 +12,10 @@ import (
 
 // textSets is count(DISTINCT x) of TEXTs. All texts are numbered in one table.
 //
-// Most ids are in one group only. So a text is owned by the first slot that has it, which takes 4 bytes and no lookup. Only the
-// slots that have it later note it, in a log.
-//
 // A record holds each text once, after the first row that has it: its texts are numbered from 0 in their order.
 type textSets struct {
-	texts  textTable
-	owner  []int32  // by text: the slot plus 1, or 0 if it has none yet
-	others pairLog  // the texts that slots have and do not own
-	n      []uint64 // by slot: how many texts it has, but for those that others has not settled
+	texts textTable
+	NumberSets
 
 	// Once the states are taken apart, each slot's own texts are a linked list of numbers plus 1, and owner has the links.
 	heads []int32
@@ -31,12 +25,7 @@ type textSets struct {
 	batch TextBatch // scratch
 }
 
-func (d *textSets) width() int64 { return 8 + 8 + 4 + 4 }
-
-func (d *textSets) grow(slots int) {
-	d.others.sets = grown(d.others.sets, slots)
-	d.n = grown(d.n, slots)
-}
+func (d *textSets) width() int64 { return setSlotBytes }
 
 func (d *textSets) add(slot int32, v scalar.Value) int64 { return d.addText(slot, []byte(v.S)) }
 
@@ -49,7 +38,7 @@ func (d *textSets) addText(slot int32, text []byte) int64 {
 }
 
 // textBytes returns the memory that goes by the texts, local and the scratch of others included.
-func (d *textSets) textBytes() int64 { return d.texts.bytes() + (4+4+4)*int64(cap(d.owner)) }
+func (d *textSets) textBytes() int64 { return d.texts.bytes() + setNumberBytes*int64(cap(d.owner)) }
 
 // number sets numbers[i] to the number of text i of a batch, and returns by how many bytes the texts grew.
 func (d *textSets) number(numbers []int32, batch *TextBatch) int64 {
@@ -59,70 +48,8 @@ func (d *textSets) number(numbers []int32, batch *TextBatch) int64 {
 	return d.textBytes() - before
 }
 
-// addNumbers adds numbers[row] to slots[row] for each of the rows, and returns by how many bytes the states grew.
-func (d *textSets) addNumbers(slots, numbers []int32, rows []uint32) int64 {
-	before := d.others.bytes()
-	// Texts and slots only grow, so the log is still empty while both are few.
-	if d.texts.len() <= fewTexts && len(d.n) <= fewSlots {
-		d.addToSets(slots, numbers, rows)
-		return d.others.bytes() - before
-	}
-	for batch := range slices.Chunk(rows, ProbeBatch) {
-		owner, n := d.owner, d.n
-		logged := len(d.others.pairs)
-		log := withCapacity(d.others.pairs, logged+len(batch))[:logged+len(batch)]
-		// Neither which texts are new nor who owns them can be predicted. This form is compiled without branches.
-		for _, row := range batch {
-			slot, number := slots[row], numbers[row]
-			first := owner[number]
-			isNew := int32((uint64(uint32(first)) - 1) >> 63)
-			first |= (slot + 1) & -isNew
-			owner[number] = first
-			n[slot] += uint64(isNew)
-			log[logged] = slotNumber{slot, number}
-			logged += int(min(uint32(first^(slot+1)), 1))
-		}
-		d.others.pairs = log[:logged]
-		if d.others.isDue(d.texts.len()) {
-			d.others.settle(d.n, d.texts.len())
-		}
-	}
-	return d.others.bytes() - before
-}
-
-// Up to fewTexts and fewSlots, a set of bits for every slot takes little memory, and is faster than the log.
-const (
-	fewTexts = 512
-	fewSlots = 1 << 15
-)
-
-// addToSets is addNumbers without the log. Its texts get owners all the same, since a later row may come by the other way.
-func (d *textSets) addToSets(slots, numbers []int32, rows []uint32) {
-	sets := d.others.sets
-	for _, row := range rows {
-		slot := slots[row]
-		owner := &d.owner[numbers[row]]
-		if *owner == 0 {
-			*owner = slot + 1
-			d.n[slot]++
-		}
-		if *owner == slot+1 {
-			continue
-		}
-		if set := sets[slot]; set == nil || !set.has(uint64(numbers[row])) {
-			d.n[slot] += d.others.addToSet(int(slot), numbers[row:row+1], d.texts.len())
-		}
-	}
-}
-
-// counts returns how many texts each slot has. It takes no memory that is not counted already: a set replaces pairs that took more.
-func (d *textSets) counts() []uint64 {
-	d.others.settle(d.n, d.texts.len())
-	return d.n
-}
-
 func (d *textSets) addNumber(slot, number int32) int64 {
-	return d.addNumbers([]int32{slot}, []int32{number}, []uint32{0})
+	return d.Add([]int32{slot}, []int32{number}, []uint32{0})
 }
 
 // take removes up to most texts of a slot and calls f with the number of each. Nothing may be added afterwards.
@@ -142,7 +69,7 @@ func (d *textSets) take(slot int32, most int, f func(number uint64)) {
 
 // linkOwned turns the owners into a list for each slot, in the order of the numbers.
 func (d *textSets) linkOwned() {
-	d.heads = make([]int32, len(d.counts()))
+	d.heads = make([]int32, len(d.Counts()))
 	d.local = make([]uint32, d.texts.len())
 	for number := len(d.owner) - 1; number >= 0; number-- {
 		if slot := d.owner[number] - 1; slot >= 0 {
@@ -153,7 +80,7 @@ func (d *textSets) linkOwned() {
 }
 
 func (d *textSets) value(slot int32) (scalar.Value, error) {
-	return scalar.Number(exact.FromUint(d.counts()[slot])), nil
+	return scalar.Number(exact.FromUint(d.Counts()[slot])), nil
 }
 
 func (d *textSets) field() arrow.DataType {
@@ -171,7 +98,7 @@ func (d *textSets) begin() {
 	d.sent = d.sent[:0]
 }
 
-func (d *textSets) left(slot int32) bool { return d.counts()[slot] > 0 }
+func (d *textSets) left(slot int32) bool { return d.Counts()[slot] > 0 }
 
 // appendState appends texts of a slot, up to a piece of them, and forgets them.
 func (d *textSets) appendState(b array.Builder, slot int32) int {
@@ -278,7 +205,7 @@ func (j *textJoin) flush() {
 	for i, number := range old {
 		numbers[i] = int32(local[number] - 1)
 	}
-	j.grew += j.to.addNumbers(j.slots[:], numbers[:], firstRows[:len(old)])
+	j.grew += j.to.Add(j.slots[:], numbers[:], firstRows[:len(old)])
 	j.waiting = 0
 }
 

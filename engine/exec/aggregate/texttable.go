@@ -164,9 +164,14 @@ func (t *textTable) storeAll(numbers []int32, batch *TextBatch) {
 // these texts. Within each step no branch depends on a load, so the processor waits for many at once.
 func (t *textTable) prefetch(hashes []uint32) {
 	var room [ProbeBatch]uint32
-	index, shift, n := t.index, t.shift(), 0
+	index, shift, mask := t.index, t.shift(), uint32(len(t.index)-1)
+	n := 0
 	for _, hash := range hashes {
+		// Many texts lie one entry after their home.
 		entry := index[hash>>shift]
+		if next := index[(hash>>shift+1)&mask]; uint32(entry>>32) != hash {
+			entry = next
+		}
 		room[n%ProbeBatch] = uint32(entry)
 		matches := 0
 		if (entry-1)>>32 == uint64(hash) && hash != 1<<32-1 { // a free entry wraps round to that hash

@@ -35,9 +35,13 @@ func home(w int64, shift uint) uint64 {
 // Len returns how many numbers were given out.
 func (t *WordTable) Len() int { return len(t.words) }
 
+// Word returns the word that has a number.
+func (t *WordTable) Word(number int32) int64 { return t.words[number] }
+
 func (t *WordTable) shift() uint { return uint(bits.LeadingZeros64(uint64(len(t.index))) + 1) }
 
-func (t *WordTable) bytes() int64 { return 8*int64(cap(t.words)) + wordEntryBytes*int64(len(t.index)) }
+// Bytes returns the memory of the table.
+func (t *WordTable) Bytes() int64 { return 8*int64(cap(t.words)) + wordEntryBytes*int64(len(t.index)) }
 
 // Growth returns how many bytes the table allocates when it is asked for n words.
 func (t *WordTable) Growth(n int) int64 {

@@ -35,7 +35,7 @@ func (d *dense) newAccumulator(f *feed) accumulator {
 		return &rowsAccumulator{at}
 	case f.idle:
 		return &at
-	case f.coder != nil:
+	case f.coder != nil && f.local == nil:
 		if l := d.newCodedAccumulator(at, f.rowExpr, t.Fn); l != nil {
 			return l
 		}

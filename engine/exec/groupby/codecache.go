@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -191,8 +192,16 @@ func firstsOfCodes[C aggregate.Word](firsts []uint32, known []int32, codes []C, 
 
 // numberTexts sets numbers[row] to what a table makes of the text of each of some rows, none of which is null.
 func (g *grouper) numberTexts(numbers []int32, v *vector.Vector, rows []uint32, table func([]int32, *aggregate.TextBatch) error) error {
-	return g.inBatches(numbers, rows, table, func(dst []byte, row uint32) []byte {
-		return vector.AppendText(dst, v.Dict, int(v.Int(int(row))), &g.text)
+	var buf [column.FetchCodes]uint32
+	var codes []uint32 // of the next rows
+	read := 0
+	return g.inBatches(numbers, rows, table, func(dst []byte, _ uint32) []byte {
+		if read%len(buf) == 0 {
+			codes = v.TextCodes(&buf, rows[read:])
+		}
+		code := codes[read%len(buf)]
+		read++
+		return vector.AppendText(dst, v.Dict, int(code), &g.text)
 	})
 }
 

@@ -21,6 +21,11 @@
 // Both ways fill the same table, so each shard chooses for itself, and an accumulator whose sums could overflow hands them to the table
 // and begins again.
 //
+// # Large dictionaries
+//
+// Finding the texts of all shards in one table costs far more than counting their codes. If all shards are in one process, a
+// [Speculation] spares most texts that: those of groups that cannot be among the first, and those that are only counted.
+//
 // # Groups by contact
 //
 // Events that are grouped by their contact alone, or with its attributes, need no table: [PerContact] makes a plan over contacts of

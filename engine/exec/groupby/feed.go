@@ -2,12 +2,14 @@ package groupby
 
 import (
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -15,8 +17,9 @@ import (
 type feed struct {
 	*rowExpr
 	total int
-	idle  bool          // the total needs nothing added
-	pairs *contactPairs // of count(DISTINCT contact) over events
+	idle  bool           // the total needs nothing added
+	pairs *contactPairs  // of count(DISTINCT contact) over events
+	local *localDistinct // of count(DISTINCT x) in a Speculation
 	fn    plan.TotalFn
 
 	vector *vector.Vector // of the source at hand; nil: row by row
@@ -64,6 +67,9 @@ func (f *feed) flush(g *grouper) error {
 	if f.pairs != nil {
 		f.pairs.count(g.table, f.total)
 	}
+	if f.local != nil {
+		return f.local.flush(g)
+	}
 	return f.quotients.Flush(g.table, f.total)
 }
 
@@ -85,6 +91,8 @@ func (f *feed) add(g *grouper, s *eval.Source, rows selection, slots []int32) er
 	switch rows, _ = g.split(s.Len(), rows, v.Valid); {
 	case len(rows.list) == 0:
 		return nil
+	case f.local != nil:
+		return f.local.add(g, v, rows.list, slots)
 	case f.fn == plan.TotalCount:
 		g.table.AddRows(f.total, slots, rows.list)
 		return nil
@@ -109,9 +117,13 @@ func (f *feed) addTexts(g *grouper, s *eval.Source, v *vector.Vector, rows []uin
 }
 
 func (f *feed) addEachText(g *grouper, v *vector.Vector, rows []uint32, slots []int32) error {
-	for _, row := range rows {
-		if err := g.table.AddText(f.total, slots[row], v.Text(int(row), &g.text)); err != nil {
-			return err
+	var buf [column.FetchCodes]uint32
+	for some := range slices.Chunk(rows, len(buf)) {
+		for i, code := range v.TextCodes(&buf, some) {
+			g.key = vector.AppendText(g.key[:0], v.Dict, int(code), &g.text)
+			if err := g.table.AddText(f.total, slots[some[i]], g.key); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -57,6 +57,10 @@ type grouper struct {
 	cached int64 // bytes of the caches of codes, which can be forgotten
 	lease  reserve.Lease
 
+	speculation *Speculation  // that the run is a part of; may be nil
+	speculative int64         // bytes that it needs for the run
+	narrowed    *narrowedRows // nil: all rows that satisfy the condition are grouped
+
 	unnested *unnested // nil unless a term is unnest
 }
 
@@ -78,6 +82,10 @@ type scratch struct {
 	batch        aggregate.TextBatch
 	batchNumbers [aggregate.ProbeBatch]int32
 	text         column.TextBuffer
+
+	// Of a Speculation, with a place for each code.
+	weights []int64
+	hashes  []uint64
 }
 
 // scratches keeps the scratch of groupers that have ended.
@@ -86,11 +94,19 @@ var scratches = sync.Pool{New: func() any { return &scratch{} }}
 // keptBuffers is for how many terms and coders the scratch is kept.
 const keptBuffers = 8
 
+// keptCodes is for how many codes the scratch is kept.
+const keptCodes = 1 << 19
+
 func (g *grouper) close() {
 	g.w.Close()
 	g.lease.Release()
 	for _, b := range g.bufs[:g.bufsUsed] {
 		clear(b.strips[:cap(b.strips)]) // they alias the view's memory
+	}
+	if max(cap(g.weights), cap(g.hashes), cap(g.list)) > keptCodes {
+		g.weights = nil
+		g.hashes = nil
+		g.list = nil
 	}
 	if g.bufsUsed = 0; len(g.numbers) <= keptBuffers && len(g.bufs) <= keptBuffers {
 		scratches.Put(g.scratch)
@@ -113,14 +129,16 @@ func (g *grouper) hold(bytes int) error {
 	if g.held > g.prog.Budget() {
 		return g.w.Reserve(g.held) // which refuses them
 	}
-	return g.lease.Cover(g.held + g.cached)
+	return g.coverAll()
 }
 
 // cache reserves so many more bytes for a cache of codes.
 func (g *grouper) cache(bytes int64) error {
 	g.cached += bytes
-	return g.lease.Cover(g.held + g.cached)
+	return g.coverAll()
 }
+
+func (g *grouper) coverAll() error { return g.lease.Cover(g.held + g.cached + g.speculative) }
 
 // cacheBudget returns the bytes beyond which the caches of codes begin anew. They do not count against the budget of the groups.
 func (g *grouper) cacheBudget() int64 { return max(g.prog.Budget()/4, 1<<20) }
@@ -144,10 +162,18 @@ func (g *grouper) run() error {
 	return g.runHashed()
 }
 
+// eachMatch calls f with the rows to be grouped of each source that has some.
+func (g *grouper) eachMatch(f func(s *eval.Source, rows []uint64) error) error {
+	if g.narrowed != nil {
+		return g.narrowed.each(g, f)
+	}
+	return g.w.EachSource(g.ctx, func(s *eval.Source, rows []uint64) (bool, error) { return false, f(s, rows) })
+}
+
 func (g *grouper) runDense(d *dense) error {
-	err := g.w.EachSource(g.ctx, func(s *eval.Source, rows []uint64) (bool, error) {
+	err := g.eachMatch(func(s *eval.Source, rows []uint64) error {
 		g.boundCaches()
-		return false, d.add(s, rows)
+		return d.add(s, rows)
 	})
 	if err != nil {
 		return err
@@ -161,14 +187,14 @@ func (g *grouper) runDense(d *dense) error {
 func (g *grouper) runHashed() error {
 	byContact := hasContactTerm(g.prog.Query())
 	chunk := -1 // of the last source
-	err := g.w.EachSource(g.ctx, func(s *eval.Source, rows []uint64) (bool, error) {
+	err := g.eachMatch(func(s *eval.Source, rows []uint64) error {
 		if byContact && chunk >= 0 && chunk != s.Chunk() {
 			if err := g.endChunk(); err != nil {
-				return false, err
+				return err
 			}
 		}
 		chunk = s.Chunk()
-		return false, g.addHashed(s, rows)
+		return g.addHashed(s, rows)
 	})
 	switch {
 	case err != nil:

@@ -5,7 +5,6 @@ import (
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -62,21 +61,13 @@ func (t *term) byFunction(g *grouper, s *eval.Source, rows selection, numbers []
 // compute numbers some rows by the function of their inputs, none of which is null.
 func (t *term) compute(g *grouper, s *eval.Source, input *vector.Vector, rows []uint32, numbers []int32) error {
 	defer g.w.Release(g.w.Mark())
-	if t.function.expr == nil {
-		return t.evaluateListed(g, s, rows, numbers)
-	}
-	n := len(rows)
-	codes, all := vector.Buffer[int64](&g.w.Scratch, n), g.w.Words(n)
-	for i, row := range rows {
-		codes[i] = input.Int(int(row))
-	}
-	kernel.Fill(all, n)
-	texts := g.w.OfInts(schema.KindText, codes, nil, input.Lo, input.Hi)
-	texts.Dict = &untabulated{input.Dict}
-	results := t.function.expr.Eval(g.ctx, &g.w.Scratch, []*vector.Vector{texts}, n, all)
+	results := t.function.evaluate(g, input, rows)
 	if results == nil {
 		return t.evaluateListed(g, s, rows, numbers)
 	}
+	n := len(rows)
+	all := g.w.Words(n)
+	kernel.Fill(all, n)
 	found := scan.Sized(&g.results, n)
 	places := kernel.AppendRowsFrom(vector.Buffer[uint32](&g.w.Scratch, n+64)[:0], all, 0)
 	if err := t.byVector(g, results, selection{all, places}, found); err != nil {
@@ -88,6 +79,20 @@ func (t *term) compute(g *grouper, s *eval.Source, input *vector.Vector, rows []
 	return nil
 }
 
+// evaluate returns the results for some rows of the input, none of which is null, in their order; nil if they have no vector.
+func (f *textFunction) evaluate(g *grouper, input *vector.Vector, rows []uint32) *vector.Vector {
+	if f.expr == nil {
+		return nil
+	}
+	texts := g.w.TakeTexts(input, rows)
+	if texts == nil {
+		return nil
+	}
+	all := g.w.Words(len(rows))
+	kernel.Fill(all, len(rows))
+	return f.expr.Eval(g.ctx, &g.w.Scratch, []*vector.Vector{texts}, len(rows), all)
+}
+
 // evaluateListed is evaluate of a list of rows.
 func (t *term) evaluateListed(g *grouper, s *eval.Source, rows []uint32, numbers []int32) error {
 	mask := g.w.Words(s.Len())
@@ -97,11 +102,3 @@ func (t *term) evaluateListed(g *grouper, s *eval.Source, rows []uint32, numbers
 	}
 	return t.evaluate(g, s, selection{mask, rows}, numbers)
 }
-
-// untabulated is a dictionary for which package vector makes no table of results for all codes.
-type untabulated struct{ texts vector.Dictionary }
-
-func (d *untabulated) Len() int      { return d.texts.Len() }
-func (d *untabulated) Lasting() bool { return false }
-
-func (d *untabulated) Text(code int, buf *column.TextBuffer) []byte { return d.texts.Text(code, buf) }

@@ -1,0 +1,208 @@
+package groupby
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Speculation is a cheaper way to answer a statement over large dictionaries. Each shard works on its own codes and puts few texts
+// into the table: see topGroups and localDistinct. Whether that gives the exact answer may depend on the data, so it is verified.
+//
+// All shards of the statement must take part, so they must be in one process. Their programs must stay valid until the end. The
+// steps are these, and the shards may take theirs at the same time:
+//
+//  1. Prepare, for each shard.
+//  2. Choose.
+//  3. GroupInto, for each shard, with tables of NewTable.
+//  4. Reconcile, and then the caller joins the tables.
+//  5. Verify. Nothing in the table may be used before that.
+type Speculation struct {
+	query  *plan.Query
+	shards []speculatingShard
+	top    *topGroups // nil: all groups are made
+	local  []int      // the totals that are a localDistinct
+
+	abandoned atomic.Bool // it will not hold, or not pay
+
+	mu    sync.Mutex // of the rest, and of the evidence in top
+	bytes int64      // that the shards keep from step to step
+	lease reserve.Lease
+}
+
+// speculatingShard is what a shard keeps from step to step.
+type speculatingShard struct {
+	prog     *Program
+	narrowed *narrowedRows    // of top
+	distinct []*localDistinct // one for each of local
+}
+
+// TextSample is what some texts of a property's dictionary in one shard tell. The zero value is that of a small dictionary.
+type TextSample struct {
+	Texts  int // that were taken
+	Shared int // of those, how many another shard has too
+}
+
+// Speculate returns the speculation for a grouped statement over so many shards; nil if there is none that is likely to pay.
+func Speculate(q *plan.Query, shards int, sample func(schema.PropID) TextSample) *Speculation {
+	if q.From == 0 || hasContactTerm(q) { // groups of contacts finish in their chunk anyway
+		return nil
+	}
+	sampleOf := func(x plan.Expr) TextSample {
+		prop, ok := x.(*plan.Prop)
+		if !ok || prop.T.Kind != schema.KindText || prop.ByEvent[q.From] < schema.FirstPropID {
+			return TextSample{}
+		}
+		return sample(prop.ByEvent[q.From])
+	}
+	var local []int
+	for i, t := range q.Totals {
+		if t.Fn != plan.TotalDistinct {
+			continue
+		}
+		if s := sampleOf(t.X); s.Texts > 0 && s.Shared == 0 {
+			local = append(local, i)
+		}
+	}
+	return newSpeculation(q, shards, findTopGroups(q, sampleOf), local)
+}
+
+func newSpeculation(q *plan.Query, shards int, top *topGroups, local []int) *Speculation {
+	if top == nil && len(local) == 0 {
+		return nil
+	}
+	return &Speculation{query: q, shards: make([]speculatingShard, shards), top: top, local: local}
+}
+
+// Abandoned says whether the speculation has failed already, so that further steps are of no use.
+func (sp *Speculation) Abandoned() bool { return sp.abandoned.Load() }
+
+// Next returns what to try if the speculation has failed: one that speculates on less, or nil.
+func (sp *Speculation) Next() *Speculation {
+	if sp.top == nil {
+		return nil
+	}
+	return newSpeculation(sp.query, len(sp.shards), sp.top.next(), sp.local)
+}
+
+// Release gives back the memory that the shards keep.
+func (sp *Speculation) Release() { sp.lease.Release() }
+
+// errAbandoned ends a shard's step when the speculation will not pay, or needs more memory than a table of groups may have.
+var errAbandoned = errors.New("the speculation is abandoned")
+
+// outcome returns the error of a step for its caller.
+func (sp *Speculation) outcome(err error) error {
+	if errors.Is(err, errAbandoned) {
+		sp.abandoned.Store(true)
+		return nil
+	}
+	return answer.Failure(err)
+}
+
+// Prepare takes the program of a shard, and weighs its codes if groups are to be dropped.
+func (sp *Speculation) Prepare(ctx context.Context, shard int, p *Program) (err error) {
+	s := &sp.shards[shard]
+	s.prog = p
+	if sp.top == nil {
+		return nil
+	}
+	g := p.grouper(ctx, sp.NewTable())
+	defer g.close()
+	g.speculation = sp
+	s.narrowed, err = sp.top.weighShard(g)
+	return sp.outcome(err)
+}
+
+// Choose decides which groups are made.
+func (sp *Speculation) Choose(ctx context.Context) error {
+	if sp.top == nil {
+		return nil
+	}
+	return sp.outcome(sp.top.choose(ctx, sp.shards))
+}
+
+// NewTable returns an empty table for the shards to add to. It can be joined with others of the speculation, but not be sent.
+//
+// A localDistinct is a plain count in it. The texts that several shards have are counted by one more total after the statement's.
+func (sp *Speculation) NewTable() *aggregate.Table {
+	q := *sp.query
+	q.Totals = slices.Clone(q.Totals)
+	for _, i := range sp.local {
+		q.Totals = append(q.Totals, q.Totals[i])
+		q.Totals[i].Fn = plan.TotalCount
+	}
+	return aggregate.New(&q, answer.GroupBudgetOf(&q))
+}
+
+// GroupInto adds the groups of a shard to a table.
+func (sp *Speculation) GroupInto(ctx context.Context, shard int, t *aggregate.Table) error {
+	s := &sp.shards[shard]
+	g := s.prog.grouper(ctx, t)
+	defer g.close()
+	g.speculation = sp
+	g.narrowed = s.narrowed
+	if sp.top != nil && sp.top.byHash {
+		s.narrowed.hashes.eachPassing(sp.top.chosen, s.narrowed.codes.Add)
+	}
+	for k, i := range sp.local {
+		d := &localDistinct{table: t, total: i, sharedTotal: len(sp.query.Totals) + k}
+		s.distinct = append(s.distinct, d)
+		g.feeds[i].local = d
+	}
+	return sp.outcome(g.run())
+}
+
+// Reconcile finds the texts that several shards have counted, and has the tables count these by their texts instead.
+func (sp *Speculation) Reconcile(ctx context.Context) error {
+	for k := range sp.local {
+		var counts []*localDistinct
+		for _, s := range sp.shards {
+			counts = append(counts, s.distinct[k])
+		}
+		if err := reconcile(ctx, counts); err != nil {
+			return answer.Failure(err)
+		}
+	}
+	return nil
+}
+
+// Verify completes the totals of the joined table, and says whether it gives the exact answer.
+func (sp *Speculation) Verify(t *aggregate.Table) bool {
+	for k, i := range sp.local {
+		counts := t.Counts(i)
+		for slot, n := range t.DistinctCounts(len(sp.query.Totals) + k) {
+			counts[slot] += n
+		}
+	}
+	return sp.top == nil || sp.top.verify(t)
+}
+
+// reserve reserves so many more bytes for one step of a shard.
+func (g *grouper) reserve(bytes int64) error {
+	g.speculative += bytes
+	if g.speculative > g.table.Budget() {
+		return errAbandoned
+	}
+	return g.coverAll()
+}
+
+// keep reserves so many bytes that a shard keeps for later steps.
+func (sp *Speculation) keep(g *grouper, bytes int64) error {
+	sp.mu.Lock()
+	defer sp.mu.Unlock()
+	sp.bytes += bytes
+	if sp.bytes > g.table.Budget() {
+		return errAbandoned
+	}
+	sp.lease.Account = g.lease.Account
+	return sp.lease.Cover(sp.bytes)
+}
