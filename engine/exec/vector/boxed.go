@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -23,15 +24,32 @@ type operandRow struct {
 	scalar.NoRow
 	operands []*Vector
 	i        int
+
+	constants []scalar.Value // by operand: its value if all rows have the same, else null
+	buf       column.TextBuffer
 }
 
-func (r *operandRow) Operand(k int) scalar.Value { return r.operands[k].Value(r.i) }
+func (r *operandRow) Operand(k int) scalar.Value {
+	switch v := r.operands[k]; {
+	case !r.constants[k].Null():
+		return r.constants[k]
+	case v.Kind == schema.KindText && !v.Null(r.i):
+		return scalar.Text(string(v.Text(r.i, &r.buf)))
+	default:
+		return v.Value(r.i)
+	}
+}
 
 func (o *boxed) eval(b *batch) *Vector {
-	row := &operandRow{operands: make([]*Vector, len(o.operands))}
+	row := &operandRow{operands: make([]*Vector, len(o.operands)), constants: make([]scalar.Value, len(o.operands))}
 	for k, operand := range o.operands {
-		if row.operands[k] = operand.eval(b); row.operands[k] == nil {
+		v := operand.eval(b)
+		if v == nil {
 			return nil
+		}
+		row.operands[k] = v
+		if _, ok := operand.(*constant); ok {
+			row.constants[k] = v.Value(0)
 		}
 	}
 	if b.crowded() {
