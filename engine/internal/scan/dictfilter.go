@@ -261,7 +261,11 @@ func (b *codeBatch) flush(f *DictFilter, s *textScratch, out []uint64) {
 // testAndCache tests at most 64 codes, and returns a bit for each that passes.
 func (f *DictFilter) testAndCache(s *textScratch, codes []uint32) uint64 {
 	f.dict.Fetch(codes)
-	passed := s.testCodes(f.dict, codes, f.test, f.searches)
+	searches := f.searches
+	if searches != nil && !searches.decides && f.passed.Load() > f.tested.Load()/2 {
+		searches = nil // most texts must be decoded anyway
+	}
+	passed := s.testCodes(f.dict, codes, f.test, searches)
 	f.tested.Add(int64(len(codes)))
 	f.passed.Add(int64(bits.OnesCount64(passed)))
 	if cache := f.cache.Load(); cache != nil {
