@@ -269,6 +269,10 @@ kill-guards:      ## 100 rounds, or KILLS, of kill -9 on three nodes; triggers w
 kill-identity:    ## 20 rounds, or KILLS, of kill -9 on three nodes while visitors log in; each event ends with the right contact, once
 	MUSTER_KILL_IDENTITY=$(or $(KILLS),20) $(GO) test -count=1 -timeout 1h -v -run 'TestFault42IdentitySurvivesKills$$' ./bench/chaos
 
+.PHONY: shops-year
+shops-year:       ## a shop's year on one node and on three, with SEEDS=20 seeds: the numbers and the mails are those of its truth
+	MUSTER_SHOP_WEEKS=52 $(GO) test -count=$(or $(SEEDS),20) -timeout 3h -v -run 'TestShopsYear' ./bench/chaos
+
 model-guards:     ## the guards of triggers against their model, on ROUNDS random histories in virtual time
 	MUSTER_GUARD_HISTORIES=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestGuardsAgainstModel$$' ./cluster/live/trigger
 

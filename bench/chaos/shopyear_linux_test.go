@@ -1,0 +1,303 @@
+package chaos
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// A shop's year is one test of the whole product: people with several devices browse, buy, log in, change their minds and ask to be
+// erased. Their messages come repeated, late and from wrong clocks, beside live segments and triggers, through kills and a restore.
+// In the end the marketer's numbers must be those of the truth (shopper), no mail may have gone out that it forbids, and none may be
+// missing. A week lasts as long as its requests take. A feature that writes or mails should join it.
+
+const (
+	shoppers     = 24
+	actsInAWeek  = 3
+	killEveryNth = 6 // week
+)
+
+const shopDefinitions = `CREATE ATTRIBUTE email TEXT PERSONAL
+CREATE ATTRIBUTE opt_in BOOL
+CREATE EVENT product_viewed ID event_id
+CREATE EVENT product_added ID event_id
+CREATE EVENT order_completed (order_id TEXT, revenue DECIMAL(2)) ID order_id
+CREATE EVENT order_completed_products ID event_id
+CREATE EVENT refund (cents INT) ID event_id
+CREATE LIVE SEGMENT left_cart AS DID SEQUENCE (product_added THEN NOT order_completed) WITHIN 1d
+CREATE LIVE SEGMENT mailable AS email IS NOT NULL AND opt_in
+CREATE LIVE SEGMENT subscribers AS opt_in AND id STARTS WITH 'u'
+CREATE LIVE SEGMENT orderless AS email IS NOT NULL AND id STARTS WITH 'u' AND NEVER DID order_completed
+CREATE TRIGGER welcome ON SEGMENT mailable ENTERED POST '$HOOK' WITH (once = TRUE)
+CREATE TRIGGER subscribed ON SEGMENT subscribers ENTERED POST '$HOOK'
+CREATE TRIGGER coupon ON SEGMENT orderless ENTERED POST '$HOOK'`
+
+var shopSources = map[string]string{
+	"web":         "TRACKING",
+	"mails":       "WEBHOOK INTO mail (contact = user, time = at, event_id = id, kind = kind)",
+	"refunds":     "WEBHOOK INTO refund (contact = user, time = at, event_id = id, cents = cents)",
+	"preferences": "WEBHOOK INTO contacts (id = user, opt_in = opt_in) WITH (time = at)",
+}
+
+type shopYear struct {
+	t      *testing.T
+	c      *cluster
+	keys   map[string]string // of the sources
+	box    *mailbox
+	people []*shopper
+	// knowsOrder is false for a release without SUPPRESS and the option time. The rest of the year shows what that gets wrong.
+	knowsOrder bool
+}
+
+// untilTaken sends a request to any node, and again while none serves or the answer says so.
+func (y *shopYear) untilTaken(what string, send func(*process) error) {
+	for began := time.Now(); !y.t.Failed(); time.Sleep(50 * time.Millisecond) {
+		err := errors.New("no node serves")
+		if nodes := y.c.serving(); len(nodes) > 0 {
+			err = send(nodes[rand.N(len(nodes))])
+		}
+		if err == nil {
+			return
+		}
+		r, refused := errors.AsType[*refusal](err)
+		if refused && r.status < http.StatusConflict || time.Since(began) > 2*time.Minute {
+			y.t.Errorf("%s: %v", what, err)
+		}
+	}
+}
+
+func (y *shopYear) post(path, source string, body func() string) {
+	y.untilTaken(path, func(p *process) error {
+		_, err := p.request(y.t.Context(), http.MethodPost, path, http.Header{"Authorization": {"Bearer " + y.keys[source]}}, body())
+		return err
+	})
+}
+
+func (y *shopYear) run(statement string) (answer string) {
+	y.untilTaken(statement, func(p *process) (err error) {
+		answer, err = p.query(y.t.Context(), statement)
+		return err
+	})
+	return answer
+}
+
+func (y *shopYear) upload(path, rows string) {
+	y.untilTaken(path, func(p *process) error { return p.send(y.t.Context(), base+path, "", rows) })
+}
+
+func (y *shopYear) everybody(do func(*shopper)) {
+	var wg sync.WaitGroup
+	for _, s := range y.people {
+		wg.Go(func() { do(s) })
+	}
+	wg.Wait()
+}
+
+func openShop(t *testing.T, nodes int) *shopYear {
+	y := &shopYear{t: t, keys: map[string]string{}, box: &mailbox{keys: map[string]bool{}}}
+	receiver := httptest.NewServer(y.box)
+	t.Cleanup(receiver.Close)
+	y.c = newCluster(t, "--trigger-hosts", receiver.Listener.Addr().String())
+	first := y.c.add()
+	start(first)
+	if nodes > 1 {
+		y.c.form(nodes)
+	}
+	first.ask("CREATE BASE " + base + " WITH (spread = 4)")
+	_, err := first.query(t.Context(), "UNSUPPRESS (id = 'nobody')")
+	y.knowsOrder = err == nil || os.Getenv("MUSTER_BINARY") == ""
+	for statement := range strings.Lines(strings.ReplaceAll(shopDefinitions, "$HOOK", receiver.URL)) {
+		first.ask(statement)
+	}
+	for name, definition := range shopSources {
+		if name != "preferences" || y.knowsOrder {
+			answer, err := first.request(t.Context(), http.MethodPost, "/v1/query?base="+base, nil, "CREATE SOURCE "+name+" "+definition)
+			must(t, err)
+			y.keys[name] = sourceKey.FindString(answer)
+		}
+	}
+	seed := y.c.random.Uint64()
+	for number := range shoppers {
+		y.people = append(y.people, newShopper(y, number, seed))
+	}
+	return y
+}
+
+// week lets everybody act. In some weeks a node is killed meanwhile, or all are.
+func (y *shopYear) week(number int) {
+	var acting sync.WaitGroup
+	acting.Go(func() {
+		y.everybody(func(s *shopper) {
+			for range actsInAWeek {
+				s.act()
+			}
+		})
+	})
+	if number%killEveryNth == 2 {
+		victims := y.c.nodes
+		if y.c.random.IntN(3) > 0 {
+			victims = victims[y.c.random.IntN(len(victims)):][:1]
+		}
+		time.Sleep(time.Duration(y.c.random.IntN(60)) * time.Millisecond)
+		for _, p := range victims {
+			p.kill()
+		}
+		start(victims...)
+	}
+	acting.Wait()
+	y.loadCustomers(number)
+}
+
+// loadCustomers is the nightly file. The shop's own database still has those who are suppressed.
+func (y *shopYear) loadCustomers(week int) {
+	rows := "id,email,week\n"
+	for _, s := range y.people {
+		if s.known && (!s.erased || s.suppressed) {
+			rows += fmt.Sprintf("%s,%s,%d\n", s.id, s.email(), week)
+		}
+		if s.suppressed {
+			rows += fmt.Sprintf("%s-again,%s,%d\n", s.id, strings.ToUpper(s.email()), week)
+		}
+	}
+	if strings.Count(rows, "\n") > 1 {
+		y.upload("/copy?statement="+url.QueryEscape("COPY contacts FROM 'customers.csv'"), rows)
+	}
+}
+
+func (y *shopYear) eraseSomebody() {
+	if s := y.people[y.c.random.IntN(len(y.people))]; !s.erased {
+		s.erase()
+	}
+}
+
+// loseEverything makes a backup, erases two people, and restores that backup in the place of all nodes.
+func (y *shopYear) loseEverything() {
+	doomed := y.people[:2]
+	for _, s := range doomed {
+		s.logInEverywhere()
+	}
+	y.awaitMails()
+	store, plan := filepath.Join(y.c.dir, "backups"), filepath.Join(y.c.dir, "plan.json")
+	y.untilTaken("the backup", func(p *process) error {
+		_, err := p.run("admin", "backup", "--to", store)
+		return err
+	})
+	for _, s := range doomed {
+		if !s.erased {
+			s.erase()
+		}
+	}
+	var members []string
+	for _, p := range y.c.nodes {
+		p.kill()
+		p.data += "-restored"
+		members = append(members, p.name+"="+y.c.address(p))
+	}
+	if len(members) == 1 {
+		y.c.nodes[0].admin("backup", "restore", "--from", store, "--data", y.c.nodes[0].data)
+	} else {
+		y.c.nodes[0].admin("backup", "plan", "--from", store, "--plan", plan, "--node", strings.Join(members, ","))
+		for _, p := range y.c.nodes {
+			p.admin("backup", "restore", "--from", store, "--plan", plan, "--name", p.name, "--data", p.data)
+		}
+	}
+	start(y.c.nodes...)
+}
+
+// mailFaults compares the mails that were received with the truth. An erasure takes away those that were not yet sent.
+func (y *shopYear) mailFaults() (missing, forbidden []string) {
+	for _, trigger := range []string{"welcome", "subscribed", "coupon"} {
+		got := map[string]int{}
+		for _, m := range y.box.of(trigger) {
+			person, _, _ := strings.Cut(strings.TrimPrefix(m.contact, "anon:"), "-")
+			got[person]++
+		}
+		for _, s := range y.people {
+			fault := fmt.Sprintf("%s got %s %d times, and not %d", s.id, trigger, got[s.id], s.mails[trigger])
+			switch {
+			case got[s.id] > s.mails[trigger]:
+				forbidden = append(forbidden, fault)
+			case got[s.id] < s.mails[trigger] && !s.erased:
+				missing = append(missing, fault)
+			}
+		}
+	}
+	return missing, forbidden
+}
+
+// awaitMails returns when none is missing. A request that a kill has cut off holds its transitions back for a minute.
+func (y *shopYear) awaitMails() {
+	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
+		missing, _ := y.mailFaults()
+		if len(missing) == 0 {
+			return
+		}
+		if time.Since(began) > 100*time.Second {
+			y.t.Errorf("mails are missing:\n%s", strings.Join(missing, "\n"))
+			return
+		}
+	}
+}
+
+func (y *shopYear) checkNumbers() {
+	var want []string
+	for _, s := range y.people {
+		if !s.erased {
+			want = append(want, s.row())
+		}
+	}
+	got := strings.Fields(y.run(shopperQuestion))
+	// The server finishes within seconds the merges that a kill has cut off.
+	for began := time.Now(); !slices.Equal(got, want) && time.Since(began) < 15*time.Second; time.Sleep(200 * time.Millisecond) {
+		got = strings.Fields(y.run(shopperQuestion))
+	}
+	if !slices.Equal(got, want) {
+		without := func(rows, others []string) string {
+			return strings.Join(slices.DeleteFunc(slices.Clone(rows), func(row string) bool { return slices.Contains(others, row) }), "\n")
+		}
+		y.t.Errorf("%s\nhas\n%s\nin the place of\n%s", shopperQuestion, without(got, want), without(want, got))
+	}
+}
+
+func shopsYear(t *testing.T, nodes, weeks int) {
+	y := openShop(t, nodes)
+	for week := 0; week < weeks && !t.Failed(); week++ {
+		y.week(week)
+		if week%7 == 4 {
+			y.eraseSomebody()
+		}
+		if week == weeks/2 {
+			y.loseEverything()
+		}
+	}
+	y.everybody((*shopper).finish)
+	y.checkNumbers()
+	y.awaitMails()
+	time.Sleep(500 * time.Millisecond) // for mails that should not come
+	if _, forbidden := y.mailFaults(); len(forbidden) > 0 {
+		t.Errorf("mails went out that the truth forbids:\n%s", strings.Join(forbidden, "\n"))
+	}
+	t.Logf("%d mails, and %d that came again under their keys", len(y.box.of("welcome", "subscribed", "coupon")), y.box.repeats)
+}
+
+// TestShopsYearOnOneNode has ten weeks in the gate.
+func TestShopsYearOnOneNode(t *testing.T) {
+	shopsYear(t, 1, int(setting("MUSTER_SHOP_WEEKS", 52, 10)))
+}
+
+func TestShopsYearOnThreeNodes(t *testing.T) {
+	if os.Getenv("MUSTER_SHOP_WEEKS") == "" && !full {
+		t.Skip("make shops-year runs it")
+	}
+	shopsYear(t, 3, int(setting("MUSTER_SHOP_WEEKS", 52, 10)))
+}
