@@ -296,8 +296,11 @@ type Track struct {
 type DeleteContact struct {
 	ID       Expr
 	Now      bool
-	Suppress []Ident `ast:"optional"`
+	Suppress *SuppressList `ast:"optional"`
 }
+
+// SuppressList is the attributes behind SUPPRESS, of which id may be one.
+type SuppressList struct{ Attributes []Ident }
 
 // Unsuppress is UNSUPPRESS (attribute = 'value', …).
 type Unsuppress struct{ Values []Assign }

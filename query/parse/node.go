@@ -138,7 +138,7 @@ func (s *trackStmt) node() (ast.Stmt, error) {
 func (s *deleteContactStmt) node() (ast.Stmt, error) {
 	n := &ast.DeleteContact{ID: s.ID.X, Now: s.Now}
 	if s.Suppress != nil {
-		n.Suppress = s.Suppress.L
+		n.Suppress = &ast.SuppressList{Attributes: s.Suppress.L}
 	}
 	return n, nil
 }

@@ -187,7 +187,7 @@ func (g *generator) change() ast.Stmt {
 		if g.one(2) {
 			return &ast.MergeContact{From: g.key(), Into: g.key()}
 		}
-		return choose[ast.Stmt](g, &ast.DeleteContact{ID: g.key(), Now: g.one(2)}, &ast.DeleteContact{ID: g.key(), Now: true, Suppress: []ast.Ident{g.ident(), g.ident()}},
+		return choose[ast.Stmt](g, &ast.DeleteContact{ID: g.key(), Now: g.one(2)}, &ast.DeleteContact{ID: g.key(), Now: true, Suppress: &ast.SuppressList{Attributes: []ast.Ident{g.ident(), g.ident()}}},
 			&ast.Unsuppress{Values: []ast.Assign{{Name: ast.Name{Parts: []ast.Ident{g.ident()}}, X: g.key()}}})
 	case 3:
 		s := &ast.CopyFrom{Target: g.ident(), File: g.text(), Star: g.one(2), Map: g.assigns(0), Options: g.fileOptions(ast.FileOptions), SkipBad: g.one(2), Again: g.one(2)}

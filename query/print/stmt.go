@@ -64,9 +64,9 @@ func (p *printer) change(s ast.Stmt) {
 		p.WriteString("DELETE CONTACT ")
 		p.expr(s.ID, levelSum)
 		p.flag(s.Now, " NOW")
-		if len(s.Suppress) > 0 {
+		if s.Suppress != nil {
 			p.WriteString(" SUPPRESS (")
-			list(p, s.Suppress, func(name ast.Ident) { p.named("", name) })
+			list(p, s.Suppress.Attributes, func(name ast.Ident) { p.named("", name) })
 			p.WriteString(")")
 		}
 	case *ast.Unsuppress:

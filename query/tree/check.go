@@ -47,9 +47,7 @@ func missing(v reflect.Value) string {
 	case ast.AlterEvent:
 		return needsIf(len(x.Add) == 0 && x.Drop == nil && x.Retype == nil && x.ID == nil && x.DropID == nil, "fields to add, one to drop or to retype, or an id")
 	case ast.DeleteContact:
-		return needsIf(len(x.Suppress) > 0 && !x.Now, "now if it has suppress")
-	case ast.Unsuppress:
-		return needsIf(len(x.Values) == 0, "a value")
+		return needsIf(x.Suppress != nil && !x.Now, "now if it has suppress")
 	case ast.CreateSource:
 		if x.Where != nil && x.Into == nil {
 			return needsIf(true, "into if it has where")

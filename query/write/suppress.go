@@ -12,8 +12,11 @@ import (
 
 // Suppress binds the list behind SUPPRESS, and returns its attributes. The id is one of them.
 func Suppress(s *ast.DeleteContact, sch *schema.Schema, _ bind.Options) ([]schema.Attribute, error) {
+	if s.Suppress == nil {
+		return nil, nil
+	}
 	var attrs []schema.Attribute
-	for _, name := range s.Suppress {
+	for _, name := range s.Suppress.Attributes {
 		a, err := suppressible(name, sch)
 		if err != nil {
 			return nil, err
