@@ -150,6 +150,8 @@ type Stats struct {
 	Warnings []diag.Warning
 	// Changed is what a write did to contacts, events, objects and rows of look-ups, as its message says it.
 	Changed change.Result
+	// Widened has a notice for each type that a write has widened, as its message says it.
+	Widened []string
 }
 
 // Query carries out one statement and hands its answer to the sink. Errors of the user are *diag.Error
@@ -179,7 +181,7 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 	if len(x.equals) > 0 && err == nil && x.nothing() {
 		x.unknown(ctx)
 	}
-	stats := Stats{Rows: q.rows.Load(), Elapsed: time.Since(q.begin), Clock: x.clock, Warnings: x.warnings, Changed: x.written}
+	stats := Stats{Rows: q.rows.Load(), Elapsed: time.Since(q.begin), Clock: x.clock, Warnings: x.warnings, Changed: x.written, Widened: x.widened}
 	if x.tree != nil {
 		stats.Kind = Kind(ast.TraitsOf(x.tree.stmt).Kind)
 	}
@@ -266,7 +268,7 @@ type execution struct {
 	timeLimit  *time.Timer // ends the statement
 
 	written  change.Result // what the statement did to contacts, events and objects
-	widened  string        // the notice about widened column types
+	widened  []string      // notices about widened column types
 	warnings []diag.Warning
 	zero     bool         // the answer is a COUNT of 0
 	equals   []lint.Equal // texts that the statement asks for, looked up if it finds nothing

@@ -49,7 +49,7 @@ func (r *widening) done(ctx context.Context, x *execution, sch *schema.Schema, f
 	for _, f := range fields {
 		was, _ := sch.TypeOf(r.target, f.Name)
 		if is, ok := now.TypeOf(r.target, f.Name); ok && is != was {
-			x.widened += "; " + phrase.Name(f.Name) + " is " + is.String() + " now"
+			x.widened = append(x.widened, phrase.Name(f.Name)+" is "+is.String()+" now")
 		}
 	}
 	return true, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/api/internal/objects"
 	"github.com/musterdb/muster/cluster/auth"
@@ -11,6 +12,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
@@ -122,6 +124,9 @@ func (x *execution) track(ctx context.Context, stmt *ast.Track) error {
 				return err
 			}
 		default:
+			if stmt.EventID != nil && !p.Event.HasID {
+				x.warnOf(fmt.Sprintf("this ID drops no repeats: an event that is sent again is stored twice, until ALTER EVENT %s ID event_id", phrase.Name(p.Event.Name)))
+			}
 			return x.apply(ctx, sch, part)
 		}
 	}
@@ -190,5 +195,5 @@ func (x *execution) wrote(res node.Written) error {
 	if res.Repeated > 0 {
 		return x.to.Message(ReplayedMessage)
 	}
-	return x.to.Message(summary(res.Result) + x.widened)
+	return x.to.Message(strings.Join(append([]string{summary(res.Result)}, x.widened...), "; "))
 }

@@ -31,6 +31,8 @@ type call struct {
 	held    int64       // bytes of the upload budget, for the last message
 	stall   *time.Timer // runs while the handler waits for the client
 	done    chan error  // the first error ends the call
+
+	warnings []string // for the caller, each once
 }
 
 // gRPC has its headers in lower case.
@@ -90,6 +92,9 @@ func (c *call) handle(impl any, handler grpc.StreamHandler) (err error) {
 	err = withBaseHint(handler(impl, c))
 	if token := consistency.Of(c.ctx).Token().String(); token != "" {
 		c.SetTrailer(metadata.Pairs(tokenHeader, token))
+	}
+	if len(c.warnings) > 0 {
+		c.SetTrailer(warningTrailers(c.warnings))
 	}
 	return err
 }

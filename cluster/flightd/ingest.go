@@ -101,8 +101,17 @@ func (c *call) ingest(req intake.Request, options map[string]string, body io.Rea
 	defer c.server.uploads.release(ingestWeight)
 	req.Body, req.BatchKey, req.Options = body, option("muster-batch"), tabular.Options{Format: tabular.Arrow, MaxMemory: maxBatchMemory}
 	result, err := c.session.Ingest(c.ctx, req)
-	if err != nil || result.Rejected == 0 || onError == "skip" {
+	if err != nil {
 		return result, err
 	}
-	return nil, result.Rejection().WithHint("send the fixed rows alone; with the header muster-on-error: skip, rejected rows are no error")
+	if result.Rejected > 0 {
+		c.warn(result.Rejection().Msg)
+	}
+	for _, notice := range result.Notices() {
+		c.warn(notice)
+	}
+	if result.Rejected > 0 && onError != "skip" {
+		return nil, result.Rejection().WithHint("send the fixed rows alone; with the header muster-on-error: skip, rejected rows are no error")
+	}
+	return result, nil
 }

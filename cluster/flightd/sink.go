@@ -47,7 +47,7 @@ func (s *sink) Begin(columns *arrow.Schema) error {
 	default:
 		return invalid("muster-compression is lz4, zstd or none, not %.20q", how)
 	}
-	e := s.newEncoder(ipc.MessageSchema, ipc.WithSchema(forDrivers(columns))) // records must have the schema of their writer
+	e := s.newEncoder(ipc.MessageSchema, ipc.WithSchema(s.call.schemaWithWarnings(forDrivers(columns)))) // records must have the schema of their writer
 	if err := e.writer.Close(); err != nil {
 		return err
 	}
@@ -90,8 +90,10 @@ func (s *sink) Record(rec arrow.Record) (err error) {
 	return s.Encoded(s.piece, rec.NumRows())
 }
 
-// Message sends the text as a table of one cell.
-func (s *sink) Message(text string) error { return s.table(messageSchema, [][]any{{text}}) }
+// Message sends the text as a table of one column, with the warnings below it.
+func (s *sink) Message(text string) error {
+	return s.table(messageSchema, messageRows(s.call.withWarnings(text)))
+}
 
 // table sends a whole answer.
 func (s *sink) table(columns *arrow.Schema, rows [][]any) error {

@@ -74,7 +74,7 @@ func (c *call) planStatement(h handle, info *flight.FlightInfo) (ticket []byte, 
 			return nil, err
 		}
 		info.Schema = schemaBytes(messageSchema)
-		return flightsql.CreateStatementQueryTicket(handle{message: message}.encode())
+		return flightsql.CreateStatementQueryTicket(handle{message: c.withWarnings(message)}.encode())
 	}
 	req, err := c.request(h)
 	if err != nil {
@@ -131,18 +131,27 @@ func (c *call) update(h handle, values io.Reader) (count int64, message string, 
 		return 0, "", invalid("the statement has an answer, which an update would drop").WithHint("run it as a query")
 	}
 	to, done := &textSink{message: "nothing changed"}, 0
+	var duplicates uint64
 	var series *api.Series // nil as long as there seems to be one row only
 	err = eachParams(values, outline.Params, func(params map[string]schema.Value, more bool) error {
 		if more && series == nil {
 			series = &api.Series{}
 		}
 		stats, err := c.query(api.Request{Base: h.base, Text: h.text, Params: params, Series: series}, to)
+		c.warnOf(stats.Warnings)
 		if err != nil {
 			return err
 		}
+		for _, notice := range stats.Widened { // an update has no message, and a series only that of its last row
+			c.warn(notice)
+		}
+		duplicates += stats.Changed.Duplicates
 		count, done = count+stats.ChangedRows(), done+1
 		return c.ctx.Err()
 	})
+	if duplicates > 0 {
+		c.warn(phrase.Counted(duplicates, "event") + " had an id that was stored already")
+	}
 	if known, ok := errors.AsType[*diag.Error](err); ok && done > 0 {
 		err = afterRows(known, done)
 	}

@@ -56,7 +56,7 @@ func (s *server) operate(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	writeJSON(w, http.StatusOK, message{said})
+	writeJSON(w, http.StatusOK, message{Message: said})
 }
 
 // clusterMetrics publishes the nodes as this one sees them, and its own replicas.

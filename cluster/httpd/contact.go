@@ -110,6 +110,8 @@ func unknownContact(id string) error {
 
 type deletion struct {
 	Deleted bool `json:"deleted"` // false if there was no such contact
+
+	Warnings []Warning `json:"warnings,omitempty"`
 }
 
 func (s *server) deleteContact(w http.ResponseWriter, r *http.Request, id string) (any, error) {
@@ -124,7 +126,7 @@ func (s *server) deleteContact(w http.ResponseWriter, r *http.Request, id string
 	if err == nil && stats.Changed.Deleted+stats.Changed.Missing == 0 {
 		markReplayed(w)
 	}
-	return deletion{stats.Changed.Deleted > 0}, err
+	return deletion{Deleted: stats.Changed.Deleted > 0, Warnings: warningsOf(stats.Warnings)}, err
 }
 
 // patchContact stores the body as a batch of one row.

@@ -58,5 +58,5 @@ func (s *server) setLogLevel(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	writeJSON(w, http.StatusOK, message{"the log level was " + before + ", and is " + in.Level + " until a restart or a reload"})
+	writeJSON(w, http.StatusOK, message{Message: "the log level was " + before + ", and is " + in.Level + " until a restart or a reload"})
 }

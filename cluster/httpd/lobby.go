@@ -65,7 +65,7 @@ func (g *Gate) initialise(w http.ResponseWriter, r *http.Request) {
 	}
 	select {
 	case <-g.opened:
-		writeJSON(w, http.StatusOK, message{said})
+		writeJSON(w, http.StatusOK, message{Message: said})
 	case <-r.Context().Done():
 	}
 }

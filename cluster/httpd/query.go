@@ -140,6 +140,7 @@ type answer struct {
 	sheet  *rowtext.Sheet // CSV is written for spreadsheets
 	quoted bool           // JSON has large integers as texts
 	closed bool           // out is
+	said   *message       // of a statement without rows; it waits for the warnings that may follow it
 
 	r            *http.Request
 	stall        time.Duration
@@ -212,7 +213,7 @@ func (a *answer) Message(text string) error {
 	if text == api.ReplayedMessage {
 		markReplayed(a.w)
 	}
-	writeJSON(a.w, http.StatusOK, message{text})
+	a.said = &message{Message: text}
 	return nil
 }
 
@@ -238,6 +239,9 @@ func (a *answer) end(stats api.Stats, err error) {
 	switch {
 	case a.watchStream != nil:
 		a.close(err)
+	case a.said != nil:
+		a.said.Warnings = warningsOf(stats.Warnings)
+		writeJSON(a.w, http.StatusOK, a.said)
 	case err == nil:
 	case a.out == nil:
 		fail(a.w, err)

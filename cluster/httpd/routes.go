@@ -92,7 +92,8 @@ var (
 
 // message is the answer to a statement without rows.
 type message struct {
-	Message string `json:"message"`
+	Message  string    `json:"message"`
+	Warnings []Warning `json:"warnings,omitempty"`
 }
 
 // table describes what tabular.Document writes.

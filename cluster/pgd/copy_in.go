@@ -58,7 +58,9 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 		c.tx.brokenOff = stored || result != nil && outcomeUnknown(err)
 		return "", err
 	}
-	c.noteLoad(result)
+	for _, notice := range result.Notices() {
+		c.notice(notice)
+	}
 	if result.DryRun {
 		c.noteDryRun(result)
 		return "COPY 0", nil
@@ -85,29 +87,6 @@ func tableColumns(sch *schema.Schema, table string) (columns []pgvalue.Column) {
 		}
 	}
 	return columns
-}
-
-// noteLoad tells the client what a load did that PostgreSQL never does.
-func (c *conn) noteLoad(result *intake.Result) {
-	for _, column := range result.New {
-		c.notice("new column " + phrase.Name(column.Name) + " " + column.Type)
-	}
-	for _, column := range result.Widened {
-		notice := "the column " + phrase.Name(column.Name) + " is now " + column.Type
-		if column.Reason != "" {
-			notice += ": " + column.Reason
-		}
-		c.notice(notice)
-	}
-	for _, note := range result.Notes {
-		c.notice(note)
-	}
-	if result.Skipped > 0 {
-		c.notice(phrase.Counted(result.Skipped, "row") + " named a contact that exists, and changed nothing")
-	}
-	if result.Duplicates > 0 {
-		c.notice(phrase.Counted(result.Duplicates, "event") + " had an id that was stored already")
-	}
 }
 
 // noteDryRun tells what else the rows would have done. Rows that do not fit are no error then.

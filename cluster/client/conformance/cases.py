@@ -124,6 +124,15 @@ class Query(Case):
     def test_warnings_are_passed_on(self) -> None:
         self.assertEqual(self.query("COUNT n = NULL")["warnings"], ["a comparison with NULL is never true"])
 
+    def test_warnings_of_statements_without_rows_are_passed_on(self) -> None:
+        for statement, warning in (
+            ("CREATE SOURCE esp WEBHOOK INTO tick (contact = c, time = t, event_id = e)", "stored twice"),
+            ("TRACK tick FOR 'a' ID 'x'", "drops no repeats"),
+            ("CREATE SEGMENT nobody AS n = NULL", "never true"),
+        ):
+            self.assertIn(warning, " ".join(self.query(statement)["warnings"]))
+        self.assertFalse(self.query("TRACK tick FOR 'a'")["warnings"])
+
     def test_answer_without_its_end_is_an_error(self) -> None:
         for fault in (cut, truncate):
             self.proxy.faults = [fault]
@@ -230,6 +239,23 @@ class Connection(Case):
 
 
 class Writer(Case):
+    def test_totals_are_returned(self) -> None:
+        self.ask("ALTER EVENT tick ID n")
+        self.do("writer", table="events/tick", linger=NEVER, batch_rows=2, callback=True)
+        self.do("add", rows=events(3))
+        self.assertEqual(self.do("flush")["totals"]["events"], 3)
+        self.do("add", rows=[*events(1), {**events(1)[0], "n": "many"}])
+        totals = {name: count for name, count in self.do("close")["totals"].items() if count}
+        self.assertEqual(totals, {"rows": 5, "created": 1, "events": 3, "duplicates": 1, "rejected": 1})
+
+    def test_notes_are_reported_once_each(self) -> None:
+        self.do("writer", table="events/tick", linger=NEVER, batch_rows=1, callback=True)
+        self.do("add", rows=[{**events(1)[0], "event_id": "e", "campain": value} for value in ("int:1", "decimal:1.5", "int:2")])
+        notes = self.do("close")["notes"]
+        self.assertEqual([(n["kind"], n["column"]) for n in notes], [("new", "campain"), ("left_out", "event_id"), ("note", ""), ("widened", "campain")])
+        self.assertEqual(notes[0]["message"], "the column campain is new, of the type INT")
+        self.assertIn("drops no repeats", notes[2]["message"])
+
     def writer(self, **options: object) -> None:
         self.do("writer", **{"table": "events/tick", "linger": NEVER, **options})
 

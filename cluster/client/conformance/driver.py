@@ -42,6 +42,7 @@ class Driver:
     writer: muster.Writer
     lines: Iterator[muster.WatchLine]
     reported: list[muster.Rejection]
+    notes: list[muster.Note]
 
     def run(self, do: str, **given: Any) -> dict[str, Any]:
         match do:
@@ -52,16 +53,17 @@ class Driver:
                 return asdict(result) | {"rows": [{name: tagged(cell) for name, cell in row.items()} for row in result.rows]}
             case "writer":
                 self.reported = []
-                on_rejected = self.reported.append if given.pop("callback", False) else None
-                self.writer = self.client.writer(on_rejected=on_rejected, **given)
+                self.notes = []
+                if given.pop("callback", False):
+                    given |= {"on_rejected": self.reported.append, "on_note": self.notes.append}
+                self.writer = self.client.writer(**given)
             case "add":
                 for row in given["rows"]:
                     self.writer.add(native(row))
             case "flush":
-                self.writer.flush()
+                return {"totals": self.writer.flush()}
             case "close":
-                self.writer.close()
-                return {"reported": [asdict(rejection) for rejection in self.reported]}
+                return {"totals": self.writer.close(), "reported": self.reported, "notes": self.notes}
             case "watch":
                 self.lines = self.client.watch(**given)
             case "next":

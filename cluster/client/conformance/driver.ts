@@ -1,6 +1,6 @@
 // Carries out the commands of the tests with the TypeScript client, in Node or in a browser. See harness.py.
 
-import { Client, Decimal, MusterError, type ClientOptions, type Params, type Rejection, type WatchLine, type Writer } from "../ts/src/index.js";
+import { Client, Decimal, MusterError, type ClientOptions, type Note, type Params, type Rejection, type WatchLine, type Writer } from "../ts/src/index.js";
 
 type Command =
   | ({ do: "client"; urls: string[]; silence?: number; retry_for?: number } & ClientOptions)
@@ -35,6 +35,7 @@ let client: Client;
 let writer: Writer;
 let lines: AsyncGenerator<WatchLine, void> | undefined;
 const reported: Rejection[] = [];
+const notes: Note[] = [];
 
 async function run(command: Command): Promise<object | undefined> {
   switch (command.do) {
@@ -50,18 +51,18 @@ async function run(command: Command): Promise<object | undefined> {
     }
     case "writer": {
       const onRejected = command.callback ? (rejection: Rejection) => reported.push(rejection) : undefined;
-      writer = client.writer(command.table, { batchRows: command.batch_rows, lingerMs: 1000 * command.linger, params: command.params, onRejected });
+      const onNote = command.callback ? (note: Note) => notes.push(note) : undefined;
+      notes.length = 0;
+      writer = client.writer(command.table, { batchRows: command.batch_rows, lingerMs: 1000 * command.linger, params: command.params, onRejected, onNote });
       return;
     }
     case "add":
       for (const row of command.rows) await writer.add(native(row) as object);
       return;
     case "flush":
-      await writer.flush();
-      return;
+      return { totals: await writer.flush() };
     case "close":
-      await writer.close();
-      return { reported: reported.splice(0) };
+      return { totals: await writer.close(), reported: reported.splice(0), notes };
     case "watch":
       await lines?.return();
       lines = client.watch(command.segments, command.position, { fields: command.fields });

@@ -38,9 +38,12 @@ type request struct {
 type answer struct {
 	Columns []Column
 	Rows    json.RawMessage // a number in the answer of a batch
-	Stats   *struct{ Warnings []struct{ Message string } }
-	Message *string
+	Stats   *struct{ Warnings []warning }
 
+	Message  *string
+	Warnings []warning
+
+	batchReport
 	Rejected *int
 	Errors   []struct {
 		Line           int
@@ -49,6 +52,8 @@ type answer struct {
 
 	Error *Error
 }
+
+type warning struct{ Message string }
 
 // attempt is one sending of a request that the server has begun to answer. It reads the body, and must be closed.
 type attempt struct {

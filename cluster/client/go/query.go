@@ -89,7 +89,7 @@ func encodeParam(value any) any {
 
 func resultOf(whole *answer) (*Result, error) {
 	if whole.Message != nil {
-		return &Result{Message: *whole.Message}, nil
+		return &Result{Message: *whole.Message, Warnings: messagesOf(whole.Warnings)}, nil
 	}
 	var rows [][]any
 	if err := decodeExactly(whole.Rows, &rows); err != nil || whole.Stats == nil {
@@ -102,10 +102,15 @@ func resultOf(whole *answer) (*Result, error) {
 			result.Rows[i][column.Name] = decodeCell(cells[j], column.Type)
 		}
 	}
-	for _, warning := range whole.Stats.Warnings {
-		result.Warnings = append(result.Warnings, warning.Message)
-	}
+	result.Warnings = messagesOf(whole.Stats.Warnings)
 	return result, nil
+}
+
+func messagesOf(warnings []warning) (messages []string) {
+	for _, w := range warnings {
+		messages = append(messages, w.Message)
+	}
+	return messages
 }
 
 func decodeExactly(text []byte, into any) error {

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -17,9 +18,10 @@ import (
 )
 
 const (
-	batchBytes        = 4 << 20
-	maxRowBytes       = 16 << 20 // the server's limit
-	maxHeldRejections = 10_000
+	batchBytes         = 4 << 20
+	maxRowBytes        = 16 << 20 // the server's limit
+	maxHeldRejections  = 10_000
+	maxRememberedNotes = 10_000
 )
 
 var (
@@ -33,7 +35,9 @@ type WriterOptions struct {
 	Linger    time.Duration // how long a row waits for its batch to fill; zero is a second
 	// OnRejected takes each rejected row in place of a WriteError. It runs on the writer's goroutine, and must not call the writer.
 	OnRejected func(Rejection)
-	Params     url.Values // those of the batch's URL, such as by=email
+	// OnNote takes each note about columns once, in place of the default logger of slog. It runs as OnRejected does.
+	OnNote func(Note)
+	Params url.Values // those of the batch's URL, such as by=email
 }
 
 // Writer stores rows in their order, each once. It is safe for concurrent use.
@@ -44,11 +48,13 @@ type Writer struct {
 	client  *Client
 	path    string
 	options WriterOptions
+	noted   map[Note]bool // of the goroutine that sends
 
 	mu                sync.Mutex
 	changed           chan struct{} // is closed and replaced when something below has changed
 	filling, underWay batch
-	added, answered   int64              // rows
+	added, answered   int64 // rows
+	totals            Totals
 	stopSending       context.CancelFunc // nil unless sendAll runs
 	closed            bool
 	failure           error       // that no call has returned yet
@@ -77,7 +83,7 @@ func (c *Client) Writer(table string, options WriterOptions) (*Writer, error) {
 		table = parts[1] + "/" + url.PathEscape(parts[2])
 	}
 	options.BatchRows, options.Linger = cmp.Or(options.BatchRows, 1000), cmp.Or(options.Linger, time.Second)
-	return &Writer{client: c, path: base + "/" + table + "?" + options.Params.Encode(), options: options, changed: make(chan struct{})}, nil
+	return &Writer{client: c, path: base + "/" + table + "?" + options.Params.Encode(), options: options, noted: map[Note]bool{}, changed: make(chan struct{})}, nil
 }
 
 // Add takes a row, which is a map or a struct as for [json.Marshal], and blocks while both batches are full.
@@ -141,6 +147,13 @@ func (w *Writer) Close(ctx context.Context) error {
 		}
 	}
 	return w.takeError()
+}
+
+// Totals returns what became of the rows of all batches that were answered. After Flush or Close these are all.
+func (w *Writer) Totals() Totals {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.totals
 }
 
 // The methods from here to sendAll are called with w.mu held.
@@ -225,12 +238,14 @@ func (w *Writer) sendAll(ctx context.Context) {
 		}
 		b := w.underWay
 		w.mu.Unlock()
-		rejected, err := w.send(ctx, b)
+		said, rejected, err := w.send(ctx, b)
+		w.reportNotes(said)
 		unreported := w.report(rejected)
 		w.mu.Lock()
 		if w.failure = err; err == nil {
 			w.underWay, w.rejected = batch{}, append(w.rejected, unreported...)
 			w.answered += int64(len(b.rows))
+			w.totals.add(said, len(b.rows), len(rejected))
 			w.notify()
 		}
 	}
@@ -239,22 +254,40 @@ func (w *Writer) sendAll(ctx context.Context) {
 	w.notify()
 }
 
-func (w *Writer) send(ctx context.Context, b batch) (rejected []Rejection, _ error) {
+func (w *Writer) send(ctx context.Context, b batch) (_ batchReport, rejected []Rejection, _ error) {
 	whole, err := w.client.call(ctx, &request{
 		method: http.MethodPost, path: w.path, body: []byte(strings.Join(b.rows, "\n") + "\n"), contentType: ndjson,
 		key: b.key, silence: w.client.options.Silence, writes: true, repeatable: true,
 	})
 	if err == nil {
-		return rejectionsOf(whole, b.rows)
+		rejected, err = rejectionsOf(whole, b.rows)
+		return whole.batchReport, rejected, err
 	}
 	said, ok := errors.AsType[*Error](err)
 	if !ok || !slices.Contains(statusesOfBadRows, said.Status) || said.Code == codeBadAnswer || said.Code == codeIncomplete {
-		return nil, err
+		return batchReport{}, nil, err
 	}
 	for _, row := range b.rows { // sent again, they would hold up all others for ever
 		rejected = append(rejected, Rejection{Row: row, Reason: said.Message})
 	}
-	return rejected, nil
+	return batchReport{}, rejected, nil
+}
+
+func (w *Writer) reportNotes(said batchReport) {
+	for _, note := range said.notes() {
+		if w.noted[note] {
+			continue
+		}
+		if len(w.noted) >= maxRememberedNotes {
+			clear(w.noted)
+		}
+		w.noted[note] = true
+		if w.options.OnNote == nil {
+			slog.Warn("muster: " + note.Message)
+			continue
+		}
+		w.options.OnNote(note)
+	}
 }
 
 // report returns the rejections that OnRejected has not taken.

@@ -6,6 +6,7 @@ from urllib.parse import quote, urlencode
 
 from ._errors import MusterError, Rejection
 from ._query import Params, Result, result_of, statement_request
+from ._report import Note
 from ._servers import Server, authorization
 from ._transport import Transport
 from ._watch import WatchLine, follow
@@ -62,18 +63,20 @@ class Client:
         batch_rows: int = 1000,
         linger: float = 1,
         on_rejected: Callable[[Rejection], None] | None = None,
+        on_note: Callable[[Note], None] | None = None,
         params: Mapping[str, str] | None = None,
     ) -> Writer:
         """Returns a writer for "contacts", "events/TYPE", "objects/TYPE" or "lookups/NAME", which must be closed.
 
         linger: the seconds that a row waits for its batch to fill.
         on_rejected: takes each rejected row in place of a WriteError. It runs on the writer's thread, and must not call the writer.
+        on_note: takes each note about columns once, in place of the logger muster. It runs as on_rejected does.
         params: those of the batch's URL, such as {"by": "email"}.
         """
         if not (parts := TABLE.fullmatch(table)):
             raise ValueError(f"{table!r} is no table; write contacts, events/TYPE, objects/TYPE or lookups/NAME")
         path = f"{parts[1]}/{quote(parts[2], safe='')}" if parts[1] else table
-        return Writer(self._transport, f"{self._base_path()}/{path}?{urlencode(params or {})}", self._silence, batch_rows, linger, on_rejected)
+        return Writer(self._transport, f"{self._base_path()}/{path}?{urlencode(params or {})}", self._silence, batch_rows, linger, on_rejected, on_note)
 
     def watch(self, segments: str | Sequence[str], position: str | None = None, *, fields: Sequence[str] = ()) -> Generator[WatchLine, None, None]:
         """Yields who enters and leaves live segments, and progress marks. It connects when the first line is asked for.

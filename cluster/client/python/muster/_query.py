@@ -44,5 +44,5 @@ def statement_request(base: str, statement: str, params: Params | None, timeout:
 def result_of(answer: Mapping[str, Any]) -> Result:
     columns = [Column(column["name"], column["type"]) for column in answer.get("columns", [])]
     rows = [{column.name: decode_cell(cell, column.type) for column, cell in zip(columns, row, strict=True)} for row in answer.get("rows", [])]
-    warnings = [warning["message"] for warning in answer.get("stats", {}).get("warnings", [])]
+    warnings = [warning["message"] for warning in answer.get("stats", answer).get("warnings", [])]
     return Result(columns, rows, answer.get("message", ""), warnings)

@@ -9,12 +9,14 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ._errors import MusterError, Rejection, WriteError
+from ._report import Note, Totals, notes_of
 from ._transport import NDJSON, Request, Transport
 from ._values import encode
 
 BATCH_BYTES = 4 << 20
 MAX_ROW_BYTES = 16 << 20  # the server's limit
 MAX_HELD_REJECTIONS = 10_000
+MAX_REMEMBERED_NOTES = 10_000
 STATUSES_OF_BAD_ROWS = (400, 413, 422)
 
 log = logging.getLogger("muster")
@@ -36,13 +38,23 @@ class Writer:
     """
 
     def __init__(
-        self, transport: Transport, path: str, silence: float, batch_rows: int, linger: float, on_rejected: Callable[[Rejection], None] | None
+        self,
+        transport: Transport,
+        path: str,
+        silence: float,
+        batch_rows: int,
+        linger: float,
+        on_rejected: Callable[[Rejection], None] | None,
+        on_note: Callable[[Note], None] | None = None,
     ) -> None:
         if batch_rows < 1:
             raise ValueError(f"batch_rows is {batch_rows}; it must be at least 1")
         self._transport, self._path, self._silence = transport, path, silence
         self._batch_rows, self._linger, self._on_rejected = batch_rows, linger, on_rejected
+        self._on_note = on_note or log_note
+        self._noted: set[Note] = set()  # of the thread that sends
         self._changed = threading.Condition()  # guards all below
+        self._totals = Totals()
         self._filling = Batch()
         self._under_way: Batch | None = None
         self._added = self._answered = 0  # rows
@@ -76,8 +88,14 @@ class Writer:
             if self._is_full():
                 self._changed.notify_all()
 
-    def flush(self) -> None:
-        """Returns when all rows that were added are durable. Raises a WriteError if some were rejected or are unconfirmed."""
+    @property
+    def totals(self) -> Totals:
+        """The totals so far, for a caller whose flush has raised, or whose with block has ended."""
+        with self._changed:
+            return self._totals
+
+    def flush(self) -> Totals:
+        """Returns the totals when all rows that were added are durable. Raises a WriteError if some were rejected or are unconfirmed."""
         with self._changed:
             goal, self._filling.due = self._added, 0
             self._changed.notify_all()
@@ -86,12 +104,13 @@ class Writer:
                 self._changed.wait()
             if self._failure or self._rejected:
                 raise self._take_error()
+            return self._totals
 
-    def close(self) -> None:
+    def close(self) -> Totals:
         """Takes no more rows, and flushes. If it raises, it may be called again."""
         with self._changed:
             self._closed, self._failure = True, None  # a failure from before gets another try
-            self.flush()
+            return self.flush()
 
     def __enter__(self) -> "Writer":
         return self
@@ -125,7 +144,10 @@ class Writer:
     def _send_all(self) -> None:
         while batch := self._next_batch():
             try:
-                unreported = self._report(self._send(batch))
+                answer, rejected = self._send(batch)
+                totals = self._totals.plus(answer)  # only this thread changes them
+                self._report_notes(answer)
+                unreported = self._report(rejected)
             except Exception as failure:  # whatever it is, those who wait must hear of it
                 log.warning("a batch of %d rows is not confirmed: %s", len(batch.rows), failure)
                 with self._changed:
@@ -135,6 +157,7 @@ class Writer:
             with self._changed:
                 self._under_way = None
                 self._answered += len(batch.rows)
+                self._totals = totals
                 self._rejected += unreported
                 self._changed.notify_all()
 
@@ -148,14 +171,28 @@ class Writer:
             self._sending = self._under_way is not None
             return self._under_way
 
-    def _send(self, batch: Batch) -> list[Rejection]:
+    def _send(self, batch: Batch) -> tuple[Mapping[str, Any], list[Rejection]]:
         body = ("\n".join(batch.rows) + "\n").encode()
         try:
-            return rejections_of(self._transport.call(Request(self._path, self._silence, body, NDJSON, writes=True, key=batch.key)), batch.rows)
+            answer = self._transport.call(Request(self._path, self._silence, body, NDJSON, writes=True, key=batch.key))
+            return answer, rejections_of(answer, batch.rows)
         except MusterError as error:
             if error.status not in STATUSES_OF_BAD_ROWS or error.code in ("BAD_ANSWER", "INCOMPLETE"):
                 raise
-            return [Rejection(row, "", error.message) for row in batch.rows]  # sent again, they would hold up all others for ever
+            rejected = [Rejection(row, "", error.message) for row in batch.rows]  # sent again, they would hold up all others for ever
+            return {"rows": len(rejected), "rejected": len(rejected)}, rejected
+
+    def _report_notes(self, answer: Mapping[str, Any]) -> None:
+        for note in notes_of(answer):
+            if note in self._noted:
+                continue
+            if len(self._noted) >= MAX_REMEMBERED_NOTES:
+                self._noted.clear()
+            self._noted.add(note)
+            try:
+                self._on_note(note)
+            except Exception:
+                log.exception("on_note failed for: %s", note.message)
 
     def _report(self, rejected: list[Rejection]) -> list[Rejection]:
         """Returns the rejections that on_rejected has not taken."""
@@ -168,6 +205,10 @@ class Writer:
                 log.exception("on_rejected failed")
                 return rejected[taken:]
         return []
+
+
+def log_note(note: Note) -> None:
+    log.warning("%s", note.message)
 
 
 def rejections_of(answer: Mapping[str, Any], rows: list[str]) -> list[Rejection]:

@@ -3,6 +3,7 @@
 export { Client, type ClientOptions } from "./client.js";
 export { MusterError, WriteError, type Rejection } from "./errors.js";
 export type { Column, Params, Result } from "./query.js";
+export type { Note, Totals } from "./report.js";
 export { Decimal, type Input, type Value } from "./values.js";
 export type { Progress, Transition, WatchLine, WatchOptions } from "./watch.js";
 export type { Writer, WriterOptions } from "./writer.js";

@@ -28,6 +28,7 @@ interface Answer {
   columns?: Column[];
   rows?: Cell[][];
   message?: string;
+  warnings?: { message: string }[];
   stats?: { warnings?: { message: string }[] };
 }
 
@@ -39,11 +40,11 @@ export function statementRequest(base: string, statement: string, params: Params
   return { path, silenceMs: timeoutMs, body, contentType: "application/json", writes, repeatable: !writes || key !== "", key };
 }
 
-export function resultOf({ columns = [], rows = [], message = "", stats }: Answer): Result {
+export function resultOf({ columns = [], rows = [], message = "", warnings = [], stats }: Answer): Result {
   return {
     columns,
     rows: rows.map((row) => Object.fromEntries(columns.map(({ name, type }, i) => [name, decodeCell(row[i] ?? null, type)]))),
     message,
-    warnings: stats?.warnings?.map((warning) => warning.message) ?? [],
+    warnings: (stats?.warnings ?? warnings).map((warning) => warning.message),
   };
 }

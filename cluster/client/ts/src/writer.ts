@@ -1,12 +1,14 @@
 // The writer: rows into batches, and one batch at a time to the server.
 
 import { MusterError, WriteError, type Rejection } from "./errors.js";
+import { notesOf, noTotals, plus, type BatchAnswer, type Note, type Totals } from "./report.js";
 import { after, ndjson, newKey, type Transport } from "./transport.js";
 import { encode } from "./values.js";
 
 const batchBytes = 4 << 20;
 const maxRowBytes = 16 << 20; // the server's limit
 const maxHeldRejections = 10_000;
+const maxRememberedNotes = 10_000;
 const statusesOfBadRows = [400, 413, 422];
 const utf8 = new TextEncoder();
 
@@ -17,6 +19,8 @@ export interface WriterOptions {
   lingerMs?: number;
   /** Takes each rejected row in place of a WriteError. It must not wait for the writer. */
   onRejected?: (rejection: Rejection) => unknown;
+  /** Takes each note about columns once, in place of console.warn. It must not wait for the writer. */
+  onNote?: (note: Note) => unknown;
   /** Those of the batch's URL, such as { by: "email" }. */
   params?: Record<string, string>;
 }
@@ -41,6 +45,9 @@ export class Writer {
   #underWay: Batch | undefined;
   #added = 0;
   #answered = 0;
+  #totals = noTotals;
+  /** The messages of the notes that were reported. */
+  readonly #noted = new Set<string>();
   #sending = false;
   #closed = false;
   /** What no call has thrown yet. */
@@ -79,13 +86,18 @@ export class Writer {
     });
   }
 
-  /** Returns when all rows that were added are durable. Throws a WriteError if some were rejected or are unconfirmed. */
-  flush(): Promise<void> {
+  /** The totals so far, for a caller whose flush has thrown. */
+  get totals(): Totals {
+    return { ...this.#totals };
+  }
+
+  /** Returns the totals when all rows that were added are durable. Throws a WriteError if some were rejected or are unconfirmed. */
+  flush(): Promise<Totals> {
     return this.#inTurn(() => this.#flush());
   }
 
   /** Takes no more rows, and flushes. If it throws, it may be called again. */
-  close(): Promise<void> {
+  close(): Promise<Totals> {
     return this.#inTurn(() => {
       this.#closed = true;
       this.#failure = undefined; // a failure from before gets another try
@@ -93,17 +105,18 @@ export class Writer {
     });
   }
 
-  #inTurn(call: () => Promise<void>): Promise<void> {
+  #inTurn<T>(call: () => Promise<T>): Promise<T> {
     const done = this.#turn.then(call);
     this.#turn = done.catch(() => undefined);
     return done.then(); // a promise of its own, so that an error which nobody awaits still counts as unhandled
   }
 
-  async #flush(): Promise<void> {
+  async #flush(): Promise<Totals> {
     this.#filling.due = 0;
     this.#notify();
     await this.#sendWhile(() => this.#answered < this.#added);
     if (this.#failure || this.#rejected.length > 0) throw this.#takeError();
+    return this.totals;
   }
 
   async #sendWhile(condition: () => boolean): Promise<void> {
@@ -142,7 +155,10 @@ export class Writer {
     try {
       while (this.#answered < this.#added) {
         const batch = this.#underWay ?? (await this.#nextBatch());
-        await this.#report(await this.#send(batch));
+        const [answer, rejected] = await this.#send(batch);
+        await this.#reportNotes(answer);
+        await this.#report(rejected);
+        this.#totals = plus(this.#totals, answer);
         this.#underWay = undefined;
         this.#answered += batch.rows.length;
         this.#notify();
@@ -169,14 +185,28 @@ export class Writer {
     return batch;
   }
 
-  async #send({ rows, key }: Batch): Promise<Rejection[]> {
+  async #send({ rows, key }: Batch): Promise<[BatchAnswer, Rejection[]]> {
     const { path, silenceMs } = this;
     try {
       const answer = await this.transport.call({ path, silenceMs, body: rows.join("\n") + "\n", contentType: ndjson, writes: true, repeatable: true, key });
-      return rejectionsOf(answer, rows);
+      return [answer, rejectionsOf(answer, rows)];
     } catch (error) {
       if (!(error instanceof MusterError) || !statusesOfBadRows.includes(error.status) || ["BAD_ANSWER", "INCOMPLETE"].includes(error.code)) throw error;
-      return rows.map((row) => ({ row, column: "", reason: error.message })); // sent again, they would hold up all others for ever
+      const rejected = rows.map((row) => ({ row, column: "", reason: error.message })); // sent again, they would hold up all others for ever
+      return [{ rows: rows.length, rejected: rows.length }, rejected];
+    }
+  }
+
+  async #reportNotes(answer: BatchAnswer): Promise<void> {
+    for (const note of notesOf(answer)) {
+      if (this.#noted.has(note.message)) continue;
+      if (this.#noted.size >= maxRememberedNotes) this.#noted.clear();
+      this.#noted.add(note.message);
+      try {
+        await (this.options.onNote ?? logNote)(note);
+      } catch {
+        logNote(note);
+      }
     }
   }
 
@@ -193,12 +223,11 @@ export class Writer {
   }
 }
 
-interface Answer {
-  rejected?: number;
-  errors?: { line?: number; column?: string; reason: string }[];
+function logNote(note: Note): void {
+  console.warn(`muster: ${note.message}`);
 }
 
-function rejectionsOf({ rejected, errors = [] }: Answer, rows: string[]): Rejection[] {
+function rejectionsOf({ rejected, errors = [] }: BatchAnswer, rows: string[]): Rejection[] {
   if (rejected === undefined) throw new MusterError({ code: "BAD_ANSWER", message: "the answer is not that of a batch" }, 200);
   return Array.from({ length: rejected }, (_, i) => {
     const { line = 0, column = "", reason } = errors[i] ?? { reason: "the server names only the first 1,000 rejected rows of a batch" };

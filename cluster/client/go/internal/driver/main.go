@@ -39,6 +39,7 @@ type driver struct {
 	client    *muster.Client
 	writer    *muster.Writer
 	reported  []muster.Rejection
+	notes     []object
 	next      func() (muster.WatchLine, error, bool)
 	stopWatch func()
 }
@@ -81,6 +82,7 @@ func (d *driver) run(ctx context.Context, c command) (reply object, err error) {
 	case "query":
 		return d.query(ctx, c)
 	case "writer":
+		d.notes = []object{}
 		d.writer, err = d.client.Writer(c.Table, d.writerOptions(c))
 	case "add":
 		for i := 0; i < len(c.Rows) && err == nil; i++ {
@@ -88,9 +90,10 @@ func (d *driver) run(ctx context.Context, c command) (reply object, err error) {
 		}
 	case "flush":
 		err = d.writer.Flush(ctx)
+		reply = object{"totals": totals(d.writer.Totals())}
 	case "close":
 		err = d.writer.Close(ctx)
-		reply, d.reported = object{"reported": rejections(d.reported)}, nil
+		reply, d.reported = object{"reported": rejections(d.reported), "notes": d.notes, "totals": totals(d.writer.Totals())}, nil
 	case "close in a hurry":
 		ended, cancel := context.WithCancel(ctx)
 		cancel()
@@ -135,6 +138,9 @@ func (d *driver) writerOptions(c command) muster.WriterOptions {
 	}
 	if c.Callback {
 		options.OnRejected = func(rejection muster.Rejection) { d.reported = append(d.reported, rejection) }
+		options.OnNote = func(n muster.Note) {
+			d.notes = append(d.notes, object{"kind": n.Kind, "column": n.Column, "message": n.Message})
+		}
 	}
 	return options
 }
@@ -156,6 +162,13 @@ func rejections(all []muster.Rejection) []object {
 		described = append(described, object{"row": r.Row, "column": r.Column, "reason": r.Reason})
 	}
 	return described
+}
+
+func totals(t muster.Totals) object {
+	return object{
+		"rows": t.Rows, "created": t.Created, "updated": t.Updated, "events": t.Events, "duplicates": t.Duplicates,
+		"objects": t.Objects, "repeated": t.Repeated, "missing": t.Missing, "skipped": t.Skipped, "rejected": t.Rejected,
+	}
 }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
