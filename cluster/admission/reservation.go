@@ -23,6 +23,7 @@ type Reservation struct {
 	memory *Memory
 	base   schema.BaseID
 	bytes  int64 // under memory.mu
+	quota  Quota // nil for most statements
 }
 
 // NewReservation returns an empty reservation in the share of a base, or nil of a nil Memory.
@@ -31,6 +32,14 @@ func (m *Memory) NewReservation(base schema.BaseID) *Reservation {
 		return nil
 	}
 	return &Reservation{memory: m, base: base}
+}
+
+// Within has an empty reservation, which may be nil, count against the quota of a context too.
+func (r *Reservation) Within(ctx context.Context) *Reservation {
+	if r != nil {
+		r.quota, _ = ctx.Value(quotaKey{}).(Quota)
+	}
+	return r
 }
 
 // Reserved returns the bytes of all reservations.
@@ -43,6 +52,20 @@ func (m *Memory) Reserved() int64 {
 
 // Reserve takes bytes from the pool. It collects garbage before it refuses.
 func (r *Reservation) Reserve(bytes int64) error {
+	if r.quota == nil {
+		return r.takeOrReclaim(bytes)
+	}
+	if err := r.quota.Reserve(bytes); err != nil {
+		return err
+	}
+	err := r.takeOrReclaim(bytes)
+	if err != nil {
+		r.quota.Release(bytes)
+	}
+	return err
+}
+
+func (r *Reservation) takeOrReclaim(bytes int64) error {
 	if r.take(bytes) == nil {
 		return nil
 	}
@@ -56,6 +79,9 @@ func (r *Reservation) Spare(bytes int64) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.reserved.Load()+m.shares.keptFrom(r.base)+bytes > m.pool()/2 {
+		return false
+	}
+	if r.quota != nil && !r.quota.Spare(bytes) {
 		return false
 	}
 	r.add(bytes)
@@ -122,6 +148,9 @@ func (r *Reservation) Release(bytes int64) {
 	bytes = min(bytes, r.bytes)
 	r.add(-bytes)
 	m.live -= bytes
+	if r.quota != nil {
+		r.quota.Release(bytes)
+	}
 }
 
 // ReleaseAll empties the reservation, which may be nil.

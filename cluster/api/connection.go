@@ -88,6 +88,10 @@ type connectionAccount struct {
 // ConnectionAccount returns the account of what a connection keeps in memory. It draws on the share that a base has of the node's pool.
 // The connection must release all that it reserves.
 func (s *Session) ConnectionAccount(base string) reserve.Account {
+	return s.connectionAccount(base)
+}
+
+func (s *Session) connectionAccount(base string) *connectionAccount {
 	a := &connectionAccount{kept: &s.kept, holder: s.holder(base), most: maxKept}
 	if limit := s.node.MemoryLimit(); limit > 0 {
 		a.most = min(a.most, limit/keptOfLimit)
@@ -98,9 +102,8 @@ func (s *Session) ConnectionAccount(base string) reserve.Account {
 
 // Reserve is part of reserve.Account.
 func (a *connectionAccount) Reserve(bytes int64) error {
-	if !a.kept.add(a.holder, bytes, a.most) {
-		return diag.New(diag.Unavailable, diag.Span{}, "the connections of one token or user to a base may take %d MiB of memory together, and these need more", a.most>>20).
-			WithHint("close prepared statements and cursors, or do less at once").Because(diag.Busy)
+	if err := a.count(bytes); err != nil {
+		return err
 	}
 	if a.pool == nil {
 		return nil
@@ -110,6 +113,15 @@ func (a *connectionAccount) Reserve(bytes int64) error {
 		a.kept.add(a.holder, -bytes, a.most)
 	}
 	return err
+}
+
+// count adds bytes to those of the holder, and takes nothing from the pool.
+func (a *connectionAccount) count(bytes int64) error {
+	if !a.kept.add(a.holder, bytes, a.most) {
+		return diag.New(diag.Unavailable, diag.Span{}, "the connections of one token or user to a base may take %d MiB of memory together, and these need more", a.most>>20).
+			WithHint("close prepared statements and cursors, or do less at once").Because(diag.Busy)
+	}
+	return nil
 }
 
 // Release is part of reserve.Account.

@@ -69,7 +69,7 @@ func (n *Node) serveFragment(ctx context.Context, s *peer.Stream) error {
 		return err
 	}
 	p := &servedFragment{&localFragment{task: t, n: n, of: req.Groups, first: req.First}, s, req.Shares - 1, nodes}
-	n.openReservation(t)
+	n.openReservation(ctx, t)
 	defer t.memory.ReleaseAll()
 	defer p.close()
 	err = n.guardMemory(ctx, t, p.serve)

@@ -106,7 +106,7 @@ func (n *Node) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, us
 // gather has all fragments evaluate a task at once, and joins what they answer. Nothing goes to emit before all have answered, so
 // it can begin anew whenever a replica goes away, or a node refuses it memory.
 func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) error) (partial, error) {
-	n.openReservation(t)
+	n.openReservation(ctx, t)
 	defer t.memory.ReleaseAll()
 	j := &joiner{op: t.op, query: t.query, account: t.account(), emit: emit}
 	defer j.reset()

@@ -135,7 +135,7 @@ func (n *Node) read(ctx context.Context, t *task, use func(*reading) error) erro
 // begin opens a task whose groups answer in turn. The caller closes the reading.
 func (n *Node) begin(ctx context.Context, t *task) (opened *reading, err error) {
 	if t.relative() || t.op == opRows {
-		n.openReservation(t)
+		n.openReservation(ctx, t)
 	}
 	err = n.read(ctx, t, func(r *reading) error {
 		opened = r

@@ -69,9 +69,9 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 
 // openReservation gives a task its part in the node's pool of memory, which the caller releases. Live segments cannot
 // do without their boundaries, so these are never refused.
-func (n *Node) openReservation(t *task) {
+func (n *Node) openReservation(ctx context.Context, t *task) {
 	if t.op != opBoundaries {
-		t.memory = n.guards.memory.NewReservation(t.schema.Base)
+		t.memory = n.guards.memory.NewReservation(t.schema.Base).Within(ctx)
 	}
 }
 

@@ -178,12 +178,17 @@ type feed struct {
 	pending piece // has left the query, and was not asked for yet
 	largest int64 // bytes of a piece so far
 	held    int64 // bytes that are counted for its pieces
+
+	cursor *api.Cursor // counts what the query reserves; nil if the service does not answer it
 }
 
 var errPortalClosed = diag.New(diag.Canceled, diag.Span{}, "the portal was closed before its last row")
 
 func (c *conn) newFeed(ctx context.Context, cancel context.CancelCauseFunc, p *portal) *feed {
 	f := &feed{ctx: ctx, cancel: cancel, events: make(chan event)}
+	if p.ofService() {
+		ctx, f.cursor = p.session.NewCursor(ctx, c.base)
+	}
 	interrupted, stall := make(chan struct{}), c.stall
 	to := c.sinkOf(p, func(e event) error {
 		e.piece.messages = slices.Clone(e.piece.messages)
@@ -241,8 +246,13 @@ func (c *conn) fetch(p *portal, limit int64) error {
 	}
 }
 
-// suspend counts the piece that is pending, and the next one, with which the query waits.
+// suspend counts all that the query has reserved, the piece that is pending, and the next one, with which the query waits.
 func (c *conn) suspend(f *feed) error {
+	if f.cursor != nil {
+		if err := f.cursor.Suspend(); err != nil {
+			return err
+		}
+	}
 	if err := c.hold(2*f.largest - f.held); err != nil {
 		return err
 	}
