@@ -107,7 +107,7 @@ func (d *door) fetch(info *flight.FlightInfo, err error) string {
 	if err != nil {
 		return err.Error()
 	}
-	if info.Schema != nil && !bytes.Equal(info.Schema, schemaBytes(r.Schema())) {
+	if info.Schema != nil && !bytes.Equal(info.Schema, schemaBytes(arrow.NewSchema(r.Schema().Fields(), nil))) { // without the warnings
 		d.Errorf("the answer has another schema than announced: %s", r.Schema())
 	}
 	var rows []string
