@@ -1,6 +1,7 @@
 package scalar
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -35,12 +36,28 @@ func Share(matching, all uint64) (Value, error) {
 // Aggregator computes the aggregates over one contact's events that need the values of a property and not their order. It holds
 // scratch, and is of one goroutine.
 type Aggregator struct {
+	// Statement is asked now and then whether it has ended. It may be nil.
+	Statement Stoppable
+
+	steps uint
+	err   error // with which the statement has ended
+
 	sorted []Value
 	values []schema.Value // that are computed
 }
 
 // Of returns sum, avg, min, max, distinct, median, mode, largest, smallest or the set of the values of n events.
 func (g *Aggregator) Of(a *plan.Agg, n int, value func(i int) schema.Value) (Value, error) {
+	v, err := g.of(a, n, func(i int) schema.Value {
+		if g.ended() { // nulls are passed over at once
+			return schema.Value{}
+		}
+		return value(i)
+	})
+	return v, cmp.Or(g.err, err)
+}
+
+func (g *Aggregator) of(a *plan.Agg, n int, value func(i int) schema.Value) (Value, error) {
 	switch a.Fn {
 	case plan.AggSum, plan.AggAvg:
 		return total(a, n, value)
@@ -103,7 +120,7 @@ func distinct(n int, value func(int) schema.Value) int {
 
 // ranked returns a median, mode, largest or smallest value.
 func (g *Aggregator) ranked(a *plan.Agg, n int, value func(int) schema.Value) Value {
-	g.sorted = g.sorted[:0]
+	g.sorted = slices.Grow(g.sorted[:0], n)
 	for i := range n {
 		if v := Of(value(i)); !v.Null() {
 			g.sorted = append(g.sorted, v)
@@ -113,7 +130,10 @@ func (g *Aggregator) ranked(a *plan.Agg, n int, value func(int) schema.Value) Va
 	if len(values) == 0 || a.N > uint64(len(values)) {
 		return Value{}
 	}
-	slices.SortFunc(values, Compare)
+	slices.SortFunc(values, func(a, b Value) int { return g.compare(&a, &b) })
+	if g.err != nil {
+		return Value{}
+	}
 	switch a.Fn {
 	case plan.AggMedian:
 		return values[(len(values)-1)/2]

@@ -67,6 +67,9 @@ func strict(f function, args []eval) eval {
 			if err != nil || v.Null() {
 				return Value{}, err
 			}
+			if err := stoppedBefore(r, &v); err != nil {
+				return Value{}, err
+			}
 			got = append(got, v)
 		}
 		return f(got)
@@ -330,6 +333,13 @@ func (c *compiler) dateTrunc(x *plan.Call) (function, error) {
 }
 
 func (c *compiler) cases(x *plan.Case) (eval, error) {
+	conditions := make([]plan.Expr, len(x.Whens))
+	for i, w := range x.Whens {
+		conditions[i] = w.Cond
+	}
+	if subject := c.subjectOf(conditions); subject != nil {
+		return c.casesOfSubject(subject, conditions, x)
+	}
 	type arm struct {
 		cond test
 		then eval

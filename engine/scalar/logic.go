@@ -13,6 +13,9 @@ import (
 
 // junction is AND (decided by False) or OR (decided by True).
 func (c *compiler) junction(terms []plan.Expr, decides Tri) (test, error) {
+	if subject := c.subjectOf(terms); subject != nil {
+		return c.junctionOfSubject(subject, terms, decides)
+	}
 	tests := make([]test, len(terms))
 	for i, x := range terms {
 		var err error

@@ -19,6 +19,9 @@ func (c *compiler) match(x *plan.Match) (test, error) {
 		if err != nil || got.Null() {
 			return Unknown, err
 		}
+		if err := stoppedBefore(r, &got); err != nil {
+			return Unknown, err
+		}
 		return Truth(m.Match(text.Bytes(got.S))), nil
 	}, nil
 }

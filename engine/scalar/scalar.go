@@ -96,6 +96,7 @@ type compiler struct {
 	env      Env
 	operands []plan.Expr
 	depth    int
+	nodes    int // compiled so far
 }
 
 // Compile prepares an expression. The error names what can be wrong in a bound expression: a pattern or
@@ -130,13 +131,25 @@ func (c *compiler) compile(x plan.Expr) (eval, test, error) {
 		return nil, nil, err
 	}
 	if t != nil {
+		if c.checkIsDue() {
+			t = checked(t)
+		}
 		return valueOf(t), t, nil
 	}
 	v, err := c.expression(x)
 	if err != nil {
 		return nil, nil, err
 	}
+	if c.checkIsDue() {
+		v = checked(v)
+	}
 	return v, testOf(v), nil
+}
+
+// checkIsDue counts a node, and says whether it is to ask if the statement has ended.
+func (c *compiler) checkIsDue() bool {
+	c.nodes++
+	return c.nodes%nodesPerCheck == 0
 }
 
 func (c *compiler) value(x plan.Expr) (eval, error) {

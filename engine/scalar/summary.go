@@ -69,8 +69,12 @@ func (e *EventValue) Of(r Row) (schema.Value, error) {
 }
 
 // appendAll appends the value of each event.
-func (e *EventValue) appendAll(dst []schema.Value, events Events) ([]schema.Value, error) {
+func (e *EventValue) appendAll(g *Aggregator, dst []schema.Value, events Events) ([]schema.Value, error) {
+	dst = slices.Grow(dst, events.Len())
 	for i := range events.Len() {
+		if g.ended() {
+			return dst, g.err
+		}
 		v, err := e.Of(events.Row(i))
 		if err != nil {
 			return dst, err
@@ -105,7 +109,7 @@ func (c *Computed) Of(g *Aggregator, events Events) (_ Value, err error) {
 	if c.by != nil {
 		return c.ranked(g, events)
 	}
-	if g.values, err = c.value.appendAll(g.values[:0], events); err != nil {
+	if g.values, err = c.value.appendAll(g, g.values[:0], events); err != nil {
 		return Value{}, err
 	}
 	return g.Of(c.agg, len(g.values), func(i int) schema.Value { return g.values[i] })
@@ -117,12 +121,15 @@ func (c *Computed) ranked(g *Aggregator, events Events) (Value, error) {
 		return Value{}, err
 	}
 	slices.SortStableFunc(bundles, func(a, b Bundle) int {
+		if g.ended() {
+			return 0
+		}
 		if a.Value.Null() || b.Value.Null() {
 			return int(Truth(a.Value.Null())) - int(Truth(b.Value.Null()))
 		}
 		return Compare(b.Value, a.Value)
 	})
-	return bundles[c.agg.Rank.N-1].Key, nil
+	return bundles[c.agg.Rank.N-1].Key, g.err
 }
 
 // Summary is a compiled plan.Summary with the key by which events belong together.
@@ -159,6 +166,9 @@ type Bundle struct {
 func (s *Summary) Of(g *Aggregator, events Events) (bundles []Bundle, err error) {
 	keys, order := make([]Value, events.Len()), make([]int, 0, events.Len())
 	for i := range keys {
+		if g.ended() {
+			return nil, g.err
+		}
 		key, err := s.key.Of(events.Row(i))
 		if err != nil {
 			return nil, err
@@ -167,9 +177,12 @@ func (s *Summary) Of(g *Aggregator, events Events) (bundles []Bundle, err error)
 			order = append(order, i)
 		}
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return Compare(keys[a], keys[b]) })
+	slices.SortStableFunc(order, func(a, b int) int { return g.compare(&keys[a], &keys[b]) })
 	row, some := &SummaryRow{Totals: make([]Value, len(s.totals))}, &someEvents{Events: events}
 	for len(order) > 0 {
+		if g.ended() {
+			return nil, g.err
+		}
 		n := 1
 		for n < len(order) && Compare(keys[order[n]], keys[order[0]]) == 0 {
 			n++
@@ -201,7 +214,7 @@ func (s *Summary) total(g *Aggregator, i int, events Events) (_ Value, err error
 	if s.values[i] == nil {
 		return intValue(int64(events.Len())), nil
 	}
-	if g.values, err = s.values[i].appendAll(g.values[:0], events); err != nil {
+	if g.values, err = s.values[i].appendAll(g, g.values[:0], events); err != nil {
 		return Value{}, err
 	}
 	if s.totals[i].Fn == plan.AggCount {
@@ -224,6 +237,9 @@ type SummaryRow struct {
 	Key    Value
 	Totals []Value
 }
+
+// Stopped asks the contact's row.
+func (r *SummaryRow) Stopped() error { return stopped(r.Row) }
 
 // Group returns the key.
 func (r *SummaryRow) Group(int) Value { return r.Key }

@@ -193,13 +193,25 @@ func (w *Worker) Unreserve(bytes int64) { w.used -= bytes }
 // Err returns the error of the context of the worker's run.
 func (w *Worker) Err() error { return w.ctx.Err() }
 
-// checkEvery is the number of rows evaluated one by one between two looks at the context: about 1 ms.
-const checkEvery = 1024
+// yieldEvery is the number of checks between two calls of the context's Err, which may let other statements go first.
+const yieldEvery = 64
 
-// Check looks at the context now and then.
+// Check returns the error of the context once that has ended. It takes a few nanoseconds, so callers ask after each row that is
+// evaluated by itself and after each block, whatever these cost.
 func (w *Worker) Check() error {
-	if w.steps++; w.steps%checkEvery != 0 {
+	w.steps++
+	if w.steps%yieldEvery == 0 {
+		return w.ctx.Err()
+	}
+	return w.stopped()
+}
+
+// stopped is Check for a place at which no other statement may go first.
+func (w *Worker) stopped() error {
+	select {
+	case <-w.done:
+		return w.ctx.Err()
+	default:
 		return nil
 	}
-	return w.ctx.Err()
 }

@@ -121,6 +121,9 @@ func (r *Row) MoveTo(s *Source, i int) {
 	}
 }
 
+// Stopped is part of scalar.Stoppable.
+func (r *Row) Stopped() error { return r.w.stopped() }
+
 // Attr returns an attribute of the contact.
 func (r *Row) Attr(id schema.AttrID) schema.Value { return attrAt(r.w.view, id, r.chunk, r.row) }
 
@@ -169,6 +172,9 @@ func (r *Row) LastOf(x *plan.LastOf) (bool, error) { return r.joint(x) }
 
 // Nth answers from the gathered events, which are all up to the clock.
 func (r *Row) Nth(x *plan.Nth) (bool, error) {
+	if err := r.w.stopped(); err != nil {
+		return false, err
+	}
 	l, events := r.line(x)
 	n := uint64(len(events))
 	if n == 0 || x.N > n {
@@ -204,6 +210,7 @@ func (r *Row) Agg(a *plan.Agg) (scalar.Value, error) {
 	if len(events) == 0 && a.Fn != plan.AggDistinct {
 		return scalar.Value{}, nil
 	}
+	r.aggregator.Statement = (*statement)(r.w)
 	if l.value != nil {
 		return l.value.Of(&r.aggregator, &gatheredEvents{Row{w: r.w, chunk: r.chunk, row: r.row, isEvent: true}, l, events})
 	}
@@ -219,6 +226,12 @@ func (r *Row) Agg(a *plan.Agg) (scalar.Value, error) {
 	}
 	return r.aggregator.Of(a, len(events), func(i int) schema.Value { return r.value(l, a, events[i]) })
 }
+
+// statement is a worker as a scalar.Stoppable.
+type statement Worker
+
+// Stopped is part of scalar.Stoppable.
+func (s *statement) Stopped() error { return (*Worker)(s).stopped() }
 
 // gatheredEvents are the scalar.Events of a contact's part of a timeline.
 type gatheredEvents struct {

@@ -231,6 +231,9 @@ func (l *timeline) fill(w *Worker, chunk int, mask *[kernel.RowWords]uint64) err
 			next[r]++
 		}
 		w.Release(mark)
+		if err := w.Check(); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -124,6 +124,9 @@ func (e *ends) of(r *Row, w plan.Window) (plan.Window, bool, error) {
 // within returns the gathered events of an expression that lie between the ends of the row's contact. Where an end
 // is null there are none, and known is false: count and the like are null then, not 0.
 func (r *Row) within(x plan.Expr) (l *timeline, events []moment, known bool, err error) {
+	if err := r.w.stopped(); err != nil { // the contact may have many events
+		return nil, nil, false, err
+	}
 	l, events = r.line(x)
 	if l.own == nil {
 		return l, events, true, nil

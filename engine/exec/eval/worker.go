@@ -20,6 +20,7 @@ type Worker struct {
 	prog *Program
 	view *storage.View
 	ctx  context.Context
+	done <-chan struct{} // of ctx
 
 	memo  []memo
 	steps uint
@@ -206,6 +207,7 @@ func (w *Worker) endAsker() { w.askerAt-- }
 func (w *Worker) Begin(ctx context.Context) error {
 	w.Release(0)
 	w.ctx, w.deep, w.srcAt, w.jointAt, w.fewAt, w.askerAt, w.used = ctx, 0, 0, 0, 0, 0, 0
+	w.done = ctx.Done()
 	w.props.id = 0
 	w.funnel.forget()
 	w.expanded.forget()

@@ -1,6 +1,7 @@
 package vector
 
 import (
+	"context"
 	"math"
 
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -24,6 +25,7 @@ type operandRow struct {
 	scalar.NoRow
 	operands []*Vector
 	i        int
+	batch    *batch
 
 	constants []scalar.Value // by operand: its value if all rows have the same, else null
 	buf       column.TextBuffer
@@ -40,8 +42,16 @@ func (r *operandRow) Operand(k int) scalar.Value {
 	}
 }
 
+// Stopped is part of scalar.Stoppable. Its error only makes the operation give up; the caller then asks the context.
+func (r *operandRow) Stopped() error {
+	if r.batch.stopped() {
+		return context.Canceled
+	}
+	return nil
+}
+
 func (o *boxed) eval(b *batch) *Vector {
-	row := &operandRow{operands: make([]*Vector, len(o.operands)), constants: make([]scalar.Value, len(o.operands))}
+	row := &operandRow{batch: b, operands: make([]*Vector, len(o.operands)), constants: make([]scalar.Value, len(o.operands))}
 	for k, operand := range o.operands {
 		v := operand.eval(b)
 		if v == nil {

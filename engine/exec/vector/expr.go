@@ -41,16 +41,17 @@ type operation interface {
 type batch struct {
 	*Scratch
 	ctx     context.Context
+	done    <-chan struct{} // of ctx
+	steps   uint
 	inputs  []*Vector // of all rows
 	all     []uint64  // the wanted ones of all rows
 	from, n int
 	wanted  []uint64 // of the batch's rows
-	steps   uint
 }
 
 // begin makes the scratch's batch one of these inputs. Evaluations do not nest, since inputs are read before.
 func (s *Scratch) begin(ctx context.Context, inputs []*Vector, rows []uint64) *batch {
-	s.batch = batch{Scratch: s, ctx: ctx, inputs: inputs, all: rows}
+	s.batch = batch{Scratch: s, ctx: ctx, done: ctx.Done(), inputs: inputs, all: rows}
 	return &s.batch
 }
 
@@ -59,7 +60,7 @@ func (b *batch) next(n int) bool {
 	for b.from += b.n; b.from < n; b.from += b.n {
 		b.n = min(batchRows, n-b.from)
 		if b.wanted = b.all[b.from>>6:][:kernel.Words(b.n)]; kernel.Any(b.wanted) {
-			return b.from%(8*batchRows) != 7*batchRows || b.ctx.Err() == nil
+			return !b.stopped() && (b.from%(8*batchRows) != 7*batchRows || b.ctx.Err() == nil)
 		}
 	}
 	return false
@@ -105,6 +106,9 @@ func (s *Scratch) evalAll(ctx context.Context, op operation, t plan.Type, inputs
 	b := s.begin(ctx, inputs, rows)
 	if n <= batchRows {
 		if !b.next(n) {
+			if b.stopped() {
+				return nil
+			}
 			return s.Nulls(n)
 		}
 		return s.conform(op.eval(b), t)
@@ -226,8 +230,19 @@ func (o *binary) eval(b *batch) *Vector {
 	return o.f(b, x, y)
 }
 
-// ended says whether the context has ended. It is for loops whose steps may take long, and looks at every 256th call.
+// ended says whether the context has ended. It is for loops whose steps may take long. Now and then it calls the context's Err,
+// which may let other statements go first.
 func (b *batch) ended() bool {
 	b.steps++
-	return b.steps%256 == 0 && b.ctx.Err() != nil
+	return b.stopped() || b.steps%256 == 0 && b.ctx.Err() != nil
+}
+
+// stopped says whether the context has ended, in a few nanoseconds.
+func (b *batch) stopped() bool {
+	select {
+	case <-b.done:
+		return true
+	default:
+		return false
+	}
 }
