@@ -1,4 +1,7 @@
-"""Sends the same visit through five real tracking SDKs, one of them in Chromium, and checks what the base has of each."""
+"""Sends the same visit through six real tracking SDKs, two of them in Chromium, and checks what the base has of each.
+
+Arguments choose SDKs by a part of their names.
+"""
 
 import os
 import re
@@ -17,6 +20,7 @@ QUESTION = """SELECT plan, address_city, group_id, last(page).name, last(screen)
   last(order_completed).time = TIMESTAMP '2026-01-02 03:04:05Z', sum(order_completed_products.price), last(order_completed_products).order_id
   FROM contacts WHERE id = '{}'"""
 ANSWER = "pro,Oslo,g1,Home,Cart,1,27.50,true,27.50,o1"
+WITHOUT_SCREENS = ("xhr", "beacon")  # the contacts of an SDK that has no such call
 
 
 def node(script: str) -> list[str]:
@@ -45,22 +49,32 @@ def visit(server: Server, key: str, contact: str, command: list[str]) -> str:
     done = subprocess.run([*command, server.url, key], env=direct | trust, cwd=CACHE / "sdks", capture_output=True, text=True, timeout=600)
     if done.returncode != 0:
         return done.stderr[-500:]
-    got = server.ask(QUESTION.format(contact)).split()[-1]
+    question, answer = QUESTION, ANSWER
+    if contact in WITHOUT_SCREENS:
+        question, answer = question.replace(" last(screen).name,", ""), answer.replace("Cart,", "")
+    got = server.ask(question.format(contact)).split()[-1]
     visitors = server.ask("COUNT id STARTS WITH 'anon:'").split()[-1]
     parked = server.ask("SHOW PARKED OF SOURCE web").splitlines()[1:]
-    return "" if (got, visitors, parked) == (ANSWER, "0", []) else f"{got}; {visitors} visitors are left; parked: {parked}"
+    return "" if (got, visitors, parked) == (answer, "0", []) else f"{got}; {visitors} visitors are left; parked: {parked}"
 
 
 def main() -> int:
     (CACHE / "sdks").mkdir(parents=True, exist_ok=True)
     port, failed = free_port(), False
+
+    def browser(contact: str) -> list[str]:
+        return [*node("browser.mjs"), contact, tool("chromium", "chromium-browser"), str(port)]
+
     sdks: list[tuple[str, str, Callable[[], list[str]]]] = [
         ("@segment/analytics-node", "segment", lambda: [*node("server.mjs"), "segment"]),
         ("@rudderstack/rudder-sdk-node", "rudder", lambda: [*node("server.mjs"), "rudder"]),
         ("segment-analytics-python", "python", lambda: [python("sdks/requirements.txt"), str(SDKS / "visit.py")]),
         ("analytics-go", "go", go),
-        ("@segment/analytics-next in Chromium", "browser", lambda: [*node("browser.mjs"), tool("chromium", "chromium-browser"), str(port)]),
+        ("@segment/analytics-next in Chromium", "browser", lambda: browser("browser")),
+        ("@rudderstack/analytics-js in Chromium", "xhr", lambda: browser("xhr")),
+        ("@rudderstack/analytics-js in Chromium, with beacons", "beacon", lambda: browser("beacon")),
     ]
+    sdks = [sdk for sdk in sdks if any(part in sdk[0] for part in sys.argv[1:] or [""])]
     with serve() as server:
         server.ask("CREATE BASE shop")
         key = re.findall(r"msk_\w+", server.ask(f"CREATE SOURCE web TRACKING WITH (origins = ('http://127.0.0.1:{port}'))"))[0]

@@ -58,6 +58,7 @@ var parameters = map[string]string{
 	"debug":           "1: the profile as text. 2: the stacks of all goroutines.",
 	"load":            "For COPY: the load of which the body has blocks.",
 	"block":           "For COPY: the number of the block.",
+	writeKeyParam:     "For tracking SDKs: the key of the source, unless Authorization has it.",
 	"blocks":          "For COPY: the body has several blocks.",
 	"replaces":        "For COPY: the blocks may remove events.",
 	"schema":          "For COPY: the version of the schema.",

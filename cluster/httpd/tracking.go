@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"slices"
@@ -14,16 +15,24 @@ import (
 
 // trackingTypes has the type of the message that each path takes; a batch has none. Browsers use the short paths.
 var trackingTypes = map[string]string{
-	"/v1/batch": "", "/v1/import": "", "/v1/b": "",
+	"/v1/batch": "", "/v1/import": "", "/v1/b": "", beaconPath: "",
 	"/v1/identify": "identify", "/v1/track": "track", "/v1/page": "page", "/v1/screen": "screen", "/v1/group": "group", "/v1/alias": "alias",
 	"/v1/i": "identify", "/v1/t": "track", "/v1/p": "page", "/v1/s": "screen", "/v1/g": "group", "/v1/a": "alias",
 }
 
-const projectsPath = "/v1/projects/"
+const (
+	projectsPath = "/v1/projects/"
+	// RudderStack's SDK for browsers asks the first before it sends anything. It posts to the second where it uses beacons, which
+	// can have no headers.
+	sourceConfigPath = "/sourceConfig"
+	beaconPath       = "/beacon/v1/batch"
+	// writeKeyParam has the key in the URLs of these two. A page publishes the key anyway.
+	writeKeyParam = "writeKey"
+)
 
 func isOfTracking(path string) bool {
 	_, ok := trackingTypes[path]
-	return ok || strings.HasPrefix(path, projectsPath)
+	return ok || strings.HasPrefix(path, projectsPath) || strings.TrimSuffix(path, "/") == sourceConfigPath
 }
 
 func init() {
@@ -32,9 +41,19 @@ func init() {
 		if typ := trackingTypes[path]; typ != "" {
 			what = "one message of the type " + typ
 		}
-		register(route{
+		rt := route{
 			pattern: "POST " + path, name: "tracking" + capital(strings.TrimPrefix(path, "/v1/")), summary: "For tracking SDKs: store " + what,
 			handle: (*server).track, public: true, body: map[string]any{}, answer: taken{},
+		}
+		if path == beaconPath {
+			rt.name, rt.params = "trackingBeacon", []string{writeKeyParam}
+		}
+		register(rt)
+	}
+	for name, pattern := range map[string]string{"trackingSourceConfig": sourceConfigPath, "trackingSourceConfigWithSlash": sourceConfigPath + "/{$}"} {
+		register(route{
+			pattern: "GET " + pattern, name: name, summary: "For tracking SDKs: tell a browser that its source is enabled",
+			handle: (*server).trackingSourceConfig, public: true, params: []string{writeKeyParam}, answer: map[string]any{},
 		})
 	}
 	register(route{
@@ -97,7 +116,7 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 	sources := s.svc.Sources()
 	arrival := sources.Now()
 	var src *catalog.Source
-	if key := keyOf(r); key != "" {
+	if key := trackingKeyOf(r); key != "" {
 		if src = s.openTracking(w, r, key); src == nil {
 			return
 		}
@@ -137,5 +156,26 @@ func (s *server) trackingSettings(w http.ResponseWriter, r *http.Request) {
 	}
 	writeJSON(w, http.StatusOK, object{"integrations": object{
 		"Segment.io": object{"apiKey": r.PathValue("key"), "apiHost": r.Host + "/v1", "protocol": protocol},
+	}})
+}
+
+// trackingKeyOf returns the key in the header, or else in the URL.
+func trackingKeyOf(r *http.Request) string {
+	if r.URL.RawQuery == "" {
+		return keyOf(r)
+	}
+	return cmp.Or(keyOf(r), r.URL.Query().Get(writeKeyParam))
+}
+
+// trackingSourceConfig answers what RudderStack's SDK for browsers asks before it sends anything. It names no destination and turns off
+// the SDK's reports of errors and metrics, so the page talks to nobody else.
+func (s *server) trackingSourceConfig(w http.ResponseWriter, r *http.Request) {
+	if s.openTracking(w, r, trackingKeyOf(r)) == nil {
+		return
+	}
+	off := object{"enabled": false}
+	writeJSON(w, http.StatusOK, object{"source": object{
+		"id": "muster", "name": "muster", "workspaceId": "muster", "enabled": true, "destinations": []object{},
+		"config": object{"statsCollection": object{"errors": off, "metrics": off}},
 	}})
 }
