@@ -2,10 +2,11 @@ package affinity
 
 import (
 	"bytes"
+	"context"
 	"math"
-	"slices"
 	"sync"
 
+	"github.com/musterdb/muster/engine/internal/stoppable"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -39,12 +40,14 @@ func (t *items) add(value []byte, of tally) error {
 }
 
 // sort numbers the values anew, in their order.
-func (t *items) sort() {
+func (t *items) sort(ctx context.Context) error {
 	order := make([]uint32, t.len())
 	for n := range order {
 		order[n] = uint32(n)
 	}
-	slices.SortFunc(order, func(a, b uint32) int { return bytes.Compare(t.at(a), t.at(b)) })
+	if !stoppable.Sort(ctx.Done(), order, func(a, b uint32) int { return bytes.Compare(t.at(a), t.at(b)) }) {
+		return ctx.Err()
+	}
 	sorted := values{bytes: make([]byte, 0, len(t.bytes)), ends: make([]int, 0, t.len()), slots: t.slots}
 	clear(sorted.slots)
 	tallies := make([]tally, t.len())
@@ -52,6 +55,7 @@ func (t *items) sort() {
 		tallies[sorted.number(t.at(n))] = t.tallies[n]
 	}
 	t.values, t.tallies = sorted, tallies
+	return nil
 }
 
 // countItems is the first pass.
@@ -71,7 +75,7 @@ func (r *run) countItems() error {
 		err = r.joinItems()
 	}
 	if err == nil {
-		r.items.sort()
+		err = r.items.sort(r.ctx)
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/gather"
 	"github.com/musterdb/muster/engine/exec/order"
+	"github.com/musterdb/muster/engine/internal/stoppable"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -238,7 +239,9 @@ func (f *finisher) ranks(term int) (groupColumn, error) {
 			all = append(all, quotient{v.Num, slot})
 		}
 	}
-	slices.SortFunc(all, func(a, b quotient) int { return exact.Cmp(a.x, b.x) })
+	if !stoppable.Sort(f.ctx.Done(), all, func(a, b quotient) int { return exact.Cmp(a.x, b.x) }) {
+		return groupColumn{}, f.ctx.Err()
+	}
 	for i, q := range all {
 		ranks[q.slot] = int64(i)
 		if i > 0 && exact.Cmp(all[i-1].x, q.x) == 0 { // equal values share a rank

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/musterdb/muster/engine/internal/stoppable"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
@@ -50,7 +51,9 @@ func (f *finisher) slotsByTerms() (slots []int32, err error) {
 			return nil, err
 		}
 	}
-	slices.SortFunc(slots, comparer(keys))
+	if !stoppable.Sort(f.ctx.Done(), slots, comparer(keys)) {
+		return nil, f.ctx.Err()
+	}
 	return slots, nil
 }
 
@@ -128,7 +131,9 @@ func (f *finisher) over(o *plan.Over, slots []int32, env scalar.Env) (_ []scalar
 		}
 	}
 	p.compare = comparer(keys)
-	slices.SortStableFunc(slots, p.compare)
+	if !stoppable.SortStable(f.ctx.Done(), slots, p.compare) {
+		return nil, f.ctx.Err()
+	}
 	for apart := comparer(keys[:len(o.Partition)]); len(slots) > 0 && err == nil; slots = slots[len(p.slots):] {
 		p.slots = slots[:runOf(slots, apart)]
 		err = p.compute()

@@ -109,7 +109,7 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	reserved, wanted := int64(0), w.wantedOf(a.sel, rows)
 	defer func() { w.Unreserve(reserved) }()
 	v, err := w.Aggregate(&a.fold, &vector.Events{
-		Contacts: s.n, Most: mostEvents(w, a.sel, a.written.Window, s.chunk), OneType: len(a.sel.events) == 1, Wanted: rows,
+		Contacts: s.n, Most: mostEvents(w, a.sel, a.written.Window, s.chunk), OneType: len(a.sel.events) == 1, Wanted: rows, Done: w.done,
 		Each: func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, wanted, f) },
 		Reserve: func(bytes int64) error {
 			reserved += bytes

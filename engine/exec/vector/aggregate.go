@@ -23,6 +23,8 @@ type Events struct {
 	Each func(f func(*Block) error) error
 	// Reserve is asked for the bytes that grow with the number of events. The caller takes them back afterwards.
 	Reserve func(bytes int64) error
+	// Done is closed when the statement has ended. A long sort then gives up. It may be nil.
+	Done <-chan struct{}
 }
 
 // Block is events in their order of arrival.

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/internal/stoppable"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
@@ -152,7 +153,9 @@ func (f *fold) ofContact(a *plan.Agg, words []int64) (word int64, known bool, er
 	case a.Fn == plan.AggDistinct || a.Fn == plan.AggMode || f.texts == nil:
 		sortWords(words)
 	default:
-		slices.SortFunc(words, f.compareTexts)
+		if !stoppable.Sort(f.Done, words, f.compareTexts) {
+			return 0, false, ErrGaveUp
+		}
 	}
 	switch a.Fn {
 	case plan.AggDistinct:
@@ -193,7 +196,9 @@ func (f *fold) rankTexts() {
 	for i := range codes {
 		codes[i] = int64(i)
 	}
-	slices.SortFunc(codes, f.compareTexts)
+	if !stoppable.Sort(f.Done, codes, f.compareTexts) {
+		return
+	}
 	f.ranks = make([]int32, len(codes))
 	for rank, code := range codes {
 		f.ranks[code] = int32(rank)

@@ -43,6 +43,7 @@ const (
 // plainScan is the test of one Plain chunk. Each step decides some of the open rows more cheaply than the next would.
 type plainScan struct {
 	*textScratch
+	ctx       context.Context
 	stack     *Stack
 	chunk     *column.Chunk
 	test      *text.Test
@@ -54,7 +55,7 @@ type plainScan struct {
 // TestPlain sets out to the rows of a Plain chunk that are alive and whose texts pass. It stops when ctx ends.
 func TestPlain(ctx context.Context, w *Stack, out []uint64, c *column.Chunk, alive []uint64, t *text.Test) error {
 	defer w.Release(w.Mark())
-	s := plainScan{textScratch: w.textScratch(), stack: w, chunk: c, test: t, open: presentRows(w, c, alive), out: out}
+	s := plainScan{textScratch: w.textScratch(), ctx: ctx, stack: w, chunk: c, test: t, open: presentRows(w, c, alive), out: out}
 	s.codes, _ = c.EndingCodes()
 	clear(out)
 	if list := t.List(); list != nil && len(list.Texts()) <= printedList {
@@ -226,6 +227,9 @@ func (s *plainScan) byJoinedTexts(rows []uint32) (passed uint64) {
 		texts, ends := s.chunk.AppendTexts(s.joined, s.ends[:0], rows[done:], joinedBytes)
 		passed |= s.test.PassEach(&s.Buffers, texts, ends) << done
 		done += len(ends)
+		if done < len(rows) && Ended(s.ctx) != nil { // the texts are long; byTexts returns the error
+			break
+		}
 	}
 	return passed
 }
