@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -44,9 +45,6 @@ type Cell struct {
 
 	field *field
 }
-
-// scales are the decimals that a source gives a DECIMAL. There are few, since a base remembers every change of a type.
-var scales = [...]uint8{2, 6, 9}
 
 // exactDigits is how many digits survive a trip through a float of 64 bits.
 const exactDigits = 15
@@ -94,7 +92,7 @@ func roundedType(number string) schema.Type {
 	if err != nil {
 		return t
 	}
-	for _, scale := range slices.Backward(scales[:]) {
+	for _, scale := range slices.Backward(typing.TrackingScales) {
 		if rounded := numberType(strconv.FormatFloat(f, 'f', int(scale), 64)); rounded.Kind != schema.KindFloat {
 			return rounded
 		}
@@ -129,18 +127,12 @@ func numberType(number string) schema.Type {
 	if decimals = strings.TrimRight(decimals, "0"); strings.ContainsAny(number, "eE") {
 		return schema.Type{Kind: schema.KindFloat}
 	}
-	if decimals == "" && len(whole) <= schema.MaxScale {
-		return intType
-	}
-	if _, err := strconv.ParseInt(number, 10, 64); err == nil {
-		return intType
-	}
-	for _, scale := range scales {
-		if len(decimals) <= int(scale) && len(whole)+int(scale) <= schema.MaxScale {
-			return schema.Type{Kind: schema.KindDecimal, Scale: scale}
+	if decimals == "" && len(whole) > schema.MaxScale {
+		if _, err := strconv.ParseInt(number, 10, 64); err != nil {
+			return schema.Type{Kind: schema.KindFloat}
 		}
 	}
-	return schema.Type{Kind: schema.KindFloat}
+	return typing.NumberType(len(whole), len(decimals), typing.TrackingScales)
 }
 
 // isISO says whether a text begins as a day of ISO 8601 does. Other ways to write one could be read in two ways.

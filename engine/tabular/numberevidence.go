@@ -19,8 +19,6 @@ const (
 	longest = 15
 	// phoneDigits is the least number of digits of a telephone number.
 	phoneDigits = 7
-	// inferredScale is the most decimals of an inferred DECIMAL.
-	inferredScale = 6
 )
 
 // numberEvidence tells how the numbers of a column are written and which type holds them.
@@ -97,8 +95,8 @@ func (n *numberEvidence) plain(text string, digits, decimals int, json bool, lin
 	case decimals == 0:
 		return
 	case json:
-		n.decimals = [2]int{max(n.decimals[0], inferredScale), max(n.decimals[1], inferredScale)}
-		n.inexact = n.inexact || len(strings.TrimRight(text[len(text)-decimals:], "0")) > inferredScale
+		n.decimals = [2]int{max(n.decimals[0], typing.InferredScale), max(n.decimals[1], typing.InferredScale)}
+		n.inexact = n.inexact || len(strings.TrimRight(text[len(text)-decimals:], "0")) > typing.InferredScale
 		return
 	case mayBeThousands(text):
 		n.open.keep(text, line)
@@ -144,7 +142,7 @@ func (n *numberEvidence) written(text string, json bool, line int64) bool {
 		return true
 	}
 	if json {
-		n.byValue(text, inferredScale)
+		n.byValue(text, typing.InferredScale)
 		return true
 	}
 	text = narrow(text)
@@ -206,7 +204,7 @@ func (n *numberEvidence) spelling(w *scalar.Written, text string, line int64) {
 // byValue takes in a number of whose decimals only its value tells. If it has any, it counts as having at least some.
 func (n *numberEvidence) byValue(text string, least int) {
 	x, err := exact.Parse(text)
-	for d := 0; d <= inferredScale && err == nil; d++ {
+	for d := 0; d <= typing.InferredScale && err == nil; d++ {
 		if v, fits := x.Fits(uint8(d)); fits {
 			if d == 0 && (least == 0 || x.Scale() == 0) {
 				least = 0
@@ -254,13 +252,11 @@ func (n *numberEvidence) typeBy(f *Form) schema.Type {
 	if n.unit == "%" && !f.percent {
 		decimals += 2
 	}
-	switch {
-	case n.inexact || decimals > inferredScale || decimals > 0 && decimals+n.digits > 18:
+	if n.inexact {
 		return schema.Type{Kind: schema.KindFloat}
-	case decimals == 0:
-		return schema.Type{Kind: schema.KindInt}
 	}
-	return schema.Type{Kind: schema.KindDecimal, Scale: uint8(max(decimals, 2))}
+	// Numbers of JSON count as having the most decimals, which gives them the one scale of typing.ValueScales.
+	return typing.NumberType(n.digits, decimals, typing.TextScales)
 }
 
 // numberLoss is what the cells of a column would lose as numbers. The zero numberLoss is nothing.

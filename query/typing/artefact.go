@@ -23,12 +23,12 @@ func Shortened(text string) (string, bool) {
 	}
 	digits, exponent, _ := strings.Cut(strings.TrimPrefix(text, "-"), "e-")
 	whole, decimals, _ := strings.Cut(digits, ".")
-	if len(text) > longestText || len(decimals) <= inferredScale || strings.Trim(whole+decimals, "0123456789") != "" ||
+	if len(text) > longestText || len(decimals) <= InferredScale || strings.Trim(whole+decimals, "0123456789") != "" ||
 		len(strings.TrimLeft(whole+decimals, "0")) < artefactDigits || exponent != "" && (len(exponent) != 2 || exponent > "18") {
 		return "", false
 	}
 	x, err := strconv.ParseFloat(text, 64)
-	short := strings.TrimSuffix(strings.TrimRight(strconv.FormatFloat(x, 'f', inferredScale, 64), "0"), ".")
+	short := strings.TrimSuffix(strings.TrimRight(strconv.FormatFloat(x, 'f', InferredScale, 64), "0"), ".")
 	near, _ := strconv.ParseFloat(short, 64)
 	within := units * (math.Nextafter(math.Abs(near), math.Inf(1)) - math.Abs(near))
 	if _, kept, _ := strings.Cut(short, "."); len(kept) <= 3 {
@@ -39,7 +39,7 @@ func Shortened(text string) (string, bool) {
 
 // ShortValue is Shortened for a DECIMAL. It returns any other value as it is.
 func ShortValue(v schema.Value) schema.Value {
-	if v.Kind != schema.KindDecimal || v.Scale <= inferredScale {
+	if v.Kind != schema.KindDecimal || v.Scale <= InferredScale {
 		return v
 	}
 	x, _ := strconv.ParseFloat(strconv.FormatInt(v.I, 10)+"e-"+strconv.Itoa(int(v.Scale)), 64)

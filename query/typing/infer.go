@@ -8,21 +8,15 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// inferredScale is the scale of a DECIMAL that open schema infers. A type widens when a value needs it, but that converts
-// all stored values. Six decimals, whatever the first value has, spare most such changes of type.
-const inferredScale = 6
-
 // Infer returns the type that open schema gives a name when this is its first value, and false for null,
-// which says nothing about the type (LANGUAGE.md §5.15).
+// which says nothing about the type (semantics.md, 5.15).
 func Infer(v schema.Value) (schema.Type, bool) {
 	switch v.Kind {
 	case schema.KindNull, schema.KindDuration:
 		return schema.Type{}, false
 	case schema.KindDecimal:
-		if ShortValue(v).Scale > inferredScale {
-			return schema.Type{Kind: schema.KindFloat}, true
-		}
-		return schema.Type{Kind: schema.KindDecimal, Scale: inferredScale}, true
+		// A value that is written with a point is no INT. One that is too large for its type widens that afterwards.
+		return NumberType(0, max(1, int(ShortValue(v).Scale)), ValueScales), true
 	case schema.KindText:
 		return inferText(v.S), true
 	}
