@@ -31,6 +31,7 @@ type Counts struct {
 	Skipped uint64 // records and elements that WHERE, on_delete or a preset has passed over, and empty arrays of each
 	Deleted uint64 // contacts and objects that deletions have deleted or cleared
 	Rounded uint64 // numbers with more decimals than their type has
+	Widened uint64 // attributes and properties that got a wider type
 
 	PerSecond float64 // of Received, in the last minute
 	LastAt    int64   // when the last was received, ms
@@ -51,6 +52,7 @@ func (c *Counts) add(o Counts) {
 	c.Erased += o.Erased
 	c.Suppressed += o.Suppressed
 	c.Rounded += o.Rounded
+	c.Widened += o.Widened
 	c.PerSecond, c.Lag = c.PerSecond+o.PerSecond, c.Lag+o.Lag
 	c.LastAt, c.Behind = max(c.LastAt, o.LastAt), max(c.Behind, o.Behind)
 	if o.ErrorAt > c.ErrorAt {

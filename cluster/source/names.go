@@ -113,3 +113,16 @@ func overBudget(n catalog.SchemaName) error {
 	return diag.New(diag.Limit, diag.Span{}, "there is no %s %s, and the source has made as many as it may", what, phrase.Name(name)).
 		WithHint("create it, drop some that the source has made, or raise its option %s", option)
 }
+
+// countWidened counts the fields whose types differ between two schemas.
+func (m *Meter) countWidened(before, after *schema.Schema, target string, fields []write.Field) {
+	var widened uint64
+	for _, f := range fields {
+		was, existed := before.TypeOf(target, f.Name)
+		is, exists := after.TypeOf(target, f.Name)
+		if existed && exists && is != was {
+			widened++
+		}
+	}
+	m.add(Counts{Widened: widened})
+}

@@ -416,6 +416,7 @@ func (m *mapping) fitFields(ctx context.Context, fields []write.Field) (*schema.
 	if err != nil {
 		return nil, err
 	}
+	m.Meter(m.src).countWidened(m.sch, sch, m.spec.stmt.Target.Name, fields)
 	m.stale = m.stale || len(m.parts) > 0 && sch.Version != m.sch.Version
 	m.sch = sch
 	return keepingKinds(sch), nil

@@ -185,6 +185,11 @@ func (c *consumer) digestOf(b *block) uint64 {
 // write stores the block that a position announces. Nothing is written before ready has agreed to how the rows are cut.
 // Deletions come first: the block has only those rows of a deleted contact that came later. A change of a key ends its block.
 func (c *consumer) write(ctx context.Context, b *block, p position, ready func(cuts uint64) error) error {
+	release, err := c.writer.Reserve(ctx, b.bytes)
+	if err != nil {
+		return err
+	}
+	defer release()
 	stored, deleted := b.changes()
 	stored.As, deleted.As = c.batch("rows", p.Seq), c.batch("deletions", p.Seq)
 	stored.Clock, deleted.Clock = p.Open.Clock, p.Open.Clock
@@ -194,7 +199,7 @@ func (c *consumer) write(ctx context.Context, b *block, p position, ready func(c
 		}
 		return c.writer.DeleteRecords(ctx, c.source, deleted)
 	}
-	err := c.writer.WriteRecords(ctx, c.source, stored)
+	err = c.writer.WriteRecords(ctx, c.source, stored)
 	for i := 0; err == nil && i < len(b.keyChanges); i++ {
 		changed := &b.keyChanges[i]
 		err = c.writer.MergeRecords(ctx, c.source, source.Block{Records: [][]byte{changed.object, changed.newKey}, Clock: p.Open.Clock})
