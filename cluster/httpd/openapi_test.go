@@ -48,6 +48,7 @@ func conforms(req *http.Request, got reply) error {
 		return nil // the teapot is a test's own handler
 	}
 	method, status := strings.ToLower(method), strconv.Itoa(got.status)
+	path = strings.TrimSuffix(path, "{$}")
 	responses := s.paths[path][method].(object)["responses"].(object)
 	if responses[status] == nil {
 		status = "default"

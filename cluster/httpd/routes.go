@@ -30,7 +30,7 @@ type route struct {
 
 func (r *route) split() (method, path string) {
 	method, path, _ = strings.Cut(r.pattern, " ")
-	return method, path
+	return method, strings.TrimSuffix(path, "{$}") // which keeps a path that ends with a slash from matching all below it
 }
 
 var routes []route

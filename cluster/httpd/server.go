@@ -89,7 +89,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 			outcomeOf(w).route = route.pattern
 			handle(w, r)
 		})
-		method, path := route.split()
+		method, path, _ := strings.Cut(route.pattern, " ")
 		paths[path] = append(paths[path], method)
 	}
 	// A mux of their own, because a path without a method conflicts with a more general path that has one.
