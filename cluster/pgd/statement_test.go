@@ -226,3 +226,27 @@ func TestCancel(t *testing.T) {
 	c.expect("ERROR:57014… Z:I", row...)
 	c.script("COUNT", `… ["3"] …`)
 }
+
+// TestWaitingPortalsCountWhatTheyReserve opens portals until their token's limit refuses one.
+func TestWaitingPortalsCountWhatTheyReserve(t *testing.T) {
+	s := newServer(t, Config{})
+	c := s.connect()
+	loadMany(c)
+	for _, statement := range []string{"SELECT id, note FROM contacts", "SELECT id, count(*) FROM contacts GROUP BY id"} {
+		c.script("BEGIN", "BEGIN Z:T")
+		for open := 0; ; open++ {
+			name := fmt.Sprint("p", open)
+			got := c.hear(&pgproto3.Parse{Query: statement}, &pgproto3.Bind{DestinationPortal: name}, &pgproto3.Execute{Portal: name, MaxRows: 1}, flushAll)
+			if strings.Contains(got, "ERROR") {
+				if open < 2 || !strings.Contains(got, "may take 32 MiB") {
+					t.Errorf("%s: after %d portals: %s", statement, open, got)
+				}
+				break
+			}
+			if reserved := s.svc.ReservedMemory(); reserved > testMemory/8 {
+				t.Fatalf("%s: %d portals have reserved %d MiB", statement, open+1, reserved>>20)
+			}
+		}
+		c.script("ROLLBACK", "ROLLBACK Z:I")
+	}
+}
