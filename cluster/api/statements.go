@@ -41,10 +41,10 @@ func statementTable() []tableRow {
 		handler[*ast.ShowAudit]{rule: policy.Server("SHOW AUDIT"), run: describes[*ast.ShowAudit]},
 
 		// Writes. One with a condition needs read, as its answer says exactly how many rows matched.
-		writeHandler(upsert, write.Upsert, (*execution).upsert),
-		writeHandler(upsert, write.UpsertObject, withBase((*execution).upsertObject)),
+		writeHandler(upsert, unlessWidened(write.Upsert, upsertValues), (*execution).upsert),
+		writeHandler(upsert, unlessWidened(write.UpsertObject, objectValues), withBase((*execution).upsertObject)),
 		writeHandler(upsert, write.UpsertLookup, withBase((*execution).upsertLookup)),
-		writeHandler(policy.Base("TRACK", auth.Ingest), write.Track, (*execution).track),
+		writeHandler(policy.Base("TRACK", auth.Ingest), unlessWidened(write.Track, trackValues), (*execution).track),
 		writeHandler(policy.Base("DELETE OBJECT", auth.Ingest), write.DeleteObject, withBase((*execution).deleteObject)),
 		writeHandler(policy.Base("DELETE LOOKUP", auth.Ingest), write.DeleteLookup, withBase((*execution).deleteLookup)),
 		conditionalHandler(policy.Base("UPDATE", auth.Ingest|auth.Read), (*execution).boundUpdate, (*execution).update),

@@ -3,8 +3,10 @@ package api
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
@@ -63,4 +65,40 @@ func refusedWith(err error, why string, sch *schema.Schema, target string, f wri
 	}
 	have, _ := sch.TypeOf(target, f.Name)
 	return known.WithHint("%s; %s would take the value", why, write.Retype(sch, target, f.Name, schema.Widen(have, f.Type)))
+}
+
+// assignmentsOf returns a copy of a statement, the table that it writes, and the copy's assignments.
+type assignmentsOf[S ast.Stmt] func(S) (copied S, target string, set *[]ast.Assign)
+
+func upsertValues(stmt *ast.Upsert) (*ast.Upsert, string, *[]ast.Assign) {
+	copied := *stmt
+	return &copied, bind.ContactsTable, &copied.Set
+}
+
+func trackValues(stmt *ast.Track) (*ast.Track, string, *[]ast.Assign) {
+	copied := *stmt
+	return &copied, stmt.Event.Name, &copied.Props
+}
+
+func objectValues(stmt *ast.UpsertObject) (*ast.UpsertObject, string, *[]ast.Assign) {
+	copied := *stmt
+	return &copied, stmt.Object.Name, &copied.Set
+}
+
+// unlessWidened makes a binder for checks, which change no schema. It passes over the values for which running the statement would
+// widen a type.
+func unlessWidened[S ast.Stmt, Plan any](binder func(S, *schema.Schema, bind.Options) (Plan, error), values assignmentsOf[S]) func(S, *schema.Schema, bind.Options) (Plan, error) {
+	return func(stmt S, sch *schema.Schema, opt bind.Options) (Plan, error) {
+		p, err := binder(stmt, sch, opt)
+		if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Type {
+			return p, err
+		}
+		rest, target, set := values(stmt)
+		*set = slices.DeleteFunc(slices.Clone(*set), func(a ast.Assign) bool {
+			f, ok := write.Given(a, sch, opt)
+			return ok && write.Widen(sch, target, []write.Field{f}, opt) != sch
+		})
+		opt.Params = bind.UsedParameters(rest, opt.Params)
+		return binder(rest, sch, opt)
+	}
 }

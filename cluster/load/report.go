@@ -43,6 +43,7 @@ type Report struct {
 	fileColumns []string
 	columns     []protocol.CopiedColumn
 	rejections  []tabular.RowError // the first ones
+	refusals    map[string]int64   // by reason, the rows that the server has rejected, whose lines are not known
 	foreseen    []string           // what a dry run says of triggers
 }
 
@@ -73,6 +74,10 @@ func (r *Report) add(w *client.Written) {
 			text = tabular.RowError{Reason: w.Errors[i].Reason}.Kind()
 		}
 		r.reasons[text]++
+		if r.refusals == nil {
+			r.refusals = map[string]int64{}
+		}
+		r.refusals[text]++
 	}
 }
 

@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"io"
+	"maps"
 	"os"
 	"slices"
 
@@ -56,6 +57,9 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 	}
 	if r.tally != nil && r.tally.Counted {
 		out.Compared = &r.tally.Compared
+	}
+	for _, reason := range slices.Sorted(maps.Keys(r.refusals)) {
+		out.Notes = append(out.Notes, reason+": "+counted(r.refusals[reason], "row"))
 	}
 	for _, bad := range r.rejections {
 		out.Rejections = append(out.Rejections, protocol.Rejection{Line: bad.Line, Column: bad.Column, Reason: bad.Reason})
