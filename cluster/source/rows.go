@@ -261,7 +261,7 @@ func (p *placing) widen(ctx context.Context, target string, fields []write.Field
 		return nil
 	}
 	if sch, err := p.fit(ctx, p.sch, target, fields, true); err == nil {
-		p.Meter(p.src).countWidened(p.sch, sch, target, fields)
+		meter.countWidened(p.sch, sch, target, fields)
 		p.sch = sch
 	} else if misfit(err) == "" {
 		return err

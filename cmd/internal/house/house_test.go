@@ -107,7 +107,7 @@ var onlyImporters = map[string]struct {
 	"filippo.io/age":                        {[]string{"cluster/backup"}, "what a store shows and what it hides is decided in one place"},
 	"github.com/johannesboyne/gofakes3":     {[]string{"cluster/backup", "cmd/muster"}, "it is the bucket of the tests of backups"},
 	"github.com/twmb/avro":                  {[]string{"cluster/source/avro"}, "cluster/source/avro bounds what a value may allocate"},
-	"github.com/twmb/franz-go":              {[]string{"cluster/broker", "cluster/source/kafka", "bench/chaos"}, "every connection to a broker passes the guard in cluster/broker; the others have it in tests"},
+	"github.com/twmb/franz-go":              {[]string{"cluster/broker", "cluster/source/kafka", "cluster/flightd", "bench/chaos"}, "every connection to a broker passes the guard in cluster/broker; the others have it in tests"},
 	"github.com/anishathalye/porcupine":     {[]string{"bench/chaos"}, "histories are checked in one place"},
 	"github.com/rivo/uniseg":                {[]string{"cmd/internal/render"}, "how wide a text is has one answer"},
 	"github.com/pierrec/lz4":                {[]string{"engine/tabular"}, "only the pages of Parquet are unpacked with it"},
