@@ -18,7 +18,7 @@ import (
 const OpChangeSuppressions Op = "change_suppressions"
 
 // SuppressedHash stands for a suppressed value: the tag of its attribute, and a keyed hash of the value. It does not show the
-// value, but who has the key can test a guess. Catalogs and the ledgers of backups hold such hashes, so the way to compute
+// value, but who has the key can test a guess. The catalog and the ledgers of backups hold such hashes, so the way to compute
 // them must never change.
 type SuppressedHash [16]byte
 

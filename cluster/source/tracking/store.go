@@ -56,7 +56,7 @@ func store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Reques
 		if err := source.Patiently(ctx, func() error { return m.write(ctx, w, src, request, resending) }); err != nil {
 			return err
 		}
-		m.batch.reset()
+		m.reset()
 	}
 	return nil
 }
