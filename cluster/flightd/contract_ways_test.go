@@ -339,7 +339,7 @@ func (c *contract) recordOf(rows []row) arrow.Record {
 		for i, r := range rows {
 			cells[i] = r.cells[column]
 		}
-		var kind arrow.DataType = intType
+		kind := intType
 		if cells[0][0] == '"' {
 			kind = textType
 		} else if _, decimals, ok := strings.Cut(cells[0], "."); ok && len(decimals) <= 2 {
