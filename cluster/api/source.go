@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/api/internal/merge"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/cluster/source/tracking"
@@ -37,6 +38,9 @@ func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt 
 	d, err := source.Define(stmt, sch, opt)
 	if err == nil && d.Kind == catalog.Kafka {
 		err = x.checkTopic(d.URL, d.Options, d.Secrets, stmt.URL, stmt.Settings)
+	}
+	if err == nil && d.FindsBy != "" {
+		err = finder.New(x.node).Check(finder.Question{Base: sch.Name, By: d.FindsBy, Permit: x.permit})
 	}
 	if err != nil {
 		return nil, nil, err

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -37,6 +38,19 @@ func TestFindingContactsNeedsItsRoles(t *testing.T) {
 			t.Errorf("%s: %v, %v; %+v, %v", c.token, found, asked, res, sent)
 		}
 	}
+}
+
+func TestASourceThatFindsContactsNeedsTheSameRoles(t *testing.T) {
+	t.Parallel()
+	root := openService(t)
+	converse(t, root, `CREATE ATTRIBUTE email TEXT PERSONAL
+		CREATE ATTRIBUTE code TEXT`)
+	const source = "CREATE OR REPLACE SOURCE s WEBHOOK INTO contacts (id BY %s = who, tier = tier)%s"
+	converse(t, withToken(t, root, "a ROLES define, ingest, personal ON shop"), fmt.Sprintf(source, "code", " => FORBIDDEN"))
+	reader := withToken(t, root, "b ROLES define, ingest, read ON shop")
+	converse(t, reader, fmt.Sprintf(source, "email", " => FORBIDDEN"))
+	converse(t, reader, fmt.Sprintf(source, "code", ""))
+	converse(t, withToken(t, root, "c ROLES define, ingest, read, personal ON shop"), fmt.Sprintf(source, "email", ""))
 }
 
 // TestIndexOfALoad holds that the blocks of a load share one reading of the base, which brings no deleted contact back, and

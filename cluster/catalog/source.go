@@ -54,6 +54,8 @@ type SourceDefinition struct {
 	Mapping string     `json:"mapping,omitempty"` // the canonical list of COPY, with its brackets
 	Mapped  []string   `json:"mapped,omitempty"`  // the attributes or properties that it gives values
 	Where   string     `json:"where,omitempty"`   // the canonical condition that records must meet
+	// FindsBy is the attribute of contact BY attribute = … in the list; empty without BY.
+	FindsBy string `json:"finds_by,omitempty"`
 	// Others are the event types and types of objects that a preset writes into beside Target.
 	Others []string `json:"others,omitempty"`
 	// Options and Lists are the options that were given, by their names. Secrets are those whose values are never shown.
@@ -75,7 +77,7 @@ var firstOptions = []string{
 func (d *SourceDefinition) NeedsVersion() uint64 {
 	given := slices.Concat(slices.Collect(maps.Keys(d.Options)), slices.Collect(maps.Keys(d.Lists)), slices.Collect(maps.Keys(d.Secrets)))
 	hasNewOption := slices.ContainsFunc(given, func(name string) bool { return !slices.Contains(firstOptions, name) })
-	if hasNewOption || d.Where != "" || strings.Contains(d.Mapping, RecordPrefix) {
+	if hasNewOption || d.Where != "" || d.FindsBy != "" || strings.Contains(d.Mapping, RecordPrefix) {
 		return VersionOfSourceOptions
 	}
 	return VersionOfSources
@@ -314,6 +316,10 @@ func (c *Catalog) keepSources(now, next *schema.Schema) error {
 				return diag.New(diag.Conflict, diag.Span{}, "the source %q writes into %s", s.Name, target).
 					WithHint("give it another target with CREATE OR REPLACE SOURCE, or drop the source first")
 			}
+		}
+		if s.FindsBy != "" && lost(SchemaName{Field: s.FindsBy}) {
+			return diag.New(diag.Conflict, diag.Span{}, "the source %q finds contacts by %s", s.Name, s.FindsBy).
+				WithHint("change its list with CREATE OR REPLACE SOURCE, or drop the source first")
 		}
 		for _, field := range s.Mapped { // the next record would make the name again, with another type and not PERSONAL
 			if lost(NameIn(s.Target, field)) {

@@ -215,8 +215,9 @@ func TestResentMessagesCompleteTheirEvents(t *testing.T) {
 	d, key := openSources(t, "", "TRACKING")
 	hook := d.key("CREATE SOURCE esp WEBHOOK INTO mail (contact = c, time = t, event_id = e, size = s)")
 	d.track(key, event(ann, "1", `"size":1,"n":1`), identify(ann, "i1", `"age":1`))
-	d.track(key, event(ann, "2", `"size":"XL","n":2`), event(ann, "3", `"n":"never"`), identify(ann, "i2", `"age":"old","plan":"trial"`))
-	d.track(key, identify(ann, "i3", `"plan":"pro"`))
+	d.tend(time.Second)
+	d.track(key, event(ann, "2", `"size":"XL","n":2`), event(ann, "3", `"n":"never"`),
+		identify(ann, "i2", `"age":"old","plan":"trial"`), identify(ann, "i3", `"plan":"pro"`))
 	d.answers(http.StatusOK, "/v1/sources/esp", hook, `{"c":"ann","t":"2026-01-01","e":"1","s":1}`)
 	d.answers(http.StatusOK, "/v1/sources/esp", hook, `[{"c":"ann","t":"2026-01-01","e":"2","s":"XL"},{"c":"ann","t":"never","e":"3"}]`)
 	for _, alter := range []string{"EVENT viewed size", "EVENT mail size", "ATTRIBUTE age"} {

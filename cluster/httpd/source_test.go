@@ -701,6 +701,7 @@ var recipe = regexp.MustCompile("(?s)```sql[^\n]*\n(CREATE SOURCE (\\w+) .*?);\n
 
 func TestRecipesForMailProviders(t *testing.T) {
 	d, _ := openSources(t, "", "TRACKING")
+	d.must("shop", "UPSERT CONTACT 'c1' SET email = 'c1@example.com'")
 	page, err := os.ReadFile("../../docs/how-to/receive-mail-events.md")
 	recipes := recipe.FindAllStringSubmatch(string(page), -1)
 	if err != nil || len(recipes) != 4 {

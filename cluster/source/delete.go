@@ -34,7 +34,7 @@ func OnDelete(d *catalog.SourceDefinition) string {
 		return d.Options[optionOnDelete]
 	case d.Options[OptionEnvelope] == "":
 		return OnDeleteIgnore
-	case d.Target == bind.ContactsTable:
+	case d.Target == bind.ContactsTable && d.FindsBy == "":
 		return OnDeleteDelete
 	}
 	return OnDeletePark
@@ -56,6 +56,9 @@ func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block
 		return err
 	}
 	rows, err := m.deletionsWithinFilter(ctx, m.wholeRows())
+	if err == nil {
+		rows, err = m.findContacts(ctx, rows)
+	}
 	if err != nil {
 		return err
 	}
@@ -108,7 +111,11 @@ func (m *mapping) deletionsWithinFilter(ctx context.Context, rows []row) (kept [
 
 // idsInKeys returns for each row what the list assigns to a name, or an empty text unless the row has all that this is made of.
 func (m *mapping) idsInKeys(ctx context.Context, name string, rows []row) ([]string, error) {
-	outcomes, err := m.evaluate(ctx, asText(m.spec.assigned(name)), rows)
+	stmt := asText(m.spec.assigned(name))
+	if name == m.spec.stmt.ContactField() {
+		stmt = m.spec.contactCopy()
+	}
+	outcomes, err := m.evaluate(ctx, stmt, rows)
 	ids := make([]string, len(outcomes))
 	for i, o := range outcomes {
 		if !o.lacking {

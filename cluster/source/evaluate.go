@@ -19,6 +19,9 @@ type outcome struct {
 	instant int64  // ms; 0 for null
 	reason  string // why it has no value
 	lacking bool   // one of the keys that it names is null or missing
+
+	sought  string // under BY: the value of which text is the contact
+	several bool   // text is only one of those that have it
 }
 
 func textLiteral(text string) *ast.Literal { return &ast.Literal{Kind: ast.LitText, Text: text} }
@@ -60,11 +63,11 @@ func (m *mapping) evaluateBatch(ctx context.Context, stmt *ast.CopyFrom, rows []
 		return nil, err
 	}
 	defer done()
-	res, err := m.importOf(stmt).Draft(ctx, batch)
+	outcomes := make([]outcome, len(rows))
+	res, err := m.importOf(stmt, m.findInto(outcomes, batch)).Draft(ctx, batch)
 	if err != nil {
 		return nil, err
 	}
-	outcomes := make([]outcome, len(rows))
 	for _, r := range res.Rejected {
 		outcomes[r.Row-1].reason = r.Reason
 	}
@@ -142,7 +145,7 @@ func (m *mapping) stamp(ctx context.Context, rows []row) (stamped []row, _ error
 
 // contactsOf returns the contact of each row, or an empty text.
 func (m *mapping) contactsOf(ctx context.Context, rows []row) ([]string, error) {
-	outcomes, err := m.evaluate(ctx, asText(m.spec.contact()), rows)
+	outcomes, err := m.evaluate(ctx, m.spec.contactCopy(), rows)
 	contacts := make([]string, len(outcomes))
 	for i, o := range outcomes {
 		contacts[i] = o.text

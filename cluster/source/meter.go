@@ -33,6 +33,8 @@ type Counts struct {
 	Rounded uint64 // numbers with more decimals than their type has
 	Widened uint64 // attributes and properties that got a wider type
 
+	Unmatched uint64 // rows whose value of BY no contact has
+
 	PerSecond float64 // of Received, in the last minute
 	LastAt    int64   // when the last was received, ms
 	Error     string  // the last refusal or failure
@@ -53,6 +55,7 @@ func (c *Counts) add(o Counts) {
 	c.Suppressed += o.Suppressed
 	c.Rounded += o.Rounded
 	c.Widened += o.Widened
+	c.Unmatched += o.Unmatched
 	c.PerSecond, c.Lag = c.PerSecond+o.PerSecond, c.Lag+o.Lag
 	c.LastAt, c.Behind = max(c.LastAt, o.LastAt), max(c.Behind, o.Behind)
 	if o.ErrorAt > c.ErrorAt {

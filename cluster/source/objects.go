@@ -129,10 +129,16 @@ func (m *mapping) leaveFormerOwners(ctx context.Context) (change.Part, error) {
 		}
 	}
 	// Only Debezium's key is known to be the id without a row that agrees.
+	ownerless := slices.Clone(m.unmatched)
 	for _, r := range m.rejected {
+		if m.spec.hasNullContact(m.block.Records[r.record]) {
+			ownerless = append(ownerless, r.row)
+		}
+	}
+	for _, r := range ownerless {
 		o := named[r.record]
 		isSought := o.id != "" && o.contact == "" && m.src.Options[OptionEnvelope] != ""
-		if isSought && r.record >= lastRecord[o.id] && m.spec.hasNullContact(m.block.Records[r.record]) {
+		if isSought && r.record >= lastRecord[o.id] {
 			owners[o.id] = ""
 		}
 	}

@@ -69,7 +69,8 @@ var dialectOptions = []string{"timezone", "dates", "decimal", "sets", "ids"}
 
 // recordOptions are the options of all sources with a target.
 var recordOptions = slices.Concat(
-	[]string{OptionEnvelope, optionEach, ast.SettingTime, optionNull}, dialectOptions, []string{optionAttributes, optionProperties, optionParked, optionOrder})
+	[]string{OptionEnvelope, optionEach, ast.SettingTime, optionNull, optionUnmatched}, dialectOptions,
+	[]string{optionAttributes, optionProperties, optionParked, optionOrder})
 
 var registryOptions = []string{broker.OptionRegistry, broker.OptionRegistryCA, broker.OptionRegistryUser, broker.OptionRegistryPassword}
 
@@ -97,6 +98,9 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 	}
 	if stmt.Into != nil {
 		d.Target, d.Mapping = stmt.Into.Name, print.Mapping(stmt.Copy())
+	}
+	if stmt.By != nil {
+		d.FindsBy = ast.Dotted(stmt.By.Parts)
 	}
 	if stmt.Where != nil {
 		d.Where = print.Expr(stmt.Where)
@@ -147,6 +151,10 @@ func checkTarget(stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schem
 			wrong, hint = "the option time is for contacts and objects", "write time = … in the list"
 		case name == optionOnKeyChange && (!contacts || !debezium):
 			wrong, hint = "on_key_change is for Debezium's changes into contacts", "leave it out"
+		case name == optionUnmatched && d.FindsBy == "":
+			wrong, hint = "unmatched is for a list that finds contacts BY an attribute", "leave it out"
+		case d.FindsBy != "" && contacts && (name == optionOnDelete && value == OnDeleteDelete || name == optionOnKeyChange && value == onKeyMerge):
+			wrong, hint = "a source that finds contacts BY an attribute creates, deletes and merges none", "write on_delete = clear, ignore or park"
 		case name != optionOnDelete:
 		case value == OnDeleteClear && !contacts:
 			wrong, hint = "on_delete = clear is for the attributes of contacts", "write delete, ignore or park"
@@ -208,6 +216,8 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (takes string) {
 		return unless(s.Values[0] != "", "the key of the metadata that has the contact's id, like 'user_id'")
 	case optionOnDelete:
 		return oneOf(OnDeleteDelete, OnDeleteClear, OnDeleteIgnore, OnDeletePark)
+	case optionUnmatched:
+		return oneOf(unmatchedSkip, unmatchedPark)
 	case optionOnKeyChange:
 		return oneOf(onKeyMerge, onKeyDelete)
 	case OptionOrigins:

@@ -24,6 +24,8 @@ type provider struct {
 	*preset.Preset
 	options preset.Options
 	specs   []*Spec // by target
+	// byID is the first of specs without its BY, for the rows that have their contact's id. It is nil unless BY takes the address.
+	byID *Spec
 }
 
 // applyPreset gives a spec that has only the source's own list the lists of a preset.
@@ -48,6 +50,11 @@ func (s *Spec) applyPreset(p *preset.Preset, contactKey string) {
 		s.provider.specs = append(s.provider.specs, &Spec{stmt: stmt, where: s.where, dialect: s.dialect})
 	}
 	s.stmt = s.provider.specs[0].stmt
+	if own.By != nil && s.provider.options.ByEmail {
+		stmt := &ast.CopyFrom{Target: s.stmt.Target, Map: slices.Clone(s.stmt.Map)}
+		stmt.Map[stmt.ContactAt()].X = new(nameOf(preset.KeyContact))
+		s.provider.byID = &Spec{stmt: stmt, where: s.where, dialect: s.dialect}
+	}
 	for _, header := range p.Headers {
 		s.origin = append(s.origin, originHeaders+header)
 	}
@@ -213,12 +220,10 @@ func (w *Writer) prepareTargets(ctx context.Context, stmt *ast.CreateSource, d *
 // allOfPreset maps the rows that the preset makes of the block. Those of all targets are written as one change.
 func (m *mapping) allOfPreset(ctx context.Context) error {
 	p := m.spec.provider
-	blocks := make([]Block, len(p.specs))
+	specs := append(slices.Clone(p.specs), p.byID)
+	blocks := make([]Block, len(specs))
 	for i, record := range m.block.Records {
-		sent := record
-		if m.block.Sent != nil {
-			sent = m.block.Sent[i]
-		}
+		sent := m.block.asSent(i)
 		rows, err := p.Translate(record, p.options)
 		if err != nil {
 			parked := Parked{Reason: err.Error(), Message: string(sent)}
@@ -231,6 +236,9 @@ func (m *mapping) allOfPreset(ctx context.Context) error {
 		}
 		for _, r := range rows {
 			b := &blocks[r.Target]
+			if r.HasSendersID && p.byID != nil {
+				b = &blocks[len(p.specs)]
+			}
 			b.Records = append(b.Records, r.JSON)
 			b.Sent = append(b.Sent, sent)
 			b.Times = append(b.Times, r.Time)
@@ -243,7 +251,7 @@ func (m *mapping) allOfPreset(ctx context.Context) error {
 		blocks[i].Clock = m.block.Clock
 		// The same mapping goes on with another list, so that it notices if the schema changes under the parts that it has.
 		target := *m
-		target.spec, target.block, target.rejected, target.checked = p.specs[i], &blocks[i], nil, false
+		target.spec, target.block, target.rejected, target.checked = specs[i], &blocks[i], nil, false
 		err := target.mapRows(ctx)
 		target.spec, target.block, target.rejected = m.spec, m.block, nil
 		*m = target

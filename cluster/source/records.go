@@ -37,10 +37,18 @@ type Block struct {
 	As    node.Batch
 	Clock int64 // the time of events that have none, and what now() is in the mapping, ms
 	// Ready, unless nil, is called when the records are mapped and nothing is written yet. Its error ends the write. cuts is 0 if
-	// each group takes its rows in one command, and else a digest of which records are in which command.
+	// each group takes its rows in one command and the list has no BY, and else a digest of which records are in which command.
 	Ready func(cuts uint64) error
 	// Resending is nil unless the records are parked ones.
 	Resending *Resending
+}
+
+// asSent returns a record as it came.
+func (b *Block) asSent(record int) []byte {
+	if b.Sent != nil {
+		return b.Sent[record]
+	}
+	return b.Records[record]
 }
 
 // WriteRecords takes records through the mapping of a source, as COPY would. Those that do not fit are parked, and the others are
@@ -72,14 +80,15 @@ type mapping struct {
 	spec  *Spec
 	block *Block
 
-	sch      *schema.Schema
-	parts    []mappedPart
-	checked  bool // the mapping is known to fit the schema
-	stale    bool // the schema has changed under some of the parts
-	rejected []rejection
-	parked   []Parked
-	counts   Counts   // what the meter is told once the block is written
-	done     []func() // they end the readers whose memory parts use
+	sch       *schema.Schema
+	parts     []mappedPart
+	checked   bool // the mapping is known to fit the schema
+	stale     bool // the schema has changed under some of the parts
+	rejected  []rejection
+	unmatched []row // that are dropped because no contact has their value of BY
+	parked    []Parked
+	counts    Counts   // what the meter is told once the block is written
+	done      []func() // they end the readers whose memory parts use
 }
 
 // mappedPart is a part with the row that each of its own was made of.
@@ -125,6 +134,7 @@ func (m *mapping) count() {
 func (m *mapping) write(ctx context.Context) error {
 	var parts []change.Part
 	for _, p := range m.parts {
+		m.keepTimes(p)
 		m.describe(m.src, p.Part, m.messagesOf(p))
 		parts = append(parts, p.Part)
 	}
@@ -150,6 +160,9 @@ func (m *mapping) write(ctx context.Context) error {
 
 func (m *mapping) cuts(parts []change.Part) (uint64, error) {
 	cuts, err := node.Cuts(m.sch, &change.Change{Parts: parts})
+	if found := m.foundContacts(); found != nil { // a row may be another group's the next time
+		return xxh3.HashString(fmt.Sprint(cuts, found)) | 1, err
+	}
 	if cuts == nil {
 		return 0, err
 	}
@@ -177,6 +190,9 @@ func (m *mapping) wholeRows() []row {
 		rows[i].record = i
 		if m.block.Times != nil {
 			rows[i].time = m.block.Times[i]
+		}
+		if m.block.Resending != nil {
+			rows[i].time = m.block.Resending.madeAt[string(m.block.asSent(i))]
 		}
 	}
 	return rows
@@ -206,7 +222,7 @@ func (m *mapping) mapRows(ctx context.Context) error {
 	return m.parkRejected(ctx)
 }
 
-// selectRows returns the rows that the list is applied to, with their times.
+// selectRows returns the rows that the list is applied to, with their times and the contacts that BY finds.
 func (m *mapping) selectRows(ctx context.Context) (rows []row, err error) {
 	for _, r := range m.wholeRows() {
 		if isObject(m.block.Records[r.record]) {
@@ -229,7 +245,10 @@ func (m *mapping) selectRows(ctx context.Context) (rows []row, err error) {
 	if m.spec.time != nil && err == nil {
 		rows, err = m.stamp(ctx, rows)
 	}
-	return rows, err
+	if err != nil {
+		return nil, err
+	}
+	return m.findContacts(ctx, rows)
 }
 
 // maxBatchBytes bounds the JSON of the rows that are read at once.
@@ -291,7 +310,7 @@ func (m *mapping) together(ctx context.Context, rows []row, only bool) error {
 	if err != nil {
 		return err
 	}
-	im := m.importOf(m.spec.stmt)
+	im := m.importOf(m.spec.stmt, foundBefore(rows, batch))
 	res, err := im.Map(ctx, batch)
 	if err != nil {
 		done()
@@ -396,8 +415,8 @@ func appendLine(dst, record []byte) []byte {
 	return dst
 }
 
-func (m *mapping) importOf(stmt *ast.CopyFrom) *ingest.Import {
-	cfg := ingest.Config{Stmt: stmt, Dialect: m.spec.dialect, Skips: true, Rounds: true, Fit: m.fitFields, Options: m.bindOptions}
+func (m *mapping) importOf(stmt *ast.CopyFrom, find ingest.Find) *ingest.Import {
+	cfg := ingest.Config{Stmt: stmt, Dialect: m.spec.dialect, Skips: true, Rounds: true, Fit: m.fitFields, Find: find, Options: m.bindOptions}
 	if len(m.spec.origin) > 0 {
 		cfg.OnlyNamed = isOfOrigin
 	}
@@ -437,8 +456,11 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 			continue
 		}
 		p := Parked{Contact: contacts[i], Reason: r.reason, Message: r.alone(m.block.Records[r.record]), Earliest: r.time}
-		if m.block.Sent != nil {
-			p.Message = string(m.block.Sent[r.record])
+		if m.block.Sent != nil || m.block.Resending != nil { // a record that is sent again is known by its whole text
+			p.Message = string(m.block.asSent(r.record))
+		}
+		if m.src.Kind == catalog.Kafka {
+			p.Reason = withTimeOfRow(p.Reason, cmp.Or(r.time, m.block.Clock))
 		}
 		if m.block.As != (node.Batch{}) { // equal records of a topic are several
 			p.Key = fmt.Sprintf("%x/%d/%d", m.block.As.Producer, m.block.As.Seq, r.record+r.element*len(m.block.Records))

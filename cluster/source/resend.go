@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -19,6 +22,7 @@ type Resent struct {
 // Resending takes the place of parking while parked messages are sent again: it collects the texts of those that still do not fit.
 type Resending struct {
 	failed map[string]bool
+	madeAt map[string]int64 // by text: the time that a record counts as having, unless it says one itself, ms
 }
 
 // Resender writes parked messages as the protocol of their source does, under a Resending.
@@ -29,28 +33,37 @@ const resentAtOnce = 256
 
 // parkedMessage is a message with its place in an annex.
 type parkedMessage struct {
-	place parkedPlace
-	text  string
+	place  parkedPlace
+	text   string
+	madeAt int64 // ms
 }
 
 // Resend writes the parked messages of a source again, the oldest first, and drops those that now fit. Each is dropped only after
 // it is stored, so a call that is cut off loses none.
 func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender) (done Resent, _ error) {
-	_, annex, err := w.bases(src)
+	base, annex, err := w.bases(src)
 	if err != nil {
 		return done, err
 	}
 	if err := w.node.NeedVersion(catalog.VersionOfOrder); err != nil {
 		return done, err
 	}
+	if ev, ok := base.Event(src.Target); ok && ev.Object && src.Kind == catalog.Kafka {
+		return done, diag.New(diag.Invalid, diag.Span{}, "the source %q reads objects from a topic, and a parked record may be older than its object or its deletion", src.Name).
+			WithHint("write the rows to the topic again, or DROP PARKED and RESUME SOURCE … FROM START")
+	}
 	var page []parkedMessage
-	const text = "SELECT contact, event_id, message FROM parked WHERE source = $1 ORDER BY time"
+	const text = "SELECT contact, event_id, message, reason, time FROM parked WHERE source = $1 ORDER BY time"
 	err = w.eachRow(ctx, annex, text, []schema.Value{intValue(src.ID)}, func(r []schema.Value) error {
-		if r[2].S == "" || strings.HasSuffix(r[2].S, cutMark) {
+		m := parkedMessage{place: parkedPlace{r[0].S, uint64(r[1].I)}, text: r[2].S, madeAt: r[4].I}
+		if src.Kind == catalog.Kafka {
+			m.madeAt = timeOfRow(r[3].S)
+		}
+		if m.text == "" || strings.HasSuffix(m.text, cutMark) || m.madeAt == 0 {
 			done.Parked++
 			return nil
 		}
-		page = append(page, parkedMessage{parkedPlace{r[0].S, uint64(r[1].I)}, r[2].S})
+		page = append(page, m)
 		if len(page) < resentAtOnce {
 			return nil
 		}
@@ -65,10 +78,11 @@ func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender)
 
 func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, annex *schema.Schema, send Resender, page []parkedMessage, done *Resent) error {
 	texts := make([]string, len(page))
+	as := &Resending{failed: map[string]bool{}, madeAt: map[string]int64{}}
 	for i, m := range page {
 		texts[i] = m.text
+		as.madeAt[m.text] = m.madeAt
 	}
-	as := &Resending{failed: map[string]bool{}}
 	if err := send(ctx, w, src, texts, as); err != nil {
 		return err
 	}
@@ -91,6 +105,58 @@ func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, annex *sch
 	where, values := placesCondition(stored)
 	_, err := w.dropParked(ctx, src, annex, where, values)
 	return err
+}
+
+// A topic also parks deletions, changed keys and values that it cannot read. Only a row that the list has refused may be sent again,
+// and only with the time of its record, or it would overwrite the records behind it. The reason of such a row ends with that time.
+const timeOfRowMark = "; the record is of "
+
+func withTimeOfRow(reason string, at int64) string {
+	suffix := timeOfRowMark + time.UnixMilli(at).UTC().Format(time.RFC3339Nano)
+	return cut(reason, maxReasonBytes-len(cutMark)-len(suffix)) + suffix
+}
+
+// timeOfRow returns the time that withTimeOfRow has given a reason, or 0.
+func timeOfRow(reason string) int64 {
+	mark := strings.LastIndex(reason, timeOfRowMark)
+	if mark < 0 {
+		return 0
+	}
+	at, err := time.Parse(time.RFC3339Nano, reason[mark+len(timeOfRowMark):])
+	if err != nil {
+		return 0
+	}
+	return at.UnixMilli()
+}
+
+// loseTies makes the messages of some parts a millisecond older. Of two writes with one time the later to arrive wins, and a message
+// that is sent again would so undo the one behind it in its own request.
+func loseTies(parts []change.Part) {
+	for _, part := range parts {
+		messages := change.MessagesOf(part)
+		if messages == nil {
+			continue
+		}
+		messages.Times = slices.Clone(messages.Times)
+		for i, at := range messages.Times {
+			if at > 1 && at != Untimed {
+				messages.Times[i]--
+			}
+		}
+	}
+}
+
+// keepTimes gives the events that are sent again, and whose time is now(), the time of their first attempt.
+func (m *mapping) keepTimes(p mappedPart) {
+	events, isEvents := p.Part.(*change.Track)
+	if !isEvents || m.block.Resending == nil {
+		return
+	}
+	for i, r := range p.rows {
+		if events.Times[i] == m.block.Clock && r.time != 0 {
+			events.Times[i] = min(r.time, m.block.Clock)
+		}
+	}
 }
 
 // placesCondition returns the condition that holds for the parked messages in some places, and its parameters.

@@ -89,6 +89,9 @@ func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) e
 	if err := d.park(ctx, w, src, d.parked); err != nil || len(d.parts) == 0 {
 		return err
 	}
+	if d.resending != nil {
+		loseTies(d.parts)
+	}
 	done, err := w.node.Write(ctx, d.under, &change.Change{Parts: d.parts}, d.as)
 	w.cfg.Wrote(done.Result, len(done.Rejected))
 	w.Meter(src).wrote(d.parts, done, err == nil)

@@ -37,12 +37,15 @@ type CreateSource struct {
 	Into        *Ident `ast:"optional"` // contacts, an event type or a type of objects; nil for SourceTracking
 	Star        bool
 	Map         []Assign  `ast:"optional"` // with Star the list of COPY
+	By          *Name     `ast:"optional"` // as in CopyFrom
 	Where       Expr      `ast:"optional"` // over the keys of a record; those for which it is not true are skipped
 	Settings    []Setting `ast:"optional"`
 }
 
 // Copy returns the COPY that the rows of a source with INTO stand for. It has no file.
-func (s *CreateSource) Copy() *CopyFrom { return &CopyFrom{Target: *s.Into, Star: s.Star, Map: s.Map} }
+func (s *CreateSource) Copy() *CopyFrom {
+	return &CopyFrom{Target: *s.Into, Star: s.Star, Map: s.Map, By: s.By}
+}
 
 // Time returns the expression of the option time, or nil.
 func (s *CreateSource) Time() Expr {

@@ -29,7 +29,8 @@ var narrowed = map[string]string{
 	"copyFromStatement":       `"COPY" (name "FROM" text ("(" mapping ")")? | "contacts" "FROM" text "(" contactsMapping ")") ("WITH" "(" fileOptions ")")? ("ON" "ERROR" "SKIP" ("REJECTS" "TO" text)?)? "AGAIN"?`,
 	"createLookupStatement":   `"CREATE" ("LOOKUP" ifNotExists name "(" fields ")" "KEY" name | ("OR" "REPLACE" "LOOKUP" | "LOOKUP" ifNotExists) name "KEY" name "AS" affinityStatement)`,
 	"createSourceStatement": `"CREATE" ("OR" "REPLACE" "SOURCE" | "SOURCE" ifNotExists) name` +
-		` ("TRACKING" | ("WEBHOOK" | "FROM" value) "INTO" name ("(" ("*" ("," assigns)? | assigns) ")")? ("WHERE" condition)?) ("WITH" "(" settings ")")?`,
+		` ("TRACKING" | ("WEBHOOK" | "FROM" value) "INTO" (name ("(" mapping ")")? | "contacts" "(" contactsMapping ")") ("WHERE" condition)?)` +
+		` ("WITH" "(" settings ")")?`,
 	"updateStatement":       `"UPDATE" "contacts" "SET" assigns "WHERE" condition`,
 	"deleteEventsStatement": `"DELETE" "FROM" name "WHERE" condition`,
 }

@@ -166,20 +166,28 @@ func (s *copyFromStmt) node() (ast.Stmt, error) {
 	if s.Map == nil {
 		return n, nil
 	}
-	n.Star, n.Map, n.By = s.Map.star, s.Map.list, s.Map.by
-	if n.By == nil {
-		return n, nil
+	if err := s.Map.giveTo(n); err != nil {
+		return nil, err
 	}
-	who := &n.Map[s.Map.byAt].Name.Parts[0]
+	return n, nil
+}
+
+// giveTo makes the list that of a COPY which has its target.
+func (m *mappingHook) giveTo(n *ast.CopyFrom) error {
+	n.Star, n.Map, n.By = m.star, m.list, m.by
+	if n.By == nil {
+		return nil
+	}
+	who := &n.Map[m.byAt].Name.Parts[0]
 	if who.Name == "contact" { // which COPY contacts takes for id
 		who.Name = n.ContactField()
 	}
 	if who.Name != n.ContactField() {
-		return nil, syntax(who.At, "BY finds the contact of a row, which COPY %s calls %s", print.Name(n.Target), n.ContactField()).
+		return syntax(who.At, "BY finds the contact of a row, which COPY %s calls %s", print.Name(n.Target), n.ContactField()).
 			hint("write %s BY %s = …", n.ContactField(), print.Expr(n.By))
 	}
-	if n.ContactAt() < s.Map.byAt {
-		return nil, syntax(who.At, "the list says twice whose a row is").hint("leave out %s = …", who.Name)
+	if n.ContactAt() < m.byAt {
+		return syntax(who.At, "the list says twice whose a row is").hint("leave out %s = …", who.Name)
 	}
-	return n, nil
+	return nil
 }

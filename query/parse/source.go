@@ -38,11 +38,11 @@ func (s *createSourceStmt) node() (ast.Stmt, error) {
 		}
 	}
 	if s.Map != nil {
-		if s.Map.by != nil {
-			return nil, syntax(s.Map.by.Span(), "a source finds contacts by their ids, not BY an attribute").
-				hint("have the sender put the contact's id into each record, and write contact = that field")
+		list := &ast.CopyFrom{Target: *n.Into}
+		if err := s.Map.giveTo(list); err != nil {
+			return nil, err
 		}
-		n.Star, n.Map = s.Map.star, s.Map.list
+		n.Star, n.Map, n.By = list.Star, list.Map, list.By
 	}
 	if s.Where != nil {
 		n.Where = s.Where.X

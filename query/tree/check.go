@@ -52,6 +52,9 @@ func missing(v reflect.Value) string {
 		if x.Where != nil && x.Into == nil {
 			return needsIf(true, "into if it has where")
 		}
+		if x.By != nil && (x.Into == nil || x.Copy().ContactAt() < 0) {
+			return needsIf(true, "into, and an assignment to the contact in its map, since it has by")
+		}
 		return needsIf((x.Into == nil) != (x.Kind == ast.SourceTracking) || (x.URL != nil) != (x.Kind == ast.SourceKafka),
 			"into unless its kind is tracking, and a url if its kind is kafka, and neither otherwise")
 	}

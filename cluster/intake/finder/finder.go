@@ -109,6 +109,12 @@ func (f *Finder) bind(q Question) (s search, err error) {
 	return s, q.Permit(s.all, s.sch)
 }
 
+// Check returns the error with which Find would refuse a question, whatever its values.
+func (f *Finder) Check(q Question) error {
+	_, err := f.bind(q)
+	return err
+}
+
 // Find returns whom each value names. A few rows are asked of the shards. For many it reads the attribute of all contacts
 // once, and finds them as they were then; only if the node has no room for that are the shards asked for each block.
 func (f *Finder) Find(ctx context.Context, q Question) ([]ingest.Match, error) {

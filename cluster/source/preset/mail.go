@@ -53,10 +53,14 @@ func (t *translation) addMail(e *mailEvent, id ...string) {
 	if e.kind == "" {
 		return
 	}
+	before := len(t.rows)
 	t.addEvent(0, e.time, keys{
 		KeyContact: e.contact, KeyEmail: e.email, "kind": e.kind, "message": e.message, "campaign": e.campaign, "url": e.url,
 		"topic": e.topic, "reason": e.reason, "machine": e.machine, "permanent": e.permanent,
 	}, id...)
+	if len(t.rows) > before {
+		t.rows[before].HasSendersID = e.contact != ""
+	}
 }
 
 var sendGridKinds = map[string]string{

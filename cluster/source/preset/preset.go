@@ -107,6 +107,8 @@ type Row struct {
 	Target int    // its index
 	JSON   []byte // an object without nesting
 	Time   int64  // when it happened, ms; 0 if the provider does not say
+	// HasSendersID says that KeyContact is an id which the sender of a mail has put into its metadata.
+	HasSendersID bool
 }
 
 // Limits of one record of a provider.

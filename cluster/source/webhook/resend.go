@@ -7,13 +7,16 @@ import (
 	"github.com/musterdb/muster/cluster/source"
 )
 
-// Resend is the source.Resender of records that are posted.
+// Resend is the source.Resender of records. Those of a topic were taken out of their envelopes before they were parked.
 func Resend(ctx context.Context, w *source.Writer, src *catalog.Source, messages []string, as *source.Resending) error {
 	records := make([][]byte, len(messages))
 	for i, m := range messages {
 		records[i] = []byte(m)
 	}
-	block := blockOf(records, src.Options[source.OptionEnvelope])
+	block := source.Block{Records: records}
+	if src.Kind == catalog.Webhook {
+		block = blockOf(records, src.Options[source.OptionEnvelope])
+	}
 	block.Clock = w.Now()
 	block.Resending = as
 	return source.Patiently(ctx, func() error { return w.WriteRecords(ctx, src, block) })

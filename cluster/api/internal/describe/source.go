@@ -34,7 +34,7 @@ var sourceColumns = []column{
 	{"lag", intColumn}, {"lag_seconds", floatColumn}, {"last_at", timeColumn}, {"error", textColumn}, {"error_at", timeColumn},
 	{"options", textColumn}, {"topic", textColumn}, {"mapping", textColumn},
 	{"where", textColumn}, {"skipped", intColumn}, {"deleted", intColumn}, {"rounded", intColumn},
-	{"outdated", intColumn}, {"erased", intColumn}, {"suppressed", intColumn}, {"widened", intColumn},
+	{"outdated", intColumn}, {"erased", intColumn}, {"suppressed", intColumn}, {"widened", intColumn}, {"unmatched", intColumn},
 }
 
 func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
@@ -56,7 +56,7 @@ func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
 			lag, float64(c.Behind.Milliseconds()) / 1000, instantOrNil(c.LastAt), orNil(cmp.Or(src.Reason, c.Error)), instantOrNil(c.ErrorAt),
 			orNil(source.ShownOptions(src)), orNil(src.URL), orNil(src.Mapping),
 			orNil(src.Where), int64(c.Skipped), int64(c.Deleted), int64(c.Rounded),
-			int64(c.Outdated), int64(c.Erased), int64(c.Suppressed), int64(c.Widened),
+			int64(c.Outdated), int64(c.Erased), int64(c.Suppressed), int64(c.Widened), int64(c.Unmatched),
 		})
 	}
 	return x.table(sourceColumns, rows...)

@@ -185,8 +185,9 @@ func OfCreateSource(s *ast.CreateSource) Rule {
 	chosen, deletes := mayBe("on_delete", "delete")
 	_, merges := mayBe("on_key_change", "merge")
 	intoContacts := s.Kind == ast.SourceKafka && s.Into != nil && s.Into.Name == "contacts"
-	deletes = intoContacts && (deletes || merges || changes && !chosen)
-	return Base("CREATE SOURCE", auth.Define|auth.Ingest|when(deletes, auth.Erase)).Announce()
+	deletes = intoContacts && (deletes || merges || changes && !chosen && s.By == nil)
+	// What becomes of a record that finds its contact by an attribute tells who has its value.
+	return Base("CREATE SOURCE", auth.Define|auth.Ingest|when(deletes, auth.Erase)|when(s.By != nil, auth.Read)).Announce()
 }
 
 // OfControlSource returns the rule of a statement about a source that exists.

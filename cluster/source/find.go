@@ -1,0 +1,168 @@
+package source
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/intake/finder"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/phrase"
+)
+
+// A list with contact BY attribute = … names contacts by a value. They are found once, before the list is applied, so a row without a
+// contact adds no names to the schema, and a row that is parked belongs to its contact and not to an address.
+
+// The option unmatched, and its values. The default is not to park: the address may be that of an erased person, and no erasure
+// reaches a parked record without a contact.
+const (
+	optionUnmatched = "unmatched"
+	unmatchedSkip   = "skip"
+	unmatchedPark   = "park"
+)
+
+// holder is whom a value names.
+type holder struct {
+	id      string // empty if nobody has the value; of several the least
+	several bool
+}
+
+// standing orders the contacts that have one value. Whoever has a published key can give any value to a visitor, so a visitor must
+// not make the value of a user ambiguous.
+func standing(id string) int {
+	switch {
+	case id == "":
+		return 0
+	case catalog.IsVisitor(id):
+		return 1
+	case isLead(id):
+		return 2
+	}
+	return 3
+}
+
+func (h *holder) add(id string) {
+	switch {
+	case standing(id) > standing(h.id):
+		*h = holder{id: id}
+	case standing(id) == standing(h.id) && id != h.id:
+		*h = holder{id: min(id, h.id), several: true}
+	}
+}
+
+// holdersOf returns whom each value of the attribute of BY names. An empty value names nobody.
+func (m *mapping) holdersOf(ctx context.Context, values []string) ([]holder, error) {
+	holders := make([]holder, len(values))
+	if m.src.FindsBy == "id" {
+		known, err := m.node.Known(ctx, m.sch, values)
+		for i := range known {
+			if known[i] {
+				holders[i].id = values[i]
+			}
+		}
+		return holders, err
+	}
+	byKey := map[string]*holder{}
+	var keys []string
+	for _, value := range values {
+		key := finder.Folded(value)
+		if key != "" && byKey[key] == nil {
+			byKey[key] = &holder{}
+			keys = append(keys, key)
+		}
+	}
+	if len(keys) == 0 {
+		return holders, nil
+	}
+	err := finder.New(m.node).EachHolder(ctx, m.sch.Name, m.src.FindsBy, keys, func(key, id string) { byKey[key].add(id) })
+	if err != nil {
+		return nil, unreadable(err) // no record is to blame
+	}
+	for i, value := range values {
+		if h := byKey[finder.Folded(value)]; h != nil {
+			holders[i] = *h
+		}
+	}
+	return holders, nil
+}
+
+// findInto returns the ingest.Find of a batch that notes in the outcomes of its rows what was sought, and who has it.
+func (m *mapping) findInto(outcomes []outcome, batch *tabular.Batch) ingest.Find {
+	return func(ctx context.Context, values []string, _ bool) ([]ingest.Match, error) {
+		holders, err := m.holdersOf(ctx, values)
+		matches := make([]ingest.Match, len(holders))
+		for i, h := range holders {
+			o := &outcomes[batch.Row[i]-1]
+			o.sought = values[i]
+			o.several = h.several
+			matches[i].ID = h.id
+		}
+		return matches, err
+	}
+}
+
+// foundBefore returns the ingest.Find of a batch whose rows have been through findContacts.
+func foundBefore(rows []row, batch *tabular.Batch) ingest.Find {
+	return func(context.Context, []string, bool) ([]ingest.Match, error) {
+		matches := make([]ingest.Match, batch.Rows)
+		for i := range matches {
+			matches[i].ID = rows[batch.Row[i]-1].contact
+		}
+		return matches, nil
+	}
+}
+
+// contactCopy returns the COPY that computes the id of a row's contact.
+func (s *Spec) contactCopy() *ast.CopyFrom {
+	stmt := asText(s.contact())
+	stmt.By = s.stmt.By
+	return stmt
+}
+
+// findContacts gives rows the contacts that their values name, and takes out those whose value nobody or several have. A row without
+// a value stays, for the next step to say what it lacks.
+func (m *mapping) findContacts(ctx context.Context, rows []row) (kept []row, _ error) {
+	if m.spec.stmt.By == nil {
+		return rows, nil
+	}
+	outcomes, err := m.evaluate(ctx, m.spec.contactCopy(), rows)
+	if err != nil {
+		return nil, err
+	}
+	suppressions := m.node.Catalog().Suppressions(m.sch.Base)
+	attribute := phrase.Name(m.src.FindsBy)
+	for i, r := range rows {
+		o := outcomes[i]
+		r.contact = o.text
+		switch {
+		case o.several:
+			m.reject(r, fmt.Sprintf("several contacts have the %s of the record; MERGE CONTACT joins them", attribute))
+		case o.text != "" || o.sought == "":
+			kept = append(kept, r)
+		case suppressions.Has(m.src.FindsBy, []byte(finder.Folded(o.sought))):
+			m.counts.Suppressed++
+		case m.src.Options[optionUnmatched] == unmatchedPark:
+			m.counts.Unmatched++
+			m.reject(r, fmt.Sprintf("no contact has the %s of the record", attribute))
+		default:
+			m.counts.Unmatched++
+			m.unmatched = append(m.unmatched, r)
+		}
+	}
+	return kept, nil
+}
+
+// foundContacts says of each row that is written whose it is, for the digest of its block. It is nil without BY.
+func (m *mapping) foundContacts() (found []string) {
+	if m.spec.stmt.By == nil {
+		return nil
+	}
+	for _, p := range m.parts {
+		for _, r := range p.rows {
+			found = append(found, fmt.Sprint(r.record, " ", r.element, " ", r.contact))
+		}
+	}
+	return found
+}
