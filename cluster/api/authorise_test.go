@@ -20,7 +20,8 @@ var needNoRole = map[string]string{
 	"Principal": "about the caller", "Ticket": "about the caller", "CountRequest": "about the caller", "Whoami": "about the caller",
 	"StillValid": "about the caller", "LoginHolds": "about the caller", "ConnectionAccount": "the caller's own memory",
 	"PreparedStatements": "the caller's own", "Unprepare": "the caller's own", "Execute": "the caller's own, and then as Query",
-	"Complete": "offers only keywords without a role; TestMatrix searches its answers",
+	"NewCursor": "the caller's own memory; its query runs as Query",
+	"Complete":  "offers only keywords without a role; TestMatrix searches its answers",
 }
 
 // TestEveryMethodIsGuarded calls each exported method for a token without roles.

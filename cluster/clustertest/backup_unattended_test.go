@@ -36,6 +36,9 @@ func (c *Cluster) erase(through int, id string, warned bool) {
 	}
 }
 
+// erasureBytes is what the ledger has of one erasure: the entries for the contact and for its tombstone.
+const erasureBytes = 2 * len(backup.Erasure{})
+
 func TestErasuresOutliveTheWriterOfBackups(t *testing.T) {
 	t.Parallel()
 	c, store := Start(t, Options{Nodes: 4}), filepath.Join(t.TempDir(), "store")
@@ -62,7 +65,7 @@ func TestErasuresOutliveTheWriterOfBackups(t *testing.T) {
 	trial := startOn(t, restore(t, store, first.ID), 1, 0)
 	trial.want(0, "SELECT id FROM contacts ORDER BY id", "d\nkept")
 	trial.erase(0, "kept", true) // a copy leaves the store of its original alone
-	if ledger, err := ledgerOf(t, store, first.ID); err != nil || len(ledger) != 3*len(backup.Erasure{}) {
+	if ledger, err := ledgerOf(t, store, first.ID); err != nil || len(ledger) != 3*erasureBytes {
 		t.Errorf("after the copy's erasure the ledger has %d bytes: %v", len(ledger), err)
 	}
 	if err := trial.Node(0).ForgetStore(t.Context(), store); err != nil {
@@ -70,7 +73,7 @@ func TestErasuresOutliveTheWriterOfBackups(t *testing.T) {
 	}
 	trial.erase(0, "d", false)
 	_, err = trial.Node(0).BackupToStore(t.Context(), store, false)
-	if ledger, _ := ledgerOf(t, store, first.ID); err != nil || len(ledger) != 5*len(backup.Erasure{}) {
+	if ledger, _ := ledgerOf(t, store, first.ID); err != nil || len(ledger) != 5*erasureBytes {
 		t.Errorf("after a backup by hand the ledger has %d bytes: %v", len(ledger), err)
 	}
 }
