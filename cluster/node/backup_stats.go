@@ -31,7 +31,9 @@ func (n *Node) BackupStats() BackupStats {
 	if s := n.cfg.BackupSchedule; s.Location != "" {
 		st.Stores = []StoreStats{{Location: s.Location, Every: s.Every, Last: catalog.BackupMade{Time: n.backups.withSchedule(nil).found}}}
 	}
-	for _, s := range n.backups.stores() {
+	stores := n.backups.stores()
+	ledger := n.cat.Backups().Ledger // after the stores, so that it has all that they need
+	for _, s := range stores {
 		i := slices.IndexFunc(st.Stores, func(known StoreStats) bool { return known.Location == s.Location })
 		if i < 0 {
 			i, st.Stores = len(st.Stores), append(st.Stores, StoreStats{Location: s.Location})
@@ -39,9 +41,25 @@ func (n *Node) BackupStats() BackupStats {
 		if s.Last.Time >= st.Stores[i].Last.Time {
 			st.Stores[i].Last = s.Last
 		}
-		st.Stores[i].MissingErasures = max(st.Stores[i].MissingErasures, (s.Needs-s.Has)/len(backup.Erasure{}))
+		st.Stores[i].MissingErasures = max(st.Stores[i].MissingErasures, missingErasures(ledger, s.Has, s.Needs))
 	}
 	return st
+}
+
+// missingErasures counts the erased contacts between two offsets of the ledger. Tombstones and suppressions come with an erasure and
+// are not counted, but a store that lacks only such entries lacks one.
+func missingErasures(ledger backup.Ledger, has, needs int) int {
+	needs = min(needs, len(ledger))
+	if has >= needs {
+		return 0
+	}
+	erased := 0
+	for e := range ledger[has:needs].All() {
+		if e.Kind() == backup.ErasedContact {
+			erased++
+		}
+	}
+	return max(erased, 1)
 }
 
 // begin returns the function that counts and logs the end of a backup.
