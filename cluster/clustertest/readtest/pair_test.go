@@ -138,6 +138,12 @@ func (p *pair) both(ctx context.Context, req api.Request) (want, got *result) {
 func (p *pair) compare(t *testing.T, text string, want, got *result) {
 	t.Helper()
 	if enginetest.CodeOf(want.err) != enginetest.CodeOf(got.err) || want.err == nil && (want.columns != got.columns || !slices.Equal(want.rows, got.rows)) {
+		for i := range min(len(want.rows), len(got.rows)) {
+			if want.rows[i] != got.rows[i] {
+				t.Errorf("the first row that differs is %.500s alone, and %.500s in the cluster", want.rows[i], got.rows[i])
+				break
+			}
+		}
 		t.Fatalf("%.2000s\nalone at %d, %d rows:\n%.1500s\nthrough %s at %d, %d rows:\n%.1500s",
 			text, want.clock, len(want.rows), want, clustertest.Name(p.turn%nodes), got.clock, len(got.rows), got)
 	}
