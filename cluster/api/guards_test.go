@@ -108,6 +108,47 @@ func TestGuardsKeepToHours(t *testing.T) {
 	}
 }
 
+func TestHoursReadEverySpellingOfAZone(t *testing.T) {
+	f := newClocked(t) // at noon in UTC
+	for i, zone := range []string{"america/new_york", "GMT-4", "Eastern Standard Time", "Mars", "Mars"} {
+		f.do(fmt.Sprintf("UPSERT CONTACT 'c%d' SET tz = '%s'", i, zone))
+	}
+	f.warns("CREATE TRIGGER t"+f.entered+" WITH (hours = '09:00-13:00', zone = tz)", "2 contacts have a value of tz that is no zone")
+	f.set(20, "c0", "c1", "c2", "c3")
+	f.gets(1, "c3:entered")
+	f.shows("| 3 | hours 3 |")
+}
+
+func TestReplacementNamesTheGuardsThatItDrops(t *testing.T) {
+	f := newClocked(t)
+	f.do("CREATE TRIGGER t" + f.entered + " WITH (after = 1d, once = TRUE, rate = 5 PER 1s)")
+	f.set(20, "a", "b")
+	f.shows("| 2 | after 2 |")
+	f.warns("CREATE OR REPLACE TRIGGER t"+f.entered+" WITH (rate = 9 PER 1s)", "no longer has after = 1d, once = TRUE; 2 transitions")
+}
+
+func TestMergeCarriesTheMailsOfADroppedTrigger(t *testing.T) {
+	f := newClocked(t)
+	create := "CREATE TRIGGER t" + f.entered + " WITH (cap = 1 PER 1d)"
+	f.do(create)
+	f.set(20, "visitor")
+	f.gets(1, "visitor:entered")
+	f.do("DROP TRIGGER t")
+	f.set(1, "visitor", "customer")
+	f.do("MERGE CONTACT 'visitor' INTO 'customer'")
+	f.do(create)
+	f.set(20, "customer")
+	f.shows("| 1 | cap 1")
+}
+
+func (f *clocked) warns(statement, want string) {
+	f.Helper()
+	stats, err := f.s.Query(f.Context(), Request{Base: "shop", Text: statement}, &answers{})
+	if err != nil || !strings.Contains(fmt.Sprint(stats.Warnings), want) {
+		f.Errorf("%s: %v and the warnings %v, want %q", statement, err, stats.Warnings, want)
+	}
+}
+
 func (f *clocked) refuses(statement, why string) {
 	f.Helper()
 	if _, err := do(f.s, statement); err == nil || !strings.Contains(err.Error(), why) {

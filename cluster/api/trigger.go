@@ -91,6 +91,8 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 	if ch.Position, err = x.firstPosition(ctx, sch, ch.Definition.Segment, node.SubscribeOptions{}); err != nil {
 		return err
 	}
+	x.warnOfLostGuards(ctx, sch, old, ch.Definition)
+	x.warnOfUnknownZones(ctx, sch, ch.Definition)
 	return x.done(x.node.ChangeTrigger(ctx, sch, catalog.OpPutTrigger, ch), "trigger %s %s", ch.Name, did)
 }
 

@@ -54,6 +54,9 @@ const VersionOfSourceOptions = 6
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 
+// VersionOfSpelledZones is the first version of the cluster under which the hours of a trigger read all spellings of a zone.
+const VersionOfSpelledZones = 6
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {

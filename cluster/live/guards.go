@@ -60,7 +60,7 @@ func (s guardedShard) NextNumber() uint64 {
 	return f.Next()
 }
 
-func (s guardedShard) Zone(row uint32, attribute string) *calendar.Zone {
+func (s guardedShard) Zone(row uint32, attribute string, find func(string) *calendar.Zone) *calendar.Zone {
 	v := s.data.OwnView()
 	if v.Schema() == nil {
 		return calendar.UTC
@@ -68,7 +68,7 @@ func (s guardedShard) Zone(row uint32, attribute string) *calendar.Zone {
 	if a, ok := v.Schema().Attr(attribute); ok && int64(row) < int64(v.Rows()) {
 		if column, place := v.Cell(a.ID, row); column != nil {
 			if value := column.Value(place); value.Kind == schema.KindText {
-				if zone := calendar.Find(value.S); zone != nil {
+				if zone := find(value.S); zone != nil {
 					return zone
 				}
 			}

@@ -32,6 +32,8 @@ type ledgerRequest struct {
 	Trigger uint64 // 0: the command is about all, and an empty ledger does not need it
 	Command []byte // none only reads
 	Contact string
+	// Adds says that even an empty ledger needs the command.
+	Adds bool
 }
 
 func (d *delivery) serveGuards() {
@@ -64,7 +66,7 @@ func (g *dataGroup) ledger(base schema.BaseID) *guard.Ledger {
 
 // changeLedger returns the ledger with the request's command, and with all that was committed before.
 func changeLedger(ctx context.Context, g *dataGroup, q ledgerRequest) (_ *guard.Ledger, err error) {
-	if q.Command == nil || q.Trigger == 0 {
+	if q.Command == nil || q.Trigger == 0 && !q.Adds {
 		if err := g.ReadIndex(ctx); err != nil || q.Command == nil || g.ledger(q.Base).Empty() {
 			return g.ledger(q.Base), err
 		}
@@ -151,12 +153,13 @@ func (n *Node) HeldTransitions(ctx context.Context, sch *schema.Schema, t *catal
 // CarryMails gives the target of a merge the mails of the source, so that once, every and cap count those of both. It comes when the
 // target exists and before the source is deleted, and may be repeated.
 func (n *Node) CarryMails(ctx context.Context, sch *schema.Schema, source, target string) error {
-	if !slices.ContainsFunc(n.cat.Triggers(sch.Base), func(t *catalog.Trigger) bool { return t.Guards.Counts() }) {
+	if !n.delivery.mayHaveLedgers(sch.Base) { // mails outlast the option that counted them, and those on a channel their trigger
 		return nil
 	}
 	past, err := n.delivery.retire(ctx, sch, source)
 	if err == nil && len(past) > 0 {
-		_, err = guardStepCall.ask(ctx, n, groupOfContact([]byte(target), sch), ledgerRequest{Base: sch.Base, Command: guard.Inherit(target, past)})
+		inherit := ledgerRequest{Base: sch.Base, Command: guard.Inherit(target, past), Adds: true}
+		_, err = guardStepCall.ask(ctx, n, groupOfContact([]byte(target), sch), inherit)
 	}
 	if err != nil {
 		return refusal(err)

@@ -140,7 +140,11 @@ func (c change) decide(q *queue, it *item) (why Reason, until int64) {
 		if gone {
 			row = noRow
 		}
-		if opens := r.Hours.next(c.now, c.shard.Zone(row, r.Zone)); opens > c.now {
+		find := calendar.Find
+		if q.SpelledZones {
+			find = calendar.FindSpelled
+		}
+		if opens := r.Hours.next(c.now, c.shard.Zone(row, r.Zone, find)); opens > c.now {
 			return OutsideHours, opens
 		}
 	}

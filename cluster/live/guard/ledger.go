@@ -17,8 +17,8 @@ import (
 type Shard interface {
 	// Row returns that of a contact who exists.
 	Row(id string) (row uint32, ok bool)
-	// Zone returns the zone that a contact's attribute names, or else that of the base. The row may be none.
-	Zone(row uint32, attribute string) *calendar.Zone
+	// Zone returns the zone that a contact's attribute names as find reads it, or else that of the base. The row may be none.
+	Zone(row uint32, attribute string, find func(string) *calendar.Zone) *calendar.Zone
 	// Unsettled says that the feed may be wrong about a contact, because its transitions are not being recorded for now.
 	Unsettled(row uint32, segment schema.SegmentID) bool
 	// NextNumber returns the number of the next transition in the feed.

@@ -24,9 +24,9 @@ func (numbered) Row(id string) (uint32, bool) {
 	row, err := strconv.Atoi(id)
 	return uint32(row), err == nil
 }
-func (numbered) Zone(uint32, string) *calendar.Zone      { return calendar.UTC }
-func (numbered) Unsettled(uint32, schema.SegmentID) bool { return false }
-func (numbered) NextNumber() uint64                      { return 0 }
+func (numbered) Zone(uint32, string, func(string) *calendar.Zone) *calendar.Zone { return calendar.UTC }
+func (numbered) Unsettled(uint32, schema.SegmentID) bool                         { return false }
+func (numbered) NextNumber() uint64                                              { return 0 }
 
 // fixture is a ledger with the trigger 1, which the sender 1 has opened.
 type fixture struct {

@@ -86,8 +86,21 @@ func (r *Rules) expiry(t *Transition) int64 {
 }
 
 // String returns the options as CREATE TRIGGER writes them.
-func (r *Rules) String() string {
-	var options []string
+func (r *Rules) String() string { return strings.Join(r.options(), ", ") }
+
+// Without returns the options that other rules do not have at all, as CREATE TRIGGER writes them. Either may be nil.
+func (r *Rules) Without(other *Rules) []string {
+	kept := other.options()
+	return slices.DeleteFunc(r.options(), func(option string) bool {
+		name, _, _ := strings.Cut(option, " = ")
+		return slices.ContainsFunc(kept, func(k string) bool { return strings.HasPrefix(k, name+" = ") })
+	})
+}
+
+func (r *Rules) options() (options []string) {
+	if r == nil {
+		return nil
+	}
 	add := func(given bool, name string, value any) {
 		if given {
 			options = append(options, fmt.Sprint(name, " = ", value))
@@ -104,5 +117,5 @@ func (r *Rules) String() string {
 	add(r.Brake.Given(), "brake", r.Brake)
 	add(r.Cap.Given(), "cap", r.Cap)
 	add(r.Channel != "", "channel", phrase.Name(r.Channel))
-	return strings.Join(options, ", ")
+	return options
 }

@@ -96,6 +96,8 @@ type Settings struct {
 	Segment      schema.SegmentID `json:"segment"`
 	OmitsEntered bool             `json:"omits_entered,omitempty"`
 	OmitsLeft    bool             `json:"omits_left,omitempty"`
+	// SpelledZones has contacts' zones read by calendar.FindSpelled. All replicas must decide alike, so it waits for their upgrade.
+	SpelledZones bool `json:"spelled_zones,omitempty"`
 	// Epoch changes when RESUME sets another position. What waits is then given up.
 	Epoch uint64 `json:"epoch,omitempty"`
 }

@@ -15,7 +15,10 @@ import (
 // stepGrace is how long a step may go on after its sender was told to end. One that is cut off leaves attempts uncertain.
 const stepGrace = 2 * time.Second
 
-var errOtherSender = errors.New("another sender has taken the trigger over")
+var (
+	errOtherSender = errors.New("another sender has taken the trigger over")
+	errUpgraded    = errors.New("the trigger has begun anew after an upgrade")
+)
 
 // gate stands between the stream and the receiver of a trigger with guards. Transitions go into the ledgers of their shards as soon as
 // they are read, and the ledgers offer those that may be sent. So the position runs ahead of what is delivered.
@@ -27,6 +30,8 @@ type gate struct {
 	steps   uint64
 	reports []guard.Report // the last of each shard
 	burst   guard.Burst    // at the sender's position
+
+	spelledZones bool // as the ledgers were told
 
 	offered map[guard.Key]int // with their shards; not yet settled
 	// fresh are the contacts of the last offer, made at freshAt, but for those with a transition since.
@@ -40,6 +45,7 @@ type gate struct {
 func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	t := s.trigger
 	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[guard.Key]int{}, gone: map[guard.Key]bool{}}
+	g.spelledZones = g.maySpellZones()
 	if g.ledgers, err = s.host.Ledgers(t); err != nil {
 		return nil, err
 	}
@@ -61,7 +67,9 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	for shard, step := range steps {
 		step.Open = &guard.Opening{
 			Previous: g.reports[shard].Sender,
-			Settings: guard.Settings{Rules: g.rules, Segment: t.Segment, OmitsEntered: !t.Entered, OmitsLeft: !t.Left, Epoch: t.Rewound},
+			Settings: guard.Settings{
+				Rules: g.rules, Segment: t.Segment, OmitsEntered: !t.Entered, OmitsLeft: !t.Left, SpelledZones: g.spelledZones, Epoch: t.Rewound,
+			},
 		}
 	}
 	if _, err := g.exchange(ctx, steps); err != nil {
@@ -72,6 +80,10 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 		s.status.update(func(st *Status) { st.Delivered += sent - t.Guarding.Sent })
 	}
 	return g, nil
+}
+
+func (g *gate) maySpellZones() bool {
+	return g.rules.Zone != "" && g.catalog.ClusterVersion() >= catalog.VersionOfSpelledZones
 }
 
 // close tells the ledgers that what they have offered was not posted.

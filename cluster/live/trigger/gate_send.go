@@ -43,6 +43,9 @@ func (s *sender) deliverGuarded(ctx context.Context) error {
 
 // round reads what is new, and sends a batch or waits.
 func (g *gate) round(ctx context.Context) error {
+	if g.spelledZones != g.maySpellZones() { // the next sender tells the ledgers
+		return errUpgraded
+	}
 	begin := time.Now()
 	if err := g.read(ctx, g.full); err != nil {
 		return err

@@ -322,7 +322,7 @@ func (s worldShard) in(row uint32) *person {
 }
 
 // Zone does as if every trigger named the attribute.
-func (s worldShard) Zone(row uint32, _ string) *calendar.Zone {
+func (s worldShard) Zone(row uint32, _ string, _ func(string) *calendar.Zone) *calendar.Zone {
 	if p := s.in(row); p != nil {
 		return calendar.Find(p.zone)
 	}

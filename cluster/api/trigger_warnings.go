@@ -1,0 +1,79 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The warnings of CREATE TRIGGER. None fails the statement: a group without a leader must not keep a trigger from being mended.
+
+// warnOfLostGuards names the guards of a trigger that its replacement lacks. old may be nil.
+func (x *execution) warnOfLostGuards(ctx context.Context, sch *schema.Schema, old *catalog.Trigger, next *catalog.TriggerDefinition) {
+	if old == nil {
+		return
+	}
+	lost := old.Guards.Without(next.Guards)
+	if len(lost) == 0 {
+		return
+	}
+	warning := "the trigger no longer has " + strings.Join(lost, ", ")
+	summaries, err := x.node.GuardSummaries(ctx, sch)
+	var waiting uint64
+	for reason, count := range summaries[old.ID].ByReason {
+		if guard.Reason(reason).Waits() {
+			waiting += count
+		}
+	}
+	if err == nil && waiting > 0 {
+		warning += fmt.Sprintf("; %s that waited may go out now, unless PAUSE TRIGGER comes first", phrase.Counted(waiting, "transition"))
+	}
+	x.warnOf(warning)
+}
+
+// warnOfUnknownZones counts the contacts whose sending hours will follow the base's clock, though they have a value for their zone.
+func (x *execution) warnOfUnknownZones(ctx context.Context, sch *schema.Schema, d *catalog.TriggerDefinition) {
+	if d.Guards == nil || d.Guards.Zone == "" {
+		return
+	}
+	q, err := x.ownQuery(sch, fmt.Sprintf("SELECT %s, count(*) FROM contacts WHERE %[1]s != '' GROUP BY %[1]s", lex.Quote(d.Guards.Zone, '"')))
+	if err != nil {
+		return
+	}
+	var unknown uint64
+	err = x.node.Select(ctx, q, sch, func(rec arrow.Record) error {
+		for i := range int(rec.NumRows()) {
+			zone, err := answer.ValueAt(rec.Column(0), i, schema.Type{Kind: schema.KindText})
+			if err != nil {
+				return err
+			}
+			contacts, err := answer.ValueAt(rec.Column(1), i, schema.Type{Kind: schema.KindInt})
+			if err != nil {
+				return err
+			}
+			if calendar.FindSpelled(zone.S) == nil {
+				unknown += uint64(contacts.I)
+			}
+		}
+		return nil
+	})
+	if err != nil || unknown == 0 {
+		return
+	}
+	have := "have"
+	if unknown == 1 {
+		have = "has"
+	}
+	x.warnOf(fmt.Sprintf("%s %s a value of %s that is no zone; their hours follow the clock of the base",
+		phrase.Counted(unknown, "contact"), have, phrase.Name(d.Guards.Zone)))
+}
