@@ -183,6 +183,9 @@ func (s *Service) mergeContacts(ctx context.Context, sch *schema.Schema, from, i
 	if err == nil {
 		err = s.sources.Merged(ctx, sch, from, into)
 	}
+	if err == nil {
+		err = s.sources.NoteMerge(ctx, sch, from, into)
+	}
 	return res, err
 }
 

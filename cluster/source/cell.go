@@ -31,7 +31,7 @@ type Hint uint8
 // The hints, which are bits.
 const (
 	HoldsText   Hint = 1 << iota // a new name is a TEXT
-	HoldsNumber                  // a text that is a number makes a new name numeric
+	HoldsNumber                  // a new name is numeric, also for a text that is a number
 	FixedName                    // it is one of a few that the protocol has, and takes nothing of a source's budget
 )
 
@@ -56,6 +56,7 @@ func (c *Cell) widens(seen schema.Type) schema.Type {
 		return textType
 	case isNew && (c.Kind == CellNumber || c.Hint&HoldsNumber != 0 && c.isNumber()):
 		return numberType(c.Text)
+	case isNew && c.Hint&HoldsNumber != 0: // "n/a" is left out, and decides no type
 	case seen.Numeric() && c.isNumber():
 		return schema.Widen(seen, roundedType(c.Text))
 	case c.Kind == CellText && (seen.Kind == schema.KindNull || seen.Kind == schema.KindDate) && c.Text != "":

@@ -154,14 +154,13 @@ func (m *mapping) findContacts(ctx context.Context, rows []row) (kept []row, _ e
 	return kept, nil
 }
 
-// foundContacts says of each row that is written whose it is, for the digest of its block. It is nil without BY.
+// foundContacts says whose the rows are that do not name their contacts themselves, for the digest of their block.
 func (m *mapping) foundContacts() (found []string) {
-	if m.spec.stmt.By == nil {
-		return nil
-	}
 	for _, p := range m.parts {
 		for _, r := range p.rows {
-			found = append(found, fmt.Sprint(r.record, " ", r.element, " ", r.contact))
+			if r.contact != "" {
+				found = append(found, fmt.Sprint(r.record, " ", r.element, " ", r.contact))
+			}
 		}
 	}
 	return found

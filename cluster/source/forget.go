@@ -15,7 +15,7 @@ const soughtAtOnce = 10_000
 // Forgotten is what Forget has deleted.
 type Forgotten struct {
 	annex *schema.Schema
-	// Visitors were the contacts' own. They are deleted from the base too, in case that their merges were not finished.
+	// Visitors were the contacts' own, with the ids that were merged into them. They are deleted from the base too, in case that their merges were not finished.
 	Visitors []string
 	inAnnex  []string
 }
@@ -35,13 +35,21 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 		if err != nil {
 			return f, err
 		}
-		var visitors []string
+		var visitors, merged []string
 		gone := slices.Clone(some)
 		for _, r := range rows {
-			if gone = append(gone, r[0].S); catalog.IsVisitor(r[0].S) || isLead(r[0].S) {
+			gone = append(gone, r[0].S)
+			if catalog.IsVisitor(r[0].S) || isLead(r[0].S) {
 				visitors = append(visitors, r[0].S)
+			} else {
+				merged = append(merged, r[0].S)
 			}
 		}
+		// An id that was merged into one of them needs a tombstone too, unless it is another contact's by now.
+		if merged, err = w.absent(ctx, sch, merged); err != nil {
+			return f, err
+		}
+		visitors = append(visitors, merged...)
 		// The aliases go last: a call that is repeated finds the visitors by them.
 		if len(visitors) > 0 {
 			part := deletion(visitors...)

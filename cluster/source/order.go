@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/change"
@@ -52,12 +54,34 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 		case deletesContacts && r.time != 0:
 			messages.Earliest[i]++
 		}
+		if _, isContacts := p.Part.(*change.Upsert); isContacts && r.followed {
+			messages.Times[i] = beforeAll
+		}
 	}
+	messages.IDs = m.recordIDs(p)
 	// The write time of an object takes memory, so it is noted only for a source that names one or has a preset. A topic has them in order anyway.
 	if _, isObjects := p.Part.(*change.Objects); isObjects && m.spec.time == nil && m.spec.provider == nil {
 		messages.Times = nil
 	}
 	return messages
+}
+
+// recordIDs returns the ids by which contacts know the posted records that come again, or nil. A record's time does not tell: it may
+// equal that of a later one, or lie ahead. Only a record with a time has an id, since others may rightly come twice: on, off, on.
+func (m *mapping) recordIDs(p mappedPart) []uint64 {
+	_, isContacts := p.Part.(*change.Upsert)
+	hasTimes := m.spec.time != nil || m.spec.provider != nil
+	if !isContacts || !hasTimes || m.src.Kind != catalog.Webhook || m.src.Options[optionOrder] == orderByArrival {
+		return nil
+	}
+	list := xxh3.HashString(m.src.Mapping) // under another list the record brings other values
+	ids := make([]uint64, len(p.rows))
+	for i, r := range p.rows {
+		if r.time != 0 {
+			ids[i] = xxh3.HashSeed(withoutOrigin(p.records[r.record]), list+uint64(r.time)+uint64(r.element)) | 1
+		}
+	}
+	return ids
 }
 
 // describeObjectDeletion keeps a source's deletion of objects from counting as a statement, which no older record could follow.

@@ -87,6 +87,15 @@ func (s *Spec) WithOrigin(record []byte, o Origin) []byte {
 	return append(out, members...)
 }
 
+// withoutOrigin returns what follows the origin in a record, or all of one that has none.
+func withoutOrigin(record []byte) []byte {
+	if !bytes.HasPrefix(record, []byte(originMember)) {
+		return record
+	}
+	at, _ := memberAt(record, strings.TrimSuffix(catalog.RecordPrefix, "."))
+	return record[at.to:]
+}
+
 // value returns the JSON of one name.
 func (o *Origin) value(name string) []byte {
 	if path, ok := strings.CutPrefix(name, originKey+"."); ok {

@@ -37,7 +37,7 @@ type Block struct {
 	As    node.Batch
 	Clock int64 // the time of events that have none, and what now() is in the mapping, ms
 	// Ready, unless nil, is called when the records are mapped and nothing is written yet. Its error ends the write. cuts is 0 if
-	// each group takes its rows in one command and the list has no BY, and else a digest of which records are in which command.
+	// each group takes its rows in one command and each row names its contact, and else a digest of which records are in which command.
 	Ready func(cuts uint64) error
 	// Resending is nil unless the records are parked ones.
 	Resending *Resending
@@ -94,7 +94,8 @@ type mapping struct {
 // mappedPart is a part with the row that each of its own was made of.
 type mappedPart struct {
 	change.Part
-	rows []row
+	rows    []row
+	records [][]byte // of which the rows are
 }
 
 // rejection is why a row is parked.
@@ -132,6 +133,9 @@ func (m *mapping) count() {
 }
 
 func (m *mapping) write(ctx context.Context) error {
+	if err := m.followMerges(ctx); err != nil {
+		return err
+	}
 	var parts []change.Part
 	for _, p := range m.parts {
 		m.keepTimes(p)
@@ -336,7 +340,7 @@ func (m *mapping) together(ctx context.Context, rows []row, only bool) error {
 		if err != nil {
 			return err
 		}
-		m.parts = append(m.parts, mappedPart{own.Parts[0], part.rows})
+		m.parts = append(m.parts, mappedPart{own.Parts[0], part.rows, part.records})
 	}
 	return nil
 }
@@ -348,7 +352,7 @@ func (m *mapping) finish(res ingest.Result, batch *tabular.Batch, p *write.Mappi
 		m.spec.numberElements(events, batch, p, accepted, rows)
 	}
 	losses := m.spec.silentLosses(res.Part, batch, p, accepted)
-	part := mappedPart{res.Part, make([]row, 0, len(accepted))}
+	part := mappedPart{res.Part, make([]row, 0, len(accepted)), m.block.Records}
 	kept := make([]uint32, 0, len(accepted))
 	for k, i := range accepted {
 		r := rows[batch.Row[i]-1]

@@ -424,8 +424,13 @@ func (p *placing) put(values *change.Rows, r *Row) (id uint64) {
 		c := &r.Cells[k]
 		f := c.field
 		if f.id == 0 {
-			if f.seen.Storable() && c.Kind != CellNull {
+			switch {
+			case f.seen.Storable() && c.Kind != CellNull:
 				p.note(r, func() string { return "a value is left out: " + p.whyLacking(catalog.NameIn(r.Target, c.Name)) })
+			case c.Hint&HoldsNumber != 0 && (c.Text != "" || len(c.Set) > 0):
+				p.note(r, func() string {
+					return fmt.Sprintf("the value of %s is left out, because it is no number; declare the name if it should have another type", phrase.Name(c.Name))
+				})
 			}
 			continue
 		}

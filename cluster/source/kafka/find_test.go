@@ -33,7 +33,7 @@ func TestABlockIsNotRepeatedForOtherContacts(t *testing.T) {
 	f.ask("UPSERT CONTACT 'ann' SET email = NULL")
 	f.ask("UPSERT CONTACT 'bob' SET email = 'a@example.com'")
 	f.read(0)
-	f.awaitPause("the contacts that BY finds")
+	f.awaitPause("their contacts have changed")
 	f.await("SELECT contact, n FROM visit", "ann 1")
 }
 

@@ -139,7 +139,7 @@ func (u unrepeatable) Error() string { return string(u) }
 const (
 	tooOld       unrepeatable = "it was begun too long ago to tell which"
 	otherRecords unrepeatable = "the topic no longer has the same records there, or the source maps them otherwise"
-	otherCuts    unrepeatable = "the schema or the contacts that BY finds have changed, so that they cannot be written in the same pieces again"
+	otherCuts    unrepeatable = "the schema or their contacts have changed, so that they cannot be written in the same pieces again"
 )
 
 // finishOpen writes the announced block again. If that cannot be done exactly, the block is given up and its records are read as

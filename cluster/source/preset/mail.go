@@ -176,6 +176,6 @@ func postmark(t *translation, r value) error {
 		}
 	}
 	// Only bounces and complaints have an ID.
-	t.addMail(&e, e.message, recordType, e.kind, at, r.at("ID").text(), e.email, e.url)
+	t.addMail(&e, e.message, recordType, e.kind, at, r.at("ID").text(), e.email, e.url, e.topic)
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // The indexes of stripeTargets.
@@ -43,6 +44,14 @@ func stripe(t *translation, r value) error {
 		return firstText(customer, customer.at("id"))
 	}
 	at := r.at("created").instant()
+	// Times are whole seconds, and an object is often made and changed within one.
+	switch {
+	case at.IsZero(), strings.HasSuffix(eventType, ".created"):
+	case strings.HasSuffix(eventType, ".deleted"):
+		at = at.Add(2 * time.Millisecond)
+	default:
+		at = at.Add(time.Millisecond)
+	}
 	switch {
 	case strings.HasPrefix(eventType, "charge."):
 		return stripeCharge(t, r, contact(object.at("customer")))
@@ -60,6 +69,7 @@ func stripe(t *translation, r value) error {
 		t.add(stripeCustomers, at, keys{
 			KeyContact: contact(object.at("id")), KeyEmail: object.at("email"), "name": object.at("name"), "phone": object.at("phone"),
 			"country": object.at("address", "country"),
+			"event":   r.at("id"), // it is not stored, and tells a repetition from a change back within one second
 		})
 	}
 	return nil

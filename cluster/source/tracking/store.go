@@ -89,6 +89,9 @@ func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Sourc
 	if err := m.parkAliasesOfUsers(ctx, w, src); err != nil {
 		return err
 	}
+	if err := w.FollowMerges(ctx, src, m.senders, m.rows); err != nil {
+		return err
+	}
 	who, err := request.Identify(ctx, m.senders)
 	if err != nil {
 		return err
