@@ -446,8 +446,10 @@ func (p *placing) put(values *change.Rows, r *Row) (id uint64) {
 			p.note(r, func() string { return "the value of created_at is left out, because it is no instant of ISO 8601" })
 		case !fits:
 			p.note(r, func() string {
+				asItIs := *c
+				asItIs.Hint &^= HoldsNumber
 				return fmt.Sprintf("the value of %s is left out, because it is no %s; %s gives it another type",
-					phrase.Name(c.Name), f.typ, write.Retype(p.sch, r.Target, c.Name, schema.Widen(f.typ, c.widens(schema.Type{}))))
+					phrase.Name(c.Name), f.typ, write.Retype(p.sch, r.Target, c.Name, schema.Widen(f.typ, asItIs.widens(schema.Type{}))))
 			})
 		case !v.Null() || ofContact && f.id != uint32(schema.AttrCreatedAt):
 			values.Put(f.id, f.typ, change.OpSet, v)

@@ -94,7 +94,7 @@ var records = []struct{ preset, record, want string }{
 	{"stripe", ofStripe("charge.refunded", `"amount_refunded":5120,"currency":"kwd"`, `,"previous_attributes":{"amount_refunded":100}`), "1 2000 amount=5.020 charge_id=x contact=c currency=KWD"},
 	{"stripe", ofStripe("charge.failed", `"amount":1,"failure_code":"expired_card"`, ""), "2 2000 amount=0.01 charge_id=x contact=c reason=expired_card"},
 	{"stripe", ofStripe("customer.subscription.deleted", `"status":"canceled","items":{"data":[{"current_period_end":1,"price":{"id":"p"}}]}`, ""),
-		"3 2000 contact=c id=x period_end=1970-01-01T00:00:01.000Z price_id=p status=canceled"},
+		"3 2002 contact=c id=x period_end=1970-01-01T00:00:01.000Z price_id=p status=canceled"},
 	{"stripe", ofStripe("invoice.paid", `"amount_paid":1`, ""), ""},
 }
 
@@ -110,7 +110,7 @@ func TestOtherWaysToTheContact(t *testing.T) {
 	if got := brief("ses", ofSES("Bounce", secondBounces), Options{ByEmail: true}); got != "0 2000 email=cc@x kind=bounced permanent=true" {
 		t.Errorf("the second recipient is %s", got)
 	}
-	if got := brief("stripe", ofStripe("customer.updated", `"metadata":{"user":"u"}`, ""), Options{ContactKey: "user"}); got != "4 2000 contact=u" {
+	if got := brief("stripe", ofStripe("customer.updated", `"metadata":{"user":"u"}`, ""), Options{ContactKey: "user"}); got != "4 2001 contact=u" {
 		t.Errorf("the customer is %s", got)
 	}
 }
