@@ -102,8 +102,26 @@ func (w *setWalk) send(text string, params values) *result {
 		return new(result).of(w.t.Context(), w.alone, req)
 	}
 	want, got := w.both(w.t.Context(), req)
+	w.hideRefreshedEntries(want)
+	w.hideRefreshedEntries(got)
 	w.compare(w.t, text, want, got)
 	return want
+}
+
+// hideRefreshedEntries leaves out since when a contact is in a live segment with REFRESH. Each server renews such a segment in the
+// background, so one may have recorded an entry that the other has yet to.
+func (w *setWalk) hideRefreshedEntries(r *result) {
+	sch, err := w.aloneNode.Schema("shop")
+	if err != nil {
+		return
+	}
+	for i, row := range r.rows {
+		for _, seg := range sch.Segments {
+			if before, _, found := strings.Cut(row, "|"+seg.Name+"|live|"); found && seg.Refresh != 0 {
+				r.rows[i] = before + "|" + seg.Name + "|live|"
+			}
+		}
+	}
 }
 
 func (w *setWalk) write(times int) {
