@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
@@ -50,6 +51,15 @@ func (m *dictModel) check(t *testing.T, d *Dict) {
 			if got != text {
 				t.Fatalf("code %d is %.100q, want %.100q", code, got, text)
 			}
+		}
+		other := m.texts[i/2]
+		other = other[:min(len(other), i%80)]
+		order, hasPrefix := d.Compare(code, []byte(other))
+		if order != strings.Compare(text, other) || hasPrefix != strings.HasPrefix(text, other) {
+			t.Fatalf("%.100q with %q: order %d, prefix %v", text, other, order, hasPrefix)
+		}
+		if got := r.Characters(d, code); got != utf8.RuneCountInString(text) {
+			t.Fatalf("%.100q has %d characters", text, got)
 		}
 	}
 }

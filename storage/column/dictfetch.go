@@ -11,12 +11,19 @@ import (
 // FetchCodes is a good number of codes for one Fetch: their texts stay in the first-level cache until they are read.
 const FetchCodes = textpack.FetchTexts
 
+// nearCodes is how far apart codes may be on average for their texts to come into the cache by themselves, as the ids of
+// consecutive events do.
+const nearCodes = 4
+
 // Packs says whether some texts are packed, or will be. Reading one then costs far more than a look-up by its code.
 func (d *Dict) Packs() bool { return d.segmentCount() > 0 }
 
 // Fetch brings the texts of some codes into the processor's cache. Texts of a large dictionary lie far apart. Read one after the
 // other, each waits for memory by itself; here the waits overlap.
 func (d *Dict) Fetch(codes []uint32) {
+	if len(codes) == 0 || slices.Max(codes)-slices.Min(codes) < nearCodes*uint32(len(codes)) {
+		return
+	}
 	var list []atomic.Pointer[dictSegment]
 	if d.Packs() {
 		list = *d.segments.Load()

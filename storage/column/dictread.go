@@ -53,6 +53,19 @@ func (d *Dict) packedOf(code uint32) (*textpack.Segment, uint32) {
 	return d.segment(k).packed, d.firstCode(k)
 }
 
+// locate returns the segment and the place of a packed text. Of another one it returns a nil segment and the text, where it lies.
+func (d *Dict) locate(code uint32) (packed *textpack.Segment, place int, plain []byte) {
+	if code < d.headLen {
+		return nil, 0, d.head.at(code)
+	}
+	k, place := d.segmentOf(code)
+	s := d.segment(k)
+	if s.plain != nil {
+		return nil, 0, s.plain.at(uint32(place))
+	}
+	return s.packed, place, nil
+}
+
 // read returns a plain text where it lies, or dst with a packed one appended.
 func (d *Dict) read(dst []byte, code uint32) (text []byte, appended bool) {
 	if code < d.headLen {

@@ -21,6 +21,7 @@ type pattern struct {
 	alphabet  []byte // 1<<digitBits bytes
 	digitBits uint8  // 1 to 8
 	hex       bool   // the alphabet is hexDigits, as that of most ids; set by readPattern
+	isASCII   bool   // so are all its texts; set by readPattern
 
 	speller *kernel.Speller // of a segment that is open; nil if there is none for the pattern or the processor
 }

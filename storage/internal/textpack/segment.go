@@ -73,6 +73,8 @@ type Segment struct {
 	prefix   []byte       // of the other texts
 	symbols  *symbolTable // nil if they are stored as they are
 
+	prefixIsASCII bool
+
 	present *Presence // nil if all places hold a text
 	ranks   []uint16  // the number of texts before each word of present
 }
@@ -140,6 +142,26 @@ func (s *Segment) AppendTexts(dst []byte, ends []int32, codes []uint32, first ui
 
 // DecodeRoom is the spare capacity with which usual texts are decoded fastest.
 const DecodeRoom = 256
+
+// entry returns what is stored for a place: the record of a pattern, or with a nil pattern what follows the prefix. The padding
+// lies within its capacity. It returns false if the place holds no text.
+func (s *Segment) entry(place int) (*pattern, []byte, bool) {
+	i, ok := s.entryOf(place)
+	if !ok {
+		return nil, nil, false
+	}
+	if s.fixed {
+		return &s.patterns[0], s.data[i*s.recordBytes : (i+1)*s.recordBytes], true
+	}
+	entry := s.data[s.offset(i):s.offset(i+1)]
+	switch {
+	case len(s.patterns) == 0:
+		return nil, entry, true
+	case entry[0] == 0:
+		return nil, entry[1:], true
+	}
+	return &s.patterns[entry[0]-1], entry[1:], true
+}
 
 // entryOf returns the number of the entry of a place; false if the place holds no text.
 func (s *Segment) entryOf(place int) (int, bool) {
@@ -215,6 +237,7 @@ func Open(mem []byte) (*Segment, error) {
 		s.patterns = append(s.patterns, p)
 	}
 	s.prefix = r.take(prefixBytes)
+	s.prefixIsASCII = IsASCII(s.prefix)
 	s.data = r.take(int(binary.LittleEndian.Uint32(header[4:])) + paddingBytes)
 	switch {
 	case r.short || len(r.rest) > 0:
@@ -257,6 +280,7 @@ func readPattern(r *reader) (p pattern, ok bool) {
 	p.positions = r.take(int(head[1]))
 	p.alphabet = r.take(1 << p.digitBits)
 	p.hex = string(p.alphabet) == hexDigits
+	p.isASCII = IsASCII(p.skeleton) && IsASCII(p.alphabet)
 	for i, at := range p.positions {
 		if int(at) >= len(p.skeleton) || i > 0 && at <= p.positions[i-1] {
 			return p, false

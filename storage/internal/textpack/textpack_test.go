@@ -99,6 +99,8 @@ func readAll(mem []byte) {
 	var buf []byte
 	for place := range Texts {
 		buf = s.AppendText(buf[:0], place)
+		s.Compare(place, buf)
+		s.ASCIILength(place)
 	}
 }
 
