@@ -31,7 +31,18 @@ func newLiteralSearches(d *column.Dict, t *text.Test) *literalSearches {
 
 // testCodes tests the texts of at most 64 codes, and returns a bit for each that passes. searches may be nil.
 func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test, searches *literalSearches) (passed uint64) {
-	if searches == nil || len(searches.each) == 0 {
+	switch shortcuts := t.Shortcuts(); {
+	case shortcuts.ByOrder != nil:
+		for i, code := range codes {
+			passed |= bit(shortcuts.ByOrder(d.Compare(code, shortcuts.Bound))) << i
+		}
+		return passed
+	case shortcuts.ByLength != nil:
+		for i, code := range codes {
+			passed |= bit(shortcuts.ByLength(s.reader.Characters(d, code))) << i
+		}
+		return passed
+	case searches == nil || len(searches.each) == 0:
 		return s.testDecoded(d, codes, t)
 	}
 	var open uint64

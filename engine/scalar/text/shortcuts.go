@@ -26,6 +26,11 @@ type Shortcuts struct {
 	PassesParts func(head, ending []byte) bool
 	// PassesWhole tests a text that is in one piece, without buffers; nil if there is no such way.
 	PassesWhole func(text []byte) bool
+	// ByOrder decides by how a text compares with Bound, and whether it begins with that; nil if the test asks more.
+	ByOrder func(order int, hasPrefix bool) bool
+	Bound   []byte
+	// ByLength decides by the number of a text's characters; nil if the test asks more.
+	ByLength func(characters int) bool
 
 	test      *Test
 	automaton *automaton // reads the text before the chain is applied; nil if there is none
@@ -33,7 +38,7 @@ type Shortcuts struct {
 }
 
 func newShortcuts(t *Test) *Shortcuts {
-	s := &Shortcuts{test: t, PassesParts: t.holdsOfParts}
+	s := &Shortcuts{test: t, PassesParts: t.holdsOfParts, ByOrder: t.byOrder, Bound: t.bound, ByLength: t.byLength}
 	if t.matcher != nil && t.chain.onlyCase() {
 		if a := t.matcher.automaton(); a != nil {
 			s.automaton = a.behind(t.chain)

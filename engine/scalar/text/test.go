@@ -20,6 +20,11 @@ type Test struct {
 
 	holdsOfParts func(head, ending []byte) bool // the whole test of a text in two parts; may be nil
 
+	// As in Shortcuts.
+	bound    []byte
+	byOrder  func(order int, hasPrefix bool) bool
+	byLength func(characters int) bool
+
 	shortcuts func() *Shortcuts
 }
 
@@ -34,6 +39,10 @@ func (c Chain) Where(holds func(result []byte) bool) *Test {
 func (c Chain) Matches(m *Matcher) *Test {
 	t := c.Where(m.Match)
 	t.matcher = m
+	if m.op == plan.StartsWith && len(c) == 0 {
+		t.bound = Bytes(m.pattern)
+		t.byOrder = func(_ int, hasPrefix bool) bool { return hasPrefix }
+	}
 	return t
 }
 
@@ -56,6 +65,8 @@ func (c Chain) Compared(op plan.CmpOp, s string) *Test {
 	byOrder := [3]bool{op == plan.Lt || op == plan.Le, op == plan.Le || op == plan.Ge, op == plan.Gt || op == plan.Ge}
 	t := c.Where(func(result []byte) bool { return byOrder[1+bytes.Compare(result, other)] })
 	if len(c) == 0 {
+		t.bound = other
+		t.byOrder = func(order int, _ bool) bool { return byOrder[1+order] }
 		t.holdsOfParts = func(head, ending []byte) bool {
 			n := min(len(head), len(other))
 			order := bytes.Compare(head, other[:n])
@@ -73,6 +84,7 @@ func (c Chain) LengthWithin(lo, hi int64) *Test {
 	within := func(n int) bool { return lo <= int64(n) && int64(n) <= hi }
 	t := c.Where(func(result []byte) bool { return within(Length(result)) })
 	if c.onlyCase() {
+		t.byLength = within
 		t.holdsOfParts = func(head, ending []byte) bool { return within(Length(head) + Length(ending)) }
 	}
 	return t
