@@ -28,3 +28,11 @@ func RowsOf(words []uint64) iter.Seq[int] {
 		}
 	}
 }
+
+// AppendChosen appends those of at most 64 values whose bits are set. dst may end before the values, or where they begin.
+func AppendChosen[T any](dst, values []T, chosen uint64) []T {
+	for ; chosen != 0; chosen &= chosen - 1 {
+		dst = append(dst, values[bits.TrailingZeros64(chosen)])
+	}
+	return dst
+}

@@ -92,6 +92,9 @@ const FewCodes = 3 * kernel.MostFew
 
 // NewCodeSet returns an empty set of the codes below n.
 func NewCodeSet(n int) *CodeSet {
+	if n > ManyTexts {
+		n = max(n, kernel.Rows) // the kernel for codes of two bytes then needs no copy
+	}
 	return &CodeSet{bits: make([]uint64, kernel.Words(n)), lo: ^uint32(0)}
 }
 
@@ -143,6 +146,8 @@ func TestCodes(w *Stack, out []uint64, c *column.Chunk, s *CodeSet) Verdict {
 		testFew(w, out, c, s.few)
 	case s.Passed <= FewCodes:
 		return TestEach(w, out, c, s.few)
+	case c.Width() == 2 && len(s.bits) >= kernel.RowWords:
+		kernel.In16(out, c.U16(), (*[kernel.RowWords]uint64)(s.bits))
 	case c.Width() == 2:
 		defer w.Release(w.Mark())
 		set := w.RowBits()
