@@ -217,6 +217,12 @@ func (t *Table) AddText(i int, slot int32, text []byte) error {
 	return t.added(i, grew)
 }
 
+// BestText returns what a slot has so far for total i, a min or a max of TEXTs; false if it has nothing. The text is read only.
+func (t *Table) BestText(i int, slot int32) (string, bool) {
+	best := &t.tallies[i].(*extreme).best[slot]
+	return best.S, !best.Null()
+}
+
 // NumberDistinct sets numbers[k] to the number that total i, a count of different TEXTs, gives text k of a batch.
 func (t *Table) NumberDistinct(i int, numbers []int32, batch *TextBatch) error {
 	sets := t.tallies[i].(*textSets)

@@ -25,8 +25,9 @@ type feed struct {
 	vector *vector.Vector // of the source at hand; nil: row by row
 	lines  eval.Timelines
 
-	texts     codeCache           // of TEXTs
+	texts     codeCache           // of count(DISTINCT x) of TEXTs
 	contacts  contactCache        // of min and max of the contact of events
+	lastSlots vector.CodeTables   // of min and max of TEXTs: the slot that each code came to last
 	quotients aggregate.Quotients // of sum and avg of quotients
 	nearBest  []float64           // of min and max of quotients, by slot: about the best so far, negated for min
 }
@@ -127,33 +128,6 @@ func (f *feed) addEachText(g *grouper, v *vector.Vector, rows []uint32, slots []
 		}
 	}
 	return nil
-}
-
-// addExtremeTexts adds texts to a min or a max, for which a text need come to a slot only once. The caches remember the first slot
-// of each code, and its further rows in that slot are passed over.
-func (f *feed) addExtremeTexts(g *grouper, s *eval.Source, v *vector.Vector, rows []uint32, slots []int32) (err error) {
-	firstSlots := scan.Sized(&g.texts, v.Len())
-	addFirsts := func(rows []uint32) error {
-		for _, row := range rows {
-			firstSlots[row] = slots[row]
-		}
-		return f.addEachText(g, v, rows, slots)
-	}
-	if f.IsID && s.IsBlock() {
-		err = f.contacts.number(g, s, firstSlots, rows, addFirsts)
-	} else {
-		err = f.texts.number(g, firstSlots, v, rows, addFirsts)
-	}
-	if err != nil {
-		return err
-	}
-	others := vector.Buffer[uint32](&g.w.Scratch, len(rows))[:0]
-	for _, row := range rows {
-		if firstSlots[row] != slots[row] {
-			others = append(others, row)
-		}
-	}
-	return f.addEachText(g, v, others, slots)
 }
 
 func (f *feed) addDistinctTexts(g *grouper, v *vector.Vector, rows []uint32, slots []int32) error {

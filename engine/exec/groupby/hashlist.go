@@ -41,9 +41,7 @@ func (g *grouper) hashTexts(d *column.Dict, codes []uint32) ([]uint64, error) {
 	var room [column.FetchCodes]int32
 	for len(hashes) < len(codes) {
 		some := codes[len(hashes):min(len(hashes)+len(room), len(codes))]
-		if int(some[len(some)-1]-some[0]) >= 4*len(some) { // texts that lie close together come by themselves
-			d.Fetch(some)
-		}
+		d.Fetch(some)
 		// A text that was just written is slow to read, so several are decoded before the first is hashed.
 		texts, ends := d.AppendTexts(g.key[:0], room[:0], some, hashedBytes)
 		g.key = texts

@@ -59,6 +59,7 @@ func (g *grouper) forgetNumbers() {
 	}
 	for i := range g.feeds {
 		g.feeds[i].texts = codeCache{}
+		g.feeds[i].lastSlots = vector.CodeTables{}
 	}
 	g.cached = 0
 }

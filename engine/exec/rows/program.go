@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -69,6 +70,7 @@ type worker struct {
 	prog    *Program
 	strides *strideScratch
 	project projector
+	beaten  vector.CodeTables // 1 for each code of the first term of ORDER BY whose text has come after a bound
 }
 
 var strideScratches = sync.Pool{New: func() any { return &strideScratch{} }}

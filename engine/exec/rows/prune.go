@@ -1,13 +1,14 @@
 package rows
 
 import (
-	"bytes"
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/order"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -31,6 +32,9 @@ func (p *projector) prune(rows []uint64, terms []order.Term, last order.Key) err
 		}
 		mark := w.Mark()
 		c := comparison{w: w, v: v, desc: t.Desc, rows: tied, before: before, equal: equal}
+		if i == 0 {
+			c.beaten = &w.beaten
+		}
 		rest, ok := c.with(last)
 		if w.Release(mark); !ok {
 			return nil
@@ -66,6 +70,9 @@ type comparison struct {
 	v                   *vector.Vector
 	desc                bool
 	rows, before, equal []uint64
+
+	// beaten is there for the first term only. Bounds only tighten, so a text that has come after one never need be compared again.
+	beaten *vector.CodeTables
 }
 
 // with compares with the first term of a key and returns the others; false if it cannot.
@@ -155,35 +162,71 @@ func (c *comparison) within(out []uint64, lo, hi int64) {
 	}
 }
 
-// withText compares each text of a small dictionary once, else the text of each row.
+// withText compares each text of a small dictionary once, else the text of each row that is not known to be beaten.
 func (c *comparison) withText(text []byte) {
 	v := c.v
 	clear(c.before)
 	clear(c.equal)
 	const before, equal, after = 1, 2, 3
+	rows := kernel.AppendRowsFrom(vector.Buffer[uint32](&c.w.Scratch, v.Len()+64)[:0], c.w.Both(v.Len(), c.rows, v.Valid), 0)
 	var known []uint8 // by code; 0: not yet
-	if v.Dict.Len() < kernel.Count(c.rows) {
+	var beaten []uint32
+	if v.Dict.Len() < len(rows) {
 		known = vector.Buffer[uint8](&c.w.Scratch, v.Dict.Len())
 		clear(known)
+	} else if c.beaten != nil {
+		beaten = c.beaten.Of(v.Dict, len(rows))
 	}
-	for i := range scan.RowsOf(c.w.Both(v.Len(), c.rows, v.Valid)) {
-		code, place := int(v.Int(i)), uint8(0)
-		if known != nil {
-			place = known[code]
-		}
-		if place == 0 {
-			sign := bytes.Compare(v.Dict.Text(code, &c.w.strides.text), text)
-			if c.desc {
-				sign = -sign
+	if beaten != nil && v.Hi < int64(len(beaten)) {
+		rows = unbeaten(rows, c.w.Ints(v), beaten)
+	}
+
+	var buf [column.FetchCodes]uint32
+	for some := range slices.Chunk(rows, len(buf)) {
+		for k, code := range v.TextCodes(&buf, some) {
+			if int(code) < len(beaten) && beaten[code] != 0 { // in an earlier row of this source
+				continue
 			}
-			if place = uint8(equal + sign); known != nil {
+			place := uint8(0)
+			if known != nil {
+				place = known[code]
+			}
+			if place == 0 {
+				place = uint8(equal + c.orderOf(code, text))
+			}
+			if known != nil {
 				known[code] = place
 			}
-		}
-		if place == before {
-			c.before[i>>6] |= 1 << (i & 63)
-		} else if place != after {
-			c.equal[i>>6] |= 1 << (i & 63)
+			switch row := some[k]; {
+			case place == before:
+				c.before[row>>6] |= 1 << (row & 63)
+			case place != after:
+				c.equal[row>>6] |= 1 << (row & 63)
+			case int(code) < len(beaten):
+				beaten[code] = 1
+			}
 		}
 	}
+}
+
+// orderOf returns −1, 0 or 1 if the text of a code comes before, with or after another one.
+func (c *comparison) orderOf(code uint32, text []byte) int {
+	order := vector.CompareText(c.v.Dict, int(code), text, &c.w.strides.text)
+	if c.desc {
+		return -order
+	}
+	return order
+}
+
+// unbeaten drops the rows whose codes are beaten, in place.
+func unbeaten(rows []uint32, codes []int64, beaten []uint32) []uint32 {
+	kept := rows[:0]
+	for some := range slices.Chunk(rows, 64) {
+		var open uint64
+		for i, row := range some {
+			open |= uint64(1-beaten[codes[row]]) << (i & 63)
+		}
+		kept = scan.AppendChosen(kept, some, open)
+	}
+	return kept
 }

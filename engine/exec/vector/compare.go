@@ -1,7 +1,6 @@
 package vector
 
 import (
-	"bytes"
 	"math"
 	"sync"
 
@@ -114,8 +113,13 @@ func (b *batch) compareTexts(out *Vector, op plan.CmpOp, x, y *Vector) {
 	bits, xs, ys := out.Bits(), b.Ints(x), b.Ints(y)
 	clear(bits)
 	holds := [3]uint64{kernel.Bit(op.Holds(-1)), kernel.Bit(op.Holds(0)), kernel.Bit(op.Holds(1))}
+	if y.isPacked() && (!x.isPacked() || x.Dict.Len() < y.Dict.Len()) { // only the texts of y are decoded
+		x, y = y, x
+		xs, ys = ys, xs
+		holds[0], holds[2] = holds[2], holds[0]
+	}
 	for i := range scan.RowsOf(b.known(out)) {
-		order := bytes.Compare(x.Dict.Text(int(xs[i]), &b.spare[0]), y.Dict.Text(int(ys[i]), &b.spare[1]))
+		order := CompareText(x.Dict, int(xs[i]), b.wholeText(y.Dict, int(ys[i])), &b.spare[1])
 		bits[i>>6] |= holds[order+1] << (i & 63)
 	}
 }

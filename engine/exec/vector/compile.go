@@ -134,6 +134,9 @@ func (c *compiler) compile(x plan.Expr) operation {
 	case c.derived[x] != nil:
 		return c.compile(c.derived[x])
 	case IsInput(x):
+		if c.table != nil {
+			c.table.needsText = true
+		}
 		return input(read)
 	case read == manyInputs || c.table != nil:
 		return c.operation(x)

@@ -149,6 +149,9 @@ func (c *compiler) call(x *plan.Call) operation {
 	}
 	switch x.Fn {
 	case plan.FnLength:
+		if arg := x.Args[0]; IsInput(arg) && c.derived[arg] == nil && c.reads[arg] != noInput {
+			return &unary{input(c.reads[arg]), lengths}
+		}
 		return &unary{c.compile(x.Args[0]), lengths}
 	case plan.FnAbs:
 		return &unary{c.compile(x.Args[0]), absolute}

@@ -53,7 +53,7 @@ func (t *tabulated) evalDecoded(b *batch, x *Vector, rows []uint64) *Vector {
 	known := b.copyOfRows(b.n, x.Valid)
 	kernel.And(known, rows)
 	list := kernel.AppendRowsFrom(Buffer[uint32](b.Scratch, b.n+64)[:0], known, 0)
-	if len(list) == 0 || b.crowded() {
+	if len(list) == 0 || !t.needsText || b.crowded() {
 		return b.only(rows, t.inner)
 	}
 	taken := b.TakeTexts(x, list)

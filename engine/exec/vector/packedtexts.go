@@ -1,6 +1,7 @@
 package vector
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/musterdb/muster/storage/column"
@@ -16,6 +17,23 @@ func AppendText(dst []byte, d Dictionary, code int, buf *column.TextBuffer) []by
 		return (*column.Dict)(stored).AppendText(slices.Grow(dst, decodeRoom), uint32(code))
 	}
 	return append(dst, d.Text(code, buf)...)
+}
+
+// CompareText compares the text of a code with another one as bytes.Compare does, without decoding a packed one. buf is scratch.
+func CompareText(d Dictionary, code int, other []byte, buf *column.TextBuffer) int {
+	if stored, ok := d.(*storedTexts); ok {
+		order, _ := (*column.Dict)(stored).Compare(uint32(code), other)
+		return order
+	}
+	return bytes.Compare(d.Text(code, buf), other)
+}
+
+// wholeText returns the text of a code until the next call. Unlike Dictionary.Text it does not allocate for a long packed one.
+func (s *Scratch) wholeText(d Dictionary, code int) []byte {
+	if stored, ok := d.(*storedTexts); ok {
+		return s.reader.Text((*column.Dict)(stored), uint32(code))
+	}
+	return d.Text(code, &s.spare[0])
 }
 
 // Stored returns the dictionary of the column whose codes a TEXT has; nil if it has others.

@@ -23,6 +23,7 @@ type Scratch struct {
 	touched int      // vectors that were used since Reset
 
 	holder column.ArrayHolder
+	reader column.TextReader
 	spare  [3]column.TextBuffer // for the texts of one row that a dictionary has to put together
 	batch  batch
 	listed []*Vector // the inputs of Expr.testListed

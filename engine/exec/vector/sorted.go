@@ -1,7 +1,6 @@
 package vector
 
 import (
-	"bytes"
 	"math"
 	"slices"
 	"sync"
@@ -152,6 +151,10 @@ func (f *fold) ofContact(a *plan.Agg, words []int64) (word int64, known bool, er
 		return words[0], true, nil
 	case a.Fn == plan.AggDistinct || a.Fn == plan.AggMode || f.texts == nil:
 		sortWords(words)
+	case a.Fn == plan.AggMax:
+		return f.extremeText(words, 1), true, nil
+	case a.Fn == plan.AggMin:
+		return f.extremeText(words, -1), true, nil
 	default:
 		if !stoppable.Sort(f.Done, words, f.compareTexts) {
 			return 0, false, ErrGaveUp
@@ -169,7 +172,7 @@ func (f *fold) ofContact(a *plan.Agg, words []int64) (word int64, known bool, er
 		return word, !tied || !a.Strict, nil
 	case plan.AggMedian:
 		return words[(n-1)/2], true, nil
-	case plan.AggLargest, plan.AggMax:
+	case plan.AggLargest:
 		return words[n-max(int(a.N), 1)], true, nil
 	}
 	return words[max(int(a.N), 1)-1], true, nil
@@ -209,7 +212,33 @@ func (f *fold) compareTexts(x, y int64) int {
 	if f.ranks != nil {
 		return int(f.ranks[x] - f.ranks[y])
 	}
-	return bytes.Compare(f.texts.Text(int(x), &f.spare[0]), f.texts.Text(int(y), &f.spare[1]))
+	if x == y {
+		return 0
+	}
+	texts := f.texts.dictionary()
+	return CompareText(texts, int(x), f.wholeText(texts, int(y)), &f.spare[1])
+}
+
+// extremeText returns the code of the greatest of some texts if sign is 1, and of the least if it is −1.
+func (f *fold) extremeText(codes []int64, sign int) int64 {
+	best := codes[0]
+	if f.ranks != nil {
+		for _, code := range codes[1:] {
+			if sign*f.compareTexts(code, best) > 0 {
+				best = code
+			}
+		}
+		return best
+	}
+	texts := f.texts.dictionary()
+	bestText := f.wholeText(texts, int(best))
+	for _, code := range codes[1:] {
+		if code != best && sign*CompareText(texts, int(code), bestText, &f.spare[1]) > 0 {
+			best = code
+			bestText = f.wholeText(texts, int(best))
+		}
+	}
+	return best
 }
 
 // mode returns the most frequent of sorted words, the lowest value of those that tie.

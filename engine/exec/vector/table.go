@@ -20,6 +20,8 @@ type tabulated struct {
 	inner operation
 	typ   plan.Type
 
+	needsText bool // inner uses more of a TEXT than its length, so that packed ones are decoded for it
+
 	asked  atomic.Int64 // rows that were evaluated without a table
 	mu     sync.Mutex   // of those who add a table
 	tables atomic.Pointer[[]*table]

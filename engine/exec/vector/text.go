@@ -2,6 +2,7 @@ package vector
 
 import (
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar/text"
@@ -174,9 +175,20 @@ func (d *domains) eval(b *batch) *Vector {
 }
 
 func lengths(b *batch, x *Vector) *Vector {
-	out, codes, rows := Buffer[uint32](b.Scratch, b.n), b.Ints(x), b.known(x)
-	for i := range scan.RowsOf(rows) {
-		out[i] = uint32(text.Length(x.Dict.Text(int(codes[i]), &b.spare[0])))
+	out, rows := Buffer[uint32](b.Scratch, b.n), b.known(x)
+	if x.isPacked() {
+		var buf [column.FetchCodes]uint32
+		list := kernel.AppendRowsFrom(Buffer[uint32](b.Scratch, b.n+64)[:0], rows, 0)
+		for some := range slices.Chunk(list, len(buf)) {
+			for k, code := range x.TextCodes(&buf, some) {
+				out[some[k]] = uint32(b.reader.Characters(x.Stored(), code))
+			}
+		}
+	} else {
+		codes := b.Ints(x)
+		for i := range scan.RowsOf(rows) {
+			out[i] = uint32(text.Length(x.Dict.Text(int(codes[i]), &b.spare[0])))
+		}
 	}
 	v := OfCounts(b.Scratch, out, math.MaxInt32)
 	v.Valid = rows
