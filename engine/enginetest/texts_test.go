@@ -31,6 +31,11 @@ var textStatements = []string{
 	"SELECT count(DISTINCT key), min(page), max(key), sum(length(key)) FROM cart",
 	"SELECT contact, time, key, page FROM view WHERE key < page ORDER BY key, time, contact, page LIMIT 50",
 	"SELECT contact, time, key, page FROM cart",
+	"SELECT hour(time), min(key), max(key), max(page), sum(length(page)) FROM view GROUP BY 1",
+	"SELECT page, key FROM view ORDER BY page DESC, key LIMIT 30",
+	"SELECT id, min(view.key), max(view.page), median(cart.key) FROM contacts",
+	"SELECT count(*) FROM view WHERE key STARTS WITH '%.3[1]s' OR length(page) > 90 OR (page >= key AND key <= '%[1]s')",
+	"COUNT DID SEQUENCE (view THEN cart[key = view.key] WITHIN 6h)",
 }
 
 // textWorld is the oracle and the engine, with the same events.

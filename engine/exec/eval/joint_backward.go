@@ -140,6 +140,9 @@ func (p *backwardPass) run(i int) error {
 	if how.within.Bounded() {
 		how.followedBy = p.later
 	}
+	if step.sameKey && !p.joint.classesDiffer { // of few keys most rows have most
+		how.keyIn = p.later
+	}
 	if i == 0 {
 		return p.each(how, p.findFirst)
 	}

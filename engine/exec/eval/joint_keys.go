@@ -1,13 +1,18 @@
 package eval
 
 import (
+	"math/bits"
+	"slices"
+
 	"github.com/musterdb/muster/engine/exec/eventindex"
+	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/internal/sequence"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -184,25 +189,69 @@ func (t *jointType) setKeys(w *Worker, b tile.Block, first uint32, events []sequ
 	if len(events) == 0 || !b.PropInto(t.key, &c) || c.Enc() == column.AllNull {
 		return
 	}
-	valid := c.Valid()
-	isText := c.Type().Kind == schema.KindText
-	table := t.texts.table
-	for n := range events {
-		e := &events[n]
-		i := int(e.Ref - first)
-		if i >= c.Len() || valid != nil && valid[i>>6]>>(i&63)&1 == 0 {
-			continue
+	hasAllValues := c.Valid() == nil && c.Len() >= b.Len()
+	var room [64]uint32
+	var keys [64]uint64
+	for some := range slices.Chunk(events, len(room)) {
+		places := room[:len(some)]
+		for k := range some {
+			places[k] = some[k].Ref - first
 		}
-		e.Fits |= sequence.HasKey
-		switch {
-		case table != nil:
-			e.Key = table[c.Code(i)]
-		case !isText:
-			e.Key = uint64(c.Int(i))
-		case t.texts.hashed:
-			e.Key = scalar.HashKey(w.texts.Text(c.Dict(), c.Code(i)))
-		default:
-			e.Key = uint64(c.Code(i))
+		haveValue := ^uint64(0) >> (64 - len(some))
+		if !hasAllValues {
+			haveValue = withValues(&c, places)
+			places = scan.AppendChosen(places[:0], places, haveValue)
 		}
+		t.readKeys(w, keys[:len(places)], &c, places)
+		for _, key := range keys[:len(places)] {
+			e := &some[bits.TrailingZeros64(haveValue)]
+			e.Fits |= sequence.HasKey
+			e.Key = key
+			haveValue &= haveValue - 1
+		}
+	}
+}
+
+// withValues returns a bit for each of at most 64 places at which a property is not null.
+func withValues(c *column.Chunk, places []uint32) (have uint64) {
+	for k, place := range places {
+		have |= kernel.Bit(int(place) < c.Len() && !c.Null(int(place))) << (k & 63)
+	}
+	return have
+}
+
+// readKeys sets keys[k] to the key of the value at places[k], which is not null.
+func (t *jointType) readKeys(w *Worker, keys []uint64, c *column.Chunk, places []uint32) {
+	switch {
+	case c.Type().Kind != schema.KindText:
+		for k, place := range places {
+			keys[k] = uint64(c.Int(int(place)))
+		}
+		return
+	case c.Enc() == column.Codes && c.Width() == 1:
+		takeCodes(keys, c.U8(), places)
+	case c.Enc() == column.Codes && c.Width() == 2:
+		takeCodes(keys, c.U16(), places)
+	case c.Enc() == column.Codes && c.Width() == 4:
+		takeCodes(keys, c.U32(), places)
+	default:
+		for k, place := range places {
+			keys[k] = uint64(c.Code(int(place)))
+		}
+	}
+	if table := t.texts.table; table != nil {
+		for k, code := range keys {
+			keys[k] = table[code]
+		}
+	} else if t.texts.hashed {
+		for k, code := range keys {
+			keys[k] = scalar.HashKey(w.texts.Text(c.Dict(), uint32(code)))
+		}
+	}
+}
+
+func takeCodes[T uint8 | uint16 | uint32](keys []uint64, codes []T, places []uint32) {
+	for k, place := range places {
+		keys[k] = uint64(codes[place])
 	}
 }

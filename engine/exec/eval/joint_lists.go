@@ -30,6 +30,8 @@ type eventList struct {
 	ranks           [kernel.RowWords]uint32 // how many rows with events lie before each word
 	starts          []uint32                // by the rank of a row: where its events begin; one more than rows
 	events          []listedEvent
+
+	pairs pairFilter // empty until mayHave is asked
 }
 
 type listedEvent struct {
@@ -48,6 +50,7 @@ type period struct {
 func (l *eventList) reset() {
 	clear(l.rows[:])
 	l.grouped, l.sorted = false, false
+	l.pairs.bits = l.pairs.bits[:0]
 	l.added, l.addedRows, l.periods = l.added[:0], l.addedRows[:0], l.periods[:0]
 }
 
@@ -135,6 +138,36 @@ func (l *eventList) since(row uint16, time int64) []listedEvent {
 		first += n / 2 & int((events[first+n/2-1].time-time)>>63)
 	}
 	return events[first-int((events[first].time-time)>>63):]
+}
+
+// pairFilter is a Bloom filter of the rows and keys of a list's events, with one bit for each.
+type pairFilter struct {
+	bits  []uint64
+	shift uint
+}
+
+func (f *pairFilter) bitOf(row uint16, key uint64) uint64 {
+	return (key + uint64(row)*0xD6E8FEB86659FD93) * 0x9E3779B97F4A7C15 >> (f.shift & 63)
+}
+
+// mayHave takes the places of at most 64 events in a block with some rows, and the keys of these events. It returns a bit for each
+// whose key the row may have in the list, which must be finished. Most keys are not there, and this tells so without a branch.
+func (l *eventList) mayHave(rows []uint16, places []uint32, keys []uint64) (may uint64) {
+	f := &l.pairs
+	if len(f.bits) == 0 {
+		sizeBits := max(bits.Len(uint(len(l.added)))+4, 6) // at most one bit in 16 is set
+		f.bits = append(f.bits, make([]uint64, 1<<sizeBits/64)...)
+		f.shift = uint(64 - sizeBits)
+		for i, row := range l.addedRows {
+			at := f.bitOf(row, l.added[i].key)
+			f.bits[at>>6] |= 1 << (at & 63)
+		}
+	}
+	for k, place := range places {
+		at := f.bitOf(rows[place], keys[k])
+		may |= f.bits[at>>6] >> (at & 63) & 1 << (k & 63)
+	}
+	return may
 }
 
 // nearEvents is the events of a list that lie round a period of time, chained by row. The period only moves forward. Where a

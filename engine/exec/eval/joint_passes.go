@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/internal/sequence"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
@@ -105,6 +106,8 @@ type pass struct {
 	// followedBy is a list one of whose events must follow an event within a span, else that may be passed over; or nil.
 	followedBy *eventList
 	within     sequence.Span
+	// keyIn is a list that must have an event of the same row and key, else an event may be passed over; or nil.
+	keyIn *eventList
 }
 
 // each calls f with the events of a pass whose rows are asked, block by block. f may clear rows that are asked.
@@ -125,6 +128,9 @@ func (p *passes) each(how pass, f func(rows []uint16, events []sequence.Event)) 
 		}
 		if err := p.pick(c, p.askedIn(c.block, how)); err != nil {
 			return err
+		}
+		if how.keyIn != nil {
+			p.keepKeysIn(how.keyIn, c)
 		}
 		if len(p.places) == 0 {
 			continue
@@ -149,6 +155,27 @@ func (p *passes) each(how pass, f func(rows []uint16, events []sequence.Event)) 
 		p.listed += len(how.fills.added)
 	}
 	return p.w.ctx.Err()
+}
+
+// keepKeysIn drops most of the events that were picked whose row and key a list does not have.
+func (p *passes) keepKeysIn(l *eventList, c *cursor) {
+	t := p.joint.typeOf(c.event)
+	var values column.Chunk
+	if len(p.places) == 0 || t.key == 0 || !c.block.PropInto(t.key, &values) || values.Enc() == column.AllNull {
+		p.places = p.places[:0]
+		return
+	}
+	hasAllValues := values.Valid() == nil && values.Len() >= c.block.Len()
+	kept := p.places[:0]
+	var keys [64]uint64
+	for some := range slices.Chunk(p.places, len(keys)) {
+		if !hasAllValues {
+			some = scan.AppendChosen(some[:0], some, withValues(&values, some))
+		}
+		t.readKeys(p.w, keys[:len(some)], &values, some)
+		kept = scan.AppendChosen(kept, some, l.mayHave(c.block.Rows(), some, keys[:]))
+	}
+	p.places = kept
 }
 
 // dropLaterThan stops asking the rows of a list's events from a place on, while those are later than an instant. It returns the
