@@ -71,6 +71,7 @@ type shopper struct {
 	// The mails that the truth demands, by their triggers.
 	mails                 map[string]int
 	subscribed, orderless bool
+	loginCut              bool // a kill has met one of the logins that merge
 }
 
 func newShopper(shop *shopYear, number int, seed uint64) *shopper {
@@ -122,6 +123,21 @@ func (s *shopper) deliver(d delivery) {
 		s.mails["coupon"]++
 	}
 	s.subscribed, s.orderless = s.user.optIn, orderless
+}
+
+// leastMails returns how many mails of a trigger must have come. An erasure takes away those that were not yet sent. A login that a
+// kill has cut off holds its user's transitions back for a minute, which is most of this year: only the state at its end is mailed.
+func (s *shopper) leastMails(trigger string) int {
+	isMember := map[string]bool{"welcome": s.user.hasEmail && s.user.optIn, "subscribed": s.subscribed, "coupon": s.orderless}
+	switch {
+	case s.erased:
+		return 0
+	case !s.loginCut:
+		return s.mails[trigger]
+	case isMember[trigger]:
+		return 1
+	}
+	return 0
 }
 
 // post delivers a message now, or some weeks later if it may be late. One with a corrected clock may not: the time that it spends
@@ -220,6 +236,8 @@ func (s *shopper) logIn(d *shopDevice) {
 	}
 	wasLinked := d.linked
 	d.linked, s.known = true, true
+	kills := s.shop.kills.Load()
+	defer func() { s.loginCut = s.loginCut || !wasLinked && (kills%2 == 1 || kills != s.shop.kills.Load()) }()
 	s.deliver(delivery{s.fromDevice(d, s.now(), fmt.Sprintf(`"type":"identify","traits":{"email":%q}`, s.email())), func() {
 		s.user.hasEmail = true
 		if !wasLinked {

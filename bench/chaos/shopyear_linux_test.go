@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -55,6 +56,7 @@ type shopYear struct {
 	keys   map[string]string // of the sources
 	box    *mailbox
 	people []*shopper
+	kills  atomic.Int64 // rises before nodes are killed, and again when they are dead
 	// knowsOrder is false for a release without SUPPRESS and the option time. The rest of the year shows what that gets wrong.
 	knowsOrder bool
 }
@@ -149,9 +151,11 @@ func (y *shopYear) week(number int) {
 			victims = victims[y.c.random.IntN(len(victims)):][:1]
 		}
 		time.Sleep(time.Duration(y.c.random.IntN(60)) * time.Millisecond)
+		y.kills.Add(1)
 		for _, p := range victims {
 			p.kill()
 		}
+		y.kills.Add(1)
 		start(victims...)
 	}
 	acting.Wait()
@@ -214,7 +218,7 @@ func (y *shopYear) loseEverything() {
 	start(y.c.nodes...)
 }
 
-// mailFaults compares the mails that were received with the truth. An erasure takes away those that were not yet sent.
+// mailFaults compares the mails that were received with the truth.
 func (y *shopYear) mailFaults() (missing, forbidden []string) {
 	for _, trigger := range []string{"welcome", "subscribed", "coupon"} {
 		got := map[string]int{}
@@ -227,7 +231,7 @@ func (y *shopYear) mailFaults() (missing, forbidden []string) {
 			switch {
 			case got[s.id] > s.mails[trigger]:
 				forbidden = append(forbidden, fault)
-			case got[s.id] < s.mails[trigger] && !s.erased:
+			case got[s.id] < s.leastMails(trigger):
 				missing = append(missing, fault)
 			}
 		}
