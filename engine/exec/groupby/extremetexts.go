@@ -24,7 +24,7 @@ func (f *feed) addExtremeTexts(g *grouper, s *eval.Source, v *vector.Vector, row
 	if err := g.cache(f.lastSlots.Bytes() - bytesBefore); err != nil {
 		return err
 	}
-	if lastSlots != nil && v.Hi < int64(len(lastSlots)) {
+	if v.Base() >= 0 && max(v.Base(), v.Hi) < int64(len(lastSlots)) {
 		room := vector.Buffer[uint32](&g.w.Scratch, len(rows))
 		switch v.Width() {
 		case 2:
