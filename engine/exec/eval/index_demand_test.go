@@ -134,6 +134,7 @@ func TestKeysWithinWindows(t *testing.T) {
 		const per = "DID buy PER cat [count(*) > 1] WITHIN "
 		for statement, want := range map[string]int{
 			fmt.Sprintf("COUNT %s%dd", per, short):                                     repeated,
+			fmt.Sprintf("COUNT DID buy PER qty [count(*) > 1] WITHIN %dd", short):      repeated,
 			fmt.Sprintf("COUNT NOT %s%dd AND %s%dd", per, short, per, long):            repeatedEarlier, // the second asks for more than the first
 			fmt.Sprintf("COUNT DID buy WITHIN %dd WITHOUT view[qty = buy.qty]", short): unmatched,
 			fmt.Sprintf("COUNT DID buy WITHIN %dd WITHOUT view[cat = buy.cat]", short): unmatched,
@@ -164,6 +165,31 @@ func TestIndexHoldsWhatRowsReach(t *testing.T) {
 		for _, x := range w.indexes {
 			if all := s.Tile(evaltest.EventView, 0).Len(); x.Len() > all/4 {
 				t.Errorf("DID %s indexes %d of %d events", did, x.Len(), all)
+			}
+		}
+		w.Close()
+	}
+}
+
+// TestPerSortsTheKeysOfItsWindow counts the blocks whose events are sorted for the orders of three days.
+func TestPerSortsTheKeysOfItsWindow(t *testing.T) {
+	s, _, _ := keyedShard(t, evaltest.Rand(t))
+	for _, key := range []string{"qty", "cat"} {
+		q, err := bound("COUNT DID buy PER " + key + " [count(*) > 1] WITHIN 3d")
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := Compile(q, s.Schema(), &s.View)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w := p.Worker()
+		if _, err := w.Count(t.Context(), 0); err != nil || len(w.indexes) != 1 {
+			t.Fatal(err, len(w.indexes))
+		}
+		for _, x := range w.indexes {
+			if all := len(s.Tile(evaltest.EventBuy, 0).Blocks()); len(x.blocks) > all/2 {
+				t.Errorf("PER %s sorts events of %d of %d blocks", key, len(x.blocks), all)
 			}
 		}
 		w.Close()

@@ -96,9 +96,10 @@ type bundles struct {
 // bundleBatch is the number of events from which on no further contact is added to those that are evaluated together.
 const bundleBatch = 4096
 
-// each calls f with the bundles of some contacts of a chunk, a batch at a time. What f takes of the worker's stack is released.
-func (m *summary) each(w *Worker, x *chunkIndex, chunk int, contacts []uint64, f func(*bundles) error) error {
-	if err := x.choose(w, m.sel, m.win, chunk, contacts); err != nil {
+// each calls f with the bundles of some contacts of a chunk, a batch at a time. sel is that of m, or leaves out whole bundles.
+// What f takes of the worker's stack is released.
+func (m *summary) each(w *Worker, x *chunkIndex, sel *selector, chunk int, contacts []uint64, f func(*bundles) error) error {
+	if err := x.choose(w, sel, m.win, chunk, contacts); err != nil {
 		return err
 	}
 	b := &bundles{chunkIndex: x, chunk: chunk}
@@ -238,7 +239,10 @@ func (m *summary) holdingOneByOne(w *Worker, b *bundles, out []uint64) error {
 }
 
 // leadsNode is a plan.Leads. It finds the events that it is true of once a chunk.
-type leadsNode struct{ *summary }
+type leadsNode struct {
+	*summary
+	keyRange keyRange // the zero value if the key is not stored
+}
 
 func (c *compiler) leads(x *plan.Leads, neg bool) (node, error) {
 	key := plan.String(x)
@@ -251,7 +255,11 @@ func (c *compiler) leads(x *plan.Leads, neg bool) (node, error) {
 		if c.leading == nil {
 			c.leading = map[string]node{}
 		}
-		c.leading[key] = &leadsNode{m}
+		n := &leadsNode{summary: m}
+		if stored, ok := c.column(x.Key); ok {
+			n.keyRange = keyRange{asking: stored.Props, asked: stored.Props}
+		}
+		c.leading[key] = n
 	}
 	if neg {
 		return &complementNode{c.leading[key]}, nil
@@ -318,8 +326,13 @@ func (n *leadsNode) mostAsk(w *Worker, x *chunkIndex, s *Source) bool {
 // find leaves of the events that are taken those that lead.
 func (n *leadsNode) find(w *Worker, x *chunkIndex, chunk int) error {
 	defer x.drop(w)
+	// An event that asks leads its own bundle or none. So the bundles of keys that no such event has are not needed.
+	sel := n.sel
+	if d := &x.demand; !d.all {
+		sel = n.keyRange.narrow(w, sel, chunk, d.events, d.win)
+	}
 	var leading []uint64
-	err := n.each(w, x, chunk, x.demand.contacts[:], func(b *bundles) error {
+	err := n.each(w, x, sel, chunk, x.demand.contacts[:], func(b *bundles) error {
 		if leading == nil {
 			leading = make([]uint64, len(x.taken))
 		}
@@ -359,7 +372,7 @@ func (in *rankedInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	x, mode := w.indexOf(&in.indexed), plan.Agg{Fn: plan.AggMode}
 	defer x.drop(w)
 	out, rank := eventindex.NewResults(&w.Scratch, &mode, s.n), ranking{}
-	err := in.each(w, x, s.chunk, rows, func(b *bundles) error {
+	err := in.each(w, x, in.sel, s.chunk, rows, func(b *bundles) error {
 		if !rank.of(w, b, in.values(w, b), in.by) {
 			return vector.ErrGaveUp
 		}
