@@ -64,6 +64,9 @@ type SourceDefinition struct {
 	Secrets map[string]string   `json:"secrets,omitempty"`
 }
 
+// OptionAddress is the option of a tracking source that names the attribute with the address.
+const OptionAddress = "address"
+
 // RecordPrefix begins the names by which a mapping reads the key, the time and the headers of a record.
 const RecordPrefix = "_record."
 
@@ -317,9 +320,8 @@ func (c *Catalog) keepSources(now, next *schema.Schema) error {
 					WithHint("give it another target with CREATE OR REPLACE SOURCE, or drop the source first")
 			}
 		}
-		if s.FindsBy != "" && lost(SchemaName{Field: s.FindsBy}) {
-			return diag.New(diag.Conflict, diag.Span{}, "the source %q finds contacts by %s", s.Name, s.FindsBy).
-				WithHint("change its list with CREATE OR REPLACE SOURCE, or drop the source first")
+		if err := s.keepLookupAttribute(now, next); err != nil {
+			return err
 		}
 		for _, field := range s.Mapped { // the next record would make the name again, with another type and not PERSONAL
 			if lost(NameIn(s.Target, field)) {
@@ -334,6 +336,27 @@ func (c *Catalog) keepSources(now, next *schema.Schema) error {
 			freed.Claimed = slices.DeleteFunc(slices.Clone(s.Claimed), lost)
 			all[i] = &freed
 		}
+	}
+	return nil
+}
+
+// keepLookupAttribute refuses a schema in which the source could no longer find contacts by the attribute of BY, or of the option address.
+func (s *Source) keepLookupAttribute(now, next *schema.Schema) error {
+	name, needed := s.FindsBy, "TEXT, INT or SET"
+	kinds := []schema.Kind{schema.KindText, schema.KindInt, schema.KindSet}
+	if address := s.Options[OptionAddress]; address != "" {
+		name, needed = address, "TEXT"
+		kinds = []schema.Kind{schema.KindText}
+	}
+	const hint = "change the source with CREATE OR REPLACE SOURCE, or drop it first"
+	before, existed := now.Attr(name)
+	after, exists := next.Attr(name)
+	switch {
+	case existed && !exists:
+		return diag.New(diag.Conflict, diag.Span{}, "the source %q finds contacts by %s", s.Name, name).WithHint(hint)
+	case exists && after.Type != before.Type && !slices.Contains(kinds, after.Type.Kind):
+		// Not a conflict: a source whose value asks for the type would try again and again.
+		return diag.New(diag.Type, diag.Span{}, "the source %q needs %s as %s, to find contacts by it", s.Name, name, needed).WithHint(hint)
 	}
 	return nil
 }

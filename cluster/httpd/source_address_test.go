@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -53,4 +54,27 @@ func TestOldAddressMakesNoLeadOfAnErasedUser(t *testing.T) {
 	d.must("shop", "DELETE CONTACT 'ben' NOW SUPPRESS (email)")
 	d.track(key, subscribes, withAddress(onDevice("new"), "ben@x.no"))
 	d.is(contactsByAddress, "")
+}
+
+func TestAttributeOfAddressesKeepsItsNameAndType(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING WITH (address = phone)")
+	refused := func(statement, reason string) {
+		t.Helper()
+		if r := d.ask("shop", statement, "csv"); !strings.Contains(r.body, reason) {
+			t.Errorf("%s: %s", statement, r.body)
+		}
+	}
+	refused("CREATE ATTRIBUTE phone INT", "needs phone as TEXT")
+	d.track(key, identify(ann, "0", `"phone":["1"]`), identify(ann, "1", `"phone":4712345678,"number":7`))
+	refused("RENAME ATTRIBUTE phone TO mobile", "finds contacts by phone")
+	refused("DROP ATTRIBUTE phone", "finds contacts by phone")
+	refused("ALTER ATTRIBUTE phone TYPE SET", "needs phone as TEXT")
+	refused("CREATE SOURCE other TRACKING WITH (address = number)", "number is INT")
+	d.track(key, identify(device, "2", `"phone":"4712345678","opt":false`))
+	d.is("SELECT id, opt FROM contacts", "ann,false")
+
+	d.must("shop", "CREATE SOURCE hook WEBHOOK INTO answer (contact BY number = n, time = at, event_id = id)")
+	refused("ALTER ATTRIBUTE number TYPE FLOAT", "needs number as TEXT, INT or SET")
+	d.track(key, identify(ann, "3", `"number":7.25`)) // it widens nothing, and is not refused
+	d.must("shop", "ALTER ATTRIBUTE number TYPE TEXT")
 }

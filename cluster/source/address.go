@@ -11,6 +11,8 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -24,7 +26,17 @@ import (
 // Only visitors and leads are ever merged away, so whoever has a published key cannot join two users.
 
 // OptionAddress is the option of a tracking source that names the attribute with the address.
-const OptionAddress = "address"
+const OptionAddress = catalog.OptionAddress
+
+// checkAddress refuses the option address for an attribute that cannot hold one. The catalog keeps it from becoming such a one later.
+func checkAddress(d *catalog.SourceDefinition, sch *schema.Schema) error {
+	a, exists := sch.Attr(d.Options[OptionAddress])
+	if !exists || a.Type == textType {
+		return nil
+	}
+	return diag.New(diag.Type, diag.Span{}, "the option address needs an attribute of type TEXT, and %s is %s", phrase.Name(a.Name), a.Type).
+		WithHint("name another one, or ALTER ATTRIBUTE %s TYPE TEXT", phrase.Name(a.Name))
+}
 
 // leadPrefix and 32 hexadecimal digits are the id of a lead. They follow from its address, so two devices that leave one address
 // at the same moment make one contact. They do not show it, since ids are not PERSONAL.

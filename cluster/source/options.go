@@ -120,7 +120,7 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 		}
 	}
 	if err != nil || stmt.Into == nil {
-		return d, err
+		return d, cmp.Or(err, checkAddress(d, sch))
 	}
 	if err := checkProvider(stmt, d); err != nil {
 		return nil, err

@@ -74,12 +74,19 @@ func (m *mapper) identify(when moment) (address string) {
 		traits = m.tree.member(m.top("context"), "traits")
 	}
 	m.members(m.tree, traits, "", ofTraits)
-	m.traitsRow(when, from)
-	for _, c := range m.cells[from:] {
-		if c.Name == m.address {
+	for i := from; i < len(m.cells); i++ {
+		switch c := &m.cells[i]; {
+		case c.Name != m.address:
+		case c.Kind == source.CellBool, len(c.Set) > 0:
+			m.park("the value of %s is left out, because it is no text", c.Name)
+			m.cells = slices.Delete(m.cells, i, i+1)
+			i--
+		default:
+			c.Hint |= source.HoldsText // a telephone number may come as a number
 			address = c.Text
 		}
 	}
+	m.traitsRow(when, from)
 	return address
 }
 
