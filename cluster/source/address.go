@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,7 +22,9 @@ import (
 //
 //  1. A visitor without an owner is linked to the one user who has the address. If there is none, it is linked to a lead: a contact
 //     that is known by nothing but an address. If several users have it, the visitor stays one.
-//  2. A lead is linked to a user as a visitor is: when the user's message has the lead's address, or comes from a device of the lead.
+//  2. Such a link is weaker than a login. Another address moves the device to the contact of that address, and every login takes it.
+//  3. A lead is linked to a user as a visitor is: when the user's message has the lead's address, or comes from a device of the lead.
+//     Each of the two requests writes first and then looks for the other, so if they race, one of them makes that link.
 //
 // Only visitors and leads are ever merged away, so whoever has a published key cannot join two users.
 
@@ -56,6 +59,9 @@ func leadID(base schema.BaseID, address string, attempt int) string {
 	return fmt.Sprintf("%s%x", leadPrefix, sum[:leadDigits/2])
 }
 
+// addressTombstone returns the id whose tombstone says when a contact with a folded address was deleted. No contact has that id.
+func addressTombstone(base schema.BaseID, address string) string { return leadID(base, address, -1) }
+
 // isAddress says whether a folded text may be an e-mail address or a telephone number. A placeholder such as n/a would make one
 // contact of many people.
 func isAddress(text string) bool {
@@ -72,153 +78,205 @@ func isAddress(text string) bool {
 	return len(digits) >= leastDigits && strings.Trim(digits, digits[:1]) != ""
 }
 
-// holders are the contacts that have an address, visitors apart.
-type holders struct{ users, leads []string }
-
-// addressLinks makes the links of one batch.
-type addressLinks struct {
-	*Writer
-	base, annex *schema.Schema
-	attribute   string
-	senders     []Sender
-	ownerOf     map[string]string // of each visitor, as the annex and the links of the batch have it
-	holdersOf   map[string]*holders
-}
-
-// withAddressLinks returns the senders of a batch with the users that their addresses give to visitors, and behind them a sender for
-// each lead that is to be linked to a user.
-func (w *Writer) withAddressLinks(ctx context.Context, src *catalog.Source, senders []Sender) ([]Sender, error) {
-	base, annex, err := w.bases(src)
-	if err != nil {
-		return nil, err
-	}
-	l := &addressLinks{Writer: w, base: base, annex: annex, attribute: src.Options[OptionAddress], senders: slices.Clone(senders)}
-	if err := l.readOwners(ctx); err != nil {
-		return nil, err
-	}
-	if err := l.readHolders(ctx); err != nil {
-		return nil, err
-	}
-	// Logins come first: a device that logs in within the batch needs no lead, and a user's address is there for the visitors.
-	for i := range senders {
-		l.linkLeadOfDevice(i)
-	}
-	for i := range senders {
-		if err := l.linkVisitor(ctx, i); err != nil {
-			return nil, err
+// addressAttributes returns the attributes that the sources of a base name in the option address.
+func (w *Writer) addressAttributes(base schema.BaseID) (names []string) {
+	for _, src := range w.node.Catalog().Sources(base) {
+		if name := src.Options[OptionAddress]; name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
 		}
 	}
-	for i := range senders {
-		l.linkLeadsOfAddress(senders[i], l.senders[i].Address)
-	}
-	return l.senders, nil
+	return names
 }
 
-func (l *addressLinks) readOwners(ctx context.Context) error {
-	l.ownerOf = map[string]string{}
-	var visitors []string
-	for _, s := range l.senders {
-		if s.Visitor != "" && (s.User != "" || s.Address != "") {
-			visitors = append(visitors, s.Visitor)
+// addressTombstones returns the addressTombstone of each address that some users and leads have.
+func (w *Writer) addressTombstones(ctx context.Context, sch *schema.Schema, ids []string) (tombstones []string, _ error) {
+	var attrs []schema.AttrID
+	for _, name := range w.addressAttributes(sch.Base) {
+		if a, _ := sch.Attr(name); a.Type == textType {
+			attrs = append(attrs, a.ID)
 		}
 	}
-	return l.node.Scalars(ctx, l.annex, visitors, []schema.AttrID{catalog.AnnexOwner}, func(i int, v []node.Scalar) {
-		l.ownerOf[visitors[i]] = v[0].S
+	if len(attrs) == 0 {
+		return nil, nil
+	}
+	err := w.node.Scalars(ctx, sch, ids, attrs, func(i int, values []node.Scalar) {
+		for _, v := range values {
+			if address := finder.Folded(v.S); isAddress(address) && !catalog.IsVisitor(ids[i]) {
+				tombstones = append(tombstones, addressTombstone(sch.Base, address))
+			}
+		}
 	})
+	return slices.Compact(slices.Sorted(slices.Values(tombstones))), err
 }
 
-// readHolders folds the addresses of the senders, takes away those that name nobody, and finds who has the others.
-func (l *addressLinks) readHolders(ctx context.Context) error {
-	l.holdersOf = map[string]*holders{}
-	suppressions := l.node.Catalog().Suppressions(l.base.Base)
-	var addresses []string
-	for i := range l.senders {
-		address := finder.Folded(l.senders[i].Address)
-		if !isAddress(address) || suppressions.Has(l.attribute, []byte(address)) {
-			address = ""
-		}
-		l.senders[i].Address = address
-		if address != "" && l.holdersOf[address] == nil {
-			l.holdersOf[address] = &holders{}
-			addresses = append(addresses, address)
-		}
-	}
-	if a, _ := l.base.Attr(l.attribute); a.Type != textType || len(addresses) == 0 {
-		return nil
-	}
-	return finder.New(l.node).EachHolder(ctx, l.base.Name, l.attribute, addresses, func(address, id string) { l.holdersOf[address].add(id) })
+// holders are the contacts that have an address, visitors apart.
+type holders struct {
+	users, leads []string
+	newLead      bool // the batch makes the only lead
 }
 
-func (h *holders) add(id string) {
+// add notes a contact. Of many users it keeps two, which tell that there are several, and those that are wanted.
+func (h *holders) add(id string, wanted bool) {
 	switch {
-	case catalog.IsVisitor(id) || slices.Contains(h.users, id) || slices.Contains(h.leads, id):
+	case catalog.IsVisitor(id) || h.has(id):
 	case isLead(id):
 		h.leads = append(h.leads, id)
-	case len(h.users) < 2: // more tell nothing more
+	case len(h.users) < 2 || wanted:
 		h.users = append(h.users, id)
 	}
 }
 
-// linkLeadOfDevice follows the message of a user, which may be the login of a device that belongs to a lead.
-func (l *addressLinks) linkLeadOfDevice(i int) {
-	s := l.senders[i]
-	if s.User == "" {
-		return
-	}
-	if s.Address != "" {
-		l.holdersOf[s.Address].add(s.User)
-	}
-	if s.Visitor == "" {
-		return
-	}
-	if owner := l.ownerOf[s.Visitor]; isLead(owner) {
-		l.linkLead(owner, s)
-	}
-	l.ownerOf[s.Visitor] = s.User
+// has takes nil for the holders of a text that is no address.
+func (h *holders) has(id string) bool {
+	return h != nil && (slices.Contains(h.users, id) || slices.Contains(h.leads, id))
 }
 
-func (l *addressLinks) linkLeadsOfAddress(s Sender, address string) {
-	if s.User == "" || address == "" {
-		return
-	}
-	for _, lead := range l.holdersOf[address].leads {
-		l.linkLead(lead, s)
-	}
+// addressLinks makes the links that the addresses of one batch bring.
+type addressLinks struct {
+	*Writer
+	src         *catalog.Source
+	base, annex *schema.Schema
+	attribute   string
+	senders     []Sender
+	holdersOf   map[string]*holders // by folded address; it lacks the texts that name nobody
 }
 
-func (l *addressLinks) linkLead(lead string, to Sender) {
-	if !isLead(to.User) {
-		l.senders = append(l.senders, Sender{User: to.User, Visitor: lead, Time: to.Time, Earliest: to.Earliest})
+// readHolders finds who has the addresses of the senders, or gets them by this batch.
+func (l *addressLinks) readHolders(ctx context.Context, visits []visit) error {
+	owners := map[string]bool{}
+	for i := range visits {
+		owners[visits[i].owner] = true
+		owners[visits[i].former] = true
 	}
+	l.holdersOf = map[string]*holders{}
+	for _, s := range l.senders {
+		address := finder.Folded(s.Address)
+		if !isAddress(address) || l.isSuppressed(address) {
+			continue
+		}
+		if l.holdersOf[address] == nil {
+			l.holdersOf[address] = &holders{}
+		}
+		if s.User != "" {
+			l.holdersOf[address].add(s.User, owners[s.User])
+		}
+	}
+	return l.eachHolder(ctx, slices.Collect(maps.Keys(l.holdersOf)), func(address, id string) { l.holdersOf[address].add(id, owners[id]) })
 }
 
-// linkVisitor gives a visitor who leaves an address the user or the lead of that address.
-func (l *addressLinks) linkVisitor(ctx context.Context, i int) error {
-	s := &l.senders[i]
-	if s.User != "" || s.Address == "" || l.ownerOf[s.Visitor] != "" {
+func (l *addressLinks) isSuppressed(address string) bool {
+	return l.node.Catalog().Suppressions(l.base.Base).Has(l.attribute, []byte(address))
+}
+
+func (l *addressLinks) eachHolder(ctx context.Context, addresses []string, visit func(address, id string)) error {
+	if a, _ := l.base.Attr(l.attribute); a.Type != textType || len(addresses) == 0 {
 		return nil
 	}
-	// The visitors of an erased contact have tombstones. Their old messages stay theirs, and are dropped.
-	erased, err := l.erased(ctx, l.base, []mention{{s.Visitor, s.Earliest}})
-	if err != nil || erased[0] {
-		return err
+	return finder.New(l.node).EachHolder(ctx, l.base.Name, l.attribute, addresses, visit)
+}
+
+// notTheOwner is the reason for which a message is parked that would overwrite the address of somebody else.
+const notTheOwner = "the device belongs to a contact with another address, and this text is no address, or that of several contacts"
+
+// contactOf is visit.contactOf for the message of a visitor that has an address. A message without a contact may have a reason to be parked.
+func (l *addressLinks) contactOf(ctx context.Context, v *visit, s Sender, now int64, stored bool) (contact, reason string, _ error) {
+	usual := v.contactOf(s, now, stored)
+	address := finder.Folded(s.Address)
+	h := l.holdersOf[address]
+	unowned := v.owner == ""
+	switch {
+	case unowned && (v.first != "" || h == nil): // it logs in within the batch, or the text names nobody
+		return usual, "", nil
+	case v.loggedIn() && (usual == v.owner || isLead(usual)): // users may change their addresses, and that lead is about to be the user
+		return usual, "", nil
+	case !unowned && (address == "" || h.has(usual)):
+		return usual, "", nil
+	case h == nil && l.isSuppressed(address):
+		l.Meter(l.src).add(Counts{Suppressed: 1})
+		return "", "", nil
+	case h == nil:
+		return "", notTheOwner, nil
 	}
-	h := l.holdersOf[s.Address]
-	if len(h.users)+len(h.leads) == 0 {
-		lead, err := l.freeLeadID(ctx, s.Address)
-		if err != nil || lead == "" {
-			return err
+
+	contact, err := l.contactOfAddress(ctx, address)
+	if err != nil {
+		return "", "", err
+	}
+	// A message from before a deletion links nothing. It goes to the id that has the tombstone, and the shard drops it.
+	mentions := []mention{{s.Visitor, s.Earliest}, {addressTombstone(l.base.Base, address), s.Earliest}, {contact, s.Earliest}}
+	erased, err := l.erased(ctx, l.base, mentions)
+	if err != nil {
+		return "", "", err
+	}
+	if i := slices.Index(erased, true); i >= 0 {
+		return mentions[i].contact, "", nil
+	}
+	switch {
+	case contact == "" && unowned:
+		return usual, "", nil
+	case contact == "":
+		return "", notTheOwner, nil
+	case len(h.users)+len(h.leads) == 0:
+		h.leads = []string{contact}
+		h.newLead = true
+	}
+	v.linkByAddress(contact, min(s.Time, now))
+	return contact, "", nil
+}
+
+// contactOfAddress returns the one user who has an address, or else its lead, which may be a new one. It is empty if several users have it.
+func (l *addressLinks) contactOfAddress(ctx context.Context, address string) (string, error) {
+	switch h := l.holdersOf[address]; {
+	case len(h.users) > 1:
+		return "", nil
+	case len(h.users) == 1:
+		return h.users[0], nil
+	case len(h.leads) > 0:
+		return slices.Min(h.leads), nil
+	}
+	return l.freeLeadID(ctx, address)
+}
+
+// leadsOfUsers returns a link for each lead whose address the message of a user has.
+func (l *addressLinks) leadsOfUsers(holdersOf map[string]*holders) (links []Sender) {
+	for _, s := range l.senders {
+		h := holdersOf[finder.Folded(s.Address)]
+		if h == nil || s.User == "" || isLead(s.User) {
+			continue
 		}
-		h.leads = []string{lead}
+		for _, lead := range h.leads {
+			links = append(links, Sender{User: s.User, Visitor: lead, Time: s.Time, Earliest: s.Earliest})
+		}
 	}
-	switch len(h.users) {
-	case 0:
-		s.User = slices.Min(h.leads)
-	case 1:
-		s.User = h.users[0]
+	return links
+}
+
+// leadsOfRaces is called once the batch is written. It returns the links between the leads and the users that have got one address
+// at the same moment, by this batch and another.
+func (l *addressLinks) leadsOfRaces(ctx context.Context) (links []Sender, err error) {
+	// The batch may have made the attribute.
+	if l.base, l.annex, err = l.bases(l.src); err != nil {
+		return nil, err
 	}
-	l.ownerOf[s.Visitor] = s.User
-	return nil
+	after := map[string]*holders{}
+	for _, s := range l.senders {
+		address := finder.Folded(s.Address)
+		if h := l.holdersOf[address]; h != nil && (s.User != "" || h.newLead) {
+			after[address] = &holders{}
+		}
+	}
+	err = l.eachHolder(ctx, slices.Collect(maps.Keys(after)), func(address, id string) { after[address].add(id, false) })
+	if err != nil {
+		return nil, err
+	}
+	for address, h := range after {
+		before := l.holdersOf[address]
+		if before.newLead && len(h.users) == 1 {
+			links = append(links, Sender{User: h.users[0], Visitor: before.leads[0], Time: l.Now(), Earliest: Untimed})
+		}
+		h.leads = slices.DeleteFunc(h.leads, before.has) // those are linked already
+	}
+	return append(links, l.leadsOfUsers(after)...), nil
 }
 
 // leadAttempts is how many people can have been the lead of one address, one after the other.

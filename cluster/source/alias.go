@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -22,6 +23,9 @@ import (
 //     now, the writer merges. Reads are linearizable, so one of the two sees the other.
 //  3. The alias stays pending for longer than a request takes, and the catalog's leader merges the visitors of pending aliases (Upkeep).
 //     That finishes the work of a request that ended between two of its steps.
+//  4. A link by an address (address.go) must not undo a login that it has not seen. So it only fills the owner, and leaves the attribute
+//     linked null, which tells it from a login; its time is in seen. When another address moves the device, the attribute former gets
+//     the new contact. The alias is read again after each such link, and if another request came between, the batch begins anew.
 
 // Sender is who sent a message.
 type Sender struct {
@@ -34,11 +38,27 @@ type Sender struct {
 
 // alias is what the annex has of a visitor.
 type alias struct {
-	owner, former         string
+	owner, former, heir   string
 	linked, seen, pending int64
+	byAddress             bool // it has an owner, and no login has named one
 }
 
-var aliasAttrs = []schema.AttrID{catalog.AnnexOwner, catalog.AnnexFormer, catalog.AnnexLinked, catalog.AnnexSeen, catalog.AnnexPending}
+var aliasAttrs = []schema.AttrID{catalog.AnnexOwner, catalog.AnnexFormer, catalog.AnnexHeir, catalog.AnnexLinked, catalog.AnnexSeen, catalog.AnnexPending}
+
+// aliasOf reads the values of aliasAttrs.
+func aliasOf(v []node.Scalar) alias {
+	a := alias{owner: v[0].S, former: v[1].S, heir: v[2].S, linked: v[3].I, seen: v[4].I, pending: v[5].I}
+	if a.owner != "" && a.linked == 0 { // rule 4
+		a.byAddress = true
+		a.linked = a.seen
+		if a.former != "" {
+			a.owner, a.former = a.former, a.owner
+		}
+	}
+	return a
+}
+
+func (a *alias) loggedIn() bool { return a.owner != "" && !a.byAddress }
 
 // Known says of each id whether the base of a source has such a contact.
 func (w *Writer) Known(ctx context.Context, src *catalog.Source, ids []string) ([]bool, error) {
@@ -57,6 +77,10 @@ type Identified struct {
 	Unsure []string
 	// linked are the visitors that have an owner, and whose merges may be unfinished.
 	linked []string
+	// Reasons says why some messages without a contact are to be parked, by their indexes.
+	Reasons map[int]string
+	// addresses is nil without the option address.
+	addresses *addressLinks
 }
 
 // visit is what one batch has of a visitor.
@@ -64,55 +88,118 @@ type visit struct {
 	alias
 	first     string // the user of its first link
 	relinked  bool
+	moved     bool // an address has taken it from the contact of another
 	anonymous bool // it has a message without a user
 }
 
 // Identify finds the contacts of messages, and writes the aliases that they bring. Settle must follow once the messages are written.
 func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Sender) (Identified, error) {
-	if src.Options[OptionAddress] == "" {
-		return w.link(ctx, src, senders)
-	}
-	all, err := w.withAddressLinks(ctx, src, senders)
-	if err != nil {
-		return Identified{}, err
-	}
-	who, err := w.link(ctx, src, all)
-	who.Contacts = who.Contacts[:min(len(who.Contacts), len(senders))]
-	return who, err
-}
-
-// link is Identify by the ids of the senders alone.
-func (w *Writer) link(ctx context.Context, src *catalog.Source, senders []Sender) (Identified, error) {
 	base, annex, err := w.bases(src)
 	if err != nil {
 		return Identified{}, err
 	}
 	visitors, visits, visitOf := visitsOf(senders)
-	err = w.node.Scalars(ctx, annex, visitors, aliasAttrs, func(i int, v []node.Scalar) {
-		visits[i].alias = alias{owner: v[0].S, former: v[1].S, linked: v[2].I, seen: v[3].I, pending: v[4].I}
-	})
+	err = w.node.Scalars(ctx, annex, visitors, aliasAttrs, func(i int, v []node.Scalar) { visits[i].alias = aliasOf(v) })
 	if err != nil {
 		return Identified{}, err
 	}
-	void, err := w.voidLinks(ctx, base, senders, func(i int) *visit { return &visits[visitOf[i]] })
+	who := Identified{Contacts: make([]string, len(senders)), Reasons: map[int]string{}}
+	if attribute := src.Options[OptionAddress]; attribute != "" {
+		who.addresses = &addressLinks{Writer: w, src: src, base: base, annex: annex, attribute: attribute, senders: senders}
+		if err := who.addresses.readHolders(ctx, visits); err != nil {
+			return Identified{}, err
+		}
+	}
+	leads, err := w.route(ctx, src, base, senders, func(i int) *visit { return &visits[visitOf[i]] }, &who)
 	if err != nil {
 		return Identified{}, err
 	}
-	who, now, stored := Identified{Contacts: make([]string, len(senders))}, w.Now(), src.Options[optionAnonymous] != none
+	if err := w.writeAliases(ctx, src, annex, visitors, visits, &who); err != nil {
+		return who, err
+	}
+	// The leads of a base concern all its sources: the login may come by another one than the address.
+	if len(w.addressAttributes(src.Base)) == 0 {
+		return who, nil
+	}
+	missed, err := w.rereadAliases(ctx, annex, visitors, visits)
+	if err != nil {
+		return who, err
+	}
+	leads = append(leads, missed...)
+	if who.addresses != nil {
+		leads = append(leads, who.addresses.leadsOfUsers(who.addresses.holdersOf)...)
+	}
+	for _, id := range who.Contacts {
+		if isLead(id) { // another request may link it before this one has written
+			who.Unsure = append(who.Unsure, id)
+		}
+	}
+	return who, w.linkLeads(ctx, src, leads, &who)
+}
+
+// linkLeads links leads to users, and adds them to those that are to be merged.
+func (w *Writer) linkLeads(ctx context.Context, src *catalog.Source, links []Sender, who *Identified) error {
+	links = slices.DeleteFunc(links, func(s Sender) bool { return isLead(s.User) })
+	if len(links) == 0 {
+		return nil
+	}
+	// Only devices bring such links, so this goes no deeper.
+	leads, err := w.Identify(ctx, src, links)
+	who.Unsure = append(who.Unsure, leads.Unsure...)
+	who.linked = append(who.linked, leads.linked...)
+	return err
+}
+
+// route gives each sender its contact, and changes the visits by the links of the batch. It returns a link for each lead whose device logs in.
+func (w *Writer) route(ctx context.Context, src *catalog.Source, base *schema.Schema, senders []Sender, visitOf func(sender int) *visit, who *Identified) (leads []Sender, _ error) {
+	void, err := w.voidLinks(ctx, base, senders, visitOf)
+	if err != nil {
+		return nil, err
+	}
 	for i, s := range senders {
 		if s.Visitor != "" && !void[i] {
-			v := &visits[visitOf[i]]
+			v := visitOf(i)
 			v.first = cmp.Or(v.first, s.User)
 		}
 	}
+	now, stored := w.Now(), src.Options[optionAnonymous] != none
+	var unowned []int // the senders whose devices had no owner
 	for i, s := range senders {
-		who.Contacts[i] = s.User
-		if s.Visitor != "" && !void[i] {
-			who.Contacts[i] = visits[visitOf[i]].contactOf(s, now, stored)
+		if s.Visitor == "" || void[i] {
+			who.Contacts[i] = s.User
+			continue
+		}
+		v := visitOf(i)
+		if s.User != "" && isLead(v.owner) && !isLead(s.Visitor) {
+			leads = append(leads, Sender{User: s.User, Visitor: v.owner, Time: s.Time, Earliest: s.Earliest})
+		}
+		if s.User != "" || s.Address == "" || who.addresses == nil {
+			who.Contacts[i] = v.contactOf(s, now, stored)
+			if v.owner == "" {
+				unowned = append(unowned, i)
+			}
+			continue
+		}
+		var reason string
+		who.Contacts[i], reason, err = who.addresses.contactOf(ctx, v, s, now, stored)
+		if err != nil {
+			return nil, err
+		}
+		if reason != "" {
+			who.Reasons[i] = reason
 		}
 	}
+	// What a device has sent before its address goes where a merge would bring it.
+	for _, i := range unowned {
+		who.Contacts[i] = cmp.Or(visitOf(i).first, who.Contacts[i])
+	}
+	return leads, nil
+}
+
+// writeAliases writes what a batch has changed of its visitors, and notes those that may have to be merged.
+func (w *Writer) writeAliases(ctx context.Context, src *catalog.Source, annex *schema.Schema, visitors []string, visits []visit, who *Identified) error {
 	var u upserts
-	renewal := seenEvery(src)
+	now, renewal, stored := w.Now(), seenEvery(src), src.Options[optionAnonymous] != none
 	for i, id := range visitors {
 		switch v := &visits[i]; {
 		case v.relinked:
@@ -122,14 +209,46 @@ func (w *Writer) link(ctx context.Context, src *catalog.Source, senders []Sender
 		case v.pending != 0:
 			who.linked = append(who.linked, id)
 		case v.owner == "" && v.anonymous && stored:
-			if who.Unsure = append(who.Unsure, id); now-v.seen >= renewal {
+			who.Unsure = append(who.Unsure, id)
+			if now-v.seen >= renewal {
 				u.begin(id)
 				u.set(catalog.AnnexSeen, instantValue(now))
 				u.set(catalog.AnnexSource, intValue(src.ID))
 			}
 		}
 	}
-	return who, w.write(ctx, annex, &u, false)
+	return w.write(ctx, annex, &u, false)
+}
+
+// errLinkedMeanwhile has a batch begin anew.
+var errLinkedMeanwhile = diag.New(diag.Conflict, diag.Span{}, "another request has linked a device at the same moment")
+
+// rereadAliases looks for what other requests have done to the aliases that a batch has written. It returns a link for each lead that
+// had a device until its login, and is not merged yet: the login has not seen that lead, or has failed before it linked it.
+func (w *Writer) rereadAliases(ctx context.Context, annex *schema.Schema, visitors []string, visits []visit) (leads []Sender, _ error) {
+	var written []string
+	var indexes []int
+	aliases := make([]alias, len(visits))
+	for i := range visits {
+		aliases[i] = visits[i].alias
+		if visits[i].relinked {
+			written = append(written, visitors[i])
+			indexes = append(indexes, i)
+		}
+	}
+	err := w.node.Scalars(ctx, annex, written, aliasAttrs, func(k int, v []node.Scalar) { aliases[indexes[k]] = aliasOf(v) })
+	if err != nil {
+		return nil, err
+	}
+	for i, a := range aliases {
+		if visits[i].byAddress && (!a.byAddress || a.owner != visits[i].owner) {
+			return nil, errLinkedMeanwhile
+		}
+		if before := cmp.Or(a.former, a.heir); a.loggedIn() && isLead(before) && !isLead(visitors[i]) {
+			leads = append(leads, Sender{User: a.owner, Visitor: before, Time: a.linked, Earliest: Untimed})
+		}
+	}
+	return leads, nil
 }
 
 // voidLinks returns the indexes of the senders whose links are from before their user's deletion. The alias of such a link would
@@ -184,10 +303,7 @@ func visitsOf(senders []Sender) (visitors []string, visits []visit, visitOf []in
 func (v *visit) contactOf(s Sender, now int64, stored bool) string {
 	switch {
 	case s.User != "":
-		// A link that is repeated after a later one does not take the visitor back.
-		if at := min(s.Time, now); s.User != v.owner && (v.owner == "" || at >= v.linked) {
-			v.former, v.owner, v.linked, v.relinked = v.owner, s.User, at, true
-		}
+		v.logIn(s.User, min(s.Time, now))
 		return s.User
 	case v.former != "" && s.Time < v.linked:
 		return v.former
@@ -201,15 +317,58 @@ func (v *visit) contactOf(s Sender, now int64, stored bool) string {
 	return ""
 }
 
+// logIn follows a message that has both ids.
+func (v *visit) logIn(user string, at int64) {
+	switch {
+	case v.loggedIn() && (user == v.owner || at < v.linked): // a link that is repeated after a later one does not take the visitor back
+		return
+	case user != v.owner:
+		v.former = v.owner
+		v.linked = at
+	case isLead(v.former): // it confirms an address. The lead of an earlier one is somebody else, whom rereadAliases must not link
+		v.former = user
+	}
+	v.owner = user
+	v.linked = max(v.linked, 1) // 0 is a link by an address
+	v.byAddress = false
+	v.relinked = true
+}
+
+// linkByAddress gives the device to the contact of an address, unless a login or a later address has it.
+func (v *visit) linkByAddress(contact string, at int64) {
+	switch {
+	case v.owner == "":
+		v.first = contact
+	case v.loggedIn() || contact == v.owner || at < v.linked:
+		return
+	default:
+		v.moved = true
+	}
+	v.former = v.owner
+	v.owner = contact
+	v.linked = at
+	v.byAddress = true
+	v.relinked = true
+}
+
 func (u *upserts) link(id string, v *visit, now int64) {
 	u.begin(id)
+	heir := textValue(cmp.Or(v.heir, v.first, v.owner))
+	u.rows.Put(uint32(catalog.AnnexHeir), textType, change.OpFill, heir)
+	u.set(catalog.AnnexPending, instantValue(now))
+	if v.byAddress { // rule 4
+		u.rows.Put(uint32(catalog.AnnexOwner), textType, change.OpFill, heir)
+		u.set(catalog.AnnexSeen, instantValue(v.linked))
+		if v.moved {
+			u.set(catalog.AnnexFormer, textValue(v.owner))
+		}
+		return
+	}
 	u.set(catalog.AnnexOwner, textValue(v.owner))
+	u.set(catalog.AnnexLinked, instantValue(v.linked))
 	if v.former != "" {
 		u.set(catalog.AnnexFormer, textValue(v.former))
 	}
-	u.rows.Put(uint32(catalog.AnnexHeir), textType, change.OpFill, textValue(v.first))
-	u.set(catalog.AnnexLinked, instantValue(v.linked))
-	u.set(catalog.AnnexPending, instantValue(now))
 }
 
 // Settle merges those of some visitors that have an owner by now. Their messages are durable whatever it answers: Upkeep does what it could not.

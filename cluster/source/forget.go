@@ -16,6 +16,7 @@ const soughtAtOnce = 10_000
 type Forgotten struct {
 	annex *schema.Schema
 	// Visitors were the contacts' own, with the ids that were merged into them. They are deleted from the base too, in case that their merges were not finished.
+	// The ids that hold the tombstones of the contacts' addresses are among them.
 	Visitors []string
 	inAnnex  []string
 }
@@ -49,7 +50,11 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 		if merged, err = w.absent(ctx, sch, merged); err != nil {
 			return f, err
 		}
-		visitors = append(visitors, merged...)
+		addresses, err := w.addressTombstones(ctx, sch, some)
+		if err != nil {
+			return f, err
+		}
+		visitors = slices.Concat(visitors, merged, addresses)
 		// The aliases go last: a call that is repeated finds the visitors by them.
 		if len(visitors) > 0 {
 			part := deletion(visitors...)

@@ -23,6 +23,8 @@ type Request struct {
 	holds  bool     // the step holds transitions back
 	unsure []string // visitors that may have to be merged
 	began  int64    // ms
+	// addresses are those of the batch that was identified last; nil without the option address.
+	addresses *addressLinks
 }
 
 // BeginRequest returns a request that holds nothing back yet. That is right for one that writes once and merges nobody.
@@ -42,6 +44,7 @@ func (r *Request) Hold() {
 func (r *Request) Identify(ctx context.Context, senders []Sender) (Identified, error) {
 	who, err := r.w.Identify(ctx, r.src, senders)
 	r.unsure = append(r.unsure, who.Unsure...) // also after an error: some aliases may be written
+	r.addresses = who.addresses
 	if err != nil || len(who.linked) == 0 {
 		return who, err
 	}
@@ -62,9 +65,20 @@ func (r *Request) Identify(ctx context.Context, senders []Sender) (Identified, e
 	return who, nil
 }
 
-// WriteRows is Writer.WriteRows for a request.
+// WriteRows is Writer.WriteRows for the batch that a request has identified last.
 func (r *Request) WriteRows(ctx context.Context, m Messages) error {
-	return r.w.WriteRows(r.step.Context(ctx), r.src, m)
+	err := r.w.WriteRows(r.step.Context(ctx), r.src, m)
+	if err != nil || r.addresses == nil {
+		return err
+	}
+	links, err := r.addresses.leadsOfRaces(ctx)
+	if err != nil {
+		return err
+	}
+	var leads Identified
+	err = r.w.linkLeads(ctx, r.src, links, &leads)
+	r.unsure = append(r.unsure, leads.linked...)
+	return err
 }
 
 // Finish merges the visitors of the request's logins, and then lets its transitions go. Its messages are durable whatever becomes

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -23,6 +24,8 @@ type Resent struct {
 type Resending struct {
 	failed map[string]bool
 	madeAt map[string]int64 // by text: the time that a record counts as having, unless it says one itself, ms
+	// contactOf has the contact with which each text was parked.
+	contactOf map[string]string
 }
 
 // Resender writes parked messages as the protocol of their source does, under a Resending.
@@ -78,10 +81,11 @@ func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender)
 
 func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, annex *schema.Schema, send Resender, page []parkedMessage, done *Resent) error {
 	texts := make([]string, len(page))
-	as := &Resending{failed: map[string]bool{}, madeAt: map[string]int64{}}
+	as := &Resending{failed: map[string]bool{}, madeAt: map[string]int64{}, contactOf: map[string]string{}}
 	for i, m := range page {
 		texts[i] = m.text
 		as.madeAt[m.text] = m.madeAt
+		as.contactOf[m.text] = m.place.contact
 	}
 	if err := send(ctx, w, src, texts, as); err != nil {
 		return err
@@ -105,6 +109,41 @@ func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, annex *sch
 	where, values := placesCondition(stored)
 	_, err := w.dropParked(ctx, src, annex, where, values)
 	return err
+}
+
+// FollowParked gives the messages of visitors that are sent again to the contacts that have the rest of them, whoever has their
+// devices now. textOf returns the text of a sender's message. It may be repeated.
+func (w *Writer) FollowParked(ctx context.Context, src *catalog.Source, as *Resending, senders []Sender, textOf func(sender int) string) error {
+	_, annex, err := w.bases(src)
+	if err != nil {
+		return err
+	}
+	var indexes []int
+	var contacts []string
+	for i, s := range senders {
+		contact := as.contactOf[textOf(i)]
+		// An address that has found no contact is tried again.
+		unplaced := contact == nobody || contact == "" || catalog.IsVisitor(contact) && s.Address != ""
+		if s.User == "" && s.Visitor != "" && !unplaced {
+			indexes = append(indexes, i)
+			contacts = append(contacts, contact)
+		}
+	}
+	heirs := slices.Clone(contacts)
+	err = w.node.Scalars(ctx, annex, contacts, []schema.AttrID{catalog.AnnexHeir}, func(k int, v []node.Scalar) {
+		if v[0].S != "" && (catalog.IsVisitor(contacts[k]) || isLead(contacts[k])) { // FollowMerges knows where a user went
+			heirs[k] = v[0].S
+		}
+	})
+	if err != nil {
+		return err
+	}
+	for k, i := range indexes {
+		if !catalog.IsVisitor(heirs[k]) {
+			senders[i] = Sender{User: heirs[k], Time: senders[i].Time, Earliest: senders[i].Earliest}
+		}
+	}
+	return nil
 }
 
 // A topic also parks deletions, changed keys and values that it cannot read. Only a row that the list has refused may be sent again,

@@ -89,6 +89,11 @@ func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Sourc
 	if err := m.parkAliasesOfUsers(ctx, w, src); err != nil {
 		return err
 	}
+	if resending != nil {
+		if err := w.FollowParked(ctx, src, resending, m.senders, func(i int) string { return m.messages[i].raw }); err != nil {
+			return err
+		}
+	}
 	if err := w.FollowMerges(ctx, src, m.senders, m.rows); err != nil {
 		return err
 	}
@@ -107,6 +112,7 @@ func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Sourc
 	if slices.Contains(who.Contacts, "") { // a source that stores no visitors parks nothing of theirs either
 		all.Rows, all.Reasons = slices.DeleteFunc(slices.Clone(m.rows), func(r source.Row) bool { return r.Contact == "" }), maps.Clone(m.reasons)
 		maps.DeleteFunc(all.Reasons, func(i int, _ string) bool { return who.Contacts[i] == "" && m.senders[i].Visitor != "" })
+		maps.Copy(all.Reasons, who.Reasons)
 	}
 	if err := request.WriteRows(ctx, all); err != nil {
 		return err
