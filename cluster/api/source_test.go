@@ -47,6 +47,6 @@ func TestDefinitionsOfSources(t *testing.T) {
 		"CREATE SOURCE s WEBHOOK INTO pages", "is a look-up",
 		"CREATE SOURCE s WEBHOOK INTO old (contact = $who, time = now())", "has no parameters",
 		"CREATE SOURCE s WEBHOOK INTO old (contact = nonsense(who), time = now())", "nonsense",
-		"CREATE SOURCE s WEBHOOK INTO old (contact BY email = who)", "by their ids",
+		"CREATE SOURCE s WEBHOOK INTO old (contact BY email = who)", "there is no attribute email",
 	)
 }
