@@ -11,7 +11,7 @@ PYTHON    ?= python3
 LINT_VERSION := v2.15.0
 NFPM_VERSION := v2.48.0
 VULN_VERSION := v1.11.0
-RELEASED := 7aedbc4
+RELEASED := 06765367
 PROGRAM  := muster
 VERSION  := $(shell sed -n 's/^const release = "\(.*\)"$$/\1/p' cmd/muster/version.go)
 COMMIT   ?= $(shell test -e .git && git describe --always --abbrev=40 --exclude='*' --dirty=-modified)
