@@ -35,6 +35,7 @@ var textStatements = []string{
 	"SELECT page, key FROM view ORDER BY page DESC, key LIMIT 30",
 	"SELECT id, min(view.key), max(view.page), median(cart.key) FROM contacts",
 	"SELECT count(*) FROM view WHERE key STARTS WITH '%.3[1]s' OR length(page) > 90 OR (page >= key AND key <= '%[1]s')",
+	"SELECT count(*) FROM view WHERE page STARTS WITH 'https://shop.example/p' AND page < 'https://shop.example/product/k'",
 	"COUNT DID SEQUENCE (view THEN cart[key = view.key] WITHIN 6h)",
 }
 

@@ -79,18 +79,31 @@ func (l *textLeaf) codeSet(w *Worker, c *column.Chunk) (*scan.CodeSet, error) {
 }
 
 // testCodes tests a chunk of dictionary codes.
-func (l *textLeaf) testCodes(w *Worker, c *column.Chunk, alive, out []uint64) (scan.Verdict, error) {
+func (l *textLeaf) testCodes(w *Worker, s *Source, c *column.Chunk, alive, out []uint64) (scan.Verdict, error) {
 	f, err := l.filter(w, c)
 	if err != nil {
 		return scan.NoRow, err
 	}
-	// An attribute has no window. If the other chunks are asked of as many contacts as this one, most of its texts will come.
-	if f.Set() == nil && l.Props == nil && 2*kernel.Count(alive)*w.view.Chunks() >= c.Dict().Len() {
+	if f.Set() == nil && l.paysToComplete(w, s, f, kernel.Count(alive)) {
 		if _, err := f.Complete(w.ctx, &w.Stack); err != nil {
 			return scan.NoRow, err
 		}
 	}
 	return f.Test(w.ctx, &w.Stack, out, c, alive)
+}
+
+// paysToComplete says whether testing all texts costs less than testing those that rows will show, if the other sources are asked
+// of as many rows as this one.
+func (l *textLeaf) paysToComplete(w *Worker, s *Source, f *scan.DictFilter, rows int) bool {
+	texts := f.Dict().Len()
+	if l.Props == nil { // an attribute has no window, so most of its texts will come
+		return 2*rows*w.view.Chunks() >= texts
+	}
+	if s.walk.sel == nil || !f.ComparesPacked() {
+		return false
+	}
+	events := s.walk.sel.about(w, s.walk.win, s.chunk) / len(s.walk.sel.events) * w.view.Chunks()
+	return float64(events)*float64(rows)/float64(s.n) >= 1.25*float64(texts)
 }
 
 func (l *textLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
@@ -117,7 +130,7 @@ func (l *textLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
 		}
 	default:
 		var err error
-		v, err = l.testCodes(w, c, alive, out)
+		v, err = l.testCodes(w, s, c, alive, out)
 		if err != nil {
 			return err
 		}

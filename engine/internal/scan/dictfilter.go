@@ -99,7 +99,9 @@ func (f *DictFilter) Complete(ctx context.Context, w *Stack) (*CodeSet, error) {
 	}
 	set := NewCodeSet(f.size)
 	complete := f.completeInPlace
-	if f.searches != nil {
+	if f.ComparesPacked() {
+		complete = f.completeByOrder
+	} else if f.searches != nil {
 		complete = f.completePacked
 	}
 	if err := complete(ctx, w.textScratch(), set); err != nil {
@@ -148,6 +150,28 @@ func (f *DictFilter) completePacked(ctx context.Context, s *textScratch, set *Co
 		}
 		for i := range BitsOf(s.testCodes(f.dict, untested, f.test, f.searches)) {
 			set.Add(untested[i])
+		}
+		if err := Ended(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ComparesPacked says whether the texts are packed, and the test asks only how they compare with one text. Complete then takes
+// about as long for a code as Test does for a row.
+func (f *DictFilter) ComparesPacked() bool {
+	return f.searches != nil && f.test.Shortcuts().ByOrder != nil
+}
+
+// completeByOrder is completeInPlace where the filter ComparesPacked. It does not ask the cache, which would cost as much.
+func (f *DictFilter) completeByOrder(ctx context.Context, _ *textScratch, set *CodeSet) error {
+	shortcuts := f.test.Shortcuts()
+	var passing []uint32
+	for next := uint32(0); int(next) < f.size; {
+		passing, next = f.dict.AppendPassing(passing[:0], next, uint32(f.size), shortcuts.Bound, shortcuts.ByOrder)
+		for _, code := range passing {
+			set.Add(code)
 		}
 		if err := Ended(ctx); err != nil {
 			return err

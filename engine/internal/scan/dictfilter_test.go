@@ -166,7 +166,7 @@ func TestPackedTextsAreSearched(t *testing.T) {
 	}{
 		{plan.Contains, "shoes", true}, {plan.Like, "%7/b%", true}, {plan.ILike, "%KIM%", true}, {plan.Contains, long + "kim", true},
 		{plan.Contains, "a@b/1", false}, {plan.ILike, "%sho_s%", false}, {plan.ILike, "shoes%", false}, {plan.EndsWith, "sho", false},
-		{plan.Matches, `bags/1|7/kim`, false},
+		{plan.Matches, `bags/1|7/kim`, false}, {plan.StartsWith, "sho", false}, {plan.StartsWith, "kim/7", false},
 	} {
 		m, err := text.NewMatcher(tc.op, tc.pattern)
 		if err != nil {

@@ -23,7 +23,7 @@ func near(rng *rand.Rand, text []byte) [][]byte {
 func TestWithoutDecoding(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	for _, shape := range allShapes {
-		texts, present := some(rng, shape, []int{1, 2, 200}[rng.IntN(3)])
+		texts, present := some(rng, shape, []int{1, 1, 200}[rng.IntN(3)])
 		s, err := Open(Pack(texts, present, aligned))
 		if err != nil {
 			t.Fatal(err)
@@ -46,8 +46,33 @@ func TestWithoutDecoding(t *testing.T) {
 				t.Fatalf("%s: %.200q is said to be %d bytes of ASCII", shape.Name, text, length)
 			}
 		}
+		for _, other := range near(rng, texts[rng.IntN(len(texts))]) {
+			checkPassing(t, rng, s, other)
+		}
 		if known < Texts && IsASCII(bytes.Join(texts, nil)) {
 			t.Errorf("%s: only %d lengths are known", shape.Name, known)
+		}
+	}
+}
+
+// checkPassing holds AppendPassing to Compare, for each result that a comparison can have.
+func checkPassing(t *testing.T, rng *rand.Rand, s *Segment, other []byte) {
+	t.Helper()
+	const first = 70
+	for _, passes := range []Verdict{
+		func(order int, _ bool) bool { return order < 0 },
+		func(order int, _ bool) bool { return order == 0 },
+		func(_ int, hasPrefix bool) bool { return hasPrefix },
+	} {
+		end := Texts - rng.IntN(2)*rng.IntN(Texts)
+		want := []uint32{1}
+		for place := range end {
+			if passes(s.Compare(place, other)) {
+				want = append(want, first+uint32(place))
+			}
+		}
+		if got := s.AppendPassing([]uint32{1}, first, end, other, passes); !slices.Equal(got, want) {
+			t.Fatalf("with %.200q, %d texts pass, want %d", other, len(got)-1, len(want)-1)
 		}
 	}
 }

@@ -102,6 +102,7 @@ func readAll(mem []byte) {
 		s.Compare(place, buf)
 		s.ASCIILength(place)
 	}
+	s.AppendPassing(nil, 0, Texts, buf, func(_ int, hasPrefix bool) bool { return hasPrefix })
 }
 
 func FuzzOpen(f *testing.F) {
