@@ -32,6 +32,7 @@ var textStatements = []string{
 	"SELECT contact, time, key, page FROM view WHERE key < page ORDER BY key, time, contact, page LIMIT 50",
 	"SELECT contact, time, key, page FROM cart",
 	"SELECT hour(time), min(key), max(key), max(page), sum(length(page)) FROM view GROUP BY 1",
+	"SELECT substr(key, 6, 3), min(page), max(page), max(key) FROM view GROUP BY 1",
 	"SELECT page, key FROM view ORDER BY page DESC, key LIMIT 30",
 	"SELECT id, min(view.key), max(view.page), median(cart.key) FROM contacts",
 	"SELECT count(*) FROM view WHERE key STARTS WITH '%.3[1]s' OR length(page) > 90 OR (page >= key AND key <= '%[1]s')",
