@@ -18,6 +18,22 @@ func (v *View) DeletedAt(id []byte) (time int64, ok bool) {
 	return v.watermarks.get(change.TombstoneKey(id))
 }
 
+// HasWatermarks says whether any message can be Erased.
+func (v *View) HasWatermarks() bool { return len(v.watermarks.log) > 0 }
+
+// Erased says whether a message is from before its contact's deletion: by when it was made at the earliest, in ms, or by its id
+// unless that is 0. The view must be the shard's own.
+func (v *View) Erased(contact []byte, earliest int64, message uint64) bool {
+	key := change.TombstoneKey(contact)
+	deletedAt, deleted := v.watermarks.get(key)
+	if !deleted || earliest <= deletedAt {
+		return deleted
+	}
+	// A message without a time of its own looks new each time, so only its id can tell that it was erased.
+	_, known := v.watermarks.get(messageKey(key, message))
+	return message != 0 && known
+}
+
 // messageKey returns the key of the watermark of one message, or one event, of a contact.
 func messageKey(contact, message uint64) uint64 {
 	var id [8]byte
@@ -60,26 +76,8 @@ func (p *Prepared) withoutErased(part change.Part) change.Part {
 	if messages == nil || messages.Earliest == nil || len(p.s.watermarks.log) == 0 {
 		return part
 	}
-	messageIDs := messages.IDs
-	if events, ok := part.(*change.Track); ok {
-		messageIDs = events.EventIDs
-	}
-	contacts, codes := change.ContactIDs(part), change.ContactCodes(part)
 	return change.Filter(part, func(row int) bool {
-		at := row
-		if codes != nil {
-			at = int(codes[row])
-		}
-		contact := change.TombstoneKey(contacts.At(at))
-		deletedAt, deleted := p.s.watermarks.get(contact)
-		if !deleted {
-			return true
-		}
-		// A message without a time of its own looks new each time, so only its id can tell that it was erased.
-		erased := messages.Earliest[row] <= deletedAt
-		if !erased && messageIDs != nil && messageIDs[row] != 0 {
-			_, erased = p.s.watermarks.get(messageKey(contact, messageIDs[row]))
-		}
+		erased := p.s.Erased(change.MessageAt(part, row))
 		if erased {
 			p.dropped.Erased++
 		}
@@ -126,7 +124,7 @@ func (p *Prepared) leaveTombstone(c *change.Delete, i int) {
 	}
 	if c.Tombstone == change.LastingTombstone {
 		tombstone.expires = forever
-		for _, message := range p.s.recentIDs(id) {
+		for _, message := range append(p.s.RecentIDs(id), c.MergedIDs...) {
 			p.raised.raise(watermark{messageKey(tombstone.key, message), math.MaxInt64, expiryAfter(c.Stamp)})
 		}
 	}
@@ -136,8 +134,8 @@ func (p *Prepared) leaveTombstone(c *change.Delete, i int) {
 // erasedEventIDs is how many of an erased contact's newest events are remembered by their ids.
 const erasedEventIDs = 256
 
-// recentIDs returns the ids of a contact's last messages and events.
-func (v *View) recentIDs(contact []byte) []uint64 {
+// RecentIDs returns the ids of a contact's last messages and events.
+func (v *View) RecentIDs(contact []byte) []uint64 {
 	row, ok := v.Lookup(contact)
 	if !ok {
 		return nil

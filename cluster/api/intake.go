@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/query/ast"
@@ -87,6 +88,13 @@ func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Resul
 func (s *Session) FindContacts(ctx context.Context, base string, sought intake.Sought) ([]ingest.Match, error) {
 	return guarded(ctx, s, findRule, base, func(ctx context.Context) ([]ingest.Match, error) {
 		return s.intake.FindContacts(ctx, base, sought, s.permit)
+	})
+}
+
+// FindSuppressed returns which rows of a block of a load would be refused: see [intake.Writer.FindSuppressed].
+func (s *Session) FindSuppressed(ctx context.Context, base string, q protocol.SuppressionQuestion) (protocol.SuppressionAnswer, error) {
+	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) (protocol.SuppressionAnswer, error) {
+		return s.intake.FindSuppressed(ctx, base, q)
 	})
 }
 

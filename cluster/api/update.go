@@ -70,7 +70,10 @@ func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.Up
 		return updatePart(p, consts, rec, &misfits)
 	})
 	for _, r := range done.Rejected {
-		misfits.reason = cmp.Or(misfits.reason, r.Reason)
+		if misfits.reason == "" {
+			misfits.reason = r.Reason
+			misfits.suppressed = r.Suppressed
+		}
 	}
 	misfits.n += done.Refused
 	x.add(done, int(misfits.n))
@@ -88,6 +91,8 @@ type misfits struct {
 	mu     sync.Mutex
 	n      uint64
 	reason string // of one
+	// suppressed says that this one was to get a suppressed value.
+	suppressed bool
 }
 
 func (m *misfits) add(reason error) {
@@ -101,8 +106,11 @@ func (m *misfits) err() error {
 	if m.n == 0 {
 		return nil
 	}
-	return diag.New(diag.Overflow, diag.Span{}, "%s could not be changed: %s", phrase.Counted(m.n, "contact"), m.reason).
-		WithHint("leave them out by the condition, or give the attribute a wider type")
+	code, hint := diag.Overflow, "leave them out by the condition, or give the attribute a wider type"
+	if m.suppressed {
+		code, hint = diag.Invalid, "leave them out by the condition"
+	}
+	return diag.New(code, diag.Span{}, "%s could not be changed: %s", phrase.Counted(m.n, "contact"), m.reason).WithHint("%s", hint)
 }
 
 func updatedText(done node.Written) string {

@@ -206,7 +206,13 @@ func (c *contract) refusesTheSuppressed() {
 		return
 	}
 	c.local("UPSERT CONTACT 'erased' SET email = 'erased@example.com'")
+	c.local("UPSERT CONTACT 'spouse' SET email = 'erased@example.com'")
 	c.local("DELETE CONTACT 'erased' NOW SUPPRESS (id, email)")
+	if c.table == contacts { // who has the value already can still be written
+		c.send(rowOf("spouse", "n", "8", "m", "1", "email", `"erased@example.com"`))
+		c.want("8", c.stored("spouse", "n"))
+	}
+	c.local("DELETE CONTACT 'spouse'")
 	var refused []row
 	if !c.way.onlyExisting {
 		refused = append(refused, rowOf("erased", "n", "7", "m", "1"))
@@ -226,6 +232,9 @@ func (c *contract) refusesTheSuppressed() {
 		told := c.send(rows...)
 		c.wantTold("a suppressed row", oneRefused, told)
 		c.wantTold("a suppressed row", "suppressed", told)
+		if strings.Contains(told, `"row":0`) || strings.Contains(told, "row 0") || strings.Contains(told, "wider type") {
+			c.Errorf("a suppressed row is not named, or has wrong advice: %s", told)
+		}
 		c.want("", c.stored(r.contact, "n"))
 		if len(rows) > 1 {
 			c.want("7", c.stored(beside.contact, "n"))

@@ -84,7 +84,7 @@ func waysIn() []wayIn {
 			send: (*contract).postBatch, manyRows: beyondOneBatch, memory: pool},
 		{name: "PATCH", covers: named("route", "patchContact"), tables: []table{contacts}, send: (*contract).patch},
 		{name: "COPY", tables: allTables, send: (*contract).copyFile, manyRows: beyondOneBatch, memory: pool, retries: true,
-			covers: append(named("route", "fitSchema openLoad advanceLoad keepLoad endLoad tryLoad compareRows findContacts"), "statement copy_from")},
+			covers: append(named("route", "fitSchema openLoad advanceLoad keepLoad endLoad tryLoad compareRows findContacts findSuppressed"), "statement copy_from")},
 		{name: "COPY of an upload", covers: named("route", "copyFile"), tables: []table{contacts, visits},
 			send: (*contract).copyUpload, manyRows: beyondOneBatch, memory: pool, retries: true},
 		{name: "Flight SQL ingest", tables: allTables, send: (*contract).ingest, manyRows: beyondOneBatch, memory: pool},

@@ -92,7 +92,8 @@ func TestSchemasKeepTheirNames(t *testing.T) {
 		NamedType NodeGroupStatus NodeNodeStatus NodeOperation NodeReplicaStatus NodeStatus OpenLoadRequest PlainError Problem
 		ProblemDetails SchemaForm SchemaInWords SchemaType SchemaWords StoreBackupRequest StoreBackupResult Table ThingsListResult
 		Taken ApiWhoami ApiBaseRoles Ticket CheckRequest CopyLine ProtocolCopyProgress ProtocolCopied ProtocolCompared ProtocolCopiedColumn ProtocolRejection
-		Warning WriteField IntakeRunning LoadEnded ProtocolTriggered ProtocolCutLink ProtocolStopAnswer ForgottenStore LogLevel`
+		Warning WriteField IntakeRunning LoadEnded ProtocolTriggered ProtocolCutLink ProtocolStopAnswer ForgottenStore LogLevel
+		ProtocolSuppressionQuestion ProtocolSuppressionAnswer ProtocolSuppressedRow`
 	schemas := openAPIDocument("test")["components"].(object)["schemas"].(components)
 	names := strings.Fields(released)
 	for _, name := range names {

@@ -78,7 +78,7 @@ func TestOtherAttributesFindContacts(t *testing.T) {
 	for statement, want := range map[string]string{
 		"WEBHOOK INTO mail (contact BY mial = to, time = now())":                 "no attribute",
 		"WEBHOOK INTO mail (contact = to, time = now()) WITH (unmatched = park)": "unmatched is for a list that finds contacts BY",
-		"WEBHOOK INTO mail (n BY email = to)":                      "BY finds the contact",
+		"WEBHOOK INTO mail (n BY email = to)":                                    "BY finds the contact",
 	} {
 		if r := d.ask("shop", "CREATE SOURCE wrong "+statement, "csv"); !strings.Contains(r.body, want) {
 			t.Errorf("%s: %s", statement, r.body)

@@ -278,6 +278,9 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 	if err != nil {
 		return err
 	}
+	if err := in.rejectSuppressed(ctx, b, &res); err != nil {
+		return err
+	}
 	if err := in.compare(ctx, b, &res); err != nil {
 		return err
 	}

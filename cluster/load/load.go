@@ -17,6 +17,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -128,6 +129,8 @@ type loader struct {
 	// These belong to the goroutine that reads, until it has ended.
 	comparison *diff.Load  // nil if the rows are not compared
 	tally      *diff.Tally // once the comparison has handed out its last block
+
+	suppressions *protocol.SuppressionAnswer // says which attributes have any; nil until it is asked
 
 	room chan struct{} // holds a place for each roomUnit of the blocks between reading and their end
 
@@ -326,6 +329,8 @@ type block struct {
 	read     int64
 	total    int64
 	err      error // the file cannot be read on, or a row stops the load
+
+	suppressedSent int // rows of rejected that the parts have all the same
 }
 
 // run reads and maps on one goroutine, announces on a second and sends on several, each in the file's order and each
@@ -538,6 +543,7 @@ func reason(bad tabular.RowError) string {
 func (l *loader) take(b block, w *client.Written) error {
 	rejected := uint64(len(b.rejected))
 	if w != nil {
+		w = b.withoutListed(w)
 		l.report.created = b.creates()
 		l.report.add(w)
 		rejected += w.Rejected

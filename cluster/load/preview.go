@@ -77,8 +77,13 @@ func (l *loader) previewNoRows(ctx context.Context) error {
 }
 
 // draftRest counts what becomes of all rows, from the first batch on.
-func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Result) (err error) {
+func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Result) error {
 	for ctx.Err() == nil {
+		suppressed, err := l.rejectSuppressed(ctx, b, &res)
+		if err != nil {
+			return err
+		}
+		l.report.suppressed += int64(suppressed)
 		counts := block{source: int64(b.Source), good: int64(res.Rows), stored: int64(res.Rows), rejected: res.Rejected}
 		if l.comparison != nil {
 			heldBefore := l.comparison.Held()
@@ -133,7 +138,7 @@ func (l *loader) writeCounts(out *strings.Builder) {
 	rejected := r.read - r.good
 	fmt.Fprintf(out, "Of %s: %s, %s rejected", counted(r.read, "row"), strings.Join(counts, ", "), phrase.Thousands(rejected))
 	r.writeReasons(out)
-	if rejected > 0 && !l.Stmt.SkipBad {
+	if rejected > r.suppressed && !l.Stmt.SkipBad {
 		out.WriteString("\nthese are the numbers with ON ERROR SKIP; without it the COPY stops at the first row that does not fit")
 	}
 	if l.cutOff != nil && !l.restarts {

@@ -103,12 +103,21 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 	if len(mapped.Rejected) > 0 && !l.Stmt.SkipBad {
 		return next, false, l.badRow(mapped.Rejected[0], batch.First)
 	}
+	part := mapped.Part
+	suppressed, err := l.rejectSuppressed(ctx, batch, &mapped)
+	if err != nil {
+		return next, false, err
+	}
 	next.good, next.stored, next.rejected = int64(mapped.Rows), int64(mapped.Rows), mapped.Rejected
 	if mapped.Rows == 0 {
 		return next, false, nil
 	}
 
-	part := mapped.Part
+	if l.isPositional() { // its blocks are the same whatever is suppressed between two runs
+		next.suppressedSent = suppressed
+	} else {
+		part = mapped.Part
+	}
 	if l.comparison != nil {
 		heldBefore := l.comparison.Held()
 		needed, err := l.comparison.Add(ctx, batch, &mapped, l.mapping.rows.Plan())

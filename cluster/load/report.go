@@ -38,6 +38,8 @@ type Report struct {
 	took    []time.Duration // from sending a request to its answer, which says that its blocks are durable
 
 	triggers *protocol.Triggers
+	// suppressed is how many of the rejected rows of a dry run would not stop the load.
+	suppressed int64
 
 	// These are for the answer to an upload.
 	fileColumns []string

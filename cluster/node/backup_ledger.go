@@ -186,6 +186,11 @@ func (rs *restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]
 	n := rs.node
 	for some := range slices.Chunk(ids, erasuresAtOnce) {
 		part := &change.Delete{}
+		if n.KnowsOrder() && !catalog.IsAnnex(sch.Name) {
+			// The tombstones get the ids of the messages that the backup has, and keep the times that the ledger has given them.
+			part.Tombstone = change.LastingTombstone
+			part.Times = make([]int64, len(some))
+		}
 		for _, id := range some {
 			part.IDs.AppendString(string(id))
 		}

@@ -106,7 +106,10 @@ func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(bl
 			return err
 		}
 		for i := range pieces {
-			p, suppressed := w.n.withoutSuppressed(w.sch, pieces[i])
+			p, suppressed, err := w.n.withoutSuppressed(ctx, w.sch, pieces[i])
+			if err != nil {
+				return err
+			}
 			w.done[b].Rejected = append(w.done[b].Rejected, suppressed...)
 			from := len(w.buf)
 			w.buf = blocks[b].appendPayload(w.buf, w.sch.Base, p)

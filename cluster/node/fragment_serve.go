@@ -25,6 +25,8 @@ func (n *Node) serveReads() {
 	scalarsInspection.serve(n)
 	hashesInspection.serve(n)
 	deletionsInspection.serve(n)
+	erasedInspection.serve(n)
+	recentIDsInspection.serve(n)
 	holdersInspection.serve(n)
 	stayingInspection.serve(n)
 	statsInspection.serve(n)

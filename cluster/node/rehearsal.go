@@ -124,8 +124,11 @@ func (r *Rehearsal) replace(now, next *schema.Schema) (*schema.Schema, error) {
 }
 
 // Write is that of Store. Of what the change would do it tells only the rows of contacts that are Missing, and suppressed rows.
-func (r *Rehearsal) Write(ctx context.Context, sch *schema.Schema, ch *change.Change, _ Batch) (done Written, _ error) {
-	ch, done.Rejected = r.n.withoutSuppressed(sch, ch)
+func (r *Rehearsal) Write(ctx context.Context, sch *schema.Schema, ch *change.Change, _ Batch) (done Written, err error) {
+	ch, done.Rejected, err = r.n.withoutSuppressed(ctx, sch, ch)
+	if err != nil {
+		return done, err
+	}
 	for _, part := range ch.Parts {
 		if u, ok := part.(*change.Upsert); ok && u.Existing {
 			missing, err := r.findExisting(ctx, u)

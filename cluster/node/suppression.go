@@ -79,68 +79,109 @@ func (n *Node) proposeSuppressions(ctx context.Context, sch *schema.Schema, ch *
 	return err
 }
 
-// withoutSuppressed returns a change without the rows that have a suppressed id or value, and a rejection for each of those. It
-// is the change itself if it has none. Rows that only remove something always pass.
-func (n *Node) withoutSuppressed(sch *schema.Schema, ch *change.Change) (*change.Change, []change.Rejection) {
-	known := n.cat.Suppressions(sch.Base)
-	if known.Len() == 0 {
-		return ch, nil
+// SuppressedReason says why a row is refused that has a suppressed value in an attribute, or in id.
+func SuppressedReason(attribute string) string {
+	return "the " + phrase.Name(attribute) + " was suppressed when a contact was erased; UNSUPPRESS lifts that"
+}
+
+// withoutSuppressed returns a change without its SuppressedRows, and a rejection for each of those. It is the change itself if it has none.
+func (n *Node) withoutSuppressed(ctx context.Context, sch *schema.Schema, ch *change.Change) (*change.Change, []change.Rejection, error) {
+	if n.cat.Suppressions(sch.Base).Len() == 0 {
+		return ch, nil, nil
 	}
 	kept := &change.Change{}
 	var rejected []change.Rejection
 	for i, part := range ch.Parts {
-		if !addsData(part) {
-			kept.Parts = append(kept.Parts, part)
-			continue
+		suppressed, err := n.SuppressedRows(ctx, sch, part)
+		if err != nil {
+			return nil, nil, err
 		}
-		suppressedIn := suppressedAttribute(known, sch, part)
-		rest := change.Filter(part, func(row int) bool {
-			attribute := suppressedIn(row)
-			if attribute != "" {
-				reason := "the " + phrase.Name(attribute) + " was suppressed when a contact was erased; UNSUPPRESS lifts that"
-				rejected = append(rejected, change.Rejection{Part: i, Row: row, Reason: reason, Suppressed: true})
-			}
-			return attribute == ""
-		})
-		if rest != nil {
-			kept.Parts = append(kept.Parts, rest)
+		if len(suppressed) > 0 {
+			part = change.Filter(part, func(row int) bool {
+				attribute, refused := suppressed[row]
+				if refused {
+					rejected = append(rejected, change.Rejection{Part: i, Row: row, Reason: SuppressedReason(attribute), Suppressed: true})
+				}
+				return !refused
+			})
+		}
+		if part != nil {
+			kept.Parts = append(kept.Parts, part)
 		}
 	}
 	if len(rejected) == 0 {
-		return ch, nil
+		return ch, nil, nil
 	}
-	return kept, rejected
+	return kept, rejected, nil
 }
 
-// suppressedAttribute returns a function that names the attribute in which a row of a part has a suppressed value, or nothing.
-func suppressedAttribute(known *catalog.Suppressions, sch *schema.Schema, part change.Part) func(row int) string {
+// SuppressedRows returns the rows of a part that would bring a suppressed id or value in, each with the name of the attribute. A
+// contact that has the value already is another person than the erased one, so its rows pass. So do rows that only remove something.
+func (n *Node) SuppressedRows(ctx context.Context, sch *schema.Schema, part change.Part) (map[int]string, error) {
+	known := n.cat.Suppressions(sch.Base)
+	if known.Len() == 0 || !addsData(part) {
+		return nil, nil
+	}
+	suppressed := rowsOfSuppressedIDs(known, part)
+	upsert, ok := part.(*change.Upsert)
+	if !ok {
+		return suppressed, nil
+	}
+	for i := range upsert.Cols {
+		c := &upsert.Cols[i]
+		attr, _ := sch.AttrByID(schema.AttrID(c.ID))
+		if c.Type.Kind != schema.KindText || !known.Covers(attr.Name) {
+			continue
+		}
+		var rows []int
+		var contacts, values []string
+		for row := range upsert.IDs.Len() {
+			if suppressed[row] == "" && c.Op(row).Sets() && known.Has(attr.Name, c.Text(row)) {
+				rows = append(rows, row)
+				contacts = append(contacts, string(upsert.IDs.At(row)))
+				values = append(values, string(c.Text(row)))
+			}
+		}
+		has, err := n.HaveSuppressed(ctx, sch, attr, contacts, values)
+		if err != nil {
+			return nil, err
+		}
+		for k, row := range rows {
+			if !has[k] {
+				suppressed[row] = attr.Name
+			}
+		}
+	}
+	return suppressed, nil
+}
+
+func rowsOfSuppressedIDs(known *catalog.Suppressions, part change.Part) map[int]string {
+	rows := map[int]string{}
+	if !known.Covers("id") {
+		return rows
+	}
 	ids, codes := change.ContactIDs(part), change.ContactCodes(part)
-	suppressedID := make([]bool, ids.Len())
-	if known.Covers("id") {
-		for i := range suppressedID {
-			suppressedID[i] = known.Has("id", ids.At(i))
+	suppressed := make([]bool, ids.Len())
+	for i := range suppressed {
+		suppressed[i] = known.Has("id", ids.At(i))
+	}
+	for row := range change.PartRowCount(part) {
+		if codes == nil && suppressed[row] || codes != nil && suppressed[codes[row]] {
+			rows[row] = "id"
 		}
 	}
-	var columns []*change.Column
-	var names []string
-	if upsert, ok := part.(*change.Upsert); ok {
-		for i := range upsert.Cols {
-			c := &upsert.Cols[i]
-			if a, _ := sch.AttrByID(schema.AttrID(c.ID)); c.Type.Kind == schema.KindText && known.Covers(a.Name) {
-				columns = append(columns, c)
-				names = append(names, a.Name)
-			}
-		}
+	return rows
+}
+
+// HaveSuppressed says of each of some contacts whether it has the suppressed value of the same index in an attribute.
+func (n *Node) HaveSuppressed(ctx context.Context, sch *schema.Schema, attr schema.Attribute, contacts, values []string) ([]bool, error) {
+	has := make([]bool, len(contacts))
+	if len(contacts) == 0 {
+		return has, nil
 	}
-	return func(row int) string {
-		if codes == nil && suppressedID[row] || codes != nil && suppressedID[codes[row]] {
-			return "id"
-		}
-		for i, c := range columns {
-			if c.Op(row).Sets() && known.Has(names[i], c.Text(row)) {
-				return names[i]
-			}
-		}
-		return ""
-	}
+	known := n.cat.Suppressions(sch.Base)
+	err := n.Scalars(ctx, sch, contacts, []schema.AttrID{attr.ID}, func(i int, stored []Scalar) {
+		has[i] = known.Hash(attr.Name, []byte(stored[0].S)) == known.Hash(attr.Name, []byte(values[i]))
+	})
+	return has, err
 }

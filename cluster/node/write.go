@@ -141,6 +141,10 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 	if n.network != nil {
 		notBefore = n.Clock(sch)
 	}
+	erased, err := n.erasedAmong(ctx, groups, sch, parts)
+	if err != nil {
+		return total, err
+	}
 	writes, piecesOf := make([]*groupWrite, 0, len(parts)), make([][]*change.Change, 0, len(parts))
 	for i, part := range parts {
 		claims := batch.Content != 0 && i == batch.home(len(parts))
@@ -158,7 +162,11 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 		}
 		req.Commands = make([]replica.Proposal, len(pieces), len(pieces)+1)
 		for k := range pieces {
-			piece, suppressed := n.withoutSuppressed(sch, pieces[k])
+			piece, suppressed, err := n.withoutSuppressed(ctx, sch, pieces[k])
+			if err != nil {
+				return total, err
+			}
+			piece = erased.takeFrom(piece, &total)
 			pieces[k] = piece
 			total.Rejected = append(total.Rejected, suppressed...)
 			req.Commands[k] = n.proposal(sch, piece, fsm.EncodeData(nil, sch.Base, piece), batch.part(k))

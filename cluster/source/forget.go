@@ -59,6 +59,9 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 		if len(visitors) > 0 {
 			part := deletion(visitors...)
 			part.Tombstone = tombstone
+			if part.MergedIDs, err = w.mergedIDs(ctx, sch, some, part); err != nil {
+				return f, err
+			}
 			if _, err := w.apply(ctx, sch, part); err != nil {
 				return f, err
 			}
@@ -69,6 +72,24 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 		f.Visitors, f.inAnnex = append(f.Visitors, visitors...), append(f.inAnnex, gone...)
 	}
 	return f, nil
+}
+
+// maxMergedIDs bounds what the tombstones of one contact's visitors remember together. Anybody can link any number of devices.
+const maxMergedIDs = 1 << 14
+
+// mergedIDs returns the ids that the visitors of an erasure must know their messages by. Their merges have given them to the contacts.
+func (w *Writer) mergedIDs(ctx context.Context, sch *schema.Schema, contacts []string, visitors *change.Delete) (ids []uint64, _ error) {
+	if visitors.Tombstone != change.LastingTombstone {
+		return nil, nil
+	}
+	for _, contact := range contacts {
+		recent, err := w.node.RecentIDs(ctx, sch, contact)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, recent...)
+	}
+	return ids[:min(len(ids), maxMergedIDs/visitors.IDs.Len())], nil
 }
 
 // EraseNow makes what was forgotten of the annex vanish from all disks, and from backups when they are restored.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -28,6 +29,9 @@ type Parked struct {
 	At  int64 // when it was parked, ms; only ShowParked sets it
 	// Earliest is when it was made at the earliest, ms; 0 if that is not known. One from before its contact's deletion is not parked.
 	Earliest int64
+
+	rowID     uint64 // by which a tombstone knows one of its rows; 0 if there is none
+	hasTraits bool   // it is written as a row of attributes too, which counts it if it is suppressed
 }
 
 // Limits of parked messages. Longer texts are cut.
@@ -50,6 +54,10 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 		return nil
 	}
 	base, annex, err := w.bases(src)
+	if err != nil {
+		return err
+	}
+	parked, err = w.notSuppressed(ctx, src, base, parked)
 	if err != nil {
 		return err
 	}
@@ -96,16 +104,29 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 // notErased leaves out the messages that would bring back what an erasure has removed.
 func (w *Writer) notErased(ctx context.Context, base *schema.Schema, parked []Parked) (kept []Parked, _ error) {
 	mentions := make([]mention, len(parked))
+	var identified []node.Message
 	for i, p := range parked {
 		mentions[i] = mention{p.Contact, p.Earliest}
+		if p.rowID != 0 {
+			identified = append(identified, p.row())
+		}
+	}
+	repeated, err := w.node.Erased(ctx, base, identified)
+	if err != nil {
+		return nil, err
 	}
 	erased, err := w.erased(ctx, base, mentions)
 	for i := range erased {
-		if !erased[i] {
+		if !erased[i] && !repeated[parked[i].row()] {
 			kept = append(kept, parked[i])
 		}
 	}
 	return kept, err
+}
+
+// row returns what tells the message by its id alone.
+func (p *Parked) row() node.Message {
+	return node.Message{Contact: p.Contact, Earliest: Untimed, ID: p.rowID}
 }
 
 // parkedPlace is the contact and the event id that a parked message has in an annex.

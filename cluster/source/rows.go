@@ -72,10 +72,11 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 	for _, t := range p.tables {
 		d.parts = append(d.parts, p.parts(t)...)
 	}
-	p.parkNoSuppressed()
 	for _, i := range slices.Sorted(maps.Keys(p.reasons)) {
 		parked := m.Parked(i)
 		parked.Reason = p.reasons[i]
+		parked.rowID = p.written[i].id
+		parked.hasTraits = p.written[i].ofContact
 		d.parked = append(d.parked, parked)
 	}
 	if err := w.deliver(ctx, src, d); err != nil {
@@ -143,6 +144,7 @@ type placing struct {
 	tables    []*table
 	refused   map[catalog.SchemaName]string // why the schema lacks a name
 	reasons   map[int]string                // why a message is parked
+	written   map[int]writtenRow            // of messages that are parked too
 	resent    bool
 	roundings uint64
 }
@@ -357,6 +359,7 @@ func (p *placing) part(ev *schema.EventType, rows []*Row) change.Part {
 		}
 		earliest[i] = r.Earliest
 		hashes[i] = p.put(&values, r)
+		p.noteWritten(r, hashes[i])
 	}
 	if ev == nil {
 		part := &change.Upsert{IDs: ids, Cols: values.Columns()}
@@ -459,20 +462,6 @@ func (p *placing) put(values *change.Rows, r *Row) (id uint64) {
 		}
 	}
 	return id
-}
-
-// parkNoSuppressed keeps the messages from being parked that have a suppressed value among their traits.
-func (p *placing) parkNoSuppressed() {
-	suppressions := p.node.Catalog().Suppressions(p.sch.Base)
-	if len(p.reasons) == 0 || suppressions.Len() == 0 {
-		return
-	}
-	for _, r := range p.tables[0].rows { // those of attributes
-		isSuppressed := func(c Cell) bool { return c.Kind == CellText && suppressions.Has(c.Name, []byte(c.Text)) }
-		if p.reasons[r.Message] != "" && slices.ContainsFunc(r.Cells, isSuppressed) {
-			delete(p.reasons, r.Message)
-		}
-	}
 }
 
 func (p *placing) whyLacking(n catalog.SchemaName) string {

@@ -244,6 +244,9 @@ type Delete struct {
 	Tombstone Tombstone
 	Stamp     int64   // ms: the time of writing
 	Times     []int64 // ms; nil, or one for each id
+	// MergedIDs are ids of messages and events that each of the contacts may have had before it was merged into another. A lasting
+	// tombstone knows them as it knows the contact's own.
+	MergedIDs []uint64
 }
 
 // Maintain does one bounded slice of the shard's own housekeeping at an instant: sweeps of deleted rows'

@@ -37,6 +37,21 @@ func MessagesOf(p Part) *Messages {
 	return nil
 }
 
+// MessageAt returns the contact of a row, when its message was made at the earliest, and the id by which a repetition of it is known,
+// or 0. The part must have Messages.Earliest.
+func MessageAt(p Part, row int) (contactID []byte, earliest int64, id uint64) {
+	messages := MessagesOf(p)
+	ids := messages.IDs
+	if events, ok := p.(*Track); ok {
+		ids = events.EventIDs
+	}
+	if ids != nil {
+		id = ids[row]
+	}
+	who, _ := contactsOf(p)
+	return contact(who.ids, who.codes, row), messages.Earliest[row], id
+}
+
 // Tombstone says for how long a shard remembers that a contact was deleted, so that no older message brings it back.
 type Tombstone uint8
 
@@ -145,6 +160,8 @@ func (e *encoder) delete(p *Delete) {
 		e.int(p.Stamp)
 		e.strings(&p.IDs)
 		e.optionalInts(p.Times)
+		e.uint(uint64(len(p.MergedIDs)))
+		e.hashes(p.MergedIDs)
 	case p.IfHash != 0:
 		e.byte(kindDeleteIf)
 		e.uint(p.IfHash)
@@ -164,6 +181,9 @@ func (d *decoder) deleteWithTombstone() *Delete {
 	p.Stamp = d.int()
 	p.IDs = d.strings(MaxRows)
 	p.Times = d.optionalInts(p.IDs.Len())
+	if n := d.count(MaxRows, "ids of messages"); n > 0 {
+		p.MergedIDs = d.hashes(n)
+	}
 	return p
 }
 

@@ -281,7 +281,10 @@ func pickValues(m *Memory, p Part, rows []uint32) Part {
 	case *Upsert:
 		return &Upsert{Stamp: p.Stamp, Existing: p.Existing, OnlyNew: p.OnlyNew, IDs: pickStrings(m, &p.IDs, rows), Cols: pickColumns(m, p.Cols, rows)}
 	case *Delete:
-		return &Delete{IDs: pickStrings(m, &p.IDs, rows), IfHash: p.IfHash, Tombstone: p.Tombstone, Stamp: p.Stamp, Times: pickSlice(m, p.Times, rows)}
+		d := *p
+		d.IDs = pickStrings(m, &p.IDs, rows)
+		d.Times = pickSlice(m, p.Times, rows)
+		return &d
 	case *Track:
 		t := &Track{
 			Stamp: p.Stamp, Event: p.Event, NearIDs: p.NearIDs,
@@ -417,7 +420,7 @@ func Size(ch *Change) int {
 		case *Upsert:
 			size += stringsSize(&p.IDs) + columnsSize(p.Cols, perColumn)
 		case *Delete:
-			size += stringsSize(&p.IDs) + 8*len(p.Times)
+			size += stringsSize(&p.IDs) + 8*len(p.Times) + 8*len(p.MergedIDs)
 		case *Tombstones:
 			size += 16 * len(p.Keys)
 		case *DeleteEvents:

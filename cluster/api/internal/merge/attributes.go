@@ -52,12 +52,16 @@ func (m *merger) attributes(source, target *eval.Contact) []change.Part {
 // with a time are set or cleared instead, and the target's shard drops the ones that are older than its own.
 func (m *merger) assignments(source, target *eval.Contact) (all []assignment) {
 	hasValue := map[schema.AttrID]bool{}
+	suppressions := m.store.Catalog().Suppressions(m.sch.Base)
 	for _, a := range slices.Concat(source.Attrs, source.Lists) {
 		hasValue[a.ID] = true
 		_, timed := source.Written[a.ID]
+		attr, _ := m.sch.AttrByID(a.ID)
 		op := change.OpFill
 		switch {
 		case a.ID == schema.AttrIDOf:
+			continue
+		case a.Value.Kind == schema.KindText && suppressions.Has(attr.Name, []byte(a.Value.S)): // no further contact may get it
 			continue
 		case a.ID == schema.AttrCreatedAt:
 			op = change.OpSet

@@ -1,0 +1,95 @@
+package load
+
+import (
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The server refuses suppressed rows, but does not know their lines. A run that lists its rejected rows, or writes nothing, asks for
+// them block by block. Other runs only count them, and save the requests.
+
+// rejectSuppressed moves the suppressed rows of a mapped batch to its rejected ones, and returns how many there are.
+func (l *loader) rejectSuppressed(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result) (int, error) {
+	listsRows := l.dryRun || l.Stmt.RejectsTo != nil || l.file.uploaded
+	if !listsRows || mapped.Part == nil {
+		return 0, nil
+	}
+	if l.suppressions == nil {
+		first, err := l.Client.FindSuppressed(ctx, l.Base, protocol.SuppressionQuestion{})
+		if err != nil && !isUnknownRoute(err) { // a server without the route has no suppressions
+			return 0, err
+		}
+		l.suppressions = &first
+	}
+	if len(l.suppressions.Attributes) == 0 {
+		return 0, nil
+	}
+	answer, err := l.Client.FindSuppressed(ctx, l.Base, l.questionAbout(mapped.Part))
+	if err != nil {
+		return 0, err
+	}
+	reasons := map[int]string{}
+	for _, row := range answer.Rows {
+		reasons[row.Index] = row.Reason
+	}
+	mapped.Reject(batch, reasons)
+	return len(reasons), nil
+}
+
+func (l *loader) questionAbout(part change.Part) protocol.SuppressionQuestion {
+	q := protocol.SuppressionQuestion{Contacts: make([]string, change.PartRowCount(part)), Values: map[string][]string{}}
+	ids, codes := change.ContactIDs(part), change.ContactCodes(part)
+	for row := range q.Contacts {
+		at := row
+		if codes != nil {
+			at = int(codes[row])
+		}
+		q.Contacts[row] = string(ids.At(at))
+	}
+	upsert, ok := part.(*change.Upsert)
+	if !ok {
+		return q
+	}
+	for _, c := range upsert.Cols {
+		attr, _ := l.mapping.rows.Schema().AttrByID(schema.AttrID(c.ID))
+		if c.Type.Kind != schema.KindText || !slices.Contains(l.suppressions.Attributes, attr.Name) {
+			continue
+		}
+		values := make([]string, len(q.Contacts))
+		for row := range values {
+			if c.Op(row).Sets() {
+				values[row] = string(c.Text(row))
+			}
+		}
+		q.Values[attr.Name] = values
+	}
+	return q
+}
+
+// withoutListed returns what a block did without the refusals of suppressed rows that the block lists itself.
+func (b *block) withoutListed(w *client.Written) *client.Written {
+	listed := min(uint64(b.suppressedSent), w.Rejected)
+	if listed == 0 {
+		return w
+	}
+	rest := *w
+	rest.Rejected -= listed
+	rest.Errors = nil
+	reasons := map[string]bool{}
+	for _, r := range b.rejected {
+		reasons[r.Reason] = true
+	}
+	for _, e := range w.Errors {
+		if !reasons[e.Reason] {
+			rest.Errors = append(rest.Errors, e)
+		}
+	}
+	return &rest
+}

@@ -1,0 +1,31 @@
+package load
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+)
+
+func TestSuppressedRowsAreNamed(t *testing.T) {
+	s := newShop(t, "UPSERT CONTACT 'u' SET email = 'a@x.de', n = 1", "UPSERT CONTACT 'v' SET email = 'a@x.de'", "CREATE ATTRIBUTE age INT",
+		"DELETE CONTACT 'u' NOW SUPPRESS (id, email)")
+	wantRejects := func(pattern string) {
+		t.Helper()
+		got, err := os.ReadFile(filepath.Join(s.dir, "bad.csv"))
+		if err != nil || !regexp.MustCompile(`^line,column,reason\n`+pattern+`$`).Match(got) {
+			t.Errorf("the rejected rows are %q, %v", got, err)
+		}
+	}
+	s.file("x.csv", "id,email,age\nu,q@x.de,1\nbad,c@x.de,old\nv,a@x.de,2\nw,A@x.de,3\nok,b@x.de,4\n")
+	s.says("COPY contacts FROM '@/x.csv' WITH (dry_run)", "1 new", "3 rejected", "line 5 does not fit: the email was suppressed")
+	s.says("COPY contacts FROM '@/x.csv' ON ERROR SKIP REJECTS TO '@/bad.csv'", "2 rows in, 3 rejected")
+	wantRejects(`2,,the id was suppressed.*\n3,age,.*\n5,,the email was suppressed.*\n`)
+	s.is("SELECT id, age FROM contacts ORDER BY id", "ok,4\nv,2")
+
+	s.file("e.csv", "contact,time\nv,2026-01-01\nu,2026-01-02\n")
+	for _, again := range []string{"", " AGAIN"} {
+		s.says("COPY visit FROM '@/e.csv' ON ERROR SKIP REJECTS TO '@/bad.csv'"+again, "1 row in, 1 rejected")
+		wantRejects(`3,,the id was suppressed.*\n`)
+	}
+}

@@ -1,0 +1,156 @@
+package node
+
+import (
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A shard drops the messages of erased contacts, but only after its log has them, with all that the erasure has taken from the disks.
+// So the node that takes a write looks for them first. The shard still decides: an erasure may come between the two.
+
+// Message is what a tombstone is compared with.
+type Message struct {
+	Contact  string
+	Earliest int64  // as change.Messages.Earliest
+	ID       uint64 // of its row; 0 is none
+}
+
+// ErasedMessages is a set of messages that their shards would drop.
+type ErasedMessages map[Message]bool
+
+var erasedInspection = inspection[[]Message, []int]{"erased messages", readErased}
+
+// readErased returns the indexes of the messages that are erased.
+func readErased(_ context.Context, in inspected, messages []Message) (erased []int, _ error) {
+	err := in.eachID(contactsOfMessages(messages), func(i int, view *storage.View) {
+		if m := messages[i]; view.Erased([]byte(m.Contact), m.Earliest, m.ID) {
+			erased = append(erased, i)
+		}
+	})
+	return erased, err
+}
+
+func contactsOfMessages(messages []Message) []string {
+	ids := make([]string, len(messages))
+	for i, m := range messages {
+		ids[i] = m.Contact
+	}
+	return ids
+}
+
+// Erased asks the groups which of some messages they would drop.
+func (n *Node) Erased(ctx context.Context, sch *schema.Schema, messages []Message) (ErasedMessages, error) {
+	erased := ErasedMessages{}
+	if len(messages) == 0 || !n.KnowsOrder() {
+		return erased, nil
+	}
+	fragments, err := erasedInspection.ask(ctx, n, groupsOfContacts(contactsOfMessages(messages), sch), sch, messages)
+	for _, i := range slices.Concat(fragments...) {
+		erased[messages[i]] = true
+	}
+	return erased, err
+}
+
+// erasedAmong finds the erased messages in what each of some groups is to get. It reads this node's own replicas as they are,
+// since an erasure is answered only when all have applied it, and asks for the other groups all at once.
+func (n *Node) erasedAmong(ctx context.Context, groups []groupID, sch *schema.Schema, changes []*change.Change) (ErasedMessages, error) {
+	var here, elsewhere []Message
+	for i, ch := range changes {
+		if ch == nil || !slices.ContainsFunc(ch.Parts, canBeErased) {
+			continue
+		}
+		found, read := n.erasedHere(groups[i], sch, ch)
+		here = append(here, found...)
+		if !read {
+			eachMessage(ch, func(contact []byte, earliest int64, id uint64) {
+				elsewhere = append(elsewhere, Message{string(contact), earliest, id})
+			})
+		}
+	}
+	if here == nil && elsewhere == nil {
+		return nil, nil
+	}
+	erased, err := n.Erased(ctx, sch, elsewhere)
+	for _, m := range here {
+		erased[m] = true
+	}
+	return erased, err
+}
+
+// erasedHere returns the erased messages of a change by this node's replica of a group, if it has one that can tell.
+func (n *Node) erasedHere(group groupID, sch *schema.Schema, ch *change.Change) (erased []Message, read bool) {
+	g := n.local(group)
+	if g == nil || n.network != nil && !isFilled(g.Group) {
+		return nil, false
+	}
+	shard := g.sm.Shard(sch.Base)
+	if shard == nil {
+		return nil, true
+	}
+	err := shard.Read(func(view *storage.View) error {
+		if !view.HasWatermarks() {
+			return nil
+		}
+		eachMessage(ch, func(contact []byte, earliest int64, id uint64) {
+			if view.Erased(contact, earliest, id) {
+				erased = append(erased, Message{string(contact), earliest, id})
+			}
+		})
+		return nil
+	})
+	return erased, err == nil
+}
+
+func canBeErased(part change.Part) bool {
+	messages := change.MessagesOf(part)
+	return messages != nil && messages.Earliest != nil
+}
+
+func eachMessage(ch *change.Change, visit func(contact []byte, earliest int64, id uint64)) {
+	for _, part := range ch.Parts {
+		if canBeErased(part) {
+			for row := range change.PartRowCount(part) {
+				visit(change.MessageAt(part, row))
+			}
+		}
+	}
+}
+
+// takeFrom returns a change without the rows of these messages, and counts those. Like suppressed rows they are taken out of a
+// command that is cut already.
+func (e ErasedMessages) takeFrom(ch *change.Change, done *Written) *change.Change {
+	if len(e) == 0 {
+		return ch
+	}
+	kept := &change.Change{}
+	for _, part := range ch.Parts {
+		rest := part
+		if canBeErased(part) {
+			rest = change.Filter(part, func(row int) bool {
+				contact, earliest, id := change.MessageAt(part, row)
+				return !e[Message{string(contact), earliest, id}]
+			})
+		}
+		done.Erased += uint64(change.PartRowCount(part) - change.PartRowCount(rest))
+		if rest != nil {
+			kept.Parts = append(kept.Parts, rest)
+		}
+	}
+	return kept
+}
+
+var recentIDsInspection = inspection[string, []uint64]{"recent ids", readRecentIDs}
+
+func readRecentIDs(_ context.Context, in inspected, contact string) (ids []uint64, _ error) {
+	err := in.eachID([]string{contact}, func(_ int, view *storage.View) { ids = view.RecentIDs([]byte(contact)) })
+	return ids, err
+}
+
+// RecentIDs returns the ids of the messages and events by which the erasure of a contact would know their repetitions.
+func (n *Node) RecentIDs(ctx context.Context, sch *schema.Schema, contact string) ([]uint64, error) {
+	return recentIDsInspection.askContact(ctx, n, contact, sch, contact)
+}
