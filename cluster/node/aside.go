@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/internal/durable"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -28,7 +29,7 @@ func (me *identity) keptAside() []groupID {
 	if me.node.cfg.Dir == "" {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(allGroups[:]), func(id groupID) bool {
+	return slices.DeleteFunc(slices.Clone(rpc.AllGroups[:]), func(id groupID) bool {
 		_, err := os.Stat(me.asideDir(id))
 		return errors.Is(err, fs.ErrNotExist)
 	})
@@ -36,7 +37,7 @@ func (me *identity) keptAside() []groupID {
 
 // noteDifferences raises the alarm for replicas that have stopped because they differ.
 func (me *identity) noteDifferences() {
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		if g := me.node.replicaOf(id); g != nil && errors.Is(g.Err(), replica.ErrDiverged) {
 			me.noteDiffered(id)
 		}

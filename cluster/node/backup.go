@@ -18,7 +18,7 @@ import (
 func (bk *backupKeeper) serve() {
 	n := bk.node
 	bk.serveStores()
-	backupTurnCall.serve(n, bk.answerTurn)
+	backupTurnCall.Handle(n.router, bk.answerTurn)
 	if n.network != nil {
 		n.network.Handle(cutStream, bk.servePoint)
 	}

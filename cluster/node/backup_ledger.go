@@ -240,7 +240,7 @@ func (rs *restorer) askGroups(ctx context.Context, sch *schema.Schema, call grou
 	groups := groupsOfBase(sch)
 	found := make([][][]byte, len(groups))
 	err := forGroups(groups, func(i int, id groupID) (err error) {
-		found[i], err = call.ask(ctx, rs.node, id, q)
+		found[i], err = call.Call(ctx, rs.node.router, id, q)
 		return err
 	})
 	return slices.Concat(found...), err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -52,8 +53,8 @@ func (bk *backupKeeper) takeBackupPoint(ctx context.Context) (_ backupPoint, err
 		return nil, err
 	}
 	for attempt := range pointAttempts {
-		err = forGroups(allGroups[:metaGroup], func(_ int, id groupID) error { // nobody is held for a backup point that cannot succeed
-			_, err := awaitLeaderCall.ask(ctx, n, id, none{})
+		err = forGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error { // nobody is held for a backup point that cannot succeed
+			_, err := awaitLeaderCall.Call(ctx, n.router, id, none{})
 			return err
 		})
 		if err == nil {
@@ -87,7 +88,7 @@ func (c backupPoint) take(ctx context.Context, groups [][]groupID, limit time.Du
 func (bk *backupKeeper) pointFragments() (c backupPoint, groups [][]groupID) {
 	n := bk.node
 	led := map[string][]groupID{}
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		leader := n.leaderOf(id)
 		led[leader] = append(led[leader], id)
 	}

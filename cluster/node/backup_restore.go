@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/durable"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -181,7 +182,7 @@ func (w *folderWriter) add(f backup.File, write func(io.Writer) error) error {
 
 // finish writes the marker, without which no node starts on the folder. Without a seat it names no node and no cluster.
 func (w *folderWriter) finish(format int) error {
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		if !w.seat.holds(id.String()) {
 			continue
 		}

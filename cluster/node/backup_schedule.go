@@ -131,7 +131,7 @@ func (bk *backupKeeper) hasTurn(ctx context.Context) bool {
 	return !slices.ContainsFunc(bk.nodesAtHand(), func(node string) bool {
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
-		other, err := backupTurnCall.ask(ctx, n, node, n.cfg.BackupSchedule)
+		other, err := backupTurnCall.Call(ctx, n.router, node, n.cfg.BackupSchedule)
 		return err == nil && (other.Running || other.Willing && node < n.id)
 	})
 }

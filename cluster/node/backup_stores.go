@@ -51,8 +51,8 @@ type carryRequest struct {
 
 func (bk *backupKeeper) serveStores() {
 	n := bk.node
-	carryCall.serve(n, func(ctx context.Context, q carryRequest) (none, error) { return none{}, bk.carryHere(ctx, q) })
-	storeNewsCall.serve(n, func(_ context.Context, news catalog.BackupStore) (none, error) {
+	carryCall.Handle(n.router, func(ctx context.Context, q carryRequest) (none, error) { return none{}, bk.carryHere(ctx, q) })
+	storeNewsCall.Handle(n.router, func(_ context.Context, news catalog.BackupStore) (none, error) {
 		bk.mu.Lock()
 		defer bk.mu.Unlock()
 		if bk.states == nil {
@@ -62,7 +62,7 @@ func (bk *backupKeeper) serveStores() {
 		bk.states[key] = bk.states[key].With(news.StoreState)
 		return none{}, nil
 	})
-	storeLedgerCall.serve(n, func(ctx context.Context, _ none) (_ none, err error) {
+	storeLedgerCall.Handle(n.router, func(ctx context.Context, _ none) (_ none, err error) {
 		if err := n.SyncCatalog(ctx); err != nil {
 			return none{}, err
 		}
@@ -100,7 +100,7 @@ func (bk *backupKeeper) noteStore(ctx context.Context, s catalog.BackupStore, ne
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, node := range bk.nodesAtHand() {
-		wg.Go(func() { _, _ = storeNewsCall.ask(ctx, bk.node, node, s) }) // one that misses it hears the next news
+		wg.Go(func() { _, _ = storeNewsCall.Call(ctx, bk.node.router, node, s) }) // one that misses it hears the next news
 	}
 	wg.Wait()
 	return nil
@@ -199,10 +199,10 @@ func (bk *backupKeeper) askToCarry(ctx context.Context, node string, q carryRequ
 	n := bk.node
 	err := ctx.Err()
 	if err == nil {
-		_, err = carryCall.ask(ctx, n, node, q)
+		_, err = carryCall.Call(ctx, n.router, node, q)
 	}
 	if err != nil && node == q.Writer && node != n.id && !bk.catalogHasStoreStates() {
-		_, err = storeLedgerCall.ask(ctx, n, node, none{})
+		_, err = storeLedgerCall.Call(ctx, n.router, node, none{})
 	}
 	if err != nil && n.membership() != nil {
 		return fmt.Errorf("on %s: %w", n.nameOf(node), err)

@@ -23,7 +23,7 @@ func (n *Node) Claim(ctx context.Context, sch *schema.Schema, batch Batch) (uint
 	if n.cat.ClusterVersion() < catalog.VersionOfTraces {
 		return 0, nil
 	}
-	first, err := claimCall.ask(ctx, n, groupsOfBase(sch)[batch.home(sch.Options.Spread)], batch.claim())
+	first, err := claimCall.Call(ctx, n.router, groupsOfBase(sch)[batch.home(sch.Options.Spread)], batch.claim())
 	if err != nil {
 		return 0, refusal(err)
 	}

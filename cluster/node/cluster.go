@@ -15,6 +15,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
@@ -111,6 +112,7 @@ func (n *Node) connect() error {
 	} else if m != nil && n.cfg.Recover {
 		return errors.New("--recover is for a node that is alone: a voter that goes on with less than it had can lose writes of the whole cluster; start without it, and damaged replicas are rebuilt from the other nodes")
 	} else if c == nil {
+		n.router = rpc.NewRouter(rpc.Config{Node: n.id, Running: n.running}, routerHost{n})
 		return nil
 	}
 	n.cfg.Clock = func() int64 { return n.machineClock() + n.clockOffset.Load() }
@@ -120,6 +122,7 @@ func (n *Node) connect() error {
 		Cluster:   func() string { return cmp.Or(n.clusterID(), c.ClusterID) }, // so no other cluster lets a new node in
 		ServerTLS: c.ServerTLS, ClientTLS: c.ClientTLS, DoorTLS: c.DoorTLS, Dial: c.Dial, Silence: c.Silence, Errors: travelling, Logger: n.cfg.Logger,
 	})
+	n.router = rpc.NewRouter(rpc.Config{Node: n.id, Network: n.network, LeaderWait: c.LeaderWait, Running: n.running}, routerHost{n})
 	n.peers = replica.NewPeers(n.network)
 	n.entrance.meetGuests()
 	go func() {
@@ -162,11 +165,11 @@ func (n *Node) admit(node string) error {
 }
 
 func (n *Node) serveCluster() {
-	reportCall.serve(n, n.health.answerProbe)
-	stepCall.serve(n, n.placer.stepHere)
-	operateCall.serve(n, n.operateHere)
-	takeInCall.serve(n, n.entrance.takeIn)
-	clearCall.serve(n, n.identity.clearHere)
+	reportCall.Handle(n.router, n.health.answerProbe)
+	stepCall.Handle(n.router, n.placer.stepHere)
+	operateCall.Handle(n.router, n.operateHere)
+	takeInCall.Handle(n.router, n.entrance.takeIn)
+	clearCall.Handle(n.router, n.identity.clearHere)
 }
 
 // followCluster starts what a node with peers does beside requests.

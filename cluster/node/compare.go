@@ -31,8 +31,8 @@ var ErrCannotCompare = diag.New(diag.Unavailable, diag.Span{}, "a node still run
 // write that was acknowledged before the call.
 func (n *Node) Compare(ctx context.Context, sch *schema.Schema, shard int, q *match.Question) (a match.Answer, err error) {
 	id := groupsOfBase(sch)[shard]
-	err = n.retry(ctx, id, func() (err error) {
-		a, err = compareCall.askOnce(ctx, n, id, compareRequest{sch.Base, q})
+	err = n.router.Retry(ctx, id, func() (err error) {
+		a, err = compareCall.CallOnce(ctx, n.router, id, compareRequest{sch.Base, q})
 		if peer.NotServed(err) {
 			return ErrCannotCompare
 		}

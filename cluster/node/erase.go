@@ -24,11 +24,11 @@ const (
 )
 
 func (n *Node) serveErasures() {
-	eraseCall.serve(n, func(ctx context.Context, e erasure) (none, error) { return none{}, n.eraseHere(ctx, e) })
-	eraseShardCall.serve(n, func(ctx context.Context, g *dataGroup, e erasure) (none, error) {
+	eraseCall.Handle(n.router, func(ctx context.Context, e erasure) (none, error) { return none{}, n.eraseHere(ctx, e) })
+	handleGroup(n, eraseShardCall, func(ctx context.Context, g *dataGroup, e erasure) (none, error) {
 		return none{}, n.eraseShard(ctx, g, e)
 	})
-	purgeLogCall.serve(n, func(ctx context.Context, g *dataGroup, _ none) (none, error) { return none{}, n.purgeLog(ctx, g.Group) })
+	handleGroup(n, purgeLogCall, func(ctx context.Context, g *dataGroup, _ none) (none, error) { return none{}, n.purgeLog(ctx, g.Group) })
 }
 
 // erasure names contacts that were deleted.
@@ -43,7 +43,7 @@ type erasure struct {
 // texts and feeds of their ids, writes new images and purges the logs, in every group that held one of them. Boundaries of live segments
 // name contacts, and every group has them. If a node is away the error names it; it erases them when it is back.
 func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
-	if _, err := eraseCall.ask(ctx, n, erasure{Schema: refOf(sch), IDs: ids}); err != nil {
+	if _, err := eraseCall.Call(ctx, n.router, erasure{Schema: refOf(sch), IDs: ids}); err != nil {
 		return refusal(err)
 	}
 	return nil
@@ -72,14 +72,14 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	// Boundaries were renewed above and the shards are cleaned here, both before the logs are purged: the purge writes new images,
 	// which must not have the contacts any more.
 	for _, id := range held {
-		if _, err := eraseShardCall.ask(ctx, n, id, e); err != nil {
+		if _, err := eraseShardCall.Call(ctx, n.router, id, e); err != nil {
 			return err
 		}
 	}
 	// From here on a step that fails does not keep the others from erasing what they can.
 	unrecorded := cmp.Or(n.delivery.eraseFromGuards(ctx, sch, e.IDs, held), n.backups.recordErasure(ctx, sch, e))
 	unpurged := forGroups(purged, func(_ int, id groupID) error {
-		_, err := purgeLogCall.ask(ctx, n, id, none{})
+		_, err := purgeLogCall.Call(ctx, n.router, id, none{})
 		return err
 	})
 	return cmp.Or(n.delivery.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.nodesAway()), n.identity.notErasedAside(ctx, purged))

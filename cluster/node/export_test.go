@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/cluster/live/watch"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -81,7 +82,7 @@ func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []strin
 func (n *Node) PinAfter(ctx context.Context, limit time.Duration, meanwhile func(release func())) error {
 	c := &localPoint{node: n}
 	defer c.close()
-	if err := c.hold(ctx, holdRequest{allGroups[:1], limit}); err != nil {
+	if err := c.hold(ctx, holdRequest{rpc.AllGroups[:1], limit}); err != nil {
 		return err
 	}
 	meanwhile(c.release)

@@ -44,7 +44,7 @@ func (n *Node) onFragments(ctx context.Context, ids []groupID, level consistency
 	}
 	var failures [schema.Groups]int
 	var failed *fragmentError
-	err := n.retry(ctx, ids[0], func() error {
+	err := n.router.Retry(ctx, ids[0], func() error {
 		fragments, err := n.divide(ids, level, &failures)
 		if err == nil {
 			err = attempt(fragments)

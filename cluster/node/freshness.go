@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/schema"
@@ -126,7 +127,7 @@ func (n *Node) SyncCatalogAsAsked(ctx context.Context) error {
 		return err
 	}
 	d := consistency.Of(ctx).Demand()
-	err := n.retry(ctx, metaGroup, func() error { return n.catchUp(ctx, allGroups[metaGroup:], []*replica.Group{n.meta}, nil, &d) })
+	err := n.router.Retry(ctx, metaGroup, func() error { return n.catchUp(ctx, rpc.AllGroups[metaGroup:], []*replica.Group{n.meta}, nil, &d) })
 	if err != nil {
 		return unread(err)
 	}

@@ -12,31 +12,11 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
-
-// groupID names a group, wherever its replicas are.
-type groupID int
-
-// metaGroup holds the catalog. The data groups are the numbers below it.
-const metaGroup groupID = placement.Meta
-
-// String returns the group's name.
-func (id groupID) String() string { return placement.GroupName(int(id)) }
-
-var allGroups = func() (all [placement.Groups]groupID) {
-	for i := range all {
-		all[i] = groupID(i)
-	}
-	return all
-}()
-
-// groupsOfBase returns the groups that hold a base. The slice must not be changed.
-func groupsOfBase(sch *schema.Schema) []groupID {
-	return allGroups[sch.Options.First:][:sch.Options.Spread:sch.Options.Spread]
-}
 
 // groupOfContact returns the group that holds a contact.
 func groupOfContact(id []byte, sch *schema.Schema) groupID {
@@ -112,17 +92,6 @@ func (n *Node) replicas() []*replica.Group {
 	return all
 }
 
-// forGroups calls f for several groups at once, and returns the error of the first of them that failed.
-func forGroups(ids []groupID, f func(i int, id groupID) error) error {
-	errs := make([]error, len(ids))
-	var wg sync.WaitGroup
-	for i, id := range ids {
-		wg.Go(func() { errs[i] = f(i, id) })
-	}
-	wg.Wait()
-	return firstError(errs)
-}
-
 // openGroups recovers the replicas that the node has, all at once.
 func (n *Node) openGroups() error {
 	var errs [placement.Groups]error
@@ -186,7 +155,7 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 // closeGroups closes the replicas, the connections to other nodes and the data folder.
 func (n *Node) closeGroups() error {
 	n.stop()
-	errs := []error{forGroups(allGroups[:], func(_ int, id groupID) error {
+	errs := []error{forGroups(rpc.AllGroups[:], func(_ int, id groupID) error {
 		if g := n.replicaOf(id); g != nil {
 			return g.Close()
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -73,7 +74,7 @@ func (n *Node) holdReplicas(t *placement.Table) error {
 	}
 	// 2. The directories that it does not name are deleted, also those that a crash has left.
 	if err == nil {
-		err = forGroups(allGroups[:metaGroup], n.deleteUnnamed)
+		err = forGroups(rpc.AllGroups[:metaGroup], n.deleteUnnamed)
 	}
 	// 3. Only then does it name the new replicas, so that none begins with the log of an old one.
 	if err == nil {
@@ -82,7 +83,7 @@ func (n *Node) holdReplicas(t *placement.Table) error {
 	if err != nil {
 		return err
 	}
-	return forGroups(allGroups[:metaGroup], func(_ int, id groupID) error {
+	return forGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error {
 		if _, damaged := n.damaged.Load(id); damaged || want[id] == "" || n.local(id) != nil {
 			return nil
 		}

@@ -42,7 +42,7 @@ func (c inspection[Q, A]) call() nodeCall[inspectRequest[Q], inspectAnswer[A]] {
 }
 
 func (c inspection[Q, A]) serve(n *Node) {
-	c.call().serve(n, func(ctx context.Context, req inspectRequest[Q]) (a inspectAnswer[A], err error) {
+	c.call().Handle(n.router, func(ctx context.Context, req inspectRequest[Q]) (a inspectAnswer[A], err error) {
 		in := inspected{n: n}
 		if in.schema, err = n.receiveSchema(req.Schema); err != nil {
 			return a, err
@@ -88,12 +88,12 @@ func (c inspection[Q, A]) askContact(ctx context.Context, n *Node, id string, sc
 
 func (c inspection[Q, A]) askNode(ctx context.Context, n *Node, node string, req inspectRequest[Q]) (a inspectAnswer[A], err error) {
 	if node == n.id {
-		return c.call().ask(ctx, n, node, req)
+		return c.call().Call(ctx, n.router, node, req)
 	}
 	sch := req.Schema.local
 	for _, whole := range []bool{false, true} {
 		if req.Schema, err = n.sendSchema(sch, whole); err == nil {
-			a, err = c.call().ask(ctx, n, node, req)
+			a, err = c.call().Call(ctx, n.router, node, req)
 		}
 		if !errors.Is(err, errOtherSchema) {
 			break

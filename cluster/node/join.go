@@ -207,7 +207,7 @@ func (e *entrance) answerJoin(ctx context.Context, req joinRequest) (welcome, er
 	case !n.isOpen():
 		return welcome{}, errors.New("that node is starting")
 	}
-	return takeInCall.ask(ctx, n, req)
+	return takeInCall.Call(ctx, n.router, req)
 }
 
 // takeIn adds a node to the placement.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -119,7 +120,7 @@ func (n *Node) tidy(ctx context.Context, unbuiltBefore int64) error {
 		n.cfg.Logger.Warn("segments or lists whose building was cut off could not be dropped; the next CREATE of their names does", "err", err)
 	}
 	n.delivery.sweepAllGuards(ctx)
-	return errors.Join(forGroups(allGroups[:metaGroup], func(_ int, id groupID) error {
+	return errors.Join(forGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error {
 		if err := n.bringToCatalog(ctx, id); err != nil {
 			return fmt.Errorf("bring group %s to the catalog: %w", id, err)
 		}
@@ -129,7 +130,7 @@ func (n *Node) tidy(ctx context.Context, unbuiltBefore int64) error {
 
 // bringToCatalog removes a group's shards of bases that were dropped, and brings those that lag behind the catalog to its schema.
 func (n *Node) bringToCatalog(ctx context.Context, id groupID) error {
-	versions, err := shardsCall.ask(ctx, n, id, none{})
+	versions, err := shardsCall.Call(ctx, n.router, id, none{})
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 )
 
 // leadership is who leads a group, as one node sees it. It is zero while that node reaches no leader.
@@ -32,7 +33,7 @@ type leaderLog struct {
 func (l *leaderLog) note(now time.Time, leaders [placement.Groups]leadership) {
 	var lost, back []string
 	var longest time.Duration
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		g, leader := &l.groups[id], leaders[id]
 		if leader.node == "" {
 			if g.unledFrom.IsZero() {
@@ -68,7 +69,7 @@ func (l *leaderLog) note(now time.Time, leaders [placement.Groups]leadership) {
 // leaders returns who leads each group.
 func (ph *peerHealth) leaders() (all [placement.Groups]leadership) {
 	n := ph.node
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		node := n.leaderOf(id)
 		switch h, g := ph.reports.get(node), n.replicaOf(id); {
 		case h.up && h.Replicas[id].Leading.Leader != "":

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 )
 
 // A member stamps its folder with the time at each start, and once a second while its logs move. It tells the others the stamps that
@@ -176,7 +178,7 @@ func (me *identity) rejoinElections() {
 	}
 	ctx, cancel := context.WithTimeout(n.running, probeTimeout)
 	defer cancel()
-	err := forGroups(allGroups[:], func(_ int, id groupID) error {
+	err := forGroups(rpc.AllGroups[:], func(_ int, id groupID) error {
 		if g := n.replicaOf(id); g != nil && me.abstaining[id].Load() {
 			if err := g.ReadIndex(ctx); err != nil {
 				return err
@@ -192,5 +194,5 @@ func (me *identity) rejoinElections() {
 }
 
 func (me *identity) abstainsAnywhere() bool {
-	return slices.ContainsFunc(allGroups[:], func(id groupID) bool { return me.abstaining[id].Load() })
+	return slices.ContainsFunc(rpc.AllGroups[:], func(id groupID) bool { return me.abstaining[id].Load() })
 }

@@ -53,11 +53,11 @@ func (n *Node) CatchUpLive(ctx context.Context, sch *schema.Schema) error {
 }
 
 func (ls *liveSegments) catchUpLive(ctx context.Context, sch *schema.Schema, groups []groupID) error {
-	if _, err := syncLiveCall.ask(ctx, ls.node, refOf(sch)); err != nil {
+	if _, err := syncLiveCall.Call(ctx, ls.node.router, refOf(sch)); err != nil {
 		return err
 	}
 	return forGroups(groups, func(_ int, id groupID) error {
-		if _, err := tickCall.ask(ctx, ls.node, id, sch.Base); err != nil {
+		if _, err := tickCall.Call(ctx, ls.node.router, id, sch.Base); err != nil {
 			return refusal(err)
 		}
 		return nil

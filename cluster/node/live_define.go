@@ -53,24 +53,24 @@ func (ls *liveSegments) serve() {
 			return none{}, err
 		}
 	}
-	syncLiveCall.serve(n, withSchema(func(ctx context.Context, sch *schema.Schema) error { return ls.syncLive(ctx, sch, nil) }))
-	refreshLiveCall.serve(n, withSchema(func(ctx context.Context, sch *schema.Schema) error {
+	syncLiveCall.Handle(n.router, withSchema(func(ctx context.Context, sch *schema.Schema) error { return ls.syncLive(ctx, sch, nil) }))
+	refreshLiveCall.Handle(n.router, withSchema(func(ctx context.Context, sch *schema.Schema) error {
 		return ls.renewBoundaries(ctx, sch, func(*schema.Segment) bool { return true })
 	}))
-	confirmLiveCall.serve(n, withSchema(func(ctx context.Context, sch *schema.Schema) error {
+	confirmLiveCall.Handle(n.router, withSchema(func(ctx context.Context, sch *schema.Schema) error {
 		waiting := ls.unconfirmed(ctx, sch)
 		return ls.renewBoundaries(ctx, sch, func(seg *schema.Segment) bool { return waiting(seg.ID) })
 	}))
-	unconfirmedCall.serve(n, unconfirmedHere)
-	endOperationCall.serve(n, endOperationHere)
-	keepOperationCall.serve(n, keepOperationHere)
-	liveRowsCall.serve(n, n.liveRowsHere)
-	playCall.serve(n, ls.playHere)
-	seedCall.serve(n, seedHere)
-	seedableCall.serve(n, seedableHere)
-	allTriggerStatusCall.serve(n, ls.allTriggerStatusHere)
-	liveStateCall.serve(n, liveStateHere)
-	tickCall.serve(n, ls.tickHere)
+	handleGroup(n, unconfirmedCall, unconfirmedHere)
+	handleGroup(n, endOperationCall, endOperationHere)
+	handleGroup(n, keepOperationCall, keepOperationHere)
+	liveRowsCall.Handle(n.router, n.liveRowsHere)
+	handleGroup(n, playCall, ls.playHere)
+	handleGroup(n, seedCall, seedHere)
+	handleGroup(n, seedableCall, seedableHere)
+	allTriggerStatusCall.Handle(n.router, ls.allTriggerStatusHere)
+	handleGroup(n, liveStateCall, liveStateHere)
+	handleGroup(n, tickCall, ls.tickHere)
 }
 
 // liveBase is what the catalog's leader has made of the live segments of a base.
@@ -113,7 +113,7 @@ func liveStateHere(ctx context.Context, g *dataGroup, req liveStateRequest) (st 
 
 // liveStateOf asks a group what it has. known are definitions that it is likely to have.
 func (ls *liveSegments) liveStateOf(ctx context.Context, id groupID, base schema.BaseID, known *live.Definitions) (*liveState, error) {
-	st, err := liveStateCall.ask(ctx, ls.node, id, liveStateRequest{base, known.Hash()})
+	st, err := liveStateCall.Call(ctx, ls.node.router, id, liveStateRequest{base, known.Hash()})
 	if st.Hash == known.Hash() {
 		st.definitions = known
 	} else if st.Encoded != nil {
@@ -257,7 +257,7 @@ func (ls *liveSegments) tellLive(ctx context.Context, groups []groupID, sch *sch
 func (ls *liveSegments) updateLive(ctx context.Context, id groupID, sch *schema.Schema, req writeRequest, seeds seedRequest, pieces [][]byte) (res change.Result, err error) {
 	n := ls.node
 	if len(seeds.Reaches) > 0 {
-		if _, err := seedCall.ask(ctx, n, id, seeds); err != nil {
+		if _, err := seedCall.Call(ctx, n.router, id, seeds); err != nil {
 			return res, err
 		}
 	}
@@ -344,6 +344,6 @@ func (n *Node) RefreshLive(ctx context.Context, sch *schema.Schema) error {
 	if err := n.CatchUpLive(ctx, sch); err != nil {
 		return err
 	}
-	_, err := refreshLiveCall.ask(ctx, n, refOf(sch))
+	_, err := refreshLiveCall.Call(ctx, n.router, refOf(sch))
 	return err
 }

@@ -55,7 +55,7 @@ func (ls *liveSegments) allTriggerStatusHere(context.Context, none) (map[uint64]
 
 // AllTriggerStatus is TriggerStatus for all bases. It waits for no election.
 func (n *Node) AllTriggerStatus(ctx context.Context) (map[uint64]trigger.Status, error) {
-	return allTriggerStatusCall.askOnce(ctx, n, none{})
+	return allTriggerStatusCall.CallOnce(ctx, n.router, none{})
 }
 
 // failingAlarmAfter is for how long a trigger retries before that raises an alarm.

@@ -20,7 +20,7 @@ func (g *dataGroup) liveLag(wall int64, base schema.BaseID) time.Duration {
 func (n *Node) LiveLag(ctx context.Context, sch *schema.Schema) (time.Duration, error) {
 	lags := make([]time.Duration, sch.Options.Spread)
 	err := forGroups(groupsOfBase(sch), func(i int, id groupID) (err error) {
-		lags[i], err = liveLagCall.ask(ctx, n, id, sch.Base)
+		lags[i], err = liveLagCall.Call(ctx, n.router, id, sch.Base)
 		return err
 	})
 	return slices.Max(lags), err

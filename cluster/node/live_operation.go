@@ -87,11 +87,11 @@ func (n *Node) EndOperation(ctx context.Context, sch *schema.Schema, id uint64, 
 	if len(contacts) == 0 {
 		groups = groupsOfBase(sch)
 		// Ranks follow a load while its contacts are still held. If that fails they do so at their next refresh.
-		_, _ = confirmLiveCall.ask(ctx, n, refOf(sch))
+		_, _ = confirmLiveCall.Call(ctx, n.router, refOf(sch))
 	}
 	moved := make([]live.Moved, len(groups))
 	err := forGroups(groups, func(i int, group groupID) (err error) {
-		if moved[i], err = endOperationCall.ask(ctx, n, group, operationRef{sch.Base, id}); err != nil {
+		if moved[i], err = endOperationCall.Call(ctx, n.router, group, operationRef{sch.Base, id}); err != nil {
 			return refusal(err)
 		}
 		return nil

@@ -70,7 +70,7 @@ func (ls *liveSegments) unconfirmed(ctx context.Context, sch *schema.Schema) fun
 	all := sync.OnceValue(func() []schema.SegmentID {
 		of := make([][]schema.SegmentID, sch.Options.Spread)
 		_ = forGroups(groupsOfBase(sch), func(i int, id groupID) (err error) {
-			of[i], err = unconfirmedCall.askOnce(ctx, ls.node, id, sch.Base)
+			of[i], err = unconfirmedCall.CallOnce(ctx, ls.node.router, id, sch.Base)
 			return err
 		})
 		return slices.Concat(of...)

@@ -61,7 +61,7 @@ func (ls *liveSegments) checkReaches(ctx context.Context, sch *schema.Schema, be
 	}
 	since := make([][]int64, sch.Options.Spread)
 	err := forGroups(groupsOfBase(sch), func(i int, id groupID) (err error) {
-		since[i], err = seedableCall.ask(ctx, ls.node, id, req)
+		since[i], err = seedableCall.Call(ctx, ls.node.router, id, req)
 		return err
 	})
 	for k := 0; k < len(req.Reaches) && err == nil; k++ {

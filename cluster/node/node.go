@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/certs"
 	"github.com/musterdb/muster/cluster/webhook"
@@ -95,7 +96,7 @@ type Node struct {
 
 	disk      *replica.DiskGuard // nil if nothing is on disk
 	imageGate chan struct{}
-	handlers  map[string]any  // of calls, by name; not changed once the node is open
+	router    *rpc.Router
 	opened    chan struct{}   // closed when all fields are set
 	running   context.Context // ends with stop
 	stop      context.CancelFunc
@@ -181,7 +182,7 @@ func Open(cfg Config) (*Node, error) {
 
 func newNode(cfg Config) *Node {
 	n := &Node{
-		cfg: cfg, cat: catalog.NewKnowing(uint64(len(cfg.behaviours))), alloc: slab.New(), handlers: map[string]any{},
+		cfg: cfg, cat: catalog.NewKnowing(uint64(len(cfg.behaviours))), alloc: slab.New(),
 		imageGate: make(chan struct{}, 1), opened: make(chan struct{}), tookCatalog: make(chan error, 1),
 		pacedLoads: make(chan struct{}, cfg.Workers), // one that waits for the disk leaves its core to other writers
 		bulkCores:  make(fsm.BulkCores, cfg.Workers),

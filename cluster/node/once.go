@@ -3,15 +3,12 @@ package node
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
-	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
-	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -67,7 +64,7 @@ const sendAgainHint = "if it had an idempotency key, send it again with that key
 // retryWrite is retry for a write. attempt is told whether an earlier one may have taken effect, and so is the user if none succeeds.
 // unknown says that of an attempt before this call.
 func (n *Node) retryWrite(ctx context.Context, id groupID, unknown bool, attempt func(again bool) error) error {
-	err := n.retry(ctx, id, func() error {
+	err := n.router.Retry(ctx, id, func() error {
 		err := attempt(unknown)
 		unknown = unknown || mayHaveTakenEffect(err)
 		return err
@@ -84,10 +81,6 @@ func (n *Node) retryWrite(ctx context.Context, id groupID, unknown bool, attempt
 			WithHint(sendAgainHint).Because(diag.OutcomeUnknown)
 	}
 	return refused
-}
-
-func mayHaveTakenEffect(err error) bool {
-	return errors.Is(err, replica.ErrOutcomeUnknown) || errors.Is(err, peer.ErrBroken)
 }
 
 // How many results a replica remembers. Those of the catalog hold whole schemas.

@@ -32,8 +32,8 @@ func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
 		note = n.backups.leftBehindBy(ctx, op.Node)
 	}
 	req := operateRequest{Operation: op}
-	err := n.retry(ctx, metaGroup, func() (err error) {
-		message, err = operateCall.askOnce(ctx, n, req)
+	err := n.router.Retry(ctx, metaGroup, func() (err error) {
+		message, err = operateCall.CallOnce(ctx, n.router, req)
 		req.Again = req.Again || mayHaveTakenEffect(err)
 		return err
 	})

@@ -18,11 +18,11 @@ const writeCall groupCall[writeRequest, writeAnswer] = "write"
 
 func (n *Node) serveWrites() {
 	n.gatherer.send = func(round []*smallWrite) { go n.sendRound(round) }
-	writeCall.serve(n, n.writeHere)
-	claimCall.serve(n, n.claimHere)
-	compareCall.serve(n, n.compareHere)
-	bundleCall.serve(n, n.writeBundleHere)
-	catalogWriteCall.serve(n, n.writeCatalogHere)
+	handleGroup(n, writeCall, n.writeHere)
+	handleGroup(n, claimCall, n.claimHere)
+	handleGroup(n, compareCall, n.compareHere)
+	bundleCall.Handle(n.router, n.writeBundleHere)
+	catalogWriteCall.Handle(n.router, n.writeCatalogHere)
 }
 
 // writeRequest is commands for one shard.
@@ -104,7 +104,7 @@ func (n *Node) sendWrite(ctx context.Context, w *groupWrite) {
 			return cmp.Or(w.err, w.answer.err())
 		}
 		w.Request.Again = again
-		w.answer, err = writeCall.askOnce(ctx, n, w.Group, w.Request)
+		w.answer, err = writeCall.CallOnce(ctx, n.router, w.Group, w.Request)
 		return cmp.Or(err, w.answer.err())
 	})
 }

@@ -77,7 +77,7 @@ func (n *Node) sendBundle(ctx context.Context, node string, bundle []*groupWrite
 	for i, w := range bundle {
 		requests[i] = w.forGroup
 	}
-	answers, err := bundleCall.ask(ctx, n, node, requests)
+	answers, err := bundleCall.Call(ctx, n.router, node, requests)
 	if err != nil || len(answers) != len(bundle) { // also a call that was cancelled may have arrived
 		arrived := !errors.Is(err, peer.ErrUnreachable) && !errors.Is(err, replica.ErrClosed)
 		answers = slices.Repeat([]bundledAnswer{{Unknown: arrived}}, len(bundle))
@@ -100,7 +100,7 @@ func (n *Node) writeBundleHere(ctx context.Context, parts []forGroup[writeReques
 		writing.Go(func() {
 			a := &answers[i]
 			err := engine.Guarded(func() (err error) { // the call's own guard does not reach this goroutine
-				a.Answer, err = nodeCall[forGroup[writeRequest], writeAnswer](writeCall).ask(ctx, n, n.id, part)
+				a.Answer, err = nodeCall[forGroup[writeRequest], writeAnswer](writeCall).Call(ctx, n.router, n.id, part)
 				return err
 			})
 			bug, panicked := errors.AsType[*engine.PanicError](err)

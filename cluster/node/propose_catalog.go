@@ -33,7 +33,7 @@ func (n *Node) proposeCatalog(ctx context.Context, cmd *catalogCommand) (catalog
 	var res asJSON[catalogResult]
 	err = n.onceInCatalog(ctx, func(producer command.Producer) (err error) {
 		p.Producer = producer
-		res, err = catalogWriteCall.askOnce(ctx, n, p)
+		res, err = catalogWriteCall.CallOnce(ctx, n.router, p)
 		return err
 	})
 	return res.value, err

@@ -90,7 +90,7 @@ func (n *Node) sendRound(writes []*smallWrite) {
 	var sending sync.WaitGroup
 	bundles := map[string][]*sharedWrite{}
 	sendOne := func(s *sharedWrite) {
-		s.answer, s.err = writeCall.askOnce(ctx, n, s.Group, s.Request)
+		s.answer, s.err = writeCall.CallOnce(ctx, n.router, s.Group, s.Request)
 		s.tried = true
 		s.distribute()
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
@@ -53,10 +54,9 @@ func inOneRound(t *testing.T, n *Node, sch *schema.Schema, writes ...*roundWrite
 
 // interceptWrites has around stand between the node's writes and its groups.
 func interceptWrites(n *Node, around func(ctx context.Context, write func() (writeAnswer, error)) (writeAnswer, error)) {
-	here := n.handlers[string(writeCall)].(func(context.Context, forGroup[writeRequest]) (writeAnswer, error))
-	n.handlers[string(writeCall)] = func(ctx context.Context, q forGroup[writeRequest]) (writeAnswer, error) {
-		return around(ctx, func() (writeAnswer, error) { return here(ctx, q) })
-	}
+	handleGroup(n, writeCall, func(ctx context.Context, g *dataGroup, req writeRequest) (writeAnswer, error) {
+		return around(ctx, func() (writeAnswer, error) { return n.writeHere(ctx, g, req) })
+	})
 }
 
 func storedEvents(t *testing.T, n *Node, sch *schema.Schema) int {
@@ -122,7 +122,7 @@ func TestRoundWithUnknownOutcomeIsNotRepeated(t *testing.T) {
 	writes := []*roundWrite{{ch: events(sch, 1)}, {ch: events(sch, 2)}, {ch: events(sch, 3)}, {ch: events(sch, 4)}}
 	inOneRound(t, n, sch, writes...)
 	for i, w := range writes {
-		if !isOutcomeUnknown(w.err) {
+		if !rpc.IsOutcomeUnknown(w.err) {
 			t.Errorf("write %d: %v", i, w.err)
 		}
 	}

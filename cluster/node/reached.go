@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/internal/findfiles"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -57,7 +58,7 @@ func missingGroup(dir string) error {
 	if len(findfiles.In(dir, "*/snap/*/manifest")) == 0 {
 		return nil // a first start may have been cut off
 	}
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		path := filepath.Join(dir, id.String())
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%s is missing; restore the whole data folder from one backup, %s", path, replica.OrRecover)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 )
 
 // unledElections is for how many election timeouts a node may reach no leader of a group and still be ready. Requests wait that out.
@@ -21,7 +22,7 @@ type lastLed struct {
 
 // unled returns the groups of which this node reaches no leader now.
 func (ph *peerHealth) unled() (groups []groupID) {
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		if leader := ph.node.leaderOf(id); leader != ph.node.id && !ph.reports.get(leader).up {
 			groups = append(groups, id)
 		}
@@ -34,7 +35,7 @@ func (ph *peerHealth) noteLeaders() (lost []groupID) {
 	unled := ph.unled()
 	ph.led.mu.Lock()
 	defer ph.led.mu.Unlock()
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		if !slices.Contains(unled, id) {
 			ph.led.at[id] = time.Now()
 		} else if time.Since(ph.led.at[id]) > unledElections*ph.node.cfg.electionTimeout() {

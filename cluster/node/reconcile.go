@@ -205,7 +205,7 @@ func (pl *placer) takeStep(ctx context.Context, step placement.Step) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	id := groupID(step.Group)
-	_, err := stepCall.ask(ctx, n, n.leaderOf(id), step)
+	_, err := stepCall.Call(ctx, n.router, n.leaderOf(id), step)
 	log := n.cfg.Logger.With("group", id.String(), "step", string(step.Action), "node", n.nameOf(replica.NodeOf(step.Replica)))
 	if err != nil {
 		log.Debug("a step of the placement failed", "err", err)

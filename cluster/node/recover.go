@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -60,7 +61,7 @@ func (r Recovery) gather() (found []string, err error) {
 			return nil, fmt.Errorf("%s and %s are of different clusters", dir, r.Dir)
 		}
 	}
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		best, said := mostAdvanced(all, id)
 		found = append(found, said...)
 		if r.Confirmed {

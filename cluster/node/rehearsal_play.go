@@ -65,7 +65,7 @@ func (r *Rehearsal) Moved(ctx context.Context, cause transition.Cause) (Foreseen
 	if len(r.scenes) == 0 || !live.Any(r.now()) {
 		return all, nil
 	}
-	if _, err := syncLiveCall.ask(ctx, r.n, refOf(r.real)); err != nil {
+	if _, err := syncLiveCall.Call(ctx, r.n.router, refOf(r.real)); err != nil {
 		return all, err
 	}
 	s := &playbook{Rehearsal: r}
@@ -137,7 +137,7 @@ func (s *playbook) playIn(ctx context.Context, place int, id groupID, cause tran
 			return played{}, diag.New(diag.Limit, diag.Span{}, "a dry run takes at most %d MiB of rows for each group of the base", maxPlayBytes>>20).
 				WithHint("try it with a part of the rows")
 		}
-		if done, err := playCall.ask(ctx, s.n, id, p); err != nil || !done.Overtaken {
+		if done, err := playCall.Call(ctx, s.n.router, id, p); err != nil || !done.Overtaken {
 			return done, err
 		}
 	}

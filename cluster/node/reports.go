@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 )
@@ -165,7 +166,7 @@ func (ph *peerHealth) report() *report {
 	if r.Card, r.Alarms = n.identity.cardFor(""), n.identity.ownAlarms(); n.cfg.Dir != "" {
 		r.Aside = n.identity.record.read().Differed
 	}
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		if g := n.replicaOf(id); g != nil {
 			r.Replicas[id] = reportOf(g)
 			r.Replicas[id].Held = n.room.held[id].Load()
@@ -245,7 +246,7 @@ func (ph *peerHealth) probe(ctx context.Context, node string) {
 	asking, cancel := context.WithTimeout(ctx, max(probeTimeout, n.cfg.Cluster.Silence+probeEvery))
 	defer cancel()
 	ours, began := ph.report(), time.Now()
-	theirs, err := reportCall.ask(asking, n, node, ours)
+	theirs, err := reportCall.Call(asking, n.router, node, ours)
 	roundTrip := time.Since(began)
 	if ctx.Err() != nil {
 		return

@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/durable"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -39,10 +40,10 @@ type restorer struct {
 }
 
 func (rs *restorer) serve() {
-	storedLedgerCall.serve(rs.node, func(context.Context, none) (storedLedger, error) { return rs.readLedger() })
-	branchCall.serve(rs.node, rs.branchHere)
-	findErasedCall.serve(rs.node, findErasedHere)
-	findAliasesCall.serve(rs.node, findAliasesHere)
+	storedLedgerCall.Handle(rs.node.router, func(context.Context, none) (storedLedger, error) { return rs.readLedger() })
+	handleGroup(rs.node, branchCall, rs.branchHere)
+	handleGroup(rs.node, findErasedCall, findErasedHere)
+	handleGroup(rs.node, findAliasesCall, findAliasesHere)
 }
 
 func (rs *restorer) path(name string) string { return filepath.Join(rs.node.cfg.Dir, name) }
@@ -153,7 +154,7 @@ func (rs *restorer) completeCluster(ctx context.Context) error {
 	// Each node has read the ledger at another time, so any may know an erasure that the others do not.
 	var all storedLedger
 	for _, m := range n.cat.Placement().Nodes {
-		stored, err := storedLedgerCall.ask(ctx, n, m.ID, none{})
+		stored, err := storedLedgerCall.Call(ctx, n.router, m.ID, none{})
 		if err != nil {
 			return fmt.Errorf("%s does not answer: %w", m.Name, err)
 		}
@@ -217,8 +218,8 @@ func (rs *restorer) branchFeeds(ctx context.Context) error {
 	if rs.node.live.derivation() == 1 {
 		return nil
 	}
-	return forGroups(allGroups[:metaGroup], func(_ int, id groupID) error {
-		_, err := branchCall.ask(ctx, rs.node, id, none{})
+	return forGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error {
+		_, err := branchCall.Call(ctx, rs.node.router, id, none{})
 		return err
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -87,7 +88,7 @@ func (n *Node) rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, p
 // cause returns the error that was the first: those of groups that were ended for its sake say only that.
 func cause(errs []error) error {
 	first := firstError(errs)
-	if isOutcomeUnknown(first) {
+	if rpc.IsOutcomeUnknown(first) {
 		return first
 	}
 	for _, err := range errs {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
@@ -115,7 +116,7 @@ func (rk *roomKeeper) watchRoom() {
 func (rk *roomKeeper) withdrawReplicas(r room) bool {
 	n := rk.node
 	var gone, back []string
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		g := n.replicaOf(id)
 		if g == nil || !r.Resting && !g.Withdrawn() {
 			continue

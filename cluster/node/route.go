@@ -3,35 +3,44 @@ package node
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/wire"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
 )
 
-// A call is a typed name. Its handler is registered once (serveCalls). If the target is this node, asking is a function call and
-// nothing is copied, so handlers must not change a request. Unexported fields reach a local handler only.
+// Short names for what nearly every file uses of the package rpc.
 type (
-	// nodeCall is answered by a node that the caller names.
-	nodeCall[Q, A any] string
-	// groupCall is answered by the leader of a data group. It is repeated while misrouted, so it must be idempotent.
-	groupCall[Q, A any] string
-	// catalogCall is answered by the leader of the catalog's group, and repeated in the same way.
-	catalogCall[Q, A any] string
+	nodeCall[Q, A any]    = rpc.NodeCall[Q, A]
+	groupCall[Q, A any]   = rpc.GroupCall[Q, A]
+	catalogCall[Q, A any] = rpc.CatalogCall[Q, A]
+	forGroup[Q any]       = rpc.ForGroup[Q]
+	none                  = rpc.None
+	groupID               = rpc.GroupID
 )
 
-// none is the request or answer of a call that needs none.
-type none = struct{}
+const metaGroup = rpc.MetaGroup
+
+func misrouted(err error) bool          { return rpc.Misrouted(err) }
+func mayHaveTakenEffect(err error) bool { return rpc.MayHaveTakenEffect(err) }
+func firstError(errs []error) error     { return rpc.FirstError(errs) }
+
+func groupsOfBase(sch *schema.Schema) []groupID { return rpc.GroupsOfBase(sch) }
+
+func forGroups(ids []groupID, f func(i int, id groupID) error) error { return rpc.ForGroups(ids, f) }
+
+// handleGroup registers the handler of a call to the leader of a data group.
+func handleGroup[Q, A any](n *Node, c groupCall[Q, A], f func(context.Context, *dataGroup, Q) (A, error)) {
+	rpc.HandleGroup(n.router, c, n.local, f)
+}
 
 // serveCalls registers the handlers of all calls.
 func (n *Node) serveCalls() {
@@ -55,87 +64,8 @@ var travelling = []error{
 	catalog.ErrStale, catalog.ErrRevised, catalog.ErrParkedFull,
 }
 
-func (c nodeCall[Q, A]) serve(n *Node, f func(context.Context, Q) (A, error)) {
-	n.handlers[string(c)] = f
-	if n.network == nil {
-		return
-	}
-	peer.HandleCall(n.network, string(c), func(ctx context.Context, q Q) (a A, err error) {
-		if !n.isOpen() {
-			return a, replica.ErrClosed
-		}
-		if a, err = f(ctx, q); err != nil && !misrouted(err) && (n.running.Err() != nil || n.removed.Load()) {
-			// The caller's user must not hear of this node's end: another node takes over.
-			err = fmt.Errorf("%w: %s", replica.ErrOutcomeUnknown, err.Error())
-		}
-		return a, err
-	})
-}
-
-func (c nodeCall[Q, A]) ask(ctx context.Context, n *Node, node string, q Q) (a A, err error) {
-	switch node {
-	case n.id:
-		return n.handlers[string(c)].(func(context.Context, Q) (A, error))(ctx, q)
-	case "":
-		return a, replica.ErrNotLeader
-	}
-	return peer.Call[Q, A](ctx, n.network, node, string(c), q)
-}
-
-// forGroup is the request of a groupCall.
-type forGroup[Q any] struct {
-	Group   groupID
-	Request Q
-}
-
-func (c groupCall[Q, A]) serve(n *Node, f func(context.Context, *dataGroup, Q) (A, error)) {
-	nodeCall[forGroup[Q], A](c).serve(n, func(ctx context.Context, q forGroup[Q]) (a A, err error) {
-		g := n.local(q.Group)
-		if g == nil || !n.leads(g.Group) {
-			return a, replica.ErrNotLeader
-		}
-		return f(ctx, g, q.Request)
-	})
-}
-
-func (c groupCall[Q, A]) ask(ctx context.Context, n *Node, id groupID, q Q) (a A, err error) {
-	err = n.retry(ctx, id, func() (err error) {
-		a, err = c.askOnce(ctx, n, id, q)
-		return err
-	})
-	return a, err
-}
-
-func (c groupCall[Q, A]) askOnce(ctx context.Context, n *Node, id groupID, q Q) (A, error) {
-	return nodeCall[forGroup[Q], A](c).ask(ctx, n, n.leaderOf(id), forGroup[Q]{id, q})
-}
-
-func (c catalogCall[Q, A]) serve(n *Node, f func(context.Context, Q) (A, error)) {
-	nodeCall[Q, A](c).serve(n, func(ctx context.Context, q Q) (a A, err error) {
-		if !n.leads(n.meta) {
-			return a, replica.ErrNotLeader
-		}
-		if a, err = f(ctx, q); err != nil && !misrouted(err) && !n.leads(n.meta) { // the next leader finishes it
-			err = fmt.Errorf("%w: %s", replica.ErrOutcomeUnknown, err.Error())
-		}
-		return a, err
-	})
-}
-
-func (c catalogCall[Q, A]) ask(ctx context.Context, n *Node, q Q) (a A, err error) {
-	err = n.retry(ctx, metaGroup, func() (err error) {
-		a, err = c.askOnce(ctx, n, q)
-		return err
-	})
-	return a, err
-}
-
-func (c catalogCall[Q, A]) askOnce(ctx context.Context, n *Node, q Q) (A, error) {
-	return nodeCall[Q, A](c).ask(ctx, n, n.leaderOf(metaGroup), q)
-}
-
 // leads says whether calls for a group's leader are this node's to answer. Without peers nobody else could.
-func (n *Node) leads(g *replica.Group) bool { return n.network == nil || g.Leads() }
+func (n *Node) leads(g *replica.Group) bool { return n.router.Leads(g) }
 
 // leaderOf returns the node that seems to lead a group, empty if none is known.
 func (n *Node) leaderOf(id groupID) string {
@@ -183,58 +113,8 @@ func (n *Node) nameOf(node string) string {
 	}
 }
 
-var routingErrors = []error{
-	replica.ErrNotLeader, replica.ErrOutcomeUnknown, replica.ErrClosed, replica.ErrPoisoned, replica.ErrFatal,
-	engine.ErrShardClosed, engine.ErrPoolClosed, peer.ErrUnreachable, peer.ErrBroken,
-}
-
-// misrouted says whether another replica, or the same one a little later, may answer what failed with an error.
-func misrouted(err error) bool {
-	return err != nil && slices.ContainsFunc(routingErrors, func(target error) bool { return errors.Is(err, target) })
-}
-
-// Pauses between the attempts of a call.
-const (
-	firstPause   = 2 * time.Millisecond
-	longestPause = 100 * time.Millisecond
-)
-
-// retry calls attempt again while it is misrouted, for as long as an election may take. Then the error names the group.
-func (n *Node) retry(ctx context.Context, id groupID, attempt func() error) error {
-	err := attempt()
-	if n.network == nil || !misrouted(err) {
-		return err
-	}
-	deadline := time.Now().Add(n.cfg.Cluster.LeaderWait)
-	for pause := firstPause; misrouted(err); pause = min(2*pause, longestPause) {
-		switch {
-		case n.removed.Load():
-			return errRemoved
-		case id == metaGroup && n.meta.Withdrawn():
-			return n.room.exhaustedError()
-		case time.Now().After(deadline):
-			return n.noLeader(ctx, id, err)
-		}
-		n.health.reports.hurry()
-		if err := n.sleep(ctx, pause); err != nil {
-			return err
-		}
-		err = attempt()
-	}
-	return err
-}
-
 // sleep returns an error if ctx or the node ends first.
-func (n *Node) sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return ctx.Err()
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-n.running.Done():
-		return replica.ErrClosed
-	}
-}
+func (n *Node) sleep(ctx context.Context, d time.Duration) error { return n.router.Sleep(ctx, d) }
 
 func (n *Node) noLeader(ctx context.Context, id groupID, last error) error {
 	telemetry.Blame(ctx, id.String())
@@ -257,7 +137,7 @@ func (n *Node) SyncCatalog(ctx context.Context) error {
 	if n.network == nil {
 		return nil
 	}
-	if err := n.retry(ctx, metaGroup, func() error { return n.meta.ReadIndex(ctx) }); err != nil {
+	if err := n.router.Retry(ctx, metaGroup, func() error { return n.meta.ReadIndex(ctx) }); err != nil {
 		return unread(err)
 	}
 	return nil
@@ -270,7 +150,7 @@ func (n *Node) syncCatalogAsLeader(ctx context.Context, g *replica.Group) error 
 		return nil
 	}
 	leads := true
-	err := n.retry(ctx, metaGroup, func() error {
+	err := n.router.Retry(ctx, metaGroup, func() error {
 		if leads = g.Leads(); !leads {
 			return nil
 		}
@@ -293,4 +173,27 @@ func (n *Node) TrySyncCatalog(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeEvery)
 	defer cancel()
 	return n.meta.ReadIndex(ctx) == nil
+}
+
+// routerHost is the node as an rpc.Host.
+type routerHost struct{ n *Node }
+
+func (h routerHost) IsOpen() bool                      { return h.n.isOpen() }
+func (h routerHost) Removed() bool                     { return h.n.removed.Load() }
+func (h routerHost) Replica(id groupID) *replica.Group { return h.n.replicaOf(id) }
+func (h routerHost) LeaderOf(id groupID) string        { return h.n.leaderOf(id) }
+func (h routerHost) RefreshLeaders()                   { h.n.health.reports.hurry() }
+
+func (h routerHost) CannotReach(id groupID) error {
+	switch {
+	case h.n.removed.Load():
+		return errRemoved
+	case id == metaGroup && h.n.meta.Withdrawn():
+		return h.n.room.exhaustedError()
+	}
+	return nil
+}
+
+func (h routerHost) NoLeader(ctx context.Context, id groupID, last error) error {
+	return h.n.noLeader(ctx, id, last)
 }

@@ -34,9 +34,9 @@ type schemaChanger struct {
 
 func (sc *schemaChanger) serve() {
 	n := sc.node
-	changeSchemaCall.serve(n, sc.changeSchemaHere)
-	shardsCall.serve(n, shardVersions)
-	raiseCall.serve(n, func(ctx context.Context, g *dataGroup, version uint64) (none, error) {
+	changeSchemaCall.Handle(n.router, sc.changeSchemaHere)
+	handleGroup(n, shardsCall, shardVersions)
+	handleGroup(n, raiseCall, func(ctx context.Context, g *dataGroup, version uint64) (none, error) {
 		return none{}, g.Raise(ctx, version)
 	})
 }
@@ -86,7 +86,7 @@ func (sc *schemaChanger) requestChange(ctx context.Context, req schemaChange) (*
 	var a schemaChanged
 	err := sc.node.onceInCatalog(ctx, func(producer command.Producer) (err error) {
 		req.Command.Producer = producer
-		a, err = changeSchemaCall.askOnce(ctx, sc.node, req)
+		a, err = changeSchemaCall.CallOnce(ctx, sc.node.router, req)
 		req.Again = true
 		return err
 	})

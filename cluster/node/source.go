@@ -30,7 +30,7 @@ func (n *Node) MemoryIsLow() bool {
 // ForgetTexts rids the dictionaries of a base of the texts that nothing has any more. They are in no later image.
 func (n *Node) ForgetTexts(ctx context.Context, sch *schema.Schema) error {
 	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
-		_, err := eraseShardCall.ask(ctx, n, id, erasure{Schema: refOf(sch)})
+		_, err := eraseShardCall.Call(ctx, n.router, id, erasure{Schema: refOf(sch)})
 		return err
 	})
 }

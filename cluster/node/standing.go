@@ -81,7 +81,7 @@ func (me *identity) clearAlarms(ctx context.Context, op Operation) (string, erro
 	}
 	for _, dryRun := range []bool{true, false} {
 		for _, node := range nodes {
-			switch _, err := clearCall.ask(ctx, n, node, clearRequest{op.Force, dryRun}); {
+			switch _, err := clearCall.Call(ctx, n.router, node, clearRequest{op.Force, dryRun}); {
 			case peer.NotServed(err): // the release before has no such alarms
 			case misrouted(err):
 				return "", diag.New(diag.Unavailable, diag.Span{}, "%s does not answer, so its alarms cannot be cleared", n.nameOf(node)).

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/protocol"
 )
 
@@ -95,7 +96,7 @@ func (n *Node) placementAlone() *placement.Table {
 		self = n.self()
 	}
 	t := placement.New("", 1, self)
-	for _, id := range allGroups {
+	for _, id := range rpc.AllGroups {
 		if g := n.replicaOf(id); g != nil {
 			t.Groups[id].Replicas[0].ID = g.ID() // an old folder has other ids
 		}

@@ -81,7 +81,7 @@ func (n *Node) CloseOperation(ctx context.Context, sch *schema.Schema, id uint64
 	if !n.HoldsTransitions(n.newest(sch)) {
 		return nil, nil
 	}
-	_, untold := syncLiveCall.ask(ctx, n, refOf(n.newest(sch)))
+	_, untold := syncLiveCall.Call(ctx, n.router, refOf(n.newest(sch)))
 	moved, err := n.EndOperation(ctx, sch, id)
 	switch err = cmp.Or(untold, err); {
 	case err == nil:
@@ -99,7 +99,7 @@ func (n *Node) KeepOperation(ctx context.Context, sch *schema.Schema, op live.Op
 		return nil
 	}
 	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
-		if _, err := keepOperationCall.ask(ctx, n, id, keptOperation{sch.Base, op}); err != nil {
+		if _, err := keepOperationCall.Call(ctx, n.router, id, keptOperation{sch.Base, op}); err != nil {
 			return refusal(err)
 		}
 		return nil

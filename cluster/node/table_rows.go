@@ -72,7 +72,7 @@ func (n *Node) changeAndTell(ctx context.Context, base schema.BaseID, id schema.
 		err = n.SyncCatalog(ctx)
 	}
 	if sch := n.cat.BaseByID(base); err == nil && sch != nil && live.Reads(sch, id) {
-		_, err = syncLiveCall.ask(ctx, n, refOf(sch))
+		_, err = syncLiveCall.Call(ctx, n.router, refOf(sch))
 	}
 	if err == nil || ctx.Err() != nil {
 		return done, err
@@ -97,7 +97,7 @@ func (n *Node) proposeLiveRows(ctx context.Context, cmd *catalogCommand) (_ cata
 	var res asJSON[catalogResult]
 	err = n.onceInCatalog(ctx, func(producer command.Producer) (err error) {
 		req.Command.Producer = producer
-		res, err = liveRowsCall.askOnce(ctx, n, req)
+		res, err = liveRowsCall.CallOnce(ctx, n.router, req)
 		return err
 	})
 	return res.value, err

@@ -150,8 +150,8 @@ const triggerStatusCall catalogCall[schema.BaseID, map[uint64]trigger.Status] = 
 func (d *delivery) serve() {
 	n := d.node
 	d.serveGuards()
-	fieldsCall.serve(n, d.fieldsHere)
-	triggerStatusCall.serve(n, func(_ context.Context, base schema.BaseID) (map[uint64]trigger.Status, error) {
+	handleGroup(n, fieldsCall, d.fieldsHere)
+	triggerStatusCall.Handle(n.router, func(_ context.Context, base schema.BaseID) (map[uint64]trigger.Status, error) {
 		all := map[uint64]trigger.Status{}
 		for _, t := range n.cat.Triggers(base) {
 			all[t.ID] = d.Status(t)
@@ -162,7 +162,7 @@ func (d *delivery) serve() {
 
 // TriggerStatus says how the delivery of a base's triggers goes, by their ids.
 func (n *Node) TriggerStatus(ctx context.Context, sch *schema.Schema) (map[uint64]trigger.Status, error) {
-	return triggerStatusCall.ask(ctx, n, sch.Base)
+	return triggerStatusCall.Call(ctx, n.router, sch.Base)
 }
 
 // drainTimeout is how long an erasure waits for triggers to send that the contact has left.

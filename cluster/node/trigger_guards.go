@@ -38,20 +38,20 @@ type ledgerRequest struct {
 
 func (d *delivery) serveGuards() {
 	n := d.node
-	guardStepCall.serve(n, func(ctx context.Context, g *dataGroup, q ledgerRequest) (guard.Report, error) {
+	handleGroup(n, guardStepCall, func(ctx context.Context, g *dataGroup, q ledgerRequest) (guard.Report, error) {
 		l, err := changeLedger(ctx, g, q)
 		return l.Report(q.Trigger, n.cfg.Clock()), err
 	})
-	guardSummaryCall.serve(n, func(ctx context.Context, g *dataGroup, base schema.BaseID) (map[uint64]guard.Summary, error) {
+	handleGroup(n, guardSummaryCall, func(ctx context.Context, g *dataGroup, base schema.BaseID) (map[uint64]guard.Summary, error) {
 		l, err := changeLedger(ctx, g, ledgerRequest{Base: base})
 		return l.Summaries(n.cfg.Clock()), err
 	})
-	guardListCall.serve(n, func(ctx context.Context, g *dataGroup, q ledgerRequest) ([]guard.Held, error) {
+	handleGroup(n, guardListCall, func(ctx context.Context, g *dataGroup, q ledgerRequest) ([]guard.Held, error) {
 		l, err := changeLedger(ctx, g, q)
 		return l.List(q.Trigger, n.cfg.Clock()), err
 	})
-	guardRetireCall.serve(n, d.retireHere)
-	guardSweepCall.serve(n, func(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
+	handleGroup(n, guardRetireCall, d.retireHere)
+	handleGroup(n, guardSweepCall, func(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
 		return none{}, d.sweepLedger(ctx, g, base)
 	})
 }
@@ -99,11 +99,11 @@ func (l triggerLedgers) ShardOf(contact string) int {
 }
 
 func (l triggerLedgers) Report(ctx context.Context, shard int) (guard.Report, error) {
-	return guardStepCall.ask(ctx, l.n, groupsOfBase(l.sch)[shard], ledgerRequest{Base: l.sch.Base, Trigger: l.trigger})
+	return guardStepCall.Call(ctx, l.n.router, groupsOfBase(l.sch)[shard], ledgerRequest{Base: l.sch.Base, Trigger: l.trigger})
 }
 
 func (l triggerLedgers) Step(ctx context.Context, shard int, step *guard.Step) (guard.Report, error) {
-	return guardStepCall.ask(ctx, l.n, groupsOfBase(l.sch)[shard], ledgerRequest{Base: l.sch.Base, Trigger: l.trigger, Command: step.Encode()})
+	return guardStepCall.Call(ctx, l.n.router, groupsOfBase(l.sch)[shard], ledgerRequest{Base: l.sch.Base, Trigger: l.trigger, Command: step.Encode()})
 }
 
 func (d *delivery) hasGuards(base schema.BaseID) bool {
@@ -123,7 +123,7 @@ func (n *Node) GuardSummaries(ctx context.Context, sch *schema.Schema) (map[uint
 	}
 	var mu sync.Mutex
 	return all, forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
-		some, err := guardSummaryCall.ask(ctx, n, id, sch.Base)
+		some, err := guardSummaryCall.Call(ctx, n.router, id, sch.Base)
 		mu.Lock()
 		defer mu.Unlock()
 		for trigger, s := range some {
@@ -141,7 +141,7 @@ func (n *Node) HeldTransitions(ctx context.Context, sch *schema.Schema, t *catal
 	}
 	lists := make([][]guard.Held, sch.Options.Spread)
 	err := forGroups(groupsOfBase(sch), func(i int, id groupID) (err error) {
-		lists[i], err = guardListCall.ask(ctx, n, id, ledgerRequest{Base: sch.Base, Trigger: t.ID})
+		lists[i], err = guardListCall.Call(ctx, n.router, id, ledgerRequest{Base: sch.Base, Trigger: t.ID})
 		return err
 	})
 	if err != nil {
@@ -159,7 +159,7 @@ func (n *Node) CarryMails(ctx context.Context, sch *schema.Schema, source, targe
 	past, err := n.delivery.retire(ctx, sch, source)
 	if err == nil && len(past) > 0 {
 		inherit := ledgerRequest{Base: sch.Base, Command: guard.Inherit(target, past), Adds: true}
-		_, err = guardStepCall.ask(ctx, n, groupOfContact([]byte(target), sch), inherit)
+		_, err = guardStepCall.Call(ctx, n.router, groupOfContact([]byte(target), sch), inherit)
 	}
 	if err != nil {
 		return refusal(err)
@@ -184,7 +184,7 @@ type retired struct {
 func (d *delivery) retire(ctx context.Context, sch *schema.Schema, source string) (guard.Past, error) {
 	q := ledgerRequest{Base: sch.Base, Command: guard.Retire(source), Contact: source}
 	for begin := time.Now(); ; q.Command = nil {
-		r, err := guardRetireCall.ask(ctx, d.node, groupOfContact([]byte(source), sch), q)
+		r, err := guardRetireCall.Call(ctx, d.node.router, groupOfContact([]byte(source), sch), q)
 		if err != nil || !r.Open || time.Since(begin) >= longestOutcomeWait {
 			return r.Past, err
 		}
@@ -219,7 +219,7 @@ func (n *Node) SweepGuards(ctx context.Context, sch *schema.Schema) error {
 		return nil
 	}
 	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
-		_, err := guardSweepCall.ask(ctx, n, id, sch.Base)
+		_, err := guardSweepCall.Call(ctx, n.router, id, sch.Base)
 		return err
 	})
 }
@@ -266,7 +266,7 @@ func (d *delivery) eraseFromGuards(ctx context.Context, sch *schema.Schema, ids 
 		}
 	}
 	return forGroups(groups, func(_ int, id groupID) error {
-		_, err := guardStepCall.ask(ctx, d.node, id, ledgerRequest{Base: sch.Base, Command: guard.Erase(ids)})
+		_, err := guardStepCall.Call(ctx, d.node.router, id, ledgerRequest{Base: sch.Base, Command: guard.Erase(ids)})
 		return err
 	})
 }

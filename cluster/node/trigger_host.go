@@ -116,7 +116,7 @@ func (h triggerHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []
 		for _, i := range places[id] {
 			q.Contacts = append(q.Contacts, contacts[i])
 		}
-		found, err := fieldsCall.ask(ctx, h.n, id, q)
+		found, err := fieldsCall.Call(ctx, h.n.router, id, q)
 		if err == nil && len(found) < len(q.Contacts) {
 			return trigger.ErrTooLarge
 		}

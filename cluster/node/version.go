@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -66,11 +67,11 @@ func (n *Node) raiseFormat(version uint64) error {
 // raiseGroups brings the groups to the catalog's version of the cluster.
 func (n *Node) raiseGroups(ctx context.Context) error {
 	version := n.cat.ClusterVersion()
-	return forGroups(allGroups[:], func(_ int, id groupID) error {
+	return forGroups(rpc.AllGroups[:], func(_ int, id groupID) error {
 		if id == metaGroup {
 			return n.meta.Raise(ctx, version)
 		}
-		_, err := raiseCall.ask(ctx, n, id, version)
+		_, err := raiseCall.Call(ctx, n.router, id, version)
 		return err
 	})
 }

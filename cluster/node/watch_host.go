@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/watch"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/storage/schema"
@@ -30,8 +31,8 @@ func (n *Node) Subscribe(ctx context.Context, sch *schema.Schema, opt SubscribeO
 const awaitLeaderCall groupCall[none, none] = "await-leader"
 
 func (n *Node) serveFeeds() {
-	awaitLeaderCall.serve(n, func(ctx context.Context, g *dataGroup, _ none) (none, error) { return none{}, g.ReadIndex(ctx) })
-	liveLagCall.serve(n, func(_ context.Context, g *dataGroup, base schema.BaseID) (time.Duration, error) {
+	handleGroup(n, awaitLeaderCall, func(ctx context.Context, g *dataGroup, _ none) (none, error) { return none{}, g.ReadIndex(ctx) })
+	handleGroup(n, liveLagCall, func(_ context.Context, g *dataGroup, base schema.BaseID) (time.Duration, error) {
 		return g.liveLag(n.cfg.Clock(), base), nil
 	})
 	watch.Serve(watchHost{n})
@@ -68,7 +69,7 @@ func (h watchHost) Local(group int) (watch.Group, bool) {
 
 func (h watchHost) RetryAtLeaders(ctx context.Context, attempt func() (failed int, again bool, err error)) error {
 	n := h.n
-	for begin, pause := time.Now(), firstPause; ; pause = min(2*pause, longestPause) {
+	for begin, pause := time.Now(), rpc.FirstPause; ; pause = min(2*pause, rpc.LongestPause) {
 		failed, again, err := attempt()
 		if !again {
 			return err
@@ -79,7 +80,7 @@ func (h watchHost) RetryAtLeaders(ctx context.Context, attempt func() (failed in
 		if err := n.sleep(ctx, pause); err != nil {
 			return err
 		}
-		if _, err := awaitLeaderCall.ask(ctx, n, groupID(failed), none{}); err != nil {
+		if _, err := awaitLeaderCall.Call(ctx, n.router, groupID(failed), none{}); err != nil {
 			return err
 		}
 	}

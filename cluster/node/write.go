@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -13,7 +12,6 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -99,20 +97,6 @@ type Written struct {
 	change.Result
 	Repeated uint64 // rows of a Batch that had taken effect before; nothing else counts them
 	Refused  uint64 // rows that Rewrite could not change; Rejected then holds a few of them
-}
-
-// firstError returns one error of several: they mostly have one cause. One that leaves an outcome open comes before the others, which
-// would let a client take its batch for unwritten.
-func firstError(errs []error) error {
-	if i := slices.IndexFunc(errs, isOutcomeUnknown); i >= 0 {
-		return errs[i]
-	}
-	return cmp.Or(errs...)
-}
-
-func isOutcomeUnknown(err error) bool {
-	known, ok := errors.AsType[*diag.Error](err)
-	return ok && known.Reason == diag.OutcomeUnknown
 }
 
 func sum(results []Written) Written {
@@ -295,7 +279,7 @@ func (n *Node) bringSchema(ctx context.Context, g *dataGroup, sch *schema.Schema
 	case sch.Converting(), s != nil && s.SchemaVersion() >= sch.Version: // who begins a change of types needs the shard's answer
 		return nil
 	case live.Any(sch):
-		_, err := syncLiveCall.ask(ctx, n, refOf(sch))
+		_, err := syncLiveCall.Call(ctx, n.router, refOf(sch))
 		return err
 	case s != nil && drops(schemaOf(s), sch):
 		if err := n.turns.keep(sch.Base); err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -64,8 +65,8 @@ func (pl *placer) handOver(ctx context.Context) {
 
 // transferAll hands each group that this node leads to a voter whose handicap is below a limit, and returns the names of those groups.
 func (pl *placer) transferAll(ctx context.Context, limit int) ([]string, error) {
-	handed := make([]string, len(allGroups))
-	err := forGroups(allGroups[:], func(i int, id groupID) error {
+	handed := make([]string, len(rpc.AllGroups))
+	err := forGroups(rpc.AllGroups[:], func(i int, id groupID) error {
 		g := pl.node.replicaOf(id)
 		if g == nil || !g.Leads() {
 			return nil

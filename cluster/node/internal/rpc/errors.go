@@ -1,0 +1,42 @@
+package rpc
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/transport/peer"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/query/diag"
+)
+
+var routingErrors = []error{
+	replica.ErrNotLeader, replica.ErrOutcomeUnknown, replica.ErrClosed, replica.ErrPoisoned, replica.ErrFatal,
+	engine.ErrShardClosed, engine.ErrPoolClosed, peer.ErrUnreachable, peer.ErrBroken,
+}
+
+// Misrouted says whether another replica, or the same one a little later, may answer what failed with an error.
+func Misrouted(err error) bool {
+	return err != nil && slices.ContainsFunc(routingErrors, func(target error) bool { return errors.Is(err, target) })
+}
+
+// MayHaveTakenEffect says whether an attempt that failed may have been carried out all the same.
+func MayHaveTakenEffect(err error) bool {
+	return errors.Is(err, replica.ErrOutcomeUnknown) || errors.Is(err, peer.ErrBroken)
+}
+
+// FirstError returns one error of several: they mostly have one cause. One that leaves an outcome open comes before the others, which
+// would let a client take its batch for unwritten.
+func FirstError(errs []error) error {
+	if i := slices.IndexFunc(errs, IsOutcomeUnknown); i >= 0 {
+		return errs[i]
+	}
+	return cmp.Or(errs...)
+}
+
+// IsOutcomeUnknown says whether an error tells the user that a write may have taken effect.
+func IsOutcomeUnknown(err error) bool {
+	known, ok := errors.AsType[*diag.Error](err)
+	return ok && known.Reason == diag.OutcomeUnknown
+}
