@@ -100,7 +100,8 @@ func (c *Cache) readDifference(d *section.Decoder, from *Definitions) (*Definiti
 	if d.Fixed64() != from.orNone().hash {
 		d.Fail("the change of live segments was made for other definitions than the group has")
 	}
-	hash, changed := d.Fixed64(), map[key][]byte{}
+	hash := d.Fixed64()
+	changed := map[key][]byte{}
 	for range d.Count(d.Left()) {
 		k := key{kind(d.Byte()), d.Uint32()}
 		changed[k] = d.Bytes(math.MaxInt32)
@@ -114,7 +115,10 @@ func (c *Cache) readDifference(d *section.Decoder, from *Definitions) (*Definiti
 		for k, encoded := range changed {
 			if len(encoded) == 0 {
 				delete(all, k)
-			} else if all[k], err = decodeItem(k.kind, bytes.Clone(encoded)); err != nil {
+				continue
+			}
+			all[k], err = decodeItem(k.kind, bytes.Clone(encoded))
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -81,7 +81,8 @@ func (all items) needs(id schema.SegmentID) items {
 		if it == nil || out[k] != nil {
 			return
 		}
-		if out[k] = it; it.segment == nil {
+		out[k] = it
+		if it.segment == nil {
 			return
 		}
 		for _, used := range it.segment.Uses {
@@ -115,14 +116,16 @@ func (all items) meaning(seg *schema.Segment) uint64 {
 
 // schema returns what the items have of a base's schema and tables.
 func (all items) schema() (*schema.Schema, catalog.Tables) {
-	sch, rows := *all[key{kind: namesKind}].names, map[schema.TableID]*tables.Table{}
+	sch := *all[key{kind: namesKind}].names
+	rows := map[schema.TableID]*tables.Table{}
 	sch.Segments = make([]schema.Segment, 0, len(all)-1)
 	for _, k := range all.keys() {
 		switch it := all[k]; k.kind {
 		case segmentKind:
 			sch.Segments = append(sch.Segments, *it.segment)
 		case tableKind:
-			sch.Tables, rows[it.table.ID] = append(sch.Tables, *it.table), it.rows
+			sch.Tables = append(sch.Tables, *it.table)
+			rows[it.table.ID] = it.rows
 		}
 	}
 	return &sch, catalog.TablesOf(&sch, rows)
@@ -145,7 +148,8 @@ var errNoBoundaries = errors.New("its ranks and populations have no boundaries y
 // define returns a live segment, of which the items are the needs.
 func (all items) define(seg *schema.Segment) (*incremental.Segment, error) {
 	zone, err := bind.Zone(all[key{kind: namesKind}].names)
-	bound, found := all.binder(seg), all[key{boundariesKind, uint32(seg.ID)}]
+	bound := all.binder(seg)
+	found := all[key{boundariesKind, uint32(seg.ID)}]
 	derivation := all.derivation()
 	relative := found != nil && derivation >= incremental.DerivationOfCauses
 	return &incremental.Segment{ID: seg.ID, Zone: zone, Refresh: max(1, seg.Refresh), Derivation: derivation, Relative: relative, Bind: func(clock int64) (plan.Expr, error) {
@@ -219,8 +223,10 @@ func (c *Cache) get(hash uint64, older *Definitions, read func() (items, error))
 			d.relative = append(d.relative, seg)
 		}
 		meaning := all.meaning(seg)
-		if d.segments[meaning] = older.orNone().segments[meaning]; d.segments[meaning] == nil {
-			if d.segments[meaning], err = all.needs(seg.ID).define(seg); err != nil {
+		d.segments[meaning] = older.orNone().segments[meaning]
+		if d.segments[meaning] == nil {
+			d.segments[meaning], err = all.needs(seg.ID).define(seg)
+			if err != nil {
 				return nil, err
 			}
 		}

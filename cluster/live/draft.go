@@ -76,7 +76,8 @@ func (c *Cache) Draft(src *Source, older *Definitions) (*Definitions, error) {
 				return nil, err
 			}
 			if all[k] == nil && errors.Is(all.check(seg, src.Clock), errNoBoundaries) { // it must be among the Relative ones
-				if all[k], err = decodeItem(boundariesKind, boundary.None()); err != nil {
+				all[k], err = decodeItem(boundariesKind, boundary.None())
+				if err != nil {
 					return nil, err
 				}
 			}
@@ -99,7 +100,8 @@ func failure(seg *schema.Segment, err error) error {
 func collect(src *Source, older items) (all items, err error) {
 	sch, names := src.Schema, key{kind: namesKind}
 	all = make(items, len(older)+1)
-	if all[names], err = itemOf(namesKind, &schema.Schema{Base: sch.Base, Options: sch.Options, Attrs: sch.Attrs, Events: sch.Events}, older[names]); err != nil {
+	all[names], err = itemOf(namesKind, &schema.Schema{Base: sch.Base, Options: sch.Options, Attrs: sch.Attrs, Events: sch.Events}, older[names])
+	if err != nil {
 		return nil, err
 	}
 	if src.Derivation > 1 {
@@ -110,12 +112,17 @@ func collect(src *Source, older items) (all items, err error) {
 	for _, used := range usedSegments(sch) {
 		src.pacer.Yield()
 		seg = *used
-		seg.Attrs, seg.Events, seg.Props = nil, nil, nil // the binder goes by names
+		seg.Attrs = nil
+		seg.Events = nil
+		seg.Props = nil // the binder goes by names
 		k := key{segmentKind, uint32(seg.ID)}
 		if old := older[k]; old != nil && reflect.DeepEqual(old.segment, &seg) {
 			all[k] = old
-		} else if all[k], err = itemOf(segmentKind, &seg, older[k]); err != nil {
-			return nil, err
+		} else {
+			all[k], err = itemOf(segmentKind, &seg, older[k])
+			if err != nil {
+				return nil, err
+			}
 		}
 		for _, id := range seg.Tables {
 			usedTables[id] = true
@@ -123,7 +130,8 @@ func collect(src *Source, older items) (all items, err error) {
 	}
 	for _, t := range sch.Tables {
 		if k := (key{tableKind, uint32(t.ID)}); usedTables[t.ID] {
-			if all[k], err = tableItem(t, src.Tables.Table(t.ID), older[k]); err != nil {
+			all[k], err = tableItem(t, src.Tables.Table(t.ID), older[k])
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -224,7 +232,8 @@ func (c *Cache) With(d *Definitions, r Renewal, clock int64) (*Definitions, erro
 		return d, nil
 	}
 	all := maps.Clone(d.items)
-	if all[k] = r.needs[k]; !r.erases && all.check(r.segment, clock) != nil { // a type has changed
+	all[k] = r.needs[k]
+	if !r.erases && all.check(r.segment, clock) != nil { // a type has changed
 		all[k] = d.items[k]
 	}
 	return c.get(all.hash(), d, func() (items, error) { return all, nil })

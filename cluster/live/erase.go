@@ -9,14 +9,16 @@ import (
 // Without returns the boundaries that one of the Relative segments has, without the ids and texts of some deleted contacts. It is for
 // when Renew fails. Source.Find may answer nil for what it will never find.
 func (d *Definitions) Without(seg *schema.Segment, ids []string, src *Source) (_ Renewal, err error) {
-	r, k := Renewal{segment: seg, needs: d.items.needs(seg.ID), erases: true}, key{boundariesKind, uint32(seg.ID)}
+	r := Renewal{segment: seg, needs: d.items.needs(seg.ID), erases: true}
+	k := key{boundariesKind, uint32(seg.ID)}
 	encoded := boundary.None()
 	if q, unbound := r.needs.binder(seg)(src.Clock); unbound == nil { // else the boundaries serve nobody
 		q.Schema = src.Schema.Version
 		r.needs.spareHistory(r.segment.ID, q)
 		encoded, err = r.needs[k].boundaries.Without(ids, q, func(x plan.Relative) ([]byte, error) {
 			one := *q
-			one.Where, one.Relatives = nil, []plan.Relative{x}
+			one.Where = nil
+			one.Relatives = []plan.Relative{x}
 			return src.Find(&one)
 		})
 	}

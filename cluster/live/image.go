@@ -28,7 +28,8 @@ func (s *Shard) Image() *Image {
 	defer s.mu.Unlock()
 	img := &Image{staged: s.staged, definitions: s.Definitions(), clock: s.Clock(), hadBoundaries: s.HadBoundaries()}
 	if f := s.Feed(); f != nil {
-		img.checkpoint, img.guards = f.Checkpoint(), s.guards.Image()
+		img.checkpoint = f.Checkpoint()
+		img.guards = s.guards.Image()
 	}
 	if img.definitions.Derivation() >= incremental.DerivationOfCauses {
 		img.tracked = s.tracker.State()
@@ -48,12 +49,14 @@ func (img *Image) Sync() error {
 func (img *Image) Encode() []byte {
 	var e section.Encoder
 	e.Bytes(img.staged)
-	if e.Bool(img.checkpoint != nil); img.checkpoint == nil {
+	e.Bool(img.checkpoint != nil)
+	if img.checkpoint == nil {
 		return e.B
 	}
 	e.Bytes(img.checkpoint.State())
 	e.Bool(img.hadBoundaries)
-	if e.Bool(img.definitions != nil); img.definitions != nil {
+	e.Bool(img.definitions != nil)
+	if img.definitions != nil {
 		e.Int(img.clock)
 		appendDifference(&e, nil, img.definitions)
 	}
@@ -71,15 +74,18 @@ func (img *Image) Encode() []byte {
 func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err error) {
 	d := section.NewDecoder(image)
 	s = NewShard(cfg, data)
-	if s.staged = bytes.Clone(d.Bytes(math.MaxInt32)); !d.Bool() {
+	s.staged = bytes.Clone(d.Bytes(math.MaxInt32))
+	if !d.Bool() {
 		return s, d.End()
 	}
 	var definitions *Definitions
-	state, clock := d.Bytes(math.MaxInt32), int64(0)
+	state := d.Bytes(math.MaxInt32)
+	clock := int64(0)
 	s.hadBoundaries.Store(d.Bool())
 	if d.Bool() {
 		clock = d.Int()
-		if definitions, err = cfg.Cache.readDifference(d, nil); err != nil {
+		definitions, err = cfg.Cache.readDifference(d, nil)
+		if err != nil {
 			return nil, err
 		}
 	}

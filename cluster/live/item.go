@@ -60,7 +60,8 @@ func decodeItem(of kind, encoded []byte) (it *item, err error) {
 		it.segment, err = fromJSON[schema.Segment](encoded)
 	case tableKind:
 		head, rows, _ := bytes.Cut(encoded, []byte("\n"))
-		if it.table, err = fromJSON[schema.Table](head); err == nil {
+		it.table, err = fromJSON[schema.Table](head)
+		if err == nil {
 			it.rows, err = tables.Read(bufio.NewReader(bytes.NewReader(rows)), it.table.Columns)
 		}
 	case boundariesKind:
@@ -80,7 +81,8 @@ func decodeItem(of kind, encoded []byte) (it *item, err error) {
 }
 
 func fromJSON[T any](encoded []byte) (*T, error) {
-	v, dec := new(T), json.NewDecoder(bytes.NewReader(encoded))
+	v := new(T)
+	dec := json.NewDecoder(bytes.NewReader(encoded))
 	dec.DisallowUnknownFields()
 	return v, dec.Decode(v)
 }
@@ -107,6 +109,7 @@ func tableItem(t schema.Table, rows *tables.Table, older *item) (*item, error) {
 		return nil, err
 	}
 	it := newItem(encoded.Bytes())
-	it.table, it.rows = &t, rows
+	it.table = &t
+	it.rows = rows
 	return it, nil
 }

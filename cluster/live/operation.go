@@ -90,7 +90,8 @@ func EndRound(round uint64, segments []schema.SegmentID) []byte {
 }
 
 func (s *Shard) round(op byte, d *section.Decoder) error {
-	round, segments := d.Fixed64(), []schema.SegmentID(nil)
+	round := d.Fixed64()
+	segments := []schema.SegmentID(nil)
 	if op == opEndRound {
 		for range d.Count(d.Left()) {
 			segments = append(segments, schema.SegmentID(d.Uint32()))

@@ -72,7 +72,8 @@ func (all items) spareHistory(id schema.SegmentID, q *plan.Query) {
 	}
 	for i, r := range q.Relatives {
 		if h, ok := r.(*plan.History); ok && all.ownsHistory(id) && !needed[i] {
-			h.From, h.To = 0, -1
+			h.From = 0
+			h.To = -1
 		}
 	}
 }

@@ -34,7 +34,8 @@ func (s *Shard) Recorded(x plan.History, liveSince int64) (rows []uint64, ok boo
 	from := max(x.From, liveSince)
 	reach := incremental.Reach{Segment: x.Segment, From: from, WholeFrom: from}
 	if x.To >= s.tracker.Clock()-upToNow {
-		x.To, reach.WholeFrom = max(x.To, s.tracker.Clock()), math.MaxInt64
+		x.To = max(x.To, s.tracker.Clock())
+		reach.WholeFrom = math.MaxInt64
 	}
 	if s.tracker.Lacks(reach) {
 		return nil, false
@@ -71,7 +72,8 @@ func (s *Shard) Seed(ctx context.Context, r incremental.Reach) (commands [][]byt
 			contacts.Uint(uint64(rows[n]))
 			contacts.Uint(uint64(len(all)))
 			for _, t := range all {
-				if t.Stamp *= 2; t.Entered {
+				t.Stamp *= 2
+				if t.Entered {
 					t.Stamp++
 				}
 				contacts.Int(t.Stamp)
@@ -80,8 +82,10 @@ func (s *Shard) Seed(ctx context.Context, r incremental.Reach) (commands [][]byt
 		e := section.Encoder{B: []byte{opSeed}}
 		e.Uint(uint64(r.Segment))
 		e.Uint(uint64(n))
-		e.B, rows = append(e.B, contacts.B...), rows[n:]
-		if e.Bool(len(rows) == 0); len(rows) == 0 {
+		e.B = append(e.B, contacts.B...)
+		rows = rows[n:]
+		e.Bool(len(rows) == 0)
+		if len(rows) == 0 {
 			e.Int(max(r.From, since))
 			e.Int(max(r.From, r.WholeFrom, since))
 		}
@@ -136,7 +140,8 @@ func (s *Shard) awaitHistory(d *section.Decoder) error {
 }
 
 func (s *Shard) seed(d *section.Decoder) error {
-	id, contacts := schema.SegmentID(d.Uint32()), make([]incremental.Past, d.Count(seedContacts))
+	id := schema.SegmentID(d.Uint32())
+	contacts := make([]incremental.Past, d.Count(seedContacts))
 	for i := range contacts {
 		contacts[i].Row = d.Uint32()
 		for range d.Count(d.Left()) {

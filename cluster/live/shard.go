@@ -84,10 +84,14 @@ func (s *Shard) HadBoundaries() bool { return s.hadBoundaries.Load() }
 var nothingPending = &Pending{}
 
 func (s *Shard) publish() {
-	clock, due, bytes := int64(0), int64(math.MaxInt64), int64(0)
+	clock := int64(0)
+	due := int64(math.MaxInt64)
+	bytes := int64(0)
 	pending := nothingPending
 	if t := s.tracker; t != nil {
-		clock, due, bytes = t.Clock(), t.NextDue(), t.Bytes()
+		clock = t.Clock()
+		due = t.NextDue()
+		bytes = t.Bytes()
 		if operations, unconfirmed := t.Operations(), t.Unconfirmed(); len(operations)+len(unconfirmed) > 0 {
 			pending = &Pending{operations, unconfirmed}
 		}
@@ -117,7 +121,8 @@ func (s *Shard) step(clock int64, op Operation, work func()) {
 		s.tracker.Advance(clock)
 		s.under(op, transition.Write)
 	}
-	if work(); op.Ends && s.tracker != nil { // also if the command was refused: those before it are in
+	work()
+	if op.Ends && s.tracker != nil { // also if the command was refused: those before it are in
 		s.tracker.End(op.ID)
 	}
 	s.publish()
@@ -165,7 +170,8 @@ func (s *Shard) ApplyEvents(list []*change.Change, stamp int64) (res []change.Re
 func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err error) {
 	var under Operation
 	if len(payload) > 0 && payload[0] == opUnder {
-		if under, payload, err = ReadOperation(payload[1:]); err != nil {
+		under, payload, err = ReadOperation(payload[1:])
+		if err != nil {
 			return res, err
 		}
 	}
@@ -181,7 +187,8 @@ func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err err
 		s.step(stamp, under, func() { err = s.erase(d) })
 	case opPiece, opLastPiece:
 		s.step(stamp, under, func() {
-			if err = s.stage(d); err == nil && op == opLastPiece {
+			err = s.stage(d)
+			if err == nil && op == opLastPiece {
 				res, err = s.update(under, stamp)
 			}
 		})
@@ -244,7 +251,8 @@ func (s *Shard) update(op Operation, stamp int64) (res change.Result, err error)
 		}
 	}
 	cause := s.causeOfUpdate(to, sch)
-	if res, err = s.data.Apply(&change.Change{Parts: []change.Part{&change.Schema{To: sch}}}, stamp); err != nil {
+	res, err = s.data.Apply(&change.Change{Parts: []change.Part{&change.Schema{To: sch}}}, stamp)
+	if err != nil {
 		return res, err
 	}
 	if s.tracker != nil {
@@ -267,7 +275,8 @@ func (s *Shard) causeOfUpdate(to *Definitions, sch *schema.Schema) transition.Ca
 
 func (s *Shard) openFeed(sch *schema.Schema, state []byte) (err error) {
 	cfg := s.cfg.Feed
-	if cfg.Zone, err = bind.Zone(sch); err != nil {
+	cfg.Zone, err = bind.Zone(sch)
+	if err != nil {
 		return err
 	}
 	f, err := feed.Open(cfg, state)
@@ -335,7 +344,8 @@ func (s *Shard) Warm(pause func()) bool {
 		s.givenUp = 0
 		return false
 	}
-	if s.givenUp++; undisturbed {
+	s.givenUp++
+	if undisturbed {
 		s.givenUp = 0
 		s.publish()
 	}

@@ -72,7 +72,10 @@ func (s triggerStream) Poll(ctx context.Context, limit int) ([]trigger.Transitio
 	for i := range polled {
 		t := &polled[i]
 		out[i] = trigger.Transition{Contact: t.Contact, Entered: t.Entered, Initial: t.Initial, At: t.At, Number: t.Number, After: t.Position}
-		out[i].Due, out[i].Cause, out[i].Silent, out[i].Row = t.Due, t.Cause, t.Silent, t.Row
+		out[i].Due = t.Due
+		out[i].Cause = t.Cause
+		out[i].Silent = t.Silent
+		out[i].Row = t.Row
 	}
 	_, caughtUp := s.CaughtUp()
 	return out, caughtUp, err
@@ -95,7 +98,8 @@ func (h triggerHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []
 	if len(t.Fields) == 0 {
 		return objects, nil
 	}
-	sch, attrs := h.n.cat.BaseByID(t.Base), make([]schema.AttrID, len(t.Fields))
+	sch := h.n.cat.BaseByID(t.Base)
+	attrs := make([]schema.AttrID, len(t.Fields))
 	if sch == nil {
 		return nil, fsm.ErrBaseDropped
 	}
@@ -149,7 +153,8 @@ func (d *delivery) fieldsHere(ctx context.Context, g *dataGroup, q fieldsRequest
 			return nil, err
 		}
 		object := fields.Values{Values: values}.AppendJSON(nil, q.Names)
-		objects, size = append(objects, object), size+len(object)
+		objects = append(objects, object)
+		size = size + len(object)
 	}
 	return objects, nil
 }

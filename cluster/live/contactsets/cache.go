@@ -54,7 +54,8 @@ func (c *Cache) Lookup(ctx context.Context, ask Question, rows func(*schema.Sche
 	}
 	rules := all.rules
 	if ask.Refresh > 0 {
-		if rules, err = b.withBoundaries(ctx, all, ask); err != nil {
+		rules, err = b.withBoundaries(ctx, all, ask)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -113,7 +114,9 @@ func (b *base) withBoundaries(ctx context.Context, all *compiled, ask Question) 
 				segments = append(segments, cond.own)
 			}
 		}
-		b.of, b.ranked, b.rules = all, ranked, incremental.NewRules(all.schema, segments, nil)
+		b.of = all
+		b.ranked = ranked
+		b.rules = incremental.NewRules(all.schema, segments, nil)
 	}
 	return b.rules, nil
 }

@@ -67,7 +67,8 @@ func compile(sch *schema.Schema, rows catalog.Tables, clock int64, older *compil
 		} else {
 			c.conditions[i] = c.newCondition(i, rows, clock, min(room, maxNodes))
 		}
-		if room -= c.conditions[i].nodes; c.conditions[i].own != nil {
+		room -= c.conditions[i].nodes
+		if c.conditions[i].own != nil {
 			own = append(own, c.conditions[i].own)
 		}
 	}
@@ -94,14 +95,16 @@ func (c *compiled) newCondition(place int, rows catalog.Tables, clock int64, roo
 	}}
 	used := &usedTables{Tables: rows, schema: sch}
 	q, err := bind.Query(stmt, sch, bind.Options{Clock: clock, Tables: used})
-	if cond.tables = used.places; err != nil || q.Where == nil || slices.ContainsFunc(q.Relatives, isHistory) {
+	cond.tables = used.places
+	if err != nil || q.Where == nil || slices.ContainsFunc(q.Relatives, isHistory) {
 		return cond
 	}
 	size := plan.Size(q.Where, maxNodes)
 	if size >= room {
 		return cond
 	}
-	if cond.nodes = size; len(q.Relatives) > 0 {
+	cond.nodes = size
+	if len(q.Relatives) > 0 {
 		cond.ranked = newRanked()
 		return cond
 	}

@@ -132,7 +132,8 @@ func headOf(records []byte, offset int) int {
 
 // pass moves behind a record. The hash leaves out causes, ids, which may be erased, and records without moves, which have no number.
 func (at *cursor) pass(c *transition.Contact, rowAndMoves []byte, end int) {
-	at.offset, at.stamp = end, c.Stamp
+	at.offset = end
+	at.stamp = c.Stamp
 	if len(c.Moves) > 0 {
 		at.number += uint64(len(c.Moves))
 		at.hash = xxh3.HashSeed(rowAndMoves, at.hash+uint64(c.Stamp))
@@ -141,12 +142,14 @@ func (at *cursor) pass(c *transition.Contact, rowAndMoves []byte, end int) {
 
 // decode reads the record at the cursor and moves behind it. r.ID aliases records; r.Moves and r.Due are reused.
 func (at *cursor) decode(records []byte, r *Record) error {
-	in, cause := varints{b: records, at: headOf(records, at.offset)}, byte(0)
+	in := varints{b: records, at: headOf(records, at.offset)}
+	cause := byte(0)
 	if in.at > at.offset {
 		cause = records[in.at-1]
 	}
 	origin := transition.Origin(cause % oneDue)
-	r.Cause, r.Silent = origin.Cause(), origin.Silent()
+	r.Cause = origin.Cause()
+	r.Silent = origin.Silent()
 	head := in.next()
 	if head>>flagBits > uint64(len(records)-in.at) {
 		return errDamaged
@@ -158,11 +161,14 @@ func (at *cursor) decode(records []byte, r *Record) error {
 	}
 	r.Stamp = at.stamp + in.signed()
 	hashed := in.at
-	row, moves := in.next(), in.next()
+	row := in.next()
+	moves := in.next()
 	if row > math.MaxUint32 || moves > uint64(len(records)-in.at) {
 		return errDamaged
 	}
-	r.Row, r.Deleted, r.Number = uint32(row), head&flagDeleted != 0, at.number
+	r.Row = uint32(row)
+	r.Deleted = head&flagDeleted != 0
+	r.Number = at.number
 	r.Moves = slices.Grow(r.Moves[:0], int(moves))[:moves]
 	var last transition.Move
 	for i := range r.Moves {

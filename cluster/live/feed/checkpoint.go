@@ -91,7 +91,8 @@ func (c *Checkpoint) State() []byte {
 		e.Uint(uint64(b.size))
 		e.B = append(e.B, b.records...)
 	}
-	if c.counts.encode(e); version > 1 {
+	c.counts.encode(e)
+	if version > 1 {
 		encodeBranches(e, c.branches)
 		e.Uint(uint64(len(c.thinned)))
 		for _, content := range c.thinned {
@@ -107,9 +108,11 @@ func (f *Feed) restore(state []byte) (thinned []*thinFile, _ error) {
 	d := section.NewDecoder(state[copy(head, state):])
 	version, err := replica.HeadVersion(head, stateName, stateVersion)
 	if err == nil {
-		f.completeSince, f.erasable = d.Int(), d.Bool()
+		f.completeSince = d.Int()
+		f.erasable = d.Bool()
 		f.decodeBlocks(d)
-		if f.counts.decode(d); version > 1 {
+		f.counts.decode(d)
+		if version > 1 {
 			f.branches = decodeBranches(d)
 			thinned = decodeThinned(d)
 		}
@@ -129,7 +132,8 @@ func decodeThinned(d *section.Decoder) (files []*thinFile) {
 			d.Fail("a thinned file: %w", err)
 			return nil
 		}
-		t.content, files = content, append(files, t)
+		t.content = content
+		files = append(files, t)
 	}
 	return files
 }
@@ -153,7 +157,9 @@ func (f *Feed) decodeBlocks(d *section.Decoder) {
 				d.Fail("block %d: %w", i, err)
 			}
 		}
-		if f.tail, address = b, b.end(); i < full {
+		f.tail = b
+		address = b.end()
+		if i < full {
 			f.blocks = append(f.blocks, b)
 		}
 	}

@@ -51,7 +51,8 @@ func (f *Feed) RecordsOf(ctx context.Context, id []byte, since int64, use func(*
 	blocks, err := f.blocksOf(probeOf(id), since)
 	s := idSearch{feed: f, id: id, use: use}
 	for i := 0; i < len(blocks) && err == nil; i++ {
-		if err = ctx.Err(); err == nil {
+		err = ctx.Err()
+		if err == nil {
 			err = s.search(&blocks[i], i < len(blocks)-1)
 		}
 	}
@@ -108,7 +109,8 @@ type idSearch struct {
 
 func (s *idSearch) search(b *foundBlock, full bool) (err error) {
 	records := b.records
-	if s.decoder.thinned = b.thinned != nil; b.thinned != nil {
+	s.decoder.thinned = b.thinned != nil
+	if b.thinned != nil {
 		records, err = s.feed.readThinned(b.thinned, &b.block, b.content, &s.buffer)
 	} else if full && records == nil {
 		records, err = readBlock(s.feed.path(b.file), &b.block, &s.buffer)
@@ -118,9 +120,11 @@ func (s *idSearch) search(b *foundBlock, full bool) (err error) {
 	} else if err != nil {
 		return fmt.Errorf("read transitions: %w", err)
 	}
-	last, filter := bytes.LastIndex(records, s.id), full && b.ids == nil
+	last := bytes.LastIndex(records, s.id)
+	filter := full && b.ids == nil
 	if filter {
-		last, s.probes = len(records)-1, s.probes[:0]
+		last = len(records) - 1
+		s.probes = s.probes[:0]
 	}
 	for at := b.start(); at.offset <= last; {
 		if err := s.decoder.decode(&at, records, &s.record); err != nil {

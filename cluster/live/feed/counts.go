@@ -57,7 +57,8 @@ func (f *Feed) Forget(segment schema.SegmentID) {
 	delete(f.counts.past, segment)
 	f.counts.members.forget(segment)
 	for _, m := range []transition.Move{transition.MoveOf(segment, false), transition.MoveOf(segment, true)} {
-		if delete(f.counts.sparse, m); m < transition.Move(len(f.counts.dense)) {
+		delete(f.counts.sparse, m)
+		if m < transition.Move(len(f.counts.dense)) {
 			f.counts.dense[m] = 0
 		}
 	}
@@ -151,9 +152,11 @@ func (c *counts) segments() map[schema.SegmentID]bool {
 
 func (c *counts) endDay() {
 	for _, s := range c.moved() {
-		p, d := c.past[s], c.current(s)
+		p := c.past[s]
+		d := c.current(s)
 		p.encoded = binary.AppendUvarint(binary.AppendUvarint(binary.AppendVarint(p.encoded, d.Day), d.Entered), d.Left)
-		if p.n++; p.n > KeptDays {
+		p.n++
+		if p.n > KeptDays {
 			oldest := varints{b: p.encoded}
 			oldest.dayCount()
 			p = pastDays{KeptDays, p.encoded[oldest.at:]}

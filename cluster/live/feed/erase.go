@@ -70,7 +70,8 @@ func (f *Feed) Clear() {
 	f.expireThinned()
 	f.dropBlocks(len(f.blocks))
 	f.tail = block{file: f.tail.end(), address: f.tail.end(), first: f.end.number, hash: f.end.hash, newest: math.MinInt64}
-	f.end, f.completeSince = f.tail.start(), math.MinInt64
+	f.end = f.tail.start()
+	f.completeSince = math.MinInt64
 	f.erasable = true // the next Erase makes sure that the files are gone
 	f.publish()
 }

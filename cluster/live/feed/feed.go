@@ -43,7 +43,8 @@ type Config struct {
 
 func (cfg Config) withDefaults() Config {
 	if cfg.Keep <= 0 {
-		if cfg.Keep = DefaultKeep; cfg.Dir == "" {
+		cfg.Keep = DefaultKeep
+		if cfg.Dir == "" {
 			cfg.Keep /= 8
 		}
 	}
@@ -103,7 +104,8 @@ type contents struct {
 func Open(cfg Config, state []byte) (*Feed, error) {
 	cfg = cfg.withDefaults()
 	f := &Feed{cfg: cfg, fileBytes: min(max(cfg.Keep/filesPerFeed, minFileBytes), maxFileBytes), readers: map[*Reader]struct{}{}}
-	f.completeSince, f.tail.newest = math.MinInt64, math.MinInt64
+	f.completeSince = math.MinInt64
+	f.tail.newest = math.MinInt64
 	f.counts = newCounts(cfg.Zone)
 	if state != nil {
 		thinned, err := f.restore(state)
@@ -112,7 +114,8 @@ func Open(cfg Config, state []byte) (*Feed, error) {
 		}
 		f.adoptThinned(thinned)
 	}
-	f.published, f.recent.opened = f.end, f.end.number
+	f.published = f.end
+	f.recent.opened = f.end.number
 	f.reconcileFiles()
 	return f, nil
 }
@@ -138,7 +141,8 @@ func (f *Feed) add(c *transition.Contact) (backlog bool) {
 	f.counts.add(c.Stamp, c.Moves)
 	f.tail.records = f.end.encode(f.tail.records, c)
 	f.recent.note(c.Moves, f.end.number)
-	f.tail.size, f.tail.newest = len(f.tail.records), max(f.tail.newest, c.Stamp)
+	f.tail.size = len(f.tail.records)
+	f.tail.newest = max(f.tail.newest, c.Stamp)
 	if int64(f.tail.size) < min(maxBlockBytes, f.fileBytes) {
 		return false
 	}

@@ -50,7 +50,8 @@ func (f *Feed) writeBlocks() {
 			}
 			return
 		}
-		f.blocks[i].records, f.failing = nil, false
+		f.blocks[i].records = nil
+		f.failing = false
 	}
 }
 
@@ -70,7 +71,8 @@ func (f *Feed) writeBlock(b *block) error {
 	if err != nil {
 		return err
 	}
-	if _, err = file.WriteAt(append(b.header(b.records), b.records...), b.address-b.file); err != nil {
+	_, err = file.WriteAt(append(b.header(b.records), b.records...), b.address-b.file)
+	if err != nil {
 		err = errors.Join(err, file.Truncate(b.address-b.file)) // Erase would not find ids in half a block
 	} else if full := (b.end() - b.file) / writebackBytes * writebackBytes; full > b.address-b.file {
 		startWriteback(file, full)
@@ -119,7 +121,8 @@ func (f *Feed) dropBlocks(n int) {
 			f.removeFile(f.path(b.file))
 		}
 	}
-	f.completeSince, f.oldest = f.blocks[n-1].newest+1, oldestStamp{}
+	f.completeSince = f.blocks[n-1].newest + 1
+	f.oldest = oldestStamp{}
 	f.blocks = slices.Delete(f.blocks, 0, n)
 }
 

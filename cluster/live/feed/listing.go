@@ -29,7 +29,8 @@ func (f *Feed) Files() (files []File) {
 	defer f.mu.Unlock()
 	l := &listing{unread: map[string]*os.File{}}
 	add := func(path string, size int64) {
-		files, l.unread[path] = append(files, File{filepath.Base(path), size, l}), nil
+		files = append(files, File{filepath.Base(path), size, l})
+		l.unread[path] = nil
 	}
 	for _, t := range f.thinned {
 		if t.content == nil {

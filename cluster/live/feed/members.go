@@ -42,10 +42,12 @@ func (d DayCount) Net() int64 { return int64(d.Entered - d.Left) }
 func (f *Feed) Totals(segment schema.SegmentID, from int64) Totals {
 	f.mu.Lock()
 	m := &f.counts.members
-	past, current := f.counts.past[segment], f.counts.current(segment)
+	past := f.counts.past[segment]
+	current := f.counts.current(segment)
 	t := Totals{Number: f.end.number, net: m.ended[segment] + current.Net(), forgotten: m.forgotten}
 	if offset, ok := m.offset[segment]; ok {
-		t.Members, t.Counted = offset+t.net, true
+		t.Members = offset + t.net
+		t.Counted = true
 	}
 	f.mu.Unlock()
 	t.Days = past.from(from, current)

@@ -68,19 +68,23 @@ type oldestStamp struct {
 func (f *Feed) Oldest() (stamp int64, ok bool) {
 	f.mu.Lock()
 	f.oldest.asked = true
-	stamp, ok = f.oldest.stamp, f.oldest.known
+	stamp = f.oldest.stamp
+	ok = f.oldest.known
 	f.mu.Unlock()
 	if ok {
 		return stamp, true
 	}
 	err := f.Visit(func(r *Record) bool {
-		stamp, ok = r.Stamp, len(r.Moves) > 0
+		stamp = r.Stamp
+		ok = len(r.Moves) > 0
 		return !ok
 	})
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if ok = ok && err == nil; f.oldest.asked {
-		f.oldest.stamp, f.oldest.known = stamp, ok
+	ok = ok && err == nil
+	if f.oldest.asked {
+		f.oldest.stamp = stamp
+		f.oldest.known = ok
 	}
 	return stamp, ok
 }

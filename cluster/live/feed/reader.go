@@ -54,7 +54,8 @@ func (f *Feed) ReadNew(segments ...schema.SegmentID) *Reader {
 // before that. Records without moves that stand directly before the transition are given too.
 func (f *Feed) Read(from uint64, segments ...schema.SegmentID) (*Reader, error) {
 	f.mu.Lock()
-	first, next := f.expiryOf(segments).number, f.published.number
+	first := f.expiryOf(segments).number
+	next := f.published.number
 	r := f.newReader(sort.Search(len(f.blocks), func(i int) bool { return f.block(i+1).first >= from }), segments)
 	if len(f.thinned) > 0 && from <= f.block(0).first {
 		r.enterThinned(from)
@@ -89,7 +90,8 @@ func (r *Reader) skipTo(number uint64) error {
 		if record.Number >= number { // the block was thinned meanwhile
 			r.rest = record
 		} else if r.at.number > number {
-			record.Moves, record.Number = record.Moves[number-record.Number:], number
+			record.Moves = record.Moves[number-record.Number:]
+			record.Number = number
 			r.rest = record
 		}
 	}
@@ -200,10 +202,12 @@ func (r *Reader) takeSpared() {
 func (r *Reader) load() error {
 	for {
 		b, inFile, err := r.locate()
-		if r.records = b.records; err != nil || !inFile {
+		r.records = b.records
+		if err != nil || !inFile {
 			return err
 		}
-		switch r.records, err = readBlock(r.feed.path(b.file), &b, &r.buffer); {
+		r.records, err = readBlock(r.feed.path(b.file), &b, &r.buffer)
+		switch {
 		case isDamage(err):
 			_ = r.feed.damaged(r.address, err) // either way the block is no longer the feed's, and locate says what follows
 		case err != nil:
@@ -229,11 +233,13 @@ func (r *Reader) locate() (b block, inFile bool, err error) {
 		return b, false, nil
 	}
 	i := f.search(address)
-	if b = *f.block(i); b.address != r.address {
+	b = *f.block(i)
+	if b.address != r.address {
 		if b.first != r.at.number {
 			return block{}, false, ErrExpired
 		}
-		r.address, r.at = b.address, b.start()
+		r.address = b.address
+		r.at = b.start()
 	}
 	if r.at.number >= r.erased.before {
 		r.erased = erasedIDs{}

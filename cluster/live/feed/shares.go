@@ -55,7 +55,8 @@ func fairLevel(sizes []int64, budget int64) int64 {
 // excess returns what the segments have beyond their shares, by the file from which each loses first, and how much they have of what
 // is shared. The shares leave an eighth free, so that a file is rewritten for more than a few bytes.
 func (d *draft) excess() (byFile []map[schema.SegmentID]int64, shared int64) {
-	keep, claims := d.feed.cfg.Keep, d.claims()
+	keep := d.feed.cfg.Keep
+	claims := d.claims()
 	var unsent, rests []int64
 	for _, c := range claims {
 		unsent = append(unsent, min(c.unsent, keep))
@@ -63,7 +64,8 @@ func (d *draft) excess() (byFile []map[schema.SegmentID]int64, shared int64) {
 	held := min(keep, fairLevel(unsent, unsentKeeps*keep))
 	for s, c := range claims {
 		c.bytes -= min(c.unsent, held)
-		if shared += c.bytes; d.live[s] {
+		shared += c.bytes
+		if d.live[s] {
 			rests = append(rests, c.bytes)
 		}
 	}
@@ -95,7 +97,8 @@ func (d *draft) needlessDeletions() []int64 {
 		var all, inVain int64
 		for row, state := range t.eachRow() {
 			if state&beginsDeleted != 0 {
-				if all++; !alive.has(row) {
+				all++
+				if !alive.has(row) {
 					inVain++
 				}
 			}

@@ -33,9 +33,14 @@ func (r *Reader) Skip(segments []schema.SegmentID) bool {
 	f := r.feed
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if r.segments = segments; f.closed || f.recent.mayHave(segments, r.Number()) {
+	r.segments = segments
+	if f.closed || f.recent.mayHave(segments, r.Number()) {
 		return false
 	}
-	r.address, r.at, r.records, r.rest, r.thinned = f.tail.address, f.published, nil, nil, nil
+	r.address = f.tail.address
+	r.at = f.published
+	r.records = nil
+	r.rest = nil
+	r.thinned = nil
 	return true
 }

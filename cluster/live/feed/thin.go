@@ -215,7 +215,8 @@ func (d *draft) thinDue() error {
 	var buffer []byte
 	for i := range d.due {
 		b := &d.due[i]
-		records, err := b.records, error(nil)
+		records := b.records
+		err := error(nil)
 		if records == nil {
 			records, err = readBlock(d.feed.path(b.file), b, &buffer)
 		}
@@ -255,7 +256,8 @@ func (d *draft) copyInto(w *thinWriter, t *thinFile) (err error) {
 	for i := 0; i < len(t.blocks) && err == nil; i++ {
 		b := &t.blocks[i]
 		var records []byte
-		if records, err = b.verify(content[b.address:b.end()]); err == nil {
+		records, err = b.verify(content[b.address:b.end()])
+		if err == nil {
 			err = w.addBlock(b, records, true)
 		}
 	}
@@ -267,8 +269,10 @@ func (d *draft) copyInto(w *thinWriter, t *thinFile) (err error) {
 }
 
 func (d *draft) replace(from, to int, t *thinFile) error {
-	d.files, d.changed = slices.Replace(d.files, from, to, t), true
-	if d.unsaved += t.size; d.unsaved < maxUnsaved {
+	d.files = slices.Replace(d.files, from, to, t)
+	d.changed = true
+	d.unsaved += t.size
+	if d.unsaved < maxUnsaved {
 		return nil
 	}
 	return d.save()
@@ -282,7 +286,8 @@ func (d *draft) save() error {
 	var err error
 	for _, t := range d.files {
 		if t.content != nil && f.cfg.Dir != "" && err == nil {
-			written, err = append(written, t), f.writeThinned(t)
+			written = append(written, t)
+			err = f.writeThinned(t)
 		}
 	}
 	f.mu.Lock()
@@ -300,7 +305,8 @@ func (d *draft) save() error {
 	if err == nil {
 		f.setThinned(slices.Clone(d.files))
 		f.dropBlocks(len(d.due))
-		d.due, d.unsaved = nil, 0
+		d.due = nil
+		d.unsaved = 0
 	}
 	return err
 }
@@ -326,10 +332,14 @@ func (f *Feed) setThinned(files []*thinFile) {
 			f.removeFile(f.thinPath(t))
 		}
 	}
-	f.thinned, f.gone, f.claimed, f.oldest = files, map[schema.SegmentID]expiry{}, 0, oldestStamp{}
+	f.thinned = files
+	f.gone = map[schema.SegmentID]expiry{}
+	f.claimed = 0
+	f.oldest = oldestStamp{}
 	for _, t := range files {
 		for s, p := range t.parts {
-			if f.claimed += p.bytes; p.gone.number > 0 {
+			f.claimed += p.bytes
+			if p.gone.number > 0 {
 				f.gone[s] = later(f.gone[s], p.gone)
 			}
 		}

@@ -84,7 +84,8 @@ func (t *thinFile) eachRow() iter.Seq2[uint32, rowState] {
 		var row uint32
 		for in := (varints{b: t.rows}); in.at < len(in.b) && !in.failed; {
 			x := in.next()
-			if row += uint32(x >> rowStateBits); !yield(row, rowState(x&(1<<rowStateBits-1))) {
+			row += uint32(x >> rowStateBits)
+			if !yield(row, rowState(x&(1<<rowStateBits-1))) {
 				return
 			}
 		}
@@ -94,7 +95,8 @@ func (t *thinFile) eachRow() iter.Seq2[uint32, rowState] {
 func encodeRows(rows map[uint32]rowState) (encoded []byte) {
 	var last uint32
 	for _, row := range slices.Sorted(maps.Keys(rows)) {
-		encoded, last = binary.AppendUvarint(encoded, uint64(row-last)<<rowStateBits|uint64(rows[row])), row
+		encoded = binary.AppendUvarint(encoded, uint64(row-last)<<rowStateBits|uint64(rows[row]))
+		last = row
 	}
 	return encoded
 }
@@ -149,7 +151,8 @@ func readTable(size int64, readAt func([]byte, int64) (int, error)) (*thinFile, 
 	}
 	d := section.NewDecoder(table)
 	t := decodeTable(d)
-	if t.size = size; d.End() != nil || t.blockBytes() != begin || t.from >= t.to {
+	t.size = size
+	if d.End() != nil || t.blockBytes() != begin || t.from >= t.to {
 		return nil, errDamaged
 	}
 	return t, nil
@@ -180,7 +183,8 @@ func encodeThinned(at *cursor, records []byte, r *Record, numbers []uint64) []by
 	for at.number = r.Number; len(numbers) > 0; {
 		n := runLength(numbers)
 		records = binary.AppendUvarint(binary.AppendUvarint(records, numbers[0]-at.number), uint64(n))
-		at.number, numbers = numbers[n-1]+1, numbers[n:]
+		at.number = numbers[n-1] + 1
+		numbers = numbers[n:]
 	}
 	at.offset = len(records)
 	return records
@@ -219,7 +223,8 @@ func (d *decoder) decode(at *cursor, records []byte, r *Record) error {
 			at.number++
 		}
 	}
-	if at.offset = in.at; in.failed {
+	at.offset = in.at
+	if in.failed {
 		return errDamaged
 	}
 	return nil

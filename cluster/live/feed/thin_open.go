@@ -29,7 +29,8 @@ func (f *Feed) adoptThinned(fromState []*thinFile) {
 	}
 	f.bySegment = true
 	f.dropBlocks(covered)
-	if f.setThinned(files); beyond {
+	f.setThinned(files)
+	if beyond {
 		f.cutThinned()
 	}
 }

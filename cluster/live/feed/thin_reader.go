@@ -25,7 +25,9 @@ type thinReader struct {
 
 // enterThinned has the reader go on among thinned records. The caller holds feed.mu.
 func (r *Reader) enterThinned(number uint64) {
-	r.address, r.at, r.records = thinnedAddress, cursor{number: number, hash: NoHash}, nil
+	r.address = thinnedAddress
+	r.at = cursor{number: number, hash: NoHash}
+	r.records = nil
 	if b := r.feed.block(0); number == b.first {
 		r.at.hash = b.hash
 	}
@@ -46,7 +48,8 @@ func (r *Reader) nextThinned() (*Record, error) {
 				return nil, ErrExpired
 			}
 			r.spare(&t.whole)
-			t.given, t.pending = 0, true
+			t.given = 0
+			t.pending = true
 		default:
 			if err := r.loadThinned(); err != nil {
 				return nil, err
@@ -80,10 +83,14 @@ func (r *Reader) nextPiece() *Record {
 		return r.place()
 	}
 	r.piece = t.whole
-	if r.piece.Number, t.pending = number, len(numbers) > 0; t.pending {
+	r.piece.Number = number
+	t.pending = len(numbers) > 0
+	if t.pending {
 		end := t.given + runLength(numbers[t.given:])
-		r.piece.Moves, r.piece.Due = r.piece.Moves[t.given:end], r.piece.Due[:min(end, len(r.piece.Due))]
-		t.given, r.at = end, cursor{number: numbers[end-1] + 1, hash: NoHash}
+		r.piece.Moves = r.piece.Moves[t.given:end]
+		r.piece.Due = r.piece.Due[:min(end, len(r.piece.Due))]
+		t.given = end
+		r.at = cursor{number: numbers[end-1] + 1, hash: NoHash}
 	}
 	return &r.piece
 }
@@ -95,8 +102,10 @@ func (r *Reader) loadThinned() error {
 		if err != nil || r.thinned == nil {
 			return err
 		}
-		t.records, t.at = nil, b.start()
-		if t.records, err = r.feed.readThinned(t.file, &b, content, &r.buffer); !isDamage(err) {
+		t.records = nil
+		t.at = b.start()
+		t.records, err = r.feed.readThinned(t.file, &b, content, &r.buffer)
+		if !isDamage(err) {
 			if err != nil {
 				t.file = nil // the next call finds the block again
 			}
@@ -125,17 +134,22 @@ func (r *Reader) locateThinned() (b block, content []byte, err error) {
 	if r.at.number < f.expiryOf(r.named).number {
 		return b, nil, ErrExpired
 	}
-	file, i := slices.Index(f.thinned, t.file), t.block+1
+	file := slices.Index(f.thinned, t.file)
+	i := t.block + 1
 	if file < 0 {
 		file, i = f.searchThinned(r.at.number)
 	}
 	for ; file < len(f.thinned); file, i = file+1, 0 {
-		if t.file, t.block = f.thinned[file], i; i < len(t.file.blocks) {
+		t.file = f.thinned[file]
+		t.block = i
+		if i < len(t.file.blocks) {
 			return t.file.blocks[i], t.file.content, nil
 		}
 	}
 	whole := f.block(0)
-	r.address, r.at, r.thinned = whole.address, whole.start(), nil
+	r.address = whole.address
+	r.at = whole.start()
+	r.thinned = nil
 	return b, nil, nil
 }
 

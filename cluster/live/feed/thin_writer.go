@@ -38,7 +38,9 @@ type tally struct {
 }
 
 func (w *thinWriter) begin(file *thinFile) {
-	w.file, w.tallies, w.rows = file, map[schema.SegmentID]*tally{}, map[uint32]rowState{}
+	w.file = file
+	w.tallies = map[schema.SegmentID]*tally{}
+	w.rows = map[uint32]rowState{}
 	w.open = block{first: file.first, newest: math.MinInt64}
 	w.at = w.open.start()
 }
@@ -76,7 +78,8 @@ func (w *thinWriter) addBlock(b *block, records []byte, thinned bool) error {
 		if r.Number > w.file.end || r.Number == w.file.end && len(r.Moves) > 0 {
 			break
 		}
-		if w.choose(r, shareOf(at.offset-begin, r)); len(w.kept.Moves) > 0 || r.Deleted && w.isAlive(r.Row) {
+		w.choose(r, shareOf(at.offset-begin, r))
+		if len(w.kept.Moves) > 0 || r.Deleted && w.isAlive(r.Row) {
 			w.write()
 		}
 	}
@@ -89,9 +92,11 @@ func shareOf(size int, r *Record) float64 { return float64(size+2) / float64(max
 // choose sets w.kept to what stays of a record.
 func (w *thinWriter) choose(r *Record, share float64) {
 	moves, due := w.kept.Moves[:0], w.kept.Due[:0]
-	w.numbers, w.owners = w.numbers[:0], w.owners[:0]
+	w.numbers = w.numbers[:0]
+	w.owners = w.owners[:0]
 	for i, m := range r.Moves {
-		t, number := w.tallyOf(m.Segment()), w.decoder.numberOf(r, i)
+		t := w.tallyOf(m.Segment())
+		number := w.decoder.numberOf(r, i)
 		if t.toDrop > 0 {
 			t.toDrop -= share
 			t.gone = later(t.gone, expiry{number + 1, r.Stamp + 1})
@@ -100,11 +105,14 @@ func (w *thinWriter) choose(r *Record, share float64) {
 		if len(r.Due) > 0 {
 			due = append(due, r.DueOf(i))
 		}
-		t.end, moves = number+1, append(moves, m)
-		w.numbers, w.owners = append(w.numbers, number), append(w.owners, t)
+		t.end = number + 1
+		moves = append(moves, m)
+		w.numbers = append(w.numbers, number)
+		w.owners = append(w.owners, t)
 	}
 	w.kept = *r
-	w.kept.Moves, w.kept.Due = moves, due
+	w.kept.Moves = moves
+	w.kept.Due = due
 }
 
 func (w *thinWriter) isAlive(row uint32) bool {
@@ -127,11 +135,13 @@ func (w *thinWriter) write() {
 		state = beginsDeleted
 		w.file.deletionBytes += int64(size)
 	}
-	if state &^= endsAlive; !r.Deleted {
+	state &^= endsAlive
+	if !r.Deleted {
 		state |= endsAlive
 	}
 	w.rows[r.Row] = state
-	if w.open.newest = max(w.open.newest, r.Stamp); len(w.open.records) >= maxBlockBytes {
+	w.open.newest = max(w.open.newest, r.Stamp)
+	if len(w.open.records) >= maxBlockBytes {
 		w.seal()
 	}
 }
@@ -141,7 +151,8 @@ func (w *thinWriter) seal() {
 	if len(records) == 0 {
 		return
 	}
-	full.size, full.records = len(records), nil
+	full.size = len(records)
+	full.records = nil
 	w.content = append(append(w.content, full.header(records)...), records...)
 	w.file.blocks = append(w.file.blocks, full)
 	w.open = block{address: full.end(), first: w.at.number, newest: math.MinInt64, records: records[:0]}
@@ -152,9 +163,11 @@ func (w *thinWriter) seal() {
 func (w *thinWriter) finish() *thinFile {
 	w.seal()
 	t := w.file
-	t.parts, t.rows = map[schema.SegmentID]part{}, encodeRows(w.rows)
+	t.parts = map[schema.SegmentID]part{}
+	t.rows = encodeRows(w.rows)
 	for s, tally := range w.tallies {
-		if tally.bytes = int64(math.Ceil(tally.size)); w.live[s] || len(w.tallies) <= maxDeadParts {
+		tally.bytes = int64(math.Ceil(tally.size))
+		if w.live[s] || len(w.tallies) <= maxDeadParts {
 			t.parts[s] = tally.part
 		}
 	}

@@ -108,20 +108,23 @@ func (v *Values) fail(field int, why string) {
 	if v.Errors == nil {
 		v.Errors = make([]string, len(v.Values))
 	}
-	v.Values[field], v.Errors[field] = schema.Value{}, why
+	v.Values[field] = schema.Value{}
+	v.Errors[field] = why
 }
 
 func (b *batch) tooLarge() bool { return b.textBytes > maxTextBytes && len(b.values) > 1 }
 
 // query returns the plan of some fields of some contacts. Its first column is the id.
 func (b *batch) query(ids []string, from, to int) *plan.Query {
-	id, texts := &plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)}, make([]schema.Value, len(ids))
+	id := &plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)}
+	texts := make([]schema.Value, len(ids))
 	for i := range ids {
 		texts[i] = schema.Value{Kind: schema.KindText, S: ids[i]}
 	}
 	q := *b.list
 	q.Items = append([]plan.Item{{X: id}}, q.Items[from:to]...)
-	q.Visible, q.Where = len(q.Items), &plan.In{X: id, Values: texts}
+	q.Visible = len(q.Items)
+	q.Where = &plan.In{X: id, Values: texts}
 	if len(ids) == 1 { // in this form only the contact's own group is asked
 		q.Where = &plan.Cmp{Op: plan.Eq, X: id, Y: &plan.Const{Value: texts[0], T: id.T}}
 	}
@@ -141,7 +144,8 @@ func (b *batch) take(rec arrow.Record, from int) error {
 			} else if err != nil {
 				return err
 			}
-			of.Values[from+i], b.textBytes = v.Clone(), b.textBytes+textBytes(v)
+			of.Values[from+i] = v.Clone()
+			b.textBytes = b.textBytes + textBytes(v)
 		}
 		if b.tooLarge() {
 			return ErrTooLarge

@@ -37,7 +37,8 @@ func (c change) step(s *Step) {
 func (c change) open(s *Step) {
 	q := c.queues[s.Trigger]
 	if q == nil && s.Open.Previous == 0 {
-		if q = newQueue(); c.queues == nil {
+		q = newQueue()
+		if c.queues == nil {
 			c.queues = map[uint64]*queue{}
 		}
 		c.queues[s.Trigger] = q
@@ -45,7 +46,8 @@ func (c change) open(s *Step) {
 	if q == nil || q.sender != s.Open.Previous {
 		return
 	}
-	q.sender, q.step = s.Sender, 0
+	q.sender = s.Sender
+	q.step = 0
 	for _, it := range q.takenWhere((*item).offered) {
 		it.attempt = &attempt{uncertain: true, at: it.attempt.at, channel: it.attempt.channel}
 	}
@@ -53,7 +55,8 @@ func (c change) open(s *Step) {
 		c.rewind(q)
 	}
 	revised := !reflect.DeepEqual(s.Open.Settings, q.Settings)
-	if q.Settings = s.Open.Settings; q.Rules.memory() > 0 { // else the mails so far stay, in case the option comes back
+	q.Settings = s.Open.Settings
+	if q.Rules.memory() > 0 { // else the mails so far stay, in case the option comes back
 		q.mails.keep = q.Rules.memory()
 	}
 	if revised {
@@ -73,7 +76,8 @@ func (c change) revise(q *queue) {
 		}
 	}
 	for _, it := range q.waiting {
-		it.ready, it.waitsFor = q.Rules.ready(&it.Transition), Delay
+		it.ready = q.Rules.ready(&it.Transition)
+		it.waitsFor = Delay
 	}
 	heap.Init(&q.waiting)
 }
@@ -87,7 +91,9 @@ func (c change) rewind(q *queue) {
 			c.holdBack(q, it, Resumed, 0)
 		}
 	}
-	q.through, q.page, q.latest = 0, 0, map[string]*item{}
+	q.through = 0
+	q.page = 0
+	q.latest = map[string]*item{}
 }
 
 func (c change) setParked(q *queue, keys []Key) {
@@ -131,21 +137,24 @@ func (c change) admit(q *queue, a *Arrival) {
 	}
 	if before := q.latest[a.Contact]; before != nil {
 		delete(q.latest, a.Contact)
-		if before.overtaken = true; q.Rules.Checks() && !before.taken() {
+		before.overtaken = true
+		if q.Rules.Checks() && !before.taken() {
 			c.holdBack(q, before, Overtaken, 0)
 		}
 	}
 	switch replayed := q.taken[a.Key]; {
 	case a.Kind == Unwanted:
 	case replayed != nil:
-		replayed.overtaken, q.latest[a.Contact] = false, replayed
+		replayed.overtaken = false
+		q.latest[a.Contact] = replayed
 	case a.Kind == OtherCause:
 		q.note(Held{Transition: a.Transition, Reason: Cause, Since: c.now})
 	default:
 		q.arrived++
 		it := &item{Transition: c.locate(a.Transition), order: q.arrived, ready: q.Rules.ready(&a.Transition), waitsFor: Delay}
 		heap.Push(&q.waiting, it)
-		if q.latest[it.Contact] = it; q.needsContact(it) && c.gone(&it.Transition) {
+		q.latest[it.Contact] = it
+		if q.needsContact(it) && c.gone(&it.Transition) {
 			c.holdBack(q, it, Deleted, 0)
 		}
 	}
@@ -157,7 +166,8 @@ func (c change) locate(t Transition) Transition {
 	case !exists || row != t.Row && t.Row != AnyRow:
 		t.Row = noRow
 	case t.Initial || t.Row == AnyRow:
-		t.Row, t.Number = row, c.firstNumber(row)
+		t.Row = row
+		t.Number = c.firstNumber(row)
 	}
 	return t
 }

@@ -68,7 +68,8 @@ func (s *Step) Encode() []byte {
 	e.Fixed64(s.Sender)
 	e.Uint(s.Number)
 	e.Int(s.ChannelKeep)
-	if e.Bool(s.Open != nil); s.Open != nil {
+	e.Bool(s.Open != nil)
+	if s.Open != nil {
 		encodeJSON(e, s.Open)
 	}
 	encodeKeys(e, s.Settled)
@@ -92,10 +93,14 @@ func decodeStep(d *section.Decoder) (*Step, error) {
 			return nil, err
 		}
 	}
-	s.Settled, s.Outcome = decodeKeys(d), Outcome(d.Byte())
-	s.SetsParked, s.Parked = d.Bool(), decodeKeys(d)
+	s.Settled = decodeKeys(d)
+	s.Outcome = Outcome(d.Byte())
+	s.SetsParked = d.Bool()
+	s.Parked = decodeKeys(d)
 	s.Arrivals = decodeList(d, func() Arrival { return Arrival{decodeTransition(d), ArrivalKind(d.Byte())} })
-	s.Page, s.Retry, s.Take = d.Uint(), decodeKeys(d), d.Count(math.MaxInt32)
+	s.Page = d.Uint()
+	s.Retry = decodeKeys(d)
+	s.Take = d.Count(math.MaxInt32)
 	return s, d.Err()
 }
 
@@ -113,7 +118,10 @@ func encodeTransition(e *section.Encoder, t *Transition) {
 
 func decodeTransition(d *section.Decoder) Transition {
 	t := Transition{Key: decodeKey(d), Contact: decodeText(d), Row: d.Uint32(), Number: d.Uint(), At: d.Int()}
-	t.Due, t.Cause, t.Entered, t.Initial = t.At-d.Int(), transition.Cause(d.Byte()), d.Bool(), d.Bool()
+	t.Due = t.At - d.Int()
+	t.Cause = transition.Cause(d.Byte())
+	t.Entered = d.Bool()
+	t.Initial = d.Bool()
 	return t
 }
 

@@ -69,14 +69,17 @@ func (o *offering) examine(q *queue, it *item) bool {
 	reason, until := o.decide(q, it)
 	switch { // the mail in its way may yet be refused
 	case o.rows[it.Row] && (reason == Once || reason == Every || reason == Cap):
-		reason, until = Turn, it.ready
+		reason = Turn
+		until = it.ready
 	case reason == Cap && o.openOnChannel(q.Rules.Channel)[it.Row]:
-		reason, until = Turn, o.now+outcomeWait
+		reason = Turn
+		until = o.now + outcomeWait
 	}
 	uncertain := earlier != nil && earlier.uncertain
 	if reason == none {
 		q.detach(it)
-		q.taken[it.Key], o.rows[it.Row] = it, true
+		q.taken[it.Key] = it
+		o.rows[it.Row] = true
 		o.count(q, it, attempt{step: q.step, uncertain: uncertain, at: o.now, channel: q.Rules.Channel})
 		return true
 	}
@@ -89,7 +92,9 @@ func (o *offering) examine(q *queue, it *item) bool {
 	}
 	o.countTowardsRate(q, it)
 	q.detach(it)
-	it.ready, it.waitsFor, it.parked = min(until, q.Rules.expiry(&it.Transition)), reason, false
+	it.ready = min(until, q.Rules.expiry(&it.Transition))
+	it.waitsFor = reason
+	it.parked = false
 	o.putOff = append(o.putOff, it)
 	return false
 }
@@ -120,7 +125,8 @@ func (q *queue) awaitsOutcome(it *item) bool {
 
 // decide says why an item cannot be sent now, and until when that holds; 0 is for ever.
 func (c change) decide(q *queue, it *item) (why Reason, until int64) {
-	r, gone := &q.Rules, c.gone(&it.Transition)
+	r := &q.Rules
+	gone := c.gone(&it.Transition)
 	switch {
 	case gone && q.needsContact(it):
 		return Deleted, 0
@@ -192,7 +198,8 @@ func (c change) settle(q *queue, it *item, outcome Outcome) {
 
 // count enters an attempt among the mails of its contact.
 func (c change) count(q *queue, it *item, a attempt) {
-	if it.attempt = &a; c.gone(&it.Transition) { // the row may be another's
+	it.attempt = &a
+	if c.gone(&it.Transition) { // the row may be another's
 		return
 	}
 	if q.Rules.memory() > 0 {
@@ -207,7 +214,8 @@ func (c change) count(q *queue, it *item, a attempt) {
 // read it. So it stays, unless this attempt was in vain and no earlier one may have arrived.
 func (c change) uncount(q *queue, it *item, inVain bool) *attempt {
 	a := it.attempt
-	if it.attempt = nil; a == nil || c.gone(&it.Transition) && (a.uncertain || !inVain) {
+	it.attempt = nil
+	if a == nil || c.gone(&it.Transition) && (a.uncertain || !inVain) {
 		return a
 	}
 	q.mails.remove(it.Row, mailOf(a.at, it.Key))

@@ -41,7 +41,8 @@ func parseHours(text string) (h Hours, ok bool) {
 
 // next returns the first instant from now on at which the clocks of a zone show one of the hours.
 func (h Hours) next(now int64, zone *calendar.Zone) int64 {
-	from, length := h.From*calendar.Minute, (h.To-h.From)*calendar.Minute
+	from := h.From * calendar.Minute
+	length := (h.To - h.From) * calendar.Minute
 	if length < 0 {
 		length += calendar.Day
 	}

@@ -34,9 +34,14 @@ func (l *Ledger) Image() *Image {
 	}
 	for _, id := range slices.Sorted(maps.Keys(l.queues)) {
 		q := l.queues[id]
-		state, items := *q, make([]item, 0, len(q.waiting)+len(q.taken))
-		state.waiting, state.taken, state.latest = nil, nil, nil
-		state.mails, state.rate, state.lately = q.mails.clone(), slices.Clone(q.rate), slices.Clone(q.lately)
+		state := *q
+		items := make([]item, 0, len(q.waiting)+len(q.taken))
+		state.waiting = nil
+		state.taken = nil
+		state.latest = nil
+		state.mails = q.mails.clone()
+		state.rate = slices.Clone(q.rate)
+		state.lately = slices.Clone(q.lately)
 		for it := range q.all {
 			items = append(items, *it)
 		}
@@ -68,7 +73,8 @@ func (img *Image) Encode(e *section.Encoder) {
 func (l *Ledger) Read(d *section.Decoder) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.deleted, l.queues = decodeTable(d), map[uint64]*queue{}
+	l.deleted = decodeTable(d)
+	l.queues = map[uint64]*queue{}
 	for n := d.Count(d.Left()); n > 0 && d.Err() == nil; n-- {
 		name := decodeText(d)
 		*l.channel(name) = decodeMails(d)
@@ -144,7 +150,8 @@ func encodeItem(e *section.Encoder, it *item) {
 	e.Bool(it.overtaken)
 	e.Bool(it.parked)
 	e.Bool(it.taken())
-	if e.Bool(it.attempt != nil); it.attempt != nil {
+	e.Bool(it.attempt != nil)
+	if it.attempt != nil {
 		e.Uint(it.attempt.step)
 		e.Bool(it.attempt.uncertain)
 		e.Int(it.attempt.at)
@@ -154,7 +161,8 @@ func encodeItem(e *section.Encoder, it *item) {
 
 func decodeItem(d *section.Decoder) *item {
 	it := &item{Transition: decodeTransition(d), order: d.Uint(), ready: d.Int(), waitsFor: decodeReason(d), overtaken: d.Bool(), parked: d.Bool()}
-	if it.ready += it.At; d.Bool() {
+	it.ready += it.At
+	if d.Bool() {
 		it.place = notWaiting
 	}
 	if d.Bool() {

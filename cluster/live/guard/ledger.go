@@ -45,7 +45,8 @@ type change struct {
 func (l *Ledger) Apply(cmd []byte, now int64, shard Shard) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	c, d := change{l, shard, now}, section.NewDecoder(cmd)
+	c := change{l, shard, now}
+	d := section.NewDecoder(cmd)
 	var do func()
 	switch kind := d.Byte(); kind {
 	case kindStep:
@@ -64,7 +65,8 @@ func (l *Ledger) Apply(cmd []byte, now int64, shard Shard) error {
 		id := decodeText(d)
 		do = func() { c.retire(id) }
 	case kindInherit:
-		id, past := decodeText(d), decodePast(d)
+		id := decodeText(d)
+		past := decodePast(d)
 		do = func() { c.inherit(id, past) }
 	default:
 		return fmt.Errorf("%w: command %d of the guards of triggers", command.ErrVersion, kind)

@@ -89,11 +89,13 @@ func (q *queue) detach(it *item) {
 }
 
 func (q *queue) remove(it *item) {
-	if q.detach(it); q.latest[it.Contact] == it {
+	q.detach(it)
+	if q.latest[it.Contact] == it {
 		delete(q.latest, it.Contact)
 	}
 	if len(q.waiting)+len(q.taken)+len(q.latest) == 0 && cap(q.waiting) > maxExamined { // a map keeps the memory of its largest size
-		q.waiting, q.latest = nil, map[string]*item{}
+		q.waiting = nil
+		q.latest = map[string]*item{}
 	}
 }
 
@@ -120,18 +122,21 @@ func (t timeline) Less(i, j int) bool { return byReadiness(t[i], t[j]) < 0 }
 
 func (t timeline) Swap(i, j int) {
 	t[i], t[j] = t[j], t[i]
-	t[i].place, t[j].place = int32(i), int32(j)
+	t[i].place = int32(i)
+	t[j].place = int32(j)
 }
 
 func (t *timeline) Push(x any) {
 	it := x.(*item)
-	it.place, *t = int32(len(*t)), append(*t, it)
+	it.place = int32(len(*t))
+	*t = append(*t, it)
 }
 
 func (t *timeline) Pop() any {
 	last := len(*t) - 1
 	it := (*t)[last]
-	(*t)[last], it.place = nil, notWaiting
+	(*t)[last] = nil
+	it.place = notWaiting
 	*t = (*t)[:last]
 	return it
 }

@@ -66,11 +66,15 @@ func (q *queue) note(h Held) {
 func (l *Ledger) Report(trigger uint64, now int64) Report {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r, q := Report{Next: math.MaxInt64}, l.queues[trigger]
+	r := Report{Next: math.MaxInt64}
+	q := l.queues[trigger]
 	if q == nil {
 		return r
 	}
-	r.Sender, r.Sent, r.Rate, r.Ready = q.sender, q.sent, slices.Clone(q.rate), q.waiting.countReady(0, now, maxReady)
+	r.Sender = q.sender
+	r.Sent = q.sent
+	r.Rate = slices.Clone(q.rate)
+	r.Ready = q.waiting.countReady(0, now, maxReady)
 	if len(q.waiting) > 0 {
 		r.Next = q.waiting[0].ready
 	}
@@ -78,12 +82,14 @@ func (l *Ledger) Report(trigger uint64, now int64) Report {
 		if it.parked {
 			r.Parked++
 		} else {
-			r.Taken, r.Next = r.Taken+1, min(r.Next, it.ready)
+			r.Taken = r.Taken + 1
+			r.Next = min(r.Next, it.ready)
 		}
 	}
 	r.Waiting = len(q.waiting) + r.Taken
 	for _, it := range q.takenWhere(func(it *item) bool { return it.offered() && it.attempt.step == q.step }) {
-		if r.Offered = append(r.Offered, it.Transition); l.gone(&it.Transition) {
+		r.Offered = append(r.Offered, it.Transition)
+		if l.gone(&it.Transition) {
 			r.Gone = append(r.Gone, it.Key)
 		}
 	}
@@ -142,13 +148,16 @@ func (l *Ledger) List(trigger uint64, now int64) (list []Held) {
 	var next []*item
 	var limit *item // no later one is among the next
 	cut := func() {
-		if slices.SortFunc(next, byReadiness); len(next) > maxListed {
-			next, limit = next[:maxListed], next[maxListed]
+		slices.SortFunc(next, byReadiness)
+		if len(next) > maxListed {
+			limit = next[maxListed]
+			next = next[:maxListed]
 		}
 	}
 	for it := range q.all {
 		if !it.parked && (limit == nil || byReadiness(it, limit) < 0) {
-			if next = append(next, it); len(next) == 2*maxListed {
+			next = append(next, it)
+			if len(next) == 2*maxListed {
 				cut()
 			}
 		}

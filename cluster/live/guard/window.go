@@ -19,7 +19,8 @@ type Bucket struct {
 func (w Window) add(at, period int64) Window {
 	w = w.after(at - period)
 	if n := len(w) - 1; n >= 0 && at-w[n].First <= period/bucketsPerPeriod {
-		w[n].Last, w[n].Count = max(w[n].Last, at), w[n].Count+1
+		w[n].Last = max(w[n].Last, at)
+		w[n].Count = w[n].Count + 1
 		return w
 	}
 	return append(w, Bucket{at, at, 1})
@@ -54,7 +55,8 @@ func (b Burst) With(arrivals []Arrival, brake Quota, approved int64) Burst {
 		if a.Kind != Wanted || a.Initial || a.At <= approved {
 			continue
 		}
-		if b.Window = b.Window.add(a.At, brake.Per); b.Window.CountAfter(a.At-brake.Per) > brake.Count {
+		b.Window = b.Window.add(a.At, brake.Per)
+		if b.Window.CountAfter(a.At-brake.Per) > brake.Count {
 			b.Tripped = max(b.Tripped, a.At)
 		}
 	}

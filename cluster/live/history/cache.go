@@ -55,7 +55,8 @@ func (c *Cache) Rows(ctx context.Context, shard Shard, x *plan.History, liveSinc
 			return nil, err
 		}
 		defer snapshot.Release()
-		if members, _, err = snapshot.Rows(ctx, x.Segment); err != nil {
+		members, _, err = snapshot.Rows(ctx, x.Segment)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -96,7 +97,8 @@ func (c *Cache) resize(s *slot, bytes int64) {
 	if element == nil || element.Value != s {
 		return
 	}
-	c.bytes, s.bytes = c.bytes+bytes-s.bytes, bytes
+	c.bytes = c.bytes + bytes - s.bytes
+	s.bytes = bytes
 	budget := cmp.Or(c.budget, defaultBudget)
 	if bytes > budget {
 		c.recent.MoveToBack(element)

@@ -86,7 +86,8 @@ func liveSinceOf(sch *schema.Schema) map[schema.SegmentID]int64 {
 // add takes a record, while Newest is still in the feed's order.
 func (c *Contact) add(record *feed.Record, liveSince map[schema.SegmentID]int64, limit int) {
 	if record.Deleted {
-		c.Newest, c.More = nil, 0
+		c.Newest = nil
+		c.More = 0
 		clear(c.Last)
 		return
 	}
@@ -96,8 +97,10 @@ func (c *Contact) add(record *feed.Record, liveSince map[schema.SegmentID]int64,
 		}
 		t := Transition{m, record.Stamp, record.DueOf(i), transition.OriginOf(record.Cause, record.Silent)}
 		c.Last[m.Segment()] = t
-		if c.Newest = append(c.Newest, t); len(c.Newest) > limit {
-			c.Newest, c.More = c.Newest[1:], c.More+1
+		c.Newest = append(c.Newest, t)
+		if len(c.Newest) > limit {
+			c.Newest = c.Newest[1:]
+			c.More = c.More + 1
 		}
 	}
 }

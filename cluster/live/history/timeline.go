@@ -40,7 +40,8 @@ const (
 // reach back that far, even where the timeline does: an answer must not depend on what was asked before.
 func (t *timeline) update(ctx context.Context, f *feed.Feed, segment schema.SegmentID, from int64) error {
 	for f.CompleteSince(segment) <= from {
-		first, resumed := f.First(segment), t.loaded
+		first := f.First(segment)
+		resumed := t.loaded
 		err := t.readOn(ctx, f, segment, from)
 		switch {
 		case err == nil && f.CompleteSince(segment) <= from:
@@ -57,8 +58,11 @@ func (t *timeline) readOn(ctx context.Context, f *feed.Feed, segment schema.Segm
 	var r *feed.Reader
 	if t.loaded && t.since <= from {
 		r, err = f.Read(t.next, segment)
-	} else if r, err = f.ReadSince(from, segment); err == nil {
-		*t = timeline{loaded: true, since: from, next: r.Number()}
+	} else {
+		r, err = f.ReadSince(from, segment)
+		if err == nil {
+			*t = timeline{loaded: true, since: from, next: r.Number()}
+		}
 	}
 	if err != nil {
 		return err
@@ -69,7 +73,8 @@ func (t *timeline) readOn(ctx context.Context, f *feed.Feed, segment schema.Segm
 			t.entries = append(t.entries, entry{record.Stamp, record.Row, kind})
 		}
 		if n := len(record.Moves); n > 0 {
-			t.next, t.settled = record.Number+uint64(n), len(t.entries)
+			t.next = record.Number + uint64(n)
+			t.settled = len(t.entries)
 		}
 	})
 }

@@ -16,10 +16,12 @@ const attempts = 5
 // feed follows its size from then on.
 func (s Shard) Totals(ctx context.Context, segment schema.SegmentID, from int64) (t feed.Totals, err error) {
 	for range attempts {
-		if t = s.Feed.Totals(segment, from); t.Counted {
+		t = s.Feed.Totals(segment, from)
+		if t.Counted {
 			return t, nil
 		}
-		if t.Members, err = s.count(ctx, segment, t); !errors.Is(err, feed.ErrExpired) {
+		t.Members, err = s.count(ctx, segment, t)
+		if !errors.Is(err, feed.ErrExpired) {
 			break
 		}
 	}

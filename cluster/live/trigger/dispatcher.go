@@ -70,7 +70,8 @@ func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, ru
 		if old != nil {
 			w.status = old.status
 		}
-		w.erasures, w.timers = t.Erasures, &timers{parkedTried: time.Now()}
+		w.erasures = t.Erasures
+		w.timers = &timers{parkedTried: time.Now()}
 		if old != nil && w.revision-old.revision == w.erasures-old.erasures {
 			w.timers = old.timers
 		}
@@ -92,7 +93,8 @@ func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, ru
 // work begins again from what the catalog has whenever a sender fails.
 func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 	for failures := 0; ctx.Err() == nil; failures++ {
-		if t = d.current(t); t == nil {
+		t = d.current(t)
+		if t == nil {
 			return
 		}
 		s := &sender{Dispatcher: d, trigger: t, status: w.status, timers: w.timers}
@@ -101,7 +103,8 @@ func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 		if err == nil || ctx.Err() != nil || d.current(t) == nil {
 			return
 		}
-		if s.noteFailure(err); time.Since(begin) > backOff.Longest { // outages of groups on different days do not add up
+		s.noteFailure(err)
+		if time.Since(begin) > backOff.Longest { // outages of groups on different days do not add up
 			failures = 0
 		}
 		_ = wait.For(ctx, backOff.After(failures)) // the loop sees that ctx has ended
@@ -134,7 +137,10 @@ type Status struct {
 // forgetBrake drops the message of the brake once the pause is over.
 func (st *Status) forgetBrake(t *catalog.Trigger) {
 	if st.braked && !t.Paused {
-		st.braked, st.Failing, st.Error, st.ErrorAt = false, false, "", time.Time{}
+		st.braked = false
+		st.Failing = false
+		st.Error = ""
+		st.ErrorAt = time.Time{}
 	}
 }
 

@@ -46,7 +46,8 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	t := s.trigger
 	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[guard.Key]int{}, gone: map[guard.Key]bool{}}
 	g.spelledZones = g.maySpellZones()
-	if g.ledgers, err = s.host.Ledgers(t); err != nil {
+	g.ledgers, err = s.host.Ledgers(t)
+	if err != nil {
 		return nil, err
 	}
 	g.reports = make([]guard.Report, g.ledgers.Shards())
@@ -91,7 +92,8 @@ func (g *gate) close(ctx context.Context) {
 	steps := shardSteps{}
 	for key, shard := range g.offered {
 		step := steps.of(shard)
-		step.Settled, step.Outcome = append(step.Settled, key), guard.Refused
+		step.Settled = append(step.Settled, key)
+		step.Outcome = guard.Refused
 	}
 	_, _ = g.exchange(ctx, steps) // else they count as mails, which errs on the safe side
 }
@@ -130,11 +132,15 @@ func (g *gate) exchange(ctx context.Context, steps shardSteps) (offers []guard.T
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(stepGrace, cancel) })()
 	var keep int64
-	if g.steps++; g.rules.Channel != "" {
+	g.steps++
+	if g.rules.Channel != "" {
 		keep = g.catalog.ChannelKeep(g.trigger.Base, g.rules.Channel)
 	}
 	err = eachShard(steps, func(shard int, step *guard.Step) error {
-		step.Trigger, step.Sender, step.Number, step.ChannelKeep = g.trigger.ID, g.id, g.steps, keep
+		step.Trigger = g.trigger.ID
+		step.Sender = g.id
+		step.Number = g.steps
+		step.ChannelKeep = keep
 		report, err := g.ledgers.Step(patient, shard, step)
 		if err == nil && report.Sender != g.id {
 			err = errOtherSender
@@ -146,12 +152,14 @@ func (g *gate) exchange(ctx context.Context, steps shardSteps) (offers []guard.T
 	})
 	for shard := range g.reports {
 		for _, t := range g.reports[shard].Offered {
-			offers, g.offered[t.Key] = append(offers, t), shard
+			offers = append(offers, t)
+			g.offered[t.Key] = shard
 		}
 		for _, key := range g.reports[shard].Gone {
 			g.gone[key] = true
 		}
-		g.reports[shard].Offered, g.reports[shard].Gone = nil, nil
+		g.reports[shard].Offered = nil
+		g.reports[shard].Gone = nil
 	}
 	return offers, err
 }
@@ -175,7 +183,8 @@ func (g *gate) parkedSteps(parked []catalog.Transition, all bool) shardSteps {
 	for i := range parked {
 		if tr := &parked[i]; tr.Guarded {
 			step := steps.of(g.ledgers.ShardOf(tr.Contact))
-			step.SetsParked, step.Parked = true, append(step.Parked, ledgerKey(tr))
+			step.SetsParked = true
+			step.Parked = append(step.Parked, ledgerKey(tr))
 		}
 	}
 	return steps

@@ -61,12 +61,14 @@ func (g *gate) read(ctx context.Context, stop func() bool) error {
 			if g.saved.Listing() {
 				n = fitting(page, n, func(tr *Transition) string { return tr.Contact })
 			}
-			err, page = g.admit(ctx, page[:n]), page[n:]
+			err = g.admit(ctx, page[:n])
+			page = page[n:]
 		}
 		if err != nil {
 			return err
 		}
-		g.position, caughtUp = g.stream.Position(), last
+		g.position = g.stream.Position()
+		caughtUp = last
 		if err := g.saveIfDue(ctx); err != nil {
 			return err
 		}
@@ -89,7 +91,8 @@ func (g *gate) admit(ctx context.Context, page []Transition) error {
 	var listed uint64
 	switch {
 	case g.saved.Listing(): // see deliverBatch
-		progress.Outbox, listed = outboxOf(arrivals), g.pageAt(after.String())
+		progress.Outbox = outboxOf(arrivals)
+		listed = g.pageAt(after.String())
 		err = g.save(ctx, progress, after)
 	case g.tripped(burst) && !g.tripped(g.burst): // the next sender must know it before it finds any of them in the ledgers
 		err = g.save(ctx, catalog.Progress{Guards: catalog.GuardProgress{Burst: &guard.Burst{Window: g.burst.Window, Tripped: burst.Tripped}}}, g.position)
@@ -100,7 +103,9 @@ func (g *gate) admit(ctx context.Context, page []Transition) error {
 	if err != nil {
 		return err
 	}
-	g.position, g.burst, g.unsaved.Guards.Burst = after, burst, progress.Guards.Burst
+	g.position = after
+	g.burst = burst
+	g.unsaved.Guards.Burst = progress.Guards.Burst
 	g.noteSkipped(skipped)
 	return nil
 }
@@ -167,7 +172,8 @@ func (g *gate) enter(ctx context.Context, arrivals []guard.Arrival, listed uint6
 	steps := shardSteps{}
 	for i := range arrivals {
 		step := steps.of(g.ledgers.ShardOf(arrivals[i].Contact))
-		step.Arrivals, step.Page = append(step.Arrivals, arrivals[i]), listed
+		step.Arrivals = append(step.Arrivals, arrivals[i])
+		step.Page = listed
 		delete(g.fresh, arrivals[i].Contact)
 	}
 	_, err := g.exchange(ctx, steps)

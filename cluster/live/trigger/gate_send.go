@@ -31,8 +31,11 @@ func (s *sender) deliverGuarded(ctx context.Context) error {
 		return err
 	}
 	defer g.close(ctx)
-	s.gate, s.held, s.retryParked = g, contactsOf(s.trigger.Parked), len(s.trigger.Parked) > 0
-	if err = g.admitOutbox(ctx); err == nil && s.trigger.Resend {
+	s.gate = g
+	s.held = contactsOf(s.trigger.Parked)
+	s.retryParked = len(s.trigger.Parked) > 0
+	err = g.admitOutbox(ctx)
+	if err == nil && s.trigger.Resend {
 		err = s.resend(ctx, false)
 	}
 	for err == nil {
@@ -50,9 +53,11 @@ func (g *gate) round(ctx context.Context) error {
 	if err := g.read(ctx, g.full); err != nil {
 		return err
 	}
-	now, next := g.ledgers.Clock(), g.next()
+	now := g.ledgers.Clock()
+	next := g.next()
 	g.status.update(func(st *Status) {
-		if st.Oldest = 0; next <= now {
+		st.Oldest = 0
+		if next <= now {
 			st.Oldest = next
 		}
 	})
@@ -60,7 +65,8 @@ func (g *gate) round(ctx context.Context) error {
 	moved := len(offers) > 0 || g.next() != next
 	for len(offers) > 0 && err == nil {
 		n := fitting(offers, len(offers), contactOf)
-		err, offers = g.deliverOffers(ctx, offers[:n]), offers[n:]
+		err = g.deliverOffers(ctx, offers[:n])
+		offers = offers[n:]
 	}
 	if err == nil {
 		err = g.saveIfDue(ctx)
@@ -91,11 +97,13 @@ func (g *gate) allowance(now int64) (n int, grows int64) {
 	if !rate.Given() {
 		return math.MaxInt, now
 	}
-	n, grows = rate.Count, math.MaxInt64
+	n = rate.Count
+	grows = math.MaxInt64
 	for i := range g.reports {
 		for _, b := range g.reports[i].Rate {
 			if b.Last > now-rate.Per {
-				n, grows = n-b.Count, min(grows, b.Last+rate.Per)
+				n = n - b.Count
+				grows = min(grows, b.Last+rate.Per)
 			}
 		}
 	}
@@ -104,7 +112,8 @@ func (g *gate) allowance(now int64) (n int, grows int64) {
 
 // wait returns when there may be something to read or to send.
 func (g *gate) wait(ctx context.Context) error {
-	now, until := g.ledgers.Clock(), g.next()
+	now := g.ledgers.Clock()
+	until := g.next()
 	if n, grows := g.allowance(now); n <= 0 {
 		until = max(until, grows)
 	}
@@ -139,7 +148,8 @@ func (g *gate) take(ctx context.Context, now int64) ([]catalog.Transition, error
 	steps := shardSteps{}
 	for _, shard := range shards {
 		if n := min(room, cmp.Or(g.reports[shard].Taken, g.reports[shard].Ready, 1)); n > 0 {
-			steps.of(shard).Take, room = n, room-n
+			steps.of(shard).Take = n
+			room = room - n
 		}
 	}
 	for i := 0; i < room && len(shards) > 0; i++ { // more may have become ready since the reports
@@ -152,9 +162,11 @@ func (g *gate) take(ctx context.Context, now int64) ([]catalog.Transition, error
 func (g *gate) ask(ctx context.Context, steps shardSteps) (offered []catalog.Transition, _ error) {
 	clear(g.gone)
 	offers, err := g.exchange(ctx, steps)
-	g.fresh, g.freshAt = map[string]bool{}, time.Now()
+	g.fresh = map[string]bool{}
+	g.freshAt = time.Now()
 	for i := range offers {
-		offered, g.fresh[offers[i].Contact] = append(offered, fromLedger(&offers[i])), true
+		offered = append(offered, fromLedger(&offers[i]))
+		g.fresh[offers[i].Contact] = true
 	}
 	return offered, err
 }
@@ -164,7 +176,8 @@ func (g *gate) deliverOffers(ctx context.Context, offers []catalog.Transition) e
 	b := &batch{}
 	err := g.send(ctx, b, offers)
 	if err == nil && len(b.parked) > 0 {
-		if err = g.save(ctx, catalog.Progress{Park: b.parked}, g.position); err == nil {
+		err = g.save(ctx, catalog.Progress{Park: b.parked}, g.position)
+		if err == nil {
 			err = g.followParked(ctx)
 		}
 	}
@@ -254,7 +267,8 @@ func (g *gate) settle(ctx context.Context, part []catalog.Transition, failure er
 	for i := range part {
 		if key := ledgerKey(&part[i]); part[i].Guarded {
 			step := steps.of(g.offered[key])
-			step.Settled, step.Outcome = append(step.Settled, key), outcomeOf(failure)
+			step.Settled = append(step.Settled, key)
+			step.Outcome = outcomeOf(failure)
 			delete(g.offered, key)
 		}
 	}

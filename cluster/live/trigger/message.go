@@ -70,7 +70,8 @@ type record struct {
 // message returns the request for some transitions.
 func (s *sender) message(ctx context.Context, from string, transitions []catalog.Transition) (*message, error) {
 	b := body{Type: "segment.transitions", Timestamp: calendar.FormatTimestamp(transitions[0].At)}
-	b.Data.Trigger, b.Data.From = s.trigger.Name, from
+	b.Data.Trigger = s.trigger.Name
+	b.Data.From = from
 	b.Data.Base, b.Data.Segment = s.host.Names(s.trigger)
 	objects, err := s.host.Fields(ctx, s.trigger, s.owners(transitions))
 	if err != nil {
@@ -79,11 +80,13 @@ func (s *sender) message(ctx context.Context, from string, transitions []catalog
 	size := 0
 	for i, tr := range transitions {
 		fields := objects[i]
-		if size += len(fields); size > MaxFieldBytes && len(transitions) > 1 {
+		size += len(fields)
+		if size > MaxFieldBytes && len(transitions) > 1 {
 			return nil, ErrTooLarge
 		}
 		out := bodyTransition{Key: tr.Key, Contact: tr.Contact, Transition: Direction(tr.Entered), Initial: tr.Initial, At: calendar.FormatTimestamp(tr.At), Fields: fields}
-		if out.Cause = tr.Cause.String(); out.Cause != "" {
+		out.Cause = tr.Cause.String()
+		if out.Cause != "" {
 			out.Due = calendar.FormatTimestamp(tr.Due)
 		}
 		b.Data.Transitions = append(b.Data.Transitions, out)

@@ -107,7 +107,9 @@ func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) 
 			s.logger().Warn("a trigger parks transitions", "transitions", len(part), "err", errorText(failure))
 		}
 		if !b.rejected(failure) {
-			b.gaveUp, s.retryParked, s.timers.parkedTried = true, true, time.Now()
+			b.gaveUp = true
+			s.retryParked = true
+			s.timers.parkedTried = time.Now()
 		}
 	}
 	s.status.update(func(st *Status) { st.Failing = false })
@@ -116,7 +118,8 @@ func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) 
 
 func (s *sender) park(b *batch, why string, transitions ...catalog.Transition) {
 	for _, tr := range transitions {
-		tr.Error, s.held[tr.Contact] = why, true
+		tr.Error = why
+		s.held[tr.Contact] = true
 		b.parked = append(b.parked, tr)
 	}
 }
@@ -131,7 +134,8 @@ func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) 
 	deadline := s.timers.retryUntil
 	for attempt := 1; ; attempt++ {
 		err := s.prepare(ctx, b, r)
-		if part = r.transitions; errors.Is(err, ErrTooLarge) {
+		part = r.transitions
+		if errors.Is(err, ErrTooLarge) {
 			return part, err, nil
 		}
 		if err != nil || len(part) == 0 {
@@ -169,7 +173,8 @@ func (s *sender) prepare(ctx context.Context, b *batch, r *request) (err error) 
 	for len(r.transitions) > 0 {
 		if r.message == nil {
 			r.owners = s.owners(r.transitions)
-			if r.message, err = s.message(ctx, b.from, r.transitions); err != nil {
+			r.message, err = s.message(ctx, b.from, r.transitions)
+			if err != nil {
 				return err
 			}
 		}
@@ -217,7 +222,10 @@ func (s *sender) resend(ctx context.Context, probe bool) error {
 	if t == nil {
 		return catalog.ErrRevised
 	}
-	s.held, s.retryParked, s.newlyHeld, s.timers.parkedTried = map[string]bool{}, false, false, time.Now()
+	s.held = map[string]bool{}
+	s.retryParked = false
+	s.newlyHeld = false
+	s.timers.parkedTried = time.Now()
 	for rest, done := t.Parked, false; !done; {
 		n := fitting(rest, min(t.Batch, cmp.Or(t.Rules().Rate.Count, t.Batch)), contactOf)
 		b := &batch{resent: true, probe: probe}
@@ -226,7 +234,8 @@ func (s *sender) resend(ctx context.Context, probe bool) error {
 		}
 		p := catalog.Progress{Unpark: slices.Concat(b.delivered, b.withdrawn), Delivered: b.deliveredWithoutGuards(rest[:n]), Park: b.parked}
 		rest = rest[n:]
-		if done = len(rest) == 0 || b.gaveUp; done {
+		done = len(rest) == 0 || b.gaveUp
+		if done {
 			maps.Copy(s.held, contactsOf(rest))
 		}
 		p.ResendDone = done

@@ -51,18 +51,24 @@ type sender struct {
 func (s *sender) run(ctx context.Context) (err error) {
 	t := s.trigger
 	s.status.update(func(st *Status) {
-		st.Delivered, st.Oldest, st.Failing = t.Delivered, 0, false
+		st.Delivered = t.Delivered
+		st.Oldest = 0
+		st.Failing = false
 		st.forgetBrake(t)
 	})
 	if t.Produces() {
-		if s.producer, err = s.host.Producer(t); err != nil {
+		s.producer, err = s.host.Producer(t)
+		if err != nil {
 			return err
 		}
 		defer s.producer.Close()
 	}
-	if s.stream, err = s.host.Open(ctx, t); err == nil {
+	s.stream, err = s.host.Open(ctx, t)
+	if err == nil {
 		defer s.stream.Close()
-		s.position, s.saved, s.savedAt = s.stream.Position(), s.stream.Position(), time.Now()
+		s.position = s.stream.Position()
+		s.saved = s.position
+		s.savedAt = time.Now()
 		err = s.deliver(ctx)
 	} else if t.Resend && t.Guarding == nil && pauseReason(err) != "" { // what is parked needs no position, unless guards must check it
 		err = cmp.Or(s.resend(ctx, false), err)
@@ -103,7 +109,8 @@ func (s *sender) deliver(ctx context.Context) error {
 	if t.Guarding != nil {
 		return s.deliverGuarded(ctx)
 	}
-	s.held, s.retryParked = contactsOf(t.Parked), len(t.Parked) > 0
+	s.held = contactsOf(t.Parked)
+	s.retryParked = len(t.Parked) > 0
 	if t.Resend {
 		if err := s.resend(ctx, false); err != nil {
 			return err
@@ -149,7 +156,8 @@ func (s *sender) wants(tr *Transition) bool {
 func (s *sender) toBeSent(tr *Transition) catalog.Transition {
 	out := catalog.Transition{Key: keyOf(s.trigger, tr), Contact: tr.Contact, Entered: tr.Entered, Initial: tr.Initial, At: tr.At}
 	if tr.Cause != transition.Unknown { // else the catalog may be at a version without either
-		out.Cause, out.Due = tr.Cause, tr.Due
+		out.Cause = tr.Cause
+		out.Due = tr.Due
 	}
 	return out
 }
@@ -169,13 +177,17 @@ func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 	if len(s.queue) == 0 {
 		var caughtUp bool
 		begin := time.Now()
-		if s.queue, caughtUp, err = s.stream.Poll(ctx, s.trigger.Batch); err != nil {
+		s.queue, caughtUp, err = s.stream.Poll(ctx, s.trigger.Batch)
+		if err != nil {
 			return nil, err
 		}
 		if len(s.queue) == 0 {
 			if caughtUp {
 				s.timers.retryUntil = time.Time{} // what was being retried may have been erased
-				s.status.update(func(st *Status) { st.Oldest, st.caughtUp = 0, begin })
+				s.status.update(func(st *Status) {
+					st.Oldest = 0
+					st.caughtUp = begin
+				})
 			}
 			return &batch{after: s.stream.Position()}, s.stream.Wait(ctx)
 		}
@@ -183,11 +195,13 @@ func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 	b := &batch{from: s.position.String()}
 	for size := 0; len(s.queue) > 0 && size < maxBatchIDBytes; s.queue = s.queue[1:] {
 		tr := &s.queue[0]
-		wanted, erased := s.wants(tr), tr.Contact == ""
+		wanted := s.wants(tr)
+		erased := tr.Contact == ""
 		if wanted && (erased && len(b.transitions) > 0 || !erased && b.skipped > 0) {
 			break
 		}
-		if b.after = tr.After; wanted && erased {
+		b.after = tr.After
+		if wanted && erased {
 			b.skipped++
 		} else if wanted {
 			b.transitions = append(b.transitions, s.toBeSent(tr))
@@ -245,20 +259,27 @@ func (s *sender) flush(ctx context.Context) error {
 func (s *sender) save(ctx context.Context, p catalog.Progress, at Position) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
 	defer cancel()
-	p.ID, p.Revision, p.Position = s.trigger.ID, s.trigger.Revision, s.trigger.Position
+	p.ID = s.trigger.ID
+	p.Revision = s.trigger.Revision
+	p.Position = s.trigger.Position
 	if at != nil {
 		p.Position = at.String()
 	}
 	p.Delivered += s.unsaved.Delivered
 	p.Skipped += s.unsaved.Skipped
 	p.OutboxDone = p.OutboxDone || s.unsaved.OutboxDone
-	p.Guards.Sent, p.Guards.Burst = s.unsaved.Guards.Sent, cmp.Or(p.Guards.Burst, s.unsaved.Guards.Burst)
+	p.Guards.Sent = s.unsaved.Guards.Sent
+	p.Guards.Burst = cmp.Or(p.Guards.Burst, s.unsaved.Guards.Burst)
 	err := s.host.Save(ctx, s.trigger.Base, &p)
 	switch {
 	case err == nil:
-		s.position, s.saved, s.savedAt, s.unsaved = at, at, time.Now(), catalog.Progress{}
+		s.position = at
+		s.saved = at
+		s.savedAt = time.Now()
+		s.unsaved = catalog.Progress{}
 	case !errors.Is(err, catalog.ErrRevised) && !errors.Is(err, catalog.ErrParkedFull):
-		s.position, s.unsaved = s.saved, catalog.Progress{} // the command may be in all the same: a flush must not take it back
+		s.position = s.saved
+		s.unsaved = catalog.Progress{} // the command may be in all the same: a flush must not take it back
 	}
 	return err
 }
@@ -274,7 +295,10 @@ func (s *sender) noteFailure(err error) {
 	s.status.update(func(st *Status) {
 		first = !st.Failing
 		st.Failures++
-		st.Failing, st.Error, st.ErrorAt, st.braked = true, errorText(err), time.Now(), false
+		st.Failing = true
+		st.Error = errorText(err)
+		st.ErrorAt = time.Now()
+		st.braked = false
 	})
 	if first {
 		s.logger().Warn("a trigger cannot deliver", "err", errorText(err))

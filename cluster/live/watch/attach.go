@@ -22,7 +22,8 @@ func (s *Subscription) lostFeed(err error) bool {
 // attach opens the feeds of the position's groups, and those of further ones at their ends. It waits for elections.
 func (s *Subscription) attach(ctx context.Context, groups int) error {
 	return s.host.RetryAtLeaders(ctx, func() (failed int, again bool, err error) {
-		if err = s.openSources(ctx, groups); err == nil {
+		err = s.openSources(ctx, groups)
+		if err == nil {
 			return 0, false, nil
 		}
 		failed = s.sch.Options.First + len(s.sources)
@@ -52,7 +53,8 @@ func (s *Subscription) openSources(ctx context.Context, groups int) error {
 func (s *Subscription) addSource(ctx context.Context) (err error) {
 	src := &feedSource{index: len(s.sources), limit: math.MaxUint64}
 	start := feedStart{Group: s.sch.Options.First + src.index, Number: s.at.numbers[src.index], AtEnd: src.index == s.at.groups}
-	if src.reader, err = s.openFeed(ctx, start, src); err != nil {
+	src.reader, err = s.openFeed(ctx, start, src)
+	if err != nil {
 		return err
 	}
 	s.sources = append(s.sources, src)
@@ -89,7 +91,11 @@ func (s *Subscription) detach() {
 	for _, l := range s.links {
 		l.close()
 	}
-	s.sources, s.links, s.page, s.caughtUp, s.confirmed = nil, nil, nil, false, time.Time{}
+	s.sources = nil
+	s.links = nil
+	s.page = nil
+	s.caughtUp = false
+	s.confirmed = time.Time{}
 	s.witness = witness{}
 }
 
@@ -110,7 +116,8 @@ func (s *Subscription) fetch(ctx context.Context, firstSource int, confirm bool)
 	}
 	var clock int64
 	if confirm {
-		if clock, err = s.led.confirm(ctx); err != nil {
+		clock, err = s.led.confirm(ctx)
+		if err != nil {
 			return err
 		}
 	}
@@ -122,7 +129,8 @@ func (s *Subscription) fetch(ctx context.Context, firstSource int, confirm bool)
 		clock = min(clock, theirs)
 	}
 	if confirm {
-		s.clock, s.confirmed = clock, time.Now()
+		s.clock = clock
+		s.confirmed = time.Now()
 	}
 	return nil
 }

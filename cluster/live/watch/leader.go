@@ -75,11 +75,15 @@ func (l *ledFeeds) open(ctx context.Context, start feedStart) (_ *localFeed, err
 	}
 	if start.AtEnd {
 		f.Reader = f.feed.ReadNew(l.segments...)
-	} else if f.Reader, err = f.feed.Read(start.Number, l.segments...); err != nil {
-		return nil, err
+	} else {
+		f.Reader, err = f.feed.Read(start.Number, l.segments...)
+		if err != nil {
+			return nil, err
+		}
 	}
 	f.Notify(l.wake)
-	l.feeds, l.groups = append(l.feeds, f), append(l.groups, g)
+	l.feeds = append(l.feeds, f)
+	l.groups = append(l.groups, g)
 	return f, nil
 }
 
@@ -117,13 +121,15 @@ func (l *ledFeeds) close() {
 	for _, f := range l.feeds {
 		f.Close()
 	}
-	l.feeds, l.groups = nil, nil
+	l.feeds = nil
+	l.groups = nil
 }
 
 // Times returns the clock of some groups at a time of the wall clock, and the first instant at which time alone may bring a
 // transition that they have not derived yet, ms.
 func Times(wall int64, base schema.BaseID, groups ...Group) (now, due int64) {
-	now, due = wall, math.MaxInt64
+	now = wall
+	due = math.MaxInt64
 	for _, g := range groups {
 		now = max(now, replica.Now(wall, g.Replica.LastStamp()))
 		if s := g.State.Live(base); s != nil {

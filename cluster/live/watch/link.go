@@ -27,7 +27,8 @@ func (s *Subscription) dialRelay(ctx context.Context, node string) (_ *relayLink
 	open, cancel := context.WithCancel(context.Background())
 	defer context.AfterFunc(ctx, cancel)()
 	l := &relayLink{node: node, close: cancel, answers: make(chan *relayAnswer, 1)}
-	if l.stream, err = s.host.Network().Open(open, node, relayStream); err == nil {
+	l.stream, err = s.host.Network().Open(open, node, relayStream)
+	if err == nil {
 		err = l.stream.Send(relayHello{s.sch.Base, s.segments})
 	}
 	if err != nil {
@@ -42,7 +43,8 @@ func (l *relayLink) receive(wake chan<- struct{}) {
 	defer close(l.answers)
 	for l.err == nil {
 		a := new(relayAnswer)
-		if l.err = l.stream.Recv(a); l.err == nil && !a.Wake {
+		l.err = l.stream.Recv(a)
+		if l.err == nil && !a.Wake {
 			l.answers <- a // there is room: one request is open at a time
 			continue
 		}
@@ -89,7 +91,8 @@ func (l *relayLink) beginFetch(firstSource int, confirm bool, fields []schema.At
 	asked = l.woken.Swap(false) || confirm
 	for i, f := range l.feeds {
 		if f.source.index >= firstSource && len(f.fetched.Records) == 0 {
-			q.Limits[i], asked = f.source.limit, asked || f.needsFetch()
+			q.Limits[i] = f.source.limit
+			asked = asked || f.needsFetch()
 		}
 	}
 	if asked {
@@ -105,7 +108,8 @@ func (l *relayLink) endFetch(ctx context.Context) (clock int64, err error) {
 	}
 	for i, f := range l.feeds {
 		left := f.fetched.Records
-		if f.fetched = a.Feeds[i]; len(left) > 0 {
+		f.fetched = a.Feeds[i]
+		if len(left) > 0 {
 			f.fetched.Records = left
 		}
 	}
@@ -125,7 +129,8 @@ func (f *remoteFeed) Next() (*feed.Record, error) {
 	if len(f.fetched.Records) == 0 {
 		return nil, nil
 	}
-	f.last, f.fetched.Records = f.fetched.Records[0], f.fetched.Records[1:]
+	f.last = f.fetched.Records[0]
+	f.fetched.Records = f.fetched.Records[1:]
 	return &f.last.Record, nil
 }
 

@@ -59,7 +59,8 @@ func hashOfSegments(segments []schema.SegmentID) uint32 {
 func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error) {
 	src := s.sources[len(s.sources)-1]
 	if s.page == nil {
-		if s.page, err = src.reader.page(ctx, &pageRequest{s.at.listed.row(), s.segments, s.fields}); err != nil {
+		s.page, err = src.reader.page(ctx, &pageRequest{s.at.listed.row(), s.segments, s.fields})
+		if err != nil {
 			return err
 		}
 		src.limit = s.page.Number
@@ -74,13 +75,17 @@ func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error)
 	if err := s.givePage(src.index, b); err != nil || len(page.Rows) > 0 {
 		return err
 	}
-	s.page, s.at.listed, src.limit = nil, max(s.at.listed, page.End), math.MaxUint64
+	s.page = nil
+	s.at.listed = max(s.at.listed, page.End)
+	src.limit = math.MaxUint64
 	switch {
 	case !page.Last:
 	case len(s.sources) == s.sch.Options.Spread:
-		s.at.listing, s.at.listed = 0, 0
+		s.at.listing = 0
+		s.at.listed = 0
 	default:
-		if err = s.addSource(ctx); err == nil {
+		err = s.addSource(ctx)
+		if err == nil {
 			s.at.listed = 0
 		}
 	}
@@ -123,11 +128,13 @@ func (f *localFeed) page(ctx context.Context, q *pageRequest) (*memberPage, erro
 		return nil, err
 	}
 	defer snapshot.Release()
-	view, row := snapshot.View(), q.Row
+	view := snapshot.View()
+	row := q.Row
 	if row >= view.Rows() {
 		return &memberPage{Number: number, Last: true}, nil
 	}
-	page, chunk := &memberPage{Number: number, Clock: snapshot.Clock()}, row/schema.ChunkRows
+	page := &memberPage{Number: number, Clock: snapshot.Clock()}
+	chunk := row / schema.ChunkRows
 	inAny := make([]uint64, schema.ChunkRows/64)
 	for _, segment := range q.Segments {
 		members, err := snapshot.Members(ctx, segment, chunk)
@@ -146,6 +153,7 @@ func (f *localFeed) page(ctx context.Context, q *pageRequest) (*memberPage, erro
 			page.Rows = append(page.Rows, pageRow{uint32(row), uint32(begin), uint32(len(page.IDs))})
 		}
 	}
-	page.End, page.Last = keyOfMember(uint32(row), 0), row == view.Rows()
+	page.End = keyOfMember(uint32(row), 0)
+	page.Last = row == view.Rows()
 	return page, nil
 }

@@ -77,7 +77,9 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 		}
 		r := &oldest.record
 		t := Transition{Segment: r.Moves[0].Segment(), Entered: r.Moves[0].Entered(), At: r.Stamp, Group: oldest.index, Number: r.Number, Row: r.Row}
-		t.Due, t.Cause, t.Silent = r.DueOf(0), r.Cause, r.Silent
+		t.Due = r.DueOf(0)
+		t.Cause = r.Cause
+		t.Silent = r.Silent
 		if err := s.readContact(&t, r.ID, b); err != nil {
 			return false, err
 		}
@@ -109,7 +111,8 @@ func (s *Subscription) seek(src *feedSource, b *transitionBatch) error {
 		if record == nil {
 			return err
 		}
-		if src.record = *record; len(record.Moves) == 0 {
+		src.record = *record
+		if len(record.Moves) == 0 {
 			s.advance(src, record.Number)
 		}
 		b.records++
@@ -128,15 +131,21 @@ func (s *Subscription) pass(src *feedSource, n int) {
 // advance sets a source's number in the position: one within or at the end of its reader's last record.
 func (s *Subscription) advance(src *feedSource, number uint64) {
 	s.takeWitness(src)
-	s.at.numbers[src.index], s.at.history, s.at.branch = number, s.witness.history(), s.witness.branch
+	s.at.numbers[src.index] = number
+	s.at.history = s.witness.history()
+	s.at.branch = s.witness.branch
 }
 
 // readContact sets the contact and the fields of the transition that a batch gets next, unless it has its fields.
 func (s *Subscription) readContact(t *Transition, id []byte, b *transitionBatch) (err error) {
 	if n := len(b.transitions); n > 0 && b.transitions[n-1].Contact == string(id) {
-		t.Contact, t.Fields = b.transitions[n-1].Contact, b.transitions[n-1].Fields
-	} else if t.Contact = string(id); len(s.fields) > len(t.Fields) {
-		t.Fields, err = s.sources[t.Group].reader.fields(id, s.fields)
+		t.Contact = b.transitions[n-1].Contact
+		t.Fields = b.transitions[n-1].Fields
+	} else {
+		t.Contact = string(id)
+		if len(s.fields) > len(t.Fields) {
+			t.Fields, err = s.sources[t.Group].reader.fields(id, s.fields)
+		}
 	}
 	b.bytes += len(id) + memoryOfValues(t.Fields)
 	return err

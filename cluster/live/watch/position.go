@@ -70,7 +70,8 @@ func (p Position) Append(dst []byte) []byte {
 	for _, number := range p.numbers[:p.groups] {
 		b = binary.AppendUvarint(b, number)
 	}
-	if b = binary.AppendUvarint(b, uint64(p.listing)); p.listing != 0 {
+	b = binary.AppendUvarint(b, uint64(p.listing))
+	if p.listing != 0 {
 		b = binary.AppendUvarint(b, uint64(p.listed))
 	}
 	return base64.RawURLEncoding.AppendEncode(dst, binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
@@ -89,7 +90,8 @@ func ParsePosition(text string) (Position, error) {
 	for i := range p.groups {
 		p.numbers[i] = d.Uint()
 	}
-	if p.listing = d.Uint32(); p.listing != 0 {
+	p.listing = d.Uint32()
+	if p.listing != 0 {
 		p.listed = memberKey(d.Uint())
 	}
 	if p.groups == 0 || p.String() != text { // which compares the version and the checksum too

@@ -83,7 +83,10 @@ type relayCursor struct {
 
 // pass notes that all that the reader has given lies behind.
 func (c *relayCursor) pass() {
-	c.next, c.number, c.hash, c.branch = nil, c.Number(), c.Hash(), c.Branch()
+	c.next = nil
+	c.number = c.Number()
+	c.hash = c.Hash()
+	c.branch = c.Branch()
 }
 
 func relayFeeds(ctx context.Context, host Host, stream *peer.Stream) error {
@@ -123,7 +126,8 @@ func (r *relay) run(ctx context.Context, stream *peer.Stream, requests <-chan *r
 			a, err = r.answer(ctx, q)
 		case <-wake:
 			if r.hasNews() {
-				wake, a = nil, &relayAnswer{Wake: true}
+				wake = nil
+				a = &relayAnswer{Wake: true}
 			}
 		case <-idle.C:
 		}
@@ -155,7 +159,8 @@ func (r *relay) answer(ctx context.Context, q *relayRequest) (a *relayAnswer, er
 		}
 		c := &relayCursor{localFeed: f}
 		c.pass()
-		r.cursors, a.Feeds = append(r.cursors, c), []relayedRecords{{Records: []relayedRecord{c.place()}}}
+		r.cursors = append(r.cursors, c)
+		a.Feeds = []relayedRecords{{Records: []relayedRecord{c.place()}}}
 	case q.Page != nil:
 		a.Page, err = r.cursors[len(r.cursors)-1].pageWithFields(ctx, q.Page)
 	case q.Confirm:
@@ -193,16 +198,22 @@ func (c *relayCursor) place() relayedRecord {
 
 func (c *relayCursor) read(segments []schema.SegmentID, limit uint64, attrs []schema.AttrID) (out relayedRecords, err error) {
 	const recordBytes, moveBytes = 128, 8
-	if out.End, out.More = c.end(), true; limit == 0 {
+	out.End = c.end()
+	out.More = true
+	if limit == 0 {
 		return out, nil
 	}
 	for size := 0; size < maxRelayBytes; {
-		if out.More, err = c.lookAhead(segments); c.next == nil || c.number >= limit {
+		out.More, err = c.lookAhead(segments)
+		if c.next == nil || c.number >= limit {
 			break
 		}
 		r := relayedRecord{Record: *c.next, Hash: c.Hash(), Branch: c.Branch()}
-		r.Record.ID, r.Record.Moves, r.Record.Due = bytes.Clone(r.Record.ID), slices.Clone(r.Record.Moves), slices.Clone(r.Record.Due)
-		if r.Fields, err = c.fields(r.Record.ID, attrs); err != nil {
+		r.Record.ID = bytes.Clone(r.Record.ID)
+		r.Record.Moves = slices.Clone(r.Record.Moves)
+		r.Record.Due = slices.Clone(r.Record.Due)
+		r.Fields, err = c.fields(r.Record.ID, attrs)
+		if err != nil {
 			break
 		}
 		out.Records = append(out.Records, r)
@@ -222,7 +233,10 @@ func (c *relayCursor) pageWithFields(ctx context.Context, q *pageRequest) (*memb
 	size := 0
 	for i, r := range page.Rows {
 		if size >= maxPageBytes {
-			page.Rows, page.IDs, page.End, page.Last = page.Rows[:i], page.IDs[:r.IDBegin], keyOfMember(r.Row, 0), false
+			page.Rows = page.Rows[:i]
+			page.IDs = page.IDs[:r.IDBegin]
+			page.End = keyOfMember(r.Row, 0)
+			page.Last = false
 			break
 		}
 		values, err := c.fields(page.IDs[r.IDBegin:r.IDEnd], q.Fields)

@@ -171,7 +171,8 @@ func (s *Subscription) Poll(ctx context.Context, limit int) ([]Transition, error
 // read fills a batch from sources that are open.
 func (s *Subscription) read(ctx context.Context, b *transitionBatch) (err error) {
 	confirm := !s.waited || s.ending != nil || !s.host.InCluster() || time.Since(s.confirmed) >= confirmEvery
-	s.waited, s.caughtUp = false, false
+	s.waited = false
+	s.caughtUp = false
 	if s.at.listing != 0 {
 		if s.ending != nil {
 			return s.ending
@@ -199,7 +200,8 @@ const idlePoll = 250 * time.Millisecond
 
 // Wait returns when Poll may have more, after idlePoll at the latest, or with ctx's error.
 func (s *Subscription) Wait(ctx context.Context) error {
-	if s.waited = true; s.caughtUp {
+	s.waited = true
+	if s.caughtUp {
 		select {
 		case <-s.led.wake:
 		case <-time.After(idlePoll):
@@ -236,7 +238,8 @@ func (s *Subscription) followSchema() {
 	case sch == nil:
 		s.ending = diag.New(diag.Name, diag.Span{}, "the base %s was dropped", phrase.Name(s.sch.Name))
 	case sch.Version > s.sch.Version:
-		if s.ending = s.stillLive(sch); s.ending == nil {
+		s.ending = s.stillLive(sch)
+		if s.ending == nil {
 			s.err = s.followFields(sch)
 			s.sch = sch
 		}
@@ -292,7 +295,8 @@ func (s *Subscription) stillLive(sch *schema.Schema) error {
 // explain says in the user's words why a subscription ends.
 func (s *Subscription) explain(ctx context.Context, err error) error {
 	s.host.RefreshCatalog(ctx) // the groups may have heard of a drop before this node's catalog
-	switch s.followSchema(); {
+	s.followSchema()
+	switch {
 	case s.ending != nil:
 		return s.ending
 	case errors.Is(err, feed.ErrExpired):
