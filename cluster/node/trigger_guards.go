@@ -26,12 +26,12 @@ const (
 	guardSweepCall   groupCall[schema.BaseID, none]                     = "guard-sweep"
 )
 
-// ledgerRequest is a command or a question for the ledger of a base.
+// ledgerRequest is a command for the ledger of a base in one group, or a read of it. Its fields travel between nodes.
 type ledgerRequest struct {
 	Base    schema.BaseID
-	Trigger uint64 // 0: the command is about all, and an empty ledger does not need it
-	Command []byte // none only reads
-	Contact string
+	Trigger uint64 // 0 if the command is about all triggers; an empty ledger then skips it
+	Command []byte // nil for a read
+	Contact string // the source of a merge, for guardRetireCall
 	// Adds says that even an empty ledger needs the command.
 	Adds bool
 }
@@ -56,7 +56,7 @@ func (d *delivery) serveGuards() {
 	})
 }
 
-// ledger returns an empty one if the base has had no live segments.
+// ledger returns the ledger of a base in the group, or an empty one if the base has had no live segments.
 func (g *dataGroup) ledger(base schema.BaseID) *guard.Ledger {
 	if s := g.sm.Live(base); s != nil {
 		return s.Guards()
@@ -64,25 +64,28 @@ func (g *dataGroup) ledger(base schema.BaseID) *guard.Ledger {
 	return &guard.Ledger{}
 }
 
-// changeLedger returns the ledger with the request's command, and with all that was committed before.
-func changeLedger(ctx context.Context, g *dataGroup, q ledgerRequest) (_ *guard.Ledger, err error) {
+// changeLedger applies a request's command, if it has one, and returns the ledger. That reflects all that was committed before the call.
+func changeLedger(ctx context.Context, g *dataGroup, q ledgerRequest) (*guard.Ledger, error) {
+	// A read needs no entry in the log, and neither does a command that finds an empty ledger. The read index comes first, since a
+	// replica that lags may only seem to have an empty one.
 	if q.Command == nil || q.Trigger == 0 && !q.Adds {
-		if err := g.ReadIndex(ctx); err != nil || q.Command == nil || g.ledger(q.Base).Empty() {
+		err := g.ReadIndex(ctx)
+		if err != nil || q.Command == nil || g.ledger(q.Base).Empty() {
 			return g.ledger(q.Base), err
 		}
 	}
-	_, err = settle(g.Propose(ctx, liveProposal(q.Base, live.Guard(q.Command))))
+	_, err := settle(g.Propose(ctx, liveProposal(q.Base, live.Guard(q.Command))))
 	return g.ledger(q.Base), err
 }
 
-// triggerLedgers are those of a base as the sender of one trigger uses them.
+// triggerLedgers implements trigger.Ledgers for one trigger, by calls to the leaders of its base's groups.
 type triggerLedgers struct {
 	n       *Node
 	sch     *schema.Schema
 	trigger uint64
 }
 
-// Ledgers returns those of a trigger's base.
+// Ledgers returns access to the ledgers of a trigger's base.
 func (h triggerHost) Ledgers(t *catalog.Trigger) (trigger.Ledgers, error) {
 	sch := h.n.cat.BaseByID(t.Base)
 	if sch == nil {
@@ -110,7 +113,7 @@ func (d *delivery) hasGuards(base schema.BaseID) bool {
 	return slices.ContainsFunc(d.node.cat.Triggers(base), func(t *catalog.Trigger) bool { return t.Guarding != nil })
 }
 
-// mayHaveLedgers also counts what dropped triggers have left: the mails on their channels.
+// mayHaveLedgers says whether a base's shards may have a ledger. They may even without triggers: the mails on a channel outlast them.
 func (d *delivery) mayHaveLedgers(base schema.BaseID) bool {
 	return d.node.cat.HadTriggers(base) && d.node.cat.ClusterVersion() >= catalog.VersionOfGuards
 }
@@ -174,16 +177,18 @@ const (
 	outcomePoll        = 50 * time.Millisecond
 )
 
-// retired is what a ledger has of the source of a merge.
+// retired is the answer of guardRetireCall: the mails of the source of a merge.
 type retired struct {
 	Past guard.Past
 	Open bool // the receiver may yet refuse one of the mails
 }
 
-// retire ends the mails to the source of a merge, and returns those that it has had.
+// retire stops the mails to the source of a merge, and returns those that it has had. It waits for the outcome of one that is in flight,
+// since a mail that was copied to another shard cannot be taken back.
 func (d *delivery) retire(ctx context.Context, sch *schema.Schema, source string) (guard.Past, error) {
 	q := ledgerRequest{Base: sch.Base, Command: guard.Retire(source), Contact: source}
-	for begin := time.Now(); ; q.Command = nil {
+	begin := time.Now()
+	for {
 		r, err := guardRetireCall.Call(ctx, d.node.router, groupOfContact([]byte(source), sch), q)
 		if err != nil || !r.Open || time.Since(begin) >= longestOutcomeWait {
 			return r.Past, err
@@ -191,6 +196,7 @@ func (d *delivery) retire(ctx context.Context, sch *schema.Schema, source string
 		if err := wait.For(ctx, outcomePoll); err != nil {
 			return nil, err
 		}
+		q.Command = nil // the contact is retired, so further calls only read
 	}
 }
 
@@ -224,13 +230,14 @@ func (n *Node) SweepGuards(ctx context.Context, sch *schema.Schema) error {
 	})
 }
 
-// sweepLedger reads the ledger before the catalog, which then has every trigger of it that is not dropped.
+// sweepLedger removes dropped triggers and idle channels from one group's ledger.
 func (d *delivery) sweepLedger(ctx context.Context, g *dataGroup, base schema.BaseID) error {
 	n := d.node
 	l, err := changeLedger(ctx, g, ledgerRequest{Base: base})
 	if err != nil || l.Empty() {
 		return err
 	}
+	// The ledger is read before the catalog. In the other order, a trigger that is created in between would seem to be dropped.
 	dropped := l.Triggers()
 	if err := n.SyncCatalog(ctx); err != nil {
 		return err
@@ -254,12 +261,12 @@ func (d *delivery) sweepAllGuards(ctx context.Context) {
 	}
 }
 
-// eraseFromGuards takes ids out of the ledgers of some groups, whose logs are purged afterwards. The feeds must be rid of them before,
-// and the senders that have read them are ended first.
+// eraseFromGuards takes ids out of the ledgers of some groups. The caller has erased them from the feeds, and purges the logs afterwards.
 func (d *delivery) eraseFromGuards(ctx context.Context, sch *schema.Schema, ids [][]byte, groups []groupID) error {
 	if !d.mayHaveLedgers(sch.Base) {
 		return nil
 	}
+	// Senders that have read the ids are ended first, or they would write them into the ledgers again.
 	if d.hasGuards(sch.Base) {
 		if err := d.reviseTriggers(ctx, sch, ids); err != nil {
 			return err

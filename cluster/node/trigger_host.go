@@ -44,7 +44,7 @@ func (h triggerHost) Open(ctx context.Context, t *catalog.Trigger) (trigger.Stre
 	return triggerStream{sub, h.n.delivery}, nil
 }
 
-// Producer returns one whose connections pass the guard of addresses.
+// Producer returns a Kafka producer whose connections are checked against the allowed hosts.
 func (h triggerHost) Producer(t *catalog.Trigger) (trigger.Producer, error) {
 	topic, err := broker.NewTopic(t.URL, t.Options, t.Secrets)
 	if err != nil {
@@ -64,7 +64,8 @@ func (s triggerStream) Position() trigger.Position { return s.Subscription.Posit
 
 // Poll returns the next transitions, without fields: those are read when a request is made, as for parked ones.
 func (s triggerStream) Poll(ctx context.Context, limit int) ([]trigger.Transition, bool, error) {
-	if s.delivery.draining.Load() > 0 { // it must not count as caught up while news of a leader is on its way
+	// An erasure waits for the trigger to catch up. That must be confirmed by the leaders, whose wake-ups may still be on their way.
+	if s.delivery.draining.Load() > 0 {
 		s.ConfirmNextPoll()
 	}
 	polled, err := s.Subscription.Poll(ctx, limit)
@@ -110,7 +111,8 @@ func (h triggerHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []
 		}
 		attrs[i] = a.ID
 	}
-	places := map[groupID][]int{} // in contacts
+	// Each group's leader is asked once, for all of its contacts.
+	places := map[groupID][]int{} // indexes into contacts
 	for i, contact := range contacts {
 		id := groupOfContact([]byte(contact), sch)
 		places[id] = append(places[id], i)
@@ -140,7 +142,7 @@ type fieldsRequest struct {
 	Contacts []string
 }
 
-// fieldsHere ends with the contact that makes the fields too large for one request.
+// fieldsHere reads the fields of contacts of one group. It stops after the contact that makes them too large for one request.
 func (d *delivery) fieldsHere(ctx context.Context, g *dataGroup, q fieldsRequest) (objects []json.RawMessage, _ error) {
 	if d.node.membership() != nil { // the values must not be older than the transition, which another leader may have given
 		if err := g.ReadIndex(ctx); err != nil {

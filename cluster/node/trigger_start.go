@@ -18,21 +18,22 @@ const (
 
 var errTriggersNotPaused = errors.New("this node was started with --pause-triggers, and has not yet paused them in the catalog")
 
-// start lets this node send triggers whenever it leads the catalog. With Config.PauseTriggers that waits until all are paused
-// there, so that a later start without the option and every other leader find them paused too. A member of a cluster does not wait for
-// the others here, and is not ready until it is done.
+// start lets this node deliver triggers whenever it leads the catalog. With Config.PauseTriggers it first pauses all triggers in the
+// catalog, so that every other leader, and a later start without the option, finds them paused too.
 func (d *delivery) start() error {
 	n := d.node
 	switch {
 	case n.cfg.offline:
 	case !n.cfg.PauseTriggers:
+		// A restore must repeat its erasures before any trigger reads the feeds.
 		n.restorer.afterwards(func() { close(d.serving) })
 	case n.membership() == nil:
 		return d.pauseTriggers(n.running)
 	default:
+		// A member of a cluster needs a leader for this, and its start must not wait for other nodes. It is not ready until it is done.
 		ctx := n.upkeep.ctx
 		n.upkeep.loops.Go(func() {
-			for n.restorer.pending() || d.pauseTriggers(ctx) != nil { // for want of a leader, which Ready tells
+			for n.restorer.pending() || d.pauseTriggers(ctx) != nil {
 				if wait.For(ctx, pauseAgainAfter) != nil {
 					return
 				}

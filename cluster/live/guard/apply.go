@@ -8,19 +8,21 @@ import (
 	"github.com/musterdb/muster/engine/incremental/transition"
 )
 
-// step applies what a sender says.
-func (c change) step(s *Step) {
+// step applies a sender's step. The order of its parts is part of the log's meaning.
+func (c applier) step(s *Step) {
 	if s.Open != nil {
 		c.open(s)
 	}
 	q := c.queues[s.Trigger]
+	// Fencing: a step of a former sender, or one that the log has twice, changes nothing.
 	if q == nil || q.sender != s.Sender || s.Number <= q.step {
 		return
 	}
 	q.step = s.Number
 	if q.Rules.Channel != "" && s.ChannelKeep > 0 {
-		c.channel(q.Rules.Channel).keep = s.ChannelKeep
+		c.channel(q.Rules.Channel).retention = s.ChannelKeep
 	}
+	// Outcomes come first: a refusal takes a mail back, which may let another transition pass below.
 	for _, key := range s.Settled {
 		if it := q.taken[key]; it != nil {
 			c.settle(q, it, s.Outcome)
@@ -29,12 +31,13 @@ func (c change) step(s *Step) {
 	if s.SetsParked {
 		c.setParked(q, s.Parked)
 	}
+	// Arrivals come before the offer, so that nothing is offered which one of them overtakes.
 	c.admitAll(q, s)
 	c.offer(q, s)
 }
 
-// open gives a trigger to a new sender. Nobody knows what has become of the attempts that the last one left unsettled.
-func (c change) open(s *Step) {
+// open hands a trigger over to a new sender, if the step names the current sender as its predecessor.
+func (c applier) open(s *Step) {
 	q := c.queues[s.Trigger]
 	if q == nil && s.Open.Previous == 0 {
 		q = newQueue()
@@ -43,38 +46,44 @@ func (c change) open(s *Step) {
 		}
 		c.queues[s.Trigger] = q
 	}
+	// This is a compare-and-swap, so a delayed opening cannot undo a later one.
 	if q == nil || q.sender != s.Open.Previous {
 		return
 	}
 	q.sender = s.Sender
 	q.step = 0
+
+	// Nobody will report the outcome of the former sender's requests. They may have arrived, so their mails stay counted.
 	for _, it := range q.takenWhere((*item).offered) {
 		it.attempt = &attempt{uncertain: true, at: it.attempt.at, channel: it.attempt.channel}
 	}
+	// The rewind precedes the new settings: it compares with the old epoch, and leaves fewer items to revise.
 	if s.Open.Epoch != q.Epoch {
 		c.rewind(q)
 	}
 	revised := !reflect.DeepEqual(s.Open.Settings, q.Settings)
 	q.Settings = s.Open.Settings
-	if q.Rules.memory() > 0 { // else the mails so far stay, in case the option comes back
-		q.mails.keep = q.Rules.memory()
+	// Without once and every the old retention stays, and with it the mails, in case the option comes back.
+	if q.Rules.retention() > 0 {
+		q.mails.retention = q.Rules.retention()
 	}
 	if revised {
 		c.revise(q)
 	}
 }
 
-// revise applies new settings to what waits.
-func (c change) revise(q *queue) {
+// revise applies new settings to the pending items.
+func (c applier) revise(q *queue) {
 	for _, it := range slices.SortedFunc(q.all, byArrival) {
 		switch {
-		case it.parked: // until it is tried again
+		case it.parked: // the new settings judge it when it is retried
 		case q.omits(it):
-			c.giveUp(q, it)
+			c.discard(q, it)
 		case q.omitsCause(it):
 			c.holdBack(q, it, Cause, 0)
 		}
 	}
+	// Deferrals under the old rules are void: every item starts again from its delay.
 	for _, it := range q.waiting {
 		it.ready = q.Rules.ready(&it.Transition)
 		it.waitsFor = Delay
@@ -82,8 +91,9 @@ func (c change) revise(q *queue) {
 	heap.Init(&q.waiting)
 }
 
-// rewind gives up what waits. What is parked stays, but transitions that overtake it may be passed over.
-func (c change) rewind(q *queue) {
+// rewind holds back all pending items, because RESUME … FROM has moved the sender's position. Parked items stay, but count as
+// overtaken: the new position may skip the transitions that overtake them.
+func (c applier) rewind(q *queue) {
 	for _, it := range slices.SortedFunc(q.all, byArrival) {
 		if it.parked {
 			it.overtaken = true
@@ -91,28 +101,33 @@ func (c change) rewind(q *queue) {
 			c.holdBack(q, it, Resumed, 0)
 		}
 	}
-	q.through = 0
+	// The new position may lie before the old one, so numbers that have arrived already must be admitted again.
+	q.nextNumber = 0
 	q.page = 0
 	q.latest = map[string]*item{}
 }
 
-func (c change) setParked(q *queue, keys []Key) {
+// setParked makes the parked items exactly those with some keys, as the catalog has them.
+func (c applier) setParked(q *queue, keys []Key) {
 	parked := make(map[Key]bool, len(keys))
 	for _, key := range keys {
 		parked[key] = true
 	}
 	for _, it := range q.takenWhere(func(it *item) bool { return it.parked != parked[it.Key] }) {
-		if it.parked {
-			c.giveUp(q, it)
+		if it.parked { // the catalog no longer has it: the user has dropped it
+			c.discard(q, it)
 			continue
 		}
-		c.settle(q, it, Refused) // if it is unsettled, it was parked behind another without an attempt
+		// An item that is still unsettled was never posted: it was parked because an earlier one of its contact is.
+		c.settle(q, it, Refused)
 		c.countTowardsRate(q, it)
 		it.parked = true
 	}
 }
 
-func (c change) admitAll(q *queue, s *Step) {
+// admitAll admits the arrivals of a step, except those that the ledger has had before.
+func (c applier) admitAll(q *queue, s *Step) {
+	// Listed members have no numbers in the feed, so a repeated page is recognised as a whole.
 	if s.Page != 0 {
 		if s.Page == q.page {
 			return
@@ -122,50 +137,57 @@ func (c change) admitAll(q *queue, s *Step) {
 	for i := range s.Arrivals {
 		a := &s.Arrivals[i]
 		if s.Page == 0 {
-			if a.Number < q.through {
+			if a.Number < q.nextNumber {
 				continue
 			}
-			q.through = a.Number + 1
+			q.nextNumber = a.Number + 1
 		}
 		c.admit(q, a)
 	}
 }
 
-func (c change) admit(q *queue, a *Arrival) {
-	if a.Cause == transition.Delete && !a.Entered && a.Row < AnyRow && !c.gone(&a.Transition) { // the ledger was empty at the deletion
+// admit records one new transition: it overtakes the contact's previous one, and is queued if the trigger wants it.
+func (c applier) admit(q *queue, a *Arrival) {
+	// A shard does not report deletions to an empty ledger. Such a deletion is learnt here, from the transition that it caused.
+	isDeletion := a.Cause == transition.Delete && !a.Entered && a.Row < AnyRow
+	if isDeletion && !c.contactDeleted(&a.Transition) {
 		c.deleted.set(a.Row, []uint64{a.Number + 1}, 0)
 	}
-	if before := q.latest[a.Contact]; before != nil {
+	// Unwanted transitions overtake too: that is how a trigger on ENTERED learns that the contact has left again.
+	if previous := q.latest[a.Contact]; previous != nil {
 		delete(q.latest, a.Contact)
-		before.overtaken = true
-		if q.Rules.Checks() && !before.taken() {
-			c.holdBack(q, before, Overtaken, 0)
+		previous.overtaken = true
+		if q.Rules.Checks() && !previous.taken() {
+			c.holdBack(q, previous, Overtaken, 0)
 		}
 	}
 	switch replayed := q.taken[a.Key]; {
 	case a.Kind == Unwanted:
 	case replayed != nil:
+		// A rewind has brought a parked transition again. It keeps its item, which is the contact's latest once more.
 		replayed.overtaken = false
 		q.latest[a.Contact] = replayed
 	case a.Kind == OtherCause:
-		q.note(Held{Transition: a.Transition, Reason: Cause, Since: c.now})
+		q.recordHeld(Held{Transition: a.Transition, Reason: Cause, Since: c.now})
 	default:
 		q.arrived++
 		it := &item{Transition: c.locate(a.Transition), order: q.arrived, ready: q.Rules.ready(&a.Transition), waitsFor: Delay}
 		heap.Push(&q.waiting, it)
 		q.latest[it.Contact] = it
-		if q.needsContact(it) && c.gone(&it.Transition) {
+		if q.needsContact(it) && c.contactDeleted(&it.Transition) {
 			c.holdBack(q, it, Deleted, 0)
 		}
 	}
 }
 
-// locate gives a transition the row and the number by which gone tells, now and later, whether its contact is still there.
-func (c change) locate(t Transition) Transition {
+// locate sets the row and the number by which contactDeleted tells, now and later, whether a transition's contact still exists.
+func (c applier) locate(t Transition) Transition {
 	switch row, exists := c.shard.Row(t.Contact); {
 	case !exists || row != t.Row && t.Row != AnyRow:
+		// The contact is deleted, or its id now belongs to a new contact in another row.
 		t.Row = noRow
 	case t.Initial || t.Row == AnyRow:
+		// Such a transition has no number of its own. It is about the contact who has the id now.
 		t.Row = row
 		t.Number = c.firstNumber(row)
 	}

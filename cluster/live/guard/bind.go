@@ -54,12 +54,12 @@ func contradiction(stmt *ast.CreateTrigger, r *Rules) error {
 			WithHint("expires counts from the instant at which the transition was due, not from the end of the wait; make it longer")
 	case r.Counts() && stmt.Direction == ast.BothDirections:
 		return diag.New(diag.Invalid, stmt.Segment.At, "once, every, cap and channel count one kind of transition, and the trigger sends both").
-			WithHint("write ENTERED or LEFT behind the segment")
+			WithHint("write ENTERED or LEFT after the segment")
 	}
 	return nil
 }
 
-// binder keeps the first error.
+// binder checks the options one by one. It keeps the first error, so that Bind can read as one literal.
 type binder struct{ err error }
 
 func (b *binder) fail(err error) { b.err = cmp.Or(b.err, err) }
@@ -84,7 +84,7 @@ func (b *binder) truth(l *ast.Literal) bool {
 	return l != nil && l.Text == "TRUE"
 }
 
-func (b *binder) duration(option string, l *ast.Literal, least int64) int64 {
+func (b *binder) duration(option string, l *ast.Literal, minMS int64) int64 {
 	if l == nil {
 		return 0
 	}
@@ -92,20 +92,20 @@ func (b *binder) duration(option string, l *ast.Literal, least int64) int64 {
 	switch {
 	case err == nil && d.Months != 0:
 		b.fail(diag.New(diag.Invalid, l.At, "%s takes a fixed length of time, and months and years have none", option).WithHint("write days, such as 30d or 365d"))
-	case err != nil || d.MS < least || d.MS > maxDuration:
-		b.fail(diag.New(diag.Limit, l.At, "%s takes a duration from %s to %s", option, calendar.FormatDuration(least), calendar.FormatDuration(maxDuration)).
+	case err != nil || d.MS < minMS || d.MS > maxDuration:
+		b.fail(diag.New(diag.Limit, l.At, "%s takes a duration from %s to %s", option, calendar.FormatDuration(minMS), calendar.FormatDuration(maxDuration)).
 			WithHint("leave the option out for no limit"))
 	}
 	return d.MS
 }
 
-func (b *binder) quota(option string, q *ast.Quota, most int) Quota {
+func (b *binder) quota(option string, q *ast.Quota, limit int) Quota {
 	if q == nil {
 		return Quota{}
 	}
 	count, err := strconv.Atoi(q.Count.Text)
-	if err != nil || count < 1 || count > most {
-		b.fail(diag.New(diag.Limit, q.Count.At, "%s takes a number from 1 to %d", option, most).WithHint("leave the option out for no limit; PAUSE TRIGGER stops all sending"))
+	if err != nil || count < 1 || count > limit {
+		b.fail(diag.New(diag.Limit, q.Count.At, "%s takes a number from 1 to %d", option, limit).WithHint("leave the option out for no limit; PAUSE TRIGGER stops all sending"))
 	}
 	return Quota{count, b.duration(option, q.Per, 1)}
 }

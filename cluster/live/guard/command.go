@@ -23,7 +23,7 @@ const (
 
 func begin(kind byte) *section.Encoder { return &section.Encoder{B: []byte{kind}} }
 
-// Erase returns the command that removes all that names some deleted contacts.
+// Erase returns the command that removes the ids of some deleted contacts from a ledger. It has their hashes, not the ids.
 func Erase(ids [][]byte) []byte {
 	e := begin(kindErase)
 	encodeList(e, ids, func(id []byte) { e.Fixed64(feed.HashID(id)) })
@@ -37,14 +37,14 @@ func Drop(triggers []uint64) []byte {
 	return e.B
 }
 
-// Retire returns the command for the source of a merge.
+// Retire returns the command that stops the mails to the source of a merge.
 func Retire(id string) []byte {
 	e := begin(kindRetire)
 	e.Bytes([]byte(id))
 	return e.B
 }
 
-// Inherit returns the command for the target of a merge.
+// Inherit returns the command that gives the target of a merge the mails of its source.
 func Inherit(id string, past Past) []byte {
 	e := begin(kindInherit)
 	e.Bytes([]byte(id))
@@ -132,7 +132,7 @@ func encodeList[T any](e *section.Encoder, list []T, one func(T)) {
 	}
 }
 
-// decodeList is for things of a byte or more.
+// decodeList reads a count and so many elements. Each must take a byte or more, so that the input bounds the count.
 func decodeList[T any](d *section.Decoder, one func() T) (list []T) {
 	for n := d.Count(d.Left()); n > 0 && d.Err() == nil; n-- {
 		list = append(list, one())
@@ -158,11 +158,11 @@ func decodeNumbers(d *section.Decoder) []uint64 { return decodeList(d, d.Fixed64
 func decodeText(d *section.Decoder) string { return string(d.Bytes(math.MaxInt32)) }
 
 func encodeJSON(e *section.Encoder, v any) {
-	text, _ := json.Marshal(v) // of numbers and texts
+	text, _ := json.Marshal(v) // numbers and strings cannot fail
 	e.Bytes(text)
 }
 
-// decodeJSON takes a field that it does not know for one of a later version: ignoring a guard would send what it holds back.
+// decodeJSON treats an unknown field as one of a later version, and fails: ignoring a guard would send what it holds back.
 func decodeJSON(d *section.Decoder, v any) error {
 	text := d.Bytes(math.MaxInt32)
 	if d.Err() != nil {

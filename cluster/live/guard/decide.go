@@ -11,23 +11,23 @@ const (
 	maxExamined = 4096
 	// unsettledWait is how soon a contact whom an operation holds is looked at again.
 	unsettledWait = calendar.Second
-	// An item that an open attempt keeps from a cap is looked at again after outcomeWait. An attempt that has been open for
-	// longestOpen is taken for a mail: its sender may never come back.
+	// An item whose cap is reached only with a request in flight is examined again after outcomeWait. A request that has been in flight
+	// for longestOpen counts as accepted: its sender may never come back.
 	outcomeWait = calendar.Second
 	longestOpen = 5 * calendar.Minute
 )
 
-// offering is a step while it examines items.
-type offering struct {
-	change
-	rows   map[uint32]bool // of the contacts that it has offered
-	putOff []*item         // they return to the waiting ones when it ends
-	open   map[uint32]bool // the rows with an open attempt on the channel; nil until it is needed
+// offerRound is the state of one step while it examines items.
+type offerRound struct {
+	applier
+	rows     map[uint32]bool // the rows of the contacts that this step has offered
+	deferred []*item         // they return to the heap when the step ends
+	open     map[uint32]bool // caches openOnChannel; nil until it is needed
 }
 
-// offer does the part of a step that asks for transitions.
-func (c change) offer(q *queue, s *Step) {
-	o := &offering{change: c, rows: map[uint32]bool{}}
+// offer carries out the Retry and the Take of a step.
+func (c applier) offer(q *queue, s *Step) {
+	o := &offerRound{applier: c, rows: map[uint32]bool{}}
 	for _, key := range s.Retry {
 		if it := q.taken[key]; it != nil {
 			o.examine(q, it)
@@ -36,13 +36,14 @@ func (c change) offer(q *queue, s *Step) {
 	if s.Take > 0 {
 		o.take(q, s.Take)
 	}
-	for _, it := range o.putOff {
+	// Deferred items go back only now. Some are still ready, and take would have examined them again and again.
+	for _, it := range o.deferred {
 		heap.Push(&q.waiting, it)
 	}
 }
 
-// take offers up to n items. Those that were taken before go alone, so that the rate has counted them before any other is offered.
-func (o *offering) take(q *queue, n int) {
+// take offers up to n items. Items that were offered before are offered alone, so that the rate has counted them before any new one.
+func (o *offerRound) take(q *queue, n int) {
 	if again := q.takenWhere(func(it *item) bool { return !it.parked }); len(again) > 0 {
 		for _, it := range again[:min(n, len(again))] {
 			o.examine(q, it)
@@ -59,15 +60,18 @@ func (o *offering) take(q *queue, n int) {
 	}
 }
 
-// examine offers an item, puts it off or holds it back, and says whether it was offered.
-func (o *offering) examine(q *queue, it *item) bool {
+// examine offers an item, defers it or holds it back, and says whether it was offered.
+func (o *offerRound) examine(q *queue, it *item) bool {
 	if q.omits(it) {
-		o.giveUp(q, it)
+		o.discard(q, it)
 		return false
 	}
-	earlier := o.uncount(q, it, true) // or its own first attempt would hold it back
+	// The item's own earlier attempt is uncounted for the decision, or once would block its retry.
+	earlier := o.uncount(q, it, true)
 	reason, until := o.decide(q, it)
-	switch { // the mail in its way may yet be refused
+
+	// The mail that blocks the item may still be refused. Then the item must not be lost, so it waits for that outcome.
+	switch {
 	case o.rows[it.Row] && (reason == Once || reason == Every || reason == Cap):
 		reason = Turn
 		until = it.ready
@@ -77,12 +81,14 @@ func (o *offering) examine(q *queue, it *item) bool {
 	}
 	uncertain := earlier != nil && earlier.uncertain
 	if reason == none {
+		// The mail counts from the offer on, so that no other trigger of the channel can use the same place under the cap.
 		q.detach(it)
 		q.taken[it.Key] = it
 		o.rows[it.Row] = true
 		o.count(q, it, attempt{step: q.step, uncertain: uncertain, at: o.now, channel: q.Rules.Channel})
 		return true
 	}
+	// The item is not offered. An earlier attempt that may have arrived counts again, with its old time.
 	if uncertain {
 		o.count(q, it, attempt{uncertain: true, at: earlier.at, channel: earlier.channel})
 	}
@@ -90,17 +96,18 @@ func (o *offering) examine(q *queue, it *item) bool {
 		o.holdBack(q, it, reason, until)
 		return false
 	}
+	// The rate counts only taken items, so this precedes detach.
 	o.countTowardsRate(q, it)
 	q.detach(it)
 	it.ready = min(until, q.Rules.expiry(&it.Transition))
 	it.waitsFor = reason
 	it.parked = false
-	o.putOff = append(o.putOff, it)
+	o.deferred = append(o.deferred, it)
 	return false
 }
 
-// openOnChannel returns the rows that have a mail on a channel which a refusal would take back.
-func (o *offering) openOnChannel(channel string) map[uint32]bool {
+// openOnChannel returns the rows that have a mail on a channel whose request is in flight, so that a refusal would take it back.
+func (o *offerRound) openOnChannel(channel string) map[uint32]bool {
 	if o.open != nil {
 		return o.open
 	}
@@ -110,7 +117,7 @@ func (o *offering) openOnChannel(channel string) map[uint32]bool {
 			continue
 		}
 		for _, it := range q.taken {
-			if it.open(o.now) && !o.gone(&it.Transition) {
+			if it.open(o.now) && !o.contactDeleted(&it.Transition) {
 				o.open[it.Row] = true
 			}
 		}
@@ -118,16 +125,18 @@ func (o *offering) openOnChannel(channel string) map[uint32]bool {
 	return o.open
 }
 
-// awaitsOutcome says that an item was put off for another's open attempt. A later one of its contact may have passed it meanwhile.
+// awaitsOutcome says that an item was deferred until another trigger's request is answered. A later transition of its contact may
+// have been sent meanwhile, so it must be checked even if the trigger does not check.
 func (q *queue) awaitsOutcome(it *item) bool {
 	return !it.taken() && it.waitsFor == Turn && it.ready > q.Rules.ready(&it.Transition)
 }
 
-// decide says why an item cannot be sent now, and until when that holds; 0 is for ever.
-func (c change) decide(q *queue, it *item) (why Reason, until int64) {
+// decide returns why an item cannot be sent now, or none, and until when that reason holds; 0 is for ever.
+func (c applier) decide(q *queue, it *item) (why Reason, until int64) {
 	r := &q.Rules
-	gone := c.gone(&it.Transition)
+	gone := c.contactDeleted(&it.Transition)
 	switch {
+	// The final reasons come before those that only defer, so that no item waits in vain.
 	case gone && q.needsContact(it):
 		return Deleted, 0
 	case q.omitsCause(it):
@@ -141,9 +150,10 @@ func (c change) decide(q *queue, it *item) (why Reason, until int64) {
 	case r.Checks() && !gone && c.shard.Unsettled(it.Row, q.Segment):
 		return Operation, c.now + unsettledWait
 	}
+	// The hours come before the mails: every and cap judge the moment of sending, and a mail may have expired by then.
 	if r.Hours.given() {
 		row := it.Row
-		if gone {
+		if gone { // the row may be another contact's by now, so the base's zone counts
 			row = noRow
 		}
 		find := calendar.Find
@@ -157,7 +167,8 @@ func (c change) decide(q *queue, it *item) (why Reason, until int64) {
 	return c.decideByMails(q, it.Row)
 }
 
-func (c change) decideByMails(q *queue, row uint32) (why Reason, until int64) {
+// decideByMails is the part of decide that applies once, every and cap to the mails of a row.
+func (c applier) decideByMails(q *queue, row uint32) (why Reason, until int64) {
 	r := &q.Rules
 	switch last, had := q.mails.oldestOfLast(row, 1); {
 	case had && r.Once:
@@ -173,6 +184,7 @@ func (c change) decideByMails(q *queue, row uint32) (why Reason, until int64) {
 	return none, 0
 }
 
+// offered says that the item was offered, and its outcome is not yet settled.
 func (it *item) offered() bool { return it.attempt != nil && it.attempt.step != 0 }
 
 // open says that the item counts as a mail, and would no longer if the receiver refused it now.
@@ -180,66 +192,74 @@ func (it *item) open(now int64) bool {
 	return it.offered() && !it.attempt.uncertain && now < it.attempt.at+longestOpen
 }
 
-// settle counts an attempt from the time of its answer, which is not before the receiver got it. One that was refused does not count.
-func (c change) settle(q *queue, it *item, outcome Outcome) {
+// settle records the outcome of an offered item's request.
+func (c applier) settle(q *queue, it *item, outcome Outcome) {
 	if !it.offered() {
 		return
 	}
+	// The mail is counted anew at the time of the answer. That is never before the receiver got it, so every and cap err on the safe side.
 	was := c.uncount(q, it, outcome == Refused)
+	// A refusal says nothing about an earlier attempt that got no answer.
 	if outcome != Refused || was.uncertain {
 		c.count(q, it, attempt{uncertain: true, at: c.now, channel: was.channel})
 	}
 	if outcome == Accepted {
 		q.sent++
 		it.parked = false
-		c.giveUp(q, it)
+		c.discard(q, it)
 	}
 }
 
-// count enters an attempt among the mails of its contact.
-func (c change) count(q *queue, it *item, a attempt) {
+// count records an attempt as a mail of its contact, for the trigger and on its channel.
+func (c applier) count(q *queue, it *item, a attempt) {
 	it.attempt = &a
-	if c.gone(&it.Transition) { // the row may be another's
+	// The row of a deleted contact may be another's by now.
+	if c.contactDeleted(&it.Transition) {
 		return
 	}
-	if q.Rules.memory() > 0 {
-		q.mails.add(it.Row, c.now, mailOf(a.at, it.Key))
+	if q.Rules.retention() > 0 {
+		q.mails.add(it.Row, c.now, packMail(a.at, it.Key))
 	}
 	if channel := c.channels[a.channel]; channel != nil {
-		channel.add(it.Row, c.now, mailOf(a.at, it.Key))
+		channel.add(it.Row, c.now, packMail(a.at, it.Key))
 	}
 }
 
-// uncount undoes count, and returns the attempt or nil. The mail of a contact who is gone cannot be counted anew, and a merge may yet
-// read it. So it stays, unless this attempt was in vain and no earlier one may have arrived.
-func (c change) uncount(q *queue, it *item, inVain bool) *attempt {
+// uncount undoes count, and returns the attempt, or nil if there was none. refused says that this attempt has not arrived.
+func (c applier) uncount(q *queue, it *item, refused bool) *attempt {
 	a := it.attempt
 	it.attempt = nil
-	if a == nil || c.gone(&it.Transition) && (a.uncertain || !inVain) {
+	if a == nil {
+		return nil
+	}
+	// The mail of a deleted contact cannot be counted again, and a merge may yet copy it. So keep it if it may have arrived.
+	mayHaveArrived := a.uncertain || !refused
+	if c.contactDeleted(&it.Transition) && mayHaveArrived {
 		return a
 	}
-	q.mails.remove(it.Row, mailOf(a.at, it.Key))
+	q.mails.remove(it.Row, packMail(a.at, it.Key))
 	if channel := c.channels[a.channel]; channel != nil {
-		channel.remove(it.Row, mailOf(a.at, it.Key))
+		channel.remove(it.Row, packMail(a.at, it.Key))
 	}
 	return a
 }
 
-// countTowardsRate is for an item that no longer goes before all others. Until then nothing else is sent, so it counts once however
-// often it was attempted.
-func (c change) countTowardsRate(q *queue, it *item) {
+// countTowardsRate adds an attempted item to the rate's window when it stops being retried. Until then nothing else is offered, so it
+// counts once however often it was attempted.
+func (c applier) countTowardsRate(q *queue, it *item) {
 	if q.Rules.Rate.Given() && it.attempt != nil && it.taken() && !it.parked {
 		q.rate = q.rate.add(c.now, q.Rules.Rate.Per)
 	}
 }
 
-// giveUp ends an item. If the receiver may have it, it stays among the mails.
-func (c change) giveUp(q *queue, it *item) {
+// discard removes an item for good. Its mail, if it has one, stays counted.
+func (c applier) discard(q *queue, it *item) {
 	c.countTowardsRate(q, it)
 	q.remove(it)
 }
 
-func (c change) holdBack(q *queue, it *item, why Reason, until int64) {
-	c.giveUp(q, it)
-	q.note(Held{Transition: it.Transition, Reason: why, Since: c.now, Until: until})
+// holdBack discards an item, and records the reason for SHOW HELD.
+func (c applier) holdBack(q *queue, it *item, why Reason, until int64) {
+	c.discard(q, it)
+	q.recordHeld(Held{Transition: it.Transition, Reason: why, Since: c.now, Until: until})
 }

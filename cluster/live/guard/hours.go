@@ -39,7 +39,7 @@ func parseHours(text string) (h Hours, ok bool) {
 	return h, h.From < minutesPerDay && h.To <= minutesPerDay
 }
 
-// next returns the first instant from now on at which the clocks of a zone show one of the hours.
+// next returns the first instant from now on at which the local time of a zone lies within the hours.
 func (h Hours) next(now int64, zone *calendar.Zone) int64 {
 	from := h.From * calendar.Minute
 	length := (h.To - h.From) * calendar.Minute
@@ -51,6 +51,7 @@ func (h Hours) next(now int64, zone *calendar.Zone) int64 {
 		if sinceOpening < length {
 			return now
 		}
-		now = min(now+calendar.Day-sinceOpening, zone.NextOffset(now)) // the clocks may be changed before it opens
+		// Go to the next opening, but stop at a change of the zone's offset, which moves that opening.
+		now = min(now+calendar.Day-sinceOpening, zone.NextOffset(now))
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/musterdb/muster/storage/section"
 )
 
-// Image is a ledger at one moment.
+// Image is a snapshot of a ledger. It can be encoded while the ledger goes on changing.
 type Image struct {
 	queues   []queueImage // by the trigger's id
 	channels map[string]mails
@@ -41,7 +41,7 @@ func (l *Ledger) Image() *Image {
 		state.latest = nil
 		state.mails = q.mails.clone()
 		state.rate = slices.Clone(q.rate)
-		state.lately = slices.Clone(q.lately)
+		state.recentHeld = slices.Clone(q.recentHeld)
 		for it := range q.all {
 			items = append(items, *it)
 		}
@@ -64,6 +64,7 @@ func (img *Image) Encode(e *section.Encoder) {
 		for i := range items {
 			items[i] = &q.items[i]
 		}
+		// The order of the heap and of the map may differ between replicas; that of arrival does not.
 		slices.SortFunc(items, byArrival)
 		encodeList(e, items, func(it *item) { encodeItem(e, it) })
 	})
@@ -85,6 +86,7 @@ func (l *Ledger) Read(d *section.Decoder) error {
 		if err := decodeQueue(d, q); err != nil {
 			return err
 		}
+		// The heap and the index by contact are not stored. They follow from the items.
 		for _, it := range decodeList(d, func() *item { return decodeItem(d) }) {
 			if it.taken() {
 				q.taken[it.Key] = it
@@ -101,7 +103,7 @@ func (l *Ledger) Read(d *section.Decoder) error {
 
 // counters returns the numbers of a queue in the order in which they are stored.
 func (q *queue) counters() []*uint64 {
-	all := []*uint64{&q.sender, &q.step, &q.through, &q.page, &q.arrived, &q.sent, &q.erased}
+	all := []*uint64{&q.sender, &q.step, &q.nextNumber, &q.page, &q.arrived, &q.sent, &q.erased}
 	for reason := Cause; reason <= Resumed; reason++ {
 		all = append(all, &q.held[reason])
 	}
@@ -119,7 +121,7 @@ func encodeQueue(e *section.Encoder, q *queue) {
 		e.Int(b.Last)
 		e.Int(int64(b.Count))
 	})
-	encodeList(e, q.lately, func(h Held) {
+	encodeList(e, q.recentHeld, func(h Held) {
 		encodeTransition(e, &h.Transition)
 		e.Byte(byte(h.Reason))
 		e.Int(h.Since)
@@ -136,7 +138,7 @@ func decodeQueue(d *section.Decoder, q *queue) error {
 	}
 	q.mails = decodeMails(d)
 	q.rate = decodeList(d, func() Bucket { return Bucket{d.Int(), d.Int(), int(d.Int())} })
-	q.lately = decodeList(d, func() Held { return Held{decodeTransition(d), decodeReason(d), d.Int(), d.Int()} })
+	q.recentHeld = decodeList(d, func() Held { return Held{decodeTransition(d), decodeReason(d), d.Int(), d.Int()} })
 	return d.Err()
 }
 
@@ -163,7 +165,7 @@ func decodeItem(d *section.Decoder) *item {
 	it := &item{Transition: decodeTransition(d), order: d.Uint(), ready: d.Int(), waitsFor: decodeReason(d), overtaken: d.Bool(), parked: d.Bool()}
 	it.ready += it.At
 	if d.Bool() {
-		it.place = notWaiting
+		it.heapIndex = notWaiting
 	}
 	if d.Bool() {
 		it.attempt = &attempt{d.Uint(), d.Bool(), d.Int(), decodeText(d)}
@@ -173,7 +175,7 @@ func decodeItem(d *section.Decoder) *item {
 
 func encodeMails(e *section.Encoder, m mails) {
 	encodeTable(e, m.byRow)
-	e.Int(m.keep)
+	e.Int(m.retention)
 	e.Int(m.newest)
 }
 

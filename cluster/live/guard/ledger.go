@@ -13,40 +13,42 @@ import (
 	"github.com/musterdb/muster/storage/section"
 )
 
-// Shard is what a ledger asks of its shard while it applies a command.
+// Shard is what a ledger reads of its shard while it applies a command.
 type Shard interface {
-	// Row returns that of a contact who exists.
+	// Row returns the row of a contact, and false if the contact does not exist.
 	Row(id string) (row uint32, ok bool)
-	// Zone returns the zone that a contact's attribute names as find reads it, or else that of the base. The row may be none.
+	// Zone returns the time zone in a contact's attribute, as find parses it, or else the base's. The row need not exist.
 	Zone(row uint32, attribute string, find func(string) *calendar.Zone) *calendar.Zone
-	// Unsettled says that the feed may be wrong about a contact, because its transitions are not being recorded for now.
+	// Unsettled says that the feed may be out of date for a contact, because an open operation is holding its transitions back.
 	Unsettled(row uint32, segment schema.SegmentID) bool
-	// NextNumber returns the number of the next transition in the feed.
+	// NextNumber returns the number that the next transition in the feed will get.
 	NextNumber() uint64
 }
 
-// Ledger is what the guards of all triggers keep in one shard. The zero value is empty. One goroutine changes it; any may read it.
+// Ledger is the state of the guards of all triggers in one shard. The zero value is empty. One goroutine changes it; any may read it.
 type Ledger struct {
 	mu       sync.Mutex
 	queues   map[uint64]*queue // by the trigger's id
-	channels map[string]*mails
-	// deleted has the feed's next number at the last deletion in a row. Transitions before it are of a contact who is gone.
+	channels map[string]*mails // by name; triggers that name the same channel count their mails together
+	// deleted has, for each row whose contact was deleted, the feed's next number at the last such deletion. Transitions of the row
+	// with lower numbers belong to the deleted contact, not to whoever has the row now.
 	deleted rowTable
 }
 
-// change is a ledger while it applies one command.
-type change struct {
+// applier is a locked ledger together with the context of the command that is being applied.
+type applier struct {
 	*Ledger
 	shard Shard
-	now   int64
+	now   int64 // the command's stamp, ms
 }
 
 // Apply applies a command at its stamp. At an error that wraps command.ErrVersion the group must stop.
 func (l *Ledger) Apply(cmd []byte, now int64, shard Shard) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	c := change{l, shard, now}
+	c := applier{l, shard, now}
 	d := section.NewDecoder(cmd)
+	// The command is decoded to its end before anything changes, so that a damaged one leaves the ledger as it was.
 	var do func()
 	switch kind := d.Byte(); kind {
 	case kindStep:
@@ -85,14 +87,14 @@ func (l *Ledger) Empty() bool {
 	return len(l.queues)+len(l.channels) == 0
 }
 
-// Triggers returns the ids of those that the ledger knows, in order.
+// Triggers returns the ids of the triggers that have state in the ledger, ascending.
 func (l *Ledger) Triggers() []uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Sorted(maps.Keys(l.queues))
 }
 
-// HasIdleChannel says whether Drop would find a channel to forget.
+// HasIdleChannel says whether all mails of some channel have expired, so that the command [Drop] would remove it.
 func (l *Ledger) HasIdleChannel(now int64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -104,11 +106,11 @@ func (l *Ledger) HasIdleChannel(now int64) bool {
 	return false
 }
 
-// Deleted forgets the mails of a contact who was just deleted: who gets the id or the row next is another person.
+// Deleted forgets the mails of a contact who was just deleted. Whoever gets the id or the row next is another person.
 func (l *Ledger) Deleted(id string, row uint32, now int64, shard Shard) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	change{l, shard, now}.end(id, row)
+	applier{l, shard, now}.endContact(id, row)
 	for _, q := range l.queues {
 		q.mails.byRow.set(row, nil, 0)
 	}
@@ -117,9 +119,10 @@ func (l *Ledger) Deleted(id string, row uint32, now int64, shard Shard) {
 	}
 }
 
-// end makes all transitions of a contact so far those of one who is gone.
-func (c change) end(id string, row uint32) {
+// endContact marks all transitions that a contact has had so far as those of a deleted contact.
+func (c applier) endContact(id string, row uint32) {
 	c.deleted.set(row, []uint64{c.shard.NextNumber()}, 0)
+	// A taken item may be in a request right now. It is held back when it is next examined, after its outcome is known.
 	for _, q := range c.queues {
 		if it := q.latest[id]; it != nil && !it.taken() && q.needsContact(it) {
 			c.holdBack(q, it, Deleted, 0)
@@ -135,35 +138,39 @@ func (l *Ledger) firstNumber(row uint32) uint64 {
 	return 0
 }
 
-// gone says whether the contact of a transition was deleted since.
-func (l *Ledger) gone(t *Transition) bool { return t.Row == noRow || t.Number < l.firstNumber(t.Row) }
+// contactDeleted says whether the contact of a transition was deleted after it.
+func (l *Ledger) contactDeleted(t *Transition) bool {
+	return t.Row == noRow || t.Number < l.firstNumber(t.Row)
+}
 
-// erase removes all that names some deleted contacts, given the feed.HashIDs of their ids.
-func (c change) erase(idHashes []uint64) {
+// erase removes every item and history entry that has the id of some deleted contacts, given the feed.HashIDs of those ids.
+func (c applier) erase(idHashes []uint64) {
 	hashes := make(map[uint64]bool, len(idHashes))
 	for _, hash := range idHashes {
 		hashes[hash] = true
 	}
 	erased := func(id string) bool { return hashes[feed.HashID([]byte(id))] }
 	for _, q := range c.queues {
+		// Collect first: discarding reorders the heap that q.all walks. The items of a new contact with the same id stay.
 		var found []*item
 		for it := range q.all {
-			if erased(it.Contact) && c.gone(&it.Transition) {
+			if erased(it.Contact) && c.contactDeleted(&it.Transition) {
 				found = append(found, it)
 			}
 		}
 		for _, it := range found {
-			if !it.parked { // the catalog counts those
+			// The catalog counts the parked transitions that it erases.
+			if !it.parked {
 				q.erased++
 			}
-			c.giveUp(q, it)
+			c.discard(q, it)
 		}
-		q.lately = slices.DeleteFunc(q.lately, func(h Held) bool { return erased(h.Contact) })
+		q.recentHeld = slices.DeleteFunc(q.recentHeld, func(h Held) bool { return erased(h.Contact) })
 	}
 }
 
-// drop forgets triggers, and the channels whose mails no longer count.
-func (c change) drop(triggers []uint64) {
+// drop forgets some triggers, and the channels whose mails have all expired.
+func (c applier) drop(triggers []uint64) {
 	for _, id := range triggers {
 		delete(c.queues, id)
 	}
@@ -173,7 +180,7 @@ func (c change) drop(triggers []uint64) {
 	}
 }
 
-// channel returns the mails of a channel, which it begins if need be.
+// channel returns the mails of a channel, and creates the channel if it is new.
 func (l *Ledger) channel(name string) *mails {
 	if l.channels[name] == nil {
 		if l.channels == nil {

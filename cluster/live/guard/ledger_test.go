@@ -69,7 +69,7 @@ func TestFormerSenderChangesNothing(t *testing.T) {
 	f.do(Step{Sender: 2, Open: &Opening{Previous: 1}, Arrivals: f.arrival(0, Wanted)})
 	f.do(Step{Sender: 3, Open: &Opening{Previous: 1, Settings: Settings{Epoch: 9}}})
 	if r := f.do(Step{Sender: 1, Arrivals: f.arrival(1, Wanted), Take: 5}); r.Sender != 2 || r.Waiting != 1 || r.Taken != 0 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v; want the sender 2, and its one transition waiting and not taken", r)
 	}
 }
 
@@ -80,7 +80,7 @@ func TestLateStepChangesNothing(t *testing.T) {
 	f.do(Step{Sender: 1, Retry: []Key{key}})
 	f.steps -= 2
 	if r := f.do(Step{Sender: 1, Settled: []Key{key}, Outcome: Refused}); len(r.Offered) != 1 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v; want the retry still on offer, since the late refusal must not count", r)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestNewSettingsApplyToWhatWaits(t *testing.T) {
 		f := newFixture(t, Rules{Delayed: true, After: calendar.Hour})
 		f.do(Step{Sender: 1, Arrivals: f.arrival(0, Wanted)})
 		if r := f.do(Step{Sender: 2, Open: &Opening{Previous: 1, Settings: c.Settings}, Take: 1}); r.Waiting != c.waiting || len(r.Offered) != c.offered {
-			t.Errorf("%+v: %+v", c, r)
+			t.Errorf("under %+v: %d wait and %d are offered; want %d and %d", c.Settings, r.Waiting, len(r.Offered), c.waiting, c.offered)
 		}
 	}
 }
@@ -119,7 +119,7 @@ func TestOnlyWhatMayHaveArrivedCounts(t *testing.T) {
 		f.do(Step{Sender: 2, Open: &Opening{Previous: 1, Settings: Settings{Rules: Rules{Once: true, Delayed: true}}}})
 		f.do(Step{Sender: 2, Arrivals: append(f.arrival(0, Unwanted), f.arrival(0, Wanted)...), Take: 1})
 		if r := f.do(Step{Sender: 2, Take: 1}); len(r.Offered) != c.next {
-			t.Errorf("%s: %+v", name, r)
+			t.Errorf("%s: %d of the next entry are offered; want %d", name, len(r.Offered), c.next)
 		}
 	}
 }
@@ -132,7 +132,7 @@ func TestMailsTakeEightBytes(t *testing.T) {
 		f.do(Step{Sender: 1, Settled: []Key{key}})
 	}
 	if size := len(f.image()); size < 8*contacts || size > 8*contacts+200 {
-		t.Errorf("the image has %d bytes", size)
+		t.Errorf("the image has %d bytes; want %d, and at most 200 more", size, 8*contacts)
 	}
 }
 
@@ -143,8 +143,8 @@ func TestListsAreBounded(t *testing.T) {
 		f.do(Step{Sender: 1, Arrivals: f.arrival(i%contacts, Wanted)})
 	}
 	list := Join([][]Held{f.List(1, now)})
-	if len(list) != 2*maxListed || list[0].Contact != "0" || list[maxListed].Contact != strconv.Itoa(contacts-1) || len(f.queues[1].lately) > 2*maxLately {
-		t.Errorf("%d are listed, first %+v", len(list), list[0])
+	if len(list) != 2*maxListed || list[0].Contact != "0" || list[maxListed].Contact != strconv.Itoa(contacts-1) || len(f.queues[1].recentHeld) > 2*maxRecentHeld {
+		t.Errorf("%d are listed, first %+v; want %d, those that wait from the first contact on, then those held back from the last", len(list), list[0], 2*maxListed)
 	}
 }
 
@@ -166,7 +166,7 @@ func TestDamagedBytesAreRefused(t *testing.T) {
 	opening := Step{Open: &Opening{Settings: Settings{Rules: Rules{Once: true}}}}
 	for _, newer := range []string{"\x09", strings.Replace(string(opening.Encode()), "once", "more", 1)} {
 		if err := f.Apply([]byte(newer), now, numbered{}); !errors.Is(err, command.ErrVersion) {
-			t.Errorf("%q: %v", newer, err)
+			t.Errorf("%q: %v; want command.ErrVersion", newer, err)
 		}
 	}
 }
@@ -186,7 +186,7 @@ func TestHoursFollowTheClockOnTheWall(t *testing.T) {
 		h, ok := parseHours(c[0])
 		from, _ := time.Parse(time.RFC3339, c[2])
 		if got := time.UnixMilli(h.next(from.UnixMilli(), calendar.Find(c[1]))).UTC().Format(time.RFC3339); !ok || got != c[3] {
-			t.Errorf("%q: %s", c, got)
+			t.Errorf("the hours %s in %s, from %s on, begin at %s; want %s", c[0], c[1], c[2], got, c[3])
 		}
 	}
 }
@@ -197,7 +197,7 @@ func TestNewSettingsApplyToWhatIsParked(t *testing.T) {
 		keys := []Key{f.do(Step{Sender: 1, Arrivals: f.arrival(0, Wanted), Take: 1}).Offered[0].Key}
 		f.do(Step{Sender: 1, SetsParked: true, Parked: keys})
 		if r := f.do(Step{Sender: 2, Open: &Opening{Previous: 1, Settings: s}, Retry: keys}); len(r.Offered)+r.Parked+r.Waiting != 0 {
-			t.Errorf("%+v: %+v", s, r)
+			t.Errorf("under %+v: got %+v; want nothing offered, parked or waiting", s, r)
 		}
 	}
 }
@@ -225,7 +225,7 @@ func TestCapWaitsForAnOpenAttempt(t *testing.T) {
 		}
 		key := f.do(Step{Sender: 1, ChannelKeep: calendar.Day, Arrivals: f.arrival(0, Wanted), Take: 1}).Offered[0].Key
 		if r := other(now, Step{Open: &Opening{Settings: Settings{Rules: rules}}, Arrivals: f.arrival(0, Wanted)}); r.Waiting != 1 || r.Next != now+outcomeWait {
-			t.Fatalf("%s: %+v", name, r)
+			t.Fatalf("%s: got %+v; want one transition waiting until %d", name, r, now+outcomeWait)
 		}
 		for _, outcome := range c.outcomes {
 			f.do(Step{Sender: 1, Settled: []Key{key}, Outcome: outcome})
@@ -236,7 +236,7 @@ func TestCapWaitsForAnOpenAttempt(t *testing.T) {
 		}
 		r, list := other(now+c.wait, s), f.List(2, now+c.wait)
 		if (len(r.Offered) == 1) != (c.want == none) || c.want != none && list[0].Reason != c.want {
-			t.Errorf("%s: %+v, %+v", name, r, list)
+			t.Errorf("%s: %d are offered, and the list is %+v; want the reason %q, where none means an offer", name, len(r.Offered), list, c.want)
 		}
 	}
 }
@@ -256,7 +256,7 @@ func TestPastOfAMergedContactFollowsItsOpenAttempt(t *testing.T) {
 		f.do(Step{Sender: 1, Settled: []Key{key}, Outcome: outcome})
 		f.do(Step{Sender: 1, Retry: []Key{key}})
 		if past := f.PastOf(0); len(past) != want || f.AwaitsOutcome(0, now) {
-			t.Errorf("outcome %d leaves %+v", outcome, past)
+			t.Errorf("outcome %d leaves the mails %+v; want %d lists of mails, and no open attempt", outcome, past, want)
 		}
 	}
 }
@@ -266,6 +266,6 @@ func TestDeletionBeforeTheLedgerIsKnownByItsTransition(t *testing.T) {
 	all := slices.Concat(f.arrival(0, Wanted), f.arrival(0, Unwanted), f.arrival(0, Wanted))
 	all[1].Entered, all[1].Cause = false, transition.Delete
 	if r := f.do(Step{Sender: 1, Arrivals: all, Take: 2}); len(r.Offered) != 2 || !slices.Equal(r.Gone, []Key{all[0].Key}) {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v; want both entries offered, and only the first marked as of a deleted contact", r)
 	}
 }

@@ -5,27 +5,30 @@ import (
 	"slices"
 )
 
-// A mail is remembered as its instant and 14 bits of its key, by which a merge that is repeated knows it again.
+// A mail is stored as one number: its instant in ms, then tagBits bits of its key. The tag lets a repeated merge recognise the mails
+// that it has copied already.
 const tagBits = 14
 
-func mailOf(at int64, key Key) uint64 {
+func packMail(at int64, key Key) uint64 {
 	return uint64(max(at, 1))<<tagBits&valueMask | uint64(binary.LittleEndian.Uint16(key[:]))>>(16-tagBits)
 }
 
 func instantOf(mail uint64) int64 { return int64(mail >> tagBits) }
 
-// mails are those that the contacts of a shard have had of one trigger or on one channel.
+// mails is the history of the mails that the contacts of a shard have had, from one trigger or on one channel.
 type mails struct {
-	byRow  rowTable
-	keep   int64 // ms; an older one goes when a row near its own gets a new one
-	newest int64
+	byRow     rowTable // the values are those of packMail, so they ascend by time
+	retention int64    // ms; an older mail is dropped lazily, when a row of the same page gets a new one
+	newest    int64    // the time of the last add, ms
 }
 
-// add gives a row some mails.
+// add records mails of a row. A row keeps its newest maxCap mails, which is all that any cap can ask for.
 func (m *mails) add(row uint32, now int64, more ...uint64) {
 	all := append(m.byRow.values(row), more...)
 	slices.Sort(all)
-	m.byRow.set(row, all[max(len(all)-maxCap, 0):], uint64(max(now-m.keep, 0))<<tagBits)
+	newest := all[max(len(all)-maxCap, 0):]
+	expiredBelow := uint64(max(now-m.retention, 0)) << tagBits
+	m.byRow.set(row, newest, expiredBelow)
 	m.newest = max(m.newest, now)
 }
 
@@ -45,7 +48,7 @@ func (m *mails) oldestOfLast(row uint32, n int) (at int64, ok bool) {
 	return instantOf(page[to-n] & valueMask), true
 }
 
-// idle says that none of the mails counts any more.
-func (m *mails) idle(now int64) bool { return m.newest <= now-m.keep }
+// idle says that all mails have expired.
+func (m *mails) idle(now int64) bool { return m.newest <= now-m.retention }
 
-func (m *mails) clone() mails { return mails{slices.Clone(m.byRow), m.keep, m.newest} }
+func (m *mails) clone() mails { return mails{slices.Clone(m.byRow), m.retention, m.newest} }

@@ -5,13 +5,17 @@ import (
 	"slices"
 )
 
-// The two contacts of a merge are one person, so the target takes over the mails of the source. They may lie in different shards:
-// the source is retired, its Past is read, and the target inherits it. Each of the three may be repeated.
+// The two contacts of a merge are one person, so the target takes over the mails of the source. They may lie in different shards,
+// so this takes three steps, each of them idempotent:
+//
+//  1. Retire stops new mails to the source. It comes first, or a mail sent after step 2 would be missing from the copy.
+//  2. PastOf reads the source's mails, once AwaitsOutcome says that none can be taken back any more.
+//  3. Inherit adds them to the target's.
 
 // Past is the mails of one contact.
 type Past []PastMails
 
-// PastMails are those of a trigger, or those on a channel.
+// PastMails are one contact's mails from one trigger, or on one channel if Channel is set. Keep is their retention in ms.
 type PastMails struct {
 	Trigger uint64
 	Channel string
@@ -19,10 +23,10 @@ type PastMails struct {
 	Mails   []uint64
 }
 
-// retire keeps the transitions of a contact so far from becoming mails, which its past would lack.
-func (c change) retire(id string) {
+// retire treats the source of a merge as deleted, so that its pending transitions are not sent. Its mails stay, for PastOf.
+func (c applier) retire(id string) {
 	if row, ok := c.shard.Row(id); ok {
-		c.end(id, row)
+		c.endContact(id, row)
 	}
 }
 
@@ -32,7 +36,7 @@ func (l *Ledger) PastOf(row uint32) (past Past) {
 	defer l.mu.Unlock()
 	add := func(trigger uint64, channel string, m *mails) {
 		if had := m.byRow.values(row); len(had) > 0 {
-			past = append(past, PastMails{trigger, channel, m.keep, had})
+			past = append(past, PastMails{trigger, channel, m.retention, had})
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(l.queues)) {
@@ -44,7 +48,7 @@ func (l *Ledger) PastOf(row uint32) (past Past) {
 	return past
 }
 
-// AwaitsOutcome says that the past of the contact in a row has a mail which the receiver may yet refuse.
+// AwaitsOutcome says that the contact in a row has a mail in flight, which the receiver may yet refuse.
 func (l *Ledger) AwaitsOutcome(row uint32, now int64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -61,7 +65,8 @@ func (l *Ledger) AwaitsOutcome(row uint32, now int64) bool {
 	return false
 }
 
-func (c change) inherit(id string, past Past) {
+// inherit adds the mails of a merge's source to those of its target.
+func (c applier) inherit(id string, past Past) {
 	row, ok := c.shard.Row(id)
 	if !ok {
 		return
@@ -70,13 +75,15 @@ func (c change) inherit(id string, past Past) {
 		var m *mails
 		if p.Channel != "" {
 			m = c.channel(p.Channel)
-		} else if q := c.queues[p.Trigger]; q != nil { // a sender opens all shards before it sends
+		} else if q := c.queues[p.Trigger]; q != nil {
 			m = &q.mails
 		} else {
+			// A sender opens all shards before it sends anything, so a trigger that is unknown here was dropped.
 			continue
 		}
+		// The command may be applied twice, so mails that the target has already are left out.
 		had := m.byRow.values(row)
-		m.keep = max(m.keep, p.Keep)
+		m.retention = max(m.retention, p.Keep)
 		m.add(row, c.now, slices.DeleteFunc(p.Mails, func(mail uint64) bool { return slices.Contains(had, mail) })...)
 	}
 }

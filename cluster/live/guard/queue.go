@@ -6,50 +6,51 @@ import (
 	"slices"
 )
 
-// queue is what a ledger has of one trigger.
+// queue is the state of one trigger in one ledger. Each item is either in waiting or in taken.
 type queue struct {
 	Settings
-	sender, step uint64 // of the last step
-	through      uint64 // the transitions before this number have arrived
-	page         uint64 // the last of a listing
-	arrived      uint64 // counts the items
+	sender     uint64 // the only one whose steps count
+	step       uint64 // the number of its last step
+	nextNumber uint64 // all transitions with lower numbers in the feed have arrived
+	page       uint64 // identifies the last page of listed members that has arrived
+	arrived    uint64 // how many items there have been; it gives each its order
 
-	waiting timeline
-	taken   map[Key]*item    // offered once, and since then neither accepted nor put off
-	latest  map[string]*item // by contact: the one that is not overtaken
+	waiting readyHeap
+	taken   map[Key]*item    // offered at least once, and since then neither accepted nor deferred; parked items are among them
+	latest  map[string]*item // by contact id: the item that is not overtaken, if there is one
 
-	mails  mails
-	rate   Window
-	sent   uint64
-	erased uint64
-	held   [Reasons]uint64
-	lately []Held // the oldest first
+	mails      mails           // for once and every
+	rate       Window          // for rate
+	sent       uint64          // transitions that the receiver has accepted
+	erased     uint64          // transitions that were erased while they were pending
+	held       [Reasons]uint64 // transitions that were held back, by reason
+	recentHeld []Held          // the last of those, the oldest first
 }
 
 func newQueue() *queue { return &queue{taken: map[Key]*item{}, latest: map[string]*item{}} }
 
-// item is a transition that may yet be sent.
+// item is a pending transition: one that may yet be sent.
 type item struct {
 	Transition
-	order     uint64 // of arrival
-	ready     int64  // when it is looked at next
-	place     int32  // in queue.waiting, or notWaiting
-	waitsFor  Reason
-	overtaken bool // its contact has had another transition since
-	parked    bool
-	attempt   *attempt // while it counts as a mail. It is replaced, never changed
+	order     uint64   // of arrival; it breaks ties, so that all replicas offer in the same order
+	ready     int64    // when it is examined next, ms
+	heapIndex int32    // in queue.waiting, or notWaiting
+	waitsFor  Reason   // why it is not examined before ready
+	overtaken bool     // its contact has had another transition since
+	parked    bool     // its delivery has failed, and the catalog lists it for a later retry
+	attempt   *attempt // set while it counts as a mail. It is replaced, never changed, since images share it
 }
 
 const notWaiting = -1
 
-func (it *item) taken() bool { return it.place == notWaiting }
+func (it *item) taken() bool { return it.heapIndex == notWaiting }
 
-// attempt is the last one to post an item.
+// attempt is the latest attempt to post an item.
 type attempt struct {
-	step      uint64 // that offered it; 0 once it is settled
-	uncertain bool   // the receiver may have accepted this or an earlier one
-	at        int64
-	channel   string // on which it is counted
+	step      uint64 // the step that offered it; 0 once it is settled
+	uncertain bool   // the receiver may have accepted this attempt or an earlier one
+	at        int64  // the time of its mail, ms
+	channel   string // on which its mail is counted
 }
 
 // all yields the items in no order.
@@ -66,7 +67,7 @@ func (q *queue) all(yield func(*item) bool) {
 	}
 }
 
-// takenWhere returns some of the taken items, in the order of their arrival.
+// takenWhere returns the taken items that pass a test. They are sorted by arrival, since the map's order differs between replicas.
 func (q *queue) takenWhere(test func(*item) bool) (found []*item) {
 	for _, it := range q.taken {
 		if test(it) {
@@ -79,21 +80,23 @@ func (q *queue) takenWhere(test func(*item) bool) (found []*item) {
 
 func byArrival(a, b *item) int { return cmp.Compare(a.order, b.order) }
 
-// detach takes an item out of the waiting or the taken ones.
+// detach takes an item out of waiting or taken.
 func (q *queue) detach(it *item) {
 	if it.taken() {
 		delete(q.taken, it.Key)
 	} else {
-		heap.Remove(&q.waiting, int(it.place))
+		heap.Remove(&q.waiting, int(it.heapIndex))
 	}
 }
 
+// remove forgets an item.
 func (q *queue) remove(it *item) {
 	q.detach(it)
 	if q.latest[it.Contact] == it {
 		delete(q.latest, it.Contact)
 	}
-	if len(q.waiting)+len(q.taken)+len(q.latest) == 0 && cap(q.waiting) > maxExamined { // a map keeps the memory of its largest size
+	// A slice and a map keep the memory of their largest size, so they are replaced once a burst has drained.
+	if len(q.waiting)+len(q.taken)+len(q.latest) == 0 && cap(q.waiting) > maxExamined {
 		q.waiting = nil
 		q.latest = map[string]*item{}
 	}
@@ -104,6 +107,7 @@ func (q *queue) omits(it *item) bool {
 	return it.Entered && q.OmitsEntered || !it.Entered && q.OmitsLeft
 }
 
+// omitsCause says that the option causes excludes an item. Listed members have no cause, and always pass.
 func (q *queue) omitsCause(it *item) bool { return !it.Initial && !q.Rules.Chooses(it.Cause) }
 
 // needsContact says whether an item is held back if its contact is deleted. A receiver of both directions keeps a list of the
@@ -112,40 +116,40 @@ func (q *queue) needsContact(it *item) bool {
 	return (q.Rules.Checks() || q.Rules.Counts()) && (it.Entered || q.OmitsEntered)
 }
 
-// timeline is a heap of items, the one that is ready first on top.
-type timeline []*item
+// readyHeap is a min-heap of items by their ready time, for container/heap.
+type readyHeap []*item
 
 func byReadiness(a, b *item) int { return cmp.Or(cmp.Compare(a.ready, b.ready), byArrival(a, b)) }
 
-func (t timeline) Len() int           { return len(t) }
-func (t timeline) Less(i, j int) bool { return byReadiness(t[i], t[j]) < 0 }
+func (t readyHeap) Len() int           { return len(t) }
+func (t readyHeap) Less(i, j int) bool { return byReadiness(t[i], t[j]) < 0 }
 
-func (t timeline) Swap(i, j int) {
+func (t readyHeap) Swap(i, j int) {
 	t[i], t[j] = t[j], t[i]
-	t[i].place = int32(i)
-	t[j].place = int32(j)
+	t[i].heapIndex = int32(i)
+	t[j].heapIndex = int32(j)
 }
 
-func (t *timeline) Push(x any) {
+func (t *readyHeap) Push(x any) {
 	it := x.(*item)
-	it.place = int32(len(*t))
+	it.heapIndex = int32(len(*t))
 	*t = append(*t, it)
 }
 
-func (t *timeline) Pop() any {
+func (t *readyHeap) Pop() any {
 	last := len(*t) - 1
 	it := (*t)[last]
 	(*t)[last] = nil
-	it.place = notWaiting
+	it.heapIndex = notWaiting
 	*t = (*t)[:last]
 	return it
 }
 
-// countReady returns how many items from a place down are ready by an instant, but no more than most.
-func (t timeline) countReady(place int, by int64, most int) int {
-	if most == 0 || place >= len(t) || t[place].ready > by {
+// countReady counts the items in the subtree at an index that are ready by an instant. It stops at limit.
+func (t readyHeap) countReady(index int, by int64, limit int) int {
+	if limit == 0 || index >= len(t) || t[index].ready > by {
 		return 0
 	}
-	n := 1 + t.countReady(2*place+1, by, most-1)
-	return n + t.countReady(2*place+2, by, most-n)
+	n := 1 + t.countReady(2*index+1, by, limit-1)
+	return n + t.countReady(2*index+2, by, limit-n)
 }

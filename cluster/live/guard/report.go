@@ -48,18 +48,20 @@ type Held struct {
 }
 
 const (
-	// maxLately is how many of the transitions that were held back a queue remembers.
-	maxLately = 1000
+	// maxRecentHeld is how many of the transitions that were held back a queue remembers.
+	maxRecentHeld = 1000
 	// maxReady is no less than the largest batch.
 	maxReady = 1000
 )
 
-func (q *queue) note(h Held) {
+// recordHeld counts a transition that was held back, and keeps it for SHOW HELD.
+func (q *queue) recordHeld(h Held) {
 	q.held[h.Reason]++
-	if len(q.lately) == 2*maxLately {
-		q.lately = slices.Delete(q.lately, 0, maxLately)
+	// Trimming by halves keeps the cost of an entry constant.
+	if len(q.recentHeld) == 2*maxRecentHeld {
+		q.recentHeld = slices.Delete(q.recentHeld, 0, maxRecentHeld)
 	}
-	q.lately = append(q.lately, h)
+	q.recentHeld = append(q.recentHeld, h)
 }
 
 // Report returns the state of a trigger for its sender.
@@ -87,9 +89,10 @@ func (l *Ledger) Report(trigger uint64, now int64) Report {
 		}
 	}
 	r.Waiting = len(q.waiting) + r.Taken
+	// Only the offers of the last step are reported: the sender has had the earlier ones.
 	for _, it := range q.takenWhere(func(it *item) bool { return it.offered() && it.attempt.step == q.step }) {
 		r.Offered = append(r.Offered, it.Transition)
-		if l.gone(&it.Transition) {
+		if l.contactDeleted(&it.Transition) {
 			r.Gone = append(r.Gone, it.Key)
 		}
 	}
@@ -110,6 +113,7 @@ func (s *Summary) Add(more Summary) {
 	s.Erased += more.Erased
 }
 
+// held describes a pending item for SHOW HELD.
 func (it *item) held(now int64) Held {
 	if it.taken() || it.ready <= now {
 		return Held{Transition: it.Transition, Reason: Turn}
@@ -135,7 +139,7 @@ func (l *Ledger) Summaries(now int64) map[uint64]Summary {
 }
 
 // maxListed bounds each of the two parts of List.
-const maxListed = maxLately
+const maxListed = maxRecentHeld
 
 // List returns the transitions of a trigger that are next, and those that were held back last.
 func (l *Ledger) List(trigger uint64, now int64) (list []Held) {
@@ -145,8 +149,9 @@ func (l *Ledger) List(trigger uint64, now int64) (list []Held) {
 	if q == nil {
 		return nil
 	}
+	// This selects the first maxListed items without sorting all: candidates are cut back whenever there are twice as many.
 	var next []*item
-	var limit *item // no later one is among the next
+	var limit *item // the first item that was cut off; no later one can be among the first
 	cut := func() {
 		slices.SortFunc(next, byReadiness)
 		if len(next) > maxListed {
@@ -166,7 +171,7 @@ func (l *Ledger) List(trigger uint64, now int64) (list []Held) {
 	for _, it := range next {
 		list = append(list, it.held(now))
 	}
-	return append(list, q.lately[max(len(q.lately)-maxListed, 0):]...)
+	return append(list, q.recentHeld[max(len(q.recentHeld)-maxListed, 0):]...)
 }
 
 // Join makes one list of those of all shards: what waits in the order in which it is sent, then what was held back, the latest first.
@@ -185,7 +190,7 @@ func Join(lists [][]Held) []Held {
 	return append(waiting[:min(len(waiting), maxListed)], held[:min(len(held), maxListed)]...)
 }
 
-// VisitIDs passes all ids of contacts that the ledger has.
+// VisitIDs calls visit with every contact id that the ledger holds, possibly more than once.
 func (l *Ledger) VisitIDs(visit func(id []byte)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -193,8 +198,8 @@ func (l *Ledger) VisitIDs(visit func(id []byte)) {
 		for it := range q.all {
 			visit([]byte(it.Contact))
 		}
-		for i := range q.lately {
-			visit([]byte(q.lately[i].Contact))
+		for i := range q.recentHeld {
+			visit([]byte(q.recentHeld[i].Contact))
 		}
 	}
 }

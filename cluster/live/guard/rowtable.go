@@ -8,8 +8,8 @@ const (
 	valueMask = 1<<valueBits - 1
 )
 
-// rowTable has a few numbers of 56 bits for some rows of a shard, in 8 bytes each. A page is the ascending entries of 256 rows: the
-// row's low bits, then the value. Pages are replaced and never changed, so a copy of the table shares them.
+// rowTable is a sparse multimap from the rows of a shard to values of 56 bits, at 8 bytes a value. A page has the sorted entries of
+// 256 rows; an entry is the row's low 8 bits, then the value. Pages are copy-on-write, so a copy of the table shares them.
 type rowTable [][]uint64
 
 // span returns the page of a row, and where the row's entries lie in it.
@@ -25,7 +25,7 @@ func (t rowTable) span(row uint32) (page []uint64, from, to int) {
 	return page, from, to
 }
 
-// values returns those of a row in ascending order. The caller may change them.
+// values returns a copy of a row's values, ascending.
 func (t rowTable) values(row uint32) (values []uint64) {
 	page, from, to := t.span(row)
 	for _, entry := range page[from:to] {
@@ -34,8 +34,8 @@ func (t rowTable) values(row uint32) (values []uint64) {
 	return values
 }
 
-// set replaces the values of a row by ascending ones. Values below least leave the row's page.
-func (t *rowTable) set(row uint32, values []uint64, least uint64) {
+// set replaces the values of a row; the new ones must ascend. It also drops the values below floor from all rows of the same page.
+func (t *rowTable) set(row uint32, values []uint64, floor uint64) {
 	old, from, to := t.span(row)
 	if len(values) == 0 && from == to {
 		return
@@ -44,7 +44,7 @@ func (t *rowTable) set(row uint32, values []uint64, least uint64) {
 	for _, v := range values {
 		page = append(page, uint64(row)<<valueBits|v&valueMask)
 	}
-	page = slices.DeleteFunc(append(page, old[to:]...), func(entry uint64) bool { return entry&valueMask < least })
+	page = slices.DeleteFunc(append(page, old[to:]...), func(entry uint64) bool { return entry&valueMask < floor })
 	if missing := int(row>>pageBits) + 1 - len(*t); missing > 0 {
 		*t = append(*t, make(rowTable, missing)...)
 	}

@@ -1,8 +1,3 @@
-// Package guard owns the guards of triggers: which transitions are sent, and when. Each shard has a [Ledger] of what waits and of the
-// mails that its contacts have had. It is part of the group's state and changes only by commands of the group's log, so it reads no
-// clock and no chance. The package neither reads feeds nor posts (cluster/live/trigger).
-//
-// A mail is one transition that a receiver has, or may have, accepted. docs/decisions/0025 has the reasons for the design.
 package guard
 
 import (
@@ -32,7 +27,7 @@ type Rules struct {
 	Channel string   `json:"channel,omitempty"` // never empty beside a Cap
 }
 
-// Quota is a number of things in any period of a length.
+// Quota is a limit of Count events in any period of Per ms.
 type Quota struct {
 	Count int   `json:"count"`
 	Per   int64 `json:"per"`
@@ -46,19 +41,19 @@ func (q Quota) String() string {
 	return fmt.Sprintf("%d PER %s", q.Count, calendar.FormatDuration(q.Per))
 }
 
-// Chooses says whether transitions of a cause are sent. r may be nil.
+// Chooses says whether the option causes lets transitions of a cause pass. r may be nil.
 func (r *Rules) Chooses(cause transition.Cause) bool {
 	return r == nil || len(r.Causes) == 0 || slices.Contains(r.Causes, cause.String())
 }
 
-// Checks says whether a transition is sent only while it is the latest of its contact.
+// Checks says whether the trigger checks at sending: a transition is sent only while it is the latest of its contact.
 func (r *Rules) Checks() bool { return r.Delayed || r.Hours.given() }
 
 // Counts says whether the mails of each contact are remembered. r may be nil.
 func (r *Rules) Counts() bool { return r != nil && (r.Once || r.Every > 0 || r.Channel != "") }
 
-// memory returns for how long a mail of the trigger keeps the next one to the same contact back.
-func (r *Rules) memory() int64 {
+// retention returns for how many ms a mail of the trigger blocks the next one to the same contact.
+func (r *Rules) retention() int64 {
 	if r.Once {
 		return math.MaxInt64
 	}
@@ -97,6 +92,7 @@ func (r *Rules) Without(other *Rules) []string {
 	})
 }
 
+// options returns each guard that is set as "name = value". r may be nil.
 func (r *Rules) options() (options []string) {
 	if r == nil {
 		return nil

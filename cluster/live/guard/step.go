@@ -14,7 +14,7 @@ type Key [16]byte
 type Transition struct {
 	Key     Key
 	Contact string
-	Row     uint32 // that the contact had then, or AnyRow
+	Row     uint32 // the contact's row at the time of the transition, or AnyRow
 	Number  uint64 // in the feed of the shard; a listed member has none
 	At, Due int64  // ms
 	Cause   transition.Cause
@@ -59,22 +59,23 @@ const (
 // only if it comes from the sender that opened the trigger last, and has a higher Number than the one before it.
 type Step struct {
 	Trigger uint64
-	Sender  uint64 // random
+	Sender  uint64 // a random id, new for each sender
 	Number  uint64 // from 1 on
 	// ChannelKeep is the longest period of any cap on the trigger's channel, ms.
 	ChannelKeep int64
 
 	Open *Opening
 
-	Settled []Key // they were offered
+	// Settled are offered transitions whose request has ended with Outcome.
+	Settled []Key
 	Outcome Outcome
 
-	// With SetsParked, Parked is all of this shard that the catalog has parked. Those that were parked before and are missing were given up.
+	// With SetsParked, Parked lists all transitions of this shard that the catalog has parked. Parked items that it lacks are discarded.
 	SetsParked bool
 	Parked     []Key
 
-	// Arrivals are in the order of the feed, and dropped if their numbers have come before. Those of a listing cannot be told by
-	// their numbers. They have a Page other than 0, and are all dropped if the last such step had the same.
+	// Arrivals are in the order of the feed, and deduplicated by their numbers. Members listed by FROM START have no numbers. Their
+	// step has a Page other than 0, and they are all ignored if the last such step had the same.
 	Arrivals []Arrival
 	Page     uint64
 
@@ -104,14 +105,14 @@ type Settings struct {
 
 // Report is what a sender needs to know of a ledger after a step.
 type Report struct {
-	Sender  uint64
+	Sender  uint64       // the one that has the trigger
 	Offered []Transition // by the last step; they count as mails until they are settled as refused
 	Gone    []Key        // those of Offered whose contacts were deleted
 	Waiting int          // without those that are parked
 	Parked  int
-	Taken   int   // were offered once, and are neither accepted nor parked. They go before all others
-	Ready   int   // others whose time has come, counted up to maxReady
-	Next    int64 // the first instant at which one is or was ready, math.MaxInt64 if none waits
-	Sent    uint64
+	Taken   int    // were offered once, and are neither accepted nor parked. They go before all others
+	Ready   int    // others whose time has come, counted up to maxReady
+	Next    int64  // the first instant at which one is or was ready, math.MaxInt64 if none waits
+	Sent    uint64 // transitions that the receiver has ever accepted
 	Rate    Window // of mails, if the rules have a rate
 }

@@ -5,17 +5,17 @@ import "slices"
 // bucketsPerPeriod bounds the size of a Window.
 const bucketsPerPeriod = 64
 
-// Window counts what happened in the last period. It errs upwards: things count for up to a 64th of the period too long.
+// Window is a sliding-window counter, the oldest bucket first. It errs upwards: an event counts for up to a 64th of the period too long.
 type Window []Bucket
 
-// Bucket is things that happened from First to Last.
+// Bucket counts the events from the instant First to the instant Last, in ms.
 type Bucket struct {
 	First int64 `json:"first"`
 	Last  int64 `json:"last"`
 	Count int   `json:"count"`
 }
 
-// add may change w's memory.
+// add counts an event, and drops the buckets that have left the period. Like append, it may change w's memory.
 func (w Window) add(at, period int64) Window {
 	w = w.after(at - period)
 	if n := len(w) - 1; n >= 0 && at-w[n].First <= period/bucketsPerPeriod {
@@ -26,6 +26,7 @@ func (w Window) add(at, period int64) Window {
 	return append(w, Bucket{at, at, 1})
 }
 
+// after returns the buckets that have an event after an instant.
 func (w Window) after(instant int64) Window {
 	for len(w) > 0 && w[0].Last <= instant {
 		w = w[1:]
@@ -33,7 +34,7 @@ func (w Window) after(instant int64) Window {
 	return w
 }
 
-// CountAfter returns how many things happened after an instant.
+// CountAfter returns how many events happened after an instant.
 func (w Window) CountAfter(instant int64) (n int) {
 	for _, b := range w.after(instant) {
 		n += b.Count
@@ -41,7 +42,7 @@ func (w Window) CountAfter(instant int64) (n int) {
 	return n
 }
 
-// Burst is what the brake of a trigger has seen up to a position. It spans all groups, so it is kept with the position.
+// Burst is the state of a trigger's brake at a position. The brake counts across all shards, so the catalog stores this with the position.
 type Burst struct {
 	Window  Window `json:"window,omitempty"`
 	Tripped int64  `json:"tripped,omitempty"` // the last instant at which there were too many
@@ -49,6 +50,7 @@ type Burst struct {
 
 // With returns the burst after some more transitions. Those up to the instant approved do not count.
 func (b Burst) With(arrivals []Arrival, brake Quota, approved int64) Burst {
+	// The catalog shares the old window with its readers, so this works on a copy.
 	b.Window = slices.Clone(b.Window.after(approved))
 	for i := range arrivals {
 		a := &arrivals[i]

@@ -32,9 +32,9 @@ type worker struct {
 	revision uint64
 	cancel   context.CancelFunc
 	done     chan struct{}
-	status   *status // passes on to the next revision
-	timers   *timers // pass on to the revision that an erasure makes
-	erasures uint64  // of the trigger
+	status   *status // the worker of the next revision inherits it
+	timers   *timers // inherited only if nothing but erasures has revised the trigger
+	erasures uint64  // catalog.Trigger.Erasures at this revision
 }
 
 // Run delivers until ctx ends, and returns when the positions are saved. Calls must not overlap.
@@ -72,6 +72,7 @@ func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, ru
 		}
 		w.erasures = t.Erasures
 		w.timers = &timers{parkedTried: time.Now()}
+		// An erasure revises every trigger of its base. Frequent erasures must not restart the retry period for ever.
 		if old != nil && w.revision-old.revision == w.erasures-old.erasures {
 			w.timers = old.timers
 		}
@@ -79,18 +80,20 @@ func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, ru
 		running.Go(func() {
 			defer close(w.done)
 			if old != nil {
+				// The old sender saves its position as it ends, and the new one must begin there.
 				<-old.done
 			}
 			w.status.update(func(st *Status) { st.revision = t.Revision })
 			d.work(ctx, t, w)
 		})
 	}
+	// What is left are the workers of dropped triggers and of old revisions.
 	for _, w := range before {
 		w.cancel()
 	}
 }
 
-// work begins again from what the catalog has whenever a sender fails.
+// work runs the senders of one revision. When one fails, it backs off and starts another from the catalog's saved state.
 func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 	for failures := 0; ctx.Err() == nil; failures++ {
 		t = d.current(t)
@@ -104,7 +107,8 @@ func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 			return
 		}
 		s.noteFailure(err)
-		if time.Since(begin) > backOff.Longest { // outages of groups on different days do not add up
+		// A sender that has run for long resets the back-off, so that outages on different days do not add up.
+		if time.Since(begin) > backOff.Longest {
 			failures = 0
 		}
 		_ = wait.For(ctx, backOff.After(failures)) // the loop sees that ctx has ended
@@ -120,7 +124,7 @@ func (d *Dispatcher) current(t *catalog.Trigger) *catalog.Trigger {
 	return now
 }
 
-// Status is what is known of a trigger beside the catalog's state. It is lost at a restart.
+// Status is the in-memory state of a trigger's delivery, beside what the catalog stores. It is lost at a restart.
 type Status struct {
 	Oldest    int64  // ms: the instant of the next transition to be sent, 0 if there is none
 	Delivered uint64 // with those that are not saved yet

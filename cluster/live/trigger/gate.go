@@ -26,25 +26,25 @@ type gate struct {
 	*sender
 	rules   guard.Rules
 	ledgers Ledgers
-	id      uint64
-	steps   uint64
-	reports []guard.Report // the last of each shard
-	burst   guard.Burst    // at the sender's position
+	id      uint64         // the fencing token by which the ledgers know this sender; never 0
+	steps   uint64         // the number of the last step
+	reports []guard.Report // the latest of each shard
+	burst   guard.Burst    // the state of the brake at the sender's position
 
-	spelledZones bool // as the ledgers were told
+	spelledZones bool // guard.Settings.SpelledZones, as the ledgers were told
 
-	offered map[guard.Key]int // with their shards; not yet settled
-	// fresh are the contacts of the last offer, made at freshAt, but for those with a transition since.
+	offered map[guard.Key]int // the offers that are not yet settled, with their shards
+	// fresh has the contacts whose offer can be posted without asking the ledger again: they are in the last offer, which was made at
+	// freshAt, and have had no transition since.
 	fresh   map[string]bool
 	freshAt time.Time
-	gone    map[guard.Key]bool // the transitions of the last offer whose contacts were deleted
+	deleted map[guard.Key]bool // the transitions of the last offer whose contacts were deleted
 }
 
-// openGate takes the trigger over in all ledgers. It reads who has it, has the catalog confirm that this is still the newest sender,
-// and only then takes it from that one.
+// openGate takes the trigger over from the previous sender, in the ledgers of all shards.
 func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	t := s.trigger
-	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[guard.Key]int{}, gone: map[guard.Key]bool{}}
+	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[guard.Key]int{}, deleted: map[guard.Key]bool{}}
 	g.spelledZones = g.maySpellZones()
 	g.ledgers, err = s.host.Ledgers(t)
 	if err != nil {
@@ -52,10 +52,13 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	}
 	g.reports = make([]guard.Report, g.ledgers.Shards())
 	steps := g.parkedSteps(t.Parked, true)
+	// First read who has the trigger in each ledger.
 	err = eachShard(steps, func(shard int, _ *guard.Step) (err error) {
 		g.reports[shard], err = g.ledgers.Report(ctx, shard)
 		return err
 	})
+	// Then prove that this is the newest sender: only the catalog's leader can save. In the other order, a sender that was deposed in
+	// between would read its successor's id, and take the trigger back from it.
 	if err == nil {
 		err = s.save(ctx, catalog.Progress{}, s.position)
 	}
@@ -65,6 +68,7 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	if err != nil {
 		return nil, err
 	}
+	// Last, replace exactly the senders that were read.
 	for shard, step := range steps {
 		step.Open = &guard.Opening{
 			Previous: g.reports[shard].Sender,
@@ -76,7 +80,8 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	if _, err := g.exchange(ctx, steps); err != nil {
 		return nil, err
 	}
-	if sent := g.sent(); sent > t.Guarding.Sent { // after the last save of the sender before
+	// The previous sender may have delivered more after its last save.
+	if sent := g.sent(); sent > t.Guarding.Sent {
 		s.unsaved.Guards.Sent = sent
 		s.status.update(func(st *Status) { st.Delivered += sent - t.Guarding.Sent })
 	}
@@ -87,7 +92,7 @@ func (g *gate) maySpellZones() bool {
 	return g.rules.Zone != "" && g.catalog.ClusterVersion() >= catalog.VersionOfSpelledZones
 }
 
-// close tells the ledgers that what they have offered was not posted.
+// close tells the ledgers that their unsettled offers were never posted.
 func (g *gate) close(ctx context.Context) {
 	steps := shardSteps{}
 	for key, shard := range g.offered {
@@ -98,7 +103,7 @@ func (g *gate) close(ctx context.Context) {
 	_, _ = g.exchange(ctx, steps) // else they count as mails, which errs on the safe side
 }
 
-// shardSteps are steps for some shards.
+// shardSteps has at most one step for each shard, by the shard's index.
 type shardSteps map[int]*guard.Step
 
 func (s shardSteps) of(shard int) *guard.Step {
@@ -123,12 +128,13 @@ func eachShard(steps shardSteps, do func(shard int, step *guard.Step) error) (fa
 	return failure
 }
 
-// exchange has the ledgers apply steps, and returns what they offer.
+// exchange has the ledgers apply steps in parallel, and returns what they offer.
 func (g *gate) exchange(ctx context.Context, steps shardSteps) (offers []guard.Transition, err error) {
 	if len(steps) == 0 {
 		return nil, nil
 	}
-	patient, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	// The steps outlive ctx by stepGrace, so that a stopping sender can still report its last outcome.
+	graceCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(stepGrace, cancel) })()
 	var keep int64
@@ -141,7 +147,7 @@ func (g *gate) exchange(ctx context.Context, steps shardSteps) (offers []guard.T
 		step.Sender = g.id
 		step.Number = g.steps
 		step.ChannelKeep = keep
-		report, err := g.ledgers.Step(patient, shard, step)
+		report, err := g.ledgers.Step(graceCtx, shard, step)
 		if err == nil && report.Sender != g.id {
 			err = errOtherSender
 		}
@@ -150,13 +156,14 @@ func (g *gate) exchange(ctx context.Context, steps shardSteps) (offers []guard.T
 		}
 		return err
 	})
+	// Offers are collected even if another shard has failed, so that close can give them back.
 	for shard := range g.reports {
 		for _, t := range g.reports[shard].Offered {
 			offers = append(offers, t)
 			g.offered[t.Key] = shard
 		}
 		for _, key := range g.reports[shard].Gone {
-			g.gone[key] = true
+			g.deleted[key] = true
 		}
 		g.reports[shard].Offered = nil
 		g.reports[shard].Gone = nil
@@ -172,7 +179,8 @@ func (g *gate) sent() (n uint64) {
 	return n
 }
 
-// parkedSteps returns the steps that tell the ledgers what is parked: all of them, or those that it concerns.
+// parkedSteps returns the steps that tell the ledgers what is parked. Without all, it leaves out the shards that have nothing parked,
+// before or now.
 func (g *gate) parkedSteps(parked []catalog.Transition, all bool) shardSteps {
 	steps := shardSteps{}
 	for shard := range g.reports {
@@ -200,6 +208,7 @@ func (g *gate) followParked(ctx context.Context) error {
 		return catalog.ErrRevised
 	}
 	steps := g.parkedSteps(t.Parked, false)
+	// Parking settles an offer, so close must not settle it again.
 	for _, step := range steps {
 		for _, key := range step.Parked {
 			delete(g.offered, key)
@@ -210,6 +219,7 @@ func (g *gate) followParked(ctx context.Context) error {
 	return err
 }
 
+// ledgerKey returns a transition's key in the binary form that ledgers use.
 func ledgerKey(tr *catalog.Transition) (key guard.Key) {
 	raw, _ := hex.DecodeString(tr.Key) // digest wrote it
 	copy(key[:], raw)

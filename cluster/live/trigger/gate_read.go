@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// pageSize is how many transitions are read at once. With the bound of a Poll on their ids they fit into a command.
+	// pageSize is how many transitions are read at once. Poll also bounds the bytes of their ids, so a page fits into one command.
 	pageSize = 1000
 	// readAhead is how many transitions may wait in the ledgers if they could as well wait in the feeds.
 	readAhead = 100_000
@@ -46,9 +46,10 @@ func (g *gate) full() bool {
 	return waiting >= readAhead+g.rules.Brake.Count && (g.trigger.Paused || !g.rules.Checks())
 }
 
-// read puts transitions into the ledgers until it has caught up, or is told to stop.
+// read copies transitions from the feeds into the ledgers, until it has caught up or stop returns true.
 func (g *gate) read(ctx context.Context, stop func() bool) error {
 	for caughtUp := false; ; {
+		// The brake is tested before every return, so that nothing is sent after the page that trips it.
 		if g.tripped(g.burst) && !g.trigger.Paused {
 			return brakeError{g.rules.Brake, g.burst.Tripped}
 		}
@@ -58,8 +59,8 @@ func (g *gate) read(ctx context.Context, stop func() bool) error {
 		page, last, err := g.stream.Poll(ctx, pageSize)
 		for len(page) > 0 && err == nil {
 			n := len(page)
-			if g.saved.Listing() {
-				n = fitting(page, n, func(tr *Transition) string { return tr.Contact })
+			if g.saved.Listing() { // the page must also fit into the catalog's outbox
+				n = countFitting(page, n, func(tr *Transition) string { return tr.Contact })
 			}
 			err = g.admit(ctx, page[:n])
 			page = page[n:]
@@ -67,6 +68,7 @@ func (g *gate) read(ctx context.Context, stop func() bool) error {
 		if err != nil {
 			return err
 		}
+		// The stream may also have passed transitions of other segments.
 		g.position = g.stream.Position()
 		caughtUp = last
 		if err := g.saveIfDue(ctx); err != nil {
@@ -75,7 +77,7 @@ func (g *gate) read(ctx context.Context, stop func() bool) error {
 	}
 }
 
-// admit puts transitions into the ledgers, and moves the position behind them.
+// admit puts a page of transitions into the ledgers, and then moves the position past them.
 func (g *gate) admit(ctx context.Context, page []Transition) error {
 	if g.current(g.trigger) == nil { // the page may have come after a replacement, whose direction and causes must judge it
 		return catalog.ErrRevised
@@ -90,19 +92,22 @@ func (g *gate) admit(ctx context.Context, page []Transition) error {
 	var err error
 	var listed uint64
 	switch {
-	case g.saved.Listing(): // see deliverBatch
+	case g.saved.Listing():
+		// Listed members are written ahead to the outbox, for the reason given in deliverBatch.
 		progress.Outbox = outboxOf(arrivals)
 		listed = g.pageAt(after.String())
 		err = g.save(ctx, progress, after)
-	case g.tripped(burst) && !g.tripped(g.burst): // the next sender must know it before it finds any of them in the ledgers
+	case g.tripped(burst) && !g.tripped(g.burst):
+		// The tripped brake is saved first. Otherwise, after a crash, the next sender would find the burst in the ledgers and send it.
 		err = g.save(ctx, catalog.Progress{Guards: catalog.GuardProgress{Burst: &guard.Burst{Window: g.burst.Window, Tripped: burst.Tripped}}}, g.position)
 	}
 	if err == nil {
-		err = g.enter(ctx, arrivals, listed)
+		err = g.deliverArrivals(ctx, arrivals, listed)
 	}
 	if err != nil {
 		return err
 	}
+	// The ledgers have the page durably, so the position may pass it. If that is not saved, they drop the page when it comes again.
 	g.position = after
 	g.burst = burst
 	g.unsaved.Guards.Burst = progress.Guards.Burst
@@ -110,7 +115,7 @@ func (g *gate) admit(ctx context.Context, page []Transition) error {
 	return nil
 }
 
-// arrivals leaves out the transitions of erased contacts, and counts those of them that would have been sent.
+// arrivals converts a page for the ledgers. It leaves out the transitions of erased contacts, and counts those that would have been sent.
 func (g *gate) arrivals(page []Transition) (arrivals []guard.Arrival, skipped int) {
 	for i := range page {
 		tr, kind := &page[i], guard.Wanted
@@ -147,12 +152,12 @@ func outboxOf(arrivals []guard.Arrival) (outbox []catalog.Transition) {
 	return outbox
 }
 
-// pageAt names the page of a listing that is saved with a position. It is never 0.
+// pageAt returns the guard.Step.Page of the listed members that are saved with a position. It is never 0.
 func (g *gate) pageAt(position string) uint64 {
 	return xxh3.HashStringSeed(position, g.trigger.Rewound) | 1
 }
 
-// admitOutbox puts into the ledgers what the sender before has left in the outbox.
+// admitOutbox puts into the ledgers what the previous sender has left in the outbox.
 func (g *gate) admitOutbox(ctx context.Context) error {
 	if len(g.trigger.Outbox) == 0 {
 		return nil
@@ -164,16 +169,17 @@ func (g *gate) admitOutbox(ctx context.Context) error {
 		}
 		arrivals = append(arrivals, arrivalOf(&tr))
 	}
-	return g.enter(ctx, arrivals, g.pageAt(g.trigger.Position))
+	return g.deliverArrivals(ctx, arrivals, g.pageAt(g.trigger.Position))
 }
 
-// enter gives arrivals to their ledgers. If they are the outbox, listed names it.
-func (g *gate) enter(ctx context.Context, arrivals []guard.Arrival, listed uint64) error {
+// deliverArrivals gives arrivals to the ledgers of their shards. If they are the outbox, listed is its page, and otherwise 0.
+func (g *gate) deliverArrivals(ctx context.Context, arrivals []guard.Arrival, listed uint64) error {
 	steps := shardSteps{}
 	for i := range arrivals {
 		step := steps.of(g.ledgers.ShardOf(arrivals[i].Contact))
 		step.Arrivals = append(step.Arrivals, arrivals[i])
 		step.Page = listed
+		// The new transition may overtake one that is on offer.
 		delete(g.fresh, arrivals[i].Contact)
 	}
 	_, err := g.exchange(ctx, steps)

@@ -19,7 +19,7 @@ import (
 const (
 	// freshFor is how long an offer holds. After that the ledger is asked again before the request.
 	freshFor = time.Second
-	// A sender that finds nothing to send waits for at least shortestWait, since the clocks of the groups may be behind its own.
+	// A sender that finds nothing to send waits for at least shortestWait, since the clocks of the groups may lag its own.
 	shortestWait = 20 * time.Millisecond
 	longestWait  = 250 * time.Millisecond
 )
@@ -32,7 +32,7 @@ func (s *sender) deliverGuarded(ctx context.Context) error {
 	}
 	defer g.close(ctx)
 	s.gate = g
-	s.held = contactsOf(s.trigger.Parked)
+	s.parkedContacts = contactsOf(s.trigger.Parked)
 	s.retryParked = len(s.trigger.Parked) > 0
 	err = g.admitOutbox(ctx)
 	if err == nil && s.trigger.Resend {
@@ -44,12 +44,13 @@ func (s *sender) deliverGuarded(ctx context.Context) error {
 	return err
 }
 
-// round reads what is new, and sends a batch or waits.
+// round is one turn of a guarded sender's loop: it reads what is new, and then sends one batch or waits.
 func (g *gate) round(ctx context.Context) error {
 	if g.spelledZones != g.maySpellZones() { // the next sender tells the ledgers
 		return errUpgraded
 	}
 	begin := time.Now()
+	// Reading comes first, so that the ledgers offer nothing that is already overtaken, and the brake sees a burst before it is sent.
 	if err := g.read(ctx, g.full); err != nil {
 		return err
 	}
@@ -62,9 +63,10 @@ func (g *gate) round(ctx context.Context) error {
 		}
 	})
 	offers, err := g.take(ctx, now)
+	// A ledger may have deferred or held back all that it examined, and have more that is ready. Then the next round follows at once.
 	moved := len(offers) > 0 || g.next() != next
 	for len(offers) > 0 && err == nil {
-		n := fitting(offers, len(offers), contactOf)
+		n := countFitting(offers, len(offers), contactOf)
 		err = g.deliverOffers(ctx, offers[:n])
 		offers = offers[n:]
 	}
@@ -91,7 +93,7 @@ func (g *gate) next() int64 {
 	return next
 }
 
-// allowance returns how many transitions the rate lets go now, and when that grows.
+// allowance returns how many transitions the rate allows now, summed over all shards, and the instant at which that number next grows.
 func (g *gate) allowance(now int64) (n int, grows int64) {
 	rate := g.rules.Rate
 	if !rate.Given() {
@@ -121,6 +123,7 @@ func (g *gate) wait(ctx context.Context) error {
 	if !g.trigger.Paused && !time.Now().Before(g.notBefore) && until-now < longestWait.Milliseconds() {
 		d = max(time.Duration(until-now)*time.Millisecond, shortestWait)
 	}
+	// The stream has more that is not to be read yet, so waiting on it would return at once.
 	if g.full() {
 		return wait.For(ctx, d)
 	}
@@ -130,13 +133,15 @@ func (g *gate) wait(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// take asks the ledgers for a batch, first those whose transitions have waited longest.
+// take requests a batch of offers from the ledgers, first from those whose transitions have waited longest.
 func (g *gate) take(ctx context.Context, now int64) ([]catalog.Transition, error) {
 	allowed, _ := g.allowance(now)
-	room := min(allowed, g.trigger.Batch)
-	if g.trigger.Paused || room <= 0 || time.Now().Before(g.notBefore) { // an offer counts as a mail while it lies here
+	capacity := min(allowed, g.trigger.Batch)
+	// An offer counts as a mail, so none is taken that cannot be posted at once.
+	if g.trigger.Paused || capacity <= 0 || time.Now().Before(g.notBefore) {
 		return nil, nil
 	}
+	// While any shard has transitions to retry, only those are taken: the rate has not counted them yet.
 	again := slices.ContainsFunc(g.reports, func(r guard.Report) bool { return r.Taken > 0 })
 	var shards []int
 	for shard := range g.reports {
@@ -147,20 +152,21 @@ func (g *gate) take(ctx context.Context, now int64) ([]catalog.Transition, error
 	slices.SortStableFunc(shards, func(a, b int) int { return cmp.Compare(g.reports[a].Next, g.reports[b].Next) })
 	steps := shardSteps{}
 	for _, shard := range shards {
-		if n := min(room, cmp.Or(g.reports[shard].Taken, g.reports[shard].Ready, 1)); n > 0 {
+		if n := min(capacity, cmp.Or(g.reports[shard].Taken, g.reports[shard].Ready, 1)); n > 0 {
 			steps.of(shard).Take = n
-			room = room - n
+			capacity = capacity - n
 		}
 	}
-	for i := 0; i < room && len(shards) > 0; i++ { // more may have become ready since the reports
+	// More may have become ready since the reports, so what is left of the batch is spread over the shards.
+	for i := 0; i < capacity && len(shards) > 0; i++ {
 		steps[shards[i%len(shards)]].Take++
 	}
-	return g.ask(ctx, steps)
+	return g.requestOffers(ctx, steps)
 }
 
-// ask returns what steps make the ledgers offer.
-func (g *gate) ask(ctx context.Context, steps shardSteps) (offered []catalog.Transition, _ error) {
-	clear(g.gone)
+// requestOffers applies steps, and returns what the ledgers offer. These offers are the fresh ones from now on.
+func (g *gate) requestOffers(ctx context.Context, steps shardSteps) (offered []catalog.Transition, _ error) {
+	clear(g.deleted)
 	offers, err := g.exchange(ctx, steps)
 	g.fresh = map[string]bool{}
 	g.freshAt = time.Now()
@@ -171,11 +177,12 @@ func (g *gate) ask(ctx context.Context, steps shardSteps) (offered []catalog.Tra
 	return offered, err
 }
 
-// deliverOffers returns when each of them is delivered, parked, put off or held back.
+// deliverOffers returns when each offer is delivered, parked, deferred or held back.
 func (g *gate) deliverOffers(ctx context.Context, offers []catalog.Transition) error {
 	b := &batch{}
 	err := g.send(ctx, b, offers)
 	if err == nil && len(b.parked) > 0 {
+		// The catalog comes first: a ledger discards a parked item that the catalog does not have.
 		err = g.save(ctx, catalog.Progress{Park: b.parked}, g.position)
 		if err == nil {
 			err = g.followParked(ctx)
@@ -187,24 +194,25 @@ func (g *gate) deliverOffers(ctx context.Context, offers []catalog.Transition) e
 	return err
 }
 
-// clear returns what of a request the guards let go now. It comes before every attempt. g may be nil.
-//
-// A ledger knows only the transitions that have arrived, and its step may itself bring the one that time was due to. So a trigger that
-// checks reads to the end of the feeds after the offer, and asks again if that has news of a contact.
-func (g *gate) clear(ctx context.Context, b *batch, part []catalog.Transition) (_ []catalog.Transition, err error) {
+// recheck returns the part of a request that the guards allow now. It is called before every attempt. g may be nil.
+func (g *gate) recheck(ctx context.Context, b *batch, part []catalog.Transition) (_ []catalog.Transition, err error) {
 	if g == nil {
 		return part, nil
 	}
 	stale := func(tr catalog.Transition) bool { return tr.Guarded && !g.fresh[tr.Contact] }
+	// Parked transitions do not come through take, so the rate is applied to them here.
 	if b.resent {
 		err = g.awaitAllowance(ctx, len(part))
 	}
 	if time.Since(g.freshAt) > freshFor {
 		g.fresh = nil
 	}
+	// A ledger knows only the transitions that have arrived, and the offer's own command moves the shard's clock, which may cause
+	// another. So a trigger that checks reads to the end of the feeds after each offer. If that brings news of a contact, the offer
+	// is stale and is renewed. The loop ends when a read leaves all offers fresh.
 	for checked := false; err == nil && len(part) > 0; checked = true {
 		if slices.ContainsFunc(part, stale) {
-			part, err = g.askAgain(ctx, b, part)
+			part, err = g.renewOffers(ctx, b, part)
 		} else if checked {
 			break
 		}
@@ -220,6 +228,7 @@ func (g *gate) clear(ctx context.Context, b *batch, part []catalog.Transition) (
 
 func never() bool { return false }
 
+// awaitAllowance returns when the rate allows so many transitions.
 func (g *gate) awaitAllowance(ctx context.Context, transitions int) error {
 	for {
 		now := g.ledgers.Clock()
@@ -233,9 +242,11 @@ func (g *gate) awaitAllowance(ctx context.Context, transitions int) error {
 	}
 }
 
-// askAgain returns the transitions that the ledgers offer once more. Those that were parked before the trigger had guards pass.
-func (g *gate) askAgain(ctx context.Context, b *batch, part []catalog.Transition) ([]catalog.Transition, error) {
-	if err := g.read(ctx, g.full); err != nil { // also during an outage, the brake and SHOW know what comes
+// renewOffers has the ledgers examine some transitions again, and returns those that they still offer. The others are noted as
+// withdrawn in the batch. Transitions that were parked before the trigger had guards always pass.
+func (g *gate) renewOffers(ctx context.Context, b *batch, part []catalog.Transition) ([]catalog.Transition, error) {
+	// Reading here keeps the brake and SHOW TRIGGERS up to date while a request is retried for hours.
+	if err := g.read(ctx, g.full); err != nil {
 		return nil, err
 	}
 	steps := shardSteps{}
@@ -246,16 +257,18 @@ func (g *gate) askAgain(ctx context.Context, b *batch, part []catalog.Transition
 			delete(g.offered, ledgerKey(tr))
 		}
 	}
-	if _, err := g.ask(ctx, steps); err != nil {
+	if _, err := g.requestOffers(ctx, steps); err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(slices.Clone(part), func(tr catalog.Transition) bool {
-		_, offered := g.offered[ledgerKey(&tr)]
-		if tr.Guarded && !offered {
+	var allowed []catalog.Transition
+	for _, tr := range part {
+		if _, offered := g.offered[ledgerKey(&tr)]; tr.Guarded && !offered {
 			b.withdrawn = append(b.withdrawn, tr.Key)
+		} else {
+			allowed = append(allowed, tr)
 		}
-		return tr.Guarded && !offered
-	}), nil
+	}
+	return allowed, nil
 }
 
 // settle tells the ledgers what became of an attempt. g may be nil.
@@ -272,6 +285,7 @@ func (g *gate) settle(ctx context.Context, part []catalog.Transition, failure er
 			delete(g.offered, key)
 		}
 	}
+	// An offer is good for one attempt. A retry needs a new one.
 	g.fresh = nil
 	_, err := g.exchange(ctx, steps)
 	if failure == nil {
@@ -280,21 +294,24 @@ func (g *gate) settle(ctx context.Context, part []catalog.Transition, failure er
 	return err
 }
 
-// outcomeOf takes an attempt for refused only if the receiver has said so, or was not reached. A gateway may fail after it has passed
-// the request on.
+// outcomeOf classifies the result of an attempt. It is Refused only if the receiver has said so, or was never reached.
 func outcomeOf(failure error) guard.Outcome {
-	var network *net.OpError
-	var name *net.DNSError
-	var produced *broker.ProduceError
-	switch status := statusOf(failure); {
-	case failure == nil:
+	if failure == nil {
 		return guard.Accepted
-	case errors.As(failure, &produced): // whatever its cause is, other brokers may have taken their records
+	}
+	// This precedes the tests of the network: if one broker cannot be reached, others may still have taken their records.
+	if produced, ok := errors.AsType[*broker.ProduceError](failure); ok {
 		if produced.Unsent {
 			return guard.Refused
 		}
-	case status != 0 && status != http.StatusBadGateway && status != http.StatusGatewayTimeout,
-		errors.As(failure, &network) && network.Op == "dial", errors.As(failure, &name):
+		return guard.Uncertain
+	}
+	// A gateway may fail after it has passed the request on.
+	status := statusOf(failure)
+	refusedByReceiver := status != 0 && status != http.StatusBadGateway && status != http.StatusGatewayTimeout
+	network, isNetwork := errors.AsType[*net.OpError](failure)
+	_, unresolved := errors.AsType[*net.DNSError](failure)
+	if refusedByReceiver || isNetwork && network.Op == "dial" || unresolved {
 		return guard.Refused
 	}
 	return guard.Uncertain

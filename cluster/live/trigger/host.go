@@ -1,11 +1,3 @@
-// Package trigger owns the delivery of triggers: it reads transitions, posts them in batches, retries, parks what keeps failing,
-// and saves how far it has come. It does not derive transitions, keep state (cluster/catalog) or open connections
-// (cluster/webhook, cluster/broker). To produce a batch to a topic is a request like any other.
-//
-// A trigger with guards has a gate between its stream and its requests (gate*.go), which asks cluster/live/guard what may be sent.
-//
-// A trigger has one request under way at a time, and a transition is parked if an earlier one of its contact is. So a receiver
-// that drops the keys it has seen gets the transitions of each contact once and in order.
 package trigger
 
 import (
@@ -20,20 +12,20 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Host is the node that delivers.
+// Host is what the senders need of the node that they run on.
 type Host interface {
 	// Open returns the transitions of a trigger's segment after its position.
 	Open(ctx context.Context, t *catalog.Trigger) (Stream, error)
 	// Save writes progress to the catalog.
 	Save(ctx context.Context, base schema.BaseID, p *catalog.Progress) error
-	// Ledgers returns those of the guards in the shards of a trigger's base.
+	// Ledgers returns access to the guards' ledgers in the shards of a trigger's base.
 	Ledgers(t *catalog.Trigger) (Ledgers, error)
 	// Names returns what a trigger's base and segment are called now.
 	Names(t *catalog.Trigger) (base, segment string)
 	// Fields returns a trigger's attributes of some contacts as JSON objects, nil for each if it sends none. It may answer
 	// ErrTooLarge for several contacts that have more than MaxFieldBytes. The empty id has null for each.
 	Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error)
-	// Producer returns one for the topic of a trigger that produces.
+	// Producer returns a producer for the topic of a trigger that writes to Kafka.
 	Producer(t *catalog.Trigger) (Producer, error)
 }
 
@@ -43,7 +35,7 @@ type Ledgers interface {
 	ShardOf(contact string) int
 	// Clock returns the time of the base, ms.
 	Clock() int64
-	// Report changes nothing.
+	// Report reads the trigger's state in a shard, and changes nothing.
 	Report(ctx context.Context, shard int) (guard.Report, error)
 	// Step writes a step to the log of a shard's group, and reports when it is applied.
 	Step(ctx context.Context, shard int, step *guard.Step) (guard.Report, error)
@@ -62,8 +54,8 @@ type Producer interface {
 
 // Stream gives the transitions of one segment to one goroutine.
 type Stream interface {
-	// Poll returns up to most transitions without waiting, and whether that was all there is. Directly after Wait it may miss the latest.
-	Poll(ctx context.Context, most int) (_ []Transition, caughtUp bool, _ error)
+	// Poll returns up to limit transitions without waiting, and whether that was all there is. Directly after Wait it may miss the latest.
+	Poll(ctx context.Context, limit int) (_ []Transition, caughtUp bool, _ error)
 	// Wait returns when Poll may have more, and several times a second anyway.
 	Wait(ctx context.Context) error
 	// Position is the place after all that Poll has returned.

@@ -67,13 +67,13 @@ type record struct {
 	bodyTransition
 }
 
-// message returns the request for some transitions.
+// message builds the request for some transitions, with the contacts' fields as they are now.
 func (s *sender) message(ctx context.Context, from string, transitions []catalog.Transition) (*message, error) {
 	b := body{Type: "segment.transitions", Timestamp: calendar.FormatTimestamp(transitions[0].At)}
 	b.Data.Trigger = s.trigger.Name
 	b.Data.From = from
 	b.Data.Base, b.Data.Segment = s.host.Names(s.trigger)
-	objects, err := s.host.Fields(ctx, s.trigger, s.owners(transitions))
+	objects, err := s.host.Fields(ctx, s.trigger, s.fieldOwners(transitions))
 	if err != nil {
 		return nil, err
 	}
@@ -128,13 +128,15 @@ func (s *sender) attempt(ctx context.Context, m *message) error {
 	return s.poster.Post(ctx, m.post)
 }
 
-// owners returns whose fields go with each transition. That is nobody where the contact is known to be deleted, since the id may be
-// another person's by now.
-func (s *sender) owners(transitions []catalog.Transition) []string {
+// fieldOwners returns for each transition the contact whose fields go with it. That is nobody ("") where the contact is known to be
+// deleted, since the id may be another person's by now.
+func (s *sender) fieldOwners(transitions []catalog.Transition) []string {
 	contacts := make([]string, len(transitions))
 	for i := range transitions {
 		tr := &transitions[i]
-		if deleted := tr.Cause == transition.Delete && !tr.Entered || s.gate != nil && s.gate.gone[ledgerKey(tr)]; !deleted {
+		leftByDeletion := tr.Cause == transition.Delete && !tr.Entered
+		deletedSince := s.gate != nil && s.gate.deleted[ledgerKey(tr)]
+		if !leftByDeletion && !deletedSince {
 			contacts[i] = tr.Contact
 		}
 	}

@@ -21,33 +21,34 @@ const (
 	// rejectedAttempts is how often a single transition is sent whose content the receiver rejects.
 	rejectedAttempts = 3
 
-	// After an outage, what is parked is tried this long after the last attempt; sooner if a new transition waits behind it.
+	// After an outage, what is parked is tried this long after the last attempt; sooner if it blocks a new transition.
 	probeEvery     = time.Minute
 	probeHeldEvery = time.Second
 
-	heldBack = "an earlier transition of the contact is parked"
+	blockedByParked = "an earlier transition of the contact is parked"
 )
 
-// timers outlive a sender, so that erasures put off neither parking nor probes. One sender uses them at a time.
+// timers outlive a sender, so that erasures delay neither parking nor probes. One sender uses them at a time.
 type timers struct {
 	retryUntil  time.Time // when the request under way is given up; zero if there is none
 	parkedTried time.Time
 }
 
-// batch is transitions whose outcome is saved together. It is one request, unless the receiver rejects that.
+// batch is a set of transitions whose outcome is saved together. It is one request, unless the receiver rejects that.
 type batch struct {
 	transitions []catalog.Transition
-	from        string // the position before it, if it was just read
-	after       Position
-	inOutbox    bool
-	resent      bool // it is parked already, and gets one attempt
-	probe       bool // resent without a sign that the receiver is back
-	skipped     int  // transitions of erased contacts; such a batch has no others
+	from        string   // the position before it, if it was just read
+	after       Position // the position after it
+	inOutbox    bool     // the catalog's outbox has its transitions
+	resent      bool     // it is parked already, and gets one attempt
+	probe       bool     // it is resent without a sign that the receiver is back
+	skipped     int      // transitions of erased contacts; such a batch has no others
 
-	delivered []string // keys
-	withdrawn []string // keys of those that guards have put off or held back
+	// The outcome:
+	delivered []string // the keys of the transitions that the receiver has accepted
+	withdrawn []string // the keys of those that guards have deferred or held back
 	parked    []catalog.Transition
-	gaveUp    bool // for a failure that is not the content's
+	gaveUp    bool // something was parked because of an outage, not because of its content
 }
 
 // statusOf returns the HTTP status of a failure, 0 if there was no answer.
@@ -59,8 +60,8 @@ func statusOf(err error) int {
 	return 0
 }
 
-// rejected says whether a failure is put down to what the request held. A 500 mostly passes with time, so it counts only for
-// what has been retried and parked before, and not for a probe.
+// rejected says whether the request's content is to blame for a failure. A 500 is mostly transient, so it counts only for a batch
+// that has been retried and parked before, and not for a probe.
 func (b *batch) rejected(failure error) bool {
 	switch statusOf(failure) {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
@@ -74,13 +75,8 @@ func (b *batch) rejected(failure error) bool {
 
 // send delivers or parks a part of a batch. It halves what is rejected, so that only the transitions at fault are parked.
 func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) error {
-	part = slices.DeleteFunc(slices.Clone(part), func(tr catalog.Transition) bool {
-		if s.held[tr.Contact] {
-			s.park(b, heldBack, tr)
-			s.newlyHeld = s.newlyHeld || !b.resent
-		}
-		return s.held[tr.Contact]
-	})
+	// This comes before every request, also between two halves: the first half may have parked a contact of the second.
+	part = s.parkBlocked(b, part)
 	if len(part) == 0 {
 		return nil
 	}
@@ -90,7 +86,7 @@ func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) 
 	}
 	s.timers.retryUntil = time.Time{}
 	switch {
-	case len(part) == 0:
+	case len(part) == 0: // the guards have withdrawn all
 	case failure == nil:
 		for _, tr := range part {
 			b.delivered = append(b.delivered, tr.Key)
@@ -106,6 +102,7 @@ func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) 
 		if !b.probe {
 			s.logger().Warn("a trigger parks transitions", "transitions", len(part), "err", errorText(failure))
 		}
+		// After an outage the parked transitions are retried without a statement. Rejected ones would only be rejected again.
 		if !b.rejected(failure) {
 			b.gaveUp = true
 			s.retryParked = true
@@ -116,16 +113,32 @@ func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) 
 	return nil
 }
 
+// parkBlocked parks the transitions whose contacts have an earlier one parked, and returns the others.
+func (s *sender) parkBlocked(b *batch, part []catalog.Transition) (free []catalog.Transition) {
+	for _, tr := range part {
+		if !s.parkedContacts[tr.Contact] {
+			free = append(free, tr)
+			continue
+		}
+		s.park(b, blockedByParked, tr)
+		if !b.resent {
+			s.newlyBlocked = true
+		}
+	}
+	return free
+}
+
+// park notes transitions as parked in a batch's outcome. The caller saves that.
 func (s *sender) park(b *batch, why string, transitions ...catalog.Transition) {
 	for _, tr := range transitions {
 		tr.Error = why
-		s.held[tr.Contact] = true
+		s.parkedContacts[tr.Contact] = true
 		b.parked = append(b.parked, tr)
 	}
 }
 
-// post sends one request until it is accepted or given up; failure is then that of the last attempt, and sent is what guards have left
-// in it. err ends the sender.
+// post retries one request until it is accepted or given up. sent is what the guards have left in it, and failure is the outcome of
+// the last attempt, nil if it was accepted. err ends the sender.
 func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) (sent []catalog.Transition, failure, err error) {
 	r := &request{transitions: part}
 	if s.timers.retryUntil.IsZero() && !b.resent {
@@ -142,6 +155,7 @@ func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) 
 			return nil, nil, err
 		}
 		failure = s.attempt(ctx, r.message)
+		// The ledgers hear of every attempt before anything else happens, even if the sender is ending: a refusal takes a mail back.
 		if err := s.gate.settle(ctx, part, failure); err != nil || failure == nil {
 			return part, nil, err
 		}
@@ -153,10 +167,14 @@ func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) 
 		if errors.As(failure, &answer) {
 			s.notBefore = time.Now().Add(answer.RetryAfter)
 		}
-		if b.resent || time.Until(deadline) <= 0 || b.rejected(failure) && (len(part) > 1 || attempt >= rejectedAttempts) {
+		// A rejected request of several transitions is not repeated, since the caller halves it.
+		rejectedForGood := b.rejected(failure) && (len(part) > 1 || attempt >= rejectedAttempts)
+		if b.resent || time.Until(deadline) <= 0 || rejectedForGood {
 			return part, failure, nil
 		}
-		s.notBefore = time.Now().Add(max(time.Until(s.notBefore), min(backOff.After(attempt-1), time.Until(deadline))))
+		// The back-off ends at the deadline, for one last attempt. A longer Retry-After is obeyed all the same.
+		delay := min(backOff.After(attempt-1), time.Until(deadline))
+		s.notBefore = time.Now().Add(max(time.Until(s.notBefore), delay))
 	}
 }
 
@@ -164,15 +182,14 @@ func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) 
 type request struct {
 	transitions []catalog.Transition
 	message     *message // nil until it is made
-	owners      []string // of the fields in the message
+	fieldOwners []string // the contacts whose fields are in the message
 }
 
-// prepare returns when an attempt may begin. Guards have the last word, and may take transitions out of the request,
-// or find that a contact is deleted.
+// prepare builds a request's message, and returns when an attempt may begin.
 func (s *sender) prepare(ctx context.Context, b *batch, r *request) (err error) {
 	for len(r.transitions) > 0 {
 		if r.message == nil {
-			r.owners = s.owners(r.transitions)
+			r.fieldOwners = s.fieldOwners(r.transitions)
 			r.message, err = s.message(ctx, b.from, r.transitions)
 			if err != nil {
 				return err
@@ -181,10 +198,12 @@ func (s *sender) prepare(ctx context.Context, b *batch, r *request) (err error) 
 		if err := s.awaitTurn(ctx); err != nil {
 			return err
 		}
-		cleared, err := s.gate.clear(ctx, b, r.transitions)
-		if err != nil || slices.Equal(s.owners(cleared), r.owners) {
+		// The guards come last, after all that takes time, so that their decision is fresh when the request leaves.
+		cleared, err := s.gate.recheck(ctx, b, r.transitions)
+		if err != nil || slices.Equal(s.fieldOwners(cleared), r.fieldOwners) {
 			return err
 		}
+		// They have withdrawn a transition, or found that a contact is deleted. The message must be built again.
 		*r = request{transitions: cleared}
 	}
 	return nil
@@ -193,6 +212,7 @@ func (s *sender) prepare(ctx context.Context, b *batch, r *request) (err error) 
 // awaitTurn returns nil when the next request may begin.
 func (s *sender) awaitTurn(ctx context.Context) error {
 	if time.Now().Before(s.notBefore) {
+		// The wait may be long, so the progress so far is saved first.
 		if err := s.flush(ctx); err != nil {
 			return err
 		}
@@ -206,10 +226,10 @@ func (s *sender) awaitTurn(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// probeIfDue finds out whether an outage is over when no new batch does.
+// probeIfDue resends what is parked to find out whether an outage is over, for when no new batch shows that.
 func (s *sender) probeIfDue(ctx context.Context) error {
 	since := time.Since(s.timers.parkedTried)
-	due := since >= probeEvery || s.newlyHeld && since >= probeHeldEvery
+	due := since >= probeEvery || s.newlyBlocked && since >= probeHeldEvery
 	if !due || !s.retryParked || s.trigger.Paused || time.Now().Before(s.notBefore) {
 		return nil
 	}
@@ -222,12 +242,14 @@ func (s *sender) resend(ctx context.Context, probe bool) error {
 	if t == nil {
 		return catalog.ErrRevised
 	}
-	s.held = map[string]bool{}
+	// No contact is blocked at first. Each that fails again blocks its later transitions anew.
+	s.parkedContacts = map[string]bool{}
 	s.retryParked = false
-	s.newlyHeld = false
+	s.newlyBlocked = false
 	s.timers.parkedTried = time.Now()
-	for rest, done := t.Parked, false; !done; {
-		n := fitting(rest, min(t.Batch, cmp.Or(t.Rules().Rate.Count, t.Batch)), contactOf)
+	rest := t.Parked
+	for done := false; !done; {
+		n := countFitting(rest, min(t.Batch, cmp.Or(t.Rules().Rate.Count, t.Batch)), contactOf)
 		b := &batch{resent: true, probe: probe}
 		if err := s.send(ctx, b, rest[:n]); err != nil {
 			return err
@@ -236,7 +258,8 @@ func (s *sender) resend(ctx context.Context, probe bool) error {
 		rest = rest[n:]
 		done = len(rest) == 0 || b.gaveUp
 		if done {
-			maps.Copy(s.held, contactsOf(rest))
+			// What was not tried stays parked, and goes on blocking its contacts.
+			maps.Copy(s.parkedContacts, contactsOf(rest))
 		}
 		p.ResendDone = done
 		if err := s.save(ctx, p, s.position); err != nil {
@@ -246,7 +269,7 @@ func (s *sender) resend(ctx context.Context, probe bool) error {
 	return s.gate.followParked(ctx)
 }
 
-// deliveredWithoutGuards counts among the transitions of a batch those that no ledger has counted.
+// deliveredWithoutGuards counts the delivered transitions of a batch that no ledger has counted.
 func (b *batch) deliveredWithoutGuards(transitions []catalog.Transition) uint64 {
 	n := len(b.delivered)
 	for _, tr := range transitions {

@@ -25,7 +25,7 @@ const (
 	maxErrorBytes   = 240
 )
 
-// sender delivers one revision of a trigger, from the position that the catalog has.
+// sender delivers one revision of a trigger, from the position that the catalog has saved. One goroutine uses it.
 type sender struct {
 	*Dispatcher
 	trigger  *catalog.Trigger // as it was when the sender began
@@ -36,18 +36,18 @@ type sender struct {
 	gate     *gate        // nil for a trigger that never had guards
 	queue    []Transition // read and not yet in a batch
 
-	position Position         // all before it is delivered, parked or in the outbox
-	unsaved  catalog.Progress // only what counts under a later revision too
-	saved    Position
+	position Position         // all before it is delivered, parked, in the outbox or in a ledger
+	unsaved  catalog.Progress // progress since the last save; only the parts that the catalog accepts from an old revision too
+	saved    Position         // the position in the catalog
 	savedAt  time.Time
 
-	held        map[string]bool // contacts with a parked transition
-	retryParked bool            // try what is parked once the receiver accepts a batch, and probe until then
-	newlyHeld   bool            // a transition was parked behind another since the last resend
-	notBefore   time.Time       // of the next request
+	parkedContacts map[string]bool // contacts with a parked transition; their later transitions are parked too
+	retryParked    bool            // retry what is parked once the receiver accepts a batch, and probe until then
+	newlyBlocked   bool            // since the last resend, a transition was parked only because an earlier one of its contact is
+	notBefore      time.Time       // the earliest time of the next request, by back-off or Retry-After
 }
 
-// run returns nil if nothing more is to be done under this revision.
+// run delivers until ctx ends or something fails. It returns nil if nothing more is to be done under this revision.
 func (s *sender) run(ctx context.Context) (err error) {
 	t := s.trigger
 	s.status.update(func(st *Status) {
@@ -70,9 +70,11 @@ func (s *sender) run(ctx context.Context) (err error) {
 		s.saved = s.position
 		s.savedAt = time.Now()
 		err = s.deliver(ctx)
-	} else if t.Resend && t.Guarding == nil && pauseReason(err) != "" { // what is parked needs no position, unless guards must check it
+	} else if t.Resend && t.Guarding == nil && pauseReason(err) != "" {
+		// The position has expired. Parked transitions can be resent without it, unless guards must check them against the feed.
 		err = cmp.Or(s.resend(ctx, false), err)
 	}
+	// An error that a retry may mend goes to the dispatcher, after the progress so far is saved. Any other pauses the trigger.
 	reason := pauseReason(err)
 	if reason == "" {
 		return errors.Join(err, s.flush(ctx))
@@ -87,7 +89,7 @@ func (s *sender) run(ctx context.Context) (err error) {
 	return s.save(ctx, catalog.Progress{Pause: reason, Guards: catalog.GuardProgress{Braked: braked}}, s.position)
 }
 
-// pauseReason says what to do about an error that no retry mends; it is empty for others.
+// pauseReason returns the message for an error that no retry can mend, with what to do about it. It is empty for other errors.
 func pauseReason(err error) string {
 	var known *diag.Error
 	var brake brakeError
@@ -104,19 +106,22 @@ func pauseReason(err error) string {
 	return ""
 }
 
+// deliver is the sender's main loop. It returns when ctx ends, at an error, or when a paused trigger has found its next transition.
 func (s *sender) deliver(ctx context.Context) error {
 	t := s.trigger
 	if t.Guarding != nil {
 		return s.deliverGuarded(ctx)
 	}
-	s.held = contactsOf(t.Parked)
+	s.parkedContacts = contactsOf(t.Parked)
 	s.retryParked = len(t.Parked) > 0
 	if t.Resend {
 		if err := s.resend(ctx, false); err != nil {
 			return err
 		}
 	}
-	for b := (&batch{transitions: t.Outbox, after: s.position, inOutbox: true}); ; {
+	// The outbox comes first: the saved position is already past its transitions.
+	b := &batch{transitions: t.Outbox, after: s.position, inOutbox: true}
+	for {
 		if len(b.transitions) > 0 {
 			s.status.update(func(st *Status) { st.Oldest = b.transitions[0].At })
 			if t.Paused { // it has read this far only to know its lag
@@ -126,6 +131,7 @@ func (s *sender) deliver(ctx context.Context) error {
 				return err
 			}
 		}
+		// Only now, with the whole batch delivered or parked, may the position pass it.
 		s.position = b.after
 		s.noteSkipped(b.skipped)
 		err := s.saveIfDue(ctx)
@@ -153,26 +159,30 @@ func (s *sender) wants(tr *Transition) bool {
 	return !tr.Silent && (tr.Entered && s.trigger.Entered || !tr.Entered && s.trigger.Left)
 }
 
+// toBeSent gives a transition its key, and returns it in the form that requests and the catalog use.
 func (s *sender) toBeSent(tr *Transition) catalog.Transition {
 	out := catalog.Transition{Key: keyOf(s.trigger, tr), Contact: tr.Contact, Entered: tr.Entered, Initial: tr.Initial, At: tr.At}
-	if tr.Cause != transition.Unknown { // else the catalog may be at a version without either
+	// A transition without a cause may be from a cluster whose catalog knows neither field.
+	if tr.Cause != transition.Unknown {
 		out.Cause = tr.Cause
 		out.Due = tr.Due
 	}
 	return out
 }
 
-// fitting returns how many of the first transitions, up to most, make a batch whose ids fit into a command of the catalog.
-func fitting[T any](transitions []T, most int, contact func(*T) string) (n int) {
-	for size := 0; n < min(len(transitions), most) && size < maxBatchIDBytes; n++ {
+// countFitting returns how many of the first transitions, up to limit, make a batch whose ids fit into a command of the catalog.
+func countFitting[T any](transitions []T, limit int, contact func(*T) string) int {
+	n, size := 0, 0
+	for n < min(len(transitions), limit) && size < maxBatchIDBytes {
 		size += len(contact(&transitions[n]))
+		n++
 	}
 	return n
 }
 
 func contactOf(tr *catalog.Transition) string { return tr.Contact }
 
-// nextBatch may return a batch without transitions, which only moves the position.
+// nextBatch reads the next batch, and waits a moment if there is none. A batch without transitions only moves the position.
 func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 	if len(s.queue) == 0 {
 		var caughtUp bool
@@ -197,6 +207,8 @@ func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 		tr := &s.queue[0]
 		wanted := s.wants(tr)
 		erased := tr.Contact == ""
+		// A batch has transitions to send or erased ones to skip, never both. The count of skipped ones is then saved with exactly the
+		// position that passes them.
 		if wanted && (erased && len(b.transitions) > 0 || !erased && b.skipped > 0) {
 			break
 		}
@@ -213,8 +225,9 @@ func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 
 // deliverBatch returns when every transition of a batch is delivered or parked.
 func (s *sender) deliverBatch(ctx context.Context, b *batch) error {
-	// After a crash a listing goes on with the members of then. The receiver would never hear that one who was sent beyond the
-	// saved position has left meanwhile, so here a batch is saved before it is sent.
+	// After a crash, a listing (FROM START) resumes with the members of that later moment. If a member was sent beyond the saved
+	// position and has left meanwhile, the receiver would never hear of it. So during a listing each batch is written ahead to the
+	// catalog's outbox.
 	if s.saved.Listing() && !b.inOutbox {
 		if err := s.save(ctx, catalog.Progress{Outbox: b.transitions}, b.after); err != nil {
 			return err
@@ -224,6 +237,7 @@ func (s *sender) deliverBatch(ctx context.Context, b *batch) error {
 	if err := s.send(ctx, b, b.transitions); err != nil {
 		return err
 	}
+	// Parked transitions are saved in one command with the position that passes them. Plain progress can wait for the next save.
 	if len(b.parked) > 0 {
 		if err := s.save(ctx, catalog.Progress{Park: b.parked, Delivered: uint64(len(b.delivered)), OutboxDone: b.inOutbox}, b.after); err != nil {
 			return err
@@ -233,14 +247,18 @@ func (s *sender) deliverBatch(ctx context.Context, b *batch) error {
 		s.unsaved.Delivered += uint64(len(b.delivered))
 		s.unsaved.OutboxDone = s.unsaved.OutboxDone || b.inOutbox
 	}
+	// The receiver has accepted something, so its outage is over.
 	if s.retryParked && len(b.delivered) > 0 && !b.gaveUp {
 		return s.resend(ctx, false)
 	}
 	return nil
 }
 
+// saveIfDue saves every second while transitions are delivered, and more rarely while only the position moves.
 func (s *sender) saveIfDue(ctx context.Context) error {
-	if since := time.Since(s.savedAt); since >= saveIdleEvery || since >= saveEvery && s.unsaved.Delivered+s.unsaved.Skipped+s.unsaved.Guards.Sent > 0 {
+	since := time.Since(s.savedAt)
+	progressed := s.unsaved.Delivered+s.unsaved.Skipped+s.unsaved.Guards.Sent > 0
+	if since >= saveIdleEvery || since >= saveEvery && progressed {
 		return s.flush(ctx)
 	}
 	return nil
@@ -254,8 +272,8 @@ func (s *sender) flush(ctx context.Context) error {
 	return s.save(ctx, catalog.Progress{}, s.position)
 }
 
-// save writes p, what is unsaved and a position in one command; nil keeps the catalog's position. It outlives ctx, so that a stop
-// repeats nothing.
+// save writes p, the unsaved progress and a position to the catalog in one command; a nil position keeps the catalog's. It goes on
+// after ctx has ended, so that an orderly stop repeats no delivery.
 func (s *sender) save(ctx context.Context, p catalog.Progress, at Position) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
 	defer cancel()
@@ -278,8 +296,10 @@ func (s *sender) save(ctx context.Context, p catalog.Progress, at Position) erro
 		s.savedAt = time.Now()
 		s.unsaved = catalog.Progress{}
 	case !errors.Is(err, catalog.ErrRevised) && !errors.Is(err, catalog.ErrParkedFull):
+		// The command may have been committed all the same. Forget the progress, so that a later flush neither counts it twice nor
+		// moves the position back.
 		s.position = s.saved
-		s.unsaved = catalog.Progress{} // the command may be in all the same: a flush must not take it back
+		s.unsaved = catalog.Progress{}
 	}
 	return err
 }
@@ -289,7 +309,7 @@ func (s *sender) logger() *slog.Logger {
 	return s.log.With("base", base, "trigger", s.trigger.Name)
 }
 
-// noteFailure logs only the first of a run of failures.
+// noteFailure puts a failure into the status. It logs only the first of a run of failures.
 func (s *sender) noteFailure(err error) {
 	first := false
 	s.status.update(func(st *Status) {
