@@ -22,7 +22,7 @@ const (
 	opErase     = 4 // a count (varint), and so many feed.HashIDs
 
 	// From the second derivation on:
-	opUnder        = 5  // an Operation, and another command, which it is the reason of
+	opUnder        = 5  // an Operation, and another command that belongs to it
 	opBeginRound   = 6  // the number of a round of finding boundaries (8 bytes)
 	opEndRound     = 7  // that number, a count and the segments that have got its boundaries (varints)
 	opAwaitHistory = 8  // a segment (varint)
@@ -67,7 +67,7 @@ func Update(from, to *Definitions, sch *schema.Schema) (commands [][]byte) {
 	return commands
 }
 
-// appendDifference writes the items in which definitions differ; one without bytes is gone.
+// appendDifference writes the items in which two definitions differ. An item without bytes stands for one that was removed.
 func appendDifference(e *section.Encoder, from, to *Definitions) {
 	from = from.orNone()
 	changed := items{}
@@ -82,6 +82,7 @@ func appendDifference(e *section.Encoder, from, to *Definitions) {
 		}
 	}
 	e.Uint(uint64(to.Derivation()))
+	// The first hash keeps the difference from being applied to other definitions, and the second verifies the result.
 	e.Fixed64(from.hash)
 	e.Fixed64(to.hash)
 	e.Uint(uint64(len(changed)))
@@ -92,7 +93,7 @@ func appendDifference(e *section.Encoder, from, to *Definitions) {
 	}
 }
 
-// readDifference returns the definitions that a difference makes of others.
+// readDifference applies a difference to the definitions from, and returns the result.
 func (c *Cache) readDifference(d *section.Decoder, from *Definitions) (*Definitions, error) {
 	if version := d.Uint(); version > NewestDerivation {
 		return nil, fmt.Errorf("%w: version %d of the derivation of live segments, this program knows up to %d", command.ErrVersion, version, NewestDerivation)

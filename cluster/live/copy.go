@@ -8,8 +8,8 @@ import (
 	"github.com/musterdb/muster/engine/incremental"
 )
 
-// Copy returns a shard that has what this one has now, but for its feed, and shares nothing that changes. It is for trying commands
-// out: its transitions are kept nowhere. Its data are closed after it.
+// Copy returns a deep copy of the shard for a dry run, and the copy's data. Its feed is empty and keeps nothing. The caller closes the
+// shard first, and then the data.
 func (s *Shard) Copy() (*Shard, *engine.Shard, error) {
 	pin, img, err := s.pinWithImage()
 	if err != nil {
@@ -45,6 +45,7 @@ func (s *Shard) pinWithImage() (*engine.Pin, *Image, error) {
 	return pin, &Image{definitions: s.Definitions(), clock: s.Clock(), tracked: s.tracker.State()}, err
 }
 
+// copyOf copies a shard's data by streaming its image through a pipe.
 func copyOf(cfg Config, pin *engine.Pin) (*engine.Shard, error) {
 	r, w := io.Pipe()
 	written := make(chan struct{})

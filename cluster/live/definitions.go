@@ -1,10 +1,3 @@
-// Package live owns the live segments of a shard as a part of its group's state: their Definitions, the commands that bring these
-// and move the clock, and their part of an image. It joins a tracker (engine/incremental) to a feed (cluster/live/feed). It does not decide
-// when a command is proposed (cluster/node).
-//
-// Transitions must be a function of the group's own log, and the catalog is another log. So all that a condition needs of the
-// catalog is copied into each group: names, the segments that it refers to, look-ups, lists, and the boundaries of its ranks.
-// docs/contributing/format-command.md has the bytes.
 package live
 
 import (
@@ -28,16 +21,17 @@ import (
 	"github.com/musterdb/muster/storage/section"
 )
 
-// Definitions are the live segments of a base with all that they need. They are immutable. nil has no segments.
+// Definitions are the live segments of a base, with all that their conditions need. They are immutable. nil has no segments.
 type Definitions struct {
 	items    items
-	hash     uint64
-	tables   []*item
-	rules    *incremental.Rules
-	segments map[uint64]*incremental.Segment // by their meaning
-	relative []*schema.Segment
+	hash     uint64                          // of items
+	tables   []*item                         // the look-ups and lists among the items
+	rules    *incremental.Rules              // all live segments, compiled together
+	segments map[uint64]*incremental.Segment // by items.fingerprint, so that later definitions can reuse the unchanged ones
+	relative []*schema.Segment               // the live segments that have boundaries
 }
 
+// items is the content of Definitions, in the units in which it is hashed and replicated.
 type items map[key]*item
 
 func (all items) keys() []key {
@@ -72,8 +66,8 @@ func (all items) live() (out []*schema.Segment) {
 	return out
 }
 
-// needs returns the items that the meaning of a live segment depends on.
-func (all items) needs(id schema.SegmentID) items {
+// dependencies returns the items that the meaning of a live segment depends on, transitively.
+func (all items) dependencies(id schema.SegmentID) items {
 	out := items{}
 	var add func(key)
 	add = func(k key) {
@@ -100,11 +94,12 @@ func (all items) needs(id schema.SegmentID) items {
 	return out
 }
 
-// meaning returns a hash of the needs of a live segment. It is taken of every segment at each change, and most refer to nothing.
-func (all items) meaning(seg *schema.Segment) uint64 {
+// fingerprint returns a hash of a live segment's dependencies. While it stays the same, the segment need not be compiled again.
+func (all items) fingerprint(seg *schema.Segment) uint64 {
 	if len(seg.Uses)+len(seg.Tables) > 0 {
-		return all.needs(seg.ID).hash()
+		return all.dependencies(seg.ID).hash()
 	}
+	// This is computed for every segment at each change, and most refer to nothing. Those take a path without allocations.
 	var hashes [32]byte
 	for i, k := range [...]key{{kind: namesKind}, {segmentKind, uint32(seg.ID)}, {boundariesKind, uint32(seg.ID)}, {kind: derivationKind}} {
 		if it := all[k]; it != nil {
@@ -131,7 +126,7 @@ func (all items) schema() (*schema.Schema, catalog.Tables) {
 	return &sch, catalog.TablesOf(&sch, rows)
 }
 
-// binder returns what binds COUNT with the condition of a segment under any clock.
+// binder returns a function that binds COUNT with the condition of a segment, under any clock.
 func (all items) binder(seg *schema.Segment) func(clock int64) (*plan.Query, error) {
 	sch, rows := all.schema()
 	cond, err := parse.Condition(seg.Text)
@@ -145,7 +140,7 @@ func (all items) binder(seg *schema.Segment) func(clock int64) (*plan.Query, err
 
 var errNoBoundaries = errors.New("its ranks and populations have no boundaries yet")
 
-// define returns a live segment, of which the items are the needs.
+// define returns a live segment as the tracker needs it. The items must be the segment's dependencies.
 func (all items) define(seg *schema.Segment) (*incremental.Segment, error) {
 	zone, err := bind.Zone(all[key{kind: namesKind}].names)
 	bound := all.binder(seg)
@@ -157,8 +152,9 @@ func (all items) define(seg *schema.Segment) (*incremental.Segment, error) {
 		if err != nil {
 			return nil, err
 		}
+		// The tracker sees one contact at a time. So history becomes terms that the shard answers, and ranks become their boundaries.
 		needed := all.needsBoundaries(seg.ID, q)
-		all.answerHistory(seg.ID, q)
+		all.localiseHistory(seg.ID, q)
 		switch {
 		case !needed:
 			return q.Where, nil
@@ -169,7 +165,7 @@ func (all items) define(seg *schema.Segment) (*incremental.Segment, error) {
 	}}, err
 }
 
-// orNone returns definitions whose fields can be read.
+// orNone returns d, or empty definitions for nil, so that fields can be read.
 func (d *Definitions) orNone() *Definitions {
 	if d == nil {
 		return &Definitions{}
@@ -180,7 +176,7 @@ func (d *Definitions) orNone() *Definitions {
 // Derivation returns the version of how transitions are derived under the definitions.
 func (d *Definitions) Derivation() int { return d.orNone().items.derivation() }
 
-// Reaches returns what the segments ask of each other's history at a clock.
+// Reaches returns how far back the segments need each other's history, at a clock.
 func (d *Definitions) Reaches(clock int64) []incremental.Reach {
 	if d == nil {
 		return nil
@@ -195,8 +191,8 @@ func (d *Definitions) Prepare(clock int64) {
 	}
 }
 
-// Cache makes equal Definitions one, for as long as somebody has them: the shards of a base share what is compiled, and a leader
-// compiles before it proposes. Two Definitions of one Cache are equal if their pointers are.
+// Cache interns Definitions by their hash, for as long as somebody holds them. So the shards of a base share what is compiled, and a
+// leader compiles before it proposes. Two Definitions of one Cache are equal exactly if their pointers are.
 type Cache struct {
 	mu  sync.Mutex
 	all map[uint64]weak.Pointer[Definitions]
@@ -222,15 +218,16 @@ func (c *Cache) get(hash uint64, older *Definitions, read func() (items, error))
 		if all[key{boundariesKind, uint32(seg.ID)}] != nil {
 			d.relative = append(d.relative, seg)
 		}
-		meaning := all.meaning(seg)
-		d.segments[meaning] = older.orNone().segments[meaning]
-		if d.segments[meaning] == nil {
-			d.segments[meaning], err = all.needs(seg.ID).define(seg)
+		fingerprint := all.fingerprint(seg)
+		// An unchanged segment keeps its identity, by which the tracker knows that it need not evaluate it anew.
+		d.segments[fingerprint] = older.orNone().segments[fingerprint]
+		if d.segments[fingerprint] == nil {
+			d.segments[fingerprint], err = all.dependencies(seg.ID).define(seg)
 			if err != nil {
 				return nil, err
 			}
 		}
-		segments = append(segments, d.segments[meaning])
+		segments = append(segments, d.segments[fingerprint])
 	}
 	sch, _ := all.schema()
 	for _, t := range sch.Tables {

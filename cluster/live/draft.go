@@ -30,22 +30,22 @@ func Reads(sch *schema.Schema, table schema.TableID) bool {
 	return Any(sch) && slices.ContainsFunc(usedSegments(sch), func(seg *schema.Segment) bool { return slices.Contains(seg.Tables, table) })
 }
 
-// Source is what the leader makes Definitions of.
+// Source is the input from which the leader builds Definitions.
 type Source struct {
 	Schema *schema.Schema
 	Tables catalog.Tables
 	Clock  int64
 	// Derivation is the newest that all programs of the cluster know. 0 counts as the first.
 	Derivation int
-	// Find returns the boundaries that the relatives of a plan have now.
+	// Find computes the current boundaries of a plan's relatives: its terms that depend on other contacts, such as ranks.
 	Find func(*plan.Query) ([]byte, error)
-	// Lost says whether some of the history that a question needs may no longer be kept. nil: all is.
+	// Lost says whether some of the history that a query needs may no longer be kept. nil: all is.
 	Lost func(*plan.History) bool
 	// Failed is told of a segment that is new or changed and cannot be evaluated. If it returns nil, the segment keeps the boundaries
 	// that it had; where that does not help it has no members until Renew succeeds.
 	Failed func(*schema.Segment, error) error
 
-	pacer yield.Pacer // a draft takes milliseconds with a thousand segments
+	pacer yield.Pacer // yields to requests, since Draft takes milliseconds with a thousand segments
 }
 
 // Draft returns the definitions of a base as the catalog has it. A segment whose condition stays keeps the boundaries that it has
@@ -68,14 +68,17 @@ func (c *Cache) Draft(src *Source, older *Definitions) (*Definitions, error) {
 		if all.keepsLists(seg, older.items, src) {
 			all[key{listedKind, k.id}] = newItem([]byte{1})
 		}
-		if older.segments[all.meaning(seg)] != nil || all.sameCondition(older.items, seg.ID) && all.check(seg, src.Clock) == nil {
+		// Computing boundaries reads the whole base. It is skipped if nothing has changed, or if the old ones still fit the condition.
+		unchanged := older.segments[all.fingerprint(seg)] != nil
+		if unchanged || all.sameCondition(older.items, seg.ID) && all.check(seg, src.Clock) == nil {
 			continue
 		}
 		if err := all.renew(seg, src); err != nil {
 			if err := src.Failed(seg, failure(seg, err)); err != nil {
 				return nil, err
 			}
-			if all[k] == nil && errors.Is(all.check(seg, src.Clock), errNoBoundaries) { // it must be among the Relative ones
+			// Empty boundaries put the segment among the Relative ones, so that later refreshes try again.
+			if all[k] == nil && errors.Is(all.check(seg, src.Clock), errNoBoundaries) {
 				all[k], err = decodeItem(boundariesKind, boundary.None())
 				if err != nil {
 					return nil, err
@@ -86,6 +89,7 @@ func (c *Cache) Draft(src *Source, older *Definitions) (*Definitions, error) {
 	return c.get(all.hash(), older, func() (items, error) { return all, nil })
 }
 
+// failure wraps the error of a segment's evaluation for the user.
 func failure(seg *schema.Segment, err error) error {
 	out := diag.New(diag.Invalid, diag.Span{}, "%v", err)
 	if d, ok := errors.AsType[*diag.Error](err); ok {
@@ -165,7 +169,7 @@ func (all items) sameCondition(other items, id schema.SegmentID) bool {
 	if all.ownsHistory(id) != other.ownsHistory(id) {
 		return false
 	}
-	for k, it := range all.needs(id) {
+	for k, it := range all.dependencies(id) {
 		if k.kind == segmentKind && (other[k] == nil || other[k].hash != it.hash) {
 			return false
 		}
@@ -173,18 +177,19 @@ func (all items) sameCondition(other items, id schema.SegmentID) bool {
 	return true
 }
 
+// check says why a segment cannot be evaluated under a clock, or returns nil.
 func (all items) check(seg *schema.Segment, clock int64) error {
-	defined, err := all.needs(seg.ID).define(seg)
+	defined, err := all.dependencies(seg.ID).define(seg)
 	if err != nil {
 		return err
 	}
 	return defined.Check(clock)
 }
 
-// renew gives a segment the boundaries of now, if it has relatives, and checks it.
+// renew computes a segment's current boundaries, if it needs any, stores them among the items, and checks the segment.
 func (all items) renew(seg *schema.Segment, src *Source) error {
 	k := key{boundariesKind, uint32(seg.ID)}
-	q, err := all.needs(seg.ID).binder(seg)(src.Clock)
+	q, err := all.dependencies(seg.ID).binder(seg)(src.Clock)
 	if err != nil {
 		return err
 	}
@@ -193,7 +198,7 @@ func (all items) renew(seg *schema.Segment, src *Source) error {
 		return all.check(seg, src.Clock)
 	}
 	q.Schema = src.Schema.Version
-	all.spareHistory(seg.ID, q)
+	all.omitUnusedHistory(seg.ID, q)
 	encoded, err := src.Find(q)
 	if err != nil {
 		return err
@@ -209,16 +214,16 @@ func (all items) renew(seg *schema.Segment, src *Source) error {
 // Relative returns the live segments that have boundaries, ascending by id. The slice is read only.
 func (d *Definitions) Relative() []*schema.Segment { return d.orNone().relative }
 
-// Renewal is the boundaries of one segment, found anew.
+// Renewal is newly computed boundaries of one segment, which Cache.With installs.
 type Renewal struct {
 	segment *schema.Segment
-	needs   items
-	erases  bool // they replace those before even if they do not fit
+	needs   items // the segment's dependencies, with the new boundaries
+	erases  bool  // the old boundaries have erased ids, so they are replaced even if the new ones do not fit
 }
 
 // Renew finds the boundaries of one of the Relative segments, which may take as long as a statement.
 func (d *Definitions) Renew(seg *schema.Segment, src *Source) (Renewal, error) {
-	r := Renewal{segment: seg, needs: d.items.needs(seg.ID)}
+	r := Renewal{segment: seg, needs: d.items.dependencies(seg.ID)}
 	if err := r.needs.renew(seg, src); err != nil {
 		return r, failure(seg, err)
 	}
@@ -233,13 +238,13 @@ func (c *Cache) With(d *Definitions, r Renewal, clock int64) (*Definitions, erro
 	}
 	all := maps.Clone(d.items)
 	all[k] = r.needs[k]
-	if !r.erases && all.check(r.segment, clock) != nil { // a type has changed
+	if !r.erases && all.check(r.segment, clock) != nil { // a type has changed since they were computed
 		all[k] = d.items[k]
 	}
 	return c.get(all.hash(), d, func() (items, error) { return all, nil })
 }
 
-// Follows says whether the definitions have the rows that look-ups and lists have in the catalog.
+// Follows says whether the definitions have the current versions of the catalog's look-ups and lists.
 func (d *Definitions) Follows(now catalog.Tables) bool {
 	return !slices.ContainsFunc(d.orNone().tables, func(it *item) bool { return it.rows.Version() != now.Table(it.table.ID).Version() })
 }

@@ -6,15 +6,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Without returns the boundaries that one of the Relative segments has, without the ids and texts of some deleted contacts. It is for
-// when Renew fails. Source.Find may answer nil for what it will never find.
+// Without returns the boundaries of one of the Relative segments without the ids and texts of some deleted contacts. An erasure uses it
+// when Renew fails. Source.Find may return nil for what it will never find.
 func (d *Definitions) Without(seg *schema.Segment, ids []string, src *Source) (_ Renewal, err error) {
-	r := Renewal{segment: seg, needs: d.items.needs(seg.ID), erases: true}
+	r := Renewal{segment: seg, needs: d.items.dependencies(seg.ID), erases: true}
 	k := key{boundariesKind, uint32(seg.ID)}
 	encoded := boundary.None()
-	if q, unbound := r.needs.binder(seg)(src.Clock); unbound == nil { // else the boundaries serve nobody
+	// If the condition cannot be bound, its boundaries are of no use, and empty ones replace them.
+	if q, unbound := r.needs.binder(seg)(src.Clock); unbound == nil {
 		q.Schema = src.Schema.Version
-		r.needs.spareHistory(r.segment.ID, q)
+		r.needs.omitUnusedHistory(r.segment.ID, q)
 		encoded, err = r.needs[k].boundaries.Without(ids, q, func(x plan.Relative) ([]byte, error) {
 			one := *q
 			one.Where = nil

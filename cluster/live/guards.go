@@ -17,32 +17,34 @@ func Guard(cmd []byte) []byte { return append([]byte{opGuard}, cmd...) }
 // Guards returns what the guards of triggers keep in the shard.
 func (s *Shard) Guards() *guard.Ledger { return &s.guards }
 
-// applyToData is engine.Shard.Apply, and tells the ledger whom the change has deleted.
+// applyToData is engine.Shard.Apply, and tells the guards' ledger which contacts the change has deleted.
 func (s *Shard) applyToData(ch *change.Change, stamp int64) (change.Result, error) {
 	type contact struct {
 		id  string
 		row uint32
 	}
-	var doomed []contact
+	// The rows are looked up first, since the ids are gone afterwards.
+	var deleting []contact
 	for _, p := range ch.Parts {
 		if p, ok := p.(*change.Delete); ok && !s.guards.Empty() {
 			for i := range p.IDs.Len() {
 				if row, exists := s.data.OwnView().Lookup(p.IDs.At(i)); exists {
-					doomed = append(doomed, contact{string(p.IDs.At(i)), row})
+					deleting = append(deleting, contact{string(p.IDs.At(i)), row})
 				}
 			}
 		}
 	}
 	res, err := s.data.Apply(ch, stamp)
-	for _, c := range doomed {
-		if !s.data.OwnView().Alive(c.row) { // a row is used again only after a sweep
+	for _, c := range deleting {
+		// The change may have been refused. A row that is still alive has the same contact, since rows are reused only after a sweep.
+		if !s.data.OwnView().Alive(c.row) {
 			s.guards.Deleted(c.id, c.row, stamp, guardedShard{s})
 		}
 	}
 	return res, err
 }
 
-// guardedShard is a shard that applies a command, as a guard.Shard.
+// guardedShard implements guard.Shard for a shard that is applying a command, and so holds its lock.
 type guardedShard struct{ *Shard }
 
 func (s guardedShard) Row(id string) (uint32, bool) { return s.data.OwnView().Lookup([]byte(id)) }
@@ -56,6 +58,7 @@ func (s guardedShard) NextNumber() uint64 {
 	if f == nil {
 		return 0
 	}
+	// Next counts only published transitions, and those of the current command must be included.
 	f.Flush()
 	return f.Next()
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/storage/section"
 )
 
-// Image is what a Shard has beside its data, at one moment.
+// Image is a snapshot of what a Shard has beside its data.
 type Image struct {
 	staged        []byte
 	checkpoint    *feed.Checkpoint
@@ -37,7 +37,7 @@ func (s *Shard) Image() *Image {
 	return img
 }
 
-// Sync makes the transitions up to the image durable, which the log can no longer bring back once it is cut there.
+// Sync makes the feed durable up to the image. It must precede the truncation of the log, after which no replay can bring those transitions back.
 func (img *Image) Sync() error {
 	if img.checkpoint == nil {
 		return nil
@@ -93,6 +93,7 @@ func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err erro
 	if definitions.Derivation() >= incremental.DerivationOfCauses {
 		tracked = incremental.DecodeState(d)
 	}
+	// The ledger is optional, and has no flag: it is whatever follows.
 	if d.Err() == nil && d.Left() > 0 {
 		if err := s.guards.Read(d); err != nil {
 			return nil, err
@@ -101,11 +102,12 @@ func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err erro
 	if err := d.End(); err != nil {
 		return nil, err
 	}
+	// Opening the feed truncates its files, so it waits until the whole image has proved readable.
 	if err := s.openFeed(data.OwnView().Schema(), bytes.Clone(state)); err != nil {
 		return nil, err
 	}
 	if definitions != nil {
-		s.keepAs(definitions)
+		s.configureFeed(definitions)
 		s.tracker = incremental.ResumeTracker(cfg.Alloc, data.OwnView(), definitions.rules, clock, s.Feed(), tracked)
 		data.Observe(s.tracker)
 		s.definitions.Store(definitions)

@@ -28,7 +28,7 @@ const (
 	namesKind      kind = iota + 1 // the base's options, attributes and events: a schema.Schema as JSON
 	segmentKind                    // a live segment, or one that such refers to: a schema.Segment as JSON
 	tableKind                      // a look-up or list: a schema.Table as JSON, a line break, its rows
-	boundariesKind                 // of a live segment with relatives: a boundary.Set
+	boundariesKind                 // of a live segment with ranks or populations: a boundary.Set
 	derivationKind                 // one byte, the version of the derivation; without this item it is 1
 	listedKind                     // one byte 1, of a live segment that goes on with lists of ids as its history: see keepsLists
 )
@@ -87,7 +87,7 @@ func fromJSON[T any](encoded []byte) (*T, error) {
 	return v, dec.Decode(v)
 }
 
-// itemOf returns the item with a value as JSON, which is the older one if that is equal.
+// itemOf returns the item that has a value as JSON. It returns older if that has the same bytes.
 func itemOf(of kind, value any, older *item) (*item, error) {
 	encoded, err := json.Marshal(value)
 	if err != nil || older != nil && bytes.Equal(older.bytes, encoded) {

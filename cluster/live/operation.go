@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/section"
 )
 
-// Operation says why a command is written. In the zero value the command itself tells.
+// Operation joins the commands of one load, merge or upload, and says what caused them. The zero value is a command on its own.
 type Operation = transition.Operation
 
 // Moved counts the transitions that an operation has caused, by segment.
@@ -63,7 +63,7 @@ func Ended(command []byte) (id uint64, ok bool) {
 	return binary.LittleEndian.Uint64(command[1:]), true
 }
 
-// End records what an operation has held back.
+// End ends an operation, and records the transitions that it has held back.
 func (s *Shard) End(id uint64, stamp int64) (moved Moved) {
 	s.step(stamp, Operation{}, func() {
 		if s.tracker != nil {
@@ -73,7 +73,7 @@ func (s *Shard) End(id uint64, stamp int64) (moved Moved) {
 	return moved
 }
 
-// BeginRound returns the command that comes before boundaries are found. round is not 0.
+// BeginRound returns the command that the leader proposes before it computes boundaries. round is not 0.
 func BeginRound(round uint64) []byte {
 	return binary.LittleEndian.AppendUint64([]byte{opBeginRound}, round)
 }
@@ -108,7 +108,7 @@ func (s *Shard) round(op byte, d *section.Decoder) error {
 	return nil
 }
 
-// Pending is what a shard holds transitions back for.
+// Pending lists the reasons for which a shard is holding transitions back.
 type Pending struct {
 	Operations  map[uint64]int64   // the open ones, with the stamp of their last command
 	Unconfirmed []schema.SegmentID // in which transitions wait for new boundaries

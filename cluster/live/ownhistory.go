@@ -8,21 +8,27 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// To a statement ENTERED, LEFT and FOR are relatives, as ranks are, and under the first derivation they were lists of ids among the
-// boundaries. From the second on a shard answers them from its own state.
+// In a plan, ENTERED, LEFT and FOR are relatives, as ranks are: terms that are computed before the condition. Under the first version of
+// the derivation the leader computed them, and sent lists of ids among the boundaries. From the second on, each shard answers them from
+// the history that it keeps itself.
 
+// ownsHistory says whether shards answer ENTERED, LEFT and FOR of a segment's condition themselves.
 func (all items) ownsHistory(id schema.SegmentID) bool {
 	return all.derivation() >= incremental.DerivationOfCauses && all[key{listedKind, uint32(id)}] == nil
 }
 
 // keepsLists says whether a segment from the first derivation has to go on with its lists of ids, because the feeds have dropped
-// history that it asks for. Without that history contacts would enter who never fitted; with its lists it stalls, and says so.
+// history that it needs. Without that history contacts would enter who never fitted; with its lists it stalls, and says so.
 func (all items) keepsLists(seg *schema.Segment, older items, src *Source) bool {
 	k := key{segmentKind, uint32(seg.ID)}
-	if all.derivation() == 1 || src.Lost == nil || older[key{boundariesKind, k.id}] == nil || older.ownsHistory(seg.ID) || older[k].hash != all[k].hash {
+	if all.derivation() == 1 || src.Lost == nil {
 		return false
 	}
-	q, err := all.needs(seg.ID).binder(seg)(src.Clock)
+	hadLists := older[key{boundariesKind, k.id}] != nil && !older.ownsHistory(seg.ID)
+	if !hadLists || older[k].hash != all[k].hash {
+		return false
+	}
+	q, err := all.dependencies(seg.ID).binder(seg)(src.Clock)
 	return err == nil && slices.ContainsFunc(q.Relatives, func(r plan.Relative) bool {
 		h, ok := r.(*plan.History)
 		return ok && src.Lost(h)
@@ -37,8 +43,8 @@ func (all items) needsBoundaries(id schema.SegmentID, q *plan.Query) bool {
 	})
 }
 
-// answerHistory puts terms of the shard in the place of all references to history.
-func (all items) answerHistory(id schema.SegmentID, q *plan.Query) {
+// localiseHistory rewrites a plan's references to history into terms that the shard evaluates.
+func (all items) localiseHistory(id schema.SegmentID, q *plan.Query) {
 	if !all.ownsHistory(id) || len(q.Relatives) == 0 {
 		return
 	}
@@ -58,8 +64,8 @@ func (all items) answerHistory(id schema.SegmentID, q *plan.Query) {
 	}
 }
 
-// spareHistory empties the windows of the history that no other relative needs, so that boundaries do not list its contacts.
-func (all items) spareHistory(id schema.SegmentID, q *plan.Query) {
+// omitUnusedHistory empties the windows of the history that no other relative needs, so that boundaries do not list its contacts.
+func (all items) omitUnusedHistory(id schema.SegmentID, q *plan.Query) {
 	needed := map[int]bool{}
 	for _, r := range q.Relatives {
 		plan.RelativeParts(r, func(part *plan.Expr) {

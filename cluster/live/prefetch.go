@@ -16,7 +16,7 @@ func (s *Shard) AppendRows(rows []uint32, ch *change.Change) []uint32 {
 	return rows
 }
 
-// Prefetch is incremental.Tracker.Prefetch.
+// Prefetch loads what upcoming commands will need of some rows into the tracker's cache. See incremental.Tracker.Prefetch.
 func (s *Shard) Prefetch(rows []uint32, until int64) {
 	s.lockToChange()
 	defer s.mu.Unlock()

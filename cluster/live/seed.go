@@ -13,7 +13,14 @@ import (
 	"github.com/musterdb/muster/storage/section"
 )
 
-// Lacks says whether the shard needs AwaitHistory and Seed before it gets definitions with a reach.
+// A live segment can depend on the history of another, by ENTERED, LEFT or FOR. The tracker then keeps that history as replicated
+// state. What happened before must be seeded from a feed, and feeds may have expired differently on each replica. So:
+//
+//  1. The leader proposes AwaitHistory. From then on every replica keeps the segment's new transitions.
+//  2. The leader reads the earlier ones from its own feed, and proposes them (Shard.Seed).
+//  3. Only then does it propose the definitions that need them.
+
+// Lacks says whether the shard needs AwaitHistory and Seed before it gets definitions that reach so far back into a segment's history.
 func (s *Shard) Lacks(r incremental.Reach) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -23,7 +30,7 @@ func (s *Shard) Lacks(r incremental.Reach) bool {
 // upToNow is how long before the clock a window may end to count as reaching it, ms: a statement has read the clock just before.
 const upToNow = 1000
 
-// Recorded answers a statement's question from the history that the shard keeps for live segments, with a bit for each row. ok is
+// Recorded answers ENTERED, LEFT or FOR from the history that the shard keeps for live segments, with a bit for each row. ok is
 // false if that does not reach far enough.
 func (s *Shard) Recorded(x plan.History, liveSince int64) (rows []uint64, ok bool) {
 	s.mu.Lock()
@@ -33,6 +40,7 @@ func (s *Shard) Recorded(x plan.History, liveSince int64) (rows []uint64, ok boo
 	}
 	from := max(x.From, liveSince)
 	reach := incremental.Reach{Segment: x.Segment, From: from, WholeFrom: from}
+	// A window that ends now needs only each contact's last entry and exit, not every transition.
 	if x.To >= s.tracker.Clock()-upToNow {
 		x.To = max(x.To, s.tracker.Clock())
 		reach.WholeFrom = math.MaxInt64
@@ -63,7 +71,9 @@ func (s *Shard) Seed(ctx context.Context, r incremental.Reach) (commands [][]byt
 		return nil, err
 	}
 	since := s.Feed().CompleteSince(r.Segment)
-	for rows := slices.Sorted(maps.Keys(past)); len(commands) == 0 || len(rows) > 0; {
+	// There is always a last command, even without contacts, since it carries the reach.
+	rows := slices.Sorted(maps.Keys(past))
+	for len(commands) == 0 || len(rows) > 0 {
 		var contacts section.Encoder
 		n := 0
 		for ; n < len(rows) && n < seedContacts && len(contacts.B) < pieceBytes/2; n++ {
@@ -122,7 +132,8 @@ func readPast(ctx context.Context, f *feed.Feed, r incremental.Reach) (map[uint3
 				continue
 			}
 			all := past[record.Row]
-			if n := len(all); n >= 2 && all[n-2].Stamp < r.WholeFrom { // entries and exits alternate, so the new one supersedes it
+			// Before WholeFrom only the last entry and the last exit are needed. The two alternate, so the new one supersedes the last but one.
+			if n := len(all); n >= 2 && all[n-2].Stamp < r.WholeFrom {
 				all = slices.Delete(all, n-2, n-1)
 			}
 			past[record.Row] = append(all, incremental.PastTransition{Stamp: record.Stamp, Entered: m.Entered()})

@@ -42,11 +42,11 @@ type Shard struct {
 	mu      sync.Mutex           // held while a command is applied
 	waiting atomic.Bool          // a command waits for mu
 	tracker *incremental.Tracker // nil without definitions
-	changes uint64               // counts lockToChange
-	staged  []byte               // the pieces so far of an update
+	changes uint64               // counts the calls of lockToChange, by which Warm notices a command
+	staged  []byte               // the pieces so far of an update of the definitions
 
-	warming sync.Mutex // held by Warm, which lets mu go in its pauses
-	givenUp int        // its slices in a row
+	warming   sync.Mutex // held by Warm, which lets mu go in its pauses
+	abandoned int        // how many slices in a row Warm has abandoned
 
 	// These are written under mu, and read without waiting for a command.
 	feed              atomic.Pointer[feed.Feed] // from the first update on
@@ -83,6 +83,7 @@ func (s *Shard) HadBoundaries() bool { return s.hadBoundaries.Load() }
 
 var nothingPending = &Pending{}
 
+// publish flushes the feed, and copies the tracker's state to the fields that are read without mu.
 func (s *Shard) publish() {
 	clock := int64(0)
 	due := int64(math.MaxInt64)
@@ -97,6 +98,7 @@ func (s *Shard) publish() {
 		}
 	}
 	s.pending.Store(pending)
+	// The feed is flushed before the clock and due move, so whoever reads those finds all transitions up to them.
 	if f := s.Feed(); f != nil {
 		f.Flush()
 	}
@@ -105,7 +107,7 @@ func (s *Shard) publish() {
 	s.bytes.Store(bytes)
 }
 
-// lockToChange takes mu, and has Warm give up a slice that it has begun.
+// lockToChange takes mu for a change, and makes Warm abandon the slice that it has begun.
 func (s *Shard) lockToChange() {
 	s.waiting.Store(true)
 	s.mu.Lock()
@@ -113,23 +115,25 @@ func (s *Shard) lockToChange() {
 	s.changes++
 }
 
-// step moves the clock and does the work of one command. What the clock brings comes first, and is not the operation's doing.
+// step applies one command: it moves the clock, does the command's work, and publishes the result.
 func (s *Shard) step(clock int64, op Operation, work func()) {
 	s.lockToChange()
 	defer s.mu.Unlock()
 	if s.tracker != nil {
+		// The clock moves before the operation is set, since what time causes is not the operation's doing.
 		s.tracker.Advance(clock)
-		s.under(op, transition.Write)
+		s.setOperation(op, transition.Write)
 	}
 	work()
-	if op.Ends && s.tracker != nil { // also if the command was refused: those before it are in
+	// The operation ends even if this command was refused, because its earlier commands have taken effect.
+	if op.Ends && s.tracker != nil {
 		s.tracker.End(op.ID)
 	}
 	s.publish()
 }
 
-// under tells the tracker of an operation, with a cause unless that has its own.
-func (s *Shard) under(op Operation, cause transition.Cause) {
+// setOperation tells the tracker to which operation the next changes belong. cause is the default for one that has none.
+func (s *Shard) setOperation(op Operation, cause transition.Cause) {
 	op.Cause = cmp.Or(op.Cause, cause)
 	s.tracker.Under(op)
 }
@@ -141,17 +145,18 @@ func (s *Shard) Apply(ch *change.Change, stamp int64) (change.Result, error) {
 
 // ApplyUnder is Apply of a change that is a part of an operation.
 func (s *Shard) ApplyUnder(op Operation, ch *change.Change, stamp int64) (res change.Result, err error) {
-	clock, ends := stamp, false
+	clock, dropsSegments := stamp, false
 	for _, p := range ch.Parts {
 		switch p := p.(type) {
 		case *change.Maintain: // its stamp is held back on purpose
 			clock = max(stamp, s.Clock())
 		case *change.Schema:
-			ends = ends || p.To.Version > s.data.SchemaVersion()
+			dropsSegments = dropsSegments || p.To.Version > s.data.SchemaVersion()
 		}
 	}
 	s.step(clock, op, func() {
-		if ends {
+		if dropsSegments {
+			// Tracking stops first: the new schema may lack what the old conditions read.
 			s.define(nil, nil, clock)
 		}
 		res, err = s.applyToData(ch, stamp)
@@ -217,6 +222,7 @@ func (s *Shard) erase(d *section.Decoder) error {
 	return s.Feed().Erase(idHashes)
 }
 
+// stage collects a piece of an update. Each piece says at which offset it belongs.
 func (s *Shard) stage(d *section.Decoder) error {
 	switch at := d.Uint(); at {
 	case 0: // what was staged before is of a leader that did not finish
@@ -229,6 +235,7 @@ func (s *Shard) stage(d *section.Decoder) error {
 	return nil
 }
 
+// update applies the staged update: the new schema, and then the new definitions.
 func (s *Shard) update(op Operation, stamp int64) (res change.Result, err error) {
 	d := section.NewDecoder(s.staged)
 	s.staged = nil
@@ -237,9 +244,10 @@ func (s *Shard) update(op Operation, stamp int64) (res change.Result, err error)
 		return res, err
 	}
 	sch, err := change.DecodeSchema(d.Rest())
-	if err != nil || sch.Version < s.data.SchemaVersion() { // overtaken
+	if err != nil || sch.Version < s.data.SchemaVersion() { // a newer schema has come first
 		return res, err
 	}
+	// The tracker needs the old members to find who enters and leaves, so the data is pinned before the schema changes it.
 	before, err := s.data.Pin()
 	if err != nil {
 		return res, err
@@ -250,13 +258,14 @@ func (s *Shard) update(op Operation, stamp int64) (res change.Result, err error)
 			return res, err
 		}
 	}
+	// The cause compares with the old schema's version, so it too is found before the change.
 	cause := s.causeOfUpdate(to, sch)
 	res, err = s.data.Apply(&change.Change{Parts: []change.Part{&change.Schema{To: sch}}}, stamp)
 	if err != nil {
 		return res, err
 	}
 	if s.tracker != nil {
-		s.under(op, cause)
+		s.setOperation(op, cause)
 	}
 	s.define(to, before.View(), stamp)
 	return res, nil
@@ -284,15 +293,16 @@ func (s *Shard) openFeed(sch *schema.Schema, state []byte) (err error) {
 	return err
 }
 
-// define goes over to other definitions. before is the shard as it was under those that it has.
+// define switches to other definitions; nil stops all tracking. before is the shard's data as it was under the old ones.
 func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
 	for _, id := range s.Definitions().orNone().rules.MissingIn(to.orNone().rules) {
 		s.Feed().Forget(id)
 	}
-	s.keepAs(to)
+	s.configureFeed(to)
 	switch {
 	case to == nil && s.tracker == nil:
 	case to == nil:
+		// Without a tracker the feed hears of no deletions, and could not erase the ids that it has. So it is emptied.
 		s.stopTracking()
 		s.Feed().Clear()
 	case s.tracker == nil:
@@ -305,8 +315,8 @@ func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
 	s.hadBoundaries.Store(s.HadBoundaries() || len(to.Relative()) > 0)
 }
 
-// keepAs has the feed thin its files under definitions that only programs with thinned files can read.
-func (s *Shard) keepAs(d *Definitions) {
+// configureFeed turns the feed's compaction on, once the definitions' derivation shows that every node can read compacted files.
+func (s *Shard) configureFeed(d *Definitions) {
 	if d.Derivation() >= incremental.DerivationOfCauses {
 		s.Feed().KeepBySegment()
 	}
@@ -320,11 +330,11 @@ func (s *Shard) stopTracking() {
 	}
 }
 
-// maxGivenUp is how often in a row Warm gives a slice up. Under steady writes it would otherwise never finish one.
-const maxGivenUp = 8
+// maxAbandoned is how often in a row Warm abandons a slice. After that it keeps the lock, or under steady writes it would never finish one.
+const maxAbandoned = 8
 
-// Warm fills a slice of the cache of events. It returns false if there is nothing to do. It calls pause every few µs, during which
-// commands go ahead, and gives the slice up when one comes.
+// Warm fills a slice of the tracker's cache of events, in the background. It returns false if there is nothing to do. Every few µs it
+// releases the lock and calls pause. If a command comes meanwhile, it abandons the slice, whose data may have changed.
 func (s *Shard) Warm(pause func()) bool {
 	s.warming.Lock()
 	defer s.warming.Unlock()
@@ -332,7 +342,7 @@ func (s *Shard) Warm(pause func()) bool {
 	defer s.mu.Unlock()
 	changes, undisturbed := s.changes, true
 	proceed := func() bool {
-		if s.givenUp < maxGivenUp {
+		if s.abandoned < maxAbandoned {
 			s.mu.Unlock()
 			pause()
 			s.mu.Lock()
@@ -341,19 +351,19 @@ func (s *Shard) Warm(pause func()) bool {
 		return undisturbed
 	}
 	if s.tracker == nil || !s.tracker.Warm(proceed) {
-		s.givenUp = 0
+		s.abandoned = 0
 		return false
 	}
-	s.givenUp++
+	s.abandoned++
 	if undisturbed {
-		s.givenUp = 0
+		s.abandoned = 0
 		s.publish()
 	}
 	return true
 }
 
-// ErrNoSegments is the error of asking for members where the last live segment has just gone.
-var ErrNoSegments = diag.New(diag.Conflict, diag.Span{}, "the live segment was dropped or replaced just now").WithHint("ask again")
+// ErrNoSegments is the error of a request for members when the last live segment has just gone.
+var ErrNoSegments = diag.New(diag.Conflict, diag.Span{}, "the live segment was dropped or replaced just now").WithHint("try again")
 
 // Snapshot returns the members of now, and the number of the first transition that they do not include.
 func (s *Shard) Snapshot() (*incremental.Snapshot, uint64, error) {

@@ -23,7 +23,7 @@ type contactSetsQuestion struct {
 	Refresh  int64
 }
 
-// ContactSets returns the sets of some contacts, in the order of their ids. refresh is contactsets.Question.Refresh. The node that
+// ContactSets returns the sets of some contacts, in the order of their ids. refresh is contactsets.Request.Refresh. The node that
 // has a contact evaluates its conditions, so the contact's events do not travel.
 func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock, refresh int64) ([]contactsets.Contact, error) {
 	groups := groupsOfContacts(ids, sch)
@@ -49,7 +49,7 @@ func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string
 
 // contactSetsInspection answers for all ids. Those of other fragments are not found.
 var contactSetsInspection = inspection[contactSetsQuestion, []contactsets.Contact]{contactSetsCall, func(ctx context.Context, in inspected, q contactSetsQuestion) ([]contactsets.Contact, error) {
-	lookup, err := in.n.live.conditions.Lookup(ctx, contactsets.Question{
+	lookup, err := in.n.live.conditions.Lookup(ctx, contactsets.Request{
 		Schema: in.schema, Versions: q.Versions, Clock: q.Clock, Refresh: q.Refresh,
 		Find: func(ctx context.Context, q *plan.Query) ([]byte, error) {
 			return in.n.findBoundaries(ctx, q, in.schema)

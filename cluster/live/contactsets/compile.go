@@ -57,7 +57,7 @@ func compile(sch *schema.Schema, rows catalog.Tables, clock int64, older *compil
 	c := &compiled{schema: sch, zone: zone, versions: Versions(sch, rows), sets: Sets(sch)}
 	c.conditions = make([]*condition, len(c.sets))
 	var own []*incremental.Segment
-	room := maxAllNodes
+	budget := maxAllNodes
 	for i, set := range c.sets {
 		if set.Segment.Static() {
 			continue
@@ -65,9 +65,9 @@ func compile(sch *schema.Schema, rows catalog.Tables, clock int64, older *compil
 		if older != nil && older.conditions[i].fits(older.versions, c.versions) {
 			c.conditions[i] = older.conditions[i]
 		} else {
-			c.conditions[i] = c.newCondition(i, rows, clock, min(room, maxNodes))
+			c.conditions[i] = c.newCondition(i, rows, clock, min(budget, maxNodes))
 		}
-		room -= c.conditions[i].nodes
+		budget -= c.conditions[i].nodes
 		if c.conditions[i].own != nil {
 			own = append(own, c.conditions[i].own)
 		}
@@ -81,8 +81,9 @@ func (c *condition) fits(a, b []uint64) bool {
 	return !slices.ContainsFunc(c.tables, func(t int) bool { return a[t] != b[t] })
 }
 
-// newCondition returns one that is neither own nor ranked if it cannot be bound, has more than so many nodes, or asks for transitions.
-func (c *compiled) newCondition(place int, rows catalog.Tables, clock int64, room int) *condition {
+// newCondition compiles the condition of a set. It stays open (neither own nor ranked) if it cannot be bound, needs transitions, or has
+// budget nodes or more.
+func (c *compiled) newCondition(place int, rows catalog.Tables, clock int64, budget int) *condition {
 	set, sch := c.sets[place], c.schema
 	stmt := &ast.Count{Where: set.Condition()}
 	if set.Part == nil { // a reference would parse the text each time that it is bound
@@ -93,6 +94,7 @@ func (c *compiled) newCondition(place int, rows catalog.Tables, clock int64, roo
 	cond := &condition{bind: func(clock int64) (*plan.Query, error) {
 		return bind.Query(stmt, sch, bind.Options{Clock: clock, Tables: rows})
 	}}
+	// A trial binding tells which tables the condition uses, what it depends on, and how large it is.
 	used := &usedTables{Tables: rows, schema: sch}
 	q, err := bind.Query(stmt, sch, bind.Options{Clock: clock, Tables: used})
 	cond.tables = used.places
@@ -100,7 +102,7 @@ func (c *compiled) newCondition(place int, rows catalog.Tables, clock int64, roo
 		return cond
 	}
 	size := plan.Size(q.Where, maxNodes)
-	if size >= room {
+	if size >= budget {
 		return cond
 	}
 	cond.nodes = size
@@ -127,7 +129,7 @@ func isHistory(r plan.Relative) bool {
 	return ok
 }
 
-// usedTables notes the tables that a binder asks for.
+// usedTables records which tables a binder reads.
 type usedTables struct {
 	catalog.Tables
 	schema *schema.Schema
@@ -151,11 +153,12 @@ func (u *usedTables) List(id schema.TableID) bind.ListRows {
 	return u.Tables.List(id)
 }
 
-// lookup returns one in which the conditions are open that some rules lack, or that use a table of another version than the asker's.
-func (c *compiled) lookup(rules *incremental.Rules, clock int64, asked []uint64) *Lookup {
+// lookup returns a Lookup over some rules. It leaves open the conditions that the rules lack, and those that use a table of which the
+// caller has another version.
+func (c *compiled) lookup(rules *incremental.Rules, clock int64, callerVersions []uint64) *Lookup {
 	l := &Lookup{schema: c.schema, sets: c.sets, rules: new(rules.Lookup(clock)), before: make([]scalar.Tri, len(c.sets))}
 	for i, cond := range c.conditions {
-		if cond != nil && (cond.own == nil && !rules.Has(schema.SegmentID(i)) || !cond.fits(c.versions, asked)) {
+		if cond != nil && (cond.own == nil && !rules.Has(schema.SegmentID(i)) || !cond.fits(c.versions, callerVersions)) {
 			l.before[i] = scalar.Unknown
 		}
 	}

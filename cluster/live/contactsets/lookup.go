@@ -1,9 +1,17 @@
-// Package contactsets owns the compiled conditions from which a node tells the segments of single contacts. They stay compiled until
-// the schema changes, or a list or look-up that they use. engine/incremental evaluates them, with one reading of the contact's events.
+// Package contactsets finds the segments that one contact is in, without running a statement for each segment. It knows one shard at a
+// time, and neither roles nor transitions.
 //
-// What it cannot tell exactly it leaves open, and the caller asks a statement instead (cluster/api/internal/describe). That is so of conditions
-// that need other contacts, unless the caller accepts boundaries that were found earlier. The package knows one shard at a time, and
-// neither roles nor transitions.
+// A lookup takes these steps:
+//
+//  1. [Cache.Lookup] gets the compiled conditions of all segments of the base (compile.go). They are cached until the schema changes, or
+//     a list or look-up that they use.
+//  2. If the caller accepts stale ranks, conditions that compare with other contacts get cached boundaries, such as the value at the
+//     last place of a top 100 (ranked.go).
+//  3. [Lookup.Contact] evaluates all conditions with one read of the contact's events (engine/incremental).
+//
+// Invariant: a condition is either decided exactly, or reported as open. The caller then runs a statement for it
+// (cluster/api/internal/describe). Open are conditions that need transitions or other contacts, are too large, or were compiled for
+// other versions of the schema or its tables than the caller's.
 package contactsets
 
 import (
@@ -58,11 +66,11 @@ type Contact struct {
 // Member says that a contact is in a set, or may be.
 type Member struct {
 	Set   int32 // its place among Sets
-	Open  bool  // its condition is yet to be asked
+	Open  bool  // its condition is yet to be evaluated, by a statement
 	Since int64 // ms: when the contact was added to a static segment or entered a live one; 0 if that is not known
 }
 
-// Lookup tells the sets of contacts under one clock. It is used by one goroutine.
+// Lookup finds the sets of contacts under one clock. It is used by one goroutine.
 type Lookup struct {
 	schema *schema.Schema
 	sets   []Set
@@ -71,7 +79,7 @@ type Lookup struct {
 	truths []scalar.Tri        // scratch
 }
 
-// Undecided returns a lookup that tells only the static segments.
+// Undecided returns a lookup that decides only the static segments, and leaves all conditions open.
 func Undecided(sch *schema.Schema) *Lookup {
 	l := &Lookup{schema: sch, sets: Sets(sch)}
 	for range l.sets {
@@ -80,25 +88,26 @@ func Undecided(sch *schema.Schema) *Lookup {
 	return l
 }
 
-var errLong = errors.New("the contact has too many events to be read under the latch")
+var errLongHistory = errors.New("the contact has too many events to be read under the latch")
 
-// Contact returns the sets of a contact, without the instants of live segments. A long history is read through a pin, which
-// costs writers a copy of what they change meanwhile, and keeps none of them waiting.
+// Contact returns the sets of a contact, without the instants of live segments.
 func (l *Lookup) Contact(ctx context.Context, shard *engine.Shard, id []byte) (c Contact, err error) {
+	// A short history is read under the shard's read latch, which is cheapest.
 	err = shard.Read(func(view *storage.View) error {
 		row, found := view.Lookup(id)
 		switch {
 		case !found:
 			return nil
 		case l.rules != nil && l.rules.Events(view, row) > incremental.ShortHistory:
-			return errLong
+			return errLongHistory
 		}
 		c, err = l.read(ctx, view, row)
 		return err
 	})
-	if !errors.Is(err, errLong) {
+	if !errors.Is(err, errLongHistory) {
 		return c, err
 	}
+	// A long one would keep writers waiting, so it is read from a pinned snapshot. The contact may have been deleted in between.
 	pin, err := shard.Pin()
 	if err != nil {
 		return c, err
@@ -141,6 +150,7 @@ func Stored(sch *schema.Schema, c *eval.Contact) Contact {
 	}, l.before)
 }
 
+// members lists the sets that a contact is or may be in. added says when it was added to a static segment; truths is for the others.
 func (l *Lookup) members(added func(schema.AttrID) (int64, bool), truths []scalar.Tri) Contact {
 	c := Contact{Found: true}
 	for i, s := range l.sets {

@@ -11,16 +11,16 @@ import (
 	"github.com/musterdb/muster/query/plan"
 )
 
-// Find returns the boundaries of a statement's relatives as they are now, as boundary.Find does.
+// Find computes the current boundaries of a plan's ranks and populations, as boundary.Find does.
 type Find func(context.Context, *plan.Query) ([]byte, error)
 
 // ranked keeps the boundaries of a condition that compares with the population.
 type ranked struct {
-	finding lock // so that callers who find them too old at once find them once
+	finding lock // lets one of several callers renew them, while the others wait for its result
 	newest  atomic.Pointer[bounded]
 }
 
-// bounded is a condition with boundaries in the place of its relatives.
+// bounded is a condition in which boundaries stand for its ranks and populations, so that it needs only one contact.
 type bounded struct {
 	clock   int64                // under which they were found, ms
 	segment *incremental.Segment // nil if they are beyond the limits of boundaries
@@ -28,26 +28,26 @@ type bounded struct {
 
 func newRanked() *ranked { return &ranked{finding: newLock()} }
 
-// young says whether the boundaries are at most so many ms old. Those of a request that was quicker are from a later clock.
-func (b *bounded) young(clock, age int64) bool {
+// fresh says whether the boundaries are within age ms of a clock. They may lie after it, if a later request has renewed them.
+func (b *bounded) fresh(clock, age int64) bool {
 	return b != nil && max(clock-b.clock, b.clock-clock) <= age
 }
 
-// boundedAt returns the condition of a set with boundaries that are young enough, nil if it cannot have any.
-func (c *compiled) boundedAt(ctx context.Context, place int, ask Question) (*incremental.Segment, error) {
+// boundedAt returns the condition of a set with boundaries that are fresh enough, nil if it cannot have any.
+func (c *compiled) boundedAt(ctx context.Context, place int, req Request) (*incremental.Segment, error) {
 	cond := c.conditions[place]
-	if b := cond.ranked.newest.Load(); b.young(ask.Clock, ask.Refresh) {
+	if b := cond.ranked.newest.Load(); b.fresh(req.Clock, req.Refresh) {
 		return b.segment, nil
 	}
 	if err := cond.ranked.finding.lock(ctx); err != nil {
 		return nil, err
 	}
 	defer cond.ranked.finding.unlock()
-	if b := cond.ranked.newest.Load(); b.young(ask.Clock, ask.Refresh) {
+	if b := cond.ranked.newest.Load(); b.fresh(req.Clock, req.Refresh) {
 		return b.segment, nil
 	}
-	b := &bounded{clock: ask.Clock}
-	set, err := cond.find(ctx, ask)
+	b := &bounded{clock: req.Clock}
+	set, err := cond.find(ctx, req)
 	if err == nil {
 		b.segment = c.segment(place, func(clock int64) (plan.Expr, error) {
 			q, err := cond.bind(clock)
@@ -56,22 +56,29 @@ func (c *compiled) boundedAt(ctx context.Context, place int, ask Question) (*inc
 			}
 			return set.Substitute(q)
 		})
-		if b.segment.Check(ask.Clock) != nil {
+		if b.segment.Check(req.Clock) != nil {
 			b.segment = nil
 		}
-	} else if d, ok := errors.AsType[*diag.Error](err); !ok || d.Code != diag.Limit && d.Code != diag.Invalid || ctx.Err() != nil {
-		return nil, err // it may pass; what a condition is refused for, its statement will say or get by without
+	} else if !isRefusal(err) || ctx.Err() != nil {
+		return nil, err // the error may be transient, so it is not cached
 	}
+	// A refusal is cached like a result. The condition stays open, and its statement either manages or reports the error.
 	cond.ranked.newest.Store(b)
 	return b.segment, nil
 }
 
-func (c *condition) find(ctx context.Context, ask Question) (*boundary.Set, error) {
-	q, err := c.bind(ask.Clock)
+// isRefusal says whether an error is about the condition itself, and would recur.
+func isRefusal(err error) bool {
+	d, ok := errors.AsType[*diag.Error](err)
+	return ok && (d.Code == diag.Limit || d.Code == diag.Invalid)
+}
+
+func (c *condition) find(ctx context.Context, req Request) (*boundary.Set, error) {
+	q, err := c.bind(req.Clock)
 	if err != nil {
 		return nil, err
 	}
-	encoded, err := ask.Find(ctx, q)
+	encoded, err := req.Find(ctx, q)
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ const (
 
 var errDamaged = errors.New("a block is damaged")
 
-// block is a run of records under one checksum. An address counts the bytes of all blocks that the feed ever had.
+// block is a run of records under one checksum. An address is an offset in the concatenation of all blocks that the feed ever had.
 type block struct {
 	file    int64  // the address at which its file begins
 	address int64  // of its header
@@ -74,7 +74,7 @@ type Record struct {
 	Number uint64 // of Moves[0]; the others follow
 }
 
-// cursor is a place between two records of a block.
+// cursor is a position between two records of a block, with the state that is needed to encode or decode the next one.
 type cursor struct {
 	offset int
 	number uint64 // of the next transition
@@ -82,18 +82,20 @@ type cursor struct {
 	stamp  int64  // of the record before, 0 at the start of a block
 }
 
-// encode appends a record to the records at whose end the cursor is, and moves behind it.
+// encode appends a record to the records at whose end the cursor is, and moves after it.
 func (at *cursor) encode(records []byte, c *transition.Contact) []byte {
 	head := uint64(len(c.ID)) << flagBits
 	if c.Deleted {
 		head |= flagDeleted
 	}
+	// The prefix with the cause is optional, unless the head would itself read as causeMark.
 	dues := duesOf(c)
 	if origin := transition.OriginOf(c.Cause, c.Silent); origin != 0 || dues != 0 || head == causeMark {
 		records = append(records, causeMark, byte(origin)|dues)
 	}
 	records = append(binary.AppendUvarint(records, head), c.ID...)
 	records = binary.AppendVarint(records, c.Stamp-at.stamp)
+	// The running hash covers the row and the moves. The moves ascend, and are stored as differences.
 	hashed := len(records)
 	records = binary.AppendUvarint(records, uint64(c.Row))
 	records = binary.AppendUvarint(records, uint64(len(c.Moves)))
@@ -103,14 +105,19 @@ func (at *cursor) encode(records []byte, c *transition.Contact) []byte {
 		last = m
 	}
 	end := len(records)
-	for i := 0; dues == eachDue && i < len(c.Moves) || dues == oneDue && i == 0; i++ {
-		records = binary.AppendVarint(records, c.Stamp-c.DueOf(i))
+	switch dues {
+	case oneDue:
+		records = binary.AppendVarint(records, c.Stamp-c.DueOf(0))
+	case eachDue:
+		for i := range c.Moves {
+			records = binary.AppendVarint(records, c.Stamp-c.DueOf(i))
+		}
 	}
 	at.pass(c, records[hashed:end], len(records))
 	return records
 }
 
-// duesOf says how many due instants a record needs.
+// duesOf says how many due instants a record needs: oneDue, eachDue, or 0 if all equal its stamp.
 func duesOf(c *transition.Contact) (dues byte) {
 	for i := 0; i < len(c.Moves) && len(c.Due) > 0; i++ {
 		if c.DueOf(i) != c.DueOf(0) {
@@ -130,7 +137,8 @@ func headOf(records []byte, offset int) int {
 	return offset
 }
 
-// pass moves behind a record. The hash leaves out causes, ids, which may be erased, and records without moves, which have no number.
+// pass moves the cursor past a record. The running hash leaves out causes, ids (which may be erased), and records without moves (which
+// have no number).
 func (at *cursor) pass(c *transition.Contact, rowAndMoves []byte, end int) {
 	at.offset = end
 	at.stamp = c.Stamp
@@ -140,7 +148,7 @@ func (at *cursor) pass(c *transition.Contact, rowAndMoves []byte, end int) {
 	}
 }
 
-// decode reads the record at the cursor and moves behind it. r.ID aliases records; r.Moves and r.Due are reused.
+// decode reads the record at the cursor and moves after it. r.ID aliases records; r.Moves and r.Due are reused.
 func (at *cursor) decode(records []byte, r *Record) error {
 	in := varints{b: records, at: headOf(records, at.offset)}
 	cause := byte(0)
@@ -172,6 +180,7 @@ func (at *cursor) decode(records []byte, r *Record) error {
 	r.Moves = slices.Grow(r.Moves[:0], int(moves))[:moves]
 	var last transition.Move
 	for i := range r.Moves {
+		// Most differences take one byte, which is read inline.
 		if in.at < len(records) && records[in.at] < 0x80 {
 			last += transition.Move(records[in.at])
 			in.at++

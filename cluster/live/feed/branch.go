@@ -6,8 +6,8 @@ import (
 	"github.com/musterdb/muster/storage/section"
 )
 
-// branch is a place at which the feed went on from a backup. The numbers behind it may have meant other transitions before. The
-// running hash tells these apart too, but is not known among thinned records.
+// branch is a number at which the feed continued from a restored backup. The original may have given the numbers from there on to other
+// transitions. The running hash tells the two histories apart too, but it is not known among thinned records.
 type branch struct {
 	number uint64
 	mark   uint32 // never 0
@@ -16,7 +16,7 @@ type branch struct {
 // maxBranches is how many restores a feed remembers. Positions from before the oldest no longer fit.
 const maxBranches = 256
 
-// Branch says that the feed was restored from a backup at an instant. It must come before the first reader.
+// Branch records that the feed was restored from a backup at an instant. It must be called before the first reader opens.
 func (f *Feed) Branch(stamp int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -21,7 +21,7 @@ const (
 	maxAddress      = 1 << 60
 )
 
-// Checkpoint is a feed at one moment.
+// Checkpoint is a snapshot of a feed's state, for an image of its group.
 type Checkpoint struct {
 	feed *Feed
 	contents
@@ -65,6 +65,7 @@ func (c *Checkpoint) Sync() error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	// Only now may later checkpoints skip these files.
 	f.synced = max(f.synced, c.block(c.written()).address)
 	return nil
 }
@@ -102,7 +103,7 @@ func (c *Checkpoint) State() []byte {
 	return e.B
 }
 
-// restore returns the thinned files that the state has.
+// restore loads the bytes of Checkpoint.State into a new feed. It returns the thinned files that are embedded in them.
 func (f *Feed) restore(state []byte) (thinned []*thinFile, _ error) {
 	head := make([]byte, len(stateName)+1)
 	d := section.NewDecoder(state[copy(head, state):])
@@ -138,6 +139,7 @@ func decodeThinned(d *section.Decoder) (files []*thinFile) {
 	return files
 }
 
+// decodeBlocks reads the index of blocks, and the records of those that are in no file. The last block is the tail.
 func (f *Feed) decodeBlocks(d *section.Decoder) {
 	file := int64(d.Count(maxAddress))
 	address := file + int64(d.Count(maxFileBytes))
@@ -152,7 +154,9 @@ func (f *Feed) decodeBlocks(d *section.Decoder) {
 		if i >= min(written, full) {
 			b.records = bytes.Clone(d.Raw(b.size))
 		}
-		for f.end = b.start(); f.end.offset < len(b.records) && d.Err() == nil; {
+		// Decoding validates the records in memory, and leaves f.end at the end of the tail.
+		f.end = b.start()
+		for f.end.offset < len(b.records) && d.Err() == nil {
 			if err := f.end.decode(b.records, &record); err != nil {
 				d.Fail("block %d: %w", i, err)
 			}

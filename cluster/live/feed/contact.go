@@ -16,7 +16,7 @@ type idFilter []uint64
 // filterBits is the size of a filter for each record. About one block in a thousand is then read in vain.
 const filterBits = 24
 
-// idProbe is what an id sets in filters.
+// idProbe is the hash of an id for filters: place selects the word, and bits are the id's bits in it.
 type idProbe struct{ place, bits uint64 }
 
 func probeOf(id []byte) idProbe {
@@ -107,6 +107,7 @@ type idSearch struct {
 	probes  []idProbe
 }
 
+// search passes the id's records in one block to use. full is false for the tail, which gets no filter since it still grows.
 func (s *idSearch) search(b *foundBlock, full bool) (err error) {
 	records := b.records
 	s.decoder.thinned = b.thinned != nil
@@ -120,6 +121,7 @@ func (s *idSearch) search(b *foundBlock, full bool) (err error) {
 	} else if err != nil {
 		return fmt.Errorf("read transitions: %w", err)
 	}
+	// Decoding can stop at the last occurrence of the id's bytes, unless the block's filter is to be built on the way.
 	last := bytes.LastIndex(records, s.id)
 	filter := full && b.ids == nil
 	if filter {
@@ -151,6 +153,7 @@ func (s *idSearch) damaged(b *foundBlock, why error) error {
 	return ErrExpired
 }
 
+// keepFilter stores a filter with its block, if the feed still has that.
 func (f *Feed) keepFilter(of *foundBlock, ids idFilter) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

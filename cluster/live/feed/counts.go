@@ -29,7 +29,7 @@ func (f *Feed) Days(segment schema.SegmentID, from int64) []DayCount {
 	return f.Totals(segment, from).Days
 }
 
-// from returns the days from one on, with the current day among them.
+// from decodes the days from one on, and merges the current day into them.
 func (past pastDays) from(from int64, current DayCount) []DayCount {
 	var days []DayCount
 	add := func(d DayCount) {
@@ -150,6 +150,7 @@ func (c *counts) segments() map[schema.SegmentID]bool {
 	return all
 }
 
+// endDay moves the counts of the current day to the past, and drops each segment's oldest day beyond KeptDays.
 func (c *counts) endDay() {
 	for _, s := range c.moved() {
 		p := c.past[s]

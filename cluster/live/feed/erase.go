@@ -14,8 +14,8 @@ import (
 // maxSpared bounds the erased ids that are kept in memory for readers.
 const maxSpared = 1 << 16
 
-// erasedIDs are ids that a reader had yet to get when they were erased. An erasure follows its delete within
-// milliseconds; without them hardly any watcher would learn who left. They are in no file and no image.
+// erasedIDs are the "spared" ids: those that an open reader had yet to read when they were erased. An erasure follows its delete within
+// milliseconds, so without them hardly any watcher would learn who has left. They are in memory only, in no file and no image.
 type erasedIDs struct {
 	ids    map[uint64][]byte // by the number of the record; never changed
 	before uint64            // all numbers are smaller
@@ -38,8 +38,10 @@ func (f *Feed) Erase(idHashes []uint64) error {
 	for r := range f.readers {
 		e.spareFrom = min(e.spareFrom, r.address)
 	}
+	// The newest records come first, because a record is erased only if a later one says that its row was deleted.
 	f.eraseBlocks(&e)
 	f.eraseThinned(&e)
+	// Each open reader gets the spared ids, beside those of earlier erasures that it has not passed yet.
 	for r := range f.readers {
 		ids := e.spared
 		if n := len(r.erased.ids); n > 0 && n+len(ids) <= maxSpared {
@@ -49,6 +51,7 @@ func (f *Feed) Erase(idHashes []uint64) error {
 		r.erased = erasedIDs{ids, f.end.number}
 	}
 	f.publish() // readers that have nothing left to read let go of the ids
+	// Stray files may have the ids too, and the renames are durable only once the directory is synced.
 	if f.cfg.Dir != "" {
 		if err := errors.Join(f.removeStrays(), syncPath(f.cfg.Dir)); err != nil {
 			return err
@@ -64,7 +67,8 @@ func (f *Feed) Clear() {
 	defer f.rewriting.Unlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.closed { // an empty feed goes on: in a replay it may be empty only because the first run removed its files
+	// An empty feed is cleared like any other: in a replay it may be empty only because the first run has removed its files.
+	if f.closed {
 		return
 	}
 	f.expireThinned()
@@ -76,7 +80,7 @@ func (f *Feed) Clear() {
 	f.publish()
 }
 
-// eraseBlocks goes from the newest block to the oldest.
+// eraseBlocks erases in the whole blocks, from the newest to the oldest: first those in memory, then file by file.
 func (f *Feed) eraseBlocks(e *eraser) {
 	written := f.written()
 	for i := len(f.blocks); i >= written; i-- {
@@ -94,7 +98,7 @@ func (f *Feed) eraseBlocks(e *eraser) {
 	}
 }
 
-// eraseThinned goes on where eraseBlocks has ended.
+// eraseThinned continues in the thinned files, which are older than all whole blocks.
 func (f *Feed) eraseThinned(e *eraser) {
 	e.decoder.thinned = true
 	if e.spareFrom < f.block(0).address { // addresses in thinned files are not those of the feed
@@ -140,6 +144,7 @@ func (e *eraser) eraseIn(stored []byte, blocks []block) (changed bool, _ error) 
 	if int64(len(stored)) < blocks[len(blocks)-1].end()-file {
 		return false, errDamaged
 	}
+	// The file may begin with blocks that have expired. They are not decoded any more, so they are zeroed whole.
 	expired := stored[:blocks[0].address-file]
 	clear(expired)
 	changed = len(expired) > 0
@@ -161,7 +166,8 @@ func (e *eraser) eraseIn(stored []byte, blocks []block) (changed bool, _ error) 
 	return changed, nil
 }
 
-// eraser is given blocks newest first. Whoever had a row before that row's deletion is a deleted contact.
+// eraser overwrites the ids of deleted contacts. It must be given the blocks newest first: a record belongs to a deleted contact if a
+// later record deletes its row. A new contact with the same id keeps its records.
 type eraser struct {
 	idHashes  []uint64        // ascending
 	deleted   map[uint32]bool // rows
@@ -183,6 +189,7 @@ type foundID struct {
 
 // erase overwrites ids in the records of a block, and says whether there were any.
 func (e *eraser) erase(b *block, records []byte) (erased bool, err error) {
+	// Records can be decoded only forwards, and must be judged backwards. So they are listed first.
 	e.found = e.found[:0]
 	for at, r := b.start(), &e.record; at.offset < len(records); {
 		offset := headOf(records, at.offset)

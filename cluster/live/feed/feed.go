@@ -1,11 +1,3 @@
-// Package feed owns the transitions of one shard: it numbers them 0, 1, 2 …, keeps the newest in files, counts them by day,
-// and gives them to readers. It does not derive them (engine/incremental) and knows no other shard (cluster/node).
-//
-// A feed is part of its group's state. The group's log makes it durable, so files are synced only before an image. Files
-// hold full blocks alone; the block that is being filled is in memory and in the image. That is why the files do not
-// depend on when images were taken. Trouble with a file never fails the writer: it expires the transitions up to there.
-// Old files are thinned (thin.go), so that a busy segment does not push out the transitions of the others. A reader therefore names
-// its segments. docs/contributing/format-feed.md has the bytes.
 package feed
 
 import (
@@ -57,46 +49,47 @@ func (cfg Config) withDefaults() Config {
 	return cfg
 }
 
-// Feed is the transitions of one shard. One goroutine calls Add, Flush, Checkpoint, Erase, Clear and Forget; any may call the rest.
+// Feed is the transitions of one shard. One goroutine, the writer, calls Add, Flush, Checkpoint, Erase, Clear and Forget; any may
+// call the rest.
 type Feed struct {
 	cfg       Config
 	fileBytes int64 // a file ends with the block that reaches this size
-	unflushed bool  // the writer's own
+	unflushed bool  // Add was called since the last Flush; only the writer uses it
 
-	// rewriting is held, before mu, by whoever replaces files: a draft, Erase, Clear and Close.
-	rewriting     sync.Mutex
-	generation    uint64 // of the newest thinned file
-	rooted        bool   // the directory is durable
-	thinningAside atomic.Bool
+	// rewriting is held, before mu, by whoever replaces files: a compaction, Erase, Clear and Close.
+	rewriting            sync.Mutex
+	generation           uint64 // of the newest thinned file
+	dirSynced            bool   // the feed's directory is durable
+	thinningInBackground atomic.Bool
 
 	mu sync.Mutex
 	contents
 	counts    counts
 	recent    recentMoves
-	end       cursor // behind the last record of tail
+	end       cursor // after the last record of tail
 	published cursor // readers go no further in tail
 	synced    int64  // the address before which the files are durable
 	failing   bool   // the last write failed, which was logged
 	closed    bool
 	readers   map[*Reader]struct{}
-	listings  []weak.Pointer[listing]
+	listings  []weak.Pointer[listing] // of backups that are copying the files
 	oldest    oldestStamp
 
 	bySegment bool                        // old files are thinned; else they are dropped whole
 	thinned   []*thinFile                 // oldest first, without a gap up to blocks; replaced, never changed
-	gone      map[schema.SegmentID]expiry // by all of thinned
-	claimed   int64                       // bytes of all their parts
-	losses    uint64                      // counts how often files have expired other than by a draft
-	retryAt   int64                       // after a draft has failed, the address of the tail at which the next begins; else 0
+	expired   map[schema.SegmentID]expiry // what each segment has lost from the thinned files
+	claimed   int64                       // the bytes that all segments have in the thinned files
+	losses    uint64                      // how often files have expired other than by a compaction, which that makes stale
+	retryAt   int64                       // after a compaction has failed, the address of the tail at which the next begins; else 0
 }
 
 // contents says which transitions a feed has, and where.
 type contents struct {
-	blocks        []block // the full ones, oldest first, without a gap up to tail
-	tail          block   // is being filled
-	completeSince int64   // of blocks
-	branches      []branch
-	erasable      bool // a contact was ever deleted, or the feed cleared
+	blocks        []block  // the full ones, oldest first, without a gap up to tail
+	tail          block    // is being filled
+	completeSince int64    // ms: the whole blocks have every transition from this instant on
+	branches      []branch // the restores from backups
+	erasable      bool     // a contact was ever deleted, or the feed cleared
 }
 
 // Open returns the feed as it was at the checkpoint whose State is given, and cuts the files back to that. With a nil state
@@ -116,6 +109,7 @@ func Open(cfg Config, state []byte) (*Feed, error) {
 	}
 	f.published = f.end
 	f.recent.opened = f.end.number
+	// Last, once it is known which blocks and thinned files count, everything else is removed from the directory.
 	f.reconcileFiles()
 	return f, nil
 }
@@ -130,6 +124,7 @@ func (f *Feed) Add(c *transition.Contact) {
 	}
 }
 
+// add appends a record under the lock. It returns true if thinning has fallen so far behind that the writer must wait for it.
 func (f *Feed) add(c *transition.Contact) (backlog bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -155,7 +150,8 @@ func (f *Feed) seal() {
 	full := f.tail
 	f.blocks = append(f.blocks, full)
 	f.tail = block{file: full.file, address: full.end(), first: f.end.number, hash: f.end.hash, newest: math.MinInt64}
-	f.tail.records = make([]byte, 0, min(maxBlockBytes, f.fileBytes)*9/8) // readers may still hold the old bytes
+	// The buffer is not reused, since readers may still hold the old bytes.
+	f.tail.records = make([]byte, 0, min(maxBlockBytes, f.fileBytes)*9/8)
 	if f.tail.address-f.tail.file >= f.fileBytes {
 		f.tail.file = f.tail.address
 	}
@@ -167,7 +163,7 @@ func (f *Feed) seal() {
 	f.publish()
 }
 
-// Flush shows readers what was added, and wakes them. Then it sees to the files that are due to be thinned.
+// Flush publishes what was added, and wakes the readers. Then it starts thinning, if files are due for that.
 func (f *Feed) Flush() {
 	if !f.unflushed {
 		return
@@ -182,6 +178,7 @@ func (f *Feed) Flush() {
 	}
 }
 
+// publish lets readers see the whole tail, and wakes those whose segments may have moved. The caller holds mu.
 func (f *Feed) publish() {
 	from := f.published.number
 	f.published = f.end
@@ -224,7 +221,8 @@ func (f *Feed) Close() error {
 	f.closed = true
 	f.publish()
 	f.mu.Unlock()
-	f.rewriting.Lock() // a draft ends when it next tries to save
+	// Wait for a running compaction. It sees the flag, and gives up, when it next tries to save.
+	f.rewriting.Lock()
 	defer f.rewriting.Unlock()
 	return nil
 }

@@ -34,7 +34,8 @@ func (c *contents) written() int {
 	return sort.Search(len(c.blocks), func(i int) bool { return c.blocks[i].records != nil })
 }
 
-// writeBlocks moves the full blocks that are in memory to their files. The newest one is kept in any case.
+// writeBlocks appends the sealed blocks that are still in memory to their files. After an error they stay in memory, up to
+// maxUnwritten, and the next call tries again.
 func (f *Feed) writeBlocks() {
 	if f.cfg.Dir == "" {
 		return
@@ -73,7 +74,8 @@ func (f *Feed) writeBlock(b *block) error {
 	}
 	_, err = file.WriteAt(append(b.header(b.records), b.records...), b.address-b.file)
 	if err != nil {
-		err = errors.Join(err, file.Truncate(b.address-b.file)) // Erase would not find ids in half a block
+		// A partial block must not stay in the file: Erase would not find the ids in it.
+		err = errors.Join(err, file.Truncate(b.address-b.file))
 	} else if full := (b.end() - b.file) / writebackBytes * writebackBytes; full > b.address-b.file {
 		startWriteback(file, full)
 	}
@@ -94,10 +96,10 @@ func readBlock(path string, b *block, buffer *[]byte) ([]byte, error) {
 	return b.verify(*buffer)
 }
 
-// isDamage is false of errors that pass, such as too many open files.
+// isDamage says whether a read has failed for good. It is false of transient errors, such as too many open files.
 func isDamage(err error) bool { return errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist) }
 
-// expire drops the oldest n blocks, and with them all that is thinned: what is kept of a segment has no gap.
+// expire drops the oldest n whole blocks. All thinned files are older and go too, so that no segment is left with a gap.
 func (f *Feed) expire(n int) {
 	if n > 0 {
 		f.expireThinned()
@@ -117,6 +119,7 @@ func (f *Feed) dropBlocks(n int) {
 	}
 	written := f.written()
 	for i, b := range f.blocks[:min(n, written)] {
+		// A file is removed with its last block.
 		if f.cfg.Dir != "" && (i+1 == written || f.blocks[i+1].file != b.file) {
 			f.removeFile(f.path(b.file))
 		}
@@ -139,19 +142,21 @@ func (f *Feed) removeFile(path string) {
 	}
 }
 
-// reconcileFiles expires the blocks that the files lack, and takes from the files what is in no block.
+// reconcileFiles makes the directory agree with the index of blocks at a start. It expires the blocks that the files lack, and removes
+// the bytes and files that the index does not have.
 func (f *Feed) reconcileFiles() {
 	if f.cfg.Dir == "" {
 		f.expire(f.written())
 		return
 	}
 	f.cutFiles()
-	_ = f.removeStrays() // it has logged
+	_ = f.removeStrays() // it logs its error
 	f.synced = f.block(f.written()).address
 	f.writeBlocks()
 }
 
-// cutFiles gives each file the length that its blocks say.
+// cutFiles truncates each file to the end of its last block. It goes from the newest to the oldest, since one that is missing or short
+// expires all older ones.
 func (f *Feed) cutFiles() {
 	written := f.written()
 	for i := written - 1; i >= 0; i-- {
@@ -174,7 +179,7 @@ func (f *Feed) cutFiles() {
 	}
 }
 
-// files returns the files that have blocks at or behind an address.
+// files returns the files that have blocks at or after an address.
 func (c *contents) files(from int64) (files []int64) {
 	for _, b := range c.blocks[:c.written()] {
 		if b.address >= from && (files == nil || files[len(files)-1] != b.file) {
@@ -208,7 +213,7 @@ func (f *Feed) removeStrays() error {
 	return err
 }
 
-// syncPath makes a file or directory durable. One that is gone has expired.
+// syncPath makes a file or directory durable. A missing one is no error: it has expired meanwhile.
 func syncPath(path string) error {
 	if err := durable.Sync(path); !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -17,8 +17,8 @@ type File struct {
 	listing *listing
 }
 
-// listing has the files of one call of Files that were not read yet. One that is thinned meanwhile is opened before it is deleted:
-// without it, all older ones would be of no use. If nobody reads it, the collector closes it.
+// listing tracks the files of one call of Files that a backup has not copied yet. If a compaction deletes such a file, it is opened
+// first and stays readable: without it, all older files would be of no use. If nobody reads it, the garbage collector closes it.
 type listing struct {
 	unread map[string]*os.File // by path; guarded by Feed.mu
 }
@@ -50,7 +50,7 @@ func (f *Feed) Files() (files []File) {
 	return files
 }
 
-// keepForListings is called before a file is deleted.
+// keepForListings opens a file that is about to be deleted, for each listing that still needs it.
 func (f *Feed) keepForListings(path string) {
 	for _, p := range f.listings {
 		if l := p.Value(); l != nil {
@@ -82,6 +82,7 @@ func (f *Feed) ReadFile(file File) ([]byte, error) {
 	return stored[:file.Size], nil
 }
 
+// takeListed marks a file as read. It returns the handle that keepForListings has opened, or nil.
 func (f *Feed) takeListed(l *listing, path string) *os.File {
 	f.mu.Lock()
 	defer f.mu.Unlock()

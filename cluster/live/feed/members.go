@@ -2,7 +2,7 @@ package feed
 
 import "github.com/musterdb/muster/storage/schema"
 
-// Totals are the counts of one segment at one moment.
+// Totals are the size and the daily counts of one segment at one moment.
 type Totals struct {
 	Days   []DayCount // as Feed.Days returns them
 	Number uint64     // the transitions before it are counted; it is beyond Next while a command is applied
@@ -11,14 +11,14 @@ type Totals struct {
 	Members int64
 	Counted bool
 	// Undecided is for how many contacts the segment cannot be evaluated, and HeldBack how many of its transitions wait to be recorded.
-	// The feed knows neither: they are for who passes Totals on.
+	// The feed knows neither; its caller fills them in.
 	Undecided, HeldBack int64
 
 	net       int64 // entered − left, from some moment on
-	forgotten int
+	forgotten int   // memberCounts.forgotten at that moment
 }
 
-// memberCounts follows the sizes of segments. It is a cache of this replica, and no part of a checkpoint.
+// memberCounts tracks the sizes of segments. It is a cache of this replica, and no part of a checkpoint.
 type memberCounts struct {
 	ended     map[schema.SegmentID]int64 // entered − left of the days that ended since Open
 	offset    map[schema.SegmentID]int64 // members − Totals.net

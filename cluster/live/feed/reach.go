@@ -6,7 +6,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// expiryOf returns the place from which on all transitions of some segments are kept. Without segments, it is the one before which
+// expiryOf returns the point from which on all transitions of some segments are kept. Without segments, it is the point before which
 // nothing is kept.
 func (f *Feed) expiryOf(segments []schema.SegmentID) expiry {
 	if len(f.thinned) == 0 {
@@ -14,7 +14,7 @@ func (f *Feed) expiryOf(segments []schema.SegmentID) expiry {
 	}
 	e := expiry{f.thinned[0].first, f.thinned[0].since}
 	for _, s := range segments {
-		e = later(e, f.gone[s])
+		e = later(e, f.expired[s])
 	}
 	return e
 }
@@ -34,13 +34,13 @@ func (f *Feed) CompleteSince(segments ...schema.SegmentID) int64 {
 	return f.expiryOf(segments).since
 }
 
-// Reach returns CompleteSince of all segments: the instant of most, and those of the ones that have lost more.
-func (f *Feed) Reach() (most int64, others map[schema.SegmentID]int64) {
+// Reach returns CompleteSince of all segments: the instant that is common to them, and the later ones of segments that have lost more.
+func (f *Feed) Reach() (common int64, others map[schema.SegmentID]int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for s := range f.gone {
+	for s := range f.expired {
 		if others == nil {
-			others = make(map[schema.SegmentID]int64, len(f.gone))
+			others = make(map[schema.SegmentID]int64, len(f.expired))
 		}
 		others[s] = f.expiryOf([]schema.SegmentID{s}).since
 	}
@@ -58,7 +58,7 @@ func (f *Feed) Bytes() int64 {
 	return bytes
 }
 
-// oldestStamp spares Oldest the reading of a file. It is reset whenever transitions expire.
+// oldestStamp caches the answer of Oldest, which takes the read of a file. It is reset whenever transitions expire.
 type oldestStamp struct {
 	stamp        int64
 	asked, known bool
@@ -82,6 +82,7 @@ func (f *Feed) Oldest() (stamp int64, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	ok = ok && err == nil
+	// An expiry during the read has reset asked. The stamp may then be stale, and is not cached.
 	if f.oldest.asked {
 		f.oldest.stamp = stamp
 		f.oldest.known = ok

@@ -16,26 +16,28 @@ var (
 	ErrClosed  = errors.New("the feed is closed")
 )
 
-// Reader gives the records of a feed in their order, to one goroutine. It holds one block in memory and never holds the
-// writer back: if it falls behind what is kept of the segments that it names, it gets ErrExpired. Moves of other segments may be
-// missing. Where numbers are, it gives a record that has only the Number at which they go on. It must be closed.
+// Reader gives the records of a feed in their order, to one goroutine. It holds one block in memory and never blocks the writer: if
+// transitions of the segments that it names expire before it has read them, it gets ErrExpired.
+//
+// The moves of other segments may have been thinned out. Where that leaves a gap in the numbers, the reader gives a record without
+// moves, whose Number is the one after the gap. A Reader must be closed.
 type Reader struct {
 	feed    *Feed
-	records []byte // of the block at address, as far as they were published
-	buffer  []byte
-	at      cursor
-	record  Record
+	records []byte            // of the block at address, as far as they were published
+	buffer  []byte            // for blocks that are read from files
+	at      cursor            // in records
+	record  Record            // the last that was decoded
 	rest    *Record           // what is left of the record in which the reader began
-	spared  map[uint64][]byte // as of the last load
+	spared  map[uint64][]byte // erased.ids as of the last load, for use without the lock
 
-	named    []schema.SegmentID
-	least    uint64 // the number at which it was asked to begin
-	branches []branch
-	thinned  *thinReader // while it is before the whole blocks
-	piece    Record      // the last that thinned gave
+	named     []schema.SegmentID // those whose transitions it must not miss
+	minNumber uint64             // the number at which it was asked to begin
+	branches  []branch
+	thinned   *thinReader // set while it is in the thinned files, before the whole blocks
+	piece     Record      // the last that thinned gave
 
 	// Guarded by feed.mu.
-	address  int64
+	address  int64 // of its block, or thinnedAddress
 	wake     chan<- struct{}
 	erased   erasedIDs
 	segments []schema.SegmentID // those of Skip, nil before it
@@ -77,8 +79,9 @@ func (f *Feed) Read(from uint64, segments ...schema.SegmentID) (*Reader, error) 
 	return r, nil
 }
 
+// skipTo decodes up to the transition of a number. If that lies inside a record, the rest of the record is kept for Next.
 func (r *Reader) skipTo(number uint64) error {
-	r.least = number
+	r.minNumber = number
 	for r.at.number < number {
 		record, err := r.Next()
 		if err != nil {
@@ -184,21 +187,22 @@ func (r *Reader) Next() (*Record, error) {
 	return &r.record, nil
 }
 
-// spare gives a record the id that was erased while the reader was open.
+// spare gives a record back its id, if that was erased while the reader was open. See erasedIDs.
 func (r *Reader) spare(record *Record) {
 	if len(record.ID) == 0 && len(record.Moves) > 0 {
 		record.ID = r.spared[record.Number]
 	}
 }
 
-// takeSpared follows the reading of a file, which Erase may have replaced just now.
-func (r *Reader) takeSpared() {
+// refreshSpared must follow every read of a file. Erase may have replaced the file since the block was located, and the ids that it
+// spared are then needed for this block.
+func (r *Reader) refreshSpared() {
 	r.feed.mu.Lock()
 	defer r.feed.mu.Unlock()
 	r.spared = r.erased.ids
 }
 
-// load gets the block that has the next record, or goes over to the thinned files. A file is read without the lock.
+// load gets the block that has the next record, or switches to the thinned files. A file is read without the lock.
 func (r *Reader) load() error {
 	for {
 		b, inFile, err := r.locate()
@@ -209,11 +213,12 @@ func (r *Reader) load() error {
 		r.records, err = readBlock(r.feed.path(b.file), &b, &r.buffer)
 		switch {
 		case isDamage(err):
-			_ = r.feed.damaged(r.address, err) // either way the block is no longer the feed's, and locate says what follows
+			// The file is damaged, or was thinned meanwhile. Either way the feed no longer has the block, and locate says what follows.
+			_ = r.feed.damaged(r.address, err)
 		case err != nil:
 			return fmt.Errorf("read transitions: %w", err)
 		default:
-			r.takeSpared()
+			r.refreshSpared()
 			return nil
 		}
 	}
@@ -228,19 +233,22 @@ func (r *Reader) locate() (b block, inFile bool, err error) {
 		return b, false, ErrClosed
 	}
 	address := r.address + headerBytes + int64(r.at.offset)
+	// The reader's block was thinned under it. It goes on there by number, since addresses do not carry over.
 	if len(f.thinned) > 0 && address < f.block(0).address {
-		r.enterThinned(max(r.at.number, r.least))
+		r.enterThinned(max(r.at.number, r.minNumber))
 		return b, false, nil
 	}
 	i := f.search(address)
 	b = *f.block(i)
 	if b.address != r.address {
+		// This is another block than the reader's. Unless it begins with the reader's next number, blocks in between have expired.
 		if b.first != r.at.number {
 			return block{}, false, ErrExpired
 		}
 		r.address = b.address
 		r.at = b.start()
 	}
+	// Spared ids are released as soon as the reader has passed them.
 	if r.at.number >= r.erased.before {
 		r.erased = erasedIDs{}
 	}
@@ -252,7 +260,7 @@ func (r *Reader) locate() (b block, inFile bool, err error) {
 	return b, b.records == nil, nil
 }
 
-// search returns the index of the first block that ends behind an address, or that of the tail.
+// search returns the index of the first block that ends after an address, or that of the tail.
 func (c *contents) search(address int64) int {
 	return sort.Search(len(c.blocks), func(i int) bool { return c.blocks[i].end() > address })
 }

@@ -7,9 +7,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Half of Config.Keep is for the newest files, which are whole. The segments share the other half: those that take less than an equal
-// share keep all, and the rest is divided equally among the others. What triggers have yet to send counts apart, up to Keep for a
-// segment and unsentKeeps times Keep for all, which is shared in the same way.
+// This file decides what a compaction (thin.go) drops. Half of Config.Keep is for the newest files, which are not compacted. The
+// segments share the other half by max-min fairness: those that take less than an equal share keep all, and the rest is divided equally
+// among the others. What triggers have yet to send has a budget of its own, which is shared in the same way: up to Keep for a segment,
+// and unsentKeeps times Keep for all.
 const unsentKeeps = 4
 
 // Unsent has, for each segment with a trigger, the number of the first transition that one of them has yet to send.
@@ -21,9 +22,9 @@ type claim struct {
 	oldest        int // the first file that has some
 }
 
-func (d *draft) claims() map[schema.SegmentID]*claim {
+func (c *compaction) claims() map[schema.SegmentID]*claim {
 	all := map[schema.SegmentID]*claim{}
-	for i, t := range d.files {
+	for i, t := range c.files {
 		for s, p := range t.parts {
 			if p.bytes == 0 {
 				continue
@@ -32,7 +33,7 @@ func (d *draft) claims() map[schema.SegmentID]*claim {
 				all[s] = &claim{oldest: i}
 			}
 			all[s].bytes += p.bytes
-			if from, held := d.unsent[s]; d.live[s] && (!d.unsentKnown || held && p.end > from) {
+			if from, held := c.unsent[s]; c.live[s] && (!c.unsentKnown || held && p.end > from) {
 				all[s].unsent += p.bytes
 			}
 		}
@@ -40,7 +41,7 @@ func (d *draft) claims() map[schema.SegmentID]*claim {
 	return all
 }
 
-// fairLevel returns the most that each may keep of some sizes, so that all together keep no more than a budget.
+// fairLevel returns the largest cap on each of some sizes under which their sum fits a budget. It sorts sizes.
 func fairLevel(sizes []int64, budget int64) int64 {
 	slices.Sort(sizes)
 	for i, size := range sizes {
@@ -52,77 +53,79 @@ func fairLevel(sizes []int64, budget int64) int64 {
 	return math.MaxInt64
 }
 
-// excess returns what the segments have beyond their shares, by the file from which each loses first, and how much they have of what
-// is shared. The shares leave an eighth free, so that a file is rewritten for more than a few bytes.
-func (d *draft) excess() (byFile []map[schema.SegmentID]int64, shared int64) {
-	keep := d.feed.cfg.Keep
-	claims := d.claims()
+// excess returns the bytes that each segment has beyond its share, listed under its oldest file, and the bytes of all segments in the
+// shared half. The shares leave an eighth free, so that a file is rewritten for more than a few bytes.
+func (c *compaction) excess() (byFile []map[schema.SegmentID]int64, shared int64) {
+	keep := c.feed.cfg.Keep
+	claims := c.claims()
+	// First take out what the budget for unsent transitions covers.
 	var unsent, rests []int64
-	for _, c := range claims {
-		unsent = append(unsent, min(c.unsent, keep))
+	for _, used := range claims {
+		unsent = append(unsent, min(used.unsent, keep))
 	}
 	held := min(keep, fairLevel(unsent, unsentKeeps*keep))
-	for s, c := range claims {
-		c.bytes -= min(c.unsent, held)
-		shared += c.bytes
-		if d.live[s] {
-			rests = append(rests, c.bytes)
+	for s, used := range claims {
+		used.bytes -= min(used.unsent, held)
+		shared += used.bytes
+		if c.live[s] {
+			rests = append(rests, used.bytes)
 		}
 	}
+	// The rest competes for the shared half. A segment that is no longer live gets nothing.
 	level := fairLevel(rests, keep/2-keep/16)
-	byFile = make([]map[schema.SegmentID]int64, len(d.files))
-	for s, c := range claims {
-		if d.live[s] {
-			c.bytes -= min(c.bytes, level)
+	byFile = make([]map[schema.SegmentID]int64, len(c.files))
+	for s, used := range claims {
+		if c.live[s] {
+			used.bytes -= min(used.bytes, level)
 		}
-		if c.bytes == 0 {
+		if used.bytes == 0 {
 			continue
 		}
-		if byFile[c.oldest] == nil {
-			byFile[c.oldest] = map[schema.SegmentID]int64{}
+		if byFile[used.oldest] == nil {
+			byFile[used.oldest] = map[schema.SegmentID]int64{}
 		}
-		byFile[c.oldest][s] = min(c.bytes, d.files[c.oldest].parts[s].bytes)
+		byFile[used.oldest][s] = min(used.bytes, c.files[used.oldest].parts[s].bytes)
 	}
 	return byFile, shared
 }
 
 // needlessDeletions returns, by file, about how many bytes are deletions of contacts of whom nothing older is left.
-func (d *draft) needlessDeletions() []int64 {
-	needless := make([]int64, len(d.files))
-	if !slices.ContainsFunc(d.files, func(t *thinFile) bool { return t.deletionBytes > 0 }) {
+func (c *compaction) needlessDeletions() []int64 {
+	needless := make([]int64, len(c.files))
+	if !slices.ContainsFunc(c.files, func(t *thinFile) bool { return t.deletionBytes > 0 }) {
 		return needless
 	}
 	var alive rowBits
-	for i, t := range d.files {
-		var all, inVain int64
+	for i, t := range c.files {
+		var all, unneeded int64
 		for row, state := range t.eachRow() {
 			if state&beginsDeleted != 0 {
 				all++
 				if !alive.has(row) {
-					inVain++
+					unneeded++
 				}
 			}
 			alive.put(row, state&endsAlive != 0)
 		}
-		needless[i] = t.deletionBytes * inVain / max(1, all)
+		needless[i] = t.deletionBytes * unneeded / max(1, all)
 	}
 	return needless
 }
 
-// mostToGain returns the file whose rewriting frees most, and what it drops. The file is -1 if the files are within their bound.
-func (d *draft) mostToGain() (file int, drop map[schema.SegmentID]int64) {
-	excess, shared := d.excess()
-	if shared <= d.feed.cfg.Keep/2 && !d.changed {
+// pickFile returns the file whose rewriting frees the most bytes, and what it drops. The file is -1 if the files are within their bound.
+func (c *compaction) pickFile() (file int, drop map[schema.SegmentID]int64) {
+	excess, shared := c.excess()
+	if shared <= c.feed.cfg.Keep/2 && !c.changed {
 		return -1, nil
 	}
-	gains := d.needlessDeletions()
+	gains := c.needlessDeletions()
 	for i := range gains {
 		shared += gains[i]
 		for _, bytes := range excess[i] {
 			gains[i] += bytes
 		}
 	}
-	if shared <= d.feed.cfg.Keep/2 {
+	if shared <= c.feed.cfg.Keep/2 {
 		return -1, nil
 	}
 	file = slices.Index(gains, slices.Max(gains))

@@ -9,8 +9,8 @@ import (
 
 // Most readers follow a few segments of a thousand. They need not be woken for the transitions of the others, nor decode them.
 
-// recentMoves knows from which number on a segment has no transition. Segments with the same rest share a place, which only makes
-// that number larger.
+// recentMoves has for each segment an upper bound of the number after its last transition. Segments whose ids are equal modulo the
+// table's size share an entry, which only makes the bound larger.
 type recentMoves struct {
 	opened uint64 // nothing is known before this number
 	ends   [1024]uint64
@@ -27,8 +27,8 @@ func (m *recentMoves) mayHave(segments []schema.SegmentID, from uint64) bool {
 	return from < m.opened || slices.ContainsFunc(segments, func(s schema.SegmentID) bool { return m.ends[int(s)%len(m.ends)] > from })
 }
 
-// Skip goes behind the last transition, if it is known that none of those on the way is of some segments, and says whether it did.
-// From the first call on, the channel of Notify hears only of these segments and of the feed's closing.
+// Skip moves the reader to the end of the feed if some segments are known to have no transition on the way, and says whether it did.
+// From the first call on, the channel of Notify is woken only by these segments and by the feed's closing.
 func (r *Reader) Skip(segments []schema.SegmentID) bool {
 	f := r.feed
 	f.mu.Lock()

@@ -21,8 +21,9 @@ const (
 	maxThinnedSize = 64 << 20  // that a file may claim
 )
 
-// thinFile is what is left of a run of blocks. It says all about itself, because it may be younger than the checkpoint that the feed
-// is opened with. Only erased ids ever change in it: to drop more, another file takes its place.
+// thinFile is a thinned file: what compaction has left of a run of blocks (thin.go). It describes itself in a table at its end, because
+// it may be younger than the checkpoint that the feed is opened with. It is immutable but for erased ids: to drop more, another file
+// takes its place.
 type thinFile struct {
 	generation uint64 // of two files for the same blocks, the higher counts
 	from, to   int64  // the addresses of the blocks that it stands for
@@ -41,12 +42,12 @@ type thinFile struct {
 
 // part is what a file has of one segment. Bytes that a record has for several segments are divided among them.
 type part struct {
-	bytes int64
-	end   uint64 // the number after its last transition
-	gone  expiry // of the transitions that were dropped from this file
+	bytes   int64
+	end     uint64 // the number after its last transition
+	expired expiry // of the transitions that were dropped from this file
 }
 
-// expiry is the place behind the last transition that a segment has lost.
+// expiry is the point after the last transition that a segment has lost.
 type expiry struct {
 	number uint64 // 0 if it has lost none
 	since  int64  // ms
@@ -101,7 +102,7 @@ func encodeRows(rows map[uint32]rowState) (encoded []byte) {
 	return encoded
 }
 
-// appendTable appends what follows the blocks.
+// appendTable appends the table that describes the file, and the trailer by which it is found, to the file's blocks.
 func (t *thinFile) appendTable(blocks []byte) []byte {
 	e := section.Encoder{B: blocks}
 	for _, n := range []uint64{t.generation, uint64(t.from), uint64(t.to), t.first, t.end, uint64(t.deletionBytes)} {
@@ -112,10 +113,10 @@ func (t *thinFile) appendTable(blocks []byte) []byte {
 	e.Uint(uint64(len(t.parts)))
 	for _, s := range slices.Sorted(maps.Keys(t.parts)) {
 		p := t.parts[s]
-		for _, n := range []uint64{uint64(s), uint64(p.bytes), p.end, p.gone.number} {
+		for _, n := range []uint64{uint64(s), uint64(p.bytes), p.end, p.expired.number} {
 			e.Uint(n)
 		}
-		e.Int(p.gone.since)
+		e.Int(p.expired.since)
 	}
 	e.Uint(uint64(len(t.blocks)))
 	for i := range t.blocks {
@@ -129,7 +130,7 @@ func (t *thinFile) appendTable(blocks []byte) []byte {
 	return append(e.B, thinMagic...)
 }
 
-// readTable reads the end of a file of some size.
+// readTable reads and verifies the table at the end of a thinned file of some size.
 func readTable(size int64, readAt func([]byte, int64) (int, error)) (*thinFile, error) {
 	trailer := make([]byte, trailerBytes)
 	if size < trailerBytes || size > maxThinnedSize {
@@ -180,7 +181,9 @@ func decodeTable(d *section.Decoder) *thinFile {
 func encodeThinned(at *cursor, records []byte, r *Record, numbers []uint64) []byte {
 	before := at.number
 	records = binary.AppendUvarint(at.encode(records, &r.Contact), r.Number-before)
-	for at.number = r.Number; len(numbers) > 0; {
+	// The numbers are run-length encoded: the gap before each run, and its length.
+	at.number = r.Number
+	for len(numbers) > 0 {
 		n := runLength(numbers)
 		records = binary.AppendUvarint(binary.AppendUvarint(records, numbers[0]-at.number), uint64(n))
 		at.number = numbers[n-1] + 1
@@ -199,7 +202,7 @@ func runLength(numbers []uint64) int {
 	return n
 }
 
-// decoder reads the records of either kind of block.
+// decoder reads the records of whole and of thinned blocks.
 type decoder struct {
 	thinned bool
 	numbers []uint64 // of the moves of the last thinned record
@@ -212,7 +215,9 @@ func (d *decoder) decode(at *cursor, records []byte, r *Record) error {
 	}
 	in := varints{b: records, at: at.offset}
 	r.Number += in.next()
-	for at.number, d.numbers = r.Number, d.numbers[:0]; len(d.numbers) < len(r.Moves); {
+	at.number = r.Number
+	d.numbers = d.numbers[:0]
+	for len(d.numbers) < len(r.Moves) {
 		at.number += in.next()
 		n := in.next()
 		if n == 0 || n > uint64(len(r.Moves)-len(d.numbers)) {

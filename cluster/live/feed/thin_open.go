@@ -8,10 +8,11 @@ import (
 	"strings"
 )
 
-// adoptThinned finds the thinned files that lead up to the whole blocks of a checkpoint. They may be younger than it, and then stand for
-// blocks that it still has. It lets these go, and cuts off what lies beyond it, which the log brings again.
+// adoptThinned is the part of Open that recovers the thinned files (thin.go). Compaction does not wait for checkpoints, so the files
+// may be younger than the checkpoint: they may replace blocks that it still lists, and even reach beyond its end.
 func (f *Feed) adoptThinned(fromState []*thinFile) {
 	found := append(f.readTables(), fromState...)
+	// Files that are not adopted count too, so that no new file gets the name of one.
 	for _, t := range found {
 		f.generation = max(f.generation, t.generation)
 	}
@@ -19,6 +20,7 @@ func (f *Feed) adoptThinned(fromState []*thinFile) {
 	if len(files) == 0 {
 		return
 	}
+	// The last file must end exactly where a whole block begins, or reach into the tail. Otherwise there is a gap, and none is of use.
 	last := files[len(files)-1]
 	covered := f.search(last.to)
 	next := f.block(covered)
@@ -30,6 +32,7 @@ func (f *Feed) adoptThinned(fromState []*thinFile) {
 	f.bySegment = true
 	f.dropBlocks(covered)
 	f.setThinned(files)
+	// The replay of the log appends the transitions beyond the checkpoint again, so they must not stay in the file.
 	if beyond {
 		f.cutThinned()
 	}
@@ -72,7 +75,8 @@ func readTableOf(path string) (*thinFile, error) {
 	return readTable(info.Size(), file.ReadAt)
 }
 
-// newestChain returns the files from the last gap on, in their order, without those that a crash kept from being deleted.
+// newestChain returns the newest run of files without a gap, oldest first. Of files that overlap, because a crash kept the replaced one
+// from being deleted, the higher generation wins.
 func newestChain(found []*thinFile) (chain []*thinFile) {
 	slices.SortStableFunc(found, func(a, b *thinFile) int { return cmp.Compare(b.generation, a.generation) })
 	for _, t := range found {
@@ -89,26 +93,27 @@ func newestChain(found []*thinFile) (chain []*thinFile) {
 	return chain
 }
 
-// cutThinned ends the last thinned file where the tail begins.
+// cutThinned rewrites the last thinned file so that it ends where the tail begins.
 func (f *Feed) cutThinned() {
-	d := f.newDraft(0)
-	place := len(d.files) - 1
-	last := d.files[place]
-	w := d.writerFor(place, &thinFile{from: last.from, to: f.tail.address, first: last.first, end: f.tail.first, since: last.since}, nil)
-	if err := d.copyInto(w, last); err != nil {
+	c := f.newCompaction(0)
+	place := len(c.files) - 1
+	last := c.files[place]
+	w := c.writerFor(place, &thinFile{from: last.from, to: f.tail.address, first: last.first, end: f.tail.first, since: last.since}, nil)
+	if err := c.copyInto(w, last); err != nil {
 		if i := slices.Index(f.thinned, last); i >= 0 {
 			f.loseThinned(i, err)
 		}
 		return
 	}
-	for _, t := range w.tallies {
-		if t.gone.number > f.tail.first {
-			t.gone = expiry{f.tail.first, f.completeSince}
+	// No segment can have lost more than the feed now has.
+	for _, t := range w.builders {
+		if t.expired.number > f.tail.first {
+			t.expired = expiry{f.tail.first, f.completeSince}
 		}
 	}
-	d.files[place] = w.finish()
-	if err := d.save(); err != nil { // it stays in memory until a later draft writes it
+	c.files[place] = w.finish()
+	if err := c.save(); err != nil { // it stays in memory until a later compaction writes it
 		f.cfg.Logger.Error("a file of transitions cannot be written", "dir", f.cfg.Dir, "err", err)
-		f.setThinned(d.files)
+		f.setThinned(c.files)
 	}
 }

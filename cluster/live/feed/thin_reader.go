@@ -11,7 +11,8 @@ const NoHash = 0
 // thinnedAddress is that of a Reader among thinned records.
 const thinnedAddress = -1
 
-// thinReader is the part of a Reader that goes through thinned files. Reader.at has only the number and the hash meanwhile.
+// thinReader is the state of a Reader while it is in the thinned files, which compaction has left of old blocks (thin.go). Meanwhile
+// Reader.at has only the number and the hash.
 type thinReader struct {
 	file    *thinFile // nil before the first block
 	block   int       // in file
@@ -34,7 +35,8 @@ func (r *Reader) enterThinned(number uint64) {
 	r.thinned = &thinReader{decoder: decoder{thinned: true}}
 }
 
-// nextThinned is Next. It gives a record in pieces where moves between those that are kept are gone.
+// nextThinned is Next in the thinned files. Where moves in the middle of a record were dropped, it gives the record in pieces, since the
+// moves of a Record have consecutive numbers.
 func (r *Reader) nextThinned() (*Record, error) {
 	for t := r.thinned; r.thinned != nil; {
 		switch {
@@ -56,19 +58,21 @@ func (r *Reader) nextThinned() (*Record, error) {
 			}
 		}
 	}
-	return r.place(), nil
+	return r.gapRecord(), nil
 }
 
-// place returns the record that tells of a leap to the reader's number.
-func (r *Reader) place() *Record {
+// gapRecord returns the record without moves that tells the caller of a gap before the reader's number.
+func (r *Reader) gapRecord() *Record {
 	r.piece = Record{Number: r.at.number}
 	return &r.piece
 }
 
-// nextPiece returns nil if the rest of the last record lies before the reader.
+// nextPiece returns the next run of consecutive moves of the last decoded record, or the gap before that run. It returns nil when
+// nothing of the record is left.
 func (r *Reader) nextPiece() *Record {
 	t := r.thinned
 	numbers, number := t.decoder.numbers, t.whole.Number
+	// The reader may have begun inside the record.
 	for t.given < len(numbers) && numbers[t.given] < r.at.number {
 		t.given++
 	}
@@ -80,7 +84,7 @@ func (r *Reader) nextPiece() *Record {
 	}
 	if number > r.at.number {
 		r.at = cursor{number: number, hash: NoHash}
-		return r.place()
+		return r.gapRecord()
 	}
 	r.piece = t.whole
 	r.piece.Number = number
@@ -95,7 +99,7 @@ func (r *Reader) nextPiece() *Record {
 	return &r.piece
 }
 
-// loadThinned gets the next block. Behind the last one the reader goes over to the whole ones.
+// loadThinned gets the next thinned block. After the last one the reader switches to the whole blocks.
 func (r *Reader) loadThinned() error {
 	for t := r.thinned; ; {
 		b, content, err := r.locateThinned()
@@ -109,10 +113,11 @@ func (r *Reader) loadThinned() error {
 			if err != nil {
 				t.file = nil // the next call finds the block again
 			}
-			r.takeSpared()
+			r.refreshSpared()
 			return err
 		}
-		r.feed.damagedThinned(t.file, err) // either way the file is no longer the feed's, and the reader looks again
+		// The file is damaged, or was replaced meanwhile. Either way the feed no longer has it, and the reader looks again.
+		r.feed.damagedThinned(t.file, err)
 	}
 }
 
@@ -124,6 +129,8 @@ func (f *Feed) readThinned(t *thinFile, b *block, content []byte, buffer *[]byte
 	return readBlock(f.thinPath(t), b, buffer)
 }
 
+// locateThinned returns the next thinned block, with the content of its file if that is in memory. After the last one it sets
+// r.thinned to nil.
 func (r *Reader) locateThinned() (b block, content []byte, err error) {
 	f, t := r.feed, r.thinned
 	f.mu.Lock()
@@ -136,6 +143,7 @@ func (r *Reader) locateThinned() (b block, content []byte, err error) {
 	}
 	file := slices.Index(f.thinned, t.file)
 	i := t.block + 1
+	// The reader has just begun, or a compaction has replaced its file. It finds its place by number.
 	if file < 0 {
 		file, i = f.searchThinned(r.at.number)
 	}

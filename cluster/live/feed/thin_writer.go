@@ -6,32 +6,31 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// maxDeadParts is up to how many segments a file also remembers what those have lost that are no longer live: an older checkpoint
-// may still have them.
+// Up to maxDeadParts segments, a file also records the expiry of segments that are no longer live: an older checkpoint may still have them.
 const maxDeadParts = 4096
 
-// thinWriter makes one thinned file of the records of some blocks.
+// thinWriter builds one thinned file, the output of a compaction (thin.go), from the records of some blocks.
 type thinWriter struct {
 	file  *thinFile
 	live  map[schema.SegmentID]bool  // the moves of other segments are dropped
 	drop  map[schema.SegmentID]int64 // bytes of the oldest moves that are dropped too
 	alive func(row uint32) bool      // whether older files have a record that the row's next deletion must follow
 
-	content []byte
-	open    block
-	at      cursor
-	tallies map[schema.SegmentID]*tally
-	recent  [1024]*tally // spares most moves the map
-	rows    map[uint32]rowState
+	content  []byte
+	open     block
+	at       cursor
+	builders map[schema.SegmentID]*partBuilder
+	recent   [1024]*partBuilder // caches builders, which is looked up for every move
+	rows     map[uint32]rowState
 
 	decoder      decoder
 	source, kept Record
-	numbers      []uint64 // of kept.Moves
-	owners       []*tally
+	numbers      []uint64       // of kept.Moves
+	owners       []*partBuilder // of kept.Moves
 }
 
-// tally is a part while it is written.
-type tally struct {
+// partBuilder accumulates the part of one segment while the file is written. size and toDrop are bytes.
+type partBuilder struct {
 	part
 	segment      schema.SegmentID
 	size, toDrop float64
@@ -39,31 +38,31 @@ type tally struct {
 
 func (w *thinWriter) begin(file *thinFile) {
 	w.file = file
-	w.tallies = map[schema.SegmentID]*tally{}
+	w.builders = map[schema.SegmentID]*partBuilder{}
 	w.rows = map[uint32]rowState{}
 	w.open = block{first: file.first, newest: math.MinInt64}
 	w.at = w.open.start()
 }
 
-func (w *thinWriter) tallyOf(s schema.SegmentID) *tally {
+func (w *thinWriter) builderOf(s schema.SegmentID) *partBuilder {
 	recent := &w.recent[int(s)%len(w.recent)]
 	if *recent == nil || (*recent).segment != s {
-		if w.tallies[s] == nil {
-			w.tallies[s] = &tally{segment: s, toDrop: float64(w.drop[s])}
+		if w.builders[s] == nil {
+			w.builders[s] = &partBuilder{segment: s, toDrop: float64(w.drop[s])}
 			if !w.live[s] {
-				w.tallies[s].toDrop = math.Inf(1)
+				w.builders[s].toDrop = math.Inf(1)
 			}
 		}
-		*recent = w.tallies[s]
+		*recent = w.builders[s]
 	}
 	return *recent
 }
 
-// inherit takes over what segments have lost in a file whose blocks are added.
+// inherit copies the expiry of each segment from a file that is being rewritten.
 func (w *thinWriter) inherit(from *thinFile) {
 	for s, p := range from.parts {
-		t := w.tallyOf(s)
-		t.gone = later(t.gone, p.gone)
+		t := w.builderOf(s)
+		t.expired = later(t.expired, p.expired)
 	}
 }
 
@@ -79,6 +78,7 @@ func (w *thinWriter) addBlock(b *block, records []byte, thinned bool) error {
 			break
 		}
 		w.choose(r, shareOf(at.offset-begin, r))
+		// A deletion is kept, even without moves, as long as an older record of the contact is: Erase and the history need it.
 		if len(w.kept.Moves) > 0 || r.Deleted && w.isAlive(r.Row) {
 			w.write()
 		}
@@ -89,17 +89,17 @@ func (w *thinWriter) addBlock(b *block, records []byte, thinned bool) error {
 // shareOf returns the bytes that each move of a record counts as. A record also takes about two in the table.
 func shareOf(size int, r *Record) float64 { return float64(size+2) / float64(max(1, len(r.Moves))) }
 
-// choose sets w.kept to what stays of a record.
+// choose sets w.kept to a record without the moves that are dropped. Each dropped move counts as share bytes.
 func (w *thinWriter) choose(r *Record, share float64) {
 	moves, due := w.kept.Moves[:0], w.kept.Due[:0]
 	w.numbers = w.numbers[:0]
 	w.owners = w.owners[:0]
 	for i, m := range r.Moves {
-		t := w.tallyOf(m.Segment())
+		t := w.builderOf(m.Segment())
 		number := w.decoder.numberOf(r, i)
 		if t.toDrop > 0 {
 			t.toDrop -= share
-			t.gone = later(t.gone, expiry{number + 1, r.Stamp + 1})
+			t.expired = later(t.expired, expiry{number + 1, r.Stamp + 1})
 			continue
 		}
 		if len(r.Due) > 0 {
@@ -115,6 +115,7 @@ func (w *thinWriter) choose(r *Record, share float64) {
 	w.kept.Due = due
 }
 
+// isAlive says whether the last record of a row, in this file or an older one, is of a contact who was not deleted by then.
 func (w *thinWriter) isAlive(row uint32) bool {
 	if state, met := w.rows[row]; met {
 		return state&endsAlive != 0
@@ -165,10 +166,10 @@ func (w *thinWriter) finish() *thinFile {
 	t := w.file
 	t.parts = map[schema.SegmentID]part{}
 	t.rows = encodeRows(w.rows)
-	for s, tally := range w.tallies {
-		tally.bytes = int64(math.Ceil(tally.size))
-		if w.live[s] || len(w.tallies) <= maxDeadParts {
-			t.parts[s] = tally.part
+	for s, builder := range w.builders {
+		builder.bytes = int64(math.Ceil(builder.size))
+		if w.live[s] || len(w.builders) <= maxDeadParts {
+			t.parts[s] = builder.part
 		}
 	}
 	t.content = t.appendTable(w.content)

@@ -1,5 +1,10 @@
-// Package fields owns the values that triggers and watches send beside a transition: it asks a select list of a batch of contacts
-// in one statement, keeps the failure of one value from the others, and writes them as JSON. It binds nothing and knows no roles.
+// Package fields computes the values that triggers and watches send with a transition, and writes them as JSON. It binds nothing and
+// knows no roles.
+//
+// [Of] runs the select list for a whole batch of contacts as one statement. If that fails because of some contact's data, it bisects,
+// first the fields and then the contacts, until it has found the values at fault.
+//
+// Invariant: a value that cannot be computed is null and has an error. It never costs another field or another contact its value.
 package fields
 
 import (
@@ -63,8 +68,7 @@ type batch struct {
 	textBytes int
 }
 
-// fill gets the fields from one place up to another of some contacts. A statement fails as a whole, so it halves what fails: first the
-// fields, so that the good ones are asked once for all contacts, and then the contacts.
+// fill computes the fields with the indexes from up to to, for some contacts. A statement fails as a whole, so a failure is bisected.
 func (b *batch) fill(ctx context.Context, ids []string, from, to int) error {
 	if len(ids) == 0 {
 		return nil
@@ -74,10 +78,11 @@ func (b *batch) fill(ctx context.Context, ids []string, from, to int) error {
 	if b.tooLarge() {
 		return ErrTooLarge
 	}
-	why, ok := ofTheValues(err)
+	why, ok := dataError(err)
 	if !ok || ctx.Err() != nil {
 		return err
 	}
+	// The halves compute these values again. The fields are halved first, so that the good ones take one statement for all contacts.
 	b.textBytes = before
 	switch half := len(ids) / 2; {
 	case to-from > 1:
@@ -95,8 +100,8 @@ func (b *batch) fill(ctx context.Context, ids []string, from, to int) error {
 	return nil
 }
 
-// ofTheValues says whether an error comes of what contacts have, and not of the state of the server.
-func ofTheValues(err error) (why string, ok bool) {
+// dataError says whether an error comes of the contacts' data, and not of the state of the server. If so, why is its message.
+func dataError(err error) (why string, ok bool) {
 	known, ok := errors.AsType[*diag.Error](err)
 	if !ok || known.Code != diag.Overflow && known.Code != diag.Invalid && known.Code != diag.Type && known.Code != diag.Limit {
 		return "", false
@@ -125,20 +130,20 @@ func (b *batch) query(ids []string, from, to int) *plan.Query {
 	q.Items = append([]plan.Item{{X: id}}, q.Items[from:to]...)
 	q.Visible = len(q.Items)
 	q.Where = &plan.In{X: id, Values: texts}
-	if len(ids) == 1 { // in this form only the contact's own group is asked
+	if len(ids) == 1 { // in this form only the contact's own group is queried
 		q.Where = &plan.Cmp{Op: plan.Eq, X: id, Y: &plan.Const{Value: texts[0], T: id.T}}
 	}
 	return &q
 }
 
-// take copies the rows of an answer whose fields begin at a place.
+// take copies the rows of an answer, whose first field has the index from.
 func (b *batch) take(rec arrow.Record, from int) error {
 	ids := rec.Column(0).(*array.String)
 	for row := range int(rec.NumRows()) {
 		of := b.values[ids.Value(row)]
 		for i, column := range rec.Columns()[1:] {
 			v, err := answer.ValueAt(column, row, b.list.Items[from+i].X.Type().Type)
-			if why, ok := ofTheValues(err); ok {
+			if why, ok := dataError(err); ok {
 				of.fail(from+i, why)
 				continue
 			} else if err != nil {

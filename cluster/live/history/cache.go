@@ -17,8 +17,8 @@ const (
 	slotBytes     = 256 // of a cached timeline beside its entries
 )
 
-// Cache keeps the timelines of the segments that were asked last, so that asking again reads only the new transitions. A feed has
-// those of all segments mixed. The zero Cache is ready, for any number of goroutines.
+// Cache is an LRU cache of the timelines of segments, so that a repeated query reads only the new transitions. That pays because a
+// feed interleaves all segments. The zero Cache is ready, for any number of goroutines.
 type Cache struct {
 	budget int64 // bytes; 0 is defaultBudget
 
@@ -33,6 +33,7 @@ type key struct {
 	segment schema.SegmentID
 }
 
+// slot is a cache entry. Its own lock lets queries of different segments read their feeds in parallel.
 type slot struct {
 	key   key
 	bytes int64 // guarded by Cache.mu
@@ -49,7 +50,8 @@ func (c *Cache) Rows(ctx context.Context, shard Shard, x *plan.History, liveSinc
 		return nil, nil
 	}
 	var members []uint64
-	if x.Fn == plan.Stayed { // before the feed is read, so that the timeline has every transition that the snapshot shows
+	// The snapshot is taken before the feed is read, so that the timeline has every transition that the snapshot reflects.
+	if x.Fn == plan.Stayed {
 		snapshot, _, err := shard.Snapshot()
 		if err != nil {
 			return nil, err
@@ -69,9 +71,9 @@ func (c *Cache) Rows(ctx context.Context, shard Shard, x *plan.History, liveSinc
 	case err != nil:
 		return nil, err
 	case x.Fn == plan.Entered:
-		return s.moved(entered, from, x.To), nil
+		return s.withEntry(entered, from, x.To), nil
 	case x.Fn == plan.Left:
-		return s.moved(left, from, x.To), nil
+		return s.withEntry(left, from, x.To), nil
 	}
 	return s.stayed(members, from, x.To), nil
 }
@@ -100,6 +102,7 @@ func (c *Cache) resize(s *slot, bytes int64) {
 	c.bytes = c.bytes + bytes - s.bytes
 	s.bytes = bytes
 	budget := cmp.Or(c.budget, defaultBudget)
+	// An entry that exceeds the whole budget is evicted first, so that it does not flush all others.
 	if bytes > budget {
 		c.recent.MoveToBack(element)
 	}

@@ -65,7 +65,8 @@ func (s Shard) Contact(ctx context.Context, sch *schema.Schema, id string, limit
 		})
 	}
 	read()
-	for i := 1; i < attempts && errors.Is(err, feed.ErrExpired); i++ { // these are short: the first has made most filters
+	// A compaction has replaced a block during the read. The retries block compaction, which is brief: the first read has built most filters.
+	for i := 1; i < attempts && errors.Is(err, feed.ErrExpired); i++ {
 		s.Feed.Undisturbed(read)
 	}
 	slices.Reverse(c.Newest)
@@ -83,8 +84,9 @@ func liveSinceOf(sch *schema.Schema) map[schema.SegmentID]int64 {
 	return all
 }
 
-// add takes a record, while Newest is still in the feed's order.
+// add takes the next record of the contact's id. Newest is still oldest first at this point.
 func (c *Contact) add(record *feed.Record, liveSince map[schema.SegmentID]int64, limit int) {
+	// All so far belonged to an earlier contact with this id.
 	if record.Deleted {
 		c.Newest = nil
 		c.More = 0

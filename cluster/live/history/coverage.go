@@ -8,7 +8,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// needs returns the instant from which on a question needs all transitions. It needs none if it is true of nobody anyway.
+// needs returns the instant from which on a query needs all transitions. needed is false if the query matches nobody anyway.
 func needs(x *plan.History, liveSince int64) (from int64, needed bool) {
 	if x.Fn == plan.Stayed {
 		return x.From, x.From > liveSince
@@ -17,7 +17,7 @@ func needs(x *plan.History, liveSince int64) (from int64, needed bool) {
 	return from, from <= x.To
 }
 
-// Lacks says whether a live segment that asks x, whose window moves on with the clock, needs transitions from before keptSince.
+// Lacks says whether a live segment with the condition x, whose window moves with the clock, needs transitions from before keptSince.
 func Lacks(x *plan.History, seg *schema.Segment, keptSince int64) bool {
 	return max(x.From, seg.LiveSince) < keptSince
 }
@@ -38,13 +38,13 @@ func Covers(x *plan.History, seg *schema.Segment, completeSince, now int64) erro
 		WithHint("%swho fitted its condition at one instant is IN SEGMENT %s AS OF '%s'", longest("FOR", x.To-seg.LiveSince), name, instant(x.From-1))
 }
 
-// DroppedError says that a question needs transitions that are no longer kept. It wraps a *diag.Error.
+// DroppedError says that a query needs transitions that are no longer kept. It wraps a *diag.Error.
 type DroppedError struct{ error }
 
 // Unwrap returns the *diag.Error.
 func (e DroppedError) Unwrap() error { return e.error }
 
-// Dropped returns the DroppedError of a question, with the window that would work.
+// Dropped returns the DroppedError of a query, with the window that would work.
 func Dropped(x *plan.History, seg *schema.Segment, completeSince, now int64) error {
 	word := [...]string{plan.Entered: "ENTERED", plan.Left: "LEFT", plan.Stayed: "FOR"}[x.Fn]
 	works := longest("WITHIN", now-completeSince)
@@ -55,7 +55,7 @@ func Dropped(x *plan.History, seg *schema.Segment, completeSince, now int64) err
 		WithHint("%sa segment keeps as many transitions as its share of --transitions has room for", works)}
 }
 
-// longest begins a hint with the longest round duration within some ms, if there is one.
+// longest begins a hint with the longest duration in one whole unit that fits into some ms. It is empty below a second.
 func longest(word string, ms int64) string {
 	for _, unit := range []int64{calendar.Day, calendar.Hour, 60_000, 1000} {
 		if ms >= unit {

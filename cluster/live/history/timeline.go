@@ -17,7 +17,7 @@ type timeline struct {
 	loaded  bool
 	since   int64  // ms
 	next    uint64 // the number at which reading goes on
-	settled int    // the entries behind it are deletions without a number, which a reader from next gives again
+	settled int    // the entries from this index on are deletions without a number; a reader from next gives them again
 }
 
 type entry struct {
@@ -37,7 +37,7 @@ const (
 )
 
 // update makes the timeline reach from an instant to the end of the feed. It fails with feed.ErrExpired if the feed does not
-// reach back that far, even where the timeline does: an answer must not depend on what was asked before.
+// reach back that far, even where the timeline does: an answer must not depend on earlier queries.
 func (t *timeline) update(ctx context.Context, f *feed.Feed, segment schema.SegmentID, from int64) error {
 	for f.CompleteSince(segment) <= from {
 		first := f.First(segment)
@@ -49,11 +49,13 @@ func (t *timeline) update(ctx context.Context, f *feed.Feed, segment schema.Segm
 		case err != nil && (!errors.Is(err, feed.ErrExpired) || !resumed && first == f.First(segment)):
 			return err
 		}
+		// Something has expired during the read, or since the timeline was last extended. Start afresh, if the feed still reaches far enough.
 		*t = timeline{}
 	}
 	return feed.ErrExpired
 }
 
+// readOn appends the feed's new records to the timeline. It starts a new timeline if this one does not reach back to the instant from.
 func (t *timeline) readOn(ctx context.Context, f *feed.Feed, segment schema.SegmentID, from int64) (err error) {
 	var r *feed.Reader
 	if t.loaded && t.since <= from {
@@ -79,10 +81,12 @@ func (t *timeline) readOn(ctx context.Context, f *feed.Feed, segment schema.Segm
 	})
 }
 
+// kindOf returns what a record means for a segment, and false if it means nothing.
 func kindOf(record *feed.Record, segment schema.SegmentID) (entryKind, bool) {
 	if record.Deleted {
 		return deleted, true
 	}
+	// Moves are sorted by segment, and an exit sorts directly before an entry.
 	i, found := slices.BinarySearch(record.Moves, transition.MoveOf(segment, false))
 	if found {
 		return left, true
@@ -90,8 +94,8 @@ func kindOf(record *feed.Record, segment schema.SegmentID) (entryKind, bool) {
 	return entered, i < len(record.Moves) && record.Moves[i].Segment() == segment
 }
 
-// moved returns the rows of the contacts that have an entry of a kind in a window.
-func (t *timeline) moved(kind entryKind, from, to int64) (rows rowSet) {
+// withEntry returns the rows of the contacts that have an entry of a kind in a window.
+func (t *timeline) withEntry(kind entryKind, from, to int64) (rows rowSet) {
 	for _, e := range t.entries {
 		if e.kind == deleted || e.kind == kind && from <= e.stamp && e.stamp <= to {
 			rows.put(e.row, e.kind != deleted)
@@ -102,11 +106,13 @@ func (t *timeline) moved(kind entryKind, from, to int64) (rows rowSet) {
 
 // stayed turns the members of now into those who were members throughout a window and at the instant before it.
 func (t *timeline) stayed(rows rowSet, from, to int64) rowSet {
+	// Undo the transitions after the window, which gives the members at its end.
 	for _, e := range slices.Backward(t.entries) {
 		if e.stamp > to {
 			rows.put(e.row, e.kind == left)
 		}
 	}
+	// Of those, drop whoever moved within the window, and every row whose contact was deleted since it began.
 	for _, e := range t.entries {
 		if from <= e.stamp && (e.stamp <= to || e.kind == deleted) {
 			rows.put(e.row, false)

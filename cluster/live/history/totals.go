@@ -9,7 +9,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// attempts is how often a reading begins where the feed drops what was about to be read.
+// attempts is how often a read is tried while the feed keeps dropping what it is about to read.
 const attempts = 5
 
 // Totals returns the members of a segment and its daily counts from a day on. The segment is evaluated the first time only: the
@@ -28,7 +28,7 @@ func (s Shard) Totals(ctx context.Context, segment schema.SegmentID, from int64)
 	return t, err
 }
 
-// count returns the members at the moment of some totals: those of a snapshot, less the transitions in between.
+// count returns the size of a segment at the moment of some totals: the members of a later snapshot, less the growth in between.
 func (s Shard) count(ctx context.Context, segment schema.SegmentID, at feed.Totals) (members int64, err error) {
 	snapshot, end, err := s.Snapshot()
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 // A subscription's position is all that it needs to go on. When a leader changes, it lets go of all feeds and opens them again at
 // its position, as a client that comes back would.
 
-// lostFeed says whether an error may be over once the feeds are opened again.
+// lostFeed says whether an error may come of a change of leaders, so that opening the feeds again may mend it.
 func (s *Subscription) lostFeed(err error) bool {
 	return s.host.Network() != nil && (s.host.Misrouted(err) || errors.Is(err, feed.ErrClosed))
 }
@@ -38,7 +38,8 @@ func (s *Subscription) openSources(ctx context.Context, groups int) error {
 			return err
 		}
 	}
-	if !s.witness.confirms(&s.at) {
+	// The position's fingerprint covers only its own groups, so it is checked before any further group is added.
+	if !s.fingerprint.confirms(&s.at) {
 		return otherHistory()
 	}
 	for len(s.sources) < groups {
@@ -62,15 +63,16 @@ func (s *Subscription) addSource(ctx context.Context) (err error) {
 		s.at.groups++
 		s.advance(src, src.reader.Number())
 	}
-	s.takeWitness(src)
+	s.updateFingerprint(src)
 	return nil
 }
 
+// openFeed opens a feed on this node, or through the link to its leader. All groups that one node leads share one link.
 func (s *Subscription) openFeed(ctx context.Context, start feedStart, src *feedSource) (groupFeed, error) {
 	leader := s.host.LeaderOf(start.Group)
 	switch leader {
 	case s.host.ID():
-		return s.led.open(ctx, start)
+		return s.local.open(ctx, start)
 	case "":
 		return nil, replica.ErrNotLeader
 	}
@@ -85,9 +87,9 @@ func (s *Subscription) openFeed(ctx context.Context, start feedStart, src *feedS
 	return link.open(ctx, start, src)
 }
 
-// detach drops all that was read beyond the position.
+// detach closes all feeds, and drops what was read beyond the position.
 func (s *Subscription) detach() {
-	s.led.close()
+	s.local.close()
 	for _, l := range s.links {
 		l.close()
 	}
@@ -96,32 +98,34 @@ func (s *Subscription) detach() {
 	s.page = nil
 	s.caughtUp = false
 	s.confirmed = time.Time{}
-	s.witness = witness{}
+	s.fingerprint = fingerprint{}
 }
 
 // confirmEvery is how often a subscription that waits has the leaders confirm that they still lead. In between it trusts them to
 // wake it, so a transition costs one exchange with one node.
 const confirmEvery = time.Second
 
-// fetch gets records for the sources from one on, from all other nodes at once. With confirm it moves the subscription's clock.
+// fetch gets records from the other nodes for the sources from an index on. With confirm, all leaders also confirm that they still lead,
+// which moves the subscription's clock.
 func (s *Subscription) fetch(ctx context.Context, firstSource int, confirm bool) (err error) {
-	if err := s.led.stillLed(); err != nil {
+	if err := s.local.stillLed(); err != nil {
 		return err
 	}
-	var asked []*relayLink
+	// All requests are sent before the local leaders confirm and before any answer is awaited, so that the round trips overlap.
+	var requested []*relayLink
 	for _, l := range s.links {
 		if l.beginFetch(firstSource, confirm, s.fields) {
-			asked = append(asked, l)
+			requested = append(requested, l)
 		}
 	}
 	var clock int64
 	if confirm {
-		clock, err = s.led.confirm(ctx)
+		clock, err = s.local.confirm(ctx)
 		if err != nil {
 			return err
 		}
 	}
-	for _, l := range asked {
+	for _, l := range requested {
 		theirs, err := l.endFetch(ctx)
 		if err != nil {
 			return err

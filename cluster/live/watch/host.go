@@ -1,6 +1,3 @@
-// Package watch owns subscriptions to live segments: it reads the feeds of a base's groups at their leaders, here or through a relay
-// on another node, merges them, lists the members for FROM START, and gives positions from which to go on. It does not derive or
-// store transitions (cluster/live, feed), and asks its [Host] who leads a group.
 package watch
 
 import (
@@ -32,12 +29,12 @@ type Host interface {
 
 	// Local returns the node's replica of a group, if it has one.
 	Local(group int) (Group, bool)
-	// Leads asks no other node.
+	// Leads says whether the replica believes that it leads its group. It asks no other node.
 	Leads(*replica.Group) bool
 	// LeaderOf returns the id of the node that seems to lead a group, empty if none is known.
 	LeaderOf(group int) string
-	// RetryAtLeaders calls attempt while it says again, each time after the group that failed has a leader. It gives up when elections
-	// would be over.
+	// RetryAtLeaders repeats attempt while it returns again, each time once the group that failed has a leader. It gives up after the
+	// time that elections take.
 	RetryAtLeaders(ctx context.Context, attempt func() (failed int, again bool, err error)) error
 	// Misrouted says whether another replica, or the same one a little later, may answer what failed with an error.
 	Misrouted(error) bool

@@ -14,8 +14,8 @@ import (
 
 // Every replica has the same transitions, but a follower hears late that an entry is committed. So feeds are read at leaders.
 
-// ledFeeds are the feeds that one subscription reads on this node.
-type ledFeeds struct {
+// leaderFeeds are the feeds that one subscription or relay reads on this node, which leads their groups.
+type leaderFeeds struct {
 	host     Host
 	base     schema.BaseID
 	segments []schema.SegmentID
@@ -58,12 +58,13 @@ type feedStart struct {
 var errNotStarted = diag.New(diag.Unavailable, diag.Span{}, "the live segment is still being created").
 	WithHint("try again in a second").Because(diag.Busy)
 
-func (l *ledFeeds) open(ctx context.Context, start feedStart) (_ *localFeed, err error) {
+func (l *leaderFeeds) open(ctx context.Context, start feedStart) (_ *localFeed, err error) {
 	g, held := l.host.Local(start.Group)
 	if !held || !l.host.Leads(g.Replica) {
 		return nil, replica.ErrNotLeader
 	}
-	if err := g.Replica.ReadIndex(ctx); err != nil { // a leader that was replaced would take a newer position for one of another history
+	// A deposed leader lags. Without the read index it would take a newer position for one of another history.
+	if err := g.Replica.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
 	f := &localFeed{group: g, base: l.base}
@@ -87,8 +88,8 @@ func (l *ledFeeds) open(ctx context.Context, start feedStart) (_ *localFeed, err
 	return f, nil
 }
 
-// stillLed asks no other node.
-func (l *ledFeeds) stillLed() error {
+// stillLed fails if this node knows that it has lost one of the groups. It asks no other node.
+func (l *leaderFeeds) stillLed() error {
 	for _, g := range l.groups {
 		if !l.host.Leads(g.Replica) {
 			return replica.ErrNotLeader
@@ -97,12 +98,14 @@ func (l *ledFeeds) stillLed() error {
 	return nil
 }
 
-// confirm returns an instant up to which the feeds now have all transitions that time and answered writes bring, ms.
-func (l *ledFeeds) confirm(ctx context.Context) (int64, error) {
+// confirm returns a watermark in ms: the feeds now have every transition up to that instant, whether time or an acknowledged write
+// caused it.
+func (l *leaderFeeds) confirm(ctx context.Context) (int64, error) {
 	if len(l.groups) == 0 {
 		return math.MaxInt64, nil
 	}
-	now, due := Times(l.host.Clock(), l.base, l.groups...) // first: a write may be answered at any moment
+	// The clock is read before the read index, which then covers every write that was acknowledged by that time.
+	now, due := Times(l.host.Clock(), l.base, l.groups...)
 	if !l.host.InCluster() {
 		return min(now, due-1), nil
 	}
@@ -113,11 +116,12 @@ func (l *ledFeeds) confirm(ctx context.Context) (int64, error) {
 	if err := replica.ReadIndexes(ctx, groups...); err != nil {
 		return 0, err
 	}
+	// The entries that were applied meanwhile may have changed when the next transition is due.
 	_, due = Times(l.host.Clock(), l.base, l.groups...)
 	return min(now, due-1), nil
 }
 
-func (l *ledFeeds) close() {
+func (l *leaderFeeds) close() {
 	for _, f := range l.feeds {
 		f.Close()
 	}

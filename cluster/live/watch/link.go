@@ -22,7 +22,7 @@ type relayLink struct {
 	woken   atomic.Bool // the relay has news, or is gone
 }
 
-// dialRelay uses ctx for this call only.
+// dialRelay opens a stream to the relay on a node. ctx bounds only this call; the stream lasts until it is closed.
 func (s *Subscription) dialRelay(ctx context.Context, node string) (_ *relayLink, err error) {
 	open, cancel := context.WithCancel(context.Background())
 	defer context.AfterFunc(ctx, cancel)()
@@ -35,17 +35,18 @@ func (s *Subscription) dialRelay(ctx context.Context, node string) (_ *relayLink
 		cancel()
 		return nil, err
 	}
-	go l.receive(s.led.wake)
+	go l.receive(s.local.wake)
 	return l, nil
 }
 
+// receive reads the stream until it fails. It passes answers on, and wakes the subscription for a notification or the failure.
 func (l *relayLink) receive(wake chan<- struct{}) {
 	defer close(l.answers)
 	for l.err == nil {
 		a := new(relayAnswer)
 		l.err = l.stream.Recv(a)
 		if l.err == nil && !a.Wake {
-			l.answers <- a // there is room: one request is open at a time
+			l.answers <- a // this never blocks: one request is in flight at a time
 			continue
 		}
 		l.woken.Store(true)
@@ -59,7 +60,7 @@ func (l *relayLink) receive(wake chan<- struct{}) {
 	}
 }
 
-// send leaves it to answer to report a failure.
+// send ignores its error. A broken stream also fails the call of answer that follows.
 func (l *relayLink) send(q *relayRequest) { _ = l.stream.Send(q) }
 
 func (l *relayLink) answer(ctx context.Context) (*relayAnswer, error) {
@@ -85,28 +86,31 @@ func (l *relayLink) open(ctx context.Context, start feedStart, src *feedSource) 
 	return f, nil
 }
 
-// beginFetch asks for the records of the sources from one on that have none left, unless it is known that there are none.
-func (l *relayLink) beginFetch(firstSource int, confirm bool, fields []schema.AttrID) (asked bool) {
+// beginFetch requests records for those sources, from an index on, that have used theirs up. It sends nothing, and returns false, if no
+// confirmation is wanted and the relay is known to have no news.
+func (l *relayLink) beginFetch(firstSource int, confirm bool, fields []schema.AttrID) (requested bool) {
 	q := relayRequest{Confirm: confirm, Limits: make([]uint64, len(l.feeds)), Fields: fields}
-	asked = l.woken.Swap(false) || confirm
+	requested = l.woken.Swap(false) || confirm
 	for i, f := range l.feeds {
 		if f.source.index >= firstSource && len(f.fetched.Records) == 0 {
 			q.Limits[i] = f.source.limit
-			asked = asked || f.needsFetch()
+			requested = requested || f.needsFetch()
 		}
 	}
-	if asked {
+	if requested {
 		l.send(&q)
 	}
-	return asked
+	return requested
 }
 
+// endFetch awaits the answer to beginFetch, and returns the relay's watermark.
 func (l *relayLink) endFetch(ctx context.Context) (clock int64, err error) {
 	a, err := l.answer(ctx)
 	if err != nil {
 		return 0, err
 	}
 	for i, f := range l.feeds {
+		// A feed that still has records was not asked for more, and keeps them.
 		left := f.fetched.Records
 		f.fetched = a.Feeds[i]
 		if len(left) > 0 {
@@ -116,7 +120,7 @@ func (l *relayLink) endFetch(ctx context.Context) (clock int64, err error) {
 	return a.Clock, nil
 }
 
-// remoteFeed is a groupFeed on another node. It gives what was fetched.
+// remoteFeed is a groupFeed on another node. It serves the records that its link has fetched.
 type remoteFeed struct {
 	link    *relayLink
 	source  *feedSource
@@ -162,6 +166,6 @@ func (f *remoteFeed) page(ctx context.Context, q *pageRequest) (*memberPage, err
 	if err != nil {
 		return nil, err
 	}
-	f.fetched.More = true // up to the page
+	f.fetched.More = true // the feed must now be read up to the page's snapshot
 	return a.Page, nil
 }

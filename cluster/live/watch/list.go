@@ -55,9 +55,10 @@ func hashOfSegments(segments []schema.SegmentID) uint32 {
 	return max(crc32.ChecksumIEEE(b), 1)
 }
 
-// list adds members to a batch, from one page at most.
+// list adds members to a batch, from one page at most. It may take several calls to finish a page.
 func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error) {
 	src := s.sources[len(s.sources)-1]
+	// Take a page from a new snapshot, and stop the feed at that snapshot's number.
 	if s.page == nil {
 		s.page, err = src.reader.page(ctx, &pageRequest{s.at.listed.row(), s.segments, s.fields})
 		if err != nil {
@@ -65,6 +66,7 @@ func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error)
 		}
 		src.limit = s.page.Number
 	}
+	// Bring the members that are listed already up to that snapshot. Only then do they and the page describe the same moment.
 	if err := s.fetch(ctx, src.index, false); err != nil {
 		return err
 	}
@@ -72,9 +74,10 @@ func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error)
 		return err
 	}
 	page := s.page
-	if err := s.givePage(src.index, b); err != nil || len(page.Rows) > 0 {
+	if err := s.emitPage(src.index, b); err != nil || len(page.Rows) > 0 {
 		return err
 	}
+	// The page is done. Go on with the next page, the next group, or the end of the listing.
 	s.page = nil
 	s.at.listed = max(s.at.listed, page.End)
 	src.limit = math.MaxUint64
@@ -92,8 +95,8 @@ func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error)
 	return err
 }
 
-// givePage adds the members of the page to a batch, as far as it has room.
-func (s *Subscription) givePage(group int, b *transitionBatch) error {
+// emitPage adds the members of the page to a batch, until the batch is full.
+func (s *Subscription) emitPage(group int, b *transitionBatch) error {
 	for page := s.page; len(page.Rows) > 0; page.Rows = page.Rows[1:] {
 		r := page.Rows[0]
 		for i, segment := range s.segments {
@@ -119,6 +122,7 @@ func (s *Subscription) givePage(group int, b *transitionBatch) error {
 	return nil
 }
 
+// page copies the members from a row on out of a new snapshot, up to the end of the row's chunk or maxPageBytes of ids.
 func (f *localFeed) page(ctx context.Context, q *pageRequest) (*memberPage, error) {
 	snapshot, number, err := f.snapshot()
 	if err != nil && f.feed.Closed() { // the replica has moved, or was replaced by an image

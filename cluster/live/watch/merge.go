@@ -16,7 +16,7 @@ const (
 	maxPollBytes   = 1 << 20 // of ids and fields; the transition that reaches it is the last
 )
 
-// groupFeed reads the feed of one group at its leader.
+// groupFeed reads the feed of one group at its leader: a localFeed or a remoteFeed.
 type groupFeed interface {
 	// Next, Skip, Number, Hash and Branch are those of a feed.Reader that may leave out the records of other segments.
 	Next() (*feed.Record, error)
@@ -35,11 +35,11 @@ type groupFeed interface {
 
 // feedSource is the feed of one group as a subscription reads it.
 type feedSource struct {
-	index   int // of the group within the base
-	reader  groupFeed
-	record  feed.Record // the moves of the reader's last record that the position has not passed
-	witness witness     // of its number in the position
-	limit   uint64      // no record is read from this number on
+	index       int // of the group within the base
+	reader      groupFeed
+	record      feed.Record // the moves of the reader's last record that the position has not passed
+	fingerprint fingerprint // of its number in the position
+	limit       uint64      // no record is read from this number on
 }
 
 // transitionBatch is the answer of one Poll.
@@ -53,8 +53,9 @@ func (b *transitionBatch) full() bool {
 	return len(b.transitions) >= b.limit || b.records >= maxPollRecords || b.bytes >= maxPollBytes
 }
 
-// merge adds the transitions of some sources to a batch, the oldest first, and says whether it came to the end of all.
+// merge is a k-way merge: it adds the transitions of some sources to a batch, the oldest first. done says that it has drained them all.
 func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bool, err error) {
+	// First bring each source to its next wanted move. One with no news of the watched segments jumps to its end without decoding.
 	for _, src := range sources {
 		if len(src.record.Moves) == 0 && src.limit == math.MaxUint64 && src.reader.Skip(s.segments) {
 			s.advance(src, src.reader.Number())
@@ -65,6 +66,7 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 	for !b.full() {
 		var oldest *feedSource
 		for _, src := range sources {
+			// The oldest transition may be one that is still on another node, so the merge stops until the next fetch.
 			if len(s.links) > 0 && len(src.record.Moves) == 0 && src.reader.needsFetch() {
 				return false, nil
 			}
@@ -83,7 +85,8 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 		if err := s.readContact(&t, r.ID, b); err != nil {
 			return false, err
 		}
-		s.pass(oldest, 1)
+		// The position moves only after the fields were read, so that an error there loses no transition.
+		s.skipMoves(oldest, 1)
 		t.Position = s.at
 		b.transitions = append(b.transitions, t)
 		if err := s.seek(oldest, b); err != nil {
@@ -93,17 +96,17 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 	return false, nil
 }
 
-// seek passes over moves until the first of src.record is wanted, or there is none for now.
+// seek skips moves until the first of src.record is wanted, or the source has none for now.
 func (s *Subscription) seek(src *feedSource, b *transitionBatch) error {
 	for {
 		for i, m := range src.record.Moves {
-			// A member that is yet to be listed will be listed as it is then.
+			// During a listing, the moves of members that are not listed yet are skipped: they will be listed as they are then.
 			if s.watches(m.Segment()) && (s.at.listing == 0 || keyOfMember(src.record.Row, m.Segment()) < s.at.listed) {
-				s.pass(src, i)
+				s.skipMoves(src, i)
 				return nil
 			}
 		}
-		s.pass(src, len(src.record.Moves))
+		s.skipMoves(src, len(src.record.Moves))
 		if b.full() || src.reader.Number() >= src.limit {
 			return nil
 		}
@@ -119,8 +122,8 @@ func (s *Subscription) seek(src *feedSource, b *transitionBatch) error {
 	}
 }
 
-// pass moves the position behind the first n moves of src.record.
-func (s *Subscription) pass(src *feedSource, n int) {
+// skipMoves moves the position past the first n moves of src.record.
+func (s *Subscription) skipMoves(src *feedSource, n int) {
 	if n > 0 {
 		src.record.Moves = src.record.Moves[n:]
 		src.record.Number += uint64(n)
@@ -128,15 +131,16 @@ func (s *Subscription) pass(src *feedSource, n int) {
 	}
 }
 
-// advance sets a source's number in the position: one within or at the end of its reader's last record.
+// advance sets a source's number in the position. The number must lie within its reader's last record, or at the end of that.
 func (s *Subscription) advance(src *feedSource, number uint64) {
-	s.takeWitness(src)
+	s.updateFingerprint(src)
 	s.at.numbers[src.index] = number
-	s.at.history = s.witness.history()
-	s.at.branch = s.witness.branch
+	s.at.history = s.fingerprint.history()
+	s.at.branch = s.fingerprint.branch
 }
 
-// readContact sets the contact and the fields of the transition that a batch gets next, unless it has its fields.
+// readContact sets the contact of the batch's next transition, and reads its fields unless it has them. Consecutive transitions of one
+// contact share both.
 func (s *Subscription) readContact(t *Transition, id []byte, b *transitionBatch) (err error) {
 	if n := len(b.transitions); n > 0 && b.transitions[n-1].Contact == string(id) {
 		t.Contact = b.transitions[n-1].Contact

@@ -24,13 +24,13 @@ type Position struct {
 	// liveSince is that of the base's youngest live segment. The position says nothing of a younger one's members.
 	liveSince int64
 	// history is the sum of the feeds' hashes at numbers. After a backup was restored, the same numbers mean other transitions.
-	// It is noHistory where a feed was thinned there; branch, the sum of the feeds' marks of restores, is always known.
+	// It is noHistory if a feed was compacted at its number. branch, the sum of the feeds' marks of restores, is always known.
 	history uint32
 	branch  uint32
 	groups  int                   // how many of numbers count: all of the base, or those that a listing has reached
 	numbers [schema.Groups]uint64 // of the next transition of each group
 	listing uint32                // 0, or a hash of the segments whose members are being listed
-	listed  memberKey             // in the last of groups: the reader knows of the keys below it
+	listed  memberKey             // during a listing: in the last of groups, the members with lower keys have been listed
 }
 
 // memberKey orders the members of several segments in a shard: by row, then by segment.
@@ -94,7 +94,8 @@ func ParsePosition(text string) (Position, error) {
 	if p.listing != 0 {
 		p.listed = memberKey(d.Uint())
 	}
-	if p.groups == 0 || p.String() != text { // which compares the version and the checksum too
+	// Encoding it again verifies the version, the checksum and the length at once.
+	if p.groups == 0 || p.String() != text {
 		return Position{}, diag.New(diag.Invalid, diag.Span{}, "the text is not a position, or not all of one").
 			WithHint("copy the position from the last line that you have handled; FROM START begins with the members instead")
 	}

@@ -47,7 +47,7 @@ type relayRequest struct {
 type relayAnswer struct {
 	Wake  bool // it answers no request
 	Page  *memberPage
-	Clock int64 // see ledFeeds.confirm
+	Clock int64 // see leaderFeeds.confirm
 	Feeds []relayedRecords
 }
 
@@ -61,14 +61,14 @@ type relayedRecords struct {
 
 type relayedRecord struct {
 	Record feed.Record
-	Hash   uint64 // of the feed behind it
+	Hash   uint64 // of the feed after it
 	Branch uint32 // likewise
 	Fields []schema.Value
 }
 
-// relay reads feeds for a subscription of another node.
+// relay is the server's end of the stream: it reads this node's feeds for a subscription on another node.
 type relay struct {
-	led      ledFeeds
+	local    leaderFeeds
 	segments []schema.SegmentID
 	cursors  []*relayCursor
 }
@@ -81,8 +81,8 @@ type relayCursor struct {
 	branch       uint32
 }
 
-// pass notes that all that the reader has given lies behind.
-func (c *relayCursor) pass() {
+// consume moves the cursor past all that its reader has given.
+func (c *relayCursor) consume() {
 	c.next = nil
 	c.number = c.Number()
 	c.hash = c.Hash()
@@ -97,8 +97,8 @@ func relayFeeds(ctx context.Context, host Host, stream *peer.Stream) error {
 	if !host.IsOpen() {
 		return replica.ErrClosed
 	}
-	r := &relay{led: ledFeeds{host: host, base: hello.Base, segments: hello.Segments, wake: make(chan struct{}, 1)}, segments: hello.Segments}
-	defer r.led.close()
+	r := &relay{local: leaderFeeds{host: host, base: hello.Base, segments: hello.Segments, wake: make(chan struct{}, 1)}, segments: hello.Segments}
+	defer r.local.close()
 	requests := make(chan *relayRequest)
 	go func() {
 		defer close(requests)
@@ -112,17 +112,19 @@ func relayFeeds(ctx context.Context, host Host, stream *peer.Stream) error {
 	return r.run(ctx, stream, requests)
 }
 
+// run answers requests, and notifies the subscription of news, until the stream ends or this node loses one of the groups.
 func (r *relay) run(ctx context.Context, stream *peer.Stream, requests <-chan *relayRequest) (err error) {
 	idle := time.NewTicker(idlePoll)
 	defer idle.Stop()
-	for wake := r.led.wake; err == nil; {
+	wake := r.local.wake // nil from a notification until the next request, so that there is at most one in between
+	for err == nil {
 		var a *relayAnswer
 		select {
 		case q, open := <-requests:
 			if !open {
 				return ctx.Err()
 			}
-			wake = r.led.wake
+			wake = r.local.wake
 			a, err = r.answer(ctx, q)
 		case <-wake:
 			if r.hasNews() {
@@ -131,8 +133,9 @@ func (r *relay) run(ctx context.Context, stream *peer.Stream, requests <-chan *r
 			}
 		case <-idle.C:
 		}
+		// This is checked on every tick too, since the loss of a group wakes nobody.
 		if err == nil {
-			err = r.led.stillLed()
+			err = r.local.stillLed()
 		}
 		if err == nil && a != nil {
 			err = stream.Send(a)
@@ -153,18 +156,18 @@ func (r *relay) answer(ctx context.Context, q *relayRequest) (a *relayAnswer, er
 	a = new(relayAnswer)
 	switch {
 	case q.Open != nil:
-		f, err := r.led.open(ctx, *q.Open)
+		f, err := r.local.open(ctx, *q.Open)
 		if err != nil {
 			return nil, err
 		}
 		c := &relayCursor{localFeed: f}
-		c.pass()
+		c.consume()
 		r.cursors = append(r.cursors, c)
-		a.Feeds = []relayedRecords{{Records: []relayedRecord{c.place()}}}
+		a.Feeds = []relayedRecords{{Records: []relayedRecord{c.progressRecord()}}}
 	case q.Page != nil:
 		a.Page, err = r.cursors[len(r.cursors)-1].pageWithFields(ctx, q.Page)
 	case q.Confirm:
-		a.Clock, err = r.led.confirm(ctx)
+		a.Clock, err = r.local.confirm(ctx)
 	}
 	for i := 0; i < len(q.Limits) && err == nil; i++ {
 		var records relayedRecords
@@ -187,15 +190,17 @@ func (c *relayCursor) lookAhead(segments []schema.SegmentID) (more bool, err err
 				return true, nil
 			}
 		}
-		c.pass()
+		c.consume()
 	}
 	return true, nil
 }
 
-func (c *relayCursor) place() relayedRecord {
+// progressRecord returns a record without moves that tells the subscription how far the cursor has read.
+func (c *relayCursor) progressRecord() relayedRecord {
 	return relayedRecord{Record: feed.Record{Number: c.number}, Hash: c.hash, Branch: c.branch}
 }
 
+// read returns the next records of some segments before the number limit, with their contacts' fields, up to maxRelayBytes.
 func (c *relayCursor) read(segments []schema.SegmentID, limit uint64, attrs []schema.AttrID) (out relayedRecords, err error) {
 	const recordBytes, moveBytes = 128, 8
 	out.End = c.end()
@@ -209,6 +214,7 @@ func (c *relayCursor) read(segments []schema.SegmentID, limit uint64, attrs []sc
 			break
 		}
 		r := relayedRecord{Record: *c.next, Hash: c.Hash(), Branch: c.Branch()}
+		// The reader reuses this memory for its next record.
 		r.Record.ID = bytes.Clone(r.Record.ID)
 		r.Record.Moves = slices.Clone(r.Record.Moves)
 		r.Record.Due = slices.Clone(r.Record.Due)
@@ -217,10 +223,10 @@ func (c *relayCursor) read(segments []schema.SegmentID, limit uint64, attrs []sc
 			break
 		}
 		out.Records = append(out.Records, r)
-		c.pass()
+		c.consume()
 		size += recordBytes + len(r.Record.ID) + moveBytes*len(r.Record.Moves) + memoryOfValues(r.Fields)
 	}
-	out.Records = append(out.Records, c.place())
+	out.Records = append(out.Records, c.progressRecord())
 	return out, err
 }
 

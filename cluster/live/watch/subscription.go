@@ -48,41 +48,42 @@ type Transition struct {
 }
 
 // Subscription gives the transitions of some live segments to one goroutine, those of each contact in their order. It pulls
-// from the feeds and holds no pin between calls, so a slow subscriber costs a block for each group and holds nobody back.
+// from the feeds and holds no pin between calls, so a slow subscriber costs a block for each group and blocks nobody.
 type Subscription struct {
 	host     Host
 	sch      *schema.Schema
 	segments []schema.SegmentID // ascending
 	fields   []schema.AttrID
-	at       Position
-	clock    int64 // see CaughtUp
+	at       Position // after all that was returned
+	clock    int64    // see CaughtUp
 	caughtUp bool
-	waited   bool  // since the last Poll
-	ending   error // becomes err when the sources have reached their limits
-	err      error
+	waited   bool  // Wait was called since the last Poll
+	ending   error // a segment or the base is gone; it becomes err once the feeds are drained
+	err      error // final
 
 	// While it is attached:
-	sources   []*feedSource // as many as at.groups
-	witness   witness       // of all sources
-	led       ledFeeds
-	links     []*relayLink
-	page      *memberPage // of a listing
-	confirmed time.Time   // when clock was set
+	sources     []*feedSource // as many as at.groups
+	fingerprint fingerprint   // of all sources
+	local       leaderFeeds
+	links       []*relayLink // one for each other node that leads groups of the base
+	page        *memberPage  // of a listing
+	confirmed   time.Time    // when clock was set
 }
 
 // Subscribe begins a subscription, which must be closed. ctx is for this call only.
 func Subscribe(ctx context.Context, host Host, sch *schema.Schema, opt Options) (*Subscription, error) {
 	s := &Subscription{
 		host: host, sch: sch, segments: slices.Compact(slices.Sorted(slices.Values(opt.Segments))), fields: slices.Clone(opt.Fields),
-		at: Position{base: sch.Base, liveSince: youngestLive(sch)}, led: ledFeeds{host: host, base: sch.Base, wake: make(chan struct{}, 1)},
+		at: Position{base: sch.Base, liveSince: youngestLive(sch)}, local: leaderFeeds{host: host, base: sch.Base, wake: make(chan struct{}, 1)},
 	}
-	s.led.segments = s.segments
+	s.local.segments = s.segments
 	err := s.stillLive(sch)
 	switch {
 	case err != nil:
 	case opt.From != nil:
 		err = s.resume(ctx, opt.From)
 	case opt.Start:
+		// A listing begins with the first group, and attaches the others as it reaches them.
 		s.at.listing = hashOfSegments(s.segments)
 		err = s.attach(ctx, 1)
 	default:
@@ -94,6 +95,7 @@ func Subscribe(ctx context.Context, host Host, sch *schema.Schema, opt Options) 
 	return s, nil
 }
 
+// youngestLive returns the latest instant at which a segment of a schema became live.
 func youngestLive(sch *schema.Schema) (since int64) {
 	for i := range sch.Segments {
 		since = max(since, sch.Segments[i].LiveSince)
@@ -101,7 +103,7 @@ func youngestLive(sch *schema.Schema) (since int64) {
 	return since
 }
 
-// resume opens the sources at a position.
+// resume checks that a position fits the base and the segments, and opens the feeds there.
 func (s *Subscription) resume(ctx context.Context, from *Position) error {
 	spread := s.sch.Options.Spread
 	if from.base != s.sch.Base || from.groups == 0 || from.groups > spread || from.listing == 0 && from.groups < spread {
@@ -154,7 +156,10 @@ func (s *Subscription) Poll(ctx context.Context, limit int) ([]Transition, error
 	}
 	if err == nil {
 		err = s.read(ctx, &b)
-		if s.lostFeed(err) || err != nil && ctx.Err() != nil && len(s.links) > 0 { // a link may have a request open
+		// After a change of leaders the next Poll attaches anew. So it does after a cancellation, which may have left a link with an
+		// unanswered request.
+		cutOff := err != nil && ctx.Err() != nil && len(s.links) > 0
+		if s.lostFeed(err) || cutOff {
 			s.detach()
 			err = nil
 		}
@@ -162,6 +167,7 @@ func (s *Subscription) Poll(ctx context.Context, limit int) ([]Transition, error
 	if err != nil && ctx.Err() == nil {
 		s.err = s.explain(ctx, err)
 	}
+	// The position has passed these transitions, so they are returned now, and the error by the next call.
 	if len(b.transitions) > 0 {
 		return b.transitions, nil
 	}
@@ -170,6 +176,7 @@ func (s *Subscription) Poll(ctx context.Context, limit int) ([]Transition, error
 
 // read fills a batch from sources that are open.
 func (s *Subscription) read(ctx context.Context, b *transitionBatch) (err error) {
+	// Confirming costs a round of every group's leader with its followers. A subscriber that waits to be woken needs it only now and then.
 	confirm := !s.waited || s.ending != nil || !s.host.InCluster() || time.Since(s.confirmed) >= confirmEvery
 	s.waited = false
 	s.caughtUp = false
@@ -186,6 +193,7 @@ func (s *Subscription) read(ctx context.Context, b *transitionBatch) (err error)
 		s.caughtUp, err = s.merge(s.sources, b)
 		return err
 	}
+	// The subscription is ending. It drains the feeds up to where they end now, and then fails.
 	for _, src := range s.sources {
 		src.limit = min(src.limit, src.reader.end())
 	}
@@ -203,7 +211,7 @@ func (s *Subscription) Wait(ctx context.Context) error {
 	s.waited = true
 	if s.caughtUp {
 		select {
-		case <-s.led.wake:
+		case <-s.local.wake:
 		case <-time.After(idlePoll):
 		case <-ctx.Done():
 		}
@@ -228,7 +236,7 @@ func (s *Subscription) Schema() *schema.Schema { return s.sch }
 // Close ends the subscription.
 func (s *Subscription) Close() { s.detach() }
 
-// followSchema looks at the base's newest schema. If a segment is gone, what the feeds have by now is still given.
+// followSchema moves on to the base's newest schema. If a segment is gone it sets ending: what the feeds have by now is still given.
 func (s *Subscription) followSchema() {
 	if s.ending != nil {
 		return
@@ -246,7 +254,7 @@ func (s *Subscription) followSchema() {
 	}
 }
 
-// followFields goes over to the ids that the fields have in a newer schema.
+// followFields switches to the ids that the fields have in a newer schema, since a change of type gives an attribute a new id.
 func (s *Subscription) followFields(sch *schema.Schema) error {
 	for i, id := range s.fields {
 		s.fields[i] = convertedAttr(sch, id)
@@ -292,7 +300,7 @@ func (s *Subscription) stillLive(sch *schema.Schema) error {
 	return nil
 }
 
-// explain says in the user's words why a subscription ends.
+// explain turns the error that ends a subscription into one for the user.
 func (s *Subscription) explain(ctx context.Context, err error) error {
 	s.host.RefreshCatalog(ctx) // the groups may have heard of a drop before this node's catalog
 	s.followSchema()
