@@ -3,7 +3,7 @@ package catalog
 import (
 	"slices"
 
-	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -14,30 +14,30 @@ const VersionOfGuards = 3
 // Guarding is what the catalog has of a trigger whose transitions pass through the ledgers of the shards (cluster/live/guard).
 // A trigger keeps it when it loses its guards, since the ledgers may still have some.
 type Guarding struct {
-	Sent     uint64      `json:"sent,omitempty"`     // by the count of the ledgers; it is included in Trigger.Delivered
-	Burst    guard.Burst `json:"burst,omitzero"`     // at Trigger.Position
-	Braked   bool        `json:"braked,omitempty"`   // the trigger is paused for the burst
-	Approved int64       `json:"approved,omitempty"` // ms: RESUME has let the transitions up to here pass the brake
+	Sent     uint64           `json:"sent,omitempty"`     // by the count of the ledgers; it is included in Trigger.Delivered
+	Burst    guardrules.Burst `json:"burst,omitzero"`     // at Trigger.Position
+	Braked   bool             `json:"braked,omitempty"`   // the trigger is paused for the burst
+	Approved int64            `json:"approved,omitempty"` // ms: RESUME has let the transitions up to here pass the brake
 }
 
 // GuardProgress is the part of Progress that only a trigger with Guarding has.
 type GuardProgress struct {
-	Sent   uint64       `json:"sent,omitempty"`
-	Burst  *guard.Burst `json:"burst,omitempty"`
-	Braked bool         `json:"braked,omitempty"` // the brake is the reason of Progress.Pause
+	Sent   uint64            `json:"sent,omitempty"`
+	Burst  *guardrules.Burst `json:"burst,omitempty"`
+	Braked bool              `json:"braked,omitempty"` // the brake is the reason of Progress.Pause
 }
 
 // Arrival is what a transition in the outbox needs to enter a ledger.
 type Arrival struct {
-	Row    uint32            `json:"row,omitempty"`
-	Number uint64            `json:"number,omitempty"`
-	Kind   guard.ArrivalKind `json:"kind,omitempty"`
+	Row    uint32                 `json:"row,omitempty"`
+	Number uint64                 `json:"number,omitempty"`
+	Kind   guardrules.ArrivalKind `json:"kind,omitempty"`
 }
 
 // Rules returns the guards, which may be none.
-func (d *TriggerDefinition) Rules() guard.Rules {
+func (d *TriggerDefinition) Rules() guardrules.Rules {
 	if d.Guards == nil {
-		return guard.Rules{}
+		return guardrules.Rules{}
 	}
 	return *d.Guards
 }
@@ -78,7 +78,7 @@ func (t *Trigger) changeGuarding(change func(*Guarding)) {
 func (t *Trigger) defineGuards() {
 	t.changeGuarding(func(g *Guarding) {
 		if !t.Rules().Brake.Given() {
-			g.Burst = guard.Burst{}
+			g.Burst = guardrules.Burst{}
 		}
 	})
 }

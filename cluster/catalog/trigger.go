@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -19,15 +19,15 @@ const (
 
 // TriggerDefinition is what CREATE TRIGGER says.
 type TriggerDefinition struct {
-	Segment schema.SegmentID `json:"segment"`
-	Entered bool             `json:"entered,omitempty"` // it sends who enters
-	Left    bool             `json:"left,omitempty"`
-	URL     string           `json:"url"`
-	Secret  string           `json:"secret"`
-	Fields  []string         `json:"fields,omitempty"` // attributes by name, which a change of type keeps
-	Batch   int              `json:"batch"`
-	Retry   int64            `json:"retry"` // ms for which a batch is tried before it is parked
-	Guards  *guard.Rules     `json:"guards,omitempty"`
+	Segment schema.SegmentID  `json:"segment"`
+	Entered bool              `json:"entered,omitempty"` // it sends who enters
+	Left    bool              `json:"left,omitempty"`
+	URL     string            `json:"url"`
+	Secret  string            `json:"secret"`
+	Fields  []string          `json:"fields,omitempty"` // attributes by name, which a change of type keeps
+	Batch   int               `json:"batch"`
+	Retry   int64             `json:"retry"` // ms for which a batch is tried before it is parked
+	Guards  *guardrules.Rules `json:"guards,omitempty"`
 
 	Headers map[string]string `json:"headers,omitempty"` // their values are secrets
 	Select  *SelectList       `json:"select,omitempty"`  // instead of Fields

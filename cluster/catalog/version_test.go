@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/schema"
@@ -134,7 +134,7 @@ func TestOptionsOfTriggersAndNewValuesNeedTheirVersion(t *testing.T) {
 		VersionOfTriggerOptions: {
 			trigger(TriggerDefinition{Select: &SelectList{}}), trigger(TriggerDefinition{Headers: map[string]string{"A": "b"}}),
 			{Op: OpPauseTrigger, Trigger: &TriggerChange{Reason: "why"}}, {Op: OpRotateSecret, Trigger: &TriggerChange{Rotation: &Rotation{}}},
-			trigger(TriggerDefinition{Guards: &guard.Rules{Once: true}}), {Op: OpResumeTrigger, Trigger: &TriggerChange{At: 1}},
+			trigger(TriggerDefinition{Guards: &guardrules.Rules{Once: true}}), {Op: OpResumeTrigger, Trigger: &TriggerChange{At: 1}},
 			{Op: OpAdvanceTrigger, Trigger: &TriggerChange{Progress: &Progress{Park: []Transition{{Cause: transition.Write}}}}},
 			segment("DID buy PER sku"), segment("sum(buy.n * 2) > 1"), segment("mode(buy.n, 2) = 1"), segment("tags HAS word"),
 			segment("values(buy.sku) HAS 'a'"), segment("last(buy).product.kind = 'a'", 1),

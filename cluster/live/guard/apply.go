@@ -64,8 +64,8 @@ func (c applier) open(s *Step) {
 	revised := !reflect.DeepEqual(s.Open.Settings, q.Settings)
 	q.Settings = s.Open.Settings
 	// Without once and every the old retention stays, and with it the mails, in case the option comes back.
-	if q.Rules.retention() > 0 {
-		q.mails.retention = q.Rules.retention()
+	if q.Rules.Retention() > 0 {
+		q.mails.retention = q.Rules.Retention()
 	}
 	if revised {
 		c.revise(q)
@@ -85,7 +85,7 @@ func (c applier) revise(q *queue) {
 	}
 	// Deferrals under the old rules are void: every item starts again from its delay.
 	for _, it := range q.waiting {
-		it.ready = q.Rules.ready(&it.Transition)
+		it.ready = q.Rules.ReadyAt(&it.Transition)
 		it.waitsFor = Delay
 	}
 	heap.Init(&q.waiting)
@@ -171,7 +171,7 @@ func (c applier) admit(q *queue, a *Arrival) {
 		q.recordHeld(Held{Transition: a.Transition, Reason: Cause, Since: c.now})
 	default:
 		q.arrived++
-		it := &item{Transition: c.locate(a.Transition), order: q.arrived, ready: q.Rules.ready(&a.Transition), waitsFor: Delay}
+		it := &item{Transition: c.locate(a.Transition), order: q.arrived, ready: q.Rules.ReadyAt(&a.Transition), waitsFor: Delay}
 		heap.Push(&q.waiting, it)
 		q.latest[it.Contact] = it
 		if q.needsContact(it) && c.contactDeleted(&it.Transition) {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
@@ -47,10 +48,10 @@ func contradiction(stmt *ast.CreateTrigger, r *Rules) error {
 	switch g := stmt.Guards; {
 	case r.Once && r.Every > 0:
 		return diag.New(diag.Invalid, g.Every.At, "once allows a contact one transition ever, and every allows more").WithHint("leave one out")
-	case r.Zone != "" && !r.Hours.given():
+	case r.Zone != "" && !r.Hours.Given():
 		return diag.New(diag.Invalid, g.Zone.Span(), "zone says whose clock the sending hours go by, and there are none").WithHint("add hours = '09:00-20:00'")
-	case r.Expires > 0 && r.Expires <= r.ready(&Transition{}):
-		return diag.New(diag.Invalid, g.Expires.At, "every transition would expire while it waits for %s", calendar.FormatDuration(r.ready(&Transition{}))).
+	case r.Expires > 0 && r.Expires <= r.ReadyAt(&Transition{}):
+		return diag.New(diag.Invalid, g.Expires.At, "every transition would expire while it waits for %s", calendar.FormatDuration(r.ReadyAt(&Transition{}))).
 			WithHint("expires counts from the instant at which the transition was due, not from the end of the wait; make it longer")
 	case r.Counts() && stmt.Direction == ast.BothDirections:
 		return diag.New(diag.Invalid, stmt.Segment.At, "once, every, cap and channel count one kind of transition, and the trigger sends both").
@@ -107,18 +108,18 @@ func (b *binder) quota(option string, q *ast.Quota, limit int) Quota {
 	if err != nil || count < 1 || count > limit {
 		b.fail(diag.New(diag.Limit, q.Count.At, "%s takes a number from 1 to %d", option, limit).WithHint("leave the option out for no limit; PAUSE TRIGGER stops all sending"))
 	}
-	return Quota{count, b.duration(option, q.Per, 1)}
+	return Quota{Count: count, Per: b.duration(option, q.Per, 1)}
 }
 
 func (b *binder) hours(l *ast.Literal) Hours {
 	if l == nil {
 		return Hours{}
 	}
-	h, ok := parseHours(l.Text)
+	h, ok := guardrules.ParseHours(l.Text)
 	if !ok {
 		b.fail(diag.New(diag.Invalid, l.At, "the hours are two times of day with a hyphen between them").
 			WithHint("write '09:00-20:00', or '22:00-06:00' for hours over midnight"))
-	} else if !h.given() {
+	} else if !h.Given() {
 		b.fail(diag.New(diag.Invalid, l.At, "the hours begin and end at the same time, which may mean never or always").WithHint("leave the option out to send at any time"))
 	}
 	return h

@@ -97,7 +97,7 @@ func decodeStep(d *section.Decoder) (*Step, error) {
 	s.Outcome = Outcome(d.Byte())
 	s.SetsParked = d.Bool()
 	s.Parked = decodeKeys(d)
-	s.Arrivals = decodeList(d, func() Arrival { return Arrival{decodeTransition(d), ArrivalKind(d.Byte())} })
+	s.Arrivals = decodeList(d, func() Arrival { return Arrival{Transition: decodeTransition(d), Kind: ArrivalKind(d.Byte())} })
 	s.Page = d.Uint()
 	s.Retry = decodeKeys(d)
 	s.Take = d.Count(math.MaxInt32)

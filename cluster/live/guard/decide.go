@@ -99,7 +99,7 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 	// The rate counts only taken items, so this precedes detach.
 	o.countTowardsRate(q, it)
 	q.detach(it)
-	it.ready = min(until, q.Rules.expiry(&it.Transition))
+	it.ready = min(until, q.Rules.ExpiresAt(&it.Transition))
 	it.waitsFor = reason
 	it.parked = false
 	o.deferred = append(o.deferred, it)
@@ -128,7 +128,7 @@ func (o *offerRound) openOnChannel(channel string) map[uint32]bool {
 // awaitsOutcome says that an item was deferred until another trigger's request is answered. A later transition of its contact may
 // have been sent meanwhile, so it must be checked even if the trigger does not check.
 func (q *queue) awaitsOutcome(it *item) bool {
-	return !it.taken() && it.waitsFor == Turn && it.ready > q.Rules.ready(&it.Transition)
+	return !it.taken() && it.waitsFor == Turn && it.ready > q.Rules.ReadyAt(&it.Transition)
 }
 
 // decide returns why an item cannot be sent now, or none, and until when that reason holds; 0 is for ever.
@@ -143,7 +143,7 @@ func (c applier) decide(q *queue, it *item) (why Reason, until int64) {
 		return Cause, 0
 	case it.overtaken && (r.Checks() || q.awaitsOutcome(it)):
 		return Overtaken, 0
-	case c.now >= r.expiry(&it.Transition):
+	case c.now >= r.ExpiresAt(&it.Transition):
 		return Expired, 0
 	case r.Delayed && c.now < it.Due+r.After: // the delay was made longer after a first attempt
 		return Delay, it.Due + r.After
@@ -151,7 +151,7 @@ func (c applier) decide(q *queue, it *item) (why Reason, until int64) {
 		return Operation, c.now + unsettledWait
 	}
 	// The hours come before the mails: every and cap judge the moment of sending, and a mail may have expired by then.
-	if r.Hours.given() {
+	if r.Hours.Given() {
 		row := it.Row
 		if gone { // the row may be another contact's by now, so the base's zone counts
 			row = noRow
@@ -160,7 +160,7 @@ func (c applier) decide(q *queue, it *item) (why Reason, until int64) {
 		if q.SpelledZones {
 			find = calendar.FindSpelled
 		}
-		if opens := r.Hours.next(c.now, c.shard.Zone(row, r.Zone, find)); opens > c.now {
+		if opens := r.Hours.Next(c.now, c.shard.Zone(row, r.Zone, find)); opens > c.now {
 			return OutsideHours, opens
 		}
 	}
@@ -217,7 +217,7 @@ func (c applier) count(q *queue, it *item, a attempt) {
 	if c.contactDeleted(&it.Transition) {
 		return
 	}
-	if q.Rules.retention() > 0 {
+	if q.Rules.Retention() > 0 {
 		q.mails.add(it.Row, c.now, packMail(a.at, it.Key))
 	}
 	if channel := c.channels[a.channel]; channel != nil {
@@ -248,7 +248,7 @@ func (c applier) uncount(q *queue, it *item, refused bool) *attempt {
 // counts once however often it was attempted.
 func (c applier) countTowardsRate(q *queue, it *item) {
 	if q.Rules.Rate.Given() && it.attempt != nil && it.taken() && !it.parked {
-		q.rate = q.rate.add(c.now, q.Rules.Rate.Per)
+		q.rate = q.rate.Add(c.now, q.Rules.Rate.Per)
 	}
 }
 

@@ -137,7 +137,7 @@ func decodeQueue(d *section.Decoder, q *queue) error {
 		*n = d.Uint()
 	}
 	q.mails = decodeMails(d)
-	q.rate = decodeList(d, func() Bucket { return Bucket{d.Int(), d.Int(), int(d.Int())} })
+	q.rate = decodeList(d, func() Bucket { return Bucket{First: d.Int(), Last: d.Int(), Count: int(d.Int())} })
 	q.recentHeld = decodeList(d, func() Held { return Held{decodeTransition(d), decodeReason(d), d.Int(), d.Int()} })
 	return d.Err()
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/calendar"
@@ -55,7 +56,7 @@ func (f *fixture) do(s Step) Report {
 func (f *fixture) arrival(row uint32, kind ArrivalKind) []Arrival {
 	f.numbers++
 	key := Key{byte(f.numbers), byte(f.numbers >> 8), byte(f.numbers >> 16)}
-	return []Arrival{{Transition{Key: key, Contact: strconv.Itoa(int(row)), Row: row, Number: f.numbers, At: now, Due: now, Entered: true}, kind}}
+	return []Arrival{{Transition: Transition{Key: key, Contact: strconv.Itoa(int(row)), Row: row, Number: f.numbers, At: now, Due: now, Entered: true}, Kind: kind}}
 }
 
 func (f *fixture) image() []byte {
@@ -183,9 +184,9 @@ func TestHoursFollowTheClockOnTheWall(t *testing.T) {
 		{"02:10-02:50", "Europe/Warsaw", "2026-03-28T20:00:00Z", "2026-03-30T00:10:00Z"}, // all of it lies there
 		{"02:10-02:50", "Europe/Warsaw", "2026-10-25T00:55:00Z", "2026-10-25T01:10:00Z"}, // it comes twice
 	} {
-		h, ok := parseHours(c[0])
+		h, ok := guardrules.ParseHours(c[0])
 		from, _ := time.Parse(time.RFC3339, c[2])
-		if got := time.UnixMilli(h.next(from.UnixMilli(), calendar.Find(c[1]))).UTC().Format(time.RFC3339); !ok || got != c[3] {
+		if got := time.UnixMilli(h.Next(from.UnixMilli(), calendar.Find(c[1]))).UTC().Format(time.RFC3339); !ok || got != c[3] {
 			t.Errorf("the hours %s in %s, from %s on, begin at %s; want %s", c[0], c[1], c[2], got, c[3])
 		}
 	}
@@ -203,7 +204,7 @@ func TestNewSettingsApplyToWhatIsParked(t *testing.T) {
 }
 
 func TestCapWaitsForAnOpenAttempt(t *testing.T) {
-	rules := Rules{Cap: Quota{1, calendar.Day}, Channel: "mail"}
+	rules := Rules{Cap: Quota{Count: 1, Per: calendar.Day}, Channel: "mail"}
 	for name, c := range map[string]struct {
 		outcomes []Outcome
 		leaves   bool

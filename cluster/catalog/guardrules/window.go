@@ -1,4 +1,4 @@
-package guard
+package guardrules
 
 import "slices"
 
@@ -15,8 +15,8 @@ type Bucket struct {
 	Count int   `json:"count"`
 }
 
-// add counts an event, and drops the buckets that have left the period. Like append, it may change w's memory.
-func (w Window) add(at, period int64) Window {
+// Add counts an event, and drops the buckets that have left the period. Like append, it may change w's memory.
+func (w Window) Add(at, period int64) Window {
 	w = w.after(at - period)
 	if n := len(w) - 1; n >= 0 && at-w[n].First <= period/bucketsPerPeriod {
 		w[n].Last = max(w[n].Last, at)
@@ -57,7 +57,7 @@ func (b Burst) With(arrivals []Arrival, brake Quota, approved int64) Burst {
 		if a.Kind != Wanted || a.Initial || a.At <= approved {
 			continue
 		}
-		b.Window = b.Window.add(a.At, brake.Per)
+		b.Window = b.Window.Add(a.At, brake.Per)
 		if b.Window.CountAfter(a.At-brake.Per) > brake.Count {
 			b.Tripped = max(b.Tripped, a.At)
 		}

@@ -1,4 +1,4 @@
-package guard
+package guardrules
 
 import (
 	"fmt"
@@ -16,7 +16,8 @@ type Hours struct {
 	To   int64 `json:"to"`
 }
 
-func (h Hours) given() bool { return h.From != h.To }
+// Given says whether the hours limit anything.
+func (h Hours) Given() bool { return h.From != h.To }
 
 // String returns the hours as the option writes them, without quotes.
 func (h Hours) String() string {
@@ -25,8 +26,8 @@ func (h Hours) String() string {
 
 var hoursText = regexp.MustCompile(`^\s*(\d\d?):([0-5]\d)\s*[-–]\s*(\d\d?):([0-5]\d)\s*$`)
 
-// parseHours reads 09:00-20:00. The end may be 24:00.
-func parseHours(text string) (h Hours, ok bool) {
+// ParseHours reads 09:00-20:00. The end may be 24:00.
+func ParseHours(text string) (h Hours, ok bool) {
 	parts := hoursText.FindStringSubmatch(text)
 	if parts == nil {
 		return h, false
@@ -39,8 +40,8 @@ func parseHours(text string) (h Hours, ok bool) {
 	return h, h.From < minutesPerDay && h.To <= minutesPerDay
 }
 
-// next returns the first instant from now on at which the local time of a zone lies within the hours.
-func (h Hours) next(now int64, zone *calendar.Zone) int64 {
+// Next returns the first instant from now on at which the local time of a zone lies within the hours.
+func (h Hours) Next(now int64, zone *calendar.Zone) int64 {
 	from := h.From * calendar.Minute
 	length := (h.To - h.From) * calendar.Minute
 	if length < 0 {

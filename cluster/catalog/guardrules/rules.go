@@ -1,0 +1,121 @@
+// Package guardrules has the values of triggers' guards that the catalog stores: the [Rules] of a trigger, the state of its brake
+// ([Burst]), and the transitions that both are applied to. It has no state and makes no decisions; cluster/live/guard does.
+//
+// The JSON of these types is in the logs and images of the catalog and of the shards, so their names in JSON never change.
+package guardrules
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/phrase"
+)
+
+// Rules are the guards of one trigger. The zero value of each holds nothing back. Durations are in ms.
+type Rules struct {
+	Causes  []string `json:"causes,omitempty"`  // as transition.Cause spells them
+	Delayed bool     `json:"delayed,omitempty"` // After is given, though it may be 0
+	After   int64    `json:"after,omitempty"`
+	Expires int64    `json:"expires,omitempty"`
+	Once    bool     `json:"once,omitempty"`
+	Every   int64    `json:"every,omitempty"`
+	Hours   Hours    `json:"hours,omitzero"`
+	Zone    string   `json:"zone,omitempty"` // the name of an attribute
+	Rate    Quota    `json:"rate,omitzero"`
+	Brake   Quota    `json:"brake,omitzero"`
+	Cap     Quota    `json:"cap,omitzero"`
+	Channel string   `json:"channel,omitempty"` // never empty beside a Cap
+}
+
+// Quota is a limit of Count events in any period of Per ms.
+type Quota struct {
+	Count int   `json:"count"`
+	Per   int64 `json:"per"`
+}
+
+// Given says whether the quota limits anything.
+func (q Quota) Given() bool { return q.Count > 0 }
+
+// String returns the quota as an option writes it.
+func (q Quota) String() string {
+	return fmt.Sprintf("%d PER %s", q.Count, calendar.FormatDuration(q.Per))
+}
+
+// Chooses says whether the option causes lets transitions of a cause pass. r may be nil.
+func (r *Rules) Chooses(cause transition.Cause) bool {
+	return r == nil || len(r.Causes) == 0 || slices.Contains(r.Causes, cause.String())
+}
+
+// Checks says whether the trigger checks at sending: a transition is sent only while it is the latest of its contact.
+func (r *Rules) Checks() bool { return r.Delayed || r.Hours.Given() }
+
+// Counts says whether the mails of each contact are remembered. r may be nil.
+func (r *Rules) Counts() bool { return r != nil && (r.Once || r.Every > 0 || r.Channel != "") }
+
+// Retention returns for how many ms a mail of the trigger blocks the next one to the same contact.
+func (r *Rules) Retention() int64 {
+	if r.Once {
+		return math.MaxInt64
+	}
+	return r.Every
+}
+
+// brakeHold is how long a transition waits for the rest of its burst, which the groups record at slightly different times.
+const brakeHold = 2 * calendar.Second
+
+// ReadyAt returns the first instant at which a transition may be sent.
+func (r *Rules) ReadyAt(t *Transition) int64 {
+	ready := t.At + min(r.Brake.Per, brakeHold)
+	if r.Delayed {
+		return max(ready, t.Due+r.After)
+	}
+	return ready
+}
+
+// ExpiresAt returns the first instant at which a transition is too old.
+func (r *Rules) ExpiresAt(t *Transition) int64 {
+	if r.Expires == 0 {
+		return math.MaxInt64
+	}
+	return t.Due + r.Expires
+}
+
+// String returns the options as CREATE TRIGGER writes them.
+func (r *Rules) String() string { return strings.Join(r.options(), ", ") }
+
+// Without returns the options that other rules do not have at all, as CREATE TRIGGER writes them. Either may be nil.
+func (r *Rules) Without(other *Rules) []string {
+	kept := other.options()
+	return slices.DeleteFunc(r.options(), func(option string) bool {
+		name, _, _ := strings.Cut(option, " = ")
+		return slices.ContainsFunc(kept, func(k string) bool { return strings.HasPrefix(k, name+" = ") })
+	})
+}
+
+// options returns each guard that is set as "name = value". r may be nil.
+func (r *Rules) options() (options []string) {
+	if r == nil {
+		return nil
+	}
+	add := func(given bool, name string, value any) {
+		if given {
+			options = append(options, fmt.Sprint(name, " = ", value))
+		}
+	}
+	add(len(r.Causes) > 0, "causes", "("+strings.Join(r.Causes, ", ")+")")
+	add(r.Delayed, "after", calendar.FormatDuration(r.After))
+	add(r.Expires > 0, "expires", calendar.FormatDuration(r.Expires))
+	add(r.Once, "once", "TRUE")
+	add(r.Every > 0, "every", calendar.FormatDuration(r.Every))
+	add(r.Hours.Given(), "hours", "'"+r.Hours.String()+"'")
+	add(r.Zone != "", "zone", phrase.Name(r.Zone))
+	add(r.Rate.Given(), "rate", r.Rate)
+	add(r.Brake.Given(), "brake", r.Brake)
+	add(r.Cap.Given(), "cap", r.Cap)
+	add(r.Channel != "", "channel", phrase.Name(r.Channel))
+	return options
+}
