@@ -3,6 +3,7 @@ package storage
 import (
 	"math/bits"
 	"slices"
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/musterdb/muster/storage/change"
@@ -97,8 +98,12 @@ func (v *View) LookupEach(ids *change.Strings, first int, rows []uint32, absent 
 	}
 }
 
+// idScans counts the passes over all ids of a view that has no index. Tests bound the work of look-ups by it.
+var idScans atomic.Int64
+
 // scanFor finds n keys without the index: it hashes each id of the view, and looks it up in a table of the keys.
 func (v *View) scanFor(parts [][]key, n int) (rows []uint32) {
+	idScans.Add(1)
 	table := make([]*key, 8<<bits.Len(uint(n))) // nearly empty, since most ids are not in it
 	mask := uint64(len(table) - 1)
 	for _, keys := range parts {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -78,10 +77,10 @@ func TestLookupListInGroups(t *testing.T) {
 	}
 }
 
-// TestLookupAllInPin: looking through all ids for each would take a minute.
+// TestLookupAllInPin: a pin has no index, and must go through its ids once for all that are asked, not once for each.
 func TestLookupAllInPin(t *testing.T) {
 	s := New(slab.New(), testSchema())
-	const n = 60_000
+	const n = 2_000
 	var u change.Upsert
 	var asked []string
 	for i := range n {
@@ -91,11 +90,11 @@ func TestLookupAllInPin(t *testing.T) {
 	mustApply(t, s, &u)
 	pin := s.Pin()
 	defer pin.Release()
-	began := time.Now()
+	before := idScans.Load()
 	if got := pin.View().LookupAll(asked); len(got) > 0 {
 		t.Errorf("found %d", len(got))
 	}
-	if took := time.Since(began); took > 5*time.Second {
-		t.Errorf("took %v", took)
+	if scans := idScans.Load() - before; scans != 1 {
+		t.Errorf("%d ids took %d passes over the ids of the pin, want 1", n, scans)
 	}
 }

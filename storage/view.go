@@ -158,6 +158,7 @@ func (v *View) Lookup(id []byte) (row uint32, ok bool) {
 	if v.index != nil {
 		return v.index.lookup(v, &k)
 	}
+	idScans.Add(1)
 	for c := range v.Chunks() {
 		for i := range v.ChunkLen(c) {
 			if v.ids[c].equal(i, &k) {

@@ -18,6 +18,7 @@ type search struct {
 	later  []uint32          // of each positive step: the steps that filters after it depend on
 	fit    [MaxSteps][]int32 // of each positive step: the events that may be its own, unless they come NEXT
 	tries  int
+	visits int     // events offered to a positive step, whether they fit or not; tests bound the work by it
 	limits []int64 // of one choice: see allowed
 
 	narrower Narrower // the judge, if it is one
@@ -36,6 +37,7 @@ const rememberAfter = 64
 func (m *Matcher) choose(p *Pattern, events []Event, judge Judge) (bool, error) {
 	s := &m.search
 	s.p, s.events, s.judge, s.tries = p, events, judge, 0
+	s.visits = 0
 	s.picked, s.owed = append(s.picked[:0], make([]int, len(p.steps))...), s.owed[:0]
 	s.chosen = append(s.chosen[:0], make([]Event, MaxSteps)...)
 	if len(s.failed) > 0 {
@@ -154,6 +156,7 @@ func (s *search) instant(e int) int {
 
 // take tries an event for positive step i.
 func (s *search) take(m *Matcher, i, e int) (bool, error) {
+	s.visits++
 	st := &s.p.steps[i]
 	if s.events[e].Fits&st.bit == 0 || slices.Contains(s.picked[:i], e) || !s.paid(i, s.events[e].Time) {
 		return false, nil

@@ -6,7 +6,6 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
@@ -287,10 +286,10 @@ func TestBudget(t *testing.T) {
 	}
 }
 
-// TestRareStep has many events of one step before the only one of the next, which none of them fits: going through
-// all events for each would take minutes.
+// TestRareStep has many events of one step before the only one of the next, which none of them fits: the search must not
+// go through all events for each of them.
 func TestRareStep(t *testing.T) {
-	const n = 200_000
+	const n = 5_000
 	x := &plan.Sequence{Clock: 1 << 40, Steps: []plan.Step{{}, {}}}
 	w := &world{links: []link{{to: -1}, {to: 0, more: true}}}
 	for i := range n {
@@ -303,11 +302,10 @@ func TestRareStep(t *testing.T) {
 	var links Links
 	links.Uses[1] = 1
 	var m Matcher
-	began := time.Now()
 	if ok, err := m.Match(New(x, &links, calendar.UTC), w.events, w); ok || err != nil {
 		t.Errorf("%v, %v; want false", ok, err)
 	}
-	if took := time.Since(began); took > 5*time.Second {
-		t.Errorf("took %v", took)
+	if visits := m.search.visits; visits < n-1 || visits > 2*n {
+		t.Errorf("the search visited %d events, want each of the first step and one more for it: %d to %d", visits, n-1, 2*n)
 	}
 }
