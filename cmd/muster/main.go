@@ -43,6 +43,7 @@ type cli struct {
 	Demo    demoCmd    `cmd:"" help:"Open a shell on a made-up shop in memory."`
 	Bench   benchCmd   `cmd:"" help:"Measure load, memory, restart and queries."`
 	Version versionCmd `cmd:"" help:"Print the version."`
+	Help    helpCmd    `cmd:"" help:"Explain a command, a statement or a function."`
 
 	Completion completionCmd `cmd:"" help:"Print the script with which bash, zsh or fish completes commands."`
 	Candidates candidatesCmd `cmd:"" hidden:"" help:"List what may complete the last word, for those scripts."`

@@ -26,8 +26,7 @@ This page and the grammar are generated from the parser and its tables: ` + "`go
 func Page() (string, error) {
 	var b strings.Builder
 	b.WriteString(head + "\n## Statements\n\n| form | example |\n|---|---|\n")
-	shapes := append(parse.Shapes(), parse.Shape{Words: "EXPLAIN", Text: "EXPLAIN [ANALYZE | ENGLISH | FORMAT JSON] statement"})
-	for _, s := range shapes {
+	for _, s := range statementShapes() {
 		examples, elsewhere := Examples[s.Words], NotRun[s.Words]
 		if len(examples) == 0 && elsewhere == "" {
 			return "", fmt.Errorf("the statement %s has no example", s.Words)
@@ -43,6 +42,11 @@ func Page() (string, error) {
 	b.WriteString("\n## Functions and aggregates\n\nAn aggregate is computed over the events of one contact. An aggregate over contacts stands around it: `sum(count(purchase))`.\n\n")
 	table(&b, Functions)
 	return b.String(), nil
+}
+
+// statementShapes returns the form of each statement. The parser has none for EXPLAIN, which stands before any of them.
+func statementShapes() []parse.Shape {
+	return append(parse.Shapes(), parse.Shape{Words: "EXPLAIN", Text: "EXPLAIN [ANALYZE | ENGLISH | FORMAT JSON] statement"})
 }
 
 func table(b *strings.Builder, entries []Entry) {

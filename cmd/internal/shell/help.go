@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cmd/internal/render"
+	"github.com/musterdb/muster/query/manual"
 )
 
 const aboutStatements = `A statement ends with ; or with an empty line. Tab completes, Ctrl-R searches
@@ -32,36 +33,52 @@ const examples = `  COUNT country = 'DE' AND DID purchase AT LEAST 2 TIMES WITHI
   EXPLAIN ANALYZE COUNT _;
 `
 
-// help answers \?: all commands, or one.
+// help answers \?: the overview, or a topic.
 func (s *Shell) help(ctx context.Context, args []string) error {
-	if len(args) > 0 {
-		return s.helpOn(ctx, args[0])
+	topic := strings.Join(args, " ")
+	text := HelpOn(topic)
+	if name, isCommand := strings.CutPrefix(topic, `\`); isCommand && text == "" {
+		return unknown(name)
 	}
+	if text == "" {
+		text = Overview(s.style)
+	}
+	return s.page(ctx, []byte(text))
+}
+
+// Overview returns the page of \?: all commands, and examples of statements.
+func Overview(style render.Style) string {
 	var b strings.Builder
 	b.WriteString(aboutStatements)
 	for _, g := range groups {
-		b.WriteString("\n" + s.style.Paint(render.Bold, g.title) + "\n")
+		b.WriteString("\n" + style.Paint(render.Bold, g.title) + "\n")
 		for _, c := range g.commands {
 			fmt.Fprintf(&b, "  %-20s %s\n", `\`+c.names[0]+" "+c.args, c.what)
 		}
 	}
-	b.WriteString("\nWords do as well: \\quit, \\describe, \\connect; \\? connect explains one.\n")
-	b.WriteString("\n" + s.style.Paint(render.Bold, "Examples") + "\n" + examples)
-	b.WriteString("\n" + s.style.Paint(render.Bold, "Times") + "\n" + windows)
-	return s.page(ctx, []byte(b.String()))
+	b.WriteString("\nWords do as well: \\quit. \\? explains one thing: \\? connect, \\? funnel, \\? upper.\n")
+	b.WriteString("\n" + style.Paint(render.Bold, "Examples") + "\n" + examples)
+	b.WriteString("\n" + style.Paint(render.Bold, "Times") + "\n" + windows)
+	return b.String()
 }
 
-func (s *Shell) helpOn(ctx context.Context, name string) error {
-	c, ok := lookup(strings.ToLower(strings.TrimPrefix(name, `\`)))
-	if !ok && strings.HasPrefix(name, `\`) {
-		return unknown(strings.TrimPrefix(name, `\`))
+// HelpOn returns what there is to say of a command of the shell, a statement, an operator or a function, or nothing.
+// A word such as "watch" may be several of these; with a backslash before it, it is only the command. It needs no server.
+func HelpOn(topic string) string {
+	var parts []string
+	if c, ok := lookup(strings.ToLower(strings.TrimPrefix(topic, `\`))); ok {
+		parts = append(parts, fmt.Sprintf("\\%s %s\n  %s\n", strings.Join(c.names, `, \`), c.args, c.what))
 	}
-	if !ok { // HELP SELECT: statements have no pages of their own
-		return s.help(ctx, nil)
+	if text := manual.Topic(topic); text != "" {
+		parts = append(parts, text)
 	}
-	names := `\` + strings.Join(c.names, `, \`)
-	_, err := fmt.Fprintf(s.out, "%s %s\n  %s\n", names, c.args, c.what)
-	return err
+	return strings.Join(parts, "\n")
+}
+
+// HelpTopics returns the single words for which HelpOn has a text.
+func HelpTopics() []string {
+	commands, _ := commandNames()
+	return append(commands, manual.TopicWords()...)
 }
 
 // showHistory lists what was typed.

@@ -17,7 +17,7 @@ import (
 	"github.com/musterdb/muster/cluster/webhook"
 )
 
-const cartPage = "how-to/act-on-an-abandoned-cart.md"
+const cartPage = "how-to/abandoned-carts.md"
 
 var transitionKey = regexp.MustCompile(`[0-9a-f]{32}`)
 
