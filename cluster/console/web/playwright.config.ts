@@ -14,8 +14,9 @@ export default defineConfig({
   testDir: 'e2e',
   globalSetup: './e2e/setup.ts',
   workers: 1,
-  // A test that passes only the second time is reported as flaky, and does not fail the gate.
+  // The second try only tells a flaky test from a broken one in the report. Both fail the run.
   retries: 1,
+  failOnFlakyTests: true,
   reporter: 'list',
   // The limits are far, so that a busy machine fails no test.
   timeout: 300_000,
