@@ -37,7 +37,7 @@ func benchSchema(n int) *schema.Schema {
 	return s
 }
 
-// benchBatch makes rows contacts from number from on, with distributions like those of workload.md.
+// benchBatch makes rows contacts from number from on, with distributions like those of bench/gen.
 func benchBatch(s *schema.Schema, r *rand.Rand, from, rows int) *change.Upsert {
 	u := &change.Upsert{Stamp: 1_790_000_000_000}
 	for i := range rows {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -79,23 +78,13 @@ func TestEngineHoldsTheScripts(t *testing.T) {
 	}
 }
 
-var example = regexp.MustCompile("(?s)```seg\n(.*?)```")
-
-// TestEngineHoldsTheSemanticsPage runs the examples of docs/reference/semantics.md.
-func TestEngineHoldsTheSemanticsPage(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/semantics.md")
+// TestEngineHoldsTheSemantics runs every example of the rules in the manual against the engine.
+func TestEngineHoldsTheSemantics(t *testing.T) {
+	examples, err := script.RuleExamples(os.DirFS("../.."))
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := example.FindAllStringSubmatch(string(page), -1)
-	if len(blocks) < 30 {
-		t.Fatalf("only %d examples were found", len(blocks))
-	}
-	for i, b := range blocks[1:] {
-		text := b[1]
-		if !strings.HasPrefix(text, "base ") {
-			text = blocks[0][1] + text
-		}
-		hold(t, fmt.Sprint("example ", i+1), text)
+	for _, e := range examples {
+		hold(t, e.Name, e.Text)
 	}
 }

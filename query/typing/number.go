@@ -8,7 +8,7 @@ type Scales []uint8
 // InferredScale is the most decimals that statements, JSON and files give a DECIMAL.
 const InferredScale = 6
 
-// The scales of each way in. The manual has them in rule 5.15.1.
+// The scales of each way in. The manual has them in rule 28.1.
 var (
 	// ValueScales are those of statements and of JSON. Their first value says little about the later ones, and to widen a type
 	// converts all that is stored.

@@ -2,7 +2,7 @@ package typing
 
 import "testing"
 
-// TestNumberType has the table of rule 5.15.1.
+// TestNumberType has the table of rule 28.1.
 func TestNumberType(t *testing.T) {
 	for _, c := range []struct {
 		digits, decimals int

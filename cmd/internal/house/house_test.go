@@ -154,7 +154,7 @@ func sources(t *testing.T) []file {
 			return err
 		}
 		name := d.Name()
-		if d.IsDir() && path != root && (strings.HasPrefix(name, ".") || name == "testdata" || name == "node_modules" || isModule(path)) {
+		if d.IsDir() && path != root && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_") || name == "testdata" || name == "node_modules" || isModule(path)) {
 			return filepath.SkipDir
 		}
 		if d.IsDir() || !strings.HasSuffix(name, ".go") {
@@ -405,7 +405,11 @@ func TestDocsNameTestsThatExist(t *testing.T) {
 	if err != nil || len(pages) == 0 {
 		t.Fatal("no pages were found: ", err)
 	}
-	for _, page := range pages {
+	rules, err := filepath.Glob(filepath.Join("..", "..", "..", "engine", "testdata", "rules", "*.seg"))
+	if err != nil || len(rules) == 0 {
+		t.Fatal("no scripts of rules were found: ", err)
+	}
+	for _, page := range append(pages, rules...) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

@@ -1,5 +1,5 @@
 // Package eval owns the evaluation of conditions over one shard: it compiles a plan against a view and finds the matching
-// rows chunk by chunk. Packages rows and grouped make answers of these rows, and package scan tests the values of one column
+// rows chunk by chunk. Packages rows and groupby make answers of these rows, and package scan tests the values of one column
 // chunk. It does not take latches, start goroutines or read clocks: the engine calls it while it holds a view.
 //
 // # From a condition to nodes

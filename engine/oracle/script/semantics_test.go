@@ -2,37 +2,30 @@ package script_test
 
 import (
 	"os"
-	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/musterdb/muster/engine/oracle/script"
 )
 
-var block = regexp.MustCompile("(?s)```seg\n(.*?)```")
-
-// TestSemanticsPage runs every example of docs/reference/semantics.md, so that the page cannot be wrong.
-// The first block is the base from which the others start.
-func TestSemanticsPage(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/semantics.md")
+// TestSemantics runs every example of the rules against the oracle, so that the manual cannot be wrong.
+func TestSemantics(t *testing.T) {
+	examples, err := script.RuleExamples(os.DirFS("../../.."))
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := block.FindAllStringSubmatch(string(page), -1)
-	if len(blocks) < 30 {
-		t.Fatalf("only %d examples were found", len(blocks))
-	}
-	for _, b := range blocks[1:] {
-		text := b[1]
-		if !strings.HasPrefix(text, "base ") {
-			text = blocks[0][1] + text
-		}
-		res := script.Run("semantics.md", text, newOracle)
+	evals := 0
+	for _, e := range examples {
+		res := script.Run(e.Name, e.Text, newOracle)
+		evals += res.Evals
 		if res.Evals == 0 {
-			t.Errorf("an example asks nothing:\n%s", b[1])
+			t.Errorf("%s evaluates nothing", e.Name)
 		}
 		for _, f := range res.Failures {
 			t.Error(f)
 		}
 	}
+	if least := 700; evals < least {
+		t.Errorf("only %d eval lines were found, want at least %d", evals, least)
+	}
+	t.Logf("%d eval lines in %d examples", evals, len(examples))
 }
