@@ -1,4 +1,5 @@
 # Muster. `make demo` opens a shell on a made-up shop, `make test` passes the tests; both need Go, git and make alone.
+# `make help` lists the targets: each has a comment that begins with ##, under a heading that begins with ##@.
 # Where Node 20 or newer is, the program also gets its web console.
 GO       ?= go
 PKGS     ?= ./...
@@ -24,14 +25,109 @@ VULNDB   ?= https://vuln.go.dev
 # One set of flags for all builds, so that what one command has compiled serves the next.
 export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
 
-.PHONY: differential-cluster build test race invariants lint fmt tidy vet cross zones fuzz bench bench-by-hand bench-living bench-export bench-peers ratios generate fresh damage walk-living kill-living chaos bench-cluster demo soak clean
+##@ Build
+.PHONY: build demo help site generate zones clean
 
 build:            ## the one binary, ./muster: static and without symbols; with the console if that can be built
 	@$(MAKE) -s console 2>/dev/null || echo "The web console is left out: it needs Node 20 or newer and npm's registry; make console says what is missing."
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
 	CGO_ENABLED=0 $(GO) build -ldflags='-s -w -X main.commit=$(COMMIT)$(if $(AS_VERSION), -X main.version=$(AS_VERSION))' -o '$(PROGRAM)' ./cmd/muster
 
-.PHONY: console
+demo: build       ## a made-up shop in memory, and a shell; without a terminal it answers five queries
+	./muster demo
+
+help:             ## this list
+	@awk '/^##@ / { printf "\n%s\n", substr($$0, 5) } \
+		/^[a-z0-9-]+:.*## / { printf "  %-21s %s\n", substr($$1, 1, length($$1) - 1), substr($$0, index($$0, "## ") + 3) }' Makefile
+
+# The underscore hides the folder from Go: it has copies of the sample programs that pages link to.
+site: bin/site-tools/installed ## the manual as static pages with a search, in _site; a broken link fails; needs Python 3.11
+	rm -rf _site
+	bin/site-tools/bin/python -B -m sphinx --quiet --fail-on-warning --fresh-env --conf-dir .ci/site --doctree-dir bin/site-cache . _site
+	@echo "open _site/index.html"
+
+bin/site-tools/installed: .ci/site/requirements.txt
+	$(PYTHON) -m venv --clear bin/site-tools
+	bin/site-tools/bin/pip install --quiet --disable-pip-version-check --no-compile --requirement $<
+	@touch $@
+
+generate:         ## writes generated files anew
+	$(GO) generate $(PKGS)
+
+zones:            ## renews the time zone tables from the newest tzdata of the Python Package Index; needs pip
+	@dir=$$(mktemp -d) && trap 'rm -r "$$dir"' EXIT && python3 -m pip download --quiet --no-deps --dest "$$dir" tzdata && \
+	$(GO) run ./query/calendar/gen "$$dir"/tzdata-*.whl query/calendar/zoneinfo.zip
+
+clean:            ## removes the program, packages, the built console and the site
+	rm -rf muster dist _site $(SITE)
+
+##@ Test
+.PHONY: test test-long test-rest race invariants ratios test-clients cross arm64
+
+# The short targets give a commit the same verdict each time. The long ones draw new seeds, and so find new faults.
+test test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell sh .ci/seed)
+
+test:             ## the short form: fewer random rounds, and no kills, faults of processes, benchmarks, tmux or SQLite
+	$(GO) test -short -vet=off -timeout 30m $(PKGS)
+
+test-long:        ## all tests at their full size
+	$(GO) test -tags sqlite -vet=off -timeout 30m $(PKGS)
+
+test-rest:        ## only the tests that `make test` leaves out or shortens, at their full size
+	@long=$$($(GO) run ./.ci/longtests $$(git ls-files '*_test.go' $(foreach m,$(shell git ls-files '*/go.mod'),':!$(dir $m)'))) && \
+	$(GO) test -tags sqlite -vet=off -timeout 30m $$long
+
+race:             ## the tests under the race detector; slabs come from the Go heap
+	$(GO) test -race -tags sqlite -timeout 60m -p 1 $(PKGS)
+
+invariants:       ## the tests with invariant checks: heap slabs, poison, valid() at each Apply
+	$(GO) test -tags invariants,sqlite -timeout 30m $(PKGS)
+
+ratios:           ## fails if a query takes too long beside plain Go over as many bytes, in the same run
+	MUSTER_RATIOS=1 $(GO) test ./cmd/muster -count=1 -run TestRatios -v
+
+test-clients:     ## the clients for Python, TypeScript and Go: linters, cases against a server, and their page; needs Python and Node; PARTS=lint
+	.ci/small-clients $(PARTS)
+
+cross:            ## builds for arm64, where no assembly of ours runs, and tests the kernels without it here
+	GOOS=linux GOARCH=arm64 $(GO) build -o /dev/null ./cmd/muster
+	GOOS=darwin GOARCH=arm64 $(GO) build -o /dev/null ./cmd/muster
+	GOOS=linux GOARCH=arm64 $(GO) vet ./storage/...
+	GOOS=darwin GOARCH=arm64 $(GO) vet ./storage/...
+	$(GO) test -tags noasm ./storage/kernel
+
+arm64:            ## the fixed hashes of states and answers on arm64; needs qemu-user
+	GOOS=linux GOARCH=arm64 $(GO) test -exec qemu-aarch64 -count=1 -run TestFault32HashVectors ./engine/enginetest
+
+##@ Check
+.PHONY: lint fmt vet tidy modules fresh apidiff
+
+lint: fmt vet     ## golangci-lint, built from the module proxy at a pinned version
+	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(LINT_VERSION) run $(PKGS)
+
+fmt:              ## fails if a file is not formatted
+	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "not formatted:"; echo "$$out"; exit 1; fi
+
+vet:              ## go vet
+	$(GO) vet $(PKGS)
+
+tidy:             ## fails if go.mod and go.sum are not what `go mod tidy` makes of them; says so if a module cannot be fetched
+	@if ! out=$$($(GO) mod tidy -diff); then \
+		if [ -z "$$out" ]; then echo "SKIPPED: go.mod was not compared, see above"; else echo "$$out"; echo "run: go mod tidy"; exit 1; fi; fi
+
+modules:          ## fails if a module under bench/ would not build, without compiling its libraries
+	MUSTER_MODULES=1 $(GO) test -count=1 -run TestOtherModules ./cmd/internal/house
+
+fresh: generate   ## fails if generated files were not fresh
+	@git diff --exit-code --stat
+
+apidiff:          ## fails if a package of docs/reference/go-packages.md would break a program that compiled at RELEASED
+	@if git cat-file -e $(RELEASED); then $(GO) run -C .ci/apidiff . $(CURDIR) $(RELEASED); \
+	else echo "SKIPPED: this clone lacks the commit $(RELEASED); git fetch --unshallow gets it"; fi
+
+##@ The web console
+.PHONY: console console-check console-lint console-types console-unit console-browser console-slow bench-console screenshot console-generate console-program
+
 console: $(SITE)/index.html ## the web console, for the next build of the program to embed
 
 # Folders are among the sources, so that a file that was removed counts. A build that fails leaves no older console behind.
@@ -45,7 +141,6 @@ $(SITE)/index.html: $(shell find $(WEB)/src -path '*/generated' -prune -o -print
 $(WEB)/node_modules/.package-lock.json: $(WEB)/package-lock.json
 	cd $(WEB) && npm ci --include=dev --ignore-scripts --fetch-retries=1 --loglevel=error >/dev/null
 
-.PHONY: console-check console-program console-generate console-lint console-types console-unit console-browser
 console-check: console-browser console-lint console-types console-unit ## all four; they may run side by side, with -j2
 
 console-lint: console-generate ## ESLint and Prettier
@@ -60,7 +155,6 @@ console-unit: $(WEB)/node_modules/.package-lock.json | console ## the tests of i
 console-browser: console-program ## the tests in the chromium on PATH, against real servers; ARGS="e2e/data.spec.ts -g cancel" runs some
 	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent e2e -- $(or $(ARGS),--grep-invert @slow)
 
-.PHONY: console-slow bench-console screenshot
 console-slow:     ## the tests in Chromium that the gate leaves out: 30 segments built by clicks, and each recipe of the cookbook saved
 	$(MAKE) console-browser ARGS='--grep @slow'
 
@@ -72,14 +166,143 @@ bench-console: console-program ## from an edit in the builder to the new count o
 screenshot: console-program ## docs/how-to/console.png, the builder on the demo
 	$(console_tool) screenshot
 
-console-generate: console-program $(WEB)/node_modules/.package-lock.json
+console-generate: console-program $(WEB)/node_modules/.package-lock.json ## the types of the API and of the tree, for your editor
 	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent generate
 
 # Compiled as the Go tests are, unlike ./muster, so that it shares their cache.
-console-program: console
+console-program: console ## bin/muster with the console, for its tests
 	$(GO) build -ldflags='-s -w' -o bin/muster ./cmd/muster
 
+##@ Long tests, with new seeds; a failure names the MUSTER_SEED that repeats it
+.PHONY: soak fuzz fuzz-doors matrix damage walk-living model-guards differential-cluster shops-year soak-tenants soak-cluster
+
+soak:             ## kill -9 rounds of a load, and random bases against the oracle, for an hour
+	MUSTER_SOAK=1 $(GO) test -tags sqlite -count=1 -timeout 2h ./cmd/muster ./engine/...
+
+fuzz:             ## every fuzz target for FUZZTIME, then random bases against the oracle for FUZZTIME
+	@bash .ci/fuzz "$(FUZZTIME)"
+
+fuzz-doors:       ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each, JOBS (default 2) side by side
+	@bash .ci/fuzz-doors "$(FUZZTIME)" "$(or $(JOBS),2)"
+
+matrix:           ## every combination of roles × every request of docs/reference/access.md × each protocol
+	MUSTER_MATRIX=all $(GO) test -count=1 -v -run 'TestMatrix$$' ./cluster/flightd
+
+damage:           ## harms a file of a data folder in each of ROUNDS rounds, starts it, and follows what the refusals advise
+	MUSTER_DAMAGE=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestDamage$$' ./cluster/api
+
+walk-living:      ## STEPS random writes and moves of the clock under live segments, against the oracle and a second replica
+	cd cluster/live && MUSTER_STEPS=$(STEPS) $(GO) test -count=1 -timeout 0 -v -run 'TestWalk$$'
+
+model-guards:     ## the guards of triggers against their model, on ROUNDS random histories in virtual time
+	MUSTER_GUARD_HISTORIES=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestGuardsAgainstModel$$' ./cluster/live/trigger
+
+differential-cluster: ## all scripts and FOR (default 5m) of random bases through four nodes whose groups move, against one node
+	MUSTER_CLUSTER_TIME=$(or $(FOR),5m) $(GO) test -count=1 -timeout 0 -v -run 'TestDifferential$$' ./cluster/clustertest/readtest
+
+shops-year:       ## a shop's year on one node and on three, with SEEDS=20 seeds: the numbers and the mails are those of its truth
+	MUSTER_SHOP_WEEKS=52 $(GO) test -count=$(or $(SEEDS),20) -timeout 3h -v -run 'TestShopsYear' ./bench/chaos
+
+soak-tenants:     ## a quiet base beside endless loads and 100 greedy clients, on a server with 1,024 MiB; ten minutes, or FOR=30s
+	MUSTER_SOAK_TENANTS=$(or $(FOR),10m) $(GO) test -count=1 -timeout 0 -v -run 'TestQuietTenantBesideAGreedyOne$$' ./bench/chaos
+
+soak-cluster:     ## three nodes do everything at once; their memory, disk, files and goroutines must level off; an hour, or FOR=4h
+	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./bench/chaos
+
+##@ Faults
+.PHONY: chaos simulate chaos-feeds chaos-disks chaos-sick kill-living kill-guards kill-identity
+
+chaos:            ## every fault test of the cluster with all its rounds; SCALE=0.2 takes a fifth of the rounds on real processes
+	MUSTER_CHAOS=1 MUSTER_CHAOS_SCALE=$(SCALE) $(GO) test -p 1 -parallel 3 -count=1 -timeout 1h -v -run '^TestFault[0-9]' \
+		$$(git grep -l '^func TestFault[0-9]' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
+
+simulate:         ## the faults of a group of three in virtual time, at full size; some minutes
+	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -run 'TestFault[0-9]|TestFailoverTime' ./cluster/replica
+
+chaos-feeds:      ## 5,000 cuts, a restore of a million contacts, and watches, a trigger and schema changes through faults; some minutes
+	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -p 1 -parallel 1 -run 'TestFault(29|36)|TestTransitionsSurviveFaults|TestSchemaChangesThroughFailures' ./cluster/node ./cluster/clustertest
+
+chaos-disks:      ## disks that were rolled back unnoticed: the replicas that are outvoted are kept and can be read
+	MUSTER_CHAOS=1 $(GO) test -count=1 -run 'TestOutvotedReplicaIsKept|TestLeaderNamesAForgetfulFollower' ./cluster/clustertest
+
+chaos-sick:       ## writes go on within 10 s beside a cut link, and beside a node without disk or memory
+	MUSTER_CHAOS=1 $(GO) test -count=1 -p 1 -parallel 1 -v -run 'TestCutLink|TestNodeThatCannotDial|TestFullDisk|TestFullNode|TestFault(09|13|14)' ./cluster/clustertest ./bench/chaos
+
+kill-living:      ## ROUNDS rounds of kill -9 of server, watchers and webhook receiver; what they hold must equal the members
+	MUSTER_KILL_LIVING=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestKillLiving$$' ./cmd/muster
+
+kill-guards:      ## 100 rounds, or KILLS, of kill -9 on three nodes; triggers with guards send no mail too many and miss none
+	MUSTER_KILL_GUARDS=$(or $(KILLS),100) $(GO) test -count=1 -timeout 1h -v -run 'TestFault41GuardsSurviveKills$$' ./bench/chaos
+
+kill-identity:    ## 20 rounds, or KILLS, of kill -9 on three nodes while visitors log in; each event ends with the right contact, once
+	MUSTER_KILL_IDENTITY=$(or $(KILLS),20) $(GO) test -count=1 -timeout 1h -v -run 'TestFault42IdentitySurvivesKills$$' ./bench/chaos
+
+##@ Beside other software
+.PHONY: clients kafka kafka-rate alerts handbook
+
+clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
+	python3 -B bench/clients/table.py
+	python3 -B bench/clients/page.py
+	python3 -B bench/clients/postgres.py
+	python3 -B bench/clients/failover.py
+	python3 -B bench/clients/tracking.py
+
+kafka:            ## a million EVENTS from a real Kafka through kills of three nodes, their rate beside HTTP, and Debezium; needs Java, Maven, PostgreSQL
+	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestReal(Kafka|Debezium)' ./bench/chaos
+
+kafka-rate:       ## only the rate of a million EVENTS from a real Kafka, beside HTTP
+	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestRealKafkaRate$$' ./bench/chaos
+
+alerts:           ## promtool checks the rules, the dashboard's queries and the metrics, and each alert fires, most on scrapes of real faults; three minutes
+	MUSTER_ALERTS=1 $(GO) test -count=1 -timeout 30m -v -run 'TestAlertsFire$$' ./bench/chaos
+
+handbook:         ## follows the operators' handbook in network namespaces under load, and upgrades the release before by it; as root, on Debian
+	MUSTER_HANDBOOK=1 $(GO) test -count=1 -timeout 30m -v -run 'TestHandbook' ./bench/chaos
+
+##@ Measure
+.PHONY: bench bench-by-hand bench-peers bench-living bench-contact bench-export bench-batches bench-doors bench-flood bench-cluster bench-voters bench-watch
+
+bench:            ## load, memory, restart and Q1–Q20 over a generated base, written into PAGE; CONTACTS=10000000 for the published table
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --clients 5s $(if $(PAGE),--page $(PAGE))
+
+bench-by-hand:    ## Muster and programs written by hand for each query in turns, over the base that `make bench` has loaded
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --keep --by-hand --runs 41 $(if $(PAGE),--page $(PAGE))
+
+bench-peers:      ## Muster, DuckDB and ClickHouse asked the same in turns on both bases, their answers compared; needs a C++ compiler, and chdb in PYTHON
+	cd bench/peers && $(GO) run -tags duckdb_arrow . -contacts $(CONTACTS) -dir $(abspath $(BENCH_DIR)) -python $(PYTHON) $(if $(PAGE),-page $(abspath $(PAGE))) $(ARGS)
+
+bench-living: CONTACTS = 10000000
+bench-living:     ## writes, restarts, a load and the steady state with 1,000 live segments; a quarter of an hour and 10 GB of disk; ARGS="--only steady"
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --living 1000 $(ARGS)
+
+bench-contact:    ## the segments of single contacts, among 1,000 of all kinds; ARGS=--keep takes the base that `make bench` has loaded
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --segments-of 1000 $(ARGS)
+
+bench-export:     ## rows a second through HTTP to clients of several kinds, over the base that `make bench` has loaded
+	MUSTER_BENCH_DATA=$(abspath $(BENCH_DIR)/data-$(CONTACTS)-20) $(GO) test ./cmd/muster -run xxx -bench Export -benchtime 7x
+
+bench-batches: build ## what small batches of events from many clients cost; ARGS may have options and an earlier program to compare with
+	$(GO) run ./bench/batches $(ARGS) ./muster
+
+bench-doors: build ## TLS, Flight SQL and PostgreSQL's protocol beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
+	$(GO) run ./bench/doors $(ARGS)
+	python3 -B bench/clients/export.py
+
+bench-flood:      ## latency and memory of a server on loopback while clients stall and flood each of its ports; five minutes, Linux with chrt
+	MUSTER_FLOOD=$(or $(EACH),5s) $(GO) test -count=1 -v -run 'TestFloods$$' ./cmd/muster
+
+bench-cluster:    ## three nodes in turns with one: queries, events, fail-over, moves, idle CPU and memory
+	cd bench/chaos && MUSTER_BENCH_CLUSTER=$(CONTACTS) $(GO) test -count=1 -timeout 30m -run TestFigures
+
+bench-voters:     ## 16 groups of three voters beside 16 of one: entries a second, reads on a follower, idle cost; 30 seconds
+	$(GO) test ./cluster/replica -run xxx -bench ThreeVoters -benchtime 10x
+
+bench-watch:      ## from a write to its transition, at the leader and through a node without data
+	$(GO) test ./cluster/clustertest -run xxx -bench WatchHop -benchtime 2000x
+
+##@ Release
 .PHONY: packages test-deb vuln
+
 packages: console ## archives for TARGETS, a .deb for those of Linux, and SHA256SUMS, in DIST; each target compiles for some minutes
 	VERSION=$(VERSION) NFPM='$(GO) run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)' cmd/muster/packaging/build.sh '$(DIST)' $(TARGETS)
 
@@ -90,204 +313,3 @@ test-deb:         ## installs, starts, upgrades and removes the .deb in a fresh 
 
 vuln:             ## fails if the program calls code with a published vulnerability, or if the database VULNDB cannot be reached
 	@VULNDB='$(VULNDB)' GOVULNCHECK='$(GO) run golang.org/x/vuln/cmd/govulncheck@$(VULN_VERSION)' cmd/muster/packaging/vuln.sh
-
-.PHONY: test-long test-rest apidiff
-test:             ## the short form: fewer random rounds, and no kills, faults of processes, benchmarks, tmux or SQLite
-	$(GO) test -short -vet=off -timeout 30m $(PKGS)
-
-test-long:        ## all tests at their full size
-	$(GO) test -tags sqlite -vet=off -timeout 30m $(PKGS)
-
-test-rest:        ## only the tests that `make test` leaves out or shortens, at their full size
-	@long=$$($(GO) run ./.ci/longtests $$(git ls-files '*_test.go' $(foreach m,$(shell git ls-files '*/go.mod'),':!$(dir $m)'))) && \
-	$(GO) test -tags sqlite -vet=off -timeout 30m $$long
-
-apidiff:          ## fails if a package of docs/reference/go-packages.md would break a program that compiled at RELEASED
-	@if git cat-file -e $(RELEASED); then $(GO) run -C .ci/apidiff . $(CURDIR) $(RELEASED); \
-	else echo "SKIPPED: this clone lacks the commit $(RELEASED); git fetch --unshallow gets it"; fi
-
-race:             ## the tests under the race detector; slabs come from the Go heap
-	$(GO) test -race -tags sqlite -timeout 60m -p 1 $(PKGS)
-
-invariants:       ## the tests with invariant checks: heap slabs, poison, valid() at each Apply
-	$(GO) test -tags invariants,sqlite -timeout 30m $(PKGS)
-
-fmt:              ## fails if a file is not formatted
-	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "not formatted:"; echo "$$out"; exit 1; fi
-
-tidy:             ## fails if go.mod and go.sum are not what `go mod tidy` makes of them; says so if a module cannot be fetched
-	@if ! out=$$($(GO) mod tidy -diff); then \
-		if [ -z "$$out" ]; then echo "SKIPPED: go.mod was not compared, see above"; else echo "$$out"; echo "run: go mod tidy"; exit 1; fi; fi
-
-vet:
-	$(GO) vet $(PKGS)
-
-.PHONY: modules
-modules:          ## fails if a module under bench/ would not build, without compiling its libraries
-	MUSTER_MODULES=1 $(GO) test -count=1 -run TestOtherModules ./cmd/internal/house
-
-lint: fmt vet     ## golangci-lint, built from the module proxy at a pinned version
-	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(LINT_VERSION) run $(PKGS)
-
-cross:            ## builds for arm64, where no assembly of ours runs, and tests the kernels without it here
-	GOOS=linux GOARCH=arm64 $(GO) build -o /dev/null ./cmd/muster
-	GOOS=darwin GOARCH=arm64 $(GO) build -o /dev/null ./cmd/muster
-	GOOS=linux GOARCH=arm64 $(GO) vet ./storage/...
-	GOOS=darwin GOARCH=arm64 $(GO) vet ./storage/...
-	$(GO) test -tags noasm ./storage/kernel
-
-.PHONY: arm64
-arm64:            ## the fixed hashes of states and answers on arm64; needs qemu-user
-	GOOS=linux GOARCH=arm64 $(GO) test -exec qemu-aarch64 -count=1 -run TestFault32HashVectors ./engine/enginetest
-
-generate:         ## writes generated files anew
-	$(GO) generate $(PKGS)
-
-zones:            ## renews the time zone tables from the newest tzdata of the Python Package Index; needs pip
-	@dir=$$(mktemp -d) && trap 'rm -r "$$dir"' EXIT && python3 -m pip download --quiet --no-deps --dest "$$dir" tzdata && \
-	$(GO) run ./query/calendar/gen "$$dir"/tzdata-*.whl query/calendar/zoneinfo.zip
-
-fresh: generate   ## fails if generated files were not fresh
-	@git diff --exit-code --stat
-
-fuzz:             ## every fuzz target for FUZZTIME, then random bases against the oracle for FUZZTIME
-	@bash .ci/fuzz "$(FUZZTIME)"
-
-.PHONY: matrix
-matrix:           ## every combination of roles × every request of docs/reference/access.md × each protocol
-	MUSTER_MATRIX=all $(GO) test -count=1 -v -run 'TestMatrix$$' ./cluster/flightd
-
-.PHONY: fuzz-doors bench-flood
-fuzz-doors:       ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each, JOBS (default 2) side by side
-	@bash .ci/fuzz-doors "$(FUZZTIME)" "$(or $(JOBS),2)"
-
-bench-flood:      ## latency and memory of a server on loopback while clients stall and flood each of its ports; five minutes, Linux with chrt
-	MUSTER_FLOOD=$(or $(EACH),5s) $(GO) test -count=1 -v -run 'TestFloods$$' ./cmd/muster
-
-bench:            ## load, memory, restart and Q1–Q20 over a generated base, written into PAGE; CONTACTS=10000000 for the published table
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --clients 5s $(if $(PAGE),--page $(PAGE))
-
-ratios:           ## fails if a question takes too long beside plain Go over as many bytes, in the same run
-	MUSTER_RATIOS=1 $(GO) test ./cmd/muster -count=1 -run TestRatios -v
-
-bench-by-hand:    ## Muster and programs written by hand for each question in turns, over the base that `make bench` has loaded
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --keep --by-hand --runs 41 $(if $(PAGE),--page $(PAGE))
-
-bench-living: CONTACTS = 10000000
-bench-living:     ## writes, restarts, a load and the steady state with 1,000 live segments; a quarter of an hour and 10 GB of disk; ARGS="--only steady"
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --living 1000 $(ARGS)
-
-.PHONY: bench-contact
-bench-contact:    ## the segments of single contacts, among 1,000 of all kinds; ARGS=--keep takes the base that `make bench` has loaded
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --segments-of 1000 $(ARGS)
-
-bench-export:     ## rows a second through HTTP to clients of several kinds, over the base that `make bench` has loaded
-	MUSTER_BENCH_DATA=$(abspath $(BENCH_DIR)/data-$(CONTACTS)-20) $(GO) test ./cmd/muster -run xxx -bench Export -benchtime 7x
-
-bench-peers:      ## Muster, DuckDB and ClickHouse asked the same in turns on both bases, their answers compared; needs a C++ compiler, and chdb in PYTHON
-	cd bench/peers && $(GO) run -tags duckdb_arrow . -contacts $(CONTACTS) -dir $(abspath $(BENCH_DIR)) -python $(PYTHON) $(if $(PAGE),-page $(abspath $(PAGE))) $(ARGS)
-
-.PHONY: simulate bench-voters
-simulate:         ## the faults of a group of three in virtual time, at full size; some minutes
-	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -run 'TestFault[0-9]|TestFailoverTime' ./cluster/replica
-
-bench-voters:     ## 16 groups of three voters beside 16 of one: entries a second, reads on a follower, idle cost; 30 seconds
-	$(GO) test ./cluster/replica -run xxx -bench ThreeVoters -benchtime 10x
-
-.PHONY: chaos-feeds chaos-sick bench-watch
-chaos-feeds:      ## 5,000 cuts, a restore of a million contacts, and watches, a trigger and schema changes through faults; some minutes
-	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -p 1 -parallel 1 -run 'TestFault(29|36)|TestTransitionsSurviveFaults|TestSchemaChangesThroughFailures' ./cluster/node ./cluster/clustertest
-
-.PHONY: soak-tenants
-soak-tenants:     ## a quiet base beside endless loads and 100 greedy clients, on a server with 1,024 MiB; ten minutes, or FOR=30s
-	MUSTER_SOAK_TENANTS=$(or $(FOR),10m) $(GO) test -count=1 -timeout 0 -v -run 'TestQuietTenantBesideAGreedyOne$$' ./bench/chaos
-
-.PHONY: soak-cluster
-soak-cluster:     ## three nodes do everything at once; their memory, disk, files and goroutines must level off; an hour, or FOR=4h
-	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./bench/chaos
-
-.PHONY: handbook
-handbook:         ## follows the operators' handbook in network namespaces under load, and upgrades the release before by it; as root, on Debian
-	MUSTER_HANDBOOK=1 $(GO) test -count=1 -timeout 30m -v -run 'TestHandbook' ./bench/chaos
-
-.PHONY: alerts
-alerts:           ## promtool checks the rules, the dashboard's queries and the metrics, and each alert fires, most on scrapes of real faults; three minutes
-	MUSTER_ALERTS=1 $(GO) test -count=1 -timeout 30m -v -run 'TestAlertsFire$$' ./bench/chaos
-
-.PHONY: chaos-disks
-chaos-disks:      ## disks that were rolled back unnoticed: the replicas that are outvoted are kept and can be read
-	MUSTER_CHAOS=1 $(GO) test -count=1 -run 'TestOutvotedReplicaIsKept|TestLeaderNamesAForgetfulFollower' ./cluster/clustertest
-
-chaos-sick:       ## writes go on within 10 s beside a cut link, and beside a node without disk or memory
-	MUSTER_CHAOS=1 $(GO) test -count=1 -p 1 -parallel 1 -v -run 'TestCutLink|TestNodeThatCannotDial|TestFullDisk|TestFullNode|TestFault(09|13|14)' ./cluster/clustertest ./bench/chaos
-
-bench-watch:      ## from a write to its transition, at the leader and through a node without data
-	$(GO) test ./cluster/clustertest -run xxx -bench WatchHop -benchtime 2000x
-
-.PHONY: test-clients
-test-clients:     ## the clients for Python, TypeScript and Go: linters, cases against a server, and their page; needs Python and Node; PARTS=lint
-	.ci/small-clients $(PARTS)
-
-.PHONY: clients bench-batches bench-doors
-clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
-	python3 -B bench/clients/table.py
-	python3 -B bench/clients/page.py
-	python3 -B bench/clients/postgres.py
-	python3 -B bench/clients/failover.py
-	python3 -B bench/clients/tracking.py
-
-bench-batches: build ## what small batches of events from many clients cost; ARGS may have options and an earlier program to compare with
-	$(GO) run ./bench/batches $(ARGS) ./muster
-
-bench-doors: build ## TLS, Flight SQL and PostgreSQL's protocol beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
-	$(GO) run ./bench/doors $(ARGS)
-	python3 -B bench/clients/export.py
-
-damage:           ## harms a file of a data folder in each of ROUNDS rounds, starts it, and follows what the refusals advise
-	MUSTER_DAMAGE=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestDamage$$' ./cluster/api
-
-walk-living:      ## STEPS random writes and moves of the clock under live segments, against the oracle and a second replica
-	cd cluster/live && MUSTER_STEPS=$(STEPS) $(GO) test -count=1 -timeout 0 -v -run 'TestWalk$$'
-
-differential-cluster: ## all scripts and FOR (default 5m) of random bases through four nodes whose groups move, against one node
-	MUSTER_CLUSTER_TIME=$(or $(FOR),5m) $(GO) test -count=1 -timeout 0 -v -run 'TestDifferential$$' ./cluster/clustertest/readtest
-
-kill-living:      ## ROUNDS rounds of kill -9 of server, watchers and webhook receiver; what they hold must equal the members
-	MUSTER_KILL_LIVING=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestKillLiving$$' ./cmd/muster
-
-.PHONY: kafka kafka-rate
-kafka:            ## a million EVENTS from a real Kafka through kills of three nodes, their rate beside HTTP, and Debezium; needs Java, Maven, PostgreSQL
-	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestReal(Kafka|Debezium)' ./bench/chaos
-kafka-rate:       ## only the rate of a million EVENTS from a real Kafka, beside HTTP
-	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestRealKafkaRate$$' ./bench/chaos
-
-.PHONY: kill-guards model-guards
-kill-guards:      ## 100 rounds, or KILLS, of kill -9 on three nodes; triggers with guards send no mail too many and miss none
-	MUSTER_KILL_GUARDS=$(or $(KILLS),100) $(GO) test -count=1 -timeout 1h -v -run 'TestFault41GuardsSurviveKills$$' ./bench/chaos
-
-.PHONY: kill-identity
-kill-identity:    ## 20 rounds, or KILLS, of kill -9 on three nodes while visitors log in; each event ends with the right contact, once
-	MUSTER_KILL_IDENTITY=$(or $(KILLS),20) $(GO) test -count=1 -timeout 1h -v -run 'TestFault42IdentitySurvivesKills$$' ./bench/chaos
-
-.PHONY: shops-year
-shops-year:       ## a shop's year on one node and on three, with SEEDS=20 seeds: the numbers and the mails are those of its truth
-	MUSTER_SHOP_WEEKS=52 $(GO) test -count=$(or $(SEEDS),20) -timeout 3h -v -run 'TestShopsYear' ./bench/chaos
-
-model-guards:     ## the guards of triggers against their model, on ROUNDS random histories in virtual time
-	MUSTER_GUARD_HISTORIES=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestGuardsAgainstModel$$' ./cluster/live/trigger
-
-chaos:            ## every fault test of the cluster with all its rounds; SCALE=0.2 takes a fifth of the rounds on real processes
-	MUSTER_CHAOS=1 MUSTER_CHAOS_SCALE=$(SCALE) $(GO) test -p 1 -parallel 3 -count=1 -timeout 1h -v -run '^TestFault[0-9]' \
-		$$(git grep -l '^func TestFault[0-9]' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
-
-bench-cluster:    ## three nodes in turns with one: questions, events, fail-over, moves, idle CPU and memory
-	cd bench/chaos && MUSTER_BENCH_CLUSTER=$(CONTACTS) $(GO) test -count=1 -timeout 30m -run TestFigures
-
-demo: build       ## a made-up shop in memory, and a shell; without a terminal it answers five questions
-	./muster demo
-
-soak:             ## kill -9 rounds of a load, and random bases against the oracle, for an hour
-	MUSTER_SOAK=1 $(GO) test -tags sqlite -count=1 -timeout 2h ./cmd/muster ./engine/...
-
-clean:
-	rm -rf muster dist $(SITE)

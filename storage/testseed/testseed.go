@@ -1,4 +1,13 @@
 // Package testseed gives random tests their seed, so that MUSTER_SEED repeats any of them. Only tests and their helpers import it.
+//
+// Two variables of the environment decide:
+//
+//   - MUSTER_SEED repeats a failure. It overrides every other seed, and a test that tries many seeds tries only this one.
+//   - MUSTER_COMMIT_SEED stands in for chance. `make test` and the gate derive it from the commit, so that a commit gets the
+//     same verdict each time. It narrows no test, and leaves alone those that have a fixed seed.
+//
+// With neither, as in the long targets and a bare `go test`, each run draws new seeds. Both are read while a test runs, so
+// Go's cache of test results knows them.
 package testseed
 
 import (
@@ -8,10 +17,14 @@ import (
 	"testing"
 )
 
-// Draw returns MUSTER_SEED, or else a new seed, and logs it.
+// Draw returns MUSTER_SEED, or else MUSTER_COMMIT_SEED, or else a new seed, and logs it.
 func Draw(t testing.TB) uint64 {
 	t.Helper()
-	return Or(t, rand.Uint64N(1<<40)) // short enough to type, and tests may count on from it
+	seed, set := fromEnvironment(t, "MUSTER_COMMIT_SEED")
+	if !set {
+		seed = rand.Uint64N(1 << 40) // short enough to type, and tests may count on from it
+	}
+	return Or(t, seed)
 }
 
 // Or returns MUSTER_SEED, or else the usual seed of a test that takes the same each time, and logs it.
@@ -28,13 +41,18 @@ func Or(t testing.TB, usual uint64) uint64 {
 // Given returns MUSTER_SEED, for a test that tries many seeds unless it is given one. A value that is no number fails the test.
 func Given(t testing.TB) (seed uint64, given bool) {
 	t.Helper()
-	text := os.Getenv("MUSTER_SEED")
+	return fromEnvironment(t, "MUSTER_SEED")
+}
+
+func fromEnvironment(t testing.TB, variable string) (seed uint64, set bool) {
+	t.Helper()
+	text := os.Getenv(variable)
 	if text == "" {
 		return 0, false
 	}
 	seed, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		t.Fatalf("MUSTER_SEED=%s is not a seed; give the number that the failed test has logged", text)
+		t.Fatalf("%s=%s is not a seed; give the number that the failed test has logged", variable, text)
 	}
 	return seed, true
 }

@@ -1,0 +1,31 @@
+package testseed
+
+import "testing"
+
+func TestWhichSeedWins(t *testing.T) {
+	const fixed = 3
+	for _, c := range []struct {
+		seed, commitSeed string
+		wantDraw, wantOr uint64
+		wantGiven        bool
+	}{
+		{commitSeed: "5", wantDraw: 5, wantOr: fixed},
+		{seed: "7", wantDraw: 7, wantOr: 7, wantGiven: true},
+		{seed: "7", commitSeed: "5", wantDraw: 7, wantOr: 7, wantGiven: true},
+	} {
+		t.Setenv("MUSTER_SEED", c.seed)
+		t.Setenv("MUSTER_COMMIT_SEED", c.commitSeed)
+		_, given := Given(t)
+		if draw, or := Draw(t), Or(t, fixed); draw != c.wantDraw || or != c.wantOr || given != c.wantGiven {
+			t.Errorf("Draw is %d, Or %d and Given %v, want %+v", draw, or, given, c)
+		}
+	}
+}
+
+func TestSeedsAreNewWithoutEither(t *testing.T) {
+	t.Setenv("MUSTER_SEED", "")
+	t.Setenv("MUSTER_COMMIT_SEED", "")
+	if first, second := Draw(t), Draw(t); first == second {
+		t.Errorf("both seeds are %d, want two different ones", first)
+	}
+}
