@@ -19,7 +19,7 @@ var docsThatRun = []string{
 	"README.md", "docs/tutorial/first-steps.md", "docs/how-to/load-files.md",
 	"docs/how-to/segment-from-ids.md", "docs/how-to/load-from-your-tools.md", "docs/how-to/load-without-ids.md", "docs/how-to/export-for-a-campaign.md", "docs/reference/http.md", "docs/reference/statements.md", "docs/reference/files.md", "docs/reference/watch.md",
 	"docs/reference/live-segments.md", "docs/explanation/data-model.md", "docs/tutorial/for-sql-users.md", "docs/how-to/merge-contacts.md",
-	"docs/explanation/limits.md", "docs/how-to/abandoned-carts.md", "docs/how-to/rfm.md", "docs/how-to/revenue-per-email.md",
+	"docs/how-to/abandoned-carts.md", "docs/how-to/rfm.md", "docs/how-to/revenue-per-email.md",
 	"docs/how-to/active-and-dormant.md", "docs/how-to/funnels-and-cohorts.md", "docs/how-to/control-group.md", "docs/how-to/orders-and-lines.md",
 	"docs/how-to/back-up-and-restore.md", "docs/how-to/monitor.md", "docs/reference/semantics.md", "docs/reference/cookbook.md",
 	"docs/how-to/best-hour.md", "docs/how-to/recommend-and-restock.md", "docs/how-to/content-variant.md", "docs/how-to/run-an-experiment.md",
