@@ -21,6 +21,8 @@ DIST     ?= dist
 WEB      := cluster/console/web
 SITE     := cluster/console/built/site
 VULNDB   ?= https://vuln.go.dev
+# Tests of servers wait for timers and disks more than half of their time, so even two cores run four packages at once.
+TEST_JOBS ?= $(shell test "$$(getconf _NPROCESSORS_ONLN)" -lt 4 && echo 4)
 
 # One set of flags for all builds, so that what one command has compiled serves the next.
 export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
@@ -68,7 +70,7 @@ clean:            ## removes the program, packages, the built console and the si
 test test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell sh .ci/seed)
 
 test:             ## the short form: fewer random rounds, and no kills, faults of processes, benchmarks, tmux or SQLite
-	$(GO) test -short -vet=off -timeout 30m $(PKGS)
+	$(GO) test -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(PKGS)
 
 test-long:        ## all tests at their full size
 	$(GO) test -tags sqlite -vet=off -timeout 30m $(PKGS)
