@@ -27,7 +27,7 @@ import (
 // bases from the groups and before an event's id counted for as long as the event is kept, 4 before there were live segments,
 // 5 before there were several nodes, users and tokens, 6 before the catalog remembered how columns are written,
 // 7 before there were sources, 8 before rows could only create contacts and before images had compact texts,
-// 9 before messages had an order and erasures left tombstones.
+// 9 before messages had an order and erasures left tombstones, 10 before transitions had clock epochs.
 func dataFormat() int { return formatOf(replica.NewestVersion()) }
 
 // marker is the file that makes a folder a data folder of Muster.

@@ -29,6 +29,8 @@ var behaviours = []Behaviour{
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // rows that only create contacts, and compact texts in images
 	// The order of messages, tombstones and suppressions.
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
+	// Keys of transitions that outlast a restore, RESUME … SKIP, and triggers that check without reading on.
+	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.
