@@ -31,7 +31,8 @@ type triggered struct {
 
 	mu       sync.Mutex
 	received []string
-	from     string // of the last request
+	from     string   // of the last request
+	keys     []string // of all transitions that were received
 }
 
 func newTriggered(t *testing.T) *triggered {
@@ -68,9 +69,9 @@ func (f *triggered) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Data struct {
 			From        string
 			Transitions []struct {
-				Contact, Transition string
-				Initial             bool
-				Fields              json.RawMessage
+				Key, Contact, Transition string
+				Initial                  bool
+				Fields                   json.RawMessage
 			}
 		}
 	}
@@ -90,6 +91,7 @@ func (f *triggered) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			t.Transition = "member"
 		}
 		f.received = append(f.received, fmt.Sprintf("%s:%s%s", t.Contact, t.Transition, t.Fields))
+		f.keys = append(f.keys, t.Key)
 	}
 }
 

@@ -57,6 +57,10 @@ const VersionOfOrder = 6
 // VersionOfSpelledZones is the first version of the cluster under which the hours of a trigger read all spellings of a zone.
 const VersionOfSpelledZones = 6
 
+// VersionOfClockEpochs is the first version of the cluster under which the transitions that time causes have a clock epoch, and
+// with it keys that outlast a restore.
+const VersionOfClockEpochs = 7
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica/command"
-	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
@@ -33,7 +32,7 @@ const (
 
 // NewestDerivation is the newest version of how transitions are derived. A program that would derive others from the same log needs a new one,
 // and derives by the old one until an update says otherwise.
-const NewestDerivation = incremental.DerivationOfCauses
+const NewestDerivation = derivationOfEpochs
 
 const pieceBytes = 1 << 20
 

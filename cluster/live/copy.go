@@ -27,7 +27,7 @@ func (s *Shard) Copy() (*Shard, *engine.Shard, error) {
 		data.Close()
 		return nil, nil, err
 	}
-	c.tracker = incremental.ResumeTracker(cfg.Alloc, data.OwnView(), img.definitions.rules, img.clock, c.Feed(), img.tracked)
+	c.tracker = incremental.ResumeTracker(cfg.Alloc, data.OwnView(), img.definitions.rules, img.clock, epochSink{c}, img.tracked)
 	data.Observe(c.tracker)
 	c.definitions.Store(img.definitions)
 	c.publish()

@@ -28,6 +28,8 @@ type group struct {
 	open       map[uint64]map[string]bool // operations, with the contacts that they have written to
 	recorded   map[schema.SegmentID]map[string][]recordedMove
 
+	identities map[identity]bool // of the transitions with an epoch
+
 	transitions, byTime int
 }
 
@@ -35,7 +37,28 @@ func newGroup(t *testing.T, now, feedBytes int64) *group {
 	return &group{
 		t: t, now: now, leader: newReplica(t, feedBytes), follower: newReplica(t, feedBytes), members: map[schema.SegmentID]map[string]bool{},
 		derivation: live.NewestDerivation, open: map[uint64]map[string]bool{}, recorded: map[schema.SegmentID]map[string][]recordedMove{},
+		identities: map[identity]bool{},
 	}
+}
+
+// identity is what the key of a transition with an epoch is made of.
+type identity struct {
+	contact string
+	move    transition.Move
+	due     int64
+	epoch   uint32
+}
+
+// noteIdentity holds that no two transitions of a live segment have the same.
+func (g *group) noteIdentity(rec *feed.Record, move int) {
+	if rec.Epoch == 0 {
+		return
+	}
+	id := identity{string(rec.ID), rec.Moves[move], rec.DueOf(move), rec.Epoch}
+	if g.identities[id] || rec.Cause != transition.Time {
+		g.t.Fatalf("%+v with the cause %s; want a new identity, and the cause time", id, rec.Cause)
+	}
+	g.identities[id] = true
 }
 
 type recordedMove struct {
@@ -124,6 +147,7 @@ func (g *group) update(sch *schema.Schema, to *live.Definitions) {
 			g.members[seg.ID] = before[seg.ID]
 		case seg.Live():
 			g.members[seg.ID], g.recorded[seg.ID] = g.snapshot(g.leader, seg.ID), map[string][]recordedMove{}
+			maps.DeleteFunc(g.identities, func(id identity, _ bool) bool { return id.move.Segment() == seg.ID })
 		}
 	}
 }
@@ -171,6 +195,7 @@ func (g *group) addUp(rec *feed.Record) {
 		delete(held, id)
 	}
 	for i, move := range rec.Moves {
+		g.noteIdentity(rec, i)
 		if all := g.recorded[move.Segment()]; all != nil {
 			all[id] = append(all[id], recordedMove{rec.Stamp, rec.DueOf(i), move.Entered(), rec.Cause})
 		}

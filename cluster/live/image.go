@@ -18,6 +18,7 @@ type Image struct {
 	definitions   *Definitions
 	clock         int64
 	tracked       *incremental.State // nil under the first derivation
+	setBacks      uint32
 	hadBoundaries bool
 	guards        *guard.Image // nil if there are none
 }
@@ -26,7 +27,7 @@ type Image struct {
 func (s *Shard) Image() *Image {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	img := &Image{staged: s.staged, definitions: s.Definitions(), clock: s.Clock(), hadBoundaries: s.HadBoundaries()}
+	img := &Image{staged: s.staged, definitions: s.Definitions(), clock: s.Clock(), setBacks: s.setBacks, hadBoundaries: s.HadBoundaries()}
 	if f := s.Feed(); f != nil {
 		img.checkpoint = f.Checkpoint()
 		img.guards = s.guards.Image()
@@ -63,6 +64,9 @@ func (img *Image) Encode() []byte {
 	if img.tracked != nil {
 		img.tracked.Encode(&e)
 	}
+	if img.definitions.Derivation() >= derivationOfEpochs {
+		e.Uint(uint64(img.setBacks))
+	}
 	if img.guards != nil {
 		img.guards.Encode(&e)
 	}
@@ -93,6 +97,9 @@ func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err erro
 	if definitions.Derivation() >= incremental.DerivationOfCauses {
 		tracked = incremental.DecodeState(d)
 	}
+	if definitions.Derivation() >= derivationOfEpochs {
+		s.setBacks = d.Uint32()
+	}
 	// The ledger is optional, and has no flag: it is whatever follows.
 	if d.Err() == nil && d.Left() > 0 {
 		if err := s.guards.Read(d); err != nil {
@@ -108,7 +115,7 @@ func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err erro
 	}
 	if definitions != nil {
 		s.configureFeed(definitions)
-		s.tracker = incremental.ResumeTracker(cfg.Alloc, data.OwnView(), definitions.rules, clock, s.Feed(), tracked)
+		s.tracker = incremental.ResumeTracker(cfg.Alloc, data.OwnView(), definitions.rules, clock, epochSink{s}, tracked)
 		data.Observe(s.tracker)
 		s.definitions.Store(definitions)
 		s.tracker.Replaying()

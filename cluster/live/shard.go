@@ -39,11 +39,13 @@ type Shard struct {
 
 	guards guard.Ledger // of triggers; it outlasts the live segments
 
-	mu      sync.Mutex           // held while a command is applied
-	waiting atomic.Bool          // a command waits for mu
-	tracker *incremental.Tracker // nil without definitions
-	changes uint64               // counts the calls of lockToChange, by which Warm notices a command
-	staged  []byte               // the pieces so far of an update of the definitions
+	mu       sync.Mutex           // held while a command is applied
+	waiting  atomic.Bool          // a command waits for mu
+	tracker  *incremental.Tracker // nil without definitions
+	changes  uint64               // counts the calls of lockToChange, by which Warm notices a command
+	staged   []byte               // the pieces so far of an update of the definitions
+	setBacks uint32               // how often the tracker's clock was set back, under derivationOfEpochs
+	epoch    uint32               // what the transitions get that are being derived; see advance
 
 	warming   sync.Mutex // held by Warm, which lets mu go in its pauses
 	abandoned int        // how many slices in a row Warm has abandoned
@@ -121,7 +123,7 @@ func (s *Shard) step(clock int64, op Operation, work func()) {
 	defer s.mu.Unlock()
 	if s.tracker != nil {
 		// The clock moves before the operation is set, since what time causes is not the operation's doing.
-		s.tracker.Advance(clock)
+		s.advance(clock)
 		s.setOperation(op, transition.Write)
 	}
 	work()
@@ -306,7 +308,7 @@ func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
 		s.stopTracking()
 		s.Feed().Clear()
 	case s.tracker == nil:
-		s.tracker = incremental.NewTracker(s.cfg.Alloc, s.data.OwnView(), to.rules, clock, s.Feed())
+		s.tracker = incremental.NewTracker(s.cfg.Alloc, s.data.OwnView(), to.rules, clock, epochSink{s})
 		s.data.Observe(s.tracker)
 	default:
 		s.tracker.Redefine(to.rules, before)
@@ -327,6 +329,7 @@ func (s *Shard) stopTracking() {
 		s.data.Observe(nil)
 		s.tracker.Close()
 		s.tracker = nil
+		s.setBacks = 0 // an image without definitions does not have it
 	}
 }
 

@@ -129,7 +129,7 @@ func newWalk(t *testing.T, seed uint64, corpus []*recording) *walk {
 	// Small feeds have many files, but the watcher must find all that one command brings.
 	w.base = newBase(t, first.NowMS, pick(rng, 1, 3, 1000), int64(max(contacts, w.segments))<<11)
 	if w.joins, w.goesBack = w.chance(0.4), w.chance(0.5); w.chance(0.2) {
-		w.derivation = 1 // until the walk upgrades
+		w.derivation = 1 + int(seed%2) // until the walk upgrades
 	}
 	w.apply(first)
 	return w
@@ -186,7 +186,7 @@ func (w *walk) turn() {
 	switch p := w.rng.Float64(); {
 	case p > 0.98:
 		w.ask(w.rng.IntN(3))
-	case p > 0.976 && w.derivation == 1:
+	case p > 0.976 && w.derivation < live.NewestDerivation:
 		w.note("upgrade")
 		w.derivation = live.NewestDerivation
 		w.draft(w.schema)

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -35,8 +36,11 @@ func WithOperation(ctx context.Context, op live.Operation) context.Context {
 
 // derivation returns the version of how transitions are derived that all programs of the cluster know.
 func (ls *liveSegments) derivation() int {
-	if ls.node.cat.ClusterVersion() < catalog.VersionOfCauses {
+	switch version := ls.node.cat.ClusterVersion(); {
+	case version < catalog.VersionOfCauses:
 		return 1
+	case version < catalog.VersionOfClockEpochs:
+		return incremental.DerivationOfCauses
 	}
 	return live.NewestDerivation
 }

@@ -72,11 +72,10 @@ func (s triggerStream) Poll(ctx context.Context, limit int) ([]trigger.Transitio
 	out := make([]trigger.Transition, len(polled))
 	for i := range polled {
 		t := &polled[i]
-		out[i] = trigger.Transition{Contact: t.Contact, Entered: t.Entered, Initial: t.Initial, At: t.At, Number: t.Number, After: t.Position}
-		out[i].Due = t.Due
-		out[i].Cause = t.Cause
-		out[i].Silent = t.Silent
-		out[i].Row = t.Row
+		out[i] = trigger.Transition{
+			Contact: t.Contact, Entered: t.Entered, Initial: t.Initial, At: t.At, Due: t.Due, Epoch: t.Epoch,
+			Cause: t.Cause, Silent: t.Silent, Number: t.Number, Row: t.Row, After: t.Position,
+		}
 	}
 	_, caughtUp := s.CaughtUp()
 	return out, caughtUp, err

@@ -24,12 +24,13 @@ const (
 	flagBits = iota
 )
 
-// A record with a cause begins with a zero, as no id is empty, and a byte that has its transition.Origin and one of these.
+// A record with a cause begins with a zero, as no id is empty, and a byte that has its transition.Origin and some of these flags.
 const (
 	causeMark  = 0
 	causeBytes = 2
 	oneDue     = 1 << transition.OriginBits // a due instant follows the moves, that of them all
 	eachDue    = 2 * oneDue                 // one for each move follows
+	hasEpoch   = 4 * oneDue                 // the record ends with its transition.Contact.Epoch
 )
 
 var errDamaged = errors.New("a block is damaged")
@@ -90,8 +91,12 @@ func (at *cursor) encode(records []byte, c *transition.Contact) []byte {
 	}
 	// The prefix with the cause is optional, unless the head would itself read as causeMark.
 	dues := duesOf(c)
-	if origin := transition.OriginOf(c.Cause, c.Silent); origin != 0 || dues != 0 || head == causeMark {
-		records = append(records, causeMark, byte(origin)|dues)
+	cause := byte(transition.OriginOf(c.Cause, c.Silent)) | dues
+	if c.Epoch != 0 {
+		cause |= hasEpoch
+	}
+	if cause != 0 || head == causeMark {
+		records = append(records, causeMark, cause)
 	}
 	records = append(binary.AppendUvarint(records, head), c.ID...)
 	records = binary.AppendVarint(records, c.Stamp-at.stamp)
@@ -112,6 +117,9 @@ func (at *cursor) encode(records []byte, c *transition.Contact) []byte {
 		for i := range c.Moves {
 			records = binary.AppendVarint(records, c.Stamp-c.DueOf(i))
 		}
+	}
+	if c.Epoch != 0 {
+		records = binary.AppendUvarint(records, uint64(c.Epoch))
 	}
 	at.pass(c, records[hashed:end], len(records))
 	return records
@@ -191,12 +199,16 @@ func (at *cursor) decode(records []byte, r *Record) error {
 	}
 	end := in.at
 	r.Due = r.Due[:0]
-	for i := 0; cause >= oneDue && i < len(r.Moves); i++ {
+	for i := 0; cause&(oneDue|eachDue) != 0 && i < len(r.Moves); i++ {
 		if i == 0 || cause&eachDue != 0 {
 			r.Due = append(r.Due, r.Stamp-in.signed())
 		} else {
 			r.Due = append(r.Due, r.Due[0])
 		}
+	}
+	r.Epoch = 0
+	if cause&hasEpoch != 0 {
+		r.Epoch = uint32(in.next())
 	}
 	if in.failed {
 		return errDamaged

@@ -31,7 +31,7 @@ func unevenContacts(rng *rand.Rand, n int) []transition.Contact {
 	out := make([]transition.Contact, n)
 	for i := range out {
 		row := rng.IntN(len(deletes))
-		c := transition.Contact{Stamp: 1_790_000_000_000 + int64(i), Row: uint32(row), ID: fmt.Appendf(nil, "<c%d.%d>", row, deletes[row]), Cause: transition.Time}
+		c := transition.Contact{Stamp: 1_790_000_000_000 + int64(i), Row: uint32(row), ID: fmt.Appendf(nil, "<c%d.%d>", row, deletes[row]), Cause: transition.Time, Epoch: uint32(row % 3 * 100)}
 		if c.Deleted = rng.IntN(8) == 0; c.Deleted {
 			deletes[row]++
 		}
@@ -99,7 +99,7 @@ func checkRecords(t *testing.T, f *Feed, contacts []transition.Contact) {
 	undeleted := map[string]bool{}
 	must(0, f.Visit(func(r *Record) bool {
 		for i, m := range r.Moves {
-			if r.Cause != transition.Time || r.DueOf(i) != r.Stamp-int64(m.Segment()) {
+			if r.Cause != transition.Time || r.Epoch != r.Row%3*100 || r.DueOf(i) != r.Stamp-int64(m.Segment()) {
 				t.Fatalf("transition %d has lost its cause or due instant: %+v", r.Number, r)
 			}
 		}

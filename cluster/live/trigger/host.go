@@ -74,9 +74,10 @@ type Position interface {
 type Transition struct {
 	Contact string // empty if it was erased
 	Entered bool
-	Initial bool  // a member listed by FROM START
-	At      int64 // ms
-	Due     int64 // when it came true, ms
+	Initial bool   // a member listed by FROM START
+	At      int64  // ms
+	Due     int64  // when it came true, ms
+	Epoch   uint32 // not 0 if the clock has caused it by passing Due; see transition.Contact.Epoch
 	Cause   transition.Cause
 	Silent  bool   // its user wanted no trigger to send it
 	Number  uint64 // in the feed of the contact's shard

@@ -143,13 +143,20 @@ func (s *sender) fieldOwners(transitions []catalog.Transition) []string {
 	return contacts
 }
 
-// keyOf returns a transition's idempotency key. The instant is in it because numbers are given again after a backup was
-// restored. Each FROM START gives the members new keys, so that the receiver does not drop them.
+// keyOf returns a transition's idempotency key. It depends only on what is stored with the transition, so it is the same for every
+// sender, on every release.
 func keyOf(t *catalog.Trigger, tr *Transition) string {
+	// A restored backup derives what time has caused once more, later and under other numbers. So these keys have neither the number
+	// nor the instant of recording. The name tells triggers apart that got the same id in the original and in its copy.
+	if tr.Epoch != 0 {
+		return digest(fmt.Appendf(nil, "due %d %q %d %d %t %s", t.ID, t.Name, tr.Epoch, tr.Due, tr.Entered, tr.Contact))
+	}
+	// Each FROM START gives the members new keys, so that the receiver does not drop them.
 	var listing string
 	if tr.Initial {
 		listing = fmt.Sprint(t.Rewound, tr.After) // a contact that is deleted and made again may be listed twice
 	}
+	// The instant is in the key because a restored backup gives the same numbers to other transitions.
 	return digest(fmt.Appendf(nil, "%d %d %d %s %s", t.ID, tr.Number, tr.At, listing, tr.Contact))
 }
 

@@ -82,6 +82,7 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 		t.Due = r.DueOf(0)
 		t.Cause = r.Cause
 		t.Silent = r.Silent
+		t.Epoch = r.Epoch
 		if err := s.readContact(&t, r.ID, b); err != nil {
 			return false, err
 		}

@@ -35,6 +35,7 @@ type Transition struct {
 	Due    int64
 	Cause  transition.Cause // unknown of a listed member, and of what older versions recorded
 	Silent bool             // no trigger sends it
+	Epoch  uint32           // see transition.Contact.Epoch
 	// Group, counted within the base, and Number identify the transition.
 	Group  int
 	Number uint64

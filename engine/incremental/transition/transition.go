@@ -37,6 +37,10 @@ type Contact struct {
 	// Due has, where time is the cause, the instant at which each move came true, ms. It ends where Moves does, so that who takes
 	// moves off the front need not care for it.
 	Due []int64
+	// Epoch is 0, unless the moves came of the clock passing their due instants. It then counts the periods between two set-backs
+	// of the shard's clock, from 1 on. The clock passes an instant once in an epoch, so the id, a move, its due instant and the epoch
+	// identify a transition, however late it was derived.
+	Epoch uint32
 }
 
 // DueOf returns the instant at which Moves[i] came true. It lies before Stamp by as long as the shard took to see it, or was stopped.

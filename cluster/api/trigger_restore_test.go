@@ -1,0 +1,77 @@
+package api
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// withCarts adds the live segment idle, which a contact enters an hour after their cart. It returns the part of CREATE TRIGGER
+// between the name and the options.
+func (f *clocked) withCarts() (onIdle string) {
+	f.do("CREATE EVENT cart (); CREATE LIVE SEGMENT idle AS DID cart BEFORE 1h AGO")
+	return strings.Replace(f.entered, "adult", "idle", 1)
+}
+
+// backUp returns a function that replaces the server by one on the backup of now.
+func (f *clocked) backUp() (restore func()) {
+	dir := filepath.Join(f.TempDir(), "copy")
+	if err := f.s.Backup(f.Context(), dir); err != nil {
+		f.Fatal(err)
+	}
+	return func() {
+		f.cfg.Dir = dir
+		f.restart()
+	}
+}
+
+// takeKeys returns the keys that were received since the last call, sorted.
+func (f *triggered) takeKeys() []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	keys := slices.Sorted(slices.Values(f.keys))
+	f.keys = nil
+	return keys
+}
+
+func TestWhatTimeCausesKeepsItsKeyAfterARestore(t *testing.T) {
+	for name, options := range map[string]string{"plain": "", "guarded": " WITH (once = TRUE)"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newClocked(t)
+			f.do("CREATE TRIGGER t" + f.withCarts() + options + "; TRACK cart FOR 'a'; TRACK cart FOR 'b'")
+			restore := f.backUp()
+			f.set(20, "a", "b") // in the copy the feeds lack these, so the numbers differ
+			f.pass(61 * time.Minute)
+			f.gets(2, "a:entered", "b:entered")
+			first := f.takeKeys()
+
+			f.pass(72 * time.Hour)
+			restore()
+			f.gets(2, "a:entered", "b:entered")
+			if again := f.takeKeys(); !slices.Equal(again, first) || first[0] == first[1] {
+				t.Errorf("the copy has sent the keys %q; want the original's two, %q", again, first)
+			}
+		})
+	}
+}
+
+func TestAClockThatWasSetBackGivesNewKeys(t *testing.T) {
+	t.Parallel()
+	f := newClocked(t)
+	f.do("CREATE TRIGGER t" + strings.Replace(f.withCarts(), " ENTERED", "", 1) + "; TRACK cart FOR 'a'")
+	f.pass(2 * time.Hour)
+	f.gets(1, "a:entered")
+	f.pass(-90 * time.Minute)
+	f.set(1, "a")
+	f.gets(2, "a:left")
+	f.restart()  // which saves the position
+	f.backUp()() // the epoch must be in the image
+	f.pass(2 * time.Hour)
+	f.gets(3, "a:entered")
+	if keys := f.takeKeys(); len(slices.Compact(slices.Clone(keys))) != 3 {
+		t.Errorf("the keys are %q; want three different ones, though both entries were due at the same instant", keys)
+	}
+}
