@@ -61,6 +61,9 @@ const VersionOfSpelledZones = 6
 // with it keys that outlast a restore.
 const VersionOfClockEpochs = 7
 
+// VersionOfLookAhead is the first version of the cluster under which a trigger can check an offer without reading up to it.
+const VersionOfLookAhead = 7
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {

@@ -32,6 +32,10 @@ func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stal
 	if st.Oldest != 0 {
 		h.Lag = max(h.Lag, time.Duration(now-st.Oldest)*time.Millisecond)
 	}
+	if st.ShortOfMemory && !st.Failing {
+		h.Error = "memory is short, so new transitions stay on disk, and are not counted as waiting; none is lost"
+		h.ErrorAt = time.Time{}
+	}
 	if stall.Error != "" && !st.Failing {
 		h.State, h.Error, h.ErrorAt = "stalled", stall.Error, time.UnixMilli(stall.Since)
 	}

@@ -114,6 +114,8 @@ type Node struct {
 	backups  backupKeeper
 	restorer restorer
 
+	memoryParts memoryParts
+
 	tookCatalog chan error // the outcome of the first time that this node came to lead the catalog
 
 	pacedLoads   chan struct{} // a place for each entry of a load beside live segments that is under way

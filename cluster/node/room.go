@@ -233,7 +233,7 @@ func (rk *roomKeeper) checkCapacity(id groupID, g *replica.Group, commands []rep
 	own, t := shortage{Memory: rk.node.guards.memory.Full()}, rk.node.cat.Placement()
 	if t == nil { // the log guards the disk
 		if own.Memory {
-			return admission.FullError("the server")
+			return rk.node.memoryFullError("the server")
 		}
 		return nil
 	}
@@ -248,6 +248,9 @@ func (rk *roomKeeper) checkCapacity(id groupID, g *replica.Group, commands []rep
 func (rk *roomKeeper) ownShortage(id groupID, g *replica.Group, s shortage) error {
 	if others := rk.otherVoters(id, g); others.roomy+others.returning >= others.majority {
 		return errYielding
+	}
+	if s.Memory {
+		return rk.node.memoryFullError("the node " + rk.node.nameOf(rk.node.id))
 	}
 	return s.refusal(rk.node.nameOf(rk.node.id))
 }

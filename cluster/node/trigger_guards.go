@@ -51,6 +51,7 @@ func (d *delivery) serveGuards() {
 		return l.List(q.Trigger, n.cfg.Clock()), err
 	})
 	handleGroup(n, guardRetireCall, d.retireHere)
+	handleGroup(n, lookAheadCall, lookAheadHere)
 	handleGroup(n, guardSweepCall, func(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
 		return none{}, d.sweepLedger(ctx, g, base)
 	})
@@ -83,6 +84,7 @@ type triggerLedgers struct {
 	n       *Node
 	sch     *schema.Schema
 	trigger uint64
+	segment schema.SegmentID
 }
 
 // Ledgers returns access to the ledgers of a trigger's base.
@@ -91,7 +93,7 @@ func (h triggerHost) Ledgers(t *catalog.Trigger) (trigger.Ledgers, error) {
 	if sch == nil {
 		return nil, fsm.ErrBaseDropped
 	}
-	return triggerLedgers{h.n, sch, t.ID}, nil
+	return triggerLedgers{h.n, sch, t.ID, t.Segment}, nil
 }
 
 func (l triggerLedgers) Shards() int  { return l.sch.Options.Spread }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/storage"
@@ -42,12 +43,14 @@ type Stats struct {
 type shareStats struct {
 	Shards       []storage.Stats
 	Leaves, Live int64 // bytes of kept answers, and of the events that live segments cache
+	Guards       guard.Usage
 }
 
 var statsInspection = inspection[none, shareStats]{"stats", func(_ context.Context, in inspected, _ none) (st shareStats, err error) {
 	for _, g := range in.groups {
 		if s := g.sm.Live(in.schema.Base); s != nil {
 			st.Live += s.Bytes()
+			st.Guards.Add(s.Guards().Usage())
 		}
 	}
 	err = in.eachShard(func(s *engine.Shard) { st.Shards, st.Leaves = append(st.Shards, s.Stats()), st.Leaves+s.Leaves() })
@@ -62,7 +65,10 @@ func (n *Node) Stats(ctx context.Context, sch *schema.Schema) (Stats, error) {
 	}
 	var all shareStats
 	for _, s := range fragments {
-		all = shareStats{append(all.Shards, s.Shards...), all.Leaves + s.Leaves, all.Live + s.Live}
+		all.Shards = append(all.Shards, s.Shards...)
+		all.Leaves += s.Leaves
+		all.Live += s.Live
+		all.Guards.Add(s.Guards)
 	}
 	st := Stats{Events: map[schema.EventID]int64{}, Usage: n.usage(sch, all)}
 	for _, s := range all.Shards {
@@ -144,6 +150,7 @@ func (n *Node) usage(sch *schema.Schema, all shareStats) []Usage {
 	if all.Live > 0 {
 		out = append(out, Usage{"live segments", "events by contact", all.Live})
 	}
+	out = append(out, n.guardUsage(sch, all.Guards)...)
 	return withTotal(append(out, Usage{"kept answers", "", all.Leaves}, Usage{"kept by pins", "", st.Pinned}))
 }
 

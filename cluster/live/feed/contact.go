@@ -3,10 +3,13 @@ package feed
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"math/bits"
 
 	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // idFilter is a Bloom filter of the ids in a full block, with all bits of an id in one word. It is made when a contact is first
@@ -48,15 +51,29 @@ func filterOf(probes []idProbe) idFilter {
 // instant. The first call reads all blocks, and later ones only those that have the id. The error is ErrExpired if a block was
 // dropped or thinned meanwhile. The records of thinned blocks have the moves that are kept, which need not follow Number.
 func (f *Feed) RecordsOf(ctx context.Context, id []byte, since int64, use func(*Record)) error {
-	blocks, err := f.blocksOf(probeOf(id), since)
 	s := idSearch{feed: f, id: id, use: use}
-	for i := 0; i < len(blocks) && err == nil; i++ {
-		err = ctx.Err()
-		if err == nil {
-			err = s.search(&blocks[i], i < len(blocks)-1)
+	return s.run(ctx, func(b *block, _ uint64) bool { return b.newest >= since })
+}
+
+// HasMoved says whether an id has a transition in a segment with a number from one on. The error is ErrExpired if the feed no longer
+// has all of those.
+func (f *Feed) HasMoved(ctx context.Context, id []byte, segment schema.SegmentID, from uint64) (moved bool, err error) {
+	s := idSearch{feed: f, id: id}
+	s.use = func(r *Record) {
+		for i, m := range r.Moves {
+			moved = moved || m.Segment() == segment && s.decoder.numberOf(r, i) >= from
 		}
 	}
-	return err
+	search := func() { err = s.run(ctx, func(_ *block, end uint64) bool { return end > from }) }
+	search()
+	if errors.Is(err, ErrExpired) { // a compaction has replaced a block during the search
+		f.Undisturbed(search)
+	}
+	// This comes last, since transitions may expire at any moment of the search.
+	if err == nil && from < f.First(segment) {
+		err = ErrExpired
+	}
+	return moved, err
 }
 
 // foundBlock is a block with where its records are.
@@ -66,27 +83,28 @@ type foundBlock struct {
 	content []byte    // of that file
 }
 
-// blocksOf returns the full blocks that may have an id, and then what is published of the tail.
-func (f *Feed) blocksOf(p idProbe, since int64) (blocks []foundBlock, _ error) {
+// blocksOf returns the full blocks that may have an id, and then what is published of the tail. It begins with the first block for
+// which begins is true; no number in that block reaches end.
+func (f *Feed) blocksOf(p idProbe, begins func(b *block, end uint64) bool) (blocks []foundBlock, _ error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
 		return nil, ErrClosed
 	}
 	begun := false // a deletion counts whatever its stamp, which is earlier where the clock was set back
-	mayHave := func(b *block) bool {
-		begun = begun || b.newest >= since
+	mayHave := func(b *block, end uint64) bool {
+		begun = begun || begins(b, end)
 		return begun && b.ids.mayHave(p)
 	}
 	for _, t := range f.thinned {
 		for i := range t.blocks {
-			if mayHave(&t.blocks[i]) {
+			if mayHave(&t.blocks[i], t.end) {
 				blocks = append(blocks, foundBlock{t.blocks[i], t, t.content})
 			}
 		}
 	}
 	for i := range f.blocks {
-		if mayHave(&f.blocks[i]) {
+		if mayHave(&f.blocks[i], f.block(i+1).first) {
 			blocks = append(blocks, foundBlock{block: f.blocks[i]})
 		}
 	}
@@ -95,7 +113,7 @@ func (f *Feed) blocksOf(p idProbe, since int64) (blocks []foundBlock, _ error) {
 	return append(blocks, foundBlock{block: tail}), nil
 }
 
-// idSearch is one call of RecordsOf.
+// idSearch is one search for the records of an id.
 type idSearch struct {
 	feed *Feed
 	id   []byte
@@ -105,6 +123,18 @@ type idSearch struct {
 	record  Record
 	decoder decoder
 	probes  []idProbe
+}
+
+// run searches the blocks from the first one on for which begins is true. See Feed.blocksOf.
+func (s *idSearch) run(ctx context.Context, begins func(b *block, end uint64) bool) error {
+	blocks, err := s.feed.blocksOf(probeOf(s.id), begins)
+	for i := 0; i < len(blocks) && err == nil; i++ {
+		err = ctx.Err()
+		if err == nil {
+			err = s.search(&blocks[i], i < len(blocks)-1)
+		}
+	}
+	return err
 }
 
 // search passes the id's records in one block to use. full is false for the tail, which gets no filter since it still grows.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // TestRecordsOf holds that the filters hide no record, while blocks are added, and that they spare most blocks.
@@ -34,7 +35,7 @@ func TestRecordsOf(t *testing.T) {
 				}
 			}
 		}
-		if blocks := must(f.blocksOf(probeOf([]byte("nobody")), math.MinInt64)); len(f.blocks) < 5 || len(blocks) > 3 {
+		if blocks := must(f.blocksOf(probeOf([]byte("nobody")), func(*block, uint64) bool { return true })); len(f.blocks) < 5 || len(blocks) > 3 {
 			t.Errorf("%d of %d blocks are read for an id that none has", len(blocks), len(f.blocks))
 		}
 		if dir == "" {
@@ -47,5 +48,27 @@ func TestRecordsOf(t *testing.T) {
 		if err := f.RecordsOf(t.Context(), first.ID, math.MinInt64, func(*Record) {}); !errors.Is(err, ErrExpired) || f.First() == 0 {
 			t.Errorf("without the first file: %v, and the feed begins at %d", err, f.First())
 		}
+	}
+}
+
+// TestHasMoved compares with the list of all transitions, in whole and in thinned blocks, directly before and after each.
+func TestHasMoved(t *testing.T) {
+	rng := random(t)
+	f, contacts := thinning(Config{Keep: 64 << 10}, nil), unevenContacts(rng, 12_000)
+	addInSteps(f, contacts)
+	all := flatten(contacts)
+	for _, s := range []schema.SegmentID{busy, quiet, alsoBusy} {
+		kept := ofSegment(all, s, f.First(s))
+		for range 60 {
+			m := kept[rng.IntN(len(kept))]
+			from := m.number + rng.Uint64N(2)
+			want := slices.ContainsFunc(kept, func(other moved) bool { return other.id == m.id && other.number >= from })
+			if got, err := f.HasMoved(t.Context(), []byte(m.id), s, from); err != nil || got != want {
+				t.Fatalf("%s in segment %d from %d: %t, %v; want %t", m.id, s, from, got, err, want)
+			}
+		}
+	}
+	if _, err := f.HasMoved(t.Context(), []byte("nobody"), busy, 0); !errors.Is(err, ErrExpired) {
+		t.Errorf("from before what is kept: %v; want ErrExpired", err)
 	}
 }

@@ -33,6 +33,7 @@ func (c applier) step(s *Step) {
 	}
 	// Arrivals come before the offer, so that nothing is offered which one of them overtakes.
 	c.admitAll(q, s)
+	q.markOvertaken(s.Overtaken)
 	c.offer(q, s)
 }
 
@@ -171,11 +172,22 @@ func (c applier) admit(q *queue, a *Arrival) {
 		q.recordHeld(Held{Transition: a.Transition, Reason: Cause, Since: c.now})
 	default:
 		q.arrived++
+		q.idBytes += int64(len(a.Contact))
 		it := &item{Transition: c.locate(a.Transition), order: q.arrived, ready: q.Rules.ReadyAt(&a.Transition), waitsFor: Delay}
 		heap.Push(&q.waiting, it)
 		q.latest[it.Contact] = it
 		if q.needsContact(it) && c.contactDeleted(&it.Transition) {
 			c.holdBack(q, it, Deleted, 0)
+		}
+	}
+}
+
+// markOvertaken does for some offered items what the arrival of their successors will do later.
+func (q *queue) markOvertaken(keys []Key) {
+	for _, key := range keys {
+		if it := q.taken[key]; it != nil && !it.overtaken {
+			it.overtaken = true
+			delete(q.latest, it.Contact)
 		}
 	}
 }

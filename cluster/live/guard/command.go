@@ -83,6 +83,9 @@ func (s *Step) Encode() []byte {
 	e.Uint(s.Page)
 	encodeKeys(e, s.Retry)
 	e.Uint(uint64(s.Take))
+	if len(s.Overtaken) > 0 { // without these, the bytes are those that older programs read
+		encodeKeys(e, s.Overtaken)
+	}
 	return e.B
 }
 
@@ -101,6 +104,9 @@ func decodeStep(d *section.Decoder) (*Step, error) {
 	s.Page = d.Uint()
 	s.Retry = decodeKeys(d)
 	s.Take = d.Count(math.MaxInt32)
+	if d.Left() > 0 {
+		s.Overtaken = decodeKeys(d)
+	}
 	return s, d.Err()
 }
 

@@ -88,6 +88,7 @@ func (l *Ledger) Read(d *section.Decoder) error {
 		}
 		// The heap and the index by contact are not stored. They follow from the items.
 		for _, it := range decodeList(d, func() *item { return decodeItem(d) }) {
+			q.idBytes += int64(len(it.Contact))
 			if it.taken() {
 				q.taken[it.Key] = it
 			} else {

@@ -18,6 +18,7 @@ type queue struct {
 	waiting readyHeap
 	taken   map[Key]*item    // offered at least once, and since then neither accepted nor deferred; parked items are among them
 	latest  map[string]*item // by contact id: the item that is not overtaken, if there is one
+	idBytes int64            // the length of the contact ids of all items
 
 	mails      mails           // for once and every
 	rate       Window          // for rate
@@ -92,6 +93,7 @@ func (q *queue) detach(it *item) {
 // remove forgets an item.
 func (q *queue) remove(it *item) {
 	q.detach(it)
+	q.idBytes -= int64(len(it.Contact))
 	if q.latest[it.Contact] == it {
 		delete(q.latest, it.Contact)
 	}

@@ -89,6 +89,7 @@ func (l *Ledger) Report(trigger uint64, now int64) Report {
 		}
 	}
 	r.Waiting = len(q.waiting) + r.Taken
+	r.WaitingBytes = q.waitingBytes()
 	// Only the offers of the last step are reported: the sender has had the earlier ones.
 	for _, it := range q.takenWhere(func(it *item) bool { return it.offered() && it.attempt.step == q.step }) {
 		r.Offered = append(r.Offered, it.Transition)

@@ -38,6 +38,10 @@ type Step struct {
 	Arrivals []Arrival
 	Page     uint64
 
+	// Overtaken are offered transitions whose contacts have a later one that the sender has not read yet. It needs
+	// catalog.VersionOfLookAhead.
+	Overtaken []Key
+
 	// Retry are offered again if the rules still let them go. Take asks for up to so many others.
 	Retry []Key
 	Take  int
@@ -74,4 +78,6 @@ type Report struct {
 	Next    int64  // the first instant at which one is or was ready, math.MaxInt64 if none waits
 	Sent    uint64 // transitions that the receiver has ever accepted
 	Rate    Window // of mails, if the rules have a rate
+
+	WaitingBytes int64 // about the memory of all pending transitions
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -18,13 +19,15 @@ type Dispatcher struct {
 	poster  Poster
 	log     *slog.Logger
 
+	minWaiting int // see defaultMinWaiting
+
 	mu      sync.Mutex
 	workers map[uint64]*worker // by the trigger's id
 }
 
 // New returns a dispatcher that does nothing until Run.
 func New(c *catalog.Catalog, host Host, poster Poster, log *slog.Logger) *Dispatcher {
-	return &Dispatcher{catalog: c, host: host, poster: poster, log: log}
+	return &Dispatcher{catalog: c, host: host, poster: poster, log: log, minWaiting: defaultMinWaiting}
 }
 
 // worker is the goroutine of one revision of a trigger.
@@ -132,6 +135,8 @@ type Status struct {
 	Failing   bool   // the last attempt failed and will be repeated
 	Error     string // of the last failure
 	ErrorAt   time.Time
+	// ShortOfMemory says that the trigger leaves new transitions in the feeds, until it has memory for them.
+	ShortOfMemory bool
 
 	revision uint64    // the senders of earlier ones have ended
 	caughtUp time.Time // all that the feeds had by then is delivered or parked
@@ -151,6 +156,8 @@ func (st *Status) forgetBrake(t *catalog.Trigger) {
 type status struct {
 	mu sync.Mutex
 	Status
+
+	waitingBytes atomic.Int64 // of the transitions in the trigger's ledgers
 }
 
 func (s *status) update(change func(*Status)) {

@@ -31,9 +31,10 @@ type gate struct {
 	reports []guard.Report // the latest of each shard
 	burst   guard.Burst    // the state of the brake at the sender's position
 
-	spelledZones bool // guard.Settings.SpelledZones, as the ledgers were told
+	spelledZones  bool // guard.Settings.SpelledZones, as the ledgers were told
+	loggedBacklog bool // see noteBacklog
 
-	offered map[guard.Key]int // the offers that are not yet settled, with their shards
+	offered map[guard.Key]offer // those that are not yet settled
 	// fresh has the contacts whose offer can be posted without asking the ledger again: they are in the last offer, which was made at
 	// freshAt, and have had no transition since.
 	fresh   map[string]bool
@@ -41,10 +42,16 @@ type gate struct {
 	deleted map[guard.Key]bool // the transitions of the last offer whose contacts were deleted
 }
 
+// offer is a transition that the ledger of a shard has offered.
+type offer struct {
+	guard.Transition
+	shard int
+}
+
 // openGate takes the trigger over from the previous sender, in the ledgers of all shards.
 func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	t := s.trigger
-	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[guard.Key]int{}, deleted: map[guard.Key]bool{}}
+	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[guard.Key]offer{}, deleted: map[guard.Key]bool{}}
 	g.spelledZones = g.maySpellZones()
 	g.ledgers, err = s.host.Ledgers(t)
 	if err != nil {
@@ -95,8 +102,8 @@ func (g *gate) maySpellZones() bool {
 // close tells the ledgers that their unsettled offers were never posted.
 func (g *gate) close(ctx context.Context) {
 	steps := shardSteps{}
-	for key, shard := range g.offered {
-		step := steps.of(shard)
+	for key, o := range g.offered {
+		step := steps.of(o.shard)
 		step.Settled = append(step.Settled, key)
 		step.Outcome = guard.Refused
 	}
@@ -160,7 +167,7 @@ func (g *gate) exchange(ctx context.Context, steps shardSteps) (offers []guard.T
 	for shard := range g.reports {
 		for _, t := range g.reports[shard].Offered {
 			offers = append(offers, t)
-			g.offered[t.Key] = shard
+			g.offered[t.Key] = offer{t, shard}
 		}
 		for _, key := range g.reports[shard].Gone {
 			g.deleted[key] = true
@@ -168,6 +175,7 @@ func (g *gate) exchange(ctx context.Context, steps shardSteps) (offers []guard.T
 		g.reports[shard].Offered = nil
 		g.reports[shard].Gone = nil
 	}
+	g.publishWaitingBytes()
 	return offers, err
 }
 

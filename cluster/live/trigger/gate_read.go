@@ -36,25 +36,32 @@ func (g *gate) tripped(b guard.Burst) bool {
 	return g.rules.Brake.Given() && b.Tripped > g.trigger.Guarding.Approved
 }
 
-// full says that nothing more should be read for now. A trigger that checks must know the last transition of each contact before it
-// sends; it keeps no more than that one.
-func (g *gate) full() bool {
-	waiting := 0
+// waiting returns how many transitions wait in the ledgers.
+func (g *gate) waiting() (n int) {
 	for i := range g.reports {
-		waiting += g.reports[i].Waiting
+		n += g.reports[i].Waiting
 	}
-	return waiting >= readAhead+g.rules.Brake.Count && (g.trigger.Paused || !g.rules.Checks())
+	return n
+}
+
+// full says that nothing more should be read for now.
+func (g *gate) full() bool {
+	if g.trigger.Paused || !g.rules.Checks() {
+		return g.waiting() >= readAhead+g.rules.Brake.Count || g.memoryIsShort()
+	}
+	// A trigger that checks reads as far as it can: the hours may put any transition first, and the check is cheapest that way.
+	return g.canLookAhead() && g.memoryIsShort()
 }
 
 // read copies transitions from the feeds into the ledgers, until it has caught up or stop returns true.
-func (g *gate) read(ctx context.Context, stop func() bool) error {
-	for caughtUp := false; ; {
+func (g *gate) read(ctx context.Context, stop func() bool) (caughtUp bool, _ error) {
+	for {
 		// The brake is tested before every return, so that nothing is sent after the page that trips it.
 		if g.tripped(g.burst) && !g.trigger.Paused {
-			return brakeError{g.rules.Brake, g.burst.Tripped}
+			return false, brakeError{g.rules.Brake, g.burst.Tripped}
 		}
 		if caughtUp || ctx.Err() != nil || stop() {
-			return ctx.Err()
+			return caughtUp, ctx.Err()
 		}
 		page, last, err := g.stream.Poll(ctx, pageSize)
 		for len(page) > 0 && err == nil {
@@ -66,13 +73,13 @@ func (g *gate) read(ctx context.Context, stop func() bool) error {
 			page = page[n:]
 		}
 		if err != nil {
-			return err
+			return false, err
 		}
 		// The stream may also have passed transitions of other segments.
 		g.position = g.stream.Position()
 		caughtUp = last
 		if err := g.saveIfDue(ctx); err != nil {
-			return err
+			return false, err
 		}
 	}
 }

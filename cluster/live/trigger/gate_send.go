@@ -51,9 +51,11 @@ func (g *gate) round(ctx context.Context) error {
 	}
 	begin := time.Now()
 	// Reading comes first, so that the ledgers offer nothing that is already overtaken, and the brake sees a burst before it is sent.
-	if err := g.read(ctx, g.full); err != nil {
+	caughtUp, err := g.read(ctx, g.full)
+	if err != nil {
 		return err
 	}
+	g.noteBacklog(caughtUp)
 	now := g.ledgers.Clock()
 	next := g.next()
 	g.status.update(func(st *Status) {
@@ -208,8 +210,8 @@ func (g *gate) recheck(ctx context.Context, b *batch, part []catalog.Transition)
 		g.fresh = nil
 	}
 	// A ledger knows only the transitions that have arrived, and the offer's own command moves the shard's clock, which may cause
-	// another. So a trigger that checks reads to the end of the feeds after each offer. If that brings news of a contact, the offer
-	// is stale and is renewed. The loop ends when a read leaves all offers fresh.
+	// another. So a trigger that checks looks to the end of the feeds after each offer. If that brings news of a contact, the offer
+	// is stale and is renewed. The loop ends when a check leaves all offers fresh.
 	for checked := false; err == nil && len(part) > 0; checked = true {
 		if slices.ContainsFunc(part, stale) {
 			part, err = g.renewOffers(ctx, b, part)
@@ -217,7 +219,7 @@ func (g *gate) recheck(ctx context.Context, b *batch, part []catalog.Transition)
 			break
 		}
 		if err == nil && g.rules.Checks() {
-			err = g.read(ctx, never)
+			err = g.check(ctx)
 		}
 	}
 	if err == nil && g.current(g.trigger) == nil { // PAUSE has answered meanwhile
@@ -225,8 +227,6 @@ func (g *gate) recheck(ctx context.Context, b *batch, part []catalog.Transition)
 	}
 	return part, err
 }
-
-func never() bool { return false }
 
 // awaitAllowance returns when the rate allows so many transitions.
 func (g *gate) awaitAllowance(ctx context.Context, transitions int) error {
@@ -246,7 +246,7 @@ func (g *gate) awaitAllowance(ctx context.Context, transitions int) error {
 // withdrawn in the batch. Transitions that were parked before the trigger had guards always pass.
 func (g *gate) renewOffers(ctx context.Context, b *batch, part []catalog.Transition) ([]catalog.Transition, error) {
 	// Reading here keeps the brake and SHOW TRIGGERS up to date while a request is retried for hours.
-	if err := g.read(ctx, g.full); err != nil {
+	if _, err := g.read(ctx, g.full); err != nil {
 		return nil, err
 	}
 	steps := shardSteps{}
@@ -279,7 +279,7 @@ func (g *gate) settle(ctx context.Context, part []catalog.Transition, failure er
 	steps := shardSteps{}
 	for i := range part {
 		if key := ledgerKey(&part[i]); part[i].Guarded {
-			step := steps.of(g.offered[key])
+			step := steps.of(g.offered[key].shard)
 			step.Settled = append(step.Settled, key)
 			step.Outcome = outcomeOf(failure)
 			delete(g.offered, key)

@@ -66,6 +66,9 @@ func (h *history) definition() catalog.TriggerDefinition {
 	if h.one(4) {
 		r.Brake = guard.Quota{Count: 3 + h.rng.IntN(4), Per: h.ticks(3)}
 	}
+	if h.lowMemory { // the model reads all at once, which comes to the same only where transitions are ready in their order
+		r.Delayed, r.Hours, r.Brake = true, guard.Hours{}, guard.Quota{}
+	}
 	return d
 }
 
@@ -84,7 +87,11 @@ func (h *history) write() {
 	case 2, 3:
 		h.flip(p, transition.Load, 0, h.one(2))
 	case 4, 5:
-		h.flip(p, transition.Time, h.ticks(3), false)
+		late := h.ticks(3)
+		if h.lowMemory {
+			late = 0
+		}
+		h.flip(p, transition.Time, late, false)
 	default:
 		h.flip(p, transition.Write, 0, false)
 	}
@@ -149,6 +156,9 @@ func (h *history) turns() {
 			if h.risk, h.refusal = 60, nil; h.outage > 0 {
 				h.risk, h.refusal = 0, &webhook.StatusError{Status: 503}
 			}
+			if h.lowMemory && (m.Guards.Counts() || m.Guards.Rate.Given()) { // an offer that proves overtaken is not repeated
+				h.risk = 0
+			}
 		})
 		accepted := h.play(m.name, d)
 		m.catchUp(h.moves)
@@ -207,7 +217,12 @@ func (h *history) run(ticks int) {
 
 // TestGuardsAgainstModel plays two days round a change to or from summer time, with crashes, outages of the receiver, pauses,
 // deletions and merges.
-func TestGuardsAgainstModel(t *testing.T) {
+func TestGuardsAgainstModel(t *testing.T) { playHistories(t, false) }
+
+// TestGuardsAgainstModelWithoutMemory holds that triggers which read only a page ahead send the same.
+func TestGuardsAgainstModelWithoutMemory(t *testing.T) { playHistories(t, true) }
+
+func playHistories(t *testing.T, lowMemory bool) {
 	places := map[string]*time.Location{}
 	for _, name := range zones {
 		places[name], _ = time.LoadLocationFromTZData(name, calendar.Data(name))
@@ -218,15 +233,19 @@ func TestGuardsAgainstModel(t *testing.T) {
 	} else if testing.Short() {
 		histories = 2
 	}
-	var sent, crashes, repeats int
+	var sent, crashes, repeats, lookedAhead int
 	for i := range uint64(histories) {
 		synctest.Test(t, func(t *testing.T) {
 			begin := []time.Time{time.Date(2026, 3, 28, 0, 0, 0, 0, time.UTC), time.Date(2026, 10, 24, 0, 0, 0, 0, time.UTC)}[i%2]
-			h := &history{world: newWorld(t, seed+i, begin.UnixMilli()), rng: rand.New(rand.NewPCG(seed, i)), places: places}
+			h := &history{world: newWorld(t, seed+i, begin.UnixMilli(), lowMemory), rng: rand.New(rand.NewPCG(seed, i)), places: places}
 			defer func() { h.stop() }()
 			h.run(96)
 			sent, crashes, repeats = sent+len(h.keys), crashes+h.crashes, repeats+h.repeats
+			lookedAhead += h.lookedAhead
 		})
+	}
+	if t.Logf("%d offers were overtaken by unread transitions", lookedAhead); lowMemory && lookedAhead == 0 && histories >= 20 {
+		t.Error("no check has had to look ahead")
 	}
 	if t.Logf("%d transitions were sent through %d crashes, with %d repetitions", sent, crashes, repeats); repeats == 0 && histories >= 20 {
 		t.Error("no crash came between a request and its record")

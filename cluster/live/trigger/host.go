@@ -27,6 +27,8 @@ type Host interface {
 	Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error)
 	// Producer returns a producer for the topic of a trigger that writes to Kafka.
 	Producer(t *catalog.Trigger) (Producer, error)
+	// Memory returns how many bytes the smallest node may use, 0 without a limit, and whether some node is running out of memory.
+	Memory() (limit int64, low bool)
 }
 
 // Ledgers are what the shards of a base keep for the guards of one trigger. The methods are safe for concurrent use.
@@ -39,6 +41,9 @@ type Ledgers interface {
 	Report(ctx context.Context, shard int) (guard.Report, error)
 	// Step writes a step to the log of a shard's group, and reports when it is applied.
 	Step(ctx context.Context, shard int, step *guard.Step) (guard.Report, error)
+	// Overtaken returns the keys of those offers of a shard whose contacts have a later transition in the trigger's segment. It
+	// searches only the feed after the position read, and sees all writes that were acknowledged before the call.
+	Overtaken(ctx context.Context, shard int, read Position, offers []guard.Transition) ([]guard.Key, error)
 }
 
 // Poster makes one attempt to deliver a message.

@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -26,6 +28,7 @@ import (
 
 const (
 	worldShards = 3
+	worldPage   = 2 // transitions of one Poll
 	worldZone   = "Europe/Warsaw"
 )
 
@@ -56,15 +59,19 @@ type world struct {
 	accepted []string
 	crashes  int
 	repeats  int
+
+	lowMemory   bool
+	lookedAhead int // offers that Overtaken has found
 }
 
-func newWorld(t *testing.T, seed uint64, now int64) *world {
+func newWorld(t *testing.T, seed uint64, now int64, lowMemory bool) *world {
 	w := &world{T: t, Dispatcher: &Dispatcher{catalog: catalog.New()}, rng: rand.New(rand.NewPCG(seed, 2)), now: now,
-		people: map[string]*person{}, keys: map[string]bool{}, turned: make(chan struct{})}
+		people: map[string]*person{}, keys: map[string]bool{}, turned: make(chan struct{}), lowMemory: lowMemory}
 	for i := range w.ledgers {
 		w.ledgers[i] = &guard.Ledger{}
 	}
 	w.must(w.apply(catalog.Command{Op: catalog.OpCreateBase, Options: &schema.BaseOptions{Spread: 1}}))
+	w.must(w.apply(catalog.Command{Op: catalog.OpRaiseCluster, Cluster: catalog.VersionOfLookAhead}))
 	sch, _ := w.catalog.Base("shop")
 	w.must(w.apply(catalog.Command{Op: catalog.OpPutSegment, Change: &catalog.SegmentChange{Version: sch.Version, Segment: &schema.Segment{ID: 1, Name: "s", LiveSince: 1}}}))
 	w.start()
@@ -105,11 +112,15 @@ func (w *world) start() {
 	snapshot.WriteTo(&image)
 	w.Dispatcher, w.crashed = New(catalog.New(), w, w, slog.New(slog.DiscardHandler)), false
 	w.must(w.catalog.Restore(&image))
+	w.minWaiting = worldPage
 	for i, l := range w.ledgers {
 		if image := imageOf(l); image != nil {
 			w.ledgers[i] = &guard.Ledger{}
 			if w.must(w.ledgers[i].Read(section.NewDecoder(image))); !bytes.Equal(imageOf(w.ledgers[i]), image) {
 				w.Fatal("a ledger differs from the one whose image it has read")
+			}
+			if got, want := l.Usage().Waiting, w.ledgers[i].Usage().Waiting; !maps.Equal(got, want) {
+				w.Fatalf("a ledger has counted %v bytes; want %v, as one that has read its image", got, want)
 			}
 		}
 	}
@@ -214,6 +225,8 @@ func (w *world) Save(ctx context.Context, _ schema.BaseID, p *catalog.Progress) 
 	})
 }
 
+func (w *world) Memory() (limit int64, low bool) { return 0, w.lowMemory }
+
 func (*world) Names(*catalog.Trigger) (base, segment string) { return "shop", "s" }
 
 func (*world) Fields(_ context.Context, _ *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
@@ -247,9 +260,8 @@ func (w *world) Open(_ context.Context, t *catalog.Trigger) (Stream, error) {
 func (w *world) Ledgers(t *catalog.Trigger) (Ledgers, error) { return &worldOf{w: w, t: t}, nil }
 
 func (s *worldOf) Poll(ctx context.Context, _ int) (out []Transition, caughtUp bool, err error) {
-	const most = 4
 	err = s.w.call(ctx, s.t.Name, false, func() error {
-		for s.at.n < len(s.w.moves) && len(out) < most {
+		for s.at.n < len(s.w.moves) && len(out) < worldPage {
 			tr := s.w.moves[s.at.n].Transition
 			s.at = s.w.placeAt(s.at.n + 1)
 			tr.After = s.at
@@ -257,7 +269,7 @@ func (s *worldOf) Poll(ctx context.Context, _ int) (out []Transition, caughtUp b
 		}
 		return nil
 	})
-	return out, len(out) < most, err
+	return out, len(out) < worldPage, err
 }
 
 func (*worldOf) Wait(ctx context.Context) error { return wait.For(ctx, time.Second) }
@@ -279,6 +291,20 @@ func (s *worldOf) Report(ctx context.Context, shard int) (r guard.Report, err er
 		return nil
 	})
 	return r, err
+}
+
+func (s *worldOf) Overtaken(ctx context.Context, _ int, read Position, offers []guard.Transition) (keys []guard.Key, err error) {
+	err = s.w.call(ctx, s.t.Name, true, func() error {
+		for _, o := range offers {
+			later := func(m move) bool { return m.Contact == o.Contact && !m.Initial && (o.Initial || m.Number > o.Number) }
+			if slices.ContainsFunc(s.w.moves[read.(place).n:], later) {
+				keys = append(keys, o.Key)
+				s.w.lookedAhead++
+			}
+		}
+		return nil
+	})
+	return keys, err
 }
 
 // Step is applied twice now and then, as when a call is repeated after a change of leader.

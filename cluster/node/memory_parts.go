@@ -1,0 +1,83 @@
+package node
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/cluster/admission"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// memoryPartsFor is how long a measurement of memoryParts is reused. Refusals come in storms, and it visits every shard.
+const memoryPartsFor = time.Second
+
+// memoryParts caches the sentence that says what a node's memory holds.
+type memoryParts struct {
+	mu       sync.Mutex
+	text     string
+	measured time.Time
+}
+
+// memoryFullError is admission.FullError of this node, with what takes its memory. It names kinds and no bases, since any tenant and
+// any holder of a public key may get it.
+func (n *Node) memoryFullError(server string) error {
+	err := admission.FullError(server)
+	p := &n.memoryParts
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if time.Since(p.measured) >= memoryPartsFor {
+		p.text = n.describeMemory()
+		p.measured = time.Now()
+	}
+	if known, ok := errors.AsType[*diag.Error](err); ok && p.text != "" {
+		return known.WithHint("%s; SHOW STORAGE has the parts of a base; %s", p.text, known.Hint)
+	}
+	return err
+}
+
+// describeMemory lists the kinds of state that take a MiB or more in this node's replicas, the largest first.
+func (n *Node) describeMemory() string {
+	var data, cached, waiting, mails int64
+	for _, g := range n.locals() {
+		for _, base := range g.sm.Bases() {
+			if s := g.sm.Shard(base); s != nil {
+				data += s.Totals().Bytes
+			}
+		}
+		for _, s := range g.sm.AllLive() {
+			cached += s.Bytes()
+			u := s.Guards().Usage()
+			waiting += sumOfValues(u.Waiting)
+			mails += sumOfValues(u.Mails) + sumOfValues(u.Channels)
+		}
+	}
+	parts := []Usage{
+		{Part: "contacts and events", Bytes: data},
+		{Part: "events that live segments cache", Bytes: cached},
+		{Part: "transitions that wait in triggers", Bytes: waiting},
+		{Part: "mails that triggers count", Bytes: mails},
+	}
+	slices.SortStableFunc(parts, func(a, b Usage) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	var named []string
+	for _, p := range parts {
+		if mib := p.Bytes >> 20; mib > 0 {
+			named = append(named, fmt.Sprintf("%d MiB of %s", mib, p.Part))
+		}
+	}
+	if len(named) == 0 {
+		return ""
+	}
+	return "it holds " + strings.Join(named, ", ")
+}
+
+func sumOfValues[K comparable](all map[K]int64) (sum int64) {
+	for _, bytes := range all {
+		sum += bytes
+	}
+	return sum
+}

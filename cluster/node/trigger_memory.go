@@ -1,0 +1,106 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// This file has what triggers need of the node to stay within its memory (cluster/live/trigger/gate_memory.go), and what they show of it.
+
+// Memory returns the smallest limit of any node, 0 if none has one, and whether any is low. Each may hold replicas of the ledgers.
+func (h triggerHost) Memory() (limit int64, low bool) {
+	own := h.n.guards.memory.Level()
+	limit, low = own.Limit, own.Low
+	if h.n.network == nil {
+		return limit, low
+	}
+	for node := range h.n.members() {
+		r := h.n.room.roomOf(node)
+		low = low || r.Low.Memory
+		if r.MemoryLimit > 0 && (limit == 0 || r.MemoryLimit < limit) {
+			limit = r.MemoryLimit
+		}
+	}
+	return limit, low
+}
+
+const lookAheadCall groupCall[lookAheadRequest, []bool] = "trigger-look-ahead"
+
+// lookAheadRequest asks for each of some contacts whether it has a transition in a segment from a number of the feed on.
+type lookAheadRequest struct {
+	Base     schema.BaseID
+	Segment  schema.SegmentID
+	Contacts []string
+	From     []uint64 // for each contact
+}
+
+// Overtaken implements trigger.Ledgers.
+func (l triggerLedgers) Overtaken(ctx context.Context, shard int, read trigger.Position, offers []guard.Transition) ([]guard.Key, error) {
+	unread, _ := read.(Position).NumberIn(shard) // a shard that has made an offer is in the position
+	q := lookAheadRequest{Base: l.sch.Base, Segment: l.segment}
+	for i := range offers {
+		from := unread
+		// After a crash the position lags what the ledger has, and an offer must not be taken for its own successor.
+		if !offers[i].Initial {
+			from = max(from, offers[i].Number+1)
+		}
+		q.Contacts = append(q.Contacts, offers[i].Contact)
+		q.From = append(q.From, from)
+	}
+	moved, err := lookAheadCall.Call(ctx, l.n.router, groupsOfBase(l.sch)[shard], q)
+	if err != nil {
+		return nil, err
+	}
+	var keys []guard.Key
+	for i := range moved {
+		if moved[i] {
+			keys = append(keys, offers[i].Key)
+		}
+	}
+	return keys, nil
+}
+
+var errLookAheadExpired = errors.New("transitions that the check at sending needs are no longer kept")
+
+func lookAheadHere(ctx context.Context, g *dataGroup, q lookAheadRequest) ([]bool, error) {
+	// The check must see every write that was acknowledged before it, also by another leader.
+	if err := g.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	s := g.sm.Live(q.Base)
+	if s == nil || s.Feed() == nil {
+		return nil, fsm.ErrBaseDropped
+	}
+	moved := make([]bool, len(q.Contacts))
+	for i, contact := range q.Contacts {
+		var err error
+		moved[i], err = s.Feed().HasMoved(ctx, []byte(contact), q.Segment, q.From[i])
+		if errors.Is(err, feed.ErrExpired) { // the next sender finds its position expired, and pauses the trigger
+			return nil, errLookAheadExpired
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return moved, nil
+}
+
+// guardUsage returns the rows of SHOW STORAGE for the ledgers of a base: one for each trigger with guards, and one for each channel.
+func (n *Node) guardUsage(sch *schema.Schema, u guard.Usage) (rows []Usage) {
+	for _, t := range n.cat.Triggers(sch.Base) {
+		if t.Guarding != nil {
+			rows = append(rows, Usage{"trigger", t.Name, u.Waiting[t.ID] + u.Mails[t.ID]})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(u.Channels)) {
+		rows = append(rows, Usage{"channel", name, u.Channels[name]})
+	}
+	return rows
+}
