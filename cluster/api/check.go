@@ -143,6 +143,9 @@ func checkCreateTrigger(x *execution, stmt *ast.CreateTrigger, sch *schema.Schem
 
 func checkControlTrigger(x *execution, stmt *ast.ControlTrigger, sch *schema.Schema, _ bind.Options) error {
 	_, _, err := x.boundControl(stmt, sch)
+	if err == nil {
+		_, err = write.ResumeSkip(stmt, sch, x.options(sch))
+	}
 	if err == nil && stmt.Action == ast.RotateSecret {
 		_, err = x.boundRotation(stmt, sch)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
@@ -159,17 +160,25 @@ func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger
 	case ast.RotateSecret:
 		return x.rotateSecret(ctx, stmt, sch, t)
 	}
+	ch.SkipBefore, err = write.ResumeSkip(stmt, sch, x.options(sch))
+	if err != nil {
+		return err
+	}
 	if stmt.Now {
-		return x.resumeFromNow(ctx, sch, t)
+		return x.resumeFromNow(ctx, sch, t, ch.SkipBefore)
 	}
 	if ch.Position, err = x.resumePosition(ctx, sch, t, node.SubscribeOptions{From: from, Start: stmt.Start}); err != nil {
 		return err
 	}
-	return x.done(change(catalog.OpResumeTrigger), "trigger %s resumed", t.Name)
+	skips := ""
+	if ch.SkipBefore != 0 {
+		skips = "; it skips what was to be sent before " + calendar.FormatTimestamp(ch.SkipBefore)
+	}
+	return x.done(change(catalog.OpResumeTrigger), "trigger %s resumed%s", t.Name, skips)
 }
 
 // resumeFromNow gives up what is parked too, which the trigger would send by itself once the receiver accepts a batch.
-func (x *execution) resumeFromNow(ctx context.Context, sch *schema.Schema, t *catalog.Trigger) error {
+func (x *execution) resumeFromNow(ctx context.Context, sch *schema.Schema, t *catalog.Trigger, skipBefore int64) error {
 	position, err := x.firstPosition(ctx, sch, t.Segment, node.SubscribeOptions{})
 	dropped := ""
 	if err == nil && len(t.Parked) > 0 {
@@ -177,7 +186,7 @@ func (x *execution) resumeFromNow(ctx context.Context, sch *schema.Schema, t *ca
 		err = x.node.ChangeTrigger(ctx, sch, catalog.OpDropParked, &catalog.TriggerChange{Name: t.Name})
 	}
 	if err == nil {
-		err = x.node.ChangeTrigger(ctx, sch, catalog.OpResumeTrigger, &catalog.TriggerChange{Name: t.Name, Position: position})
+		err = x.node.ChangeTrigger(ctx, sch, catalog.OpResumeTrigger, &catalog.TriggerChange{Name: t.Name, Position: position, SkipBefore: skipBefore})
 	}
 	return x.done(err, "trigger %s resumed from now%s", t.Name, dropped)
 }

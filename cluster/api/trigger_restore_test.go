@@ -1,6 +1,8 @@
 package api
 
 import (
+	"bytes"
+	"log/slog"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -73,5 +75,64 @@ func TestAClockThatWasSetBackGivesNewKeys(t *testing.T) {
 	f.gets(3, "a:entered")
 	if keys := f.takeKeys(); len(slices.Compact(slices.Clone(keys))) != 3 {
 		t.Errorf("the keys are %q; want three different ones, though both entries were due at the same instant", keys)
+	}
+}
+
+func TestResumeSkipsWhatWasToBeSentBefore(t *testing.T) {
+	// The carts are of 12:00 and 14:00, so the contacts enter at 13:00 and 15:00. The server is lost at 14:30.
+	for options, want := range map[string][]string{
+		"batch = 1":                        {"late:entered"},
+		"after = 1h":                       {"late:entered"},
+		"after = 2h":                       {"early:entered", "late:entered"},
+		"hours = '13:30-23:00'":            {"late:entered"},
+		"hours = '14:45-23:00'":            {"early:entered", "late:entered"},
+		"hours = '09:30-23:00', zone = tz": {"late:entered"},
+		"hours = '10:45-23:00', zone = tz": {"early:entered", "late:entered"},
+	} {
+		t.Run(options, func(t *testing.T) {
+			t.Parallel()
+			f := newClocked(t)
+			f.do("UPSERT CONTACT 'early' SET tz = '-04:00'; CREATE TRIGGER t" + f.withCarts() + " WITH (" + options + "); PAUSE TRIGGER t; TRACK cart FOR 'early'")
+			f.pass(2 * time.Hour)
+			f.do("TRACK cart FOR 'late'")
+			f.pass(4 * time.Hour)
+			f.do("RESUME TRIGGER t SKIP BEFORE now() - 210m")
+			f.gets(len(want), want...)
+		})
+	}
+}
+
+func TestSkipOutlastsAReplacementAndEndsWithAPosition(t *testing.T) {
+	t.Parallel()
+	f := newClocked(t)
+	f.reject.Store(true)
+	f.do("CREATE TRIGGER t" + f.entered + " WITH (after = 1h, retry = 1ms)")
+	start := f.s.node.Catalog().AllTriggers()[0].Position
+	f.set(20, "parked")
+	f.pass(time.Hour)
+	f.shows("| 0 | 1 |")
+	f.reject.Store(false)
+	f.set(20, "waits")
+	f.pass(time.Minute)
+	f.refuses("RESUME TRIGGER t SKIP BEFORE now() + 1s", "between 1970 and now")
+	f.do("PAUSE TRIGGER t; RESUME TRIGGER t SKIP BEFORE now(); CREATE OR REPLACE TRIGGER t" + f.entered)
+	f.gets(1, "waits:entered")
+	f.do("RESUME TRIGGER t FROM '" + start + "'")
+	f.gets(3, "parked:entered", "waits:entered")
+}
+
+func TestFirstStartOfACopyWarnsOfItsTriggers(t *testing.T) {
+	t.Parallel()
+	f := newClocked(t)
+	f.do("CREATE TRIGGER t" + f.entered)
+	restore := f.backUp()
+	var logged bytes.Buffer
+	f.cfg.Logger = slog.New(slog.NewTextHandler(&logged, nil))
+	restore()
+	f.restart()
+	f.cfg.Logger = nil
+	f.restart()
+	if n := strings.Count(logged.String(), "restored from a backup, and its triggers"); n != 1 || !strings.Contains(logged.String(), "triggers=1") {
+		t.Errorf("two starts have warned %d times; want once, of one trigger:\n%s", n, &logged)
 	}
 }

@@ -61,6 +61,8 @@ type Trigger struct {
 	Delivered uint64       `json:"delivered,omitempty"`
 	Skipped   uint64       `json:"skipped,omitempty"` // transitions that were erased before they were delivered
 	Guarding  *Guarding    `json:"guarding,omitempty"`
+	// Skip holds until a RESUME sets another one, or a position. The transitions that it covers may not even be derived yet.
+	Skip guardrules.Skip `json:"skip,omitzero"`
 
 	// OldSecrets sign beside Secret, each until its instant in ms.
 	OldSecrets map[string]int64 `json:"old_secrets,omitempty"`
@@ -84,14 +86,15 @@ type Transition struct {
 // TriggerChange is one change of a trigger of the command's base.
 type TriggerChange struct {
 	Name       string             `json:"name,omitempty"`
-	Definition *TriggerDefinition `json:"definition,omitempty"` // OpPutTrigger
-	Replace    bool               `json:"replace,omitempty"`    // OpPutTrigger
-	Position   string             `json:"position,omitempty"`   // where a new trigger begins; OpResumeTrigger: empty goes on where it was
-	Progress   *Progress          `json:"progress,omitempty"`   // OpAdvanceTrigger
-	Contacts   []string           `json:"contacts,omitempty"`   // OpEraseTransitions, which is about all triggers of the base
-	Rotation   *Rotation          `json:"rotation,omitempty"`   // OpRotateSecret
-	Reason     string             `json:"reason,omitempty"`     // OpPauseTrigger
-	At         int64              `json:"at,omitempty"`         // OpResumeTrigger of one with a brake: now, ms
+	Definition *TriggerDefinition `json:"definition,omitempty"`  // OpPutTrigger
+	Replace    bool               `json:"replace,omitempty"`     // OpPutTrigger
+	Position   string             `json:"position,omitempty"`    // where a new trigger begins; OpResumeTrigger: empty goes on where it was
+	Progress   *Progress          `json:"progress,omitempty"`    // OpAdvanceTrigger
+	Contacts   []string           `json:"contacts,omitempty"`    // OpEraseTransitions, which is about all triggers of the base
+	Rotation   *Rotation          `json:"rotation,omitempty"`    // OpRotateSecret
+	Reason     string             `json:"reason,omitempty"`      // OpPauseTrigger
+	At         int64              `json:"at,omitempty"`          // OpResumeTrigger of one with a brake: now, ms
+	SkipBefore int64              `json:"skip_before,omitempty"` // OpResumeTrigger: see guardrules.Skip, ms
 }
 
 // Triggers returns the triggers of a base, the oldest first.
@@ -210,6 +213,10 @@ func (t *Trigger) revise(op Op, ch *TriggerChange, s *schema.Schema) error {
 		t.resumeGuards(ch)
 		if ch.Position != "" {
 			t.Position, t.Outbox, t.Rewound = ch.Position, nil, t.Revision
+			t.Skip = guardrules.Skip{}
+		}
+		if ch.SkipBefore != 0 {
+			t.skipBefore(ch.SkipBefore)
 		}
 	case OpResendParked:
 		t.Resend = len(t.Parked) > 0
@@ -217,6 +224,15 @@ func (t *Trigger) revise(op Op, ch *TriggerChange, s *schema.Schema) error {
 		t.Parked, t.Resend = nil, false
 	}
 	return nil
+}
+
+// skipBefore sets Skip, and drops the parked transitions that it covers. Those have been attempted, so their hours had begun.
+func (t *Trigger) skipBefore(instant int64) {
+	rules := t.Rules()
+	t.Skip = guardrules.Skip{Before: instant, After: rules.After, Hours: rules.Hours}
+	t.Parked = slices.DeleteFunc(slices.Clone(t.Parked), func(tr Transition) bool {
+		return !tr.Initial && t.Skip.Covers(cmp.Or(tr.Due, tr.At), nil)
+	})
 }
 
 // Replaceable says why the definition of a change cannot take the place of the trigger's.

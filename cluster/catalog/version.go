@@ -64,9 +64,14 @@ const VersionOfClockEpochs = 7
 // VersionOfLookAhead is the first version of the cluster under which a trigger can check an offer without reading up to it.
 const VersionOfLookAhead = 7
 
+// VersionOfSkips is the first version of the cluster with RESUME TRIGGER … SKIP BEFORE.
+const VersionOfSkips = 7
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Trigger != nil && c.Trigger.SkipBefore != 0:
+		return VersionOfSkips
 	case c.Source != nil && c.Source.Definition != nil:
 		return c.Source.Definition.NeedsVersion()
 	case c.Op == OpChangeSuppressions, c.Op == OpNoteNested:

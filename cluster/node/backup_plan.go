@@ -82,6 +82,9 @@ func ReadRestorePlan(text []byte) (*RestorePlan, error) {
 // Backup returns the id of the backup.
 func (p *RestorePlan) Backup() string { return p.content.Backup }
 
+// Base returns the name of the only base that the plan restores, nil if it restores all.
+func (p *RestorePlan) Base() *string { return p.content.Base }
+
 // Groups returns the names of the data groups that the node with a name gets.
 func (p *RestorePlan) Groups(name string) (groups []string) {
 	t := p.content.Placement

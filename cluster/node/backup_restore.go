@@ -31,6 +31,22 @@ func Restore(ctx context.Context, store *backup.Store, m *backup.Manifest, dir s
 	return r.write(ctx, dir)
 }
 
+// TriggersInBackup counts the triggers of a backup, or those of one of its bases if base is not nil.
+func TriggersInBackup(ctx context.Context, store *backup.Store, m *backup.Manifest, base *string) (int, error) {
+	r := &restoration{store: store, from: m, files: m.Files}
+	if err := r.openCatalog(ctx); err != nil {
+		return 0, err
+	}
+	if base == nil {
+		return len(r.cat.AllTriggers()), nil
+	}
+	sch, ok := r.cat.Base(*base)
+	if !ok {
+		return 0, nil
+	}
+	return len(r.cat.Triggers(sch.Base)), nil
+}
+
 // restoration is what a restored data folder is made of.
 type restoration struct {
 	store  *backup.Store

@@ -71,6 +71,7 @@ func (rs *restorer) completeAlone(ctx context.Context) error {
 		if err := rs.branchFeeds(ctx); err != nil {
 			return err
 		}
+		rs.node.delivery.warnOfRestoredTriggers()
 	} else if !rs.has(ledgerName) { // the release before leaves the ledger alone if it is cut off
 		return nil
 	}
@@ -94,6 +95,7 @@ func (rs *restorer) awaitCluster(ctx context.Context) {
 	if err := rs.removeFiles(); err != nil {
 		n.cfg.Logger.Warn("the files of the restore could not be deleted; the next start does that", "err", err)
 	}
+	n.delivery.warnOfRestoredTriggers()
 	close(rs.complete)
 }
 

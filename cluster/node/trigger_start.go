@@ -43,6 +43,26 @@ func (d *delivery) start() error {
 	return nil
 }
 
+// warnOfRestoredTriggers is called once, when a restore is complete and before any trigger sends.
+func (d *delivery) warnOfRestoredTriggers() {
+	n := d.node
+	active := 0
+	for _, t := range n.cat.AllTriggers() {
+		if !t.Paused {
+			active++
+		}
+	}
+	if active == 0 {
+		return
+	}
+	const what = "this data folder was restored from a backup, and its triggers would send again what was sent since"
+	if n.cfg.PauseTriggers {
+		n.cfg.Logger.Warn(what+"; RESUME TRIGGER … SKIP BEFORE leaves that out", "triggers", active)
+	} else {
+		n.cfg.Logger.Warn(what+"; they are active now: PAUSE TRIGGER stops one, and --pause-triggers all", "triggers", active)
+	}
+}
+
 // pauseTriggers pauses the triggers of all bases, and then lets delivery begin.
 func (d *delivery) pauseTriggers(ctx context.Context) error {
 	n := d.node

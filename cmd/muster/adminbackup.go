@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/phrase"
 )
 
 // adminBackupCmd has the commands about a store of backups. Only create and forget need a server.
@@ -185,8 +186,23 @@ func (c *backupRestoreCmd) Run(ctx context.Context, io streams) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(io.out, "%s is restored; start it with: muster serve --data %s\n", what, c.Data)
+	_, err = fmt.Fprintf(io.out, "%s is restored; start it with: muster serve --data %s%s\n", what, c.Data, triggerAdvice(ctx, store, m, c.Base))
 	return err
+}
+
+// triggerAdvice ends the command that starts a restored folder. It is empty if the folder has no triggers. The folder is written by
+// now, so a failure to count them only makes the advice less exact.
+func triggerAdvice(ctx context.Context, store *backup.Store, m *backup.Manifest, base *string) string {
+	triggers, err := node.TriggersInBackup(ctx, store, m, base)
+	if err == nil && triggers == 0 {
+		return ""
+	}
+	has := "has " + phrase.Counted(uint64(triggers), "trigger")
+	if err != nil {
+		has = "may have triggers"
+	}
+	return " --pause-triggers\nit " + has + ", which would else send again what was sent since the backup; " +
+		"RESUME TRIGGER t SKIP BEFORE 'the time of the loss' leaves that out"
 }
 
 type backupPruneCmd struct {

@@ -14,8 +14,10 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
+	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // TestBackupToBucket runs the commands against a bucket on loopback.
@@ -110,4 +112,36 @@ func TestBackupToBucket(t *testing.T) {
 		}
 	}
 	command(exitOK, "is forgotten", "admin backup forget --store STORE-sealed")
+}
+
+func TestRestoreTellsOfTriggers(t *testing.T) {
+	receiver := httptest.NewServer(nil)
+	defer receiver.Close()
+	allowed, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("MUSTER_URL", configuredServer(t, node.Config{TriggerGuard: allowed}, func(*api.Service) error { return nil }))
+	store, plan := filepath.Join(t.TempDir(), "store"), filepath.Join(t.TempDir(), "plan")
+	command := func(args ...string) string {
+		t.Helper()
+		var out bytes.Buffer
+		if code := run(t.Context(), args, streams{out: &out, err: &out}); code != exitOK {
+			t.Fatalf("%q ended with %d:\n%s", args, code, &out)
+		}
+		return out.String()
+	}
+	command("query", "-c", "CREATE BASE quiet; CREATE BASE shop; USE shop; CREATE ATTRIBUTE n INT; CREATE LIVE SEGMENT s AS n = 1; "+
+		"CREATE TRIGGER t ON SEGMENT s POST '"+receiver.URL+"'")
+	command("admin", "backup", "--to", store)
+	command("admin", "backup", "plan", "--from", store, "--node", "a=a:1,b=b:1,c=c:1", "--plan", plan)
+	for _, c := range []struct {
+		options []string
+		warns   bool
+	}{{nil, true}, {[]string{"--base", "shop"}, true}, {[]string{"--base", "quiet"}, false}, {[]string{"--plan", plan, "--name", "a"}, true}} {
+		said := command(append([]string{"admin", "backup", "restore", "--from", store, "--data", t.TempDir()}, c.options...)...)
+		if strings.Contains(said, " --pause-triggers\nit has 1 trigger,") != c.warns {
+			t.Errorf("restore %q says %q; want a word of its trigger: %t", c.options, said, c.warns)
+		}
+	}
 }

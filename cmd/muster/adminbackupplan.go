@@ -83,7 +83,7 @@ func (c *backupRestoreCmd) byPlan(ctx context.Context, io streams) error {
 		return usagef("%s is a plan for the backup %s, not for %s; name no backup, or make a new plan", *c.Plan, plan.Backup(), c.ID)
 	}
 	c.ID = plan.Backup()
-	store, _, err := c.open(ctx)
+	store, m, err := c.open(ctx)
 	if err != nil {
 		return err
 	}
@@ -95,6 +95,7 @@ func (c *backupRestoreCmd) byPlan(ctx context.Context, io streams) error {
 	if self.Zone != "" {
 		options += " --zone " + self.Zone
 	}
+	options += triggerAdvice(ctx, store, m, plan.Base())
 	_, err = fmt.Fprintf(io.out, "%d groups of backup %s are restored for %s; start it with: muster serve --data %s --certs DIR %s\n",
 		len(plan.Groups(c.Name)), c.ID, self.Name, c.Data, options)
 	return err

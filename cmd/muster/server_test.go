@@ -40,7 +40,12 @@ func demoServer(t *testing.T) string {
 
 func filledServer(t *testing.T, fill func(*api.Service) error) string {
 	t.Helper()
-	n, err := node.Open(node.Config{})
+	return configuredServer(t, node.Config{}, fill)
+}
+
+func configuredServer(t *testing.T, cfg node.Config, fill func(*api.Service) error) string {
+	t.Helper()
+	n, err := node.Open(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -97,7 +97,7 @@ func statementTable() []row {
 		of("upsert_object", writesOnce, func(s *UpsertObject, e *expressions) { e.add(s.ID, s.Contact); e.assigns(s.Set) }),
 		of("delete_object", writesOnce, func(s *DeleteObject, e *expressions) { e.add(s.ID, s.Contact) }),
 		of("create_trigger", defines, func(s *CreateTrigger, e *expressions) { e.trigger(s) }),
-		of("control_trigger", defines, func(s *ControlTrigger, e *expressions) { e.add(s.From, s.Secret) }),
+		of("control_trigger", defines, func(s *ControlTrigger, e *expressions) { e.add(s.From, s.SkipBefore, s.Secret) }),
 		of[*ShowParked]("show_parked", shows, nil),
 		of[*ShowHeld]("show_held", shows, nil),
 		of("upsert_lookup", writes, func(s *UpsertLookup, e *expressions) { e.add(s.Key); e.assigns(s.Set) }),

@@ -63,13 +63,14 @@ func (a TriggerAction) String() string {
 }
 
 // ControlTrigger is PAUSE | DROP | RESEND PARKED OF | DROP PARKED OF TRIGGER name, RESUME TRIGGER name
-// [FROM 'position' | FROM START | FROM NOW], or ROTATE SECRET OF TRIGGER name [TO 'secret'] [OVERLAP duration].
+// [FROM 'position' | FROM START | FROM NOW] [SKIP BEFORE instant], or ROTATE SECRET OF TRIGGER name [TO 'secret'] [OVERLAP duration].
 type ControlTrigger struct {
-	Action TriggerAction
-	Name   Ident
-	Start  bool
-	From   Expr `ast:"optional"` // as Secret a text literal or a parameter
-	Now    bool
+	Action     TriggerAction
+	Name       Ident
+	Start      bool
+	From       Expr `ast:"optional"` // as Secret a text literal or a parameter
+	Now        bool
+	SkipBefore Expr `ast:"optional"`
 
 	Secret  Expr     `ast:"optional"`
 	Overlap *Literal `ast:"optional"`

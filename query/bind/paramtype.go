@@ -69,6 +69,8 @@ func limitAndClock(stmt ast.Stmt) (*ast.Literal, ast.Expr) {
 		return nil, s.AsOf
 	case *ast.Track:
 		return nil, s.Time
+	case *ast.ControlTrigger:
+		return nil, s.SkipBefore
 	case *ast.ShowContact:
 		return s.Limit, nil
 	case *ast.ShowHistory:

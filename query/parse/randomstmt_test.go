@@ -293,7 +293,8 @@ func (g *generator) trigger() ast.Stmt {
 		return choose(g, &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), Start: true}, &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), Now: true},
 			&ast.ControlTrigger{Action: ast.RotateSecret, Name: g.ident(), Secret: g.key(), Overlap: g.duration()})
 	case 3:
-		return &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), From: g.key()}
+		return choose(g, &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), From: g.key()},
+			&ast.ControlTrigger{Action: ast.ResumeTrigger, Name: g.ident(), SkipBefore: g.key()})
 	}
 	s := &ast.CreateTrigger{Name: g.ident(), Replace: g.one(2), Segment: g.ident(), Direction: ast.Direction(g.IntN(3)), URL: g.key()}
 	if s.Produce = g.one(2); s.Produce {

@@ -98,7 +98,7 @@ var forms = map[string]*form{
 	"CREATE OR TRIGGER": createTriggerForm("CREATE OR REPLACE TRIGGER"),
 	"PAUSE TRIGGER":     {"PAUSE TRIGGER name", []clause{{words: "PAUSE TRIGGER"}}, production[stopTriggerStmt](), nil},
 	"DROP TRIGGER":      {"DROP TRIGGER name", []clause{{words: "DROP TRIGGER"}}, production[stopTriggerStmt](), nil},
-	"RESUME TRIGGER": {"RESUME TRIGGER name [FROM 'position' | FROM START | FROM NOW]", []clause{{words: "RESUME TRIGGER"}, {words: "FROM"}},
+	"RESUME TRIGGER": {"RESUME TRIGGER name [FROM 'position' | FROM START | FROM NOW] [SKIP BEFORE instant]", []clause{{words: "RESUME TRIGGER"}, {words: "FROM"}, {words: "SKIP BEFORE"}},
 		production[resumeTriggerStmt](), nil},
 	"ROTATE SECRET": {"ROTATE SECRET OF TRIGGER name [TO 'whsec_…'] [OVERLAP 24h]", []clause{{words: "ROTATE SECRET OF TRIGGER"}, {words: "TO"}, {words: "OVERLAP"}},
 		production[rotateSecretStmt](), nil},

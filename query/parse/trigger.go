@@ -68,10 +68,11 @@ type resumeTriggerStmt struct {
 	Start bool        `parser:"( 'FROM' ( @'START'"`
 	Now   bool        `parser:"| @'NOW'"`
 	From  replayHook  `parser:"| @@ ) )?"`
+	Skip  sumHook     `parser:"( 'SKIP' 'BEFORE' @@ )?"`
 }
 
 func (s *resumeTriggerStmt) node() (ast.Stmt, error) {
-	return &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: s.Name.Ident, Start: s.Start, Now: s.Now, From: s.From.X}, nil
+	return &ast.ControlTrigger{Action: ast.ResumeTrigger, Name: s.Name.Ident, Start: s.Start, Now: s.Now, From: s.From.X, SkipBefore: s.Skip.X}, nil
 }
 
 type parkedStmt struct {

@@ -20,6 +20,7 @@ func (p *printer) trigger(s ast.Stmt) bool {
 		p.flag(s.Start, " FROM START")
 		p.flag(s.Now, " FROM NOW")
 		p.optional(" FROM ", s.From, levelSum)
+		p.optional(" SKIP BEFORE ", s.SkipBefore, levelSum)
 		p.optional(" TO ", s.Secret, levelSum)
 		if s.Overlap != nil {
 			p.WriteString(" OVERLAP ")

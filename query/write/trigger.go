@@ -76,6 +76,26 @@ func ResumePosition(s *ast.ControlTrigger, opt bind.Options) (string, error) {
 	return textOf(s, s.From, "a position", opt)
 }
 
+// ResumeSkip returns the instant after SKIP BEFORE in ms, 0 if the statement has none.
+func ResumeSkip(s *ast.ControlTrigger, sch *schema.Schema, opt bind.Options) (int64, error) {
+	if s.SkipBefore == nil {
+		return 0, nil
+	}
+	b, err := constants(sch, opt)
+	if err != nil {
+		return 0, err
+	}
+	instant, err := b.Instant(s.SkipBefore, "SKIP BEFORE")
+	if err != nil {
+		return 0, err
+	}
+	if instant <= 0 || instant > opt.Clock {
+		return 0, diag.New(diag.Invalid, s.SkipBefore.Span(), "SKIP BEFORE needs an instant between 1970 and now").
+			WithHint("name the moment up to which the receiver has all, such as that of the server's loss; PAUSE TRIGGER holds later transitions")
+	}
+	return instant, nil
+}
+
 // textOf binds a text or a parameter of a statement; nil is the empty text.
 func textOf(s ast.Stmt, x ast.Expr, what string, opt bind.Options) (string, error) {
 	if err := bind.CheckParameters(s, opt.Params); err != nil || x == nil {

@@ -141,6 +141,8 @@ func (c applier) decide(q *queue, it *item) (why Reason, until int64) {
 		return Deleted, 0
 	case q.omitsCause(it):
 		return Cause, 0
+	case q.Skip.Before != 0 && !it.Initial && q.Skip.Covers(it.Due, c.zoneOf(q, it)):
+		return Resumed, 0
 	case it.overtaken && (r.Checks() || q.awaitsOutcome(it)):
 		return Overtaken, 0
 	case c.now >= r.ExpiresAt(&it.Transition):
@@ -152,19 +154,24 @@ func (c applier) decide(q *queue, it *item) (why Reason, until int64) {
 	}
 	// The hours come before the mails: every and cap judge the moment of sending, and a mail may have expired by then.
 	if r.Hours.Given() {
-		row := it.Row
-		if gone { // the row may be another contact's by now, so the base's zone counts
-			row = noRow
-		}
-		find := calendar.Find
-		if q.SpelledZones {
-			find = calendar.FindSpelled
-		}
-		if opens := r.Hours.Next(c.now, c.shard.Zone(row, r.Zone, find)); opens > c.now {
+		if opens := r.Hours.Next(c.now, c.zoneOf(q, it)); opens > c.now {
 			return OutsideHours, opens
 		}
 	}
 	return c.decideByMails(q, it.Row)
+}
+
+// zoneOf returns the time zone in which the hours count for an item.
+func (c applier) zoneOf(q *queue, it *item) *calendar.Zone {
+	row := it.Row
+	if c.contactDeleted(&it.Transition) { // the row may be another contact's by now, so the base's zone counts
+		row = noRow
+	}
+	find := calendar.Find
+	if q.SpelledZones {
+		find = calendar.FindSpelled
+	}
+	return c.shard.Zone(row, q.Rules.Zone, find)
 }
 
 // decideByMails is the part of decide that applies once, every and cap to the mails of a row.

@@ -25,7 +25,7 @@ const (
 	Once
 	Every
 	Cap
-	Resumed // RESUME has set another position
+	Resumed // RESUME has set another position, or skips it
 
 	// Reasons is above all.
 	Reasons

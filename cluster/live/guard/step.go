@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -64,6 +65,8 @@ type Settings struct {
 	SpelledZones bool `json:"spelled_zones,omitempty"`
 	// Epoch changes when RESUME sets another position. What waits is then given up.
 	Epoch uint64 `json:"epoch,omitempty"`
+	// Skip is catalog.Trigger.Skip.
+	Skip guardrules.Skip `json:"skip,omitzero"`
 }
 
 // Report is what a sender needs to know of a ledger after a step.

@@ -205,7 +205,7 @@ func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 	b := &batch{from: s.position.String()}
 	for size := 0; len(s.queue) > 0 && size < maxBatchIDBytes; s.queue = s.queue[1:] {
 		tr := &s.queue[0]
-		wanted := s.wants(tr)
+		wanted := s.wants(tr) && (tr.Initial || !s.trigger.Skip.Covers(tr.Due, nil))
 		erased := tr.Contact == ""
 		// A batch has transitions to send or erased ones to skip, never both. The count of skipped ones is then saved with exactly the
 		// position that passes them.

@@ -1,0 +1,20 @@
+package guardrules
+
+import "github.com/musterdb/muster/query/calendar"
+
+// Skip is what RESUME TRIGGER … SKIP BEFORE gives up: the transitions that a running trigger would have sent before an instant. It has
+// the delay and the hours of that moment, so that a later change of the rules skips neither more nor less.
+type Skip struct {
+	Before int64 `json:"before"`          // ms
+	After  int64 `json:"after,omitempty"` // Rules.After
+	Hours  Hours `json:"hours,omitzero"`
+}
+
+// Covers says whether a transition that was due at an instant is skipped. zone is the contact's; with nil the hours are ignored.
+func (s Skip) Covers(due int64, zone *calendar.Zone) bool {
+	sendable := due + s.After
+	if s.Before == 0 || sendable >= s.Before {
+		return false
+	}
+	return zone == nil || !s.Hours.Given() || s.Hours.Next(sendable, zone) < s.Before
+}
