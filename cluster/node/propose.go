@@ -77,7 +77,7 @@ func (w *groupWrite) end(ctx context.Context) {
 
 // propose brings commands to a group's log through its leader, exactly once. Beside an error it returns what is known to be done.
 func (n *Node) propose(ctx context.Context, id groupID, req writeRequest) ([]outcome, error) {
-	w := &groupWrite{forGroup: forGroup[writeRequest]{id, req}}
+	w := &groupWrite{forGroup: forGroup[writeRequest]{Group: id, Request: req}}
 	n.beginWrite(w)
 	n.sendWrite(ctx, w)
 	return w.answer.Outcomes, w.err

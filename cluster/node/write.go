@@ -163,7 +163,7 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 			req.Commands = append(req.Commands, replica.Proposal{Kind: KindData, Payload: fsm.EncodeData(nil, sch.Base, nothing), SchemaVersion: sch.Version, Producer: batch.claim()})
 		}
 		bytes += payloadBytes(req.Commands)
-		writes, piecesOf = append(writes, &groupWrite{forGroup: forGroup[writeRequest]{groups[i], req}}), append(piecesOf, pieces)
+		writes, piecesOf = append(writes, &groupWrite{forGroup: forGroup[writeRequest]{Group: groups[i], Request: req}}), append(piecesOf, pieces)
 	}
 	if short {
 		yield.BeginWrite()
