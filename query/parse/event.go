@@ -258,7 +258,7 @@ func (p *parser) skipNames() bool {
 func (p *parser) nthSelector() bool {
 	next := p.ahead(1)
 	w := wordOf(next)
-	ends := followsValue(next)
+	ends := p.followsValue(1)
 	if next.Type == tokQuoted || next.Type == tokIdent && !ends && w != lex.Not && startsOperand(next) {
 		return true
 	}

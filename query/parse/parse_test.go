@@ -102,6 +102,7 @@ func TestNames(t *testing.T) {
 		"COUNT ENTERED SEGMENT %s WITHIN 3d", "COUNT LEFT SEGMENT %s.%[1]s WITHIN 3d", "COUNT mode(%s.%[1]s) = 1 OR share(%[1]s[a = 1]) > 0.5 OR gap(%[1]s) > 3d OR largest(%[1]s.%[1]s, 2) > 1",
 		"SELECT x FROM contacts GROUP BY SEGMENT (%s, x.%[1]s)", "CREATE WATERFALL %s AS %[1]s: %[1]s = 1, %[1]s", "OVERLAP %s, x.%[1]s", "WATCH SEGMENT %s FROM START",
 		"CREATE OBJECT %s (%[1]s INT)", "CREATE LOOKUP %s (%[1]s INT) KEY %[1]s", "CREATE LIST %s ('a')", "ALTER LIST %s ADD 'a'", "ALTER OBJECT %s DROP %[1]s", "CREATE LIVE SEGMENT %s AS %[1]s REFRESH EVERY 1h",
+		"CREATE LIVE SEGMENT %s AS %[1]s WITH (triggers)",
 		"UPSERT OBJECT %s 'p' FOR 'c' (%[1]s = 1)", "UPSERT LOOKUP %s 's' (%[1]s = 1)", "DELETE OBJECT %s 'p' FOR 'c'", "DELETE LOOKUP %s 's'", "DROP LIST %s", "RENAME OBJECT %s TO %[1]s",
 		"DESCRIBE LIST %s", "EXPLAIN CONTACT 'c' IN SEGMENT %s", "EXPLAIN CONTACT 'c' WHERE %s = 1", "EXPLAIN ENGLISH COUNT %s = 1",
 		"DESCRIBE %s", "DESCRIBE EVENT %s", "DESCRIBE %s.%[1]s", "EXPLAIN COUNT %s = 1", "UPSERT CONTACT 'c' SET %s = 1, x = %[1]s + 1", "TRACK %s FOR 'c' (%[1]s = 1)", "COPY %s FROM 'f' (%[1]s = x)",

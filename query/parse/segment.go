@@ -158,7 +158,7 @@ func (p *parser) noBody() error {
 // segmentCondition reads the condition after AS, where people write a statement.
 func (p *parser) segmentCondition() (ast.Expr, error) {
 	statement := p.word == lex.Select || p.word == lex.Where || p.is("COUNT")
-	if next := p.ahead(1); statement && startsOperand(next) && next.Type != tokPunct && !followsValue(next) && !p.notCompares() {
+	if next := p.ahead(1); statement && startsOperand(next) && next.Type != tokPunct && !p.followsValue(1) && !p.notCompares() {
 		return nil, p.expected("a condition").hint("a segment is a condition and nothing else: CREATE SEGMENT vip AS country = 'PL' AND DID purchase WITHIN 90d")
 	}
 	return p.condition()

@@ -45,7 +45,7 @@ func (p *parser) selectAhead(n int) bool {
 	if isPunct(next, "*") {
 		return p.wordAhead(n+2) == lex.From || isPunct(p.ahead(n+2), ",")
 	}
-	return startsOperand(next) && !isPunct(next, "-") && !followsValue(next)
+	return startsOperand(next) && !isPunct(next, "-") && !p.followsValue(n+1)
 }
 
 // subselect reads "(" SELECT … ")".

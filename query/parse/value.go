@@ -271,11 +271,16 @@ func (p *parser) wordFactor() (ast.Expr, error) {
 // operand follows, as it would after the keyword.
 func (p *parser) softName() bool {
 	next := p.ahead(1)
-	return p.word.Soft() && (!startsOperand(next) || isPunct(next, "-") || followsValue(next))
+	return p.word.Soft() && (!startsOperand(next) || isPunct(next, "-") || p.followsValue(1))
 }
 
-// followsValue tells whether a token is a word that could be a name and is a keyword behind a value.
-func followsValue(t *lexer.Token) bool {
+// followsValue tells whether the token n ahead is a word that could be a name, but is a keyword after a value.
+func (p *parser) followsValue(n int) bool {
+	t := p.ahead(n)
+	if wordOf(t) == lex.With {
+		// Options open with a bracket, and no name of an attribute or an event is followed by one.
+		return isPunct(p.ahead(n+1), "(")
+	}
 	return wordOf(t) == lex.Among || isWord(t, "DESC") || isWord(t, "ASC") || isWord(t, "REFRESH")
 }
 
