@@ -39,7 +39,7 @@ func layoutOf(sch *schema.Schema, conds []plan.Expr, older eventcache.Layout) ev
 				}
 			}
 		})
-		for _, p := range propsOf(x) {
+		if p, ok := x.(*plan.Prop); ok {
 			for e, id := range p.ByEvent {
 				t := of(e)
 				if i, ok := slices.BinarySearch(t.Props, id); !ok && id != schema.PropTime && id != schema.PropContact {
@@ -49,26 +49,7 @@ func layoutOf(sch *schema.Schema, conds []plan.Expr, older eventcache.Layout) ev
 		}
 	}
 	for _, x := range conds {
-		plan.Walk(x, read)
+		plan.VisitExpr(x, read)
 	}
 	return layout
-}
-
-// propsOf returns the properties that a node itself reads.
-func propsOf(x plan.Expr) []*plan.Prop {
-	switch x := x.(type) {
-	case *plan.Prop:
-		return []*plan.Prop{x}
-	case *plan.StepProp:
-		return []*plan.Prop{x.Prop}
-	case *plan.Leads:
-		return []*plan.Prop{x.Key}
-	case *plan.LastOf:
-		return []*plan.Prop{x.SelOn, x.OfOn}
-	case *plan.Agg:
-		if x.Prop != nil {
-			return []*plan.Prop{x.Prop}
-		}
-	}
-	return nil
 }

@@ -1,44 +1,27 @@
 package plan
 
-// Size returns how many nodes a query has, each counted as often as it stands there, and stops at most: one that
-// stands in two places is walked twice by all that evaluate the plan, so that few nodes may be a large plan.
-func (q *Query) Size(most int) int {
-	c := counter{most: most}
-	c.add(q.Where)
-	c.add(q.Affinity.Reads()...)
-	for _, r := range q.Relatives {
-		RelativeParts(r, func(part *Expr) { c.add(*part) })
-	}
-	c.add(q.Group...)
-	for _, t := range q.Totals {
-		c.add(t.X)
-	}
-	c.add(q.Having, q.Qualify)
-	for i := range q.Overs {
-		c.add(q.Overs[i].Exprs()...)
-	}
-	for _, i := range q.Items {
-		c.add(i.X)
-	}
-	return c.n
+// Size returns how many nodes a query has, but stops counting at limit. A node that stands in two places counts twice, because
+// every evaluator walks it twice: few nodes may be a large plan.
+func (q *Query) Size(limit int) int {
+	c := counter{limit: limit}
+	q.roots(c.add)
+	return c.nodes
 }
 
-// Size is Query.Size of one expression.
-func Size(x Expr, most int) int {
-	c := counter{most: most}
+// Size is Query.Size of one expression, which may be nil.
+func Size(x Expr, limit int) int {
+	c := counter{limit: limit}
 	c.add(x)
-	return c.n
+	return c.nodes
 }
 
-type counter struct{ n, most int }
+type counter struct{ nodes, limit int }
 
-// add counts expressions and what stands in them; absent ones are left out.
-func (c *counter) add(xs ...Expr) {
-	for _, x := range xs {
-		if x == nil || c.n >= c.most {
-			continue
-		}
-		c.n++
-		Parts(x, func(part *Expr) { c.add(*part) })
+// add counts an expression and its parts. It does not use VisitExpr, which cannot stop early.
+func (c *counter) add(x Expr) {
+	if x == nil || c.nodes >= c.limit {
+		return
 	}
+	c.nodes++
+	Parts(x, func(part *Expr) { c.add(*part) })
 }

@@ -14,23 +14,7 @@ func CheckSchema(q *plan.Query, now *schema.Schema) error {
 		return nil
 	}
 	c := staleness{now: now}
-	if q.Where != nil {
-		c.walk(q.Where)
-	}
-	for _, it := range q.Items {
-		c.walk(it.X)
-	}
-	for _, x := range q.Affinity.Reads() {
-		c.walk(x)
-	}
-	for _, x := range q.Group {
-		c.walk(x)
-	}
-	for _, t := range q.Totals {
-		if t.X != nil {
-			c.walk(t.X)
-		}
-	}
+	plan.Visit(q, c.check)
 	return c.err
 }
 
@@ -54,17 +38,13 @@ func CheckShown(sch, now *schema.Schema) error {
 	return c.err
 }
 
+// staleness looks for columns of a plan that the current schema no longer has.
 type staleness struct {
-	now   *schema.Schema
-	depth int
-	err   error
+	now *schema.Schema
+	err error
 }
 
-func (c *staleness) walk(x plan.Expr) {
-	if c.depth > maxDepth { // scalar.Compile refuses it
-		return
-	}
-	c.depth++
+func (c *staleness) check(x plan.Expr) {
 	switch x := x.(type) {
 	case *plan.Attr:
 		if _, ok := c.now.AttrByID(x.ID); !ok {
@@ -76,84 +56,6 @@ func (c *staleness) walk(x plan.Expr) {
 		}
 	case *plan.Prop:
 		c.prop(x)
-	case *plan.StepProp:
-		c.prop(x.Prop)
-	default:
-		c.behaviour(x)
-	}
-	for _, y := range plan.Operands(x) {
-		c.walk(y)
-	}
-	c.depth--
-}
-
-// behaviour walks the selectors and windows of what asks for events.
-func (c *staleness) behaviour(x plan.Expr) {
-	switch x := x.(type) {
-	case *plan.Agg:
-		c.selector(x.Sel)
-		c.window(x.Window)
-		if x.Prop != nil {
-			c.prop(x.Prop)
-		}
-		if x.Arg != nil {
-			c.walk(x.Arg)
-		}
-		if x.Rank != nil {
-			c.summary(x.Rank.By)
-		}
-	case *plan.Related:
-		c.walk(x.X)
-	case *plan.Leads:
-		c.selector(x.Sel)
-		c.prop(x.Key)
-		c.summary(x.Having)
-	case *plan.Did:
-		c.selector(x.Sel)
-		c.window(x.Window)
-		if x.Without != nil {
-			c.selector(x.Without.Sel)
-			c.window(x.Without.Window)
-		}
-	case *plan.Nth:
-		c.selector(x.Sel)
-		c.window(x.Window)
-	case *plan.Sequence:
-		for _, s := range x.Steps {
-			c.selector(s.Sel)
-		}
-		c.window(x.Window)
-	case *plan.FunnelStep:
-		c.behaviour(x.Of)
-	case *plan.LastOf:
-		c.selector(x.Sel)
-		c.selector(x.Of)
-		c.prop(x.SelOn)
-		c.prop(x.OfOn)
-	}
-}
-
-func (c *staleness) summary(s plan.Summary) {
-	for _, t := range s.Totals {
-		c.walk(t.X)
-	}
-	c.walk(s.X)
-}
-
-func (c *staleness) window(w plan.Window) {
-	if w.Own == nil {
-		return
-	}
-	for _, x := range []plan.Expr{w.Own.From, w.Own.To} {
-		if x != nil {
-			c.walk(x)
-		}
-	}
-}
-
-func (c *staleness) selector(s *plan.Selector) {
-	if s != nil && s.Filter != nil {
-		c.walk(s.Filter)
 	}
 }
 

@@ -92,62 +92,12 @@ func (m *Mask) CheckPlan(q *plan.Query) error {
 			c.note(m.CheckSegment(h.Segment, diag.Span{}))
 		}
 	}
-	eachNode(q, func(x plan.Expr) {
+	plan.Visit(q, func(x plan.Expr) {
 		if a, ok := x.(*plan.Attr); ok {
 			c.note(m.checkAttributeID(a.ID))
 		}
 	})
 	return c.err
-}
-
-// eachNode visits every expression of a plan, also those that plan.Parts leaves out because nothing else may take their place.
-func eachNode(q *plan.Query, visit func(plan.Expr)) {
-	var walk func(*plan.Expr)
-	walk = func(at *plan.Expr) {
-		switch x := (*at).(type) {
-		case nil:
-			return
-		case *plan.Agg:
-			if x.Prop != nil {
-				visit(x.Prop)
-			}
-		case *plan.StepProp:
-			visit(x.Prop)
-		case *plan.Leads:
-			visit(x.Key)
-		case *plan.LastOf:
-			visit(x.SelOn)
-			visit(x.OfOn)
-		}
-		visit(*at)
-		plan.Parts(*at, walk)
-	}
-	walk(&q.Where)
-	walk(&q.Having)
-	for _, x := range q.Affinity.Reads() {
-		walk(&x)
-	}
-	walk(&q.Qualify)
-	for i := range q.Overs {
-		for _, x := range q.Overs[i].Exprs() {
-			walk(&x)
-		}
-	}
-	for _, r := range q.Relatives {
-		if same, ok := r.(*plan.Same); ok {
-			visit(same.Attr)
-		}
-		plan.RelativeParts(r, walk)
-	}
-	for i := range q.Group {
-		walk(&q.Group[i])
-	}
-	for i := range q.Totals {
-		walk(&q.Totals[i].X)
-	}
-	for i := range q.Items {
-		walk(&q.Items[i].X)
-	}
 }
 
 func isID(x plan.Expr) bool {
@@ -172,7 +122,7 @@ func onlyCounts(t plan.Total) bool {
 func usesIDs(q *plan.Query) (uses bool) {
 	rest := *q
 	rest.Totals = slices.DeleteFunc(slices.Clone(q.Totals), onlyCounts)
-	eachNode(&rest, func(x plan.Expr) { uses = uses || isID(x) })
+	plan.Visit(&rest, func(x plan.Expr) { uses = uses || isID(x) })
 	return uses
 }
 
