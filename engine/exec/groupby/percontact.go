@@ -1,7 +1,6 @@
 package groupby
 
 import (
-	"reflect"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
@@ -179,25 +178,13 @@ func (r *perContact) mapTotals() bool {
 
 // replace returns a copy of an expression of a group as one of a contact.
 func (r *perContact) replace(x plan.Expr) plan.Expr {
-	switch x := x.(type) {
-	case *plan.GroupRef:
-		return r.terms[x.Index]
-	case *plan.TotalRef:
-		return r.totals[x.Index]
-	}
-	node := reflect.New(reflect.TypeOf(x).Elem())
-	node.Elem().Set(reflect.ValueOf(x).Elem())
-	own := node.Interface().(plan.Expr)
-	switch own := own.(type) { // the plan may be shared, and with it these slices
-	case *plan.Call:
-		own.Args = slices.Clone(own.Args)
-	case *plan.Case:
-		own.Whens = slices.Clone(own.Whens)
-	case *plan.And:
-		own.Terms = slices.Clone(own.Terms)
-	case *plan.Or:
-		own.Terms = slices.Clone(own.Terms)
-	}
-	plan.Parts(own, func(part *plan.Expr) { *part = r.replace(*part) })
-	return own
+	return plan.Replace(x, func(x plan.Expr) plan.Expr {
+		switch x := x.(type) {
+		case *plan.GroupRef:
+			return r.terms[x.Index]
+		case *plan.TotalRef:
+			return r.totals[x.Index]
+		}
+		return nil
+	})
 }
