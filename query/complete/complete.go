@@ -8,6 +8,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// word is a token, a comment or a mistake of the text that is being written.
+type word = lex.Lexeme
+
 // Names is what is known of where the statement will run. All of it may be missing.
 type Names struct {
 	Schema *schema.Schema
@@ -62,7 +65,7 @@ func Complete(text string, cursor int, names Names) Result {
 	if len(text) > lex.MaxStatement {
 		return res
 	}
-	words := scan(text)
+	words := lex.Tolerant(text)
 	at, ok := locate(text, words, cursor)
 	if !ok {
 		return res
@@ -94,12 +97,12 @@ func locate(text string, words []word, cursor int) (place, bool) {
 		}
 		at.index = i + 1
 		if cursor > w.End || cursor == w.End && !completable(w) {
-			if w.comment && w.End == cursor && text[w.Start] == '-' {
+			if w.Comment && w.End == cursor && text[w.Start] == '-' {
 				return at, false
 			}
 			continue
 		}
-		if cursor < w.End && (w.comment || w.Kind == lex.Punct || w.bad && !w.open || w.Kind == lex.Param) {
+		if cursor < w.End && (w.Comment || w.Kind == lex.Punct || w.Invalid && !w.Unclosed || w.Kind == lex.Param) {
 			return at, false
 		}
 		at.index = i
@@ -111,14 +114,14 @@ func locate(text string, words []word, cursor int) (place, bool) {
 
 // completable tells whether a word whose end is at the cursor is still being written.
 func completable(w word) bool {
-	if w.comment {
-		return w.open
+	if w.Comment {
+		return w.Unclosed
 	}
 	switch w.Kind {
 	case lex.Ident, lex.Quoted, lex.Int, lex.Measure, lex.Param:
 		return true
 	case lex.Text:
-		return w.open
+		return w.Unclosed
 	}
 	return false
 }
@@ -130,14 +133,14 @@ func (p *place) take(text string, w word, cursor int) {
 		p.quote = text[w.Start]
 		p.prefix = strings.ReplaceAll(strings.TrimSuffix(text[w.Start+1:max(cursor, w.Start+1)], closed(w, cursor, p.quote)), string(p.quote)+string(p.quote), string(p.quote))
 	}
-	if w.open {
+	if w.Unclosed {
 		p.end = cursor
 	}
 }
 
 // closed returns the quote that ends a word at the cursor.
 func closed(w word, cursor int, quote byte) string {
-	if cursor == w.End && !w.open {
+	if cursor == w.End && !w.Unclosed {
 		return string(quote)
 	}
 	return ""

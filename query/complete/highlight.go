@@ -39,7 +39,7 @@ type Token struct {
 // Highlight returns the words of a text in order, white space left out. Every text has an answer, in linear
 // time; what is no token is an Error and ends nothing.
 func Highlight(text string) []Token {
-	words := scan(text)
+	words := lex.Tolerant(text)
 	out := make([]Token, len(words))
 	for i, w := range words {
 		out[i] = Token{w.Start, w.End, classOf(text, words, i)}
@@ -50,11 +50,11 @@ func Highlight(text string) []Token {
 func classOf(text string, words []word, i int) Class {
 	w := words[i]
 	switch {
-	case w.comment:
+	case w.Comment:
 		return Comment
 	case w.Kind == lex.Text:
 		return Text
-	case w.bad:
+	case w.Invalid:
 		return Error
 	}
 	switch w.Kind {

@@ -49,7 +49,7 @@ func newMachine(text string, words []word, at place, names Names) *machine {
 		}
 	}
 	for _, w := range words[from:at.index] {
-		if !w.comment {
+		if !w.Comment {
 			m.words = append(m.words, w)
 		}
 	}
@@ -77,7 +77,7 @@ func (m *machine) findTable(words []word) *schema.EventType {
 
 // upper returns a word without quotes in capitals, or nothing for other tokens.
 func (m *machine) upper(w word) string {
-	if w.Kind != lex.Ident || w.comment {
+	if w.Kind != lex.Ident || w.Comment {
 		return ""
 	}
 	return strings.ToUpper(m.text[w.Start:w.End])
@@ -86,7 +86,7 @@ func (m *machine) upper(w word) string {
 // name returns the name that a token is, or nothing.
 func (m *machine) name(w word) string {
 	switch {
-	case w.comment || w.open:
+	case w.Comment || w.Unclosed:
 		return ""
 	case w.Kind == lex.Ident:
 		return m.text[w.Start:w.End]
@@ -97,7 +97,7 @@ func (m *machine) name(w word) string {
 }
 
 func (m *machine) isPunct(w word, s string) bool {
-	return w.Kind == lex.Punct && !w.comment && m.text[w.Start:w.End] == s
+	return w.Kind == lex.Punct && !w.Comment && m.text[w.Start:w.End] == s
 }
 
 func (m *machine) event(name string) *schema.EventType {

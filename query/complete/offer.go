@@ -268,7 +268,7 @@ var durationUnits = []struct{ unit, help string }{
 }
 
 func (o *offers) durations() {
-	number := o.at.prefix[:digits(o.at.prefix, 0)]
+	number := strings.TrimSuffix(o.at.prefix, strings.TrimLeft(o.at.prefix, "0123456789"))
 	if number != "" && len(number) < 6 {
 		for _, u := range durationUnits {
 			o.add(KindSnippet, number+u.unit, u.help)

@@ -247,7 +247,7 @@ func (o *offers) columns(f *frame) {
 	}
 }
 
-func isWordOnly(s string) bool { return run(s, 0) == len(s) && !isDigit(s[0]) }
+func isWordOnly(s string) bool { return beginsWithLetter(s) && lex.WordEnd(s, 0) == len(s) }
 
 // values offers what a value is often equal to.
 func (o *offers) values(f *frame) {

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/musterdb/muster/query/lex"
 )
 
 // This file reads the parser's grammar. It follows every way through a production, cuts each into parts, and joins the
@@ -114,7 +116,9 @@ func (r *ruleReader) item() [][]symbol {
 	return append([][]symbol{nil}, ways...)
 }
 
-func isHook(text string) bool { return isLetter(text[0]) }
+func isHook(text string) bool { return beginsWithLetter(text) }
+
+func beginsWithLetter(text string) bool { return lex.LexemeAt(text, 0).Kind == lex.Ident }
 
 // partsOf cuts a way into parts. Brackets are left out: the machine follows them itself.
 func partsOf(way []symbol) []part {
@@ -130,7 +134,7 @@ func partsOf(way []symbol) []part {
 				last.at = s.at
 			}
 			last.hooks, ended = append(last.hooks, s.text), true
-		case !isLetter(s.text[1]):
+		case !beginsWithLetter(s.text[1:]):
 		case ended:
 			parts, ended = append(parts, part{words: strings.Trim(s.text, `"`), at: s.at}), false
 		default:

@@ -15,11 +15,11 @@ func NumberPlaceholders(text string) string {
 	var out strings.Builder
 	copied, n := 0, 0
 	for at := 0; at < len(text); {
-		w := next(text, at)
+		w := lex.LexemeAt(text, at)
 		if w.Kind == lex.Param { // the numbers could collide; the parser refuses the mixture
 			return text
 		}
-		if text[at] == '?' && run(text, at+1) == at+1 {
+		if text[at] == '?' && lex.WordEnd(text, at+1) == at+1 {
 			n++
 			out.WriteString(text[copied:at] + "$" + strconv.Itoa(n))
 			copied = at + 1

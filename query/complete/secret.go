@@ -21,8 +21,8 @@ func WithoutSecrets(text string) string {
 	var b strings.Builder
 	var trigger, creates, hide bool
 	copied, previous := 0, ""
-	for _, w := range scan(text) {
-		if w.End <= copied || w.comment {
+	for _, w := range lex.Tolerant(text) {
+		if w.End <= copied || w.Comment {
 			continue
 		}
 		word := strings.ToUpper(text[w.Start:w.End])
@@ -64,12 +64,12 @@ var (
 // password ends, and all the rest is hidden.
 func withoutPasswords(text string) string {
 	var b strings.Builder
-	words, copied := scan(text), 0
+	words, copied := lex.Tolerant(text), 0
 	for _, head := range userStatement.FindAllStringSubmatchIndex(text, -1) {
 		for len(words) > 1 && words[0].End <= head[0] {
 			words = words[1:]
 		}
-		if head[0] < copied || !words[0].comment && (words[0].Kind == lex.Text || words[0].Kind == lex.Quoted) {
+		if head[0] < copied || !words[0].Comment && (words[0].Kind == lex.Text || words[0].Kind == lex.Quoted) {
 			continue
 		}
 		end := head[1]

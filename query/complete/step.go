@@ -23,7 +23,7 @@ func (m *machine) step(w word) {
 // read reads a word in the phase of the innermost frame; false asks to read it again in the new phase.
 func (m *machine) read(w word) bool {
 	f := m.top()
-	if w.Kind == lex.Punct && !w.comment && m.bracket(w) || m.basket(w) {
+	if w.Kind == lex.Punct && !w.Comment && m.bracket(w) || m.basket(w) {
 		return true
 	}
 	switch f.phase {

@@ -143,9 +143,7 @@ func (s *Scanner) other(c byte) (Token, error) {
 // ident scans a word.
 func (s *Scanner) ident() (Token, error) {
 	start := s.pos
-	for s.pos < len(s.text) && class[s.text[s.pos]]&classWord != 0 {
-		s.pos++
-	}
+	s.pos = WordEnd(s.text, s.pos)
 	if s.pos-start > MaxIdent {
 		return Token{}, s.longName(start, s.pos-start)
 	}
@@ -153,6 +151,14 @@ func (s *Scanner) ident() (Token, error) {
 		return Token{}, s.foreignWord(start)
 	}
 	return Token{Ident, start, s.pos}, nil
+}
+
+// WordEnd returns the offset after the letters, digits and underscores that stand at from.
+func WordEnd(text string, from int) int {
+	for from < len(text) && class[text[from]]&classWord != 0 {
+		from++
+	}
+	return from
 }
 
 func (s *Scanner) longName(start, n int) error {
@@ -190,9 +196,7 @@ func (s *Scanner) number() Token {
 		kind = Float
 	}
 	letters := s.pos
-	for s.pos < len(s.text) && class[s.text[s.pos]]&classWord != 0 {
-		s.pos++
-	}
+	s.pos = WordEnd(s.text, s.pos)
 	if s.pos > letters {
 		kind = Measure
 	}
@@ -283,10 +287,7 @@ func (s *Scanner) unterminated(kind Kind, start int) error {
 // param scans $1 or $name.
 func (s *Scanner) param() (Token, error) {
 	start := s.pos
-	s.pos++
-	for s.pos < len(s.text) && class[s.text[s.pos]]&classWord != 0 {
-		s.pos++
-	}
+	s.pos = WordEnd(s.text, start+1)
 	if s.pos-start > MaxIdent {
 		return Token{}, s.longName(start, s.pos-start)
 	}
@@ -297,25 +298,38 @@ func (s *Scanner) param() (Token, error) {
 	return Token{Param, start, s.pos}, nil
 }
 
-// punct scans an operator; the two-character ones first.
+// punct scans an operator or a bracket.
 func (s *Scanner) punct(c byte) (Token, error) {
 	start := s.pos
-	switch d := s.at(1); {
-	case c == '<' && (d == '=' || d == '>'), c == '>' && d == '=', c == '!' && d == '=', c == '|' && d == '|', c == ':' && d == ':':
-		s.pos += 2
-	case c == '~', c == '!' && d == '~':
-		if s.pos += 1 + strings.IndexByte("~!", c); s.at(0) == '*' {
-			s.pos++
-		}
-	case c == '=' && d == '=', c == '&' && d == '&':
-		return Token{}, s.fail(diag.Syntax, start, start+2, "%q is not an operator here", s.text[start:start+2]).
-			WithHint("write %s", replacement[s.text[start:start+2]])
-	case strings.IndexByte("=<>+-*/%()[],.;:", c) >= 0:
-		s.pos++
-	default:
+	n, valid := s.operator()
+	if n == 0 {
 		return Token{}, s.stray(c)
 	}
+	if !valid {
+		op := s.text[start : start+n]
+		return Token{}, s.fail(diag.Syntax, start, start+n, "%q is not an operator here", op).WithHint("write %s", replacement[op])
+	}
+	s.pos += n
 	return Token{Punct, start, s.pos}, nil
+}
+
+// operator returns the length of the longest operator or bracket at the position, or 0. Those of other languages are not valid.
+func (s *Scanner) operator() (n int, valid bool) {
+	switch c, d := s.at(0), s.at(1); {
+	case c == '<' && (d == '=' || d == '>'), c == '>' && d == '=', c == '!' && d == '=', c == '|' && d == '|', c == ':' && d == ':':
+		return 2, true
+	case c == '~', c == '!' && d == '~':
+		n = 1 + strings.IndexByte("~!", c)
+		if s.at(n) == '*' {
+			n++
+		}
+		return n, true
+	case c == '=' && d == '=', c == '&' && d == '&':
+		return 2, false
+	case strings.IndexByte("=<>+-*/%()[],.;:", c) >= 0:
+		return 1, true
+	}
+	return 0, false
 }
 
 var replacement = map[string]string{"==": "=", "&&": "AND between conditions, and HAS ANY between sets"}
