@@ -32,16 +32,7 @@ func (m *mapper) assignObject(n ast.Name, o typing.Operand) (err error) {
 	if err != nil {
 		return err
 	}
-	if isNew {
-		var known bool
-		if p.Type, known, err = m.inferMapped(n, o); err != nil || !known {
-			return err
-		}
-		m.out.NewProps = append(m.out.NewProps, p)
-	}
-	x, err := m.Assigned(p.Name, p.Type, o)
-	m.out.Props = append(m.out.Props, MappedProp{p, x})
-	return err
+	return m.assignProp(p, isNew, n, o)
 }
 
 // sameNames returns the list of COPY that takes the columns which have a name of the target.

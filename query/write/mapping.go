@@ -283,9 +283,16 @@ func (m *mapper) assignEvent(n ast.Name, o typing.Operand) (err error) {
 	if err != nil {
 		return err
 	}
+	return m.assignProp(p, isNew, n, o)
+}
+
+// assignProp maps an expression to a property of an event or an object. A new property takes its type from the expression, and is
+// left out if that has none.
+func (m *mapper) assignProp(p schema.Property, isNew bool, n ast.Name, o typing.Operand) (err error) {
 	if isNew {
 		var known bool
-		if p.Type, known, err = m.inferMapped(n, o); err != nil || !known {
+		p.Type, known, err = m.inferMapped(n, o)
+		if err != nil || !known {
 			return err
 		}
 		m.out.NewProps = append(m.out.NewProps, p)

@@ -10,7 +10,6 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
@@ -196,20 +195,7 @@ func SegmentIDs(xs []ast.Expr, opt bind.Options) ([]string, error) {
 		return nil, diag.New(diag.Limit, xs[schema.MaxListValues].Span(), "a list has at most %d values, not %d", schema.MaxListValues, len(xs)).
 			WithHint("put the ids into a file: CREATE STATIC SEGMENT … FROM 'ids.csv'")
 	}
-	b, err := constants(&schema.Schema{}, opt)
-	if err != nil {
-		return nil, err
-	}
-	if xs, err = bind.Listed(xs, plan.Type{}, opt.Params); err != nil {
-		return nil, err
-	}
-	out := make([]string, len(xs))
-	for i, x := range xs {
-		if out[i], err = b.contactID(x); err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
+	return bindTexts(xs, opt, (*binder).contactID)
 }
 
 // replaceable checks that conditions may take the place of a segment: they must not lead back to it, and those who

@@ -222,16 +222,23 @@ func ListValues(xs []ast.Expr, opt bind.Options) ([]string, error) {
 		return nil, diag.New(diag.Limit, xs[schema.MaxListValues].Span(), "a statement has at most %d values, not %d", schema.MaxListValues, len(xs)).
 			WithHint("put the values into a file: CREATE LIST … FROM 'values.csv'")
 	}
+	return bindTexts(xs, opt, (*binder).listValue)
+}
+
+// bindTexts binds a list of constants and parameters, and turns each into a text.
+func bindTexts(xs []ast.Expr, opt bind.Options, text func(*binder, ast.Expr) (string, error)) ([]string, error) {
 	b, err := constants(&schema.Schema{}, opt)
 	if err != nil {
 		return nil, err
 	}
-	if xs, err = bind.Listed(xs, plan.Type{}, opt.Params); err != nil {
+	xs, err = bind.Listed(xs, plan.Type{}, opt.Params)
+	if err != nil {
 		return nil, err
 	}
 	out := make([]string, len(xs))
 	for i, x := range xs {
-		if out[i], err = b.listValue(x); err != nil {
+		out[i], err = text(b, x)
+		if err != nil {
 			return nil, err
 		}
 	}
