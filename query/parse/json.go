@@ -30,7 +30,7 @@ func (p *parser) jsonTree() (ast.Expr, error) {
 	if x, err = p.reread(x); err != nil {
 		return nil, treeFailure(err, at)
 	}
-	moveTo(reflect.ValueOf(x), at)
+	setSpans(reflect.ValueOf(x), at)
 	p.json = &ast.Paren{X: x, At: at}
 	return p.json, nil
 }
@@ -75,25 +75,21 @@ func treeFailure(err error, at diag.Span) error {
 
 var spanType = reflect.TypeFor[diag.Span]()
 
-// moveTo sets every position in a tree.
-func moveTo(v reflect.Value, at diag.Span) {
-	switch v.Kind() {
-	case reflect.Pointer, reflect.Interface:
-		if !v.IsNil() {
-			moveTo(v.Elem(), at)
-		}
-	case reflect.Slice:
-		for i := range v.Len() {
-			moveTo(v.Index(i), at)
-		}
-	case reflect.Struct:
-		if v.Type() == spanType {
-			v.Set(reflect.ValueOf(at))
-			return
-		}
+// setSpans sets every span of a tree.
+func setSpans(v reflect.Value, at diag.Span) {
+	switch {
+	case v.Type() == spanType:
+		v.Set(reflect.ValueOf(at))
+	case v.Kind() == reflect.Struct:
 		for i := range v.NumField() {
-			moveTo(v.Field(i), at)
+			setSpans(v.Field(i), at)
 		}
+	case v.Kind() == reflect.Slice:
+		for i := range v.Len() {
+			setSpans(v.Index(i), at)
+		}
+	case (v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface) && !v.IsNil():
+		setSpans(v.Elem(), at)
 	}
 }
 

@@ -366,32 +366,14 @@ func bracketed(x ast.Expr) ast.Expr {
 	return &ast.Paren{X: x, At: x.Span()}
 }
 
-// setSpans sets every span of a tree.
-func setSpans(v reflect.Value, at diag.Span) {
-	switch {
-	case v.Type() == reflect.TypeOf(at):
-		v.Set(reflect.ValueOf(at))
-	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			setSpans(v.Field(i), at)
-		}
-	case v.Kind() == reflect.Slice:
-		for i := range v.Len() {
-			setSpans(v.Index(i), at)
-		}
-	case (v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface) && !v.IsNil():
-		setSpans(v.Elem(), at)
-	}
-}
-
 // maxRepeated bounds the nodes that stand in a clause once more than they were written. Without it a tree could double with each level.
 const maxRepeated = 20_000
 
 // repeat notes that an expression stands in the tree once more.
 func (p *parser) repeat(x ast.Expr) error {
 	if p.repeated += ast.Size(x, maxRepeated); p.repeated >= maxRepeated {
-		return fail(diag.Limit, x.Span(), "this is asked so often that the statement is too large").
-			WithHint("store the value with UPDATE, or ask for less at once").failure()
+		return fail(diag.Limit, x.Span(), "expanding aliases and functions makes the statement too large (%d nodes)", maxRepeated).
+			WithHint("store the value with UPDATE, or split the statement").failure()
 	}
 	return nil
 }
