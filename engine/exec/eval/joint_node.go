@@ -202,7 +202,7 @@ func (r *jointRow) ask(l *jointRows) (bool, error) {
 	r.load(l)
 	ok, err := l.of.ask.answer(r)
 	if errors.Is(err, sequence.ErrBudget) {
-		return false, diag.New(diag.Limit, diag.Span{}, "the events of contact %q can be held against each other in too many ways", r.ID()).
+		return false, diag.New(diag.Limit, diag.Span{}, "contact %q has too many combinations of events for this condition", r.ID()).
 			WithHint("narrow the filters, or shorten the windows")
 	}
 	return ok, err
