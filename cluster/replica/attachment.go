@@ -4,7 +4,7 @@ import "io"
 
 // Attacher is a state machine with files of its own, which its images refer to. A replica that is sent an image needs them too.
 type Attacher interface {
-	// Attachment returns exactly size bytes that are sent behind an image. They become a part of the receiver's image, so its
+	// Attachment returns exactly size bytes that are sent after an image. They become a part of the receiver's image, so its
 	// Restore reads them. Any goroutine may call it.
 	Attachment() (_ io.Reader, size int64)
 }

@@ -65,6 +65,7 @@ func SeedAmong(cfg Config, members []Member, index uint64, paced bool, encode fu
 	}
 	images := newImageStore(cfg.Name, disk, cfg.Limits.withDefaults().SnapshotRate)
 	images.paced.Store(paced)
+	// The first configuration is stored in the image, so that the group needs no log entry to know its members.
 	var first raft.Configuration
 	for _, m := range members {
 		s := raft.Server{Suffrage: raft.Nonvoter, ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.ID)}
@@ -80,15 +81,20 @@ func SeedAmong(cfg Config, members []Member, index uint64, paced bool, encode fu
 	if err := encode(sink); err != nil {
 		return errors.Join(err, sink.Cancel())
 	}
-	if err := sink.Close(); err != nil || len(members) == 1 {
+	if err := sink.Close(); err != nil {
 		return err
+	}
+	if len(members) == 1 {
+		return nil
 	}
 	return seedLog(cfg)
 }
 
 // seedLog begins an empty log. A replica with peers does not start without one: it might have forgotten a vote.
 func seedLog(cfg Config) error {
-	cfg.Limits, cfg.Logger, cfg.vfs = cfg.Limits.withDefaults(), slog.New(slog.DiscardHandler), logFS{fs.New()}
+	cfg.Limits = cfg.Limits.withDefaults()
+	cfg.Logger = slog.New(slog.DiscardHandler)
+	cfg.vfs = logFS{fs.New()}
 	log, err := openLog(cfg, filepath.Join(cfg.Dir, "log"), func(error) {}) // the error is returned too
 	if err != nil {
 		return err

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// batcher puts the questions that many goroutines have for one node into one call, with one call under way at a time. Nobody
-// joins a call that has left, so every answer was given after its question was asked. Linearizable reads depend on that.
+// batcher puts the requests that many goroutines have for one node into one call, with one call in flight at a time. No request
+// joins a call that has been sent, so every response was computed after its request was made. Linearizable reads depend on that.
 type batcher[Q comparable, A any] struct {
 	call func(context.Context, []Q) ([]A, error)
 
@@ -16,25 +16,27 @@ type batcher[Q comparable, A any] struct {
 	running bool
 }
 
-// round is one call of a batcher.
+// round is the requests of one call of a batcher, and their responses.
 type round[Q comparable, A any] struct {
-	questions []Q
-	answers   map[Q]A // zero values if the call failed
+	requests  []Q
+	responses map[Q]A // zero values if the call failed
 	waiters   []chan<- map[Q]A
 	timeout   time.Duration
 }
 
-// ask sends the answers of the next call to done, which must have room for them or be nil. They are read only.
-func (b *batcher[Q, A]) ask(timeout time.Duration, done chan<- map[Q]A, questions ...Q) {
+// submit adds requests to the next call. Its responses are sent to done, which must be buffered for them or be nil. They are read only.
+func (b *batcher[Q, A]) submit(timeout time.Duration, done chan<- map[Q]A, requests ...Q) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.next == nil {
-		b.next = &round[Q, A]{answers: make(map[Q]A, len(questions)), timeout: timeout}
+		b.next = &round[Q, A]{responses: make(map[Q]A, len(requests)), timeout: timeout}
 	}
 	r := b.next
-	for _, q := range questions {
-		if none, asked := r.answers[q]; !asked {
-			r.questions, r.answers[q] = append(r.questions, q), none
+	for _, q := range requests {
+		if _, queued := r.responses[q]; !queued { // equal requests are sent once
+			var none A
+			r.requests = append(r.requests, q)
+			r.responses[q] = none
 		}
 	}
 	if done != nil {
@@ -46,38 +48,41 @@ func (b *batcher[Q, A]) ask(timeout time.Duration, done chan<- map[Q]A, question
 	}
 }
 
-// askOne waits for one answer, which is zero if there is none.
-func (b *batcher[Q, A]) askOne(ctx context.Context, timeout time.Duration, q Q) (answer A) {
+// callOne waits for the response to one request, which is zero if the call fails.
+func (b *batcher[Q, A]) callOne(ctx context.Context, timeout time.Duration, q Q) (response A) {
 	done := make(chan map[Q]A, 1)
-	b.ask(timeout, done, q)
+	b.submit(timeout, done, q)
 	select {
-	case answers := <-done:
-		return answers[q]
+	case responses := <-done:
+		return responses[q]
 	case <-ctx.Done():
-		return answer
+		return response
 	}
 }
 
+// run makes calls until no request waits.
 func (b *batcher[Q, A]) run() {
 	for r := b.take(); r != nil; r = b.take() {
 		ctx, cancel := context.WithTimeout(context.Background(), r.timeout)
-		answers, err := b.call(ctx, r.questions)
+		responses, err := b.call(ctx, r.requests)
 		cancel()
-		if err == nil && len(answers) == len(r.questions) {
-			for i, q := range r.questions {
-				r.answers[q] = answers[i]
+		if err == nil && len(responses) == len(r.requests) {
+			for i, q := range r.requests {
+				r.responses[q] = responses[i]
 			}
 		}
 		for _, done := range r.waiters {
-			done <- r.answers
+			done <- r.responses
 		}
 	}
 }
 
+// take returns the next round, or nil, which ends run.
 func (b *batcher[Q, A]) take() *round[Q, A] {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	r := b.next
-	b.next, b.running = nil, r != nil
+	b.next = nil
+	b.running = r != nil
 	return r
 }

@@ -9,15 +9,15 @@ import (
 // maxAhead is how far the newest stamp of a group may lie ahead of the wall clock and still count as now.
 const maxAhead = 5 * time.Minute
 
-// firstRight is earlier than every wall clock that is right, 2026-01-01: a machine whose clock has no battery begins at
-// such an instant.
-const firstRight = 1_767_225_600_000
+// earliestPlausible is 2026-01-01, in ms. A wall clock that shows an earlier time is wrong, as that of a machine without a
+// battery is after a boot.
+const earliestPlausible = 1_767_225_600_000
 
 // Now returns what time it is for a group whose newest stamp is known, in ms: the wall clock, or the newest stamp if that
 // is later, so that a clock that steps back a little hides no write. A stamp that is farther ahead comes from a clock that
 // was wrong, and does not count: windows would be wrong until time has caught up with it.
 func Now(wall, newest int64) int64 {
-	if newest <= wall || newest-wall > maxAhead.Milliseconds() && wall >= firstRight {
+	if newest <= wall || newest-wall > maxAhead.Milliseconds() && wall >= earliestPlausible {
 		return wall
 	}
 	return newest
@@ -33,6 +33,7 @@ func (g *Group) stampNow(notBefore int64) (int64, error) {
 	if now >= newest {
 		return now, nil
 	}
+	// Stamps may fall only at a mark, so that all replicas set their clocks back at the same log index.
 	data, err := (&command.Command{Kind: command.KindMark, Stamp: now, CommitIndex: g.raft.CommitIndex()}).Append(nil)
 	if err != nil {
 		return 0, err

@@ -87,7 +87,7 @@ type Config struct {
 	NodeID string
 	// Peers connects the replica with the others of its group. Nil means that there are none.
 	Peers *Peers
-	// Abstains, if not nil, says whether the replica may have lost entries that it acknowledged. It then neither votes nor stands,
+	// Abstains, if not nil, says whether the replica may have lost entries that it acknowledged. It then is neither voter nor candidate,
 	// where the other voters can elect a leader without it.
 	Abstains func() bool
 	// Forgetful, if not nil, is told when this replica leads and another one has fewer entries than it has acknowledged.
@@ -100,7 +100,7 @@ type Config struct {
 	StateMachine StateMachine
 	Logger       *slog.Logger
 	// Clock reads the leader's clock, in milliseconds since 1970 UTC. It is
-	// asked once per proposal and never during Apply.
+	// called once per proposal and never during Apply.
 	Clock func() int64
 	// ClockSetBack is told when the newest stamp was so far ahead of Clock that the group's clock was set back, ms. It must
 	// not block.
@@ -138,7 +138,7 @@ type Config struct {
 
 	wrapImages func(imageFS) imageFS // of a group on disk; tests inject faults
 
-	asItIs bool // the log is opened without being checked first
+	skipTailRepair bool // the log is opened without being checked first
 }
 
 // Limits are the numbers of a group. Zero fields take the default.

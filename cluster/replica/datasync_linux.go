@@ -117,6 +117,7 @@ func datasync(f syncable) error {
 	if err == nil {
 		err = conn.Control(func(fd uintptr) { begun = s.begin(fd) })
 	}
+	// If the kernel has not taken the operation, nothing is in flight, and the ordinary call can take its place.
 	if err != nil || !begun {
 		s.close()
 		return f.Sync()

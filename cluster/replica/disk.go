@@ -16,7 +16,7 @@ type DiskConfig struct {
 	// 512 MiB. It has to cover the log segments all groups may still start.
 	Watermark uint64
 	// Ballast is the size of a file that is given up for critical commands
-	// when even they run out of room; default 64 MiB, negative for none.
+	// when even they run out of space; default 64 MiB, negative for none.
 	Ballast int64
 	// Free returns the free bytes of a directory's volume; default statfs.
 	Free func(dir string) (uint64, error)
@@ -41,7 +41,7 @@ type DiskGuard struct {
 }
 
 // NewDiskGuard guards dir, which must exist, and lays down the ballast file if
-// there is room for it above the watermark.
+// there is space for it above the watermark.
 func NewDiskGuard(dir string, cfg DiskConfig) (*DiskGuard, error) {
 	if cfg.Ballast == 0 {
 		cfg.Ballast = 64 << 20
@@ -67,15 +67,15 @@ func NewDiskGuard(dir string, cfg DiskConfig) (*DiskGuard, error) {
 	if err := g.measure(); err != nil {
 		return g, err
 	}
-	g.note(g.free < g.cfg.Watermark) // at the start, not with the first write
+	g.setRefusing(g.free < g.cfg.Watermark) // at the start, not with the first write
 	return g, nil
 }
 
 func (g *DiskGuard) ballastPath() string { return filepath.Join(g.dir, "ballast") }
 
 // Admit decides whether n bytes may be written. Critical writes (deletes,
-// sweeps: what makes room) are admitted below the watermark too, and get the
-// ballast's room when the volume is nearly full.
+// sweeps: what frees space) are admitted below the watermark too, and get the
+// ballast's space when the volume is nearly full.
 func (g *DiskGuard) Admit(n int, critical bool) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -86,14 +86,14 @@ func (g *DiskGuard) Admit(n int, critical bool) error {
 	}
 	need := g.cfg.Watermark + uint64(n)
 	if g.free >= need {
-		g.note(false)
-		g.free -= uint64(n)
+		g.setRefusing(false)
+		g.free -= uint64(n) // an estimate until the next measurement
 		return nil
 	}
 	if critical {
 		return nil
 	}
-	g.note(true)
+	g.setRefusing(true)
 	return &DiskFullError{Dir: g.dir, Free: g.free, Needed: need}
 }
 
@@ -128,8 +128,8 @@ func (g *DiskGuard) Space() (free, watermark uint64) {
 	return g.free, g.cfg.Watermark
 }
 
-// note logs the edges of refusing, not every refusal.
-func (g *DiskGuard) note(refusing bool) {
+// setRefusing logs when refusals begin and end, not every refusal.
+func (g *DiskGuard) setRefusing(refusing bool) {
 	if refusing == g.refusing {
 		return
 	}
@@ -148,7 +148,8 @@ func (g *DiskGuard) measure() error {
 	if err != nil {
 		return err
 	}
-	g.free, g.measured = free, time.Now()
+	g.free = free
+	g.measured = time.Now()
 	if g.cfg.Ballast <= 0 {
 		return nil
 	}

@@ -33,7 +33,8 @@ func (g *Group) dispatch(data []byte, f *Future) {
 	d := &g.dispatcher
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.waiting, d.bytes = append(d.waiting, encoded{data, f}), d.bytes+len(data)
+	d.waiting = append(d.waiting, encoded{data, f})
+	d.bytes += len(data)
 	if d.inFlight.Load() == 0 || d.bytes >= gatherBytes || len(g.members().voters) == 1 {
 		g.flushLocked()
 	}
@@ -57,5 +58,6 @@ func (g *Group) flushLocked() {
 		}
 	}
 	clear(d.waiting)
-	d.waiting, d.bytes = d.waiting[:0], 0
+	d.waiting = d.waiting[:0]
+	d.bytes = 0
 }

@@ -13,17 +13,18 @@ type followers struct {
 }
 
 type follower struct {
-	matched  uint64    // its log is the leader's up to here
-	answered time.Time // when it last did
-	failing  bool      // the last message got no answer
+	matchIndex uint64    // its log is the leader's up to here
+	answered   time.Time // when it last did
+	failing    bool      // the last message got no response
 
 	// Lag is measured by how long the follower takes to reach what was the end of the leader's log.
 	goal      uint64 // 0 while nothing is measured
 	goalSince time.Time
 	lag       time.Duration // of the last goal that it reached
-	reached   bool          // a goal
+	reached   bool          // it has reached at least one goal
 }
 
+// update changes the state of a message's recipient. Messages of an older term are ignored, and a newer term starts afresh.
 func (fs *followers) update(to envelope, change func(*follower)) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
@@ -31,7 +32,8 @@ func (fs *followers) update(to envelope, change func(*follower)) {
 		return
 	}
 	if to.Term > fs.term {
-		fs.term, fs.byID = to.Term, map[string]*follower{}
+		fs.term = to.Term
+		fs.byID = map[string]*follower{}
 	}
 	if fs.byID[to.To.ID] == nil {
 		fs.byID[to.To.ID] = new(follower)
@@ -43,23 +45,31 @@ func (fs *followers) update(to envelope, change func(*follower)) {
 func (fs *followers) sending(to envelope, last uint64) {
 	fs.update(to, func(f *follower) {
 		if f.goal == 0 {
-			f.goal, f.goalSince = last, time.Now()
+			f.goal = last
+			f.goalSince = time.Now()
 		}
 	})
 }
 
+// matched notes that a follower has acknowledged the leader's log up to an index.
 func (fs *followers) matched(to envelope, index uint64) {
 	fs.update(to, func(f *follower) {
-		f.matched, f.answered, f.failing = index, time.Now(), false
+		f.matchIndex = index
+		f.answered = time.Now()
+		f.failing = false
 		if f.goal != 0 && index >= f.goal {
-			f.goal, f.lag, f.reached = 0, f.answered.Sub(f.goalSince), true
+			f.goal = 0
+			f.lag = f.answered.Sub(f.goalSince)
+			f.reached = true
 		}
 	})
 }
 
+// heard notes whether a follower has responded to a message.
 func (fs *followers) heard(to envelope, answered bool) {
 	fs.update(to, func(f *follower) {
-		if f.failing = !answered; answered {
+		f.failing = !answered
+		if answered {
 			f.answered = time.Now()
 		}
 	})
@@ -76,17 +86,22 @@ func (fs *followers) get(term uint64, id string) follower {
 
 // caughtUp says whether the follower answers and is less than limit behind a log that ends at last.
 func (f follower) caughtUp(last uint64, limit time.Duration) bool {
-	if !f.reached || f.failing || time.Since(f.answered) >= limit || f.goal != 0 && time.Since(f.goalSince) >= limit {
+	if !f.reached || f.failing {
 		return false
 	}
-	return f.lag < limit || f.matched >= last
+	silent := time.Since(f.answered) >= limit
+	overdue := f.goal != 0 && time.Since(f.goalSince) >= limit
+	if silent || overdue {
+		return false
+	}
+	return f.lag < limit || f.matchIndex >= last
 }
 
 // slowestFollower returns the index up to which all followers that have answered within a time have the log, at most limit.
 func (g *Group) slowestFollower(within time.Duration, limit uint64) uint64 {
 	for _, s := range g.members().servers {
 		if f := g.transport.followers.get(g.Term(), string(s.ID)); time.Since(f.answered) < within {
-			limit = min(limit, f.matched)
+			limit = min(limit, f.matchIndex)
 		}
 	}
 	return limit

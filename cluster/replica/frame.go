@@ -27,8 +27,8 @@ func frameSum(seq uint32, payload []byte) uint32 {
 	return crc32.Update(crc32.Checksum(n[:], castagnoli), castagnoli, payload)
 }
 
-// totals describe the payload of a whole state file.
-type totals struct {
+// stateSummary describes the payload of a whole state file.
+type stateSummary struct {
 	bytes  uint64
 	frames uint32
 	root   uint64 // xxh3 of all payload bytes
@@ -39,7 +39,7 @@ type frameWriter struct {
 	w    io.Writer
 	buf  []byte // header space and the frame being filled
 	root *xxh3.Hasher
-	sum  totals
+	sum  stateSummary
 }
 
 func newFrameWriter(w io.Writer) (*frameWriter, error) {
@@ -54,7 +54,8 @@ func (f *frameWriter) Write(p []byte) (int, error) {
 	n := len(p)
 	for len(p) > 0 {
 		k := min(len(p), cap(f.buf)-len(f.buf))
-		f.buf, p = append(f.buf, p[:k]...), p[k:]
+		f.buf = append(f.buf, p[:k]...)
+		p = p[k:]
 		if len(f.buf) == cap(f.buf) {
 			if err := f.flush(); err != nil {
 				return n - len(p), err
@@ -82,7 +83,7 @@ func (f *frameWriter) flush() error {
 }
 
 // finish writes the last frame and returns what the manifest must say.
-func (f *frameWriter) finish() (totals, error) {
+func (f *frameWriter) finish() (stateSummary, error) {
 	err := f.flush()
 	f.sum.root = f.root.Sum64()
 	return f.sum, err
@@ -101,8 +102,8 @@ func (e *frameError) Error() string { return fmt.Sprintf("%s at offset %d", e.wh
 // root and end of file held: who has read all of it holds a verified image.
 type frameReader struct {
 	r      *bufio.Reader
-	want   totals
-	have   totals
+	want   stateSummary
+	have   stateSummary
 	root   *xxh3.Hasher
 	offset int64  // of the next frame
 	buf    []byte // storage of the present frame
@@ -110,7 +111,7 @@ type frameReader struct {
 	err    error
 }
 
-func newFrameReader(r io.Reader, want totals) *frameReader {
+func newFrameReader(r io.Reader, want stateSummary) *frameReader {
 	return &frameReader{r: bufio.NewReaderSize(r, 256<<10), want: want, root: xxh3.New()}
 }
 
@@ -152,6 +153,7 @@ func (f *frameReader) next() error {
 	f.have.bytes += uint64(len(payload))
 	f.have.frames++
 	f.offset += frameHeaderSize + int64(len(payload))
+	// The end is verified before the last frame is handed out: a reader that stops at the last byte never sees io.EOF.
 	if f.have.bytes == f.want.bytes {
 		if err := f.verifyEnd(); !errors.Is(err, io.EOF) {
 			return err
@@ -178,6 +180,7 @@ func (f *frameReader) readFrame() ([]byte, error) {
 	if _, err := io.ReadFull(f.r, head[:]); err != nil {
 		return nil, f.readError(err)
 	}
+	// The length is bounded before memory is allocated for it: its checksum can be verified only afterwards.
 	n := binary.LittleEndian.Uint32(head[:])
 	if n == 0 || n > maxFrame || f.have.bytes+uint64(n) > f.want.bytes {
 		return nil, f.damaged("frame %d declares %d bytes", f.have.frames, n)

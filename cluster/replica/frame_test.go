@@ -9,7 +9,7 @@ import (
 	"testing/iotest"
 )
 
-func frames(t testing.TB, payload []byte) ([]byte, totals) {
+func frames(t testing.TB, payload []byte) ([]byte, stateSummary) {
 	t.Helper()
 	var buf bytes.Buffer
 	w, err := newFrameWriter(&buf)
@@ -64,7 +64,7 @@ func TestFramesFindEveryFlip(t *testing.T) {
 	checkDamaged(t, append(bytes.Clone(b), 0), sum)
 }
 
-func checkDamaged(t *testing.T, b []byte, sum totals) {
+func checkDamaged(t *testing.T, b []byte, sum stateSummary) {
 	t.Helper()
 	got, err := io.ReadAll(newFrameReader(bytes.NewReader(b), sum))
 	var fe *frameError
@@ -105,7 +105,7 @@ func FuzzFrameReader(f *testing.F) {
 	f.Add([]byte{}, uint64(0), uint32(0), uint64(0))
 	f.Add([]byte(stateMagic+"\xff\xff\xff\xff"), uint64(1)<<63, uint32(1), uint64(0))
 	f.Fuzz(func(t *testing.T, b []byte, size uint64, n uint32, root uint64) {
-		want := totals{bytes: size, frames: n, root: root}
+		want := stateSummary{bytes: size, frames: n, root: root}
 		got, err := io.ReadAll(newFrameReader(bytes.NewReader(b), want))
 		if err != nil {
 			return
@@ -117,7 +117,7 @@ func FuzzFrameReader(f *testing.F) {
 }
 
 func sampleManifest() *manifest {
-	return &manifest{group: "d07", index: 9, term: 2, fsmIndex: 8, stamp: -5, configIndex: 1, config: []byte{1, 2}, totals: totals{100, 1, 7}}
+	return &manifest{group: "d07", index: 9, term: 2, fsmIndex: 8, stamp: -5, configIndex: 1, config: []byte{1, 2}, stateSummary: stateSummary{100, 1, 7}}
 }
 
 func TestManifest(t *testing.T) {

@@ -44,8 +44,8 @@ type machine struct {
 	configData []byte // that configuration, encoded
 	cut        uint64 // index of the newest cut mark
 	stamp      int64  // the newest one, ms
-	// steady is stamp but for its leaps: it goes on by maxStep at most from one command to the next. Producers age by it, so
-	// that a clock that once runs ahead does not make a group forget what it has.
+	// steady is stamp without its leaps: it advances by maxStep at most from one command to the next. Producers expire by it, so
+	// that a clock that once runs ahead does not make a group forget them.
 	steady int64
 
 	entry      *raft.Log // that is being applied
@@ -71,7 +71,7 @@ type machine struct {
 func newMachine(cfg Config) *machine {
 	m := &machine{group: cfg.Name, sm: cfg.StateMachine, behaviours: cfg.Behaviours, producers: newProducerTable(0, 0)}
 	m.purge.wake = make(chan struct{}, 1)
-	m.behave(1)
+	m.useVersion(1)
 	return m
 }
 
@@ -93,18 +93,20 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 		size += len(log.Data)
 		m.term = log.Term
 		if log.Type == raft.LogConfiguration {
-			m.config, m.configData = log.Index, log.Data
+			m.config = log.Index
+			m.configData = log.Data
 		}
 	}
 	m.entry = nil
 	took := time.Since(start)
 	m.rate.add(size, took)
 	m.spent.Add(int64(took))
+	// Indexes are published once for the batch, after all of its entries are applied.
 	m.publish()
 	return results
 }
 
-// applyEntry applies one log entry and returns the Results of its commands or an error. Of a list the commands behind
+// applyEntry applies one log entry and returns the Results of its commands or an error. In a list, the commands after
 // one that is refused are not applied and have no Result.
 func (m *machine) applyEntry(log *raft.Log) any {
 	if p := m.halted.Load(); p != nil {
@@ -113,6 +115,7 @@ func (m *machine) applyEntry(log *raft.Log) any {
 	if log.Index <= m.applied {
 		return fmt.Errorf("replica: group %s: entry %d was applied before, state is at %d", m.group, log.Index, m.applied)
 	}
+	// An entry that an operator has skipped is also purged from the log, so that no new member receives it.
 	skipped := slices.ContainsFunc(m.skips, func(n entryNote) bool { return n.index == log.Index && n.sum == recordSum(log) })
 	if skipped {
 		m.purge.request(log.Index)
@@ -129,16 +132,19 @@ func (m *machine) applyEntry(log *raft.Log) any {
 	if err != nil {
 		return err
 	}
+	// results has either all commands or none.
 	for i := len(results); i < len(list); i++ {
 		res, err := m.applyCommand(log.Index, &list[i])
 		if err != nil {
 			return err
 		}
-		if results = append(results, res); res.Err != nil {
+		results = append(results, res)
+		if res.Err != nil {
 			break
 		}
 	}
 	m.applied = log.Index
+	// Marks do not count as reached: to lose one loses no write.
 	if len(list) > 1 || list[0].Kind != command.KindMark {
 		m.reached.Store(log.Index)
 	}
@@ -170,10 +176,12 @@ func (m *machine) allFresh(list []command.Command) bool {
 			return false
 		}
 	}
+	// The clock advances before the producers are checked, as in applyCommand: it may expire some of them.
 	m.advance(list[0].Stamp)
 	for i := range list {
-		list[i].Stamp, list[i].Cluster = m.stamp, m.version.Load()
-		if p := list[i].Producer; !p.IsZero() && m.producers.judge(p, m.steady) != fresh {
+		list[i].Stamp = m.stamp
+		list[i].Cluster = m.version.Load()
+		if p := list[i].Producer; !p.IsZero() && m.producers.classify(p, m.steady) != fresh {
 			return false
 		}
 	}
@@ -200,11 +208,12 @@ func (m *machine) mayFollow(earlier []command.Command, p command.Producer) bool 
 
 // applyCommand is a pure function of the machine's state and its arguments.
 func (m *machine) applyCommand(index uint64, cmd *command.Command) (Result, error) {
+	// A raise of the cluster's version comes first, so that the mark itself is applied under the new version.
 	if cmd.Kind == command.KindMark && cmd.SchemaVersion > m.version.Load() {
-		if err := m.knows(cmd.SchemaVersion); err != nil {
+		if err := m.checkVersion(cmd.SchemaVersion); err != nil {
 			return Result{}, m.quarantine(index, err, "")
 		}
-		m.behave(cmd.SchemaVersion)
+		m.useVersion(cmd.SchemaVersion)
 	}
 	m.advance(cmd.Stamp)
 	cmd.Cluster = m.version.Load()
@@ -212,9 +221,10 @@ func (m *machine) applyCommand(index uint64, cmd *command.Command) (Result, erro
 		m.stamp = cmd.Stamp // a leader whose clock was ahead sets it back by a mark
 		return Result{Index: index, Stamp: m.stamp}, m.applyMark(index, cmd.Payload)
 	}
+	// A duplicate, or a command of a fenced epoch, never reaches the state machine.
 	res := Result{Index: index, Stamp: cmd.Stamp}
 	if !cmd.Producer.IsZero() {
-		switch m.producers.judge(cmd.Producer, m.steady) {
+		switch m.producers.classify(cmd.Producer, m.steady) {
 		case duplicate:
 			res.Duplicate = true
 			return res, nil
@@ -269,6 +279,7 @@ func (m *machine) applyMark(index uint64, payload []byte) error {
 // maxStep is how far steady goes on from one command to the next.
 const maxStep = 24 * time.Hour
 
+// advance moves the group's clocks forward to a stamp. An older stamp changes nothing.
 func (m *machine) advance(stamp int64) {
 	if stamp > m.stamp {
 		m.steady += min(stamp-m.stamp, maxStep.Milliseconds())
@@ -287,6 +298,7 @@ func (m *machine) guarded(index uint64, call func()) (err error) {
 	return nil
 }
 
+// quarantine halts the machine at the entry that is being applied, and returns the PoisonError.
 func (m *machine) quarantine(index uint64, cause any, stack string) error {
 	p := &PoisonError{Group: m.group, Index: index, Cause: cause, Stack: stack}
 	if m.onPoison != nil {
@@ -319,6 +331,7 @@ func (m *machine) capture() (*pinned, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The counters are remembered with the pin. They count for the policy only once the image is durable, see noteImage.
 	m.stall.Store(int64(time.Since(began)))
 	m.captured.Store(m.bytes.Load())
 	m.capturedVersion.Store(m.version.Load())
@@ -349,7 +362,8 @@ const (
 )
 
 func (m *machine) appendHead(b []byte) []byte {
-	version, shares := byte(3), m.producers.hasShares()
+	version := byte(3)
+	shares := m.producers.hasShares()
 	if shares {
 		version = headVersion
 	} else if m.cut != 0 {
@@ -380,11 +394,13 @@ type pinned struct {
 
 // Persist implements raft.FSMSnapshot; raft closes or cancels the sink.
 func (p *pinned) Persist(sink raft.SnapshotSink) error {
+	// Raft's label may be ahead of the state machine, by entries that never reach it, but not the other way around.
 	if k, ok := sink.(*imageSink); ok {
 		if p.index > k.meta.index {
 			return fmt.Errorf("replica: state is at %d, ahead of raft's %d", p.index, k.meta.index)
 		}
-		k.meta.fsmIndex, k.meta.stamp = p.index, p.stamp
+		k.meta.fsmIndex = p.index
+		k.meta.stamp = p.stamp
 	}
 	if _, err := sink.Write(p.head); err != nil {
 		return err
@@ -403,7 +419,10 @@ func (m *machine) restoreAt(r io.Reader, image *manifest) error {
 	if err := m.restore(r); err != nil {
 		return err
 	}
-	m.applied, m.term, m.config, m.configData = max(m.applied, image.index), image.term, image.configIndex, image.config
+	m.applied = max(m.applied, image.index)
+	m.term = image.term
+	m.config = image.configIndex
+	m.configData = image.config
 	m.captured.Store(m.bytes.Load())
 	m.capturedVersion.Store(m.version.Load())
 	m.spentBefore.Store(m.spent.Load())
@@ -418,7 +437,7 @@ func (m *machine) restore(r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if err := m.knows(head.version); err != nil {
+	if err := m.checkVersion(head.version); err != nil {
 		return err
 	}
 	producers := newProducerTable(m.producers.max, m.producers.ttl)
@@ -429,12 +448,15 @@ func (m *machine) restore(r io.Reader) error {
 	if err := m.sm.Restore(r); err != nil {
 		return err
 	}
+	// Bytes that the state machine left unread were not verified either.
 	if n, err := io.Copy(io.Discard, r); err != nil || n > 0 {
 		return errors.Join(fmt.Errorf("%w: the state machine left %d bytes", errUnread, n), err)
 	}
 	m.producers.replace(producers)
-	m.applied, m.stamp, m.steady = head.applied, head.stamp, head.steady
-	m.behave(head.version)
+	m.applied = head.applied
+	m.stamp = head.stamp
+	m.steady = head.steady
+	m.useVersion(head.version)
 	m.cut = head.cut
 	m.reached.Store(head.applied)
 	return nil
@@ -466,8 +488,11 @@ func readHead(r io.Reader) (h imageHead, err error) {
 		return h, err
 	}
 	le := binary.LittleEndian
-	h.applied, h.stamp = le.Uint64(b), int64(le.Uint64(b[8:]))
-	h.steady, h.version = h.stamp, 1
+	h.applied = le.Uint64(b)
+	h.stamp = int64(le.Uint64(b[8:]))
+	// Defaults for the fields that older heads lack.
+	h.steady = h.stamp
+	h.version = 1
 	if version >= 2 {
 		h.steady = int64(le.Uint64(b[16:]))
 	}

@@ -55,7 +55,7 @@ type Group struct {
 	imaging      semaphore                 // one image at a time in this group, written or received
 	received     atomic.Pointer[imageSink] // an image that waits for raft to take it
 	installing   *manifest                 // of the one that raft took last
-	distrusted   atomic.Pointer[string]    // the id of an image that could not be read
+	unreadable   atomic.Pointer[string]    // the id of an image that could not be read
 	purge        *purge
 	lastImage    atomic.Int64  // monotonic ms of the last image
 	imageVersion atomic.Uint64 // of the cluster, under which the newest image was written; 0 without one
@@ -79,7 +79,9 @@ func Open(cfg Config) (*Group, error) {
 		imaging: newSemaphore(), led: make(chan struct{}), broken: make(chan struct{}), completed: make(chan struct{}),
 	}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
-	g.closing, g.transport, g.purge = g.ctx.Done(), newTransport(g), &g.fsm.purge
+	g.closing = g.ctx.Done()
+	g.transport = newTransport(g)
+	g.purge = &g.fsm.purge
 	g.fsm.onPoison = g.onPoison
 	if err := g.open(); err != nil {
 		var damage *DamageError
@@ -104,7 +106,8 @@ func (g *Group) open() (err error) {
 		return err
 	}
 	// The entries to skip are read before the replay, which would stop at them otherwise.
-	if g.fsm.skips, err = readNotes(g.cfg.Dir, noteSkip); err != nil {
+	g.fsm.skips, err = readNotes(g.cfg.Dir, noteSkip)
+	if err != nil {
 		return err
 	}
 	began := time.Now()
@@ -113,41 +116,47 @@ func (g *Group) open() (err error) {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(r.setAside(), g.settleNotes()); err != nil {
+	// Damaged images are moved only after the recovery has succeeded without them: a start that is refused changes nothing.
+	if err := errors.Join(r.setAside(), g.resolveNotes()); err != nil {
 		return err
 	}
-	// Members are settled after the replay and before raft starts: the entry goes behind the recovered log, and nothing else appends
-	// yet.
-	if err := g.settleMembers(r, empty); err != nil {
+	// The configuration is written after the replay and before raft starts: its entry follows the recovered log, and nothing else
+	// appends yet.
+	if err := g.bootstrapIfNeeded(r, empty); err != nil {
 		return fmt.Errorf("group %s: writing its first configuration: %w", g.cfg.Name, err)
 	}
 	g.cfg.Logger.Debug("group recovered", "index", r.index, "replayed_bytes", r.replayed, "took", time.Since(began))
 	return g.startRaft(r)
 }
 
-// settleMembers makes this replica the only member of a new group, or of one that is opened with Config.Alone. It can be repeated
+// bootstrapIfNeeded makes this replica the only member of a new group, or of one that is opened with Config.Alone. It can be repeated
 // after a crash in its middle.
-func (g *Group) settleMembers(r *recovery, empty bool) error {
+func (g *Group) bootstrapIfNeeded(r *recovery, empty bool) error {
 	m := r.latest
 	if g.cfg.Peers == nil && len(m.servers) == 1 {
 		// It is this replica, however it is called: "local" in folders from before nodes had ids, another node's id in a backup.
 		g.cfg.NodeID = string(m.servers[0].ID)
 	}
-	if wanted := g.cfg.Alone || empty && !g.cfg.Join; !wanted || len(m.servers) == 1 && m.onlyVoter(g.cfg.NodeID) {
+	wanted := g.cfg.Alone || empty && !g.cfg.Join
+	already := len(m.servers) == 1 && m.onlyVoter(g.cfg.NodeID)
+	if !wanted || already {
 		return nil
 	}
 	term, err := g.log.GetUint64(keyCurrentTerm)
 	if err != nil {
 		return err
 	}
-	if term++; empty {
+	// The entry gets a term of its own, so that it cannot be taken for one that a former leader wrote at the same index.
+	term++
+	if empty {
 		term = firstTerm
 	}
 	entry, err := appendLoneVoter(g.cfg, g.log, r.index+1, term)
 	if err != nil {
 		return err
 	}
-	r.follow(entry)
+	// The only voter's entry is committed as soon as it is stored.
+	r.trackConfiguration(entry)
 	return r.apply([]*raft.Log{entry})
 }
 
@@ -161,7 +170,8 @@ func (g *Group) openFiles() (err error) {
 		return err
 	}
 	// Lock first: opening the images removes unfinished ones, which another process could be writing.
-	if g.lock, err = lockDir(g.cfg.Dir); err != nil {
+	g.lock, err = lockDir(g.cfg.Dir)
+	if err != nil {
 		return err
 	}
 	disk, err := openDiskImages(filepath.Join(g.cfg.Dir, "snap"))
@@ -175,18 +185,23 @@ func (g *Group) openFiles() (err error) {
 	return nil
 }
 
+// startRaft starts raft at the index that the recovery has reached.
 func (g *Group) startRaft(r *recovery) (err error) {
-	g.before, g.recovered = g.fsm.stamp, r.index
+	g.before = g.fsm.stamp
+	g.recovered = r.index
 	g.raftLog = &raftLog{logStore: g.log, g: g}
 	g.raftLog.latest.Store(r.latest)
 	g.raftLog.previous.Store(r.previous)
-	if g.raftLog.term, err = g.log.GetUint64(keyCurrentTerm); err != nil {
+	g.raftLog.term, err = g.log.GetUint64(keyCurrentTerm)
+	if err != nil {
 		return err
 	}
+	// Hashes are taken only from here on: nobody would compare those of the replay.
 	if sm, able := g.cfg.StateMachine.(Hasher); able && g.cfg.Peers != nil {
 		g.hashes.pins = make(chan markedPin, 1)
 		g.fsm.onHashMark = func(index uint64, mark command.Mark) { g.takeHashes(sm, index, mark) }
 	}
+	// Raft is told of a snapshot at the recovered index, so that it applies none of the replayed entries again.
 	if r.index > 0 {
 		g.images.asRestored(&raft.SnapshotMeta{
 			Version: raft.SnapshotVersionMax, ID: "restored", Index: r.index, Term: r.term,
@@ -206,13 +221,15 @@ func (g *Group) startRaft(r *recovery) (err error) {
 
 func (g *Group) startLoops() {
 	go g.complete()
+	// The transport may use g.raft from here on, and only then do other nodes find the replica.
 	close(g.transport.started)
 	g.loops.Go(g.watchLeadership)
 	g.loops.Go(g.policy)
 	if g.cfg.Peers != nil {
 		g.cfg.Peers.add(g)
 		g.loops.Go(g.watchLeader)
-		if g.decidesAlone() {
+		// The only voter starts its election at once instead of waiting for the election timeout.
+		if g.commitsAlone() {
 			g.transport.post(&raft.TimeoutNowRequest{RPCHeader: envelope{From: g.ID()}.header()})
 		}
 	}
@@ -307,6 +324,7 @@ func (g *Group) close() error {
 	g.cancel()
 	// A leader that falls silent steps down, which settles the proposals that no majority takes.
 	defer time.AfterFunc(g.cfg.Limits.Heartbeat, g.transport.silence).Stop()
+	// Readers and images are released before the loops are waited for, which may be among them.
 	g.fsm.progress.fail(ErrClosed)
 	g.images.abort()
 	g.proposeMu.Lock() // after this, nothing enters the queue

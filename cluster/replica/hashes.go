@@ -82,7 +82,7 @@ func (h *hashes) recent() []markedHash {
 	return slices.Concat(h.quick, h.state)
 }
 
-// takeHashes runs in the apply goroutine. A replica that is still at the last state's hash leaves this one out.
+// takeHashes runs in the apply goroutine. A replica that is still hashing the state of an earlier mark skips this one.
 func (g *Group) takeHashes(sm Hasher, index uint64, mark command.Mark) {
 	h := &g.hashes
 	h.record(markedHash{Index: index, Sum: sm.QuickHash()})
@@ -90,6 +90,7 @@ func (g *Group) takeHashes(sm Hasher, index uint64, mark command.Mark) {
 		return
 	}
 	h.marked.Store(g.monotonic())
+	// The pin is taken here, between two commands, and hashed by sumPins, so that applying goes on.
 	if pin, err := sm.PinForHash(); err == nil {
 		h.busy.Store(true)
 		h.pins <- markedPin{pin, index}
@@ -126,7 +127,8 @@ func (g *Group) sum(pin markedPin) (sum uint64, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			g.cfg.Logger.Error("hashing the state panicked", "index", pin.index, "panic", p)
-			sum, err = ^uint64(0), nil
+			sum = ^uint64(0)
+			err = nil
 		}
 	}()
 	return pin.Sum(g.ctx)
@@ -141,11 +143,13 @@ func (g *Group) writeHashMarks() {
 		if !g.Leads() || !g.replicated() {
 			continue
 		}
-		mark, last := command.MarkQuickHash, g.hashes.marked.Load()
+		mark := command.MarkQuickHash
+		last := g.hashes.marked.Load()
 		if last != 0 {
 			share = 1
 		}
-		if float64(g.monotonic()-last) >= share*float64(g.stateHashInterval().Milliseconds()) && !g.hashes.busy.Load() {
+		due := float64(g.monotonic()-last) >= share*float64(g.stateHashInterval().Milliseconds())
+		if due && !g.hashes.busy.Load() {
 			mark = command.MarkStateHash
 		} else if g.Reached() == reached {
 			continue
@@ -169,13 +173,19 @@ func (g *Group) stateHashInterval() time.Duration {
 func (g *Group) compareHashes() {
 	attempts := map[markedHash]int{}
 	for sleep(g.ctx, g.cfg.Limits.Heartbeat) && g.usable() == nil {
-		own, members, before := g.hashes.recent(), g.members(), attempts
+		own := g.hashes.recent()
+		members := g.members()
+		before := attempts
+		// The voters are called only if a hash is undecided, and once for all of them.
 		theirs := sync.OnceValue(func() []markedHash { return g.hashesOfVoters(members) })
 		attempts = make(map[markedHash]int, len(own))
 		for _, hash := range own {
 			attempt := before[hash] + 1
-			if attempt <= hashAttempts && g.judge(hash, theirs(), members.quorum(), attempt == hashAttempts/4) {
-				attempt = hashAttempts
+			if attempt <= hashAttempts {
+				decided := g.compareWithMajority(hash, theirs(), members.quorum(), attempt == hashAttempts/4)
+				if decided {
+					attempt = hashAttempts
+				}
 			}
 			attempts[hash] = attempt
 		}
@@ -192,7 +202,7 @@ func (g *Group) hashesOfVoters(members *membership) []markedHash {
 			continue
 		}
 		wg.Go(func() {
-			lists[i] = g.cfg.Peers.linkTo(NodeOf(id)).hashes.askOne(g.ctx, g.callTimeout(), address{g.cfg.Name, id})
+			lists[i] = g.cfg.Peers.linkTo(NodeOf(id)).hashes.callOne(g.ctx, g.callTimeout(), address{g.cfg.Name, id})
 		})
 	}
 	wg.Wait()
@@ -207,14 +217,15 @@ func (p *Peers) hashesOf(to address) []markedHash {
 	return g.hashes.recent()
 }
 
-// judge says whether a majority agrees at the mark of a hash, and stops the replica if that is on another one.
-func (g *Group) judge(own markedHash, ofVoters []markedHash, quorum int, reportTie bool) (decided bool) {
+// compareWithMajority says whether a majority agrees at the mark of a hash, and halts the replica if its own hash differs.
+func (g *Group) compareWithMajority(own markedHash, ofVoters []markedHash, quorum int, reportTie bool) (decided bool) {
 	votes := map[uint64]int{}
 	for _, h := range ofVoters {
 		if h.Index != own.Index || h.State != own.State {
 			continue
 		}
-		if votes[h.Sum]++; votes[h.Sum] < quorum {
+		votes[h.Sum]++
+		if votes[h.Sum] < quorum {
 			continue
 		}
 		if h.Sum != own.Sum {

@@ -120,6 +120,7 @@ func (d *diskImages) publish(id string, manifest []byte) error {
 			return err
 		}
 	}
+	// The rename is the commit point, and the sync of the parent makes it durable.
 	if err := os.Rename(tmp, filepath.Join(d.root, id)); err != nil {
 		return err
 	}
@@ -176,6 +177,7 @@ func (d *diskImages) remove(id string) error {
 	if err := os.Rename(filepath.Join(d.root, id), filepath.Join(d.root, id+tmpSuffix)); err != nil {
 		return err
 	}
+	// The rename is durable before any byte is freed.
 	if err := durable.Sync(d.root); err != nil {
 		return err
 	}

@@ -97,7 +97,8 @@ func (s *imageStore) begin(index, term uint64, config []byte, configIndex uint64
 	if !sink.paced {
 		sink.out.rate = 0
 	}
-	if sink.frames, err = newFrameWriter(sink.out); err != nil {
+	sink.frames, err = newFrameWriter(sink.out)
+	if err != nil {
 		return nil, errors.Join(err, sink.Cancel())
 	}
 	return sink, nil
@@ -163,7 +164,7 @@ func (s *imageStore) read(id string, m *manifest) (verifiedState, error) {
 	if err != nil {
 		return verifiedState{}, err
 	}
-	return verifiedState{newFrameReader(f, m.totals), f}, nil
+	return verifiedState{newFrameReader(f, m.stateSummary), f}, nil
 }
 
 // prune removes all but the newest keep images and returns the index of the
@@ -174,6 +175,7 @@ func (s *imageStore) prune(keep int) (oldest uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
+	// The oldest go first, so that a crash in between leaves the newest.
 	for len(ids) > keep {
 		if err := s.fs.remove(ids[0]); err != nil {
 			return 0, err
@@ -266,9 +268,11 @@ func (k *imageSink) Close() error {
 }
 
 func (k *imageSink) finish() (err error) {
-	if k.meta.totals, err = k.frames.finish(); err != nil {
+	k.meta.stateSummary, err = k.frames.finish()
+	if err != nil {
 		return err
 	}
+	// The state file is durable before the manifest is written, because the manifest makes the image exist.
 	if err := k.out.file.Sync(); err != nil {
 		return err
 	}
@@ -309,10 +313,11 @@ func (w *pacedFile) Write(p []byte) (int, error) {
 	if err != nil || w.unsynced < syncEvery {
 		return n, err
 	}
-	return n, w.rest()
+	return n, w.syncAndPause()
 }
 
-func (w *pacedFile) rest() error {
+// syncAndPause ends a stretch of syncEvery bytes. The time that the stretch took, with its sync, counts towards the pause.
+func (w *pacedFile) syncAndPause() error {
 	if err := w.file.Sync(); err != nil {
 		return err
 	}

@@ -24,11 +24,14 @@ func LastEntry(dir, name string) (last EntryID, err error) {
 	if err := r.restoreImage(); err != nil {
 		return last, err
 	}
-	if g.log, err = openLog(cfg, filepath.Join(dir, "log"), func(error) {}); err != nil {
+	g.log, err = openLog(cfg, filepath.Join(dir, "log"), func(error) {})
+	if err != nil {
 		return last, err
 	}
-	r.log, last = g.log, EntryID{r.term, r.index}
+	r.log = g.log
+	last = EntryID{r.term, r.index}
 	_, end, err := r.logBounds()
+	// A log that contradicts the image is one that the image has replaced: a start would delete it.
 	if err != nil || r.contradictsImage() {
 		return last, err
 	}

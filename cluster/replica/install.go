@@ -11,9 +11,9 @@ import (
 	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
-// A follower that needs entries which the leader no longer has gets an image. The leader offers it, the follower replies, and
-// unless that settles it the bytes and a second reply follow. The follower writes them to its disk beside raft's main loop, which
-// only publishes and restores the image.
+// InstallSnapshot: a follower that needs entries which the leader has compacted gets an image. The leader sends an offer, and the
+// follower replies. Unless it has the entries after all, or knows a newer term, the bytes and a second reply follow. The follower
+// writes them to its disk outside raft's main loop, which only publishes and restores the image.
 
 // imageChunk is the number of bytes of an image in one message.
 const imageChunk = 256 << 10
@@ -35,14 +35,16 @@ func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, req 
 		t.awaitFollower(to)
 		return err
 	}
-	if resp.Term, resp.Success = a.Term, a.Accepted; a.Accepted {
+	resp.Term = a.Term
+	resp.Success = a.Accepted
+	if a.Accepted {
 		t.followers.matched(to, req.LastLogIndex)
 	}
 	return nil
 }
 
-// settledBy says whether a reply makes the bytes of the image needless.
-func (o imageOffer) settledBy(a reply) bool { return a.Accepted || a.Term > o.Envelope.Term }
+// needlessAfter says whether a reply makes the bytes of the image needless.
+func (o imageOffer) needlessAfter(a reply) bool { return a.Accepted || a.Term > o.Envelope.Term }
 
 func (t *transport) sendImage(offer imageOffer, data io.Reader) (reply, error) {
 	data, offer.Size = t.g.withAttachment(data, offer.Size)
@@ -55,14 +57,15 @@ func (t *transport) sendImage(offer imageOffer, data io.Reader) (reply, error) {
 		return reply{}, err
 	}
 	var first, second reply
-	if err := s.Recv(&first); err != nil || offer.settledBy(first) {
+	if err := s.Recv(&first); err != nil || offer.needlessAfter(first) {
 		return first, err
 	}
 	buffer := make([]byte, min(imageChunk, offer.Size))
 	for left := offer.Size; left > 0; left -= imageChunk {
 		chunk := buffer[:min(imageChunk, left)]
+		// An error here is damage in the leader's own image, which must be replaced before the follower can catch up.
 		if _, err := io.ReadFull(data, chunk); err != nil {
-			t.g.distrustImage(imageID(offer.Index, offer.Term), err)
+			t.g.replaceUnreadableImage(imageID(offer.Index, offer.Term), err)
 			return reply{}, err
 		}
 		if err := s.Send(chunk); err != nil {
@@ -82,14 +85,16 @@ func (p *Peers) serveImage(ctx context.Context, s *peer.Stream) error {
 	if err != nil {
 		return err
 	}
+	// The probe comes before the bytes, which the replica may not need.
 	a, err := g.transport.receiveAppend(ctx, offer.probe())
 	if err != nil {
 		return err
 	}
-	if err := s.Send(a); err != nil || offer.settledBy(a) {
+	if err := s.Send(a); err != nil || offer.needlessAfter(a) {
 		return err
 	}
-	if a, err = g.receiveImage(ctx, offer, s); err != nil {
+	a, err = g.receiveImage(ctx, offer, s)
+	if err != nil {
 		if g.usable() == nil {
 			g.cfg.Logger.Warn("a snapshot could not be received, the leader sends it again", "err", err)
 		}
@@ -114,6 +119,7 @@ func (g *Group) receiveImage(ctx context.Context, offer imageOffer, s *peer.Stre
 			return reply{}, err
 		}
 	}
+	// The bytes go into an unpublished image. The replica goes on answering raft's messages meanwhile.
 	sink, err := g.images.begin(offer.Index, offer.Term, offer.Config, offer.ConfigIndex, false)
 	if err != nil {
 		return reply{}, err
@@ -144,6 +150,7 @@ func (g *Group) receiveChunk(s *peer.Stream) ([]byte, error) {
 // install has raft replace state and log by an image that has been received.
 func (g *Group) install(ctx context.Context, offer imageOffer, sink *imageSink) (reply, error) {
 	t := g.transport
+	// Raft takes the sink from here when it calls raftImages.Create.
 	g.received.Store(sink)
 	defer func() {
 		if g.received.Swap(nil) != nil { // raft has not taken it
@@ -154,12 +161,12 @@ func (g *Group) install(ctx context.Context, offer imageOffer, sink *imageSink) 
 		return reply{}, err
 	}
 	defer t.appending.release()
-	if g.Withdrawn() { // the images of other groups may have taken the room
+	if g.Withdrawn() { // the images of other groups may have used up the node's capacity
 		return reply{}, errWithdrawn
 	}
 	// Probe again, now that no append can come between: the log may have caught up while the bytes arrived, and the image would then
 	// drop entries that this replica has acknowledged.
-	if a, err := t.deliver(t.forRaft(offer.probe())); err != nil || offer.settledBy(a) {
+	if a, err := t.deliver(t.toAppendEntries(offer.probe())); err != nil || offer.needlessAfter(a) {
 		return a, err
 	}
 	a, err := t.deliver(&raft.InstallSnapshotRequest{
@@ -204,7 +211,7 @@ func (s raftImages) List() ([]*raft.SnapshotMeta, error) {
 		return nil, err
 	}
 	if len(ids) == 0 {
-		s.g.distrustImage("", errors.New("there is none"))
+		s.g.replaceUnreadableImage("", errors.New("there is none"))
 		return nil, nil
 	}
 	return []*raft.SnapshotMeta{{ID: ids[len(ids)-1]}}, nil
@@ -214,7 +221,7 @@ func (s raftImages) List() ([]*raft.SnapshotMeta, error) {
 func (s raftImages) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	meta, state, err := s.imageStore.Open(id)
 	if err != nil {
-		s.g.distrustImage(id, err)
+		s.g.replaceUnreadableImage(id, err)
 	}
 	return meta, state, err
 }
@@ -228,6 +235,7 @@ type raftMachine struct {
 // Restore implements raft.FSM: it replaces the state by the image that is being installed.
 func (m raftMachine) Restore(r io.ReadCloser) error {
 	image := m.g.installing
+	// The image replaces the whole log, so its configuration is both the latest and the last committed one.
 	members := decodeMembership(image.configIndex, image.config)
 	m.g.raftLog.previous.Store(members)
 	m.g.raftLog.latest.Store(members)

@@ -14,20 +14,21 @@ import (
 // What belongs to the leader of a group, such as housekeeping that is proposed, begins when this node has come to lead it and
 // ends when it no longer does. A group may be read without leading it, so Open does not wait for that; a proposal does.
 
-// watchLeadership has a term of leading begin and end with what raft says.
+// watchLeadership starts and stops the leader's work as raft reports changes of leadership.
 func (g *Group) watchLeadership() {
 	end := func() {}
 	defer func() { end() }()
 	for {
 		select {
 		case leads := <-g.raft.LeaderCh():
+			// Raft may report leadership twice in a row, for two terms, so the earlier term's work always ends first.
 			end()
 			end = func() {}
 			if leads && g.usable() == nil {
 				end = g.beginLeading()
 			}
 		case <-g.broken:
-			g.abdicate()
+			g.nominateSuccessor()
 			return
 		case <-g.closing:
 			return
@@ -47,7 +48,7 @@ func (g *Group) beginLeading() (end func()) {
 		// The term is read before the mark is written. If leadership is lost and won again meanwhile, leadTerm names the old term, and
 		// Leads stays false until the new one has its own mark.
 		term := g.Term()
-		for err := g.takeLead(ctx); err != nil; err = g.takeLead(ctx) {
+		for err := g.commitFirstEntry(ctx); err != nil; err = g.commitFirstEntry(ctx) {
 			if !sleep(ctx, g.cfg.Limits.Heartbeat) {
 				return
 			}
@@ -66,8 +67,9 @@ func (g *Group) beginLeading() (end func()) {
 	}
 }
 
-func (g *Group) takeLead(ctx context.Context) error {
-	if !g.decidesAlone() { // the mark's stamp must not fall behind those of the last leader, whose clock may be ahead
+// commitFirstEntry writes the mark that begins a leader's term, and waits until it is applied.
+func (g *Group) commitFirstEntry(ctx context.Context) error {
+	if !g.commitsAlone() { // the mark's stamp must not fall behind those of the last leader, whose clock may be ahead
 		if err := g.barrier(ctx); err != nil {
 			return err
 		}
@@ -94,7 +96,7 @@ func (g *Group) mayPropose(ctx context.Context) error {
 	if err := g.usable(); err != nil {
 		return err
 	}
-	if g.decidesAlone() {
+	if g.commitsAlone() {
 		return g.AwaitLead(ctx)
 	}
 	return ErrNotLeader
@@ -131,8 +133,8 @@ func (g *Group) AwaitLead(ctx context.Context) error {
 	}
 }
 
-// abdicate spares the followers of a leader that has stopped the wait for their timeout.
-func (g *Group) abdicate() {
+// nominateSuccessor has a follower of a leader that has stopped start an election, without waiting for its election timeout.
+func (g *Group) nominateSuccessor() {
 	if id := g.successor(""); id != "" {
 		_ = g.transport.sendCampaign(g.ctx, id) // or they do wait
 	}
@@ -143,14 +145,19 @@ func (g *Group) abdicate() {
 func (g *Group) watchLeader() {
 	timeout := g.cfg.Limits.Heartbeat
 	for wait := timeout; sleep(g.ctx, wait+rand.N(timeout/2)); {
-		if wait = timeout - min(timeout, time.Since(g.raft.LastContact())); wait > 0 {
+		wait = timeout - min(timeout, time.Since(g.raft.LastContact()))
+		if wait > 0 {
 			continue
 		}
-		if wait = timeout; g.raft.State() == raft.Follower && g.Leader() != "" {
+		wait = timeout
+		if g.raft.State() == raft.Follower && g.Leader() != "" {
 			usual := g.raft.ReloadableConfig()
 			longer := usual
-			longer.HeartbeatTimeout, longer.ElectionTimeout = timeout+1, timeout+1
-			_, _ = g.raft.ReloadConfig(longer), g.raft.ReloadConfig(usual) // both are valid
+			longer.HeartbeatTimeout = timeout + 1
+			longer.ElectionTimeout = timeout + 1
+			// Both configurations are valid, and the second is the shortening.
+			_ = g.raft.ReloadConfig(longer)
+			_ = g.raft.ReloadConfig(usual)
 		}
 	}
 }

@@ -49,6 +49,7 @@ func (f *logFile) Sync() error {
 	if file, able := f.WritableFile.(syncable); able && f.named.Load() {
 		return datasync(file)
 	}
+	// The first sync is a full one, followed by that of the directory: an entry is durable only if its file's name is.
 	err := f.WritableFile.Sync()
 	if err == nil && f.dir != "" {
 		err = durable.Sync(f.dir)

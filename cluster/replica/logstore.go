@@ -61,10 +61,11 @@ func openLog(cfg Config, dir string, fatal func(error)) (_ *logStore, err error)
 	if meta == nil {
 		meta = &metadb.BoltMetaDB{}
 	}
+	// The files are checked before raft-wal opens them, because it would silently drop what it cannot read.
 	if err := checkList(cfg, dir); err != nil {
 		return nil, err
 	}
-	if !cfg.asItIs {
+	if !cfg.skipTailRepair {
 		if err := repairTail(cfg, dir, meta); err != nil {
 			return nil, errors.Join(err, meta.Close())
 		}
@@ -141,6 +142,7 @@ func (l *logStore) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Lo
 func (l *logStore) StoreLogs(logs []*raft.Log) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	// After a failed sync the kernel may have dropped the dirty pages, and a later sync would succeed without them.
 	if err := l.latched(); err != nil {
 		return err
 	}
@@ -150,6 +152,7 @@ func (l *logStore) StoreLogs(logs []*raft.Log) error {
 		return l.fail(fmt.Errorf("%w: storing entry %d in %s: %w", ErrFatal, logs[0].Index, l.dir, err))
 	}
 	l.stored.Add(size)
+	// The watchdog may have failed the store while the write hung. The entries are not acknowledged then.
 	return l.latched()
 }
 
@@ -187,7 +190,7 @@ func (l *logStore) DeleteRange(lo, hi uint64) error {
 	return nil
 }
 
-// deleteBefore cuts all entries below index.
+// deleteBefore deletes all entries below index.
 func (l *logStore) deleteBefore(index uint64) error {
 	first, err := l.FirstIndex()
 	if err != nil || first == 0 || first >= index {
@@ -215,6 +218,7 @@ func (l *logStore) SetUint64(key []byte, val uint64) error {
 // GetUint64 implements raft.StableStore. A missing key reads as 0.
 func (l *logStore) GetUint64(key []byte) (v uint64, err error) {
 	err = l.stable(func() error { v, err = l.raw.GetUint64(key); return err })
+	// raft-wal and raft's in-memory store have no error value for a missing key.
 	if err != nil && err.Error() == "not found" {
 		return 0, nil
 	}

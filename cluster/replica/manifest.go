@@ -31,7 +31,7 @@ type manifest struct {
 	stamp       int64  // group clock at the image, ms
 	configIndex uint64 // log index of config
 	config      []byte // raft configuration, as raft encodes it
-	totals
+	stateSummary
 }
 
 func (m *manifest) encode() []byte {
@@ -56,7 +56,9 @@ func decodeManifest(b []byte) (*manifest, error) {
 	if len(b) < manifestFixed+4 || len(b) > maxManifest {
 		return nil, fmt.Errorf("%w: %d bytes", errManifest, len(b))
 	}
-	body, sum := b[:len(b)-4], le.Uint32(b[len(b)-4:])
+	// The checksum comes before the version, so that damage is not reported as the work of a newer program.
+	body := b[:len(b)-4]
+	sum := le.Uint32(b[len(b)-4:])
 	if got := crc32.Checksum(body, castagnoli); got != sum {
 		return nil, fmt.Errorf("%w: checksum is %08x, stored %08x", errManifest, got, sum)
 	}
@@ -66,15 +68,16 @@ func decodeManifest(b []byte) (*manifest, error) {
 	if v := le.Uint32(body[8:]); v != manifestVersion {
 		return nil, fmt.Errorf("%w: the manifest has version %d, this program knows %d", command.ErrVersion, v, manifestVersion)
 	}
-	nameLen, configLen := uint64(le.Uint32(body[12:])), uint64(le.Uint32(body[68:]))
+	nameLen := uint64(le.Uint32(body[12:]))
+	configLen := uint64(le.Uint32(body[68:]))
 	if nameLen > maxNameLen || manifestFixed+nameLen+configLen != uint64(len(body)) {
 		return nil, fmt.Errorf("%w: lengths %d and %d do not fit %d bytes", errManifest, nameLen, configLen, len(body))
 	}
 	return &manifest{
 		index: le.Uint64(body[16:]), term: le.Uint64(body[24:]), fsmIndex: le.Uint64(body[32:]),
 		stamp: int64(le.Uint64(body[40:])), configIndex: le.Uint64(body[48:]),
-		totals: totals{bytes: le.Uint64(body[56:]), frames: le.Uint32(body[64:]), root: le.Uint64(body[72:])},
-		group:  string(body[manifestFixed : manifestFixed+nameLen]),
-		config: append([]byte(nil), body[manifestFixed+nameLen:]...),
+		stateSummary: stateSummary{bytes: le.Uint64(body[56:]), frames: le.Uint32(body[64:]), root: le.Uint64(body[72:])},
+		group:        string(body[manifestFixed : manifestFixed+nameLen]),
+		config:       append([]byte(nil), body[manifestFixed+nameLen:]...),
 	}, nil
 }

@@ -74,15 +74,19 @@ func (g *Group) Elections() uint64 { return g.raftLog.terms.Load() }
 // Members returns the newest configuration that this replica has, its index in the log, and whether it is known to be committed.
 // It is empty while a replica that joins has received nothing.
 func (g *Group) Members() (list []Member, configIndex uint64, committed bool) {
-	m, term, last := g.members(), g.Term(), g.raft.LastIndex()
+	m := g.members()
+	term := g.Term()
+	last := g.raft.LastIndex()
 	leads := g.leadsIn(term)
 	for _, s := range m.servers {
 		member := Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter}
 		if leads && member.ID == g.ID() {
-			member.Matched, member.CaughtUp = last, true
+			member.Matched = last
+			member.CaughtUp = true
 		} else if leads {
 			f := g.transport.followers.get(term, member.ID)
-			member.Matched, member.CaughtUp = f.matched, f.caughtUp(last, g.cfg.Limits.Heartbeat)
+			member.Matched = f.matchIndex
+			member.CaughtUp = f.caughtUp(last, g.cfg.Limits.Heartbeat)
 		}
 		list = append(list, member)
 	}
@@ -99,6 +103,7 @@ func (g *Group) AddLearner(ctx context.Context, id string, configIndex uint64) e
 
 // Promote gives a learner a vote. It should have caught up: the group may need it for its next commit.
 func (g *Group) Promote(ctx context.Context, id string, configIndex uint64) error {
+	// Raft's AddVoter would add an unknown replica as a voter, with an empty log.
 	m := g.members()
 	if g.Leads() && !m.has(id) {
 		return fmt.Errorf("%w: %s is no learner of group %s", ErrMembersChanged, id, g.cfg.Name)
@@ -157,9 +162,14 @@ func (g *Group) Transfer(ctx context.Context, id string) error {
 	}
 	// Raft takes no proposals until the successor has all entries, and tries that with one that is away too.
 	var to string
-	if !poll(ctx, g.cfg.Limits.Heartbeat, func() bool { to = g.successor(id); return to != "" }) {
+	found := poll(ctx, g.cfg.Limits.Heartbeat, func() bool {
+		to = g.successor(id)
+		return to != ""
+	})
+	if !found {
 		return fmt.Errorf("group %s keeps its leader: %s is away or behind", g.cfg.Name, cmp.Or(id, "every other voter"))
 	}
+	// New proposals are refused from here on, so that those in flight can drain.
 	g.transfers.Add(1)
 	defer g.transfers.Add(-1)
 	poll(ctx, g.cfg.Limits.Heartbeat, g.budget.idle) // what is in flight at the change would have an unknown outcome

@@ -18,7 +18,7 @@ func (e envelope) header() raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(e.From), Addr: []byte(e.From)}
 }
 
-// appendRequest is raft's AppendEntries. The entries have the indexes behind Prev.
+// appendRequest is raft's AppendEntries. The entries have the indexes after Prev.
 type appendRequest struct {
 	Envelope       envelope
 	Prev, PrevTerm uint64

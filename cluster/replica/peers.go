@@ -35,7 +35,7 @@ type Peers struct {
 // address names one replica in a message.
 type address struct{ Group, ID string }
 
-// link carries to one node what all groups ask it together.
+// link batches the requests that all groups have for one node.
 type link struct {
 	heartbeats  batcher[heartbeat, bool]
 	status      batcher[address, status]
@@ -112,19 +112,19 @@ func (p *Peers) linkTo(node string) *link {
 }
 
 func caller[Q, A any](p *Peers, node, name string) func(context.Context, []Q) ([]A, error) {
-	return func(ctx context.Context, questions []Q) ([]A, error) {
-		return peer.Call[[]Q, []A](ctx, p.network, node, name, questions)
+	return func(ctx context.Context, requests []Q) ([]A, error) {
+		return peer.Call[[]Q, []A](ctx, p.network, node, name, requests)
 	}
 }
 
-// handleEach serves the calls of a batcher. answer must not block: the other groups of the message would wait.
-func handleEach[Q, A any](p *Peers, name string, answer func(Q) A) {
-	peer.HandleCall(p.network, name, func(_ context.Context, questions []Q) ([]A, error) {
-		answers := make([]A, len(questions))
-		for i, q := range questions {
-			answers[i] = answer(q)
+// handleEach serves the calls of a batcher. respond must not block: the other groups of the message would wait.
+func handleEach[Q, A any](p *Peers, name string, respond func(Q) A) {
+	peer.HandleCall(p.network, name, func(_ context.Context, requests []Q) ([]A, error) {
+		responses := make([]A, len(requests))
+		for i, q := range requests {
+			responses[i] = respond(q)
 		}
-		return answers, nil
+		return responses, nil
 	})
 }
 

@@ -22,7 +22,8 @@ const (
 func (g *Group) policy() {
 	tick := time.NewTicker(policyTick)
 	defer tick.Stop()
-	reached, lastWrite := g.Reached(), int64(0)
+	reached := g.Reached()
+	lastWrite := int64(0)
 	for {
 		select {
 		case <-g.closing:
@@ -33,8 +34,10 @@ func (g *Group) policy() {
 		case <-g.purge.wake:
 		}
 		if now := g.Reached(); now != reached { // what is applied counts, for a follower proposes nothing
-			reached, lastWrite = now, g.monotonic()
+			reached = now
+			lastWrite = g.monotonic()
 		}
+		// A purge comes first: it writes an image, which may be the one that is wanted.
 		err := g.purgeAsRequested()
 		if err == nil && g.wantsImage(lastWrite) {
 			err = g.snapshot(g.ctx, true)
@@ -46,9 +49,9 @@ func (g *Group) policy() {
 	}
 }
 
-// distrustImage has an image that cannot be read replaced by a new one.
-func (g *Group) distrustImage(id string, err error) {
-	if g.distrusted.Swap(&id) == nil {
+// replaceUnreadableImage has the policy's loop write a new image in place of one that cannot be read.
+func (g *Group) replaceUnreadableImage(id string, err error) {
+	if g.unreadable.Swap(&id) == nil {
 		g.cfg.Logger.Error("a snapshot cannot be read, a new one is written", "image", g.images.fs.path(id, ""), "err", err)
 	}
 	signal(g.purge.wake)
@@ -56,18 +59,19 @@ func (g *Group) distrustImage(id string, err error) {
 
 // wantsImage takes the time of the last write in monotonic ms.
 func (g *Group) wantsImage(lastWrite int64) bool {
-	if g.distrusted.Load() != nil || g.HasOldImage() {
+	if g.unreadable.Load() != nil || g.HasOldImage() {
 		return true
 	}
-	l, now := g.cfg.Limits, g.monotonic()
-	behind := g.fsm.bytes.Load() - g.imagedBytes.Load()
+	l := g.cfg.Limits
+	now := g.monotonic()
+	unimaged := g.fsm.bytes.Load() - g.imagedBytes.Load()
 	replay := g.ReplayTime()
 	if g.cfg.Loading != nil && g.cfg.Loading() {
 		// An image costs by all data, so with a fixed budget a long load would cost by the square of its length.
 		imageTime := time.Duration(float64(g.imageBytes.Load()) / float64(l.SnapshotRate) * float64(time.Second))
 		l.ReplayBudget = max(loadingBudgets*l.ReplayBudget, loadingImageTimes*imageTime)
 	}
-	if replay > l.ReplayBudget || behind > l.MaxLogBytes {
+	if replay > l.ReplayBudget || unimaged > l.MaxLogBytes {
 		return true
 	}
 	quiet := now-lastWrite > l.QuietAfter.Milliseconds()
@@ -84,12 +88,12 @@ func (g *Group) HasOldImage() bool {
 // ReplayTime estimates how long a restart would replay the log. Bytes alone do not tell: a tick of live segments has few, and may
 // take long.
 func (g *Group) ReplayTime() time.Duration {
-	behind := float64(g.fsm.bytes.Load() - g.imagedBytes.Load())
+	unimaged := float64(g.fsm.bytes.Load() - g.imagedBytes.Load())
 	spent := time.Duration(g.fsm.spent.Load() - g.imagedSpent.Load())
-	return max(spent, time.Duration(behind/g.fsm.rate.perSecond()*float64(time.Second)))
+	return max(spent, time.Duration(unimaged/g.fsm.rate.perSecond()*float64(time.Second)))
 }
 
-// SnapshotNow writes an image of everything applied, at full speed, and cuts
+// SnapshotNow writes an image of everything applied, at full speed, and compacts
 // the log below the older of the two images kept. It does nothing if the
 // newest image is up to date. Writes go on meanwhile.
 func (g *Group) SnapshotNow(ctx context.Context) error { return g.snapshot(ctx, false) }
@@ -99,19 +103,19 @@ func (g *Group) snapshot(ctx context.Context, paced bool) error {
 		return err
 	}
 	defer g.leaveSnapshot()
-	if err := g.roomForImage(); err != nil {
+	if err := g.checkSpaceForImage(); err != nil {
 		return err
 	}
 	if err := g.writeImage(paced); err != nil {
 		return err
 	}
-	// The log is trimmed only after the image is durable: at every moment an image and the log after it hold the whole state.
-	return g.trim(g.retained())
+	// The log is compacted only after the image is durable: at every moment an image and the log after it hold the whole state.
+	return g.compact(g.retained())
 }
 
-// roomForImage keeps an image from taking the room the log lives on. CutLog
-// does not ask: it frees more than it takes.
-func (g *Group) roomForImage() error {
+// checkSpaceForImage keeps an image from taking the disk space that the log needs. CutLog
+// does not check: it frees more than it takes.
+func (g *Group) checkSpaceForImage() error {
 	if g.cfg.Disk == nil {
 		return nil
 	}
@@ -155,20 +159,20 @@ func (g *Group) leaveSnapshot() {
 // writeImage writes an image, unless the newest one is up to date. Raft has no part in it: it would refuse on a follower that has
 // applied nothing since its start.
 func (g *Group) writeImage(paced bool) error {
-	// Loaded before the image is written, so that only an image that was distrusted earlier is set aside for the new one.
-	distrusted := g.distrusted.Load()
-	if m := g.images.newest(); g.Applied() == 0 || distrusted == nil && m != nil && m.fsmIndex >= g.Applied() {
+	// Loaded before the image is written, so that only an image that was found unreadable earlier is set aside for the new one.
+	unreadable := g.unreadable.Load()
+	if m := g.images.newest(); g.Applied() == 0 || unreadable == nil && m != nil && m.fsmIndex >= g.Applied() {
 		return nil
 	}
 	began := time.Now()
 	if err := g.images.write(g.fsm, paced); err != nil {
 		return fmt.Errorf("group %s: %w", g.cfg.Name, err)
 	}
-	if distrusted != nil {
-		if m := g.images.newest(); m != nil && *distrusted != "" && *distrusted != imageID(m.index, m.term) {
-			_ = g.images.fs.setAside(*distrusted) // so that it is not one of those kept; it may be gone
+	if unreadable != nil {
+		if m := g.images.newest(); m != nil && *unreadable != "" && *unreadable != imageID(m.index, m.term) {
+			_ = g.images.fs.setAside(*unreadable) // so that it is not one of those kept; it may be gone
 		}
-		g.distrusted.Store(nil)
+		g.unreadable.Store(nil)
 	}
 	g.noteImage()
 	g.cfg.Logger.Info("snapshot written", "applied", g.Applied(), "took", time.Since(began), "stall", time.Duration(g.fsm.stall.Load()))
@@ -187,11 +191,12 @@ func (g *Group) noteImage() {
 	g.chooseSegmentSize()
 }
 
-// trim removes images beyond keep and the log below the oldest one left. While
+// compact removes images beyond keep and the log below the oldest one left. While
 // there are fewer, the log stays whole: it is what a damaged image falls back to.
 // A leader also keeps what its followers lack, within bounds: one that takes longer to install an image than the leader to write
 // two would never catch up.
-func (g *Group) trim(keep int) error {
+func (g *Group) compact(keep int) error {
+	// Images go before the log: an image without the entries after it could not be replayed to the present.
 	oldest, err := g.images.prune(keep)
 	if err != nil {
 		return fmt.Errorf("group %s: removing old snapshots: %w", g.cfg.Name, err)
@@ -199,11 +204,11 @@ func (g *Group) trim(keep int) error {
 	if slowest := g.slowestFollower(followerGrace, oldest); slowest < oldest && g.log.diskBytes() < 4*g.cfg.Limits.MaxLogBytes {
 		oldest = max(slowest, 1) - 1 // raft reads the follower's last entry for its term
 	}
-	return g.raftLog.deleteThrough(oldest)
+	return g.raftLog.compactThrough(oldest)
 }
 
 // chooseSegmentSize makes new log segments small while the data is small, so
-// that seventeen groups of an empty node take little room.
+// that seventeen groups of an empty node take little space.
 func (g *Group) chooseSegmentSize() {
 	if g.log.files == nil {
 		return
@@ -239,7 +244,8 @@ func (g *Group) Stats() Stats {
 	s.FirstLog, _ = g.log.FirstIndex()
 	s.LastLog, _ = g.log.LastIndex()
 	if m := g.images.newest(); m != nil {
-		s.ImageIndex, s.ImageBytes = m.index, int64(m.bytes)
+		s.ImageIndex = m.index
+		s.ImageBytes = int64(m.bytes)
 	}
 	return s
 }

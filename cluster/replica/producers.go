@@ -76,21 +76,24 @@ func newProducerTable(limit int, ttl int64) *producerTable {
 	return &producerTable{byID: map[command.ProducerID]*producer{}, shares: map[shareID]*share{}, max: limit, ttl: ttl}
 }
 
-func (t *producerTable) limit(most int, ttl int64) {
+func (t *producerTable) limit(maxProducers int, ttl int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.max, t.ttl = most, ttl
+	t.max = maxProducers
+	t.ttl = ttl
 }
 
 // replace takes over the producers of another table, which must not be used then.
 func (t *producerTable) replace(by *producerTable) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.byID, t.all, t.shares = by.byID, by.all, by.shares
+	t.byID = by.byID
+	t.all = by.all
+	t.shares = by.shares
 }
 
-// judge decides on a command without recording it. now is the group's clock.
-func (t *producerTable) judge(p command.Producer, now int64) verdict {
+// classify decides on a command without recording it. now is the group's steady clock.
+func (t *producerTable) classify(p command.Producer, now int64) verdict {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.expire(now)
@@ -105,6 +108,7 @@ func (t *producerTable) judge(p command.Producer, now int64) verdict {
 	if p.Seq > e.highest {
 		return fresh
 	}
+	// The sequence is not the highest. It is fresh only if it lies in the window and its bit is clear.
 	back := e.highest - p.Seq
 	if back >= dedupeWindow || e.seen>>back&1 == 1 {
 		return duplicate
@@ -137,27 +141,32 @@ func (g *Group) OldestKey(owner uint32) (stamp int64, fill float64) {
 	return s.oldest.stamp + g.fsm.leaps.Load(), float64(s.count) / float64(t.max)
 }
 
-// record notes that a command judged fresh took effect. A producer that is known stays in its share.
+// record notes that a fresh command took effect. A producer that is known stays in its share.
 func (t *producerTable) record(p command.Producer, in shareID, now int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	e := t.byID[p.ID]
 	if e == nil {
 		e = &producer{id: p.ID, epoch: p.Epoch, highest: p.Seq, seen: 1, stamp: now}
-		for t.insert(e, in); e.share.count > t.max; {
+		t.insert(e, in)
+		for e.share.count > t.max {
 			t.remove(e.share.oldest)
 		}
 		return
 	}
 	t.touch(e, now)
+	// A new epoch begins its sequence numbers anew.
 	if p.Epoch > e.epoch {
-		e.epoch, e.highest, e.seen = p.Epoch, p.Seq, 1
+		e.epoch = p.Epoch
+		e.highest = p.Seq
+		e.seen = 1
 		return
 	}
-	e.note(p.Seq)
+	e.markSeen(p.Seq)
 }
 
-func (e *producer) note(seq uint64) {
+// markSeen adds a sequence number to the window, which slides up to a new highest one.
+func (e *producer) markSeen(seq uint64) {
 	if seq <= e.highest {
 		e.seen |= 1 << (e.highest - seq)
 		return
@@ -192,7 +201,8 @@ func (t *producerTable) forget(owner uint32) {
 }
 
 func (t *producerTable) insert(e *producer, in shareID) {
-	if e.share = t.shares[in]; e.share == nil {
+	e.share = t.shares[in]
+	if e.share == nil {
 		e.share = &share{useOrder: useOrder{link: inShare}, id: in}
 		t.shares[in] = e.share
 	}
@@ -206,14 +216,16 @@ func (t *producerTable) remove(e *producer) {
 	delete(t.byID, e.id)
 	t.all.unlink(e)
 	e.share.unlink(e)
-	if e.share.count--; e.share.count == 0 {
+	e.share.count--
+	if e.share.count == 0 {
 		delete(t.shares, e.share.id)
 	}
 }
 
 func (o *useOrder) pushNewest(e *producer) {
 	at := &e.links[o.link]
-	at.older, at.newer = o.newest, nil
+	at.older = o.newest
+	at.newer = nil
 	if o.newest != nil {
 		o.newest.links[o.link].newer = e
 	} else {
@@ -236,7 +248,7 @@ func (o *useOrder) unlink(e *producer) {
 	}
 }
 
-// The bytes of a producer in an image, and those of its share behind them.
+// The bytes of a producer in an image, and those of its share after them.
 const (
 	producerRecord = 16 + 4 + 8 + 8 + 8
 	shareRecord    = 4 + 1

@@ -144,7 +144,7 @@ func TestProducerTableAgainstNaive(t *testing.T) {
 		p := command.Producer{ID: pid(byte(1 + rnd.IntN(8))), Epoch: uint32(rnd.IntN(20) / 18), Seq: base + uint64(rnd.IntN(100))}
 		p.Epoch += uint32(i / 10_000)
 		refused := rnd.IntN(10) == 0
-		got := table.judge(p, now)
+		got := table.classify(p, now)
 		if got == fresh && !refused {
 			table.record(p, shareID{}, now)
 		}

@@ -57,6 +57,7 @@ func (p *progress) wait(ctx context.Context, index uint64) error {
 func (p *progress) changed(index uint64) (<-chan struct{}, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	// The index is checked again under the lock, or an advance between the caller's check and this one would wake nobody.
 	if p.applied.Load() >= index {
 		return nil, nil
 	}
@@ -87,8 +88,10 @@ func (r *applyRate) add(n int, d time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.bytes += float64(n)
-	if r.spent += d; r.spent > rateMemory {
-		r.bytes, r.spent = r.bytes/2, r.spent/2
+	r.spent += d
+	if r.spent > rateMemory {
+		r.bytes /= 2
+		r.spent /= 2
 	}
 }
 

@@ -65,7 +65,7 @@ func (f *Future) wait(ctx context.Context) ([]Result, error) {
 
 // ProposeList appends commands to the log as one entry, which is durable as a
 // whole, and returns once they are applied, in their order. The state machine's
-// first refusal is the last Result: the commands behind it have no effect.
+// first refusal is the last Result: the commands after it have no effect.
 // Payloads and command.ListOverhead for each may take command.MaxPayload.
 func (g *Group) ProposeList(ctx context.Context, list []Proposal) ([]Result, error) {
 	f, err := g.propose(ctx, list...)
@@ -104,14 +104,16 @@ func (g *Group) propose(ctx context.Context, list ...Proposal) (*Future, error) 
 	return g.submit(ctx, list...)
 }
 
-// submit is propose for who knows that this node leads.
+// submit is propose for a caller that knows that this node leads.
 func (g *Group) submit(ctx context.Context, list ...Proposal) (*Future, error) {
-	size, critical := 0, true
+	size := 0
+	critical := true
 	for i := range list {
 		size += len(list[i].Payload) + command.ListOverhead
 		critical = critical && list[i].Critical
 	}
-	if limit := command.MaxPayload; len(list) == 1 && len(list[0].Payload) > limit || len(list) > 1 && size > limit {
+	const limit = command.MaxPayload
+	if len(list) == 1 && len(list[0].Payload) > limit || len(list) > 1 && size > limit {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d (1 MiB) per log entry; split the batch", command.ErrTooLarge, size, limit)
 	}
 	if err := g.usable(); err != nil {
@@ -122,9 +124,10 @@ func (g *Group) submit(ctx context.Context, list ...Proposal) (*Future, error) {
 			return nil, err
 		}
 	}
-	// The budget is taken before proposeMu: the wait for it can be long, and it guarantees room in the queues, so enqueue never
+	// The budget is taken before proposeMu: the wait for it can be long, and it guarantees capacity in the queues, so enqueue never
 	// blocks.
-	bytes, began := min(int64(size), g.cfg.Limits.OutstandingBytes), time.Now()
+	bytes := min(int64(size), g.cfg.Limits.OutstandingBytes)
+	began := time.Now()
 	if err := g.budget.acquire(ctx, bytes, g.closing); err != nil {
 		return nil, err
 	}
@@ -157,8 +160,10 @@ func (g *Group) enqueue(list []Proposal, f *Future) error {
 	if err != nil {
 		return err
 	}
-	cmds, size := make([]command.Command, len(list)), 0
+	cmds := make([]command.Command, len(list))
+	size := 0
 	for i, p := range list {
+		// The commit index lets a replica that restarts apply this much of its log without a leader, see committedBy.
 		cmds[i] = command.Command{
 			Kind: p.Kind, Stamp: now, CommitIndex: g.raft.CommitIndex(),
 			SchemaVersion: p.SchemaVersion, Producer: p.Producer, Payload: p.Payload,
@@ -201,12 +206,14 @@ func (g *Group) complete() {
 		if err == nil && !p.ours.began.IsZero() {
 			g.cfg.Commits.AddSince(p.ours.began)
 		}
-		// The budget is released before the caller is woken, so that its next proposal finds room.
+		// The budget is released before the caller is woken, so that its next proposal need not wait.
 		if p.ours.bytes > 0 {
 			g.budget.release(p.ours.bytes)
 		}
 		close(p.ours.done)
-		if g.dispatcher.inFlight.Add(-1) == 0 {
+		// Small entries that waited for those in flight go to raft now, and share a sync.
+		left := g.dispatcher.inFlight.Add(-1)
+		if left == 0 {
 			g.flush()
 		}
 	}
@@ -239,7 +246,7 @@ func (g *Group) mark(ctx context.Context, mark command.Mark) (Result, error) {
 // barrier returns once all that is in the leader's log has been applied.
 func (g *Group) barrier(ctx context.Context) error {
 	f := &Future{done: make(chan struct{}), bytes: 1}
-	if err := g.budget.acquire(ctx, f.bytes, g.closing); err != nil { // so that the queue has room
+	if err := g.budget.acquire(ctx, f.bytes, g.closing); err != nil { // so that the queue has a free slot
 		return err
 	}
 	g.proposeMu.Lock()

@@ -44,6 +44,7 @@ func (g *Group) CutLog(ctx context.Context) error {
 			return err
 		}
 	}
+	// Every replica purges when it applies the mark. The leader does so here too, to return its errors.
 	res, err := g.mark(ctx, command.MarkCut)
 	if err != nil {
 		return err
@@ -105,7 +106,7 @@ func (g *Group) tryPurge(ctx context.Context, index uint64) (done bool, err erro
 	// A follower that is a moment behind would need the whole image.
 	limit := g.cfg.Limits.Heartbeat
 	poll(ctx, limit, func() bool { return g.slowestFollower(limit, imaged) == imaged })
-	if err := g.raftLog.deleteThrough(imaged); err != nil {
+	if err := g.raftLog.compactThrough(imaged); err != nil {
 		return false, err
 	}
 	return g.isPurged(index), nil
@@ -126,8 +127,9 @@ func (g *Group) purgeAsRequested() error {
 	if index <= g.purge.done.Load() {
 		return nil
 	}
-	err := g.purgeThrough(g.ctx, max(index, 2)) // see deleteThrough
-	if g.purge.failed.Store(err != nil); err == nil {
+	err := g.purgeThrough(g.ctx, max(index, 2)) // see compactThrough
+	g.purge.failed.Store(err != nil)
+	if err == nil {
 		g.purge.done.Store(index)
 	}
 	return err
@@ -146,7 +148,8 @@ func (g *Group) awaitPurges(ctx context.Context, index uint64) error {
 		})
 	}
 	wg.Wait()
-	if pending = slices.DeleteFunc(pending, func(node string) bool { return node == "" }); len(pending) == 0 {
+	pending = slices.DeleteFunc(pending, func(node string) bool { return node == "" })
+	if len(pending) == 0 {
 		return nil
 	}
 	slices.Sort(pending)
@@ -155,14 +158,16 @@ func (g *Group) awaitPurges(ctx context.Context, index uint64) error {
 
 // awaitPurge waits for one member as long as it answers and is not stuck before the mark.
 func (g *Group) awaitPurge(ctx context.Context, id string, index uint64) bool {
-	term, began := g.Term(), time.Now()
+	term := g.Term()
+	began := time.Now()
 	answered := g.transport.followers.get(term, id).answered
 	if g.transport.followers.get(term, id).failing && time.Since(answered) > g.callTimeout() {
 		return false
 	}
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
+		// The follower purges only when it knows that the mark is committed.
 		g.announceCommit(id)
-		s := g.askStatus(ctx, id)
+		s := g.fetchStatus(ctx, id)
 		if s.Cut >= index {
 			return true
 		}
@@ -170,7 +175,11 @@ func (g *Group) awaitPurge(ctx context.Context, id string, index uint64) bool {
 			answered = time.Now()
 		}
 		stuck := s.Applied < index && time.Since(began) > g.cfg.Limits.StartTimeout
-		if stuck || s.CutFailed || time.Since(answered) > g.callTimeout() || g.usable() != nil || !g.members().has(id) || !sleep(ctx, pause) {
+		silent := time.Since(answered) > g.callTimeout()
+		if stuck || s.CutFailed || silent || g.usable() != nil || !g.members().has(id) {
+			return false
+		}
+		if !sleep(ctx, pause) {
 			return false
 		}
 	}
@@ -180,6 +189,6 @@ func (g *Group) awaitPurge(ctx context.Context, id string, index uint64) bool {
 func (g *Group) announceCommit(id string) {
 	if notice := g.committed(); notice.Index > 0 {
 		beat := heartbeat{Envelope: envelope{To: address{g.cfg.Name, id}, From: g.ID(), Term: notice.Term}, Commit: notice.Index}
-		g.cfg.Peers.linkTo(NodeOf(id)).heartbeats.ask(g.callTimeout(), nil, beat)
+		g.cfg.Peers.linkTo(NodeOf(id)).heartbeats.submit(g.callTimeout(), nil, beat)
 	}
 }

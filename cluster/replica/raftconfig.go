@@ -34,7 +34,7 @@ func raftConfig(cfg Config) *raft.Config {
 	c.ShutdownOnRemove = false
 	c.NoLegacyTelemetry = true
 	c.NoSnapshotRestoreOnStart = true
-	// Images and log cuts are triggered here, by bytes and time, see policy.go.
+	// Snapshots and log compaction are triggered here, by bytes and time, see policy.go.
 	c.SnapshotThreshold = 1 << 62
 	c.SnapshotInterval = 24 * time.Hour
 	c.TrailingLogs = 1 << 62
@@ -43,6 +43,7 @@ func raftConfig(cfg Config) *raft.Config {
 
 // appendLoneVoter begins a term with a configuration that has this replica as its only member.
 func appendLoneVoter(cfg Config, log *logStore, index, term uint64) (*raft.Log, error) {
+	// The term is stored before the entry: a log must never hold an entry of a term beyond currentTerm.
 	if err := log.SetUint64(keyCurrentTerm, term); err != nil {
 		return nil, err
 	}

@@ -56,6 +56,7 @@ func (l *raftLog) GetLog(index uint64, out *raft.Log) error {
 		return l.getMissing(index, out)
 	}
 	damage := &DamageError{Group: l.group, File: l.segmentOf(index), Offset: -1, Index: index, What: "the log entry cannot be read", Err: err}
+	// The state machine has what an applied entry did, so an image can replace it. Any other entry is lost to this replica.
 	if index <= l.g.Applied() {
 		damage.Remedy = "it was applied before, so a snapshot replaces it"
 		if l.g.purge.request(index) {
@@ -69,6 +70,7 @@ func (l *raftLog) GetLog(index uint64, out *raft.Log) error {
 	return nil
 }
 
+// getMissing answers for an entry that the log does not have.
 func (l *raftLog) getMissing(index uint64, out *raft.Log) error {
 	// Raft keeps its old last index beside a received image, and rejects every entry up to that because it cannot compare it
 	// (hashicorp/raft#697). An entry of no term differs from all, so raft overwrites it.
@@ -76,7 +78,7 @@ func (l *raftLog) getMissing(index uint64, out *raft.Log) error {
 		*out = placeholder(index, 0)
 		return nil
 	}
-	// A leader needs the term of an image's last entry to send the entries behind it.
+	// A leader needs the term of an image's last entry to send the entries after it.
 	if term := l.g.images.termAt(index); term != 0 {
 		*out = placeholder(index, term)
 		return nil
@@ -89,6 +91,7 @@ func (l *raftLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log
 
 // StoreLogs implements raft.LogStore.
 func (l *raftLog) StoreLogs(logs []*raft.Log) error {
+	// A cut mark ends its segment, so that the segment can be deleted without waiting for it to fill.
 	for _, log := range logs {
 		if log.Type == raft.LogCommand && command.PeekMark(log.Data) == command.MarkCut {
 			l.rotateNext()
@@ -98,6 +101,7 @@ func (l *raftLog) StoreLogs(logs []*raft.Log) error {
 		return err
 	}
 	l.staleEnd.Store(0)
+	// A configuration is in force as soon as it is in the log, committed or not (section 6 of the Raft paper).
 	for _, log := range logs {
 		if log.Type == raft.LogConfiguration {
 			l.previous.Store(l.latest.Swap(decodeMembership(log.Index, log.Data)))
@@ -114,7 +118,9 @@ func (l *raftLog) DeleteRange(lo, hi uint64) error {
 	if err := l.g.failure(); err != nil {
 		return err // raft may have taken a damaged entry for one of another leader
 	}
+	// What was derived from the entries goes before them, so that nobody reads from memory what the log no longer has.
 	l.cache.dropThrough(hi)
+	// A truncated configuration was uncommitted, so the one before it is in force again.
 	if l.latest.Load().index >= lo {
 		l.latest.Store(l.previous.Load())
 	}
@@ -125,9 +131,9 @@ func (l *raftLog) DeleteRange(lo, hi uint64) error {
 	return l.logStore.DeleteRange(lo, hi)
 }
 
-// deleteThrough cuts the beginning of the log. Entry 1 does not go alone: raft sends an image only if it misses an entry, and an
+// compactThrough deletes the beginning of the log. Entry 1 does not go alone: raft sends an image only if it misses an entry, and an
 // image at that index would stand for it.
-func (l *raftLog) deleteThrough(index uint64) error {
+func (l *raftLog) compactThrough(index uint64) error {
 	if index <= 1 {
 		return nil
 	}
@@ -137,6 +143,7 @@ func (l *raftLog) deleteThrough(index uint64) error {
 
 // SetUint64 implements raft.StableStore. Raft panics if it cannot store its term; here the replica stops, and answers nobody.
 func (l *raftLog) SetUint64(key []byte, value uint64) error {
+	// The term is only remembered here. Set stores it after the candidate.
 	if bytes.Equal(key, keyVoteTerm) {
 		l.voteTerm = value
 		return nil
@@ -189,10 +196,12 @@ func (c *entryCache) add(logs []*raft.Log) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n := len(c.entries); n > 0 && c.entries[n-1].Index+1 != logs[0].Index {
-		c.entries, c.bytes = nil, 0
+		c.entries = nil
+		c.bytes = 0
 	}
 	for _, log := range logs {
-		c.entries, c.bytes = append(c.entries, *log), c.bytes+len(log.Data)
+		c.entries = append(c.entries, *log)
+		c.bytes += len(log.Data)
 	}
 	for len(c.entries) > cachedEntries || c.bytes > cachedBytes {
 		c.dropFirst()

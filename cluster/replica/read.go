@@ -14,7 +14,7 @@ import (
 // A follower sends its own term with its request. Of three voters it and the leader are that majority, so the read takes one round
 // trip on every voter.
 
-// readRequest asks a leader for its commit index. The term is that of the replica that asks.
+// readRequest requests a leader's commit index. The term is that of the requesting replica.
 type readRequest = envelope
 
 // ReadIndex returns once the state machine has all that was committed before the call: what is read then is linearizable. It works
@@ -23,9 +23,10 @@ func (g *Group) ReadIndex(ctx context.Context) error { return ReadIndexes(ctx, g
 
 // ReadIndexes is ReadIndex for many groups of one node. They share their messages, with each other and with concurrent readers.
 func ReadIndexes(ctx context.Context, groups ...*Group) error {
+	// The only voter needs no confirmation: no other replica can have been elected.
 	var shared []*Group
 	for _, g := range groups {
-		if !g.decidesAlone() {
+		if !g.commitsAlone() {
 			shared = append(shared, g)
 		} else if err := g.fsm.progress.wait(ctx, g.CommitIndex()); err != nil {
 			return err
@@ -47,43 +48,47 @@ func ReadIndexes(ctx context.Context, groups ...*Group) error {
 }
 
 // UpToDate says whether ReadIndex would return at once, which only a lone voter knows.
-func (g *Group) UpToDate() bool { return g.decidesAlone() && g.Applied() >= g.CommitIndex() }
+func (g *Group) UpToDate() bool { return g.commitsAlone() && g.Applied() >= g.CommitIndex() }
 
-// decidesAlone says whether this replica is the only voter and knows all that is committed: it leads, or it was the only voter
+// commitsAlone says whether this replica is the only voter and knows all that is committed: it leads, or it was the only voter
 // when it replayed its log.
-func (g *Group) decidesAlone() bool {
+func (g *Group) commitsAlone() bool {
 	m := g.members()
 	return m.onlyVoter(g.cfg.NodeID) && (m.index <= g.recovered || g.Leads())
 }
 
 // readIndexesOf returns a confirmed notice for each group, or a zero one.
 func readIndexesOf(ctx context.Context, groups []*Group) ([]commitNotice, error) {
-	claims, requests, byNode := make([]claim, len(groups)), make([]readRequest, len(groups)), map[string][]readRequest{}
+	reads := make([]pendingRead, len(groups))    // of the groups that this node leads
+	requests := make([]readRequest, len(groups)) // of the others
+	byNode := map[string][]readRequest{}
 	for i, g := range groups {
 		q := g.readRequest()
 		switch leader := q.To.ID; leader {
 		case "":
 			return nil, g.unconfirmed(ctx)
 		case g.ID():
-			claims[i] = g.claim(q)
+			reads[i] = g.beginRead(q)
 		default:
-			requests[i], byNode[NodeOf(leader)] = q, append(byNode[NodeOf(leader)], q)
+			requests[i] = q
+			byNode[NodeOf(leader)] = append(byNode[NodeOf(leader)], q)
 		}
 	}
-	p, done := groups[0].cfg.Peers, make(chan map[readRequest]commitNotice, len(byNode))
+	p := groups[0].cfg.Peers
+	done := make(chan map[readRequest]commitNotice, len(byNode))
 	for node, list := range byNode {
-		p.linkTo(node).readIndexes.ask(groups[0].callTimeout(), done, list...)
+		p.linkTo(node).readIndexes.submit(groups[0].callTimeout(), done, list...)
 	}
 	ctx, cancel := context.WithTimeout(ctx, groups[0].callTimeout()) // the call before ours may take as long
 	defer cancel()
-	// The commit indexes were noted above, and the other leaders are being asked meanwhile. A confirmation counts only if it is
-	// asked for after the read began.
-	notices := p.confirm(ctx, claims)
+	// The commit indexes were noted above, and the requests to the other leaders are in flight. A confirmation counts only if it is
+	// requested after the read began.
+	notices := p.confirm(ctx, reads)
 	for range byNode {
 		select {
-		case answers := <-done:
+		case responses := <-done:
 			for i, q := range requests {
-				if notice, asked := answers[q]; asked {
+				if notice, ok := responses[q]; ok {
 					notices[i] = notice
 				}
 			}
@@ -124,17 +129,17 @@ func (g *Group) awaitNotice(ctx context.Context, notice commitNotice) error {
 	return nil
 }
 
-// WaitApplied returns once the state machine has reached index. A follower that does not know it to be committed asks the leader.
+// WaitApplied returns once the state machine has reached index. A follower that does not know it to be committed calls the leader.
 func (g *Group) WaitApplied(ctx context.Context, index uint64) error {
 	if g.cfg.Peers != nil && g.CommitIndex() < index {
 		if q := g.readRequest(); q.To.ID != "" && q.To.ID != g.ID() {
-			g.cfg.Peers.linkTo(NodeOf(q.To.ID)).readIndexes.ask(g.callTimeout(), nil, q)
+			g.cfg.Peers.linkTo(NodeOf(q.To.ID)).readIndexes.submit(g.callTimeout(), nil, q)
 		}
 	}
 	return g.fsm.progress.wait(ctx, index)
 }
 
-// fetchReadIndexes asks the leaders on a node, and tells the replicas here what is committed.
+// fetchReadIndexes calls the leaders on a node, and tells the replicas here what is committed.
 func (p *Peers) fetchReadIndexes(ctx context.Context, node string, requests []readRequest) ([]commitNotice, error) {
 	notices, err := peer.Call[[]readRequest, []commitNotice](ctx, p.network, node, callReadIndex, requests)
 	if err != nil || len(notices) != len(requests) {
@@ -142,24 +147,25 @@ func (p *Peers) fetchReadIndexes(ctx context.Context, node string, requests []re
 	}
 	for i, q := range requests {
 		if g, err := p.find(address{q.To.Group, q.From}); err == nil {
-			g.transport.learn(notices[i])
+			g.transport.learnCommit(notices[i])
 		}
 	}
 	return notices, nil
 }
 
 func (p *Peers) serveReadIndexes(ctx context.Context, requests []readRequest) ([]commitNotice, error) {
-	claims := make([]claim, len(requests))
+	reads := make([]pendingRead, len(requests))
 	for i, q := range requests {
 		if g, err := p.find(q.To); err == nil && g.members().has(q.From) {
-			claims[i] = g.claim(q)
+			reads[i] = g.beginRead(q)
 		}
 	}
-	return p.confirm(ctx, claims), nil
+	return p.confirm(ctx, reads), nil
 }
 
 // committed returns the commit index of a replica that leads. It is an entry of its own term, since its first mark is committed.
 func (g *Group) committed() commitNotice {
+	// The commit index is read first, and leadership is checked after it: the index may else be one that a newer leader has sent.
 	notice := commitNotice{Leader: g.ID(), Term: g.leadTerm.Load(), Index: g.raft.CommitIndex()}
 	if !g.leadsIn(notice.Term) {
 		return commitNotice{}
@@ -167,75 +173,78 @@ func (g *Group) committed() commitNotice {
 	return notice
 }
 
-// claim is a leader's commit index that waits for voters to confirm its term. The zero value claims nothing.
-type claim struct {
+// pendingRead is a leader's commit index that waits for voters to confirm its term. The zero value is one that none can confirm.
+type pendingRead struct {
 	group   *Group
 	notice  commitNotice
 	missing int       // confirmations
 	voters  []address // who can give them
 }
 
-func (g *Group) claim(q readRequest) claim {
-	m, notice := g.members(), g.committed()
+// beginRead notes the commit index for a request, if this replica leads and the requester knows no newer term.
+func (g *Group) beginRead(q readRequest) pendingRead {
+	m := g.members()
+	notice := g.committed()
 	if notice.Index == 0 || q.Term > notice.Term {
-		return claim{}
+		return pendingRead{}
 	}
-	c := claim{group: g, notice: notice, missing: m.quorum()}
+	read := pendingRead{group: g, notice: notice, missing: m.quorum()}
+	// The leader confirms itself, and the request is the confirmation of its sender.
 	for _, id := range m.voters {
 		if id == g.ID() || id == q.From {
-			c.missing--
+			read.missing--
 		} else {
-			c.voters = append(c.voters, address{g.cfg.Name, id})
+			read.voters = append(read.voters, address{g.cfg.Name, id})
 		}
 	}
-	return c
+	return read
 }
 
-// confirm returns the notices of the claims, zero where no majority confirms. It asks all voters and takes the first answers, so
+// confirm returns the notices of the reads, zero where no majority confirms. It calls all voters and takes the first responses, so
 // that one that hangs delays nothing.
-func (p *Peers) confirm(ctx context.Context, claims []claim) []commitNotice {
-	var asker *Group
+func (p *Peers) confirm(ctx context.Context, reads []pendingRead) []commitNotice {
+	var requester *Group
 	byNode := map[string][]address{}
-	for _, c := range claims {
-		if c.missing <= 0 {
+	for _, read := range reads {
+		if read.missing <= 0 {
 			continue
 		}
-		asker = c.group
-		for _, voter := range c.voters {
+		requester = read.group
+		for _, voter := range read.voters {
 			byNode[NodeOf(voter.ID)] = append(byNode[NodeOf(voter.ID)], voter)
 		}
 	}
 	done := make(chan map[address]status, len(byNode))
 	for node, voters := range byNode {
-		p.linkTo(node).status.ask(asker.callTimeout(), done, voters...)
+		p.linkTo(node).status.submit(requester.callTimeout(), done, voters...)
 	}
 	for left, waiting := len(byNode), true; left > 0 && waiting; left-- {
 		select {
-		case answers := <-done:
-			waiting = countConfirmations(claims, answers)
+		case responses := <-done:
+			waiting = countConfirmations(reads, responses)
 		case <-ctx.Done():
 			waiting = false
 		}
 	}
-	notices := make([]commitNotice, len(claims))
-	for i, c := range claims {
-		if c.missing <= 0 {
-			notices[i] = c.notice
+	notices := make([]commitNotice, len(reads))
+	for i, read := range reads {
+		if read.missing <= 0 {
+			notices[i] = read.notice
 		}
 	}
 	return notices
 }
 
-// countConfirmations takes the answers of one node and says whether a claim needs more.
-func countConfirmations(claims []claim, answers map[address]status) (waiting bool) {
-	for i := range claims {
-		c := &claims[i]
-		for _, voter := range c.voters {
-			if s := answers[voter]; s.Running && s.Term <= c.notice.Term {
-				c.missing--
+// countConfirmations takes the responses of one node and says whether a read needs more.
+func countConfirmations(reads []pendingRead, responses map[address]status) (waiting bool) {
+	for i := range reads {
+		read := &reads[i]
+		for _, voter := range read.voters {
+			if s := responses[voter]; s.Running && s.Term <= read.notice.Term {
+				read.missing--
 			}
 		}
-		waiting = waiting || c.missing > 0
+		waiting = waiting || read.missing > 0
 	}
 	return waiting
 }

@@ -73,7 +73,7 @@ func TestNoticeCommitsOnlyLeadersEntries(t *testing.T) {
 	simulate(t, inMemory, func(s *sim) {
 		old := s.strand(20)
 		leader := s.leader(old).g()
-		old.g().transport.learn(leader.committed())
+		old.g().transport.learnCommit(leader.committed())
 		from := envelope{From: leader.ID(), Term: leader.Term()}
 		_, err := old.g().transport.receiveAppend(s.Context(), appendRequest{Envelope: from, Prev: 1, PrevTerm: 1, Commit: leader.CommitIndex()})
 		s.must(err)

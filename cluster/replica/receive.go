@@ -52,26 +52,29 @@ func (t *transport) receiveAppend(ctx context.Context, q appendRequest) (reply, 
 	if t.withdrawn.Load() {
 		return reply{}, errWithdrawn
 	}
+	// One append or image changes the log at a time, see install.
 	if err := t.appending.acquire(ctx, t.ctx.Done()); err != nil {
 		return reply{}, err
 	}
 	defer t.appending.release()
+	// The entries may be those that a commit notice was waiting for.
 	defer t.postNotice()
-	return t.deliver(t.forRaft(q))
+	return t.deliver(t.toAppendEntries(q))
 }
 
-// forRaft translates a request, and keeps raft from two mistakes.
+// toAppendEntries translates a request, and keeps raft from two mistakes.
 //
 // Raft commits up to the end of its own log, also beyond what the request shows to be the leader's; so the commit index is
-// bounded. And it rejects a request whose previous entry has been cut from its log; so what is applied here is left out. That is
+// bounded. And it rejects a request whose previous entry has been compacted; so what is applied here is left out. That is
 // committed, and the same in the log of every leader whose term raft accepts.
-func (t *transport) forRaft(q appendRequest) *raft.AppendEntriesRequest {
+func (t *transport) toAppendEntries(q appendRequest) *raft.AppendEntriesRequest {
 	req := &raft.AppendEntriesRequest{
 		RPCHeader: q.Envelope.header(), Term: q.Envelope.Term, LeaderCommitIndex: min(q.Commit, q.Prev+uint64(len(q.Entries))),
 	}
 	applied := t.g.raft.AppliedIndex()
 	if q.Prev > applied {
-		req.PrevLogEntry, req.PrevLogTerm = q.Prev, q.PrevTerm
+		req.PrevLogEntry = q.Prev
+		req.PrevLogTerm = q.PrevTerm
 	}
 	for i, e := range q.Entries {
 		if index := q.Prev + 1 + uint64(i); index > applied {
@@ -114,15 +117,18 @@ func (p *Peers) receiveHeartbeat(beat heartbeat) bool {
 		return false
 	}
 	g.transport.post(&raft.AppendEntriesRequest{RPCHeader: from.header(), Term: from.Term})
-	g.transport.learn(commitNotice{Leader: from.From, Term: from.Term, Index: beat.Commit})
+	g.transport.learnCommit(commitNotice{Leader: from.From, Term: from.Term, Index: beat.Commit})
 	return !g.Withdrawn()
 }
 
-// learn has raft apply what a leader has committed, without waiting for that leader's next entries.
-func (t *transport) learn(notice commitNotice) {
+// learnCommit has raft apply what a leader has committed, without waiting for that leader's next entries.
+func (t *transport) learnCommit(notice commitNotice) {
 	for {
 		known := t.notice.Load()
-		if known != nil && known.Index >= notice.Index || t.notice.CompareAndSwap(known, &notice) {
+		if known != nil && known.Index >= notice.Index {
+			break
+		}
+		if t.notice.CompareAndSwap(known, &notice) {
 			break
 		}
 	}
@@ -136,5 +142,5 @@ func (t *transport) postNotice() {
 	if n == nil || n.Index <= t.g.raft.AppliedIndex() || n.Index > t.g.raft.LastIndex() {
 		return
 	}
-	t.post(t.forRaft(appendRequest{Envelope: envelope{From: n.Leader, Term: n.Term}, Prev: n.Index, PrevTerm: n.Term, Commit: n.Index}))
+	t.post(t.toAppendEntries(appendRequest{Envelope: envelope{From: n.Leader, Term: n.Term}, Prev: n.Index, PrevTerm: n.Term, Commit: n.Index}))
 }

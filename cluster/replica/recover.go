@@ -30,17 +30,18 @@ type recovery struct {
 	latest, previous *membership
 }
 
-// errBehind says that the log ends before the image.
-var errBehind = errors.New("the log ends before the snapshot")
+// errLogEndsEarly says that the log ends before the image.
+var errLogEndsEarly = errors.New("the log ends before the snapshot")
 
-// readLog replays what the log has behind the image.
+// readLog replays what the log has after the image.
 func (r *recovery) readLog() error {
 	first, last, err := r.logBounds()
 	if err != nil {
 		return err
 	}
-	err = r.checkReach(first, last)
-	if errors.Is(err, errBehind) && r.cfg.answersToPeers() || err == nil && r.contradictsImage() {
+	err = r.checkCoverage(first, last)
+	superseded := errors.Is(err, errLogEndsEarly) && r.cfg.answersToPeers() || err == nil && r.contradictsImage()
+	if superseded {
 		// A crash came between receiving an image and removing the log that it replaces. Term and vote stay.
 		return r.log.DeleteRange(first, last)
 	}
@@ -82,7 +83,8 @@ func (r *recovery) setAside() error {
 }
 
 func (r *recovery) logBounds() (first, last uint64, err error) {
-	if first, err = r.log.FirstIndex(); err != nil {
+	first, err = r.log.FirstIndex()
+	if err != nil {
 		return 0, 0, err
 	}
 	last, err = r.log.LastIndex()
@@ -90,7 +92,7 @@ func (r *recovery) logBounds() (first, last uint64, err error) {
 }
 
 // restoreImage restores the newest image that is whole. Damaged ones are set
-// aside; whether the log makes up for them is for checkReach to say.
+// aside; whether the log makes up for them is for checkCoverage to say.
 func (r *recovery) restoreImage() error {
 	ids, err := r.images.fs.list()
 	if err != nil {
@@ -103,6 +105,7 @@ func (r *recovery) restoreImage() error {
 		if err == nil {
 			return nil
 		}
+		// Only damage is a reason to fall back. An image of a newer program, or a lack of memory, ends the start.
 		if !errors.Is(err, ErrDamaged) {
 			return err
 		}
@@ -133,6 +136,7 @@ func (r *recovery) tryImage(id string) error {
 		if errors.Is(err, command.ErrVersion) {
 			return r.newerImage(id, err)
 		}
+		// The image is damaged only if its reader failed. Otherwise the state machine has refused bytes that are whole.
 		if errors.Is(err, errUnread) || state.err == nil {
 			return fmt.Errorf("group %s: restoring snapshot %s: %w", r.cfg.Name, id, err)
 		}
@@ -142,8 +146,11 @@ func (r *recovery) tryImage(id string) error {
 		}
 		return r.imageDamage(id, stateName, -1, err)
 	}
-	r.index, r.term, r.imaged = m.index, m.term, m.index
-	r.config, r.configIndex = m.config, m.configIndex
+	r.index = m.index
+	r.term = m.term
+	r.imaged = m.index
+	r.config = m.config
+	r.configIndex = m.configIndex
 	return nil
 }
 
@@ -157,10 +164,11 @@ func (r *recovery) imageDamage(id, file string, offset int64, err error) error {
 		What: "the snapshot cannot be read", Err: err, Remedy: "no older snapshot and log make up for it: " + remedyRestore}
 }
 
-// checkReach verifies that image and log together reach from the beginning to
+// checkCoverage verifies that image and log together reach from the beginning to
 // at least the newest image ever written. A log that ends before the image had
 // a torn tail, or lost its end; the image holds what it held.
-func (r *recovery) checkReach(first, last uint64) error {
+func (r *recovery) checkCoverage(first, last uint64) error {
+	// A newer image was passed over as damaged, and the log does not cover what it held.
 	if r.index < r.lastImage && (last < r.lastImage || first > r.index+1) {
 		return r.firstDamage
 	}
@@ -172,7 +180,7 @@ func (r *recovery) checkReach(first, last uint64) error {
 			What:   fmt.Sprintf("the log begins at entry %d, but the newest snapshot ends at %d: what lay between is missing", first, r.index),
 			Remedy: remedyRestore}
 	case last < r.index:
-		return errBehind
+		return errLogEndsEarly
 	}
 	return nil
 }
@@ -195,27 +203,31 @@ func (r *recovery) checkNeverLed() error {
 	return nil
 }
 
-// replay verifies the entries behind the image and applies those that are known to be committed. Raft decides about the rest.
+// replay verifies the entries after the image and applies those that are known to be committed. Raft decides about the rest.
 func (r *recovery) replay(last uint64) error {
 	var committed uint64
 	if r.cfg.Reached <= last { // it was applied before. A log that ends earlier is not the one that it was applied from
 		committed = r.cfg.Reached
 	}
+	// An entry waits in pending until a later one shows it to be committed.
 	var pending []*raft.Log
 	size := 0 // bytes read since the last batch
 	for index := r.index + 1; index <= last; index++ {
 		entry, damage := r.read(index)
 		if damage == nil {
-			r.follow(entry)
+			r.trackConfiguration(entry)
 			size += len(entry.Data)
-			pending, committed = append(pending, entry), max(committed, r.committedBy(entry))
+			pending = append(pending, entry)
+			committed = max(committed, r.committedBy(entry))
 		}
 		ready := min(uint64(len(pending)), max(committed, r.index)-r.index)
+		// What precedes a damaged entry is applied before the damage is reported: a start with Config.Recover goes on from there.
 		if size >= replayBatchBytes || index == last || damage != nil {
 			if err := r.apply(pending[:ready]); err != nil {
 				return err
 			}
-			pending, size = slices.Delete(pending, 0, int(ready)), 0
+			pending = slices.Delete(pending, 0, int(ready))
+			size = 0
 		}
 		if damage != nil {
 			return damage
@@ -253,10 +265,11 @@ func (r *recovery) prefetch(batch []*raft.Log) {
 	})
 }
 
-// follow notes the configuration of an entry that is one.
-func (r *recovery) follow(entry *raft.Log) {
+// trackConfiguration notes the configuration of an entry that is one.
+func (r *recovery) trackConfiguration(entry *raft.Log) {
 	if entry.Type == raft.LogConfiguration {
-		r.previous, r.latest = r.latest, decodeMembership(entry.Index, entry.Data)
+		r.previous = r.latest
+		r.latest = decodeMembership(entry.Index, entry.Data)
 	}
 }
 
@@ -280,11 +293,14 @@ func (r *recovery) read(index uint64) (*raft.Log, error) {
 	return entry, nil
 }
 
-func (r *recovery) note(entry *raft.Log) {
-	r.index, r.term = entry.Index, entry.Term
+// markApplied notes that the state machine has an entry.
+func (r *recovery) markApplied(entry *raft.Log) {
+	r.index = entry.Index
+	r.term = entry.Term
 	r.replayed += int64(len(entry.Data))
 	if entry.Type == raft.LogConfiguration {
-		r.config, r.configIndex = entry.Data, entry.Index
+		r.config = entry.Data
+		r.configIndex = entry.Index
 	}
 }
 
@@ -295,7 +311,7 @@ func (r *recovery) apply(batch []*raft.Log) error {
 	for i, res := range r.fsm.ApplyBatch(batch) {
 		err, failed := res.(error)
 		if !failed {
-			r.note(batch[i])
+			r.markApplied(batch[i])
 			continue
 		}
 		var p *PoisonError

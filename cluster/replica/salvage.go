@@ -22,27 +22,31 @@ import (
 
 // recover brings the state machine back and leaves a log that fits it. It reports whether there was nothing to recover.
 func (g *Group) recover(r *recovery) (empty bool, err error) {
+	// The image comes first: its index says where the replay begins, and its configuration who may commit.
 	if err := r.restoreImage(); err != nil {
 		return false, err
 	}
 	r.latest = decodeMembership(r.configIndex, r.config)
 	r.previous = r.latest
-	if err = g.openLogFor(r); err == nil {
+	err = g.openLogFor(r)
+	if err == nil {
 		err = r.readLog()
 	}
 	if err == nil {
-		err = g.keepTerm(r)
+		err = g.restoreTerm(r)
 	}
-	if errors.Is(err, errBehind) {
+	// These two outcomes of reading the log may be mended by beginning a new one.
+	if errors.Is(err, errLogEndsEarly) {
 		g.cfg.Logger.Warn("the log ends before the snapshot, which has everything that it had; a new log is begun", "image", r.index)
-		err = g.renewLog(r)
+		err = g.startNewLog(r)
 	}
 	if errors.Is(err, ErrDamaged) {
-		err = g.withoutLog(r, err)
+		err = g.recoverFromLogDamage(r, err)
 	}
 	if err != nil {
 		return false, err
 	}
+	// Last, because only now it is known how far image and log together have come.
 	if err := r.checkReached(); err != nil {
 		return false, err
 	}
@@ -59,53 +63,58 @@ func (g *Group) openLogFor(r *recovery) (err error) {
 	return err
 }
 
-// withoutLog goes on after damage in the log, if it may.
-func (g *Group) withoutLog(r *recovery, damage error) error {
+// recoverFromLogDamage goes on after damage in the log, if it may.
+func (g *Group) recoverFromLogDamage(r *recovery, damage error) error {
+	// Nothing is lost if the state has all that the group is known to have had, and no other replica relies on this log.
 	whole := g.cfg.Reached > 0 && r.index >= g.cfg.Reached && len(r.latest.voters) <= 1 && !g.cfg.answersToPeers()
 	if !whole && !g.cfg.Recover {
 		return damage
 	}
 	if whole {
 		g.cfg.Logger.Warn("the log is damaged, but what the group had is in the snapshot; a new log is begun", "err", damage, "image", r.index)
-		return g.renewLog(r)
+		return g.startNewLog(r)
 	}
-	if err := g.keepLog(); err != nil {
+	// From here on entries are given up. The damaged files are preserved first, since opening them unchecked may change them.
+	if err := g.preserveLog(); err != nil {
 		return err
 	}
 	if g.log == nil { // read what stands before the damage
-		g.cfg.asItIs = true
+		g.cfg.skipTailRepair = true
 		if err := g.openLogFor(r); err == nil {
 			_ = r.readLog() // it ends at the damage, which is known
 		}
-		g.cfg.asItIs = false
+		g.cfg.skipTailRepair = false
 	}
 	g.cfg.lost(fmt.Sprintf("group %s goes on with what could be read, up to entry %d: %v", g.cfg.Name, r.index, damage))
-	return g.renewLog(r)
+	return g.startNewLog(r)
 }
 
-// keepLog moves the log to where damaged images are kept until the next image, and leaves a copy to work with: the library
+// preserveLog moves the log to where damaged images are kept until the next image, and leaves a copy to work with: the library
 // may still hold the files, since it panicked.
-func (g *Group) keepLog() error {
+func (g *Group) preserveLog() error {
 	dir := filepath.Join(g.cfg.Dir, "log")
 	if g.log != nil {
 		return nil // it can be read up to the damage as it is
 	}
-	if err := os.RemoveAll(g.keptLog()); err != nil {
+	if err := os.RemoveAll(g.preservedLogDir()); err != nil {
 		return err
 	}
-	if err := os.Rename(dir, g.keptLog()); err != nil {
+	if err := os.Rename(dir, g.preservedLogDir()); err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
 		return err
 	}
-	return os.CopyFS(dir, os.DirFS(g.keptLog()))
+	return os.CopyFS(dir, os.DirFS(g.preservedLogDir()))
 }
 
-func (g *Group) keptLog() string { return filepath.Join(g.cfg.Dir, "snap", "log"+damagedSuffix) }
+func (g *Group) preservedLogDir() string {
+	return filepath.Join(g.cfg.Dir, "snap", "log"+damagedSuffix)
+}
 
-// renewLog begins an empty log behind what the state machine has. An image of that is written first, unless there is one.
-func (g *Group) renewLog(r *recovery) error {
+// startNewLog begins an empty log after what the state machine has.
+func (g *Group) startNewLog(r *recovery) error {
+	// The image is durable before the log is moved: until then the log is the only copy of what was replayed.
 	if r.index > r.imaged {
 		if err := r.images.write(r.fsm, false); err != nil {
 			return fmt.Errorf("group %s: writing a snapshot of what could be read: %w", g.cfg.Name, err)
@@ -119,7 +128,7 @@ func (g *Group) renewLog(r *recovery) error {
 		g.log = nil
 	}
 	dir := filepath.Join(g.cfg.Dir, "log")
-	err := os.Rename(dir, g.keptLog())
+	err := os.Rename(dir, g.preservedLogDir())
 	if errors.Is(err, fs.ErrExist) { // it was kept before something was read of the copy
 		err = os.RemoveAll(dir)
 	}
@@ -129,22 +138,23 @@ func (g *Group) renewLog(r *recovery) error {
 	if err := g.openLogFor(r); err != nil {
 		return err
 	}
-	return g.keepTerm(r)
+	return g.restoreTerm(r)
 }
 
-// keepTerm has a log that was begun behind an image, as that of a backup is, go on with the image's term.
-func (g *Group) keepTerm(r *recovery) error {
+// restoreTerm has a log that was begun after an image, as that of a backup is, go on with the image's term.
+func (g *Group) restoreTerm(r *recovery) error {
 	term, err := g.log.GetUint64(keyCurrentTerm)
 	if err != nil || term >= r.term {
 		return err
 	}
+	// currentTerm is older than the image, so the stable store was lost. With peers, the replica might vote twice in a term.
 	if g.cfg.answersToPeers() {
 		return &DamageError{Group: g.cfg.Name, File: g.log.dir, Offset: -1, What: "the log, with the replica's term and vote, is missing", Remedy: remedyRebuild}
 	}
 	return g.log.SetUint64(keyCurrentTerm, r.term)
 }
 
-// checkReached holds that the group has all that it is known to have had.
+// checkReached verifies that the group has all that it is known to have had.
 func (r *recovery) checkReached() error {
 	if r.index >= r.cfg.Reached {
 		return nil

@@ -62,7 +62,9 @@ func (w *sealingWriter) Append(entries []types.LogEntry) error {
 	if err := w.writer.Append(entries); err != nil {
 		return err
 	}
-	if w.filer.seal.CompareAndSwap(true, false) {
+	// The entries are durable before the segment is sealed.
+	requested := w.filer.seal.Swap(false)
+	if requested {
 		w.filer.sealed.Store(w.writer.LastIndex())
 		if _, err := w.writer.ForceSeal(); err != nil {
 			return err
@@ -85,6 +87,7 @@ func (w *sealingWriter) releaseIfSealed() {
 	if err != nil {
 		return
 	}
+	// The reader is open before the writer is closed, so that GetLog always has one of them.
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	_ = w.writer.Close() // all of it is durable

@@ -45,7 +45,7 @@ func TestProducersHaveShares(t *testing.T) {
 		t.Fatal("a group of the older version has shares")
 	}
 
-	m.behave(2)
+	m.useVersion(2)
 	others := func() [5]bool {
 		return [...]bool{
 			known(1, command.ForKey, quiet), known(2, command.ForKey, quiet),

@@ -56,6 +56,7 @@ func SkipEntry(dir string, index uint64) error {
 		return fmt.Errorf("%w; stop the server first", err)
 	}
 	defer lock.Close()
+	// A note that says skip already is accepted too, so that the command can be repeated.
 	for _, kind := range []string{notePanic, noteSkip} {
 		notes, err := readNotes(dir, kind)
 		if err != nil {
@@ -72,6 +73,7 @@ func SkipEntry(dir string, index uint64) error {
 
 // onPoison stops the replica, and notes an entry that may be skipped. That of a newer program may not: the others apply it.
 func (g *Group) onPoison(p *PoisonError, entry entryNote) {
+	// The note is durable before the replica halts, so that an operator who sees the error finds it.
 	if !p.ofNewerProgram() && g.cfg.Dir != "" {
 		err := writeDurably(entry.path(g.cfg.Dir, notePanic), nil)
 		if err != nil && !errors.Is(err, fs.ErrExist) {
@@ -84,8 +86,8 @@ func (g *Group) onPoison(p *PoisonError, entry entryNote) {
 	g.halt(p)
 }
 
-// settleNotes deals with the notes about entries that a start has come past.
-func (g *Group) settleNotes() error {
+// resolveNotes deals with the notes about entries that a start has come past.
+func (g *Group) resolveNotes() error {
 	for _, n := range g.fsm.skips {
 		if n.index <= g.Applied() {
 			g.purge.request(n.index) // a crash may have come between the image and the cut

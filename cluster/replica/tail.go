@@ -20,8 +20,8 @@ import (
 // wrong with that, and repairTail settles them before raft-wal looks:
 //
 //   - A damaged frame in the middle would silently drop every acknowledged
-//     entry behind it. A torn write can only be the last batch, so if a whole
-//     batch stands behind the bad place, it is damage and an error.
+//     entry after it. A torn write can only be the last batch, so if a whole
+//     batch follows the bad place, it is damage and an error.
 //   - What a torn write left behind stays in the file and may later be taken
 //     for frames. It is overwritten with zeros.
 //   - A crash between writing a segment's index and recording that it is
@@ -63,6 +63,7 @@ func repairTail(cfg Config, dir string, meta types.MetaStore) error {
 	if err != nil {
 		return err
 	}
+	// Segments are preallocated, so a crash cannot shorten one. Where Config.Reached is known, checkReached finds a loss later.
 	switch size := int64(last.SizeLimit); {
 	case int64(len(data)) >= size:
 	case allZero(data):
@@ -72,6 +73,7 @@ func repairTail(cfg Config, dir string, meta types.MetaStore) error {
 		return &DamageError{Group: cfg.Name, File: path, Offset: int64(len(data)),
 			What: fmt.Sprintf("the file was cut short: it has %d bytes and was made with at least %d", len(data), size), Remedy: remedyRestore}
 	}
+	// Damage is ruled out before anything is overwritten: a start that is refused changes nothing.
 	tail := scanSegment(data, last.BaseIndex)
 	if tail.damagedAt >= 0 {
 		return &DamageError{Group: cfg.Name, File: path, Offset: tail.damagedAt, Index: last.BaseIndex + tail.entries,
@@ -118,7 +120,7 @@ func checkSegments(cfg Config, dir string, state types.PersistentState) error {
 	tail := list[len(list)-1]
 	for _, f := range listSegments(dir) {
 		base, listed := bases[f.id]
-		// A follower that drops the end of its log records a new last segment before it deletes the files behind that.
+		// A follower that truncates its log records a new last segment before it deletes the files after that.
 		dropped := f.id < tail.ID && tail.ID+1 == state.NextSegmentID
 		if listed && base != f.base || !listed && f.base >= tail.BaseIndex && !dropped {
 			return damage("file %s is not on it", filepath.Base(f.path))
@@ -167,7 +169,7 @@ func allZero(b []byte) bool {
 
 // tailScan is what a walk over an unsealed segment found.
 type tailScan struct {
-	end        int64  // behind the last whole batch
+	end        int64  // offset after the last whole batch
 	entries    uint64 // in whole batches
 	indexStart uint64 // offset of the index's payload if the segment ends with one, else 0
 	damagedAt  int64  // offset of damage before a whole batch, else −1
@@ -178,16 +180,20 @@ type tailScan struct {
 // first one includes the file header. base is the index of the first entry.
 func scanSegment(data []byte, base uint64) tailScan {
 	s := tailScan{damagedAt: -1}
-	from, at := int64(0), int64(walHeader)
+	from := int64(0)
+	at := int64(walHeader)
 	for {
 		b, ok := readBatch(data, from, at)
 		if !ok {
 			break
 		}
-		s.end, s.entries, s.indexStart = b.end, s.entries+b.entries, b.indexStart
-		from, at = b.end, b.end
+		s.end = b.end
+		s.entries += b.entries
+		s.indexStart = b.indexStart
+		from = b.end
+		at = b.end
 	}
-	if s.end < int64(len(data)) && batchBehind(data, s.end, base+s.entries) {
+	if s.end < int64(len(data)) && hasBatchAfter(data, s.end, base+s.entries) {
 		s.damagedAt = s.end
 	}
 	return s
@@ -226,12 +232,12 @@ func readBatch(data []byte, from, at int64) (b batch, ok bool) {
 	return b, false
 }
 
-// batchBehind reports whether a whole batch stands somewhere behind a bad
+// hasBatchAfter reports whether a whole batch stands somewhere after a bad
 // place. Frames are aligned to 8 bytes, and a batch begins with an entry, whose
 // record begins with its index; next is the index the bad place should have
 // held. Looking at indexes keeps payloads that resemble frames from being
 // walked.
-func batchBehind(data []byte, bad int64, next uint64) bool {
+func hasBatchAfter(data []byte, bad int64, next uint64) bool {
 	for at := max(bad, walHeader) &^ 7; at+2*walFrameHeader <= int64(len(data)); at += walFrameHeader {
 		if data[at] != walEntry || data[at+1]|data[at+2]|data[at+3] != 0 {
 			continue

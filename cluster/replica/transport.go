@@ -91,7 +91,7 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 	switch {
 	case t.g.Term() != req.Term: // the request may have been read from a log that the next leader has changed
 		return ErrNotLeader
-	case req.PrevLogEntry == 0 && len(req.Entries) == 0:
+	case req.PrevLogEntry == 0 && len(req.Entries) == 0: // raft's heartbeat
 		*resp = raft.AppendEntriesResponse{Term: req.Term, Success: true}
 		return t.sendHeartbeat(to)
 	case slices.ContainsFunc(req.Entries, isPlaceholder): // raft goes back to index 1, misses it, and sends an image
@@ -100,6 +100,7 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 	}
 	t.followers.sending(to, t.g.raft.LastIndex())
 	q := appendRequest{Envelope: to, Prev: req.PrevLogEntry, PrevTerm: req.PrevLogTerm, Commit: req.LeaderCommitIndex}
+	// One request of raft may become several messages, each of which continues the one before.
 	for rest := req.Entries; ; {
 		q.Entries = firstEntries(rest)
 		a, err := callReplica(t.ctx, t, callAppend, q)
@@ -108,7 +109,7 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 		}
 		*resp = raft.AppendEntriesResponse{Term: a.Term, LastLog: a.Last, Success: a.Accepted, NoRetryBackoff: a.Mismatch}
 		if err == nil && !a.Accepted && a.Term <= to.Term {
-			t.noteLoss(to, a.Last)
+			t.detectLostEntries(to, a.Last)
 		}
 		if err != nil || !a.Accepted {
 			return err
@@ -119,14 +120,18 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 		if sent == len(rest) {
 			return nil
 		}
-		q.PrevTerm, rest = rest[sent-1].Term, rest[sent:]
+		q.PrevTerm = rest[sent-1].Term
+		rest = rest[sent:]
 	}
 }
 
-// noteLoss looks at the end of a follower's log, which never goes back behind what it has acknowledged in the same term.
-func (t *transport) noteLoss(to envelope, last uint64) {
+// detectLostEntries checks the end of a follower's log, which never falls below what it has acknowledged in the same term.
+func (t *transport) detectLostEntries(to envelope, last uint64) {
 	var acknowledged uint64
-	t.followers.update(to, func(f *follower) { acknowledged, f.matched = f.matched, min(f.matched, last) })
+	t.followers.update(to, func(f *follower) {
+		acknowledged = f.matchIndex
+		f.matchIndex = min(f.matchIndex, last)
+	})
 	if last < acknowledged && t.g.cfg.Forgetful != nil {
 		t.g.cfg.Forgetful(to.To.ID, acknowledged, last)
 	}
@@ -139,10 +144,12 @@ func (t *transport) abstains() bool {
 
 // firstEntries returns what fits into one message. Raft bounds a request by the number of its entries alone.
 func firstEntries(logs []*raft.Log) []sentEntry {
-	entries, size := make([]sentEntry, 0, len(logs)), 0
+	entries := make([]sentEntry, 0, len(logs))
+	size := 0
 	for _, log := range logs {
 		entries = append(entries, sentEntry{log.Term, uint8(log.Type), log.Data})
-		if size += len(log.Data); size >= maxAppendBytes {
+		size += len(log.Data)
+		if size >= maxAppendBytes {
 			break
 		}
 	}
@@ -158,7 +165,7 @@ func (t *transport) awaitFollower(to envelope) bool {
 		if t.silenced() != nil || !t.g.leadsIn(to.Term) || !t.g.members().has(to.To.ID) {
 			return false
 		}
-		if t.g.askStatus(t.ctx, to.To.ID).Running {
+		if t.g.fetchStatus(t.ctx, to.To.ID).Running {
 			return true
 		}
 	}
@@ -169,6 +176,7 @@ func (t *transport) awaitFollower(to envelope) bool {
 func (t *transport) sendHeartbeat(to envelope) error {
 	period := t.g.cfg.Limits.Heartbeat / heartbeatsPerTimeout
 	sleep(t.ctx, period-time.Duration(time.Now().UnixNano())%period)
+	// Leadership is checked after the wait, during which it may have ended.
 	if err := t.silenced(); err != nil {
 		return err
 	}
@@ -179,8 +187,9 @@ func (t *transport) sendHeartbeat(to envelope) error {
 	if notice := t.g.committed(); notice.Term == to.Term {
 		beat.Commit = notice.Index
 	}
-	follows := t.g.cfg.Peers.linkTo(NodeOf(to.To.ID)).heartbeats.askOne(t.ctx, t.g.callTimeout(), beat)
-	if t.followers.heard(to, follows); !follows {
+	follows := t.g.cfg.Peers.linkTo(NodeOf(to.To.ID)).heartbeats.callOne(t.ctx, t.g.callTimeout(), beat)
+	t.followers.heard(to, follows)
+	if !follows {
 		return errNoAnswer
 	}
 	return nil
@@ -189,14 +198,16 @@ func (t *transport) sendHeartbeat(to envelope) error {
 // RequestVote implements raft.Transport.
 func (t *transport) RequestVote(id raft.ServerID, _ raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	a, err := t.sendVote(voteRequest{Envelope: t.envelope(id, req.Term), Last: req.LastLogIndex, LastTerm: req.LastLogTerm, Transfer: req.LeadershipTransfer})
-	resp.Term, resp.Granted = a.Term, a.Accepted
+	resp.Term = a.Term
+	resp.Granted = a.Accepted
 	return err
 }
 
 // RequestPreVote implements raft.WithPreVote. Without it a replica that was cut off would depose the leader when it is back.
 func (t *transport) RequestPreVote(id raft.ServerID, _ raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	a, err := t.sendVote(voteRequest{Envelope: t.envelope(id, req.Term), Last: req.LastLogIndex, LastTerm: req.LastLogTerm, PreVote: true})
-	resp.Term, resp.Granted = a.Term, a.Accepted
+	resp.Term = a.Term
+	resp.Granted = a.Accepted
 	return err
 }
 
@@ -214,7 +225,7 @@ func (t *transport) TimeoutNow(id raft.ServerID, _ raft.ServerAddress, _ *raft.T
 	return t.sendCampaign(t.ctx, string(id))
 }
 
-// sendCampaign asks a follower to begin an election. It is the one message that a replica sends after it has stopped.
+// sendCampaign is raft's TimeoutNow: it has a follower begin an election. It is the one message that a replica sends after it has stopped.
 func (t *transport) sendCampaign(ctx context.Context, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, t.g.cfg.Limits.Heartbeat)
 	defer cancel()
@@ -225,8 +236,8 @@ func (t *transport) sendCampaign(ctx context.Context, id string) error {
 // callTimeout bounds a call that is answered without much work. It leaves time for a new connection.
 func (g *Group) callTimeout() time.Duration { return 2 * g.cfg.Limits.Heartbeat }
 
-func (g *Group) askStatus(ctx context.Context, id string) status {
-	return g.cfg.Peers.linkTo(NodeOf(id)).status.askOne(ctx, g.callTimeout(), address{g.cfg.Name, id})
+func (g *Group) fetchStatus(ctx context.Context, id string) status {
+	return g.cfg.Peers.linkTo(NodeOf(id)).status.callOne(ctx, g.callTimeout(), address{g.cfg.Name, id})
 }
 
 var _ raft.WithPreVote = (*transport)(nil)

@@ -55,16 +55,16 @@ func (g *Group) Raise(ctx context.Context, version uint64) error {
 	return err
 }
 
-// knows returns an error that wraps command.ErrVersion for a version of the cluster that this program does not know.
-func (m *machine) knows(version uint64) error {
+// checkVersion returns an error that wraps command.ErrVersion for a version of the cluster that this program does not know.
+func (m *machine) checkVersion(version uint64) error {
 	if version == 0 || version > uint64(len(m.behaviours)) {
 		return fmt.Errorf("%w: version %d of the cluster, this program knows up to %d", command.ErrVersion, version, len(m.behaviours))
 	}
 	return nil
 }
 
-// behave makes the machine go by a version of the cluster that it knows.
-func (m *machine) behave(version uint64) {
+// useVersion makes the machine apply commands by a version of the cluster that it knows.
+func (m *machine) useVersion(version uint64) {
 	b := m.behaviours[version-1]
 	m.version.Store(version)
 	m.owners = nil

@@ -113,7 +113,7 @@ func BenchmarkThreeVoters(b *testing.B) {
 	b.ReportMetric(replicated/float64(b.N), "entries/s")
 	b.ReportMetric(replicated/alone, "of-one-voter")
 	b.ReportMetric(100*idle.Seconds()/idleTime.Seconds(), "%core-idle")
-	b.ReportMetric(medianAfterWrite(b, leader, func() error { follower.askStatus(ctx, leader.ID()); return nil }), "µs-round-trip")
+	b.ReportMetric(medianAfterWrite(b, leader, func() error { follower.fetchStatus(ctx, leader.ID()); return nil }), "µs-round-trip")
 	b.ReportMetric(medianAfterWrite(b, leader, func() error { return follower.ReadIndex(ctx) }), "µs-follower-read")
 	b.ReportMetric(medianAfterWrite(b, leader, func() error { return follower.WaitApplied(ctx, leader.Applied()) }), "µs-follower-wait")
 	b.ReportMetric(medianAfterWrite(b, leader, func() error { return ReadIndexes(ctx, three[1]...) }), "µs-read-16")

@@ -17,7 +17,7 @@ const (
 // MaxPayload is the largest payload of one command, in bytes. It bounds the
 // memory of a proposal, the time of one Apply and one log write.
 //
-// A row is never cut, so it has room for a TEXT of the longest length (1 MiB) and 128 KiB of what stands beside it.
+// A row is never split, so it holds a TEXT of the longest length (1 MiB) and 128 KiB of the row's other values.
 const MaxPayload = 1<<20 + 128<<10
 
 // MaxEncoded is the size of the largest encoded command, in bytes.
@@ -165,7 +165,8 @@ func (c *Command) decode(b []byte) error {
 	if len(b) < headerSize+sumSize {
 		return fmt.Errorf("%w: %d bytes, a command has at least %d", ErrMalformed, len(b), headerSize+sumSize)
 	}
-	body, tail := b[:len(b)-sumSize], b[len(b)-sumSize:]
+	body := b[:len(b)-sumSize]
+	tail := b[len(b)-sumSize:]
 	if got, want := crc32.Checksum(body, castagnoli), binary.LittleEndian.Uint32(tail); got != want {
 		return fmt.Errorf("%w: computed %08x, stored %08x", ErrChecksum, got, want)
 	}
@@ -187,7 +188,8 @@ func (c *Command) decodeFields(body []byte) error {
 	if body[offFlags]&flagProducer != 0 {
 		c.Producer.Purpose = Purpose(body[offFlags] & purposeBits >> purposeShift)
 		var err error
-		if rest, err = c.decodeProducer(rest); err != nil {
+		rest, err = c.decodeProducer(rest)
+		if err != nil {
 			return err
 		}
 	}

@@ -32,7 +32,8 @@ func AppendList(dst []byte, list []Command) ([]byte, error) {
 	for i := range list {
 		dst = binary.LittleEndian.AppendUint32(dst, uint32(list[i].Size()))
 		var err error
-		if dst, err = list[i].Append(dst); err != nil {
+		dst, err = list[i].Append(dst)
+		if err != nil {
 			return dst[:start], err
 		}
 	}
@@ -52,7 +53,9 @@ func DecodeAll(b []byte) ([]Command, error) {
 	if got, want := crc32.Checksum(body, castagnoli), binary.LittleEndian.Uint32(b[len(body):]); got != want {
 		return nil, fmt.Errorf("%w: computed %08x, stored %08x", ErrChecksum, got, want)
 	}
-	n, rest := binary.LittleEndian.Uint32(body[4:]), body[listHeader:]
+	// The count is bounded by the bytes that are present before memory is allocated for it.
+	n := binary.LittleEndian.Uint32(body[4:])
+	rest := body[listHeader:]
 	if body[1]|body[2]|body[3] != 0 || n == 0 || int64(n) > int64(len(rest)/(listLength+headerSize)) {
 		return nil, fmt.Errorf("%w: a list of %d commands in %d bytes", ErrMalformed, n, len(rest))
 	}
@@ -62,7 +65,8 @@ func DecodeAll(b []byte) ([]Command, error) {
 			return nil, fmt.Errorf("%w: command %d of a list is cut off", ErrMalformed, i)
 		}
 		size := binary.LittleEndian.Uint32(rest)
-		if rest = rest[listLength:]; int64(size) > int64(len(rest)) {
+		rest = rest[listLength:]
+		if int64(size) > int64(len(rest)) {
 			return nil, fmt.Errorf("%w: command %d of a list is cut off", ErrMalformed, i)
 		}
 		if err := list[i].decode(rest[:size]); err != nil {
@@ -71,7 +75,7 @@ func DecodeAll(b []byte) ([]Command, error) {
 		rest = rest[size:]
 	}
 	if len(rest) > 0 {
-		return nil, fmt.Errorf("%w: %d bytes behind a list", ErrMalformed, len(rest))
+		return nil, fmt.Errorf("%w: %d bytes after a list", ErrMalformed, len(rest))
 	}
 	return list, nil
 }
