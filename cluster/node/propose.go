@@ -14,6 +14,24 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// The write path of a node, from a change to its acknowledgement:
+//
+//  1. The coordinator, which is the node that the client called, splits the change by group and encodes each part as commands
+//     (write.go). In a cluster every command gets a producer, the client's or one of the node's sessions (once.go).
+//  2. It sends each group's commands to that group's leader. Small writes of concurrent clients are first collected into a round,
+//     in which they share log entries (propose_gather.go, propose_round.go). Small requests for the same node share a call
+//     (propose_bundle.go).
+//  3. The leader checks its capacity, makes sure that the shard has the schema, proposes the commands, and responds when they are
+//     committed and applied (writeHere).
+//  4. The coordinator retries a request that reached no leader, or whose outcome is unknown, until an election would have ended.
+//
+// Invariants:
+//
+//   - A command keeps its producer through all retries, so it takes effect at most once.
+//   - A session is used by one write at a time, so its sequence numbers reach the log in order.
+//   - Once an attempt may have taken effect, all later ones have Again set, and a final failure is reported as an unknown outcome.
+//   - A write is atomic within a log entry, not across groups.
+
 const writeCall groupCall[writeRequest, writeAnswer] = "write"
 
 func (n *Node) serveWrites() {
@@ -31,10 +49,10 @@ type writeRequest struct {
 	Commands []replica.Proposal
 	// Rows is the schema under which the commands write rows. It is zero for other commands.
 	Rows schemaRef
-	// OneEntry makes the commands one entry of the log, of which nothing behind a refusal takes effect.
+	// OneEntry makes the commands one entry of the log, of which nothing after a refusal takes effect.
 	OneEntry bool
 	IfHeld   bool // a group without a shard of the base is left alone
-	Converts bool // the commands begin a change of types, so rows that are under way come first
+	Converts bool // the commands begin a change of types, so rows that are in flight come first
 	Drops    bool // the commands take values away that a running statement may need
 	Again    bool // an earlier attempt may have taken effect
 }
@@ -92,7 +110,8 @@ func (n *Node) beginWrite(w *groupWrite) {
 			commands[i].Producer = session.next()
 		}
 	}
-	w.releaseBytes, w.releaseSession = n.pend(commands), release
+	w.releaseBytes = n.pend(commands)
+	w.releaseSession = release
 }
 
 // sendWrite sends a write until a leader answers it, and ends it.
@@ -124,9 +143,11 @@ func (n *Node) proposeOne(ctx context.Context, id groupID, req writeRequest, cmd
 
 // writeHere proposes commands to a group that this node leads.
 func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a writeAnswer, err error) {
+	// A retry of what has been applied is answered before any check, since none may refuse it any more.
 	if a, done := g.earlierAnswer(&req); done {
 		return a, nil
 	}
+	// A new leader may not have applied the shard's first command yet, so a missing shard is confirmed by a read barrier.
 	if req.IfHeld && g.sm.Shard(req.Base) == nil {
 		if s, err := g.currentShard(ctx, req.Base); s == nil {
 			return a, err
@@ -135,6 +156,7 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 	if err := n.room.checkCapacity(g.id, g.Group, req.Commands); err != nil {
 		return a, err
 	}
+	// The gate is held until the commands are applied, so that rows and a change of types never overlap in the log.
 	leave, err := n.enter(ctx, g, &req)
 	if err != nil {
 		return a, err
@@ -149,32 +171,46 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 	} else {
 		results, err = proposeEach(ctx, g, req.Commands)
 	}
+	// Results are reported beside an error too: some commands may be durable.
 	a.Outcomes = make([]outcome, len(results))
 	for i, res := range results {
+		// A duplicate of this request's own earlier attempt gets the result of that attempt. Only a client's repetition is Repeated.
 		if res.Duplicate && req.Again {
 			res.Value = g.sm.ResultOf(req.Commands[i].Producer)
 		}
 		done, known := res.Value.(change.Result)
-		a.Outcomes[i], a.Index = outcome{done, res.Duplicate && !known}, max(a.Index, res.Index)
+		a.Outcomes[i] = outcome{done, res.Duplicate && !known}
+		a.Index = max(a.Index, res.Index)
 		n.follow(g, req.Base, done)
 		if errors.Is(res.Err, replica.ErrProducerFenced) {
 			res.Err = errFenced
 		}
-		if res.Err != nil && a.Refusal == nil && !errors.As(res.Err, &a.Refusal) {
-			a.Refusal = diag.New(diag.Internal, diag.Span{}, "%v", res.Err)
+		if res.Err != nil && a.Refusal == nil {
+			a.Refusal = stateMachineRefusal(res.Err)
 		}
 	}
-	switch err = n.room.asShortage(g.id, g.Group, err); {
+	// A routing error makes the coordinator retry. Any other is final, and travels in the response with the outcomes.
+	err = n.room.asShortage(g.id, g.Group, err)
+	switch {
 	case err == nil:
 	case !misrouted(err):
-		a.Refusal, err = refusal(err), nil
+		a.Refusal = refusal(err)
+		err = nil
 	case a.Index > 0: // the answer does not travel with the error
 		err = fmt.Errorf("%w: %w", replica.ErrOutcomeUnknown, err)
 	}
 	return a, err
 }
 
-// earlierAnswer answers a request that an earlier leader has carried out. Neither a lack of room nor a newer schema may refuse it now.
+// stateMachineRefusal returns the user's error for a command that was refused when it was applied.
+func stateMachineRefusal(err error) *diag.Error {
+	if known, ok := errors.AsType[*diag.Error](err); ok {
+		return known
+	}
+	return diag.New(diag.Internal, diag.Span{}, "%v", err)
+}
+
+// earlierAnswer answers a request that an earlier leader has carried out. Neither a lack of capacity nor a newer schema may refuse it now.
 func (g *dataGroup) earlierAnswer(req *writeRequest) (a writeAnswer, done bool) {
 	if !req.Again {
 		return a, false
@@ -213,26 +249,30 @@ func (n *Node) enter(ctx context.Context, g *dataGroup, req *writeRequest) (leav
 	return func() {}, err
 }
 
-// proposeEach makes an entry of each command. Those before and behind one that fails may be durable, and their results are returned.
+// proposeEach makes an entry of each command. Those before and after one that fails may be durable, and their results are returned.
 func proposeEach(ctx context.Context, g *dataGroup, commands []replica.Proposal) (results []replica.Result, failed error) {
+	// All are proposed before any is waited for, so that they share syncs.
 	futures := make([]*replica.Future, 0, len(commands))
 	for _, cmd := range commands {
 		f, err := g.ProposeAsync(ctx, cmd)
-		if failed = err; err != nil {
+		if err != nil {
+			failed = err
 			break
 		}
 		futures = append(futures, f)
 	}
 	for _, f := range futures {
 		res, err := f.Wait(ctx)
-		if results = append(results, res); failed == nil || errors.Is(err, replica.ErrOutcomeUnknown) {
+		results = append(results, res)
+		// An unknown outcome outranks other errors, which would say that nothing was written.
+		if failed == nil || errors.Is(err, replica.ErrOutcomeUnknown) {
 			failed = err
 		}
 	}
 	return results, failed
 }
 
-// follow sees to the housekeeping that a change leaves.
+// follow schedules the housekeeping that a change leaves.
 func (n *Node) follow(g *dataGroup, base schema.BaseID, done change.Result) {
 	switch {
 	case done.Pending:

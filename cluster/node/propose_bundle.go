@@ -79,6 +79,7 @@ func (n *Node) sendBundle(ctx context.Context, node string, bundle []*groupWrite
 	}
 	answers, err := bundleCall.Call(ctx, n.router, node, requests)
 	if err != nil || len(answers) != len(bundle) { // also a call that was cancelled may have arrived
+		// Only an error from before the call was sent proves that nothing has taken effect.
 		arrived := !errors.Is(err, peer.ErrUnreachable) && !errors.Is(err, replica.ErrClosed)
 		answers = slices.Repeat([]bundledAnswer{{Unknown: arrived}}, len(bundle))
 	}
@@ -107,7 +108,8 @@ func (n *Node) writeBundleHere(ctx context.Context, parts []forGroup[writeReques
 			if panicked {
 				n.cfg.Logger.Error("a write of another node panicked", "panic", bug.Cause, "stack", bug.Stack)
 			}
-			a.Answered, a.Unknown = err == nil, panicked || mayHaveTakenEffect(err)
+			a.Answered = err == nil
+			a.Unknown = panicked || mayHaveTakenEffect(err)
 		})
 	}
 	writing.Wait()

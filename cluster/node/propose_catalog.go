@@ -43,12 +43,14 @@ func (n *Node) proposeCatalog(ctx context.Context, cmd *catalogCommand) (catalog
 func (n *Node) onceInCatalog(ctx context.Context, attempt func(command.Producer) error) error {
 	session, release := n.producerSession(metaGroup)
 	defer release()
-	producer, answered := session.next(), false
+	producer := session.next()
+	answered := false
 	err := n.retryWrite(ctx, metaGroup, false, func(bool) error {
 		err := attempt(producer)
 		answered = !misrouted(err)
 		return err
 	})
+	// A follower catches up even after a refusal, so that its caller sees the state that caused it.
 	if answered && !n.leads(n.meta) {
 		_ = n.SyncCatalog(ctx) // the outcome stands, and the next request catches up or says why it cannot
 	}
@@ -76,21 +78,22 @@ func (n *Node) catalogProposal(cmd *catalogCommand) (replica.Proposal, error) {
 // writeCatalogHere proposes a command to the catalog's group, which this node leads.
 func (n *Node) writeCatalogHere(ctx context.Context, p replica.Proposal) (out asJSON[catalogResult], err error) {
 	res, err := n.meta.Propose(ctx, p)
-	if err = cmp.Or(n.room.asShortage(metaGroup, n.meta, err), res.Err); err != nil {
+	err = cmp.Or(n.room.asShortage(metaGroup, n.meta, err), res.Err)
+	if err != nil {
 		return out, err
 	}
+	// An earlier attempt was committed. This replica remembers its result if it has applied it lately.
 	if res.Duplicate {
 		res.Value = n.catalog.recent.Find(p.Producer)
 	}
-	var known bool
-	if out.value, known = res.Value.(catalogResult); !known {
+	value, known := res.Value.(catalogResult)
+	if !known {
 		return out, diag.New(diag.Unavailable, diag.Span{}, "the catalog was changed, but the answer was lost with its leader").Because(diag.OutcomeUnknown)
 	}
-	return out, nil
+	return asJSON[catalogResult]{value}, nil
 }
 
-// frees says whether a command of the catalog gives room back, so that it passes when the disk is nearly
-// full.
+// frees says whether a command of the catalog frees disk space or takes next to none, so that it passes when the disk is nearly full.
 func (n *Node) frees(cmd *catalogCommand) bool {
 	if cmd.Op == catalog.OpAddToBackups || cmd.Op == catalog.OpChangeStore || cmd.Op == catalog.OpSetStalls { // a full disk must stop neither a backup, nor an erasure, nor the news of what it stalls
 		return true
@@ -104,7 +107,7 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 		whole.Segments = now.Segments // the command leaves them out and the catalog keeps them
 		return drops(now, &whole)
 	}
-	if cmd.Trigger != nil { // these take next to no room, and a trigger that cannot save its position repeats itself
+	if cmd.Trigger != nil { // these take next to no space, and a trigger that cannot save its position repeats itself
 		p := cmd.Trigger.Progress
 		return cmd.Op != catalog.OpPutTrigger && (p == nil || len(p.Outbox) == 0)
 	}

@@ -9,7 +9,7 @@ import (
 // its rows cost. So when many clients write at once, their small writes wait for each other and leave as one round, in which a
 // group gets one entry (propose_round.go).
 //
-// The gatherer guesses how many writers there are from how many writes were under way at once. A round leaves when that many have
+// The gatherer guesses how many writers there are from how many writes were in flight at once. A round leaves when that many have
 // joined, so clients that each wait for their answer lose almost no time. If they do not come, it leaves after one and a half times
 // what a write has lately taken, and the guess is corrected.
 
@@ -30,11 +30,11 @@ type gatherer struct {
 	send func([]*smallWrite) // does not wait
 
 	mu       sync.Mutex
-	underWay int           // writes between enter and leave
+	inFlight int           // writes between enter and leave
 	writers  int           // the guess
-	peak     int           // of underWay since the open round began
+	peak     int           // of inFlight since the open round began
 	lastLeft time.Time     // when a write last left
-	lately   time.Duration // moving average from a write's sending to its answer
+	latency  time.Duration // moving average from a write's sending to its answer
 
 	open  []*smallWrite
 	bytes int64       // of open
@@ -46,12 +46,13 @@ func (g *gatherer) enter(w *smallWrite) (gathered bool) {
 	now := time.Now()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.underWay == 0 && now.Sub(g.lastLeft) > maxWriteTime {
+	// After a pause the estimate is stale, and a lone writer must not wait for writers that have gone.
+	if g.inFlight == 0 && now.Sub(g.lastLeft) > maxWriteTime {
 		g.writers = 0
 	}
-	g.underWay++
-	g.peak = max(g.peak, g.underWay)
-	g.writers = max(g.writers, g.underWay)
+	g.inFlight++
+	g.peak = max(g.peak, g.inFlight)
+	g.writers = max(g.writers, g.inFlight)
 	if g.writers < minWriters {
 		w.sent = now
 		return false
@@ -63,9 +64,9 @@ func (g *gatherer) enter(w *smallWrite) (gathered bool) {
 	case len(g.open) >= min(g.writers, maxRoundWrites) || g.bytes >= maxRoundBytes:
 		g.sendOpen()
 	case len(g.open) == 1:
-		g.peak = g.underWay
+		g.peak = g.inFlight
 		// Those that have just been sent are back after one write's time and a little more.
-		g.timer = time.AfterFunc(g.lately+g.lately/2, func() { g.giveUpWaiting(w) })
+		g.timer = time.AfterFunc(g.latency+g.latency/2, func() { g.giveUpWaiting(w) })
 	}
 	return true
 }
@@ -98,7 +99,7 @@ func (g *gatherer) leave(w *smallWrite) {
 	now := time.Now()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.underWay--
+	g.inFlight--
 	g.lastLeft = now
-	g.lately += (min(now.Sub(w.sent), maxWriteTime) - g.lately) / 8
+	g.latency += (min(now.Sub(w.sent), maxWriteTime) - g.latency) / 8
 }

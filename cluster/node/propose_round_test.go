@@ -31,7 +31,7 @@ func inOneRound(t *testing.T, n *Node, sch *schema.Schema, writes ...*roundWrite
 	g := &n.gatherer
 	g.mu.Lock()
 	g.writers = len(writes)
-	g.lately = time.Hour
+	g.latency = time.Hour
 	g.lastLeft = time.Now().Add(time.Hour)
 	g.mu.Unlock()
 	waiting := func() int {

@@ -42,6 +42,7 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if n.network != nil {
 		defer n.guards.writes.Add(change.RowCount(ch))()
 	}
+	// During a change of types a write may wait at its shard for long, and must not hold up the others of a round.
 	return n.writeParts(ctx, groupsOfBase(sch), sch, splitByGroup(sch, ch), batch, !sch.Converting())
 }
 
@@ -120,8 +121,8 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 	if n.cat.ClusterVersion() < catalog.VersionOfShares {
 		batch.Purpose = command.ForAnything
 	}
-	notBefore, short := int64(0), false
-	bytes := int64(0)
+	// This node's clock may have dated the events, so the leaders' stamps must not be earlier.
+	notBefore := int64(0)
 	if n.network != nil {
 		notBefore = n.Clock(sch)
 	}
@@ -129,8 +130,13 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 	if err != nil {
 		return total, err
 	}
-	writes, piecesOf := make([]*groupWrite, 0, len(parts)), make([][]*change.Change, 0, len(parts))
+	// All commands are encoded before any is sent, so that an error here leaves nothing written.
+	short := false // some group gets few rows
+	bytes := int64(0)
+	writes := make([]*groupWrite, 0, len(parts))
+	piecesOf := make([][]*change.Change, 0, len(parts))
 	for i, part := range parts {
+		// One group also records the hash of the batch's rows, even if it gets none of them.
 		claims := batch.Content != 0 && i == batch.home(len(parts))
 		if part == nil && !claims {
 			continue
@@ -138,14 +144,15 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 		req := writeRequest{Base: sch.Base, Rows: refOf(sch)}
 		var pieces []*change.Change
 		if part != nil {
-			var err error
-			if pieces, err = batch.cut(part); err != nil {
+			pieces, err = batch.cut(part)
+			if err != nil {
 				return total, err
 			}
 			short = short || change.RowCount(part) < fsm.BulkRows
 		}
 		req.Commands = make([]replica.Proposal, len(pieces), len(pieces)+1)
 		for k := range pieces {
+			// Rows are removed after the cut: a retry must be cut into the same commands, whatever has been suppressed meanwhile.
 			piece, suppressed, err := n.withoutSuppressed(ctx, sch, pieces[k])
 			if err != nil {
 				return total, err
@@ -163,8 +170,10 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 			req.Commands = append(req.Commands, replica.Proposal{Kind: KindData, Payload: fsm.EncodeData(nil, sch.Base, nothing), SchemaVersion: sch.Version, Producer: batch.claim()})
 		}
 		bytes += payloadBytes(req.Commands)
-		writes, piecesOf = append(writes, &groupWrite{forGroup: forGroup[writeRequest]{Group: groups[i], Request: req}}), append(piecesOf, pieces)
+		writes = append(writes, &groupWrite{forGroup: forGroup[writeRequest]{Group: groups[i], Request: req}})
+		piecesOf = append(piecesOf, pieces)
 	}
+	// Loads and images give way while a short write is in flight.
 	if short {
 		yield.BeginWrite()
 		defer yield.EndWrite()
@@ -188,7 +197,8 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 
 // count adds the outcome of a command of so many rows.
 func (w *Written) count(o *outcome, rows int) {
-	if w.Add(&o.Result); o.Repeated {
+	w.Add(&o.Result)
+	if o.Repeated {
 		w.Repeated += uint64(rows)
 	}
 }
@@ -243,6 +253,7 @@ func (n *Node) enterRows(ctx context.Context, g *dataGroup, ref schemaRef) (leav
 		if err != nil {
 			return nil, err
 		}
+		// The shard is checked under the gate, so that no change of types can begin between the check and the proposal.
 		gate.RLock()
 		if g.takesRows(sch) {
 			return gate.RUnlock, nil
@@ -251,6 +262,7 @@ func (n *Node) enterRows(ctx context.Context, g *dataGroup, ref schemaRef) (leav
 		if !n.leads(g.Group) {
 			return nil, replica.ErrNotLeader
 		}
+		// The shard lacks the schema, or is converting. The catalog is synced first, since it says whether the conversion has ended.
 		if err := errors.Join(g.Err(), n.sleep(ctx, pause), n.syncCatalogAsLeader(ctx, g.Group)); err != nil {
 			return nil, err
 		}
@@ -303,7 +315,7 @@ func (n *Node) proposal(sch *schema.Schema, ch *change.Change, payload []byte, p
 	}
 }
 
-// onlyFrees says whether a change only gives room back; such changes pass when the disk is nearly full.
+// onlyFrees says whether a change only frees space; such changes pass when the disk is nearly full.
 func onlyFrees(ch *change.Change) bool { return !slices.ContainsFunc(ch.Parts, addsData) }
 
 // addsData says whether a part stores values, and may create contacts.
