@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/storage"
@@ -62,17 +62,7 @@ func unknownNames(known, seen *schema.Schema) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return " without " + someOf(names)
-}
-
-// maxNamed is how many things a message names.
-const maxNamed = 5
-
-func someOf(names []string) string {
-	if len(names) > maxNamed {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed)
-	}
-	return strings.Join(names, ", ")
+	return " without " + listing.Names(names)
 }
 
 // newerThanCatalog returns what the groups know and the catalog does not, by base.
@@ -141,14 +131,7 @@ func (n *Node) olderCatalog(all []newer) error {
 		found[i] = u.String()
 	}
 	return fmt.Errorf("%w: %s. Nothing was changed or deleted. The parts of the data folder %s are from different moments: restore the whole folder from one backup; %s",
-		ErrOlderCatalog, someFound(found), n.cfg.Dir, replica.OrRecover)
-}
-
-func someFound(found []string) string {
-	if len(found) > maxNamed {
-		return fmt.Sprintf("%s; and %d more", strings.Join(found[:maxNamed], "; "), len(found)-maxNamed)
-	}
-	return strings.Join(found, "; ")
+		ErrOlderCatalog, listing.Clauses(found), n.cfg.Dir, replica.OrRecover)
 }
 
 // adopt brings the catalog up to what the groups know of a base.

@@ -3,6 +3,8 @@ package node
 import (
 	"fmt"
 	"time"
+
+	"github.com/musterdb/muster/cluster/node/internal/listing"
 )
 
 // The kinds of alarms, as Status.AlarmKinds counts them.
@@ -82,9 +84,9 @@ func raiseAlarms(st *Status) {
 		}
 	}
 	if len(leaderless) > 0 {
-		raise(st, AlarmNoLeader, "these groups have no leader: "+someOf(leaderless))
+		raise(st, AlarmNoLeader, "these groups have no leader: "+listing.Names(leaderless))
 	}
 	if len(fragile) > 0 {
-		raise(st, AlarmFewVoters, FewVotersAlarm+", and stop if one fails: "+someOf(fragile))
+		raise(st, AlarmFewVoters, FewVotersAlarm+", and stop if one fails: "+listing.Names(fragile))
 	}
 }

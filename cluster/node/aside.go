@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/internal/durable"
+	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
@@ -72,7 +73,7 @@ func (me *identity) discard(id groupID) error {
 
 func (me *identity) differedAlarm(groups []groupID) string {
 	alarm := fmt.Sprintf("replicas differed from the majority: %s. Another node was started from an older copy of its folder, which can lose writes, or this machine's memory has failed",
-		someOf(namesOfGroups(groups)))
+		listing.Names(namesOfGroups(groups)))
 	if me.node.cfg.Dir != "" {
 		alarm += ". Those that are rebuilt are kept in " + filepath.Join(me.node.cfg.Dir, asideName)
 	}

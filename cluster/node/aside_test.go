@@ -16,8 +16,8 @@ func TestFirstReplicaThatDifferedIsKept(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	must(n.marker.open(n.cfg.Dir, false))
-	n.id = n.marker.read().Node
+	must(n.marker.Open(n.cfg.Dir, false))
+	n.id = n.marker.Read().Node
 	n.identity.open()
 	n.identity.noteDiffered(3)
 	for _, replica := range []string{"first", "second"} {

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -167,7 +168,7 @@ func (bk *backupKeeper) copyPoint(ctx context.Context, to fileSink) (at time.Tim
 	if err := n.SyncCatalog(ctx); err != nil {
 		return at, 0, err
 	}
-	return at, formatOf(n.cat.ClusterVersion()), c.copy(ctx, to)
+	return at, datadir.FormatOf(n.cat.ClusterVersion()), c.copy(ctx, to)
 }
 
 func notWritten(location string, err error) *diag.Error {

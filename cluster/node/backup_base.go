@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -38,7 +39,7 @@ func (r *restoration) keepOnly(ctx context.Context, base string) (err error) {
 		return fmt.Errorf("the backup %s has no base %q, but %q; a base that was dropped is in the backups from before, which muster admin backup list shows", r.from.ID, base, names[:min(len(names), 50)])
 	}
 	r.extra[ledgerName], r.extra[ledgerSaltName] = backup.Ledger(r.extra[ledgerName]).Without(r.cat.Backups().Ledger), []byte(r.from.Salt)
-	r.format = dataFormat() // older programs know no ledgerSaltName, and would bring erased contacts back
+	r.format = datadir.NewestFormat() // older programs know no ledgerSaltName, and would bring erased contacts back
 	if r.base, err = r.cat.KeepOnly(base); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -47,14 +48,14 @@ func PlanRestore(m *backup.Manifest, base *string, voters int, nodes []PlannedNo
 	}
 	members := make([]placement.Node, len(nodes))
 	for i, n := range nodes {
-		members[i] = placement.Node{ID: newUUID(), Name: n.Name, Address: n.Address, Zone: n.Zone}
+		members[i] = placement.Node{ID: datadir.NewUUID(), Name: n.Name, Address: n.Address, Zone: n.Zone}
 	}
-	t, err := placement.Spread(newUUID(), voters, members)
+	t, err := placement.Spread(datadir.NewUUID(), voters, members)
 	if err != nil {
 		return nil, err
 	}
 	t.Restoring = true
-	c := planContent{Backup: m.ID, Base: base, Format: dataFormat(), Placement: t}
+	c := planContent{Backup: m.ID, Base: base, Format: datadir.NewestFormat(), Placement: t}
 	c.Checksum = c.checksum()
 	return &RestorePlan{c}, nil
 }
@@ -71,8 +72,8 @@ func ReadRestorePlan(text []byte) (*RestorePlan, error) {
 	switch err := json.Unmarshal(text, &c); {
 	case err != nil || c.Placement == nil:
 		return nil, errors.New("it is not a plan of a restore; muster admin backup plan makes one")
-	case c.Format != dataFormat():
-		return nil, fmt.Errorf("the plan is for data format %d, and this Muster writes format %d; use one release for the plan and all nodes", c.Format, dataFormat())
+	case c.Format != datadir.NewestFormat():
+		return nil, fmt.Errorf("the plan is for data format %d, and this Muster writes format %d; use one release for the plan and all nodes", c.Format, datadir.NewestFormat())
 	case c.Checksum != c.checksum():
 		return nil, errors.New("the plan was changed after it was made; make a new one, and restore all nodes by that")
 	}
@@ -137,7 +138,7 @@ func (s seat) replicaID(group int) string {
 	if s.table == nil {
 		return ""
 	}
-	return replicasOn(s.table, s.node)[group]
+	return datadir.ReplicasOn(s.table, s.node)[group]
 }
 
 func (s seat) holds(name string) bool {

@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/durable"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
@@ -63,7 +64,7 @@ type restoration struct {
 
 // newRestoration describes the folder of a node that is alone and has the whole backup.
 func newRestoration(ctx context.Context, store *backup.Store, m *backup.Manifest) (*restoration, error) {
-	if newest := formatOf(replica.NewestVersion()); m.Format > newest {
+	if newest := datadir.FormatOf(replica.NewestVersion()); m.Format > newest {
 		return nil, fmt.Errorf("the backup %s has format %d, and this Muster reads up to format %d; use the newer Muster", m.ID, m.Format, newest)
 	}
 	ledger, err := store.Ledger(ctx, m.Salt)
@@ -154,7 +155,7 @@ type folderWriter struct {
 	paced   bool // by limits: a server writes beside its logs
 	limits  replica.Limits
 	seat    seat
-	reached map[string]uint64 // by reachedKey
+	reached map[string]uint64 // by datadir.ReachedKey
 }
 
 // newFolderWriter makes the folder, or finds it empty.
@@ -167,7 +168,7 @@ func newFolderWriter(dir string) (*folderWriter, error) {
 		return nil, diag.New(diag.Invalid, diag.Span{}, "%s cannot be read: %v", dir, err)
 	}
 	for _, e := range entries {
-		if e.Name() != lostAndFound {
+		if e.Name() != datadir.LostAndFound {
 			return nil, diag.New(diag.Exists, diag.Span{}, "%s is not empty: it has %s", dir, e.Name()).WithHint("choose a new or an empty folder")
 		}
 	}
@@ -182,7 +183,7 @@ func (w *folderWriter) add(f backup.File, write func(io.Writer) error) error {
 		if err != nil {
 			return err
 		}
-		w.reached[reachedKey(f.Group, w.seat.replicaID(id))] = f.Index
+		w.reached[datadir.ReachedKey(f.Group, w.seat.replicaID(id))] = f.Index
 		cfg := replica.Config{Dir: group, Name: f.Group, Limits: w.limits}
 		if w.seat.table == nil {
 			return replica.Seed(cfg, f.Index, w.paced, write)
@@ -202,23 +203,23 @@ func (w *folderWriter) finish(format int) error {
 		if !w.seat.holds(id.String()) {
 			continue
 		}
-		if w.reached[reachedKey(id.String(), w.seat.replicaID(int(id)))] == 0 {
+		if w.reached[datadir.ReachedKey(id.String(), w.seat.replicaID(int(id)))] == 0 {
 			return fmt.Errorf("it lacks the group %s", id)
 		}
-		if err := durable.ReplaceFile(filepath.Join(w.dir, id.String(), reachedName), encodeReached(w.reached)); err != nil {
+		if err := datadir.WriteReached(w.dir, id.String(), w.reached); err != nil {
 			return err
 		}
 	}
 	if err := durable.ReplaceFile(filepath.Join(w.dir, restoredName), nil); err != nil {
 		return err
 	}
-	m := markerContent{Product: "muster", Format: format}
+	m := datadir.Marker{Product: "muster", Format: format}
 	if t := w.seat.table; t != nil {
 		m.Node = w.seat.node
-		m.Member = &membership{Cluster: t.Cluster, Name: t.NameOf(m.Node), Replicas: replicasOn(t, m.Node), Addresses: addressesOf(t)}
-		if err := durable.ReplaceFile(memberFlag(w.dir), nil); err != nil {
+		m.Member = &datadir.Membership{Cluster: t.Cluster, Name: t.NameOf(m.Node), Replicas: datadir.ReplicasOn(t, m.Node), Addresses: datadir.AddressesOf(t)}
+		if err := durable.ReplaceFile(datadir.MemberFlag(w.dir), nil); err != nil {
 			return err
 		}
 	}
-	return writeMarker(w.dir, m)
+	return datadir.WriteMarker(w.dir, m)
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -116,7 +117,7 @@ func (bk *backupKeeper) nodesAtHand() []string {
 func (bk *backupKeeper) isOwnNode(node string) bool {
 	n := bk.node
 	t := n.cat.Placement()
-	return node == n.id || t != nil && n.membership() != nil && t.Node(node) != nil
+	return node == n.id || t != nil && n.marker.InCluster() && t.Node(node) != nil
 }
 
 // carryErasures brings the ledger to those of some stores that may lack a part of it. Only a failure to note the outcome is an error.
@@ -182,10 +183,10 @@ func (bk *backupKeeper) carry(ctx context.Context, limit time.Duration, q carryR
 				said[cause], failures = true, append(failures, err.Error())
 			}
 		case <-ctx.Done():
-			return errors.New(someFound(append(failures, fmt.Sprintf("the store has not answered within %s", limit))))
+			return errors.New(listing.Clauses(append(failures, fmt.Sprintf("the store has not answered within %s", limit))))
 		}
 	}
-	return errors.New(someFound(failures))
+	return errors.New(listing.Clauses(failures))
 }
 
 func (bk *backupKeeper) absenceOf(writer string) string {
@@ -204,7 +205,7 @@ func (bk *backupKeeper) askToCarry(ctx context.Context, node string, q carryRequ
 	if err != nil && node == q.Writer && node != n.id && !bk.catalogHasStoreStates() {
 		_, err = storeLedgerCall.Call(ctx, n.router, node, none{})
 	}
-	if err != nil && n.membership() != nil {
+	if err != nil && n.marker.InCluster() {
 		return fmt.Errorf("on %s: %w", n.nameOf(node), err)
 	}
 	return err
@@ -227,7 +228,7 @@ func (bk *backupKeeper) carryHere(ctx context.Context, q carryRequest) error {
 	}
 	if q.Writer != n.id {
 		err = bk.mayStandIn(ctx, store, q)
-	} else if cluster, _ := bk.marked.Load(q.Location); cluster != n.clusterID() {
+	} else if cluster, _ := bk.marked.Load(q.Location); cluster != n.marker.ClusterID() {
 		err = bk.markStore(ctx, store, q.Location)
 	}
 	if err != nil || q.From == q.To {
@@ -238,7 +239,7 @@ func (bk *backupKeeper) carryHere(ctx context.Context, q carryRequest) error {
 
 // markStore leaves the ids by which other nodes know a store as this node's and their cluster's.
 func (bk *backupKeeper) markStore(ctx context.Context, store *backup.Store, location string) error {
-	cluster := bk.node.clusterID()
+	cluster := bk.node.marker.ClusterID()
 	err := store.AddWriters(ctx, bk.node.id, cluster)
 	if err == nil {
 		bk.marked.Store(location, cluster)
@@ -263,14 +264,14 @@ func (bk *backupKeeper) mayStandIn(ctx context.Context, store *backup.Store, q c
 }
 
 func (bk *backupKeeper) isAmong(writers []string) bool {
-	return slices.Contains(writers, bk.node.clusterID()) || slices.ContainsFunc(writers, bk.isOwnNode)
+	return slices.Contains(writers, bk.node.marker.ClusterID()) || slices.ContainsFunc(writers, bk.isOwnNode)
 }
 
 // tendStores marks the stores of this node, and on the catalog's leader repeats what has failed.
 func (bk *backupKeeper) tendStores(ctx context.Context) {
 	n := bk.node
 	for _, s := range bk.stores() {
-		if cluster, _ := bk.marked.Load(s.Location); s.Node == n.id && cluster != n.clusterID() {
+		if cluster, _ := bk.marked.Load(s.Location); s.Node == n.id && cluster != n.marker.ClusterID() {
 			_ = bk.carry(ctx, carryTimeout, carryRequest{Writer: n.id, Location: s.Location}, []string{n.id}) // an erasure says what is wrong
 		}
 	}

@@ -85,28 +85,13 @@ type clustering struct {
 var errRemoved = diag.New(diag.Unavailable, diag.Span{}, "this node was removed from its cluster").
 	WithHint("ask another node; stop this one and delete its data folder").Because(diag.Stopping)
 
-// membership returns nil if the node is in no cluster.
-func (n *Node) membership() *membership { return n.marker.read().Member }
-
 // replicaID returns the id of the node's replica of a group, empty if it has none.
-func (n *Node) replicaID(id groupID) string {
-	if m := n.membership(); m != nil {
-		return m.Replicas[id]
-	}
-	return n.id
-}
-
-func (n *Node) clusterID() string {
-	if m := n.membership(); m != nil {
-		return m.Cluster
-	}
-	return ""
-}
+func (n *Node) replicaID(id groupID) string { return n.marker.ReplicaID(int(id)) }
 
 // connect opens the peer listener, and has a new node join its cluster.
 func (n *Node) connect() error {
 	c := n.cfg.Cluster
-	if m := n.membership(); m != nil && c == nil {
+	if m := n.marker.Membership(); m != nil && c == nil {
 		return fmt.Errorf("the data folder %s is that of a node of a cluster; start it with --peer %s and --certs, or, if the other nodes are lost for good, run `muster admin recover` first",
 			n.cfg.Dir, m.Addresses[n.id])
 	} else if m != nil && n.cfg.Recover {
@@ -119,7 +104,7 @@ func (n *Node) connect() error {
 	n.catalog.recent = fsm.NewRecentResults(recentCatalogResults)
 	n.network = peer.New(peer.Config{
 		Node: n.id, Address: n.addressOf, Admit: n.admit, Card: n.identity.encodedCard, Vet: n.identity.vetEncoded, Misdialled: n.identity.noteMisdial,
-		Cluster:   func() string { return cmp.Or(n.clusterID(), c.ClusterID) }, // so no other cluster lets a new node in
+		Cluster:   func() string { return cmp.Or(n.marker.ClusterID(), c.ClusterID) }, // so no other cluster lets a new node in
 		ServerTLS: c.ServerTLS, ClientTLS: c.ClientTLS, DoorTLS: c.DoorTLS, Dial: c.Dial, Silence: c.Silence, Errors: travelling, Logger: n.cfg.Logger,
 	})
 	n.router = rpc.NewRouter(rpc.Config{Node: n.id, Network: n.network, LeaderWait: c.LeaderWait, Running: n.running}, routerHost{n})
@@ -148,7 +133,7 @@ func (n *Node) members() map[string]string {
 	for _, m := range t.Nodes {
 		all[m.ID] = m.Address
 	}
-	if m := n.membership(); m != nil {
+	if m := n.marker.Membership(); m != nil {
 		maps.Copy(all, m.Addresses)
 	}
 	for _, id := range t.Removed {
@@ -190,7 +175,7 @@ func (n *Node) followCluster() {
 
 // clusterNotes are the alarms of the status. A node that is alone has those of its room, live segments, triggers, backups and certificates only.
 func (n *Node) clusterNotes() (notes []string) {
-	if n.membership() == nil {
+	if !n.marker.InCluster() {
 		st := Status{AlarmKinds: map[string]int{}}
 		n.room.read().describe(&st, &NodeStatus{Name: "the server"})
 		return slices.Concat(st.Alarms, n.live.alarms(), n.backups.alarms(), n.certificates.alarms())

@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -180,6 +181,6 @@ func (n *Node) notErasedFrom(nodes []string) error {
 	for _, node := range nodes {
 		names = append(names, n.nameOf(node))
 	}
-	return diag.New(diag.Unavailable, diag.Span{}, "the contacts are deleted, but not yet erased from the disk of %s", someOf(names)).
+	return diag.New(diag.Unavailable, diag.Span{}, "the contacts are deleted, but not yet erased from the disk of %s", listing.Names(names)).
 		WithHint("a node erases them by itself when it is back; wipe the disk of one that will not come back")
 }

@@ -14,7 +14,7 @@ const tidyFeedsEvery = 2 * time.Second
 // known. Later a catalog that lags has older positions, which only keep more.
 func (ls *liveSegments) unsent(id groupID, base schema.BaseID) (_ feed.Unsent, known bool) {
 	n := ls.node
-	if !n.isOpen() || n.membership() != nil && !ls.caughtUpOnce.Load() {
+	if !n.isOpen() || n.marker.InCluster() && !ls.caughtUpOnce.Load() {
 		return nil, false
 	}
 	sch := n.cat.BaseByID(base)

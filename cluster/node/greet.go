@@ -30,10 +30,10 @@ func (me *identity) greetingFor(node string) greeting {
 	n := me.node
 	// The stage is read first: a node that founds a cluster leaves its stage after it has written the marker.
 	g := greeting{Node: n.id, Stage: stage(n.entrance.stage.Load()), Card: me.cardFor(node)}
-	if n.marker.read().Founding > 0 {
+	if n.marker.Read().Founding > 0 {
 		g.Stage = founding
 	}
-	g.Cluster = n.clusterID()
+	g.Cluster = n.marker.ClusterID()
 	g.Reaches, _ = me.addressesByAnswer()
 	return g
 }
@@ -52,7 +52,7 @@ func (me *identity) addressesByAnswer() (up, failed []string) {
 }
 
 func (me *identity) isFellow(g greeting) bool {
-	return g.Cluster != "" && g.Cluster == me.node.clusterID() && g.Node != me.node.id
+	return g.Cluster != "" && g.Cluster == me.node.marker.ClusterID() && g.Node != me.node.id
 }
 
 func (me *identity) answerGreeting(ctx context.Context, from greeting) (greeting, error) {

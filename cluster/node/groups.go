@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
@@ -123,7 +124,7 @@ func (n *Node) openData(id groupID) error {
 		return nil
 	}
 	sm.Close()
-	if n.membership() == nil || !needsRebuild(err) {
+	if !n.marker.InCluster() || !needsRebuild(err) {
 		return err
 	}
 	n.cfg.Logger.Error("a replica is damaged; it is rebuilt once a majority of its group is up", "group", id.String(), "err", err)
@@ -140,10 +141,10 @@ func (n *Node) groupDir(id groupID) string {
 }
 
 func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
-	alone := n.membership() == nil
+	alone := !n.marker.InCluster()
 	return replica.Config{
 		Dir: n.groupDir(id), Name: id.String(), NodeID: n.replicaID(id), Peers: n.peers, Alone: alone, Join: !alone,
-		Reached: n.had[reachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
+		Reached: n.had[datadir.ReachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
 		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
 		Disk: n.disk, Fatal: n.cfg.Fatal, Loading: n.loading, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
 		Abstains: n.identity.abstaining[id].Load, Forgetful: func(other string, acknowledged, has uint64) { n.identity.noteForgetful(id, other, acknowledged, has) },
@@ -176,4 +177,33 @@ func (n *Node) closeGroups() error {
 		errs = append(errs, n.lock.Close())
 	}
 	return errors.Join(errs...)
+}
+
+// watchReached begins to write down how far the groups are. A disk that does not take that is no reason not to start.
+func (n *Node) watchReached() {
+	if n.cfg.Dir == "" {
+		return
+	}
+	owed := map[string]uint64{}
+	for id := range metaGroup {
+		if _, damaged := n.damaged.Load(id); damaged {
+			key := datadir.ReachedKey(id.String(), n.replicaID(id))
+			owed[key] = n.had[key]
+		}
+	}
+	r, err := datadir.StartReached(n.cfg.Dir, n.replicas(), owed)
+	if err != nil {
+		n.cfg.Logger.Warn("it cannot be written down how far the groups are: a log that loses its end later may not be noticed", "err", err)
+		return
+	}
+	n.reached = r
+}
+
+// stopReached ends what watchReached began.
+func (n *Node) stopReached() error {
+	r := n.reached
+	if n.reached = nil; r == nil {
+		return nil
+	}
+	return r.Close()
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
@@ -18,7 +19,7 @@ const holdRetry = time.Second
 // followPlacement opens and deletes this node's replicas if the placement is newer than a revision, and returns the one that it has
 // followed.
 func (n *Node) followPlacement(ctx context.Context, held uint64) uint64 {
-	if t := n.cat.Placement(); t == nil || t.Revision == held && n.versionOfFolder() >= n.cat.ClusterVersion() {
+	if t := n.cat.Placement(); t == nil || t.Revision == held && n.marker.Version() >= n.cat.ClusterVersion() {
 		return held
 	}
 	// After a start the catalog goes through old placements again. Following one of those would delete a replica that is in use.
@@ -35,20 +36,10 @@ func (n *Node) followPlacement(ctx context.Context, held uint64) uint64 {
 	return t.Revision
 }
 
-// replicasOn returns the ids of the replicas that a node should have, by group.
-func replicasOn(t *placement.Table, node string) (ids [placement.Groups]string) {
-	for group := range ids {
-		if r := t.Groups[group].On(node); r != nil {
-			ids[group] = r.ID
-		}
-	}
-	return ids
-}
-
 // holdReplicas makes the node's replicas those of a placement. The marker names a replica only while its directory is that replica's,
 // so that a crash at any point never starts a voter with less than it had.
 func (n *Node) holdReplicas(t *placement.Table) error {
-	want := replicasOn(t, n.id)
+	want := datadir.ReplicasOn(t, n.id)
 	want[metaGroup] = n.id
 	before := n.locals()
 	defer func() {
@@ -58,8 +49,8 @@ func (n *Node) holdReplicas(t *placement.Table) error {
 		}
 	}()
 	// 1. The marker forgets the replicas that go, before a file of theirs is deleted.
-	err := n.marker.update(func(m *markerContent) {
-		m.Format, m.Member.Addresses = max(m.Format, formatOf(n.cat.ClusterVersion())), addressesOf(t)
+	err := n.marker.Update(func(m *datadir.Marker) {
+		m.Format, m.Member.Addresses = max(m.Format, datadir.FormatOf(n.cat.ClusterVersion())), datadir.AddressesOf(t)
 		if self := t.Node(n.id); self != nil {
 			m.Member.Name = self.Name
 		}
@@ -70,7 +61,7 @@ func (n *Node) holdReplicas(t *placement.Table) error {
 		}
 	})
 	if err == nil && n.cfg.Dir != "" {
-		err = os.WriteFile(memberFlag(n.cfg.Dir), nil, 0o600)
+		err = os.WriteFile(datadir.MemberFlag(n.cfg.Dir), nil, 0o600)
 	}
 	// 2. The directories that it does not name are deleted, also those that a crash has left.
 	if err == nil {
@@ -78,7 +69,7 @@ func (n *Node) holdReplicas(t *placement.Table) error {
 	}
 	// 3. Only then does it name the new replicas, so that none begins with the log of an old one.
 	if err == nil {
-		err = n.marker.update(func(m *markerContent) { m.Member.Replicas = want })
+		err = n.marker.Update(func(m *datadir.Marker) { m.Member.Replicas = want })
 	}
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -54,7 +55,7 @@ var (
 // open reads what the folder remembers.
 func (me *identity) open() {
 	n := me.node
-	me.run = newUUID()
+	me.run = datadir.NewUUID()
 	if err := me.record.open(n.cfg.Dir, n.id); err != nil {
 		n.cfg.Logger.Warn("the node's record cannot be read and is begun anew; a rollback of the folder before now is not noticed", "err", err)
 	}
@@ -82,7 +83,7 @@ func (me *identity) follow() {
 // ownName returns what people call this node, also before its catalog has caught up.
 func (me *identity) ownName() string {
 	n := me.node
-	if m := n.membership(); m != nil && m.Name != "" {
+	if m := n.marker.Membership(); m != nil && m.Name != "" {
 		return m.Name
 	}
 	if c := n.cfg.Cluster; c != nil && c.Name != "" {
@@ -92,7 +93,7 @@ func (me *identity) ownName() string {
 }
 
 // checkMember refuses to start a member on a folder that is not the one that its options describe, or that is a copy.
-func (me *identity) checkMember(m *membership) error {
+func (me *identity) checkMember(m *datadir.Membership) error {
 	n := me.node
 	c := n.cfg.Cluster
 	switch {

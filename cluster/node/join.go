@@ -13,6 +13,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -71,7 +72,7 @@ func (e *entrance) meetGuests() {
 	peer.HandleGuest(n.network, joinCall, e.answerJoin)
 }
 
-func (e *entrance) hasData() bool { return e.node.cfg.Dir != "" && holdsGroups(e.node.cfg.Dir) }
+func (e *entrance) hasData() bool { return e.node.cfg.Dir != "" && datadir.HoldsGroups(e.node.cfg.Dir) }
 
 // settleIdentity returns when the node knows what it is: a member, the first of a new cluster, or alone.
 func (e *entrance) settleIdentity() error {
@@ -81,7 +82,7 @@ func (e *entrance) settleIdentity() error {
 		return err
 	}
 	began, hasData := time.Now(), e.hasData()
-	switch m := n.marker.read(); {
+	switch m := n.marker.Read(); {
 	case m.Member != nil:
 		return n.identity.checkMember(m.Member)
 	case m.Founding > 0:
@@ -117,7 +118,7 @@ func (e *entrance) awaitCluster(began time.Time, hasData bool) error {
 	}
 	failures := map[string]string{} // by address
 	logged := began.Add(time.Second - joinLogEvery)
-	for i := 0; n.membership() == nil && n.marker.read().Founding == 0; i++ {
+	for i := 0; !n.marker.InCluster() && n.marker.Read().Founding == 0; i++ {
 		why := e.whyWaiting(hasData, failures)
 		c.Lobby.wait.Store(&lobbyWait{n, began, why})
 		if time.Since(logged) > joinLogEvery {
@@ -176,7 +177,7 @@ func (e *entrance) whyWaiting(hasData bool, failures map[string]string) *diag.Er
 // joinAt asks the member at an address to take this node in. Asking again is harmless.
 func (e *entrance) joinAt(ctx context.Context, address string) error {
 	n := e.node
-	if m := n.marker.read(); m.Member != nil || m.Founding > 0 {
+	if m := n.marker.Read(); m.Member != nil || m.Founding > 0 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
@@ -186,23 +187,23 @@ func (e *entrance) joinAt(ctx context.Context, address string) error {
 	if err != nil {
 		return fmt.Errorf("join through %s: %w", address, err)
 	}
-	return n.marker.update(func(m *markerContent) {
+	return n.marker.Update(func(m *datadir.Marker) {
 		if m.Founding == 0 {
-			m.Member, m.Format, m.CalledBy = cmp.Or(m.Member, &joined.Member), formatOf(joined.Version), ""
+			m.Member, m.Format, m.CalledBy = cmp.Or(m.Member, &joined.Member), datadir.FormatOf(joined.Version), ""
 		}
 	})
 }
 
 // welcome is the answer to a joinRequest.
 type welcome struct {
-	Member  membership
+	Member  datadir.Membership
 	Version uint64 // of the cluster
 }
 
 func (e *entrance) answerJoin(ctx context.Context, req joinRequest) (welcome, error) {
 	n := e.node
 	switch {
-	case n.membership() == nil:
+	case !n.marker.InCluster():
 		return welcome{}, errNoCluster
 	case !n.isOpen():
 		return welcome{}, errors.New("that node is starting")
@@ -228,7 +229,7 @@ func (e *entrance) takeIn(ctx context.Context, req joinRequest) (w welcome, err 
 		}
 		req.Node.Zone = n.storedZone(req.Node.Zone)
 		err := t.Join(req.Node)
-		w.Member = membership{Cluster: t.Cluster, Name: t.NameOf(req.Node.ID), Addresses: addressesOf(t)}
+		w.Member = datadir.Membership{Cluster: t.Cluster, Name: t.NameOf(req.Node.ID), Addresses: datadir.AddressesOf(t)}
 		w.Member.Replicas[metaGroup] = req.Node.ID
 		return err
 	})
@@ -262,14 +263,6 @@ func checkVoters(voters int) error {
 	return nil
 }
 
-func addressesOf(t *placement.Table) map[string]string {
-	all := map[string]string{}
-	for _, m := range t.Nodes {
-		all[m.ID] = m.Address
-	}
-	return all
-}
-
 // found makes a node that is alone the first of a cluster. The marker comes first: a catalog with members in a folder without them is
 // taken for a restored backup.
 func (e *entrance) found(ctx context.Context, voters int, force bool) (string, error) {
@@ -287,10 +280,10 @@ func (e *entrance) found(ctx context.Context, voters int, force bool) (string, e
 	if err := cmp.Or(checkVoters(voters), n.identity.mayLeaveCaller(force), n.needVersion(cmd.NeedsVersion())); err != nil {
 		return "", err
 	}
-	t := placement.New(cmp.Or(n.clusterID(), newUUID()), voters, n.self())
+	t := placement.New(cmp.Or(n.marker.ClusterID(), datadir.NewUUID()), voters, n.self())
 	t.Revision, t.Nodes[0].Zone, cmd.Placement = 1, n.storedZone(t.Nodes[0].Zone), t
-	err := n.marker.update(func(m *markerContent) {
-		m.Member = &membership{Cluster: t.Cluster, Name: t.Nodes[0].Name, Replicas: replicasOn(t, n.id), Addresses: addressesOf(t)}
+	err := n.marker.Update(func(m *datadir.Marker) {
+		m.Member = &datadir.Membership{Cluster: t.Cluster, Name: t.Nodes[0].Name, Replicas: datadir.ReplicasOn(t, n.id), Addresses: datadir.AddressesOf(t)}
 		m.CalledBy = ""
 	})
 	if err == nil {

@@ -68,7 +68,7 @@ func (n *Node) leadCatalog(ctx context.Context) {
 	if n.network != nil {
 		loops.Go(func() { n.placer.reconcile(ctx) })
 	}
-	if n.membership() != nil {
+	if n.marker.InCluster() {
 		n.schemas.lagging.Store(true)
 		loops.Go(func() { n.restorer.lead(ctx) })
 	} else {
@@ -78,7 +78,7 @@ func (n *Node) leadCatalog(ctx context.Context) {
 		}
 	}
 	for last := time.Now(); ctx.Err() == nil; _ = n.sleep(ctx, tidyRetry) {
-		if !n.schemas.lagging.Swap(false) && (n.membership() == nil || time.Since(last) < tidyEvery) {
+		if !n.schemas.lagging.Swap(false) && (!n.marker.InCluster() || time.Since(last) < tidyEvery) {
 			continue
 		}
 		last = time.Now()
@@ -96,7 +96,7 @@ func (n *Node) startAlone(ctx context.Context) error {
 			return err
 		}
 	}
-	version := n.versionOfFolder()
+	version := n.marker.Version()
 	if !n.cfg.ManualFinalize {
 		version = n.newestVersion()
 	}

@@ -97,7 +97,7 @@ func (n *Node) logMembership() {
 	log := &leaderLog{logger: n.cfg.Logger, nameOf: n.nameOf, down: n.health.namesOfDown, grace: unledElections * n.cfg.electionTimeout()}
 	var logged Identity
 	n.upkeep.every(measureEvery, func() {
-		if n.membership() == nil || n.stopping.Load() || n.removed.Load() {
+		if !n.marker.InCluster() || n.stopping.Load() || n.removed.Load() {
 			return
 		}
 		if me := n.Identity(); me != logged {

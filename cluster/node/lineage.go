@@ -115,7 +115,7 @@ func (me *identity) stampFolder() error {
 
 // keepRecord is called again and again with what it returned last: the sum of the terms and indexes at the newest stamp.
 func (me *identity) keepRecord(stampedAt uint64) uint64 {
-	if me.node.membership() == nil {
+	if !me.node.marker.InCluster() {
 		return stampedAt
 	}
 	var now uint64
@@ -130,7 +130,7 @@ func (me *identity) keepRecord(stampedAt uint64) uint64 {
 }
 
 func (me *identity) saveWitnessed() {
-	if me.node.membership() != nil {
+	if me.node.marker.InCluster() {
 		_ = me.record.update(func(r *record) { r.Witnessed = me.witnessed.all() }) // the next time, if the disk is full
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -80,7 +81,7 @@ func (e *entrance) decideToFound(ctx context.Context, voters int, force bool) er
 		return err
 	}
 	refusal := n.identity.mayLeaveCaller(force)
-	err := n.marker.update(func(m *markerContent) {
+	err := n.marker.Update(func(m *datadir.Marker) {
 		if m.Member != nil || m.Founding > 0 {
 			refusal = errEntered
 		} else if refusal == nil {
@@ -135,13 +136,13 @@ func (e *entrance) objection(other greeted, force bool) (final bool, _ error) {
 // finishFounding makes the cluster that the marker has decided on. A start that is cut off does it again.
 func (e *entrance) finishFounding() error {
 	n := e.node
-	voters := n.marker.read().Founding
+	voters := n.marker.Read().Founding
 	if voters == 0 || n.network == nil {
 		return nil
 	}
 	_, err := n.Operate(n.running, Operation{Op: "init", Voters: voters})
-	if said, ok := errors.AsType[*diag.Error](err); err != nil && (!ok || said.Code != diag.Exists || n.membership() == nil) {
+	if said, ok := errors.AsType[*diag.Error](err); err != nil && (!ok || said.Code != diag.Exists || !n.marker.InCluster()) {
 		return fmt.Errorf("begin the cluster: %w", err)
 	}
-	return n.marker.update(func(m *markerContent) { m.Founding = 0 })
+	return n.marker.Update(func(m *datadir.Marker) { m.Founding = 0 })
 }

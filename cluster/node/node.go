@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
@@ -81,7 +82,7 @@ type Node struct {
 	cfg     Config
 	id      string // a UUID
 	lock    *os.File
-	marker  markerFile
+	marker  datadir.MarkerFile
 	cat     *catalog.Catalog
 	catalog catalogMachine
 	meta    *replica.Group
@@ -133,9 +134,9 @@ type Node struct {
 
 	setBack setBacks
 	keep    *keepClock
-	reached *reached // nil if nothing is on disk
+	reached *datadir.ReachedWriter // nil if nothing is on disk
 	losses  losses
-	had     map[string]uint64 // how far the replicas were before this start, by reachedKey
+	had     map[string]uint64 // how far the replicas were before this start, by datadir.ReachedKey
 }
 
 // Open recovers the node's groups, all at once. A node that is alone returns when they serve. A member of a cluster does not wait
@@ -157,7 +158,7 @@ func Open(cfg Config) (*Node, error) {
 	n.upkeep.every(measureEvery, n.room.watchRoom)
 	// Calls of other nodes have arrived since open, and are refused until here: their handlers need the fields above.
 	close(n.opened)
-	if n.membership() == nil {
+	if !n.marker.InCluster() {
 		if err := n.awaitLead(); err != nil {
 			return nil, errors.Join(err, n.Close(context.Background()))
 		}
@@ -243,7 +244,7 @@ func (n *Node) open() error {
 	}
 	// The handlers are registered before a group opens: a replica that comes to lead calls them at once, and the map has no lock.
 	n.serveCalls()
-	if err := n.openGroups(); err != nil || n.membership() != nil {
+	if err := n.openGroups(); err != nil || n.marker.InCluster() {
 		return err
 	}
 	return n.checkCatalog(context.Background())
@@ -252,18 +253,18 @@ func (n *Node) open() error {
 func (n *Node) openFolder() (err error) {
 	dir := n.cfg.Dir
 	if dir != "" {
-		if n.lock, err = lockDataDir(dir); err != nil {
+		if n.lock, err = datadir.Lock(dir); err != nil {
 			return err
 		}
 	}
-	if err := n.marker.open(dir, n.cfg.Recover); err != nil {
+	if err := n.marker.Open(dir, n.cfg.Recover); err != nil {
 		return err
 	}
-	if n.id = n.marker.read().Node; dir == "" {
+	if n.id = n.marker.Read().Node; dir == "" {
 		return nil
 	}
-	if n.had = readReached(dir); len(n.had) == 0 && !n.cfg.Recover && n.membership() == nil {
-		if err := missingGroup(dir); err != nil {
+	if n.had = datadir.ReadReached(dir); len(n.had) == 0 && !n.cfg.Recover && !n.marker.InCluster() {
+		if err := datadir.MissingGroup(dir); err != nil {
 			return err
 		}
 	}
@@ -285,7 +286,7 @@ func (n *Node) Ready() error {
 	if err := n.identity.outsider(); err != nil {
 		return err
 	}
-	if n.membership() != nil {
+	if n.marker.InCluster() {
 		return n.health.memberReady()
 	}
 	var errs []error

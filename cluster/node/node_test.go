@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -50,46 +51,14 @@ func TestStopOfWhatIsOnlyRead(t *testing.T) {
 // so that the older program refuses it.
 func TestDataDirIsRaised(t *testing.T) {
 	dir := t.TempDir()
-	path := filepath.Join(dir, marker)
+	path := filepath.Join(dir, datadir.MarkerName)
 	if err := os.WriteFile(path, []byte(`{"product":"muster","format":1}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	node := open(t, Config{Dir: dir}).ID()
 	text, err := os.ReadFile(path)
-	if want := fmt.Sprintf(`{"product":"muster","format":%d,"node":"%s"}`+"\n", dataFormat(), node); err != nil || string(text) != want {
+	if want := fmt.Sprintf(`{"product":"muster","format":%d,"node":"%s"}`+"\n", datadir.NewestFormat(), node); err != nil || string(text) != want {
 		t.Errorf("it is marked %s, want %s (%v)", text, want, err)
-	}
-}
-
-func TestDataDir(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "a", "b")
-	ids := map[string]bool{}
-	for range 2 { // made, then found
-		var m markerFile
-		if err := m.open(dir, false); err != nil {
-			t.Fatal(err)
-		}
-		ids[m.read().Node] = true
-	}
-	if id := newUUID(); len(ids) != 1 || ids[id] || len(id) != 36 {
-		t.Errorf("the node was called %v, another %s", ids, id)
-	}
-	for name, c := range map[string]struct{ text, want string }{
-		"newer":   {fmt.Sprintf(`{"product":"muster","format":%d}`, dataFormat()+1), "newer Muster"},
-		"another": {`{"product":"mustard","format":1}`, "not a marker of Muster"},
-		"torn":    {`{"produ`, "not a marker of Muster"},
-		"empty":   {"", "not a marker of Muster"},
-	} {
-		dir := filepath.Join(t.TempDir(), name)
-		if err := os.Mkdir(dir, 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(dir, marker), []byte(c.text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := openDataDir(dir, false); err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), dir) {
-			t.Errorf("%s: %v", name, err)
-		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
@@ -50,7 +51,7 @@ func (n *Node) operateHere(ctx context.Context, op operateRequest) (message stri
 	case op.Op == "init":
 		return n.entrance.found(ctx, cmp.Or(op.Voters, 3), op.Force)
 	case op.Op == "finalize":
-		return fmt.Sprintf("the cluster is at version %d, with data format %d", n.newestVersion(), formatOf(n.newestVersion())), n.finalize(ctx)
+		return fmt.Sprintf("the cluster is at version %d, with data format %d", n.newestVersion(), datadir.FormatOf(n.newestVersion())), n.finalize(ctx)
 	case op.Op == "join" && t != nil:
 		if _, err := t.Find(op.Node); err != nil {
 			return "the node at " + op.Node + " has joined", n.invite(ctx, op.Node)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -40,10 +41,10 @@ func (me *identity) noteMisdial(cluster, encodedCard string) {
 	call := &misdial{cluster: cluster, at: time.Now()}
 	_ = json.Unmarshal([]byte(encodedCard), &call.caller) // it only adds to the message
 	first := me.misdialled.Swap(call) == nil
-	if m := n.marker.read(); m.Member != nil || m.CalledBy != "" || m.RecoveredFrom == cluster {
+	if m := n.marker.Read(); m.Member != nil || m.CalledBy != "" || m.RecoveredFrom == cluster {
 		return
 	}
-	err := n.marker.update(func(m *markerContent) {
+	err := n.marker.Update(func(m *datadir.Marker) {
 		if m.Member == nil {
 			m.CalledBy, m.Founding = cluster, 0
 		}
@@ -58,7 +59,7 @@ func (me *identity) noteMisdial(cluster, encodedCard string) {
 
 // calledBy returns the last call of a cluster to a node that is in none, nil if there was none.
 func (me *identity) calledBy() *misdial {
-	m, call := me.node.marker.read(), me.misdialled.Load()
+	m, call := me.node.marker.Read(), me.misdialled.Load()
 	switch {
 	case m.Member != nil || me.node.cfg.Cluster == nil:
 		return nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 )
 
@@ -81,7 +82,7 @@ func (ph *peerHealth) memberReady() error {
 		}
 	}
 	if len(lost) > 0 {
-		return fmt.Errorf("this node reaches no leader of these groups: %s; ask another node; `muster admin status` shows the nodes and links", someOf(lost))
+		return fmt.Errorf("this node reaches no leader of these groups: %s; ask another node; `muster admin status` shows the nodes and links", listing.Names(lost))
 	}
 	return n.delivery.triggersPaused()
 }

@@ -50,7 +50,7 @@ func (pl *placer) reconcile(ctx context.Context) {
 	var failed string
 	for last := time.Now(); n.sleep(ctx, hurriedProbe) == nil; {
 		t := n.cat.Placement()
-		if t == nil || t.Cluster != n.clusterID() || n.stopping.Load() || time.Since(last) < probeEvery && !pl.unsettled.Swap(false) {
+		if t == nil || t.Cluster != n.marker.ClusterID() || n.stopping.Load() || time.Since(last) < probeEvery && !pl.unsettled.Swap(false) {
 			continue
 		}
 		last = time.Now()

@@ -57,7 +57,7 @@ func (rs *restorer) has(name string) bool {
 func (rs *restorer) start() error {
 	n := rs.node
 	switch {
-	case n.membership() == nil:
+	case !n.marker.InCluster():
 		return rs.completeAlone(n.running)
 	case rs.has(restoredName):
 		rs.complete = make(chan struct{})
@@ -117,7 +117,7 @@ func (rs *restorer) afterwards(f func()) {
 
 func (rs *restorer) pending() bool {
 	t := rs.node.cat.Placement()
-	return t != nil && t.Restoring && rs.node.membership() != nil
+	return t != nil && t.Restoring && rs.node.marker.InCluster()
 }
 
 // refusal says why the cluster does not serve yet, or is nil.
@@ -191,7 +191,7 @@ type storedLedger struct {
 // readLedger returns nothing of a folder that `muster backup` wrote, which has no ledger.
 func (rs *restorer) readLedger() (stored storedLedger, _ error) {
 	entries, err := os.ReadFile(rs.path(ledgerName))
-	if errors.Is(err, fs.ErrNotExist) && rs.node.membership() == nil {
+	if errors.Is(err, fs.ErrNotExist) && !rs.node.marker.InCluster() {
 		return stored, nil
 	}
 	var salt []byte

@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
@@ -107,7 +108,7 @@ func (rk *roomKeeper) watchRoom() {
 	r.Resting = now.Sub(r.lastShort) < calmFor
 	rk.last.Store(&r)
 	rk.logRoom(r, now)
-	if rk.node.membership() != nil && (rk.withdrawReplicas(r) || r.Short != was.Short || r.Resting != was.Resting) {
+	if rk.node.marker.InCluster() && (rk.withdrawReplicas(r) || r.Short != was.Short || r.Resting != was.Resting) {
 		rk.node.health.reports.hurry()
 	}
 }
@@ -132,10 +133,10 @@ func (rk *roomKeeper) withdrawReplicas(r room) bool {
 		}
 	}
 	if len(gone) > 0 {
-		n.cfg.Logger.Warn("replicas take no entries until this node has room; the other nodes go on", "groups", someOf(gone))
+		n.cfg.Logger.Warn("replicas take no entries until this node has room; the other nodes go on", "groups", listing.Names(gone))
 	}
 	if len(back) > 0 {
-		n.cfg.Logger.Info("replicas take entries again", "groups", someOf(back))
+		n.cfg.Logger.Info("replicas take entries again", "groups", listing.Names(back))
 	}
 	return len(gone)+len(back) > 0
 }
@@ -278,7 +279,7 @@ func (rk *roomKeeper) othersShortage(t *placement.Table, id groupID, g *replica.
 
 // asShortage returns what a leader says if its log has refused a command for want of disk, and else err.
 func (rk *roomKeeper) asShortage(id groupID, g *replica.Group, err error) error {
-	if !errors.Is(err, replica.ErrDiskFull) || rk.node.membership() == nil {
+	if !errors.Is(err, replica.ErrDiskFull) || !rk.node.marker.InCluster() {
 		return err
 	}
 	return rk.ownShortage(id, g, shortage{Disk: true})

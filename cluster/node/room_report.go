@@ -48,7 +48,7 @@ func (r room) memory() RoomLevel { return levelOf(r.Low.Memory, r.Short.Memory) 
 func (n *Node) Room() Room {
 	r := n.room.read()
 	out := Room{Disk: r.disk(), Memory: r.memory(), DiskFree: r.DiskFree, DiskLimit: r.DiskLimit, MemoryUsed: r.MemoryUsed, MemoryLimit: r.MemoryLimit}
-	out.WritesRefused = n.membership() == nil && r.Short.any()
+	out.WritesRefused = !n.marker.InCluster() && r.Short.any()
 	for _, g := range n.locals() {
 		if g.Withdrawn() {
 			out.Withdrawn++
@@ -129,7 +129,7 @@ func (rk *roomKeeper) logLevel(what string, level RoomLevel, figures ...any) {
 	switch {
 	case level == RoomLow:
 		severity, text = slog.LevelWarn, " is filling up"
-	case level == RoomShort && rk.node.membership() == nil:
+	case level == RoomShort && !rk.node.marker.InCluster():
 		severity, text = slog.LevelError, " almost full, writes are refused"
 	case level == RoomShort:
 		severity, text = slog.LevelError, " almost full, this node stores no more"

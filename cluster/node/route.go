@@ -103,7 +103,7 @@ func (n *Node) nameOf(node string) string {
 	if h := n.health.reports.get(node); h.report != nil && h.Card.Name != "" {
 		return h.Card.Name
 	}
-	switch m := n.membership(); {
+	switch m := n.marker.Membership(); {
 	case m == nil:
 		return node
 	case node == n.id:

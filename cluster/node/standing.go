@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
@@ -44,7 +45,7 @@ func (me *identity) noteForgetful(id groupID, forgetful string, acknowledged, ha
 func (me *identity) ownAlarms() (alarms []string) {
 	if err := me.outsider(); err != nil {
 		alarms = append(alarms, err.Error())
-	} else if call := me.misdialled.Load(); call != nil && call.cluster != me.node.clusterID() && time.Since(call.at) < calledWithin {
+	} else if call := me.misdialled.Load(); call != nil && call.cluster != me.node.marker.ClusterID() && time.Since(call.at) < calledWithin {
 		alarms = append(alarms, fmt.Sprintf("%s looks for one of its members at this address, and this node is none of them; if both serve the same clients, stop one", call))
 	}
 	r := me.record.read()
@@ -156,7 +157,7 @@ func (me *identity) alarms(t *placement.Table) (alarms []string) {
 		return alarms
 	}
 	if len(zoneless) > 0 {
-		alarms = append(alarms, "these nodes have no --zone, though others have: "+someOf(zoneless))
+		alarms = append(alarms, "these nodes have no --zone, though others have: "+listing.Names(zoneless))
 	}
 	critical := map[string][]string{}
 	for group := range t.Groups {
@@ -166,7 +167,7 @@ func (me *identity) alarms(t *placement.Table) (alarms []string) {
 	}
 	for _, zone := range slices.Sorted(maps.Keys(critical)) {
 		alarms = append(alarms, fmt.Sprintf("these groups have most of their voters in the zone %s, and stop if it fails: %s; they spread once enough nodes are up in three zones",
-			zone, someOf(critical[zone])))
+			zone, listing.Names(critical[zone])))
 	}
 	return alarms
 }

@@ -38,7 +38,7 @@ func (n *Node) Status() Status {
 	o := n.placer.observe(t)
 	planned := t.Clone()
 	planned.Plan(o)
-	st := Status{Cluster: n.clusterID(), Version: n.cat.ClusterVersion(), Placed: reflect.DeepEqual(planned, t), Alarms: []string{}}
+	st := Status{Cluster: n.marker.ClusterID(), Version: n.cat.ClusterVersion(), Placed: reflect.DeepEqual(planned, t), Alarms: []string{}}
 	st.Removed, st.AlarmKinds, st.CutLinks = n.removed.Load(), map[string]int{}, n.health.linkStatus(t)
 	all := map[string]*report{}
 	for _, m := range t.Nodes {

@@ -143,7 +143,7 @@ type fieldsRequest struct {
 
 // fieldsHere reads the fields of contacts of one group. It stops after the contact that makes them too large for one request.
 func (d *delivery) fieldsHere(ctx context.Context, g *dataGroup, q fieldsRequest) (objects []json.RawMessage, _ error) {
-	if d.node.membership() != nil { // the values must not be older than the transition, which another leader may have given
+	if d.node.marker.InCluster() { // the values must not be older than the transition, which another leader may have given
 		if err := g.ReadIndex(ctx); err != nil {
 			return nil, err
 		}

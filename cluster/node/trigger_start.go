@@ -27,7 +27,7 @@ func (d *delivery) start() error {
 	case !n.cfg.PauseTriggers:
 		// A restore must repeat its erasures before any trigger reads the feeds.
 		n.restorer.afterwards(func() { close(d.serving) })
-	case n.membership() == nil:
+	case !n.marker.InCluster():
 		return d.pauseTriggers(n.running)
 	default:
 		// A member of a cluster needs a leader for this, and its start must not wait for other nodes. It is not ready until it is done.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -11,18 +12,10 @@ import (
 // The version of the cluster says what nodes may write. Each version has its data format. A node raises its folder's format when the
 // version rises, not when it starts, so that the release before can be started again until then.
 
-// formatOfFirst is the data format of version 1.
-const formatOfFirst = 5
-
-func formatOf(version uint64) int { return formatOfFirst + int(version) - 1 }
-
 const raiseCall groupCall[uint64, none] = "raise"
 
 // newestVersion returns the newest version of the cluster that this program knows.
 func (n *Node) newestVersion() uint64 { return uint64(len(n.cfg.behaviours)) }
-
-// versionOfFolder returns the newest version whose commands the data folder may hold.
-func (n *Node) versionOfFolder() uint64 { return uint64(n.marker.read().Format - formatOfFirst + 1) }
 
 // needVersion refuses what the release before could not read, until the upgrade is finalized.
 func (n *Node) needVersion(version uint64) error {
@@ -61,7 +54,7 @@ func (n *Node) raiseCatalog(ctx context.Context, version uint64) error {
 
 // raiseFormat keeps programs that do not know a version away from the data folder.
 func (n *Node) raiseFormat(version uint64) error {
-	return n.marker.update(func(m *markerContent) { m.Format = max(m.Format, formatOf(version)) })
+	return n.marker.Update(func(m *datadir.Marker) { m.Format = max(m.Format, datadir.FormatOf(version)) })
 }
 
 // raiseGroups brings the groups to the catalog's version of the cluster.

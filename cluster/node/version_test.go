@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -50,22 +51,22 @@ func TestRaiseCluster(t *testing.T) {
 // operator finalizes the upgrade.
 func TestManualFinalize(t *testing.T) {
 	dir := t.TempDir()
-	if err := writeMarker(dir, markerContent{Product: "muster", Format: formatOfFirst}); err != nil {
+	if err := datadir.WriteMarker(dir, datadir.Marker{Product: "muster", Format: datadir.FirstFormat}); err != nil {
 		t.Fatal(err)
 	}
 	n := open(t, Config{Dir: dir, ManualFinalize: true})
 	try := func() (format int, refused error) {
 		_, refused = n.proposeCatalog(t.Context(), &catalogCommand{Op: catalog.OpSetPlacement})
-		m, _ := openDataDir(dir, false)
+		m, _ := datadir.ReadMarker(dir, false)
 		return m.Format, refused
 	}
-	if format, err := try(); format != formatOfFirst || err == nil || !strings.Contains(err.Error(), "needs version 2") {
+	if format, err := try(); format != datadir.FirstFormat || err == nil || !strings.Contains(err.Error(), "needs version 2") {
 		t.Errorf("before: format %d, %v", format, err)
 	}
 	if _, err := n.Operate(t.Context(), Operation{Op: "finalize"}); err != nil {
 		t.Fatal(err)
 	}
-	if format, err := try(); format != dataFormat() || err != nil || n.local(0).Version() != replica.NewestVersion() {
+	if format, err := try(); format != datadir.NewestFormat() || err != nil || n.local(0).Version() != replica.NewestVersion() {
 		t.Errorf("after: format %d, version %d, %v", format, n.local(0).Version(), err)
 	}
 }
@@ -73,7 +74,7 @@ func TestManualFinalize(t *testing.T) {
 // TestImagesFollowTheVersion: until the upgrade is finalized, images have plain dictionaries, which the release before reads.
 func TestImagesFollowTheVersion(t *testing.T) {
 	dir := t.TempDir()
-	if err := writeMarker(dir, markerContent{Product: "muster", Format: formatOf(4)}); err != nil {
+	if err := datadir.WriteMarker(dir, datadir.Marker{Product: "muster", Format: datadir.FormatOf(4)}); err != nil {
 		t.Fatal(err)
 	}
 	n := open(t, Config{Dir: dir, ManualFinalize: true})
@@ -111,7 +112,7 @@ func TestImagesFollowTheVersion(t *testing.T) {
 // TestSparseChunksNeedTheirVersion: until the upgrade is finalized, an image has a cell for each contact, which the release before reads.
 func TestSparseChunksNeedTheirVersion(t *testing.T) {
 	dir := t.TempDir()
-	if err := writeMarker(dir, markerContent{Product: "muster", Format: formatOf(5)}); err != nil {
+	if err := datadir.WriteMarker(dir, datadir.Marker{Product: "muster", Format: datadir.FormatOf(5)}); err != nil {
 		t.Fatal(err)
 	}
 	n := open(t, Config{Dir: dir, ManualFinalize: true})

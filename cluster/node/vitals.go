@@ -11,7 +11,7 @@ type Identity struct{ Name, ID, Cluster, Address, Zone string }
 
 // Identity returns who the node is now. That changes when it begins or joins a cluster.
 func (n *Node) Identity() Identity {
-	me := Identity{ID: n.id, Cluster: n.clusterID()}
+	me := Identity{ID: n.id, Cluster: n.marker.ClusterID()}
 	if c := n.cfg.Cluster; c != nil {
 		me.Name, me.Address, me.Zone = c.Name, c.Address, c.Zone
 	}

@@ -45,7 +45,7 @@ type watchHost struct{ n *Node }
 
 func (h watchHost) ID() string                     { return h.n.id }
 func (h watchHost) IsOpen() bool                   { return h.n.isOpen() }
-func (h watchHost) InCluster() bool                { return h.n.membership() != nil }
+func (h watchHost) InCluster() bool                { return h.n.marker.InCluster() }
 func (h watchHost) Clock() int64                   { return h.n.cfg.Clock() }
 func (h watchHost) Network() *peer.Network         { return h.n.network }
 func (h watchHost) Catalog() *catalog.Catalog      { return h.n.cat }

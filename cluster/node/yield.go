@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
@@ -42,7 +43,7 @@ func (pl *placer) yieldIfSick() {
 		n.cfg.Logger.Debug("not all groups were handed over; it is tried again", "err", err)
 		_ = n.sleep(n.running, time.Second) // writes wait during each attempt
 	} else if len(handed) > 0 {
-		n.cfg.Logger.Warn("this node has given up leading, because it is short of room or has a cut link", "groups", someOf(handed))
+		n.cfg.Logger.Warn("this node has given up leading, because it is short of room or has a cut link", "groups", listing.Names(handed))
 	}
 }
 
@@ -52,7 +53,7 @@ const handOverTime = 5 * time.Second
 // handOver passes on the groups that a stopping node leads, so that no request has to wait for an election.
 func (pl *placer) handOver(ctx context.Context) {
 	n := pl.node
-	if n.stopping.Swap(true) || n.membership() == nil {
+	if n.stopping.Swap(true) || !n.marker.InCluster() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, handOverTime)

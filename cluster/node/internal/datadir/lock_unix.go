@@ -1,6 +1,6 @@
 //go:build unix
 
-package node
+package datadir
 
 import (
 	"errors"
@@ -17,8 +17,8 @@ import (
 // lockName is the file that the process using a data folder holds locked; it says which process.
 const lockName = "LOCK"
 
-// lockDataDir takes the folder for this process. The lock goes with the process, however it ends.
-func lockDataDir(dir string) (*os.File, error) {
+// Lock takes the folder for this process. The lock goes with the process, however it ends.
+func Lock(dir string) (*os.File, error) {
 	if err := replica.MakeDir(dir); err != nil {
 		return nil, fmt.Errorf("the data folder %s cannot be made: %w; choose another with --data", dir, err)
 	}

@@ -1,4 +1,4 @@
-package node
+package datadir
 
 import (
 	"encoding/json"
@@ -12,8 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/internal/durable"
 	"github.com/musterdb/muster/cluster/internal/findfiles"
-	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -33,13 +34,13 @@ const reachedEvery = 50 * time.Millisecond
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// reachedKey names a replica in the file. One that was made anew has a number, and owes nothing of what the one before it had.
-func reachedKey(group, replicaID string) string {
+// ReachedKey names a replica in the file. One that was made anew has a number, and owes nothing of what the one before it had.
+func ReachedKey(group, replicaID string) string {
 	return group + strings.TrimPrefix(replicaID, replica.NodeOf(replicaID))
 }
 
-// readReached returns how far the groups of a data folder were, by name: the newest that any of the files says.
-func readReached(dir string) map[string]uint64 {
+// ReadReached returns how far the groups of a data folder were, by name: the newest that any of the files says.
+func ReadReached(dir string) map[string]uint64 {
 	all := map[string]uint64{}
 	for _, name := range findfiles.In(dir, "*/"+reachedName) {
 		text, err := os.ReadFile(name)
@@ -53,18 +54,23 @@ func readReached(dir string) map[string]uint64 {
 	return all
 }
 
-// missingGroup finds the directory of a group gone in a folder whose groups do not say yet how far they were.
-func missingGroup(dir string) error {
+// MissingGroup finds the directory of a group gone in a folder whose groups do not say yet how far they were.
+func MissingGroup(dir string) error {
 	if len(findfiles.In(dir, "*/snap/*/manifest")) == 0 {
 		return nil // a first start may have been cut off
 	}
-	for _, id := range rpc.AllGroups {
-		path := filepath.Join(dir, id.String())
+	for id := range placement.Groups {
+		path := filepath.Join(dir, placement.GroupName(id))
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%s is missing; restore the whole data folder from one backup, %s", path, replica.OrRecover)
 		}
 	}
 	return nil
+}
+
+// WriteReached durably writes the file of one group, in a folder that no node has open.
+func WriteReached(dir, group string, all map[string]uint64) error {
+	return durable.ReplaceFile(filepath.Join(dir, group, reachedName), encodeReached(all))
 }
 
 func encodeReached(all map[string]uint64) []byte {
@@ -85,8 +91,8 @@ func decodeReached(text string) (all map[string]uint64) {
 	return all
 }
 
-// reached keeps the files up to date.
-type reached struct {
+// ReachedWriter keeps the files up to date.
+type ReachedWriter struct {
 	groups []*replica.Group
 	owed   map[string]uint64 // of damaged replicas, which the next start must refuse again
 	files  []*os.File
@@ -95,38 +101,9 @@ type reached struct {
 	done   chan struct{}
 }
 
-// watchReached begins to write down how far the groups are. A disk that does not take that is no reason not to start.
-func (n *Node) watchReached() {
-	if n.cfg.Dir == "" {
-		return
-	}
-	owed := map[string]uint64{}
-	for id := range metaGroup {
-		if _, damaged := n.damaged.Load(id); damaged {
-			key := reachedKey(id.String(), n.replicaID(id))
-			owed[key] = n.had[key]
-		}
-	}
-	r, err := startReached(n.cfg.Dir, n.replicas(), owed)
-	if err != nil {
-		n.cfg.Logger.Warn("it cannot be written down how far the groups are: a log that loses its end later may not be noticed", "err", err)
-		return
-	}
-	n.reached = r
-}
-
-// stopReached ends what watchReached began.
-func (n *Node) stopReached() error {
-	r := n.reached
-	if n.reached = nil; r == nil {
-		return nil
-	}
-	return r.close()
-}
-
-// startReached writes the files, durably if need be, and goes on with it.
-func startReached(dir string, groups []*replica.Group, owed map[string]uint64) (*reached, error) {
-	r := &reached{groups: groups, owed: owed, stop: make(chan struct{}), done: make(chan struct{})}
+// StartReached writes the files, durably if need be, and goes on with it.
+func StartReached(dir string, groups []*replica.Group, owed map[string]uint64) (*ReachedWriter, error) {
+	r := &ReachedWriter{groups: groups, owed: owed, stop: make(chan struct{}), done: make(chan struct{})}
 	for _, g := range groups {
 		f, err := os.OpenFile(filepath.Join(dir, g.Name(), reachedName), os.O_CREATE|os.O_RDWR, 0o600)
 		if err != nil {
@@ -141,7 +118,7 @@ func startReached(dir string, groups []*replica.Group, owed map[string]uint64) (
 	return r, nil
 }
 
-func (r *reached) run() {
+func (r *ReachedWriter) run() {
 	defer close(r.done)
 	tick := time.NewTicker(reachedEvery)
 	defer tick.Stop()
@@ -155,10 +132,10 @@ func (r *reached) run() {
 	}
 }
 
-func (r *reached) write(sync bool) error {
+func (r *ReachedWriter) write(sync bool) error {
 	all := maps.Clone(r.owed)
 	for _, g := range r.groups {
-		all[reachedKey(g.Name(), g.ID())] = g.Reached()
+		all[ReachedKey(g.Name(), g.ID())] = g.Reached()
 	}
 	text := encodeReached(all)
 	if !sync && string(text) == string(r.last) {
@@ -176,14 +153,14 @@ func (r *reached) write(sync bool) error {
 	return errors.Join(errs...)
 }
 
-// close writes the files once more.
-func (r *reached) close() error {
+// Close writes the files once more.
+func (r *ReachedWriter) Close() error {
 	close(r.stop)
 	<-r.done
 	return errors.Join(r.write(true), r.closeFiles())
 }
 
-func (r *reached) closeFiles() error {
+func (r *ReachedWriter) closeFiles() error {
 	var errs []error
 	for _, f := range r.files {
 		errs = append(errs, f.Close())

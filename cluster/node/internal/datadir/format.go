@@ -1,0 +1,21 @@
+package datadir
+
+import "github.com/musterdb/muster/cluster/replica"
+
+// NewestFormat returns the version of the data folder that this build writes and the newest it reads: of its layout, and
+// of all that lies in its logs and images. It rises with any of them, because a program that cannot read a
+// command of a log must not begin with the folder at all: it would pass over the command and write an image
+// of what is left.
+//
+// 1 is before there were segments, 2 before there were objects, look-ups and lists, 3 before a catalog could take over
+// bases from the groups and before an event's id counted for as long as the event is kept, 4 before there were live segments,
+// 5 before there were several nodes, users and tokens, 6 before the catalog remembered how columns are written,
+// 7 before there were sources, 8 before rows could only create contacts and before images had compact texts,
+// 9 before messages had an order and erasures left tombstones, 10 before transitions had clock epochs.
+func NewestFormat() int { return FormatOf(replica.NewestVersion()) }
+
+// FirstFormat is the data format of version 1.
+const FirstFormat = 5
+
+// FormatOf returns the data format of a version of the cluster.
+func FormatOf(version uint64) int { return FirstFormat + int(version) - 1 }
