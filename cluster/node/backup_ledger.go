@@ -118,7 +118,7 @@ func (rs *restorer) replayErasures(ctx context.Context, stored storedLedger) err
 func (rs *restorer) replayLasting(ctx context.Context, sch *schema.Schema, salt backup.Salt, entries []backup.Erasure) error {
 	n := rs.node
 	if len(entries) > 0 && !n.KnowsOrder() { // the database had finished its upgrade since the backup
-		if err := n.finalize(ctx); err != nil {
+		if err := n.member.Finalize(ctx); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
+	"github.com/musterdb/muster/cluster/node/internal/membership"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -43,7 +44,7 @@ type PlannedNode struct{ Name, Address, Zone string }
 
 // PlanRestore spreads the groups of a backup over some nodes. If base is not nil, only that one is restored.
 func PlanRestore(m *backup.Manifest, base *string, voters int, nodes []PlannedNode) (*RestorePlan, error) {
-	if err := checkVoters(voters); err != nil {
+	if err := membership.CheckVoters(voters); err != nil {
 		return nil, err
 	}
 	members := make([]placement.Node, len(nodes))

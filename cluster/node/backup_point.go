@@ -49,7 +49,7 @@ type backupPoint []pointFragment
 // takeBackupPoint pins all groups. The backup point ends with ctx.
 func (bk *backupKeeper) takeBackupPoint(ctx context.Context) (_ backupPoint, err error) {
 	n := bk.node
-	if err := n.identity.outsider(); err != nil { // its backup would be taken for the cluster's newest
+	if err := n.member.Outsider(); err != nil { // its backup would be taken for the cluster's newest
 		return nil, err
 	}
 	for attempt := range pointAttempts {

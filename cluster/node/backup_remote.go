@@ -85,7 +85,7 @@ func (c *remotePoint) named(err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("node %s: %w", c.node.nameOf(c.leader), err)
+	return fmt.Errorf("node %s: %w", c.node.member.NameOf(c.leader), err)
 }
 
 func (c *remotePoint) close() {

@@ -83,7 +83,7 @@ func (bk *backupKeeper) answerTurn(_ context.Context, other BackupSchedule) (bac
 }
 
 func (bk *backupKeeper) canBackUp() bool {
-	return !bk.node.stopping.Load() && !bk.node.removed.Load() && bk.node.Ready() == nil
+	return !bk.node.member.Leaving() && bk.node.Ready() == nil
 }
 
 // start starts the loops that tend the stores and keep the schedule.
@@ -128,8 +128,8 @@ func (bk *backupKeeper) keepSchedule(ctx context.Context) {
 // hasTurn passes over nodes that do not answer.
 func (bk *backupKeeper) hasTurn(ctx context.Context) bool {
 	n := bk.node
-	return !slices.ContainsFunc(bk.nodesAtHand(), func(node string) bool {
-		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	return !slices.ContainsFunc(bk.node.member.NodesNotDown(), func(node string) bool {
+		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 		defer cancel()
 		other, err := backupTurnCall.Call(ctx, n.router, node, n.cfg.BackupSchedule)
 		return err == nil && (other.Running || other.Willing && node < n.id)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -30,6 +29,8 @@ const (
 	carryTimeout = 5 * time.Second // an erasure waits no longer for the stores
 	writersLead  = 2 * time.Second // after that the other nodes try beside the writer
 	tendEvery    = time.Minute
+	// peerTimeout bounds a call whose answer a backup can do without.
+	peerTimeout = 3 * time.Second
 )
 
 // backupKeeper is the part of a Node that makes backups, keeps their schedule, and carries erasures to their stores.
@@ -97,21 +98,14 @@ func (bk *backupKeeper) noteStore(ctx context.Context, s catalog.BackupStore, ne
 		_, err := bk.node.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpChangeStore, Store: &catalog.StoreChange{BackupStore: s}})
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, node := range bk.nodesAtHand() {
+	for _, node := range bk.node.member.NodesNotDown() {
 		wg.Go(func() { _, _ = storeNewsCall.Call(ctx, bk.node.router, node, s) }) // one that misses it hears the next news
 	}
 	wg.Wait()
 	return nil
-}
-
-// nodesAtHand returns this node and the members that are not known to be down.
-func (bk *backupKeeper) nodesAtHand() []string {
-	n := bk.node
-	others := slices.DeleteFunc(slices.Sorted(maps.Keys(n.members())), func(node string) bool { return node == n.id || n.health.reports.get(node).failed })
-	return append(others, n.id)
 }
 
 func (bk *backupKeeper) isOwnNode(node string) bool {
@@ -132,7 +126,7 @@ func (bk *backupKeeper) carryErasures(ctx context.Context, limit time.Duration, 
 		}
 		wg.Go(func() {
 			news := catalog.StoreState{Has: size}
-			err := bk.carry(ctx, limit, carryRequest{s.Node, s.Location, s.Has, size}, bk.nodesAtHand())
+			err := bk.carry(ctx, limit, carryRequest{s.Node, s.Location, s.Has, size}, bk.node.member.NodesNotDown())
 			switch {
 			case err == nil && s.Lacks():
 				n.cfg.Logger.Info("the erasures have reached a store of backups", "store", s.Location)
@@ -191,7 +185,7 @@ func (bk *backupKeeper) carry(ctx context.Context, limit time.Duration, q carryR
 
 func (bk *backupKeeper) absenceOf(writer string) string {
 	if bk.isOwnNode(writer) {
-		return bk.node.nameOf(writer) + ", which wrote the backups, is away"
+		return bk.node.member.NameOf(writer) + ", which wrote the backups, is away"
 	}
 	return "the node that wrote the backups is no member"
 }
@@ -206,7 +200,7 @@ func (bk *backupKeeper) askToCarry(ctx context.Context, node string, q carryRequ
 		_, err = storeLedgerCall.Call(ctx, n.router, node, none{})
 	}
 	if err != nil && n.marker.InCluster() {
-		return fmt.Errorf("on %s: %w", n.nameOf(node), err)
+		return fmt.Errorf("on %s: %w", n.member.NameOf(node), err)
 	}
 	return err
 }
@@ -311,10 +305,10 @@ func (bk *backupKeeper) alarms() (alarms []string) {
 func (bk *backupKeeper) leftBehindBy(ctx context.Context, name string) string {
 	var left []string
 	for _, s := range bk.stores() {
-		if s.Node != name && bk.node.nameOf(s.Node) != name {
+		if s.Node != name && bk.node.member.NameOf(s.Node) != name {
 			continue
 		}
-		q, nodes := carryRequest{Writer: s.Node, Location: s.Location}, bk.nodesAtHand()
+		q, nodes := carryRequest{Writer: s.Node, Location: s.Location}, bk.node.member.NodesNotDown()
 		if i := slices.Index(nodes, s.Node); i >= 0 {
 			_ = bk.carry(ctx, writersLead, q, []string{s.Node}) // its last chance to mark the store
 			nodes = slices.Delete(nodes, i, i+1)
@@ -340,7 +334,7 @@ func (n *Node) ForgetStore(ctx context.Context, location string) error {
 		if !slices.Contains(known, s.Location) {
 			known = append(known, s.Location)
 		}
-		if s.Location != location || n.backups.carry(ctx, carryTimeout, carryRequest{s.Node, s.Location, s.Has, max(s.Has, s.Needs)}, n.backups.nodesAtHand()) == nil {
+		if s.Location != location || n.backups.carry(ctx, carryTimeout, carryRequest{s.Node, s.Location, s.Has, max(s.Has, s.Needs)}, n.member.NodesNotDown()) == nil {
 			continue
 		}
 		s.StoreState = catalog.StoreState{}

@@ -2,8 +2,6 @@ package node
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"sync"
 
 	"github.com/musterdb/muster/cluster/transport/peer"
@@ -31,13 +29,13 @@ func (b Broadcast[Q, A]) AskOthers(ctx context.Context, n *Node, q Q) []Reply[A]
 	if n.Name() == "" {
 		return nil
 	}
-	others := slices.DeleteFunc(slices.Sorted(maps.Keys(n.members())), func(node string) bool { return node == n.id })
+	others := n.member.Others()
 	replies := make([]Reply[A], len(others))
 	var wg sync.WaitGroup
 	for i, node := range others {
 		wg.Go(func() {
 			a, err := peer.Call[Q, A](ctx, n.network, node, string(b), q)
-			replies[i] = Reply[A]{n.nameOf(node), a, err}
+			replies[i] = Reply[A]{n.member.NameOf(node), a, err}
 		})
 	}
 	wg.Wait()
@@ -49,5 +47,5 @@ func (n *Node) Name() string {
 	if n.network == nil || n.cat.Placement() == nil {
 		return ""
 	}
-	return n.nameOf(n.id)
+	return n.member.NameOf(n.id)
 }

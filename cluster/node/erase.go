@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -83,7 +81,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		_, err := purgeLogCall.Call(ctx, n.router, id, none{})
 		return err
 	})
-	return cmp.Or(n.delivery.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.nodesAway()), n.identity.notErasedAside(ctx, purged))
+	return cmp.Or(n.delivery.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.member.NodesDown()), n.member.NotErasedAside(ctx, purged))
 }
 
 // eraseFromBoundaries renews all boundaries. Those for which that fails stay as they are, but for what they have of the contacts: the
@@ -130,11 +128,6 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 	return nil
 }
 
-// nodesAway returns the members that do not answer. They may still have the files of replicas that were rebuilt elsewhere.
-func (n *Node) nodesAway() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(n.members())), func(node string) bool { return !n.health.reports.get(node).failed })
-}
-
 // hadBoundaries says whether the groups of a base may hold boundaries. It waits for a CREATE that is finding some.
 func (n *Node) hadBoundaries(ctx context.Context, sch *schema.Schema) (bool, error) {
 	n.schemas.ddl.Lock()
@@ -179,7 +172,7 @@ func (n *Node) notErasedFrom(nodes []string) error {
 	}
 	var names []string
 	for _, node := range nodes {
-		names = append(names, n.nameOf(node))
+		names = append(names, n.member.NameOf(node))
 	}
 	return diag.New(diag.Unavailable, diag.Span{}, "the contacts are deleted, but not yet erased from the disk of %s", listing.Names(names)).
 		WithHint("a node erases them by itself when it is back; wipe the disk of one that will not come back")

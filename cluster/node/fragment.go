@@ -57,7 +57,7 @@ func (n *Node) onFragments(ctx context.Context, ids []groupID, level consistency
 		return err
 	})
 	if known, ok := errors.AsType[*diag.Error](err); ok && known.Reason == diag.NoLeader && failed != nil {
-		return n.noLeader(ctx, failed.of[0], failed)
+		return n.member.NoLeader(ctx, failed.of[0], failed)
 	}
 	return gone(err)
 }
@@ -98,8 +98,8 @@ func (n *Node) readerOf(id groupID, level consistency.Level, failures int) strin
 			return n.id
 		}
 	}
-	for _, node := range append([]string{n.leaderOf(id)}, n.holdersOf(id)...) {
-		if node != "" && node != n.id && n.health.isUp(node) && !slices.Contains(nodes, node) {
+	for _, node := range append([]string{n.leaderOf(id)}, n.member.HoldersOf(id)...) {
+		if node != "" && node != n.id && n.member.IsUp(node) && !slices.Contains(nodes, node) {
 			nodes = append(nodes, node)
 		}
 	}

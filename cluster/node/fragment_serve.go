@@ -65,7 +65,7 @@ func (n *Node) serveFragment(ctx context.Context, s *peer.Stream) error {
 	}
 	t, nodes, err := n.receiveTask(ctx, &req)
 	if errors.Is(err, wire.ErrUnknown) {
-		return diag.New(diag.Unavailable, diag.Span{}, "the node %s cannot answer: %v", n.nameOf(n.id), err).
+		return diag.New(diag.Unavailable, diag.Span{}, "the node %s cannot answer: %v", n.member.NameOf(n.id), err).
 			WithHint("send the statement again when all nodes are upgraded")
 	} else if err != nil {
 		return err
@@ -77,7 +77,7 @@ func (n *Node) serveFragment(ctx context.Context, s *peer.Stream) error {
 	err = n.guardMemory(ctx, t, p.serve)
 	if refusal, ok := errors.AsType[*diag.Error](err); ok && refusal.Reason == diag.Overloaded {
 		named := *refusal
-		named.Msg = "on the node " + n.nameOf(n.id) + ", " + named.Msg
+		named.Msg = "on the node " + n.member.NameOf(n.id) + ", " + named.Msg
 		return &named
 	}
 	return err

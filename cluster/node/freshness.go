@@ -123,7 +123,7 @@ func (n *Node) SyncCatalogAsAsked(ctx context.Context) error {
 	if n.network == nil {
 		return nil
 	}
-	if err := n.identity.outsider(); err != nil { // every request begins here
+	if err := n.member.Outsider(); err != nil { // every request begins here
 		return err
 	}
 	d := consistency.Of(ctx).Demand()

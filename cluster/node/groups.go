@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"sync"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/membership"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/change"
@@ -124,7 +124,7 @@ func (n *Node) openData(id groupID) error {
 		return nil
 	}
 	sm.Close()
-	if !n.marker.InCluster() || !needsRebuild(err) {
+	if !n.marker.InCluster() || !membership.NeedsRebuild(err) {
 		return err
 	}
 	n.cfg.Logger.Error("a replica is damaged; it is rebuilt once a majority of its group is up", "group", id.String(), "err", err)
@@ -132,13 +132,11 @@ func (n *Node) openData(id groupID) error {
 	return nil
 }
 
+// replicaID returns the id of the node's replica of a group, empty if it has none.
+func (n *Node) replicaID(id groupID) string { return n.marker.ReplicaID(int(id)) }
+
 // groupDir returns the directory of a group, empty on an ephemeral node.
-func (n *Node) groupDir(id groupID) string {
-	if n.cfg.Dir == "" {
-		return ""
-	}
-	return filepath.Join(n.cfg.Dir, id.String())
-}
+func (n *Node) groupDir(id groupID) string { return datadir.GroupDir(n.cfg.Dir, int(id)) }
 
 func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 	alone := !n.marker.InCluster()
@@ -147,8 +145,9 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 		Reached: n.had[datadir.ReachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
 		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
 		Disk: n.disk, Fatal: n.cfg.Fatal, Loading: n.loading, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
-		Abstains: n.identity.abstaining[id].Load, Forgetful: func(other string, acknowledged, has uint64) { n.identity.noteForgetful(id, other, acknowledged, has) },
-		Syncs: &n.syncs, Commits: &n.commits,
+		Abstains:  func() bool { return n.member.Abstains(id) },
+		Forgetful: func(other string, acknowledged, has uint64) { n.member.NoteForgetful(id, other, acknowledged, has) },
+		Syncs:     &n.syncs, Commits: &n.commits,
 		Lead: func(ctx context.Context) { n.lead(ctx, id) },
 	}
 }

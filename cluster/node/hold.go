@@ -13,8 +13,12 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 )
 
-// holdRetry is how long a node waits after it could not open or delete a replica.
-const holdRetry = time.Second
+const (
+	// followPlacementEvery is how often a node looks for a new placement in its catalog.
+	followPlacementEvery = 50 * time.Millisecond
+	// holdRetry is how long a node waits after it could not open or delete a replica.
+	holdRetry = time.Second
+)
 
 // followPlacement opens and deletes this node's replicas if the placement is newer than a revision, and returns the one that it has
 // followed.
@@ -32,7 +36,7 @@ func (n *Node) followPlacement(ctx context.Context, held uint64) uint64 {
 		_ = n.sleep(ctx, holdRetry)
 		return held
 	}
-	n.health.reports.hurry()
+	n.member.RefreshLeaders()
 	return t.Revision
 }
 
@@ -90,12 +94,12 @@ func (n *Node) deleteUnnamed(_ int, id groupID) error {
 	n.damaged.Delete(id)
 	if g := n.data[id].Swap(nil); g != nil {
 		if errors.Is(g.Err(), replica.ErrDiverged) {
-			n.identity.noteDiffered(id)
+			n.member.NoteDiffered(id)
 		}
 		_ = g.Close() // nothing of it is needed any more
 		g.sm.Close()
 	}
-	return n.identity.discard(id)
+	return n.member.Discard(id)
 }
 
 // HeldGroups returns the names of the data groups of which this node has a replica open.

@@ -66,7 +66,7 @@ func (n *Node) leadCatalog(ctx context.Context) {
 	defer loops.Wait()
 	loops.Go(func() { n.delivery.lead(ctx) })
 	if n.network != nil {
-		loops.Go(func() { n.placer.reconcile(ctx) })
+		loops.Go(func() { n.member.Reconcile(ctx) })
 	}
 	if n.marker.InCluster() {
 		n.schemas.lagging.Store(true)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -81,7 +80,7 @@ func (u *upkeep) findTroubles(before map[uint64]time.Time) map[uint64]time.Time 
 			}
 		}
 		if slices.ContainsFunc(n.locals(), func(g *dataGroup) bool { f := g.feed(sch.Base); return f != nil && f.Failing() }) {
-			alarms = append(alarms, fmt.Sprintf("the transitions of the base %s cannot be written to the disk of %s; its log says why", phrase.Name(sch.Name), n.nameOf(n.id)))
+			alarms = append(alarms, fmt.Sprintf("the transitions of the base %s cannot be written to the disk of %s; its log says why", phrase.Name(sch.Name), n.member.NameOf(n.id)))
 		}
 	}
 	n.live.troubles.Store(new(someAlarms(alarms)))
@@ -120,12 +119,7 @@ func (ls *liveSegments) alarms() (alarms []string) {
 		}
 	}
 	alarms = append(someAlarms(alarms), ls.ownTroubles()...)
-	for _, node := range slices.Sorted(maps.Keys(n.members())) {
-		if h := n.health.reports.get(node); node != n.id && h.up {
-			alarms = append(alarms, h.Troubles...)
-		}
-	}
-	return alarms
+	return append(alarms, n.member.RemoteLiveAlarms()...)
 }
 
 const mostLiveAlarms = 20

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -13,12 +14,15 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/membership"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/certs"
+	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/cache"
@@ -101,14 +105,16 @@ type Node struct {
 	opened    chan struct{}   // closed when all fields are set
 	running   context.Context // ends with stop
 	stop      context.CancelFunc
-	clustering
+
+	member   *membership.Member
+	network  *peer.Network // nil without a ClusterConfig
+	peers    *replica.Peers
+	sessions [placement.Groups]producerSessions
+	damaged  sync.Map // by groupID: why this node's replica could not be opened
+
+	pendingBytes atomic.Int64 // of commands that have no outcome yet
 
 	// Each part has one job and owns its state. It reaches the groups, and the other parts, through the node.
-	identity identity
-	entrance entrance
-	health   peerHealth
-	placer   placer
-	room     roomKeeper
 	schemas  schemaChanger
 	live     liveSegments
 	delivery *delivery
@@ -129,7 +135,6 @@ type Node struct {
 	confirmed confirmations
 	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms
 
-	certificates   certificateWatch
 	syncs, commits telemetry.Histogram // of all replicas
 
 	setBack setBacks
@@ -154,8 +159,7 @@ func Open(cfg Config) (*Node, error) {
 	n.pool = engine.NewTimedPool(n.cfg.Workers, n.cfg.Elapsed)
 	n.keep = newKeepClock(n.cfg.Clock(), n.newestBefore(), n.cfg.Elapsed())
 	n.upkeep = startUpkeep(n)
-	n.room.watchRoom()
-	n.upkeep.every(measureEvery, n.room.watchRoom)
+	n.member.WatchCapacity()
 	// Calls of other nodes have arrived since open, and are refused until here: their handlers need the fields above.
 	close(n.opened)
 	if !n.marker.InCluster() {
@@ -168,13 +172,13 @@ func Open(cfg Config) (*Node, error) {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
 	n.backups.start()
-	n.watchCertificates()
+	n.member.WatchCertificates()
 	n.upkeep.every(sweepConditionsEvery, n.live.conditions.Sweep)
 	n.upkeep.loops.Go(n.upkeep.tidyFeeds) // the replay has kept more, for it did not know the triggers
 	n.upkeep.every(tidyFeedsEvery, n.upkeep.tidyFeeds)
 	n.restorer.afterwards(n.upkeep.keepLive)
 	n.followCluster()
-	if err := n.entrance.finishFounding(); err != nil {
+	if err := n.member.FinishFounding(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
 	if err := n.delivery.start(); err != nil {
@@ -191,10 +195,9 @@ func newNode(cfg Config) *Node {
 		bulkCores:  make(fsm.BulkCores, cfg.Workers),
 	}
 	n.running, n.stop = context.WithCancel(context.Background())
-	n.catalog.Catalog, n.machineClock = n.cat, cfg.Clock
+	n.catalog.Catalog = n.cat
 	n.results = cache.NewStore(n.alloc, cfg.Leaves)
-	n.identity.node, n.entrance.node, n.health.node, n.placer.node = n, n, n, n
-	n.room.node, n.schemas.node, n.live.node, n.backups.node, n.restorer.node = n, n, n, n, n
+	n.schemas.node, n.live.node, n.backups.node, n.restorer.node = n, n, n, n
 	n.delivery = newDelivery(n)
 	return n
 }
@@ -229,7 +232,7 @@ func withDefaults(cfg Config) Config {
 		cfg.Workers = runtime.GOMAXPROCS(0)
 	}
 	if cfg.Cluster != nil {
-		cfg.Cluster = cfg.Cluster.withDefaults()
+		cfg.Cluster = membership.WithDefaults(*cfg.Cluster)
 	}
 	return cfg
 }
@@ -238,7 +241,6 @@ func (n *Node) open() error {
 	if err := n.openFolder(); err != nil {
 		return err
 	}
-	n.identity.open()
 	if err := n.connect(); err != nil {
 		return err
 	}
@@ -283,11 +285,11 @@ func (n *Node) Dir() string { return n.cfg.Dir }
 
 // Ready says why the node does not serve, or nil.
 func (n *Node) Ready() error {
-	if err := n.identity.outsider(); err != nil {
+	if err := n.member.Outsider(); err != nil {
 		return err
 	}
 	if n.marker.InCluster() {
-		return n.health.memberReady()
+		return cmp.Or(n.member.Ready(), n.delivery.triggersPaused())
 	}
 	var errs []error
 	for _, g := range n.replicas() {
@@ -298,7 +300,7 @@ func (n *Node) Ready() error {
 
 // Notes says what an operator should know though the node serves, nothing if all is well.
 func (n *Node) Notes() []string {
-	notes := append(n.losses.list(), n.clusterNotes()...)
+	notes := append(n.losses.list(), n.member.Alarms()...)
 	if note := n.clockNote(); note != "" {
 		notes = append(notes, note)
 	}
@@ -329,12 +331,12 @@ func (n *Node) Close(ctx context.Context) error {
 	// Triggers stop first: they save their positions in the catalog, which this node may not lead after the handover.
 	n.delivery.stop()
 	// The handover comes before stop, which ends the calls that it needs.
-	n.placer.handOver(ctx)
+	n.member.HandOver(ctx)
 	n.stop()
 	if n.upkeep != nil {
 		n.upkeep.stop()
 	}
-	n.identity.saveWitnessed()
+	n.member.SaveWitnessed()
 	if n.pool != nil {
 		n.pool.Close()
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -58,9 +59,6 @@ func (n *Node) producerSession(id groupID) (s *producerSession, release func()) 
 	}
 }
 
-// sendAgainHint is for a write that may have taken effect.
-const sendAgainHint = "if it had an idempotency key, send it again with that key, and it counts once; without one it may count twice, so look first whether it is there"
-
 // retryWrite is retry for a write. attempt is told whether an earlier one may have taken effect, and so is the user if none succeeds.
 // unknown says that of an attempt before this call.
 func (n *Node) retryWrite(ctx context.Context, id groupID, unknown bool, attempt func(again bool) error) error {
@@ -78,7 +76,7 @@ func (n *Node) retryWrite(ctx context.Context, id groupID, unknown bool, attempt
 	}
 	if unknown && refused.Code == diag.Unavailable {
 		return diag.New(diag.Unavailable, diag.Span{}, "it is not known whether the write took effect: %v", err).
-			WithHint(sendAgainHint).Because(diag.OutcomeUnknown)
+			WithHint(rpc.SendAgainHint).Because(diag.OutcomeUnknown)
 	}
 	return refused
 }

@@ -153,7 +153,7 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 			return a, err
 		}
 	}
-	if err := n.room.checkCapacity(g.id, g.Group, req.Commands); err != nil {
+	if err := n.member.CheckCapacity(g.id, g.Group, req.Commands); err != nil {
 		return a, err
 	}
 	// The gate is held until the commands are applied, so that rows and a change of types never overlap in the log.
@@ -190,7 +190,7 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 		}
 	}
 	// A routing error makes the coordinator retry. Any other is final, and travels in the response with the outcomes.
-	err = n.room.asShortage(g.id, g.Group, err)
+	err = n.member.AsShortage(g.id, g.Group, err)
 	switch {
 	case err == nil:
 	case !misrouted(err):
@@ -286,21 +286,4 @@ func (n *Node) follow(g *dataGroup, base schema.BaseID, done change.Result) {
 func settle(res replica.Result, err error) (change.Result, error) {
 	out, _ := res.Value.(change.Result)
 	return out, cmp.Or(err, res.Err)
-}
-
-// refusal says in the user's words why a write failed.
-func refusal(err error) *diag.Error {
-	var known *diag.Error
-	switch {
-	case errors.As(err, &known):
-		return known
-	case errors.Is(err, replica.ErrDiskFull):
-		return diag.New(diag.Unavailable, diag.Span{}, "%v", err).Because(diag.DiskFull)
-	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return diag.New(diag.Canceled, diag.Span{}, "the write was cancelled before it was known to be durable: %v", err).
-			WithHint(sendAgainHint)
-	case errors.Is(err, replica.ErrClosed):
-		return diag.New(diag.Unavailable, diag.Span{}, "the server is stopping; nothing was written").WithHint("send it again").Because(diag.Stopping)
-	}
-	return diag.New(diag.Unavailable, diag.Span{}, "the write was not taken: %v", err)
 }

@@ -78,7 +78,7 @@ func (n *Node) catalogProposal(cmd *catalogCommand) (replica.Proposal, error) {
 // writeCatalogHere proposes a command to the catalog's group, which this node leads.
 func (n *Node) writeCatalogHere(ctx context.Context, p replica.Proposal) (out asJSON[catalogResult], err error) {
 	res, err := n.meta.Propose(ctx, p)
-	err = cmp.Or(n.room.asShortage(metaGroup, n.meta, err), res.Err)
+	err = cmp.Or(n.member.AsShortage(metaGroup, n.meta, err), res.Err)
 	if err != nil {
 		return out, err
 	}

@@ -197,7 +197,7 @@ func (r *reading) turn(ctx context.Context, id groupID, limit int64, use func(ou
 		})
 		if misrouted(err) && r.n.network != nil && (began || r.relative()) {
 			telemetry.Blame(ctx, id.String())
-			return diag.New(diag.Unavailable, diag.Span{}, "the node %s was lost while it answered for the group %s: %v", r.n.nameOf(from.fragments[i].node), id, err).
+			return diag.New(diag.Unavailable, diag.Span{}, "the node %s was lost while it answered for the group %s: %v", r.n.member.NameOf(from.fragments[i].node), id, err).
 				WithHint("the answer is not complete; send the statement again")
 		}
 		return from.fragments[i].blame(err)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync/atomic"
+	"time"
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog/placement"
@@ -31,6 +32,13 @@ const (
 
 // restoredName is an empty file in a folder that was made of a backup, until the restore is complete.
 const restoredName = "restored"
+
+const (
+	// restorePoll is how often a member looks whether the restore of its cluster is complete.
+	restorePoll = 50 * time.Millisecond
+	// restoreRetry is the pause after which the catalog's leader tries again to complete it.
+	restoreRetry = 200 * time.Millisecond
+)
 
 // restorer is the part of a Node that completes a restore.
 type restorer struct {
@@ -88,7 +96,7 @@ func (rs *restorer) completeAlone(ctx context.Context) error {
 func (rs *restorer) awaitCluster(ctx context.Context) {
 	n := rs.node
 	for rs.pending() {
-		if n.sleep(ctx, hurriedProbe) != nil {
+		if n.sleep(ctx, restorePoll) != nil {
 			return
 		}
 	}
@@ -137,7 +145,7 @@ func (rs *restorer) refusal() error {
 func (rs *restorer) lead(ctx context.Context) {
 	n := rs.node
 	defer rs.problem.Store(nil)
-	for ; rs.pending() && ctx.Err() == nil; _ = n.sleep(ctx, joinRetry) {
+	for ; rs.pending() && ctx.Err() == nil; _ = n.sleep(ctx, restoreRetry) {
 		err := rs.completeCluster(ctx)
 		if err == nil || ctx.Err() != nil {
 			continue
@@ -171,7 +179,7 @@ func (rs *restorer) completeCluster(ctx context.Context) error {
 		err = rs.replayErasures(ctx, all)
 	}
 	if err == nil {
-		err = n.placer.editPlacement(ctx, func(t *placement.Table) error {
+		err = n.member.EditPlacement(ctx, func(t *placement.Table) error {
 			t.Restoring = false
 			return nil
 		})

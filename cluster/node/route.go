@@ -1,14 +1,12 @@
 package node
 
 import (
-	"cmp"
 	"context"
-	"strings"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/node/internal/membership"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
@@ -31,6 +29,7 @@ const metaGroup = rpc.MetaGroup
 
 func misrouted(err error) bool          { return rpc.Misrouted(err) }
 func mayHaveTakenEffect(err error) bool { return rpc.MayHaveTakenEffect(err) }
+func refusal(err error) *diag.Error     { return rpc.WriteRefusal(err) }
 func firstError(errs []error) error     { return rpc.FirstError(errs) }
 
 func groupsOfBase(sch *schema.Schema) []groupID { return rpc.GroupsOfBase(sch) }
@@ -53,13 +52,13 @@ func (n *Node) serveCalls() {
 	n.delivery.serve()
 	n.backups.serve()
 	n.restorer.serve()
-	n.serveCluster()
+	n.member.HandleCalls()
 }
 
 // travelling are the errors that errors.Is still finds when they come from another node.
 var travelling = []error{
 	replica.ErrNotLeader, replica.ErrOutcomeUnknown, replica.ErrClosed, replica.ErrPoisoned, replica.ErrFatal, replica.ErrDiskFull,
-	engine.ErrShardClosed, engine.ErrPoolClosed, errRemoved, errCopy, errOtherSchema, wire.ErrOtherTable,
+	engine.ErrShardClosed, engine.ErrPoolClosed, membership.ErrRemoved, membership.ErrCopy, errOtherSchema, wire.ErrOtherTable,
 	feed.ErrExpired, feed.ErrAhead, feed.ErrClosed, errHoldExpired,
 	catalog.ErrStale, catalog.ErrRevised, catalog.ErrParkedFull,
 }
@@ -68,69 +67,10 @@ var travelling = []error{
 func (n *Node) leads(g *replica.Group) bool { return n.router.Leads(g) }
 
 // leaderOf returns the node that seems to lead a group, empty if none is known.
-func (n *Node) leaderOf(id groupID) string {
-	g := n.replicaOf(id)
-	if g != nil && n.leads(g) {
-		return n.id
-	}
-	node, term := n.health.reports.leader(id)
-	if g != nil && g.Term() > term {
-		if leader := g.Leader(); leader != "" {
-			return replica.NodeOf(leader)
-		}
-	}
-	return node
-}
-
-// holdersOf returns the nodes that have a replica of a group, or are getting one.
-func (n *Node) holdersOf(id groupID) (nodes []string) {
-	t := n.cat.Placement()
-	if t == nil {
-		return []string{n.id}
-	}
-	for _, r := range t.Groups[id].Replicas {
-		nodes = append(nodes, r.Node)
-	}
-	return nodes
-}
-
-// nameOf returns what people call a node.
-func (n *Node) nameOf(node string) string {
-	if t := n.cat.Placement(); t != nil && t.Node(node) != nil {
-		return t.NameOf(node)
-	}
-	// The catalog of a node that has just joined or started may be behind.
-	if h := n.health.reports.get(node); h.report != nil && h.Card.Name != "" {
-		return h.Card.Name
-	}
-	switch m := n.marker.Membership(); {
-	case m == nil:
-		return node
-	case node == n.id:
-		return cmp.Or(m.Name, node)
-	default:
-		return cmp.Or(m.Addresses[node], node)
-	}
-}
+func (n *Node) leaderOf(id groupID) string { return n.member.LeaderOf(id) }
 
 // sleep returns an error if ctx or the node ends first.
 func (n *Node) sleep(ctx context.Context, d time.Duration) error { return n.router.Sleep(ctx, d) }
-
-func (n *Node) noLeader(ctx context.Context, id groupID, last error) error {
-	telemetry.Blame(ctx, id.String())
-	n.cfg.Logger.Debug("no leader of a group answers", "group", id.String(), "err", last)
-	var holders []string
-	for _, node := range n.holdersOf(id) {
-		name := n.nameOf(node)
-		if !n.health.isUp(node) {
-			name += " (down)"
-		}
-		holders = append(holders, name)
-	}
-	return diag.New(diag.Unavailable, diag.Span{}, "the group %s has had no leader that the node %s can reach for %s; its replicas are on %s",
-		id, n.nameOf(n.id), n.cfg.Cluster.LeaderWait, strings.Join(holders, ", ")).
-		WithHint("a majority of its voters must be up and connected; `muster admin status` shows them").Because(diag.NoLeader)
-}
 
 // SyncCatalog returns once this node's catalog has every change that was acknowledged before the call, through whichever node.
 func (n *Node) SyncCatalog(ctx context.Context) error {
@@ -165,35 +105,15 @@ func (n *Node) syncCatalogAsLeader(ctx context.Context, g *replica.Group) error 
 	return nil
 }
 
+// trySyncTimeout is shorter than an election.
+const trySyncTimeout = 500 * time.Millisecond
+
 // TrySyncCatalog is SyncCatalog that waits for no election. It says whether it succeeded.
 func (n *Node) TrySyncCatalog(ctx context.Context) bool {
 	if n.network == nil {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeEvery)
+	ctx, cancel := context.WithTimeout(ctx, trySyncTimeout)
 	defer cancel()
 	return n.meta.ReadIndex(ctx) == nil
-}
-
-// routerHost is the node as an rpc.Host.
-type routerHost struct{ n *Node }
-
-func (h routerHost) IsOpen() bool                      { return h.n.isOpen() }
-func (h routerHost) Removed() bool                     { return h.n.removed.Load() }
-func (h routerHost) Replica(id groupID) *replica.Group { return h.n.replicaOf(id) }
-func (h routerHost) LeaderOf(id groupID) string        { return h.n.leaderOf(id) }
-func (h routerHost) RefreshLeaders()                   { h.n.health.reports.hurry() }
-
-func (h routerHost) CannotReach(id groupID) error {
-	switch {
-	case h.n.removed.Load():
-		return errRemoved
-	case id == metaGroup && h.n.meta.Withdrawn():
-		return h.n.room.exhaustedError()
-	}
-	return nil
-}
-
-func (h routerHost) NoLeader(ctx context.Context, id groupID, last error) error {
-	return h.n.noLeader(ctx, id, last)
 }

@@ -13,20 +13,6 @@ func (n *Node) ChangeSource(ctx context.Context, sch *schema.Schema, op catalog.
 	return err
 }
 
-// MemoryIsLow says whether the memory of at least half of the nodes is above the watermark that warns.
-func (n *Node) MemoryIsLow() bool {
-	if n.network == nil {
-		return n.guards.memory.Level().Low
-	}
-	members, low := n.members(), 0
-	for node := range members {
-		if n.room.roomOf(node).Low.Memory {
-			low++
-		}
-	}
-	return low > 0 && 2*low >= len(members)
-}
-
 // ForgetTexts rids the dictionaries of a base of the texts that nothing has any more. They are in no later image.
 func (n *Node) ForgetTexts(ctx context.Context, sch *schema.Schema) error {
 	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {

@@ -16,21 +16,7 @@ import (
 // This file has what triggers need of the node to stay within its memory (cluster/live/trigger/gate_memory.go), and what they show of it.
 
 // Memory returns the smallest limit of any node, 0 if none has one, and whether any is low. Each may hold replicas of the ledgers.
-func (h triggerHost) Memory() (limit int64, low bool) {
-	own := h.n.guards.memory.Level()
-	limit, low = own.Limit, own.Low
-	if h.n.network == nil {
-		return limit, low
-	}
-	for node := range h.n.members() {
-		r := h.n.room.roomOf(node)
-		low = low || r.Low.Memory
-		if r.MemoryLimit > 0 && (limit == 0 || r.MemoryLimit < limit) {
-			limit = r.MemoryLimit
-		}
-	}
-	return limit, low
-}
+func (h triggerHost) Memory() (limit int64, low bool) { return h.n.member.SmallestMemory() }
 
 const lookAheadCall groupCall[lookAheadRequest, []bool] = "trigger-look-ahead"
 

@@ -26,24 +26,6 @@ func (n *Node) needVersion(version uint64) error {
 	return nil
 }
 
-// finalize has the catalog and all groups go on by the newest version that the catalog's leader knows. A node that does not know it
-// would stop, so every node must say that it does.
-func (n *Node) finalize(ctx context.Context) error {
-	for _, m := range n.Status().Nodes {
-		switch {
-		case !m.Up:
-			return diag.New(diag.Invalid, diag.Span{}, "%s is down, so its release is not known", m.Name).WithHint("start it with the new release, or remove it")
-		case m.Knows != n.newestVersion():
-			return diag.New(diag.Invalid, diag.Span{}, "%s knows the versions of the cluster up to %d, and %s up to %d", m.Name, m.Knows, n.nameOf(n.id), n.newestVersion()).
-				WithHint("upgrade all nodes first")
-		}
-	}
-	if err := n.raiseCatalog(ctx, n.newestVersion()); err != nil {
-		return err
-	}
-	return n.raiseGroups(ctx)
-}
-
 func (n *Node) raiseCatalog(ctx context.Context, version uint64) error {
 	err := n.raiseFormat(version)
 	if err == nil && version > n.cat.ClusterVersion() {

@@ -75,7 +75,7 @@ func (h watchHost) RetryAtLeaders(ctx context.Context, attempt func() (failed in
 			return err
 		}
 		if time.Since(begin) > 2*n.cfg.Cluster.LeaderWait {
-			return n.noLeader(ctx, groupID(failed), err)
+			return n.member.NoLeader(ctx, groupID(failed), err)
 		}
 		if err := n.sleep(ctx, pause); err != nil {
 			return err

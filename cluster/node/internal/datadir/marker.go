@@ -191,6 +191,14 @@ func checkUnmarked(dir, path string, recover bool) (m Marker, err error) {
 
 const renewMarker = "restore it from a backup of the folder, or start once with --recover, which writes it anew"
 
+// GroupDir returns the directory of a group in a data folder. It is empty for an ephemeral node, which has no folder.
+func GroupDir(dir string, group int) string {
+	if dir == "" {
+		return ""
+	}
+	return filepath.Join(dir, placement.GroupName(group))
+}
+
 // HoldsGroups says whether a folder has a directory of a group.
 func HoldsGroups(dir string) bool {
 	return len(findfiles.In(dir, "*/snap")) > 0

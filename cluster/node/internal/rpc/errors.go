@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 
@@ -39,4 +40,24 @@ func FirstError(errs []error) error {
 func IsOutcomeUnknown(err error) bool {
 	known, ok := errors.AsType[*diag.Error](err)
 	return ok && known.Reason == diag.OutcomeUnknown
+}
+
+// SendAgainHint is for a write that may have taken effect.
+const SendAgainHint = "if it had an idempotency key, send it again with that key, and it counts once; without one it may count twice, so look first whether it is there"
+
+// WriteRefusal says in the user's words why a write failed.
+func WriteRefusal(err error) *diag.Error {
+	var known *diag.Error
+	switch {
+	case errors.As(err, &known):
+		return known
+	case errors.Is(err, replica.ErrDiskFull):
+		return diag.New(diag.Unavailable, diag.Span{}, "%v", err).Because(diag.DiskFull)
+	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
+		return diag.New(diag.Canceled, diag.Span{}, "the write was cancelled before it was known to be durable: %v", err).
+			WithHint(SendAgainHint)
+	case errors.Is(err, replica.ErrClosed):
+		return diag.New(diag.Unavailable, diag.Span{}, "the server is stopping; nothing was written").WithHint("send it again").Because(diag.Stopping)
+	}
+	return diag.New(diag.Unavailable, diag.Span{}, "the write was not taken: %v", err)
 }

@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// A node that is short of disk or memory gives up leading (yield.go), and its replicas of data groups withdraw where the other voters
+// A node that is short of disk or memory gives up leading (handover.go), and its replicas of data groups withdraw where the other voters
 // are a majority with room. It keeps following the catalog, which takes little, so it still answers clients from the other nodes.
 // Where there is no such majority, its replicas stay, so that reads and deletes go on, and the leader refuses other writes.
 
@@ -57,9 +57,9 @@ type room struct {
 // justBegan says whether the shortage has lasted less than shortFor.
 func (r room) justBegan() bool { return r.lastShort.Sub(r.restingSince) < shortFor }
 
-// roomKeeper is the part of a Node that measures its disk and memory, and withdraws replicas when either is short.
+// roomKeeper is the part of a Member that measures its disk and memory, and withdraws replicas when either is short.
 type roomKeeper struct {
-	node *Node
+	node *Member
 
 	loggedDisk, loggedMemory loggedLevel // only watchRoom uses them
 
@@ -85,13 +85,13 @@ func (rk *roomKeeper) roomOf(node string) room {
 
 func (rk *roomKeeper) measureRoom() (r room) {
 	n := rk.node
-	if n.disk != nil {
-		free, limit := n.disk.Space()
+	if n.cfg.Disk != nil {
+		free, limit := n.cfg.Disk.Space()
 		r.DiskFree, r.DiskLimit = int64(min(free, 1<<62)), int64(limit)
 		r.Short.Disk, r.Exhausted.Disk = r.DiskFree < r.DiskLimit+diskMargin, r.DiskFree < min(exhaustedDisk, r.DiskLimit)
 		r.Low.Disk = r.Short.Disk || r.DiskFree < lowDiskFactor*r.DiskLimit
 	}
-	m := n.guards.memory.Level()
+	m := n.cfg.Memory.Level()
 	r.MemoryUsed, r.MemoryLimit, r.Low.Memory, r.Short.Memory, r.Exhausted.Memory = m.Used, m.Limit, m.Low, m.Full, m.Exhausted
 	return r
 }
@@ -118,7 +118,7 @@ func (rk *roomKeeper) withdrawReplicas(r room) bool {
 	n := rk.node
 	var gone, back []string
 	for _, id := range rpc.AllGroups {
-		g := n.replicaOf(id)
+		g := n.host.Replica(id)
 		if g == nil || !r.Resting && !g.Withdrawn() {
 			continue
 		}
@@ -160,7 +160,7 @@ func (rk *roomKeeper) shouldWithdraw(id groupID, g *replica.Group, r room) bool 
 // wouldShrink says whether a replica's leader has much less in memory than it has. A replica that has withdrawn learns of no
 // deletes, so a node that is full of data would else never have room again.
 func (rk *roomKeeper) wouldShrink(id groupID, r room) bool {
-	leader := rk.node.health.reports.get(rk.node.leaderOf(id))
+	leader := rk.node.health.reports.get(rk.node.LeaderOf(id))
 	if r.Short.Disk || r.Exhausted.Memory || !leader.up {
 		return false
 	}
@@ -176,13 +176,8 @@ func (rk *roomKeeper) measureReplicas() {
 	}
 	for id := range metaGroup {
 		var held int64
-		if g := rk.node.local(id); needed && g != nil {
-			held = 1 // an empty replica is measured too
-			for _, base := range g.sm.Bases() {
-				if s := g.sm.Shard(base); s != nil {
-					held += s.Totals().Bytes
-				}
-			}
+		if needed && rk.node.host.Replica(id) != nil {
+			held = 1 + rk.node.host.ShardBytes(id) // 0 would say that an empty replica was not measured
 		}
 		rk.held[id].Store(held)
 	}
@@ -226,15 +221,16 @@ func (rk *roomKeeper) otherVoters(id groupID, g *replica.Group) (c voterCount) {
 // errYielding has a write wait for the next leader of its group.
 var errYielding = fmt.Errorf("%w: it has no room, and hands the group over", replica.ErrNotLeader)
 
-// checkCapacity refuses commands for which no majority of a group that this node leads has room.
-func (rk *roomKeeper) checkCapacity(id groupID, g *replica.Group, commands []replica.Proposal) error {
+// CheckCapacity refuses commands for which no majority of a group that this node leads has room.
+func (n *Member) CheckCapacity(id groupID, g *replica.Group, commands []replica.Proposal) error {
+	rk := &n.room
 	if !slices.ContainsFunc(commands, func(p replica.Proposal) bool { return !p.Critical }) {
 		return nil
 	}
-	own, t := shortage{Memory: rk.node.guards.memory.Full()}, rk.node.cat.Placement()
+	own, t := shortage{Memory: rk.node.cfg.Memory.Full()}, rk.node.cat.Placement()
 	if t == nil { // the log guards the disk
 		if own.Memory {
-			return rk.node.memoryFullError("the server")
+			return rk.node.host.MemoryFullError("the server")
 		}
 		return nil
 	}
@@ -251,9 +247,9 @@ func (rk *roomKeeper) ownShortage(id groupID, g *replica.Group, s shortage) erro
 		return errYielding
 	}
 	if s.Memory {
-		return rk.node.memoryFullError("the node " + rk.node.nameOf(rk.node.id))
+		return rk.node.host.MemoryFullError("the node " + rk.node.NameOf(rk.node.id))
 	}
-	return s.refusal(rk.node.nameOf(rk.node.id))
+	return s.refusal(rk.node.NameOf(rk.node.id))
 }
 
 // othersShortage is the error of a leader with room, or nil.
@@ -277,12 +273,12 @@ func (rk *roomKeeper) othersShortage(t *placement.Table, id groupID, g *replica.
 	return nil
 }
 
-// asShortage returns what a leader says if its log has refused a command for want of disk, and else err.
-func (rk *roomKeeper) asShortage(id groupID, g *replica.Group, err error) error {
-	if !errors.Is(err, replica.ErrDiskFull) || !rk.node.marker.InCluster() {
+// AsShortage returns what a leader says if its log has refused a command for want of disk, and else err.
+func (n *Member) AsShortage(id groupID, g *replica.Group, err error) error {
+	if !errors.Is(err, replica.ErrDiskFull) || !n.marker.InCluster() {
 		return err
 	}
-	return rk.ownShortage(id, g, shortage{Disk: true})
+	return n.room.ownShortage(id, g, shortage{Disk: true})
 }
 
 func (s shortage) refusal(node string) error {
@@ -299,6 +295,6 @@ func (rk *roomKeeper) exhaustedError() error {
 	if rk.read().Exhausted.Memory {
 		what = "memory"
 	}
-	return diag.New(diag.Unavailable, diag.Span{}, "the %s of the node %s is full, so it does not follow the catalog", what, rk.node.nameOf(rk.node.id)).
+	return diag.New(diag.Unavailable, diag.Span{}, "the %s of the node %s is full, so it does not follow the catalog", what, rk.node.NameOf(rk.node.id)).
 		WithHint("ask another node; this one comes back by itself when it has room").Because(diag.NoLeader)
 }

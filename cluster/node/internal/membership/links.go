@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"cmp"
@@ -13,7 +13,7 @@ import (
 )
 
 // A link is cut if a node cannot call another one that is running. The caller then goes through a third node that reaches both.
-// Every node learns of all cut links from the reports, names them in the status, and counts them against their ends (yield.go).
+// Every node learns of all cut links from the reports, names them in the status, and counts them against their ends (handover.go).
 
 // cutFor is how long a link must be cut before it counts. The nodes notice a start or a death at slightly different times.
 const cutFor = 2 * time.Second
@@ -125,7 +125,7 @@ func (ph *peerHealth) answersDirectly(node string, relayed bool) bool {
 	}
 	trial = directTrial{time.Now(), make(chan bool, 1)}
 	ph.trials[node] = trial
-	n.upkeep.loops.Go(func() { trial.ended <- n.network.ReachesDirectly(n.running, node) })
+	n.host.Go(func() { trial.ended <- n.network.ReachesDirectly(n.running, node) })
 	return false
 }
 
@@ -142,12 +142,12 @@ func (ph *peerHealth) noteLinks() {
 	lasted, before := ph.links.note(cutLinks(slices.Collect(maps.Keys(nodes)), said), time.Now())
 	for _, c := range lasted {
 		if c.from == n.id && !slices.Contains(before, c) {
-			n.cfg.Logger.Warn("the link to a node is cut, though the node runs", "node", n.nameOf(c.to), "through", n.nameOf(ph.relays()[c.to]))
+			n.cfg.Logger.Warn("the link to a node is cut, though the node runs", "node", n.NameOf(c.to), "through", n.NameOf(ph.relays()[c.to]))
 		}
 	}
 	for _, c := range before {
 		if c.from == n.id && !slices.Contains(lasted, c) && said[n.id].reaches(c.to) {
-			n.cfg.Logger.Info("the link to a node works again", "node", n.nameOf(c.to))
+			n.cfg.Logger.Info("the link to a node works again", "node", n.NameOf(c.to))
 		}
 	}
 }

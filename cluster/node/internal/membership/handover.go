@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"context"
@@ -41,7 +41,7 @@ func (pl *placer) yieldIfSick() {
 	defer cancel()
 	if handed, err := pl.transferAll(ctx, own); err != nil {
 		n.cfg.Logger.Debug("not all groups were handed over; it is tried again", "err", err)
-		_ = n.sleep(n.running, time.Second) // writes wait during each attempt
+		_ = n.router.Sleep(n.running, time.Second) // writes wait during each attempt
 	} else if len(handed) > 0 {
 		n.cfg.Logger.Warn("this node has given up leading, because it is short of room or has a cut link", "groups", listing.Names(handed))
 	}
@@ -50,16 +50,15 @@ func (pl *placer) yieldIfSick() {
 // handOverTime bounds how long a node tries to pass on what it leads.
 const handOverTime = 5 * time.Second
 
-// handOver passes on the groups that a stopping node leads, so that no request has to wait for an election.
-func (pl *placer) handOver(ctx context.Context) {
-	n := pl.node
+// HandOver passes on the groups that a stopping node leads, so that no request has to wait for an election.
+func (n *Member) HandOver(ctx context.Context) {
 	if n.stopping.Swap(true) || !n.marker.InCluster() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, handOverTime)
 	defer cancel()
-	n.health.probeNow(ctx) // the reconciler hears that this node stops, and hands nothing back
-	if _, err := pl.transferAll(ctx, 2*shortHandicap); err != nil {
+	n.ProbeNow(ctx) // the reconciler hears that this node stops, and hands nothing back
+	if _, err := n.placer.transferAll(ctx, 2*shortHandicap); err != nil {
 		n.cfg.Logger.Warn("not all groups were handed over; they elect their leaders", "err", err)
 	}
 }
@@ -67,8 +66,8 @@ func (pl *placer) handOver(ctx context.Context) {
 // transferAll hands each group that this node leads to a voter whose handicap is below a limit, and returns the names of those groups.
 func (pl *placer) transferAll(ctx context.Context, limit int) ([]string, error) {
 	handed := make([]string, len(rpc.AllGroups))
-	err := forGroups(rpc.AllGroups[:], func(i int, id groupID) error {
-		g := pl.node.replicaOf(id)
+	err := rpc.ForGroups(rpc.AllGroups[:], func(i int, id groupID) error {
+		g := pl.node.host.Replica(id)
 		if g == nil || !g.Leads() {
 			return nil
 		}
@@ -114,8 +113,8 @@ func (pl *placer) staysVoter(id groupID, node string) bool {
 // transfer hands a group to another replica.
 func (pl *placer) transfer(ctx context.Context, g *replica.Group, to string) error {
 	n := pl.node
-	if g == n.meta && !n.stopping.Load() { // triggers save their positions while this node still leads
-		defer n.delivery.pause()()
+	if g == n.meta() && !n.stopping.Load() { // triggers save their positions while this node still leads
+		defer n.host.PauseTriggers()()
 	}
 	return g.Transfer(ctx, to)
 }

@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"context"
@@ -119,18 +119,19 @@ func (me *identity) keepRecord(stampedAt uint64) uint64 {
 		return stampedAt
 	}
 	var now uint64
-	for _, g := range me.node.replicas() {
+	for _, g := range me.node.replicasOf(rpc.AllGroups[:]) {
 		now += g.Term() + g.Applied()
 	}
 	if now != stampedAt && me.stampFolder() == nil {
 		return now
 	}
-	me.saveWitnessed()
+	me.node.SaveWitnessed()
 	return stampedAt
 }
 
-func (me *identity) saveWitnessed() {
-	if me.node.marker.InCluster() {
+// SaveWitnessed writes down the stamps that the other nodes have shown. A stopping node calls it last.
+func (n *Member) SaveWitnessed() {
+	if me := &n.identity; n.marker.InCluster() {
 		_ = me.record.update(func(r *record) { r.Witnessed = me.witnessed.all() }) // the next time, if the disk is full
 	}
 }
@@ -178,8 +179,8 @@ func (me *identity) rejoinElections() {
 	}
 	ctx, cancel := context.WithTimeout(n.running, probeTimeout)
 	defer cancel()
-	err := forGroups(rpc.AllGroups[:], func(_ int, id groupID) error {
-		if g := n.replicaOf(id); g != nil && me.abstaining[id].Load() {
+	err := rpc.ForGroups(rpc.AllGroups[:], func(_ int, id groupID) error {
+		if g := n.host.Replica(id); g != nil && me.abstaining[id].Load() {
 			if err := g.ReadIndex(ctx); err != nil {
 				return err
 			}
@@ -192,6 +193,9 @@ func (me *identity) rejoinElections() {
 		n.logUnrecorded(me.record.update(func(r *record) { r.Behind = me.abstainsAnywhere() }))
 	}
 }
+
+// Abstains says whether the node's replica of a group must stay out of elections (replica.Config.Abstains).
+func (n *Member) Abstains(id groupID) bool { return n.identity.abstaining[id].Load() }
 
 func (me *identity) abstainsAnywhere() bool {
 	return slices.ContainsFunc(rpc.AllGroups[:], func(id groupID) bool { return me.abstaining[id].Load() })

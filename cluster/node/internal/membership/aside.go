@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/internal/durable"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
@@ -39,7 +40,7 @@ func (me *identity) keptAside() []groupID {
 // noteDifferences raises the alarm for replicas that have stopped because they differ.
 func (me *identity) noteDifferences() {
 	for _, id := range rpc.AllGroups {
-		if g := me.node.replicaOf(id); g != nil && errors.Is(g.Err(), replica.ErrDiverged) {
+		if g := me.node.host.Replica(id); g != nil && errors.Is(g.Err(), replica.ErrDiverged) {
 			me.noteDiffered(id)
 		}
 	}
@@ -54,10 +55,13 @@ func (me *identity) noteDiffered(id groupID) {
 	}))
 }
 
-// discard takes away the directory of a replica that is closed.
-func (me *identity) discard(id groupID) error {
-	n := me.node
-	dir, aside := n.groupDir(id), me.asideDir(id)
+// NoteDiffered remembers that the node's replica of a group differs from the majority, so that Discard keeps it.
+func (n *Member) NoteDiffered(id groupID) { n.identity.noteDiffered(id) }
+
+// Discard deletes the directory of a replica that is closed, or moves it aside.
+func (n *Member) Discard(id groupID) error {
+	me := &n.identity
+	dir, aside := datadir.GroupDir(n.cfg.Dir, int(id)), me.asideDir(id)
 	if _, err := os.Stat(dir); err != nil || !slices.Contains(me.record.read().Differed, id) || slices.Contains(me.keptAside(), id) {
 		return os.RemoveAll(dir)
 	}

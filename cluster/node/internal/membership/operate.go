@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"cmp"
@@ -8,12 +8,13 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
 )
 
-const operateCall catalogCall[operateRequest, string] = "operate"
+const operateCall rpc.CatalogCall[operateRequest, string] = "operate"
 
 // Operation is an operator's change of the cluster.
 type Operation = protocol.Operation
@@ -24,40 +25,37 @@ type operateRequest struct {
 }
 
 // Operate begins an operation and says what is happening. Replicas move afterwards, until Status is settled.
-func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
+func (n *Member) Operate(ctx context.Context, op Operation) (string, error) {
 	if op.Op == "clear" {
 		return n.identity.clearAlarms(ctx, op)
 	}
-	var message, note string
-	if op.Op == "remove" {
-		note = n.backups.leftBehindBy(ctx, op.Node)
-	}
+	var message string
 	req := operateRequest{Operation: op}
 	err := n.router.Retry(ctx, metaGroup, func() (err error) {
 		message, err = operateCall.CallOnce(ctx, n.router, req)
-		req.Again = req.Again || mayHaveTakenEffect(err)
+		req.Again = req.Again || rpc.MayHaveTakenEffect(err)
 		return err
 	})
 	if err != nil {
-		return "", refusal(err)
+		return "", rpc.WriteRefusal(err)
 	}
-	_ = n.SyncCatalog(ctx) // so that Status shows it; the operation stands all the same
-	return message + note, nil
+	_ = n.host.SyncCatalog(ctx) // so that Status shows it; the operation stands all the same
+	return message, nil
 }
 
-func (n *Node) operateHere(ctx context.Context, op operateRequest) (message string, err error) {
-	n.health.probeNow(ctx)
+func (n *Member) operateHere(ctx context.Context, op operateRequest) (message string, err error) {
+	n.ProbeNow(ctx)
 	switch t := n.cat.Placement(); {
 	case op.Op == "init":
 		return n.entrance.found(ctx, cmp.Or(op.Voters, 3), op.Force)
 	case op.Op == "finalize":
-		return fmt.Sprintf("the cluster is at version %d, with data format %d", n.newestVersion(), datadir.FormatOf(n.newestVersion())), n.finalize(ctx)
+		return fmt.Sprintf("the cluster is at version %d, with data format %d", n.cfg.NewestVersion, datadir.FormatOf(n.cfg.NewestVersion)), n.Finalize(ctx)
 	case op.Op == "join" && t != nil:
 		if _, err := t.Find(op.Node); err != nil {
 			return "the node at " + op.Node + " has joined", n.invite(ctx, op.Node)
 		}
 	}
-	err = n.placer.editPlacement(ctx, func(t *placement.Table) (err error) {
+	err = n.EditPlacement(ctx, func(t *placement.Table) (err error) {
 		message, err = op.apply(t, n.placer.observe(t))
 		return err
 	})
@@ -91,16 +89,31 @@ func (op operateRequest) apply(t *placement.Table, o *placement.Observation) (st
 const inviteWait = 3 * time.Second
 
 // invite has the node that stands by at an address join through this one.
-func (n *Node) invite(ctx context.Context, address string) (err error) {
+func (n *Member) invite(ctx context.Context, address string) (err error) {
 	for began := time.Now(); ; {
 		_, err = peer.CallAddress[string, none](ctx, n.network, address, inviteCall, n.cfg.Cluster.Address)
-		if !misrouted(err) || time.Since(began) > inviteWait || n.sleep(ctx, joinRetry) != nil {
+		if !rpc.Misrouted(err) || time.Since(began) > inviteWait || n.router.Sleep(ctx, joinRetry) != nil {
 			break
 		}
 	}
-	if misrouted(err) {
+	if rpc.Misrouted(err) {
 		return diag.New(diag.Invalid, diag.Span{}, "%q is no node of the cluster, and none stands by at that address: %v", address, err).
 			WithHint("start the node with --standby, an empty data folder and the cluster's certificates, and name its --peer address")
 	}
 	return err
+}
+
+// Finalize has the catalog and all groups go on by the newest version that the catalog's leader knows. A node that does not know it
+// would stop, so every node must say that it does.
+func (n *Member) Finalize(ctx context.Context) error {
+	for _, m := range n.Status().Nodes {
+		switch {
+		case !m.Up:
+			return diag.New(diag.Invalid, diag.Span{}, "%s is down, so its release is not known", m.Name).WithHint("start it with the new release, or remove it")
+		case m.Knows != n.cfg.NewestVersion:
+			return diag.New(diag.Invalid, diag.Span{}, "%s knows the versions of the cluster up to %d, and %s up to %d", m.Name, m.Knows, n.NameOf(n.id), n.cfg.NewestVersion).
+				WithHint("upgrade all nodes first")
+		}
+	}
+	return n.host.RaiseVersion(ctx, n.cfg.NewestVersion)
 }

@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/node/internal/listing"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
@@ -18,7 +19,7 @@ import (
 
 // Some alarms are about what has happened, not about how things are. They stand, also over restarts, until an operator clears them.
 
-const clearCall nodeCall[clearRequest, none] = "clear"
+const clearCall rpc.NodeCall[clearRequest, none] = "clear"
 
 type clearRequest struct {
 	Force  bool
@@ -34,16 +35,16 @@ func (me *identity) raiseStanding(about, alarm string) {
 	me.node.logUnrecorded(me.record.update(func(r *record) { r.raise(about, alarm) }))
 }
 
-// noteForgetful is replica.Config.Forgetful.
-func (me *identity) noteForgetful(id groupID, forgetful string, acknowledged, has uint64) {
+// NoteForgetful raises the alarm for a replica that has lost entries which it had acknowledged (replica.Config.Forgetful).
+func (n *Member) NoteForgetful(id groupID, forgetful string, acknowledged, has uint64) {
 	node := replica.NodeOf(forgetful)
-	me.raiseStanding("forgetful "+node, fmt.Sprintf("%s had confirmed the log of %s up to entry %d, and then had only %d: its disk was rolled back, or does not keep what is synced",
-		me.node.nameOf(node), id, acknowledged, has))
+	n.identity.raiseStanding("forgetful "+node, fmt.Sprintf("%s had confirmed the log of %s up to entry %d, and then had only %d: its disk was rolled back, or does not keep what is synced",
+		n.NameOf(node), id, acknowledged, has))
 }
 
 // ownAlarms returns what is wrong with who this node is, and the alarms that stand on it.
 func (me *identity) ownAlarms() (alarms []string) {
-	if err := me.outsider(); err != nil {
+	if err := me.node.Outsider(); err != nil {
 		alarms = append(alarms, err.Error())
 	} else if call := me.misdialled.Load(); call != nil && call.cluster != me.node.marker.ClusterID() && time.Since(call.at) < calledWithin {
 		alarms = append(alarms, fmt.Sprintf("%s looks for one of its members at this address, and this node is none of them; if both serve the same clients, stop one", call))
@@ -84,15 +85,15 @@ func (me *identity) clearAlarms(ctx context.Context, op Operation) (string, erro
 		for _, node := range nodes {
 			switch _, err := clearCall.Call(ctx, n.router, node, clearRequest{op.Force, dryRun}); {
 			case peer.NotServed(err): // the release before has no such alarms
-			case misrouted(err):
-				return "", diag.New(diag.Unavailable, diag.Span{}, "%s does not answer, so its alarms cannot be cleared", n.nameOf(node)).
+			case rpc.Misrouted(err):
+				return "", diag.New(diag.Unavailable, diag.Span{}, "%s does not answer, so its alarms cannot be cleared", n.NameOf(node)).
 					WithHint("start it, or name the node whose alarms are to be cleared")
 			case err != nil:
 				return "", err
 			}
 		}
 	}
-	n.health.probeNow(ctx)
+	n.ProbeNow(ctx)
 	return "the alarms that waited for an operator are cleared", nil
 }
 
@@ -125,13 +126,12 @@ func (me *identity) clearHere(_ context.Context, req clearRequest) (none, error)
 	})
 }
 
-// notErasedAside names a node that keeps a replica of one of some groups aside, which no erasure reaches.
-func (me *identity) notErasedAside(ctx context.Context, groups []groupID) error {
-	n := me.node
-	n.health.probeNow(ctx)
+// NotErasedAside names a node that keeps a replica of one of some groups aside, which no erasure reaches.
+func (n *Member) NotErasedAside(ctx context.Context, groups []groupID) error {
+	n.ProbeNow(ctx)
 	for _, node := range append(slices.Sorted(maps.Keys(n.members())), n.id) {
 		if h := n.health.heardOf(node); h.up && slices.ContainsFunc(h.Aside, func(id groupID) bool { return slices.Contains(groups, id) }) {
-			return diag.New(diag.Unavailable, diag.Span{}, "the contacts are deleted, but not erased from the disk of %s, which keeps a replica that differed aside", n.nameOf(node)).
+			return diag.New(diag.Unavailable, diag.Span{}, "the contacts are deleted, but not erased from the disk of %s, which keeps a replica that differed aside", n.NameOf(node)).
 				WithHint("`muster admin clear --force` deletes that replica")
 		}
 	}

@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"errors"
@@ -24,7 +24,7 @@ type lastLed struct {
 // unled returns the groups of which this node reaches no leader now.
 func (ph *peerHealth) unled() (groups []groupID) {
 	for _, id := range rpc.AllGroups {
-		if leader := ph.node.leaderOf(id); leader != ph.node.id && !ph.reports.get(leader).up {
+		if leader := ph.node.LeaderOf(id); leader != ph.node.id && !ph.reports.get(leader).up {
 			groups = append(groups, id)
 		}
 	}
@@ -39,7 +39,7 @@ func (ph *peerHealth) noteLeaders() (lost []groupID) {
 	for _, id := range rpc.AllGroups {
 		if !slices.Contains(unled, id) {
 			ph.led.at[id] = time.Now()
-		} else if time.Since(ph.led.at[id]) > unledElections*ph.node.cfg.electionTimeout() {
+		} else if time.Since(ph.led.at[id]) > unledElections*ph.node.cfg.ElectionTimeout {
 			lost = append(lost, id)
 		}
 	}
@@ -60,19 +60,20 @@ func (ph *peerHealth) unledEverywhere(id groupID) bool {
 	return asked > 0
 }
 
-// memberReady says why a node of a cluster cannot answer. It needs none of its data replicas for that.
-func (ph *peerHealth) memberReady() error {
-	n := ph.node
+// Ready says why a node of a cluster cannot answer, or nil. It needs none of its data replicas for that.
+func (n *Member) Ready() error {
+	ph := &n.health
+	restoring := n.host.Restoring()
 	switch {
 	case n.removed.Load():
-		return errRemoved
-	case n.meta.Err() != nil:
-		return n.meta.Err()
-	case n.meta.Withdrawn():
+		return ErrRemoved
+	case n.meta().Err() != nil:
+		return n.meta().Err()
+	case n.meta().Withdrawn():
 		return n.room.exhaustedError()
-	case n.restorer.pending():
-		return n.restorer.refusal()
-	case n.meta.Leader() == "" || n.cat.Placement() == nil:
+	case restoring != nil:
+		return restoring
+	case n.meta().Leader() == "" || n.cat.Placement() == nil:
 		return errors.New("this node has no contact with a leader of the catalog; `muster admin status` shows the nodes")
 	}
 	var lost []string
@@ -84,5 +85,5 @@ func (ph *peerHealth) memberReady() error {
 	if len(lost) > 0 {
 		return fmt.Errorf("this node reaches no leader of these groups: %s; ask another node; `muster admin status` shows the nodes and links", listing.Names(lost))
 	}
-	return n.delivery.triggersPaused()
+	return nil
 }

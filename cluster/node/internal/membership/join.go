@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"cmp"
@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -24,11 +25,11 @@ const (
 	inviteCall = "invite"
 )
 
-const takeInCall catalogCall[joinRequest, welcome] = "take-in"
+const takeInCall rpc.CatalogCall[joinRequest, welcome] = "take-in"
 
-// entrance is the part of a Node that begins or joins a cluster, and takes other nodes in.
+// entrance is the part of a Member that begins or joins a cluster, and takes other nodes in.
 type entrance struct {
-	node  *Node
+	node  *Member
 	stage atomic.Int32 // of a node that is in no cluster
 }
 
@@ -49,13 +50,13 @@ var errAlone = diag.New(diag.Unavailable, diag.Span{}, "the node is in no cluste
 var errNoCluster = errors.New("that node is in no cluster")
 
 // self returns this node as the placement lists it.
-func (n *Node) self() placement.Node {
+func (n *Member) self() placement.Node {
 	c := n.cfg.Cluster
 	return placement.Node{ID: n.id, Name: c.Name, Address: c.Address, Zone: c.Zone}
 }
 
 // storedZone returns what the placement may have of a zone: nothing while a node of the release before could read it.
-func (n *Node) storedZone(zone string) string {
+func (n *Member) storedZone(zone string) string {
 	if n.cat.ClusterVersion() < catalog.VersionOfZones {
 		return ""
 	}
@@ -182,7 +183,7 @@ func (e *entrance) joinAt(ctx context.Context, address string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	req := joinRequest{Node: n.self(), Knows: n.newestVersion(), Replace: n.cfg.Cluster.Replace}
+	req := joinRequest{Node: n.self(), Knows: n.cfg.NewestVersion, Replace: n.cfg.Cluster.Replace}
 	joined, err := peer.CallAddress[joinRequest, welcome](ctx, n.network, address, joinCall, req)
 	if err != nil {
 		return fmt.Errorf("join through %s: %w", address, err)
@@ -205,7 +206,7 @@ func (e *entrance) answerJoin(ctx context.Context, req joinRequest) (welcome, er
 	switch {
 	case !n.marker.InCluster():
 		return welcome{}, errNoCluster
-	case !n.isOpen():
+	case !n.host.IsOpen():
 		return welcome{}, errors.New("that node is starting")
 	}
 	return takeInCall.Call(ctx, n.router, req)
@@ -214,12 +215,12 @@ func (e *entrance) answerJoin(ctx context.Context, req joinRequest) (welcome, er
 // takeIn adds a node to the placement.
 func (e *entrance) takeIn(ctx context.Context, req joinRequest) (w welcome, err error) {
 	n := e.node
-	err = n.placer.editPlacement(ctx, func(t *placement.Table) error {
+	err = n.EditPlacement(ctx, func(t *placement.Table) error {
 		if w.Version = n.cat.ClusterVersion(); req.Knows < w.Version {
 			return diag.New(diag.Invalid, diag.Span{}, "the cluster is at version %d, and this release knows the versions up to %d", w.Version, req.Knows).
 				WithHint("start the node with the release that the others run")
 		}
-		if err := n.restorer.refusal(); err != nil {
+		if err := n.host.Restoring(); err != nil {
 			return err
 		}
 		if req.Replace {
@@ -256,7 +257,8 @@ func (e *entrance) vacate(t *placement.Table, successor placement.Node) error {
 	return nil
 }
 
-func checkVoters(voters int) error {
+// CheckVoters refuses a number of voters that groups cannot have.
+func CheckVoters(voters int) error {
 	if voters != 3 && voters != 5 {
 		return diag.New(diag.Invalid, diag.Span{}, "a group has 3 or 5 voters, not %d", voters)
 	}
@@ -269,7 +271,7 @@ func (e *entrance) found(ctx context.Context, voters int, force bool) (string, e
 	n := e.node
 	n.placer.placing.Lock()
 	defer n.placer.placing.Unlock()
-	cmd := &catalogCommand{Op: catalog.OpSetPlacement}
+	cmd := &catalog.Command{Op: catalog.OpSetPlacement}
 	switch t := n.cat.Placement(); {
 	case n.network == nil:
 		return "", diag.New(diag.Invalid, diag.Span{}, "the node has no address for other nodes").
@@ -277,7 +279,7 @@ func (e *entrance) found(ctx context.Context, voters int, force bool) (string, e
 	case t != nil:
 		return "", diag.New(diag.Exists, diag.Span{}, "the node is in the cluster %s already", t.Cluster).WithHint("`muster admin status` shows it")
 	}
-	if err := cmp.Or(checkVoters(voters), n.identity.mayLeaveCaller(force), n.needVersion(cmd.NeedsVersion())); err != nil {
+	if err := cmp.Or(CheckVoters(voters), n.identity.mayLeaveCaller(force), n.host.NeedVersion(cmd.NeedsVersion())); err != nil {
 		return "", err
 	}
 	t := placement.New(cmp.Or(n.marker.ClusterID(), datadir.NewUUID()), voters, n.self())
@@ -287,7 +289,7 @@ func (e *entrance) found(ctx context.Context, voters int, force bool) (string, e
 		m.CalledBy = ""
 	})
 	if err == nil {
-		_, err = n.proposeCatalog(ctx, cmd)
+		err = n.host.ProposeCatalog(ctx, cmd)
 	}
 	return fmt.Sprintf("%s is the first node of a cluster; start the others with --join %s", t.Nodes[0].Name, t.Nodes[0].Address), err
 }

@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"context"
@@ -60,7 +60,7 @@ func (me *identity) answerGreeting(ctx context.Context, from greeting) (greeting
 	if from.Node == n.id && from.Card.Run != me.run && from.Challenge {
 		me.noteCopy(n.id, from.Card, n.cfg.Cluster.Address)
 	} else if me.isFellow(from) && !from.Challenge {
-		if err := me.vet(ctx, from.Node, from.Card); errors.Is(err, errCopy) { // of a rollback it learns by the answer
+		if err := me.vet(ctx, from.Node, from.Card); errors.Is(err, ErrCopy) { // of a rollback it learns by the answer
 			return greeting{}, err
 		}
 	}

@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"cmp"
@@ -31,7 +31,7 @@ type Lobby struct {
 }
 
 type lobbyWait struct {
-	node  *Node
+	node  *Member
 	began time.Time
 	why   *diag.Error
 }
@@ -51,7 +51,7 @@ func (l *Lobby) Init(ctx context.Context, op Operation) (string, error) {
 		return "", errEntered
 	}
 	n := w.node
-	if err := n.sleep(ctx, n.cfg.Cluster.Listen-time.Since(w.began)); err != nil {
+	if err := n.router.Sleep(ctx, n.cfg.Cluster.Listen-time.Since(w.began)); err != nil {
 		return "", err
 	}
 	if err := n.entrance.decideToFound(ctx, cmp.Or(op.Voters, 3), op.Force); err != nil {
@@ -74,7 +74,7 @@ func (e *entrance) decideToFound(ctx context.Context, voters int, force bool) er
 		return diag.New(diag.Conflict, diag.Span{}, "the node is being initialised already").WithHint("`muster admin status --wait` shows the outcome")
 	}
 	defer e.stage.Store(int32(before))
-	if err := cmp.Or(checkVoters(voters), n.identity.mayLeaveCaller(force)); err != nil {
+	if err := cmp.Or(CheckVoters(voters), n.identity.mayLeaveCaller(force)); err != nil {
 		return err
 	}
 	if err := e.awaitConsent(ctx, force); err != nil {
@@ -106,7 +106,7 @@ func (e *entrance) awaitConsent(ctx context.Context, force bool) error {
 		if undecided == nil || time.Since(began) > n.cfg.Cluster.LeaderWait {
 			return cmp.Or(ctx.Err(), undecided)
 		}
-		if err := n.sleep(ctx, joinRetry); err != nil {
+		if err := n.router.Sleep(ctx, joinRetry); err != nil {
 			return err
 		}
 	}
@@ -133,9 +133,8 @@ func (e *entrance) objection(other greeted, force bool) (final bool, _ error) {
 	return false, nil
 }
 
-// finishFounding makes the cluster that the marker has decided on. A start that is cut off does it again.
-func (e *entrance) finishFounding() error {
-	n := e.node
+// FinishFounding makes the cluster that the marker has decided on. A start that is cut off does it again.
+func (n *Member) FinishFounding() error {
 	voters := n.marker.Read().Founding
 	if voters == 0 || n.network == nil {
 		return nil

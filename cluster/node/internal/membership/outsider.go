@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"cmp"
@@ -49,7 +49,7 @@ func (me *identity) noteMisdial(cluster, encodedCard string) {
 			m.CalledBy, m.Founding = cluster, 0
 		}
 	})
-	if refusal := me.outsider(); first && refusal != nil && n.isOpen() {
+	if refusal := me.node.Outsider(); first && refusal != nil && n.host.IsOpen() {
 		n.cfg.Logger.Error(refusal.Error())
 	}
 	if first && err != nil {
@@ -71,12 +71,12 @@ func (me *identity) calledBy() *misdial {
 	return nil
 }
 
-// outsider returns why this node must not serve at all, or nil.
-func (me *identity) outsider() error {
-	if me.isCopy.Load() {
-		return errCopy
+// Outsider returns why this node must not serve at all, or nil.
+func (n *Member) Outsider() error {
+	if n.identity.isCopy.Load() {
+		return ErrCopy
 	}
-	if call := me.calledBy(); call != nil {
+	if call := n.identity.calledBy(); call != nil {
 		return errCalled(call)
 	}
 	return nil

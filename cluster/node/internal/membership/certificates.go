@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"fmt"
@@ -54,12 +54,13 @@ func (w *certificateWatch) alarms() []string {
 	return nil
 }
 
-func (n *Node) watchCertificates() {
+// WatchCertificates raises an alarm for each certificate that ends soon, now and from now on.
+func (n *Member) WatchCertificates() {
 	if n.cfg.Certificates == nil {
 		return
 	}
 	n.certificates.ends, n.certificates.logger = n.cfg.Certificates, n.cfg.Logger
-	check := func() { n.certificates.check(time.UnixMilli(n.machineClock())) }
+	check := func() { n.certificates.check(time.UnixMilli(n.cfg.MachineClock())) }
 	check()
-	n.upkeep.every(certificatesEvery, check)
+	n.host.Every(certificatesEvery, check)
 }

@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"encoding/json"
@@ -118,7 +118,7 @@ func (f *recordFile) store(r *record) error {
 	return err
 }
 
-func (n *Node) logUnrecorded(err error) {
+func (n *Member) logUnrecorded(err error) {
 	if err != nil {
 		n.cfg.Logger.Warn("the node's record could not be written; it is tried again", "err", err)
 	}

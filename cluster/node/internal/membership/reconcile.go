@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"context"
@@ -11,14 +11,15 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // The catalog's leader is the one reconciler. It edits the placement, and has the leader of each group change its members step by step.
-// Every node opens and deletes its own replicas as the placement says (hold.go).
+// Every node opens and deletes its own replicas as the placement says.
 
-const stepCall nodeCall[placement.Step, none] = "step"
+const stepCall rpc.NodeCall[placement.Step, none] = "step"
 
 const (
 	stepTimeout = 5 * time.Second
@@ -26,16 +27,16 @@ const (
 	transferPause = 10 * time.Second
 )
 
-// placer is the part of a Node that moves replicas and leaders.
+// placer is the part of a Member that moves replicas and leaders.
 type placer struct {
-	node      *Node
+	node      *Member
 	placing   sync.Mutex  // on the catalog's leader: one edit of the placement at a time
 	unsettled atomic.Bool // the reconciler has more to do
 }
 
 // reconciler is the state of one term of leading the catalog.
 type reconciler struct {
-	n         *Node
+	n         *Member
 	transfers [placement.Groups]transfer // the last of each group
 }
 
@@ -44,13 +45,13 @@ type transfer struct {
 	at time.Time
 }
 
-func (pl *placer) reconcile(ctx context.Context) {
-	n := pl.node
+// Reconcile brings the groups to the placement until ctx ends. The node calls it while it leads the catalog.
+func (n *Member) Reconcile(ctx context.Context) {
 	r := reconciler{n: n}
 	var failed string
-	for last := time.Now(); n.sleep(ctx, hurriedProbe) == nil; {
+	for last := time.Now(); n.router.Sleep(ctx, hurriedProbe) == nil; {
 		t := n.cat.Placement()
-		if t == nil || t.Cluster != n.marker.ClusterID() || n.stopping.Load() || time.Since(last) < probeEvery && !pl.unsettled.Swap(false) {
+		if t == nil || t.Cluster != n.marker.ClusterID() || n.stopping.Load() || time.Since(last) < probeEvery && !n.placer.unsettled.Swap(false) {
 			continue
 		}
 		last = time.Now()
@@ -63,7 +64,7 @@ func (pl *placer) reconcile(ctx context.Context) {
 
 func (r *reconciler) round(ctx context.Context) error {
 	n := r.n
-	if err := n.placer.editPlacement(ctx, n.placer.followAddresses); err != nil {
+	if err := n.EditPlacement(ctx, n.placer.followAddresses); err != nil {
 		return err
 	}
 	t := n.cat.Placement()
@@ -77,12 +78,12 @@ func (r *reconciler) round(ctx context.Context) error {
 		done.Go(func() { errs[i] = n.placer.takeStep(ctx, step) })
 	}
 	done.Wait()
-	n.health.probeNow(ctx)
+	n.ProbeNow(ctx)
 	n.placer.unsettled.Store(true)
-	if !n.meta.Leads() {
+	if !n.meta().Leads() {
 		return nil
 	}
-	return n.placer.editPlacement(ctx, func(t *placement.Table) error {
+	return n.EditPlacement(ctx, func(t *placement.Table) error {
 		for i, step := range steps {
 			if step.Action == placement.Remove && errs[i] == nil {
 				t.Groups[step.Group].Forget(step.Replica)
@@ -102,7 +103,7 @@ func (r *reconciler) tooSoon(step placement.Step) bool {
 	if h := r.n.health.reports.get(replica.NodeOf(step.Replica)); h.up && slices.Contains(h.Unreached, r.n.id) {
 		return true
 	}
-	if id := groupID(step.Group); r.n.placer.staysVoter(id, r.n.leaderOf(id)) && r.n.placer.handicap(replica.NodeOf(step.Replica)) > 0 {
+	if id := groupID(step.Group); r.n.placer.staysVoter(id, r.n.LeaderOf(id)) && r.n.placer.handicap(replica.NodeOf(step.Replica)) > 0 {
 		return true
 	}
 	if last.to == step.Replica && time.Since(last.at) < transferPause && last.at.After(r.n.health.reports.get(replica.NodeOf(last.to)).since) {
@@ -125,20 +126,20 @@ func (pl *placer) followAddresses(t *placement.Table) error {
 // finalizeIfDue raises the version of the cluster once all nodes know the next one, and none wants to wait for an operator.
 func (pl *placer) finalizeIfDue(ctx context.Context, t *placement.Table) error {
 	n := pl.node
-	if n.cat.ClusterVersion() >= n.newestVersion() {
+	if n.cat.ClusterVersion() >= n.cfg.NewestVersion {
 		return nil
 	}
 	for _, m := range t.Nodes {
-		if h := n.health.heardOf(m.ID); !h.up || h.ManualFinalize || h.Knows != n.newestVersion() {
+		if h := n.health.heardOf(m.ID); !h.up || h.ManualFinalize || h.Knows != n.cfg.NewestVersion {
 			return nil
 		}
 	}
-	return n.finalize(ctx)
+	return n.Finalize(ctx)
 }
 
-// editPlacement changes the placement on the catalog's leader, and plans what follows from that.
-func (pl *placer) editPlacement(ctx context.Context, edit func(*placement.Table) error) error {
-	n := pl.node
+// EditPlacement changes the placement on the catalog's leader, and plans what follows from that.
+func (n *Member) EditPlacement(ctx context.Context, edit func(*placement.Table) error) error {
+	pl := &n.placer
 	pl.placing.Lock()
 	defer pl.placing.Unlock()
 	now := n.cat.Placement()
@@ -153,10 +154,7 @@ func (pl *placer) editPlacement(ctx context.Context, edit func(*placement.Table)
 		return nil
 	}
 	next.Revision++
-	p, err := n.catalogProposal(&catalogCommand{Op: catalog.OpSetPlacement, Placement: next})
-	if err == nil {
-		_, err = n.writeCatalogHere(ctx, p)
-	}
+	err := n.host.ProposeCatalogAsLeader(ctx, &catalog.Command{Op: catalog.OpSetPlacement, Placement: next})
 	pl.unsettled.Store(true)
 	n.health.reports.hurry()
 	return err
@@ -205,8 +203,8 @@ func (pl *placer) takeStep(ctx context.Context, step placement.Step) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	id := groupID(step.Group)
-	_, err := stepCall.Call(ctx, n.router, n.leaderOf(id), step)
-	log := n.cfg.Logger.With("group", id.String(), "step", string(step.Action), "node", n.nameOf(replica.NodeOf(step.Replica)))
+	_, err := stepCall.Call(ctx, n.router, n.LeaderOf(id), step)
+	log := n.cfg.Logger.With("group", id.String(), "step", string(step.Action), "node", n.NameOf(replica.NodeOf(step.Replica)))
 	if err != nil {
 		log.Debug("a step of the placement failed", "err", err)
 	} else {
@@ -217,7 +215,7 @@ func (pl *placer) takeStep(ctx context.Context, step placement.Step) error {
 
 // stepHere changes the members of a group that this node leads.
 func (pl *placer) stepHere(ctx context.Context, step placement.Step) (none, error) {
-	g := pl.node.replicaOf(groupID(step.Group))
+	g := pl.node.host.Replica(groupID(step.Group))
 	if g == nil || !g.Leads() {
 		return none{}, replica.ErrNotLeader
 	}

@@ -1,8 +1,7 @@
-package node
+package membership
 
 import (
 	"cmp"
-	"context"
 	"maps"
 	"reflect"
 	"slices"
@@ -20,17 +19,8 @@ type (
 	ReplicaStatus = protocol.ReplicaStatus
 )
 
-// FreshStatus is Status after the other nodes were asked once more.
-func (n *Node) FreshStatus(ctx context.Context) Status {
-	n.health.probeNow(ctx)
-	current := n.TrySyncCatalog(ctx)
-	st := n.Status()
-	st.Settled, st.Placed = st.Settled && current, st.Placed && current
-	return st
-}
-
 // Status returns what the nodes have reported.
-func (n *Node) Status() Status {
+func (n *Member) Status() Status {
 	t := n.cat.Placement()
 	if t == nil {
 		t = n.placementAlone()
@@ -73,15 +63,15 @@ func (n *Node) Status() Status {
 		g := groupStatus(t, group, &well, all)
 		st.Groups, st.Placed = append(st.Groups, g), st.Placed && g.Pending == ""
 	}
-	if why := n.restorer.refusal(); why != nil {
+	if why := n.host.Restoring(); why != nil {
 		st.Placed = false
 		raise(&st, AlarmBackup, why.Error())
 	}
 	st.Settled = st.Placed && len(unsettledGroups(st)) == 0
 	raiseAlarms(&st)
-	raise(&st, AlarmLive, n.live.alarms()...)
+	raise(&st, AlarmLive, n.host.LiveAlarms()...)
 	raise(&st, AlarmIdentity, n.identity.alarms(t)...)
-	raise(&st, AlarmBackup, n.backups.alarms()...)
+	raise(&st, AlarmBackup, n.host.BackupAlarms()...)
 	countOtherAlarms(&st)
 	return st
 }
@@ -90,14 +80,14 @@ func (n *Node) Status() Status {
 const stateDrained = "drained"
 
 // placementAlone describes a node that is in no cluster.
-func (n *Node) placementAlone() *placement.Table {
+func (n *Member) placementAlone() *placement.Table {
 	self := placement.Node{ID: n.id}
 	if n.cfg.Cluster != nil {
 		self = n.self()
 	}
 	t := placement.New("", 1, self)
 	for _, id := range rpc.AllGroups {
-		if g := n.replicaOf(id); g != nil {
+		if g := n.host.Replica(id); g != nil {
 			t.Groups[id].Replicas[0].ID = g.ID() // an old folder has other ids
 		}
 	}
@@ -122,4 +112,14 @@ func groupStatus(t *placement.Table, group int, o *placement.Observation, of map
 		g.Replicas = append(g.Replicas, s)
 	}
 	return g
+}
+
+// Alarms are the alarms of the status. A node that is alone has those of its room, live segments, triggers, backups and certificates only.
+func (n *Member) Alarms() (notes []string) {
+	if !n.marker.InCluster() {
+		st := Status{AlarmKinds: map[string]int{}}
+		n.room.read().describe(&st, &NodeStatus{Name: "the server"})
+		return slices.Concat(st.Alarms, n.host.LiveAlarms(), n.host.BackupAlarms(), n.certificates.alarms())
+	}
+	return n.Status().Alarms
 }

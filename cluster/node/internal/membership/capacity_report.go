@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -45,17 +46,17 @@ func (r room) disk() RoomLevel   { return levelOf(r.Low.Disk, r.Short.Disk) }
 func (r room) memory() RoomLevel { return levelOf(r.Low.Memory, r.Short.Memory) }
 
 // Room returns the last measurement.
-func (n *Node) Room() Room {
+func (n *Member) Room() Room {
 	r := n.room.read()
 	out := Room{Disk: r.disk(), Memory: r.memory(), DiskFree: r.DiskFree, DiskLimit: r.DiskLimit, MemoryUsed: r.MemoryUsed, MemoryLimit: r.MemoryLimit}
 	out.WritesRefused = !n.marker.InCluster() && r.Short.any()
-	for _, g := range n.locals() {
+	for id, g := range n.replicasOf(rpc.AllGroups[:metaGroup]) {
 		if g.Withdrawn() {
 			out.Withdrawn++
 		}
 		if !out.WritesRefused && g.Leads() {
-			err := n.room.checkCapacity(g.id, g.Group, make([]replica.Proposal, 1))
-			out.WritesRefused = err != nil && !misrouted(err)
+			err := n.CheckCapacity(id, g, make([]replica.Proposal, 1))
+			out.WritesRefused = err != nil && !rpc.Misrouted(err)
 		}
 	}
 	return out
@@ -64,7 +65,7 @@ func (n *Node) Room() Room {
 // shortForOld is what the release before is told. Its leaders refuse writes while any replica is short, so they do not hear of a
 // shortage that has made all replicas withdraw.
 func (rk *roomKeeper) shortForOld(r room) shortage {
-	for _, g := range rk.node.locals() {
+	for _, g := range rk.node.replicasOf(rpc.AllGroups[:metaGroup]) {
 		if !g.Withdrawn() {
 			return r.Short
 		}
@@ -135,4 +136,35 @@ func (rk *roomKeeper) logLevel(what string, level RoomLevel, figures ...any) {
 		severity, text = slog.LevelError, " almost full, this node stores no more"
 	}
 	rk.node.cfg.Logger.Log(context.Background(), severity, what+text, figures...)
+}
+
+// MemoryIsLow says whether the memory of at least half of the nodes is above the watermark that warns.
+func (n *Member) MemoryIsLow() bool {
+	if n.network == nil {
+		return n.cfg.Memory.Level().Low
+	}
+	members, low := n.members(), 0
+	for node := range members {
+		if n.room.roomOf(node).Low.Memory {
+			low++
+		}
+	}
+	return low > 0 && 2*low >= len(members)
+}
+
+// SmallestMemory returns the smallest memory limit of any node, 0 if none has one, and whether the memory of any is low.
+func (n *Member) SmallestMemory() (limit int64, low bool) {
+	own := n.cfg.Memory.Level()
+	limit, low = own.Limit, own.Low
+	if n.network == nil {
+		return limit, low
+	}
+	for node := range n.members() {
+		r := n.room.roomOf(node)
+		low = low || r.Low.Memory
+		if r.MemoryLimit > 0 && (limit == 0 || r.MemoryLimit < limit) {
+			limit = r.MemoryLimit
+		}
+	}
+	return limit, low
 }

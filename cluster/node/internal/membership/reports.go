@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"context"
@@ -19,16 +19,16 @@ import (
 // Every node exchanges reports with every other one a few times a second. They tell who is up and who leads, also when the catalog has
 // no leader. They are hints: nothing that is stored or answered depends on their being fresh.
 
-// peerHealth is the part of a Node that knows which other nodes are up, how they are reached, and which groups have no leader.
+// peerHealth is the part of a Member that knows which other nodes are up, how they are reached, and which groups have no leader.
 type peerHealth struct {
-	node    *Node
+	node    *Member
 	reports reports
 	links   links
 	trials  map[string]directTrial // by node; only chooseRelays uses it
 	led     lastLed
 }
 
-const reportCall nodeCall[*report, *report] = "report"
+const reportCall rpc.NodeCall[*report, *report] = "report"
 
 const (
 	probeEvery   = 500 * time.Millisecond
@@ -156,9 +156,9 @@ func (ph *peerHealth) isUp(node string) bool {
 
 func (ph *peerHealth) report() *report {
 	n := ph.node
-	r := &report{Node: n.id, Clock: n.machineClock(), Knows: n.newestVersion(), ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
+	r := &report{Node: n.id, Clock: n.cfg.MachineClock(), Knows: n.cfg.NewestVersion, ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
 	r.Copes, r.Room, r.Unreached, r.Relays, r.Unled = true, n.room.read(), ph.unreached(), ph.relays(), ph.unled()
-	r.Short, r.Troubles = n.room.shortForOld(r.Room), n.live.ownTroubles()
+	r.Short, r.Troubles = n.room.shortForOld(r.Room), n.host.LocalLiveAlarms()
 	r.Certificates = n.certificates.alarms()
 	if c := n.cfg.Cluster; c != nil {
 		r.Address, r.Release, r.Zone = c.Address, c.Release, c.Zone
@@ -167,11 +167,11 @@ func (ph *peerHealth) report() *report {
 		r.Aside = n.identity.record.read().Differed
 	}
 	for _, id := range rpc.AllGroups {
-		if g := n.replicaOf(id); g != nil {
+		if g := n.host.Replica(id); g != nil {
 			r.Replicas[id] = reportOf(g)
 			r.Replicas[id].Held = n.room.held[id].Load()
-		} else if err, damaged := n.damaged.Load(id); damaged {
-			r.Replicas[id] = replicaReport{ID: n.replicaID(id), Problem: fmt.Sprint(err), Rebuild: true}
+		} else if err := n.host.Damage(id); err != nil {
+			r.Replicas[id] = replicaReport{ID: n.marker.ReplicaID(int(id)), Problem: fmt.Sprint(err), Rebuild: true}
 		}
 	}
 	return r
@@ -180,7 +180,7 @@ func (ph *peerHealth) report() *report {
 func reportOf(g *replica.Group) replicaReport {
 	r := replicaReport{ID: g.ID(), Term: g.Term(), Applied: g.Applied(), Elections: g.Elections(), Withdrawn: g.Withdrawn()}
 	if err := g.Err(); err != nil {
-		r.Problem, r.Rebuild = err.Error(), needsRebuild(err)
+		r.Problem, r.Rebuild = err.Error(), NeedsRebuild(err)
 	} else if g.Leads() {
 		members, index, committed := g.Members()
 		r.Leading = placement.Configuration{Leader: r.ID, Index: index, Committed: committed}
@@ -191,8 +191,8 @@ func reportOf(g *replica.Group) replicaReport {
 	return r
 }
 
-// needsRebuild says whether a replica has stopped for a reason that lies in its own files or memory.
-func needsRebuild(err error) bool {
+// NeedsRebuild says whether a replica has stopped for a reason that lies in its own files or memory.
+func NeedsRebuild(err error) bool {
 	if poison := (*replica.PoisonError)(nil); errors.As(err, &poison) {
 		cause, _ := poison.Cause.(error)
 		return !errors.Is(cause, command.ErrVersion)
@@ -221,15 +221,19 @@ func (ph *peerHealth) probePeers() {
 			continue
 		}
 		ph.reports.update(node, func(h *heard) { h.asking, h.asked = true, time.Now() })
-		n.upkeep.loops.Go(func() {
+		n.host.Go(func() {
 			ph.probe(n.running, node)
 			ph.reports.update(node, func(h *heard) { h.asking = false })
 		})
 	}
 }
 
-// probeNow returns when the nodes that are up have reported again, or have not for a moment.
-func (ph *peerHealth) probeNow(ctx context.Context) {
+// RefreshLeaders has the next reports exchanged early. It does not wait.
+func (n *Member) RefreshLeaders() { n.health.reports.hurry() }
+
+// ProbeNow returns when the nodes that are up have reported again, or have not for a moment.
+func (n *Member) ProbeNow(ctx context.Context) {
+	ph := &n.health
 	ctx, cancel := context.WithTimeout(ctx, probeEvery)
 	defer cancel()
 	var probes sync.WaitGroup
@@ -251,8 +255,8 @@ func (ph *peerHealth) probe(ctx context.Context, node string) {
 	if ctx.Err() != nil {
 		return
 	}
-	if errors.Is(err, errRemoved) && !n.removed.Swap(true) {
-		n.cfg.Logger.Warn(errRemoved.Msg + "; stop it and delete its data folder")
+	if errors.Is(err, ErrRemoved) && !n.removed.Swap(true) {
+		n.cfg.Logger.Warn(ErrRemoved.Msg + "; stop it and delete its data folder")
 	}
 	if n.identity.leaveIfCopy(err); err == nil {
 		n.identity.witnessed.note(node, theirs.Card.Lineage)
@@ -270,15 +274,36 @@ func (ph *peerHealth) probe(ctx context.Context, node string) {
 			h.err = err.Error()
 		}
 		if took := time.Since(began); h.up && took < maxSkew/2 {
-			h.skew = theirs.Clock - n.machineClock() + took.Milliseconds()/2
+			h.skew = theirs.Clock - n.cfg.MachineClock() + took.Milliseconds()/2
 		}
 	})
 	if changed && err != nil {
-		n.cfg.Logger.Warn("a node does not answer", "node", n.nameOf(node), "address", n.addressOf(node), "err", err)
+		n.cfg.Logger.Warn("a node does not answer", "node", n.NameOf(node), "address", n.addressOf(node), "err", err)
 	} else if changed {
-		n.cfg.Logger.Info("a node answers", "node", n.nameOf(node))
+		n.cfg.Logger.Info("a node answers", "node", n.NameOf(node))
 	}
 	ph.correctClock()
+}
+
+// RoundTrips returns how long the reports have taken, by the name of each other node that has answered one.
+func (n *Member) RoundTrips() map[string]*telemetry.Histogram {
+	all := map[string]*telemetry.Histogram{}
+	for node := range n.members() {
+		if trips := n.health.reports.get(node).roundTrips; trips != nil {
+			all[n.NameOf(node)] = trips
+		}
+	}
+	return all
+}
+
+// RemoteLiveAlarms returns the Host.LocalLiveAlarms of the other nodes that are up.
+func (n *Member) RemoteLiveAlarms() (alarms []string) {
+	for _, node := range n.Others() {
+		if h := n.health.reports.get(node); h.up {
+			alarms = append(alarms, h.Troubles...)
+		}
+	}
+	return alarms
 }
 
 // correctClock follows the median of the nodes' clocks if this machine's is far from it. Two nodes cannot tell which of them is wrong.

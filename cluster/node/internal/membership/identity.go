@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"cmp"
@@ -22,9 +22,9 @@ import (
 // card whenever it connects. A node that sees a new run asks who answers at the address that it knew. If the old run does, the new
 // one is a second process on a copy, and is refused.
 
-// identity is the part of a Node that knows who it is.
+// identity is the part of a Member that knows who it is.
 type identity struct {
-	node *Node
+	node *Member
 
 	run        string // a UUID
 	record     recordFile
@@ -47,7 +47,8 @@ type card struct {
 const challengeTimeout = time.Second
 
 var (
-	errCopy = diag.New(diag.Unavailable, diag.Span{}, "another process runs as this node, so this data folder is a copy, as of a cloned disk").
+	// ErrCopy is the answer to a second process under the id of a node, and then that process's answer to its clients.
+	ErrCopy = diag.New(diag.Unavailable, diag.Span{}, "another process runs as this node, so this data folder is a copy, as of a cloned disk").
 		WithHint("stop this process, empty its data folder, and join with a --name of its own").Because(NotAMember)
 	errRolledBack = errors.New("the caller's data folder is an older copy, and it does not know that yet")
 )
@@ -74,10 +75,10 @@ func (me *identity) open() {
 func (me *identity) follow() {
 	n := me.node
 	var stampedAt uint64
-	n.upkeep.every(stampEvery, func() { stampedAt = me.keepRecord(stampedAt) })
-	n.upkeep.every(probeEvery, me.rejoinElections)
-	n.upkeep.every(hurriedProbe, me.noteDifferences)
-	n.upkeep.every(seekEvery, me.seekMembers)
+	n.host.Every(stampEvery, func() { stampedAt = me.keepRecord(stampedAt) })
+	n.host.Every(probeEvery, me.rejoinElections)
+	n.host.Every(hurriedProbe, me.noteDifferences)
+	n.host.Every(seekEvery, me.seekMembers)
 }
 
 // ownName returns what people call this node, also before its catalog has caught up.
@@ -89,7 +90,7 @@ func (me *identity) ownName() string {
 	if c := n.cfg.Cluster; c != nil && c.Name != "" {
 		return c.Name
 	}
-	return n.nameOf(n.id)
+	return n.NameOf(n.id)
 }
 
 // checkMember refuses to start a member on a folder that is not the one that its options describe, or that is a copy.
@@ -171,7 +172,7 @@ func (me *identity) acceptRun(ctx context.Context, node string, c card) error {
 	known := n.addressOf(node)
 	if me.otherRunAt(ctx, known, node, c.Run) {
 		me.noteCopy(node, c, known)
-		return errCopy
+		return ErrCopy
 	}
 	if err := ctx.Err(); err != nil { // the question was cut short
 		return err
@@ -201,8 +202,33 @@ func (me *identity) noteCopy(node string, second card, original string) {
 
 // leaveIfCopy looks at what another node has answered. A copy falls silent for good, or it would take over when the original restarts.
 func (me *identity) leaveIfCopy(answered error) {
-	if errors.Is(answered, errCopy) && !me.isCopy.Swap(true) {
-		me.node.cfg.Logger.Error(errCopy.Error())
+	if errors.Is(answered, ErrCopy) && !me.isCopy.Swap(true) {
+		me.node.cfg.Logger.Error(ErrCopy.Error())
 		_ = me.node.network.Close() // it never fails
 	}
+}
+
+// Identity says who a node is. What it does not have is empty: a node that is alone may have only an ID.
+type Identity struct{ Name, ID, Cluster, Address, Zone string }
+
+// Identity returns who the node is now. That changes when it begins or joins a cluster.
+func (n *Member) Identity() Identity {
+	me := Identity{ID: n.id, Cluster: n.marker.ClusterID()}
+	if c := n.cfg.Cluster; c != nil {
+		me.Name, me.Address, me.Zone = c.Name, c.Address, c.Zone
+	}
+	if name := n.NameOf(n.id); name != n.id {
+		me.Name = name
+	}
+	return me
+}
+
+// LogAttrs returns the fields of a line of the log.
+func (me Identity) LogAttrs() (attrs []any) {
+	for _, field := range [][2]string{{"node", me.Name}, {"node_id", me.ID}, {"cluster_id", me.Cluster}, {"peer", me.Address}, {"zone", me.Zone}} {
+		if field[1] != "" {
+			attrs = append(attrs, field[0], field[1])
+		}
+	}
+	return attrs
 }

@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"log/slog"
@@ -70,8 +70,8 @@ func (l *leaderLog) note(now time.Time, leaders [placement.Groups]leadership) {
 func (ph *peerHealth) leaders() (all [placement.Groups]leadership) {
 	n := ph.node
 	for _, id := range rpc.AllGroups {
-		node := n.leaderOf(id)
-		switch h, g := ph.reports.get(node), n.replicaOf(id); {
+		node := n.LeaderOf(id)
+		switch h, g := ph.reports.get(node), n.host.Replica(id); {
 		case h.up && h.Replicas[id].Leading.Leader != "":
 			all[id] = leadership{node, h.Replicas[id].Term}
 		case (h.up || node == n.id) && g != nil:
@@ -85,7 +85,7 @@ func (ph *peerHealth) namesOfDown() []string {
 	names := []string{}
 	for node := range ph.node.members() {
 		if node != ph.node.id && !ph.reports.get(node).up {
-			names = append(names, ph.node.nameOf(node))
+			names = append(names, ph.node.NameOf(node))
 		}
 	}
 	slices.Sort(names)
@@ -93,10 +93,10 @@ func (ph *peerHealth) namesOfDown() []string {
 }
 
 // logMembership logs, for as long as the node is a member, which cluster that is and who leads its groups.
-func (n *Node) logMembership() {
-	log := &leaderLog{logger: n.cfg.Logger, nameOf: n.nameOf, down: n.health.namesOfDown, grace: unledElections * n.cfg.electionTimeout()}
+func (n *Member) logMembership() {
+	log := &leaderLog{logger: n.cfg.Logger, nameOf: n.NameOf, down: n.health.namesOfDown, grace: unledElections * n.cfg.ElectionTimeout}
 	var logged Identity
-	n.upkeep.every(measureEvery, func() {
+	n.host.Every(measureEvery, func() {
 		if !n.marker.InCluster() || n.stopping.Load() || n.removed.Load() {
 			return
 		}

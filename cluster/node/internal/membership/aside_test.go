@@ -1,29 +1,41 @@
-package node
+package membership
 
 import (
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
+	"github.com/musterdb/muster/cluster/replica"
 )
+
+// hostWithoutReplicas has what a report needs.
+type hostWithoutReplicas struct{ Host }
+
+func (hostWithoutReplicas) Replica(groupID) *replica.Group { return nil }
+func (hostWithoutReplicas) Damage(groupID) error           { return nil }
+func (hostWithoutReplicas) LocalLiveAlarms() []string      { return nil }
 
 // TestFirstReplicaThatDifferedIsKept: it outlasts a later one, the record and an erasure, and goes only by force.
 func TestFirstReplicaThatDifferedIsKept(t *testing.T) {
-	n := newNode(withDefaults(Config{Dir: t.TempDir()}))
+
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	must(n.marker.Open(n.cfg.Dir, false))
-	n.id = n.marker.Read().Node
-	n.identity.open()
+	cfg := Config{Dir: t.TempDir(), Marker: new(datadir.MarkerFile), Catalog: catalog.New(), Logger: slog.New(slog.DiscardHandler), MachineClock: func() int64 { return 0 }}
+	must(cfg.Marker.Open(cfg.Dir, false))
+	n := New(cfg, hostWithoutReplicas{})
 	n.identity.noteDiffered(3)
 	for _, replica := range []string{"first", "second"} {
 		for _, id := range []groupID{3, 4} {
-			must(os.MkdirAll(filepath.Join(n.groupDir(id), replica), 0o700))
-			must(n.identity.discard(id))
+			must(os.MkdirAll(filepath.Join(datadir.GroupDir(n.cfg.Dir, int(id)), replica), 0o700))
+			must(n.Discard(id))
 		}
 	}
 	if kept, _ := os.ReadDir(n.identity.asideDir(3)); len(kept) != 1 || kept[0].Name() != "first" || len(n.identity.keptAside()) != 1 {
@@ -33,7 +45,7 @@ func TestFirstReplicaThatDifferedIsKept(t *testing.T) {
 	if n.identity.open(); !strings.Contains(strings.Join(n.identity.ownAlarms(), ""), "differed from the majority: d03") {
 		t.Errorf("the alarms are %q", n.identity.ownAlarms())
 	}
-	if must(n.identity.notErasedAside(t.Context(), []groupID{4})); n.identity.notErasedAside(t.Context(), []groupID{3}) == nil {
+	if must(n.NotErasedAside(t.Context(), []groupID{4})); n.NotErasedAside(t.Context(), []groupID{3}) == nil {
 		t.Error("an erasure is said to be complete")
 	}
 	if _, err := n.identity.clearHere(t.Context(), clearRequest{}); err == nil {

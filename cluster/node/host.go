@@ -1,0 +1,65 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/replica"
+)
+
+// host is the node as the packages below it see it. Their interfaces describe the methods.
+type host struct{ n *Node }
+
+func (h host) IsOpen() bool                           { return h.n.isOpen() }
+func (h host) Every(interval time.Duration, f func()) { h.n.upkeep.every(interval, f) }
+func (h host) Go(f func())                            { h.n.upkeep.loops.Go(f) }
+func (h host) Replica(id groupID) *replica.Group      { return h.n.replicaOf(id) }
+func (h host) SyncCatalog(ctx context.Context) error  { return h.n.SyncCatalog(ctx) }
+func (h host) NeedVersion(version uint64) error       { return h.n.needVersion(version) }
+func (h host) PauseTriggers() (resume func())         { return h.n.delivery.pause() }
+func (h host) MemoryFullError(server string) error    { return h.n.memoryFullError(server) }
+func (h host) Restoring() error                       { return h.n.restorer.refusal() }
+func (h host) LocalLiveAlarms() []string              { return h.n.live.ownTroubles() }
+func (h host) LiveAlarms() []string                   { return h.n.live.alarms() }
+func (h host) BackupAlarms() []string                 { return h.n.backups.alarms() }
+
+func (h host) Damage(id groupID) error {
+	stored, _ := h.n.damaged.Load(id)
+	err, _ := stored.(error)
+	return err
+}
+
+func (h host) ShardBytes(id groupID) (bytes int64) {
+	g := h.n.local(id)
+	if g == nil {
+		return 0
+	}
+	for _, base := range g.sm.Bases() {
+		if s := g.sm.Shard(base); s != nil {
+			bytes += s.Totals().Bytes
+		}
+	}
+	return bytes
+}
+
+func (h host) ProposeCatalog(ctx context.Context, cmd *catalog.Command) error {
+	_, err := h.n.proposeCatalog(ctx, cmd)
+	return err
+}
+
+func (h host) ProposeCatalogAsLeader(ctx context.Context, cmd *catalog.Command) error {
+	p, err := h.n.catalogProposal(cmd)
+	if err != nil {
+		return err
+	}
+	_, err = h.n.writeCatalogHere(ctx, p)
+	return err
+}
+
+func (h host) RaiseVersion(ctx context.Context, version uint64) error {
+	if err := h.n.raiseCatalog(ctx, version); err != nil {
+		return err
+	}
+	return h.n.raiseGroups(ctx)
+}
