@@ -95,10 +95,15 @@ func newParser(c *cli, more ...kong.Option) (*kong.Kong, error) {
 
 const description = `Muster is a segmentation database: it counts and lists the contacts of a segment exactly, most of them in milliseconds.
 
-Try it:    muster demo
-Begin:     muster serve --data ./data
-           muster query -c "CREATE BASE shop"
-           muster query --base shop -c "COUNT country = 'PL' AND DID purchase WITHIN 30d"`
+Try it on a made-up shop:
+
+    muster demo
+
+Or begin with your own data:
+
+    muster serve --data ./data
+    muster query -c "CREATE BASE shop"
+    muster query --base shop -c "COUNT country = 'PL' AND DID purchase WITHIN 30d"`
 
 // exitCode prints an error as people read it and returns the code for it.
 func exitCode(err error, io streams) int {
