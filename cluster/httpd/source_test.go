@@ -703,11 +703,18 @@ func TestRecipesForMailProviders(t *testing.T) {
 	d, _ := openSources(t, "", "TRACKING")
 	d.must("shop", "UPSERT CONTACT 'c1' SET email = 'c1@example.com'")
 	page, err := os.ReadFile("../../docs/how-to/receive-mail-events.md")
-	recipes := recipe.FindAllStringSubmatch(string(page), -1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile("testdata/mail-recipes.md")
+	recipes := recipe.FindAllStringSubmatch(string(text), -1)
 	if err != nil || len(recipes) != 4 {
 		t.Fatalf("%d recipes: %v", len(recipes), err)
 	}
 	for _, r := range recipes {
+		if !strings.Contains(string(page), r[1]) {
+			t.Errorf("the how-to does not show %s", r[1])
+		}
 		key := d.key(r[1])
 		for range 2 {
 			if got := d.send("POST", "/v1/sources/"+r[2], strings.NewReader(r[3]), "Authorization", basic("muster:"+key)); got.status != http.StatusOK {

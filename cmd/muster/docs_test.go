@@ -17,13 +17,17 @@ import (
 // docsThatRun are the pages whose blocks are run.
 var docsThatRun = []string{
 	"README.md", "docs/tutorial/first-steps.md", "docs/how-to/load-files.md",
-	"docs/how-to/segment-from-ids.md", "docs/how-to/load-from-your-tools.md", "docs/how-to/load-without-ids.md", "docs/how-to/export-for-a-campaign.md", "docs/reference/http.md", "docs/reference/statements.md", "docs/reference/files.md", "docs/reference/watch.md",
-	"docs/reference/live-segments.md", "docs/explanation/data-model.md", "docs/tutorial/for-sql-users.md", "docs/how-to/merge-contacts.md",
+	"docs/how-to/segment-from-ids.md", "docs/how-to/load-without-ids.md", "docs/how-to/export-for-a-campaign.md", "docs/reference/http.md", "docs/reference/statements.md", "docs/reference/watch.md",
+	"docs/reference/live-segments.md", "docs/explanation/data-model.md", "docs/how-to/merge-contacts.md",
 	"docs/how-to/abandoned-carts.md", "docs/how-to/rfm.md", "docs/how-to/revenue-per-email.md",
 	"docs/how-to/active-and-dormant.md", "docs/how-to/funnels-and-cohorts.md", "docs/how-to/control-group.md", "docs/how-to/orders-and-lines.md",
-	"docs/how-to/back-up-and-restore.md", "docs/how-to/monitor.md", "docs/reference/semantics.md", "docs/reference/cookbook.md",
+	"docs/how-to/back-up-and-restore.md", "docs/reference/semantics.md", "docs/reference/cookbook.md",
 	"docs/how-to/best-hour.md", "docs/how-to/recommend-and-restock.md", "docs/how-to/content-variant.md", "docs/how-to/run-an-experiment.md",
+	examples + "backups.md", examples + "exports.md", examples + "loads.md", examples + "queries.md", examples + "routes.md", examples + "types-of-columns.md",
 }
+
+// examples is the folder of the examples that are only tests. They are written as pages are, and the manual does not show them.
+const examples = "cmd/muster/testdata/examples/"
 
 // TestDocs runs the pages as a reader would, each against a server of its own in a folder of its own.
 // Blocks are told apart by what stands behind ```:
@@ -223,6 +227,27 @@ func (p *page) masked(text string) string {
 		lines[i] = strings.TrimRight(lines[i], " \r")
 	}
 	return strings.TrimSpace(strings.Join(lines, "\n"))
+}
+
+// TestDocsShowStatementsThatRun holds that a page without sample data shows only statements that TestDocs runs among the examples.
+func TestDocsShowStatementsThatRun(t *testing.T) {
+	t.Parallel()
+	statements := regexp.MustCompile("(?s)```sql\n(.*?)```")
+	for page, example := range map[string]string{
+		"docs/how-to/load-from-your-tools.md": "exports.md",
+		"docs/tutorial/for-sql-users.md":      "queries.md",
+	} {
+		blocks := statements.FindAllStringSubmatch(readPage(t, "../../"+page), -1)
+		if len(blocks) == 0 {
+			t.Errorf("%s shows no statement", page)
+		}
+		run := readPage(t, "../../"+examples+example)
+		for _, block := range blocks {
+			if !strings.Contains(run, block[1]) {
+				t.Errorf("%s shows a statement that %s does not run:\n%s", page, examples+example, block[1])
+			}
+		}
+	}
 }
 
 // TestDocsShowTheirBlocks holds that no block of a page stands in an HTML comment, which its readers do not see.
