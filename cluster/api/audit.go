@@ -33,7 +33,8 @@ func (s *Service) AuditStats() (bytes, failures int64) { return s.audit.Bytes(),
 func (s *Session) event(rule policy.Rule, base string) audit.Event {
 	e := audit.Event{Who: s.name(), Client: hostOf(s.caller.Client), Action: cmp.Or(rule.Action, "statement")}
 	if sch, ok := s.node.Catalog().Base(base); ok && rule.Scope == policy.OnBase {
-		if e.Base = sch.Name; rule.Table != "" && hasTable(sch, rule.Table) {
+		e.Base = sch.Name
+		if rule.Table != "" && hasTable(sch, rule.Table) {
 			e.Statement = "rows of " + phrase.Name(rule.Table)
 		}
 	}
@@ -80,7 +81,8 @@ func (x *execution) audited() bool { return !x.anonymous() || changesPrincipal(x
 
 // announce puts the statement into the audit log on disk.
 func (x *execution) announce() error {
-	if x.announced = true; !x.audited() {
+	x.announced = true
+	if !x.audited() {
 		return nil
 	}
 	e := x.event(x.rule, x.req.Base)
@@ -93,7 +95,8 @@ func (x *execution) recordEnd(err error) {
 	if !x.audited() {
 		return
 	}
-	e, written := x.event(x.rule, x.req.Base), max(x.query.done.Load(), rowsChanged(&x.written))
+	e := x.event(x.rule, x.req.Base)
+	written := max(x.query.done.Load(), rowsChanged(&x.written))
 	if err == nil || x.announced || x.query.answered || written > 0 {
 		e.Statement = x.tree.forAudit(x.req.Text)
 	}

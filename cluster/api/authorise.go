@@ -122,7 +122,8 @@ func (m *masks) of(sch *schema.Schema) *policy.Mask {
 
 // admit authorises a statement before anything else looks at it.
 func (x *execution) admit(stmt ast.Stmt) error {
-	x.admitted, x.rule = stmt, ruleOf(stmt)
+	x.admitted = stmt
+	x.rule = ruleOf(stmt)
 	if s, ok := stmt.(*ast.AlterBase); ok {
 		x.req.Base = s.Name.Name
 	}
@@ -161,7 +162,8 @@ func (x *execution) schema() (*schema.Schema, error) {
 
 // bind returns the plan of a query as the caller may run it, and the names of the columns that are masked.
 func (s *Session) bind(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (q *plan.Query, masked []string, err error) {
-	if q, err = bind.Query(stmt, sch, opt); err != nil {
+	q, err = bind.Query(stmt, sch, opt)
+	if err != nil {
 		return nil, nil, err
 	}
 	p := s.policy(sch)
@@ -181,7 +183,8 @@ func (s *Session) plan(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*pl
 // checkSingling refuses a condition that the caller could not count by, whatever else its roles allow.
 func (s *Session) checkSingling(where ast.Expr, sch *schema.Schema, opt bind.Options) error {
 	count := &ast.Count{Where: where}
-	opt.Params, opt.Types = bind.UsedParameters(count, opt.Params), nil
+	opt.Params = bind.UsedParameters(count, opt.Params)
+	opt.Types = nil
 	q, err := bind.Query(count, sch, opt)
 	if err != nil {
 		return err
@@ -260,14 +263,16 @@ func guardedLocally[T any](ctx context.Context, s *Session, rule policy.Rule, ba
 	if s.anonymous() {
 		return do(ctx)
 	}
-	if err = s.authorise(rule, base); err == nil && rule.Announced {
+	err = s.authorise(rule, base)
+	if err == nil && rule.Announced {
 		err = s.commitStart(s.event(rule, base))
 	}
 	if err == nil {
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
 		defer s.whileValid(cancel, endless)()
-		if result, err = do(ctx); err != nil {
+		result, err = do(ctx)
+		if err != nil {
 			err = s.endedBy(err)
 		}
 	}

@@ -46,7 +46,8 @@ func (x *execution) bindTopic(stmt *ast.CreateTrigger, d *catalog.TriggerDefinit
 	if err != nil {
 		return err
 	}
-	d.Options, d.Secrets = map[string]string{}, map[string]string{}
+	d.Options = map[string]string{}
+	d.Secrets = map[string]string{}
 	for _, s := range settings {
 		if s.Name == "password" {
 			d.Secrets[s.Name] = s.Values[0]

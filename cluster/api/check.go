@@ -200,7 +200,8 @@ func (x *execution) lint(t *parsed) (found lint.Found) {
 // warn looks for warnings and tells the sink before the answer begins, if it wants to know.
 func (x *execution) warn(ctx context.Context, t *parsed) {
 	found := x.lint(t)
-	x.warnings, x.equals = found.Warnings, found.Equals
+	x.warnings = found.Warnings
+	x.equals = found.Equals
 	if len(found.Ordered) > 0 {
 		x.numbersAsTexts(ctx, found.Ordered)
 	}

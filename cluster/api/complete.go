@@ -30,7 +30,8 @@ func (s *Session) Complete(ctx context.Context, base, text string, cursor int) c
 	}
 	if sch, err := s.node.Schema(base); err == nil {
 		p := s.policy(sch)
-		if names.Schema = p.Schema(sch); p.Roles.Has(auth.Export) { // as SHOW TRIGGERS
+		names.Schema = p.Schema(sch)
+		if p.Roles.Has(auth.Export) { // as SHOW TRIGGERS
 			names.Triggers = describe.TriggerNames(s.node.Catalog(), sch, p.Mask)
 		}
 		names.Values = func(event, name, _ string) []string { return s.frequent.values(ctx, s, sch, event, name) }

@@ -71,7 +71,8 @@ func (k *keptBytes) add(h holder, bytes, most int64) bool {
 	if k.byHolder == nil {
 		k.byHolder = map[holder]int64{}
 	}
-	if k.byHolder[h] += bytes; k.byHolder[h] == 0 {
+	k.byHolder[h] += bytes
+	if k.byHolder[h] == 0 {
 		delete(k.byHolder, h)
 	}
 	return true
@@ -126,7 +127,8 @@ func (a *connectionAccount) count(bytes int64) error {
 
 // Release is part of reserve.Account.
 func (a *connectionAccount) Release(bytes int64) {
-	if a.kept.add(a.holder, -bytes, a.most); a.pool != nil {
+	a.kept.add(a.holder, -bytes, a.most)
+	if a.pool != nil {
 		a.pool.Release(bytes)
 	}
 }

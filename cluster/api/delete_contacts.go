@@ -47,7 +47,8 @@ func (x *execution) deleteContacts(ctx context.Context, stmt *ast.DeleteContacts
 		_, err := x.sources.Forget(ctx, sch, ids, part.Tombstone)
 		return part, err
 	})
-	if x.add(done, 0); err != nil {
+	x.add(done, 0)
+	if err != nil {
 		return partly(err, done.Deleted, "contact", "deleted")
 	}
 	text := phrase.Counted(done.Deleted, "contact") + " deleted"

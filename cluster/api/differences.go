@@ -72,7 +72,8 @@ func (x *execution) warnOfSuspect(s suspect) {
 		if seen[d.kind] || slices.ContainsFunc(d.operands, func(operand ast.Expr) bool { return opt.Types[operand.Span()].Kind != d.kind }) {
 			continue
 		}
-		if seen[d.kind] = true; !slices.ContainsFunc(x.warnings, func(w diag.Warning) bool { return w.Span == d.warning.Span }) {
+		seen[d.kind] = true
+		if !slices.ContainsFunc(x.warnings, func(w diag.Warning) bool { return w.Span == d.warning.Span }) {
 			x.warnings = append(slices.Clip(x.warnings), d.warning)
 			x.tell([]diag.Warning{d.warning})
 		}
@@ -130,7 +131,8 @@ var swappedOps = map[ast.Op]ast.Op{ast.OpEq: ast.OpEq, ast.OpNe: ast.OpNe, ast.O
 func floatDiffers(op ast.Op, value ast.Expr) (digits string, differs bool) {
 	const longest = 40 // a longer number does not bind
 	if minus, ok := ast.Bare(value).(*ast.Unary); ok && minus.Op == ast.OpNeg {
-		digits, value = "-", minus.X
+		digits = "-"
+		value = minus.X
 	}
 	l, ok := ast.Bare(value).(*ast.Literal)
 	if !ok || l.Kind != ast.LitDecimal || len(l.Text) > longest {

@@ -49,7 +49,8 @@ func withCause(ctx context.Context, err *diag.Error) *diag.Error {
 		return why
 	}
 	said := *err
-	said.Code, said.Msg = why.Code, why.Msg+"; "+err.Msg
+	said.Code = why.Code
+	said.Msg = why.Msg + "; " + err.Msg
 	return &said
 }
 

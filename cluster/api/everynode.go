@@ -97,7 +97,8 @@ func (x *execution) readAudit(ctx context.Context, f audit.Filter) (all []descri
 		if newest == nil {
 			break
 		}
-		all, newest.Answer = append(all, describe.AuditEntry{Entry: newest.Answer[0], Node: newest.Node}), newest.Answer[1:]
+		all = append(all, describe.AuditEntry{Entry: newest.Answer[0], Node: newest.Node})
+		newest.Answer = newest.Answer[1:]
 	}
 	return all, nil
 }

@@ -24,10 +24,12 @@ func (x *execution) unlessExists(ctx context.Context, stmt ast.Stmt, run runFunc
 		if !again {
 			return err
 		}
-		if err = run(x, ctx, stmt); err == nil {
+		err = run(x, ctx, stmt)
+		if err == nil {
 			return nil
 		}
-		if again = ctx.Err() == nil && x.filledByAnother(stmt, err); again {
+		again = ctx.Err() == nil && x.filledByAnother(stmt, err)
+		if again {
 			time.Sleep(fillingPoll)
 		}
 	}

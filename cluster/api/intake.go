@@ -28,7 +28,8 @@ var findRule = policy.Base("finding contacts by an attribute", auth.Ingest|auth.
 // Ingest takes a batch of rows: see [intake.Writer.Ingest].
 func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Result, error) {
 	rule := ingestRule
-	if req.Permit = s.permit; req.By != "" {
+	req.Permit = s.permit
+	if req.By != "" {
 		rule = findRule
 	}
 	if req.Copy != nil {
@@ -36,7 +37,8 @@ func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Resul
 		asked.Ask = func(ctx context.Context, q *diff.Question) (*diff.Answer, error) {
 			return s.compareRows(ctx, req.Base, q)
 		}
-		req.Copy, rule = &asked, policy.OfReplacing(rule, slices.ContainsFunc(asked.Options, ast.Option.Replaces))
+		req.Copy = &asked
+		rule = policy.OfReplacing(rule, slices.ContainsFunc(asked.Options, ast.Option.Replaces))
 	}
 	return guarded(ctx, s, policy.OfRows(rule, req.Effects).Into(req.Target), req.Base, func(ctx context.Context) (*intake.Result, error) {
 		if err := s.node.AdmitRows(); err != nil {
@@ -60,8 +62,11 @@ func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Resul
 		return nil, err
 	}
 	to := s.intake
-	if req.Step = op.step; req.Effects.DryRun {
-		to, req.BatchKey, req.Bulk = to.Through(op.store), "", false
+	req.Step = op.step
+	if req.Effects.DryRun {
+		to = to.Through(op.store)
+		req.BatchKey = ""
+		req.Bulk = false
 	} else if req.Counted {
 		op.counted(ctx)
 	}
@@ -75,7 +80,9 @@ func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	case err != nil: // the rows are in, and an error would have them sent again
 		res.Notes = append(res.Notes, "a group could not be told that the batch is complete, and records its transitions a minute after it is back")
 	case req.Effects.DryRun:
-		res.Created, res.Updated, res.DryRun = 0, 0, true
+		res.Created = 0
+		res.Updated = 0
+		res.DryRun = true
 		if why := s.whyUncounted(sch); why != "" {
 			res.Notes = append(res.Notes, why)
 		}

@@ -65,7 +65,8 @@ func (s *Session) fillList(ctx context.Context, req ListRequest) (objects.ListRe
 	res, err := op.makeList(ctx, req.List, func(ctx context.Context, k *objects.Keeper) (ListResult, error) {
 		return k.FillList(ctx, objects.Base{Name: req.Base}, stmt, func(put func([]string) error) error { return rows.all(ctx, r, put) })
 	})
-	res.Rejected, res.Header = rows.rejected, rows.header
+	res.Rejected = rows.rejected
+	res.Header = rows.header
 	return res, s.explain(ctx, ask, err)
 }
 
@@ -80,7 +81,8 @@ func (s *Session) beginFilling(base string, effects write.Effects) (*operation, 
 
 // makeList has a keeper make a list, and ends the operation.
 func (o *operation) makeList(ctx context.Context, name string, fill func(context.Context, *objects.Keeper) (ListResult, error)) (ListResult, error) {
-	keeper, filling := o.session.things, o.step.Context(ctx)
+	keeper := o.session.things
+	filling := o.step.Context(ctx)
 	if o.effects.DryRun {
 		keeper = objects.New(o.store)
 	}
@@ -125,7 +127,8 @@ func (l *listRows) all(ctx context.Context, r *tabular.Reader, put func([]string
 		if err != nil {
 			return err
 		}
-		l.read, l.rejected = l.read+int64(b.Rows), l.rejected+without
+		l.read = l.read + int64(b.Rows)
+		l.rejected = l.rejected + without
 		l.query.done.Add(int64(len(values)))
 		if err := put(values); err != nil {
 			return err

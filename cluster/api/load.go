@@ -111,7 +111,8 @@ func (s *Session) TryLoad(ctx context.Context, trial intake.Trial) (Tried, error
 			return Tried{}, err
 		}
 		res := Tried{Counts: len(s.knownTriggers(sch)) > 0, Note: s.whyUncounted(sch)}
-		if res.Triggers, err = op.end(ctx, s.intake.Through(op.store).Try(ctx, trial)); err != nil {
+		res.Triggers, err = op.end(ctx, s.intake.Through(op.store).Try(ctx, trial))
+		if err != nil {
 			return Tried{}, err
 		}
 		sch, err = op.store.Schema(trial.Base)

@@ -37,7 +37,8 @@ func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) 
 // Identify is Login for a request that may only finish an earlier one, and must then not be refused for the rate. If the request
 // turns out to ask for more, the door calls CountRequest.
 func (s *Service) Identify(ctx context.Context, c auth.Credentials, client string) (*Session, error) {
-	session, none := s.As(Caller{Client: client}), c == auth.Credentials{}
+	session := s.As(Caller{Client: client})
+	none := c == auth.Credentials{}
 	if !none { // they may have been made through another node just now; without a quorum an operator must still get in
 		s.node.TrySyncCatalog(ctx)
 	}
@@ -124,7 +125,8 @@ func (s *Session) stillValid() error {
 // FirstAdmin creates the token admin if nobody administers the server, and returns its secret, which the server shows once. Otherwise
 // it returns "", also on all but one of several nodes that start together. given, if not empty, is the secret to use.
 func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, err error) {
-	if token = given; token == "" {
+	token = given
+	if token == "" {
 		token = auth.NewToken()
 	}
 	if !auth.IsToken(token) {
@@ -141,7 +143,8 @@ func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, e
 			time.Sleep(time.Second)
 		}
 	}
-	switch err = s.createAdmin(ctx, "admin", token, auth.Limits{}); {
+	err = s.createAdmin(ctx, "admin", token, auth.Limits{})
+	switch {
 	case hasCode(err, diag.Conflict):
 		return "", nil
 	case err != nil:
@@ -153,7 +156,8 @@ func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, e
 // RecoverAdmin creates a token that administers the server for an hour, for an operator who has the machine and lost the secrets.
 // No door offers it.
 func (s *Service) RecoverAdmin(ctx context.Context) (token string, err error) {
-	token, now := auth.NewToken(), time.Now()
+	token = auth.NewToken()
+	now := time.Now()
 	name := "recovery_" + strconv.FormatInt(now.UnixMilli(), 10)
 	if err := s.createAdmin(ctx, name, token, auth.Limits{Expires: now.Add(time.Hour).UnixMilli()}); err != nil {
 		return "", err

@@ -79,7 +79,8 @@ func (x *execution) mergeContact(ctx context.Context, stmt *ast.MergeContact) er
 func mergeChanges(res merge.Result) *change.Result {
 	did := &change.Result{Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects}
 	if res.Merged {
-		did.Updated, did.Deleted = 1, 1
+		did.Updated = 1
+		did.Deleted = 1
 	}
 	return did
 }

@@ -154,10 +154,13 @@ func (s *Service) TriggerTotals(most int) (out []TriggerTotals) {
 	status, err := s.node.AllTriggerStatus(ctx)
 	for _, sch := range cat.Bases() {
 		triggers := cat.Triggers(sch.Base)
-		if triggers = triggers[:min(len(triggers), most-len(out))]; len(triggers) == 0 {
+		triggers = triggers[:min(len(triggers), most-len(out))]
+		if len(triggers) == 0 {
 			continue
 		}
-		lag, stalls, now := s.node.LocalLiveLag(sch), s.node.Stalls(sch), s.node.Clock(sch)
+		lag := s.node.LocalLiveLag(sch)
+		stalls := s.node.Stalls(sch)
+		now := s.node.Clock(sch)
 		held, unanswered := s.node.GuardSummaries(ctx, sch)
 		for _, t := range triggers {
 			st := status[t.ID]

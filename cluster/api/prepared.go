@@ -146,7 +146,9 @@ func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) 
 	if err != nil {
 		return Stats{}, err
 	}
-	if req.Base, req.Text = p.Base, p.Text; p.tree == nil {
+	req.Base = p.Base
+	req.Text = p.Text
+	if p.tree == nil {
 		return s.run(ctx, req, nil, to)
 	}
 	if one := p.tree.single.Load(); one != nil {

@@ -28,18 +28,21 @@ func (x *execution) createPrincipal(ctx context.Context, stmt *ast.CreatePrincip
 		return diag.New(diag.Invalid, stmt.Name.At, "the name of a token or user has 1 to %d bytes, and neither a colon nor a control character", maxPrincipalName)
 	}
 	p := &auth.Principal{Name: name, Created: now.UnixMilli()}
-	if p.Limits, err = p.Limits.With(stmt.Options, now); err != nil {
+	p.Limits, err = p.Limits.With(stmt.Options, now)
+	if err != nil {
 		return err
 	}
 	if stmt.Scope != nil {
-		if p.Grants, err = x.grantsOf(stmt.Scope); err != nil {
+		p.Grants, err = x.grantsOf(stmt.Scope)
+		if err != nil {
 			return err
 		}
 	}
 	shown := ""
 	if stmt.Kind == ast.Token {
 		token := auth.NewToken()
-		p.TokenHash, shown = auth.HashToken(token), "; its secret"+protocol.SecretFollows+token
+		p.TokenHash = auth.HashToken(token)
+		shown = "; its secret" + protocol.SecretFollows + token
 	} else if p.Password, err = x.hashPassword(ctx, stmt, stmt.Password); err != nil {
 		return err
 	}
@@ -68,7 +71,8 @@ func (x *execution) hashPassword(ctx context.Context, stmt ast.Stmt, password as
 func (x *execution) grantsOf(scope *ast.Scope) (map[schema.BaseID]auth.Roles, error) {
 	var roles auth.Roles
 	for _, role := range scope.Roles {
-		if roles |= auth.RoleNamed(role.Name); roles.Has(auth.Monitor) && len(scope.Bases) > 0 {
+		roles |= auth.RoleNamed(role.Name)
+		if roles.Has(auth.Monitor) && len(scope.Bases) > 0 {
 			return nil, diag.New(diag.Invalid, role.At, "monitor is a role on the whole server, not on a base").WithHint("write monitor ON *, in a statement of its own")
 		}
 	}
@@ -91,7 +95,8 @@ func (x *execution) alterPrincipal(ctx context.Context, stmt *ast.AlterPrincipal
 		if err := ofKind(p, stmt.Kind, stmt.Name); err != nil {
 			return nil, err
 		}
-		if p.Limits, err = p.Limits.With(stmt.Options, time.Now()); err == nil && stmt.Password != nil {
+		p.Limits, err = p.Limits.With(stmt.Options, time.Now())
+		if err == nil && stmt.Password != nil {
 			p.Password, err = x.hashPassword(ctx, stmt, stmt.Password)
 		}
 		return p, err
@@ -124,7 +129,8 @@ func (x *execution) grant(ctx context.Context, stmt *ast.Grant) error {
 		}
 		revoked := func(base schema.BaseID) auth.Roles { return grants[base] | grants[auth.EveryBase] }
 		for base := range p.Grants {
-			if p.Grants[base] &^= revoked(base); p.Grants[base] == 0 {
+			p.Grants[base] &^= revoked(base)
+			if p.Grants[base] == 0 {
 				delete(p.Grants, base)
 			}
 		}

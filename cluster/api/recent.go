@@ -47,7 +47,8 @@ func (r *recent[K, T]) put(key K, value T, weight int) { r.putFor(holder{}, key,
 // others that have less than it would have.
 func (r *recent[K, T]) putFor(h holder, key K, value T, weight int) bool {
 	if r.byKey == nil {
-		r.byKey, r.parts = map[K]*kept[K, T]{}, map[holder]*heldPart{}
+		r.byKey = map[K]*kept[K, T]{}
+		r.parts = map[holder]*heldPart{}
 	}
 	if r.parts[h] == nil {
 		r.parts[h] = &heldPart{holder: h}
@@ -86,7 +87,8 @@ func (r *recent[K, T]) drop(key K) bool {
 	r.used.Remove(e.inAll)
 	e.part.used.Remove(e.inPart)
 	r.bytes -= e.weight
-	if e.part.bytes -= e.weight; e.part.used.Len() == 0 {
+	e.part.bytes -= e.weight
+	if e.part.used.Len() == 0 {
 		delete(r.parts, e.part.holder)
 	}
 	return true

@@ -58,7 +58,8 @@ func misfitting(e *node.MisfitError, n ast.Ident) error {
 			to = c.Type
 		}
 	}
-	count, some := fmt.Sprintf("%d values of %s do", m.N, phrase.Name(n.Name)), make([]string, len(m.Shown))
+	count := fmt.Sprintf("%d values of %s do", m.N, phrase.Name(n.Name))
+	some := make([]string, len(m.Shown))
 	if m.N == 1 {
 		count = "1 value of " + phrase.Name(n.Name) + " does"
 	}

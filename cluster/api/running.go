@@ -85,7 +85,8 @@ func (r *running) kill(number uint64, by overseer) bool {
 	r.mu.Lock()
 	q, ok := r.all[number]
 	r.mu.Unlock()
-	if ok = ok && by.oversees(q); ok {
+	ok = ok && by.oversees(q)
+	if ok {
 		q.cancel(diag.New(diag.Canceled, diag.Span{}, "killed by KILL %d", number))
 	}
 	return ok
@@ -123,7 +124,8 @@ func (x *execution) kill(ctx context.Context, stmt *ast.Kill) error {
 	other := err == nil && number != x.query.number
 	killed := other && x.running.kill(number, x.overseer())
 	if other && !killed {
-		if killed, err = x.killElsewhere(ctx, number); err != nil {
+		killed, err = x.killElsewhere(ctx, number)
+		if err != nil {
 			return err
 		}
 	}

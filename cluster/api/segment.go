@@ -40,7 +40,8 @@ func (f *filling) set(k segmentKey, on bool) {
 	if f.all == nil {
 		f.all = map[segmentKey]bool{}
 	}
-	if f.all[k] = on; !on {
+	f.all[k] = on
+	if !on {
 		delete(f.all, k)
 	}
 }
@@ -110,7 +111,8 @@ func withSegment(now *schema.Schema, seg *schema.Segment) *schema.Schema {
 	next := now.Clone()
 	i := slices.IndexFunc(next.Segments, func(g schema.Segment) bool { return g.ID == seg.ID })
 	if i < 0 {
-		next.Segments, next.NextSegment = append(next.Segments, *seg), catalog.NextSegment(now)+1
+		next.Segments = append(next.Segments, *seg)
+		next.NextSegment = catalog.NextSegment(now) + 1
 		return next
 	}
 	next.Segments[i] = *seg
@@ -181,7 +183,8 @@ func (b *building) begin(ctx context.Context, stmt *ast.CreateSegment, params ma
 			return nil, err
 		}
 		b.filling.set(key, false) // of an attempt under an older schema
-		b.seg, key = *seg, segmentKey{now.Base, seg.ID}
+		b.seg = *seg
+		key = segmentKey{now.Base, seg.ID}
 		b.filling.set(key, true)
 		return withSegment(now, seg), nil
 	})
@@ -245,7 +248,8 @@ func (b *building) publish(ctx context.Context, replace bool) (SegmentResult, er
 	}
 	res := SegmentResult{Segment: b.seg.Name, Replaced: replaced, Members: members, Unknown: done.Missing, stored: members}
 	if !b.policy(b.sch).Tells(int64(members)) {
-		res.Members, res.Withheld = 0, true
+		res.Members = 0
+		res.Withheld = true
 	}
 	return res, nil
 }

@@ -62,7 +62,8 @@ func (f *byAttribute) add(text string) (bool, error) {
 	}
 	n, ok := f.at[key]
 	if !ok {
-		if f.bytes += len(key); len(f.texts) == maxNamed || f.bytes > maxNamedBytes {
+		f.bytes += len(key)
+		if len(f.texts) == maxNamed || f.bytes > maxNamedBytes {
 			return true, diag.New(diag.Limit, diag.Span{}, "the rows have more than %d different values, or they take more than %d MiB", maxNamed, maxNamedBytes>>20).
 				WithHint("send the ids of the contacts, of which there may be any number")
 		}
@@ -127,7 +128,8 @@ func (f *byAttribute) missing() (rows uint64, first []string) {
 		if f.found[n].Load() {
 			continue
 		}
-		if rows += uint64(f.lines[n]); len(first) < maxExamples {
+		rows += uint64(f.lines[n])
+		if len(first) < maxExamples {
 			first = append(first, f.texts[n])
 		}
 	}

@@ -41,7 +41,8 @@ func (m *memberRows) loose(ctx context.Context, id []byte) (l looseID, ok bool, 
 	l.others = []string{string(plain)}
 	if isAddress {
 		if m.capitals == nil {
-			if m.capitals, err = m.addressesWithCapitals(ctx); err != nil {
+			m.capitals, err = m.addressesWithCapitals(ctx)
+			if err != nil {
 				return l, false, err
 			}
 		}
@@ -75,7 +76,8 @@ func (m *memberRows) addressesWithCapitals(ctx context.Context) (map[string]stri
 		for i := 0; i < ids.Len() && len(found) < maxNamed && size < maxNamedBytes; i++ {
 			id := string(ids.At(i))
 			small := strings.ToLower(id)
-			found[small], size = max(found[small], id), size+2*len(id) // of several always the same one
+			found[small] = max(found[small], id)
+			size = size + 2*len(id) // of several always the same one
 		}
 		return nil, err
 	})
@@ -128,7 +130,8 @@ func (m *memberRows) firstContact(ctx context.Context, ids []string, orLast bool
 
 // add makes contacts members, and returns how many of the ids nobody has. It keeps a few of those.
 func (m *memberRows) add(ctx context.Context, ids *change.Strings) (unknown uint64, err error) {
-	if unknown, err = m.write(ctx, ids); err == nil && unknown > 0 && len(m.examples) < maxExamples {
+	unknown, err = m.write(ctx, ids)
+	if err == nil && unknown > 0 && len(m.examples) < maxExamples {
 		var more []string
 		more, err = m.examplesOf(ctx, ids, maxExamples-len(m.examples))
 		m.examples = append(m.examples, more...)

@@ -79,16 +79,19 @@ func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast
 	rows := &memberRows{building: b, query: q, column: cmp.Or(req.By, "id"), by: by, exact: req.Options.Dialect.ExactIDs, allowEmpty: req.AllowEmpty}
 	b.fill = func() (node.Written, error) { return rows.fill(ctx, r) }
 	res, err := b.finish(ctx, req.Replace)
-	res.Rejected, res.FirstUnknown = rows.rejected, rows.examples
+	res.Rejected = rows.rejected
+	res.FirstUnknown = rows.examples
 	return res, err
 }
 
 // readValues is ReadRows for the rows of a segment or a list, of which one column is read.
 func (s *Session) readValues(body io.Reader, column string, opt tabular.Options) (r *tabular.Reader, done func(), err error) {
-	if body, err = valuelist.CheckStart(body); err != nil {
+	body, err = valuelist.CheckStart(body)
+	if err != nil {
 		return nil, nil, err
 	}
-	opt.Only, opt.OnlyAndFirst = []string{column}, true
+	opt.Only = []string{column}
+	opt.OnlyAndFirst = true
 	return s.intake.ReadRows(body, opt)
 }
 
@@ -125,7 +128,8 @@ type memberRows struct {
 func (m *memberRows) fill(ctx context.Context, r *tabular.Reader) (node.Written, error) {
 	total, err := m.all(ctx, r)
 	if err == nil && m.by != nil {
-		if total, err = m.by.fill(ctx, m.building); err == nil {
+		total, err = m.by.fill(ctx, m.building)
+		if err == nil {
 			total.Missing, m.examples = m.by.missing()
 		}
 	}
@@ -191,7 +195,8 @@ func (m *memberRows) batch(ctx context.Context, b *tabular.Batch) (unknown uint6
 		has := cells.Op(i) == change.OpSet && len(cells.Text(i)) > 0
 		switch {
 		case has && m.by != nil:
-			if has, err = m.by.add(string(cells.Text(i))); err != nil {
+			has, err = m.by.add(string(cells.Text(i)))
+			if err != nil {
 				return 0, err
 			}
 		case has && len(cells.Text(i)) > schema.MaxIDBytes: // no contact has one
@@ -201,7 +206,9 @@ func (m *memberRows) batch(ctx context.Context, b *tabular.Batch) (unknown uint6
 			if err != nil {
 				return 0, err
 			}
-			if l.bad.Row, l.bad.Line = b.Row[i], b.Line[i]; ok {
+			l.bad.Row = b.Row[i]
+			l.bad.Line = b.Line[i]
+			if ok {
 				loose = append(loose, l)
 			} else {
 				ids.Append(cells.Text(i))

@@ -194,7 +194,8 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 // carryOut carries out a statement, nil if its text is yet to be parsed.
 func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 	if t == nil {
-		if t, err = x.texts.parse(x.req.Text); err != nil {
+		t, err = x.texts.parse(x.req.Text)
+		if err != nil {
 			return err
 		}
 	}
@@ -203,7 +204,8 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 	if err := x.syncCatalog(ctx, t.stmt); err != nil {
 		return err
 	}
-	if err = x.admit(t.stmt); err == nil && x.rule.Announced {
+	err = x.admit(t.stmt)
+	if err == nil && x.rule.Announced {
 		err = x.announce()
 	}
 	if err != nil {
@@ -219,7 +221,8 @@ func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
 	}
 	ctx = x.inSeries(ctx, t.stmt)
 	for {
-		if err = x.statement(x.checkingClock(ctx, t.stmt), t.stmt); !x.overtaken(ctx, err) {
+		err = x.statement(x.checkingClock(ctx, t.stmt), t.stmt)
+		if !x.overtaken(ctx, err) {
 			break
 		}
 	}

@@ -49,7 +49,8 @@ func (w *watchShares) leave(h holder) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.all--
-	if w.byHolder[h]--; w.byHolder[h] == 0 {
+	w.byHolder[h]--
+	if w.byHolder[h] == 0 {
 		delete(w.byHolder, h)
 	}
 }

@@ -87,7 +87,8 @@ func (x *execution) admittedSignature(ctx context.Context, stmt ast.Stmt, types 
 	if err := x.syncCatalog(ctx, stmt); err != nil {
 		return sig, err
 	}
-	if err = x.admit(stmt); err == nil {
+	err = x.admit(stmt)
+	if err == nil {
 		sig, err = x.signature(stmt, types)
 	}
 	if accessRefused(err) {

@@ -151,7 +151,8 @@ func (s *Session) single(ctx context.Context, req *Request, one *single, id stri
 	if err != nil {
 		return stats, false, nil
 	}
-	stats.Clock, stats.Kind = clock, KindSelect
+	stats.Clock = clock
+	stats.Kind = KindSelect
 	if row != nil {
 		defer row.Release()
 		if !light(row) {
@@ -159,7 +160,8 @@ func (s *Session) single(ctx context.Context, req *Request, one *single, id stri
 		}
 		stats.Rows = 1
 	}
-	if err = to.Begin(one.plan.Schema()); err == nil && row != nil {
+	err = to.Begin(one.plan.Schema())
+	if err == nil && row != nil {
 		err = to.Record(row)
 	}
 	stats.Elapsed = time.Since(begin)

@@ -82,7 +82,8 @@ func segmentsNamed(stmt ast.Stmt, sch *schema.Schema) (named []ast.SegmentName) 
 				if seg.Waterfall() {
 					n.Part = &ast.Ident{Name: seg.Parts[len(seg.Parts)-1].Name}
 				}
-				seen[seg.Name], named = true, append(named, n)
+				seen[seg.Name] = true
+				named = append(named, n)
 			}
 		}
 	}
@@ -99,7 +100,8 @@ func segmentsNamed(stmt ast.Stmt, sch *schema.Schema) (named []ast.SegmentName) 
 					add(ast.SegmentName{Name: w})
 				}
 			case *ast.GroupSets:
-				if add(x.Segments...); x.Waterfall != nil {
+				add(x.Segments...)
+				if x.Waterfall != nil {
 					add(ast.SegmentName{Name: *x.Waterfall})
 				}
 			}

@@ -45,7 +45,8 @@ func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt 
 	if err != nil {
 		return nil, nil, err
 	}
-	ch, old := &catalog.SourceChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: d}, x.node.Catalog().Source(sch.Base, stmt.Name.Name)
+	ch := &catalog.SourceChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: d}
+	old := x.node.Catalog().Source(sch.Base, stmt.Name.Name)
 	if x.node.NeedVersion(catalog.VersionOfSourceOptions) == nil {
 		source.FollowTable(d, old, sch)
 	}
@@ -85,7 +86,9 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	did := "replaced"
 	if old == nil {
 		// If another statement makes the source meanwhile, this one fails: it would show a key that opens nothing.
-		if did, ch.Replace = "created", false; stmt.Kind != ast.SourceKafka {
+		did = "created"
+		ch.Replace = false
+		if stmt.Kind != ast.SourceKafka {
 			var key string
 			key, ch.Key = source.NewKey()
 			did += "; its key" + protocol.SecretFollows + key
@@ -128,7 +131,8 @@ func (x *execution) controlSource(ctx context.Context, stmt *ast.ControlSource) 
 	case ast.PauseSource:
 		return x.done(change(catalog.OpPauseSource), "source %s paused", src.Name)
 	case ast.DropSource:
-		if err = change(catalog.OpDropSource); err == nil {
+		err = change(catalog.OpDropSource)
+		if err == nil {
 			_, _ = x.sources.DropParked(ctx, src) // else they expire
 		}
 		return x.done(err, "source %s dropped", src.Name)
@@ -164,9 +168,11 @@ func (x *execution) rotateKey(ctx context.Context, stmt *ast.ControlSource, sch 
 		return err
 	}
 	key, hash := source.NewKey()
-	ch.Key, ch.At = hash, x.node.Wall()
+	ch.Key = hash
+	ch.At = x.node.Wall()
 	old := "no longer works"
-	if ch.Until = ch.At + overlap; overlap > 0 {
+	ch.Until = ch.At + overlap
+	if overlap > 0 {
 		old = "works until " + calendar.FormatTimestamp(ch.Until)
 	}
 	return x.done(x.node.ChangeSource(ctx, sch, catalog.OpRotateKey, ch), "the old key of source %s %s; its new key%s%s", ch.Name, old, protocol.SecretFollows, key)

@@ -52,7 +52,11 @@ func (x *execution) refuseExport(ctx context.Context, q *plan.Query, sch *schema
 		return nil
 	}
 	count := *q
-	count.Count, count.Items, count.Visible, count.Order, count.Limit = true, nil, 0, nil, -1
+	count.Count = true
+	count.Items = nil
+	count.Visible = 0
+	count.Order = nil
+	count.Limit = -1
 	n, err := x.node.Count(ctx, &count, sch)
 	if err != nil || n <= policy.MaxReadRows {
 		return err

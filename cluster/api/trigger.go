@@ -38,7 +38,8 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 	if err != nil {
 		return nil, nil, err
 	}
-	if ch.Definition.Guards, err = guard.Bind(stmt, sch); err != nil {
+	ch.Definition.Guards, err = guard.Bind(stmt, sch)
+	if err != nil {
 		return nil, nil, err
 	}
 	if t.Select != "" {
@@ -89,7 +90,8 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 		ch.Definition.Secret = webhook.NewSecret()
 		did += "; its secret" + protocol.SecretFollows + ch.Definition.Secret
 	}
-	if ch.Position, err = x.firstPosition(ctx, sch, ch.Definition.Segment, node.SubscribeOptions{}); err != nil {
+	ch.Position, err = x.firstPosition(ctx, sch, ch.Definition.Segment, node.SubscribeOptions{})
+	if err != nil {
 		return err
 	}
 	x.warnOfLostGuards(ctx, sch, old, ch.Definition)
@@ -149,7 +151,8 @@ func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger
 	case ast.PauseTrigger:
 		return x.done(change(catalog.OpPauseTrigger), "trigger %s paused", t.Name)
 	case ast.DropTrigger:
-		if err = change(catalog.OpDropTrigger); err == nil && t.Guarding != nil {
+		err = change(catalog.OpDropTrigger)
+		if err == nil && t.Guarding != nil {
 			_ = x.node.SweepGuards(ctx, sch) // else the catalog's leader does it
 		}
 		return x.done(err, "trigger %s dropped", t.Name)
@@ -167,7 +170,8 @@ func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger
 	if stmt.Now {
 		return x.resumeFromNow(ctx, sch, t, ch.SkipBefore)
 	}
-	if ch.Position, err = x.resumePosition(ctx, sch, t, node.SubscribeOptions{From: from, Start: stmt.Start}); err != nil {
+	ch.Position, err = x.resumePosition(ctx, sch, t, node.SubscribeOptions{From: from, Start: stmt.Start})
+	if err != nil {
 		return err
 	}
 	skips := ""

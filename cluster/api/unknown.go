@@ -78,9 +78,13 @@ func (x *execution) mayLookAt(c *lint.Column, sch *schema.Schema) bool {
 
 // unknownValue returns the warning of a value that no contact or event has, with the nearest one that there is.
 func (x *execution) unknownValue(ctx context.Context, e *lint.Equal, value string, sch *schema.Schema) (w diag.Warning, ok bool) {
-	known, whole, texts := false, true, 0
+	known := false
+	whole := true
+	texts := 0
 	err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: e.Event, Attr: e.Attr, Prop: e.Prop, Text: value}, func(t node.Texts) bool {
-		known, whole, texts = known || t.Has, whole && t.Whole, texts+t.Len
+		known = known || t.Has
+		whole = whole && t.Whole
+		texts = texts + t.Len
 		return !known
 	})
 	if err != nil || known || !whole || texts == 0 {
@@ -139,11 +143,16 @@ func (x *execution) numbersAsTexts(ctx context.Context, ordered []lint.Ordered) 
 		if !x.mayLookAt(&o.Column, sch) {
 			continue
 		}
-		numbers, others, short, long := 0, 0, maxValueBytes, 0
+		numbers := 0
+		others := 0
+		short := maxValueBytes
+		long := 0
 		err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: o.Event, Attr: o.Attr, Prop: o.Prop, Sample: sampledTexts}, func(t node.Texts) bool {
 			for _, s := range t.Sample {
 				if whole, _, _ := strings.Cut(strings.TrimSpace(s), "."); typing.IsNumber(whole) {
-					numbers, short, long = numbers+1, min(short, len(whole)), max(long, len(whole))
+					numbers = numbers + 1
+					short = min(short, len(whole))
+					long = max(long, len(whole))
 				} else if s != "" {
 					others++
 				}

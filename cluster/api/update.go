@@ -106,9 +106,11 @@ func (m *misfits) err() error {
 	if m.n == 0 {
 		return nil
 	}
-	code, hint := diag.Overflow, "leave them out by the condition, or give the attribute a wider type"
+	code := diag.Overflow
+	hint := "leave them out by the condition, or give the attribute a wider type"
 	if m.suppressed {
-		code, hint = diag.Invalid, "leave them out by the condition"
+		code = diag.Invalid
+		hint = "leave them out by the condition"
 	}
 	return diag.New(code, diag.Span{}, "%s could not be changed: %s", phrase.Counted(m.n, "contact"), m.reason).WithHint("%s", hint)
 }
@@ -175,7 +177,8 @@ func (x *execution) constants(sch *schema.Schema, sets []write.Assignment) ([]as
 			continue
 		}
 		var err error
-		if out[i].v, err = x.constant(sch, set.Value); err != nil {
+		out[i].v, err = x.constant(sch, set.Value)
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", set.Attr.Name, err)
 		}
 	}

@@ -83,7 +83,8 @@ func storedColumn(attr schema.Attribute, values arrow.Array, misfit func(row int
 	case *array.Decimal128:
 		c.Ints = make([]int64, a.Len())
 		for i, v := range a.Values() {
-			if c.Ints[i] = int64(v.LowBits()); v.HighBits() != c.Ints[i]>>63 && a.IsValid(i) {
+			c.Ints[i] = int64(v.LowBits())
+			if v.HighBits() != c.Ints[i]>>63 && a.IsValid(i) {
 				_, why := answer.ValueAt(a, i, attr.Type)
 				misfit(i, why)
 			}
@@ -131,7 +132,8 @@ func markNulls(c *change.Column, values arrow.Array) {
 		if values.IsValid(i) {
 			continue
 		}
-		if c.Ops[i] = change.OpNull; c.Ints != nil {
+		c.Ops[i] = change.OpNull
+		if c.Ints != nil {
 			c.Ints[i] = 0
 		} else if c.Floats != nil {
 			c.Floats[i] = 0

@@ -68,7 +68,8 @@ func (x *execution) watch(ctx context.Context, stmt *ast.Watch) error {
 	defer x.whileValid(x.query.cancel, endless)()
 	defer context.AfterFunc(x.watching, func() { x.query.cancel(errWatchesEnded) })()
 	x.query.answered = true
-	if err = to.BeginWatch(watched); err == nil {
+	err = to.BeginWatch(watched)
+	if err == nil {
 		err = x.relay(ctx, watched, sub, to)
 	}
 	if errors.Is(context.Cause(ctx), context.Canceled) {
@@ -87,7 +88,8 @@ func (x *execution) subscribe(ctx context.Context, stmt *ast.Watch) (*bind.Watch
 		return nil, nil, err
 	}
 	opt := node.SubscribeOptions{Start: stmt.Start}
-	if opt.From, err = watchFrom(stmt, x.req.Resume); err != nil {
+	opt.From, err = watchFrom(stmt, x.req.Resume)
+	if err != nil {
 		return nil, nil, err
 	}
 	for _, seg := range watched.Segments {
@@ -126,7 +128,8 @@ func watchFrom(stmt *ast.Watch, resume string) (*node.Position, error) {
 		if stmt.From == nil {
 			return nil, nil
 		}
-		text, at = stmt.From.Text, stmt.From.At
+		text = stmt.From.Text
+		at = stmt.From.At
 	}
 	position, err := node.ParsePosition(text)
 	var known *diag.Error
@@ -153,7 +156,8 @@ func (x *execution) relay(ctx context.Context, watched *bind.Watched, sub *node.
 			if err := to.Progress(x.mark(watched, sub, Progress{Position: sub.Position(), CaughtUp: caughtUp, Clock: clock})); err != nil {
 				return err
 			}
-			marked, everCaughtUp = time.Now(), everCaughtUp || caughtUp
+			marked = time.Now()
+			everCaughtUp = everCaughtUp || caughtUp
 		}
 		if err := sub.Wait(ctx); err != nil {
 			return err
@@ -167,7 +171,9 @@ func (x *execution) mark(watched *bind.Watched, sub *node.Subscription, p Progre
 	for _, seg := range watched.Segments {
 		if _, stalled := stalls[seg.ID]; stalled {
 			if p.Stalled == nil {
-				p.CaughtUp, p.Clock, p.Stalled = false, 0, &Stalled{}
+				p.CaughtUp = false
+				p.Clock = 0
+				p.Stalled = &Stalled{}
 			}
 			p.Stalled.Segments = append(p.Stalled.Segments, seg.Name)
 		}

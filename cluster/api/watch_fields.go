@@ -30,7 +30,8 @@ func (x *execution) sendComputed(ctx context.Context, watched *bind.Watched, bat
 		return err
 	}
 	for i, v := range values {
-		batch[i].Fields, batch[i].FieldErrors = v.Values, v.Errors
+		batch[i].Fields = v.Values
+		batch[i].FieldErrors = v.Errors
 	}
 	return to.Transitions(batch)
 }

@@ -24,7 +24,8 @@ type widening struct {
 // done says whether a statement that failed is to be bound once more, because types are wider now. fits carries out one of
 // its assignments up to the write.
 func (r *widening) done(ctx context.Context, x *execution, sch *schema.Schema, fits func(ast.Assign) error) (bool, error) {
-	if r.rounds++; r.rounds > 2 { // for the values' own types, then for TEXT, which holds all
+	r.rounds++
+	if r.rounds > 2 { // for the values' own types, then for TEXT, which holds all
 		return false, nil
 	}
 	var fields []write.Field

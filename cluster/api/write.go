@@ -79,7 +79,8 @@ func (x *execution) upsertPart(sch *schema.Schema, p *write.UpsertPlan) (*change
 		var v schema.Value
 		if set.Op != write.OpNull {
 			var err error
-			if v, err = x.constant(sch, set.Value); err != nil {
+			v, err = x.constant(sch, set.Value)
+			if err != nil {
 				return nil, fmt.Errorf("%s: %w", set.Attr.Name, err)
 			}
 		}

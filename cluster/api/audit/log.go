@@ -94,12 +94,16 @@ func (l *Log) add(e Event, rows, written int64) {
 	entry := l.open[e]
 	if entry == nil {
 		entry = &Entry{Time: time.Now().UTC().Truncate(time.Millisecond), Event: e}
-		l.open[e], l.pending = entry, append(l.pending, entry)
-		if l.schedule(); len(l.pending) == flushAt {
+		l.open[e] = entry
+		l.pending = append(l.pending, entry)
+		l.schedule()
+		if len(l.pending) == flushAt {
 			l.timer.Reset(0)
 		}
 	}
-	entry.Requests, entry.Rows, entry.Written = entry.Requests+1, entry.Rows+rows, entry.Written+written
+	entry.Requests = entry.Requests + 1
+	entry.Rows = entry.Rows + rows
+	entry.Written = entry.Written + written
 }
 
 func (l *Log) schedule() {
@@ -167,20 +171,24 @@ func (l *Log) Flush() error {
 
 func (l *Log) write(batch []*Entry) (err error) {
 	if l.last == nil {
-		if l.last, err = l.store.resume(); err != nil {
+		l.last, err = l.store.resume()
+		if err != nil {
 			return err
 		}
 	}
 	var lines []byte
 	last := Entry{Number: l.last.Number, Hash: l.last.Hash}
 	for _, e := range batch {
-		e.Number, e.Previous = last.Number+1, last.Hash
+		e.Number = last.Number + 1
+		e.Previous = last.Hash
 		line, err := json.Marshal(e)
 		if err != nil {
 			return err
 		}
 		line = append(line, '\n')
-		last.Number, last.Hash, lines = e.Number, hashOf(line), append(lines, line...)
+		last.Number = e.Number
+		last.Hash = hashOf(line)
+		lines = append(lines, line...)
 	}
 	if err := l.store.append(batch[0].Number, lines); err != nil {
 		return err
@@ -202,7 +210,8 @@ func (l *Log) Close() error {
 	}
 	l.writing.Lock()
 	defer l.writing.Unlock()
-	if l.closed = true; l.pruning != nil {
+	l.closed = true
+	if l.pruning != nil {
 		l.pruning.Stop()
 	}
 	return err

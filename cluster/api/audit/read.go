@@ -72,7 +72,8 @@ func Verify(dir, anchor string) (first, last Entry, err error) {
 			case last.Hash == "":
 				first = e
 			}
-			last, anchored = e, anchored || e.Hash == anchor || e.Previous == anchor
+			last = e
+			anchored = anchored || e.Hash == anchor || e.Previous == anchor
 		}
 	}
 	switch {

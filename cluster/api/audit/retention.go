@@ -28,7 +28,8 @@ func NewBounded(dir string, keep Retention, logger *slog.Logger) *Log {
 	if !ok {
 		return l
 	}
-	if f.keep = keep; keep.Bytes > 0 {
+	f.keep = keep
+	if keep.Bytes > 0 {
 		f.fileBytes = min(fileBytes, keep.Bytes/filesPerBound)
 	}
 	if keep.Age > 0 {
@@ -81,7 +82,9 @@ func (f *folder) prune(now time.Time) (first, next uint64, stale bool, err error
 		if err := os.Remove(paths[i]); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return first, next, false, err
 		}
-		first, next, total = firstOf(paths[0]), firstOf(paths[i+1]), total-info.Size()
+		first = firstOf(paths[0])
+		next = firstOf(paths[i+1])
+		total = total - info.Size()
 	}
 	return first, next, false, err
 }
@@ -91,7 +94,9 @@ func statFiles(dir string) (paths []string, infos []os.FileInfo, total int64, er
 	all, err := files(dir)
 	for _, path := range all {
 		if info, err := os.Stat(path); err == nil {
-			paths, infos, total = append(paths, path), append(infos, info), total+info.Size()
+			paths = append(paths, path)
+			infos = append(infos, info)
+			total = total + info.Size()
 		}
 	}
 	return paths, infos, total, err

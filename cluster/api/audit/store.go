@@ -75,7 +75,8 @@ func (f *folder) resume() (*Entry, error) {
 			return nil, err
 		}
 		if f.current == "" {
-			f.current, f.size = path, int64(len(text))
+			f.current = path
+			f.size = int64(len(text))
 			first, _ := parse(text[:bytes.IndexByte(text, '\n')+1]) // without a time the file counts as old
 			f.begun = first.Time
 		}
@@ -97,7 +98,8 @@ func (f *folder) append(first uint64, lines []byte) error {
 		if err := os.MkdirAll(f.dir, 0o700); err != nil {
 			return err
 		}
-		f.current, f.size = filepath.Join(f.dir, fmt.Sprintf(fileName, first)), 0
+		f.current = filepath.Join(f.dir, fmt.Sprintf(fileName, first))
+		f.size = 0
 	}
 	file, err := os.OpenFile(f.current, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
@@ -156,7 +158,8 @@ func (m *memory) append(_ uint64, lines []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.newer) >= memoryBytes {
-		m.older, m.newer = m.newer, nil
+		m.older = m.newer
+		m.newer = nil
 	}
 	m.newer = append(m.newer, lines...)
 	return nil

@@ -80,7 +80,8 @@ func (x *Statement) showAudit(ctx context.Context, stmt *ast.ShowAudit) (err err
 		f.Who = stmt.Of.Name
 	}
 	if stmt.Limit != nil {
-		if f.Limit, err = strconv.Atoi(stmt.Limit.Text); err != nil || f.Limit > mostEntries {
+		f.Limit, err = strconv.Atoi(stmt.Limit.Text)
+		if err != nil || f.Limit > mostEntries {
 			return diag.New(diag.Limit, stmt.Limit.At, "SHOW AUDIT takes a written number of at most %d entries", mostEntries).
 				WithHint("all of them are in the folder audit of the data folder, as lines of JSON")
 		}

@@ -27,7 +27,8 @@ func (x *Statement) showGroups(ctx context.Context) error {
 		var voters, learners []string
 		lag := uint64(0)
 		for _, r := range g.Replicas {
-			if lag = max(lag, r.Lag); r.Voter {
+			lag = max(lag, r.Lag)
+			if r.Voter {
 				voters = append(voters, r.Node)
 			} else {
 				learners = append(learners, r.Node)

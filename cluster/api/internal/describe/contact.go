@@ -107,7 +107,8 @@ func (x *Statement) visibleHistory(ctx context.Context, sch *schema.Schema, id s
 	}
 	h, err := x.Node.ContactHistory(ctx, sch, id, mostTimeline)
 	visible := slices.DeleteFunc(h.Newest, func(t history.Transition) bool { return mask.Segment(t.Segment()) })
-	h.Newest, h.More = visible[:min(limit, len(visible))], max(0, len(visible)-limit)
+	h.Newest = visible[:min(limit, len(visible))]
+	h.More = max(0, len(visible)-limit)
 	return h, err
 }
 

@@ -86,7 +86,8 @@ func describedOf(stmt *ast.Describe, sch *schema.Schema, bases []*schema.Schema)
 			continue
 		}
 		if d, ok := lookUp(kind, stmt.Name, sch, bases); ok {
-			found, kinds = append(found, d), append(kinds, kind.String())
+			found = append(found, d)
+			kinds = append(kinds, kind.String())
 		}
 	}
 	switch {
@@ -220,7 +221,8 @@ func percent(part, whole int64) string {
 
 // describeColumn shows all there is to say of an attribute or a property.
 func (x *Statement) describeColumn(ctx context.Context, sch *schema.Schema, d described) error {
-	p, c := &profiler{Statement: x, sch: sch, top: topOfOne}, d.column
+	p := &profiler{Statement: x, sch: sch, top: topOfOne}
+	c := d.column
 	if d.event != nil {
 		p.from = d.event.ID
 	}

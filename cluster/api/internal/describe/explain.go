@@ -93,7 +93,8 @@ func (b *branch) lines(dst []string, indent string) []string {
 	for i, sub := range b.subs {
 		mark, next := "├─ ", "│  "
 		if i == len(b.subs)-1 {
-			mark, next = "└─ ", "   "
+			mark = "└─ "
+			next = "   "
 		}
 		dst = append(dst, indent+mark+sub.text)
 		dst = sub.lines(dst, indent+next)
@@ -225,7 +226,8 @@ func (e *explainer) source(b *branch) {
 // total writes what the statement took altogether.
 func (e *explainer) total() string {
 	f := e.facts
-	work, speed := took(time.Duration(f.Work))+" of work", ""
+	work := took(time.Duration(f.Work)) + " of work"
+	speed := ""
 	if f.Where != nil {
 		work += fmt.Sprintf(", %s of it for the condition", took(time.Duration(f.Where.Nanos)))
 	}

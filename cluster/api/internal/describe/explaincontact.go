@@ -28,7 +28,8 @@ func (x *Statement) explainContact(ctx context.Context, s *ast.ExplainContact) e
 	if err != nil {
 		return err
 	}
-	if where, err = bind.Durations(where, all); err != nil {
+	where, err = bind.Durations(where, all)
+	if err != nil {
 		return err
 	}
 	opt.Params = bind.UsedParameters(&ast.Count{Where: where, AsOf: asOf}, all)
@@ -43,7 +44,9 @@ func (x *Statement) explainContact(ctx context.Context, s *ast.ExplainContact) e
 	for i, l := range lines {
 		rows[i] = []any{strings.Repeat("  ", l.Depth) + l.Text, orNil(l.Value), truths[l.Truth], nil, nil, orNil(l.Cutoff)}
 		if l.Flip != nil {
-			rows[i][3], rows[i][4], rows[i][5] = arrow.Timestamp(l.Flip.At), truths[l.Flip.To], l.Flip.Why
+			rows[i][3] = arrow.Timestamp(l.Flip.At)
+			rows[i][4] = truths[l.Flip.To]
+			rows[i][5] = l.Flip.Why
 		}
 	}
 	return x.table(reasonColumns, rows...)

@@ -27,7 +27,8 @@ func guardValues(s guard.Summary, known bool) (values []any) {
 		var parts []string
 		for reason := range guard.Reasons {
 			if n := s.ByReason[reason]; n > 0 && reason.Waits() == waits {
-				total, parts = total+n, append(parts, fmt.Sprintf("%s %d", reason, n))
+				total = total + n
+				parts = append(parts, fmt.Sprintf("%s %d", reason, n))
 			}
 		}
 		values = append(values, int64(total), orNil(strings.Join(parts, ", ")))

@@ -64,7 +64,8 @@ func dayRows(c *node.LiveCounts, first, last int64) [][]any {
 	days := make([]feed.DayCount, last-first+1)
 	for _, d := range c.Days {
 		sum := &days[min(d.Day, last)-first]
-		sum.Entered, sum.Left = sum.Entered+d.Entered, sum.Left+d.Left
+		sum.Entered = sum.Entered + d.Entered
+		sum.Left = sum.Left + d.Left
 	}
 	rows, members := make([][]any, len(days)), c.Members
 	for i, d := range slices.Backward(days) {
@@ -124,8 +125,10 @@ func (x *Statement) liveStateOf(ctx context.Context, sch *schema.Schema, segment
 		return liveState{}, err
 	}
 	s := liveState{now: x.Node.Clock(sch), stalls: x.Node.Stalls(sch)}
-	if s.today = zone.DayOf(s.now); len(live) > 0 {
-		if s.lag, err = x.Node.LiveLag(ctx, sch); err != nil { // before counting, which catches up
+	s.today = zone.DayOf(s.now)
+	if len(live) > 0 {
+		s.lag, err = x.Node.LiveLag(ctx, sch)
+		if err != nil { // before counting, which catches up
 			return s, err
 		}
 	}

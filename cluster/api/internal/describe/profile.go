@@ -131,7 +131,8 @@ func (p *profiler) profile(ctx context.Context, col *profiled, rows int64) error
 	if !isLimit(err) {
 		return err
 	}
-	if col.values, err = p.count(ctx, notNull(col)); err != nil {
+	col.values, err = p.count(ctx, notNull(col))
+	if err != nil {
 		return err
 	}
 	return p.byTotals(ctx, col)
@@ -144,13 +145,16 @@ func (p *profiler) count(ctx context.Context, where plan.Expr) (int64, error) {
 	q := p.base()
 	q.Where = where
 	if p.from == 0 {
-		q.Grouped, q.Count = false, true
+		q.Grouped = false
+		q.Count = true
 		n, err := p.countRows(ctx, q, p.sch)
 		return int64(n), err
 	}
 	n := int64(0)
 	t := plan.Of(schema.KindInt)
-	q.Totals, q.Items, q.Visible = []plan.Total{{Fn: plan.TotalRows, T: t}}, []plan.Item{{X: &plan.TotalRef{T: t}}}, 1
+	q.Totals = []plan.Total{{Fn: plan.TotalRows, T: t}}
+	q.Items = []plan.Item{{X: &plan.TotalRef{T: t}}}
+	q.Visible = 1
 	err := p.ask(ctx, q, func(rec arrow.Record) error {
 		n = rec.Column(0).(*array.Int64).Value(0)
 		return nil
@@ -194,7 +198,8 @@ func (p *profiler) byFrequencies(ctx context.Context, col *profiled) error {
 	col.values = int64(f.Rows)
 	col.distinct = f.Distinct
 	if f.Distinct > 0 && col.typ.Kind != schema.KindKey {
-		col.min, col.max = string(f.Min.Append(nil)), string(f.Max.Append(nil))
+		col.min = string(f.Min.Append(nil))
+		col.max = string(f.Max.Append(nil))
 	}
 	for _, x := range f.Top {
 		col.top = append(col.top, topValue{string(x.Value.Append(nil)), int64(x.Rows)})
@@ -267,7 +272,8 @@ func (p *profiler) askTotals(ctx context.Context, col *profiled, distinct bool) 
 		add(plan.Total{Fn: plan.TotalMin, X: col.x, T: t}, func(c scalarCell) { col.min = c.text() })
 		add(plan.Total{Fn: plan.TotalMax, X: col.x, T: t}, func(c scalarCell) { col.max = c.text() })
 	}
-	if q.Visible = len(q.Items); q.Visible == 0 {
+	q.Visible = len(q.Items)
+	if q.Visible == 0 {
 		return nil
 	}
 	return p.ask(ctx, q, func(rec arrow.Record) error {
@@ -304,7 +310,8 @@ func (p *profiler) average(ctx context.Context, col *profiled) error {
 	}
 	q := p.base()
 	q.Totals = []plan.Total{{Fn: plan.TotalAvg, X: col.x, T: t}}
-	q.Items, q.Visible = []plan.Item{{X: &plan.TotalRef{T: t}}}, 1
+	q.Items = []plan.Item{{X: &plan.TotalRef{T: t}}}
+	q.Visible = 1
 	return p.ask(ctx, q, func(rec arrow.Record) error {
 		if a, ok := rec.Column(0).(*array.Decimal128); ok && !a.IsNull(0) {
 			col.avg = a.Value(0).ToString(int32(t.Scale))
@@ -323,7 +330,8 @@ func (p *profiler) frequent(ctx context.Context, col *profiled, most int) error 
 		return nil
 	}
 	q := p.groups(col)
-	q.Order, q.Limit = []plan.Order{{Item: 1, Desc: true}, {Item: 0}}, int64(most)
+	q.Order = []plan.Order{{Item: 1, Desc: true}, {Item: 0}}
+	q.Limit = int64(most)
 	err := p.ask(ctx, q, func(rec arrow.Record) error { return col.addGroups(rec) })
 	if isLimit(err) {
 		return nil // too many groups
@@ -336,7 +344,8 @@ func (p *profiler) groups(col *profiled) *plan.Query {
 	count := plan.Of(schema.KindInt)
 	q := p.base()
 	q.Where = notNull(col)
-	q.Group, q.Totals = []plan.Expr{col.x}, []plan.Total{{Fn: plan.TotalRows, T: count}}
+	q.Group = []plan.Expr{col.x}
+	q.Totals = []plan.Total{{Fn: plan.TotalRows, T: count}}
 	q.Items = []plan.Item{{X: &plan.GroupRef{T: plan.Type{Type: col.typ}}}, {X: &plan.TotalRef{T: count}}}
 	q.Visible = 2
 	return q
@@ -344,7 +353,8 @@ func (p *profiler) groups(col *profiled) *plan.Query {
 
 // frequentElements counts the elements of a SET by its different sets, each of which is counted once.
 func (p *profiler) frequentElements(ctx context.Context, col *profiled) (err error) {
-	if col.values, err = p.count(ctx, notNull(col)); err != nil {
+	col.values, err = p.count(ctx, notNull(col))
+	if err != nil {
 		return err
 	}
 	counts := map[string]int64{}
@@ -364,7 +374,8 @@ func (p *profiler) frequentElements(ctx context.Context, col *profiled) (err err
 		}
 		return nil
 	})
-	if col.topped = true; isLimit(err) {
+	col.topped = true
+	if isLimit(err) {
 		return nil
 	}
 	for s, n := range counts {

@@ -96,7 +96,8 @@ func (x *Statement) segmentsOf(ctx context.Context, sch *schema.Schema, sets []c
 		return nil, err
 	}
 	open := openConditions{Statement: x, schema: sch, sets: sets, holds: map[string][]int32{}}
-	mask, asked := x.Policy(sch).Mask, map[int32]bool{}
+	mask := x.Policy(sch).Mask
+	asked := map[int32]bool{}
 	for i := range contacts {
 		c := &contacts[i]
 		c.In = slices.DeleteFunc(c.In, func(m contactsets.Member) bool {
@@ -105,7 +106,8 @@ func (x *Statement) segmentsOf(ctx context.Context, sch *schema.Schema, sets []c
 		some := false
 		for _, m := range c.In {
 			if m.Open {
-				asked[m.Set], some = true, true
+				asked[m.Set] = true
+				some = true
 			}
 		}
 		if some {

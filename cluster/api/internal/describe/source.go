@@ -80,7 +80,8 @@ func (x *Statement) showSourceParked(ctx context.Context, stmt *ast.ShowSourcePa
 	}
 	var rows [][]any
 	err = x.Sources.ShowParked(ctx, src, func(p source.Parked) (err error) {
-		if rows = append(rows, []any{arrow.Timestamp(p.At), orNil(p.Contact), p.Reason, orNil(p.Message)}); len(rows) == parkedAtOnce {
+		rows = append(rows, []any{arrow.Timestamp(p.At), orNil(p.Contact), p.Reason, orNil(p.Message)})
+		if len(rows) == parkedAtOnce {
 			rows, err = nil, x.record(columns, rows)
 		}
 		return err

@@ -51,7 +51,8 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 	liveLag, _ := x.Node.LiveLag(ctx, sch) // a group without a leader shows as the triggers' last error
 	guards, unasked := x.Node.GuardSummaries(ctx, sch)
 	var rows [][]any
-	clock, stalls := x.Node.Clock(sch), x.Node.Stalls(sch)
+	clock := x.Node.Clock(sch)
+	stalls := x.Node.Stalls(sch)
 	for _, t := range x.Node.Catalog().Triggers(sch.Base) {
 		if x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition) != nil {
 			continue

@@ -57,7 +57,8 @@ func (a *asker) question(items []ast.Expr, clock int64) (*plan.Query, error) {
 
 // overContacts binds a SELECT over the contacts under a clock.
 func (a *asker) overContacts(s *ast.Select, clock int64) (*plan.Query, error) {
-	s.From, s.AsOf = ast.Ident{Name: bind.ContactsTable}, text(instant(clock))
+	s.From = ast.Ident{Name: bind.ContactsTable}
+	s.AsOf = text(instant(clock))
 	opt := a.opt
 	opt.Params = bind.UsedParameters(s, opt.Params)
 	q, err := a.bind(s, a.sch, opt)
@@ -156,9 +157,11 @@ func (a *asker) cutoff(ctx context.Context, l *node) (said string, err error) {
 	if !ok {
 		return "", nil
 	}
-	total, format := "min", "the lowest value in the top is %s"
+	total := "min"
+	format := "the lowest value in the top is %s"
 	if top.Bottom {
-		total, format = "max", "the highest value in the bottom is %s"
+		total = "max"
+		format = "the highest value in the bottom is %s"
 	}
 	q, err := a.overContacts(&ast.Select{
 		Items: []ast.Item{{X: &ast.Aggregate{Fn: ast.Ident{Name: total}, Arg: &ast.Paren{X: top.By}}}},

@@ -247,7 +247,8 @@ func (t *times) call(x *ast.Call) {
 	case "today", "years_since", "anniversary", "ANNIVERSARY", "date_trunc", "day", "month", "year", "weekday":
 		t.days = true
 	case "hour", "local_hour":
-		t.days, t.hours = true, true
+		t.days = true
+		t.hours = true
 	}
 }
 

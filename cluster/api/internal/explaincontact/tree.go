@@ -60,9 +60,11 @@ func (g *grower) grow(x ast.Expr, depth int) *node {
 	case *ast.Binary:
 		switch x.Op {
 		case ast.OpAnd:
-			n.kind, n.text = all, "all of"
+			n.kind = all
+			n.text = "all of"
 		case ast.OpOr:
-			n.kind, n.text = some, "any of"
+			n.kind = some
+			n.text = "any of"
 		default:
 			return n
 		}
@@ -71,7 +73,8 @@ func (g *grower) grow(x ast.Expr, depth int) *node {
 		}
 	case *ast.Unary:
 		if x.Op == ast.OpNot {
-			n.kind, n.text = not, "not"
+			n.kind = not
+			n.text = "not"
 			n.parts = []*node{g.grow(x.X, depth+1)}
 		}
 	case *ast.InSegment:
@@ -89,7 +92,8 @@ func terms(x *ast.Binary) []ast.Expr {
 		if !ok || b.Op != x.Op {
 			break
 		}
-		back, left = append(back, b.Y), b.X
+		back = append(back, b.Y)
+		left = b.X
 	}
 	out := []ast.Expr{left}
 	for i := len(back) - 1; i >= 0; i-- {
@@ -118,7 +122,8 @@ func (g *grower) reference(n *node, x *ast.InSegment, depth int) {
 		return
 	}
 	g.path = append(g.path, seg.ID)
-	n.kind, n.parts = segment, []*node{g.grow(cond, depth+1)}
+	n.kind = segment
+	n.parts = []*node{g.grow(cond, depth+1)}
 	g.path = g.path[:len(g.path)-1]
 }
 

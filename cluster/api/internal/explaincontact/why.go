@@ -50,7 +50,8 @@ type Binder func(ast.Stmt, *schema.Schema, bind.Options) (*plan.Query, error)
 // such contact. Errors are those of binding the condition and of the engine.
 func Explain(ctx context.Context, from Contacts, binder Binder, sch *schema.Schema, id string, cond, asOf ast.Expr, opt bind.Options) (lines []Line, ok bool, err error) {
 	a := &asker{from: from, bind: binder, sch: sch, id: id, opt: opt}
-	if a.clock, err = a.begin(cond, asOf); err != nil {
+	a.clock, err = a.begin(cond, asOf)
+	if err != nil {
 		return nil, false, err
 	}
 	c, ok, err := from.Contact(ctx, sch, id, maxTime, maxEvents)
@@ -65,7 +66,8 @@ func Explain(ctx context.Context, from Contacts, binder Binder, sch *schema.Sche
 	for _, l := range leaves {
 		l.now = l.then
 		a.value(ctx, l)
-		if l.cutoff, err = a.cutoff(ctx, l); err != nil {
+		l.cutoff, err = a.cutoff(ctx, l)
+		if err != nil {
 			return nil, true, err
 		}
 	}

@@ -118,7 +118,8 @@ func (m *merger) parts(events []eval.ContactEvent) (parts []change.Part) {
 		for n < len(rest) && rest[n].Event == rest[0].Event {
 			n++
 		}
-		parts, rest = append(parts, m.part(rest[:n])), rest[n:]
+		parts = append(parts, m.part(rest[:n]))
+		rest = rest[n:]
 	}
 	return parts
 }
@@ -138,7 +139,8 @@ func (m *merger) part(events []eval.ContactEvent) change.Part {
 			prop, _ := typ.Prop(p.Name)
 			rows.Put(uint32(prop.ID), prop.Type, change.OpSet, p.Value)
 		}
-		track.Times, track.EventIDs = append(track.Times, e.Time), append(track.EventIDs, e.ID)
+		track.Times = append(track.Times, e.Time)
+		track.EventIDs = append(track.EventIDs, e.ID)
 	}
 	if typ.Object {
 		return &change.Objects{Event: typ.ID, IDs: track.IDs, Codes: track.Codes, Objects: objects, Props: rows.Columns()}

@@ -90,7 +90,9 @@ func Visitor(ctx context.Context, store Store, sch *schema.Schema, visitor, user
 }
 
 func (m *merger) run(ctx context.Context) (Result, error) {
-	store, sch, source := m.store, m.sch, m.source
+	store := m.store
+	sch := m.sch
+	source := m.source
 	if source == m.target {
 		return Result{}, diag.New(diag.Invalid, diag.Span{}, "a contact cannot be merged into itself")
 	}
@@ -103,7 +105,8 @@ func (m *merger) run(ctx context.Context) (Result, error) {
 			return m.result, err
 		}
 		var err error
-		if m.sch, err = store.Schema(sch.Name); err != nil || m.sch.Base != sch.Base {
+		m.sch, err = store.Schema(sch.Name)
+		if err != nil || m.sch.Base != sch.Base {
 			return m.result, diag.New(diag.Name, diag.Span{}, "the base was dropped or renamed during the merge")
 		}
 	}
@@ -119,7 +122,8 @@ func Unfinished(c *catalog.Catalog, sch *schema.Schema, source string) bool {
 // pass goes on from where the journal stands. The source is read after the journal, so it has all events of the journal.
 func (m *merger) pass(ctx context.Context) (err error) {
 	begin := &catalog.MergeChange{Source: m.key(m.source), Target: m.key(m.target), ID: rand.Uint64()}
-	if m.journal, err = m.store.ChangeMerge(ctx, m.sch.Base, catalog.OpBeginMerge, begin); err != nil {
+	m.journal, err = m.store.ChangeMerge(ctx, m.sch.Base, catalog.OpBeginMerge, begin)
+	if err != nil {
 		return err
 	}
 	source, exists, err := m.read(ctx, m.source, maxEvents)

@@ -33,7 +33,8 @@ func (f *filling) set(k tableKey, on bool) {
 	if f.all == nil {
 		f.all = map[tableKey]bool{}
 	}
-	if f.all[k] = on; !on {
+	f.all[k] = on
+	if !on {
 		delete(f.all, k)
 	}
 }

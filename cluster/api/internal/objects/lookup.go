@@ -46,7 +46,8 @@ func withTable(now *schema.Schema, t *schema.Table) *schema.Schema {
 	next := now.Clone()
 	i := slices.IndexFunc(next.Tables, func(o schema.Table) bool { return o.ID == t.ID })
 	if i < 0 {
-		next.Tables, next.NextTable = append(next.Tables, *t), catalog.NextTable(now)+1
+		next.Tables = append(next.Tables, *t)
+		next.NextTable = catalog.NextTable(now) + 1
 		return next
 	}
 	next.Tables[i] = *t

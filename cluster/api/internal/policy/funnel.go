@@ -13,10 +13,12 @@ func (p Policy) hideSmallSteps(q *plan.Query) {
 	var counts []plan.Total
 	told := make([]plan.Expr, len(q.Totals))
 	for i, t := range q.Totals {
-		if told[i] = (&plan.Const{T: t.T}); t.Fn == plan.TotalCount {
+		told[i] = (&plan.Const{T: t.T})
+		if t.Fn == plan.TotalCount {
 			count := &plan.TotalRef{Index: len(counts), T: t.T}
 			enough := &plan.Cmp{Op: plan.Ge, X: count, Y: plan.IntConst(schema.KindInt, p.Minimum)}
-			told[i], counts = &plan.Case{Whens: []plan.When{{Cond: enough, Then: count}}, Else: told[i], T: t.T}, append(counts, t)
+			told[i] = &plan.Case{Whens: []plan.When{{Cond: enough, Then: count}}, Else: told[i], T: t.T}
+			counts = append(counts, t)
 		}
 	}
 	var replace func(*plan.Expr)
@@ -30,7 +32,8 @@ func (p Policy) hideSmallSteps(q *plan.Query) {
 	for i := range q.Items {
 		replace(&q.Items[i].X)
 	}
-	if q.Totals = counts; q.Having != nil {
+	q.Totals = counts
+	if q.Having != nil {
 		replace(&q.Having)
 	}
 }

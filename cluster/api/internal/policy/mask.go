@@ -35,7 +35,8 @@ func MaskOf(sch *schema.Schema) *Mask {
 		grown = false
 		for i := range sch.Segments {
 			if g := &sch.Segments[i]; !m.segments[g.ID] && (slices.ContainsFunc(g.Attrs, m.Attribute) || slices.ContainsFunc(g.Uses, m.Segment)) {
-				m.segments[g.ID], grown = true, true
+				m.segments[g.ID] = true
+				grown = true
 			}
 		}
 	}
@@ -225,7 +226,8 @@ func (c *checker) expression(x ast.Expr) bool {
 			c.named(ast.KindWaterfall, w)
 		}
 	case *ast.GroupSets:
-		if c.references(x.Segments...); x.Waterfall != nil {
+		c.references(x.Segments...)
+		if x.Waterfall != nil {
 			c.named(ast.KindWaterfall, *x.Waterfall)
 		}
 	}

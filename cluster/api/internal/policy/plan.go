@@ -18,7 +18,8 @@ func (p Policy) MaskColumns(q *plan.Query) (masked []string) {
 	for i, item := range q.Items[:q.Visible] {
 		a, ok := item.X.(*plan.Attr)
 		if ok && p.Mask.Attribute(a.ID) && !slices.ContainsFunc(q.Order, func(o plan.Order) bool { return o.Item == i }) {
-			q.Items[i].X, masked = &plan.Const{T: a.T}, append(masked, item.Name)
+			q.Items[i].X = &plan.Const{T: a.T}
+			masked = append(masked, item.Name)
 		}
 	}
 	return masked
@@ -139,7 +140,8 @@ func (p Policy) dropSmallGroups(q *plan.Query) error {
 	}
 	at := slices.IndexFunc(q.Totals, func(t plan.Total) bool { return t.Fn == contacts.Fn })
 	if at < 0 {
-		at, q.Totals = len(q.Totals), append(q.Totals, contacts)
+		at = len(q.Totals)
+		q.Totals = append(q.Totals, contacts)
 	}
 	var enough plan.Expr = &plan.Cmp{Op: plan.Ge, X: &plan.TotalRef{Index: at, T: contacts.T}, Y: plan.IntConst(schema.KindInt, p.Minimum)}
 	if q.Having != nil {

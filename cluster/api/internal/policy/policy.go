@@ -44,7 +44,8 @@ func (p Policy) Segment(seg *schema.Segment) *schema.Segment {
 		return seg
 	}
 	bare := *seg
-	bare.Text, bare.Parts = "", slices.Clone(seg.Parts)
+	bare.Text = ""
+	bare.Parts = slices.Clone(seg.Parts)
 	for i := range bare.Parts {
 		bare.Parts[i].Text = ""
 	}

@@ -116,7 +116,8 @@ func OfCopyFrom(s *ast.CopyFrom) Rule {
 // OfReplacing returns the rule of a load that may replace events. That takes what DELETE FROM takes.
 func OfReplacing(r Rule, replaces bool) Rule {
 	if replaces {
-		r.Action, r.Roles = r.Action+" that replaces events", r.Roles|auth.Erase|auth.Read
+		r.Action = r.Action + " that replaces events"
+		r.Roles = r.Roles | auth.Erase | auth.Read
 	}
 	return r
 }
@@ -124,7 +125,8 @@ func OfReplacing(r Rule, replaces bool) Rule {
 // OfDefinition returns the rule of a CREATE with effects. Its dry run is there to show triggers, as SHOW TRIGGERS does.
 func OfDefinition(r Rule, e write.Effects) Rule {
 	if e.DryRun {
-		r.Action, r.Roles = r.Action+" with dry_run", r.Roles|auth.Export
+		r.Action = r.Action + " with dry_run"
+		r.Roles = r.Roles | auth.Export
 	}
 	return r
 }
@@ -133,7 +135,8 @@ func OfDefinition(r Rule, e write.Effects) Rule {
 // their segments.
 func OfRows(r Rule, e write.Effects) Rule {
 	if e.Silent {
-		r.Action, r.Roles = r.Action+" with triggers = false", r.Roles|auth.Define
+		r.Action = r.Action + " with triggers = false"
+		r.Roles = r.Roles | auth.Define
 	}
 	return r
 }
