@@ -36,16 +36,17 @@ func (x *execution) affinityOfLookup(stmt *ast.CreateLookup, sch *schema.Schema,
 	return q, err
 }
 
-// createAffinityLookup counts first and writes then, so a statement that fails leaves the old look-up as it was.
+// createAffinityLookup runs CREATE LOOKUP … AS AFFINITY.
 func (x *execution) createAffinityLookup(ctx context.Context, b objects.Base, stmt *ast.CreateLookup) error {
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
-	q, err := x.affinityOfLookup(stmt, sch, x.options(sch))
+	q, err := x.affinityOfLookup(stmt, sch, x.bindOptions(sch))
 	if err != nil {
 		return err
 	}
+	// The whole result is computed before anything is written, so a query that fails leaves the old look-up as it was.
 	var rows []tables.Row
 	err = x.node.Select(ctx, q, sch, func(rec arrow.Record) error {
 		rows = appendPartners(rows, rec)
@@ -54,12 +55,13 @@ func (x *execution) createAffinityLookup(ctx context.Context, b objects.Base, st
 	if err != nil {
 		return err
 	}
-	replaced, err := x.things.FillLookup(ctx, b, stmt, q.Affinity, rows)
+	replaced, err := x.objects.FillLookup(ctx, b, stmt, q.Affinity, rows)
 	did := map[bool]string{false: "created", true: "replaced"}[replaced]
-	return x.done(err, "look-up %s %s with %s", stmt.Name.Name, did, phrase.Counted(uint64(len(rows)), "row"))
+	return x.confirm(err, "look-up %s %s with %s", stmt.Name.Name, did, phrase.Counted(uint64(len(rows)), "row"))
 }
 
-// appendPartners adds rows of an answer to AFFINITY to those of a look-up, which has one for each item.
+// appendPartners converts a batch of AFFINITY's result, which has a row for each item and partner, into rows of a look-up, which has one
+// row for each item and one column for each partner.
 func appendPartners(rows []tables.Row, rec arrow.Record) []tables.Row {
 	valueAt := func(column, i int) schema.Value {
 		if texts, ok := rec.Column(column).(*array.String); ok {
@@ -69,6 +71,7 @@ func appendPartners(rows []tables.Row, rec arrow.Record) []tables.Row {
 	}
 	for i := range int(rec.NumRows()) {
 		rank := valueAt(plan.AffinityRank, i).I
+		// The partners of an item come together, ordered by rank, so rank 1 begins a new row.
 		if rank == 1 {
 			key := valueAt(plan.AffinityItem, i)
 			if key.Kind == schema.KindInt {

@@ -21,17 +21,18 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The audit log outlives every erasure, so it gets no values and no ids of contacts.
+// This file decides what goes into the audit log. The log outlives every erasure, so it gets no values and no ids of contacts.
 
-// Close writes the rest of the audit log. A server calls it after its doors are closed.
+// Close flushes the audit log. A server calls it after its frontends have stopped.
 func (s *Service) Close() error { return s.audit.Close() }
 
 // AuditStats returns the size of this node's audit log, and how often it could not be written.
 func (s *Service) AuditStats() (bytes, failures int64) { return s.audit.Bytes(), s.audit.Failures() }
 
-// event describes a request. It has only names that exist: others are whatever a stranger sent.
-func (s *Session) event(rule policy.Rule, base string) audit.Event {
+// auditEvent describes a request for the audit log.
+func (s *Session) auditEvent(rule policy.Rule, base string) audit.Event {
 	e := audit.Event{Who: s.name(), Client: hostOf(s.caller.Client), Action: cmp.Or(rule.Action, "statement")}
+	// Only names that exist are logged. Any other is arbitrary text from the caller, and may be personal data.
 	if sch, ok := s.node.Catalog().Base(base); ok && rule.Scope == policy.OnBase {
 		e.Base = sch.Name
 		if rule.Table != "" && hasTable(sch, rule.Table) {
@@ -49,7 +50,9 @@ func hasTable(sch *schema.Schema, name string) bool {
 	return name == bind.ContactsTable || event || lookup || list || segment
 }
 
-func (s *Service) record(e audit.Event, rows, written int64, err error) {
+// recordAudit logs how a request ended, without waiting for the disk. Of an error only the code is logged, since its message may quote
+// values.
+func (s *Service) recordAudit(e audit.Event, rows, written int64, err error) {
 	e.Outcome = audit.OK
 	if known, ok := errors.AsType[*diag.Error](err); ok {
 		e.Outcome = string(known.Code)
@@ -59,7 +62,8 @@ func (s *Service) record(e audit.Event, rows, written int64, err error) {
 	s.audit.Record(e, rows, written)
 }
 
-func (s *Service) commitStart(e audit.Event) error {
+// commitAuditStart logs that a request begins, and returns when the entry is durable. If it fails, the request must not run.
+func (s *Service) commitAuditStart(e audit.Event) error {
 	e.Outcome = audit.Started
 	if err := s.audit.Commit(e); err != nil {
 		return diag.New(diag.Unavailable, diag.Span{}, "%s must be in the audit log first, and that cannot be written", e.Action).
@@ -68,7 +72,8 @@ func (s *Service) commitStart(e audit.Event) error {
 	return nil
 }
 
-// changesPrincipal tells the statements that are audited with their numbers, and also without a login.
+// changesPrincipal says whether a statement changes a token or user. Such statements are audited with their values, except the password,
+// and also without a login.
 func changesPrincipal(stmt ast.Stmt) bool {
 	switch stmt.(type) {
 	case *ast.CreatePrincipal, *ast.AlterPrincipal, *ast.DropPrincipal, *ast.Grant:
@@ -79,42 +84,46 @@ func changesPrincipal(stmt ast.Stmt) bool {
 
 func (x *execution) audited() bool { return !x.anonymous() || changesPrincipal(x.admitted) }
 
-// announce puts the statement into the audit log on disk.
-func (x *execution) announce() error {
-	x.announced = true
+// auditStart writes the statement to the audit log ahead of its effects, and returns when the entry is durable.
+func (x *execution) auditStart() error {
+	x.startAudited = true
 	if !x.audited() {
 		return nil
 	}
-	e := x.event(x.rule, x.req.Base)
+	e := x.auditEvent(x.rule, x.req.Base)
 	e.Statement = x.tree.forAudit(x.req.Text)
-	return x.commitStart(e)
+	return x.commitAuditStart(e)
 }
 
-// recordEnd audits how a statement ended. The text of one that did nothing is left out: its words may be values without quotes.
-func (x *execution) recordEnd(err error) {
+// auditEnd logs how a statement ended.
+func (x *execution) auditEnd(err error) {
 	if !x.audited() {
 		return
 	}
-	e := x.event(x.rule, x.req.Base)
-	written := max(x.query.done.Load(), rowsChanged(&x.written))
-	if err == nil || x.announced || x.query.answered || written > 0 {
+	e := x.auditEvent(x.rule, x.req.Base)
+	written := max(x.status.rowsChanged.Load(), rowsChanged(&x.written))
+	// The text of a statement that failed without any effect is left out: what parses as a name there may be a value whose quotes were
+	// forgotten.
+	if err == nil || x.startAudited || x.status.answered || written > 0 {
 		e.Statement = x.tree.forAudit(x.req.Text)
 	}
-	rows := x.query.rows.Load()
+	rows := x.status.rowsAnswered.Load()
 	if err == nil {
 		rows += x.resent
 	}
-	x.record(e, rows, written, err)
+	x.recordAudit(e, rows, written, err)
 }
 
-// countResent notes how many contacts a statement has a trigger send once more, as far as that is known beforehand.
+// countResent notes for the audit log how many contacts RESEND PARKED or RESUME … FROM START will send again. A trigger sends after the
+// statement has ended, so they are counted beforehand.
 func (x *execution) countResent(ctx context.Context, stmt *ast.ControlTrigger, sch *schema.Schema, t *catalog.Trigger) {
 	switch {
 	case !x.audited():
 	case stmt.Action == ast.ResendParked:
 		x.resent = int64(len(t.Parked))
 	case stmt.Start:
-		if counts, err := x.node.CountLive(ctx, sch, []schema.SegmentID{t.Segment}, math.MaxInt32); err == nil { // else RESUME fails too
+		// If the count fails, RESUME fails too, and nothing is sent.
+		if counts, err := x.node.CountLive(ctx, sch, []schema.SegmentID{t.Segment}, math.MaxInt32); err == nil {
 			x.resent = counts[t.Segment].Members
 		}
 	}
@@ -125,16 +134,17 @@ func rowsChanged(r *change.Result) int64 {
 	return int64(max(r.Created+r.Updated, r.Events+r.Objects) + r.Removed + r.Deleted)
 }
 
-// forAudit returns the statement's text without values.
+// forAudit returns the statement's text without values. The result is cached with the syntax tree.
 func (t *parsed) forAudit(text string) string {
-	if cached := t.bare.Load(); cached != nil {
+	if cached := t.auditText.Load(); cached != nil {
 		return *cached
 	}
 	bare := complete.WithoutValues(text)
+	// Limits and roles are what an auditor wants to see of such a statement, so only the password goes.
 	if changesPrincipal(t.stmt) {
 		bare = print.Stmt(withoutPassword(t.stmt))
 	}
-	t.bare.Store(&bare)
+	t.auditText.Store(&bare)
 	return bare
 }
 
@@ -153,7 +163,7 @@ func withoutPassword(stmt ast.Stmt) ast.Stmt {
 	return stmt
 }
 
-// rowsWritten returns how many rows the result of a method says were stored.
+// rowsWritten returns how many rows were stored, given the result of a method of Session. A dry run has stored none.
 func rowsWritten(result any) (rows int64) {
 	switch r := result.(type) {
 	case *intake.Result:
@@ -178,7 +188,7 @@ func rowsWritten(result any) (rows int64) {
 	return rows
 }
 
-// tableOfBlocks returns what the result of a method says that blocks of a load had rows of, or "".
+// tableOfBlocks returns the table that a request with blocks of a load has written to, given its result. It is empty for other results.
 func tableOfBlocks(result any) string {
 	if blocks, ok := result.([]*intake.Result); ok && len(blocks) > 0 {
 		result = blocks[0]

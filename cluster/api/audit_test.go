@@ -55,7 +55,7 @@ func TestTheAuditLogSaysWhatWasWritten(t *testing.T) {
 	everyone, _ := sch.Segment("everyone")
 	x := &execution{Session: s}
 	x.countResent(t.Context(), resume, sch, &catalog.Trigger{TriggerDefinition: catalog.TriggerDefinition{Segment: everyone.ID}})
-	if x.resent != 2 || !policy.OfControlTrigger(resume).Announced || policy.OfControlTrigger(&ast.ControlTrigger{Action: ast.PauseTrigger}).Announced {
+	if x.resent != 2 || !policy.OfControlTrigger(resume).AuditFirst || policy.OfControlTrigger(&ast.ControlTrigger{Action: ast.PauseTrigger}).AuditFirst {
 		t.Errorf("RESUME FROM START sends %d", x.resent)
 	}
 }

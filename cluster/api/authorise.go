@@ -26,14 +26,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Every request passes authorise, and every plan passes Policy.Permit. Statements come by way of admit and bind, all other methods
-// of Session by way of guarded. TestEveryMethodIsGuarded and TestEveryStatementHasARule fail for one that does not.
+// This file has the two access checks. Every request passes authorise, which checks roles. Every plan passes Policy.Permit, which checks
+// what the plan reads. Statements reach them through admit and bind, and all other methods of Session through guarded.
+// TestEveryMethodIsGuarded and TestEveryStatementHasARule fail for one that does not.
 
-// authorise refuses a caller who lacks what a rule asks for.
+// authorise refuses a caller who lacks the roles that a rule requires.
 func (s *Session) authorise(rule policy.Rule, base string) error {
 	if s.anonymous() {
 		return nil
 	}
+	// The session has the roles of the moment of its login, so first check that none was revoked since.
 	if err := s.stillValid(); err != nil {
 		return err
 	}
@@ -44,36 +46,40 @@ func (s *Session) authorise(rule policy.Rule, base string) error {
 	case rule.Scope == policy.Anywhere, s.administers(), rule.Scope == policy.Monitors && s.who.Monitors():
 		return nil
 	case rule.Scope == policy.Monitors:
-		return s.lacks(rule, auth.Monitor, "*")
+		return s.missingRoles(rule, auth.Monitor, "*")
 	}
-	return s.lacks(rule, auth.Admin, "*")
+	// Any other scope is reserved for administrators, so a missing rule fails closed.
+	return s.missingRoles(rule, auth.Admin, "*")
 }
 
 // ErrNoBase is the error of a request that names no base and needs one.
 var ErrNoBase = diag.New(diag.Name, diag.Span{}, "the statement needs a base and none was named").
 	WithHint("name it with --base, USE or ?base=; SHOW BASES lists those there are")
 
-// baseFor returns the newest schema of a base on which the caller has the roles of a rule. A base on which it has none is refused
-// in the same words as one that does not exist.
+// baseFor returns the newest schema of a base, if the caller has the roles of a rule on it.
 func (s *Session) baseFor(rule policy.Rule, base string) (*schema.Schema, error) {
 	if base == "" {
 		return nil, ErrNoBase
 	}
 	sch, err := s.node.Schema(base)
+	// For a base that does not exist only the roles on * count.
 	roles := s.rolesOn(auth.EveryBase)
 	if err == nil {
 		roles = s.rolesOn(sch.Base)
 	}
 	switch {
+	// This comes before the error of the missing base. A caller without a role gets the same refusal either way, and cannot probe for the
+	// names of other tenants.
 	case roles == 0:
 		return nil, diag.New(diag.Forbidden, diag.Span{}, "the %s has no role on a base %q", s.who, base).WithHint("SHOW BASES lists those on which it has one")
 	case err == nil && !roles.Has(rule.Roles):
-		return nil, s.lacks(rule, rule.Roles&^roles, phrase.Name(base))
+		return nil, s.missingRoles(rule, rule.Roles&^roles, phrase.Name(base))
 	}
 	return sch, err
 }
 
-func (s *Session) lacks(rule policy.Rule, roles auth.Roles, on string) error {
+// missingRoles returns the error for a caller who lacks some roles on a base, or on * for the server.
+func (s *Session) missingRoles(rule policy.Rule, roles auth.Roles, on string) error {
 	return diag.New(diag.Forbidden, diag.Span{}, "%s is not allowed: the %s lacks %s on %s", cmp.Or(rule.Action, "the statement"), s.who, roles, on).
 		WithHint("an administrator allows it with GRANT %s ON %s TO %s", roles, on, phrase.Name(s.who.Name))
 }
@@ -87,7 +93,7 @@ func (s *Session) rolesOn(base schema.BaseID) auth.Roles {
 
 func (s *Session) administers() bool { return s.rolesOn(auth.EveryBase).Has(auth.Admin) }
 
-// basesWith returns the bases on which the caller has some roles, and at least one.
+// basesWith returns the bases on which the caller has all of some roles, and at least one role. The system bases of sources are left out.
 func (s *Session) basesWith(roles auth.Roles) []*schema.Schema {
 	return slices.DeleteFunc(s.node.Catalog().Bases(), func(sch *schema.Schema) bool {
 		has := s.rolesOn(sch.Base)
@@ -103,16 +109,17 @@ func (s *Session) policy(sch *schema.Schema) policy.Policy {
 	return policy.Of(s.who.Principal, sch, s.masks.of)
 }
 
-// masks caches the mask of one version of each base.
-type masks struct{ byBase sync.Map }
+// maskCache caches the mask of the latest schema of each base.
+type maskCache struct{ byBase sync.Map }
 
 type cachedMask struct {
-	under *schema.Schema
-	mask  *policy.Mask
+	schema *schema.Schema
+	mask   *policy.Mask
 }
 
-func (m *masks) of(sch *schema.Schema) *policy.Mask {
-	if cached, ok := m.byBase.Load(sch.Base); ok && cached.(cachedMask).under == sch {
+func (m *maskCache) of(sch *schema.Schema) *policy.Mask {
+	// A schema is immutable, so the same pointer means the same mask.
+	if cached, ok := m.byBase.Load(sch.Base); ok && cached.(cachedMask).schema == sch {
 		return cached.(cachedMask).mask
 	}
 	mask := policy.MaskOf(sch)
@@ -120,10 +127,11 @@ func (m *masks) of(sch *schema.Schema) *policy.Mask {
 	return mask
 }
 
-// admit authorises a statement before anything else looks at it.
+// admit authorises a statement. It must come before binding, whose errors would reveal names of the schema.
 func (x *execution) admit(stmt ast.Stmt) error {
 	x.admitted = stmt
 	x.rule = ruleOf(stmt)
+	// A statement that names its base is checked against that base, not against the request's.
 	if s, ok := stmt.(*ast.AlterBase); ok {
 		x.req.Base = s.Name.Name
 	}
@@ -136,6 +144,7 @@ func (x *execution) admit(stmt ast.Stmt) error {
 			x.req.Base = ast.Dotted(s.Name.Parts)
 		}
 	case *ast.AlterPrincipal:
+		// Users may change their own password. They must have logged in with the old one, so that a stolen ticket cannot take the account.
 		if s.Name.Name == x.who.Name && len(s.Options) == 0 && x.who.GavePassword() {
 			x.rule.Scope = policy.Anywhere
 		}
@@ -143,30 +152,33 @@ func (x *execution) admit(stmt ast.Stmt) error {
 	if err := x.authorise(x.rule, x.req.Base); err != nil || x.rule.Scope != policy.OnBase {
 		return err
 	}
+	// Fetching the schema also checks the statement's names against the mask.
 	_, err := x.schema()
 	return err
 }
 
-// schema returns the base's newest schema. The statement is authorised anew under each version that it sees.
+// schema returns the newest schema of the statement's base. Every call checks the caller's roles again.
 func (x *execution) schema() (*schema.Schema, error) {
 	sch, err := x.baseFor(x.rule, x.req.Base)
-	if err == nil && sch != x.under {
+	// Each new version may have made an attribute PERSONAL, so the mask is checked again too.
+	if err == nil && sch != x.boundSchema {
 		err = x.policy(sch).Mask.CheckStatement(x.admitted)
 	}
 	if err != nil {
 		sch = nil
 	}
-	x.under = sch
+	x.boundSchema = sch
 	return sch, err
 }
 
-// bind returns the plan of a query as the caller may run it, and the names of the columns that are masked.
+// bind returns the plan of a query, restricted to what the caller may see, and the names of the columns that are masked.
 func (s *Session) bind(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (q *plan.Query, masked []string, err error) {
 	q, err = bind.Query(stmt, sch, opt)
 	if err != nil {
 		return nil, nil, err
 	}
 	p := s.policy(sch)
+	// Masking comes first. It replaces plain PERSONAL columns by null, so Permit refuses only the other uses of them.
 	masked = p.MaskColumns(q)
 	if err := p.Permit(q); err != nil {
 		return nil, nil, s.blameSegment(err, stmt, sch, opt)
@@ -174,13 +186,13 @@ func (s *Session) bind(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (q *
 	return q, masked, nil
 }
 
-// plan is bind for those who do not answer the plan's columns.
+// plan is bind for callers that do not need the names of the masked columns.
 func (s *Session) plan(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
 	q, _, err := s.bind(stmt, sch, opt)
 	return q, err
 }
 
-// checkSingling refuses a condition that the caller could not count by, whatever else its roles allow.
+// checkSingling refuses a condition that could single out one contact for a caller without the role read.
 func (s *Session) checkSingling(where ast.Expr, sch *schema.Schema, opt bind.Options) error {
 	count := &ast.Count{Where: where}
 	opt.Params = bind.UsedParameters(count, opt.Params)
@@ -192,7 +204,7 @@ func (s *Session) checkSingling(where ast.Expr, sch *schema.Schema, opt bind.Opt
 	return s.policy(sch).CheckSingling(q)
 }
 
-// rewriteRows is Node.Rewrite of a plan that the caller may run.
+// rewriteRows is Node.Rewrite, after a check that the caller may run the plan.
 func (s *Session) rewriteRows(ctx context.Context, to node.Store, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (node.Written, error) {
 	if err := s.policy(sch).Permit(q); err != nil {
 		return node.Written{}, err
@@ -202,43 +214,48 @@ func (s *Session) rewriteRows(ctx context.Context, to node.Store, q *plan.Query,
 
 var exportRule = policy.Base(fmt.Sprintf("an answer of more than %d rows", policy.MaxReadRows), auth.Export)
 
+// authoriseExport refuses a caller without the role export.
 func (x *execution) authoriseExport() error {
 	err := x.authorise(exportRule, x.req.Base)
-	if known, ok := errors.AsType[*diag.Error](err); ok && x.stillValid() == nil && x.under != nil {
+	// LIMIT is worth suggesting only if the role is all that is missing.
+	if known, ok := errors.AsType[*diag.Error](err); ok && x.stillValid() == nil && x.boundSchema != nil {
 		return new(*known).WithHint("write LIMIT %d, or %s", policy.MaxReadRows, known.Hint)
 	}
 	return err
 }
 
-// release counts rows that are about to leave, unless the caller may not have them. With the rows beyond policy.MaxReadRows an answer
-// becomes an export.
-func (x *execution) release(rows int64) error {
+// releaseRows must be called before each batch of rows goes to the client. It checks that the caller may have them, and counts them.
+func (x *execution) releaseRows(rows int64) error {
+	// This check is synchronous, so no row leaves between a revocation and the cancellation of the statement.
 	if err := x.stillValid(); err != nil {
 		return err
 	}
-	if !x.anonymous() && !x.announced && x.rule.Scope == policy.OnBase && x.query.rows.Load()+rows > policy.MaxReadRows {
+	// Beyond policy.MaxReadRows an answer becomes an export. That needs its own role, and must be in the audit log before the rows leave.
+	if !x.anonymous() && !x.startAudited && x.rule.Scope == policy.OnBase && x.status.rowsAnswered.Load()+rows > policy.MaxReadRows {
 		if err := x.authoriseExport(); err != nil {
 			return err
 		}
-		if err := x.announce(); err != nil {
+		if err := x.auditStart(); err != nil {
 			return err
 		}
 	}
-	x.query.rows.Add(rows)
+	x.status.rowsAnswered.Add(rows)
 	return nil
 }
 
+// endless is the time limit of a request that has none.
 const endless = time.Duration(math.MaxInt64)
 
-// whileValid has cancel called when the caller's principal is dropped, restricted or expires, until stop is called. A request
-// that ends within some time anyway saves the timer for a later expiry.
-func (s *Session) whileValid(cancel context.CancelCauseFunc, within time.Duration) (stop func()) {
+// cancelOnRevocation calls cancel when the caller's token or user is dropped, loses a role or expires, until stop is called. within is the
+// request's time limit.
+func (s *Session) cancelOnRevocation(cancel context.CancelCauseFunc, within time.Duration) (stop func()) {
 	if s.anonymous() {
 		return func() {}
 	}
 	valid := s.who.Valid()
 	unwatch := context.AfterFunc(valid, func() { cancel(context.Cause(valid)) })
 	left := time.Until(time.UnixMilli(s.who.Limits.Expires))
+	// A request that ends before the expiry anyway needs no timer.
 	if s.who.Limits.Expires == 0 || left > within {
 		return func() { unwatch() }
 	}
@@ -249,8 +266,9 @@ func (s *Session) whileValid(cancel context.CancelCauseFunc, within time.Duratio
 	}
 }
 
-// guarded carries out a request that is no statement: it authorises it, ends it when the caller's access ends, and audits it.
+// guarded runs a request that is not a statement. It authorises the request, cancels it when the caller's access ends, and audits it.
 func guarded[T any](ctx context.Context, s *Session, rule policy.Rule, base string, do func(context.Context) (T, error)) (result T, err error) {
+	// These requests may write, so they read the catalog linearizably, whatever consistency the client chose.
 	consistency.Of(ctx).Raise()
 	if err := s.node.SyncCatalogAsAsked(ctx); err != nil {
 		return result, err
@@ -258,37 +276,41 @@ func guarded[T any](ctx context.Context, s *Session, rule policy.Rule, base stri
 	return guardedLocally(ctx, s, rule, base, do)
 }
 
-// guardedLocally is guarded by the rights that this node knows of. It is for what operators need when there is no quorum.
+// guardedLocally is guarded without synchronising the catalog: it goes by the roles that this node knows of. It is for requests that
+// operators need when there is no quorum.
 func guardedLocally[T any](ctx context.Context, s *Session, rule policy.Rule, base string, do func(context.Context) (T, error)) (result T, err error) {
 	if s.anonymous() {
 		return do(ctx)
 	}
 	err = s.authorise(rule, base)
-	if err == nil && rule.Announced {
-		err = s.commitStart(s.event(rule, base))
+	// The start is logged after the role check, so that a refused caller cannot force writes to the disk.
+	if err == nil && rule.AuditFirst {
+		err = s.commitAuditStart(s.auditEvent(rule, base))
 	}
 	if err == nil {
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
-		defer s.whileValid(cancel, endless)()
+		defer s.cancelOnRevocation(cancel, endless)()
 		result, err = do(ctx)
 		if err != nil {
-			err = s.endedBy(err)
+			err = s.withRevocation(err)
 		}
 	}
+	// Refusals are audited too. A request with blocks names its table only inside them, so that is taken from the result.
 	rule.Table = cmp.Or(rule.Table, tableOfBlocks(result))
-	s.record(s.event(rule, base), 0, rowsWritten(result), err)
+	s.recordAudit(s.auditEvent(rule, base), 0, rowsWritten(result), err)
 	return result, err
 }
 
-// endedBy returns the error of a request, or if the caller's access ended meanwhile, that reason.
-func (s *Session) endedBy(err error) error {
+// withRevocation returns the error of a request. If the caller's access has ended meanwhile, it returns that reason instead.
+func (s *Session) withRevocation(err error) error {
 	why, ended := errors.AsType[*diag.Error](s.stillValid())
 	if !ended {
 		return err
 	}
-	said := *why
-	return said.WithHint("rows that came before may be stored")
+	// The error is shared by all requests of the principal, so a copy gets the hint.
+	copied := *why
+	return copied.WithHint("rows that came before may be stored")
 }
 
 // RequireAdmin refuses a caller who does not administer the server. what names the operator's request, such as "profile".

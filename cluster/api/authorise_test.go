@@ -113,7 +113,7 @@ func TestEveryStatementHasARule(t *testing.T) {
 func TestNothingGoesRoundThePolicy(t *testing.T) {
 	t.Parallel()
 	if got := matchesIn(t, "../*d/*.go", `(\.As\(api\.|(?:svc|service)\.Local\(\))`); len(got) > 0 {
-		t.Errorf("a door makes a session without Login: %q", got)
+		t.Errorf("a frontend makes a session without Login: %q", got)
 	}
 	if got := matchesIn(t, "*.go", `(\.Rewrite)\(`); len(got) != 1 {
 		t.Errorf("%d calls of Node.Rewrite: all but one must go through Session.rewriteRows", len(got))

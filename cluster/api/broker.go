@@ -12,9 +12,9 @@ import (
 	"github.com/musterdb/muster/query/write"
 )
 
-// What sources and triggers say of Kafka. No message here repeats a password.
+// This file checks the Kafka options of sources and triggers. No message here repeats a password.
 
-// checkTopic refuses a URL and options by which no topic can be reached. given and settings are where the statement has them.
+// checkTopic refuses a URL or options with which no topic can be reached. given and settings only locate the error in the statement.
 func (x *execution) checkTopic(url string, options, secrets map[string]string, given ast.Expr, settings []ast.Setting) error {
 	topic, err := broker.NewTopic(url, options, secrets)
 	if err == nil {
@@ -49,6 +49,7 @@ func (x *execution) bindTopic(stmt *ast.CreateTrigger, d *catalog.TriggerDefinit
 	d.Options = map[string]string{}
 	d.Secrets = map[string]string{}
 	for _, s := range settings {
+		// The password is kept apart from the options, which SHOW prints.
 		if s.Name == "password" {
 			d.Secrets[s.Name] = s.Values[0]
 		} else {

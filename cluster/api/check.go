@@ -17,7 +17,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Checked is what can be said of a statement without carrying it out.
+// Checked is what can be said of a statement without running it.
 type Checked struct {
 	Canonical string         // its canonical text; empty if it does not parse
 	Err       error          // a *diag.Error with its place in the text, or nil
@@ -31,7 +31,7 @@ func (s *Session) Check(ctx context.Context, base, text string) Checked {
 	req := Request{Base: base, Text: text}
 	stmt, err := parse.Statement(text)
 	if err != nil {
-		return Checked{Err: s.explain(ctx, req, err)}
+		return Checked{Err: s.userError(ctx, req, err)}
 	}
 	return s.check(ctx, req, stmt, print.Stmt(stmt))
 }
@@ -41,7 +41,7 @@ func (s *Session) CheckCondition(ctx context.Context, base, text string) Checked
 	req := Request{Base: base, Text: text}
 	where, err := parse.Condition(text)
 	if err != nil {
-		return Checked{Err: s.explain(ctx, req, err)}
+		return Checked{Err: s.userError(ctx, req, err)}
 	}
 	return s.check(ctx, req, &ast.Count{Where: where}, print.Expr(where))
 }
@@ -50,18 +50,23 @@ func (s *Session) check(ctx context.Context, req Request, stmt ast.Stmt, canonic
 	x := &execution{Session: s, req: req}
 	err := x.admit(stmt)
 	if err == nil {
-		err = x.bound(stmt)
+		err = x.checkBinding(stmt)
 	}
-	c := Checked{Canonical: canonical, Err: s.explain(ctx, req, err), Stmt: stmt}
+	c := Checked{Canonical: canonical, Err: s.userError(ctx, req, err), Stmt: stmt}
+	// Only a statement that passed the access checks is linted, since warnings name parts of the schema.
 	if c.Err == nil {
 		c.Warnings = x.lint(&parsed{stmt: stmt}).Warnings
 	}
 	return c
 }
 
-// bound says why a statement does not bind.
-func (x *execution) bound(stmt ast.Stmt) error {
-	if _, exists := x.existing(stmt); exists || !ast.TraitsOf(stmt).NeedsBase || x.anonymous() && len(bind.Parameters(stmt)) > 0 {
+// checkBinding returns the error that binding a statement would give, without running it.
+func (x *execution) checkBinding(stmt ast.Stmt) error {
+	if _, exists := x.existing(stmt); exists || !ast.TraitsOf(stmt).NeedsBase {
+		return nil
+	}
+	// Without the values of its parameters only the access to a statement can be checked, and this caller may do everything.
+	if x.anonymous() && len(bind.Parameters(stmt)) > 0 {
 		return nil
 	}
 	sch, err := x.schema()
@@ -73,42 +78,46 @@ func (x *execution) bound(stmt ast.Stmt) error {
 		return nil
 	}
 	if len(bind.Parameters(stmt)) == 0 {
-		return check(x, stmt, sch, x.options(sch))
+		return check(x, stmt, sch, x.bindOptions(sch))
 	}
-	return x.refusedAnyway(stmt, sch, check)
+	return x.checkAccessWithSamples(stmt, sch, check)
 }
 
-// refusedAnyway returns the refusal that a statement gets for its caller's roles, whatever the values of its parameters.
-func (x *execution) refusedAnyway(stmt ast.Stmt, sch *schema.Schema, check checkFunc[ast.Stmt]) error {
+// checkAccessWithSamples returns the refusal that a statement gets for its caller's roles, whatever the values of its parameters are. It
+// binds the statement with sample values.
+func (x *execution) checkAccessWithSamples(stmt ast.Stmt, sch *schema.Schema, check checkFunc[ast.Stmt]) error {
 	trial := &execution{Session: x.Session, req: x.req, admitted: x.admitted, rule: x.rule}
 	trial.req.Params = bind.Samples(stmt, x.node.Clock(sch))
-	opt := trial.options(sch)
+	opt := trial.bindOptions(sch)
 	opt.Types = map[ast.Span]plan.Type{}
 	err := check(trial, stmt, sch, opt)
-	if !accessRefused(err) { // a comparison with null leaves nothing of its attribute in the plan
+	// Some samples are null, and the binder folds a comparison with null away, with the attribute that it reads. So bind again, with
+	// values of the types that the first attempt has found.
+	if !accessRefused(err) {
 		for name, t := range bind.ParameterTypes(stmt, sch, opt.Types) {
 			if trial.req.Params[name].Null() {
 				trial.req.Params[name] = schema.Value{Kind: t.Kind, Scale: t.Scale}
 			}
 		}
-		err = check(trial, stmt, sch, trial.options(sch))
+		err = check(trial, stmt, sch, trial.bindOptions(sch))
 	}
-	if accessRefused(err) { // other errors may come of the samples
+	// Any other error may be caused by the samples.
+	if accessRefused(err) {
 		return err
 	}
 	return nil
 }
 
 func checkExplain(x *execution, stmt *ast.Explain, _ *schema.Schema, _ bind.Options) error {
-	return x.bound(stmt.Stmt)
+	return x.checkBinding(stmt.Stmt)
 }
 
 func checkExplainContact(x *execution, stmt *ast.ExplainContact, _ *schema.Schema, _ bind.Options) error {
-	return x.bound(&ast.Count{Where: stmt.Where, AsOf: stmt.AsOf})
+	return x.checkBinding(&ast.Count{Where: stmt.Where, AsOf: stmt.AsOf})
 }
 
 func checkCopyTo(x *execution, stmt *ast.CopyTo, _ *schema.Schema, _ bind.Options) error {
-	return x.bound(stmt.Query)
+	return x.checkBinding(stmt.Query)
 }
 
 func checkDescribe(x *execution, stmt *ast.Describe, sch *schema.Schema, _ bind.Options) error {
@@ -144,7 +153,7 @@ func checkCreateTrigger(x *execution, stmt *ast.CreateTrigger, sch *schema.Schem
 func checkControlTrigger(x *execution, stmt *ast.ControlTrigger, sch *schema.Schema, _ bind.Options) error {
 	_, _, err := x.boundControl(stmt, sch)
 	if err == nil {
-		_, err = write.ResumeSkip(stmt, sch, x.options(sch))
+		_, err = write.ResumeSkip(stmt, sch, x.bindOptions(sch))
 	}
 	if err == nil && stmt.Action == ast.RotateSecret {
 		_, err = x.boundRotation(stmt, sch)
@@ -176,16 +185,16 @@ func checkRename(_ *execution, stmt *ast.Rename, sch *schema.Schema, _ bind.Opti
 	return err
 }
 
-// lint returns the warnings of a statement, which it looks for once under each schema. A mistake in finding them is logged and costs the warnings, never the
-// statement.
+// lint returns the warnings of a statement. They are cached with its syntax tree, for one schema at a time.
 func (x *execution) lint(t *parsed) (found lint.Found) {
 	sch, err := x.node.Schema(x.req.Base)
 	if err != nil {
 		return lint.Found{}
 	}
-	if l := t.linted.Load(); l != nil && l.under == sch {
+	if l := t.linted.Load(); l != nil && l.schema == sch {
 		return l.found
 	}
+	// A bug in the linter must cost the warnings, never the statement.
 	defer func() {
 		if cause := recover(); cause != nil {
 			x.cfg.Logger.Error("looking for warnings panicked", "cause", cause, "statement", complete.WithoutValues(x.req.Text))
@@ -197,25 +206,26 @@ func (x *execution) lint(t *parsed) (found lint.Found) {
 	return found
 }
 
-// warn looks for warnings and tells the sink before the answer begins, if it wants to know.
-func (x *execution) warn(ctx context.Context, t *parsed) {
+// lintAndWarn finds the statement's warnings, and sends them before the answer begins.
+func (x *execution) lintAndWarn(ctx context.Context, t *parsed) {
 	found := x.lint(t)
 	x.warnings = found.Warnings
+	// These are looked up later, and only if the result is empty.
 	x.equals = found.Equals
 	if len(found.Ordered) > 0 {
-		x.numbersAsTexts(ctx, found.Ordered)
+		x.warnOfNumbersAsTexts(ctx, found.Ordered)
 	}
-	x.tell(x.warnings)
+	x.sendWarnings(x.warnings)
 }
 
-// tell hands warnings to the sink, if it wants to know.
-func (x *execution) tell(found []diag.Warning) {
+// sendWarnings passes warnings to the sink, if it is a Warner.
+func (x *execution) sendWarnings(found []diag.Warning) {
 	if to, ok := x.to.Sink.(Warner); ok && len(found) > 0 {
 		to.Warn(found)
 	}
 }
 
-// Warner is a Sink that wants the warnings: before the answer, and those of an answer of nothing behind it.
+// Warner is a Sink that takes warnings. Most come before the answer. Those that explain an empty result come after it.
 type Warner interface {
 	Warn([]diag.Warning)
 }

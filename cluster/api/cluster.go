@@ -22,31 +22,33 @@ func (s *Session) ClusterStatus(ctx context.Context) (node.Status, error) {
 func (s *Session) Operate(ctx context.Context, op node.Operation) (string, error) {
 	action := strings.Join(strings.Fields(fmt.Sprintf("cluster %.80s %.80s %.80s %.80s", op.Op, op.Group, op.Node, op.To)), " ")
 	guard := guarded[string]
-	if op.Op == "init" || op.Op == "clear" { // they are the ways out where a node does not serve
+	// These two repair a node that does not serve, so they must not wait for a quorum.
+	if op.Op == "init" || op.Op == "clear" {
 		guard = guardedLocally[string]
 	}
 	if op.Force {
 		action += " by force"
 	}
-	return guard(ctx, s, policy.Server(action).Announce(), "", func(ctx context.Context) (string, error) {
-		said, err := s.node.Operate(ctx, op)
+	return guard(ctx, s, policy.Server(action).AuditedFirst(), "", func(ctx context.Context) (string, error) {
+		answer, err := s.node.Operate(ctx, op)
 		if err != nil {
 			s.cfg.Logger.Warn("an operator's change of the cluster has failed", s.logAttrs("operation", action, "err", err)...)
 		} else {
-			s.cfg.Logger.Info("an operator changes the cluster", s.logAttrs("operation", action, "answer", said)...)
+			s.cfg.Logger.Info("an operator changes the cluster", s.logAttrs("operation", action, "answer", answer)...)
 		}
-		return said, err
+		return answer, err
 	})
 }
 
 // ClusterMetrics returns the status that the nodes have last reported.
 func (s *Service) ClusterMetrics() node.Status { return s.node.Status() }
 
-// Room returns what the node has left of disk and memory.
+// Room returns the node's free capacity of disk and memory.
 func (s *Service) Room() node.Room { return s.node.Room() }
 
-// syncCatalog makes a statement see the schemas and rights of now. Those that an operator needs when there is no quorum do not wait.
+// syncCatalog brings this node's catalog up to date, so that a statement sees the current schemas and roles.
 func (x *execution) syncCatalog(ctx context.Context, stmt ast.Stmt) error {
+	// Statements that an operator needs when there is no quorum do not wait for one.
 	switch stmt := stmt.(type) {
 	case *ast.Kill:
 		return nil
@@ -55,7 +57,8 @@ func (x *execution) syncCatalog(ctx context.Context, stmt ast.Stmt) error {
 			return nil
 		}
 	}
-	if !ast.TraitsOf(stmt).ReadOnly { // all others are linearizable, whatever the request asks for
+	// Only reads may be stale. Everything else is linearizable, whatever the request chose.
+	if !ast.TraitsOf(stmt).ReadOnly {
 		consistency.Of(ctx).Raise()
 	}
 	return x.node.SyncCatalogAsAsked(ctx)

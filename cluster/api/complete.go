@@ -18,10 +18,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Complete returns what can stand at the cursor, a byte offset, of a statement over a base that is being written.
-// An unknown base has no names, which is no error.
+// Complete returns the completions of a statement at the cursor, which is a byte offset. An unknown base is no error: it has no names to
+// offer.
 func (s *Session) Complete(ctx context.Context, base, text string, cursor int) complete.Result {
 	names := complete.Names{}
+	// A base that the caller may not use is treated as unknown, so completion reveals none of its names.
 	if s.authorise(completionRule, base) != nil {
 		base = ""
 	}
@@ -31,7 +32,8 @@ func (s *Session) Complete(ctx context.Context, base, text string, cursor int) c
 	if sch, err := s.node.Schema(base); err == nil {
 		p := s.policy(sch)
 		names.Schema = p.Schema(sch)
-		if p.Roles.Has(auth.Export) { // as SHOW TRIGGERS
+		// SHOW TRIGGERS needs the same role.
+		if p.Roles.Has(auth.Export) {
 			names.Triggers = describe.TriggerNames(s.node.Catalog(), sch, p.Mask)
 		}
 		names.Values = func(event, name, _ string) []string { return s.frequent.values(ctx, s, sch, event, name) }
@@ -41,19 +43,19 @@ func (s *Session) Complete(ctx context.Context, base, text string, cursor int) c
 
 var completionRule = policy.Base("completion", policy.AnyRole)
 
-// The bounds of what is kept of frequent values.
+// The bounds of the cache of frequent values.
 const (
-	frequentFor     = time.Minute            // how old they may be
-	frequentTime    = 400 * time.Millisecond // how long finding them may take: somebody waits at the keyboard
+	frequentFor     = time.Minute            // the lifetime of an entry
+	frequentTime    = 400 * time.Millisecond // the time limit of the query: somebody waits at the keyboard
 	frequentEntries = 1000
 	frequentValues  = 20
 )
 
-// frequent keeps the frequent values of attributes and properties for a while: each key that is pressed asks for
-// them. What could not be found in time is kept too, as nothing.
-type frequent struct {
-	mu   sync.Mutex
-	kept map[string]*frequentEntry
+// frequentValueCache caches the most frequent values of attributes and properties, since completion requests them at each keystroke. A
+// query that timed out is cached too, as an empty list.
+type frequentValueCache struct {
+	mu      sync.Mutex
+	entries map[string]*frequentEntry
 }
 
 type frequentEntry struct {
@@ -62,9 +64,8 @@ type frequentEntry struct {
 	found []string
 }
 
-// values returns the most frequent values of an attribute, or of an event's property. Those of PERSONAL attributes
-// are nobody's to offer.
-func (f *frequent) values(ctx context.Context, s *Session, sch *schema.Schema, event, name string) []string {
+// values returns the most frequent values of an attribute, or of an event's property. It offers those of a PERSONAL attribute to nobody.
+func (f *frequentValueCache) values(ctx context.Context, s *Session, sch *schema.Schema, event, name string) []string {
 	table := "contacts"
 	if event != "" {
 		table = lex.Quote(event, '"')
@@ -72,16 +73,19 @@ func (f *frequent) values(ctx context.Context, s *Session, sch *schema.Schema, e
 		return nil
 	}
 	key := fmt.Sprintf("%d\x00%s\x00%s", sch.Base, event, name)
-	if !s.anonymous() { // what is found depends on the roles, and on what is PERSONAL
+	// The result depends on the caller's roles and on the mask, so callers must not share entries.
+	if !s.anonymous() {
 		key = fmt.Sprintf("%d/%d/%s", s.who.Revision, sch.Version, key)
 	}
 	e := f.entry(key)
 	e.once.Do(func() {
+		// Other requests wait for this entry too, so the query does not end with the request that began it.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), frequentTime)
 		defer cancel()
 		column := quotedName(name)
 		text := fmt.Sprintf("SELECT %[1]s, count(*) FROM %[2]s WHERE %[1]s IS NOT NULL GROUP BY 1 ORDER BY 2 DESC LIMIT %[3]d", column, table, frequentValues)
-		var to tops
+		var to frequentValueSink
+		// The query runs in the caller's session, and so passes all access checks.
 		if _, err := s.Query(ctx, Request{Base: sch.Name, Text: text}, &to); err == nil {
 			e.found = to.frequent()
 		}
@@ -89,17 +93,18 @@ func (f *frequent) values(ctx context.Context, s *Session, sch *schema.Schema, e
 	return e.found
 }
 
-// entry returns the place of a key, a new one if what is there is too old.
-func (f *frequent) entry(key string) *frequentEntry {
+// entry returns the entry of a key. It replaces one that has expired.
+func (f *frequentValueCache) entry(key string) *frequentEntry {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	e := f.kept[key]
+	e := f.entries[key]
 	if e == nil || time.Since(e.since) > frequentFor {
-		if f.kept == nil || len(f.kept) >= frequentEntries {
-			f.kept = map[string]*frequentEntry{}
+		// A full cache is emptied as a whole. Its entries live only for a minute anyway.
+		if f.entries == nil || len(f.entries) >= frequentEntries {
+			f.entries = map[string]*frequentEntry{}
 		}
 		e = &frequentEntry{since: time.Now()}
-		f.kept[key] = e
+		f.entries[key] = e
 	}
 	return e
 }
@@ -116,17 +121,17 @@ func quotedName(name string) string {
 	return strings.Join(parts, ".")
 }
 
-// tops is a sink that keeps values and how often they are.
-type tops struct {
+// frequentValueSink collects values and their counts.
+type frequentValueSink struct {
 	values []string
 	counts []int64
 }
 
 // Begin takes any answer of two columns.
-func (t *tops) Begin(*arrow.Schema) error { return nil }
+func (t *frequentValueSink) Begin(*arrow.Schema) error { return nil }
 
-// Record keeps the rows.
-func (t *tops) Record(r arrow.Record) error {
+// Record collects the rows.
+func (t *frequentValueSink) Record(r arrow.Record) error {
 	counts, ok := r.Column(1).(*array.Int64)
 	for i := 0; ok && i < int(r.NumRows()) && len(t.values) < frequentValues; i++ {
 		t.values = append(t.values, strings.Clone(r.Column(0).ValueStr(i)))
@@ -135,11 +140,11 @@ func (t *tops) Record(r arrow.Record) error {
 	return nil
 }
 
-// Message does not come.
-func (t *tops) Message(string) error { return nil }
+// Message is never called for a query.
+func (t *frequentValueSink) Message(string) error { return nil }
 
-// frequent returns the values unless each is there once: then any would be as good.
-func (t *tops) frequent() []string {
+// frequent returns the values, or none if they seem to be unique: then any sample would be as good.
+func (t *frequentValueSink) frequent() []string {
 	if len(t.counts) == frequentValues && t.counts[0] == 1 {
 		return nil
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// This file is for a protocol whose connections outlast their requests.
+// This file is for frontends whose connections outlast their requests, such as PostgreSQL's.
 
-// SchemaAsAsked is Schema for a read that can be cancelled, and is as fresh as its context demands.
+// SchemaAsAsked is Schema with a context, which can cancel it and sets its level of consistency.
 func (s *Session) SchemaAsAsked(ctx context.Context, base string) (*schema.Schema, error) {
 	if err := s.node.SyncCatalogAsAsked(ctx); ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -30,12 +30,13 @@ func (s *Session) SchemaAsAsked(ctx context.Context, base string) (*schema.Schem
 	})
 }
 
-// LoginHolds refuses a session whose credentials would no longer pass. It does not try a password again, so one that was changed does not
-// count as a guess against its user and address.
+// LoginHolds refuses a session whose credentials are no longer valid.
 func (s *Session) LoginHolds(ctx context.Context) error {
 	if s.anonymous() {
 		return nil
 	}
+	// It logs in with a ticket, not with the password. A password that was changed would count as a failed guess against the user and the
+	// address.
 	_, err := s.Identify(ctx, auth.Credentials{Token: s.who.Ticket(time.Now())}, s.caller.Client)
 	return err
 }
@@ -49,60 +50,61 @@ func (s *Service) ZoneOf(base string) (name string, exists bool) {
 	return sch.ZoneName(), true
 }
 
-// No time limit takes away what a connection keeps, so all those of one holder may have only a part of the pool.
+// No time limit frees what a connection holds, so the connections of one quotaOwner together get only a part of the memory pool.
 const (
-	maxKept     = 512 << 20
-	keptOfLimit = 8 // and one in so many bytes of the process's memory
+	maxConnectionBytes      = 512 << 20
+	connectionMemoryDivisor = 8 // they also get at most this fraction of the process's memory
 )
 
-// keptBytes counts what the connections of each holder keep.
-type keptBytes struct {
-	mu       sync.Mutex
-	byHolder map[holder]int64
+// connectionMemory counts the bytes that the connections of each quotaOwner hold.
+type connectionMemory struct {
+	mu      sync.Mutex
+	byOwner map[quotaOwner]int64
 }
 
-// add refuses to go beyond most. A negative number gives bytes back, and is never refused.
-func (k *keptBytes) add(h holder, bytes, most int64) bool {
+// add counts bytes, unless the owner would then exceed the limit. A negative number gives bytes back, and is never refused.
+func (k *connectionMemory) add(h quotaOwner, bytes, limit int64) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.byHolder[h]+bytes > most {
+	if k.byOwner[h]+bytes > limit {
 		return false
 	}
-	if k.byHolder == nil {
-		k.byHolder = map[holder]int64{}
+	if k.byOwner == nil {
+		k.byOwner = map[quotaOwner]int64{}
 	}
-	k.byHolder[h] += bytes
-	if k.byHolder[h] == 0 {
-		delete(k.byHolder, h)
+	k.byOwner[h] += bytes
+	if k.byOwner[h] == 0 {
+		delete(k.byOwner, h)
 	}
 	return true
 }
 
-// connectionAccount is a reserve.Account.
+// connectionAccount is a reserve.Account that charges both the owner's quota and the node's pool.
 type connectionAccount struct {
-	kept   *keptBytes
-	holder holder
-	most   int64
-	pool   reserve.Account // nil on a node without a limit of memory
+	quota *connectionMemory
+	owner quotaOwner
+	limit int64
+	pool  reserve.Account // nil on a node without a limit of memory
 }
 
-// ConnectionAccount returns the account of what a connection keeps in memory. It draws on the share that a base has of the node's pool.
-// The connection must release all that it reserves.
+// ConnectionAccount returns the account for what a connection holds in memory. It draws on the base's share of the node's pool. The
+// connection must release all that it reserves.
 func (s *Session) ConnectionAccount(base string) reserve.Account {
 	return s.connectionAccount(base)
 }
 
 func (s *Session) connectionAccount(base string) *connectionAccount {
-	a := &connectionAccount{kept: &s.kept, holder: s.holder(base), most: maxKept}
+	a := &connectionAccount{quota: &s.connectionMemory, owner: s.quotaOwner(base), limit: maxConnectionBytes}
 	if limit := s.node.MemoryLimit(); limit > 0 {
-		a.most = min(a.most, limit/keptOfLimit)
+		a.limit = min(a.limit, limit/connectionMemoryDivisor)
 	}
-	a.pool, _ = s.node.NewAccountOf(a.holder.base)
+	a.pool, _ = s.node.NewAccountOf(a.owner.base)
 	return a
 }
 
 // Reserve is part of reserve.Account.
 func (a *connectionAccount) Reserve(bytes int64) error {
+	// The quota comes first, so that an owner who is over it never takes from the pool.
 	if err := a.count(bytes); err != nil {
 		return err
 	}
@@ -110,16 +112,17 @@ func (a *connectionAccount) Reserve(bytes int64) error {
 		return nil
 	}
 	err := a.pool.Reserve(bytes)
+	// Give the quota back if the pool refuses.
 	if err != nil {
-		a.kept.add(a.holder, -bytes, a.most)
+		a.quota.add(a.owner, -bytes, a.limit)
 	}
 	return err
 }
 
-// count adds bytes to those of the holder, and takes nothing from the pool.
+// count charges the owner's quota, and takes nothing from the pool.
 func (a *connectionAccount) count(bytes int64) error {
-	if !a.kept.add(a.holder, bytes, a.most) {
-		return diag.New(diag.Unavailable, diag.Span{}, "the connections of one token or user to a base may take %d MiB of memory together, and these need more", a.most>>20).
+	if !a.quota.add(a.owner, bytes, a.limit) {
+		return diag.New(diag.Unavailable, diag.Span{}, "the connections of one token or user to a base may take %d MiB of memory together, and these need more", a.limit>>20).
 			WithHint("close prepared statements and cursors, or do less at once").Because(diag.Busy)
 	}
 	return nil
@@ -127,7 +130,7 @@ func (a *connectionAccount) count(bytes int64) error {
 
 // Release is part of reserve.Account.
 func (a *connectionAccount) Release(bytes int64) {
-	a.kept.add(a.holder, -bytes, a.most)
+	a.quota.add(a.owner, -bytes, a.limit)
 	if a.pool != nil {
 		a.pool.Release(bytes)
 	}

@@ -8,8 +8,9 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// AdmitCopy calls run if the text is a COPY … FROM that the caller may run, so that a protocol reads no file of anybody else. The
-// account is for the memory of reading the file, until run returns. The rows must be written by requests of their own.
+// AdmitCopy calls run if the text is a COPY … FROM that the caller may run. A frontend calls it before it reads the file, so that it
+// spends nothing on an unauthorised upload. The account is for the memory of reading the file, until run returns. The rows must be written
+// by separate requests.
 func (s *Session) AdmitCopy(ctx context.Context, base, text string, run func(*ast.CopyFrom, reserve.Account) error) error {
 	checked, err := guarded(ctx, s, ingestRule, base, func(ctx context.Context) (Checked, error) {
 		if _, err := s.node.Schema(base); err != nil {
@@ -27,6 +28,7 @@ func (s *Session) AdmitCopy(ctx context.Context, base, text string, run func(*as
 	if err != nil {
 		return err
 	}
+	// The load runs outside of guarded: each of its requests is authorised and audited by itself.
 	memory := s.node.NewUpload()
 	defer memory.Close()
 	stmt, _ := checked.Stmt.(*ast.CopyFrom)

@@ -7,15 +7,15 @@ import (
 	"github.com/musterdb/muster/cluster/admission"
 )
 
-// Cursor is the memory of a query whose client takes some rows at a time. Once the query has waited for its client, the connection
-// keeps all that it reserves, so that counts against the limit of the token or user. A query that ends within its first fetch keeps
-// nothing, and may be as large as any other.
+// Cursor accounts for the memory of a query whose client fetches some rows at a time. Once the query has waited for its client, it can
+// hold its reservations for any time, so they count against the connection quota of the token or user. A query that ends within its first
+// fetch is never charged, and may be as large as any other.
 type Cursor struct {
 	account *connectionAccount
 
 	mu       sync.Mutex
-	reserved int64 // bytes that the query has of the pool
-	counted  bool  // the holder's bytes include them
+	reserved int64 // bytes that the query has reserved from the pool
+	counted  bool  // they are charged to the connection quota too
 }
 
 // NewCursor returns a cursor, and the context in which its query must run. The end of the query gives everything back.
@@ -52,7 +52,7 @@ func (q cursorQuota) Reserve(bytes int64) error {
 	return nil
 }
 
-// Spare gives from the first half of the limit, so that memory which only makes a cursor faster leaves room for more cursors.
+// Spare grants memory that only makes a query faster. It uses just the first half of the quota, which leaves capacity for more cursors.
 func (q cursorQuota) Spare(bytes int64) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -60,11 +60,12 @@ func (q cursorQuota) Spare(bytes int64) bool {
 	if !q.counted {
 		needed += q.reserved
 	}
-	if !a.kept.add(a.holder, needed, a.most/2) {
+	if !a.quota.add(a.owner, needed, a.limit/2) {
 		return false
 	}
-	if !q.counted { // it was only asked whether they would fit
-		a.kept.add(a.holder, -needed, a.most)
+	// The cursor is not charged yet, so this was only a test whether it would fit.
+	if !q.counted {
+		a.quota.add(a.owner, -needed, a.limit)
 	}
 	q.reserved += bytes
 	return true
@@ -76,6 +77,6 @@ func (q cursorQuota) Release(bytes int64) {
 	defer q.mu.Unlock()
 	q.reserved -= bytes
 	if q.counted {
-		q.account.kept.add(q.account.holder, -bytes, q.account.most)
+		q.account.quota.add(q.account.owner, -bytes, q.account.limit)
 	}
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// editSchema carries out a statement that edits the newest schema of its base, and answers with a message.
+// editSchema runs a statement that edits the newest schema of its base, and answers with a message.
 func editSchema[S ast.Stmt](ctx context.Context, x *execution, stmt S, edit func(S, *schema.Schema) (*schema.Schema, error), message string) error {
 	_, err := changeSchema(ctx, x, stmt, edit)
-	return x.done(err, "%s", message)
+	return x.confirm(err, "%s", message)
 }
 
 // changeSchema is editSchema without an answer. It returns the schema after the edit.
@@ -28,6 +28,7 @@ func changeSchema[S ast.Stmt](ctx context.Context, x *execution, stmt S, edit fu
 	if err != nil {
 		return nil, err
 	}
+	// ChangeSchema repeats the edit if another statement changes the schema first, so it must use now and not sch.
 	return x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		x.clock = x.node.Clock(now)
 		return edit(stmt, now)
@@ -35,11 +36,12 @@ func changeSchema[S ast.Stmt](ctx context.Context, x *execution, stmt S, edit fu
 }
 
 func (x *execution) markPersonal(ctx context.Context, stmt *ast.MarkPersonal) error {
-	return editSchema(ctx, x, stmt, write.MarkPersonal, "attribute "+stmt.Name.Name+" changed"+x.stillSent(stmt))
+	return editSchema(ctx, x, stmt, write.MarkPersonal, "attribute "+stmt.Name.Name+" changed"+x.hiddenTriggersNote(stmt))
 }
 
-// stillSent names the triggers that a new mark hides. They go on sending, and only a caller with the role personal can stop them.
-func (x *execution) stillSent(stmt *ast.MarkPersonal) string {
+// hiddenTriggersNote names the triggers that become hidden when an attribute is marked PERSONAL. They go on sending, and only a caller
+// with the role personal can stop them.
+func (x *execution) hiddenTriggersNote(stmt *ast.MarkPersonal) string {
 	sch, err := x.schema()
 	if err != nil {
 		return ""
@@ -48,6 +50,7 @@ func (x *execution) stillSent(stmt *ast.MarkPersonal) string {
 	if err != nil || marked == nil {
 		return ""
 	}
+	// Compare the triggers that are visible without that role, before and after the change.
 	shown := describe.TriggerNames(x.node.Catalog(), marked, policy.MaskOf(marked))
 	hidden := slices.DeleteFunc(describe.TriggerNames(x.node.Catalog(), sch, policy.MaskOf(sch)), func(name string) bool { return slices.Contains(shown, name) })
 	if len(hidden) == 0 {
@@ -77,7 +80,7 @@ func (x *execution) alterEvent(ctx context.Context, stmt *ast.AlterEvent) error 
 	return editSchema(ctx, x, stmt, write.AlterEvent, what+stmt.Name.Name+" changed")
 }
 
-// alteredEvent returns the schema as ALTER EVENT leaves it, with a change of type begun if it asks for one.
+// alteredEvent returns the schema as ALTER EVENT leaves it. A change of type is only begun in it.
 func alteredEvent(stmt *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (*schema.Schema, error) {
 	if stmt.Retype != nil {
 		return write.RetypeProperty(stmt, sch, opt)
@@ -88,7 +91,7 @@ func alteredEvent(stmt *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (*
 func (x *execution) drop(ctx context.Context, stmt *ast.Drop) error {
 	switch stmt.Kind {
 	case ast.KindBase:
-		return x.done(x.node.DropBase(ctx, stmt.Name.Name), "%s", droppedMessage(stmt))
+		return x.confirm(x.node.DropBase(ctx, stmt.Name.Name), "%s", droppedMessage(stmt))
 	case ast.KindSegment, ast.KindWaterfall:
 		return x.dropSegment(ctx, stmt)
 	case ast.KindLookup, ast.KindList:
@@ -109,8 +112,8 @@ func (x *execution) rename(ctx context.Context, stmt *ast.Rename) error {
 	return editSchema(ctx, x, stmt, write.Rename, renamedMessage(stmt))
 }
 
-// done answers that something was done, unless it was not.
-func (x *execution) done(err error, format string, args ...any) error {
+// confirm returns err, or if that is nil answers with a message.
+func (x *execution) confirm(err error, format string, args ...any) error {
 	if err != nil {
 		return err
 	}
@@ -123,14 +126,14 @@ func (x *execution) createBase(ctx context.Context, stmt *ast.CreateBase) error 
 		return err
 	}
 	_, err = x.node.CreateBase(ctx, stmt.Name.Name, opt)
-	return x.done(err, "base %s created", stmt.Name.Name)
+	return x.confirm(err, "base %s created", stmt.Name.Name)
 }
 
 func (x *execution) renameBase(ctx context.Context, stmt *ast.Rename) error {
 	if err := write.BaseName(stmt.To); err != nil {
 		return err
 	}
-	return x.done(x.node.RenameBase(ctx, stmt.Name.Name, stmt.To.Name), "%s", renamedMessage(stmt))
+	return x.confirm(x.node.RenameBase(ctx, stmt.Name.Name, stmt.To.Name), "%s", renamedMessage(stmt))
 }
 
 func droppedMessage(stmt *ast.Drop) string {
@@ -148,19 +151,19 @@ func kindName(k ast.ObjectKind) string {
 	return strings.ToLower(k.String())
 }
 
-// addAttributes makes attributes that open schema inferred, unless somebody else just did.
+// addAttributes adds attributes that were inferred under an open schema. It skips those that another writer has just added.
 func (s *Session) addAttributes(ctx context.Context, base string, attrs []schema.Attribute) error {
 	_, err := s.node.ChangeSchema(ctx, base, func(now *schema.Schema) (*schema.Schema, error) { return write.AddAttributes(now, attrs) })
 	return err
 }
 
-// addEvent makes an event type or properties that open schema inferred, unless somebody else just did.
+// addEvent is addAttributes for an event type and its properties.
 func (s *Session) addEvent(ctx context.Context, base, event string, props []schema.Property) error {
 	_, err := s.node.ChangeSchema(ctx, base, func(now *schema.Schema) (*schema.Schema, error) { return write.AddEvent(now, event, props) })
 	return err
 }
 
-// summary says in words what a write did.
+// summary returns the message for what a write did.
 func summary(r change.Result) string {
 	var parts []string
 	add := func(n uint64, one, many string) {
@@ -185,7 +188,7 @@ func summary(r change.Result) string {
 	return strings.Join(parts, ", ")
 }
 
-// rejected is the error of a single row that could not be applied.
-func rejected(r change.Rejection) error {
+// rejectionError is the error for a single row that a shard has rejected.
+func rejectionError(r change.Rejection) error {
 	return diag.New(diag.Overflow, diag.Span{}, "%s", r.Reason).WithHint("nothing was changed")
 }

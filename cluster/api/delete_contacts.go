@@ -24,18 +24,18 @@ func (x *execution) boundContactDeletion(stmt *ast.DeleteContacts, sch *schema.S
 	return q, x.policy(sch).Permit(q)
 }
 
-// deleteContacts carries out DELETE FROM contacts, in batches that are durable one by one.
+// deleteContacts runs DELETE FROM contacts. It is not atomic: each batch is durable by itself.
 func (x *execution) deleteContacts(ctx context.Context, stmt *ast.DeleteContacts) error {
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
-	q, err := x.boundContactDeletion(stmt, sch, x.options(sch))
+	q, err := x.boundContactDeletion(stmt, sch, x.bindOptions(sch))
 	if err != nil {
 		return err
 	}
 	done, err := x.node.DeleteContacts(ctx, q, sch, func(rec arrow.Record) (*change.Delete, error) {
-		x.query.done.Add(rec.NumRows())
+		x.status.rowsChanged.Add(rec.NumRows())
 		part := &change.Delete{Tombstone: x.node.TombstoneOf(sch, false)}
 		if err := appendIDs(&part.IDs, rec); err != nil {
 			return nil, err
@@ -44,12 +44,14 @@ func (x *execution) deleteContacts(ctx context.Context, stmt *ast.DeleteContacts
 		for i := range ids {
 			ids[i] = string(part.IDs.At(i))
 		}
+		// Aliases and parked messages go before their contacts, as in deleteAndErase.
 		_, err := x.sources.Forget(ctx, sch, ids, part.Tombstone)
 		return part, err
 	})
-	x.add(done, 0)
+	// The batches before a failure stay deleted, so they are counted before the error is looked at.
+	x.countWrite(done, 0)
 	if err != nil {
-		return partly(err, done.Deleted, "contact", "deleted")
+		return partialError(err, done.Deleted, "contact", "deleted")
 	}
 	text := phrase.Counted(done.Deleted, "contact") + " deleted"
 	if done.Missing > 0 {

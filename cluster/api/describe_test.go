@@ -107,7 +107,7 @@ func TestDescribeSegmentsAndBases(t *testing.T) {
 	}
 	mustDo(t, s, "CREATE SEGMENT country AS TRUE")
 	says(t, s,
-		"DESCRIBE country", "INVALID: country is the name of several things: attribute, segment",
+		"DESCRIBE country", "INVALID: the name country is ambiguous: attribute, segment",
 		"DESCRIBE nobody", "UNKNOWN_NAME: there is no attribute, event, segment or base nobody",
 		"DESCRIBE buy.nothing", "UNKNOWN_NAME: there is no property nothing of the event buy",
 		"DESCRIBE EVENT bye", "UNKNOWN_NAME: there is no event bye",

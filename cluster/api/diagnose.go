@@ -13,7 +13,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// What an administrator does to a server that is in trouble. None of it needs a quorum.
+// This file has an administrator's tools for a server in trouble. None of them needs a quorum.
 
 // CPUProfile names the profile that is taken over some time, as Go's tools do. All others are of one moment.
 const CPUProfile = "profile"
@@ -22,7 +22,7 @@ const longestProfile = 5 * time.Minute
 
 var profiles = []string{CPUProfile, "heap", "allocs", "goroutine", "threadcreate"}
 
-// ProfileRequest asks for a profile of the process.
+// ProfileRequest selects a profile of the process.
 type ProfileRequest struct {
 	Name     string
 	Duration time.Duration // of CPUProfile
@@ -32,7 +32,7 @@ type ProfileRequest struct {
 func (p ProfileRequest) check() error {
 	switch {
 	case !slices.Contains(profiles, p.Name):
-		return diag.New(diag.Name, diag.Span{}, "there is no profile %.80q", p.Name).WithHint("ask for one of %s", strings.Join(profiles, ", "))
+		return diag.New(diag.Name, diag.Span{}, "there is no profile %.80q", p.Name).WithHint("choose one of %s", strings.Join(profiles, ", "))
 	case p.Name == CPUProfile && (p.Duration <= 0 || p.Duration > longestProfile):
 		return diag.New(diag.Invalid, diag.Span{}, "a profile of the CPU takes between 1 and %.0f seconds", longestProfile.Seconds())
 	case p.Name != CPUProfile && p.Duration != 0:
@@ -46,10 +46,11 @@ func (p ProfileRequest) check() error {
 // Profile returns a profile of this process. It has the names of functions and their costs, and no data.
 func (s *Session) Profile(ctx context.Context, p ProfileRequest) ([]byte, error) {
 	rule := policy.Server("profile")
+	// The action goes into the audit log, so it gets only a name that is known.
 	if slices.Contains(profiles, p.Name) {
 		rule.Action += " " + p.Name
 	}
-	return guardedLocally(ctx, s, rule.Announce(), "", func(ctx context.Context) ([]byte, error) {
+	return guardedLocally(ctx, s, rule.AuditedFirst(), "", func(ctx context.Context) ([]byte, error) {
 		if err := p.check(); err != nil {
 			return nil, err
 		}
@@ -63,11 +64,11 @@ func (s *Session) Profile(ctx context.Context, p ProfileRequest) ([]byte, error)
 	})
 }
 
-// profileCPU returns what it has if the server stops meanwhile.
+// profileCPU ends early, with the samples so far, if the server stops.
 func (s *Service) profileCPU(ctx context.Context, duration time.Duration) ([]byte, error) {
 	var out bytes.Buffer
 	if pprof.StartCPUProfile(&out) != nil {
-		return nil, diag.New(diag.Conflict, diag.Span{}, "another profile of the CPU is being taken").WithHint("ask again when it has ended")
+		return nil, diag.New(diag.Conflict, diag.Span{}, "another profile of the CPU is being taken").WithHint("try again when it has ended")
 	}
 	select {
 	case <-time.After(duration):

@@ -9,22 +9,23 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// explain turns whatever ended a statement into a *diag.Error with the statement's text.
-func (s *Service) explain(ctx context.Context, req Request, err error) error {
+// userError converts whatever ended a statement into a *diag.Error that can show its place in the statement's text.
+func (s *Service) userError(ctx context.Context, req Request, err error) error {
 	if err == nil {
 		return nil
 	}
 	var known *diag.Error
 	if errors.As(err, &known) {
-		return place(withCause(ctx, known), req.Text)
+		return withText(withCause(ctx, known), req.Text)
 	}
 	var bug *engine.PanicError
 	switch {
 	case errors.As(err, &bug):
+		// The statement is logged without its values, which may be personal data.
 		s.cfg.Logger.Error("a statement panicked", "cause", bug.Cause, "statement", complete.WithoutValues(req.Text), "stack", bug.Stack)
 		return diag.New(diag.Internal, diag.Span{}, "%v", bug)
 	case ctx.Err() != nil, errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		// whatever else went wrong by then came of the end, as a write to a client who was given up
+		// Once the context has ended, other errors are its effects, such as a failed write to the client. So report why it ended.
 		if cause := context.Cause(ctx); errors.As(cause, &known) {
 			return known
 		}
@@ -34,32 +35,33 @@ func (s *Service) explain(ctx context.Context, req Request, err error) error {
 	case errors.Is(err, engine.ErrPoolClosed):
 		return diag.New(diag.Unavailable, diag.Span{}, "%v", err)
 	}
+	// What is left is not the user's fault, so the operator must hear of it.
 	s.cfg.Logger.Error("a statement failed", "err", err, "statement", complete.WithoutValues(req.Text))
 	return diag.New(diag.Internal, diag.Span{}, "%v", err)
 }
 
-// withCause says of a statement that was ended on its way what ended it. What it says itself is added if it is
-// more than that: that a write may be in all the same, or how many are.
+// withCause replaces a plain "cancelled" by the reason, such as KILL or the time limit.
 func withCause(ctx context.Context, err *diag.Error) *diag.Error {
 	var why *diag.Error
 	if err.Code != diag.Canceled || !errors.As(context.Cause(ctx), &why) || why == err {
 		return err
 	}
+	// An error with a hint has more to say, such as that the write may have taken effect. Then both messages are kept.
 	if err.Hint == "" {
 		return why
 	}
-	said := *err
-	said.Code = why.Code
-	said.Msg = why.Msg + "; " + err.Msg
-	return &said
+	combined := *err
+	combined.Code = why.Code
+	combined.Msg = why.Msg + "; " + err.Msg
+	return &combined
 }
 
-// place gives an error the statement's text unless it has one or points nowhere. Errors of the catalog
-// are shared values: a copy is changed.
-func place(err *diag.Error, text string) error {
+// withText attaches the statement's text to an error that has a position and no text.
+func withText(err *diag.Error, text string) error {
 	if err.Text != "" || err.Span == (diag.Span{}) {
 		return err
 	}
+	// Errors of the catalog are shared values, so a copy is changed.
 	placed := *err
 	return placed.In(text)
 }

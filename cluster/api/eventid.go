@@ -24,11 +24,11 @@ func (x *execution) addEventID(ctx context.Context, stmt *ast.AlterEvent) error 
 	if err != nil {
 		return err
 	}
-	return x.done(nil, "event %s drops repeated ids from now on; repeats that are stored stay%s", stmt.Name.Name, x.sharedIDs(ctx, stmt, sch))
+	return x.confirm(nil, "event %s drops repeated ids from now on; repeats that are stored stay%s", stmt.Name.Name, x.sharedIDsNote(ctx, stmt, sch))
 }
 
-// sharedIDs returns the end of that answer. It is empty if no events share an id, or if the caller may not count them.
-func (x *execution) sharedIDs(ctx context.Context, stmt *ast.AlterEvent, sch *schema.Schema) string {
+// sharedIDsNote returns the end of that answer. It is empty if no events share an id, or if the caller may not count them.
+func (x *execution) sharedIDsNote(ctx context.Context, stmt *ast.AlterEvent, sch *schema.Schema) string {
 	p := x.policy(sch)
 	if !p.Roles.Has(auth.Count) {
 		return ""
@@ -41,12 +41,13 @@ func (x *execution) sharedIDs(ctx context.Context, stmt *ast.AlterEvent, sch *sc
 	if err != nil {
 		return "; they could not be counted: " + err.Error()
 	}
-	if contacts == 0 || !p.Tells(int64(contacts)) {
+	if contacts == 0 || !p.MayKnow(int64(contacts)) {
 		return ""
 	}
 	undo := fmt.Sprintf("if they are different events, write ALTER EVENT %s DROP ID %s", phrase.Name(stmt.Name.Name), phrase.Name(stmt.ID.Name))
 
-	// This takes the role read, and memory for each id of those contacts. Without them, each contact has two events at least.
+	// Counting the events needs the role read, and memory for each id of those contacts. If it fails, each contact is known to have at
+	// least two.
 	events, err := x.sumCounts(ctx, sch, fmt.Sprintf(
 		"SELECT count(*) FROM %s WHERE event_id IS NOT NULL AND contact IN (SELECT id FROM contacts WHERE %s) GROUP BY contact, event_id HAVING count(*) > 1", event, repeats))
 	number := phrase.Counted(events, "event")
@@ -56,19 +57,19 @@ func (x *execution) sharedIDs(ctx context.Context, stmt *ast.AlterEvent, sch *sc
 	return fmt.Sprintf(": %s of %s share an id with another event of their contact; %s", number, phrase.Counted(contacts, "contact"), undo)
 }
 
-// ownQuery binds a query that the service asks in the caller's name, and under its policy.
-func (x *execution) ownQuery(sch *schema.Schema, text string) (*plan.Query, error) {
+// internalQuery binds a query that the service runs on the caller's behalf, under the caller's policy.
+func (x *execution) internalQuery(sch *schema.Schema, text string) (*plan.Query, error) {
 	stmt, err := parse.Statement(text)
 	if err != nil {
 		return nil, err
 	}
-	opt := x.options(sch)
+	opt := x.bindOptions(sch)
 	opt.Params = nil
 	return x.plan(stmt, sch, opt)
 }
 
 func (x *execution) countContacts(ctx context.Context, sch *schema.Schema, condition string) (uint64, error) {
-	q, err := x.ownQuery(sch, "COUNT "+condition)
+	q, err := x.internalQuery(sch, "COUNT "+condition)
 	if err != nil {
 		return 0, err
 	}
@@ -77,7 +78,7 @@ func (x *execution) countContacts(ctx context.Context, sch *schema.Schema, condi
 
 // sumCounts adds up the rows of a query whose only column is a count.
 func (x *execution) sumCounts(ctx context.Context, sch *schema.Schema, query string) (sum uint64, err error) {
-	q, err := x.ownQuery(sch, query)
+	q, err := x.internalQuery(sch, query)
 	if err != nil {
 		return 0, err
 	}

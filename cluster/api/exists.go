@@ -11,13 +11,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// fillingPoll is how often IF NOT EXISTS looks whether another statement has filled the list or segment of its name.
+// fillingPoll is how often IF NOT EXISTS checks whether another statement has finished filling the list or segment of its name.
 const fillingPoll = 20 * time.Millisecond
 
-// unlessExists carries out a statement, but no CREATE … IF NOT EXISTS of what exists. It looks again after a failure, because
-// programs that start together send the same statements at once.
+// unlessExists runs a definition, unless it has IF NOT EXISTS and its name is taken.
 func (x *execution) unlessExists(ctx context.Context, stmt ast.Stmt, run runFunc[ast.Stmt]) (err error) {
 	for again := true; ; {
+		// This check is repeated after every failure. Programs that start together send the same CREATE at once, and the loser of that
+		// race must succeed too.
 		if what, exists := x.existing(stmt); exists {
 			return x.to.Message(what + " exists already")
 		}
@@ -28,6 +29,7 @@ func (x *execution) unlessExists(ctx context.Context, stmt ast.Stmt, run runFunc
 		if err == nil {
 			return nil
 		}
+		// A list or segment that is being filled does not exist yet, and may still fail. So wait, and then try again.
 		again = ctx.Err() == nil && x.filledByAnother(stmt, err)
 		if again {
 			time.Sleep(fillingPoll)
@@ -50,7 +52,7 @@ func (x *execution) filledByAnother(stmt ast.Stmt, failure error) bool {
 	return false
 }
 
-// existing says whether a statement has IF NOT EXISTS and something of its kind has the name.
+// existing says whether a statement has IF NOT EXISTS and its name is taken by something of its kind. what names that for the answer.
 func (x *execution) existing(stmt ast.Stmt) (what string, exists bool) {
 	if s, ok := stmt.(*ast.CreateBase); ok {
 		_, err := x.node.Schema(s.Name.Name)

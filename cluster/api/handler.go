@@ -15,19 +15,19 @@ import (
 // handler is the row of one type of statement in statementTable.
 type handler[S ast.Stmt] struct {
 	rule   policy.Rule
-	ruleBy func(S) policy.Rule // in place of rule, where that depends on what the statement says
+	ruleBy func(S) policy.Rule // replaces rule where the roles depend on the statement's content
 
 	check checkFunc[S] // nil if nothing can be said without running it
 	run   runFunc[S]
 
 	checkAtPrepare bool // Prepare checks it too, with null for each parameter
-	readsFirst     bool // it writes, but reads all that it needs before, so it can be bound again under a later clock
+	readsFirst     bool // it writes only after all its reads, so it can be retried under a later clock
 }
 
 // checkFunc says why a statement does not bind under a schema. It reads no data and changes nothing.
 type checkFunc[S ast.Stmt] func(*execution, S, *schema.Schema, bind.Options) error
 
-// runFunc carries out a statement that was admitted.
+// runFunc runs a statement that admit has authorised.
 type runFunc[S ast.Stmt] func(*execution, context.Context, S) error
 
 // tableRow is a handler of any type of statement.
@@ -35,6 +35,7 @@ type tableRow interface {
 	untyped() (reflect.Type, *handler[ast.Stmt])
 }
 
+// untyped wraps the handler's functions, so that handlers of all types fit into one map.
 func (h handler[S]) untyped() (reflect.Type, *handler[ast.Stmt]) {
 	u := &handler[ast.Stmt]{rule: h.rule, checkAtPrepare: h.checkAtPrepare, readsFirst: h.readsFirst}
 	if h.ruleBy != nil {
@@ -73,7 +74,7 @@ func handlerOf(stmt ast.Stmt) *handler[ast.Stmt] {
 	return noHandler
 }
 
-// ruleOf returns what a statement needs of its caller.
+// ruleOf returns the access rule of a statement.
 func ruleOf(stmt ast.Stmt) policy.Rule {
 	h := handlerOf(stmt)
 	if h.ruleBy != nil {
@@ -84,8 +85,8 @@ func ruleOf(stmt ast.Stmt) policy.Rule {
 
 func ruleOfExplain(stmt *ast.Explain) policy.Rule { return policy.OfExplain(stmt, ruleOf(stmt.Stmt)) }
 
-// statement carries out one statement.
-func (x *execution) statement(ctx context.Context, stmt ast.Stmt) error {
+// dispatch passes a statement to its handler.
+func (x *execution) dispatch(ctx context.Context, stmt ast.Stmt) error {
 	run := handlerOf(stmt).run
 	if ast.TraitsOf(stmt).Kind == ast.StmtDefine {
 		return x.unlessExists(ctx, stmt, run)
@@ -101,7 +102,7 @@ func queryHandler[S ast.Stmt](rule policy.Rule) handler[S] {
 			_, err := x.plan(stmt, sch, opt)
 			return err
 		},
-		run: func(x *execution, ctx context.Context, stmt S) error { return x.read(ctx, stmt) },
+		run: func(x *execution, ctx context.Context, stmt S) error { return x.runQuery(ctx, stmt) },
 	}
 }
 
@@ -115,7 +116,7 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, binder func(*exe
 	return handler[S]{rule: rule, check: permits(binder), run: run, checkAtPrepare: true, readsFirst: true}
 }
 
-// editHandler is the handler of a statement that does nothing but edit the schema. done says what it did.
+// editHandler is the handler of a statement that only edits the schema. done returns its message.
 func editHandler[S ast.Stmt](rule policy.Rule, edit func(S, *schema.Schema) (*schema.Schema, error), done func(S) string) handler[S] {
 	return handler[S]{
 		rule:  rule,
@@ -126,7 +127,7 @@ func editHandler[S ast.Stmt](rule policy.Rule, edit func(S, *schema.Schema) (*sc
 	}
 }
 
-// binds makes a check of a binder by dropping its result.
+// binds turns a binder into a check by dropping its result.
 func binds[S ast.Stmt, Plan any](binder func(S, *schema.Schema, bind.Options) (Plan, error)) checkFunc[S] {
 	return func(_ *execution, stmt S, sch *schema.Schema, opt bind.Options) error {
 		_, err := binder(stmt, sch, opt)
@@ -134,7 +135,7 @@ func binds[S ast.Stmt, Plan any](binder func(S, *schema.Schema, bind.Options) (P
 	}
 }
 
-// permits is binds for a binder that also asks what the caller may do.
+// permits is binds for a binder that also checks the caller's access.
 func permits[S ast.Stmt, Plan any](binder func(*execution, S, *schema.Schema, bind.Options) (Plan, error)) checkFunc[S] {
 	return func(x *execution, stmt S, sch *schema.Schema, opt bind.Options) error {
 		_, err := binder(x, stmt, sch, opt)
@@ -158,7 +159,7 @@ func refuseCopyFrom(*execution, context.Context, *ast.CopyFrom) error {
 
 func refuseCopyTo(*execution, context.Context, *ast.CopyTo) error {
 	return diag.New(diag.Invalid, diag.Span{Start: 0, End: 4}, "the server writes no files").
-		WithHint("run COPY through the client, or ask the SELECT with format=csv, ndjson or arrow and keep the answer")
+		WithHint("run COPY through the client, or send the SELECT with format=csv, ndjson or arrow and keep the answer")
 }
 
 func refuseUse(_ *execution, _ context.Context, stmt *ast.Use) error {

@@ -13,9 +13,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// checkKey refuses an idempotency key where it would promise too much. Only a statement that is one command of one group takes
-// effect once; one that reads, or that doubles nothing when it is repeated, needs no key.
-func (x *execution) checkKey(stmt ast.Stmt) error {
+// checkIdempotencyKey refuses a key that the server could not honour. Only a write that is one command in one Raft group can be
+// deduplicated.
+func (x *execution) checkIdempotencyKey(stmt ast.Stmt) error {
+	// Reads and idempotent statements are safe to repeat anyway, so they may have a key.
 	if t := ast.TraitsOf(stmt); x.req.IdempotencyKey == "" || !t.Changes() || t.Repeat != ast.RepeatNever {
 		return nil
 	}
@@ -23,12 +24,12 @@ func (x *execution) checkKey(stmt ast.Stmt) error {
 		WithHint("send it without one; TRACK, and UPSERT and DELETE of one contact or object, take a key")
 }
 
-// batch returns what makes the statement's write take effect once. Text and parameters belong to it, so that a key which is
-// used for two statements drops neither.
-func (x *execution) batch(sch *schema.Schema) node.Batch {
+// idempotentBatch returns the id under which the shard deduplicates the statement's write. It is zero without a key.
+func (x *execution) idempotentBatch(sch *schema.Schema) node.Batch {
 	if x.req.IdempotencyKey == "" {
 		return node.Batch{}
 	}
+	// The text and the parameters are hashed with the key. So if a key is used for two different statements, neither is dropped.
 	h := sha256.New()
 	fmt.Fprintf(h, "statement %d %+q %+q", sch.Base, x.req.IdempotencyKey, x.req.Text)
 	for _, name := range slices.Sorted(maps.Keys(x.req.Params)) {

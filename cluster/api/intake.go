@@ -22,7 +22,7 @@ import (
 
 var ingestRule = policy.Base("ingest", auth.Ingest)
 
-// findRule asks for read where rows find their contacts by an attribute: what becomes of a row tells who has its value.
+// findRule also requires read, where rows find their contacts by an attribute: the fate of a row reveals who has its value.
 var findRule = policy.Base("finding contacts by an attribute", auth.Ingest|auth.Read)
 
 // Ingest takes a batch of rows: see [intake.Writer.Ingest].
@@ -32,15 +32,17 @@ func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	if req.By != "" {
 		rule = findRule
 	}
+	// A COPY compares its rows with the stored ones. That goes through compareRows, which applies the caller's policy.
 	if req.Copy != nil {
-		asked := *req.Copy
-		asked.Ask = func(ctx context.Context, q *diff.Question) (*diff.Answer, error) {
+		load := *req.Copy
+		load.Ask = func(ctx context.Context, q *diff.Question) (*diff.Answer, error) {
 			return s.compareRows(ctx, req.Base, q)
 		}
-		req.Copy = &asked
-		rule = policy.OfReplacing(rule, slices.ContainsFunc(asked.Options, ast.Option.Replaces))
+		req.Copy = &load
+		rule = policy.OfReplacing(rule, slices.ContainsFunc(load.Options, ast.Option.Replaces))
 	}
 	return guarded(ctx, s, policy.OfRows(rule, req.Effects).Into(req.Target), req.Base, func(ctx context.Context) (*intake.Result, error) {
+		// Load is shed before the body is read, so a refused batch has stored nothing and can be sent again.
 		if err := s.node.AdmitRows(); err != nil {
 			return nil, err
 		}
@@ -63,23 +65,26 @@ func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	}
 	to := s.intake
 	req.Step = op.step
+	// A dry run only records its changes. It must not use up the idempotency key of the real batch.
 	if req.Effects.DryRun {
 		to = to.Through(op.store)
 		req.BatchKey = ""
 		req.Bulk = false
 	} else if req.Counted {
-		op.counted(ctx)
+		op.countingContext(ctx)
 	}
 	res, failed := to.Ingest(ctx, req)
+	// The operation is ended after a failure too: the rows before it are stored, and their transitions must be released.
 	triggers, err := op.end(ctx, failed)
 	switch {
 	case err != nil && req.Effects.DryRun:
 		return nil, err
 	case failed != nil, err != nil && req.Lookup:
-		return res, err // what is stored goes into the audit log
-	case err != nil: // the rows are in, and an error would have them sent again
+		return res, err // with the result, so that the stored rows are audited
+	case err != nil: // the rows are stored, and an error would make the client send them again
 		res.Notes = append(res.Notes, "a group could not be told that the batch is complete, and records its transitions a minute after it is back")
 	case req.Effects.DryRun:
+		// A dry run does not look up which contacts exist, so it cannot tell new ones from old ones.
 		res.Created = 0
 		res.Updated = 0
 		res.DryRun = true
@@ -91,7 +96,7 @@ func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	return res, nil
 }
 
-// FindContacts returns whom the rows of a block of a load name: see [intake.Writer.FindContacts].
+// FindContacts returns the contacts that the rows of a block of a load refer to: see [intake.Writer.FindContacts].
 func (s *Session) FindContacts(ctx context.Context, base string, sought intake.Sought) ([]ingest.Match, error) {
 	return guarded(ctx, s, findRule, base, func(ctx context.Context) ([]ingest.Match, error) {
 		return s.intake.FindContacts(ctx, base, sought, s.permit)
@@ -107,7 +112,8 @@ func (s *Session) FindSuppressed(ctx context.Context, base string, q protocol.Su
 
 func (s *Session) permit(q *plan.Query, sch *schema.Schema) error { return s.policy(sch).Permit(q) }
 
-// revocableBody gives no byte that arrives after its sender's access has ended. The request's context ends a moment later.
+// revocableBody is a request body that fails as soon as its sender's access has ended. Cancelling the context does that too, but a moment
+// later.
 type revocableBody struct {
 	body   io.Reader
 	sender *Session
@@ -116,13 +122,14 @@ type revocableBody struct {
 // Read is part of io.Reader.
 func (r revocableBody) Read(p []byte) (int, error) {
 	n, err := r.body.Read(p)
+	// The check follows the read, which may have blocked for a long time.
 	if ended := r.sender.stillValid(); ended != nil {
 		return 0, ended
 	}
 	return n, err
 }
 
-// Fit makes a place in the schema for the fields of rows: see [intake.Writer.Fit].
+// Fit adds columns to the schema, or widens their types, for the fields of some rows: see [intake.Writer.Fit].
 func (s *Session) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
 	return guarded(ctx, s, ingestRule.Into(target), base, func(ctx context.Context) (*schema.Schema, error) {
 		sch, err := s.intake.Fit(ctx, base, target, fields)

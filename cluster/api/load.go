@@ -19,9 +19,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The requests in which the client of a COPY speaks of its load as one operation.
+// This file has the requests by which the client of a COPY runs its load as one operation.
 
-// forLoad carries out such a request.
+// forLoad authorises and runs such a request. silent says that the load hides its transitions from triggers.
 func forLoad[T any](ctx context.Context, s *Session, base string, silent bool, do func(context.Context, *schema.Schema) (T, error)) (T, error) {
 	return forBlocks(ctx, s, base, silent, false, do)
 }
@@ -42,7 +42,7 @@ func forBlocks[T any](ctx context.Context, s *Session, base string, silent, repl
 	})
 }
 
-// KeepLoad says that a load goes on, also in the groups that get no rows of it for a while.
+// KeepLoad is the heartbeat of a load. It keeps the operation open, also in the groups that get no rows for a while.
 func (s *Session) KeepLoad(ctx context.Context, base string, load intake.Running) error {
 	_, err := forLoad(ctx, s, base, load.Silent, func(ctx context.Context, sch *schema.Schema) (any, error) {
 		return nil, s.node.KeepOperation(ctx, sch, load.Operation(sch.Base))
@@ -50,7 +50,7 @@ func (s *Session) KeepLoad(ctx context.Context, base string, load intake.Running
 	return err
 }
 
-// EndLoad records the transitions of a load, done or not, and says which triggers get them.
+// EndLoad releases the transitions of a load, whether it has finished or not, and says which triggers get them.
 func (s *Session) EndLoad(ctx context.Context, base string, load intake.Running) (*protocol.Triggers, error) {
 	return forLoad(ctx, s, base, load.Silent, func(ctx context.Context, sch *schema.Schema) (*protocol.Triggers, error) {
 		moved, err := s.node.CloseOperation(ctx, sch, load.Operation(sch.Base).ID)
@@ -70,14 +70,13 @@ func (s *Session) LoadTraces(ctx context.Context, base, prefix string) ([][]byte
 	return guarded(ctx, s, ingestRule, base, func(context.Context) ([][]byte, error) { return s.intake.LoadTraces(base, prefix) })
 }
 
-// CompareRows answers what a COPY asks about the stored rows of its target: see [intake.Writer.Compare].
+// CompareRows compares the rows of a COPY with those that its target has stored: see [intake.Writer.Compare].
 func (s *Session) CompareRows(ctx context.Context, base string, q diff.Question) (*diff.Answer, error) {
 	rule := policy.OfReplacing(policy.Base("comparing rows", auth.Ingest), q.Reads()).Into(q.Target)
 	return guarded(ctx, s, rule, base, func(ctx context.Context) (*diff.Answer, error) { return s.compareRows(ctx, base, &q) })
 }
 
-// compareRows withholds whether a row would change its record from a caller who may not read that. A load of events cannot do
-// without its comparison, so the role ingest tells whether an event is stored.
+// compareRows is the comparison under the caller's policy.
 func (s *Session) compareRows(ctx context.Context, base string, q *diff.Question) (*diff.Answer, error) {
 	sch, err := s.node.Schema(base)
 	if err != nil {
@@ -88,6 +87,8 @@ func (s *Session) compareRows(ctx context.Context, base string, q *diff.Question
 		attr, _ := sch.Attr(c.Name)
 		return q.Target == bind.ContactsTable && may.Mask.Attribute(attr.ID)
 	}
+	// Whether a row would change its record reveals the stored values, so that needs read, and no masked column. Whether an event is
+	// stored is told to the role ingest, since a load of events cannot work without it.
 	if q.Kind == match.AskEffects && (!may.Roles.Has(auth.Read) || slices.ContainsFunc(q.Columns, isMasked)) {
 		return &diff.Answer{Withheld: true}, nil
 	}
@@ -115,13 +116,15 @@ func (s *Session) TryLoad(ctx context.Context, trial intake.Trial) (Tried, error
 		if err != nil {
 			return Tried{}, err
 		}
+		// The dry run's store has the schema as the load would have left it.
 		sch, err = op.store.Schema(trial.Base)
 		res.Schema = s.policy(sch).Schema(sch)
 		return res, err
 	})
 }
 
-// whyUncounted says why a dry run of rows tells the caller nothing of triggers, if it does not. Whether there are any stays open.
+// whyUncounted returns a note if the caller of a dry run may not learn what triggers would get. The note does not reveal whether the base
+// has any.
 func (s *Session) whyUncounted(sch *schema.Schema) string {
 	if live.Any(sch) && !s.policy(sch).Roles.Has(auth.Export) {
 		return "what triggers would get was not counted, because that needs the role export"

@@ -18,11 +18,11 @@ import (
 var errNoCredentials = diag.New(diag.Unauthenticated, diag.Span{}, "the server requires a login, and the request has none").
 	WithHint("send a token, or a user and a password")
 
-// Login returns the session of whoever has the credentials. A door calls it for every request, which counts against the principal's
-// rate; client is the request's address.
+// Login returns the session of whoever has the credentials. A frontend calls it for every request, which counts against the principal's
+// rate limit; client is the request's address.
 //
-// Unless Config.RequireLogin is set, a request without credentials may do everything. So may one with any, as long as no token or user
-// was ever created: proxies pass on their own, and some drivers insist on a user.
+// Unless Config.RequireLogin is set, a request without credentials may do everything. So may one with any credentials, as long as no token
+// or user was ever created: proxies pass on their own, and some drivers insist on a user.
 func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) (*Session, error) {
 	session, err := s.Identify(ctx, c, client)
 	if err == nil {
@@ -34,14 +34,18 @@ func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) 
 	return session, nil
 }
 
-// Identify is Login for a request that may only finish an earlier one, and must then not be refused for the rate. If the request
-// turns out to ask for more, the door calls CountRequest.
+// Identify is Login without the rate limit. It is for a request that may only finish an earlier one, and must then not be refused. If the
+// request turns out to be a new one, the frontend calls CountRequest.
 func (s *Service) Identify(ctx context.Context, c auth.Credentials, client string) (*Session, error) {
 	session := s.As(Caller{Client: client})
 	none := c == auth.Credentials{}
-	if !none { // they may have been made through another node just now; without a quorum an operator must still get in
+	// The credentials may just have been created through another node. A failure to synchronise is ignored, since an operator must get in
+	// without a quorum.
+	if !none {
 		s.node.TrySyncCatalog(ctx)
 	}
+	// It matters whether there ever were principals, not whether there are any now. Dropping the last one must not make its token valid
+	// for everything.
 	if !s.cfg.RequireLogin && (none || !s.node.Catalog().HadPrincipals()) {
 		return session, nil
 	}
@@ -67,7 +71,7 @@ func (s *Session) CountRequest() error {
 }
 
 func (s *Session) refuseLogin(why error) error {
-	s.record(s.event(policy.Login("login"), ""), 0, 0, why)
+	s.recordAudit(s.auditEvent(policy.Login("login"), ""), 0, 0, why)
 	return why
 }
 
@@ -78,7 +82,7 @@ func hostOf(client string) string {
 	return client
 }
 
-// Ticket returns a bearer that logs in as the same principal on every node: a new one for a user who gave a password, else the one
+// Ticket returns a bearer token that logs in as the same principal on every node: a new one for a user who gave a password, else the one
 // that the session came with. It is empty without a login.
 func (s *Session) Ticket() (bearer string, err error) {
 	if err := s.stillValid(); err != nil {
@@ -87,7 +91,7 @@ func (s *Session) Ticket() (bearer string, err error) {
 	return s.who.Ticket(time.Now()), nil
 }
 
-// Principal returns a key of who asks, which is the same on every node and never that of another. It is empty without a login.
+// Principal returns a key of the caller, which is the same on every node and never that of another caller. It is empty without a login.
 func (s *Session) Principal() string {
 	if s.anonymous() {
 		return ""
@@ -95,7 +99,7 @@ func (s *Session) Principal() string {
 	return s.who.Name + "#" + strconv.FormatUint(s.who.ID, 10)
 }
 
-// name returns that of the token or user, empty without a login.
+// name returns the name of the token or user. It is empty without a login.
 func (s *Session) name() string {
 	if s.anonymous() {
 		return ""
@@ -106,7 +110,8 @@ func (s *Session) name() string {
 // anonymous says that the caller did not have to log in, and may do everything.
 func (s *Session) anonymous() bool { return s.who.Principal == nil }
 
-// StillValid is for a protocol that holds rows back until its client asks for them. It refuses as the statement would by now.
+// StillValid refuses a session whose access has ended since the login. A frontend that buffers rows calls it before it hands them to its
+// client.
 func (s *Session) StillValid() error { return s.stillValid() }
 
 // stillValid refuses a session whose principal was dropped, restricted or has expired since the login.
@@ -133,7 +138,8 @@ func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, e
 		return "", diag.New(diag.Invalid, diag.Span{}, "a token is mst_ and 32 to 128 random letters and digits").
 			WithHint("make one with: echo mst_$(openssl rand -hex 32)")
 	}
-	for synced := false; !synced; { // a node of a cluster may be the first to start
+	// Only a current catalog can tell that there is no administrator. A node that starts first must wait for the others.
+	for synced := false; !synced; {
 		synced = s.node.TrySyncCatalog(ctx)
 		if slices.ContainsFunc(s.node.Catalog().Principals(), administers) || ctx.Err() != nil {
 			return "", ctx.Err()
@@ -145,6 +151,7 @@ func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, e
 	}
 	err = s.createAdmin(ctx, "admin", token, auth.Limits{})
 	switch {
+	// Another node has created the token first, and shows its secret.
 	case hasCode(err, diag.Conflict):
 		return "", nil
 	case err != nil:
@@ -153,8 +160,8 @@ func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, e
 	return token, nil
 }
 
-// RecoverAdmin creates a token that administers the server for an hour, for an operator who has the machine and lost the secrets.
-// No door offers it.
+// RecoverAdmin creates a token that administers the server for an hour, for an operator who has the machine and lost the secrets. No
+// frontend offers it.
 func (s *Service) RecoverAdmin(ctx context.Context) (token string, err error) {
 	token = auth.NewToken()
 	now := time.Now()
@@ -170,7 +177,7 @@ func (s *Service) createAdmin(ctx context.Context, name, token string, limits au
 		Created: time.Now().UnixMilli(), TokenHash: auth.HashToken(token), Limits: limits,
 		Grants: map[schema.BaseID]auth.Roles{auth.EveryBase: auth.Admin},
 	}})
-	s.record(audit.Event{Action: "CREATE TOKEN at the start", Statement: "CREATE TOKEN " + name + " ROLES admin ON *"}, 0, 0, err)
+	s.recordAudit(audit.Event{Action: "CREATE TOKEN at the start", Statement: "CREATE TOKEN " + name + " ROLES admin ON *"}, 0, 0, err)
 	return err
 }
 

@@ -29,9 +29,9 @@ var mergeRule = policy.Base("merge", auth.Ingest|auth.Erase)
 // MergeResult says what a merge of two contacts has moved.
 type MergeResult = merge.Result
 
-// Merge moves one contact into another: see [merge.Contacts]. It goes on when its caller leaves, because an unfinished merge
-// has events on both contacts.
+// Merge moves one contact into another: see [merge.Contacts].
 func (s *Session) Merge(ctx context.Context, base, source, target string) (merge.Result, error) {
+	// The merge goes on if its client disconnects, because an unfinished one leaves events on both contacts.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.StatementTime)
 	defer cancel()
 	return guarded(ctx, s, mergeRule, base, func(ctx context.Context) (merge.Result, error) {
@@ -40,24 +40,26 @@ func (s *Session) Merge(ctx context.Context, base, source, target string) (merge
 			return merge.Result{}, err
 		}
 		res, err := s.mergeContacts(ctx, sch, source, target)
-		return res, s.explain(ctx, Request{}, err)
+		return res, s.userError(ctx, Request{}, err)
 	})
 }
 
-// mergeContact carries out MERGE CONTACT. Like Merge it goes on when its caller leaves, but it can be killed.
+// mergeContact runs MERGE CONTACT.
 func (x *execution) mergeContact(ctx context.Context, stmt *ast.MergeContact) error {
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
-	from, into, err := write.MergeContact(stmt, x.options(sch))
+	from, into, err := write.MergeContact(stmt, x.bindOptions(sch))
 	if err != nil {
 		return err
 	}
+	// As in Merge, a client that disconnects does not stop the merge.
 	lasting, cancel := context.WithTimeout(context.WithoutCancel(ctx), x.statementTime())
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
-		if _, ended := errors.AsType[*diag.Error](context.Cause(ctx)); ended { // by KILL, the time limit or lost access
+		// KILL, the time limit and a revocation do stop it. Only those give a *diag.Error as the cause.
+		if _, ended := errors.AsType[*diag.Error](context.Cause(ctx)); ended {
 			cancel()
 		}
 	})()
@@ -75,7 +77,7 @@ func (x *execution) mergeContact(ctx context.Context, stmt *ast.MergeContact) er
 	return x.to.Message("1 contact merged, " + summary(change.Result{Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects}))
 }
 
-// mergeChanges returns what a merge did, as a write says it.
+// mergeChanges converts the result of a merge to that of a write, for the audit log and the statistics.
 func mergeChanges(res merge.Result) *change.Result {
 	did := &change.Result{Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects}
 	if res.Merged {

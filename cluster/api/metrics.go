@@ -15,16 +15,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Metrics are the service's counters since its start. Doors publish them.
+// Metrics are the service's counters since its start. Frontends publish them.
 type Metrics struct {
-	Statements      atomic.Uint64 // carried out, failed ones included
+	Statements      atomic.Uint64 // that have ended, failed ones included
 	Failed          atomic.Uint64 // of these, failed
 	StatementMicros atomic.Uint64 // time spent on statements, in microseconds
 	RowsAnswered    atomic.Uint64
 	ContactsWritten atomic.Uint64 // created or updated
 	EventsWritten   atomic.Uint64
 	RowsRejected    atomic.Uint64
-	Watches         atomic.Int64 // that run now
+	Watches         atomic.Int64 // running now
 
 	Latencies [KindWatch]Latencies // of statements, by Kind
 	Batches   Latencies            // of rows, from their first byte on
@@ -76,13 +76,13 @@ var LatencyBounds = telemetry.Bounds
 // Latencies is a histogram.
 type Latencies = telemetry.Histogram
 
-// Traffic returns the counts of requests, to which the doors add.
+// Traffic returns the counts of requests, to which the frontends add.
 func (s *Service) Traffic() *telemetry.Traffic { return &s.traffic }
 
 // Identity returns who the node is.
 func (s *Service) Identity() node.Identity { return s.node.Identity() }
 
-// Vitals returns the node's.
+// Vitals returns the node's vital signs.
 func (s *Service) Vitals() node.Vitals { return s.node.Vitals() }
 
 // BaseTotals is what one base holds.
@@ -104,10 +104,10 @@ type BaseTotals struct {
 	Oldest, Complete time.Duration
 }
 
-// Totals returns what each base holds, at most so many of them, and how many there are.
-func (s *Service) Totals(most int) (out []BaseTotals, all int) {
+// Totals returns what each base holds, for at most limit bases, and the number of all bases.
+func (s *Service) Totals(limit int) (out []BaseTotals, all int) {
 	bases := slices.DeleteFunc(s.node.Catalog().Bases(), func(sch *schema.Schema) bool { return catalog.IsAnnex(sch.Name) })
-	for _, sch := range bases[:min(most, len(bases))] {
+	for _, sch := range bases[:min(limit, len(bases))] {
 		t := s.node.Totals(sch)
 		b := BaseTotals{Base: sch.Name, Contacts: int64(t.Contacts), Events: int64(t.Events), Bytes: t.Bytes, Lag: s.node.LocalLiveLag(sch)}
 		b.Transitions, b.FeedBytes = s.node.Transitions(sch)
@@ -115,7 +115,8 @@ func (s *Service) Totals(most int) (out []BaseTotals, all int) {
 		b.Waiting = s.node.WaitingTransitions(sch)
 		b.Oldest, b.Complete = s.node.KeptFor(sch)
 		for _, stall := range s.node.Stalls(sch) {
-			b.Stalled, b.Lag = b.Stalled+1, max(b.Lag, stall.Lag(s.node.Clock(sch)))
+			b.Stalled++
+			b.Lag = max(b.Lag, stall.Lag(s.node.Clock(sch)))
 		}
 		for i := range sch.Segments {
 			if sch.Segments[i].Live() {
@@ -127,7 +128,7 @@ func (s *Service) Totals(most int) (out []BaseTotals, all int) {
 	return out, len(bases)
 }
 
-// TriggerTotals is how one trigger does.
+// TriggerTotals are the metrics of one trigger.
 type TriggerTotals struct {
 	Base, Trigger string
 	Parked        int
@@ -140,21 +141,21 @@ type TriggerTotals struct {
 	Held    guard.Summary
 }
 
-// triggerTotalsWithin keeps a leader that does not answer from holding up all metrics.
-const triggerTotalsWithin = 2 * time.Second
+// triggerMetricsTimeout keeps a leader that does not answer from holding up all metrics.
+const triggerMetricsTimeout = 2 * time.Second
 
-// TriggerTotals returns those of the triggers of all bases, at most so many.
-func (s *Service) TriggerTotals(most int) (out []TriggerTotals) {
+// TriggerTotals returns the metrics of at most limit triggers, of all bases.
+func (s *Service) TriggerTotals(limit int) (out []TriggerTotals) {
 	cat := s.node.Catalog()
 	if len(cat.AllTriggers()) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), triggerTotalsWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), triggerMetricsTimeout)
 	defer cancel()
 	status, err := s.node.AllTriggerStatus(ctx)
 	for _, sch := range cat.Bases() {
 		triggers := cat.Triggers(sch.Base)
-		triggers = triggers[:min(len(triggers), most-len(out))]
+		triggers = triggers[:min(len(triggers), limit-len(out))]
 		if len(triggers) == 0 {
 			continue
 		}

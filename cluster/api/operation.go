@@ -18,20 +18,21 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// operation is a request that may move many contacts, such as an upload or a replaced definition. It is one step for each of them, and
-// says what triggers get of it.
+// operation is a request that may take several writes and move many contacts, such as an upload or a replaced definition. Live segments
+// treat it as one change of each contact: the shards hold back its transitions until it ends. It also reports how many transitions each
+// trigger gets.
 type operation struct {
 	session *Session
 	sch     *schema.Schema // when it began
 	cause   transition.Cause
 	effects write.Effects
 
-	store     node.Store      // the node, or the rehearsal
-	step      *node.Step      // nil in a dry run
-	rehearsal *node.Rehearsal // nil unless it is one
+	store  node.Store      // where the operation writes: the node, or dryRun
+	step   *node.Step      // nil in a dry run
+	dryRun *node.Rehearsal // records the changes, and replays them on copies of the shards; nil unless this is a dry run
 }
 
-// beginOperation returns an operation, which end must end. An id of 0 is made up.
+// beginOperation returns an operation. The caller must call its end. With the id 0 it gets a random one.
 func (s *Session) beginOperation(sch *schema.Schema, id uint64, cause transition.Cause, effects write.Effects) (o *operation, err error) {
 	if err := s.checkEffects(sch, effects); err != nil {
 		return nil, err
@@ -41,12 +42,13 @@ func (s *Session) beginOperation(sch *schema.Schema, id uint64, cause transition
 		o.step = s.node.NewStep(live.Operation{ID: id, Cause: cause, Silent: effects.Silent})
 		return o, nil
 	}
-	o.rehearsal, err = s.node.Rehearse(sch.Base, len(s.knownTriggers(sch)) > 0)
-	o.store = o.rehearsal
+	// The dry run tracks transitions only if the caller may be told of a trigger.
+	o.dryRun, err = s.node.Rehearse(sch.Base, len(s.knownTriggers(sch)) > 0)
+	o.store = o.dryRun
 	return o, err
 }
 
-// checkEffects refuses what the cluster cannot do yet.
+// checkEffects refuses options that the cluster's version does not support yet.
 func (s *Session) checkEffects(sch *schema.Schema, effects write.Effects) error {
 	if effects.Silent && live.Any(sch) {
 		return s.node.CanSilence()
@@ -54,28 +56,32 @@ func (s *Session) checkEffects(sch *schema.Schema, effects write.Effects) error 
 	return nil
 }
 
-// counted returns the context for what moves contacts, so that their transitions are counted if anybody is to be told.
-func (o *operation) counted(ctx context.Context) context.Context {
+// countingContext returns the context for the writes that may move contacts. If the caller may know of a trigger, their transitions are
+// held back, so that end can count them.
+func (o *operation) countingContext(ctx context.Context) context.Context {
 	if o.step != nil && len(o.session.knownTriggers(o.sch)) > 0 {
 		o.step.Hold(o.sch)
 	}
 	return o.step.Context(ctx)
 }
 
-// end is given the error of the operation's work, and returns that or its own.
+// end ends the operation, and returns what triggers get of it. failed is the error of the operation's work, and takes precedence over
+// end's own.
 func (o *operation) end(ctx context.Context, failed error) (_ *protocol.Triggers, err error) {
 	var seen node.Foreseen
-	if o.rehearsal != nil {
-		defer o.rehearsal.Close()
+	// The step is ended after a failure too. What was written stays, and its transitions must not wait for a timeout.
+	if o.dryRun != nil {
+		defer o.dryRun.Close()
 	} else {
 		seen.Moved, err = o.step.End(ctx)
 	}
 	if failed != nil {
 		return nil, failed
 	}
-	if o.rehearsal != nil {
-		seen, err = o.rehearsal.Moved(ctx, o.cause)
+	if o.dryRun != nil {
+		seen, err = o.dryRun.Moved(ctx, o.cause)
 	} else if known, ok := errors.AsType[*diag.Error](err); ok && known.SaysTryAgain() {
+		// The writes have taken effect, so the error must not invite a retry.
 		err = known.AfterChanges("the request has taken effect; its transitions are recorded a minute after the group is back")
 	}
 	return o.session.triggered(o.sch, seen, o.cause, o.effects.Silent), err
@@ -97,6 +103,7 @@ func (s *Session) triggered(sch *schema.Schema, seen node.Foreseen, cause transi
 	}
 	var all protocol.Triggers
 	for _, t := range s.knownTriggers(sch) {
+		// The trigger's option causes leaves such transitions out.
 		if !t.Guards.Chooses(cause) {
 			continue
 		}
@@ -117,7 +124,7 @@ func (s *Session) triggered(sch *schema.Schema, seen node.Foreseen, cause transi
 	return &all
 }
 
-// beginDefinition begins the operation of a CREATE with options.
+// beginDefinition begins the operation of a CREATE, with the effects that its options choose.
 func (x *execution) beginDefinition(options []ast.Option) (*operation, error) {
 	sch, err := x.schema()
 	if err != nil {
@@ -130,7 +137,7 @@ func (x *execution) beginDefinition(options []ast.Option) (*operation, error) {
 	return x.beginOperation(sch, 0, transition.Definition, effects)
 }
 
-// checksEffects adds to the check of a statement that of its options.
+// checksEffects extends a statement's check by a check of its options. check may be nil.
 func checksEffects[S ast.Stmt](options func(S) []ast.Option, check checkFunc[S]) checkFunc[S] {
 	return func(x *execution, stmt S, sch *schema.Schema, opt bind.Options) error {
 		effects, err := write.EffectsOf(options(stmt))
@@ -154,12 +161,13 @@ func (s *Series) End(ctx context.Context) error {
 	return err
 }
 
-// inSeries returns the context for a statement that was admitted.
+// inSeries returns the context for an admitted statement. A write joins the request's Series, if there is one.
 func (x *execution) inSeries(ctx context.Context, stmt ast.Stmt) context.Context {
 	series := x.req.Series
 	if series == nil || ast.TraitsOf(stmt).Kind != ast.StmtWrite {
 		return ctx
 	}
+	// The first write begins the step.
 	if sch, err := x.schema(); err == nil && series.step == nil {
 		series.step = x.node.NewStep(live.Operation{Cause: transition.Write})
 		series.step.Hold(sch)

@@ -20,19 +20,19 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Limits of prepared statements. Beyond them the holder that has most loses the one that it has not used for the longest time.
+// Limits of the cache of prepared statements. Beyond them the owner with the largest share loses its least recently used statement.
 const (
 	maxPrepared      = 10_000
 	maxPreparedBytes = 256 << 20 // as weight counts them
 	maxPreparedTree  = 256 << 10 // of a longer statement only the text is kept, and parsed for each execution
 )
 
-// weight is about the memory of a statement that is kept, at most: its tree takes up to sixty times its text, as
-// in a list of numbers of one digit.
+// weight is an upper estimate of the memory of a cached statement in bytes. A syntax tree takes up to sixty times its text, as in a list
+// of one-digit numbers.
 func weight(text string) int { return 64 * len(text) }
 
-// Prepared is a statement that is parsed once and carried out often. Its id is made of its owner, base and text, so
-// that preparing it again, after it was forgotten or by another connection, gives the same one.
+// Prepared is a statement that is parsed once and run often. Its id is a hash of its owner, base and text. So preparing it again, after an
+// eviction or on another connection, gives the same id.
 type Prepared struct {
 	ID     string   `json:"id"`
 	Base   string   `json:"base,omitempty"`
@@ -45,19 +45,19 @@ type Prepared struct {
 
 	tree   *parsed // nil if the text is too long
 	secret bool    // the text may have a password
-	owner  string  // Session.Principal; for others it does not exist
+	owner  string  // Session.Principal; no other caller can see the statement
 }
 
-// prepared keeps the statements.
-type prepared struct {
+// preparedCache holds the prepared statements of all callers. It is safe for concurrent use.
+type preparedCache struct {
 	mu   sync.Mutex
-	byID recent[preparedKey, *Prepared]
+	byID lruCache[preparedKey, *Prepared]
 }
 
 type preparedKey struct{ owner, id string }
 
-func newPrepared() *prepared {
-	return &prepared{byID: recent[preparedKey, *Prepared]{most: maxPrepared, mostBytes: maxPreparedBytes}}
+func newPreparedCache() *preparedCache {
+	return &preparedCache{byID: lruCache[preparedKey, *Prepared]{maxEntries: maxPrepared, maxBytes: maxPreparedBytes}}
 }
 
 // Prepare parses a statement and binds it, as far as that can be done without the values of its parameters.
@@ -67,9 +67,10 @@ func (s *Session) Prepare(base, text string) (Prepared, error) {
 		return Prepared{}, err
 	}
 	names := append([]string{}, bind.Parameters(stmt)...) // an empty list, not null
+	// Only the syntax tree is cached. Each execution binds and authorises the statement again.
 	answers, err := s.tryBind(base, stmt, names)
 	if err != nil {
-		return Prepared{}, s.explain(context.Background(), Request{Text: text}, err)
+		return Prepared{}, s.userError(context.Background(), Request{Text: text}, err)
 	}
 	owner := s.Principal()
 	sum := xxh3.HashString128(owner + base + "\x00" + text).Bytes()
@@ -77,23 +78,23 @@ func (s *Session) Prepare(base, text string) (Prepared, error) {
 	if len(text) <= maxPreparedTree {
 		made.tree = &parsed{stmt: stmt}
 	}
-	p, err := s.prepared.put(s.holder(base), made)
+	p, err := s.prepared.put(s.quotaOwner(base), made)
 	if err != nil {
 		return Prepared{}, err
 	}
-	p.Schema = answers // of the base as it is now, also if the statement was prepared before
+	// The schema is the current one, also if the statement was in the cache already.
+	p.Schema = answers
 	return p, nil
 }
 
-// tryBind binds a statement with null for each parameter, and returns its answer's schema. What cannot be named is an error
-// whatever the values are; other errors may be those of the nulls, and are left to the execution unless there are no parameters.
+// tryBind binds a statement with null for each parameter, and returns the schema of its answer, or nil if that is not known.
 func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.Schema, error) {
 	x := &execution{Session: s, req: Request{Base: base}}
 	if err := x.syncCatalog(context.Background(), stmt); err != nil {
 		return nil, err
 	}
 	if err := x.admit(stmt); err != nil {
-		s.record(s.event(x.rule, base), 0, 0, err)
+		s.recordAudit(s.auditEvent(x.rule, base), 0, 0, err)
 		return nil, err
 	}
 	if base == "" || x.rule.Scope != policy.OnBase && !s.anonymous() {
@@ -116,15 +117,16 @@ func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.S
 	var known *diag.Error
 	switch {
 	case err == nil && q != nil:
-		return answerOf(stmt, q, params), nil
+		return answerSchemaOf(stmt, q, params), nil
+	// An unknown name and a refusal hold whatever the values are. Other errors may be caused by the nulls, and are left to the execution.
 	case len(params) > 0 && errors.As(err, &known) && known.Code != diag.Name && known.Code != diag.Forbidden:
 		return nil, nil
 	}
 	return nil, err
 }
 
-// answerOf returns the schema of a plan's answer, nil if parameters, which were bound as nulls, decide about it.
-func answerOf(stmt ast.Stmt, q *plan.Query, params []string) *arrow.Schema {
+// answerSchemaOf returns the schema of a plan's answer. It is nil if it depends on parameters, which were bound as nulls.
+func answerSchemaOf(stmt ast.Stmt, q *plan.Query, params []string) *arrow.Schema {
 	if q.Count {
 		return countAnswers.Schema()
 	}
@@ -134,13 +136,14 @@ func answerOf(stmt ast.Stmt, q *plan.Query, params []string) *arrow.Schema {
 	if funnel, ok := stmt.(*ast.Funnel); ok {
 		stmt = &ast.Select{Group: funnel.Group}
 	}
+	// Parameters in WHERE cannot change a column's type, but those in the select list and in GROUP BY can.
 	if sel, ok := stmt.(*ast.Select); len(params) > 0 && (!ok || len(bind.Parameters(&ast.Select{Items: sel.Items, From: sel.From, Group: sel.Group})) > 0) {
 		return nil
 	}
 	return answer.AnswerSchema(q)
 }
 
-// Execute carries out a prepared statement with values for its parameters, under the schema of now.
+// Execute runs a prepared statement with values for its parameters, under the current schema.
 func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) (Stats, error) {
 	p, err := s.prepared.use(id, s.Principal())
 	if err != nil {
@@ -151,9 +154,10 @@ func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) 
 	if p.tree == nil {
 		return s.run(ctx, req, nil, to)
 	}
-	if one := p.tree.single.Load(); one != nil {
+	// A point query that has run before has a plan, and can take the fast path.
+	if one := p.tree.pointQuery.Load(); one != nil {
 		if id, ok := one.idAmong(req.Params); ok {
-			if stats, done, err := s.single(ctx, &req, one, id, to); done {
+			if stats, done, err := s.runPointQuery(ctx, &req, one, id, to); done {
 				return stats, err
 			}
 		}
@@ -161,7 +165,7 @@ func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) 
 	return s.run(ctx, req, p.tree, to)
 }
 
-// PreparedStatements returns the statements that the caller has prepared, the one that was used last in front.
+// PreparedStatements returns the statements that the caller has prepared, the most recently used first.
 func (s *Session) PreparedStatements() []Prepared {
 	all := s.prepared.list(s.Principal())
 	for i := range all {
@@ -175,7 +179,7 @@ func (s *Session) PreparedStatements() []Prepared {
 // Unprepare forgets a prepared statement.
 func (s *Session) Unprepare(id string) error { return s.prepared.drop(id, s.Principal()) }
 
-func (p *prepared) put(h holder, st *Prepared) (Prepared, error) {
+func (p *preparedCache) put(h quotaOwner, st *Prepared) (Prepared, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if old, ok := p.byID.get(preparedKey{st.owner, st.ID}); ok {
@@ -187,13 +191,13 @@ func (p *prepared) put(h holder, st *Prepared) (Prepared, error) {
 		bytes = len(st.Text) + nameBytes*len(st.Params)
 	}
 	if !p.byID.putFor(h, preparedKey{st.owner, st.ID}, st, bytes) {
-		return Prepared{}, diag.New(diag.Unavailable, diag.Span{}, "the server has no room for a prepared statement of %d bytes beside those of other callers", len(st.Text)).
+		return Prepared{}, diag.New(diag.Unavailable, diag.Span{}, "the server has no capacity for a prepared statement of %d bytes beside those of other callers", len(st.Text)).
 			WithHint("send it to /v1/query, or pass its values as parameters").Because(diag.Busy)
 	}
 	return *st, nil
 }
 
-func (p *prepared) use(id, owner string) (Prepared, error) {
+func (p *preparedCache) use(id, owner string) (Prepared, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	st, ok := p.byID.get(preparedKey{owner, id})
@@ -204,7 +208,7 @@ func (p *prepared) use(id, owner string) (Prepared, error) {
 	return *st, nil
 }
 
-func (p *prepared) drop(id, owner string) error {
+func (p *preparedCache) drop(id, owner string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.byID.drop(preparedKey{owner, id}) {
@@ -213,7 +217,7 @@ func (p *prepared) drop(id, owner string) error {
 	return nil
 }
 
-func (p *prepared) list(owner string) []Prepared {
+func (p *preparedCache) list(owner string) []Prepared {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	all := []Prepared{}
@@ -226,7 +230,7 @@ func (p *prepared) list(owner string) []Prepared {
 }
 
 func noPrepared(id string) error {
-	const most = 64
-	return diag.New(diag.Name, diag.Span{}, "there is no prepared statement %q", id[:min(len(id), most)]).
+	const maxShown = 64
+	return diag.New(diag.Name, diag.Span{}, "there is no prepared statement %q", id[:min(len(id), maxShown)]).
 		WithHint("prepare it again with POST /v1/statements: the server forgets statements at its stop, and those that were not used for long")
 }

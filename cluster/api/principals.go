@@ -17,7 +17,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The statements that change tokens and users.
+// This file has the statements that change principals, that is, tokens and users.
 
 const maxPrincipalName = 128 // bytes
 
@@ -40,17 +40,22 @@ func (x *execution) createPrincipal(ctx context.Context, stmt *ast.CreatePrincip
 	}
 	shown := ""
 	if stmt.Kind == ast.Token {
+		// Only the hash is stored, so this answer is the one time that the secret is shown.
 		token := auth.NewToken()
 		p.TokenHash = auth.HashToken(token)
 		shown = "; its secret" + protocol.SecretFollows + token
-	} else if p.Password, err = x.hashPassword(ctx, stmt, stmt.Password); err != nil {
-		return err
+	} else {
+		p.Password, err = x.hashPassword(ctx, stmt, stmt.Password)
+		if err != nil {
+			return err
+		}
 	}
+	// The change names no revision, so it conflicts if the name is taken.
 	err = x.node.ChangePrincipal(ctx, &auth.Change{Name: name, Put: p})
 	if hasCode(err, diag.Conflict) {
 		return diag.New(diag.Exists, stmt.Name.At, "there is already a token or user %s", phrase.Name(name)).WithHint("choose another name, or drop it first")
 	}
-	return x.done(err, "%s created%s", p, shown)
+	return x.confirm(err, "%s created%s", p, shown)
 }
 
 func (x *execution) hashPassword(ctx context.Context, stmt ast.Stmt, password ast.Expr) (*auth.Verifier, error) {
@@ -68,6 +73,7 @@ func (x *execution) hashPassword(ctx context.Context, stmt ast.Stmt, password as
 	return nil, diag.New(diag.Type, password.Span(), "a password is a text")
 }
 
+// grantsOf resolves ROLES … ON …. Grants are kept by the id of the base, so a later base of the same name does not inherit them.
 func (x *execution) grantsOf(scope *ast.Scope) (map[schema.BaseID]auth.Roles, error) {
 	var roles auth.Roles
 	for _, role := range scope.Roles {
@@ -114,7 +120,7 @@ func ofKind(p *auth.Principal, kind ast.PrincipalKind, name ast.Ident) error {
 	return diag.New(diag.Name, name.At, "the %s is no %s", p, strings.ToLower(kind.String())).WithHint("write %s in place of %s", p.Kind(), kind)
 }
 
-// grant carries out GRANT and REVOKE. A REVOKE after which the principal would still have the role is refused.
+// grant runs GRANT and REVOKE.
 func (x *execution) grant(ctx context.Context, stmt *ast.Grant) error {
 	grants, err := x.grantsOf(&stmt.Scope)
 	if err != nil {
@@ -127,6 +133,7 @@ func (x *execution) grant(ctx context.Context, stmt *ast.Grant) error {
 			}
 			return p, nil
 		}
+		// REVOKE … ON * also takes the roles from each single base.
 		revoked := func(base schema.BaseID) auth.Roles { return grants[base] | grants[auth.EveryBase] }
 		for base := range p.Grants {
 			p.Grants[base] &^= revoked(base)
@@ -134,6 +141,7 @@ func (x *execution) grant(ctx context.Context, stmt *ast.Grant) error {
 				delete(p.Grants, base)
 			}
 		}
+		// A REVOKE that would leave the role in force is refused, so that nobody believes it gone.
 		for _, base := range slices.AppendSeq(slices.Collect(maps.Keys(grants)), maps.Keys(p.Grants)) {
 			if kept := p.Holds(base) & revoked(base); kept != 0 {
 				return nil, diag.New(diag.Invalid, stmt.Name.At, "the %s would keep %s through a wider role or a role on *; nothing was changed", p, kept).
@@ -144,13 +152,14 @@ func (x *execution) grant(ctx context.Context, stmt *ast.Grant) error {
 	})
 }
 
-// editPrincipal replaces a principal by what edit makes of a copy of it; nil drops it.
+// editPrincipal replaces a principal by the result of edit, which gets a copy. A nil result drops the principal.
 func (x *execution) editPrincipal(ctx context.Context, name ast.Ident, did string, edit func(*auth.Principal) (*auth.Principal, error)) error {
 	for {
 		old := x.node.Catalog().Principal(name.Name)
 		if old == nil {
 			return diag.New(diag.Name, name.At, "there is no token or user %s", phrase.Name(name.Name)).WithHint("SHOW TOKENS and SHOW USERS list those there are")
 		}
+		// The catalog's value is shared with readers, so edit gets a deep copy.
 		edited := *old
 		edited.Grants = map[schema.BaseID]auth.Roles{}
 		maps.Copy(edited.Grants, old.Grants)
@@ -158,13 +167,15 @@ func (x *execution) editPrincipal(ctx context.Context, name ast.Ident, did strin
 		if err != nil {
 			return err
 		}
+		// Administrators must not lock themselves out. Where no login is needed, that cannot happen.
 		another := func(p *auth.Principal) bool { return p.ID != old.ID && administers(p) }
 		if !x.anonymous() && administers(old) && !administers(next) && !slices.ContainsFunc(x.node.Catalog().Principals(), another) {
 			return diag.New(diag.Invalid, name.At, "the %s is the last administrator", old).WithHint("grant admin ON * to another token or user first")
 		}
+		// This is a compare-and-swap on the revision. After a conflict the edit is repeated on the newer principal.
 		err = x.node.ChangePrincipal(ctx, &auth.Change{Name: old.Name, Revision: old.Revision, Put: next})
 		if !hasCode(err, diag.Conflict) || ctx.Err() != nil {
-			return x.done(err, "%s %s", old, did)
+			return x.confirm(err, "%s %s", old, did)
 		}
 	}
 }

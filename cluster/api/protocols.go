@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// These rules are the same in every protocol.
+// This file has the rules that all frontends share.
 
 // Slow says whether a statement belongs in the slow log. A threshold of 0 or less logs none, and a WATCH is never slow.
 func (s Stats) Slow(threshold time.Duration) bool {

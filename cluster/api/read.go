@@ -16,18 +16,19 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 )
 
-// read carries out a query.
-func (x *execution) read(ctx context.Context, stmt ast.Stmt) error {
+// runQuery binds and runs a query.
+func (x *execution) runQuery(ctx context.Context, stmt ast.Stmt) error {
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
-	q, masked, err := x.bind(stmt, sch, x.options(sch))
+	q, masked, err := x.bind(stmt, sch, x.bindOptions(sch))
 	if err != nil {
 		return err
 	}
 	x.clock = q.Clock
 	p := x.policy(sch)
+	// Say what the policy has changed in the result, so that a null or a missing group is not taken for data.
 	switch {
 	case len(masked) > 0:
 		x.warnOf("PERSONAL columns are null without the role personal: " + phrase.List(masked))
@@ -38,31 +39,34 @@ func (x *execution) read(ctx context.Context, stmt ast.Stmt) error {
 	case p.Minimum > 0 && q.Grouped:
 		x.warnOf(fmt.Sprintf("groups of fewer than %d contacts are left out", p.Minimum))
 	case !q.Count:
-		x.keepSingle(q, sch)
+		// Only a plan that the policy has left as it is may be cached, since other callers will use it.
+		x.cachePointQuery(q, sch)
 	}
 	if !q.Count {
-		return x.rows(ctx, q, sch)
+		return x.answerRows(ctx, q, sch)
 	}
 	n, err := x.node.Count(ctx, q, sch)
 	if err != nil {
 		return err
 	}
 	x.zero = n == 0
-	if !p.Tells(int64(n)) {
+	// A count has no HAVING into which Permit could put the minimum, so it is applied here.
+	if !p.MayKnow(int64(n)) {
 		x.warnOf(fmt.Sprintf("fewer than %d contacts match, so the count is null", p.Minimum))
-		return x.nullCount()
+		return x.answerNullCount()
 	}
-	return x.count(int64(n))
+	return x.answerCount(int64(n))
 }
 
+// warnOf adds a warning to the statement and sends it, unless a former attempt has.
 func (x *execution) warnOf(msg string) {
 	if w := (diag.Warning{Msg: msg}); !slices.Contains(x.warnings, w) {
 		x.warnings = append(slices.Clip(x.warnings), w)
-		x.tell([]diag.Warning{w})
+		x.sendWarnings([]diag.Warning{w})
 	}
 }
 
-func (x *execution) nullCount() error {
+func (x *execution) answerNullCount() error {
 	if err := x.to.Begin(countAnswers.Schema()); err != nil {
 		return err
 	}
@@ -73,8 +77,8 @@ func (x *execution) nullCount() error {
 // countAnswers makes the answers to COUNT.
 var countAnswers = gather.NewRows(arrow.NewSchema([]arrow.Field{{Name: "count", Type: arrow.PrimitiveTypes.Int64, Nullable: true}}, nil))
 
-// count answers a COUNT. It takes a tenth of the time that Arrow's builders take.
-func (x *execution) count(n int64) error {
+// answerCount answers a COUNT. It takes a tenth of the time that Arrow's builders take.
+func (x *execution) answerCount(n int64) error {
 	if err := x.to.Begin(countAnswers.Schema()); err != nil {
 		return err
 	}
@@ -86,18 +90,20 @@ func (x *execution) count(n int64) error {
 
 func (x *execution) explainStatement(ctx context.Context, stmt *ast.Explain) error {
 	if stmt.Mode == ast.ExplainEnglish || stmt.Mode == ast.ExplainJSON {
-		if err := x.bound(stmt.Stmt); err != nil { // only what means something is put into another form
+		// These modes do not bind the statement themselves, and a statement that does not bind should not be translated.
+		if err := x.checkBinding(stmt.Stmt); err != nil {
 			return err
 		}
 	}
 	return x.describe(ctx, stmt)
 }
 
-// describe carries out SHOW, DESCRIBE and EXPLAIN.
+// describe runs SHOW, DESCRIBE and EXPLAIN.
 func (x *execution) describe(ctx context.Context, stmt ast.Stmt) error {
+	// The package describe reaches schemas and plans only through these functions, which apply the caller's access.
 	d := describe.Statement{
 		Node: x.node, Base: x.req.Base, To: x.to, Clock: x.clock,
-		Schema: x.schema, Options: x.options, Bind: x.plan, Running: x.others,
+		Schema: x.schema, Options: x.bindOptions, Bind: x.plan, Running: x.otherStatements,
 		Who: x.who.Principal, Policy: x.policy, Bases: x.basesWith, Audit: x.readAudit,
 		Sources: x.sources, Missing: x.warnIfMissing,
 	}

@@ -69,7 +69,7 @@ func TestLeftoverIsDropped(t *testing.T) {
 		t.Fatal(err)
 	}
 	says(t, s, "CREATE STATIC SEGMENT list ('c1')", "CONFLICT: the segment list is being filled by another statement")
-	s.filling.set(segmentKey{b.sch.Base, b.seg.ID}, false)
+	s.builds.set(segmentKey{b.sch.Base, b.seg.ID}, false)
 	says(t, s, "CREATE STATIC SEGMENT list ('c1')", "segment list created with 1 member")
 	if sch, _ := s.Schema("shop"); len(sch.Segments) != 1 {
 		t.Errorf("%d segments", len(sch.Segments))
@@ -77,7 +77,7 @@ func TestLeftoverIsDropped(t *testing.T) {
 }
 
 // beginStatic makes a segment of the base shop that is yet to be filled.
-func beginStatic(ctx context.Context, s *Session, stmt *ast.CreateSegment) (*building, error) {
+func beginStatic(ctx context.Context, s *Session, stmt *ast.CreateSegment) (*segmentBuilder, error) {
 	op, err := s.beginFilling("shop", write.Effects{})
 	if err != nil {
 		return nil, err

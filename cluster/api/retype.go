@@ -16,21 +16,22 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// retype carries out ALTER … TYPE of the attribute or property n. begin returns a schema in which the change is begun.
+// retype runs ALTER … TYPE of the attribute or property n. begin returns a schema in which the conversion is begun.
 func retype[S ast.Stmt](ctx context.Context, x *execution, stmt S, n ast.Ident, begin func(S, *schema.Schema, bind.Options) (*schema.Schema, error)) error {
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
 	sch, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
-		if err := x.policy(now).Mask.CheckStatement(stmt); err != nil { // a misfit shows values
+		// The error about values that do not fit quotes them, so the mask is checked under exactly the schema that is converted.
+		if err := x.policy(now).Mask.CheckStatement(stmt); err != nil {
 			return nil, err
 		}
-		return begin(stmt, now, x.options(now))
+		return begin(stmt, now, x.bindOptions(now))
 	})
 	var misfit *node.MisfitError
 	if errors.As(err, &misfit) {
-		return misfitting(misfit, n)
+		return misfitError(misfit, n)
 	}
 	if err != nil {
 		return err
@@ -49,8 +50,8 @@ func typeNow(stmt ast.Stmt, sch *schema.Schema, name string) schema.Type {
 	return a.Type
 }
 
-// misfitting says how many values do not fit, some of them, and what can be done.
-func misfitting(e *node.MisfitError, n ast.Ident) error {
+// misfitError says how many values do not fit the new type, shows some of them, and says what can be done.
+func misfitError(e *node.MisfitError, n ast.Ident) error {
 	m := e.Misfits[0]
 	var to schema.Type
 	for _, c := range e.Schema.Conversions {

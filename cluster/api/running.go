@@ -18,61 +18,61 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// running is the list of statements under way, for SHOW QUERIES and KILL.
-type running struct {
+// statementRegistry has the running statements of this node, for SHOW QUERIES and KILL.
+type statementRegistry struct {
 	mu   sync.Mutex
 	last uint64
-	all  map[uint64]*query
+	all  map[uint64]*runningStatement
 }
 
-// query is one statement under way.
-type query struct {
-	number uint64
-	of     *Session
-	req    Request
-	begin  time.Time
-	rows   atomic.Int64 // answered so far
-	done   atomic.Int64 // changed so far, by a statement that writes
-	cancel context.CancelCauseFunc
+// runningStatement is the part of a statement's state that other goroutines can see.
+type runningStatement struct {
+	number       uint64
+	session      *Session
+	req          Request
+	begin        time.Time
+	rowsAnswered atomic.Int64 // so far
+	rowsChanged  atomic.Int64 // so far, by a statement that writes
+	cancel       context.CancelCauseFunc
 
-	answered bool // the sink knows of an answer; the statement's own goroutine asks
+	answered bool // the sink has been told of an answer; only the statement's own goroutine uses this
 }
 
-// enter adds a statement. The context ends when KILL is told its number.
-func (r *running) enter(ctx context.Context, of *Session, req Request) (context.Context, *query) {
+// register adds a statement. KILL with its number cancels the returned context.
+func (r *statementRegistry) register(ctx context.Context, session *Session, req Request) (context.Context, *runningStatement) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	q := &query{of: of, req: req, begin: time.Now(), cancel: cancel}
+	q := &runningStatement{session: session, req: req, begin: time.Now(), cancel: cancel}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.last++
-	q.number = statementNumber(r.last, q.of.node.Name())
+	q.number = statementNumber(r.last, q.session.node.Name())
 	if r.all == nil {
-		r.all = map[uint64]*query{}
+		r.all = map[uint64]*runningStatement{}
 	}
 	r.all[q.number] = q
 	return ctx, q
 }
 
-func (r *running) leave(q *query) {
+func (r *statementRegistry) unregister(q *runningStatement) {
 	q.cancel(nil)
 	r.mu.Lock()
 	delete(r.all, q.number)
 	r.mu.Unlock()
 }
 
-// interrupted has call called if ctx ends before the function that it returns is called. call may be nil.
-func interrupted(ctx context.Context, call func()) (stop func() bool) {
+// interruptOnCancel calls call if ctx ends before stop is called. call may be nil.
+func interruptOnCancel(ctx context.Context, call func()) (stop func() bool) {
 	if call == nil {
 		return func() bool { return false }
 	}
 	return context.AfterFunc(ctx, call)
 }
 
-// list returns the statements under way, the oldest first.
-func (r *running) list() []*query {
+// list returns the running statements, the oldest first.
+func (r *statementRegistry) list() []*runningStatement {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.SortedFunc(maps.Values(r.all), func(a, b *query) int {
+	return slices.SortedFunc(maps.Values(r.all), func(a, b *runningStatement) int {
 		if a.number < b.number {
 			return -1
 		}
@@ -80,8 +80,8 @@ func (r *running) list() []*query {
 	})
 }
 
-// kill ends a statement, which answers why. It says whether the statement runs and by oversees it.
-func (r *running) kill(number uint64, by overseer) bool {
+// kill cancels a statement. It returns false if there is none with the number, or if by may not see it.
+func (r *statementRegistry) kill(number uint64, by overseer) bool {
 	r.mu.Lock()
 	q, ok := r.all[number]
 	r.mu.Unlock()
@@ -92,36 +92,36 @@ func (r *running) kill(number uint64, by overseer) bool {
 	return ok
 }
 
-// watched is a sink that counts the rows that pass and knows whether there is an answer.
-type watched struct {
+// checkedSink wraps the frontend's sink. It checks and counts each batch of rows, and notes that an answer has begun.
+type checkedSink struct {
 	Sink
 	x *execution
 }
 
 // Begin notes that there is an answer.
-func (w watched) Begin(sch *arrow.Schema) error {
-	w.x.query.answered = true
+func (w checkedSink) Begin(sch *arrow.Schema) error {
+	w.x.status.answered = true
 	return w.Sink.Begin(sch)
 }
 
 // Message notes it too.
-func (w watched) Message(text string) error {
-	w.x.query.answered = true
+func (w checkedSink) Message(text string) error {
+	w.x.status.answered = true
 	return w.Sink.Message(text)
 }
 
 // Record passes rows on, if the caller may have them.
-func (w watched) Record(r arrow.Record) error {
-	if err := w.x.release(r.NumRows()); err != nil {
+func (w checkedSink) Record(r arrow.Record) error {
+	if err := w.x.releaseRows(r.NumRows()); err != nil {
 		return err
 	}
 	return w.Sink.Record(r)
 }
 
-// kill carries out KILL.
+// kill runs KILL.
 func (x *execution) kill(ctx context.Context, stmt *ast.Kill) error {
 	number, err := strconv.ParseUint(stmt.Query.Text, 10, 64)
-	other := err == nil && number != x.query.number
+	other := err == nil && number != x.status.number
 	killed := other && x.running.kill(number, x.overseer())
 	if other && !killed {
 		killed, err = x.killElsewhere(ctx, number)
@@ -130,6 +130,7 @@ func (x *execution) kill(ctx context.Context, stmt *ast.Kill) error {
 		}
 	}
 	if !killed {
+		// Another caller's statement gets the same error as one that does not exist.
 		return diag.New(diag.Name, stmt.Query.At, "no statement with number %s runs", stmt.Query.Text).
 			WithHint("SHOW QUERIES lists those that run; one that has ended is not among them")
 	}
@@ -138,18 +139,18 @@ func (x *execution) kill(ctx context.Context, stmt *ast.Kill) error {
 
 // shortened returns a statement in one line of at most 200 characters, without secrets.
 func shortened(text string) string {
-	const most = 200
-	if len(text) > 16*most {
-		text = text[:16*most] // what follows is not shown, however much of this is blank
+	const maxRunes = 200
+	if len(text) > 16*maxRunes {
+		text = text[:16*maxRunes] // this bounds the work; the rest is not shown, however much of this is blank
 	}
 	text = strings.ToValidUTF8(strings.Join(strings.Fields(complete.WithoutSecrets(text)), " "), "")
-	if runes := []rune(text); len(runes) > most {
-		return string(runes[:most-1]) + "…"
+	if runes := []rune(text); len(runes) > maxRunes {
+		return string(runes[:maxRunes-1]) + "…"
 	}
 	return text
 }
 
-// overseer is a caller as any node needs to know it for SHOW QUERIES and KILL.
+// overseer is what a node needs to know of a caller for SHOW QUERIES and KILL. It travels between nodes.
 type overseer struct {
 	Principal   string
 	Administers bool
@@ -158,16 +159,18 @@ type overseer struct {
 func (s *Session) overseer() overseer { return overseer{s.Principal(), s.administers()} }
 
 // oversees says whether the caller may see and kill a statement: its own, or any if it administers the server.
-func (o overseer) oversees(q *query) bool { return o.Administers || q.of.Principal() == o.Principal }
+func (o overseer) oversees(q *runningStatement) bool {
+	return o.Administers || q.session.Principal() == o.Principal
+}
 
-// overseen returns this node's statements that a caller oversees.
-func (s *Service) overseen(by overseer, except *query) []describe.Running {
+// overseen returns this node's statements that a caller may see.
+func (s *Service) overseen(by overseer, except *runningStatement) []describe.Running {
 	var all []describe.Running
 	for _, q := range s.running.list() {
 		if q != except && by.oversees(q) {
 			all = append(all, describe.Running{
-				Number: q.number, Base: q.req.Base, Text: shortened(q.req.Text), Client: q.of.caller.Client, Who: q.of.name(),
-				Node: s.node.Name(), Elapsed: time.Since(q.begin), Rows: q.rows.Load() + q.done.Load(),
+				Number: q.number, Base: q.req.Base, Text: shortened(q.req.Text), Client: q.session.caller.Client, Who: q.session.name(),
+				Node: s.node.Name(), Elapsed: time.Since(q.begin), Rows: q.rowsAnswered.Load() + q.rowsChanged.Load(),
 			})
 		}
 	}

@@ -22,9 +22,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// filling are the static segments that this service fills. One that is being built and is not among them is
-// what a request left that could not clean up.
-type filling struct {
+// A static segment is built in three steps, so that readers see either all of it or none:
+//
+//  1. Begin: add it to the schema, marked as Building, which hides it from queries.
+//  2. Fill: write its members, in as many batches as it takes.
+//  3. Publish: clear the mark, and replace the old segment of its name, in one change of the schema.
+//
+// After a failure it is dropped. What a crash leaves is dropped by the next CREATE of its name, or by the next start.
+
+// activeBuilds has the static segments that this process is filling. A segment that is marked as Building and is not among them
+// was left by a request that could not clean up.
+type activeBuilds struct {
 	mu  sync.Mutex
 	all map[segmentKey]bool
 }
@@ -34,7 +42,7 @@ type segmentKey struct {
 	id   schema.SegmentID
 }
 
-func (f *filling) set(k segmentKey, on bool) {
+func (f *activeBuilds) set(k segmentKey, on bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.all == nil {
@@ -46,13 +54,13 @@ func (f *filling) set(k segmentKey, on bool) {
 	}
 }
 
-func (f *filling) has(k segmentKey) bool {
+func (f *activeBuilds) has(k segmentKey) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.all[k]
 }
 
-// createSegment carries out CREATE SEGMENT.
+// createSegment runs CREATE SEGMENT.
 func (x *execution) createSegment(ctx context.Context, stmt *ast.CreateSegment) error {
 	if stmt.File != nil {
 		return diag.New(diag.Invalid, stmt.File.At, "the server reads no files").
@@ -66,27 +74,29 @@ func (x *execution) createSegment(ctx context.Context, stmt *ast.CreateSegment) 
 		what = "live segment "
 	}
 	how, triggers, err := x.putSegment(ctx, stmt.Name.Name, stmt.Options, func(now *schema.Schema) (*schema.Segment, error) {
-		return x.definedSegment(stmt, now, x.options(now))
+		return x.definedSegment(stmt, now, x.bindOptions(now))
 	})
-	return x.done(err, "%s%s %s%s", what, stmt.Name.Name, how, triggers)
+	return x.confirm(err, "%s%s %s%s", what, stmt.Name.Name, how, triggers)
 }
 
-// createWaterfall carries out CREATE WATERFALL.
+// createWaterfall runs CREATE WATERFALL.
 func (x *execution) createWaterfall(ctx context.Context, stmt *ast.CreateWaterfall) error {
 	how, triggers, err := x.putSegment(ctx, stmt.Name.Name, stmt.Options, func(now *schema.Schema) (*schema.Segment, error) {
-		return x.definedWaterfall(stmt, now, x.options(now))
+		return x.definedWaterfall(stmt, now, x.bindOptions(now))
 	})
-	return x.done(err, "waterfall %s %s with %s%s", stmt.Name.Name, how, phrase.Counted(uint64(len(stmt.Parts)), "part"), triggers)
+	return x.confirm(err, "waterfall %s %s with %s%s", stmt.Name.Name, how, phrase.Counted(uint64(len(stmt.Parts)), "part"), triggers)
 }
 
-// putSegment stores the conditions that bound returns. It says in words whether they are new, and what triggers get.
+// putSegment stores the definition that bound returns. It returns two parts of the answer: whether the segment is new, and what triggers
+// get.
 func (x *execution) putSegment(ctx context.Context, name string, options []ast.Option, bound func(*schema.Schema) (*schema.Segment, error)) (how, triggers string, _ error) {
 	op, err := x.beginDefinition(options)
 	if err != nil {
 		return "", "", err
 	}
 	replaced := false
-	_, err = op.store.ChangeSchema(op.replacing(ctx, name), op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
+	// The definition is bound inside the change, so that it is checked against exactly the schema that it goes into.
+	_, err = op.store.ChangeSchema(op.definitionContext(ctx, name), op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		_, replaced = now.Segment(name)
 		seg, err := bound(now)
 		if err != nil {
@@ -98,10 +108,10 @@ func (x *execution) putSegment(ctx context.Context, name string, options []ast.O
 	return protocol.Defined(replaced, op.effects.DryRun), got.Text(op.effects.DryRun), err
 }
 
-// replacing returns the context in which a segment gets its name. A new one moves nobody.
-func (o *operation) replacing(ctx context.Context, name string) context.Context {
+// definitionContext returns the context under which a segment is stored or published. Only one that replaces another can move contacts.
+func (o *operation) definitionContext(ctx context.Context, name string) context.Context {
 	if _, exists := o.sch.Segment(name); exists {
-		return o.counted(ctx)
+		return o.countingContext(ctx)
 	}
 	return o.step.Context(ctx)
 }
@@ -119,7 +129,7 @@ func withSegment(now *schema.Schema, seg *schema.Segment) *schema.Schema {
 	return next
 }
 
-// createStatic carries out CREATE STATIC SEGMENT with a condition or with ids.
+// createStatic runs CREATE STATIC SEGMENT with a condition or with ids.
 func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) error {
 	op, err := x.beginDefinition(stmt.Options)
 	if err != nil {
@@ -135,68 +145,71 @@ func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) e
 		b.fill = func() (node.Written, error) { return x.fillByIDs(ctx, b, stmt.IDs) }
 	}
 	res, err := b.finish(ctx, stmt.Replace)
-	x.query.done.Store(max(x.query.done.Load(), rowsWritten(res)))
-	return x.done(err, "%s", res.String())
+	x.status.rowsChanged.Store(max(x.status.rowsChanged.Load(), rowsWritten(res)))
+	return x.confirm(err, "%s", res.String())
 }
 
-// building is a static segment that is being filled.
-type building struct {
+// segmentBuilder is a static segment that is being built.
+type segmentBuilder struct {
 	*Session
-	op      *operation
-	filling *filling       // the service's, or in a dry run one of its own
-	sch     *schema.Schema // under which the base is read; it has the segment, unless this is a dry run
-	seg     schema.Segment
-	clock   int64
-	fill    func() (node.Written, error)
+	op     *operation
+	builds *activeBuilds  // the service's, or in a dry run one of its own
+	sch    *schema.Schema // under which the base is read; it has the segment, unless this is a dry run
+	seg    schema.Segment
+	clock  int64
+	fill   func() (node.Written, error)
 }
 
-// beginStatic makes the segment that is to be filled. If it fails, the operation has ended.
-func (o *operation) beginStatic(ctx context.Context, stmt *ast.CreateSegment, params map[string]schema.Value) (*building, error) {
-	b := &building{Session: o.session, op: o, filling: &o.session.filling}
+// beginStatic adds the empty, hidden segment to the schema. If it fails, it has ended the operation.
+func (o *operation) beginStatic(ctx context.Context, stmt *ast.CreateSegment, params map[string]schema.Value) (*segmentBuilder, error) {
+	b := &segmentBuilder{Session: o.session, op: o, builds: &o.session.builds}
 	if o.effects.DryRun {
-		b.filling = &filling{}
+		b.builds = &activeBuilds{}
 	}
 	if err := b.begin(ctx, stmt, params); err != nil {
 		_, err = o.end(ctx, err)
 		return nil, err
 	}
+	// A dry run reads the real shards, whose schema does not have the new segment.
 	if o.effects.DryRun {
 		b.sch = o.sch
 	}
 	return b, nil
 }
 
-func (b *building) begin(ctx context.Context, stmt *ast.CreateSegment, params map[string]schema.Value) (err error) {
+func (b *segmentBuilder) begin(ctx context.Context, stmt *ast.CreateSegment, params map[string]schema.Value) (err error) {
 	if err := b.dropLeftover(ctx, stmt.Name); err != nil {
 		return err
 	}
-	if err := b.node.SyncClock(ctx, b.op.sch); err != nil { // the segment's clock is read once
+	// The segment's clock is read only once and cannot be corrected by a retry, so it is synchronised first.
+	if err := b.node.SyncClock(ctx, b.op.sch); err != nil {
 		return err
 	}
 	var key segmentKey
-	// The outcome of what makes and what publishes a segment is waited for: cancelled on its way it could take
-	// effect after all, when nobody cleans up any more.
+	// The change ignores cancellation. Otherwise it could still take effect after this request has returned, with nobody to clean up.
 	b.sch, err = b.op.store.ChangeSchema(context.WithoutCancel(ctx), b.op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		b.clock = b.node.Clock(now)
 		seg, err := write.CreateSegment(stmt, now, bind.Options{Clock: b.clock, Params: params, Tables: b.node.Tables(now)})
 		if err != nil {
 			return nil, err
 		}
-		b.filling.set(key, false) // of an attempt under an older schema
+		// The build is registered before the schema shows it, or another statement would drop it as a leftover. This function runs again
+		// after a conflict, so the former attempt's key is removed first.
+		b.builds.set(key, false)
 		b.seg = *seg
 		key = segmentKey{now.Base, seg.ID}
-		b.filling.set(key, true)
+		b.builds.set(key, true)
 		return withSegment(now, seg), nil
 	})
 	if err != nil {
-		b.filling.set(key, false)
+		b.builds.set(key, false)
 	}
 	return err
 }
 
-// dropLeftover drops what an earlier statement left of a segment of that name. One that is being filled by a
-// statement that runs is a conflict.
-func (b *building) dropLeftover(ctx context.Context, name ast.Ident) error {
+// dropLeftover drops the unfinished segment that a failed statement has left under a name. If a running statement is filling it, that is a
+// conflict.
+func (b *segmentBuilder) dropLeftover(ctx context.Context, name ast.Ident) error {
 	sch, err := b.op.store.Schema(b.op.sch.Name)
 	if err != nil {
 		return err
@@ -206,7 +219,7 @@ func (b *building) dropLeftover(ctx context.Context, name ast.Ident) error {
 		if !seg.Building || seg.Name != name.Name {
 			continue
 		}
-		if b.filling.has(segmentKey{sch.Base, seg.ID}) {
+		if b.builds.has(segmentKey{sch.Base, seg.ID}) {
 			return diag.New(diag.Conflict, name.At, "the segment %s is being filled by another statement", phrase.Name(name.Name)).
 				WithHint("let it finish, or end it: SHOW QUERIES, KILL")
 		}
@@ -217,50 +230,54 @@ func (b *building) dropLeftover(ctx context.Context, name ast.Ident) error {
 	return nil
 }
 
-// finish fills the segment, publishes it and ends the operation. If it cannot be published nothing is left of it.
-func (b *building) finish(ctx context.Context, replace bool) (SegmentResult, error) {
+// finish fills the segment, publishes it and ends the operation. After a failure nothing is left of the segment.
+func (b *segmentBuilder) finish(ctx context.Context, replace bool) (SegmentResult, error) {
 	res, err := b.publish(ctx, replace)
 	res.DryRun = b.op.effects.DryRun
 	res.Triggers, err = b.op.end(ctx, err)
 	return res, err
 }
 
-func (b *building) publish(ctx context.Context, replace bool) (SegmentResult, error) {
+func (b *segmentBuilder) publish(ctx context.Context, replace bool) (SegmentResult, error) {
 	key := segmentKey{b.sch.Base, b.seg.ID}
-	defer b.filling.set(key, false)
+	defer b.builds.set(key, false)
 	old, replaced := b.sch.Segment(b.seg.Name)
 	done, err := b.fill()
+	// Contacts who were in the old segment too keep the time at which they were added.
 	if err == nil && replaced && old.Static() {
 		err = b.op.store.KeepInstants(ctx, b.sch, old.Attr, b.seg.Attr)
 	}
+	// Publishing ignores cancellation, as begin does, so this is the last chance to notice KILL.
 	if err == nil {
 		err = ctx.Err()
 	}
 	members := uint64(0)
-	if err == nil { // before it can be seen: what is published may be dropped again at once
+	// The members are counted before the segment is visible, since another statement could then drop it at once.
+	if err == nil {
 		members, err = b.op.store.CountMembers(ctx, b.seg.Attr, b.sch)
 	}
 	if err == nil {
-		_, err = b.op.store.PublishSegment(b.op.replacing(context.WithoutCancel(ctx), b.seg.Name), key.base, key.id, replace)
+		_, err = b.op.store.PublishSegment(b.op.definitionContext(context.WithoutCancel(ctx), b.seg.Name), key.base, key.id, replace)
 	}
 	if err != nil {
 		return SegmentResult{}, b.abandon(ctx, key, err)
 	}
 	res := SegmentResult{Segment: b.seg.Name, Replaced: replaced, Members: members, Unknown: done.Missing, stored: members}
-	if !b.policy(b.sch).Tells(int64(members)) {
+	// Under a minimum a small number of members is withheld. The audit log still gets it.
+	if !b.policy(b.sch).MayKnow(int64(members)) {
 		res.Members = 0
 		res.Withheld = true
 	}
 	return res, nil
 }
 
-// cleanUpWithin is how long what is left of a segment that could not be filled may take to drop.
-const cleanUpWithin = 10 * time.Second
+// cleanUpTimeout bounds the time for dropping an unfinished segment.
+const cleanUpTimeout = 10 * time.Second
 
-// abandon drops the segment. What cannot be dropped now is dropped by the next CREATE of its name, or the next
-// start.
-func (b *building) abandon(ctx context.Context, key segmentKey, err error) error {
-	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), cleanUpWithin)
+// abandon drops the unfinished segment, and returns err. If that fails, the next CREATE of its name or the next start drops it.
+func (b *segmentBuilder) abandon(ctx context.Context, key segmentKey, err error) error {
+	// The request's context may be the very reason for the failure, so the clean-up has its own.
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTimeout)
 	defer stop()
 	if left := b.op.store.DropBuilding(ctx, key.base, key.id); left != nil {
 		b.cfg.Logger.Warn("what is left of a segment that could not be filled is dropped later", "segment", b.seg.Name, "err", left)
@@ -275,7 +292,7 @@ type SegmentResult struct {
 	Members  uint64 `json:"members"`
 	Unknown  uint64 `json:"unknown"`            // ids of no contact, which are not members
 	Rejected int64  `json:"rejected,omitempty"` // rows without an id
-	// FirstUnknown are a few of what named nobody.
+	// FirstUnknown are the first few values that matched no contact.
 	FirstUnknown []string `json:"first_unknown,omitempty"`
 	// Withheld says that the caller may not know the number of members, so that Members is 0.
 	Withheld bool `json:"members_withheld,omitempty"`
@@ -283,20 +300,20 @@ type SegmentResult struct {
 	DryRun   bool               `json:"dry_run,omitempty"` // nothing was changed
 	Triggers *protocol.Triggers `json:"triggers,omitempty"`
 
-	stored uint64 // Members for the audit log
+	stored uint64 // Members for the audit log, also if it is withheld
 }
 
-// String says it in words.
+// String returns the result as a message.
 func (r SegmentResult) String() string {
 	text := fmt.Sprintf("segment %s %s", r.Segment, protocol.Defined(r.Replaced, r.DryRun))
 	if !r.Withheld {
 		text += " with " + phrase.Counted(r.Members, "member")
 	}
-	return text + unknown(r.Unknown) + r.Triggers.Text(r.DryRun)
+	return text + unknownIDsText(r.Unknown) + r.Triggers.Text(r.DryRun)
 }
 
-// unknown says how many ids no contact has.
-func unknown(n uint64) string {
+// unknownIDsText returns the end of a message that says how many ids no contact has.
+func unknownIDsText(n uint64) string {
 	switch n {
 	case 0:
 		return ""
@@ -307,14 +324,15 @@ func unknown(n uint64) string {
 }
 
 // fillByCondition adds the contacts that satisfy a condition, under the clock of the segment.
-func (x *execution) fillByCondition(ctx context.Context, b *building, where ast.Expr) (node.Written, error) {
+func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, where ast.Expr) (node.Written, error) {
 	x.clock = b.clock
 	q, err := bind.Rows(bind.ContactsTable, where, b.sch, bind.Options{Clock: b.clock, Params: x.req.Params, Tables: x.node.Tables(b.sch)})
 	if err != nil {
 		return node.Written{}, err
 	}
 	return x.rewriteRows(ctx, b.op.store, q, b.sch, func(rec arrow.Record) (*change.Upsert, error) {
-		x.query.done.Add(rec.NumRows())
+		x.status.rowsChanged.Add(rec.NumRows())
+		// Existing keeps the write from creating again a contact who was deleted since the read.
 		part := &change.Upsert{Existing: true}
 		if err := appendIDs(&part.IDs, rec); err != nil {
 			return nil, err
@@ -335,7 +353,7 @@ func appendIDs(to *change.Strings, rec arrow.Record) error {
 }
 
 // fillByIDs adds the contacts with the ids that are listed.
-func (x *execution) fillByIDs(ctx context.Context, b *building, xs []ast.Expr) (node.Written, error) {
+func (x *execution) fillByIDs(ctx context.Context, b *segmentBuilder, xs []ast.Expr) (node.Written, error) {
 	ids, err := write.SegmentIDs(xs, bind.Options{Clock: b.clock, Params: x.req.Params})
 	if err != nil {
 		return node.Written{}, err
@@ -343,16 +361,17 @@ func (x *execution) fillByIDs(ctx context.Context, b *building, xs []ast.Expr) (
 	return b.op.store.WriteMembers(ctx, b.sch, b.seg.Attr, ids, change.OpFill, b.clock)
 }
 
-// alterSegment carries out ALTER SEGMENT … ADD | REMOVE.
+// alterSegment runs ALTER SEGMENT … ADD | REMOVE.
 func (x *execution) alterSegment(ctx context.Context, stmt *ast.AlterSegment) error {
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
-	p, err := write.AlterSegment(stmt, sch, x.options(sch))
+	p, err := write.AlterSegment(stmt, sch, x.bindOptions(sch))
 	if err != nil {
 		return err
 	}
+	// A member is stored as the time at which it was added. OpFill keeps that time for one who is a member already.
 	op := change.OpFill
 	if !p.Add {
 		op = change.OpNull
@@ -363,13 +382,13 @@ func (x *execution) alterSegment(ctx context.Context, stmt *ast.AlterSegment) er
 		return err
 	}
 	members, err := x.node.CountMembers(ctx, p.Segment.Attr, sch)
-	if !x.policy(sch).Tells(int64(members)) {
-		return x.done(err, "segment %s changed%s", p.Segment.Name, unknown(done.Missing))
+	if !x.policy(sch).MayKnow(int64(members)) {
+		return x.confirm(err, "segment %s changed%s", p.Segment.Name, unknownIDsText(done.Missing))
 	}
-	return x.done(err, "segment %s has %s now%s", p.Segment.Name, phrase.Counted(members, "member"), unknown(done.Missing))
+	return x.confirm(err, "segment %s has %s now%s", p.Segment.Name, phrase.Counted(members, "member"), unknownIDsText(done.Missing))
 }
 
-// dropSegment carries out DROP SEGMENT.
+// dropSegment runs DROP SEGMENT.
 func (x *execution) dropSegment(ctx context.Context, stmt *ast.Drop) error {
 	sch, err := x.schema()
 	if err != nil {
@@ -384,10 +403,10 @@ func (x *execution) dropSegment(ctx context.Context, stmt *ast.Drop) error {
 		next.Segments = slices.DeleteFunc(next.Segments, func(g schema.Segment) bool { return g.ID == id })
 		return next, nil
 	})
-	return x.done(err, "%s", droppedMessage(stmt))
+	return x.confirm(err, "%s", droppedMessage(stmt))
 }
 
-// renameSegment carries out RENAME SEGMENT.
+// renameSegment runs RENAME SEGMENT.
 func (x *execution) renameSegment(ctx context.Context, stmt *ast.Rename) error {
 	sch, err := x.schema()
 	if err != nil {
@@ -400,5 +419,5 @@ func (x *execution) renameSegment(ctx context.Context, stmt *ast.Rename) error {
 		}
 		return withSegment(now, seg), nil
 	})
-	return x.done(err, "%s", renamedMessage(stmt))
+	return x.confirm(err, "%s", renamedMessage(stmt))
 }

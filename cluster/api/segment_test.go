@@ -88,7 +88,7 @@ func TestStaticSegmentIsKilled(t *testing.T) {
 	number := uint64(0)
 	for number == 0 {
 		for _, q := range s.running.list() {
-			if strings.HasPrefix(q.req.Text, "CREATE STATIC") && q.done.Load() > 0 {
+			if strings.HasPrefix(q.req.Text, "CREATE STATIC") && q.rowsChanged.Load() > 0 {
 				number = q.number
 			}
 		}

@@ -45,27 +45,27 @@ type Config struct {
 	AuditRetention audit.Retention
 }
 
-// Service is what all callers of a node share: limits, counters, caches and the statements under way. Whatever reads or
-// changes data is asked of a Session. Its methods are safe for concurrent use.
+// Service is the state that all callers of a node share: limits, counters, caches and the running statements. Everything that reads or
+// changes data is a method of Session. Its methods are safe for concurrent use.
 type Service struct {
-	node     *node.Node
-	cfg      Config
-	metrics  *Metrics
-	traffic  telemetry.Traffic
-	running  running
-	watches  watchShares
-	kept     keptBytes
-	prepared *prepared
-	texts    *texts
-	singles  *singles
-	filling  filling
-	frequent frequent
-	things   *objects.Keeper
-	intake   *intake.Writer
-	sources  *source.Writer
-	logins   *auth.Authenticator
-	masks    masks
-	audit    *audit.Log
+	node             *node.Node
+	cfg              Config
+	metrics          *Metrics
+	traffic          telemetry.Traffic
+	running          statementRegistry
+	watches          watchQuota
+	connectionMemory connectionMemory
+	prepared         *preparedCache
+	parseCache       *parseCache
+	planCache        *planCache
+	builds           activeBuilds
+	frequent         frequentValueCache
+	objects          *objects.Keeper
+	intake           *intake.Writer
+	sources          *source.Writer
+	logins           *auth.Authenticator
+	masks            maskCache
+	audit            *audit.Log
 
 	watching   context.Context // ends with EndWatches
 	endWatches context.CancelFunc
@@ -79,24 +79,26 @@ func New(n *node.Node, cfg Config) *Service {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	cfg.MaxWatches, cfg.ProgressEvery = cmp.Or(cfg.MaxWatches, defaultMaxWatches), cmp.Or(cfg.ProgressEvery, defaultProgressEvery)
+	cfg.MaxWatches = cmp.Or(cfg.MaxWatches, defaultMaxWatches)
+	cfg.ProgressEvery = cmp.Or(cfg.ProgressEvery, defaultProgressEvery)
 	watching, endWatches := context.WithCancel(context.Background())
 	metrics := newMetrics()
 	s := &Service{
-		node: n, cfg: cfg, metrics: metrics, things: objects.New(n), intake: intake.New(n, metrics.wrote),
-		prepared: newPrepared(), texts: newTexts(), singles: newSingles(), watching: watching, endWatches: endWatches,
+		node: n, cfg: cfg, metrics: metrics, objects: objects.New(n), intake: intake.New(n, metrics.wrote),
+		prepared: newPreparedCache(), parseCache: newParseCache(), planCache: newPlanCache(), watching: watching, endWatches: endWatches,
 		logins: auth.NewAuthenticator(n.Catalog()), audit: audit.NewBounded(cfg.AuditDir, cfg.AuditRetention, cfg.Logger),
 	}
 	s.sources = s.newSources()
 	s.traffic.ListServerFailures()
+	// This comes last, since calls of other nodes may arrive at once.
 	s.serveOtherNodes()
 	return s
 }
 
-// Ready says why the service does not serve, or nil.
+// Ready returns nil if the service can serve, and else the reason why not.
 func (s *Service) Ready() error { return s.node.Ready() }
 
-// Notes says what an operator should know though the service serves.
+// Notes returns what an operator should know although the service is ready.
 func (s *Service) Notes() []string { return s.node.Notes() }
 
 // Metrics returns the service's counters.
@@ -121,7 +123,7 @@ type Sink interface {
 	Message(text string) error
 }
 
-// Request is a statement with what belongs to it.
+// Request is a statement with its parameters and options.
 type Request struct {
 	Base   string // empty: statements over a base are refused
 	Text   string
@@ -132,15 +134,15 @@ type Request struct {
 	Resume string
 	// Series, if there is one, makes a write one step with those of other requests.
 	Series *Series
-	// Interrupt, if there is one, is called when the statement has been killed or has taken too long, from
-	// another goroutine: it ends what the sink waits for.
+	// Interrupt, if not nil, is called from another goroutine when the statement is killed or times out. It must end a blocked call of the
+	// sink.
 	Interrupt func()
-	// WarnOfDifferences is for a caller who may expect what PostgreSQL computes. It asks for a warning where an INT is divided by an INT,
+	// WarnOfDifferences is for a caller who may expect what PostgreSQL computes. It turns on a warning where an INT is divided by an INT,
 	// and where a FLOAT is compared with decimals that no FLOAT has.
 	WarnOfDifferences bool
 }
 
-// Stats are what is said about a statement beside its answer.
+// Stats describe a statement that has ended.
 type Stats struct {
 	Rows    int64         // answered
 	Elapsed time.Duration // from text to the last record
@@ -154,125 +156,137 @@ type Stats struct {
 	Widened []string
 }
 
-// Query carries out one statement and hands its answer to the sink. Errors of the user are *diag.Error
-// with their place in the text.
+// Query runs one statement and hands its answer to the sink. Errors of the user are *diag.Error with their place in the text.
 func (s *Session) Query(ctx context.Context, req Request, to Sink) (Stats, error) {
-	if one, id := s.singles.find(&req); one != nil {
-		if stats, done, err := s.single(ctx, &req, one, id, to); done {
+	// A point query with a cached plan takes the fast path. Whatever that cannot answer falls through to the general one.
+	if one, id := s.planCache.find(&req); one != nil {
+		if stats, done, err := s.runPointQuery(ctx, &req, one, id, to); done {
 			return stats, err
 		}
 	}
 	return s.run(ctx, req, nil, to)
 }
 
-// run carries out a statement, which it parses if that was not done before.
+// run is the general path of a statement. p is its syntax tree, or nil if the text is yet to be parsed.
 func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Stats, error) {
-	ctx, q := s.running.enter(ctx, s, req)
-	defer s.running.leave(q)
-	defer interrupted(ctx, req.Interrupt)()
-	x := &execution{Session: s, req: req, query: q}
-	x.to = watched{to, x}
+	// Register first, so that SHOW QUERIES and KILL reach every later step.
+	ctx, q := s.running.register(ctx, s, req)
+	defer s.running.unregister(q)
+	defer interruptOnCancel(ctx, req.Interrupt)()
+	x := &execution{Session: s, req: req, status: q}
+	x.to = checkedSink{to, x}
+	// The limit is a timer and not a deadline of the context, so that WATCH can stop it.
 	allowed := s.statementTime()
 	x.timeLimit = time.AfterFunc(allowed, func() {
 		q.cancel(diag.New(diag.Limit, diag.Span{}, "the statement took longer than the %s allowed", allowed))
 	})
 	defer x.timeLimit.Stop()
-	err := x.carryOut(ctx, p)
-	if len(x.equals) > 0 && err == nil && x.nothing() {
-		x.unknown(ctx)
+	err := x.execute(ctx, p)
+	// An empty result may come of a misspelt value. Looking for that costs something, so it is done only now.
+	if len(x.equals) > 0 && err == nil && x.foundNothing() {
+		x.warnOfUnknownValues(ctx)
 	}
-	stats := Stats{Rows: q.rows.Load(), Elapsed: time.Since(q.begin), Clock: x.clock, Warnings: x.warnings, Changed: x.written, Widened: x.widened}
+	stats := Stats{Rows: q.rowsAnswered.Load(), Elapsed: time.Since(q.begin), Clock: x.clock, Warnings: x.warnings, Changed: x.written, Widened: x.widened}
 	if x.tree != nil {
 		stats.Kind = Kind(ast.TraitsOf(x.tree.stmt).Kind)
 	}
-	err = x.afterChanges(s.explain(ctx, req, err))
+	// The error gets its final code before the metrics and the audit log see it.
+	err = x.afterChanges(s.userError(ctx, req, err))
 	s.metrics.statement(stats, err)
-	x.recordEnd(err)
+	x.auditEnd(err)
 	return stats, err
 }
 
-// carryOut carries out a statement, nil if its text is yet to be parsed.
-func (x *execution) carryOut(ctx context.Context, t *parsed) (err error) {
+// execute takes a statement through the steps of the package comment. t is nil if its text is yet to be parsed.
+func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 	if t == nil {
-		t, err = x.texts.parse(x.req.Text)
+		t, err = x.parseCache.parse(x.req.Text)
 		if err != nil {
 			return err
 		}
 	}
 	x.tree = t
 	defer x.clockCheck.Close()
+	// The catalog comes before the access check, which must see a role that was just revoked through another node.
 	if err := x.syncCatalog(ctx, t.stmt); err != nil {
 		return err
 	}
 	err = x.admit(t.stmt)
-	if err == nil && x.rule.Announced {
-		err = x.announce()
+	// A statement that opens a way to the data is in the audit log before it runs, so a crash cannot hide it.
+	if err == nil && x.rule.AuditFirst {
+		err = x.auditStart()
 	}
 	if err != nil {
 		return err
 	}
-	if !changesPrincipal(t.stmt) { // which may be the caller's own
-		defer x.whileValid(x.query.cancel, x.statementTime())()
+	// A statement that changes the caller's own token or user would cancel itself, and lose its answer.
+	if !changesPrincipal(t.stmt) {
+		defer x.cancelOnRevocation(x.status.cancel, x.statementTime())()
 	}
-	x.warn(ctx, t)
+	// Warnings may name what the schema has, so they come after the access check.
+	x.lintAndWarn(ctx, t)
 	x.warnOfDifferences(t)
-	if err := x.checkKey(t.stmt); err != nil {
+	if err := x.checkIdempotencyKey(t.stmt); err != nil {
 		return err
 	}
 	ctx = x.inSeries(ctx, t.stmt)
+	// Bind and run again for as long as a concurrent change of the schema or the clock is all that went wrong.
 	for {
-		err = x.statement(x.checkingClock(ctx, t.stmt), t.stmt)
-		if !x.overtaken(ctx, err) {
+		err = x.dispatch(x.checkingClock(ctx, t.stmt), t.stmt)
+		if !x.shouldRetry(ctx, err) {
 			break
 		}
 	}
+	// A sink that has buffered the answer writes it now, while the time limit and KILL still apply.
 	if to, ok := x.to.Sink.(Ender); ok && err == nil {
 		return to.End(ctx)
 	}
 	return err
 }
 
-// overtaken says whether a statement failed because the schema or the clock moved on since it was bound, and has neither answered nor
-// changed anything: carried out anew it may well have an answer, as where an attribute got another type or a segment was
-// replaced.
-func (x *execution) overtaken(ctx context.Context, err error) bool {
-	if err == nil || x.query.answered || x.query.done.Load() > 0 || ctx.Err() != nil {
+// shouldRetry says whether a statement has failed only because the schema or the clock has moved on since it was bound, as when an
+// attribute got another type or a segment was replaced.
+func (x *execution) shouldRetry(ctx context.Context, err error) bool {
+	// A statement that has answered or written anything cannot be repeated.
+	if err == nil || x.status.answered || x.status.rowsChanged.Load() > 0 || ctx.Err() != nil {
 		return false
 	}
-	if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Conflict || x.under == nil {
+	if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Conflict || x.boundSchema == nil {
 		return errors.Is(err, node.ErrClockBehind)
 	}
-	x.node.TrySyncCatalog(ctx) // a shard may know of the change before this node's catalog does
-	return x.changed(x.under)
+	// A shard may know of the change before this node's catalog does.
+	x.node.TrySyncCatalog(ctx)
+	// A conflict under an unchanged schema has another cause, and would come again.
+	return x.schemaChanged(x.boundSchema)
 }
 
-// changed says whether a schema of the statement's base is not its newest.
-func (x *execution) changed(sch *schema.Schema) bool {
+// schemaChanged says whether the statement's base has a newer schema than sch, or was replaced.
+func (x *execution) schemaChanged(sch *schema.Schema) bool {
 	now, err := x.node.Schema(x.req.Base)
 	return err == nil && (now.Base != sch.Base || now.Version != sch.Version)
 }
 
-// execution is one statement under way.
+// execution is the state of one statement. It is used by the statement's own goroutine.
 type execution struct {
 	*Session
-	req   Request
-	to    watched
-	query *query
-	tree  *parsed
-	clock int64
-	under *schema.Schema // that the statement was bound under last
+	req         Request
+	to          checkedSink
+	status      *runningStatement
+	tree        *parsed
+	clock       int64          // the statement's now(), ms
+	boundSchema *schema.Schema // the schema under which the statement was last bound
 
-	admitted  ast.Stmt // whose rule the execution has
-	rule      policy.Rule
-	announced bool  // its start is in the audit log
-	resent    int64 // contacts that it has a trigger send
+	admitted     ast.Stmt // the statement that admit has checked against rule
+	rule         policy.Rule
+	startAudited bool  // its start is in the audit log
+	resent       int64 // the contacts that it makes a trigger send again, for the audit log
 
 	clockCheck node.ClockCheck
-	timeLimit  *time.Timer // ends the statement
+	timeLimit  *time.Timer // cancels the statement
 
 	written  change.Result // what the statement did to contacts, events and objects
 	widened  []string      // notices about widened column types
 	warnings []diag.Warning
 	zero     bool         // the answer is a COUNT of 0
-	equals   []lint.Equal // texts that the statement asks for, looked up if it finds nothing
+	equals   []lint.Equal // the texts that the statement compares with, which are looked up if it finds nothing
 }

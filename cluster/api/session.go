@@ -11,23 +11,23 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Caller is who asks.
+// Caller says where a request comes from.
 type Caller struct {
 	Client string // where the request comes from, as SHOW QUERIES lists it; empty for the process itself
 }
 
-// Session is the service as one caller uses it. It has no state of its own and needs no closing, so a door may make one
-// for each request. Its methods are safe for concurrent use.
+// Session is the service as one caller uses it. It has no state of its own and needs no closing, so a frontend may make one for each
+// request. Its methods are safe for concurrent use.
 type Session struct {
 	*Service
 	caller Caller
 	who    auth.Identity // without a principal if the caller did not have to log in
 }
 
-// As returns a session that may do everything. Doors get theirs from Login.
+// As returns a session that may do everything. Frontends get theirs from Login.
 func (s *Service) As(caller Caller) *Session { return &Session{Service: s, caller: caller} }
 
-// Local returns a session of the process itself, which comes through no door.
+// Local returns a session for the process itself, outside of any frontend.
 func (s *Service) Local() *Session { return s.As(Caller{}) }
 
 // statementTime returns how long a statement of the caller may take.
@@ -43,9 +43,9 @@ func (s *Session) Schema(base string) (*schema.Schema, error) {
 	return s.SchemaAsAsked(context.Background(), base)
 }
 
-// Backup writes a data folder with all that there is at one moment into a new or empty folder of the server's machine.
+// Backup writes a consistent copy of all data, as a data folder, into a new or empty folder of the server's machine.
 func (s *Session) Backup(ctx context.Context, dir string) error {
-	_, err := guarded(ctx, s, policy.Server("backup").Announce(), "", func(ctx context.Context) (any, error) { return nil, s.node.Backup(ctx, dir) })
+	_, err := guarded(ctx, s, policy.Server("backup").AuditedFirst(), "", func(ctx context.Context) (any, error) { return nil, s.node.Backup(ctx, dir) })
 	return err
 }
 
@@ -56,12 +56,12 @@ func (s *Session) BackupToStore(ctx context.Context, location string, full bool)
 
 // BackupWith is BackupToStore with all options.
 func (s *Session) BackupWith(ctx context.Context, job node.StoreBackup) (backup.Summary, error) {
-	return guarded(ctx, s, policy.Server("backup").Announce(), "", func(ctx context.Context) (backup.Summary, error) { return s.node.BackupWith(ctx, job) })
+	return guarded(ctx, s, policy.Server("backup").AuditedFirst(), "", func(ctx context.Context) (backup.Summary, error) { return s.node.BackupWith(ctx, job) })
 }
 
 // ForgetStore ends the alarm about a store of backups that is gone.
 func (s *Session) ForgetStore(ctx context.Context, location string) error {
-	_, err := guarded(ctx, s, policy.Server("forget a store of backups").Announce(), "", func(ctx context.Context) (any, error) { return nil, s.node.ForgetStore(ctx, location) })
+	_, err := guarded(ctx, s, policy.Server("forget a store of backups").AuditedFirst(), "", func(ctx context.Context) (any, error) { return nil, s.node.ForgetStore(ctx, location) })
 	return err
 }
 

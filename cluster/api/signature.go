@@ -29,7 +29,7 @@ type Outline struct {
 
 // Outline parses a statement.
 func (s *Service) Outline(text string) (Outline, error) {
-	t, err := s.texts.parse(text)
+	t, err := s.parseCache.parse(text)
 	if err != nil {
 		return Outline{}, err
 	}
@@ -61,10 +61,10 @@ func answersSecret(stmt ast.Stmt) bool {
 // Signature is what SQL drivers want to know of a statement before it runs.
 type Signature struct {
 	Columns *arrow.Schema // of the answer; nil if it has none, or if they are not known yet
-	Watched *bind.Watched // of a WATCH, whose columns the door chooses
+	Watched *bind.Watched // of a WATCH, whose columns the frontend chooses
 	// ParamTypes has the parameters whose places show a type. It is advice: a value of any type that binds is taken.
 	ParamTypes map[string]schema.Type
-	// ElementTypes has, for each parameter that is a list behind IN, the type of what is looked for in it.
+	// ElementTypes has, for each parameter that is a list after IN, the type of the value that is looked for in it.
 	ElementTypes map[string]schema.Type
 	// Durations are the parameters that stand for one, as in WITHIN $1. ParamTypes has them as texts, which can also say months.
 	Durations []string
@@ -74,15 +74,15 @@ type Signature struct {
 
 // Signature binds a request with its values, and runs nothing.
 func (s *Session) Signature(ctx context.Context, req Request) (Signature, error) {
-	t, err := s.texts.parse(req.Text)
+	t, err := s.parseCache.parse(req.Text)
 	if err != nil {
 		return Signature{}, err
 	}
 	sig, err := (&execution{Session: s, req: req}).admittedSignature(ctx, t.stmt, nil)
-	return sig, s.explain(ctx, req, err)
+	return sig, s.userError(ctx, req, err)
 }
 
-// admittedSignature audits a refusal, as the statement will not come to run.
+// admittedSignature authorises a statement and returns its signature.
 func (x *execution) admittedSignature(ctx context.Context, stmt ast.Stmt, types map[ast.Span]plan.Type) (sig Signature, err error) {
 	if err := x.syncCatalog(ctx, stmt); err != nil {
 		return sig, err
@@ -91,8 +91,9 @@ func (x *execution) admittedSignature(ctx context.Context, stmt ast.Stmt, types 
 	if err == nil {
 		sig, err = x.signature(stmt, types)
 	}
+	// A driver that is refused here never runs the statement, so the refusal is audited now.
 	if accessRefused(err) {
-		x.record(x.event(x.rule, x.req.Base), 0, 0, err)
+		x.recordAudit(x.auditEvent(x.rule, x.req.Base), 0, 0, err)
 	}
 	return sig, err
 }
@@ -101,7 +102,7 @@ func accessRefused(err error) bool {
 	return hasCode(err, diag.Forbidden) || hasCode(err, diag.Unauthenticated)
 }
 
-// signature notes the types of expressions in types, if that is not nil.
+// signature binds a query or a WATCH, and returns its columns. It records the types of expressions in types, unless that is nil.
 func (x *execution) signature(stmt ast.Stmt, types map[ast.Span]plan.Type) (sig Signature, err error) {
 	watch, watches := stmt.(*ast.Watch)
 	if !watches && !ast.TraitsOf(stmt).Query {
@@ -112,14 +113,14 @@ func (x *execution) signature(stmt ast.Stmt, types map[ast.Span]plan.Type) (sig 
 		return sig, err
 	}
 	if watches {
-		sig.Watched, err = x.bindWatch(watch, sch, x.options(sch))
+		sig.Watched, err = x.bindWatch(watch, sch, x.bindOptions(sch))
 		return sig, err
 	}
-	opt := x.options(sch)
+	opt := x.bindOptions(sch)
 	opt.Types = types
 	q, err := x.plan(stmt, sch, opt)
 	if err == nil {
-		sig.Columns = answerOf(stmt, q, nil)
+		sig.Columns = answerSchemaOf(stmt, q, nil)
 	}
 	return sig, err
 }
@@ -133,10 +134,11 @@ func (s *Session) SignatureUnbound(ctx context.Context, base, text string) (Sign
 // SignatureAssuming is SignatureUnbound where more is known of some parameters: their values, or examples of their types. An example
 // stands in only where the place itself suggests no value.
 func (s *Session) SignatureAssuming(ctx context.Context, req Request, examples map[string]schema.Value) (Signature, error) {
-	t, err := s.texts.parse(req.Text)
+	t, err := s.parseCache.parse(req.Text)
 	if err != nil {
 		return Signature{}, err
 	}
+	// Each parameter gets its real value if there is one, else the sample that its place suggests, else the caller's example.
 	samples := bind.Samples(t.stmt, time.Now().UnixMilli())
 	x := &execution{Session: s, req: Request{Base: req.Base, Text: req.Text, Params: maps.Clone(samples)}}
 	for name, sample := range samples {
@@ -147,20 +149,23 @@ func (s *Session) SignatureAssuming(ctx context.Context, req Request, examples m
 	maps.Copy(x.req.Params, req.Params)
 	types := map[ast.Span]plan.Type{}
 	sig, err := x.admittedSignature(ctx, t.stmt, types)
+	// The columns of some SHOWs depend on the base and the caller. Running one changes nothing, so that is how they are learnt.
 	if err == nil && sig.Columns == nil && ast.TraitsOf(t.stmt).Kind == ast.StmtShow {
 		_, err = s.Query(ctx, x.req, columnsSink{&sig.Columns})
 	}
+	// These errors hold whatever the values are. Any other may be caused by a sample, and only makes the signature partial.
 	if len(x.req.Params) == 0 || hasCode(err, diag.Name) || hasCode(err, diag.Unavailable) || accessRefused(err) {
-		return sig, s.explain(ctx, x.req, err)
+		return sig, s.userError(ctx, x.req, err)
 	}
 	sig.Partial = err != nil
-	sig.ParamTypes, sig.ElementTypes = x.places(t.stmt, types)
-	asks := ast.TraitsOf(t.stmt).Query || questionIn(t.stmt) != nil
+	sig.ParamTypes, sig.ElementTypes = x.parameterTypes(t.stmt, types)
+	hasCondition := ast.TraitsOf(t.stmt).Query || queryIn(t.stmt) != nil
 	for name, sample := range samples {
 		if !sample.Null() {
 			sig.ParamTypes[name] = sample.Type()
 		}
-		if asks && sample.Kind == schema.KindText {
+		// In a condition, only a duration gets a text as its sample.
+		if hasCondition && sample.Kind == schema.KindText {
 			sig.Durations = append(sig.Durations, name)
 		}
 	}
@@ -173,22 +178,23 @@ func (s *Session) SignatureAssuming(ctx context.Context, req Request, examples m
 	return sig, nil
 }
 
-// places is given the types that binding the statement has noted.
-func (x *execution) places(stmt ast.Stmt, types map[ast.Span]plan.Type) (params, elements map[string]schema.Type) {
+// parameterTypes infers the types of a statement's parameters. types has what binding the statement has recorded.
+func (x *execution) parameterTypes(stmt ast.Stmt, types map[ast.Span]plan.Type) (params, elements map[string]schema.Type) {
 	sch, err := x.schema()
 	if err != nil {
 		return map[string]schema.Type{}, nil
 	}
-	if inner := questionIn(stmt); inner != nil {
-		opt := x.part(sch, inner)
+	if inner := queryIn(stmt); inner != nil {
+		opt := x.optionsFor(sch, inner)
 		opt.Types = types
-		_, _ = x.plan(inner, sch, opt) // the plan is not used, and the types before an error are
+		// Only the types are wanted, and those that were recorded before an error are valid.
+		_, _ = x.plan(inner, sch, opt)
 	}
 	typeQualified(stmt, types)
 	return bind.ParameterTypes(stmt, sch, types), elementTypes(stmt, types)
 }
 
-// typeQualified gives contacts.age the type of age, at whose place alone the binder has noted it.
+// typeQualified gives contacts.age the type of age. The binder records it only at the position of the unqualified name.
 func typeQualified(stmt ast.Stmt, types map[ast.Span]plan.Type) {
 	for _, x := range ast.Expressions(stmt) {
 		ast.Walk(x, func(x ast.Expr) bool {
@@ -217,8 +223,8 @@ func elementTypes(stmt ast.Stmt, types map[ast.Span]plan.Type) map[string]schema
 	return out
 }
 
-// questionIn returns a query with the condition of a statement that is no query, or nil.
-func questionIn(stmt ast.Stmt) ast.Stmt {
+// queryIn returns a query with the condition of a statement that is not a query itself, or nil.
+func queryIn(stmt ast.Stmt) ast.Stmt {
 	switch s := stmt.(type) {
 	case *ast.Explain:
 		return s.Stmt
@@ -249,7 +255,7 @@ func (x *execution) selectedColumns(sel *ast.Select, types map[string]schema.Typ
 	return sig.Columns
 }
 
-// columnsSink keeps nothing of an answer but its schema.
+// columnsSink discards an answer, and keeps only its schema.
 type columnsSink struct{ columns **arrow.Schema }
 
 // Begin notes the schema.

@@ -19,7 +19,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Sources returns the writer of the node's sources. It asks for no login: a source is opened by its key, or is run by the server.
+// Sources returns the writer of the node's sources. It needs no login: a source is authenticated by its key, or is run by the server.
 func (s *Service) Sources() *source.Writer { return s.sources }
 
 func (s *Service) newSources() *source.Writer {
@@ -39,6 +39,7 @@ func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt 
 	if err == nil && d.Kind == catalog.Kafka {
 		err = x.checkTopic(d.URL, d.Options, d.Secrets, stmt.URL, stmt.Settings)
 	}
+	// Finding contacts by an attribute reads that attribute, so the creator's policy must allow it.
 	if err == nil && d.FindsBy != "" {
 		err = finder.New(x.node).Check(finder.Question{Base: sch.Name, By: d.FindsBy, Permit: x.permit})
 	}
@@ -47,11 +48,13 @@ func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt 
 	}
 	ch := &catalog.SourceChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: d}
 	old := x.node.Catalog().Source(sch.Base, stmt.Name.Name)
+	// This sets an option that older nodes do not know, so it waits for the cluster's version.
 	if x.node.NeedVersion(catalog.VersionOfSourceOptions) == nil {
 		source.FollowTable(d, old, sch)
 	}
 	if old != nil {
-		ch.ID, err = old.ID, old.Replaceable(ch)
+		ch.ID = old.ID
+		err = old.Replaceable(ch)
 	}
 	return ch, old, err
 }
@@ -69,11 +72,12 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	if err != nil {
 		return err
 	}
-	ch, old, err := x.boundSource(stmt, sch, x.options(sch))
+	ch, old, err := x.boundSource(stmt, sch, x.bindOptions(sch))
 	if err != nil {
 		return err
 	}
-	if err := x.node.NeedVersion(ch.Definition.NeedsVersion()); err != nil { // before the target is made
+	// The catalog checks the version too, but by then Prepare would have created the event type.
+	if err := x.node.NeedVersion(ch.Definition.NeedsVersion()); err != nil {
 		return err
 	}
 	warning, err := x.sources.Prepare(ctx, stmt, ch.Definition, sch)
@@ -85,7 +89,8 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	}
 	did := "replaced"
 	if old == nil {
-		// If another statement makes the source meanwhile, this one fails: it would show a key that opens nothing.
+		// If another statement creates the source meanwhile, this one must fail. A replacement keeps the old key, so the key in this
+		// answer would not work.
 		did = "created"
 		ch.Replace = false
 		if stmt.Kind != ast.SourceKafka {
@@ -94,10 +99,11 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 			did += "; its key" + protocol.SecretFollows + key
 		}
 	}
+	// The shards must record when attributes are written before the source's first message can arrive.
 	if err := x.sources.KeepOrder(ctx, sch, ch.Definition); err != nil {
 		return err
 	}
-	return x.done(x.node.ChangeSource(ctx, sch, catalog.OpPutSource, ch), "source %s %s", ch.Name, did)
+	return x.confirm(x.node.ChangeSource(ctx, sch, catalog.OpPutSource, ch), "source %s %s", ch.Name, did)
 }
 
 // boundSourceControl returns the source that a statement is about.
@@ -129,16 +135,17 @@ func (x *execution) controlSource(ctx context.Context, stmt *ast.ControlSource) 
 	change := func(op catalog.Op) error { return x.node.ChangeSource(ctx, sch, op, ch) }
 	switch stmt.Action {
 	case ast.PauseSource:
-		return x.done(change(catalog.OpPauseSource), "source %s paused", src.Name)
+		return x.confirm(change(catalog.OpPauseSource), "source %s paused", src.Name)
 	case ast.DropSource:
 		err = change(catalog.OpDropSource)
+		// The parked messages go after the source, which could otherwise park more.
 		if err == nil {
-			_, _ = x.sources.DropParked(ctx, src) // else they expire
+			_, _ = x.sources.DropParked(ctx, src) // if this fails, they expire
 		}
-		return x.done(err, "source %s dropped", src.Name)
+		return x.confirm(err, "source %s dropped", src.Name)
 	case ast.DropSourceParked:
 		dropped, err := x.sources.DropParked(ctx, src)
-		return x.done(err, "source %s dropped %d parked", src.Name, dropped)
+		return x.confirm(err, "source %s dropped %d parked", src.Name, dropped)
 	case ast.ResendSourceParked:
 		return x.resendParked(ctx, src)
 	case ast.RotateKey:
@@ -149,17 +156,17 @@ func (x *execution) controlSource(ctx context.Context, stmt *ast.ControlSource) 
 	} else if stmt.Now {
 		ch.From = catalog.FromNow
 	}
-	return x.done(change(catalog.OpResumeSource), "source %s resumed", src.Name)
+	return x.confirm(change(catalog.OpResumeSource), "source %s resumed", src.Name)
 }
 
-// resendParked carries out RESEND PARKED OF SOURCE.
+// resendParked runs RESEND PARKED OF SOURCE.
 func (x *execution) resendParked(ctx context.Context, src *catalog.Source) error {
 	send := webhook.Resend
 	if src.Kind == catalog.Tracking {
 		send = tracking.Resend
 	}
 	done, err := x.sources.Resend(ctx, src, send)
-	return x.done(err, "source %s stored %d parked, and %d stay parked", src.Name, done.Stored, done.Parked)
+	return x.confirm(err, "source %s stored %d parked, and %d stay parked", src.Name, done.Stored, done.Parked)
 }
 
 func (x *execution) rotateKey(ctx context.Context, stmt *ast.ControlSource, sch *schema.Schema, ch *catalog.SourceChange) error {
@@ -175,7 +182,7 @@ func (x *execution) rotateKey(ctx context.Context, stmt *ast.ControlSource, sch 
 	if overlap > 0 {
 		old = "works until " + calendar.FormatTimestamp(ch.Until)
 	}
-	return x.done(x.node.ChangeSource(ctx, sch, catalog.OpRotateKey, ch), "the old key of source %s %s; its new key%s%s", ch.Name, old, protocol.SecretFollows, key)
+	return x.confirm(x.node.ChangeSource(ctx, sch, catalog.OpRotateKey, ch), "the old key of source %s %s; its new key%s%s", ch.Name, old, protocol.SecretFollows, key)
 }
 
 func checkShowSourceParked(x *execution, stmt *ast.ShowSourceParked, sch *schema.Schema, _ bind.Options) error {
@@ -183,9 +190,10 @@ func checkShowSourceParked(x *execution, stmt *ast.ShowSourceParked, sch *schema
 	return err
 }
 
-// mergeContacts is merge.Contacts for a caller. Aliases follow even if the first contact is gone, so that a repeated merge moves them.
+// mergeContacts is merge.Contacts, followed by the changes to what sources keep of the two contacts.
 func (s *Service) mergeContacts(ctx context.Context, sch *schema.Schema, from, into string) (merge.Result, error) {
 	res, err := merge.Contacts(ctx, s.node, sch, from, into)
+	// The aliases are moved even if the first contact was gone already, so that repeating a merge that failed here finishes it.
 	if err == nil {
 		err = s.sources.Merged(ctx, sch, from, into)
 	}
@@ -203,12 +211,12 @@ type SourceTotals struct {
 	source.Counts
 }
 
-// SourceTotals returns those of the sources of all bases, at most so many.
-func (s *Service) SourceTotals(most int) (out []SourceTotals) {
+// SourceTotals returns the metrics of at most limit sources, of all bases.
+func (s *Service) SourceTotals(limit int) (out []SourceTotals) {
 	cat := s.node.Catalog()
 	for _, sch := range cat.Bases() {
 		for _, src := range cat.Sources(sch.Base) {
-			if len(out) == most {
+			if len(out) == limit {
 				return out
 			}
 			counts := s.sources.Meter(src).Counts()

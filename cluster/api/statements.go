@@ -8,8 +8,8 @@ import (
 	"github.com/musterdb/muster/query/write"
 )
 
-// statementTable has a handler for each statement: the roles it needs, how it is checked and how it is carried out. Its name in
-// metrics, whether its tree is kept, whether it may read a follower and whether it takes an idempotency key follow from [ast.TraitsOf].
+// statementTable has a handler for each statement: the roles it needs, how it is checked and how it is run. Its name in metrics, whether
+// its tree is cached, whether it may read a follower and whether it takes an idempotency key follow from [ast.TraitsOf].
 func statementTable() []tableRow {
 	var (
 		upsert      = policy.Base("UPSERT", auth.Ingest)
@@ -25,7 +25,7 @@ func statementTable() []tableRow {
 		queryHandler[*ast.Funnel](policy.Base("FUNNEL", auth.Count)),
 		queryHandler[*ast.Affinity](policy.Base("AFFINITY", auth.Count)),
 		queryHandler[*ast.Select](selects),
-		handler[*ast.Watch]{rule: policy.Base("WATCH", auth.Export).Announce(), check: checkWatch, run: (*execution).watch, checkAtPrepare: true},
+		handler[*ast.Watch]{rule: policy.Base("WATCH", auth.Export).AuditedFirst(), check: checkWatch, run: (*execution).watch, checkAtPrepare: true},
 
 		// SHOW, DESCRIBE and EXPLAIN.
 		handler[*ast.Explain]{ruleBy: ruleOfExplain, check: checkExplain, run: (*execution).explainStatement},
@@ -73,7 +73,7 @@ func statementTable() []tableRow {
 			run: withBase((*execution).createList)},
 		handler[*ast.Drop]{ruleBy: policy.OfDrop, check: checkDrop, run: (*execution).drop},
 		handler[*ast.Rename]{ruleBy: policy.OfRename, check: checkRename, run: (*execution).rename},
-		handler[*ast.CreateTrigger]{rule: policy.Base("CREATE TRIGGER", auth.Define|auth.Export).Announce(), check: checkCreateTrigger, run: (*execution).createTrigger},
+		handler[*ast.CreateTrigger]{rule: policy.Base("CREATE TRIGGER", auth.Define|auth.Export).AuditedFirst(), check: checkCreateTrigger, run: (*execution).createTrigger},
 		handler[*ast.ControlTrigger]{ruleBy: policy.OfControlTrigger, check: checkControlTrigger, run: (*execution).controlTrigger},
 		handler[*ast.CreateSource]{ruleBy: policy.OfCreateSource, check: checkCreateSource, run: (*execution).createSource},
 		handler[*ast.ControlSource]{ruleBy: policy.OfControlSource, check: permits((*execution).boundSourceControl), run: (*execution).controlSource},
@@ -86,7 +86,7 @@ func statementTable() []tableRow {
 		handler[*ast.Grant]{ruleBy: policy.OfGrant, run: (*execution).grant},
 		handler[*ast.Kill]{rule: policy.Login("KILL"), run: (*execution).kill},
 
-		// What the client carries out.
+		// Statements that the client runs itself.
 		handler[*ast.CopyFrom]{ruleBy: policy.OfCopyFrom, check: checksEffects(func(s *ast.CopyFrom) []ast.Option { return s.Options }, nil), run: refuseCopyFrom},
 		handler[*ast.CopyTo]{rule: selects, check: checkCopyTo, run: refuseCopyTo},
 		handler[*ast.Use]{rule: policy.Login("USE"), run: refuseUse},

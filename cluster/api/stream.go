@@ -17,10 +17,9 @@ import (
 // called or Encode and Encoded, never both.
 type StreamSink interface {
 	Sink
-	// Streams says, before Begin, whether the answer's form can be made in pieces.
+	// Streams says whether the answer's format can be encoded in independent pieces. It is called before Begin.
 	Streams() bool
-	// Encode appends the rows of a record, which is valid during the call, as they leave. Many goroutines
-	// call it at once.
+	// Encode appends the rows of a record in the answer's format. The record is valid during the call. Many goroutines call it at once.
 	Encode(dst []byte, rec arrow.Record) ([]byte, error)
 	// Encoded takes what Encode made of so many rows, in the order of the answer. It is valid during the call,
 	// and for ever if the call fails.
@@ -33,24 +32,26 @@ type Ender interface {
 	End(ctx context.Context) error
 }
 
-// Holder is a Sink that can keep more of an answer from its client than it usually does.
+// Holder is a Sink that can buffer more of an answer than it usually does, so that an error can still replace it.
 type Holder interface {
-	// HoldBack comes before an answer that is short unless it is refused.
+	// HoldBack is called before an answer that is either short or refused.
 	HoldBack()
 }
 
-// refuseExport refuses too long an answer before it begins, for a protocol may have no way to say why one breaks off. Groups cannot be
-// counted for less than their answer costs. release has the last word.
+// refuseExport refuses an answer that is too long for the caller's roles, before it begins. A protocol may have no way to say why an
+// answer breaks off. This only improves the error: releaseRows enforces the limit.
 func (x *execution) refuseExport(ctx context.Context, q *plan.Query, sch *schema.Schema) error {
 	if x.policy(sch).Roles.Has(auth.Export) || q.Limit >= 0 && q.Limit <= policy.MaxReadRows {
 		return nil
 	}
+	// Counting groups costs as much as computing them. So the sink buffers the answer instead, until its length is known.
 	if q.Grouped || q.Affinity != nil {
 		if to, ok := x.to.Sink.(Holder); ok {
 			to.HoldBack()
 		}
 		return nil
 	}
+	// Count the rows that the query would return.
 	count := *q
 	count.Count = true
 	count.Items = nil
@@ -64,30 +65,32 @@ func (x *execution) refuseExport(ctx context.Context, q *plan.Query, sch *schema
 	return x.authoriseExport()
 }
 
-// rows hands the answer to a SELECT to the sink, which hears of it once there is one: before that the statement may be
-// carried out anew.
-func (x *execution) rows(ctx context.Context, q *plan.Query, sch *schema.Schema) error {
+// answerRows sends the result of a SELECT to the sink.
+func (x *execution) answerRows(ctx context.Context, q *plan.Query, sch *schema.Schema) error {
 	if err := x.refuseExport(ctx, q, sch); err != nil {
 		return err
 	}
+	// Begin is delayed until there is a result, since a statement can be retried only while the sink has heard nothing.
 	begin := func() error { return x.to.Begin(answer.AnswerSchema(q)) }
+	// In a stream the workers encode the rows in parallel. Those bypass checkedSink.Record, so each piece is checked here.
 	if s, ok := x.to.Sink.(StreamSink); ok && node.Streams(q) && s.Streams() {
 		return x.node.Stream(ctx, q, sch, begin, s.Encode, func(piece []byte, rows int64) error {
-			if err := x.release(rows); err != nil {
+			if err := x.releaseRows(rows); err != nil {
 				return err
 			}
 			return s.Encoded(piece, rows)
 		})
 	}
 	err := x.node.Select(ctx, q, sch, func(rec arrow.Record) error {
-		if !x.query.answered {
+		if !x.status.answered {
 			if err := begin(); err != nil {
 				return err
 			}
 		}
 		return x.to.Record(rec)
 	})
-	if err == nil && !x.query.answered {
+	// An empty result still has its columns.
+	if err == nil && !x.status.answered {
 		err = begin()
 	}
 	return err

@@ -20,9 +20,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// boundTrigger checks CREATE TRIGGER. It returns the change, and the trigger that it replaces or nil.
+// boundTrigger binds CREATE TRIGGER. It returns the change of the catalog, and the trigger that it replaces or nil.
 func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*catalog.TriggerChange, *catalog.Trigger, error) {
-	t, err := write.CreateTrigger(stmt, sch, x.options(sch))
+	t, err := write.CreateTrigger(stmt, sch, x.bindOptions(sch))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -31,7 +31,7 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 		URL: t.URL, Secret: t.Secret, Fields: t.Fields, Batch: t.Batch, Retry: t.Retry,
 	}}
 	if stmt.Produce {
-		err = x.bindTopic(stmt, ch.Definition, x.options(sch))
+		err = x.bindTopic(stmt, ch.Definition, x.bindOptions(sch))
 	} else {
 		err = x.bindReceiver(stmt, ch.Definition, sch)
 	}
@@ -45,10 +45,12 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 	if t.Select != "" {
 		ch.Definition.Select = catalog.NewSelectList(t.Select, t.Needs, sch)
 	}
+	// A trigger sends data out of the server, so its creator must be allowed to see all that it sends.
 	if err := x.policy(sch).Mask.CheckTrigger(ch.Definition); err != nil {
 		return nil, nil, err
 	}
 	old := x.node.Catalog().Trigger(sch.Base, ch.Name)
+	// The same holds for the trigger that is replaced. Otherwise a caller could redirect a hidden one, with its parked transitions.
 	if old != nil {
 		err = cmp.Or(x.policy(sch).Mask.CheckTrigger(&old.TriggerDefinition), old.Replaceable(ch))
 	}
@@ -82,6 +84,7 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 	if old != nil {
 		did = "replaced" + headersLost(old, ch.Definition)
 	}
+	// A replacement keeps the old secret, so the receiver goes on accepting the signatures. A new secret is shown only in this answer.
 	switch {
 	case stmt.Secret != nil, stmt.Produce:
 	case old != nil && !old.Produces():
@@ -90,13 +93,15 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 		ch.Definition.Secret = webhook.NewSecret()
 		did += "; its secret" + protocol.SecretFollows + ch.Definition.Secret
 	}
+	// The position is taken before the trigger is stored, so no transition in between is missed. A replacement keeps its old position.
 	ch.Position, err = x.firstPosition(ctx, sch, ch.Definition.Segment, node.SubscribeOptions{})
 	if err != nil {
 		return err
 	}
+	// The warnings come before the change, while the ledgers still show what waits under the old guards.
 	x.warnOfLostGuards(ctx, sch, old, ch.Definition)
 	x.warnOfUnknownZones(ctx, sch, ch.Definition)
-	return x.done(x.node.ChangeTrigger(ctx, sch, catalog.OpPutTrigger, ch), "trigger %s %s", ch.Name, did)
+	return x.confirm(x.node.ChangeTrigger(ctx, sch, catalog.OpPutTrigger, ch), "trigger %s %s", ch.Name, did)
 }
 
 // firstPosition returns where a subscription to a segment would begin.
@@ -110,7 +115,8 @@ func (x *execution) firstPosition(ctx context.Context, sch *schema.Schema, segme
 	return sub.Position().String(), nil
 }
 
-// boundControl returns the trigger that a statement is about, and the position after FROM or nil.
+// boundControl returns the trigger that a statement is about, and the position after FROM or nil. It refuses a trigger that the caller's
+// mask hides.
 func (x *execution) boundControl(stmt *ast.ControlTrigger, sch *schema.Schema) (*catalog.Trigger, *node.Position, error) {
 	t, err := describe.FindTrigger(x.node.Catalog(), sch, stmt.Name)
 	if err == nil {
@@ -123,7 +129,7 @@ func (x *execution) boundControl(stmt *ast.ControlTrigger, sch *schema.Schema) (
 		return nil, nil, diag.New(diag.Invalid, stmt.Name.At, "the trigger %s produces to a topic, so it has no secret", phrase.Name(t.Name)).
 			WithHint("CREATE OR REPLACE TRIGGER gives it another password")
 	}
-	text, err := write.ResumePosition(stmt, x.options(sch))
+	text, err := write.ResumePosition(stmt, x.bindOptions(sch))
 	if err != nil || stmt.From == nil {
 		return t, nil, err
 	}
@@ -149,21 +155,23 @@ func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger
 	change := func(op catalog.Op) error { return x.node.ChangeTrigger(ctx, sch, op, ch) }
 	switch stmt.Action {
 	case ast.PauseTrigger:
-		return x.done(change(catalog.OpPauseTrigger), "trigger %s paused", t.Name)
+		return x.confirm(change(catalog.OpPauseTrigger), "trigger %s paused", t.Name)
 	case ast.DropTrigger:
 		err = change(catalog.OpDropTrigger)
+		// The catalog comes first: the sweep frees the ledgers of the triggers that the catalog no longer has.
 		if err == nil && t.Guarding != nil {
-			_ = x.node.SweepGuards(ctx, sch) // else the catalog's leader does it
+			_ = x.node.SweepGuards(ctx, sch) // if this fails, the catalog's leader sweeps later
 		}
-		return x.done(err, "trigger %s dropped", t.Name)
+		return x.confirm(err, "trigger %s dropped", t.Name)
 	case ast.ResendParked:
-		return x.done(change(catalog.OpResendParked), "trigger %s resends %d parked", t.Name, len(t.Parked))
+		return x.confirm(change(catalog.OpResendParked), "trigger %s resends %d parked", t.Name, len(t.Parked))
 	case ast.DropParked:
-		return x.done(change(catalog.OpDropParked), "trigger %s dropped %d parked", t.Name, len(t.Parked))
+		return x.confirm(change(catalog.OpDropParked), "trigger %s dropped %d parked", t.Name, len(t.Parked))
 	case ast.RotateSecret:
 		return x.rotateSecret(ctx, stmt, sch, t)
 	}
-	ch.SkipBefore, err = write.ResumeSkip(stmt, sch, x.options(sch))
+	// What is left is RESUME.
+	ch.SkipBefore, err = write.ResumeSkip(stmt, sch, x.bindOptions(sch))
 	if err != nil {
 		return err
 	}
@@ -178,13 +186,15 @@ func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger
 	if ch.SkipBefore != 0 {
 		skips = "; it skips what was to be sent before " + calendar.FormatTimestamp(ch.SkipBefore)
 	}
-	return x.done(change(catalog.OpResumeTrigger), "trigger %s resumed%s", t.Name, skips)
+	return x.confirm(change(catalog.OpResumeTrigger), "trigger %s resumed%s", t.Name, skips)
 }
 
-// resumeFromNow gives up what is parked too, which the trigger would send by itself once the receiver accepts a batch.
+// resumeFromNow runs RESUME TRIGGER … FROM NOW.
 func (x *execution) resumeFromNow(ctx context.Context, sch *schema.Schema, t *catalog.Trigger, skipBefore int64) error {
 	position, err := x.firstPosition(ctx, sch, t.Segment, node.SubscribeOptions{})
 	dropped := ""
+	// Parked transitions are dropped first. Once it is resumed, the trigger would send them by itself as soon as the receiver accepts a
+	// batch.
 	if err == nil && len(t.Parked) > 0 {
 		dropped = fmt.Sprintf(", and dropped %d parked", len(t.Parked))
 		err = x.node.ChangeTrigger(ctx, sch, catalog.OpDropParked, &catalog.TriggerChange{Name: t.Name})
@@ -192,12 +202,13 @@ func (x *execution) resumeFromNow(ctx context.Context, sch *schema.Schema, t *ca
 	if err == nil {
 		err = x.node.ChangeTrigger(ctx, sch, catalog.OpResumeTrigger, &catalog.TriggerChange{Name: t.Name, Position: position, SkipBefore: skipBefore})
 	}
-	return x.done(err, "trigger %s resumed from now%s", t.Name, dropped)
+	return x.confirm(err, "trigger %s resumed from now%s", t.Name, dropped)
 }
 
-// resumePosition returns where RESUME sets a trigger, empty if it goes on where it was. That position is checked as well.
+// resumePosition returns the position that RESUME sets, or "" if the trigger goes on where it was.
 func (x *execution) resumePosition(ctx context.Context, sch *schema.Schema, t *catalog.Trigger, opt node.SubscribeOptions) (string, error) {
 	stays := opt.From == nil && !opt.Start
+	// The saved position is tried too. If it has expired, the user should hear it now, not when the trigger pauses itself again.
 	if stays {
 		saved, err := node.ParsePosition(t.Position)
 		if err != nil {
@@ -211,6 +222,7 @@ func (x *execution) resumePosition(ctx context.Context, sch *schema.Schema, t *c
 			WithHint("RESUME TRIGGER %s FROM NOW sends nothing twice, and nothing of what happened until now; "+
 				"FROM START sends every member as entered, also those that were sent before, and nobody who has left", phrase.Name(t.Name))
 	}
+	// Setting a position gives up what waits in the guards, so the saved one is not set again.
 	if stays {
 		return "", err
 	}

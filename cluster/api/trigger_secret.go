@@ -18,9 +18,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// What a trigger proves itself with: its secret and its headers. No message here repeats one that the caller gave.
+// This file has the credentials that a trigger presents to its receiver: its secret and its headers. No message here repeats one that the
+// caller gave.
 
-// checkSecret refuses a malformed secret; given is where the statement has it, or nil.
+// checkSecret refuses a malformed secret. given is the secret's expression in the statement, or nil if it has none.
 func checkSecret(secret string, given ast.Expr) error {
 	if _, err := webhook.ParseSecret(secret); given != nil && err != nil {
 		return diag.New(diag.Invalid, given.Span(), "%v", err).
@@ -49,7 +50,7 @@ func (x *execution) boundHeaders(stmt *ast.CreateTrigger, sch *schema.Schema, ur
 		case name == "Authorization" && webhook.HasLogin(url):
 			return nil, diag.New(diag.Invalid, h.Name.At, "the URL has a user, which is sent as Authorization too").WithHint("leave one of them out")
 		}
-		value, err := write.HeaderValue(stmt, h, x.options(sch))
+		value, err := write.HeaderValue(stmt, h, x.bindOptions(sch))
 		if err != nil {
 			return nil, err
 		}
@@ -61,8 +62,8 @@ func (x *execution) boundHeaders(stmt *ast.CreateTrigger, sch *schema.Schema, ur
 	return headers, nil
 }
 
-// headersLost is what the answer to a replacement says of the headers that it did not repeat. They do not stay as the secret does:
-// whoever may give the trigger another URL could then read them.
+// headersLost returns the part of an answer that names the headers which a replacement did not repeat. Unlike the secret they are not
+// carried over: whoever may give the trigger another URL could then read them.
 func headersLost(old *catalog.Trigger, next *catalog.TriggerDefinition) string {
 	lost := slices.DeleteFunc(slices.Sorted(maps.Keys(old.Headers)), func(name string) bool { return next.Headers[name] != "" })
 	if len(lost) == 0 {
@@ -73,11 +74,12 @@ func headersLost(old *catalog.Trigger, next *catalog.TriggerDefinition) string {
 
 // boundRotation checks ROTATE SECRET. The secret is empty if the server is to make one.
 func (x *execution) boundRotation(stmt *ast.ControlTrigger, sch *schema.Schema) (*catalog.Rotation, error) {
-	secret, overlap, err := write.Rotation(stmt, x.options(sch))
+	secret, overlap, err := write.Rotation(stmt, x.bindOptions(sch))
 	if err != nil {
 		return nil, err
 	}
-	now := time.Now().UnixMilli() // the clock of webhook-timestamp
+	// The overlap is measured by the wall clock, as the header webhook-timestamp is, and not by the base's clock.
+	now := time.Now().UnixMilli()
 	return &catalog.Rotation{Secret: secret, At: now, Until: now + overlap}, checkSecret(secret, stmt.Secret)
 }
 
@@ -86,14 +88,14 @@ func (x *execution) rotateSecret(ctx context.Context, stmt *ast.ControlTrigger, 
 	if err != nil {
 		return err
 	}
-	said := "the old one signs no more"
+	note := "the old one signs no more"
 	if r.Until > r.At {
-		said = "the old one signs too until " + calendar.FormatTimestamp(r.Until)
+		note = "the old one signs too until " + calendar.FormatTimestamp(r.Until)
 	}
 	if stmt.Secret == nil {
 		r.Secret = webhook.NewSecret()
-		said += "; the new one" + protocol.SecretFollows + r.Secret
+		note += "; the new one" + protocol.SecretFollows + r.Secret
 	}
 	err = x.node.ChangeTrigger(ctx, sch, catalog.OpRotateSecret, &catalog.TriggerChange{Name: t.Name, Rotation: r})
-	return x.done(err, "trigger %s has a new secret, and %s", t.Name, said)
+	return x.confirm(err, "trigger %s has a new secret, and %s", t.Name, note)
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The warnings of CREATE TRIGGER. None fails the statement: a group without a leader must not keep a trigger from being mended.
+// This file has the warnings of CREATE TRIGGER. None fails the statement: a group without a leader must not keep a trigger from being
+// repaired.
 
 // warnOfLostGuards names the guards of a trigger that its replacement lacks. old may be nil.
 func (x *execution) warnOfLostGuards(ctx context.Context, sch *schema.Schema, old *catalog.Trigger, next *catalog.TriggerDefinition) {
@@ -41,12 +42,12 @@ func (x *execution) warnOfLostGuards(ctx context.Context, sch *schema.Schema, ol
 	x.warnOf(warning)
 }
 
-// warnOfUnknownZones counts the contacts whose sending hours will follow the base's clock, though they have a value for their zone.
+// warnOfUnknownZones counts the contacts whose zone attribute names no known time zone. Their sending hours follow the base's zone.
 func (x *execution) warnOfUnknownZones(ctx context.Context, sch *schema.Schema, d *catalog.TriggerDefinition) {
 	if d.Guards == nil || d.Guards.Zone == "" {
 		return
 	}
-	q, err := x.ownQuery(sch, fmt.Sprintf("SELECT %s, count(*) FROM contacts WHERE %[1]s != '' GROUP BY %[1]s", lex.Quote(d.Guards.Zone, '"')))
+	q, err := x.internalQuery(sch, fmt.Sprintf("SELECT %s, count(*) FROM contacts WHERE %[1]s != '' GROUP BY %[1]s", lex.Quote(d.Guards.Zone, '"')))
 	if err != nil {
 		return
 	}

@@ -20,27 +20,28 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// update carries out UPDATE contacts. Attributes that open schema infers are made first.
+// update runs UPDATE contacts.
 func (x *execution) update(ctx context.Context, stmt *ast.Update) error {
 	for {
 		sch, err := x.schema()
 		if err != nil {
 			return err
 		}
-		p, err := x.boundUpdate(stmt, sch, x.options(sch))
+		p, err := x.boundUpdate(stmt, sch, x.bindOptions(sch))
 		if err != nil {
 			return err
 		}
 		if len(p.NewAttrs) == 0 {
 			return x.rewrite(ctx, sch, p)
 		}
+		// Under an open schema the statement may name new attributes. They are added first, and it is then bound again with their ids.
 		if err := x.addAttributes(ctx, sch.Name, p.NewAttrs); err != nil {
 			return err
 		}
 	}
 }
 
-// boundUpdate binds UPDATE as far as the caller may run it, before attributes are made for it.
+// boundUpdate binds UPDATE, and checks the caller's access. That comes before any attribute is added for it.
 func (x *execution) boundUpdate(stmt *ast.Update, sch *schema.Schema, opt bind.Options) (*write.UpdatePlan, error) {
 	p, err := write.Update(stmt, sch, opt)
 	if err != nil {
@@ -58,7 +59,7 @@ func (x *execution) boundDeletion(stmt *ast.DeleteEvents, sch *schema.Schema, op
 	return q, x.policy(sch).Permit(q)
 }
 
-// rewrite changes the contacts that a plan names, in batches that are durable one by one.
+// rewrite applies an UPDATE to the contacts that match. It is not atomic: each batch is durable by itself.
 func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.UpdatePlan) error {
 	consts, err := x.constants(sch, p.Sets)
 	if err != nil {
@@ -66,9 +67,10 @@ func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.Up
 	}
 	var misfits misfits
 	done, err := x.rewriteRows(ctx, x.node, p.Rows, sch, func(rec arrow.Record) (*change.Upsert, error) {
-		x.query.done.Add(rec.NumRows())
+		x.status.rowsChanged.Add(rec.NumRows())
 		return updatePart(p, consts, rec, &misfits)
 	})
+	// Rows are rejected in two places: in updatePart, and by the shard, which computes n = n + 1 and checks suppressions.
 	for _, r := range done.Rejected {
 		if misfits.reason == "" {
 			misfits.reason = r.Reason
@@ -76,22 +78,23 @@ func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.Up
 		}
 	}
 	misfits.n += done.Refused
-	x.add(done, int(misfits.n))
+	// The batches before a failure stay, so they are counted before the error is looked at.
+	x.countWrite(done, int(misfits.n))
 	if err == nil {
 		err = misfits.err()
 	}
 	if err != nil {
-		return partly(err, done.Updated, "contact", "updated")
+		return partialError(err, done.Updated, "contact", "updated")
 	}
 	return x.to.Message(updatedText(done))
 }
 
-// misfits are the contacts whose new values do not fit. They stay as they are, and the others are changed.
+// misfits counts the contacts whose new values do not fit their attributes. They stay as they are, and the others are changed.
 type misfits struct {
 	mu     sync.Mutex
 	n      uint64
-	reason string // of one
-	// suppressed says that this one was to get a suppressed value.
+	reason string // why one of them does not fit
+	// suppressed says that this contact was to get a suppressed value.
 	suppressed bool
 }
 
@@ -123,8 +126,8 @@ func updatedText(done node.Written) string {
 	return text
 }
 
-// partly says of an error in the middle of a statement what is done all the same.
-func partly(err error, done uint64, what, how string) error {
+// partialError adds to the error of a statement that has failed halfway how many rows it has changed.
+func partialError(err error, done uint64, what, how string) error {
 	if done == 0 {
 		return err
 	}
@@ -135,44 +138,48 @@ func partly(err error, done uint64, what, how string) error {
 			known = diag.New(diag.Internal, diag.Span{}, "%v", err)
 		}
 	}
-	said := *known
+	copied := *known
 	are := "are"
 	if done == 1 {
 		are = "is"
 	}
-	said.Msg += fmt.Sprintf("; %s %s %s", phrase.Counted(done, what), are, how)
-	if said.Hint == "" || said.SaysTryAgain() || said.Reason == diag.OutcomeUnknown {
-		return said.AfterChanges(doneStays)
+	copied.Msg += fmt.Sprintf("; %s %s %s", phrase.Counted(done, what), are, how)
+	// Clients repeat a request that says "try again", and would apply the finished part twice.
+	if copied.Hint == "" || copied.SaysTryAgain() || copied.Reason == diag.OutcomeUnknown {
+		return copied.AfterChanges(partialWriteHint)
 	}
-	return &said
+	return &copied
 }
 
-const doneStays = "what is done stays; the same statement does the rest, but an assignment such as n = n + 1 would count twice for those that are done"
+const partialWriteHint = "what is done stays; the same statement does the rest, but an assignment such as n = n + 1 would count twice for those that are done"
 
-// afterChanges keeps the error of a statement that has changed something from saying "try again". A merge and a write with a key may
-// say so, because they are finished by being sent again.
+// afterChanges keeps the error of a statement that has changed something from saying "try again".
 func (x *execution) afterChanges(err error) error {
 	known, ok := errors.AsType[*diag.Error](err)
-	if _, merges := x.admitted.(*ast.MergeContact); !ok || !known.SaysTryAgain() || rowsChanged(&x.written) == 0 || merges || x.req.IdempotencyKey != "" {
+	if !ok || !known.SaysTryAgain() || rowsChanged(&x.written) == 0 {
 		return err
 	}
-	said := known.AfterChanges("look at what is stored before you send the statement once more")
-	said.Msg += "; the statement has taken effect, or a part of it"
-	return said
+	// A merge and a write with an idempotency key are finished by being sent again, so they may say so.
+	if _, merges := x.admitted.(*ast.MergeContact); merges || x.req.IdempotencyKey != "" {
+		return err
+	}
+	copied := known.AfterChanges("look at what is stored before you send the statement once more")
+	copied.Msg += "; the statement has taken effect, or a part of it"
+	return copied
 }
 
-// assigned is a constant change of an attribute.
-type assigned struct {
+// constantAssignment is an assignment whose value is the same for every contact.
+type constantAssignment struct {
 	attr schema.Attribute
 	op   change.Op
 	v    schema.Value
 }
 
 // constants computes the values that are the same for every contact.
-func (x *execution) constants(sch *schema.Schema, sets []write.Assignment) ([]assigned, error) {
-	out := make([]assigned, len(sets))
+func (x *execution) constants(sch *schema.Schema, sets []write.Assignment) ([]constantAssignment, error) {
+	out := make([]constantAssignment, len(sets))
 	for i, set := range sets {
-		out[i] = assigned{attr: set.Attr, op: operations[set.Op]}
+		out[i] = constantAssignment{attr: set.Attr, op: operations[set.Op]}
 		if set.Op == write.OpNull {
 			continue
 		}
@@ -185,8 +192,7 @@ func (x *execution) constants(sch *schema.Schema, sets []write.Assignment) ([]as
 	return out, nil
 }
 
-// deleteEvents carries out DELETE FROM an event type. Events are found by what is in them, which a change of the schema
-// may change meanwhile: those that were not found then are looked for once more.
+// deleteEvents runs DELETE FROM an event type.
 func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) error {
 	var total uint64
 	for {
@@ -194,7 +200,7 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 		if err != nil {
 			return err
 		}
-		q, err := x.boundDeletion(stmt, sch, x.options(sch))
+		q, err := x.boundDeletion(stmt, sch, x.bindOptions(sch))
 		if err != nil {
 			return err
 		}
@@ -205,11 +211,13 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 		done, err := x.node.DeleteEvents(ctx, q, sch)
 		total += done.Removed
 		x.written.Add(&done.Result)
-		x.query.done.Add(int64(done.Removed))
+		x.status.rowsChanged.Add(int64(done.Removed))
 		if err != nil {
-			return partly(err, total, what, "deleted")
+			return partialError(err, total, what, "deleted")
 		}
-		if done.Missing == 0 || !x.changed(sch) {
+		// Events have no row id, and are deleted by their content. A concurrent change of a type alters that content, so if some were
+		// missed under a schema that has changed, the statement runs again.
+		if done.Missing == 0 || !x.schemaChanged(sch) {
 			return x.to.Message(phrase.Counted(total, what) + " deleted")
 		}
 	}

@@ -39,19 +39,20 @@ type Progress struct {
 // Stalled names the watched segments that cannot go on.
 type Stalled struct{ Segments []string }
 
-// EndWatches ends every WATCH, also those to come, and tells it to resume. A server calls it before it waits for its requests.
+// EndWatches ends every WATCH, also those that begin later, and tells its client to resume. A server calls it before it waits for its
+// requests.
 func (s *Service) EndWatches() { s.endWatches() }
 
 var errWatchesEnded = diag.New(diag.Unavailable, diag.Span{}, "the server is stopping").
 	WithHint("go on from the last position when it is back").Because(diag.Stopping)
 
-// watch carries out WATCH. It ends without an error only when its caller goes away.
+// watch runs WATCH. It ends without an error only when its client disconnects.
 func (x *execution) watch(ctx context.Context, stmt *ast.Watch) error {
-	holder := x.holder(x.req.Base)
-	if err := x.watches.enter(holder, x.cfg.MaxWatches); err != nil {
+	owner := x.quotaOwner(x.req.Base)
+	if err := x.watches.enter(owner, x.cfg.MaxWatches); err != nil {
 		return err
 	}
-	defer x.watches.leave(holder)
+	defer x.watches.leave(owner)
 	x.metrics.Watches.Add(1)
 	defer x.metrics.Watches.Add(-1)
 	watched, sub, err := x.subscribe(ctx, stmt)
@@ -62,16 +63,19 @@ func (x *execution) watch(ctx context.Context, stmt *ast.Watch) error {
 	to, ok := x.to.Sink.(WatchSink)
 	if !ok {
 		return diag.New(diag.Invalid, stmt.At, "the answer of WATCH has no end, and this caller takes whole answers only").
-			WithHint("ask over HTTP, in the shell or with muster query")
+			WithHint("run it over HTTP, in the shell or with muster query")
 	}
+	// The time limit has covered the set-up. From here on the watch ends with the caller's access, or with the server.
 	x.timeLimit.Stop()
-	defer x.whileValid(x.query.cancel, endless)()
-	defer context.AfterFunc(x.watching, func() { x.query.cancel(errWatchesEnded) })()
-	x.query.answered = true
+	defer x.cancelOnRevocation(x.status.cancel, endless)()
+	defer context.AfterFunc(x.watching, func() { x.status.cancel(errWatchesEnded) })()
+	// A watch that has begun cannot be retried: it would send transitions twice.
+	x.status.answered = true
 	err = to.BeginWatch(watched)
 	if err == nil {
 		err = x.relay(ctx, watched, sub, to)
 	}
+	// Disconnecting is the normal way to end a watch.
 	if errors.Is(context.Cause(ctx), context.Canceled) {
 		return nil
 	}
@@ -83,7 +87,7 @@ func (x *execution) subscribe(ctx context.Context, stmt *ast.Watch) (*bind.Watch
 	if err != nil {
 		return nil, nil, err
 	}
-	watched, err := x.bindWatch(stmt, sch, x.options(sch))
+	watched, err := x.bindWatch(stmt, sch, x.bindOptions(sch))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -95,6 +99,7 @@ func (x *execution) subscribe(ctx context.Context, stmt *ast.Watch) (*bind.Watch
 	for _, seg := range watched.Segments {
 		opt.Segments = append(opt.Segments, seg.ID)
 	}
+	// Plain attributes are read with the transitions. A select list is computed later, in sendComputed.
 	for _, attr := range watched.Fields {
 		if watched.Items == nil {
 			opt.Fields = append(opt.Fields, attr.ID)
@@ -141,10 +146,13 @@ func watchFrom(stmt *ast.Watch, resume string) (*node.Position, error) {
 
 // relay hands transitions and progress marks to the sink until something fails.
 func (x *execution) relay(ctx context.Context, watched *bind.Watched, sub *node.Subscription, to WatchSink) error {
+	// The first mark gives the client a position to resume from, even if no transition ever comes.
 	if err := to.Progress(Progress{Position: sub.Position()}); err != nil {
 		return err
 	}
-	for marked, everCaughtUp := time.Now(), false; ; {
+	marked := time.Now()
+	everCaughtUp := false
+	for {
 		batch, err := sub.Poll(ctx, watchBatch)
 		if len(batch) > 0 {
 			err = x.sendTransitions(ctx, watched, batch, to)
@@ -152,8 +160,10 @@ func (x *execution) relay(ctx context.Context, watched *bind.Watched, sub *node.
 		if err != nil {
 			return err
 		}
-		if clock, caughtUp := sub.CaughtUp(); caughtUp && !everCaughtUp || time.Since(marked) >= x.cfg.ProgressEvery {
-			if err := to.Progress(x.mark(watched, sub, Progress{Position: sub.Position(), CaughtUp: caughtUp, Clock: clock})); err != nil {
+		// The mark follows the batch, so its position never passes a transition that was not sent.
+		clock, caughtUp := sub.CaughtUp()
+		if caughtUp && !everCaughtUp || time.Since(marked) >= x.cfg.ProgressEvery {
+			if err := to.Progress(x.progressMark(watched, sub, Progress{Position: sub.Position(), CaughtUp: caughtUp, Clock: clock})); err != nil {
 				return err
 			}
 			marked = time.Now()
@@ -165,8 +175,9 @@ func (x *execution) relay(ctx context.Context, watched *bind.Watched, sub *node.
 	}
 }
 
-// mark takes back what a mark cannot promise while one of the segments is stalled.
-func (x *execution) mark(watched *bind.Watched, sub *node.Subscription, p Progress) Progress {
+// progressMark completes a mark. While a watched segment is stalled its transitions are late, so the mark must not say that the watch has
+// caught up.
+func (x *execution) progressMark(watched *bind.Watched, sub *node.Subscription, p Progress) Progress {
 	stalls := x.node.Stalls(sub.Schema())
 	for _, seg := range watched.Segments {
 		if _, stalled := stalls[seg.ID]; stalled {
@@ -181,11 +192,13 @@ func (x *execution) mark(watched *bind.Watched, sub *node.Subscription, p Progre
 	return p
 }
 
-// sendTransitions asks the policy of now: a field may have become PERSONAL, or a segment been given a condition that uses one.
+// sendTransitions passes a batch to the sink, after checking the caller's access again.
 func (x *execution) sendTransitions(ctx context.Context, watched *bind.Watched, batch []node.Transition, to WatchSink) error {
 	if !x.anonymous() {
+		// A watch can run for weeks. Meanwhile a field may have become PERSONAL, or a segment may have got a condition that uses one.
 		sch, err := x.baseFor(x.rule, x.req.Base)
-		if err == nil && sch.Base != x.under.Base {
+		// The roles were looked up by the base's name, which may now be another base's.
+		if err == nil && sch.Base != x.boundSchema.Base {
 			err = diag.New(diag.Conflict, diag.Span{}, "the base was renamed or dropped while it was watched")
 		}
 		if err == nil {
@@ -195,7 +208,7 @@ func (x *execution) sendTransitions(ctx context.Context, watched *bind.Watched, 
 			return err
 		}
 	}
-	if err := x.release(int64(len(batch))); err != nil {
+	if err := x.releaseRows(int64(len(batch))); err != nil {
 		return err
 	}
 	if watched.Items != nil {

@@ -13,13 +13,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// sendComputed gives transitions the fields of a select list and sends them, in parts if the values are large.
+// sendComputed evaluates a watch's select list for a batch of transitions, and sends them.
 func (x *execution) sendComputed(ctx context.Context, watched *bind.Watched, batch []node.Transition, to WatchSink) error {
 	contacts := make([]string, len(batch))
 	for i := range batch {
 		contacts[i] = batch[i].Contact
 	}
-	values, err := x.node.ComputeFields(ctx, x.under.Base, contacts, func(sch *schema.Schema) (*plan.Query, error) { return x.fieldsNow(watched.Items, sch) })
+	values, err := x.node.ComputeFields(ctx, x.boundSchema.Base, contacts, func(sch *schema.Schema) (*plan.Query, error) { return x.bindWatchFields(watched.Items, sch) })
+	// A batch whose values are too large is sent in halves, in order.
 	if errors.Is(err, fields.ErrTooLarge) {
 		if err := x.sendComputed(ctx, watched, batch[:len(batch)/2], to); err != nil {
 			return err
@@ -36,14 +37,14 @@ func (x *execution) sendComputed(ctx context.Context, watched *bind.Watched, bat
 	return to.Transitions(batch)
 }
 
-// fieldsNow binds a watch's select list for the next batch, under the caller's policy of now. What a SELECT would mask is refused,
-// as a hidden attribute in a list of attributes is.
-func (x *execution) fieldsNow(items []ast.Item, sch *schema.Schema) (*plan.Query, error) {
+// bindWatchFields binds a watch's select list for the next batch, under the caller's current policy. A column that a SELECT would mask is
+// refused, as in a plain list of attributes.
+func (x *execution) bindWatchFields(items []ast.Item, sch *schema.Schema) (*plan.Query, error) {
 	p := x.policy(sch)
 	if err := p.Mask.CheckStatement(&ast.Watch{Items: items}); err != nil {
 		return nil, err
 	}
-	q, err := bind.Fields(items, sch, x.options(sch))
+	q, err := bind.Fields(items, sch, x.bindOptions(sch))
 	if known, ok := errors.AsType[*diag.Error](err); ok && known.Code != diag.Unavailable {
 		return nil, diag.New(known.Code, known.Span, "the fields no longer fit the base: %s", known.Msg).WithHint("change them, and go on from the last position")
 	}

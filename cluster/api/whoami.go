@@ -11,7 +11,7 @@ import (
 type Whoami struct {
 	Name    string      `json:"name"`              // empty without a login
 	Kind    string      `json:"kind"`              // user, token, or empty without a login
-	Minimum int64       `json:"minimum,omitempty"` // the fewest contacts behind a number, where it may only count
+	Minimum int64       `json:"minimum,omitempty"` // the fewest contacts that a number may be about, where the caller may only count
 	Roles   []string    `json:"roles"`             // ON *
 	Bases   []BaseRoles `json:"bases"`             // those on which it has a role
 }
@@ -25,10 +25,13 @@ type BaseRoles struct {
 // Whoami describes the caller. Without a quorum it goes by what the node last knew.
 func (s *Session) Whoami(ctx context.Context) Whoami {
 	who := Whoami{Roles: roleNames(auth.All | auth.Monitor), Bases: []BaseRoles{}}
-	if s.anonymous() { // a login has done this, and the base may have been made through another node just now
+	// A base may just have been created through another node. A login has synchronised the catalog already.
+	if s.anonymous() {
 		s.node.TrySyncCatalog(ctx)
 	} else {
-		who.Name, who.Kind, who.Minimum = s.who.Name, strings.ToLower(s.who.Kind().String()), s.who.Limits.Minimum
+		who.Name = s.who.Name
+		who.Kind = strings.ToLower(s.who.Kind().String())
+		who.Minimum = s.who.Limits.Minimum
 		who.Roles = roleNames(s.who.Holds(auth.EveryBase))
 	}
 	for _, sch := range s.basesWith(0) {

@@ -13,32 +13,35 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// widening fits types to the values of a statement: where one does not fit the inferred type of its attribute or property,
-// that gets a wider one, as it does for rows that are loaded.
+// widening is the schema evolution of one write statement. If a value does not fit the inferred type of its attribute or property, that
+// column gets a wider type, as it does in a load.
 type widening struct {
 	target string // contacts, an event type or a type of objects
 	set    []ast.Assign
-	rounds int
+	rounds int // calls of widen so far
 }
 
-// done says whether a statement that failed is to be bound once more, because types are wider now. fits carries out one of
-// its assignments up to the write.
-func (r *widening) done(ctx context.Context, x *execution, sch *schema.Schema, fits func(ast.Assign) error) (bool, error) {
+// widen is called after a statement has failed to bind. It widens the types that are too narrow, and says whether the statement should be
+// bound again. fits binds one of its assignments, and writes nothing.
+func (r *widening) widen(ctx context.Context, x *execution, sch *schema.Schema, fits func(ast.Assign) error) (bool, error) {
 	r.rounds++
-	if r.rounds > 2 { // for the values' own types, then for TEXT, which holds all
+	// The first round widens to the values' own types, and the second to TEXT, which holds everything.
+	if r.rounds > 2 {
 		return false, nil
 	}
 	var fields []write.Field
 	for _, a := range r.set {
-		f, ok := write.Given(a, sch, x.options(sch))
-		if _, known := sch.TypeOf(r.target, f.Name); !ok || !known || fits(a) == nil { // what is not there yet is made elsewhere, or refused
+		f, ok := write.Given(a, sch, x.bindOptions(sch))
+		// A column that does not exist yet is added elsewhere, or refused.
+		if _, known := sch.TypeOf(r.target, f.Name); !ok || !known || fits(a) == nil {
 			continue
 		}
 		if r.rounds > 1 && f.Type.Kind != schema.KindSet {
 			f.Type = schema.Type{Kind: schema.KindText}
 		}
-		if why := write.Stays(sch, r.target, f, x.options(sch)); why != "" {
-			return false, refusedWith(fits(a), why, sch, r.target, f)
+		// A type that must not widen fails the statement before any other type is changed.
+		if why := write.Stays(sch, r.target, f, x.bindOptions(sch)); why != "" {
+			return false, withWideningHint(fits(a), why, sch, r.target, f)
 		}
 		fields = append(fields, f)
 	}
@@ -46,6 +49,7 @@ func (r *widening) done(ctx context.Context, x *execution, sch *schema.Schema, f
 		return false, nil
 	}
 	now, err := x.intake.Fit(ctx, sch.Name, r.target, fields)
+	// If the schema has not changed, binding again would fail in the same way.
 	if err != nil || now.Version == sch.Version {
 		return false, err
 	}
@@ -58,8 +62,8 @@ func (r *widening) done(ctx context.Context, x *execution, sch *schema.Schema, f
 	return true, nil
 }
 
-// refusedWith adds to the error of a value why its type does not widen, and how it would.
-func refusedWith(err error, why string, sch *schema.Schema, target string, f write.Field) error {
+// withWideningHint adds to the error about a value why its column does not widen, and which statement would widen it.
+func withWideningHint(err error, why string, sch *schema.Schema, target string, f write.Field) error {
 	known, ok := errors.AsType[*diag.Error](err)
 	if !ok {
 		return err
@@ -86,14 +90,15 @@ func objectValues(stmt *ast.UpsertObject) (*ast.UpsertObject, string, *[]ast.Ass
 	return &copied, stmt.Object.Name, &copied.Set
 }
 
-// unlessWidened makes a binder for checks, which change no schema. It passes over the values for which running the statement would
-// widen a type.
+// unlessWidened wraps a binder for use as a check. A check changes no schema, so it ignores the values for which running the statement
+// would widen a type.
 func unlessWidened[S ast.Stmt, Plan any](binder func(S, *schema.Schema, bind.Options) (Plan, error), values assignmentsOf[S]) func(S, *schema.Schema, bind.Options) (Plan, error) {
 	return func(stmt S, sch *schema.Schema, opt bind.Options) (Plan, error) {
 		p, err := binder(stmt, sch, opt)
 		if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Type {
 			return p, err
 		}
+		// Bind again without those assignments, to find the errors in the others.
 		rest, target, set := values(stmt)
 		*set = slices.DeleteFunc(slices.Clone(*set), func(a ast.Assign) bool {
 			f, ok := write.Given(a, sch, opt)

@@ -19,30 +19,31 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// options returns what a statement means besides its text: parameters, and the clock, which is read here
-// and nowhere else.
-func (x *execution) options(sch *schema.Schema) bind.Options {
+// bindOptions returns what the binder needs beside the text and the schema: the parameters, the look-ups and the clock. It sets the
+// statement's clock.
+func (x *execution) bindOptions(sch *schema.Schema) bind.Options {
 	x.clock = x.node.Clock(sch)
 	return bind.Options{Clock: x.clock, Params: x.req.Params, Tables: x.node.Tables(sch)}
 }
 
-// upsert carries out UPSERT CONTACT. Attributes that open schema infers are made first, or get wider types.
+// upsert runs UPSERT CONTACT.
 func (x *execution) upsert(ctx context.Context, stmt *ast.Upsert) error {
 	widening := widening{target: bind.ContactsTable, set: stmt.Set}
+	// The schema may have to change first, by a wider type or a new attribute. After each change the statement is bound again.
 	for {
 		sch, err := x.schema()
 		if err != nil {
 			return err
 		}
-		p, part, err := x.boundUpsert(sch, stmt, x.options(sch))
+		p, part, err := x.boundUpsert(sch, stmt, x.bindOptions(sch))
 		switch {
 		case err != nil:
-			made, failed := widening.done(ctx, x, sch, func(a ast.Assign) error {
+			widened, failed := widening.widen(ctx, x, sch, func(a ast.Assign) error {
 				one := &ast.Upsert{ID: stmt.ID, Set: []ast.Assign{a}}
-				_, _, err := x.boundUpsert(sch, one, x.part(sch, one))
+				_, _, err := x.boundUpsert(sch, one, x.optionsFor(sch, one))
 				return err
 			})
-			if !made {
+			if !widened {
 				return cmp.Or(failed, err)
 			}
 		case len(p.NewAttrs) > 0:
@@ -50,19 +51,20 @@ func (x *execution) upsert(ctx context.Context, stmt *ast.Upsert) error {
 				return err
 			}
 		default:
-			return x.apply(ctx, sch, part)
+			return x.writeAndAnswer(ctx, sch, part)
 		}
 	}
 }
 
-// part returns the options of a statement that is a part of the one at hand.
-func (x *execution) part(sch *schema.Schema, stmt ast.Stmt) bind.Options {
-	opt := x.options(sch)
+// optionsFor is bindOptions for a part of the statement. It leaves out the parameters that the part does not use, which the binder would
+// refuse.
+func (x *execution) optionsFor(sch *schema.Schema, stmt ast.Stmt) bind.Options {
+	opt := x.bindOptions(sch)
 	opt.Params = bind.UsedParameters(stmt, opt.Params)
 	return opt
 }
 
-// boundUpsert binds UPSERT CONTACT, and makes the change if no attributes have to be made first.
+// boundUpsert binds UPSERT CONTACT. The change is nil if attributes must be added first.
 func (x *execution) boundUpsert(sch *schema.Schema, stmt *ast.Upsert, opt bind.Options) (*write.UpsertPlan, *change.Upsert, error) {
 	p, err := write.Upsert(stmt, sch, opt)
 	if err != nil || len(p.NewAttrs) > 0 {
@@ -96,28 +98,30 @@ var operations = map[write.SetOp]change.Op{
 	write.OpSet: change.OpSet, write.OpNull: change.OpNull, write.OpAdd: change.OpAdd, write.OpRemove: change.OpRemove,
 }
 
-// constant computes a value that does not depend on a row.
+// constant evaluates an expression that does not depend on a row.
 func (x *execution) constant(sch *schema.Schema, e plan.Expr) (schema.Value, error) {
 	return objects.Constant(sch, x.clock, e)
 }
 
-// track carries out TRACK. The type and properties that open schema infers are made first, or get wider types.
+// track runs TRACK.
 func (x *execution) track(ctx context.Context, stmt *ast.Track) error {
 	widening := widening{target: stmt.Event.Name, set: stmt.Props}
+	// The schema may have to change first, by a wider type, a new event type or a new property. After each change the statement is bound
+	// again.
 	for {
 		sch, err := x.schema()
 		if err != nil {
 			return err
 		}
-		p, part, err := x.boundTrack(sch, stmt, x.options(sch))
+		p, part, err := x.boundTrack(sch, stmt, x.bindOptions(sch))
 		switch {
 		case err != nil:
-			made, failed := widening.done(ctx, x, sch, func(a ast.Assign) error {
+			widened, failed := widening.widen(ctx, x, sch, func(a ast.Assign) error {
 				one := &ast.Track{Event: stmt.Event, Contact: stmt.Contact, Props: []ast.Assign{a}}
-				_, _, err := x.boundTrack(sch, one, x.part(sch, one))
+				_, _, err := x.boundTrack(sch, one, x.optionsFor(sch, one))
 				return err
 			})
-			if !made {
+			if !widened {
 				return cmp.Or(failed, err)
 			}
 		case part == nil:
@@ -128,12 +132,12 @@ func (x *execution) track(ctx context.Context, stmt *ast.Track) error {
 			if stmt.EventID != nil && !p.Event.HasID {
 				x.warnOf(fmt.Sprintf("this ID drops no repeats: an event that is sent again is stored twice, until ALTER EVENT %s ID event_id", phrase.Name(p.Event.Name)))
 			}
-			return x.apply(ctx, sch, part)
+			return x.writeAndAnswer(ctx, sch, part)
 		}
 	}
 }
 
-// boundTrack binds TRACK, and makes the change if no event type or property has to be made first.
+// boundTrack binds TRACK. The change is nil if the event type or a property must be added first.
 func (x *execution) boundTrack(sch *schema.Schema, stmt *ast.Track, opt bind.Options) (*write.TrackPlan, *change.Track, error) {
 	p, err := write.Track(stmt, sch, opt)
 	if err != nil || p.NewEvent || len(p.NewProps) > 0 {
@@ -166,33 +170,35 @@ func (x *execution) trackPart(sch *schema.Schema, p *write.TrackPlan) (*change.T
 	return part, nil
 }
 
-// apply writes a part and answers what it did.
-func (x *execution) apply(ctx context.Context, sch *schema.Schema, part change.Part) error {
-	res, err := x.node.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, x.batch(sch))
+// writeAndAnswer writes one part of a change, and answers with what it did.
+func (x *execution) writeAndAnswer(ctx context.Context, sch *schema.Schema, part change.Part) error {
+	res, err := x.node.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, x.idempotentBatch(sch))
 	if err != nil {
 		return err
 	}
-	return x.wrote(res)
+	return x.answerWrite(res)
 }
 
-// add adds a write to what the statement did, whatever becomes of the rest of it.
-func (x *execution) add(res node.Written, rejected int) {
+// countWrite adds a write to the statement's result and to the metrics. It must be called even if the statement fails afterwards.
+func (x *execution) countWrite(res node.Written, rejected int) {
 	x.written.Add(&res.Result)
 	x.metrics.wrote(res.Result, rejected)
 }
 
-// wrote answers what the write of a statement did.
-func (x *execution) wrote(res node.Written) error {
-	x.add(res, len(res.Rejected))
+// answerWrite counts the write of a single row, and answers with what it did or why the shard has rejected it.
+func (x *execution) answerWrite(res node.Written) error {
+	x.countWrite(res, len(res.Rejected))
 	if len(res.Rejected) > 0 && res.Rejected[0].Suppressed {
 		return diag.New(diag.Invalid, diag.Span{}, "%s", res.Rejected[0].Reason).WithHint("nothing was changed")
 	}
 	if len(res.Rejected) > 0 {
-		if x.under == nil || !x.policy(x.under).Roles.Has(auth.Read) { // the reason may have a stored value
+		// The reason may quote a stored value, as when n = n + 1 overflows, so only a caller with read gets it.
+		if x.boundSchema == nil || !x.policy(x.boundSchema).Roles.Has(auth.Read) {
 			res.Rejected[0].Reason = "the result does not fit its type or a limit"
 		}
-		return rejected(res.Rejected[0])
+		return rejectionError(res.Rejected[0])
 	}
+	// The shard has recognised the idempotency key, and has not applied the write again.
 	if res.Repeated > 0 {
 		return x.to.Message(ReplayedMessage)
 	}

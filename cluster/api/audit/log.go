@@ -1,5 +1,19 @@
-// Package audit owns the audit log of one node: lines of JSON in files that are only appended to, each line with the hash of the one
-// before. It does not decide what is recorded, and takes neither secrets nor values out of it: cluster/api does.
+// Package audit implements the audit log of one node: lines of JSON in append-only files, in which each line has the hash of the one
+// before. It does not decide what is recorded, and removes neither secrets nor values: cluster/api does both.
+//
+// An event goes through these steps:
+//
+//  1. Record adds it to the pending entries in memory. Equal events share one entry, which counts them.
+//  2. Flush numbers the pending entries, chains their hashes, and appends them with one fsync (store.go). A timer calls it a second
+//     after the first pending event. Commit calls it at once, for a request that must not run before its entry is durable.
+//  3. Retention removes whole files, the oldest first, and records that it did (retention.go).
+//
+// Invariants:
+//
+//   - Entries are numbered without gaps, and the chain of hashes continues across files and restarts. [Verify] checks both.
+//   - An entry stays pending until it is durable. The remains of a failed write are truncated before the next one.
+//   - Record never waits for the disk, and its memory is bounded: beyond maxPending entries, events are only counted.
+//   - Log.writing is taken before Log.mu. Only writing is held during I/O.
 package audit
 
 import (
@@ -13,7 +27,7 @@ import (
 	"time"
 )
 
-// Event says who asked what, and how it ended.
+// Event says who requested what, and how it ended.
 type Event struct {
 	Who       string `json:"who,omitempty"`
 	Client    string `json:"client,omitempty"`
@@ -44,11 +58,11 @@ type Entry struct {
 
 const (
 	flushAfter = time.Second
-	flushAt    = 4096    // entries that wait
+	flushAt    = 4096    // pending entries that cause a flush at once
 	maxPending = 1 << 16 // beyond it, while the disk fails, events are only counted
 )
 
-// overflow stands for the events for which there was no room.
+// overflow stands for the events that came while maxPending entries were pending.
 var overflow = Event{Action: "not recorded", Outcome: "UNAVAILABLE"}
 
 var errClosed = errors.New("the audit log is closed")
@@ -60,15 +74,15 @@ type Log struct {
 
 	mu      sync.Mutex
 	pending []*Entry
-	open    map[Event]*Entry // those of pending that no write has seen
+	open    map[Event]*Entry // the pending entries that no flush has taken yet, so that equal events may still join them
 	timer   *time.Timer      // runs while something is pending
 
 	writing  sync.Mutex // guards what follows
 	store    store
-	last     *Entry // nil before the store was looked at
+	last     *Entry // the newest durable entry; nil before the first write
 	closed   bool
 	pruning  *time.Timer // nil without a bound of age
-	prunedAt string      // the file that was written when the log was last pruned after a write
+	prunedAt string      // the file that was being written at the last pruning after a write
 }
 
 // New returns the log in a folder, which is made with the first entry. Without a folder the newest entries are kept in memory.
@@ -90,6 +104,7 @@ func (l *Log) Record(e Event, rows, written int64) {
 	l.add(e, rows, written)
 }
 
+// add counts an event in its open entry, or begins a new one. The caller holds mu.
 func (l *Log) add(e Event, rows, written int64) {
 	entry := l.open[e]
 	if entry == nil {
@@ -101,11 +116,12 @@ func (l *Log) add(e Event, rows, written int64) {
 			l.timer.Reset(0)
 		}
 	}
-	entry.Requests = entry.Requests + 1
-	entry.Rows = entry.Rows + rows
-	entry.Written = entry.Written + written
+	entry.Requests++
+	entry.Rows += rows
+	entry.Written += written
 }
 
+// schedule starts the timer of the next flush, unless it runs. The caller holds mu.
 func (l *Log) schedule() {
 	if l.timer != nil {
 		return
@@ -119,7 +135,8 @@ func (l *Log) schedule() {
 
 // Commit adds an event and returns when it is on disk.
 func (l *Log) Commit(e Event) error {
-	if err := l.Flush(); err != nil { // which leaves room
+	// Flushing first bounds the pending entries: while the disk fails, Commit adds none.
+	if err := l.Flush(); err != nil {
 		return err
 	}
 	l.mu.Lock()
@@ -128,13 +145,14 @@ func (l *Log) Commit(e Event) error {
 	return l.Flush()
 }
 
-// Flush writes what was recorded. What it cannot write is tried again.
+// Flush makes the pending entries durable. After a failure they stay pending, and a timer tries again.
 func (l *Log) Flush() error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	if l.closed {
 		return errClosed
 	}
+	// Take the pending entries, and close them to further events, so that they can be encoded without holding mu.
 	l.mu.Lock()
 	batch := l.pending
 	clear(l.open)
@@ -151,6 +169,7 @@ func (l *Log) Flush() error {
 	if err != nil {
 		l.failures.Add(1)
 	}
+	// Prune when a new file was begun, and after a failure, which may be a full disk.
 	if f, ok := l.store.(*folder); ok && (err != nil || f.current != l.prunedAt) {
 		l.prunedAt = f.current
 		l.prune()
@@ -159,9 +178,11 @@ func (l *Log) Flush() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err == nil {
+		// Entries that were recorded during the write stay pending.
 		l.pending = append([]*Entry(nil), l.pending[len(batch):]...)
 		return nil
 	}
+	// Reopen the overflow entry, or each failed flush would add another one beyond the bound.
 	if newest := batch[len(batch)-1]; newest.Event == overflow && l.open[overflow] == nil {
 		l.open[overflow] = newest
 	}
@@ -169,7 +190,9 @@ func (l *Log) Flush() error {
 	return err
 }
 
+// write appends a batch to the chain. The caller holds writing.
 func (l *Log) write(batch []*Entry) (err error) {
+	// The first write continues the chain that an earlier process has left.
 	if l.last == nil {
 		l.last, err = l.store.resume()
 		if err != nil {
@@ -193,6 +216,7 @@ func (l *Log) write(batch []*Entry) (err error) {
 	if err := l.store.append(batch[0].Number, lines); err != nil {
 		return err
 	}
+	// The chain moves on only now. After a failure the same batch gets the same numbers again.
 	l.last = &last
 	return nil
 }
@@ -206,7 +230,8 @@ func hashOf(line []byte) string {
 func (l *Log) Close() error {
 	err := l.Flush()
 	if err == nil {
-		err = l.Flush() // the entry about files that the first made too many
+		// The first flush may have removed old files, and recorded that.
+		err = l.Flush()
 	}
 	l.writing.Lock()
 	defer l.writing.Unlock()

@@ -46,8 +46,8 @@ func parse(line []byte) (e Entry, err error) {
 	return e, err
 }
 
-// Verify checks that each line of the log in a folder follows from the one before, and returns the first and the last entry. anchor,
-// if not empty, is a hash that was noted elsewhere: only by it is a log found out whose end was cut off or written anew.
+// Verify checks that each line of the log in a folder follows from the one before, and returns the first and the last entry. anchor, if
+// not empty, is the hash of an entry that was noted elsewhere. Only an anchor can reveal that the end of the log was cut off or rewritten.
 func Verify(dir, anchor string) (first, last Entry, err error) {
 	paths, err := files(dir)
 	if err != nil {
@@ -67,6 +67,7 @@ func Verify(dir, anchor string) (first, last Entry, err error) {
 			switch {
 			case err != nil:
 				return first, last, fmt.Errorf("%s, line %d, is damaged: %w", path, i+1, err)
+			// A file is named after its first entry, so the number is checked even for the first line of the log.
 			case e.Number != firstOf(path)+uint64(i), last.Hash != "" && e.Previous != last.Hash:
 				return first, last, fmt.Errorf("%s, line %d, does not follow from the line before: entries were changed, added or removed there", path, i+1)
 			case last.Hash == "":

@@ -15,7 +15,8 @@ type Retention struct {
 }
 
 const (
-	// filesPerBound is into how many files a bound is cut at least, so that to remove one loses little of what may be kept.
+	// filesPerBound is the least number of files that a bound is divided into, so that removing one file loses only a small part of the
+	// log.
 	filesPerBound = 8
 	longestFile   = 24 * time.Hour // under a bound of age
 	pruneEvery    = time.Hour      // while nothing is written
@@ -50,7 +51,7 @@ func (l *Log) pruneIdle() {
 	}
 }
 
-// prune removes what is beyond the bounds. The caller holds writing. It needs no room on the disk, which may be full.
+// prune removes the files beyond the bounds. The caller holds writing. It needs no free space, since the disk may be full.
 func (l *Log) prune() {
 	f, ok := l.store.(*folder)
 	if !ok || f.keep == (Retention{}) {
@@ -63,12 +64,14 @@ func (l *Log) prune() {
 	if next > first {
 		l.logger.Info("old entries of the audit log were removed", "first", first, "last", next-1)
 		l.Record(Event{Action: "old entries removed", Statement: fmt.Sprintf("entries %d to %d", first, next-1), Outcome: OK}, 0, 0)
-	} else if stale { // the chain needs a newer file before this one can go
+		// The newest file is too old too, but it has the end of the chain. A new entry begins a new file, and then this one can go.
+	} else if stale {
 		l.Record(Event{Action: "new file", Outcome: OK}, 0, 0)
 	}
 }
 
-// prune removes the entries from first to before next. stale says that the newest file, which stays, is too old as well.
+// prune removes old files, which had the entries from first to before next. stale says that the newest file, which always stays, is too
+// old as well.
 func (f *folder) prune(now time.Time) (first, next uint64, stale bool, err error) {
 	paths, infos, total, err := statFiles(f.dir)
 	for i, info := range infos {
@@ -76,7 +79,9 @@ func (f *folder) prune(now time.Time) (first, next uint64, stale bool, err error
 		if i == len(infos)-1 {
 			return first, next, old, err
 		}
-		if room := max(0, f.fileBytes-infos[len(infos)-1].Size()); !old && (f.keep.Bytes == 0 || total+room <= f.keep.Bytes) {
+		// Leave space for the newest file to grow to its full size, since nothing is pruned until then.
+		growth := max(0, f.fileBytes-infos[len(infos)-1].Size())
+		if !old && (f.keep.Bytes == 0 || total+growth <= f.keep.Bytes) {
 			break
 		}
 		if err := os.Remove(paths[i]); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -84,7 +89,7 @@ func (f *folder) prune(now time.Time) (first, next uint64, stale bool, err error
 		}
 		first = firstOf(paths[0])
 		next = firstOf(paths[i+1])
-		total = total - info.Size()
+		total -= info.Size()
 	}
 	return first, next, false, err
 }
@@ -96,7 +101,7 @@ func statFiles(dir string) (paths []string, infos []os.FileInfo, total int64, er
 		if info, err := os.Stat(path); err == nil {
 			paths = append(paths, path)
 			infos = append(infos, info)
-			total = total + info.Size()
+			total += info.Size()
 		}
 	}
 	return paths, infos, total, err

@@ -16,7 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/internal/durable"
 )
 
-// store keeps lines. resume and append are called one at a time.
+// store holds the lines of a log, in a folder or in memory. resume and append are called one at a time.
 type store interface {
 	// resume comes before the first append. It returns the number and the hash of the last line, zero if there is none.
 	resume() (*Entry, error)
@@ -69,6 +69,7 @@ func (f *folder) resume() (*Entry, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The newest file may be empty after a crash. Then the last line is in the file before it.
 	for _, path := range slices.Backward(paths) {
 		text, err := wholeLines(path)
 		if err != nil {
@@ -94,7 +95,8 @@ func firstOf(path string) (number uint64) {
 }
 
 func (f *folder) append(first uint64, lines []byte) error {
-	if info, err := os.Stat(f.current); err != nil || info.Size() < f.size || f.full(time.Now()) { // also if somebody took it away
+	// Begin a new file if the current one is full, or if somebody has removed or shortened it.
+	if info, err := os.Stat(f.current); err != nil || info.Size() < f.size || f.full(time.Now()) {
 		if err := os.MkdirAll(f.dir, 0o700); err != nil {
 			return err
 		}
@@ -107,7 +109,8 @@ func (f *folder) append(first uint64, lines []byte) error {
 	}
 	defer file.Close()
 	info, err := file.Stat()
-	if err == nil && info.Size() > f.size { // the rest of a write that failed
+	// Cut off the remains of a failed write, which would break the chain.
+	if err == nil && info.Size() > f.size {
 		err = file.Truncate(f.size)
 	}
 	if err == nil {
@@ -116,9 +119,11 @@ func (f *folder) append(first uint64, lines []byte) error {
 	if err == nil {
 		err = file.Sync()
 	}
+	// A new file is durable only once its folder is synced, and the folder may be new too.
 	if err == nil && f.size == 0 {
 		err = errors.Join(durable.Sync(f.dir), durable.Sync(filepath.Dir(f.dir)))
 	}
+	// The size moves only after success, so the next append knows where the whole lines end.
 	if err == nil {
 		if f.size == 0 {
 			f.begun = time.Now()
@@ -137,7 +142,8 @@ func (f *folder) newestFirst() iter.Seq2[[]byte, error] {
 		}
 		for _, path := range slices.Backward(paths) {
 			text, err := wholeLines(path)
-			if errors.Is(err, fs.ErrNotExist) || !yield(text, err) { // it was removed for its age, as all before it
+			// A file that is gone was removed by retention, and so were all older ones.
+			if errors.Is(err, fs.ErrNotExist) || !yield(text, err) {
 				return
 			}
 		}

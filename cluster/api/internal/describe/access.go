@@ -54,6 +54,7 @@ func (x *Statement) showGrants() error {
 		principals = x.Node.Catalog().Principals()
 	}
 	names := map[schema.BaseID]string{auth.EveryBase: "*"}
+	// Grants are stored by the id of the base. Those on a base that was dropped have no name, and are left out.
 	for _, sch := range x.Bases(policy.AnyRole) {
 		names[sch.Base] = sch.Name
 	}
@@ -71,7 +72,7 @@ func (x *Statement) showGrants() error {
 // How many entries SHOW AUDIT lists without LIMIT, and at most.
 const (
 	defaultEntries = 100
-	mostEntries    = 10_000
+	maxEntries     = 10_000
 )
 
 func (x *Statement) showAudit(ctx context.Context, stmt *ast.ShowAudit) (err error) {
@@ -81,8 +82,8 @@ func (x *Statement) showAudit(ctx context.Context, stmt *ast.ShowAudit) (err err
 	}
 	if stmt.Limit != nil {
 		f.Limit, err = strconv.Atoi(stmt.Limit.Text)
-		if err != nil || f.Limit > mostEntries {
-			return diag.New(diag.Limit, stmt.Limit.At, "SHOW AUDIT takes a written number of at most %d entries", mostEntries).
+		if err != nil || f.Limit > maxEntries {
+			return diag.New(diag.Limit, stmt.Limit.At, "SHOW AUDIT takes a written number of at most %d entries", maxEntries).
 				WithHint("all of them are in the folder audit of the data folder, as lines of JSON")
 		}
 	}

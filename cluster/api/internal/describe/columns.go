@@ -17,8 +17,8 @@ var (
 	batchMembershipColumns = append([]column{{"contact", textColumn}}, membershipColumns...)
 )
 
-// Columns returns the schema of the answer to a statement that cannot be run to learn it, because it takes parameters or measures
-// another. It is nil for the others.
+// Columns returns the schema of a statement's answer, for the statements that cannot simply be run to learn it: they take parameters, or
+// run another statement. It is nil for the others.
 func Columns(stmt ast.Stmt) *arrow.Schema {
 	switch stmt := stmt.(type) {
 	case *ast.Explain:

@@ -22,14 +22,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// defaultTimeline is how many events SHOW CONTACT shows without LIMIT, mostTimeline how many it may.
+// How many events SHOW CONTACT shows without LIMIT, and at most.
 const (
 	defaultTimeline = 100
-	mostTimeline    = 100_000
+	maxTimeline     = 100_000
 )
 
-// showContact carries out SHOW CONTACT: the attributes that are not null, the segments that the contact is in,
-// its objects, its newest events and transitions, and how many older ones there are.
+// showContact runs SHOW CONTACT. It lists the attributes that are not null, the segments that the contact is in, its objects, its newest
+// events and transitions, and how many older ones there are.
 func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) error {
 	sch, err := x.Schema()
 	if err != nil {
@@ -37,6 +37,7 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	}
 	opt := x.options(sch)
 	params := opt.Params
+	// The id and LIMIT are bound separately, so the parameters are first checked against the whole statement.
 	if err := bind.CheckParameters(stmt, params); err != nil {
 		return err
 	}
@@ -56,6 +57,7 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	if !ok {
 		return noContact(stmt.ID, id)
 	}
+	// The contact was read whole. Each of the next three steps leaves out what the mask hides.
 	recorded, err := x.visibleHistory(ctx, sch, id, limit)
 	if err != nil {
 		return err
@@ -86,8 +88,8 @@ func timelineLimit(l *ast.Literal, params map[string]schema.Value) (int, error) 
 		return defaultTimeline, nil
 	}
 	n, err := strconv.ParseUint(l.Text, 10, 63)
-	if err != nil || n > mostTimeline {
-		return 0, diag.New(diag.Limit, l.At, "a timeline shows at most %d events", mostTimeline).WithHint("for more, ask SELECT … FROM the event type WHERE contact = '…'")
+	if err != nil || n > maxTimeline {
+		return 0, diag.New(diag.Limit, l.At, "a timeline shows at most %d events", maxTimeline).WithHint("for more, run SELECT … FROM the event type WHERE contact = '…'")
 	}
 	return int(n), nil
 }
@@ -99,13 +101,14 @@ func noContact(x ast.Expr, id string) error {
 		WithHint("ids are compared byte by byte; SELECT id FROM contacts WHERE id STARTS WITH %s LIMIT 10 shows some", phrase.Text(string(prefix)))
 }
 
-// visibleHistory returns a contact's newest transitions. Those of hidden segments count neither for the limit nor among the older ones.
+// visibleHistory returns a contact's newest transitions in the segments that the caller may see.
 func (x *Statement) visibleHistory(ctx context.Context, sch *schema.Schema, id string, limit int) (history.Contact, error) {
 	mask := x.Policy(sch).Mask
 	if mask == nil {
 		return x.Node.ContactHistory(ctx, sch, id, limit)
 	}
-	h, err := x.Node.ContactHistory(ctx, sch, id, mostTimeline)
+	// Filter first and limit afterwards. Otherwise the number of rows would reveal the hidden transitions.
+	h, err := x.Node.ContactHistory(ctx, sch, id, maxTimeline)
 	visible := slices.DeleteFunc(h.Newest, func(t history.Transition) bool { return mask.Segment(t.Segment()) })
 	h.Newest = visible[:min(limit, len(visible))]
 	h.More = max(0, len(visible)-limit)
@@ -124,7 +127,7 @@ func attributeRows(sch *schema.Schema, c *eval.Contact, mask *policy.Mask) [][]a
 	return rows
 }
 
-// objectRows lists at most a number of objects and says how many there are beside them.
+// objectRows lists at most limit objects, and says how many more there are.
 func objectRows(sch *schema.Schema, c *eval.Contact, limit int) [][]any {
 	var rows [][]any
 	for i, o := range c.Objects {
@@ -165,8 +168,8 @@ func propsText(props []eval.ContactProp) any {
 	return orNil(string(text))
 }
 
-// internal carries out a statement that is made here, under the clock of the one that it is part of.
-func (x *Statement) internal(ctx context.Context, sch *schema.Schema, stmt *ast.Select, use func(arrow.Record) error) error {
+// runInternal binds and runs a query that was built here, under the caller's policy and the statement's clock.
+func (x *Statement) runInternal(ctx context.Context, sch *schema.Schema, stmt *ast.Select, use func(arrow.Record) error) error {
 	q, err := x.Bind(stmt, sch, bind.Options{Clock: x.Clock, Tables: x.Node.Tables(sch)})
 	if err != nil {
 		return err

@@ -29,7 +29,7 @@ const (
 // shareColumn holds shares of a whole, from 0 to 1.
 var shareColumn = &arrow.Decimal128Type{Precision: 18, Scale: 4}
 
-// describe carries out DESCRIBE.
+// describe runs DESCRIBE.
 func (x *Statement) describe(ctx context.Context, stmt *ast.Describe) error {
 	if stmt.Kind == ast.DescribeBase {
 		return x.describeBase(ctx, stmt.Name)
@@ -40,6 +40,7 @@ func (x *Statement) describe(ctx context.Context, stmt *ast.Describe) error {
 	}
 	x.Clock = x.Node.Clock(sch)
 	what, err := describedOf(stmt, sch, x.Bases(auth.Read))
+	// A bare name turns out to be a segment only now, so the check of the statement's names has not covered it.
 	if err == nil && what.segment != nil {
 		err = x.Policy(sch).Mask.CheckSegment(what.segment.ID, stmt.Name.Span())
 	}
@@ -63,7 +64,7 @@ func (x *Statement) describe(ctx context.Context, stmt *ast.Describe) error {
 	return x.overview(ctx, &profiler{Statement: x, sch: sch, top: topInOverview}, "attribute", attributes(sch))
 }
 
-// described is what DESCRIBE was asked for; nothing set means the contacts.
+// described is the subject of a DESCRIBE. With no field set it is the table of contacts.
 type described struct {
 	base    bool
 	segment *schema.Segment
@@ -74,7 +75,7 @@ type described struct {
 	prop    schema.Property  // of column, if event is set
 }
 
-// describedOf finds what a name means.
+// describedOf resolves the name of a DESCRIBE. bases are those that the caller may read.
 func describedOf(stmt *ast.Describe, sch *schema.Schema, bases []*schema.Schema) (described, error) {
 	if stmt.Kind == ast.DescribeAny && ast.Dotted(stmt.Name.Parts) == bind.ContactsTable {
 		return described{}, nil
@@ -95,7 +96,7 @@ func describedOf(stmt *ast.Describe, sch *schema.Schema, bases []*schema.Schema)
 		return described{}, notDescribed(stmt, sch)
 	case len(found) > 1:
 		name := phrase.Expr(&stmt.Name)
-		return described{}, diag.New(diag.Invalid, stmt.Name.Span(), "%s is the name of several things: %s", name, strings.ToLower(strings.Join(kinds, ", "))).
+		return described{}, diag.New(diag.Invalid, stmt.Name.Span(), "the name %s is ambiguous: %s", name, strings.ToLower(strings.Join(kinds, ", "))).
 			WithHint("write DESCRIBE %s %s or DESCRIBE %s %[2]s", kinds[0], name, kinds[1])
 	}
 	return found[0], nil
@@ -107,7 +108,7 @@ var describable = []ast.DescribeKind{
 	ast.DescribeLookup, ast.DescribeList, ast.DescribeBase,
 }
 
-// lookUp returns the thing of a kind that has a name.
+// lookUp resolves a name as one kind of object.
 func lookUp(kind ast.DescribeKind, n ast.Name, sch *schema.Schema, bases []*schema.Schema) (described, bool) {
 	name := ast.Dotted(n.Parts)
 	switch kind {
@@ -139,7 +140,7 @@ func lookUpEvent(n ast.Name, sch *schema.Schema, object bool) (described, bool) 
 	return described{event: ev, prop: prop, column: propertyColumn(ev, prop)}, ok
 }
 
-// notDescribed is the error of a name that nothing has.
+// notDescribed returns the error for an unknown name, with a suggestion if a known one is similar.
 func notDescribed(stmt *ast.Describe, sch *schema.Schema) error {
 	first := stmt.Name.Parts[0]
 	switch stmt.Kind {
@@ -171,7 +172,7 @@ func notDescribed(stmt *ast.Describe, sch *schema.Schema) error {
 	return e.WithHint("DESCRIBE contacts shows the attributes; SHOW EVENTS, SHOW SEGMENTS and SHOW BASES the rest")
 }
 
-// whole returns a dotted name as one.
+// whole returns a dotted name as one identifier.
 func whole(n ast.Name) ast.Ident { return ast.Ident{Name: ast.Dotted(n.Parts), At: n.Span()} }
 
 // overview shows a row of statistics for each column of a table.
@@ -180,7 +181,8 @@ func (x *Statement) overview(ctx context.Context, p *profiler, what string, cols
 		a, ok := c.x.(*plan.Attr)
 		return ok && x.Policy(p.sch).Mask.Attribute(a.ID)
 	}
-	if err := p.totals(ctx, slices.DeleteFunc(slices.Clone(cols), masked)); err != nil {
+	// A masked column is listed with its type, and is not read.
+	if err := p.profileAll(ctx, slices.DeleteFunc(slices.Clone(cols), masked)); err != nil {
 		return err
 	}
 	var rows [][]any
@@ -189,6 +191,7 @@ func (x *Statement) overview(ctx context.Context, p *profiler, what string, cols
 			rows = append(rows, []any{c.name, c.typ.String(), nil, nil, nil, nil, nil, nil, nil})
 			continue
 		}
+		// Frequent values say something only if values repeat, and there are few enough of them.
 		if n, ok := c.distinct.(int64); ok && n <= fewValues && (n < c.values || c.typ.Kind == schema.KindSet) {
 			if err := p.frequent(ctx, c, topInOverview); err != nil {
 				return err
@@ -219,14 +222,14 @@ func percent(part, whole int64) string {
 	return strings.TrimSuffix(text, ".0")
 }
 
-// describeColumn shows all there is to say of an attribute or a property.
+// describeColumn shows the statistics of one attribute or property, and the segments that use it.
 func (x *Statement) describeColumn(ctx context.Context, sch *schema.Schema, d described) error {
 	p := &profiler{Statement: x, sch: sch, top: topOfOne}
 	c := d.column
 	if d.event != nil {
 		p.from = d.event.ID
 	}
-	if err := p.totals(ctx, []*profiled{c}); err != nil {
+	if err := p.profileAll(ctx, []*profiled{c}); err != nil {
 		return err
 	}
 	if err := p.average(ctx, c); err != nil {
@@ -247,7 +250,7 @@ func (x *Statement) describeColumn(ctx context.Context, sch *schema.Schema, d de
 	return x.facts(rows)
 }
 
-// facts is what is known of a column.
+// facts returns the statistics of a column as rows.
 func (c *profiled) facts() [][]any {
 	rows := [][]any{
 		fact("type", c.typ.String()),
@@ -272,7 +275,7 @@ func (c *profiled) facts() [][]any {
 
 func fact(what, value string) []any { return []any{what, value, nil, nil} }
 
-// facts answers what is known of one thing.
+// facts sends rows of the form what, value, count, share.
 func (x *Statement) facts(rows [][]any) error {
 	return x.table([]column{{"what", textColumn}, {"value", textColumn}, {"count", intColumn}, {"share", shareColumn}}, rows...)
 }
@@ -297,7 +300,7 @@ func segmentNames(sch *schema.Schema, which func(*schema.Segment) bool) []string
 	return out
 }
 
-// describeSegment shows all there is to say of a segment.
+// describeSegment shows a segment's definition, size and dependencies.
 func (x *Statement) describeSegment(ctx context.Context, sch *schema.Schema, seg *schema.Segment) error {
 	q, err := x.Bind(&ast.Count{Where: inSegment(seg.Name)}, sch, bind.Options{Clock: x.Clock, Tables: x.Node.Tables(sch)})
 	if err != nil {
@@ -392,7 +395,7 @@ func (x *Statement) describeBase(ctx context.Context, n ast.Name) error {
 	return x.facts(rows)
 }
 
-// Check says why the name of a DESCRIBE means nothing, or several things. It reads no data.
+// Check returns an error if the name of a DESCRIBE is unknown or ambiguous. It reads no data.
 func Check(stmt *ast.Describe, sch *schema.Schema, bases []*schema.Schema) error {
 	_, err := describedOf(stmt, sch, bases)
 	return err

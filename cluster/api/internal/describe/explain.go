@@ -15,8 +15,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// explain carries out EXPLAIN: what would be, or with ANALYZE was, done as a tree, a line a row; or the statement
-// in another form.
+// explain runs EXPLAIN. It draws the plan as a tree, one line in each row, and with ANALYZE runs it and adds measurements. ENGLISH and
+// JSON translate the statement instead.
 func (x *Statement) explain(ctx context.Context, s *ast.Explain) error {
 	switch s.Mode {
 	case ast.ExplainEnglish:
@@ -30,7 +30,7 @@ func (x *Statement) explain(ctx context.Context, s *ast.Explain) error {
 	return x.explainPlan(ctx, s)
 }
 
-// otherForm answers a statement in another form than its text, a line a row.
+// otherForm answers with a translation of the statement, one line in each row.
 func (x *Statement) otherForm(s *ast.Explain, name string, form func(ast.Stmt) (string, error)) error {
 	text, err := form(s.Stmt)
 	if err != nil {
@@ -49,6 +49,7 @@ func (x *Statement) explainPlan(ctx context.Context, s *ast.Explain) error {
 		return err
 	}
 	opt := x.options(sch)
+	// The binder records the expression that each node of the plan came from, so the tree can quote the statement.
 	opt.Sources = map[plan.Expr]ast.Expr{}
 	q, err := x.Bind(s.Stmt, sch, opt)
 	if err != nil {
@@ -67,7 +68,7 @@ func (x *Statement) explainPlan(ctx context.Context, s *ast.Explain) error {
 	return x.table(planColumns, rows...)
 }
 
-// explainer writes what EXPLAIN answers.
+// explainer renders the tree of EXPLAIN.
 type explainer struct {
 	q       *plan.Query
 	sch     *schema.Schema
@@ -76,7 +77,7 @@ type explainer struct {
 	analyze bool
 }
 
-// branch is a line with those below it.
+// branch is a line of the tree with its children.
 type branch struct {
 	text string
 	subs []*branch
@@ -88,7 +89,7 @@ func (b *branch) add(text string) *branch {
 	return sub
 }
 
-// lines draws the branches below the first.
+// lines appends the lines of a branch's descendants.
 func (b *branch) lines(dst []string, indent string) []string {
 	for i, sub := range b.subs {
 		mark, next := "├─ ", "│  "
@@ -104,6 +105,7 @@ func (b *branch) lines(dst []string, indent string) []string {
 
 func (e *explainer) lines(statement string) []string {
 	top := &branch{}
+	// Data flows upwards: the answer is at the top, the condition below it, and the table at the bottom.
 	e.source(e.condition(e.answer(top)))
 	out := top.lines([]string{statement}, "")
 	if e.analyze {
@@ -112,7 +114,7 @@ func (e *explainer) lines(statement string) []string {
 	return append(out, "EXPLAIN ANALYZE runs the statement and adds what each step was handed and let pass, and its time.")
 }
 
-// join puts the parts of a line together that are not empty.
+// join joins the non-empty parts of a line.
 func join(parts ...string) string {
 	var out []string
 	for _, p := range parts {
@@ -123,7 +125,7 @@ func join(parts ...string) string {
 	return strings.Join(out, " · ")
 }
 
-// answer writes what is made of the rows that satisfy the condition: the last step first.
+// answer adds the operators above the condition, the last one first. It returns the lowest branch.
 func (e *explainer) answer(b *branch) *branch {
 	q := e.q
 	if q.Count {
@@ -167,20 +169,20 @@ func (e *explainer) order() string {
 	return fmt.Sprintf("top %s by %s", number(uint64(e.q.Limit)), strings.Join(by, ", "))
 }
 
-// ordered says how many rows were put in order; of groups it is not known.
+// ordered says how many rows were sorted. For groups that is not known.
 func (e *explainer) ordered() string {
 	if !e.analyze || e.q.Grouped {
 		return ""
 	}
-	in := e.asked()
+	in := e.inputRows()
 	if e.facts.Where != nil {
 		in = e.facts.Where.Out
 	}
 	return fmt.Sprintf("%s → %s", number(in), rows(e.facts.Rows))
 }
 
-// asked returns how many contacts or events there are to ask.
-func (e *explainer) asked() uint64 {
+// inputRows returns the number of contacts or events that the query reads from.
+func (e *explainer) inputRows() uint64 {
 	if e.q.From != 0 {
 		return e.facts.Events
 	}
@@ -211,7 +213,7 @@ func (e *explainer) groups(b *branch) *branch {
 	return b.add(join("group by "+strings.Join(by, ", "), how, plural(uint64(len(e.q.Totals)), "total")))
 }
 
-// source writes where the rows come from.
+// source adds the line of the table.
 func (e *explainer) source(b *branch) {
 	f := e.facts
 	where := fmt.Sprintf("%s of %s", plural(uint64(f.Chunks), "chunk"), plural(uint64(f.Shards), "shard"))
@@ -223,7 +225,7 @@ func (e *explainer) source(b *branch) {
 	b.add(join("from "+plural(f.Contacts, "contact"), where))
 }
 
-// total writes what the statement took altogether.
+// total returns the last line of EXPLAIN ANALYZE, with the statement's totals.
 func (e *explainer) total() string {
 	f := e.facts
 	work := took(time.Duration(f.Work)) + " of work"
@@ -232,12 +234,12 @@ func (e *explainer) total() string {
 		work += fmt.Sprintf(", %s of it for the condition", took(time.Duration(f.Where.Nanos)))
 	}
 	if s := f.Wall.Seconds(); s > 0 {
-		speed = number(uint64(float64(e.asked())/s)) + " rows a second"
+		speed = number(uint64(float64(e.inputRows())/s)) + " rows a second"
 	}
 	return join("total: "+rows(f.Rows), bytesOf(f.Where), work, took(f.Wall)+" by the clock", speed)
 }
 
-// written returns an expression as the statement has it.
+// written returns an expression of the plan as the statement wrote it.
 func (e *explainer) written(x plan.Expr) string {
 	if src, ok := e.sources[x]; ok {
 		return print.Expr(ast.Bare(src))

@@ -13,8 +13,8 @@ import (
 	"github.com/musterdb/muster/query/write"
 )
 
-// explainContact carries out EXPLAIN CONTACT: a row for each part of the condition, indented below what it is a
-// part of, with its value, its truth, and when and why time alone will change it.
+// explainContact runs EXPLAIN CONTACT. It has a row for each part of the condition, indented below its parent, with its value, its truth,
+// and when and why time alone will change that.
 func (x *Statement) explainContact(ctx context.Context, s *ast.ExplainContact) error {
 	where, asOf := underClock(s)
 	sch, err := x.Schema()
@@ -22,12 +22,14 @@ func (x *Statement) explainContact(ctx context.Context, s *ast.ExplainContact) e
 		return err
 	}
 	opt := x.options(sch)
+	// The binder refuses unused parameters, so the id and the condition each get only their own.
 	all := opt.Params
 	opt.Params = bind.UsedParameters(&ast.DeleteContact{ID: s.ID}, all)
 	id, err := write.ContactID(s.ID, opt)
 	if err != nil {
 		return err
 	}
+	// The search for the next change reads durations from the syntax tree, so parameters that are durations become literals first.
 	where, err = bind.Durations(where, all)
 	if err != nil {
 		return err

@@ -19,7 +19,7 @@ func (e *explainer) condition(b *branch) *branch {
 	return b
 }
 
-// step writes a step, which is asked of contacts or of events, and those below it.
+// step adds the branch of a step and of its children. events says whether the step is evaluated for events or for contacts.
 func (e *explainer) step(b *branch, s *eval.Step, events bool) {
 	text := ""
 	switch s.Kind {
@@ -32,16 +32,16 @@ func (e *explainer) step(b *branch, s *eval.Step, events bool) {
 	case eval.StepNot:
 		text = "all but those of whom this is true"
 	case eval.StepTest:
-		text = join(e.parts(s), path(s), looked(s, events))
+		text = join(e.parts(s), path(s), workOf(s, events))
 	}
-	b = b.add(join(text, keptOf(s), e.passed(s)))
+	b = b.add(join(text, cacheHits(s), e.passed(s)))
 	below := events && s.Kind != eval.StepContact || s.Kind == eval.StepTest // the steps of a test are its filter of events
 	for _, sub := range s.Steps {
 		e.step(b, sub, below)
 	}
 }
 
-// parts writes what the statement says, as it says it.
+// parts returns the parts of the condition that a step evaluates, as the statement wrote them.
 func (e *explainer) parts(s *eval.Step) string {
 	var out []string
 	for _, p := range s.Parts {
@@ -67,7 +67,7 @@ func (e *explainer) parts(s *eval.Step) string {
 	return strings.Join(out, " AND ")
 }
 
-// path says how a test gets at its answer.
+// path names the access path of a test.
 func path(s *eval.Step) string {
 	switch s.Path {
 	case eval.PathColumn:
@@ -111,8 +111,8 @@ func path(s *eval.Step) string {
 	return "blocks of events in the window, a bit for each contact"
 }
 
-// keptOf writes how many chunks were answered by what was found before.
-func keptOf(s *eval.Step) string {
+// cacheHits says how many chunks were answered from the result cache.
+func cacheHits(s *eval.Step) string {
 	switch {
 	case s.Kept+s.Updated == 0:
 		return ""
@@ -122,8 +122,8 @@ func keptOf(s *eval.Step) string {
 	return fmt.Sprintf("%s kept from before, %s of them after asking a few rows again", plural(s.Kept+s.Updated, "chunk"), number(s.Updated))
 }
 
-// looked writes how much a test reads: chunks that bounds answer, chunks scanned, blocks and bytes.
-func looked(s *eval.Step, events bool) string {
+// workOf says how much a test has read: the chunks that their zone maps have decided, the chunks scanned, blocks and bytes.
+func workOf(s *eval.Step, events bool) string {
 	var out []string
 	say := func(n uint64, format string) {
 		if n > 0 {
@@ -158,7 +158,7 @@ func looked(s *eval.Step, events bool) string {
 	return strings.Join(out, ", ")
 }
 
-// passed writes which part of its rows a step lets pass: measured, or as in the sample.
+// passed gives a step's selectivity: measured under ANALYZE, else estimated from a sample.
 func (e *explainer) passed(s *eval.Step) string {
 	if e.analyze {
 		return fmt.Sprintf("%s → %s rows · %s", number(s.In), number(s.Out), took(time.Duration(s.Nanos)))
@@ -186,7 +186,7 @@ func plural(n uint64, what string) string {
 	return number(n) + " " + what + "s"
 }
 
-// number writes thousands apart.
+// number formats a number with commas between the thousands.
 func number(n uint64) string {
 	s := strconv.FormatUint(n, 10)
 	for i := len(s) - 3; i > 0; i -= 3 {
@@ -205,7 +205,7 @@ func size(n uint64) string {
 	return number(n/1_000_000) + " MB"
 }
 
-// took writes a time in ms, µs where it is short.
+// took formats a duration in ms, or in µs if it is short.
 func took(d time.Duration) string {
 	if d < time.Millisecond {
 		return strconv.FormatInt(d.Microseconds(), 10) + " µs"

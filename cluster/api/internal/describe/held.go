@@ -17,7 +17,7 @@ import (
 // guardColumns are those of SHOW TRIGGERS that guardValues fills.
 var guardColumns = []column{{"waiting", intColumn}, {"waiting_for", textColumn}, {"held_back", intColumn}, {"held_back_by", textColumn}}
 
-// guardValues are null if a group could not be asked.
+// guardValues returns the cells of guardColumns. They are null unless all groups have answered.
 func guardValues(s guard.Summary, known bool) (values []any) {
 	if !known {
 		return make([]any, len(guardColumns))
@@ -27,7 +27,7 @@ func guardValues(s guard.Summary, known bool) (values []any) {
 		var parts []string
 		for reason := range guard.Reasons {
 			if n := s.ByReason[reason]; n > 0 && reason.Waits() == waits {
-				total = total + n
+				total += n
 				parts = append(parts, fmt.Sprintf("%s %d", reason, n))
 			}
 		}

@@ -24,7 +24,7 @@ import (
 // defaultDays is how many days SHOW HISTORY shows without LIMIT.
 const defaultDays = 30
 
-// showHistory carries out SHOW HISTORY OF SEGMENT: a row for each day of the segment's life, with the members at its end.
+// showHistory runs SHOW HISTORY OF SEGMENT. It has a row for each day of the segment's life, with the members at the end of that day.
 func (x *Statement) showHistory(ctx context.Context, stmt *ast.ShowHistory) error {
 	sch, err := x.Schema()
 	if err != nil {
@@ -50,8 +50,9 @@ func (x *Statement) showHistory(ctx context.Context, stmt *ast.ShowHistory) erro
 	}
 	rows := dayRows(counts[seg.ID], first, today)
 	for i, row := range rows {
+		// The transitions come first, since their check needs both counts before either is set to null.
 		x.withholdTransitions(ctx, sch, seg, first+int64(i), row[2:])
-		withhold(row, x.Policy(sch).Tells)
+		withhold(row, x.Policy(sch).MayKnow)
 	}
 	return x.table(historyColumns, rows...)
 }
@@ -64,9 +65,10 @@ func dayRows(c *node.LiveCounts, first, last int64) [][]any {
 	days := make([]feed.DayCount, last-first+1)
 	for _, d := range c.Days {
 		sum := &days[min(d.Day, last)-first]
-		sum.Entered = sum.Entered + d.Entered
-		sum.Left = sum.Left + d.Left
+		sum.Entered += d.Entered
+		sum.Left += d.Left
 	}
+	// Only the current size is known. Earlier sizes follow by undoing each day's transitions, the newest first.
 	rows, members := make([][]any, len(days)), c.Members
 	for i, d := range slices.Backward(days) {
 		rows[i] = []any{arrow.Date32(first + int64(i)), members, int64(d.Entered), int64(d.Left)}
@@ -90,7 +92,7 @@ func historyLimit(l *ast.Literal, params map[string]schema.Value) (int64, error)
 	return int64(n), nil
 }
 
-// liveState is how the live segments of a base stand today.
+// liveState is the current state of the live segments of a base.
 type liveState struct {
 	counts map[schema.SegmentID]*node.LiveCounts
 	today  int64
@@ -103,7 +105,7 @@ func (s liveState) lagOf(seg *schema.Segment) int64 {
 	return max(s.lag, s.stalls[seg.ID].Lag(s.now)).Milliseconds()
 }
 
-// errorOf says why a segment cannot go on. The reason is for those who may see its condition.
+// errorOf says why a segment is stalled. The reason may quote the condition, so a caller who may not see that gets a general text.
 func (s liveState) errorOf(seg *schema.Segment) string {
 	stall, stalled := s.stalls[seg.ID]
 	if stalled && seg.Text == "" {
@@ -127,8 +129,9 @@ func (x *Statement) liveStateOf(ctx context.Context, sch *schema.Schema, segment
 	s := liveState{now: x.Node.Clock(sch), stalls: x.Node.Stalls(sch)}
 	s.today = zone.DayOf(s.now)
 	if len(live) > 0 {
+		// The lag is read before the counts, since counting makes the shards catch up.
 		s.lag, err = x.Node.LiveLag(ctx, sch)
-		if err != nil { // before counting, which catches up
+		if err != nil {
 			return s, err
 		}
 	}
@@ -197,8 +200,8 @@ func withTransitions(sch *schema.Schema, events [][]any, h *history.Contact) [][
 	return rows
 }
 
-// causeOf is empty for what was recorded without a cause. It names the instant at which a transition was due only if that is a second or
-// more earlier.
+// causeOf returns the cause of a transition as SHOW CONTACT prints it. It is empty for one that was recorded without a cause. The due
+// instant is named only if it is a second or more earlier.
 func causeOf(t history.Transition) string {
 	text := t.Origin.Cause().String()
 	if t.At-t.Due >= calendar.Second {

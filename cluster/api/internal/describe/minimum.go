@@ -10,26 +10,26 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// number returns the cell of a count, null if the caller may not know it.
+// number returns the cell for a count of contacts. It is null if the count is below the caller's minimum.
 func (x *Statement) number(sch *schema.Schema, n int64) any {
-	if !x.Policy(sch).Tells(n) {
+	if !x.Policy(sch).MayKnow(n) {
 		return nil
 	}
 	return n
 }
 
-// withhold puts null in the place of the numbers among cells that the caller may not know.
-func withhold(cells []any, tells func(int64) bool) []any {
+// withhold sets to null the numbers among cells that the caller may not know.
+func withhold(cells []any, mayKnow func(int64) bool) []any {
 	for i, cell := range cells {
-		if n, ok := cell.(int64); ok && !tells(n) {
+		if n, ok := cell.(int64); ok && !mayKnow(n) {
 			cells[i] = nil
 		}
 	}
 	return cells
 }
 
-// enoughMatch says whether the caller's minimum of contacts, if it has one, satisfy a condition. A number of events or transitions
-// needs that, for one contact can have many. What cannot be counted is not enough.
+// enoughMatch says whether at least the caller's minimum of contacts satisfy a condition. A number of events or transitions needs this
+// check, since one contact can have many. If the count fails, the answer is no.
 func (x *Statement) enoughMatch(ctx context.Context, sch *schema.Schema, condition string) bool {
 	p := x.Policy(sch)
 	if p.Minimum == 0 {
@@ -46,10 +46,10 @@ func (x *Statement) enoughMatch(ctx context.Context, sch *schema.Schema, conditi
 		return false
 	}
 	n, err := x.Node.Count(ctx, q, sch)
-	return err == nil && p.Tells(int64(n))
+	return err == nil && p.MayKnow(int64(n))
 }
 
-// withholdTransitions puts null in the place of the first two cells, the entries and exits of a day, where too few contacts made them.
+// withholdTransitions sets the first two cells, the entries and exits of a day, to null if too few different contacts made them.
 func (x *Statement) withholdTransitions(ctx context.Context, sch *schema.Schema, seg *schema.Segment, day int64, cells []any) {
 	p := x.Policy(sch)
 	if p.Minimum == 0 || !seg.Live() {
@@ -57,11 +57,12 @@ func (x *Statement) withholdTransitions(ctx context.Context, sch *schema.Schema,
 	}
 	counts := [2]int64{cells[0].(int64), cells[1].(int64)}
 	for i, verb := range []string{"ENTERED", "LEFT"} {
-		if p.Tells(counts[i] - counts[1-i]) { // each contact adds at most 1 to the difference
+		// Each contact adds at most 1 to the difference, so a large difference proves enough contacts without a query.
+		if p.MayKnow(counts[i] - counts[1-i]) {
 			continue
 		}
 		condition := fmt.Sprintf("%s SEGMENT %s DURING '%s'", verb, lex.Quote(seg.Name, '"'), calendar.FormatDate(day))
-		if !p.Tells(counts[i]) || !x.enoughMatch(ctx, sch, condition) {
+		if !p.MayKnow(counts[i]) || !x.enoughMatch(ctx, sch, condition) {
 			cells[i] = nil
 		}
 	}

@@ -19,21 +19,21 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// profiled is a column whose statistics DESCRIBE shows: an attribute of the contacts, or a property of the
-// events of one type. All numbers are exact; what would take more memory than a statement may is null.
+// profiled is a column whose statistics DESCRIBE shows: an attribute of the contacts, or a property of one event type. All statistics are
+// exact. One that would exceed the statement's memory is null.
 type profiled struct {
 	name string
 	typ  schema.Type
 	x    plan.Expr
-	id   bool // the contact's id among contacts: every value is another
+	id   bool // it is the id of the table of contacts, so all values differ
 
 	rows     int64 // contacts, or events
 	values   int64 // that are not null
-	distinct any   // int64, or nil: too many to count, or of a type of which they are not
+	distinct any   // int64, or nil if there are too many to count
 	min, max any   // text or nil
 	avg      any
 	top      []topValue
-	topped   bool // top holds the frequent values, by their counts
+	hasTop   bool // top is filled already, in descending order of the counts
 }
 
 // topValue is a frequent value; of a SET an element.
@@ -42,7 +42,7 @@ type topValue struct {
 	count int64
 }
 
-// profiler asks for the statistics of columns of one table.
+// profiler computes the statistics of the columns of one table, by running queries.
 type profiler struct {
 	*Statement
 	sch  *schema.Schema
@@ -50,7 +50,7 @@ type profiler struct {
 	top  int // how many frequent values are wanted of a column
 }
 
-// base returns a plan over the table without anything to answer.
+// base returns an aggregate query over the table, without any columns yet.
 func (p *profiler) base() *plan.Query {
 	return &plan.Query{Base: p.sch.Base, Schema: p.sch.Version, Clock: p.Clock, Zone: p.sch.ZoneName(), From: p.from, Limit: -1, Grouped: true}
 }
@@ -98,8 +98,8 @@ const (
 	maxElements = 200_000
 )
 
-// totals fills in everything but averages and the frequent contacts of events.
-func (p *profiler) totals(ctx context.Context, cols []*profiled) error {
+// profileAll fills in all statistics of some columns, except their averages and, for the contacts of events, the frequent values.
+func (p *profiler) profileAll(ctx context.Context, cols []*profiled) error {
 	rows, err := p.count(ctx, nil)
 	if err != nil {
 		return err
@@ -108,15 +108,16 @@ func (p *profiler) totals(ctx context.Context, cols []*profiled) error {
 		if err := p.profile(ctx, c, rows); err != nil {
 			return err
 		}
-		c.rows = max(rows, c.values) // rows may have come in between
+		// The queries do not share a snapshot, so rows may have been added in between.
+		c.rows = max(rows, c.values)
 	}
 	return nil
 }
 
-// profile reads a column of a table of so many rows. It reads it once, unless its values take more memory than a statement may.
+// profile computes the statistics of one column. rows is the size of the table.
 func (p *profiler) profile(ctx context.Context, col *profiled, rows int64) error {
 	switch {
-	case col.id: // each has a value of its own, and its bounds say nothing
+	case col.id: // all ids differ, and their bounds mean nothing
 		col.values = rows
 		col.distinct = rows
 		return nil
@@ -124,18 +125,20 @@ func (p *profiler) profile(ctx context.Context, col *profiled, rows int64) error
 		return p.frequentElements(ctx, col)
 	case plan.IsContact(col.x): // contacts are counted chunk by chunk, without memory for each
 		col.values = rows
-		return p.byTotals(ctx, col)
+		return p.byAggregates(ctx, col)
 	}
-	col.topped = true
+	// One pass that counts the rows of each value gives all statistics.
+	col.hasTop = true
 	err := p.byFrequencies(ctx, col)
 	if !isLimit(err) {
 		return err
 	}
+	// That has exceeded the memory. Plain aggregates need less, and give all but the frequent values.
 	col.values, err = p.count(ctx, notNull(col))
 	if err != nil {
 		return err
 	}
-	return p.byTotals(ctx, col)
+	return p.byAggregates(ctx, col)
 }
 
 func notNull(col *profiled) plan.Expr { return &plan.Not{X: &plan.IsNull{X: col.x}} }
@@ -155,18 +158,18 @@ func (p *profiler) count(ctx context.Context, where plan.Expr) (int64, error) {
 	q.Totals = []plan.Total{{Fn: plan.TotalRows, T: t}}
 	q.Items = []plan.Item{{X: &plan.TotalRef{T: t}}}
 	q.Visible = 1
-	err := p.ask(ctx, q, func(rec arrow.Record) error {
+	err := p.query(ctx, q, func(rec arrow.Record) error {
 		n = rec.Column(0).(*array.Int64).Value(0)
 		return nil
 	})
 	return n, err
 }
 
-// byTotals asks for the totals of a column, without its distinct values if these take too much memory.
-func (p *profiler) byTotals(ctx context.Context, col *profiled) error {
-	err := p.askTotals(ctx, col, true)
+// byAggregates computes the bounds and the distinct count of a column. It leaves the latter out if it exceeds the memory.
+func (p *profiler) byAggregates(ctx context.Context, col *profiled) error {
+	err := p.queryAggregates(ctx, col, true)
 	if isLimit(err) {
-		err = p.askTotals(ctx, col, false)
+		err = p.queryAggregates(ctx, col, false)
 	}
 	return err
 }
@@ -221,16 +224,17 @@ func (p *profiler) prefersMedian(ctx context.Context, col *profiled) (bool, erro
 	return !few, err
 }
 
-// permit has the caller's policy check a plan. DESCRIBE can do without what does not fit into memory, so it does not take the large
-// budget of groups, which a node is more likely to refuse.
+// permit checks a plan against the caller's policy.
 func (p *profiler) permit(q *plan.Query) error {
 	err := p.Policy(p.sch).Permit(q)
+	// DESCRIBE can do without what does not fit into memory. So it does not request the large budget of GROUP BY, which a node is more
+	// likely to refuse.
 	q.MaxBytes = answer.BudgetOf(q)
 	return err
 }
 
-// ask hands the answer of a plan to use.
-func (p *profiler) ask(ctx context.Context, q *plan.Query, use func(arrow.Record) error) error {
+// query checks a plan, runs it, and passes its result to use.
+func (p *profiler) query(ctx context.Context, q *plan.Query, use func(arrow.Record) error) error {
 	if err := p.permit(q); err != nil {
 		return err
 	}
@@ -254,9 +258,9 @@ func isLimit(err error) bool {
 	return errors.As(err, &known) && known.Code == diag.Limit
 }
 
-// askTotals asks one statement without groups: its one row has the distinct values of a column, if they are to be
-// counted, and its bounds.
-func (p *profiler) askTotals(ctx context.Context, col *profiled, distinct bool) error {
+// queryAggregates runs one query without GROUP BY for the minimum and the maximum of a column, and if distinct is set for its distinct
+// count.
+func (p *profiler) queryAggregates(ctx context.Context, col *profiled, distinct bool) error {
 	q := p.base()
 	var take []func(scalarCell)
 	add := func(t plan.Total, f func(scalarCell)) {
@@ -276,7 +280,7 @@ func (p *profiler) askTotals(ctx context.Context, col *profiled, distinct bool) 
 	if q.Visible == 0 {
 		return nil
 	}
-	return p.ask(ctx, q, func(rec arrow.Record) error {
+	return p.query(ctx, q, func(rec arrow.Record) error {
 		for i, f := range take {
 			v, err := answer.ValueAt(rec.Column(i), 0, q.Items[i].X.Type().Type)
 			if err != nil {
@@ -312,7 +316,7 @@ func (p *profiler) average(ctx context.Context, col *profiled) error {
 	q.Totals = []plan.Total{{Fn: plan.TotalAvg, X: col.x, T: t}}
 	q.Items = []plan.Item{{X: &plan.TotalRef{T: t}}}
 	q.Visible = 1
-	return p.ask(ctx, q, func(rec arrow.Record) error {
+	return p.query(ctx, q, func(rec arrow.Record) error {
 		if a, ok := rec.Column(0).(*array.Decimal128); ok && !a.IsNull(0) {
 			col.avg = a.Value(0).ToString(int32(t.Scale))
 			return nil
@@ -323,16 +327,16 @@ func (p *profiler) average(ctx context.Context, col *profiled) error {
 	})
 }
 
-// frequent fills in the most frequent values of a column, at most a number of them.
-func (p *profiler) frequent(ctx context.Context, col *profiled, most int) error {
-	if col.topped {
-		col.top = col.top[:min(most, len(col.top))]
+// frequent fills in up to limit of the most frequent values of a column.
+func (p *profiler) frequent(ctx context.Context, col *profiled, limit int) error {
+	if col.hasTop {
+		col.top = col.top[:min(limit, len(col.top))]
 		return nil
 	}
 	q := p.groups(col)
 	q.Order = []plan.Order{{Item: 1, Desc: true}, {Item: 0}}
-	q.Limit = int64(most)
-	err := p.ask(ctx, q, func(rec arrow.Record) error { return col.addGroups(rec) })
+	q.Limit = int64(limit)
+	err := p.query(ctx, q, func(rec arrow.Record) error { return col.addGroups(rec) })
 	if isLimit(err) {
 		return nil // too many groups
 	}
@@ -351,7 +355,7 @@ func (p *profiler) groups(col *profiled) *plan.Query {
 	return q
 }
 
-// frequentElements counts the elements of a SET by its different sets, each of which is counted once.
+// frequentElements counts the elements of a SET column. It groups by whole sets, and adds each group's count to all its elements.
 func (p *profiler) frequentElements(ctx context.Context, col *profiled) (err error) {
 	col.values, err = p.count(ctx, notNull(col))
 	if err != nil {
@@ -359,7 +363,7 @@ func (p *profiler) frequentElements(ctx context.Context, col *profiled) (err err
 	}
 	counts := map[string]int64{}
 	tooMany := diag.New(diag.Limit, diag.Span{}, "too many elements")
-	err = p.ask(ctx, p.groups(col), func(rec arrow.Record) error {
+	err = p.query(ctx, p.groups(col), func(rec arrow.Record) error {
 		for i := range int(rec.NumRows()) {
 			v, err := answer.ValueAt(rec.Column(0), i, col.typ)
 			if err != nil {
@@ -374,7 +378,7 @@ func (p *profiler) frequentElements(ctx context.Context, col *profiled) (err err
 		}
 		return nil
 	})
-	col.topped = true
+	col.hasTop = true
 	if isLimit(err) {
 		return nil
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// showSegmentsOf carries out SHOW SEGMENTS OF CONTACT and OF CONTACTS.
+// showSegmentsOf runs SHOW SEGMENTS OF CONTACT and OF CONTACTS.
 func (x *Statement) showSegmentsOf(ctx context.Context, stmt *ast.ShowSegmentsOf) error {
 	sch, err := x.Schema()
 	if err != nil {
@@ -46,7 +46,7 @@ func (x *Statement) showSegmentsOf(ctx context.Context, stmt *ast.ShowSegmentsOf
 	return x.table(membershipColumns, rows...)
 }
 
-// batchRows is from how many rows on those of a batch of contacts go out as a record.
+// batchRows is the number of rows at which the answer for a batch of contacts sends a record.
 const batchRows = 4096
 
 // membershipsOfBatch answers a row of nulls for a contact who is in no segment, and none for an id that no contact has.
@@ -88,25 +88,26 @@ func since(m contactsets.Member) any {
 	return arrow.Timestamp(m.Since)
 }
 
-// segmentsOf returns the sets that some contacts are in, as far as the caller may see them. The conditions that the contacts' nodes
-// have left open are asked in statements, once for all contacts.
+// segmentsOf returns the segments and parts of waterfalls that some contacts are in, as far as the caller may see them.
 func (x *Statement) segmentsOf(ctx context.Context, sch *schema.Schema, sets []contactsets.Set, ids []string, refresh int64) ([]contactsets.Contact, error) {
+	// The contacts' own nodes decide what they can. A condition that they cannot evaluate alone is returned as Open.
 	contacts, err := x.Node.ContactSets(ctx, sch, ids, x.Clock, refresh)
 	if err != nil {
 		return nil, err
 	}
 	open := openConditions{Statement: x, schema: sch, sets: sets, holds: map[string][]int32{}}
 	mask := x.Policy(sch).Mask
-	asked := map[int32]bool{}
+	undecided := map[int32]bool{}
 	for i := range contacts {
 		c := &contacts[i]
+		// Hidden segments are removed first, so that their conditions are never evaluated for this caller.
 		c.In = slices.DeleteFunc(c.In, func(m contactsets.Member) bool {
 			return !sets[m.Set].Segment.Static() && mask.Segment(sets[m.Set].Segment.ID)
 		})
 		some := false
 		for _, m := range c.In {
 			if m.Open {
-				asked[m.Set] = true
+				undecided[m.Set] = true
 				some = true
 			}
 		}
@@ -114,12 +115,14 @@ func (x *Statement) segmentsOf(ctx context.Context, sch *schema.Schema, sets []c
 			open.ids = append(open.ids, &ast.Literal{Kind: ast.LitText, Text: ids[i]})
 		}
 	}
-	for some := range slices.Chunk(slices.Sorted(maps.Keys(asked)), askedAtOnce) {
-		if err := open.askAll(ctx, some); err != nil {
+	// Evaluate each open condition once, for all contacts that have any.
+	for some := range slices.Chunk(slices.Sorted(maps.Keys(undecided)), conditionsPerQuery) {
+		if err := open.evaluateAll(ctx, some); err != nil {
 			return nil, err
 		}
 	}
-	for i := 0; i < len(contacts) && len(asked) > 0; i++ {
+	// Keep an open membership only if its condition has turned out true.
+	for i := 0; i < len(contacts) && len(undecided) > 0; i++ {
 		contacts[i].In = slices.DeleteFunc(contacts[i].In, func(m contactsets.Member) bool {
 			_, holds := slices.BinarySearch(open.holds[ids[i]], m.Set)
 			return m.Open && !holds
@@ -128,10 +131,10 @@ func (x *Statement) segmentsOf(ctx context.Context, sch *schema.Schema, sets []c
 	return contacts, nil
 }
 
-// askedAtOnce is how many conditions one statement asks: each is a column.
-const askedAtOnce = 64
+// conditionsPerQuery is how many conditions one query evaluates. Each is a column.
+const conditionsPerQuery = 64
 
-// openConditions asks the conditions of sets of some contacts.
+// openConditions evaluates the conditions of sets for some contacts.
 type openConditions struct {
 	*Statement
 	schema *schema.Schema
@@ -140,10 +143,11 @@ type openConditions struct {
 	holds  map[string][]int32 // by id: the sets whose conditions are true, ascending
 }
 
-// askAll asks conditions together, or where they are too much for one statement half of them and then the others.
-func (o *openConditions) askAll(ctx context.Context, sets []int32) error {
-	err := o.ask(ctx, sets)
-	if len(sets) == 1 && errors.As(err, new(history.DroppedError)) { // one segment that cannot be told must not hide the contact
+// evaluateAll evaluates the conditions of some sets in one query. If that exceeds a limit, it evaluates each half by itself.
+func (o *openConditions) evaluateAll(ctx context.Context, sets []int32) error {
+	err := o.evaluate(ctx, sets)
+	// A segment whose history has expired is left out, so that it does not hide the contact's other segments.
+	if len(sets) == 1 && errors.As(err, new(history.DroppedError)) {
 		return nil
 	}
 	var d *diag.Error
@@ -151,13 +155,13 @@ func (o *openConditions) askAll(ctx context.Context, sets []int32) error {
 		return err
 	}
 	half := len(sets) / 2
-	if err := o.askAll(ctx, sets[:half]); err != nil {
+	if err := o.evaluateAll(ctx, sets[:half]); err != nil {
 		return err
 	}
-	return o.askAll(ctx, sets[half:])
+	return o.evaluateAll(ctx, sets[half:])
 }
 
-func (o *openConditions) ask(ctx context.Context, sets []int32) error {
+func (o *openConditions) evaluate(ctx context.Context, sets []int32) error {
 	stmt := &ast.Select{
 		Items: []ast.Item{{X: nameExpr("id")}},
 		From:  ast.Ident{Name: bind.ContactsTable},
@@ -166,8 +170,9 @@ func (o *openConditions) ask(ctx context.Context, sets []int32) error {
 	for _, set := range sets {
 		stmt.Items = append(stmt.Items, ast.Item{X: &ast.Paren{X: o.sets[set].Condition()}})
 	}
-	holds := map[string][]int32{} // apart from the others, for a statement may fail after some rows
-	err := o.internal(ctx, o.schema, stmt, func(rec arrow.Record) error {
+	// The results are merged only on success, since a query may fail after some rows and be repeated in halves.
+	holds := map[string][]int32{}
+	err := o.runInternal(ctx, o.schema, stmt, func(rec arrow.Record) error {
 		for row := range int(rec.NumRows()) {
 			id := strings.Clone(rec.Column(0).ValueStr(row))
 			for i, set := range sets {

@@ -14,8 +14,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// show carries out SHOW.
+// show runs SHOW.
 func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
+	// These are about the server, and need no base.
 	switch stmt.Kind {
 	case ast.ShowBases:
 		return x.showBases(ctx)
@@ -95,6 +96,7 @@ func (x *Statement) showEvents(ctx context.Context, sch *schema.Schema, objects 
 			continue
 		}
 		number := x.number(sch, stats.Events[e.ID])
+		// The minimum counts contacts, and one contact may have all these events.
 		if number != nil && !x.enoughMatch(ctx, sch, "count("+lex.Quote(e.Name, '"')+") > 0") {
 			number = nil
 		}
@@ -115,6 +117,7 @@ func (x *Statement) showStorage(ctx context.Context) error {
 	var rows [][]any
 	for _, s := range x.Node.Catalog().Bases() {
 		name := x.Node.Catalog().ShownName(s)
+		// With a base in the request, list that base and the system base of its sources.
 		if x.Base != "" && x.Base != s.Name && (!catalog.IsAnnex(s.Name) || name != x.Base+catalog.AnnexSuffix) {
 			continue
 		}
@@ -132,8 +135,8 @@ func (x *Statement) showStorage(ctx context.Context) error {
 	return x.table([]column{{"base", textColumn}, {"part", textColumn}, {"name", textColumn}, {"bytes", intColumn}}, rows...)
 }
 
-// showSegments lists the segments. Members are those of static and live ones now: a plain one would have to be
-// evaluated, which COUNT and DESCRIBE SEGMENT do.
+// showSegments lists the segments. Only static and live ones have their number of members: a plain one would have to be evaluated, which
+// COUNT and DESCRIBE SEGMENT do.
 func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error {
 	live, err := x.liveStateOf(ctx, sch, sch.Segments...)
 	if err != nil {
@@ -142,6 +145,7 @@ func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error 
 	var rows [][]any
 	p := x.Policy(sch)
 	for i := range sch.Segments {
+		// From here on seg lacks its condition if the caller may not see that.
 		seg := p.Segment(&sch.Segments[i])
 		if seg.Waterfall() {
 			for _, part := range partRows(seg) {
@@ -162,14 +166,15 @@ func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error 
 		cells := live.cells(seg)
 		x.withholdTransitions(ctx, sch, seg, live.today, cells)
 		row := append([]any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)}, cells...)
-		rows = append(rows, withhold(row, func(n int64) bool { return p.Tells(n) && !p.Mask.Segment(seg.ID) }))
+		// A number is null if it is below the minimum, or if the segment is hidden.
+		rows = append(rows, withhold(row, func(n int64) bool { return p.MayKnow(n) && !p.Mask.Segment(seg.ID) }))
 	}
 	return x.table(append([]column{
 		{"segment", textColumn}, {"kind", textColumn}, {"members", intColumn}, {"condition", textColumn}, {"created", timeColumn},
 	}, liveColumns...), rows...)
 }
 
-// partRows lists the parts of a waterfall, which are asked as segments are.
+// partRows lists the parts of a waterfall, which conditions use like segments.
 func partRows(seg *schema.Segment) [][]any {
 	var rows [][]any
 	for _, p := range seg.Parts {
@@ -196,7 +201,7 @@ func segmentKind(seg *schema.Segment) string {
 	return "condition"
 }
 
-// Running is a statement under way, as SHOW QUERIES lists it.
+// Running is a running statement, as SHOW QUERIES lists it.
 type Running struct {
 	Number                  uint64
 	Base, Text, Client, Who string

@@ -39,7 +39,8 @@ var sourceColumns = []column{
 
 func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
 	counts := x.Sources.Counts(ctx, sch.Base, func(node string, err error) { x.Missing(node, "figures", err) })
-	parked, uncounted := x.Sources.CountParked(ctx, sch.Base) // a group without a leader must not hide the errors
+	// A failure only makes the column null. A group without a leader must not hide the sources' errors.
+	parked, uncounted := x.Sources.CountParked(ctx, sch.Base)
 	var rows [][]any
 	for _, src := range x.Node.Catalog().Sources(sch.Base) {
 		c := counts[src.ID]
@@ -82,7 +83,8 @@ func (x *Statement) showSourceParked(ctx context.Context, stmt *ast.ShowSourcePa
 	err = x.Sources.ShowParked(ctx, src, func(p source.Parked) (err error) {
 		rows = append(rows, []any{arrow.Timestamp(p.At), orNil(p.Contact), p.Reason, orNil(p.Message)})
 		if len(rows) == parkedAtOnce {
-			rows, err = nil, x.record(columns, rows)
+			err = x.record(columns, rows)
+			rows = nil
 		}
 		return err
 	})

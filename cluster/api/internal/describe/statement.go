@@ -24,7 +24,7 @@ type Sink interface {
 	Record(arrow.Record) error
 }
 
-// Statement is one SHOW, DESCRIBE or EXPLAIN under way, with what it needs of its request.
+// Statement is one running SHOW, DESCRIBE or EXPLAIN. Its functions give it the caller's view of the node.
 type Statement struct {
 	Node *node.Node
 	Base string // empty if the request names none
@@ -33,7 +33,7 @@ type Statement struct {
 	Schema  func() (*schema.Schema, error)    // the newest of Base
 	Options func(*schema.Schema) bind.Options // reads the clock
 	Bind    explaincontact.Binder
-	Running func(context.Context) []Running // the other statements under way, as far as the caller may see them
+	Running func(context.Context) []Running // the other running statements, as far as the caller may see them
 
 	Who    *auth.Principal // nil if the caller did not have to log in
 	Policy func(*schema.Schema) policy.Policy
@@ -47,7 +47,7 @@ type Statement struct {
 	Clock int64
 }
 
-// Answer carries out the statement.
+// Answer runs the statement.
 func (x *Statement) Answer(ctx context.Context, stmt ast.Stmt) error {
 	switch stmt := stmt.(type) {
 	case *ast.Explain:
@@ -76,14 +76,14 @@ func (x *Statement) Answer(ctx context.Context, stmt ast.Stmt) error {
 	return fmt.Errorf("a %T describes nothing", stmt)
 }
 
-// options notes the clock, so that all questions of the statement are asked under one.
+// options returns the binder's options and records their clock, so that all queries of the statement use the same one.
 func (x *Statement) options(sch *schema.Schema) bind.Options {
 	opt := x.Options(sch)
 	x.Clock = opt.Clock
 	return opt
 }
 
-// countRows runs a plan that was made here without Bind, if the caller may.
+// countRows runs a count that was built here without Bind, after checking it against the caller's policy.
 func (x *Statement) countRows(ctx context.Context, q *plan.Query, sch *schema.Schema) (uint64, error) {
 	if err := x.Policy(sch).Permit(q); err != nil {
 		return 0, err

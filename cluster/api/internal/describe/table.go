@@ -25,7 +25,7 @@ type column struct {
 	typ  arrow.DataType
 }
 
-// table answers rows given one after the other; cells are string, int64, float64, arrow.Date32, arrow.Timestamp or nil.
+// table sends a whole answer. Cells are string, int64, float64, decimal128.Num, arrow.Date32, arrow.Timestamp or nil.
 func (x *Statement) table(cols []column, rows ...[]any) error {
 	sch := schemaOf(cols)
 	if err := x.To.Begin(sch); err != nil {
@@ -34,7 +34,7 @@ func (x *Statement) table(cols []column, rows ...[]any) error {
 	return x.record(sch, rows)
 }
 
-// record answers some rows of an answer that has begun.
+// record sends some rows of an answer that has begun.
 func (x *Statement) record(sch *arrow.Schema, rows [][]any) error {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, sch)
 	defer b.Release()

@@ -38,7 +38,8 @@ func FindTrigger(c *catalog.Catalog, sch *schema.Schema, n ast.Ident) (*catalog.
 	if t := c.Trigger(sch.Base, n.Name); t != nil {
 		return t, nil
 	}
-	err := phrase.Unknown(n.At, "trigger", n.Name, TriggerNames(c, sch, policy.MaskOf(sch))) // whoever asks
+	// The caller is not known here, so the suggestion never names a trigger that a mask could hide.
+	err := phrase.Unknown(n.At, "trigger", n.Name, TriggerNames(c, sch, policy.MaskOf(sch)))
 	err.Hint = cmp.Or(err.Hint, "SHOW TRIGGERS lists those there are")
 	return nil, err
 }
@@ -49,11 +50,12 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 		return err
 	}
 	liveLag, _ := x.Node.LiveLag(ctx, sch) // a group without a leader shows as the triggers' last error
-	guards, unasked := x.Node.GuardSummaries(ctx, sch)
+	guards, guardsErr := x.Node.GuardSummaries(ctx, sch)
 	var rows [][]any
 	clock := x.Node.Clock(sch)
 	stalls := x.Node.Stalls(sch)
 	for _, t := range x.Node.Catalog().Triggers(sch.Base) {
+		// A trigger that sends hidden data is left out altogether.
 		if x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition) != nil {
 			continue
 		}
@@ -66,7 +68,7 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 		rows = append(rows, append([]any{
 			t.Name, t.SegmentName(sch), h.State, int64(st.Delivered), int64(len(t.Parked)), float64(h.Lag.Milliseconds()) / 1000,
 			orNil(h.Error), errorAt, int64(t.Skipped + guards[t.ID].Erased), triggerSends(t), triggerReceiver(t), triggerOptions(t) + triggerGuards(t) + triggerSecrets(t), t.Position,
-		}, guardValues(guards[t.ID], unasked == nil)...))
+		}, guardValues(guards[t.ID], guardsErr == nil)...))
 	}
 	return x.table(append([]column{
 		{"trigger", textColumn}, {"segment", textColumn}, {"state", textColumn}, {"delivered", intColumn}, {"parked", intColumn}, {"lag_seconds", floatColumn},
@@ -82,7 +84,8 @@ func triggerSends(t *catalog.Trigger) string {
 	return trigger.Direction(t.Entered)
 }
 
-// triggerReceiver shows a topic whole, since its URL has no secret.
+// triggerReceiver returns where a trigger sends. The path of a webhook's URL may be a secret, so only its origin is shown. A topic's URL
+// has none.
 func triggerReceiver(t *catalog.Trigger) string {
 	if t.Produces() {
 		return t.URL

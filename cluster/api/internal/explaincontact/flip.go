@@ -15,31 +15,32 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Bounds of the search for the next flip.
+// Bounds of the search for the next flip, which is the next change of a truth by time alone.
 const (
 	maxEvents  = 10_000 // of the contact's newest events
 	maxTried   = 4_000  // instants
-	daysAhead  = 400    // midnights that are tried for what follows the calendar
-	hoursAhead = 48     // of what follows the hour, by quarters: zones differ by as little
+	daysAhead  = 400    // midnights that are tried for a leaf that depends on the date
+	hoursAhead = 48     // hours that are tried for one that depends on the hour, in quarters, since zones differ by as little
 	maxTime    = math.MaxInt64 / 4
 )
 
-// base is an instant from which a leaf's time counts.
-type base struct {
+// anchor is an instant from which a leaf's durations count.
+type anchor struct {
 	at   int64
 	what string
 }
 
-// flips finds for every node the first instant after the clock at which its truth is another. A truth changes
-// only where the distance of the clock to an event, an attribute or a day's beginning passes a duration that the
-// leaf names; each such instant is tried, in order, by asking the engine.
-func (a *asker) flips(ctx context.Context, root *node, leaves []*node, c *eval.Contact) error {
+// flips finds for every node the first instant after the clock at which its truth differs from now.
+func (a *prober) flips(ctx context.Context, root *node, leaves []*node, c *eval.Contact) error {
+	// A truth can change only when the distance between the clock and an anchor passes a duration that the leaf names, or when a day or an
+	// hour begins. So only those instants are candidates.
 	tried := map[int64]string{}
 	for _, l := range leaves {
-		if !l.still {
+		if !l.relative {
 			a.candidates(l, c, tried)
 		}
 	}
+	// They are tried in order, so the first difference of each node is its earliest.
 	for i, at := range slices.Sorted(maps.Keys(tried)) {
 		if i == maxTried || settled(root) {
 			return nil
@@ -56,24 +57,25 @@ func (a *asker) flips(ctx context.Context, root *node, leaves []*node, c *eval.C
 	return nil
 }
 
-// settled says whether nothing is left to be found.
+// settled says whether every node has its flip.
 func settled(root *node) bool {
 	done := true
 	root.each(func(n *node) { done = done && n.flip != nil })
 	return done
 }
 
-// candidates notes the instants at which a leaf may flip, with what happens there.
-func (a *asker) candidates(l *node, c *eval.Contact, to map[int64]string) {
+// candidates adds the instants at which a leaf may flip, each with the text of its reason.
+func (a *prober) candidates(l *node, c *eval.Contact, to map[int64]string) {
 	t := timesOf(l.expr, a.sch)
 	note := func(at int64, format string, args ...any) {
-		for _, at := range [2]int64{at, at + 1} { // an end of a window may or may not be in it
+		// The end of a window may be inclusive or exclusive, so the next millisecond is tried too.
+		for _, at := range [2]int64{at, at + 1} {
 			if _, ok := to[at]; !ok && at > a.clock && at < maxTime {
 				to[at] = fmt.Sprintf(format, args...)
 			}
 		}
 	}
-	for _, b := range a.bases(&t, c) {
+	for _, b := range a.anchors(&t, c) {
 		note(b.at, "the time of %s", b.what)
 		for _, d := range t.durations {
 			note(a.zone.Add(b.at, d), "%s after %s", d, b.what)
@@ -83,12 +85,12 @@ func (a *asker) candidates(l *node, c *eval.Contact, to map[int64]string) {
 	a.calendar(&t, note)
 }
 
-// bases returns what the leaf's times count from: transitions, events of the types that it names, and attributes.
-func (a *asker) bases(t *times, c *eval.Contact) []base {
-	out := a.recordedBases(t)
+// anchors returns the instants from which a leaf's durations count: transitions, events of the types that it names, and attributes.
+func (a *prober) anchors(t *times, c *eval.Contact) []anchor {
+	out := a.historyAnchors(t)
 	for _, e := range c.Events {
 		if ev, ok := a.sch.EventByID(e.Event); ok && !ev.Object && (t.anyEvent || t.events[ev.Name]) {
-			out = append(out, base{e.Time, ev.Name + " of " + a.shown(e.Time)})
+			out = append(out, anchor{e.Time, ev.Name + " of " + a.shown(e.Time)})
 		}
 	}
 	for _, v := range c.Attrs {
@@ -98,22 +100,22 @@ func (a *asker) bases(t *times, c *eval.Contact) []base {
 		}
 		switch v.Value.Kind {
 		case schema.KindTimestamp:
-			out = append(out, base{v.Value.I, attr.Name})
+			out = append(out, anchor{v.Value.I, attr.Name})
 		case schema.KindDate:
-			out = append(out, base{a.zone.Midnight(v.Value.I), attr.Name})
+			out = append(out, anchor{a.zone.Midnight(v.Value.I), attr.Name})
 		}
 	}
 	return out
 }
 
-// shown writes an instant in the base's zone, in which a table shows the flip beside it.
-func (a *asker) shown(ms int64) string {
+// shown formats an instant in the base's zone, in which the table shows the flip beside it.
+func (a *prober) shown(ms int64) string {
 	zone := time.FixedZone("", int(a.zone.Offset(ms)/1000))
 	return time.UnixMilli(ms).In(zone).Format("2006-01-02T15:04:05.000Z07:00")
 }
 
-// calendar notes the beginnings of days and quarters of an hour for a leaf that follows them.
-func (a *asker) calendar(t *times, note func(int64, string, ...any)) {
+// calendar adds the beginnings of days and of quarter hours, for a leaf that depends on them.
+func (a *prober) calendar(t *times, note func(int64, string, ...any)) {
 	if t.days {
 		zones := []*calendar.Zone{a.zone}
 		for _, name := range t.zones {
@@ -135,19 +137,19 @@ func (a *asker) calendar(t *times, note func(int64, string, ...any)) {
 	}
 }
 
-// times is what a leaf says of time.
+// times is how a leaf depends on time.
 type times struct {
 	durations []calendar.Duration
 	events    map[string]bool
 	anyEvent  bool
 	attrs     map[string]bool
-	days      bool // it follows the calendar
-	hours     bool // it follows the hour
+	days      bool // it depends on the date
+	hours     bool // it depends on the hour
 	zones     []string
-	segments  []*schema.Segment // the live ones that it asks for
+	segments  []*schema.Segment // the live segments that it refers to
 }
 
-// timesOf collects what a leaf says of time.
+// timesOf collects how a leaf depends on time.
 func timesOf(x ast.Expr, sch *schema.Schema) times {
 	t := times{events: map[string]bool{}, attrs: map[string]bool{}}
 	t.collect(x, sch)
@@ -241,7 +243,7 @@ func (t *times) attr(name string, sch *schema.Schema) {
 	}
 }
 
-// call notes what follows the clock by days or hours.
+// call notes the functions whose result changes with the day or the hour.
 func (t *times) call(x *ast.Call) {
 	switch x.Fn.Name {
 	case "today", "years_since", "anniversary", "ANNIVERSARY", "date_trunc", "day", "month", "year", "weekday":
@@ -277,7 +279,7 @@ func (t *times) window(w *ast.Window) {
 	}
 }
 
-// periods notes the lengths from now of the ends of IN EACH OF LAST n.
+// periods notes the boundaries of the periods of IN EACH OF LAST n, as durations from now.
 func (t *times) periods(e *ast.EachOf) {
 	if e.D == nil {
 		t.days = true
@@ -287,8 +289,8 @@ func (t *times) periods(e *ast.EachOf) {
 	if err != nil {
 		return
 	}
-	const most = 100
-	for i := 1; i <= int(min(e.N, most)); i++ {
+	const maxPeriods = 100
+	for i := 1; i <= int(min(e.N, maxPeriods)); i++ {
 		t.durations = append(t.durations, calendar.Duration{Months: d.Months * i, MS: d.MS * int64(i)})
 	}
 }

@@ -12,7 +12,7 @@ import (
 // maxTransitions is how many of the contact's newest transitions are looked at.
 const maxTransitions = 100_000
 
-// liveSegment returns the live segment that x asks for by IN SEGMENT, ENTERED or LEFT, or nil.
+// liveSegment returns the live segment that x refers to by IN SEGMENT, ENTERED or LEFT, or nil.
 func liveSegment(x ast.Expr, sch *schema.Schema) *schema.Segment {
 	var name ast.SegmentName
 	switch x := x.(type) {
@@ -30,8 +30,8 @@ func liveSegment(x ast.Expr, sch *schema.Schema) *schema.Segment {
 	return nil
 }
 
-// transitions gives each part that asks for a live segment the contact's last transition as its value.
-func (a *asker) transitions(ctx context.Context, root *node) (err error) {
+// transitions gives each node that refers to a live segment the contact's last transition as its value.
+func (a *prober) transitions(ctx context.Context, root *node) (err error) {
 	var parts []*node
 	root.each(func(n *node) {
 		if liveSegment(n.expr, a.sch) != nil {
@@ -48,39 +48,40 @@ func (a *asker) transitions(ctx context.Context, root *node) (err error) {
 	return err
 }
 
-// lastTransition tells of the last transition up to the clock; for ENTERED and LEFT, of the last in that direction.
-func (a *asker) lastTransition(x ast.Expr) string {
+// lastTransition describes the last transition up to the clock. For ENTERED and LEFT it is the last one in that direction.
+func (a *prober) lastTransition(x ast.Expr) string {
 	seg := liveSegment(x, a.sch)
-	asked, _ := x.(*ast.Transition)
+	directed, _ := x.(*ast.Transition)
 	for _, t := range a.history.Newest {
-		if t.Segment() == seg.ID && t.At <= a.clock && (asked == nil || asked.Left != t.Entered()) {
+		if t.Segment() == seg.ID && t.At <= a.clock && (directed == nil || directed.Left != t.Entered()) {
 			return t.Verb() + " " + a.shown(t.At)
 		}
 	}
 	switch since := max(seg.LiveSince, a.history.Since(seg.ID)); {
+	// The history that was read is incomplete, so nothing can be said.
 	case since > a.clock || a.history.More > 0:
 		return ""
-	case asked != nil:
+	case directed != nil:
 		return "not since " + a.shown(since)
 	default:
 		return "unchanged since " + a.shown(since)
 	}
 }
 
-// recordedBases returns the instants from which ENTERED, LEFT and FOR count.
-func (a *asker) recordedBases(t *times) (out []base) {
+// historyAnchors returns the instants from which ENTERED, LEFT and FOR count.
+func (a *prober) historyAnchors(t *times) (out []anchor) {
 	for _, seg := range t.segments {
-		out = append(out, base{seg.LiveSince, seg.Name + " became live"})
+		out = append(out, anchor{seg.LiveSince, seg.Name + " became live"})
 		for _, move := range a.history.Newest {
 			if move.Segment() == seg.ID {
-				out = append(out, base{move.At, "the contact " + move.Verb() + " " + seg.Name + " at " + a.shown(move.At)})
+				out = append(out, anchor{move.At, "the contact " + move.Verb() + " " + seg.Name + " at " + a.shown(move.At)})
 			}
 		}
 	}
 	return out
 }
 
-// recorded notes that a leaf asks for the history of a live segment. FOR also ends where the segment's condition does.
+// recorded notes that a leaf reads the history of a live segment.
 func (t *times) recorded(x ast.Expr, sch *schema.Schema) {
 	seg := liveSegment(x, sch)
 	if seg == nil || slices.Contains(t.segments, seg) {
@@ -90,6 +91,7 @@ func (t *times) recorded(x ast.Expr, sch *schema.Schema) {
 	if _, ok := x.(*ast.InSegment); !ok {
 		return
 	}
+	// IN SEGMENT … FOR also ends when the segment's own condition does, so that condition's times count too.
 	if cond, err := parse.Condition(seg.Text); err == nil {
 		t.collect(cond, sch)
 	}

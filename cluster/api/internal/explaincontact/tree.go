@@ -12,7 +12,7 @@ import (
 type junction uint8
 
 const (
-	leaf    junction = iota // asked of the engine
+	leaf    junction = iota // a predicate, which the engine evaluates
 	all                     // AND
 	some                    // OR
 	not                     // NOT
@@ -27,12 +27,12 @@ type node struct {
 	parts []*node
 	depth int
 
-	value  string     // what the leaf's operand is; "" where there is none to show
-	cutoff string     // of IN TOP and IN BOTTOM: see Line
-	now    scalar.Tri // truth under the statement's clock
-	then   scalar.Tri // truth under the clock that is tried
-	flip   *Flip      // nil: time alone does not change it, as far as was looked
-	still  bool       // the leaf depends on other contacts: it is not asked under other clocks
+	value    string     // what the leaf's operand is; "" where there is none to show
+	cutoff   string     // of IN TOP and IN BOTTOM: see Line
+	now      scalar.Tri // truth under the statement's clock
+	then     scalar.Tri // truth under the clock that is tried
+	flip     *Flip      // nil if the search has found no change by time alone
+	relative bool       // the leaf depends on other contacts, so it is not evaluated under other clocks
 }
 
 // Limits of what is shown and looked at.
@@ -41,15 +41,15 @@ const (
 	maxDepth = 60  // of parts within each other
 )
 
-// grower makes the tree of a condition.
-type grower struct {
+// treeBuilder builds the tree of a condition.
+type treeBuilder struct {
 	sch   *schema.Schema
 	nodes int
-	path  []schema.SegmentID
+	path  []schema.SegmentID // the segments that are being expanded, against cycles
 }
 
-// grow returns the tree of a condition. What is too deep or too much stays a leaf, which is right as well.
-func (g *grower) grow(x ast.Expr, depth int) *node {
+// build returns the tree of a condition. A part beyond the limits stays a leaf, which is less detailed and just as correct.
+func (g *treeBuilder) build(x ast.Expr, depth int) *node {
 	g.nodes++
 	x = ast.Bare(x)
 	n := &node{text: print.Expr(x), expr: x, depth: depth}
@@ -69,22 +69,23 @@ func (g *grower) grow(x ast.Expr, depth int) *node {
 			return n
 		}
 		for _, term := range terms(x) {
-			n.parts = append(n.parts, g.grow(term, depth+1))
+			n.parts = append(n.parts, g.build(term, depth+1))
 		}
 	case *ast.Unary:
 		if x.Op == ast.OpNot {
 			n.kind = not
 			n.text = "not"
-			n.parts = []*node{g.grow(x.X, depth+1)}
+			n.parts = []*node{g.build(x.X, depth+1)}
 		}
 	case *ast.InSegment:
-		g.reference(n, x, depth)
+		g.expandSegment(n, x, depth)
 	}
 	return n
 }
 
 // terms returns the terms of a chain of one operator, in order.
 func terms(x *ast.Binary) []ast.Expr {
+	// The parser nests a chain to the left, so its terms are found from the last to the first.
 	var back []ast.Expr
 	var left ast.Expr = x
 	for {
@@ -102,9 +103,9 @@ func terms(x *ast.Binary) []ast.Expr {
 	return out
 }
 
-// reference opens a reference to a plain segment, so that one sees why the contact is in it. Static segments,
-// parts of waterfalls and references with a clock of their own are leaves.
-func (g *grower) reference(n *node, x *ast.InSegment, depth int) {
+// expandSegment gives a reference to a segment that segment's condition as its child, so that one sees why the contact is in it. Static
+// segments, parts of waterfalls, and references with AS OF or FOR stay leaves.
+func (g *treeBuilder) expandSegment(n *node, x *ast.InSegment, depth int) {
 	if x.Any || x.AsOf != nil || x.For != nil || x.Names[0].Part != nil {
 		return
 	}
@@ -123,7 +124,7 @@ func (g *grower) reference(n *node, x *ast.InSegment, depth int) {
 	}
 	g.path = append(g.path, seg.ID)
 	n.kind = segment
-	n.parts = []*node{g.grow(cond, depth+1)}
+	n.parts = []*node{g.build(cond, depth+1)}
 	g.path = g.path[:len(g.path)-1]
 }
 
@@ -147,7 +148,7 @@ func (n *node) each(f func(*node)) {
 	}
 }
 
-// truth returns the truth of a node from those of the leaves, read by of: Kleene's three values.
+// truth returns the truth of a node in SQL's three-valued logic. of returns that of a leaf.
 func (n *node) truth(of func(*node) scalar.Tri) scalar.Tri {
 	switch n.kind {
 	case leaf:
@@ -155,8 +156,10 @@ func (n *node) truth(of func(*node) scalar.Tri) scalar.Tri {
 	case not:
 		return n.parts[0].truth(of).Not()
 	case segment:
+		// A contact is in a segment or not: an unknown condition counts as false.
 		return scalar.Truth(n.parts[0].truth(of) == scalar.True)
 	}
+	// One false term decides an AND, and one true term an OR. Otherwise an unknown term makes the result unknown.
 	decides := scalar.False
 	if n.kind == some {
 		decides = scalar.True

@@ -17,14 +17,16 @@ type assignment struct {
 	value schema.Value
 }
 
-// attributes returns the parts that give the target the source's attributes and static segments, and create it if need be. Values
-// keep the times at which they were written, so that a late message is decided as if there had been one contact all along.
+// attributes returns the changes that give the target the source's attributes and static segments, and create it if need be.
 func (m *merger) attributes(source, target *eval.Contact) []change.Part {
+	// Values keep the times at which they were written, so a late message is decided as if there had been one contact all along. A part
+	// has one time, so the values are grouped by it.
 	var untimed []assignment
 	byTime := map[int64][]assignment{}
 	for _, a := range m.assignments(source, target) {
 		if time, noted := source.Written[a.attr]; noted && a.attr != schema.AttrCreatedAt {
-			if m.newestWins { // of two messages with one time, the visitor's came before the login
+			// Of two messages with the same time, the visitor's came before the login, and so must lose.
+			if m.newestWins {
 				time--
 			}
 			byTime[time] = append(byTime[time], a)
@@ -32,13 +34,15 @@ func (m *merger) attributes(source, target *eval.Contact) []change.Part {
 			untimed = append(untimed, a)
 		}
 	}
+	// The first part is written even if it has no value, since it creates the target.
 	parts := []change.Part{m.upsert(untimed)}
 	for _, time := range slices.Sorted(maps.Keys(byTime)) {
 		part := m.upsert(byTime[time])
 		part.Messages.Times = slices.Repeat([]int64{time}, part.IDs.Len())
 		parts = append(parts, part)
 	}
-	if len(source.MessageIDs) > 0 { // their repetitions go to the target from now on
+	// Retries of the source's messages will go to the target, so it needs their ids to drop them.
+	if len(source.MessageIDs) > 0 {
 		part := &change.Upsert{Messages: change.Messages{IDs: source.MessageIDs}}
 		for range source.MessageIDs {
 			part.IDs.AppendString(m.target)
@@ -61,7 +65,7 @@ func (m *merger) assignments(source, target *eval.Contact) (all []assignment) {
 		switch {
 		case a.ID == schema.AttrIDOf:
 			continue
-		case a.Value.Kind == schema.KindText && suppressions.Has(attr.Name, []byte(a.Value.S)): // no further contact may get it
+		case a.Value.Kind == schema.KindText && suppressions.Has(attr.Name, []byte(a.Value.S)): // a suppressed value must not reach another contact
 			continue
 		case a.ID == schema.AttrCreatedAt:
 			op = change.OpSet
@@ -75,6 +79,7 @@ func (m *merger) assignments(source, target *eval.Contact) (all []assignment) {
 		}
 		all = append(all, assignment{a.ID, a.Value.Type(), op, a.Value})
 	}
+	// A value that the visitor has cleared is a write too, and may be newer than the target's.
 	for _, a := range m.sch.Attrs {
 		if _, timed := source.Written[a.ID]; m.newestWins && timed && !hasValue[a.ID] {
 			all = append(all, assignment{attr: a.ID, typ: a.Type, op: change.OpNull})
@@ -87,7 +92,8 @@ func (m *merger) upsert(assignments []assignment) *change.Upsert {
 	var rows change.Rows
 	part := &change.Upsert{}
 	for _, a := range assignments {
-		if rows.Len() == 0 || len(a.value.S) > roundBytes/16 { // long texts may not fit into one row together
+		// Long texts may not fit into one row together, so each begins a new row.
+		if rows.Len() == 0 || len(a.value.S) > roundBytes/16 {
 			rows.Begin()
 			part.IDs.AppendString(m.target)
 		}

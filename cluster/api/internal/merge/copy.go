@@ -16,7 +16,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A round is small enough to be one command, so it arrives whole or not at all.
+// Events are copied in rounds. A round is small enough to be one command, so it is applied atomically.
 const (
 	roundEvents = 512
 	roundBytes  = 512 << 10
@@ -35,6 +35,7 @@ func (m *merger) copyProfile(ctx context.Context, source *eval.Contact) error {
 	if _, err := m.write(ctx, node.Batch{}, m.attributes(source, &target)...); err != nil {
 		return err
 	}
+	// The target keeps its own object where both have one with the same id. An object's id is its first property.
 	type object struct {
 		of schema.EventID
 		id string
@@ -50,10 +51,12 @@ func (m *merger) copyProfile(ctx context.Context, source *eval.Contact) error {
 	return err
 }
 
-// copyEvents writes the journal's last round again, and then new rounds of the events that the journal lacks.
+// copyEvents copies the source's events that are not known to have reached the target.
 func (m *merger) copyEvents(ctx context.Context, newestFirst []eval.ContactEvent) error {
 	slices.Reverse(newestFirst)
 	last, fresh := byJournal(newestFirst, m.journal.Rounds)
+	// A round is in the journal before it is written, so the last one may be missing from the target. It is written again under its
+	// number, and the shard drops it if it has it. All earlier rounds have arrived.
 	if len(last) > 0 {
 		if _, err := m.write(ctx, m.batch("events", len(m.journal.Rounds)), m.parts(last)...); err != nil {
 			return err
@@ -70,6 +73,7 @@ func (m *merger) copyEvents(ctx context.Context, newestFirst []eval.ContactEvent
 		for i := range round {
 			round[i] = fingerprint(&fresh[i])
 		}
+		// The journal comes first. After a crash, the next call must put exactly these events into the round with this number.
 		if err := m.record(ctx, catalog.OpExtendMerge, round); err != nil {
 			return err
 		}
@@ -82,13 +86,13 @@ func (m *merger) copyEvents(ctx context.Context, newestFirst []eval.ContactEvent
 	return nil
 }
 
-// fingerprint leaves the properties out, because their types may change between two calls. Events of one type and time
-// stay in the order of their arrival, which tells them apart.
+// fingerprint identifies an event in the journal, by its type and time. It leaves the properties out, because their types may change
+// between two calls. Events with the same fingerprint keep their order of arrival, which tells them apart.
 func fingerprint(e *eval.ContactEvent) uint64 {
 	return xxh3.HashSeed(binary.LittleEndian.AppendUint64(nil, uint64(e.Time)), uint64(e.Event))
 }
 
-// byJournal returns the events of the last round, and those of no round. All are oldest first.
+// byJournal returns the events of the journal's last round, and those that are in no round. All lists are oldest first.
 func byJournal(events []eval.ContactEvent, rounds [][]uint64) (last, fresh []eval.ContactEvent) {
 	roundsOf := map[uint64][]int{}
 	for i, round := range rounds {
@@ -105,12 +109,13 @@ func byJournal(events []eval.ContactEvent, rounds [][]uint64) (last, fresh []eva
 		if roundsOf[f][0] == len(rounds)-1 {
 			last = append(last, e)
 		}
+		// Each entry of the journal accounts for one event, in case that several have the same fingerprint.
 		roundsOf[f] = roundsOf[f][1:]
 	}
 	return last, fresh
 }
 
-// parts gives events or objects to the target, in one part for each type.
+// parts returns the changes that add events or objects to the target, one for each type.
 func (m *merger) parts(events []eval.ContactEvent) (parts []change.Part) {
 	rest := slices.SortedStableFunc(slices.Values(events), func(a, b eval.ContactEvent) int { return cmp.Compare(a.Event, b.Event) })
 	for len(rest) > 0 {

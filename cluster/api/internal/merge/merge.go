@@ -1,14 +1,25 @@
-// Package merge owns the merge of one contact into another. The two may lie in different groups, which share no
-// transaction, so every step can be repeated, by any node and by several at once:
+// Package merge merges one contact, the source, into another, the target. The two may lie in different Raft groups, which share no
+// transaction. So a merge keeps a journal in the catalog, and every step is idempotent: any node can finish a merge, and several can
+// work on it at once. cluster/api checks the caller's access.
 //
-//   - Attributes, static segments and objects only fill gaps of the target. At a login the newer value of an attribute wins.
-//   - Events are copied in rounds. A round is entered in a journal in the catalog before it is written, and is written
-//     as a batch that takes effect once.
-//   - The source stays whole until it is deleted, and is deleted only if it is still as it was read.
-//   - All writes to the target are one operation, so live segments do not see it half merged. One that fails leaves the
-//     operation open for the call that finishes it.
+// One pass takes these steps:
 //
-// It does not know who asks: doors reach it through a session of cluster/api.
+//  1. Open the source's journal, or find the one that an earlier call has left.
+//  2. Read the source, with a hash of its content.
+//  3. Copy attributes, static segments and objects. They only fill gaps of the target, except at a login, where the newer value of an
+//     attribute wins (attributes.go).
+//  4. Copy the mails that the guards of triggers count.
+//  5. Copy the events in rounds. Each round is entered in the journal, and then written as a batch that takes effect once (copy.go).
+//  6. Delete the source if its hash is unchanged. If it was written to meanwhile, begin another pass.
+//  7. End the operation, and remove the journal.
+//
+// Invariants:
+//
+//   - Nothing is lost. The source stays whole until it is deleted, and is deleted only if it is still as it was copied.
+//   - No event is copied twice, however often a merge is repeated.
+//   - All writes to the target are one operation, so live segments do not see it half merged. A call that fails leaves the operation
+//     open for the call that finishes the merge.
+//   - The catalog has only hashes of the two ids, since it must not keep the id of a contact who is erased.
 package merge
 
 import (
@@ -57,7 +68,7 @@ type Result struct {
 	Objects    uint64 `json:"objects"`
 }
 
-// merger is one call under way.
+// merger is the state of one call.
 type merger struct {
 	store          Store
 	sch            *schema.Schema
@@ -67,12 +78,13 @@ type merger struct {
 	result         Result
 }
 
-// errOvertaken ends a pass whose view of the source, the schema or the journal is out of date.
-var errOvertaken = errors.New("overtaken")
+// errStale ends a pass whose view of the source, the schema or the journal is out of date. The next pass reads them again.
+var errStale = errors.New("overtaken")
 
-func overtaken(err error) error {
+// staleIfConflict turns a conflict into errStale.
+func staleIfConflict(err error) error {
 	if known, ok := errors.AsType[*diag.Error](err); ok && known.Code == diag.Conflict {
-		return errOvertaken
+		return errStale
 	}
 	return err
 }
@@ -90,22 +102,22 @@ func Visitor(ctx context.Context, store Store, sch *schema.Schema, visitor, user
 }
 
 func (m *merger) run(ctx context.Context) (Result, error) {
-	store := m.store
 	sch := m.sch
-	source := m.source
-	if source == m.target {
+	if m.source == m.target {
 		return Result{}, diag.New(diag.Invalid, diag.Span{}, "a contact cannot be merged into itself")
 	}
-	consistency.Of(ctx).Raise() // a stale source would lack events of the journal
-	if _, exists, err := m.read(ctx, source, 0); err == nil && !exists && !store.Catalog().Merging(m.key(source)) {
+	// All reads are linearizable. A stale source would lack events that the journal has.
+	consistency.Of(ctx).Raise()
+	// A missing source is done with, unless it has a journal: then an earlier call has deleted it, and failed before its last step.
+	_, exists, err := m.read(ctx, m.source, 0)
+	if err == nil && !exists && !m.store.Catalog().Merging(m.key(m.source)) {
 		return Result{}, nil
 	}
 	for range maxPasses {
-		if err := m.pass(ctx); !errors.Is(err, errOvertaken) {
+		if err := m.pass(ctx); !errors.Is(err, errStale) {
 			return m.result, err
 		}
-		var err error
-		m.sch, err = store.Schema(sch.Name)
+		m.sch, err = m.store.Schema(sch.Name)
 		if err != nil || m.sch.Base != sch.Base {
 			return m.result, diag.New(diag.Name, diag.Span{}, "the base was dropped or renamed during the merge")
 		}
@@ -119,13 +131,14 @@ func Unfinished(c *catalog.Catalog, sch *schema.Schema, source string) bool {
 	return c.Merging((&merger{sch: sch}).key(source))
 }
 
-// pass goes on from where the journal stands. The source is read after the journal, so it has all events of the journal.
+// pass takes the steps of the package comment, from where the journal stands.
 func (m *merger) pass(ctx context.Context) (err error) {
 	begin := &catalog.MergeChange{Source: m.key(m.source), Target: m.key(m.target), ID: rand.Uint64()}
 	m.journal, err = m.store.ChangeMerge(ctx, m.sch.Base, catalog.OpBeginMerge, begin)
 	if err != nil {
 		return err
 	}
+	// The source is read after the journal, so it has all events that the journal names.
 	source, exists, err := m.read(ctx, m.source, maxEvents)
 	if err != nil {
 		return err
@@ -133,44 +146,50 @@ func (m *merger) pass(ctx context.Context) (err error) {
 	if !exists {
 		return m.end(ctx)
 	}
+	// Nothing is written before the journal is known to be about this source and this target.
 	if err := m.checkJournal(ctx); err != nil {
 		return err
 	}
 	if err := m.copyProfile(ctx, &source); err != nil {
-		if len(m.journal.Rounds) == 0 { // the source stays free to be merged elsewhere
-			_ = m.removeJournal(ctx) // else the next call finds the journal
+		// No event was copied yet, so the merge can be given up. The source is then free to be merged elsewhere.
+		if len(m.journal.Rounds) == 0 {
+			_ = m.removeJournal(ctx) // if this fails, the next call finds the journal
 		}
 		return err
 	}
+	// The mails need the target's row, which copyProfile has created, and the source's, which the deletion will free.
 	if err := m.store.CarryMails(ctx, m.sch, m.source, m.target); err != nil {
 		return err
 	}
 	if err := m.copyEvents(ctx, source.Events); err != nil {
 		return err
 	}
+	// The deletion is conditional. If the source was written to since it was read, it fails, and the next pass copies the rest.
 	done, err := m.deleteSource(ctx, source.Hash)
 	if err != nil {
 		return err
 	}
+	// Another call has deleted the source first. The next pass finds it gone, and ends the merge.
 	if done.Repeated > 0 {
-		return errOvertaken
+		return errStale
 	}
 	m.result.Merged = true
 	return m.end(ctx)
 }
 
-// checkJournal makes sure that the journal is about the contact that was just read, and not about an earlier one of the
-// same id. Only the source's group knows that: it takes a deletion that cannot succeed for a repetition, if the journal's
-// deletion has taken effect.
+// checkJournal makes sure that the journal is about the contact that was just read, and not about an earlier one with the same id.
 func (m *merger) checkJournal(ctx context.Context) error {
+	// Only the source's group knows that. So send the journal's deletion with a hash that no contact has. If the real deletion has taken
+	// effect, the group drops this one as a repetition, and reports success. Otherwise it reports a conflict.
 	const noContactsHash = 2 // theirs are odd
 	switch _, err := m.deleteSource(ctx, noContactsHash); {
 	case err == nil:
+		// The journal is left over from a finished merge. End that one, and begin again with a new journal.
 		if err := m.end(ctx); err != nil {
 			return err
 		}
-		return errOvertaken
-	case !errors.Is(err, errOvertaken):
+		return errStale
+	case !errors.Is(err, errStale):
 		return err
 	case m.journal.Target != m.key(m.target):
 		return diag.New(diag.Conflict, diag.Span{}, "a merge of the contact into another one is not finished").
@@ -179,13 +198,14 @@ func (m *merger) checkJournal(ctx context.Context) error {
 	return nil
 }
 
-// read includes events that lie in the future.
+// read returns a contact with up to so many events, including those in the future.
 func (m *merger) read(ctx context.Context, id string, events int) (eval.Contact, bool, error) {
 	c, exists, err := m.store.Contact(ctx, m.sch, id, math.MaxInt64, events)
+	// Under a newer schema the values may have other types than the changes would declare.
 	if c.SchemaVersion > m.sch.Version {
-		return c, exists, errOvertaken
+		return c, exists, errStale
 	}
-	return c, exists, overtaken(err)
+	return c, exists, staleIfConflict(err)
 }
 
 func (m *merger) deleteSource(ctx context.Context, ifHash uint64) (node.Written, error) {
@@ -197,7 +217,8 @@ func (m *merger) write(ctx context.Context, batch node.Batch, parts ...change.Pa
 	return m.writeUnder(ctx, m.operation(), batch, parts...)
 }
 
-// operation returns the id of the operation. It is that of the journal's two contacts, for a merge that fails early gets a new journal.
+// operation returns the id of the merge's operation. It is derived from the two contacts and not from the journal's id, since a merge that
+// fails early gets a new journal.
 func (m *merger) operation() uint64 {
 	return xxh3.HashString("merge/"+m.key(m.source)+"/"+m.journal.Target) | 1
 }
@@ -215,32 +236,34 @@ func (m *merger) writeUnder(ctx context.Context, operation uint64, batch node.Ba
 		return done, diag.New(diag.Overflow, diag.Span{}, "the two contacts do not fit into one: %s", done.Rejected[0].Reason).
 			WithHint("remove what is too much, and send the merge again")
 	}
-	return done, overtaken(err)
+	return done, staleIfConflict(err)
 }
 
-// record changes the journal, unless somebody else has.
+// record changes the journal. It is a compare-and-swap: if another call has changed the journal, the error is errStale.
 func (m *merger) record(ctx context.Context, op catalog.Op, events []uint64) error {
 	_, err := m.store.ChangeMerge(ctx, m.sch.Base, op, &catalog.MergeChange{
 		Source: m.key(m.source), ID: m.journal.ID, Rounds: len(m.journal.Rounds), Events: events,
 	})
-	return overtaken(err)
+	return staleIfConflict(err)
 }
 
-// end records the transitions of the journal's target, and then removes the journal, by which a later call knows to do so.
+// end releases the transitions of the journal's target, and removes the journal.
 func (m *merger) end(ctx context.Context) error {
-	var target []string // of an earlier merge only its hash is known, so all groups are asked
+	// The journal of an earlier merge has only the hash of its target. Then the operation is ended in all groups.
+	var target []string
 	if m.journal.Target == m.key(m.target) {
 		target = []string{m.target}
 	}
 	if _, err := m.store.EndOperation(ctx, m.sch, m.operation(), target...); err != nil {
 		return err
 	}
+	// The journal goes last, since it is what tells a later call that the operation is still open.
 	return m.removeJournal(ctx)
 }
 
-// removeJournal leaves one that somebody else has changed to them.
+// removeJournal removes the journal, unless another call has changed it and so taken it over.
 func (m *merger) removeJournal(ctx context.Context) error {
-	if err := m.record(ctx, catalog.OpEndMerge, nil); !errors.Is(err, errOvertaken) {
+	if err := m.record(ctx, catalog.OpEndMerge, nil); !errors.Is(err, errStale) {
 		return err
 	}
 	return nil
@@ -252,6 +275,7 @@ func (m *merger) key(id string) string {
 	return hex.EncodeToString(hash[:])
 }
 
+// batch returns the id under which a shard deduplicates one write of the merge.
 func (m *merger) batch(step string, round int) node.Batch {
 	name := fmt.Sprintf("merge/%s/%d/%s", m.key(m.source), m.journal.ID, step)
 	return node.Batch{Producer: xxh3.HashString128(name).Bytes(), Seq: uint64(round), Purpose: command.ForMerge}

@@ -15,9 +15,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// filling are the lists that this process fills. One that is being built and is not among them is what a request
-// left that could not clean up.
-type filling struct {
+// activeBuilds has the tables that this process is filling. A table that is marked as Building and is not among them was left by a request
+// that could not clean up.
+type activeBuilds struct {
 	mu  sync.Mutex
 	all map[tableKey]bool
 }
@@ -27,7 +27,7 @@ type tableKey struct {
 	id   schema.TableID
 }
 
-func (f *filling) set(k tableKey, on bool) {
+func (f *activeBuilds) set(k tableKey, on bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.all == nil {
@@ -39,7 +39,7 @@ func (f *filling) set(k tableKey, on bool) {
 	}
 }
 
-func (f *filling) has(k tableKey) bool {
+func (f *activeBuilds) has(k tableKey) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.all[k]
@@ -58,12 +58,12 @@ type ListResult struct {
 	Triggers *protocol.Triggers `json:"triggers,omitempty"`
 }
 
-// String says it in words.
+// String returns the result as a message.
 func (r ListResult) String() string {
 	return "list " + r.List + " " + protocol.Defined(r.Replaced, r.DryRun) + " with " + counted(r.Values, "value") + r.Triggers.Text(r.DryRun)
 }
 
-// CreateList carries out CREATE LIST with values. With a file it is the client's, which sends the rows.
+// CreateList runs CREATE LIST with values. The form with a file is run by the client, which uploads the rows.
 func (k *Keeper) CreateList(ctx context.Context, b Base, stmt *ast.CreateList) (ListResult, error) {
 	if stmt.File != nil {
 		return ListResult{}, diag.New(diag.Invalid, stmt.File.At, "the server reads no files").
@@ -78,8 +78,7 @@ func (k *Keeper) CreateList(ctx context.Context, b Base, stmt *ast.CreateList) (
 	})
 }
 
-// FillList makes a list: fill hands over its values with put, in as many calls as it likes. All of them are in it or,
-// after an error, there is no list.
+// FillList creates a list atomically: after an error there is no new list. fill supplies the values by calling put any number of times.
 func (k *Keeper) FillList(ctx context.Context, b Base, stmt *ast.CreateList, fill func(put func([]string) error) error) (ListResult, error) {
 	key, replaced, err := k.beginTable(ctx, b, stmt.Name, func(now *schema.Schema, opt bind.Options) (*schema.Table, error) {
 		return write.CreateList(stmt, now, opt)
@@ -87,7 +86,7 @@ func (k *Keeper) FillList(ctx context.Context, b Base, stmt *ast.CreateList, fil
 	if err != nil {
 		return ListResult{}, err
 	}
-	defer k.filling.set(key, false)
+	defer k.builds.set(key, false)
 	res := ListResult{List: stmt.Name.Name, Replaced: replaced}
 	err = fill(func(values []string) error {
 		done, err := k.node.ChangeRows(ctx, key.base, key.id, rowsOf(values, false))
@@ -102,11 +101,12 @@ func (k *Keeper) FillList(ctx context.Context, b Base, stmt *ast.CreateList, fil
 
 // endTable publishes a table that was filled, or drops it if filling it failed.
 func (k *Keeper) endTable(ctx context.Context, key tableKey, replace bool, err error) error {
+	// This is the last chance to notice KILL.
 	if err == nil {
 		err = ctx.Err()
 	}
 	if err == nil {
-		// The outcome is waited for: cancelled on its way it could take effect when nobody cleans up any more.
+		// Publishing ignores cancellation. Otherwise it could still take effect after this request has reported a failure.
 		_, err = k.node.PublishTable(context.WithoutCancel(ctx), key.base, key.id, replace)
 	}
 	if err != nil {
@@ -123,30 +123,33 @@ func rowsOf(values []string, remove bool) *tables.Change {
 	return ch
 }
 
-// beginTable makes the list or look-up that is to be filled.
+// beginTable adds the empty, hidden list or look-up to the schema.
 func (k *Keeper) beginTable(ctx context.Context, b Base, name ast.Ident, table func(*schema.Schema, bind.Options) (*schema.Table, error)) (key tableKey, replaced bool, err error) {
 	if err := k.dropLeftover(ctx, b, name); err != nil {
 		return key, false, err
 	}
+	// The change ignores cancellation. Otherwise it could still take effect after this request has returned, with nobody to clean up.
 	_, err = k.change(context.WithoutCancel(ctx), b, func(now *schema.Schema, opt bind.Options) (*schema.Schema, error) {
 		t, err := table(now, opt)
 		if err != nil {
 			return nil, err
 		}
 		_, replaced = now.Table(name.Name, t.List())
-		k.filling.set(key, false) // of an attempt under an older schema
+		// The build is registered before the schema shows it, or another statement would drop it as a leftover. This function runs again
+		// after a conflict, so the former attempt's key is removed first.
+		k.builds.set(key, false)
 		key = tableKey{now.Base, t.ID}
-		k.filling.set(key, true)
+		k.builds.set(key, true)
 		return withTable(now, t), nil
 	})
 	if err != nil {
-		k.filling.set(key, false)
+		k.builds.set(key, false)
 	}
 	return key, replaced, err
 }
 
-// dropLeftover drops what an earlier statement left of a list of that name. One that is being filled by a statement
-// that runs is a conflict.
+// dropLeftover drops the unfinished table that a failed statement has left under a name. If a running statement is filling it, that is a
+// conflict.
 func (k *Keeper) dropLeftover(ctx context.Context, b Base, name ast.Ident) error {
 	sch, err := k.node.Schema(b.Name)
 	if err != nil {
@@ -157,7 +160,7 @@ func (k *Keeper) dropLeftover(ctx context.Context, b Base, name ast.Ident) error
 		if !t.Building || t.Name != name.Name {
 			continue
 		}
-		if k.filling.has(tableKey{sch.Base, t.ID}) {
+		if k.builds.has(tableKey{sch.Base, t.ID}) {
 			return diag.New(diag.Conflict, name.At, "the %s %s is being filled by another statement", map[bool]string{true: "list", false: "look-up"}[t.List()], phrase.Name(name.Name)).
 				WithHint("let it finish, or end it: SHOW QUERIES, KILL")
 		}
@@ -168,18 +171,19 @@ func (k *Keeper) dropLeftover(ctx context.Context, b Base, name ast.Ident) error
 	return nil
 }
 
-// cleanUpWithin is how long what is left of a list that could not be filled may take to drop.
-const cleanUpWithin = 10 * time.Second
+// cleanUpTimeout bounds the time for dropping an unfinished table.
+const cleanUpTimeout = 10 * time.Second
 
-// abandon drops the list. What cannot be dropped now is dropped by the next CREATE of its name, or the next start.
+// abandon drops the unfinished table, and returns err. If that fails, the next CREATE of its name or the next start drops it.
 func (k *Keeper) abandon(ctx context.Context, key tableKey, err error) error {
-	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), cleanUpWithin)
+	// The request's context may be the very reason for the failure, so the clean-up has its own.
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTimeout)
 	defer stop()
-	_ = k.node.DropBuildingTable(ctx, key.base, key.id) // the cause is what is told
+	_ = k.node.DropBuildingTable(ctx, key.base, key.id) // the caller needs the first error, not this one
 	return err
 }
 
-// AlterList carries out ALTER LIST and returns how many values the list has then.
+// AlterList runs ALTER LIST, and returns how many values the list has then.
 func (k *Keeper) AlterList(ctx context.Context, b Base, stmt *ast.AlterList) (tables.Done, int, error) {
 	sch, opt, err := k.schema(b)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// CreateLookup carries out CREATE LOOKUP.
+// CreateLookup runs CREATE LOOKUP.
 func (k *Keeper) CreateLookup(ctx context.Context, b Base, stmt *ast.CreateLookup) error {
 	_, err := k.change(ctx, b, func(now *schema.Schema, opt bind.Options) (*schema.Schema, error) {
 		t, err := write.CreateLookup(stmt, now, opt)
@@ -26,7 +26,7 @@ func (k *Keeper) CreateLookup(ctx context.Context, b Base, stmt *ast.CreateLooku
 	return err
 }
 
-// FillLookup makes the look-up of CREATE LOOKUP … AS AFFINITY. It has all the rows or, after an error, the old look-up stays.
+// FillLookup creates the look-up of CREATE LOOKUP … AS AFFINITY atomically: after an error the old look-up stays.
 func (k *Keeper) FillLookup(ctx context.Context, b Base, stmt *ast.CreateLookup, a *plan.Affinity, rows []tables.Row) (replaced bool, err error) {
 	key, replaced, err := k.beginTable(ctx, b, stmt.Name, func(now *schema.Schema, opt bind.Options) (*schema.Table, error) {
 		return write.AffinityLookup(stmt, a, now, opt)
@@ -34,7 +34,7 @@ func (k *Keeper) FillLookup(ctx context.Context, b Base, stmt *ast.CreateLookup,
 	if err != nil {
 		return false, err
 	}
-	defer k.filling.set(key, false)
+	defer k.builds.set(key, false)
 	if len(rows) > 0 {
 		_, err = k.node.ChangeRows(ctx, key.base, key.id, &tables.Change{Rows: rows})
 	}
@@ -54,7 +54,7 @@ func withTable(now *schema.Schema, t *schema.Table) *schema.Schema {
 	return next
 }
 
-// DropTable carries out DROP LOOKUP and DROP LIST.
+// DropTable runs DROP LOOKUP and DROP LIST.
 func (k *Keeper) DropTable(ctx context.Context, b Base, stmt *ast.Drop) error {
 	_, err := k.change(ctx, b, func(now *schema.Schema, _ bind.Options) (*schema.Schema, error) {
 		id, err := write.DropTable(stmt, now)
@@ -68,7 +68,7 @@ func (k *Keeper) DropTable(ctx context.Context, b Base, stmt *ast.Drop) error {
 	return err
 }
 
-// RenameTable carries out RENAME LOOKUP and RENAME LIST.
+// RenameTable runs RENAME LOOKUP and RENAME LIST.
 func (k *Keeper) RenameTable(ctx context.Context, b Base, stmt *ast.Rename) error {
 	_, err := k.change(ctx, b, func(now *schema.Schema, _ bind.Options) (*schema.Schema, error) {
 		t, err := write.RenameTable(stmt, now)
@@ -80,7 +80,7 @@ func (k *Keeper) RenameTable(ctx context.Context, b Base, stmt *ast.Rename) erro
 	return err
 }
 
-// UpsertLookup carries out UPSERT LOOKUP.
+// UpsertLookup runs UPSERT LOOKUP.
 func (k *Keeper) UpsertLookup(ctx context.Context, b Base, stmt *ast.UpsertLookup) (tables.Done, error) {
 	sch, opt, err := k.schema(b)
 	if err != nil {
@@ -101,7 +101,7 @@ func (k *Keeper) UpsertLookup(ctx context.Context, b Base, stmt *ast.UpsertLooku
 	return k.node.ChangeRows(ctx, sch.Base, p.Table.ID, &tables.Change{Rows: []tables.Row{row}})
 }
 
-// DeleteLookup carries out DELETE LOOKUP.
+// DeleteLookup runs DELETE LOOKUP.
 func (k *Keeper) DeleteLookup(ctx context.Context, b Base, stmt *ast.DeleteLookup) (tables.Done, error) {
 	sch, opt, err := k.schema(b)
 	if err != nil {

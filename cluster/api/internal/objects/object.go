@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// UpsertObject carries out UPSERT OBJECT. The type and the properties that open schema infers are made first.
+// UpsertObject runs UPSERT OBJECT.
 func (k *Keeper) UpsertObject(ctx context.Context, b Base, stmt *ast.UpsertObject) (node.Written, error) {
 	for {
 		sch, opt, err := k.schema(b)
@@ -23,6 +23,8 @@ func (k *Keeper) UpsertObject(ctx context.Context, b Base, stmt *ast.UpsertObjec
 		if err != nil {
 			return node.Written{}, err
 		}
+		// Under an open schema the type or some properties may be new. They are added first, and the statement is bound again with their
+		// ids.
 		if p.NewType || len(p.NewProps) > 0 {
 			if err := k.AddObject(ctx, b.Name, p.Type.Name, p.NewProps); err != nil {
 				return node.Written{}, err
@@ -37,7 +39,8 @@ func (k *Keeper) UpsertObject(ctx context.Context, b Base, stmt *ast.UpsertObjec
 	}
 }
 
-// AddObject makes a type of objects or properties that open schema inferred, unless somebody else just did.
+// AddObject adds a type of objects or properties that were inferred under an open schema. It skips those that another writer has just
+// added.
 func (k *Keeper) AddObject(ctx context.Context, base, object string, props []schema.Property) error {
 	_, err := k.change(ctx, Base{Name: base}, func(now *schema.Schema, _ bind.Options) (*schema.Schema, error) {
 		return write.AddObject(now, object, props)
@@ -62,7 +65,7 @@ func objectPart(sch *schema.Schema, clock int64, p *write.ObjectPlan) (*change.O
 	return part, nil
 }
 
-// DeleteObject carries out DELETE OBJECT.
+// DeleteObject runs DELETE OBJECT.
 func (k *Keeper) DeleteObject(ctx context.Context, b Base, stmt *ast.DeleteObject) (node.Written, error) {
 	sch, opt, err := k.schema(b)
 	if err != nil {

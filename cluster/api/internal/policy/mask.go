@@ -31,7 +31,9 @@ func MaskOf(sch *schema.Schema) *Mask {
 	if len(m.attrs) == 0 {
 		return nil
 	}
-	for grown := true; grown; { // a segment that was replaced may use later ones
+	// Hide the segments that use what is hidden, until no more are found. One pass is not enough, since a segment that was replaced may
+	// use later ones.
+	for grown := true; grown; {
 		grown = false
 		for i := range sch.Segments {
 			if g := &sch.Segments[i]; !m.segments[g.ID] && (slices.ContainsFunc(g.Attrs, m.Attribute) || slices.ContainsFunc(g.Uses, m.Segment)) {
@@ -94,7 +96,8 @@ func (m *Mask) CheckDefinition(seg *schema.Segment) error {
 // CheckTrigger refuses a trigger that sends what is hidden.
 func (m *Mask) CheckTrigger(t *catalog.TriggerDefinition) error {
 	c := checker{m, m.CheckSegment(t.Segment, diag.Span{})}
-	if zone := t.Rules().Zone; zone != "" { // the time of sending tells it
+	// The time at which a transition is sent reveals the contact's zone.
+	if zone := t.Rules().Zone; zone != "" {
 		c.note(m.CheckAttribute(zone, diag.Span{}))
 	}
 	for _, name := range t.Fields {
@@ -111,17 +114,18 @@ func (m *Mask) CheckTrigger(t *catalog.TriggerDefinition) error {
 	return c.err
 }
 
-// CheckWatched refuses a WATCH, bound under any version of the schema, that sends what is hidden. A field keeps its id when it is
-// renamed, and its name when it gets another type.
+// CheckWatched refuses a WATCH that sends what is hidden. The WATCH may have been bound under an older schema.
 func (m *Mask) CheckWatched(w *bind.Watched) error {
 	c := checker{Mask: m}
 	for _, seg := range w.Segments {
 		c.note(m.CheckSegment(seg.ID, diag.Span{}))
 	}
-	if w.Items != nil { // these are bound anew for each batch, and Permit has their plan
+	// A select list is bound anew for each batch, and Permit checks its plan.
+	if w.Items != nil {
 		return c.err
 	}
 	for _, a := range w.Fields {
+		// Both are checked: an attribute keeps its id when it is renamed, and its name when it gets another type.
 		c.note(m.checkAttributeID(a.ID))
 		c.note(m.CheckAttribute(a.Name, diag.Span{}))
 	}
@@ -147,7 +151,7 @@ func (m *Mask) CheckStatement(stmt ast.Stmt) error {
 	return c.err
 }
 
-// checker keeps the first refusal.
+// checker runs several checks against a mask, and keeps the first refusal.
 type checker struct {
 	*Mask
 	err error
@@ -159,6 +163,7 @@ func (c *checker) note(err error) {
 	}
 }
 
+// statement checks the names that a statement has outside of its expressions.
 func (c *checker) statement(stmt ast.Stmt) {
 	c.segmentFields(stmt)
 	switch s := stmt.(type) {
@@ -215,6 +220,7 @@ func (c *checker) segmentFields(stmt ast.Stmt) {
 	}
 }
 
+// expression checks the segments that an expression refers to. Its attributes are checked in the plan.
 func (c *checker) expression(x ast.Expr) bool {
 	switch x := x.(type) {
 	case *ast.InSegment:
@@ -257,13 +263,15 @@ func (c *checker) attributes(names ...ast.Name) {
 	}
 }
 
+// replaced refuses to replace a hidden segment, or one that a hidden segment uses.
 func (c *checker) replaced(n ast.Ident) {
 	if old, ok := c.sch.Segment(n.Name); ok {
 		c.users(n, func(g *schema.Segment) bool { return g == old || slices.Contains(g.Uses, old.ID) })
 	}
 }
 
-// users refuses a change under a hidden segment: its condition would be bound anew, and quoted if it no longer fits.
+// users refuses a change to something that a hidden segment uses. The segment's condition would be bound again, and quoted in the error if
+// it no longer fits.
 func (c *checker) users(changed ast.Ident, uses func(*schema.Segment) bool) {
 	for i := range c.sch.Segments {
 		if g := &c.sch.Segments[i]; uses(g) {
@@ -272,7 +280,7 @@ func (c *checker) users(changed ast.Ident, uses func(*schema.Segment) bool) {
 	}
 }
 
-// increments refuses x = x + n, which storage computes without a plan: whether it overflows tells the value.
+// increments refuses x = x + n on a hidden attribute. Storage computes that without a plan, and whether it overflows reveals the value.
 func (c *checker) increments(set []ast.Assign) {
 	for _, a := range set {
 		if sum, ok := ast.Bare(a.X).(*ast.Binary); ok {

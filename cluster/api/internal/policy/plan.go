@@ -9,14 +9,15 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// MaskColumns puts null in the place of each column of an answer that is a hidden attribute as it is stored, and returns their names.
-// Permit refuses every other use of one.
+// MaskColumns replaces by null each column of an answer that is just a hidden attribute, and returns the names of those columns. Permit
+// refuses every other use of a hidden attribute.
 func (p Policy) MaskColumns(q *plan.Query) (masked []string) {
 	if p.Mask == nil {
 		return nil
 	}
 	for i, item := range q.Items[:q.Visible] {
 		a, ok := item.X.(*plan.Attr)
+		// A column that orders the rows is left as it is, so Permit refuses the query. Masking it would silently change the order.
 		if ok && p.Mask.Attribute(a.ID) && !slices.ContainsFunc(q.Order, func(o plan.Order) bool { return o.Item == i }) {
 			q.Items[i].X = &plan.Const{T: a.T}
 			masked = append(masked, item.Name)
@@ -28,18 +29,22 @@ func (p Policy) MaskColumns(q *plan.Query) (masked []string) {
 // Permit refuses a plan that the caller may not run, and writes the caller's limits into one that it may.
 func (p Policy) Permit(q *plan.Query) error {
 	q.MaxBytes = p.MaxBytes
+	// The mask holds for every role. Beyond it, the role read may see anything.
 	if err := p.Mask.CheckPlan(q); err != nil || p.Roles.Has(auth.Read) {
 		return err
 	}
 	if !p.Roles.Has(auth.Count) && q.Affinity != nil {
 		return diag.New(diag.Forbidden, diag.Span{}, "AFFINITY needs the role count or read")
 	}
+	// Without read, only counts and aggregates are left.
 	if !p.Roles.Has(auth.Count) || !q.Count && !q.Grouped && q.Affinity == nil {
 		return needsRead("a SELECT of single rows").WithHint("the role count allows COUNT, OVERLAP, FUNNEL, AFFINITY, and SELECT with GROUP BY or aggregates")
 	}
+	// Even an aggregate can reveal one contact, if it can select or group by the id.
 	if err := p.CheckSingling(q); err != nil || p.Minimum == 0 {
 		return err
 	}
+	// Last, the plan is rewritten so that it returns nothing about fewer contacts than the minimum. A plain COUNT is left to MayKnow.
 	switch {
 	case q.Affinity != nil:
 		return p.dropRarePairs(q.Affinity)
@@ -57,8 +62,8 @@ var (
 	ErrPopulation = needsRead("under a minimum, POPULATION or OF SAME").WithHint("they may be about one contact, however many match; compare with a fixed value")
 )
 
-// CheckSingling refuses, to a caller without read, a plan that can tell of one contact: by its id, or under a minimum by a value of
-// other contacts, for which the minimum does not hold.
+// CheckSingling refuses, to a caller without read, a plan that can single out one contact. That is a plan that uses ids, or under a
+// minimum one that compares with values of other contacts, for which the minimum does not hold.
 func (p Policy) CheckSingling(q *plan.Query) error {
 	switch {
 	case p.Roles.Has(auth.Read):
@@ -115,11 +120,12 @@ func isID(x plan.Expr) bool {
 	return false
 }
 
-// onlyCounts says whether a total is the number of a group's rows or contacts.
+// onlyCounts says whether an aggregate is the number of a group's rows or contacts.
 func onlyCounts(t plan.Total) bool {
 	return t.Fn == plan.TotalRows || (t.Fn == plan.TotalDistinct || t.Fn == plan.TotalCount) && isID(t.X)
 }
 
+// usesIDs says whether a plan uses the ids of contacts for anything but counting them.
 func usesIDs(q *plan.Query) (uses bool) {
 	rest := *q
 	rest.Totals = slices.DeleteFunc(slices.Clone(q.Totals), onlyCounts)
@@ -127,17 +133,19 @@ func usesIDs(q *plan.Query) (uses bool) {
 	return uses
 }
 
-// dropSmallGroups adds to HAVING that a group has the minimum of contacts. Other totals are refused: they may be those of one contact
-// in a large group.
+// dropSmallGroups adds to HAVING that a group has at least the minimum of contacts.
 func (p Policy) dropSmallGroups(q *plan.Query) error {
+	// Any other aggregate, such as a maximum or a sum, may be the value of one contact even in a large group.
 	if slices.ContainsFunc(q.Totals, func(t plan.Total) bool { return !onlyCounts(t) }) {
 		return needsRead("under a minimum, any aggregate other than a count of rows or contacts").WithHint("write count(*) or count(DISTINCT contact)")
 	}
+	// A group of events may have many rows of one contact, so there the distinct contacts are counted.
 	contacts := plan.Total{Fn: plan.TotalRows, T: plan.Of(schema.KindInt)}
 	if q.From != 0 {
 		contacts.Fn = plan.TotalDistinct
 		contacts.X = &plan.Prop{Name: "contact", ByEvent: map[schema.EventID]schema.PropID{q.From: schema.PropContact}, T: plan.Of(schema.KindText)}
 	}
+	// Reuse the aggregate if the query has it already.
 	at := slices.IndexFunc(q.Totals, func(t plan.Total) bool { return t.Fn == contacts.Fn })
 	if at < 0 {
 		at = len(q.Totals)

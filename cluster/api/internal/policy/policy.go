@@ -7,14 +7,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// MaxReadRows is the most rows of an answer that is no export.
+// MaxReadRows is the largest number of rows that an answer may have without being an export.
 const MaxReadRows = 10_000
 
 // Policy is what one caller may know of one version of a base. The zero value allows nothing.
 type Policy struct {
 	Roles    auth.Roles // with those that they include
 	Mask     *Mask
-	Minimum  int64 // contacts behind each number; 0 for a caller who may read
+	Minimum  int64 // the fewest contacts that a number may be about; 0 for a caller who may read
 	MaxBytes int64 // see plan.Query
 }
 
@@ -33,14 +33,17 @@ func Of(who *auth.Principal, sch *schema.Schema, mask func(*schema.Schema) *Mask
 	return p
 }
 
-// Tells says whether the caller may know that so many contacts match. Zero is withheld as every other number under the minimum.
-func (p Policy) Tells(contacts int64) bool {
+// MayKnow says whether the caller may know that so many contacts match. Zero is withheld like every other number below the minimum.
+func (p Policy) MayKnow(contacts int64) bool {
 	return p.Roles.Has(auth.Count) && (p.Minimum == 0 || contacts >= p.Minimum)
 }
 
-// Segment returns a segment as the caller may see it. A static one does not record what its condition used, so any mask hides that.
+// Segment returns a segment as the caller may see it: with its condition, or as a copy without.
 func (p Policy) Segment(seg *schema.Segment) *schema.Segment {
-	if p.Roles&(auth.Count|auth.Define) != 0 && !p.Mask.Segment(seg.ID) && (p.Mask == nil || !seg.Static()) {
+	mayReadConditions := p.Roles&(auth.Count|auth.Define) != 0
+	// A static segment does not record what its condition used, so any mask hides that condition.
+	hidden := p.Mask.Segment(seg.ID) || p.Mask != nil && seg.Static()
+	if mayReadConditions && !hidden {
 		return seg
 	}
 	bare := *seg
@@ -57,6 +60,7 @@ func (p Policy) Schema(sch *schema.Schema) *schema.Schema {
 	shown := sch
 	for i := range sch.Segments {
 		if seg := p.Segment(&sch.Segments[i]); seg != &sch.Segments[i] {
+			// The schema is shared, so it is copied before the first change.
 			if shown == sch {
 				shown = sch.Clone()
 			}

@@ -1,5 +1,20 @@
-// Package policy owns what roles allow: the rules of requests, what is masked without the role personal, and what becomes of a
-// plan before it runs. It reads no data and does not know who asks: cluster/api applies it.
+// Package policy defines what roles allow. It reads no data and authenticates nobody: cluster/api applies it to each request.
+//
+// A statement passes these checks, in this order:
+//
+//  1. Its [Rule] names the roles that it needs (rules.go). The rule follows from the syntax tree alone.
+//  2. [Mask.CheckStatement] refuses names that are hidden without the role personal (mask.go). It precedes binding, whose errors may
+//     quote stored conditions.
+//  3. After binding, [Policy.MaskColumns] replaces plain PERSONAL columns by null (plan.go).
+//  4. [Policy.Permit] refuses a plan that still reads something hidden, or that could single out a contact for a caller who may only
+//     count. Under a minimum it rewrites the plan to leave out small groups.
+//  5. [Policy.MayKnow] applies the minimum to a number that no plan could filter, such as the result of COUNT.
+//
+// Invariants:
+//
+//   - Checks fail closed. The zero Rule is for administrators only, and the zero Policy permits no plan.
+//   - What a query reads is judged on its plan, not on its text. So no alias or function gets around the mask.
+//   - A Policy and its Mask belong to one version of a schema.
 package policy
 
 import (
@@ -26,9 +41,9 @@ type Rule struct {
 	Action string // names the request in errors and in the audit log; empty if there is no rule
 	Scope  Scope
 	Roles  auth.Roles
-	// Announced requests open a way to the data. They are in the audit log on disk before they begin.
-	Announced bool
-	// Table is what an upload has rows of: contacts, an event type, a segment and so on, as the request names it.
+	// AuditFirst is set for requests that open a way to the data. Their entry in the audit log is durable before they begin.
+	AuditFirst bool
+	// Table is the target of an upload, as the request names it: contacts, an event type, a segment and so on.
 	Table string
 }
 
@@ -46,9 +61,9 @@ func Monitor(action string) Rule { return Rule{Action: action, Scope: Monitors} 
 // Login returns the rule of an action for everybody who has logged in.
 func Login(action string) Rule { return Rule{Action: action, Scope: Anywhere} }
 
-// Announce returns the rule with Announced set.
-func (r Rule) Announce() Rule {
-	r.Announced = true
+// AuditedFirst returns the rule with AuditFirst set.
+func (r Rule) AuditedFirst() Rule {
+	r.AuditFirst = true
 	return r
 }
 
@@ -61,11 +76,11 @@ func (r Rule) Into(table string) Rule {
 // AnyRole are the roles of a rule for which each role on the base will do.
 const AnyRole auth.Roles = 0
 
-// The functions below are the rules that depend on what a statement says. The others stand in the table of statements of cluster/api.
-// A definition needs erase where values of contacts are lost, and read where its answer shows some. What only takes access away
-// is not announced: that must work while the audit log cannot be written.
+// The functions below are the rules that depend on a statement's content. The others stand in the table of statements of cluster/api. A
+// definition needs erase where values of contacts are lost, and read where its answer shows some. A statement that only takes access away
+// has no AuditFirst: it must work while the audit log cannot be written.
 
-// OfExplain returns the rule of EXPLAIN, given that of its statement. To put a statement into another form takes what running it takes.
+// OfExplain returns the rule of EXPLAIN, given that of its statement. ENGLISH and JSON need the same roles as running the statement.
 func OfExplain(s *ast.Explain, inner Rule) Rule {
 	if s.Mode != ast.ExplainEnglish && s.Mode != ast.ExplainJSON {
 		return Base("EXPLAIN", auth.Read)
@@ -73,7 +88,7 @@ func OfExplain(s *ast.Explain, inner Rule) Rule {
 	return Rule{Action: "EXPLAIN", Scope: inner.Scope, Roles: inner.Roles}
 }
 
-// OfShow returns the rule of a SHOW that lists things of a kind.
+// OfShow returns the rule of a SHOW that lists objects of one kind.
 func OfShow(s *ast.Show) Rule {
 	action := "SHOW " + s.Kind.String()
 	switch s.Kind {
@@ -116,8 +131,8 @@ func OfCopyFrom(s *ast.CopyFrom) Rule {
 // OfReplacing returns the rule of a load that may replace events. That takes what DELETE FROM takes.
 func OfReplacing(r Rule, replaces bool) Rule {
 	if replaces {
-		r.Action = r.Action + " that replaces events"
-		r.Roles = r.Roles | auth.Erase | auth.Read
+		r.Action += " that replaces events"
+		r.Roles |= auth.Erase | auth.Read
 	}
 	return r
 }
@@ -125,23 +140,23 @@ func OfReplacing(r Rule, replaces bool) Rule {
 // OfDefinition returns the rule of a CREATE with effects. Its dry run is there to show triggers, as SHOW TRIGGERS does.
 func OfDefinition(r Rule, e write.Effects) Rule {
 	if e.DryRun {
-		r.Action = r.Action + " with dry_run"
-		r.Roles = r.Roles | auth.Export
+		r.Action += " with dry_run"
+		r.Roles |= auth.Export
 	}
 	return r
 }
 
-// OfRows returns the rule of a write with effects. To keep transitions from triggers takes the role that could do so by replacing
+// OfRows returns the rule of a write with effects. Hiding transitions from triggers needs define, which could do the same by replacing
 // their segments.
 func OfRows(r Rule, e write.Effects) Rule {
 	if e.Silent {
-		r.Action = r.Action + " with triggers = false"
-		r.Roles = r.Roles | auth.Define
+		r.Action += " with triggers = false"
+		r.Roles |= auth.Define
 	}
 	return r
 }
 
-// effectsOf leaves a wrong value to the statement, which refuses it.
+// effectsOf ignores an invalid option. The statement refuses it when it runs.
 func effectsOf(options []ast.Option) write.Effects {
 	e, _ := write.EffectsOf(options)
 	return e
@@ -173,9 +188,9 @@ func OfDrop(s *ast.Drop) Rule {
 	return Base("DROP "+s.Kind.String(), auth.Define|when(s.Kind == ast.KindAttribute || s.Kind == ast.KindEvent || s.Kind == ast.KindObject, auth.Erase))
 }
 
-// OfCreateSource returns the rule of CREATE SOURCE. What the source writes, its maker must be allowed to.
+// OfCreateSource returns the rule of CREATE SOURCE. Its creator needs the roles for all that the source will do.
 func OfCreateSource(s *ast.CreateSource) Rule {
-	// A value that is a parameter may be the one that deletes.
+	// The rule is decided before parameters are known, so an option that is a parameter is taken to have the value that needs more.
 	mayBe := func(option, word string) (given, may bool) {
 		i := slices.IndexFunc(s.Settings, func(o ast.Setting) bool { return o.Name.Name == option && len(o.Values) > 0 })
 		if i < 0 {
@@ -188,41 +203,42 @@ func OfCreateSource(s *ast.CreateSource) Rule {
 	chosen, deletes := mayBe("on_delete", "delete")
 	_, merges := mayBe("on_key_change", "merge")
 	intoContacts := s.Kind == ast.SourceKafka && s.Into != nil && s.Into.Name == "contacts"
+	// Debezium's changes delete contacts by default, unless on_delete says otherwise or the contacts are found by an attribute.
 	deletes = intoContacts && (deletes || merges || changes && !chosen && s.By == nil)
-	// What becomes of a record that finds its contact by an attribute tells who has its value.
-	return Base("CREATE SOURCE", auth.Define|auth.Ingest|when(deletes, auth.Erase)|when(s.By != nil, auth.Read)).Announce()
+	// The fate of a record that finds its contact by an attribute reveals who has its value, so that needs read.
+	return Base("CREATE SOURCE", auth.Define|auth.Ingest|when(deletes, auth.Erase)|when(s.By != nil, auth.Read)).AuditedFirst()
 }
 
 // OfControlSource returns the rule of a statement about a source that exists.
 func OfControlSource(s *ast.ControlSource) Rule {
 	rule := Base(s.Action.String()+" SOURCE", auth.Define|auth.Ingest)
-	rule.Announced = s.Action == ast.ResumeSource || s.Action == ast.RotateKey || s.Action == ast.ResendSourceParked
+	rule.AuditFirst = s.Action == ast.ResumeSource || s.Action == ast.RotateKey || s.Action == ast.ResendSourceParked
 	return rule
 }
 
 // OfControlTrigger returns the rule of a statement about a trigger that exists.
 func OfControlTrigger(s *ast.ControlTrigger) Rule {
 	rule := Base(s.Action.String()+" TRIGGER", auth.Define|auth.Export)
-	rule.Announced = s.Action == ast.ResumeTrigger || s.Action == ast.ResendParked
+	rule.AuditFirst = s.Action == ast.ResumeTrigger || s.Action == ast.ResendParked
 	return rule
 }
 
 // OfMarkPersonal returns the rule of ALTER ATTRIBUTE … [NOT] PERSONAL.
 func OfMarkPersonal(s *ast.MarkPersonal) Rule {
 	if s.Not {
-		return Base("ALTER ATTRIBUTE NOT PERSONAL", auth.Admin).Announce()
+		return Base("ALTER ATTRIBUTE NOT PERSONAL", auth.Admin).AuditedFirst()
 	}
 	return Base("ALTER ATTRIBUTE PERSONAL", auth.Admin)
 }
 
 // OfCreatePrincipal returns the rule of CREATE TOKEN and CREATE USER.
 func OfCreatePrincipal(s *ast.CreatePrincipal) Rule {
-	return Server("CREATE " + s.Kind.String()).Announce()
+	return Server("CREATE " + s.Kind.String()).AuditedFirst()
 }
 
 // OfAlterPrincipal returns the rule of ALTER TOKEN and ALTER USER.
 func OfAlterPrincipal(s *ast.AlterPrincipal) Rule {
-	return Server("ALTER " + s.Kind.String()).Announce()
+	return Server("ALTER " + s.Kind.String()).AuditedFirst()
 }
 
 // OfDropPrincipal returns the rule of DROP TOKEN and DROP USER.
@@ -235,7 +251,7 @@ func OfGrant(s *ast.Grant) Rule {
 	if s.Revoke {
 		return Server("REVOKE")
 	}
-	return Server("GRANT").Announce()
+	return Server("GRANT").AuditedFirst()
 }
 
 func when(condition bool, roles auth.Roles) auth.Roles {

@@ -12,52 +12,54 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// difference is a place where PostgreSQL would compute something else, if the operands there have one kind.
+// difference is an expression for which PostgreSQL would compute another result, if all its operands turn out to have one kind.
 type difference struct {
 	operands []ast.Expr
 	kind     schema.Kind
 	warning  diag.Warning
 }
 
-// suspect is a query, or one made of a part of a statement, with the differences that it may have.
-type suspect struct {
+// differenceCandidate is a query with the differences that it may have. The query may be made from a part of another statement.
+type differenceCandidate struct {
 	query    ast.Stmt
 	possible []difference
 }
 
-// suspectsIn finds none in most statements. It depends on the tree alone.
-func suspectsIn(stmt ast.Stmt) (all []suspect) {
+// differenceCandidates looks only at the syntax tree. Most statements have none, and so are not bound a second time.
+func differenceCandidates(stmt ast.Stmt) (all []differenceCandidate) {
 	add := func(query ast.Stmt) {
 		if possible := possibleDifferences(query); len(possible) > 0 {
-			all = append(all, suspect{query, possible})
+			all = append(all, differenceCandidate{query, possible})
 		}
 	}
 	if ast.TraitsOf(stmt).Query {
 		add(stmt)
-	} else if inner := questionIn(stmt); inner != nil {
+	} else if inner := queryIn(stmt); inner != nil {
 		add(inner)
 	}
 	if update, ok := stmt.(*ast.Update); ok {
-		for _, a := range update.Set { // each by itself, as tags + 'a' binds only where it is assigned
+		// Each assignment is a query of its own: tags + 'a' binds only in SET, and must not keep the others from binding.
+		for _, a := range update.Set {
 			add(&ast.Select{Items: []ast.Item{{X: a.X}}, From: ast.Ident{Name: bind.ContactsTable}})
 		}
 	}
 	return all
 }
 
-// warnOfDifferences warns of them, if the request asks for that.
+// warnOfDifferences warns where PostgreSQL would compute another result, if the request wants that.
 func (x *execution) warnOfDifferences(t *parsed) {
 	if !x.req.WarnOfDifferences {
 		return
 	}
-	t.examined.Do(func() { t.suspects = suspectsIn(t.stmt) })
-	for _, s := range t.suspects {
-		x.warnOfSuspect(s)
+	t.examined.Do(func() { t.candidates = differenceCandidates(t.stmt) })
+	for _, s := range t.candidates {
+		x.warnOfCandidate(s)
 	}
 }
 
-// warnOfSuspect binds it once more, and warns of the first difference of each kind. Errors are left to the statement itself.
-func (x *execution) warnOfSuspect(s suspect) {
+// warnOfCandidate binds the query to learn its types, and warns of the first difference of each kind. Errors are left to the statement
+// itself.
+func (x *execution) warnOfCandidate(s differenceCandidate) {
 	sch, err := x.node.Schema(x.req.Base)
 	if err != nil {
 		return
@@ -73,14 +75,16 @@ func (x *execution) warnOfSuspect(s suspect) {
 			continue
 		}
 		seen[d.kind] = true
+		// A statement's own warning about the same place is enough.
 		if !slices.ContainsFunc(x.warnings, func(w diag.Warning) bool { return w.Span == d.warning.Span }) {
 			x.warnings = append(slices.Clip(x.warnings), d.warning)
-			x.tell([]diag.Warning{d.warning})
+			x.sendWarnings([]diag.Warning{d.warning})
 		}
 	}
 }
 
-// possibleDifferences passes over a quotient that is rounded at once, as its hint advises.
+// possibleDifferences finds divisions, and comparisons with decimals that no FLOAT has. It skips a division inside floor, which is what
+// the hint advises.
 func possibleDifferences(stmt ast.Stmt) (all []difference) {
 	compared := func(x ast.Expr, op ast.Op, values ...ast.Expr) {
 		for _, value := range values {
@@ -127,7 +131,8 @@ func possibleDifferences(stmt ast.Stmt) (all []difference) {
 // swappedOps has for each comparison the one that holds with its sides swapped.
 var swappedOps = map[ast.Op]ast.Op{ast.OpEq: ast.OpEq, ast.OpNe: ast.OpNe, ast.OpLt: ast.OpGt, ast.OpGt: ast.OpLt, ast.OpLe: ast.OpGe, ast.OpGe: ast.OpLe}
 
-// floatDiffers says whether a value is written with decimals, and the FLOAT nearest to it compares otherwise with it than with itself.
+// floatDiffers says whether a value is a decimal literal for which a comparison changes its result if the literal is first rounded to a
+// FLOAT, as PostgreSQL does.
 func floatDiffers(op ast.Op, value ast.Expr) (digits string, differs bool) {
 	const longest = 40 // a longer number does not bind
 	if minus, ok := ast.Bare(value).(*ast.Unary); ok && minus.Op == ast.OpNeg {

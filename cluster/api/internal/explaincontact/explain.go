@@ -14,9 +14,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Contacts answers questions about the contacts of a base.
+// Contacts is what the package needs of a node.
 type Contacts interface {
-	// Select answers a bound question.
+	// Select runs a plan.
 	Select(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error
 	// Contact reads one contact with its newest events, at most limit of them.
 	Contact(ctx context.Context, sch *schema.Schema, id string, clock int64, limit int) (c eval.Contact, ok bool, err error)
@@ -42,24 +42,27 @@ type Flip struct {
 	Why string // 30d after purchase of 2026-03-01T10:00:00.000Z
 }
 
-// Binder checks the names and types of a COUNT or a SELECT for whoever asks, and returns its plan.
+// Binder binds a COUNT or a SELECT under the caller's policy, and returns its plan.
 type Binder func(ast.Stmt, *schema.Schema, bind.Options) (*plan.Query, error)
 
 // Explain explains a condition for a contact under a clock. The clock is that of opt, or asOf if it is not nil.
 // The lines are in the order of the condition's text, a part before what it consists of. ok is false if there is no
 // such contact. Errors are those of binding the condition and of the engine.
 func Explain(ctx context.Context, from Contacts, binder Binder, sch *schema.Schema, id string, cond, asOf ast.Expr, opt bind.Options) (lines []Line, ok bool, err error) {
-	a := &asker{from: from, bind: binder, sch: sch, id: id, opt: opt}
+	a := &prober{from: from, bind: binder, sch: sch, id: id, opt: opt}
+	// Binding the whole condition first gives its errors their real positions, and refuses what the caller may not use.
 	a.clock, err = a.begin(cond, asOf)
 	if err != nil {
 		return nil, false, err
 	}
+	// Events in the future are read too, since they will enter windows later.
 	c, ok, err := from.Contact(ctx, sch, id, maxTime, maxEvents)
 	if err != nil || !ok {
 		return nil, ok, err
 	}
-	root := (&grower{sch: sch}).grow(cond, 0)
+	root := (&treeBuilder{sch: sch}).build(cond, 0)
 	leaves := root.leaves()
+	// The present comes first: the search for flips compares with it.
 	if err := a.truths(ctx, leaves, a.clock); err != nil {
 		return nil, true, err
 	}
@@ -72,6 +75,7 @@ func Explain(ctx context.Context, from Contacts, binder Binder, sch *schema.Sche
 		}
 	}
 	root.each(func(n *node) { n.now = n.truth(func(l *node) scalar.Tri { return l.now }) })
+	// The history is read before the search, which takes anchors from it.
 	if err := a.transitions(ctx, root); err != nil {
 		return nil, true, err
 	}

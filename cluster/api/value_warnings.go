@@ -16,38 +16,38 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// What a statement asks of texts is checked against the texts that there are: country = 'de' answers 0 where all write
-// 'DE', and texts that hold numbers are ordered as texts. Only dictionaries are read, never rows.
+// This file warns of two mistakes that only the stored values can reveal: country = 'de' matches nothing where all rows have 'DE', and
+// numbers in a TEXT column are ordered as texts. It reads only dictionaries, never rows.
 
-// The bounds of what is looked at.
+// The bounds of these checks.
 const (
 	maxSuggested  = 20_000 // texts among which the one that was meant is looked for
 	sampledTexts  = 32     // of a column that is ordered
-	maxUnknown    = 5      // values that one statement is told of
+	maxUnknown    = 5      // warnings of one statement
 	maxValueBytes = 64     // of a text that is suggested
 )
 
-// nothing says whether the statement found nothing: no rows, a COUNT of 0, or one row of totals, which may be one over
-// nothing.
-func (x *execution) nothing() bool {
+// foundNothing says whether a result may be empty: no rows, a COUNT of 0, or the single row of aggregates without GROUP BY.
+func (x *execution) foundNothing() bool {
 	switch stmt := x.tree.stmt.(type) {
 	case *ast.Count:
 		return x.zero
 	case *ast.Select:
-		return x.query.rows.Load() == 0 || len(stmt.Group) == 0 && x.query.rows.Load() == 1
+		return x.status.rowsAnswered.Load() == 0 || len(stmt.Group) == 0 && x.status.rowsAnswered.Load() == 1
 	}
 	return false
 }
 
-// unknown adds warnings of the values that nobody has, for a statement whose answer is nothing.
-func (x *execution) unknown(ctx context.Context) {
+// warnOfUnknownValues warns of the texts in a condition that no row has. It is called when the result is empty.
+func (x *execution) warnOfUnknownValues(ctx context.Context) {
 	sch, err := x.schema()
 	if err != nil {
 		return
 	}
 	before := len(x.warnings)
-	defer func() { x.tell(x.warnings[before:]) }()
+	defer func() { x.sendWarnings(x.warnings[before:]) }()
 	for _, e := range x.equals {
+		// The warning and its suggestion reveal stored values.
 		if !x.mayLookAt(&e.Column, sch) {
 			continue
 		}
@@ -76,7 +76,7 @@ func (x *execution) mayLookAt(c *lint.Column, sch *schema.Schema) bool {
 	return p.Roles.Has(auth.Read) && !p.Mask.Attribute(c.Attr)
 }
 
-// unknownValue returns the warning of a value that no contact or event has, with the nearest one that there is.
+// unknownValue returns the warning for a value that no contact or event has. Its hint has the nearest value that exists.
 func (x *execution) unknownValue(ctx context.Context, e *lint.Equal, value string, sch *schema.Schema) (w diag.Warning, ok bool) {
 	known := false
 	whole := true
@@ -84,9 +84,10 @@ func (x *execution) unknownValue(ctx context.Context, e *lint.Equal, value strin
 	err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: e.Event, Attr: e.Attr, Prop: e.Prop, Text: value}, func(t node.Texts) bool {
 		known = known || t.Has
 		whole = whole && t.Whole
-		texts = texts + t.Len
+		texts += t.Len
 		return !known
 	})
+	// The value is certainly absent only if the dictionaries of all shards hold all their texts.
 	if err != nil || known || !whole || texts == 0 {
 		return w, false
 	}
@@ -94,6 +95,7 @@ func (x *execution) unknownValue(ctx context.Context, e *lint.Equal, value strin
 	if e.Event != 0 {
 		w.Msg = fmt.Sprintf("no event %s has %s %s", phrase.Name(e.Of), phrase.Name(e.Name), phrase.Text(value))
 	}
+	// Values of a PERSONAL attribute are never suggested, and a large dictionary is not worth the search.
 	if e.Personal || texts > maxSuggested*sch.Options.Spread || len(value) > maxValueBytes {
 		return w, true
 	}
@@ -103,8 +105,8 @@ func (x *execution) unknownValue(ctx context.Context, e *lint.Equal, value strin
 	return w, true
 }
 
-// nearest returns the text that is most likely meant: the same in other letters or with blanks round it, else the one
-// with the fewest typing mistakes.
+// nearest returns the stored text that is most likely meant: one that differs only in case or in blanks around it, else the one with the
+// smallest edit distance.
 func (x *execution) nearest(ctx context.Context, e *lint.Equal, value string, sch *schema.Schema) (string, bool) {
 	all := map[string]bool{}
 	err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: e.Event, Attr: e.Attr, Prop: e.Prop, Sample: maxSuggested}, func(t node.Texts) bool {
@@ -129,12 +131,13 @@ func (x *execution) nearest(ctx context.Context, e *lint.Equal, value string, sc
 	if same != "" {
 		return same, true
 	}
+	// Sorting makes the suggestion independent of the order of the map.
 	slices.Sort(texts)
 	return diag.Suggest(value, texts)
 }
 
-// numbersAsTexts adds warnings of columns of text that hold numbers and are put in order: '9' comes after '30'.
-func (x *execution) numbersAsTexts(ctx context.Context, ordered []lint.Ordered) {
+// warnOfNumbersAsTexts warns of TEXT columns that hold numbers and are ordered or compared: '9' comes after '30'.
+func (x *execution) warnOfNumbersAsTexts(ctx context.Context, ordered []lint.Ordered) {
 	sch, err := x.schema()
 	if err != nil {
 		return
@@ -150,7 +153,7 @@ func (x *execution) numbersAsTexts(ctx context.Context, ordered []lint.Ordered) 
 		err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: o.Event, Attr: o.Attr, Prop: o.Prop, Sample: sampledTexts}, func(t node.Texts) bool {
 			for _, s := range t.Sample {
 				if whole, _, _ := strings.Cut(strings.TrimSpace(s), "."); typing.IsNumber(whole) {
-					numbers = numbers + 1
+					numbers++
 					short = min(short, len(whole))
 					long = max(long, len(whole))
 				} else if s != "" {
@@ -159,7 +162,8 @@ func (x *execution) numbersAsTexts(ctx context.Context, ordered []lint.Ordered) 
 			}
 			return others == 0
 		})
-		if err != nil || numbers == 0 || others > 0 || short == long { // of one length they are in the order of numbers
+		// Numbers with the same count of digits sort correctly as texts.
+		if err != nil || numbers == 0 || others > 0 || short == long {
 			continue
 		}
 		name := phrase.Name(o.Name)

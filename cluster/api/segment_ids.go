@@ -16,30 +16,32 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// An id in the rows of a segment names the contact that has it as it is written. If there is none, it names the one that has it
-// as tabular.PlainID reads it, and an e-mail address names the one that has it in other letters.
+// An id in the rows of a segment refers to the contact that has exactly that id. If there is none, it refers to the contact with the id as
+// tabular.PlainID repairs it, such as 17850 for 17850.0. An e-mail address also matches in another case.
 
-// looseID is an id that may stand for another.
-type looseID struct {
+// ambiguousID is an id that may stand for another.
+type ambiguousID struct {
 	written string
 	others  []string         // in the order in which they are tried
-	bad     tabular.RowError // has a reason if the id must exist as it is written
+	bad     tabular.RowError // the error if no contact has exactly this id; without a Reason there is none
 }
 
-// loose returns what an id may stand for; false if only for itself.
-func (m *memberRows) loose(ctx context.Context, id []byte) (l looseID, ok bool, err error) {
+// alternativesOf returns the ids that an id may stand for. ok is false if it stands only for itself.
+func (m *memberRows) alternativesOf(ctx context.Context, id []byte) (l ambiguousID, ok bool, err error) {
 	isAddress := bytes.IndexByte(id, '@') >= 0
 	if m.exact || !isAddress && !tabular.MayMend(id) {
 		return l, false, nil
 	}
 	l.written = string(id)
 	plain, _, unfit := tabular.PlainID(id)
+	// An id that cannot be repaired is still valid if a contact has it as it is written.
 	if unfit != nil {
 		l.bad.Reason = unfit.Error()
 		return l, true, nil
 	}
 	l.others = []string{string(plain)}
 	if isAddress {
+		// The scan for these is made only once, and only if the upload has an address.
 		if m.capitals == nil {
 			m.capitals, err = m.addressesWithCapitals(ctx)
 			if err != nil {
@@ -53,8 +55,8 @@ func (m *memberRows) loose(ctx context.Context, id []byte) (l looseID, ok bool, 
 	return l, len(l.others) > 0 || len(plain) == 0, nil
 }
 
-// addressesWithCapitals returns the ids that are addresses with capitals, by their small letters, and at most maxNamed. A caller
-// who may not read ids gets none.
+// addressesWithCapitals returns the ids that are e-mail addresses with capital letters, by their lower-case form, and at most
+// maxJoinValues. A caller who may not read ids gets none.
 func (m *memberRows) addressesWithCapitals(ctx context.Context) (map[string]string, error) {
 	id := &ast.Name{Parts: []ast.Ident{{Name: "id"}}}
 	where := &ast.Binary{
@@ -68,35 +70,39 @@ func (m *memberRows) addressesWithCapitals(ctx context.Context) (map[string]stri
 		return found, err
 	}
 	var mu sync.Mutex
+	// The callback returns no change, so this only scans.
 	_, err = m.rewriteRows(ctx, m.op.store, q, m.sch, func(rec arrow.Record) (*change.Upsert, error) {
 		var ids change.Strings
 		err := appendIDs(&ids, rec)
 		mu.Lock()
 		defer mu.Unlock()
-		for i := 0; i < ids.Len() && len(found) < maxNamed && size < maxNamedBytes; i++ {
+		for i := 0; i < ids.Len() && len(found) < maxJoinValues && size < maxJoinBytes; i++ {
 			id := string(ids.At(i))
 			small := strings.ToLower(id)
+			// Of several spellings the greatest wins, so the result does not depend on the order of the shards.
 			found[small] = max(found[small], id)
-			size = size + 2*len(id) // of several always the same one
+			size += 2 * len(id)
 		}
 		return nil, err
 	})
 	return found, err
 }
 
-// addLoose adds the contacts that ids stand for, and returns how many there are not.
-func (m *memberRows) addLoose(ctx context.Context, all []looseID) (unknown uint64, err error) {
+// addAmbiguous adds the contacts that some ids stand for, and returns how many of the ids match no contact.
+func (m *memberRows) addAmbiguous(ctx context.Context, all []ambiguousID) (unknown uint64, err error) {
 	var written, meant change.Strings
 	for _, l := range all {
 		written.AppendString(l.written)
 	}
+	// First try all ids as they are written, in one write. Usually that finds them all.
 	missing, err := m.write(ctx, &written)
 	if err != nil || missing == 0 {
 		return 0, err
 	}
 	for _, l := range all {
 		tries := l.others
-		if missing < uint64(len(all)) { // only then is it not known of each
+		// The write says only how many were missing. Unless all were, each id must be looked up as it is written.
+		if missing < uint64(len(all)) {
 			tries = append([]string{l.written}, tries...)
 		}
 		id, err := m.firstContact(ctx, tries, len(l.others) > 0)
@@ -107,7 +113,7 @@ func (m *memberRows) addLoose(ctx context.Context, all []looseID) (unknown uint6
 		case id != "":
 			meant.AppendString(id)
 		case l.bad.Reason != "":
-			return 0, unreadRow(l.bad)
+			return 0, badRowError(l.bad)
 		default:
 			m.rejected++
 		}
@@ -115,7 +121,7 @@ func (m *memberRows) addLoose(ctx context.Context, all []looseID) (unknown uint6
 	return m.add(ctx, &meant)
 }
 
-// firstContact returns the first of some ids that a contact has, or nothing. With orLast, the last is returned unasked.
+// firstContact returns the first of some ids that a contact has, or "". With orLast it returns the last one without a look-up.
 func (m *memberRows) firstContact(ctx context.Context, ids []string, orLast bool) (string, error) {
 	for i, id := range ids {
 		if orLast && i == len(ids)-1 {
@@ -128,7 +134,7 @@ func (m *memberRows) firstContact(ctx context.Context, ids []string, orLast bool
 	return "", nil
 }
 
-// add makes contacts members, and returns how many of the ids nobody has. It keeps a few of those.
+// add makes contacts members, and returns how many of the ids no contact has. It keeps a few of those as examples.
 func (m *memberRows) add(ctx context.Context, ids *change.Strings) (unknown uint64, err error) {
 	unknown, err = m.write(ctx, ids)
 	if err == nil && unknown > 0 && len(m.examples) < maxExamples {

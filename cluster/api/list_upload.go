@@ -21,7 +21,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// ListRequest is a list whose values come as rows, in the column called value, else in the first.
+// ListRequest is an upload of a list's values. They are in the column called value, or else in the first.
 type ListRequest struct {
 	Base    string
 	List    string
@@ -31,15 +31,15 @@ type ListRequest struct {
 	Effects    write.Effects
 	Body       io.Reader
 	Options    tabular.Options
-	// Interrupt, if there is one, is called when the request has been killed: it ends a wait for Body.
+	// Interrupt, if not nil, is called when the request is killed. It must end a blocked read of Body.
 	Interrupt func()
 }
 
 // ListResult says what became of the rows of a list.
 type ListResult = objects.ListResult
 
-// FillList makes a list of rows: all of them or, after an error, no list, which a row that cannot be read, or whose value
-// is too long, is too. Rows without a value are counted and left out.
+// FillList creates a list from rows, atomically: after an error there is no new list. A row that cannot be read, or whose value is too
+// long, is an error. Rows without a value are counted and left out.
 func (s *Session) FillList(ctx context.Context, req ListRequest) (objects.ListResult, error) {
 	return guarded(ctx, s, policy.OfDefinition(policy.Base("CREATE LIST", auth.Define), req.Effects).Into(req.List), req.Base, func(ctx context.Context) (objects.ListResult, error) {
 		return s.fillList(ctx, req)
@@ -48,26 +48,27 @@ func (s *Session) FillList(ctx context.Context, req ListRequest) (objects.ListRe
 
 func (s *Session) fillList(ctx context.Context, req ListRequest) (objects.ListResult, error) {
 	stmt := &ast.CreateList{Name: ast.Ident{Name: req.List}, Replace: req.Replace}
-	ask := Request{Base: req.Base, Text: "CREATE LIST " + req.List + " FROM rows"}
-	ctx, q := s.running.enter(ctx, s, ask)
-	defer s.running.leave(q)
-	defer interrupted(ctx, req.Interrupt)()
+	// The upload is registered as a statement, so that SHOW QUERIES lists it and KILL can end it.
+	described := Request{Base: req.Base, Text: "CREATE LIST " + req.List + " FROM rows"}
+	ctx, q := s.running.register(ctx, s, described)
+	defer s.running.unregister(q)
+	defer interruptOnCancel(ctx, req.Interrupt)()
 	r, done, err := s.readValues(req.Body, "value", req.Options)
 	if err != nil {
-		return objects.ListResult{}, s.explain(ctx, ask, unreadIn(ctx, err))
+		return objects.ListResult{}, s.userError(ctx, described, readError(ctx, err))
 	}
 	defer done()
-	rows := &listRows{Session: s, req: req, query: q}
+	rows := &listRows{Session: s, req: req, status: q}
 	op, err := s.beginFilling(req.Base, req.Effects)
 	if err != nil {
-		return objects.ListResult{}, s.explain(ctx, ask, err)
+		return objects.ListResult{}, s.userError(ctx, described, err)
 	}
 	res, err := op.makeList(ctx, req.List, func(ctx context.Context, k *objects.Keeper) (ListResult, error) {
-		return k.FillList(ctx, objects.Base{Name: req.Base}, stmt, func(put func([]string) error) error { return rows.all(ctx, r, put) })
+		return k.FillList(ctx, objects.Base{Name: req.Base}, stmt, func(put func([]string) error) error { return rows.readAll(ctx, r, put) })
 	})
 	res.Rejected = rows.rejected
 	res.Header = rows.header
-	return res, s.explain(ctx, ask, err)
+	return res, s.userError(ctx, described, err)
 }
 
 // beginFilling begins the operation of a request that makes a list or a static segment of rows.
@@ -79,15 +80,16 @@ func (s *Session) beginFilling(base string, effects write.Effects) (*operation, 
 	return s.beginOperation(sch, 0, transition.Definition, effects)
 }
 
-// makeList has a keeper make a list, and ends the operation.
+// makeList calls fill with the keeper and the context of the operation, and then ends the operation.
 func (o *operation) makeList(ctx context.Context, name string, fill func(context.Context, *objects.Keeper) (ListResult, error)) (ListResult, error) {
-	keeper := o.session.things
+	keeper := o.session.objects
 	filling := o.step.Context(ctx)
 	if o.effects.DryRun {
 		keeper = objects.New(o.store)
 	}
+	// Only a list that replaces another can move contacts in live segments.
 	if _, replaces := o.sch.Table(name, true); replaces {
-		filling = o.counted(ctx)
+		filling = o.countingContext(ctx)
 	}
 	res, err := fill(filling, keeper)
 	res.DryRun = o.effects.DryRun
@@ -99,52 +101,55 @@ func (o *operation) makeList(ctx context.Context, name string, fill func(context
 type listRows struct {
 	*Session
 	req      ListRequest
-	query    *query
-	read     int64  // rows
-	rejected int64  // of them, those without a value
-	header   string // what of the first line was taken for the column's name, unless that is value
+	status   *runningStatement
+	read     int64  // the number of rows so far
+	rejected int64  // those among them without a value
+	header   string // the first line, if it was taken for a header other than value
 }
 
-func (l *listRows) all(ctx context.Context, r *tabular.Reader, put func([]string) error) error {
+// readAll passes the values of all rows to put, a batch at a time.
+func (l *listRows) readAll(ctx context.Context, r *tabular.Reader, put func([]string) error) error {
 	for {
 		b, err := r.Next()
 		if err != nil && !errors.Is(err, io.EOF) {
-			return unreadIn(ctx, err)
+			return readError(ctx, err)
 		}
+		// A file without a header would silently lose its first value, so the answer names what was taken for the header.
 		if names := r.Columns(); l.read == 0 && len(names) > 0 && !slices.Contains(names, "value") {
 			if valuelist.FromHeader(r, b, l.req.Options) {
 				l.header = names[0]
 			} else if b != nil {
 				if err := valuelist.CheckRows(b); err != nil {
-					return unreadIn(ctx, err)
+					return readError(ctx, err)
 				}
 			}
 		}
+		// At the end, refuse an upload that would empty the list by mistake. It is not published yet.
 		if b == nil {
-			return cmp.Or(someUsed(l.read, l.rejected, "a value"), l.keepValues())
+			return cmp.Or(checkSomeAccepted(l.read, l.rejected, "a value"), l.refuseEmptyReplacement())
 		}
 		values, without, err := valuesOf(b)
 		if err != nil {
 			return err
 		}
-		l.read = l.read + int64(b.Rows)
-		l.rejected = l.rejected + without
-		l.query.done.Add(int64(len(values)))
+		l.read += int64(b.Rows)
+		l.rejected += without
+		l.status.rowsChanged.Add(int64(len(values)))
 		if err := put(values); err != nil {
 			return err
 		}
 	}
 }
 
-// keepValues refuses to put no rows in the place of a list that has values.
-func (l *listRows) keepValues() error {
+// refuseEmptyReplacement refuses an upload without rows if it would replace a list that has values.
+func (l *listRows) refuseEmptyReplacement() error {
 	sch, err := l.node.Schema(l.req.Base)
 	if err != nil || l.read > 0 || l.req.AllowEmpty {
 		return err
 	}
 	if old, ok := sch.Table(l.req.List, true); ok {
 		if n := l.node.Tables(sch).Table(old.ID).Len(); n > 0 {
-			return noRows("list", l.req.List, phrase.Counted(uint64(n), "value"))
+			return noRowsError("list", l.req.List, phrase.Counted(uint64(n), "value"))
 		}
 	}
 	return nil
@@ -167,7 +172,7 @@ func valuesOf(b *tabular.Batch) (values []string, without int64, err error) {
 		}
 		if n := len(cells.Text(i)); n > schema.MaxSetValueBytes {
 			reason := fmt.Sprintf("the value has %d bytes; one of a list has at most %d", n, schema.MaxSetValueBytes)
-			return nil, 0, unreadRow(tabular.RowError{Row: b.Row[i], Line: b.Line[i], Reason: reason})
+			return nil, 0, badRowError(tabular.RowError{Row: b.Row[i], Line: b.Line[i], Reason: reason})
 		}
 		values = append(values, string(cells.Text(i)))
 	}

@@ -12,11 +12,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// updatePart makes the change of a batch of contacts, of which the first column is the id. It goes column by column, and copies:
-// the change may outlive the batch.
-func updatePart(p *write.UpdatePlan, consts []assigned, rec arrow.Record, misfits *misfits) (*change.Upsert, error) {
+// updatePart returns the change for a batch of contacts, whose first column is the id. It works column by column, and copies the values,
+// since the change may outlive the batch.
+func updatePart(p *write.UpdatePlan, consts []constantAssignment, rec arrow.Record, misfits *misfits) (*change.Upsert, error) {
 	n := int(rec.NumRows())
-	part := &change.Upsert{Existing: true, Cols: repeated(consts, n)}
+	part := &change.Upsert{Existing: true, Cols: constantColumns(consts, n)}
 	if err := appendIDs(&part.IDs, rec); err != nil {
 		return nil, err
 	}
@@ -29,6 +29,7 @@ func updatePart(p *write.UpdatePlan, consts []assigned, rec arrow.Record, misfit
 			}
 		}))
 	}
+	// A contact with one value that does not fit gets none of the new values.
 	switch len(refused) {
 	case n:
 		return nil, nil
@@ -44,8 +45,8 @@ func updatePart(p *write.UpdatePlan, consts []assigned, rec arrow.Record, misfit
 	return change.Pick(part, fitting).(*change.Upsert), nil
 }
 
-// repeated returns the columns that change n contacts in the same way.
-func repeated(consts []assigned, n int) []change.Column {
+// constantColumns returns the columns that make the same assignments to n contacts.
+func constantColumns(consts []constantAssignment, n int) []change.Column {
 	if len(consts) == 0 {
 		return nil
 	}
@@ -54,23 +55,24 @@ func repeated(consts []assigned, n int) []change.Column {
 	for _, c := range consts {
 		row.Put(uint32(c.attr.ID), c.attr.Type, c.op, c.v)
 	}
+	// Build one row, and pick it n times.
 	one := &change.Upsert{Cols: row.Columns()}
 	one.IDs.AppendString("")
 	return change.Pick(one, make([]uint32, n)).(*change.Upsert).Cols
 }
 
-// storedColumn returns the column that stores values in an attribute. It tells misfit of those that are too large for it.
+// storedColumn converts an Arrow array to the column that stores it in an attribute. It calls misfit for each value that is too large.
 func storedColumn(attr schema.Attribute, values arrow.Array, misfit func(row int, why error)) change.Column {
 	c := change.Column{ID: uint32(attr.ID), Type: attr.Type}
 	switch a := values.(type) {
 	case *array.Int64:
 		c.Ints = slices.Clone(a.Int64Values())
 	case *array.Timestamp:
-		c.Ints = widened(a.TimestampValues())
+		c.Ints = toInt64s(a.TimestampValues())
 	case *array.Date32:
-		c.Ints = widened(a.Date32Values())
+		c.Ints = toInt64s(a.Date32Values())
 	case *array.Uint64:
-		c.Ints = widened(a.Uint64Values())
+		c.Ints = toInt64s(a.Uint64Values())
 	case *array.Float64:
 		c.Floats = slices.Clone(a.Float64Values())
 	case *array.Boolean:
@@ -84,6 +86,7 @@ func storedColumn(attr schema.Attribute, values arrow.Array, misfit func(row int
 		c.Ints = make([]int64, a.Len())
 		for i, v := range a.Values() {
 			c.Ints[i] = int64(v.LowBits())
+			// A DECIMAL is stored in 64 bits, so the high word must be only the sign extension of the low one.
 			if v.HighBits() != c.Ints[i]>>63 && a.IsValid(i) {
 				_, why := answer.ValueAt(a, i, attr.Type)
 				misfit(i, why)
@@ -98,7 +101,7 @@ func storedColumn(attr schema.Attribute, values arrow.Array, misfit func(row int
 	return c
 }
 
-func widened[T ~int32 | ~int64 | ~uint64](values []T) []int64 {
+func toInt64s[T ~int32 | ~int64 | ~uint64](values []T) []int64 {
 	out := make([]int64, len(values))
 	for i, v := range values {
 		out[i] = int64(v)
@@ -122,7 +125,7 @@ func appendTexts(to *change.Strings, texts *array.String) {
 	to.Bytes = append(to.Bytes, texts.ValueBytes()...)
 }
 
-// markNulls also clears what an array holds under its nulls, which would go into the log.
+// markNulls marks the null rows of a column. It also zeroes what the array holds under its nulls, which would otherwise go into the log.
 func markNulls(c *change.Column, values arrow.Array) {
 	if values.NullN() == 0 {
 		return
@@ -141,7 +144,7 @@ func markNulls(c *change.Column, values arrow.Array) {
 	}
 }
 
-// storedByRows is storedColumn for any array.
+// storedByRows is the slow, general form of storedColumn.
 func storedByRows(attr schema.Attribute, values arrow.Array, misfit func(row int, why error)) change.Column {
 	var rows change.Rows
 	for i := range values.Len() {

@@ -14,8 +14,8 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// Each node has its own running statements and its own audit log. SHOW QUERIES, KILL and SHOW AUDIT ask all nodes. They are needed
-// most when a node is down, so that is a warning and no error.
+// Each node has its own running statements and its own audit log, so SHOW QUERIES, KILL and SHOW AUDIT call all nodes. They are needed
+// most when a node is down, so a missing answer is a warning and not an error.
 const (
 	queriesBroadcast node.Broadcast[overseer, []describe.Running] = "queries"
 	killBroadcast    node.Broadcast[killOrder, bool]              = "kill"
@@ -28,6 +28,7 @@ type killOrder struct {
 	By     overseer
 }
 
+// serveOtherNodes registers the handlers of these calls. The calling node has authenticated the caller.
 func (s *Service) serveOtherNodes() {
 	queriesBroadcast.Serve(s.node, func(_ context.Context, by overseer) ([]describe.Running, error) { return s.overseen(by, nil), nil })
 	killBroadcast.Serve(s.node, func(_ context.Context, o killOrder) (bool, error) {
@@ -48,13 +49,13 @@ func statementNumber(n uint64, node string) uint64 {
 func (x *execution) warnIfMissing(node, what string, err error) {
 	if err != nil {
 		x.warnings = append(slices.Clip(x.warnings), diag.Warning{Msg: fmt.Sprintf("the %s of the node %s are missing: %v", what, node, err)})
-		x.tell(x.warnings[len(x.warnings)-1:])
+		x.sendWarnings(x.warnings[len(x.warnings)-1:])
 	}
 }
 
-// others returns the statements under way that the caller oversees, but this one, the oldest first.
-func (x *execution) others(ctx context.Context) []describe.Running {
-	all := x.overseen(x.overseer(), x.query)
+// otherStatements returns the running statements of all nodes that the caller may see, except this one, the oldest first.
+func (x *execution) otherStatements(ctx context.Context) []describe.Running {
+	all := x.overseen(x.overseer(), x.status)
 	for _, r := range queriesBroadcast.AskOthers(ctx, x.node, x.overseer()) {
 		x.warnIfMissing(r.Node, "statements", r.Err)
 		all = append(all, r.Answer...)
@@ -63,9 +64,10 @@ func (x *execution) others(ctx context.Context) []describe.Running {
 	return all
 }
 
-// killElsewhere ends a statement of another node, and says whether there was one. It looks first, so that it never ends two.
+// killElsewhere cancels a statement on another node, and says whether there was one.
 func (x *execution) killElsewhere(ctx context.Context, number uint64) (bool, error) {
-	found := slices.DeleteFunc(x.others(ctx), func(q describe.Running) bool { return q.Number != number })
+	// Two nodes may use the same number, so find the node first. A broadcast of the number alone could kill two statements.
+	found := slices.DeleteFunc(x.otherStatements(ctx), func(q describe.Running) bool { return q.Number != number })
 	if len(found) == 0 {
 		return false, nil
 	} else if len(found) > 1 {
@@ -103,7 +105,7 @@ func (x *execution) readAudit(ctx context.Context, f audit.Filter) (all []descri
 	return all, nil
 }
 
-// isNewer puts a damaged entry, which has no time, first: it must not hide those behind it.
+// isNewer orders the heads of two logs. A damaged entry has no time. It goes first, so that it does not block the entries after it.
 func isNewer(a, b *audit.Entry) bool {
 	return a.Time.IsZero() || !b.Time.IsZero() && a.Time.After(b.Time)
 }

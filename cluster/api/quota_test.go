@@ -53,7 +53,7 @@ func TestOneCallerCannotTakeAllWatches(t *testing.T) {
 
 func TestOneCallerCannotPushOutPreparedStatements(t *testing.T) {
 	root := openService(t)
-	root.prepared.byID.most, root.prepared.byID.mostBytes = 10, 5<<20
+	root.prepared.byID.maxEntries, root.prepared.byID.maxBytes = 10, 5<<20
 	quiet, greedy := withToken(t, root, "q ROLES read ON shop"), withToken(t, root, "g ROLES read ON shop")
 	kept, _ := quiet.Prepare("shop", "COUNT")
 	for _, blanks := range []int{4<<20 - 100, 30_000, 0} {

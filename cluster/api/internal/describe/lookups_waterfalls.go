@@ -75,7 +75,7 @@ func (x *Statement) showWaterfalls(sch *schema.Schema) error {
 	return x.table([]column{{"waterfall", textColumn}, {"part", textColumn}, {"condition", textColumn}, {"created", timeColumn}}, rows...)
 }
 
-// describeTable shows all there is to say of a look-up or a list.
+// describeTable shows the definition, the size and some keys of a look-up or a list.
 func (x *Statement) describeTable(sch *schema.Schema, t *schema.Table) error {
 	held := x.Node.Tables(sch).Table(t.ID)
 	created := scalar.AppendText(nil, schema.Value{Kind: schema.KindTimestamp, I: t.Created})
@@ -90,7 +90,8 @@ func (x *Statement) describeTable(sch *schema.Schema, t *schema.Table) error {
 	for _, name := range segmentNames(sch, func(g *schema.Segment) bool { return slices.Contains(g.Tables, t.ID) }) {
 		rows = append(rows, fact("used by", "segment "+phrase.Name(name)))
 	}
-	if x.Policy(sch).Mask != nil { // nothing says whether they are values of a PERSONAL attribute
+	// The keys may be values of a PERSONAL attribute, and nothing records whether they are. So any mask hides them.
+	if x.Policy(sch).Mask != nil {
 		return x.facts(rows)
 	}
 	keys := held.Keys(keysShown)
@@ -130,7 +131,7 @@ func (x *Statement) describeWaterfall(ctx context.Context, sch *schema.Schema, s
 	return x.facts(append(rows, x.relations(sch, seg)...))
 }
 
-// relations says what a segment uses and what uses it.
+// relations returns the rows that say what a segment uses, and what uses it.
 func (x *Statement) relations(sch *schema.Schema, seg *schema.Segment) [][]any {
 	var rows [][]any
 	for _, u := range uses(sch, seg) {

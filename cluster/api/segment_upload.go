@@ -21,8 +21,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// SegmentRequest is a static segment whose members come as rows with a column called id, or as the attribute by which they
-// are found.
+// SegmentRequest is an upload of a static segment's members. The rows have a column called id, or one named after the attribute by which
+// the contacts are found.
 type SegmentRequest struct {
 	Base    string
 	Segment string
@@ -33,30 +33,32 @@ type SegmentRequest struct {
 	Effects    write.Effects
 	Body       io.Reader
 	Options    tabular.Options
-	// Interrupt, if there is one, is called when the request has been killed: it ends a wait for Body.
+	// Interrupt, if not nil, is called when the request is killed. It must end a blocked read of Body.
 	Interrupt func()
 }
 
-// FillSegment makes a static segment of rows: all of them or, after an error, no segment, which a row that cannot be
-// read is too. Rows without an id are counted and left out.
+// FillSegment creates a static segment from rows, atomically: after an error there is no new segment. A row that cannot be read is an
+// error. Rows without an id are counted and left out.
 func (s *Session) FillSegment(ctx context.Context, req SegmentRequest) (SegmentResult, error) {
 	stmt := &ast.CreateSegment{Name: ast.Ident{Name: req.Segment}, Replace: req.Replace, Kind: ast.SegmentStatic, IDs: []ast.Expr{}}
-	ask := Request{Base: req.Base, Text: "CREATE STATIC SEGMENT " + req.Segment + " FROM rows"}
+	described := Request{Base: req.Base, Text: "CREATE STATIC SEGMENT " + req.Segment + " FROM rows"}
 	return guarded(ctx, s, policy.OfDefinition(ruleOf(stmt), req.Effects).Into(req.Segment), req.Base, func(ctx context.Context) (SegmentResult, error) {
-		ctx, q := s.running.enter(ctx, s, ask)
-		defer s.running.leave(q)
-		defer interrupted(ctx, req.Interrupt)()
+		// The upload is registered as a statement, so that SHOW QUERIES lists it and KILL can end it.
+		ctx, q := s.running.register(ctx, s, described)
+		defer s.running.unregister(q)
+		defer interruptOnCancel(ctx, req.Interrupt)()
 		res, err := s.fillSegment(ctx, req, stmt, q)
-		return res, s.explain(ctx, ask, err)
+		return res, s.userError(ctx, described, err)
 	})
 }
 
-func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast.CreateSegment, q *query) (SegmentResult, error) {
+func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast.CreateSegment, q *runningStatement) (SegmentResult, error) {
 	r, done, err := s.readValues(req.Body, cmp.Or(req.By, "id"), req.Options)
 	if err != nil {
-		return SegmentResult{}, unreadIn(ctx, err)
+		return SegmentResult{}, readError(ctx, err)
 	}
 	defer done()
+	// This request does not pass admit, so the mask is checked here: it must not replace a hidden segment.
 	sch, err := s.node.Schema(req.Base)
 	if err == nil {
 		err = s.policy(sch).Mask.CheckStatement(stmt)
@@ -74,9 +76,9 @@ func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast
 	}
 	b, err := op.beginStatic(ctx, stmt, nil)
 	if err != nil {
-		return SegmentResult{}, existsAlready(err, req.Segment)
+		return SegmentResult{}, withReplaceHint(err, req.Segment)
 	}
-	rows := &memberRows{building: b, query: q, column: cmp.Or(req.By, "id"), by: by, exact: req.Options.Dialect.ExactIDs, allowEmpty: req.AllowEmpty}
+	rows := &memberRows{segmentBuilder: b, status: q, column: cmp.Or(req.By, "id"), by: by, exact: req.Options.Dialect.ExactIDs, allowEmpty: req.AllowEmpty}
 	b.fill = func() (node.Written, error) { return rows.fill(ctx, r) }
 	res, err := b.finish(ctx, req.Replace)
 	res.Rejected = rows.rejected
@@ -95,14 +97,14 @@ func (s *Session) readValues(body io.Reader, column string, opt tabular.Options)
 	return s.intake.ReadRows(body, opt)
 }
 
-// noRows refuses to empty a segment or a list: a download that failed has no rows either.
-func noRows(kind, name, has string) error {
+// noRowsError refuses to empty a segment or a list. A download that failed has no rows either.
+func noRowsError(kind, name, has string) error {
 	return diag.New(diag.Invalid, diag.Span{}, "there are no rows, so the %s %s keeps its %s", kind, phrase.Name(name), has).
 		WithHint("a first line is the name of the column unless header = false; to empty the %s write WITH (allow_empty), or ?allow_empty=true in a request", kind)
 }
 
-// unreadIn says why rows cannot be read: once ctx has ended, because it has.
-func unreadIn(ctx context.Context, err error) error {
+// readError returns the error for rows that cannot be read. If ctx has ended, that is the real cause.
+func readError(ctx context.Context, err error) error {
 	if ended := ctx.Err(); ended != nil {
 		return ended
 	}
@@ -111,36 +113,38 @@ func unreadIn(ctx context.Context, err error) error {
 
 // memberRows turns rows into members.
 type memberRows struct {
-	*building
-	query    *query
-	column   string       // that says who the row is about
-	by       *byAttribute // nil: it is the id
-	read     int64        // rows
-	rejected int64        // of them, those without a value in the column
-	examples []string     // values of no contact
+	*segmentBuilder
+	status   *runningStatement
+	column   string       // the column that identifies a row's contact
+	by       *byAttribute // nil if that column is the id
+	read     int64        // the number of rows so far
+	rejected int64        // those among them without a value in the column
+	examples []string     // values that matched no contact
 
 	exact      bool // ids are taken as they are written
 	allowEmpty bool
-	capitals   map[string]string // of addressesWithCapitals, once a row has an address
+	capitals   map[string]string // see addressesWithCapitals; nil until a row has an address
 }
 
 // fill adds the contacts that the rows name.
 func (m *memberRows) fill(ctx context.Context, r *tabular.Reader) (node.Written, error) {
-	total, err := m.all(ctx, r)
+	total, err := m.readAll(ctx, r)
+	// Rows that name contacts by an attribute have only been collected so far. The join follows now.
 	if err == nil && m.by != nil {
-		total, err = m.by.fill(ctx, m.building)
+		total, err = m.by.fill(ctx, m.segmentBuilder)
 		if err == nil {
 			total.Missing, m.examples = m.by.missing()
 		}
 	}
+	// No row has matched a contact, which is more likely a wrong file than an empty audience.
 	if err == nil && total.Missing == uint64(m.read-m.rejected) && (m.read > 0 || !m.allowEmpty) {
-		err = m.keepMembers(ctx)
+		err = m.refuseEmptyReplacement(ctx)
 	}
 	return total, err
 }
 
-// keepMembers refuses to put a list that finds nobody in the place of one that has members: it is a list of something else.
-func (m *memberRows) keepMembers(ctx context.Context) error {
+// refuseEmptyReplacement refuses an upload that matched no contact if it would replace a segment that has members.
+func (m *memberRows) refuseEmptyReplacement(ctx context.Context) error {
 	old, ok := m.sch.Segment(m.seg.Name)
 	if !ok || !old.Static() {
 		return nil
@@ -150,24 +154,26 @@ func (m *memberRows) keepMembers(ctx context.Context) error {
 		return err
 	}
 	if m.read == 0 {
-		return noRows("segment", m.seg.Name, m.members(m.sch, members))
+		return noRowsError("segment", m.seg.Name, m.membersText(m.sch, members))
 	}
 	return diag.New(diag.Invalid, diag.Span{}, "no contact has one of the %d values of %s; the segment %s keeps its %s",
-		m.read-m.rejected, phrase.Name(m.column), phrase.Name(m.seg.Name), m.members(m.sch, members)).
+		m.read-m.rejected, phrase.Name(m.column), phrase.Name(m.seg.Name), m.membersText(m.sch, members)).
 		WithHint("say by which attribute they are found, FROM 'file' (email = email) or ?by=email in a request; to leave nobody in it, DROP SEGMENT first")
 }
 
-func (m *memberRows) all(ctx context.Context, r *tabular.Reader) (total node.Written, err error) {
+// readAll reads all rows, a batch at a time.
+func (m *memberRows) readAll(ctx context.Context, r *tabular.Reader) (total node.Written, err error) {
 	for {
 		b, err := r.Next()
 		if errors.Is(err, io.EOF) {
 			if cols := r.Columns(); len(cols) > 0 && !slices.Contains(cols, m.column) {
-				return total, m.noColumn() // rather than make a segment empty by a file of something else
+				// A file with only a header has had no batch in which to notice the missing column.
+				return total, m.noColumn()
 			}
-			return total, someUsed(m.read, m.rejected, "a value in "+phrase.Name(m.column))
+			return total, checkSomeAccepted(m.read, m.rejected, "a value in "+phrase.Name(m.column))
 		}
 		if err != nil {
-			return total, unreadIn(ctx, err)
+			return total, readError(ctx, err)
 		}
 		unknown, err := m.batch(ctx, b)
 		total.Missing += unknown
@@ -177,7 +183,7 @@ func (m *memberRows) all(ctx context.Context, r *tabular.Reader) (total node.Wri
 	}
 }
 
-// batch adds the contacts of a batch of rows, or keeps what names them, and returns how many there are not.
+// batch adds the contacts of a batch of rows, or collects their values for the join. It returns how many ids no contact has.
 func (m *memberRows) batch(ctx context.Context, b *tabular.Batch) (unknown uint64, err error) {
 	col, ok := b.Column(m.column)
 	if !ok && b.Rows > 0 {
@@ -188,9 +194,9 @@ func (m *memberRows) batch(ctx context.Context, b *tabular.Batch) (unknown uint6
 		return 0, err
 	}
 	m.read += int64(b.Rows)
-	m.query.done.Add(int64(b.Rows))
+	m.status.rowsChanged.Add(int64(b.Rows))
 	var ids change.Strings
-	var loose []looseID
+	var loose []ambiguousID
 	for i := range b.Rows {
 		has := cells.Op(i) == change.OpSet && len(cells.Text(i)) > 0
 		switch {
@@ -199,10 +205,10 @@ func (m *memberRows) batch(ctx context.Context, b *tabular.Batch) (unknown uint6
 			if err != nil {
 				return 0, err
 			}
-		case has && len(cells.Text(i)) > schema.MaxIDBytes: // no contact has one
+		case has && len(cells.Text(i)) > schema.MaxIDBytes: // no contact has such a long id
 			unknown++
 		case has:
-			l, ok, err := m.loose(ctx, cells.Text(i))
+			l, ok, err := m.alternativesOf(ctx, cells.Text(i))
 			if err != nil {
 				return 0, err
 			}
@@ -222,34 +228,34 @@ func (m *memberRows) batch(ctx context.Context, b *tabular.Batch) (unknown uint6
 	if err != nil {
 		return 0, err
 	}
-	more, err := m.addLoose(ctx, loose)
+	more, err := m.addAmbiguous(ctx, loose)
 	return unknown + missing + more, err
 }
 
-// textsOf returns the cells of a column as texts. A row that cannot be read is an error: what is made of rows all or
-// nothing must not lose the people, or the values, of some of them.
+// textsOf returns the cells of a column as texts. A row that cannot be read is an error: an atomic upload must not silently lose some of
+// its rows.
 func textsOf(b *tabular.Batch, col *tabular.Column) (*change.Column, error) {
 	if len(b.RowErrors) > 0 {
-		return nil, unreadRow(b.RowErrors[0])
+		return nil, badRowError(b.RowErrors[0])
 	}
 	if col == nil { // rows without any column
 		return &change.Column{Ops: make([]change.Op, b.Rows)}, nil
 	}
 	cells, bad := tabular.Convert(col, b.Rows, 0, schema.Type{Kind: schema.KindText}, calendar.UTC)
 	if len(bad) > 0 {
-		return nil, unreadRow(tabular.RowError{Row: b.Row[bad[0].Row], Line: b.Line[bad[0].Row], Reason: bad[0].Reason})
+		return nil, badRowError(tabular.RowError{Row: b.Row[bad[0].Row], Line: b.Line[bad[0].Row], Reason: bad[0].Reason})
 	}
 	return &cells, nil
 }
 
-// unreadRow refuses rows because of one of them.
-func unreadRow(bad tabular.RowError) error {
+// badRowError refuses a whole upload because of one row.
+func badRowError(bad tabular.RowError) error {
 	return diag.New(diag.Invalid, diag.Span{}, "%s cannot be read: %s; nothing was made or replaced", bad.Where(), bad.Reason).
 		WithHint("fix the row and send all of them again")
 }
 
-// someUsed refuses rows none of which has what is asked of them: they are something else than they were taken for.
-func someUsed(read, rejected int64, what string) error {
+// checkSomeAccepted refuses an upload whose rows were all rejected. It is probably the wrong file.
+func checkSomeAccepted(read, rejected int64, what string) error {
 	if read == 0 || rejected < read {
 		return nil
 	}
@@ -262,12 +268,12 @@ func (m *memberRows) noColumn() error {
 		WithHint("send the %ss of its members in a column called %[1]s", phrase.Name(m.column))
 }
 
-// existsAlready says how a request replaces the segment, as a statement and as a request.
-func existsAlready(err error, name string) error {
+// withReplaceHint adds to the error about an existing segment how to replace it, by a statement and by a request.
+func withReplaceHint(err error, name string) error {
 	var known *diag.Error
 	if !errors.As(err, &known) || known.Code != diag.Exists {
 		return err
 	}
-	said := *known
-	return said.WithHint("write CREATE OR REPLACE STATIC SEGMENT %s, or ?replace=true in a request, to put this one in its place", phrase.Name(name))
+	copied := *known
+	return copied.WithHint("write CREATE OR REPLACE STATIC SEGMENT %s, or ?replace=true in a request, to put this one in its place", phrase.Name(name))
 }

@@ -13,9 +13,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A caller without read must not single a contact out, neither by a question nor by a segment whose members SHOW counts.
+// A caller without the role read must not single out a contact: neither by a query, nor by defining a segment whose members SHOW counts.
+// This file applies that rule to definitions.
 
-// definedSegment binds CREATE SEGMENT as far as the caller may define it.
+// definedSegment binds CREATE SEGMENT, and checks that the caller may define it.
 func (x *execution) definedSegment(stmt *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (*schema.Segment, error) {
 	seg, err := write.CreateSegment(stmt, sch, opt)
 	switch {
@@ -24,8 +25,9 @@ func (x *execution) definedSegment(stmt *ast.CreateSegment, sch *schema.Schema, 
 	case stmt.Kind != ast.SegmentStatic:
 		return seg, x.checkDefinition(stmt, seg, sch, opt, stmt.Where)
 	case stmt.Where != nil:
+		// A static segment runs its condition now, so it is checked as a query.
 		count := &ast.Count{Where: stmt.Where}
-		_, err = x.plan(count, sch, x.part(sch, count))
+		_, err = x.plan(count, sch, x.optionsFor(sch, count))
 	}
 	return seg, err
 }
@@ -45,6 +47,7 @@ func (x *execution) definedWaterfall(stmt *ast.CreateWaterfall, sch *schema.Sche
 	return seg, x.checkDefinition(stmt, seg, sch, opt, conditions...)
 }
 
+// checkDefinition refuses a stored condition that uses what is masked, or by which the caller could single out a contact.
 func (x *execution) checkDefinition(stmt ast.Stmt, seg *schema.Segment, sch *schema.Schema, opt bind.Options, conditions ...ast.Expr) error {
 	p := x.policy(sch)
 	if err := p.Mask.CheckDefinition(seg); err != nil || p.Roles.Has(auth.Read) {
@@ -58,12 +61,13 @@ func (x *execution) checkDefinition(stmt ast.Stmt, seg *schema.Segment, sch *sch
 	return nil
 }
 
-// blameSegment names the segment that a refusal comes from, whose condition the statement does not show.
+// blameSegment improves a refusal that is caused by the condition of a segment which the statement only refers to. It names that segment.
 func (s *Session) blameSegment(err error, stmt ast.Stmt, sch *schema.Schema, opt bind.Options) error {
 	refusal, _ := errors.AsType[*diag.Error](err)
 	if refusal != policy.ErrIDs && refusal != policy.ErrPopulation {
 		return err
 	}
+	// The plan does not show which segment a part came from, so each is checked by itself to find the cause.
 	for _, n := range segmentsNamed(stmt, sch) {
 		if errors.Is(s.checkSingling(&ast.InSegment{Names: []ast.SegmentName{n}}, sch, opt), refusal) {
 			return diag.New(refusal.Code, n.Name.At, "the condition of the segment %s is not allowed: %s", phrase.Name(n.Name.Name), refusal.Msg).
@@ -73,7 +77,8 @@ func (s *Session) blameSegment(err error, stmt ast.Stmt, sch *schema.Schema, opt
 	return err
 }
 
-// segmentsNamed returns the segments that a statement asks for, each once. A waterfall is given by its last part, which depends on all.
+// segmentsNamed returns the segments that a statement refers to, each once. A waterfall is represented by its last part, which depends on
+// all others.
 func segmentsNamed(stmt ast.Stmt, sch *schema.Schema) (named []ast.SegmentName) {
 	seen := map[string]bool{}
 	add := func(names ...ast.SegmentName) {
@@ -111,9 +116,9 @@ func segmentsNamed(stmt ast.Stmt, sch *schema.Schema) (named []ast.SegmentName) 
 	return named
 }
 
-// members says how many members a segment has, as far as the caller may know.
-func (s *Session) members(sch *schema.Schema, n uint64) string {
-	if !s.policy(sch).Tells(int64(n)) {
+// membersText returns "3 members", or only "members" if the caller may not know the number.
+func (s *Session) membersText(sch *schema.Schema, n uint64) string {
+	if !s.policy(sch).MayKnow(int64(n)) {
 		return "members"
 	}
 	return phrase.Counted(n, "member")

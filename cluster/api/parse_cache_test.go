@@ -39,7 +39,7 @@ func TestSameTextAgain(t *testing.T) {
 				t.Errorf("%s: %q with warnings %v, %v; want %q, warned %v", text, to, stats.Warnings, err, want, warned)
 			}
 		}
-		if s.texts.find(text) == nil {
+		if s.parseCache.find(text) == nil {
 			t.Errorf("%s: its tree was not kept", text)
 		}
 	}
@@ -62,9 +62,9 @@ func TestTextsAreBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("SKIPPED: -short: fills a cache to its limit")
 	}
-	kept := newTexts()
+	kept := newParseCache()
 	text := func(i int) string { return fmt.Sprintf("COUNT n = %d", i) }
-	for i := range 2 * maxTexts {
+	for i := range 2 * maxParseCacheEntries {
 		if _, err := kept.parse(text(i)); err != nil {
 			t.Fatal(err)
 		}
@@ -72,15 +72,15 @@ func TestTextsAreBounded(t *testing.T) {
 	if n := len(kept.trees.byKey); n != 0 {
 		t.Errorf("%d texts that came once are kept", n)
 	}
-	for i := range 2 * maxTexts {
+	for i := range 2 * maxParseCacheEntries {
 		for range 2 {
 			if _, err := kept.parse(text(i)); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	if n := len(kept.trees.byKey); n != maxTexts || kept.find(text(2*maxTexts-1)) == nil || kept.find(text(0)) != nil {
-		t.Errorf("%d texts are kept, the newest: %v, the oldest: %v", n, kept.find(text(2*maxTexts-1)) != nil, kept.find(text(0)) != nil)
+	if n := len(kept.trees.byKey); n != maxParseCacheEntries || kept.find(text(2*maxParseCacheEntries-1)) == nil || kept.find(text(0)) != nil {
+		t.Errorf("%d texts are kept, the newest: %v, the oldest: %v", n, kept.find(text(2*maxParseCacheEntries-1)) != nil, kept.find(text(0)) != nil)
 	}
 	long := "COUNT n IN (" + strings.Repeat("1, ", 20_000) + "1)"
 	for i := range 100 {
@@ -90,7 +90,7 @@ func TestTextsAreBounded(t *testing.T) {
 			}
 		}
 	}
-	if kept.trees.bytes > maxTextsBytes || kept.find(long+strings.Repeat(" ", 99)) == nil {
+	if kept.trees.bytes > maxParseCacheBytes || kept.find(long+strings.Repeat(" ", 99)) == nil {
 		t.Errorf("%d bytes are kept", kept.trees.bytes)
 	}
 }

@@ -43,11 +43,11 @@ func bothWays(t *testing.T, s *Session, text string) string {
 func keptSingle(t *testing.T, s *Session, text string) bool {
 	t.Helper()
 	req := Request{Base: "shop", Text: text}
-	one, id := s.singles.find(&req)
+	one, id := s.planCache.find(&req)
 	if one == nil {
 		return false
 	}
-	_, done, err := s.single(t.Context(), &req, one, id, discard{})
+	_, done, err := s.runPointQuery(t.Context(), &req, one, id, discard{})
 	return done && err == nil
 }
 
@@ -140,7 +140,7 @@ func TestSinglePrepared(t *testing.T) {
 			t.Error(got)
 		}
 	}
-	if p, _ := s.prepared.use(p.ID, ""); p.tree.single.Load() == nil {
+	if p, _ := s.prepared.use(p.ID, ""); p.tree.pointQuery.Load() == nil {
 		t.Error("its plan is not kept")
 	}
 	for want, params := range map[string]map[string]schema.Value{
@@ -163,10 +163,10 @@ func TestSinglePrepared(t *testing.T) {
 func TestSinglesAreBounded(t *testing.T) {
 	s := openService(t)
 	mustDo(t, s, "UPSERT CONTACT '17'")
-	for i := range maxSingles + 10 {
+	for i := range maxPlanCacheEntries + 10 {
 		mustDo(t, s, fmt.Sprintf("SELECT id AS x%d FROM contacts WHERE id = '17'", i))
 	}
-	if n := len(s.singles.byWords.byKey); n != maxSingles {
+	if n := len(s.planCache.byKey.byKey); n != maxPlanCacheEntries {
 		t.Errorf("%d are kept", n)
 	}
 }

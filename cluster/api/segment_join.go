@@ -22,23 +22,24 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The values by which rows name contacts are kept until all have come.
+// Limits of the values by which an upload finds its contacts. They stay in memory until the last row has come.
 const (
-	maxNamed      = 5_000_000
-	maxNamedBytes = 256 << 20
+	maxJoinValues = 5_000_000
+	maxJoinBytes  = 256 << 20
 )
 
-// byAttribute finds contacts by the values that one of their attributes has.
+// byAttribute finds contacts by the values of one attribute. It is a hash join: add builds the table from the uploaded rows, and fill
+// probes it in one scan of the contacts.
 type byAttribute struct {
 	attr  schema.Attribute
-	at    map[string]int
-	lines []uint32 // rows with the value, by its number
-	texts []string // as the first of them had it
-	found []atomic.Bool
+	at    map[string]int // by normalised value: its index in the slices below
+	lines []uint32       // how many rows have the value
+	texts []string       // the value as the first of them wrote it
+	found []atomic.Bool  // some contact has the value; shards are scanned in parallel
 	bytes int
 }
 
-// findBy returns nil for id, by which contacts are found as they come.
+// findBy returns the finder for an attribute. It returns nil for id, which has an index and needs no scan.
 func findBy(sch *schema.Schema, name string) (*byAttribute, error) {
 	if name == "" || name == "id" {
 		return nil, nil
@@ -50,10 +51,11 @@ func findBy(sch *schema.Schema, name string) (*byAttribute, error) {
 	return &byAttribute{attr: attr, at: map[string]int{}}, nil
 }
 
-// add takes in the value of a row and says whether it has one.
+// add records the value of a row, and says whether the row has one.
 func (f *byAttribute) add(text string) (bool, error) {
 	key := finder.Folded(text)
-	if f.attr.Type.Kind == schema.KindInt { // no INT is written as 17850.0
+	// Spreadsheets write 17850 as 17850.0, which no INT would match.
+	if f.attr.Type.Kind == schema.KindInt {
 		plain, _, _ := tabular.PlainID([]byte(key))
 		key = string(plain)
 	}
@@ -63,20 +65,22 @@ func (f *byAttribute) add(text string) (bool, error) {
 	n, ok := f.at[key]
 	if !ok {
 		f.bytes += len(key)
-		if len(f.texts) == maxNamed || f.bytes > maxNamedBytes {
-			return true, diag.New(diag.Limit, diag.Span{}, "the rows have more than %d different values, or they take more than %d MiB", maxNamed, maxNamedBytes>>20).
+		if len(f.texts) == maxJoinValues || f.bytes > maxJoinBytes {
+			return true, diag.New(diag.Limit, diag.Span{}, "the rows have more than %d different values, or they take more than %d MiB", maxJoinValues, maxJoinBytes>>20).
 				WithHint("send the ids of the contacts, of which there may be any number")
 		}
 		n = len(f.texts)
 		key = strings.Clone(key)
-		f.at[key], f.texts, f.lines = n, append(f.texts, strings.Clone(text)), append(f.lines, 0)
+		f.at[key] = n
+		f.texts = append(f.texts, strings.Clone(text))
+		f.lines = append(f.lines, 0)
 	}
 	f.lines[n]++
 	return true, nil
 }
 
 // fill adds the contacts that have one of the values: all of them, where several have the same.
-func (f *byAttribute) fill(ctx context.Context, b *building) (node.Written, error) {
+func (f *byAttribute) fill(ctx context.Context, b *segmentBuilder) (node.Written, error) {
 	f.found = make([]atomic.Bool, len(f.texts))
 	name := &ast.Name{Parts: []ast.Ident{{Name: f.attr.Name}}}
 	q, err := bind.Rows(bind.ContactsTable, &ast.IsNull{X: name, Not: true}, b.sch, bind.Options{Clock: b.clock, Tables: b.node.Tables(b.sch)})
@@ -88,8 +92,8 @@ func (f *byAttribute) fill(ctx context.Context, b *building) (node.Written, erro
 	return b.rewriteRows(ctx, b.op.store, q, b.sch, func(rec arrow.Record) (*change.Upsert, error) { return f.part(b, rec) })
 }
 
-// part adds those of a batch of contacts that are named.
-func (f *byAttribute) part(b *building, rec arrow.Record) (*change.Upsert, error) {
+// part returns the change that adds the matching contacts of one batch, or nil if none matches.
+func (f *byAttribute) part(b *segmentBuilder, rec arrow.Record) (*change.Upsert, error) {
 	var ids change.Strings
 	if err := appendIDs(&ids, rec); err != nil {
 		return nil, err
@@ -111,18 +115,18 @@ func (f *byAttribute) part(b *building, rec arrow.Record) (*change.Upsert, error
 	return part, nil
 }
 
-// has says whether a contact's value, or one of a SET, is named.
-func (f *byAttribute) has(v schema.Value) (any bool) {
+// has says whether a contact's value, or an element of its SET, is among the uploaded ones, and marks those as found.
+func (f *byAttribute) has(v schema.Value) (matches bool) {
 	finder.Keys(v, func(key string) {
 		if n, ok := f.at[key]; ok {
 			f.found[n].Store(true)
-			any = true
+			matches = true
 		}
 	})
-	return any
+	return matches
 }
 
-// missing returns how many rows found nobody, and the first values of them.
+// missing returns how many rows matched no contact, and the first few of their values.
 func (f *byAttribute) missing() (rows uint64, first []string) {
 	for n := range f.texts {
 		if f.found[n].Load() {
@@ -136,12 +140,12 @@ func (f *byAttribute) missing() (rows uint64, first []string) {
 	return rows, first
 }
 
-// maxExamples is how many of the rows that found nobody are told.
+// maxExamples is how many values that matched no contact an answer shows.
 const maxExamples = 3
 
-// examplesOf returns those of a batch's ids that no contact has, up to a number.
-func (b *building) examplesOf(ctx context.Context, ids *change.Strings, most int) (out []string, err error) {
-	for i := 0; i < ids.Len() && len(out) < most; i++ {
+// examplesOf returns up to limit ids of a batch that no contact has.
+func (b *segmentBuilder) examplesOf(ctx context.Context, ids *change.Strings, limit int) (out []string, err error) {
+	for i := 0; i < ids.Len() && len(out) < limit; i++ {
 		id := string(ids.At(i))
 		_, ok, err := b.node.Contact(ctx, b.sch, id, b.clock, 1)
 		if err != nil {

@@ -18,24 +18,24 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// asker asks about one contact.
-type asker struct {
+// prober runs queries about one contact.
+type prober struct {
 	from  Contacts
 	bind  Binder
 	sch   *schema.Schema
 	id    string
 	opt   bind.Options
-	clock int64 // ms: the one under which the condition is explained
+	clock int64 // ms: the instant for which the condition is explained
 	zone  *calendar.Zone
 
-	history history.Contact // read only if the condition asks for a live segment
+	history history.Contact // read only if the condition refers to a live segment
 }
 
-// askedAtOnce is how many parts one question has: each is a column.
-const askedAtOnce = 64
+// predicatesPerQuery is how many predicates one query evaluates. Each is a column.
+const predicatesPerQuery = 64
 
 // begin binds the whole condition once, for its errors and the clock.
-func (a *asker) begin(cond, asOf ast.Expr) (clock int64, err error) {
+func (a *prober) begin(cond, asOf ast.Expr) (clock int64, err error) {
 	q, err := a.bind(&ast.Count{Where: cond, AsOf: asOf}, a.sch, a.opt)
 	if err != nil {
 		return 0, err
@@ -44,8 +44,8 @@ func (a *asker) begin(cond, asOf ast.Expr) (clock int64, err error) {
 	return q.Clock, err
 }
 
-// question is SELECT items FROM contacts WHERE id = … AS OF clock.
-func (a *asker) question(items []ast.Expr, clock int64) (*plan.Query, error) {
+// selectItems binds SELECT items FROM contacts WHERE id = … AS OF clock.
+func (a *prober) selectItems(items []ast.Expr, clock int64) (*plan.Query, error) {
 	s := &ast.Select{
 		Where: &ast.Binary{Op: ast.OpEq, X: &ast.Name{Parts: []ast.Ident{{Name: "id"}}}, Y: text(a.id)},
 	}
@@ -56,7 +56,7 @@ func (a *asker) question(items []ast.Expr, clock int64) (*plan.Query, error) {
 }
 
 // overContacts binds a SELECT over the contacts under a clock.
-func (a *asker) overContacts(s *ast.Select, clock int64) (*plan.Query, error) {
+func (a *prober) overContacts(s *ast.Select, clock int64) (*plan.Query, error) {
 	s.From = ast.Ident{Name: bind.ContactsTable}
 	s.AsOf = text(instant(clock))
 	opt := a.opt
@@ -67,7 +67,7 @@ func (a *asker) overContacts(s *ast.Select, clock int64) (*plan.Query, error) {
 	}
 	for _, r := range q.Relatives {
 		if h, ok := r.(*plan.History); ok {
-			h.Direct = false // the part may be one of a segment that was opened
+			h.Direct = false // the predicate may come from the condition of an expanded segment
 		}
 	}
 	return q, nil
@@ -80,32 +80,34 @@ func instant(ms int64) string {
 	return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05.000Z")
 }
 
-// truths asks for the leaves' truths under a clock. Those that are still keep what they had.
-func (a *asker) truths(ctx context.Context, leaves []*node, clock int64) error {
-	var asked []*node
+// truths evaluates the leaves under a clock, and sets their node.then. Leaves that depend on other contacts keep what they had.
+func (a *prober) truths(ctx context.Context, leaves []*node, clock int64) error {
+	var batch []*node
 	for i, l := range leaves {
-		if !l.still {
-			asked = append(asked, l)
+		if !l.relative {
+			batch = append(batch, l)
 		}
-		if len(asked) == askedAtOnce || i == len(leaves)-1 && len(asked) > 0 {
-			if err := a.ask(ctx, asked, clock); err != nil {
+		if len(batch) == predicatesPerQuery || i == len(leaves)-1 && len(batch) > 0 {
+			if err := a.evaluate(ctx, batch, clock); err != nil {
 				return err
 			}
-			asked = asked[:0]
+			batch = batch[:0]
 		}
 	}
 	return nil
 }
 
-func (a *asker) ask(ctx context.Context, leaves []*node, clock int64) error {
+// evaluate is truths for the leaves of one query.
+func (a *prober) evaluate(ctx context.Context, leaves []*node, clock int64) error {
 	items := make([]ast.Expr, len(leaves))
 	for i, l := range leaves {
 		items[i] = l.expr
 	}
-	q, err := a.question(items, clock)
+	q, err := a.selectItems(items, clock)
 	if err != nil {
 		return err
 	}
+	// A null, or a contact who is gone by now, leaves the truth unknown.
 	for _, l := range leaves {
 		l.then = scalar.Unknown
 	}
@@ -122,20 +124,21 @@ func (a *asker) ask(ctx context.Context, leaves []*node, clock int64) error {
 	})
 }
 
-// value sets what a leaf's operand is, and whether the leaf depends on other contacts. A leaf without an operand, or
-// with one that is no value, has none.
-func (a *asker) value(ctx context.Context, l *node) {
-	if q, err := a.question([]ast.Expr{l.expr}, a.clock); err == nil {
+// value sets the value that a leaf tests, and whether the leaf depends on other contacts. The value only illustrates the truth, so errors
+// leave it empty.
+func (a *prober) value(ctx context.Context, l *node) {
+	// Every relative of a plan is computed over other contacts, except the contact's own history.
+	if q, err := a.selectItems([]ast.Expr{l.expr}, a.clock); err == nil {
 		for _, r := range q.Relatives {
 			_, own := r.(*plan.History)
-			l.still = l.still || !own
+			l.relative = l.relative || !own
 		}
 	}
 	x := operand(l.expr)
 	if x == nil {
 		return
 	}
-	q, err := a.question([]ast.Expr{x}, a.clock)
+	q, err := a.selectItems([]ast.Expr{x}, a.clock)
 	if err != nil {
 		return
 	}
@@ -150,21 +153,21 @@ func (a *asker) value(ctx context.Context, l *node) {
 	}
 }
 
-// cutoff says of a leaf that is IN TOP or IN BOTTOM which value the last contact in it has; "" of other leaves, and
-// where nobody is in it.
-func (a *asker) cutoff(ctx context.Context, l *node) (said string, err error) {
+// cutoff returns, for IN TOP and IN BOTTOM, a sentence with the value of the last contact in that rank. It is empty for other leaves, and
+// if the rank is empty.
+func (a *prober) cutoff(ctx context.Context, l *node) (sentence string, err error) {
 	top, ok := l.expr.(*ast.InTop)
 	if !ok {
 		return "", nil
 	}
-	total := "min"
+	aggregate := "min"
 	format := "the lowest value in the top is %s"
 	if top.Bottom {
-		total = "max"
+		aggregate = "max"
 		format = "the highest value in the bottom is %s"
 	}
 	q, err := a.overContacts(&ast.Select{
-		Items: []ast.Item{{X: &ast.Aggregate{Fn: ast.Ident{Name: total}, Arg: &ast.Paren{X: top.By}}}},
+		Items: []ast.Item{{X: &ast.Aggregate{Fn: ast.Ident{Name: aggregate}, Arg: &ast.Paren{X: top.By}}}},
 		Where: top,
 	}, a.clock)
 	if err != nil {
@@ -172,14 +175,14 @@ func (a *asker) cutoff(ctx context.Context, l *node) (said string, err error) {
 	}
 	err = a.from.Select(ctx, q, a.sch, func(rec arrow.Record) error {
 		if rec.NumRows() > 0 && !rec.Column(0).IsNull(0) {
-			said = fmt.Sprintf(format, cell(rec.Column(0)))
+			sentence = fmt.Sprintf(format, cell(rec.Column(0)))
 		}
 		return nil
 	})
-	return said, err
+	return sentence, err
 }
 
-// cell writes the first cell of a column.
+// cell formats the first cell of a column.
 func cell(col arrow.Array) string {
 	if col.IsNull(0) {
 		return "NULL"
@@ -204,7 +207,8 @@ func cell(col arrow.Array) string {
 	return col.ValueStr(0)
 }
 
-// operand returns the value that decides a leaf: what a comparison compares, how often an event was.
+// operand returns the expression whose value decides a leaf: the left side of a comparison, or the count of an event. It is nil if there
+// is none.
 func operand(x ast.Expr) ast.Expr {
 	switch x := ast.Bare(x).(type) {
 	case *ast.Name:

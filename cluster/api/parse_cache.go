@@ -1,0 +1,93 @@
+package api
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/lint"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// parsed is a statement's syntax tree, with what was derived from it. Any number of executions may share it: each binds it under its own
+// schema, clock and parameters.
+type parsed struct {
+	stmt       ast.Stmt
+	linted     atomic.Pointer[linted]
+	pointQuery atomic.Pointer[pointQuery] // the cached plan, if the statement is a point query whose id is a parameter
+	auditText  atomic.Pointer[string]     // see forAudit
+
+	examined   sync.Once
+	candidates []differenceCandidate // see warnOfDifferences
+}
+
+// linted has the warnings of a statement under one schema, which is immutable.
+type linted struct {
+	schema *schema.Schema
+	found  lint.Found
+}
+
+// Limits of the parse cache.
+const (
+	maxParseCacheEntries = 1000
+	maxParseCacheBytes   = 32 << 20 // as weight counts them
+	maxCachedTextBytes   = 64 << 10 // a longer text is parsed each time
+)
+
+// parseCache caches the syntax trees of queries that come again with the same text, as those of dashboards do. Parsing one takes 10 to 30
+// µs, and linting it as much.
+type parseCache struct {
+	mu       sync.Mutex
+	trees    lruCache[string, *parsed]
+	seenOnce [1 << 12]uint64 // an admission filter: a direct-mapped table of the hashes of recent texts
+}
+
+func newParseCache() *parseCache {
+	return &parseCache{trees: lruCache[string, *parsed]{maxEntries: maxParseCacheEntries, maxBytes: maxParseCacheBytes}}
+}
+
+// parse returns the tree of a text.
+func (t *parseCache) parse(text string) (*parsed, error) {
+	if found := t.find(text); found != nil {
+		return found, nil
+	}
+	stmt, err := parse.Statement(text)
+	if err != nil {
+		return nil, err
+	}
+	made := &parsed{stmt: stmt}
+	// Only queries are cached. Other statements rarely repeat, and may hold secrets.
+	if ast.TraitsOf(stmt).Query {
+		t.add(text, made)
+	}
+	return made, nil
+}
+
+func (t *parseCache) find(text string) *parsed {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	found, _ := t.trees.get(text)
+	return found
+}
+
+// add caches the tree of a text, if the text has come before.
+func (t *parseCache) add(text string, made *parsed) {
+	if len(text) > maxCachedTextBytes {
+		return
+	}
+	hash := xxh3.HashString(text)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	// Clients that put values into their texts send each text once. Those must not evict the texts that do repeat.
+	if at := &t.seenOnce[hash%uint64(len(t.seenOnce))]; *at != hash {
+		*at = hash
+		return
+	}
+	// Another request may have added it meanwhile.
+	if _, ok := t.trees.get(text); !ok {
+		t.trees.put(text, made, weight(text))
+	}
+}
