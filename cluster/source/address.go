@@ -65,7 +65,7 @@ func addressTombstone(base schema.BaseID, address string) string { return leadID
 // isAddress says whether a folded text may be an e-mail address or a telephone number. A placeholder such as n/a would make one
 // contact of many people.
 func isAddress(text string) bool {
-	const leastDigits = 6
+	const minDigits = 6
 	if local, domain, found := strings.Cut(text, "@"); found {
 		return local != "" && strings.Contains(domain, ".")
 	}
@@ -75,7 +75,7 @@ func isAddress(text string) bool {
 		}
 		return r
 	}, text)
-	return len(digits) >= leastDigits && strings.Trim(digits, digits[:1]) != ""
+	return len(digits) >= minDigits && strings.Trim(digits, digits[:1]) != ""
 }
 
 // addressAttributes returns the attributes that the sources of a base name in the option address.
@@ -134,19 +134,19 @@ func (h *holders) has(id string) bool {
 // addressLinks makes the links that the addresses of one batch bring.
 type addressLinks struct {
 	*Writer
-	src         *catalog.Source
-	base, annex *schema.Schema
-	attribute   string
-	senders     []Sender
-	holdersOf   map[string]*holders // by folded address; it lacks the texts that name nobody
+	src              *catalog.Source
+	base, systemBase *schema.Schema
+	attribute        string
+	senders          []Sender
+	holdersOf        map[string]*holders // by folded address; it lacks the texts that name nobody
 }
 
 // readHolders finds who has the addresses of the senders, or gets them by this batch.
-func (l *addressLinks) readHolders(ctx context.Context, visits []visit) error {
+func (l *addressLinks) readHolders(ctx context.Context, states []visitorState) error {
 	owners := map[string]bool{}
-	for i := range visits {
-		owners[visits[i].owner] = true
-		owners[visits[i].former] = true
+	for i := range states {
+		owners[states[i].owner] = true
+		owners[states[i].former] = true
 	}
 	l.holdersOf = map[string]*holders{}
 	for _, s := range l.senders {
@@ -176,26 +176,26 @@ func (l *addressLinks) eachHolder(ctx context.Context, addresses []string, visit
 }
 
 // notTheOwner is the reason for which a message is parked that would overwrite the address of somebody else.
-const notTheOwner = "the device belongs to a contact with another address, and this text is no address, or that of several contacts"
+const reasonOtherOwner = "the device belongs to a contact with another address, and this text is no address, or that of several contacts"
 
 // contactOf is visit.contactOf for the message of a visitor that has an address. A message without a contact may have a reason to be parked.
-func (l *addressLinks) contactOf(ctx context.Context, v *visit, s Sender, now int64, stored bool) (contact, reason string, _ error) {
-	usual := v.contactOf(s, now, stored)
+func (l *addressLinks) contactOf(ctx context.Context, v *visitorState, s Sender, now int64, storesVisitors bool) (contact, reason string, _ error) {
+	deviceContact := v.contactOf(s, now, storesVisitors)
 	address := finder.Folded(s.Address)
 	h := l.holdersOf[address]
 	unowned := v.owner == ""
 	switch {
-	case unowned && (v.first != "" || h == nil): // it logs in within the batch, or the text names nobody
-		return usual, "", nil
-	case v.loggedIn() && (usual == v.owner || isLead(usual)): // users may change their addresses, and that lead is about to be the user
-		return usual, "", nil
-	case !unowned && (address == "" || h.has(usual)):
-		return usual, "", nil
+	case unowned && (v.firstOwner != "" || h == nil): // it logs in within the batch, or the text names nobody
+		return deviceContact, "", nil
+	case v.loggedIn() && (deviceContact == v.owner || isLead(deviceContact)): // users may change their addresses, and that lead is about to be the user
+		return deviceContact, "", nil
+	case !unowned && (address == "" || h.has(deviceContact)):
+		return deviceContact, "", nil
 	case h == nil && l.isSuppressed(address):
 		l.Meter(l.src).add(Counts{Suppressed: 1})
 		return "", "", nil
 	case h == nil:
-		return "", notTheOwner, nil
+		return "", reasonOtherOwner, nil
 	}
 
 	contact, err := l.contactOfAddress(ctx, address)
@@ -203,19 +203,19 @@ func (l *addressLinks) contactOf(ctx context.Context, v *visit, s Sender, now in
 		return "", "", err
 	}
 	// A message from before a deletion links nothing. It goes to the id that has the tombstone, and the shard drops it.
-	mentions := []mention{{s.Visitor, s.Earliest}, {addressTombstone(l.base.Base, address), s.Earliest}, {contact, s.Earliest}}
-	erased, err := l.erased(ctx, l.base, mentions)
+	refs := []contactRef{{s.Visitor, s.Earliest}, {addressTombstone(l.base.Base, address), s.Earliest}, {contact, s.Earliest}}
+	erased, err := l.wereErased(ctx, l.base, refs)
 	if err != nil {
 		return "", "", err
 	}
 	if i := slices.Index(erased, true); i >= 0 {
-		return mentions[i].contact, "", nil
+		return refs[i].contact, "", nil
 	}
 	switch {
 	case contact == "" && unowned:
-		return usual, "", nil
+		return deviceContact, "", nil
 	case contact == "":
-		return "", notTheOwner, nil
+		return "", reasonOtherOwner, nil
 	case len(h.users)+len(h.leads) == 0:
 		h.leads = []string{contact}
 		h.newLead = true
@@ -238,7 +238,7 @@ func (l *addressLinks) contactOfAddress(ctx context.Context, address string) (st
 }
 
 // leadsOfUsers returns a link for each lead whose address the message of a user has.
-func (l *addressLinks) leadsOfUsers(holdersOf map[string]*holders) (links []Sender) {
+func (l *addressLinks) leadLinksOfUsers(holdersOf map[string]*holders) (links []Sender) {
 	for _, s := range l.senders {
 		h := holdersOf[finder.Folded(s.Address)]
 		if h == nil || s.User == "" || isLead(s.User) {
@@ -253,9 +253,9 @@ func (l *addressLinks) leadsOfUsers(holdersOf map[string]*holders) (links []Send
 
 // leadsOfRaces is called once the batch is written. It returns the links between the leads and the users that have got one address
 // at the same moment, by this batch and another.
-func (l *addressLinks) leadsOfRaces(ctx context.Context) (links []Sender, err error) {
+func (l *addressLinks) leadLinksAfterWrite(ctx context.Context) (links []Sender, err error) {
 	// The batch may have made the attribute.
-	if l.base, l.annex, err = l.bases(l.src); err != nil {
+	if l.base, l.systemBase, err = l.schemasOf(l.src); err != nil {
 		return nil, err
 	}
 	after := map[string]*holders{}
@@ -276,7 +276,7 @@ func (l *addressLinks) leadsOfRaces(ctx context.Context) (links []Sender, err er
 		}
 		h.leads = slices.DeleteFunc(h.leads, before.has) // those are linked already
 	}
-	return append(links, l.leadsOfUsers(after)...), nil
+	return append(links, l.leadLinksOfUsers(after)...), nil
 }
 
 // leadAttempts is how many people can have been the lead of one address, one after the other.
@@ -290,7 +290,7 @@ func (l *addressLinks) freeLeadID(ctx context.Context, address string) (string, 
 		ids[i] = leadID(l.base.Base, address, i)
 	}
 	taken := make([]bool, len(ids))
-	err := l.node.Scalars(ctx, l.annex, ids, []schema.AttrID{catalog.AnnexOwner}, func(i int, v []node.Scalar) { taken[i] = v[0].S != "" })
+	err := l.node.Scalars(ctx, l.systemBase, ids, []schema.AttrID{catalog.AnnexOwner}, func(i int, v []node.Scalar) { taken[i] = v[0].S != "" })
 	if a, _ := l.base.Attr(l.attribute); err == nil && a.Type == textType {
 		// One with this very address, or with none yet, is being made by another request.
 		err = l.node.Scalars(ctx, l.base, ids, []schema.AttrID{a.ID}, func(i int, v []node.Scalar) {

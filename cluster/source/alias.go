@@ -38,16 +38,16 @@ type Sender struct {
 
 // alias is what the annex has of a visitor.
 type alias struct {
-	owner, former, heir   string
-	linked, seen, pending int64
-	byAddress             bool // it has an owner, and no login has named one
+	owner, former, mergeTarget string
+	linked, seen, pending      int64
+	byAddress                  bool // it has an owner, and no login has named one
 }
 
 var aliasAttrs = []schema.AttrID{catalog.AnnexOwner, catalog.AnnexFormer, catalog.AnnexHeir, catalog.AnnexLinked, catalog.AnnexSeen, catalog.AnnexPending}
 
 // aliasOf reads the values of aliasAttrs.
 func aliasOf(v []node.Scalar) alias {
-	a := alias{owner: v[0].S, former: v[1].S, heir: v[2].S, linked: v[3].I, seen: v[4].I, pending: v[5].I}
+	a := alias{owner: v[0].S, former: v[1].S, mergeTarget: v[2].S, linked: v[3].I, seen: v[4].I, pending: v[5].I}
 	if a.owner != "" && a.linked == 0 { // rule 4
 		a.byAddress = true
 		a.linked = a.seen
@@ -62,7 +62,7 @@ func (a *alias) loggedIn() bool { return a.owner != "" && !a.byAddress }
 
 // Known says of each id whether the base of a source has such a contact.
 func (w *Writer) Known(ctx context.Context, src *catalog.Source, ids []string) ([]bool, error) {
-	base, _, err := w.bases(src)
+	base, _, err := w.schemasOf(src)
 	if err != nil {
 		return nil, err
 	}
@@ -84,57 +84,57 @@ type Identified struct {
 }
 
 // visit is what one batch has of a visitor.
-type visit struct {
+type visitorState struct {
 	alias
-	first     string // the user of its first link
-	relinked  bool
-	moved     bool // an address has taken it from the contact of another
-	anonymous bool // it has a message without a user
+	firstOwner string // the user of its first link
+	relinked   bool
+	moved      bool // an address has taken it from the contact of another
+	anonymous  bool // it has a message without a user
 }
 
 // Identify finds the contacts of messages, and writes the aliases that they bring. Settle must follow once the messages are written.
 func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Sender) (Identified, error) {
-	base, annex, err := w.bases(src)
+	base, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return Identified{}, err
 	}
-	visitors, visits, visitOf := visitsOf(senders)
-	err = w.node.Scalars(ctx, annex, visitors, aliasAttrs, func(i int, v []node.Scalar) { visits[i].alias = aliasOf(v) })
+	visitors, states, stateOf := collectVisitors(senders)
+	err = w.node.Scalars(ctx, systemBase, visitors, aliasAttrs, func(i int, v []node.Scalar) { states[i].alias = aliasOf(v) })
 	if err != nil {
 		return Identified{}, err
 	}
 	who := Identified{Contacts: make([]string, len(senders)), Reasons: map[int]string{}}
 	if attribute := src.Options[OptionAddress]; attribute != "" {
-		who.addresses = &addressLinks{Writer: w, src: src, base: base, annex: annex, attribute: attribute, senders: senders}
-		if err := who.addresses.readHolders(ctx, visits); err != nil {
+		who.addresses = &addressLinks{Writer: w, src: src, base: base, systemBase: systemBase, attribute: attribute, senders: senders}
+		if err := who.addresses.readHolders(ctx, states); err != nil {
 			return Identified{}, err
 		}
 	}
-	leads, err := w.route(ctx, src, base, senders, func(i int) *visit { return &visits[visitOf[i]] }, &who)
+	leadLinks, err := w.route(ctx, src, base, senders, func(i int) *visitorState { return &states[stateOf[i]] }, &who)
 	if err != nil {
 		return Identified{}, err
 	}
-	if err := w.writeAliases(ctx, src, annex, visitors, visits, &who); err != nil {
+	if err := w.writeAliases(ctx, src, systemBase, visitors, states, &who); err != nil {
 		return who, err
 	}
 	// The leads of a base concern all its sources: the login may come by another one than the address.
 	if len(w.addressAttributes(src.Base)) == 0 {
 		return who, nil
 	}
-	missed, err := w.rereadAliases(ctx, annex, visitors, visits)
+	missed, err := w.rereadAliases(ctx, systemBase, visitors, states)
 	if err != nil {
 		return who, err
 	}
-	leads = append(leads, missed...)
+	leadLinks = append(leadLinks, missed...)
 	if who.addresses != nil {
-		leads = append(leads, who.addresses.leadsOfUsers(who.addresses.holdersOf)...)
+		leadLinks = append(leadLinks, who.addresses.leadLinksOfUsers(who.addresses.holdersOf)...)
 	}
 	for _, id := range who.Contacts {
 		if isLead(id) { // another request may link it before this one has written
 			who.Unsure = append(who.Unsure, id)
 		}
 	}
-	return who, w.linkLeads(ctx, src, leads, &who)
+	return who, w.linkLeads(ctx, src, leadLinks, &who)
 }
 
 // linkLeads links leads to users, and adds them to those that are to be merged.
@@ -151,37 +151,37 @@ func (w *Writer) linkLeads(ctx context.Context, src *catalog.Source, links []Sen
 }
 
 // route gives each sender its contact, and changes the visits by the links of the batch. It returns a link for each lead whose device logs in.
-func (w *Writer) route(ctx context.Context, src *catalog.Source, base *schema.Schema, senders []Sender, visitOf func(sender int) *visit, who *Identified) (leads []Sender, _ error) {
-	void, err := w.voidLinks(ctx, base, senders, visitOf)
+func (w *Writer) route(ctx context.Context, src *catalog.Source, base *schema.Schema, senders []Sender, stateOf func(sender int) *visitorState, who *Identified) (leadLinks []Sender, _ error) {
+	erasedLinks, err := w.findErasedLinks(ctx, base, senders, stateOf)
 	if err != nil {
 		return nil, err
 	}
 	for i, s := range senders {
-		if s.Visitor != "" && !void[i] {
-			v := visitOf(i)
-			v.first = cmp.Or(v.first, s.User)
+		if s.Visitor != "" && !erasedLinks[i] {
+			v := stateOf(i)
+			v.firstOwner = cmp.Or(v.firstOwner, s.User)
 		}
 	}
-	now, stored := w.Now(), src.Options[optionAnonymous] != none
+	now, storesVisitors := w.Now(), src.Options[optionAnonymous] != none
 	var unowned []int // the senders whose devices had no owner
 	for i, s := range senders {
-		if s.Visitor == "" || void[i] {
+		if s.Visitor == "" || erasedLinks[i] {
 			who.Contacts[i] = s.User
 			continue
 		}
-		v := visitOf(i)
+		v := stateOf(i)
 		if s.User != "" && isLead(v.owner) && !isLead(s.Visitor) {
-			leads = append(leads, Sender{User: s.User, Visitor: v.owner, Time: s.Time, Earliest: s.Earliest})
+			leadLinks = append(leadLinks, Sender{User: s.User, Visitor: v.owner, Time: s.Time, Earliest: s.Earliest})
 		}
 		if s.User != "" || s.Address == "" || who.addresses == nil {
-			who.Contacts[i] = v.contactOf(s, now, stored)
+			who.Contacts[i] = v.contactOf(s, now, storesVisitors)
 			if v.owner == "" {
 				unowned = append(unowned, i)
 			}
 			continue
 		}
 		var reason string
-		who.Contacts[i], reason, err = who.addresses.contactOf(ctx, v, s, now, stored)
+		who.Contacts[i], reason, err = who.addresses.contactOf(ctx, v, s, now, storesVisitors)
 		if err != nil {
 			return nil, err
 		}
@@ -191,24 +191,24 @@ func (w *Writer) route(ctx context.Context, src *catalog.Source, base *schema.Sc
 	}
 	// What a device has sent before its address goes where a merge would bring it.
 	for _, i := range unowned {
-		who.Contacts[i] = cmp.Or(visitOf(i).first, who.Contacts[i])
+		who.Contacts[i] = cmp.Or(stateOf(i).firstOwner, who.Contacts[i])
 	}
-	return leads, nil
+	return leadLinks, nil
 }
 
 // writeAliases writes what a batch has changed of its visitors, and notes those that may have to be merged.
-func (w *Writer) writeAliases(ctx context.Context, src *catalog.Source, annex *schema.Schema, visitors []string, visits []visit, who *Identified) error {
-	var u upserts
-	now, renewal, stored := w.Now(), seenEvery(src), src.Options[optionAnonymous] != none
+func (w *Writer) writeAliases(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, visitors []string, states []visitorState, who *Identified) error {
+	var u upsertBuilder
+	now, renewal, storesVisitors := w.Now(), seenRefreshInterval(src), src.Options[optionAnonymous] != none
 	for i, id := range visitors {
-		switch v := &visits[i]; {
+		switch v := &states[i]; {
 		case v.relinked:
 			u.link(id, v, now)
 			who.Unsure = append(who.Unsure, id)
 			who.linked = append(who.linked, id)
 		case v.pending != 0:
 			who.linked = append(who.linked, id)
-		case v.owner == "" && v.anonymous && stored:
+		case v.owner == "" && v.anonymous && storesVisitors:
 			who.Unsure = append(who.Unsure, id)
 			if now-v.seen >= renewal {
 				u.begin(id)
@@ -217,90 +217,90 @@ func (w *Writer) writeAliases(ctx context.Context, src *catalog.Source, annex *s
 			}
 		}
 	}
-	return w.write(ctx, annex, &u, false)
+	return w.applyUpserts(ctx, systemBase, &u, false)
 }
 
 // errLinkedMeanwhile has a batch begin anew.
-var errLinkedMeanwhile = diag.New(diag.Conflict, diag.Span{}, "another request has linked a device at the same moment")
+var errConcurrentLink = diag.New(diag.Conflict, diag.Span{}, "another request has linked a device at the same moment")
 
 // rereadAliases looks for what other requests have done to the aliases that a batch has written. It returns a link for each lead that
 // had a device until its login, and is not merged yet: the login has not seen that lead, or has failed before it linked it.
-func (w *Writer) rereadAliases(ctx context.Context, annex *schema.Schema, visitors []string, visits []visit) (leads []Sender, _ error) {
+func (w *Writer) rereadAliases(ctx context.Context, systemBase *schema.Schema, visitors []string, states []visitorState) (leadLinks []Sender, _ error) {
 	var written []string
 	var indexes []int
-	aliases := make([]alias, len(visits))
-	for i := range visits {
-		aliases[i] = visits[i].alias
-		if visits[i].relinked {
+	aliases := make([]alias, len(states))
+	for i := range states {
+		aliases[i] = states[i].alias
+		if states[i].relinked {
 			written = append(written, visitors[i])
 			indexes = append(indexes, i)
 		}
 	}
-	err := w.node.Scalars(ctx, annex, written, aliasAttrs, func(k int, v []node.Scalar) { aliases[indexes[k]] = aliasOf(v) })
+	err := w.node.Scalars(ctx, systemBase, written, aliasAttrs, func(k int, v []node.Scalar) { aliases[indexes[k]] = aliasOf(v) })
 	if err != nil {
 		return nil, err
 	}
 	for i, a := range aliases {
-		if visits[i].byAddress && (!a.byAddress || a.owner != visits[i].owner) {
-			return nil, errLinkedMeanwhile
+		if states[i].byAddress && (!a.byAddress || a.owner != states[i].owner) {
+			return nil, errConcurrentLink
 		}
-		if before := cmp.Or(a.former, a.heir); a.loggedIn() && isLead(before) && !isLead(visitors[i]) {
-			leads = append(leads, Sender{User: a.owner, Visitor: before, Time: a.linked, Earliest: Untimed})
+		if before := cmp.Or(a.former, a.mergeTarget); a.loggedIn() && isLead(before) && !isLead(visitors[i]) {
+			leadLinks = append(leadLinks, Sender{User: a.owner, Visitor: before, Time: a.linked, Earliest: Untimed})
 		}
 	}
-	return leads, nil
+	return leadLinks, nil
 }
 
 // voidLinks returns the indexes of the senders whose links are from before their user's deletion. The alias of such a link would
 // name that user again, and its merge would bring the contact back.
-func (w *Writer) voidLinks(ctx context.Context, base *schema.Schema, senders []Sender, visitOf func(sender int) *visit) (map[int]bool, error) {
+func (w *Writer) findErasedLinks(ctx context.Context, base *schema.Schema, senders []Sender, stateOf func(sender int) *visitorState) (map[int]bool, error) {
 	var links []int
-	var users []mention
+	var users []contactRef
 	for i, s := range senders {
-		if s.User != "" && s.Visitor != "" && s.User != visitOf(i).owner {
+		if s.User != "" && s.Visitor != "" && s.User != stateOf(i).owner {
 			links = append(links, i)
-			users = append(users, mention{s.User, s.Earliest})
+			users = append(users, contactRef{s.User, s.Earliest})
 		}
 	}
 	if len(links) == 0 {
 		return nil, nil
 	}
-	erased, err := w.erased(ctx, base, users)
-	void := map[int]bool{}
+	erased, err := w.wereErased(ctx, base, users)
+	erasedLinks := map[int]bool{}
 	for k := range erased {
 		if erased[k] {
-			void[links[k]] = true
+			erasedLinks[links[k]] = true
 		}
 	}
-	return void, err
+	return erasedLinks, err
 }
 
 // visitsOf returns the visitors among senders, each once and with its visit. visitOf has their index for each sender that has one.
-func visitsOf(senders []Sender) (visitors []string, visits []visit, visitOf []int) {
+func collectVisitors(senders []Sender) (visitors []string, states []visitorState, stateOf []int) {
 	first := slices.IndexFunc(senders, func(s Sender) bool { return s.Visitor != "" })
 	if first < 0 {
 		return nil, nil, nil
 	}
-	most := len(senders) - first
-	indexes := make(map[string]int, most)
-	visitors, visits, visitOf = make([]string, 0, most), make([]visit, 0, most), make([]int, len(senders))
+	capacity := len(senders) - first
+	indexes := make(map[string]int, capacity)
+	visitors, states, stateOf = make([]string, 0, capacity), make([]visitorState, 0, capacity), make([]int, len(senders))
 	for i, s := range senders {
 		if s.Visitor == "" {
 			continue
 		}
 		k, ok := indexes[s.Visitor]
 		if !ok {
-			k, indexes[s.Visitor] = len(visits), len(visits)
-			visitors, visits = append(visitors, s.Visitor), append(visits, visit{})
+			k, indexes[s.Visitor] = len(states), len(states)
+			visitors, states = append(visitors, s.Visitor), append(states, visitorState{})
 		}
-		visitOf[i] = k
-		visits[k].anonymous = visits[k].anonymous || s.User == ""
+		stateOf[i] = k
+		states[k].anonymous = states[k].anonymous || s.User == ""
 	}
-	return visitors, visits, visitOf
+	return visitors, states, stateOf
 }
 
 // contactOf follows the links of a batch in their order.
-func (v *visit) contactOf(s Sender, now int64, stored bool) string {
+func (v *visitorState) contactOf(s Sender, now int64, storesVisitors bool) string {
 	switch {
 	case s.User != "":
 		v.logIn(s.User, min(s.Time, now))
@@ -309,16 +309,16 @@ func (v *visit) contactOf(s Sender, now int64, stored bool) string {
 		return v.former
 	case v.owner != "":
 		return v.owner
-	case v.first != "": // who would get it by a merge
-		return v.first
-	case stored:
+	case v.firstOwner != "": // who would get it by a merge
+		return v.firstOwner
+	case storesVisitors:
 		return s.Visitor
 	}
 	return ""
 }
 
 // logIn follows a message that has both ids.
-func (v *visit) logIn(user string, at int64) {
+func (v *visitorState) logIn(user string, at int64) {
 	switch {
 	case v.loggedIn() && (user == v.owner || at < v.linked): // a link that is repeated after a later one does not take the visitor back
 		return
@@ -335,10 +335,10 @@ func (v *visit) logIn(user string, at int64) {
 }
 
 // linkByAddress gives the device to the contact of an address, unless a login or a later address has it.
-func (v *visit) linkByAddress(contact string, at int64) {
+func (v *visitorState) linkByAddress(contact string, at int64) {
 	switch {
 	case v.owner == "":
-		v.first = contact
+		v.firstOwner = contact
 	case v.loggedIn() || contact == v.owner || at < v.linked:
 		return
 	default:
@@ -351,13 +351,13 @@ func (v *visit) linkByAddress(contact string, at int64) {
 	v.relinked = true
 }
 
-func (u *upserts) link(id string, v *visit, now int64) {
+func (u *upsertBuilder) link(id string, v *visitorState, now int64) {
 	u.begin(id)
-	heir := textValue(cmp.Or(v.heir, v.first, v.owner))
-	u.rows.Put(uint32(catalog.AnnexHeir), textType, change.OpFill, heir)
+	target := textValue(cmp.Or(v.mergeTarget, v.firstOwner, v.owner))
+	u.rows.Put(uint32(catalog.AnnexHeir), textType, change.OpFill, target)
 	u.set(catalog.AnnexPending, instantValue(now))
 	if v.byAddress { // rule 4
-		u.rows.Put(uint32(catalog.AnnexOwner), textType, change.OpFill, heir)
+		u.rows.Put(uint32(catalog.AnnexOwner), textType, change.OpFill, target)
 		u.set(catalog.AnnexSeen, instantValue(v.linked))
 		if v.moved {
 			u.set(catalog.AnnexFormer, textValue(v.owner))
@@ -372,26 +372,26 @@ func (u *upserts) link(id string, v *visit, now int64) {
 }
 
 // Settle merges those of some visitors that have an owner by now. Their messages are durable whatever it answers: Upkeep does what it could not.
-func (w *Writer) Settle(ctx context.Context, src *catalog.Source, unsure []string) error {
-	if len(unsure) == 0 {
+func (w *Writer) Settle(ctx context.Context, src *catalog.Source, candidates []string) error {
+	if len(candidates) == 0 {
 		return nil
 	}
-	base, annex, err := w.bases(src)
+	base, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return err
 	}
-	failed, err := w.mergeLinked(ctx, base, annex, unsure)
+	failed, err := w.mergeLinked(ctx, base, systemBase, candidates)
 	return errors.Join(append(failed, err)...)
 }
 
 // mergesAtOnce is how many merges one caller has under way. Each is seven entries of logs, one after another.
-const mergesAtOnce = 16
+const maxConcurrentMerges = 16
 
 // mergeLinked merges those of some visitors that have an heir and still exist. failed has the error of each merge, by the same index.
-func (w *Writer) mergeLinked(ctx context.Context, base, annex *schema.Schema, visitors []string) (failed []error, err error) {
-	heirs := make([]string, len(visitors))
-	err = w.node.Scalars(ctx, annex, visitors, []schema.AttrID{catalog.AnnexHeir}, func(i int, v []node.Scalar) { heirs[i] = v[0].S })
-	if err != nil || cmp.Or(heirs...) == "" {
+func (w *Writer) mergeLinked(ctx context.Context, base, systemBase *schema.Schema, visitors []string) (failed []error, err error) {
+	targets := make([]string, len(visitors))
+	err = w.node.Scalars(ctx, systemBase, visitors, []schema.AttrID{catalog.AnnexHeir}, func(i int, v []node.Scalar) { targets[i] = v[0].S })
+	if err != nil || cmp.Or(targets...) == "" {
 		return nil, err
 	}
 	exist, err := w.node.Known(ctx, base, visitors)
@@ -401,28 +401,28 @@ func (w *Writer) mergeLinked(ctx context.Context, base, annex *schema.Schema, vi
 	failed = make([]error, len(visitors))
 	// Leads come last, since some of the others may be merged into them.
 	for _, leads := range []bool{false, true} {
-		w.mergeSome(ctx, base, visitors, heirs, failed, func(i int) bool {
+		w.mergeConcurrently(ctx, base, visitors, targets, failed, func(i int) bool {
 			id := visitors[i]
-			return isLead(id) == leads && heirs[i] != "" && (leads || exist[i] || w.cfg.Merging(base, id))
+			return isLead(id) == leads && targets[i] != "" && (leads || exist[i] || w.cfg.Merging(base, id))
 		})
 	}
 	return failed, nil
 }
 
 // mergeSome merges the visitors that are due into their heirs, and notes the error of each.
-func (w *Writer) mergeSome(ctx context.Context, base *schema.Schema, visitors, heirs []string, failed []error, due func(i int) bool) {
+func (w *Writer) mergeConcurrently(ctx context.Context, base *schema.Schema, visitors, targets []string, failed []error, due func(i int) bool) {
 	var wg sync.WaitGroup
-	turns := make(chan struct{}, mergesAtOnce)
+	slots := make(chan struct{}, maxConcurrentMerges)
 	for i, id := range visitors {
 		if !due(i) {
 			continue
 		}
-		turns <- struct{}{}
+		slots <- struct{}{}
 		wg.Go(func() {
-			defer func() { <-turns }()
-			failed[i] = w.cfg.Merge(ctx, base, id, heirs[i])
+			defer func() { <-slots }()
+			failed[i] = w.cfg.Merge(ctx, base, id, targets[i])
 			if failed[i] == nil && isLead(id) { // its devices follow it
-				failed[i] = w.Merged(ctx, base, id, heirs[i])
+				failed[i] = w.Merged(ctx, base, id, targets[i])
 			}
 		})
 	}

@@ -50,7 +50,7 @@ type Cell struct {
 const exactDigits = 15
 
 // widens returns the type that a new name gets for earlier values of a type, and this one. The first value decides the family.
-func (c *Cell) widens(seen schema.Type) schema.Type {
+func (c *Cell) inferType(seen schema.Type) schema.Type {
 	switch isNew := seen.Kind == schema.KindNull; {
 	case isNew && c.Hint&HoldsText != 0 && (c.Kind == CellNumber || c.Kind == CellText && c.Text != ""):
 		return textType
@@ -75,11 +75,11 @@ func (c *Cell) widens(seen schema.Type) schema.Type {
 var plainNumber = regexp.MustCompile(`^(-?(0|[1-9][0-9]*)(\.[0-9]+)?)?$`)
 
 // moreThanNumber says whether the cell is a text that no number stands for, such as a postcode "01234" or a telephone's "+47".
-func (c *Cell) moreThanNumber() bool { return c.Kind == CellText && !plainNumber.MatchString(c.Text) }
+func (c *Cell) isNonNumericText() bool { return c.Kind == CellText && !plainNumber.MatchString(c.Text) }
 
 // isNumber says whether the cell is a number, or a text that is nothing but one.
 func (c *Cell) isNumber() bool {
-	return c.Kind == CellNumber || c.Kind == CellText && c.Text != "" && !c.moreThanNumber()
+	return c.Kind == CellNumber || c.Kind == CellText && c.Text != "" && !c.isNonNumericText()
 }
 
 // roundedType returns the type of a number that may be rounded to the most decimals that a source gives. So a computed amount such as
@@ -110,7 +110,7 @@ func widened(have, seen schema.Type) schema.Type {
 }
 
 // meant returns a number of JSON without an exponent, and without the noise of a float: 59.97 for 59.970000000000006.
-func meant(number string) string {
+func normaliseNumber(number string) string {
 	if !strings.ContainsAny(number, "eE") && (len(number) <= exactDigits+1 || !strings.Contains(number, ".")) {
 		return number
 	}
@@ -123,7 +123,7 @@ func meant(number string) string {
 }
 
 func numberType(number string) schema.Type {
-	number = meant(number)
+	number = normaliseNumber(number)
 	whole, decimals, _ := strings.Cut(strings.TrimPrefix(number, "-"), ".")
 	if decimals = strings.TrimRight(decimals, "0"); strings.ContainsAny(number, "eE") {
 		return schema.Type{Kind: schema.KindFloat}
@@ -155,11 +155,11 @@ func textOrTime(text string) schema.Type {
 }
 
 // nearest returns the value of an INT or a DECIMAL that is nearest to a number with more decimals; halves go away from zero.
-func (c *Cell) nearest(t schema.Type) (v schema.Value, ok bool) {
+func (c *Cell) round(t schema.Type) (v schema.Value, ok bool) {
 	if t.Kind != schema.KindInt && t.Kind != schema.KindDecimal || !c.isNumber() {
 		return v, false
 	}
-	whole, decimals, _ := strings.Cut(meant(c.Text), ".")
+	whole, decimals, _ := strings.Cut(normaliseNumber(c.Text), ".")
 	if len(decimals) <= int(t.Scale) || strings.ContainsAny(decimals, "eE") {
 		return v, false
 	}
@@ -179,7 +179,7 @@ func (c *Cell) nearest(t schema.Type) (v schema.Value, ok bool) {
 }
 
 // as returns the cell as a value of a type, and whether it is one. The empty text is null in every type but TEXT.
-func (c *Cell) as(t schema.Type, zone *calendar.Zone) (v schema.Value, fits bool) {
+func (c *Cell) convert(t schema.Type, zone *calendar.Zone) (v schema.Value, fits bool) {
 	switch {
 	case c.Kind == CellNull, c.Kind == CellText && c.Text == "" && t.Kind != schema.KindText:
 		return schema.Value{}, true
@@ -199,7 +199,7 @@ func (c *Cell) as(t schema.Type, zone *calendar.Zone) (v schema.Value, fits bool
 	case schema.KindInt, schema.KindDecimal:
 		text := c.Text
 		if c.Kind == CellNumber {
-			text = meant(text)
+			text = normaliseNumber(text)
 		}
 		v.I, err = scalar.ParseFixed(text, t.Scale)
 	case schema.KindFloat:
@@ -210,12 +210,12 @@ func (c *Cell) as(t schema.Type, zone *calendar.Zone) (v schema.Value, fits bool
 			v.I = 1
 		}
 	default:
-		return c.asTime(t, zone)
+		return c.convertTime(t, zone)
 	}
 	return v, err == nil && v.F-v.F == 0 // neither NaN nor infinite
 }
 
-func (c *Cell) asTime(t schema.Type, zone *calendar.Zone) (v schema.Value, fits bool) {
+func (c *Cell) convertTime(t schema.Type, zone *calendar.Zone) (v schema.Value, fits bool) {
 	read := scalar.ParseInstant
 	if v.Kind = t.Kind; t.Kind == schema.KindDate {
 		read = scalar.ParseDay

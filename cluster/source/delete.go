@@ -66,7 +66,7 @@ func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block
 	if ev, isObject := m.sch.Event(src.Target); isObject {
 		part, err = m.deleteObjects(ctx, ev, rows)
 		if part != nil {
-			m.describeObjectDeletion(src, part)
+			m.markObjectDeletion(src, part)
 		}
 	} else {
 		part, err = m.deleteContacts(ctx, rows)
@@ -74,7 +74,7 @@ func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block
 	if err != nil {
 		return err
 	}
-	d := delivery{under: m.sch, as: b.As}
+	d := delivery{sch: m.sch, batch: b.As}
 	if part != nil {
 		d.parts = []change.Part{part}
 		m.counts.Deleted += uint64(change.PartRowCount(part))
@@ -83,7 +83,7 @@ func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block
 		d.parked = append(d.parked, Parked{Reason: r.reason, Message: string(b.Records[r.record])})
 	}
 	if err = w.deliver(ctx, src, d); err == nil {
-		m.count()
+		m.reportCounts()
 	}
 	return err
 }
@@ -100,7 +100,7 @@ func (m *mapping) deletionsWithinFilter(ctx context.Context, rows []row) (kept [
 	// A header that a record lacks is known to be null. A column that its key lacks is not.
 	isKnown := !slices.ContainsFunc(keysIn(m.spec.where), func(key string) bool { return !isOfOrigin(key) })
 	for i, o := range outcomes {
-		if o.text != holds && o.reason == "" && (isKnown || !o.lacking) {
+		if o.text != conditionTrue && o.reason == "" && (isKnown || !o.missingKey) {
 			m.counts.Skipped++
 		} else {
 			kept = append(kept, rows[i])
@@ -118,7 +118,7 @@ func (m *mapping) idsInKeys(ctx context.Context, name string, rows []row) ([]str
 	outcomes, err := m.evaluate(ctx, stmt, rows)
 	ids := make([]string, len(outcomes))
 	for i, o := range outcomes {
-		if !o.lacking {
+		if !o.missingKey {
 			ids[i] = o.text
 		}
 	}
@@ -148,7 +148,7 @@ func (m *mapping) deleteContacts(ctx context.Context, rows []row) (change.Part, 
 		times[i] = deletedAt[id]
 	}
 	if OnDelete(&m.src.SourceDefinition) == OnDeleteClear {
-		return m.clearing(ids, times)
+		return m.clearAttributes(ids, times)
 	}
 	part := deletion(ids...)
 	part.Tombstone = m.node.TombstoneOf(m.sch, false)
@@ -161,7 +161,7 @@ func (m *mapping) deleteContacts(ctx context.Context, rows []row) (change.Part, 
 
 // clearing returns the part that makes null of each attribute which a row with all columns of the table would set. times are those
 // of the deletions.
-func (m *mapping) clearing(ids []string, times []int64) (change.Part, error) {
+func (m *mapping) clearAttributes(ids []string, times []int64) (change.Part, error) {
 	keys := slices.Compact(slices.Sorted(slices.Values(slices.Concat(keysOf(m.spec.stmt), m.block.Columns))))
 	columns := make([]bind.Column, len(keys))
 	for i, key := range keys {
@@ -171,7 +171,7 @@ func (m *mapping) clearing(ids []string, times []int64) (change.Part, error) {
 	if err != nil {
 		return nil, noLongerFits(err.Error())
 	}
-	var cleared upserts
+	var cleared upsertBuilder
 	for _, id := range ids {
 		cleared.begin(id)
 		for _, a := range p.Attrs {
@@ -181,7 +181,7 @@ func (m *mapping) clearing(ids []string, times []int64) (change.Part, error) {
 		}
 	}
 	part := &change.Upsert{Existing: true, IDs: cleared.ids, Cols: cleared.rows.Columns()}
-	m.describe(m.src, part, change.Messages{Times: times})
+	m.attachMessageInfo(m.src, part, change.Messages{Times: times})
 	return part, nil
 }
 
@@ -212,7 +212,7 @@ func (w *Writer) MergeRecords(ctx context.Context, src *catalog.Source, b Block)
 		if err == nil {
 			err = w.Merged(ctx, m.sch, from, into)
 		}
-		reason = misfit(err)
+		reason = dataErrorReason(err)
 	}
 	if reason != "" {
 		message := string(slices.Concat([]byte(`{"old":`), b.Records[0], []byte(`,"new":`), b.Records[1], []byte("}")))

@@ -18,8 +18,8 @@ type row struct {
 	record int   // its index in the block
 	time   int64 // of its message, ms; 0 if that has none
 	// contact is whom BY has found, or into whom the row's own was merged; else it is empty.
-	contact  string
-	followed bool // it is from before the merge of its own contact
+	contact    string
+	redirected bool // it is from before the merge of its own contact
 	// Under the option each: the index of the element, and where the array and the element lie in the record. Else they are zero.
 	element      int
 	array, value span

@@ -15,13 +15,13 @@ import (
 
 // outcome is what an expression is for one row.
 type outcome struct {
-	text    string
-	instant int64  // ms; 0 for null
-	reason  string // why it has no value
-	lacking bool   // one of the keys that it names is null or missing
+	text       string
+	instant    int64  // ms; 0 for null
+	reason     string // why it has no value
+	missingKey bool   // one of the keys that it names is null or missing
 
-	sought  string // under BY: the value of which text is the contact
-	several bool   // text is only one of those that have it
+	lookupValue string // under BY: the value of which text is the contact
+	several     bool   // text is only one of those that have it
 }
 
 func textLiteral(text string) *ast.Literal { return &ast.Literal{Kind: ast.LitText, Text: text} }
@@ -39,17 +39,17 @@ func asInstant(x ast.Expr) *ast.CopyFrom {
 }
 
 // holds is the text that asCondition computes where its condition is true.
-const holds = "yes"
+const conditionTrue = "yes"
 
 func asCondition(x ast.Expr) *ast.CopyFrom {
-	return asText(&ast.Case{Whens: []ast.When{{Cond: x, Then: textLiteral(holds)}}, Else: textLiteral("no")})
+	return asText(&ast.Case{Whens: []ast.When{{Cond: x, Then: textLiteral(conditionTrue)}}, Else: textLiteral("no")})
 }
 
 // evaluate computes one of these statements for each row. An error is the server's.
 func (m *mapping) evaluate(ctx context.Context, stmt *ast.CopyFrom, rows []row) ([]outcome, error) {
 	outcomes := make([]outcome, 0, len(rows))
-	attempt := func(some []row) error {
-		found, err := m.evaluateBatch(ctx, stmt, some)
+	attempt := func(subset []row) error {
+		found, err := m.evaluateBatch(ctx, stmt, subset)
 		outcomes = append(outcomes, found...)
 		return err
 	}
@@ -64,7 +64,7 @@ func (m *mapping) evaluateBatch(ctx context.Context, stmt *ast.CopyFrom, rows []
 	}
 	defer done()
 	outcomes := make([]outcome, len(rows))
-	res, err := m.importOf(stmt, m.findInto(outcomes, batch)).Draft(ctx, batch)
+	res, err := m.importOf(stmt, m.recordingFinder(outcomes, batch)).Draft(ctx, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (m *mapping) evaluateBatch(ctx context.Context, stmt *ast.CopyFrom, rows []
 		column, known := batch.Column(key)
 		for i, number := range batch.Row {
 			if !known || column.Null(i) {
-				outcomes[number-1].lacking = true
+				outcomes[number-1].missingKey = true
 			}
 		}
 	}
@@ -115,7 +115,7 @@ func (m *mapping) filter(ctx context.Context, condition ast.Expr, rows []row) (k
 		switch {
 		case o.reason != "":
 			m.reject(rows[i], "WHERE has no value: "+o.reason)
-		case o.text == holds:
+		case o.text == conditionTrue:
 			kept = append(kept, rows[i])
 		default:
 			m.counts.Skipped++
@@ -125,7 +125,7 @@ func (m *mapping) filter(ctx context.Context, condition ast.Expr, rows []row) (k
 }
 
 // stamp gives rows the time that the option time computes. Where that is null, a row keeps the time of its record.
-func (m *mapping) stamp(ctx context.Context, rows []row) (stamped []row, _ error) {
+func (m *mapping) applyTimeOption(ctx context.Context, rows []row) (stamped []row, _ error) {
 	outcomes, err := m.evaluate(ctx, asInstant(m.spec.time), rows)
 	if err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func (m *mapping) contactsOf(ctx context.Context, rows []row) ([]string, error) 
 }
 
 // over returns the mapping of some other records than those of the block, and a row for each.
-func (m *mapping) over(records [][]byte) (*mapping, []row) {
+func (m *mapping) forRecords(records [][]byte) (*mapping, []row) {
 	other := &mapping{Writer: m.Writer, src: m.src, spec: m.spec, block: &Block{Records: records, Clock: m.block.Clock}, sch: m.sch}
 	rows := make([]row, len(records))
 	for i := range rows {

@@ -79,7 +79,7 @@ func (w *Writer) Admit(src *catalog.Source, messages int) error {
 	if len(src.Lists[OptionOrigins]) > 0 && w.node.MemoryIsLow() { // anybody has its key
 		return diag.New(diag.Unavailable, diag.Span{}, "memory is filling up, and what is left of it is not for a source whose key pages publish")
 	}
-	perSecond := int64(number(src, optionRate, 0))
+	perSecond := int64(intOption(src, optionRate, 0))
 	if perSecond == 0 {
 		return nil
 	}

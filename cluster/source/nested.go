@@ -23,7 +23,7 @@ func (w *Writer) NoteNested(ctx context.Context, src *catalog.Source, traits []c
 	if len(traits) == 0 || !w.node.KnowsOrder() {
 		return nil
 	}
-	sch, _, err := w.bases(src)
+	sch, _, err := w.schemasOf(src)
 	now := w.node.Catalog().SourceByID(src.Base, src.ID)
 	if err != nil || now == nil {
 		return err
@@ -38,7 +38,7 @@ func (w *Writer) NoteNested(ctx context.Context, src *catalog.Source, traits []c
 
 // Texts returns the values that some contacts have in a TEXT or an INT attribute, by their ids. It lacks those who have none.
 func (w *Writer) Texts(ctx context.Context, src *catalog.Source, attribute string, ids []string) (map[string]string, error) {
-	sch, _, err := w.bases(src)
+	sch, _, err := w.schemasOf(src)
 	if err != nil {
 		return nil, err
 	}

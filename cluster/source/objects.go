@@ -62,12 +62,12 @@ func namesWholeKey(named []string, record []byte) bool {
 
 // storedObjects returns the objects of all contacts that have one of some ids.
 func (m *mapping) storedObjects(ctx context.Context, ev *schema.EventType, ids []string) (stored []ownedObject, _ error) {
-	for some := range slices.Chunk(ids, soughtAtOnce) {
-		values := make([]schema.Value, len(some))
-		for i, id := range some {
+	for page := range slices.Chunk(ids, idsPerScan) {
+		values := make([]schema.Value, len(page))
+		for i, id := range page {
 			values[i] = textValue(id)
 		}
-		rows, err := m.ask(ctx, m.sch, "SELECT contact, id FROM "+lex.Quote(ev.Name, '"')+" WHERE id IN "+listOf(0, len(some)), values...)
+		rows, err := m.query(ctx, m.sch, "SELECT contact, id FROM "+lex.Quote(ev.Name, '"')+" WHERE id IN "+placeholders(0, len(page)), values...)
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +109,7 @@ func (m *mapping) leaveFormerOwners(ctx context.Context) (change.Part, error) {
 	if m.block.Keys == nil || !isObject {
 		return nil, nil
 	}
-	keys, keyRows := m.over(m.block.Keys)
+	keys, keyRows := m.forRecords(m.block.Keys)
 	named, err := keys.objectsInKeys(ctx, keyRows)
 	if err != nil {
 		return nil, err

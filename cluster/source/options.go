@@ -107,8 +107,8 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 	}
 	settings, err := write.Settings(stmt, stmt.Settings, optionsOf[d.Kind], listOptions, opt)
 	for _, s := range settings {
-		if takes := checkSetting(d.Kind, s); takes != "" {
-			return nil, diag.New(diag.Invalid, s.At, "the option %s has a value that it cannot take", s.Name).WithHint("it takes %s", takes)
+		if expected := checkSetting(d.Kind, s); expected != "" {
+			return nil, diag.New(diag.Invalid, s.At, "the option %s has a value that it cannot take", s.Name).WithHint("it takes %s", expected)
 		}
 		switch {
 		case slices.Contains(listOptions, s.Name):
@@ -183,16 +183,16 @@ func FollowTable(d *catalog.SourceDefinition, old *catalog.Source, sch *schema.S
 }
 
 // checkSetting says what an option takes, unless that is what it has.
-func checkSetting(kind catalog.SourceKind, s write.Setting) (takes string) {
-	unless := func(ok bool, takes string) string {
+func checkSetting(kind catalog.SourceKind, s write.Setting) (expected string) {
+	unless := func(ok bool, expected string) string {
 		if ok {
 			return ""
 		}
-		return takes
+		return expected
 	}
-	upTo := func(least, most int) string {
+	upTo := func(lowest, highest int) string {
 		n, err := strconv.Atoi(s.Values[0])
-		return unless(err == nil && n >= least && n <= most, "a whole number from "+strconv.Itoa(least)+" to "+strconv.Itoa(most))
+		return unless(err == nil && n >= lowest && n <= highest, "a whole number from "+strconv.Itoa(lowest)+" to "+strconv.Itoa(highest))
 	}
 	if len(s.Values) > maxListed || len(strings.Join(s.Values, "")) > maxOptionBytes {
 		return "at most " + strconv.Itoa(maxListed) + " values, of " + strconv.Itoa(maxOptionBytes) + " bytes together"
@@ -253,7 +253,7 @@ func isNoOrigin(origin string) bool {
 }
 
 // number returns an option that Define has checked.
-func number(src *catalog.Source, option string, otherwise int) int {
+func intOption(src *catalog.Source, option string, otherwise int) int {
 	if n, err := strconv.Atoi(src.Options[option]); err == nil {
 		return n
 	}
@@ -263,7 +263,7 @@ func number(src *catalog.Source, option string, otherwise int) int {
 // budgetOf returns how many names a source may add. A key that pages publish leaves half of each event type to others.
 func budgetOf(src *catalog.Source) catalog.Budget {
 	b := catalog.Budget{
-		Attributes: number(src, optionAttributes, 200), Events: number(src, optionEvents, 200), Properties: number(src, optionProperties, 1000),
+		Attributes: intOption(src, optionAttributes, 200), Events: intOption(src, optionEvents, 200), Properties: intOption(src, optionProperties, 1000),
 		PerEvent: schema.MaxProps,
 	}
 	if src.Kind == catalog.Tracking {
@@ -273,14 +273,14 @@ func budgetOf(src *catalog.Source) catalog.Budget {
 }
 
 // visitorsKeptFor returns for how many ms after its last message a visitor is kept; 0 is for ever.
-func visitorsKeptFor(src *catalog.Source) int64 {
+func visitorRetention(src *catalog.Source) int64 {
 	d, _ := calendar.ParseDuration(src.Options[optionAnonymous]) // the zero duration after an error
 	return d.MS
 }
 
 // seenEvery returns how old the note of a visitor's last message may get, in ms. To renew it costs a write.
-func seenEvery(src *catalog.Source) int64 {
-	if kept := visitorsKeptFor(src); kept > 0 {
+func seenRefreshInterval(src *catalog.Source) int64 {
+	if kept := visitorRetention(src); kept > 0 {
 		return min(kept/100, time.Hour.Milliseconds())
 	}
 	return time.Hour.Milliseconds()

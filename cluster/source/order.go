@@ -29,7 +29,7 @@ const (
 )
 
 // describe has the shards treat the rows of a part as messages of a source. During an upgrade they are plain rows.
-func (w *Writer) describe(src *catalog.Source, part change.Part, messages change.Messages) {
+func (w *Writer) attachMessageInfo(src *catalog.Source, part change.Part, messages change.Messages) {
 	if !w.node.KnowsOrder() {
 		return
 	}
@@ -54,8 +54,8 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 		case deletesContacts && r.time != 0:
 			messages.Earliest[i]++
 		}
-		if _, isContacts := p.Part.(*change.Upsert); isContacts && r.followed {
-			messages.Times[i] = beforeAll
+		if _, isContacts := p.Part.(*change.Upsert); isContacts && r.redirected {
+			messages.Times[i] = oldestWriteTime
 		}
 	}
 	messages.IDs = m.recordIDs(p)
@@ -85,8 +85,8 @@ func (m *mapping) recordIDs(p mappedPart) []uint64 {
 }
 
 // describeObjectDeletion keeps a source's deletion of objects from counting as a statement, which no older record could follow.
-func (w *Writer) describeObjectDeletion(src *catalog.Source, part change.Part) {
-	w.describe(src, part, change.Messages{Earliest: slices.Repeat([]int64{Untimed}, change.PartRowCount(part))})
+func (w *Writer) markObjectDeletion(src *catalog.Source, part change.Part) {
+	w.attachMessageInfo(src, part, change.Messages{Earliest: slices.Repeat([]int64{Untimed}, change.PartRowCount(part))})
 }
 
 // KeepOrder has the shards of a base note when attributes are written, if a source may write some. They must do so before its
@@ -117,16 +117,16 @@ func (w *Writer) keepOrderOfAll(ctx context.Context, sch *schema.Schema) error {
 }
 
 // mention is what a message says of a contact, as far as an erasure is concerned.
-type mention struct {
+type contactRef struct {
 	contact  string
 	earliest int64 // as change.Messages.Earliest; 0 if it is not known
 }
 
 // erased says of each of some mentions whether its contact is suppressed, or was deleted later. It is for what a source keeps
 // outside the base, where no shard would drop it.
-func (w *Writer) erased(ctx context.Context, sch *schema.Schema, mentions []mention) ([]bool, error) {
-	ids := make([]string, len(mentions))
-	for i, c := range mentions {
+func (w *Writer) wereErased(ctx context.Context, sch *schema.Schema, refs []contactRef) ([]bool, error) {
+	ids := make([]string, len(refs))
+	for i, c := range refs {
 		ids[i] = c.contact
 	}
 	deletions, err := w.node.Deletions(ctx, sch, slices.DeleteFunc(ids, func(id string) bool { return !ValidID(id) }))
@@ -134,8 +134,8 @@ func (w *Writer) erased(ctx context.Context, sch *schema.Schema, mentions []ment
 		return nil, err
 	}
 	suppressions := w.node.Catalog().Suppressions(sch.Base)
-	erased := make([]bool, len(mentions))
-	for i, c := range mentions {
+	erased := make([]bool, len(refs))
+	for i, c := range refs {
 		deletion, deleted := deletions[c.contact]
 		switch {
 		case suppressions.Has("id", []byte(c.contact)):

@@ -47,32 +47,32 @@ const (
 )
 
 // nobody is the contact of an annex that has the parked messages without one. A contact of that id would only share its fate.
-const nobody = "\x01nobody"
+const noContact = "\x01nobody"
 
 func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked) error {
 	if len(parked) == 0 {
 		return nil
 	}
-	base, annex, err := w.bases(src)
+	base, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return err
 	}
-	parked, err = w.notSuppressed(ctx, src, base, parked)
+	parked, err = w.dropSuppressed(ctx, src, base, parked)
 	if err != nil {
 		return err
 	}
-	parked, err = w.notErased(ctx, base, parked)
+	parked, err = w.dropErased(ctx, base, parked)
 	if err != nil {
 		return err
 	}
-	fresh, err := w.notYetParked(ctx, src, annex, parked)
+	fresh, err := w.dropAlreadyParked(ctx, src, systemBase, parked)
 	if err != nil || len(fresh) == 0 {
 		return err
 	}
-	meter, most := w.Meter(src), number(src, optionParked, defaultParkedMiB)
-	if w.parkedBytes(ctx, src, annex) >= int64(most)<<20 {
+	meter, limit := w.Meter(src), intOption(src, optionParked, defaultParkedMiB)
+	if w.parkedBytes(ctx, src, systemBase) >= int64(limit)<<20 {
 		full := diag.New(diag.Unavailable, diag.Span{},
-			"the parked messages take the %d MiB of the option %s, and no more are parked until DROP PARKED", most, optionParked)
+			"the parked messages take the %d MiB of the option %s, and no more are parked until DROP PARKED", limit, optionParked)
 		if src.Kind == catalog.Kafka { // a topic can wait; the other messages of a request cannot
 			return full
 		}
@@ -80,14 +80,14 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 		return nil
 	}
 	var total int64
-	part, now := &change.Track{Event: catalog.AnnexParked}, w.node.Clock(annex)
+	part, now := &change.Track{Event: catalog.AnnexParked}, w.node.Clock(systemBase)
 	var rows change.Rows
 	for _, p := range fresh {
-		place := p.place(src)
-		part.IDs.AppendString(place.contact)
-		part.Times, part.EventIDs = append(part.Times, now), append(part.EventIDs, place.id)
-		reason, message := cut(p.Reason, maxReasonBytes), cut(withoutKeys(p.Message), maxParkedBytes)
-		size := parkedOverhead + len(place.contact) + len(reason) + len(message)
+		key := p.storageKey(src)
+		part.IDs.AppendString(key.contact)
+		part.Times, part.EventIDs = append(part.Times, now), append(part.EventIDs, key.id)
+		reason, message := truncate(p.Reason, maxReasonBytes), truncate(withoutKeys(p.Message), maxParkedBytes)
+		size := parkedOverhead + len(key.contact) + len(reason) + len(message)
 		total += int64(size)
 		rows.Begin()
 		rows.Put(uint32(catalog.ParkedSource), intType, change.OpSet, intValue(src.ID))
@@ -96,17 +96,17 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 		rows.Put(uint32(catalog.ParkedBytes), intType, change.OpSet, intValue(uint64(size)))
 	}
 	part.Props = rows.Columns()
-	done, err := w.apply(ctx, annex, part)
+	done, err := w.apply(ctx, systemBase, part)
 	meter.parked(done.Events, total)
 	return err
 }
 
 // notErased leaves out the messages that would bring back what an erasure has removed.
-func (w *Writer) notErased(ctx context.Context, base *schema.Schema, parked []Parked) (kept []Parked, _ error) {
-	mentions := make([]mention, len(parked))
+func (w *Writer) dropErased(ctx context.Context, base *schema.Schema, parked []Parked) (kept []Parked, _ error) {
+	refs := make([]contactRef, len(parked))
 	var identified []node.Message
 	for i, p := range parked {
-		mentions[i] = mention{p.Contact, p.Earliest}
+		refs[i] = contactRef{p.Contact, p.Earliest}
 		if p.rowID != 0 {
 			identified = append(identified, p.row())
 		}
@@ -115,7 +115,7 @@ func (w *Writer) notErased(ctx context.Context, base *schema.Schema, parked []Pa
 	if err != nil {
 		return nil, err
 	}
-	erased, err := w.erased(ctx, base, mentions)
+	erased, err := w.wereErased(ctx, base, refs)
 	for i := range erased {
 		if !erased[i] && !repeated[parked[i].row()] {
 			kept = append(kept, parked[i])
@@ -130,39 +130,39 @@ func (p *Parked) row() node.Message {
 }
 
 // parkedPlace is the contact and the event id that a parked message has in an annex.
-type parkedPlace struct {
+type parkedKey struct {
 	contact string
 	id      uint64
 }
 
-func (p *Parked) place(src *catalog.Source) parkedPlace {
-	place := parkedPlace{p.Contact, scalar.HashKey(strconv.FormatUint(src.ID, 10) + "/" + cmp.Or(p.Key, p.Message, p.Reason))}
-	if !ValidID(place.contact) {
-		place.contact = nobody
+func (p *Parked) storageKey(src *catalog.Source) parkedKey {
+	key := parkedKey{p.Contact, scalar.HashKey(strconv.FormatUint(src.ID, 10) + "/" + cmp.Or(p.Key, p.Message, p.Reason))}
+	if !ValidID(key.contact) {
+		key.contact = noContact
 	}
-	return place
+	return key
 }
 
 // notYetParked leaves out the repetitions. A shard would drop them too, but keep their texts, which differ and count for no limit.
-func (w *Writer) notYetParked(ctx context.Context, src *catalog.Source, annex *schema.Schema, parked []Parked) (fresh []Parked, _ error) {
-	taken := map[parkedPlace]bool{}
-	for some := range slices.Chunk(parked, soughtAtOnce) {
-		places, values := make([]parkedPlace, len(some)), make([]schema.Value, 2*len(some))
-		for i := range some {
-			places[i] = some[i].place(src)
-			values[i], values[len(some)+i] = textValue(places[i].contact), schema.Value{Kind: schema.KindKey, I: int64(places[i].id)}
+func (w *Writer) dropAlreadyParked(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, parked []Parked) (fresh []Parked, _ error) {
+	present := map[parkedKey]bool{}
+	for page := range slices.Chunk(parked, idsPerScan) {
+		keys, values := make([]parkedKey, len(page)), make([]schema.Value, 2*len(page))
+		for i := range page {
+			keys[i] = page[i].storageKey(src)
+			values[i], values[len(page)+i] = textValue(keys[i].contact), schema.Value{Kind: schema.KindKey, I: int64(keys[i].id)}
 		}
-		text := "SELECT contact, event_id FROM parked WHERE contact IN " + listOf(0, len(some)) + " AND event_id IN " + listOf(len(some), len(some))
-		rows, err := w.ask(ctx, annex, text, values...)
+		text := "SELECT contact, event_id FROM parked WHERE contact IN " + placeholders(0, len(page)) + " AND event_id IN " + placeholders(len(page), len(page))
+		rows, err := w.query(ctx, systemBase, text, values...)
 		if err != nil {
 			return nil, err
 		}
 		for _, r := range rows {
-			taken[parkedPlace{r[0].S, uint64(r[1].I)}] = true
+			present[parkedKey{r[0].S, uint64(r[1].I)}] = true
 		}
-		for i, place := range places {
-			if !taken[place] {
-				fresh, taken[place] = append(fresh, some[i]), true
+		for i, key := range keys {
+			if !present[key] {
+				fresh, present[key] = append(fresh, page[i]), true
 			}
 		}
 	}
@@ -170,7 +170,7 @@ func (w *Writer) notYetParked(ctx context.Context, src *catalog.Source, annex *s
 }
 
 // parkedBytes returns about how much the parked messages of a source take. If a group cannot be asked, it is what this node knows.
-func (w *Writer) parkedBytes(ctx context.Context, src *catalog.Source, annex *schema.Schema) int64 {
+func (w *Writer) parkedBytes(ctx context.Context, src *catalog.Source, systemBase *schema.Schema) int64 {
 	m := w.Meter(src)
 	known, due := m.knownParkedBytes()
 	if !due {
@@ -178,7 +178,7 @@ func (w *Writer) parkedBytes(ctx context.Context, src *catalog.Source, annex *sc
 	}
 	ctx, cancel := context.WithTimeout(ctx, Patience/2)
 	defer cancel()
-	rows, err := w.ask(ctx, annex, "SELECT sum(bytes) FROM parked WHERE source = $1", intValue(src.ID))
+	rows, err := w.query(ctx, systemBase, "SELECT sum(bytes) FROM parked WHERE source = $1", intValue(src.ID))
 	if err != nil {
 		return known
 	}
@@ -203,35 +203,35 @@ func (m *Meter) outdateParkedBytes() {
 }
 
 // cutMark ends a text that was cut.
-const cutMark = "…"
+const truncationMark = "…"
 
 // cut returns a text as UTF-8 of about so many bytes.
-func cut(text string, most int) string {
-	if len(text) > most {
-		text = text[:most] + cutMark
+func truncate(text string, maxBytes int) string {
+	if len(text) > maxBytes {
+		text = text[:maxBytes] + truncationMark
 	}
 	return strings.ToValidUTF8(text, "\uFFFD")
 }
 
 // ShowParked calls each with the parked messages of a source, the newest first.
 func (w *Writer) ShowParked(ctx context.Context, src *catalog.Source, each func(Parked) error) error {
-	_, annex, err := w.bases(src)
+	_, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return err
 	}
 	const text = "SELECT time, contact, reason, message FROM parked WHERE source = $1 ORDER BY time DESC"
-	return w.eachRow(ctx, annex, text, []schema.Value{intValue(src.ID)}, func(r []schema.Value) error {
-		return each(Parked{At: r[0].I, Contact: strings.TrimPrefix(r[1].S, nobody), Reason: r[2].S, Message: r[3].S})
+	return w.queryEach(ctx, systemBase, text, []schema.Value{intValue(src.ID)}, func(r []schema.Value) error {
+		return each(Parked{At: r[0].I, Contact: strings.TrimPrefix(r[1].S, noContact), Reason: r[2].S, Message: r[3].S})
 	})
 }
 
 // CountParked returns how many parked messages the sources of a base have, by their ids.
 func (w *Writer) CountParked(ctx context.Context, base schema.BaseID) (map[uint64]int64, error) {
-	counts, annex := map[uint64]int64{}, w.node.Catalog().Annex(base)
-	if annex == nil {
+	counts, systemBase := map[uint64]int64{}, w.node.Catalog().Annex(base)
+	if systemBase == nil {
 		return counts, nil
 	}
-	rows, err := w.ask(ctx, annex, "SELECT source, count(*) FROM parked GROUP BY source")
+	rows, err := w.query(ctx, systemBase, "SELECT source, count(*) FROM parked GROUP BY source")
 	for _, r := range rows {
 		counts[uint64(r[0].I)] = r[1].I
 	}
@@ -240,24 +240,24 @@ func (w *Writer) CountParked(ctx context.Context, base schema.BaseID) (map[uint6
 
 // DropParked removes the parked messages of a source, and says how many there were.
 func (w *Writer) DropParked(ctx context.Context, src *catalog.Source) (uint64, error) {
-	_, annex, err := w.bases(src)
+	_, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return 0, err
 	}
-	return w.dropParked(ctx, src, annex, "source = $1", []schema.Value{intValue(src.ID)})
+	return w.dropParked(ctx, src, systemBase, "source = $1", []schema.Value{intValue(src.ID)})
 }
 
 // dropParked removes those that fit a condition.
-func (w *Writer) dropParked(ctx context.Context, src *catalog.Source, annex *schema.Schema, where string, values []schema.Value) (uint64, error) {
+func (w *Writer) dropParked(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, where string, values []schema.Value) (uint64, error) {
 	stmt, err := parse.Statement("DELETE FROM parked WHERE " + where)
 	if err != nil {
 		return 0, err
 	}
-	q, err := write.DeleteEvents(stmt.(*ast.DeleteEvents), annex, w.options(annex, values...))
+	q, err := write.DeleteEvents(stmt.(*ast.DeleteEvents), systemBase, w.systemBindOptions(systemBase, values...))
 	if err != nil {
 		return 0, err
 	}
-	done, err := w.node.DeleteEvents(ctx, q, annex)
+	done, err := w.node.DeleteEvents(ctx, q, systemBase)
 	w.Meter(src).outdateParkedBytes()
 	return done.Removed, err
 }

@@ -22,7 +22,7 @@ type writtenRow struct {
 }
 
 // noteWritten keeps the first row of a message that is to be parked.
-func (p *placing) noteWritten(r *Row, id uint64) {
+func (p *rowPlanner) noteWritten(r *Row, id uint64) {
 	if _, noted := p.written[r.Message]; noted || p.reasons[r.Message] == "" {
 		return
 	}
@@ -34,7 +34,7 @@ func (p *placing) noteWritten(r *Row, id uint64) {
 
 // notSuppressed leaves out the messages with a suppressed id, or with a suppressed value that their contact does not have. It counts
 // those of which no row is counted.
-func (w *Writer) notSuppressed(ctx context.Context, src *catalog.Source, base *schema.Schema, parked []Parked) (kept []Parked, _ error) {
+func (w *Writer) dropSuppressed(ctx context.Context, src *catalog.Source, base *schema.Schema, parked []Parked) (kept []Parked, _ error) {
 	suppressions := w.node.Catalog().Suppressions(base.Base)
 	if suppressions.Len() == 0 {
 		return parked, nil
@@ -47,10 +47,10 @@ func (w *Writer) notSuppressed(ctx context.Context, src *catalog.Source, base *s
 		var messages []int
 		var contacts, values []string
 		for i, p := range parked {
-			found := slices.DeleteFunc(scalarsIn(cut(p.Message, maxParkedBytes)), func(v string) bool { return !suppressions.Has(attr.Name, []byte(v)) })
+			found := slices.DeleteFunc(scalarsIn(truncate(p.Message, maxParkedBytes)), func(v string) bool { return !suppressions.Has(attr.Name, []byte(v)) })
 			for _, value := range slices.Compact(found) {
 				messages = append(messages, i)
-				contacts = append(contacts, p.place(src).contact)
+				contacts = append(contacts, p.storageKey(src).contact)
 				values = append(values, value)
 			}
 		}

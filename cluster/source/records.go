@@ -59,7 +59,7 @@ func (w *Writer) WriteRecords(ctx context.Context, src *catalog.Source, b Block)
 		if err != nil {
 			return err
 		}
-		if err = m.all(ctx); err == nil && !m.stale {
+		if err = m.mapBlock(ctx); err == nil && !m.stale {
 			err = m.write(ctx)
 		}
 		m.release()
@@ -67,7 +67,7 @@ func (w *Writer) WriteRecords(ctx context.Context, src *catalog.Source, b Block)
 			return err
 		}
 		if !m.stale {
-			m.count()
+			m.reportCounts()
 			return nil
 		}
 	}
@@ -88,7 +88,7 @@ type mapping struct {
 	unmatched []row // that are dropped because no contact has their value of BY
 	parked    []Parked
 	counts    Counts   // what the meter is told once the block is written
-	done      []func() // they end the readers whose memory parts use
+	releases  []func() // they end the readers whose memory parts use
 }
 
 // mappedPart is a part with the row that each of its own was made of.
@@ -109,7 +109,7 @@ func (w *Writer) newMapping(src *catalog.Source, b *Block) (*mapping, error) {
 	if err != nil {
 		return nil, err
 	}
-	sch, _, err := w.bases(src)
+	sch, _, err := w.schemasOf(src)
 	if err != nil {
 		return nil, err
 	}
@@ -119,13 +119,13 @@ func (w *Writer) newMapping(src *catalog.Source, b *Block) (*mapping, error) {
 func (m *mapping) reject(r row, reason string) { m.rejected = append(m.rejected, rejection{r, reason}) }
 
 func (m *mapping) release() {
-	for _, done := range m.done {
+	for _, done := range m.releases {
 		done()
 	}
 }
 
 // count tells the meter of a block that is written.
-func (m *mapping) count() {
+func (m *mapping) reportCounts() {
 	meter := m.Meter(m.src)
 	meter.Receive(len(m.block.Records) + len(m.block.Parked) + m.block.Skipped)
 	m.counts.Skipped += uint64(m.block.Skipped)
@@ -139,7 +139,7 @@ func (m *mapping) write(ctx context.Context) error {
 	var parts []change.Part
 	for _, p := range m.parts {
 		m.keepTimes(p)
-		m.describe(m.src, p.Part, m.messagesOf(p))
+		m.attachMessageInfo(m.src, p.Part, m.messagesOf(p))
 		parts = append(parts, p.Part)
 	}
 	moved, err := m.leaveFormerOwners(ctx)
@@ -147,11 +147,11 @@ func (m *mapping) write(ctx context.Context) error {
 		return err
 	}
 	if moved != nil {
-		m.describeObjectDeletion(m.src, moved)
+		m.markObjectDeletion(m.src, moved)
 		parts = append(parts, moved)
 	}
 	if m.block.Ready != nil {
-		cuts, err := m.cuts(parts)
+		cuts, err := m.cutsDigest(parts)
 		if err == nil {
 			err = m.block.Ready(cuts)
 		}
@@ -162,7 +162,7 @@ func (m *mapping) write(ctx context.Context) error {
 	return m.deliver(ctx, m.src, delivery{m.sch, parts, m.parked, m.block.As, m.block.Resending})
 }
 
-func (m *mapping) cuts(parts []change.Part) (uint64, error) {
+func (m *mapping) cutsDigest(parts []change.Part) (uint64, error) {
 	cuts, err := node.Cuts(m.sch, &change.Change{Parts: parts})
 	if found := m.foundContacts(); found != nil { // a row may be another group's the next time
 		return xxh3.HashString(fmt.Sprint(cuts, found)) | 1, err
@@ -203,12 +203,12 @@ func (m *mapping) wholeRows() []row {
 }
 
 // all maps the block, and finds the contacts of what it parks.
-func (m *mapping) all(ctx context.Context) error {
-	if err := m.findOwners(ctx, m.parked); err != nil {
+func (m *mapping) mapBlock(ctx context.Context) error {
+	if err := m.findParkedContacts(ctx, m.parked); err != nil {
 		return err
 	}
 	if m.spec.provider != nil {
-		return m.allOfPreset(ctx)
+		return m.mapPresetBlock(ctx)
 	}
 	return m.mapRows(ctx)
 }
@@ -219,7 +219,7 @@ func (m *mapping) mapRows(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = m.inBatches(rows, func(some []row) error { return m.together(ctx, some, len(some) == len(rows)) }, m.reject)
+	err = m.inBatches(rows, func(subset []row) error { return m.mapBatch(ctx, subset, len(subset) == len(rows)) }, m.reject)
 	if err != nil {
 		return err
 	}
@@ -236,18 +236,18 @@ func (m *mapping) selectRows(ctx context.Context) (rows []row, err error) {
 		}
 	}
 	// A condition that asks nothing of the elements comes first, since the records that it skips need not have the array.
-	asksElements := slices.ContainsFunc(keysIn(m.spec.where), m.spec.isOfElement)
-	if m.spec.where != nil && !asksElements {
+	readsElements := slices.ContainsFunc(keysIn(m.spec.where), m.spec.isOfElement)
+	if m.spec.where != nil && !readsElements {
 		rows, err = m.filter(ctx, m.spec.where, rows)
 	}
 	if m.spec.each != "" {
 		rows = m.split(rows)
 	}
-	if asksElements {
+	if readsElements {
 		rows, err = m.filter(ctx, m.spec.where, rows)
 	}
 	if m.spec.time != nil && err == nil {
-		rows, err = m.stamp(ctx, rows)
+		rows, err = m.applyTimeOption(ctx, rows)
 	}
 	if err != nil {
 		return nil, err
@@ -266,11 +266,11 @@ func (m *mapping) inBatches(rows []row, attempt func([]row) error, refuse func(r
 	}
 	if len(rows) == 1 || len(rows) <= tabular.BatchRows && m.sizeOf(rows) <= maxBatchBytes {
 		err := attempt(rows)
-		reason := misfit(err)
+		reason := dataErrorReason(err)
 		if reason == "" {
 			return err
 		}
-		if err := m.check(); err != nil {
+		if err := m.checkMappingOnce(); err != nil {
 			return err
 		}
 		if len(rows) == 1 {
@@ -293,28 +293,28 @@ func (m *mapping) sizeOf(rows []row) (size int) {
 }
 
 // check keeps a fault of the mapping, such as a list that was dropped, from being taken for one of each record.
-func (m *mapping) check() error {
+func (m *mapping) checkMappingOnce() error {
 	if m.checked {
 		return nil
 	}
 	m.checked = true
-	if reason := misfit(m.spec.check(m.sch, m.bindOptions(m.sch))); reason != "" {
+	if reason := dataErrorReason(m.spec.check(m.sch, m.bindOptions(m.sch))); reason != "" {
 		return noLongerFits(reason)
 	}
 	return nil
 }
 
 func noLongerFits(reason string) error {
-	return lastingError{diag.New(diag.Unavailable, diag.Span{}, "the list of the source no longer fits the base: %s", reason)}
+	return permanentError{diag.New(diag.Unavailable, diag.Span{}, "the list of the source no longer fits the base: %s", reason)}
 }
 
 // together maps rows as one batch. only says that no other part will be made for the target.
-func (m *mapping) together(ctx context.Context, rows []row, only bool) error {
+func (m *mapping) mapBatch(ctx context.Context, rows []row, only bool) error {
 	batch, done, err := m.read(m.spec.stmt, rows)
 	if err != nil {
 		return err
 	}
-	im := m.importOf(m.spec.stmt, foundBefore(rows, batch))
+	im := m.importOf(m.spec.stmt, resolvedFinder(rows, batch))
 	res, err := im.Map(ctx, batch)
 	if err != nil {
 		done()
@@ -326,14 +326,14 @@ func (m *mapping) together(ctx context.Context, rows []row, only bool) error {
 	var part mappedPart
 	if res.Part != nil {
 		m.counts.Rounded += uint64(res.Rounded)
-		part = m.finish(res, batch, im.Plan(), rows)
+		part = m.finishPart(res, batch, im.Plan(), rows)
 	}
 	switch {
 	case len(part.rows) == 0:
 		done()
 	case only:
 		m.parts = append(m.parts, part)
-		m.done = append(m.done, done)
+		m.releases = append(m.releases, done)
 	default: // a copy, since there may be thousands of readers
 		defer done()
 		own, err := change.Decode(change.Encode(nil, &change.Change{Parts: []change.Part{part.Part}}))
@@ -346,7 +346,7 @@ func (m *mapping) together(ctx context.Context, rows []row, only bool) error {
 }
 
 // finish gives elements their ids, and takes the rows that would lose data out of the part of a batch.
-func (m *mapping) finish(res ingest.Result, batch *tabular.Batch, p *write.MappingPlan, rows []row) mappedPart {
+func (m *mapping) finishPart(res ingest.Result, batch *tabular.Batch, p *write.MappingPlan, rows []row) mappedPart {
 	accepted := acceptedRows(batch, res.Rejected)
 	if events, ok := res.Part.(*change.Track); ok && m.spec.each != "" {
 		m.spec.numberElements(events, batch, p, accepted, rows)
@@ -424,7 +424,7 @@ func (m *mapping) importOf(stmt *ast.CopyFrom, find ingest.Find) *ingest.Import 
 	if len(m.spec.origin) > 0 {
 		cfg.OnlyNamed = isOfOrigin
 	}
-	return ingest.NewImport(cfg, keepingKinds(m.sch))
+	return ingest.NewImport(cfg, withKeepKinds(m.sch))
 }
 
 func (m *mapping) bindOptions(sch *schema.Schema) bind.Options {
@@ -442,7 +442,7 @@ func (m *mapping) fitFields(ctx context.Context, fields []write.Field) (*schema.
 	m.Meter(m.src).countWidened(m.sch, sch, m.spec.stmt.Target.Name, fields)
 	m.stale = m.stale || len(m.parts) > 0 && sch.Version != m.sch.Version
 	m.sch = sch
-	return keepingKinds(sch), nil
+	return withKeepKinds(sch), nil
 }
 
 // parkRejected parks each row with its contact, if the mapping finds one in it, so that an erasure reaches it.
@@ -456,7 +456,7 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 		return err
 	}
 	for i, r := range m.rejected {
-		if i > 0 && contacts[i] == contacts[i-1] && m.cameTogether(r.row, rows[i-1]) {
+		if i > 0 && contacts[i] == contacts[i-1] && m.sameMessage(r.row, rows[i-1]) {
 			continue
 		}
 		p := Parked{Contact: contacts[i], Reason: r.reason, Message: r.alone(m.block.Records[r.record]), Earliest: r.time}
@@ -475,17 +475,17 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 }
 
 // cameTogether says whether two rows would be parked as the same message, as those that a preset makes of one record are.
-func (m *mapping) cameTogether(a, b row) bool {
+func (m *mapping) sameMessage(a, b row) bool {
 	return m.block.Sent != nil && &m.block.Sent[a.record][0] == &m.block.Sent[b.record][0]
 }
 
 // findOwners gives what a reader has parked its contact, where the message is a record in which the mapping finds one.
-func (m *mapping) findOwners(ctx context.Context, parked []Parked) error {
+func (m *mapping) findParkedContacts(ctx context.Context, parked []Parked) error {
 	messages := make([][]byte, len(parked))
 	for i := range parked {
 		messages[i] = []byte(parked[i].Message)
 	}
-	other, rows := m.over(messages)
+	other, rows := m.forRecords(messages)
 	contacts, err := other.contactsOf(ctx, rows)
 	for i, contact := range contacts {
 		parked[i].Contact = cmp.Or(parked[i].Contact, contact)

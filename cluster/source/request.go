@@ -17,12 +17,12 @@ import (
 // of a user who has the traits of a login, but not yet the visitor's history and mails, was never true of that person, so no
 // transition may come of it. It is used by one goroutine at a time, and Finish must end it.
 type Request struct {
-	w      *Writer
-	src    *catalog.Source
-	step   *node.Step
-	holds  bool     // the step holds transitions back
-	unsure []string // visitors that may have to be merged
-	began  int64    // ms
+	w               *Writer
+	src             *catalog.Source
+	step            *node.Step
+	holds           bool     // the step holds transitions back
+	mergeCandidates []string // visitors that may have to be merged
+	began           int64    // ms
 	// addresses are those of the batch that was identified last; nil without the option address.
 	addresses *addressLinks
 }
@@ -43,12 +43,12 @@ func (r *Request) Hold() {
 // Identify is Writer.Identify for a request, which holds from then on if one of the visitors is to be merged.
 func (r *Request) Identify(ctx context.Context, senders []Sender) (Identified, error) {
 	who, err := r.w.Identify(ctx, r.src, senders)
-	r.unsure = append(r.unsure, who.Unsure...) // also after an error: some aliases may be written
+	r.mergeCandidates = append(r.mergeCandidates, who.Unsure...) // also after an error: some aliases may be written
 	r.addresses = who.addresses
 	if err != nil || len(who.linked) == 0 {
 		return who, err
 	}
-	sch, _, err := r.w.bases(r.src)
+	sch, _, err := r.w.schemasOf(r.src)
 	if err != nil || !r.w.node.HoldsTransitions(sch) {
 		return who, err
 	}
@@ -59,7 +59,7 @@ func (r *Request) Identify(ctx context.Context, senders []Sender) (Identified, e
 	for i, visitor := range who.linked {
 		if exist[i] || isLead(visitor) { // a lead may be made by this very request
 			r.Hold()
-			r.unsure = append(r.unsure, visitor) // the request that linked it may have failed
+			r.mergeCandidates = append(r.mergeCandidates, visitor) // the request that linked it may have failed
 		}
 	}
 	return who, nil
@@ -71,21 +71,21 @@ func (r *Request) WriteRows(ctx context.Context, m Messages) error {
 	if err != nil || r.addresses == nil {
 		return err
 	}
-	links, err := r.addresses.leadsOfRaces(ctx)
+	links, err := r.addresses.leadLinksAfterWrite(ctx)
 	if err != nil {
 		return err
 	}
 	var leads Identified
 	err = r.w.linkLeads(ctx, r.src, links, &leads)
-	r.unsure = append(r.unsure, leads.linked...)
+	r.mergeCandidates = append(r.mergeCandidates, leads.linked...)
 	return err
 }
 
 // Finish merges the visitors of the request's logins, and then lets its transitions go. Its messages are durable whatever becomes
 // of that. If a merge fails, the transitions wait while Upkeep tries it again.
 func (r *Request) Finish(ctx context.Context) {
-	r.unsure = slices.Compact(slices.Sorted(slices.Values(r.unsure)))
-	err := Patiently(ctx, func() error { return r.w.Settle(ctx, r.src, r.unsure) })
+	r.mergeCandidates = slices.Compact(slices.Sorted(slices.Values(r.mergeCandidates)))
+	err := Patiently(ctx, func() error { return r.w.Settle(ctx, r.src, r.mergeCandidates) })
 	if err != nil {
 		r.w.Meter(r.src).Fail(err)
 	}
@@ -96,12 +96,12 @@ func (r *Request) Finish(ctx context.Context) {
 }
 
 // holdFor is how long the transitions of a request wait for its merges at most.
-const holdFor = 10 * time.Minute
+const maxHold = 10 * time.Minute
 
 // mustWait says whether the request has transitions that should wait for merges that have failed with an error.
 func (r *Request) mustWait(err error) bool {
-	mayPass := err != nil && misfit(err) == ""
-	return r.holds && mayPass && r.w.Now()-r.began < holdFor.Milliseconds()
+	mayPass := err != nil && dataErrorReason(err) == ""
+	return r.holds && mayPass && r.w.Now()-r.began < maxHold.Milliseconds()
 }
 
 func (r *Request) end(ctx context.Context) {
@@ -141,7 +141,7 @@ func (u *unfinishedRequests) takeAll() []*Request {
 func (w *Writer) finishRequests(ctx context.Context) (failed error) {
 	for _, r := range w.unfinished.takeAll() {
 		attempt, cancel := context.WithTimeout(ctx, Patience)
-		err := w.Settle(attempt, r.src, r.unsure)
+		err := w.Settle(attempt, r.src, r.mergeCandidates)
 		cancel()
 		failed = errors.Join(failed, err)
 		if !r.mustWait(err) || !w.unfinished.add(r) {

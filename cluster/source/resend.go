@@ -32,11 +32,11 @@ type Resending struct {
 type Resender func(ctx context.Context, w *Writer, src *catalog.Source, messages []string, as *Resending) error
 
 // resentAtOnce is how many parked messages are written together: 8 MiB at most.
-const resentAtOnce = 256
+const resendPageSize = 256
 
 // parkedMessage is a message with its place in an annex.
 type parkedMessage struct {
-	place  parkedPlace
+	key    parkedKey
 	text   string
 	madeAt int64 // ms
 }
@@ -44,7 +44,7 @@ type parkedMessage struct {
 // Resend writes the parked messages of a source again, the oldest first, and drops those that now fit. Each is dropped only after
 // it is stored, so a call that is cut off loses none.
 func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender) (done Resent, _ error) {
-	base, annex, err := w.bases(src)
+	base, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return done, err
 	}
@@ -57,43 +57,43 @@ func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender)
 	}
 	var page []parkedMessage
 	const text = "SELECT contact, event_id, message, reason, time FROM parked WHERE source = $1 ORDER BY time"
-	err = w.eachRow(ctx, annex, text, []schema.Value{intValue(src.ID)}, func(r []schema.Value) error {
-		m := parkedMessage{place: parkedPlace{r[0].S, uint64(r[1].I)}, text: r[2].S, madeAt: r[4].I}
+	err = w.queryEach(ctx, systemBase, text, []schema.Value{intValue(src.ID)}, func(r []schema.Value) error {
+		m := parkedMessage{key: parkedKey{r[0].S, uint64(r[1].I)}, text: r[2].S, madeAt: r[4].I}
 		if src.Kind == catalog.Kafka {
 			m.madeAt = timeOfRow(r[3].S)
 		}
-		if m.text == "" || strings.HasSuffix(m.text, cutMark) || m.madeAt == 0 {
+		if m.text == "" || strings.HasSuffix(m.text, truncationMark) || m.madeAt == 0 {
 			done.Parked++
 			return nil
 		}
 		page = append(page, m)
-		if len(page) < resentAtOnce {
+		if len(page) < resendPageSize {
 			return nil
 		}
 		defer func() { page = nil }()
-		return w.resendPage(ctx, src, annex, send, page, &done)
+		return w.resendPage(ctx, src, systemBase, send, page, &done)
 	})
 	if err == nil && len(page) > 0 {
-		err = w.resendPage(ctx, src, annex, send, page, &done)
+		err = w.resendPage(ctx, src, systemBase, send, page, &done)
 	}
 	return done, err
 }
 
-func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, annex *schema.Schema, send Resender, page []parkedMessage, done *Resent) error {
+func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, send Resender, page []parkedMessage, done *Resent) error {
 	texts := make([]string, len(page))
 	as := &Resending{failed: map[string]bool{}, madeAt: map[string]int64{}, contactOf: map[string]string{}}
 	for i, m := range page {
 		texts[i] = m.text
 		as.madeAt[m.text] = m.madeAt
-		as.contactOf[m.text] = m.place.contact
+		as.contactOf[m.text] = m.key.contact
 	}
 	if err := send(ctx, w, src, texts, as); err != nil {
 		return err
 	}
-	var stored []parkedPlace
+	var stored []parkedKey
 	for _, m := range page {
 		if !as.failed[m.text] {
-			stored = append(stored, m.place)
+			stored = append(stored, m.key)
 		}
 	}
 	for text := range as.failed {
@@ -106,15 +106,15 @@ func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, annex *sch
 	if len(stored) == 0 {
 		return nil
 	}
-	where, values := placesCondition(stored)
-	_, err := w.dropParked(ctx, src, annex, where, values)
+	where, values := keysCondition(stored)
+	_, err := w.dropParked(ctx, src, systemBase, where, values)
 	return err
 }
 
 // FollowParked gives the messages of visitors that are sent again to the contacts that have the rest of them, whoever has their
 // devices now. textOf returns the text of a sender's message. It may be repeated.
 func (w *Writer) FollowParked(ctx context.Context, src *catalog.Source, as *Resending, senders []Sender, textOf func(sender int) string) error {
-	_, annex, err := w.bases(src)
+	_, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return err
 	}
@@ -123,24 +123,24 @@ func (w *Writer) FollowParked(ctx context.Context, src *catalog.Source, as *Rese
 	for i, s := range senders {
 		contact := as.contactOf[textOf(i)]
 		// An address that has found no contact is tried again.
-		unplaced := contact == nobody || contact == "" || catalog.IsVisitor(contact) && s.Address != ""
+		unplaced := contact == noContact || contact == "" || catalog.IsVisitor(contact) && s.Address != ""
 		if s.User == "" && s.Visitor != "" && !unplaced {
 			indexes = append(indexes, i)
 			contacts = append(contacts, contact)
 		}
 	}
-	heirs := slices.Clone(contacts)
-	err = w.node.Scalars(ctx, annex, contacts, []schema.AttrID{catalog.AnnexHeir}, func(k int, v []node.Scalar) {
+	targets := slices.Clone(contacts)
+	err = w.node.Scalars(ctx, systemBase, contacts, []schema.AttrID{catalog.AnnexHeir}, func(k int, v []node.Scalar) {
 		if v[0].S != "" && (catalog.IsVisitor(contacts[k]) || isLead(contacts[k])) { // FollowMerges knows where a user went
-			heirs[k] = v[0].S
+			targets[k] = v[0].S
 		}
 	})
 	if err != nil {
 		return err
 	}
 	for k, i := range indexes {
-		if !catalog.IsVisitor(heirs[k]) {
-			senders[i] = Sender{User: heirs[k], Time: senders[i].Time, Earliest: senders[i].Earliest}
+		if !catalog.IsVisitor(targets[k]) {
+			senders[i] = Sender{User: targets[k], Time: senders[i].Time, Earliest: senders[i].Earliest}
 		}
 	}
 	return nil
@@ -152,7 +152,7 @@ const timeOfRowMark = "; the record is of "
 
 func withTimeOfRow(reason string, at int64) string {
 	suffix := timeOfRowMark + time.UnixMilli(at).UTC().Format(time.RFC3339Nano)
-	return cut(reason, maxReasonBytes-len(cutMark)-len(suffix)) + suffix
+	return truncate(reason, maxReasonBytes-len(truncationMark)-len(suffix)) + suffix
 }
 
 // timeOfRow returns the time that withTimeOfRow has given a reason, or 0.
@@ -170,7 +170,7 @@ func timeOfRow(reason string) int64 {
 
 // loseTies makes the messages of some parts a millisecond older. Of two writes with one time the later to arrive wins, and a message
 // that is sent again would so undo the one behind it in its own request.
-func loseTies(parts []change.Part) {
+func backdate(parts []change.Part) {
 	for _, part := range parts {
 		messages := change.MessagesOf(part)
 		if messages == nil {
@@ -199,12 +199,12 @@ func (m *mapping) keepTimes(p mappedPart) {
 }
 
 // placesCondition returns the condition that holds for the parked messages in some places, and its parameters.
-func placesCondition(places []parkedPlace) (string, []schema.Value) {
+func keysCondition(keys []parkedKey) (string, []schema.Value) {
 	var terms []string
 	var values []schema.Value
-	for _, place := range places {
+	for _, key := range keys {
 		terms = append(terms, fmt.Sprintf("(contact = $%d AND event_id = $%d)", len(values)+1, len(values)+2))
-		values = append(values, textValue(place.contact), schema.Value{Kind: schema.KindKey, I: int64(place.id)})
+		values = append(values, textValue(key.contact), schema.Value{Kind: schema.KindKey, I: int64(key.id)})
 	}
 	return strings.Join(terms, " OR "), values
 }

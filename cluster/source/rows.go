@@ -48,17 +48,17 @@ type Messages struct {
 // WriteRows stores rows, and parks the messages that have a reason or get one. They are durable when it returns. After an error
 // some may be, and the same call may be made again.
 func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages) error {
-	sch, _, err := w.bases(src)
+	sch, _, err := w.schemasOf(src)
 	if err != nil {
 		return err
 	}
-	p := &placing{Writer: w, src: src, sch: sch, tables: tablesOf(sch, m.Rows), refused: map[catalog.SchemaName]string{}, reasons: map[int]string{}, resent: m.Resending != nil}
+	p := &rowPlanner{Writer: w, src: src, sch: sch, tables: tablesOf(sch, m.Rows), refused: map[catalog.SchemaName]string{}, reasons: map[int]string{}, resent: m.Resending != nil}
 	for _, t := range p.tables {
-		if err := p.makeRoom(ctx, t); err != nil {
+		if err := p.evolveSchema(ctx, t); err != nil {
 			return err
 		}
 	}
-	d := delivery{under: p.sch, resending: m.Resending}
+	d := delivery{sch: p.sch, resending: m.Resending}
 	if p.zone, err = calendar.OfBase(p.sch.ZoneName()); err != nil {
 		return err
 	}
@@ -96,13 +96,13 @@ type table struct {
 
 // field is an attribute or a property that cells name.
 type field struct {
-	seen     schema.Type // that its values ask for
-	old      bool        // the schema had it before these rows
+	wanted   schema.Type // that its values ask for
+	existed  bool        // the schema had it before these rows
 	id       uint32      // 0 if the schema lacks it
 	typ      schema.Type
 	inferred bool
 	fixed    bool // it has the hint FixedName
-	last     *Row // the first row of the last part that has it
+	lastPart *Row // the first row of the last part that has it
 }
 
 // tablesOf puts attributes first, so that a created_at among them is that of a contact which an event of the same batch would make.
@@ -121,14 +121,14 @@ func tablesOf(sch *schema.Schema, rows []Row) []*table {
 			f := t.fields[c.Name]
 			if f == nil {
 				id, have, _ := lookUp(sch, t.target, c.Name)
-				f = &field{seen: have, old: id != 0}
+				f = &field{wanted: have, existed: id != 0}
 				t.fields[c.Name], t.names = f, append(t.names, c.Name)
 			}
-			next := c.widens(f.seen)
-			if f.old { // value by value, so that one which no wider type holds keeps no other out
-				next = widened(f.seen, next)
+			next := c.inferType(f.wanted)
+			if f.existed { // value by value, so that one which no wider type holds keeps no other out
+				next = widened(f.wanted, next)
 			}
-			f.seen, c.field = next, f
+			f.wanted, c.field = next, f
 			f.fixed = f.fixed || c.Hint&FixedName != 0
 		}
 	}
@@ -136,7 +136,7 @@ func tablesOf(sch *schema.Schema, rows []Row) []*table {
 }
 
 // placing finds the rows of one call their places in the schema.
-type placing struct {
+type rowPlanner struct {
 	*Writer
 	src       *catalog.Source
 	sch       *schema.Schema
@@ -150,9 +150,9 @@ type placing struct {
 }
 
 // makeRoom gives the schema the names and the wider types that a table asks for, as far as the source may.
-func (p *placing) makeRoom(ctx context.Context, t *table) error {
+func (p *rowPlanner) evolveSchema(ctx context.Context, t *table) error {
 	own := catalog.NameIn(t.target, "")
-	var lacking []catalog.SchemaName
+	var missing []catalog.SchemaName
 	if own.Event != "" {
 		ev, isEvent := p.sch.Event(t.target)
 		_, isAttribute := p.sch.Attr(t.target)
@@ -165,44 +165,44 @@ func (p *placing) makeRoom(ctx context.Context, t *table) error {
 				"CREATE EVENT %[1]s ID event_id makes it all the same", phrase.Name(t.target))
 			return nil
 		case !isEvent:
-			lacking = append(lacking, own)
+			missing = append(missing, own)
 		}
 	}
 	var wider []write.Field
 	for _, name := range t.names {
-		seen := t.fields[name].seen
+		seen := t.fields[name].wanted
 		if _, have, inferred := lookUp(p.sch, t.target, name); have.Kind == schema.KindNull && seen.Storable() {
-			lacking = append(lacking, catalog.NameIn(t.target, name))
+			missing = append(missing, catalog.NameIn(t.target, name))
 		} else if next := widened(have, seen); inferred && next != have {
 			wider = append(wider, write.Field{Name: name, Type: next})
 		}
 	}
-	if err := p.add(ctx, t, lacking); err != nil {
+	if err := p.addColumns(ctx, t, missing); err != nil {
 		return err
 	}
 	return p.widen(ctx, t.target, wider)
 }
 
 // add makes the names that the base allows and the budget has room for.
-func (p *placing) add(ctx context.Context, t *table, lacking []catalog.SchemaName) error {
-	if len(lacking) == 0 {
+func (p *rowPlanner) addColumns(ctx context.Context, t *table, missing []catalog.SchemaName) error {
+	if len(missing) == 0 {
 		return nil
 	}
-	for _, n := range lacking {
+	for _, n := range missing {
 		p.refused[n] = "" // over the budget, unless it is refused for another reason or made
 	}
-	lacking = p.allowed(t, lacking)
-	claimed, err := p.claim(ctx, p.src, p.sch, t.budgeted(lacking))
+	missing = p.creatable(t, missing)
+	claimed, err := p.claim(ctx, p.src, p.sch, t.budgeted(missing))
 	if err != nil {
 		return err
 	}
-	lacking = slices.DeleteFunc(lacking, func(n catalog.SchemaName) bool { return !t.isFixed(n) && !slices.Contains(claimed, n) })
-	if own := catalog.NameIn(t.target, ""); len(lacking) == 0 || own.Event != "" && !own.In(p.sch) && lacking[0] != own {
+	missing = slices.DeleteFunc(missing, func(n catalog.SchemaName) bool { return !t.isFixed(n) && !slices.Contains(claimed, n) })
+	if own := catalog.NameIn(t.target, ""); len(missing) == 0 || own.Event != "" && !own.In(p.sch) && missing[0] != own {
 		return nil
 	}
-	sch, err := p.fit(ctx, p.sch, t.target, t.fieldsOf(lacking...), true)
-	if reason := misfit(err); reason != "" {
-		for _, n := range lacking {
+	sch, err := p.fit(ctx, p.sch, t.target, t.fieldsOf(missing...), true)
+	if reason := dataErrorReason(err); reason != "" {
+		for _, n := range missing {
 			p.refused[n] = reason
 		}
 		return nil
@@ -215,9 +215,9 @@ func (p *placing) add(ctx context.Context, t *table, lacking []catalog.SchemaNam
 
 // allowed returns the names that the base would make. It tries no more of them than the budget has room for, since each try copies
 // the schema.
-func (p *placing) allowed(t *table, lacking []catalog.SchemaName) []catalog.SchemaName {
-	within := p.withinBudget(p.src, t.budgeted(lacking))
-	return slices.DeleteFunc(lacking, func(n catalog.SchemaName) bool {
+func (p *rowPlanner) creatable(t *table, missing []catalog.SchemaName) []catalog.SchemaName {
+	within := p.withinBudget(p.src, t.budgeted(missing))
+	return slices.DeleteFunc(missing, func(n catalog.SchemaName) bool {
 		if !within[n] && !t.isFixed(n) && p.sch.Options.Mode == schema.Open {
 			return true
 		}
@@ -225,7 +225,7 @@ func (p *placing) allowed(t *table, lacking []catalog.SchemaName) []catalog.Sche
 		if _, isLookup := p.sch.Table(t.target, false); isLookup && n.Event != "" {
 			p.refused[n] = phrase.Name(t.target) + " is a look-up, not an event type"
 		} else if err != nil {
-			p.refused[n] = cmp.Or(misfit(err), err.Error())
+			p.refused[n] = cmp.Or(dataErrorReason(err), err.Error())
 		}
 		return p.refused[n] != ""
 	})
@@ -241,7 +241,7 @@ func (t *table) budgeted(names []catalog.SchemaName) []catalog.SchemaName {
 func (t *table) fieldsOf(names ...catalog.SchemaName) (fields []write.Field) {
 	for _, n := range names {
 		if n.Field != "" {
-			fields = append(fields, write.Field{Name: n.Field, Type: t.fields[n.Field].seen})
+			fields = append(fields, write.Field{Name: n.Field, Type: t.fields[n.Field].wanted})
 		}
 	}
 	return fields
@@ -256,7 +256,7 @@ type widening struct {
 // deniedFor is how long a source does not ask again for a type that it did not get. Each try reads all values of the name.
 const deniedFor = time.Minute
 
-func (p *placing) widen(ctx context.Context, target string, fields []write.Field) error {
+func (p *rowPlanner) widen(ctx context.Context, target string, fields []write.Field) error {
 	meter := p.Meter(p.src)
 	fields = slices.DeleteFunc(fields, func(f write.Field) bool { return meter.wasDenied(widening{catalog.NameIn(target, f.Name), f.Type}) })
 	if len(fields) == 0 {
@@ -265,7 +265,7 @@ func (p *placing) widen(ctx context.Context, target string, fields []write.Field
 	if sch, err := p.fit(ctx, p.sch, target, fields, true); err == nil {
 		meter.countWidened(p.sch, sch, target, fields)
 		p.sch = sch
-	} else if misfit(err) == "" {
+	} else if dataErrorReason(err) == "" {
 		return err
 	}
 	for _, f := range fields {
@@ -306,17 +306,17 @@ func lookUp(sch *schema.Schema, target, name string) (id uint32, t schema.Type, 
 }
 
 // parts returns what is stored of a table.
-func (p *placing) parts(t *table) (parts []change.Part) {
+func (p *rowPlanner) parts(t *table) (parts []change.Part) {
 	ev, isEvent := p.sch.Event(t.target)
 	if t.target != bind.ContactsTable && (!isEvent || ev.Object) {
-		reason := p.whyLacking(catalog.NameIn(t.target, ""))
+		reason := p.whyMissing(catalog.NameIn(t.target, ""))
 		for _, r := range t.rows {
-			p.note(r, func() string { return "an event is left out: " + reason })
+			p.parkMessage(r, func() string { return "an event is left out: " + reason })
 		}
 		return nil
 	}
 	for rest := t.rows; len(rest) > 0; {
-		n := dense(rest)
+		n := densePrefix(rest)
 		parts, rest = append(parts, p.part(ev, rest[:n])), rest[n:]
 	}
 	return parts
@@ -329,12 +329,12 @@ const (
 )
 
 // dense returns how many of the first rows make one part.
-func dense(rows []*Row) int {
+func densePrefix(rows []*Row) int {
 	columns, values := 0, 0
 	for i, r := range rows {
 		for k := range r.Cells {
-			if f := r.Cells[k].field; f.id != 0 && f.last != rows[0] {
-				f.last = rows[0]
+			if f := r.Cells[k].field; f.id != 0 && f.lastPart != rows[0] {
+				f.lastPart = rows[0]
 				columns++
 			}
 		}
@@ -346,7 +346,7 @@ func dense(rows []*Row) int {
 }
 
 // part returns events of a type, or attributes if that is nil.
-func (p *placing) part(ev *schema.EventType, rows []*Row) change.Part {
+func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 	var ids change.Strings
 	var values change.Rows
 	times, earliest, hashes := make([]int64, len(rows)), make([]int64, len(rows)), make([]uint64, len(rows))
@@ -358,22 +358,22 @@ func (p *placing) part(ev *schema.EventType, rows []*Row) change.Part {
 			times[i] = Untimed
 		}
 		earliest[i] = r.Earliest
-		hashes[i] = p.put(&values, r)
+		hashes[i] = p.putValues(&values, r)
 		p.noteWritten(r, hashes[i])
 	}
 	if ev == nil {
 		part := &change.Upsert{IDs: ids, Cols: values.Columns()}
-		p.describe(p.src, part, change.Messages{Times: times, Earliest: earliest, IDs: hashes})
+		p.attachMessageInfo(p.src, part, change.Messages{Times: times, Earliest: earliest, IDs: hashes})
 		return part
 	}
 	part := &change.Track{Event: ev.ID, IDs: ids, Props: values.Columns(), Times: times, EventIDs: hashes}
-	p.describe(p.src, part, change.Messages{Earliest: earliest, Resent: p.resent})
+	p.attachMessageInfo(p.src, part, change.Messages{Earliest: earliest, Resent: p.resent})
 	return part
 }
 
 // identifyEvents gives the events that have the property of their type's ID the id that every other write would give them. The ids
 // of their elements then follow from that one, so that elements are duplicates whenever their event is.
-func (p *placing) identifyEvents(rows []Row) {
+func (p *rowPlanner) identifyEvents(rows []Row) {
 	idProps := map[string]uint32{}
 	for _, t := range p.tables {
 		if ev, ok := p.sch.Event(t.target); ok && ev.IDProp != 0 {
@@ -400,7 +400,7 @@ func (p *placing) identifyEvents(rows []Row) {
 }
 
 // idByProperty returns the hash of the id that a property gives an event, or 0.
-func (p *placing) idByProperty(r *Row, prop uint32) (id uint64) {
+func (p *rowPlanner) idByProperty(r *Row, prop uint32) (id uint64) {
 	for k := range r.Cells {
 		if c := &r.Cells[k]; prop != 0 && c.field.id == prop {
 			if v, fits := p.exactValue(c); fits && !v.Null() {
@@ -412,15 +412,15 @@ func (p *placing) idByProperty(r *Row, prop uint32) (id uint64) {
 }
 
 // exactValue returns a cell as a value of its field, if it is one as it stands.
-func (p *placing) exactValue(c *Cell) (v schema.Value, fits bool) {
+func (p *rowPlanner) exactValue(c *Cell) (v schema.Value, fits bool) {
 	f := c.field
-	v, fits = c.as(f.typ, p.zone)
-	return v, fits && (!f.inferred || !f.typ.Numeric() || !c.moreThanNumber()) // nobody has said that it is a number
+	v, fits = c.convert(f.typ, p.zone)
+	return v, fits && (!f.inferred || !f.typ.Numeric() || !c.isNonNumericText()) // nobody has said that it is a number
 }
 
 // put adds the values of a row that fit, and returns the id by which a repetition of the row is known. That of attributes covers the
 // values too: a message that brings one which was left out before is no repetition, and neither is another one under its id.
-func (p *placing) put(values *change.Rows, r *Row) (id uint64) {
+func (p *rowPlanner) putValues(values *change.Rows, r *Row) (id uint64) {
 	id = r.ID
 	ofContact := r.Target == bind.ContactsTable
 	for k := range r.Cells {
@@ -428,10 +428,10 @@ func (p *placing) put(values *change.Rows, r *Row) (id uint64) {
 		f := c.field
 		if f.id == 0 {
 			switch {
-			case f.seen.Storable() && c.Kind != CellNull:
-				p.note(r, func() string { return "a value is left out: " + p.whyLacking(catalog.NameIn(r.Target, c.Name)) })
+			case f.wanted.Storable() && c.Kind != CellNull:
+				p.parkMessage(r, func() string { return "a value is left out: " + p.whyMissing(catalog.NameIn(r.Target, c.Name)) })
 			case c.Hint&HoldsNumber != 0 && (c.Text != "" || len(c.Set) > 0):
-				p.note(r, func() string {
+				p.parkMessage(r, func() string {
 					return fmt.Sprintf("the value of %s is left out, because it is no number; declare the name if it should have another type", phrase.Name(c.Name))
 				})
 			}
@@ -439,20 +439,20 @@ func (p *placing) put(values *change.Rows, r *Row) (id uint64) {
 		}
 		v, fits := p.exactValue(c)
 		if !fits {
-			v, fits = c.nearest(f.typ)
+			v, fits = c.round(f.typ)
 			if fits {
 				p.roundings++
 			}
 		}
 		switch {
 		case !fits && ofContact && f.id == uint32(schema.AttrCreatedAt):
-			p.note(r, func() string { return "the value of created_at is left out, because it is no instant of ISO 8601" })
+			p.parkMessage(r, func() string { return "the value of created_at is left out, because it is no instant of ISO 8601" })
 		case !fits:
-			p.note(r, func() string {
+			p.parkMessage(r, func() string {
 				asItIs := *c
 				asItIs.Hint &^= HoldsNumber
 				return fmt.Sprintf("the value of %s is left out, because it is no %s; %s gives it another type",
-					phrase.Name(c.Name), f.typ, write.Retype(p.sch, r.Target, c.Name, schema.Widen(f.typ, asItIs.widens(schema.Type{}))))
+					phrase.Name(c.Name), f.typ, write.Retype(p.sch, r.Target, c.Name, schema.Widen(f.typ, asItIs.inferType(schema.Type{}))))
 			})
 		case !v.Null() || ofContact && f.id != uint32(schema.AttrCreatedAt):
 			values.Put(f.id, f.typ, change.OpSet, v)
@@ -464,16 +464,16 @@ func (p *placing) put(values *change.Rows, r *Row) (id uint64) {
 	return id
 }
 
-func (p *placing) whyLacking(n catalog.SchemaName) string {
+func (p *rowPlanner) whyMissing(n catalog.SchemaName) string {
 	if p.refused[n] == "" {
 		p.Meter(p.src).warn(overBudget(n))
-		return misfit(overBudget(n))
+		return dataErrorReason(overBudget(n))
 	}
 	return p.refused[n]
 }
 
 // note parks the message of a row. The first reason stands.
-func (p *placing) note(r *Row, reason func() string) {
+func (p *rowPlanner) parkMessage(r *Row, reason func() string) {
 	if p.reasons[r.Message] == "" {
 		p.reasons[r.Message] = reason()
 	}

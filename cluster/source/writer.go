@@ -38,20 +38,20 @@ type Config struct {
 
 // Writer takes the rows of sources into the bases of a node. Its methods are safe for concurrent use.
 type Writer struct {
-	node         *node.Node
-	cfg          Config
-	meters       sync.Map // of *Meter, by the id of the source
-	unknownKeys  atomic.Uint64
-	tendedIn     atomic.Int64 // the period of forgetEvery in which Tend last ran
-	keepingOrder sync.Map     // the ids of the bases whose shards this node has told to keep order
-	unfinished   unfinishedRequests
-	memory       requestMemory
+	node            *node.Node
+	cfg             Config
+	meters          sync.Map // of *Meter, by the id of the source
+	unknownKeys     atomic.Uint64
+	lastPurgePeriod atomic.Int64 // the period of forgetEvery in which Tend last ran
+	keepingOrder    sync.Map     // the ids of the bases whose shards this node has told to keep order
+	unfinished      unfinishedRequests
+	memory          requestMemory
 }
 
 // New returns the writer of a node. Somebody must run its Upkeep.
 func New(n *node.Node, cfg Config) *Writer {
 	w := &Writer{node: n, cfg: cfg, memory: newRequestMemory(cfg.Memory)}
-	w.tendedIn.Store(w.Now() / forgetEvery.Milliseconds())
+	w.lastPurgePeriod.Store(w.Now() / purgeTextsEvery.Milliseconds())
 	countsBroadcast.Serve(n, func(_ context.Context, base schema.BaseID) (map[uint64]Counts, error) { return w.ownCounts(base), nil })
 	return w
 }
@@ -63,20 +63,20 @@ func (w *Writer) Logger() *slog.Logger { return w.cfg.Logger }
 func (w *Writer) Now() int64 { return w.node.Wall() }
 
 // bases returns the newest schemas of a source's base and of its annex.
-func (w *Writer) bases(src *catalog.Source) (base, annex *schema.Schema, err error) {
+func (w *Writer) schemasOf(src *catalog.Source) (base, systemBase *schema.Schema, err error) {
 	cat := w.node.Catalog()
-	if base, annex = cat.BaseByID(src.Base), cat.Annex(src.Base); base == nil || annex == nil {
+	if base, systemBase = cat.BaseByID(src.Base), cat.Annex(src.Base); base == nil || systemBase == nil {
 		return nil, nil, diag.New(diag.Unavailable, diag.Span{}, "the base of the source %q was dropped", src.Name)
 	}
-	return base, annex, nil
+	return base, systemBase, nil
 }
 
 // delivery is what some messages or records of a source have become.
 type delivery struct {
-	under     *schema.Schema
+	sch       *schema.Schema
 	parts     []change.Part
 	parked    []Parked
-	as        node.Batch
+	batch     node.Batch
 	resending *Resending // nil unless they were parked
 }
 
@@ -90,9 +90,9 @@ func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) e
 		return err
 	}
 	if d.resending != nil {
-		loseTies(d.parts)
+		backdate(d.parts)
 	}
-	done, err := w.node.Write(ctx, d.under, &change.Change{Parts: d.parts}, d.as)
+	done, err := w.node.Write(ctx, d.sch, &change.Change{Parts: d.parts}, d.batch)
 	w.cfg.Wrote(done.Result, len(done.Rejected))
 	w.Meter(src).wrote(d.parts, done, err == nil)
 	if err != nil {
@@ -125,17 +125,17 @@ const Patience = 8 * time.Second
 var backOff = wait.BackOff{First: 5 * time.Millisecond, Longest: 500 * time.Millisecond}
 
 // lastingError is a failure that only a person ends.
-type lastingError struct{ error }
+type permanentError struct{ error }
 
 // Unwrap returns the failure.
-func (e lastingError) Unwrap() error { return e.error }
+func (e permanentError) Unwrap() error { return e.error }
 
 // Patiently repeats an attempt while it fails for a reason that passes soon, such as an election or a change of the schema, until ctx ends.
 func Patiently(ctx context.Context, attempt func() error) error {
 	for failures := 0; ; failures++ {
 		err := attempt()
 		known, _ := errors.AsType[*diag.Error](err)
-		passes := known != nil && (known.Code == diag.Conflict || known.Code == diag.Unavailable) && !errors.As(err, new(lastingError))
+		passes := known != nil && (known.Code == diag.Conflict || known.Code == diag.Unavailable) && !errors.As(err, new(permanentError))
 		passes = passes && known.Reason != diag.MemoryFull // the requests that wait would hold what is lacking
 		if !passes || wait.For(ctx, backOff.After(failures)) != nil {
 			return err
@@ -144,7 +144,7 @@ func Patiently(ctx context.Context, attempt func() error) error {
 }
 
 // misfit returns the words of an error that says what is wrong with rows, or "" if the error is the server's.
-func misfit(err error) string {
+func dataErrorReason(err error) string {
 	known, ok := errors.AsType[*diag.Error](err)
 	if !ok {
 		return ""

@@ -18,8 +18,8 @@ const (
 
 // block is the records that are announced and stored together, decoded.
 type block struct {
-	ends   []int64 // by partition: the offset behind it
-	behind int64   // offsets that the topic has behind it
+	ends []int64 // by partition: the offset behind it
+	lag  int64   // offsets that the topic has behind it
 
 	records, bytes int
 	oldest         int64  // ms: the earliest time of a record, 0 if none has one

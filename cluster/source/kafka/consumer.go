@@ -21,28 +21,28 @@ import (
 
 const (
 	// settleAfter is how long the catalog may say of a stored block that it is open, if no other follows.
-	settleAfter = time.Second
+	markStoredAfter = time.Second
 	// graceTime is how long a consumer that is told to end goes on with the block that it has announced.
 	graceTime = 10 * time.Second
 )
 
 var (
-	errRevised   = errors.New("the source was changed or dropped")
-	errRelocated = errors.New("the topic has changed")
+	errSourceChanged = errors.New("the source was changed or dropped")
+	errTopicChanged  = errors.New("the topic has changed")
 )
 
 // consumer reads one revision of a source, from the position that the catalog has.
 type consumer struct {
 	*dispatcher
-	source    *catalog.Source
-	meter     *source.Meter
-	reader    *broker.Reader
-	layout    *broker.Layout
-	decoder   *decoder
-	position  position
-	moves     uint64 // the catalog's count of positions, which save compares
-	wrote     bool   // it has stored a block
-	firstSize int    // the most records of its first block; it leaves that for the next consumer
+	source          *catalog.Source
+	meter           *source.Meter
+	reader          *broker.Reader
+	layout          *broker.Layout
+	decoder         *decoder
+	position        position
+	positionVersion uint64 // the catalog's count of positions, which save compares
+	wrote           bool   // it has stored a block
+	firstSize       int    // the most records of its first block; it leaves that for the next consumer
 }
 
 // run always returns an error. It is errRevised if nothing more is to be done under this revision.
@@ -55,26 +55,26 @@ func (c *consumer) run(ctx context.Context) error {
 	if c.source.Paused {
 		return c.watchLag(ctx)
 	}
-	lasting, cancel := withGrace(ctx)
+	graceCtx, cancel := withGrace(ctx)
 	defer cancel()
-	err := c.findPlace(ctx, lasting)
+	err := c.recoverPosition(ctx, graceCtx)
 	if err == nil {
-		err = c.consume(ctx, lasting)
+		err = c.consume(ctx, graceCtx)
 	}
 	if batch, ok := errors.AsType[*broker.UnreadableBatch](err); ok {
-		err = cmp.Or(c.passOver(ctx, batch), errRelocated)
+		err = cmp.Or(c.skipBatch(ctx, batch), errTopicChanged)
 	}
 	if o, ok := errors.AsType[*obstacle](err); ok && c.current() != nil {
-		return cmp.Or(c.pauseAt(lasting, o), errRevised)
+		return cmp.Or(c.pauseAt(graceCtx, o), errSourceChanged)
 	}
 	return err
 }
 
 // withGrace returns a context that ends graceTime after ctx.
 func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
-	lasting, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	graceCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(graceTime, cancel) })
-	return lasting, func() { stop(); cancel() }
+	return graceCtx, func() { stop(); cancel() }
 }
 
 func (c *consumer) open(ctx context.Context) error {
@@ -83,7 +83,7 @@ func (c *consumer) open(ctx context.Context) error {
 	}
 	src, sch := c.current(), c.node.Catalog().BaseByID(c.source.Base)
 	if src == nil || sch == nil {
-		return errRevised
+		return errSourceChanged
 	}
 	topic, err := broker.NewTopic(src.URL, src.Options, src.Secrets)
 	if err != nil {
@@ -92,7 +92,7 @@ func (c *consumer) open(ctx context.Context) error {
 	if c.position, err = positionOf(src); err != nil {
 		return err
 	}
-	c.source, c.moves = src, src.Moves
+	c.source, c.positionVersion = src, src.Moves
 	if c.decoder, err = newDecoder(src, sch, c.node.AddressGuard()); err != nil {
 		return err
 	}
@@ -110,34 +110,34 @@ func (c *consumer) current() *catalog.Source {
 }
 
 // consume stores one block while the next is read. What it has announced it stores under lasting.
-func (c *consumer) consume(ctx, lasting context.Context) error {
+func (c *consumer) consume(ctx, graceCtx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var reading sync.WaitGroup
 	defer reading.Wait()
 	defer cancel()
 	blocks := make(chan *block)
-	f := &feed{
+	f := &fetcher{
 		reader: c.reader, layout: c.layout, decoder: c.decoder, meter: c.meter, locateEvery: c.locateEvery,
 		start: c.position, size: c.firstSize, blocks: blocks,
 	}
-	var ended error
+	var fetchErr error
 	reading.Go(func() {
 		defer close(blocks)
-		ended = f.run(ctx)
+		fetchErr = f.run(ctx)
 	})
 	for {
 		var err error
 		select {
-		case <-time.After(settleAfter):
-			err = c.settle(lasting)
+		case <-time.After(markStoredAfter):
+			err = c.markStored(graceCtx)
 		case b, ok := <-blocks:
 			switch {
 			case !ok:
-				return cmp.Or(c.settle(lasting), ended)
+				return cmp.Or(c.markStored(graceCtx), fetchErr)
 			case ctx.Err() != nil, c.current() == nil: // PAUSE has answered, perhaps before ctx ends
-				return cmp.Or(c.settle(lasting), errRevised)
+				return cmp.Or(c.markStored(graceCtx), errSourceChanged)
 			}
-			err = c.store(lasting, b)
+			err = c.store(graceCtx, b)
 		}
 		if err != nil {
 			return err
@@ -146,20 +146,20 @@ func (c *consumer) consume(ctx, lasting context.Context) error {
 }
 
 // settle says in the catalog that the open block is stored, which it must be.
-func (c *consumer) settle(ctx context.Context) error {
+func (c *consumer) markStored(ctx context.Context) error {
 	if c.position.Open == nil {
 		return nil
 	}
-	return c.save(ctx, c.position.settled())
+	return c.save(ctx, c.position.withBlockStored())
 }
 
 func (c *consumer) store(ctx context.Context, b *block) error {
 	sch := c.node.Catalog().BaseByID(c.source.Base)
 	if sch == nil {
-		return errRevised
+		return errSourceChanged
 	}
-	next, mapped := c.position.announcing(b.ends, c.node.Clock(sch), c.digestOf(b)), false
-	c.meter.SetLag(lagOf(next.Stored, b.ends)+b.behind, b.oldest)
+	next, mapped := c.position.withAnnouncement(b.ends, c.node.Clock(sch), c.digestOf(b)), false
+	c.meter.SetLag(lagOf(next.Stored, b.ends)+b.lag, b.oldest)
 	err := c.write(ctx, b, next, func(cuts uint64) error {
 		next.Open.Cuts, mapped = cuts, true
 		return c.save(ctx, next)
@@ -170,8 +170,8 @@ func (c *consumer) store(ctx context.Context, b *block) error {
 	if err != nil {
 		return err
 	}
-	if b.behind > 0 {
-		c.meter.SetLag(b.behind, b.oldest)
+	if b.lag > 0 {
+		c.meter.SetLag(b.lag, b.oldest)
 	} else {
 		c.meter.SetLag(0, 0)
 	}

@@ -27,7 +27,7 @@ const (
 // decoder reads the records of one source. It is for one goroutine.
 type decoder struct {
 	spec              *source.Spec
-	frames            frames
+	frames            frameDecoder
 	envelope          *debezium.Decoder // nil for plain JSON
 	contacts, objects bool              // what the rows become; else events
 	onDelete          string
@@ -63,8 +63,8 @@ type decoded struct {
 	newKey  []byte   // the record of the key that the row has now, if its contact is to be merged
 	skipped bool
 
-	problem string
-	foreign bool // the problem is that the record has another format than the source
+	problem     string
+	wrongFormat bool // the problem is that the record has another format than the source
 }
 
 // movesObjects says whether an object leaves its contact when its row gets another.
@@ -77,9 +77,9 @@ func (d *decoder) decode(ctx context.Context, r broker.Record) (decoded, error) 
 	if len(r.Key)+len(r.Value) > maxRecordBytes {
 		return decoded{object: shown, problem: fmt.Sprintf("it has %d bytes, and the most is %d", len(r.Key)+len(r.Value), maxRecordBytes)}, nil
 	}
-	value, err := d.frames.open(ctx, r.Value)
+	value, err := d.frames.unwrap(ctx, r.Value)
 	if err != nil || value.problem != "" {
-		return decoded{object: shown, problem: value.problem, foreign: value.foreign}, err
+		return decoded{object: shown, problem: value.problem, wrongFormat: value.wrongFormat}, err
 	}
 	r.Value = value.data
 	if value.schema != nil && d.envelope != nil {
@@ -88,14 +88,14 @@ func (d *decoder) decode(ctx context.Context, r broker.Record) (decoded, error) 
 	// A binary key may look like a frame, so the registry is asked only about a key that is needed. One that cannot be read is none.
 	needsKey := d.envelope != nil || d.spec.NamesKey() || d.movesObjects() || len(r.Value) == 0 && d.onDelete != source.OnDeleteIgnore
 	if needsKey {
-		key, err := d.frames.open(ctx, r.Key)
+		key, err := d.frames.unwrap(ctx, r.Key)
 		if err != nil {
 			return decoded{}, err
 		}
 		r.Key = key.data
 	}
 	if newKey, changed := r.Header(debezium.NewKeyHeader); changed && d.mergesKeys {
-		key, err := d.frames.open(ctx, newKey)
+		key, err := d.frames.unwrap(ctx, newKey)
 		if err != nil {
 			return decoded{}, err
 		}
@@ -122,7 +122,7 @@ func (d *decoder) interpret(r broker.Record) decoded {
 	change, err := d.envelope.Decode(r.Key, r.Value)
 	switch {
 	case errors.Is(err, debezium.ErrNoSchema):
-		return decoded{object: r.Value, foreign: true, problem: err.Error() + "; the connector needs Avro, or the JsonConverter with value.converter.schemas.enable=true"}
+		return decoded{object: r.Value, wrongFormat: true, problem: err.Error() + "; the connector needs Avro, or the JsonConverter with value.converter.schemas.enable=true"}
 	case err != nil:
 		return decoded{object: r.Value, problem: err.Error()}
 	}

@@ -51,7 +51,7 @@ func (d *dispatcher) run(ctx context.Context) {
 	var workers map[uint64]*worker
 	for ctx.Err() == nil {
 		revised := d.node.Catalog().SourcesRevised() // before the sources are read, so that no change is missed
-		workers = d.follow(ctx, workers, &running)
+		workers = d.reconcile(ctx, workers, &running)
 		select {
 		case <-revised:
 		case <-ctx.Done():
@@ -64,7 +64,7 @@ func (d *dispatcher) run(ctx context.Context) {
 }
 
 // follow starts and stops workers so that each source has one of its revision, and returns them by the ids of their sources.
-func (d *dispatcher) follow(ctx context.Context, before map[uint64]*worker, running *sync.WaitGroup) map[uint64]*worker {
+func (d *dispatcher) reconcile(ctx context.Context, before map[uint64]*worker, running *sync.WaitGroup) map[uint64]*worker {
 	workers := map[uint64]*worker{}
 	for _, src := range d.node.Catalog().AllSources() {
 		switch old := before[src.ID]; {
@@ -102,9 +102,9 @@ func (d *dispatcher) work(ctx context.Context, src *catalog.Source) {
 			failures = 0
 		}
 		switch {
-		case ctx.Err() != nil, errors.Is(err, errRevised):
+		case ctx.Err() != nil, errors.Is(err, errSourceChanged):
 			return
-		case errors.Is(err, errRelocated), errors.Is(err, catalog.ErrStale):
+		case errors.Is(err, errTopicChanged), errors.Is(err, catalog.ErrStale):
 		case failures == 0 && !src.Paused:
 			c.logger().Warn("a source cannot go on, and keeps trying", "err", err)
 			fallthrough

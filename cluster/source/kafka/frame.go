@@ -18,7 +18,7 @@ const frameBytes = 5
 const maxSchemas = 64
 
 // frames opens keys and values that a schema registry's serializers have written. It is for one goroutine.
-type frames struct {
+type frameDecoder struct {
 	registry *broker.Registry // nil: only JSON is read
 	schemas  map[uint32]writerSchema
 }
@@ -30,50 +30,50 @@ type writerSchema struct {
 }
 
 // opened is a key or a value without its frame.
-type opened struct {
-	data    []byte       // JSON if there was a frame; with a problem the data as they were
-	schema  *avro.Schema // if they were Avro
-	problem string
-	foreign bool // all data with this frame have the problem
+type unwrapped struct {
+	data        []byte       // JSON if there was a frame; with a problem the data as they were
+	schema      *avro.Schema // if they were Avro
+	problem     string
+	wrongFormat bool // all data with this frame have the problem
 }
 
 // open leaves data without a frame as they are. Its error is the registry's, and passes.
-func (f *frames) open(ctx context.Context, data []byte) (opened, error) {
+func (f *frameDecoder) unwrap(ctx context.Context, data []byte) (unwrapped, error) {
 	if len(data) == 0 || data[0] != 0 {
-		return opened{data: data}, nil
+		return unwrapped{data: data}, nil
 	}
 	if len(data) < frameBytes {
-		return opened{data: data, foreign: true, problem: "it begins with the byte 0, and is too short for the frame of a schema registry"}, nil
+		return unwrapped{data: data, wrongFormat: true, problem: "it begins with the byte 0, and is too short for the frame of a schema registry"}, nil
 	}
 	body := data[frameBytes:]
 	if f.registry == nil {
 		// A number could be the end of a binary key.
 		if len(body) > 0 && (body[0] == '{' || body[0] == '"') && json.Valid(body) {
-			return opened{data: body}, nil
+			return unwrapped{data: body}, nil
 		}
-		return opened{data: data, foreign: true, problem: "it begins with the byte 0, as values of a schema registry do, and is no JSON; for Avro give the option registry"}, nil
+		return unwrapped{data: data, wrongFormat: true, problem: "it begins with the byte 0, as values of a schema registry do, and is no JSON; for Avro give the option registry"}, nil
 	}
 	id := binary.BigEndian.Uint32(data[1:])
 	schema, err := f.schemaOf(ctx, id)
 	switch {
 	case err != nil:
-		return opened{}, err
+		return unwrapped{}, err
 	case schema.unusable != "":
-		return opened{data: data, foreign: true, problem: fmt.Sprintf("it has the schema id %d, and %s", id, schema.unusable)}, nil
+		return unwrapped{data: data, wrongFormat: true, problem: fmt.Sprintf("it has the schema id %d, and %s", id, schema.unusable)}, nil
 	case schema.avro == nil && len(body) == 0: // else it would be taken for a tombstone
-		return opened{data: data, problem: "it has nothing behind its frame"}, nil
+		return unwrapped{data: data, problem: "it has nothing behind its frame"}, nil
 	case schema.avro == nil:
-		return opened{data: body}, nil
+		return unwrapped{data: body}, nil
 	}
 	text, err := schema.avro.ToJSON(body)
 	if err != nil {
-		return opened{data: data, problem: err.Error()}, nil
+		return unwrapped{data: data, problem: err.Error()}, nil
 	}
-	return opened{data: text, schema: schema.avro}, nil
+	return unwrapped{data: text, schema: schema.avro}, nil
 }
 
 // schemaOf asks the registry once for an id, whose schema never changes. What it lacked is asked again when the source is resumed.
-func (f *frames) schemaOf(ctx context.Context, id uint32) (writerSchema, error) {
+func (f *frameDecoder) schemaOf(ctx context.Context, id uint32) (writerSchema, error) {
 	if known, ok := f.schemas[id]; ok {
 		return known, nil
 	}
@@ -98,7 +98,7 @@ func (f *frames) schemaOf(ctx context.Context, id uint32) (writerSchema, error) 
 	return schema, nil
 }
 
-func (f *frames) close() {
+func (f *frameDecoder) close() {
 	if f.registry != nil {
 		f.registry.Close()
 	}

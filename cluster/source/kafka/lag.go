@@ -28,11 +28,11 @@ func earlier(a, b int64) int64 {
 func (c *consumer) watchLag(ctx context.Context) error {
 	var oldest int64 // the time of the record that has waited longest, once there is one
 	for {
-		b, err := c.survey(ctx)
+		b, err := c.fetchBounds(ctx)
 		if err != nil {
 			return err
 		}
-		at := c.wouldBegin(b)
+		at := c.resumeOffsets(b)
 		lag := lagOf(at, b.committed)
 		if oldest == 0 && lag > 0 {
 			oldest = c.oldestFrom(ctx, at)
@@ -45,9 +45,9 @@ func (c *consumer) watchLag(ctx context.Context) error {
 }
 
 // wouldBegin returns the offsets at which the source would go on if it were resumed.
-func (c *consumer) wouldBegin(b bounds) []int64 {
+func (c *consumer) resumeOffsets(b bounds) []int64 {
 	p, at := c.position, slices.Clone(b.first)
-	switch from := c.beginsAnew(); {
+	switch from := c.resetPoint(); {
 	case from == catalog.FromNow:
 		return b.committed
 	case from == "" && sameID(p.TopicID, c.layout.ID[:]):

@@ -173,7 +173,7 @@ func TestABlockThatCannotBeRepeatedIsAskedAbout(t *testing.T) {
 		"maps them otherwise": func(f *fixture) { f.ask("CREATE OR REPLACE SOURCE s FROM URL INTO visit (*, one = 1)") },
 		"the same records":    func(f *fixture) { f.editOpen(func(a *announcement) { a.Ends[0], a.Ends[1], a.Ends[2] = 1, 1, 1 }) },
 		"no longer has":       func(f *fixture) { f.editOpen(func(a *announcement) { a.Ends[0] += 10 }) }, // the brokers have lost its end
-		"too long ago":        func(f *fixture) { f.editOpen(func(a *announcement) { a.Clock -= rememberedFor.Milliseconds() }) },
+		"too long ago":        func(f *fixture) { f.editOpen(func(a *announcement) { a.Clock -= dedupWindow.Milliseconds() }) },
 	} {
 		t.Run(reason, func(t *testing.T) {
 			f := start(t, alone)

@@ -46,15 +46,15 @@ func positionOf(src *catalog.Source) (p position, err error) {
 //
 // Its number follows the clock, so that numbers do not come again if the catalog is recovered from an older copy than the groups:
 // they would drop new blocks. It leaves a gap, so that no group takes a part of the block before once it has one of this.
-func (p position) announcing(ends []int64, clock int64, digest uint64) position {
-	p = p.settled()
+func (p position) withAnnouncement(ends []int64, clock int64, digest uint64) position {
+	p = p.withBlockStored()
 	p.Seq = max(p.Seq+2, uint64(max(clock, 0)))
 	p.Open = &announcement{Ends: ends, Clock: clock, Digest: digest}
 	return p
 }
 
 // settled returns the position that says that the open block is stored.
-func (p position) settled() position {
+func (p position) withBlockStored() position {
 	if p.Open != nil {
 		p.Stored, p.Open = p.Open.Ends, nil
 	}
@@ -68,17 +68,17 @@ func (c *consumer) save(ctx context.Context, p position) error { return c.saveAn
 func (c *consumer) saveAndPause(ctx context.Context, p position, reason string) error {
 	sch := c.node.Catalog().BaseByID(c.source.Base)
 	if sch == nil {
-		return errRevised
+		return errSourceChanged
 	}
 	text, err := json.Marshal(p)
 	if err != nil {
 		return err
 	}
-	ch := &catalog.SourceChange{Name: c.source.Name, ID: c.source.ID, Moves: c.moves, Position: text, Reason: reason}
+	ch := &catalog.SourceChange{Name: c.source.Name, ID: c.source.ID, Moves: c.positionVersion, Position: text, Reason: reason}
 	if err := c.node.ChangeSource(ctx, sch, catalog.OpAdvanceSource, ch); err != nil {
 		return err
 	}
-	c.position, c.moves = p, c.moves+1
+	c.position, c.positionVersion = p, c.positionVersion+1
 	return nil
 }
 
@@ -101,7 +101,7 @@ func (c *consumer) pauseAt(ctx context.Context, o *obstacle) error {
 }
 
 // meet returns an obstacle, unless the source was resumed at it.
-func (p position) meet(id, format string, args ...any) error {
+func (p position) pauseUnlessResumed(id, format string, args ...any) error {
 	if p.Warned == id {
 		return nil
 	}

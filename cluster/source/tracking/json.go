@@ -38,7 +38,7 @@ type scanner struct {
 	at  int
 }
 
-func (s *scanner) fault(expected string) error {
+func (s *scanner) syntaxError(expected string) error {
 	return fmt.Errorf("expected %s at byte %d", expected, s.at+1)
 }
 
@@ -52,7 +52,7 @@ func (s *scanner) peek() byte {
 	return 0
 }
 
-func (s *scanner) take(c byte) bool {
+func (s *scanner) accept(c byte) bool {
 	if s.peek() != c {
 		return false
 	}
@@ -64,12 +64,12 @@ func (s *scanner) ended() bool { return s.peek() == 0 && s.at == len(s.src) }
 
 // each calls one for each element behind an opening bracket, and reads the closing one.
 func (s *scanner) each(closing byte, one func() error) error {
-	for more := !s.take(closing); more; more = !s.take(closing) {
+	for more := !s.accept(closing); more; more = !s.accept(closing) {
 		if err := one(); err != nil {
 			return err
 		}
-		if s.peek() != closing && (!s.take(',') || s.peek() == closing) {
-			return s.fault("a comma and a value, or " + string(closing))
+		if s.peek() != closing && (!s.accept(',') || s.peek() == closing) {
+			return s.syntaxError("a comma and a value, or " + string(closing))
 		}
 	}
 	return nil
@@ -78,11 +78,11 @@ func (s *scanner) each(closing byte, one func() error) error {
 // key reads the key of a member and its colon.
 func (s *scanner) key() (string, error) {
 	if s.peek() != '"' {
-		return "", s.fault("a key in double quotes")
+		return "", s.syntaxError("a key in double quotes")
 	}
 	key, err := s.text()
-	if err == nil && !s.take(':') {
-		err = s.fault("a colon")
+	if err == nil && !s.accept(':') {
+		err = s.syntaxError("a colon")
 	}
 	return key, err
 }
@@ -112,7 +112,7 @@ func (s *scanner) quoted() (raw string, plain bool, err error) {
 		}
 	}
 	s.at = len(s.src)
-	return "", false, s.fault("the end of a text")
+	return "", false, s.syntaxError("the end of a text")
 }
 
 // text reads a text. What is no UTF-8 becomes U+FFFD.
@@ -126,13 +126,13 @@ func (s *scanner) text() (string, error) {
 	}
 	var unescaped string
 	if json.Unmarshal([]byte(raw), &unescaped) != nil {
-		return "", s.fault("only the escapes of JSON in the text that ends")
+		return "", s.syntaxError("only the escapes of JSON in the text that ends")
 	}
 	return unescaped, nil
 }
 
 // word passes what is no text, object or array.
-func (s *scanner) word() string {
+func (s *scanner) bareToken() string {
 	start := s.at
 	for ; s.at < len(s.src); s.at++ {
 		switch s.src[s.at] {
@@ -153,8 +153,8 @@ func (s *scanner) skip() (raw string, err error) {
 		return raw, err
 	case '{', '[':
 	default:
-		if raw = s.word(); raw == "" {
-			return "", s.fault("a value")
+		if raw = s.bareToken(); raw == "" {
+			return "", s.syntaxError("a value")
 		}
 		return raw, nil
 	}
@@ -174,7 +174,7 @@ func (s *scanner) skip() (raw string, err error) {
 			return s.src[start:s.at], nil
 		}
 	}
-	return "", s.fault("a closing bracket")
+	return "", s.syntaxError("a closing bracket")
 }
 
 // tree is the values of one message. The first is the message itself.
@@ -191,12 +191,12 @@ func (t *tree) parse(src string) error {
 	*t = append((*t)[:0], value{kind: object})
 	defer func() { (*t)[0].end = int32(len(*t)) }()
 	s := scanner{src: src}
-	if !s.take('{') {
+	if !s.accept('{') {
 		return errNoObject
 	}
 	err := t.members(&s, 1)
 	if err == nil && !s.ended() {
-		err = s.fault("the end")
+		err = s.syntaxError("the end")
 	}
 	return err
 }
@@ -204,7 +204,7 @@ func (t *tree) parse(src string) error {
 // pick is parse for some members only. It finds them also behind what parse cannot read.
 func (t *tree) pick(src string, keys ...string) {
 	*t = append((*t)[:0], value{kind: object})
-	if s := (scanner{src: src}); s.take('{') {
+	if s := (scanner{src: src}); s.accept('{') {
 		_ = s.each('}', func() error { // what came before a fault counts
 			key, err := s.key()
 			switch {
@@ -240,9 +240,9 @@ func (t *tree) add(s *scanner, key string, depth int) (err error) {
 	switch c := s.peek(); {
 	case (c == '{' || c == '[') && depth == maxDepth:
 		err = errTooDeep
-	case s.take('{'):
+	case s.accept('{'):
 		v.kind, err = object, t.members(s, depth+1)
-	case s.take('['):
+	case s.accept('['):
 		v.kind, err = array, s.each(']', func() error { return t.add(s, "", depth+1) })
 	case c == '"':
 		v.kind = text
@@ -256,7 +256,7 @@ func (t *tree) add(s *scanner, key string, depth int) (err error) {
 }
 
 func (s *scanner) scalar() (value, error) {
-	switch word := s.word(); word {
+	switch word := s.bareToken(); word {
 	case "null", "NaN", "Infinity", "-Infinity":
 		return value{}, nil
 	case "true", "false":
@@ -264,7 +264,7 @@ func (s *scanner) scalar() (value, error) {
 	default:
 		if !isNumber(word) {
 			s.at -= len(word)
-			return value{}, s.fault("a value")
+			return value{}, s.syntaxError("a value")
 		}
 		return value{kind: number, text: word}, nil
 	}
@@ -279,18 +279,18 @@ func isNumber(word string) bool {
 		word = word[n:]
 		return n > 0
 	}
-	takes := func(a, b byte) bool {
+	accept := func(a, b byte) bool {
 		if word == "" || word[0] != a && word[0] != b {
 			return false
 		}
 		word = word[1:]
 		return true
 	}
-	if takes('-', '-'); !digits() || takes('.', '.') && !digits() {
+	if accept('-', '-'); !digits() || accept('.', '.') && !digits() {
 		return false
 	}
-	if takes('e', 'E') {
-		if takes('+', '-'); !digits() {
+	if accept('e', 'E') {
+		if accept('+', '-'); !digits() {
 			return false
 		}
 	}

@@ -23,7 +23,7 @@ type batch struct {
 	previous map[int]string  // of an alias: the id that it gives up, if that may be a user's
 	rows     []source.Row    // without their contacts
 	cells    []source.Cell
-	joins    []join
+	joins    []groupJoin
 }
 
 // message is what is needed to park one.
@@ -41,10 +41,10 @@ type mapper struct {
 	paths   []path
 	shared  tree // the context of the batch
 	// sharedFault says why the batch has a context that is not used.
-	sharedFault error
-	names       names
-	address     string // the name of the trait that has one, under the option address
-	nested      nesting
+	sharedErr error
+	names     nameCache
+	address   string // the name of the trait that has one, under the option address
+	nested    nestedTraits
 	batch
 
 	// Of the message at hand.
@@ -66,11 +66,11 @@ type elements struct {
 }
 
 // usualPaths are what events get of the context without an option. The IP address is not among them: a property cannot be PERSONAL.
-var usualPaths = []string{"campaign", "locale", "page.path", "device.type"}
+var defaultContextPaths = []string{"campaign", "locale", "page.path", "device.type"}
 
 func newMapper(r *Request, context []string, arrival int64) *mapper {
-	m := &mapper{request: r, arrival: arrival, names: names{}, batch: newBatch(min(len(r.messages), rowsAtOnce))}
-	for _, dotted := range slices.Concat(usualPaths, context) {
+	m := &mapper{request: r, arrival: arrival, names: nameCache{}, batch: newBatch(min(len(r.messages), batchRows))}
+	for _, dotted := range slices.Concat(defaultContextPaths, context) {
 		p := path{keys: strings.Split(dotted, ".")}
 		for _, key := range p.keys {
 			p.name = m.names.of(p.name, key)
@@ -78,13 +78,13 @@ func newMapper(r *Request, context []string, arrival int64) *mapper {
 		m.paths = append(m.paths, p)
 	}
 	if r.context != "" {
-		m.sharedFault = m.share(r.context)
+		m.sharedErr = m.setSharedContext(r.context)
 	}
 	return m
 }
 
 // share takes the context of the batch, unless it has nothing for events.
-func (m *mapper) share(context string) error {
+func (m *mapper) setSharedContext(context string) error {
 	var t tree
 	if err := t.parse(context); err != nil {
 		return err
@@ -129,9 +129,9 @@ func headOf(t tree) (h head) {
 		case "event":
 			h.event = text
 		case "messageId":
-			h.messageID = idOf(text)
+			h.messageID = realID(text)
 		case "userId":
-			h.userID = idOf(text)
+			h.userID = realID(text)
 		case "anonymousId":
 			h.anonymousID = text
 		case "timestamp":
@@ -169,7 +169,7 @@ func (m *mapper) add(raw string) {
 	case max(len(sender.User), len(sender.Visitor)) > schema.MaxIDBytes:
 		m.park("an id has more than %d bytes", schema.MaxIDBytes)
 	default:
-		m.store(sender)
+		m.addRows(sender)
 	}
 	if at := &m.senders[len(m.senders)-1]; *at == (source.Sender{}) && sender.User == "" && source.ValidID(sender.Visitor) {
 		*at = source.Sender{Visitor: sender.Visitor, Time: m.arrival} // it is parked where the device's other messages go
@@ -177,14 +177,14 @@ func (m *mapper) add(raw string) {
 }
 
 func visitor(anonymousID string) string {
-	if idOf(anonymousID) == "" {
+	if realID(anonymousID) == "" {
 		return ""
 	}
 	return catalog.VisitorPrefix + anonymousID
 }
 
 // store makes the rows of a message that has a sender.
-func (m *mapper) store(sender source.Sender) {
+func (m *mapper) addRows(sender source.Sender) {
 	when := m.time()
 	sender.Time, sender.Earliest = when.at, when.earliest
 	if when.earliest != source.Untimed {
@@ -221,7 +221,7 @@ func (m *mapper) row(r source.Row, from int) {
 }
 
 // event makes an event of the message's properties, its context and some of its own members. Of two cells with one name the later counts.
-func (m *mapper) event(name string, when moment, members ...string) {
+func (m *mapper) event(name string, when messageTime, members ...string) {
 	if name == "" || name == bind.ContactsTable {
 		m.park("the event has no name of 1 to %d letters and digits, or is called %s", maxNameBytes, bind.ContactsTable)
 		return
@@ -248,8 +248,8 @@ func (m *mapper) event(name string, when moment, members ...string) {
 
 // context adds the cells of the chosen paths. The message's own context comes before that of its batch.
 func (m *mapper) context() {
-	if m.sharedFault != nil {
-		m.park("the context of the batch is left out: %v", m.sharedFault)
+	if m.sharedErr != nil {
+		m.park("the context of the batch is left out: %v", m.sharedErr)
 	}
 	own := m.top("context")
 	for _, p := range m.paths {
@@ -305,7 +305,7 @@ func (m *mapper) elementEvents(parent source.Row, id string) {
 
 // alias returns the link that the message asks for, or no sender.
 func (m *mapper) alias(sender source.Sender) source.Sender {
-	previous := idOf(m.tree.textAt(m.top("previousId")))
+	previous := realID(m.tree.textAt(m.top("previousId")))
 	switch was := cmp.Or(visitor(previous), sender.Visitor); {
 	case sender.User == "" || was == "" || len(was) > schema.MaxIDBytes:
 		m.park("an alias needs a userId and a previousId of at most %d bytes", schema.MaxIDBytes-len(catalog.VisitorPrefix))
@@ -318,17 +318,17 @@ func (m *mapper) alias(sender source.Sender) source.Sender {
 }
 
 // owner says what a value belongs to.
-type owner uint8
+type valueScope uint8
 
 const (
-	ofEvent owner = iota
+	ofEvent valueScope = iota
 	ofElement
 	ofContext
 	ofTraits
 )
 
 // members adds the cells of the object at an index, which may be absent or null.
-func (m *mapper) members(t tree, of int, within string, belongs owner) {
+func (m *mapper) members(t tree, of int, within string, scope valueScope) {
 	if of == absent || t[of].kind == null || t[of].kind == array && int(t[of].end) == of+1 { // PHP writes [] for {}
 		return
 	}
@@ -337,26 +337,26 @@ func (m *mapper) members(t tree, of int, within string, belongs owner) {
 		return
 	}
 	for i := of + 1; i < int(t[of].end); i = int(t[i].end) {
-		m.cell(t, i, m.names.of(within, t[i].key), belongs)
+		m.cell(t, i, m.names.of(within, t[i].key), scope)
 	}
 }
 
 var cellKinds = [...]source.CellKind{null: source.CellNull, boolean: source.CellBool, number: source.CellNumber, text: source.CellText}
 
 // cell adds what the value at an index becomes. Arrays of objects have a place only among the properties of an event.
-func (m *mapper) cell(t tree, at int, name string, belongs owner) {
+func (m *mapper) cell(t tree, at int, name string, scope valueScope) {
 	switch v := &t[at]; {
 	case name == "":
 		m.park("a value is left out, because its key makes no name of 1 to %d letters and digits", maxNameBytes)
 	case v.kind == object:
 		from := len(m.cells)
-		m.members(t, at, name, belongs)
-		if belongs == ofTraits {
+		m.members(t, at, name, scope)
+		if scope == ofTraits {
 			m.nested.note(name, m.cells[from:])
 		}
 	case v.kind != array:
-		m.scalar(source.Cell{Name: name, Kind: cellKinds[v.kind], Text: v.text}, belongs)
-	case belongs == ofEvent && int(v.end) > at+1 && t[at+1].kind == object:
+		m.scalar(source.Cell{Name: name, Kind: cellKinds[v.kind], Text: v.text}, scope)
+	case scope == ofEvent && int(v.end) > at+1 && t[at+1].kind == object:
 		m.elements = append(m.elements, elements{name, at})
 	default:
 		m.set(t, at, name)
@@ -364,11 +364,11 @@ func (m *mapper) cell(t tree, at int, name string, belongs owner) {
 }
 
 // scalar adds a cell that is no set.
-func (m *mapper) scalar(c source.Cell, belongs owner) {
+func (m *mapper) scalar(c source.Cell, scope valueScope) {
 	switch {
-	case belongs == ofContext:
+	case scope == ofContext:
 		c.Hint = contextHint(&c)
-	case belongs != ofTraits:
+	case scope != ofTraits:
 		c.Hint = propertyHint(c.Name)
 	case c.Kind == source.CellNull && len(m.cells) < maxCells:
 		m.cells = m.nested.clear(m.cells, c.Name)

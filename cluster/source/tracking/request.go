@@ -51,14 +51,14 @@ var errTooManyMessages = diag.New(diag.Limit, diag.Span{}, "a batch has at most 
 // Read cuts a body into its messages. typ is that of the single message that the body is; it is empty for a batch.
 func Read(body, typ string) (*Request, error) {
 	r, s, isBatch := &Request{typ: typ}, scanner{src: strings.TrimPrefix(body, "\uFEFF")}, false
-	err := s.fault("an object")
-	if s.take('{') {
+	err := s.syntaxError("an object")
+	if s.accept('{') {
 		err = s.each('}', func() error {
 			key, err := s.key()
 			if err != nil {
 				return err
 			}
-			if typ == "" && key == "batch" && s.take('[') {
+			if typ == "" && key == "batch" && s.accept('[') {
 				isBatch = true
 				return s.each(']', func() error { return r.message(&s) })
 			}
@@ -69,7 +69,7 @@ func Read(body, typ string) (*Request, error) {
 	case errors.Is(err, errTooManyMessages):
 		return nil, err
 	case err == nil && !s.ended():
-		err = s.fault("the end")
+		err = s.syntaxError("the end")
 	case err == nil && typ != "":
 		r.messages, r.context = []string{s.src}, ""
 	case err == nil && !isBatch:

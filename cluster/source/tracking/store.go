@@ -16,10 +16,10 @@ import (
 
 // A request is written in batches of about so many messages, rows or cells. They bound its memory.
 const (
-	rowsAtOnce  = 4096
-	cellsAtOnce = 1 << 17
+	batchRows  = 4096
+	batchCells = 1 << 17
 	// maxCells is beyond what a batch and one more message have, unless that repeats a null which clears many traits.
-	maxCells = 2 * cellsAtOnce
+	maxCells = 2 * batchCells
 )
 
 // Store takes the messages of a request that arrived at an instant in ms. Each is durable when it returns: stored, known as a
@@ -47,7 +47,7 @@ func store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Reques
 	for i, raw := range r.messages {
 		m.add(raw)
 		isLast := i+1 == len(r.messages)
-		if !isLast && max(len(m.messages), len(m.rows)) < rowsAtOnce && len(m.cells) < cellsAtOnce {
+		if !isLast && max(len(m.messages), len(m.rows)) < batchRows && len(m.cells) < batchCells {
 			continue
 		}
 		if !isLast {
@@ -140,7 +140,7 @@ func (m *mapper) parked(i int, contact string) source.Parked {
 	for _, member := range [][2]string{
 		{"type", m.request.typ}, {"messageId", msg.id}, {"sentAt", m.request.sentAt}, {"receivedAt", calendar.FormatTimestamp(m.arrival)},
 	} {
-		if key, value := member[0], member[1]; value != "" && idOf(m.tree.textAt(m.top(key))) == "" {
+		if key, value := member[0], member[1]; value != "" && realID(m.tree.textAt(m.top(key))) == "" {
 			quoted, _ := json.Marshal(value) // a text cannot fail
 			text = fmt.Appendf(text, ",%q:%s", key, quoted)
 		}

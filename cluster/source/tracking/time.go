@@ -15,7 +15,7 @@ import (
 const clockSlack = 5 * time.Minute
 
 // moment is when a message happened, in ms. It is never after the arrival.
-type moment struct {
+type messageTime struct {
 	at int64
 	// earliest is before at where a clock that seems behind was corrected: the message may as well be a late retry. It is
 	// source.Untimed for a message without a time.
@@ -25,7 +25,7 @@ type moment struct {
 }
 
 // time returns when the message at hand happened.
-func (m *mapper) time() moment {
+func (m *mapper) time() messageTime {
 	arrival := m.arrival
 	first, received := instant(m.head.receivedAt)
 	if received && first >= 0 { // it was parked, or is passed on
@@ -33,10 +33,10 @@ func (m *mapper) time() moment {
 	}
 	stamp, original := m.head.timestamp, m.head.originalTimestamp
 	if stamp == "" && original == "" && !received {
-		return moment{arrival, source.Untimed, true}
+		return messageTime{arrival, source.Untimed, true}
 	}
 	if stamp == "" && original == "" {
-		return moment{arrival, arrival, true}
+		return messageTime{arrival, arrival, true}
 	}
 	written, ok := instant(cmp.Or(stamp, original))
 	corrected := written
@@ -47,10 +47,10 @@ func (m *mapper) time() moment {
 		}
 	}
 	if !ok || corrected < 0 || corrected > arrival+schema.MaxAheadOfClock.Milliseconds() {
-		return moment{arrival, arrival, false}
+		return messageTime{arrival, arrival, false}
 	}
 	corrected = min(corrected, arrival)
-	return moment{corrected, max(1, min(corrected, written)), true}
+	return messageTime{corrected, max(1, min(corrected, written)), true}
 }
 
 // instant reads ISO 8601. Without an offset it is UTC, as the API has it.

@@ -18,14 +18,14 @@ const (
 )
 
 // nesting knows which attributes come from which objects of traits.
-type nesting struct {
+type nestedTraits struct {
 	load     func() []catalog.NestedTrait // what the base's sources have noted; it is called when that is first needed
 	known    map[catalog.NestedTrait]bool
 	byObject map[string][]string
 	fresh    []catalog.NestedTrait // are among the known ones, and not noted yet
 }
 
-func (n *nesting) ready() {
+func (n *nestedTraits) loadOnce() {
 	if n.known != nil {
 		return
 	}
@@ -38,7 +38,7 @@ func (n *nesting) ready() {
 }
 
 // add says whether a trait is new.
-func (n *nesting) add(t catalog.NestedTrait) bool {
+func (n *nestedTraits) add(t catalog.NestedTrait) bool {
 	if n.known[t] {
 		return false
 	}
@@ -48,8 +48,8 @@ func (n *nesting) add(t catalog.NestedTrait) bool {
 }
 
 // note says that some cells came from within an object.
-func (n *nesting) note(object string, cells []source.Cell) {
-	n.ready()
+func (n *nestedTraits) note(object string, cells []source.Cell) {
+	n.loadOnce()
 	for i := range cells {
 		t := catalog.NestedTrait{Attribute: cells[i].Name, Object: object}
 		if cells[i].Kind != source.CellNull && len(n.fresh) < catalog.MaxNestedTraits && n.add(t) {
@@ -59,8 +59,8 @@ func (n *nesting) note(object string, cells []source.Cell) {
 }
 
 // clear appends a null for each attribute that comes from within an object.
-func (n *nesting) clear(cells []source.Cell, object string) []source.Cell {
-	n.ready()
+func (n *nestedTraits) clear(cells []source.Cell, object string) []source.Cell {
+	n.loadOnce()
 	for _, attribute := range n.byObject[object] {
 		cells = append(cells, source.Cell{Name: attribute})
 	}
@@ -68,7 +68,7 @@ func (n *nesting) clear(cells []source.Cell, object string) []source.Cell {
 }
 
 // identify makes the row of the traits, and returns the address among them.
-func (m *mapper) identify(when moment) (address string) {
+func (m *mapper) identify(when messageTime) (address string) {
 	from, traits := len(m.cells), m.top("traits")
 	if traits == absent || int(m.tree[traits].end) == traits+1 && (m.tree[traits].kind == object || m.tree[traits].kind == null) {
 		traits = m.tree.member(m.top("context"), "traits")
@@ -92,8 +92,8 @@ func (m *mapper) identify(when moment) (address string) {
 
 // group makes a row that begins with a null for each trait of groups. keepTraitsOfGroups takes these away where the contact is
 // in the group already.
-func (m *mapper) group(when moment) {
-	id := idOf(m.tree.textAt(m.top("groupId")))
+func (m *mapper) group(when messageTime) {
+	id := realID(m.tree.textAt(m.top("groupId")))
 	if id == "" {
 		m.park("the message has no groupId")
 		return
@@ -105,10 +105,10 @@ func (m *mapper) group(when moment) {
 	m.nested.note(groupObject, m.cells[own:])
 	m.cells = append(m.cells, source.Cell{Name: groupID, Kind: source.CellText, Text: id, Hint: source.HoldsText})
 	m.traitsRow(when, from)
-	m.joins = append(m.joins, join{row: len(m.rows) - 1, group: id, cells: m.rows[len(m.rows)-1].Cells, nulls: own - from})
+	m.joins = append(m.joins, groupJoin{row: len(m.rows) - 1, group: id, cells: m.rows[len(m.rows)-1].Cells, nulls: own - from})
 }
 
-func (m *mapper) traitsRow(when moment, from int) {
+func (m *mapper) traitsRow(when messageTime, from int) {
 	r := source.Row{Target: bind.ContactsTable, Time: when.at, Earliest: when.earliest}
 	if m.head.messageID != "" {
 		r.ID = xxh3.HashString(m.head.messageID) | 1
@@ -117,7 +117,7 @@ func (m *mapper) traitsRow(when moment, from int) {
 }
 
 // join is a row that puts its contact into a group.
-type join struct {
+type groupJoin struct {
 	row   int
 	group string
 	cells []source.Cell
@@ -127,7 +127,7 @@ type join struct {
 // keepTraitsOfGroups has the rows of a batch clear the traits of a group only where the contact comes from another one. The rows
 // must have their contacts.
 func (b *batch) keepTraitsOfGroups(ctx context.Context, w *source.Writer, src *catalog.Source) error {
-	if !slices.ContainsFunc(b.joins, func(j join) bool { return j.nulls > 0 }) {
+	if !slices.ContainsFunc(b.joins, func(j groupJoin) bool { return j.nulls > 0 }) {
 		return nil
 	}
 	contacts := make([]string, len(b.joins))

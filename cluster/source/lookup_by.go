@@ -31,7 +31,7 @@ type holder struct {
 
 // standing orders the contacts that have one value. Whoever has a published key can give any value to a visitor, so a visitor must
 // not make the value of a user ambiguous.
-func standing(id string) int {
+func matchRank(id string) int {
 	switch {
 	case id == "":
 		return 0
@@ -45,9 +45,9 @@ func standing(id string) int {
 
 func (h *holder) add(id string) {
 	switch {
-	case standing(id) > standing(h.id):
+	case matchRank(id) > matchRank(h.id):
 		*h = holder{id: id}
-	case standing(id) == standing(h.id) && id != h.id:
+	case matchRank(id) == matchRank(h.id) && id != h.id:
 		*h = holder{id: min(id, h.id), several: true}
 	}
 }
@@ -89,13 +89,13 @@ func (m *mapping) holdersOf(ctx context.Context, values []string) ([]holder, err
 }
 
 // findInto returns the ingest.Find of a batch that notes in the outcomes of its rows what was sought, and who has it.
-func (m *mapping) findInto(outcomes []outcome, batch *tabular.Batch) ingest.Find {
+func (m *mapping) recordingFinder(outcomes []outcome, batch *tabular.Batch) ingest.Find {
 	return func(ctx context.Context, values []string, _ bool) ([]ingest.Match, error) {
 		holders, err := m.holdersOf(ctx, values)
 		matches := make([]ingest.Match, len(holders))
 		for i, h := range holders {
 			o := &outcomes[batch.Row[i]-1]
-			o.sought = values[i]
+			o.lookupValue = values[i]
 			o.several = h.several
 			matches[i].ID = h.id
 		}
@@ -104,7 +104,7 @@ func (m *mapping) findInto(outcomes []outcome, batch *tabular.Batch) ingest.Find
 }
 
 // foundBefore returns the ingest.Find of a batch whose rows have been through findContacts.
-func foundBefore(rows []row, batch *tabular.Batch) ingest.Find {
+func resolvedFinder(rows []row, batch *tabular.Batch) ingest.Find {
 	return func(context.Context, []string, bool) ([]ingest.Match, error) {
 		matches := make([]ingest.Match, batch.Rows)
 		for i := range matches {
@@ -139,9 +139,9 @@ func (m *mapping) findContacts(ctx context.Context, rows []row) (kept []row, _ e
 		switch {
 		case o.several:
 			m.reject(r, fmt.Sprintf("several contacts have the %s of the record; MERGE CONTACT joins them", attribute))
-		case o.text != "" || o.sought == "":
+		case o.text != "" || o.lookupValue == "":
 			kept = append(kept, r)
-		case suppressions.Has(m.src.FindsBy, []byte(finder.Folded(o.sought))):
+		case suppressions.Has(m.src.FindsBy, []byte(finder.Folded(o.lookupValue))):
 			m.counts.Suppressed++
 		case m.src.Options[optionUnmatched] == unmatchedPark:
 			m.counts.Unmatched++

@@ -10,36 +10,36 @@ import (
 )
 
 // soughtAtOnce is how many contacts one scan of an annex looks for.
-const soughtAtOnce = 10_000
+const idsPerScan = 10_000
 
 // Forgotten is what Forget has deleted.
 type Forgotten struct {
-	annex *schema.Schema
+	systemBase *schema.Schema
 	// Visitors were the contacts' own, with the ids that were merged into them. They are deleted from the base too, in case that their merges were not finished.
 	// The ids that hold the tombstones of the contacts' addresses are among them.
-	Visitors []string
-	inAnnex  []string
+	Visitors  []string
+	systemIDs []string
 }
 
 // Forget removes what sources keep of contacts: their aliases and their parked messages. It comes before the contacts are deleted,
 // since after that an unfinished merge would bring them back. Their visitors leave tombstones of the kind that they will.
 func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, tombstone change.Tombstone) (f Forgotten, err error) {
-	if f.annex = w.node.Catalog().Annex(sch.Base); f.annex == nil {
+	if f.systemBase = w.node.Catalog().Annex(sch.Base); f.systemBase == nil {
 		return f, nil
 	}
-	for some := range slices.Chunk(ids, soughtAtOnce) {
-		list, values := listOf(0, len(some)), make([]schema.Value, len(some))
-		for i, id := range some {
+	for page := range slices.Chunk(ids, idsPerScan) {
+		list, values := placeholders(0, len(page)), make([]schema.Value, len(page))
+		for i, id := range page {
 			values[i] = textValue(id)
 		}
-		rows, err := w.ask(ctx, f.annex, "SELECT id FROM contacts WHERE owner IN "+list+" OR heir IN "+list+" OR former IN "+list, values...)
+		rows, err := w.query(ctx, f.systemBase, "SELECT id FROM contacts WHERE owner IN "+list+" OR heir IN "+list+" OR former IN "+list, values...)
 		if err != nil {
 			return f, err
 		}
 		var visitors, merged []string
-		gone := slices.Clone(some)
+		systemIDs := slices.Clone(page)
 		for _, r := range rows {
-			gone = append(gone, r[0].S)
+			systemIDs = append(systemIDs, r[0].S)
 			if catalog.IsVisitor(r[0].S) || isLead(r[0].S) {
 				visitors = append(visitors, r[0].S)
 			} else {
@@ -47,10 +47,10 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 			}
 		}
 		// An id that was merged into one of them needs a tombstone too, unless it is another contact's by now.
-		if merged, err = w.absent(ctx, sch, merged); err != nil {
+		if merged, err = w.absentIDs(ctx, sch, merged); err != nil {
 			return f, err
 		}
-		addresses, err := w.addressTombstones(ctx, sch, some)
+		addresses, err := w.addressTombstones(ctx, sch, page)
 		if err != nil {
 			return f, err
 		}
@@ -59,17 +59,17 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 		if len(visitors) > 0 {
 			part := deletion(visitors...)
 			part.Tombstone = tombstone
-			if part.MergedIDs, err = w.mergedIDs(ctx, sch, some, part); err != nil {
+			if part.MergedIDs, err = w.mergedIDs(ctx, sch, page, part); err != nil {
 				return f, err
 			}
 			if _, err := w.apply(ctx, sch, part); err != nil {
 				return f, err
 			}
 		}
-		if _, err := w.apply(ctx, f.annex, deletion(gone...)); err != nil {
+		if _, err := w.apply(ctx, f.systemBase, deletion(systemIDs...)); err != nil {
 			return f, err
 		}
-		f.Visitors, f.inAnnex = append(f.Visitors, visitors...), append(f.inAnnex, gone...)
+		f.Visitors, f.systemIDs = append(f.Visitors, visitors...), append(f.systemIDs, systemIDs...)
 	}
 	return f, nil
 }
@@ -94,27 +94,27 @@ func (w *Writer) mergedIDs(ctx context.Context, sch *schema.Schema, contacts []s
 
 // EraseNow makes what was forgotten of the annex vanish from all disks, and from backups when they are restored.
 func (w *Writer) EraseNow(ctx context.Context, f Forgotten) error {
-	if f.annex == nil {
+	if f.systemBase == nil {
 		return nil
 	}
-	ids := make([][]byte, len(f.inAnnex))
-	for i, id := range f.inAnnex {
+	ids := make([][]byte, len(f.systemIDs))
+	for i, id := range f.systemIDs {
 		ids[i] = []byte(id)
 	}
-	return w.node.EraseNow(ctx, f.annex, ids)
+	return w.node.EraseNow(ctx, f.systemBase, ids)
 }
 
 // Merged gives the aliases and the parked messages of a contact to the one that it is merged into.
 func (w *Writer) Merged(ctx context.Context, sch *schema.Schema, from, into string) error {
-	annex := w.node.Catalog().Annex(sch.Base)
-	if annex == nil {
+	systemBase := w.node.Catalog().Annex(sch.Base)
+	if systemBase == nil {
 		return nil
 	}
-	rows, err := w.ask(ctx, annex, "SELECT id, owner, heir, former FROM contacts WHERE id = $1 OR owner = $1 OR heir = $1 OR former = $1", textValue(from))
+	rows, err := w.query(ctx, systemBase, "SELECT id, owner, heir, former FROM contacts WHERE id = $1 OR owner = $1 OR heir = $1 OR former = $1", textValue(from))
 	if err != nil {
 		return err
 	}
-	var u upserts
+	var u upsertBuilder
 	for _, r := range rows {
 		u.begin(r[0].S)
 		for i, attr := range []schema.AttrID{catalog.AnnexOwner, catalog.AnnexHeir, catalog.AnnexFormer} {
@@ -126,5 +126,5 @@ func (w *Writer) Merged(ctx context.Context, sch *schema.Schema, from, into stri
 			}
 		}
 	}
-	return w.write(ctx, annex, &u, true)
+	return w.applyUpserts(ctx, systemBase, &u, true)
 }

@@ -211,14 +211,14 @@ func (w *Writer) prepareTargets(ctx context.Context, stmt *ast.CreateSource, d *
 	}
 	for _, name := range append([]string{d.Target}, d.Others...) {
 		if ev, ok := sch.Event(name); ok && !ev.Object && !ev.HasID {
-			return storedTwice(name), nil
+			return duplicateWarning(name), nil
 		}
 	}
 	return "", nil
 }
 
 // allOfPreset maps the rows that the preset makes of the block. Those of all targets are written as one change.
-func (m *mapping) allOfPreset(ctx context.Context) error {
+func (m *mapping) mapPresetBlock(ctx context.Context) error {
 	p := m.spec.provider
 	specs := append(slices.Clone(p.specs), p.byID)
 	blocks := make([]Block, len(specs))

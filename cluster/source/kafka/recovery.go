@@ -15,13 +15,13 @@ import (
 )
 
 // rememberedFor is for how long the groups surely know which parts of a block they have. They forget a producer after 30 days.
-const rememberedFor = 29 * 24 * time.Hour
+const dedupWindow = 29 * 24 * time.Hour
 
 // bounds are offsets by partition: see broker.Reader.Bounds.
 type bounds struct{ first, committed, end []int64 }
 
 // survey asks the brokers for the layout and the bounds of the topic.
-func (c *consumer) survey(ctx context.Context) (b bounds, err error) {
+func (c *consumer) fetchBounds(ctx context.Context) (b bounds, err error) {
 	if c.layout, err = c.reader.Locate(ctx); err == nil {
 		b.first, b.committed, b.end, err = c.reader.Bounds(ctx)
 	}
@@ -29,20 +29,20 @@ func (c *consumer) survey(ctx context.Context) (b bounds, err error) {
 }
 
 // findPlace returns when the position has no open block and lies within the topic as that is now. It writes under lasting.
-func (c *consumer) findPlace(ctx, lasting context.Context) error {
-	b, err := c.survey(ctx)
+func (c *consumer) recoverPosition(ctx, graceCtx context.Context) error {
+	b, err := c.fetchBounds(ctx)
 	if err != nil {
 		return err
 	}
-	if err := c.begin(ctx, b); err != nil {
+	if err := c.resetIfNeeded(ctx, b); err != nil {
 		return err
 	}
 	if c.position.Open != nil {
-		if err := c.finishOpen(lasting, b); err != nil {
+		if err := c.recoverOpenBlock(graceCtx, b); err != nil {
 			return err
 		}
 	}
-	if err := c.keepWithin(ctx, b); err != nil {
+	if err := c.clampToTopic(ctx, b); err != nil {
 		return err
 	}
 	c.meter.SetLag(lagOf(c.position.Stored, b.committed), 0)
@@ -50,7 +50,7 @@ func (c *consumer) findPlace(ctx, lasting context.Context) error {
 }
 
 // beginsAnew says where a source begins that is new, has got another topic or was told to. It is empty for one that goes on.
-func (c *consumer) beginsAnew() string {
+func (c *consumer) resetPoint() string {
 	if c.source.From != "" || c.position.Topic == c.reader.Topic() {
 		return c.source.From
 	}
@@ -58,14 +58,14 @@ func (c *consumer) beginsAnew() string {
 }
 
 // begin gives a new position to a source that begins anew, or finds another topic than it has read.
-func (c *consumer) begin(ctx context.Context, b bounds) error {
-	p, from, id := c.position, c.beginsAnew(), c.layout.ID[:]
+func (c *consumer) resetIfNeeded(ctx context.Context, b bounds) error {
+	p, from, id := c.position, c.resetPoint(), c.layout.ID[:]
 	switch {
 	case from != "":
 	case len(p.Stored) > len(b.first) && bytes.Equal(p.TopicID, id) && c.layout.ID != [16]byte{}:
 		return fmt.Errorf("a broker knows only %d of the %d partitions", len(b.first), len(p.Stored)) // it is behind the others
 	case len(p.Stored) > len(b.first) || !sameID(p.TopicID, id):
-		if err := p.meet(fmt.Sprintf("topic %x", id), "the topic %s is another one than the one that was read: it was made anew, or the brokers are others; "+
+		if err := p.pauseUnlessResumed(fmt.Sprintf("topic %x", id), "the topic %s is another one than the one that was read: it was made anew, or the brokers are others; "+
 			"RESUME SOURCE reads it from its start, and RESUME SOURCE … FROM NOW from its end", p.Topic); err != nil {
 			return err
 		}
@@ -86,7 +86,7 @@ func sameID(a, b []byte) bool {
 }
 
 // keepWithin adds the partitions that are new, and meets offsets that are gone.
-func (c *consumer) keepWithin(ctx context.Context, b bounds) error {
+func (c *consumer) clampToTopic(ctx context.Context, b bounds) error {
 	p := c.position
 	p.Stored = slices.Concat(p.Stored, make([]int64, len(b.first)-len(p.Stored)))
 	warned := false
@@ -97,10 +97,10 @@ func (c *consumer) keepWithin(ctx context.Context, b bounds) error {
 			continue
 		case warned:
 		case at < b.first[i]:
-			err = p.meet(id, "partition %d begins at offset %d, so the records from %d on were removed before they were read; "+
+			err = p.pauseUnlessResumed(id, "partition %d begins at offset %d, so the records from %d on were removed before they were read; "+
 				"RESUME SOURCE goes on with the oldest records that the partitions have", i, b.first[i], at)
 		default:
-			err = p.meet(id, "partition %d ends at offset %d, though it was read up to %d, so the brokers have lost records; "+
+			err = p.pauseUnlessResumed(id, "partition %d ends at offset %d, though it was read up to %d, so the brokers have lost records; "+
 				"RESUME SOURCE goes on from its end", i, b.end[i], at)
 		}
 		if err != nil {
@@ -121,9 +121,9 @@ func isUnreadable(err error) bool {
 }
 
 // passOver moves the position behind a batch before which all is stored, once the source was resumed at it.
-func (c *consumer) passOver(ctx context.Context, batch *broker.UnreadableBatch) error {
+func (c *consumer) skipBatch(ctx context.Context, batch *broker.UnreadableBatch) error {
 	p := c.position
-	if err := p.meet(fmt.Sprintf("batch %d %d", batch.Partition, batch.From), "%v; RESUME SOURCE passes over these records", batch); err != nil {
+	if err := p.pauseUnlessResumed(fmt.Sprintf("batch %d %d", batch.Partition, batch.From), "%v; RESUME SOURCE passes over these records", batch); err != nil {
 		return err
 	}
 	p.Stored = slices.Clone(p.Stored)
@@ -132,34 +132,34 @@ func (c *consumer) passOver(ctx context.Context, batch *broker.UnreadableBatch) 
 }
 
 // unrepeatable is why a block cannot be written as it was before.
-type unrepeatable string
+type notReplayable string
 
-func (u unrepeatable) Error() string { return string(u) }
+func (u notReplayable) Error() string { return string(u) }
 
 const (
-	tooOld       unrepeatable = "it was begun too long ago to tell which"
-	otherRecords unrepeatable = "the topic no longer has the same records there, or the source maps them otherwise"
-	otherCuts    unrepeatable = "the schema or their contacts have changed, so that they cannot be written in the same pieces again"
+	tooOld       notReplayable = "it was begun too long ago to tell which"
+	otherRecords notReplayable = "the topic no longer has the same records there, or the source maps them otherwise"
+	otherCuts    notReplayable = "the schema or their contacts have changed, so that they cannot be written in the same pieces again"
 )
 
 // finishOpen writes the announced block again. If that cannot be done exactly, the block is given up and its records are read as
 // new ones. Only events can count twice then, so only for them it is an obstacle; also for a type with an ID, which not each event has.
-func (c *consumer) finishOpen(ctx context.Context, within bounds) error {
+func (c *consumer) recoverOpenBlock(ctx context.Context, topic bounds) error {
 	sch := c.node.Catalog().BaseByID(c.source.Base)
 	if sch == nil {
-		return errRevised
+		return errSourceChanged
 	}
 	p := c.position
 	err := error(tooOld)
-	if c.node.Clock(sch)-p.Open.Clock < rememberedFor.Milliseconds() {
-		err = c.repeat(ctx, within)
+	if c.node.Clock(sch)-p.Open.Clock < dedupWindow.Milliseconds() {
+		err = c.replayOpenBlock(ctx, topic)
 	}
-	why, ok := errors.AsType[unrepeatable](err)
+	why, ok := errors.AsType[notReplayable](err)
 	if !ok {
 		return err
 	}
 	if ev, ok := sch.Event(c.source.Target); ok && !ev.Object {
-		if err := p.meet(fmt.Sprint("block ", p.Seq), "some of the last %d offsets that were read may be stored, and %s; "+
+		if err := p.pauseUnlessResumed(fmt.Sprint("block ", p.Seq), "some of the last %d offsets that were read may be stored, and %s; "+
 			"RESUME SOURCE reads them again, so events without an id may count twice", lagOf(p.Stored, p.Open.Ends), why); err != nil {
 			return err
 		}
@@ -169,21 +169,21 @@ func (c *consumer) finishOpen(ctx context.Context, within bounds) error {
 }
 
 // repeat stores the open block, or says why it is unrepeatable.
-func (c *consumer) repeat(ctx context.Context, within bounds) error {
+func (c *consumer) replayOpenBlock(ctx context.Context, topic bounds) error {
 	p := c.position
 	for i, end := range p.Open.Ends {
-		if end > p.Stored[i] && end > within.end[i] {
+		if end > p.Stored[i] && end > topic.end[i] {
 			return otherRecords
 		}
 	}
-	b, err := c.readAgain(ctx)
+	b, err := c.rereadOpenBlock(ctx)
 	switch {
 	case errors.Is(err, broker.ErrOffsetGone), isUnreadable(err), err == nil && c.digestOf(b) != p.Open.Digest:
 		return otherRecords
 	case err != nil:
 		return err
 	}
-	c.meter.SetLag(lagOf(p.Stored, within.committed), b.oldest)
+	c.meter.SetLag(lagOf(p.Stored, topic.committed), b.oldest)
 	err = c.write(ctx, b, p, func(cuts uint64) error {
 		if cuts != p.Open.Cuts {
 			return otherCuts
@@ -193,22 +193,22 @@ func (c *consumer) repeat(ctx context.Context, within bounds) error {
 	if err != nil {
 		return err
 	}
-	return c.settle(ctx)
+	return c.markStored(ctx)
 }
 
 // readAgain returns the records of the open block, partition by partition as they were the first time.
-func (c *consumer) readAgain(ctx context.Context) (*block, error) {
+func (c *consumer) rereadOpenBlock(ctx context.Context) (*block, error) {
 	ends := c.position.Open.Ends
 	b := &block{ends: ends}
 	for partition, from := range c.position.Stored {
-		asked := slices.Repeat([]int64{-1}, len(ends))
-		for asked[partition] = from; asked[partition] < ends[partition]; {
-			found, err := c.reader.Read(ctx, asked, idleWait)
+		offsets := slices.Repeat([]int64{-1}, len(ends))
+		for offsets[partition] = from; offsets[partition] < ends[partition]; {
+			found, err := c.reader.Read(ctx, offsets, idleWait)
 			if err != nil {
 				return nil, err
 			}
-			if len(found) == 0 || found[0].Next <= asked[partition] {
-				return nil, fmt.Errorf("partition %d gives nothing at offset %d, which it had before", partition, asked[partition])
+			if len(found) == 0 || found[0].Next <= offsets[partition] {
+				return nil, fmt.Errorf("partition %d gives nothing at offset %d, which it had before", partition, offsets[partition])
 			}
 			for _, r := range found[0].Records {
 				if r.Offset < ends[partition] {
@@ -220,7 +220,7 @@ func (c *consumer) readAgain(ctx context.Context) (*block, error) {
 					b.add(partition, r, d)
 				}
 			}
-			if asked[partition] = found[0].Next; b.records > blockRecords { // they are other records
+			if offsets[partition] = found[0].Next; b.records > blockRecords { // they are other records
 				return b, nil
 			}
 		}

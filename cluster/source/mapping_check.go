@@ -77,7 +77,7 @@ func checkMapping(stmt *ast.CopyFrom, sch *schema.Schema, opt bind.Options) erro
 // Prepare makes the event type that a new source writes into, unless it is there. It returns a warning, or an empty text.
 func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schema.Schema) (warning string, err error) {
 	if stmt.Into == nil {
-		return withoutIDs(sch), nil
+		return warnOfEventsWithoutIDs(sch), nil
 	}
 	if stmt.Into.Name == bind.ContactsTable {
 		return "", nil
@@ -93,17 +93,17 @@ func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, d *catalog
 	} else if !givesIDs(stmt.Copy()) && ev.IDProp == 0 {
 		return "the list has no event_id, so an event that its sender repeats is stored twice", nil
 	} else if !ev.HasID {
-		return storedTwice(ev.Name), nil
+		return duplicateWarning(ev.Name), nil
 	}
 	return "", nil
 }
 
-func storedTwice(event string) string {
+func duplicateWarning(event string) string {
 	return fmt.Sprintf("an event that its sender repeats is stored twice, until ALTER EVENT %s ID event_id", phrase.Name(event))
 }
 
 // withoutIDs warns of the event types that would store a message of an SDK twice.
-func withoutIDs(sch *schema.Schema) string {
+func warnOfEventsWithoutIDs(sch *schema.Schema) string {
 	var names []string
 	for i := range sch.Events {
 		if ev := &sch.Events[i]; !ev.HasID && !ev.Object {

@@ -27,8 +27,8 @@ func intValue(n uint64) schema.Value     { return schema.Value{Kind: schema.Kind
 func instantValue(ms int64) schema.Value { return schema.Value{Kind: schema.KindTimestamp, I: ms} }
 
 // options returns what a statement about an annex is bound with. The values are its parameters $1, $2 and so on.
-func (w *Writer) options(annex *schema.Schema, values ...schema.Value) bind.Options {
-	opt := bind.Options{Clock: w.node.Clock(annex), Params: make(map[string]schema.Value, len(values))}
+func (w *Writer) systemBindOptions(systemBase *schema.Schema, values ...schema.Value) bind.Options {
+	opt := bind.Options{Clock: w.node.Clock(systemBase), Params: make(map[string]schema.Value, len(values))}
 	for i, v := range values {
 		opt.Params[strconv.Itoa(i+1)] = v
 	}
@@ -36,17 +36,17 @@ func (w *Writer) options(annex *schema.Schema, values ...schema.Value) bind.Opti
 }
 
 // listOf returns the list ($1, $2, …) that names so many parameters, behind some others.
-func listOf(behind, count int) string {
+func placeholders(after, count int) string {
 	names := make([]string, count)
 	for i := range names {
-		names[i] = "$" + strconv.Itoa(behind+i+1)
+		names[i] = "$" + strconv.Itoa(after+i+1)
 	}
 	return "(" + strings.Join(names, ", ") + ")"
 }
 
 // ask returns the rows of a SELECT about an annex. Their values have only S or I, and a null is the zero value.
-func (w *Writer) ask(ctx context.Context, annex *schema.Schema, text string, values ...schema.Value) (rows [][]schema.Value, err error) {
-	err = w.eachRow(ctx, annex, text, values, func(row []schema.Value) error {
+func (w *Writer) query(ctx context.Context, systemBase *schema.Schema, text string, values ...schema.Value) (rows [][]schema.Value, err error) {
+	err = w.queryEach(ctx, systemBase, text, values, func(row []schema.Value) error {
 		rows = append(rows, row)
 		return nil
 	})
@@ -54,16 +54,16 @@ func (w *Writer) ask(ctx context.Context, annex *schema.Schema, text string, val
 }
 
 // eachRow is ask for an answer that may be long.
-func (w *Writer) eachRow(ctx context.Context, annex *schema.Schema, text string, values []schema.Value, each func([]schema.Value) error) error {
+func (w *Writer) queryEach(ctx context.Context, systemBase *schema.Schema, text string, values []schema.Value, each func([]schema.Value) error) error {
 	stmt, err := parse.Statement(text)
 	if err != nil {
 		return err
 	}
-	q, err := w.cfg.Bind(stmt, annex, w.options(annex, values...))
+	q, err := w.cfg.Bind(stmt, systemBase, w.systemBindOptions(systemBase, values...))
 	if err != nil {
 		return err
 	}
-	return w.node.Select(ctx, q, annex, func(rec arrow.Record) error {
+	return w.node.Select(ctx, q, systemBase, func(rec arrow.Record) error {
 		for i := range int(rec.NumRows()) {
 			row := make([]schema.Value, rec.NumCols())
 			for k, column := range rec.Columns() {
@@ -97,26 +97,26 @@ func valueAt(column arrow.Array, i int) (schema.Value, error) {
 }
 
 // upserts builds a change of contacts of an annex.
-type upserts struct {
+type upsertBuilder struct {
 	ids  change.Strings
 	rows change.Rows
 }
 
-func (u *upserts) begin(id string) {
+func (u *upsertBuilder) begin(id string) {
 	u.ids.AppendString(id)
 	u.rows.Begin()
 }
 
-func (u *upserts) set(attr schema.AttrID, v schema.Value) {
+func (u *upsertBuilder) set(attr schema.AttrID, v schema.Value) {
 	u.rows.Put(uint32(attr), v.Type(), change.OpSet, v)
 }
 
 // write creates nobody if only existing contacts are meant.
-func (w *Writer) write(ctx context.Context, annex *schema.Schema, u *upserts, existing bool) error {
+func (w *Writer) applyUpserts(ctx context.Context, systemBase *schema.Schema, u *upsertBuilder, existing bool) error {
 	if u.ids.Len() == 0 {
 		return nil
 	}
-	_, err := w.apply(ctx, annex, &change.Upsert{Existing: existing, IDs: u.ids, Cols: u.rows.Columns()})
+	_, err := w.apply(ctx, systemBase, &change.Upsert{Existing: existing, IDs: u.ids, Cols: u.rows.Columns()})
 	return err
 }
 

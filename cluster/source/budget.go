@@ -13,22 +13,22 @@ import (
 )
 
 // keepingKinds returns a schema as sources see it: no value makes a TEXT of a number or a time, for one "n/a" would end every sum.
-func keepingKinds(sch *schema.Schema) *schema.Schema {
+func withKeepKinds(sch *schema.Schema) *schema.Schema {
 	kept := *sch
 	kept.Options.KeepKinds = true
 	return &kept
 }
 
 // editor is the node as a source changes schemas through it.
-type editor struct {
+type schemaEditor struct {
 	*node.Node
 	withIDs bool // the event types that it makes drop repeated ids
 }
 
 // ChangeSchema shows an edit the schema by keepingKinds.
-func (e editor) ChangeSchema(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
+func (e schemaEditor) ChangeSchema(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
 	return e.Node.ChangeSchema(ctx, name, func(now *schema.Schema) (*schema.Schema, error) {
-		shown := keepingKinds(now)
+		shown := withKeepKinds(now)
 		next, err := edit(shown)
 		if err != nil || next == shown {
 			return now, err
@@ -43,7 +43,7 @@ func (e editor) ChangeSchema(ctx context.Context, name string, edit func(*schema
 
 // fit makes a place for fields whose names are there or were claimed.
 func (w *Writer) fit(ctx context.Context, sch *schema.Schema, target string, fields []write.Field, withIDs bool) (*schema.Schema, error) {
-	next, err := w.cfg.Intake.Through(editor{w.node, withIDs}).Fit(ctx, sch.Name, target, fields)
+	next, err := w.cfg.Intake.Through(schemaEditor{w.node, withIDs}).Fit(ctx, sch.Name, target, fields)
 	if now := w.node.Catalog().BaseByID(sch.Base); now == nil || now.Name != sch.Name {
 		return nil, diag.New(diag.Conflict, diag.Span{}, "the base was dropped or renamed meanwhile")
 	}

@@ -17,43 +17,43 @@ import (
 // second contact with a consent that was withdrawn. A newer message creates the old id anew, as every other write does.
 
 // beforeAll is the time of a message that sets only the attributes which were never written, as the merge did with the old contact's.
-const beforeAll = 1
+const oldestWriteTime = 1
 
 // merger is where a contact went, and when, in ms.
-type merger struct {
+type pastMerge struct {
 	into string
 	at   int64
 }
 
 // NoteMerge has the late messages of a contact follow it into another. It comes after Merged.
 func (w *Writer) NoteMerge(ctx context.Context, sch *schema.Schema, from, into string) error {
-	annex := w.node.Catalog().Annex(sch.Base)
-	if annex == nil || from == into || catalog.IsVisitor(from) || isLead(from) { // those have aliases of their own
+	systemBase := w.node.Catalog().Annex(sch.Base)
+	if systemBase == nil || from == into || catalog.IsVisitor(from) || isLead(from) { // those have aliases of their own
 		return nil
 	}
-	var u upserts
+	var u upsertBuilder
 	u.begin(from)
 	u.set(catalog.AnnexOwner, textValue(into))
 	u.set(catalog.AnnexLinked, instantValue(w.Now()))
-	return w.write(ctx, annex, &u, false)
+	return w.applyUpserts(ctx, systemBase, &u, false)
 }
 
 // mergersOf returns those of some contacts that were merged away, by their ids.
-func (w *Writer) mergersOf(ctx context.Context, src *catalog.Source, ids []string) (mergers map[string]merger, _ error) {
-	_, annex, err := w.bases(src)
+func (w *Writer) pastMergesOf(ctx context.Context, src *catalog.Source, ids []string) (merges map[string]pastMerge, _ error) {
+	_, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return nil, err
 	}
-	err = w.node.Scalars(ctx, annex, ids, []schema.AttrID{catalog.AnnexOwner, catalog.AnnexLinked}, func(i int, v []node.Scalar) {
+	err = w.node.Scalars(ctx, systemBase, ids, []schema.AttrID{catalog.AnnexOwner, catalog.AnnexLinked}, func(i int, v []node.Scalar) {
 		if v[0].S == "" || v[1].I == 0 {
 			return
 		}
-		if mergers == nil {
-			mergers = map[string]merger{}
+		if merges == nil {
+			merges = map[string]pastMerge{}
 		}
-		mergers[ids[i]] = merger{into: v[0].S, at: v[1].I}
+		merges[ids[i]] = pastMerge{into: v[0].S, at: v[1].I}
 	})
-	return mergers, err
+	return merges, err
 }
 
 // FollowMerges gives the messages from before the merge of their user to its target. It may be repeated.
@@ -64,21 +64,21 @@ func (w *Writer) FollowMerges(ctx context.Context, src *catalog.Source, senders 
 			users = append(users, s.User)
 		}
 	}
-	mergers, err := w.mergersOf(ctx, src, users)
-	if err != nil || mergers == nil {
+	merges, err := w.pastMergesOf(ctx, src, users)
+	if err != nil || merges == nil {
 		return err
 	}
 	followed := make([]bool, len(senders))
 	for i := range senders {
 		s := &senders[i]
-		if m, merged := mergers[s.User]; merged && s.Earliest <= m.at {
+		if m, merged := merges[s.User]; merged && s.Earliest <= m.at {
 			s.User = m.into
 			followed[i] = true
 		}
 	}
 	for i := range rows {
 		if r := &rows[i]; followed[r.Message] && r.Target == bind.ContactsTable {
-			r.Time = beforeAll
+			r.Time = oldestWriteTime
 		}
 	}
 	return nil
@@ -95,9 +95,9 @@ func (m *mapping) followMerges(ctx context.Context) error {
 		for i := range distinct {
 			distinct[i] = string(ids.At(i))
 		}
-		mergers, err := m.mergersOf(ctx, m.src, distinct)
-		if err == nil && mergers != nil {
-			err = m.redirect(ctx, p, mergers)
+		merges, err := m.pastMergesOf(ctx, m.src, distinct)
+		if err == nil && merges != nil {
+			err = m.redirect(ctx, p, merges)
 		}
 		if err != nil {
 			return err
@@ -118,10 +118,10 @@ func contactsOfPart(part change.Part) (ids *change.Strings, codes *[]uint32) {
 }
 
 // redirect gives the rows of a part that are from before a merge to its target.
-func (m *mapping) redirect(ctx context.Context, p mappedPart, mergers map[string]merger) error {
+func (m *mapping) redirect(ctx context.Context, p mappedPart, merges map[string]pastMerge) error {
 	_, isEvents := p.Part.(*change.Track)
 	if isEvents && m.spec.provider != nil {
-		if err := m.followForEver(ctx, mergers); err != nil {
+		if err := m.extendMergesOfUnusedIDs(ctx, merges); err != nil {
 			return err
 		}
 	}
@@ -134,10 +134,10 @@ func (m *mapping) redirect(ctx context.Context, p mappedPart, mergers map[string
 			at = int((*codes)[i])
 		}
 		id := string(ids.At(at))
-		if merged, ok := mergers[id]; ok && earliest[i] <= merged.at {
+		if merged, ok := merges[id]; ok && earliest[i] <= merged.at {
 			id = merged.into
 			p.rows[i].contact = id
-			p.rows[i].followed = true
+			p.rows[i].redirected = true
 		}
 		followed.AppendString(id)
 	}
@@ -150,16 +150,16 @@ func (m *mapping) redirect(ctx context.Context, p mappedPart, mergers map[string
 
 // followForEver has newer messages follow too, unless the old id is a contact again. A provider goes on naming the id that a mail had
 // when it was sent, and its unsubscribe must reach the person.
-func (m *mapping) followForEver(ctx context.Context, mergers map[string]merger) error {
-	gone, err := m.absent(ctx, m.sch, slices.Collect(maps.Keys(mergers)))
+func (m *mapping) extendMergesOfUnusedIDs(ctx context.Context, merges map[string]pastMerge) error {
+	gone, err := m.absentIDs(ctx, m.sch, slices.Collect(maps.Keys(merges)))
 	for _, id := range gone {
-		mergers[id] = merger{into: mergers[id].into, at: Untimed}
+		merges[id] = pastMerge{into: merges[id].into, at: Untimed}
 	}
 	return err
 }
 
 // absent returns those of some ids that no contact has.
-func (w *Writer) absent(ctx context.Context, sch *schema.Schema, ids []string) (absent []string, _ error) {
+func (w *Writer) absentIDs(ctx context.Context, sch *schema.Schema, ids []string) (absent []string, _ error) {
 	if len(ids) == 0 {
 		return nil, nil
 	}
