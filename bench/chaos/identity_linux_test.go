@@ -75,7 +75,7 @@ func TestFault42IdentitySurvivesKills(t *testing.T) {
 	}
 	for _, p := range c.nodes {
 		eventually(t, "the server to finish the merges", func() error {
-			got, err := p.query(t.Context(), stories.Question)
+			got, err := p.query(t.Context(), stories.Query)
 			if want := stories.Outcome(people); err == nil && got != want {
 				err = fmt.Errorf("%s has\n%s\nand not\n%s", p.name, got, want)
 			}

@@ -136,7 +136,7 @@ func TestStoriesOfIdentity(t *testing.T) {
 	}
 	wg.Wait()
 	d.tend(0) // a slow machine may have left a merge to the server
-	d.is(stories.Question, stories.Outcome(people))
+	d.is(stories.Query, stories.Outcome(people))
 }
 
 // TestVisitorWhoWritesDuringTheLogin takes the steps of two requests in the order in which the login finds nothing to merge.

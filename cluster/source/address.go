@@ -17,21 +17,21 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Under the option address, a visitor who leaves an address becomes the contact of that address. All of it is done with the links of
-// alias.go, so it has their guarantees:
+// Linking by address. Under the option address, a visitor who leaves an e-mail address or a telephone number becomes the contact that has
+// this address. It uses the links of alias.go, and so has their guarantees:
 //
-//  1. A visitor without an owner is linked to the one user who has the address. If there is none, it is linked to a lead: a contact
-//     that is known by nothing but an address. If several users have it, the visitor stays one.
-//  2. Such a link is weaker than a login. Another address moves the device to the contact of that address, and every login takes it.
-//  3. A lead is linked to a user as a visitor is: when the user's message has the lead's address, or comes from a device of the lead.
-//     Each of the two requests writes first and then looks for the other, so if they race, one of them makes that link.
+//  1. A visitor without an owner is linked to the one user who has the address. If there is none, it is linked to a lead: a contact that is
+//     known only by its address. If several users have it, the visitor stays unlinked.
+//  2. Such a link is weaker than a login. Another address moves the device to the contact of that address, and any login overrides it.
+//  3. A lead is linked to a user, as a visitor is, when a message of the user has the lead's address or comes from one of the lead's
+//     devices. The lead's request and the user's each write first and then look for the other, so if they race, one of them makes the link.
 //
-// Only visitors and leads are ever merged away, so whoever has a published key cannot join two users.
+// Only visitors and leads are ever merged into another contact. So whoever has a public write key cannot join two users.
 
 // OptionAddress is the option of a tracking source that names the attribute with the address.
 const OptionAddress = catalog.OptionAddress
 
-// checkAddress refuses the option address for an attribute that cannot hold one. The catalog keeps it from becoming such a one later.
+// checkAddress refuses the option address if its attribute exists and is not TEXT. The catalog keeps the type from changing later.
 func checkAddress(d *catalog.SourceDefinition, sch *schema.Schema) error {
 	a, exists := sch.Attr(d.Options[OptionAddress])
 	if !exists || a.Type == textType {
@@ -41,8 +41,8 @@ func checkAddress(d *catalog.SourceDefinition, sch *schema.Schema) error {
 		WithHint("name another one, or ALTER ATTRIBUTE %s TYPE TEXT", phrase.Name(a.Name))
 }
 
-// leadPrefix and 32 hexadecimal digits are the id of a lead. They follow from its address, so two devices that leave one address
-// at the same moment make one contact. They do not show it, since ids are not PERSONAL.
+// The id of a lead is leadPrefix and 32 hexadecimal digits. They are derived from its address, so two devices that leave the same address
+// at the same moment create one contact. They are a hash, because ids are not masked as PERSONAL attributes are.
 const (
 	leadPrefix = "lead:"
 	leadDigits = 32
@@ -53,17 +53,18 @@ func isLead(id string) bool {
 	return ok && len(digits) == leadDigits && strings.Trim(digits, "0123456789abcdef") == ""
 }
 
-// leadID returns one of the ids that the lead of an address may have.
+// leadID returns one of the candidate ids for the lead of an address. freeLeadID says why there are several.
 func leadID(base schema.BaseID, address string, attempt int) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d/%d/%s", base, attempt, address))
 	return fmt.Sprintf("%s%x", leadPrefix, sum[:leadDigits/2])
 }
 
-// addressTombstone returns the id whose tombstone says when a contact with a folded address was deleted. No contact has that id.
+// addressTombstone returns the id whose tombstone records when a contact with this address was deleted. No contact has that id. The address
+// must be folded, which is the normal form of finder.Folded.
 func addressTombstone(base schema.BaseID, address string) string { return leadID(base, address, -1) }
 
-// isAddress says whether a folded text may be an e-mail address or a telephone number. A placeholder such as n/a would make one
-// contact of many people.
+// isAddress says whether a folded text looks like an e-mail address or a telephone number. A placeholder such as "n/a" or "000000" must not
+// pass: it would make one contact of many people.
 func isAddress(text string) bool {
 	const minDigits = 6
 	if local, domain, found := strings.Cut(text, "@"); found {
@@ -88,7 +89,8 @@ func (w *Writer) addressAttributes(base schema.BaseID) (names []string) {
 	return names
 }
 
-// addressTombstones returns the addressTombstone of each address that some users and leads have.
+// addressTombstones returns the addressTombstone of each address of the given contacts. It ignores visitors, since anybody can give any
+// address to one.
 func (w *Writer) addressTombstones(ctx context.Context, sch *schema.Schema, ids []string) (tombstones []string, _ error) {
 	var attrs []schema.AttrID
 	for _, name := range w.addressAttributes(sch.Base) {
@@ -109,13 +111,14 @@ func (w *Writer) addressTombstones(ctx context.Context, sch *schema.Schema, ids 
 	return slices.Compact(slices.Sorted(slices.Values(tombstones))), err
 }
 
-// holders are the contacts that have an address, visitors apart.
+// holders are the users and the leads that have one address. Visitors do not count.
 type holders struct {
 	users, leads []string
-	newLead      bool // the batch makes the only lead
+	newLead      bool // this batch creates the only lead
 }
 
-// add notes a contact. Of many users it keeps two, which tell that there are several, and those that are wanted.
+// add records a contact. To bound memory it keeps only two users, enough to tell that there are several, and any that is wanted because it
+// owns one of the batch's devices.
 func (h *holders) add(id string, wanted bool) {
 	switch {
 	case catalog.IsVisitor(id) || h.has(id):
@@ -126,22 +129,22 @@ func (h *holders) add(id string, wanted bool) {
 	}
 }
 
-// has takes nil for the holders of a text that is no address.
+// has says whether a contact is among the holders. h is nil for a text that is not an address.
 func (h *holders) has(id string) bool {
 	return h != nil && (slices.Contains(h.users, id) || slices.Contains(h.leads, id))
 }
 
-// addressLinks makes the links that the addresses of one batch bring.
+// addressLinks is the state for linking the visitors of one batch by their addresses.
 type addressLinks struct {
 	*Writer
 	src              *catalog.Source
 	base, systemBase *schema.Schema
 	attribute        string
 	senders          []Sender
-	holdersOf        map[string]*holders // by folded address; it lacks the texts that name nobody
+	holdersOf        map[string]*holders // by folded address; without the texts that are not addresses, and without suppressed ones
 }
 
-// readHolders finds who has the addresses of the senders, or gets them by this batch.
+// readHolders fills holdersOf with the contacts that have the senders' addresses, and the users that get them from this batch.
 func (l *addressLinks) readHolders(ctx context.Context, states []visitorState) error {
 	owners := map[string]bool{}
 	for i := range states {
@@ -175,26 +178,28 @@ func (l *addressLinks) eachHolder(ctx context.Context, addresses []string, visit
 	return finder.New(l.node).EachHolder(ctx, l.base.Name, l.attribute, addresses, visit)
 }
 
-// notTheOwner is the reason for which a message is parked that would overwrite the address of somebody else.
+// reasonOtherOwner is the reason for parking a message that would overwrite another person's address.
 const reasonOtherOwner = "the device belongs to a contact with another address, and this text is no address, or that of several contacts"
 
-// contactOf is visit.contactOf for the message of a visitor that has an address. A message without a contact may have a reason to be parked.
+// contactOf is visitorState.contactOf for an anonymous message with an address. It may link the device. If contact is empty the message is
+// not stored, and is parked if there is a reason.
 func (l *addressLinks) contactOf(ctx context.Context, v *visitorState, s Sender, now int64, storesVisitors bool) (contact, reason string, _ error) {
 	deviceContact := v.contactOf(s, now, storesVisitors)
 	address := finder.Folded(s.Address)
 	h := l.holdersOf[address]
 	unowned := v.owner == ""
+	// First the cases in which the address links nothing.
 	switch {
-	case unowned && (v.firstOwner != "" || h == nil): // it logs in within the batch, or the text names nobody
+	case unowned && (v.firstOwner != "" || h == nil): // the device logs in within this batch, or the text is not a usable address
 		return deviceContact, "", nil
-	case v.loggedIn() && (deviceContact == v.owner || isLead(deviceContact)): // users may change their addresses, and that lead is about to be the user
+	case v.loggedIn() && (deviceContact == v.owner || isLead(deviceContact)): // a user may change their address, and this lead is about to be merged into the user
 		return deviceContact, "", nil
-	case !unowned && (address == "" || h.has(deviceContact)):
+	case !unowned && (address == "" || h.has(deviceContact)): // the message agrees with the device's contact
 		return deviceContact, "", nil
 	case h == nil && l.isSuppressed(address):
 		l.Meter(l.src).add(Counts{Suppressed: 1})
 		return "", "", nil
-	case h == nil:
+	case h == nil: // storing it would overwrite the owner's address with a placeholder
 		return "", reasonOtherOwner, nil
 	}
 
@@ -202,7 +207,8 @@ func (l *addressLinks) contactOf(ctx context.Context, v *visitorState, s Sender,
 	if err != nil {
 		return "", "", err
 	}
-	// A message from before a deletion links nothing. It goes to the id that has the tombstone, and the shard drops it.
+	// Check the tombstones before linking: a message from before the deletion of its device, its address or its contact would bring the
+	// person back. It is routed to the id that has the tombstone, where the shard drops it.
 	refs := []contactRef{{s.Visitor, s.Earliest}, {addressTombstone(l.base.Base, address), s.Earliest}, {contact, s.Earliest}}
 	erased, err := l.wereErased(ctx, l.base, refs)
 	if err != nil {
@@ -212,11 +218,12 @@ func (l *addressLinks) contactOf(ctx context.Context, v *visitorState, s Sender,
 		return refs[i].contact, "", nil
 	}
 	switch {
-	case contact == "" && unowned:
+	case contact == "" && unowned: // the address is ambiguous, so the visitor stays unlinked
 		return deviceContact, "", nil
 	case contact == "":
 		return "", reasonOtherOwner, nil
 	case len(h.users)+len(h.leads) == 0:
+		// A new lead. The following messages of the batch must find the same one.
 		h.leads = []string{contact}
 		h.newLead = true
 	}
@@ -224,7 +231,8 @@ func (l *addressLinks) contactOf(ctx context.Context, v *visitorState, s Sender,
 	return contact, "", nil
 }
 
-// contactOfAddress returns the one user who has an address, or else its lead, which may be a new one. It is empty if several users have it.
+// contactOfAddress returns the one user who has an address, or else its lead, which may be a new one. It returns "" if several users have
+// the address, or no id is free for a lead.
 func (l *addressLinks) contactOfAddress(ctx context.Context, address string) (string, error) {
 	switch h := l.holdersOf[address]; {
 	case len(h.users) > 1:
@@ -237,7 +245,7 @@ func (l *addressLinks) contactOfAddress(ctx context.Context, address string) (st
 	return l.freeLeadID(ctx, address)
 }
 
-// leadsOfUsers returns a link for each lead whose address the message of a user has.
+// leadLinksOfUsers returns a link to the user for each lead whose address appears in a message of that user (rule 3).
 func (l *addressLinks) leadLinksOfUsers(holdersOf map[string]*holders) (links []Sender) {
 	for _, s := range l.senders {
 		h := holdersOf[finder.Folded(s.Address)]
@@ -251,11 +259,12 @@ func (l *addressLinks) leadLinksOfUsers(holdersOf map[string]*holders) (links []
 	return links
 }
 
-// leadsOfRaces is called once the batch is written. It returns the links between the leads and the users that have got one address
-// at the same moment, by this batch and another.
+// leadLinksAfterWrite is the second look of rule 3, and must be called after the batch is written. If a lead and a user have got the same
+// address at the same moment, one from this batch and one from another, it returns the link between them.
 func (l *addressLinks) leadLinksAfterWrite(ctx context.Context) (links []Sender, err error) {
-	// The batch may have made the attribute.
-	if l.base, l.systemBase, err = l.schemasOf(l.src); err != nil {
+	// Reload the schema, since the batch may have created the attribute.
+	l.base, l.systemBase, err = l.schemasOf(l.src)
+	if err != nil {
 		return nil, err
 	}
 	after := map[string]*holders{}
@@ -271,28 +280,30 @@ func (l *addressLinks) leadLinksAfterWrite(ctx context.Context) (links []Sender,
 	}
 	for address, h := range after {
 		before := l.holdersOf[address]
+		// This batch has created a lead, and another a user.
 		if before.newLead && len(h.users) == 1 {
 			links = append(links, Sender{User: h.users[0], Visitor: before.leads[0], Time: l.Now(), Earliest: Untimed})
 		}
-		h.leads = slices.DeleteFunc(h.leads, before.has) // those are linked already
+		// The opposite case: keep the leads that have appeared since readHolders. Identify has linked the others.
+		h.leads = slices.DeleteFunc(h.leads, before.has)
 	}
 	return append(links, l.leadLinksOfUsers(after)...), nil
 }
 
-// leadAttempts is how many people can have been the lead of one address, one after the other.
+// leadAttempts is how many people can have been the lead of one address, one after another.
 const leadAttempts = 8
 
-// freeLeadID returns the id for a new lead, or nothing if there is none. An earlier lead of the address may have another one now,
-// or be a user by now.
+// freeLeadID returns the first unused candidate id for a new lead, or "" if all are used. An id is used if an earlier lead of this address
+// has since been linked to a user, or has changed its address.
 func (l *addressLinks) freeLeadID(ctx context.Context, address string) (string, error) {
 	ids := make([]string, leadAttempts)
 	for i := range ids {
 		ids[i] = leadID(l.base.Base, address, i)
 	}
 	taken := make([]bool, len(ids))
-	err := l.node.Scalars(ctx, l.systemBase, ids, []schema.AttrID{catalog.AnnexOwner}, func(i int, v []node.Scalar) { taken[i] = v[0].S != "" })
+	err := l.node.Scalars(ctx, l.systemBase, ids, []schema.AttrID{attrOwner}, func(i int, v []node.Scalar) { taken[i] = v[0].S != "" })
 	if a, _ := l.base.Attr(l.attribute); err == nil && a.Type == textType {
-		// One with this very address, or with none yet, is being made by another request.
+		// A lead with this very address, or with none yet, is just being created by another request. Both must choose the same id.
 		err = l.node.Scalars(ctx, l.base, ids, []schema.AttrID{a.ID}, func(i int, v []node.Scalar) {
 			taken[i] = taken[i] || finder.Folded(cmp.Or(v[0].S, address)) != address
 		})

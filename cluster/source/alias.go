@@ -14,18 +14,24 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A visitor becomes a known contact by an alias in the annex. These rules keep each of its events exactly once:
+// Identity resolution. A visitor is a contact that is known only by a device id. A message with both a device id and a user id is a login,
+// and links the two. The link is stored as the visitor's alias in the system base. Alias and visitor are written by separate commands, and
+// requests race. These rules keep each event of a visitor exactly once all the same:
 //
-//  1. A link writes the alias and then merges the visitor into its heir. The heir is set once, so all merges of a visitor have one target,
-//     and events that were merged never move again. The owner follows the newest link, and the one before stays known as the former.
-//  2. A message of a visitor reads the alias, and goes to the owner if there is one; to the former if it is older than the link, since
-//     that is who has it if it is a repetition. Without an owner it is written to the visitor, and the alias is read again: if there is one
-//     now, the writer merges. Reads are linearizable, so one of the two sees the other.
-//  3. The alias stays pending for longer than a request takes, and the catalog's leader merges the visitors of pending aliases (Upkeep).
-//     That finishes the work of a request that ended between two of its steps.
-//  4. A link by an address (address.go) must not undo a login that it has not seen. So it only fills the owner, and leaves the attribute
-//     linked null, which tells it from a login; its time is in seen. When another address moves the device, the attribute former gets
-//     the new contact. The alias is read again after each such link, and if another request came between, the batch begins anew.
+//  1. A link writes the alias first, and then merges the visitor into the alias's merge target. The merge target is set once, so all merges
+//     of a visitor agree, and merged events never move again. The owner follows the newest link, and the previous owner is kept as the
+//     former.
+//  2. An anonymous message reads the alias, and goes to the owner if there is one. If it is older than the link it goes to the former,
+//     where a retry is recognised as a duplicate. Without an owner it is written to the visitor, and the alias is read again: if there is
+//     one now, this request merges. Reads are linearizable, so of a racing link and write at least one sees the other.
+//  3. An alias stays pending for longer than any request takes, and the catalog's leader merges the visitors of pending aliases (Upkeep).
+//     That completes a request which died between two of its steps.
+//  4. A link by an address (address.go) must not undo a login that it has not seen. So it writes the owner only if that is null, and leaves
+//     the attribute linked null, which tells it from a login; its time is stored in seen. When another address moves the device, the new
+//     contact is stored in former. The alias is read again after each such link, and the batch is retried if another request came between.
+//
+// A lead is a contact that is known only by an e-mail address or a telephone number. It can own devices, and is itself linked to a user
+// as a visitor is.
 
 // Sender is who sent a message.
 type Sender struct {
@@ -33,22 +39,23 @@ type Sender struct {
 	Visitor  string // empty, or the id of a visitor; with a User the message links the two
 	Time     int64  // of the message, ms
 	Earliest int64  // as Row.Earliest
-	Address  string // among its traits, under the option address
+	Address  string // the e-mail address or telephone number among its traits, under the option address
 }
 
-// alias is what the annex has of a visitor.
+// alias is a visitor's row in the system base. systembase.go describes the attributes. Times are in ms, and 0 if null.
 type alias struct {
 	owner, former, mergeTarget string
 	linked, seen, pending      int64
 	byAddress                  bool // it has an owner, and no login has named one
 }
 
-var aliasAttrs = []schema.AttrID{catalog.AnnexOwner, catalog.AnnexFormer, catalog.AnnexHeir, catalog.AnnexLinked, catalog.AnnexSeen, catalog.AnnexPending}
+var aliasAttrs = []schema.AttrID{attrOwner, attrFormer, attrMergeTarget, attrLinked, attrSeen, attrPending}
 
 // aliasOf reads the values of aliasAttrs.
 func aliasOf(v []node.Scalar) alias {
 	a := alias{owner: v[0].S, former: v[1].S, mergeTarget: v[2].S, linked: v[3].I, seen: v[4].I, pending: v[5].I}
-	if a.owner != "" && a.linked == 0 { // rule 4
+	// Decode a link by an address (rule 4), so that owner and linked mean the same as after a login.
+	if a.owner != "" && a.linked == 0 {
 		a.byAddress = true
 		a.linked = a.seen
 		if a.former != "" {
@@ -69,35 +76,37 @@ func (w *Writer) Known(ctx context.Context, src *catalog.Source, ids []string) (
 	return w.node.Known(ctx, base, ids)
 }
 
-// Identified is whose the messages of a batch are.
+// Identified says which contacts the messages of a batch belong to.
 type Identified struct {
 	// Contacts has the contact of each message. It is empty for one without an id, and for a visitor's if the source stores none.
 	Contacts []string
-	// Unsure are the visitors that may have to be merged once the messages are written.
+	// Unsure lists the visitors that may have to be merged once the messages are written. It is the argument of Settle.
 	Unsure []string
 	// linked are the visitors that have an owner, and whose merges may be unfinished.
 	linked []string
-	// Reasons says why some messages without a contact are to be parked, by their indexes.
+	// Reasons says, by the index of a message without a contact, why it is to be parked.
 	Reasons map[int]string
 	// addresses is nil without the option address.
 	addresses *addressLinks
 }
 
-// visit is what one batch has of a visitor.
+// visitorState is a visitor's alias as the messages of one batch change it.
 type visitorState struct {
 	alias
-	firstOwner string // the user of its first link
-	relinked   bool
-	moved      bool // an address has taken it from the contact of another
-	anonymous  bool // it has a message without a user
+	firstOwner string // the contact of its first link in this batch
+	relinked   bool   // the batch has changed the alias, which must be written
+	moved      bool   // an address has moved it away from the contact of another address
+	anonymous  bool   // it has a message without a user
 }
 
-// Identify finds the contacts of messages, and writes the aliases that they bring. Settle must follow once the messages are written.
+// Identify finds the contact of each message, and writes the aliases of the batch's links. The caller then writes the messages, and after
+// that calls Settle.
 func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Sender) (Identified, error) {
 	base, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return Identified{}, err
 	}
+	// Read the stored aliases, and who has the batch's addresses. Routing starts from these.
 	visitors, states, stateOf := collectVisitors(senders)
 	err = w.node.Scalars(ctx, systemBase, visitors, aliasAttrs, func(i int, v []node.Scalar) { states[i].alias = aliasOf(v) })
 	if err != nil {
@@ -110,17 +119,20 @@ func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Se
 			return Identified{}, err
 		}
 	}
+	// Apply the batch's links in memory.
 	leadLinks, err := w.route(ctx, src, base, senders, func(i int) *visitorState { return &states[stateOf[i]] }, &who)
 	if err != nil {
 		return Identified{}, err
 	}
+	// The aliases are durable before any message is written (rule 1). If the request dies after this, Upkeep finds them pending and merges.
 	if err := w.writeAliases(ctx, src, systemBase, visitors, states, &who); err != nil {
 		return who, err
 	}
-	// The leads of a base concern all its sources: the login may come by another one than the address.
+	// The rest concerns leads. It runs if any source of the base has the option address, since the login may come by another source.
 	if len(w.addressAttributes(src.Base)) == 0 {
 		return who, nil
 	}
+	// Read after writing, so that of two racing requests at least one sees the other's link (rule 4).
 	missed, err := w.rereadAliases(ctx, systemBase, visitors, states)
 	if err != nil {
 		return who, err
@@ -130,41 +142,48 @@ func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Se
 		leadLinks = append(leadLinks, who.addresses.leadLinksOfUsers(who.addresses.holdersOf)...)
 	}
 	for _, id := range who.Contacts {
-		if isLead(id) { // another request may link it before this one has written
+		// Another request may link and merge the lead before this one has written to it. The write would then create it again.
+		if isLead(id) {
 			who.Unsure = append(who.Unsure, id)
 		}
 	}
 	return who, w.linkLeads(ctx, src, leadLinks, &who)
 }
 
-// linkLeads links leads to users, and adds them to those that are to be merged.
+// linkLeads links leads to users, as a login links a visitor, and adds them to the merge candidates of who.
 func (w *Writer) linkLeads(ctx context.Context, src *catalog.Source, links []Sender, who *Identified) error {
 	links = slices.DeleteFunc(links, func(s Sender) bool { return isLead(s.User) })
 	if len(links) == 0 {
 		return nil
 	}
-	// Only devices bring such links, so this goes no deeper.
+	// Only messages from devices produce lead links, so this recursion is one level deep.
 	leads, err := w.Identify(ctx, src, links)
 	who.Unsure = append(who.Unsure, leads.Unsure...)
 	who.linked = append(who.linked, leads.linked...)
 	return err
 }
 
-// route gives each sender its contact, and changes the visits by the links of the batch. It returns a link for each lead whose device logs in.
+// route sets the contact of each sender in who, and applies the batch's links to the visitors' states. It writes nothing. If a device that
+// belongs to a lead logs in, the lead is that user too: route returns a link for each such lead.
 func (w *Writer) route(ctx context.Context, src *catalog.Source, base *schema.Schema, senders []Sender, stateOf func(sender int) *visitorState, who *Identified) (leadLinks []Sender, _ error) {
 	erasedLinks, err := w.findErasedLinks(ctx, base, senders, stateOf)
 	if err != nil {
 		return nil, err
 	}
+	// First pass: find each visitor's first login, so that its earlier messages in the batch can go straight to that user and need no
+	// merge.
 	for i, s := range senders {
 		if s.Visitor != "" && !erasedLinks[i] {
 			v := stateOf(i)
 			v.firstOwner = cmp.Or(v.firstOwner, s.User)
 		}
 	}
-	now, storesVisitors := w.Now(), src.Options[optionAnonymous] != none
+	now := w.Now()
+	storesVisitors := src.Options[optionAnonymous] != none
 	var unowned []int // the senders whose devices had no owner
+	// Second pass, in the order of the messages: each link changes where the following messages go.
 	for i, s := range senders {
+		// A link to an erased user is ignored. The rows still go to that user's id, where the tombstone drops them.
 		if s.Visitor == "" || erasedLinks[i] {
 			who.Contacts[i] = s.User
 			continue
@@ -189,17 +208,19 @@ func (w *Writer) route(ctx context.Context, src *catalog.Source, base *schema.Sc
 			who.Reasons[i] = reason
 		}
 	}
-	// What a device has sent before its address goes where a merge would bring it.
+	// Links by an address are known only after the second pass. Send the device's earlier messages where a merge would move them.
 	for _, i := range unowned {
 		who.Contacts[i] = cmp.Or(stateOf(i).firstOwner, who.Contacts[i])
 	}
 	return leadLinks, nil
 }
 
-// writeAliases writes what a batch has changed of its visitors, and notes those that may have to be merged.
+// writeAliases stores the aliases that a batch has changed, and records in who which visitors may have to be merged.
 func (w *Writer) writeAliases(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, visitors []string, states []visitorState, who *Identified) error {
 	var u upsertBuilder
-	now, renewal, storesVisitors := w.Now(), seenRefreshInterval(src), src.Options[optionAnonymous] != none
+	now := w.Now()
+	renewal := seenRefreshInterval(src)
+	storesVisitors := src.Options[optionAnonymous] != none
 	for i, id := range visitors {
 		switch v := &states[i]; {
 		case v.relinked:
@@ -207,24 +228,27 @@ func (w *Writer) writeAliases(ctx context.Context, src *catalog.Source, systemBa
 			who.Unsure = append(who.Unsure, id)
 			who.linked = append(who.linked, id)
 		case v.pending != 0:
+			// An earlier request has linked it, and may not have merged it yet.
 			who.linked = append(who.linked, id)
 		case v.owner == "" && v.anonymous && storesVisitors:
+			// A login may race with this batch, so Settle must read the alias again (rule 2).
 			who.Unsure = append(who.Unsure, id)
+			// Keep the visitor from expiring. This costs a write, so it is not done for every message.
 			if now-v.seen >= renewal {
 				u.begin(id)
-				u.set(catalog.AnnexSeen, instantValue(now))
-				u.set(catalog.AnnexSource, intValue(src.ID))
+				u.set(attrSeen, instantValue(now))
+				u.set(attrSource, intValue(src.ID))
 			}
 		}
 	}
 	return w.applyUpserts(ctx, systemBase, &u, false)
 }
 
-// errLinkedMeanwhile has a batch begin anew.
+// errConcurrentLink is a conflict, so Patiently retries the batch.
 var errConcurrentLink = diag.New(diag.Conflict, diag.Span{}, "another request has linked a device at the same moment")
 
-// rereadAliases looks for what other requests have done to the aliases that a batch has written. It returns a link for each lead that
-// had a device until its login, and is not merged yet: the login has not seen that lead, or has failed before it linked it.
+// rereadAliases reads the aliases that a batch has just written, to detect concurrent links. It also returns a link for each lead that
+// owned a device until its login and is not merged yet: the login did not see that lead, or failed before it linked it.
 func (w *Writer) rereadAliases(ctx context.Context, systemBase *schema.Schema, visitors []string, states []visitorState) (leadLinks []Sender, _ error) {
 	var written []string
 	var indexes []int
@@ -241,9 +265,11 @@ func (w *Writer) rereadAliases(ctx context.Context, systemBase *schema.Schema, v
 		return nil, err
 	}
 	for i, a := range aliases {
+		// This batch's link by an address has lost, so its messages were routed to the wrong contact. None of them is written yet.
 		if states[i].byAddress && (!a.byAddress || a.owner != states[i].owner) {
 			return nil, errConcurrentLink
 		}
+		// Once a lead is merged, Merged replaces its id in all aliases. So a lead that is still named here is not merged yet.
 		if before := cmp.Or(a.former, a.mergeTarget); a.loggedIn() && isLead(before) && !isLead(visitors[i]) {
 			leadLinks = append(leadLinks, Sender{User: a.owner, Visitor: before, Time: a.linked, Earliest: Untimed})
 		}
@@ -251,12 +277,13 @@ func (w *Writer) rereadAliases(ctx context.Context, systemBase *schema.Schema, v
 	return leadLinks, nil
 }
 
-// voidLinks returns the indexes of the senders whose links are from before their user's deletion. The alias of such a link would
-// name that user again, and its merge would bring the contact back.
+// findErasedLinks returns the indexes of the senders whose logins are older than the deletion of their user. Such a link must not be
+// stored: its alias would name the user again, and its merge would bring the contact back.
 func (w *Writer) findErasedLinks(ctx context.Context, base *schema.Schema, senders []Sender, stateOf func(sender int) *visitorState) (map[int]bool, error) {
 	var links []int
 	var users []contactRef
 	for i, s := range senders {
+		// A deletion removes the user's aliases, so a user who still owns the device needs no check.
 		if s.User != "" && s.Visitor != "" && s.User != stateOf(i).owner {
 			links = append(links, i)
 			users = append(users, contactRef{s.User, s.Earliest})
@@ -275,7 +302,8 @@ func (w *Writer) findErasedLinks(ctx context.Context, base *schema.Schema, sende
 	return erasedLinks, err
 }
 
-// visitsOf returns the visitors among senders, each once and with its visit. visitOf has their index for each sender that has one.
+// collectVisitors returns the distinct visitors among the senders, and an empty state for each. stateOf maps the index of a sender that has
+// a visitor to the index in both.
 func collectVisitors(senders []Sender) (visitors []string, states []visitorState, stateOf []int) {
 	first := slices.IndexFunc(senders, func(s Sender) bool { return s.Visitor != "" })
 	if first < 0 {
@@ -283,15 +311,19 @@ func collectVisitors(senders []Sender) (visitors []string, states []visitorState
 	}
 	capacity := len(senders) - first
 	indexes := make(map[string]int, capacity)
-	visitors, states, stateOf = make([]string, 0, capacity), make([]visitorState, 0, capacity), make([]int, len(senders))
+	visitors = make([]string, 0, capacity)
+	states = make([]visitorState, 0, capacity)
+	stateOf = make([]int, len(senders))
 	for i, s := range senders {
 		if s.Visitor == "" {
 			continue
 		}
 		k, ok := indexes[s.Visitor]
 		if !ok {
-			k, indexes[s.Visitor] = len(states), len(states)
-			visitors, states = append(visitors, s.Visitor), append(states, visitorState{})
+			k = len(states)
+			indexes[s.Visitor] = k
+			visitors = append(visitors, s.Visitor)
+			states = append(states, visitorState{})
 		}
 		stateOf[i] = k
 		states[k].anonymous = states[k].anonymous || s.User == ""
@@ -299,7 +331,8 @@ func collectVisitors(senders []Sender) (visitors []string, states []visitorState
 	return visitors, states, stateOf
 }
 
-// contactOf follows the links of a batch in their order.
+// contactOf returns the contact of a message from this visitor (rule 2), or "" if the message is not to be stored. A login also changes the
+// state, so it must be called in the order of the messages.
 func (v *visitorState) contactOf(s Sender, now int64, storesVisitors bool) string {
 	switch {
 	case s.User != "":
@@ -309,7 +342,7 @@ func (v *visitorState) contactOf(s Sender, now int64, storesVisitors bool) strin
 		return v.former
 	case v.owner != "":
 		return v.owner
-	case v.firstOwner != "": // who would get it by a merge
+	case v.firstOwner != "": // it logs in later in this batch, and a merge would move the message there
 		return v.firstOwner
 	case storesVisitors:
 		return s.Visitor
@@ -317,24 +350,26 @@ func (v *visitorState) contactOf(s Sender, now int64, storesVisitors bool) strin
 	return ""
 }
 
-// logIn follows a message that has both ids.
+// logIn applies a message that has both a user id and this visitor's id.
 func (v *visitorState) logIn(user string, at int64) {
 	switch {
-	case v.loggedIn() && (user == v.owner || at < v.linked): // a link that is repeated after a later one does not take the visitor back
+	case v.loggedIn() && (user == v.owner || at < v.linked):
+		// Nothing new, or a late retry of an older login, which must not take the device back.
 		return
 	case user != v.owner:
 		v.former = v.owner
 		v.linked = at
-	case isLead(v.former): // it confirms an address. The lead of an earlier one is somebody else, whom rereadAliases must not link
+	case isLead(v.former):
+		// The login confirms a link by an address. The lead of an earlier address is another person, and rereadAliases must not link it.
 		v.former = user
 	}
 	v.owner = user
-	v.linked = max(v.linked, 1) // 0 is a link by an address
+	v.linked = max(v.linked, 1) // 0 would mean a link by an address
 	v.byAddress = false
 	v.relinked = true
 }
 
-// linkByAddress gives the device to the contact of an address, unless a login or a later address has it.
+// linkByAddress gives the device to the contact that has an address, unless it is linked by a login or by a newer address.
 func (v *visitorState) linkByAddress(contact string, at int64) {
 	switch {
 	case v.owner == "":
@@ -351,27 +386,31 @@ func (v *visitorState) linkByAddress(contact string, at int64) {
 	v.relinked = true
 }
 
+// link appends the write of a changed alias, and marks it as pending (rule 3).
 func (u *upsertBuilder) link(id string, v *visitorState, now int64) {
 	u.begin(id)
 	target := textValue(cmp.Or(v.mergeTarget, v.firstOwner, v.owner))
-	u.rows.Put(uint32(catalog.AnnexHeir), textType, change.OpFill, target)
-	u.set(catalog.AnnexPending, instantValue(now))
-	if v.byAddress { // rule 4
-		u.rows.Put(uint32(catalog.AnnexOwner), textType, change.OpFill, target)
-		u.set(catalog.AnnexSeen, instantValue(v.linked))
+	// OpFill writes only a null attribute, so of two racing links the first in the log sets the merge target for good (rule 1).
+	u.rows.Put(uint32(attrMergeTarget), textType, change.OpFill, target)
+	u.set(attrPending, instantValue(now))
+	// A link by an address overwrites neither the owner nor linked, which a concurrent login may have set (rule 4).
+	if v.byAddress {
+		u.rows.Put(uint32(attrOwner), textType, change.OpFill, target)
+		u.set(attrSeen, instantValue(v.linked))
 		if v.moved {
-			u.set(catalog.AnnexFormer, textValue(v.owner))
+			u.set(attrFormer, textValue(v.owner))
 		}
 		return
 	}
-	u.set(catalog.AnnexOwner, textValue(v.owner))
-	u.set(catalog.AnnexLinked, instantValue(v.linked))
+	u.set(attrOwner, textValue(v.owner))
+	u.set(attrLinked, instantValue(v.linked))
 	if v.former != "" {
-		u.set(catalog.AnnexFormer, textValue(v.former))
+		u.set(attrFormer, textValue(v.former))
 	}
 }
 
-// Settle merges those of some visitors that have an owner by now. Their messages are durable whatever it answers: Upkeep does what it could not.
+// Settle merges those of the candidate visitors that are linked by now. It must be called after their messages are written (rule 2). An
+// error loses nothing: the messages are durable, and Upkeep retries the merges.
 func (w *Writer) Settle(ctx context.Context, src *catalog.Source, candidates []string) error {
 	if len(candidates) == 0 {
 		return nil
@@ -384,13 +423,13 @@ func (w *Writer) Settle(ctx context.Context, src *catalog.Source, candidates []s
 	return errors.Join(append(failed, err)...)
 }
 
-// mergesAtOnce is how many merges one caller has under way. Each is seven entries of logs, one after another.
+// maxConcurrentMerges bounds the merges that one caller runs in parallel. A merge takes seven log entries, one after another.
 const maxConcurrentMerges = 16
 
-// mergeLinked merges those of some visitors that have an heir and still exist. failed has the error of each merge, by the same index.
+// mergeLinked merges the visitors that have a merge target. failed is nil, or has the error of each visitor's merge by its index.
 func (w *Writer) mergeLinked(ctx context.Context, base, systemBase *schema.Schema, visitors []string) (failed []error, err error) {
 	targets := make([]string, len(visitors))
-	err = w.node.Scalars(ctx, systemBase, visitors, []schema.AttrID{catalog.AnnexHeir}, func(i int, v []node.Scalar) { targets[i] = v[0].S })
+	err = w.node.Scalars(ctx, systemBase, visitors, []schema.AttrID{attrMergeTarget}, func(i int, v []node.Scalar) { targets[i] = v[0].S })
 	if err != nil || cmp.Or(targets...) == "" {
 		return nil, err
 	}
@@ -399,7 +438,8 @@ func (w *Writer) mergeLinked(ctx context.Context, base, systemBase *schema.Schem
 		return nil, err
 	}
 	failed = make([]error, len(visitors))
-	// Leads come last, since some of the others may be merged into them.
+	// Leads come last, because visitors may be merged into them. Such a merge may create the lead, so a lead is merged even if it did not
+	// exist above. A visitor that no longer exists is merged only if an interrupted merge has to be completed.
 	for _, leads := range []bool{false, true} {
 		w.mergeConcurrently(ctx, base, visitors, targets, failed, func(i int) bool {
 			id := visitors[i]
@@ -409,7 +449,7 @@ func (w *Writer) mergeLinked(ctx context.Context, base, systemBase *schema.Schem
 	return failed, nil
 }
 
-// mergeSome merges the visitors that are due into their heirs, and notes the error of each.
+// mergeConcurrently merges each visitor for which due is true into its target, and stores the error in failed.
 func (w *Writer) mergeConcurrently(ctx context.Context, base *schema.Schema, visitors, targets []string, failed []error, due func(i int) bool) {
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, maxConcurrentMerges)
@@ -421,7 +461,8 @@ func (w *Writer) mergeConcurrently(ctx context.Context, base *schema.Schema, vis
 		wg.Go(func() {
 			defer func() { <-slots }()
 			failed[i] = w.cfg.Merge(ctx, base, id, targets[i])
-			if failed[i] == nil && isLead(id) { // its devices follow it
+			// The aliases of a lead's devices still name the lead. Point them at the user.
+			if failed[i] == nil && isLead(id) {
 				failed[i] = w.Merged(ctx, base, id, targets[i])
 			}
 		})

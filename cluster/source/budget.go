@@ -12,20 +12,24 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// keepingKinds returns a schema as sources see it: no value makes a TEXT of a number or a time, for one "n/a" would end every sum.
+// A source may add only a limited number of attributes, event types and properties to the schema: its budget. Before it creates a name,
+// it claims it in the catalog, whose log orders the claims of all nodes. A claim is given back when the name is dropped.
+
+// withKeepKinds returns a copy of a schema in which inference never turns a numeric or time column into TEXT. Otherwise one "n/a" from
+// a sender would break every sum over the column.
 func withKeepKinds(sch *schema.Schema) *schema.Schema {
 	kept := *sch
 	kept.Options.KeepKinds = true
 	return &kept
 }
 
-// editor is the node as a source changes schemas through it.
+// schemaEditor wraps the node's ChangeSchema with the rules for sources.
 type schemaEditor struct {
 	*node.Node
-	withIDs bool // the event types that it makes drop repeated ids
+	withIDs bool // new event types deduplicate by event id
 }
 
-// ChangeSchema shows an edit the schema by keepingKinds.
+// ChangeSchema runs an edit under withKeepKinds.
 func (e schemaEditor) ChangeSchema(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
 	return e.Node.ChangeSchema(ctx, name, func(now *schema.Schema) (*schema.Schema, error) {
 		shown := withKeepKinds(now)
@@ -33,6 +37,7 @@ func (e schemaEditor) ChangeSchema(ctx context.Context, name string, edit func(*
 		if err != nil || next == shown {
 			return now, err
 		}
+		// The option applies to this edit only, and must not be stored.
 		next.Options = now.Options
 		for i := len(now.Events); i < len(next.Events); i++ {
 			next.Events[i].HasID = e.withIDs
@@ -41,23 +46,28 @@ func (e schemaEditor) ChangeSchema(ctx context.Context, name string, edit func(*
 	})
 }
 
-// fit makes a place for fields whose names are there or were claimed.
+// fit adds or widens the columns for fields, and returns the new schema. New names must have been claimed.
 func (w *Writer) fit(ctx context.Context, sch *schema.Schema, target string, fields []write.Field, withIDs bool) (*schema.Schema, error) {
 	next, err := w.cfg.Intake.Through(schemaEditor{w.node, withIDs}).Fit(ctx, sch.Name, target, fields)
+	// The edit finds the base by its name. If that is another base's by now, the rows must not be written under the result.
 	if now := w.node.Catalog().BaseByID(sch.Base); now == nil || now.Name != sch.Name {
 		return nil, diag.New(diag.Conflict, diag.Span{}, "the base was dropped or renamed meanwhile")
 	}
 	return next, err
 }
 
-// claim takes names from the budget of a source, as far as it has room, and returns all that the source has claimed. A budget
-// that is used up costs no entry of the catalog's log.
+// claim reserves as many of the wanted names as the source's budget allows, and returns all names that the source has claimed so far.
 func (w *Writer) claim(ctx context.Context, src *catalog.Source, sch *schema.Schema, wanted []catalog.SchemaName) ([]catalog.SchemaName, error) {
-	cat, budget := w.node.Catalog(), budgetOf(src)
-	if src = cat.SourceByID(src.Base, src.ID); src != nil {
+	cat := w.node.Catalog()
+	budget := budgetOf(src)
+	src = cat.SourceByID(src.Base, src.ID)
+	if src != nil {
+		// Check locally first, so that an exhausted budget costs no entry in the catalog's log.
 		if granted := budget.Grant(src.Claimed, wanted); len(granted) > 0 {
 			err := w.node.ChangeSource(ctx, sch, catalog.OpClaimNames, &catalog.SourceChange{Name: src.Name, ID: src.ID, Names: granted, Budget: &budget})
-			if src = cat.SourceByID(src.Base, src.ID); err != nil && src != nil {
+			// Read the result from the catalog: another node may have used up the budget first.
+			src = cat.SourceByID(src.Base, src.ID)
+			if err != nil && src != nil {
 				return nil, err
 			}
 		}
@@ -68,7 +78,7 @@ func (w *Writer) claim(ctx context.Context, src *catalog.Source, sch *schema.Sch
 	return src.Claimed, nil
 }
 
-// withinBudget returns the names that a source would have claimed after it has asked for some.
+// withinBudget is a dry run of claim: it returns the names that the source would hold afterwards.
 func (w *Writer) withinBudget(src *catalog.Source, wanted []catalog.SchemaName) map[catalog.SchemaName]bool {
 	var claimed []catalog.SchemaName
 	if now := w.node.Catalog().SourceByID(src.Base, src.ID); now != nil {
@@ -81,8 +91,7 @@ func (w *Writer) withinBudget(src *catalog.Source, wanted []catalog.SchemaName) 
 	return within
 }
 
-// claimAll is claim for the new names among fields, of which one that is refused is an error. It then claims none: only a name that
-// was made can be dropped, and so given back.
+// claimAll claims all new names among fields, or fails.
 func (w *Writer) claimAll(ctx context.Context, src *catalog.Source, sch *schema.Schema, target string, fields []write.Field) error {
 	var wanted []catalog.SchemaName
 	for _, f := range fields {
@@ -90,6 +99,8 @@ func (w *Writer) claimAll(ctx context.Context, src *catalog.Source, sch *schema.
 			wanted = append(wanted, n)
 		}
 	}
+	// Do a dry run first, and claim nothing if it fails. A name that is claimed but never created cannot be dropped, and would use the
+	// budget for ever.
 	within := w.withinBudget(src, wanted)
 	if i := slices.IndexFunc(wanted, func(n catalog.SchemaName) bool { return !within[n] }); i >= 0 {
 		w.Meter(src).warn(overBudget(wanted[i]))
@@ -103,12 +114,14 @@ func (w *Writer) claimAll(ctx context.Context, src *catalog.Source, sch *schema.
 }
 
 func overBudget(n catalog.SchemaName) error {
-	what, name, option := "property", n.Field, optionProperties
+	what, option := "property", optionProperties
+	name := n.Field
 	switch {
 	case n.Event == "":
 		what, option = "attribute", optionAttributes
 	case n.Field == "":
-		what, name, option = "event type", n.Event, optionEvents
+		what, option = "event type", optionEvents
+		name = n.Event
 	}
 	return diag.New(diag.Limit, diag.Span{}, "there is no %s %s, and the source has made as many as it may", what, phrase.Name(name)).
 		WithHint("create it, drop some that the source has made, or raise its option %s", option)

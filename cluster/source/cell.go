@@ -25,17 +25,17 @@ const (
 	CellSet
 )
 
-// Hint is what a protocol knows of a name, whatever its first value looks like.
+// Hint is what a protocol knows about a column, whatever its first value looks like. It guides type inference.
 type Hint uint8
 
 // The hints, which are bits.
 const (
-	HoldsText   Hint = 1 << iota // a new name is a TEXT
-	HoldsNumber                  // a new name is numeric, also for a text that is a number
-	FixedName                    // it is one of a few that the protocol has, and takes nothing of a source's budget
+	HoldsText   Hint = 1 << iota // a new column is TEXT
+	HoldsNumber                  // a new column is numeric, even if the number comes as a string
+	FixedName                    // the name is one of the few that the protocol defines, and does not count towards the source's budget
 )
 
-// Cell is a value under the name of its attribute or property.
+// Cell is one JSON value of a Row, with the name of the attribute or property that it is for.
 type Cell struct {
 	Name string
 	Kind CellKind
@@ -43,13 +43,15 @@ type Cell struct {
 	Text string   // UTF-8: a text, true or false, or a number as JSON has it
 	Set  []string // UTF-8
 
-	field *field
+	field *field // its column; set by tablesOf
 }
 
-// exactDigits is how many digits survive a trip through a float of 64 bits.
+// exactDigits is how many decimal digits survive a round trip through a float64.
 const exactDigits = 15
 
-// widens returns the type that a new name gets for earlier values of a type, and this one. The first value decides the family.
+// inferType returns the type for a column that must hold this value, and earlier values of the type seen (the zero type if there were
+// none). The first value decides whether it is a number, a time, a text, a boolean or a set. Later ones can only widen a number, or a DATE
+// to a TIMESTAMP.
 func (c *Cell) inferType(seen schema.Type) schema.Type {
 	switch isNew := seen.Kind == schema.KindNull; {
 	case isNew && c.Hint&HoldsText != 0 && (c.Kind == CellNumber || c.Kind == CellText && c.Text != ""):
@@ -63,7 +65,7 @@ func (c *Cell) inferType(seen schema.Type) schema.Type {
 		if t := textOrTime(c.Text); seen.Kind == schema.KindNull || t.Kind == schema.KindTimestamp {
 			return t
 		}
-	case seen.Kind != schema.KindNull:
+	case seen.Kind != schema.KindNull: // the type stays
 	case c.Kind == CellBool:
 		return schema.Type{Kind: schema.KindBool}
 	case c.Kind == CellSet && len(c.Set) > 0:
@@ -74,7 +76,8 @@ func (c *Cell) inferType(seen schema.Type) schema.Type {
 
 var plainNumber = regexp.MustCompile(`^(-?(0|[1-9][0-9]*)(\.[0-9]+)?)?$`)
 
-// moreThanNumber says whether the cell is a text that no number stands for, such as a postcode "01234" or a telephone's "+47".
+// isNonNumericText says whether the cell is a string that would not survive conversion to a number, such as "abc", the postcode "01234" or
+// the dialling code "+47".
 func (c *Cell) isNonNumericText() bool { return c.Kind == CellText && !plainNumber.MatchString(c.Text) }
 
 // isNumber says whether the cell is a number, or a text that is nothing but one.
@@ -82,8 +85,8 @@ func (c *Cell) isNumber() bool {
 	return c.Kind == CellNumber || c.Kind == CellText && c.Text != "" && !c.isNonNumericText()
 }
 
-// roundedType returns the type of a number that may be rounded to the most decimals that a source gives. So a computed amount such as
-// 19.99 / 1.19 makes no FLOAT of exact amounts. Only a number that is too large for them does.
+// roundedType is numberType for a number that may be rounded to the largest scale that a source infers. So a computed amount such as 19.99
+// / 1.19 does not turn a column of exact amounts into a FLOAT. Only a number that is too large for a DECIMAL does.
 func roundedType(number string) schema.Type {
 	t := numberType(number)
 	if t.Kind != schema.KindFloat {
@@ -101,7 +104,7 @@ func roundedType(number string) schema.Type {
 	return t
 }
 
-// widened returns the type that a stored name gets for values of a type. It stays a number or a time.
+// widened returns the type that an existing column gets for values of the type seen. It never turns a number or a time into a TEXT.
 func widened(have, seen schema.Type) schema.Type {
 	if have.Numeric() && seen.Numeric() || have.Kind == schema.KindDate && seen.Kind == schema.KindTimestamp {
 		return schema.Widen(have, seen)
@@ -109,7 +112,8 @@ func widened(have, seen schema.Type) schema.Type {
 	return have
 }
 
-// meant returns a number of JSON without an exponent, and without the noise of a float: 59.97 for 59.970000000000006.
+// normaliseNumber rewrites a JSON number without an exponent and without floating-point noise: 59.970000000000006 becomes 59.97. Numbers
+// beyond 1e15 stay as they are.
 func normaliseNumber(number string) string {
 	if !strings.ContainsAny(number, "eE") && (len(number) <= exactDigits+1 || !strings.Contains(number, ".")) {
 		return number
@@ -122,10 +126,12 @@ func normaliseNumber(number string) string {
 	return strconv.FormatFloat(f, 'f', -1, 64)
 }
 
+// numberType infers INT, DECIMAL or FLOAT for a JSON number.
 func numberType(number string) schema.Type {
 	number = normaliseNumber(number)
 	whole, decimals, _ := strings.Cut(strings.TrimPrefix(number, "-"), ".")
-	if decimals = strings.TrimRight(decimals, "0"); strings.ContainsAny(number, "eE") {
+	decimals = strings.TrimRight(decimals, "0")
+	if strings.ContainsAny(number, "eE") {
 		return schema.Type{Kind: schema.KindFloat}
 	}
 	if decimals == "" && len(whole) > schema.MaxScale {
@@ -136,7 +142,7 @@ func numberType(number string) schema.Type {
 	return typing.NumberType(len(whole), len(decimals), typing.TrackingScales)
 }
 
-// isISO says whether a text begins as a day of ISO 8601 does. Other ways to write one could be read in two ways.
+// isISO says whether a text begins like an ISO 8601 date. Other formats are ambiguous, and are not taken for dates.
 func isISO(text string) bool {
 	return len(text) >= len("2006-01-02") && text[4] == '-' && text[7] == '-' && strings.Trim(text[:4], "0123456789") == ""
 }
@@ -154,7 +160,7 @@ func textOrTime(text string) schema.Type {
 	return instantType
 }
 
-// nearest returns the value of an INT or a DECIMAL that is nearest to a number with more decimals; halves go away from zero.
+// round converts a number that has more decimals than an INT or DECIMAL type holds. Halves go away from zero.
 func (c *Cell) round(t schema.Type) (v schema.Value, ok bool) {
 	if t.Kind != schema.KindInt && t.Kind != schema.KindDecimal || !c.isNumber() {
 		return v, false
@@ -178,7 +184,7 @@ func (c *Cell) round(t schema.Type) (v schema.Value, ok bool) {
 	return v, true
 }
 
-// as returns the cell as a value of a type, and whether it is one. The empty text is null in every type but TEXT.
+// convert returns the cell as a value of a type, without rounding. The empty text is null in every type but TEXT.
 func (c *Cell) convert(t schema.Type, zone *calendar.Zone) (v schema.Value, fits bool) {
 	switch {
 	case c.Kind == CellNull, c.Kind == CellText && c.Text == "" && t.Kind != schema.KindText:
@@ -191,7 +197,9 @@ func (c *Cell) convert(t schema.Type, zone *calendar.Zone) (v schema.Value, fits
 		return schema.Value{}, len(c.Set) == 0
 	}
 	var err error
-	switch v.Kind, v.Scale = t.Kind, t.Scale; t.Kind {
+	v.Kind = t.Kind
+	v.Scale = t.Scale
+	switch t.Kind {
 	case schema.KindText:
 		v.S = c.Text
 	case schema.KindKey:
@@ -206,7 +214,8 @@ func (c *Cell) convert(t schema.Type, zone *calendar.Zone) (v schema.Value, fits
 		v.F, err = scalar.ParseFloat(c.Text)
 	case schema.KindBool:
 		var is bool
-		if is, err = scalar.ParseBool(c.Text); is {
+		is, err = scalar.ParseBool(c.Text)
+		if is {
 			v.I = 1
 		}
 	default:
@@ -217,7 +226,8 @@ func (c *Cell) convert(t schema.Type, zone *calendar.Zone) (v schema.Value, fits
 
 func (c *Cell) convertTime(t schema.Type, zone *calendar.Zone) (v schema.Value, fits bool) {
 	read := scalar.ParseInstant
-	if v.Kind = t.Kind; t.Kind == schema.KindDate {
+	v.Kind = t.Kind
+	if t.Kind == schema.KindDate {
 		read = scalar.ParseDay
 	}
 	if !isISO(c.Text) {
@@ -234,7 +244,7 @@ func setOf(values []string) (schema.Value, bool) {
 	return schema.Value{Kind: schema.KindSet, Set: set}, !tooLong && len(set) <= schema.MaxSetValues
 }
 
-// idOf returns the hash of the event id that a value of an ID property stands for.
+// idOf returns the deduplication id of an event whose ID property has this value.
 func idOf(v schema.Value) uint64 {
 	switch v.Kind {
 	case schema.KindKey:

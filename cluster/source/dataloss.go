@@ -15,10 +15,14 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// A key that a record lacks is null, so a list with a mistake fits every record. These checks find the rows that would lose data by that.
+// A missing key is null, so a mapping with a mistake still fits every record, and would lose data without any error. The checks in this
+// file find such rows, so that they are parked instead:
+//
+//   - A key is read inside an array, or an object is read as a value. Both give null.
+//   - An id is computed from keys that are all missing. All such rows would get the same id, and overwrite or deduplicate each other.
 
-// silentLosses returns why rows of a batch are parked though they fit, by their index.
-// accepted are the rows of the batch that the part has.
+// silentLosses returns the reasons for parking rows that the importer has accepted, by their index in the batch. accepted has the index in
+// the batch of each row of the part.
 func (s *Spec) silentLosses(part change.Part, batch *tabular.Batch, p *write.MappingPlan, accepted []int) map[int]string {
 	reasons := map[int]string{}
 	keys := keysOf(s.stmt)
@@ -36,7 +40,7 @@ func (s *Spec) silentLosses(part change.Part, batch *tabular.Batch, p *write.Map
 		noteIDWithoutValue(reasons, "the id", without(columnsUnder(batch, p.Key), ofContact), accepted)
 	}
 	if events, ok := part.(*change.Track); ok && events.EventIDs != nil {
-		var withID []int // an id that is null is none, and drops nothing
+		var withID []int // an event with a null id is never dropped as a duplicate
 		for k, id := range events.EventIDs {
 			if id != 0 {
 				withID = append(withID, accepted[k])
@@ -47,7 +51,8 @@ func (s *Spec) silentLosses(part change.Part, batch *tabular.Batch, p *write.Map
 	return reasons
 }
 
-// misreadKeys returns why an expression cannot be trusted for rows of a batch, by their index: it takes for null what they have.
+// misreadKeys finds the rows for which an expression would read null from a key that has data. It returns the reasons by index in the
+// batch.
 func misreadKeys(expr ast.Expr, batch *tabular.Batch) map[int]string {
 	reasons := map[int]string{}
 	noteKeysWithinArrays(reasons, batch, keysIn(expr))
@@ -62,7 +67,8 @@ func misreadKeys(expr ast.Expr, batch *tabular.Batch) map[int]string {
 	return reasons
 }
 
-// noteKeysWithinArrays finds items.sku where items is an array, unless that is named too.
+// noteKeysWithinArrays records a reason for each row in which a key such as items.sku is read, and items is an array. It is no mistake if
+// items itself is read too.
 func noteKeysWithinArrays(reasons map[int]string, batch *tabular.Batch, keys []string) {
 	for c := range batch.Columns {
 		column := &batch.Columns[c]
@@ -78,7 +84,8 @@ func noteKeysWithinArrays(reasons map[int]string, batch *tabular.Batch, keys []s
 	}
 }
 
-// noteWholeObject finds the rows in which a key is an object.
+// noteWholeObject records a reason for each row in which a key is an object. The reader flattens objects, so that shows as a value under a
+// longer key.
 func noteWholeObject(reasons map[int]string, batch *tabular.Batch, key string) {
 	isMember := isBelow(key)
 	for c := range batch.Columns {
@@ -91,12 +98,14 @@ func noteWholeObject(reasons map[int]string, batch *tabular.Batch, key string) {
 	}
 }
 
+// isBelow returns a test for the keys that are nested in a key, as a.b is in a.
 func isBelow(key string) func(string) bool {
 	prefix := key + "."
 	return func(other string) bool { return strings.HasPrefix(other, prefix) }
 }
 
-// noteIDWithoutValue finds concat(a, '/', b) where a row has neither key. All such rows would have the same id.
+// noteIDWithoutValue records a reason for each of rows that has no value in any column of an id. concat(a, '/', b) would be "/" for all of
+// them.
 func noteIDWithoutValue(reasons map[int]string, what string, columns []*tabular.Column, rows []int) {
 	if len(columns) == 0 {
 		return
@@ -121,7 +130,7 @@ func hasValue(columns []*tabular.Column, row int) bool {
 	return slices.ContainsFunc(columns, func(c *tabular.Column) bool { return !c.Null(row) && len(c.Texts.At(row)) > 0 })
 }
 
-// columnsUnder returns the columns that an expression names, each once. The expression may be nil.
+// columnsUnder returns the distinct columns that an expression reads. The expression may be nil.
 func columnsUnder(batch *tabular.Batch, x plan.Expr) (columns []*tabular.Column) {
 	if x == nil {
 		return nil
@@ -135,7 +144,8 @@ func columnsUnder(batch *tabular.Batch, x plan.Expr) (columns []*tabular.Column)
 	return columns
 }
 
-// without leaves the columns of the contact out of those of an id: they tell no two of its events apart.
+// without removes the contact's columns from those of an id. They are the same in all events of a contact, so they do not make the id
+// unique.
 func without(columns, ofContact []*tabular.Column) []*tabular.Column {
 	return slices.DeleteFunc(columns, func(c *tabular.Column) bool { return slices.Contains(ofContact, c) })
 }
@@ -150,7 +160,7 @@ func withoutCasts(x plan.Expr) plan.Expr {
 	}
 }
 
-// hasFallback says whether an expression states what it is without its keys, as coalesce(user, 'guest') does.
+// hasFallback says whether an expression provides for missing keys itself, as coalesce(user, 'guest') does.
 func hasFallback(x plan.Expr) bool {
 	switch x := withoutCasts(x).(type) {
 	case *plan.Case:
@@ -161,8 +171,8 @@ func hasFallback(x plan.Expr) bool {
 	return false
 }
 
-// numberElements adds its index to the id of each element whose id has no value of the element. It is the id of the record's event
-// then, and all elements but the first would be dropped as repetitions. accepted are the rows of the batch that the part has.
+// numberElements makes event ids distinct under the option each. If an id reads nothing from the element, all elements of a record share
+// it, and all but the first would be dropped as duplicates. Such an id is hashed with the element's index. accepted is as for silentLosses.
 func (s *Spec) numberElements(part *change.Track, batch *tabular.Batch, p *write.MappingPlan, accepted []int, rows []row) {
 	own := slices.DeleteFunc(columnsUnder(batch, p.EventID), func(c *tabular.Column) bool { return !s.isOfElement(c.Name) })
 	for k, id := range part.EventIDs {

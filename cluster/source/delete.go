@@ -13,21 +13,24 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// What the deletion of a row, or a tombstone, does: the values of the option on_delete.
+// Change data capture. A Kafka topic may mirror an upstream table, and then also reports deleted rows and changed primary keys. This file
+// applies those to contacts and objects. What it cannot apply safely it parks, as a dead letter.
+
+// The values of the option on_delete, which says what a deleted upstream row or a Kafka tombstone does.
 const (
 	OnDeleteDelete = "delete" // deletes the contact or the object
-	OnDeleteClear  = "clear"  // makes null of the attributes that the source writes
+	OnDeleteClear  = "clear"  // sets the attributes that the source writes to null
 	OnDeleteIgnore = "ignore"
 	OnDeletePark   = "park"
 )
 
-// What a changed primary key does: the values of the option on_key_change.
+// The values of the option on_key_change, which says what a changed primary key does.
 const (
 	onKeyMerge  = "merge"
 	onKeyDelete = "delete" // it is a deletion and an insertion
 )
 
-// OnDelete returns what deletions do in a source that reads a topic.
+// OnDelete returns the option on_delete of a Kafka source, or its default.
 func OnDelete(d *catalog.SourceDefinition) string {
 	switch {
 	case d.Options[optionOnDelete] != "":
@@ -48,8 +51,9 @@ func MergesKeys(d *catalog.SourceDefinition) bool {
 	return d.Target == bind.ContactsTable && OnDelete(d) == OnDeleteDelete
 }
 
-// DeleteRecords does what OnDelete says to the contacts or the objects that some keys name, which Spec.KeyRecord has made records of.
-// It parks those that lack a key of which the mapping makes the id: of the others it might make somebody else's.
+// DeleteRecords deletes or clears the contacts or objects of deleted upstream rows. Each record of the block is the key of such a row
+// (Spec.KeyRecord). A key that lacks a column from which the mapping computes the id is parked: an id computed from the remaining columns
+// might be somebody else's.
 func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block) error {
 	m, err := w.newMapping(src, &b)
 	if err != nil {
@@ -82,13 +86,16 @@ func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block
 	for _, r := range m.rejected {
 		d.parked = append(d.parked, Parked{Reason: r.reason, Message: string(b.Records[r.record])})
 	}
-	if err = w.deliver(ctx, src, d); err == nil {
-		m.reportCounts()
+	err = w.deliver(ctx, src, d)
+	if err != nil {
+		return err
 	}
-	return err
+	m.reportCounts()
+	return nil
 }
 
-// deletionsWithinFilter applies WHERE to the deletions whose keys and headers have all that it names. The others pass.
+// deletionsWithinFilter drops the deletions that WHERE certainly excludes. A deletion has only its key and its headers, so if WHERE reads
+// other columns it cannot be decided, and the deletion is kept.
 func (m *mapping) deletionsWithinFilter(ctx context.Context, rows []row) (kept []row, _ error) {
 	if m.spec.where == nil {
 		return rows, nil
@@ -97,7 +104,7 @@ func (m *mapping) deletionsWithinFilter(ctx context.Context, rows []row) (kept [
 	if err != nil {
 		return nil, err
 	}
-	// A header that a record lacks is known to be null. A column that its key lacks is not.
+	// A missing header is known to be null. A column that is missing from the key may have had any value.
 	isKnown := !slices.ContainsFunc(keysIn(m.spec.where), func(key string) bool { return !isOfOrigin(key) })
 	for i, o := range outcomes {
 		if o.text != conditionTrue && o.reason == "" && (isKnown || !o.missingKey) {
@@ -109,7 +116,7 @@ func (m *mapping) deletionsWithinFilter(ctx context.Context, rows []row) (kept [
 	return kept, nil
 }
 
-// idsInKeys returns for each row what the list assigns to a name, or an empty text unless the row has all that this is made of.
+// idsInKeys evaluates the mapping's expression for one name on each row. The result is "" if the row lacks a key that the expression reads.
 func (m *mapping) idsInKeys(ctx context.Context, name string, rows []row) ([]string, error) {
 	stmt := asText(m.spec.assigned(name))
 	if name == m.spec.stmt.ContactField() {
@@ -125,7 +132,7 @@ func (m *mapping) idsInKeys(ctx context.Context, name string, rows []row) ([]str
 	return ids, err
 }
 
-// deleteContacts returns the part that deletes or clears contacts, or nil.
+// deleteContacts returns the part that deletes or clears contacts, or nil. Before a deletion it removes their aliases and parked messages.
 func (m *mapping) deleteContacts(ctx context.Context, rows []row) (change.Part, error) {
 	ids, err := m.idsInKeys(ctx, m.spec.stmt.ContactField(), rows)
 	if err != nil {
@@ -152,16 +159,19 @@ func (m *mapping) deleteContacts(ctx context.Context, rows []row) (change.Part, 
 	}
 	part := deletion(ids...)
 	part.Tombstone = m.node.TombstoneOf(m.sch, false)
+	// The tombstone gets the time of the upstream deletion, not that of this write. If the consumer lags, a row that was inserted again
+	// after the deletion is older than this write, and would be dropped.
 	if part.Tombstone != change.NoTombstone {
-		part.Times = times // the reader may be behind, and the rows that follow are older than this write
+		part.Times = times
 	}
+	// The aliases go before the caller writes the part. Otherwise a pending merge could create the contact again.
 	_, err = m.Forget(ctx, m.sch, ids, part.Tombstone)
 	return part, err
 }
 
-// clearing returns the part that makes null of each attribute which a row with all columns of the table would set. times are those
-// of the deletions.
+// clearAttributes returns the part that sets every attribute to null which the source writes. times has the time of each deletion.
 func (m *mapping) clearAttributes(ids []string, times []int64) (change.Part, error) {
+	// Plan the mapping for a row with all columns of the upstream table, to learn which attributes it sets.
 	keys := slices.Compact(slices.Sorted(slices.Values(slices.Concat(keysOf(m.spec.stmt), m.block.Columns))))
 	columns := make([]bind.Column, len(keys))
 	for i, key := range keys {
@@ -180,13 +190,15 @@ func (m *mapping) clearAttributes(ids []string, times []int64) (change.Part, err
 			}
 		}
 	}
+	// Update only: clearing must not create a contact.
 	part := &change.Upsert{Existing: true, IDs: cleared.ids, Cols: cleared.rows.Columns()}
 	m.attachMessageInfo(m.src, part, change.Messages{Times: times})
 	return part, nil
 }
 
-// MergeRecords follows a changed primary key: the block has the records of the old key and of the new one. It can be repeated until
-// a later record is written. A contact that cannot be merged stays as it is, and the change is parked.
+// MergeRecords applies a change of a primary key by merging the old key's contact into the new key's. The block has two records: the old
+// key and the new one. It may be retried until a later record is written. If the contact cannot be merged, it stays as it is, and the
+// change is parked.
 func (w *Writer) MergeRecords(ctx context.Context, src *catalog.Source, b Block) error {
 	m, err := w.newMapping(src, &b)
 	if err != nil {
@@ -204,7 +216,7 @@ func (w *Writer) MergeRecords(ctx context.Context, src *catalog.Source, b Block)
 	from, into := ids[0], ids[1]
 	var reason string
 	switch {
-	case len(old) == 0:
+	case len(old) == 0: // WHERE excludes the row
 	case from == "" || into == "":
 		reason = "the mapping finds no contact in its old key or in its new one"
 	case from != into:

@@ -6,20 +6,21 @@ import (
 	"strings"
 )
 
-// Limits of the option each. The row of an element repeats all that stands beside the array, so a small record could become large.
+// Limits of the option each, which makes a row of each element of an array in a record, like UNNEST. Every such row repeats the rest of the
+// record, so a small record could expand to a large size.
 const (
 	maxElements       = 1000
 	maxRecordRowBytes = 16 << 20 // of the rows of one record
-	maxBlockRowBytes  = 64 << 20 // of the rows of one request; the block of a topic ends long before
+	maxBlockRowBytes  = 64 << 20 // of the rows of one request; a Kafka block is cut long before that
 )
 
-// row is what the mapping makes one contact, event or object of: a record, or one element of it with the values beside the array.
+// row is the input for one contact, event or object: a whole record, or one element of its array together with the rest of the record.
 type row struct {
 	record int   // its index in the block
 	time   int64 // of its message, ms; 0 if that has none
-	// contact is whom BY has found, or into whom the row's own was merged; else it is empty.
+	// contact is set if BY has looked it up, or the row was redirected to a merge target.
 	contact    string
-	redirected bool // it is from before the merge of its own contact
+	redirected bool // it is older than the merge of its own contact, and goes to the merge target
 	// Under the option each: the index of the element, and where the array and the element lie in the record. Else they are zero.
 	element      int
 	array, value span
@@ -41,7 +42,8 @@ func (r *row) appendTo(dst, record []byte) []byte {
 
 const placeholder = "null,"
 
-// alone returns the record with no element but the row's. Nulls keep its index, of which its id is made.
+// alone returns the record with only this row's element in its array, for parking. Nulls in front keep the element's index, from which its
+// event id is derived, so that a resend gives the same id.
 func (r *row) alone(record []byte) string {
 	if !r.isElement() {
 		return string(record)
@@ -53,7 +55,8 @@ func (s *Spec) isOfElement(key string) bool {
 	return s.each != "" && (key == s.each || strings.HasPrefix(key, s.each+"."))
 }
 
-// elements returns the rows of a record under the option each, and their size. If it can have none, reason says why.
+// elements splits a record into a row for each element that is not null, and returns their total size. reason is set if the record is to be
+// parked.
 func (s *Spec) elements(record []byte, whole row) (rows []row, size int, reason string) {
 	array, found := memberAt(record, s.each)
 	switch {
@@ -91,7 +94,7 @@ func (s *Spec) Size(record []byte) int {
 	return max(size, len(record))
 }
 
-// split returns the rows of the elements of some whole records.
+// split replaces whole records by the rows of their elements.
 func (m *mapping) split(records []row) (rows []row) {
 	total := 0
 	for _, whole := range records {

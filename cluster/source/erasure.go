@@ -9,29 +9,38 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// soughtAtOnce is how many contacts one scan of an annex looks for.
+// When a contact is deleted or merged, what the sources keep about it must follow: the aliases that link devices to it (alias.go), and its
+// parked messages (park.go). Both are in the base's hidden system base. A deletion leaves tombstones, which make the shards drop older
+// messages, so that a late retry does not bring the contact back.
+
+// idsPerScan is how many ids go into the IN list of one query.
 const idsPerScan = 10_000
 
-// Forgotten is what Forget has deleted.
+// Forgotten lists what Forget has deleted, so that the caller can also purge it from disk.
 type Forgotten struct {
 	systemBase *schema.Schema
-	// Visitors were the contacts' own, with the ids that were merged into them. They are deleted from the base too, in case that their merges were not finished.
-	// The ids that hold the tombstones of the contacts' addresses are among them.
+	// Visitors are the ids that Forget has deleted from the base: the contacts' visitors and leads, the ids that were merged into the
+	// contacts, and the ids that carry the tombstones of their addresses.
 	Visitors  []string
-	systemIDs []string
+	systemIDs []string // the ids that were deleted from the system base
 }
 
-// Forget removes what sources keep of contacts: their aliases and their parked messages. It comes before the contacts are deleted,
-// since after that an unfinished merge would bring them back. Their visitors leave tombstones of the kind that they will.
+// Forget deletes what sources keep about some contacts: their aliases, their visitors and their parked messages. The visitors get the given
+// kind of tombstone, which should be the contacts' own. After an error it may be called again.
+//
+// It must be called before the contacts themselves are deleted. Otherwise the pending merge of a visitor could create them again.
 func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, tombstone change.Tombstone) (f Forgotten, err error) {
-	if f.systemBase = w.node.Catalog().Annex(sch.Base); f.systemBase == nil {
+	f.systemBase = w.systemBaseOf(sch.Base)
+	if f.systemBase == nil {
 		return f, nil
 	}
 	for page := range slices.Chunk(ids, idsPerScan) {
-		list, values := placeholders(0, len(page)), make([]schema.Value, len(page))
+		list := placeholders(0, len(page))
+		values := make([]schema.Value, len(page))
 		for i, id := range page {
 			values[i] = textValue(id)
 		}
+		// Find every alias that names one of the contacts: as owner, as merge target ("heir") or as former owner.
 		rows, err := w.query(ctx, f.systemBase, "SELECT id FROM contacts WHERE owner IN "+list+" OR heir IN "+list+" OR former IN "+list, values...)
 		if err != nil {
 			return f, err
@@ -46,38 +55,48 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 				merged = append(merged, r[0].S)
 			}
 		}
-		// An id that was merged into one of them needs a tombstone too, unless it is another contact's by now.
-		if merged, err = w.absentIDs(ctx, sch, merged); err != nil {
+		// An id that was merged into one of the contacts needs a tombstone too: without its alias, a late message would create it again.
+		// But if a contact has that id by now, it is somebody else, and stays.
+		merged, err = w.absentIDs(ctx, sch, merged)
+		if err != nil {
 			return f, err
 		}
+		// A late message with only an address would bring the person back as a lead. The addresses can be read only while the contacts
+		// exist.
 		addresses, err := w.addressTombstones(ctx, sch, page)
 		if err != nil {
 			return f, err
 		}
 		visitors = slices.Concat(visitors, merged, addresses)
-		// The aliases go last: a call that is repeated finds the visitors by them.
+		// Delete the visitors from the base. One whose merge is unfinished still has events, and the others need the tombstone.
 		if len(visitors) > 0 {
 			part := deletion(visitors...)
 			part.Tombstone = tombstone
-			if part.MergedIDs, err = w.mergedIDs(ctx, sch, page, part); err != nil {
+			part.MergedIDs, err = w.mergedIDs(ctx, sch, page, part)
+			if err != nil {
 				return f, err
 			}
 			if _, err := w.apply(ctx, sch, part); err != nil {
 				return f, err
 			}
 		}
+		// The aliases go last, because a retry finds the visitors by them. The parked messages are events of the same ids, and go with
+		// them.
 		if _, err := w.apply(ctx, f.systemBase, deletion(systemIDs...)); err != nil {
 			return f, err
 		}
-		f.Visitors, f.systemIDs = append(f.Visitors, visitors...), append(f.systemIDs, systemIDs...)
+		f.Visitors = append(f.Visitors, visitors...)
+		f.systemIDs = append(f.systemIDs, systemIDs...)
 	}
 	return f, nil
 }
 
-// maxMergedIDs bounds what the tombstones of one contact's visitors remember together. Anybody can link any number of devices.
+// maxMergedIDs bounds the message ids in the tombstones of one deletion's visitors, taken together. Anybody with the write key can link any
+// number of devices to a contact.
 const maxMergedIDs = 1 << 14
 
-// mergedIDs returns the ids that the visitors of an erasure must know their messages by. Their merges have given them to the contacts.
+// mergedIDs returns the message ids for the visitors' tombstones, by which a retry is recognised whatever time it claims. The merges have
+// moved these ids to the contacts, so they are read there. Only the tombstone of an erasure keeps ids.
 func (w *Writer) mergedIDs(ctx context.Context, sch *schema.Schema, contacts []string, visitors *change.Delete) (ids []uint64, _ error) {
 	if visitors.Tombstone != change.LastingTombstone {
 		return nil, nil
@@ -92,7 +111,7 @@ func (w *Writer) mergedIDs(ctx context.Context, sch *schema.Schema, contacts []s
 	return ids[:min(len(ids), maxMergedIDs/visitors.IDs.Len())], nil
 }
 
-// EraseNow makes what was forgotten of the annex vanish from all disks, and from backups when they are restored.
+// EraseNow purges what Forget has deleted in the system base from all disks, and from backups when they are restored.
 func (w *Writer) EraseNow(ctx context.Context, f Forgotten) error {
 	if f.systemBase == nil {
 		return nil
@@ -104,9 +123,10 @@ func (w *Writer) EraseNow(ctx context.Context, f Forgotten) error {
 	return w.node.EraseNow(ctx, f.systemBase, ids)
 }
 
-// Merged gives the aliases and the parked messages of a contact to the one that it is merged into.
+// Merged updates the system base after a merge: every alias that names from now names into. The row of from, which holds its parked
+// messages, gets into as its owner, so that Forget finds it when into is deleted.
 func (w *Writer) Merged(ctx context.Context, sch *schema.Schema, from, into string) error {
-	systemBase := w.node.Catalog().Annex(sch.Base)
+	systemBase := w.systemBaseOf(sch.Base)
 	if systemBase == nil {
 		return nil
 	}
@@ -117,14 +137,16 @@ func (w *Writer) Merged(ctx context.Context, sch *schema.Schema, from, into stri
 	var u upsertBuilder
 	for _, r := range rows {
 		u.begin(r[0].S)
-		for i, attr := range []schema.AttrID{catalog.AnnexOwner, catalog.AnnexHeir, catalog.AnnexFormer} {
+		// The attributes are in the order of the SELECT, where "heir" is the merge target.
+		for i, attr := range []schema.AttrID{attrOwner, attrMergeTarget, attrFormer} {
 			switch {
 			case r[0].S == into && r[1+i].S == from: // a contact is no alias of itself
 				u.rows.Put(uint32(attr), textType, change.OpNull, schema.Value{})
-			case r[0].S == from && attr != catalog.AnnexFormer, r[1+i].S == from:
+			case r[0].S == from && attr != attrFormer, r[1+i].S == from:
 				u.set(attr, textValue(into))
 			}
 		}
 	}
+	// Update only: an alias that was erased since the SELECT must not come back.
 	return w.applyUpserts(ctx, systemBase, &u, true)
 }

@@ -10,18 +10,19 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// An expression outside of the list is computed as the id or the created_at of a COPY into contacts that is never written. So a key
-// has the same value in WHERE as in the list.
+// This file evaluates the expressions of a source outside its mapping: WHERE, the option time, and the contact alone. Each is wrapped in a
+// COPY into contacts, as its id or its created_at, and that COPY is run without being written. So a key of a record is read and typed in
+// WHERE exactly as in the mapping.
 
-// outcome is what an expression is for one row.
+// outcome is the result of an expression for one row.
 type outcome struct {
 	text       string
 	instant    int64  // ms; 0 for null
-	reason     string // why it has no value
-	missingKey bool   // one of the keys that it names is null or missing
+	reason     string // why the evaluation failed; empty if it did not
+	missingKey bool   // one of the keys that the expression reads is null or missing
 
-	lookupValue string // under BY: the value of which text is the contact
-	several     bool   // text is only one of those that have it
+	lookupValue string // under BY: the value that was looked up; text is then the contact that has it
+	several     bool   // under BY: several contacts have the value
 }
 
 func textLiteral(text string) *ast.Literal { return &ast.Literal{Kind: ast.LitText, Text: text} }
@@ -38,14 +39,15 @@ func asInstant(x ast.Expr) *ast.CopyFrom {
 	return stmt
 }
 
-// holds is the text that asCondition computes where its condition is true.
+// conditionTrue is the text that asCondition computes where its condition is true.
 const conditionTrue = "yes"
 
 func asCondition(x ast.Expr) *ast.CopyFrom {
 	return asText(&ast.Case{Whens: []ast.When{{Cond: x, Then: textLiteral(conditionTrue)}}, Else: textLiteral("no")})
 }
 
-// evaluate computes one of these statements for each row. An error is the server's.
+// evaluate runs a statement made by asText, asInstant or asCondition, and returns one outcome for each row. A fault of a row is in its
+// outcome; an error is a failure of the server.
 func (m *mapping) evaluate(ctx context.Context, stmt *ast.CopyFrom, rows []row) ([]outcome, error) {
 	outcomes := make([]outcome, 0, len(rows))
 	attempt := func(subset []row) error {
@@ -68,6 +70,7 @@ func (m *mapping) evaluateBatch(ctx context.Context, stmt *ast.CopyFrom, rows []
 	if err != nil {
 		return nil, err
 	}
+	// The importer numbers rows from 1.
 	for _, r := range res.Rejected {
 		outcomes[r.Row-1].reason = r.Reason
 	}
@@ -79,6 +82,7 @@ func (m *mapping) evaluateBatch(ctx context.Context, stmt *ast.CopyFrom, rows []
 			}
 		}
 	}
+	// The part has only the accepted rows. The id holds a text result, and the one column, if any, an instant.
 	part, _ := res.Part.(*change.Upsert)
 	for k, i := range acceptedRows(batch, res.Rejected) {
 		o := &outcomes[batch.Row[i]-1]
@@ -87,13 +91,14 @@ func (m *mapping) evaluateBatch(ctx context.Context, stmt *ast.CopyFrom, rows []
 			o.instant = part.Cols[0].Stored(k).I
 		}
 	}
+	// A result that was computed from a misread key is wrong, so this overrides it.
 	for i, reason := range misreadKeys(stmt.Map[len(stmt.Map)-1].X, batch) {
 		outcomes[batch.Row[i]-1].reason = reason
 	}
 	return outcomes, nil
 }
 
-// acceptedRows returns the index in a batch of each row of the part that was made of it.
+// acceptedRows maps each row of an imported part to its index in the batch. rejected must be sorted by row.
 func acceptedRows(batch *tabular.Batch, rejected []tabular.RowError) []int {
 	accepted := make([]int, 0, batch.Rows)
 	for i, number := range batch.Row {
@@ -105,7 +110,8 @@ func acceptedRows(batch *tabular.Batch, rejected []tabular.RowError) []int {
 	return accepted
 }
 
-// filter returns the rows for which a condition is true. It comes before the list, so that the others add no names to the schema.
+// filter returns the rows for which a condition is true. It skips those for which it is false or null, and rejects those for which it
+// fails.
 func (m *mapping) filter(ctx context.Context, condition ast.Expr, rows []row) (kept []row, _ error) {
 	outcomes, err := m.evaluate(ctx, asCondition(condition), rows)
 	if err != nil {
@@ -124,7 +130,7 @@ func (m *mapping) filter(ctx context.Context, condition ast.Expr, rows []row) (k
 	return kept, nil
 }
 
-// stamp gives rows the time that the option time computes. Where that is null, a row keeps the time of its record.
+// applyTimeOption gives each row the time that the option time computes. Where that is null, the row keeps the time of its record.
 func (m *mapping) applyTimeOption(ctx context.Context, rows []row) (stamped []row, _ error) {
 	outcomes, err := m.evaluate(ctx, asInstant(m.spec.time), rows)
 	if err != nil {
@@ -153,7 +159,7 @@ func (m *mapping) contactsOf(ctx context.Context, rows []row) ([]string, error) 
 	return contacts, err
 }
 
-// over returns the mapping of some other records than those of the block, and a row for each.
+// forRecords returns a mapping like m for other records, and a row for each. It serves to evaluate expressions on them.
 func (m *mapping) forRecords(records [][]byte) (*mapping, []row) {
 	other := &mapping{Writer: m.Writer, src: m.src, spec: m.spec, block: &Block{Records: records, Clock: m.block.Clock}, sch: m.sch}
 	rows := make([]row, len(records))

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// span is a part of a record, in bytes.
+// span is a byte range of a record.
 type span struct{ from, to int }
 
 func (s span) of(record []byte) []byte { return record[s.from:s.to] }
 
-// children yields the members of the JSON object at a place, or the elements of the array there with empty keys. It ends at the
-// first thing that is no JSON.
+// children yields the members of the JSON object in a span, or the elements of the array there with empty keys. It stops at the first
+// syntax error.
 func children(record []byte, at span) iter.Seq2[string, span] {
 	return func(yield func(string, span) bool) {
 		dec := json.NewDecoder(bytes.NewReader(at.of(record)))
@@ -39,10 +39,10 @@ func children(record []byte, at span) iter.Seq2[string, span] {
 	}
 }
 
-// maxPathDepth bounds the search for a path, as the reader of records bounds their nesting.
+// maxPathDepth bounds the recursion of memberAt.
 const maxPathDepth = 64
 
-// memberAt finds the value at a dotted path. As in a mapping, a point may also be part of a key.
+// memberAt finds the value at a dotted path. As in a mapping, a dot may also be part of a key.
 func memberAt(record []byte, path string) (span, bool) {
 	return memberWithin(record, span{0, len(record)}, path, maxPathDepth)
 }
@@ -70,6 +70,6 @@ func isObject(record []byte) bool {
 }
 
 func quoteJSON(text string) []byte {
-	quoted, _ := json.Marshal(text) // a text always can be
+	quoted, _ := json.Marshal(text) // cannot fail for a string
 	return quoted
 }

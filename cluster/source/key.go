@@ -16,10 +16,10 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// keyPrefix tells a key from a token, so that no login takes one for the other.
+// keyPrefix begins every write key. It tells a key from a user's token, so that neither is accepted for the other.
 const keyPrefix = "msk_"
 
-// NewKey returns a key for a source that is posted to, and the hash that the catalog keeps of it.
+// NewKey returns a new write key for a tracking or webhook source, and its hash. The catalog stores only the hash.
 func NewKey() (key, hash string) {
 	key = keyPrefix + rand.Text()
 	return key, hashOf(key)
@@ -27,9 +27,9 @@ func NewKey() (key, hash string) {
 
 var anyKey = regexp.MustCompile(keyPrefix + `[A-Z2-7]{26,}`)
 
-// withoutKeys hides the keys in a text. A message may bring the one that it is sent with.
+// withoutKeys redacts the write keys in a text. A message may contain the key that it was sent with.
 func withoutKeys(text string) string {
-	if !strings.Contains(text, keyPrefix) { // without a copy
+	if !strings.Contains(text, keyPrefix) { // the usual case, without a copy
 		return text
 	}
 	return anyKey.ReplaceAllLiteralString(text, keyPrefix+"…")
@@ -37,12 +37,13 @@ func withoutKeys(text string) string {
 
 func hashOf(key string) string { return hex.EncodeToString(auth.HashToken(key)) }
 
-// ErrUnknownKey is the error of a key that opens no source of the kind asked for.
+// ErrUnknownKey says that no source of the requested kind has the key.
 var ErrUnknownKey = errors.New("the key opens no source here")
 
-// Open returns the source of a kind that a key opens, which must have the name unless that is empty. It asks the catalog's leader
-// first: senders drop their data at ErrUnknownKey, so a node that cannot tell fails otherwise.
+// Open authenticates a write key, and returns its source. That must be of the given kind, and have the given name unless that is empty.
 func (w *Writer) Open(ctx context.Context, key string, kind catalog.SourceKind, name string) (*catalog.Source, error) {
+	// Catch up with the catalog's leader first. Senders drop their data when a key is refused, so a lagging node must not refuse a new key.
+	// If it cannot catch up, it fails with an error that senders retry.
 	if err := Patiently(ctx, func() error { return w.node.SyncCatalog(ctx) }); err != nil {
 		return nil, err
 	}
@@ -56,7 +57,7 @@ func (w *Writer) Open(ctx context.Context, key string, kind catalog.SourceKind, 
 	return src, nil
 }
 
-// Any says whether a source of any base passes a test. Before it says no, it asks the catalog's leader.
+// Any says whether a source of any base passes a test. Before it says no, it tries to catch up with the catalog's leader.
 func (w *Writer) Any(ctx context.Context, test func(*catalog.Source) bool) bool {
 	cat := w.node.Catalog()
 	return slices.ContainsFunc(cat.AllSources(), test) || w.node.TrySyncCatalog(ctx) && slices.ContainsFunc(cat.AllSources(), test)
@@ -65,10 +66,11 @@ func (w *Writer) Any(ctx context.Context, test func(*catalog.Source) bool) bool 
 // UnknownKeys returns how many requests this node has refused for their key.
 func (w *Writer) UnknownKeys() uint64 { return w.unknownKeys.Load() }
 
-// burstSeconds is how many seconds' worth of its rate a source takes at once.
+// burstSeconds is the size of a source's token bucket, in seconds of its rate.
 const burstSeconds = 10
 
-// Admit says why a source takes no request of so many messages now. The request that uses up the rate passes, whatever its size.
+// Admit returns an error if a source cannot take a request with this many messages now: it is paused, the cluster is overloaded, or its
+// rate is used up.
 func (w *Writer) Admit(src *catalog.Source, messages int) error {
 	if src.Paused {
 		return diag.New(diag.Unavailable, diag.Span{}, "the source is paused").WithHint("send the request again later")
@@ -76,17 +78,21 @@ func (w *Writer) Admit(src *catalog.Source, messages int) error {
 	if err := w.node.AdmitRows(); err != nil {
 		return err
 	}
-	if len(src.Lists[OptionOrigins]) > 0 && w.node.MemoryIsLow() { // anybody has its key
+	// A source with origins is used by web pages, so anybody has its key. It is shed first.
+	if len(src.Lists[OptionOrigins]) > 0 && w.node.MemoryIsLow() {
 		return diag.New(diag.Unavailable, diag.Span{}, "memory is filling up, and what is left of it is not for a source whose key pages publish")
 	}
 	perSecond := int64(intOption(src, optionRate, 0))
 	if perSecond == 0 {
 		return nil
 	}
-	limit, used := rate.Limit{Interval: time.Second / time.Duration(perSecond), Burst: burstSeconds * perSecond}, &w.Meter(src).rate
+	limit := rate.Limit{Interval: time.Second / time.Duration(perSecond), Burst: burstSeconds * perSecond}
+	used := &w.Meter(src).rate
+	// One token admits the request, so that one which is larger than the bucket can pass at all.
 	if !limit.Take(used) {
 		return diag.New(diag.Unavailable, diag.Span{}, "the source has used up its rate of %d messages a second", perSecond).WithHint("send the request again later")
 	}
+	// A negative refund charges the other messages. The bucket may go into debt.
 	limit.Refund(used, 1-int64(messages))
 	return nil
 }

@@ -12,25 +12,26 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 )
 
-// A list with contact BY attribute = … names contacts by a value. They are found once, before the list is applied, so a row without a
-// contact adds no names to the schema, and a row that is parked belongs to its contact and not to an address.
+// A mapping with "contact BY attribute = …" names contacts by a value, such as an e-mail address. They are looked up once, before the
+// mapping is applied. So a row without a contact adds no columns to the schema, and a rejected row is parked under its contact, where an
+// erasure finds it.
 
-// The option unmatched, and its values. The default is not to park: the address may be that of an erased person, and no erasure
-// reaches a parked record without a contact.
+// The option unmatched, and its values. The default is to skip: the address may be that of an erased person, and no erasure reaches a
+// parked record without a contact.
 const (
 	optionUnmatched = "unmatched"
 	unmatchedSkip   = "skip"
 	unmatchedPark   = "park"
 )
 
-// holder is whom a value names.
+// holder is the result of looking up one value.
 type holder struct {
-	id      string // empty if nobody has the value; of several the least
+	id      string // empty if no contact has the value; the smallest id if several do
 	several bool
 }
 
-// standing orders the contacts that have one value. Whoever has a published key can give any value to a visitor, so a visitor must
-// not make the value of a user ambiguous.
+// matchRank ranks the contacts that have the same value: a user before a lead, and a lead before a visitor. Anybody with a public write key
+// can give any value to a visitor, so a visitor must not make a user's value ambiguous.
 func matchRank(id string) int {
 	switch {
 	case id == "":
@@ -43,6 +44,7 @@ func matchRank(id string) int {
 	return 3
 }
 
+// add considers one more contact. Only contacts of the highest rank count.
 func (h *holder) add(id string) {
 	switch {
 	case matchRank(id) > matchRank(h.id):
@@ -52,7 +54,7 @@ func (h *holder) add(id string) {
 	}
 }
 
-// holdersOf returns whom each value of the attribute of BY names. An empty value names nobody.
+// holdersOf looks up each value in the attribute of BY. An empty value matches no contact.
 func (m *mapping) holdersOf(ctx context.Context, values []string) ([]holder, error) {
 	holders := make([]holder, len(values))
 	if m.src.FindsBy == "id" {
@@ -88,7 +90,7 @@ func (m *mapping) holdersOf(ctx context.Context, values []string) ([]holder, err
 	return holders, nil
 }
 
-// findInto returns the ingest.Find of a batch that notes in the outcomes of its rows what was sought, and who has it.
+// recordingFinder returns the look-up function for importing a batch. It also records each row's value and result in outcomes.
 func (m *mapping) recordingFinder(outcomes []outcome, batch *tabular.Batch) ingest.Find {
 	return func(ctx context.Context, values []string, _ bool) ([]ingest.Match, error) {
 		holders, err := m.holdersOf(ctx, values)
@@ -103,7 +105,7 @@ func (m *mapping) recordingFinder(outcomes []outcome, batch *tabular.Batch) inge
 	}
 }
 
-// foundBefore returns the ingest.Find of a batch whose rows have been through findContacts.
+// resolvedFinder returns a look-up function that reuses the contacts which findContacts has stored in the rows.
 func resolvedFinder(rows []row, batch *tabular.Batch) ingest.Find {
 	return func(context.Context, []string, bool) ([]ingest.Match, error) {
 		matches := make([]ingest.Match, batch.Rows)
@@ -121,8 +123,8 @@ func (s *Spec) contactCopy() *ast.CopyFrom {
 	return stmt
 }
 
-// findContacts gives rows the contacts that their values name, and takes out those whose value nobody or several have. A row without
-// a value stays, for the next step to say what it lacks.
+// findContacts sets the contact of each row under BY, and removes the rows whose value matches no contact or several. A row without a value
+// stays, so that the mapping rejects it with a precise reason.
 func (m *mapping) findContacts(ctx context.Context, rows []row) (kept []row, _ error) {
 	if m.spec.stmt.By == nil {
 		return rows, nil
@@ -142,6 +144,7 @@ func (m *mapping) findContacts(ctx context.Context, rows []row) (kept []row, _ e
 		case o.text != "" || o.lookupValue == "":
 			kept = append(kept, r)
 		case suppressions.Has(m.src.FindsBy, []byte(finder.Folded(o.lookupValue))):
+			// This comes before unmatched = park, which would store the address of an erased person.
 			m.counts.Suppressed++
 		case m.src.Options[optionUnmatched] == unmatchedPark:
 			m.counts.Unmatched++
@@ -154,7 +157,7 @@ func (m *mapping) findContacts(ctx context.Context, rows []row) (kept []row, _ e
 	return kept, nil
 }
 
-// foundContacts says whose the rows are that do not name their contacts themselves, for the digest of their block.
+// foundContacts lists the rows whose contact was looked up or redirected, each with that contact, for cutsDigest.
 func (m *mapping) foundContacts() (found []string) {
 	for _, p := range m.parts {
 		for _, r := range p.rows {

@@ -13,9 +13,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A source with a target stands for a COPY without a file.
+// The mapping of a source is the column list of a COPY without a file. This file checks it when the source is created, and prepares its
+// target.
 
-// keysOf returns the keys of records that a mapping names. One that a record lacks is null.
+// keysOf returns the keys of a record that a mapping reads. A key that a record lacks is null.
 func keysOf(stmt *ast.CopyFrom) []string {
 	values := make([]ast.Expr, len(stmt.Map))
 	for i, a := range stmt.Map {
@@ -24,7 +25,7 @@ func keysOf(stmt *ast.CopyFrom) []string {
 	return keysIn(values...)
 }
 
-// takesAll says whether keys that the mapping does not name go to their own names.
+// takesAll says whether a mapping also writes the keys that it does not mention, to columns of the same names.
 func takesAll(stmt *ast.CopyFrom) bool { return stmt.Star || len(stmt.Map) == 0 }
 
 // givesIDs says whether the events of a mapping may have ids.
@@ -49,9 +50,10 @@ func (s *Spec) check(sch *schema.Schema, opt bind.Options) error {
 	return err
 }
 
-// checkMapping refuses a mapping that no record could pass. One that takes all keys is checked for its own list.
+// checkMapping binds a mapping as if a record had all the keys that it reads, and returns the error that every record would get.
 func checkMapping(stmt *ast.CopyFrom, sch *schema.Schema, opt bind.Options) error {
 	keys := keysOf(stmt)
+	// Such a mapping takes the required columns from keys of the same names, so assume that those are there too.
 	if takesAll(stmt) {
 		wanted := []string{stmt.ContactField()}
 		if ev, ok := sch.Event(stmt.Target.Name); ok && ev.Object {
@@ -74,7 +76,8 @@ func checkMapping(stmt *ast.CopyFrom, sch *schema.Schema, opt bind.Options) erro
 	return err
 }
 
-// Prepare makes the event type that a new source writes into, unless it is there. It returns a warning, or an empty text.
+// Prepare creates the event type that a new source writes into, unless it exists. It returns a warning if retried events would be stored
+// twice.
 func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schema.Schema) (warning string, err error) {
 	if stmt.Into == nil {
 		return warnOfEventsWithoutIDs(sch), nil
@@ -85,14 +88,17 @@ func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, d *catalog
 	if d.Options[optionPreset] != "" {
 		return w.prepareTargets(ctx, stmt, d, sch)
 	}
-	if sch, err = w.fit(ctx, sch, stmt.Into.Name, nil, givesIDs(stmt.Copy())); err != nil {
+	sch, err = w.fit(ctx, sch, stmt.Into.Name, nil, givesIDs(stmt.Copy()))
+	if err != nil {
 		return "", err
 	}
-	if ev, ok := sch.Event(stmt.Into.Name); !ok || ev.Object || stmt.Kind != ast.SourceWebhook {
+	ev, ok := sch.Event(stmt.Into.Name)
+	switch {
+	case !ok || ev.Object || stmt.Kind != ast.SourceWebhook: // objects are overwritten, and Kafka is deduplicated by offsets
 		return "", nil
-	} else if !givesIDs(stmt.Copy()) && ev.IDProp == 0 {
+	case !givesIDs(stmt.Copy()) && ev.IDProp == 0:
 		return "the list has no event_id, so an event that its sender repeats is stored twice", nil
-	} else if !ev.HasID {
+	case !ev.HasID:
 		return duplicateWarning(ev.Name), nil
 	}
 	return "", nil
@@ -102,7 +108,7 @@ func duplicateWarning(event string) string {
 	return fmt.Sprintf("an event that its sender repeats is stored twice, until ALTER EVENT %s ID event_id", phrase.Name(event))
 }
 
-// withoutIDs warns of the event types that would store a message of an SDK twice.
+// warnOfEventsWithoutIDs returns a warning about the event types that would store a retried message twice, or "".
 func warnOfEventsWithoutIDs(sch *schema.Schema) string {
 	var names []string
 	for i := range sch.Events {

@@ -8,21 +8,21 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// After an outage all SDKs empty their queues at once. Their requests wait with nothing but their bodies, which the protocol
-// counts, and only as many are decoded as fit into a share of the server's memory.
+// Admission control. After an outage all SDKs flush their queues at once, and a decoded request takes many times the size of its body. So a
+// request reserves memory before it is decoded. While it waits it holds only its body, which the frontend accounts for.
 
 const (
-	// memoryShare is the part of the server's memory, one in so many, that the requests to sources may take together.
+	// memoryShare gives the requests to sources one eighth of the server's memory together.
 	memoryShare = 8
 	// unlimitedMemory stands for the memory of a server without a limit.
 	unlimitedMemory = 8 << 30
 	// bytesPerBodyByte is what a byte of JSON may take on its way to the log: as cells, as columns, split by group, and encoded.
 	bytesPerBodyByte = 40
-	// maxRequestBytes is what one request takes at most, since a long one is written in steps.
+	// maxRequestBytes is the largest reservation. A longer request is written in batches, and needs no more.
 	maxRequestBytes = 64 << 20
 )
 
-// requestMemory is that share.
+// requestMemory is the pool from which requests reserve.
 type requestMemory struct {
 	free  *semaphore.Weighted // it serves in the order of arrival, so small requests cannot starve a large one
 	bytes int64
@@ -35,8 +35,9 @@ func newRequestMemory(limit int64) requestMemory {
 	return requestMemory{semaphore.NewWeighted(limit / memoryShare), limit / memoryShare}
 }
 
-// Reserve waits until a body of so many bytes may be decoded, or ctx ends. Unless it fails, release must follow.
+// Reserve blocks until there is memory to decode a body of the given size, or ctx ends. On success the caller must call release.
 func (w *Writer) Reserve(ctx context.Context, bodyBytes int) (release func(), err error) {
+	// A reservation larger than the pool would wait for ever.
 	needed := min(int64(bodyBytes)*bytesPerBodyByte, maxRequestBytes, w.memory.bytes)
 	if w.memory.free.Acquire(ctx, needed) != nil {
 		return nil, diag.New(diag.Unavailable, diag.Span{}, "other requests to sources take the %d MiB of memory that all may have together", w.memory.bytes>>20).

@@ -12,39 +12,41 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// MERGE CONTACT leaves an alias of the old id in the annex: the owner is the target, and the link has the time of the merge. A message
-// that is not newer than that is the target's, which has all that came before it. So a repetition is a duplicate there, and makes no
-// second contact with a consent that was withdrawn. A newer message creates the old id anew, as every other write does.
+// Late messages for a merged contact. MERGE CONTACT leaves an alias for the old id in the system base: its owner is the merge target, and
+// linked is the time of the merge. A message that is not newer than the merge is redirected to the target, which has the old contact's
+// history. So a retry is recognised there as a duplicate, and does not create a second contact with, say, a consent that has since been
+// withdrawn. A newer message creates the old id again, as any other write does.
 
-// beforeAll is the time of a message that sets only the attributes which were never written, as the merge did with the old contact's.
+// oldestWriteTime is the time given to redirected attributes. It loses against every other write, so they only fill attributes that the
+// target never had, as the merge itself did.
 const oldestWriteTime = 1
 
-// merger is where a contact went, and when, in ms.
+// pastMerge says into which contact an id was merged, and when, in ms.
 type pastMerge struct {
 	into string
 	at   int64
 }
 
-// NoteMerge has the late messages of a contact follow it into another. It comes after Merged.
+// NoteMerge records a merge, so that late messages for the old id are redirected. It must be called after Merged.
 func (w *Writer) NoteMerge(ctx context.Context, sch *schema.Schema, from, into string) error {
-	systemBase := w.node.Catalog().Annex(sch.Base)
-	if systemBase == nil || from == into || catalog.IsVisitor(from) || isLead(from) { // those have aliases of their own
+	systemBase := w.systemBaseOf(sch.Base)
+	if systemBase == nil || from == into || catalog.IsVisitor(from) || isLead(from) { // visitors and leads have aliases already
 		return nil
 	}
 	var u upsertBuilder
 	u.begin(from)
-	u.set(catalog.AnnexOwner, textValue(into))
-	u.set(catalog.AnnexLinked, instantValue(w.Now()))
+	u.set(attrOwner, textValue(into))
+	u.set(attrLinked, instantValue(w.Now()))
 	return w.applyUpserts(ctx, systemBase, &u, false)
 }
 
-// mergersOf returns those of some contacts that were merged away, by their ids.
+// pastMergesOf returns the recorded merges of some ids, or nil if there are none.
 func (w *Writer) pastMergesOf(ctx context.Context, src *catalog.Source, ids []string) (merges map[string]pastMerge, _ error) {
 	_, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return nil, err
 	}
-	err = w.node.Scalars(ctx, systemBase, ids, []schema.AttrID{catalog.AnnexOwner, catalog.AnnexLinked}, func(i int, v []node.Scalar) {
+	err = w.node.Scalars(ctx, systemBase, ids, []schema.AttrID{attrOwner, attrLinked}, func(i int, v []node.Scalar) {
 		if v[0].S == "" || v[1].I == 0 {
 			return
 		}
@@ -56,10 +58,12 @@ func (w *Writer) pastMergesOf(ctx context.Context, src *catalog.Source, ids []st
 	return merges, err
 }
 
-// FollowMerges gives the messages from before the merge of their user to its target. It may be repeated.
+// FollowMerges redirects each message that is older than the merge of its user to the merge target. It changes senders and rows in place,
+// and may be called again for a retry.
 func (w *Writer) FollowMerges(ctx context.Context, src *catalog.Source, senders []Sender, rows []Row) error {
 	var users []string
 	for _, s := range senders {
+		// A message without a time counts as new, and is never redirected.
 		if s.User != "" && s.Earliest != Untimed && (users == nil || s.User != users[len(users)-1]) {
 			users = append(users, s.User)
 		}
@@ -76,6 +80,7 @@ func (w *Writer) FollowMerges(ctx context.Context, src *catalog.Source, senders 
 			followed[i] = true
 		}
 	}
+	// Redirected attributes must not overwrite the target's own.
 	for i := range rows {
 		if r := &rows[i]; followed[r.Message] && r.Target == bind.ContactsTable {
 			r.Time = oldestWriteTime
@@ -86,7 +91,7 @@ func (w *Writer) FollowMerges(ctx context.Context, src *catalog.Source, senders 
 
 // followMerges is FollowMerges for the parts of a mapping.
 func (m *mapping) followMerges(ctx context.Context) error {
-	if m.spec.stmt.By != nil && m.spec.provider == nil { // all its contacts were just found
+	if m.spec.stmt.By != nil && m.spec.provider == nil { // BY has just found these contacts, so none is merged away
 		return nil
 	}
 	for _, p := range m.parts {
@@ -106,7 +111,8 @@ func (m *mapping) followMerges(ctx context.Context) error {
 	return nil
 }
 
-// contactsOfPart returns where a part has the ids of its contacts, and the index of each row's id. codes is nil if it has none.
+// contactsOfPart returns pointers to the contact ids of a part. If they are dictionary-encoded, *codes has the index of each row's id.
+// Otherwise codes or *codes is nil, and there is one id for each row.
 func contactsOfPart(part change.Part) (ids *change.Strings, codes *[]uint32) {
 	switch p := part.(type) {
 	case *change.Track:
@@ -117,7 +123,7 @@ func contactsOfPart(part change.Part) (ids *change.Strings, codes *[]uint32) {
 	return &part.(*change.Upsert).IDs, nil
 }
 
-// redirect gives the rows of a part that are from before a merge to its target.
+// redirect changes the contact of each row that is older than its contact's merge to the merge target.
 func (m *mapping) redirect(ctx context.Context, p mappedPart, merges map[string]pastMerge) error {
 	_, isEvents := p.Part.(*change.Track)
 	if isEvents && m.spec.provider != nil {
@@ -141,6 +147,7 @@ func (m *mapping) redirect(ctx context.Context, p mappedPart, merges map[string]
 		}
 		followed.AppendString(id)
 	}
+	// Rows with the same id may now have different contacts, so the part gets one id for each row, and no dictionary.
 	*ids = followed
 	if codes != nil {
 		*codes = nil
@@ -148,17 +155,17 @@ func (m *mapping) redirect(ctx context.Context, p mappedPart, merges map[string]
 	return nil
 }
 
-// followForEver has newer messages follow too, unless the old id is a contact again. A provider goes on naming the id that a mail had
-// when it was sent, and its unsubscribe must reach the person.
+// extendMergesOfUnusedIDs has newer messages redirected too, unless the old id is a contact again. A mail provider keeps reporting the id
+// that a mail had when it was sent, and an unsubscribe must reach the person.
 func (m *mapping) extendMergesOfUnusedIDs(ctx context.Context, merges map[string]pastMerge) error {
 	gone, err := m.absentIDs(ctx, m.sch, slices.Collect(maps.Keys(merges)))
 	for _, id := range gone {
-		merges[id] = pastMerge{into: merges[id].into, at: Untimed}
+		merges[id] = pastMerge{into: merges[id].into, at: Untimed} // Untimed is later than any message
 	}
 	return err
 }
 
-// absent returns those of some ids that no contact has.
+// absentIDs returns the ids that no contact has.
 func (w *Writer) absentIDs(ctx context.Context, sch *schema.Schema, ids []string) (absent []string, _ error) {
 	if len(ids) == 0 {
 		return nil, nil

@@ -15,20 +15,20 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Counts is what a source has done since the start of one node, or of each.
+// Counts are the counters of a source since its node started, or their sum over all nodes. They are not persisted.
 type Counts struct {
 	Received   uint64 // messages or records that were taken
 	Stored     uint64 // events, objects and changes of contacts that they became
-	Duplicates uint64 // events that their contact had, and messages that it remembers
-	Outdated   uint64 // messages that left a value as a later write had made it
+	Duplicates uint64 // events and messages that were dropped because their id was known
+	Outdated   uint64 // messages that lost against a newer write
 	Erased     uint64 // rows that were dropped because their contact was deleted later
 	Suppressed uint64 // rows with an id or a value that is suppressed
 	Parked     uint64 // messages that were parked, whole or for one of their values
-	Lost       uint64 // messages that would have been parked, had there been room
-	Refused    uint64 // requests that their senders will not repeat
-	Failures   uint64 // requests that were put off, and attempts that failed
+	Lost       uint64 // messages that could not be parked because the quota was full
+	Refused    uint64 // requests that were refused for good
+	Failures   uint64 // requests and attempts that failed, and will be retried
 
-	Skipped uint64 // records and elements that WHERE, on_delete or a preset has passed over, and empty arrays of each
+	Skipped uint64 // records and elements skipped by WHERE, on_delete or a preset, and empty arrays under each
 	Deleted uint64 // contacts and objects that deletions have deleted or cleared
 	Rounded uint64 // numbers with more decimals than their type has
 	Widened uint64 // attributes and properties that got a wider type
@@ -40,14 +40,19 @@ type Counts struct {
 	Error     string  // the last refusal or failure
 	ErrorAt   int64
 
-	// Lag is how many records are yet to be read. Behind is for how long the oldest that is known of them has waited.
+	// Lag is how many Kafka records are yet to be read. Behind is the age of the oldest of them that is known.
 	Lag    int64
 	Behind time.Duration
 }
 
 func (c *Counts) add(o Counts) {
-	c.Received, c.Stored, c.Duplicates = c.Received+o.Received, c.Stored+o.Stored, c.Duplicates+o.Duplicates
-	c.Parked, c.Lost, c.Refused, c.Failures = c.Parked+o.Parked, c.Lost+o.Lost, c.Refused+o.Refused, c.Failures+o.Failures
+	c.Received += o.Received
+	c.Stored += o.Stored
+	c.Duplicates += o.Duplicates
+	c.Parked += o.Parked
+	c.Lost += o.Lost
+	c.Refused += o.Refused
+	c.Failures += o.Failures
 	c.Skipped += o.Skipped
 	c.Deleted += o.Deleted
 	c.Outdated += o.Outdated
@@ -56,8 +61,10 @@ func (c *Counts) add(o Counts) {
 	c.Rounded += o.Rounded
 	c.Widened += o.Widened
 	c.Unmatched += o.Unmatched
-	c.PerSecond, c.Lag = c.PerSecond+o.PerSecond, c.Lag+o.Lag
-	c.LastAt, c.Behind = max(c.LastAt, o.LastAt), max(c.Behind, o.Behind)
+	c.PerSecond += o.PerSecond
+	c.Lag += o.Lag
+	c.LastAt = max(c.LastAt, o.LastAt)
+	c.Behind = max(c.Behind, o.Behind)
 	if o.ErrorAt > c.ErrorAt {
 		c.Error, c.ErrorAt = o.Error, o.ErrorAt
 	}
@@ -74,10 +81,10 @@ type Meter struct {
 
 	mu      sync.Mutex
 	counts  Counts
-	oldest  int64 // the time of the record that Behind is about, ms; 0 if there is none
-	seconds [rateSeconds]struct{ at, received int64 }
-	denied  map[widening]int64 // when the base last refused it, ms
-	// parkedBytes is what the source's parked messages took at parkedAt, in ms, and what this node has parked since.
+	oldest  int64                                     // the time of the record that Behind is about, ms; 0 if there is none
+	seconds [rateSeconds]struct{ at, received int64 } // a ring with one bucket for each second
+	denied  map[widening]int64                        // when each was last refused, ms
+	// parkedBytes is the size of the source's parked messages as measured at parkedAt (ms), plus what this node has parked since.
 	parkedBytes, parkedAt int64
 }
 
@@ -98,7 +105,8 @@ func (m *Meter) Receive(n int) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.counts.Received, m.counts.LastAt = m.counts.Received+uint64(n), m.now()
+	m.counts.Received += uint64(n)
+	m.counts.LastAt = m.now()
 	at := m.counts.LastAt / 1000
 	s := &m.seconds[at%rateSeconds]
 	if s.at != at {
@@ -113,13 +121,13 @@ func (m *Meter) add(more Counts) {
 	m.counts.add(more)
 }
 
-// Fail counts something that will be tried again.
+// Fail counts a failure that will be retried.
 func (m *Meter) Fail(err error) { m.note(err, &m.counts.Failures, 1) }
 
-// Refuse counts a request that its sender will not repeat.
+// Refuse counts a request that is refused for good.
 func (m *Meter) Refuse(err error) { m.note(err, &m.counts.Refused, 1) }
 
-// warn shows something that makes no request fail, but that somebody should mend.
+// warn sets the error that SHOW SOURCES shows, without counting a failure.
 func (m *Meter) warn(err error) { m.note(err, new(uint64), 0) }
 
 func (m *Meter) note(err error, count *uint64, n int) {
@@ -139,9 +147,10 @@ func (m *Meter) SetLag(records, oldest int64) {
 	m.counts.Lag, m.oldest = records, oldest
 }
 
-// wrote counts a write. Its result does not tell the contacts that rows of attributes made from those that events did.
+// wrote counts the result of a write. whole says that the write succeeded in all groups.
 func (m *Meter) wrote(parts []change.Part, done node.Written, whole bool) {
 	stored := done.Events + done.Objects
+	// The result has no count of stored attribute rows, so derive it: all rows minus those that were dropped.
 	if whole && done.Repeated == 0 && slices.ContainsFunc(parts, isUpsert) {
 		rows := uint64(change.RowCount(&change.Change{Parts: slices.DeleteFunc(slices.Clone(parts), isDeletion)}))
 		stored = rows - min(rows, done.Duplicates+done.Outdated+done.Erased+uint64(len(done.Rejected)))
@@ -172,7 +181,8 @@ func isDeletion(p change.Part) bool {
 func (m *Meter) parked(n uint64, bytes int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.counts.Parked, m.parkedBytes = m.counts.Parked+n, m.parkedBytes+bytes
+	m.counts.Parked += n
+	m.parkedBytes += bytes
 }
 
 // Counts returns the figures of this node.
@@ -203,7 +213,7 @@ func (w *Writer) ownCounts(base schema.BaseID) map[uint64]Counts {
 	return all
 }
 
-// Counts returns the figures of a base's sources by their ids, of all nodes together. missing is told of each node that does not answer.
+// Counts returns the counters of a base's sources by id, summed over all nodes. missing is called for each node that does not answer.
 func (w *Writer) Counts(ctx context.Context, base schema.BaseID, missing func(node string, err error)) map[uint64]Counts {
 	all := w.ownCounts(base)
 	if len(all) == 0 {
@@ -222,7 +232,7 @@ func (w *Writer) Counts(ctx context.Context, base schema.BaseID, missing func(no
 	return all
 }
 
-// forgetMeters removes those of sources that were dropped.
+// forgetMeters removes the meters of dropped sources.
 func (w *Writer) forgetMeters() {
 	w.meters.Range(func(id, m any) bool {
 		if w.node.Catalog().SourceByID(m.(*Meter).base, id.(uint64)) == nil {

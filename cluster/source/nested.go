@@ -10,7 +10,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// NestedTraits returns those that the sources of a base have noted.
+// Tracking flattens nested traits: {"address": {"city": …}} becomes the attribute address_city. A later {"address": null} must clear
+// that attribute, so the catalog records which attributes came from which object.
+
+// NestedTraits returns the nested traits that the sources of a base have recorded.
 func (w *Writer) NestedTraits(base schema.BaseID) (all []catalog.NestedTrait) {
 	for _, src := range w.node.Catalog().Sources(base) {
 		all = append(all, src.Nested...)
@@ -18,7 +21,7 @@ func (w *Writer) NestedTraits(base schema.BaseID) (all []catalog.NestedTrait) {
 	return all
 }
 
-// NoteNested has a source remember those of some nested traits that have become attributes.
+// NoteNested records nested traits in the catalog, up to a limit. It skips those whose attribute was not created.
 func (w *Writer) NoteNested(ctx context.Context, src *catalog.Source, traits []catalog.NestedTrait) error {
 	if len(traits) == 0 || !w.node.KnowsOrder() {
 		return nil
@@ -36,7 +39,7 @@ func (w *Writer) NoteNested(ctx context.Context, src *catalog.Source, traits []c
 	return w.node.ChangeSource(ctx, sch, catalog.OpNoteNested, &catalog.SourceChange{Name: src.Name, ID: src.ID, Nested: traits})
 }
 
-// Texts returns the values that some contacts have in a TEXT or an INT attribute, by their ids. It lacks those who have none.
+// Texts reads a TEXT or INT attribute of some contacts, as text by id. Contacts without a value are left out.
 func (w *Writer) Texts(ctx context.Context, src *catalog.Source, attribute string, ids []string) (map[string]string, error) {
 	sch, _, err := w.schemasOf(src)
 	if err != nil {

@@ -13,15 +13,18 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Objects follow their table under on_delete = delete. The base knows an object by its contact and its id, and the table knows a
-// row by its key. If the key has the contact, the two agree. Else the id must be made of the whole key: it is then unique in the
-// table, and whichever contact has it had that row. An id that is made of less may be that of other rows too, and is never sought.
+// Under on_delete = delete, objects mirror the rows of an upstream table. The base identifies an object by its contact and its id, while a
+// deletion has only the row's primary key. There are three cases:
+//
+//   - The key contains the contact and the id. The object is deleted directly.
+//   - The id is computed from the whole key. It is then unique in the table, so the object is searched for among all contacts.
+//   - The id is computed from a part of the key. Other rows may share it, so it is never searched for, and the deletion is parked.
 
-// ownedObject is an object as the base knows it.
+// ownedObject is the primary key of an object in the base.
 type ownedObject struct{ contact, id string }
 
-// objectsInKeys returns the object that each record of a key names. Its contact is empty if it has to be sought, and its id is
-// empty if the key names no object.
+// objectsInKeys returns the object that each key record identifies. Its contact is empty if it has to be searched for. Its id is empty if
+// the key identifies no object.
 func (m *mapping) objectsInKeys(ctx context.Context, rows []row) ([]ownedObject, error) {
 	contacts, err := m.idsInKeys(ctx, m.spec.stmt.ContactField(), rows)
 	if err != nil {
@@ -41,7 +44,7 @@ func (m *mapping) objectsInKeys(ctx context.Context, rows []row) ([]ownedObject,
 	return objects, nil
 }
 
-// namesWholeKey says whether some keys have all the columns that the record of a key has.
+// namesWholeKey says whether the names that an id expression reads cover all columns of a key record.
 func namesWholeKey(named []string, record []byte) bool {
 	const key = catalog.RecordPrefix + originKey
 	if slices.Contains(named, key) {
@@ -60,7 +63,7 @@ func namesWholeKey(named []string, record []byte) bool {
 	return columns > 0
 }
 
-// storedObjects returns the objects of all contacts that have one of some ids.
+// storedObjects finds the objects with the given ids, among all contacts.
 func (m *mapping) storedObjects(ctx context.Context, ev *schema.EventType, ids []string) (stored []ownedObject, _ error) {
 	for page := range slices.Chunk(ids, idsPerScan) {
 		values := make([]schema.Value, len(page))
@@ -78,7 +81,7 @@ func (m *mapping) storedObjects(ctx context.Context, ev *schema.EventType, ids [
 	return stored, nil
 }
 
-// deleteObjects returns the part that deletes the objects that some keys name, or nil.
+// deleteObjects returns the part that deletes the objects that some key records identify, or nil.
 func (m *mapping) deleteObjects(ctx context.Context, ev *schema.EventType, rows []row) (change.Part, error) {
 	named, err := m.objectsInKeys(ctx, rows)
 	if err != nil {
@@ -103,7 +106,8 @@ func (m *mapping) deleteObjects(ctx context.Context, ev *schema.EventType, rows 
 	return objectDeletion(ev, append(known, found...)), nil
 }
 
-// leaveFormerOwners returns the part that takes the objects of the block from all contacts but the last that got each, or nil.
+// leaveFormerOwners handles upstream rows that move to another contact, which would leave a stale copy with the old one. It returns the
+// part that deletes each object of the block from all contacts but its last owner, or nil.
 func (m *mapping) leaveFormerOwners(ctx context.Context) (change.Part, error) {
 	ev, isObject := m.sch.Event(m.src.Target)
 	if m.block.Keys == nil || !isObject {
@@ -114,6 +118,7 @@ func (m *mapping) leaveFormerOwners(ctx context.Context) (change.Part, error) {
 	if err != nil {
 		return nil, err
 	}
+	// Find the last owner of each object in the block. Only objects whose id is their whole key can move.
 	var held []ownedObject
 	owners := map[string]string{} // by id; empty if its row has no contact any more
 	lastRecord := map[string]int{}
@@ -128,7 +133,8 @@ func (m *mapping) leaveFormerOwners(ctx context.Context) (change.Part, error) {
 			}
 		}
 	}
-	// Only Debezium's key is known to be the id without a row that agrees.
+	// A row that has lost its contact wrote no object, and its old owner must lose it too. Without a written row to compare with, the key
+	// is trusted to be the id only under Debezium.
 	ownerless := slices.Clone(m.unmatched)
 	for _, r := range m.rejected {
 		if m.spec.hasNullContact(m.block.Records[r.record]) {
@@ -142,6 +148,7 @@ func (m *mapping) leaveFormerOwners(ctx context.Context) (change.Part, error) {
 			owners[o.id] = ""
 		}
 	}
+	// Delete every other copy: those that are stored, and those that earlier records of this block are about to write.
 	stored, err := m.storedObjects(ctx, ev, slices.Collect(maps.Keys(owners)))
 	if err != nil {
 		return nil, err
@@ -150,7 +157,8 @@ func (m *mapping) leaveFormerOwners(ctx context.Context) (change.Part, error) {
 	return objectDeletion(ev, former), nil
 }
 
-// hasNullContact says whether a record has the keys of its contact, and null in all. One that lacks them may only be misread.
+// hasNullContact says whether all keys from which the contact is computed are present and null. A missing key may be a mistake in the
+// mapping, and must not delete anything.
 func (s *Spec) hasNullContact(record []byte) bool {
 	keys := keysIn(s.contact())
 	return len(keys) > 0 && !slices.ContainsFunc(keys, func(key string) bool {

@@ -25,7 +25,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The options that the packages of the kinds read.
+// The options that the protocols' packages read.
 const (
 	OptionOrigins  = "origins"
 	OptionContext  = "context"
@@ -61,7 +61,7 @@ const (
 	maxParkedMiB   = 128 // SHOW PARKED sorts them within the memory of a statement
 )
 
-// kinds has the kinds of the catalog by those of the language.
+// kinds maps the parser's kinds of sources to the catalog's.
 var kinds = [...]catalog.SourceKind{ast.SourceTracking: catalog.Tracking, ast.SourceWebhook: catalog.Webhook, ast.SourceKafka: catalog.Kafka}
 
 // dialectOptions say how the texts of records are written, as those of COPY with the same names do.
@@ -86,14 +86,16 @@ var optionsOf = map[catalog.SourceKind][]string{
 
 var listOptions = []string{OptionOrigins, OptionContext, optionNull}
 
-// envelopeOf has the envelope that each kind can open.
+// envelopeOf has the value of the option envelope that each kind of source supports.
 var envelopeOf = map[catalog.SourceKind]string{catalog.Webhook: "sns", catalog.Kafka: "debezium"}
 
-// Define checks CREATE SOURCE under a schema. Of a topic's URL and the options of its brokers and its registry it checks only that they are texts.
+// Define validates CREATE SOURCE against a schema, and returns the definition to store. Of a topic's URL and the options for its brokers
+// and its registry, it checks only that they are texts.
 func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*catalog.SourceDefinition, error) {
 	d := &catalog.SourceDefinition{Kind: kinds[stmt.Kind], Options: map[string]string{}, Lists: map[string][]string{}, Secrets: map[string]string{}}
 	var err error
-	if d.URL, err = write.CreateSource(stmt, sch, opt); err != nil {
+	d.URL, err = write.CreateSource(stmt, sch, opt)
+	if err != nil {
 		return nil, err
 	}
 	if stmt.Into != nil {
@@ -119,6 +121,7 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 			d.Options[s.Name] = s.Values[0]
 		}
 	}
+	// A tracking source has no INTO, and no mapping to check.
 	if err != nil || stmt.Into == nil {
 		return d, cmp.Or(err, checkAddress(d, sch))
 	}
@@ -172,8 +175,8 @@ func checkTarget(stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schem
 	return nil
 }
 
-// FollowTable gives the default on_delete = delete to a definition that reads Debezium's changes into objects. old is the source that
-// it replaces, or nil. One that has parked deletions so far, as all did before there was the option, goes on doing so.
+// FollowTable sets the default on_delete = delete in a definition that reads Debezium's changes into objects. old is the source that it
+// replaces, or nil. If that source did not delete, the default is not set, so that replacing a source never makes it start deleting.
 func FollowTable(d *catalog.SourceDefinition, old *catalog.Source, sch *schema.Schema) {
 	ev, exists := sch.Event(d.Target)
 	readsTable := d.Kind == catalog.Kafka && d.Options[OptionEnvelope] != "" && exists && ev.Object && d.Options[optionEach] == ""
@@ -182,7 +185,7 @@ func FollowTable(d *catalog.SourceDefinition, old *catalog.Source, sch *schema.S
 	}
 }
 
-// checkSetting says what an option takes, unless that is what it has.
+// checkSetting returns "" if an option's value is valid, and otherwise a description of the values that it takes.
 func checkSetting(kind catalog.SourceKind, s write.Setting) (expected string) {
 	unless := func(ok bool, expected string) string {
 		if ok {
@@ -252,7 +255,7 @@ func isNoOrigin(origin string) bool {
 	return origin != "*" && (err != nil || u.Host == "" || origin != u.Scheme+"://"+u.Host || strings.Contains(origin, "*"))
 }
 
-// number returns an option that Define has checked.
+// intOption returns a numeric option, or a default if it is not set. Define has validated it.
 func intOption(src *catalog.Source, option string, otherwise int) int {
 	if n, err := strconv.Atoi(src.Options[option]); err == nil {
 		return n
@@ -260,7 +263,8 @@ func intOption(src *catalog.Source, option string, otherwise int) int {
 	return otherwise
 }
 
-// budgetOf returns how many names a source may add. A key that pages publish leaves half of each event type to others.
+// budgetOf returns how many names a source may add to the schema. A tracking key may be public, so such a source may fill only half of the
+// properties of an event type.
 func budgetOf(src *catalog.Source) catalog.Budget {
 	b := catalog.Budget{
 		Attributes: intOption(src, optionAttributes, 200), Events: intOption(src, optionEvents, 200), Properties: intOption(src, optionProperties, 1000),
@@ -272,13 +276,13 @@ func budgetOf(src *catalog.Source) catalog.Budget {
 	return b
 }
 
-// visitorsKeptFor returns for how many ms after its last message a visitor is kept; 0 is for ever.
+// visitorRetention returns for how many ms a visitor is kept after its last message; 0 is for ever.
 func visitorRetention(src *catalog.Source) int64 {
 	d, _ := calendar.ParseDuration(src.Options[optionAnonymous]) // the zero duration after an error
 	return d.MS
 }
 
-// seenEvery returns how old the note of a visitor's last message may get, in ms. To renew it costs a write.
+// seenRefreshInterval returns how stale a visitor's attribute seen may get, in ms. Each refresh costs a write.
 func seenRefreshInterval(src *catalog.Source) int64 {
 	if kept := visitorRetention(src); kept > 0 {
 		return min(kept/100, time.Hour.Milliseconds())
@@ -313,8 +317,8 @@ func ShownOptions(src *catalog.Source) string {
 	return strings.Join(all, ", ")
 }
 
-// HowMapped returns a text that changes with all that decides which rows the records of a source become. For a definition without
-// the later options it is the text of the releases before, since an announced block has its digest.
+// HowMapped returns a fingerprint of the parts of a definition that decide which rows a record becomes. Kafka sources store its digest with
+// a block in flight, also across an upgrade. So the text of an existing definition must never change: an option is added only if it is set.
 func HowMapped(d *catalog.SourceDefinition) string {
 	text := fmt.Sprintf("%q %q %q", d.Target, d.Mapping, d.Options[OptionEnvelope])
 	for _, name := range slices.Concat([]string{optionEach, ast.SettingTime, optionOnDelete, optionOnKeyChange, broker.OptionRegistry}, dialectOptions) {

@@ -14,11 +14,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Messages come twice, late and out of order. The shards decide which of their rows count (change.Messages), in the same step in
-// which they store them. A source only says when each message was made.
+// Messages arrive twice, late and out of order. The shards resolve that, in the same step in which they store the rows: the newest write of
+// an attribute wins, a known message id is dropped, and so is a message that is not newer than its contact's tombstone. This file only
+// attaches what they need for it, the times and ids of change.Messages.
 
-// Untimed is the earliest time of a message that has no time of its own. It counts as made when a shard stores it, so that no
-// difference between the clocks of two nodes can make it older than a statement that was answered before it came.
+// Untimed stands for the time of a message that has none. Such a message counts as made when a shard applies it. Had the receiving node
+// stamped it, clock skew could make it older than a statement that was acknowledged before it arrived.
 const Untimed = math.MaxInt64
 
 // The option order, and its values.
@@ -28,21 +29,22 @@ const (
 	orderByArrival = "arrival" // each message overwrites, as a statement does
 )
 
-// describe has the shards treat the rows of a part as messages of a source. During an upgrade they are plain rows.
+// attachMessageInfo marks the rows of a part as messages, with their times and ids.
 func (w *Writer) attachMessageInfo(src *catalog.Source, part change.Part, messages change.Messages) {
+	// During a rolling upgrade, older nodes could not apply them. They stay plain rows until then.
 	if !w.node.KnowsOrder() {
 		return
 	}
+	// Events never overwrite, and under order = arrival the last to arrive wins. Earliest stays in both cases, so tombstones still apply.
 	if _, isEvents := part.(*change.Track); isEvents || src.Options[optionOrder] == orderByArrival {
 		messages.Times = nil
 	}
 	*change.MessagesOf(part) = messages
 }
 
-// messagesOf returns when the rows of a mapped part were made.
+// messagesOf computes the times and ids for the rows of a mapped part.
 func (m *mapping) messagesOf(p mappedPart) change.Messages {
 	events, isEvents := p.Part.(*change.Track)
-	// A topic that deletes contacts has its own order: a row that follows a deletion counts, even if both have one time.
 	deletesContacts := m.src.Target == bind.ContactsTable && OnDelete(&m.src.SourceDefinition) == OnDeleteDelete
 	messages := change.Messages{Times: make([]int64, len(p.rows)), Earliest: make([]int64, len(p.rows))}
 	for i, r := range p.rows {
@@ -50,31 +52,37 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 		messages.Earliest[i] = messages.Times[i]
 		switch {
 		case isEvents:
+			// An event from before a deletion must not bring its contact back, even if its record is newer.
 			messages.Earliest[i] = min(messages.Earliest[i], events.Times[i])
 		case deletesContacts && r.time != 0:
+			// A tombstone wins a tie. But in a topic, a row that follows a deletion must count even if both have the same time.
 			messages.Earliest[i]++
 		}
+		// Attributes that were redirected to a merge target must not overwrite the target's own.
 		if _, isContacts := p.Part.(*change.Upsert); isContacts && r.redirected {
 			messages.Times[i] = oldestWriteTime
 		}
 	}
 	messages.IDs = m.recordIDs(p)
-	// The write time of an object takes memory, so it is noted only for a source that names one or has a preset. A topic has them in order anyway.
+	// A write time for each object costs memory, so it is kept only with the option time or a preset. A topic delivers objects in order
+	// anyway.
 	if _, isObjects := p.Part.(*change.Objects); isObjects && m.spec.time == nil && m.spec.provider == nil {
 		messages.Times = nil
 	}
 	return messages
 }
 
-// recordIDs returns the ids by which contacts know the posted records that come again, or nil. A record's time does not tell: it may
-// equal that of a later one, or lie ahead. Only a record with a time has an id, since others may rightly come twice: on, off, on.
+// recordIDs returns deduplication ids for webhook records that write attributes, or nil. Times alone do not detect a retry: its time may
+// equal that of a later record, or lie in the future. A record without a time gets no id, because the same text may rightly come twice: on,
+// off, on.
 func (m *mapping) recordIDs(p mappedPart) []uint64 {
 	_, isContacts := p.Part.(*change.Upsert)
 	hasTimes := m.spec.time != nil || m.spec.provider != nil
 	if !isContacts || !hasTimes || m.src.Kind != catalog.Webhook || m.src.Options[optionOrder] == orderByArrival {
 		return nil
 	}
-	list := xxh3.HashString(m.src.Mapping) // under another list the record brings other values
+	// After the mapping has changed, the same record writes other values, and is not a duplicate.
+	list := xxh3.HashString(m.src.Mapping)
 	ids := make([]uint64, len(p.rows))
 	for i, r := range p.rows {
 		if r.time != 0 {
@@ -84,13 +92,14 @@ func (m *mapping) recordIDs(p mappedPart) []uint64 {
 	return ids
 }
 
-// describeObjectDeletion keeps a source's deletion of objects from counting as a statement, which no older record could follow.
+// markObjectDeletion marks a deletion of objects as a message. Unmarked, it would count as a statement made now, and a later record with an
+// older time could not create the object again.
 func (w *Writer) markObjectDeletion(src *catalog.Source, part change.Part) {
 	w.attachMessageInfo(src, part, change.Messages{Earliest: slices.Repeat([]int64{Untimed}, change.PartRowCount(part))})
 }
 
-// KeepOrder has the shards of a base note when attributes are written, if a source may write some. They must do so before its
-// first message comes, which may be older than a statement.
+// KeepOrder has the shards of a base record the write times of attributes, if the source may write any. It must be called before the
+// source's first message, which could otherwise overwrite a newer statement.
 func (w *Writer) KeepOrder(ctx context.Context, sch *schema.Schema, d *catalog.SourceDefinition) error {
 	writesAttributes := d.Kind == catalog.Tracking || d.Target == bind.ContactsTable || presetWritesAttributes(d)
 	if !writesAttributes || !w.node.KnowsOrder() {
@@ -106,7 +115,7 @@ func (w *Writer) KeepOrder(ctx context.Context, sch *schema.Schema, d *catalog.S
 	return err
 }
 
-// keepOrderOfAll is KeepOrder for the sources that were made before the cluster knew of order.
+// keepOrderOfAll calls KeepOrder for all sources of a base. It covers those that were created before the cluster's version had write times.
 func (w *Writer) keepOrderOfAll(ctx context.Context, sch *schema.Schema) error {
 	for _, src := range w.node.Catalog().Sources(sch.Base) {
 		if err := w.KeepOrder(ctx, sch, &src.SourceDefinition); err != nil {
@@ -116,14 +125,14 @@ func (w *Writer) keepOrderOfAll(ctx context.Context, sch *schema.Schema) error {
 	return nil
 }
 
-// mention is what a message says of a contact, as far as an erasure is concerned.
+// contactRef is a reference to a contact in a message, with the time that a tombstone is compared with.
 type contactRef struct {
 	contact  string
 	earliest int64 // as change.Messages.Earliest; 0 if it is not known
 }
 
-// erased says of each of some mentions whether its contact is suppressed, or was deleted later. It is for what a source keeps
-// outside the base, where no shard would drop it.
+// wereErased says for each reference whether its contact is suppressed, or was deleted after the message was made. Shards do this check for
+// rows. It must be done here for whatever goes into the system base.
 func (w *Writer) wereErased(ctx context.Context, sch *schema.Schema, refs []contactRef) ([]bool, error) {
 	ids := make([]string, len(refs))
 	for i, c := range refs {
@@ -141,6 +150,7 @@ func (w *Writer) wereErased(ctx context.Context, sch *schema.Schema, refs []cont
 		case suppressions.Has("id", []byte(c.contact)):
 			erased[i] = true
 		case c.earliest == 0:
+			// The time is unknown, so the message is taken to be old, unless the contact has been created again.
 			erased[i] = deleted && !deletion.Returned
 		default:
 			erased[i] = deleted && c.earliest <= deletion.At

@@ -12,26 +12,26 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Origin is what came with a record beside its value. A mapping names it _record.key, _record.time and _record.headers.name.
+// Origin is the metadata of a record. A mapping reads it as _record.key, _record.time and _record.headers.NAME.
 type Origin struct {
 	Key    []byte // JSON, or nil
 	Time   int64  // ms; 0 if it has none
 	Header func(name string) (value []byte, found bool)
 }
 
-// The names behind catalog.RecordPrefix.
+// The names that follow catalog.RecordPrefix.
 const (
 	originKey     = "key"
 	originTime    = "time"
 	originHeaders = "headers."
 )
 
-// originMember begins a record that has its origin.
+// originMember is the start of a record to which WithOrigin has added its metadata.
 const originMember = `{"_record":{`
 
 func isOfOrigin(key string) bool { return strings.HasPrefix(key, catalog.RecordPrefix) }
 
-// originNames returns the keys that are of the origin, without their prefix.
+// originNames returns the distinct keys that refer to metadata, without their prefix.
 func originNames(keys []string) (names []string) {
 	for _, key := range keys {
 		if name, ok := strings.CutPrefix(key, catalog.RecordPrefix); ok && !slices.Contains(names, name) {
@@ -41,7 +41,7 @@ func originNames(keys []string) (names []string) {
 	return names
 }
 
-// checkOrigin refuses the names that no record of a kind of source has.
+// checkOrigin refuses references to metadata that this kind of source does not have, or must not store.
 func (s *Spec) checkOrigin(kind catalog.SourceKind) error {
 	for _, name := range s.origin {
 		isKey := name == originKey || strings.HasPrefix(name, originKey+".")
@@ -64,8 +64,8 @@ func (s *Spec) NamesKey() bool {
 	return slices.ContainsFunc(s.origin, func(name string) bool { return strings.HasPrefix(name, originKey) })
 }
 
-// WithOrigin returns a record with as much of its origin as the expressions name, as its first member. So the origin is parked with
-// the record, and a record that is sent again keeps the one that it had.
+// WithOrigin inserts the metadata that the source's expressions read into a record, as its first member. So it is parked with the record. A
+// record that has the member already, because it is sent again, is returned unchanged.
 func (s *Spec) WithOrigin(record []byte, o Origin) []byte {
 	if len(s.origin) == 0 || !isObject(record) || bytes.HasPrefix(record, []byte(originMember)) {
 		return record
@@ -96,7 +96,7 @@ func withoutOrigin(record []byte) []byte {
 	return record[at.to:]
 }
 
-// value returns the JSON of one name.
+// value returns one item of the metadata as JSON, which is null if it is missing.
 func (o *Origin) value(name string) []byte {
 	if path, ok := strings.CutPrefix(name, originKey+"."); ok {
 		if at, found := memberAt(o.Key, path); found {
@@ -109,7 +109,7 @@ func (o *Origin) value(name string) []byte {
 		}
 	}
 	switch {
-	case name == originKey && isObject(o.Key): // its members would be keys of their own
+	case name == originKey && isObject(o.Key): // as a string, or the reader would flatten it into several keys
 		return quoteJSON(string(o.Key))
 	case name == originKey && o.Key != nil:
 		return o.Key
@@ -119,8 +119,9 @@ func (o *Origin) value(name string) []byte {
 	return []byte("null")
 }
 
-// KeyRecord returns the record that says of a deleted one what its key does. A key that is an object has columns of its own. Any
-// other is the value of the one key of which the list makes the id, of the object if objects are the target.
+// KeyRecord builds a record from the key of a Kafka record, so that the mapping can compute which contact or object a deletion means. A key
+// that is a JSON object is used as the record. A scalar key is put under the one name that the mapping's id expression reads: that of the
+// object's id if objects is true, and else that of the contact.
 func (s *Spec) KeyRecord(o Origin, objects bool) []byte {
 	if isObject(o.Key) {
 		return s.WithOrigin(o.Key, o)
@@ -130,7 +131,7 @@ func (s *Spec) KeyRecord(o Origin, objects bool) []byte {
 		id = s.assigned(schema.ObjectID)
 	}
 	keys := keysIn(id)
-	// A list that names the key has said what it is.
+	// A mapping that reads _record.key needs no guess. Where a guess would be ambiguous the record stays empty, and the deletion is parked.
 	namesKey := slices.ContainsFunc(keysIn(id, s.contact()), func(key string) bool { return strings.HasPrefix(key, catalog.RecordPrefix+originKey) })
 	if o.Key == nil || namesKey || len(keys) != 1 || isOfOrigin(keys[0]) || s.isOfElement(keys[0]) {
 		return s.WithOrigin([]byte("{}"), o)

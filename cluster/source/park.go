@@ -19,36 +19,40 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Parked is a message or a record that was not stored, or not whole.
+// Parked is a dead letter: a message or a record that was not stored, or only in part. It is kept in the system base, as an event of its
+// contact, until it expires, is sent again, or is dropped.
 type Parked struct {
 	Contact string // empty if it names none; erasing the contact erases the message
 	Reason  string
 	Message string
-	// Key tells it from the contact's other parked messages, so that one that is sent again is parked once. Empty: its text does.
+	// Key deduplicates the parked messages of a contact, so that a retry is parked once. If it is empty, the text is used.
 	Key string
 	At  int64 // when it was parked, ms; only ShowParked sets it
-	// Earliest is when it was made at the earliest, ms; 0 if that is not known. One from before its contact's deletion is not parked.
+	// Earliest is the earliest time at which it can have been made, ms; 0 if unknown. A message from before the deletion of its contact is
+	// not parked.
 	Earliest int64
 
-	rowID     uint64 // by which a tombstone knows one of its rows; 0 if there is none
-	hasTraits bool   // it is written as a row of attributes too, which counts it if it is suppressed
+	rowID     uint64 // the deduplication id of one of its rows, which a tombstone may remember; 0 if there is none
+	hasTraits bool   // it is also written as a row of attributes, which the shard counts if it is suppressed
 }
 
-// Limits of parked messages. Longer texts are cut.
+// Limits of parked messages. Longer texts are truncated.
 const (
 	maxParkedBytes = 32 << 10
 	maxReasonBytes = 1 << 10
 	// parkedOverhead is about what a parked message takes beside its texts.
 	parkedOverhead = 128
-	// defaultParkedMiB is how much those of one source may take. The write that goes beyond it is parked whole.
+	// defaultParkedMiB is the quota of one source. It is checked before a write, so the write that exceeds it is still parked whole.
 	defaultParkedMiB = 64
-	// measureParkedEvery is how long a node counts by itself, before it asks what other nodes have parked and what has gone.
+	// measureParkedEvery is how often a node queries the real size. In between it adds only what it has parked itself.
 	measureParkedEvery = time.Second
 )
 
-// nobody is the contact of an annex that has the parked messages without one. A contact of that id would only share its fate.
+// noContact is the id in the system base that holds the parked messages without a contact. If a real contact had this id, its erasure would
+// remove them too, and nothing worse.
 const noContact = "\x01nobody"
 
+// park stores dead letters durably. It is idempotent.
 func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked) error {
 	if len(parked) == 0 {
 		return nil
@@ -57,6 +61,8 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 	if err != nil {
 		return err
 	}
+	// A parked message is personal data, and the shards' checks do not cover the system base. So drop the messages of suppressed and erased
+	// people here.
 	parked, err = w.dropSuppressed(ctx, src, base, parked)
 	if err != nil {
 		return err
@@ -65,28 +71,36 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 	if err != nil {
 		return err
 	}
+	// Drop retries before checking the quota: a message that is parked already must not fail, or count as lost.
 	fresh, err := w.dropAlreadyParked(ctx, src, systemBase, parked)
 	if err != nil || len(fresh) == 0 {
 		return err
 	}
-	meter, limit := w.Meter(src), intOption(src, optionParked, defaultParkedMiB)
+	meter := w.Meter(src)
+	limit := intOption(src, optionParked, defaultParkedMiB)
 	if w.parkedBytes(ctx, src, systemBase) >= int64(limit)<<20 {
 		full := diag.New(diag.Unavailable, diag.Span{},
 			"the parked messages take the %d MiB of the option %s, and no more are parked until DROP PARKED", limit, optionParked)
-		if src.Kind == catalog.Kafka { // a topic can wait; the other messages of a request cannot
+		// Kafka keeps its records, so the consumer can wait until there is space.
+		if src.Kind == catalog.Kafka {
 			return full
 		}
+		// A failed request would hold up its good messages too. So these dead letters are lost, and counted as that.
 		meter.note(full, &meter.counts.Lost, len(fresh))
 		return nil
 	}
 	var total int64
-	part, now := &change.Track{Event: catalog.AnnexParked}, w.node.Clock(systemBase)
+	part := &change.Track{Event: eventParked}
+	now := w.node.Clock(systemBase)
 	var rows change.Rows
 	for _, p := range fresh {
 		key := p.storageKey(src)
 		part.IDs.AppendString(key.contact)
-		part.Times, part.EventIDs = append(part.Times, now), append(part.EventIDs, key.id)
-		reason, message := truncate(p.Reason, maxReasonBytes), truncate(withoutKeys(p.Message), maxParkedBytes)
+		part.Times = append(part.Times, now)
+		part.EventIDs = append(part.EventIDs, key.id)
+		reason := truncate(p.Reason, maxReasonBytes)
+		// Hide write keys before truncating, or a key that is cut in two would not be recognised.
+		message := truncate(withoutKeys(p.Message), maxParkedBytes)
 		size := parkedOverhead + len(key.contact) + len(reason) + len(message)
 		total += int64(size)
 		rows.Begin()
@@ -101,7 +115,7 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 	return err
 }
 
-// notErased leaves out the messages that would bring back what an erasure has removed.
+// dropErased removes the messages that would bring back data of an erased contact.
 func (w *Writer) dropErased(ctx context.Context, base *schema.Schema, parked []Parked) (kept []Parked, _ error) {
 	refs := make([]contactRef, len(parked))
 	var identified []node.Message
@@ -111,10 +125,12 @@ func (w *Writer) dropErased(ctx context.Context, base *schema.Schema, parked []P
 			identified = append(identified, p.row())
 		}
 	}
+	// A tombstone recognises a message in two ways. First by its id, which catches a retry that looks newer than the erasure.
 	repeated, err := w.node.Erased(ctx, base, identified)
 	if err != nil {
 		return nil, err
 	}
+	// Then by its time.
 	erased, err := w.wereErased(ctx, base, refs)
 	for i := range erased {
 		if !erased[i] && !repeated[parked[i].row()] {
@@ -124,12 +140,12 @@ func (w *Writer) dropErased(ctx context.Context, base *schema.Schema, parked []P
 	return kept, err
 }
 
-// row returns what tells the message by its id alone.
+// row returns the message in a form that a tombstone can match only by its id: Untimed is later than any deletion.
 func (p *Parked) row() node.Message {
 	return node.Message{Contact: p.Contact, Earliest: Untimed, ID: p.rowID}
 }
 
-// parkedPlace is the contact and the event id that a parked message has in an annex.
+// parkedKey is the primary key of a parked message in the system base: its contact and its event id.
 type parkedKey struct {
 	contact string
 	id      uint64
@@ -143,14 +159,18 @@ func (p *Parked) storageKey(src *catalog.Source) parkedKey {
 	return key
 }
 
-// notYetParked leaves out the repetitions. A shard would drop them too, but keep their texts, which differ and count for no limit.
+// dropAlreadyParked removes the messages that are parked already, or occur twice in the batch. The shard would drop the duplicate events
+// too, but would keep their texts in its dictionary, where no quota counts them.
 func (w *Writer) dropAlreadyParked(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, parked []Parked) (fresh []Parked, _ error) {
 	present := map[parkedKey]bool{}
 	for page := range slices.Chunk(parked, idsPerScan) {
-		keys, values := make([]parkedKey, len(page)), make([]schema.Value, 2*len(page))
+		// The parameters are all contacts, followed by all event ids.
+		keys := make([]parkedKey, len(page))
+		values := make([]schema.Value, 2*len(page))
 		for i := range page {
 			keys[i] = page[i].storageKey(src)
-			values[i], values[len(page)+i] = textValue(keys[i].contact), schema.Value{Kind: schema.KindKey, I: int64(keys[i].id)}
+			values[i] = textValue(keys[i].contact)
+			values[len(page)+i] = schema.Value{Kind: schema.KindKey, I: int64(keys[i].id)}
 		}
 		text := "SELECT contact, event_id FROM parked WHERE contact IN " + placeholders(0, len(page)) + " AND event_id IN " + placeholders(len(page), len(page))
 		rows, err := w.query(ctx, systemBase, text, values...)
@@ -162,36 +182,40 @@ func (w *Writer) dropAlreadyParked(ctx context.Context, src *catalog.Source, sys
 		}
 		for i, key := range keys {
 			if !present[key] {
-				fresh, present[key] = append(fresh, page[i]), true
+				fresh = append(fresh, page[i])
+				present[key] = true
 			}
 		}
 	}
 	return fresh, nil
 }
 
-// parkedBytes returns about how much the parked messages of a source take. If a group cannot be asked, it is what this node knows.
+// parkedBytes estimates the size of a source's parked messages. If the query fails, it returns this node's last estimate.
 func (w *Writer) parkedBytes(ctx context.Context, src *catalog.Source, systemBase *schema.Schema) int64 {
 	m := w.Meter(src)
 	known, due := m.knownParkedBytes()
 	if !due {
 		return known
 	}
+	// The query reads all groups. One that is down must not use up the time of a request that writes to others.
 	ctx, cancel := context.WithTimeout(ctx, Patience/2)
 	defer cancel()
 	rows, err := w.query(ctx, systemBase, "SELECT sum(bytes) FROM parked WHERE source = $1", intValue(src.ID))
 	if err != nil {
 		return known
 	}
+	// Correct the estimate by the difference, which keeps what other requests have added meanwhile.
 	m.parked(0, rows[0][0].I-known)
 	return rows[0][0].I
 }
 
-// knownParkedBytes tells one caller in each measureParkedEvery that it is due to ask the annex.
+// knownParkedBytes returns this node's estimate. due is true for one caller in each measureParkedEvery, who should refresh it.
 func (m *Meter) knownParkedBytes() (bytes int64, due bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if now := m.now(); max(now-m.parkedAt, m.parkedAt-now) >= measureParkedEvery.Milliseconds() {
-		m.parkedAt, due = now, true
+		m.parkedAt = now
+		due = true
 	}
 	return m.parkedBytes, due
 }
@@ -202,10 +226,10 @@ func (m *Meter) outdateParkedBytes() {
 	m.parkedAt = 0
 }
 
-// cutMark ends a text that was cut.
+// truncationMark ends a truncated text. Resend skips the messages that end with it.
 const truncationMark = "…"
 
-// cut returns a text as UTF-8 of about so many bytes.
+// truncate shortens a text to about maxBytes, and makes it valid UTF-8.
 func truncate(text string, maxBytes int) string {
 	if len(text) > maxBytes {
 		text = text[:maxBytes] + truncationMark
@@ -227,7 +251,8 @@ func (w *Writer) ShowParked(ctx context.Context, src *catalog.Source, each func(
 
 // CountParked returns how many parked messages the sources of a base have, by their ids.
 func (w *Writer) CountParked(ctx context.Context, base schema.BaseID) (map[uint64]int64, error) {
-	counts, systemBase := map[uint64]int64{}, w.node.Catalog().Annex(base)
+	counts := map[uint64]int64{}
+	systemBase := w.systemBaseOf(base)
 	if systemBase == nil {
 		return counts, nil
 	}
@@ -247,7 +272,7 @@ func (w *Writer) DropParked(ctx context.Context, src *catalog.Source) (uint64, e
 	return w.dropParked(ctx, src, systemBase, "source = $1", []schema.Value{intValue(src.ID)})
 }
 
-// dropParked removes those that fit a condition.
+// dropParked deletes the parked messages that match a condition, and returns their number.
 func (w *Writer) dropParked(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, where string, values []schema.Value) (uint64, error) {
 	stmt, err := parse.Statement("DELETE FROM parked WHERE " + where)
 	if err != nil {
@@ -258,6 +283,7 @@ func (w *Writer) dropParked(ctx context.Context, src *catalog.Source, systemBase
 		return 0, err
 	}
 	done, err := w.node.DeleteEvents(ctx, q, systemBase)
+	// Even a failed deletion may have freed space, so the next write measures again.
 	w.Meter(src).outdateParkedBytes()
 	return done.Removed, err
 }

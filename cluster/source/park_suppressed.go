@@ -12,13 +12,13 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A parked message is kept as it came, and what did not fit has no columns to check. So it is searched for suppressed values, whatever
-// their keys are and whatever a list would make of them.
+// A suppression forbids storing an id or a value, such as the e-mail address of an erased person. Shards enforce it column by column. A
+// parked message is raw text without columns, so all its scalars are compared with the suppressed values, whatever their keys are.
 
-// writtenRow is a row that is written of a message which is also parked.
+// writtenRow describes a row that is written although its message is also parked.
 type writtenRow struct {
-	id        uint64 // by which its repetition is known
-	ofContact bool
+	id        uint64 // its deduplication id
+	ofContact bool   // it has attributes, and is no event
 }
 
 // noteWritten keeps the first row of a message that is to be parked.
@@ -32,8 +32,8 @@ func (p *rowPlanner) noteWritten(r *Row, id uint64) {
 	p.written[r.Message] = writtenRow{id, r.Target == bind.ContactsTable}
 }
 
-// notSuppressed leaves out the messages with a suppressed id, or with a suppressed value that their contact does not have. It counts
-// those of which no row is counted.
+// dropSuppressed removes the messages whose contact id is suppressed, and those that contain a suppressed value, unless their contact
+// already has that value.
 func (w *Writer) dropSuppressed(ctx context.Context, src *catalog.Source, base *schema.Schema, parked []Parked) (kept []Parked, _ error) {
 	suppressions := w.node.Catalog().Suppressions(base.Base)
 	if suppressions.Len() == 0 {
@@ -44,6 +44,7 @@ func (w *Writer) dropSuppressed(ctx context.Context, src *catalog.Source, base *
 		if attr.ID == schema.AttrIDOf || attr.Type.Kind != schema.KindText || !suppressions.Covers(attr.Name) {
 			continue
 		}
+		// Collect each suppressed value in each message, as three parallel slices.
 		var messages []int
 		var contacts, values []string
 		for i, p := range parked {
@@ -54,6 +55,7 @@ func (w *Writer) dropSuppressed(ctx context.Context, src *catalog.Source, base *
 				values = append(values, value)
 			}
 		}
+		// A contact that has the value already may keep getting messages with it.
 		has, err := w.node.HaveSuppressed(ctx, base, attr, contacts, values)
 		if err != nil {
 			return nil, err
@@ -65,6 +67,7 @@ func (w *Writer) dropSuppressed(ctx context.Context, src *catalog.Source, base *
 	var counts Counts
 	for i, p := range parked {
 		withID := suppressions.Has("id", []byte(p.Contact))
+		// If the message is also written as a row, the shard counts it as suppressed. Do not count it twice.
 		countedAsRow := p.hasTraits || withID && src.Kind == catalog.Tracking
 		switch {
 		case !withID && !withValue[i]:
@@ -79,7 +82,8 @@ func (w *Writer) dropSuppressed(ctx context.Context, src *catalog.Source, base *
 
 var jsonScalar = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|-?\d[\d.]*`)
 
-// scalarsIn returns the texts and numbers of JSON, which may be broken, and those of JSON within a text, as an envelope has it.
+// scalarsIn returns the strings and numbers in a JSON text, which may be malformed. It also searches JSON that is nested in a string, as in
+// the envelope of SNS.
 func scalarsIn(message string) (scalars []string) {
 	for pending := []string{message}; len(pending) > 0; pending = pending[1:] {
 		for _, token := range jsonScalar.FindAllString(pending[0], -1) {

@@ -16,19 +16,21 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A source with a preset has a list for each of the preset's targets, which takes the keys of its rows by their names. The source's
-// own list replaces assignments of the first, and what it says of the contact holds for all.
+// A preset (package preset) translates the webhooks of one provider, such as Stripe, into flat records for several targets. This file
+// generates a mapping for each target, which assigns the keys of those records to columns of the same names. The source's own mapping
+// overrides assignments of the first target. Its expression for the contact applies to all targets.
 
-// provider is what a Spec knows of its preset.
+// provider is a preset with the mappings that were generated for it.
 type provider struct {
 	*preset.Preset
 	options preset.Options
 	specs   []*Spec // by target
-	// byID is the first of specs without its BY, for the rows that have their contact's id. It is nil unless BY takes the address.
+	// byID is the first of specs without its BY, for the rows that carry their contact's id. It is nil unless BY looks up the e-mail
+	// address.
 	byID *Spec
 }
 
-// applyPreset gives a spec that has only the source's own list the lists of a preset.
+// applyPreset generates the mappings of a preset from a spec that has only the source's own.
 func (s *Spec) applyPreset(p *preset.Preset, contactKey string) {
 	own, contact := s.stmt, s.contact()
 	s.dialect.Decimal = '.'
@@ -60,7 +62,7 @@ func (s *Spec) applyPreset(p *preset.Preset, contactKey string) {
 	}
 }
 
-// keysOfTarget returns the keys that the rows of a target have beside those of the contact.
+// keysOfTarget returns the keys of a target's records, except those that name the contact.
 func keysOfTarget(target *preset.Target) (keys []string) {
 	switch target.Kind {
 	case preset.Events:
@@ -74,7 +76,7 @@ func keysOfTarget(target *preset.Target) (keys []string) {
 	return keys
 }
 
-// checkProvider checks the options preset, signature and their like, and gives a definition those that follow from them.
+// checkProvider validates the options preset, contact_key, signature and secret, and adds the options that they imply to d.
 func checkProvider(stmt *ast.CreateSource, d *catalog.SourceDefinition) error {
 	name := d.Options[optionPreset]
 	p := preset.Named(name)
@@ -114,7 +116,7 @@ func checkProvider(stmt *ast.CreateSource, d *catalog.SourceDefinition) error {
 	return nil
 }
 
-// checkListOfPreset refuses a list or a condition that asks for what the preset's rows do not have.
+// checkListOfPreset refuses a mapping or a WHERE that reads keys which the preset's records do not have.
 func checkListOfPreset(stmt *ast.CreateSource, p *preset.Preset) error {
 	list := stmt.Copy()
 	if list.Target.Name == bind.ContactsTable {
@@ -145,7 +147,8 @@ func SignatureOf(src *catalog.Source) (scheme *signature.Scheme, secret string) 
 	return signature.Named(src.Options[optionSignature]), src.Secrets[optionSecret]
 }
 
-// withTargets returns a schema with the targets of the preset and their fields. So no first value decides a type.
+// withTargets returns a schema that has the preset's targets and their columns. They are created in advance, so that no type is inferred
+// from a first value.
 func (p *provider) withTargets(sch *schema.Schema) (_ *schema.Schema, err error) {
 	for i, target := range p.Targets {
 		spec := p.specs[i]
@@ -159,20 +162,23 @@ func (p *provider) withTargets(sch *schema.Schema) (_ *schema.Schema, err error)
 		case !exists && target.Kind == preset.Objects && sch.Options.Mode == schema.Strict:
 			return nil, diag.New(diag.Name, diag.Span{}, "there is no type of objects %s; the base is strict", phrase.Name(name)).WithHint("create it first")
 		case !exists && target.Kind == preset.Objects:
-			if sch, err = write.AddObject(sch, name, nil); err != nil {
+			sch, err = write.AddObject(sch, name, nil)
+			if err != nil {
 				return nil, err
 			}
 		}
 		var fields []write.Field
 		for _, f := range target.Fields {
-			// A value that the source's own list computes may have another type.
+			// Skip a column that the source's own mapping computes, since its value may have another type.
 			if key, direct := spec.assigned(f.Name).(*ast.Name); direct && ast.Dotted(key.Parts) == f.Name {
 				fields = append(fields, write.Field{Name: f.Name, Type: f.Type})
 			}
 		}
-		if sch, err = write.Fit(sch, name, fields); err != nil {
+		sch, err = write.Fit(sch, name, fields)
+		if err != nil {
 			return nil, err
 		}
+		// Providers retry, so a new event type deduplicates by id.
 		if made, ok := sch.Event(name); ok && !exists && !made.Object {
 			made.HasID = true // Fit has returned a copy
 		}
@@ -180,7 +186,7 @@ func (p *provider) withTargets(sch *schema.Schema) (_ *schema.Schema, err error)
 	return sch, nil
 }
 
-// check refuses a base in which the preset's lists would not fit once its targets are made.
+// check fails if the generated mappings would not fit the base once the targets are created.
 func (p *provider) check(sch *schema.Schema, opt bind.Options) error {
 	sch, err := p.withTargets(sch)
 	for i := 0; err == nil && i < len(p.specs); i++ {
@@ -217,9 +223,10 @@ func (w *Writer) prepareTargets(ctx context.Context, stmt *ast.CreateSource, d *
 	return "", nil
 }
 
-// allOfPreset maps the rows that the preset makes of the block. Those of all targets are written as one change.
+// mapPresetBlock is mapBlock for a source with a preset. The parts of all targets end up in m.parts, and are written as one change.
 func (m *mapping) mapPresetBlock(ctx context.Context) error {
 	p := m.spec.provider
+	// Translate each record, and sort the resulting rows into one block for each mapping. The last block is for byID.
 	specs := append(slices.Clone(p.specs), p.byID)
 	blocks := make([]Block, len(specs))
 	for i, record := range m.block.Records {
@@ -244,16 +251,24 @@ func (m *mapping) mapPresetBlock(ctx context.Context) error {
 			b.Times = append(b.Times, r.Time)
 		}
 	}
+	// Map each block with its own mapping.
 	for i := range blocks {
 		if len(blocks[i].Records) == 0 {
 			continue
 		}
 		blocks[i].Clock = m.block.Clock
-		// The same mapping goes on with another list, so that it notices if the schema changes under the parts that it has.
+		// Continue on a copy of m, not on a new mapping, so that a schema change for this target marks the parts of earlier targets as
+		// stale.
 		target := *m
-		target.spec, target.block, target.rejected, target.checked = specs[i], &blocks[i], nil, false
+		target.spec = specs[i]
+		target.block = &blocks[i]
+		target.rejected = nil
+		target.checked = false
 		err := target.mapRows(ctx)
-		target.spec, target.block, target.rejected = m.spec, m.block, nil
+		// Copy back even after an error: m.release must close the readers that were opened.
+		target.spec = m.spec
+		target.block = m.block
+		target.rejected = nil
 		*m = target
 		if err != nil {
 			return err

@@ -23,27 +23,31 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Block is records of a source with a target, which are written together.
+// The write path for webhook and Kafka sources. Their JSON records go through a mapping, the column list of the source, which is run by the
+// importer of COPY. A record that the mapping rejects is parked: it is kept as a dead letter, and the others are written.
+
+// Block is a batch of records for a source with a mapping: a webhook or a Kafka topic.
 type Block struct {
-	Records [][]byte // a JSON object each; a key that one lacks leaves an attribute as it is
-	Sent    [][]byte // unless nil, what is parked for each record: the envelope that it came in
-	Times   []int64  // unless nil, when each record was made by its sender's clock, ms; 0 if that is not known
-	Keys    [][]byte // unless nil, Spec.KeyRecord of each record: an object is then taken from its former contact
-	Columns []string // of the table whose rows are deleted, if they are known
-	Parked  []Parked // what its reader could make no record of
-	Skipped int      // what its reader has passed over by the source's definition
-	// As, unless it is zero, lets the block take effect once. A repetition must bring the same records in the same order and under the
-	// same Clock. It must also have the same cuts.
+	Records [][]byte // one JSON object each; a missing key leaves its attribute unchanged
+	Sent    [][]byte // optional: each record with the envelope that it came in, which is what gets parked
+	Times   []int64  // optional: when each record was made, by its sender's clock, ms; 0 if unknown
+	Keys    [][]byte // optional: Spec.KeyRecord of each record; an object is then removed from its previous contact
+	Columns []string // for deletions: the columns of the upstream table, if known
+	Parked  []Parked // the messages that could not be decoded into a record
+	Skipped int      // how many messages the decoder has skipped because of the source's options
+	// As, unless zero, is the block's idempotency key. A retry must have the same records in the same order, the same Clock and the same
+	// cuts (see Ready).
 	As    node.Batch
 	Clock int64 // the time of events that have none, and what now() is in the mapping, ms
-	// Ready, unless nil, is called when the records are mapped and nothing is written yet. Its error ends the write. cuts is 0 if
-	// each group takes its rows in one command and each row names its contact, and else a digest of which records are in which command.
+	// Ready, unless nil, is called after the records are mapped and before any is written or parked. Its error aborts the write. cuts is a
+	// digest of which records go into which Raft command. It is 0 if that cannot differ in a retry: each group takes its rows in one
+	// command, and each row names its own contact.
 	Ready func(cuts uint64) error
-	// Resending is nil unless the records are parked ones.
+	// Resending is nil unless these are parked records that are sent again.
 	Resending *Resending
 }
 
-// asSent returns a record as it came.
+// asSent returns a record as it was received, with its envelope.
 func (b *Block) asSent(record int) []byte {
 	if b.Sent != nil {
 		return b.Sent[record]
@@ -51,17 +55,21 @@ func (b *Block) asSent(record int) []byte {
 	return b.Records[record]
 }
 
-// WriteRecords takes records through the mapping of a source, as COPY would. Those that do not fit are parked, and the others are
-// durable when it returns. After an error some may be stored or parked.
+// WriteRecords applies the source's mapping to records, as COPY would, and writes the rows. Records that do not fit are parked. All are
+// durable when it returns nil. After an error some may be stored or parked.
 func (w *Writer) WriteRecords(ctx context.Context, src *catalog.Source, b Block) error {
 	for {
 		m, err := w.newMapping(src, &b)
 		if err != nil {
 			return err
 		}
-		if err = m.mapBlock(ctx); err == nil && !m.stale {
+		// Mapping may change the schema, which makes the parts built before stale. No row is written until the whole block is mapped,
+		// so it is safe to start again under the new schema.
+		err = m.mapBlock(ctx)
+		if err == nil && !m.stale {
 			err = m.write(ctx)
 		}
+		// The parts point into the readers' buffers, so those are released only after the write.
 		m.release()
 		if err != nil {
 			return err
@@ -73,7 +81,7 @@ func (w *Writer) WriteRecords(ctx context.Context, src *catalog.Source, b Block)
 	}
 }
 
-// mapping turns one block into parts under one schema.
+// mapping is one attempt to convert a block into the parts of a change, all for the same version of the schema.
 type mapping struct {
 	*Writer
 	src   *catalog.Source
@@ -82,23 +90,23 @@ type mapping struct {
 
 	sch       *schema.Schema
 	parts     []mappedPart
-	checked   bool // the mapping is known to fit the schema
-	stale     bool // the schema has changed under some of the parts
-	rejected  []rejection
-	unmatched []row // that are dropped because no contact has their value of BY
+	checked   bool        // the mapping is known to fit the schema
+	stale     bool        // the schema has changed after some of the parts were built
+	rejected  []rejection // the rows to be parked
+	unmatched []row       // the rows that are dropped because BY finds no contact for them
 	parked    []Parked
-	counts    Counts   // what the meter is told once the block is written
-	releases  []func() // they end the readers whose memory parts use
+	counts    Counts   // reported to the meter once the block is written, so that a retry does not count twice
+	releases  []func() // close the readers whose memory the parts use
 }
 
-// mappedPart is a part with the row that each of its own was made of.
+// mappedPart is a part of a change with the origin of its rows: row i of the part was made from rows[i].
 type mappedPart struct {
 	change.Part
 	rows    []row
-	records [][]byte // of which the rows are
+	records [][]byte // what row.record indexes
 }
 
-// rejection is why a row is parked.
+// rejection is a row with the reason for parking it.
 type rejection struct {
 	row
 	reason string
@@ -124,7 +132,7 @@ func (m *mapping) release() {
 	}
 }
 
-// count tells the meter of a block that is written.
+// reportCounts adds a block to the source's counters, once it is written.
 func (m *mapping) reportCounts() {
 	meter := m.Meter(m.src)
 	meter.Receive(len(m.block.Records) + len(m.block.Parked) + m.block.Skipped)
@@ -132,7 +140,9 @@ func (m *mapping) reportCounts() {
 	meter.add(m.counts)
 }
 
+// write stores the mapped parts, and parks the rejected rows.
 func (m *mapping) write(ctx context.Context) error {
+	// Redirect first: the following steps depend on the final contact of each row.
 	if err := m.followMerges(ctx); err != nil {
 		return err
 	}
@@ -150,6 +160,7 @@ func (m *mapping) write(ctx context.Context) error {
 		m.markObjectDeletion(m.src, moved)
 		parts = append(parts, moved)
 	}
+	// The change is complete and none of it is written. Kafka logs its intent here, so that it can replay the block after a crash.
 	if m.block.Ready != nil {
 		cuts, err := m.cutsDigest(parts)
 		if err == nil {
@@ -162,20 +173,26 @@ func (m *mapping) write(ctx context.Context) error {
 	return m.deliver(ctx, m.src, delivery{m.sch, parts, m.parked, m.block.As, m.block.Resending})
 }
 
+// cutsDigest computes the argument of Block.Ready. Raft groups deduplicate a retry command by command, which is correct only if each
+// command has the same rows again. The digest covers all that could move a row into another command. Its lowest bit is set, so that it is
+// never 0. Kafka sources store it, so the formula must not change.
 func (m *mapping) cutsDigest(parts []change.Part) (uint64, error) {
 	cuts, err := node.Cuts(m.sch, &change.Change{Parts: parts})
-	if found := m.foundContacts(); found != nil { // a row may be another group's the next time
+	// A row whose contact was looked up may belong to another contact, and so to another group, in a retry.
+	if found := m.foundContacts(); found != nil {
 		return xxh3.HashString(fmt.Sprint(cuts, found)) | 1, err
 	}
 	if cuts == nil {
 		return 0, err
 	}
+	// Some group gets several commands. A retry that rejects other rows would shift the rest between them.
 	leftOut := make([]int, len(m.rejected))
 	for i, r := range m.rejected {
 		leftOut[i] = r.record + r.element*len(m.block.Records)
 	}
 	slices.Sort(leftOut)
-	if m.spec.where != nil { // a list that it reads may have changed
+	// So would a WHERE that passes other rows, because a list that it reads has changed.
+	if m.spec.where != nil {
 		taken := map[int]int{}
 		for _, p := range m.parts {
 			for _, r := range p.rows {
@@ -187,7 +204,7 @@ func (m *mapping) cutsDigest(parts []change.Part) (uint64, error) {
 	return xxh3.HashString(fmt.Sprint(cuts, leftOut)) | 1, nil
 }
 
-// wholeRows returns a row for each record.
+// wholeRows returns one row for each record, before the option each splits them.
 func (m *mapping) wholeRows() []row {
 	rows := make([]row, len(m.block.Records))
 	for i := range rows {
@@ -202,8 +219,9 @@ func (m *mapping) wholeRows() []row {
 	return rows
 }
 
-// all maps the block, and finds the contacts of what it parks.
+// mapBlock fills m.parts and m.parked. It may change the schema, but writes no rows.
 func (m *mapping) mapBlock(ctx context.Context) error {
+	// A parked message needs its contact, or an erasure would not find it.
 	if err := m.findParkedContacts(ctx, m.parked); err != nil {
 		return err
 	}
@@ -213,7 +231,7 @@ func (m *mapping) mapBlock(ctx context.Context) error {
 	return m.mapRows(ctx)
 }
 
-// mapRows applies one list to the block.
+// mapRows applies the mapping m.spec to the block.
 func (m *mapping) mapRows(ctx context.Context) error {
 	rows, err := m.selectRows(ctx)
 	if err != nil {
@@ -226,7 +244,8 @@ func (m *mapping) mapRows(ctx context.Context) error {
 	return m.parkRejected(ctx)
 }
 
-// selectRows returns the rows that the list is applied to, with their times and the contacts that BY finds.
+// selectRows returns the rows to be mapped. It applies WHERE, the options each and time, and BY. These come before the mapping, so that the
+// rows which they drop add no columns to the schema.
 func (m *mapping) selectRows(ctx context.Context) (rows []row, err error) {
 	for _, r := range m.wholeRows() {
 		if isObject(m.block.Records[r.record]) {
@@ -235,7 +254,7 @@ func (m *mapping) selectRows(ctx context.Context) (rows []row, err error) {
 			m.reject(r, "the record is no JSON object")
 		}
 	}
-	// A condition that asks nothing of the elements comes first, since the records that it skips need not have the array.
+	// A WHERE that reads no element runs before the split: the records that it skips need not have the array, and would be parked for that.
 	readsElements := slices.ContainsFunc(keysIn(m.spec.where), m.spec.isOfElement)
 	if m.spec.where != nil && !readsElements {
 		rows, err = m.filter(ctx, m.spec.where, rows)
@@ -258,8 +277,9 @@ func (m *mapping) selectRows(ctx context.Context) (rows []row, err error) {
 // maxBatchBytes bounds the JSON of the rows that are read at once.
 const maxBatchBytes = 16 << 20
 
-// inBatches makes an attempt for each batch of some rows, in their order. What COPY would refuse as a whole, such as a column that a
-// strict base lacks, is halved until the rows that cause it stand alone. Those are given to refuse.
+// inBatches calls attempt for batches of rows, in order. COPY refuses a whole batch for some faults, such as a column that a strict base
+// lacks. Such a batch is bisected until the guilty rows stand alone, and those are passed to refuse. So one bad record does not cost its
+// neighbours. attempt must keep nothing of a batch that fails.
 func (m *mapping) inBatches(rows []row, attempt func([]row) error, refuse func(r row, reason string)) error {
 	if len(rows) == 0 {
 		return nil
@@ -267,9 +287,11 @@ func (m *mapping) inBatches(rows []row, attempt func([]row) error, refuse func(r
 	if len(rows) == 1 || len(rows) <= tabular.BatchRows && m.sizeOf(rows) <= maxBatchBytes {
 		err := attempt(rows)
 		reason := dataErrorReason(err)
+		// Success, or a failure of the server, for which no row may be parked.
 		if reason == "" {
 			return err
 		}
+		// If the mapping itself is broken, bisecting would park every record.
 		if err := m.checkMappingOnce(); err != nil {
 			return err
 		}
@@ -284,7 +306,7 @@ func (m *mapping) inBatches(rows []row, attempt func([]row) error, refuse func(r
 	return m.inBatches(rows[len(rows)/2:], attempt, refuse)
 }
 
-// sizeOf returns the length of the lines of some rows.
+// sizeOf returns the length of some rows as NDJSON.
 func (m *mapping) sizeOf(rows []row) (size int) {
 	for i := range rows {
 		size += rows[i].size(m.block.Records[rows[i].record]) + len("\n")
@@ -292,7 +314,8 @@ func (m *mapping) sizeOf(rows []row) (size int) {
 	return size
 }
 
-// check keeps a fault of the mapping, such as a list that was dropped, from being taken for one of each record.
+// checkMappingOnce fails if the mapping no longer fits the schema, for example because a list that it reads was dropped. That is reported
+// as a failure of the server, so the sender keeps its records until an operator has repaired the source.
 func (m *mapping) checkMappingOnce() error {
 	if m.checked {
 		return nil
@@ -308,7 +331,7 @@ func noLongerFits(reason string) error {
 	return permanentError{diag.New(diag.Unavailable, diag.Span{}, "the list of the source no longer fits the base: %s", reason)}
 }
 
-// together maps rows as one batch. only says that no other part will be made for the target.
+// mapBatch maps rows into one part. only says that these are all the rows for the target.
 func (m *mapping) mapBatch(ctx context.Context, rows []row, only bool) error {
 	batch, done, err := m.read(m.spec.stmt, rows)
 	if err != nil {
@@ -334,7 +357,8 @@ func (m *mapping) mapBatch(ctx context.Context, rows []row, only bool) error {
 	case only:
 		m.parts = append(m.parts, part)
 		m.releases = append(m.releases, done)
-	default: // a copy, since there may be thousands of readers
+	default:
+		// Bisection may make thousands of batches. Copy the part, so that its reader need not stay open.
 		defer done()
 		own, err := change.Decode(change.Encode(nil, &change.Change{Parts: []change.Part{part.Part}}))
 		if err != nil {
@@ -345,7 +369,7 @@ func (m *mapping) mapBatch(ctx context.Context, rows []row, only bool) error {
 	return nil
 }
 
-// finish gives elements their ids, and takes the rows that would lose data out of the part of a batch.
+// finishPart makes the event ids of array elements distinct, and rejects the rows that would lose data silently (dataloss.go).
 func (m *mapping) finishPart(res ingest.Result, batch *tabular.Batch, p *write.MappingPlan, rows []row) mappedPart {
 	accepted := acceptedRows(batch, res.Rejected)
 	if events, ok := res.Part.(*change.Track); ok && m.spec.each != "" {
@@ -369,7 +393,7 @@ func (m *mapping) finishPart(res ingest.Result, batch *tabular.Batch, p *write.M
 	return part
 }
 
-// read returns a batch with a row or an error for each of some rows. Unless it fails, done must follow.
+// read parses rows as NDJSON into one batch, which has a row or an error for each. On success the caller must call done.
 func (m *mapping) read(stmt *ast.CopyFrom, rows []row) (_ *tabular.Batch, done func(), err error) {
 	lines := make([]byte, 0, m.sizeOf(rows))
 	for i := range rows {
@@ -384,10 +408,11 @@ func (m *mapping) read(stmt *ast.CopyFrom, rows []row) (_ *tabular.Batch, done f
 		return nil, nil, unreadable(err)
 	}
 	done = func() {
-		_, _ = r.Next() // only a reader that has come to its end leaves its buffer to the next
+		_, _ = r.Next() // a reader recycles its buffer only once it has seen the end
 		closeReader()
 	}
 	batch, err := r.Next()
+	// Results are matched to rows by their line numbers, so each row must have been exactly one line.
 	if err == nil && batch.Source != len(rows) {
 		err = errors.New("a record is not one JSON object")
 	}
@@ -398,7 +423,8 @@ func (m *mapping) read(stmt *ast.CopyFrom, rows []row) (_ *tabular.Batch, done f
 	return batch, done, nil
 }
 
-// unreadable keeps a want of memory from being taken for a fault of the records.
+// unreadable classifies an error of a reader. A diag.Error, such as a lack of memory, is the server's and must not get records parked. Any
+// other error is blamed on the records.
 func unreadable(err error) error {
 	if known, ok := errors.AsType[*diag.Error](err); ok {
 		return diag.New(diag.Unavailable, diag.Span{}, "%s", known.Msg)
@@ -406,7 +432,7 @@ func unreadable(err error) error {
 	return intake.Unreadable(err)
 }
 
-// appendLine appends JSON with blanks for its line breaks.
+// appendLine appends JSON as one line, with spaces in place of its line breaks.
 func appendLine(dst, record []byte) []byte {
 	dst = append(dst, record...)
 	if line := dst[len(dst)-len(record):]; bytes.IndexByte(line, '\n') >= 0 || bytes.IndexByte(line, '\r') >= 0 {
@@ -431,7 +457,9 @@ func (m *mapping) bindOptions(sch *schema.Schema) bind.Options {
 	return bind.Options{Clock: m.block.Clock, Tables: m.node.Tables(sch)}
 }
 
+// fitFields evolves the schema when the importer needs new columns or wider types.
 func (m *mapping) fitFields(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
+	// Claim before creating, so that several nodes cannot exceed the source's budget together.
 	if err := m.claimAll(ctx, m.src, m.sch, m.spec.stmt.Target.Name, fields); err != nil {
 		return nil, err
 	}
@@ -445,7 +473,7 @@ func (m *mapping) fitFields(ctx context.Context, fields []write.Field) (*schema.
 	return withKeepKinds(sch), nil
 }
 
-// parkRejected parks each row with its contact, if the mapping finds one in it, so that an erasure reaches it.
+// parkRejected adds the rejected rows to m.parked. Each gets its contact, if the mapping finds one, so that an erasure reaches it.
 func (m *mapping) parkRejected(ctx context.Context) error {
 	rows := make([]row, len(m.rejected))
 	for i, r := range m.rejected {
@@ -460,13 +488,15 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 			continue
 		}
 		p := Parked{Contact: contacts[i], Reason: r.reason, Message: r.alone(m.block.Records[r.record]), Earliest: r.time}
-		if m.block.Sent != nil || m.block.Resending != nil { // a record that is sent again is known by its whole text
+		// Park the whole message if it has an envelope. A resend needs it too, since it recognises its failures by their text.
+		if m.block.Sent != nil || m.block.Resending != nil {
 			p.Message = string(m.block.asSent(r.record))
 		}
 		if m.src.Kind == catalog.Kafka {
 			p.Reason = withTimeOfRow(p.Reason, cmp.Or(r.time, m.block.Clock))
 		}
-		if m.block.As != (node.Batch{}) { // equal records of a topic are several
+		// Two equal records of a topic are two messages. So they are deduplicated by their position, and not by their text.
+		if m.block.As != (node.Batch{}) {
 			p.Key = fmt.Sprintf("%x/%d/%d", m.block.As.Producer, m.block.As.Seq, r.record+r.element*len(m.block.Records))
 		}
 		m.parked = append(m.parked, p)
@@ -474,12 +504,12 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 	return nil
 }
 
-// cameTogether says whether two rows would be parked as the same message, as those that a preset makes of one record are.
+// sameMessage says whether two rows come from the same received message. A preset makes several rows of one, which is parked once.
 func (m *mapping) sameMessage(a, b row) bool {
 	return m.block.Sent != nil && &m.block.Sent[a.record][0] == &m.block.Sent[b.record][0]
 }
 
-// findOwners gives what a reader has parked its contact, where the message is a record in which the mapping finds one.
+// findParkedContacts sets the contact of the messages that the decoder has parked, where the mapping can find one in their text.
 func (m *mapping) findParkedContacts(ctx context.Context, parked []Parked) error {
 	messages := make([][]byte, len(parked))
 	for i := range parked {

@@ -14,40 +14,44 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Resent is what Resend has done, in messages.
+// RESEND PARKED replays the dead letters of a source (park.go), after an operator has corrected the schema or the mapping. They take the
+// usual write path with their original times, so that they do not overwrite newer values.
+
+// Resent is the result of Resend, in messages.
 type Resent struct {
 	Stored uint64 // they are no longer parked
-	Parked uint64 // they still do not fit, or were cut when they were parked
+	Parked uint64 // they still do not fit, or cannot be sent again, as when they were truncated
 }
 
-// Resending takes the place of parking while parked messages are sent again: it collects the texts of those that still do not fit.
+// Resending is the state of one batch of parked messages that are sent again. Its maps are keyed by the text of a message.
 type Resending struct {
-	failed map[string]bool
-	madeAt map[string]int64 // by text: the time that a record counts as having, unless it says one itself, ms
+	failed map[string]bool  // the messages that the write path would have parked again
+	madeAt map[string]int64 // the time of a record that has none of its own, ms
 	// contactOf has the contact with which each text was parked.
 	contactOf map[string]string
 }
 
-// Resender writes parked messages as the protocol of their source does, under a Resending.
+// Resender decodes parked messages in the protocol of their source, and writes them. It must pass the Resending on to the write.
 type Resender func(ctx context.Context, w *Writer, src *catalog.Source, messages []string, as *Resending) error
 
 // resentAtOnce is how many parked messages are written together: 8 MiB at most.
 const resendPageSize = 256
 
-// parkedMessage is a message with its place in an annex.
+// parkedMessage is a parked message as Resend reads it from the system base.
 type parkedMessage struct {
 	key    parkedKey
 	text   string
 	madeAt int64 // ms
 }
 
-// Resend writes the parked messages of a source again, the oldest first, and drops those that now fit. Each is dropped only after
-// it is stored, so a call that is cut off loses none.
+// Resend writes the parked messages of a source again, the oldest first, and removes those that now fit. Each is removed only after it is
+// stored, so an interrupted call loses none.
 func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender) (done Resent, _ error) {
 	base, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return done, err
 	}
+	// Until all nodes order writes by the time of their messages, an old message would overwrite newer values.
 	if err := w.node.NeedVersion(catalog.VersionOfOrder); err != nil {
 		return done, err
 	}
@@ -62,6 +66,8 @@ func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender)
 		if src.Kind == catalog.Kafka {
 			m.madeAt = timeOfRow(r[3].S)
 		}
+		// Skip what cannot be replayed: a shard's rejection has no text, a truncated message is incomplete, and a Kafka record without a
+		// time was no row.
 		if m.text == "" || strings.HasSuffix(m.text, truncationMark) || m.madeAt == 0 {
 			done.Parked++
 			return nil
@@ -79,6 +85,7 @@ func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender)
 	return done, err
 }
 
+// resendPage writes a batch of parked messages, and then removes those that were stored whole.
 func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, send Resender, page []parkedMessage, done *Resent) error {
 	texts := make([]string, len(page))
 	as := &Resending{failed: map[string]bool{}, madeAt: map[string]int64{}, contactOf: map[string]string{}}
@@ -87,6 +94,7 @@ func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, systemBase
 		as.madeAt[m.text] = m.madeAt
 		as.contactOf[m.text] = m.key.contact
 	}
+	// Write first and delete afterwards. After a crash between the two the messages are still parked.
 	if err := send(ctx, w, src, texts, as); err != nil {
 		return err
 	}
@@ -96,8 +104,9 @@ func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, systemBase
 			stored = append(stored, m.key)
 		}
 	}
+	// A failure that matches no message, such as a shard's rejection, may be that of any. Then all must stay parked.
 	for text := range as.failed {
-		if !slices.Contains(texts, text) { // such as a shard's refusal, which does not say whose it is
+		if !slices.Contains(texts, text) {
 			stored = nil
 		}
 	}
@@ -111,8 +120,9 @@ func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, systemBase
 	return err
 }
 
-// FollowParked gives the messages of visitors that are sent again to the contacts that have the rest of them, whoever has their
-// devices now. textOf returns the text of a sender's message. It may be repeated.
+// FollowParked routes anonymous messages that are sent again to the contact under which they were parked, or to its merge target. That
+// contact has the part of the message that was stored, while the device may belong to somebody else by now. textOf returns the text of a
+// sender's message. It changes senders in place, and may be called again for a retry.
 func (w *Writer) FollowParked(ctx context.Context, src *catalog.Source, as *Resending, senders []Sender, textOf func(sender int) string) error {
 	_, systemBase, err := w.schemasOf(src)
 	if err != nil {
@@ -122,16 +132,17 @@ func (w *Writer) FollowParked(ctx context.Context, src *catalog.Source, as *Rese
 	var contacts []string
 	for i, s := range senders {
 		contact := as.contactOf[textOf(i)]
-		// An address that has found no contact is tried again.
+		// A message that had no contact, or whose address found none, is routed afresh.
 		unplaced := contact == noContact || contact == "" || catalog.IsVisitor(contact) && s.Address != ""
 		if s.User == "" && s.Visitor != "" && !unplaced {
 			indexes = append(indexes, i)
 			contacts = append(contacts, contact)
 		}
 	}
+	// Visitors and leads may have been merged since. Merged users are left to FollowMerges.
 	targets := slices.Clone(contacts)
-	err = w.node.Scalars(ctx, systemBase, contacts, []schema.AttrID{catalog.AnnexHeir}, func(k int, v []node.Scalar) {
-		if v[0].S != "" && (catalog.IsVisitor(contacts[k]) || isLead(contacts[k])) { // FollowMerges knows where a user went
+	err = w.node.Scalars(ctx, systemBase, contacts, []schema.AttrID{attrMergeTarget}, func(k int, v []node.Scalar) {
+		if v[0].S != "" && (catalog.IsVisitor(contacts[k]) || isLead(contacts[k])) {
 			targets[k] = v[0].S
 		}
 	})
@@ -139,6 +150,7 @@ func (w *Writer) FollowParked(ctx context.Context, src *catalog.Source, as *Rese
 		return err
 	}
 	for k, i := range indexes {
+		// Without a Visitor, the sender is not routed by the device's alias, and makes no link.
 		if !catalog.IsVisitor(targets[k]) {
 			senders[i] = Sender{User: targets[k], Time: senders[i].Time, Earliest: senders[i].Earliest}
 		}
@@ -146,8 +158,10 @@ func (w *Writer) FollowParked(ctx context.Context, src *catalog.Source, as *Rese
 	return nil
 }
 
-// A topic also parks deletions, changed keys and values that it cannot read. Only a row that the list has refused may be sent again,
-// and only with the time of its record, or it would overwrite the records behind it. The reason of such a row ends with that time.
+// timeOfRowMark precedes the record's time at the end of the reason of a parked Kafka row. It is stored, and must not change.
+//
+// A Kafka source also parks deletions, key changes and undecodable values. Only a row that the mapping has rejected may be sent again, and
+// only with its original time, or it would overwrite later records. The mark identifies such a row, and carries that time.
 const timeOfRowMark = "; the record is of "
 
 func withTimeOfRow(reason string, at int64) string {
@@ -168,8 +182,8 @@ func timeOfRow(reason string) int64 {
 	return at.UnixMilli()
 }
 
-// loseTies makes the messages of some parts a millisecond older. Of two writes with one time the later to arrive wins, and a message
-// that is sent again would so undo the one behind it in its own request.
+// backdate makes the messages of some parts one millisecond older. Of two writes with the same time, the later to arrive wins. Without
+// this, a message that is sent again would undo the one that followed it in its original request.
 func backdate(parts []change.Part) {
 	for _, part := range parts {
 		messages := change.MessagesOf(part)
@@ -198,7 +212,7 @@ func (m *mapping) keepTimes(p mappedPart) {
 	}
 }
 
-// placesCondition returns the condition that holds for the parked messages in some places, and its parameters.
+// keysCondition returns a WHERE condition that matches the parked messages with the given keys, and its parameters.
 func keysCondition(keys []parkedKey) (string, []schema.Value) {
 	var terms []string
 	var values []schema.Value

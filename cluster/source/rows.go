@@ -21,57 +21,75 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Row is an event, or attributes of a contact, from a source that has no mapping. Unlike a record it loses only the values that do not fit.
+// The write path for sources without a mapping, which are those of tracking SDKs. Their rows bring their own column names, so this file
+// infers types, evolves the schema and converts the values. A message that loses a value is parked: it is also kept whole as a dead letter.
+
+// Row is an event, or attributes of a contact, from a source without a mapping. If one of its values does not fit, the others are still
+// stored, whereas a mapped record is stored whole or not at all.
 type Row struct {
 	Contact  string
 	Target   string // the event type, or bind.ContactsTable
 	Time     int64  // of its message, ms; from 1970 to its arrival
-	Earliest int64  // when that was made at the earliest, whatever the sender's clock was, ms; or Untimed
-	ID       uint64 // the hash of an event's id; of attributes that of their message's, or 0
-	// Element counts the events that the elements of an event's arrays become, from 1 in each array; 0 in other rows. Such a row
-	// follows that of its event.
+	Earliest int64  // the earliest time at which the message can have been made, given a wrong clock, ms; or Untimed
+	ID       uint64 // the hash of the event's id, or for attributes of the message's id; 0 if there is none
+	// Element is set if the row was made from an element of an array in an event: it is the position in the array, from 1. Such rows follow
+	// the row of their event. It is 0 in all other rows.
 	Element int
-	Cells   []Cell // of two with one name the later counts
+	Cells   []Cell // if two have the same name, the later wins
 	Message int    // the index of its message
 }
 
-// Messages is what a source without a mapping has made of some messages, which are known by their indexes.
+// Messages is a batch of decoded messages from a source without a mapping. A message is identified by its index in the batch.
 type Messages struct {
 	Rows    []Row
-	Reasons map[int]string // why some are parked, whether or not their rows fit
-	// Parked returns a message as it is parked, but for the reason. It is asked only for those that are.
+	Reasons map[int]string // by message: why the protocol wants it parked, even if its rows fit
+	// Parked returns a message in the form in which it is parked, without the reason. It is called only for messages that are parked.
 	Parked func(message int) Parked
-	// Resending is nil unless the messages are parked ones. Their events then take the place of those that lack a value.
+	// Resending is nil unless parked messages are sent again. Their events then replace those that were stored with a value missing.
 	Resending *Resending
 }
 
-// WriteRows stores rows, and parks the messages that have a reason or get one. They are durable when it returns. After an error
-// some may be, and the same call may be made again.
+// WriteRows stores rows, and parks the messages that did not fit. Both are durable when it returns nil. After an error some may be stored,
+// and the same call may be made again.
 func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages) error {
 	sch, _, err := w.schemasOf(src)
 	if err != nil {
 		return err
 	}
-	p := &rowPlanner{Writer: w, src: src, sch: sch, tables: tablesOf(sch, m.Rows), refused: map[catalog.SchemaName]string{}, reasons: map[int]string{}, resent: m.Resending != nil}
+	p := &rowPlanner{
+		Writer:  w,
+		src:     src,
+		sch:     sch,
+		tables:  tablesOf(sch, m.Rows),
+		refused: map[catalog.SchemaName]string{},
+		reasons: map[int]string{},
+		resent:  m.Resending != nil,
+	}
+	// All schema changes come first, so that every part is built for one version of the schema.
 	for _, t := range p.tables {
 		if err := p.evolveSchema(ctx, t); err != nil {
 			return err
 		}
 	}
 	d := delivery{sch: p.sch, resending: m.Resending}
-	if p.zone, err = calendar.OfBase(p.sch.ZoneName()); err != nil {
+	p.zone, err = calendar.OfBase(p.sch.ZoneName())
+	if err != nil {
 		return err
 	}
+	// A message keeps its first reason, so the protocol's reasons go in before those of the conversion.
 	maps.Copy(p.reasons, m.Reasons)
+	// Resolve the columns under the final schema. One that could not be added gets the id 0.
 	for _, t := range p.tables {
 		for name, f := range t.fields {
 			f.id, f.typ, f.inferred = lookUp(p.sch, t.target, name)
 		}
 	}
+	// Event ids may come from a property, so they need the resolved columns, and the parts need the ids.
 	p.identifyEvents(m.Rows)
 	for _, t := range p.tables {
 		d.parts = append(d.parts, p.parts(t)...)
 	}
+	// Only now is it known which messages have lost a value.
 	for _, i := range slices.Sorted(maps.Keys(p.reasons)) {
 		parked := m.Parked(i)
 		parked.Reason = p.reasons[i]
@@ -86,26 +104,27 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 	return nil
 }
 
-// table is the rows of one target.
+// table holds the rows of one batch that go to the same target: the contacts, or one event type.
 type table struct {
 	target string
 	rows   []*Row
-	names  []string // of their cells, by first use
+	names  []string // the keys of fields, in the order of their first use
 	fields map[string]*field
 }
 
-// field is an attribute or a property that cells name.
+// field is a column, an attribute or a property, that cells of the batch write to.
 type field struct {
-	wanted   schema.Type // that its values ask for
-	existed  bool        // the schema had it before these rows
+	wanted   schema.Type // the type that would hold the batch's values
+	existed  bool        // the schema had it before this batch
 	id       uint32      // 0 if the schema lacks it
 	typ      schema.Type
-	inferred bool
+	inferred bool // its type was inferred from values, not declared, and so may be widened
 	fixed    bool // it has the hint FixedName
-	lastPart *Row // the first row of the last part that has it
+	lastPart *Row // for densePrefix: the first row of the last part in which it was counted
 }
 
-// tablesOf puts attributes first, so that a created_at among them is that of a contact which an event of the same batch would make.
+// tablesOf groups rows by target, and infers a type for each column. The contacts come first: an event creates its contact if that is
+// missing, and a created_at among the attributes must be the one that counts.
 func tablesOf(sch *schema.Schema, rows []Row) []*table {
 	all := []*table{{target: bind.ContactsTable, fields: map[string]*field{}}}
 	byTarget := map[string]*table{bind.ContactsTable: all[0]}
@@ -113,7 +132,8 @@ func tablesOf(sch *schema.Schema, rows []Row) []*table {
 		t := byTarget[rows[i].Target]
 		if t == nil {
 			t = &table{target: rows[i].Target, fields: map[string]*field{}}
-			all, byTarget[t.target] = append(all, t), t
+			all = append(all, t)
+			byTarget[t.target] = t
 		}
 		t.rows = append(t.rows, &rows[i])
 		for k := range rows[i].Cells {
@@ -122,34 +142,38 @@ func tablesOf(sch *schema.Schema, rows []Row) []*table {
 			if f == nil {
 				id, have, _ := lookUp(sch, t.target, c.Name)
 				f = &field{wanted: have, existed: id != 0}
-				t.fields[c.Name], t.names = f, append(t.names, c.Name)
+				t.fields[c.Name] = f
+				t.names = append(t.names, c.Name)
 			}
 			next := c.inferType(f.wanted)
-			if f.existed { // value by value, so that one which no wider type holds keeps no other out
+			// Widen value by value, so that one value which no wider type holds does not keep the others out.
+			if f.existed {
 				next = widened(f.wanted, next)
 			}
-			f.wanted, c.field = next, f
+			f.wanted = next
+			c.field = f
 			f.fixed = f.fixed || c.Hint&FixedName != 0
 		}
 	}
 	return all
 }
 
-// placing finds the rows of one call their places in the schema.
+// rowPlanner is the state of one WriteRows call. It evolves the schema for the rows, and then converts them into the parts of a change.
 type rowPlanner struct {
 	*Writer
 	src       *catalog.Source
 	sch       *schema.Schema
 	zone      *calendar.Zone
 	tables    []*table
-	refused   map[catalog.SchemaName]string // why the schema lacks a name
+	refused   map[catalog.SchemaName]string // why a name was not added to the schema; "" means that it is over the budget
 	reasons   map[int]string                // why a message is parked
-	written   map[int]writtenRow            // of messages that are parked too
+	written   map[int]writtenRow            // by message: the first row of one that is both written and parked
 	resent    bool
-	roundings uint64
+	roundings uint64 // how many numbers were rounded
 }
 
-// makeRoom gives the schema the names and the wider types that a table asks for, as far as the source may.
+// evolveSchema adds the event type and the columns that a table needs, and widens inferred types, within the source's budget. What it may
+// not add is no error: the reason is kept in p.refused, and the messages are parked later.
 func (p *rowPlanner) evolveSchema(ctx context.Context, t *table) error {
 	own := catalog.NameIn(t.target, "")
 	var missing []catalog.SchemaName
@@ -171,7 +195,8 @@ func (p *rowPlanner) evolveSchema(ctx context.Context, t *table) error {
 	var wider []write.Field
 	for _, name := range t.names {
 		seen := t.fields[name].wanted
-		if _, have, inferred := lookUp(p.sch, t.target, name); have.Kind == schema.KindNull && seen.Storable() {
+		_, have, inferred := lookUp(p.sch, t.target, name)
+		if have.Kind == schema.KindNull && seen.Storable() {
 			missing = append(missing, catalog.NameIn(t.target, name))
 		} else if next := widened(have, seen); inferred && next != have {
 			wider = append(wider, write.Field{Name: name, Type: next})
@@ -183,7 +208,8 @@ func (p *rowPlanner) evolveSchema(ctx context.Context, t *table) error {
 	return p.widen(ctx, t.target, wider)
 }
 
-// add makes the names that the base allows and the budget has room for.
+// addColumns adds as many of the missing names as the base and the source's budget allow. If the event type is new, it is the first of
+// them.
 func (p *rowPlanner) addColumns(ctx context.Context, t *table, missing []catalog.SchemaName) error {
 	if len(missing) == 0 {
 		return nil
@@ -191,13 +217,20 @@ func (p *rowPlanner) addColumns(ctx context.Context, t *table, missing []catalog
 	for _, n := range missing {
 		p.refused[n] = "" // over the budget, unless it is refused for another reason or made
 	}
+	// Filter before claiming. A claim is given back only when its name is dropped, so a name that the base refuses would hold it for ever.
 	missing = p.creatable(t, missing)
+	// Claim before creating. The catalog's log orders the claims, so several nodes cannot exceed the budget together.
 	claimed, err := p.claim(ctx, p.src, p.sch, t.budgeted(missing))
 	if err != nil {
 		return err
 	}
 	missing = slices.DeleteFunc(missing, func(n catalog.SchemaName) bool { return !t.isFixed(n) && !slices.Contains(claimed, n) })
-	if own := catalog.NameIn(t.target, ""); len(missing) == 0 || own.Event != "" && !own.In(p.sch) && missing[0] != own {
+	if len(missing) == 0 {
+		return nil
+	}
+	// Adding a property would also create its event type, which the budget may just have refused.
+	eventType := catalog.NameIn(t.target, "")
+	if eventType.Event != "" && !eventType.In(p.sch) && missing[0] != eventType {
 		return nil
 	}
 	sch, err := p.fit(ctx, p.sch, t.target, t.fieldsOf(missing...), true)
@@ -213,8 +246,8 @@ func (p *rowPlanner) addColumns(ctx context.Context, t *table, missing []catalog
 	return err
 }
 
-// allowed returns the names that the base would make. It tries no more of them than the budget has room for, since each try copies
-// the schema.
+// creatable returns the names that the base would accept, and records why it refuses the others. In an open base it tries only the names
+// within the budget, because each try copies the schema.
 func (p *rowPlanner) creatable(t *table, missing []catalog.SchemaName) []catalog.SchemaName {
 	within := p.withinBudget(p.src, t.budgeted(missing))
 	return slices.DeleteFunc(missing, func(n catalog.SchemaName) bool {
@@ -233,7 +266,7 @@ func (p *rowPlanner) creatable(t *table, missing []catalog.SchemaName) []catalog
 
 func (t *table) isFixed(n catalog.SchemaName) bool { return n.Field != "" && t.fields[n.Field].fixed }
 
-// budgeted returns those of some names that count for the budget of a source.
+// budgeted returns the names that count towards a source's budget.
 func (t *table) budgeted(names []catalog.SchemaName) []catalog.SchemaName {
 	return slices.DeleteFunc(slices.Clone(names), t.isFixed)
 }
@@ -247,15 +280,16 @@ func (t *table) fieldsOf(names ...catalog.SchemaName) (fields []write.Field) {
 	return fields
 }
 
-// widening is a type that a name was asked to get.
+// widening is a request to give a column a wider type.
 type widening struct {
 	name catalog.SchemaName
 	to   schema.Type
 }
 
-// deniedFor is how long a source does not ask again for a type that it did not get. Each try reads all values of the name.
+// deniedFor is how long a source waits before it retries a widening that was refused. Each try reads all values of the column.
 const deniedFor = time.Minute
 
+// widen gives columns wider types. A refusal is no error: the values that do not fit the old type are rounded or parked.
 func (p *rowPlanner) widen(ctx context.Context, target string, fields []write.Field) error {
 	meter := p.Meter(p.src)
 	fields = slices.DeleteFunc(fields, func(f write.Field) bool { return meter.wasDenied(widening{catalog.NameIn(target, f.Name), f.Type}) })
@@ -268,6 +302,7 @@ func (p *rowPlanner) widen(ctx context.Context, target string, fields []write.Fi
 	} else if dataErrorReason(err) == "" {
 		return err
 	}
+	// Remember the refusals, so that the next batches do not scan the columns again.
 	for _, f := range fields {
 		if _, have, _ := lookUp(p.sch, target, f.Name); have != f.Type {
 			meter.deny(widening{catalog.NameIn(target, f.Name), f.Type})
@@ -292,7 +327,7 @@ func (m *Meter) deny(w widening) {
 	m.denied[w] = m.now()
 }
 
-// lookUp returns an attribute or a property of a target, or zeros.
+// lookUp returns the id and the type of an attribute or a property, or zero values if the schema lacks it.
 func lookUp(sch *schema.Schema, target, name string) (id uint32, t schema.Type, inferred bool) {
 	if target == bind.ContactsTable {
 		a, _ := sch.Attr(name)
@@ -305,7 +340,7 @@ func lookUp(sch *schema.Schema, target, name string) (id uint32, t schema.Type, 
 	return 0, schema.Type{}, false
 }
 
-// parts returns what is stored of a table.
+// parts converts a table into parts of a change. If its event type could not be created, it parks all its messages.
 func (p *rowPlanner) parts(t *table) (parts []change.Part) {
 	ev, isEvent := p.sch.Event(t.target)
 	if t.target != bind.ContactsTable && (!isEvent || ev.Object) {
@@ -317,18 +352,20 @@ func (p *rowPlanner) parts(t *table) (parts []change.Part) {
 	}
 	for rest := t.rows; len(rest) > 0; {
 		n := densePrefix(rest)
-		parts, rest = append(parts, p.part(ev, rest[:n])), rest[n:]
+		parts = append(parts, p.part(ev, rest[:n]))
+		rest = rest[n:]
 	}
 	return parts
 }
 
-// A part has a cell for each row in each column. These bound the cells that hold nothing, or a small body could take much memory.
+// A part is columnar, with a cell for each row in each column. If every row had other columns, a small request would take quadratic memory.
+// So a part may have freeCells cells, plus cellsPerValue for each value in it.
 const (
 	freeCells     = 1 << 14
 	cellsPerValue = 8
 )
 
-// dense returns how many of the first rows make one part.
+// densePrefix returns how many of the first rows fit into one part under these limits.
 func densePrefix(rows []*Row) int {
 	columns, values := 0, 0
 	for i, r := range rows {
@@ -338,22 +375,26 @@ func densePrefix(rows []*Row) int {
 				columns++
 			}
 		}
-		if values += len(r.Cells); (i+1)*columns > freeCells+cellsPerValue*values {
+		values += len(r.Cells)
+		if (i+1)*columns > freeCells+cellsPerValue*values {
 			return i
 		}
 	}
 	return len(rows)
 }
 
-// part returns events of a type, or attributes if that is nil.
+// part converts rows into events of the type ev, or into attributes if ev is nil.
 func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 	var ids change.Strings
 	var values change.Rows
-	times, earliest, hashes := make([]int64, len(rows)), make([]int64, len(rows)), make([]uint64, len(rows))
+	times := make([]int64, len(rows))
+	earliest := make([]int64, len(rows))
+	hashes := make([]uint64, len(rows))
 	for i, r := range rows {
 		ids.AppendString(r.Contact)
 		values.Begin()
 		times[i] = r.Time
+		// An event needs a real time. Attributes without one count as written when the shard applies them.
 		if ev == nil && r.Earliest == Untimed {
 			times[i] = Untimed
 		}
@@ -371,8 +412,9 @@ func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 	return part
 }
 
-// identifyEvents gives the events that have the property of their type's ID the id that every other write would give them. The ids
-// of their elements then follow from that one, so that elements are duplicates whenever their event is.
+// identifyEvents sets the deduplication id of events whose type declares an ID property. The id is derived from that property, as on every
+// other write path, so an event that arrives by two paths is stored once. The ids of its elements are derived from it in turn, so that they
+// are duplicates whenever their event is.
 func (p *rowPlanner) identifyEvents(rows []Row) {
 	idProps := map[string]uint32{}
 	for _, t := range p.tables {
@@ -411,22 +453,26 @@ func (p *rowPlanner) idByProperty(r *Row, prop uint32) (id uint64) {
 	return id
 }
 
-// exactValue returns a cell as a value of its field, if it is one as it stands.
+// exactValue converts a cell to the type of its column, without rounding.
 func (p *rowPlanner) exactValue(c *Cell) (v schema.Value, fits bool) {
 	f := c.field
 	v, fits = c.convert(f.typ, p.zone)
-	return v, fits && (!f.inferred || !f.typ.Numeric() || !c.isNonNumericText()) // nobody has said that it is a number
+	// "01234" parses as a number, but would lose its zero. That is accepted only if a user has declared the column numeric.
+	losesText := f.inferred && f.typ.Numeric() && c.isNonNumericText()
+	return v, fits && !losesText
 }
 
-// put adds the values of a row that fit, and returns the id by which a repetition of the row is known. That of attributes covers the
-// values too: a message that brings one which was left out before is no repetition, and neither is another one under its id.
+// putValues appends the values of a row that fit, and parks its message for those that do not. It returns the row's deduplication id.
+//
+// The id of attributes also covers the values that are written. So a retry that can now store a value which was left out is not dropped as
+// a duplicate, and neither is another message that reuses the id.
 func (p *rowPlanner) putValues(values *change.Rows, r *Row) (id uint64) {
 	id = r.ID
 	ofContact := r.Target == bind.ContactsTable
 	for k := range r.Cells {
 		c := &r.Cells[k]
 		f := c.field
-		if f.id == 0 {
+		if f.id == 0 { // the column could not be added
 			switch {
 			case f.wanted.Storable() && c.Kind != CellNull:
 				p.parkMessage(r, func() string { return "a value is left out: " + p.whyMissing(catalog.NameIn(r.Target, c.Name)) })
@@ -454,6 +500,7 @@ func (p *rowPlanner) putValues(values *change.Rows, r *Row) (id uint64) {
 				return fmt.Sprintf("the value of %s is left out, because it is no %s; %s gives it another type",
 					phrase.Name(c.Name), f.typ, write.Retype(p.sch, r.Target, c.Name, schema.Widen(f.typ, asItIs.inferType(schema.Type{}))))
 			})
+		// A null clears an attribute, except created_at. In an event it need not be written.
 		case !v.Null() || ofContact && f.id != uint32(schema.AttrCreatedAt):
 			values.Put(f.id, f.typ, change.OpSet, v)
 			if ofContact && r.ID != 0 && !v.Null() { // a sum, since the order of keys may differ
@@ -464,6 +511,7 @@ func (p *rowPlanner) putValues(values *change.Rows, r *Row) (id uint64) {
 	return id
 }
 
+// whyMissing says why the schema lacks a name. An exhausted budget is also shown in SHOW SOURCES.
 func (p *rowPlanner) whyMissing(n catalog.SchemaName) string {
 	if p.refused[n] == "" {
 		p.Meter(p.src).warn(overBudget(n))
@@ -472,7 +520,7 @@ func (p *rowPlanner) whyMissing(n catalog.SchemaName) string {
 	return p.refused[n]
 }
 
-// note parks the message of a row. The first reason stands.
+// parkMessage marks the message of a row to be parked. A message keeps its first reason, so later ones are not computed.
 func (p *rowPlanner) parkMessage(r *Row, reason func() string) {
 	if p.reasons[r.Message] == "" {
 		p.reasons[r.Message] = reason()

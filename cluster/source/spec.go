@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/query/parse"
 )
 
-// Spec is the parsed definition of a source with a target: a COPY without a file, and what stands around its list.
+// Spec is the parsed definition of a webhook or Kafka source: its mapping, as a COPY without a file, and the options that affect rows.
 type Spec struct {
 	stmt     *ast.CopyFrom
 	where    ast.Expr // nil: every record is taken
@@ -20,10 +20,10 @@ type Spec struct {
 	each     string   // the path of the array whose elements are the rows; empty: a record is one row
 	dialect  tabular.Dialect
 	provider *provider // nil without a preset
-	origin   []string  // the names behind catalog.RecordPrefix that the expressions have
+	origin   []string  // the metadata that the expressions read, without catalog.RecordPrefix
 }
 
-// SpecOf parses a definition. Its error is no fault of a record.
+// SpecOf parses a stored definition.
 func SpecOf(src *catalog.Source) (*Spec, error) {
 	text := "CREATE SOURCE s WEBHOOK INTO " + lex.Quote(src.Target, '"') + " " + src.Mapping
 	if src.Where != "" {
@@ -37,6 +37,7 @@ func SpecOf(src *catalog.Source) (*Spec, error) {
 	if err == nil {
 		spec, err = newSpec(stmt.(*ast.CreateSource), &src.SourceDefinition)
 	}
+	// Flatten the error into text. As a diag.Error it would be taken for a fault of the records, and get them parked.
 	if err != nil {
 		return nil, fmt.Errorf("the mapping of the source %q: %s", src.Name, err.Error())
 	}
@@ -61,7 +62,7 @@ func newSpec(stmt *ast.CreateSource, d *catalog.SourceDefinition) (*Spec, error)
 	return s, nil
 }
 
-// assigned returns what the list gives to a name. Without an assignment that is the key of the same name.
+// assigned returns the expression that the mapping assigns to a column. The default is the key of the same name.
 func (s *Spec) assigned(name string) ast.Expr {
 	for _, a := range s.stmt.Map {
 		if ast.Dotted(a.Name.Parts) == name {
@@ -75,7 +76,7 @@ func (s *Spec) contact() ast.Expr { return s.assigned(s.stmt.ContactField()) }
 
 func nameOf(name string) ast.Name { return ast.Name{Parts: []ast.Ident{{Name: name}}} }
 
-// keysIn returns the keys of records that some expressions name, each once. An expression may be nil.
+// keysIn returns the distinct keys of a record that some expressions read. An expression may be nil.
 func keysIn(exprs ...ast.Expr) (keys []string) {
 	for _, expr := range exprs {
 		ast.Walk(expr, func(x ast.Expr) bool {

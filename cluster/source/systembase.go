@@ -9,12 +9,39 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
+
+// The system base of a base is a hidden base with a fixed schema and the same contact ids. The attributes of a contact there are its
+// alias, and its events are its parked messages. So both are replicated, backed up and erased like any other data, and are read with
+// ordinary SELECTs. The exported names of cluster/catalog call it the annex.
+
+// The attributes of an alias. The names in quotes are the stored column names, which the queries of this package use.
+const (
+	attrOwner       = catalog.AnnexOwner   // "owner": the contact that gets the visitor's new messages
+	attrFormer      = catalog.AnnexFormer  // "former": the previous owner, who gets the messages from before attrLinked
+	attrMergeTarget = catalog.AnnexHeir    // "heir": the first owner, into which the visitor is merged
+	attrLinked      = catalog.AnnexLinked  // "linked": the time of the message that named the owner
+	attrPending     = catalog.AnnexPending // "pending": since when the merge may be unfinished
+	attrSeen        = catalog.AnnexSeen    // "seen": about when a visitor without an owner last sent a message
+	attrSource      = catalog.AnnexSource  // "source": the id of the source that got that message
+)
+
+// eventParked is the event type "parked", which has one event for each parked message.
+const eventParked = catalog.AnnexParked
+
+// systemBaseOf returns the system base of a base, or nil if the base never had a source.
+func (w *Writer) systemBaseOf(base schema.BaseID) *schema.Schema { return w.node.Catalog().Annex(base) }
+
+func isSystemBase(sch *schema.Schema) bool { return catalog.IsAnnex(sch.Name) }
+
+// userBaseID returns the id of the base that a system base belongs to.
+func userBaseID(systemBase *schema.Schema) schema.BaseID { return catalog.AnnexOf(systemBase.Name) }
 
 var (
 	textType    = schema.Type{Kind: schema.KindText}
@@ -26,7 +53,7 @@ func textValue(s string) schema.Value    { return schema.Value{Kind: schema.Kind
 func intValue(n uint64) schema.Value     { return schema.Value{Kind: schema.KindInt, I: int64(n)} }
 func instantValue(ms int64) schema.Value { return schema.Value{Kind: schema.KindTimestamp, I: ms} }
 
-// options returns what a statement about an annex is bound with. The values are its parameters $1, $2 and so on.
+// systemBindOptions returns the options for binding an internal statement. The values are its parameters $1, $2 and so on.
 func (w *Writer) systemBindOptions(systemBase *schema.Schema, values ...schema.Value) bind.Options {
 	opt := bind.Options{Clock: w.node.Clock(systemBase), Params: make(map[string]schema.Value, len(values))}
 	for i, v := range values {
@@ -35,7 +62,7 @@ func (w *Writer) systemBindOptions(systemBase *schema.Schema, values ...schema.V
 	return opt
 }
 
-// listOf returns the list ($1, $2, …) that names so many parameters, behind some others.
+// placeholders returns a list of count parameters whose numbers begin after a given one: ($3, $4) for after = 2 and count = 2.
 func placeholders(after, count int) string {
 	names := make([]string, count)
 	for i := range names {
@@ -44,7 +71,7 @@ func placeholders(after, count int) string {
 	return "(" + strings.Join(names, ", ") + ")"
 }
 
-// ask returns the rows of a SELECT about an annex. Their values have only S or I, and a null is the zero value.
+// query runs a SELECT and returns all its rows. Only the fields S and I of the values are set, and a null is the zero value.
 func (w *Writer) query(ctx context.Context, systemBase *schema.Schema, text string, values ...schema.Value) (rows [][]schema.Value, err error) {
 	err = w.queryEach(ctx, systemBase, text, values, func(row []schema.Value) error {
 		rows = append(rows, row)
@@ -53,7 +80,7 @@ func (w *Writer) query(ctx context.Context, systemBase *schema.Schema, text stri
 	return rows, err
 }
 
-// eachRow is ask for an answer that may be long.
+// queryEach is like query, but streams the rows to a callback.
 func (w *Writer) queryEach(ctx context.Context, systemBase *schema.Schema, text string, values []schema.Value, each func([]schema.Value) error) error {
 	stmt, err := parse.Statement(text)
 	if err != nil {
@@ -67,7 +94,8 @@ func (w *Writer) queryEach(ctx context.Context, systemBase *schema.Schema, text 
 		for i := range int(rec.NumRows()) {
 			row := make([]schema.Value, rec.NumCols())
 			for k, column := range rec.Columns() {
-				if row[k], err = valueAt(column, i); err != nil {
+				row[k], err = valueAt(column, i)
+				if err != nil {
 					return err
 				}
 			}
@@ -93,10 +121,10 @@ func valueAt(column arrow.Array, i int) (schema.Value, error) {
 	case *array.Timestamp:
 		return schema.Value{I: int64(c.Value(i))}, nil
 	}
-	return schema.Value{}, fmt.Errorf("an annex has answered a column of type %s", column.DataType())
+	return schema.Value{}, fmt.Errorf("an internal query of a source returned a column of the unexpected type %s", column.DataType())
 }
 
-// upserts builds a change of contacts of an annex.
+// upsertBuilder collects attribute writes, one contact after another: begin starts a contact, and set writes to it.
 type upsertBuilder struct {
 	ids  change.Strings
 	rows change.Rows
@@ -111,7 +139,7 @@ func (u *upsertBuilder) set(attr schema.AttrID, v schema.Value) {
 	u.rows.Put(uint32(attr), v.Type(), change.OpSet, v)
 }
 
-// write creates nobody if only existing contacts are meant.
+// applyUpserts writes what a builder has collected. With existing, it updates only the contacts that exist, and creates none.
 func (w *Writer) applyUpserts(ctx context.Context, systemBase *schema.Schema, u *upsertBuilder, existing bool) error {
 	if u.ids.Len() == 0 {
 		return nil

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -17,18 +16,19 @@ import (
 
 const (
 	upkeepEvery = 3 * time.Second
-	// upkeepWithin keeps one base from holding up the others.
+	// upkeepTimeout keeps one base from holding up the others.
 	upkeepTimeout = 30 * time.Second
-	// pendingFor is how long an alias stays pending. A request that has not seen it has ended long before, and so have its writes.
+	// pendingFor is how long an alias stays pending. By then every request that read the visitor before the link has ended, and so have its
+	// writes.
 	pendingFor = time.Minute
-	// forgetEvery is how often the texts of deleted aliases and of expired parked messages are taken out of the dictionaries.
+	// purgeTextsEvery is how often the texts of deleted aliases and expired parked messages are removed from the dictionaries.
 	purgeTextsEvery = time.Hour
-	// tendedAtOnce is how many contacts of an annex one step looks at.
+	// upkeepPageSize is how many contacts of a system base one query returns.
 	upkeepPageSize = 1000
 )
 
-// Upkeep runs Tend whenever this node leads the catalog and a base has an annex, until ctx ends.
-// On every node it finishes the requests that wait for merges.
+// Upkeep is the background work of sources, and runs until ctx ends. On every node it retries the merges of that node's unfinished
+// requests. While the node leads the catalog, it also runs Tend. It is idle as long as no base has a system base.
 func (w *Writer) Upkeep(ctx context.Context) {
 	var finishing sync.WaitGroup
 	defer finishing.Wait()
@@ -44,18 +44,22 @@ func (w *Writer) Upkeep(ctx context.Context) {
 			if err != nil && ctx.Err() == nil && err.Error() != last {
 				w.cfg.Logger.Warn("visitors could not be merged or removed, and are tried again", "err", err)
 			}
-			if last = ""; err != nil {
+			// Remember the error, so that a lasting failure is logged once.
+			last = ""
+			if err != nil {
 				last = err.Error()
 			}
 		}
 	})
 }
 
-// awaitAnnex returns when some base has an annex, or ctx has ended. One whose sources were dropped may still have merges to finish.
+// awaitSystemBase blocks until some base has a system base, or ctx ends. It does not wait for a source: a base whose sources were dropped
+// may still have merges to finish.
 func (w *Writer) awaitSystemBase(ctx context.Context) {
 	for cat := w.node.Catalog(); ctx.Err() == nil; {
-		revised := cat.SourcesRevised() // before the look, so that no change falls between the two
-		if slices.ContainsFunc(cat.Bases(), func(sch *schema.Schema) bool { return catalog.IsAnnex(sch.Name) }) {
+		// Subscribe before checking, so that no change falls between the two.
+		revised := cat.SourcesRevised()
+		if slices.ContainsFunc(cat.Bases(), isSystemBase) {
 			return
 		}
 		select {
@@ -65,15 +69,17 @@ func (w *Writer) awaitSystemBase(ctx context.Context) {
 	}
 }
 
-// Tend finishes the merges of pending aliases, and removes the visitors that their sources no longer keep. It is safe on several nodes at once.
+// Tend does one round of maintenance for all bases: it finishes the merges of pending aliases, and deletes expired visitors. Several nodes
+// may run it at once.
 func (w *Writer) Tend(ctx context.Context) (err error) {
-	cat, period := w.node.Catalog(), w.Now()/purgeTextsEvery.Milliseconds()
+	cat := w.node.Catalog()
+	period := w.Now() / purgeTextsEvery.Milliseconds()
 	purgeTexts := w.lastPurgePeriod.Swap(period) != period
 	for _, systemBase := range cat.Bases() {
-		if !catalog.IsAnnex(systemBase.Name) {
+		if !isSystemBase(systemBase) {
 			continue
 		}
-		if base := cat.BaseByID(catalog.AnnexOf(systemBase.Name)); base != nil {
+		if base := cat.BaseByID(userBaseID(systemBase)); base != nil {
 			ctx, cancel := context.WithTimeout(ctx, upkeepTimeout)
 			failed := errors.Join(w.keepOrderOfAll(ctx, base), w.finishMerges(ctx, base, systemBase), w.expire(ctx, base, systemBase))
 			if purgeTexts {
@@ -88,8 +94,11 @@ func (w *Writer) Tend(ctx context.Context) (err error) {
 	return errors.Join(err, w.finishRequests(ctx))
 }
 
+// finishMerges merges the visitors of all pending aliases, and clears the pending mark once it is older than pendingFor (rule 3 in
+// alias.go).
 func (w *Writer) finishMerges(ctx context.Context, base, systemBase *schema.Schema) error {
-	// The clock is read first: an alias is settled only by a look that came after its time was over.
+	// Read the clock before merging. The mark may be cleared only by a merge that began after pendingFor was over, since until then a
+	// racing request may still write to the visitor.
 	pendingCutoff := w.Now() - pendingFor.Milliseconds()
 	var mergeErr error
 	for after := ""; ; {
@@ -105,16 +114,18 @@ func (w *Writer) finishMerges(ctx context.Context, base, systemBase *schema.Sche
 		var u upsertBuilder
 		for i, r := range rows {
 			if i < len(failed) && failed[i] != nil {
-				if mergeErr = failed[i]; dataErrorReason(mergeErr) == "" {
+				mergeErr = failed[i]
+				// After a transient failure the alias stays pending. A merge that can never succeed, as with too many events, is given up.
+				if dataErrorReason(mergeErr) == "" {
 					continue
 				}
-				// No repetition helps, as with too many events. The error names no contact.
 			}
 			if r[1].I < pendingCutoff {
 				u.begin(r[0].S)
-				u.rows.Put(uint32(catalog.AnnexPending), instantType, change.OpNull, schema.Value{})
+				u.rows.Put(uint32(attrPending), instantType, change.OpNull, schema.Value{})
 			}
 		}
+		// Update only: an alias that was erased since the SELECT must not come back.
 		if err := w.applyUpserts(ctx, systemBase, &u, true); err != nil || len(rows) < upkeepPageSize {
 			return errors.Join(mergeErr, err)
 		}
@@ -130,10 +141,13 @@ func firstColumn(rows [][]schema.Value) []string {
 	return texts
 }
 
-// expire removes silent visitors, and the ids that the annex had only for parked messages.
+// expire deletes the unlinked visitors that have been silent for longer than the option anonymous, and the rows of the system base that
+// only held parked messages which are gone.
 func (w *Writer) expire(ctx context.Context, base, systemBase *schema.Schema) error {
 	for _, src := range w.node.Catalog().Sources(base.Base) {
-		if kept := visitorRetention(src); kept > 0 && !src.Paused { // nobody can be seen by a source that is paused
+		// A paused source receives nothing, so its visitors only seem silent.
+		if kept := visitorRetention(src); kept > 0 && !src.Paused {
+			// The attribute seen lags by up to the refresh interval.
 			silentSince := instantValue(w.Now() - kept - seenRefreshInterval(src))
 			if err := w.deleteWhere(ctx, []*schema.Schema{base, systemBase}, "owner IS NULL AND source = $1 AND seen < $2", intValue(src.ID), silentSince); err != nil {
 				return err
@@ -143,32 +157,39 @@ func (w *Writer) expire(ctx context.Context, base, systemBase *schema.Schema) er
 	return w.deleteWhere(ctx, []*schema.Schema{systemBase}, "owner IS NULL AND seen IS NULL AND DID NOT parked")
 }
 
-// remove deletes from some bases, in their order, the ids that fit a condition in the last of them, which is the annex.
+// deleteWhere deletes the ids that match a condition in the system base from each of bases, in order. The system base must be the last: it
+// is how a later round finds the ids again if this one fails halfway.
 //
-// A visitor may come back at any moment, and writes to the annex before it writes to the base. So all its contacts are read, then the
-// condition is asked again, and each is deleted only if it is still as it was read.
+// A visitor may return at any moment, and must not lose its new events. There are no locks, so the deletion is optimistic. It relies on a
+// request writing to the system base before it writes to the base.
 func (w *Writer) deleteWhere(ctx context.Context, bases []*schema.Schema, where string, values ...schema.Value) error {
-	systemBase, text := bases[len(bases)-1], fmt.Sprintf("SELECT id FROM contacts WHERE %s ORDER BY id LIMIT %d", where, upkeepPageSize)
+	systemBase := bases[len(bases)-1]
+	text := fmt.Sprintf("SELECT id FROM contacts WHERE %s ORDER BY id LIMIT %d", where, upkeepPageSize)
 	for {
 		rows, err := w.query(ctx, systemBase, text, values...)
 		if err != nil || len(rows) == 0 {
 			return err
 		}
-		ids, hashes := firstColumn(rows), make([]map[string]uint64, len(bases))
+		// 1. Take a hash of each candidate's state in each base.
+		ids := firstColumn(rows)
+		hashes := make([]map[string]uint64, len(bases))
 		for i, sch := range bases {
-			if hashes[i], err = w.node.Hashes(ctx, sch, ids); err != nil {
+			hashes[i], err = w.node.Hashes(ctx, sch, ids)
+			if err != nil {
 				return err
 			}
 		}
+		// 2. Evaluate the condition again. A visitor that returned before its hash was taken no longer matches.
 		still, err := w.query(ctx, systemBase, text, values...)
 		if err != nil {
 			return err
 		}
+		// 3. Delete on the condition that the hash is the same. That protects a visitor that has returned since.
 		ids = firstColumn(still)
 		for i, sch := range bases {
 			if err := w.deleteUnchanged(ctx, sch, ids, hashes[i]); err != nil {
 				if known, ok := errors.AsType[*diag.Error](err); ok && known.Code == diag.Conflict {
-					return nil // somebody came back; the others of the group are left to the next round
+					return nil // a visitor has returned; the others in its group are left to the next round
 				}
 				return err
 			}
@@ -179,10 +200,12 @@ func (w *Writer) deleteWhere(ctx context.Context, bases []*schema.Schema, where 
 	}
 }
 
+// deleteUnchanged deletes the contacts that still have the given hashes. It skips ids without a hash. A changed contact is a conflict.
 func (w *Writer) deleteUnchanged(ctx context.Context, sch *schema.Schema, ids []string, hashes map[string]uint64) error {
 	var parts []change.Part
 	for _, id := range ids {
-		if part := deletion(id); hashes[id] != 0 {
+		if hashes[id] != 0 {
+			part := deletion(id)
 			part.IfHash = hashes[id]
 			parts = append(parts, part)
 		}

@@ -20,14 +20,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Config is what a Writer needs beside its node.
+// Config holds the dependencies of a Writer other than its node.
 type Config struct {
 	Intake *intake.Writer
-	// Bind makes the plan of a query that the server itself asks.
+	// Bind plans an internal query, without a user's access rules.
 	Bind func(ast.Stmt, *schema.Schema, bind.Options) (*plan.Query, error)
-	// Merge moves one contact into another. It can be repeated, also by several callers at once.
+	// Merge merges one contact into another. It is idempotent, also under concurrent calls.
 	Merge func(ctx context.Context, sch *schema.Schema, from, into string) error
-	// Merging says whether a merge of a contact was begun and has not ended, though the contact may be gone.
+	// Merging says whether a merge of a contact has begun and not finished. The contact itself may be gone already.
 	Merging func(sch *schema.Schema, from string) bool
 	// Wrote is told what each write did to a base, for the metrics.
 	Wrote  func(done change.Result, rejected int)
@@ -36,19 +36,19 @@ type Config struct {
 	Memory int64
 }
 
-// Writer takes the rows of sources into the bases of a node. Its methods are safe for concurrent use.
+// Writer writes what sources receive into the bases of a node. Its methods are safe for concurrent use.
 type Writer struct {
 	node            *node.Node
 	cfg             Config
 	meters          sync.Map // of *Meter, by the id of the source
 	unknownKeys     atomic.Uint64
-	lastPurgePeriod atomic.Int64 // the period of forgetEvery in which Tend last ran
-	keepingOrder    sync.Map     // the ids of the bases whose shards this node has told to keep order
+	lastPurgePeriod atomic.Int64 // the time of the last Tend, divided by purgeTextsEvery
+	keepingOrder    sync.Map     // the ids of the bases for which KeepOrder has succeeded on this node
 	unfinished      unfinishedRequests
 	memory          requestMemory
 }
 
-// New returns the writer of a node. Somebody must run its Upkeep.
+// New returns the writer of a node. The caller must run its Upkeep.
 func New(n *node.Node, cfg Config) *Writer {
 	w := &Writer{node: n, cfg: cfg, memory: newRequestMemory(cfg.Memory)}
 	w.lastPurgePeriod.Store(w.Now() / purgeTextsEvery.Milliseconds())
@@ -62,30 +62,33 @@ func (w *Writer) Logger() *slog.Logger { return w.cfg.Logger }
 // Now returns the time of the node in ms.
 func (w *Writer) Now() int64 { return w.node.Wall() }
 
-// bases returns the newest schemas of a source's base and of its annex.
+// schemasOf returns the newest schemas of a source's base and of its system base.
 func (w *Writer) schemasOf(src *catalog.Source) (base, systemBase *schema.Schema, err error) {
-	cat := w.node.Catalog()
-	if base, systemBase = cat.BaseByID(src.Base), cat.Annex(src.Base); base == nil || systemBase == nil {
+	base = w.node.Catalog().BaseByID(src.Base)
+	systemBase = w.systemBaseOf(src.Base)
+	if base == nil || systemBase == nil {
 		return nil, nil, diag.New(diag.Unavailable, diag.Span{}, "the base of the source %q was dropped", src.Name)
 	}
 	return base, systemBase, nil
 }
 
-// delivery is what some messages or records of a source have become.
+// delivery is the result of converting a batch of messages: the rows to write, and the messages to park.
 type delivery struct {
-	sch       *schema.Schema
+	sch       *schema.Schema // that the parts were built for
 	parts     []change.Part
 	parked    []Parked
-	batch     node.Batch
-	resending *Resending // nil unless they were parked
+	batch     node.Batch // the idempotency key; zero if there is none
+	resending *Resending // nil unless these are parked messages that are sent again
 }
 
-// deliver is the one way by which a source writes. It parks first: a batch that is repeated under a wider schema is dropped by the
-// groups that have it, also with the rows that did not fit the first time.
+// deliver parks and writes a batch. Both write paths end here.
 func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) error {
+	// Back pressure comes first, so that a refused batch leaves nothing behind.
 	if err := w.node.AdmitRows(); err != nil {
 		return err
 	}
+	// Park before the write. A Raft group that has applied a batch drops its retry, even if the schema has meanwhile become wide enough for
+	// the rows that did not fit. Those rows would then be neither stored nor parked.
 	if err := d.park(ctx, w, src, d.parked); err != nil || len(d.parts) == 0 {
 		return err
 	}
@@ -93,12 +96,14 @@ func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) e
 		backdate(d.parts)
 	}
 	done, err := w.node.Write(ctx, d.sch, &change.Change{Parts: d.parts}, d.batch)
+	// Count before looking at the error: some groups may have stored their part.
 	w.cfg.Wrote(done.Result, len(done.Rejected))
 	w.Meter(src).wrote(d.parts, done, err == nil)
 	if err != nil {
 		return err
 	}
-	// Only a shard knows these, such as one object too many, and it does not say whose they are.
+	// Some rows are rejected only by the shard, such as one object too many. It does not say which message they came from, so only the
+	// reason can be parked. A suppressed row is dropped on purpose, and is not parked.
 	var refused []Parked
 	for _, r := range done.Rejected {
 		if !r.Suppressed {
@@ -108,7 +113,7 @@ func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) e
 	return d.park(ctx, w, src, refused)
 }
 
-// park parks messages, unless they are parked already and were sent again.
+// park parks messages. During a resend they are parked already, so it only marks them as failed, which keeps them parked.
 func (d *delivery) park(ctx context.Context, w *Writer, src *catalog.Source, parked []Parked) error {
 	if d.resending == nil {
 		return w.park(ctx, src, parked)
@@ -119,31 +124,39 @@ func (d *delivery) park(ctx context.Context, w *Writer, src *catalog.Source, par
 	return nil
 }
 
-// Patience is how long a request to a source waits for the server.
+// Patience is how long a request to a source retries before it fails.
 const Patience = 8 * time.Second
 
 var backOff = wait.BackOff{First: 5 * time.Millisecond, Longest: 500 * time.Millisecond}
 
-// lastingError is a failure that only a person ends.
+// permanentError marks a failure that Patiently must not retry, because it lasts until an operator acts.
 type permanentError struct{ error }
 
 // Unwrap returns the failure.
 func (e permanentError) Unwrap() error { return e.error }
 
-// Patiently repeats an attempt while it fails for a reason that passes soon, such as an election or a change of the schema, until ctx ends.
+// Patiently retries an attempt with back-off until ctx ends, as long as its error is transient, such as an election or a concurrent schema
+// change.
 func Patiently(ctx context.Context, attempt func() error) error {
 	for failures := 0; ; failures++ {
 		err := attempt()
 		known, _ := errors.AsType[*diag.Error](err)
-		passes := known != nil && (known.Code == diag.Conflict || known.Code == diag.Unavailable) && !errors.As(err, new(permanentError))
-		passes = passes && known.Reason != diag.MemoryFull // the requests that wait would hold what is lacking
-		if !passes || wait.For(ctx, backOff.After(failures)) != nil {
+		transient := known != nil && (known.Code == diag.Conflict || known.Code == diag.Unavailable)
+		if !transient || errors.As(err, new(permanentError)) {
+			return err
+		}
+		// A request that waited for memory would keep holding its own.
+		if known.Reason == diag.MemoryFull {
+			return err
+		}
+		if wait.For(ctx, backOff.After(failures)) != nil {
 			return err
 		}
 	}
 }
 
-// misfit returns the words of an error that says what is wrong with rows, or "" if the error is the server's.
+// dataErrorReason classifies an error. If the data is at fault, it returns the text to park the data with. For nil and for a failure of the
+// server, which a retry may overcome, it returns "".
 func dataErrorReason(err error) string {
 	known, ok := errors.AsType[*diag.Error](err)
 	if !ok {

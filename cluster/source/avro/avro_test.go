@@ -50,7 +50,7 @@ var values = []struct{ schema, data, want string }{
 
 	{`"string"`, "\x02\xff", "not UTF-8"},
 	{`"string"`, "\x08a", "no Avro of its schema"},
-	{`"int"`, "\x02\x02", "goes on for 1 bytes"},
+	{`"int"`, "\x02\x02", "1 extra bytes"},
 	{arrayOf(`"int"`), "\xfe\xff\xff\xff\x0f", "no Avro of its schema"},
 	{arrayOf(`{"type":"enum","name":"e","symbols":["` + strings.Repeat("a", 20_000) + `"]}`), "\x7e" + strings.Repeat("\x00", 64), "more than 1 MiB as JSON"},
 	{arrayOf(record("r", append(strings.Fields(strings.Repeat(`"null" `, 1000)), `"int"`)...)), strings.Repeat("\x02\x00", 1000) + "\x00", "the arrays of its schema allow"},

@@ -1,5 +1,14 @@
-// Package avro turns values in Avro's binary encoding into JSON. A library parses schemas and decodes values. This package bounds
-// what that may allocate, and gives logical types the texts that a mapping reads. It fetches no schemas (cluster/broker).
+// Package avro converts values in Avro's binary encoding to JSON. It fetches no schemas (cluster/broker).
+//
+// [Parse] has a library parse the writer's schema, resolves its references, and computes how much memory one byte of a value can expand to.
+// [Schema.ToJSON] checks the value's length against that, has the library decode it, and writes JSON in which logical types have the texts
+// that a mapping reads.
+//
+// Invariants:
+//
+//   - Schemas and values are untrusted. Recursive types and arrays of zero-length items are refused, and the memory of a value is bounded
+//     before the library sees it.
+//   - The same value always gives the same bytes, because a Kafka source may have to replay it.
 package avro
 
 import (
@@ -20,8 +29,8 @@ const (
 	maxScale = 1000
 )
 
-// The library makes a Go value of every part of a value, though that may take one byte or none in Avro. So the schema decides how
-// long a value may be. Costs are in units of about 48 bytes of memory.
+// The library allocates a Go value for every part of a value, even one that takes one byte or none in Avro. So the longest value that is
+// accepted depends on the schema. Costs are in units of about 48 bytes of memory.
 const (
 	containerCost = 8
 	maxValueCost  = 1 << 20
@@ -41,7 +50,7 @@ type node struct {
 	parts []*node // the fields of a record, the branches of a union, or the items of an array or a map
 }
 
-// Parse reads a schema behind those that it refers to, each of which comes behind its own references.
+// Parse reads the schema in the last text. The texts before it are the schemas that it refers to, each after its own references.
 func Parse(texts ...string) (*Schema, error) {
 	var cache library.SchemaCache
 	s := &Schema{}
@@ -65,7 +74,7 @@ func Parse(texts ...string) (*Schema, error) {
 		return nil, err
 	}
 	s.maxBytes = int(maxValueCost / m.density)
-	s.connect, _ = json.Marshal(connectSchema(s.root, "")) // texts always can be
+	s.connect, _ = json.Marshal(connectSchema(s.root, "")) // cannot fail for strings
 	return s, nil
 }
 
@@ -140,8 +149,8 @@ type measure struct {
 	density float64 // the highest cost of a byte
 }
 
-// of returns the cost and the least bytes of what every value of a type has. A branch of a union and an item of an array pay for
-// themselves, and count for the density if they can be repeated.
+// of returns the cost and the minimum encoded size of the parts that every value of a type has. The branches of a union and the items of an
+// array or a map are not included. They raise the density instead, if they can be repeated.
 func (m *measure) of(n *node, depth int, repeated bool) (cost, bytes int, _ error) {
 	m.nodes++
 	switch {

@@ -36,7 +36,7 @@ func (s *Schema) ToJSON(data []byte) ([]byte, error) {
 		return nil, fmt.Errorf("it is no Avro of its schema: %w", err)
 	}
 	if len(rest) > 0 {
-		return nil, fmt.Errorf("it goes on for %d bytes behind the value of its schema", len(rest))
+		return nil, fmt.Errorf("it has %d extra bytes after the value that its schema describes", len(rest))
 	}
 	text, err := s.root.appendJSON(nil, value)
 	if err == nil && len(text) > MaxJSONBytes {
@@ -107,7 +107,7 @@ func (n *node) fixedAsText(value any) any {
 	return base64.StdEncoding.EncodeToString(b)
 }
 
-// appendFloat makes null of what JSON has no number for.
+// appendFloat writes NaN and the infinities as null, since JSON has no numbers for them.
 func appendFloat(dst []byte, f float64, bits int) []byte {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return append(dst, "null"...)
@@ -178,7 +178,7 @@ func (n *node) appendObject(dst []byte, members map[string]any) (_ []byte, err e
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		quoted, _ := json.Marshal(key) // a text always can be
+		quoted, _ := json.Marshal(key) // cannot fail for a string
 		dst = append(dst, quoted...)
 		part := n.parts[min(i, len(n.parts)-1)] // a map has one for all
 		dst, err = part.appendJSON(append(dst, ':'), members[key])

@@ -1,6 +1,19 @@
-// Package debezium owns the envelope of Debezium's change events, as Kafka Connect's JSON converter writes it with its schema. It makes
-// a plain JSON object of the changed row, with values as the table has them. It does not read Kafka or write rows
-// (cluster/source/kafka).
+// Package debezium decodes Debezium's change events, as Kafka Connect's JSON converter writes them with their schema. It does not read
+// Kafka or write rows (cluster/source/kafka).
+//
+// [Decoder.Decode] takes these steps:
+//
+//  1. Split the value into schema and payload. The schema is most of each record, so parsed schemas are cached.
+//  2. Read the operation, and take the row after the change, or the key for a deletion.
+//  3. Write that row as plain JSON, with Debezium's encodings of decimals, dates and times converted back to the table's values
+//     (values.go).
+//
+// Invariants:
+//
+//   - The same record always gives the same bytes, because a Kafka source may have to replay it.
+//   - Nothing is guessed. A record without a schema is an error, and so is a decimal, a date or a time that contradicts its schema.
+//   - No value that Debezium has made up is passed on. The placeholder of an unchanged long column is left out, so the stored attribute
+//     stays. Of a deleted row only the key is used.
 package debezium
 
 import (
@@ -24,8 +37,8 @@ const (
 // Change is one change event.
 type Change struct {
 	Op Op
-	// Row is the row after the change, without the columns whose values Debezium did not get because they have not changed. Of
-	// Delete it is the row's key: the other columns of a deleted row may have values that Debezium has made up, such as 0.
+	// Row is the row after the change, without the unchanged columns whose values Debezium did not get. For a Delete it is the row's key,
+	// because Debezium may fill the other columns of a deleted row with made-up values such as 0.
 	Row []byte
 	// Time is when the database changed the row, ms; 0 if the event does not say.
 	Time int64
@@ -45,7 +58,7 @@ func (c *Change) Columns() []string {
 // NewKeyHeader is the header of a Delete that is the first half of a change of the primary key. Its value is the new key.
 const NewKeyHeader = "__debezium.newkey"
 
-// Key returns a key of the changed row's table, with values as Row has them.
+// Key converts a record's key to plain JSON, with the column types of this change's table.
 func (c *Change) Key(key []byte) ([]byte, error) {
 	columns := columnsOfKey(key)
 	if len(columns) == 0 {
@@ -60,10 +73,10 @@ var ErrNoSchema = errors.New("it is not Debezium's envelope with its schema")
 // maxSchemas is how many schemas a decoder remembers. A topic has one for each version of its table.
 const maxSchemas = 4
 
-// Decoder decodes the values of one topic. The zero value is ready. It is for one goroutine.
+// Decoder decodes the values of one topic. The zero value is ready to use. It is not safe for concurrent use.
 type Decoder struct{ known []*layout }
 
-// layout is a schema that was read.
+// layout is a parsed schema.
 type layout struct {
 	prefix  []byte // what the converter writes before the payload
 	columns []field
@@ -87,13 +100,16 @@ func (d *Decoder) Decode(key, value []byte) (Change, error) {
 	if err := json.Unmarshal(text, &p); err != nil {
 		return Change{}, errors.New("the payload is not that of a change event")
 	}
-	c, row := Change{Op: Insert, Time: p.Source.Time, columns: l.columns}, p.After
+	c := Change{Op: Insert, Time: p.Source.Time, columns: l.columns}
+	row := p.After
 	switch p.Op {
-	case "c", "r":
+	case "c", "r": // create, and read for a snapshot
 	case "u":
 		c.Op = Update
 	case "d":
-		if c.Op, row = Delete, columnsOfKey(key); len(row) == 0 {
+		c.Op = Delete
+		row = columnsOfKey(key)
+		if len(row) == 0 {
 			return Change{}, errors.New("a row was deleted, and the record has no key in JSON that says which")
 		}
 	case "m":
@@ -119,8 +135,9 @@ func columnsOfKey(key []byte) map[string]json.RawMessage {
 	return outer
 }
 
-// open returns the schema and the payload of a value. The schema is most of it, and is read only once.
+// open splits a value into its schema and its payload.
 func (d *Decoder) open(value []byte) (*layout, []byte, error) {
+	// Fast path: the value begins with the very bytes of a cached schema.
 	for _, l := range d.known {
 		if rest, ok := bytes.CutPrefix(value, l.prefix); ok {
 			if text, ok := bytes.CutSuffix(rest, []byte("}")); ok && json.Valid(text) {

@@ -66,7 +66,7 @@ func (f *field) prepare(depth int) error {
 	return nil
 }
 
-// unavailable has the forms of what stands for a long value that an update did not change: as a text, as bytes, in an array of
+// unavailable has the forms of Debezium's placeholder for a long value that an update did not change: as a text, as bytes, in an array of
 // texts, of bytes, of numbers or of UUIDs, and in an hstore.
 var unavailable = func() map[string]bool {
 	const text = "__debezium_unavailable_value"
@@ -76,7 +76,7 @@ var unavailable = func() map[string]bool {
 		text, encoded, []string{text}, []string{encoded}, []rune(text), []string{"b68a35a7-17ad-35b3-af2a-ae46edb4545a"},
 		map[string]string{text: text}, `{"` + text + `":"` + text + `"}`,
 	} {
-		b, _ := json.Marshal(form) // these always can be
+		b, _ := json.Marshal(form) // cannot fail for these types
 		forms[string(b)] = true
 	}
 	return forms
@@ -92,13 +92,17 @@ func appendObject(dst []byte, fields []field, values map[string]json.RawMessage)
 		if !ok {
 			continue
 		}
-		if found++; unavailable[string(value)] {
+		found++
+		// Leave the key out, so that the stored attribute keeps its value.
+		if unavailable[string(value)] {
 			continue
 		}
 		if len(dst) > empty {
 			dst = append(dst, ',')
 		}
-		if dst, err = f.appendValue(append(dst, f.key...), value); err != nil {
+		dst = append(dst, f.key...)
+		dst, err = f.appendValue(dst, value)
+		if err != nil {
 			return nil, fmt.Errorf("column %q: %w", f.Field, err)
 		}
 	}
@@ -183,7 +187,8 @@ func (f *field) appendArray(dst []byte, value json.RawMessage) (_ []byte, err er
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		if dst, err = f.appendValue(dst, item); err != nil {
+		dst, err = f.appendValue(dst, item)
+		if err != nil {
 			return nil, err
 		}
 		if len(dst) > MaxRowBytes {
@@ -204,7 +209,8 @@ var (
 	}
 )
 
-// append gives a value that no DATE or TIMESTAMP can have as a text all the same. The mapping may not need it, or may mend it.
+// append formats a count of units as a JSON string. It does so even for a value that no DATE or TIMESTAMP can hold, such as infinity: the
+// mapping may not need the column, or may correct it.
 func (c counted) append(dst []byte, value json.RawMessage) ([]byte, error) {
 	n, err := strconv.ParseInt(string(value), 10, 64)
 	var text string
@@ -222,7 +228,8 @@ func (c counted) append(dst []byte, value json.RawMessage) ([]byte, error) {
 	return append(append(append(dst, '"'), text...), '"'), nil
 }
 
-// appendDecimal reads the digits as a number in two's complement and base64. With decimal.format=NUMERIC they are a number already.
+// appendDecimal converts a decimal, whose unscaled value is in two's complement and base64. With decimal.format=NUMERIC it is a JSON number
+// already.
 func appendDecimal(dst []byte, value json.RawMessage, scale string) ([]byte, error) {
 	if len(value) > 0 && (value[0] == '-' || '0' <= value[0] && value[0] <= '9') {
 		return append(dst, value...), nil

@@ -10,31 +10,31 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 )
 
-// A block ends with the record that reaches one of these.
+// A block ends with the record that reaches one of these limits.
 const (
 	blockRecords = tabular.BatchRows
 	blockBytes   = 4 << 20
 )
 
-// block is the records that are announced and stored together, decoded.
+// block is a run of decoded records that are announced and stored together.
 type block struct {
-	ends []int64 // by partition: the offset behind it
-	lag  int64   // offsets that the topic has behind it
+	ends []int64 // by partition: the offset after the block
+	lag  int64   // how many offsets the topic has after the block
 
 	records, bytes int
 	oldest         int64  // ms: the earliest time of a record, 0 if none has one
-	digest         uint64 // of the places and values of its records
+	digest         uint64 // of the partitions, offsets and values of its records
 	rows           []row
 	parked         []source.Parked
 	skipped        int
-	deletedAt      map[string]int // by the key of records: the last of rows that deletes
-	columns        []string       // of the table, as the last deletion has them
-	// keyChanges has one at most, unless the release before has announced the block. A merge may be repeated with its block, and
-	// must not find a later row under the old key then.
+	deletedAt      map[string]int // by record key: the index in rows of its last deletion
+	columns        []string       // of the upstream table, as of the last deletion
+	// keyChanges has the changed primary keys, which merge contacts. A key change ends its block: a replay repeats the merge, which must
+	// not pick up a later row under the old key. Only a block that an older release has announced can have several.
 	keyChanges []decoded
 }
 
-// row is a record that is to be stored, or that deletes.
+// row is a record to be stored, or a deletion.
 type row struct {
 	key, object []byte
 	keyRecord   []byte
@@ -46,6 +46,7 @@ func (b *block) full(records int) bool {
 	return b.records >= records || b.bytes >= blockBytes || len(b.keyChanges) > 0
 }
 
+// add appends a decoded record. Records that produce nothing count in the digest too.
 func (b *block) add(partition int, r broker.Record, d decoded) {
 	b.records++
 	b.bytes += max(len(d.object), d.size)
@@ -74,8 +75,8 @@ func whereAndWhy(partition int, r broker.Record, d decoded) string {
 	return fmt.Sprintf("the record at offset %d of partition %d: %s", r.Offset, partition, d.problem)
 }
 
-// changes returns the records that are stored and those that delete. It leaves out the rows that a later record deletes, so that
-// the deletions can be done first.
+// changes splits the block into writes and deletions. It drops each row that a later record of the block deletes, so that running all
+// deletions first has the same result as the order of the topic.
 func (b *block) changes() (stored, deleted source.Block) {
 	stored = source.Block{Records: make([][]byte, 0, len(b.rows)), Parked: b.parked, Skipped: b.skipped}
 	deleted = source.Block{Columns: b.columns}

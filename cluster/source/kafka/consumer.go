@@ -19,10 +19,14 @@ import (
 	"github.com/musterdb/muster/cluster/source"
 )
 
+// The consumer takes each block of records through the four steps of the package comment: map it, announce it in the catalog, write it, and
+// mark it as stored. Between the second step and the last the block is open, and a crash leads to its replay.
+
 const (
-	// settleAfter is how long the catalog may say of a stored block that it is open, if no other follows.
+	// markStoredAfter is how long the consumer waits for another block, whose announcement would mark the last one as stored, before it
+	// does that with a write of its own.
 	markStoredAfter = time.Second
-	// graceTime is how long a consumer that is told to end goes on with the block that it has announced.
+	// graceTime is how long a cancelled consumer may keep writing its open block.
 	graceTime = 10 * time.Second
 )
 
@@ -40,12 +44,12 @@ type consumer struct {
 	layout          *broker.Layout
 	decoder         *decoder
 	position        position
-	positionVersion uint64 // the catalog's count of positions, which save compares
+	positionVersion uint64 // the version of the position in the catalog, for the compare-and-set in save
 	wrote           bool   // it has stored a block
-	firstSize       int    // the most records of its first block; it leaves that for the next consumer
+	firstSize       int    // the maximum number of records in its first block; it is passed on to the next consumer
 }
 
-// run always returns an error. It is errRevised if nothing more is to be done under this revision.
+// run consumes until it fails, and so always returns an error. errSourceChanged means that this revision has no more work.
 func (c *consumer) run(ctx context.Context) error {
 	if err := c.open(ctx); err != nil {
 		return err
@@ -55,12 +59,15 @@ func (c *consumer) run(ctx context.Context) error {
 	if c.source.Paused {
 		return c.watchLag(ctx)
 	}
+	// Reads stop as soon as ctx ends. Writes get some more time, so that a pause or a shutdown rarely leaves a block open.
 	graceCtx, cancel := withGrace(ctx)
 	defer cancel()
+	// Finish the block that an earlier consumer left open before reading new records.
 	err := c.recoverPosition(ctx, graceCtx)
 	if err == nil {
 		err = c.consume(ctx, graceCtx)
 	}
+	// An unreadable batch is an obstacle the first time, and is skipped once the operator has resumed.
 	if batch, ok := errors.AsType[*broker.UnreadableBatch](err); ok {
 		err = cmp.Or(c.skipBatch(ctx, batch), errTopicChanged)
 	}
@@ -77,11 +84,14 @@ func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
 	return graceCtx, func() { stop(); cancel() }
 }
 
+// open loads the source's position, and creates the decoder and the reader.
 func (c *consumer) open(ctx context.Context) error {
+	// Catch up first, to start from the newest position.
 	if err := c.node.SyncCatalog(ctx); err != nil {
 		return err
 	}
-	src, sch := c.current(), c.node.Catalog().BaseByID(c.source.Base)
+	src := c.current()
+	sch := c.node.Catalog().BaseByID(c.source.Base)
 	if src == nil || sch == nil {
 		return errSourceChanged
 	}
@@ -89,11 +99,14 @@ func (c *consumer) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.position, err = positionOf(src); err != nil {
+	c.position, err = positionOf(src)
+	if err != nil {
 		return err
 	}
-	c.source, c.positionVersion = src, src.Moves
-	if c.decoder, err = newDecoder(src, sch, c.node.AddressGuard()); err != nil {
+	c.source = src
+	c.positionVersion = src.Moves
+	c.decoder, err = newDecoder(src, sch, c.node.AddressGuard())
+	if err != nil {
 		return err
 	}
 	c.reader, err = topic.NewReader(c.node.AddressGuard())
@@ -109,7 +122,7 @@ func (c *consumer) current() *catalog.Source {
 	return now
 }
 
-// consume stores one block while the next is read. What it has announced it stores under lasting.
+// consume stores blocks one at a time, while a fetcher reads the next. Writes run under graceCtx.
 func (c *consumer) consume(ctx, graceCtx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var reading sync.WaitGroup
@@ -125,6 +138,7 @@ func (c *consumer) consume(ctx, graceCtx context.Context) error {
 		defer close(blocks)
 		fetchErr = f.run(ctx)
 	})
+	// A failed store returns at once. So whenever this loop waits, the open block is stored, and may be marked as that.
 	for {
 		var err error
 		select {
@@ -134,7 +148,7 @@ func (c *consumer) consume(ctx, graceCtx context.Context) error {
 			switch {
 			case !ok:
 				return cmp.Or(c.markStored(graceCtx), fetchErr)
-			case ctx.Err() != nil, c.current() == nil: // PAUSE has answered, perhaps before ctx ends
+			case ctx.Err() != nil, c.current() == nil: // PAUSE may have been acknowledged before ctx ends, and no block may follow it
 				return cmp.Or(c.markStored(graceCtx), errSourceChanged)
 			}
 			err = c.store(graceCtx, b)
@@ -145,7 +159,7 @@ func (c *consumer) consume(ctx, graceCtx context.Context) error {
 	}
 }
 
-// settle says in the catalog that the open block is stored, which it must be.
+// markStored advances the offsets in the catalog to the end of the open block. All its rows must be durable, or they are lost.
 func (c *consumer) markStored(ctx context.Context) error {
 	if c.position.Open == nil {
 		return nil
@@ -153,18 +167,25 @@ func (c *consumer) markStored(ctx context.Context) error {
 	return c.save(ctx, c.position.withBlockStored())
 }
 
+// store maps, announces and writes a new block.
 func (c *consumer) store(ctx context.Context, b *block) error {
 	sch := c.node.Catalog().BaseByID(c.source.Base)
 	if sch == nil {
 		return errSourceChanged
 	}
-	next, mapped := c.position.withAnnouncement(b.ends, c.node.Clock(sch), c.digestOf(b)), false
+	next := c.position.withAnnouncement(b.ends, c.node.Clock(sch), c.digestOf(b))
+	mapped := false
 	c.meter.SetLag(lagOf(next.Stored, b.ends)+b.lag, b.oldest)
+	// The announcement is saved between mapping and writing. Earlier, the cuts would not be known. Later, a crash would leave rows that the
+	// catalog knows nothing of, and they would be stored again.
 	err := c.write(ctx, b, next, func(cuts uint64) error {
-		next.Open.Cuts, mapped = cuts, true
+		next.Open.Cuts = cuts
+		mapped = true
 		return c.save(ctx, next)
 	})
-	if c.firstSize = blockRecords; !mapped { // its rows may be more than the node ever has memory for, or than a group takes at once
+	// If the block could not even be mapped, it may be too large for the node's memory or for a group. Retry with half as many records.
+	c.firstSize = blockRecords
+	if !mapped {
 		c.firstSize = max(1, b.records/2)
 	}
 	if err != nil {
@@ -178,12 +199,12 @@ func (c *consumer) store(ctx context.Context, b *block) error {
 	return nil
 }
 
+// digestOf covers the records of a block and how the source maps them. A replay is exact only if it has the same digest.
 func (c *consumer) digestOf(b *block) uint64 {
 	return xxh3.HashStringSeed(source.HowMapped(&c.source.SourceDefinition), b.digest)
 }
 
-// write stores the block that a position announces. Nothing is written before ready has agreed to how the rows are cut.
-// Deletions come first: the block has only those rows of a deleted contact that came later. A change of a key ends its block.
+// write maps and stores the open block of p. ready is called with the digest of the cuts before any row is written, and may abort.
 func (c *consumer) write(ctx context.Context, b *block, p position, ready func(cuts uint64) error) error {
 	release, err := c.writer.Reserve(ctx, b.bytes)
 	if err != nil {
@@ -191,8 +212,12 @@ func (c *consumer) write(ctx context.Context, b *block, p position, ready func(c
 	}
 	defer release()
 	stored, deleted := b.changes()
-	stored.As, deleted.As = c.batch("rows", p.Seq), c.batch("deletions", p.Seq)
-	stored.Clock, deleted.Clock = p.Open.Clock, p.Open.Clock
+	stored.As = c.batch("rows", p.Seq)
+	stored.Clock = p.Open.Clock
+	deleted.As = c.batch("deletions", p.Seq)
+	deleted.Clock = p.Open.Clock
+	// Deletions run after ready and before the rows. changes has dropped the rows that precede a deletion of their key, so the remaining
+	// ones are newer than it, and must survive it.
 	stored.Ready = func(cuts uint64) error {
 		if err := ready(cuts); err != nil || len(deleted.Records) == 0 {
 			return err
@@ -200,6 +225,7 @@ func (c *consumer) write(ctx context.Context, b *block, p position, ready func(c
 		return c.writer.DeleteRecords(ctx, c.source, deleted)
 	}
 	err = c.writer.WriteRecords(ctx, c.source, stored)
+	// A key change is the last record of its block, so the merge comes after the rows of the old key.
 	for i := 0; err == nil && i < len(b.keyChanges); i++ {
 		changed := &b.keyChanges[i]
 		err = c.writer.MergeRecords(ctx, c.source, source.Block{Records: [][]byte{changed.object, changed.newKey}, Clock: p.Open.Clock})
@@ -208,7 +234,7 @@ func (c *consumer) write(ctx context.Context, b *block, p position, ready func(c
 	return err
 }
 
-// batch returns what makes one of the writes of a block take effect once.
+// batch returns the idempotency key for one of the two writes of a block. Each has its own producer id, since they share the number.
 func (c *consumer) batch(write string, seq uint64) node.Batch {
 	id := sha256.Sum256(fmt.Appendf(nil, "kafka %d %d %s", c.source.Base, c.source.ID, write))
 	return node.Batch{Producer: command.ProducerID(id[:]), Seq: seq, Purpose: command.ForLoad, Whole: true}

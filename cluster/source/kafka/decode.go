@@ -21,15 +21,15 @@ import (
 
 const (
 	maxRecordBytes = 1 << 20 // of a key and a value together
-	shownBytes     = 4 << 10 // of a value that is parked because it is too long, or no text
+	shownBytes     = 4 << 10 // how much is parked of a value that is too long or cannot be decoded
 )
 
-// decoder reads the records of one source. It is for one goroutine.
+// decoder turns the records of one source into JSON for its mapping. It is not safe for concurrent use.
 type decoder struct {
 	spec              *source.Spec
 	frames            frameDecoder
 	envelope          *debezium.Decoder // nil for plain JSON
-	contacts, objects bool              // what the rows become; else events
+	contacts, objects bool              // the kind of the target; if neither, it is an event type
 	onDelete          string
 	mergesKeys        bool
 }
@@ -51,41 +51,44 @@ func newDecoder(src *catalog.Source, sch *schema.Schema, guard webhook.Guard) (*
 	return d, err
 }
 
-// decoded is what a record stands for. The zero value is nothing.
+// decoded is what a record means: a row, a deletion, a key change, or a problem for which it is parked. The zero value is a record to
+// ignore.
 type decoded struct {
-	object    []byte // JSON for the mapping; of a deletion the record of its key; with a problem what is parked
+	object    []byte // the row as JSON; for a deletion or key change its key record; with a problem, the text to park
 	size      int    // of the rows that it becomes
 	time      int64  // of the change, ms
-	keyRecord []byte // if an object is to leave its former contact
+	keyRecord []byte // set if the object may have moved from another contact
 
 	deletes bool
-	columns []string // of the table whose row it deletes
-	newKey  []byte   // the record of the key that the row has now, if its contact is to be merged
+	columns []string // for a deletion: the columns of the upstream table
+	newKey  []byte   // for a key change: the key record of the new key
 	skipped bool
 
-	problem     string
-	wrongFormat bool // the problem is that the record has another format than the source
+	problem     string // why it is parked
+	wrongFormat bool   // the problem is that the source is not configured for the record's format
 }
 
-// movesObjects says whether an object leaves its contact when its row gets another.
+// movesObjects says whether an object is removed from its old contact when its upstream row names another.
 func (d *decoder) movesObjects() bool { return d.objects && d.onDelete == source.OnDeleteDelete }
 
-// decode fails only if the schema registry does.
+// decode interprets one record. A bad record is a problem in the result. An error means that the schema registry could not be reached, and
+// the record must be tried again.
 func (d *decoder) decode(ctx context.Context, r broker.Record) (decoded, error) {
 	r.Value = bytes.TrimPrefix(r.Value, []byte("\uFEFF"))
 	shown := r.Value[:min(len(r.Value), shownBytes)]
 	if len(r.Key)+len(r.Value) > maxRecordBytes {
-		return decoded{object: shown, problem: fmt.Sprintf("it has %d bytes, and the most is %d", len(r.Key)+len(r.Value), maxRecordBytes)}, nil
+		return decoded{object: shown, problem: fmt.Sprintf("it has %d bytes, and the limit is %d", len(r.Key)+len(r.Value), maxRecordBytes)}, nil
 	}
 	value, err := d.frames.unwrap(ctx, r.Value)
 	if err != nil || value.problem != "" {
 		return decoded{object: shown, problem: value.problem, wrongFormat: value.wrongFormat}, err
 	}
 	r.Value = value.data
+	// Debezium's decoder needs the schema, in the form that the JSON converter gives it.
 	if value.schema != nil && d.envelope != nil {
 		r.Value = value.schema.WithConnectSchema(r.Value)
 	}
-	// A binary key may look like a frame, so the registry is asked only about a key that is needed. One that cannot be read is none.
+	// A binary key may look like a frame, so the registry is consulted only for a key that is needed. An unreadable key counts as missing.
 	needsKey := d.envelope != nil || d.spec.NamesKey() || d.movesObjects() || len(r.Value) == 0 && d.onDelete != source.OnDeleteIgnore
 	if needsKey {
 		key, err := d.frames.unwrap(ctx, r.Key)
@@ -99,16 +102,17 @@ func (d *decoder) decode(ctx context.Context, r broker.Record) (decoded, error) 
 		if err != nil {
 			return decoded{}, err
 		}
+		// Append the unwrapped key, which hides the original header. Clip keeps the reader's slice unchanged.
 		r.Headers = append(slices.Clip(r.Headers), broker.Header{Key: debezium.NewKeyHeader, Value: key.data})
 	}
 	return d.interpret(r), nil
 }
 
-// interpret reads a record whose frames are opened.
+// interpret classifies a record whose key and value are unwrapped. An empty value is a Kafka tombstone.
 func (d *decoder) interpret(r broker.Record) decoded {
 	origin := source.Origin{Time: r.Time, Header: r.Header}
 	switch {
-	case len(r.Value) == 0 && d.envelope != nil: // the change event before this tombstone has said what happened
+	case len(r.Value) == 0 && d.envelope != nil: // Debezium sends a delete event before each tombstone, and that has been handled
 		return decoded{}
 	case len(r.Value) == 0:
 		origin.Key = keyAsJSON(r.Key)
@@ -138,7 +142,7 @@ func (d *decoder) stored(value []byte, origin source.Origin, time int64) decoded
 	return out
 }
 
-// deleted completes the deletion of the row with a key.
+// deleted applies the option on_delete to the deletion of an upstream row.
 func (d *decoder) deleted(origin source.Origin, out decoded) decoded {
 	out.object = d.spec.KeyRecord(origin, d.objects)
 	switch {
@@ -156,6 +160,7 @@ func (d *decoder) deleted(origin source.Origin, out decoded) decoded {
 	return out
 }
 
+// changed interprets a change event of Debezium.
 func (d *decoder) changed(c *debezium.Change, r *broker.Record, origin source.Origin) decoded {
 	time := cmp.Or(c.Time, r.Time)
 	if c.Op == debezium.Delete {
@@ -177,11 +182,13 @@ func (d *decoder) changed(c *debezium.Change, r *broker.Record, origin source.Or
 	return d.stored(c.Row, origin, time)
 }
 
-// keyChanged never deletes: the contact has the only copy of its history.
+// keyChanged turns the delete event of a changed primary key into a merge. If the new key is unreadable it parks the record, and never
+// falls back to deleting: the contact has the only copy of its history.
 func (d *decoder) keyChanged(c *debezium.Change, origin source.Origin, newKey []byte) decoded {
 	out := decoded{object: d.spec.KeyRecord(origin, false)}
 	var err error
-	if origin.Key, err = c.Key(newKey); err != nil {
+	origin.Key, err = c.Key(newKey)
+	if err != nil {
 		out.problem = fmt.Sprintf("the key of the row has changed, and its header %s cannot be read: %v; MERGE CONTACT joins the two", debezium.NewKeyHeader, err)
 		return out
 	}
@@ -189,14 +196,14 @@ func (d *decoder) keyChanged(c *debezium.Change, origin source.Origin, newKey []
 	return out
 }
 
-// keyAsJSON returns a key that is a JSON object or a JSON string as that, without the schema of Kafka Connect, and any other text as
-// a string. It returns nil for a key that is no text.
+// keyAsJSON converts a record's key to JSON. A JSON object or string stays as it is, without the schema of Kafka Connect. Other text
+// becomes a string. A binary key gives nil.
 func keyAsJSON(key []byte) []byte {
 	if len(key) == 0 || key[0] == 0 || !utf8.Valid(key) {
 		return nil
 	}
 	if key[0] != '{' && key[0] != '"' || !json.Valid(key) {
-		quoted, _ := json.Marshal(string(key)) // a text always can be
+		quoted, _ := json.Marshal(string(key)) // cannot fail for a string
 		return quoted
 	}
 	var connect map[string]json.RawMessage

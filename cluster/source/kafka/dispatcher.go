@@ -15,7 +15,7 @@ import (
 
 var backOff = wait.BackOff{First: 250 * time.Millisecond, Longest: 30 * time.Second}
 
-// Writer stores blocks. It is a *source.Writer, where its methods are described.
+// Writer stores blocks. *source.Writer implements it, and documents its methods.
 type Writer interface {
 	WriteRecords(ctx context.Context, src *catalog.Source, b source.Block) error
 	DeleteRecords(ctx context.Context, src *catalog.Source, b source.Block) error
@@ -29,18 +29,18 @@ type dispatcher struct {
 	node        *node.Node
 	writer      Writer
 	log         *slog.Logger
-	locateEvery time.Duration // how often brokers are asked for new partitions, and for the lag of a source that is paused
+	locateEvery time.Duration // how often to poll the brokers for new partitions, and for the lag of a paused source
 }
 
-// worker is the goroutine of one revision of a source.
+// worker is the goroutine that runs one revision of a source. A statement that changes, pauses or resumes a source makes a new revision.
 type worker struct {
 	source *catalog.Source
 	cancel context.CancelFunc
 	done   chan struct{}
 }
 
-// Run reads the topics of all sources whenever the node leads the catalog. It returns when ctx has ended and the blocks that were
-// under way are stored or given up.
+// Run consumes the topics of all sources whenever the node leads the catalog. It returns when ctx has ended and the blocks in flight are
+// stored or abandoned.
 func Run(ctx context.Context, n *node.Node, w *source.Writer) {
 	d := &dispatcher{node: n, writer: w, log: w.Logger(), locateEvery: 10 * time.Second}
 	n.WhileLeadingCatalog(ctx, d.run)
@@ -50,7 +50,8 @@ func (d *dispatcher) run(ctx context.Context) {
 	var running sync.WaitGroup
 	var workers map[uint64]*worker
 	for ctx.Err() == nil {
-		revised := d.node.Catalog().SourcesRevised() // before the sources are read, so that no change is missed
+		// Subscribe before reading the sources, so that no change is missed.
+		revised := d.node.Catalog().SourcesRevised()
 		workers = d.reconcile(ctx, workers, &running)
 		select {
 		case <-revised:
@@ -58,12 +59,13 @@ func (d *dispatcher) run(ctx context.Context) {
 		}
 	}
 	running.Wait()
+	// The lags of all nodes are summed, and the next leader will report its own.
 	for _, w := range workers {
-		d.writer.Meter(w.source).SetLag(0, 0) // the lags of all nodes are added up
+		d.writer.Meter(w.source).SetLag(0, 0)
 	}
 }
 
-// follow starts and stops workers so that each source has one of its revision, and returns them by the ids of their sources.
+// reconcile starts and stops workers, so that each Kafka source has one for its current revision. It returns them by the source's id.
 func (d *dispatcher) reconcile(ctx context.Context, before map[uint64]*worker, running *sync.WaitGroup) map[uint64]*worker {
 	workers := map[uint64]*worker{}
 	for _, src := range d.node.Catalog().AllSources() {
@@ -78,33 +80,37 @@ func (d *dispatcher) reconcile(ctx context.Context, before map[uint64]*worker, r
 			workers[src.ID] = w
 			running.Go(func() {
 				defer close(w.done)
-				if old != nil { // it stores the block that it has announced, under the mapping that it had
+				// Let the old worker finish its open block first. Under a new mapping the block could not be replayed.
+				if old != nil {
 					<-old.done
 				}
 				d.work(ctx, src)
 			})
 		}
 	}
+	// What is left belongs to dropped sources and to old revisions.
 	for _, w := range before {
 		w.cancel()
 	}
 	return workers
 }
 
-// work begins again from what the catalog has whenever a consumer fails.
+// work runs consumers for one revision of a source, with back-off. Each new consumer starts from the position in the catalog.
 func (d *dispatcher) work(ctx context.Context, src *catalog.Source) {
 	size := blockRecords
 	for failures := 0; ctx.Err() == nil; failures++ {
 		c := &consumer{dispatcher: d, source: src, meter: d.writer.Meter(src), firstSize: size}
 		began := time.Now()
 		err := c.run(ctx)
-		if size = c.firstSize; c.wrote || time.Since(began) > backOff.Longest { // outages on different days do not add up
+		size = c.firstSize
+		// Reset the back-off after progress, so that outages on different days do not add up.
+		if c.wrote || time.Since(began) > backOff.Longest {
 			failures = 0
 		}
 		switch {
 		case ctx.Err() != nil, errors.Is(err, errSourceChanged):
 			return
-		case errors.Is(err, errTopicChanged), errors.Is(err, catalog.ErrStale):
+		case errors.Is(err, errTopicChanged), errors.Is(err, catalog.ErrStale): // not a failure: the next consumer reads the new state
 		case failures == 0 && !src.Paused:
 			c.logger().Warn("a source cannot go on, and keeps trying", "err", err)
 			fallthrough

@@ -13,11 +13,12 @@ import (
 )
 
 const (
-	idleWait   = 200 * time.Millisecond // for which brokers hold a request that finds no records
-	lingerTime = 50 * time.Millisecond  // between two reads that find few, since each block costs an entry of the catalog
+	idleWait   = 200 * time.Millisecond // how long a broker may hold a fetch that finds no records
+	lingerTime = 50 * time.Millisecond  // between fetches at the end of the topic, since each block costs a write to the catalog
 )
 
-// feed reads a topic from a position on, and cuts its records into blocks.
+// fetcher reads a topic from a position on, decodes the records, and cuts them into blocks. It runs ahead of the consumer, and stores
+// nothing.
 type fetcher struct {
 	reader      *broker.Reader
 	layout      *broker.Layout
@@ -27,22 +28,31 @@ type fetcher struct {
 	blocks      chan<- *block
 	locateEvery time.Duration
 
-	offsets, ends []int64 // by partition: behind what is in blocks, and behind what the partition has
-	next          *block
-	size          int // the most records of the next block. It grows to blockRecords
+	offsets []int64 // by partition: the next offset to read
+	ends    []int64 // by partition: the end offset, as last reported by the broker
+	next    *block  // the block that is being filled
+	size    int     // the maximum number of records in the next block; it grows to blockRecords
 }
 
-// run returns why it cannot go on, once all records before that are handed over.
+// run sends blocks until it cannot go on. It returns the reason only after it has sent all records before that point.
 func (f *fetcher) run(ctx context.Context) error {
-	f.offsets, f.ends, f.next = slices.Clone(f.start.Stored), slices.Clone(f.start.Stored), &block{}
-	located, failures, maxWait := time.Now(), 0, time.Duration(0)
+	f.offsets = slices.Clone(f.start.Stored)
+	f.ends = slices.Clone(f.start.Stored)
+	f.next = &block{}
+	located := time.Now()
+	failures := 0
+	var maxWait time.Duration
 	for {
-		begin, before := time.Now(), slices.Clone(f.offsets)
+		begin := time.Now()
+		before := slices.Clone(f.offsets)
 		found, readErr := f.reader.Read(ctx, f.offsets, maxWait)
+		// Use the records before looking at the error: a read may fail for one partition and succeed for others.
 		if err := f.cutBlocks(ctx, found); err != nil {
 			return err
 		}
-		if maxWait = 0; slices.Equal(before, f.offsets) {
+		// Long-poll only after a read that made no progress.
+		maxWait = 0
+		if slices.Equal(before, f.offsets) {
 			maxWait = idleWait
 		}
 		pause := lingerTime - time.Since(begin)
@@ -54,12 +64,15 @@ func (f *fetcher) run(ctx context.Context) error {
 		case isUnreadable(readErr):
 			return readErr
 		case readErr != nil:
-			if failures++; failures > 1 { // one failure is how a new leader of a partition shows
+			failures++
+			// A single failure is normal when a partition gets a new leader.
+			if failures > 1 {
 				f.meter.Fail(readErr)
 			}
-			pause = backOff.After(min(failures-1, 2)) // short, for the other partitions may be well
-		case lagOf(f.offsets, f.ends) > 0 && maxWait == 0:
-			failures, pause = 0, 0
+			pause = backOff.After(min(failures-1, 2)) // short, because the other partitions may be healthy
+		case lagOf(f.offsets, f.ends) > 0 && maxWait == 0: // catching up
+			failures = 0
+			pause = 0
 		default:
 			failures = 0
 		}
@@ -75,6 +88,7 @@ func (f *fetcher) run(ctx context.Context) error {
 	}
 }
 
+// checkLayout refreshes the topic's metadata, and fails if the topic was recreated or has another number of partitions.
 func (f *fetcher) checkLayout(ctx context.Context) error {
 	now, err := f.reader.Locate(ctx)
 	if err == nil && (now.ID != f.layout.ID || now.Partitions() != len(f.offsets)) {
@@ -83,34 +97,40 @@ func (f *fetcher) checkLayout(ctx context.Context) error {
 	return err
 }
 
-// cut hands over all that one read has found. No block has records of two reads, so each has them in the order of the partitions.
+// cutBlocks sends the records of one read as blocks. A block never spans two reads, so its records are ordered by partition.
+// rereadOpenBlock relies on that to get the same order.
 func (f *fetcher) cutBlocks(ctx context.Context, found []broker.Fetched) error {
 	for _, got := range found {
 		f.ends[got.Partition] = got.End
 	}
-	moved := false
+	moved := false // the offsets have advanced since the last block was sent
 	for _, got := range found {
 		for _, r := range got.Records {
 			d, err := f.decoder.decode(ctx, r)
 			if err == nil {
 				err = f.checkFormat(got.Partition, r, d)
 			}
-			if err != nil && !moved { // an empty block would cost an entry of the catalog at each attempt
+			if err != nil && !moved { // an empty block would cost a write to the catalog at each retry
 				return err
 			}
+			// Send the records before the bad one, so that the source stops exactly at it.
 			if err != nil {
 				return errors.Join(f.emit(ctx), err)
 			}
 			f.next.add(got.Partition, r, d)
-			if f.offsets[got.Partition], moved = r.Offset+1, true; f.next.full(f.size) {
+			f.offsets[got.Partition] = r.Offset + 1
+			moved = true
+			if f.next.full(f.size) {
 				if err := f.emit(ctx); err != nil {
 					return err
 				}
 				moved = false
 			}
 		}
-		if got.Next > f.offsets[got.Partition] { // the end of a transaction, or one that was aborted
-			f.offsets[got.Partition], moved = got.Next, true
+		// Step over offsets without records: transaction markers, and aborted transactions.
+		if got.Next > f.offsets[got.Partition] {
+			f.offsets[got.Partition] = got.Next
+			moved = true
 		}
 	}
 	if !moved {
@@ -119,7 +139,8 @@ func (f *fetcher) cutBlocks(ctx context.Context, found []broker.Fetched) error {
 	return f.emit(ctx)
 }
 
-// check meets a record of a kind that the whole topic is likely to have. To park all of them would hide the mistake.
+// checkFormat makes an obstacle of a record in the wrong format. The whole topic is likely to have that format, and parking all its records
+// would hide the mistake.
 func (f *fetcher) checkFormat(partition int, r broker.Record, d decoded) error {
 	if !d.wrongFormat {
 		return nil
@@ -127,9 +148,13 @@ func (f *fetcher) checkFormat(partition int, r broker.Record, d decoded) error {
 	return f.start.pauseUnlessResumed(fmt.Sprintf("record %d %d", partition, r.Offset), "%s; RESUME SOURCE parks this record and goes on", whereAndWhy(partition, r, d))
 }
 
+// emit sends the block that was being filled to the consumer, and starts another.
 func (f *fetcher) emit(ctx context.Context) error {
 	b := f.next
-	b.ends, b.lag, f.next = slices.Clone(f.offsets), lagOf(f.offsets, f.ends), &block{}
+	b.ends = slices.Clone(f.offsets)
+	b.lag = lagOf(f.offsets, f.ends)
+	f.next = &block{}
+	// Grow back slowly after a consumer has had to shrink its blocks.
 	f.size = min(f.size+f.size/8+1, blockRecords)
 	select {
 	case f.blocks <- b:

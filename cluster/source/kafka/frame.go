@@ -11,33 +11,35 @@ import (
 	"github.com/musterdb/muster/cluster/source/avro"
 )
 
-// frameBytes is the length of what a schema registry's serializers write before a key or a value: the byte 0, and the schema's id.
+// frameBytes is the length of the frame, the header that a schema registry's serializers put before a key or a value: a zero byte and the
+// schema's id.
 const frameBytes = 5
 
 // maxSchemas is how many schemas a source remembers. A topic has one for each version of its records.
 const maxSchemas = 64
 
-// frames opens keys and values that a schema registry's serializers have written. It is for one goroutine.
+// frameDecoder converts keys and values in the wire format of a schema registry to JSON. It is not safe for concurrent use.
 type frameDecoder struct {
 	registry *broker.Registry // nil: only JSON is read
 	schemas  map[uint32]writerSchema
 }
 
-// writerSchema is how the data with one id are read. The zero value is JSON.
+// writerSchema says how to decode the data with one schema id. The zero value means JSON.
 type writerSchema struct {
 	avro     *avro.Schema
 	unusable string // why they cannot be read
 }
 
-// opened is a key or a value without its frame.
+// unwrapped is a key or a value without its frame.
 type unwrapped struct {
 	data        []byte       // JSON if there was a frame; with a problem the data as they were
 	schema      *avro.Schema // if they were Avro
 	problem     string
-	wrongFormat bool // all data with this frame have the problem
+	wrongFormat bool // all data with this frame would have the problem
 }
 
-// open leaves data without a frame as they are. Its error is the registry's, and passes.
+// unwrap removes the frame, and converts Avro to JSON. Data without a frame stay as they are. An error comes from the registry, and is
+// transient.
 func (f *frameDecoder) unwrap(ctx context.Context, data []byte) (unwrapped, error) {
 	if len(data) == 0 || data[0] != 0 {
 		return unwrapped{data: data}, nil
@@ -47,7 +49,7 @@ func (f *frameDecoder) unwrap(ctx context.Context, data []byte) (unwrapped, erro
 	}
 	body := data[frameBytes:]
 	if f.registry == nil {
-		// A number could be the end of a binary key.
+		// Without a registry, accept only an object or a string. What looks like a JSON number may be the end of a binary key.
 		if len(body) > 0 && (body[0] == '{' || body[0] == '"') && json.Valid(body) {
 			return unwrapped{data: body}, nil
 		}
@@ -61,7 +63,7 @@ func (f *frameDecoder) unwrap(ctx context.Context, data []byte) (unwrapped, erro
 	case schema.unusable != "":
 		return unwrapped{data: data, wrongFormat: true, problem: fmt.Sprintf("it has the schema id %d, and %s", id, schema.unusable)}, nil
 	case schema.avro == nil && len(body) == 0: // else it would be taken for a tombstone
-		return unwrapped{data: data, problem: "it has nothing behind its frame"}, nil
+		return unwrapped{data: data, problem: "it has no data after its frame"}, nil
 	case schema.avro == nil:
 		return unwrapped{data: body}, nil
 	}
@@ -72,7 +74,8 @@ func (f *frameDecoder) unwrap(ctx context.Context, data []byte) (unwrapped, erro
 	return unwrapped{data: text, schema: schema.avro}, nil
 }
 
-// schemaOf asks the registry once for an id, whose schema never changes. What it lacked is asked again when the source is resumed.
+// schemaOf fetches a schema, and caches it, since the schema of an id never changes. A missing or unusable one is cached too, until the
+// source is resumed and gets a new consumer.
 func (f *frameDecoder) schemaOf(ctx context.Context, id uint32) (writerSchema, error) {
 	if known, ok := f.schemas[id]; ok {
 		return known, nil
@@ -85,7 +88,8 @@ func (f *frameDecoder) schemaOf(ctx context.Context, id uint32) (writerSchema, e
 	case err != nil:
 		return schema, err
 	case registered.Type == broker.SchemaAvro:
-		if schema.avro, err = avro.Parse(registered.Texts...); err != nil {
+		schema.avro, err = avro.Parse(registered.Texts...)
+		if err != nil {
 			schema.unusable = err.Error()
 		}
 	case registered.Type != broker.SchemaJSON:

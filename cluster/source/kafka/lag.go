@@ -8,7 +8,7 @@ import (
 	"github.com/musterdb/muster/cluster/internal/wait"
 )
 
-// lagOf returns how many offsets lie between a place and the ends of the partitions.
+// lagOf returns how many offsets lie between at and ends, summed over the partitions.
 func lagOf(at, ends []int64) (lag int64) {
 	for p := range min(len(at), len(ends)) {
 		lag += max(0, ends[p]-at[p])
@@ -16,7 +16,7 @@ func lagOf(at, ends []int64) (lag int64) {
 	return lag
 }
 
-// earlier returns the earlier of the times of two records. Those that are not positive stand for none.
+// earlier returns the earlier of two record times. A time that is not positive is unknown, and is ignored.
 func earlier(a, b int64) int64 {
 	if a <= 0 || b > 0 && b < a {
 		return max(b, 0)
@@ -24,7 +24,7 @@ func earlier(a, b int64) int64 {
 	return a
 }
 
-// watchLag is all that the consumer of a paused source does.
+// watchLag keeps the lag of a paused source up to date, until ctx ends or the brokers fail.
 func (c *consumer) watchLag(ctx context.Context) error {
 	var oldest int64 // the time of the record that has waited longest, once there is one
 	for {
@@ -44,7 +44,7 @@ func (c *consumer) watchLag(ctx context.Context) error {
 	}
 }
 
-// wouldBegin returns the offsets at which the source would go on if it were resumed.
+// resumeOffsets returns the offsets at which the source would continue if it were resumed.
 func (c *consumer) resumeOffsets(b bounds) []int64 {
 	p, at := c.position, slices.Clone(b.first)
 	switch from := c.resetPoint(); {

@@ -32,7 +32,7 @@ func TestBadRecordsAreParkedAndForeignOnesPause(t *testing.T) {
 	f.await("SELECT n FROM visit ORDER BY n", "1\n2")
 	f.ask("RESUME SOURCE s")
 	f.await("SELECT n FROM visit ORDER BY n", "1\n2\n3")
-	f.wantAll(f.ask("SHOW PARKED OF SOURCE s"), "no JSON object", `"many"`, "the most is 1048576", "avro")
+	f.wantAll(f.ask("SHOW PARKED OF SOURCE s"), "no JSON object", `"many"`, "the limit is 1048576", "avro")
 }
 
 func TestTopicWaitsForRoomToPark(t *testing.T) {

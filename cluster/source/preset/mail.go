@@ -13,7 +13,7 @@ const (
 	deferred     = "deferred" // it will try again
 	delivered    = "delivered"
 	bounced      = "bounced" // it has given up
-	dropped      = "dropped" // it has not tried
+	dropped      = "dropped" // it has not tried to deliver
 	opened       = "opened"
 	clicked      = "clicked"
 	complained   = "complained"
@@ -35,7 +35,7 @@ const (
 
 func (t *translation) contactKey() string { return cmp.Or(t.ContactKey, defaultContactKey) }
 
-// mailEvent is what all mail providers' records become.
+// mailEvent is the common form of the records of all mail providers.
 type mailEvent struct {
 	contact, email string
 	time           time.Time
@@ -135,7 +135,7 @@ func mailgun(t *translation, record value) error {
 
 var postmarkKinds = map[string]string{"Delivery": delivered, "Open": opened, "Click": clicked, "SpamComplaint": complained}
 
-// postmarkNoBounces has the kinds of what Postmark reports as a type of bounce, though no delivery has failed.
+// postmarkNoBounces maps the types that Postmark reports as bounces, though no delivery has failed, to their real kinds.
 var postmarkNoBounces = map[string]string{
 	"AutoResponder": autoReplied, "SpamComplaint": complained, "Unsubscribe": unsubscribed,
 	"ManuallyDeactivated": dropped, "SMTPApiError": dropped, "TemplateRenderingFailed": dropped,

@@ -1,5 +1,15 @@
-// Package preset translates what mail providers, shops and payment services post into flat records with fixed keys. Each preset
-// states the event types, objects and attributes that its records are for. It maps and writes nothing (cluster/source).
+// Package preset translates the webhooks of mail providers, shops and payment services into flat records with fixed keys. It applies no
+// mapping and writes nothing (cluster/source).
+//
+// A [Preset] declares its targets: the event types, objects and attributes that it writes, with their columns. [Preset.Translate] parses
+// one record of the provider, and returns rows for these targets. There are three outcomes: rows; no rows, for a kind of record that the
+// preset does not store; or an error, with which the record is parked (kept as a dead letter).
+//
+// Invariants:
+//
+//   - The id of an event is derived from the provider's own ids. So a retry, or another webhook about the same fact, is a duplicate.
+//   - A value that the provider has left out is left out of the row, and does not clear an attribute. An explicit null does.
+//   - The rows of a record are at most a fixed multiple of its size.
 package preset
 
 import (
@@ -19,9 +29,9 @@ import (
 type Preset struct {
 	// Targets are what its rows go to. The first is the source's own target.
 	Targets []Target
-	// Envelope is the option envelope that the provider's requests need, or empty.
+	// Envelope is the value of the source's option envelope that the provider needs, or empty.
 	Envelope string
-	// Headers are those of a request that it reads, in lower case. It finds them in a record's member _record.
+	// Headers are the HTTP headers that the preset reads, in lower case. It expects them in the record's member _record.
 	Headers []string
 	// HasMetadata says whether senders can attach values of their own, of which one may be the contact's id.
 	HasMetadata bool
@@ -42,7 +52,7 @@ const (
 // Target is an event type, a type of objects or the contacts, with the names that a preset writes there.
 type Target struct {
 	Kind   TargetKind
-	Name   string // of events: what follows the name of the source's own target
+	Name   string // for events, a suffix to the name of the source's own target; else the full name
 	Fields []Field
 }
 
@@ -52,7 +62,7 @@ type Field struct {
 	Type schema.Type
 }
 
-// NameBeside returns the name of a target of a source with INTO own.
+// NameBeside returns the target's full name in a source that was created with INTO own.
 func (t *Target) NameBeside(own string) string {
 	if t.Kind == Events {
 		return own + t.Name
@@ -60,7 +70,7 @@ func (t *Target) NameBeside(own string) string {
 	return t.Name
 }
 
-// The keys that every row has beside the fields of its target. Events also have time and event_id, and objects id.
+// The keys that a row has in addition to its target's fields. Events also have time and event_id, and objects have id.
 const (
 	KeyContact = "contact"
 	KeyEmail   = "email"
@@ -114,7 +124,7 @@ type Row struct {
 // Limits of one record of a provider.
 const (
 	MaxRecordBytes = 2 << 20
-	// Its rows may take this much and so many times its own size: each repeats values of the record.
+	// The rows of a record may take freeRowBytes plus maxGrowth times its size. Each row repeats values of the record.
 	freeRowBytes = 2 << 10
 	maxGrowth    = 8
 )
@@ -148,7 +158,8 @@ type translation struct {
 	bytesLeft int
 }
 
-// keys are those of a row. A nil value and an empty text are null. A value that the provider has left out is left out.
+// keys is a row under construction. add writes nil, an empty text and a zero time as null, and leaves out a value that is absent in the
+// provider's record.
 type keys map[string]any
 
 func (t *translation) add(target int, at time.Time, row keys) {
@@ -169,7 +180,7 @@ func (t *translation) add(target int, at time.Time, row keys) {
 			row[key] = nullIfEmpty(formatInstant(v))
 		}
 	}
-	text, _ := json.Marshal(row) // texts, booleans and nulls always can be
+	text, _ := json.Marshal(row) // cannot fail for these types
 	t.bytesLeft -= len(text)
 	made := Row{Target: target, JSON: text}
 	if !at.IsZero() {
@@ -178,7 +189,7 @@ func (t *translation) add(target int, at time.Time, row keys) {
 	t.rows = append(t.rows, made)
 }
 
-// addEvent adds a row with its time, and an id that is made of some texts.
+// addEvent adds an event. Its deduplication id is the given texts, joined.
 func (t *translation) addEvent(target int, at time.Time, row keys, id ...string) {
 	row["time"] = at
 	row["event_id"] = strings.Join(id, "/")
@@ -192,7 +203,7 @@ func nullIfEmpty(text string) any {
 	return text
 }
 
-// notOf is the error of a record without a key that all of its provider's have. The source may have the wrong preset.
+// notOf returns the error for a record that lacks a key which the provider always sends. The source may have the wrong preset.
 func notOf(provider, key string) error {
 	return fmt.Errorf("the record has no %s, so it is none of %s", key, provider)
 }

@@ -60,7 +60,7 @@ func shopify(t *translation, r value) error {
 	return nil
 }
 
-// Refusal is an error of Translate about a record whose contact is known.
+// Refusal is an error of Translate for a record whose contact is known. The record is parked under that contact, where an erasure finds it.
 type Refusal struct {
 	Contact string
 	error

@@ -44,7 +44,8 @@ func stripe(t *translation, r value) error {
 		return firstText(customer, customer.at("id"))
 	}
 	at := r.at("created").instant()
-	// Times are whole seconds, and an object is often made and changed within one.
+	// Stripe's times are whole seconds, and an object is often created and changed within one. Add milliseconds, so that the writes are
+	// ordered created, updated, deleted, whichever arrives first.
 	switch {
 	case at.IsZero(), strings.HasSuffix(eventType, ".created"):
 	case strings.HasSuffix(eventType, ".deleted"):
@@ -75,7 +76,7 @@ func stripe(t *translation, r value) error {
 	return nil
 }
 
-// stripeCharge adds the money that a charge has moved. Invoices, sessions and payment intents tell of the same money, and are not read.
+// stripeCharge adds the money that a charge has moved. Invoices, sessions and payment intents report the same money, and are ignored.
 func stripeCharge(t *translation, r value, contact string) error {
 	charge := r.at("data", "object")
 	id := []string{charge.at("id").text()}
@@ -95,7 +96,7 @@ func stripeCharge(t *translation, r value, contact string) error {
 		if charge.at("captured").text() == "false" { // the reservation has ended
 			return nil
 		}
-		// A charge has the sum of its refunds.
+		// amount_refunded is cumulative. This refund is the difference from the previous sum, and the new sum identifies it.
 		target, amount = stripeRefunds, charge.at("amount_refunded").text()
 		before = r.at("data", "previous_attributes", "amount_refunded").text()
 		id = append(id, amount)

@@ -7,13 +7,14 @@ import (
 	"time"
 )
 
-// value is a part of a provider's record. Providers differ in the types of one key, such as 7 and "7", so it is read as what is needed.
+// value is a JSON value in a provider's record. Providers send the same key with different types, such as 7 and "7", so its methods convert
+// to what the caller needs.
 type value struct{ raw any }
 
 // absent is the raw value of a key that is missing.
 var absent = new(byte)
 
-// at returns the member of nested objects. Within a null everything is null.
+// at follows a path through nested objects. The result is null if the path meets a null, and absent if a key is missing.
 func (v value) at(path ...string) value {
 	for _, key := range path {
 		if v.raw == nil {

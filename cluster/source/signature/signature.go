@@ -1,4 +1,14 @@
-// Package signature checks the signatures that providers put on their webhooks. It knows nothing of sources or their keys.
+// Package signature verifies the signatures that providers put on their webhooks. It knows nothing of sources or their write keys.
+//
+// A [Scheme] is one provider's method. Its secret is checked once, when the source is created, and each request is then verified against
+// the raw body.
+//
+// Invariants:
+//
+//   - HMACs are compared in constant time.
+//   - No error contains the secret, the signature or the body, so errors can be shown and logged.
+//   - Only Stripe's signatures expire. With the other schemes a captured request can be replayed, and only the deduplication of its rows
+//     limits the effect.
 package signature
 
 import (
@@ -29,10 +39,10 @@ type Request struct {
 
 // Scheme is the way in which one provider signs.
 type Scheme struct {
-	// CoversBody says whether a signature holds for one body only. Whoever has seen one that does not can send any.
+	// CoversBody says whether the body is part of what is signed. If not, whoever has seen one signature can send any body with it.
 	CoversBody bool
 
-	checkSecret func(secret string) error // nil: any text is one
+	checkSecret func(secret string) error // nil: any text is a valid secret
 	verify      func(secret string, r *Request) error
 }
 
@@ -63,7 +73,7 @@ func (s *Scheme) CheckSecret(secret string) error {
 	return nil
 }
 
-// Verify says why a request is not signed with a secret. The error has nothing of either.
+// Verify returns an error unless the request is signed with the secret.
 func (s *Scheme) Verify(secret string, r *Request) error { return s.verify(secret, r) }
 
 var errMismatch = errors.New("the signature of the request does not match the source's secret")
@@ -127,7 +137,7 @@ func stripe(secret string, r *Request) error {
 	return nil
 }
 
-// mailgun checks an HMAC of a time and a token, which stand in the body.
+// mailgun checks an HMAC of a time and a token, which are members of the body. The rest of the body is not signed.
 func mailgun(secret string, r *Request) error {
 	var body struct {
 		Signature struct {

@@ -35,8 +35,8 @@ func contextHint(c *source.Cell) source.Hint {
 	return 0
 }
 
-// isInherited says whether the events of elements get a property of their event. They do not get its total, which a sum over them
-// would count once for each.
+// isInherited says whether the events of an array's elements get this property of their parent event. Amounts such as total are not
+// inherited, since a sum over the elements would count them several times.
 func isInherited(name string) bool {
 	switch name {
 	case "order_id", "cart_id", "checkout_id", "list_id", "wishlist_id", "currency":

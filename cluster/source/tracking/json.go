@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// The JSON of SDKs is read here and not by a library for two reasons. Python writes NaN and Infinity, which a strict reader refuses. And
-// a batch is first cut into its messages by their brackets alone, so that a message with a fault does not take the others with it.
+// This package has its own JSON scanner for two reasons. Python's SDK writes NaN and Infinity, which a strict parser refuses. And a batch
+// is first split into its messages by their brackets alone, so that one malformed message does not fail the others.
 
 // kind is the kind of a value.
 type kind uint8
@@ -24,15 +24,15 @@ const (
 	array
 )
 
-// value is one value of a message. Those of a message lie in one slice, each object and array before what it holds.
+// value is one node of a tree.
 type value struct {
 	key  string // within an object
 	text string // of a text without its quotes and escapes; of a number or a boolean as it is written
 	kind kind
-	end  int32 // the index behind all that it holds
+	end  int32 // the index after its last descendant, which is that of its next sibling
 }
 
-// scanner reads a text of JSON from an offset on.
+// scanner is a cursor in a JSON text.
 type scanner struct {
 	src string
 	at  int
@@ -52,6 +52,7 @@ func (s *scanner) peek() byte {
 	return 0
 }
 
+// accept consumes the next byte after white space if it is c.
 func (s *scanner) accept(c byte) bool {
 	if s.peek() != c {
 		return false
@@ -62,7 +63,7 @@ func (s *scanner) accept(c byte) bool {
 
 func (s *scanner) ended() bool { return s.peek() == 0 && s.at == len(s.src) }
 
-// each calls one for each element behind an opening bracket, and reads the closing one.
+// each calls one for each element after an opening bracket, and consumes the closing bracket.
 func (s *scanner) each(closing byte, one func() error) error {
 	for more := !s.accept(closing); more; more = !s.accept(closing) {
 		if err := one(); err != nil {
@@ -87,7 +88,7 @@ func (s *scanner) key() (string, error) {
 	return key, err
 }
 
-// special has the bytes that end a text, or keep it from being plain.
+// special marks the bytes that end a string or make it need decoding: the quote, the backslash, and all beyond ASCII.
 var special = func() (is [256]bool) {
 	for c := range is {
 		is[c] = c == '"' || c == '\\' || c >= utf8.RuneSelf
@@ -95,7 +96,8 @@ var special = func() (is [256]bool) {
 	return is
 }()
 
-// quoted passes a text, at whose first quote the scanner stands, and returns it with its quotes. plain says that it is ASCII without escapes.
+// quoted consumes the string at whose opening quote the scanner stands, and returns it with its quotes. plain says that it is ASCII without
+// escapes.
 func (s *scanner) quoted() (raw string, plain bool, err error) {
 	src, plain := s.src, true
 	for i := s.at + 1; i < len(src); i++ {
@@ -104,10 +106,12 @@ func (s *scanner) quoted() (raw string, plain bool, err error) {
 			continue
 		}
 		if c == '"' {
-			raw, s.at = src[s.at:i+1], i+1
+			raw = src[s.at : i+1]
+			s.at = i + 1
 			return raw, plain, nil
 		}
-		if plain = false; c == '\\' {
+		plain = false
+		if c == '\\' {
 			i++
 		}
 	}
@@ -115,7 +119,7 @@ func (s *scanner) quoted() (raw string, plain bool, err error) {
 	return "", false, s.syntaxError("the end of a text")
 }
 
-// text reads a text. What is no UTF-8 becomes U+FFFD.
+// text consumes and decodes a string. Invalid UTF-8 becomes U+FFFD.
 func (s *scanner) text() (string, error) {
 	raw, plain, err := s.quoted()
 	if err != nil {
@@ -131,7 +135,7 @@ func (s *scanner) text() (string, error) {
 	return unescaped, nil
 }
 
-// word passes what is no text, object or array.
+// bareToken consumes an unquoted token, such as a number or null.
 func (s *scanner) bareToken() string {
 	start := s.at
 	for ; s.at < len(s.src); s.at++ {
@@ -143,7 +147,7 @@ func (s *scanner) bareToken() string {
 	return s.src[start:]
 }
 
-// skip passes a value of any depth, of which it checks only that its quotes and brackets are closed, and returns its text.
+// skip consumes a value of any depth without recursion, and returns its text. It checks only that quotes and brackets are closed.
 func (s *scanner) skip() (raw string, err error) {
 	c := s.peek()
 	start := s.at
@@ -153,7 +157,8 @@ func (s *scanner) skip() (raw string, err error) {
 		return raw, err
 	case '{', '[':
 	default:
-		if raw = s.bareToken(); raw == "" {
+		raw = s.bareToken()
+		if raw == "" {
 			return "", s.syntaxError("a value")
 		}
 		return raw, nil
@@ -170,14 +175,15 @@ func (s *scanner) skip() (raw string, err error) {
 		case '}', ']':
 			depth--
 		}
-		if s.at++; depth == 0 {
+		s.at++
+		if depth == 0 {
 			return s.src[start:s.at], nil
 		}
 	}
 	return "", s.syntaxError("a closing bracket")
 }
 
-// tree is the values of one message. The first is the message itself.
+// tree is a parsed message, flattened in pre-order: each object or array is followed by its descendants. Index 0 is the message itself.
 type tree []value
 
 var (
@@ -186,7 +192,7 @@ var (
 	errNoObject = errors.New("it is no object")
 )
 
-// parse reads an object in place of what the tree had. After an error the tree has the members that came before it.
+// parse replaces the tree with a JSON object. After an error the tree has the members that came before it.
 func (t *tree) parse(src string) error {
 	*t = append((*t)[:0], value{kind: object})
 	defer func() { (*t)[0].end = int32(len(*t)) }()
@@ -201,11 +207,11 @@ func (t *tree) parse(src string) error {
 	return err
 }
 
-// pick is parse for some members only. It finds them also behind what parse cannot read.
+// pick is like parse for some top-level members only. It skips the others, so it also finds members after one that parse would refuse.
 func (t *tree) pick(src string, keys ...string) {
 	*t = append((*t)[:0], value{kind: object})
 	if s := (scanner{src: src}); s.accept('{') {
-		_ = s.each('}', func() error { // what came before a fault counts
+		_ = s.each('}', func() error { // the members before an error are kept
 			key, err := s.key()
 			switch {
 			case err != nil:
@@ -241,9 +247,11 @@ func (t *tree) add(s *scanner, key string, depth int) (err error) {
 	case (c == '{' || c == '[') && depth == maxDepth:
 		err = errTooDeep
 	case s.accept('{'):
-		v.kind, err = object, t.members(s, depth+1)
+		v.kind = object
+		err = t.members(s, depth+1)
 	case s.accept('['):
-		v.kind, err = array, s.each(']', func() error { return t.add(s, "", depth+1) })
+		v.kind = array
+		err = s.each(']', func() error { return t.add(s, "", depth+1) })
 	case c == '"':
 		v.kind = text
 		v.text, err = s.text()
@@ -286,11 +294,16 @@ func isNumber(word string) bool {
 		word = word[1:]
 		return true
 	}
-	if accept('-', '-'); !digits() || accept('.', '.') && !digits() {
+	accept('-', '-')
+	if !digits() {
+		return false
+	}
+	if accept('.', '.') && !digits() {
 		return false
 	}
 	if accept('e', 'E') {
-		if accept('+', '-'); !digits() {
+		accept('+', '-')
+		if !digits() {
 			return false
 		}
 	}
@@ -300,7 +313,8 @@ func isNumber(word string) bool {
 // absent is the index of a value that a tree does not have.
 const absent = -1
 
-// member returns the index of the last member with a key of the object at an index, which may be absent or no object.
+// member returns the index of a member of the object at index of, or absent. Of duplicate keys the last wins. of may be absent, or not an
+// object.
 func (t tree) member(of int, key string) int {
 	found := absent
 	if of != absent && t[of].kind == object {
@@ -313,7 +327,7 @@ func (t tree) member(of int, key string) int {
 	return found
 }
 
-// textAt returns a text or a number, and of everything else nothing.
+// textAt returns the text of a string or a number, and "" for any other value.
 func (t tree) textAt(i int) string {
 	if i == absent || t[i].kind != text && t[i].kind != number {
 		return ""

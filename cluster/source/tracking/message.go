@@ -15,22 +15,22 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// batch is what some messages have become.
+// batch holds mapped messages that are written together. Its maps are keyed by the index of a message.
 type batch struct {
 	messages []message
-	senders  []source.Sender // of each message; none for one of a user that makes neither rows nor a link
+	senders  []source.Sender // one for each message; zero if there is no contact to find
 	reasons  map[int]string  // why a message is parked
-	previous map[int]string  // of an alias: the id that it gives up, if that may be a user's
-	rows     []source.Row    // without their contacts
-	cells    []source.Cell
+	previous map[int]string  // the previousId of an alias message, if it may be a user's id
+	rows     []source.Row    // their contacts are filled in by write
+	cells    []source.Cell   // the backing array of the rows' cells
 	joins    []groupJoin
 }
 
 // message is what is needed to park one.
 type message struct {
 	raw      string
-	id       string // its own, or the one that its events were given
-	contact  string // that it names
+	id       string // its messageId, or the one that was generated for it
+	contact  string // the user or visitor that it names
 	earliest int64  // as source.Row.Earliest; 0 if that is not known
 }
 
@@ -40,20 +40,20 @@ type mapper struct {
 	arrival int64
 	paths   []path
 	shared  tree // the context of the batch
-	// sharedFault says why the batch has a context that is not used.
+	// sharedErr says why the batch's context could not be used.
 	sharedErr error
 	names     nameCache
-	address   string // the name of the trait that has one, under the option address
+	address   string // the option address: the name of the trait with the e-mail address or telephone number
 	nested    nestedTraits
 	batch
 
-	// Of the message at hand.
+	// The state of the message that is being mapped.
 	tree     tree
 	head     head
 	elements []elements
 }
 
-// path is a place in the context whose value events get.
+// path selects a value in a message's context, which events get as the property name.
 type path struct {
 	keys []string
 	name string
@@ -65,7 +65,8 @@ type elements struct {
 	at   int
 }
 
-// usualPaths are what events get of the context without an option. The IP address is not among them: a property cannot be PERSONAL.
+// defaultContextPaths are the parts of the context that events get without any option. The IP address is left out, because a property
+// cannot be marked PERSONAL.
 var defaultContextPaths = []string{"campaign", "locale", "page.path", "device.type"}
 
 func newMapper(r *Request, context []string, arrival int64) *mapper {
@@ -83,7 +84,7 @@ func newMapper(r *Request, context []string, arrival int64) *mapper {
 	return m
 }
 
-// share takes the context of the batch, unless it has nothing for events.
+// setSharedContext parses the context of the batch. It keeps it only if it has values that events get, and not too many bytes of them.
 func (m *mapper) setSharedContext(context string) error {
 	var t tree
 	if err := t.parse(context); err != nil {
@@ -106,7 +107,7 @@ func (m *mapper) setSharedContext(context string) error {
 	return nil
 }
 
-// park gives the message at hand a reason to be parked. The first stands.
+// park marks the current message to be parked. A message keeps its first reason.
 func (m *mapper) park(format string, args ...any) {
 	if i := len(m.messages) - 1; m.reasons[i] == "" {
 		m.reasons[i] = fmt.Sprintf(format, args...)
@@ -115,7 +116,7 @@ func (m *mapper) park(format string, args ...any) {
 
 func (m *mapper) top(key string) int { return m.tree.member(0, key) }
 
-// head is the members that are asked of nearly every message. Each is empty unless it is a text or a number.
+// head has the top-level members that nearly every message is checked for. Each is empty unless it is a string or a number.
 type head struct {
 	typ, event, messageID, userID, anonymousID       string
 	timestamp, originalTimestamp, sentAt, receivedAt string
@@ -150,7 +151,8 @@ func headOf(t tree) (h head) {
 // add maps one message.
 func (m *mapper) add(raw string) {
 	err := m.tree.parse(raw)
-	if err != nil { // an erasure finds the parked message only by these
+	// Even of a malformed message, salvage the ids. It is parked under them, and an erasure could not find it otherwise.
+	if err != nil {
 		m.tree.pick(raw, "userId", "anonymousId")
 	} else if len(raw) > maxMessageBytes {
 		err = errTooLong
@@ -171,8 +173,9 @@ func (m *mapper) add(raw string) {
 	default:
 		m.addRows(sender)
 	}
+	// A rejected anonymous message still gets a sender. So it is parked under the device's owner, and is erased with that contact.
 	if at := &m.senders[len(m.senders)-1]; *at == (source.Sender{}) && sender.User == "" && source.ValidID(sender.Visitor) {
-		*at = source.Sender{Visitor: sender.Visitor, Time: m.arrival} // it is parked where the device's other messages go
+		*at = source.Sender{Visitor: sender.Visitor, Time: m.arrival}
 	}
 }
 
@@ -183,7 +186,7 @@ func visitor(anonymousID string) string {
 	return catalog.VisitorPrefix + anonymousID
 }
 
-// store makes the rows of a message that has a sender.
+// addRows appends the rows of the current message, by its type, and sets its sender.
 func (m *mapper) addRows(sender source.Sender) {
 	when := m.time()
 	sender.Time, sender.Earliest = when.at, when.earliest
@@ -207,9 +210,10 @@ func (m *mapper) addRows(sender source.Sender) {
 	m.senders[len(m.senders)-1] = sender
 }
 
-// row ends a row, whose cells are those from an index on.
+// row appends a row with the cells m.cells[from:]. A cell whose name is that of a built-in column gets the prefix own_.
 func (m *mapper) row(r source.Row, from int) {
-	r.Cells, r.Message = m.cells[from:len(m.cells):len(m.cells)], len(m.messages)-1
+	r.Cells = m.cells[from:len(m.cells):len(m.cells)]
+	r.Message = len(m.messages) - 1
 	for i := range r.Cells {
 		switch name := &r.Cells[i].Name; {
 		case r.Target == bind.ContactsTable && *name == "id",
@@ -220,7 +224,8 @@ func (m *mapper) row(r source.Row, from int) {
 	m.rows = append(m.rows, r)
 }
 
-// event makes an event of the message's properties, its context and some of its own members. Of two cells with one name the later counts.
+// event appends an event with the message's context, its properties, and the given top-level members, in that order. If two cells have the
+// same name, the later wins.
 func (m *mapper) event(name string, when messageTime, members ...string) {
 	if name == "" || name == bind.ContactsTable {
 		m.park("the event has no name of 1 to %d letters and digits, or is called %s", maxNameBytes, bind.ContactsTable)
@@ -230,7 +235,8 @@ func (m *mapper) event(name string, when messageTime, members ...string) {
 		m.park("the event has the time of its arrival, because its own is no instant of ISO 8601 between 1970 and tomorrow")
 	}
 	msg := &m.messages[len(m.messages)-1]
-	if msg.id == "" { // the server's own repetitions need one
+	// The server retries writes itself, and without an id the event would be stored twice.
+	if msg.id == "" {
 		msg.id = rand.Text()
 	}
 	from := len(m.cells)
@@ -246,7 +252,7 @@ func (m *mapper) event(name string, when messageTime, members ...string) {
 	m.elementEvents(m.rows[len(m.rows)-1], msg.id)
 }
 
-// context adds the cells of the chosen paths. The message's own context comes before that of its batch.
+// context adds the cells of the selected paths. The message's own context takes precedence over that of its batch.
 func (m *mapper) context() {
 	if m.sharedErr != nil {
 		m.park("the context of the batch is left out: %v", m.sharedErr)
@@ -270,7 +276,8 @@ func (t tree) follow(from int, path []string) int {
 	return from
 }
 
-// elementEvents makes an event of each element of the arrays of objects that an event had.
+// elementEvents appends an event for each element of the parent event's arrays of objects, such as the products of an order. Their ids are
+// derived from the message's id and their index, so a retry gives the same ones.
 func (m *mapper) elementEvents(parent source.Row, id string) {
 	if len(m.elements) == 0 {
 		return
@@ -290,7 +297,8 @@ func (m *mapper) elementEvents(parent source.Row, id string) {
 	for _, list := range m.elements {
 		name := m.names.of(parent.Target, list.name)
 		for i, index := list.at+1, 0; i < int(m.tree[list.at].end); i, index = int(m.tree[i].end), index+1 {
-			if made++; name == "" || m.tree[i].kind != object || made > maxElements {
+			made++
+			if name == "" || m.tree[i].kind != object || made > maxElements {
 				m.park("elements of %s are left out: they are no objects, more than %d, or the name of their events is too long", list.name, maxElements)
 				continue
 			}
@@ -303,7 +311,7 @@ func (m *mapper) elementEvents(parent source.Row, id string) {
 	}
 }
 
-// alias returns the link that the message asks for, or no sender.
+// alias returns the link that an alias message asks for, or the zero sender if it is invalid.
 func (m *mapper) alias(sender source.Sender) source.Sender {
 	previous := realID(m.tree.textAt(m.top("previousId")))
 	switch was := cmp.Or(visitor(previous), sender.Visitor); {
@@ -312,12 +320,14 @@ func (m *mapper) alias(sender source.Sender) source.Sender {
 		return source.Sender{}
 	case was == sender.Visitor, previous == sender.User:
 	default:
-		sender.Visitor, m.previous[len(m.messages)-1] = was, previous
+		// The previousId is taken for a device id. parkAliasesOfUsers will check that it is not a user's.
+		sender.Visitor = was
+		m.previous[len(m.messages)-1] = previous
 	}
 	return sender
 }
 
-// owner says what a value belongs to.
+// valueScope says in which part of a message a value stands. That decides its type hints, and what its arrays become.
 type valueScope uint8
 
 const (
@@ -327,7 +337,7 @@ const (
 	ofTraits
 )
 
-// members adds the cells of the object at an index, which may be absent or null.
+// members adds a cell for each member of the object at index of, which may be absent or null. within is the prefix of their names.
 func (m *mapper) members(t tree, of int, within string, scope valueScope) {
 	if of == absent || t[of].kind == null || t[of].kind == array && int(t[of].end) == of+1 { // PHP writes [] for {}
 		return
@@ -343,7 +353,8 @@ func (m *mapper) members(t tree, of int, within string, scope valueScope) {
 
 var cellKinds = [...]source.CellKind{null: source.CellNull, boolean: source.CellBool, number: source.CellNumber, text: source.CellText}
 
-// cell adds what the value at an index becomes. Arrays of objects have a place only among the properties of an event.
+// cell adds the cells for the value at an index. An object is flattened, and an array of scalars becomes a set. An array of objects is
+// allowed only among an event's properties, where it is noted for elementEvents.
 func (m *mapper) cell(t tree, at int, name string, scope valueScope) {
 	switch v := &t[at]; {
 	case name == "":
@@ -363,7 +374,7 @@ func (m *mapper) cell(t tree, at int, name string, scope valueScope) {
 	}
 }
 
-// scalar adds a cell that is no set.
+// scalar adds a cell with a single value. A null trait also clears the attributes that were flattened from an object of that name.
 func (m *mapper) scalar(c source.Cell, scope valueScope) {
 	switch {
 	case scope == ofContext:

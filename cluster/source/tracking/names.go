@@ -5,7 +5,7 @@ import (
 	"unicode"
 )
 
-// snake returns a key or the name of an event in snake case: orderID and "Order ID" are order_id, and HTMLPage is html_page.
+// snakeCase converts a key or an event name: orderID and "Order ID" become order_id, and HTMLPage becomes html_page.
 func snakeCase(key string) string {
 	if isSnakeCase(key) {
 		return key
@@ -44,13 +44,14 @@ func isSnakeCase(key string) bool {
 	return true
 }
 
-// names remembers what the keys of a request are called. Most of its messages have the same.
+// nameCache maps a prefix and a key to a column name. Most messages of a request have the same keys.
 type nameCache map[[2]string]string
 
-// maxRemembered bounds names.
+// maxCachedNames bounds a nameCache.
 const maxCachedNames = 10_000
 
-// of returns the name of a key within what has a name, or stands at the top. It is empty if the key makes none, or one that is too long.
+// of returns the column name for a key. within is the name of the enclosing object, or "" at the top level. The result is "" if the key has
+// no letters or digits, or the name would be too long.
 func (n nameCache) of(within, key string) string {
 	if within == "" && len(key) <= maxNameBytes && isSnakeCase(key) {
 		return key
@@ -59,7 +60,8 @@ func (n nameCache) of(within, key string) string {
 	if ok || len(key) > 4*maxNameBytes {
 		return name
 	}
-	if name = snakeCase(key); within != "" && name != "" {
+	name = snakeCase(key)
+	if within != "" && name != "" {
 		name = within + "_" + name
 	}
 	if len(name) > maxNameBytes {
@@ -71,12 +73,12 @@ func (n nameCache) of(within, key string) string {
 	return name
 }
 
-// noIDs are what programs make of an id that they do not have. Taken for ids, they would make one contact of many people.
+// placeholderIDs are what programs send when they have no id. Taken as ids, they would make one contact of many people.
 var placeholderIDs = []string{
 	"", "null", "(null)", "nil", "<nil>", "none", "undefined", "nan", "anonymous", "[object object]", "00000000-0000-0000-0000-000000000000",
 }
 
-// idOf returns an id as it is, or nothing for a text that is none.
+// realID returns an id unchanged, or "" if it is a placeholder.
 func realID(id string) string {
 	bare := strings.TrimSpace(id)
 	for _, no := range placeholderIDs {

@@ -1,5 +1,22 @@
-// Package tracking owns the messages of Segment's tracking API, which RudderStack's SDKs send too: how a body is read, and which rows
-// each message becomes. It knows nothing of HTTP, and cluster/source does the writing.
+// Package tracking decodes Segment's tracking API, which RudderStack's SDKs speak too, and turns its messages into rows. It knows nothing
+// of HTTP, and cluster/source does the writing.
+//
+// A request takes these steps:
+//
+//  1. [Read] splits the body into messages by their brackets, without parsing them.
+//  2. [Store] parses each message and maps it (message.go): track, page and screen become events, identify and group become attributes, and
+//     alias links a device to a user. Keys become column names in snake case, and times are corrected for the device's clock (time.go).
+//  3. For each batch of messages it finds the contacts and writes the rows (mapper.write).
+//  4. It merges the visitors that have logged in.
+//
+// Invariants:
+//
+//   - Only a malformed or oversized body is refused. A bad message is parked (kept as a dead letter), and does not affect the others. A bad
+//     value is left out, and its message is both stored and parked.
+//   - Every event has an id before its first write, so an event type that deduplicates drops the retries of the server. It drops those of
+//     the sender if the message has a messageId.
+//   - A parked message carries the id, times and context that its request gave it, so it means the same when it is sent again.
+//   - Limits bound how far a small body can expand in memory.
 package tracking
 
 import (
@@ -32,13 +49,13 @@ const (
 	maxInstantBytes   = 64
 )
 
-// Request is a body that is cut into its messages.
+// Request is a request body, split into its messages.
 type Request struct {
 	// Key is the write key if the body has one.
 	Key string
 
 	messages []string
-	typ      string // of a message that does not say
+	typ      string // the default type of its messages
 	sentAt   string
 	context  string // of a batch
 }
@@ -48,9 +65,11 @@ func (r *Request) Len() int { return len(r.messages) }
 
 var errTooManyMessages = diag.New(diag.Limit, diag.Span{}, "a batch has at most %d messages", MaxMessages).WithHint("send smaller batches")
 
-// Read cuts a body into its messages. typ is that of the single message that the body is; it is empty for a batch.
+// Read splits a body into its messages. For a batch, typ is empty. Otherwise the body is a single message, and typ is its default type.
 func Read(body, typ string) (*Request, error) {
-	r, s, isBatch := &Request{typ: typ}, scanner{src: strings.TrimPrefix(body, "\uFEFF")}, false
+	r := &Request{typ: typ}
+	s := scanner{src: strings.TrimPrefix(body, "\uFEFF")}
+	isBatch := false
 	err := s.syntaxError("an object")
 	if s.accept('{') {
 		err = s.each('}', func() error {
@@ -71,7 +90,9 @@ func Read(body, typ string) (*Request, error) {
 	case err == nil && !s.ended():
 		err = s.syntaxError("the end")
 	case err == nil && typ != "":
-		r.messages, r.context = []string{s.src}, ""
+		// The body is the message, and its context is the message's own.
+		r.messages = []string{s.src}
+		r.context = ""
 	case err == nil && !isBatch:
 		return nil, diag.New(diag.Invalid, diag.Span{}, "the body has no array batch").WithHint(`send {"batch": [{"type": "track", …}]}`)
 	}

@@ -14,16 +14,16 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 )
 
-// A request is written in batches of about so many messages, rows or cells. They bound its memory.
+// A request is written in batches, which bound its memory. A batch ends with the message that reaches one of the first two limits.
 const (
 	batchRows  = 4096
 	batchCells = 1 << 17
-	// maxCells is beyond what a batch and one more message have, unless that repeats a null which clears many traits.
+	// maxCells stops a message from expanding without bound by repeating a null that clears many nested traits. No other batch reaches it.
 	maxCells = 2 * batchCells
 )
 
-// Store takes the messages of a request that arrived at an instant in ms. Each is durable when it returns: stored, known as a
-// duplicate, or parked. It waits for the server until ctx ends. After an error the request may be sent again.
+// Store writes the messages of a request that arrived at the given time in ms. When it returns nil, each is durable: stored, recognised as
+// a duplicate, or parked. It retries transient failures until ctx ends. After an error the request may be sent again.
 func Store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Request, arrival int64) error {
 	err := store(ctx, w, src, r, arrival, nil)
 	if err == nil {
@@ -32,7 +32,7 @@ func Store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Reques
 	return err
 }
 
-// Resend is the source.Resender of messages. A parked one has all that its request gave it.
+// Resend is the source.Resender for tracking. It needs no request, since a parked message carries all that its request gave it.
 func Resend(ctx context.Context, w *source.Writer, src *catalog.Source, messages []string, as *source.Resending) error {
 	return store(ctx, w, src, &Request{messages: messages}, w.Now(), as)
 }
@@ -41,7 +41,7 @@ func store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Reques
 	m := newMapper(r, src.Lists[source.OptionContext], arrival)
 	m.address = src.Options[source.OptionAddress]
 	m.nested.load = func() []catalog.NestedTrait { return w.NestedTraits(src.Base) }
-	// Merges come last, so that they take none of the time that the messages need.
+	// Finish runs the merges. They come last, so that they cannot use up the time that is needed to make the messages durable.
 	request := w.BeginRequest(src)
 	defer request.Finish(ctx)
 	for i, raw := range r.messages {
@@ -50,6 +50,7 @@ func store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Reques
 		if !isLast && max(len(m.messages), len(m.rows)) < batchRows && len(m.cells) < batchCells {
 			continue
 		}
+		// With several batches, live segments must not react to the state between two of them.
 		if !isLast {
 			request.Hold()
 		}
@@ -84,8 +85,9 @@ func (b *batch) reset() {
 	clear(b.previous)
 }
 
-// write stores the batch at hand. It may be repeated.
+// write finds the contacts of the current batch and stores it. It may be called again after an error.
 func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Source, request *source.Request, resending *source.Resending) error {
+	// Before Identify stores any link, take out those that would join two users.
 	if err := m.parkAliasesOfUsers(ctx, w, src); err != nil {
 		return err
 	}
@@ -94,6 +96,7 @@ func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Sourc
 			return err
 		}
 	}
+	// Redirect merged users before Identify, or a late login would link its device to an id that no longer exists.
 	if err := w.FollowMerges(ctx, src, m.senders, m.rows); err != nil {
 		return err
 	}
@@ -104,20 +107,24 @@ func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Sourc
 	for i := range m.rows {
 		m.rows[i].Contact = who.Contacts[m.rows[i].Message]
 	}
+	// This reads the contacts' current groups, so it needs the contacts, and must precede the write.
 	if err := m.keepTraitsOfGroups(ctx, w, src); err != nil {
 		return err
 	}
 	all := source.Messages{Rows: m.rows, Reasons: m.reasons, Resending: resending}
 	all.Parked = func(i int) source.Parked { return m.parked(i, who.Contacts[i]) }
-	if slices.Contains(who.Contacts, "") { // a source that stores no visitors parks nothing of theirs either
-		all.Rows, all.Reasons = slices.DeleteFunc(slices.Clone(m.rows), func(r source.Row) bool { return r.Contact == "" }), maps.Clone(m.reasons)
+	// Drop the rows without a contact. A source that stores no visitors must not park their messages either, except where Identify asks
+	// for it. Work on copies, since a retry needs the batch unchanged.
+	if slices.Contains(who.Contacts, "") {
+		all.Rows = slices.DeleteFunc(slices.Clone(m.rows), func(r source.Row) bool { return r.Contact == "" })
+		all.Reasons = maps.Clone(m.reasons)
 		maps.DeleteFunc(all.Reasons, func(i int, _ string) bool { return who.Contacts[i] == "" && m.senders[i].Visitor != "" })
 		maps.Copy(all.Reasons, who.Reasons)
 	}
 	if err := request.WriteRows(ctx, all); err != nil {
 		return err
 	}
-	// Only now do the attributes exist that the traits have become.
+	// This comes after the write, which has created the attributes for the nested traits.
 	if err := w.NoteNested(ctx, src, m.nested.fresh); err != nil {
 		return err
 	}
@@ -125,23 +132,25 @@ func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Sourc
 	return nil
 }
 
-// maxParkedContextBytes bounds the context of a batch that each of its parked messages gets.
+// maxParkedContextBytes bounds the context of a batch that is copied into each of its parked messages.
 const maxParkedContextBytes = 4 << 10
 
-// parked returns a message with what it had from its request, so that it means the same when it is posted again, alone and days later.
+// parked returns a message in the form in which it is parked. What it took from its request is added to its JSON, so that it means the same
+// when it is sent again, alone and days later.
 func (m *mapper) parked(i int, contact string) source.Parked {
 	msg := m.messages[i]
 	p := source.Parked{Contact: cmp.Or(contact, msg.contact), Message: msg.raw, Key: msg.raw, Earliest: msg.earliest}
 	if m.tree.parse(msg.raw) != nil || len(m.tree) == 1 {
 		return p
 	}
+	// Deduplicate by what the sender wrote. The members that are added below differ in each retry.
 	p.Key = cmp.Or(headOf(m.tree).messageID, msg.raw)
 	text := []byte(msg.raw[:strings.LastIndexByte(msg.raw, '}')])
 	for _, member := range [][2]string{
 		{"type", m.request.typ}, {"messageId", msg.id}, {"sentAt", m.request.sentAt}, {"receivedAt", calendar.FormatTimestamp(m.arrival)},
 	} {
 		if key, value := member[0], member[1]; value != "" && realID(m.tree.textAt(m.top(key))) == "" {
-			quoted, _ := json.Marshal(value) // a text cannot fail
+			quoted, _ := json.Marshal(value) // cannot fail for a string
 			text = fmt.Appendf(text, ",%q:%s", key, quoted)
 		}
 	}
@@ -152,7 +161,8 @@ func (m *mapper) parked(i int, contact string) source.Parked {
 	return p
 }
 
-// parkAliasesOfUsers keeps a key that a page publishes from joining two customers.
+// parkAliasesOfUsers parks the alias messages whose previousId is that of a user, in the base or in this batch. The write key may be
+// public, and must not be enough to join two customers.
 func (b *batch) parkAliasesOfUsers(ctx context.Context, w *source.Writer, src *catalog.Source) error {
 	if len(b.previous) == 0 {
 		return nil
@@ -160,7 +170,8 @@ func (b *batch) parkAliasesOfUsers(ctx context.Context, w *source.Writer, src *c
 	var aliases []int
 	var ids []string
 	for i, id := range b.previous {
-		aliases, ids = append(aliases, i), append(ids, id)
+		aliases = append(aliases, i)
+		ids = append(ids, id)
 	}
 	users, err := w.Known(ctx, src, ids)
 	if err != nil {

@@ -11,18 +11,18 @@ import (
 	"github.com/musterdb/muster/query/bind"
 )
 
-// groupObject is the object within which the traits of a group stand, and groupID the attribute that says whose they are.
+// The traits of a group message are stored as if they were nested in groupObject. The attribute groupID says which group they describe.
 const (
 	groupObject = "group"
 	groupID     = "group_id"
 )
 
-// nesting knows which attributes come from which objects of traits.
+// nestedTraits tracks which attributes were flattened from which object of traits, so that a null for the object can clear them.
 type nestedTraits struct {
-	load     func() []catalog.NestedTrait // what the base's sources have noted; it is called when that is first needed
+	load     func() []catalog.NestedTrait // reads what the catalog has recorded; it is called on first use
 	known    map[catalog.NestedTrait]bool
 	byObject map[string][]string
-	fresh    []catalog.NestedTrait // are among the known ones, and not noted yet
+	fresh    []catalog.NestedTrait // the known ones that the catalog does not have yet
 }
 
 func (n *nestedTraits) loadOnce() {
@@ -47,7 +47,7 @@ func (n *nestedTraits) add(t catalog.NestedTrait) bool {
 	return true
 }
 
-// note says that some cells came from within an object.
+// note records that some cells were flattened from an object.
 func (n *nestedTraits) note(object string, cells []source.Cell) {
 	n.loadOnce()
 	for i := range cells {
@@ -58,7 +58,7 @@ func (n *nestedTraits) note(object string, cells []source.Cell) {
 	}
 }
 
-// clear appends a null for each attribute that comes from within an object.
+// clear appends a null for each attribute that was flattened from an object.
 func (n *nestedTraits) clear(cells []source.Cell, object string) []source.Cell {
 	n.loadOnce()
 	for _, attribute := range n.byObject[object] {
@@ -67,9 +67,10 @@ func (n *nestedTraits) clear(cells []source.Cell, object string) []source.Cell {
 	return cells
 }
 
-// identify makes the row of the traits, and returns the address among them.
+// identify appends the row with the traits of an identify message, and returns the address among them.
 func (m *mapper) identify(when messageTime) (address string) {
 	from, traits := len(m.cells), m.top("traits")
+	// If the message has no traits of its own, use those in its context.
 	if traits == absent || int(m.tree[traits].end) == traits+1 && (m.tree[traits].kind == object || m.tree[traits].kind == null) {
 		traits = m.tree.member(m.top("context"), "traits")
 	}
@@ -90,8 +91,8 @@ func (m *mapper) identify(when messageTime) (address string) {
 	return address
 }
 
-// group makes a row that begins with a null for each trait of groups. keepTraitsOfGroups takes these away where the contact is
-// in the group already.
+// group appends the row of a group message. It begins with a null for each known trait of groups, so that nothing of the contact's previous
+// group remains. keepTraitsOfGroups removes these nulls if the group is the same.
 func (m *mapper) group(when messageTime) {
 	id := realID(m.tree.textAt(m.top("groupId")))
 	if id == "" {
@@ -116,7 +117,7 @@ func (m *mapper) traitsRow(when messageTime, from int) {
 	m.row(r, from)
 }
 
-// join is a row that puts its contact into a group.
+// groupJoin is a row that puts its contact into a group.
 type groupJoin struct {
 	row   int
 	group string
@@ -124,8 +125,8 @@ type groupJoin struct {
 	nulls int // how many of the first cells clear the traits of an earlier group
 }
 
-// keepTraitsOfGroups has the rows of a batch clear the traits of a group only where the contact comes from another one. The rows
-// must have their contacts.
+// keepTraitsOfGroups removes the leading nulls from each group row whose contact is in that group already. The rows must have their
+// contacts.
 func (b *batch) keepTraitsOfGroups(ctx context.Context, w *source.Writer, src *catalog.Source) error {
 	if !slices.ContainsFunc(b.joins, func(j groupJoin) bool { return j.nulls > 0 }) {
 		return nil
@@ -140,6 +141,7 @@ func (b *batch) keepTraitsOfGroups(ctx context.Context, w *source.Writer, src *c
 	}
 	for _, j := range b.joins {
 		row := &b.rows[j.row]
+		// Start from all cells, since an earlier attempt may have trimmed them.
 		row.Cells = j.cells
 		if groupOf[row.Contact] == j.group {
 			row.Cells = j.cells[j.nulls:]

@@ -7,7 +7,7 @@ import (
 	"github.com/musterdb/muster/cluster/source"
 )
 
-// Resend is the source.Resender of records. Those of a topic were taken out of their envelopes before they were parked.
+// Resend is the source.Resender for webhook and Kafka sources. A webhook's records were parked with their envelopes, and Kafka's without.
 func Resend(ctx context.Context, w *source.Writer, src *catalog.Source, messages []string, as *source.Resending) error {
 	records := make([][]byte, len(messages))
 	for i, m := range messages {

@@ -1,5 +1,14 @@
-// Package webhook owns the bodies that providers post to a source of the kind WEBHOOK: which records they hold, and the envelope of
-// Amazon SNS. It knows nothing of HTTP, and cluster/source does the writing.
+// Package webhook decodes the request bodies of a source of the kind WEBHOOK. It knows nothing of HTTP, and cluster/source does the
+// writing.
+//
+// [Read] splits a body into JSON records, and then unwraps each from the envelope of Amazon SNS if the source has that option.
+//
+// Invariants:
+//
+//   - A body that is not JSON, or has too many records, is refused as a whole before anything is stored.
+//   - A well-formed record never fails the request. If its envelope cannot be unwrapped, it is parked (kept as a dead letter).
+//   - A record is parked with its envelope, so that [Resend] can decode it like a new one.
+//   - No URL in a message is ever fetched, not even to confirm a subscription.
 package webhook
 
 import (
@@ -21,7 +30,7 @@ const (
 
 var errTooMany = diag.New(diag.Limit, diag.Span{}, "a request has at most %d records", MaxRecords).WithHint("send fewer at once")
 
-// Read returns the records of a body: an object, an array of them, or several of these one behind the other. envelope is the source's
+// Read returns the records of a body: an object, an array of objects, or several of these one after another. envelope is the source's
 // option of that name.
 func Read(body []byte, envelope string) (source.Block, error) {
 	records, err := recordsOf(bytes.TrimPrefix(body, []byte("\uFEFF")))
@@ -34,7 +43,7 @@ func Read(body []byte, envelope string) (source.Block, error) {
 	return blockOf(records, envelope), nil
 }
 
-// blockOf takes records out of their envelopes, if they have some.
+// blockOf unwraps records from their envelopes, if the source has that option.
 func blockOf(records [][]byte, envelope string) source.Block {
 	if envelope == "" {
 		return source.Block{Records: records}
@@ -44,13 +53,14 @@ func blockOf(records [][]byte, envelope string) source.Block {
 		if record, reason := openSNS(notification); reason != "" {
 			b.Parked = append(b.Parked, source.Parked{Reason: reason, Message: string(notification)})
 		} else {
-			b.Records, b.Sent = append(b.Records, record), append(b.Sent, notification)
+			b.Records = append(b.Records, record)
+			b.Sent = append(b.Sent, notification)
 		}
 	}
 	return b
 }
 
-// fault says what is wrong without a byte of the body, since SHOW SOURCES shows it.
+// fault describes a syntax error without quoting the body, which may be personal data, since SHOW SOURCES shows the text.
 func fault(err error) string {
 	if _, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return "it has a character that cannot stand there, or is nested too deeply"
@@ -89,8 +99,8 @@ func recordsOf(body []byte) (records [][]byte, err error) {
 	return nil, err
 }
 
-// openSNS returns the message of a notification with the notification's MessageId, Timestamp and TopicArn among its keys, or why
-// there is none. No URL of a message is ever fetched.
+// openSNS returns the Message of a notification, with the notification's MessageId, Timestamp and TopicArn added as keys. If there is no
+// such record, it returns the reason for parking the notification.
 func openSNS(notification []byte) (record []byte, reason string) {
 	var n struct {
 		Type, Message, Timestamp, TopicArn string
@@ -110,7 +120,8 @@ func openSNS(notification []byte) (record []byte, reason string) {
 	case len(message) == 0 || message[0] != '{' || !json.Valid(message):
 		return nil, "the Message of the notification is no JSON object"
 	}
-	own, _ := json.Marshal(map[string]string{"MessageId": n.MessageID, "Timestamp": n.Timestamp, "TopicArn": n.TopicArn}) // texts cannot fail
+	own, _ := json.Marshal(map[string]string{"MessageId": n.MessageID, "Timestamp": n.Timestamp, "TopicArn": n.TopicArn}) // cannot fail for strings
+	// Splice the two objects as text, so that the message's values keep their exact form.
 	if members := bytes.TrimSpace(message[1:]); members[0] != '}' {
 		return slices.Concat(own[:len(own)-1], []byte(","), members), ""
 	}

@@ -1,5 +1,6 @@
-// Package stories has the five ways in which a visitor becomes a known contact, as requests to /v1/batch with their outcome. Tests on one
-// node and on a cluster tell the same stories.
+// Package stories is test data for identity resolution: five ways in which a visitor becomes a known contact, as requests to /v1/batch with
+// the expected result. Tests on one node and on a cluster share them. A test calls [People], sends each person's requests with
+// [Person.Tell], and compares the answer to [Query] with [Outcome].
 package stories
 
 import (
@@ -10,8 +11,8 @@ import (
 	"time"
 )
 
-// Question is what Outcome answers.
-const Question = "SELECT id, count(viewed) FROM contacts ORDER BY id"
+// Query is the statement whose expected answer Outcome returns.
+const Query = "SELECT id, count(viewed) FROM contacts ORDER BY id"
 
 // Person is one story with ids of its own.
 type Person struct {
@@ -19,7 +20,7 @@ type Person struct {
 	events map[string]int // that each contact has in the end
 }
 
-// People returns so many people in each of the stories.
+// People returns the given number of people for each of the five stories.
 func People(each int, begin time.Time) (all []Person) {
 	for i := range each {
 		for story := range 5 {
@@ -30,7 +31,8 @@ func People(each int, begin time.Time) (all []Person) {
 }
 
 func person(story int, name string, begin time.Time) Person {
-	user, second, count := "u"+name, "v"+name, 0
+	user, second := "u"+name, "v"+name
+	count := 0
 	message := func(members string) string {
 		count++
 		at := begin.Add(time.Duration(count) * time.Second).UTC().Format(time.RFC3339)
@@ -56,7 +58,7 @@ func person(story int, name string, begin time.Time) Person {
 	return Person{inTurn(first, firstLogin, view(), login(second), firstLogin, first, view()), map[string]int{user: 2, second: 1}}
 }
 
-// Tell sends the requests of a person. send returns when its body was taken.
+// Tell sends the requests of a person. send must return only when its body was accepted.
 func (p Person) Tell(send func(body string)) {
 	for _, step := range p.steps {
 		var wg sync.WaitGroup
@@ -67,7 +69,7 @@ func (p Person) Tell(send func(body string)) {
 	}
 }
 
-// Outcome returns the answer to Question as CSV without its header, once all people have told their stories and all merges have ended.
+// Outcome returns the expected answer to Query, as CSV without a header, once all requests are sent and all merges have finished.
 func Outcome(people []Person) string {
 	var rows []string
 	for _, p := range people {
