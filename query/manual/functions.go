@@ -90,7 +90,7 @@ var Operators = []Entry{
 	{"SINCE, BEFORE", "SINCE '2026-03-01' | BEFORE '2026-03-01'", "as WITHIN", "as WITHIN", "DID purchase BEFORE '2026-03-01'", "false"},
 	{"DURING", "DURING TODAY | LAST MONTH | '2026-03' | a TO b", "as WITHIN; in the base's zone", "as WITHIN", "DID purchase DURING LAST MONTH", "true"},
 	{"IN EACH OF LAST", "IN EACH OF LAST 3 CALENDAR MONTHS | PERIODS OF 30d", "a DID clause", noNull, "DID purchase IN EACH OF LAST 2 CALENDAR MONTHS", "false"},
-	{"IN TIME ZONE", "… IN TIME ZONE 'Europe/Paris'", "after a window", "", "DID visit DURING '2026-03-01' IN TIME ZONE '-05:00'", "true"},
+	{"IN TIME ZONE", "… IN TIME ZONE 'Europe/Paris'", "after a window", "as the window", "DID visit DURING '2026-03-01' IN TIME ZONE '-05:00'", "true"},
 	{"DID", "DID [NOT] event[…] [AT LEAST n TIMES] [window]", "BOOL", noNull, "DID purchase[category = 'hats'] AT LEAST TWICE WITHIN 30d", "true"},
 	{"NEVER DID", "NEVER DID event[…]", "BOOL", noNull, "NEVER DID purchase[category = 'books']", "true"},
 	{"ON DAYS", "DID event ON AT LEAST n DAYS [window]", "BOOL", noNull, "DID visit ON AT LEAST 2 DAYS", "true"},
@@ -108,7 +108,7 @@ var Operators = []Entry{
 	{"OF SAME", "ANY | NONE | ALL OF SAME attribute (a)", "BOOL", noNull + "; false if the attribute is null", "ALL OF SAME account (age >= 20)", "true"},
 	{"COUNT OF SAME", "COUNT OF SAME attribute (a)", "INT", "null if the attribute is", "COUNT OF SAME account (DID purchase)", "2"},
 	{"look-up", "event[lookup.column …]", "the column's", "null where the key has no row", "DID purchase[store.city = 'Porto']", "true"},
-	{"JSON", "JSON 'tree'", "a condition as a JSON tree (tree.schema.json)", "", `JSON '{"type":"compare","op":">","x":{"name":"age"},"y":30}'`, "true"},
+	{"JSON", "JSON 'tree'", "a condition as a JSON tree (tree.schema.json)", "as its condition", `JSON '{"type":"compare","op":">","x":{"name":"age"},"y":30}'`, "true"},
 }
 
 // Functions are the functions of single values and the aggregates over a contact's events, by name.

@@ -9,15 +9,10 @@ import (
 
 const head = `# The language, item by item
 
-This page lists every statement, operator and function: its form, its types, its result for null, and an example that the tests run. The examples ask about the contact anna of a small base
-(` + "`query/manual/functions.go`" + `), on 1 April 2026 at noon.
+This page lists every statement, operator and function, with an example that the tests run. The examples are about the contact anna of a small base
+(` + "`query/manual/functions.go`" + `), on 1 April 2026 at noon. A result is null if an operand is, unless the column "null" says otherwise.
 
-| see also | for |
-|---|---|
-| [Semantics](semantics.md) | the exact rules |
-| [Cookbook](cookbook.md) | real segments |
-| [grammar.ebnf](grammar.ebnf) | the whole grammar |
-| [tree.schema.json](tree.schema.json) | conditions as JSON |
+[Semantics](semantics.md) has the exact rules, [grammar.ebnf](grammar.ebnf) the whole grammar, and [tree.schema.json](tree.schema.json) conditions as JSON.
 
 This page and the grammar are generated from the parser and its tables: ` + "`go test ./query/manual -run TestPublished -rewrite`" + `
 `
@@ -52,7 +47,11 @@ func statementShapes() []parse.Shape {
 func table(b *strings.Builder, entries []Entry) {
 	b.WriteString("| name | form | types | null | example | is |\n|---|---|---|---|---|---|\n")
 	for _, e := range entries {
-		fmt.Fprintf(b, "| %s | `%s` | %s | %s | `%s` | %s |\n", e.Name, cell(e.Syntax), e.Types, e.Nulls, cell(e.Example), e.Answer)
+		nulls := e.Nulls
+		if nulls == anyNull { // the head of the page says it for all
+			nulls = ""
+		}
+		fmt.Fprintf(b, "| %s | `%s` | %s | %s | `%s` | %s |\n", e.Name, cell(e.Syntax), e.Types, nulls, cell(e.Example), e.Answer)
 	}
 }
 

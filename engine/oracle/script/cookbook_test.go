@@ -27,7 +27,7 @@ var chapters = map[string]string{
 	"S58": "Aggregates",
 	"S73": "Sequences",
 	"S82": "Populations, scores and hold-outs",
-	"S94": "Segments of segments, and things that contacts have",
+	"S94": "Segments of segments, and objects",
 }
 
 const cookbookHead = `# Cookbook: real segments as statements
