@@ -175,6 +175,12 @@ func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger
 	if err != nil {
 		return err
 	}
+	// The catalog checks the version too, but by then FROM NOW would have dropped what is parked.
+	if ch.SkipBefore != 0 {
+		if err := x.node.NeedVersion(catalog.VersionOfSkips); err != nil {
+			return err
+		}
+	}
 	if stmt.Now {
 		return x.resumeFromNow(ctx, sch, t, ch.SkipBefore)
 	}

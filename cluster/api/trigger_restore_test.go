@@ -3,11 +3,14 @@ package api
 import (
 	"bytes"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/node"
 )
 
 // withCarts adds the live segment idle, which a contact enters an hour after their cart. It returns the part of CREATE TRIGGER
@@ -134,5 +137,69 @@ func TestFirstStartOfACopyWarnsOfItsTriggers(t *testing.T) {
 	f.restart()
 	if n := strings.Count(logged.String(), "restored from a backup, and its triggers"); n != 1 || !strings.Contains(logged.String(), "triggers=1") {
 		t.Errorf("two starts have warned %d times; want once, of one trigger:\n%s", n, &logged)
+	}
+}
+
+// newClockedAtVersion6 is newClocked in a cluster whose upgrade from the release before is not final.
+func newClockedAtVersion6(t *testing.T) *clocked {
+	f := newClocked(t)
+	f.cfg.Dir = t.TempDir()
+	f.cfg.ManualFinalize = true
+	if err := os.WriteFile(filepath.Join(f.cfg.Dir, "muster.json"), []byte(`{"product": "muster", "format": 10}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f.restart()
+	f.do("CREATE BASE shop WITH (spread = 4); CREATE ATTRIBUTE age INT; CREATE LIVE SEGMENT adult AS age >= 18")
+	return f
+}
+
+func TestRefusedSkipKeepsWhatIsParked(t *testing.T) {
+	t.Parallel()
+	f := newClockedAtVersion6(t)
+	f.reject.Store(true)
+	f.do("CREATE TRIGGER t" + f.entered + " WITH (retry = 1ms)")
+	f.set(20, "parked")
+	f.shows("| 0 | 1 |")
+	f.refuses("RESUME TRIGGER t FROM NOW SKIP BEFORE now()", "needs version 7")
+	if parked := f.s.node.Catalog().AllTriggers()[0].Parked; len(parked) != 1 {
+		t.Errorf("%d transitions are parked after the refusal; want the 1 from before", len(parked))
+	}
+}
+
+func TestKeysOutlastTheUpgrade(t *testing.T) {
+	t.Parallel()
+	f := newClockedAtVersion6(t)
+	f.do("CREATE TRIGGER t" + f.withCarts() + "; TRACK cart FOR 'before'")
+	start := f.s.node.Catalog().AllTriggers()[0].Position
+	f.pass(2 * time.Hour)
+	f.gets(1, "before:entered")
+	first := f.takeKeys()
+
+	if _, err := f.s.node.Operate(t.Context(), node.Operation{Op: "finalize"}); err != nil {
+		t.Fatal(err)
+	}
+	// The node tells the shards of the new version at its next refresh.
+	sch, _ := f.s.node.Schema("shop")
+	if err := f.s.node.RefreshLive(t.Context(), sch); err != nil {
+		t.Fatal(err)
+	}
+	f.do("RESUME TRIGGER t FROM '" + start + "'")
+	f.gets(2, "before:entered")
+	if again := f.takeKeys(); !slices.Equal(again, first) {
+		t.Errorf("the transition has the key %q after the upgrade; want %q, as before it", again, first)
+	}
+
+	// The segment is older than the upgrade, and must get keys that outlast a restore all the same.
+	f.do("TRACK cart FOR 'after'")
+	f.restart() // which saves the position
+	restore := f.backUp()
+	f.pass(2 * time.Hour)
+	f.gets(3, "after:entered")
+	first = f.takeKeys()
+	f.pass(time.Hour)
+	restore()
+	f.gets(3, "after:entered")
+	if again := f.takeKeys(); !slices.Equal(again, first) {
+		t.Errorf("the copy has sent the key %q; want the original's, %q", again, first)
 	}
 }
