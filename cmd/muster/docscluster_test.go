@@ -26,7 +26,13 @@ func TestDocsRunACluster(t *testing.T) {
 	}
 	needPrograms(t, "sh")
 	ports := ":" + unusedHundred(t)
-	text := strings.NewReplacer(":7070", ports+"01", ":710", ports+"0", ":720", ports+"1").Replace(readPage(t, "../../docs/tutorial/a-cluster-on-one-machine.md"))
+	const lastSection = "## Lose the quorum\n"
+	before, after, found := strings.Cut(readPage(t, "../../docs/tutorial/a-cluster-on-one-machine.md"), lastSection)
+	if !found {
+		t.Fatalf("the page has no section %q, before which the further commands run", lastSection)
+	}
+	text := before + readPage(t, "../../"+examples+"cluster.md") + after
+	text = strings.NewReplacer(":7070", ports+"01", ":710", ports+"0", ":720", ports+"1").Replace(text)
 	blocks := regexp.MustCompile("(?s)```sh run\n(.*?)```\n(?:```text\n(.*?)```)?").FindAllStringSubmatch(text, -1)
 	if len(blocks) != strings.Count(text, "```sh") {
 		t.Fatal("a block of commands is not run")
