@@ -176,7 +176,7 @@ console-program: console ## bin/muster with the console, for its tests
 	$(GO) build -ldflags='-s -w' -o bin/muster ./cmd/muster
 
 ##@ Long tests, with new seeds; a failure names the MUSTER_SEED that repeats it
-.PHONY: soak fuzz fuzz-doors matrix damage walk-living model-guards differential-cluster shops-year soak-tenants soak-cluster
+.PHONY: soak fuzz fuzz-frontends matrix damage walk-living model-guards differential-cluster shops-year soak-tenants soak-cluster
 
 soak:             ## kill -9 rounds of a load, and random bases against the oracle, for an hour
 	MUSTER_SOAK=1 $(GO) test -tags sqlite -count=1 -timeout 2h ./cmd/muster ./engine/...
@@ -184,8 +184,8 @@ soak:             ## kill -9 rounds of a load, and random bases against the orac
 fuzz:             ## every fuzz target for FUZZTIME, then random bases against the oracle for FUZZTIME
 	@bash .ci/fuzz "$(FUZZTIME)"
 
-fuzz-doors:       ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each, JOBS (default 2) side by side
-	@bash .ci/fuzz-doors "$(FUZZTIME)" "$(or $(JOBS),2)"
+fuzz-frontends:   ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each, JOBS (default 2) side by side
+	@bash .ci/fuzz-frontends "$(FUZZTIME)" "$(or $(JOBS),2)"
 
 matrix:           ## every combination of roles × every request of docs/reference/access.md × each protocol
 	MUSTER_MATRIX=all $(GO) test -count=1 -v -run 'TestMatrix$$' ./cluster/flightd
@@ -262,7 +262,7 @@ handbook:         ## follows the operators' handbook in network namespaces under
 	MUSTER_HANDBOOK=1 $(GO) test -count=1 -timeout 30m -v -run 'TestHandbook' ./bench/chaos
 
 ##@ Measure
-.PHONY: bench bench-by-hand bench-peers bench-living bench-contact bench-export bench-batches bench-doors bench-flood bench-cluster bench-voters bench-watch
+.PHONY: bench bench-by-hand bench-peers bench-living bench-contact bench-export bench-batches bench-frontends bench-flood bench-cluster bench-voters bench-watch
 
 bench:            ## load, memory, restart and Q1–Q20 over a generated base, written into PAGE; CONTACTS=10000000 for the published table
 	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --clients 5s $(if $(PAGE),--page $(PAGE))
@@ -286,8 +286,8 @@ bench-export:     ## rows a second through HTTP to clients of several kinds, ove
 bench-batches: build ## what small batches of events from many clients cost; ARGS may have options and an earlier program to compare with
 	$(GO) run ./bench/batches $(ARGS) ./muster
 
-bench-doors: build ## TLS, Flight SQL and PostgreSQL's protocol beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
-	$(GO) run ./bench/doors $(ARGS)
+bench-frontends: build ## TLS, Flight SQL and PostgreSQL's protocol beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
+	$(GO) run ./bench/frontends $(ARGS)
 	python3 -B bench/clients/export.py
 
 bench-flood:      ## latency and memory of a server on loopback while clients stall and flood each of its ports; five minutes, Linux with chrt

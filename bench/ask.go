@@ -24,17 +24,17 @@ type Asker interface {
 }
 
 // Process asks a service in this process: from the text to the last record, without a socket. Exports go through
-// the HTTP door's handler, so that they are encoded as for a client.
+// the HTTP frontend's handler, so that they are encoded as for a client.
 type Process struct {
 	svc      *api.Service
-	door     http.Handler
+	handler  http.Handler
 	base     string
 	prepared map[string]string // id by question
 }
 
 // NewProcess prepares the questions that want it.
-func NewProcess(svc *api.Service, door http.Handler, base string, questions []Question) (*Process, error) {
-	p := &Process{svc: svc, door: door, base: base, prepared: map[string]string{}}
+func NewProcess(svc *api.Service, handler http.Handler, base string, questions []Question) (*Process, error) {
+	p := &Process{svc: svc, handler: handler, base: base, prepared: map[string]string{}}
 	for _, q := range questions {
 		if !q.Prepared {
 			continue
@@ -75,9 +75,9 @@ func (p *Process) Counts(ctx context.Context, q *Question, c *Constants) ([]int6
 	return s.all, err
 }
 
-// encoded has the door encode an answer and throws the bytes away.
+// encoded has the handler encode an answer and throws the bytes away.
 func (p *Process) encoded(ctx context.Context, q *Question, c *Constants) (rows int64, err error) {
-	defer func() { // the door breaks an answer off by a panic, which a server takes
+	defer func() { // the handler breaks an answer off by a panic, which a server takes
 		if broken := recover(); broken != nil {
 			err = fmt.Errorf("the answer was broken off: %v", broken)
 		}
@@ -87,14 +87,14 @@ func (p *Process) encoded(ctx context.Context, q *Question, c *Constants) (rows 
 		return 0, err
 	}
 	w := &discarding{header: http.Header{}, status: http.StatusOK}
-	p.door.ServeHTTP(w, r)
+	p.handler.ServeHTTP(w, r)
 	if w.status != http.StatusOK {
-		return 0, fmt.Errorf("the door answered %d", w.status)
+		return 0, fmt.Errorf("the handler answered %d", w.status)
 	}
 	return rowsSaid(w.header)
 }
 
-// discarding takes an answer of the door and keeps its headers.
+// discarding takes an answer of the handler and keeps its headers.
 type discarding struct {
 	header http.Header
 	status int

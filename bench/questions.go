@@ -13,7 +13,7 @@ type Question struct {
 	Name string
 	What string                  // in words
 	Text func(*Constants) string // in the language, with constants
-	// Format is the form in which the HTTP door answers it, for questions that are an export; empty: the answer
+	// Format is the form in which the HTTP frontend answers it, for questions that are an export; empty: the answer
 	// is taken as records.
 	Format   string
 	Prepared bool // the statement is prepared once, and the contact's id is its parameter

@@ -112,7 +112,7 @@ func (f *figures) idle() {
 	f.compare("the same for each of its 16 replicas", "%.1f", alone/16, clustered/16)
 }
 
-func (f *figures) questions(through string, door *process) {
+func (f *figures) questions(through string, coordinator *process) {
 	questions, err := bench.Named(bench.Questions(), []string{"Q2", "Q8"})
 	must(f.t, err)
 	for _, q := range questions {
@@ -121,7 +121,7 @@ func (f *figures) questions(through string, door *process) {
 			constants := bench.Drawn(gen.Config{Seed: 1, Contacts: f.contacts, Clock: bench.Clock}, run)
 			text := q.Text(&constants)
 			var answers [2]string
-			for i, p := range []*process{f.alone, door} {
+			for i, p := range []*process{f.alone, coordinator} {
 				began := time.Now()
 				answers[i] = p.ask(text, "base="+bench.Base)
 				millis[i] = append(millis[i], time.Since(began).Seconds()*1e3)

@@ -132,14 +132,14 @@ func TestFault01CopyOutlivesALeader(t *testing.T) {
 	}
 	must(t, os.WriteFile(file, text, 0o600))
 	victim := w.catalogLeader()
-	door := w.others(victim)[0]
-	door.ask("CREATE EVENT loaded (n INT)")
+	coordinator := w.others(victim)[0]
+	coordinator.ask("CREATE EVENT loaded (n INT)")
 	copied := make(chan error, 1)
 	go func() {
-		_, err := door.run("query", "-c", "COPY loaded FROM '"+file+"'")
+		_, err := coordinator.run("query", "-c", "COPY loaded FROM '"+file+"'")
 		copied <- err
 	}()
-	for len(copied) == 0 && door.ask("COUNT DID loaded") == "0" {
+	for len(copied) == 0 && coordinator.ask("COUNT DID loaded") == "0" {
 		time.Sleep(10 * time.Millisecond)
 	}
 	if victim.kill(); len(copied) > 0 {
@@ -147,7 +147,7 @@ func TestFault01CopyOutlivesALeader(t *testing.T) {
 	}
 	must(t, <-copied)
 	const totals = "SELECT count(*), sum(n) FROM loaded"
-	if got, want := door.ask(totals), fmt.Sprint(rows, ",", rows*(rows-1)/2); got != want {
+	if got, want := coordinator.ask(totals), fmt.Sprint(rows, ",", rows*(rows-1)/2); got != want {
 		t.Errorf("count and sum are %s, want %s", got, want)
 	}
 	start(victim)

@@ -116,12 +116,12 @@ func TestFault30MemoryLimit(t *testing.T) {
 		}
 	}
 	w.createWideBase(20, 400)
-	for _, door := range w.nodes[:2] { // it merges the answer, then it only has a share
+	for _, coordinator := range w.nodes[:2] { // it merges the answer, then it only has a share
 		var refused atomic.Int64
 		var hogs sync.WaitGroup
 		for range statements {
 			hogs.Go(func() {
-				_, err := door.query(t.Context(), "SELECT text, count(*) FROM contacts GROUP BY text ORDER BY 2, 1 LIMIT 1", "base=wide")
+				_, err := coordinator.query(t.Context(), "SELECT text, count(*) FROM contacts GROUP BY text ORDER BY 2, 1 LIMIT 1", "base=wide")
 				if hasStatus(err, http.StatusTooManyRequests) {
 					if refused.Add(1) == 1 {
 						t.Log(err)
@@ -132,11 +132,11 @@ func TestFault30MemoryLimit(t *testing.T) {
 			})
 		}
 		hogs.Wait()
-		t.Logf("through %s, %d statements were refused; the peak is %d MiB", door.name, refused.Load(), small.mebibytes("VmHWM"))
+		t.Logf("through %s, %d statements were refused; the peak is %d MiB", coordinator.name, refused.Load(), small.mebibytes("VmHWM"))
 		if wantWithinLimit(); refused.Load() == statements {
 			t.Error("no statement was answered, although each fits by itself")
 		}
-		w.awaitWrites(door)
+		w.awaitWrites(coordinator)
 	}
 
 	// The small node withdraws, and the others take more than it has room for.

@@ -1,4 +1,4 @@
-// Package client owns the Go client of Muster's HTTP door: statements and their answers, batches of
+// Package client owns the Go client of Muster's HTTP frontend: statements and their answers, batches of
 // rows, loads. It does not read files (cluster/load) and does not draw tables.
 package client
 

@@ -12,7 +12,7 @@ import (
 
 func TestARefusalForTheRateMeansThatNothingHappened(t *testing.T) {
 	t.Parallel()
-	d := newDoor(t, true, Config{})
+	d := newFrontend(t, true, Config{})
 	_, secret, _ := strings.Cut(d.local("CREATE TOKEN app ROLES ingest, count ON shop WITH (rate = 3)"), "now: ")
 	app := d.with("authorization", "Bearer "+secret)
 	prepared, err := app.Prepare(app.ctx, "COUNT")

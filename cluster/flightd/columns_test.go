@@ -9,7 +9,7 @@ import (
 
 func TestDecimalsTellDriversTheirScale(t *testing.T) {
 	t.Parallel()
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	d.local("CREATE ATTRIBUTE price DECIMAL(2)")
 	d.local("UPSERT CONTACT 'a' SET price = 19.99")
 	const text = "SELECT price FROM contacts WHERE id = 'a'"

@@ -96,7 +96,7 @@ func newContract(t *testing.T) *contract {
 	t.Cleanup(func() { n.Close(context.Background()) })
 	svc := api.New(n, api.Config{RequireLogin: true, Logger: logger})
 	c := &contract{node: n, brokers: brokers}
-	c.matrix = &matrix{door: doorTo(t, svc, Config{Logger: logger}), web: httptest.NewServer(httpd.New(svc, httpd.Config{Logger: logger}))}
+	c.matrix = &matrix{frontend: frontendTo(t, svc, Config{Logger: logger}), web: httptest.NewServer(httpd.New(svc, httpd.Config{Logger: logger}))}
 	t.Cleanup(c.web.Close)
 	postgres := c.servePostgres(logger)
 	t.Cleanup(func() { postgres.Stop(0) })

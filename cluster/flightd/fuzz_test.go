@@ -51,7 +51,7 @@ func (*script) SendMsg(any) error           { return nil }
 func (*script) SetHeader(metadata.MD) error { return nil }
 
 // play runs a method without the recovery of call.handle, so that a panic fails the test.
-func (d *door) play(t *testing.T, impl *service, method string, wire []byte) error {
+func (d *frontend) play(t *testing.T, impl *service, method string, wire []byte) error {
 	ctx, cancel := context.WithTimeout(metadata.NewIncomingContext(t.Context(), metadata.Pairs("base", "shop")), 2*time.Second)
 	defer cancel()
 	c := &call{ServerStream: &script{wire: wire}, server: d.server, session: d.svc.Local(), conn: &meteredConn{budget: &d.server.uploads}}
@@ -81,7 +81,7 @@ func packed(m proto.Message) []byte {
 }
 
 // uploads returns an ingest and an update with parameters, plain and compressed.
-func (d *door) uploads() (all [][]byte) {
+func (d *frontend) uploads() (all [][]byte) {
 	rec := d.record("id", textType, `["u", "v"]`, "age", intType, "[1, null]", "tags", arrow.ListOf(textType), `[["p", "q"], []]`,
 		"country", &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int8, ValueType: textType}, `["PL", "PL"]`,
 		"ltv", &arrow.Decimal128Type{Precision: 9, Scale: 2}, `["1.50", null]`, "seen", arrow.FixedWidthTypes.Timestamp_ms, "[1, 2]")
@@ -101,7 +101,7 @@ func (d *door) uploads() (all [][]byte) {
 
 // The library's own reader panics or asks for terabytes on a third of these.
 func TestFlippedBits(t *testing.T) {
-	d, impl := newDoor(t, false, Config{}), newService("")
+	d, impl := newFrontend(t, false, Config{}), newService("")
 	for _, wire := range d.uploads() {
 		d.must(d.play(t, impl, "DoPut", wire))
 	}
@@ -117,7 +117,7 @@ func TestFlippedBits(t *testing.T) {
 }
 
 func FuzzUpload(f *testing.F) {
-	d, impl := newDoor(f, false, Config{}), newService("")
+	d, impl := newFrontend(f, false, Config{}), newService("")
 	for _, wire := range d.uploads() {
 		f.Add(wire)
 	}
@@ -125,7 +125,7 @@ func FuzzUpload(f *testing.F) {
 }
 
 func FuzzRequest(f *testing.F) {
-	d, impl := newDoor(f, false, Config{}), newService("")
+	d, impl := newFrontend(f, false, Config{}), newService("")
 	var values bytes.Buffer
 	rec := d.record("", arrow.ListOf(intType), "[[1, 30]]", "", textType, `["7d"]`)
 	d.must(ipc.NewWriter(&values, ipc.WithSchema(rec.Schema())).Write(rec))

@@ -20,7 +20,7 @@ var appendMode = &flightsql.TableDefinitionOptions{
 	IfNotExist: flightsql.TableDefinitionOptionsTableNotExistOptionCreate, IfExists: flightsql.TableDefinitionOptionsTableExistsOptionAppend,
 }
 
-func (d *door) ingest(table string, mode *flightsql.TableDefinitionOptions, records ...arrow.Record) string {
+func (d *frontend) ingest(table string, mode *flightsql.TableDefinitionOptions, records ...arrow.Record) string {
 	rows, err := array.NewRecordReader(records[0].Schema(), records)
 	d.must(err)
 	n, err := d.ExecuteIngest(d.ctx, rows, &flightsql.ExecuteIngestOpts{Table: table, TableDefinitionOptions: mode})
@@ -31,7 +31,7 @@ func (d *door) ingest(table string, mode *flightsql.TableDefinitionOptions, reco
 }
 
 func TestIngest(t *testing.T) {
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	contacts := d.record("id", textType, `["a", "c"]`, "score", intType, "[1, 2]")
 	d.want("2 3", d.ingest("contacts", appendMode, contacts), d.ask("SELECT sum(score) FROM contacts"))
 	events := d.record("contact", textType, `["a", "c"]`, "time", arrow.FixedWidthTypes.Timestamp_s, "[1000, 2000]")
@@ -52,7 +52,7 @@ func TestIngest(t *testing.T) {
 }
 
 func TestIngestWithoutTriggers(t *testing.T) {
-	d := newDoor(t, true, Config{})
+	d := newFrontend(t, true, Config{})
 	contacts := d.record("id", textType, `["a"]`)
 	loader := d.token("CREATE TOKEN loader ROLES ingest ON shop")
 	d.want("…triggers = false is not allowed… …true or false… 1", loader.with("muster-triggers", "false").ingest("contacts", appendMode, contacts),
@@ -60,7 +60,7 @@ func TestIngestWithoutTriggers(t *testing.T) {
 }
 
 // generation returns one batch of tabular's with the same 500 contacts again and again.
-func (d *door) generation(value string) arrow.Record {
+func (d *frontend) generation(value string) arrow.Record {
 	ids, values := array.NewStringBuilder(memory.DefaultAllocator), array.NewFloat64Builder(memory.DefaultAllocator)
 	for i := range tabular.BatchRows {
 		ids.Append("g" + strconv.Itoa(i%500))
@@ -72,7 +72,7 @@ func (d *door) generation(value string) arrow.Record {
 
 // Batches are written while the next are read: in their order, across a change of type, and all of them before the answer.
 func TestLongIngest(t *testing.T) {
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	d.want("1", d.ingest("contacts", appendMode, d.record("id", textType, `["a"]`, "n", intType, "[0]")))
 	var records []arrow.Record
 	for i := range 40 {

@@ -31,7 +31,7 @@ import (
 )
 
 // longContacts is a batch of 12 MB, three times what a gRPC client takes at once.
-func (d *door) longContacts() arrow.Record {
+func (d *frontend) longContacts() arrow.Record {
 	var ids, notes []string
 	for i := range 400 {
 		ids, notes = append(ids, fmt.Sprintf(`"c%03d"`, i)), append(notes, `"`+strings.Repeat(fmt.Sprintf("x%03d", i), 7500)+`"`)
@@ -50,7 +50,7 @@ func TestLongAnswers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes several seconds")
 	}
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	rows := d.longContacts()
 	d.want("400", d.ingest("contacts", appendMode, rows))
 	for _, compression := range []string{"", "lz4", "zstd"} {
@@ -75,7 +75,7 @@ func TestLongAnswers(t *testing.T) {
 	d.local("KILL " + d.local("SHOW QUERIES"))
 	d.eventually("a killed statement ends though nobody reads", d.idle)
 
-	impatient := doorTo(t, d.svc, Config{Stall: time.Second})
+	impatient := frontendTo(t, d.svc, Config{Stall: time.Second})
 	_, r := impatient.open("SELECT note FROM contacts")
 	d.eventually("a reader that stalls is given up", impatient.idle)
 	d.ask("SELECT upper(note) FROM contacts") // not into the piece that gRPC has yet to send
@@ -88,7 +88,7 @@ func TestLongAnswers(t *testing.T) {
 }
 
 func TestStalledUpload(t *testing.T) {
-	d := newDoor(t, false, Config{Stall: time.Second})
+	d := newFrontend(t, false, Config{Stall: time.Second})
 	ctx, cancel := context.WithTimeout(d.ctx, 20*time.Second)
 	defer cancel()
 	stream, err := d.Client.Client.DoPut(ctx)
@@ -98,7 +98,7 @@ func TestStalledUpload(t *testing.T) {
 }
 
 func TestOneTokenLeavesCallsToOthers(t *testing.T) {
-	d := newDoor(t, true, Config{})
+	d := newFrontend(t, true, Config{})
 	greedy, other := d.token("CREATE TOKEN greedy ROLES count ON shop"), d.token("CREATE TOKEN other ROLES count ON shop")
 	ctx, cancel := context.WithCancel(greedy.ctx)
 	defer cancel()
@@ -123,7 +123,7 @@ func TestOneTokenLeavesCallsToOthers(t *testing.T) {
 }
 
 func TestUploadBudget(t *testing.T) {
-	d := newDoor(t, false, Config{UploadBytes: 1 << 20})
+	d := newFrontend(t, false, Config{UploadBytes: 1 << 20})
 	d.want("…too many uploads…", d.ingest("contacts", appendMode, d.record("id", textType, `["c"]`)))
 	// The connection is closed before the message is whole, so there is no sentence.
 	if got := d.ask("COUNT" + strings.Repeat(" ", 3<<20)); !strings.Contains(got, "Unavailable") || strings.Contains(got, "too many") {
@@ -133,7 +133,7 @@ func TestUploadBudget(t *testing.T) {
 }
 
 func TestLongRequests(t *testing.T) {
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	long := strings.Repeat(" ", maxRequest+1)
 	_, err := d.ExecuteUpdate(d.ctx, long)
 	d.want("…beside its rows …beside its rows", d.ask(long), err)
@@ -149,7 +149,7 @@ func TestLongRequests(t *testing.T) {
 }
 
 func TestPanicEndsOneCall(t *testing.T) {
-	d := doorTo(t, &api.Service{}, Config{}) // has no node
+	d := frontendTo(t, &api.Service{}, Config{}) // has no node
 	d.want("…INTERNAL: the call failed…", d.ask("COUNT"))
 }
 
@@ -159,7 +159,7 @@ func TestKeepalivePings(t *testing.T) {
 		t.Skip("waits for 16 seconds")
 	}
 	t.Parallel()
-	d := doorTo(t, nil, Config{})
+	d := frontendTo(t, nil, Config{})
 	c, err := net.Dial("tcp", d.addr)
 	d.must(err)
 	defer c.Close()
@@ -175,7 +175,7 @@ func TestKeepalivePings(t *testing.T) {
 
 func TestBatchesGrow(t *testing.T) {
 	const contacts = 400_000
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	b := array.NewRecordBuilder(memory.DefaultAllocator, arrow.NewSchema([]arrow.Field{{Name: "id", Type: textType}}, nil))
 	for i := range contacts {
 		b.Field(0).(*array.StringBuilder).Append(fmt.Sprint("c", i))
@@ -197,7 +197,7 @@ func TestBatchesGrow(t *testing.T) {
 }
 
 func TestStrangersArePaced(t *testing.T) {
-	d, begin := newDoor(t, true, Config{Exposed: true}), time.Now()
+	d, begin := newFrontend(t, true, Config{Exposed: true}), time.Now()
 	for range listener.StrangerBurst + 20 {
 		d.want("…Unauthenticated…", d.ask("COUNT"))
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/musterdb/muster/cluster/webhook"
 )
 
-// The matrix of roles, requests and doors. What is expected comes from the table in docs/reference/access.md, not from the code.
+// The matrix of roles, requests and frontends. What is expected comes from the table in docs/reference/access.md, not from the code.
 
 // canaries matches the values of PERSONAL attributes.
 var canaries = regexp.MustCompile(`(?i)canary|918273645546`)
@@ -140,7 +140,7 @@ func holders() []holder {
 
 // matrix is a server with all protocols.
 type matrix struct {
-	*door
+	*frontend
 	web      *httptest.Server
 	postgres string // its address
 	token    string
@@ -159,7 +159,7 @@ func TestMatrix(t *testing.T) {
 	}
 	defer n.Close(context.Background())
 	svc := api.New(n, api.Config{RequireLogin: true, Logger: logger, AuditDir: dir})
-	m := &matrix{door: doorTo(t, svc, Config{Logger: logger}), web: httptest.NewServer(httpd.New(svc, httpd.Config{Logger: logger, Slow: time.Nanosecond}))}
+	m := &matrix{frontend: frontendTo(t, svc, Config{Logger: logger}), web: httptest.NewServer(httpd.New(svc, httpd.Config{Logger: logger, Slow: time.Nanosecond}))}
 	defer m.web.Close()
 	defer m.servePostgres(logger).Stop(0)
 	m.local("CREATE BASE elsewhere")

@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// way is a door and a manner of sending requests through it.
+// way is a frontend and a manner of sending requests through it.
 type way struct {
 	name string
 	send func(request string) (got reply, applies bool)

@@ -18,7 +18,7 @@ func TestCallsAreCountedAndFailuresLogged(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	d := newDoor(t, false, Config{Logger: slog.New(slog.NewTextHandler(log, nil))})
+	d := newFrontend(t, false, Config{Logger: slog.New(slog.NewTextHandler(log, nil))})
 	d.ask("COUNT")
 	d.want("…SYNTAX…", d.ask("COUNT id = secret@example.com"))
 	requests, failures := maps.Collect(d.svc.Traffic().Requests.All()), maps.Collect(d.svc.Traffic().Failures.All())

@@ -27,7 +27,7 @@ import (
 	"github.com/musterdb/muster/cluster/listener"
 )
 
-// Limits of the door.
+// Limits of the frontend.
 const (
 	maxUploadMessage   = 64 << 20
 	maxRequest         = 8 << 20 // any other message; a handle holds a statement and its values
@@ -39,7 +39,7 @@ const (
 	connectionWindow = 16 << 20
 )
 
-// Config describes the door.
+// Config describes the frontend.
 type Config struct {
 	Version string
 	// Stall is how long a call waits for its client to send or take one message; default 1 minute.
@@ -48,11 +48,11 @@ type Config struct {
 	UploadBytes int64
 	// Proxies are the networks whose x-forwarded-for names the client.
 	Proxies []netip.Prefix
-	// Exposed says that other machines may reach the door, so that calls without a valid login are paced.
+	// Exposed says that other machines may reach the frontend, so that calls without a valid login are paced.
 	Exposed bool
 	// Slow is the time from which a statement is logged; 0 logs none.
 	Slow time.Duration
-	// CurrentSlow, if not nil, is asked in place of Slow, which can then change while the door serves.
+	// CurrentSlow, if not nil, is asked in place of Slow, which can then change while the frontend serves.
 	CurrentSlow func() time.Duration
 	Logger      *slog.Logger
 }
@@ -64,7 +64,7 @@ func (c *Config) slow() time.Duration {
 	return c.Slow
 }
 
-// Server is the door. Until Open it answers every call with UNAVAILABLE.
+// Server is the frontend. Until Open it answers every call with UNAVAILABLE.
 type Server struct {
 	cfg       Config
 	grpc      *grpc.Server
@@ -77,7 +77,7 @@ type Server struct {
 	calls     chan struct{} // one element for each handler that runs
 }
 
-// New returns a door that does not listen yet.
+// New returns a frontend that does not listen yet.
 func New(cfg Config) *Server {
 	cfg.Stall, cfg.Logger = cmp.Or(cfg.Stall, time.Minute), cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	s := &Server{cfg: cfg, uploads: budget{limit: cmp.Or(cfg.UploadBytes, 1<<30)}, calls: make(chan struct{}, maxCalls)}

@@ -28,8 +28,8 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 )
 
-// door is a server on loopback with a client whose calls name the base shop.
-type door struct {
+// frontend is a server on loopback with a client whose calls name the base shop.
+type frontend struct {
 	testing.TB
 	*flightsql.Client
 	ctx    context.Context
@@ -38,13 +38,13 @@ type door struct {
 	addr   string
 }
 
-func newDoor(t testing.TB, login bool, cfg Config) *door {
+func newFrontend(t testing.TB, login bool, cfg Config) *frontend {
 	n, err := node.Open(node.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Close(context.Background()) })
-	d := doorTo(t, api.New(n, api.Config{RequireLogin: login, ProgressEvery: 50 * time.Millisecond}), cfg)
+	d := frontendTo(t, api.New(n, api.Config{RequireLogin: login, ProgressEvery: 50 * time.Millisecond}), cfg)
 	d.local("CREATE BASE shop")
 	d.local("UPSERT CONTACT 'a' SET country = 'PL', age = 30, ltv = 19.99, born = '1990-05-01', tags = ('x', 'y')")
 	d.local("UPSERT CONTACT 'b' SET country = 'DE', age = 40")
@@ -52,12 +52,12 @@ func newDoor(t testing.TB, login bool, cfg Config) *door {
 	return d
 }
 
-func doorTo(t testing.TB, svc *api.Service, cfg Config) *door {
+func frontendTo(t testing.TB, svc *api.Service, cfg Config) *frontend {
 	socket, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := &door{TB: t, svc: svc, server: New(cfg), addr: socket.Addr().String(), ctx: metadata.AppendToOutgoingContext(t.Context(), "base", "shop")}
+	d := &frontend{TB: t, svc: svc, server: New(cfg), addr: socket.Addr().String(), ctx: metadata.AppendToOutgoingContext(t.Context(), "base", "shop")}
 	d.server.Open(svc)
 	go d.server.Serve(socket)
 	d.Client, err = flightsql.NewClient(d.addr, nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithStaticStreamWindowSize(1<<20))
@@ -72,21 +72,21 @@ func doorTo(t testing.TB, svc *api.Service, cfg Config) *door {
 	return d
 }
 
-func (d *door) must(err error) {
+func (d *frontend) must(err error) {
 	if d.Helper(); err != nil {
 		d.Fatal(err)
 	}
 }
 
-// with returns the door with more headers.
-func (d *door) with(headers ...string) *door {
+// with returns the frontend with more headers.
+func (d *frontend) with(headers ...string) *frontend {
 	other := *d
 	other.ctx = metadata.AppendToOutgoingContext(d.ctx, headers...)
 	return &other
 }
 
-// local runs a statement past the door.
-func (d *door) local(text string) string {
+// local runs a statement past the frontend.
+func (d *frontend) local(text string) string {
 	d.Helper()
 	var to textSink
 	_, err := d.svc.Local().Query(d.ctx, api.Request{Base: "shop", Text: text}, &to)
@@ -95,7 +95,7 @@ func (d *door) local(text string) string {
 }
 
 // fetch returns the rows as "a,1 b,2", or the error. It checks what every FlightInfo must keep to.
-func (d *door) fetch(info *flight.FlightInfo, err error) string {
+func (d *frontend) fetch(info *flight.FlightInfo, err error) string {
 	d.Helper()
 	if err != nil {
 		return err.Error()
@@ -131,10 +131,10 @@ func rowTexts(rec arrow.Record) (rows []string) {
 	return rows
 }
 
-func (d *door) ask(text string) string { return d.fetch(d.Execute(d.ctx, text)) }
+func (d *frontend) ask(text string) string { return d.fetch(d.Execute(d.ctx, text)) }
 
 // want compares with a text in which … is anything.
-func (d *door) want(pattern string, got ...any) {
+func (d *frontend) want(pattern string, got ...any) {
 	d.Helper()
 	text := strings.TrimSpace(fmt.Sprintln(got...))
 	if !regexp.MustCompile("(?s)^" + strings.ReplaceAll(regexp.QuoteMeta(pattern), "…", ".*") + "$").MatchString(text) {
@@ -142,7 +142,7 @@ func (d *door) want(pattern string, got ...any) {
 	}
 }
 
-func (d *door) eventually(what string, holds func() bool) {
+func (d *frontend) eventually(what string, holds func() bool) {
 	d.Helper()
 	for end := time.Now().Add(20 * time.Second); !holds(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -151,7 +151,7 @@ func (d *door) eventually(what string, holds func() bool) {
 	}
 }
 
-func (d *door) idle() bool { return len(d.server.calls) == 0 }
+func (d *frontend) idle() bool { return len(d.server.calls) == 0 }
 
 var (
 	textType = arrow.BinaryTypes.String
@@ -159,7 +159,7 @@ var (
 )
 
 // record takes a name, a type and a JSON array for each column.
-func (d *door) record(columns ...any) arrow.Record {
+func (d *frontend) record(columns ...any) arrow.Record {
 	d.Helper()
 	var fields []arrow.Field
 	var arrays []arrow.Array
@@ -171,7 +171,7 @@ func (d *door) record(columns ...any) arrow.Record {
 	return array.NewRecord(arrow.NewSchema(fields, nil), arrays, -1)
 }
 
-func (d *door) prepared(text string, columns ...any) *flightsql.PreparedStatement {
+func (d *frontend) prepared(text string, columns ...any) *flightsql.PreparedStatement {
 	d.Helper()
 	p, err := d.Prepare(d.ctx, text)
 	d.must(err)
@@ -181,7 +181,7 @@ func (d *door) prepared(text string, columns ...any) *flightsql.PreparedStatemen
 	return p
 }
 
-func (d *door) open(text string) (*flight.FlightInfo, *flight.Reader) {
+func (d *frontend) open(text string) (*flight.FlightInfo, *flight.Reader) {
 	d.Helper()
 	info, err := d.Execute(d.ctx, text)
 	d.must(err)
@@ -190,12 +190,12 @@ func (d *door) open(text string) (*flight.FlightInfo, *flight.Reader) {
 	return info, r
 }
 
-func (d *door) token(statement string) *door {
+func (d *frontend) token(statement string) *frontend {
 	return d.with("authorization", "Bearer "+regexp.MustCompile(`mst_\w+`).FindString(d.local(statement)))
 }
 
 func TestLogin(t *testing.T) {
-	d := newDoor(t, true, Config{})
+	d := newFrontend(t, true, Config{})
 	d.local("CREATE USER ann PASSWORD 'long: and secret' ROLES read ON shop")
 	pair := []byte("ann:long: and secret")
 	for _, e := range []*base64.Encoding{base64.StdEncoding, base64.RawStdEncoding} {
@@ -210,7 +210,7 @@ func TestLogin(t *testing.T) {
 	d.must(err)
 	info, err := d.Execute(ctx, "COUNT")
 	d.want("…UNAUTHENTICATED…", d.fetch(info, err)) // the ticket has no rights
-	other := doorTo(t, d.svc, Config{})
+	other := frontendTo(t, d.svc, Config{})
 	other.ctx = ctx
 	d.want("2", other.fetch(info, err))
 	d.local("DROP USER ann")
@@ -219,7 +219,7 @@ func TestLogin(t *testing.T) {
 
 // No method reads a request before the login: these calls send none.
 func TestEveryMethodNeedsLogin(t *testing.T) {
-	d := newDoor(t, true, Config{Stall: 5 * time.Second})
+	d := newFrontend(t, true, Config{Stall: 5 * time.Second})
 	conn, err := grpc.NewClient(d.addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	d.must(err)
 	defer conn.Close()
@@ -240,17 +240,17 @@ func TestEveryMethodNeedsLogin(t *testing.T) {
 }
 
 func TestBeforeOpen(t *testing.T) {
-	d := doorTo(t, nil, Config{})
+	d := frontendTo(t, nil, Config{})
 	d.want("…UNAVAILABLE: recovering… NOT_SERVING", d.ask("COUNT"), d.server.health().Status)
 }
 
 // Schemas and tables are had without running a statement, and need the same rights.
 func TestRights(t *testing.T) {
-	d := newDoor(t, true, Config{})
+	d := newFrontend(t, true, Config{})
 	d.local("CREATE BASE other")
 	d.local("ALTER ATTRIBUTE country PERSONAL")
 	stranger, reader := d.token("CREATE TOKEN s ROLES admin ON other"), d.token("CREATE TOKEN r ROLES read ON shop")
-	for who, texts := range map[*door][]string{
+	for who, texts := range map[*frontend][]string{
 		stranger: {"SELECT * FROM contacts", "COUNT agee = ?", "SHOW CONTACT ?", "UPSERT CONTACT ? SET age = ?"},
 		reader:   {"COUNT country = 'PL'", "DELETE CONTACT ?", "SHOW TOKENS"},
 	} {
@@ -266,7 +266,7 @@ func TestRights(t *testing.T) {
 }
 
 func TestBehindProxy(t *testing.T) {
-	d := newDoor(t, false, Config{Proxies: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
+	d := newFrontend(t, false, Config{Proxies: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
 	d.local("CREATE LIVE SEGMENT s AS age > 1")
 	d.with("x-forwarded-for", "192.0.2.1").open("WATCH SEGMENT s")
 	d.want("…192.0.2.1…", d.ask("SHOW QUERIES"))

@@ -13,7 +13,7 @@ import (
 )
 
 func TestStatements(t *testing.T) {
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	for _, c := range [][2]string{
 		{"SELECT id, ltv, born, tags FROM contacts WHERE id = 'a'", `a,19.99,1990-05-01,["x","y"]`},
 		{"SELECT id, ltv, born, tags FROM contacts WHERE id = 'b'", "b,(null),(null),(null)"},
@@ -39,7 +39,7 @@ func TestStatements(t *testing.T) {
 }
 
 func TestWriteAskedAsQueryRunsOnce(t *testing.T) {
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	const write = "UPSERT CONTACT 'a' SET age = age + 1"
 	d.prepared(write)
 	_, err := d.GetExecuteSchema(d.ctx, write)
@@ -52,7 +52,7 @@ func TestWriteAskedAsQueryRunsOnce(t *testing.T) {
 
 // JDBC takes a prepared statement without columns for an update.
 func TestPreparedSchemas(t *testing.T) {
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	d.local("CREATE LIVE SEGMENT s AS age > 1")
 	d.local("CREATE SEGMENT p AS age > 1")
 	for _, text := range []string{
@@ -83,7 +83,7 @@ func TestPreparedSchemas(t *testing.T) {
 }
 
 func TestParameters(t *testing.T) {
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	for _, c := range []struct {
 		where, want string
 		columns     []any
@@ -121,7 +121,7 @@ func TestParameters(t *testing.T) {
 
 // The servers share nothing but equal data.
 func TestHandlesWorkOnAnyServer(t *testing.T) {
-	first, second := newDoor(t, false, Config{}), newDoor(t, false, Config{})
+	first, second := newFrontend(t, false, Config{}), newFrontend(t, false, Config{})
 	moved, err := second.LoadPreparedStatementFromResult(&flightsql.CreatePreparedStatementResult{
 		PreparedStatementHandle: first.prepared("SELECT id FROM contacts WHERE age = ?").Handle(),
 	})
@@ -131,7 +131,7 @@ func TestHandlesWorkOnAnyServer(t *testing.T) {
 }
 
 func TestCatalog(t *testing.T) {
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	d.local("CREATE BASE other")
 	d.local("CREATE OBJECT b_y (n INT)")
 	tables := func(o *flightsql.GetTablesOpts) string { return d.fetch(d.GetTables(d.ctx, o)) }
@@ -153,7 +153,7 @@ func TestCatalog(t *testing.T) {
 }
 
 func TestWatch(t *testing.T) {
-	d := newDoor(t, false, Config{})
+	d := newFrontend(t, false, Config{})
 	d.local("CREATE LIVE SEGMENT s AS age > 35")
 	next := func(r *flight.Reader) string {
 		for r.Next() {

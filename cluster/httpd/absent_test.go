@@ -55,7 +55,7 @@ func (s stored) csv(names []string) string {
 // request, and compares with a map: a key that is absent leaves the value, null clears it.
 func TestAbsentKeys(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	names := []string{"x", "y", "z"}
@@ -97,7 +97,7 @@ func TestAbsentKeys(t *testing.T) {
 // attribute where there is none, not even an error in a strict base.
 func TestNullsMakeNothing(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.post(contactsPath, jsonType, []byte(`{"id":"a","address":{"city":"Oslo","zip":"0150"},"n":1}`)).result(t)
 	d.post(contactsPath, jsonType, []byte(`[{"id":"a","nick":null,"n":null},{"id":"b","nick":null}]`)).result(t)
 	d.is("SELECT id, \"address.city\", n FROM contacts ORDER BY id", "a,Oslo,\nb,,")
@@ -121,7 +121,7 @@ func TestNullsMakeNothing(t *testing.T) {
 // TestJSONAsSaved sends one array as different programs save it.
 func TestJSONAsSaved(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	const text = "[\n  {\"id\": \"żółć\", \"n\": 1},\n  {\"id\": \"b\", \"n\": 2}\n]\n"
 	wide := []byte{0xff, 0xfe}
 	for _, u := range utf16.Encode([]rune(text)) {

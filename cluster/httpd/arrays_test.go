@@ -8,7 +8,7 @@ import (
 // TestArrays holds what arrays of JSON become: sets of the texts of what they hold, also where that is declared.
 func TestArrays(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE EVENT declared (product_ids SET, note TEXT)")
 	for _, event := range []string{"declared", "n3"} {
 		path := "/v1/bases/shop/events/" + event
@@ -31,7 +31,7 @@ func TestArrays(t *testing.T) {
 // TestLineItems makes an event of each item of an order.
 func TestLineItems(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	const order = `[{"contact":"a","time":"2026-01-01T10:00:00Z","order_no":"O-1","items":[{"sku":"x","price":12},{"sku":"y","price":3.5}]},
 		{"contact":"b","time":"2026-01-01T11:00:00Z","order_no":"O-2","items":[{"sku":"x","price":12}]}]`
 	d.must("shop", `CREATE EVENT line (order_no TEXT, "items.sku" TEXT, "items.price" DECIMAL(2))`)

@@ -19,7 +19,7 @@ func (r reply) holds(t *testing.T, parts ...string) {
 
 func TestBrowsersGetTheConsoleWithoutALogin(t *testing.T) {
 	t.Parallel()
-	d, admin := lockedDoor(t, Config{})
+	d, admin := lockedFrontend(t, Config{})
 	d.send("GET", "/", nil, "Accept", "text/html").holds(t, "<title>Muster</title>")
 	d.send("GET", "/", nil).wants(t, http.StatusUnauthorized, "UNAUTHENTICATED")
 	d.send("GET", "/", nil, "Authorization", admin).wants(t, http.StatusNotFound, "INVALID", "there is nothing at GET /")
@@ -28,7 +28,7 @@ func TestBrowsersGetTheConsoleWithoutALogin(t *testing.T) {
 
 func TestAPasswordIsExchangedForATicket(t *testing.T) {
 	t.Parallel()
-	d, admin := lockedDoor(t, Config{})
+	d, admin := lockedFrontend(t, Config{})
 	run := func(statement string) {
 		d.send("POST", "/v1/query", strings.NewReader(statement), "Authorization", admin).holds(t, "message")
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // says sends a request, given as method and path, and looks for a text in its answer.
-func (d *door) says(request, body string, status int, want string, headers ...string) reply {
+func (d *frontend) says(request, body string, status int, want string, headers ...string) reply {
 	d.t.Helper()
 	method, path, _ := strings.Cut(request, " ")
 	r := d.send(method, path, strings.NewReader(body), headers...)
@@ -20,7 +20,7 @@ func (d *door) says(request, body string, status int, want string, headers ...st
 
 func TestOneContact(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE ATTRIBUTE age INT")
 	for _, id := range []string{"c1", "007", "a/b?c#d%", `o'k "ü" \`, " x ", "2026-01-01", "null", "merge"} {
 		path := " " + contactsPath + "/" + url.PathEscape(id)
@@ -52,7 +52,7 @@ func TestOneContact(t *testing.T) {
 func TestIdempotencyKeySurvivesRestart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	d, stop := newDoor(t, dir)
+	d, stop := newFrontend(t, dir)
 	d.must("", "CREATE BASE shop")
 	d.must("shop", "UPSERT CONTACT 'c' SET n = 0")
 	const query = "POST /v1/query?base=shop"
@@ -73,7 +73,7 @@ func TestIdempotencyKeySurvivesRestart(t *testing.T) {
 	sendAll("k1", "")
 	d.must("shop", "UPSERT CONTACT 'c' SET city = 'Rome'")
 	stop()
-	d, _ = newDoor(t, dir)
+	d, _ = newFrontend(t, dir)
 	sendAll(`"k1"`, "true")
 	d.is("SELECT n, count(visit), city FROM contacts", "1,3,Rome")
 	sendAll("k2", "")
@@ -82,7 +82,7 @@ func TestIdempotencyKeySurvivesRestart(t *testing.T) {
 }
 
 func TestLargeIntegersAsTexts(t *testing.T) {
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", `UPSERT CONTACT 'c' SET a = 9007199254740991, b = -9007199254740992, t = '" 9007199254740993 ', ok = TRUE`)
 	d.says("POST /v1/query?base=shop&int64=string", "SELECT a, b, t, ok FROM contacts", 200, `[9007199254740991,"-9007199254740992","\" 9007199254740993 ",true]`)
 	d.says("GET "+contactsPath+"/c?int64=string", "", 200, `"b":"-9007199254740992"`)

@@ -22,7 +22,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-func (d *door) upload(statement, file string, headers ...string) reply {
+func (d *frontend) upload(statement, file string, headers ...string) reply {
 	return d.send("POST", "/v1/bases/shop/copy?statement="+url.QueryEscape(statement), strings.NewReader(file), headers...)
 }
 
@@ -41,7 +41,7 @@ func (noProgress) Update(_, _, _ int64) {}
 func (noProgress) Done()                {}
 
 // copyFromPath writes the file that a statement names, and loads it as the shell does.
-func (d *door) copyFromPath(t *testing.T, statement, file string) error {
+func (d *frontend) copyFromPath(t *testing.T, statement, file string) error {
 	t.Helper()
 	parsed, err := parse.Statement(statement)
 	if err != nil {
@@ -67,7 +67,7 @@ func TestUploadEqualsCopy(t *testing.T) {
 	file.WriteString("bad;01/02/2026;1;many\nlast;19/07/2026;01234;7\n")
 	const statement, all = "COPY contacts FROM '%s' %s ON ERROR SKIP", "SELECT id, joined, zip, age FROM contacts ORDER BY id"
 
-	uploaded, copied := openDoor(t), openDoor(t)
+	uploaded, copied := openFrontend(t), openFrontend(t)
 	uploaded.must("shop", "CREATE ATTRIBUTE age INT")
 	copied.must("shop", "CREATE ATTRIBUTE age INT")
 	dry := uploaded.upload(fmt.Sprintf(statement, "a.csv", "WITH (dry_run)"), file.String()).lastLine(t).Result
@@ -92,7 +92,7 @@ func TestUploadEqualsCopy(t *testing.T) {
 
 func TestUploadAsksAndCountsOnce(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	const file, statement = "who,time\nc1,01/02/2026\n", "COPY opened FROM 'a.csv' (*, contact = who)"
 	if last := d.upload(statement, file).lastLine(t); last.Error == nil || !strings.Contains(last.Error.Hint, "dates = 'DD/MM/YYYY'") || len(last.Result.FileColumns) != 2 {
 		t.Errorf("%+v %+v", last.Error, last.Result)
@@ -104,7 +104,7 @@ func TestUploadAsksAndCountsOnce(t *testing.T) {
 
 func TestUploadAndShellKnowEachOthersEvents(t *testing.T) {
 	t.Parallel()
-	d, path := openDoor(t), filepath.Join(t.TempDir(), "opens.csv")
+	d, path := openFrontend(t), filepath.Join(t.TempDir(), "opens.csv")
 	day := func(n int) string {
 		return fmt.Sprintf("contact,time,seen\nc1,2026-01-0%dT09:30:00Z,2026-02-01T00:00:00Z\n", n)
 	}
@@ -129,7 +129,7 @@ func TestUploadAndShellKnowEachOthersEvents(t *testing.T) {
 
 func TestUploadTouchesNoFileOfTheServer(t *testing.T) {
 	t.Parallel()
-	d, path := openDoor(t), filepath.Join(t.TempDir(), "a.csv")
+	d, path := openFrontend(t), filepath.Join(t.TempDir(), "a.csv")
 	if err := os.WriteFile(path, []byte("id\nof_the_server\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +141,7 @@ func TestUploadTouchesNoFileOfTheServer(t *testing.T) {
 
 func TestUploadHasTheRolesOfItsSender(t *testing.T) {
 	t.Parallel()
-	d, admin := lockedDoor(t, Config{})
+	d, admin := lockedFrontend(t, Config{})
 	for _, statement := range []string{
 		"CREATE BASE shop", "CREATE ATTRIBUTE email TEXT",
 		"CREATE USER reader PASSWORD 'password' ROLES read ON shop", "CREATE USER writer PASSWORD 'password' ROLES ingest ON shop",
@@ -158,7 +158,7 @@ func TestUploadHasTheRolesOfItsSender(t *testing.T) {
 
 func TestComparisonTellsOnlyWhatTheRolesAllow(t *testing.T) {
 	t.Parallel()
-	d, admin := lockedDoor(t, Config{})
+	d, admin := lockedFrontend(t, Config{})
 	for _, statement := range []string{
 		"CREATE BASE shop", "CREATE ATTRIBUTE email TEXT PERSONAL", "UPSERT CONTACT 'c1' SET email = 'a@b.example', n = 1", "TRACK buy FOR 'c1' AT '2026-01-01'",
 		"CREATE USER reader PASSWORD 'password' ROLES ingest, read ON shop", "CREATE USER writer PASSWORD 'password' ROLES ingest ON shop",

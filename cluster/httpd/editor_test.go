@@ -11,9 +11,9 @@ import (
 )
 
 // desk is a base to write statements over, and a client of it.
-func desk(t *testing.T) (*door, *client.Client) {
+func desk(t *testing.T) (*frontend, *client.Client) {
 	t.Helper()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE ATTRIBUTE email TEXT PERSONAL")
 	d.must("shop", "CREATE EVENT purchase (amount DECIMAL(2), category TEXT)")
 	for i := range 6 {

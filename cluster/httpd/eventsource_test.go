@@ -12,11 +12,11 @@ func TestEventSourceIsToldToRetry(t *testing.T) {
 	const watch = "/v1/bases/shop/watch?segment=vip"
 	shut := httptest.NewServer(NewGate(Config{}))
 	t.Cleanup(shut.Close)
-	starting := &door{t, shut.URL}
+	starting := &frontend{t, shut.URL}
 	roomy, full, _ := watchedShop(t, api.Config{MaxWatches: 1}, Config{})
 	full.watch("?segment=vip").expect(firstMark)
 
-	for reason, d := range map[string]*door{"RECOVERING": starting, "BUSY": full} {
+	for reason, d := range map[string]*frontend{"RECOVERING": starting, "BUSY": full} {
 		r := d.send("GET", watch, nil, "Accept", eventStream)
 		want := "retry: 1000\nevent: error\n" + `data: {"code":"UNAVAILABLE","reason":"` + reason
 		if r.status != 200 || r.head.Get("Content-Type") != eventStream || !strings.HasPrefix(r.body, want) || !strings.HasSuffix(r.body, "}\n\n") {

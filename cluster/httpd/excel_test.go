@@ -4,7 +4,7 @@ import "testing"
 
 func TestAnswersForSpreadsheets(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("", "CREATE BASE polish WITH (timezone = 'Europe/Warsaw', spread = 1)")
 	d.must("polish", "CREATE ATTRIBUTE ltv DECIMAL(2)")
 	d.must("polish", "UPSERT CONTACT 'c' SET note = '=1+1', ltv = 1.50, created_at = '2026-01-10 09:30Z'")

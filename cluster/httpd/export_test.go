@@ -37,7 +37,7 @@ func TestLongAnswersAndAccess(t *testing.T) {
 	handler := New(api.New(n, api.Config{}), Config{})
 	srv := httptest.NewServer(handler)
 	defer srv.Close()
-	d := &door{t, srv.URL}
+	d := &frontend{t, srv.URL}
 	d.must("", "CREATE BASE shop")
 	rows := []byte("id,a,b\n")
 	for i := range 12_000 {

@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-func (d *door) fit(target string, fields ...write.Field) reply {
+func (d *frontend) fit(target string, fields ...write.Field) reply {
 	d.t.Helper()
 	body, err := json.Marshal(map[string]any{"target": target, "fields": fields})
 	if err != nil {
@@ -35,7 +35,7 @@ func field(name string, kind schema.Kind, scale uint8) write.Field {
 // TestFitMakesWhatIsMissing holds that the names of rows are made at once, as inferred ones, and that what was declared stays.
 func TestFitMakesWhatIsMissing(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE ATTRIBUTE age INT")
 	before := d.send("GET", "/v1/bases/shop/schema", nil).schema(t)
 	sch := d.fit("contacts", field("id", schema.KindText, 0), field("age", schema.KindText, 0), field("ltv", schema.KindDecimal, 2), field("nothing", schema.KindNull, 0), field("ltv", schema.KindDecimal, 2)).schema(t)
@@ -60,7 +60,7 @@ func TestFitMakesWhatIsMissing(t *testing.T) {
 // TestFitMakesAllOrNothing holds that rows with too many names leave no attribute behind.
 func TestFitMakesAllOrNothing(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	fields := make([]write.Field, schema.MaxAttributes+1)
 	for i := range fields {
 		fields[i] = field(fmt.Sprintf("c%d", i), schema.KindInt, 0)
@@ -81,7 +81,7 @@ func TestFitMakesAllOrNothing(t *testing.T) {
 // as it was.
 func TestFitWidens(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.post(contactsPath, ndjsonType, []byte("{\"id\":\"a\",\"n\":12,\"day\":\"2026-04-01\",\"big\":99999999999999999}\n{\"id\":\"b\",\"n\":-3,\"day\":null}\n")).result(t)
 	d.post(visitsPath, ndjsonType, []byte("{\"contact\":\"a\",\"time\":\"2026-04-01\",\"amount\":12}\n")).result(t)
 	d.must("shop", "CREATE SEGMENT many AS n > 10")

@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// Gate is the door's handler from before there is a service behind it: while the node recovers it answers
+// Gate is the frontend's handler from before there is a service behind it: while the node recovers it answers
 // every request at once with 503 and why, instead of letting clients wait for they do not know what.
 type Gate struct {
 	cfg      *Config

@@ -13,7 +13,7 @@ func TestGate(t *testing.T) {
 	g := NewGate(Config{Version: "test"})
 	srv := httptest.NewServer(g)
 	t.Cleanup(srv.Close)
-	d := &door{t, srv.URL}
+	d := &frontend{t, srv.URL}
 	r := d.ask("shop", "COUNT", "csv")
 	if p := r.problem(t); r.status != 503 || p.Code != "UNAVAILABLE" || !strings.HasPrefix(p.Message, "recovering: ") || r.head.Get("Retry-After") != "1" {
 		t.Errorf("%d %s", r.status, r.body)
@@ -45,7 +45,7 @@ func TestBodiesInFlight(t *testing.T) {
 		_, _ = io.Copy(io.Discard, r.Body)
 	}))
 	t.Cleanup(srv.Close)
-	d := &door{t, srv.URL}
+	d := &frontend{t, srv.URL}
 	slow := make(chan reply)
 	go func() { slow <- d.send("POST", "/slow", strings.NewReader("x")) }()
 	<-begun

@@ -17,7 +17,7 @@ import (
 )
 
 // alive fails unless the server answers.
-func (d *door) alive() {
+func (d *frontend) alive() {
 	d.t.Helper()
 	if r := d.send("GET", "/readyz", nil); r.status != 200 {
 		d.t.Fatalf("the server is not well: %d %s", r.status, r.body)
@@ -67,7 +67,7 @@ func TestBombs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes several seconds")
 	}
-	d := openDoor(t)
+	d := openFrontend(t)
 	mib := 1 << 20
 	zeros := bomb(bytes.Repeat([]byte(" "), mib), 160) // 10 MB that are 10 GB
 	var z bytes.Buffer
@@ -101,7 +101,7 @@ func TestBombs(t *testing.T) {
 // TestHostileColumnar sends Arrow streams and Parquet files of which bytes were changed, and ones that
 // claim to be enormous.
 func TestHostileColumnar(t *testing.T) {
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.post(contactsPath, ndjsonType, []byte(`{"id":"a","n":1,"s":["x"],"t":"y"}`+"\n"+`{"id":"b","d":1.5}`)).result(t)
 	stream, file := d.columnar("SELECT id, n, s, t, d FROM contacts")
 	seed := testseed.Draw(t)
@@ -121,7 +121,7 @@ func TestHostileColumnar(t *testing.T) {
 }
 
 // mangled sends a body after changing it; any answer will do.
-func (d *door) mangled(contentType string, body []byte, r *rand.Rand) {
+func (d *frontend) mangled(contentType string, body []byte, r *rand.Rand) {
 	switch r.IntN(4) {
 	case 0:
 		body = body[:r.IntN(len(body))]
@@ -142,7 +142,7 @@ func (d *door) mangled(contentType string, body []byte, r *rand.Rand) {
 
 // TestHostileStatements holds that texts made to break a parser are errors.
 func TestHostileStatements(t *testing.T) {
-	d := openDoor(t)
+	d := openFrontend(t)
 	for name, c := range map[string]struct {
 		text   string
 		status int
@@ -179,7 +179,7 @@ func TestHostileStatements(t *testing.T) {
 
 // TestHostileBodies sends JSON, CSV and blocks of loads made to break what reads them.
 func TestHostileBodies(t *testing.T) {
-	d := openDoor(t)
+	d := openFrontend(t)
 	deep := strings.Repeat(`{"a":`, 100_000)
 	var keys strings.Builder
 	keys.WriteString(`{"id":"x"`)
@@ -223,7 +223,7 @@ func TestHostileBodies(t *testing.T) {
 // JSON array that is not whole in the same batch of the reader.
 func TestBodyThatBreaks(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	pr, pw := io.Pipe()
 	go func() {
 		_, _ = pw.Write([]byte(`[{"id":"a"},`))

@@ -27,7 +27,7 @@ const (
 )
 
 // columnar returns the answer to a SELECT as an Arrow stream and as a Parquet file.
-func (d *door) columnar(statement string) (stream, parquet []byte) {
+func (d *frontend) columnar(statement string) (stream, parquet []byte) {
 	d.t.Helper()
 	stream = []byte(d.ask("shop", statement, "arrow").body)
 	r, err := ipc.NewReader(bytes.NewReader(stream))
@@ -62,7 +62,7 @@ func gzipped(body []byte) []byte {
 // TestBulk brings the same three contacts in by every format, plain and compressed.
 func TestBulk(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE ATTRIBUTE n INT")
 	d.must("shop", "CREATE ATTRIBUTE name TEXT")
 	const lines = "{\"id\":\"a\",\"n\":1,\"name\":\"x,y\"}\n{\"id\":\"b\",\"n\":2}\n{\"id\":\"c\",\"n\":3,\"name\":\"ż\"}\n"
@@ -112,7 +112,7 @@ func TestBulk(t *testing.T) {
 
 func TestBulkEvents(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE EVENT visit (page TEXT, seconds INT)")
 	for i, b := range []struct{ contentType, body string }{
 		{ndjsonType, `{"contact":"a","time":"2026-01-01T10:00:00Z","page":"p","seconds":3}`},
@@ -129,7 +129,7 @@ func TestBulkEvents(t *testing.T) {
 // TestInference holds what open schema makes of JSON and CSV, and that strict schema makes nothing.
 func TestInference(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.post(contactsPath, ndjsonType, []byte(`{"id":"a","b":true,"i":7,"d":1.25,"f":1.23456789,"day":"2026-01-02","at":"2026-01-02T03:04:05Z","s":["x","y"],"t":"text","deep":{"er":1}}`)).result(t)
 	d.post(contactsPath, csvType, []byte("id,points\nb,17\n")).result(t)
 	shown := d.must("shop", "SHOW ATTRIBUTES")
@@ -151,7 +151,7 @@ func TestInference(t *testing.T) {
 
 func TestRejectedRows(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE ATTRIBUTE n INT")
 	res := d.post(contactsPath, csvType, []byte("id,n\na,1\nb,many\n,3\nd,4,5\ne,\n"+strings.Repeat("x", 2000)+",1\n")).result(t)
 	if res.Rows != 6 || res.Created != 2 || res.Rejected != 4 || len(res.Errors) != 4 {
@@ -181,7 +181,7 @@ not json
 
 func TestRefusedBatches(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for _, c := range []struct {
 		name, path, contentType, body string
 		status                        int
@@ -224,7 +224,7 @@ func TestRefusedBatches(t *testing.T) {
 func TestBatchKey(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	d, stop := newDoor(t, dir)
+	d, stop := newFrontend(t, dir)
 	d.must("", "CREATE BASE shop")
 	d.must("shop", "CREATE EVENT visit (n INT)")
 	var body strings.Builder
@@ -233,7 +233,7 @@ func TestBatchKey(t *testing.T) {
 	for i := range rows {
 		fmt.Fprintf(&body, "c%d,2026-01-01 10:00,%d\n", i%100, i)
 	}
-	send := func(d *door, key string) reply {
+	send := func(d *frontend, key string) reply {
 		return d.post(visitsPath, csvType, []byte(body.String()), "Muster-Batch", key)
 	}
 	var wg sync.WaitGroup
@@ -251,7 +251,7 @@ func TestBatchKey(t *testing.T) {
 	}
 	d.is("COUNT count(visit) = 200", "100")
 	stop()
-	d, _ = newDoor(t, dir)
+	d, _ = newFrontend(t, dir)
 	again := send(d, "one").result(t)
 	if again.Events != 0 || again.Repeated != rows {
 		t.Errorf("sent again after a restart: %+v", again)
@@ -265,7 +265,7 @@ func TestBatchKey(t *testing.T) {
 
 // TestBodyLimits holds that no body is taken that is too long, and that the server goes on.
 func TestBodyLimits(t *testing.T) {
-	d := openDoor(t)
+	d := openFrontend(t)
 	row := []byte("{\"id\":\"" + strings.Repeat("x", 1000) + "\"}\n")
 	long := bytes.Repeat(row, maxRowsBody/len(row)+2)
 	d.post(contactsPath, ndjsonType, long).wants(t, http.StatusRequestEntityTooLarge, "LIMIT", "64 MiB", "batches")

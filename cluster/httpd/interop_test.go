@@ -33,7 +33,7 @@ var readbackTexts = []string{
 // newReadback brings random contacts into a base by NDJSON, and asks for them in every format.
 func newReadback(t *testing.T) *readback {
 	t.Helper()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for _, s := range []string{
 		"b BOOL", "i INT", "d DECIMAL(2)", "f FLOAT", "t TEXT", `"odd, name" TEXT`, "day DATE", "at TIMESTAMP", "until TIMESTAMP", "tags SET", "k KEY",
 	} {
@@ -105,7 +105,7 @@ func (r *readback) row(rng *rand.Rand, i int) map[string]any {
 }
 
 // files asks for the rows in every format, and of more than one piece.
-func (d *door) files(t *testing.T, r *readback) {
+func (d *frontend) files(t *testing.T, r *readback) {
 	t.Helper()
 	const all = `SELECT id, b, i, d, f, t, "odd, name", day, at, tags, k, until - at AS open FROM contacts`
 	for _, f := range [][2]string{{"csv", "csv"}, {"ndjson", "ndjson"}, {"json", "json"}, {"arrow", "arrows"}, {"parquet", "parquet"}, {"markdown", "md"}} {

@@ -18,7 +18,7 @@ func TestRowsSayWhatTriggersGet(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, stop := doorOfNode(t, node.Config{TriggerGuard: guard}, Config{})
+	d, stop := frontendOfNode(t, node.Config{TriggerGuard: guard}, Config{})
 	defer stop()
 	d.must("", "CREATE BASE shop WITH (spread = 1)")
 	for _, text := range []string{"UPSERT CONTACT 'a' SET n = 0", "CREATE LIST l (1)", "CREATE STATIC SEGMENT p ()",

@@ -68,7 +68,7 @@ func TestDiary(t *testing.T) {
 // TestMetricsOfBases: what each base holds, how long statements took and which version runs.
 func TestMetricsOfBases(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "UPSERT CONTACT 'a' SET n = 1")
 	d.must("shop", "CREATE LIVE SEGMENT unknown AS n IS NULL")
 	d.must("shop", "TRACK seen FOR 'b'")

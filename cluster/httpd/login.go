@@ -22,7 +22,7 @@ type callerKey struct{}
 
 func callerOf(r *http.Request) *caller { return r.Context().Value(callerKey{}).(*caller) }
 
-// identified gives a request its caller, and the client's address in place of a proxy's. Where other machines reach the door,
+// identified gives a request its caller, and the client's address in place of a proxy's. Where other machines reach the frontend,
 // it paces callers that do not log in, and those whose body found no room: each of their tries costs a new connection.
 func identified(cfg Config, next http.Handler) http.Handler {
 	pacer := new(listener.Strangers)

@@ -33,18 +33,18 @@ func lockedHandler(t testing.TB, cfg Config) (http.Handler, string) {
 	return New(svc, cfg), "Bearer " + token
 }
 
-func lockedDoor(t *testing.T, cfg Config) (*door, string) {
+func lockedFrontend(t *testing.T, cfg Config) (*frontend, string) {
 	handler, admin := lockedHandler(t, cfg)
 	srv := httptest.NewServer(handler)
 	t.Cleanup(srv.Close)
-	return &door{t, srv.URL}, admin
+	return &frontend{t, srv.URL}, admin
 }
 
 func basic(pair string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(pair)) }
 
 func TestEveryRouteButHealthNeedsALogin(t *testing.T) {
 	t.Parallel()
-	d, _ := lockedDoor(t, Config{})
+	d, _ := lockedFrontend(t, Config{})
 	for _, r := range append([]route{{pattern: "GET /nowhere"}, {pattern: "PUT /v1/query"}}, routes...) {
 		method, path := r.split()
 		want := http.StatusUnauthorized
@@ -62,7 +62,7 @@ func TestEveryRouteButHealthNeedsALogin(t *testing.T) {
 
 func TestTokenAndPassword(t *testing.T) {
 	t.Parallel()
-	d, admin := lockedDoor(t, Config{})
+	d, admin := lockedFrontend(t, Config{})
 	ask := func(as, statement string, want int) {
 		t.Helper()
 		if r := d.send("POST", "/v1/query", strings.NewReader(statement), "Authorization", as); r.status != want {
@@ -107,7 +107,7 @@ func TestClientBehindProxies(t *testing.T) {
 func TestHostsAndOrigins(t *testing.T) {
 	t.Parallel()
 	const app = "https://app.example"
-	d, _ := lockedDoor(t, Config{Hosts: []string{"db.example"}, Origins: []string{app + ":443"}})
+	d, _ := lockedFrontend(t, Config{Hosts: []string{"db.example"}, Origins: []string{app + ":443"}})
 	for _, tc := range []struct {
 		method, host, origin string
 		status               int
@@ -127,7 +127,7 @@ func TestHostsAndOrigins(t *testing.T) {
 
 func TestProblemDetails(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for accept, want := range map[string]string{"*/*": jsonMedia, "text/csv": jsonMedia, jsonMedia: jsonMedia, jsonMedia + "," + problemMedia: problemMedia} {
 		r := d.send("GET", "/v1/bases/none/schema", nil, "Accept", accept)
 		var p problemDetails

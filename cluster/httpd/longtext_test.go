@@ -12,7 +12,7 @@ import (
 // restart.
 func TestLongestText(t *testing.T) {
 	dir := t.TempDir()
-	d, stop := newDoor(t, dir)
+	d, stop := newFrontend(t, dir)
 	d.must("", "CREATE BASE shop WITH (spread = 1)")
 	d.must("shop", "CREATE ATTRIBUTE t TEXT")
 	d.must("shop", "CREATE EVENT note (t TEXT)")
@@ -35,7 +35,7 @@ func TestLongestText(t *testing.T) {
 		t.Errorf("two long texts in one row: %+v", res)
 	}
 	stop()
-	d, _ = newDoor(t, dir)
+	d, _ = newFrontend(t, dir)
 	d.is(fmt.Sprintf("COUNT length(t) = %d", schema.MaxTextBytes), "5")
 	d.is(fmt.Sprintf("COUNT DID note[length(t) = %d]", schema.MaxTextBytes), "1")
 }

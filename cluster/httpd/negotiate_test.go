@@ -20,7 +20,7 @@ func packedAs(coding, text string) string {
 
 func TestCompressionBothWays(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for coding := range encoders {
 		d.says("PATCH "+contactsPath+"/c", packedAs(coding, `{"t":"`+strings.Repeat("ab", 100_000)+`"}`), 200, "", "Content-Encoding", coding)
 		d.says("POST /v1/query?base=shop", packedAs(coding, "COUNT"), 200, "[[1]]", "Content-Encoding", coding, "Accept-Encoding", coding)

@@ -22,7 +22,7 @@ func visits(rows ...string) []byte {
 func TestKeyWithOtherRows(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	d, stop := newDoor(t, dir)
+	d, stop := newFrontend(t, dir)
 	d.must("", "CREATE BASE shop")
 	d.must("shop", "CREATE EVENT visit (n INT)")
 	send := func(rows ...string) reply {
@@ -38,7 +38,7 @@ func TestKeyWithOtherRows(t *testing.T) {
 	takes(0, "true", "a,1", "b,y", "c,3", "d,x")
 	takes(1, "", "a,1", "b,2", "c,3", "d,x")
 	stop()
-	d, _ = newDoor(t, dir)
+	d, _ = newFrontend(t, dir)
 	for _, rows := range [][]string{
 		{"z,9"}, {"b,2"}, {"a,1", "b,2", "c,4", "d,4"}, {"a,1", "b,7", "c,3", "d,4"}, {"a,1", "b,2", "c,3", "d,4", "e,5"}, {"c,3", "b,2", "a,1", "d,4"}, {"a,x", "b,2", "c,3"},
 	} {
@@ -58,7 +58,7 @@ func TestKeyWithOtherRows(t *testing.T) {
 }
 
 func TestKeyWithOtherRowsAtOnce(t *testing.T) {
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE EVENT visit (n INT)")
 	var sending sync.WaitGroup
 	for i := range 40 {
@@ -73,7 +73,7 @@ func TestAnnouncedBodyTooLarge(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it sends large bodies")
 	}
-	d := openDoor(t)
+	d := openFrontend(t)
 	for _, path := range []string{"contacts", "events/e", "objects/o", "lookups/l", "lists/l", "segments/s", "contacts?load=1&block=0&schema=1"} {
 		conn, err := net.Dial("tcp", strings.TrimPrefix(d.url, "http://"))
 		if err != nil {
@@ -93,7 +93,7 @@ func TestAnnouncedBodyTooLarge(t *testing.T) {
 }
 
 func TestChunkedBodyTooLarge(t *testing.T) {
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE EVENT visit (note TEXT)")
 	body := "contact,time,note\n" + strings.Repeat("c,2026-01-01,\n", 9000) + strings.Repeat("c,2026-01-01,"+strings.Repeat("x", 1<<19)+"\n", 129)
 	r := d.send("POST", visitsPath, io.MultiReader(strings.NewReader(body)), "Content-Type", csvType)

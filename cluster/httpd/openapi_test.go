@@ -39,7 +39,7 @@ var loadSpecification = sync.OnceValue(func() *specification {
 	return s
 })
 
-// conforms holds an answer against the document. door.send calls it for every request of this package's tests.
+// conforms holds an answer against the document. frontend.send calls it for every request of this package's tests.
 func conforms(req *http.Request, got reply) error {
 	s := loadSpecification()
 	_, pattern := s.mux.Handler(req)
@@ -110,7 +110,7 @@ func TestSchemasKeepTheirNames(t *testing.T) {
 
 func TestOpenAPIDescribesTheHandlers(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for _, statement := range []string{"CREATE OBJECT pet (a INT)", "CREATE LOOKUP store (city TEXT) KEY k", "CREATE LIVE SEGMENT everyone AS TRUE"} {
 		d.must("shop", statement)
 	}

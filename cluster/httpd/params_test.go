@@ -8,7 +8,7 @@ import (
 )
 
 // asJSON asks with a JSON document.
-func (d *door) asJSON(path, body string) reply {
+func (d *frontend) asJSON(path, body string) reply {
 	d.t.Helper()
 	return d.send("POST", path, strings.NewReader(body), "Content-Type", "application/json", "Accept", "text/csv")
 }
@@ -17,8 +17,8 @@ func (d *door) asJSON(path, body string) reply {
 func (r reply) csv() string { return strings.TrimSpace(strings.ReplaceAll(r.body, "\r\n", "\n")) }
 
 // typed makes a base with an attribute of each type.
-func typed(t *testing.T) *door {
-	d := openDoor(t)
+func typed(t *testing.T) *frontend {
+	d := openFrontend(t)
 	for _, a := range []string{"i INT", "d DECIMAL(2)", "f FLOAT", "t TEXT", "b BOOL", "day DATE", "at TIMESTAMP", "tags SET"} {
 		d.must("shop", "CREATE ATTRIBUTE "+a)
 	}

@@ -17,7 +17,7 @@ import (
 // TestStatements carries out every kind of statement in one session.
 func TestStatements(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for _, c := range []struct{ statement, want string }{
 		{"CREATE ATTRIBUTE email TEXT PERSONAL", "attribute email created"},
 		{"CREATE ATTRIBUTE ltv DECIMAL(2)", "attribute ltv created"},
@@ -58,8 +58,8 @@ func TestStatements(t *testing.T) {
 }
 
 // seven makes a base with seven contacts.
-func seven(t *testing.T) *door {
-	d := openDoor(t)
+func seven(t *testing.T) *frontend {
+	d := openFrontend(t)
 	for i := range 7 {
 		d.must("shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET n = %d, name = 'Zoë \"%d\"'", i, i, i))
 	}
@@ -198,7 +198,7 @@ func TestErrors(t *testing.T) {
 // TestErrorAfterRows holds that an answer that fails when rows are out already is not taken for whole.
 func TestErrorAfterRows(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	var rows strings.Builder
 	for i := range 20_000 {
 		id := fmt.Sprintf("c%05d", i)
@@ -232,7 +232,7 @@ func TestErrorAfterRows(t *testing.T) {
 
 func TestGuard(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	ask := func(headers ...string) reply {
 		return d.send("POST", "/v1/query?base=shop", strings.NewReader("COUNT"), headers...)
 	}
@@ -254,7 +254,7 @@ func TestGuard(t *testing.T) {
 // TestNoWritesByGet holds that what a link or an image of a page can request changes nothing.
 func TestNoWritesByGet(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for _, path := range []string{
 		"/v1/query?base=shop&q=DROP+BASE+shop", "/v1/bases/shop/contacts", "/v1/bases/shop/events/e", "/v1/bases/shop/loads",
 	} {
@@ -275,7 +275,7 @@ func TestNoWritesByGet(t *testing.T) {
 
 func TestHealth(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for path, words := range map[string][]string{
 		"/healthz": {`"ok"`, `"test"`},
 		"/readyz":  {`"ready"`},

@@ -8,7 +8,7 @@ import (
 // TestAlterType changes types by statements: what is there is converted, or the statement says what does not fit.
 func TestAlterType(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE ATTRIBUTE age TEXT")
 	d.post(contactsPath, csvType, []byte("id,age\na,41\nb,n/a\nc,\nd,12.5\n")).result(t)
 	d.ask("shop", "ALTER ATTRIBUTE age TYPE INT", "csv").wants(t, http.StatusBadRequest, "INVALID", "2 values of age do not fit INT", "'n/a' of 'b'", "'12.5' of 'd'", "ON ERROR NULL")

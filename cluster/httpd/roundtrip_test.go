@@ -40,7 +40,7 @@ func randomContact(r *rand.Rand, id string) map[string]any {
 // TestFormatsComeBack sends the answers of all formats that hold rows back: every base is as the first.
 func TestFormatsComeBack(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	declare := func(base string) {

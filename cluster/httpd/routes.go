@@ -13,7 +13,7 @@ import (
 	"github.com/musterdb/muster/query/complete"
 )
 
-// route is one operation of the door. Its entry is all that routing, login, CORS and the OpenAPI document need.
+// route is one operation of the frontend. Its entry is all that routing, login, CORS and the OpenAPI document need.
 type route struct {
 	pattern string // method and path, as for http.ServeMux
 	name    string // the operationId

@@ -23,7 +23,7 @@ func TestSecretsAreInNoHeader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, _ := doorOfNode(t, node.Config{TriggerGuard: guard}, Config{})
+	d, _ := frontendOfNode(t, node.Config{TriggerGuard: guard}, Config{})
 	d.must("", "CREATE BASE shop WITH (spread = 1)")
 	d.must("shop", "CREATE LIVE SEGMENT nobody AS FALSE")
 	for _, c := range [][2]string{

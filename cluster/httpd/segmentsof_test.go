@@ -12,7 +12,7 @@ import (
 
 func TestSegmentsOfContacts(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	const odd, batch = `a/b?'ü"`, "POST /v1/bases/shop/memberships"
 	for _, text := range []string{
 		"UPSERT CONTACT 'c1' SET n = 5", "UPSERT CONTACT '..' SET n = 0", `UPSERT CONTACT 'a/b?''ü"' SET n = 1`,

@@ -17,7 +17,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Config describes the door.
+// Config describes the frontend.
 type Config struct {
 	// Lobby, if not nil, lets a Gate speak for a node that waits for a cluster.
 	Lobby   *Lobby
@@ -32,12 +32,12 @@ type Config struct {
 	// second by default, none are slow if it is negative.
 	Logger *slog.Logger
 	Slow   time.Duration
-	// CurrentSlow, if not nil, is asked in place of Slow, which can then change while the door serves. With 0 none are slow.
+	// CurrentSlow, if not nil, is asked in place of Slow, which can then change while the frontend serves. With 0 none are slow.
 	CurrentSlow func() time.Duration
 
 	// Hosts are the names, beside those of loopback, under which requests without TLS are answered, as those of a proxy.
 	Hosts []string
-	// Remote says that the door listens beyond loopback, so that any IP address may name it.
+	// Remote says that the frontend listens beyond loopback, so that any IP address may name it.
 	Remote bool
 	// Origins are those whose pages may use the server from a browser.
 	Origins []string
@@ -48,7 +48,7 @@ type Config struct {
 	Connections        func() listener.Stats
 }
 
-// server is the door's handlers.
+// server is the frontend's handlers.
 type server struct {
 	svc        *api.Service
 	cfg        Config
@@ -60,7 +60,7 @@ type server struct {
 	copies    chan struct{} // has a place for each COPY that runs
 }
 
-// New returns the door's handler.
+// New returns the frontend's handler.
 func New(svc *api.Service, cfg Config) http.Handler {
 	if cfg.Stall <= 0 {
 		cfg.Stall = defaultStall

@@ -8,7 +8,7 @@ import (
 )
 
 // withAddresses serves a base in which ann has an address of her own, and bob and ben share one.
-func withAddresses(t *testing.T) *sourceDoor {
+func withAddresses(t *testing.T) *sourceFrontend {
 	d, _ := openSources(t, "", "TRACKING")
 	d.must("shop", "DROP SOURCE web")
 	for id, address := range map[string]string{"ann": "Ann@example.com", "anon:1": "ann@example.com", "bob": "b@example.com", "ben": "b@example.com"} {

@@ -24,7 +24,7 @@ func identify(who, id, traits string) string {
 }
 
 // figure checks one column of SHOW SOURCES for the first source.
-func (d *sourceDoor) figure(column, want string) {
+func (d *sourceFrontend) figure(column, want string) {
 	d.t.Helper()
 	rows, err := csv.NewReader(strings.NewReader(d.ask("shop", "SHOW SOURCES", "csv").body)).ReadAll()
 	if err != nil {
@@ -276,7 +276,7 @@ func TestSuppressionLastsUntilItIsLifted(t *testing.T) {
 	}
 
 	// The backup is older than two of the contacts.
-	for _, d := range []*sourceDoor{serveSources(t, dir), serveSources(t, restoredBase(t, store))} {
+	for _, d := range []*sourceFrontend{serveSources(t, dir), serveSources(t, restoredBase(t, store))} {
 		d.must("shop", "RENAME ATTRIBUTE email TO mail")
 		for _, statement := range []string{
 			"UPSERT CONTACT '" + erased + "'", "TRACK bought FOR '" + erased + "'", "UPSERT CONTACT 'new' SET mail = ' ERASED-4712@example.com'",

@@ -29,9 +29,9 @@ import (
 	"github.com/musterdb/muster/cluster/source/tracking/stories"
 )
 
-// sourceDoor serves a node whose clock can be put forward, and whose sources are tended only when a test asks.
-type sourceDoor struct {
-	*door
+// sourceFrontend serves a node whose clock can be put forward, and whose sources are tended only when a test asks.
+type sourceFrontend struct {
+	*frontend
 	node  *node.Node
 	svc   *api.Service
 	ahead atomic.Int64 // ms
@@ -39,8 +39,8 @@ type sourceDoor struct {
 	stop  func()
 }
 
-func serveSources(t *testing.T, dir string) *sourceDoor {
-	d := &sourceDoor{}
+func serveSources(t *testing.T, dir string) *sourceFrontend {
+	d := &sourceFrontend{}
 	var err error
 	d.node, err = node.Open(node.Config{
 		Dir: dir, Clock: func() int64 { return time.Now().UnixMilli() + d.ahead.Load() },
@@ -51,7 +51,7 @@ func serveSources(t *testing.T, dir string) *sourceDoor {
 	}
 	d.svc = api.New(d.node, api.Config{})
 	srv := httptest.NewServer(New(d.svc, Config{}))
-	d.door, d.stop = &door{t, srv.URL}, sync.OnceFunc(func() {
+	d.frontend, d.stop = &frontend{t, srv.URL}, sync.OnceFunc(func() {
 		srv.Close()
 		if err := d.node.Close(context.Background()); err != nil {
 			t.Error(err)
@@ -61,8 +61,8 @@ func serveSources(t *testing.T, dir string) *sourceDoor {
 	return d
 }
 
-// openSources returns a door with the base shop, and the key of its source web.
-func openSources(t *testing.T, dir, definition string) (*sourceDoor, string) {
+// openSources returns a frontend with the base shop, and the key of its source web.
+func openSources(t *testing.T, dir, definition string) (*sourceFrontend, string) {
 	t.Parallel()
 	d := serveSources(t, dir)
 	d.must("", "CREATE BASE shop WITH (spread = 4)")
@@ -71,12 +71,12 @@ func openSources(t *testing.T, dir, definition string) (*sourceDoor, string) {
 
 var sourceKey = regexp.MustCompile(`msk_\w+`)
 
-func (d *sourceDoor) key(statement string) string {
+func (d *sourceFrontend) key(statement string) string {
 	d.t.Helper()
 	return sourceKey.FindString(d.must("shop", statement))
 }
 
-func (d *sourceDoor) answers(status int, path, key, body string, headers ...string) reply {
+func (d *sourceFrontend) answers(status int, path, key, body string, headers ...string) reply {
 	d.t.Helper()
 	r := d.send("POST", path, strings.NewReader(body), append(headers, "Authorization", basic(key+":"))...)
 	if r.status != status {
@@ -85,13 +85,13 @@ func (d *sourceDoor) answers(status int, path, key, body string, headers ...stri
 	return r
 }
 
-func (d *sourceDoor) track(key string, messages ...string) {
+func (d *sourceFrontend) track(key string, messages ...string) {
 	d.t.Helper()
 	d.answers(http.StatusOK, "/v1/batch", key, `{"batch":[`+strings.Join(messages, ",")+`]}`)
 }
 
 // has asks a question whose answer must have some texts.
-func (d *sourceDoor) has(question string, texts ...string) {
+func (d *sourceFrontend) has(question string, texts ...string) {
 	d.t.Helper()
 	got := d.must("shop", question)
 	for _, want := range texts {
@@ -101,7 +101,7 @@ func (d *sourceDoor) has(question string, texts ...string) {
 	}
 }
 
-func (d *sourceDoor) tend(after time.Duration) {
+func (d *sourceFrontend) tend(after time.Duration) {
 	d.t.Helper()
 	d.ahead.Add(after.Milliseconds())
 	if err := d.svc.Sources().Tend(d.t.Context()); err != nil {
@@ -433,7 +433,7 @@ func TestOriginsOfSources(t *testing.T) {
 }
 
 // parked returns the parked messages of a source.
-func (d *sourceDoor) parked(name string) (messages []string) {
+func (d *sourceFrontend) parked(name string) (messages []string) {
 	d.t.Helper()
 	rows, err := csv.NewReader(strings.NewReader(d.must("shop", "SHOW PARKED OF SOURCE "+name))).ReadAll()
 	if err != nil {
@@ -572,7 +572,7 @@ func TestSourcesInErasureAndBackups(t *testing.T) {
 		t.Errorf("%v have the erased contact or the key", paths)
 	}
 
-	for _, d := range []*sourceDoor{serveSources(t, dir), serveSources(t, restoredBase(t, store))} {
+	for _, d := range []*sourceFrontend{serveSources(t, dir), serveSources(t, restoredBase(t, store))} {
 		d.track(key, event(`"anonymousId":"phone"`, "3", ""), event(device, "4", ""))
 		d.is(allContacts, "ann,2\nanon:phone,1")
 		if got := d.must("shop", "SHOW PARKED OF SOURCE web") + d.must("shop", "SHOW PARKED OF SOURCE hook"); strings.Contains(got, secret) || !strings.Contains(got, "anon:device") {

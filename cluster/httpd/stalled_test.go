@@ -12,7 +12,7 @@ import (
 )
 
 // dial returns a connection of its own.
-func (d *door) dial() *net.TCPConn {
+func (d *frontend) dial() *net.TCPConn {
 	d.t.Helper()
 	c, err := net.Dial("tcp", strings.TrimPrefix(d.url, "http://"))
 	if err != nil {
@@ -23,7 +23,7 @@ func (d *door) dial() *net.TCPConn {
 }
 
 // connect sends the beginning of a request over a connection of its own, whose answer nobody reads yet.
-func (d *door) connect(head, body string) net.Conn {
+func (d *frontend) connect(head, body string) net.Conn {
 	d.t.Helper()
 	c := d.dial()
 	if err := c.SetReadBuffer(4096); err != nil {
@@ -36,13 +36,13 @@ func (d *door) connect(head, body string) net.Conn {
 }
 
 // running returns the number of the statement that runs, empty if none does.
-func (d *door) running() string {
+func (d *frontend) running() string {
 	number, _, _ := strings.Cut(strings.Split(d.must("", "SHOW QUERIES"), "\n")[0], ",")
 	return number
 }
 
 // eventually waits until something is so.
-func (d *door) eventually(what string, is func() bool) {
+func (d *frontend) eventually(what string, is func() bool) {
 	d.t.Helper()
 	for end := time.Now().Add(30 * time.Second); !is(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {

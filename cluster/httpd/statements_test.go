@@ -7,7 +7,7 @@ import (
 )
 
 // prepare prepares a statement and returns its id.
-func (d *door) prepare(statement string) string {
+func (d *frontend) prepare(statement string) string {
 	d.t.Helper()
 	r := d.send("POST", "/v1/statements?base=shop", strings.NewReader(statement))
 	var p struct {

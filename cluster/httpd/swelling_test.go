@@ -20,10 +20,10 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// doorWithMemory serves the base shop on a node that has so many bytes free, whatever the process takes.
-func doorWithMemory(t *testing.T, bytes int64) *door {
+// frontendWithMemory serves the base shop on a node that has so many bytes free, whatever the process takes.
+func frontendWithMemory(t *testing.T, bytes int64) *frontend {
 	t.Helper()
-	d, _ := doorOfNode(t, node.Config{Memory: bytes, Resident: func() int64 { return 1 }}, Config{})
+	d, _ := frontendOfNode(t, node.Config{Memory: bytes, Resident: func() int64 { return 1 }}, Config{})
 	d.must("", "CREATE BASE shop")
 	return d
 }
@@ -46,7 +46,7 @@ func sameText(t *testing.T, column, text string, rows int) []byte {
 }
 
 func TestRowsReserveWhatTheyUnpackTo(t *testing.T) {
-	d := doorWithMemory(t, 64<<20)
+	d := frontendWithMemory(t, 64<<20)
 	const stream = "application/vnd.apache.arrow.stream"
 	for path, column := range map[string]string{contactsPath: "id", "/v1/bases/shop/lists/some": "value", "/v1/bases/shop/segments/some": "id"} {
 		d.post(path, stream, sameText(t, column, strings.Repeat("a", 8<<10), 8192)).wants(t, http.StatusServiceUnavailable, "UNAVAILABLE", "when they are unpacked")
@@ -60,7 +60,7 @@ func TestRowsReserveWhatTheyUnpackTo(t *testing.T) {
 }
 
 // sendBlocks sends blocks of a few dozen bytes that unpack to 12 MiB each: events of the first type that a base gets.
-func (d *door) sendBlocks(blocks int) reply {
+func (d *frontend) sendBlocks(blocks int) reply {
 	d.t.Helper()
 	var load catalog.Load
 	if err := json.Unmarshal([]byte(d.post("/v1/bases/shop/loads", "application/json", []byte(`{"key": "k"}`)).body), &load); err != nil {
@@ -77,7 +77,7 @@ func (d *door) sendBlocks(blocks int) reply {
 }
 
 func TestBlocksReserveWhatTheyUnpackTo(t *testing.T) {
-	d := doorWithMemory(t, 64<<20)
+	d := frontendWithMemory(t, 64<<20)
 	for range 3 { // one has room, and is refused for its type
 		d.sendBlocks(1).wants(t, http.StatusConflict, "CONFLICT", "was dropped")
 	}
@@ -86,7 +86,7 @@ func TestBlocksReserveWhatTheyUnpackTo(t *testing.T) {
 }
 
 func TestBlocksOfOneRequestShareOneLimit(t *testing.T) {
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE EVENT visit")
 	d.sendBlocks(maxBlocks).wants(t, http.StatusRequestEntityTooLarge, "LIMIT", "more than 512 MiB")
 }

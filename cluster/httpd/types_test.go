@@ -8,7 +8,7 @@ import (
 // TestTypesOfRows holds which types names get that nobody declared: those of all values of the batch.
 func TestTypesOfRows(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.post(contactsPath, jsonType, []byte(`[{"id":"a","total":12,"note":"2026-01-01","s":0.5,"when":"2026-01-01","tags":"vip","never":null},
 		{"id":"b","total":12.5,"note":"call back","s":0.1234567,"when":"2026-01-01T10:00:00Z","tags":["vip","x"],"never":null}]`)).result(t)
 	d.post(contactsPath, csvType, []byte("id,points,zip,empty\nc,17,00501,\nd,8,10001,\n")).result(t)
@@ -30,7 +30,7 @@ func TestTypesOfRows(t *testing.T) {
 // TestUndeclaredItems holds that an array of objects is refused by row, with the way, where nothing takes it.
 func TestUndeclaredItems(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	const order = `[{"contact":"a","time":"2026-01-01","total":5,"items":[{"sku":"x"}]},{"contact":"b","time":"2026-01-01","total":6}]`
 	res := d.post(visitsPath, jsonType, []byte(order)).result(t)
 	if res.Events != 1 || res.Rejected != 1 || !strings.Contains(res.Errors[0].Reason, "?each=items") || res.Errors[0].Column != "items" {
@@ -47,7 +47,7 @@ func TestUndeclaredItems(t *testing.T) {
 // TestNothingTaken holds that a request of which no row fits is no success, and what its rows say.
 func TestNothingTaken(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", `CREATE EVENT "my order" (amount INT, day DATE)`)
 	d.must("shop", "CREATE ATTRIBUTE n INT")
 	for _, c := range []struct{ path, body, reason string }{
@@ -70,7 +70,7 @@ func TestNothingTaken(t *testing.T) {
 // TestTypesWiden sends values that an inferred type does not hold, one request after the other.
 func TestTypesWiden(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for _, amount := range []string{"12", "12.5", "12.505", "true", `"about 9"`} {
 		if res := d.post(visitsPath, jsonType, []byte(`{"contact":"a","time":"2026-01-01","amount":`+amount+`}`)).result(t); res.Events != 1 {
 			t.Errorf("%s: %+v", amount, res)
@@ -85,7 +85,7 @@ func TestTypesWiden(t *testing.T) {
 // TestRowsInOtherLetters: a column goes to the declared name that differs in capitals alone, and the answer says so.
 func TestRowsInOtherLetters(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE ATTRIBUTE country TEXT")
 	got := d.post("/v1/bases/shop/contacts", jsonType, []byte(`[{"id": "a", "COUNTRY": "PL"}]`)).result(t)
 	if got.Created != 1 || got.Renamed["COUNTRY"] != "country" {
@@ -97,7 +97,7 @@ func TestRowsInOtherLetters(t *testing.T) {
 // TestNothingMadeForNothing holds that rows none of which goes in leave no names behind.
 func TestNothingMadeForNothing(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE ATTRIBUTE n INT")
 	before := d.must("shop", "SHOW ATTRIBUTES") + d.must("shop", "SHOW EVENTS")
 	for path, body := range map[string]string{
@@ -129,7 +129,7 @@ func TestNothingMadeForNothing(t *testing.T) {
 // TestHopelessBody holds that a body of bad rows is given up early, and one with some bad rows is not.
 func TestHopelessBody(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	d.must("shop", "CREATE ATTRIBUTE n INT")
 	bad := strings.Repeat("a,x\n", 110_000)
 	d.post(contactsPath, csvType, []byte("id,n\n"+bad+strings.Repeat("a,1\n", 10_000))).wants(t, 400, "INVALID", "nearly no row fits", `of row 1: "x" is not a number`)

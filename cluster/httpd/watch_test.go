@@ -18,18 +18,18 @@ import (
 	"github.com/musterdb/muster/engine/incremental/transition"
 )
 
-// watchedShop returns two doors to a base whose live segment vip has anna: one as usual, and one with limits for watching.
-func watchedShop(t *testing.T, limits api.Config, cfg Config) (writing, watching *door, svc *api.Service) {
+// watchedShop returns two frontends to a base whose live segment vip has anna: one as usual, and one with limits for watching.
+func watchedShop(t *testing.T, limits api.Config, cfg Config) (writing, watching *frontend, svc *api.Service) {
 	t.Helper()
 	n, err := node.Open(node.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Close(context.Background()) })
-	serve := func(h http.Handler) *door {
+	serve := func(h http.Handler) *frontend {
 		srv := httptest.NewServer(h)
 		t.Cleanup(srv.Close)
-		return &door{t, srv.URL}
+		return &frontend{t, srv.URL}
 	}
 	svc = api.New(n, limits)
 	writing, watching = serve(New(api.New(n, api.Config{}), Config{})), serve(New(svc, cfg))
@@ -48,7 +48,7 @@ type watcher struct {
 }
 
 // watch sends a statement, or GETs what begins with a question mark.
-func (d *door) watch(what string, headers ...string) *watcher {
+func (d *frontend) watch(what string, headers ...string) *watcher {
 	d.t.Helper()
 	req, _ := http.NewRequestWithContext(d.t.Context(), http.MethodPost, d.url+"/v1/query?base=shop", strings.NewReader(what))
 	if what[0] == '?' {

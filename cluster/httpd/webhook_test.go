@@ -8,12 +8,12 @@ import (
 )
 
 // post sends records to the source that has a name and a key.
-func (d *sourceDoor) post(name, key string, records ...string) {
+func (d *sourceFrontend) post(name, key string, records ...string) {
 	d.t.Helper()
 	d.answers(http.StatusOK, "/v1/sources/"+name, key, strings.Join(records, "\n"))
 }
 
-func (d *sourceDoor) wantParked(name string, count int, reasons ...string) {
+func (d *sourceFrontend) wantParked(name string, count int, reasons ...string) {
 	d.t.Helper()
 	if got := d.parked(name); len(got) != count {
 		d.t.Errorf("%d are parked, want %d:\n%s", len(got), count, d.must("shop", "SHOW PARKED OF SOURCE "+name))

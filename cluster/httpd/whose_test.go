@@ -17,7 +17,7 @@ import (
 
 func TestRowsFindContactsByAnAttribute(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for _, text := range []string{
 		"CREATE ATTRIBUTE phones SET", "CREATE OBJECT pet (name TEXT)", "CREATE LOOKUP store (city TEXT) KEY code",
 		"UPSERT CONTACT 'a' SET email = ' Ann@x.com', n = 7, phones = ('1', ' 1', '2'), code = 'Ab', vip = TRUE",
@@ -61,7 +61,7 @@ func TestRowsFindContactsByAnAttribute(t *testing.T) {
 
 func TestOnlyEmptyAndOnlyExisting(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	const header, first, second = "id,b,i,f,m,t,d,s,tags,k,created_at\n",
 		",false,0,0.5,1.25,x,2026-01-01,2026-01-01T10:00:00Z,x,k1,2020-01-01\n", ",true,2,2.5,3.75,y,2026-02-02,2026-02-02T10:00:00Z,y,k2,2021-01-01\n"
 	for _, attr := range []string{"b BOOL", "i INT", "f FLOAT", "m DECIMAL(2)", "t TEXT", "d DATE", "s TIMESTAMP", "tags SET", "k KEY"} {
@@ -97,7 +97,7 @@ func TestOnlyEmptyAndOnlyExisting(t *testing.T) {
 func TestOnlyEmptyAgainstTheOracle(t *testing.T) {
 	t.Parallel()
 	seed := testseed.Draw(t)
-	r, d := rand.New(rand.NewPCG(seed, 0)), openDoor(t)
+	r, d := rand.New(rand.NewPCG(seed, 0)), openFrontend(t)
 	attrs := []struct {
 		typ            schema.Type
 		cells, written [2]string

@@ -15,7 +15,7 @@ import (
 // TestMethods: each path says which methods it takes.
 func TestMethods(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for _, c := range []struct{ method, path, allow string }{
 		{"GET", "/v1/statements/7", "DELETE, POST"}, {"DELETE", "/v1/statements", "GET, HEAD, POST"}, {"POST", "/healthz", "GET, HEAD"},
 		{"PUT", "/metrics", "GET, HEAD"}, {"POST", "/v1/bases/shop/schema", "GET, HEAD"}, {"DELETE", "/v1/bases/shop/contacts", "POST"},
@@ -31,7 +31,7 @@ func TestMethods(t *testing.T) {
 // TestOldClients: HTTP/1.0 needs no Host, and health checks send none.
 func TestOldClients(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for _, path := range []string{"/healthz", "/readyz"} {
 		if got := d.raw("GET " + path + " HTTP/1.0\r\n\r\n"); !strings.HasPrefix(got, "HTTP/1.0 200 ") {
 			t.Errorf("%s: %s", path, got)
@@ -43,7 +43,7 @@ func TestOldClients(t *testing.T) {
 }
 
 // raw sends bytes and returns all that comes back.
-func (d *door) raw(request string) string {
+func (d *frontend) raw(request string) string {
 	d.t.Helper()
 	c := d.dial()
 	if _, err := io.WriteString(c, request); err != nil {
@@ -58,7 +58,7 @@ func (d *door) raw(request string) string {
 
 // TestStatementBodies: what does not come whole, or packed, or with a parameter twice, is told; a byte-order mark is not read.
 func TestStatementBodies(t *testing.T) {
-	d := openDoor(t)
+	d := openFrontend(t)
 	c := d.dial()
 	if _, err := io.WriteString(c, "POST /v1/query?base=shop HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\nCOUNT TRUE"); err != nil {
 		t.Fatal(err)
@@ -86,7 +86,7 @@ func TestStatementBodies(t *testing.T) {
 // TestSchemaInWords: the schema names types as statements do, and programs that read the other form still can.
 func TestSchemaInWords(t *testing.T) {
 	t.Parallel()
-	d := openDoor(t)
+	d := openFrontend(t)
 	for _, text := range []string{
 		"CREATE ATTRIBUTE email TEXT PERSONAL", "CREATE EVENT sale (amount DECIMAL(2), order_no TEXT) ID order_no KEEP 400d",
 		"CREATE OBJECT pet (born DATE)", "CREATE SEGMENT s AS DID sale",

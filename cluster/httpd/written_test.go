@@ -34,7 +34,7 @@ func TestErrorsTellWhatIsIn(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	d := &door{t, srv.URL}
+	d := &frontend{t, srv.URL}
 	d.must("", "CREATE BASE shop")
 	d.must("shop", "CREATE ATTRIBUTE n INT")
 	free.Store(1)
@@ -58,7 +58,7 @@ func TestErrorsTellWhatIsIn(t *testing.T) {
 func TestMendedRows(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	d, stop := newDoor(t, dir)
+	d, stop := newFrontend(t, dir)
 	d.must("", "CREATE BASE shop")
 	d.must("shop", "CREATE EVENT visit (n INT)")
 	seed := testseed.Draw(t)
@@ -92,7 +92,7 @@ func TestMendedRows(t *testing.T) {
 		d.is("SELECT count(*), count(DISTINCT n) FROM visit", fmt.Sprintf("%d,%[1]d", fresh+repeated))
 		if sending == 3 {
 			stop()
-			d, stop = newDoor(t, dir)
+			d, stop = newFrontend(t, dir)
 		}
 	}
 }

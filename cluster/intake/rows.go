@@ -385,7 +385,7 @@ func (in *upload) refused(rows []change.Rejection) {
 func (in *upload) lookup(ctx context.Context, rows *ingest.LookupRows) error {
 	t, ok := in.sch.Table(in.stmt.Target.Name, false)
 	if !ok {
-		return wrongDoor(&Request{Base: in.base, Target: in.stmt.Target.Name}, "no look-up")
+		return wrongTargetKind(&Request{Base: in.base, Target: in.stmt.Target.Name}, "no look-up")
 	}
 	done, err := in.store.ChangeRows(ctx, in.sch.Base, t.ID, tables.FromFile(rows))
 	in.total.Created += done.Created

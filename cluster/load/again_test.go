@@ -463,9 +463,9 @@ func TestBlocksOfAKilledRunAreFencedOff(t *testing.T) {
 	s.file("o.csv", head+orders(0, 1))
 	var producer atomic.Uint64
 	var late atomic.Pointer[[]byte]
-	s.intercept(func(w http.ResponseWriter, r *http.Request, door http.Handler) {
+	s.intercept(func(w http.ResponseWriter, r *http.Request, handler http.Handler) {
 		if !r.URL.Query().Has("blocks") {
-			door.ServeHTTP(w, r)
+			handler.ServeHTTP(w, r)
 			return
 		}
 		body, _ := io.ReadAll(r.Body)
@@ -536,12 +536,12 @@ func TestFailedComparisonStoresNoHeldRow(t *testing.T) {
 	s.file("o.csv", "contact,time"+columns.String()+"\n"+strings.Repeat("a,2026-01-01"+cells.String()+"\n", 3*tabular.BatchRows))
 	s.ask("TRACK buy FOR 'a' AT '2026-01-01'")
 	var questions atomic.Int32
-	s.intercept(func(w http.ResponseWriter, r *http.Request, door http.Handler) {
+	s.intercept(func(w http.ResponseWriter, r *http.Request, handler http.Handler) {
 		if filepath.Base(r.URL.Path) == "compare" && questions.Add(1) == 2 {
 			http.NotFound(w, r)
 			return
 		}
-		door.ServeHTTP(w, r)
+		handler.ServeHTTP(w, r)
 	})
 	s.says(copyBuy, "error:", "cannot compare")
 	s.is("SELECT count(*) FROM buy", "1")

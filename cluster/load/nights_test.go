@@ -143,7 +143,7 @@ func (n *nightly) load(night int) {
 // killAfter runs a COPY of which only so many requests with blocks arrive, and nothing after the last of them.
 func (n *nightly) killAfter(statement string, requests int32) {
 	var sent atomic.Int32
-	n.intercept(func(w http.ResponseWriter, r *http.Request, door http.Handler) {
+	n.intercept(func(w http.ResponseWriter, r *http.Request, handler http.Handler) {
 		number := sent.Load() + 1
 		if r.URL.Query().Has("load") {
 			number = sent.Add(1)
@@ -152,10 +152,10 @@ func (n *nightly) killAfter(statement string, requests int32) {
 		case number > requests:
 			http.Error(w, "gone", http.StatusBadGateway)
 		case number == requests && r.URL.Query().Has("load"):
-			door.ServeHTTP(httptest.NewRecorder(), r)
+			handler.ServeHTTP(httptest.NewRecorder(), r)
 			http.Error(w, "gone", http.StatusBadGateway)
 		default:
-			door.ServeHTTP(w, r)
+			handler.ServeHTTP(w, r)
 		}
 	})
 	_, _ = n.copy(n.t.Context(), statement)

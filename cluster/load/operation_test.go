@@ -59,8 +59,8 @@ func TestCopyThatIsInterruptedEndsItsOperation(t *testing.T) {
 	s := newWinback(t)
 	s.file("in.csv", "contact,time\nbob,2025-01-01\n")
 	ctx, interrupt := context.WithCancel(t.Context())
-	s.intercept(func(w http.ResponseWriter, r *http.Request, door http.Handler) {
-		if door.ServeHTTP(w, r); r.URL.Query().Has("load") {
+	s.intercept(func(w http.ResponseWriter, r *http.Request, handler http.Handler) {
+		if handler.ServeHTTP(w, r); r.URL.Query().Has("load") {
 			interrupt()
 		}
 	})
@@ -82,14 +82,14 @@ func TestCopyGoesOnInTheSameOperation(t *testing.T) {
 }
 
 // withoutOperations takes away the routes that the release before does not have, on either side.
-func withoutOperations(w http.ResponseWriter, r *http.Request, door http.Handler) {
+func withoutOperations(w http.ResponseWriter, r *http.Request, handler http.Handler) {
 	switch filepath.Base(r.URL.Path) {
 	case "end", "keep", "try", "compare":
 		http.NotFound(w, r)
 	case "check":
 		fmt.Fprint(w, `{"error": {"code": "SYNTAX", "message": "there is no option triggers"}}`)
 	default:
-		door.ServeHTTP(w, r)
+		handler.ServeHTTP(w, r)
 	}
 }
 

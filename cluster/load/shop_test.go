@@ -43,7 +43,7 @@ type shop struct {
 }
 
 // interceptor stands between the client and the server.
-type interceptor func(w http.ResponseWriter, r *http.Request, door http.Handler)
+type interceptor func(w http.ResponseWriter, r *http.Request, handler http.Handler)
 
 func (s *shop) intercept(f interceptor) { s.between.Store(&f) }
 
@@ -89,10 +89,10 @@ func newShop(t *testing.T, statements ...string) *shop {
 		t.Fatal(err)
 	}
 	s.node, s.receiver = n, receiver.URL
-	door := NewHandler(n)
+	handler := NewHandler(n)
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.dies.Load() && r.URL.Query().Has("load") && !s.dead.Swap(true) {
-			door.ServeHTTP(httptest.NewRecorder(), r)
+			handler.ServeHTTP(httptest.NewRecorder(), r)
 			panic(http.ErrAbortHandler)
 		}
 		if s.dead.Load() {
@@ -100,10 +100,10 @@ func newShop(t *testing.T, statements ...string) *shop {
 			return
 		}
 		if f := s.between.Load(); f != nil {
-			(*f)(w, r, door)
+			(*f)(w, r, handler)
 			return
 		}
-		door.ServeHTTP(w, r)
+		handler.ServeHTTP(w, r)
 	}))
 	t.Cleanup(func() {
 		srv.Close()

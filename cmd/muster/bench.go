@@ -122,7 +122,7 @@ func (c *benchCmd) files(ctx context.Context, io streams, cfg gen.Config, dir st
 	return err
 }
 
-// load brings the files in through the HTTP door, as a user would, and stops the node.
+// load brings the files in through the HTTP frontend, as a user would, and stops the node.
 func (c *benchCmd) load(ctx context.Context, io streams, cfg gen.Config, files, data string) (err error) {
 	srv, err := startBench(node.Config{Dir: data})
 	if err != nil {

@@ -49,7 +49,7 @@ const (
 	mostDemoRate = 10_000
 )
 
-// Run makes the shop, opens the door, does what was asked, and leaves nothing behind.
+// Run makes the shop, starts the server, does what was asked, and leaves nothing behind.
 func (c *demoCmd) Run(ctx context.Context, io streams) (err error) {
 	if c.Contacts < 1 || c.Contacts > mostDemo || c.Rate < 0 || c.Rate > mostDemoRate {
 		return usagef("the demo has 1 to %s contacts, of whom 0 to %s a second come by", render.Thousands(mostDemo), render.Thousands(mostDemoRate))

@@ -24,7 +24,7 @@ func proxyTo(server string) *httputil.ReverseProxy {
 	return proxy
 }
 
-// TestLostAnswersCountOnce has two doors to one node lose the first answer to every request, after it has taken effect.
+// TestLostAnswersCountOnce has two frontends to one node lose the first answer to every request, after it has taken effect.
 func TestLostAnswersCountOnce(t *testing.T) {
 	s := &shopBase{t, testServer(t), t.TempDir()}
 	muster(t, exitOK, "query", "--url", s.url, "-c", "CREATE BASE shop; USE shop; CREATE EVENT seen (n INT)")

@@ -14,7 +14,7 @@ import (
 func TestOptions(t *testing.T) {
 	dir := t.TempDir()
 	s := &shopBase{t, "", dir}
-	path := s.file("muster.conf", "# the door\n\nhttp = 10.0.0.3:1\nslow=5s\n")
+	path := s.file("muster.conf", "# the frontend\n\nhttp = 10.0.0.3:1\nslow=5s\n")
 	serve := func(args ...string) string {
 		t.Helper()
 		return muster(t, exitUsage, append([]string{"serve", "--ephemeral"}, args...)...)

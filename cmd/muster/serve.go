@@ -43,7 +43,7 @@ type serveCmd struct {
 	Check       bool            `help:"Check the options and the certificates, and start nothing."`
 
 	Security securityFlags `embed:""`
-	Door     httpFlags     `embed:""`
+	Frontend httpFlags     `embed:""`
 	Cluster  clusterFlags  `embed:""`
 	Flight   flightFlags   `embed:""`
 	Postgres postgresFlags `embed:""`
@@ -132,7 +132,7 @@ func (c *serveCmd) serve(ctx context.Context, s *serving) (err error) {
 	s.supervisor.enter(stopping, srv)
 	announce(s.io, "stopping: finishing statements, writing snapshots")
 	srv.Drain()
-	time.Sleep(c.Door.Drain)
+	time.Sleep(c.Frontend.Drain)
 	return err
 }
 
@@ -172,7 +172,7 @@ func (c *serveCmd) checkData(context.Context, *serving) error {
 	return nil
 }
 
-// openSecurity decides about TLS and login before any socket is open. It must get the address of every door for clients.
+// openSecurity decides about TLS and login before any socket is open. It must get the address of every frontend for clients.
 func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
 	s.security, err = c.Security.open(s.logger, c.HTTP, c.Flight.address(), c.Postgres.address(), c.Sources)
 	return err
@@ -184,7 +184,7 @@ func (c *serveCmd) configureServer(_ context.Context, s *serving) error {
 		Service: api.Config{Logger: s.logger, LogLevel: &s.adjustable.level, RequireLogin: s.security.login},
 		Version: version, Revision: revision(), Logger: s.logger, Stall: c.Stall, CurrentSlow: s.adjustable.currentSlow, AnswerEarly: true, NoFlight: c.Flight.Flight == "off",
 		Certificate: s.security.server, Remote: s.security.remote, Hosts: c.Security.Hosts, Origins: c.Security.CORS,
-		Proxies: c.Door.Proxies, MaxConnections: int(c.Door.MaxConnections), NoPostgres: c.Postgres.Postgres == "off",
+		Proxies: c.Frontend.Proxies, MaxConnections: int(c.Frontend.MaxConnections), NoPostgres: c.Postgres.Postgres == "off",
 	}
 	if c.Data != "" {
 		s.cfg.Service.AuditDir, s.cfg.Service.AuditRetention = filepath.Join(c.Data, auditFolder), c.Audit.retention()
@@ -274,7 +274,7 @@ func where(dir string) string {
 	return "data in " + dir
 }
 
-// listenOn opens the socket of a door whose address is the value of a flag.
+// listenOn opens the socket of a frontend whose address is the value of a flag.
 func listenOn(flag, addr string) (net.Listener, error) {
 	if addr == "" { // which would be any port of every interface
 		return nil, usagef("%s needs an address, for example 127.0.0.1:7070", flag)

@@ -9,7 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/httpd"
 )
 
-// httpFlags describe the HTTP door beyond its address.
+// httpFlags describe the HTTP frontend beyond its address.
 type httpFlags struct {
 	MaxConnections uint32         `help:"Open connections of a port, at most; one address may have half of them." default:"4096" placeholder:"N" env:"MUSTER_MAX_CONNECTIONS"`
 	Proxies        []netip.Prefix `help:"Networks of proxies whose X-Forwarded-For names the client, like 127.0.0.1/32." placeholder:"CIDR" env:"MUSTER_PROXIES"`

@@ -29,11 +29,11 @@ type securityFlags struct {
 	RecoverAdmin   bool   `help:"Make and show a token that administers the server for an hour. For one start after the others were lost."`
 }
 
-// exposure is what every door requires of clients.
+// exposure is what every frontend requires of clients.
 type exposure struct{ remote, tls, login bool }
 
-// decide returns what doors at these addresses require. One door beyond loopback decides for all. An empty address
-// is a door that stays shut.
+// decide returns what frontends at these addresses require. One frontend beyond loopback decides for all. An empty address
+// is a frontend that is not started.
 func (f *securityFlags) decide(addresses ...string) (exposure, error) {
 	e := exposure{tls: f.TLS || f.TLSCert != "", login: f.Login || len(f.Hosts) > 0 && !f.Insecure}
 	hasCertificate := f.Certs != "" || f.TLSCert != ""
@@ -89,7 +89,7 @@ type security struct {
 	server *certs.Server // shown to clients; nil without TLS
 }
 
-// open decides for the addresses of the doors, and reads the certificates.
+// open decides for the addresses of the frontends, and reads the certificates.
 func (f *securityFlags) open(logger *slog.Logger, addresses ...string) (s security, err error) {
 	if s.exposure, err = f.decide(addresses...); err != nil {
 		return s, err

@@ -1,6 +1,6 @@
 // Package ingest owns the way from batches of rows to changes. An Import decides how each column is read and which names
 // and types the base needs for it. Its Mapper computes what the statement says of each row, checks ids and times, and sorts
-// out the rows that do not fit, each with its reason. The client's loader and the server's bulk doors share it. It reads no
+// out the rows that do not fit, each with its reason. The client's loader and the server's bulk endpoints share it. It reads no
 // files (engine/tabular) and writes nothing.
 package ingest
 

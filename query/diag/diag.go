@@ -1,5 +1,5 @@
 // Package diag owns the one form in which the language reports a mistake: what, where, why and what to
-// write instead. Lexer, parser, binder and loader all return *Error; the doors render it. It does not
+// write instead. Lexer, parser, binder and loader all return *Error; the frontends render it. It does not
 // decide what is a mistake.
 package diag
 

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 )
 
-// Arena is one shard's door to the Allocator. It knows the shard's pins: memory that is freed while a
+// Arena is one shard's handle on the Allocator. It knows the shard's pins: memory that is freed while a
 // pin taken before is still held goes to a graveyard and is given back when the last such pin is
 // released.
 //

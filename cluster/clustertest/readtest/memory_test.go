@@ -22,8 +22,8 @@ func TestFault30StatementsReserveMemory(t *testing.T) {
 	}
 	t.Parallel()
 	const (
-		holder, door, neither = 1, 0, 2 // the first node has no data, and the others are holders
-		limit, watermark      = 1000 << 20, 880 << 20
+		holder, coordinator, neither = 1, 0, 2 // the first node has no data, and the others are holders
+		limit, watermark             = 1000 << 20, 880 << 20
 	)
 	items := []byte("n")
 	for i := range 40 {
@@ -40,24 +40,24 @@ func TestFault30StatementsReserveMemory(t *testing.T) {
 			return 0
 		}
 	}})
-	c.Operate(node.Operation{Op: "drain", Node: clustertest.Name(door)})
+	c.Operate(node.Operation{Op: "drain", Node: clustertest.Name(coordinator)})
 	c.Settle()
 	fillOneShard(t, c.Service(holder))
-	for _, at := range []int64{holder, door, neither} {
+	for _, at := range []int64{holder, coordinator, neither} {
 		short.Store(at)
 		time.Sleep(20 * time.Millisecond) // the last sample of resident memory expires
 		for text, refusedAt := range map[string][3]bool{
 			"COUNT n > 5":                                         {},
 			"SELECT count(*), max(n) FROM contacts":               {},
 			"SELECT id FROM contacts ORDER BY n LIMIT 3":          {},
-			"SELECT n, count(*) FROM contacts GROUP BY n LIMIT 1": {holder: true, door: true},
-			"SELECT count(DISTINCT n) FROM contacts":              {holder: true, door: true},
-			wideAnswerOfSmallTable:                                {door: true},
-			"SELECT id FROM contacts ORDER BY n":                  {holder: true, door: true},
+			"SELECT n, count(*) FROM contacts GROUP BY n LIMIT 1": {holder: true, coordinator: true},
+			"SELECT count(DISTINCT n) FROM contacts":              {holder: true, coordinator: true},
+			wideAnswerOfSmallTable:                                {coordinator: true},
+			"SELECT id FROM contacts ORDER BY n":                  {holder: true, coordinator: true},
 			"COUNT IN TOP 10 BY n * n":                            {holder: true},
 			"SELECT id FROM contacts WHERE IN TOP 10 BY n * n":    {holder: true},
 		} {
-			err := new(result).of(t.Context(), c.Service(door), shop(text)).err
+			err := new(result).of(t.Context(), c.Service(coordinator), shop(text)).err
 			switch named := strings.Contains(fmt.Sprint(err), "on the node n"); {
 			case !refusedAt[at] && err == nil:
 			case !refusedAt[at] || !admission.IsRefusal(err) || named != (at == holder):

@@ -36,7 +36,7 @@ type Config struct {
 	ServerTLS, ClientTLS *tls.Config                                                 // mutual; nil only with a Dial of tests
 	Dial                 func(ctx context.Context, address string) (net.Conn, error) // default TCP
 
-	// DoorTLS, if not nil, has the certificate that clients trust. Those who come to this port by mistake read under it where to go.
+	// DoorTLS, if not nil, has the certificate of the frontends. A client that comes to this port by mistake is told under it where to go.
 	DoorTLS *tls.Config
 
 	// Silence is how long a connection may be silent, or take to open, before the other end counts as gone; default DefaultSilence.

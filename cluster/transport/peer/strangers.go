@@ -37,9 +37,9 @@ func (n *Network) acceptTLS(s *socket) error {
 		if n.cfg.DoorTLS == nil || hello.ServerName == n.cfg.ClientTLS.ServerName {
 			return nil, nil
 		}
-		door := n.cfg.DoorTLS.Clone()
-		door.NextProtos, door.SessionTicketsDisabled, isClient = []string{"http/1.1", "h2"}, true, true
-		return door, nil
+		frontend := n.cfg.DoorTLS.Clone()
+		frontend.NextProtos, frontend.SessionTicketsDisabled, isClient = []string{"http/1.1", "h2"}, true, true
+		return frontend, nil
 	}
 	secure := tls.Server(plain, cfg)
 	if err := secure.Handshake(); err != nil {

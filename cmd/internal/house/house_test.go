@@ -116,11 +116,11 @@ var onlyImporters = map[string]struct {
 	"github.com/rivo/uniseg":                {[]string{"cmd/internal/render"}, "how wide a text is has one answer"},
 	"github.com/pierrec/lz4":                {[]string{"engine/tabular"}, "only the pages of Parquet are unpacked with it"},
 	"github.com/xuri/excelize":              {[]string{"engine/tabular/workbook"}, "what a cell of a workbook shows has one answer"},
-	"google.golang.org/grpc":                {[]string{"cluster/flightd", "bench/doors", "cmd/muster"}, "Flight SQL is the one use of gRPC; the benchmark and the tests of serve are its clients"},
-	"github.com/jackc/pgx":                  {[]string{"cluster/pgd", "cluster/flightd", "bench/doors", "cluster/server"}, "it has the messages of PostgreSQL's protocol; the matrix of roles, the benchmark and the tests of ports are its clients"},
+	"google.golang.org/grpc":                {[]string{"cluster/flightd", "bench/frontends", "cmd/muster"}, "Flight SQL is the one use of gRPC; the benchmark and the tests of serve are its clients"},
+	"github.com/jackc/pgx":                  {[]string{"cluster/pgd", "cluster/flightd", "bench/frontends", "cluster/server"}, "it has the messages of PostgreSQL's protocol; the matrix of roles, the benchmark and the tests of ports are its clients"},
 	"google.golang.org/protobuf":            {[]string{"cluster/flightd"}, "the messages of Flight SQL"},
 	"github.com/mmcloughlin/avo":            {[]string{"storage/kernel/asm"}, "it writes assembly; nothing that runs needs it"},
-	"github.com/prometheus":                 {[]string{"cluster/httpd", "cluster/api"}, "metrics leave by the HTTP door"},
+	"github.com/prometheus":                 {[]string{"cluster/httpd", "cluster/api"}, "metrics leave by the HTTP frontend"},
 }
 
 // everywhere lists the libraries that any package may use: the customer's memory format and a few that
@@ -486,7 +486,7 @@ func TestNoPathIsTakenAsAPattern(t *testing.T) {
 	}
 }
 
-// TestQuestionsAreBoundBySessions holds that nothing between a door and the node binds a question without its caller.
+// TestQuestionsAreBoundBySessions holds that nothing between a frontend and the node binds a question without its caller.
 func TestQuestionsAreBoundBySessions(t *testing.T) {
 	for _, f := range sources(t) {
 		if f.test || !under(f.dir, "cluster") || floorOf(f.dir) >= floorOf("cluster/node") || f.path == "cluster/api/authorise.go" {

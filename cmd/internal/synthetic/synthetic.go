@@ -62,7 +62,7 @@ func LoadBench(ctx context.Context, svc *api.Service, base string, cfg gen.Confi
 	return nil
 }
 
-// ingest brings a record in through the door for bulk rows. A row that does not fit is an error.
+// ingest brings a record in by the path for bulk rows. A row that does not fit is an error.
 func ingest(ctx context.Context, svc *api.Service, to intake.Request, rec arrow.Record) error {
 	var b bytes.Buffer
 	w := ipc.NewWriter(&b, ipc.WithSchema(rec.Schema()))

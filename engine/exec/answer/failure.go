@@ -49,7 +49,7 @@ func CheckStride(q *plan.Query, textBytes int) error {
 		WithHint("select fewer long texts at once")
 }
 
-// Failure gives every error the one form that the doors render.
+// Failure gives every error the one form that the frontends render.
 func Failure(err error) error {
 	var d *diag.Error
 	var misfit *scalar.MisfitError

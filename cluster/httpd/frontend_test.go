@@ -16,24 +16,24 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 )
 
-// door is a server in this process.
-type door struct {
+// frontend is a server in this process.
+type frontend struct {
 	t   *testing.T
 	url string
 }
 
-// newDoor serves a node over a folder, in memory only if dir is empty. The returned function closes it.
-func newDoor(t *testing.T, dir string) (*door, func()) {
+// newFrontend serves a node over a folder, in memory only if dir is empty. The returned function closes it.
+func newFrontend(t *testing.T, dir string) (*frontend, func()) {
 	t.Helper()
 	return configured(t, dir, Config{Version: "test"})
 }
 
-func configured(t *testing.T, dir string, cfg Config) (*door, func()) {
+func configured(t *testing.T, dir string, cfg Config) (*frontend, func()) {
 	t.Helper()
-	return doorOfNode(t, node.Config{Dir: dir}, cfg)
+	return frontendOfNode(t, node.Config{Dir: dir}, cfg)
 }
 
-func doorOfNode(t *testing.T, of node.Config, cfg Config) (*door, func()) {
+func frontendOfNode(t *testing.T, of node.Config, cfg Config) (*frontend, func()) {
 	t.Helper()
 	n, err := node.Open(of)
 	if err != nil {
@@ -52,13 +52,13 @@ func doorOfNode(t *testing.T, of node.Config, cfg Config) (*door, func()) {
 		}
 	}
 	t.Cleanup(stop)
-	return &door{t, srv.URL}, stop
+	return &frontend{t, srv.URL}, stop
 }
 
-// openDoor serves an ephemeral node with the base shop.
-func openDoor(t *testing.T) *door {
+// openFrontend serves an ephemeral node with the base shop.
+func openFrontend(t *testing.T) *frontend {
 	t.Helper()
-	d, _ := newDoor(t, "")
+	d, _ := newFrontend(t, "")
 	d.must("", "CREATE BASE shop")
 	return d
 }
@@ -72,7 +72,7 @@ type reply struct {
 }
 
 // send sends a request with headers given as name, value, ….
-func (d *door) send(method, path string, body io.Reader, headers ...string) reply {
+func (d *frontend) send(method, path string, body io.Reader, headers ...string) reply {
 	d.t.Helper()
 	req, err := http.NewRequest(method, d.url+path, body)
 	if err != nil {
@@ -97,13 +97,13 @@ func (d *door) send(method, path string, body io.Reader, headers ...string) repl
 	return got
 }
 
-func (d *door) ask(base, statement, format string) reply {
+func (d *frontend) ask(base, statement, format string) reply {
 	d.t.Helper()
 	return d.send("POST", "/v1/query?"+url.Values{"base": {base}, "format": {format}}.Encode(), strings.NewReader(statement))
 }
 
 // must carries out a statement and returns its answer as CSV without the header, or its message.
-func (d *door) must(base, statement string) string {
+func (d *frontend) must(base, statement string) string {
 	d.t.Helper()
 	r := d.ask(base, statement, "csv")
 	if r.status != http.StatusOK || r.cut != nil {
@@ -117,7 +117,7 @@ func (d *door) must(base, statement string) string {
 }
 
 // is asks a question with one answer.
-func (d *door) is(question, want string) {
+func (d *frontend) is(question, want string) {
 	d.t.Helper()
 	if got := d.must("shop", question); got != want {
 		d.t.Errorf("%s\n got %s\nwant %s", question, got, want)
@@ -125,7 +125,7 @@ func (d *door) is(question, want string) {
 }
 
 // post sends a batch of rows.
-func (d *door) post(path, contentType string, body []byte, headers ...string) reply {
+func (d *frontend) post(path, contentType string, body []byte, headers ...string) reply {
 	d.t.Helper()
 	return d.send("POST", path, bytes.NewReader(body), append([]string{"Content-Type", contentType}, headers...)...)
 }

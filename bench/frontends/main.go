@@ -1,4 +1,4 @@
-// Command doors measures what TLS, login and Flight SQL cost, and what stalled clients cost the others. It starts servers of its own
+// Command frontends measures what TLS, login and Flight SQL cost, and what stalled clients cost the others. It starts servers of its own
 // on loopback, takes the sides of each comparison in turns, and prints medians and their ratios.
 package main
 
@@ -37,7 +37,7 @@ func main() {
 }
 
 func (r *run) all(only string) (err error) {
-	if r.dir, err = os.MkdirTemp("", "muster-doors-"); err != nil {
+	if r.dir, err = os.MkdirTemp("", "muster-frontends-"); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, r.plain.stop(), r.secure.stop(), r.split.stop(), os.RemoveAll(r.dir)) }()

@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-// connection is one connection to a door.
+// connection is one connection to a frontend.
 type connection interface {
 	count() error
 	export(statement string) (rows int64, err error)
