@@ -1,17 +1,17 @@
-// Package cache owns materialised leaves: for a condition over contacts that is asked again and again, and each chunk
-// of one shard, the rows of which it is true, when that was found, and as long as what it holds. A repeated condition
-// becomes a bitmap index by itself, within a budget of memory for the whole node.
+// Package cache caches, per predicate and chunk, a bitmap of the matching rows and the clock range in which it is valid. So a condition
+// that is evaluated often becomes a bitmap index by itself, within one memory budget for the whole node.
 //
-// QuestionOf says of a condition what it reads and at which instants time divides it. The package does not evaluate
-// conditions: whoever asks (package eval) does, through an Asker, where the package finds that it must.
+// A [Store] holds that budget, and evicts by the clock algorithm. Each shard has a [Set], with an [Entry] for each cached predicate, and
+// an entry has a [Part] for each chunk of up to 65,536 contacts. [PredicateOf] derives from a condition its cache key, the columns and
+// event types that it reads, and its edges: the instants at which its time windows begin and end. The package evaluates no conditions.
+// On a miss it calls the [Evaluator] that package eval passes in.
 //
-// # When a leaf holds
+// # Validity
 //
-// The answer for a chunk depends on its contacts, on the columns and event types that the condition reads, and on the
-// instants that its windows begin and end with. The first two have numbers of commits (storage.View.Changed): an
-// answer holds in every view that has the same. An instant only matters by which events lie before it and which
-// after, so an answer holds while each instant stays between the two events (or timestamps) that it lay between.
+// The bitmap of a chunk depends on its contacts, on the columns and event types that the predicate reads, and on the edges. The first
+// two have commit numbers (storage.View.Changed), and a bitmap is valid only in views that have the same. An edge matters only by which
+// events lie before it and which after. So a bitmap stays valid while each edge stays between the same two events (or timestamps).
 //
-// Where it does not hold, rows are asked again that were touched since, and those with an event in the strip that an
-// instant has passed over. Only where these are unknown or many is the chunk evaluated anew.
+// An invalid bitmap is repaired by evaluating only some rows again: those that were written since, and those with an event that an edge
+// has moved past. The whole chunk is evaluated only if these rows are unknown or many.
 package cache

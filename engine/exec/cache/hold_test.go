@@ -25,7 +25,7 @@ type reached struct {
 	panic bool // likewise
 }
 
-func (r *reached) Ask(alive, out []uint64) error {
+func (r *reached) Evaluate(alive, out []uint64) error {
 	clear(out)
 	for i, t := range r.times {
 		if (t <= r.at || r.fail || r.panic) && i>>6 < len(alive) {
@@ -55,7 +55,7 @@ func (r *reached) want() (n int) {
 	return n
 }
 
-// newSet returns a set in which every question has a leaf.
+// newSet returns a set in which every question has an entry.
 func newSet(alloc *slab.Allocator, budget int64) (*Store, *Set) {
 	store := NewStore(alloc, budget)
 	store.Askings = 1
@@ -72,7 +72,7 @@ func TestEdgesAreExact(t *testing.T) {
 	for i := range r.times {
 		r.times[i] = 1_000_000 + int64(i/2)*700
 	}
-	l := set.Find(&Question{Key: "reached", Edges: []Edge{{}}})
+	l := set.Find(&Predicate{Key: "reached", Edges: []Edge{{}}})
 	rng := rand.New(rand.NewPCG(1, 1))
 	kept := 0
 	for range 20_000 {
@@ -92,13 +92,13 @@ func TestEdgesAreExact(t *testing.T) {
 	}
 }
 
-// TestChunksGrowAndLoseContacts has a chunk get more words than its leaf has memory for, and lose contacts.
+// TestChunksGrowAndLoseContacts has a chunk get more words than its entry has memory for, and lose contacts.
 func TestChunksGrowAndLoseContacts(t *testing.T) {
 	alloc := slab.New()
 	_, set := newSet(alloc, 1<<20)
 	defer set.Close()
 	s := testShard(t, alloc, 16_384)
-	l := set.Find(&Question{Key: "all", Edges: []Edge{{}}})
+	l := set.Find(&Predicate{Key: "all", Edges: []Edge{{}}})
 	ask := &everybody{}
 	if count, how := take(t, l, &s.View, 0, ask); count != 16_384 || how != Made {
 		t.Fatalf("%d contacts, source %d", count, how)
@@ -117,7 +117,7 @@ func TestChunksGrowAndLoseContacts(t *testing.T) {
 }
 
 // TestFailedAskingsLeaveNothing has a condition fail, or break, when it has written half of its answer: neither the pin
-// for which the leaf was right before nor anybody else gets any of that.
+// for which the entry was right before nor anybody else gets any of that.
 func TestFailedAskingsLeaveNothing(t *testing.T) {
 	for _, broken := range []*reached{{fail: true}, {panic: true}} {
 		for _, more := range []int{100, 5000} { // of which the rows are asked again, and for which all are
@@ -128,7 +128,7 @@ func TestFailedAskingsLeaveNothing(t *testing.T) {
 				r.times[i] = int64(i % 2 * 5000)
 			}
 			s := testShard(t, alloc, 10_000)
-			l := set.Find(&Question{Key: "half", Edges: []Edge{{}}})
+			l := set.Find(&Predicate{Key: "half", Edges: []Edge{{}}})
 			if count, _ := take(t, l, &s.View, r.at, r); count != 5000 {
 				t.Fatalf("%d contacts", count)
 			}
@@ -166,14 +166,14 @@ func finishes(t *testing.T, f func()) {
 	}
 }
 
-// TestSpansAreOfTheirView makes a leaf for an older state after that of a newer one was lost: what lies between two events
+// TestSpansAreOfTheirView makes an entry for an older state after that of a newer one was lost: what lies between two events
 // now did not before one of them was removed.
 func TestSpansAreOfTheirView(t *testing.T) {
 	alloc := slab.New()
 	_, set := newSet(alloc, 1<<20)
 	defer set.Close()
 	s := testShard(t, alloc, 3)
-	l := set.Find(&Question{Key: "reached", Edges: []Edge{{}}})
+	l := set.Find(&Predicate{Key: "reached", Edges: []Edge{{}}})
 	pin := s.Pin()
 	defer pin.Release()
 	was, now := &reached{times: []int64{0, 3000, 9000}, at: 2000}, &reached{times: []int64{0, 9000, 9000}, at: 2000}
@@ -191,12 +191,12 @@ func TestSpansAreOfTheirView(t *testing.T) {
 	}
 }
 
-// TestReadersKeepWhatTheyRead closes a set, and asks for the room of a leaf, while somebody reads the leaf.
+// TestReadersKeepWhatTheyRead closes a set, and asks for the room of an entry, while somebody reads the entry.
 func TestReadersKeepWhatTheyRead(t *testing.T) {
 	alloc := slab.New()
-	store, set := newSet(alloc, 6<<10) // room for the bits of one leaf
+	store, set := newSet(alloc, 6<<10) // room for the bits of one entry
 	s := testShard(t, alloc, 30_000)
-	find := func(key string) *Leaf { return set.Find(&Question{Key: key, Edges: []Edge{{}}}) }
+	find := func(key string) *Entry { return set.Find(&Predicate{Key: key, Edges: []Edge{{}}}) }
 	l, other := find("read"), find("other")
 	p, _, err := l.Take(&s.View, 0, []Edge{{}}, &everybody{})
 	if err != nil || p == nil {
@@ -225,10 +225,10 @@ type waiting struct {
 	begun, end chan struct{}
 }
 
-func (w *waiting) Ask(alive, out []uint64) error {
+func (w *waiting) Evaluate(alive, out []uint64) error {
 	close(w.begun)
 	<-w.end
-	return w.everybody.Ask(alive, out)
+	return w.everybody.Evaluate(alive, out)
 }
 
 // TestCloseWaitsForNobody closes a set while a condition is evaluated for it. The statement may have let others go first,
@@ -237,13 +237,13 @@ func TestCloseWaitsForNobody(t *testing.T) {
 	alloc := slab.New()
 	store, set := newSet(alloc, 1<<20)
 	s := testShard(t, alloc, 500)
-	l := set.Find(&Question{Key: "slow", Edges: []Edge{{}}})
+	l := set.Find(&Predicate{Key: "slow", Edges: []Edge{{}}})
 	w := &waiting{begun: make(chan struct{}), end: make(chan struct{})}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		if count, how := take(t, l, &s.View, 0, w); count != -1 {
-			t.Errorf("a leaf of a closed set has %d contacts (source %d)", count, how)
+			t.Errorf("an entry of a closed set has %d contacts (source %d)", count, how)
 		}
 	}()
 	<-w.begun
@@ -260,31 +260,31 @@ func TestClosedSetsTakeNothing(t *testing.T) {
 	alloc := slab.New()
 	store, set := newSet(alloc, 1<<20)
 	s := testShard(t, alloc, 500)
-	asked, found := set.Find(&Question{Key: "asked", Edges: []Edge{{}}}), set.Find(&Question{Key: "found", Edges: []Edge{{}}})
+	asked, found := set.Find(&Predicate{Key: "asked", Edges: []Edge{{}}}), set.Find(&Predicate{Key: "found", Edges: []Edge{{}}})
 	take(t, asked, &s.View, 0, &everybody{})
 	set.Close()
-	for _, l := range []*Leaf{asked, found} {
+	for _, l := range []*Entry{asked, found} {
 		ask := &everybody{}
 		if count, _ := take(t, l, &s.View, 0, ask); count != -1 || ask.asked > 0 {
-			t.Errorf("leaf %q of a closed set has %d contacts, %d were asked", l.key, count, ask.asked)
+			t.Errorf("entry %q of a closed set has %d contacts, %d were asked", l.key, count, ask.asked)
 		}
 	}
-	if set.Find(&Question{Key: "found after"}) != nil {
-		t.Error("a closed set has a leaf")
+	if set.Find(&Predicate{Key: "found after"}) != nil {
+		t.Error("a closed set has an entry")
 	}
 	if got := store.Stats(); got.Bytes != 0 || got.Leaves != 0 {
 		t.Errorf("%+v", got)
 	}
 }
 
-// TestEvictedBeforeItIsThere has a new leaf make room for another before its set knows it: the question must get another
-// leaf then, not that one for ever.
+// TestEvictedBeforeItIsThere has a new entry make room for another before its set knows it: the question must get another
+// entry then, not that one for ever.
 func TestEvictedBeforeItIsThere(t *testing.T) {
 	store, set := newSet(slab.New(), 1<<20)
 	defer set.Close()
 	set.mu.Lock()
-	added := make(chan *Leaf)
-	go func() { added <- set.add(&Question{Key: "new"}) }()
+	added := make(chan *Entry)
+	go func() { added <- set.add(&Predicate{Key: "new"}) }()
 	for evicted := false; !evicted; time.Sleep(time.Millisecond) {
 		store.mu.Lock()
 		if evicted = len(store.ring) > 0; evicted {
@@ -293,8 +293,8 @@ func TestEvictedBeforeItIsThere(t *testing.T) {
 		store.mu.Unlock()
 	}
 	set.mu.Unlock()
-	if <-added != nil || set.Peek(&Question{Key: "new"}) != nil {
-		t.Error("an evicted leaf was found")
+	if <-added != nil || set.Peek(&Predicate{Key: "new"}) != nil {
+		t.Error("an evicted entry was found")
 	}
 }
 
@@ -304,7 +304,7 @@ func TestLateTimesDivide(t *testing.T) {
 		alloc := slab.New()
 		_, set := newSet(alloc, 1<<20)
 		s := testShard(t, alloc, 2)
-		l := set.Find(&Question{Key: "reached", Edges: []Edge{edge}})
+		l := set.Find(&Predicate{Key: "reached", Edges: []Edge{edge}})
 		r := &reached{times: []int64{1000, 9000}}
 		for _, step := range []struct{ at, late int64 }{{at: 2000}, {at: 2000, late: 3000}, {at: 2500}, {at: 3000}} {
 			if step.late != 0 {
@@ -328,7 +328,7 @@ func TestLateTimesDivide(t *testing.T) {
 // ladder is the condition "the contact's row is at most at", whose answer is another one each millisecond.
 type ladder struct{ at int64 }
 
-func (a ladder) Ask(alive, out []uint64) error {
+func (a ladder) Evaluate(alive, out []uint64) error {
 	clear(out)
 	kernel.Fill(out, int(a.at)+1)
 	kernel.And(out, alive)
@@ -348,7 +348,7 @@ func (a ladder) Between(_ Edge, from, to int64, rows []uint64) (first, last int6
 const ladderRows = 2048
 
 // TestManyAskAtOnce has goroutines ask the same question, each under a later clock than all before, so that each moves the
-// leaf on under the others. There is room for a few leaves, and the set is closed while some still ask.
+// entry on under the others. There is room for a few entries, and the set is closed while some still ask.
 func TestManyAskAtOnce(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(8))
 	alloc := slab.New()
@@ -360,7 +360,7 @@ func TestManyAskAtOnce(t *testing.T) {
 		wg.Go(func() {
 			for range 60_000 {
 				now := clock.Add(1)
-				if l := set.Find(&Question{Key: fmt.Sprint(now / ladderRows), Edges: []Edge{{}}}); l != nil {
+				if l := set.Find(&Predicate{Key: fmt.Sprint(now / ladderRows), Edges: []Edge{{}}}); l != nil {
 					askLadder(t, l, s, now%ladderRows)
 				}
 			}
@@ -370,7 +370,7 @@ func TestManyAskAtOnce(t *testing.T) {
 	wg.Wait()
 }
 
-func askLadder(t *testing.T, l *Leaf, s *storage.Shard, at int64) {
+func askLadder(t *testing.T, l *Entry, s *storage.Shard, at int64) {
 	p, how, err := l.Take(&s.View, 0, []Edge{{At: at}}, ladder{at})
 	if err != nil {
 		t.Error(err)

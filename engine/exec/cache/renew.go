@@ -18,27 +18,27 @@ const (
 	// fewRows is the share of a chunk's rows up to which they are asked again, instead of all.
 	fewRows = 64
 
-	// longest is how far (ms) an edge may have moved for the rows in its strip to be asked again.
+	// longest is how far (ms) an edge may have moved for the rows that it has passed to be asked again.
 	longest = 24 * 3600 * 1000
 )
 
 // renewHeld is renew of a part that is held for writing, and lets it go, also where evaluating the condition panics.
-func (l *Leaf) renewHeld(p *Part, v *storage.View, chunk int, edges []Edge, ask Asker) (Source, error) {
+func (l *Entry) renewHeld(p *Part, v *storage.View, chunk int, edges []Edge, ev Evaluator) (Source, error) {
 	defer func() {
 		p.mu.Unlock()
 		p.bury()
 	}()
-	return l.renew(p, v, chunk, edges, ask)
+	return l.renew(p, v, chunk, edges, ev)
 }
 
 // renew brings a part to a view and its edges.
-func (l *Leaf) renew(p *Part, v *storage.View, chunk int, edges []Edge, ask Asker) (Source, error) {
+func (l *Entry) renew(p *Part, v *storage.View, chunk int, edges []Edge, ev Evaluator) (Source, error) {
 	source := Made
 	if p.bits != nil {
 		if v.Commit() < p.commit || p.ahead(edges) && p.behind.Add(1) <= patience {
 			return Nothing, nil
 		}
-		done, err := l.again(p, v, chunk, edges, ask)
+		done, err := l.again(p, v, chunk, edges, ev)
 		if err != nil {
 			return Nothing, err
 		}
@@ -48,19 +48,19 @@ func (l *Leaf) renew(p *Part, v *storage.View, chunk int, edges []Edge, ask Aske
 	}
 	if source == Made {
 		words := kernel.Words(v.ChunkLen(chunk))
-		if !l.room(p, words) {
+		if !l.reserveBits(p, words) {
 			return Nothing, nil
 		}
 		bits := p.bits
 		p.bits = nil // while half of the answer is there
-		if err := ask.Ask(v.Live(chunk)[:words], bits); err != nil {
+		if err := ev.Evaluate(v.Live(chunk)[:words], bits); err != nil {
 			return Nothing, err
 		}
 		p.bits = bits
 	}
 	for i, e := range edges {
 		if source == Made || !p.quiet[i].holds(e.At) || l.movedSince(p, v, chunk, e) {
-			p.quiet[i] = around(e, p.quiet[i], ask)
+			p.quiet[i] = around(e, p.quiet[i], ev)
 		}
 	}
 	p.count = kernel.Count(p.bits)
@@ -80,26 +80,26 @@ func (p *Part) ahead(edges []Edge) bool {
 }
 
 // again asks the rows for which the answer may have changed; false if these are unknown or many.
-func (l *Leaf) again(p *Part, v *storage.View, chunk int, edges []Edge, ask Asker) (bool, error) {
+func (l *Entry) again(p *Part, v *storage.View, chunk int, edges []Edge, ev Evaluator) (bool, error) {
 	n := v.ChunkLen(chunk)
 	words := kernel.Words(n)
 	tmp := scratches.Get().(*scratch)
 	defer scratches.Put(tmp)
 	rows, alive, out := tmp.rows[:words], tmp.alive[:words], tmp.out[:words]
 	clear(rows)
-	if !v.Touched(chunk, p.commit, rows) || !swept(p, edges, ask, rows) || kernel.Count(rows) > n/fewRows+1 {
+	if !v.Touched(chunk, p.commit, rows) || !swept(p, edges, ev, rows) || kernel.Count(rows) > n/fewRows+1 {
 		return false, nil
 	}
 	copy(alive, rows)
 	kernel.And(alive, v.Live(chunk)[:words])
 	if kernel.Any(alive) {
-		if err := ask.Ask(alive, out); err != nil {
+		if err := ev.Evaluate(alive, out); err != nil {
 			return false, err
 		}
 	} else {
 		clear(out)
 	}
-	if !l.room(p, words) { // not before the condition was evaluated, which may fail
+	if !l.reserveBits(p, words) { // not before the condition was evaluated, which may fail
 		return false, nil
 	}
 	kernel.AndNot(p.bits, rows)
@@ -108,7 +108,7 @@ func (l *Leaf) again(p *Part, v *storage.View, chunk int, edges []Edge, ask Aske
 }
 
 // swept adds the rows that have a time which an edge has passed; false if an edge went too far.
-func swept(p *Part, edges []Edge, ask Asker, rows []uint64) bool {
+func swept(p *Part, edges []Edge, ev Evaluator, rows []uint64) bool {
 	for i, e := range edges {
 		from, to := p.quiet[i].hi-1, e.At
 		if e.At < p.quiet[i].lo {
@@ -118,14 +118,14 @@ func swept(p *Part, edges []Edge, ask Asker, rows []uint64) bool {
 			return false
 		}
 		if from < to {
-			ask.Between(e, from, to, rows)
+			ev.Between(e, from, to, rows)
 		}
 	}
 	return true
 }
 
 // movedSince says whether the times that an edge divides may have changed since the part was brought up to date.
-func (l *Leaf) movedSince(p *Part, v *storage.View, chunk int, e Edge) bool {
+func (l *Entry) movedSince(p *Part, v *storage.View, chunk int, e Edge) bool {
 	if e.Attr != 0 {
 		return v.Changed(chunk, []schema.AttrID{e.Attr}, nil) > p.commit
 	}
@@ -135,23 +135,23 @@ func (l *Leaf) movedSince(p *Part, v *storage.View, chunk int, e Edge) bool {
 // How far (ms) around looks: back as far as the clocks of statements that run beside each other may differ, and ahead a
 // few times as far as there was nothing before, so that it sees one time or none, not thousands.
 const (
-	lookBack   = 1000
-	leastAhead = 1000
-	mostAhead  = 10 * 60 * 1000
+	lookBack = 1000
+	minAhead = 1000
+	maxAhead = 10 * 60 * 1000
 )
 
-// around returns a span round an edge in which no time lies that it divides.
-func around(e Edge, was span, ask Asker) span {
-	ahead := int64(mostAhead)
+// around returns a span around an edge in which no time lies that it divides.
+func around(e Edge, was span, ev Evaluator) span {
+	ahead := int64(maxAhead)
 	if was.lo < was.hi {
-		ahead = min(max(4*(was.hi-was.lo), leastAhead), mostAhead)
+		ahead = min(max(4*(was.hi-was.lo), minAhead), maxAhead)
 	}
 	at := min(max(e.At, math.MinInt64/2), math.MaxInt64/2)
 	s := span{at - lookBack, at + ahead + 1}
-	if first, last := ask.Between(e, at, at+ahead, nil); first <= last {
+	if first, last := ev.Between(e, at, at+ahead, nil); first <= last {
 		s.hi = first
 	}
-	if first, last := ask.Between(e, at-lookBack, at, nil); first <= last {
+	if first, last := ev.Between(e, at-lookBack, at, nil); first <= last {
 		s.lo = last
 	}
 	return s

@@ -9,9 +9,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Question is what is asked of the contacts of a shard.
-type Question struct {
-	// Key is the same for two questions only if they are the same but for their instants. It has no codes of
+// Predicate is what is asked of the contacts of a shard.
+type Predicate struct {
+	// Key is the same for two predicates only if they are the same but for their instants. It has no codes of
 	// dictionaries or rows in it.
 	Key    string
 	Attrs  []schema.AttrID  // attributes that the answer depends on
@@ -28,24 +28,24 @@ type Edge struct {
 	Events []schema.EventID // of Attr 0
 }
 
-// Set is the leaves of one shard. A nil Set keeps nothing.
+// Set is the entries of one shard. A nil Set keeps nothing.
 type Set struct {
 	store *Store
 
-	mu     sync.RWMutex
-	leaves map[string]*Leaf
-	closed bool
+	mu      sync.RWMutex
+	entries map[string]*Entry
+	closed  bool
 
-	// seen counts how often questions without a leaf were asked, by hash. Others that fall on the same place take it
-	// over, so that only what is asked again within a while gets a leaf. Nil until something was asked: many shards of
+	// seen counts how often predicates without an entry were asked, by hash. Others that fall on the same place take it
+	// over, so that only what is asked again within a while gets an entry. Nil until something was asked: many shards of
 	// small bases never are.
 	seen atomic.Pointer[[places]atomic.Uint64]
 }
 
 const places = 128
 
-// Find returns the leaf of a question, or nil if it has none yet. Every call is one asking.
-func (s *Set) Find(q *Question) *Leaf {
+// Find returns the entry of a predicate, or nil if it has none yet. Every call is one asking.
+func (s *Set) Find(q *Predicate) *Entry {
 	if s == nil {
 		return nil
 	}
@@ -74,13 +74,13 @@ func (s *Set) counts() *[places]atomic.Uint64 {
 	return s.seen.Load()
 }
 
-// Peek returns the leaf of a question if it has one, and does not count as an asking.
-func (s *Set) Peek(q *Question) *Leaf {
+// Peek returns the entry of a predicate if it has one, and does not count as an asking.
+func (s *Set) Peek(q *Predicate) *Entry {
 	if s == nil {
 		return nil
 	}
 	s.mu.RLock()
-	l := s.leaves[q.Key]
+	l := s.entries[q.Key]
 	s.mu.RUnlock()
 	if l != nil && !l.asked.Load() {
 		l.asked.Store(true)
@@ -88,19 +88,19 @@ func (s *Set) Peek(q *Question) *Leaf {
 	return l
 }
 
-// leafBytes is about what a leaf takes besides its key and its chunks.
-const leafBytes = 400
+// entryBytes is about what an entry takes besides its key and its chunks.
+const entryBytes = 400
 
-func (s *Set) add(q *Question) *Leaf {
-	l := &Leaf{set: s, key: q.Key, attrs: q.Attrs, events: q.Events, edges: q.Edges}
-	if !l.take(leafBytes + int64(len(q.Key))) {
+func (s *Set) add(q *Predicate) *Entry {
+	l := &Entry{set: s, key: q.Key, attrs: q.Attrs, events: q.Events, edges: q.Edges}
+	if !l.take(entryBytes + int64(len(q.Key))) {
 		return nil
 	}
 	s.store.enlist(l)
 	s.mu.Lock()
-	old := s.leaves[q.Key]
+	old := s.entries[q.Key]
 	if old == nil && !s.closed && !l.dead.Load() {
-		s.leaves[q.Key] = l
+		s.entries[q.Key] = l
 		s.mu.Unlock()
 		return l
 	}
@@ -122,36 +122,36 @@ func (s *Set) Count(found [Made + 1]int64) {
 	}
 }
 
-func (s *Set) remove(l *Leaf) {
+func (s *Set) remove(l *Entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.leaves[l.key] == l {
-		delete(s.leaves, l.key)
+	if s.entries[l.key] == l {
+		delete(s.entries, l.key)
 	}
 }
 
-// Close forgets all leaves and gives their memory back, that of answers which are being read or made when that ends. Who
+// Close forgets all entries and gives their memory back, that of answers which are being read or made when that ends. Who
 // still asks gets nothing kept.
 func (s *Set) Close() {
 	if s == nil {
 		return
 	}
 	s.mu.Lock()
-	s.leaves, s.closed = nil, true
+	s.entries, s.closed = nil, true
 	s.mu.Unlock()
 	for _, l := range s.store.forget(s) {
 		l.end()
 	}
 }
 
-// Bytes returns what the leaves of the shard take.
+// Bytes returns what the entries of the shard take.
 func (s *Set) Bytes() (total int64) {
 	if s == nil {
 		return 0
 	}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	for _, l := range s.leaves {
+	for _, l := range s.entries {
 		total += l.fixed.Load() + l.bits.Load()
 	}
 	return total

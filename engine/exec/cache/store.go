@@ -8,9 +8,9 @@ import (
 	"github.com/musterdb/muster/storage/slab"
 )
 
-// Store bounds what the leaves of all shards of a node take.
+// Store bounds what the entries of all shards of a node take.
 type Store struct {
-	// Askings is how often a question is asked, within a while, before its answer is kept. It is set before use.
+	// Askings is how often a predicate is asked, within a while, before its answer is kept. It is set before use.
 	Askings int
 
 	alloc  *slab.Allocator
@@ -18,7 +18,7 @@ type Store struct {
 	used   atomic.Int64
 
 	mu   sync.Mutex
-	ring []*Leaf // all leaves; hand points at the one that is looked at next when room is needed
+	ring []*Entry // all entries; hand points at the one that is looked at next when memory is needed
 	hand int
 
 	found   [Made + 1]atomic.Int64 // chunks by how their answer was found
@@ -30,14 +30,14 @@ type Stats struct {
 	Kept    int64 // chunks answered by what was kept
 	Updated int64 // chunks of which some rows were asked again
 	Made    int64 // chunks that were evaluated whole, and kept
-	Missed  int64 // chunks of kept conditions that were evaluated without the leaf
-	Evicted int64 // leaves that made room for others
+	Missed  int64 // chunks of kept conditions that were evaluated without the entry
+	Evicted int64 // entries that were evicted for others
 	Leaves  int   // conditions kept, counted in each shard
 	Bytes   int64 // that they take
 	Budget  int64
 }
 
-// NewStore returns a store of leaves in memory of the allocator. A budget of 0 or less keeps nothing.
+// NewStore returns a store of entries in memory of the allocator. A budget of 0 or less keeps nothing.
 func NewStore(alloc *slab.Allocator, budget int64) *Store {
 	return &Store{Askings: 3, alloc: alloc, budget: budget}
 }
@@ -55,16 +55,16 @@ func (s *Store) Stats() Stats {
 	}
 }
 
-// Set returns the place for the leaves of a shard; nil, which keeps nothing, of a store without a budget.
+// Set returns the place for the entries of a shard; nil, which keeps nothing, of a store without a budget.
 func (s *Store) Set() *Set {
 	if s == nil || s.budget <= 0 {
 		return nil
 	}
-	return &Set{store: s, leaves: map[string]*Leaf{}}
+	return &Set{store: s, entries: map[string]*Entry{}}
 }
 
-// reserve counts bytes, and has leaves go that were not asked for the longest time if they are too many. It returns
-// false, and counts nothing, if there is no room.
+// reserve counts bytes, and has entries go that were not asked for the longest time if they are too many. It returns
+// false, and counts nothing, if the budget is used up.
 func (s *Store) reserve(bytes int64) bool {
 	if s.used.Add(bytes) <= s.budget {
 		return true
@@ -96,15 +96,15 @@ func (s *Store) reserve(bytes int64) bool {
 	return true
 }
 
-// enlist makes a leaf one of those that may have to go.
-func (s *Store) enlist(l *Leaf) {
+// enlist makes an entry one of those that may have to go.
+func (s *Store) enlist(l *Entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ring = append(s.ring, l)
 }
 
-// delist takes a leaf out of the ring.
-func (s *Store) delist(l *Leaf) {
+// delist takes an entry out of the ring.
+func (s *Store) delist(l *Entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if i := slices.Index(s.ring, l); i >= 0 {
@@ -112,8 +112,8 @@ func (s *Store) delist(l *Leaf) {
 	}
 }
 
-// forget takes the leaves of a set out of the ring and returns them.
-func (s *Store) forget(set *Set) (gone []*Leaf) {
+// forget takes the entries of a set out of the ring and returns them.
+func (s *Store) forget(set *Set) (gone []*Entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	left := s.ring[:0]

@@ -241,7 +241,7 @@ func (c *compiler) leaf(x plan.Expr, in scope, neg bool) (node, error) {
 		}
 	case *plan.Sequence, *plan.LastOf:
 		if in == ofContact {
-			return c.jointNode(x, neg)
+			return c.mergeNode(x, neg)
 		}
 	case *plan.IsTrue:
 		return c.isTrue(x, in, neg)

@@ -50,7 +50,7 @@
 //
 //	compile, program*  from the plan to the tree; which blocks of events are read; plans of an older schema
 //	node_*             the kinds of nodes, each with the part of the compiler that makes it
-//	joint*             conditions that need several events of a contact together: sequences, funnels, WITHOUT, the last n
+//	merge_*            conditions that need several events of a contact together: sequences, funnels, WITHOUT, the last n
 //	index*             what needs the events of a contact by key and time: a row related to them, PER, the n-th value
 //	window_reach       which blocks the own windows of some contacts reach; key_range does the same for keys
 //	scalar_*           the path row by row

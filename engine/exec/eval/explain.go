@@ -203,7 +203,7 @@ func (e *Explained) traceKept(k *keptNode, said notes) (*Step, node) {
 	if len(s.Parts) == 0 {
 		s.Parts = said[k]
 	}
-	return s, &tracedKept{keptNode{wrapper{inner}, k.leaf, k.edges}, s, e.clock}
+	return s, &tracedKept{keptNode{wrapper{inner}, k.entry, k.edges}, s, e.clock}
 }
 
 // tracedKept is a kept condition that notes its work. Its step is that of the condition.

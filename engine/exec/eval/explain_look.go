@@ -30,7 +30,7 @@ func describe(s *Step, n node) {
 		s.Path, s.Sums = PathEvents, true
 	case *scalarNode:
 		s.Path = PathRows
-	case *jointNode, *relatedNode, *leadsNode:
+	case *mergeNode, *relatedNode, *leadsNode:
 		s.Path = PathOrder
 	case *holdsNode:
 		s.Path = PathVectors
@@ -78,7 +78,7 @@ func (t *traced) look(w *Worker, s *Source) error {
 	case *eventIDLeaf:
 		t.step.Scanned++
 		t.step.Bytes += uint64(8 * len(s.block.IDs()))
-	case *scalarNode, *idTextLeaf, *jointNode, *memberLeaf, *codesLeaf, *vectorNode, *relatedNode, *leadsNode, *holdsNode:
+	case *scalarNode, *idTextLeaf, *mergeNode, *memberLeaf, *codesLeaf, *vectorNode, *relatedNode, *leadsNode, *holdsNode:
 		t.step.Scanned++
 	}
 	return nil

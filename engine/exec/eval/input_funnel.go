@@ -119,7 +119,7 @@ func (f *funnel) byBlocks(w *Worker, s *Source, run *funnelRun) error {
 
 // earliest finds for the rows that are asked the first event of a step in their open spans.
 func (f *funnel) earliest(w *Worker, chunk, step int, run *funnelRun) error {
-	part := &f.joint.parts[step]
+	part := &f.eventMerge.parts[step]
 	event, passed := schema.EventID(0), 0
 	sel := *part.sel
 	sel.times = nil // all steps must count the same blocks for eventRef
@@ -174,7 +174,7 @@ func (r *funnelRun) taken(before int, row uint16, ref uint64) bool {
 func (f *funnel) byContacts(w *Worker, s *Source, run *funnelRun) error {
 	defer w.Release(w.Mark())
 	some := w.Words(s.n)
-	if err := f.joint.parts[0].exists().raw(w, s, run.rows[:len(some)], some); err != nil {
+	if err := f.eventMerge.parts[0].exists().raw(w, s, run.rows[:len(some)], some); err != nil {
 		return err
 	}
 	lines, err := w.gatherAll(f.events, s, some)
@@ -182,18 +182,18 @@ func (f *funnel) byContacts(w *Worker, s *Source, run *funnelRun) error {
 		return err
 	}
 	defer w.Free(lines)
-	j := w.joint()
-	defer w.endJoint()
+	j := w.eventMerge()
+	defer w.endMerge()
 	mask, walk := w.RowBits(), new(funnelWalk)
-	pieces := 1 + f.joint.size(w.view, s.chunk)/jointPiece
+	pieces := 1 + f.eventMerge.size(w.view, s.chunk)/mergePiece
 	for piece := range pieces {
 		clear(mask[copy(mask[:], some):])
 		keepRows(mask[:], s.n*piece/pieces, s.n*(piece+1)/pieces)
-		if err := f.joint.gatherInto(&j.rows, w, s.chunk, mask); err != nil {
+		if err := f.eventMerge.gatherInto(&j.rows, w, s.chunk, mask); err != nil {
 			return err
 		}
 		r := &j.row
-		*r = jointRow{Row: Row{w: w, lines: lines, some: r.some}, of: &j.rows, keys: r.keys, last: r.last}
+		*r = mergedRow{Row: Row{w: w, lines: lines, some: r.some}, of: &j.rows, keys: r.keys, last: r.last}
 		for row := range scan.RowsOf(mask[:len(some)]) {
 			r.MoveTo(s, row)
 			if err := walk.run(f, r); err != nil {

@@ -12,12 +12,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// keeper finds the leaves of the conditions that a compiler meets.
+// keeper finds the cache entries of the conditions that a compiler meets.
 type keeper struct {
 	set *cache.Set
-	env cache.QuestionEnv
-	// within is the number of kept conditions round the one at hand. Parts of what is kept are not asked for on their own;
-	// leaves that they have nevertheless are used.
+	env cache.PredicateEnv
+	// within is the number of kept conditions around the one at hand. Parts of what is kept are not asked for on their own;
+	// cache entries that they have nevertheless are used.
 	within int
 }
 
@@ -25,19 +25,19 @@ func newKeeper(set *cache.Set, p *Program) *keeper {
 	if set == nil {
 		return nil
 	}
-	return &keeper{set: set, env: p.questionEnv()}
+	return &keeper{set: set, env: p.predicateEnv()}
 }
 
-func (p *Program) questionEnv() cache.QuestionEnv {
-	return cache.QuestionEnv{Clock: p.env.Clock, Day: p.env.Zone.DayOf(p.env.Clock), Zone: p.query.Zone}
+func (p *Program) predicateEnv() cache.PredicateEnv {
+	return cache.PredicateEnv{Clock: p.env.Clock, Day: p.env.Zone.DayOf(p.env.Clock), Zone: p.query.Zone}
 }
 
-// find returns the leaf of x, or NOT x if neg, if it has one.
-func (k *keeper) find(x plan.Expr, neg bool) (*cache.Leaf, []cache.Edge) {
+// find returns the cache entry of x, or NOT x if neg, if it has one.
+func (k *keeper) find(x plan.Expr, neg bool) (*cache.Entry, []cache.Edge) {
 	if k == nil {
 		return nil, nil
 	}
-	q, ok := cache.QuestionOf(x, neg, k.env)
+	q, ok := cache.PredicateOf(x, neg, k.env)
 	if !ok {
 		return nil, nil
 	}
@@ -81,7 +81,7 @@ func (c *compiler) part(n node, x plan.Expr, neg bool) node {
 }
 
 // worthKeeping says whether the answer to a statement's whole condition may be kept: one comparison with a column takes
-// hardly longer than reading a leaf, and who asks for contacts by their ids asks for others next time.
+// hardly longer than reading a cache entry, and who asks for contacts by their ids asks for others next time.
 func worthKeeping(q *plan.Query) bool {
 	if _, named := q.Asks(); named {
 		return false
@@ -101,19 +101,19 @@ func worthKeeping(q *plan.Query) bool {
 	return len(usesOf(x).events) > 0
 }
 
-// keptNode is a condition that has a leaf.
+// keptNode is a condition that has a cache entry.
 type keptNode struct {
 	wrapper
-	leaf  *cache.Leaf
+	entry *cache.Entry
 	edges []cache.Edge
 }
 
-// take returns the leaf's answer for a chunk; nil if the condition has to be evaluated without it.
+// take returns the cache entry's answer for a chunk; nil if the condition has to be evaluated without it.
 func (k *keptNode) take(w *Worker, chunk int) (*cache.Part, error) {
 	s, a := w.source(), w.asker()
 	*s = Source{n: w.view.ChunkLen(chunk), chunk: chunk}
-	*a = leafAsker{w: w, s: s, node: k.node}
-	p, how, err := k.leaf.Take(w.view, chunk, k.edges, a)
+	*a = cacheEvaluator{w: w, s: s, node: k.node}
+	p, how, err := k.entry.Take(w.view, chunk, k.edges, a)
 	w.endAsker()
 	w.endSource()
 	w.found[how]++
@@ -159,15 +159,15 @@ func (k *keptNode) count(w *Worker, s *Source, alive []uint64) (int, error) {
 	return kernel.AndCount(p.Bits(), alive), nil
 }
 
-// leafAsker evaluates a condition for its leaf.
-type leafAsker struct {
+// cacheEvaluator evaluates a condition for its cache entry.
+type cacheEvaluator struct {
 	w    *Worker
 	s    *Source // the chunk
 	node node
 }
 
-// Ask implements cache.Asker. Few rows are asked alone.
-func (a *leafAsker) Ask(alive, out []uint64) error {
+// Evaluate implements cache.Evaluator. Few rows are asked alone.
+func (a *cacheEvaluator) Evaluate(alive, out []uint64) error {
 	n := kernel.Count(alive)
 	if n > fewRows || n > a.s.n/16 {
 		return a.node.eval(a.w, a.s, alive, out)
@@ -186,8 +186,8 @@ func (a *leafAsker) Ask(alive, out []uint64) error {
 	return nil
 }
 
-// Between implements cache.Asker.
-func (a *leafAsker) Between(e cache.Edge, from, to int64, rows []uint64) (first, last int64) {
+// Between implements cache.Evaluator.
+func (a *cacheEvaluator) Between(e cache.Edge, from, to int64, rows []uint64) (first, last int64) {
 	if from >= to {
 		return 1, 0
 	}
@@ -214,7 +214,7 @@ func (a *leafAsker) Between(e cache.Edge, from, to int64, rows []uint64) (first,
 }
 
 // values is Between for a TIMESTAMP attribute, or for the instants at which members were added.
-func (a *leafAsker) values(attr schema.AttrID, in scan.Span, rows []uint64) (first, last int64) {
+func (a *cacheEvaluator) values(attr schema.AttrID, in scan.Span, rows []uint64) (first, last int64) {
 	first, last = 1, 0
 	if m := a.w.view.Members(attr, a.s.chunk); m != nil {
 		m.Each(func(row int, at int64) {

@@ -75,7 +75,7 @@ func (c *compiler) did(x *plan.Did, neg bool) (node, error) {
 	someOrNone := x.Min == 1 && x.Max == math.MaxUint64 || x.Max == 0 // a day with an event is an event
 	switch {
 	case x.Without != nil:
-		return c.jointNode(x, neg)
+		return c.mergeNode(x, neg)
 	case x.Days && !someOrNone:
 		return c.general(daysWithin(x), ofContact, neg)
 	}

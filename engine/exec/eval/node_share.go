@@ -12,7 +12,7 @@ import (
 // sharing finds the conditions over events, and the sums, that a statement asks for more than once: segments are made of
 // the same parts. Each is evaluated once a chunk, for all of its live contacts, which costs those conditions no more.
 type sharing struct {
-	env   cache.QuestionEnv
+	env   cache.PredicateEnv
 	times map[string]int         // by key
 	nodes map[string]*sharedNode // by key
 	sums  map[string]int         // slots of the worker's sums, by key
@@ -65,7 +65,7 @@ func newSharing(p *Program) *sharing {
 			continue
 		}
 		if s == nil {
-			s = &sharing{p.questionEnv(), map[string]int{}, map[string]*sharedNode{}, map[string]int{}}
+			s = &sharing{p.predicateEnv(), map[string]int{}, map[string]*sharedNode{}, map[string]int{}}
 		}
 		if key := s.key(x); key != "" {
 			s.times[key]++
@@ -76,7 +76,7 @@ func newSharing(p *Program) *sharing {
 
 // key returns the same text for the same question, and "" for one that has none.
 func (s *sharing) key(x plan.Expr) string {
-	if b, ok := cache.QuestionOf(x, false, s.env); ok {
+	if b, ok := cache.PredicateOf(x, false, s.env); ok {
 		return b.Key
 	}
 	return ""

@@ -151,7 +151,7 @@ func (r *Row) line(x plan.Expr) (*timeline, []moment) {
 // Did answers from the gathered events.
 func (r *Row) Did(d *plan.Did) (bool, error) {
 	if d.Without != nil {
-		return r.joint(d)
+		return r.eventMerge(d)
 	}
 	l, events, known, err := r.within(d)
 	if !known || err != nil {
@@ -165,10 +165,10 @@ func (r *Row) Did(d *plan.Did) (bool, error) {
 }
 
 // Sequence answers from the gathered events.
-func (r *Row) Sequence(x *plan.Sequence) (bool, error) { return r.joint(x) }
+func (r *Row) Sequence(x *plan.Sequence) (bool, error) { return r.eventMerge(x) }
 
 // LastOf answers from the gathered events.
-func (r *Row) LastOf(x *plan.LastOf) (bool, error) { return r.joint(x) }
+func (r *Row) LastOf(x *plan.LastOf) (bool, error) { return r.eventMerge(x) }
 
 // Nth answers from the gathered events, which are all up to the clock.
 func (r *Row) Nth(x *plan.Nth) (bool, error) {

@@ -16,16 +16,16 @@ import (
 // timeline is the events of one aggregate or condition, gathered by contact: one pass over the blocks of
 // a chunk and a counting sort by row, whatever the number of contacts that are asked.
 type timeline struct {
-	of     plan.Expr
-	sel    *selector
-	win    plan.Window
-	own    *ends            // of the contacts' own, nil if there are none
-	zone   *calendar.Zone   // in which days are counted
-	value  *scalar.Computed // of an aggregate that takes more than a property
-	joint  *jointRows       // events of several selectors, instead of what follows
-	blocks []eventBlock
-	start  []uint32 // of each row's moments; one more than rows
-	at     []moment
+	of         plan.Expr
+	sel        *selector
+	win        plan.Window
+	own        *ends            // of the contacts' own, nil if there are none
+	zone       *calendar.Zone   // in which days are counted
+	value      *scalar.Computed // of an aggregate that takes more than a property
+	eventMerge *mergedEvents    // events of several selectors, instead of what follows
+	blocks     []eventBlock
+	start      []uint32 // of each row's moments; one more than rows
+	at         []moment
 }
 
 type eventBlock struct {
@@ -75,13 +75,13 @@ func (l *timeline) days(events []moment) int {
 
 // eventsOf is what a timeline of an expression gathers.
 type eventsOf struct {
-	of    plan.Expr
-	sel   *selector
-	win   plan.Window
-	own   *ends
-	zone  *calendar.Zone
-	value *scalar.Computed
-	joint *joint // if it is not nil, sel, win and own are not used
+	of         plan.Expr
+	sel        *selector
+	win        plan.Window
+	own        *ends
+	zone       *calendar.Zone
+	value      *scalar.Computed
+	eventMerge *eventMerge // if it is not nil, sel, win and own are not used
 }
 
 // eventsOf compiles the selectors of the aggregates and event conditions in expressions, and of those in the ends of
@@ -128,8 +128,8 @@ func (c *compiler) eventsOfRelated(x *plan.Related) ([]eventsOf, error) {
 
 func (c *compiler) eventsOfOne(x plan.Expr) (e eventsOf, needs []plan.Expr, err error) {
 	e = eventsOf{of: x, zone: c.env.Zone}
-	if j, err := c.jointOf(x); j != nil || err != nil {
-		e.joint = j
+	if j, err := c.mergeOf(x); j != nil || err != nil {
+		e.eventMerge = j
 		return e, j.needs(), err
 	}
 	var sel *plan.Selector
@@ -159,9 +159,9 @@ func (c *compiler) eventsOfOne(x plan.Expr) (e eventsOf, needs []plan.Expr, err 
 
 // gather collects the events of the rows alive.
 func (w *Worker) gather(e *eventsOf, chunk int, alive []uint64) (*timeline, error) {
-	if e.joint != nil {
-		rows, err := e.joint.gather(w, chunk, alive)
-		return &timeline{of: e.of, zone: e.zone, joint: rows}, err
+	if e.eventMerge != nil {
+		rows, err := e.eventMerge.gather(w, chunk, alive)
+		return &timeline{of: e.of, zone: e.zone, eventMerge: rows}, err
 	}
 	l := &timeline{
 		of: e.of, sel: e.sel, win: e.win, own: e.own, zone: e.zone, value: e.value, start: make([]uint32, w.view.ChunkLen(chunk)+1),
@@ -187,8 +187,8 @@ func (w *Worker) gather(e *eventsOf, chunk int, alive []uint64) (*timeline, erro
 func (w *Worker) Free(lines Timelines) {
 	for _, l := range lines {
 		w.used -= int64(len(l.at)) * momentBytes
-		if l.joint != nil {
-			w.used -= l.joint.bytes()
+		if l.eventMerge != nil {
+			w.used -= l.eventMerge.bytes()
 		}
 	}
 }

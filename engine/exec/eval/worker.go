@@ -48,8 +48,8 @@ type scratch struct {
 	props propCell
 	texts column.TextReader
 
-	joints  []*jointScratch // used as a stack
-	jointAt int
+	merges  []*mergeScratch // used as a stack
+	mergeAt int
 
 	fews     []*fewSource // likewise
 	fewAt    int
@@ -70,16 +70,16 @@ type scratch struct {
 	inputs  []*vector.Vector // of the expressions that are being read, used as a stack
 	vectors []*keptVector
 
-	askers  []*leafAsker // likewise
+	askers  []*cacheEvaluator // likewise
 	askerAt int
 
-	stacked bool // a source, joint or asker was used since the last Close
+	stacked bool // a source, event merge or cache evaluator was used since the last Close
 }
 
-// jointScratch is the memory of a joint that is being asked.
-type jointScratch struct {
-	rows   jointRows
-	row    jointRow
+// mergeScratch is the memory of an event merge that is being asked.
+type mergeScratch struct {
+	rows   mergedEvents
+	row    mergedRow
 	quick  *quickRows
 	passes *passScratch
 }
@@ -127,7 +127,7 @@ func (w *Worker) Close() {
 	s.Reset()
 	s.funnel.forget()
 	s.expanded.release()
-	s.deep, s.srcAt, s.jointAt, s.fewAt, s.askerAt = 0, 0, 0, 0, 0
+	s.deep, s.srcAt, s.mergeAt, s.fewAt, s.askerAt = 0, 0, 0, 0, 0
 	s.over, s.root, s.gathered.chunk = SourceCursor{}, Source{}, column.Chunk{}
 	clear(s.postings)
 	s.leaf, s.term, s.props = column.Chunk{}, column.Chunk{}, propCell{} // they alias the view's memory
@@ -141,9 +141,9 @@ func (w *Worker) Close() {
 func (s *scratch) clearStacks() {
 	s.stacked = false
 	for _, a := range s.askers {
-		*a = leafAsker{}
+		*a = cacheEvaluator{}
 	}
-	for _, j := range s.joints {
+	for _, j := range s.merges {
 		j.forget()
 	}
 	for _, x := range s.srcs {
@@ -179,22 +179,22 @@ func (w *Worker) source() *Source {
 
 func (w *Worker) endSource() { w.srcAt-- }
 
-// joint returns the memory of the next joint; endJoint gives it back.
-func (w *Worker) joint() *jointScratch {
-	if w.jointAt == len(w.joints) {
-		w.joints = append(w.joints, &jointScratch{})
+// eventMerge returns the memory of the next event merge; endMerge gives it back.
+func (w *Worker) eventMerge() *mergeScratch {
+	if w.mergeAt == len(w.merges) {
+		w.merges = append(w.merges, &mergeScratch{})
 	}
-	w.jointAt++
+	w.mergeAt++
 	w.stacked = true
-	return w.joints[w.jointAt-1]
+	return w.merges[w.mergeAt-1]
 }
 
-func (w *Worker) endJoint() { w.jointAt-- }
+func (w *Worker) endMerge() { w.mergeAt-- }
 
 // asker returns an asker to fill; endAsker gives it back.
-func (w *Worker) asker() *leafAsker {
+func (w *Worker) asker() *cacheEvaluator {
 	if w.askerAt == len(w.askers) {
-		w.askers = append(w.askers, &leafAsker{})
+		w.askers = append(w.askers, &cacheEvaluator{})
 	}
 	w.askerAt++
 	w.stacked = true
@@ -206,7 +206,7 @@ func (w *Worker) endAsker() { w.askerAt-- }
 // Begin makes the worker ready for another run.
 func (w *Worker) Begin(ctx context.Context) error {
 	w.Release(0)
-	w.ctx, w.deep, w.srcAt, w.jointAt, w.fewAt, w.askerAt, w.used = ctx, 0, 0, 0, 0, 0, 0
+	w.ctx, w.deep, w.srcAt, w.mergeAt, w.fewAt, w.askerAt, w.used = ctx, 0, 0, 0, 0, 0, 0
 	w.done = ctx.Done()
 	w.props.id = 0
 	w.funnel.forget()

@@ -9,22 +9,22 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// questioner writes what a condition over contacts asks as a Question: a key that two conditions have in common
+// keyBuilder writes what a condition over contacts asks as a Predicate: a key that two conditions have in common
 // only if they are the same but for instants, what it reads, and the instants.
 //
 // An instant that lies a whole number of seconds before the clock, or a ms more, is taken for one that moves with it, any
-// other for one that stands. A wrong guess costs a leaf that is not found, never a wrong answer: what a leaf holds for is
+// other for one that stands. A wrong guess costs an entry that is not found, never a wrong answer: what an entry holds for is
 // decided by the instants themselves.
-type questioner struct {
-	env     QuestionEnv
+type keyBuilder struct {
+	env     PredicateEnv
 	key     []byte
-	q       Question
+	q       Predicate
 	rolling bool // an instant moves with the clock
 	no      bool // the condition cannot be kept
 }
 
-// QuestionEnv is what a condition asks of besides the contacts.
-type QuestionEnv struct {
+// PredicateEnv is what a condition asks of besides the contacts.
+type PredicateEnv struct {
 	Clock int64 // ms since 1970
 	Day   int64 // of the clock, in the base's zone
 	Zone  string
@@ -34,14 +34,14 @@ const (
 	// longestKey keeps statements with thousands of values from being kept, and compared, by them.
 	longestKey = 4 << 10
 
-	// era is the log2 of the ms (18 hours) in which clocks have leaves in common: a statement about last month gets leaves
+	// era is the log2 of the ms (18 hours) in which clocks have entries in common: a statement about last month gets entries
 	// of its own.
 	era = 26
 )
 
-// QuestionOf returns what x, or NOT x if neg, asks; false if it cannot be kept.
-func QuestionOf(x plan.Expr, neg bool, env QuestionEnv) (*Question, bool) {
-	b := &questioner{env: env, key: make([]byte, 0, 256)}
+// PredicateOf returns what x, or NOT x if neg, asks; false if it cannot be kept.
+func PredicateOf(x plan.Expr, neg bool, env PredicateEnv) (*Predicate, bool) {
+	b := &keyBuilder{env: env, key: make([]byte, 0, 256)}
 	b.flag(neg)
 	b.text(env.Zone)
 	b.expr(x)
@@ -91,13 +91,13 @@ const (
 	tagMoves
 )
 
-func (b *questioner) tag(t byte) { b.key = append(b.key, t) }
+func (b *keyBuilder) tag(t byte) { b.key = append(b.key, t) }
 
-func (b *questioner) int(v int64) { b.key = binary.AppendVarint(b.key, v) }
+func (b *keyBuilder) int(v int64) { b.key = binary.AppendVarint(b.key, v) }
 
-func (b *questioner) uint(v uint64) { b.key = binary.AppendUvarint(b.key, v) }
+func (b *keyBuilder) uint(v uint64) { b.key = binary.AppendUvarint(b.key, v) }
 
-func (b *questioner) flag(v bool) {
+func (b *keyBuilder) flag(v bool) {
 	if v {
 		b.tag(1)
 	} else {
@@ -105,18 +105,18 @@ func (b *questioner) flag(v bool) {
 	}
 }
 
-func (b *questioner) text(s string) {
+func (b *keyBuilder) text(s string) {
 	b.uint(uint64(len(s)))
 	b.key = append(b.key, s...)
 }
 
-func (b *questioner) typ(t plan.Type) {
+func (b *keyBuilder) typ(t plan.Type) {
 	b.tag(byte(t.Kind))
 	b.tag(t.Scale)
 	b.flag(t.Quotient)
 }
 
-func (b *questioner) value(v schema.Value) {
+func (b *keyBuilder) value(v schema.Value) {
 	b.tag(byte(v.Kind))
 	b.tag(v.Scale)
 	b.int(v.I)
@@ -125,14 +125,14 @@ func (b *questioner) value(v schema.Value) {
 	b.texts(v.Set)
 }
 
-func (b *questioner) texts(list []string) {
+func (b *keyBuilder) texts(list []string) {
 	b.uint(uint64(len(list)))
 	for _, s := range list {
 		b.text(s)
 	}
 }
 
-func (b *questioner) list(tag byte, list ...plan.Expr) {
+func (b *keyBuilder) list(tag byte, list ...plan.Expr) {
 	b.tag(tag)
 	b.uint(uint64(len(list)))
 	for _, x := range list {
@@ -140,7 +140,7 @@ func (b *questioner) list(tag byte, list ...plan.Expr) {
 	}
 }
 
-func (b *questioner) attr(id schema.AttrID) {
+func (b *keyBuilder) attr(id schema.AttrID) {
 	b.uint(uint64(id))
 	if !slices.Contains(b.q.Attrs, id) {
 		b.q.Attrs = append(b.q.Attrs, id)
@@ -148,7 +148,7 @@ func (b *questioner) attr(id schema.AttrID) {
 }
 
 // edge writes an instant at which time is divided: for events of types, or for an attribute.
-func (b *questioner) edge(at int64, attr schema.AttrID, events []schema.EventID) {
+func (b *keyBuilder) edge(at int64, attr schema.AttrID, events []schema.EventID) {
 	b.q.Edges = append(b.q.Edges, Edge{At: at, Attr: attr, Events: events})
 	if by := b.env.Clock - at; moves(by) && by < b.env.Clock {
 		b.rolling = true
@@ -163,7 +163,7 @@ func (b *questioner) edge(at int64, attr schema.AttrID, events []schema.EventID)
 // moves says whether an instant so long before the clock, or the last ms before such a one, is taken to move with it.
 func moves(by int64) bool { return by%1000 == 0 || (by-1)%1000 == 0 }
 
-func (b *questioner) expr(x plan.Expr) {
+func (b *keyBuilder) expr(x plan.Expr) {
 	if b.no = b.no || len(b.key) > longestKey; b.no {
 		return
 	}
@@ -209,7 +209,7 @@ func (b *questioner) expr(x plan.Expr) {
 	}
 }
 
-func (b *questioner) condition(x plan.Expr) {
+func (b *keyBuilder) condition(x plan.Expr) {
 	switch x := x.(type) {
 	case *plan.And:
 		b.list(tagAnd, x.Terms...)
@@ -252,7 +252,7 @@ func (b *questioner) condition(x plan.Expr) {
 
 // behaviour writes what is asked of the contact's events. Sequences, WITHOUT and the last n are not kept, nor are windows
 // that differ from contact to contact, nor what needs to know other contacts.
-func (b *questioner) behaviour(x plan.Expr) {
+func (b *keyBuilder) behaviour(x plan.Expr) {
 	switch x := x.(type) {
 	case *plan.Did:
 		b.no = b.no || x.Without != nil
@@ -299,7 +299,7 @@ func (b *questioner) behaviour(x plan.Expr) {
 	}
 }
 
-func (b *questioner) summary(s plan.Summary) {
+func (b *keyBuilder) summary(s plan.Summary) {
 	b.uint(uint64(len(s.Totals)))
 	for _, t := range s.Totals {
 		b.tag(byte(t.Fn))
@@ -312,7 +312,7 @@ func (b *questioner) summary(s plan.Summary) {
 	}
 }
 
-func (b *questioner) selector(s *plan.Selector, w plan.Window) {
+func (b *keyBuilder) selector(s *plan.Selector, w plan.Window) {
 	b.no = b.no || w.Own != nil
 	b.uint(uint64(len(s.Events)))
 	for _, e := range s.Events {
@@ -334,7 +334,7 @@ func (b *questioner) selector(s *plan.Selector, w plan.Window) {
 	}
 }
 
-func (b *questioner) prop(x *plan.Prop) {
+func (b *keyBuilder) prop(x *plan.Prop) {
 	events := make([]schema.EventID, 0, 8)
 	for e := range x.ByEvent {
 		events = append(events, e)
@@ -350,7 +350,7 @@ func (b *questioner) prop(x *plan.Prop) {
 }
 
 // compare writes a comparison. Where a TIMESTAMP attribute is compared with an instant, that is an edge.
-func (b *questioner) compare(x *plan.Cmp) {
+func (b *keyBuilder) compare(x *plan.Cmp) {
 	b.tag(tagCmp)
 	b.tag(byte(x.Op))
 	b.flag(x.Version)
@@ -371,7 +371,7 @@ func (b *questioner) compare(x *plan.Cmp) {
 	b.edge(at, a.ID, nil)
 }
 
-func (b *questioner) in(x *plan.In) {
+func (b *keyBuilder) in(x *plan.In) {
 	b.list(tagIn, x.X)
 	b.flag(x.HasNull)
 	b.uint(uint64(x.List))
@@ -389,7 +389,7 @@ func (b *questioner) in(x *plan.In) {
 }
 
 // call writes a function. That of the clock's day is given the day, that of the hour elsewhere is not kept.
-func (b *questioner) call(x *plan.Call) {
+func (b *keyBuilder) call(x *plan.Call) {
 	b.list(tagCall, x.Args...)
 	b.tag(byte(x.Fn))
 	b.typ(x.T)
@@ -401,7 +401,7 @@ func (b *questioner) call(x *plan.Call) {
 	}
 }
 
-func (b *questioner) caseOf(x *plan.Case) {
+func (b *keyBuilder) caseOf(x *plan.Case) {
 	b.tag(tagCase)
 	b.uint(uint64(len(x.Whens)))
 	for _, w := range x.Whens {

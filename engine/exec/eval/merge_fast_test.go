@@ -24,10 +24,10 @@ func oneByOne(x plan.Expr) plan.Expr {
 	return &plan.Case{Whens: []plan.When{{Cond: x, Then: yes}}, Else: no, T: plan.Of(schema.KindBool)}
 }
 
-// TestJointsAgree holds conditions over the order of events, asked a chunk at a time and in pieces, against the same
+// TestEventMergesAgree holds conditions over the order of events, asked a chunk at a time and in pieces, against the same
 // asked row by row.
-func TestJointsAgree(t *testing.T) {
-	defer func(n int) { jointPiece = n }(jointPiece)
+func TestEventMergesAgree(t *testing.T) {
+	defer func(n int) { mergePiece = n }(mergePiece)
 	sizes := []int{0, 1, 63, 64, 65, 1023, 1024, 1025, 65537}
 	if testing.Short() {
 		sizes = sizes[:8]
@@ -43,14 +43,14 @@ func TestJointsAgree(t *testing.T) {
 			}
 			for range plans {
 				x := p.Newer(2)
-				jointPiece = 1 << 20
+				mergePiece = 1 << 20
 				want, got := evaluate(t, &s.View, oneByOne(x)), evaluate(t, &s.View, x)
 				if !maps.Equal(want, got) {
 					t.Fatalf("%d rows, row by row %d: %s", len(got), len(want), evaltest.Show(x))
 				}
-				jointPiece = 1 + rng.IntN(500) + n/2000*250 // each piece is a pass over its chunk: tiny ones of a full chunk take many minutes
+				mergePiece = 1 + rng.IntN(500) + n/2000*250 // each piece is a pass over its chunk: tiny ones of a full chunk take many minutes
 				if got = evaluate(t, &s.View, x); !maps.Equal(want, got) {
-					t.Fatalf("in pieces of %d: %d rows, want %d: %s", jointPiece, len(got), len(want), evaltest.Show(x))
+					t.Fatalf("in pieces of %d: %d rows, want %d: %s", mergePiece, len(got), len(want), evaltest.Show(x))
 				}
 			}
 		})
@@ -111,7 +111,7 @@ func lastBits(t *testing.T, s *storage.Shard, x *plan.LastOf, quick bool) map[in
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := p.where.(*jointNode)
+	n := p.where.(*mergeNode)
 	if n.quick == nil {
 		t.Fatal("no way by bits")
 	}

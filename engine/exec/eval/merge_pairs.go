@@ -24,7 +24,7 @@ type withoutOf struct {
 	zone *calendar.Zone
 }
 
-func (c *compiler) without(x *plan.Did) (*joint, error) {
+func (c *compiler) without(x *plan.Did) (*eventMerge, error) {
 	zone := c.zone()
 	if x.Zone != "" {
 		var err error
@@ -32,7 +32,7 @@ func (c *compiler) without(x *plan.Did) (*joint, error) {
 			return nil, err
 		}
 	}
-	j := &joint{}
+	j := &eventMerge{}
 	alone, linked := sequence.Split(x.Without.Sel.Filter)
 	l, needs, err := c.link(linked)
 	if err != nil {
@@ -63,7 +63,7 @@ func (c *compiler) without(x *plan.Did) (*joint, error) {
 	return j, nil
 }
 
-func (a *withoutOf) answer(r *jointRow) (bool, error) {
+func (a *withoutOf) answer(r *mergedRow) (bool, error) {
 	if known, err := r.known(); !known || err != nil {
 		return a.did.Max == 0, err
 	}
@@ -93,7 +93,7 @@ func (a *withoutOf) answer(r *jointRow) (bool, error) {
 
 // pairs holds the events of part 1 against one of part 0 at a time.
 type pairs struct {
-	r       *jointRow
+	r       *mergedRow
 	link    *link
 	against int // events of part 1
 	byKey   bool
@@ -112,7 +112,7 @@ const manyPairs = 16
 // pairBudget bounds the pairs of one contact that are tried: it takes some seconds.
 const pairBudget = 50_000_000
 
-func (r *jointRow) pairsOf(l *link) pairs {
+func (r *mergedRow) pairsOf(l *link) pairs {
 	p := pairs{r: r, link: l, left: pairBudget}
 	for i := range r.events {
 		if r.events[i].Fits&againstBit != 0 {
@@ -187,13 +187,13 @@ type lastOf struct {
 	link link
 }
 
-func (c *compiler) lastOf(x *plan.LastOf) (*joint, error) {
+func (c *compiler) lastOf(x *plan.LastOf) (*eventMerge, error) {
 	l, _, err := c.link(sequence.LinkOn(x))
 	if err != nil {
 		return nil, err
 	}
 	a := &lastOf{x, l}
-	j := &joint{ask: a, loose: true}
+	j := &eventMerge{ask: a, loose: true}
 	if err := j.add(c, x.Of, x.Of.Filter, x.Window); err != nil {
 		return nil, err
 	}
@@ -208,7 +208,7 @@ func (c *compiler) lastOf(x *plan.LastOf) (*joint, error) {
 	return j, nil
 }
 
-func (a *lastOf) answer(r *jointRow) (bool, error) {
+func (a *lastOf) answer(r *mergedRow) (bool, error) {
 	p := r.pairsOf(&a.link)
 	last := r.newest(countedBit, a.x.N)
 	n, met := uint64(len(last)), uint64(0)
@@ -225,7 +225,7 @@ func (a *lastOf) answer(r *jointRow) (bool, error) {
 }
 
 // newest returns the last n events of a part, in no order; the events need not be in order.
-func (r *jointRow) newest(part uint32, n uint64) []int32 {
+func (r *mergedRow) newest(part uint32, n uint64) []int32 {
 	last := r.last[:0]
 	for i := range r.events {
 		if r.events[i].Fits&part != 0 {
@@ -262,10 +262,10 @@ func (r *jointRow) newest(part uint32, n uint64) []int32 {
 // shareOf gathers for share(): it is answered by Row.share, as it is a value.
 type shareOf struct{}
 
-func (shareOf) answer(*jointRow) (bool, error) { return false, nil }
+func (shareOf) answer(*mergedRow) (bool, error) { return false, nil }
 
-func (c *compiler) share(x *plan.Agg) (*joint, error) {
-	j := &joint{ask: shareOf{}, loose: true}
+func (c *compiler) share(x *plan.Agg) (*eventMerge, error) {
+	j := &eventMerge{ask: shareOf{}, loose: true}
 	if err := j.add(c, x.Sel, nil, x.Window); err != nil {
 		return nil, err
 	}
@@ -278,7 +278,7 @@ func (c *compiler) share(x *plan.Agg) (*joint, error) {
 
 // share returns the part of a contact's events that match.
 func (r *Row) share(a *plan.Agg) (scalar.Value, error) {
-	j, err := r.jointRow(a)
+	j, err := r.mergedRow(a)
 	if err != nil {
 		return scalar.Value{}, err
 	}

@@ -9,14 +9,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// funnel is a sequence of which each step takes the earliest event that fits. Part i of its joint is step i.
+// funnel is a sequence of which each step takes the earliest event that fits. Part i of its event merge is step i.
 type funnel struct {
 	*sequenceOf
-	x        *plan.Sequence
-	joint    *joint
-	events   []eventsOf // that its filters and its window look at
-	within   []sequence.Span
-	spanning sequence.Span
+	x          *plan.Sequence
+	eventMerge *eventMerge
+	events     []eventsOf // that its filters and its window look at
+	within     []sequence.Span
+	spanning   sequence.Span
 	// plain says that a step depends on nothing but the times of those before it, and that the window is the same for all.
 	plain bool
 }
@@ -30,7 +30,7 @@ func (c *compiler) funnelOf(x *plan.Sequence) (*funnel, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &funnel{sequenceOf: j.ask.(*sequenceOf), x: x, joint: j, spanning: sequence.NewSpan(x.Spanning, c.zone()), plain: x.Window.Own == nil}
+	f := &funnel{sequenceOf: j.ask.(*sequenceOf), x: x, eventMerge: j, spanning: sequence.NewSpan(x.Spanning, c.zone()), plain: x.Window.Own == nil}
 	for i, s := range x.Steps {
 		f.within = append(f.within, sequence.NewSpan(s.Within, c.zone()))
 		f.plain = f.plain && !s.Not && !s.Next && f.links[i].Cond == nil
@@ -54,7 +54,7 @@ type funnelWalk struct {
 }
 
 // run walks with the events of the row at hand.
-func (k *funnelWalk) run(f *funnel, r *jointRow) error {
+func (k *funnelWalk) run(f *funnel, r *mergedRow) error {
 	r.load(r.of)
 	k.reached, k.places = 0, k.places[:0]
 	for step, s := range f.x.Steps {
@@ -79,7 +79,7 @@ func (k *funnelWalk) run(f *funnel, r *jointRow) error {
 }
 
 // earliest returns the place of the first event that fits a positive step, or −1.
-func (k *funnelWalk) earliest(f *funnel, r *jointRow, step int) (int, error) {
+func (k *funnelWalk) earliest(f *funnel, r *mergedRow, step int) (int, error) {
 	from, to := 0, len(r.events)
 	if step > 0 {
 		previous := k.places[len(k.places)-1]
@@ -92,7 +92,7 @@ func (k *funnelWalk) earliest(f *funnel, r *jointRow, step int) (int, error) {
 }
 
 // barred says whether a step with NOT has an event between the positive step at a time and the one that was just chosen.
-func (k *funnelWalk) barred(f *funnel, r *jointRow, step int, previous int64) (bool, error) {
+func (k *funnelWalk) barred(f *funnel, r *mergedRow, step int, previous int64) (bool, error) {
 	for not := k.reached; not < step; not++ {
 		from := sameTimeFrom(r.events, k.places[len(k.places)-2])
 		at, err := k.find(f, r, not, from, len(r.events), min(k.chosen[step].Time, f.within[not].End(previous)))
@@ -104,7 +104,7 @@ func (k *funnelWalk) barred(f *funnel, r *jointRow, step int, previous int64) (b
 }
 
 // find returns the first place in a range whose event fits a step, is not chosen yet and is no later than an instant; or −1.
-func (k *funnelWalk) find(f *funnel, r *jointRow, step, from, to int, until int64) (int, error) {
+func (k *funnelWalk) find(f *funnel, r *mergedRow, step, from, to int, until int64) (int, error) {
 	for at := from; at < to && r.events[at].Time <= until; at++ {
 		e := &r.events[at]
 		if e.Fits>>step&1 == 0 || slices.Contains(k.places, at) {
@@ -130,7 +130,7 @@ func sameTimeFrom(events []sequence.Event, at int) int {
 
 // FunnelStep answers from the gathered events.
 func (r *Row) FunnelStep(x *plan.FunnelStep) (scalar.Value, error) {
-	j, err := r.jointRow(x)
+	j, err := r.mergedRow(x)
 	if err != nil {
 		return scalar.Value{}, err
 	}

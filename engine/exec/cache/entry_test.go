@@ -46,7 +46,7 @@ type everybody struct {
 	times []int64
 }
 
-func (e *everybody) Ask(alive, out []uint64) error {
+func (e *everybody) Evaluate(alive, out []uint64) error {
 	copy(out, alive)
 	for _, w := range alive {
 		for ; w != 0; w &= w - 1 {
@@ -60,7 +60,7 @@ func (e *everybody) Between(_ Edge, from, to int64, rows []uint64) (first, last 
 	return between(e.times, from, to, rows)
 }
 
-// between is Asker.Between where row i has times[i].
+// between is Evaluator.Between where row i has times[i].
 func between(times []int64, from, to int64, rows []uint64) (first, last int64) {
 	first, last = 1, 0
 	for i, t := range times {
@@ -77,7 +77,7 @@ func between(times []int64, from, to int64, rows []uint64) (first, last int64) {
 	return first, last
 }
 
-func take(t *testing.T, l *Leaf, v *storage.View, at int64, ask Asker) (count int, how Source) {
+func take(t *testing.T, l *Entry, v *storage.View, at int64, ask Evaluator) (count int, how Source) {
 	t.Helper()
 	p, how, err := l.Take(v, 0, []Edge{{At: at}}, ask)
 	if err != nil {
@@ -100,7 +100,7 @@ func TestAnswersHoldBetweenTimes(t *testing.T) {
 	alloc := slab.New()
 	store, set := newSet(alloc, 1<<20)
 	s := testShard(t, alloc, 500)
-	l := set.Find(&Question{Key: "all", Edges: []Edge{{}}})
+	l := set.Find(&Predicate{Key: "all", Edges: []Edge{{}}})
 	ask := &everybody{times: []int64{1000, 5000, 9000}}
 	for i, step := range []struct {
 		at    int64
@@ -124,7 +124,7 @@ func TestAnswersHoldBetweenTimes(t *testing.T) {
 		{at: 100, grow: 100, count: 603, how: Made, asked: 603},
 		{at: 100 + 2*longest, count: 603, how: Made, asked: 603},
 		{at: 100, count: -1, how: Nothing}, // who asks about the past starts to wait anew …
-		{at: 100 + 2*longest + 2*mostAhead, count: 603, how: Updated},
+		{at: 100 + 2*longest + 2*maxAhead, count: 603, how: Updated},
 		{at: 100, count: -1, how: Nothing}, // … after each answer of now
 		{at: 100, count: -1, how: Nothing},
 		{at: 100, count: -1, how: Nothing},
@@ -141,7 +141,7 @@ func TestAnswersHoldBetweenTimes(t *testing.T) {
 		t.Errorf("after Close: %+v", got)
 	}
 	if count, _ := take(t, l, &s.View, 100, ask); count != -1 {
-		t.Error("a leaf of a closed set answers")
+		t.Error("an entry of a closed set answers")
 	}
 }
 
@@ -151,7 +151,7 @@ func TestAnswersGrow(t *testing.T) {
 	_, set := newSet(alloc, 1<<20)
 	defer set.Close()
 	s := testShard(t, alloc, 100)
-	l := set.Find(&Question{Key: "all", Edges: []Edge{{}}})
+	l := set.Find(&Predicate{Key: "all", Edges: []Edge{{}}})
 	updated := 0
 	for s.Rows() < 3000 {
 		count, how := take(t, l, &s.View, 0, &everybody{})
@@ -168,35 +168,35 @@ func TestAnswersGrow(t *testing.T) {
 	}
 }
 
-// TestLastLeafMakesRoom asks for more room than there is while what others have been promised is no leaf yet.
-func TestLastLeafMakesRoom(t *testing.T) {
+// TestLastEntryMakesRoom asks for more room than there is while what others have been promised is no entry yet.
+func TestLastEntryMakesRoom(t *testing.T) {
 	store, set := newSet(slab.New(), 1<<10)
 	defer set.Close()
-	if set.Find(&Question{Key: "one"}) == nil {
-		t.Fatal("there is no room for one leaf")
+	if set.Find(&Predicate{Key: "one"}) == nil {
+		t.Fatal("there is no room for one entry")
 	}
 	store.used.Add(2 << 10)
-	if set.Find(&Question{Key: "two"}) != nil {
-		t.Error("there is room for a leaf beyond the budget")
+	if set.Find(&Predicate{Key: "two"}) != nil {
+		t.Error("there is room for an entry beyond the budget")
 	}
 	store.used.Add(-2 << 10)
 }
 
 func TestOnlyWhatIsAskedAgainIsKept(t *testing.T) {
 	set := NewStore(slab.New(), 1<<20).Set()
-	q := &Question{Key: "again"}
+	q := &Predicate{Key: "again"}
 	for i := range 3 {
 		if l := set.Find(q); (l != nil) != (i == 2) {
-			t.Errorf("asking %d: leaf %v", i+1, l)
+			t.Errorf("asking %d: entry %v", i+1, l)
 		}
 		for j := range 5 {
-			if set.Find(&Question{Key: fmt.Sprint("once", i, j)}) != nil {
-				t.Error("a question that was asked once has a leaf")
+			if set.Find(&Predicate{Key: fmt.Sprint("once", i, j)}) != nil {
+				t.Error("a question that was asked once has an entry")
 			}
 		}
 	}
 	if NewStore(slab.New(), 0).Set().Find(q) != nil {
-		t.Error("a store without a budget keeps leaves")
+		t.Error("a store without a budget keeps entries")
 	}
 }
 
@@ -207,12 +207,12 @@ func TestBudget(t *testing.T) {
 	store, set := newSet(alloc, budget)
 	s := testShard(t, alloc, 30_000) // 3.7 KiB of bits
 	ask := &everybody{}
-	dear := &Question{Key: "dear", Edges: []Edge{{}}}
+	dear := &Predicate{Key: "dear", Edges: []Edge{{}}}
 	for i := range 200 {
-		for _, q := range []*Question{dear, {Key: fmt.Sprint(i), Edges: []Edge{{}}}} {
+		for _, q := range []*Predicate{dear, {Key: fmt.Sprint(i), Edges: []Edge{{}}}} {
 			l := set.Find(q)
 			if l == nil {
-				t.Fatalf("no leaf for question %q", q.Key)
+				t.Fatalf("no entry for question %q", q.Key)
 			}
 			if _, how := take(t, l, &s.View, 0, ask); q == dear && i > 0 && how != Kept {
 				t.Errorf("what is asked all the time was evicted (%d)", how)
@@ -237,7 +237,7 @@ func TestPinsDoNotTakeLeavesBack(t *testing.T) {
 	_, set := newSet(alloc, 1<<20)
 	defer set.Close()
 	s := testShard(t, alloc, 500)
-	l := set.Find(&Question{Key: "all", Edges: []Edge{{}}})
+	l := set.Find(&Predicate{Key: "all", Edges: []Edge{{}}})
 	pin := s.Pin()
 	defer pin.Release()
 	grow(t, s, 500, 600)
@@ -253,7 +253,7 @@ func TestPinsDoNotTakeLeavesBack(t *testing.T) {
 	}
 }
 
-// TestIdleShardsTakeLittle holds what the leaves of a shard take that nobody asks: a node may have 100,000 of them.
+// TestIdleShardsTakeLittle holds what the entries of a shard take that nobody asks: a node may have 100,000 of them.
 func TestIdleShardsTakeLittle(t *testing.T) {
 	store := NewStore(slab.New(), 1<<20)
 	sets := make([]*Set, 1000)

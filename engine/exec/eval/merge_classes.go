@@ -8,11 +8,11 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// Where a joint's key is a TEXT of few values, the values of a row's events are one word, with a bit for each class: the key
+// Where an event merge's key is a TEXT of few values, the values of a row's events are one word, with a bit for each class: the key
 // modulo maxClasses. With more values, those of different classes still differ.
 
 // noteClasses sets, for all rows, a bit for the class of each value that an event of part 1 has; false if texts have no classes.
-func (j *joint) noteClasses(w *Worker, s *Source, values *[kernel.Rows]uint64) (bool, error) {
+func (j *eventMerge) noteClasses(w *Worker, s *Source, values *[kernel.Rows]uint64) (bool, error) {
 	clear(values[:s.n])
 	p := &j.parts[1]
 	for c := w.cursor(p.sel, p.win, s.chunk); c.advance(); {
@@ -38,7 +38,7 @@ func (j *joint) noteClasses(w *Worker, s *Source, values *[kernel.Rows]uint64) (
 
 // classesIn returns the classes of the values of a block and its events that are taken, nil for all; false if texts have
 // no classes.
-func (j *joint) classesIn(w *Worker, c *cursor) (l classLane, taken []uint64, ok bool, err error) {
+func (j *eventMerge) classesIn(w *Worker, c *cursor) (l classLane, taken []uint64, ok bool, err error) {
 	if !c.whole() {
 		if taken, err = c.events(); err != nil {
 			return l, nil, false, err
@@ -70,7 +70,7 @@ type classLane struct {
 }
 
 // lane returns the classes of a block's values; false if each text would have to be hashed for them.
-func (j *joint) lane(w *Worker, c *cursor) (classLane, bool) {
+func (j *eventMerge) lane(w *Worker, c *cursor) (classLane, bool) {
 	t := j.typeOf(c.event)
 	if !c.block.PropInto(t.key, &w.term) || w.term.Enc() == column.AllNull {
 		return classLane{}, true

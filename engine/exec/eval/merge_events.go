@@ -13,44 +13,45 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// joint is the events of several selectors of one condition, gathered together: each once, with a bit for every
-// selector that takes it. What asks for the order of events, or holds events against events, is asked of those.
-type joint struct {
-	parts []jointPart
-	types []jointType // in creation order
-	all   bool        // events that no part takes are gathered too, up to the clock
-	ask   asker
-	loose bool        // it is asked of events in no order
+// eventMerge merges the events of several selectors per contact, for the conditions that compare events with each other or depend on their
+// order: sequences, funnels and anti-joins (WITHOUT). A selector is a set of event types with a filter. Each event is gathered once, with a
+// bit for every selector that matches it.
+type eventMerge struct {
+	parts []mergeInput
+	types []mergeType // in creation order
+	all   bool        // events that no selector matches are gathered too, up to the clock
+	ask   asker       // evaluates the condition on the merged events of one row
+	loose bool        // the condition does not need the events sorted
 	extra []plan.Expr // whose events the ends of windows and the filters look at
 	own   *ends       // see needKnown
-	need  []need      // asked first
-	quick shortcut    // asked then; may be nil
+	need  []need      // checked first, on bitmaps
+	quick shortcut    // tried next; may be nil
 
-	inline         bool // every event is gathered with its key (joint_keys.go)
+	inline         bool // every event is gathered with its key (merge_keys.go)
 	keysMayCollide bool // two texts may have one key
-	classesDiffer  bool // different texts have different classes (joint_classes.go)
+	classesDiffer  bool // different texts have different classes (merge_classes.go)
 }
 
-// shortcut answers for most rows of a chunk without gathering their events.
+// shortcut evaluates the condition for most rows of a chunk without gathering their events.
 type shortcut interface {
-	// answer sets in out the rows of some that match, or that do not if neg, and clears in some those that it answered for.
+	// answer decides as many of the rows in some as it can, and clears them there. It sets in out those that match, or that do not if neg.
 	answer(w *Worker, s *Source, some, out []uint64, neg bool) error
 }
 
-// need is an event without which the answer for a row is that of a simpler condition.
+// need is a prefilter: for a row that lacks the event did, the condition reduces to the simpler one other.
 type need struct {
 	did   *didNode
 	other node
 }
 
-// jointPart is one selector; its window holds for all contacts. Ends of a contact's own are a part of the filter.
-type jointPart struct {
+// mergeInput is one selector, with a window that is the same for all contacts. Bounds that differ by contact are part of its filter.
+type mergeInput struct {
 	sel *selector
 	win plan.Window
 }
 
-// jointType is an event type with the parts that ask for it and the window of them all.
-type jointType struct {
+// mergeType is an event type with the selectors that read it, and the union of their windows.
+type mergeType struct {
 	event schema.EventID
 	parts []int
 	win   plan.Window
@@ -60,30 +61,30 @@ type jointType struct {
 	texts textKeys      // if the key is a TEXT
 }
 
-// asker answers from the events of one row.
+// asker evaluates a condition on the merged events of one row.
 type asker interface {
-	answer(r *jointRow) (bool, error)
+	answer(r *mergedRow) (bool, error)
 }
 
-func (j *joint) needs() []plan.Expr {
+func (j *eventMerge) needs() []plan.Expr {
 	if j == nil {
 		return nil
 	}
 	return j.extra
 }
 
-// add adds a part.
-func (j *joint) add(c *compiler, sel *plan.Selector, filter plan.Expr, win plan.Window) error {
+// add adds a selector.
+func (j *eventMerge) add(c *compiler, sel *plan.Selector, filter plan.Expr, win plan.Window) error {
 	s, err := c.selectorWithin(&plan.Selector{Events: sel.Events, Filter: filter, Keep: sel.Keep}, win)
 	if err != nil {
 		return err
 	}
-	j.parts = append(j.parts, jointPart{s, win})
+	j.parts = append(j.parts, mergeInput{s, win})
 	return nil
 }
 
-// needKnown prepares jointRow.known, for a joint whose answer depends on whether a contact's own window is known.
-func (j *joint) needKnown(c *compiler, win plan.Window) error {
+// needKnown prepares mergedRow.known, for an event merge whose answer depends on whether a contact's own window is known.
+func (j *eventMerge) needKnown(c *compiler, win plan.Window) error {
 	own, needs, err := c.ends(win)
 	j.own = own
 	j.extra = append(j.extra, needs...)
@@ -91,7 +92,7 @@ func (j *joint) needKnown(c *compiler, win plan.Window) error {
 }
 
 // index lists the types; events names them if all of their events up to the clock are gathered.
-func (j *joint) index(events []schema.EventID, clock int64) {
+func (j *eventMerge) index(events []schema.EventID, clock int64) {
 	j.all = events != nil
 	for _, p := range j.parts {
 		events = append(events[:len(events):len(events)], p.sel.events...)
@@ -99,7 +100,7 @@ func (j *joint) index(events []schema.EventID, clock int64) {
 	events = slices.Clone(events)
 	slices.Sort(events)
 	for _, e := range slices.Compact(events) {
-		t := jointType{event: e, keep: math.MaxInt64, win: plan.Window{From: math.MaxInt64, To: math.MinInt64}}
+		t := mergeType{event: e, keep: math.MaxInt64, win: plan.Window{From: math.MaxInt64, To: math.MinInt64}}
 		for i, p := range j.parts {
 			if j.all {
 				t.win.From, t.win.To = min(t.win.From, p.win.From), clock
@@ -116,15 +117,15 @@ func (j *joint) index(events []schema.EventID, clock int64) {
 }
 
 // size returns about how many events of a chunk lie in the windows.
-func (j *joint) size(view *storage.View, chunk int) (n int) {
+func (j *eventMerge) size(view *storage.View, chunk int) (n int) {
 	for i := range j.types {
 		n += j.types[i].size(view, chunk)
 	}
 	return n
 }
 
-// size is joint.size for one type.
-func (t *jointType) size(view *storage.View, chunk int) int {
+// size is eventMerge.size for one type.
+func (t *mergeType) size(view *storage.View, chunk int) int {
 	tl := view.Tile(t.event, chunk)
 	if tl == nil {
 		return 0
@@ -132,10 +133,10 @@ func (t *jointType) size(view *storage.View, chunk int) int {
 	return tl.About(t.win.From, t.win.To)
 }
 
-// jointRows is the events of a joint for the rows of a chunk.
-type jointRows struct {
-	of     *joint
-	blocks []jointBlock
+// mergedEvents holds the gathered events of one chunk, grouped by row.
+type mergedEvents struct {
+	of     *eventMerge
+	blocks []mergeBlock
 	start  []uint32 // of each row's events; one more than rows
 	at     []sequence.Event
 
@@ -146,21 +147,21 @@ type jointRows struct {
 	matcher sequence.Matcher
 }
 
-// jointBlock is a block whose events are named first, first+1, …: in order, at equal times.
-type jointBlock struct {
+// mergeBlock is a block whose events have the references first, first+1, and so on. References order the events that have equal times.
+type mergeBlock struct {
 	first uint32
 	eventBlock
 }
 
-const jointBytes = 2 + 2*24
+const mergeBytes = 2 + 2*24
 
-func (l *jointRows) bytes() int64 { return int64(len(l.at)) * jointBytes }
+func (l *mergedEvents) bytes() int64 { return int64(len(l.at)) * mergeBytes }
 
 // row returns the events of a row, in no order.
-func (l *jointRows) row(i int) []sequence.Event { return l.at[l.start[i]:l.start[i+1]] }
+func (l *mergedEvents) row(i int) []sequence.Event { return l.at[l.start[i]:l.start[i+1]] }
 
 // find returns the block and place of an event.
-func (l *jointRows) find(ref uint32) (*eventBlock, int) {
+func (l *mergedEvents) find(ref uint32) (*eventBlock, int) {
 	lo, hi := 0, len(l.blocks)
 	for hi-lo > 1 {
 		if mid := (lo + hi) / 2; l.blocks[mid].first <= ref {
@@ -173,8 +174,8 @@ func (l *jointRows) find(ref uint32) (*eventBlock, int) {
 }
 
 // gather collects the events of the rows alive, and counts their memory.
-func (j *joint) gather(w *Worker, chunk int, alive []uint64) (*jointRows, error) {
-	l := &jointRows{}
+func (j *eventMerge) gather(w *Worker, chunk int, alive []uint64) (*mergedEvents, error) {
+	l := &mergedEvents{}
 	mask := new([kernel.RowWords]uint64)
 	copy(mask[:], alive)
 	if err := j.gatherInto(l, w, chunk, mask); err != nil {
@@ -183,8 +184,8 @@ func (j *joint) gather(w *Worker, chunk int, alive []uint64) (*jointRows, error)
 	return l, w.Reserve(l.bytes())
 }
 
-// gatherInto is gather into memory that is used again, and is not counted.
-func (j *joint) gatherInto(l *jointRows, w *Worker, chunk int, mask *[kernel.RowWords]uint64) error {
+// gatherInto is gather into a reused buffer, which does not count against the memory budget.
+func (j *eventMerge) gatherInto(l *mergedEvents, w *Worker, chunk int, mask *[kernel.RowWords]uint64) error {
 	l.of, l.blocks, l.rows, l.raw = j, l.blocks[:0], l.rows[:0], l.raw[:0]
 	n := w.view.ChunkLen(chunk)
 	l.start = append(l.start[:0], make([]uint32, n+1)...)
@@ -206,7 +207,7 @@ func (j *joint) gatherInto(l *jointRows, w *Worker, chunk int, mask *[kernel.Row
 			if b.MaxTime() < t.win.From {
 				continue
 			}
-			l.blocks = append(l.blocks, jointBlock{first, eventBlock{t.event, b}})
+			l.blocks = append(l.blocks, mergeBlock{first, eventBlock{t.event, b}})
 			if err := l.block(w, t, b, chunk, first, mask); err != nil {
 				return err
 			}
@@ -221,7 +222,7 @@ func (j *joint) gatherInto(l *jointRows, w *Worker, chunk int, mask *[kernel.Row
 }
 
 // block collects the events of a block.
-func (l *jointRows) block(w *Worker, t *jointType, b tile.Block, chunk int, first uint32, mask *[kernel.RowWords]uint64) error {
+func (l *mergedEvents) block(w *Worker, t *mergeType, b tile.Block, chunk int, first uint32, mask *[kernel.RowWords]uint64) error {
 	defer w.Release(w.Mark())
 	n := b.Len()
 	taken, wanted := w.Words(n), w.Words(n)
@@ -257,7 +258,7 @@ func (l *jointRows) block(w *Worker, t *jointType, b tile.Block, chunk int, firs
 }
 
 // take appends events with the bits of the parts that they are of.
-func (l *jointRows) take(t *jointType, b tile.Block, first uint32, taken []uint64, words *[sequence.MaxSteps][]uint64) {
+func (l *mergedEvents) take(t *mergeType, b tile.Block, first uint32, taken []uint64, words *[sequence.MaxSteps][]uint64) {
 	rows, at, start, unit := b.Rows(), b.T(), b.Start(), b.Unit()
 	r16, r32 := b.Res()
 	for k, word := range taken {
@@ -282,8 +283,8 @@ func (l *jointRows) take(t *jointType, b tile.Block, first uint32, taken []uint6
 	}
 }
 
-// sort puts the events in the order of their rows.
-func (l *jointRows) sort() {
+// sort groups the events by row, with a counting sort.
+func (l *mergedEvents) sort() {
 	total := uint32(0)
 	for i, n := range l.start {
 		l.start[i] = total
@@ -302,13 +303,13 @@ func (l *jointRows) sort() {
 	l.start[0] = 0
 }
 
-// forget drops what aliases the view's memory.
-func (j *jointScratch) forget() {
+// forget drops the pointers into the view's memory.
+func (j *mergeScratch) forget() {
 	l := &j.rows
 	clear(l.blocks[:cap(l.blocks)])
 	l.of = nil
 	if j.passes != nil {
 		clear(j.passes.firstRefs)
 	}
-	j.row = jointRow{Row: Row{some: j.row.some}, keys: j.row.keys, last: j.row.last}
+	j.row = mergedRow{Row: Row{some: j.row.some}, keys: j.row.keys, last: j.row.last}
 }

@@ -13,22 +13,22 @@ import (
 // unmet answers DID … WITHOUT in two passes: the events behind WITHOUT are listed, and those before it are counted where the list
 // has no other event with their key.
 type unmet struct {
-	joint    *joint
-	keyed    bool     // else any other event meets one
-	keys     keyRange // if keyed
-	classes  bool     // the key is a TEXT, and no event is on both sides
-	exists   *didNode // of the events that are counted
-	min, max uint64
+	eventMerge *eventMerge
+	keyed      bool     // else any other event meets one
+	keys       keyRange // if keyed
+	classes    bool     // the key is a TEXT, and no event is on both sides
+	exists     *didNode // of the events that are counted
+	min, max   uint64
 }
 
 // newUnmet returns nil where days are counted, the filter behind WITHOUT compares more than a key, or the answer for a contact
 // whose own window is not known differs from that for one without events.
-func newUnmet(j *joint, x *plan.Did, l *link) shortcut {
+func newUnmet(j *eventMerge, x *plan.Did, l *link) shortcut {
 	countsUnknown := x.Window.Own != nil && x.Min == 0 && x.Max > 0
 	if x.Days || countsUnknown || l.Steps != 0 && !j.inline {
 		return nil
 	}
-	u := &unmet{joint: j, keyed: l.Steps != 0, exists: j.parts[0].exists(), min: x.Min, max: x.Max}
+	u := &unmet{eventMerge: j, keyed: l.Steps != 0, exists: j.parts[0].exists(), min: x.Min, max: x.Max}
 	if u.keyed {
 		u.keys = keyRange{asking: l.Same.Other.ByEvent, asked: l.Same.Prop.ByEvent}
 	}
@@ -37,8 +37,8 @@ func newUnmet(j *joint, x *plan.Did, l *link) shortcut {
 }
 
 func (u *unmet) answer(w *Worker, s *Source, some, out []uint64, neg bool) error {
-	p := u.joint.begin(w, s, some)
-	defer w.endJoint()
+	p := u.eventMerge.begin(w, s, some)
+	defer w.endMerge()
 	counts := scan.Sized(&p.counts, s.n)
 	done, err := u.countByClasses(&p, s, counts)
 	if !done && err == nil {
@@ -54,12 +54,12 @@ func (u *unmet) answer(w *Worker, s *Source, some, out []uint64, neg bool) error
 // countByClasses counts the unmet events of all rows with a word for each row in place of the list. It returns false if the values are
 // too many for that.
 func (u *unmet) countByClasses(p *passes, s *Source, counts []uint32) (done bool, err error) {
-	w, j := p.w, u.joint
+	w, j := p.w, u.eventMerge
 	if !u.classes || !j.classesDiffer {
 		return false, nil
 	}
-	values := &w.joint().quickRows().values
-	defer w.endJoint()
+	values := &w.eventMerge().quickRows().values
+	defer w.endMerge()
 	if ok, err := j.noteClasses(w, s, values); !ok || err != nil {
 		return false, err
 	}
@@ -94,8 +94,8 @@ func (u *unmet) countByList(p *passes, s *Source, some []uint64, counts []uint32
 	against := p.list(0)
 	how := pass{part: 1, keyed: u.keyed, fills: against}
 	if u.keyed {
-		counted := &u.joint.parts[0]
-		how.sel = u.keys.narrow(p.w, u.joint.parts[1].sel, s.chunk, counted.sel.events, counted.win)
+		counted := &u.eventMerge.parts[0]
+		how.sel = u.keys.narrow(p.w, u.eventMerge.parts[1].sel, s.chunk, counted.sel.events, counted.win)
 	}
 	if err := p.listAll(how); err != nil {
 		return err
@@ -125,7 +125,7 @@ func (u *unmet) met(p *passes, against *eventList, row uint16, e *sequence.Event
 	for i := range events {
 		other := &events[i]
 		fits := other.key == e.Key && other.ref != e.Ref
-		if i == longestWalk || fits && u.keyed && !u.joint.trusts() {
+		if i == longestWalk || fits && u.keyed && !u.eventMerge.trusts() {
 			p.leave(row)
 			return true
 		}

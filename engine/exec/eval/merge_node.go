@@ -10,14 +10,14 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// jointOf compiles a condition or aggregate that is asked of the events of several selectors; nil if x is none.
-func (c *compiler) jointOf(x plan.Expr) (*joint, error) {
-	j, err := c.joint(x)
+// mergeOf compiles a condition or an aggregate that needs the events of several selectors together. It returns nil for any other.
+func (c *compiler) mergeOf(x plan.Expr) (*eventMerge, error) {
+	j, err := c.eventMerge(x)
 	c.own = c.own || j != nil // the keys of its texts are those of this shard
 	return j, err
 }
 
-func (c *compiler) joint(x plan.Expr) (*joint, error) {
+func (c *compiler) eventMerge(x plan.Expr) (*eventMerge, error) {
 	switch x := x.(type) {
 	case *plan.Sequence:
 		return c.sequence(x)
@@ -26,7 +26,7 @@ func (c *compiler) joint(x plan.Expr) (*joint, error) {
 		if err != nil {
 			return nil, err
 		}
-		return f.joint, nil
+		return f.eventMerge, nil
 	case *plan.LastOf:
 		return c.lastOf(x)
 	case *plan.Did:
@@ -41,30 +41,30 @@ func (c *compiler) joint(x plan.Expr) (*joint, error) {
 	return nil, nil
 }
 
-// jointNode evaluates a joint over a chunk: the rows that can match are found by bits, a shortcut answers for most of
-// them, and the events of the others are gathered and asked row by row.
-type jointNode struct {
-	*joint
+// mergeNode evaluates an event merge over a chunk in three steps: bitmaps exclude the rows that cannot match, a shortcut decides most of
+// the rest, and the events of the remaining rows are gathered and evaluated row by row.
+type mergeNode struct {
+	*eventMerge
 	events []eventsOf
 	neg    bool
 }
 
-func (c *compiler) jointNode(x plan.Expr, neg bool) (node, error) {
-	j, err := c.jointOf(x)
+func (c *compiler) mergeNode(x plan.Expr, neg bool) (node, error) {
+	j, err := c.mergeOf(x)
 	if err != nil {
 		return nil, err
 	}
-	n := &jointNode{joint: j, neg: neg}
+	n := &mergeNode{eventMerge: j, neg: neg}
 	n.events, err = c.eventsOf(j.extra)
 	return n, err
 }
 
-func (n *jointNode) cost() int { return 2000 * (1 + len(n.events)) * len(n.parts) }
+func (n *mergeNode) cost() int { return 2000 * (1 + len(n.events)) * len(n.parts) }
 
-// jointPiece is the number of events that are gathered at once: more are gathered in several passes. Tests change it.
-var jointPiece = 1 << 20
+// mergePiece is the number of events that are gathered at once: more are gathered in several passes. Tests change it.
+var mergePiece = 1 << 20
 
-func (n *jointNode) eval(w *Worker, s *Source, alive, out []uint64) error {
+func (n *mergeNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
 	some := w.Words(s.n)
 	copy(some, alive)
@@ -85,7 +85,7 @@ func (n *jointNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 		return err
 	}
 	defer w.Free(lines)
-	size := 1 + n.size(w.view, s.chunk)/jointPiece
+	size := 1 + n.size(w.view, s.chunk)/mergePiece
 	for piece := range size {
 		if err := n.piece(w, s, some, out, lines, s.n*piece/size, s.n*(piece+1)/size); err != nil {
 			return err
@@ -95,7 +95,7 @@ func (n *jointNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 }
 
 // narrow clears the rows that lack an event which is needed, and sets those of them that are an answer anyway.
-func (n *jointNode) narrow(w *Worker, s *Source, some, out []uint64) error {
+func (n *mergeNode) narrow(w *Worker, s *Source, some, out []uint64) error {
 	defer w.Release(w.Mark())
 	have, answer := w.Words(s.n), w.Words(s.n)
 	for _, d := range n.need {
@@ -122,7 +122,7 @@ func (n *jointNode) narrow(w *Worker, s *Source, some, out []uint64) error {
 }
 
 // piece asks the rows from a number to a number.
-func (n *jointNode) piece(w *Worker, s *Source, some, out []uint64, lines []*timeline, from, to int) error {
+func (n *mergeNode) piece(w *Worker, s *Source, some, out []uint64, lines []*timeline, from, to int) error {
 	defer w.Release(w.Mark())
 	mask := w.RowBits()
 	copy(mask[:], some)
@@ -130,13 +130,13 @@ func (n *jointNode) piece(w *Worker, s *Source, some, out []uint64, lines []*tim
 	if !kernel.Any(mask[:]) {
 		return nil
 	}
-	j := w.joint()
-	defer w.endJoint()
+	j := w.eventMerge()
+	defer w.endMerge()
 	l, r := &j.rows, &j.row
 	if err := n.gatherInto(l, w, s.chunk, mask); err != nil {
 		return err
 	}
-	*r = jointRow{Row: Row{w: w, lines: lines, some: r.some}, of: l, keys: r.keys, last: r.last}
+	*r = mergedRow{Row: Row{w: w, lines: lines, some: r.some}, of: l, keys: r.keys, last: r.last}
 	for i := range scan.RowsOf(mask[:len(some)]) {
 		r.MoveTo(s, i)
 		ok, err := r.ask(l)
@@ -165,31 +165,31 @@ func keepRows(bits []uint64, from, to int) {
 	}
 }
 
-// joint answers a condition from the gathered events.
-func (r *Row) joint(x plan.Expr) (bool, error) {
-	j, err := r.jointRow(x)
+// eventMerge answers a condition from the gathered events.
+func (r *Row) eventMerge(x plan.Expr) (bool, error) {
+	j, err := r.mergedRow(x)
 	if err != nil {
 		return false, err
 	}
 	return j.ask(j.of)
 }
 
-func (r *Row) jointRow(x plan.Expr) (*jointRow, error) {
+func (r *Row) mergedRow(x plan.Expr) (*mergedRow, error) {
 	for _, l := range r.lines {
 		if l.of == x {
 			of := *r
 			of.isEvent = false
-			return &jointRow{Row: of, of: l.joint}, nil
+			return &mergedRow{Row: of, of: l.eventMerge}, nil
 		}
 	}
 	return nil, diag.New(diag.Internal, diag.Span{}, "events of a condition were not gathered")
 }
 
-// jointRow is a contact with the events of a joint.
-type jointRow struct {
+// mergedRow is a contact with the events of an event merge.
+type mergedRow struct {
 	Row
-	of     *jointRows
-	events []sequence.Event // of the row, in total order unless the joint is loose
+	of     *mergedEvents
+	events []sequence.Event // of the row, in total order unless the event merge is loose
 	keys   []pairKey        // scratch of pairs
 	last   []int32          // scratch of newest
 	chosen [1]sequence.Event
@@ -198,7 +198,7 @@ type jointRow struct {
 }
 
 // ask answers for the row at hand.
-func (r *jointRow) ask(l *jointRows) (bool, error) {
+func (r *mergedRow) ask(l *mergedEvents) (bool, error) {
 	r.load(l)
 	ok, err := l.of.ask.answer(r)
 	if errors.Is(err, sequence.ErrBudget) {
@@ -209,15 +209,15 @@ func (r *jointRow) ask(l *jointRows) (bool, error) {
 }
 
 // load sets r.events.
-func (r *jointRow) load(l *jointRows) {
+func (r *mergedRow) load(l *mergedEvents) {
 	r.of, r.events = l, l.row(r.row)
 	if !l.of.loose {
 		order(r.events)
 	}
 }
 
-// known says whether the ends of the window of joint.needKnown are: true where they are not the contact's own.
-func (r *jointRow) known() (bool, error) {
+// known says whether the ends of the window of eventMerge.needKnown are: true where they are not the contact's own.
+func (r *mergedRow) known() (bool, error) {
 	_, ok, err := r.of.of.own.of(&r.Row, plan.Window{})
 	return ok, err
 }

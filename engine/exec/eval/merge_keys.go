@@ -18,7 +18,7 @@ import (
 )
 
 // Where filters compare one property of each event type, events are gathered with a key: an integer that is equal where the
-// values are. The key of a number is the number. For texts it is chosen when the joint is compiled for a shard, so that workers
+// values are. The key of a number is the number. For texts it is chosen when the event merge is compiled for a shard, so that workers
 // only read:
 //
 //   - Properties that share one dictionary have their codes as keys. No text is read.
@@ -27,8 +27,8 @@ import (
 //
 // A text that is compared with a KEY always has its hash as its key, since that is what the KEY holds.
 
-// keyBy has the events of a joint gathered with their keys, where filters compare one property of each type.
-func (j *joint) keyBy(view *storage.View, links []link) {
+// keyBy has the events of an event merge gathered with their keys, where filters compare one property of each type.
+func (j *eventMerge) keyBy(view *storage.View, links []link) {
 	inline := false
 	add := func(part int, p *plan.Prop) bool {
 		for _, e := range j.parts[part].sel.events {
@@ -58,7 +58,7 @@ func (j *joint) keyBy(view *storage.View, links []link) {
 	j.chooseTextKeys(view, links)
 }
 
-func (j *joint) typeOf(e schema.EventID) *jointType {
+func (j *eventMerge) typeOf(e schema.EventID) *mergeType {
 	for i := range j.types {
 		if j.types[i].event == e {
 			return &j.types[i]
@@ -68,7 +68,7 @@ func (j *joint) typeOf(e schema.EventID) *jointType {
 }
 
 // trusts says whether events with one key have one value.
-func (j *joint) trusts() bool { return j.inline && !j.keysMayCollide }
+func (j *eventMerge) trusts() bool { return j.inline && !j.keysMayCollide }
 
 // textKeys says how the codes of one event type's dictionary become keys.
 type textKeys struct {
@@ -88,7 +88,7 @@ const (
 var maxKeyTable = 1 << 16
 
 // chooseTextKeys decides what the keys of texts are.
-func (j *joint) chooseTextKeys(view *storage.View, links []link) {
+func (j *eventMerge) chooseTextKeys(view *storage.View, links []link) {
 	var textWithText, textWithKey bool
 	for _, l := range links {
 		if l.Same == nil {
@@ -125,7 +125,7 @@ func (j *joint) chooseTextKeys(view *storage.View, links []link) {
 }
 
 // worthHashingAll says whether a dictionary is small beside the events of the types that use it.
-func worthHashingAll(view *storage.View, d *column.Dict, types []*jointType) bool {
+func worthHashingAll(view *storage.View, d *column.Dict, types []*mergeType) bool {
 	events := 0
 	for _, t := range types {
 		for chunk := range view.Chunks() {
@@ -136,8 +136,8 @@ func worthHashingAll(view *storage.View, d *column.Dict, types []*jointType) boo
 }
 
 // keyDicts returns the dictionaries of the keys that are texts, each with the types that use it.
-func (j *joint) keyDicts(view *storage.View) map[*column.Dict][]*jointType {
-	dicts := map[*column.Dict][]*jointType{}
+func (j *eventMerge) keyDicts(view *storage.View) map[*column.Dict][]*mergeType {
+	dicts := map[*column.Dict][]*mergeType{}
 	for i := range j.types {
 		t := &j.types[i]
 		if d := view.Events.Texts(t.event, t.key); d != nil {
@@ -148,7 +148,7 @@ func (j *joint) keyDicts(view *storage.View) map[*column.Dict][]*jointType {
 }
 
 // sizeIn returns about how many events of a shard lie in the windows.
-func (j *joint) sizeIn(view *storage.View) (n int) {
+func (j *eventMerge) sizeIn(view *storage.View) (n int) {
 	for chunk := range view.Chunks() {
 		n += j.size(view, chunk)
 	}
@@ -184,7 +184,7 @@ func (k *textKeys) fill(d *column.Dict, numbers *keyNumbers) {
 }
 
 // setKeys sets the keys of events of a block, which are named from first on.
-func (t *jointType) setKeys(w *Worker, b tile.Block, first uint32, events []sequence.Event) {
+func (t *mergeType) setKeys(w *Worker, b tile.Block, first uint32, events []sequence.Event) {
 	var c column.Chunk
 	if len(events) == 0 || !b.PropInto(t.key, &c) || c.Enc() == column.AllNull {
 		return
@@ -221,7 +221,7 @@ func withValues(c *column.Chunk, places []uint32) (have uint64) {
 }
 
 // readKeys sets keys[k] to the key of the value at places[k], which is not null.
-func (t *jointType) readKeys(w *Worker, keys []uint64, c *column.Chunk, places []uint32) {
+func (t *mergeType) readKeys(w *Worker, keys []uint64, c *column.Chunk, places []uint32) {
 	switch {
 	case c.Type().Kind != schema.KindText:
 		for k, place := range places {

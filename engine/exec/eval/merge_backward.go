@@ -18,11 +18,11 @@ import (
 // those are asked again on their own: NEXT, and filters on earlier steps other than one key shared by
 // neighbours. So are rows with two events at one instant, where one event might have to serve for two steps.
 type backward struct {
-	joint    *joint
-	steps    []backwardStep // the positive ones
-	spanning sequence.Span
-	clock    int64
-	inexact  bool // something is left out
+	eventMerge *eventMerge
+	steps      []backwardStep // the positive ones
+	spanning   sequence.Span
+	clock      int64
+	inexact    bool // something is left out
 }
 
 type backwardStep struct {
@@ -44,8 +44,8 @@ type absentStep struct {
 }
 
 // newBackward returns nil where the passes would leave most rows: something is left out, and no bound or key narrows the rest.
-func newBackward(j *joint, x *plan.Sequence, links *sequence.Links, zone *calendar.Zone) shortcut {
-	b := &backward{joint: j, spanning: sequence.NewSpan(x.Spanning, zone), clock: x.Clock}
+func newBackward(j *eventMerge, x *plan.Sequence, links *sequence.Links, zone *calendar.Zone) shortcut {
+	b := &backward{eventMerge: j, spanning: sequence.NewSpan(x.Spanning, zone), clock: x.Clock}
 	keyed := links.ByKey
 	if !j.inline {
 		keyed = 0
@@ -85,7 +85,7 @@ func mayBeChosen(x *plan.Sequence, sel *plan.Selector) bool {
 // answer takes the rows in so many pieces that the events of one fit the lists.
 func (b *backward) answer(w *Worker, s *Source, some, out []uint64, neg bool) error {
 	defer w.Release(w.Mark())
-	piece, pieces := w.Words(s.n), 1+b.joint.size(w.view, s.chunk)/jointPiece
+	piece, pieces := w.Words(s.n), 1+b.eventMerge.size(w.view, s.chunk)/mergePiece
 	for i := range pieces {
 		copy(piece, some)
 		keepRows(piece, s.n*i/pieces, s.n*(i+1)/pieces)
@@ -99,8 +99,8 @@ func (b *backward) answer(w *Worker, s *Source, some, out []uint64, neg bool) er
 }
 
 func (b *backward) answerPiece(w *Worker, s *Source, some, out []uint64, neg bool) error {
-	p := backwardPass{passes: b.joint.begin(w, s, some), of: b}
-	defer w.endJoint()
+	p := backwardPass{passes: b.eventMerge.begin(w, s, some), of: b}
+	defer w.endMerge()
 	for i := len(b.steps) - 1; i >= 0 && kernel.Any(p.asked[:]); i-- {
 		if err := p.run(i); err != nil {
 			return err
@@ -140,7 +140,7 @@ func (p *backwardPass) run(i int) error {
 	if how.within.Bounded() {
 		how.followedBy = p.later
 	}
-	if step.sameKey && !p.joint.classesDiffer { // of few keys most rows have most
+	if step.sameKey && !p.eventMerge.classesDiffer { // of few keys most rows have most
 		how.keyIn = p.later
 	}
 	if i == 0 {
@@ -233,7 +233,7 @@ func (p *backwardPass) completionBy(row uint16, e *sequence.Event, until, tie in
 		if sameKey && next.key != e.Key || next.ref == e.Ref {
 			continue
 		}
-		if p.repeats && (next.time == e.Time || next.time == tie) || sameKey && !p.joint.trusts() {
+		if p.repeats && (next.time == e.Time || next.time == tie) || sameKey && !p.eventMerge.trusts() {
 			p.unsure.set(row)
 		}
 		if end = min(end, next.end); !p.of.spanning.Bounded() {
@@ -256,7 +256,7 @@ func (p *backwardPass) firstForbidden(a *absentStep, list *eventList, row uint16
 			p.leave(row)
 			return never
 		case a.keyed && other.key != e.Key || other.ref == e.Ref:
-		case a.choices && other.time == e.Time, a.keyed && !p.joint.trusts():
+		case a.choices && other.time == e.Time, a.keyed && !p.eventMerge.trusts():
 			p.unsure.set(row)
 		default:
 			return other.time

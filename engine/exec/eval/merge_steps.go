@@ -43,7 +43,7 @@ func (w *Worker) keyAt(p *plan.Prop, b *eventBlock, chunk, i int) (uint64, bool)
 }
 
 // key returns the key of a property of an event; false if it is null.
-func (r *jointRow) key(p *plan.Prop, e *sequence.Event) (uint64, bool) {
+func (r *mergedRow) key(p *plan.Prop, e *sequence.Event) (uint64, bool) {
 	if r.of.of.inline {
 		return e.Key, e.Fits&sequence.HasKey != 0
 	}
@@ -52,7 +52,7 @@ func (r *jointRow) key(p *plan.Prop, e *sequence.Event) (uint64, bool) {
 }
 
 // sameKey says whether two properties with one key have one value.
-func (r *jointRow) sameKey(p *plan.Prop, e *sequence.Event, q *plan.Prop, f *sequence.Event) bool {
+func (r *mergedRow) sameKey(p *plan.Prop, e *sequence.Event, q *plan.Prop, f *sequence.Event) bool {
 	if r.of.of.trusts() || p.T.Kind != schema.KindText || q.T.Kind != schema.KindText {
 		return true
 	}
@@ -63,7 +63,7 @@ func (r *jointRow) sameKey(p *plan.Prop, e *sequence.Event, q *plan.Prop, f *seq
 }
 
 // equal says whether an event has the value of an event chosen before.
-func (r *jointRow) equal(s *sequence.Same, e, chosen *sequence.Event) bool {
+func (r *mergedRow) equal(s *sequence.Same, e, chosen *sequence.Event) bool {
 	x, ok := r.key(s.Prop, e)
 	if !ok {
 		return false
@@ -75,7 +75,7 @@ func (r *jointRow) equal(s *sequence.Same, e, chosen *sequence.Event) bool {
 // stepRow is the scalar.Row of an event that is held against events chosen before it.
 type stepRow struct {
 	*Row
-	of     *jointRows
+	of     *mergedEvents
 	chosen []sequence.Event
 }
 
@@ -86,7 +86,7 @@ func (r *stepRow) Step(p *plan.StepProp) schema.Value {
 }
 
 // fits says whether an event fits the linked part of a filter.
-func (r *jointRow) fits(l *link, e *sequence.Event, chosen []sequence.Event) (bool, error) {
+func (r *mergedRow) fits(l *link, e *sequence.Event, chosen []sequence.Event) (bool, error) {
 	if err := r.w.Check(); err != nil {
 		return false, err
 	}

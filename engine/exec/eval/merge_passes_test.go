@@ -100,7 +100,7 @@ func randomPasses(rng *rand.Rand) plan.Expr {
 // TestPasses holds sequences and WITHOUT that are answered in passes against the same with each contact's events put in order:
 // also with walks and lists that are cut short, and with keys that are not trusted.
 func TestPasses(t *testing.T) {
-	defer func(walk, piece int) { longestWalk, jointPiece = walk, piece }(longestWalk, jointPiece)
+	defer func(walk, piece int) { longestWalk, mergePiece = walk, piece }(longestWalk, mergePiece)
 	rng := evaltest.Rand(t)
 	asked, left := 0, 0
 	for _, contacts := range []int{60, 60, 60, 60, 60, 60, 60, 60, 1500} { // the last has many blocks
@@ -108,12 +108,12 @@ func TestPasses(t *testing.T) {
 		for range 250 - contacts/12 {
 			x := randomPasses(rng)
 			where := oneOf[plan.Expr](rng, x, &plan.Not{X: x})
-			longestWalk, jointPiece = 256, 1<<20
-			want, _ := passedBits(t, s, where, func(j *joint) { j.quick = nil })
-			got, open := passedBits(t, s, where, func(*joint) {})
+			longestWalk, mergePiece = 256, 1<<20
+			want, _ := passedBits(t, s, where, func(j *eventMerge) { j.quick = nil })
+			got, open := passedBits(t, s, where, func(*eventMerge) {})
 			asked, left = asked+s.ChunkLen(0), left+open
-			longestWalk, jointPiece = oneOf(rng, 1, 2, 256), oneOf(rng, contacts, 3*contacts, 1<<20, 1<<20)
-			cut, _ := passedBits(t, s, where, func(j *joint) { j.keysMayCollide = j.keysMayCollide || rng.IntN(2) == 0 })
+			longestWalk, mergePiece = oneOf(rng, 1, 2, 256), oneOf(rng, contacts, 3*contacts, 1<<20, 1<<20)
+			cut, _ := passedBits(t, s, where, func(j *eventMerge) { j.keysMayCollide = j.keysMayCollide || rng.IntN(2) == 0 })
 			if !slices.Equal(got, want) || !slices.Equal(cut, want) {
 				t.Fatalf("%d rows by passes, %d by short ones, %d in order: %s", kernel.Count(got), kernel.Count(cut), kernel.Count(want), evaltest.Show(where))
 			}
@@ -124,7 +124,7 @@ func TestPasses(t *testing.T) {
 	}
 }
 
-// TestTextKeys compares the model with joints whose keys are numbers from a table, codes of one dictionary, and hashes.
+// TestTextKeys compares the model with event merges whose keys are numbers from a table, codes of one dictionary, and hashes.
 func TestTextKeys(t *testing.T) {
 	defer func(n int) { maxKeyTable = n }(maxKeyTable)
 	m, s := busyModel(t)
@@ -158,22 +158,22 @@ func TestWithoutByClasses(t *testing.T) {
 			Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventView}}, Window: all, Min: 5, Max: 6,
 			Without: &plan.Without{Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventBuy}, Filter: same}, Window: all},
 		}
-		want, _ := passedBits(t, s, x, func(j *joint) { j.quick = nil })
-		if got, left := passedBits(t, s, x, func(*joint) {}); !slices.Equal(got, want) || left > 0 {
+		want, _ := passedBits(t, s, x, func(j *eventMerge) { j.quick = nil })
+		if got, left := passedBits(t, s, x, func(*eventMerge) {}); !slices.Equal(got, want) || left > 0 {
 			t.Fatalf("%d categories: %d rows by passes, which leave %d; %d in order", categories, kernel.Count(got), left, kernel.Count(want))
 		}
 	}
 }
 
-// passedBits answers a joint after a change to it, and says how many contacts its shortcut leaves.
-func passedBits(t *testing.T, s *storage.Shard, x plan.Expr, change func(*joint)) (rows []uint64, left int) {
+// passedBits answers an event merge after a change to it, and says how many contacts its shortcut leaves.
+func passedBits(t *testing.T, s *storage.Shard, x plan.Expr, change func(*eventMerge)) (rows []uint64, left int) {
 	t.Helper()
 	p, err := Compile(evaltest.CountOf(x), s.Schema(), &s.View)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := p.where.(*jointNode)
-	change(n.joint)
+	n := p.where.(*mergeNode)
+	change(n.eventMerge)
 	w := p.Worker()
 	defer w.Close()
 	rows = make([]uint64, kernel.Words(s.ChunkLen(0)))

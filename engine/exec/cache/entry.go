@@ -10,8 +10,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Leaf is what is known of one question in one shard.
-type Leaf struct {
+// Entry is what is known of one predicate in one shard.
+type Entry struct {
 	set    *Set
 	key    string
 	attrs  []schema.AttrID
@@ -28,7 +28,7 @@ type Leaf struct {
 
 // Part is the answer for one chunk. Who gets one from Take reads it until Done.
 type Part struct {
-	leaf    *Leaf
+	entry   *Entry
 	mu      sync.RWMutex
 	mem     []byte
 	bits    []uint64 // the contacts for which the condition is true; nil: nothing is known
@@ -56,20 +56,20 @@ func (p *Part) Done() {
 	p.bury()
 }
 
-// bury gives the memory of a part back if its leaf is dead, unless somebody holds the part, who does it then: whoever lets
+// bury gives the memory of a part back if its entry is dead, unless somebody holds the part, who does it then: whoever lets
 // a part go calls it. Nobody waits for that. A statement that evaluates the condition may itself wait for others, which
 // may want the latch that the shard is closed under.
 func (p *Part) bury() {
-	if p.leaf.dead.Load() && p.mu.TryLock() {
-		p.leaf.free(p)
+	if p.entry.dead.Load() && p.mu.TryLock() {
+		p.entry.free(p)
 		p.mu.Unlock()
 	}
 }
 
-// Asker evaluates a question over one chunk of the view that Take is given.
-type Asker interface {
-	// Ask sets out to those rows of alive of which the condition is true.
-	Ask(alive, out []uint64) error
+// Evaluator evaluates a predicate over one chunk of the view that Take is given.
+type Evaluator interface {
+	// Evaluate sets out to those rows of alive of which the condition is true.
+	Evaluate(alive, out []uint64) error
 	// Between looks for times that an edge divides, from < time ≤ to, and returns the first and the last; none if
 	// first > last. It adds the rows that have them to rows, unless that is nil.
 	Between(e Edge, from, to int64, rows []uint64) (first, last int64)
@@ -80,20 +80,20 @@ type Source uint8
 
 // The sources.
 const (
-	Nothing Source = iota // there is no answer: the asker has to evaluate the condition without the leaf
+	Nothing Source = iota // there is no answer: the evaluator has to evaluate the condition without the entry
 	Kept                  // the answer was there
 	Updated               // some rows were asked again
 	Made                  // all rows were asked
 )
 
 // patience is how many askings in a row may come from before what is kept until it is given up for them: a statement
-// about the past beside those of now must not have the leaf go to and fro.
+// about the past beside those of now must not have the entry go to and fro.
 const patience = 3
 
-// Take returns the answer for a chunk of a view, with the question's edges as they are now; the reader ends with
-// Done. Without an answer it returns nil: there is no room, the view or the instants are older than what is kept, or
+// Take returns the answer for a chunk of a view, with the predicate's edges as they are now; the reader ends with
+// Done. Without an answer it returns nil: the budget is used up, the view or the instants are older than what is kept, or
 // somebody else is at work on it.
-func (l *Leaf) Take(v *storage.View, chunk int, edges []Edge, ask Asker) (*Part, Source, error) {
+func (l *Entry) Take(v *storage.View, chunk int, edges []Edge, ev Evaluator) (*Part, Source, error) {
 	p := l.part(chunk)
 	if p == nil {
 		return nil, Nothing, nil
@@ -110,7 +110,7 @@ func (l *Leaf) Take(v *storage.View, chunk int, edges []Edge, ask Asker) (*Part,
 	if !p.mu.TryLock() {
 		return nil, Nothing, nil
 	}
-	source, err := l.renewHeld(p, v, chunk, edges, ask)
+	source, err := l.renewHeld(p, v, chunk, edges, ev)
 	if source == Nothing || err != nil || !p.mu.TryRLock() {
 		return nil, Nothing, err
 	}
@@ -121,8 +121,8 @@ func (l *Leaf) Take(v *storage.View, chunk int, edges []Edge, ask Asker) (*Part,
 	return p, source, nil
 }
 
-// part returns the place for a chunk's answer; nil if there is no room for it.
-func (l *Leaf) part(chunk int) *Part {
+// part returns the place for a chunk's answer; nil if the budget is used up.
+func (l *Entry) part(chunk int) *Part {
 	if all := l.all(); chunk < len(all) {
 		return all[chunk]
 	}
@@ -138,14 +138,14 @@ func (l *Leaf) part(chunk int) *Part {
 		return nil
 	}
 	for range more {
-		all = append(all, &Part{leaf: l, quiet: make([]span, len(l.edges))})
+		all = append(all, &Part{entry: l, quiet: make([]span, len(l.edges))})
 	}
 	l.parts.Store(&all)
 	return all[chunk]
 }
 
 // holds says whether what is kept is the answer for a view.
-func (l *Leaf) holds(p *Part, v *storage.View, chunk int, edges []Edge) bool {
+func (l *Entry) holds(p *Part, v *storage.View, chunk int, edges []Edge) bool {
 	if p.bits == nil || v.Commit() != p.commit && v.Changed(chunk, l.attrs, l.events) != p.changed {
 		return false
 	}
@@ -157,8 +157,8 @@ func (l *Leaf) holds(p *Part, v *storage.View, chunk int, edges []Edge) bool {
 	return true
 }
 
-// take counts bytes for what the leaf has besides bits, if there is room.
-func (l *Leaf) take(bytes int64) bool {
+// take counts bytes for what the entry has besides bits, if the budget allows.
+func (l *Entry) take(bytes int64) bool {
 	if !l.set.store.reserve(bytes) {
 		return false
 	}
@@ -166,8 +166,8 @@ func (l *Leaf) take(bytes int64) bool {
 	return true
 }
 
-// room gives a part memory for so many words.
-func (l *Leaf) room(p *Part, words int) bool {
+// reserveBits gives a part memory for so many words.
+func (l *Entry) reserveBits(p *Part, words int) bool {
 	if 8*words <= cap(p.mem) {
 		p.bits = wordsIn(p.mem, words)
 		return true
@@ -194,7 +194,7 @@ func wordsIn(mem []byte, words int) []uint64 {
 }
 
 // free gives the memory of a part back.
-func (l *Leaf) free(p *Part) {
+func (l *Entry) free(p *Part) {
 	bytes := int64(cap(p.mem))
 	l.set.store.alloc.Free(p.mem)
 	p.mem, p.bits = nil, nil
@@ -202,8 +202,8 @@ func (l *Leaf) free(p *Part) {
 	l.set.store.used.Add(-bytes)
 }
 
-// drop gives the leaf's memory back. It returns false, with nothing done, if somebody is at work on it.
-func (l *Leaf) drop() bool {
+// drop gives the entry's memory back. It returns false, with nothing done, if somebody is at work on it.
+func (l *Entry) drop() bool {
 	if !l.growth.TryLock() {
 		return false
 	}
@@ -227,8 +227,8 @@ func (l *Leaf) drop() bool {
 	return true
 }
 
-// end is drop where somebody may be at work on the leaf: what they hold goes when they let it go.
-func (l *Leaf) end() {
+// end is drop where somebody may be at work on the entry: what they hold goes when they let it go.
+func (l *Entry) end() {
 	l.dead.Store(true)
 	l.growth.Lock()
 	defer l.growth.Unlock()
@@ -238,12 +238,12 @@ func (l *Leaf) end() {
 	l.settle()
 }
 
-func (l *Leaf) all() []*Part {
+func (l *Entry) all() []*Part {
 	if all := l.parts.Load(); all != nil {
 		return *all
 	}
 	return nil
 }
 
-// settle gives back what the leaf took besides its bits.
-func (l *Leaf) settle() { l.set.store.used.Add(-l.fixed.Swap(0)) }
+// settle gives back what the entry took besides its bits.
+func (l *Entry) settle() { l.set.store.used.Add(-l.fixed.Swap(0)) }

@@ -18,7 +18,7 @@ import (
 // are more values than bits, are left to be asked one by one.
 type lastQuick struct {
 	a     *lastOf
-	j     *joint
+	j     *eventMerge
 	holds [][]bool // by how many of the last there are, and how many of them have a match
 }
 
@@ -26,7 +26,7 @@ type lastQuick struct {
 const maxQuick = 100
 
 // quick returns the way by bits, or nil.
-func (a *lastOf) quick(j *joint) shortcut {
+func (a *lastOf) quick(j *eventMerge) shortcut {
 	of := &j.parts[0]
 	same := a.link.Same
 	if !j.inline || len(of.sel.events) != 1 || a.x.N > maxQuick {
@@ -57,7 +57,7 @@ type quickRows struct {
 	some   []int32  // likewise: events of one row
 }
 
-func (j *jointScratch) quickRows() *quickRows {
+func (j *mergeScratch) quickRows() *quickRows {
 	if j.quick == nil {
 		j.quick = new(quickRows)
 	}
@@ -70,8 +70,8 @@ const seenAll = math.MaxUint8
 // answer sets the rows of some that match, and clears in some those that it answered for.
 func (q *lastQuick) answer(w *Worker, s *Source, some, out []uint64, neg bool) error {
 	defer w.Release(w.Mark())
-	k := w.joint().quickRows()
-	defer w.endJoint()
+	k := w.eventMerge().quickRows()
+	defer w.endMerge()
 	clear(k.seen[:s.n])
 	clear(k.met[:s.n])
 	clear(k.slow[:])

@@ -31,7 +31,7 @@ func did(e schema.EventID, w plan.Window, least, most uint64) *plan.Did {
 	return &plan.Did{Sel: &plan.Selector{Events: []schema.EventID{e}}, Window: w, Min: least, Max: most}
 }
 
-var questionNow = QuestionEnv{Clock: 1795305600123, Zone: "UTC"}
+var questionNow = PredicateEnv{Clock: 1795305600123, Zone: "UTC"}
 
 // questioned returns conditions that can be kept, anew with each call, so that one can be changed.
 func questioned() []plan.Expr {
@@ -63,12 +63,12 @@ func unasked(x plan.Expr, field string) bool {
 	return field == "Prop.Name" || ok && in.List != 0 && field == "In.Values"
 }
 
-// TestEveryFieldIsAsked changes each field of each condition: a leaf of the one must not be found for the other. A field
-// that a plan gets later fails here until QuestionOf knows it.
+// TestEveryFieldIsAsked changes each field of each condition: an entry of the one must not be found for the other. A field
+// that a plan gets later fails here until PredicateOf knows it.
 func TestEveryFieldIsAsked(t *testing.T) {
 	changed := 0
 	for i, was := range questioned() {
-		before, ok := QuestionOf(was, false, questionNow)
+		before, ok := PredicateOf(was, false, questionNow)
 		if !ok {
 			t.Errorf("%s cannot be kept", plan.String(was))
 			continue
@@ -80,7 +80,7 @@ func TestEveryFieldIsAsked(t *testing.T) {
 				break
 			}
 			changed++
-			after, ok := QuestionOf(x, false, questionNow)
+			after, ok := PredicateOf(x, false, questionNow)
 			if ok && before.Key == after.Key && reflect.DeepEqual(before.Edges, after.Edges) && !unasked(x, field) {
 				t.Errorf("%s: another %s asks the same", plan.String(was), field)
 			}
@@ -145,7 +145,7 @@ func changeField(v reflect.Value, left *int, field *string) bool {
 	return true
 }
 
-// TestRollingWindowsAskTheSame holds what makes a leaf be found under another clock.
+// TestRollingWindowsAskTheSame holds what makes an entry be found under another clock.
 func TestRollingWindowsAskTheSame(t *testing.T) {
 	signup := attrOf(20, schema.KindTimestamp)
 	at := func(clock int64) plan.Expr {
@@ -157,9 +157,9 @@ func TestRollingWindowsAskTheSame(t *testing.T) {
 		}}
 	}
 	const clock = 1_750_000_000_123
-	a, _ := QuestionOf(at(clock), false, QuestionEnv{Clock: clock, Zone: "UTC"})
+	a, _ := PredicateOf(at(clock), false, PredicateEnv{Clock: clock, Zone: "UTC"})
 	for _, later := range []int64{1, 60_000, 7_777_777} {
-		b, ok := QuestionOf(at(clock+later), false, QuestionEnv{Clock: clock + later, Zone: "UTC"})
+		b, ok := PredicateOf(at(clock+later), false, PredicateEnv{Clock: clock + later, Zone: "UTC"})
 		if !ok || a.Key != b.Key {
 			t.Errorf("%d ms later it asks something else", later)
 		}
@@ -167,11 +167,11 @@ func TestRollingWindowsAskTheSame(t *testing.T) {
 			t.Errorf("edges %+v, were %+v", b.Edges, a.Edges)
 		}
 	}
-	if b, _ := QuestionOf(at(clock), true, QuestionEnv{Clock: clock, Zone: "UTC"}); a.Key == b.Key {
+	if b, _ := PredicateOf(at(clock), true, PredicateEnv{Clock: clock, Zone: "UTC"}); a.Key == b.Key {
 		t.Error("the negation asks the same")
 	}
-	if b, _ := QuestionOf(at(clock-40*day), false, QuestionEnv{Clock: clock - 40*day, Zone: "UTC"}); a.Key == b.Key {
-		t.Error("last month's question has this month's leaf")
+	if b, _ := PredicateOf(at(clock-40*day), false, PredicateEnv{Clock: clock - 40*day, Zone: "UTC"}); a.Key == b.Key {
+		t.Error("last month's question has this month's entry")
 	}
 }
 
@@ -181,7 +181,7 @@ func TestComparisonsRoll(t *testing.T) {
 		for _, by := range []int64{-7 * day, 0, 30 * day} {
 			key := func(clock int64) string {
 				x := &plan.Cmp{Op: op, X: attrOf(20, schema.KindTimestamp), Y: konst(intValue(schema.KindTimestamp, clock-by))}
-				q, _ := QuestionOf(x, false, QuestionEnv{Clock: clock, Zone: "UTC"})
+				q, _ := PredicateOf(x, false, PredicateEnv{Clock: clock, Zone: "UTC"})
 				return q.Key
 			}
 			if key(1_750_000_000_123) != key(1_750_000_007_777) {

@@ -16,8 +16,8 @@ type sequenceOf struct {
 	keys    [sequence.MaxSteps]*plan.Prop // of the steps that are matched key by key
 }
 
-func (c *compiler) sequence(x *plan.Sequence) (*joint, error) {
-	j := &joint{}
+func (c *compiler) sequence(x *plan.Sequence) (*eventMerge, error) {
+	j := &eventMerge{}
 	a := &sequenceOf{}
 	j.ask = a
 	var links []sequence.Link
@@ -63,18 +63,18 @@ func (c *compiler) zone() *calendar.Zone {
 }
 
 // exists asks for an event of a part.
-func (p *jointPart) exists() *didNode {
+func (p *mergeInput) exists() *didNode {
 	return newDidNode(p.sel, &plan.Did{Window: p.win, Min: 1, Max: math.MaxUint64}, false)
 }
 
-func (a *sequenceOf) answer(r *jointRow) (bool, error) {
+func (a *sequenceOf) answer(r *mergedRow) (bool, error) {
 	r.judge = judge{r, a}
 	return r.of.matcher.Match(a.pattern, r.events, &r.judge)
 }
 
 // judge answers for the linked parts of the filters of a sequence.
 type judge struct {
-	r *jointRow
+	r *mergedRow
 	a *sequenceOf
 }
 

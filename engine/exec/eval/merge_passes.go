@@ -41,22 +41,22 @@ type passScratch struct {
 // passes is one run of passes over a chunk.
 type passes struct {
 	*passScratch
-	w       *Worker
-	joint   *joint
-	chunk   int
-	repeats bool // of the joint
-	nextRef uint32
-	listed  int  // events, by the passes that have ended
-	isNear  bool // near has the events round the block at hand
+	w          *Worker
+	eventMerge *eventMerge
+	chunk      int
+	repeats    bool // of the event merge
+	nextRef    uint32
+	listed     int  // events, by the passes that have ended
+	isNear     bool // near has the events round the block at hand
 }
 
-// begin starts passes over the rows of some. The caller calls w.endJoint afterwards.
-func (j *joint) begin(w *Worker, s *Source, some []uint64) passes {
-	memory := w.joint()
+// begin starts passes over the rows of some. The caller calls w.endMerge afterwards.
+func (j *eventMerge) begin(w *Worker, s *Source, some []uint64) passes {
+	memory := w.eventMerge()
 	if memory.passes == nil {
 		memory.passes = &passScratch{firstRefs: map[*uint16]uint32{}}
 	}
-	p := passes{passScratch: memory.passes, w: w, joint: j, chunk: s.chunk, repeats: j.repeats()}
+	p := passes{passScratch: memory.passes, w: w, eventMerge: j, chunk: s.chunk, repeats: j.repeats()}
 	clear(p.unsure[:])
 	clear(p.left[:])
 	clear(p.found[:])
@@ -66,8 +66,8 @@ func (j *joint) begin(w *Worker, s *Source, some []uint64) passes {
 }
 
 // repeats says whether two parts have a type in common, so that an event may be in two lists.
-func (j *joint) repeats() bool {
-	return slices.ContainsFunc(j.types, func(t jointType) bool { return len(t.parts) > 1 })
+func (j *eventMerge) repeats() bool {
+	return slices.ContainsFunc(j.types, func(t mergeType) bool { return len(t.parts) > 1 })
 }
 
 // ask sets the rows that the next pass looks at.
@@ -97,7 +97,7 @@ type pass struct {
 	sel   *selector // narrower than the part's; nil: the part's
 	keyed bool      // events come with their keys
 
-	// fills is the list to which the pass adds events, or nil. When all lists have more than jointPiece events, the rows still
+	// fills is the list to which the pass adds events, or nil. When all lists have more than mergePiece events, the rows still
 	// asked are left.
 	fills *eventList
 	// onlyLatest says that of each row the latest event in that list is enough. Blocks then come from the newest on.
@@ -121,7 +121,7 @@ func (p *passes) each(how pass, f func(rows []uint16, events []sequence.Event)) 
 	for i := range blocks {
 		c, key := &blocks[i], schema.PropID(0)
 		if how.keyed {
-			key = p.joint.typeOf(c.event).key
+			key = p.eventMerge.typeOf(c.event).key
 		}
 		if i+1 < len(blocks) {
 			blocks[i+1].block.Fetch(key)
@@ -136,13 +136,13 @@ func (p *passes) each(how pass, f func(rows []uint16, events []sequence.Event)) 
 			continue
 		}
 		if first := p.read(c); key != 0 {
-			p.joint.typeOf(c.event).setKeys(p.w, c.block, first, p.events)
+			p.eventMerge.typeOf(c.event).setKeys(p.w, c.block, first, p.events)
 		}
 		l := how.fills
 		if l != nil {
 			l.periods = append(l.periods, period{c.block.MinTime(), c.block.MaxTime(), len(l.added)})
 		}
-		if f(p.rows, p.events); l != nil && p.listed+len(l.added) > jointPiece {
+		if f(p.rows, p.events); l != nil && p.listed+len(l.added) > mergePiece {
 			kernel.Or(p.left[:], p.asked[:])
 			clear(p.asked[:])
 			break
@@ -159,7 +159,7 @@ func (p *passes) each(how pass, f func(rows []uint16, events []sequence.Event)) 
 
 // keepKeysIn drops most of the events that were picked whose row and key a list does not have.
 func (p *passes) keepKeysIn(l *eventList, c *cursor) {
-	t := p.joint.typeOf(c.event)
+	t := p.eventMerge.typeOf(c.event)
 	var values column.Chunk
 	if len(p.places) == 0 || t.key == 0 || !c.block.PropInto(t.key, &values) || values.Enc() == column.AllNull {
 		p.places = p.places[:0]
@@ -189,7 +189,7 @@ func (p *passes) dropLaterThan(time int64, l *eventList, place int) int {
 
 // blocksOf returns a cursor at each block of a pass, in the order of time, or against it for onlyLatest.
 func (p *passes) blocksOf(how pass) []cursor {
-	of := &p.joint.parts[how.part]
+	of := &p.eventMerge.parts[how.part]
 	p.blocks = p.blocks[:0]
 	for c := p.w.cursorFor(cmp.Or(how.sel, of.sel), of.win, p.chunk, (*[kernel.RowWords]uint64)(&p.asked)); c.advance(); {
 		p.blocks = append(p.blocks, c)
