@@ -8,9 +8,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The annex of a base is a second base that no request can name. It holds what the sources keep about contacts: whose a visitor is,
-// and parked messages. So these are replicated, backed up, expired and erased as all data are, and no statement about the base sees
-// them. It comes with the first source and goes with the base. Its schema never changes.
+// The system base of a base is a second base that no request can name. The exported names here call it the annex. It holds what sources
+// keep about contacts: the aliases of visitors, and parked messages. So these are replicated, backed up, expired and erased like any other
+// data, and no statement about the base sees them. It is created with the first source and dropped with the base. Its schema never changes.
 
 // annexPrefix begins the name of an annex, which ends with the id of its base. No name of a user's has a control character.
 const annexPrefix = "\x01annex of "
@@ -18,9 +18,9 @@ const annexPrefix = "\x01annex of "
 // The attributes, the event type and the properties of an annex.
 const (
 	AnnexOwner   = schema.FirstAttrID     // TEXT: the contact that gets what a visitor sends now
-	AnnexHeir    = schema.FirstAttrID + 1 // TEXT: its first owner, who gets what it sent before it had one
+	AnnexHeir    = schema.FirstAttrID + 1 // TEXT: the merge target, its first owner, who gets what it sent before it had one
 	AnnexLinked  = schema.FirstAttrID + 2 // TIMESTAMP: the time of the message that named the owner
-	AnnexPending = schema.FirstAttrID + 3 // TIMESTAMP: since when the merge into the heir may be unfinished
+	AnnexPending = schema.FirstAttrID + 3 // TIMESTAMP: since when the merge may be unfinished
 	AnnexSeen    = schema.FirstAttrID + 4 // TIMESTAMP: about when a visitor without an owner last sent something
 	AnnexSource  = schema.FirstAttrID + 5 // INT: the id of the source to which it sent that
 	AnnexFormer  = schema.FirstAttrID + 6 // TEXT: the owner before, who gets what it sent before AnnexLinked
