@@ -113,17 +113,17 @@ func sortWords(entries, spare []entry, wanted int) {
 		return
 	}
 	width := min(8, bits.Len(uint(len(entries)))-1)
-	shift, mask := uint(max(0, bits.Len64(differ)-width))&63, uint8(1<<width-1)
+	digit := newRadixDigit(differ, width)
 	var next [256]uint32 // where the next entry of each digit goes
 	for i := range entries {
-		next[uint8(entries[i].word>>shift)&mask]++
+		next[digit.of(entries[i].word)]++
 	}
 	sum := uint32(0)
 	for d, n := range next[:1<<width] {
 		next[d], sum = sum, sum+n
 	}
 	for _, e := range entries {
-		d := uint8(e.word>>shift) & mask
+		d := digit.of(e.word)
 		spare[next[d]] = e
 		next[d]++
 	}
@@ -135,6 +135,34 @@ func sortWords(entries, spare []entry, wanted int) {
 		}
 		from = int(end)
 	}
+}
+
+// radixDigit takes the bits of a word that entries are dealt out by. They are two runs, since the bits between them may be the same in
+// all words: of a text of decimal digits, only the lower half of each byte tells anything.
+type radixDigit struct {
+	highShift, lowShift uint
+	highMask, lowMask   uint8
+}
+
+// newRadixDigit returns a digit of so many bits, at most 8, that has the highest of the bits that differ.
+func newRadixDigit(differ uint64, width int) radixDigit {
+	top := bits.Len64(differ)
+	highBits := bits.LeadingZeros64(^(differ << (64 - top)))
+	lowBits := width - highBits
+	below := differ & (1<<(top-highBits) - 1)
+	if lowBits <= 0 || bits.Len64(below) < lowBits {
+		return radixDigit{highShift: uint(max(0, top-width)), highMask: uint8(1<<width - 1)}
+	}
+	return radixDigit{
+		highShift: uint(top - width),
+		highMask:  uint8((1<<highBits - 1) << lowBits),
+		lowShift:  uint(bits.Len64(below) - lowBits),
+		lowMask:   uint8(1<<lowBits - 1),
+	}
+}
+
+func (d radixDigit) of(word uint64) uint8 {
+	return uint8(word>>(d.highShift&63))&d.highMask | uint8(word>>(d.lowShift&63))&d.lowMask
 }
 
 func insertWords(entries []entry) {
