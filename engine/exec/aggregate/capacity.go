@@ -45,13 +45,3 @@ func indexLength(keys, more int) int {
 	threeQuartersFull := (keys+more)*4/3 + 1
 	return 1 << bits.Len(uint(max(sparse, threeQuartersFull, 8)-1))
 }
-
-// emptied returns an index without keys. One that is far too long for the keys that it had is dropped, so that emptying it
-// again and again costs no more than filling it.
-func emptied[T any](index []T, keys int) []T {
-	if len(index) > 4*indexLength(keys, ProbeBatch) {
-		return nil
-	}
-	clear(index)
-	return index
-}

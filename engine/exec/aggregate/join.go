@@ -1,9 +1,11 @@
 package aggregate
 
+import "slices"
+
 // Join adds the groups of another table of the query, which must not be used afterwards.
 func (t *Table) Join(other *Table) error {
 	defer other.lease.Release()
-	j, err := newJoin(t, other)
+	j, err := newJoin(t, other, nil)
 	if err != nil {
 		return err
 	}
@@ -20,22 +22,42 @@ func (t *Table) Join(other *Table) error {
 	return nil
 }
 
+// Decoder translates at most ProbeBatch codes that a chunk table has for a term. It sets numbers[i] to the number that the table
+// which is joined into has for the value of codes[i].
+type Decoder func(term int, numbers, codes []int32) error
+
+// JoinSlots adds the groups of some slots of another table, each of which is named once. It may take their states apart. decode is
+// needed only if the other is a chunk table.
+func (t *Table) JoinSlots(other *Table, slots []int32, decode Decoder) error {
+	j, err := newJoin(t, other, decode)
+	if err != nil {
+		return err
+	}
+	if other.coded != nil {
+		t.chunkGroups = other.Len()
+	}
+	for batch := range slices.Chunk(slots, ProbeBatch) {
+		if err := j.add(batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Keep drops all groups but those of some slots, each of which is named once. All slots and numbers change.
 func (t *Table) Keep(slots []int32) error {
 	old := *t
 	defer old.lease.Release()
 	*t = *New(old.query, old.budget)
 	t.ReserveFrom(old.lease.Account)
-	j, err := newJoin(t, &old)
-	for first := 0; first < len(slots) && err == nil; first += ProbeBatch {
-		err = j.add(slots[first:min(first+ProbeBatch, len(slots))])
-	}
-	return err
+	t.chunkGroups = old.chunkGroups
+	return t.JoinSlots(&old, slots, nil)
 }
 
 // join copies groups from one table to another.
 type join struct {
 	to, from *Table
+	decode   Decoder
 	// translated has for each term and number of from the number in to, plus 1. With one term each number is met once, so that
 	// none is kept.
 	translated [][]int32
@@ -43,9 +65,9 @@ type join struct {
 	old        [][]int32
 }
 
-func newJoin(to, from *Table) (*join, error) {
+func newJoin(to, from *Table, decode Decoder) (*join, error) {
 	terms := len(from.terms)
-	j := &join{to: to, from: from, translated: make([][]int32, terms), numbers: make([]int32, terms), old: make([][]int32, terms)}
+	j := &join{to: to, from: from, decode: decode, translated: make([][]int32, terms), numbers: make([]int32, terms), old: make([][]int32, terms)}
 	for term := range terms {
 		j.old[term] = make([]int32, min(ProbeBatch, from.Len()))
 		if terms > 1 {
@@ -72,11 +94,20 @@ func (j *join) add(from []int32) error {
 		}
 	}
 	for term := range t.terms {
-		if err := j.translate(term, s.numbers[term], j.old[term][:len(from)]); err != nil {
+		translate := j.translate
+		if !j.from.HasValues(term) {
+			translate = j.decode
+		}
+		if err := translate(term, s.numbers[term], j.old[term][:len(from)]); err != nil {
 			return err
 		}
 	}
-	slots, err := t.Slots(s.slots, s.numbers, firstRows[:len(from)])
+	findSlots := t.Slots
+	if t.contact >= 0 && len(t.pairs) > 0 {
+		// All rows of a contact are in one chunk of one shard. So these groups are new, and nobody will look for them again.
+		findSlots = t.newSlots
+	}
+	slots, err := findSlots(s.slots, s.numbers, firstRows[:len(from)])
 	if err != nil {
 		return err
 	}
@@ -85,8 +116,6 @@ func (j *join) add(from []int32) error {
 			return err
 		}
 	}
-	// A contact is in one shard, so none of these groups will be looked for again.
-	t.CloseContacts()
 	return nil
 }
 

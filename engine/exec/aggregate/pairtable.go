@@ -88,7 +88,7 @@ func (t *Table) numberPairs(i int, numbers []int32, pairs []int64) error {
 		firsts = t.pairs[i-1].Len()
 	}
 	before := p.allBytes()
-	if t.contact < 0 { // CloseContacts has pairs forgotten
+	if t.contact < 0 { // else the halves are codes without a known bound, or pairs are missing in the index
 		// Where memory is short, it is left to the groups.
 		p.fit(firsts, t.terms[i+1].len(), t.budget/4-t.used)
 	}

@@ -41,6 +41,26 @@ func (t *Table) Slots(slots []int32, numbers [][]int32, rows []uint32) ([]int32,
 	return slots, nil
 }
 
+// newSlots is Slots of at most ProbeBatch rows that are known to be new groups, in a table of two or more terms. Their keys go into
+// no index, so they are not found again.
+func (t *Table) newSlots(slots []int32, numbers [][]int32, rows []uint32) ([]int32, error) {
+	prefixes := numbers[0]
+	for i, second := range numbers[1:] {
+		pairs := &t.pairs[i].WordTable
+		first := pairs.Len()
+		if err := t.take(pairs.wordsGrowth(len(rows))); err != nil {
+			return nil, err
+		}
+		pairs.words = grown(pairs.words, first+len(rows))
+		for k, row := range rows {
+			pairs.words[first+k] = packPair(prefixes[row], second[row])
+			slots[row] = int32(first + k)
+		}
+		prefixes = slots
+	}
+	return slots, t.growSlots()
+}
+
 // Slot returns the slot of the group whose values were appended to key, in the order of Query.Group.
 func (t *Table) Slot(key []byte) (int32, error) {
 	t.byKeys = true
@@ -58,6 +78,9 @@ var firstRows = func() (rows [ProbeBatch]uint32) {
 	}
 	return rows
 }()
+
+// FirstRows lists the rows from 0 to n-1, for n up to ProbeBatch. It is read only.
+func FirstRows(n int) []uint32 { return firstRows[:n] }
 
 // keyScratch is the memory to find the slots of one batch of groups in, which come from a record or from another table.
 type keyScratch struct {
@@ -181,18 +204,5 @@ func (t *Table) unpack(numbers []int32, slot int32) {
 	}
 	if len(numbers) > 0 {
 		numbers[0] = number
-	}
-}
-
-// CloseContacts says that no more rows will come of the contacts so far, in a table that has the contact among its terms. Their
-// groups stay, but leave the hash indexes, which therefore never have more than the groups of one chunk.
-func (t *Table) CloseContacts() {
-	if t.contact < 0 || t.byKeys {
-		return
-	}
-	for i := max(0, t.contact-1); i < len(t.pairs); i++ {
-		t.used -= t.pairs[i].Bytes()
-		t.pairs[i].clearIndex()
-		t.used += t.pairs[i].Bytes()
 	}
 }

@@ -19,10 +19,13 @@ type Table struct {
 	pairs   []pairTable // combine the numbers of the terms; see Slots
 	seeded  bool        // of a query without terms: its one group exists
 	contact int         // the first term that is the contact; −1: none
+	coded   []bool      // of a chunk table: the terms whose numbers are the caller's; else nil
 	byKeys  bool        // groups have come by their keys, as in records, so that a contact may come again
 
 	// Pruned is how many groups there were after the last attempt to drop some. It is kept for whoever calls Keep.
 	Pruned int
+
+	chunkGroups int // of the chunk table that was joined last
 
 	tallies  []tally
 	slots    int   // that the tallies have
@@ -107,17 +110,30 @@ func (t *Table) growSlots() error {
 	if slots == t.slots {
 		return nil
 	}
-	if slots > t.capacity {
-		capacity := capacityFor(slots)
-		if err := t.take(t.width * int64(capacity-t.capacity)); err != nil {
-			return err
-		}
-		t.capacity = capacity
+	if err := t.reserveSlots(slots); err != nil {
+		return err
 	}
 	for _, y := range t.tallies {
 		y.grow(slots)
 	}
 	t.slots = slots
+	return nil
+}
+
+// reserveSlots gives the tallies the capacity for so many slots.
+func (t *Table) reserveSlots(slots int) error {
+	if slots <= t.capacity {
+		return nil
+	}
+	capacity := capacityFor(slots)
+	if err := t.take(t.width * int64(capacity-t.capacity)); err != nil {
+		return err
+	}
+	t.capacity = capacity
+	for _, y := range t.tallies {
+		y.grow(slots)
+		y.grow(t.slots)
+	}
 	return nil
 }
 

@@ -14,7 +14,7 @@ import (
 type tally interface {
 	// width is the bytes that each slot takes in the arrays of grow.
 	width() int64
-	// grow makes room for so many slots.
+	// grow sets the number of slots. It is lowered only by slots that nothing was added to, and their capacity stays.
 	grow(slots int)
 	// add adds a value that is not null and returns by how many bytes the state grew.
 	add(slot int32, v scalar.Value) int64

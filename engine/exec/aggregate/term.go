@@ -73,7 +73,7 @@ func (v *termValues) value(number int32) (scalar.Value, error) {
 }
 
 // A row finds its slot in two steps. Each of its terms gets the number of its value by one of the methods below, and Slots combines
-// the numbers. They hold for all shards that add to the table, until Keep or CloseContacts. With one term the number of a value is
+// the numbers. They hold for all shards that add to the table, until Keep. With one term the number of a value is
 // its slot, so then only values of rows may be numbered.
 
 // NumberWords sets numbers[row] to the number of words[row] for each of the rows. A word is as AddWords takes it, or the bits of a

@@ -45,11 +45,16 @@ func (t *WordTable) Bytes() int64 { return 8*int64(cap(t.words)) + wordEntryByte
 
 // Growth returns how many bytes the table allocates when it is asked for n words.
 func (t *WordTable) Growth(n int) int64 {
-	growth := wordEntryBytes * int64(max(0, indexLength(t.indexed, n)-len(t.index)))
-	if need := len(t.words) + n; need > cap(t.words) {
-		growth += 8 * int64(capacityFor(need)-cap(t.words))
+	return wordEntryBytes*int64(max(0, indexLength(t.indexed, n)-len(t.index))) + t.wordsGrowth(n)
+}
+
+// wordsGrowth is Growth without that of the index.
+func (t *WordTable) wordsGrowth(n int) int64 {
+	need := len(t.words) + n
+	if need <= cap(t.words) {
+		return 0
 	}
-	return growth
+	return 8 * int64(capacityFor(need)-cap(t.words))
 }
 
 // grow makes room for n more words.
@@ -149,10 +154,4 @@ func (t *WordTable) appendUnindexed(w int64) int32 {
 	t.grow(1)
 	t.words = append(t.words, w)
 	return int32(len(t.words) - 1)
-}
-
-// clearIndex has lookups miss all words so far. These keep their numbers.
-func (t *WordTable) clearIndex() {
-	t.index = emptied(t.index, t.indexed)
-	t.indexed = 0
 }

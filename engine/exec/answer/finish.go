@@ -77,6 +77,7 @@ func (f *finisher) answer() (records []arrow.Record, err error) {
 		return f.stacked(slots)
 	}
 	b := gather.New(AnswerSchema(f.query), MaxBatchRows, MaxBatchBytes)
+	b.Expect(len(slots))
 	for len(slots) > 0 {
 		stride := slots[:min(len(slots), gather.Stride, b.Room())]
 		kept, err := f.add(b, f.items[:f.query.Visible], stride)
@@ -112,6 +113,9 @@ func (f *finisher) eachStride(use func(slots []int32) error) error {
 
 // allSatisfying returns the slots that satisfy the condition.
 func (f *finisher) allSatisfying() (all []int32, err error) {
+	if f.having == nil {
+		all = make([]int32, 0, f.row.table.Len())
+	}
 	err = f.eachStride(func(slots []int32) error {
 		slots, err := f.satisfying(slots)
 		if err != nil {

@@ -114,14 +114,14 @@ type contactCache struct {
 	chunk int
 }
 
-// number is codeCache.number for some rows of a source. It asks fresh once for each contact of the chunk.
-func (c *contactCache) number(g *grouper, s *eval.Source, numbers []int32, rows []uint32, fresh numberer) error {
+// number is codeCache.number for some rows, whose contacts are in one chunk. It asks fresh once for each contact of the chunk.
+func (c *contactCache) number(g *grouper, chunk int, numbers []int32, contacts []uint16, rows []uint32, fresh numberer) error {
 	defer g.w.Release(g.w.Mark())
-	if len(c.known) == 0 || c.chunk != s.Chunk() {
-		c.chunk = s.Chunk()
-		c.known = append(c.known[:0], make([]int32, g.prog.View().ChunkLen(c.chunk))...)
+	if len(c.known) == 0 || c.chunk != chunk {
+		c.chunk = chunk
+		c.known = append(c.known[:0], make([]int32, g.prog.View().ChunkLen(chunk))...)
 	}
-	return numberByCode(g, c.known, numbers, contactsOf(s), rows, fresh)
+	return numberByCode(g, c.known, numbers, contacts, rows, fresh)
 }
 
 // contactsOf returns for each row of a source the row of its contact in the chunk.

@@ -3,29 +3,188 @@ package groupby
 import (
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // All rows of a contact are in one chunk. If the contact is among the terms, the groups of a chunk are therefore complete when it
 // ends, whatever other chunks, shards and nodes find.
+//
+// With further terms, the rows of each chunk are grouped in a chunk table, by codes: the contact by its row in the chunk, and a stored
+// text by its code in the shard's dictionary. When the chunk ends, the groups that HAVING and LIMIT may leave move to the result. Only
+// their ids and texts are read.
 
 func hasContactTerm(q *plan.Query) bool { return slices.ContainsFunc(q.Group, plan.IsContact) }
 
-// endChunk closes the groups of a chunk, in a statement that has the contact among its terms. It drops those that HAVING or LIMIT
-// would.
-func (g *grouper) endChunk() error {
+// runByContact groups the rows of a statement that has the contact among its terms.
+func (g *grouper) runByContact() error {
+	defer g.releaseChunkTable()
+	chunk := -1 // of the last source
+	err := g.eachMatch(func(s *eval.Source, rows []uint64) error {
+		if chunk != s.Chunk() {
+			if err := g.endChunk(chunk); err != nil {
+				return err
+			}
+			if err := g.beginChunkTable(); err != nil {
+				return err
+			}
+			chunk = s.Chunk()
+		}
+		return g.addHashed(s, rows)
+	})
+	if err != nil {
+		return err
+	}
+	return g.endChunk(chunk)
+}
+
+// beginChunkTable has the rows go to a new chunk table, unless the contact is the only term.
+func (g *grouper) beginChunkTable() (err error) {
+	if len(g.terms) == 1 {
+		return nil
+	}
+	q := g.prog.Query()
+	contact := slices.IndexFunc(q.Group, plan.IsContact)
+	coded := make([]bool, len(g.terms))
+	for i := range g.terms {
+		t := &g.terms[i]
+		// A property has one dictionary in a shard, which an attribute need not have. A term with a coder has few texts anyway.
+		isLargeProperty := q.From != 0 && t.Stored != nil && t.Type.Kind == schema.KindText && t.coder == nil
+		t.isCoded = i == contact && t.IsID || isLargeProperty
+		coded[i] = t.isCoded
+	}
+	g.table, err = g.result.NewChunkTable(coded)
+	return err
+}
+
+func (g *grouper) releaseChunkTable() {
+	if g.table != g.result {
+		g.table.Release()
+		g.table = g.result
+	}
+}
+
+// endChunk closes the groups of a chunk (−1: none), and drops those that HAVING or LIMIT would.
+func (g *grouper) endChunk(chunk int) error {
+	if chunk < 0 {
+		return nil
+	}
 	if err := g.flushFeeds(); err != nil {
 		return err
 	}
-	g.table.CloseContacts()
-	slots := g.table.Len()
-	if err := answer.Prune(g.ctx, g.prog.Query(), g.table, g.prog.Env(), g.lease.Account); err != nil {
+	hasChunkTable := g.table != g.result
+	if hasChunkTable {
+		if err := g.moveToResult(chunk); err != nil {
+			return err
+		}
+	}
+	// The result is pruned too, since a later chunk can push earlier groups beyond the limit.
+	slots := g.result.Len()
+	if err := answer.Prune(g.ctx, g.prog.Query(), g.result, g.prog.Env(), g.lease.Account); err != nil {
 		return err
 	}
-	if g.table.Len() != slots {
+	if hasChunkTable || g.result.Len() != slots {
 		g.forgetNumbers()
 		g.newFeeds()
 	}
 	return nil
+}
+
+// moveToResult adds the groups of the chunk table that may be in the answer to the result, and releases it.
+func (g *grouper) moveToResult(chunk int) error {
+	defer g.releaseChunkTable()
+	slots, err := answer.Candidates(g.ctx, g.prog.Query(), g.table, g.prog.Env(), g.lease.Account)
+	if err != nil {
+		return err
+	}
+	slots, err = g.table.InContactOrder(slots, g.prog.View().ChunkLen(chunk))
+	if err != nil {
+		return err
+	}
+	decode := func(term int, numbers, codes []int32) error {
+		if err := g.ctx.Err(); err != nil {
+			return err
+		}
+		t := &g.terms[term]
+		if t.IsID {
+			return t.decodeContacts(g, chunk, numbers, codes)
+		}
+		return t.decodeTexts(g, numbers, codes)
+	}
+	return g.result.JoinSlots(g.table, slots, decode)
+}
+
+// nullCode is what a chunk table has for null in a term of stored texts. A text has its code plus 1.
+const nullCode = 0
+
+// byCode numbers rows for a chunk table, without reading an id or a text.
+func (t *term) byCode(g *grouper, s *eval.Source, rows selection, numbers []int32) {
+	if t.IsID {
+		contacts := contactsOf(s)
+		for _, row := range rows.list {
+			numbers[row] = int32(contacts[row])
+		}
+		return
+	}
+	v := g.w.OfColumn(g.w.Column(s, t.Stored), s.Len())
+	rows, null := g.split(s.Len(), rows, v.Valid)
+	fill(numbers, null, nullCode)
+	if len(rows.list) == 0 {
+		return
+	}
+	t.dict = v.Dict
+	switch v.Width() {
+	case 2:
+		takeCodes(numbers, v.U16(), v.Base()+1, rows.list)
+	case 4:
+		takeCodes(numbers, v.U32(), v.Base()+1, rows.list)
+	default:
+		takeCodes(numbers, g.w.Ints(v), 1, rows.list)
+	}
+}
+
+func takeCodes[C aggregate.Word](numbers []int32, codes []C, base int64, rows []uint32) {
+	for _, row := range rows {
+		numbers[row] = int32(base + int64(codes[row]))
+	}
+}
+
+// decodeContacts sets numbers[i] to the result's number for the contact in row codes[i] of a chunk.
+func (t *term) decodeContacts(g *grouper, chunk int, numbers, codes []int32) error {
+	var buf [aggregate.ProbeBatch]uint16
+	contacts := buf[:len(codes)]
+	for i, code := range codes {
+		contacts[i] = uint16(code)
+	}
+	return t.numberContacts(g, chunk, contacts, aggregate.FirstRows(len(codes)), numbers)
+}
+
+// decodeTexts sets numbers[i] to the result's number for the value that byCode has given codes[i].
+func (t *term) decodeTexts(g *grouper, numbers, codes []int32) (err error) {
+	defer g.w.Release(g.w.Mark())
+	stored := vector.Buffer[int64](&g.w.Scratch, len(codes))
+	known := vector.Buffer[uint32](&g.w.Scratch, len(codes))[:0]
+	for i, code := range codes {
+		stored[i] = int64(max(code-1, 0))
+		if code != nullCode {
+			known = append(known, uint32(i))
+			continue
+		}
+		numbers[i], err = g.result.Number(t.index, aggregate.AppendNull(g.key[:0]))
+		if err != nil {
+			return err
+		}
+	}
+	if len(known) == 0 {
+		return nil
+	}
+	v := g.w.OfInts(schema.KindText, stored, nil, 0, int64(t.dict.Len()-1))
+	v.Dict = t.dict
+	return t.texts.number(g, numbers, v, known, func(firsts []uint32) error {
+		return g.numberTexts(numbers, v, firsts, t.numberBatch(g))
+	})
 }

@@ -29,6 +29,6 @@
 // # Groups by contact
 //
 // Events that are grouped by their contact alone, or with its attributes, need no table: [PerContact] makes a plan over contacts of
-// them. Other groups that include the contact are complete when their chunk ends. They then leave the hash indexes, and only those
-// stay that HAVING and LIMIT may leave.
+// them. Other groups that include the contact are complete when their chunk ends. They are made of codes in a table of that chunk,
+// and ids and texts are read only for those that HAVING and LIMIT may leave.
 package groupby

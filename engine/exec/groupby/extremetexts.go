@@ -57,7 +57,7 @@ func rowsInNewSlots[C aggregate.Word](kept, lastSlots []uint32, codes []C, slots
 // addExtremeContacts is addExtremeTexts of the contact of events. The cache has the first slot of each contact.
 func (f *feed) addExtremeContacts(g *grouper, s *eval.Source, v *vector.Vector, rows []uint32, slots []int32) error {
 	firstSlots := scan.Sized(&g.texts, v.Len())
-	err := f.contacts.number(g, s, firstSlots, rows, func(firsts []uint32) error {
+	err := f.contacts.number(g, s.Chunk(), firstSlots, contactsOf(s), rows, func(firsts []uint32) error {
 		for _, row := range firsts {
 			firstSlots[row] = slots[row]
 		}

@@ -35,7 +35,7 @@ func (p *Program) GroupInto(ctx context.Context, t *aggregate.Table) error {
 }
 
 func (p *Program) grouper(ctx context.Context, t *aggregate.Table) *grouper {
-	g := &grouper{ctx: ctx, prog: p, w: p.Worker(), table: t, scratch: scratches.Get().(*scratch)}
+	g := &grouper{ctx: ctx, prog: p, w: p.Worker(), table: t, result: t, scratch: scratches.Get().(*scratch)}
 	t.ReserveFrom(reserve.From(ctx))
 	g.lease.Account = reserve.From(ctx)
 	g.newTerms()
@@ -46,12 +46,14 @@ func (p *Program) grouper(ctx context.Context, t *aggregate.Table) *grouper {
 // grouper is one run of a grouped statement over a shard.
 type grouper struct {
 	*scratch
-	ctx   context.Context
-	prog  *Program
-	w     *eval.Worker
-	table *aggregate.Table
-	terms []term
-	feeds []feed // of each total
+	ctx  context.Context
+	prog *Program
+	w    *eval.Worker
+	// result is the caller's table, and table is the one that rows are added to. They differ if that is a chunk table.
+	result *aggregate.Table
+	table  *aggregate.Table
+	terms  []term
+	feeds  []feed // of each total
 
 	held   int64 // bytes beside the table that grow with the statement or the data
 	cached int64 // bytes of the caches of codes, which can be forgotten
@@ -159,6 +161,9 @@ func (g *grouper) run() error {
 	if d := g.newDense(); d != nil {
 		return g.runDense(d)
 	}
+	if hasContactTerm(g.prog.Query()) {
+		return g.runByContact()
+	}
 	return g.runHashed()
 }
 
@@ -185,22 +190,8 @@ func (g *grouper) runDense(d *dense) error {
 }
 
 func (g *grouper) runHashed() error {
-	byContact := hasContactTerm(g.prog.Query())
-	chunk := -1 // of the last source
-	err := g.eachMatch(func(s *eval.Source, rows []uint64) error {
-		if byContact && chunk >= 0 && chunk != s.Chunk() {
-			if err := g.endChunk(); err != nil {
-				return err
-			}
-		}
-		chunk = s.Chunk()
-		return g.addHashed(s, rows)
-	})
-	switch {
-	case err != nil:
+	if err := g.eachMatch(g.addHashed); err != nil {
 		return err
-	case byContact:
-		return g.endChunk()
 	}
 	return g.flushFeeds()
 }

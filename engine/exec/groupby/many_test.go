@@ -73,6 +73,14 @@ func TestManyGroups(t *testing.T) {
 		"SELECT contact, cat, count(*), sum(amount) FROM buy GROUP BY 1, 2",
 		"SELECT ok, contact, qty, count(DISTINCT cat) AS n, median(amount) FROM buy GROUP BY 1, 2, 3 ORDER BY n DESC LIMIT 25",
 		"SELECT contact, ok, min(cat), avg(qty / 3), count(DISTINCT contact) FROM buy GROUP BY 1, 2 HAVING count(*) > 2",
+		// A chunk table has neither ids nor the texts of cat, which HAVING, the order or an item that may fail can need.
+		"SELECT cat, contact, max(qty) FROM buy GROUP BY 1, 2 HAVING count(*) > 1",
+		"SELECT contact, cat, count(*) FROM buy GROUP BY 1, 2 HAVING cat LIKE '%7?%' OR contact LIKE '%77' ORDER BY 3 DESC LIMIT 30",
+		"SELECT contact, cat, count(*) FROM buy GROUP BY 1, 2 ORDER BY 3 DESC, 2 DESC LIMIT 300",
+		"SELECT contact, cat, sum(amount) FROM buy GROUP BY 1, 2 ORDER BY 3 LIMIT 20",
+		"SELECT contact, cat, sum(amount) FROM buy GROUP BY 1, 2 ORDER BY 2 DESC LIMIT 20",
+		"SELECT contact, length(cat), count(*) FROM buy GROUP BY contact, cat ORDER BY 3 DESC LIMIT 20",
+		"SELECT qty, upper(cat), contact, count(*) FROM buy GROUP BY 1, 2, 3 HAVING qty > 1 ORDER BY 2 LIMIT 50",
 	} {
 		q := bound(t, statement)
 		want := groupsOf(t, q, models)
@@ -92,7 +100,7 @@ func TestManyGroups(t *testing.T) {
 func TestContactsFinishInTheirChunk(t *testing.T) {
 	_, shards := urlShards(t, evaltest.Rand(t), 3000)
 	for statement, most := range map[string]int64{
-		"SELECT contact, cat FROM buy GROUP BY 1, 2 ORDER BY count(*) DESC LIMIT 10": 10,
+		"SELECT contact, cat FROM buy GROUP BY 1, 2 ORDER BY count(*) DESC LIMIT 10": 300, // with those that tie
 		"SELECT cat, contact FROM buy GROUP BY 1, 2 HAVING count(*) > 1":             1000,
 	} {
 		p, err := Compile(bound(t, statement), shards[0].Schema(), &shards[0].View, nil, nil)

@@ -23,6 +23,9 @@ type term struct {
 
 	contacts contactCache // if it is the contact
 
+	isCoded bool              // the chunk table has its codes in place of numbers
+	dict    vector.Dictionary // of these codes, once a row has had a text
+
 	known []int32          // by the code of the coder: the number plus 1, or 0 until it is needed
 	sets  map[string]int32 // of a stored SET: the numbers by the codes of the texts, so that each combination is put in order once
 	elems []string         // scratch
@@ -95,6 +98,9 @@ func (t *term) number(g *grouper, s *eval.Source, rows selection, set int, numbe
 	case t.index == g.prog.unnest:
 		g.unnested.take(numbers, rows.list)
 		return nil
+	case t.isCoded:
+		t.byCode(g, s, rows, numbers)
+		return nil
 	case t.coder != nil && t.coder.sets != nil:
 		n, err := t.ofCode(g, set)
 		fill(numbers, rows.mask, n)
@@ -109,7 +115,7 @@ func (t *term) number(g *grouper, s *eval.Source, rows selection, set int, numbe
 		}
 		return t.lookUp(numbers, codes[:s.Len()], rows.list, func(code int) (int32, error) { return t.ofCode(g, code) })
 	case t.IsID:
-		return t.byContact(g, s, rows, numbers)
+		return t.numberContacts(g, s.Chunk(), contactsOf(s), rows.list, numbers)
 	case t.function != nil:
 		return t.byFunction(g, s, rows, numbers)
 	}
@@ -154,10 +160,11 @@ func (t *term) lookUp(numbers []int32, codes []uint16, rows []uint32, fresh func
 	return nil
 }
 
-// byContact numbers rows by their contacts' ids, each of which is looked at once.
-func (t *term) byContact(g *grouper, s *eval.Source, rows selection, numbers []int32) error {
-	contacts, ids := contactsOf(s), g.prog.View().IDColumn(s.Chunk())
-	return t.contacts.number(g, s, numbers, rows.list, func(firsts []uint32) error {
+// numberContacts numbers rows by their contacts' ids, each of which is looked at once. contacts has for each row its contact's row in
+// the chunk.
+func (t *term) numberContacts(g *grouper, chunk int, contacts []uint16, rows []uint32, numbers []int32) error {
+	ids := g.prog.View().IDColumn(chunk)
+	return t.contacts.number(g, chunk, numbers, contacts, rows, func(firsts []uint32) error {
 		if ids.Chunk().Type().Kind == schema.KindText {
 			return g.inBatches(numbers, firsts, t.numberBatch(g), func(dst []byte, row uint32) []byte {
 				return ids.Append(dst, int(contacts[row]))
@@ -165,7 +172,7 @@ func (t *term) byContact(g *grouper, s *eval.Source, rows selection, numbers []i
 		}
 		// Integers are all read before any is printed, so that their cache misses overlap.
 		defer g.w.Release(g.w.Mark())
-		values := vector.Buffer[int64](&g.w.Scratch, s.Len())
+		values := vector.Buffer[int64](&g.w.Scratch, len(contacts))
 		for _, row := range firsts {
 			values[row] = ids.Chunk().Int(int(contacts[row]))
 		}
@@ -175,10 +182,14 @@ func (t *term) byContact(g *grouper, s *eval.Source, rows selection, numbers []i
 	})
 }
 
-// numberBatch returns what has the table number texts as values of the term.
+// numberBatch returns a function that numbers texts as values of the term, in the table that has these values.
 func (t *term) numberBatch(g *grouper) func([]int32, *aggregate.TextBatch) error {
+	table := g.table
+	if t.isCoded {
+		table = g.result
+	}
 	return func(numbers []int32, batch *aggregate.TextBatch) error {
-		return g.table.NumberTexts(t.index, numbers, batch)
+		return table.NumberTexts(t.index, numbers, batch)
 	}
 }
 
