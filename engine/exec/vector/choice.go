@@ -2,6 +2,7 @@ package vector
 
 import (
 	"math"
+	"math/bits"
 
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/plan"
@@ -155,9 +156,32 @@ func (m *merger) putInts(to *Vector, at int, v *Vector, rows []uint64) {
 		widen(dst, v)
 		return
 	}
-	src := m.s.Ints(v)
-	for i := range scan.RowsOf(rows) {
-		dst[i] = src[i]
+	copyRows(dst, m.s.Ints(v), rows)
+}
+
+// copyRows copies some rows. It costs by the rows that are copied or by the others, whichever are fewer: the ELSE of a CASE and the
+// default of a coalesce often take nearly all.
+func copyRows(dst, src []int64, rows []uint64) {
+	var others [64]int64
+	for w, word := range rows {
+		first := 64 * w
+		if bits.OnesCount64(word) <= 48 || len(dst)-first < 64 {
+			for ; word != 0; word &= word - 1 {
+				row := first + bits.TrailingZeros64(word)
+				dst[row] = src[row]
+			}
+			continue
+		}
+		to := (*[64]int64)(dst[first:])
+		for rest := ^word; rest != 0; rest &= rest - 1 {
+			i := bits.TrailingZeros64(rest) & 63
+			others[i] = to[i]
+		}
+		copy(to[:], src[first:])
+		for rest := ^word; rest != 0; rest &= rest - 1 {
+			i := bits.TrailingZeros64(rest) & 63
+			to[i] = others[i]
+		}
 	}
 }
 
