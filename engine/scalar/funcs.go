@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/engine/scalar/text"
@@ -58,21 +60,28 @@ func floating(t plan.Type, e eval) eval {
 	}
 }
 
-// strict evaluates the arguments; one that is null makes the result null.
+// argumentLists keeps the slices in which functions get their arguments. To allocate one costs more than most functions do.
+var argumentLists = sync.Pool{New: func() any { return new([]Value) }}
+
+// strict evaluates the arguments; one that is null makes the result null. f must not keep the slice.
 func strict(f function, args []eval) eval {
 	return func(r Row) (Value, error) {
-		got := make([]Value, 0, len(args))
-		for _, a := range args {
-			v, err := a(r)
-			if err != nil || v.Null() {
+		list := argumentLists.Get().(*[]Value)
+		defer argumentLists.Put(list)
+		*list = slices.Grow((*list)[:0], len(args))
+		values := (*list)[:len(args)]
+		defer clear(values)
+		for i, arg := range args {
+			var err error
+			values[i], err = arg(r)
+			if err != nil || values[i].Null() {
 				return Value{}, err
 			}
-			if err := stoppedBefore(r, &v); err != nil {
+			if err := stoppedBefore(r, &values[i]); err != nil {
 				return Value{}, err
 			}
-			got = append(got, v)
 		}
-		return f(got)
+		return f(values)
 	}
 }
 
