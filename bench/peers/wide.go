@@ -79,8 +79,8 @@ var houseSaysWide = &dialect{
 
 // wideInSQL is bench.Wide in SQL.
 func wideInSQL() []question {
-	describe := sqlOf("describe event", `SELECT count(*), count(DISTINCT order_id), count(DISTINCT sku), count(DISTINCT amount), count(DISTINCT quantity),
-min(amount), max(amount), min(quantity), max(quantity) FROM order_line`)
+	describe := sqlOf("describe event", `SELECT count(*), count(DISTINCT time), count(DISTINCT contact), count(DISTINCT order_id), count(DISTINCT sku),
+count(DISTINCT amount), count(DISTINCT quantity), min(order_id), max(order_id), min(amount), max(amount), min(quantity), max(quantity) FROM order_line`)
 	describe.saysLess = true
 	return []question{
 		sqlOf("url in a week", "SELECT count(DISTINCT contact) FROM page_view WHERE {7d} AND url LIKE '%/product/shoes/%'"),
