@@ -34,7 +34,7 @@ type Resending struct {
 // Resender decodes parked messages in the protocol of their source, and writes them. It must pass the Resending on to the write.
 type Resender func(ctx context.Context, w *Writer, src *catalog.Source, messages []string, as *Resending) error
 
-// resentAtOnce is how many parked messages are written together: 8 MiB at most.
+// resendPageSize is how many parked messages are written together: 8 MiB at most.
 const resendPageSize = 256
 
 // parkedMessage is a parked message as Resend reads it from the system base.
