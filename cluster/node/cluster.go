@@ -101,7 +101,7 @@ func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
 	// The stores are tried first, while the node that is to be removed can still mark them.
 	var note string
 	if op.Op == "remove" {
-		note = n.backups.leftBehindBy(ctx, op.Node)
+		note = n.backups.LeftBehindBy(ctx, op.Node)
 	}
 	message, err := n.member.Operate(ctx, op)
 	if err != nil {

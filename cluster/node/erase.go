@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
@@ -76,7 +77,10 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		}
 	}
 	// From here on a step that fails does not keep the others from erasing what they can.
-	unrecorded := cmp.Or(n.delivery.eraseFromGuards(ctx, sch, e.IDs, held), n.backups.recordErasure(ctx, sch, e))
+	unrecorded := n.delivery.eraseFromGuards(ctx, sch, e.IDs, held)
+	if !e.replayed {
+		unrecorded = cmp.Or(unrecorded, n.backups.RecordErasure(ctx, sch, e.IDs))
+	}
 	unpurged := forGroups(purged, func(_ int, id groupID) error {
 		_, err := purgeLogCall.Call(ctx, n.router, id, none{})
 		return err
@@ -151,7 +155,7 @@ func (n *Node) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {
 	}
 	done, err := settle(g.Propose(ctx, housekeeping(base, &change.Forget{})))
 	if n.follow(g, base, done); err == nil && g.sm.Live(base) != nil {
-		_, err = settle(g.Propose(ctx, liveProposal(base, live.Erase(e.IDs))))
+		_, err = settle(g.Propose(ctx, fsm.LiveProposal(base, live.Erase(e.IDs))))
 	}
 	return err
 }

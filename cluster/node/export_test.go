@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/cluster/live/watch"
+	"github.com/musterdb/muster/cluster/node/internal/backups"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/storage/schema"
@@ -18,18 +19,18 @@ import (
 
 // slowFragment is a node whose messages are late.
 type slowFragment struct {
-	pointFragment
+	backups.Fragment
 	delay time.Duration
 }
 
-func (s slowFragment) hold(ctx context.Context, q holdRequest) error {
+func (s slowFragment) Hold(ctx context.Context, q backups.HoldRequest) error {
 	time.Sleep(s.delay)
-	return s.pointFragment.hold(ctx, q)
+	return s.Fragment.Hold(ctx, q)
 }
 
-func (s slowFragment) pin(ctx context.Context) error {
+func (s slowFragment) Pin(ctx context.Context) error {
 	time.Sleep(s.delay)
-	return s.pointFragment.pin(ctx)
+	return s.Fragment.Pin(ctx)
 }
 
 // CutContents is what a cut has of a base.
@@ -40,19 +41,19 @@ type CutContents struct {
 
 // ReadCut takes a cut in which one node is late. In a vector, each node pins by itself.
 func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []string, delay time.Duration, vector bool) (got CutContents, err error) {
-	c, groups := n.backups.pointFragments()
-	defer c.close()
+	c, groups := n.backups.Fragments()
+	defer c.Close()
 	if c[0] = (slowFragment{c[0], delay}); vector {
-		err = c.each(func(i int) error { return c[i:i+1].take(ctx, groups[i:], time.Minute) })
+		err = forGroups(rpc.AllGroups[:len(c)], func(i int, _ groupID) error { return c[i:i+1].Take(ctx, groups[i:], time.Minute) })
 	} else {
-		err = c.take(ctx, groups, time.Minute)
+		err = c.Take(ctx, groups, time.Minute)
 	}
 	if err != nil {
 		return got, err
 	}
 	attr, _ := sch.Attr("n")
 	got.Values = map[string]int64{}
-	err = c.copy(ctx, func(f backup.File, write func(io.Writer) error) error {
+	err = c.Copy(ctx, func(f backup.File, write func(io.Writer) error) error {
 		var image bytes.Buffer
 		if err := write(&image); err != nil {
 			return err
@@ -80,23 +81,23 @@ func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []strin
 
 // PinAfter holds the first group, lets something happen, and pins it. meanwhile may let proposals through behind the cut's back.
 func (n *Node) PinAfter(ctx context.Context, limit time.Duration, meanwhile func(release func())) error {
-	c := &localPoint{node: n}
-	defer c.close()
-	if err := c.hold(ctx, holdRequest{rpc.AllGroups[:1], limit}); err != nil {
+	c := n.backups.NewLocalFragment()
+	defer c.Close()
+	if err := c.Hold(ctx, backups.HoldRequest{Groups: rpc.AllGroups[:1], Limit: limit}); err != nil {
 		return err
 	}
-	meanwhile(c.release)
-	return c.pin(ctx)
+	meanwhile(c.ReleaseWrites)
+	return c.Pin(ctx)
 }
 
 // CopyCut takes a cut, lets something happen before each image, and returns how many there were.
 func (n *Node) CopyCut(ctx context.Context, before func(group string)) (images int, err error) {
-	c, err := n.backups.takeBackupPoint(ctx)
+	c, err := n.backups.TakePoint(ctx)
 	if err != nil {
 		return 0, err
 	}
-	defer c.close()
-	err = c.copy(ctx, func(f backup.File, write func(io.Writer) error) error {
+	defer c.Close()
+	err = c.Copy(ctx, func(f backup.File, write func(io.Writer) error) error {
 		before(f.Group)
 		images++
 		return write(io.Discard)

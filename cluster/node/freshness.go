@@ -132,7 +132,7 @@ func (n *Node) SyncCatalogAsAsked(ctx context.Context) error {
 		return unread(err)
 	}
 	noteIndex(ctx, metaGroup, visibleIndex(n.meta))
-	return n.restorer.refusal()
+	return n.restorer.Refusal()
 }
 
 // noteIndex adds to the request's session token how far it has read or written a group.

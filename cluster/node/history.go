@@ -105,7 +105,7 @@ var segmentSinceInspection = inspection[[]schema.SegmentID, int64]{"history of s
 func completeSince(groups []*dataGroup, sch *schema.Schema, segments ...schema.SegmentID) int64 {
 	since := int64(math.MinInt64)
 	for _, g := range groups {
-		if f := g.feed(sch.Base); f != nil {
+		if f := g.sm.Feed(sch.Base); f != nil {
 			since = max(since, f.CompleteSince(segments...))
 		}
 	}
@@ -224,7 +224,7 @@ func (c *LiveCounts) add(t feed.Totals) {
 // Transitions returns how many transitions a base has had in this node's replicas, and the size of those that are kept.
 func (n *Node) Transitions(sch *schema.Schema) (count uint64, bytes int64) {
 	for _, g := range n.ownFragment(sch).groups {
-		if f := g.feed(sch.Base); f != nil {
+		if f := g.sm.Feed(sch.Base); f != nil {
 			count, bytes = count+f.Next(), bytes+f.Bytes()
 		}
 	}
@@ -239,7 +239,7 @@ func (ls *liveSegments) eachHistory(ctx context.Context, groups []*dataGroup, sc
 	errs, running := make([]error, len(groups)), make(chan struct{}, ls.node.cfg.Workers)
 	var wg sync.WaitGroup
 	for i, g := range groups {
-		shard := history.Shard{Feed: g.feed(sch.Base), Snapshot: func() (history.Snapshot, uint64, error) {
+		shard := history.Shard{Feed: g.sm.Feed(sch.Base), Snapshot: func() (history.Snapshot, uint64, error) {
 			snapshot, next, err := g.liveSnapshot(sch.Base)
 			return memberRows{snapshot}, next, err
 		}}

@@ -2,10 +2,14 @@ package node
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // host is the node as the packages below it see it. Their interfaces describe the methods.
@@ -19,10 +23,10 @@ func (h host) SyncCatalog(ctx context.Context) error  { return h.n.SyncCatalog(c
 func (h host) NeedVersion(version uint64) error       { return h.n.needVersion(version) }
 func (h host) PauseTriggers() (resume func())         { return h.n.delivery.pause() }
 func (h host) MemoryFullError(server string) error    { return h.n.memoryFullError(server) }
-func (h host) Restoring() error                       { return h.n.restorer.refusal() }
+func (h host) Restoring() error                       { return h.n.restorer.Refusal() }
 func (h host) LocalLiveAlarms() []string              { return h.n.live.ownTroubles() }
 func (h host) LiveAlarms() []string                   { return h.n.live.alarms() }
-func (h host) BackupAlarms() []string                 { return h.n.backups.alarms() }
+func (h host) BackupAlarms() []string                 { return h.n.backups.Alarms() }
 
 func (h host) Damage(id groupID) error {
 	stored, _ := h.n.damaged.Load(id)
@@ -63,3 +67,31 @@ func (h host) RaiseVersion(ctx context.Context, version uint64) error {
 	}
 	return h.n.raiseGroups(ctx)
 }
+
+func (h host) Ready() error                   { return h.n.Ready() }
+func (h host) Clock(sch *schema.Schema) int64 { return h.n.Clock(sch) }
+func (h host) WarnOfRestoredTriggers()        { h.n.delivery.warnOfRestoredTriggers() }
+
+func (h host) DataReplica(id groupID) fsm.Replica {
+	if g := h.n.local(id); g != nil {
+		return fsm.Replica{Group: g.Group, State: g.sm}
+	}
+	return fsm.Replica{}
+}
+
+func (h host) AwaitLeader(ctx context.Context, id groupID) error {
+	_, err := awaitLeaderCall.Call(ctx, h.n.router, id, none{})
+	return err
+}
+
+func (h host) Write(ctx context.Context, sch *schema.Schema, part change.Part) error {
+	_, err := h.n.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, Batch{})
+	return err
+}
+
+func (h host) EraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+	return h.n.eraseHere(ctx, erasure{Schema: refOf(sch), IDs: ids, replayed: true})
+}
+
+// FinishCatalogWork drops every segment and list that is being built, however new: after a restore nobody goes on with it.
+func (h host) FinishCatalogWork(ctx context.Context) error { return h.n.tidy(ctx, math.MaxInt64) }

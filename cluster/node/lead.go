@@ -70,7 +70,7 @@ func (n *Node) leadCatalog(ctx context.Context) {
 	}
 	if n.marker.InCluster() {
 		n.schemas.lagging.Store(true)
-		loops.Go(func() { n.restorer.lead(ctx) })
+		loops.Go(func() { n.restorer.Lead(ctx) })
 	} else {
 		select {
 		case n.tookCatalog <- n.startAlone(ctx):

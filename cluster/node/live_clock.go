@@ -9,7 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
-	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/schema"
@@ -23,14 +23,6 @@ const (
 	// refreshEvery is how often it looks for boundaries that are due and for tables that have changed.
 	refreshEvery = 500 * time.Millisecond
 )
-
-// feed returns the transitions of the group's shard of a base, nil if the base never had a live segment.
-func (g *dataGroup) feed(base schema.BaseID) *feed.Feed {
-	if s := g.sm.Live(base); s != nil {
-		return s.Feed()
-	}
-	return nil
-}
 
 // liveSnapshot returns the members in the group's shard of a base, and the number of the first transition after them.
 func (g *dataGroup) liveSnapshot(base schema.BaseID) (*incremental.Snapshot, uint64, error) {
@@ -68,7 +60,7 @@ func (ls *liveSegments) catchUpLive(ctx context.Context, sch *schema.Schema, gro
 func (ls *liveSegments) tickHere(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
 	err := g.ReadIndex(ctx)
 	if s := g.sm.Live(base); err == nil && s != nil && ls.needsTick(g, s, 0) {
-		_, err = settle(g.Propose(ctx, liveProposal(base, live.Tick())))
+		_, err = settle(g.Propose(ctx, fsm.LiveProposal(base, live.Tick())))
 	}
 	return none{}, err
 }
@@ -114,7 +106,7 @@ func (u *upkeep) tick(before map[*live.Shard]*replica.Future) map[*live.Shard]*r
 			if f := before[s]; f != nil && !isDone(f) {
 				pending[s] = f
 			} else if g.Leads() && u.n.live.needsTick(g, s, tickGrace) {
-				pending[s], _ = g.ProposeAsync(u.ctx, liveProposal(base, live.Tick()))
+				pending[s], _ = g.ProposeAsync(u.ctx, fsm.LiveProposal(base, live.Tick()))
 			}
 		}
 	}

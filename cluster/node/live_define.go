@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"encoding/binary"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/cluster/live/history"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -268,15 +268,11 @@ func (ls *liveSegments) updateLive(ctx context.Context, id groupID, sch *schema.
 		if !n.leads(n.meta) {
 			return res, replica.ErrOutcomeUnknown
 		}
-		if res, err = n.proposeOne(ctx, id, req, liveProposal(req.Base, piece)); err != nil {
+		if res, err = n.proposeOne(ctx, id, req, fsm.LiveProposal(req.Base, piece)); err != nil {
 			break
 		}
 	}
 	return res, err
-}
-
-func liveProposal(base schema.BaseID, cmd []byte) replica.Proposal {
-	return replica.Proposal{Kind: KindLive, Payload: append(binary.LittleEndian.AppendUint32(nil, uint32(base)), cmd...), Critical: true}
 }
 
 // draft brings a base's definitions up to date.

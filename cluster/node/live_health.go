@@ -79,7 +79,7 @@ func (u *upkeep) findTroubles(before map[uint64]time.Time) map[uint64]time.Time 
 				alarms = append(alarms, fmt.Sprintf("%s cannot deliver: %s", triggerOfBase(t, sch), st.Error))
 			}
 		}
-		if slices.ContainsFunc(n.locals(), func(g *dataGroup) bool { f := g.feed(sch.Base); return f != nil && f.Failing() }) {
+		if slices.ContainsFunc(n.locals(), func(g *dataGroup) bool { f := g.sm.Feed(sch.Base); return f != nil && f.Failing() }) {
 			alarms = append(alarms, fmt.Sprintf("the transitions of the base %s cannot be written to the disk of %s; its log says why", phrase.Name(sch.Name), n.member.NameOf(n.id)))
 		}
 	}
@@ -143,7 +143,7 @@ func (n *Node) KeptFor(sch *schema.Schema) (oldest, complete time.Duration) {
 	now, groups := n.Clock(sch), n.ownFragment(sch).groups
 	age := func(stamp int64) time.Duration { return time.Duration(max(0, now-stamp)) * time.Millisecond }
 	for _, g := range groups {
-		if f := g.feed(sch.Base); f != nil {
+		if f := g.sm.Feed(sch.Base); f != nil {
 			if stamp, kept := f.Oldest(); kept {
 				oldest = max(oldest, age(stamp))
 			}

@@ -118,7 +118,7 @@ func endOperationHere(ctx context.Context, g *dataGroup, ref operationRef) (live
 	if _, open := s.Pending().Operations[ref.ID]; !open {
 		return nil, nil
 	}
-	res, err := g.Propose(ctx, liveProposal(ref.Base, live.End(ref.ID)))
+	res, err := g.Propose(ctx, fsm.LiveProposal(ref.Base, live.End(ref.ID)))
 	moved, _ := res.Value.(live.Moved)
 	_, err = settle(res, err)
 	return moved, err
@@ -145,7 +145,7 @@ func (u *upkeep) endIdleOperations(before map[openOperation]time.Duration) map[o
 				case now-since < operationIdle:
 					idle[open] = since
 				default:
-					_, _ = g.ProposeAsync(u.ctx, liveProposal(base, live.End(id))) // if it fails, the operation is found again
+					_, _ = g.ProposeAsync(u.ctx, fsm.LiveProposal(base, live.End(id))) // if it fails, the operation is found again
 				}
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -33,7 +34,7 @@ func (ls *liveSegments) renewBoundaries(ctx context.Context, sch *schema.Schema,
 			return nil
 		}
 		return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
-			_, err := ls.node.proposeOne(ctx, id, writeRequest{Base: sch.Base}, liveProposal(sch.Base, command))
+			_, err := ls.node.proposeOne(ctx, id, writeRequest{Base: sch.Base}, fsm.LiveProposal(sch.Base, command))
 			return err
 		})
 	}

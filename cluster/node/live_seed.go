@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/history"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -33,12 +34,12 @@ func seedHere(ctx context.Context, g *dataGroup, req seedRequest) (none, error) 
 			continue
 		}
 		// The feed is read only once the shard keeps the history itself, so that nothing falls between the two.
-		if _, err := settle(g.Propose(ctx, liveProposal(req.Base, live.AwaitHistory(reach.Segment)))); err != nil {
+		if _, err := settle(g.Propose(ctx, fsm.LiveProposal(req.Base, live.AwaitHistory(reach.Segment)))); err != nil {
 			return none{}, err
 		}
 		commands, err := s.Seed(ctx, reach)
 		for i := 0; i < len(commands) && err == nil; i++ {
-			_, err = settle(g.Propose(ctx, liveProposal(req.Base, commands[i])))
+			_, err = settle(g.Propose(ctx, fsm.LiveProposal(req.Base, commands[i])))
 		}
 		if err != nil {
 			return none{}, err

@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
+	"github.com/musterdb/muster/cluster/node/internal/backups"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/membership"
@@ -118,8 +119,8 @@ type Node struct {
 	schemas  schemaChanger
 	live     liveSegments
 	delivery *delivery
-	backups  backupKeeper
-	restorer restorer
+	backups  *backups.Keeper
+	restorer *backups.Restorer
 
 	memoryParts memoryParts
 
@@ -168,15 +169,17 @@ func Open(cfg Config) (*Node, error) {
 		}
 	}
 	// After a restore, the contacts that were erased since the backup are erased again before a trigger or a client can see them.
-	if err := n.restorer.start(); err != nil {
+	if err := n.restorer.Start(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
-	n.backups.start()
+	if !n.cfg.offline {
+		n.backups.Start()
+	}
 	n.member.WatchCertificates()
 	n.upkeep.every(sweepConditionsEvery, n.live.conditions.Sweep)
 	n.upkeep.loops.Go(n.upkeep.tidyFeeds) // the replay has kept more, for it did not know the triggers
 	n.upkeep.every(tidyFeedsEvery, n.upkeep.tidyFeeds)
-	n.restorer.afterwards(n.upkeep.keepLive)
+	n.restorer.Afterwards(n.upkeep.keepLive)
 	n.followCluster()
 	if err := n.member.FinishFounding(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
@@ -197,7 +200,8 @@ func newNode(cfg Config) *Node {
 	n.running, n.stop = context.WithCancel(context.Background())
 	n.catalog.Catalog = n.cat
 	n.results = cache.NewStore(n.alloc, cfg.Leaves)
-	n.schemas.node, n.live.node, n.backups.node, n.restorer.node = n, n, n, n
+	n.schemas.node = n
+	n.live.node = n
 	n.delivery = newDelivery(n)
 	return n
 }
@@ -246,6 +250,7 @@ func (n *Node) open() error {
 	}
 	// The handlers are registered before a group opens: a replica that comes to lead calls them at once, and the map has no lock.
 	n.serveCalls()
+	n.openBackups()
 	if err := n.openGroups(); err != nil || n.marker.InCluster() {
 		return err
 	}

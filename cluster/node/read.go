@@ -8,7 +8,6 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/admission"
-	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
@@ -18,18 +17,6 @@ import (
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
-
-// unread says in the user's words why a group cannot be read.
-func unread(err error) error {
-	var known *diag.Error
-	switch {
-	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), errors.As(err, &known):
-		return err
-	case errors.Is(err, replica.ErrClosed):
-		return diag.New(diag.Unavailable, diag.Span{}, "the server is stopping").Because(diag.Stopping)
-	}
-	return diag.New(diag.Unavailable, diag.Span{}, "the base cannot be read: %v", err)
-}
 
 // gone says of a statement whose shards or replicas were closed under it what that means to its user.
 func gone(err error) error {

@@ -30,7 +30,7 @@ func TestReplayCachesOnlyWhomItTouches(t *testing.T) {
 	for i := range 20 { // each brings one more of the 700 contacts
 		check(n.Write(t.Context(), sch, events(sch, i+1), Batch{}))
 	}
-	whole, hash := g.sm.Live(sch.Base).Bytes(), g.feed(sch.Base).Hash()
+	whole, hash := g.sm.Live(sch.Base).Bytes(), g.sm.Feed(sch.Base).Hash()
 	withoutImages, cancel := context.WithCancel(t.Context())
 	cancel()
 	check(nil, n.Close(withoutImages))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/node/internal/backups"
 	"github.com/musterdb/muster/cluster/node/internal/membership"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
@@ -30,6 +31,7 @@ const metaGroup = rpc.MetaGroup
 func misrouted(err error) bool          { return rpc.Misrouted(err) }
 func mayHaveTakenEffect(err error) bool { return rpc.MayHaveTakenEffect(err) }
 func refusal(err error) *diag.Error     { return rpc.WriteRefusal(err) }
+func unread(err error) error            { return rpc.ReadRefusal(err) }
 func firstError(errs []error) error     { return rpc.FirstError(errs) }
 
 func groupsOfBase(sch *schema.Schema) []groupID { return rpc.GroupsOfBase(sch) }
@@ -50,8 +52,7 @@ func (n *Node) serveCalls() {
 	n.serveErasures()
 	n.serveFeeds()
 	n.delivery.serve()
-	n.backups.serve()
-	n.restorer.serve()
+
 	n.member.HandleCalls()
 }
 
@@ -59,7 +60,7 @@ func (n *Node) serveCalls() {
 var travelling = []error{
 	replica.ErrNotLeader, replica.ErrOutcomeUnknown, replica.ErrClosed, replica.ErrPoisoned, replica.ErrFatal, replica.ErrDiskFull,
 	engine.ErrShardClosed, engine.ErrPoolClosed, membership.ErrRemoved, membership.ErrCopy, errOtherSchema, wire.ErrOtherTable,
-	feed.ErrExpired, feed.ErrAhead, feed.ErrClosed, errHoldExpired,
+	feed.ErrExpired, feed.ErrAhead, feed.ErrClosed, backups.ErrHoldExpired,
 	catalog.ErrStale, catalog.ErrRevised, catalog.ErrParkedFull,
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -109,7 +110,7 @@ func (n *Node) KeepOperation(ctx context.Context, sch *schema.Schema, op live.Op
 func keepOperationHere(ctx context.Context, g *dataGroup, req keptOperation) (_ none, err error) {
 	if s := g.sm.Live(req.Base); s != nil {
 		if _, open := s.Pending().Operations[req.Operation.ID]; open {
-			_, err = settle(g.Propose(ctx, liveProposal(req.Base, live.Under(req.Operation, live.Tick()))))
+			_, err = settle(g.Propose(ctx, fsm.LiveProposal(req.Base, live.Under(req.Operation, live.Tick()))))
 		}
 	}
 	return none{}, err

@@ -50,7 +50,7 @@ func (n *Node) changeSuppressions(ctx context.Context, sch *schema.Schema, value
 	if err := n.proposeSuppressions(ctx, sch, suppressionChange(kind, hashes)); err != nil {
 		return err
 	}
-	return n.backups.record(ctx, func(backup.Salt) backup.Ledger { return entries })
+	return n.backups.Record(ctx, func(backup.Salt) backup.Ledger { return entries })
 }
 
 func suppressionChange(kind backup.EntryKind, hashes []byte) *catalog.SuppressionChange {

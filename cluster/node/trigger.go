@@ -191,6 +191,9 @@ func (d *delivery) eraseFromTriggers(ctx context.Context, sch *schema.Schema, id
 	return n.purgeLog(ctx, n.meta)
 }
 
+// erasuresAtOnce keeps the commands that erase contacts from the catalog small, also with the longest ids.
+const erasuresAtOnce = 128
+
 // reviseTriggers takes ids out of the catalog, and ends the senders that may have read them.
 func (d *delivery) reviseTriggers(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	n := d.node

@@ -57,26 +57,18 @@ func (d *delivery) serveGuards() {
 	})
 }
 
-// ledger returns the ledger of a base in the group, or an empty one if the base has had no live segments.
-func (g *dataGroup) ledger(base schema.BaseID) *guard.Ledger {
-	if s := g.sm.Live(base); s != nil {
-		return s.Guards()
-	}
-	return &guard.Ledger{}
-}
-
 // changeLedger applies a request's command, if it has one, and returns the ledger. That reflects all that was committed before the call.
 func changeLedger(ctx context.Context, g *dataGroup, q ledgerRequest) (*guard.Ledger, error) {
 	// A read needs no entry in the log, and neither does a command that finds an empty ledger. The read index comes first, since a
 	// replica that lags may only seem to have an empty one.
 	if q.Command == nil || q.Trigger == 0 && !q.Adds {
 		err := g.ReadIndex(ctx)
-		if err != nil || q.Command == nil || g.ledger(q.Base).Empty() {
-			return g.ledger(q.Base), err
+		if err != nil || q.Command == nil || g.sm.Guards(q.Base).Empty() {
+			return g.sm.Guards(q.Base), err
 		}
 	}
-	_, err := settle(g.Propose(ctx, liveProposal(q.Base, live.Guard(q.Command))))
-	return g.ledger(q.Base), err
+	_, err := settle(g.Propose(ctx, fsm.LiveProposal(q.Base, live.Guard(q.Command))))
+	return g.sm.Guards(q.Base), err
 }
 
 // triggerLedgers implements trigger.Ledgers for one trigger, by calls to the leaders of its base's groups.

@@ -26,14 +26,14 @@ func (d *delivery) start() error {
 	case n.cfg.offline:
 	case !n.cfg.PauseTriggers:
 		// A restore must repeat its erasures before any trigger reads the feeds.
-		n.restorer.afterwards(func() { close(d.serving) })
+		n.restorer.Afterwards(func() { close(d.serving) })
 	case !n.marker.InCluster():
 		return d.pauseTriggers(n.running)
 	default:
 		// A member of a cluster needs a leader for this, and its start must not wait for other nodes. It is not ready until it is done.
 		ctx := n.upkeep.ctx
 		n.upkeep.loops.Go(func() {
-			for n.restorer.pending() || d.pauseTriggers(ctx) != nil {
+			for n.restorer.Pending() || d.pauseTriggers(ctx) != nil {
 				if wait.For(ctx, pauseAgainAfter) != nil {
 					return
 				}

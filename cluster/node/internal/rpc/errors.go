@@ -61,3 +61,15 @@ func WriteRefusal(err error) *diag.Error {
 	}
 	return diag.New(diag.Unavailable, diag.Span{}, "the write was not taken: %v", err)
 }
+
+// ReadRefusal says in the user's words why a group cannot be read.
+func ReadRefusal(err error) error {
+	var known *diag.Error
+	switch {
+	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), errors.As(err, &known):
+		return err
+	case errors.Is(err, replica.ErrClosed):
+		return diag.New(diag.Unavailable, diag.Span{}, "the server is stopping").Because(diag.Stopping)
+	}
+	return diag.New(diag.Unavailable, diag.Span{}, "the base cannot be read: %v", err)
+}

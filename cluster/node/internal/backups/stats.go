@@ -1,4 +1,4 @@
-package node
+package backups
 
 import (
 	"errors"
@@ -24,15 +24,15 @@ type StoreStats struct {
 	MissingErasures int
 }
 
-// BackupStats returns the figures of now.
-func (n *Node) BackupStats() BackupStats {
-	b := &n.backups
-	st := BackupStats{Succeeded: b.succeeded.Load(), Failed: b.failed.Load(), PrunesFailed: b.prunesFailed.Load(), Running: b.running.Load()}
-	if s := n.cfg.BackupSchedule; s.Location != "" {
-		st.Stores = []StoreStats{{Location: s.Location, Every: s.Every, Last: catalog.BackupMade{Time: n.backups.withSchedule(nil).found}}}
+// Stats returns the figures of now.
+func (k *Keeper) Stats() BackupStats {
+
+	st := BackupStats{Succeeded: k.succeeded.Load(), Failed: k.failed.Load(), PrunesFailed: k.prunesFailed.Load(), Running: k.running.Load()}
+	if s := k.cfg.Schedule; s.Location != "" {
+		st.Stores = []StoreStats{{Location: s.Location, Every: s.Every, Last: catalog.BackupMade{Time: k.withSchedule(nil).found}}}
 	}
-	stores := n.backups.stores()
-	ledger := n.cat.Backups().Ledger // after the stores, so that it has all that they need
+	stores := k.stores()
+	ledger := k.cat.Backups().Ledger // after the stores, so that it has all that they need
 	for _, s := range stores {
 		i := slices.IndexFunc(st.Stores, func(known StoreStats) bool { return known.Location == s.Location })
 		if i < 0 {
@@ -63,20 +63,19 @@ func missingErasures(ledger backup.Ledger, has, needs int) int {
 }
 
 // begin returns the function that counts and logs the end of a backup.
-func (bk *backupKeeper) begin(location string, scheduled bool) (end func(backup.Summary, error)) {
-	n := bk.node
-	logger, began := n.cfg.Logger.With("store", location, "scheduled", scheduled), n.cfg.Elapsed()
+func (k *Keeper) begin(location string, scheduled bool) (end func(backup.Summary, error)) {
+	logger, began := k.cfg.Logger.With("store", location, "scheduled", scheduled), k.cfg.Elapsed()
 	logger.Info("a backup begins")
-	bk.running.Add(1)
+	k.running.Add(1)
 	return func(done backup.Summary, err error) {
-		defer bk.running.Add(-1)
-		took := (n.cfg.Elapsed() - began).Round(time.Millisecond)
+		defer k.running.Add(-1)
+		took := (k.cfg.Elapsed() - began).Round(time.Millisecond)
 		if err != nil {
-			bk.failed.Add(1)
+			k.failed.Add(1)
 			logger.Error("a backup has failed", "took", took, "err", withHint(err))
 			return
 		}
-		if bk.succeeded.Add(1); done.ID != "" { // a data folder has none of these
+		if k.succeeded.Add(1); done.ID != "" { // a data folder has none of these
 			logger = logger.With("id", done.ID, "bytes", done.Bytes, "written_bytes", done.Added)
 		}
 		logger.Info("a backup is made", "took", took)

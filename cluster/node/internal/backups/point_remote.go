@@ -1,4 +1,4 @@
-package node
+package backups
 
 import (
 	"bufio"
@@ -13,7 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
-// On cutStream the node that writes a backup sends a holdRequest, then an empty cutMessage to have the groups pinned, and another to
+// On cutStream the node that writes a backup sends a HoldRequest, then an empty cutMessage to have the groups pinned, and another to
 // have them copied. The first two are answered with an empty cutMessage. A file comes as its name, its bytes, and an empty
 // cutMessage. Holds and pins end with the stream.
 const cutStream = "cut"
@@ -25,24 +25,24 @@ type cutMessage struct {
 	Bytes []byte
 }
 
-// remotePoint is another node's pointFragment.
-type remotePoint struct {
-	node   *Node
+// remoteFragment is another node's Fragment.
+type remoteFragment struct {
+	node   *localNode
 	leader string
 	stream *peer.Stream
 }
 
-func (c *remotePoint) hold(ctx context.Context, q holdRequest) (err error) {
+func (c *remoteFragment) Hold(ctx context.Context, q HoldRequest) (err error) {
 	if c.leader == "" {
 		return replica.ErrNotLeader
 	}
-	if c.stream, err = c.node.network.Open(ctx, c.leader, cutStream); err != nil {
+	if c.stream, err = c.node.member.Network().Open(ctx, c.leader, cutStream); err != nil {
 		return err
 	}
 	return c.named(takeTurn(c.stream, q))
 }
 
-func (c *remotePoint) pin(context.Context) error { return c.named(takeTurn(c.stream, cutMessage{})) }
+func (c *remoteFragment) Pin(context.Context) error { return c.named(takeTurn(c.stream, cutMessage{})) }
 
 // takeTurn sends a message and waits for an empty one.
 func takeTurn(stream *peer.Stream, message any) error {
@@ -52,7 +52,7 @@ func takeTurn(stream *peer.Stream, message any) error {
 	return stream.Recv(&cutMessage{})
 }
 
-func (c *remotePoint) copy(_ context.Context, to fileSink) error {
+func (c *remoteFragment) Copy(_ context.Context, to FileSink) error {
 	if err := c.stream.Send(cutMessage{}); err != nil {
 		return c.named(err)
 	}
@@ -69,7 +69,7 @@ func (c *remotePoint) copy(_ context.Context, to fileSink) error {
 	}
 }
 
-func (c *remotePoint) receiveFile(w io.Writer) error {
+func (c *remoteFragment) receiveFile(w io.Writer) error {
 	for {
 		var m cutMessage
 		if err := c.stream.Recv(&m); err != nil || len(m.Bytes) == 0 {
@@ -81,43 +81,43 @@ func (c *remotePoint) receiveFile(w io.Writer) error {
 	}
 }
 
-func (c *remotePoint) named(err error) error {
+func (c *remoteFragment) named(err error) error {
 	if err == nil {
 		return nil
 	}
 	return fmt.Errorf("node %s: %w", c.node.member.NameOf(c.leader), err)
 }
 
-func (c *remotePoint) close() {
+func (c *remoteFragment) Close() {
 	if c.stream != nil {
 		c.stream.Close()
 	}
 }
 
-func (bk *backupKeeper) servePoint(ctx context.Context, stream *peer.Stream) error {
-	if !bk.node.isOpen() {
+func (k *Keeper) servePoint(ctx context.Context, stream *peer.Stream) error {
+	if !k.host.IsOpen() {
 		return replica.ErrClosed
 	}
-	c := &localPoint{node: bk.node}
-	defer c.close()
-	var q holdRequest
+	c := k.NewLocalFragment()
+	defer c.Close()
+	var q HoldRequest
 	if err := stream.Recv(&q); err != nil {
 		return err
 	}
-	if err := c.hold(ctx, q); err != nil {
+	if err := c.Hold(ctx, q); err != nil {
 		return err
 	}
 	if err := takeTurn(stream, cutMessage{}); err != nil {
 		return err
 	}
-	if err := c.pin(ctx); err != nil {
+	if err := c.Pin(ctx); err != nil {
 		return err
 	}
 	if err := takeTurn(stream, cutMessage{}); err != nil {
 		return err
 	}
 	w := bufio.NewWriterSize(cutWriter{stream}, cutMessageBytes)
-	return c.copy(ctx, func(f backup.File, write func(io.Writer) error) error {
+	return c.Copy(ctx, func(f backup.File, write func(io.Writer) error) error {
 		if err := errors.Join(stream.Send(cutMessage{File: f}), write(w), w.Flush()); err != nil {
 			return err
 		}

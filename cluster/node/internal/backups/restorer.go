@@ -1,20 +1,21 @@
-package node
+package backups
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/durable"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -24,10 +25,10 @@ import (
 // wait while the placement is Restoring. Both begin again if they are cut off.
 
 const (
-	storedLedgerCall nodeCall[none, storedLedger]     = "stored-ledger"
-	branchCall       groupCall[none, none]            = "branch-feeds"
-	findErasedCall   groupCall[erasedQuery, [][]byte] = "find-erased"
-	findAliasesCall  groupCall[erasedQuery, [][]byte] = "find-aliases"
+	storedLedgerCall rpc.NodeCall[none, storedLedger]     = "stored-ledger"
+	branchCall       rpc.GroupCall[none, none]            = "branch-feeds"
+	findErasedCall   rpc.GroupCall[erasedQuery, [][]byte] = "find-erased"
+	findAliasesCall  rpc.GroupCall[erasedQuery, [][]byte] = "find-aliases"
 )
 
 // restoredName is an empty file in a folder that was made of a backup, until the restore is complete.
@@ -40,46 +41,48 @@ const (
 	restoreRetry = 200 * time.Millisecond
 )
 
-// restorer is the part of a Node that completes a restore.
-type restorer struct {
-	node     *Node
+// Restorer completes a restore, when a node starts on a folder that was made of a backup.
+type Restorer struct {
+	*localNode
 	complete chan struct{}          // nil unless the node has started as a member with a restored folder
 	problem  atomic.Pointer[string] // why this node, as the catalog's leader, has last failed
 }
 
-func (rs *restorer) serve() {
-	storedLedgerCall.Handle(rs.node.router, func(context.Context, none) (storedLedger, error) { return rs.readLedger() })
-	handleGroup(rs.node, branchCall, rs.branchHere)
-	handleGroup(rs.node, findErasedCall, findErasedHere)
-	handleGroup(rs.node, findAliasesCall, findAliasesHere)
+// NewRestorer returns a restorer and registers the handlers of its calls.
+func NewRestorer(cfg Config, host Host) *Restorer {
+	rs := &Restorer{localNode: newLocalNode(cfg, host)}
+	storedLedgerCall.Handle(rs.router, func(context.Context, none) (storedLedger, error) { return rs.readLedger() })
+	rpc.HandleGroup(rs.router, branchCall, host.DataReplica, branchHere)
+	rpc.HandleGroup(rs.router, findErasedCall, host.DataReplica, findErasedHere)
+	rpc.HandleGroup(rs.router, findAliasesCall, host.DataReplica, findAliasesHere)
+	return rs
 }
 
-func (rs *restorer) path(name string) string { return filepath.Join(rs.node.cfg.Dir, name) }
+func (rs *Restorer) path(name string) string { return filepath.Join(rs.cfg.Dir, name) }
 
-func (rs *restorer) has(name string) bool {
+func (rs *Restorer) has(name string) bool {
 	_, err := os.Stat(rs.path(name))
-	return rs.node.cfg.Dir != "" && !errors.Is(err, fs.ErrNotExist)
+	return rs.cfg.Dir != "" && !errors.Is(err, fs.ErrNotExist)
 }
 
-// start completes the restore of a node that is alone, or begins to wait for that of its cluster.
-func (rs *restorer) start() error {
-	n := rs.node
+// Start completes the restore of a node that is alone, or begins to wait for that of its cluster.
+func (rs *Restorer) Start() error {
 	switch {
-	case !n.marker.InCluster():
-		return rs.completeAlone(n.running)
+	case !rs.marker.InCluster():
+		return rs.completeAlone(rs.cfg.Running)
 	case rs.has(restoredName):
 		rs.complete = make(chan struct{})
-		n.upkeep.loops.Go(func() { rs.awaitCluster(n.upkeep.ctx) })
+		rs.host.Go(func() { rs.awaitCluster(rs.cfg.Running) })
 	}
 	return nil
 }
 
-func (rs *restorer) completeAlone(ctx context.Context) error {
+func (rs *Restorer) completeAlone(ctx context.Context) error {
 	if rs.has(restoredName) {
 		if err := rs.branchFeeds(ctx); err != nil {
 			return err
 		}
-		rs.node.delivery.warnOfRestoredTriggers()
+		rs.host.WarnOfRestoredTriggers()
 	} else if !rs.has(ledgerName) { // the release before leaves the ledger alone if it is cut off
 		return nil
 	}
@@ -93,44 +96,43 @@ func (rs *restorer) completeAlone(ctx context.Context) error {
 	return rs.removeFiles()
 }
 
-func (rs *restorer) awaitCluster(ctx context.Context) {
-	n := rs.node
-	for rs.pending() {
-		if n.sleep(ctx, restorePoll) != nil {
+func (rs *Restorer) awaitCluster(ctx context.Context) {
+	for rs.Pending() {
+		if rs.router.Sleep(ctx, restorePoll) != nil {
 			return
 		}
 	}
 	if err := rs.removeFiles(); err != nil {
-		n.cfg.Logger.Warn("the files of the restore could not be deleted; the next start does that", "err", err)
+		rs.cfg.Logger.Warn("the files of the restore could not be deleted; the next start does that", "err", err)
 	}
-	n.delivery.warnOfRestoredTriggers()
+	rs.host.WarnOfRestoredTriggers()
 	close(rs.complete)
 }
 
-// afterwards calls f at once, or in the background when the restore of the cluster is complete.
-func (rs *restorer) afterwards(f func()) {
+// Afterwards calls f at once, or in the background when the restore of the cluster is complete.
+func (rs *Restorer) Afterwards(f func()) {
 	if rs.complete == nil {
 		f()
 		return
 	}
-	u := rs.node.upkeep
-	u.loops.Go(func() {
+	rs.host.Go(func() {
 		select {
 		case <-rs.complete:
 			f()
-		case <-u.ctx.Done():
+		case <-rs.cfg.Running.Done():
 		}
 	})
 }
 
-func (rs *restorer) pending() bool {
-	t := rs.node.cat.Placement()
-	return t != nil && t.Restoring && rs.node.marker.InCluster()
+// Pending says whether the node's cluster waits for its restore to be completed.
+func (rs *Restorer) Pending() bool {
+	t := rs.cat.Placement()
+	return t != nil && t.Restoring && rs.marker.InCluster()
 }
 
-// refusal says why the cluster does not serve yet, or is nil.
-func (rs *restorer) refusal() error {
-	if !rs.pending() {
+// Refusal says why the cluster does not serve yet, or is nil.
+func (rs *Restorer) Refusal() error {
+	if !rs.Pending() {
 		return nil
 	}
 	why := "the cluster is restored from a backup, and serves once all its nodes run and have erased the contacts that were erased since"
@@ -141,37 +143,35 @@ func (rs *restorer) refusal() error {
 		WithHint("start every node on the folder that the same plan has restored for it; if one is lost, make a new plan").Because(diag.Recovering)
 }
 
-// lead completes the restore of a cluster, for as long as this node leads the catalog.
-func (rs *restorer) lead(ctx context.Context) {
-	n := rs.node
+// Lead completes the restore of a cluster, for as long as this node leads the catalog.
+func (rs *Restorer) Lead(ctx context.Context) {
 	defer rs.problem.Store(nil)
-	for ; rs.pending() && ctx.Err() == nil; _ = n.sleep(ctx, restoreRetry) {
+	for ; rs.Pending() && ctx.Err() == nil; _ = rs.router.Sleep(ctx, restoreRetry) {
 		err := rs.completeCluster(ctx)
 		if err == nil || ctx.Err() != nil {
 			continue
 		}
 		if before := rs.problem.Swap(new(err.Error())); before == nil || *before != err.Error() {
-			n.cfg.Logger.Warn("the restore is not complete yet; it is tried again", "err", err)
+			rs.cfg.Logger.Warn("the restore is not complete yet; it is tried again", "err", err)
 		}
 	}
 }
 
-func (rs *restorer) completeCluster(ctx context.Context) error {
-	n := rs.node
-	if err := n.SyncCatalog(ctx); err != nil || !rs.pending() {
+func (rs *Restorer) completeCluster(ctx context.Context) error {
+	if err := rs.host.SyncCatalog(ctx); err != nil || !rs.Pending() {
 		return err
 	}
 	// Each node has read the ledger at another time, so any may know an erasure that the others do not.
 	var all storedLedger
-	for _, m := range n.cat.Placement().Nodes {
-		stored, err := storedLedgerCall.Call(ctx, n.router, m.ID, none{})
+	for _, m := range rs.cat.Placement().Nodes {
+		stored, err := storedLedgerCall.Call(ctx, rs.router, m.ID, none{})
 		if err != nil {
 			return fmt.Errorf("%s does not answer: %w", m.Name, err)
 		}
 		all.Entries, all.ForeignSalt = append(all.Entries, stored.Entries.Without(all.Entries)...), max(all.ForeignSalt, stored.ForeignSalt)
 	}
 	rs.problem.Store(nil)
-	err := n.tidy(ctx, math.MaxInt64) // nobody is building anything, and the groups may be at an older version
+	err := rs.host.FinishCatalogWork(ctx)
 	if err == nil {
 		err = rs.branchFeeds(ctx)
 	}
@@ -179,13 +179,13 @@ func (rs *restorer) completeCluster(ctx context.Context) error {
 		err = rs.replayErasures(ctx, all)
 	}
 	if err == nil {
-		err = n.member.EditPlacement(ctx, func(t *placement.Table) error {
+		err = rs.member.EditPlacement(ctx, func(t *placement.Table) error {
 			t.Restoring = false
 			return nil
 		})
 	}
 	if err == nil {
-		n.cfg.Logger.Info("the restore is complete, and the cluster serves")
+		rs.cfg.Logger.Info("the restore is complete, and the cluster serves")
 	}
 	return err
 }
@@ -197,9 +197,9 @@ type storedLedger struct {
 }
 
 // readLedger returns nothing of a folder that `muster backup` wrote, which has no ledger.
-func (rs *restorer) readLedger() (stored storedLedger, _ error) {
+func (rs *Restorer) readLedger() (stored storedLedger, _ error) {
 	entries, err := os.ReadFile(rs.path(ledgerName))
-	if errors.Is(err, fs.ErrNotExist) && !rs.node.marker.InCluster() {
+	if errors.Is(err, fs.ErrNotExist) && !rs.marker.InCluster() {
 		return stored, nil
 	}
 	var salt []byte
@@ -213,9 +213,9 @@ func (rs *restorer) readLedger() (stored storedLedger, _ error) {
 }
 
 // removeFiles ends the restore of this folder. The ledger goes first: it must never be there without its salt.
-func (rs *restorer) removeFiles() error {
+func (rs *Restorer) removeFiles() error {
 	for _, name := range []string{ledgerName, ledgerSaltName, restoredName} {
-		if err := errors.Join(os.RemoveAll(rs.path(name)), durable.Sync(rs.node.cfg.Dir)); err != nil {
+		if err := errors.Join(os.RemoveAll(rs.path(name)), durable.Sync(rs.cfg.Dir)); err != nil {
 			return err
 		}
 	}
@@ -224,22 +224,22 @@ func (rs *restorer) removeFiles() error {
 
 // branchFeeds tells the feeds that their next numbers may have been given out before, so that they refuse the positions which are
 // newer than the backup.
-func (rs *restorer) branchFeeds(ctx context.Context) error {
-	if rs.node.live.derivation() == 1 {
+func (rs *Restorer) branchFeeds(ctx context.Context) error {
+	if rs.cat.ClusterVersion() < catalog.VersionOfCauses { // older feeds have no branches
 		return nil
 	}
-	return forGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error {
-		_, err := branchCall.Call(ctx, rs.node.router, id, none{})
+	return rpc.ForGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error {
+		_, err := branchCall.Call(ctx, rs.router, id, none{})
 		return err
 	})
 }
 
-func (*restorer) branchHere(ctx context.Context, g *dataGroup, _ none) (none, error) {
-	for base, s := range g.sm.AllLive() {
+func branchHere(ctx context.Context, g fsm.Replica, _ none) (none, error) {
+	for base, s := range g.State.AllLive() {
 		if s.Feed() == nil {
 			continue
 		}
-		if _, err := settle(g.Propose(ctx, liveProposal(base, live.Branch()))); err != nil {
+		if err := g.ProposeLive(ctx, base, live.Branch()); err != nil {
 			return none{}, err
 		}
 	}

@@ -1,4 +1,4 @@
-package node
+package backups
 
 import (
 	"bytes"
@@ -175,7 +175,7 @@ func newFolderWriter(dir string) (*folderWriter, error) {
 	return &folderWriter{dir: dir, reached: map[string]uint64{}}, nil
 }
 
-// add is a fileSink.
+// add is a FileSink.
 func (w *folderWriter) add(f backup.File, write func(io.Writer) error) error {
 	group := filepath.Join(w.dir, f.Group)
 	if f.Feed == "" {

@@ -1,4 +1,4 @@
-package node
+package backups
 
 import (
 	"bytes"
@@ -10,74 +10,27 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// From the first backup to a store on, the catalog has a ledger of erased contacts, and each store has a copy beside its backups.
-// What a store's ledger has beyond that in a backup's catalog was erased after that backup. Only those erasures are repeated when
-// it is restored, so a contact that was made anew after its erasure stays in the backups that have it.
-
 const (
-	// ledgerName is the store's ledger in a restored data folder, until the first start has applied it.
-	ledgerName = "erasures"
-	// ledgerSaltName stands beside it if the folder has only a part of the database, and so not its salt.
-	ledgerSaltName = "erasures-salt"
 	// erasuresAtOnce keeps the commands of a replay small, also with the longest ids.
 	erasuresAtOnce = 128
 	// lastingAtOnce is how many tombstones, or suppressed values, one command of a replay has.
 	lastingAtOnce = 4096
-	// erasuresPerImage is how many hashes fit into one command for a feed, with room to spare.
+	// erasuresPerImage is how many hashes fit into one command for a feed, with a margin.
 	erasuresPerImage = 100_000
 )
 
-func (bk *backupKeeper) addToBackups(ctx context.Context, more catalog.Backups) error {
-	_, err := bk.node.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpAddToBackups, Backups: more})
-	return err
-}
-
-// recordErasure enters contacts into the ledger, once their groups are rid of them. Each also gets an entry for its tombstone,
-// which a backup needs even if it is older than the contact.
-func (bk *backupKeeper) recordErasure(ctx context.Context, sch *schema.Schema, e erasure) error {
-	if e.replayed {
-		return nil
-	}
-	hasTombstones := bk.node.KnowsOrder() && !catalog.IsAnnex(sch.Name)
-	return bk.record(ctx, func(salt backup.Salt) (entries backup.Ledger) {
-		for _, id := range e.IDs {
-			entry := salt.NewErasure(uint32(sch.Base), id)
-			entries = append(entries, entry[:]...)
-			if hasTombstones {
-				entry = salt.NewTombstone(uint32(sch.Base), change.TombstoneKey(id), bk.node.Clock(sch))
-				entries = append(entries, entry[:]...)
-			}
-		}
-		return entries
-	})
-}
-
-// record adds entries to the ledger, if there is one, and has it written to the stores. A store that cannot be reached is no failure.
-func (bk *backupKeeper) record(ctx context.Context, entries func(backup.Salt) backup.Ledger) error {
-	if err := bk.node.SyncCatalog(ctx); err != nil {
-		return err
-	}
-	salt := backup.Salt(bk.node.cat.Backups().Salt)
-	if salt == "" {
-		return nil
-	}
-	if err := bk.addToBackups(ctx, catalog.Backups{Ledger: entries(salt)}); err != nil {
-		return err
-	}
-	return bk.carryErasures(ctx, carryTimeout, func(catalog.BackupStore) bool { return true })
-}
-
 // replayErasures repeats the erasures of a store's ledger that the restored catalog does not know. It runs on the catalog's leader,
 // and may be cut off and begun again.
-func (rs *restorer) replayErasures(ctx context.Context, stored storedLedger) error {
-	n := rs.node
-	known := n.cat.Backups()
+func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) error {
+	known := rs.cat.Backups()
 	salt, later := backup.Salt(cmp.Or(stored.ForeignSalt, known.Salt)), stored.Entries.Without(known.Ledger)
 	if salt == "" && len(later) > 0 {
 		return fmt.Errorf("the contacts that were erased after the backup cannot be found, because the file %s is gone; restore it again", ledgerSaltName)
@@ -92,22 +45,22 @@ func (rs *restorer) replayErasures(ctx context.Context, stored storedLedger) err
 			lasting[base] = append(lasting[base], e)
 		}
 	}
-	for _, sch := range n.cat.Bases() {
+	for _, sch := range rs.cat.Bases() {
 		if err := rs.replayLasting(ctx, sch, salt, lasting[sch.Base]); err != nil {
-			return fmt.Errorf("repeat the tombstones and suppressions that base %s got after the backup: %w", n.cat.ShownName(sch), err)
+			return fmt.Errorf("repeat the tombstones and suppressions that base %s got after the backup: %w", rs.cat.ShownName(sch), err)
 		}
 		if len(hashes[sch.Base]) == 0 {
 			continue
 		}
 		if err := rs.replayIn(ctx, sch, erasedQuery{sch.Base, salt, hashes[sch.Base]}); err != nil {
-			return fmt.Errorf("erase the contacts of base %s that were erased after the backup: %w", n.cat.ShownName(sch), err)
+			return fmt.Errorf("erase the contacts of base %s that were erased after the backup: %w", rs.cat.ShownName(sch), err)
 		}
 	}
 	if stored.ForeignSalt != "" { // they are another database's
 		return nil
 	}
 	for entries := range slices.Chunk(later, erasuresAtOnce*len(backup.Erasure{})) {
-		if err := n.backups.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
+		if err := rs.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
 			return err
 		}
 	}
@@ -115,10 +68,9 @@ func (rs *restorer) replayErasures(ctx context.Context, stored storedLedger) err
 }
 
 // replayLasting repeats the tombstones and the changes of suppressions among the entries of one base, in the order of their times.
-func (rs *restorer) replayLasting(ctx context.Context, sch *schema.Schema, salt backup.Salt, entries []backup.Erasure) error {
-	n := rs.node
-	if len(entries) > 0 && !n.KnowsOrder() { // the database had finished its upgrade since the backup
-		if err := n.member.Finalize(ctx); err != nil {
+func (rs *Restorer) replayLasting(ctx context.Context, sch *schema.Schema, salt backup.Salt, entries []backup.Erasure) error {
+	if len(entries) > 0 && !rs.knowsTombstones() { // the database had finished its upgrade since the backup
+		if err := rs.member.Finalize(ctx); err != nil {
 			return err
 		}
 	}
@@ -134,7 +86,7 @@ func (rs *restorer) replayLasting(ctx context.Context, sch *schema.Schema, salt 
 				lastChange[e.Contact()] = e.Kind()
 			}
 		}
-		if _, err := n.Write(ctx, sch, &change.Change{Parts: []change.Part{tombstones}}, Batch{}); err != nil {
+		if err := rs.host.Write(ctx, sch, tombstones); err != nil {
 			return err
 		}
 		if len(lastChange) == 0 {
@@ -149,7 +101,8 @@ func (rs *restorer) replayLasting(ctx context.Context, sch *schema.Schema, salt 
 				suppressions.Lift = append(suppressions.Lift, hash[:]...)
 			}
 		}
-		if err := n.proposeSuppressions(ctx, sch, suppressions); err != nil {
+		cmd := &catalog.Command{Op: catalog.OpChangeSuppressions, Name: sch.Name, Base: sch.Base, Suppression: suppressions}
+		if err := rs.host.ProposeCatalog(ctx, cmd); err != nil {
 			return err
 		}
 	}
@@ -158,12 +111,12 @@ func (rs *restorer) replayLasting(ctx context.Context, sch *schema.Schema, salt 
 
 // replayIn repeats the erasures of one base. In an annex it also takes the aliases that name an erased contact: the ledger lacks
 // those that had ceased to by the time of the erasure.
-func (rs *restorer) replayIn(ctx context.Context, sch *schema.Schema, q erasedQuery) error {
+func (rs *Restorer) replayIn(ctx context.Context, sch *schema.Schema, q erasedQuery) error {
 	ids, err := rs.findErased(ctx, sch, q)
 	if err != nil {
 		return err
 	}
-	if of := rs.node.cat.BaseByID(catalog.AnnexOf(sch.Name)); of != nil {
+	if of := rs.cat.BaseByID(catalog.AnnexOf(sch.Name)); of != nil {
 		aliases, err := rs.askGroups(ctx, sch, findAliasesCall, q)
 		if err != nil {
 			return err
@@ -182,11 +135,10 @@ func (rs *restorer) replayIn(ctx context.Context, sch *schema.Schema, q erasedQu
 	return rs.eraseAgain(ctx, sch, ids)
 }
 
-func (rs *restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
-	n := rs.node
+func (rs *Restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	for some := range slices.Chunk(ids, erasuresAtOnce) {
 		part := &change.Delete{}
-		if n.KnowsOrder() && !catalog.IsAnnex(sch.Name) {
+		if rs.knowsTombstones() && !catalog.IsAnnex(sch.Name) {
 			// The tombstones get the ids of the messages that the backup has, and keep the times that the ledger has given them.
 			part.Tombstone = change.LastingTombstone
 			part.Times = make([]int64, len(some))
@@ -194,14 +146,14 @@ func (rs *restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]
 		for _, id := range some {
 			part.IDs.AppendString(string(id))
 		}
-		if _, err := n.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, Batch{}); err != nil {
+		if err := rs.host.Write(ctx, sch, part); err != nil {
 			return err
 		}
 	}
-	n.cfg.Logger.Info("contacts that were erased after the backup are erased again", "base", n.cat.ShownName(sch), "contacts", len(ids))
+	rs.cfg.Logger.Info("contacts that were erased after the backup are erased again", "base", rs.cat.ShownName(sch), "contacts", len(ids))
 	for {
 		some := ids[:min(len(ids), erasuresPerImage)]
-		if err := n.eraseHere(ctx, erasure{Schema: refOf(sch), IDs: some, replayed: true}); err != nil || len(some) == len(ids) {
+		if err := rs.host.EraseAgain(ctx, sch, some); err != nil || len(some) == len(ids) {
 			return err
 		}
 		ids = ids[len(some):]
@@ -236,18 +188,18 @@ func (q erasedQuery) matches(each func(visit func(id []byte)) error) (ids [][]by
 }
 
 // askGroups returns the ids that the groups of a base answer.
-func (rs *restorer) askGroups(ctx context.Context, sch *schema.Schema, call groupCall[erasedQuery, [][]byte], q erasedQuery) ([][]byte, error) {
-	groups := groupsOfBase(sch)
+func (rs *Restorer) askGroups(ctx context.Context, sch *schema.Schema, call rpc.GroupCall[erasedQuery, [][]byte], q erasedQuery) ([][]byte, error) {
+	groups := rpc.GroupsOfBase(sch)
 	found := make([][][]byte, len(groups))
-	err := forGroups(groups, func(i int, id groupID) (err error) {
-		found[i], err = call.Call(ctx, rs.node.router, id, q)
+	err := rpc.ForGroups(groups, func(i int, id groupID) (err error) {
+		found[i], err = call.Call(ctx, rs.router, id, q)
 		return err
 	})
 	return slices.Concat(found...), err
 }
 
 // findErased looks in a base's shards, feeds and triggers. The last two also know contacts that are deleted.
-func (rs *restorer) findErased(ctx context.Context, sch *schema.Schema, q erasedQuery) ([][]byte, error) {
+func (rs *Restorer) findErased(ctx context.Context, sch *schema.Schema, q erasedQuery) ([][]byte, error) {
 	found, err := rs.askGroups(ctx, sch, findErasedCall, q)
 	if err != nil {
 		return nil, err
@@ -256,7 +208,7 @@ func (rs *restorer) findErased(ctx context.Context, sch *schema.Schema, q erased
 		for _, id := range found {
 			visit(id)
 		}
-		for _, t := range rs.node.cat.Triggers(sch.Base) {
+		for _, t := range rs.cat.Triggers(sch.Base) {
 			for _, tr := range slices.Concat(t.Parked, t.Outbox) {
 				visit([]byte(tr.Contact))
 			}
@@ -265,19 +217,19 @@ func (rs *restorer) findErased(ctx context.Context, sch *schema.Schema, q erased
 	})
 }
 
-func findErasedHere(ctx context.Context, g *dataGroup, q erasedQuery) ([][]byte, error) {
+func findErasedHere(ctx context.Context, g fsm.Replica, q erasedQuery) ([][]byte, error) {
 	if err := g.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	return q.matches(func(visit func(id []byte)) error { return g.visitIDs(q.Base, visit) })
+	return q.matches(func(visit func(id []byte)) error { return visitIDs(g.State, q.Base, visit) })
 }
 
 // findAliasesHere returns the aliases in the group's shard of an annex that name a contact which is asked for.
-func findAliasesHere(ctx context.Context, g *dataGroup, q erasedQuery) (aliases [][]byte, _ error) {
+func findAliasesHere(ctx context.Context, g fsm.Replica, q erasedQuery) (aliases [][]byte, _ error) {
 	if err := g.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	shard, wanted := g.sm.Shard(q.Base), q.wanted()
+	shard, wanted := g.State.Shard(q.Base), q.wanted()
 	if shard == nil {
 		return nil, nil
 	}
@@ -298,8 +250,8 @@ func findAliasesHere(ctx context.Context, g *dataGroup, q erasedQuery) (aliases 
 }
 
 // visitIDs passes the ids in the group's shard of a base, in its guards and in its feed.
-func (g *dataGroup) visitIDs(base schema.BaseID, visit func(id []byte)) error {
-	shard := g.sm.Shard(base)
+func visitIDs(state *fsm.Machine, base schema.BaseID, visit func(id []byte)) error {
+	shard := state.Shard(base)
 	if shard == nil {
 		return nil
 	}
@@ -313,8 +265,8 @@ func (g *dataGroup) visitIDs(base schema.BaseID, visit func(id []byte)) error {
 		}
 		return nil
 	})
-	g.ledger(base).VisitIDs(visit)
-	if f := g.feed(base); f != nil && err == nil {
+	state.Guards(base).VisitIDs(visit)
+	if f := state.Feed(base); f != nil && err == nil {
 		err = f.Visit(func(r *feed.Record) bool {
 			visit(r.ID)
 			return true

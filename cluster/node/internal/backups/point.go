@@ -1,4 +1,4 @@
-package node
+package backups
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 )
@@ -25,112 +26,112 @@ const (
 	pointAttempts = 12
 )
 
-var errHoldExpired = errors.New("the nodes did not pin their groups in the time for which writes may be held")
+// ErrHoldExpired ends an attempt at a backup point in which writes may have passed the hold.
+var ErrHoldExpired = errors.New("the nodes did not pin their groups in the time for which writes may be held")
 
-// fileSink takes a file of a backup: it calls write once.
-type fileSink func(f backup.File, write func(io.Writer) error) error
+// FileSink takes a file of a backup: it calls write once.
+type FileSink func(f backup.File, write func(io.Writer) error) error
 
-// pointFragment is the groups of a backup point that one node leads. Its methods are called in this order; close also after an error.
-type pointFragment interface {
-	hold(ctx context.Context, q holdRequest) error
-	pin(ctx context.Context) error
-	copy(ctx context.Context, to fileSink) error
-	close()
+// Fragment is the groups of a backup point that one node leads. Its methods are called in this order; close also after an error.
+type Fragment interface {
+	Hold(ctx context.Context, q HoldRequest) error
+	Pin(ctx context.Context) error
+	Copy(ctx context.Context, to FileSink) error
+	Close()
 }
 
-type holdRequest struct {
+// HoldRequest names the groups of a fragment, and says for how long their writes may be held.
+type HoldRequest struct {
 	Groups []groupID // ascending, so that two backup points do not wait for each other
 	Limit  time.Duration
 }
 
-// backupPoint is all groups, pinned at one moment. It must be closed.
-type backupPoint []pointFragment
+// Point is all groups, pinned at one moment. It must be closed.
+type Point []Fragment
 
-// takeBackupPoint pins all groups. The backup point ends with ctx.
-func (bk *backupKeeper) takeBackupPoint(ctx context.Context) (_ backupPoint, err error) {
-	n := bk.node
-	if err := n.member.Outsider(); err != nil { // its backup would be taken for the cluster's newest
+// TakePoint pins all groups. The backup point ends with ctx.
+func (k *Keeper) TakePoint(ctx context.Context) (_ Point, err error) {
+	if err := k.member.Outsider(); err != nil { // its backup would be taken for the cluster's newest
 		return nil, err
 	}
 	for attempt := range pointAttempts {
-		err = forGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error { // nobody is held for a backup point that cannot succeed
-			_, err := awaitLeaderCall.Call(ctx, n.router, id, none{})
-			return err
+		err = rpc.ForGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error { // nobody is held for a backup point that cannot succeed
+			return k.host.AwaitLeader(ctx, id)
 		})
 		if err == nil {
-			err = n.SyncCatalog(ctx)
+			err = k.host.SyncCatalog(ctx)
 		}
 		if err != nil {
 			break
 		}
 		limit := min(firstHold<<attempt, longestHold)
-		c, groups := bk.pointFragments()
-		if err = c.take(ctx, groups, limit); err == nil {
+		c, groups := k.Fragments()
+		if err = c.Take(ctx, groups, limit); err == nil {
 			return c, nil
 		}
-		c.close()
-		if !misrouted(err) && !errors.Is(err, errHoldExpired) || n.sleep(ctx, limit) != nil {
+		c.Close()
+		if !rpc.Misrouted(err) && !errors.Is(err, ErrHoldExpired) || k.router.Sleep(ctx, limit) != nil {
 			break
 		}
 	}
 	return nil, err
 }
 
-// take does the two rounds, given the groups of each fragment.
-func (c backupPoint) take(ctx context.Context, groups [][]groupID, limit time.Duration) error {
-	if err := c.each(func(i int) error { return c[i].hold(ctx, holdRequest{groups[i], limit}) }); err != nil {
+// Take does the two rounds, given the groups of each fragment.
+func (c Point) Take(ctx context.Context, groups [][]groupID, limit time.Duration) error {
+	if err := c.each(func(i int) error { return c[i].Hold(ctx, HoldRequest{groups[i], limit}) }); err != nil {
 		return err
 	}
-	return c.each(func(i int) error { return c[i].pin(ctx) })
+	return c.each(func(i int) error { return c[i].Pin(ctx) })
 }
 
-// pointFragments returns a fragment for each node that leads, and its groups.
-func (bk *backupKeeper) pointFragments() (c backupPoint, groups [][]groupID) {
-	n := bk.node
+// Fragments returns a fragment for each node that leads, and its groups.
+func (k *Keeper) Fragments() (c Point, groups [][]groupID) {
 	led := map[string][]groupID{}
 	for _, id := range rpc.AllGroups {
-		leader := n.leaderOf(id)
+		leader := k.member.LeaderOf(id)
 		led[leader] = append(led[leader], id)
 	}
 	for leader, ids := range led {
-		if groups = append(groups, ids); leader == n.id {
-			c = append(c, &localPoint{node: n})
+		if groups = append(groups, ids); leader == k.id {
+			c = append(c, k.NewLocalFragment())
 		} else {
-			c = append(c, &remotePoint{node: n, leader: leader})
+			c = append(c, &remoteFragment{node: k.localNode, leader: leader})
 		}
 	}
 	return c, groups
 }
 
-func (c backupPoint) each(f func(i int) error) error {
+func (c Point) each(f func(i int) error) error {
 	errs := make([]error, len(c))
 	var wg sync.WaitGroup
 	for i := range c {
 		wg.Go(func() { errs[i] = f(i) })
 	}
 	wg.Wait()
-	return firstError(errs)
+	return rpc.FirstError(errs)
 }
 
-// copy gives all files to a sink, one after the other.
-func (c backupPoint) copy(ctx context.Context, to fileSink) error {
+// Copy gives all files to a sink, one after the other.
+func (c Point) Copy(ctx context.Context, to FileSink) error {
 	for _, fragment := range c {
-		if err := fragment.copy(ctx, to); err != nil {
+		if err := fragment.Copy(ctx, to); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c backupPoint) close() {
+// Close releases all holds and pins.
+func (c Point) Close() {
 	for _, fragment := range c {
-		fragment.close()
+		fragment.Close()
 	}
 }
 
-// localPoint is this node's pointFragment.
-type localPoint struct {
-	node    *Node
+// LocalFragment is this node's Fragment.
+type LocalFragment struct {
+	node    *localNode
 	ids     []groupID
 	groups  []*replica.Group
 	terms   []uint64
@@ -139,9 +140,16 @@ type localPoint struct {
 	pins    []*replica.Pin // nil once copied
 }
 
-func (c *localPoint) hold(_ context.Context, q holdRequest) error {
+// NewLocalFragment returns a fragment that holds nothing yet.
+func (k *Keeper) NewLocalFragment() *LocalFragment { return &LocalFragment{node: k.localNode} }
+
+// ReleaseWrites lets the proposals through that Hold has held back. It may be called more than once.
+func (c *LocalFragment) ReleaseWrites() { c.release() }
+
+// Hold implements Fragment.
+func (c *LocalFragment) Hold(_ context.Context, q HoldRequest) error {
 	for _, id := range q.Groups {
-		g := c.node.replicaOf(id)
+		g := c.node.host.Replica(id)
 		if g == nil {
 			return replica.ErrNotLeader
 		}
@@ -163,16 +171,17 @@ func (c *localPoint) hold(_ context.Context, q holdRequest) error {
 	return nil
 }
 
-func (c *localPoint) checkTerms() error {
+func (c *LocalFragment) checkTerms() error {
 	for i, g := range c.groups {
-		if !c.node.leads(g) || g.Term() != c.terms[i] {
+		if !c.node.router.Leads(g) || g.Term() != c.terms[i] {
 			return fmt.Errorf("group %s: %w", g.Name(), replica.ErrNotLeader)
 		}
 	}
 	return nil
 }
 
-func (c *localPoint) pin(ctx context.Context) error {
+// Pin implements Fragment.
+func (c *LocalFragment) Pin(ctx context.Context) error {
 	for _, g := range c.groups {
 		if err := g.WaitApplied(ctx, g.CommitIndex()); err != nil { // a follower may have applied more, and acted on it
 			return err
@@ -184,26 +193,26 @@ func (c *localPoint) pin(ctx context.Context) error {
 		c.pins = append(c.pins, p)
 	}
 	if !c.expiry.Stop() {
-		return errHoldExpired
+		return ErrHoldExpired
 	}
-	c.release()
+	c.ReleaseWrites()
 	if err := replica.ReadIndexes(ctx, c.groups...); err != nil { // a leader that is cut off does not know that it was replaced
 		return err
 	}
 	return c.checkTerms()
 }
 
-// copy begins with the feeds, whose oldest files expire as time passes.
-func (c *localPoint) copy(ctx context.Context, to fileSink) error {
+// Copy begins with the feeds, whose oldest files expire as time passes.
+func (c *LocalFragment) Copy(ctx context.Context, to FileSink) error {
 	for i, id := range c.ids {
 		if id == metaGroup {
 			continue
 		}
-		g := c.node.local(id)
-		if g == nil || g.Group != c.groups[i] {
+		g := c.node.host.DataReplica(id)
+		if g.Group != c.groups[i] {
 			return fmt.Errorf("group %s has moved: %w", id, replica.ErrClosed)
 		}
-		if err := g.copyFeeds(to); err != nil {
+		if err := copyFeeds(g, to); err != nil {
 			return fmt.Errorf("the transitions of group %s: %w", id, err)
 		}
 	}
@@ -221,9 +230,9 @@ func (c *localPoint) copy(ctx context.Context, to fileSink) error {
 }
 
 // copyFeeds copies the kept transitions, after the group was pinned. A start cuts off what was added since.
-func (g *dataGroup) copyFeeds(to fileSink) error {
-	for _, f := range g.sm.FeedFiles() {
-		content, err := g.sm.ReadFeedFile(f)
+func copyFeeds(g fsm.Replica, to FileSink) error {
+	for _, f := range g.State.FeedFiles() {
+		content, err := g.State.ReadFeedFile(f)
 		if content != nil {
 			err = to(backup.File{Group: g.Name(), Base: uint32(f.Base), Feed: f.Name}, func(w io.Writer) error {
 				_, err := w.Write(content)
@@ -237,10 +246,11 @@ func (g *dataGroup) copyFeeds(to fileSink) error {
 	return nil
 }
 
-func (c *localPoint) close() {
+// Close implements Fragment.
+func (c *LocalFragment) Close() {
 	if c.release != nil {
 		c.expiry.Stop()
-		c.release()
+		c.ReleaseWrites()
 	}
 	for _, p := range c.pins {
 		if p != nil {

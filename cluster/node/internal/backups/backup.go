@@ -1,0 +1,209 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// All bytes of a backup pass through the node that is asked, so only that node needs the folder or the keys of the bucket.
+
+// Keeper makes backups, keeps their schedule, and carries erasures to their stores.
+type Keeper struct {
+	*localNode
+
+	// These count the backups of this node since its start.
+	succeeded, failed, prunesFailed, running atomic.Int64
+
+	marked sync.Map // by location: the cluster whose id this node has left there
+
+	mu       sync.Mutex                       // guards the fields below
+	states   map[[2]string]catalog.StoreState // by node and location, while the cluster's version keeps them out of the catalog
+	schedule scheduleState
+}
+
+// NewKeeper returns a keeper and registers the handlers of its calls.
+func NewKeeper(cfg Config, host Host) *Keeper {
+	k := &Keeper{localNode: newLocalNode(cfg, host)}
+	k.serveStores()
+	backupTurnCall.Handle(k.router, k.answerTurn)
+	if network := k.member.Network(); network != nil {
+		network.Handle(cutStream, k.servePoint)
+	}
+	return k
+}
+
+// Backup writes a data folder with all that the cluster holds at one moment, while it goes on serving. Writers wait for the
+// milliseconds that it takes to pin all groups: what was answered before is in the backup whole. The folder must be new or
+// empty; it is a data folder once its marker is there, which is written last.
+func (k *Keeper) Backup(ctx context.Context, dir string) (err error) {
+	if err := checkBackupFolder(dir, k.cfg.Dir); err != nil {
+		return err
+	}
+	end := k.begin(dir, false)
+	defer func() { end(backup.Summary{}, err) }()
+	folder, err := newFolderWriter(dir)
+	if err != nil {
+		return err
+	}
+	folder.paced, folder.limits = true, k.cfg.Limits
+	_, format, err := k.copyPoint(ctx, folder.add)
+	if err == nil {
+		err = folder.finish(format)
+	}
+	if err != nil {
+		return notWritten(dir, err).WithHint("delete the folder, see to what is wrong, and begin again; the server's own data is as it was")
+	}
+	return nil
+}
+
+// storeAttempts is how often a backup to a store begins with a new cut when a node goes away. What was written is not written again.
+const storeAttempts = 3
+
+// StoreBackup asks for a backup into a store.
+type StoreBackup struct {
+	Location string
+	Full     bool
+	// Shared accepts a store that has backups of other databases only.
+	Shared bool
+	// Recipients are public keys of age, for a node that has none in its configuration.
+	Recipients []string
+
+	scheduled bool
+	to        backup.Recipients // set by openStore
+}
+
+// BackupToStore is Backup into a store of backups, which is made if need be.
+func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backup.Summary, err error) {
+	if err := checkStore(job.Location, k.cfg.Dir); err != nil {
+		return done, err
+	}
+	began, end := k.cfg.Elapsed(), k.begin(job.Location, job.scheduled)
+	defer func() { end(done, err) }()
+	store, err := k.openStore(ctx, &job)
+	if err != nil {
+		return done, err
+	}
+	// Before the backup point, so that an erasure is either in the backup point or on its way to the store.
+	own := catalog.BackupStore{Node: k.id, Location: job.Location}
+	if err := k.addToBackups(ctx, catalog.Backups{Salt: string(backup.NewSalt()), Stores: []catalog.BackupStore{own}}); err != nil {
+		return done, err
+	}
+	if err := k.host.SyncCatalog(ctx); err != nil {
+		return done, err
+	}
+	erasures := len(k.cat.Backups().Ledger) // the backup writes at least these
+	if err = k.markStore(ctx, store, job.Location); err == nil {
+		done, err = k.writeToStore(ctx, store, job)
+	}
+	if err != nil {
+		return done, notWritten(job.Location, err).WithHint("see to what is wrong and begin again; earlier backups and the server's own data are as they were")
+	}
+	made := catalog.BackupMade{Time: done.Time.UnixMilli(), Millis: (k.cfg.Elapsed() - began).Milliseconds(), Bytes: done.Bytes, Added: done.Added}
+	unnoted := errors.Join(k.noteStore(ctx, own, catalog.StoreState{Has: erasures, Last: made}),
+		k.carryErasures(ctx, carryTimeout, func(s catalog.BackupStore) bool { return s.Location == job.Location && s.Lacks() }))
+	if unnoted != nil {
+		k.cfg.Logger.Warn("the backup is whole, but metrics and alarms do not know of it", "store", job.Location, "err", unnoted)
+	}
+	return done, nil
+}
+
+// openStore opens or makes the store of a job, and settles its recipients.
+func (k *Keeper) openStore(ctx context.Context, job *StoreBackup) (store *backup.Store, err error) {
+	if job.to = k.cfg.Recipients; len(job.Recipients) > 0 {
+		if !job.to.IsZero() {
+			return nil, diag.New(diag.Invalid, diag.Span{}, "this server encrypts all backups to the keys of its --backup-recipient").WithHint("name no recipient")
+		}
+		job.to, err = backup.ParseRecipients(job.Recipients)
+	}
+	if err == nil {
+		store, err = backup.CreateFor(ctx, job.Location, job.to)
+	}
+	if err != nil {
+		return nil, diag.New(diag.Invalid, diag.Span{}, "%v", err)
+	}
+	if err := k.host.SyncCatalog(ctx); err != nil || job.Shared {
+		return store, err
+	}
+	switch id, err := store.Foreign(ctx, backup.Salt(k.cat.Backups().Salt)); {
+	case err != nil:
+		return nil, notWritten(job.Location, err)
+	case id != "":
+		return nil, diag.New(diag.Invalid, diag.Span{}, "%s has backups of another database, the newest of which is %s, and none of this one", job.Location, id).
+			WithHint("if this server should have that data, it has started on a wrong or empty folder; else choose a store of its own, or make one backup with --shared")
+	}
+	return store, nil
+}
+
+func (k *Keeper) writeToStore(ctx context.Context, store *backup.Store, job StoreBackup) (done backup.Summary, err error) {
+	for range storeAttempts {
+		if done, err = k.writeOnce(ctx, store, job); !rpc.Misrouted(err) && !errors.Is(err, feed.ErrClosed) {
+			break
+		}
+	}
+	return done, err
+}
+
+func (k *Keeper) writeOnce(ctx context.Context, store *backup.Store, job StoreBackup) (backup.Summary, error) {
+	w, err := store.BeginWith(ctx, backup.Options{Full: job.Full, Scheduled: job.scheduled, Recipients: job.to, Salt: backup.Salt(k.cat.Backups().Salt)})
+	if err != nil {
+		return backup.Summary{}, err
+	}
+	defer w.Close()
+	at, format, err := k.copyPoint(ctx, w.Add)
+	if err != nil {
+		return backup.Summary{}, err
+	}
+	known := k.cat.Backups()
+	return w.Commit(at, format, backup.Salt(known.Salt), known.Ledger)
+}
+
+// copyPoint takes a backup point and gives its files to a sink. It returns when the backup point was, and the format of the data.
+func (k *Keeper) copyPoint(ctx context.Context, to FileSink) (at time.Time, format int, err error) {
+	c, err := k.TakePoint(ctx)
+	if err != nil {
+		return at, 0, err
+	}
+	defer c.Close()
+	at = time.UnixMilli(k.member.Clock())
+	if err := k.host.SyncCatalog(ctx); err != nil {
+		return at, 0, err
+	}
+	return at, datadir.FormatOf(k.cat.ClusterVersion()), c.Copy(ctx, to)
+}
+
+func notWritten(location string, err error) *diag.Error {
+	return diag.New(diag.Unavailable, diag.Span{}, "the backup in %s could not be finished: %v", location, err)
+}
+
+func checkStore(location, dataDir string) error {
+	if !backup.IsURL(location) {
+		return checkBackupFolder(location, dataDir)
+	}
+	if err := backup.CheckURL(location); err != nil {
+		return diag.New(diag.Invalid, diag.Span{}, "%v", err)
+	}
+	return nil
+}
+
+func checkBackupFolder(dir, dataDir string) error {
+	if !filepath.IsAbs(dir) {
+		return diag.New(diag.Invalid, diag.Span{}, "%q is no absolute path; the server writes the backup, from a folder of its own", dir).
+			WithHint("write the whole path, such as /backups/monday")
+	}
+	if own, err := filepath.Abs(dataDir); dataDir != "" && err == nil && (dir == own || strings.HasPrefix(filepath.Clean(dir)+"/", own+"/")) {
+		return diag.New(diag.Invalid, diag.Span{}, "%s lies in the data folder", dir).WithHint("choose a folder elsewhere, best on another disk")
+	}
+	return nil
+}

@@ -1,0 +1,57 @@
+package backups
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// From the first backup to a store on, the catalog has a ledger of erased contacts, and each store has a copy beside its backups.
+// What a store's ledger has beyond that in a backup's catalog was erased after that backup. Only those erasures are repeated when
+// it is restored, so a contact that was made anew after its erasure stays in the backups that have it.
+
+const (
+	// ledgerName is the store's ledger in a restored data folder, until the first start has applied it.
+	ledgerName = "erasures"
+	// ledgerSaltName stands beside it if the folder has only a part of the database, and so not its salt.
+	ledgerSaltName = "erasures-salt"
+)
+
+func (n *localNode) addToBackups(ctx context.Context, more catalog.Backups) error {
+	return n.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpAddToBackups, Backups: more})
+}
+
+// RecordErasure enters contacts into the ledger, once their groups are rid of them. Each also gets an entry for its tombstone,
+// which a backup needs even if it is older than the contact.
+func (k *Keeper) RecordErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+	hasTombstones := k.knowsTombstones() && !catalog.IsAnnex(sch.Name)
+	return k.Record(ctx, func(salt backup.Salt) (entries backup.Ledger) {
+		for _, id := range ids {
+			entry := salt.NewErasure(uint32(sch.Base), id)
+			entries = append(entries, entry[:]...)
+			if hasTombstones {
+				entry = salt.NewTombstone(uint32(sch.Base), change.TombstoneKey(id), k.host.Clock(sch))
+				entries = append(entries, entry[:]...)
+			}
+		}
+		return entries
+	})
+}
+
+// Record adds entries to the ledger, if there is one, and has it written to the stores. A store that cannot be reached is no failure.
+func (k *Keeper) Record(ctx context.Context, entries func(backup.Salt) backup.Ledger) error {
+	if err := k.host.SyncCatalog(ctx); err != nil {
+		return err
+	}
+	salt := backup.Salt(k.cat.Backups().Salt)
+	if salt == "" {
+		return nil
+	}
+	if err := k.addToBackups(ctx, catalog.Backups{Ledger: entries(salt)}); err != nil {
+		return err
+	}
+	return k.carryErasures(ctx, carryTimeout, func(catalog.BackupStore) bool { return true })
+}

@@ -1,0 +1,187 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
+)
+
+// Every node with a schedule sees when a backup is due. It is made by the one with the lowest id that is up and has not failed at it,
+// so a folder keeps its writer. Nodes that cannot reach each other may both make one, which harms nothing.
+
+// BackupSchedule says when backups are made by themselves, and which of them stay.
+type BackupSchedule struct {
+	// Location is the store: an absolute path, or s3://BUCKET/PREFIX. Empty makes none.
+	Location string
+	// A backup is due at every multiple of Every since 1970 UTC, plus Offset.
+	Every, Offset time.Duration
+	Keep          backup.Retention
+}
+
+// Check says what is wrong with a schedule for a node with a data folder.
+func (s BackupSchedule) Check(dataDir string) error {
+	switch {
+	case s.Location == "":
+		return nil
+	case s.Every < time.Second:
+		return errors.New("backups must be at least a second apart")
+	}
+	return errors.Join(checkStore(s.Location, dataDir), s.Keep.Check())
+}
+
+// dueSince returns the last instant up to now at which a backup became due, in ms.
+func (s BackupSchedule) dueSince(now int64) int64 {
+	every := s.Every.Milliseconds()
+	return now - ((now-s.Offset.Milliseconds())%every+every)%every
+}
+
+const (
+	backupTurnCall rpc.NodeCall[BackupSchedule, backupTurn] = "backup-turn"
+
+	longestScheduleTick = 10 * time.Second
+	// The pause after a failure doubles from the first to the longest.
+	firstBackupPause, longestBackupPause = 30 * time.Second, 15 * time.Minute
+	// futureSlack is how far a backup's time may lie ahead. A later one was made by a wrong clock, and must not hold the schedule up.
+	futureSlack = 5 * time.Minute
+)
+
+// scheduleState is guarded by backupKeeper.mu.
+type scheduleState struct {
+	running bool
+	failure error // of the last attempt, while the backup is still due
+	pause   time.Duration
+	retryAt time.Duration // by Config.Elapsed
+	found   int64         // the time of the newest backup that the store was seen to have, ms
+}
+
+// backupTurn is what a node says to another one that finds a backup due.
+type backupTurn struct {
+	Running bool
+	Willing bool // it has the same schedule, and has not failed at it
+}
+
+func (k *Keeper) withSchedule(edit func(*scheduleState)) scheduleState {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if edit != nil {
+		edit(&k.schedule)
+	}
+	return k.schedule
+}
+
+func (k *Keeper) answerTurn(_ context.Context, other BackupSchedule) (backupTurn, error) {
+	own, state := k.cfg.Schedule, k.withSchedule(nil)
+	if own.Location != other.Location {
+		return backupTurn{}, nil
+	}
+	return backupTurn{Running: state.running, Willing: own.Every == other.Every && own.Offset == other.Offset && state.failure == nil && k.canBackUp()}, nil
+}
+
+func (k *Keeper) canBackUp() bool {
+	return !k.member.Leaving() && k.host.Ready() == nil
+}
+
+// Start starts the loops that tend the stores and keep the schedule.
+func (k *Keeper) Start() {
+
+	k.host.Every(tendEvery, func() { k.tendStores(k.cfg.Running) })
+	if s := k.cfg.Schedule; s.Location != "" {
+		k.cfg.Logger.Info("backups are scheduled", "store", s.Location, "every", s.Every, "encrypted", !k.cfg.Recipients.IsZero())
+		k.host.Every(min(s.Every/10, longestScheduleTick), func() { k.keepSchedule(k.cfg.Running) })
+	}
+}
+
+func (k *Keeper) backupIsDue() bool {
+	s, now := k.cfg.Schedule, k.member.Clock()
+	covers := func(at int64) bool { return at >= s.dueSince(now) && at <= now+futureSlack.Milliseconds() }
+	return !covers(k.withSchedule(nil).found) &&
+		!slices.ContainsFunc(k.stores(), func(known catalog.BackupStore) bool { return known.Location == s.Location && covers(known.Last.Time) })
+}
+
+func (k *Keeper) keepSchedule(ctx context.Context) {
+	if !k.backupIsDue() {
+		k.withSchedule(func(s *scheduleState) { *s = scheduleState{found: s.found} })
+		return
+	}
+	if k.cfg.Elapsed() < k.withSchedule(nil).retryAt || !k.canBackUp() || !k.hasTurn(ctx) {
+		return
+	}
+	k.withSchedule(func(s *scheduleState) { s.running = true })
+	err := k.backUpAndPrune(ctx)
+	k.withSchedule(func(s *scheduleState) {
+		if s.running, s.failure = false, err; err != nil {
+			s.pause = min(max(2*s.pause, firstBackupPause), longestBackupPause, k.cfg.Schedule.Every)
+			s.retryAt = k.cfg.Elapsed() + s.pause
+		}
+	})
+}
+
+// hasTurn passes over nodes that do not answer.
+func (k *Keeper) hasTurn(ctx context.Context) bool {
+	return !slices.ContainsFunc(k.member.NodesNotDown(), func(node string) bool {
+		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+		defer cancel()
+		other, err := backupTurnCall.Call(ctx, k.router, node, k.cfg.Schedule)
+		return err == nil && (other.Running || other.Willing && node < k.id)
+	})
+}
+
+func (k *Keeper) backUpAndPrune(ctx context.Context) error {
+	s := k.cfg.Schedule
+	job := StoreBackup{Location: s.Location, scheduled: true}
+	store, err := k.openStore(ctx, &job)
+	if err == nil {
+		err = k.findLatest(ctx, store)
+	}
+	if err != nil {
+		k.begin(s.Location, true)(backup.Summary{}, err)
+		return err
+	}
+	if !k.backupIsDue() {
+		return nil
+	}
+	if _, err := k.BackupToStore(ctx, job); err != nil {
+		return err
+	}
+	dropped, err := store.RetainScheduled(ctx, backup.Salt(k.cat.Backups().Salt), s.Keep)
+	if len(dropped) > 0 {
+		k.cfg.Logger.Info("old backups were dropped", "store", s.Location, "ids", dropped)
+	}
+	if err != nil && ctx.Err() == nil {
+		k.prunesFailed.Add(1)
+		k.cfg.Logger.Warn("old backups could not be dropped; it is tried again after the next backup", "store", s.Location, "err", err)
+	}
+	return nil
+}
+
+// findLatest asks the store, which knows of backups that this node has not heard of. It stops the schedule of a restored copy that was
+// started with its original's options, which would put its own backups among the real ones and prune those.
+func (k *Keeper) findLatest(ctx context.Context, store *backup.Store) error {
+	latest, err := store.Latest(ctx, backup.Salt(k.cat.Backups().Salt))
+	if err != nil || latest.ID == "" {
+		return err
+	}
+	writers, err := store.Writers(ctx)
+	if err != nil {
+		return err
+	}
+	location := k.cfg.Schedule.Location
+	if !k.isAmong(writers) && !slices.ContainsFunc(k.stores(), func(s catalog.BackupStore) bool { return s.Location == location && k.isOwnNode(s.Node) }) {
+		return fmt.Errorf("%w; if it has taken the original's place, run: muster admin backup --to %s", errRestoredCopy, location)
+	}
+	k.withSchedule(func(s *scheduleState) { s.found = latest.Time.UnixMilli() })
+	return nil
+}
+
+func (k *Keeper) scheduleAlarms() []string {
+	if failure := k.withSchedule(nil).failure; failure != nil && k.backupIsDue() {
+		return []string{fmt.Sprintf("the scheduled backup to %s has failed, and is tried again: %s", k.cfg.Schedule.Location, withHint(failure))}
+	}
+	return nil
+}

@@ -1,0 +1,337 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/listing"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// The catalog knows a store by its location and the node that wrote a backup there. That node carries erasures to it. When it cannot,
+// any other does that finds the same store at that location. What fails is noted for all nodes, and is an alarm until it succeeds.
+
+const (
+	carryCall     rpc.NodeCall[carryRequest, none]        = "carry-erasures"
+	storeNewsCall rpc.NodeCall[catalog.BackupStore, none] = "store-news"
+	// storeLedgerCall is how releases without carryCall have a node write to all its stores.
+	storeLedgerCall rpc.NodeCall[none, none] = "store-ledger"
+
+	carryTimeout = 5 * time.Second // an erasure waits no longer for the stores
+	writersLead  = 2 * time.Second // after that the other nodes try beside the writer
+	tendEvery    = time.Minute
+	// peerTimeout bounds a call whose answer a backup can do without.
+	peerTimeout = 3 * time.Second
+)
+
+// carryRequest asks for a part of the ledger to be written to a store. An empty part only tries the way.
+type carryRequest struct {
+	Writer, Location string
+	From, To         int
+}
+
+func (k *Keeper) serveStores() {
+	carryCall.Handle(k.router, func(ctx context.Context, q carryRequest) (none, error) { return none{}, k.carryHere(ctx, q) })
+	storeNewsCall.Handle(k.router, func(_ context.Context, news catalog.BackupStore) (none, error) {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		if k.states == nil {
+			k.states = map[[2]string]catalog.StoreState{}
+		}
+		key := [2]string{news.Node, news.Location}
+		k.states[key] = k.states[key].With(news.StoreState)
+		return none{}, nil
+	})
+	storeLedgerCall.Handle(k.router, func(ctx context.Context, _ none) (_ none, err error) {
+		if err := k.host.SyncCatalog(ctx); err != nil {
+			return none{}, err
+		}
+		for _, s := range k.stores() {
+			if size := len(k.cat.Backups().Ledger); s.Node == k.id && s.Has < size {
+				err = errors.Join(err, k.carryHere(ctx, carryRequest{s.Node, s.Location, s.Has, size}))
+			}
+		}
+		return none{}, err
+	})
+}
+
+func (k *Keeper) catalogHasStoreStates() bool {
+	return k.cat.ClusterVersion() >= catalog.VersionOfStoreStates
+}
+
+// stores returns the stores of the database with what is known of them.
+func (k *Keeper) stores() []catalog.BackupStore {
+	all := slices.Clone(k.cat.Backups().Stores)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for i, s := range all {
+		all[i].StoreState = k.states[[2]string{s.Node, s.Location}].With(s.StoreState)
+	}
+	return all
+}
+
+// noteStore tells all nodes news of a store.
+func (k *Keeper) noteStore(ctx context.Context, s catalog.BackupStore, news catalog.StoreState) error {
+	if s.StoreState = news; k.catalogHasStoreStates() {
+		return k.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpChangeStore, Store: &catalog.StoreChange{BackupStore: s}})
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, node := range k.member.NodesNotDown() {
+		wg.Go(func() { _, _ = storeNewsCall.Call(ctx, k.router, node, s) }) // one that misses it hears the next news
+	}
+	wg.Wait()
+	return nil
+}
+
+func (k *Keeper) isOwnNode(node string) bool {
+	t := k.cat.Placement()
+	return node == k.id || t != nil && k.marker.InCluster() && t.Node(node) != nil
+}
+
+// carryErasures brings the ledger to those of some stores that may lack a part of it. Only a failure to note the outcome is an error.
+func (k *Keeper) carryErasures(ctx context.Context, limit time.Duration, chosen func(catalog.BackupStore) bool) error {
+	stores, size := k.stores(), len(k.cat.Backups().Ledger)
+	errs := make([]error, len(stores))
+	var wg sync.WaitGroup
+	for i, s := range stores {
+		if s.Has >= size || !chosen(s) {
+			continue
+		}
+		wg.Go(func() {
+			news := catalog.StoreState{Has: size}
+			err := k.carry(ctx, limit, carryRequest{s.Node, s.Location, s.Has, size}, k.member.NodesNotDown())
+			switch {
+			case err == nil && s.Lacks():
+				k.cfg.Logger.Info("the erasures have reached a store of backups", "store", s.Location)
+			case err != nil && s.Needs == size && k.catalogHasStoreStates():
+				return // it is known
+			case err != nil:
+				k.cfg.Logger.Warn("an erasure has not reached a store of backups; until it does, a restore from there brings the contact back", "store", s.Location, "err", err)
+				news = catalog.StoreState{Needs: size, Problem: err.Error()}
+			}
+			errs[i] = k.noteStore(ctx, s, news)
+		})
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}
+
+// carry returns as soon as one of some nodes has done what is asked. The store's writer begins.
+func (k *Keeper) carry(ctx context.Context, limit time.Duration, q carryRequest, nodes []string) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	answers, othersTurn := make(chan error, len(nodes)), make(chan struct{})
+	release := sync.OnceFunc(func() { close(othersTurn) })
+	defer release()
+	defer time.AfterFunc(writersLead, release).Stop()
+	var failures []string
+	if !slices.Contains(nodes, q.Writer) {
+		release()
+		failures = append(failures, k.absenceOf(q.Writer))
+	}
+	for _, node := range nodes {
+		go func() { // not waited for: a folder on a network may hang whatever the context says
+			if node != q.Writer {
+				<-othersTurn
+			}
+			answers <- k.askToCarry(ctx, node, q)
+		}()
+	}
+	said := map[string]bool{}
+	for range nodes {
+		select {
+		case err := <-answers:
+			if err == nil {
+				cancel() // before the others are released
+				return nil
+			}
+			release()
+			if cause := cmp.Or(errors.Unwrap(err), err).Error(); !said[cause] { // most nodes fail alike
+				said[cause], failures = true, append(failures, err.Error())
+			}
+		case <-ctx.Done():
+			return errors.New(listing.Clauses(append(failures, fmt.Sprintf("the store has not answered within %s", limit))))
+		}
+	}
+	return errors.New(listing.Clauses(failures))
+}
+
+func (k *Keeper) absenceOf(writer string) string {
+	if k.isOwnNode(writer) {
+		return k.member.NameOf(writer) + ", which wrote the backups, is away"
+	}
+	return "the node that wrote the backups is no member"
+}
+
+func (k *Keeper) askToCarry(ctx context.Context, node string, q carryRequest) error {
+	err := ctx.Err()
+	if err == nil {
+		_, err = carryCall.Call(ctx, k.router, node, q)
+	}
+	if err != nil && node == q.Writer && node != k.id && !k.catalogHasStoreStates() {
+		_, err = storeLedgerCall.Call(ctx, k.router, node, none{})
+	}
+	if err != nil && k.marker.InCluster() {
+		return fmt.Errorf("on %s: %w", k.member.NameOf(node), err)
+	}
+	return err
+}
+
+func (k *Keeper) carryHere(ctx context.Context, q carryRequest) error {
+	if len(k.cat.Backups().Ledger) < q.To {
+		if err := k.host.SyncCatalog(ctx); err != nil {
+			return err
+		}
+	}
+	known := k.cat.Backups()
+	if q.From < 0 || q.From > q.To || q.To > len(known.Ledger) {
+		return fmt.Errorf("the ledger has %d bytes, not those from %d to %d", len(known.Ledger), q.From, q.To)
+	}
+	store, err := backup.Open(ctx, q.Location)
+	if err != nil {
+		return err
+	}
+	if q.Writer != k.id {
+		err = k.mayStandIn(ctx, store, q)
+	} else if cluster, _ := k.marked.Load(q.Location); cluster != k.marker.ClusterID() {
+		err = k.markStore(ctx, store, q.Location)
+	}
+	if err != nil || q.From == q.To {
+		return err
+	}
+	return store.AddErasures(ctx, backup.Salt(known.Salt), known.Ledger[q.From:q.To])
+}
+
+// markStore leaves the ids by which other nodes know a store as this node's and their cluster's.
+func (k *Keeper) markStore(ctx context.Context, store *backup.Store, location string) error {
+	cluster := k.marker.ClusterID()
+	err := store.AddWriters(ctx, k.id, cluster)
+	if err == nil {
+		k.marked.Store(location, cluster)
+	}
+	return err
+}
+
+var errRestoredCopy = errors.New("this server began as a copy of the database, and writes to the original's store only after a backup by hand")
+
+// mayStandIn keeps a restored copy from the store of its original, and a node from taking its own folder for that of the writer.
+func (k *Keeper) mayStandIn(ctx context.Context, store *backup.Store, q carryRequest) error {
+	writers, err := store.Writers(ctx)
+	switch {
+	case err != nil:
+		return err
+	case !backup.IsURL(q.Location) && !slices.Contains(writers, q.Writer):
+		return errors.New("nothing shows that the folder of that name is the one with those backups")
+	case !k.isOwnNode(q.Writer) && !k.isAmong(writers):
+		return errRestoredCopy
+	}
+	return nil
+}
+
+func (k *Keeper) isAmong(writers []string) bool {
+	return slices.Contains(writers, k.marker.ClusterID()) || slices.ContainsFunc(writers, k.isOwnNode)
+}
+
+// tendStores marks the stores of this node, and on the catalog's leader repeats what has failed.
+func (k *Keeper) tendStores(ctx context.Context) {
+	for _, s := range k.stores() {
+		if cluster, _ := k.marked.Load(s.Location); s.Node == k.id && cluster != k.marker.ClusterID() {
+			_ = k.carry(ctx, carryTimeout, carryRequest{Writer: k.id, Location: s.Location}, []string{k.id}) // an erasure says what is wrong
+		}
+	}
+	if k.router.Leads(k.host.Replica(metaGroup)) {
+		// A restored copy has more of the ledger than it knows its original's stores to have. Until it erases, that is no alarm.
+		_ = k.carryErasures(ctx, tendEvery, func(s catalog.BackupStore) bool {
+			return k.isOwnNode(s.Node) || s.Lacks() || !k.catalogHasStoreStates()
+		})
+	}
+}
+
+// StoresWithoutErasures returns the locations of the stores that erasures have failed to reach.
+func (k *Keeper) StoresWithoutErasures(ctx context.Context) (locations []string) {
+	_ = k.host.SyncCatalog(ctx) // else it says what it has heard
+	for _, s := range k.stores() {
+		if s.Lacks() && !slices.Contains(locations, s.Location) {
+			locations = append(locations, s.Location)
+		}
+	}
+	return locations
+}
+
+// alarms are those about stores and about the schedule.
+func (k *Keeper) Alarms() (alarms []string) {
+	named := map[string]bool{}
+	for _, s := range k.stores() {
+		if s.Lacks() && !named[s.Location] {
+			named[s.Location] = true
+			alarms = append(alarms, fmt.Sprintf("erasures have not reached the backups in %s, so a restore from there brings contacts back (%s); "+
+				"make a backup there, or if that store is gone: muster admin backup forget --store %[1]s", s.Location, s.Problem))
+		}
+	}
+	return append(alarms, k.scheduleAlarms()...)
+}
+
+// LeftBehindBy says which stores no other node can write to, for an operator who removes a node.
+func (k *Keeper) LeftBehindBy(ctx context.Context, name string) string {
+	var left []string
+	for _, s := range k.stores() {
+		if s.Node != name && k.member.NameOf(s.Node) != name {
+			continue
+		}
+		q, nodes := carryRequest{Writer: s.Node, Location: s.Location}, k.member.NodesNotDown()
+		if i := slices.Index(nodes, s.Node); i >= 0 {
+			_ = k.carry(ctx, writersLead, q, []string{s.Node}) // its last chance to mark the store
+			nodes = slices.Delete(nodes, i, i+1)
+		}
+		if k.carry(ctx, carryTimeout, q, nodes) != nil {
+			left = append(left, s.Location)
+		}
+	}
+	if len(left) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; no other node can write to its backups in %s, so erasures will not reach them: give another node that store, or delete it", strings.Join(left, " and "))
+}
+
+// ForgetStore ends the alarm about a store that is gone. It refuses one that erasures can still reach.
+func (k *Keeper) ForgetStore(ctx context.Context, location string) error {
+	if err := k.host.SyncCatalog(ctx); err != nil {
+		return err
+	}
+	var known []string
+	forgotten := false
+	for _, s := range k.stores() {
+		if !slices.Contains(known, s.Location) {
+			known = append(known, s.Location)
+		}
+		if s.Location != location || k.carry(ctx, carryTimeout, carryRequest{s.Node, s.Location, s.Has, max(s.Has, s.Needs)}, k.member.NodesNotDown()) == nil {
+			continue
+		}
+		s.StoreState = catalog.StoreState{}
+		if err := k.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpChangeStore, Store: &catalog.StoreChange{BackupStore: s, Forget: true}}); err != nil {
+			return err
+		}
+		forgotten = true
+	}
+	switch {
+	case forgotten:
+		k.cfg.Logger.Warn("a store of backups is forgotten; erasures are no longer sent to it", "store", location)
+		return nil
+	case slices.Contains(known, location):
+		return diag.New(diag.Invalid, diag.Span{}, "%s can be reached, and must get the erasures for as long as it has backups", location).WithHint("delete the store first")
+	case len(known) == 0:
+		return diag.New(diag.Name, diag.Span{}, "this database knows no store of backups")
+	}
+	return diag.New(diag.Name, diag.Span{}, "this database knows no store of backups at that place").WithHint("it knows %s", strings.Join(known, ", "))
+}
