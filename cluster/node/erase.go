@@ -55,7 +55,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	if err != nil {
 		return err
 	}
-	n.delivery.drainTriggers(ctx, sch)
+	n.delivery.DrainTriggers(ctx, sch)
 	held := groupsOfContacts(e.IDs, sch)
 	if e.replayed || catalog.IsAnnex(sch.Name) { // the id of a contact is a value of its aliases, also of former ones
 		held = groupsOfBase(sch)
@@ -77,7 +77,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		}
 	}
 	// From here on a step that fails does not keep the others from erasing what they can.
-	unrecorded := n.delivery.eraseFromGuards(ctx, sch, e.IDs, held)
+	unrecorded := n.delivery.EraseFromGuards(ctx, sch, e.IDs, held)
 	if !e.replayed {
 		unrecorded = cmp.Or(unrecorded, n.backups.RecordErasure(ctx, sch, e.IDs))
 	}
@@ -85,7 +85,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		_, err := purgeLogCall.Call(ctx, n.router, id, none{})
 		return err
 	})
-	return cmp.Or(n.delivery.eraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.member.NodesDown()), n.member.NotErasedAside(ctx, purged))
+	return cmp.Or(n.delivery.EraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.member.NodesDown()), n.member.NotErasedAside(ctx, purged))
 }
 
 // eraseFromBoundaries renews all boundaries. Those for which that fails stay as they are, but for what they have of the contacts: the

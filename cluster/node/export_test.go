@@ -107,7 +107,7 @@ func (n *Node) CopyCut(ctx context.Context, before func(group string)) (images i
 
 // SaveProgress does what a trigger's sender on this node would.
 func (n *Node) SaveProgress(ctx context.Context, p *catalog.Progress) error {
-	return triggerHost{n}.Save(ctx, 1, p)
+	return n.delivery.SaveProgress(ctx, 1, p)
 }
 
 // StoredContactSets is ContactSets where a node is of the release before.

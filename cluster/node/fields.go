@@ -2,16 +2,12 @@ package node
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/fields"
-	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -50,27 +46,4 @@ func (n *Node) outdated(ctx context.Context, sch *schema.Schema, err error) bool
 	n.TrySyncCatalog(ctx) // a shard may know of the change before this node's catalog does
 	now := n.cat.BaseByID(sch.Base)
 	return now == nil || now.Version != sch.Version
-}
-
-// computedFields is Fields of a trigger that has a select list.
-func (h triggerHost) computedFields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
-	items, err := bind.ParseFields(t.Select.Text)
-	if err != nil {
-		return nil, err
-	}
-	all, err := h.n.ComputeFields(ctx, t.Base, contacts, func(sch *schema.Schema) (*plan.Query, error) {
-		q, err := bind.Fields(items, sch, bind.Options{Clock: h.n.Clock(sch), Tables: h.n.Tables(sch)})
-		if known, ok := errors.AsType[*diag.Error](err); ok && known.Code != diag.Unavailable {
-			return nil, errors.New("the fields no longer fit the base, and CREATE OR REPLACE TRIGGER can give others: " + known.Msg)
-		}
-		return q, err
-	})
-	if errors.Is(err, fields.ErrTooLarge) {
-		return nil, trigger.ErrTooLarge
-	}
-	names, objects := bind.FieldNames(items), make([]json.RawMessage, len(all))
-	for i, values := range all {
-		objects[i] = values.AppendJSON(nil, names)
-	}
-	return objects, err
 }

@@ -15,14 +15,8 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/membership"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
-
-// groupOfContact returns the group that holds a contact.
-func groupOfContact(id []byte, sch *schema.Schema) groupID {
-	return groupID(sch.Options.First + change.GroupOf(id, sch.Options.Spread))
-}
 
 // groupsOfContacts returns the groups that hold contacts, each once and in order.
 func groupsOfContacts[ID string | []byte](ids []ID, sch *schema.Schema) (some []groupID) {

@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -21,7 +23,7 @@ func (h host) Go(f func())                            { h.n.upkeep.loops.Go(f) }
 func (h host) Replica(id groupID) *replica.Group      { return h.n.replicaOf(id) }
 func (h host) SyncCatalog(ctx context.Context) error  { return h.n.SyncCatalog(ctx) }
 func (h host) NeedVersion(version uint64) error       { return h.n.needVersion(version) }
-func (h host) PauseTriggers() (resume func())         { return h.n.delivery.pause() }
+func (h host) PauseTriggers() (resume func())         { return h.n.delivery.Pause() }
 func (h host) MemoryFullError(server string) error    { return h.n.memoryFullError(server) }
 func (h host) Restoring() error                       { return h.n.restorer.Refusal() }
 func (h host) LocalLiveAlarms() []string              { return h.n.live.ownTroubles() }
@@ -70,7 +72,7 @@ func (h host) RaiseVersion(ctx context.Context, version uint64) error {
 
 func (h host) Ready() error                   { return h.n.Ready() }
 func (h host) Clock(sch *schema.Schema) int64 { return h.n.Clock(sch) }
-func (h host) WarnOfRestoredTriggers()        { h.n.delivery.warnOfRestoredTriggers() }
+func (h host) WarnOfRestoredTriggers()        { h.n.delivery.WarnOfRestoredTriggers() }
 
 func (h host) DataReplica(id groupID) fsm.Replica {
 	if g := h.n.local(id); g != nil {
@@ -95,3 +97,15 @@ func (h host) EraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) 
 
 // FinishCatalogWork drops every segment and list that is being built, however new: after a restore nobody goes on with it.
 func (h host) FinishCatalogWork(ctx context.Context) error { return h.n.tidy(ctx, math.MaxInt64) }
+
+func (h host) AfterRestore(f func())                          { h.n.restorer.Afterwards(f) }
+func (h host) NewestSchema(sch *schema.Schema) *schema.Schema { return h.n.newest(sch) }
+func (h host) PurgeCatalogLog(ctx context.Context) error      { return h.n.purgeLog(ctx, h.n.meta) }
+
+func (h host) Subscribe(ctx context.Context, sch *schema.Schema, opt SubscribeOptions) (*Subscription, error) {
+	return h.n.Subscribe(ctx, sch, opt)
+}
+
+func (h host) ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error) {
+	return h.n.ComputeFields(ctx, base, contacts, list)
+}

@@ -64,7 +64,7 @@ func (n *Node) awaitLead() error {
 func (n *Node) leadCatalog(ctx context.Context) {
 	var loops sync.WaitGroup
 	defer loops.Wait()
-	loops.Go(func() { n.delivery.lead(ctx) })
+	loops.Go(func() { n.delivery.Lead(ctx) })
 	if n.network != nil {
 		loops.Go(func() { n.member.Reconcile(ctx) })
 	}
@@ -119,7 +119,7 @@ func (n *Node) tidy(ctx context.Context, unbuiltBefore int64) error {
 	if err := n.dropUnbuilt(ctx, unbuiltBefore); err != nil {
 		n.cfg.Logger.Warn("segments or lists whose building was cut off could not be dropped; the next CREATE of their names does", "err", err)
 	}
-	n.delivery.sweepAllGuards(ctx)
+	n.delivery.SweepAllGuards(ctx)
 	return errors.Join(forGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error {
 		if err := n.bringToCatalog(ctx, id); err != nil {
 			return fmt.Errorf("bring group %s to the catalog: %w", id, err)

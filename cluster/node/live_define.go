@@ -68,7 +68,6 @@ func (ls *liveSegments) serve() {
 	handleGroup(n, playCall, ls.playHere)
 	handleGroup(n, seedCall, seedHere)
 	handleGroup(n, seedableCall, seedableHere)
-	allTriggerStatusCall.Handle(n.router, ls.allTriggerStatusHere)
 	handleGroup(n, liveStateCall, liveStateHere)
 	handleGroup(n, tickCall, ls.tickHere)
 }

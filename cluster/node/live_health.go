@@ -2,7 +2,6 @@ package node
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -46,21 +45,6 @@ func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stal
 	return h
 }
 
-const allTriggerStatusCall catalogCall[none, map[uint64]trigger.Status] = "all-trigger-status"
-
-func (ls *liveSegments) allTriggerStatusHere(context.Context, none) (map[uint64]trigger.Status, error) {
-	all := map[uint64]trigger.Status{}
-	for _, t := range ls.node.cat.AllTriggers() {
-		all[t.ID] = ls.node.delivery.Status(t)
-	}
-	return all, nil
-}
-
-// AllTriggerStatus is TriggerStatus for all bases. It waits for no election.
-func (n *Node) AllTriggerStatus(ctx context.Context) (map[uint64]trigger.Status, error) {
-	return allTriggerStatusCall.CallOnce(ctx, n.router, none{})
-}
-
 // failingAlarmAfter is for how long a trigger retries before that raises an alarm.
 const failingAlarmAfter = 2 * time.Second
 
@@ -71,7 +55,7 @@ func (u *upkeep) findTroubles(before map[uint64]time.Time) map[uint64]time.Time 
 	var alarms []string
 	for _, sch := range u.live.of(n.cat) {
 		for _, t := range n.cat.Triggers(sch.Base) {
-			st := n.delivery.Status(t)
+			st := n.delivery.LocalStatus(t)
 			if !st.Failing || t.Paused {
 				continue
 			}

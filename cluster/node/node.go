@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node/internal/backups"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
+	"github.com/musterdb/muster/cluster/node/internal/delivery"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/membership"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
@@ -118,7 +119,7 @@ type Node struct {
 	// Each part has one job and owns its state. It reaches the groups, and the other parts, through the node.
 	schemas  schemaChanger
 	live     liveSegments
-	delivery *delivery
+	delivery *delivery.Manager
 	backups  *backups.Keeper
 	restorer *backups.Restorer
 
@@ -184,7 +185,10 @@ func Open(cfg Config) (*Node, error) {
 	if err := n.member.FinishFounding(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
-	if err := n.delivery.start(); err != nil {
+	if n.cfg.offline {
+		return n, nil
+	}
+	if err := n.delivery.Start(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
 	return n, nil
@@ -202,7 +206,7 @@ func newNode(cfg Config) *Node {
 	n.results = cache.NewStore(n.alloc, cfg.Leaves)
 	n.schemas.node = n
 	n.live.node = n
-	n.delivery = newDelivery(n)
+
 	return n
 }
 
@@ -251,6 +255,7 @@ func (n *Node) open() error {
 	// The handlers are registered before a group opens: a replica that comes to lead calls them at once, and the map has no lock.
 	n.serveCalls()
 	n.openBackups()
+	n.openDelivery()
 	if err := n.openGroups(); err != nil || n.marker.InCluster() {
 		return err
 	}
@@ -294,7 +299,7 @@ func (n *Node) Ready() error {
 		return err
 	}
 	if n.marker.InCluster() {
-		return cmp.Or(n.member.Ready(), n.delivery.triggersPaused())
+		return cmp.Or(n.member.Ready(), n.delivery.Ready())
 	}
 	var errs []error
 	for _, g := range n.replicas() {
@@ -334,7 +339,7 @@ func (l *losses) list() []string {
 // restart unless ctx ends before, and the logs are closed.
 func (n *Node) Close(ctx context.Context) error {
 	// Triggers stop first: they save their positions in the catalog, which this node may not lead after the handover.
-	n.delivery.stop()
+	n.delivery.Stop()
 	// The handover comes before stop, which ends the calls that it needs.
 	n.member.HandOver(ctx)
 	n.stop()

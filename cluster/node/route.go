@@ -34,7 +34,8 @@ func refusal(err error) *diag.Error     { return rpc.WriteRefusal(err) }
 func unread(err error) error            { return rpc.ReadRefusal(err) }
 func firstError(errs []error) error     { return rpc.FirstError(errs) }
 
-func groupsOfBase(sch *schema.Schema) []groupID { return rpc.GroupsOfBase(sch) }
+func groupOfContact(id []byte, sch *schema.Schema) groupID { return rpc.GroupOfContact(id, sch) }
+func groupsOfBase(sch *schema.Schema) []groupID            { return rpc.GroupsOfBase(sch) }
 
 func forGroups(ids []groupID, f func(i int, id groupID) error) error { return rpc.ForGroups(ids, f) }
 
@@ -51,7 +52,6 @@ func (n *Node) serveCalls() {
 	n.live.serve()
 	n.serveErasures()
 	n.serveFeeds()
-	n.delivery.serve()
 
 	n.member.HandleCalls()
 }

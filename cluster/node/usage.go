@@ -2,7 +2,9 @@ package node
 
 import (
 	"context"
+	"maps"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -199,4 +201,17 @@ func kilobytes(line, key string) (int64, bool) {
 	}
 	n, err := strconv.ParseInt(fields[0], 10, 64)
 	return n << 10, err == nil
+}
+
+// guardUsage returns the rows of SHOW STORAGE for the ledgers of a base: one for each trigger with guards, and one for each channel.
+func (n *Node) guardUsage(sch *schema.Schema, u guard.Usage) (rows []Usage) {
+	for _, t := range n.cat.Triggers(sch.Base) {
+		if t.Guarding != nil {
+			rows = append(rows, Usage{"trigger", t.Name, u.Waiting[t.ID] + u.Mails[t.ID]})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(u.Channels)) {
+		rows = append(rows, Usage{"channel", name, u.Channels[name]})
+	}
+	return rows
 }

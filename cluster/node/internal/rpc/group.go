@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -38,4 +39,9 @@ func ForGroups(ids []GroupID, f func(i int, id GroupID) error) error {
 	}
 	wg.Wait()
 	return FirstError(errs)
+}
+
+// GroupOfContact returns the group that holds a contact.
+func GroupOfContact(id []byte, sch *schema.Schema) GroupID {
+	return GroupID(sch.Options.First + change.GroupOf(id, sch.Options.Spread))
 }

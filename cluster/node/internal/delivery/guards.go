@@ -1,4 +1,4 @@
-package node
+package delivery
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -19,11 +20,11 @@ import (
 
 // The guards of triggers keep a ledger in each shard (cluster/live/guard). These calls reach it at its group's leader.
 const (
-	guardStepCall    groupCall[ledgerRequest, guard.Report]             = "guard-step"
-	guardSummaryCall groupCall[schema.BaseID, map[uint64]guard.Summary] = "guard-summary"
-	guardListCall    groupCall[ledgerRequest, []guard.Held]             = "guard-list"
-	guardRetireCall  groupCall[ledgerRequest, retired]                  = "guard-retire"
-	guardSweepCall   groupCall[schema.BaseID, none]                     = "guard-sweep"
+	guardStepCall    rpc.GroupCall[ledgerRequest, guard.Report]             = "guard-step"
+	guardSummaryCall rpc.GroupCall[schema.BaseID, map[uint64]guard.Summary] = "guard-summary"
+	guardListCall    rpc.GroupCall[ledgerRequest, []guard.Held]             = "guard-list"
+	guardRetireCall  rpc.GroupCall[ledgerRequest, retired]                  = "guard-retire"
+	guardSweepCall   rpc.GroupCall[schema.BaseID, none]                     = "guard-sweep"
 )
 
 // ledgerRequest is a command for the ledger of a base in one group, or a read of it. Its fields travel between nodes.
@@ -36,91 +37,90 @@ type ledgerRequest struct {
 	Adds bool
 }
 
-func (d *delivery) serveGuards() {
-	n := d.node
-	handleGroup(n, guardStepCall, func(ctx context.Context, g *dataGroup, q ledgerRequest) (guard.Report, error) {
+func (d *Manager) serveGuards() {
+	rpc.HandleGroup(d.router, guardStepCall, d.host.DataReplica, func(ctx context.Context, g fsm.Replica, q ledgerRequest) (guard.Report, error) {
 		l, err := changeLedger(ctx, g, q)
-		return l.Report(q.Trigger, n.cfg.Clock()), err
+		return l.Report(q.Trigger, d.cfg.Member.Clock()), err
 	})
-	handleGroup(n, guardSummaryCall, func(ctx context.Context, g *dataGroup, base schema.BaseID) (map[uint64]guard.Summary, error) {
+	rpc.HandleGroup(d.router, guardSummaryCall, d.host.DataReplica, func(ctx context.Context, g fsm.Replica, base schema.BaseID) (map[uint64]guard.Summary, error) {
 		l, err := changeLedger(ctx, g, ledgerRequest{Base: base})
-		return l.Summaries(n.cfg.Clock()), err
+		return l.Summaries(d.cfg.Member.Clock()), err
 	})
-	handleGroup(n, guardListCall, func(ctx context.Context, g *dataGroup, q ledgerRequest) ([]guard.Held, error) {
+	rpc.HandleGroup(d.router, guardListCall, d.host.DataReplica, func(ctx context.Context, g fsm.Replica, q ledgerRequest) ([]guard.Held, error) {
 		l, err := changeLedger(ctx, g, q)
-		return l.List(q.Trigger, n.cfg.Clock()), err
+		return l.List(q.Trigger, d.cfg.Member.Clock()), err
 	})
-	handleGroup(n, guardRetireCall, d.retireHere)
-	handleGroup(n, lookAheadCall, lookAheadHere)
-	handleGroup(n, guardSweepCall, func(ctx context.Context, g *dataGroup, base schema.BaseID) (none, error) {
+	rpc.HandleGroup(d.router, guardRetireCall, d.host.DataReplica, d.retireHere)
+	rpc.HandleGroup(d.router, lookAheadCall, d.host.DataReplica, lookAheadHere)
+	rpc.HandleGroup(d.router, guardSweepCall, d.host.DataReplica, func(ctx context.Context, g fsm.Replica, base schema.BaseID) (none, error) {
 		return none{}, d.sweepLedger(ctx, g, base)
 	})
 }
 
 // changeLedger applies a request's command, if it has one, and returns the ledger. That reflects all that was committed before the call.
-func changeLedger(ctx context.Context, g *dataGroup, q ledgerRequest) (*guard.Ledger, error) {
+func changeLedger(ctx context.Context, g fsm.Replica, q ledgerRequest) (*guard.Ledger, error) {
 	// A read needs no entry in the log, and neither does a command that finds an empty ledger. The read index comes first, since a
 	// replica that lags may only seem to have an empty one.
 	if q.Command == nil || q.Trigger == 0 && !q.Adds {
 		err := g.ReadIndex(ctx)
-		if err != nil || q.Command == nil || g.sm.Guards(q.Base).Empty() {
-			return g.sm.Guards(q.Base), err
+		if err != nil || q.Command == nil || g.State.Guards(q.Base).Empty() {
+			return g.State.Guards(q.Base), err
 		}
 	}
-	_, err := settle(g.Propose(ctx, fsm.LiveProposal(q.Base, live.Guard(q.Command))))
-	return g.sm.Guards(q.Base), err
+	err := g.ProposeLive(ctx, q.Base, live.Guard(q.Command))
+	return g.State.Guards(q.Base), err
 }
 
 // triggerLedgers implements trigger.Ledgers for one trigger, by calls to the leaders of its base's groups.
 type triggerLedgers struct {
-	n       *Node
+	d       *Manager
 	sch     *schema.Schema
 	trigger uint64
 	segment schema.SegmentID
 }
 
 // Ledgers returns access to the ledgers of a trigger's base.
-func (h triggerHost) Ledgers(t *catalog.Trigger) (trigger.Ledgers, error) {
-	sch := h.n.cat.BaseByID(t.Base)
+func (h senderHost) Ledgers(t *catalog.Trigger) (trigger.Ledgers, error) {
+	sch := h.d.cat.BaseByID(t.Base)
 	if sch == nil {
 		return nil, fsm.ErrBaseDropped
 	}
-	return triggerLedgers{h.n, sch, t.ID, t.Segment}, nil
+	return triggerLedgers{h.d, sch, t.ID, t.Segment}, nil
 }
 
 func (l triggerLedgers) Shards() int  { return l.sch.Options.Spread }
-func (l triggerLedgers) Clock() int64 { return l.n.Clock(l.sch) }
+func (l triggerLedgers) Clock() int64 { return l.d.host.Clock(l.sch) }
 
 func (l triggerLedgers) ShardOf(contact string) int {
 	return change.GroupOf([]byte(contact), l.sch.Options.Spread)
 }
 
 func (l triggerLedgers) Report(ctx context.Context, shard int) (guard.Report, error) {
-	return guardStepCall.Call(ctx, l.n.router, groupsOfBase(l.sch)[shard], ledgerRequest{Base: l.sch.Base, Trigger: l.trigger})
+	return guardStepCall.Call(ctx, l.d.router, rpc.GroupsOfBase(l.sch)[shard], ledgerRequest{Base: l.sch.Base, Trigger: l.trigger})
 }
 
 func (l triggerLedgers) Step(ctx context.Context, shard int, step *guard.Step) (guard.Report, error) {
-	return guardStepCall.Call(ctx, l.n.router, groupsOfBase(l.sch)[shard], ledgerRequest{Base: l.sch.Base, Trigger: l.trigger, Command: step.Encode()})
+	return guardStepCall.Call(ctx, l.d.router, rpc.GroupsOfBase(l.sch)[shard], ledgerRequest{Base: l.sch.Base, Trigger: l.trigger, Command: step.Encode()})
 }
 
-func (d *delivery) hasGuards(base schema.BaseID) bool {
-	return slices.ContainsFunc(d.node.cat.Triggers(base), func(t *catalog.Trigger) bool { return t.Guarding != nil })
+func (d *Manager) hasGuards(base schema.BaseID) bool {
+	return slices.ContainsFunc(d.cat.Triggers(base), func(t *catalog.Trigger) bool { return t.Guarding != nil })
 }
 
 // mayHaveLedgers says whether a base's shards may have a ledger. They may even without triggers: the mails on a channel outlast them.
-func (d *delivery) mayHaveLedgers(base schema.BaseID) bool {
-	return d.node.cat.HadTriggers(base) && d.node.cat.ClusterVersion() >= catalog.VersionOfGuards
+func (d *Manager) mayHaveLedgers(base schema.BaseID) bool {
+	return d.cat.HadTriggers(base) && d.cat.ClusterVersion() >= catalog.VersionOfGuards
 }
 
 // GuardSummaries counts what waits and what was held back, by the ids of a base's triggers.
-func (n *Node) GuardSummaries(ctx context.Context, sch *schema.Schema) (map[uint64]guard.Summary, error) {
+func (d *Manager) GuardSummaries(ctx context.Context, sch *schema.Schema) (map[uint64]guard.Summary, error) {
 	all := map[uint64]guard.Summary{}
-	if !n.delivery.hasGuards(sch.Base) {
+	if !d.hasGuards(sch.Base) {
 		return all, nil
 	}
 	var mu sync.Mutex
-	return all, forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
-		some, err := guardSummaryCall.Call(ctx, n.router, id, sch.Base)
+	return all, rpc.ForGroups(rpc.GroupsOfBase(sch), func(_ int, id groupID) error {
+		some, err := guardSummaryCall.Call(ctx, d.router, id, sch.Base)
 		mu.Lock()
 		defer mu.Unlock()
 		for trigger, s := range some {
@@ -132,34 +132,34 @@ func (n *Node) GuardSummaries(ctx context.Context, sch *schema.Schema) (map[uint
 }
 
 // HeldTransitions returns what guard.Ledger.List does, of all shards together.
-func (n *Node) HeldTransitions(ctx context.Context, sch *schema.Schema, t *catalog.Trigger) ([]guard.Held, error) {
+func (d *Manager) HeldTransitions(ctx context.Context, sch *schema.Schema, t *catalog.Trigger) ([]guard.Held, error) {
 	if t.Guarding == nil {
 		return nil, nil
 	}
 	lists := make([][]guard.Held, sch.Options.Spread)
-	err := forGroups(groupsOfBase(sch), func(i int, id groupID) (err error) {
-		lists[i], err = guardListCall.Call(ctx, n.router, id, ledgerRequest{Base: sch.Base, Trigger: t.ID})
+	err := rpc.ForGroups(rpc.GroupsOfBase(sch), func(i int, id groupID) (err error) {
+		lists[i], err = guardListCall.Call(ctx, d.router, id, ledgerRequest{Base: sch.Base, Trigger: t.ID})
 		return err
 	})
 	if err != nil {
-		return nil, unread(err)
+		return nil, rpc.ReadRefusal(err)
 	}
 	return guard.Join(lists), nil
 }
 
 // CarryMails gives the target of a merge the mails of the source, so that once, every and cap count those of both. It comes when the
 // target exists and before the source is deleted, and may be repeated.
-func (n *Node) CarryMails(ctx context.Context, sch *schema.Schema, source, target string) error {
-	if !n.delivery.mayHaveLedgers(sch.Base) { // mails outlast the option that counted them, and those on a channel their trigger
+func (d *Manager) CarryMails(ctx context.Context, sch *schema.Schema, source, target string) error {
+	if !d.mayHaveLedgers(sch.Base) { // mails outlast the option that counted them, and those on a channel their trigger
 		return nil
 	}
-	past, err := n.delivery.retire(ctx, sch, source)
+	past, err := d.retire(ctx, sch, source)
 	if err == nil && len(past) > 0 {
 		inherit := ledgerRequest{Base: sch.Base, Command: guard.Inherit(target, past), Adds: true}
-		_, err = guardStepCall.Call(ctx, n.router, groupOfContact([]byte(target), sch), inherit)
+		_, err = guardStepCall.Call(ctx, d.router, rpc.GroupOfContact([]byte(target), sch), inherit)
 	}
 	if err != nil {
-		return refusal(err)
+		return rpc.WriteRefusal(err)
 	}
 	return nil
 }
@@ -179,11 +179,11 @@ type retired struct {
 
 // retire stops the mails to the source of a merge, and returns those that it has had. It waits for the outcome of one that is in flight,
 // since a mail that was copied to another shard cannot be taken back.
-func (d *delivery) retire(ctx context.Context, sch *schema.Schema, source string) (guard.Past, error) {
+func (d *Manager) retire(ctx context.Context, sch *schema.Schema, source string) (guard.Past, error) {
 	q := ledgerRequest{Base: sch.Base, Command: guard.Retire(source), Contact: source}
 	begin := time.Now()
 	for {
-		r, err := guardRetireCall.Call(ctx, d.node.router, groupOfContact([]byte(source), sch), q)
+		r, err := guardRetireCall.Call(ctx, d.router, rpc.GroupOfContact([]byte(source), sch), q)
 		if err != nil || !r.Open || time.Since(begin) >= longestOutcomeWait {
 			return r.Past, err
 		}
@@ -194,9 +194,9 @@ func (d *delivery) retire(ctx context.Context, sch *schema.Schema, source string
 	}
 }
 
-func (d *delivery) retireHere(ctx context.Context, g *dataGroup, q ledgerRequest) (r retired, _ error) {
+func (d *Manager) retireHere(ctx context.Context, g fsm.Replica, q ledgerRequest) (r retired, _ error) {
 	l, err := changeLedger(ctx, g, q)
-	shard := g.sm.Shard(q.Base)
+	shard := g.State.Shard(q.Base)
 	if err != nil || shard == nil {
 		return r, err
 	}
@@ -207,67 +207,48 @@ func (d *delivery) retireHere(ctx context.Context, g *dataGroup, q ledgerRequest
 		return nil
 	})
 	if exists {
-		r.Open = l.AwaitsOutcome(row, d.node.cfg.Clock()) // first, or a refusal between the two would be missed
+		r.Open = l.AwaitsOutcome(row, d.cfg.Member.Clock()) // first, or a refusal between the two would be missed
 		r.Past = l.PastOf(row)
 	}
 	return r, err
 }
 
 // SweepGuards has the ledgers of a base forget the triggers that were dropped.
-func (n *Node) SweepGuards(ctx context.Context, sch *schema.Schema) error {
-	if !n.delivery.mayHaveLedgers(sch.Base) {
+func (d *Manager) SweepGuards(ctx context.Context, sch *schema.Schema) error {
+	if !d.mayHaveLedgers(sch.Base) {
 		return nil
 	}
-	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
-		_, err := guardSweepCall.Call(ctx, n.router, id, sch.Base)
+	return rpc.ForGroups(rpc.GroupsOfBase(sch), func(_ int, id groupID) error {
+		_, err := guardSweepCall.Call(ctx, d.router, id, sch.Base)
 		return err
 	})
 }
 
 // sweepLedger removes dropped triggers and idle channels from one group's ledger.
-func (d *delivery) sweepLedger(ctx context.Context, g *dataGroup, base schema.BaseID) error {
-	n := d.node
+func (d *Manager) sweepLedger(ctx context.Context, g fsm.Replica, base schema.BaseID) error {
 	l, err := changeLedger(ctx, g, ledgerRequest{Base: base})
 	if err != nil || l.Empty() {
 		return err
 	}
 	// The ledger is read before the catalog. In the other order, a trigger that is created in between would seem to be dropped.
 	dropped := l.Triggers()
-	if err := n.SyncCatalog(ctx); err != nil {
+	if err := d.host.SyncCatalog(ctx); err != nil {
 		return err
 	}
-	for _, t := range n.cat.Triggers(base) {
+	for _, t := range d.cat.Triggers(base) {
 		dropped = slices.DeleteFunc(dropped, func(id uint64) bool { return id == t.ID })
 	}
-	if len(dropped) > 0 || l.HasIdleChannel(n.cfg.Clock()) {
+	if len(dropped) > 0 || l.HasIdleChannel(d.cfg.Member.Clock()) {
 		_, err = changeLedger(ctx, g, ledgerRequest{Base: base, Command: guard.Drop(dropped)})
 	}
 	return err
 }
 
-// sweepAllGuards finishes what DROP TRIGGER has left undone.
-func (d *delivery) sweepAllGuards(ctx context.Context) {
-	n := d.node
-	for _, sch := range n.cat.Bases() {
-		if err := n.SweepGuards(ctx, sch); err != nil && ctx.Err() == nil {
-			n.cfg.Logger.Warn("what dropped triggers have kept in the groups could not be removed yet", "base", sch.Name, "err", err)
+// SweepAllGuards finishes what DROP TRIGGER has left undone.
+func (d *Manager) SweepAllGuards(ctx context.Context) {
+	for _, sch := range d.cat.Bases() {
+		if err := d.SweepGuards(ctx, sch); err != nil && ctx.Err() == nil {
+			d.cfg.Logger.Warn("what dropped triggers have kept in the groups could not be removed yet", "base", sch.Name, "err", err)
 		}
 	}
-}
-
-// eraseFromGuards takes ids out of the ledgers of some groups. The caller has erased them from the feeds, and purges the logs afterwards.
-func (d *delivery) eraseFromGuards(ctx context.Context, sch *schema.Schema, ids [][]byte, groups []groupID) error {
-	if !d.mayHaveLedgers(sch.Base) {
-		return nil
-	}
-	// Senders that have read the ids are ended first, or they would write them into the ledgers again.
-	if d.hasGuards(sch.Base) {
-		if err := d.reviseTriggers(ctx, sch, ids); err != nil {
-			return err
-		}
-	}
-	return forGroups(groups, func(_ int, id groupID) error {
-		_, err := guardStepCall.Call(ctx, d.node.router, id, ledgerRequest{Base: sch.Base, Command: guard.Erase(ids)})
-		return err
-	})
 }

@@ -1,8 +1,9 @@
-package node
+package delivery
 
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 
@@ -12,51 +13,57 @@ import (
 	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/live/watch"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// triggerHost is the node as a trigger.Host.
-type triggerHost struct{ n *Node }
+// senderHost is what the senders get of the node. It implements trigger.Host.
+type senderHost struct{ d *Manager }
 
 // Save writes progress to the catalog. It is not forwarded: a leader that was replaced would overwrite its successor's progress.
-func (h triggerHost) Save(ctx context.Context, base schema.BaseID, p *catalog.Progress) error {
-	proposal, err := h.n.catalogProposal(&catalogCommand{Op: catalog.OpAdvanceTrigger, Base: base, Trigger: &catalog.TriggerChange{Progress: p}})
-	if err == nil {
-		_, err = h.n.writeCatalogHere(ctx, proposal)
-	}
-	return err
+func (h senderHost) Save(ctx context.Context, base schema.BaseID, p *catalog.Progress) error {
+	return h.d.SaveProgress(ctx, base, p)
+}
+
+// SaveProgress is how a sender saves its position. It fails on a node that does not lead the catalog.
+func (d *Manager) SaveProgress(ctx context.Context, base schema.BaseID, p *catalog.Progress) error {
+	cmd := &catalog.Command{Op: catalog.OpAdvanceTrigger, Base: base, Trigger: &catalog.TriggerChange{Progress: p}}
+	return d.host.ProposeCatalogAsLeader(ctx, cmd)
 }
 
 // Open subscribes to a trigger's segment.
-func (h triggerHost) Open(ctx context.Context, t *catalog.Trigger) (trigger.Stream, error) {
-	sch := h.n.cat.BaseByID(t.Base)
+func (h senderHost) Open(ctx context.Context, t *catalog.Trigger) (trigger.Stream, error) {
+	sch := h.d.cat.BaseByID(t.Base)
 	if sch == nil {
 		return nil, fsm.ErrBaseDropped
 	}
-	from, err := ParsePosition(t.Position)
+	from, err := watch.ParsePosition(t.Position)
 	if err != nil {
 		return nil, err
 	}
-	sub, err := h.n.Subscribe(ctx, sch, SubscribeOptions{Segments: []schema.SegmentID{t.Segment}, From: &from})
+	sub, err := h.d.host.Subscribe(ctx, sch, watch.Options{Segments: []schema.SegmentID{t.Segment}, From: &from})
 	if err != nil {
 		return nil, err
 	}
-	return triggerStream{sub, h.n.delivery}, nil
+	return triggerStream{sub, h.d}, nil
 }
 
 // Producer returns a Kafka producer whose connections are checked against the allowed hosts.
-func (h triggerHost) Producer(t *catalog.Trigger) (trigger.Producer, error) {
+func (h senderHost) Producer(t *catalog.Trigger) (trigger.Producer, error) {
 	topic, err := broker.NewTopic(t.URL, t.Options, t.Secrets)
 	if err != nil {
 		return nil, err
 	}
-	return topic.NewProducer(h.n.AddressGuard()), nil
+	return topic.NewProducer(h.d.cfg.AddressGuard), nil
 }
 
 // triggerStream is a subscription as a trigger.Stream.
 type triggerStream struct {
-	*Subscription
-	delivery *delivery
+	*watch.Subscription
+	delivery *Manager
 }
 
 // Position returns the place after all that Poll has returned.
@@ -82,15 +89,15 @@ func (s triggerStream) Poll(ctx context.Context, limit int) ([]trigger.Transitio
 }
 
 // Names returns what the base and the segment are called.
-func (h triggerHost) Names(t *catalog.Trigger) (base, segment string) {
-	if sch := h.n.cat.BaseByID(t.Base); sch != nil {
+func (h senderHost) Names(t *catalog.Trigger) (base, segment string) {
+	if sch := h.d.cat.BaseByID(t.Base); sch != nil {
 		return sch.Name, t.SegmentName(sch)
 	}
 	return "", ""
 }
 
 // Fields returns the trigger's fields of some contacts as JSON objects.
-func (h triggerHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
+func (h senderHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
 	if t.Select != nil {
 		return h.computedFields(ctx, t, contacts)
 	}
@@ -98,7 +105,7 @@ func (h triggerHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []
 	if len(t.Fields) == 0 {
 		return objects, nil
 	}
-	sch := h.n.cat.BaseByID(t.Base)
+	sch := h.d.cat.BaseByID(t.Base)
 	attrs := make([]schema.AttrID, len(t.Fields))
 	if sch == nil {
 		return nil, fsm.ErrBaseDropped
@@ -113,15 +120,15 @@ func (h triggerHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []
 	// Each group's leader is asked once, for all of its contacts.
 	places := map[groupID][]int{} // indexes into contacts
 	for i, contact := range contacts {
-		id := groupOfContact([]byte(contact), sch)
+		id := rpc.GroupOfContact([]byte(contact), sch)
 		places[id] = append(places[id], i)
 	}
-	return objects, forGroups(slices.Collect(maps.Keys(places)), func(_ int, id groupID) error {
+	return objects, rpc.ForGroups(slices.Collect(maps.Keys(places)), func(_ int, id groupID) error {
 		q := fieldsRequest{Base: sch.Base, Names: t.Fields, Attrs: attrs}
 		for _, i := range places[id] {
 			q.Contacts = append(q.Contacts, contacts[i])
 		}
-		found, err := fieldsCall.Call(ctx, h.n.router, id, q)
+		found, err := fieldsCall.Call(ctx, h.d.router, id, q)
 		if err == nil && len(found) < len(q.Contacts) {
 			return trigger.ErrTooLarge
 		}
@@ -132,7 +139,7 @@ func (h triggerHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []
 	})
 }
 
-const fieldsCall groupCall[fieldsRequest, []json.RawMessage] = "trigger-fields"
+const fieldsCall rpc.GroupCall[fieldsRequest, []json.RawMessage] = "trigger-fields"
 
 type fieldsRequest struct {
 	Base     schema.BaseID
@@ -142,14 +149,14 @@ type fieldsRequest struct {
 }
 
 // fieldsHere reads the fields of contacts of one group. It stops after the contact that makes them too large for one request.
-func (d *delivery) fieldsHere(ctx context.Context, g *dataGroup, q fieldsRequest) (objects []json.RawMessage, _ error) {
-	if d.node.marker.InCluster() { // the values must not be older than the transition, which another leader may have given
+func (d *Manager) fieldsHere(ctx context.Context, g fsm.Replica, q fieldsRequest) (objects []json.RawMessage, _ error) {
+	if d.cfg.Marker.InCluster() { // the values must not be older than the transition, which another leader may have given
 		if err := g.ReadIndex(ctx); err != nil {
 			return nil, err
 		}
 	}
 	for size := 0; len(objects) < len(q.Contacts) && size <= trigger.MaxFieldBytes; {
-		values, err := watch.AttributesOf(g.sm.Shard(q.Base), []byte(q.Contacts[len(objects)]), q.Attrs)
+		values, err := watch.AttributesOf(g.State.Shard(q.Base), []byte(q.Contacts[len(objects)]), q.Attrs)
 		if err != nil {
 			return nil, err
 		}
@@ -158,4 +165,27 @@ func (d *delivery) fieldsHere(ctx context.Context, g *dataGroup, q fieldsRequest
 		size = size + len(object)
 	}
 	return objects, nil
+}
+
+// computedFields is Fields of a trigger that has a select list.
+func (h senderHost) computedFields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
+	items, err := bind.ParseFields(t.Select.Text)
+	if err != nil {
+		return nil, err
+	}
+	all, err := h.d.host.ComputeFields(ctx, t.Base, contacts, func(sch *schema.Schema) (*plan.Query, error) {
+		q, err := bind.Fields(items, sch, bind.Options{Clock: h.d.host.Clock(sch), Tables: h.d.cat.Tables(sch)})
+		if known, ok := errors.AsType[*diag.Error](err); ok && known.Code != diag.Unavailable {
+			return nil, errors.New("the fields no longer fit the base, and CREATE OR REPLACE TRIGGER can give others: " + known.Msg)
+		}
+		return q, err
+	})
+	if errors.Is(err, fields.ErrTooLarge) {
+		return nil, trigger.ErrTooLarge
+	}
+	names, objects := bind.FieldNames(items), make([]json.RawMessage, len(all))
+	for i, values := range all {
+		objects[i] = values.AppendJSON(nil, names)
+	}
+	return objects, err
 }

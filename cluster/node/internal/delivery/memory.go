@@ -1,24 +1,24 @@
-package node
+package delivery
 
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
 
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/cluster/live/watch"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // This file has what triggers need of the node to stay within its memory (cluster/live/trigger/gate_memory.go), and what they show of it.
 
 // Memory returns the smallest limit of any node, 0 if none has one, and whether any is low. Each may hold replicas of the ledgers.
-func (h triggerHost) Memory() (limit int64, low bool) { return h.n.member.SmallestMemory() }
+func (h senderHost) Memory() (limit int64, low bool) { return h.d.cfg.Member.SmallestMemory() }
 
-const lookAheadCall groupCall[lookAheadRequest, []bool] = "trigger-look-ahead"
+const lookAheadCall rpc.GroupCall[lookAheadRequest, []bool] = "trigger-look-ahead"
 
 // lookAheadRequest asks for each of some contacts whether it has a transition in a segment from a number of the feed on.
 type lookAheadRequest struct {
@@ -30,7 +30,7 @@ type lookAheadRequest struct {
 
 // Overtaken implements trigger.Ledgers.
 func (l triggerLedgers) Overtaken(ctx context.Context, shard int, read trigger.Position, offers []guard.Transition) ([]guard.Key, error) {
-	unread, _ := read.(Position).NumberIn(shard) // a shard that has made an offer is in the position
+	unread, _ := read.(watch.Position).NumberIn(shard) // a shard that has made an offer is in the position
 	q := lookAheadRequest{Base: l.sch.Base, Segment: l.segment}
 	for i := range offers {
 		from := unread
@@ -41,7 +41,7 @@ func (l triggerLedgers) Overtaken(ctx context.Context, shard int, read trigger.P
 		q.Contacts = append(q.Contacts, offers[i].Contact)
 		q.From = append(q.From, from)
 	}
-	moved, err := lookAheadCall.Call(ctx, l.n.router, groupsOfBase(l.sch)[shard], q)
+	moved, err := lookAheadCall.Call(ctx, l.d.router, rpc.GroupsOfBase(l.sch)[shard], q)
 	if err != nil {
 		return nil, err
 	}
@@ -56,12 +56,12 @@ func (l triggerLedgers) Overtaken(ctx context.Context, shard int, read trigger.P
 
 var errLookAheadExpired = errors.New("transitions that the check at sending needs are no longer kept")
 
-func lookAheadHere(ctx context.Context, g *dataGroup, q lookAheadRequest) ([]bool, error) {
+func lookAheadHere(ctx context.Context, g fsm.Replica, q lookAheadRequest) ([]bool, error) {
 	// The check must see every write that was acknowledged before it, also by another leader.
 	if err := g.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	s := g.sm.Live(q.Base)
+	s := g.State.Live(q.Base)
 	if s == nil || s.Feed() == nil {
 		return nil, fsm.ErrBaseDropped
 	}
@@ -76,17 +76,4 @@ func lookAheadHere(ctx context.Context, g *dataGroup, q lookAheadRequest) ([]boo
 		}
 	}
 	return moved, nil
-}
-
-// guardUsage returns the rows of SHOW STORAGE for the ledgers of a base: one for each trigger with guards, and one for each channel.
-func (n *Node) guardUsage(sch *schema.Schema, u guard.Usage) (rows []Usage) {
-	for _, t := range n.cat.Triggers(sch.Base) {
-		if t.Guarding != nil {
-			rows = append(rows, Usage{"trigger", t.Name, u.Waiting[t.ID] + u.Mails[t.ID]})
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(u.Channels)) {
-		rows = append(rows, Usage{"channel", name, u.Channels[name]})
-	}
-	return rows
 }

@@ -1,4 +1,4 @@
-package node
+package delivery
 
 import (
 	"context"
@@ -18,22 +18,21 @@ const (
 
 var errTriggersNotPaused = errors.New("this node was started with --pause-triggers, and has not yet paused them in the catalog")
 
-// start lets this node deliver triggers whenever it leads the catalog. With Config.PauseTriggers it first pauses all triggers in the
+// Start lets this node deliver triggers whenever it leads the catalog. With Config.PauseTriggers it first pauses all triggers in the
 // catalog, so that every other leader, and a later start without the option, finds them paused too.
-func (d *delivery) start() error {
-	n := d.node
+func (d *Manager) Start() error {
 	switch {
-	case n.cfg.offline:
-	case !n.cfg.PauseTriggers:
+
+	case !d.cfg.PauseTriggers:
 		// A restore must repeat its erasures before any trigger reads the feeds.
-		n.restorer.Afterwards(func() { close(d.serving) })
-	case !n.marker.InCluster():
-		return d.pauseTriggers(n.running)
+		d.host.AfterRestore(func() { close(d.serving) })
+	case !d.cfg.Marker.InCluster():
+		return d.pauseTriggers(d.cfg.Running)
 	default:
 		// A member of a cluster needs a leader for this, and its start must not wait for other nodes. It is not ready until it is done.
-		ctx := n.upkeep.ctx
-		n.upkeep.loops.Go(func() {
-			for n.restorer.Pending() || d.pauseTriggers(ctx) != nil {
+		ctx := d.cfg.Running
+		d.host.Go(func() {
+			for d.host.Restoring() != nil || d.pauseTriggers(ctx) != nil {
 				if wait.For(ctx, pauseAgainAfter) != nil {
 					return
 				}
@@ -43,11 +42,10 @@ func (d *delivery) start() error {
 	return nil
 }
 
-// warnOfRestoredTriggers is called once, when a restore is complete and before any trigger sends.
-func (d *delivery) warnOfRestoredTriggers() {
-	n := d.node
+// WarnOfRestoredTriggers is called once, when a restore is complete and before any trigger sends.
+func (d *Manager) WarnOfRestoredTriggers() {
 	active := 0
-	for _, t := range n.cat.AllTriggers() {
+	for _, t := range d.cat.AllTriggers() {
 		if !t.Paused {
 			active++
 		}
@@ -56,41 +54,40 @@ func (d *delivery) warnOfRestoredTriggers() {
 		return
 	}
 	const what = "this data folder was restored from a backup, and its triggers would send again what was sent since"
-	if n.cfg.PauseTriggers {
-		n.cfg.Logger.Warn(what+"; RESUME TRIGGER … SKIP BEFORE leaves that out", "triggers", active)
+	if d.cfg.PauseTriggers {
+		d.cfg.Logger.Warn(what+"; RESUME TRIGGER … SKIP BEFORE leaves that out", "triggers", active)
 	} else {
-		n.cfg.Logger.Warn(what+"; they are active now: PAUSE TRIGGER stops one, and --pause-triggers all", "triggers", active)
+		d.cfg.Logger.Warn(what+"; they are active now: PAUSE TRIGGER stops one, and --pause-triggers all", "triggers", active)
 	}
 }
 
 // pauseTriggers pauses the triggers of all bases, and then lets delivery begin.
-func (d *delivery) pauseTriggers(ctx context.Context) error {
-	n := d.node
-	if err := n.SyncCatalog(ctx); err != nil {
+func (d *Manager) pauseTriggers(ctx context.Context) error {
+	if err := d.host.SyncCatalog(ctx); err != nil {
 		return err
 	}
-	all := n.cat.AllTriggers()
+	all := d.cat.AllTriggers()
 	for _, t := range all {
-		sch := n.cat.BaseByID(t.Base)
+		sch := d.cat.BaseByID(t.Base)
 		if sch == nil || t.Paused && !t.Resend {
 			continue
 		}
 		ch := &catalog.TriggerChange{Name: t.Name}
-		if !t.Paused && n.needVersion(catalog.VersionOfTriggerOptions) == nil {
+		if !t.Paused && d.cat.ClusterVersion() >= catalog.VersionOfTriggerOptions {
 			ch.Reason = pausedAtStart
 		}
-		if err := n.ChangeTrigger(ctx, sch, catalog.OpPauseTrigger, ch); err != nil {
+		if err := d.ChangeTrigger(ctx, sch, catalog.OpPauseTrigger, ch); err != nil {
 			return fmt.Errorf("the trigger %s of the base %s could not be paused: %w", t.Name, sch.Name, err)
 		}
 	}
-	n.cfg.Logger.Warn("all triggers are paused, as --pause-triggers asks; RESUME TRIGGER lets one go on", "triggers", len(all))
+	d.cfg.Logger.Warn("all triggers are paused, as --pause-triggers asks; RESUME TRIGGER lets one go on", "triggers", len(all))
 	close(d.serving)
 	return nil
 }
 
-// triggersPaused says why a node that is to start with paused triggers is not ready.
-func (d *delivery) triggersPaused() error {
-	if d.node.cfg.PauseTriggers && !d.isServing() {
+// Ready says why a node that is to start with paused triggers is not ready.
+func (d *Manager) Ready() error {
+	if d.cfg.PauseTriggers && !d.isServing() {
 		return errTriggersNotPaused
 	}
 	return nil
