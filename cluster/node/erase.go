@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/listing"
+	"github.com/musterdb/muster/cluster/node/internal/stall"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -117,7 +118,7 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 		if err == nil || ctx.Err() != nil || refusal(err).Code == diag.Unavailable {
 			return found, err
 		}
-		n.cfg.Logger.Warn("a boundary of a live segment loses the ids of erased contacts, but may keep values of theirs until its next refresh", "base", sch.Name, "err", stallText(err))
+		n.cfg.Logger.Warn("a boundary of a live segment loses the ids of erased contacts, but may keep values of theirs until its next refresh", "base", sch.Name, "err", stall.Text(err))
 		return nil, nil
 	}
 	for _, seg := range d.Relative() {

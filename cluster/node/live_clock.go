@@ -91,8 +91,8 @@ func (u *upkeep) keepLive() {
 	u.every(refreshEvery, func() { renewed = u.refresh(renewed) })
 	u.every(refreshEvery, u.followTables)
 	u.every(refreshEvery, func() { idle = u.endIdleOperations(idle) })
-	u.every(tickEvery, func() { u.n.live.publishStalls(u.ctx) })
-	u.every(refreshEvery, func() { u.n.live.noteOverdue(u.ctx) })
+	u.every(tickEvery, func() { u.n.live.stalls.Publish(u.ctx) })
+	u.every(refreshEvery, func() { u.n.live.stalls.NoteOverdue(u.ctx) })
 	u.every(refreshEvery, func() { failing = u.findTroubles(failing) })
 	u.every(tickEvery, func() { u.n.WarmLive(u.ctx) })
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/cluster/live/history"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/stall"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -36,8 +37,7 @@ type liveSegments struct {
 	timelines    history.Cache
 	conditions   contactsets.Cache
 	renewing     sync.Mutex // held while boundaries are renewed: older ones must not overtake those of an erasure
-	stalls       stallBook
-	passes       sync.Map                 // of refreshPass, by schema.BaseID
+	stalls       *stall.Tracker
 	troubles     atomic.Pointer[[]string] // see findTroubles
 	caughtUpOnce atomic.Bool              // the catalog has been up to date since the start
 }
@@ -278,7 +278,7 @@ func (ls *liveSegments) updateLive(ctx context.Context, id groupID, sch *schema.
 func (ls *liveSegments) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renewed *live.Renewal) (err error) {
 	src, d := ls.liveSource(ctx, sch), b.definitions
 	src.Failed = func(seg *schema.Segment, err error) error { // the catalog has the schema, and writes need it
-		ls.noteStep(ctx, sch, catalog.StalledRefresh, seg, err)
+		ls.stalls.Note(ctx, sch, catalog.StalledRefresh, seg, err)
 		return nil
 	}
 	known := b.isOf(sch)

@@ -2,16 +2,26 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/cluster/node/internal/stall"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
+
+// Stall says that the transitions of a live segment are not being recorded as they should.
+type Stall = stall.Stall
+
+// Stalls returns the live segments of a base that cannot go on, with those that read them. It asks no other node.
+func (n *Node) Stalls(sch *schema.Schema) map[schema.SegmentID]Stall {
+	return n.live.stalls.Stalls(sch)
+}
 
 // TriggerStates are the values of TriggerHealth.State.
 var TriggerStates = []string{"active", "retrying", "stalled", "paused"}
@@ -25,8 +35,8 @@ type TriggerHealth struct {
 }
 
 // HealthOf joins what is known of a trigger at an instant: its delivery, the lag of its base, and the stall of its segment, if any.
-func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stall Stall, now int64) TriggerHealth {
-	h := TriggerHealth{State: "active", Lag: max(liveLag, stall.Lag(now)), Error: st.Error, ErrorAt: st.ErrorAt}
+func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stalled Stall, now int64) TriggerHealth {
+	h := TriggerHealth{State: "active", Lag: max(liveLag, stalled.Lag(now)), Error: st.Error, ErrorAt: st.ErrorAt}
 	if st.Oldest != 0 {
 		h.Lag = max(h.Lag, time.Duration(now-st.Oldest)*time.Millisecond)
 	}
@@ -34,8 +44,8 @@ func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stal
 		h.Error = "memory is short, so new transitions stay on disk, and are not counted as waiting; none is lost"
 		h.ErrorAt = time.Time{}
 	}
-	if stall.Error != "" && !st.Failing {
-		h.State, h.Error, h.ErrorAt = "stalled", stall.Error, time.UnixMilli(stall.Since)
+	if stalled.Error != "" && !st.Failing {
+		h.State, h.Error, h.ErrorAt = "stalled", stalled.Error, time.UnixMilli(stalled.Since)
 	}
 	if t.Paused {
 		h.State, h.Error = "paused", cmp.Or(t.Reason, h.Error)
@@ -137,4 +147,34 @@ func (n *Node) KeptFor(sch *schema.Schema) (oldest, complete time.Duration) {
 		return oldest, age(since)
 	}
 	return oldest, -1
+}
+
+// checkLive brings a base's definitions to its groups, and notes what stands in the way of its segments, but for their refreshes.
+func (ls *liveSegments) checkLive(ctx context.Context, sch *schema.Schema) {
+	err := ls.syncLive(ctx, sch, nil)
+	if err != nil {
+		err = fmt.Errorf("the live segments have not reached all groups as they are now: %s", stall.Text(err))
+	}
+	if ls.stalls.Note(ctx, sch, catalog.StalledDefinitions, nil, err); err != nil {
+		return
+	}
+	sch = ls.node.newest(sch)
+	d, err := ls.definitionsOf(ctx, sch)
+	if err != nil {
+		return
+	}
+	now := ls.node.Clock(sch)
+	unbound := d.Unbound(now)
+	for seg, err := range unbound {
+		ls.stalls.Note(ctx, sch, catalog.StalledCondition, seg, err)
+	}
+	for _, s := range ls.stalls.Recorded(sch) {
+		switch seg := d.Segment(s.Segment); {
+		case seg == nil || stall.ConditionOf(seg) != s.Condition:
+		case s.Kind == catalog.StalledCondition:
+			ls.stalls.Note(ctx, sch, s.Kind, seg, unbound[seg])
+		case !slices.Contains(d.Relative(), seg): // no refresh will end it
+			ls.stalls.Note(ctx, sch, s.Kind, seg, d.Check(seg, now))
+		}
+	}
 }

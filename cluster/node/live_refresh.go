@@ -40,7 +40,7 @@ func (ls *liveSegments) renewBoundaries(ctx context.Context, sch *schema.Schema,
 	}
 	note := func(segments []*schema.Segment, err error) error {
 		for _, seg := range segments {
-			ls.noteStep(ctx, sch, catalog.StalledRefresh, seg, err)
+			ls.stalls.Note(ctx, sch, catalog.StalledRefresh, seg, err)
 		}
 		return err
 	}
@@ -111,12 +111,12 @@ func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal
 		}
 		now, began, waiting := u.n.Clock(sch), u.n.cfg.Elapsed(), u.n.live.unconfirmed(u.ctx, sch)
 		var tried []liveSegment
-		pass := refreshPass{clock: now}
+		var relative []*schema.Segment
 		err := u.n.live.renewBoundaries(u.ctx, sch, func(seg *schema.Segment) bool {
-			pass.segments = append(pass.segments, seg)
+			relative = append(relative, seg)
 			key := liveSegment{sch.Base, seg.ID}
 			last := cmp.Or(before[key], renewal{at: seg.Created})
-			due := now/seg.Refresh != last.at/seg.Refresh || u.n.live.retriesRefresh(sch, seg.ID, now) ||
+			due := now/seg.Refresh != last.at/seg.Refresh || u.n.live.stalls.RetriesRefresh(sch, seg.ID, now) ||
 				!last.failed && began >= last.rested && waiting(seg.ID)
 			if renewed[key] = last; due {
 				tried = append(tried, key)
@@ -127,8 +127,7 @@ func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal
 		for _, key := range tried {
 			renewed[key] = renewal{now, err != nil, ended + restPerRefresh*(ended-began)}
 		}
-		pass.ended = time.Now()
-		u.n.live.passes.Store(sch.Base, pass)
+		u.n.live.stalls.NoteRefreshed(sch.Base, now, relative)
 	}
 	return renewed
 }

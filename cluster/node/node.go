@@ -22,6 +22,7 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/membership"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
+	"github.com/musterdb/muster/cluster/node/internal/stall"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/certs"
 	"github.com/musterdb/muster/cluster/transport/peer"
@@ -206,6 +207,7 @@ func newNode(cfg Config) *Node {
 	n.results = cache.NewStore(n.alloc, cfg.Leaves)
 	n.schemas.node = n
 	n.live.node = n
+	n.live.stalls = stall.NewTracker(n.cat, host{n}, cfg.Logger)
 
 	return n
 }

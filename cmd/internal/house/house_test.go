@@ -38,7 +38,7 @@ var floors = [][]string{
 	{"cluster/api/internal/policy", "cluster/api/audit"},
 	{"cluster/api/internal/objects", "cluster/api/internal/merge", "cluster/intake/finder"},
 	{"cluster/node"},
-	{"cluster/node/internal/backups", "cluster/node/internal/delivery"},
+	{"cluster/node/internal/backups", "cluster/node/internal/delivery", "cluster/node/internal/stall"},
 	{"cluster/node/internal/membership"},
 	{"cluster/node/internal/rpc", "cluster/node/internal/datadir", "cluster/node/internal/fsm", "cluster/live/watch"},
 	{"cluster/node/internal/listing"},

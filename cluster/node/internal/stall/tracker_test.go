@@ -1,4 +1,4 @@
-package node
+package stall
 
 import (
 	"errors"
@@ -10,7 +10,7 @@ func TestStallNamesNoContact(t *testing.T) {
 		`the segment "a b" failed: the events of contact "an\"na" are many`: `the segment "a b" failed: the events of contact '…' are many`,
 		`it failed: the statement's value ('o''neil') is the base's`:        `it failed: the statement's value ('…') is the base's`,
 	} {
-		if got := stallText(errors.New(text)); got != want {
+		if got := Text(errors.New(text)); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
