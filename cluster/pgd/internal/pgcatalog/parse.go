@@ -121,12 +121,32 @@ func (p *parser) alias() string {
 	return ""
 }
 
-// queryAhead says whether a query begins here, or behind opening brackets.
+// queryAhead says whether a query begins here, or fills the brackets that open here. A join or an expression may begin with a
+// subselect too, as in ((SELECT …) a JOIN b ON …), so what follows each inner pair of brackets decides.
 func (p *parser) queryAhead() bool {
 	ahead := *p
-	for i := 0; i <= maxDepth && ahead.Take("("); i++ {
+	opened := 0 // of the brackets before the query, those that are not closed yet
+	for opened <= maxDepth && ahead.Take("(") {
+		opened++
 	}
-	return ahead.at("select", "with", "values")
+	if !ahead.at("select", "with", "values") {
+		return false
+	}
+	for depth := opened; opened > 1 && ahead.Token.Kind != pglex.End; {
+		switch token := ahead.Next(); {
+		case token.Is("("):
+			depth++
+		case token.Is(")"):
+			depth--
+		}
+		if depth < opened {
+			if !ahead.at(")", "union", "intersect", "except", "order", "limit", "offset") {
+				return false
+			}
+			opened = depth
+		}
+	}
+	return true
 }
 
 func (p *parser) query() *query {

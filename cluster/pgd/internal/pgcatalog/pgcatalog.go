@@ -61,6 +61,8 @@ func Claims(text string) bool {
 		firstIsWith = s.Token.Is("with")
 		named       []string    // by WITH
 		withColumns pglex.Token // before the last outermost bracket, as in WITH name(a, b) AS
+		recursive   bool
+		defining    = map[int]string{} // the names of WITH whose queries are being read, by the number of brackets around them
 	)
 	for ; s.Token.Kind != pglex.End && len(inFunction) <= schema.MaxNesting; before = s.Next() {
 		switch t, ahead := s.Token, s; {
@@ -71,11 +73,22 @@ func Claims(text string) bool {
 			inFunction = append(inFunction, slices.ContainsFunc([]string{"extract", "substring", "trim", "overlay"}, before.Is))
 		case t.Is(")") && len(inFunction) > 0:
 			inFunction = inFunction[:len(inFunction)-1]
+			if name, ok := defining[len(inFunction)]; ok {
+				named = append(named, name)
+				delete(defining, len(inFunction))
+			}
+		case before.Is("with") && t.Is("recursive"):
+			recursive = true
 		case firstIsWith && len(named) < maxDepth && ahead.Take("as", "("):
 			if before.Is(")") {
 				before = withColumns
 			}
-			named = append(named, before.Text)
+			// Without RECURSIVE a name is not known in its own query, where it means the table that it is going to hide.
+			if recursive {
+				named = append(named, before.Text)
+			} else {
+				defining[len(inFunction)] = before.Text
+			}
 		case t.Is("join"), t.Is("from") && !before.Is("distinct") && (len(inFunction) == 0 || !inFunction[len(inFunction)-1]):
 			for ahead.Next(); ahead.Take("("); {
 			}

@@ -84,6 +84,9 @@ var answers = [][2]string{
 	{"WITH RECURSIVE t(n, depth) AS (SELECT 1016, 0 UNION ALL SELECT typelem, depth + 1 FROM pg_type, t WHERE oid = n) SELECT n::regtype FROM t", "bigint[] bigint -"},
 	{"WITH RECURSIVE a AS (SELECT 1 UNION ALL SELECT 2), b(n) AS (SELECT 0 UNION SELECT (n + 1) % 3 FROM b) SELECT count(*) FROM a, b", "6"},
 	{"SELECT nspname, n.nosuch[1] & 1 FROM pg_namespace n JOIN (SELECT 'public' AS nspname) p USING (nspname)", "public,null"},
+	{"SELECT count(*) FROM ((SELECT oid FROM pg_class) c JOIN pg_namespace n ON nspname = 'public')", "3"},
+	{"SELECT * FROM (((SELECT 1 AS a) x CROSS JOIN ((SELECT (2)) UNION (SELECT 3) ORDER BY 1) y) JOIN ((SELECT 4)) z ON TRUE)", "1,2,4 1,3,4"},
+	{"SELECT ((SELECT 1) + 2), 3 IN ((SELECT 1), 3)", "3,t"},
 	{"SELECT word FROM pg_get_keywords() WHERE word = 'did'", "did"},
 	{"SELECT count(*) FROM pg_constraint", "0"},
 	{"SELECT 'abc'::varchar(2), substring('abc' FOR 2), spcname FROM pg_database JOIN pg_tablespace t ON t.oid = dattablespace", "ab,ab,pg_default"},
@@ -110,7 +113,9 @@ func TestClaims(t *testing.T) {
 		"SELECT 1": true, "SELECT * FROM (SELECT version()) v": true, "SELECT * FROM ((pg_class c JOIN x": true, "WITH a AS (SELECT 1) SELECT * FROM a": true,
 		"SELECT substring('ab' FROM x), a IS DISTINCT FROM b": true, "SELECT * FROM unnest(ARRAY[1])": true, `SELECT * FROM "information_schema".tables`: true,
 		"WITH a(x, y) AS (VALUES (1, 2)), b(z) AS (SELECT 3) SELECT * FROM a JOIN b ON TRUE": true, "WITH a(contacts) AS (SELECT 1) SELECT * FROM contacts": false,
-		"SELECT 'FROM pg_class' FROM contacts": false, "SELECT * FROM public.pg_x": false, "SELECT extract(hour FROM pg_time) FROM (SELECT * FROM visit) v": false,
+		"WITH buy AS (SELECT * FROM buy WHERE (amount > 5)) SELECT sum(amount) FROM buy": false, "WITH a AS (SELECT (1)), b AS (SELECT * FROM a) SELECT * FROM b": true,
+		"WITH RECURSIVE a(n) AS (SELECT 1 UNION SELECT n FROM a) SELECT * FROM a": true,
+		"SELECT 'FROM pg_class' FROM contacts":                                    false, "SELECT * FROM public.pg_x": false, "SELECT extract(hour FROM pg_time) FROM (SELECT * FROM visit) v": false,
 	} {
 		if Claims(text) != want {
 			t.Errorf("%s: want %v", text, want)
