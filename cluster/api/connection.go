@@ -63,18 +63,18 @@ type connectionMemory struct {
 }
 
 // add counts bytes, unless the owner would then exceed the limit. A negative number gives bytes back, and is never refused.
-func (k *connectionMemory) add(h quotaOwner, bytes, limit int64) bool {
+func (k *connectionMemory) add(owner quotaOwner, bytes, limit int64) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.byOwner[h]+bytes > limit {
+	if k.byOwner[owner]+bytes > limit {
 		return false
 	}
 	if k.byOwner == nil {
 		k.byOwner = map[quotaOwner]int64{}
 	}
-	k.byOwner[h] += bytes
-	if k.byOwner[h] == 0 {
-		delete(k.byOwner, h)
+	k.byOwner[owner] += bytes
+	if k.byOwner[owner] == 0 {
+		delete(k.byOwner, owner)
 	}
 	return true
 }

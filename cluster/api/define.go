@@ -63,6 +63,7 @@ func (x *execution) alterAttribute(ctx context.Context, stmt *ast.AlterAttribute
 	return retype(ctx, x, stmt, stmt.Name, write.RetypeAttribute)
 }
 
+// alterEvent runs ALTER EVENT and ALTER OBJECT.
 func (x *execution) alterEvent(ctx context.Context, stmt *ast.AlterEvent) error {
 	if stmt.Retype != nil {
 		return retype(ctx, x, stmt, stmt.Retype.Name, write.RetypeProperty)

@@ -54,6 +54,7 @@ func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	})
 }
 
+// ingest writes the rows of an authorised request as one operation, or tries them in a dry run.
 func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Result, error) {
 	sch, err := s.node.Schema(req.Base)
 	if err != nil {

@@ -46,6 +46,7 @@ func (s *Session) FillList(ctx context.Context, req ListRequest) (objects.ListRe
 	})
 }
 
+// fillList is FillList after the check of the roles.
 func (s *Session) fillList(ctx context.Context, req ListRequest) (objects.ListResult, error) {
 	stmt := &ast.CreateList{Name: ast.Ident{Name: req.List}, Replace: req.Replace}
 	// The upload is registered as a statement, so that SHOW QUERIES lists it and KILL can end it.

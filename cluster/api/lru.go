@@ -45,15 +45,15 @@ func (r *lruCache[K, T]) put(key K, value T, weight int) { r.putFor(quotaOwner{}
 
 // putFor adds a value under a key that is not in the cache. It says whether the value has stayed: an owner cannot evict the entries of
 // others who have less.
-func (r *lruCache[K, T]) putFor(h quotaOwner, key K, value T, weight int) bool {
+func (r *lruCache[K, T]) putFor(owner quotaOwner, key K, value T, weight int) bool {
 	if r.byKey == nil {
 		r.byKey = map[K]*lruEntry[K, T]{}
 		r.shares = map[quotaOwner]*lruShare{}
 	}
-	if r.shares[h] == nil {
-		r.shares[h] = &lruShare{owner: h}
+	if r.shares[owner] == nil {
+		r.shares[owner] = &lruShare{owner: owner}
 	}
-	e := &lruEntry[K, T]{key: key, weight: weight, value: value, share: r.shares[h]}
+	e := &lruEntry[K, T]{key: key, weight: weight, value: value, share: r.shares[owner]}
 	// Insert first and evict afterwards, so that the new entry counts towards its owner's share.
 	e.inAll = r.used.PushFront(e)
 	e.inShare = e.share.used.PushFront(e)

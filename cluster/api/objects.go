@@ -39,6 +39,7 @@ func (x *execution) renameTable(ctx context.Context, b objects.Base, stmt *ast.R
 	return x.confirm(x.objects.RenameTable(ctx, b, stmt), "%s", renamedMessage(stmt))
 }
 
+// upsertObject runs UPSERT OBJECT.
 func (x *execution) upsertObject(ctx context.Context, b objects.Base, stmt *ast.UpsertObject) error {
 	widening := widening{target: stmt.Object.Name, set: stmt.Set}
 	for {

@@ -57,15 +57,15 @@ func newPlanCache() *planCache {
 // lookupKeyOf cuts a text at its first two quotes, without parsing it. That is safe because a plan is cached only if the id is the first
 // quoted text of its statement, so the rest means the same whatever the id is. An id with a quote in it, which is written twice, leaves a
 // rest that begins with a quote, and no cached key does.
-func lookupKeyOf(base, text string) (w lookupKey, id string, ok bool) {
+func lookupKeyOf(base, text string) (key lookupKey, id string, ok bool) {
 	before, rest, ok := strings.Cut(text, "'")
 	if !ok {
-		return w, "", false
+		return key, "", false
 	}
 	id, after, ok := strings.Cut(rest, "'")
 	// An invalid id is left to the general path, which has the error for it.
 	if !ok || len(id) > schema.MaxIDBytes || !utf8.ValidString(id) {
-		return w, "", false
+		return key, "", false
 	}
 	return lookupKey{base, before, after}, id, true
 }
@@ -75,24 +75,24 @@ func (s *planCache) find(req *Request) (*pointQuery, string) {
 	if len(req.Params) > 0 {
 		return nil, ""
 	}
-	w, id, ok := lookupKeyOf(req.Base, req.Text)
+	key, id, ok := lookupKeyOf(req.Base, req.Text)
 	if !ok {
 		return nil, ""
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	one, _ := s.byKey.get(w)
-	return one, id
+	cached, _ := s.byKey.get(key)
+	return cached, id
 }
 
 // add caches a plan, in place of an older one with the same key.
-func (s *planCache) add(w lookupKey, one *pointQuery) {
+func (s *planCache) add(key lookupKey, cached *pointQuery) {
 	// The key's parts point into the request's text, and would keep the id in memory.
-	w = lookupKey{strings.Clone(w.base), strings.Clone(w.before), strings.Clone(w.after)}
+	key = lookupKey{strings.Clone(key.base), strings.Clone(key.before), strings.Clone(key.after)}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.byKey.drop(w)
-	s.byKey.put(w, one, weight(w.before+w.after)+planColumnBytes*one.plan.Schema().NumFields())
+	s.byKey.drop(key)
+	s.byKey.put(key, cached, weight(key.before+key.after)+planColumnBytes*cached.plan.Schema().NumFields())
 }
 
 // idAmong returns the id, if params has exactly the one parameter that the statement takes.
@@ -114,23 +114,23 @@ func (x *execution) cachePointQuery(q *plan.Query, sch *schema.Schema) {
 			return
 		}
 	}
-	is, ok := stmt.Where.(*ast.Binary)
+	comparison, ok := stmt.Where.(*ast.Binary)
 	if !ok {
 		return
 	}
-	switch id := is.Y.(type) {
+	switch id := comparison.Y.(type) {
 	case *ast.Param:
 		if p := rows.SingleOf(q); p != nil {
 			x.tree.pointQuery.Store(x.newPointQuery(q, sch, p, id.Name))
 		}
 	case *ast.Literal:
-		w, written, ok := lookupKeyOf(x.req.Base, x.req.Text)
+		key, written, ok := lookupKeyOf(x.req.Base, x.req.Text)
 		// The text that lookupKeyOf has cut out must be exactly the literal that the parser has read.
-		if !ok || id.Kind != ast.LitText || id.At.Start != len(w.before) || id.Text != written || len(x.req.Params) > 0 {
+		if !ok || id.Kind != ast.LitText || id.At.Start != len(key.before) || id.Text != written || len(x.req.Params) > 0 {
 			return
 		}
 		if p := rows.SingleOf(q); p != nil {
-			x.planCache.add(w, x.newPointQuery(q, sch, p, ""))
+			x.planCache.add(key, x.newPointQuery(q, sch, p, ""))
 		}
 	}
 }
@@ -141,19 +141,19 @@ const maxPointQueryBytes = 32 << 10
 
 // runPointQuery is the fast path: it answers a point query from its cached plan, on the calling goroutine. done is false if the statement
 // must take the general path instead. The sink has not been called then.
-func (s *Session) runPointQuery(ctx context.Context, req *Request, one *pointQuery, id string, to Sink) (stats Stats, done bool, err error) {
+func (s *Session) runPointQuery(ctx context.Context, req *Request, cached *pointQuery, id string, to Sink) (stats Stats, done bool, err error) {
 	begin := time.Now()
 	sch, err := s.node.Schema(req.Base)
 	// Any change of the schema invalidates the plan.
-	if err != nil || sch != one.schema || ctx.Err() != nil {
+	if err != nil || sch != cached.schema || ctx.Err() != nil {
 		return stats, false, nil
 	}
 	// The plan may have been cached by another caller, so this caller's access is checked each time. The general path words the refusal,
 	// or masks the columns.
-	if s.authorise(pointQueryRule, req.Base) != nil || one.personal && s.policy(sch).Mask != nil {
+	if s.authorise(pointQueryRule, req.Base) != nil || cached.personal && s.policy(sch).Mask != nil {
 		return stats, false, nil
 	}
-	row, clock, err := s.node.Single(one.plan, id, sch)
+	row, clock, err := s.node.Single(cached.plan, id, sch)
 	if err != nil {
 		return stats, false, nil
 	}
@@ -167,7 +167,7 @@ func (s *Session) runPointQuery(ctx context.Context, req *Request, one *pointQue
 		stats.Rows = 1
 	}
 	// From here on the sink has been called, so there is no falling back.
-	err = to.Begin(one.plan.Schema())
+	err = to.Begin(cached.plan.Schema())
 	if err == nil && row != nil {
 		err = to.Record(row)
 	}
@@ -177,7 +177,7 @@ func (s *Session) runPointQuery(ctx context.Context, req *Request, one *pointQue
 	// The fast path is audited like any other statement.
 	if !s.anonymous() {
 		e := s.auditEvent(pointQueryRule, req.Base)
-		e.Statement = one.text
+		e.Statement = cached.text
 		s.recordAudit(e, stats.Rows, 0, err)
 	}
 	return stats, true, err

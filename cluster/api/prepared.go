@@ -155,9 +155,9 @@ func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) 
 		return s.run(ctx, req, nil, to)
 	}
 	// A point query that has run before has a plan, and can take the fast path.
-	if one := p.tree.pointQuery.Load(); one != nil {
-		if id, ok := one.idAmong(req.Params); ok {
-			if stats, done, err := s.runPointQuery(ctx, &req, one, id, to); done {
+	if cached := p.tree.pointQuery.Load(); cached != nil {
+		if id, ok := cached.idAmong(req.Params); ok {
+			if stats, done, err := s.runPointQuery(ctx, &req, cached, id, to); done {
 				return stats, err
 			}
 		}
@@ -179,6 +179,7 @@ func (s *Session) PreparedStatements() []Prepared {
 // Unprepare forgets a prepared statement.
 func (s *Session) Unprepare(id string) error { return s.prepared.drop(id, s.Principal()) }
 
+// put adds a statement to its owner's share. If the cache has it already, put returns that one.
 func (p *preparedCache) put(h quotaOwner, st *Prepared) (Prepared, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -21,6 +21,7 @@ import (
 
 const maxPrincipalName = 128 // bytes
 
+// createPrincipal runs CREATE TOKEN and CREATE USER.
 func (x *execution) createPrincipal(ctx context.Context, stmt *ast.CreatePrincipal) (err error) {
 	name, now := stmt.Name.Name, time.Now()
 	// HTTP's Basic scheme ends the name at a colon.

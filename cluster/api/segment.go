@@ -177,6 +177,7 @@ func (o *operation) beginStatic(ctx context.Context, stmt *ast.CreateSegment, pa
 	return b, nil
 }
 
+// begin adds the segment to the schema, marked as Building, and registers the build.
 func (b *segmentBuilder) begin(ctx context.Context, stmt *ast.CreateSegment, params map[string]schema.Value) (err error) {
 	if err := b.dropLeftover(ctx, stmt.Name); err != nil {
 		return err
@@ -238,6 +239,7 @@ func (b *segmentBuilder) finish(ctx context.Context, replace bool) (SegmentResul
 	return res, err
 }
 
+// publish fills the segment and makes it visible. After a failure it drops the segment.
 func (b *segmentBuilder) publish(ctx context.Context, replace bool) (SegmentResult, error) {
 	key := segmentKey{b.sch.Base, b.seg.ID}
 	defer b.builds.set(key, false)

@@ -52,6 +52,7 @@ func (s *Session) FillSegment(ctx context.Context, req SegmentRequest) (SegmentR
 	})
 }
 
+// fillSegment is FillSegment after the check of the roles.
 func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast.CreateSegment, q *runningStatement) (SegmentResult, error) {
 	r, done, err := s.readValues(req.Body, cmp.Or(req.By, "id"), req.Options)
 	if err != nil {

@@ -159,8 +159,8 @@ type Stats struct {
 // Query runs one statement and hands its answer to the sink. Errors of the user are *diag.Error with their place in the text.
 func (s *Session) Query(ctx context.Context, req Request, to Sink) (Stats, error) {
 	// A point query with a cached plan takes the fast path. Whatever that cannot answer falls through to the general one.
-	if one, id := s.planCache.find(&req); one != nil {
-		if stats, done, err := s.runPointQuery(ctx, &req, one, id, to); done {
+	if cached, id := s.planCache.find(&req); cached != nil {
+		if stats, done, err := s.runPointQuery(ctx, &req, cached, id, to); done {
 			return stats, err
 		}
 	}

@@ -67,6 +67,7 @@ func checkCreateSource(x *execution, stmt *ast.CreateSource, sch *schema.Schema,
 	return err
 }
 
+// createSource runs CREATE SOURCE.
 func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) error {
 	sch, err := x.schema()
 	if err != nil {
@@ -122,6 +123,7 @@ func (x *execution) boundSourceControl(stmt *ast.ControlSource, sch *schema.Sche
 	return src, err
 }
 
+// controlSource runs the statements about a source that exists: PAUSE, RESUME, DROP, ROTATE KEY, and those about parked messages.
 func (x *execution) controlSource(ctx context.Context, stmt *ast.ControlSource) error {
 	sch, err := x.schema()
 	if err != nil {

@@ -71,6 +71,7 @@ func (x *execution) bindReceiver(stmt *ast.CreateTrigger, d *catalog.TriggerDefi
 	return cmp.Or(checkSecret(d.Secret, stmt.Secret), err)
 }
 
+// createTrigger runs CREATE TRIGGER. It only changes the catalog; the catalog's leader then starts or restarts the sender.
 func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) error {
 	sch, err := x.schema()
 	if err != nil {
@@ -141,6 +142,8 @@ func (x *execution) boundControl(stmt *ast.ControlTrigger, sch *schema.Schema) (
 	return t, &from, nil
 }
 
+// controlTrigger runs the statements about a trigger that exists: PAUSE, RESUME, DROP, ROTATE SECRET, and those about parked
+// transitions, which are the ones that could not be delivered.
 func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger) error {
 	sch, err := x.schema()
 	if err != nil {

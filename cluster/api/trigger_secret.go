@@ -83,6 +83,7 @@ func (x *execution) boundRotation(stmt *ast.ControlTrigger, sch *schema.Schema) 
 	return &catalog.Rotation{Secret: secret, At: now, Until: now + overlap}, checkSecret(secret, stmt.Secret)
 }
 
+// rotateSecret runs ROTATE SECRET. The old secret may go on signing for a while, so that the receiver has time to switch.
 func (x *execution) rotateSecret(ctx context.Context, stmt *ast.ControlTrigger, sch *schema.Schema, t *catalog.Trigger) error {
 	r, err := x.boundRotation(stmt, sch)
 	if err != nil {

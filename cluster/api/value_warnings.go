@@ -148,14 +148,14 @@ func (x *execution) warnOfNumbersAsTexts(ctx context.Context, ordered []lint.Ord
 		}
 		numbers := 0
 		others := 0
-		short := maxValueBytes
-		long := 0
+		shortest := maxValueBytes
+		longest := 0
 		err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: o.Event, Attr: o.Attr, Prop: o.Prop, Sample: sampledTexts}, func(t node.Texts) bool {
 			for _, s := range t.Sample {
 				if whole, _, _ := strings.Cut(strings.TrimSpace(s), "."); typing.IsNumber(whole) {
 					numbers++
-					short = min(short, len(whole))
-					long = max(long, len(whole))
+					shortest = min(shortest, len(whole))
+					longest = max(longest, len(whole))
 				} else if s != "" {
 					others++
 				}
@@ -163,7 +163,7 @@ func (x *execution) warnOfNumbersAsTexts(ctx context.Context, ordered []lint.Ord
 			return others == 0
 		})
 		// Numbers with the same count of digits sort correctly as texts.
-		if err != nil || numbers == 0 || others > 0 || short == long {
+		if err != nil || numbers == 0 || others > 0 || shortest == longest {
 			continue
 		}
 		name := phrase.Name(o.Name)

@@ -82,6 +82,7 @@ func (x *execution) watch(ctx context.Context, stmt *ast.Watch) error {
 	return err
 }
 
+// subscribe binds a WATCH, and opens the feeds of its segments at the position from which it goes on.
 func (x *execution) subscribe(ctx context.Context, stmt *ast.Watch) (*bind.Watched, *node.Subscription, error) {
 	sch, err := x.schema()
 	if err != nil {

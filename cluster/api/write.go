@@ -74,6 +74,7 @@ func (x *execution) boundUpsert(sch *schema.Schema, stmt *ast.Upsert, opt bind.O
 	return p, part, err
 }
 
+// upsertPart evaluates the assignments of a bound UPSERT, and returns them as a change of one row.
 func (x *execution) upsertPart(sch *schema.Schema, p *write.UpsertPlan) (*change.Upsert, error) {
 	var rows change.Rows
 	rows.Begin()
@@ -147,6 +148,7 @@ func (x *execution) boundTrack(sch *schema.Schema, stmt *ast.Track, opt bind.Opt
 	return p, part, err
 }
 
+// trackPart evaluates the properties of a bound TRACK, and returns the event as a change of one row.
 func (x *execution) trackPart(sch *schema.Schema, p *write.TrackPlan) (*change.Track, error) {
 	part := &change.Track{Event: p.Event.ID, Times: []int64{p.Time}}
 	part.IDs.AppendString(p.Contact)

@@ -75,6 +75,7 @@ const (
 	maxEntries     = 10_000
 )
 
+// showAudit runs SHOW AUDIT.
 func (x *Statement) showAudit(ctx context.Context, stmt *ast.ShowAudit) (err error) {
 	f := audit.Filter{Limit: defaultEntries}
 	if stmt.Of != nil {

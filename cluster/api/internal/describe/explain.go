@@ -43,6 +43,7 @@ func (x *Statement) otherForm(s *ast.Explain, name string, form func(ast.Stmt) (
 	return x.table([]column{{name, textColumn}}, rows...)
 }
 
+// explainPlan binds the statement, has the shards describe or run its plan, and draws the tree.
 func (x *Statement) explainPlan(ctx context.Context, s *ast.Explain) error {
 	sch, err := x.Schema()
 	if err != nil {
@@ -189,6 +190,7 @@ func (e *explainer) inputRows() uint64 {
 	return e.facts.Contacts
 }
 
+// groups adds the operators of a grouped query, the last one first.
 func (e *explainer) groups(b *branch) *branch {
 	if e.q.Qualify != nil {
 		b = b.add("qualify " + e.written(e.q.Qualify))

@@ -43,6 +43,7 @@ func triggerGuards(t *catalog.Trigger) string {
 	return ", " + t.Guards.String()
 }
 
+// showHeld runs SHOW HELD: the transitions that a trigger's guards have delayed, or have lately held back for good.
 func (x *Statement) showHeld(ctx context.Context, stmt *ast.ShowHeld) error {
 	sch, t, err := x.visibleTrigger(stmt.Trigger)
 	if err != nil {

@@ -161,6 +161,7 @@ func (o *openConditions) evaluateAll(ctx context.Context, sets []int32) error {
 	return o.evaluateAll(ctx, sets[half:])
 }
 
+// evaluate runs SELECT id, (condition), … FROM contacts WHERE id IN (…), and records which conditions are true.
 func (o *openConditions) evaluate(ctx context.Context, sets []int32) error {
 	stmt := &ast.Select{
 		Items: []ast.Item{{X: nameExpr("id")}},

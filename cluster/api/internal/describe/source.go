@@ -37,6 +37,7 @@ var sourceColumns = []column{
 	{"outdated", intColumn}, {"erased", intColumn}, {"suppressed", intColumn}, {"widened", intColumn}, {"unmatched", intColumn},
 }
 
+// showSources runs SHOW SOURCES. The counts are summed over all nodes.
 func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
 	counts := x.Sources.Counts(ctx, sch.Base, func(node string, err error) { x.Missing(node, "figures", err) })
 	// A failure only makes the column null. A group without a leader must not hide the sources' errors.
@@ -66,6 +67,7 @@ func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
 // parkedAtOnce is how many parked messages one record has: 8 MiB at most.
 const parkedAtOnce = 256
 
+// showSourceParked lists the messages that a source could not store, in several records if there are many.
 func (x *Statement) showSourceParked(ctx context.Context, stmt *ast.ShowSourceParked) error {
 	sch, err := x.Schema()
 	if err != nil {

@@ -44,6 +44,7 @@ func FindTrigger(c *catalog.Catalog, sch *schema.Schema, n ast.Ident) (*catalog.
 	return nil, err
 }
 
+// showTriggers runs SHOW TRIGGERS. It joins the catalog's definitions, the senders' status and the counts of the guards.
 func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error {
 	status, err := x.Node.TriggerStatus(ctx, sch)
 	if err != nil {

@@ -163,6 +163,7 @@ func (t *times) collect(x ast.Expr, sch *schema.Schema) {
 	})
 }
 
+// expr notes how one node of an expression depends on time.
 func (t *times) expr(x ast.Expr, sch *schema.Schema) {
 	switch x := x.(type) {
 	case *ast.Literal:
@@ -196,6 +197,7 @@ func (t *times) expr(x ast.Expr, sch *schema.Schema) {
 	}
 }
 
+// behaviour is expr for the conditions and aggregates over events.
 func (t *times) behaviour(x ast.Expr) {
 	switch x := x.(type) {
 	case *ast.Did:

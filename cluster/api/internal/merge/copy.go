@@ -129,6 +129,7 @@ func (m *merger) parts(events []eval.ContactEvent) (parts []change.Part) {
 	return parts
 }
 
+// part returns the change that adds events or objects of one type to the target.
 func (m *merger) part(events []eval.ContactEvent) change.Part {
 	typ, _ := m.sch.EventByID(events[0].Event) // they were read under this schema
 	track := &change.Track{Event: typ.ID, IDs: oneID(m.target), Codes: make([]uint32, len(events))}

@@ -101,6 +101,7 @@ func Visitor(ctx context.Context, store Store, sch *schema.Schema, visitor, user
 	return (&merger{store: store, sch: sch, source: visitor, target: user, newestWins: true}).run(ctx)
 }
 
+// run repeats passes until one ends with a result that is not stale.
 func (m *merger) run(ctx context.Context) (Result, error) {
 	sch := m.sch
 	if m.source == m.target {

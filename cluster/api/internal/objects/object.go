@@ -48,6 +48,7 @@ func (k *Keeper) AddObject(ctx context.Context, base, object string, props []sch
 	return err
 }
 
+// objectPart evaluates the assignments of a bound UPSERT OBJECT, and returns them as a change of one row.
 func objectPart(sch *schema.Schema, clock int64, p *write.ObjectPlan) (*change.Objects, error) {
 	part := &change.Objects{Event: p.Type.ID}
 	part.IDs.AppendString(p.Contact)
