@@ -237,3 +237,21 @@ func TestNamesInSubselects(t *testing.T) {
 		t.Errorf("the columns of %s are not called as they were written", got)
 	}
 }
+
+// TestNtileOfSubselectCountsEveryGroup: SQL puts a group without a value into the last tile, where ntile of contacts would leave it out.
+func TestNtileOfSubselectCountsEveryGroup(t *testing.T) {
+	t.Parallel()
+	tiles := func(by, having string) string {
+		return "SELECT count(q), max(q) FROM (SELECT ntile(3) OVER (ORDER BY " + by + ") AS q FROM buy GROUP BY contact " + having + ") t"
+	}
+	converse(t, openService(t), `CREATE EVENT buy (amount INT)
+		TRACK buy FOR 'a' (amount = 10)
+		TRACK buy FOR 'b'
+		TRACK buy FOR 'c' (amount = 5)
+		`+tiles("sum(amount)", "")+` => SYNTAX
+		`+tiles("count(*) / count(amount)", "")+` => SYNTAX
+		`+tiles("sum(amount)", "HAVING sum(amount) IS NOT NULL")+` => 2 | 2
+		`+tiles("coalesce(sum(amount), 0)", "")+` => 3 | 3
+		`+tiles("current_date - max(time)::date", "")+` => 3 | 3
+		`+tiles("count(amount) DESC", "")+` => 3 | 3`)
+}

@@ -299,6 +299,10 @@ func (p *parser) fitted(from source, outer *ast.Select) (*ast.Select, error) {
 	} else if chooses {
 		return inner, nil
 	}
+	if hasWindows(inner) && len(inner.Group) == 1 && columnOf(inner.Group[0], inner.From) == contactColumn {
+		return refuse("the contacts of a subselect can be aggregated again only if its window functions are ntile of a value that each of them has",
+			"leave out those without a value, as in HAVING sum(amount) IS NOT NULL, or order by coalesce(sum(amount), 0)")
+	}
 	return refuse("the groups of a subselect can be aggregated again only if it is GROUP BY contact, with count, sum, avg, min, max and ntile", p.regroupedHint(source{inner: inner, prefixes: from.prefixes}, outer))
 }
 

@@ -3,6 +3,7 @@ package parse
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 )
@@ -20,6 +21,7 @@ func (p *parser) overContacts(s *ast.Select) *ast.Select {
 	out := &ast.Select{From: ast.Ident{Name: contactsTable, At: s.From.At}}
 	out.Where = both(&ast.Did{Sel: t.selector(nil), At: s.From.At}, t.value(s.Having))
 	t.among = out.Where
+	t.having = s.Having
 	for _, i := range s.Items {
 		if name := columnName(i); i.Alias == nil && name != "" {
 			i.Alias = &ast.Ident{Name: name, At: i.At}
@@ -39,6 +41,7 @@ type byContact struct {
 	table  ast.Ident
 	filter ast.Expr // of the events
 	among  ast.Expr // the contacts that have a group
+	having ast.Expr // as it was written
 	failed bool
 }
 
@@ -113,15 +116,52 @@ func (t *byContact) ofEvents(out *ast.Aggregate, arg, only ast.Expr) {
 	t.failed = t.failed || !mentions
 }
 
-// ntile writes ntile(n) OVER (ORDER BY x), the one window function that contacts have.
+// ntile writes ntile(n) OVER (ORDER BY x), the one window function that contacts have. Theirs leaves out those without a
+// value, which SQL counts and puts last, so the value must be one that every group has.
 func (t *byContact) ntile(x *ast.Over) ast.Expr {
 	tiles := t.asNtile(x, t.among)
-	if tiles == nil {
+	if tiles == nil || !t.neverNull(tiles.X) {
 		t.failed = true
 		return x
 	}
 	tiles.X = t.value(tiles.X)
 	return tiles
+}
+
+// nullOnlyOfNull are the functions that have a value wherever their arguments have one.
+var nullOnlyOfNull = []string{"now", "today", "date_trunc", "floor", "ceil", "round", "abs"}
+
+// neverNull tells whether every group plainly has a value.
+func (t *byContact) neverNull(x ast.Expr) bool {
+	if isKnownWhere(x, t.having) {
+		return true
+	}
+	switch x := ast.Bare(x).(type) {
+	case *ast.Literal:
+		return x.Kind != ast.LitNull
+	case *ast.Name:
+		return t.isContact(x) || ast.ClockFunction(x) != ""
+	case *ast.Unary:
+		return t.neverNull(x.X)
+	case *ast.TryCast:
+		return x.Strict && t.neverNull(x.X)
+	case *ast.Binary:
+		divisor, constant := ast.Bare(x.Y).(*ast.Literal)
+		mayDivideByZero := x.Op == ast.OpDiv && (!constant || !strings.ContainsAny(divisor.Text, "123456789"))
+		return !mayDivideByZero && t.neverNull(x.X) && t.neverNull(x.Y)
+	case *ast.Call:
+		if x.Fn.Name == "coalesce" {
+			return slices.ContainsFunc(x.Args, t.neverNull)
+		}
+		return slices.Contains(nullOnlyOfNull, x.Fn.Name) && !slices.ContainsFunc(x.Args, func(arg ast.Expr) bool { return !t.neverNull(arg) })
+	case *ast.Filtered:
+		total, ok := x.X.(*ast.Aggregate)
+		return ok && total.Fn.Name == "count"
+	case *ast.Aggregate:
+		arg := withoutTable(x.Argument(), t.table)
+		return x.Fn.Name == "count" || arg != nil && (columnOf(arg, t.table) == "time" || isKnownWhere(arg, t.filter))
+	}
+	return false
 }
 
 // asNtile returns ntile(n) OVER (ORDER BY x) as the ntile of the contacts of a condition; nil for any other window function.
