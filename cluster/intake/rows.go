@@ -135,6 +135,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 func (w *Writer) ReadRows(body io.Reader, opt tabular.Options) (r *tabular.Reader, done func(), err error) {
 	memory := w.node.NewUpload()
 	opt.Account = memory
+	opt.Unhashed = true // only a load compares the hashes of batches
 	if r, err = tabular.NewReader(body, opt); err != nil {
 		memory.Close()
 		return nil, nil, err

@@ -28,6 +28,7 @@ func (in *upload) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, 
 	if in.rows == nil {
 		in.rows = ingest.NewImport(ingest.Config{
 			Stmt: in.stmt, Dialect: in.dialect, Delimiter: in.reader.Delimiter(), Skips: true, Options: in.options, Fit: in.fit, Find: in.find,
+			Outlines: in.outlines,
 		}, now)
 	} else if now.Base != in.sch.Base || now.Version > in.sch.Version {
 		if err := in.settle(); err != nil {

@@ -3,6 +3,7 @@ package intake
 import (
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -12,9 +13,11 @@ type Writer struct {
 	store   node.Store // the node, unless the writer goes Through another
 	wrote   func(done change.Result, rejected int)
 	finders *finder.Loads
+
+	outlines *ingest.OutlineCache
 }
 
 // New returns the writer of a node. wrote is told what each write did and how many rows were rejected, for metrics.
 func New(n *node.Node, wrote func(done change.Result, rejected int)) *Writer {
-	return &Writer{node: n, store: n, wrote: wrote, finders: finder.NewLoads(n)}
+	return &Writer{node: n, store: n, wrote: wrote, finders: finder.NewLoads(n), outlines: new(ingest.OutlineCache)}
 }

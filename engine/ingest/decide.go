@@ -122,9 +122,9 @@ func (im *Import) lacks(p *write.MappingPlan, name string) bool {
 // uses says what each column is read for. The decision is nil for an outline.
 func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 	uses := make([]tabular.Use, len(im.columns))
-	for _, t := range allTargets(p) {
+	for _, t := range im.allTargets(p) {
 		isNew := im.isNew(p, t.name)
-		for _, i := range columnsUnder(t.x) {
+		for _, i := range t.columns {
 			uses[i].Inferred = uses[i].Inferred || t.inferred || isNew
 		}
 		if d == nil && im.lacks(p, t.name) {
@@ -137,7 +137,7 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 			u.Faithful = u.Faithful || d != nil && d.stays[t.name].Kind == schema.KindText
 			return u
 		}
-		for _, r := range t.readings() {
+		for _, r := range t.readings {
 			read(r.column).As(r.as, t.name)
 		}
 		if i, direct := directColumn(t.x); direct && t.typ.Kind == schema.KindText {
@@ -162,7 +162,7 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 // draftTypes adds the forms to remember and the wider types that the cells need.
 func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 	var more []write.Field
-	for _, t := range allTargets(d.plan) {
+	for _, t := range im.allTargets(d.plan) {
 		f := write.Field{Name: t.name, Type: im.wider(d, &t, found)}
 		if shown := im.shown(d, &t, found); !im.denied[write.Field{Name: t.name, Form: shown}] {
 			f.Form = shown
@@ -195,7 +195,7 @@ func (im *Import) shown(d *decision, t *target, found []tabular.Finding) (shown 
 	if d.plan.Table != nil || t.name == "" || t.name == "created_at" && d.plan.Event == nil {
 		return shown
 	}
-	for _, r := range t.readings() {
+	for _, r := range t.readings {
 		if r.as.Kind == t.typ.Kind {
 			shown = shown.With(found[r.column].Shown(r.as))
 		}
@@ -288,11 +288,11 @@ func (im *Import) question(d *decision, found []tabular.Finding) error {
 			return im.ask(doubt)
 		}
 	}
-	for _, t := range allTargets(d.plan) {
+	for _, t := range im.allTargets(d.plan) {
 		if im.cfg.Skips && !im.lacks(d.plan, t.name) {
 			continue
 		}
-		for _, r := range t.readings() {
+		for _, r := range t.readings {
 			if doubt := found[r.column].Doubt(r.as); doubt != nil {
 				return im.ask(doubt)
 			}

@@ -29,6 +29,8 @@ type Config struct {
 	// Fit gives the base a place for fields and returns its schema, once all rows that were mapped before are written.
 	Fit  func(context.Context, []write.Field) (*schema.Schema, error)
 	Find Find // needed where the statement has BY
+	// Outlines, unless nil, is shared with other imports.
+	Outlines *OutlineCache
 }
 
 // Import turns the batches of one file or request into changes. Each column is decided once, from all its cells if Survey has
@@ -44,6 +46,7 @@ type Import struct {
 	shape    int           // of the batch that showed them
 	crowd    crowd
 	outline  *write.MappingPlan // of columns under sch; nil if either has changed
+	last     boundMapping       // the mapping whose targets were last needed
 
 	decision *decision              // nil if it is to be made anew
 	found    []tabular.Finding      // by which the batches so far were read
@@ -108,12 +111,12 @@ func (im *Import) unread(b *tabular.Batch) bool {
 // needsSurvey says whether a cell may change how others are read.
 func (im *Import) needsSurvey() bool {
 	return slices.ContainsFunc(im.columns, func(c bind.Column) bool { return c.Keyed }) ||
-		slices.ContainsFunc(allTargets(im.outline), func(t target) bool {
+		slices.ContainsFunc(im.allTargets(im.outline), func(t target) bool {
 			isText := func(i int) bool { return im.columns[i].Text }
 			_, direct := directColumn(t.x)
 			// The types that the cells show make a new name, and say which words an expression gets as null.
 			asksTypes := im.isNew(im.outline, t.name) || t.inferred && !direct
-			return len(t.readings()) > 0 || t.form.Was.Storable() || asksTypes && slices.ContainsFunc(columnsUnder(t.x), isText)
+			return len(t.readings) > 0 || t.form.Was.Storable() || asksTypes && slices.ContainsFunc(t.columns, isText)
 		})
 }
 
@@ -144,13 +147,21 @@ func (im *Import) sketch() (err error) {
 	if im.outline != nil {
 		return nil
 	}
-	p, err := write.Outline(im.cfg.Stmt, im.columns, im.sch, im.cfg.Options(im.sch))
+	im.last, err = im.cfg.Outlines.outline(im.cfg.Stmt, im.columns, im.sch, im.cfg.Options)
 	if err != nil {
 		return err
 	}
-	im.outline = p
-	im.survey.Expect(im.uses(p, nil))
+	im.outline = im.last.plan
+	im.survey.Expect(im.uses(im.outline, nil))
 	return nil
+}
+
+// allTargets is the function allTargets, computed once for each mapping. The result must not be changed.
+func (im *Import) allTargets(p *write.MappingPlan) []target {
+	if im.last.plan != p {
+		im.last = boundMapping{p, allTargets(p)}
+	}
+	return im.last.targets
 }
 
 // maxRounds bounds how often a batch is mapped: for wider types, for the base's answer, and if others change it meanwhile.

@@ -25,16 +25,20 @@ type target struct {
 	inferred bool
 	form     schema.Form
 	x        plan.Expr
+
+	// allTargets sets these two.
+	columns  []int     // that x names
+	readings []reading // of x
 }
 
 // targetsOf returns the attributes, properties or columns of a look-up that a mapping sets.
 func targetsOf(p *write.MappingPlan) []target {
-	out := make([]target, 0, len(p.Attrs)+len(p.Props)+len(p.Columns)+1)
+	out := make([]target, 0, len(p.Attrs)+len(p.Props)+len(p.Columns)+numKeyTargets)
 	for _, a := range p.Attrs {
-		out = append(out, target{uint32(a.Attr.ID), a.Attr.Name, a.Attr.Type, a.Attr.Inferred, a.Attr.Form, a.X})
+		out = append(out, target{id: uint32(a.Attr.ID), name: a.Attr.Name, typ: a.Attr.Type, inferred: a.Attr.Inferred, form: a.Attr.Form, x: a.X})
 	}
 	for _, a := range p.Props {
-		out = append(out, target{uint32(a.Prop.ID), a.Prop.Name, a.Prop.Type, a.Prop.Inferred, a.Prop.Form, a.X})
+		out = append(out, target{id: uint32(a.Prop.ID), name: a.Prop.Name, typ: a.Prop.Type, inferred: a.Prop.Inferred, form: a.Prop.Form, x: a.X})
 	}
 	for _, c := range p.Columns {
 		col := p.Table.Columns[c.Column]
@@ -43,6 +47,9 @@ func targetsOf(p *write.MappingPlan) []target {
 	return out
 }
 
+// numKeyTargets is how many targets allTargets adds at most.
+const numKeyTargets = 4
+
 // allTargets is targetsOf with the ids and the time.
 func allTargets(p *write.MappingPlan) []target {
 	time := target{name: "created_at", typ: schema.Type{Kind: schema.KindTimestamp}, x: p.Time}
@@ -50,7 +57,12 @@ func allTargets(p *write.MappingPlan) []target {
 		time.name, time.form = "time", p.Event.TimeForm
 	}
 	all := append(targetsOf(p), time, target{x: p.Contact}, target{x: p.Key}, target{x: p.EventID})
-	return slices.DeleteFunc(all, func(t target) bool { return t.x == nil })
+	all = slices.DeleteFunc(all, func(t target) bool { return t.x == nil })
+	for i := range all {
+		all[i].columns = columnsUnder(all[i].x)
+		all[i].readings = readingsOf(&all[i])
+	}
+	return all
 }
 
 // reading is a column that is read as a type.
@@ -59,8 +71,8 @@ type reading struct {
 	as     schema.Type
 }
 
-// readings returns the columns whose cells a target reads as anything but texts.
-func (t *target) readings() (out []reading) {
+// readingsOf returns the columns whose cells a target reads as anything but texts.
+func readingsOf(t *target) (out []reading) {
 	plan.Walk(t.x, func(x plan.Expr) {
 		if cast, ok := x.(*plan.Cast); ok && cast.T.Kind != schema.KindText && cast.T.Kind != schema.KindKey {
 			from := sourcesOf(cast.X)

@@ -54,7 +54,7 @@ func (im *Import) Report() Report {
 		return r
 	}
 	p := im.decision.plan
-	r.Renamed, r.LeftOut, r.Notes = p.Renamed, p.LeftOut, slices.Clone(p.Notes)
+	r.Renamed, r.LeftOut, r.Notes = slices.Clone(p.Renamed), slices.Clone(p.LeftOut), slices.Clone(p.Notes)
 	if im.told.beside != "" {
 		r.Notes = append(r.Notes, fmt.Sprintf("%s is a new event type; the base also has %s", phrase.Name(im.cfg.Stmt.Target.Name), phrase.Name(im.told.beside)))
 	}

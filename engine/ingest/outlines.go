@@ -1,0 +1,76 @@
+package ingest
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// OutlineCache shares bound outlines between imports. A client's requests mostly have the same columns, and for a few rows binding
+// them costs as much as parsing the rows. The zero value is ready, and nil caches nothing. It is safe for concurrent use.
+type OutlineCache struct {
+	slots [64]atomic.Pointer[cachedOutline] // by a hash of base, target and columns; a collision replaces the entry
+}
+
+// maxCachedColumns bounds the memory of an entry.
+const maxCachedColumns = 256
+
+// cachedOutline is an outline with all that it depends on. Nothing in it is ever changed.
+type cachedOutline struct {
+	sch     *schema.Schema
+	target  string
+	columns []bind.Column
+	bound   boundMapping
+}
+
+// boundMapping is a mapping with its targets.
+type boundMapping struct {
+	plan    *write.MappingPlan
+	targets []target // allTargets of plan
+}
+
+// outline binds a statement over columns whose values are not known yet.
+func (c *OutlineCache) outline(stmt *ast.CopyFrom, columns []bind.Column, sch *schema.Schema, options func(*schema.Schema) bind.Options) (boundMapping, error) {
+	var slot *atomic.Pointer[cachedOutline]
+	if c != nil && onlyNamesTarget(stmt) && len(columns) <= maxCachedColumns {
+		slot = c.slotOf(sch, stmt.Target.Name, columns)
+		if e := slot.Load(); e != nil && e.sch == sch && e.target == stmt.Target.Name && slices.Equal(e.columns, columns) {
+			return e.bound, nil
+		}
+	}
+
+	p, err := write.Outline(stmt, columns, sch, options(sch))
+	if err != nil {
+		return boundMapping{}, err
+	}
+	bound := boundMapping{p, allTargets(p)}
+	// An expression may hold the clock, so only a mapping of plain columns serves a later import.
+	if slot != nil && !slices.ContainsFunc(bound.targets, isComputed) {
+		slot.Store(&cachedOutline{sch, stmt.Target.Name, slices.Clone(columns), bound})
+	}
+	return bound, nil
+}
+
+func (c *OutlineCache) slotOf(sch *schema.Schema, target string, columns []bind.Column) *atomic.Pointer[cachedOutline] {
+	hash := xxh3.HashStringSeed(target, uint64(sch.Base))
+	for i := range columns {
+		hash = xxh3.HashStringSeed(columns[i].Name, hash)
+	}
+	return &c.slots[hash%uint64(len(c.slots))]
+}
+
+// onlyNamesTarget says whether a statement maps each column to its name, and says nothing else that its mapping depends on.
+func onlyNamesTarget(stmt *ast.CopyFrom) bool {
+	return stmt.File == nil && stmt.By == nil && len(stmt.Map) == 0 && len(stmt.Options) == 0 && !stmt.Again
+}
+
+func isComputed(t target) bool {
+	_, direct := directColumn(t.x)
+	return !direct
+}
