@@ -76,12 +76,14 @@ func (l requestLog) statement(r *http.Request, in *asked, stats api.Stats, err e
 
 // rows notes rows that were rejected, or a body that was refused.
 func (l requestLog) rows(r *http.Request, res *intake.Result, err error) {
+	if err == nil && (res == nil || res.Rejected == 0) {
+		return
+	}
 	said := append(from(r), "path", cut(r.URL.Path))
-	switch {
-	case err != nil:
+	if err != nil {
 		noteLogged(r)
 		l.failures.Log(r.Context(), "rows refused", ProblemOf(err).failure(), said...)
-	case res != nil && res.Rejected > 0:
-		l.failures.Log(r.Context(), "rows rejected", telemetry.Failure{}, append(said, "rows", res.Rows, "rejected", res.Rejected)...)
+		return
 	}
+	l.failures.Log(r.Context(), "rows rejected", telemetry.Failure{}, append(said, "rows", res.Rows, "rejected", res.Rejected)...)
 }

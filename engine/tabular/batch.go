@@ -15,6 +15,9 @@ import (
 // the last have exactly as many, rows with errors included, whatever the file's own blocks are.
 const BatchRows = 8192
 
+// fewRows is the capacity with which the arrays of a batch begin, so that those of a small request need not grow.
+const fewRows = 16
+
 // CellKind says what a cell of an NDJSON column was.
 type CellKind uint8
 
@@ -150,7 +153,9 @@ func (b *Batch) Shape() int {
 // reset empties the batch for reuse; columns keep their names, types and memory.
 func (b *Batch) reset(first int64) {
 	b.First, b.Source, b.Rows, b.Hash = first, 0, 0, 0
-	b.Row, b.Line, b.RowErrors = b.Row[:0], b.Line[:0], nil
+	b.Row = slices.Grow(b.Row[:0], fewRows)
+	b.Line = slices.Grow(b.Line[:0], fewRows)
+	b.RowErrors = nil
 	b.dirt.Reset()
 	for i := range b.Columns {
 		b.Columns[i].reset()
@@ -169,6 +174,7 @@ func (c *Column) reset() {
 func (b *Batch) addColumn(c Column) int {
 	if b.names == nil {
 		b.names = map[string]int{}
+		b.Columns = slices.Grow(b.Columns, 4)
 	}
 	i := len(b.Columns)
 	b.names[c.Name] = i

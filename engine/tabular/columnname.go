@@ -1,9 +1,10 @@
 package tabular
 
 import (
+	"bytes"
 	"regexp"
-	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/musterdb/muster/query/calendar"
 )
@@ -36,13 +37,26 @@ func namesPercent(name string) bool {
 }
 
 func hasWord(name string, some []string) bool {
-	return slices.ContainsFunc(wordsOf(name), func(w string) bool { return slices.Contains(some, w) })
+	var buf [64]byte // each request has the names of its columns searched several times
+	for rest := appendWords(buf[:0], name); len(rest) > 0; {
+		end := bytes.IndexFunc(rest, unicode.IsSpace)
+		if end < 0 {
+			end = len(rest)
+		}
+		for _, wanted := range some {
+			if string(rest[:end]) == wanted {
+				return true
+			}
+		}
+		rest = bytes.TrimLeftFunc(rest[end:], unicode.IsSpace)
+	}
+	return false
 }
 
-// wordsOf returns the words of a name in small letters: order_date, "Order Date", orderDate and UTCTime have two.
-func wordsOf(name string) []string {
+// appendWords appends the words of a name in small letters, with blanks between them: order_date, "Order Date", orderDate and
+// UTCTime have two.
+func appendWords(out []byte, name string) []byte {
 	small := func(i int) bool { return i >= 0 && i < len(name) && name[i]-'a' < 26 }
-	out := make([]byte, 0, len(name)+2)
 	for i := range len(name) {
 		c := name[i]
 		switch {
@@ -56,7 +70,7 @@ func wordsOf(name string) []string {
 			out = append(out, c)
 		}
 	}
-	return strings.Fields(string(out))
+	return out
 }
 
 var offsetInName = regexp.MustCompile(`(?i)(?:utc|gmt) ?([+-])(\d\d?)(?::?(\d\d))?`)

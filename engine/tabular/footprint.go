@@ -27,12 +27,23 @@ type footprint struct {
 func newFootprint(opt Options) *footprint {
 	f := &footprint{batchLimit: blocksInMemory * cmp.Or(opt.MaxMemory, DefaultMemory)}
 	f.Limit, f.Lease.Account = f.batchLimit, opt.Account
-	f.Over = fmt.Errorf("%w: reading %d rows of it takes more than %d MiB of memory", ErrTooLarge, BatchRows, f.Limit>>20)
+	f.Over = batchTooLargeError(f.Limit)
 	if opt.MaxMemory == 0 { // a user's own file may have any number of pages open; the offsets of a batch's texts have 32 bits
 		f.Limit = math.MaxInt64
 	}
 	return f
 }
+
+// batchTooLargeError is the limit, in bytes, that a batch exceeds. Each Reader has one ready, so it is worded only when it is read.
+type batchTooLargeError int64
+
+// Error implements error.
+func (limit batchTooLargeError) Error() string {
+	return fmt.Sprintf("%v: reading %d rows of it takes more than %d MiB of memory", ErrTooLarge, BatchRows, int64(limit)>>20)
+}
+
+// Unwrap returns ErrTooLarge.
+func (batchTooLargeError) Unwrap() error { return ErrTooLarge }
 
 // addToBatch counts bytes of the batch at hand. Those of rejected rows count too, which bounds the time of a batch.
 func (f *footprint) addToBatch(bytes int) error {

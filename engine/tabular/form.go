@@ -58,7 +58,7 @@ func (d *Dialect) form() *Form {
 	if f == (Form{}) {
 		return nil
 	}
-	return &f
+	return new(f)
 }
 
 func (f *Form) addNulls(words []string) { f.nulls = f.nulls.with(words...) }

@@ -67,6 +67,8 @@ func newJSON(r *bufio.Reader, opt Options) (*jsonReader, error) {
 		in = transform.NewReader(r, unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder())
 	}
 	j := &jsonReader{lines: lineBuffer{r: in, line: 1}, row: newJSONParser(opt), keys: opt.Keys, lacking: opt.KeysMayLack}
+	// A short request has arrived whole. One byte more tells its end from a full buffer.
+	j.lines.buf = make([]byte, 0, r.Buffered()+1)
 	if j.row.each = opt.Dialect.Each; opt.OnlyAndFirst && len(opt.Only) > 0 {
 		j.listed = opt.Only[0]
 	}

@@ -36,7 +36,11 @@ func (p *jsonParser) columnAt(b *Batch) (int, error) {
 
 // columnOf returns a new column for a key.
 func (p *jsonParser) columnOf(name string) Column {
-	return Column{Name: name, Type: schema.Type{Kind: schema.KindText}, Untyped: true, Kinds: make([]CellKind, 0, 16), Form: p.form.of(name)}
+	c := Column{Name: name, Type: schema.Type{Kind: schema.KindText}, Untyped: true, Form: p.form.of(name)}
+	c.Kinds = make([]CellKind, 0, fewRows)
+	c.Texts.Off = make([]uint32, 0, fewRows+1)
+	c.Texts.Bytes = make([]byte, 0, 16*fewRows)
+	return c
 }
 
 // jsonParser reads one object by the grammar of RFC 8259.
