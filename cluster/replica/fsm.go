@@ -161,6 +161,7 @@ func (m *machine) applyTogether(index uint64, list []command.Command) (results [
 	}
 	var values []any
 	err = m.guarded(index, func() { values = sm.ApplyTogether(index, list) })
+	results = slices.Grow(results, len(values))
 	for i, value := range values {
 		m.record(&list[i])
 		results = append(results, Result{Index: index, Stamp: m.stamp, Value: value})

@@ -147,6 +147,10 @@ func (l *logStore) StoreLogs(logs []*raft.Log) error {
 		return err
 	}
 	sealed, size := sealRecords(logs)
+	if l.files != nil {
+		l.files.large.withhold(sealed)
+		defer l.files.large.forget()
+	}
 	defer l.syncs.AddSince(time.Now())
 	if err := l.watched(func() error { return l.raw.StoreLogs(sealed) }); err != nil {
 		return l.fail(fmt.Errorf("%w: storing entry %d in %s: %w", ErrFatal, logs[0].Index, l.dir, err))

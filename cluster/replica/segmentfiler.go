@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"sync"
 	"sync/atomic"
 
@@ -14,6 +15,7 @@ type segmentFiler struct {
 	size   atomic.Uint32
 	seal   atomic.Bool
 	sealed atomic.Uint64 // last index of the segment ended early most recently
+	large  largeRecords
 }
 
 func newSegmentFiler(f types.SegmentFiler, size uint32) *segmentFiler {
@@ -58,6 +60,13 @@ type sealingWriter struct {
 func (w *sealingWriter) Append(entries []types.LogEntry) error {
 	if w.writer == nil {
 		return types.ErrSealed
+	}
+	if len(w.filer.large.whole) > 0 {
+		buf := recordBuffers.Get().(*bytes.Buffer)
+		defer recordBuffers.Put(buf)
+		if err := w.filer.large.restore(entries, buf); err != nil {
+			return err
+		}
 	}
 	if err := w.writer.Append(entries); err != nil {
 		return err
