@@ -174,7 +174,7 @@ func (s *Shard) ApplyEvents(list []*change.Change, stamp int64) []change.Result 
 	if s.isClosed() {
 		return nil
 	}
-	all := &change.Change{}
+	all := &change.Change{Parts: make([]change.Part, 0, len(list))}
 	for _, ch := range list {
 		setStamp(ch, stamp)
 		all.Parts = append(all.Parts, ch.Parts...)

@@ -1,10 +1,12 @@
 package storage
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -125,6 +127,15 @@ func appendFollowingTexts(rows []uint32, stored *IDs, ids *change.Strings, from 
 	return rows
 }
 
+const nearRows = 8
+
+// firstEqual returns the index of the first element that equals x, or nearRows.
+func firstEqual[T uint16 | uint32 | uint64](a *[nearRows]T, x T) int {
+	low := kernel.Bit(a[0] == x) | kernel.Bit(a[1] == x)<<1 | (kernel.Bit(a[2] == x)<<2 | kernel.Bit(a[3] == x)<<3)
+	high := kernel.Bit(a[4] == x)<<4 | kernel.Bit(a[5] == x)<<5 | (kernel.Bit(a[6] == x)<<6 | kernel.Bit(a[7] == x)<<7)
+	return bits.TrailingZeros64(low | high | 1<<nearRows)
+}
+
 // appendFollowingNumbers compares ids in their stored form, which raw is of c.
 func appendFollowingNumbers[T uint16 | uint32 | uint64](rows []uint32, c *column.Chunk, raw []T, ids *change.Strings, from int) []uint32 {
 	last := rows[len(rows)-1]
@@ -135,6 +146,10 @@ func appendFollowingNumbers[T uint16 | uint32 | uint64](rows []uint32, c *column
 		wanted := uint64(number - base)
 		i++
 		end := min(i+maxGap, len(raw))
+		// Nobody can foretell how far away the next id is, so the nearest rows are compared without a branch.
+		if i+nearRows <= len(raw) {
+			i += firstEqual((*[nearRows]T)(raw[i:]), T(wanted))
+		}
 		for i < end && uint64(raw[i]) != wanted {
 			i++
 		}

@@ -167,6 +167,16 @@ func canonical(id []byte) (int64, bool) {
 	if len(id) == 0 || len(id) > 19 || id[0] == '0' && len(id) > 1 {
 		return 0, false
 	}
+	if n := len(id); n > 8 && n <= 16 {
+		// The first eight bytes are moved up until only those before the last eight are left, and zeros fill the gap.
+		gap := uint(16-n) * 8 & 63
+		high, isHigh := eightDigits(binary.LittleEndian.Uint64(id)<<gap | zeroDigits&(1<<gap-1))
+		low, isLow := eightDigits(binary.LittleEndian.Uint64(id[n-8:]))
+		if !isHigh || !isLow {
+			return 0, false
+		}
+		return int64(high*1e8 + low), true
+	}
 	var v uint64 // 19 digits fit
 	for ; len(id) >= 8; id = id[8:] {
 		eight, ok := eightDigits(binary.LittleEndian.Uint64(id))
@@ -184,9 +194,11 @@ func canonical(id []byte) (int64, bool) {
 	return int64(v), v < 1<<63
 }
 
+const zeroDigits = 0x3030303030303030 // "00000000"
+
 // eightDigits reads eight digits at once, of which the lowest byte is the first; false if one is none.
 func eightDigits(w uint64) (uint64, bool) {
-	const zeros, highs = 0x3030303030303030, 0xf0f0f0f0f0f0f0f0
+	const zeros, highs = zeroDigits, 0xf0f0f0f0f0f0f0f0
 	if w&highs != zeros || (w+0x0606060606060606)&highs != zeros {
 		return 0, false
 	}

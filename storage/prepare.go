@@ -85,13 +85,21 @@ func (s *Shard) PrepareFew(ch *change.Change, most int) (*Prepared, error) {
 
 // tracksFrom returns the parts from the first on that add events of one type.
 func tracksFrom(parts []change.Part) []*change.Track {
-	var out []*change.Track
-	for _, part := range parts {
-		t, ok := part.(*change.Track)
-		if !ok || len(out) > 0 && t.Event != out[0].Event {
+	first, ok := parts[0].(*change.Track)
+	if !ok {
+		return nil
+	}
+	n := 1
+	for n < len(parts) {
+		t, ok := parts[n].(*change.Track)
+		if !ok || t.Event != first.Event {
 			break
 		}
-		out = append(out, t)
+		n++
+	}
+	out := make([]*change.Track, n)
+	for i := range out {
+		out[i] = parts[i].(*change.Track)
 	}
 	return out
 }
@@ -240,7 +248,14 @@ type targets struct {
 }
 
 func (p *Prepared) targets(ids *change.Strings) (*targets, error) {
-	t, first := &targets{ids: ids, rows: make([]uint32, ids.Len())}, len(p.s.created)
+	t := &targets{}
+	return t, p.resolveTargets(t, ids)
+}
+
+func (p *Prepared) resolveTargets(t *targets, ids *change.Strings) error {
+	t.ids = ids
+	t.rows = make([]uint32, ids.Len())
+	first := len(p.s.created)
 	var keys [together]key
 	var rows [together]uint32
 	for from := 0; from < len(t.rows); from += together {
@@ -251,12 +266,12 @@ func (p *Prepared) targets(ids *change.Strings) (*targets, error) {
 		indexed := p.s.index.lookupAll(&p.s.View, some, &rows)
 		for i := range some {
 			if err := p.target(t, from+i, &some[i], rows[i], indexed>>i&1 != 0); err != nil {
-				return nil, err
+				return err
 			}
 		}
 	}
 	t.created = p.s.created[first:len(p.s.created):len(p.s.created)]
-	return t, nil
+	return nil
 }
 
 // target resolves id i, given what the index says of it.
@@ -338,11 +353,10 @@ func losesProps(from, to *schema.Schema) bool {
 
 // trackStep creates the contacts that events bring along; the events are the transaction's.
 type trackStep struct {
-	*targets
-	event              schema.EventID
-	stamp              int64
-	events, duplicates int
-	rejected           []change.Rejection
+	targets
+	batch    tile.Batch
+	stamp    int64
+	rejected []change.Rejection
 }
 
 // track adds events of one type, of several parts at once: what a tile costs for each change it costs once.
@@ -353,7 +367,10 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 	if !ok && !dropped {
 		return fmt.Errorf("the base has no event type %d", event)
 	}
-	steps, batches := make([]*trackStep, len(list)), make([]*tile.Batch, len(list))
+	// The parts of a shared log entry are many and have a row or two each, so their state is allocated together.
+	steps := make([]trackStep, len(list))
+	batches := make([]*tile.Batch, len(list))
+	p.steps = slices.Grow(p.steps, len(list))
 	for i, c := range list {
 		late, err := p.late(part+i, event, c.Props, c.Rows())
 		if err != nil {
@@ -364,11 +381,12 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 			all.Props = late.cols
 			c = late.fitting(&all).(*change.Track)
 		}
-		t, err := p.targets(&c.IDs)
-		if err != nil {
+		st := &steps[i]
+		if err := p.resolveTargets(&st.targets, &c.IDs); err != nil {
 			return err
 		}
-		batches[i] = &tile.Batch{Event: event, Rows: spread(t.rows, c.Codes), Times: c.Times, IDs: c.EventIDs, NearIDs: c.NearIDs}
+		st.batch = tile.Batch{Event: event, Rows: spread(st.rows, c.Codes), Times: c.Times, IDs: c.EventIDs, NearIDs: c.NearIDs}
+		batches[i] = &st.batch
 		if !dropped {
 			batches[i].Props = p.keptProps(ev, c.Props)
 			if batches[i].IDs, err = eventIDs(ev, c); err != nil {
@@ -378,8 +396,9 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 				p.removeResent(batches[i])
 			}
 		}
-		steps[i] = &trackStep{targets: t, event: event, stamp: c.Stamp, events: len(batches[i].Rows), rejected: late.reasons()}
-		p.steps = append(p.steps, steps[i])
+		st.stamp = c.Stamp
+		st.rejected = late.reasons()
+		p.steps = append(p.steps, st)
 	}
 	if n := len(p.s.match.entries); n > p.most {
 		return fmt.Errorf("the events bring %d contacts along, more than %d", n, p.most)
@@ -388,9 +407,6 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 		return nil
 	}
 	_, err := p.tx.Append(batches...)
-	for i, b := range batches {
-		steps[i].events, steps[i].duplicates = len(b.Rows)-b.Dropped, b.Dropped
-	}
 	return err
 }
 
@@ -407,11 +423,11 @@ func (p *Prepared) keptProps(ev *schema.EventType, cols []change.Column) []chang
 }
 
 func (st *trackStep) commit(s *Shard, r *change.Result) {
-	s.createAll(st.targets, st.stamp, nil)
-	s.touchEvents(st.event, st.rows)
+	s.createAll(&st.targets, st.stamp, nil)
+	s.touchEvents(st.batch.Event, st.rows)
 	r.Created += uint64(len(st.created))
-	r.Events += uint64(st.events)
-	r.Duplicates += uint64(st.duplicates)
+	r.Events += uint64(len(st.batch.Rows) - st.batch.Dropped)
+	r.Duplicates += uint64(st.batch.Dropped)
 	r.Rejected = append(r.Rejected, st.rejected...)
 }
 

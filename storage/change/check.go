@@ -59,6 +59,9 @@ func checkIDs(ids *Strings) error { return checkIDsOf("contact", ids) }
 
 // checkIDsOf looks at the ids of contacts or objects.
 func checkIDsOf(what string, ids *Strings) error {
+	if ids.areIDs() {
+		return tooManyRows(ids.Len())
+	}
 	if err := ids.check(schema.MaxIDBytes); err != nil {
 		return fmt.Errorf("%s ids: %w", what, err)
 	}
@@ -68,6 +71,21 @@ func checkIDsOf(what string, ids *Strings) error {
 		}
 	}
 	return tooManyRows(ids.Len())
+}
+
+// areIDs says in one pass whether there are texts, and nothing is wrong with them as ids.
+func (s *Strings) areIDs() bool {
+	if len(s.Off) == 0 || s.Off[0] != 0 || int64(s.Off[len(s.Off)-1]) != int64(len(s.Bytes)) {
+		return false
+	}
+	from := uint64(0)
+	for _, to := range s.Off[1:] {
+		if uint64(to)-from-1 >= schema.MaxIDBytes { // wraps around for an empty id, and for an offset that falls
+			return false
+		}
+		from = uint64(to)
+	}
+	return true
 }
 
 func tooManyRows(n int) error {

@@ -39,9 +39,12 @@ func Split(ch *Change, n int, shard func(id []byte) int) []*Change { return Spli
 // SplitIn is Split with the rows' arrays in m.
 func SplitIn(m *Memory, ch *Change, n int, shard func(id []byte) int) []*Change {
 	out := make([]*Change, n)
+	changes := make([]Change, n)
+	firstParts := make([]Part, n) // most shards get one part
 	add := func(i int, p Part) {
 		if out[i] == nil {
-			out[i] = &Change{}
+			out[i] = &changes[i]
+			out[i].Parts = firstParts[i : i : i+1]
 		}
 		out[i].Parts = append(out[i].Parts, p)
 	}

@@ -23,6 +23,8 @@ type lifeOp struct {
 // rowSums gathers what happens to the rows of one tile: added or removed events and the latest time.
 type rowSums struct {
 	words [chunkRows / 64]uint64
+	// used has a bit for each of words that is not 0, so that a few rows cost no pass over all of them.
+	used  [chunkRows / 64 / 64]uint64
 	exact [chunkRows / 64]uint64 // rows whose last is what last says, whatever it was before
 	add   []int32
 	last  []int64
@@ -37,6 +39,7 @@ func (s *rowSums) put(op lifeOp) {
 	w, bit := op.row>>6, uint64(1)<<(op.row&63)
 	if s.words[w]&bit == 0 {
 		s.words[w] |= bit
+		s.used[w>>6] |= 1 << (w & 63)
 		s.add[op.row], s.last[op.row] = 0, -1
 	}
 	s.add[op.row] += op.add
@@ -50,8 +53,11 @@ func (s *rowSums) put(op lifeOp) {
 }
 
 func (s *rowSums) reset() {
-	clear(s.words[:])
-	clear(s.exact[:])
+	s.eachUsedWord(func(w int) {
+		s.words[w] = 0
+		s.exact[w] = 0
+	})
+	clear(s.used[:])
 	s.ms, s.fewer = false, false
 }
 
@@ -65,10 +71,18 @@ func (s *rowSums) lastOf(row uint16, before int64) int64 {
 
 // each calls f for every row, ascending.
 func (s *rowSums) each(f func(row uint16, add int32, last int64)) {
-	for w, word := range s.words {
-		for ; word != 0; word &= word - 1 {
+	s.eachUsedWord(func(w int) {
+		for word := s.words[w]; word != 0; word &= word - 1 {
 			row := uint16(w<<6 + bits.TrailingZeros64(word))
 			f(row, s.add[row], s.last[row])
+		}
+	})
+}
+
+func (s *rowSums) eachUsedWord(f func(w int)) {
+	for i, used := range s.used {
+		for ; used != 0; used &= used - 1 {
+			f(i<<6 + bits.TrailingZeros64(used))
 		}
 	}
 }
