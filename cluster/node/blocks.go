@@ -42,7 +42,7 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 		splitting.Go(func() {
 			room <- struct{}{}
 			defer func() { <-room }()
-			parts[b] = change.SplitIn(blocks[b].Memory, blocks[b].Change, spread, func(id []byte) int { return change.GroupOf(id, spread) })
+			parts[b] = splitByGroup(blocks[b].Memory, sch, blocks[b].Change)
 		})
 	}
 	splitting.Wait()

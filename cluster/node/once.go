@@ -38,25 +38,32 @@ type producerSessions struct {
 	idle []*producerSession
 }
 
-// producerSession returns a session for one write to a group, and the function that gives it back.
-func (n *Node) producerSession(id groupID) (s *producerSession, release func()) {
+// acquireSession returns a session for one write to a group. releaseSession must follow.
+func (n *Node) acquireSession(id groupID) *producerSession {
 	if n.network == nil {
-		return nil, func() {}
+		return nil
 	}
 	p := &n.sessions[id]
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if last := len(p.idle) - 1; last >= 0 {
-		s, p.idle = p.idle[last], p.idle[:last]
-	} else {
-		s = new(producerSession)
-		_, _ = rand.Read(s.id[:]) // never fails
+		s := p.idle[last]
+		p.idle = p.idle[:last]
+		return s
 	}
-	return s, func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.idle = append(p.idle, s)
+	s := new(producerSession)
+	_, _ = rand.Read(s.id[:]) // never fails
+	return s
+}
+
+func (n *Node) releaseSession(id groupID, s *producerSession) {
+	if s == nil {
+		return
 	}
+	p := &n.sessions[id]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.idle = append(p.idle, s)
 }
 
 // retryWrite is retry for a write. attempt is told whether an earlier one may have taken effect, and so is the user if none succeeds.

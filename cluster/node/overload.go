@@ -8,13 +8,6 @@ import (
 // maxPendingBytes bounds the commands of this node that wait for their groups.
 const maxPendingBytes = 64 << 20
 
-// pend counts commands as waiting until done is called.
-func (n *Node) pend(commands []replica.Proposal) (done func()) {
-	size := payloadBytes(commands)
-	n.pendingBytes.Add(size)
-	return func() { n.pendingBytes.Add(-size) }
-}
-
 func payloadBytes(commands []replica.Proposal) (size int64) {
 	for i := range commands {
 		size += int64(len(commands[i].Payload))

@@ -83,14 +83,15 @@ type groupWrite struct {
 	err    error
 	tried  bool // answer and err are those of a first attempt, which a bundle or a round has made
 
-	releaseBytes, releaseSession func()
+	pendingBytes int64            // counted in Node.pendingBytes
+	session      *producerSession // nil on a node without peers
 }
 
-// end is called once, when the write has its outcome.
-func (w *groupWrite) end(ctx context.Context) {
+// endWrite is called once, when a write has its outcome.
+func (n *Node) endWrite(ctx context.Context, w *groupWrite) {
 	noteIndex(ctx, w.Group, w.answer.Index)
-	w.releaseSession()
-	w.releaseBytes()
+	n.releaseSession(w.Group, w.session)
+	n.pendingBytes.Add(-w.pendingBytes)
 }
 
 // propose brings commands to a group's log through its leader, exactly once. Beside an error it returns what is known to be done.
@@ -104,19 +105,19 @@ func (n *Node) propose(ctx context.Context, id groupID, req writeRequest) ([]out
 // beginWrite gives each command a producer, and counts it as waiting until the write's end.
 func (n *Node) beginWrite(w *groupWrite) {
 	commands := w.Request.Commands
-	session, release := n.producerSession(w.Group)
+	w.session = n.acquireSession(w.Group)
 	for i := range commands {
 		if commands[i].Producer.IsZero() {
-			commands[i].Producer = session.next()
+			commands[i].Producer = w.session.next()
 		}
 	}
-	w.releaseBytes = n.pend(commands)
-	w.releaseSession = release
+	w.pendingBytes = payloadBytes(commands)
+	n.pendingBytes.Add(w.pendingBytes)
 }
 
 // sendWrite sends a write until a leader answers it, and ends it.
 func (n *Node) sendWrite(ctx context.Context, w *groupWrite) {
-	defer w.end(ctx)
+	defer n.endWrite(ctx, w)
 	w.err = n.retryWrite(ctx, w.Group, w.Request.Again, func(again bool) (err error) {
 		if w.tried {
 			w.tried = false

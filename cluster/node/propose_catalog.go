@@ -41,8 +41,8 @@ func (n *Node) proposeCatalog(ctx context.Context, cmd *catalogCommand) (catalog
 
 // onceInCatalog repeats an attempt at the catalog's leader under one producer, and then catches up with that leader.
 func (n *Node) onceInCatalog(ctx context.Context, attempt func(command.Producer) error) error {
-	session, release := n.producerSession(metaGroup)
-	defer release()
+	session := n.acquireSession(metaGroup)
+	defer n.releaseSession(metaGroup, session)
 	producer := session.next()
 	answered := false
 	err := n.retryWrite(ctx, metaGroup, false, func(bool) error {

@@ -2,12 +2,13 @@ package node
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // A round makes the first attempt for the parts of several small writes. The commands for one shard become one entry of its group's
@@ -45,7 +46,7 @@ func (n *Node) proposeSmall(ctx context.Context, parts []*groupWrite, bytes int6
 			<-w.tried
 			n.gatherer.leave(w)
 			for _, part := range parts {
-				part.end(context.Background())
+				n.endWrite(context.Background(), part)
 			}
 		}()
 		return refusal(ctx.Err())
@@ -129,7 +130,7 @@ func shareEntries(writes []*smallWrite) (all []*sharedWrite) {
 		critical bool
 		events   bool // a shard applies an entry faster that has nothing else
 	}
-	shared := map[shard]*sharedWrite{}
+	shared := make(map[shard]*sharedWrite, schema.Groups)
 	for _, w := range writes {
 		for _, part := range w.parts {
 			commands := part.Request.Commands
@@ -138,9 +139,7 @@ func shareEntries(writes []*smallWrite) (all []*sharedWrite) {
 				s.add(w, part)
 				continue
 			}
-			s := &sharedWrite{parts: []*groupWrite{part}, owners: []*smallWrite{w}}
-			s.forGroup = part.forGroup
-			s.Request.Commands = slices.Clip(commands)
+			s := newSharedWrite(w, part, len(writes))
 			all = append(all, s)
 			if len(commands) == 1 {
 				shared[key] = s
@@ -148,6 +147,16 @@ func shareEntries(writes []*smallWrite) (all []*sharedWrite) {
 		}
 	}
 	return all
+}
+
+// newSharedWrite returns the request of one part, with capacity for the parts of so many writes.
+func newSharedWrite(owner *smallWrite, part *groupWrite, writes int) *sharedWrite {
+	s := &sharedWrite{}
+	s.parts = append(make([]*groupWrite, 0, writes), part)
+	s.owners = append(make([]*smallWrite, 0, writes), owner)
+	s.forGroup = part.forGroup
+	s.Request.Commands = append(make([]replica.Proposal, 0, writes), part.Request.Commands...)
+	return s
 }
 
 func (s *sharedWrite) add(owner *smallWrite, part *groupWrite) {

@@ -23,7 +23,7 @@ const (
 )
 
 // Rewrite changes the contacts that satisfy a plan, as each group held them when it was asked: part makes a
-// change of a batch of the plan's rows, which it must not keep; nil changes nothing. No latch is held
+// change of a batch of the plan's rows, which it must not keep, though the change may alias it; nil changes nothing. No latch is held
 // meanwhile, each group is read through a pin. A row that the shard rejects stays as it is and is counted. It is
 // not atomic: after an error, or if ctx ends, what Written says is changed, exactly.
 func (n *Node) Rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (Written, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/musterdb/muster/cluster/admission/yield"
@@ -42,8 +43,12 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if n.network != nil {
 		defer n.guards.writes.Add(change.RowCount(ch))()
 	}
+	// The parts are encoded before anything is sent, so nothing refers to their memory once writeParts has returned.
+	mem := splitMemories.Get().(*change.Memory)
+	defer splitMemories.Put(mem)
+	mem.Reset()
 	// During a change of types a write may wait at its shard for long, and must not hold up the others of a round.
-	return n.writeParts(ctx, groupsOfBase(sch), sch, splitByGroup(sch, ch), batch, !sch.Converting())
+	return n.writeParts(ctx, groupsOfBase(sch), sch, splitByGroup(mem, sch, ch), batch, !sch.Converting())
 }
 
 // checkKnown refuses a change that a node of the release before could not apply.
@@ -59,9 +64,13 @@ func (n *Node) checkKnown(ch *change.Change) error {
 	return nil
 }
 
-func splitByGroup(sch *schema.Schema, ch *change.Change) []*change.Change {
+// splitMemories holds the memory in which writes are split.
+var splitMemories = sync.Pool{New: func() any { return new(change.Memory) }}
+
+// splitByGroup returns the part of each of a base's groups, with its arrays in mem, which may be nil.
+func splitByGroup(mem *change.Memory, sch *schema.Schema, ch *change.Change) []*change.Change {
 	spread := sch.Options.Spread
-	return change.Split(ch, spread, func(id []byte) int { return change.GroupOf(id, spread) })
+	return change.SplitIn(mem, ch, spread, func(id []byte) int { return change.GroupOf(id, spread) })
 }
 
 // Cuts says how Write cuts a change for a Batch that is Whole: for each group whose part is several commands, how many rows of
@@ -71,7 +80,7 @@ func Cuts(sch *schema.Schema, ch *change.Change) (cuts map[int][][]int, _ error)
 	if !tooLong([]*change.Change{ch}) {
 		return nil, nil
 	}
-	for group, part := range splitByGroup(sch, ch) {
+	for group, part := range splitByGroup(nil, sch, ch) {
 		if part == nil || !tooLong([]*change.Change{part}) {
 			continue
 		}
@@ -115,7 +124,8 @@ func (n *Node) writeGroup(ctx context.Context, id groupID, sch *schema.Schema, c
 	return n.writeParts(ctx, []groupID{id}, sch, []*change.Change{ch}, batch, false)
 }
 
-// writeParts brings each group its part, which may be nil, in as many commands as its size needs. Beside an error it returns what
+// writeParts brings each group its part, which may be nil, in as many commands as its size needs. It may change parts.
+// Beside an error it returns what
 // is known to be done. With gather, a small write may wait for others and share entries with them.
 func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Schema, parts []*change.Change, batch Batch, gather bool) (total Written, _ error) {
 	if n.cat.ClusterVersion() < catalog.VersionOfShares {
@@ -144,13 +154,13 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 		req := writeRequest{Base: sch.Base, Rows: refOf(sch)}
 		var pieces []*change.Change
 		if part != nil {
-			pieces, err = batch.cut(part)
+			pieces, err = batch.cut(parts[i : i+1 : i+1])
 			if err != nil {
 				return total, err
 			}
 			short = short || change.RowCount(part) < fsm.BulkRows
 		}
-		req.Commands = make([]replica.Proposal, len(pieces), len(pieces)+1)
+		req.Commands = make([]replica.Proposal, len(pieces))
 		for k := range pieces {
 			// Rows are removed after the cut: a retry must be cut into the same commands, whatever has been suppressed meanwhile.
 			piece, suppressed, err := n.withoutSuppressed(ctx, sch, pieces[k])
@@ -160,7 +170,7 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 			piece = erased.takeFrom(piece, &total)
 			pieces[k] = piece
 			total.Rejected = append(total.Rejected, suppressed...)
-			req.Commands[k] = n.proposal(sch, piece, fsm.EncodeData(nil, sch.Base, piece), batch.part(k))
+			req.Commands[k] = n.proposal(sch, piece, encodePiece(sch.Base, piece), batch.part(k))
 			req.Commands[k].NotBefore = notBefore
 		}
 		n.live.asOneStep(ctx, sch, req.Commands, batch)
@@ -203,11 +213,20 @@ func (w *Written) count(o *outcome, rows int) {
 	}
 }
 
-func (b Batch) cut(part *change.Change) ([]*change.Change, error) {
-	if whole := []*change.Change{part}; b.Whole && !tooLong(whole) {
+// cut returns the pieces of a group's part, which is the only element of whole. That is whole itself if one command takes it.
+func (b Batch) cut(whole []*change.Change) ([]*change.Change, error) {
+	if (b.Whole || costOf(whole[0]) <= commitCost) && !tooLong(whole) {
 		return whole, nil
 	}
-	return cut(part)
+	return cut(whole[0])
+}
+
+// encodePiece returns the payload of a piece. It is encoded in a reused buffer and copied, so that it is allocated once.
+func encodePiece(base schema.BaseID, piece *change.Change) []byte {
+	buf := payloads.Get().(*[]byte)
+	defer payloads.Put(buf)
+	*buf = fsm.EncodeData((*buf)[:0], base, piece)
+	return slices.Clone(*buf)
 }
 
 // part returns the producer of piece i of a batch.
