@@ -37,7 +37,7 @@ func (x *execution) deleteContacts(ctx context.Context, stmt *ast.DeleteContacts
 	done, err := x.node.DeleteContacts(ctx, q, sch, func(rec arrow.Record) (*change.Delete, error) {
 		x.status.rowsChanged.Add(rec.NumRows())
 		part := &change.Delete{Tombstone: x.node.TombstoneOf(sch, false)}
-		if err := appendIDs(&part.IDs, rec); err != nil {
+		if err := readIDs(&part.IDs, rec); err != nil {
 			return nil, err
 		}
 		ids := make([]string, part.IDs.Len())

@@ -336,7 +336,7 @@ func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, wher
 		x.status.rowsChanged.Add(rec.NumRows())
 		// Existing keeps the write from creating again a contact who was deleted since the read.
 		part := &change.Upsert{Existing: true}
-		if err := appendIDs(&part.IDs, rec); err != nil {
+		if err := readIDs(&part.IDs, rec); err != nil {
 			return nil, err
 		}
 		part.Cols = []change.Column{node.MemberColumn(b.seg.Attr, part.IDs.Len(), change.OpFill, b.clock)}
@@ -344,13 +344,13 @@ func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, wher
 	})
 }
 
-// appendIDs adds the ids that are the first column of a record.
-func appendIDs(to *change.Strings, rec arrow.Record) error {
+// readIDs sets to the ids that are the first column of a record. They alias it.
+func readIDs(to *change.Strings, rec arrow.Record) error {
 	ids, ok := rec.Column(0).(*array.String)
 	if !ok {
 		return fmt.Errorf("the ids of contacts came as %s", rec.Column(0).DataType())
 	}
-	appendTexts(to, ids)
+	*to = aliasTexts(ids)
 	return nil
 }
 

@@ -73,7 +73,7 @@ func (m *memberRows) addressesWithCapitals(ctx context.Context) (map[string]stri
 	// The callback returns no change, so this only scans.
 	_, err = m.rewriteRows(ctx, m.op.store, q, m.sch, func(rec arrow.Record) (*change.Upsert, error) {
 		var ids change.Strings
-		err := appendIDs(&ids, rec)
+		err := readIDs(&ids, rec)
 		mu.Lock()
 		defer mu.Unlock()
 		for i := 0; i < ids.Len() && len(found) < maxJoinValues && size < maxJoinBytes; i++ {

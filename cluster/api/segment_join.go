@@ -95,7 +95,7 @@ func (f *byAttribute) fill(ctx context.Context, b *segmentBuilder) (node.Written
 // part returns the change that adds the matching contacts of one batch, or nil if none matches.
 func (f *byAttribute) part(b *segmentBuilder, rec arrow.Record) (*change.Upsert, error) {
 	var ids change.Strings
-	if err := appendIDs(&ids, rec); err != nil {
+	if err := readIDs(&ids, rec); err != nil {
 		return nil, err
 	}
 	part := &change.Upsert{Existing: true}

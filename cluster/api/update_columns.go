@@ -12,12 +12,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// updatePart returns the change for a batch of contacts, whose first column is the id. It works column by column, and copies the values,
-// since the change may outlive the batch.
+// updatePart returns the change for a batch of contacts, whose first column is the id. It works column by column. The change may
+// alias the batch, and is valid as long as that is.
 func updatePart(p *write.UpdatePlan, consts []constantAssignment, rec arrow.Record, misfits *misfits) (*change.Upsert, error) {
 	n := int(rec.NumRows())
 	part := &change.Upsert{Existing: true, Cols: constantColumns(consts, n)}
-	if err := appendIDs(&part.IDs, rec); err != nil {
+	if err := readIDs(&part.IDs, rec); err != nil {
 		return nil, err
 	}
 	refused := map[int]bool{}
@@ -66,7 +66,7 @@ func storedColumn(attr schema.Attribute, values arrow.Array, misfit func(row int
 	c := change.Column{ID: uint32(attr.ID), Type: attr.Type}
 	switch a := values.(type) {
 	case *array.Int64:
-		c.Ints = slices.Clone(a.Int64Values())
+		c.Ints = a.Int64Values()
 	case *array.Timestamp:
 		c.Ints = toInt64s(a.TimestampValues())
 	case *array.Date32:
@@ -74,7 +74,7 @@ func storedColumn(attr schema.Attribute, values arrow.Array, misfit func(row int
 	case *array.Uint64:
 		c.Ints = toInt64s(a.Uint64Values())
 	case *array.Float64:
-		c.Floats = slices.Clone(a.Float64Values())
+		c.Floats = a.Float64Values()
 	case *array.Boolean:
 		c.Ints = make([]int64, a.Len())
 		for i := range c.Ints {
@@ -93,7 +93,7 @@ func storedColumn(attr schema.Attribute, values arrow.Array, misfit func(row int
 			}
 		}
 	case *array.String:
-		appendTexts(&c.Texts, a)
+		c.Texts = aliasTexts(a)
 	default:
 		return storedByRows(attr, values, misfit)
 	}
@@ -109,20 +109,18 @@ func toInt64s[T ~int32 | ~int64 | ~uint64](values []T) []int64 {
 	return out
 }
 
-// appendTexts appends all texts of an array at once.
-func appendTexts(to *change.Strings, texts *array.String) {
+// aliasTexts returns the texts of an array, whose bytes they alias.
+func aliasTexts(texts *array.String) change.Strings {
 	if texts.Len() == 0 {
-		return
-	}
-	if len(to.Off) == 0 {
-		to.Off = append(make([]uint32, 0, 1+texts.Len()), 0)
+		return change.Strings{}
 	}
 	offsets := texts.ValueOffsets()
-	shift := uint32(len(to.Bytes)) - uint32(offsets[0])
-	for _, end := range offsets[1:] {
-		to.Off = append(to.Off, uint32(end)+shift)
+	first := offsets[0]
+	off := make([]uint32, len(offsets))
+	for i, end := range offsets {
+		off[i] = uint32(end - first)
 	}
-	to.Bytes = append(to.Bytes, texts.ValueBytes()...)
+	return change.Strings{Off: off, Bytes: slices.Clip(texts.ValueBytes())}
 }
 
 // markNulls marks the null rows of a column. It also zeroes what the array holds under its nulls, which would otherwise go into the log.
@@ -130,6 +128,8 @@ func markNulls(c *change.Column, values arrow.Array) {
 	if values.NullN() == 0 {
 		return
 	}
+	c.Ints = slices.Clone(c.Ints) // they may be the array's
+	c.Floats = slices.Clone(c.Floats)
 	c.Ops = slices.Repeat([]change.Op{change.OpSet}, values.Len())
 	for i := range c.Ops {
 		if values.IsValid(i) {

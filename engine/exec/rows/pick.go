@@ -172,9 +172,15 @@ func (w *worker) copyRows(s *eval.Source, picked pickedRows, from, to int, b *ga
 // between sets out to the rows of rank from up to rank to.
 func between(out, rows []uint64, from, to int) {
 	clear(out)
-	c := cursorOf(rows, from)
-	for _, i := range c.take(nil, to-from) {
-		out[i>>6] |= 1 << (i & 63)
+	first := cursorOf(rows, from)
+	if first.at == len(rows) {
+		return
+	}
+	end := cursorOf(rows, to)
+	copy(out[first.at:], rows[first.at:min(end.at+1, len(rows))])
+	out[first.at] = first.word
+	if end.at < len(rows) {
+		out[end.at] &^= end.word
 	}
 }
 
