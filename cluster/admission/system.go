@@ -6,7 +6,9 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
+	"sync/atomic"
 )
 
 // SystemMemory returns the bytes that the machine and the control groups of the process allow it. It is 0 outside Linux.
@@ -46,8 +48,25 @@ func readNumber(root fs.FS, name, format string) (n int64) {
 
 // residentBytes leaves out pages of files, which the system can drop. It is 0 outside Linux.
 func residentBytes() int64 {
-	var size, resident, ofFiles int64
-	text, _ := os.ReadFile("/proc/self/statm")
-	_, _ = fmt.Sscan(string(text), &size, &resident, &ofFiles)
+	file := statm.Load()
+	if file == nil {
+		opened, err := os.Open("/proc/self/statm")
+		if err != nil {
+			return 0
+		}
+		statm.CompareAndSwap(nil, opened) // the collector closes a file that came second
+		file = opened
+	}
+	var text [128]byte
+	n, _ := file.ReadAt(text[:], 0)
+	pages := strings.Fields(string(text[:n])) // all, resident, of files, …
+	if len(pages) < 3 {
+		return 0
+	}
+	resident, _ := strconv.ParseInt(pages[1], 10, 64)
+	ofFiles, _ := strconv.ParseInt(pages[2], 10, 64)
 	return (resident - ofFiles) * int64(os.Getpagesize())
 }
+
+// statm stays open: while clients write it is read a hundred times a second, and opening it costs more than reading.
+var statm atomic.Pointer[os.File]
