@@ -17,7 +17,7 @@ type wholeAnswer struct {
 	lease   reserve.Lease
 }
 
-func (j *joiner) keepWhole(rec arrow.Record) error {
+func (j *resultMerger) keepWhole(rec arrow.Record) error {
 	w := &j.whole
 	for _, column := range rec.Columns() {
 		w.bytes += int64(column.Data().SizeInBytes())

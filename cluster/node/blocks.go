@@ -36,12 +36,12 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 	}
 	spread := sch.Options.Spread
 	parts := make([][]*change.Change, len(blocks)) // by block and group
-	room := make(chan struct{}, runtime.GOMAXPROCS(0))
+	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
 	var splitting, writing sync.WaitGroup
 	for b := range blocks {
 		splitting.Go(func() {
-			room <- struct{}{}
-			defer func() { <-room }()
+			slots <- struct{}{}
+			defer func() { <-slots }()
 			parts[b] = splitByGroup(blocks[b].Memory, sch, blocks[b].Change)
 		})
 	}

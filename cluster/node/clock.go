@@ -14,7 +14,7 @@ func (n *Node) Wall() int64 { return n.cfg.Clock() }
 
 // Clock returns the clock for a statement over a base: the wall clock, or the newest stamp of the groups that are read if
 // that is a little later (replica.Now), so that a statement does not miss what was written before it. Of groups that others lead it
-// knows only the stamps that it has met: see skew.go.
+// knows only the stamps that it has met: see clock_skew.go.
 func (n *Node) Clock(sch *schema.Schema) int64 {
 	wall := n.cfg.Clock()
 	now := wall
@@ -27,8 +27,8 @@ func (n *Node) Clock(sch *schema.Schema) int64 {
 	return now
 }
 
-// setBacks remembers that the groups' clocks were set back, for those who ask whether the node is well.
-type setBacks struct {
+// clockSetbacks remembers that the groups' clocks were set back, for those who ask whether the node is well.
+type clockSetbacks struct {
 	mu       sync.Mutex
 	from, to int64 // the last one, ms; 0 if there was none
 }
@@ -62,10 +62,10 @@ func (n *Node) clockNote() string {
 
 func instant(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
-// keepClock is the clock by which events are past KEEP. What it forgets is gone for good, so it does not leap with the wall
+// retentionClock is the clock by which events are past KEEP. What it forgets is gone for good, so it does not leap with the wall
 // clock: it goes as fast as time passes, and never runs ahead of the wall clock. If that has been ahead of it for an hour
 // (after a stop, or once a clock that was late is right) it follows, by a day in an hour.
-type keepClock struct {
+type retentionClock struct {
 	mu     sync.Mutex
 	at     int64         // ms
 	seen   time.Duration // elapsed time at the last look
@@ -73,8 +73,8 @@ type keepClock struct {
 }
 
 const (
-	believeAfter = time.Hour
-	followSpeed  = 24
+	trustClockAfter = time.Hour
+	followSpeed     = 24
 )
 
 // newestBefore returns the newest stamp from before this start, ms.
@@ -86,16 +86,16 @@ func (n *Node) newestBefore() int64 {
 	return newest
 }
 
-// newKeepClock begins at the newest instant that is known from before this start, 0 if there was none.
-func newKeepClock(wall, newest int64, elapsed time.Duration) *keepClock {
+// newRetentionClock begins at the newest instant that is known from before this start, 0 if there was none.
+func newRetentionClock(wall, newest int64, elapsed time.Duration) *retentionClock {
 	if newest == 0 {
 		newest = wall
 	}
-	return &keepClock{at: min(wall, newest), seen: elapsed}
+	return &retentionClock{at: min(wall, newest), seen: elapsed}
 }
 
 // now returns the instant up to which events may be past KEEP. elapsed is a clock that never goes back.
-func (k *keepClock) now(wall int64, elapsed time.Duration) int64 {
+func (k *retentionClock) now(wall int64, elapsed time.Duration) int64 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	passed := elapsed - k.seen
@@ -106,8 +106,8 @@ func (k *keepClock) now(wall int64, elapsed time.Duration) int64 {
 		return k.at
 	}
 	before := k.behind
-	if k.behind += passed; k.behind > believeAfter {
-		believed := k.behind - max(before, believeAfter)
+	if k.behind += passed; k.behind > trustClockAfter {
+		believed := k.behind - max(before, trustClockAfter)
 		k.at = min(wall, k.at+(followSpeed*believed).Milliseconds())
 	}
 	return k.at

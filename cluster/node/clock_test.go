@@ -32,7 +32,7 @@ func TestKeepClock(t *testing.T) {
 	}
 	for name, c := range cases {
 		wall := func(e time.Duration) int64 { return start.Add(e + c.ahead(e)).UnixMilli() }
-		k := newKeepClock(wall(0), start.Add(-c.stopped).UnixMilli(), 0)
+		k := newRetentionClock(wall(0), start.Add(-c.stopped).UnixMilli(), 0)
 		at := int64(0)
 		for e := time.Duration(0); e <= c.after; e += time.Minute {
 			if at = k.now(wall(e), e); at > wall(e) {

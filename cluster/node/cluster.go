@@ -128,12 +128,12 @@ func (n *Node) connect() error {
 		MachineClock:    n.cfg.Clock,
 		Running:         n.running,
 		Disk:            n.disk,
-		Memory:          n.guards.memory,
+		Memory:          n.limiters.memory,
 		Certificates:    n.cfg.Certificates,
 		ElectionTimeout: cmp.Or(n.cfg.Limits.Heartbeat, time.Second),
 		NewestVersion:   n.newestVersion(),
 		ManualFinalize:  n.cfg.ManualFinalize,
-		Errors:          travelling,
+		Errors:          wireErrors,
 	}, host{n})
 	n.router = n.member.Router()
 	n.network = n.member.Network()
@@ -152,6 +152,6 @@ func (n *Node) followCluster() {
 		return
 	}
 	n.member.FollowCluster()
-	var held uint64 // the revision of the placement whose replicas this node has
-	n.upkeep.every(followPlacementEvery, func() { held = n.followPlacement(n.running, held) })
+	var applied uint64 // the revision of the placement whose replicas this node has
+	n.maintenance.every(followPlacementEvery, func() { applied = n.followPlacement(n.running, applied) })
 }

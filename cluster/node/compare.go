@@ -39,7 +39,7 @@ func (n *Node) Compare(ctx context.Context, sch *schema.Schema, shard int, q *ma
 		return err
 	})
 	if misrouted(err) {
-		err = unread(err)
+		err = readRefusal(err)
 	}
 	return a, err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-type contactQuestion struct {
+type contactRequest struct {
 	ID    string
 	Clock int64
 	Limit int
@@ -23,7 +23,7 @@ type contactAnswer struct {
 	Found   bool
 }
 
-var contactInspection = inspection[contactQuestion, contactAnswer]{"contact", func(_ context.Context, in inspected, q contactQuestion) (a contactAnswer, err error) {
+var contactInspection = inspection[contactRequest, contactAnswer]{"contact", func(_ context.Context, in inspected, q contactRequest) (a contactAnswer, err error) {
 	if s := in.groups[0].sm.Shard(in.schema.Base); s != nil {
 		a.Contact, a.Found, err = s.Contact(in.schema, []byte(q.ID), q.Clock, q.Limit)
 	}
@@ -32,7 +32,7 @@ var contactInspection = inspection[contactQuestion, contactAnswer]{"contact", fu
 
 // Contact reads one contact with its newest events. ok is false if there is no such contact.
 func (n *Node) Contact(ctx context.Context, sch *schema.Schema, id string, clock int64, limit int) (c eval.Contact, ok bool, err error) {
-	a, err := contactInspection.askContact(ctx, n, id, sch, contactQuestion{id, clock, limit})
+	a, err := contactInspection.readContact(ctx, n, id, sch, contactRequest{id, clock, limit})
 	return a.Contact, a.Found, err
 }
 

@@ -16,7 +16,7 @@ import (
 // sweepConditionsEvery is for how long at least the compiled conditions of a base that nobody asks are kept.
 const sweepConditionsEvery = 15 * time.Minute
 
-type contactSetsQuestion struct {
+type contactSetsRequest struct {
 	IDs      []string
 	Versions []uint64 // of the base's tables
 	Clock    int64
@@ -30,7 +30,7 @@ func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string
 	if live.Any(sch) {
 		n.live.tryCatchUpLive(ctx, sch, groups)
 	}
-	fragments, err := contactSetsInspection.ask(ctx, n, groups, sch, contactSetsQuestion{ids, contactsets.Versions(sch, n.Tables(sch)), clock, refresh})
+	fragments, err := contactSetsInspection.read(ctx, n, groups, sch, contactSetsRequest{ids, contactsets.Versions(sch, n.Tables(sch)), clock, refresh})
 	if errors.Is(err, errNoInspection) {
 		return n.live.storedContactSets(ctx, sch, ids, clock)
 	} else if err != nil {
@@ -48,7 +48,7 @@ func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string
 }
 
 // contactSetsInspection answers for all ids. Those of other fragments are not found.
-var contactSetsInspection = inspection[contactSetsQuestion, []contactsets.Contact]{contactSetsCall, func(ctx context.Context, in inspected, q contactSetsQuestion) ([]contactsets.Contact, error) {
+var contactSetsInspection = inspection[contactSetsRequest, []contactsets.Contact]{contactSetsCall, func(ctx context.Context, in inspected, q contactSetsRequest) ([]contactsets.Contact, error) {
 	lookup, err := in.n.live.conditions.Lookup(ctx, contactsets.Request{
 		Schema: in.schema, Versions: q.Versions, Clock: q.Clock, Refresh: q.Refresh,
 		Find: func(ctx context.Context, q *plan.Query) ([]byte, error) {

@@ -20,12 +20,12 @@ func TestContactSetsWithoutTheirCall(t *testing.T) {
 	}
 	n, ids := c.Node(0), []string{"nobody", "a"}
 	sch, _ := n.Schema("shop")
-	told, err := n.ContactSets(t.Context(), sch, ids, n.Clock(sch), 0)
-	if err != nil || len(told[1].In) != 2 || told[1].In[0].Since == 0 {
-		t.Fatal(told, err)
+	groupStates, err := n.ContactSets(t.Context(), sch, ids, n.Clock(sch), 0)
+	if err != nil || len(groupStates[1].In) != 2 || groupStates[1].In[0].Since == 0 {
+		t.Fatal(groupStates, err)
 	}
 	stored, err := n.StoredContactSets(t.Context(), sch, ids, n.Clock(sch))
-	want := fmt.Sprintf("[{false []} {true [{0 true 0} {1 true %d} {2 false %d}]}]", told[1].In[0].Since, told[1].In[1].Since)
+	want := fmt.Sprintf("[{false []} {true [{0 true 0} {1 true %d} {2 false %d}]}]", groupStates[1].In[0].Since, groupStates[1].In[1].Since)
 	if got := fmt.Sprint(stored); err != nil || got != want {
 		t.Errorf("%s, want %s: %v", got, want, err)
 	}

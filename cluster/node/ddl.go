@@ -19,14 +19,14 @@ const kindCatalog = catalog.KindCatalog
 
 // CreateBase makes a base, in the groups that have the fewest.
 func (n *Node) CreateBase(ctx context.Context, name string, opt schema.BaseOptions) (*schema.Schema, error) {
-	opt.First = emptiest(n.cat.Bases(), opt.Spread)
+	opt.First = leastLoadedGroups(n.cat.Bases(), opt.Spread)
 	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpCreateBase, Name: name, Options: &opt})
 	return res.Schema, err
 }
 
-// emptiest returns the first of as many groups as a base needs that have the fewest shares of bases, the lowest if several
+// leastLoadedGroups returns the first of as many groups as a base needs that have the fewest shares of bases, the lowest if several
 // do.
-func emptiest(bases []*schema.Schema, spread int) int {
+func leastLoadedGroups(bases []*schema.Schema, spread int) int {
 	var shares [schema.Groups]int // in sixteenths: each group of a base has its part of it
 	for _, s := range bases {
 		for i := range s.Options.Spread {
@@ -54,19 +54,19 @@ func (n *Node) RenameBase(ctx context.Context, name, to string) error {
 
 // DropBase removes a base and all it holds.
 func (n *Node) DropBase(ctx context.Context, name string) error {
-	var annex *schema.Schema // the shards of one that is made meanwhile go as those of a drop that was cut off
+	var systemBase *schema.Schema // the shards of one that is made meanwhile go as those of a drop that was cut off
 	if sch, ok := n.cat.Base(name); ok {
-		annex = n.cat.Annex(sch.Base)
+		systemBase = n.cat.Annex(sch.Base)
 	}
 	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpDropBase, Name: name})
 	if err != nil {
 		return err
 	}
 	n.live.bases.Delete(res.Schema.Base)
-	if err = n.dropShards(ctx, res.Schema); err == nil && annex != nil && catalog.AnnexOf(annex.Name) == res.Schema.Base {
-		err = n.dropShards(ctx, annex)
+	if err = n.dropShards(ctx, res.Schema); err == nil && systemBase != nil && catalog.AnnexOf(systemBase.Name) == res.Schema.Base {
+		err = n.dropShards(ctx, systemBase)
 	}
-	return committed(err)
+	return explainCommitted(err)
 }
 
 // dropShards tells groups without a shard too: a write that is under way must not make one.
@@ -194,7 +194,7 @@ func inParallel(groups []groupID, do func(groupID) (change.Result, error)) (tota
 
 // OpenLoad begins or goes on with a load.
 func (n *Node) OpenLoad(ctx context.Context, base schema.BaseID, key string, again bool) (catalog.Load, error) {
-	n.upkeep.cancelImages()
+	n.maintenance.cancelImages()
 	ch := &catalog.LoadChange{Key: key, Base: base, Again: again, Producer: n.newProducer()}
 	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpOpenLoad, Load: ch})
 	return res.Load, err
@@ -213,7 +213,7 @@ func (n *Node) AdvanceLoad(ctx context.Context, to *catalog.LoadChange) (catalog
 	}
 	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpAdvanceLoad, Load: to})
 	if err == nil && res.Load.Done && n.cfg.Dir != "" {
-		n.upkeep.image()
+		n.maintenance.requestImages()
 	}
 	return res.Load, err
 }

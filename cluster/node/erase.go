@@ -151,7 +151,7 @@ func (n *Node) hadBoundaries(ctx context.Context, sch *schema.Schema) (bool, err
 
 func (n *Node) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {
 	base := e.Schema.Base
-	if _, err := n.maintain(ctx, target{g, base}); err != nil {
+	if _, err := n.maintain(ctx, shardRef{g, base}); err != nil {
 		return err
 	}
 	done, err := settle(g.Propose(ctx, housekeeping(base, &change.Forget{})))

@@ -48,7 +48,7 @@ func (n *Node) Erased(ctx context.Context, sch *schema.Schema, messages []Messag
 	if len(messages) == 0 || !n.KnowsOrder() {
 		return erased, nil
 	}
-	fragments, err := erasedInspection.ask(ctx, n, groupsOfContacts(contactsOfMessages(messages), sch), sch, messages)
+	fragments, err := erasedInspection.read(ctx, n, groupsOfContacts(contactsOfMessages(messages), sch), sch, messages)
 	for _, i := range slices.Concat(fragments...) {
 		erased[messages[i]] = true
 	}
@@ -84,7 +84,7 @@ func (n *Node) erasedAmong(ctx context.Context, groups []groupID, sch *schema.Sc
 // erasedHere returns the erased messages of a change by this node's replica of a group, if it has one that can tell.
 func (n *Node) erasedHere(group groupID, sch *schema.Schema, ch *change.Change) (erased []Message, read bool) {
 	g := n.local(group)
-	if g == nil || n.network != nil && !isFilled(g.Group) {
+	if g == nil || n.network != nil && !isHealthyVoter(g.Group) {
 		return nil, false
 	}
 	shard := g.sm.Shard(sch.Base)
@@ -152,5 +152,5 @@ func readRecentIDs(_ context.Context, in inspected, contact string) (ids []uint6
 
 // RecentIDs returns the ids of the messages and events by which the erasure of a contact would know their repetitions.
 func (n *Node) RecentIDs(ctx context.Context, sch *schema.Schema, contact string) ([]uint64, error) {
-	return recentIDsInspection.askContact(ctx, n, contact, sch, contact)
+	return recentIDsInspection.readContact(ctx, n, contact, sch, contact)
 }

@@ -55,7 +55,7 @@ func nanos() int64 { return int64(time.Since(started)) }
 
 // explain explains the plan in each shard. Of a plan that is run, groups and rows to be put in order go to add; other rows are counted.
 func (p *localFragment) explain(ctx context.Context, add func(groupID, arrow.Record) error) (*engine.Explanation, uint64, error) {
-	groups, shards := p.held(p.asked)
+	groups, shards := p.shardsOf(p.targets)
 	parts, counts := make([]*engine.Explanation, len(shards)), make([]uint64, len(shards))
 	err := p.n.pool.Each(ctx, len(shards), func(ctx context.Context, i int) (err error) {
 		var run func(*engine.Explained) error

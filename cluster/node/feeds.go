@@ -33,7 +33,7 @@ func (ls *liveSegments) unsent(id groupID, base schema.BaseID) (_ feed.Unsent, k
 	return all, true
 }
 
-func (u *upkeep) tidyFeeds() {
+func (u *maintenance) tidyFeeds() {
 	if !u.n.live.caughtUpOnce.Load() && u.n.meta.ReadIndex(u.ctx) == nil {
 		u.n.live.caughtUpOnce.Store(true)
 	}

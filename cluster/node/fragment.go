@@ -40,12 +40,12 @@ func (s fragment) blame(err error) error {
 // onFragments divides groups into fragments and calls attempt, again while it is misrouted. Then the error names a missing group.
 func (n *Node) onFragments(ctx context.Context, ids []groupID, level consistency.Level, attempt func([]fragment) error) error {
 	if n.network == nil || len(ids) == 0 {
-		return gone(attempt(n.ownFragments(ids)))
+		return explainClosed(attempt(n.ownFragments(ids)))
 	}
 	var failures [schema.Groups]int
 	var failed *fragmentError
 	err := n.router.Retry(ctx, ids[0], func() error {
-		fragments, err := n.divide(ids, level, &failures)
+		fragments, err := n.assignFragments(ids, level, &failures)
 		if err == nil {
 			err = attempt(fragments)
 		}
@@ -59,19 +59,19 @@ func (n *Node) onFragments(ctx context.Context, ids []groupID, level consistency
 	if known, ok := errors.AsType[*diag.Error](err); ok && known.Reason == diag.NoLeader && failed != nil {
 		return n.member.NoLeader(ctx, failed.of[0], failed)
 	}
-	return gone(err)
+	return explainClosed(err)
 }
 
 // ownFragments returns the fragments of a node that is alone.
 func (n *Node) ownFragments(ids []groupID) (all []fragment) {
-	for ; n.apart > 0 && len(ids) > n.apart; ids = ids[n.apart:] {
-		all = append(all, fragment{n.id, ids[:n.apart]})
+	for ; n.groupsPerFragment > 0 && len(ids) > n.groupsPerFragment; ids = ids[n.groupsPerFragment:] {
+		all = append(all, fragment{n.id, ids[:n.groupsPerFragment]})
 	}
 	return append(all, fragment{n.id, ids})
 }
 
-// divide returns whom to ask for groups, given how often each has failed.
-func (n *Node) divide(ids []groupID, level consistency.Level, failures *[schema.Groups]int) (all []fragment, _ error) {
+// assignFragments returns whom to ask for groups, given how often each has failed.
+func (n *Node) assignFragments(ids []groupID, level consistency.Level, failures *[schema.Groups]int) (all []fragment, _ error) {
 	for _, id := range ids {
 		node := n.readerOf(id, level, failures[id])
 		if node == "" {
@@ -93,7 +93,7 @@ func (n *Node) readerOf(id groupID, level consistency.Level, failures int) strin
 		return n.leaderOf(id)
 	}
 	var nodes []string
-	if g := n.local(id); g != nil && isFilled(g.Group) {
+	if g := n.local(id); g != nil && isHealthyVoter(g.Group) {
 		if nodes = append(nodes, n.id); failures == 0 {
 			return n.id
 		}
@@ -110,9 +110,9 @@ func (n *Node) readerOf(id groupID, level consistency.Level, failures int) strin
 }
 
 // eachFragment asks all fragments at once. The first that fails ends the others, and its error is returned.
-func eachFragment(ctx context.Context, fragments []fragment, ask func(ctx context.Context, i int) error) error {
+func eachFragment(ctx context.Context, fragments []fragment, run func(ctx context.Context, i int) error) error {
 	if len(fragments) == 1 {
-		return fragments[0].blame(ask(ctx, 0))
+		return fragments[0].blame(run(ctx, 0))
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -120,11 +120,11 @@ func eachFragment(ctx context.Context, fragments []fragment, ask func(ctx contex
 	var wg sync.WaitGroup
 	for i, s := range fragments {
 		wg.Go(func() {
-			if errs[i] = s.blame(engine.Guarded(func() error { return ask(ctx, i) })); errs[i] != nil {
+			if errs[i] = s.blame(engine.Guarded(func() error { return run(ctx, i) })); errs[i] != nil {
 				cancel()
 			}
 		})
 	}
 	wg.Wait()
-	return cause(errs)
+	return rootCause(errs)
 }

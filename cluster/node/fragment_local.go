@@ -26,7 +26,7 @@ type localFragment struct {
 	groups     []*dataGroup
 	shards     [schema.Groups]*engine.Shard // nil where a group has nothing of the base
 	snapshot   *engine.Snapshot             // of a relative task
-	inTurn     bool                         // the shards are those of takeTurns
+	scanning   bool                         // the shards are those of beginScan
 	boundaries []byte
 	affinity   *affinity.Result
 }
@@ -37,20 +37,20 @@ func (p *localFragment) confirm(ctx context.Context) (_ progress, err error) {
 	}
 	for _, g := range p.groups {
 		if p.shards[g.id] = g.sm.Shard(p.schema.Base); p.shards[g.id] == nil && g.sm.HasDropped(p.schema.Base) {
-			return nil, gone(engine.ErrShardClosed)
+			return nil, explainClosed(engine.ErrShardClosed)
 		}
 	}
 	if err = p.reserveWidth(); err != nil {
 		return nil, err
 	}
-	if p.op.inTurn() && !p.relative() && (p.op != opRows || Streams(p.query)) {
-		err = p.takeTurns()
+	if p.op.sequential() && !p.relative() && (p.op != opRows || Streams(p.query)) {
+		err = p.beginScan()
 	}
 	return p.n.progressOf(p.groups...), err
 }
 
-// held returns the fragment's replicas among some groups that have a shard, and these shards.
-func (p *localFragment) held(among []groupID) ([]*dataGroup, []*engine.Shard) {
+// shardsOf returns the fragment's replicas among some groups that have a shard, and these shards.
+func (p *localFragment) shardsOf(among []groupID) ([]*dataGroup, []*engine.Shard) {
 	groups, shards := make([]*dataGroup, 0, len(p.groups)), make([]*engine.Shard, 0, len(p.groups))
 	for _, g := range p.groups {
 		if p.shards[g.id] != nil && slices.Contains(among, g.id) {
@@ -61,7 +61,7 @@ func (p *localFragment) held(among []groupID) ([]*dataGroup, []*engine.Shard) {
 }
 
 func (p *localFragment) resolve(ctx context.Context, exchange population.Exchange) (err error) {
-	groups, shards := p.held(p.of)
+	groups, shards := p.shardsOf(p.of)
 	var unrecorded error // population turns errors into the user's words, and misrouted needs them as they are
 	recorded := func(ctx context.Context, x *plan.History) (rows [][]uint64, _ error) {
 		rows, unrecorded = p.historyRows(ctx, groups, x)
@@ -84,7 +84,7 @@ func (p *localFragment) resolve(ctx context.Context, exchange population.Exchang
 func (p *localFragment) evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (out partial, err error) {
 	defer p.noteIndexes(ctx)
 	ctx = p.reserving(ctx)
-	groups, shards := p.held(p.asked)
+	groups, shards := p.shardsOf(p.targets)
 	if p.snapshot != nil {
 		out.overall = engine.Overall(p.snapshot.Shards())
 	}
@@ -120,7 +120,7 @@ func (p *localFragment) count(ctx context.Context, shards []*engine.Shard) (tota
 	return total, err
 }
 
-func (p *localFragment) turn(ctx context.Context, id groupID, limit int64, use func(output) error) error {
+func (p *localFragment) scanGroup(ctx context.Context, id groupID, limit int64, use func(output) error) error {
 	s := p.shards[id]
 	if s == nil {
 		return nil
@@ -147,7 +147,7 @@ func (p *localFragment) close() {
 	if p.snapshot != nil {
 		p.snapshot.Release()
 	}
-	if p.inTurn {
-		p.n.turns.end(p)
+	if p.scanning {
+		p.n.activeScans.end(p)
 	}
 }

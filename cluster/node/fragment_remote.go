@@ -16,9 +16,9 @@ import (
 
 // remoteFragment is a fragment of another node.
 type remoteFragment struct {
-	reading *reading
-	index   int // of its fragment
-	encode  func() (wire.Encoded, error)
+	openRead *openRead
+	index    int // of its fragment
+	encode   func() (wire.Encoded, error)
 
 	open   context.Context // of the stream, which outlives the steps
 	end    context.CancelFunc
@@ -26,8 +26,8 @@ type remoteFragment struct {
 	sent   wire.Encoded
 }
 
-func newRemoteFragment(ctx context.Context, r *reading, index int, encode func() (wire.Encoded, error)) *remoteFragment {
-	p := &remoteFragment{reading: r, index: index, encode: encode}
+func newRemoteFragment(ctx context.Context, r *openRead, index int, encode func() (wire.Encoded, error)) *remoteFragment {
+	p := &remoteFragment{openRead: r, index: index, encode: encode}
 	p.open, p.end = context.WithCancel(ctx)
 	return p
 }
@@ -52,7 +52,7 @@ func (p *remoteFragment) confirm(ctx context.Context) (progress, error) {
 
 // request opens the stream.
 func (p *remoteFragment) request(wholeSchema, wholeTables bool) (err error) {
-	r, s := p.reading, p.reading.fragments[p.index]
+	r, s := p.openRead, p.openRead.fragments[p.index]
 	req := readRequest{Op: r.op, Groups: s.of, Shares: len(r.fragments), First: p.index == 0, Demand: r.demand}
 	if !wholeTables {
 		p.sent, err = p.encode()
@@ -114,13 +114,13 @@ func (p *remoteFragment) evaluate(ctx context.Context, add func(groupID, arrow.R
 		out.overall, err = population.DecodeOverall(last.Overall)
 	}
 	if err == nil && last.Explanation != nil {
-		out.explanation, err = wire.DecodeAnswer[engine.Explanation](last.Explanation, p.sent.Nodes, p.reading.n.Tables(p.reading.schema))
+		out.explanation, err = wire.DecodeAnswer[engine.Explanation](last.Explanation, p.sent.Nodes, p.openRead.n.Tables(p.openRead.schema))
 	}
 	return out, err
 }
 
-// turn takes what the other node has sent ahead, as far as the stream's window lets it.
-func (p *remoteFragment) turn(ctx context.Context, _ groupID, _ int64, use func(output) error) error {
+// scanGroup takes what the other node has sent ahead, as far as the stream's window lets it.
+func (p *remoteFragment) scanGroup(ctx context.Context, _ groupID, _ int64, use func(output) error) error {
 	_, err := p.step(ctx, func(m *readMessage) error { return m.decodeOutput(use) })
 	return err
 }

@@ -19,7 +19,7 @@ func (n *Node) serveReads() {
 	stampInspection.serve(n)
 	contactInspection.serve(n)
 	contactSetsInspection.serve(n)
-	fewInspection.serve(n)
+	fewValuesInspection.serve(n)
 	textsInspection.serve(n)
 	knownInspection.serve(n)
 	scalarsInspection.serve(n)
@@ -93,8 +93,8 @@ func (p *servedFragment) serve(ctx context.Context) (err error) {
 	switch {
 	case err != nil:
 		return err
-	case p.op.inTurn():
-		return p.sendTurns(ctx)
+	case p.op.sequential():
+		return p.sendScans(ctx)
 	}
 	return p.sendPartial(ctx)
 }
@@ -124,7 +124,7 @@ func (n *Node) receiveTask(ctx context.Context, req *readRequest) (*task, wire.N
 	if err != nil {
 		return nil, nil, err
 	}
-	return &task{op: req.Op, query: q, schema: sch, asked: groupsAsked(q, sch), demand: req.Demand}, nodes, nil
+	return &task{op: req.Op, query: q, schema: sch, targets: targetGroups(q, sch), demand: req.Demand}, nodes, nil
 }
 
 // send adds the progress to a message, since the asking node may stop reading after any of them.
@@ -175,13 +175,13 @@ func (p *servedFragment) sendPartial(ctx context.Context) error {
 	return p.send(last)
 }
 
-func (p *servedFragment) sendTurns(ctx context.Context) error {
+func (p *servedFragment) sendScans(ctx context.Context) error {
 	left := p.query.Limit
 	for _, id := range p.of {
-		if !slices.Contains(p.asked, id) {
+		if !slices.Contains(p.targets, id) {
 			continue
 		}
-		err := p.turn(ctx, id, left, func(out output) error {
+		err := p.scanGroup(ctx, id, left, func(out output) error {
 			if left > 0 && p.op == opRows {
 				left -= out.record.NumRows()
 			}

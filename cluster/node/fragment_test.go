@@ -25,18 +25,18 @@ func TestApart(t *testing.T) {
 		"SELECT contact, count(*) FROM buy GROUP BY contact ORDER BY contact",
 		"SELECT id, ntile(4, ltv DESC) AS part FROM contacts ORDER BY id LIMIT 50",
 	} {
-		n.apart = 0
+		n.groupsPerFragment = 0
 		want := answerOf(t, n, sch, text)
-		for _, n.apart = range []int{1, 3, 15, 16} {
+		for _, n.groupsPerFragment = range []int{1, 3, 15, 16} {
 			got := answerOf(t, n, sch, text)
 			if len(want) == 0 || !slices.Equal(got, want) {
-				t.Errorf("%s\nin places of %d groups: %d rows %.300q\nin one: %d rows %.300q", text, n.apart, len(got), got, len(want), want)
+				t.Errorf("%s\nin places of %d groups: %d rows %.300q\nin one: %d rows %.300q", text, n.groupsPerFragment, len(got), got, len(want), want)
 			}
 		}
 	}
 	for _, text := range []string{"COUNT ltv > 500", "COUNT DID buy", "COUNT id = 'c5'", "COUNT id IN ('c5', 'c6', 'x')"} {
 		var all []string
-		for _, n.apart = range []int{0, 1, 5} {
+		for _, n.groupsPerFragment = range []int{0, 1, 5} {
 			all = append(all, fmt.Sprint(counted(t, n, sch, text)))
 		}
 		if all[0] == "0" || len(slices.Compact(all)) != 1 {

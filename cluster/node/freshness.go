@@ -20,15 +20,15 @@ type confirmations struct {
 }
 
 type confirmation struct {
-	replica string        // its id
-	asked   time.Duration // by Config.Elapsed: the replica has all that was acknowledged before
+	replica     string        // its id
+	confirmedAt time.Duration // by Config.Elapsed: the replica has all that was acknowledged before
 	// schemas are the versions that were published before a read index. A static segment is filled, and a type is converted, before
 	// the schema says so: a replica that is behind the schema would answer as the base never was.
 	schemas map[schema.BaseID]uint64
 }
 
-// suffice says whether a replica meets a demand as it is. sch is nil for the catalog's group.
-func (c *confirmations) suffice(id groupID, g *replica.Group, sch *schema.Schema, d *consistency.Demand, now time.Duration) bool {
+// satisfies says whether a replica meets a demand as it is. sch is nil for the catalog's group.
+func (c *confirmations) satisfies(id groupID, g *replica.Group, sch *schema.Schema, d *consistency.Demand, now time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := &c.of[id]
@@ -39,19 +39,19 @@ func (c *confirmations) suffice(id groupID, g *replica.Group, sch *schema.Schema
 	case consistency.Session:
 		return g.Applied() >= d.Token[id]
 	case consistency.Bounded:
-		return now-last.asked <= d.MaxAge
+		return now-last.confirmedAt <= d.MaxAge
 	}
 	return d.Level == consistency.Local
 }
 
-func (c *confirmations) note(id groupID, g *replica.Group, sch *schema.Schema, asked time.Duration) {
+func (c *confirmations) note(id groupID, g *replica.Group, sch *schema.Schema, confirmedAt time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := &c.of[id]
 	if last.replica != g.ID() {
 		*last = confirmation{replica: g.ID(), schemas: map[schema.BaseID]uint64{}}
 	}
-	if last.asked = max(last.asked, asked); sch != nil {
+	if last.confirmedAt = max(last.confirmedAt, confirmedAt); sch != nil {
 		last.schemas[sch.Base] = max(last.schemas[sch.Base], sch.Version)
 	}
 }
@@ -70,7 +70,7 @@ func (n *Node) catchUp(ctx context.Context, ids []groupID, replicas []*replica.G
 	now, wait := n.cfg.Elapsed(), catchUpWait
 	var behind []*replica.Group
 	for i, g := range replicas {
-		if !n.confirmed.suffice(ids[i], g, sch, d, now) {
+		if !n.confirmed.satisfies(ids[i], g, sch, d, now) {
 			behind = append(behind, g)
 		}
 	}
@@ -104,7 +104,7 @@ func (n *Node) freshReplicas(ctx context.Context, ids []groupID, sch *schema.Sch
 	groups, replicas := make([]*dataGroup, len(ids)), make([]*replica.Group, len(ids))
 	for i, id := range ids {
 		g := n.local(id)
-		if g == nil || !n.leads(g.Group) && (d.Level == consistency.Linearizable || !isFilled(g.Group)) {
+		if g == nil || !n.leads(g.Group) && (d.Level == consistency.Linearizable || !isHealthyVoter(g.Group)) {
 			return nil, replica.ErrNotLeader
 		}
 		groups[i], replicas[i] = g, g.Group
@@ -112,8 +112,8 @@ func (n *Node) freshReplicas(ctx context.Context, ids []groupID, sch *schema.Sch
 	return groups, n.catchUp(ctx, ids, replicas, sch, d)
 }
 
-// isFilled says whether a replica is well, takes entries and is a voter. A learner may still be empty.
-func isFilled(g *replica.Group) bool {
+// isHealthyVoter says whether a replica is well, takes entries and is a voter. A learner may still be empty.
+func isHealthyVoter(g *replica.Group) bool {
 	members, _, _ := g.Members()
 	return g.Err() == nil && !g.Withdrawn() && slices.ContainsFunc(members, func(m replica.Member) bool { return m.Voter && m.ID == g.ID() })
 }
@@ -129,7 +129,7 @@ func (n *Node) SyncCatalogAsAsked(ctx context.Context) error {
 	d := consistency.Of(ctx).Demand()
 	err := n.router.Retry(ctx, metaGroup, func() error { return n.catchUp(ctx, rpc.AllGroups[metaGroup:], []*replica.Group{n.meta}, nil, &d) })
 	if err != nil {
-		return unread(err)
+		return readRefusal(err)
 	}
 	noteIndex(ctx, metaGroup, visibleIndex(n.meta))
 	return n.restorer.Refusal()

@@ -136,7 +136,7 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 	alone := !n.marker.InCluster()
 	return replica.Config{
 		Dir: n.groupDir(id), Name: id.String(), NodeID: n.replicaID(id), Peers: n.peers, Alone: alone, Join: !alone,
-		Reached: n.had[datadir.ReachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
+		Reached: n.reachedBefore[datadir.ReachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
 		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
 		Disk: n.disk, Fatal: n.cfg.Fatal, Loading: n.loading, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
 		Abstains:  func() bool { return n.member.Abstains(id) },
@@ -181,7 +181,7 @@ func (n *Node) watchReached() {
 	for id := range metaGroup {
 		if _, damaged := n.damaged.Load(id); damaged {
 			key := datadir.ReachedKey(id.String(), n.replicaID(id))
-			owed[key] = n.had[key]
+			owed[key] = n.reachedBefore[key]
 		}
 	}
 	r, err := datadir.StartReached(n.cfg.Dir, n.replicas(), owed)

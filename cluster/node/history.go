@@ -33,7 +33,7 @@ func (ls *liveSegments) prepareHistory(ctx context.Context, q *plan.Query, sch *
 		}
 		since, err := n.SegmentHistorySince(ctx, sch, x.Segment)
 		if err == nil {
-			err = history.Covers(x, segmentAsked(x, sch), since, n.Clock(sch))
+			err = history.Covers(x, segmentOf(x, sch), since, n.Clock(sch))
 		}
 		if _, dropped := errors.AsType[history.DroppedError](err); err != nil && (!dropped || !ls.keptInShards(ctx, sch, x)) {
 			return err
@@ -44,10 +44,10 @@ func (ls *liveSegments) prepareHistory(ctx context.Context, q *plan.Query, sch *
 
 // keptInShards says whether all shards can answer a question from the history that they keep for live segments.
 func (ls *liveSegments) keptInShards(ctx context.Context, sch *schema.Schema, x *plan.History) bool {
-	if ls.derivation() == 1 || x.Direct && x.Fn == plan.Stayed && x.From <= segmentAsked(x, sch).LiveSince {
+	if ls.derivation() == 1 || x.Direct && x.Fn == plan.Stayed && x.From <= segmentOf(x, sch).LiveSince {
 		return false
 	}
-	fragments, err := keptInspection.ask(ctx, ls.node, groupsOfBase(sch), sch, *x)
+	fragments, err := keptInspection.read(ctx, ls.node, groupsOfBase(sch), sch, *x)
 	return err == nil && !slices.Contains(fragments, false)
 }
 
@@ -67,8 +67,8 @@ func (g *dataGroup) recorded(sch *schema.Schema, x *plan.History) (rows []uint64
 	return nil, false
 }
 
-// segmentAsked returns the segment of a question, from the schema that it was bound to.
-func segmentAsked(x *plan.History, sch *schema.Schema) *schema.Segment {
+// segmentOf returns the segment of a question, from the schema that it was bound to.
+func segmentOf(x *plan.History, sch *schema.Schema) *schema.Segment {
 	return &sch.Segments[slices.IndexFunc(sch.Segments, func(seg schema.Segment) bool { return seg.ID == x.Segment })]
 }
 
@@ -87,9 +87,9 @@ func (n *Node) SegmentHistorySince(ctx context.Context, sch *schema.Schema, segm
 	var fragments []int64
 	var err error
 	if n.live.derivation() == 1 { // no feed is thinned, and some nodes may know only this question
-		fragments, err = sinceInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
+		fragments, err = sinceInspection.read(ctx, n, groupsOfBase(sch), sch, none{})
 	} else {
-		fragments, err = segmentSinceInspection.ask(ctx, n, groupsOfBase(sch), sch, segments)
+		fragments, err = segmentSinceInspection.read(ctx, n, groupsOfBase(sch), sch, segments)
 	}
 	return slices.Max(append(fragments, math.MinInt64)), err
 }
@@ -114,14 +114,14 @@ func completeSince(groups []*dataGroup, sch *schema.Schema, segments ...schema.S
 
 // historyRows answers a question about transitions for the shards of some groups (population.History).
 func (p *localFragment) historyRows(ctx context.Context, groups []*dataGroup, x *plan.History) ([][]uint64, error) {
-	asked := p.of
+	targets := p.of
 	if !slices.ContainsFunc(p.query.Relatives, func(r plan.Relative) bool { return !isHistory(r) }) { // no contact depends on another
-		asked = p.asked
+		targets = p.targets
 	}
-	seg := segmentAsked(x, p.schema)
+	seg := segmentOf(x, p.schema)
 	rows := make([][]uint64, len(groups))
 	err := p.n.live.eachHistory(ctx, groups, p.schema, func(ctx context.Context, i int, shard history.Shard) (err error) {
-		if slices.Contains(asked, groups[i].id) {
+		if slices.Contains(targets, groups[i].id) {
 			rows[i], err = p.n.live.timelines.Rows(ctx, shard, x, seg.LiveSince)
 		}
 		if errors.Is(err, feed.ErrExpired) {
@@ -143,7 +143,7 @@ func (n *Node) ContactHistory(ctx context.Context, sch *schema.Schema, id string
 		return history.Contact{}, nil
 	}
 	n.live.tryCatchUpLive(ctx, sch, groupsOfContacts([]string{id}, sch))
-	return transitionsInspection.askContact(ctx, n, id, sch, contactQuestion{ID: id, Limit: limit})
+	return transitionsInspection.readContact(ctx, n, id, sch, contactRequest{ID: id, Limit: limit})
 }
 
 // tryCatchUpLive is catchUpLive for a linearizable request. Where nothing can be written, as on a full disk, what is recorded is
@@ -154,7 +154,7 @@ func (ls *liveSegments) tryCatchUpLive(ctx context.Context, sch *schema.Schema, 
 	}
 }
 
-var transitionsInspection = inspection[contactQuestion, history.Contact]{"transitions", func(ctx context.Context, in inspected, q contactQuestion) (c history.Contact, err error) {
+var transitionsInspection = inspection[contactRequest, history.Contact]{"transitions", func(ctx context.Context, in inspected, q contactRequest) (c history.Contact, err error) {
 	err = in.n.live.eachHistory(ctx, in.groups, in.schema, func(ctx context.Context, _ int, shard history.Shard) (err error) {
 		c, err = shard.Contact(ctx, in.schema, q.ID, q.Limit)
 		return err
@@ -181,7 +181,7 @@ func (n *Node) CountLive(ctx context.Context, sch *schema.Schema, segments []sch
 		all[id] = &LiveCounts{Days: map[int64]feed.DayCount{}}
 	}
 	n.live.tryCatchUpLive(ctx, sch, groupsOfBase(sch))
-	fragments, err := liveCountInspection.ask(ctx, n, groupsOfBase(sch), sch, liveCountQuestion{segments, from})
+	fragments, err := liveCountInspection.read(ctx, n, groupsOfBase(sch), sch, liveCountRequest{segments, from})
 	for _, shard := range slices.Concat(fragments...) {
 		for i, t := range shard {
 			all[segments[i]].add(t)
@@ -190,13 +190,13 @@ func (n *Node) CountLive(ctx context.Context, sch *schema.Schema, segments []sch
 	return all, err
 }
 
-type liveCountQuestion struct {
+type liveCountRequest struct {
 	Segments []schema.SegmentID
 	From     int64 // a local day
 }
 
 // liveCountInspection answers by group and segment.
-var liveCountInspection = inspection[liveCountQuestion, [][]feed.Totals]{"live counts", func(ctx context.Context, in inspected, q liveCountQuestion) ([][]feed.Totals, error) {
+var liveCountInspection = inspection[liveCountRequest, [][]feed.Totals]{"live counts", func(ctx context.Context, in inspected, q liveCountRequest) ([][]feed.Totals, error) {
 	totals := make([][]feed.Totals, len(in.groups))
 	return totals, in.n.live.eachHistory(ctx, in.groups, in.schema, func(ctx context.Context, i int, shard history.Shard) error {
 		for _, id := range q.Segments {
@@ -231,9 +231,9 @@ func (n *Node) Transitions(sch *schema.Schema) (count uint64, bytes int64) {
 	return count, bytes
 }
 
-// eachHistory calls ask for those of the groups that have a feed of the base, as many at once as the node has workers. It does not
+// eachHistory calls run for those of the groups that have a feed of the base, as many at once as the node has workers. It does not
 // use the workers themselves, because it waits for files and for the groups.
-func (ls *liveSegments) eachHistory(ctx context.Context, groups []*dataGroup, sch *schema.Schema, ask func(context.Context, int, history.Shard) error) error {
+func (ls *liveSegments) eachHistory(ctx context.Context, groups []*dataGroup, sch *schema.Schema, run func(context.Context, int, history.Shard) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	errs, running := make([]error, len(groups)), make(chan struct{}, ls.node.cfg.Workers)
@@ -248,14 +248,14 @@ func (ls *liveSegments) eachHistory(ctx context.Context, groups []*dataGroup, sc
 		}
 		running <- struct{}{}
 		wg.Go(func() {
-			if errs[i] = engine.Guarded(func() error { return ask(ctx, i, shard) }); errs[i] != nil {
+			if errs[i] = engine.Guarded(func() error { return run(ctx, i, shard) }); errs[i] != nil {
 				cancel()
 			}
 			<-running
 		})
 	}
 	wg.Wait()
-	err := cause(errs)
+	err := rootCause(errs)
 	if errors.Is(err, feed.ErrClosed) || slices.ContainsFunc(groups, func(g *dataGroup) bool { return ls.node.local(g.id) != g }) {
 		err = engine.ErrShardClosed
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-type holdersQuestion struct {
+type holdersRequest struct {
 	Attr   schema.AttrID
 	Values []string
 }
@@ -17,9 +17,9 @@ type holdersAnswer struct {
 	Incomplete bool
 }
 
-var holdersInspection = inspection[holdersQuestion, holdersAnswer]{"holders", readHolders}
+var holdersInspection = inspection[holdersRequest, holdersAnswer]{"holders", readHolders}
 
-func readHolders(_ context.Context, in inspected, q holdersQuestion) (a holdersAnswer, _ error) {
+func readHolders(_ context.Context, in inspected, q holdersRequest) (a holdersAnswer, _ error) {
 	for _, g := range in.groups {
 		shard := g.sm.Shard(in.schema.Base)
 		if shard == nil {
@@ -38,7 +38,7 @@ func readHolders(_ context.Context, in inspected, q holdersQuestion) (a holdersA
 // Holders is engine.Shard.Holders for a base. Each shard keeps an index of the attribute from then on. It needs
 // catalog.VersionOfOrder.
 func (n *Node) Holders(ctx context.Context, sch *schema.Schema, attr schema.AttrID, values []string) (holders []engine.Holder, complete bool, err error) {
-	fragments, err := holdersInspection.ask(ctx, n, groupsOfBase(sch), sch, holdersQuestion{attr, values})
+	fragments, err := holdersInspection.read(ctx, n, groupsOfBase(sch), sch, holdersRequest{attr, values})
 	complete = true
 	for _, found := range fragments {
 		holders = append(holders, found.Holders...)

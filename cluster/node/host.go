@@ -18,15 +18,15 @@ import (
 type host struct{ n *Node }
 
 func (h host) IsOpen() bool                           { return h.n.isOpen() }
-func (h host) Every(interval time.Duration, f func()) { h.n.upkeep.every(interval, f) }
-func (h host) Go(f func())                            { h.n.upkeep.loops.Go(f) }
+func (h host) Every(interval time.Duration, f func()) { h.n.maintenance.every(interval, f) }
+func (h host) Go(f func())                            { h.n.maintenance.loops.Go(f) }
 func (h host) Replica(id groupID) *replica.Group      { return h.n.replicaOf(id) }
 func (h host) SyncCatalog(ctx context.Context) error  { return h.n.SyncCatalog(ctx) }
 func (h host) NeedVersion(version uint64) error       { return h.n.needVersion(version) }
 func (h host) PauseTriggers() (resume func())         { return h.n.delivery.Pause() }
 func (h host) MemoryFullError(server string) error    { return h.n.memoryFullError(server) }
 func (h host) Restoring() error                       { return h.n.restorer.Refusal() }
-func (h host) LocalLiveAlarms() []string              { return h.n.live.ownTroubles() }
+func (h host) LocalLiveAlarms() []string              { return h.n.live.localAlarms() }
 func (h host) LiveAlarms() []string                   { return h.n.live.alarms() }
 func (h host) BackupAlarms() []string                 { return h.n.backups.Alarms() }
 
@@ -96,7 +96,9 @@ func (h host) EraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) 
 }
 
 // FinishCatalogWork drops every segment and list that is being built, however new: after a restore nobody goes on with it.
-func (h host) FinishCatalogWork(ctx context.Context) error { return h.n.tidy(ctx, math.MaxInt64) }
+func (h host) FinishCatalogWork(ctx context.Context) error {
+	return h.n.finishPendingWork(ctx, math.MaxInt64)
+}
 
 func (h host) AfterRestore(f func())                          { h.n.restorer.Afterwards(f) }
 func (h host) NewestSchema(sch *schema.Schema) *schema.Schema { return h.n.newest(sch) }

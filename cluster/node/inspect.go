@@ -56,14 +56,14 @@ func (c inspection[Q, A]) serve(n *Node) {
 	})
 }
 
-// ask returns the answers of the fragments of some groups, or none.
-func (c inspection[Q, A]) ask(ctx context.Context, n *Node, ids []groupID, sch *schema.Schema, question Q) (answers []A, err error) {
+// read returns the answers of the fragments of some groups, or none.
+func (c inspection[Q, A]) read(ctx context.Context, n *Node, ids []groupID, sch *schema.Schema, args Q) (answers []A, err error) {
 	demand := consistency.Of(ctx).Demand()
 	var reached []progress
 	err = n.onFragments(ctx, ids, demand.Level, func(fragments []fragment) error {
 		answers, reached = make([]A, len(fragments)), make([]progress, len(fragments))
 		return eachFragment(ctx, fragments, func(ctx context.Context, i int) error {
-			a, err := c.askNode(ctx, n, fragments[i].node, inspectRequest[Q]{fragments[i].of, demand, sentSchema{local: sch}, question})
+			a, err := c.readFromNode(ctx, n, fragments[i].node, inspectRequest[Q]{fragments[i].of, demand, sentSchema{local: sch}, args})
 			answers[i], reached[i] = a.Answer, a.Progress
 			return err
 		})
@@ -77,16 +77,16 @@ func (c inspection[Q, A]) ask(ctx context.Context, n *Node, ids []groupID, sch *
 	return answers, nil
 }
 
-// askContact asks the group of one contact.
-func (c inspection[Q, A]) askContact(ctx context.Context, n *Node, id string, sch *schema.Schema, question Q) (a A, _ error) {
-	answers, err := c.ask(ctx, n, []groupID{groupOfContact([]byte(id), sch)}, sch, question)
+// readContact asks the group of one contact.
+func (c inspection[Q, A]) readContact(ctx context.Context, n *Node, id string, sch *schema.Schema, args Q) (a A, _ error) {
+	answers, err := c.read(ctx, n, []groupID{groupOfContact([]byte(id), sch)}, sch, args)
 	if err != nil {
 		return a, err
 	}
 	return answers[0], nil
 }
 
-func (c inspection[Q, A]) askNode(ctx context.Context, n *Node, node string, req inspectRequest[Q]) (a inspectAnswer[A], err error) {
+func (c inspection[Q, A]) readFromNode(ctx context.Context, n *Node, node string, req inspectRequest[Q]) (a inspectAnswer[A], err error) {
 	if node == n.id {
 		return c.call().Call(ctx, n.router, node, req)
 	}

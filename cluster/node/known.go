@@ -57,7 +57,7 @@ func (n *Node) Known(ctx context.Context, sch *schema.Schema, ids []string) ([]b
 	if len(ids) == 0 {
 		return known, nil
 	}
-	fragments, err := knownInspection.ask(ctx, n, groupsOfContacts(ids, sch), sch, ids)
+	fragments, err := knownInspection.read(ctx, n, groupsOfContacts(ids, sch), sch, ids)
 	if errors.Is(err, errNoInspection) { // during an upgrade
 		err = nil
 		for i := 0; i < len(ids) && err == nil; i++ {

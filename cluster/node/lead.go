@@ -22,10 +22,10 @@ import (
 // places replicas.
 
 const (
-	// tidyEvery is how often the catalog's leader of a cluster looks for what another node's failure left half done.
-	tidyEvery = time.Minute
-	// tidyRetry is how soon it tries again what it knows to be undone.
-	tidyRetry = time.Second
+	// pendingWorkEvery is how often the catalog's leader of a cluster looks for what another node's failure left half done.
+	pendingWorkEvery = time.Minute
+	// pendingWorkRetry is how soon it tries again what it knows to be undone.
+	pendingWorkRetry = time.Second
 	// buildingTime is how long another node may be filling a segment or a list before it is taken for cut off.
 	buildingTime = 24 * time.Hour
 )
@@ -44,7 +44,7 @@ func (n *Node) lead(term context.Context, id groupID) {
 		n.leadCatalog(ctx)
 	} else if g := n.local(id); g != nil {
 		for _, base := range g.sm.Bases() {
-			n.upkeep.poke(g, base)
+			n.maintenance.scheduleNow(g, base)
 		}
 	}
 }
@@ -77,12 +77,12 @@ func (n *Node) leadCatalog(ctx context.Context) {
 		default: // it has led the group before
 		}
 	}
-	for last := time.Now(); ctx.Err() == nil; _ = n.sleep(ctx, tidyRetry) {
-		if !n.schemas.lagging.Swap(false) && (!n.marker.InCluster() || time.Since(last) < tidyEvery) {
+	for last := time.Now(); ctx.Err() == nil; _ = n.sleep(ctx, pendingWorkRetry) {
+		if !n.schemas.lagging.Swap(false) && (!n.marker.InCluster() || time.Since(last) < pendingWorkEvery) {
 			continue
 		}
 		last = time.Now()
-		if err := n.tidy(ctx, n.cfg.Clock()-buildingTime.Milliseconds()); err != nil && ctx.Err() == nil {
+		if err := n.finishPendingWork(ctx, n.cfg.Clock()-buildingTime.Milliseconds()); err != nil && ctx.Err() == nil {
 			n.cfg.Logger.Warn("not all groups could be brought to the catalog; it is tried again", "err", err)
 			n.schemas.lagging.Store(true)
 		}
@@ -103,60 +103,60 @@ func (n *Node) startAlone(ctx context.Context) error {
 	if err := n.raiseCatalog(ctx, version); err != nil {
 		return err
 	}
-	return n.tidy(ctx, math.MaxInt64)
+	return n.finishPendingWork(ctx, math.MaxInt64)
 }
 
-// tidy finishes what is half done. Segments and lists whose building began before an instant are dropped.
-func (n *Node) tidy(ctx context.Context, unbuiltBefore int64) error {
+// finishPendingWork finishes what is half done. Segments and lists whose building began before an instant are dropped.
+func (n *Node) finishPendingWork(ctx context.Context, abandonedBefore int64) error {
 	for _, s := range n.cat.Bases() {
 		if !s.Converting() {
 			continue
 		}
-		if err := n.bringBase(ctx, nil, s.Base); err != nil {
+		if err := n.repairBase(ctx, nil, s.Base); err != nil {
 			return fmt.Errorf("take back a change of types in base %s: %w", s.Name, err)
 		}
 	}
-	if err := n.dropUnbuilt(ctx, unbuiltBefore); err != nil {
+	if err := n.dropAbandoned(ctx, abandonedBefore); err != nil {
 		n.cfg.Logger.Warn("segments or lists whose building was cut off could not be dropped; the next CREATE of their names does", "err", err)
 	}
 	n.delivery.SweepAllGuards(ctx)
 	return errors.Join(forGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error {
-		if err := n.bringToCatalog(ctx, id); err != nil {
+		if err := n.repairGroup(ctx, id); err != nil {
 			return fmt.Errorf("bring group %s to the catalog: %w", id, err)
 		}
 		return nil
 	}), n.raiseGroups(ctx))
 }
 
-// bringToCatalog removes a group's shards of bases that were dropped, and brings those that lag behind the catalog to its schema.
-func (n *Node) bringToCatalog(ctx context.Context, id groupID) error {
+// repairGroup removes a group's shards of bases that were dropped, and brings those that lag behind the catalog to its schema.
+func (n *Node) repairGroup(ctx context.Context, id groupID) error {
 	versions, err := shardsCall.Call(ctx, n.router, id, none{})
 	if err != nil {
 		return err
 	}
-	unborn := n.cat.NextBase() // before the bases: a catalog that is behind must not take a new base for a dropped one
+	nextBase := n.cat.NextBase() // before the bases: a catalog that is behind must not take a new base for a dropped one
 	for _, s := range n.cat.Bases() {
 		version, held := versions[s.Base]
 		delete(versions, s.Base)
 		if version < s.Version && (held || live.Any(s) && slices.Contains(groupsOfBase(s), id)) {
-			err = cmp.Or(err, n.bringBase(ctx, []groupID{id}, s.Base))
+			err = cmp.Or(err, n.repairBase(ctx, []groupID{id}, s.Base))
 		}
 	}
 	for base := range versions {
-		if base < unborn && err == nil {
+		if base < nextBase && err == nil {
 			_, err = n.everyGroup(ctx, []groupID{id}, writeRequest{Base: base}, &change.DropBase{})
 		}
 	}
 	return err
 }
 
-// bringBase takes back a failed change of types in a base, and brings its newest schema to some groups.
-func (n *Node) bringBase(ctx context.Context, groups []groupID, base schema.BaseID) error {
+// repairBase takes back a failed change of types in a base, and brings its newest schema to some groups.
+func (n *Node) repairBase(ctx context.Context, groups []groupID, base schema.BaseID) error {
 	n.schemas.ddl.Lock()
 	defer n.schemas.ddl.Unlock()
 	sch, err := n.schemas.settledSchema(ctx, base)
 	if err == nil {
-		_, err = n.schemas.tellSchema(ctx, groups, sch, false)
+		_, err = n.schemas.propagateSchema(ctx, groups, sch, false)
 	}
 	return err
 }

@@ -66,7 +66,7 @@ func (ls *liveSegments) tickHere(ctx context.Context, g *dataGroup, base schema.
 }
 
 // every calls f at an interval until upkeep stops.
-func (u *upkeep) every(interval time.Duration, f func()) {
+func (u *maintenance) every(interval time.Duration, f func()) {
 	u.loops.Go(func() {
 		ticker := time.NewTicker(interval)
 		defer ticker.Stop()
@@ -81,8 +81,8 @@ func (u *upkeep) every(interval time.Duration, f func()) {
 	})
 }
 
-// keepLive starts what live segments need beside writes. Each has a goroutine, so that a slow one holds no tick back.
-func (u *upkeep) keepLive() {
+// startLiveLoops starts what live segments need beside writes. Each has a goroutine, so that a slow one holds no tick back.
+func (u *maintenance) startLiveLoops() {
 	var ticks map[*live.Shard]*replica.Future
 	var renewed map[liveSegment]renewal
 	var idle map[openOperation]time.Duration
@@ -93,12 +93,12 @@ func (u *upkeep) keepLive() {
 	u.every(refreshEvery, func() { idle = u.endIdleOperations(idle) })
 	u.every(tickEvery, func() { u.n.live.stalls.Publish(u.ctx) })
 	u.every(refreshEvery, func() { u.n.live.stalls.NoteOverdue(u.ctx) })
-	u.every(refreshEvery, func() { failing = u.findTroubles(failing) })
+	u.every(refreshEvery, func() { failing = u.findLocalAlarms(failing) })
 	u.every(tickEvery, func() { u.n.WarmLive(u.ctx) })
 }
 
 // tick proposes a tick to each shard that needs one and has none on its way, and returns those that are. One that fails is due again.
-func (u *upkeep) tick(before map[*live.Shard]*replica.Future) map[*live.Shard]*replica.Future {
+func (u *maintenance) tick(before map[*live.Shard]*replica.Future) map[*live.Shard]*replica.Future {
 	pending := map[*live.Shard]*replica.Future{}
 	for _, g := range u.n.locals() {
 		for base, s := range g.sm.AllLive() {
@@ -122,15 +122,15 @@ func isDone(f *replica.Future) bool {
 	}
 }
 
-// bases remembers which bases have live segments, so that the others cost nothing until the catalog changes.
-type bases struct {
+// liveBases remembers which bases have live segments, so that the others cost nothing until the catalog changes.
+type liveBases struct {
 	mu       sync.Mutex
 	revision uint64
 	bases    []*schema.Schema
 }
 
 // of returns the bases of a catalog that have live segments. The slice is read only.
-func (l *bases) of(cat *catalog.Catalog) []*schema.Schema {
+func (l *liveBases) of(cat *catalog.Catalog) []*schema.Schema {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if revision := cat.Revision(); revision != l.revision { // read before the bases, so that no change is missed
@@ -140,17 +140,17 @@ func (l *bases) of(cat *catalog.Catalog) []*schema.Schema {
 	return l.bases
 }
 
-// tendsLive says whether this node should bring a base's live segments up to date now. To wait for a group without a leader would hold
+// maintainsLive says whether this node should bring a base's live segments up to date now. To wait for a group without a leader would hold
 // up the changes of all schemas.
-func (ls *liveSegments) tendsLive(sch *schema.Schema) bool {
+func (ls *liveSegments) maintainsLive(sch *schema.Schema) bool {
 	return ls.node.meta.Leads() && live.Any(sch) && !slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return ls.node.leaderOf(id) == "" })
 }
 
 // followTables brings rows of look-ups and lists to the groups, and whatever else they have missed. What fails is a stall, and is
 // tried again.
-func (u *upkeep) followTables() {
+func (u *maintenance) followTables() {
 	for _, sch := range u.live.of(u.n.cat) {
-		if u.n.live.tendsLive(sch) {
+		if u.n.live.maintainsLive(sch) {
 			u.n.live.checkLive(u.ctx, sch)
 		}
 	}

@@ -31,15 +31,15 @@ const (
 
 // liveSegments is the part of a Node that defines live segments, moves their clock, and notices when one stalls.
 type liveSegments struct {
-	node         *Node
-	cache        live.Cache
-	bases        sync.Map // of *liveBase, by schema.BaseID
-	timelines    history.Cache
-	conditions   contactsets.Cache
-	renewing     sync.Mutex // held while boundaries are renewed: older ones must not overtake those of an erasure
-	stalls       *stall.Tracker
-	troubles     atomic.Pointer[[]string] // see findTroubles
-	caughtUpOnce atomic.Bool              // the catalog has been up to date since the start
+	node            *Node
+	cache           live.Cache
+	bases           sync.Map // of *liveBase, by schema.BaseID
+	timelines       history.Cache
+	conditions      contactsets.Cache
+	renewing        sync.Mutex // held while boundaries are renewed: older ones must not overtake those of an erasure
+	stalls          *stall.Tracker
+	lastLocalAlarms atomic.Pointer[[]string] // see findLocalAlarms
+	caughtUpOnce    atomic.Bool              // the catalog has been up to date since the start
 }
 
 func (ls *liveSegments) serve() {
@@ -65,7 +65,7 @@ func (ls *liveSegments) serve() {
 	handleGroup(n, endOperationCall, endOperationHere)
 	handleGroup(n, keepOperationCall, keepOperationHere)
 	liveRowsCall.Handle(n.router, n.liveRowsHere)
-	handleGroup(n, playCall, ls.playHere)
+	handleGroup(n, dryRunCall, ls.dryRunHere)
 	handleGroup(n, seedCall, seedHere)
 	handleGroup(n, seedableCall, seedableHere)
 	handleGroup(n, liveStateCall, liveStateHere)
@@ -78,7 +78,7 @@ type liveBase struct {
 	term        uint64     // of the catalog's group: in another term another node may have told them
 	definitions *live.Definitions
 	schema      *schema.Schema            // that they are of; nil if they were taken from a group
-	told        [schema.Groups]*liveState // what each group has; nil if it must be asked
+	groupStates [schema.Groups]*liveState // what each group has; nil if it must be asked
 	// prepared are those of an edit that is on its way to the catalog.
 	prepared    *live.Definitions
 	preparedFor uint64 // the version that it makes
@@ -138,7 +138,7 @@ func (ls *liveSegments) lockLive(ctx context.Context, sch *schema.Schema) (*live
 			return nil, err
 		}
 		b.term, b.definitions, b.schema = term, st.definitions, nil
-		clear(b.told[:])
+		clear(b.groupStates[:])
 	}
 	return b, nil
 }
@@ -161,7 +161,7 @@ func (ls *liveSegments) liveSource(ctx context.Context, sch *schema.Schema) *liv
 		Failed: func(_ *schema.Segment, err error) error { return err },
 		Lost: func(x *plan.History) bool {
 			since, err := n.SegmentHistorySince(ctx, sch, x.Segment)
-			return err != nil || history.Lacks(x, segmentAsked(x, sch), since)
+			return err != nil || history.Lacks(x, segmentOf(x, sch), since)
 		},
 	}
 }
@@ -198,9 +198,9 @@ func (ls *liveSegments) prepareLive(ctx context.Context, next *schema.Schema) (d
 	}, nil
 }
 
-// tellLive brings groups to a schema with live segments, to the rows that its tables have now, and to new boundaries if there are any.
+// propagateLive brings groups to a schema with live segments, to the rows that its tables have now, and to new boundaries if there are any.
 // The caller holds ddl.
-func (ls *liveSegments) tellLive(ctx context.Context, groups []groupID, sch *schema.Schema, req writeRequest, renewed *live.Renewal) (change.Result, error) {
+func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch *schema.Schema, req writeRequest, renewed *live.Renewal) (change.Result, error) {
 	ctx = context.WithoutCancel(ctx) // the next update is made from the outcome of this one
 	b, err := ls.lockLive(ctx, sch)
 	if err != nil {
@@ -219,32 +219,32 @@ func (ls *liveSegments) tellLive(ctx context.Context, groups []groupID, sch *sch
 	if renewed == nil {
 		seeds.Reaches = b.definitions.Reaches(ls.node.Clock(sch))
 	}
-	turns := make(chan struct{}, max(1, ls.node.cfg.Workers-1)) // a core is left to writers
-	tell := func(id groupID) (res change.Result, err error) {
-		st := b.told[id]
-		if b.told[id] = nil; st == nil {
+	slots := make(chan struct{}, max(1, ls.node.cfg.Workers-1)) // a core is left to writers
+	send := func(id groupID) (res change.Result, err error) {
+		st := b.groupStates[id]
+		if b.groupStates[id] = nil; st == nil {
 			st, err = ls.liveStateOf(ctx, id, sch.Base, before)
 		}
 		if err == nil && !st.has(sch, b.definitions) {
-			ctx := ls.whyTold(ctx, st, sch)
-			turns <- struct{}{}
+			ctx := ls.operationContext(ctx, st, sch)
+			slots <- struct{}{}
 			if st.definitions == before {
 				res, err = ls.updateLive(ctx, id, sch, req, seeds, usual())
 			} else {
 				res, err = ls.updateLive(ctx, id, sch, req, seeds, live.Update(st.definitions, b.definitions, sch))
 			}
-			<-turns
+			<-slots
 		}
 		if err == nil {
-			b.told[id] = &liveState{Version: sch.Version, definitions: b.definitions}
+			b.groupStates[id] = &liveState{Version: sch.Version, definitions: b.definitions}
 		}
 		return res, err
 	}
 	return inParallel(groups, func(id groupID) (change.Result, error) {
-		res, err := tell(id)
+		res, err := send(id)
 		// A group refuses an update if one of the leader before has arrived late. It is asked again what it has.
 		if err != nil && refusal(err).Code == diag.Internal {
-			if res, err = tell(id); err == nil && req.Converts { // who got the misfits is not known
+			if res, err = send(id); err == nil && req.Converts { // who got the misfits is not known
 				err = catalog.ErrStale
 			}
 		}
@@ -308,28 +308,28 @@ func (b *liveBase) isOf(sch *schema.Schema) bool {
 	return b.schema != nil && b.schema.Version == sch.Version
 }
 
-// liveInStep says whether all groups of a base have what the catalog has of its live segments.
-func (ls *liveSegments) liveInStep(ctx context.Context, sch *schema.Schema) bool {
+// isPropagated says whether all groups of a base have what the catalog has of its live segments.
+func (ls *liveSegments) isPropagated(ctx context.Context, sch *schema.Schema) bool {
 	b, err := ls.lockLive(ctx, sch)
 	if err != nil {
 		return false
 	}
 	defer b.mu.Unlock()
 	return b.isOf(sch) && ls.isCurrent(b.definitions, sch) &&
-		!slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return !b.told[id].has(sch, b.definitions) })
+		!slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return !b.groupStates[id].has(sch, b.definitions) })
 }
 
-// syncLive is tellLive outside of a change of the schema, which must be the one to bring its own steps to the groups.
+// syncLive is propagateLive outside of a change of the schema, which must be the one to bring its own steps to the groups.
 func (ls *liveSegments) syncLive(ctx context.Context, sch *schema.Schema, renewed *live.Renewal) error {
 	n := ls.node
-	if sch = n.newest(sch); !live.Any(sch) || renewed == nil && ls.liveInStep(ctx, sch) {
+	if sch = n.newest(sch); !live.Any(sch) || renewed == nil && ls.isPropagated(ctx, sch) {
 		return nil
 	}
 	n.schemas.ddl.Lock()
 	defer n.schemas.ddl.Unlock()
 	sch, err := n.schemas.settledSchema(ctx, sch.Base)
 	if err == nil && live.Any(sch) {
-		_, err = ls.tellLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: sch.Base}, renewed)
+		_, err = ls.propagateLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: sch.Base}, renewed)
 	}
 	return err
 }

@@ -58,9 +58,9 @@ func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stal
 // failingAlarmAfter is for how long a trigger retries before that raises an alarm.
 const failingAlarmAfter = 2 * time.Second
 
-// findTroubles sets the alarms that only this node can know of, for its reports. It is given since when each trigger has failed, and
+// findLocalAlarms sets the alarms that only this node can know of, for its reports. It is given since when each trigger has failed, and
 // returns the same for now.
-func (u *upkeep) findTroubles(before map[uint64]time.Time) map[uint64]time.Time {
+func (u *maintenance) findLocalAlarms(before map[uint64]time.Time) map[uint64]time.Time {
 	n, failing := u.n, map[uint64]time.Time{}
 	var alarms []string
 	for _, sch := range u.live.of(n.cat) {
@@ -77,12 +77,12 @@ func (u *upkeep) findTroubles(before map[uint64]time.Time) map[uint64]time.Time 
 			alarms = append(alarms, fmt.Sprintf("the transitions of the base %s cannot be written to the disk of %s; its log says why", phrase.Name(sch.Name), n.member.NameOf(n.id)))
 		}
 	}
-	n.live.troubles.Store(new(someAlarms(alarms)))
+	n.live.lastLocalAlarms.Store(new(truncateAlarms(alarms)))
 	return failing
 }
 
-func (ls *liveSegments) ownTroubles() []string {
-	if alarms := ls.troubles.Load(); alarms != nil {
+func (ls *liveSegments) localAlarms() []string {
+	if alarms := ls.lastLocalAlarms.Load(); alarms != nil {
 		return *alarms
 	}
 	return nil
@@ -98,7 +98,7 @@ func (ls *liveSegments) alarms() (alarms []string) {
 	if !n.isOpen() {
 		return nil
 	}
-	for _, sch := range n.upkeep.live.of(n.cat) {
+	for _, sch := range n.maintenance.live.of(n.cat) {
 		stalls := n.Stalls(sch)
 		for i := 0; i < len(sch.Segments) && len(stalls) > 0; i++ {
 			if s, stalled := stalls[sch.Segments[i].ID]; stalled {
@@ -112,17 +112,17 @@ func (ls *liveSegments) alarms() (alarms []string) {
 			}
 		}
 	}
-	alarms = append(someAlarms(alarms), ls.ownTroubles()...)
+	alarms = append(truncateAlarms(alarms), ls.localAlarms()...)
 	return append(alarms, n.member.RemoteLiveAlarms()...)
 }
 
-const mostLiveAlarms = 20
+const maxLiveAlarms = 20
 
-func someAlarms(all []string) []string {
-	if len(all) <= mostLiveAlarms {
+func truncateAlarms(all []string) []string {
+	if len(all) <= maxLiveAlarms {
 		return all
 	}
-	return append(all[:mostLiveAlarms], fmt.Sprintf("%d more live segments and triggers cannot go on; SHOW SEGMENTS and SHOW TRIGGERS list them", len(all)-mostLiveAlarms))
+	return append(all[:maxLiveAlarms], fmt.Sprintf("%d more live segments and triggers cannot go on; SHOW SEGMENTS and SHOW TRIGGERS list them", len(all)-maxLiveAlarms))
 }
 
 // KeptFor returns the age of the oldest transition that this node's replicas keep of a base, and for how long back they have all

@@ -133,7 +133,7 @@ type openOperation struct {
 
 // endIdleOperations is given since when this node has led the shard of each open operation without a command of it, and returns the
 // same for now. It does not go by stamps: after a stop of the server, a load must have time to go on.
-func (u *upkeep) endIdleOperations(before map[openOperation]time.Duration) map[openOperation]time.Duration {
+func (u *maintenance) endIdleOperations(before map[openOperation]time.Duration) map[openOperation]time.Duration {
 	idle, now := map[openOperation]time.Duration{}, u.n.cfg.Elapsed()
 	for _, g := range slices.DeleteFunc(slices.Clone(u.n.locals()), func(g *dataGroup) bool { return !g.Leads() }) {
 		for base, s := range g.sm.AllLive() {

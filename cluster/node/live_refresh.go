@@ -29,7 +29,7 @@ func (ls *liveSegments) renewBoundaries(ctx context.Context, sch *schema.Schema,
 		return err
 	}
 	segments := slices.DeleteFunc(slices.Clone(d.Relative()), func(seg *schema.Segment) bool { return !due(seg) })
-	tell := func(command []byte) error {
+	send := func(command []byte) error {
 		if len(segments) == 0 || d.Derivation() < incremental.DerivationOfCauses {
 			return nil
 		}
@@ -46,7 +46,7 @@ func (ls *liveSegments) renewBoundaries(ctx context.Context, sch *schema.Schema,
 	}
 	// The round begins before any boundary is looked for, so that each group knows which of its writes they may lack.
 	round := rand.Uint64() | 1
-	if err := tell(live.BeginRound(round)); err != nil {
+	if err := send(live.BeginRound(round)); err != nil {
 		return note(segments, err)
 	}
 	var errs []error
@@ -62,7 +62,7 @@ func (ls *liveSegments) renewBoundaries(ctx context.Context, sch *schema.Schema,
 			renewed, ids = append(renewed, seg), append(ids, seg.ID)
 		}
 	}
-	return firstError(append(errs, note(renewed, tell(live.EndRound(round, ids)))))
+	return firstError(append(errs, note(renewed, send(live.EndRound(round, ids)))))
 }
 
 // unconfirmed returns what says whether transitions of a segment wait for new boundaries. The groups are asked at its first call; one
@@ -103,10 +103,10 @@ type liveSegment struct {
 
 // refresh renews the boundaries that are due, given when each was renewed last, and returns when each is now. They are due at
 // multiples of REFRESH, and earlier if transitions wait for them.
-func (u *upkeep) refresh(before map[liveSegment]renewal) map[liveSegment]renewal {
+func (u *maintenance) refresh(before map[liveSegment]renewal) map[liveSegment]renewal {
 	renewed := map[liveSegment]renewal{}
 	for _, sch := range u.live.of(u.n.cat) {
-		if !u.n.live.tendsLive(sch) {
+		if !u.n.live.maintainsLive(sch) {
 			continue
 		}
 		now, began, waiting := u.n.Clock(sch), u.n.cfg.Elapsed(), u.n.live.unconfirmed(u.ctx, sch)

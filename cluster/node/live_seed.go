@@ -71,7 +71,7 @@ func (ls *liveSegments) checkReaches(ctx context.Context, sch *schema.Schema, be
 			kept = max(kept, of[k])
 		}
 		x := &plan.History{Fn: r.Fn, Segment: r.Segment, From: r.From, To: clock}
-		if seg := segmentAsked(x, sch); history.Lacks(x, seg, kept) {
+		if seg := segmentOf(x, sch); history.Lacks(x, seg, kept) {
 			err = history.Dropped(x, seg, kept, clock)
 		}
 	}

@@ -86,21 +86,21 @@ type Config struct {
 
 // Node is this process's part of a cluster: the catalog, and any of the data groups. A node that is alone has and leads them all.
 type Node struct {
-	cfg     Config
-	id      string // a UUID
-	lock    *os.File
-	marker  datadir.MarkerFile
-	cat     *catalog.Catalog
-	catalog catalogMachine
-	meta    *replica.Group
-	data    [schema.Groups]atomic.Pointer[dataGroup]
-	alloc   *slab.Allocator // of all shards: small bases share what they do not fill
-	results *cache.Store
-	pool    *engine.Pool
-	upkeep  *upkeep
-	apart   int // tests ask the groups as if a node had so many of them; 0 is all
-	turns   turns
-	guards  guards
+	cfg               Config
+	id                string // a UUID
+	lock              *os.File
+	marker            datadir.MarkerFile
+	cat               *catalog.Catalog
+	catalog           catalogMachine
+	meta              *replica.Group
+	data              [schema.Groups]atomic.Pointer[dataGroup]
+	alloc             *slab.Allocator // of all shards: small bases share what they do not fill
+	results           *cache.Store
+	pool              *engine.Pool
+	maintenance       *maintenance
+	groupsPerFragment int // tests ask the groups as if a node had so many of them; 0 is all
+	activeScans       activeScans
+	limiters          limiters
 
 	disk      *replica.DiskGuard // nil if nothing is on disk
 	imageGate chan struct{}
@@ -140,11 +140,11 @@ type Node struct {
 
 	syncs, commits telemetry.Histogram // of all replicas
 
-	setBack setBacks
-	keep    *keepClock
-	reached *datadir.ReachedWriter // nil if nothing is on disk
-	losses  losses
-	had     map[string]uint64 // how far the replicas were before this start, by datadir.ReachedKey
+	setBack       clockSetbacks
+	retention     *retentionClock
+	reached       *datadir.ReachedWriter // nil if nothing is on disk
+	losses        losses
+	reachedBefore map[string]uint64 // how far the replicas were before this start, by datadir.ReachedKey
 }
 
 // Open recovers the node's groups, all at once. A node that is alone returns when they serve. A member of a cluster does not wait
@@ -154,14 +154,14 @@ func Open(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := newNode(withDefaults(cfg))
-	n.guards = newGuards(n.cfg)
+	n.limiters = newLimiters(n.cfg)
 	if err := n.open(); err != nil {
 		return nil, errors.Join(err, n.closeGroups())
 	}
 	n.watchReached()
 	n.pool = engine.NewTimedPool(n.cfg.Workers, n.cfg.Elapsed)
-	n.keep = newKeepClock(n.cfg.Clock(), n.newestBefore(), n.cfg.Elapsed())
-	n.upkeep = startUpkeep(n)
+	n.retention = newRetentionClock(n.cfg.Clock(), n.newestBefore(), n.cfg.Elapsed())
+	n.maintenance = startMaintenance(n)
 	n.member.WatchCapacity()
 	// Calls of other nodes have arrived since open, and are refused until here: their handlers need the fields above.
 	close(n.opened)
@@ -178,10 +178,10 @@ func Open(cfg Config) (*Node, error) {
 		n.backups.Start()
 	}
 	n.member.WatchCertificates()
-	n.upkeep.every(sweepConditionsEvery, n.live.conditions.Sweep)
-	n.upkeep.loops.Go(n.upkeep.tidyFeeds) // the replay has kept more, for it did not know the triggers
-	n.upkeep.every(tidyFeedsEvery, n.upkeep.tidyFeeds)
-	n.restorer.Afterwards(n.upkeep.keepLive)
+	n.maintenance.every(sweepConditionsEvery, n.live.conditions.Sweep)
+	n.maintenance.loops.Go(n.maintenance.tidyFeeds) // the replay has kept more, for it did not know the triggers
+	n.maintenance.every(tidyFeedsEvery, n.maintenance.tidyFeeds)
+	n.restorer.Afterwards(n.maintenance.startLiveLoops)
 	n.followCluster()
 	if err := n.member.FinishFounding(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
@@ -277,7 +277,7 @@ func (n *Node) openFolder() (err error) {
 	if n.id = n.marker.Read().Node; dir == "" {
 		return nil
 	}
-	if n.had = datadir.ReadReached(dir); len(n.had) == 0 && !n.cfg.Recover && !n.marker.InCluster() {
+	if n.reachedBefore = datadir.ReadReached(dir); len(n.reachedBefore) == 0 && !n.cfg.Recover && !n.marker.InCluster() {
 		if err := datadir.MissingGroup(dir); err != nil {
 			return err
 		}
@@ -345,8 +345,8 @@ func (n *Node) Close(ctx context.Context) error {
 	// The handover comes before stop, which ends the calls that it needs.
 	n.member.HandOver(ctx)
 	n.stop()
-	if n.upkeep != nil {
-		n.upkeep.stop()
+	if n.maintenance != nil {
+		n.maintenance.stop()
 	}
 	n.member.SaveWitnessed()
 	if n.pool != nil {

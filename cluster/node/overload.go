@@ -18,7 +18,7 @@ func payloadBytes(commands []replica.Proposal) (size int64) {
 // AdmitRows refuses a new batch while the groups of a cluster do not keep up. It is asked before any of the batch is written.
 func (n *Node) AdmitRows() error {
 	if n.pendingBytes.Load() < maxPendingBytes || n.network == nil {
-		return n.guards.writes.Admit(writesPerWorker * n.cfg.Workers)
+		return n.limiters.writes.Admit(writesPerWorker * n.cfg.Workers)
 	}
 	return diag.New(diag.Unavailable, diag.Span{}, "%d MiB of writes through this node are waiting to be replicated", n.pendingBytes.Load()>>20).
 		WithHint("nothing of this batch was written; send it again after a second").Because(diag.Overloaded)

@@ -17,7 +17,7 @@ import (
 // The write path of a node, from a change to its acknowledgement:
 //
 //  1. The coordinator, which is the node that the client called, splits the change by group and encodes each part as commands
-//     (write.go). In a cluster every command gets a producer, the client's or one of the node's sessions (once.go).
+//     (write.go). In a cluster every command gets a producer, the client's or one of the node's sessions (producer_session.go).
 //  2. It sends each group's commands to that group's leader. Small writes of concurrent clients are first collected into a round,
 //     in which they share log entries (propose_gather.go, propose_round.go). Small requests for the same node share a call
 //     (propose_bundle.go).
@@ -245,7 +245,7 @@ func (n *Node) enter(ctx context.Context, g *dataGroup, req *writeRequest) (leav
 		gate.Lock()
 		return gate.Unlock, nil
 	case req.Drops:
-		err = n.turns.keep(req.Base)
+		err = n.activeScans.pinShards(req.Base)
 	}
 	return func() {}, err
 }
@@ -277,9 +277,9 @@ func proposeEach(ctx context.Context, g *dataGroup, commands []replica.Proposal)
 func (n *Node) follow(g *dataGroup, base schema.BaseID, done change.Result) {
 	switch {
 	case done.Pending:
-		n.upkeep.poke(g, base)
+		n.maintenance.scheduleNow(g, base)
 	case done.Events+done.Objects+done.Removed > 0:
-		n.upkeep.later(g, base)
+		n.maintenance.scheduleLater(g, base)
 	}
 }
 

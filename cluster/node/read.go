@@ -18,20 +18,20 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// gone says of a statement whose shards or replicas were closed under it what that means to its user.
-func gone(err error) error {
+// explainClosed says of a statement whose shards or replicas were closed under it what that means to its user.
+func explainClosed(err error) error {
 	switch {
 	case errors.Is(err, engine.ErrShardClosed):
 		return diag.New(diag.Unavailable, diag.Span{}, "the base was dropped, or the server is stopping, while the statement ran")
 	case misrouted(err) && !errors.Is(err, engine.ErrPoolClosed):
-		return unread(err)
+		return readRefusal(err)
 	}
 	return err
 }
 
-// groupsAsked returns the groups that a plan must ask, in order: those that hold the contacts that the plan names, if it does,
+// targetGroups returns the groups that a plan must ask, in order: those that hold the contacts that the plan names, if it does,
 // else all of the base.
-func groupsAsked(q *plan.Query, sch *schema.Schema) []groupID {
+func targetGroups(q *plan.Query, sch *schema.Schema) []groupID {
 	ids, ok := q.Asks()
 	if !ok {
 		return groupsOfBase(sch)
@@ -75,8 +75,8 @@ func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, em
 		return err
 	}
 	defer r.close()
-	if shards, ok := r.unmoving(); ok {
-		return gone(n.stream(r.streaming(ctx), q, sch, shards, emit))
+	if shards, ok := r.localShards(); ok {
+		return explainClosed(n.stream(r.streaming(ctx), q, sch, shards, emit))
 	}
 	return r.rows(ctx, emit, func() error { return nil })
 }
@@ -95,7 +95,7 @@ func (n *Node) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, us
 func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) error) (partial, error) {
 	n.openReservation(ctx, t)
 	defer t.memory.ReleaseAll()
-	j := &joiner{op: t.op, query: t.query, account: t.account(), emit: emit}
+	j := &resultMerger{op: t.op, query: t.query, account: t.account(), emit: emit}
 	defer j.reset()
 	admitted := false
 	attempt := func() error {
@@ -117,7 +117,7 @@ func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) erro
 	}
 	err := attempt()
 	if admitted && admission.IsRefusal(err) { // it waits without memory and without a place in the queue
-		err = n.guards.memory.Retry(ctx, t.schema.Base, err, attempt)
+		err = n.limiters.memory.Retry(ctx, t.schema.Base, err, attempt)
 	}
 	if err == nil && emit != nil {
 		err = j.finish()
@@ -128,8 +128,8 @@ func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) erro
 	return j.total, nil
 }
 
-func (n *Node) evaluateFragments(ctx context.Context, t *task, j *joiner) error {
-	return n.read(ctx, t, func(r *reading) error {
+func (n *Node) evaluateFragments(ctx context.Context, t *task, j *resultMerger) error {
+	return n.read(ctx, t, func(r *openRead) error {
 		defer r.close()
 		j.reset()
 		partials := make([]partial, len(r.opened))
@@ -144,8 +144,8 @@ func (n *Node) evaluateFragments(ctx context.Context, t *task, j *joiner) error 
 	})
 }
 
-// joiner makes one answer of those of the fragments.
-type joiner struct {
+// resultMerger makes one answer of those of the fragments.
+type resultMerger struct {
 	op      readOp
 	query   *plan.Query
 	account reserve.Account
@@ -159,7 +159,7 @@ type joiner struct {
 }
 
 // reset forgets what was added.
-func (j *joiner) reset() {
+func (j *resultMerger) reset() {
 	if j.ranked != nil {
 		j.ranked.Close()
 	}
@@ -167,7 +167,7 @@ func (j *joiner) reset() {
 	j.total, j.groups, j.ranked = partial{}, nil, nil
 }
 
-func (j *joiner) groupMerger() *answer.GroupMerger {
+func (j *resultMerger) groupMerger() *answer.GroupMerger {
 	if j.groups == nil {
 		j.groups = answer.NewGroupMerger(j.query, 1, j.emit)
 		j.groups.ReserveFrom(j.account)
@@ -175,7 +175,7 @@ func (j *joiner) groupMerger() *answer.GroupMerger {
 	return j.groups
 }
 
-func (j *joiner) add(id groupID, rec arrow.Record) error {
+func (j *resultMerger) add(id groupID, rec arrow.Record) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.op == opAffinity {
@@ -191,7 +191,7 @@ func (j *joiner) add(id groupID, rec arrow.Record) error {
 	return j.ranked.Add(int(id), rec)
 }
 
-func (j *joiner) join(p partial) error {
+func (j *resultMerger) join(p partial) error {
 	j.total.rows += p.rows
 	if p.overall != nil {
 		j.total.overall = p.overall
@@ -211,7 +211,7 @@ func (j *joiner) join(p partial) error {
 }
 
 // sortGroups is the last step that may be refused memory.
-func (j *joiner) sortGroups(ctx context.Context) error {
+func (j *resultMerger) sortGroups(ctx context.Context) error {
 	if !j.query.Grouped || j.emit == nil {
 		return nil
 	}
@@ -220,7 +220,7 @@ func (j *joiner) sortGroups(ctx context.Context) error {
 }
 
 // finish hands the answer's rows to emit.
-func (j *joiner) finish() (err error) {
+func (j *resultMerger) finish() (err error) {
 	if j.op == opAffinity {
 		return j.whole.send(j.emit)
 	}

@@ -27,8 +27,8 @@ func (n *Node) DeleteEvents(ctx context.Context, q *plan.Query, sch *schema.Sche
 	}
 	defer r.close()
 	step := n.NewStep(live.Operation{Cause: transition.Write})
-	for _, id := range r.asked {
-		err = r.turn(ctx, id, -1, func(p output) error {
+	for _, id := range r.targets {
+		err = r.scanGroup(ctx, id, -1, func(p output) error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}

@@ -36,7 +36,7 @@ func TestReplayCachesOnlyWhomItTouches(t *testing.T) {
 	check(nil, n.Close(withoutImages))
 
 	n = newNode(withDefaults(cfg)) // as Open, but nothing warms the caches
-	n.guards = newGuards(n.cfg)
+	n.limiters = newLimiters(n.cfg)
 	defer n.closeGroups()
 	check(nil, n.open())
 	s := n.local(g.id).sm.Live(sch.Base)

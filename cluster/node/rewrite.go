@@ -57,7 +57,7 @@ func (n *Node) rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, p
 	for _, s := range r.fragments {
 		queue := make(chan groupID, len(s.of))
 		for _, id := range s.of {
-			if slices.Contains(r.asked, id) {
+			if slices.Contains(r.targets, id) {
 				queue <- id
 			}
 		}
@@ -82,11 +82,11 @@ func (n *Node) rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, p
 		}
 	}
 	wg.Wait()
-	return sum(results), cause(errs)
+	return sum(results), rootCause(errs)
 }
 
-// cause returns the error that was the first: those of groups that were ended for its sake say only that.
-func cause(errs []error) error {
+// rootCause returns the error that was the first: those of groups that were ended for its sake say only that.
+func rootCause(errs []error) error {
 	first := firstError(errs)
 	if rpc.IsOutcomeUnknown(first) {
 		return first
@@ -106,10 +106,10 @@ func isCanceled(err error) bool {
 
 // rewriteGroup changes the contacts of one group. It runs on its own goroutine, not on a worker of the pool,
 // because it waits for the log.
-func (n *Node) rewriteGroup(ctx context.Context, r *reading, id groupID, part partMaker) (total Written, err error) {
+func (n *Node) rewriteGroup(ctx context.Context, r *openRead, id groupID, part partMaker) (total Written, err error) {
 	// A write that was begun is waited for, so that what is said to be changed is changed, and nothing else.
 	writing := context.WithoutCancel(ctx)
-	err = r.turn(ctx, id, -1, func(p output) error {
+	err = r.scanGroup(ctx, id, -1, func(p output) error {
 		rec := p.record
 		for at := int64(0); at < rec.NumRows(); at += rewriteRows {
 			if err := ctx.Err(); err != nil {

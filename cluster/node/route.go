@@ -31,7 +31,7 @@ const metaGroup = rpc.MetaGroup
 func misrouted(err error) bool          { return rpc.Misrouted(err) }
 func mayHaveTakenEffect(err error) bool { return rpc.MayHaveTakenEffect(err) }
 func refusal(err error) *diag.Error     { return rpc.WriteRefusal(err) }
-func unread(err error) error            { return rpc.ReadRefusal(err) }
+func readRefusal(err error) error       { return rpc.ReadRefusal(err) }
 func firstError(errs []error) error     { return rpc.FirstError(errs) }
 
 func groupOfContact(id []byte, sch *schema.Schema) groupID { return rpc.GroupOfContact(id, sch) }
@@ -56,8 +56,8 @@ func (n *Node) serveCalls() {
 	n.member.HandleCalls()
 }
 
-// travelling are the errors that errors.Is still finds when they come from another node.
-var travelling = []error{
+// wireErrors are the errors that errors.Is still finds when they come from another node.
+var wireErrors = []error{
 	replica.ErrNotLeader, replica.ErrOutcomeUnknown, replica.ErrClosed, replica.ErrPoisoned, replica.ErrFatal, replica.ErrDiskFull,
 	engine.ErrShardClosed, engine.ErrPoolClosed, membership.ErrRemoved, membership.ErrCopy, errOtherSchema, wire.ErrOtherTable,
 	feed.ErrExpired, feed.ErrAhead, feed.ErrClosed, backups.ErrHoldExpired,
@@ -79,7 +79,7 @@ func (n *Node) SyncCatalog(ctx context.Context) error {
 		return nil
 	}
 	if err := n.router.Retry(ctx, metaGroup, func() error { return n.meta.ReadIndex(ctx) }); err != nil {
-		return unread(err)
+		return readRefusal(err)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (n *Node) syncCatalogAsLeader(ctx context.Context, g *replica.Group) error 
 	case !leads || err != nil && n.meta.Withdrawn():
 		return replica.ErrNotLeader
 	case err != nil:
-		return unread(err)
+		return readRefusal(err)
 	}
 	return nil
 }

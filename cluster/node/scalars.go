@@ -17,7 +17,7 @@ type Scalar struct {
 	I int64
 }
 
-type scalarsQuestion struct {
+type scalarsRequest struct {
 	IDs   []string
 	Attrs []schema.AttrID
 }
@@ -28,9 +28,9 @@ type foundScalars struct {
 	Values  []Scalar
 }
 
-var scalarsInspection = inspection[scalarsQuestion, foundScalars]{"scalars", readScalars}
+var scalarsInspection = inspection[scalarsRequest, foundScalars]{"scalars", readScalars}
 
-func readScalars(_ context.Context, in inspected, q scalarsQuestion) (found foundScalars, err error) {
+func readScalars(_ context.Context, in inspected, q scalarsRequest) (found foundScalars, err error) {
 	found.Values = make([]Scalar, 0, len(q.IDs)*len(q.Attrs))
 	var buf column.TextBuffer
 	err = in.eachContact(q.IDs, func(i int, view *storage.View, row uint32) {
@@ -56,7 +56,7 @@ func (n *Node) Scalars(ctx context.Context, sch *schema.Schema, ids []string, at
 	if len(ids) == 0 {
 		return nil
 	}
-	fragments, err := scalarsInspection.ask(ctx, n, groupsOfContacts(ids, sch), sch, scalarsQuestion{ids, attrs})
+	fragments, err := scalarsInspection.read(ctx, n, groupsOfContacts(ids, sch), sch, scalarsRequest{ids, attrs})
 	for _, found := range fragments {
 		for k, i := range found.Indexes {
 			each(i, found.Values[k*len(attrs):][:len(attrs)])
@@ -76,7 +76,7 @@ func (n *Node) Hashes(ctx context.Context, sch *schema.Schema, ids []string) (ma
 	if len(ids) == 0 {
 		return all, nil
 	}
-	fragments, err := hashesInspection.ask(ctx, n, groupsOfContacts(ids, sch), sch, ids)
+	fragments, err := hashesInspection.read(ctx, n, groupsOfContacts(ids, sch), sch, ids)
 	for _, hashes := range fragments {
 		maps.Copy(all, hashes)
 	}

@@ -35,7 +35,7 @@ type schemaChanger struct {
 func (sc *schemaChanger) serve() {
 	n := sc.node
 	changeSchemaCall.Handle(n.router, sc.changeSchemaHere)
-	handleGroup(n, shardsCall, shardVersions)
+	handleGroup(n, shardsCall, shardVersionsHere)
 	handleGroup(n, raiseCall, func(ctx context.Context, g *dataGroup, version uint64) (none, error) {
 		return none{}, g.Raise(ctx, version)
 	})
@@ -103,7 +103,7 @@ func (sc *schemaChanger) changeSchemaHere(ctx context.Context, req schemaChange)
 	if err != nil {
 		return a, err
 	}
-	sc.node.live.tellEarlier(ctx, now.Base, req.Operation)
+	sc.node.live.propagateEarlier(ctx, now.Base, req.Operation)
 	switch {
 	case now.Version != req.From.Version:
 		a.Schema.value, err = sc.finishEarlier(ctx, now, req)
@@ -127,8 +127,8 @@ func (sc *schemaChanger) finishEarlier(ctx context.Context, now *schema.Schema, 
 		return nil, cmp.Or[error](err, catalog.ErrStale)
 	}
 	earlier, _ := sc.node.catalog.recent.Find(req.Command.Producer).(catalogResult)
-	_, err = sc.tellSchema(ctx, groupsOfBase(now), now, true)
-	return cmp.Or(earlier.Schema, now), committed(err)
+	_, err = sc.propagateSchema(ctx, groupsOfBase(now), now, true)
+	return cmp.Or(earlier.Schema, now), explainCommitted(err)
 }
 
 // replace is commitChange for an edit that the catalog's leader has made itself, to finish or take back the one before.
@@ -164,13 +164,13 @@ func (sc *schemaChanger) commitChange(ctx context.Context, now *schema.Schema, r
 	next := res.value.Schema
 	// Who begins a change of types tells the groups itself, and needs their answer.
 	if dropping := drops(now, next); !next.Converting() && (dropping || live.Any(now) || live.Any(next)) {
-		_, err = sc.tellSchema(ctx, groupsOfBase(next), next, dropping)
+		_, err = sc.propagateSchema(ctx, groupsOfBase(next), next, dropping)
 	}
-	return next, committed(err)
+	return next, explainCommitted(err)
 }
 
-// committed says of a group that could not be told that the change of the catalog stands.
-func committed(err error) error {
+// explainCommitted says of a group that could not be told that the change of the catalog stands.
+func explainCommitted(err error) error {
 	known, ok := errors.AsType[*diag.Error](err)
 	if !ok || known.Code != diag.Unavailable {
 		return err
@@ -179,13 +179,13 @@ func committed(err error) error {
 		WithHint("do not repeat it: the group gets it when it is back").Because(diag.OutcomeUnknown)
 }
 
-// tellSchema brings a schema to those of the groups that have a shard of its base. With live segments or a change of types it goes to
+// propagateSchema brings a schema to those of the groups that have a shard of its base. With live segments or a change of types it goes to
 // all of them. The caller holds ddl.
-func (sc *schemaChanger) tellSchema(ctx context.Context, groups []groupID, sch *schema.Schema, dropping bool) (res change.Result, err error) {
+func (sc *schemaChanger) propagateSchema(ctx context.Context, groups []groupID, sch *schema.Schema, dropping bool) (res change.Result, err error) {
 	n := sc.node
 	req := writeRequest{Base: sch.Base, Converts: sch.Converting(), Drops: dropping}
 	if live.Any(sch) {
-		res, err = n.live.tellLive(ctx, groups, sch, req, nil)
+		res, err = n.live.propagateLive(ctx, groups, sch, req, nil)
 	} else {
 		n.live.bases.Delete(sch.Base)
 		req.IfHeld = !req.Converts
@@ -197,7 +197,7 @@ func (sc *schemaChanger) tellSchema(ctx context.Context, groups []groupID, sch *
 	return res, err
 }
 
-func shardVersions(ctx context.Context, g *dataGroup, _ none) (map[schema.BaseID]uint64, error) {
+func shardVersionsHere(ctx context.Context, g *dataGroup, _ none) (map[schema.BaseID]uint64, error) {
 	if err := g.ReadIndex(ctx); err != nil {
 		return nil, err
 	}

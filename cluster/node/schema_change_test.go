@@ -59,7 +59,7 @@ func TestLateUpdateOfLiveSegments(t *testing.T) {
 			t.Fatal(name, err)
 		}
 		b, _ := n.live.lockLive(t.Context(), sch)
-		b.told[groupsOfBase(sch)[0]] = &liveState{}
+		b.groupStates[groupsOfBase(sch)[0]] = &liveState{}
 		b.mu.Unlock()
 	}
 }

@@ -65,7 +65,7 @@ func (n *Node) PublishSegment(ctx context.Context, base schema.BaseID, id schema
 	n.schemas.editing.Lock()
 	defer n.schemas.editing.Unlock()
 	for {
-		now, seg, err := n.building(base, id)
+		now, seg, err := n.buildingSegment(base, id)
 		if err != nil {
 			return nil, err
 		}
@@ -83,8 +83,8 @@ func segmentCommandOf(now *schema.Schema, op catalog.Op, id schema.SegmentID) *c
 	return &catalogCommand{Op: op, Base: now.Base, Name: now.Name, Change: &catalog.SegmentChange{Version: now.Version, ID: id}}
 }
 
-// building returns a segment that is being built and its base's newest schema.
-func (n *Node) building(base schema.BaseID, id schema.SegmentID) (*schema.Schema, *schema.Segment, error) {
+// buildingSegment returns a segment that is being built and its base's newest schema.
+func (n *Node) buildingSegment(base schema.BaseID, id schema.SegmentID) (*schema.Schema, *schema.Segment, error) {
 	for _, s := range n.cat.Bases() {
 		if s.Base != base {
 			continue
@@ -106,7 +106,7 @@ func (n *Node) DropBuilding(ctx context.Context, base schema.BaseID, id schema.S
 	n.schemas.editing.Lock()
 	defer n.schemas.editing.Unlock()
 	for {
-		now, _, err := n.building(base, id)
+		now, _, err := n.buildingSegment(base, id)
 		if err != nil {
 			return nil // gone, or with its base
 		}
@@ -117,8 +117,8 @@ func (n *Node) DropBuilding(ctx context.Context, base schema.BaseID, id schema.S
 	}
 }
 
-// dropUnbuilt drops the segments and lists whose building began before an instant and was cut off: nobody goes on with them.
-func (n *Node) dropUnbuilt(ctx context.Context, before int64) error {
+// dropAbandoned drops the segments and lists whose building began before an instant and was cut off: nobody goes on with them.
+func (n *Node) dropAbandoned(ctx context.Context, before int64) error {
 	for _, s := range n.cat.Bases() {
 		for i := range s.Tables {
 			if !s.Tables[i].Building || s.Tables[i].Created >= before {

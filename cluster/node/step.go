@@ -82,13 +82,13 @@ func (n *Node) CloseOperation(ctx context.Context, sch *schema.Schema, id uint64
 	if !n.HoldsTransitions(n.newest(sch)) {
 		return nil, nil
 	}
-	_, untold := syncLiveCall.Call(ctx, n.router, refOf(n.newest(sch)))
+	_, notPropagated := syncLiveCall.Call(ctx, n.router, refOf(n.newest(sch)))
 	moved, err := n.EndOperation(ctx, sch, id)
-	switch err = cmp.Or(untold, err); {
+	switch err = cmp.Or(notPropagated, err); {
 	case err == nil:
 		return moved, nil
-	case untold != nil && n.cat.LastOperation(sch.Base).ID == id:
-		return moved, errUntold(untold)
+	case notPropagated != nil && n.cat.LastOperation(sch.Base).ID == id:
+		return moved, errNotPropagated(notPropagated)
 	}
 	return moved, diag.New(diag.Unavailable, diag.Span{}, "the change is made, but a group could not be told that it is complete (%s)", refusal(err).Msg).
 		WithHint("do not repeat it: the group records its transitions a minute after it is back").Because(diag.OutcomeUnknown)
@@ -128,18 +128,18 @@ func (ls *liveSegments) noteOperation(ctx context.Context, sch *schema.Schema, c
 	return op
 }
 
-// tellEarlier comes before the catalog takes a change under an operation. It brings the groups what another one has changed, which would
+// propagateEarlier comes before the catalog takes a change under an operation. It brings the groups what another one has changed, which would
 // else reach them as a part of this one. A group that cannot be told must not hold up the change. The caller holds ddl.
-func (ls *liveSegments) tellEarlier(ctx context.Context, base schema.BaseID, next live.Operation) {
+func (ls *liveSegments) propagateEarlier(ctx context.Context, base schema.BaseID, next live.Operation) {
 	sch := ls.node.cat.BaseByID(base)
-	if sch != nil && !sch.Converting() && ls.node.cat.LastOperation(base) != next && ls.tendsLive(sch) && !ls.liveInStep(ctx, sch) {
-		_, _ = ls.tellLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: base}, nil)
+	if sch != nil && !sch.Converting() && ls.node.cat.LastOperation(base) != next && ls.maintainsLive(sch) && !ls.isPropagated(ctx, sch) {
+		_, _ = ls.propagateLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: base}, nil)
 	}
 }
 
-// whyTold returns the context under which a group is brought from its state to a schema and its rows: that of the operation which has
+// operationContext returns the context under which a group is brought from its state to a schema and its rows: that of the operation which has
 // changed them, whoever does the telling.
-func (ls *liveSegments) whyTold(ctx context.Context, st *liveState, sch *schema.Schema) context.Context {
+func (ls *liveSegments) operationContext(ctx context.Context, st *liveState, sch *schema.Schema) context.Context {
 	if st.Version >= sch.Version && st.definitions.Follows(ls.node.Tables(sch)) {
 		return WithOperation(ctx, live.Operation{})
 	}

@@ -16,7 +16,7 @@ import (
 // may take his time: a client that reads slowly keeps no worker from other statements.
 func (n *Node) stream(ctx context.Context, q *plan.Query, sch *schema.Schema, shards []*engine.Shard, emit func(arrow.Record) error) error {
 	if engine.AsksForOne(q) {
-		for _, s := range shards { // at most one: see groupsAsked
+		for _, s := range shards { // at most one: see targetGroups
 			if err := s.Select(ctx, q, sch, emit); err != nil {
 				return err
 			}
@@ -41,8 +41,8 @@ type encoded struct {
 // buffers are those of pieces that were written, for the next of whatever answer: they are megabytes each.
 var buffers sync.Pool
 
-// largestBuffer is the most that is kept of one.
-const largestBuffer = 16 << 20
+// maxBufferBytes is the most that is kept of one.
+const maxBufferBytes = 16 << 20
 
 // Stream is Select for a plan that Streams, whose rows leave as bytes: encode appends those of a record, which
 // is valid during the call, and is called by many workers at once; write gets the pieces in order, on the
@@ -71,31 +71,31 @@ func (n *Node) Stream(ctx context.Context, q *plan.Query, sch *schema.Schema, be
 	}
 	use := func(e encoded) error {
 		err := write(*e.bytes, e.rows)
-		if err == nil && cap(*e.bytes) <= largestBuffer {
+		if err == nil && cap(*e.bytes) <= maxBufferBytes {
 			buffers.Put(e.bytes)
 		}
 		return err
 	}
-	if shards, ok := r.unmoving(); ok {
-		return gone(engine.Stream(r.streaming(ctx), n.pool, shards, q, sch, toBytes, use))
+	if shards, ok := r.localShards(); ok {
+		return explainClosed(engine.Stream(r.streaming(ctx), n.pool, shards, q, sch, toBytes, use))
 	}
 	return r.encodeRows(ctx, toBytes, use)
 }
 
-// unmoving returns the shards of a node that is alone. They are read as one stream, in which the workers run ahead into the next shard.
-func (r *reading) unmoving() ([]*engine.Shard, bool) {
+// localShards returns the shards of a node that is alone. They are read as one stream, in which the workers run ahead into the next shard.
+func (r *openRead) localShards() ([]*engine.Shard, bool) {
 	if r.n.network != nil || len(r.opened) > 1 {
 		return nil, false
 	}
-	_, shards := r.opened[0].(*localFragment).held(r.asked)
+	_, shards := r.opened[0].(*localFragment).shardsOf(r.targets)
 	return shards, true
 }
 
 // rows hands out the rows of one group after the other, as one node would, and calls flush after each.
-func (r *reading) rows(ctx context.Context, emit func(arrow.Record) error, flush func() error) (err error) {
+func (r *openRead) rows(ctx context.Context, emit func(arrow.Record) error, flush func() error) (err error) {
 	left := r.query.Limit
-	for i := 0; i < len(r.asked) && left != 0 && err == nil; i++ {
-		err = r.turn(ctx, r.asked[i], left, func(p output) error {
+	for i := 0; i < len(r.targets) && left != 0 && err == nil; i++ {
+		err = r.scanGroup(ctx, r.targets[i], left, func(p output) error {
 			switch {
 			case left < 0:
 				return emit(p.record)
@@ -117,7 +117,7 @@ func (r *reading) rows(ctx context.Context, emit func(arrow.Record) error, flush
 var errLimitReached = errors.New("the answer has all its rows")
 
 // encodeRows is rows with a record for each worker encoded at once.
-func (r *reading) encodeRows(ctx context.Context, encode func(arrow.Record) (encoded, error), use func(encoded) error) error {
+func (r *openRead) encodeRows(ctx context.Context, encode func(arrow.Record) (encoded, error), use func(encoded) error) error {
 	var waiting []arrow.Record
 	release := func() {
 		for _, rec := range waiting {

@@ -31,7 +31,7 @@ type liveRows struct {
 func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
 	pieces, sch := splitRows(ch), n.cat.BaseByID(base)
 	if sch == nil || !live.Reads(sch, id) || !n.HoldsTransitions(sch) {
-		return n.changeAndTell(ctx, base, id, pieces, n.proposeCatalog)
+		return n.changeAndPropagate(ctx, base, id, pieces, n.proposeCatalog)
 	}
 	switch op := n.live.operationOf(ctx, sch); {
 	case op.ID != 0:
@@ -43,7 +43,7 @@ func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.Tab
 		_, unended := step.End(ctx)
 		return done, cmp.Or(err, unended)
 	}
-	return n.changeAndTell(ctx, base, id, pieces, n.proposeLiveRows)
+	return n.changeAndPropagate(ctx, base, id, pieces, n.proposeLiveRows)
 }
 
 type proposeFunc func(context.Context, *catalogCommand) (catalogResult, error)
@@ -62,8 +62,8 @@ func changeEach(ctx context.Context, base schema.BaseID, id schema.TableID, piec
 	return total, nil
 }
 
-// changeAndTell returns when all groups have the changed rows, if a live segment reads them.
-func (n *Node) changeAndTell(ctx context.Context, base schema.BaseID, id schema.TableID, pieces []*tables.Change, propose proposeFunc) (tables.Done, error) {
+// changeAndPropagate returns when all groups have the changed rows, if a live segment reads them.
+func (n *Node) changeAndPropagate(ctx context.Context, base schema.BaseID, id schema.TableID, pieces []*tables.Change, propose proposeFunc) (tables.Done, error) {
 	done, err := changeEach(ctx, base, id, pieces, propose)
 	if err != nil {
 		return done, err
@@ -77,10 +77,10 @@ func (n *Node) changeAndTell(ctx context.Context, base schema.BaseID, id schema.
 	if err == nil || ctx.Err() != nil {
 		return done, err
 	}
-	return done, errUntold(err)
+	return done, errNotPropagated(err)
 }
 
-func errUntold(cause error) error {
+func errNotPropagated(cause error) error {
 	return diag.New(diag.Unavailable, diag.Span{}, "the change is made, but not all groups could be told, so their live segments may still go by what was before (%s)", refusal(cause).Msg).
 		WithHint("send the change again, which does no harm; the groups also get it by themselves when they are back").Because(diag.OutcomeUnknown)
 }
@@ -106,7 +106,7 @@ func (n *Node) proposeLiveRows(ctx context.Context, cmd *catalogCommand) (_ cata
 func (n *Node) liveRowsHere(ctx context.Context, req liveRows) (asJSON[catalogResult], error) {
 	n.schemas.ddl.Lock()
 	defer n.schemas.ddl.Unlock()
-	n.live.tellEarlier(ctx, req.Base, req.Operation)
+	n.live.propagateEarlier(ctx, req.Base, req.Operation)
 	return n.writeCatalogHere(ctx, req.Command)
 }
 

@@ -10,12 +10,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-type fewQuestion struct {
+type fewValuesRequest struct {
 	Attr schema.AttrID
 	Most int64
 }
 
-var fewInspection = inspection[fewQuestion, bool]{"few values", func(_ context.Context, in inspected, q fewQuestion) (bool, error) {
+var fewValuesInspection = inspection[fewValuesRequest, bool]{"few values", func(_ context.Context, in inspected, q fewValuesRequest) (bool, error) {
 	few := true
 	err := in.eachShard(func(s *engine.Shard) {
 		few = few && s.FewValues(q.Attr, q.Most/int64(in.schema.Options.Spread), q.Most)
@@ -26,7 +26,7 @@ var fewInspection = inspection[fewQuestion, bool]{"few values", func(_ context.C
 // FewValues says whether an attribute has at most about a number of different values, so that its groups are few.
 // Each shard has texts of its own.
 func (n *Node) FewValues(ctx context.Context, sch *schema.Schema, attr schema.AttrID, limit int64) (bool, error) {
-	answers, err := fewInspection.ask(ctx, n, groupsOfBase(sch), sch, fewQuestion{attr, limit})
+	answers, err := fewValuesInspection.read(ctx, n, groupsOfBase(sch), sch, fewValuesRequest{attr, limit})
 	return !slices.Contains(answers, false), err
 }
 
@@ -84,7 +84,7 @@ func (n *Node) EachTexts(ctx context.Context, sch *schema.Schema, q TextsQuestio
 	}
 	ctx, cancel := context.WithTimeout(ctx, textsWait)
 	defer cancel()
-	fragments, err := textsInspection.ask(ctx, n, groupsOfBase(sch), sch, q)
+	fragments, err := textsInspection.read(ctx, n, groupsOfBase(sch), sch, q)
 	for _, t := range slices.Concat(fragments...) {
 		if !f(t) {
 			break

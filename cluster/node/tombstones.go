@@ -50,7 +50,7 @@ func (n *Node) Deletions(ctx context.Context, sch *schema.Schema, ids []string) 
 	if len(ids) == 0 || !n.KnowsOrder() {
 		return all, nil
 	}
-	fragments, err := deletionsInspection.ask(ctx, n, groupsOfContacts(ids, sch), sch, ids)
+	fragments, err := deletionsInspection.read(ctx, n, groupsOfContacts(ids, sch), sch, ids)
 	for _, found := range fragments {
 		for id, deletion := range found {
 			all[id] = deletion

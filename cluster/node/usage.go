@@ -41,14 +41,14 @@ type Stats struct {
 	Usage    []Usage                  // where its memory is
 }
 
-// shareStats is what the shards of a fragment hold.
-type shareStats struct {
+// fragmentStats is what the shards of a fragment hold.
+type fragmentStats struct {
 	Shards       []storage.Stats
 	Leaves, Live int64 // bytes of kept answers, and of the events that live segments cache
 	Guards       guard.Usage
 }
 
-var statsInspection = inspection[none, shareStats]{"stats", func(_ context.Context, in inspected, _ none) (st shareStats, err error) {
+var statsInspection = inspection[none, fragmentStats]{"stats", func(_ context.Context, in inspected, _ none) (st fragmentStats, err error) {
 	for _, g := range in.groups {
 		if s := g.sm.Live(in.schema.Base); s != nil {
 			st.Live += s.Bytes()
@@ -61,11 +61,11 @@ var statsInspection = inspection[none, shareStats]{"stats", func(_ context.Conte
 
 // Stats asks every group of a base what it holds.
 func (n *Node) Stats(ctx context.Context, sch *schema.Schema) (Stats, error) {
-	fragments, err := statsInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
+	fragments, err := statsInspection.read(ctx, n, groupsOfBase(sch), sch, none{})
 	if err != nil {
 		return Stats{}, err
 	}
-	var all shareStats
+	var all fragmentStats
 	for _, s := range fragments {
 		all.Shards = append(all.Shards, s.Shards...)
 		all.Leaves += s.Leaves
@@ -83,7 +83,7 @@ func (n *Node) Stats(ctx context.Context, sch *schema.Schema) (Stats, error) {
 }
 
 // usage returns where the memory of a base is, the largest parts being its attributes and events.
-func (n *Node) usage(sch *schema.Schema, all shareStats) []Usage {
+func (n *Node) usage(sch *schema.Schema, all fragmentStats) []Usage {
 	var st storage.Stats
 	values, dicts, events := map[schema.AttrID]int64{}, map[schema.AttrID]int64{}, map[schema.EventID]int64{}
 	for _, one := range all.Shards {

@@ -52,7 +52,7 @@ func (h watchHost) Catalog() *catalog.Catalog      { return h.n.cat }
 func (h watchHost) Leads(g *replica.Group) bool    { return h.n.leads(g) }
 func (h watchHost) LeaderOf(group int) string      { return h.n.leaderOf(groupID(group)) }
 func (watchHost) Misrouted(err error) bool         { return misrouted(err) }
-func (watchHost) ExplainMisrouted(err error) error { return unread(err) }
+func (watchHost) ExplainMisrouted(err error) error { return readRefusal(err) }
 
 func (h watchHost) RefreshCatalog(ctx context.Context) {
 	if h.n.network != nil {

@@ -41,7 +41,7 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 		return Written{}, err
 	}
 	if n.network != nil {
-		defer n.guards.writes.Add(change.RowCount(ch))()
+		defer n.limiters.writes.Add(change.RowCount(ch))()
 	}
 	// The parts are encoded before anything is sent, so nothing refers to their memory once writeParts has returned.
 	mem := splitMemories.Get().(*change.Memory)
@@ -313,7 +313,7 @@ func (n *Node) bringSchema(ctx context.Context, g *dataGroup, sch *schema.Schema
 		_, err := syncLiveCall.Call(ctx, n.router, refOf(sch))
 		return err
 	case s != nil && drops(schemaOf(s), sch):
-		if err := n.turns.keep(sch.Base); err != nil {
+		if err := n.activeScans.pinShards(sch.Base); err != nil {
 			return err
 		}
 	}

@@ -252,8 +252,8 @@ func TestNewerCommandStopsTheGroup(t *testing.T) {
 func TestUnknownOutcomeIsNotHidden(t *testing.T) {
 	unknown := diag.New(diag.Unavailable, diag.Span{}, "unknown").Because(diag.OutcomeUnknown)
 	errs := []error{nil, fsm.ErrBaseDropped, unknown}
-	if !errors.Is(firstError(errs), unknown) || !errors.Is(cause(errs), unknown) {
-		t.Errorf("%v, %v", firstError(errs), cause(errs))
+	if !errors.Is(firstError(errs), unknown) || !errors.Is(rootCause(errs), unknown) {
+		t.Errorf("%v, %v", firstError(errs), rootCause(errs))
 	}
 }
 

@@ -37,9 +37,9 @@ type Keeper struct {
 func NewKeeper(cfg Config, host Host) *Keeper {
 	k := &Keeper{localNode: newLocalNode(cfg, host)}
 	k.serveStores()
-	backupTurnCall.Handle(k.router, k.answerTurn)
+	scheduleStatusCall.Handle(k.router, k.scheduleStatusHere)
 	if network := k.member.Network(); network != nil {
-		network.Handle(cutStream, k.servePoint)
+		network.Handle(pointStream, k.servePoint)
 	}
 	return k
 }
@@ -111,10 +111,10 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 		return done, notWritten(job.Location, err).WithHint("see to what is wrong and begin again; earlier backups and the server's own data are as they were")
 	}
 	made := catalog.BackupMade{Time: done.Time.UnixMilli(), Millis: (k.cfg.Elapsed() - began).Milliseconds(), Bytes: done.Bytes, Added: done.Added}
-	unnoted := errors.Join(k.noteStore(ctx, own, catalog.StoreState{Has: erasures, Last: made}),
-		k.carryErasures(ctx, carryTimeout, func(s catalog.BackupStore) bool { return s.Location == job.Location && s.Lacks() }))
-	if unnoted != nil {
-		k.cfg.Logger.Warn("the backup is whole, but metrics and alarms do not know of it", "store", job.Location, "err", unnoted)
+	unrecorded := errors.Join(k.noteStore(ctx, own, catalog.StoreState{Has: erasures, Last: made}),
+		k.sendErasures(ctx, ledgerTimeout, func(s catalog.BackupStore) bool { return s.Location == job.Location && s.Lacks() }))
+	if unrecorded != nil {
+		k.cfg.Logger.Warn("the backup is whole, but metrics and alarms do not know of it", "store", job.Location, "err", unrecorded)
 	}
 	return done, nil
 }

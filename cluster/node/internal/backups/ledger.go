@@ -53,5 +53,5 @@ func (k *Keeper) Record(ctx context.Context, entries func(backup.Salt) backup.Le
 	if err := k.addToBackups(ctx, catalog.Backups{Ledger: entries(salt)}); err != nil {
 		return err
 	}
-	return k.carryErasures(ctx, carryTimeout, func(catalog.BackupStore) bool { return true })
+	return k.sendErasures(ctx, ledgerTimeout, func(catalog.BackupStore) bool { return true })
 }

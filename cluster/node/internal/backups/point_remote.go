@@ -13,14 +13,14 @@ import (
 	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
-// On cutStream the node that writes a backup sends a HoldRequest, then an empty cutMessage to have the groups pinned, and another to
-// have them copied. The first two are answered with an empty cutMessage. A file comes as its name, its bytes, and an empty
-// cutMessage. Holds and pins end with the stream.
-const cutStream = "cut"
+// On pointStream the node that writes a backup sends a HoldRequest, then an empty pointMessage to have the groups pinned, and another to
+// have them copied. The first two are answered with an empty pointMessage. A file comes as its name, its bytes, and an empty
+// pointMessage. Holds and pins end with the stream.
+const pointStream = "cut"
 
-const cutMessageBytes = 256 << 10
+const pointMessageBytes = 256 << 10
 
-type cutMessage struct {
+type pointMessage struct {
 	File  backup.File
 	Bytes []byte
 }
@@ -36,28 +36,30 @@ func (c *remoteFragment) Hold(ctx context.Context, q HoldRequest) (err error) {
 	if c.leader == "" {
 		return replica.ErrNotLeader
 	}
-	if c.stream, err = c.node.member.Network().Open(ctx, c.leader, cutStream); err != nil {
+	if c.stream, err = c.node.member.Network().Open(ctx, c.leader, pointStream); err != nil {
 		return err
 	}
-	return c.named(takeTurn(c.stream, q))
+	return c.named(exchange(c.stream, q))
 }
 
-func (c *remoteFragment) Pin(context.Context) error { return c.named(takeTurn(c.stream, cutMessage{})) }
+func (c *remoteFragment) Pin(context.Context) error {
+	return c.named(exchange(c.stream, pointMessage{}))
+}
 
-// takeTurn sends a message and waits for an empty one.
-func takeTurn(stream *peer.Stream, message any) error {
+// exchange sends a message and waits for an empty one.
+func exchange(stream *peer.Stream, message any) error {
 	if err := stream.Send(message); err != nil {
 		return err
 	}
-	return stream.Recv(&cutMessage{})
+	return stream.Recv(&pointMessage{})
 }
 
 func (c *remoteFragment) Copy(_ context.Context, to FileSink) error {
-	if err := c.stream.Send(cutMessage{}); err != nil {
+	if err := c.stream.Send(pointMessage{}); err != nil {
 		return c.named(err)
 	}
 	for {
-		var m cutMessage
+		var m pointMessage
 		if err := c.stream.Recv(&m); err == io.EOF { //nolint:errorlint // a broken connection may wrap io.EOF
 			return nil
 		} else if err != nil {
@@ -71,7 +73,7 @@ func (c *remoteFragment) Copy(_ context.Context, to FileSink) error {
 
 func (c *remoteFragment) receiveFile(w io.Writer) error {
 	for {
-		var m cutMessage
+		var m pointMessage
 		if err := c.stream.Recv(&m); err != nil || len(m.Bytes) == 0 {
 			return c.named(err)
 		}
@@ -107,30 +109,30 @@ func (k *Keeper) servePoint(ctx context.Context, stream *peer.Stream) error {
 	if err := c.Hold(ctx, q); err != nil {
 		return err
 	}
-	if err := takeTurn(stream, cutMessage{}); err != nil {
+	if err := exchange(stream, pointMessage{}); err != nil {
 		return err
 	}
 	if err := c.Pin(ctx); err != nil {
 		return err
 	}
-	if err := takeTurn(stream, cutMessage{}); err != nil {
+	if err := exchange(stream, pointMessage{}); err != nil {
 		return err
 	}
-	w := bufio.NewWriterSize(cutWriter{stream}, cutMessageBytes)
+	w := bufio.NewWriterSize(pointWriter{stream}, pointMessageBytes)
 	return c.Copy(ctx, func(f backup.File, write func(io.Writer) error) error {
-		if err := errors.Join(stream.Send(cutMessage{File: f}), write(w), w.Flush()); err != nil {
+		if err := errors.Join(stream.Send(pointMessage{File: f}), write(w), w.Flush()); err != nil {
 			return err
 		}
-		return stream.Send(cutMessage{})
+		return stream.Send(pointMessage{})
 	})
 }
 
-type cutWriter struct{ stream *peer.Stream }
+type pointWriter struct{ stream *peer.Stream }
 
 // Write implements io.Writer.
-func (w cutWriter) Write(p []byte) (n int, _ error) {
-	for piece := range slices.Chunk(p, cutMessageBytes) {
-		if err := w.stream.Send(cutMessage{Bytes: piece}); err != nil {
+func (w pointWriter) Write(p []byte) (n int, _ error) {
+	for piece := range slices.Chunk(p, pointMessageBytes) {
+		if err := w.stream.Send(pointMessage{Bytes: piece}); err != nil {
 			return n, err
 		}
 		n += len(piece)

@@ -21,8 +21,8 @@ import (
 const (
 	// erasuresAtOnce keeps the commands of a replay small, also with the longest ids.
 	erasuresAtOnce = 128
-	// lastingAtOnce is how many tombstones, or suppressed values, one command of a replay has.
-	lastingAtOnce = 4096
+	// tombstonesAtOnce is how many tombstones, or suppressed values, one command of a replay has.
+	tombstonesAtOnce = 4096
 	// erasuresPerImage is how many hashes fit into one command for a feed, with a margin.
 	erasuresPerImage = 100_000
 )
@@ -36,17 +36,17 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 		return fmt.Errorf("the contacts that were erased after the backup cannot be found, because the file %s is gone; restore it again", ledgerSaltName)
 	}
 	hashes := map[schema.BaseID][]backup.ContactHash{}
-	lasting := map[schema.BaseID][]backup.Erasure{}
+	tombstones := map[schema.BaseID][]backup.Erasure{}
 	for e := range later.All() {
 		base := schema.BaseID(e.Base())
 		if e.Kind() == backup.ErasedContact {
 			hashes[base] = append(hashes[base], e.Contact())
 		} else {
-			lasting[base] = append(lasting[base], e)
+			tombstones[base] = append(tombstones[base], e)
 		}
 	}
 	for _, sch := range rs.cat.Bases() {
-		if err := rs.replayLasting(ctx, sch, salt, lasting[sch.Base]); err != nil {
+		if err := rs.replayTombstones(ctx, sch, salt, tombstones[sch.Base]); err != nil {
 			return fmt.Errorf("repeat the tombstones and suppressions that base %s got after the backup: %w", rs.cat.ShownName(sch), err)
 		}
 		if len(hashes[sch.Base]) == 0 {
@@ -67,15 +67,15 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 	return nil
 }
 
-// replayLasting repeats the tombstones and the changes of suppressions among the entries of one base, in the order of their times.
-func (rs *Restorer) replayLasting(ctx context.Context, sch *schema.Schema, salt backup.Salt, entries []backup.Erasure) error {
+// replayTombstones repeats the tombstones and the changes of suppressions among the entries of one base, in the order of their times.
+func (rs *Restorer) replayTombstones(ctx context.Context, sch *schema.Schema, salt backup.Salt, entries []backup.Erasure) error {
 	if len(entries) > 0 && !rs.knowsTombstones() { // the database had finished its upgrade since the backup
 		if err := rs.member.Finalize(ctx); err != nil {
 			return err
 		}
 	}
 	slices.SortStableFunc(entries, func(a, b backup.Erasure) int { return cmp.Compare(a.Time(), b.Time()) })
-	for some := range slices.Chunk(entries, lastingAtOnce) {
+	for some := range slices.Chunk(entries, tombstonesAtOnce) {
 		tombstones := &change.Tombstones{}
 		lastChange := map[backup.ContactHash]backup.EntryKind{}
 		for _, e := range some {
@@ -117,7 +117,7 @@ func (rs *Restorer) replayIn(ctx context.Context, sch *schema.Schema, q erasedQu
 		return err
 	}
 	if of := rs.cat.BaseByID(catalog.AnnexOf(sch.Name)); of != nil {
-		aliases, err := rs.askGroups(ctx, sch, findAliasesCall, q)
+		aliases, err := rs.callGroups(ctx, sch, findAliasesCall, q)
 		if err != nil {
 			return err
 		}
@@ -187,8 +187,8 @@ func (q erasedQuery) matches(each func(visit func(id []byte)) error) (ids [][]by
 	return ids, err
 }
 
-// askGroups returns the ids that the groups of a base answer.
-func (rs *Restorer) askGroups(ctx context.Context, sch *schema.Schema, call rpc.GroupCall[erasedQuery, [][]byte], q erasedQuery) ([][]byte, error) {
+// callGroups returns the ids that the groups of a base answer.
+func (rs *Restorer) callGroups(ctx context.Context, sch *schema.Schema, call rpc.GroupCall[erasedQuery, [][]byte], q erasedQuery) ([][]byte, error) {
 	groups := rpc.GroupsOfBase(sch)
 	found := make([][][]byte, len(groups))
 	err := rpc.ForGroups(groups, func(i int, id groupID) (err error) {
@@ -200,7 +200,7 @@ func (rs *Restorer) askGroups(ctx context.Context, sch *schema.Schema, call rpc.
 
 // findErased looks in a base's shards, feeds and triggers. The last two also know contacts that are deleted.
 func (rs *Restorer) findErased(ctx context.Context, sch *schema.Schema, q erasedQuery) ([][]byte, error) {
-	found, err := rs.askGroups(ctx, sch, findErasedCall, q)
+	found, err := rs.callGroups(ctx, sch, findErasedCall, q)
 	if err != nil {
 		return nil, err
 	}

@@ -56,10 +56,10 @@ type restoration struct {
 	extra  map[string][]byte // files beside the groups, by name
 	format int
 
-	cat  *catalog.Catalog // if not nil, it is written in place of the backup's
-	head []byte           // of the image of cat: the part that is the group's own
-	base *schema.Schema   // if not nil, the only one that is kept
-	seat seat
+	cat        *catalog.Catalog // if not nil, it is written in place of the backup's
+	head       []byte           // of the image of cat: the part that is the group's own
+	base       *schema.Schema   // if not nil, the only one that is kept
+	assignment assignment
 }
 
 // newRestoration describes the folder of a node that is alone and has the whole backup.
@@ -101,7 +101,7 @@ func (r *restoration) write(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	folder.seat = r.seat
+	folder.assignment = r.assignment
 	for name, content := range r.extra {
 		err = errors.Join(err, durable.ReplaceFile(filepath.Join(dir, name), content))
 	}
@@ -127,8 +127,8 @@ func (r *restoration) copyFile(w io.Writer, f backup.File, content io.Reader) er
 		if err := replica.CopyHead(w, content); err != nil {
 			return err
 		}
-		if annex := r.cat.Annex(r.base.Base); annex != nil {
-			return fsm.CopyBase(w, content, r.base.Base, annex.Base)
+		if systemBase := r.cat.Annex(r.base.Base); systemBase != nil {
+			return fsm.CopyBase(w, content, r.base.Base, systemBase.Base)
 		}
 		return fsm.CopyBase(w, content, r.base.Base)
 	}
@@ -151,11 +151,11 @@ func writeCatalog(w io.Writer, head []byte, cat *catalog.Catalog) error {
 
 // folderWriter makes a data folder of the files of a backup.
 type folderWriter struct {
-	dir     string
-	paced   bool // by limits: a server writes beside its logs
-	limits  replica.Limits
-	seat    seat
-	reached map[string]uint64 // by datadir.ReachedKey
+	dir        string
+	paced      bool // by limits: a server writes beside its logs
+	limits     replica.Limits
+	assignment assignment
+	reached    map[string]uint64 // by datadir.ReachedKey
 }
 
 // newFolderWriter makes the folder, or finds it empty.
@@ -183,12 +183,12 @@ func (w *folderWriter) add(f backup.File, write func(io.Writer) error) error {
 		if err != nil {
 			return err
 		}
-		w.reached[datadir.ReachedKey(f.Group, w.seat.replicaID(id))] = f.Index
+		w.reached[datadir.ReachedKey(f.Group, w.assignment.replicaID(id))] = f.Index
 		cfg := replica.Config{Dir: group, Name: f.Group, Limits: w.limits}
-		if w.seat.table == nil {
+		if w.assignment.table == nil {
 			return replica.Seed(cfg, f.Index, w.paced, write)
 		}
-		return replica.SeedAmong(cfg, w.seat.members(id), f.Index, w.paced, write)
+		return replica.SeedAmong(cfg, w.assignment.members(id), f.Index, w.paced, write)
 	}
 	var content bytes.Buffer
 	if err := write(&content); err != nil {
@@ -200,10 +200,10 @@ func (w *folderWriter) add(f backup.File, write func(io.Writer) error) error {
 // finish writes the marker, without which no node starts on the folder. Without a seat it names no node and no cluster.
 func (w *folderWriter) finish(format int) error {
 	for _, id := range rpc.AllGroups {
-		if !w.seat.holds(id.String()) {
+		if !w.assignment.holds(id.String()) {
 			continue
 		}
-		if w.reached[datadir.ReachedKey(id.String(), w.seat.replicaID(int(id)))] == 0 {
+		if w.reached[datadir.ReachedKey(id.String(), w.assignment.replicaID(int(id)))] == 0 {
 			return fmt.Errorf("it lacks the group %s", id)
 		}
 		if err := datadir.WriteReached(w.dir, id.String(), w.reached); err != nil {
@@ -214,8 +214,8 @@ func (w *folderWriter) finish(format int) error {
 		return err
 	}
 	m := datadir.Marker{Product: "muster", Format: format}
-	if t := w.seat.table; t != nil {
-		m.Node = w.seat.node
+	if t := w.assignment.table; t != nil {
+		m.Node = w.assignment.node
 		m.Member = &datadir.Membership{Cluster: t.Cluster, Name: t.NameOf(m.Node), Replicas: datadir.ReplicasOn(t, m.Node), Addresses: datadir.AddressesOf(t)}
 		if err := durable.ReplaceFile(datadir.MemberFlag(w.dir), nil); err != nil {
 			return err

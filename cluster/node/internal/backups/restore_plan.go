@@ -122,32 +122,32 @@ func (p *RestorePlan) Restore(ctx context.Context, store *backup.Store, name, di
 	if err != nil {
 		return PlannedNode{}, err
 	}
-	r.seat, r.format = seat{c.Placement, self.ID}, c.Format
+	r.assignment, r.format = assignment{c.Placement, self.ID}, c.Format
 	r.cat.BeginCluster(c.Placement, replica.NewestVersion()) // that of the format, and the first that knows Restoring
-	r.files = slices.DeleteFunc(r.files, func(f backup.StoredFile) bool { return !r.seat.holds(f.Group) })
+	r.files = slices.DeleteFunc(r.files, func(f backup.StoredFile) bool { return !r.assignment.holds(f.Group) })
 	return PlannedNode{self.Name, self.Address, self.Zone}, r.write(ctx, dir)
 }
 
-// seat is the place of a restored folder in its cluster. The zero value is that of a node that is alone.
-type seat struct {
+// assignment is the place of a restored folder in its cluster. The zero value is that of a node that is alone.
+type assignment struct {
 	table *placement.Table
 	node  string
 }
 
 // replicaID returns the id of the folder's replica of a group. It is empty if there is none, or the node is alone.
-func (s seat) replicaID(group int) string {
+func (s assignment) replicaID(group int) string {
 	if s.table == nil {
 		return ""
 	}
 	return datadir.ReplicasOn(s.table, s.node)[group]
 }
 
-func (s seat) holds(name string) bool {
+func (s assignment) holds(name string) bool {
 	group, err := placement.FindGroup(name)
 	return s.table == nil || err == nil && s.replicaID(group) != ""
 }
 
-func (s seat) members(group int) (all []replica.Member) {
+func (s assignment) members(group int) (all []replica.Member) {
 	for _, r := range s.table.Groups[group].Replicas {
 		all = append(all, replica.Member{ID: r.ID, Voter: r.Role == placement.Voter})
 	}

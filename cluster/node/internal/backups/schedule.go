@@ -42,7 +42,7 @@ func (s BackupSchedule) dueSince(now int64) int64 {
 }
 
 const (
-	backupTurnCall rpc.NodeCall[BackupSchedule, backupTurn] = "backup-turn"
+	scheduleStatusCall rpc.NodeCall[BackupSchedule, scheduleStatus] = "backup-turn"
 
 	longestScheduleTick = 10 * time.Second
 	// The pause after a failure doubles from the first to the longest.
@@ -60,8 +60,8 @@ type scheduleState struct {
 	found   int64         // the time of the newest backup that the store was seen to have, ms
 }
 
-// backupTurn is what a node says to another one that finds a backup due.
-type backupTurn struct {
+// scheduleStatus is what a node says to another one that finds a backup due.
+type scheduleStatus struct {
 	Running bool
 	Willing bool // it has the same schedule, and has not failed at it
 }
@@ -75,12 +75,12 @@ func (k *Keeper) withSchedule(edit func(*scheduleState)) scheduleState {
 	return k.schedule
 }
 
-func (k *Keeper) answerTurn(_ context.Context, other BackupSchedule) (backupTurn, error) {
+func (k *Keeper) scheduleStatusHere(_ context.Context, other BackupSchedule) (scheduleStatus, error) {
 	own, state := k.cfg.Schedule, k.withSchedule(nil)
 	if own.Location != other.Location {
-		return backupTurn{}, nil
+		return scheduleStatus{}, nil
 	}
-	return backupTurn{Running: state.running, Willing: own.Every == other.Every && own.Offset == other.Offset && state.failure == nil && k.canBackUp()}, nil
+	return scheduleStatus{Running: state.running, Willing: own.Every == other.Every && own.Offset == other.Offset && state.failure == nil && k.canBackUp()}, nil
 }
 
 func (k *Keeper) canBackUp() bool {
@@ -90,10 +90,10 @@ func (k *Keeper) canBackUp() bool {
 // Start starts the loops that tend the stores and keep the schedule.
 func (k *Keeper) Start() {
 
-	k.host.Every(tendEvery, func() { k.tendStores(k.cfg.Running) })
+	k.host.Every(maintainEvery, func() { k.maintainStores(k.cfg.Running) })
 	if s := k.cfg.Schedule; s.Location != "" {
 		k.cfg.Logger.Info("backups are scheduled", "store", s.Location, "every", s.Every, "encrypted", !k.cfg.Recipients.IsZero())
-		k.host.Every(min(s.Every/10, longestScheduleTick), func() { k.keepSchedule(k.cfg.Running) })
+		k.host.Every(min(s.Every/10, longestScheduleTick), func() { k.runSchedule(k.cfg.Running) })
 	}
 }
 
@@ -104,12 +104,12 @@ func (k *Keeper) backupIsDue() bool {
 		!slices.ContainsFunc(k.stores(), func(known catalog.BackupStore) bool { return known.Location == s.Location && covers(known.Last.Time) })
 }
 
-func (k *Keeper) keepSchedule(ctx context.Context) {
+func (k *Keeper) runSchedule(ctx context.Context) {
 	if !k.backupIsDue() {
 		k.withSchedule(func(s *scheduleState) { *s = scheduleState{found: s.found} })
 		return
 	}
-	if k.cfg.Elapsed() < k.withSchedule(nil).retryAt || !k.canBackUp() || !k.hasTurn(ctx) {
+	if k.cfg.Elapsed() < k.withSchedule(nil).retryAt || !k.canBackUp() || !k.isResponsible(ctx) {
 		return
 	}
 	k.withSchedule(func(s *scheduleState) { s.running = true })
@@ -122,12 +122,12 @@ func (k *Keeper) keepSchedule(ctx context.Context) {
 	})
 }
 
-// hasTurn passes over nodes that do not answer.
-func (k *Keeper) hasTurn(ctx context.Context) bool {
+// isResponsible passes over nodes that do not answer.
+func (k *Keeper) isResponsible(ctx context.Context) bool {
 	return !slices.ContainsFunc(k.member.NodesNotDown(), func(node string) bool {
 		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 		defer cancel()
-		other, err := backupTurnCall.Call(ctx, k.router, node, k.cfg.Schedule)
+		other, err := scheduleStatusCall.Call(ctx, k.router, node, k.cfg.Schedule)
 		return err == nil && (other.Running || other.Willing && node < k.id)
 	})
 }

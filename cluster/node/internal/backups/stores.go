@@ -21,34 +21,34 @@ import (
 // any other does that finds the same store at that location. What fails is noted for all nodes, and is an alarm until it succeeds.
 
 const (
-	carryCall     rpc.NodeCall[carryRequest, none]        = "carry-erasures"
-	storeNewsCall rpc.NodeCall[catalog.BackupStore, none] = "store-news"
-	// storeLedgerCall is how releases without carryCall have a node write to all its stores.
+	writeLedgerCall rpc.NodeCall[ledgerRequest, none]       = "carry-erasures"
+	storeStateCall  rpc.NodeCall[catalog.BackupStore, none] = "store-news"
+	// storeLedgerCall is how releases without writeLedgerCall have a node write to all its stores.
 	storeLedgerCall rpc.NodeCall[none, none] = "store-ledger"
 
-	carryTimeout = 5 * time.Second // an erasure waits no longer for the stores
-	writersLead  = 2 * time.Second // after that the other nodes try beside the writer
-	tendEvery    = time.Minute
+	ledgerTimeout   = 5 * time.Second // an erasure waits no longer for the stores
+	writerHeadStart = 2 * time.Second // after that the other nodes try beside the writer
+	maintainEvery   = time.Minute
 	// peerTimeout bounds a call whose answer a backup can do without.
 	peerTimeout = 3 * time.Second
 )
 
-// carryRequest asks for a part of the ledger to be written to a store. An empty part only tries the way.
-type carryRequest struct {
+// ledgerRequest asks for a part of the ledger to be written to a store. An empty part only tries the way.
+type ledgerRequest struct {
 	Writer, Location string
 	From, To         int
 }
 
 func (k *Keeper) serveStores() {
-	carryCall.Handle(k.router, func(ctx context.Context, q carryRequest) (none, error) { return none{}, k.carryHere(ctx, q) })
-	storeNewsCall.Handle(k.router, func(_ context.Context, news catalog.BackupStore) (none, error) {
+	writeLedgerCall.Handle(k.router, func(ctx context.Context, q ledgerRequest) (none, error) { return none{}, k.writeLedgerHere(ctx, q) })
+	storeStateCall.Handle(k.router, func(_ context.Context, update catalog.BackupStore) (none, error) {
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		if k.states == nil {
 			k.states = map[[2]string]catalog.StoreState{}
 		}
-		key := [2]string{news.Node, news.Location}
-		k.states[key] = k.states[key].With(news.StoreState)
+		key := [2]string{update.Node, update.Location}
+		k.states[key] = k.states[key].With(update.StoreState)
 		return none{}, nil
 	})
 	storeLedgerCall.Handle(k.router, func(ctx context.Context, _ none) (_ none, err error) {
@@ -57,7 +57,7 @@ func (k *Keeper) serveStores() {
 		}
 		for _, s := range k.stores() {
 			if size := len(k.cat.Backups().Ledger); s.Node == k.id && s.Has < size {
-				err = errors.Join(err, k.carryHere(ctx, carryRequest{s.Node, s.Location, s.Has, size}))
+				err = errors.Join(err, k.writeLedgerHere(ctx, ledgerRequest{s.Node, s.Location, s.Has, size}))
 			}
 		}
 		return none{}, err
@@ -80,15 +80,15 @@ func (k *Keeper) stores() []catalog.BackupStore {
 }
 
 // noteStore tells all nodes news of a store.
-func (k *Keeper) noteStore(ctx context.Context, s catalog.BackupStore, news catalog.StoreState) error {
-	if s.StoreState = news; k.catalogHasStoreStates() {
+func (k *Keeper) noteStore(ctx context.Context, s catalog.BackupStore, update catalog.StoreState) error {
+	if s.StoreState = update; k.catalogHasStoreStates() {
 		return k.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpChangeStore, Store: &catalog.StoreChange{BackupStore: s}})
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, node := range k.member.NodesNotDown() {
-		wg.Go(func() { _, _ = storeNewsCall.Call(ctx, k.router, node, s) }) // one that misses it hears the next news
+		wg.Go(func() { _, _ = storeStateCall.Call(ctx, k.router, node, s) }) // one that misses it hears the next news
 	}
 	wg.Wait()
 	return nil
@@ -99,8 +99,8 @@ func (k *Keeper) isOwnNode(node string) bool {
 	return node == k.id || t != nil && k.marker.InCluster() && t.Node(node) != nil
 }
 
-// carryErasures brings the ledger to those of some stores that may lack a part of it. Only a failure to note the outcome is an error.
-func (k *Keeper) carryErasures(ctx context.Context, limit time.Duration, chosen func(catalog.BackupStore) bool) error {
+// sendErasures brings the ledger to those of some stores that may lack a part of it. Only a failure to note the outcome is an error.
+func (k *Keeper) sendErasures(ctx context.Context, limit time.Duration, chosen func(catalog.BackupStore) bool) error {
 	stores, size := k.stores(), len(k.cat.Backups().Ledger)
 	errs := make([]error, len(stores))
 	var wg sync.WaitGroup
@@ -109,8 +109,8 @@ func (k *Keeper) carryErasures(ctx context.Context, limit time.Duration, chosen 
 			continue
 		}
 		wg.Go(func() {
-			news := catalog.StoreState{Has: size}
-			err := k.carry(ctx, limit, carryRequest{s.Node, s.Location, s.Has, size}, k.member.NodesNotDown())
+			update := catalog.StoreState{Has: size}
+			err := k.sendLedger(ctx, limit, ledgerRequest{s.Node, s.Location, s.Has, size}, k.member.NodesNotDown())
 			switch {
 			case err == nil && s.Lacks():
 				k.cfg.Logger.Info("the erasures have reached a store of backups", "store", s.Location)
@@ -118,23 +118,23 @@ func (k *Keeper) carryErasures(ctx context.Context, limit time.Duration, chosen 
 				return // it is known
 			case err != nil:
 				k.cfg.Logger.Warn("an erasure has not reached a store of backups; until it does, a restore from there brings the contact back", "store", s.Location, "err", err)
-				news = catalog.StoreState{Needs: size, Problem: err.Error()}
+				update = catalog.StoreState{Needs: size, Problem: err.Error()}
 			}
-			errs[i] = k.noteStore(ctx, s, news)
+			errs[i] = k.noteStore(ctx, s, update)
 		})
 	}
 	wg.Wait()
 	return errors.Join(errs...)
 }
 
-// carry returns as soon as one of some nodes has done what is asked. The store's writer begins.
-func (k *Keeper) carry(ctx context.Context, limit time.Duration, q carryRequest, nodes []string) error {
+// sendLedger returns as soon as one of some nodes has done what is asked. The store's writer begins.
+func (k *Keeper) sendLedger(ctx context.Context, limit time.Duration, q ledgerRequest, nodes []string) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	answers, othersTurn := make(chan error, len(nodes)), make(chan struct{})
 	release := sync.OnceFunc(func() { close(othersTurn) })
 	defer release()
-	defer time.AfterFunc(writersLead, release).Stop()
+	defer time.AfterFunc(writerHeadStart, release).Stop()
 	var failures []string
 	if !slices.Contains(nodes, q.Writer) {
 		release()
@@ -145,7 +145,7 @@ func (k *Keeper) carry(ctx context.Context, limit time.Duration, q carryRequest,
 			if node != q.Writer {
 				<-othersTurn
 			}
-			answers <- k.askToCarry(ctx, node, q)
+			answers <- k.callWriteLedger(ctx, node, q)
 		}()
 	}
 	said := map[string]bool{}
@@ -174,10 +174,10 @@ func (k *Keeper) absenceOf(writer string) string {
 	return "the node that wrote the backups is no member"
 }
 
-func (k *Keeper) askToCarry(ctx context.Context, node string, q carryRequest) error {
+func (k *Keeper) callWriteLedger(ctx context.Context, node string, q ledgerRequest) error {
 	err := ctx.Err()
 	if err == nil {
-		_, err = carryCall.Call(ctx, k.router, node, q)
+		_, err = writeLedgerCall.Call(ctx, k.router, node, q)
 	}
 	if err != nil && node == q.Writer && node != k.id && !k.catalogHasStoreStates() {
 		_, err = storeLedgerCall.Call(ctx, k.router, node, none{})
@@ -188,7 +188,7 @@ func (k *Keeper) askToCarry(ctx context.Context, node string, q carryRequest) er
 	return err
 }
 
-func (k *Keeper) carryHere(ctx context.Context, q carryRequest) error {
+func (k *Keeper) writeLedgerHere(ctx context.Context, q ledgerRequest) error {
 	if len(k.cat.Backups().Ledger) < q.To {
 		if err := k.host.SyncCatalog(ctx); err != nil {
 			return err
@@ -203,7 +203,7 @@ func (k *Keeper) carryHere(ctx context.Context, q carryRequest) error {
 		return err
 	}
 	if q.Writer != k.id {
-		err = k.mayStandIn(ctx, store, q)
+		err = k.checkMayWrite(ctx, store, q)
 	} else if cluster, _ := k.marked.Load(q.Location); cluster != k.marker.ClusterID() {
 		err = k.markStore(ctx, store, q.Location)
 	}
@@ -225,8 +225,8 @@ func (k *Keeper) markStore(ctx context.Context, store *backup.Store, location st
 
 var errRestoredCopy = errors.New("this server began as a copy of the database, and writes to the original's store only after a backup by hand")
 
-// mayStandIn keeps a restored copy from the store of its original, and a node from taking its own folder for that of the writer.
-func (k *Keeper) mayStandIn(ctx context.Context, store *backup.Store, q carryRequest) error {
+// checkMayWrite keeps a restored copy from the store of its original, and a node from taking its own folder for that of the writer.
+func (k *Keeper) checkMayWrite(ctx context.Context, store *backup.Store, q ledgerRequest) error {
 	writers, err := store.Writers(ctx)
 	switch {
 	case err != nil:
@@ -243,16 +243,16 @@ func (k *Keeper) isAmong(writers []string) bool {
 	return slices.Contains(writers, k.marker.ClusterID()) || slices.ContainsFunc(writers, k.isOwnNode)
 }
 
-// tendStores marks the stores of this node, and on the catalog's leader repeats what has failed.
-func (k *Keeper) tendStores(ctx context.Context) {
+// maintainStores marks the stores of this node, and on the catalog's leader repeats what has failed.
+func (k *Keeper) maintainStores(ctx context.Context) {
 	for _, s := range k.stores() {
 		if cluster, _ := k.marked.Load(s.Location); s.Node == k.id && cluster != k.marker.ClusterID() {
-			_ = k.carry(ctx, carryTimeout, carryRequest{Writer: k.id, Location: s.Location}, []string{k.id}) // an erasure says what is wrong
+			_ = k.sendLedger(ctx, ledgerTimeout, ledgerRequest{Writer: k.id, Location: s.Location}, []string{k.id}) // an erasure says what is wrong
 		}
 	}
 	if k.router.Leads(k.host.Replica(metaGroup)) {
 		// A restored copy has more of the ledger than it knows its original's stores to have. Until it erases, that is no alarm.
-		_ = k.carryErasures(ctx, tendEvery, func(s catalog.BackupStore) bool {
+		_ = k.sendErasures(ctx, maintainEvery, func(s catalog.BackupStore) bool {
 			return k.isOwnNode(s.Node) || s.Lacks() || !k.catalogHasStoreStates()
 		})
 	}
@@ -289,12 +289,12 @@ func (k *Keeper) LeftBehindBy(ctx context.Context, name string) string {
 		if s.Node != name && k.member.NameOf(s.Node) != name {
 			continue
 		}
-		q, nodes := carryRequest{Writer: s.Node, Location: s.Location}, k.member.NodesNotDown()
+		q, nodes := ledgerRequest{Writer: s.Node, Location: s.Location}, k.member.NodesNotDown()
 		if i := slices.Index(nodes, s.Node); i >= 0 {
-			_ = k.carry(ctx, writersLead, q, []string{s.Node}) // its last chance to mark the store
+			_ = k.sendLedger(ctx, writerHeadStart, q, []string{s.Node}) // its last chance to mark the store
 			nodes = slices.Delete(nodes, i, i+1)
 		}
-		if k.carry(ctx, carryTimeout, q, nodes) != nil {
+		if k.sendLedger(ctx, ledgerTimeout, q, nodes) != nil {
 			left = append(left, s.Location)
 		}
 	}
@@ -315,7 +315,7 @@ func (k *Keeper) ForgetStore(ctx context.Context, location string) error {
 		if !slices.Contains(known, s.Location) {
 			known = append(known, s.Location)
 		}
-		if s.Location != location || k.carry(ctx, carryTimeout, carryRequest{s.Node, s.Location, s.Has, max(s.Has, s.Needs)}, k.member.NodesNotDown()) == nil {
+		if s.Location != location || k.sendLedger(ctx, ledgerTimeout, ledgerRequest{s.Node, s.Location, s.Has, max(s.Has, s.Needs)}, k.member.NodesNotDown()) == nil {
 			continue
 		}
 		s.StoreState = catalog.StoreState{}

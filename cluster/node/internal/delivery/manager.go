@@ -64,13 +64,13 @@ func (d *Manager) Lead(term context.Context) {
 	case <-d.serving:
 	case <-ctx.Done():
 	}
-	go d.offer(ctx)
+	go d.publishTerm(ctx)
 	for ctx.Err() == nil {
 		d.runUntilPaused(ctx)
 	}
 }
 
-func (d *Manager) offer(term context.Context) {
+func (d *Manager) publishTerm(term context.Context) {
 	for term.Err() == nil {
 		select {
 		case d.terms <- term:

@@ -123,7 +123,7 @@ func (m *Machine) readAttachments(r io.Reader) (received bool, err error) {
 		_, err := io.Copy(io.Discard, r)
 		return false, err
 	}
-	aside := filepath.Join(m.cfg.Live.Feed.Dir, receivedDir)
+	staging := filepath.Join(m.cfg.Live.Feed.Dir, receivedDir)
 	for ; ; received = true {
 		head := make([]byte, len(attachmentName)+1+4)
 		if _, err := io.ReadFull(r, head); err == io.EOF { // not errors.Is: damage may wrap it
@@ -134,11 +134,11 @@ func (m *Machine) readAttachments(r io.Reader) (received bool, err error) {
 		if _, err := replica.HeadVersion(head[:len(head)-4], attachmentName, attachmentVersion); err != nil {
 			return false, err
 		}
-		if err := errors.Join(os.RemoveAll(aside), replica.MakeDir(feedsDir(aside))); err != nil {
+		if err := errors.Join(os.RemoveAll(staging), replica.MakeDir(feedsDir(staging))); err != nil {
 			return false, err
 		}
 		for range binary.LittleEndian.Uint32(head[len(head)-4:]) {
-			if err := readAttachedFile(r, aside); err != nil {
+			if err := readAttachedFile(r, staging); err != nil {
 				return false, noEOF(err)
 			}
 		}

@@ -42,8 +42,8 @@ func TestFirstReplicaThatDifferedIsKept(t *testing.T) {
 		t.Fatalf("the groups %v are aside, d03 with %v", n.identity.keptAside(), kept)
 	}
 	must(os.WriteFile(filepath.Join(n.cfg.Dir, recordName), []byte("damaged"), 0o600))
-	if n.identity.open(); !strings.Contains(strings.Join(n.identity.ownAlarms(), ""), "differed from the majority: d03") {
-		t.Errorf("the alarms are %q", n.identity.ownAlarms())
+	if n.identity.open(); !strings.Contains(strings.Join(n.identity.localAlarms(), ""), "differed from the majority: d03") {
+		t.Errorf("the alarms are %q", n.identity.localAlarms())
 	}
 	if must(n.NotErasedAside(t.Context(), []groupID{4})); n.NotErasedAside(t.Context(), []groupID{3}) == nil {
 		t.Error("an erasure is said to be complete")
@@ -52,7 +52,7 @@ func TestFirstReplicaThatDifferedIsKept(t *testing.T) {
 		t.Error("it was deleted without force")
 	}
 	_, err := n.identity.clearHere(t.Context(), clearRequest{Force: true})
-	if must(err); len(n.identity.keptAside())+len(n.identity.ownAlarms()) > 0 {
-		t.Errorf("%v and %q are left", n.identity.keptAside(), n.identity.ownAlarms())
+	if must(err); len(n.identity.keptAside())+len(n.identity.localAlarms()) > 0 {
+		t.Errorf("%v and %q are left", n.identity.keptAside(), n.identity.localAlarms())
 	}
 }

@@ -42,12 +42,12 @@ func levelOf(low, short bool) RoomLevel {
 	return RoomEnough
 }
 
-func (r room) disk() RoomLevel   { return levelOf(r.Low.Disk, r.Short.Disk) }
-func (r room) memory() RoomLevel { return levelOf(r.Low.Memory, r.Short.Memory) }
+func (r capacity) disk() RoomLevel   { return levelOf(r.Low.Disk, r.Short.Disk) }
+func (r capacity) memory() RoomLevel { return levelOf(r.Low.Memory, r.Short.Memory) }
 
 // Room returns the last measurement.
 func (n *Member) Room() Room {
-	r := n.room.read()
+	r := n.capacity.read()
 	out := Room{Disk: r.disk(), Memory: r.memory(), DiskFree: r.DiskFree, DiskLimit: r.DiskLimit, MemoryUsed: r.MemoryUsed, MemoryLimit: r.MemoryLimit}
 	out.WritesRefused = !n.marker.InCluster() && r.Short.any()
 	for id, g := range n.replicasOf(rpc.AllGroups[:metaGroup]) {
@@ -62,10 +62,10 @@ func (n *Member) Room() Room {
 	return out
 }
 
-// shortForOld is what the release before is told. Its leaders refuse writes while any replica is short, so they do not hear of a
+// shortageForOlderRelease is what the release before is told. Its leaders refuse writes while any replica is short, so they do not hear of a
 // shortage that has made all replicas withdraw.
-func (rk *roomKeeper) shortForOld(r room) shortage {
-	for _, g := range rk.node.replicasOf(rpc.AllGroups[:metaGroup]) {
+func (cm *capacityMonitor) shortageForOlderRelease(r capacity) shortage {
+	for _, g := range cm.node.replicasOf(rpc.AllGroups[:metaGroup]) {
 		if !g.Withdrawn() {
 			return r.Short
 		}
@@ -74,7 +74,7 @@ func (rk *roomKeeper) shortForOld(r room) shortage {
 }
 
 // describe adds the alarms and warnings about the room of a node to a status.
-func (r room) describe(st *Status, s *NodeStatus) {
+func (r capacity) describe(st *Status, s *NodeStatus) {
 	var disk, memory string
 	if r.DiskLimit > 0 {
 		disk = fmt.Sprintf(": %d MiB are free, and it stores nothing below %d", r.DiskFree>>20, r.DiskLimit>>20)
@@ -116,26 +116,26 @@ func (l *loggedLevel) changes(level RoomLevel, now time.Time) bool {
 	return changed
 }
 
-func (rk *roomKeeper) logRoom(r room, now time.Time) {
-	if rk.loggedDisk.changes(r.disk(), now) {
-		rk.logLevel("disk", r.disk(), "dir", rk.node.cfg.Dir, "free", r.DiskFree, "limit", r.DiskLimit)
+func (cm *capacityMonitor) logChanges(r capacity, now time.Time) {
+	if cm.loggedDisk.changes(r.disk(), now) {
+		cm.logLevel("disk", r.disk(), "dir", cm.node.cfg.Dir, "free", r.DiskFree, "limit", r.DiskLimit)
 	}
-	if rk.loggedMemory.changes(r.memory(), now) {
-		rk.logLevel("memory", r.memory(), "used", r.MemoryUsed, "limit", r.MemoryLimit)
+	if cm.loggedMemory.changes(r.memory(), now) {
+		cm.logLevel("memory", r.memory(), "used", r.MemoryUsed, "limit", r.MemoryLimit)
 	}
 }
 
-func (rk *roomKeeper) logLevel(what string, level RoomLevel, figures ...any) {
+func (cm *capacityMonitor) logLevel(what string, level RoomLevel, figures ...any) {
 	severity, text := slog.LevelInfo, " has room again"
 	switch {
 	case level == RoomLow:
 		severity, text = slog.LevelWarn, " is filling up"
-	case level == RoomShort && !rk.node.marker.InCluster():
+	case level == RoomShort && !cm.node.marker.InCluster():
 		severity, text = slog.LevelError, " almost full, writes are refused"
 	case level == RoomShort:
 		severity, text = slog.LevelError, " almost full, this node stores no more"
 	}
-	rk.node.cfg.Logger.Log(context.Background(), severity, what+text, figures...)
+	cm.node.cfg.Logger.Log(context.Background(), severity, what+text, figures...)
 }
 
 // MemoryIsLow says whether the memory of at least half of the nodes is above the watermark that warns.
@@ -145,7 +145,7 @@ func (n *Member) MemoryIsLow() bool {
 	}
 	members, low := n.members(), 0
 	for node := range members {
-		if n.room.roomOf(node).Low.Memory {
+		if n.capacity.capacityOf(node).Low.Memory {
 			low++
 		}
 	}
@@ -160,7 +160,7 @@ func (n *Member) SmallestMemory() (limit int64, low bool) {
 		return limit, low
 	}
 	for node := range n.members() {
-		r := n.room.roomOf(node)
+		r := n.capacity.capacityOf(node)
 		low = low || r.Low.Memory
 		if r.MemoryLimit > 0 && (limit == 0 || r.MemoryLimit < limit) {
 			limit = r.MemoryLimit

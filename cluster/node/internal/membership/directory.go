@@ -131,7 +131,7 @@ func (h routerHost) CannotReach(id groupID) error {
 	case h.removed.Load():
 		return ErrRemoved
 	case id == metaGroup && h.meta().Withdrawn():
-		return h.room.exhaustedError()
+		return h.capacity.exhaustedError()
 	}
 	return nil
 }

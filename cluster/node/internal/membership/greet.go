@@ -20,7 +20,7 @@ const seekEvery = time.Second
 // greeting is the request and the answer of greetCall.
 type greeting struct {
 	Node, Cluster string
-	Card          card
+	Card          nodeCard
 	Challenge     bool     // the caller is vetting a run, and must not be vetted in turn
 	Stage         stage    // of a node that is in no cluster
 	Reaches       []string // the addresses at which members answer it
@@ -29,7 +29,7 @@ type greeting struct {
 func (me *identity) greetingFor(node string) greeting {
 	n := me.node
 	// The stage is read first: a node that founds a cluster leaves its stage after it has written the marker.
-	g := greeting{Node: n.id, Stage: stage(n.entrance.stage.Load()), Card: me.cardFor(node)}
+	g := greeting{Node: n.id, Stage: stage(n.bootstrap.stage.Load()), Card: me.cardFor(node)}
 	if n.marker.Read().Founding > 0 {
 		g.Stage = founding
 	}
@@ -51,7 +51,7 @@ func (me *identity) addressesByAnswer() (up, failed []string) {
 	return up, failed
 }
 
-func (me *identity) isFellow(g greeting) bool {
+func (me *identity) isOtherMember(g greeting) bool {
 	return g.Cluster != "" && g.Cluster == me.node.marker.ClusterID() && g.Node != me.node.id
 }
 
@@ -59,31 +59,31 @@ func (me *identity) answerGreeting(ctx context.Context, from greeting) (greeting
 	n := me.node
 	if from.Node == n.id && from.Card.Run != me.run && from.Challenge {
 		me.noteCopy(n.id, from.Card, n.cfg.Cluster.Address)
-	} else if me.isFellow(from) && !from.Challenge {
-		if err := me.vet(ctx, from.Node, from.Card); errors.Is(err, ErrCopy) { // of a rollback it learns by the answer
+	} else if me.isOtherMember(from) && !from.Challenge {
+		if err := me.verifyPeer(ctx, from.Node, from.Card); errors.Is(err, ErrCopy) { // of a rollback it learns by the answer
 			return greeting{}, err
 		}
 	}
 	return me.greetingFor(from.Node), nil
 }
 
-// greeted is what came back from an address.
-type greeted struct {
+// greetResult is what came back from an address.
+type greetResult struct {
 	greeting
 	address string
 	err     error
 }
 
 // greetAll greets some addresses at once.
-func (me *identity) greetAll(ctx context.Context, addresses []string) []greeted {
+func (me *identity) greetAll(ctx context.Context, addresses []string) []greetResult {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	answers := make([]greeted, len(addresses))
+	answers := make([]greetResult, len(addresses))
 	var calls sync.WaitGroup
 	for i, address := range addresses {
 		calls.Go(func() {
 			g, err := peer.CallAddress[greeting, greeting](ctx, me.node.network, address, greetCall, me.greetingFor(""))
-			answers[i] = greeted{g, address, err}
+			answers[i] = greetResult{g, address, err}
 		})
 	}
 	calls.Wait()
@@ -114,8 +114,8 @@ func (me *identity) seekMembers() {
 	for len(next) > 0 {
 		var more []string
 		for _, answer := range me.greetAll(n.running, next) {
-			if me.leaveIfCopy(answer.err); answer.err == nil && me.isFellow(answer.greeting) {
-				_ = me.vet(n.running, answer.Node, answer.Card) // it has noted the address, or raised the alarm
+			if me.leaveIfCopy(answer.err); answer.err == nil && me.isOtherMember(answer.greeting) {
+				_ = me.verifyPeer(n.running, answer.Node, answer.Card) // it has noted the address, or raised the alarm
 				more = append(more, answer.Reaches...)
 			}
 		}

@@ -14,27 +14,27 @@ import (
 // A node that is short of room, or at the end of a cut link, gives the groups that it leads to voters that are better off. It does so
 // by itself, since the catalog's leader may be the one that it cannot reach. The reconciler hands them back once it is well.
 
-// shortHandicap weighs more than any number of cut links: a leader without room takes no writes at all.
-const shortHandicap = 2 * placement.MaxNodes
+// shortagePenalty weighs more than any number of cut links: a leader without room takes no writes at all.
+const shortagePenalty = 2 * placement.MaxNodes
 
-// handicap says how badly a node would lead. 0 is a healthy node.
-func (pl *placer) handicap(node string) (h int) {
+// leaderPenalty says how badly a node would lead. 0 is a healthy node.
+func (pl *placer) leaderPenalty(node string) (h int) {
 	for _, c := range pl.node.health.links.cut() {
 		if c.from == node || c.to == node {
 			h++
 		}
 	}
-	if pl.node.room.roomOf(node).Resting {
-		h += shortHandicap
+	if pl.node.capacity.capacityOf(node).Resting {
+		h += shortagePenalty
 	}
 	return h
 }
 
-// yieldIfSick hands over the groups that have a voter with a lower handicap than this node.
-func (pl *placer) yieldIfSick() {
+// handOverIfUnhealthy hands over the groups that have a voter with a lower handicap than this node.
+func (pl *placer) handOverIfUnhealthy() {
 	n := pl.node
-	own := pl.handicap(n.id)
-	if own == 0 || own >= shortHandicap && n.room.read().justBegan() {
+	own := pl.leaderPenalty(n.id)
+	if own == 0 || own >= shortagePenalty && n.capacity.read().justBegan() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(n.running, handOverTime)
@@ -58,7 +58,7 @@ func (n *Member) HandOver(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, handOverTime)
 	defer cancel()
 	n.ProbeNow(ctx) // the reconciler hears that this node stops, and hands nothing back
-	if _, err := n.placer.transferAll(ctx, 2*shortHandicap); err != nil {
+	if _, err := n.placer.transferAll(ctx, 2*shortagePenalty); err != nil {
 		n.cfg.Logger.Warn("not all groups were handed over; they elect their leaders", "err", err)
 	}
 }
@@ -78,7 +78,7 @@ func (pl *placer) transferAll(ctx context.Context, limit int) ([]string, error) 
 		handed[i] = id.String()
 		return pl.transfer(ctx, g, best[int(id)/2%len(best)])
 	})
-	pl.node.health.reports.hurry()
+	pl.node.health.reports.probeSoon()
 	return slices.DeleteFunc(handed, func(name string) bool { return name == "" }), err
 }
 
@@ -91,7 +91,7 @@ func (pl *placer) successors(id groupID, g *replica.Group, limit int) (best []st
 		if m.ID == g.ID() || !m.Voter || !m.CaughtUp || !pl.node.health.isUp(node) || !pl.node.stopping.Load() && !pl.staysVoter(id, node) {
 			continue
 		}
-		if h := pl.handicap(node); h < lowest {
+		if h := pl.leaderPenalty(node); h < lowest {
 			best, lowest = []string{m.ID}, h
 		} else if h == lowest {
 			best = append(best, m.ID)

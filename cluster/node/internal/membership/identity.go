@@ -30,14 +30,14 @@ type identity struct {
 	record     recordFile
 	witnessed  witnessed
 	abstaining [placement.Groups]atomic.Bool
-	vetting    sync.Map // by node: a channel with room for the one connection that is being vetted
+	verifying  sync.Map // by node: a channel with room for the one connection that is being vetted
 
 	isCopy     atomic.Bool // the others have refused this run
 	misdialled atomic.Pointer[misdial]
 }
 
-// card is what a node says of itself to another.
-type card struct {
+// nodeCard is what a node says of itself to another.
+type nodeCard struct {
 	Run, Name, Address string
 	Lineage            lineage
 	Witnessed          int64 // the newest stamp that it knows of the other
@@ -77,7 +77,7 @@ func (me *identity) follow() {
 	var stampedAt uint64
 	n.host.Every(stampEvery, func() { stampedAt = me.keepRecord(stampedAt) })
 	n.host.Every(probeEvery, me.rejoinElections)
-	n.host.Every(hurriedProbe, me.noteDifferences)
+	n.host.Every(fastProbeEvery, me.noteDifferences)
 	n.host.Every(seekEvery, me.seekMembers)
 }
 
@@ -115,8 +115,8 @@ func (me *identity) checkMember(m *datadir.Membership) error {
 }
 
 // cardFor returns this node's card for another node, which may be unknown.
-func (me *identity) cardFor(node string) card {
-	c := card{Run: me.run, Name: me.ownName(), Lineage: me.record.read().Lineage, Witnessed: me.witnessed.get(node)}
+func (me *identity) cardFor(node string) nodeCard {
+	c := nodeCard{Run: me.run, Name: me.ownName(), Lineage: me.record.read().Lineage, Witnessed: me.witnessed.get(node)}
 	if me.node.cfg.Cluster != nil {
 		c.Address = me.node.cfg.Cluster.Address
 	}
@@ -128,24 +128,24 @@ func (me *identity) encodedCard(node string) string {
 	return string(text)
 }
 
-func (me *identity) vetEncoded(ctx context.Context, node, encoded string) error {
-	var c card
+func (me *identity) verifyEncoded(ctx context.Context, node, encoded string) error {
+	var c nodeCard
 	if err := json.Unmarshal([]byte(encoded), &c); err != nil {
 		return fmt.Errorf("the caller's card cannot be read: %w", err)
 	}
-	return me.vet(ctx, node, c)
+	return me.verifyPeer(ctx, node, c)
 }
 
-// vet refuses a member that is a second process under one id, or that must learn of its rollback before it takes part. A node of
+// verifyPeer refuses a member that is a second process under one id, or that must learn of its rollback before it takes part. A node of
 // the release before has an empty card.
-func (me *identity) vet(ctx context.Context, node string, c card) error {
+func (me *identity) verifyPeer(ctx context.Context, node string, c nodeCard) error {
 	if c.Run == "" {
 		return nil
 	}
 	if err := me.acceptRun(ctx, node, c); err != nil {
 		return err
 	}
-	me.checkOwnPast(c)
+	me.detectRollback(c)
 	if !me.witnessed.note(node, c.Lineage) {
 		return errRolledBack
 	}
@@ -153,12 +153,12 @@ func (me *identity) vet(ctx context.Context, node string, c card) error {
 }
 
 // acceptRun makes the run on a card the one that holds a node's id, unless another still does.
-func (me *identity) acceptRun(ctx context.Context, node string, c card) error {
+func (me *identity) acceptRun(ctx context.Context, node string, c nodeCard) error {
 	n := me.node
 	if n.health.reports.get(node).run == c.Run {
 		return nil
 	}
-	stored, _ := me.vetting.LoadOrStore(node, make(chan none, 1))
+	stored, _ := me.verifying.LoadOrStore(node, make(chan none, 1))
 	turn := stored.(chan none)
 	select {
 	case turn <- none{}:
@@ -182,7 +182,7 @@ func (me *identity) acceptRun(ctx context.Context, node string, c card) error {
 		n.cfg.Logger.Info("a node has a new address", "node", c.Name, "address", c.Address, "before", known)
 		n.network.Disconnect(node) // a run that was only paused must not come back on its old connections
 	}
-	n.health.reports.update(node, func(h *heard) { h.run, h.address, h.asked = c.Run, c.Address, time.Time{} })
+	n.health.reports.update(node, func(h *peerState) { h.run, h.address, h.probedAt = c.Run, c.Address, time.Time{} })
 	return nil
 }
 
@@ -195,8 +195,8 @@ func (me *identity) otherRunAt(ctx context.Context, address, node, run string) b
 	return peer.NotServed(err) || err == nil && answer.Card.Run != run
 }
 
-func (me *identity) noteCopy(node string, second card, original string) {
-	me.raiseStanding("copy "+node, fmt.Sprintf("a second process, at %s, was started as %s while that ran at %s, and was refused: its data folder is a copy, as of a cloned disk",
+func (me *identity) noteCopy(node string, second nodeCard, original string) {
+	me.raisePersistentAlarm("copy "+node, fmt.Sprintf("a second process, at %s, was started as %s while that ran at %s, and was refused: its data folder is a copy, as of a cloned disk",
 		second.Address, second.Name, original))
 }
 

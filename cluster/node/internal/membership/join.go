@@ -25,10 +25,10 @@ const (
 	inviteCall = "invite"
 )
 
-const takeInCall rpc.CatalogCall[joinRequest, welcome] = "take-in"
+const addNodeCall rpc.CatalogCall[joinRequest, joinResponse] = "take-in"
 
-// entrance is the part of a Member that begins or joins a cluster, and takes other nodes in.
-type entrance struct {
+// bootstrap is the part of a Member that begins or joins a cluster, and takes other nodes in.
+type bootstrap struct {
 	node  *Member
 	stage atomic.Int32 // of a node that is in no cluster
 }
@@ -63,8 +63,8 @@ func (n *Member) storedZone(zone string) string {
 	return zone
 }
 
-// meetGuests serves what is asked by address, before the peer port opens.
-func (e *entrance) meetGuests() {
+// handleGuestCalls serves what is asked by address, before the peer port opens.
+func (e *bootstrap) handleGuestCalls() {
 	n := e.node
 	if c := n.cfg.Cluster; (len(c.Join) > 0 || c.Standby || c.ClusterID != "") && !e.hasData() {
 		e.stage.Store(int32(waiting))
@@ -73,10 +73,12 @@ func (e *entrance) meetGuests() {
 	peer.HandleGuest(n.network, joinCall, e.answerJoin)
 }
 
-func (e *entrance) hasData() bool { return e.node.cfg.Dir != "" && datadir.HoldsGroups(e.node.cfg.Dir) }
+func (e *bootstrap) hasData() bool {
+	return e.node.cfg.Dir != "" && datadir.HoldsGroups(e.node.cfg.Dir)
+}
 
 // settleIdentity returns when the node knows what it is: a member, the first of a new cluster, or alone.
-func (e *entrance) settleIdentity() error {
+func (e *bootstrap) settleIdentity() error {
 	n := e.node
 	c := n.cfg.Cluster
 	if err := cmp.Or(placement.CheckName(c.Name), placement.CheckZone(c.Zone)); err != nil {
@@ -100,16 +102,16 @@ func (e *entrance) settleIdentity() error {
 }
 
 // listenForCluster says whether a cluster calls a new node before it would begin to serve alone.
-func (e *entrance) listenForCluster() bool {
+func (e *bootstrap) listenForCluster() bool {
 	n := e.node
 	for began := time.Now(); n.identity.calledBy() == nil && time.Since(began) < n.cfg.Cluster.Listen; {
-		time.Sleep(hurriedProbe)
+		time.Sleep(fastProbeEvery)
 	}
 	return n.identity.calledBy() != nil
 }
 
 // awaitCluster returns when the node has joined a cluster, or was told to begin one. With data of its own it only waits for that.
-func (e *entrance) awaitCluster(began time.Time, hasData bool) error {
+func (e *bootstrap) awaitCluster(began time.Time, hasData bool) error {
 	n := e.node
 	c := n.cfg.Cluster
 	defer c.Lobby.wait.Store(nil)
@@ -145,7 +147,7 @@ func (e *entrance) awaitCluster(began time.Time, hasData bool) error {
 }
 
 // joinAddresses returns whom the node asks to take it in. One that replaces a member needs no Join: that cluster calls it.
-func (e *entrance) joinAddresses() []string {
+func (e *bootstrap) joinAddresses() []string {
 	c := e.node.cfg.Cluster
 	if call := e.node.identity.calledBy(); len(c.Join) == 0 && c.Replace && call != nil && call.caller.Address != "" {
 		return []string{call.caller.Address}
@@ -153,7 +155,7 @@ func (e *entrance) joinAddresses() []string {
 	return slices.DeleteFunc(slices.Clone(c.Join), func(address string) bool { return address == c.Address })
 }
 
-func (e *entrance) whyWaiting(hasData bool, failures map[string]string) *diag.Error {
+func (e *bootstrap) whyWaiting(hasData bool, failures map[string]string) *diag.Error {
 	n := e.node
 	c := n.cfg.Cluster
 	wait := func(format string, args ...any) *diag.Error {
@@ -176,7 +178,7 @@ func (e *entrance) whyWaiting(hasData bool, failures map[string]string) *diag.Er
 }
 
 // joinAt asks the member at an address to take this node in. Asking again is harmless.
-func (e *entrance) joinAt(ctx context.Context, address string) error {
+func (e *bootstrap) joinAt(ctx context.Context, address string) error {
 	n := e.node
 	if m := n.marker.Read(); m.Member != nil || m.Founding > 0 {
 		return nil
@@ -184,7 +186,7 @@ func (e *entrance) joinAt(ctx context.Context, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	req := joinRequest{Node: n.self(), Knows: n.cfg.NewestVersion, Replace: n.cfg.Cluster.Replace}
-	joined, err := peer.CallAddress[joinRequest, welcome](ctx, n.network, address, joinCall, req)
+	joined, err := peer.CallAddress[joinRequest, joinResponse](ctx, n.network, address, joinCall, req)
 	if err != nil {
 		return fmt.Errorf("join through %s: %w", address, err)
 	}
@@ -195,25 +197,25 @@ func (e *entrance) joinAt(ctx context.Context, address string) error {
 	})
 }
 
-// welcome is the answer to a joinRequest.
-type welcome struct {
+// joinResponse is the answer to a joinRequest.
+type joinResponse struct {
 	Member  datadir.Membership
 	Version uint64 // of the cluster
 }
 
-func (e *entrance) answerJoin(ctx context.Context, req joinRequest) (welcome, error) {
+func (e *bootstrap) answerJoin(ctx context.Context, req joinRequest) (joinResponse, error) {
 	n := e.node
 	switch {
 	case !n.marker.InCluster():
-		return welcome{}, errNoCluster
+		return joinResponse{}, errNoCluster
 	case !n.host.IsOpen():
-		return welcome{}, errors.New("that node is starting")
+		return joinResponse{}, errors.New("that node is starting")
 	}
-	return takeInCall.Call(ctx, n.router, req)
+	return addNodeCall.Call(ctx, n.router, req)
 }
 
-// takeIn adds a node to the placement.
-func (e *entrance) takeIn(ctx context.Context, req joinRequest) (w welcome, err error) {
+// addNode adds a node to the placement.
+func (e *bootstrap) addNode(ctx context.Context, req joinRequest) (w joinResponse, err error) {
 	n := e.node
 	err = n.EditPlacement(ctx, func(t *placement.Table) error {
 		if w.Version = n.cat.ClusterVersion(); req.Knows < w.Version {
@@ -224,7 +226,7 @@ func (e *entrance) takeIn(ctx context.Context, req joinRequest) (w welcome, err 
 			return err
 		}
 		if req.Replace {
-			if err := e.vacate(t, req.Node); err != nil {
+			if err := e.beginReplacement(t, req.Node); err != nil {
 				return err
 			}
 		}
@@ -237,14 +239,14 @@ func (e *entrance) takeIn(ctx context.Context, req joinRequest) (w welcome, err 
 	return w, err
 }
 
-// vacate begins to remove the member that a new node replaces. At another address than the new node's, it may just be restarting.
-func (e *entrance) vacate(t *placement.Table, successor placement.Node) error {
+// beginReplacement begins to remove the member that a new node replaces. At another address than the new node's, it may just be restarting.
+func (e *bootstrap) beginReplacement(t *placement.Table, successor placement.Node) error {
 	n := e.node
 	old := t.Predecessor(successor)
 	if old == nil {
 		return nil
 	}
-	h, wait := n.health.heardOf(old.ID), n.cfg.Cluster.LeaderWait
+	h, wait := n.health.stateOf(old.ID), n.cfg.Cluster.LeaderWait
 	if !h.failed || n.addressOf(old.ID) != successor.Address && time.Since(h.since) < wait {
 		return diag.New(diag.Unavailable, diag.Span{}, "the member %s, at %s, has not been down for %s, so it is not replaced", old.Name, n.addressOf(old.ID), wait).
 			WithHint("stop it, or give this node another --name")
@@ -267,7 +269,7 @@ func CheckVoters(voters int) error {
 
 // found makes a node that is alone the first of a cluster. The marker comes first: a catalog with members in a folder without them is
 // taken for a restored backup.
-func (e *entrance) found(ctx context.Context, voters int, force bool) (string, error) {
+func (e *bootstrap) found(ctx context.Context, voters int, force bool) (string, error) {
 	n := e.node
 	n.placer.placing.Lock()
 	defer n.placer.placing.Unlock()

@@ -23,9 +23,9 @@ type leaderLog struct {
 	grace  time.Duration   // for which a group may be without a leader before that is more than an election
 
 	groups [placement.Groups]struct {
-		last      leadership // the newest that was not zero
-		unledFrom time.Time  // zero while it has a leader
-		lost      bool       // its quorum was logged as lost
+		last            leadership // the newest that was not zero
+		leaderlessSince time.Time  // zero while it has a leader
+		lost            bool       // its quorum was logged as lost
 	}
 }
 
@@ -36,27 +36,27 @@ func (l *leaderLog) note(now time.Time, leaders [placement.Groups]leadership) {
 	for _, id := range rpc.AllGroups {
 		g, leader := &l.groups[id], leaders[id]
 		if leader.node == "" {
-			if g.unledFrom.IsZero() {
-				g.unledFrom = now
+			if g.leaderlessSince.IsZero() {
+				g.leaderlessSince = now
 			}
-			if !g.lost && now.Sub(g.unledFrom) > l.grace {
+			if !g.lost && now.Sub(g.leaderlessSince) > l.grace {
 				g.lost, lost = true, append(lost, id.String())
 			}
 			continue
 		}
-		var unled time.Duration
-		if !g.unledFrom.IsZero() {
-			unled = now.Sub(g.unledFrom).Round(time.Millisecond)
+		var leaderless time.Duration
+		if !g.leaderlessSince.IsZero() {
+			leaderless = now.Sub(g.leaderlessSince).Round(time.Millisecond)
 		}
 		if leader.term > g.last.term { // a report that is late names an earlier term
 			l.logger.Info("a group has a new leader", "group", id.String(), "leader", l.nameOf(leader.node), "term", leader.term,
-				"before", l.nameOf(g.last.node), "leaderless", unled)
+				"before", l.nameOf(g.last.node), "leaderless", leaderless)
 			g.last = leader
 		}
 		if g.lost {
-			back, longest = append(back, id.String()), max(longest, unled)
+			back, longest = append(back, id.String()), max(longest, leaderless)
 		}
-		g.unledFrom, g.lost = time.Time{}, false
+		g.leaderlessSince, g.lost = time.Time{}, false
 	}
 	if len(lost) > 0 {
 		l.logger.Error("the quorum is lost: this node reaches no leader of these groups", "groups", lost, "down", l.down())
@@ -94,7 +94,7 @@ func (ph *peerHealth) namesOfDown() []string {
 
 // logMembership logs, for as long as the node is a member, which cluster that is and who leads its groups.
 func (n *Member) logMembership() {
-	log := &leaderLog{logger: n.cfg.Logger, nameOf: n.NameOf, down: n.health.namesOfDown, grace: unledElections * n.cfg.ElectionTimeout}
+	log := &leaderLog{logger: n.cfg.Logger, nameOf: n.NameOf, down: n.health.namesOfDown, grace: leaderlessElections * n.cfg.ElectionTimeout}
 	var logged Identity
 	n.host.Every(measureEvery, func() {
 		if !n.marker.InCluster() || n.stopping.Load() || n.removed.Load() {

@@ -23,12 +23,12 @@ const (
 
 // lineage is the stamps that a folder has had, in ms since 1970. They rise even if the clock does not.
 type lineage struct {
-	Since int64     `json:"since,omitempty"` // nothing is known of stamps up to this one
-	Runs  []stamped `json:"runs,omitempty"`  // the oldest first
+	Since int64       `json:"since,omitempty"` // nothing is known of stamps up to this one
+	Runs  []runStamps `json:"runs,omitempty"`  // the oldest first
 }
 
-// stamped is the first and the last stamp of one run of the node.
-type stamped struct {
+// runStamps is the first and the last stamp of one run of the node.
+type runStamps struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
 }
@@ -42,7 +42,7 @@ func (l lineage) newest() int64 {
 
 // has says whether a stamp may be one of the folder's.
 func (l lineage) has(stamp int64) bool {
-	return stamp <= l.Since || slices.ContainsFunc(l.Runs, func(r stamped) bool { return r.From <= stamp && stamp <= r.To })
+	return stamp <= l.Since || slices.ContainsFunc(l.Runs, func(r runStamps) bool { return r.From <= stamp && stamp <= r.To })
 }
 
 // mayHave is has for a copy that was sent a moment ago, whose last run may have gone on or begun since.
@@ -52,7 +52,7 @@ func (l lineage) mayHave(stamp int64) bool { return l.has(stamp) || stamp > l.ne
 func (l lineage) with(now int64, begins bool) lineage {
 	stamp, runs := max(now, l.newest()+1), slices.Clone(l.Runs)
 	if begins || len(runs) == 0 {
-		runs = append(runs, stamped{From: stamp})
+		runs = append(runs, runStamps{From: stamp})
 	}
 	runs[len(runs)-1].To = stamp
 	if len(runs) > keptRuns {
@@ -64,7 +64,7 @@ func (l lineage) with(now int64, begins bool) lineage {
 // owning returns the lineage with the gap closed in which a stamp lies, and the last stamp before that gap, 0 if there is none.
 func (l lineage) owning(stamp int64) (_ lineage, before int64) {
 	runs, end := slices.Clone(l.Runs), stamp
-	next := slices.IndexFunc(runs, func(r stamped) bool { return r.From > stamp })
+	next := slices.IndexFunc(runs, func(r runStamps) bool { return r.From > stamp })
 	if next < 0 {
 		next = len(runs)
 	} else {
@@ -136,8 +136,8 @@ func (n *Member) SaveWitnessed() {
 	}
 }
 
-// checkOwnPast compares the folder with what another node knows of it.
-func (me *identity) checkOwnPast(witness card) {
+// detectRollback compares the folder with what another node knows of it.
+func (me *identity) detectRollback(witness nodeCard) {
 	if me.record.read().Lineage.has(witness.Witnessed) {
 		return
 	}

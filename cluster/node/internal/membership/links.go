@@ -96,7 +96,7 @@ func (ph *peerHealth) chooseRelays() {
 	}
 	if !maps.Equal(before, next) {
 		n.network.SetRelays(next)
-		ph.reports.hurry()
+		ph.reports.probeSoon()
 	}
 }
 

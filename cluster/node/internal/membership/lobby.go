@@ -19,10 +19,10 @@ import (
 type stage int32
 
 const (
-	alone    stage = iota // it serves by itself, or has data and waits to be initialised
-	waiting               // it waits to join, with an empty folder
-	asking                // whether it may found a cluster
-	founding              // it has decided to
+	alone      stage = iota // it serves by itself, or has data and waits to be initialised
+	waiting                 // it waits to join, with an empty folder
+	consulting              // whether it may found a cluster
+	founding                // it has decided to
 )
 
 // Lobby lets a server speak for a node while Open waits for a cluster. The zero value is ready to be put into a ClusterConfig.
@@ -54,7 +54,7 @@ func (l *Lobby) Init(ctx context.Context, op Operation) (string, error) {
 	if err := n.router.Sleep(ctx, n.cfg.Cluster.Listen-time.Since(w.began)); err != nil {
 		return "", err
 	}
-	if err := n.entrance.decideToFound(ctx, cmp.Or(op.Voters, 3), op.Force); err != nil {
+	if err := n.bootstrap.decideToFound(ctx, cmp.Or(op.Voters, 3), op.Force); err != nil {
 		return "", err
 	}
 	n.cfg.Logger.Info("an operator has initialised the cluster on this node", "forced", op.Force)
@@ -64,13 +64,13 @@ func (l *Lobby) Init(ctx context.Context, op Operation) (string, error) {
 var errEntered = diag.New(diag.Exists, diag.Span{}, "the node has just joined or begun a cluster").WithHint("`muster admin status` shows it")
 
 // decideToFound writes into the marker that this node founds a cluster, if no other can be there.
-func (e *entrance) decideToFound(ctx context.Context, voters int, force bool) error {
+func (e *bootstrap) decideToFound(ctx context.Context, voters int, force bool) error {
 	n := e.node
 	if id := n.cfg.Cluster.ClusterID; id != "" {
 		return diag.New(diag.Invalid, diag.Span{}, "the node expects the cluster %s, so it begins no new one", id).WithHint("start it without --cluster-id")
 	}
 	before := stage(e.stage.Load())
-	if before == asking || !e.stage.CompareAndSwap(int32(before), int32(asking)) {
+	if before == consulting || !e.stage.CompareAndSwap(int32(before), int32(consulting)) {
 		return diag.New(diag.Conflict, diag.Span{}, "the node is being initialised already").WithHint("`muster admin status --wait` shows the outcome")
 	}
 	defer e.stage.Store(int32(before))
@@ -92,7 +92,7 @@ func (e *entrance) decideToFound(ctx context.Context, voters int, force bool) er
 }
 
 // awaitConsent returns nil once no address of Join stands against a new cluster. Nodes that were started just now get some time.
-func (e *entrance) awaitConsent(ctx context.Context, force bool) error {
+func (e *bootstrap) awaitConsent(ctx context.Context, force bool) error {
 	n := e.node
 	for began := time.Now(); ; {
 		var undecided error
@@ -113,7 +113,7 @@ func (e *entrance) awaitConsent(ctx context.Context, force bool) error {
 }
 
 // objection returns why the node at an address stands against a new cluster, and whether waiting cannot change that.
-func (e *entrance) objection(other greeted, force bool) (final bool, _ error) {
+func (e *bootstrap) objection(other greetResult, force bool) (final bool, _ error) {
 	switch {
 	case other.Node == e.node.id:
 	case other.err != nil && !force:
@@ -123,7 +123,7 @@ func (e *entrance) objection(other greeted, force bool) (final bool, _ error) {
 	case other.Cluster != "" || other.Stage == founding:
 		return true, diag.New(diag.Exists, diag.Span{}, "the node at %s is in a cluster already", other.address).
 			WithHint("this node joins that one; `muster admin status --wait` shows when it has")
-	case other.Stage == asking: // the lower id goes on
+	case other.Stage == consulting: // the lower id goes on
 		return other.Node < e.node.id, diag.New(diag.Conflict, diag.Span{}, "the node at %s is being initialised at the same time", other.address).
 			WithHint("this node joins that one; `muster admin status --wait` shows when it has")
 	case other.Stage == alone && !force:

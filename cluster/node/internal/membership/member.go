@@ -112,10 +112,10 @@ type Member struct {
 	removed     atomic.Bool  // another member has answered ErrRemoved
 
 	identity     identity
-	entrance     entrance
+	bootstrap    bootstrap
 	health       peerHealth
 	placer       placer
-	room         roomKeeper
+	capacity     capacityMonitor
 	certificates certificateWatch
 }
 
@@ -123,16 +123,16 @@ type Member struct {
 func New(cfg Config, host Host) *Member {
 	n := &Member{cfg: cfg, host: host, id: cfg.Marker.Read().Node, marker: cfg.Marker, cat: cfg.Catalog, running: cfg.Running}
 	n.identity.node = n
-	n.entrance.node = n
+	n.bootstrap.node = n
 	n.health.node = n
 	n.placer.node = n
-	n.room.node = n
+	n.capacity.node = n
 	n.identity.open()
 
 	routing := rpc.Config{Node: n.id, Running: n.running}
 	if c := cfg.Cluster; c != nil {
 		n.network = peer.New(peer.Config{
-			Node: n.id, Address: n.addressOf, Admit: n.admit, Card: n.identity.encodedCard, Vet: n.identity.vetEncoded, Misdialled: n.identity.noteMisdial,
+			Node: n.id, Address: n.addressOf, Admit: n.admit, Card: n.identity.encodedCard, Vet: n.identity.verifyEncoded, Misdialled: n.identity.noteMisdial,
 			Cluster:   func() string { return cmp.Or(n.marker.ClusterID(), c.ClusterID) }, // so no other cluster lets a new node in
 			ServerTLS: c.ServerTLS, ClientTLS: c.ClientTLS, DoorTLS: c.DoorTLS, Dial: c.Dial, Silence: c.Silence, Errors: cfg.Errors, Logger: cfg.Logger,
 		})
@@ -153,13 +153,13 @@ func (n *Member) Router() *rpc.Router { return n.router }
 // needs a ClusterConfig.
 func (n *Member) Connect() error {
 	// Other nodes greet this one while it waits, so those handlers come before the listener.
-	n.entrance.meetGuests()
+	n.bootstrap.handleGuestCalls()
 	go func() {
 		if err := n.network.Serve(n.cfg.Cluster.Listener); err != nil && n.running.Err() == nil {
 			n.cfg.Logger.Error("the peer listener has failed; other nodes cannot reach this one", "err", err)
 		}
 	}()
-	return n.entrance.settleIdentity()
+	return n.bootstrap.settleIdentity()
 }
 
 // HandleCalls registers the handlers of the calls between members.
@@ -167,29 +167,29 @@ func (n *Member) HandleCalls() {
 	reportCall.Handle(n.router, n.health.answerProbe)
 	stepCall.Handle(n.router, n.placer.stepHere)
 	operateCall.Handle(n.router, n.operateHere)
-	takeInCall.Handle(n.router, n.entrance.takeIn)
+	addNodeCall.Handle(n.router, n.bootstrap.addNode)
 	clearCall.Handle(n.router, n.identity.clearHere)
 }
 
 // WatchCapacity measures the disk and the memory, now and from now on.
 func (n *Member) WatchCapacity() {
-	n.room.watchRoom()
-	n.host.Every(measureEvery, n.room.watchRoom)
+	n.capacity.check()
+	n.host.Every(measureEvery, n.capacity.check)
 }
 
 // FollowCluster starts the loops that keep up with the other nodes. It needs a ClusterConfig and open replicas.
 func (n *Member) FollowCluster() {
 	n.identity.follow()
 	n.logMembership()
-	n.host.Every(hurriedProbe, n.health.probePeers)
+	n.host.Every(fastProbeEvery, n.health.probePeers)
 	n.health.trials = map[string]directTrial{}
 	n.host.Every(measureEvery, func() {
 		n.health.chooseRelays()
 		n.health.noteLinks()
 		n.health.noteLeaders()
 	})
-	n.host.Every(measureEvery, n.placer.yieldIfSick)
-	n.host.Every(probeEvery, n.room.measureReplicas)
+	n.host.Every(measureEvery, n.placer.handOverIfUnhealthy)
+	n.host.Every(probeEvery, n.capacity.measureReplicas)
 }
 
 // Clock returns the wall clock in ms: the machine's, or that of most nodes if the machine's is far from it.

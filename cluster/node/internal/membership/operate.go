@@ -47,7 +47,7 @@ func (n *Member) operateHere(ctx context.Context, op operateRequest) (message st
 	n.ProbeNow(ctx)
 	switch t := n.cat.Placement(); {
 	case op.Op == "init":
-		return n.entrance.found(ctx, cmp.Or(op.Voters, 3), op.Force)
+		return n.bootstrap.found(ctx, cmp.Or(op.Voters, 3), op.Force)
 	case op.Op == "finalize":
 		return fmt.Sprintf("the cluster is at version %d, with data format %d", n.cfg.NewestVersion, datadir.FormatOf(n.cfg.NewestVersion)), n.Finalize(ctx)
 	case op.Op == "join" && t != nil:

@@ -23,7 +23,7 @@ const calledWithin = 5 * time.Second
 // misdial is the call of a member of a cluster that was meant for another node.
 type misdial struct {
 	cluster string
-	caller  card // empty if it runs the release before
+	caller  nodeCard // empty if it runs the release before
 	at      time.Time
 }
 

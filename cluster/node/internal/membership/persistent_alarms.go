@@ -26,24 +26,24 @@ type clearRequest struct {
 	DryRun bool
 }
 
-// raiseStanding logs and remembers an alarm, unless one about the same matter stands.
-func (me *identity) raiseStanding(about, alarm string) {
-	if _, raised := me.record.read().Alarms[about]; raised {
+// raisePersistentAlarm logs and remembers an alarm, unless one about the same matter stands.
+func (me *identity) raisePersistentAlarm(key, alarm string) {
+	if _, raised := me.record.read().Alarms[key]; raised {
 		return
 	}
 	me.node.cfg.Logger.Error(alarm)
-	me.node.logUnrecorded(me.record.update(func(r *record) { r.raise(about, alarm) }))
+	me.node.logUnrecorded(me.record.update(func(r *record) { r.raise(key, alarm) }))
 }
 
 // NoteForgetful raises the alarm for a replica that has lost entries which it had acknowledged (replica.Config.Forgetful).
 func (n *Member) NoteForgetful(id groupID, forgetful string, acknowledged, has uint64) {
 	node := replica.NodeOf(forgetful)
-	n.identity.raiseStanding("forgetful "+node, fmt.Sprintf("%s had confirmed the log of %s up to entry %d, and then had only %d: its disk was rolled back, or does not keep what is synced",
+	n.identity.raisePersistentAlarm("forgetful "+node, fmt.Sprintf("%s had confirmed the log of %s up to entry %d, and then had only %d: its disk was rolled back, or does not keep what is synced",
 		n.NameOf(node), id, acknowledged, has))
 }
 
-// ownAlarms returns what is wrong with who this node is, and the alarms that stand on it.
-func (me *identity) ownAlarms() (alarms []string) {
+// localAlarms returns what is wrong with who this node is, and the alarms that stand on it.
+func (me *identity) localAlarms() (alarms []string) {
 	if err := me.node.Outsider(); err != nil {
 		alarms = append(alarms, err.Error())
 	} else if call := me.misdialled.Load(); call != nil && call.cluster != me.node.marker.ClusterID() && time.Since(call.at) < calledWithin {
@@ -53,14 +53,14 @@ func (me *identity) ownAlarms() (alarms []string) {
 	if r.Behind {
 		alarms = append(alarms, "the node does not vote until it has caught up with a leader that the others have elected; start all nodes")
 	}
-	var standing []string
-	for _, about := range slices.Sorted(maps.Keys(r.Alarms)) {
-		standing = append(standing, r.Alarms[about])
+	var persistent []string
+	for _, key := range slices.Sorted(maps.Keys(r.Alarms)) {
+		persistent = append(persistent, r.Alarms[key])
 	}
 	if len(r.Differed) > 0 {
-		standing = append(standing, me.differedAlarm(r.Differed))
+		persistent = append(persistent, me.differedAlarm(r.Differed))
 	}
-	for _, alarm := range standing {
+	for _, alarm := range persistent {
 		alarms = append(alarms, alarm+"; `muster admin clear` ends this alarm")
 	}
 	return alarms
@@ -116,7 +116,7 @@ func (me *identity) clearHere(_ context.Context, req clearRequest) (none, error)
 			return none{}, err
 		}
 	}
-	me.node.cfg.Logger.Info("an operator has cleared the standing alarms", "deleted", namesOfGroups(kept))
+	me.node.cfg.Logger.Info("an operator has cleared the persistent alarms", "deleted", namesOfGroups(kept))
 	return none{}, me.record.update(func(r *record) {
 		for id := range me.abstaining {
 			me.abstaining[id].Store(false)
@@ -130,7 +130,7 @@ func (me *identity) clearHere(_ context.Context, req clearRequest) (none, error)
 func (n *Member) NotErasedAside(ctx context.Context, groups []groupID) error {
 	n.ProbeNow(ctx)
 	for _, node := range append(slices.Sorted(maps.Keys(n.members())), n.id) {
-		if h := n.health.heardOf(node); h.up && slices.ContainsFunc(h.Aside, func(id groupID) bool { return slices.Contains(groups, id) }) {
+		if h := n.health.stateOf(node); h.up && slices.ContainsFunc(h.Aside, func(id groupID) bool { return slices.Contains(groups, id) }) {
 			return diag.New(diag.Unavailable, diag.Span{}, "the contacts are deleted, but not erased from the disk of %s, which keeps a replica that differed aside", n.NameOf(node)).
 				WithHint("`muster admin clear --force` deletes that replica")
 		}
@@ -143,7 +143,7 @@ func (me *identity) alarms(t *placement.Table) (alarms []string) {
 	var zoneless []string
 	t = t.Clone() // with the zones as they are reported: the catalog has none before an upgrade is final
 	for i, m := range t.Nodes {
-		h := me.node.health.heardOf(m.ID)
+		h := me.node.health.stateOf(m.ID)
 		if t.Nodes[i].Zone = h.zone(m); h.up && h.Zone == "" {
 			zoneless = append(zoneless, m.Name)
 		}
@@ -173,7 +173,7 @@ func (me *identity) alarms(t *placement.Table) (alarms []string) {
 }
 
 // zone returns the zone of a member: what it has said last, or else what the placement has.
-func (h heard) zone(m placement.Node) string {
+func (h peerState) zone(m placement.Node) string {
 	if h.report != nil {
 		return h.Zone
 	}

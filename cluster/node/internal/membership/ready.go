@@ -12,8 +12,8 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 )
 
-// unledElections is for how many election timeouts a node may reach no leader of a group and still be ready. Requests wait that out.
-const unledElections = 3
+// leaderlessElections is for how many election timeouts a node may reach no leader of a group and still be ready. Requests wait that out.
+const leaderlessElections = 3
 
 // lastLed remembers when this node last reached a leader of each group.
 type lastLed struct {
@@ -21,8 +21,8 @@ type lastLed struct {
 	at [placement.Groups]time.Time
 }
 
-// unled returns the groups of which this node reaches no leader now.
-func (ph *peerHealth) unled() (groups []groupID) {
+// leaderless returns the groups of which this node reaches no leader now.
+func (ph *peerHealth) leaderless() (groups []groupID) {
 	for _, id := range rpc.AllGroups {
 		if leader := ph.node.LeaderOf(id); leader != ph.node.id && !ph.reports.get(leader).up {
 			groups = append(groups, id)
@@ -33,31 +33,31 @@ func (ph *peerHealth) unled() (groups []groupID) {
 
 // noteLeaders returns the groups of which this node has reached no leader for longer than an election takes, or since its start.
 func (ph *peerHealth) noteLeaders() (lost []groupID) {
-	unled := ph.unled()
+	leaderless := ph.leaderless()
 	ph.led.mu.Lock()
 	defer ph.led.mu.Unlock()
 	for _, id := range rpc.AllGroups {
-		if !slices.Contains(unled, id) {
+		if !slices.Contains(leaderless, id) {
 			ph.led.at[id] = time.Now()
-		} else if time.Since(ph.led.at[id]) > unledElections*ph.node.cfg.ElectionTimeout {
+		} else if time.Since(ph.led.at[id]) > leaderlessElections*ph.node.cfg.ElectionTimeout {
 			lost = append(lost, id)
 		}
 	}
 	return lost
 }
 
-// unledEverywhere says whether the other nodes reach no leader of a group either. A client gains nothing by asking them then, and
+// leaderlessEverywhere says whether the other nodes reach no leader of a group either. A client gains nothing by asking them then, and
 // would lose the bases that do not need the group if no node were ready.
-func (ph *peerHealth) unledEverywhere(id groupID) bool {
-	asked := 0
+func (ph *peerHealth) leaderlessEverywhere(id groupID) bool {
+	others := 0
 	for node := range ph.node.members() {
 		if h := ph.reports.get(node); h.up {
-			if asked++; !slices.Contains(h.Unled, id) {
+			if others++; !slices.Contains(h.Unled, id) {
 				return false
 			}
 		}
 	}
-	return asked > 0
+	return others > 0
 }
 
 // Ready says why a node of a cluster cannot answer, or nil. It needs none of its data replicas for that.
@@ -70,7 +70,7 @@ func (n *Member) Ready() error {
 	case n.meta().Err() != nil:
 		return n.meta().Err()
 	case n.meta().Withdrawn():
-		return n.room.exhaustedError()
+		return n.capacity.exhaustedError()
 	case restoring != nil:
 		return restoring
 	case n.meta().Leader() == "" || n.cat.Placement() == nil:
@@ -78,7 +78,7 @@ func (n *Member) Ready() error {
 	}
 	var lost []string
 	for _, id := range ph.noteLeaders() {
-		if id == metaGroup || !ph.unledEverywhere(id) {
+		if id == metaGroup || !ph.leaderlessEverywhere(id) {
 			lost = append(lost, id.String())
 		}
 	}

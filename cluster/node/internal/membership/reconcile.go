@@ -49,7 +49,7 @@ type transfer struct {
 func (n *Member) Reconcile(ctx context.Context) {
 	r := reconciler{n: n}
 	var failed string
-	for last := time.Now(); n.router.Sleep(ctx, hurriedProbe) == nil; {
+	for last := time.Now(); n.router.Sleep(ctx, fastProbeEvery) == nil; {
 		t := n.cat.Placement()
 		if t == nil || t.Cluster != n.marker.ClusterID() || n.stopping.Load() || time.Since(last) < probeEvery && !n.placer.unsettled.Swap(false) {
 			continue
@@ -68,7 +68,7 @@ func (r *reconciler) round(ctx context.Context) error {
 		return err
 	}
 	t := n.cat.Placement()
-	steps := slices.DeleteFunc(t.Steps(n.placer.observe(t)), r.tooSoon)
+	steps := slices.DeleteFunc(t.Steps(n.placer.observe(t)), r.postpones)
 	if len(steps) == 0 {
 		return n.placer.finalizeIfDue(ctx, t)
 	}
@@ -93,9 +93,9 @@ func (r *reconciler) round(ctx context.Context) error {
 	})
 }
 
-// tooSoon holds back a transfer that was tried just now, to a node that cannot dial and so could win no election, or from a
+// postpones holds back a transfer that was tried just now, to a node that cannot dial and so could win no election, or from a
 // voter that stays to a node that is sick.
-func (r *reconciler) tooSoon(step placement.Step) bool {
+func (r *reconciler) postpones(step placement.Step) bool {
 	last := &r.transfers[step.Group]
 	if step.Action != placement.Transfer {
 		return false
@@ -103,7 +103,7 @@ func (r *reconciler) tooSoon(step placement.Step) bool {
 	if h := r.n.health.reports.get(replica.NodeOf(step.Replica)); h.up && slices.Contains(h.Unreached, r.n.id) {
 		return true
 	}
-	if id := groupID(step.Group); r.n.placer.staysVoter(id, r.n.LeaderOf(id)) && r.n.placer.handicap(replica.NodeOf(step.Replica)) > 0 {
+	if id := groupID(step.Group); r.n.placer.staysVoter(id, r.n.LeaderOf(id)) && r.n.placer.leaderPenalty(replica.NodeOf(step.Replica)) > 0 {
 		return true
 	}
 	if last.to == step.Replica && time.Since(last.at) < transferPause && last.at.After(r.n.health.reports.get(replica.NodeOf(last.to)).since) {
@@ -116,7 +116,7 @@ func (r *reconciler) tooSoon(step placement.Step) bool {
 // followAddresses records where the nodes say that they are: their addresses, and their zones.
 func (pl *placer) followAddresses(t *placement.Table) error {
 	for i := range t.Nodes {
-		if h := pl.node.health.heardOf(t.Nodes[i].ID); h.up {
+		if h := pl.node.health.stateOf(t.Nodes[i].ID); h.up {
 			t.Nodes[i].Address, t.Nodes[i].Zone = h.Address, pl.node.storedZone(h.Zone)
 		}
 	}
@@ -130,7 +130,7 @@ func (pl *placer) finalizeIfDue(ctx context.Context, t *placement.Table) error {
 		return nil
 	}
 	for _, m := range t.Nodes {
-		if h := n.health.heardOf(m.ID); !h.up || h.ManualFinalize || h.Knows != n.cfg.NewestVersion {
+		if h := n.health.stateOf(m.ID); !h.up || h.ManualFinalize || h.Knows != n.cfg.NewestVersion {
 			return nil
 		}
 	}
@@ -156,7 +156,7 @@ func (n *Member) EditPlacement(ctx context.Context, edit func(*placement.Table) 
 	next.Revision++
 	err := n.host.ProposeCatalogAsLeader(ctx, &catalog.Command{Op: catalog.OpSetPlacement, Placement: next})
 	pl.unsettled.Store(true)
-	n.health.reports.hurry()
+	n.health.reports.probeSoon()
 	return err
 }
 
@@ -166,7 +166,7 @@ func (pl *placer) observe(t *placement.Table) *placement.Observation {
 	var terms [placement.Groups]uint64
 	var withdrawn [placement.Groups][]string
 	for _, m := range t.Nodes {
-		h := pl.node.health.heardOf(m.ID)
+		h := pl.node.health.stateOf(m.ID)
 		if !h.up {
 			o.Lost[m.ID] = !h.since.IsZero() && time.Since(h.since) > pl.node.cfg.Cluster.ReplaceAfter
 			continue

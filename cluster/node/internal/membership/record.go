@@ -32,13 +32,13 @@ type record struct {
 	stamped bool // by this run
 }
 
-// maxStandingAlarms bounds what a report carries.
-const maxStandingAlarms = 16
+// maxPersistentAlarms bounds what a report carries.
+const maxPersistentAlarms = 16
 
 // raise adds an alarm. The first about a matter stays as it is.
-func (r *record) raise(about, alarm string) {
-	if _, raised := r.Alarms[about]; !raised && len(r.Alarms) < maxStandingAlarms {
-		r.Alarms[about] = alarm
+func (r *record) raise(key, alarm string) {
+	if _, raised := r.Alarms[key]; !raised && len(r.Alarms) < maxPersistentAlarms {
+		r.Alarms[key] = alarm
 	}
 }
 

@@ -31,9 +31,9 @@ type peerHealth struct {
 const reportCall rpc.NodeCall[*report, *report] = "report"
 
 const (
-	probeEvery   = 500 * time.Millisecond
-	hurriedProbe = 50 * time.Millisecond // while a request looks for a leader
-	probeTimeout = 3 * time.Second
+	probeEvery     = 500 * time.Millisecond
+	fastProbeEvery = 50 * time.Millisecond // while a request looks for a leader
+	probeTimeout   = 3 * time.Second
 	// maxSkew is how far a machine's clock may be from that of most nodes before theirs is used instead.
 	maxSkew = 2 * time.Second
 )
@@ -46,16 +46,16 @@ type report struct {
 	ManualFinalize         bool
 	Stopping               bool
 	Unreached              []string // nodes that do not answer it
-	Short                  shortage // see shortForOld
+	Short                  shortage // see shortageForOlderRelease
 	Troubles               []string // of live segments and triggers, as alarms
 	Replicas               [placement.Groups]replicaReport
 
 	Copes  bool // it relays calls, withdraws when it is short, and says the three below; the release before does not
-	Room   room
+	Room   capacity
 	Relays map[string]string // by the nodes that it calls through another: that other
 	Unled  []groupID         // of which it reaches no leader
 
-	Card   card
+	Card   nodeCard
 	Zone   string
 	Alarms []string  // about who it is
 	Aside  []groupID // whose replicas that differed are on its disk
@@ -71,18 +71,18 @@ type replicaReport struct {
 	Rebuild                  bool   // a new replica would not have the problem
 	Leading                  placement.Configuration
 	Withdrawn                bool  // it takes no entries
-	Held                     int64 // see roomKeeper.held
+	Held                     int64 // see capacityMonitor.held
 }
 
-// heard is what this node knows of another one.
-type heard struct {
-	*report           // the newest; nil before the first
-	up      bool      // the last probe was answered
-	failed  bool      // the last probe was not, and the node has sent none since
-	since   time.Time // when up last changed
-	skew    int64     // its clock minus this machine's, ms
-	asked   time.Time
-	asking  bool
+// peerState is what this node knows of another one.
+type peerState struct {
+	*report            // the newest; nil before the first
+	up       bool      // the last probe was answered
+	failed   bool      // the last probe was not, and the node has sent none since
+	since    time.Time // when up last changed
+	skew     int64     // its clock minus this machine's, ms
+	probedAt time.Time
+	probing  bool
 
 	run     string // that holds the node's id; empty if it runs the release before
 	address string // where that run says that it is
@@ -92,22 +92,22 @@ type heard struct {
 }
 
 type reports struct {
-	mu      sync.RWMutex
-	of      map[string]heard
-	hurried atomic.Bool
+	mu     sync.RWMutex
+	of     map[string]peerState
+	urgent atomic.Bool
 }
 
-func (r *reports) get(node string) heard {
+func (r *reports) get(node string) peerState {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.of[node]
 }
 
-func (r *reports) update(node string, edit func(*heard)) {
+func (r *reports) update(node string, edit func(*peerState)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.of == nil {
-		r.of = map[string]heard{}
+		r.of = map[string]peerState{}
 	}
 	h, known := r.of[node]
 	was := h.up
@@ -117,13 +117,13 @@ func (r *reports) update(node string, edit func(*heard)) {
 	r.of[node] = h
 }
 
-// hurry has the next probes sent early.
-func (r *reports) hurry() { r.hurried.Store(true) }
+// probeSoon has the next probes sent early.
+func (r *reports) probeSoon() { r.urgent.Store(true) }
 
 func (r *reports) address(node string) string { return r.get(node).address }
 
 // take notes a report of the run that holds the node's id.
-func (h *heard) take(r *report) { h.report, h.run, h.address = r, r.Card.Run, r.Address }
+func (h *peerState) take(r *report) { h.report, h.run, h.address = r, r.Card.Run, r.Address }
 
 // leader returns the node that is up and says that it leads a group, in the highest term.
 func (r *reports) leader(id groupID) (node string, term uint64) {
@@ -137,10 +137,10 @@ func (r *reports) leader(id groupID) (node string, term uint64) {
 	return node, term
 }
 
-// heardOf returns what is known of a node, which may be this one.
-func (ph *peerHealth) heardOf(node string) heard {
+// stateOf returns what is known of a node, which may be this one.
+func (ph *peerHealth) stateOf(node string) peerState {
 	if node == ph.node.id {
-		return heard{report: ph.report(), up: true}
+		return peerState{report: ph.report(), up: true}
 	}
 	return ph.reports.get(node)
 }
@@ -157,19 +157,19 @@ func (ph *peerHealth) isUp(node string) bool {
 func (ph *peerHealth) report() *report {
 	n := ph.node
 	r := &report{Node: n.id, Clock: n.cfg.MachineClock(), Knows: n.cfg.NewestVersion, ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
-	r.Copes, r.Room, r.Unreached, r.Relays, r.Unled = true, n.room.read(), ph.unreached(), ph.relays(), ph.unled()
-	r.Short, r.Troubles = n.room.shortForOld(r.Room), n.host.LocalLiveAlarms()
+	r.Copes, r.Room, r.Unreached, r.Relays, r.Unled = true, n.capacity.read(), ph.unreached(), ph.relays(), ph.leaderless()
+	r.Short, r.Troubles = n.capacity.shortageForOlderRelease(r.Room), n.host.LocalLiveAlarms()
 	r.Certificates = n.certificates.alarms()
 	if c := n.cfg.Cluster; c != nil {
 		r.Address, r.Release, r.Zone = c.Address, c.Release, c.Zone
 	}
-	if r.Card, r.Alarms = n.identity.cardFor(""), n.identity.ownAlarms(); n.cfg.Dir != "" {
+	if r.Card, r.Alarms = n.identity.cardFor(""), n.identity.localAlarms(); n.cfg.Dir != "" {
 		r.Aside = n.identity.record.read().Differed
 	}
 	for _, id := range rpc.AllGroups {
 		if g := n.host.Replica(id); g != nil {
 			r.Replicas[id] = reportOf(g)
-			r.Replicas[id].Held = n.room.held[id].Load()
+			r.Replicas[id].Held = n.capacity.held[id].Load()
 		} else if err := n.host.Damage(id); err != nil {
 			r.Replicas[id] = replicaReport{ID: n.marker.ReplicaID(int(id)), Problem: fmt.Sprint(err), Rebuild: true}
 		}
@@ -201,12 +201,12 @@ func NeedsRebuild(err error) bool {
 }
 
 func (ph *peerHealth) answerProbe(ctx context.Context, from *report) (*report, error) {
-	if err := ph.node.identity.vet(ctx, from.Node, from.Card); err != nil {
+	if err := ph.node.identity.verifyPeer(ctx, from.Node, from.Card); err != nil {
 		return nil, err
 	}
-	ph.reports.update(from.Node, func(h *heard) {
+	ph.reports.update(from.Node, func(h *peerState) {
 		if h.take(from); !h.up {
-			h.asked, h.failed = time.Time{}, false
+			h.probedAt, h.failed = time.Time{}, false
 		}
 	})
 	return ph.report(), nil
@@ -215,21 +215,21 @@ func (ph *peerHealth) answerProbe(ctx context.Context, from *report) (*report, e
 // probePeers starts the probes that are due.
 func (ph *peerHealth) probePeers() {
 	n := ph.node
-	hurried := ph.reports.hurried.Swap(false)
+	urgent := ph.reports.urgent.Swap(false)
 	for node := range n.members() {
-		if h := ph.reports.get(node); node == n.id || h.asking || !hurried && time.Since(h.asked) < probeEvery {
+		if h := ph.reports.get(node); node == n.id || h.probing || !urgent && time.Since(h.probedAt) < probeEvery {
 			continue
 		}
-		ph.reports.update(node, func(h *heard) { h.asking, h.asked = true, time.Now() })
+		ph.reports.update(node, func(h *peerState) { h.probing, h.probedAt = true, time.Now() })
 		n.host.Go(func() {
 			ph.probe(n.running, node)
-			ph.reports.update(node, func(h *heard) { h.asking = false })
+			ph.reports.update(node, func(h *peerState) { h.probing = false })
 		})
 	}
 }
 
 // RefreshLeaders has the next reports exchanged early. It does not wait.
-func (n *Member) RefreshLeaders() { n.health.reports.hurry() }
+func (n *Member) RefreshLeaders() { n.health.reports.probeSoon() }
 
 // ProbeNow returns when the nodes that are up have reported again, or have not for a moment.
 func (n *Member) ProbeNow(ctx context.Context) {
@@ -247,10 +247,10 @@ func (n *Member) ProbeNow(ctx context.Context) {
 
 func (ph *peerHealth) probe(ctx context.Context, node string) {
 	n := ph.node
-	asking, cancel := context.WithTimeout(ctx, max(probeTimeout, n.cfg.Cluster.Silence+probeEvery))
+	limited, cancel := context.WithTimeout(ctx, max(probeTimeout, n.cfg.Cluster.Silence+probeEvery))
 	defer cancel()
 	ours, began := ph.report(), time.Now()
-	theirs, err := reportCall.Call(asking, n.router, node, ours)
+	theirs, err := reportCall.Call(limited, n.router, node, ours)
 	roundTrip := time.Since(began)
 	if ctx.Err() != nil {
 		return
@@ -262,7 +262,7 @@ func (ph *peerHealth) probe(ctx context.Context, node string) {
 		n.identity.witnessed.note(node, theirs.Card.Lineage)
 	}
 	changed := false
-	ph.reports.update(node, func(h *heard) {
+	ph.reports.update(node, func(h *peerState) {
 		changed = h.up != (err == nil) || err != nil && h.err == "" // also the first failure after a start
 		if h.up, h.failed, h.err = err == nil, err != nil, ""; h.up {
 			h.take(theirs)

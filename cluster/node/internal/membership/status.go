@@ -32,7 +32,7 @@ func (n *Member) Status() Status {
 	st.Removed, st.AlarmKinds, st.CutLinks = n.removed.Load(), map[string]int{}, n.health.linkStatus(t)
 	all := map[string]*report{}
 	for _, m := range t.Nodes {
-		h := n.health.heardOf(m.ID)
+		h := n.health.stateOf(m.ID)
 		all[m.ID] = cmp.Or(h.report, &report{})
 		s := NodeStatus{ID: m.ID, Name: m.Name, Address: m.Address, State: string(m.State), Up: o.Up[m.ID], Self: m.ID == n.id}
 		st.Placed = st.Placed && (h.up || h.failed) // else it has not been asked yet
@@ -48,7 +48,7 @@ func (n *Member) Status() Status {
 		if m.State == placement.Draining && s.Replicas == 0 {
 			s.State = stateDrained
 		}
-		n.room.roomOf(m.ID).describe(&st, &s)
+		n.capacity.capacityOf(m.ID).describe(&st, &s)
 		if h.up { // what a node that is down has said may be mended by now
 			for _, alarm := range h.Certificates {
 				raise(&st, AlarmCertificate, "on "+cmp.Or(m.Name, "the server")+": "+alarm)
@@ -56,11 +56,11 @@ func (n *Member) Status() Status {
 		}
 		st.Nodes = append(st.Nodes, s)
 	}
-	well := *o // nothing waits for a sick node to catch up or to lead
-	well.Up = maps.Clone(o.Up)
-	maps.DeleteFunc(well.Up, func(node string, _ bool) bool { return n.placer.handicap(node) > 0 })
+	healthy := *o // nothing waits for a sick node to catch up or to lead
+	healthy.Up = maps.Clone(o.Up)
+	maps.DeleteFunc(healthy.Up, func(node string, _ bool) bool { return n.placer.leaderPenalty(node) > 0 })
 	for group := range t.Groups {
-		g := groupStatus(t, group, &well, all)
+		g := groupStatus(t, group, &healthy, all)
 		st.Groups, st.Placed = append(st.Groups, g), st.Placed && g.Pending == ""
 	}
 	if why := n.host.Restoring(); why != nil {
@@ -118,7 +118,7 @@ func groupStatus(t *placement.Table, group int, o *placement.Observation, of map
 func (n *Member) Alarms() (notes []string) {
 	if !n.marker.InCluster() {
 		st := Status{AlarmKinds: map[string]int{}}
-		n.room.read().describe(&st, &NodeStatus{Name: "the server"})
+		n.capacity.read().describe(&st, &NodeStatus{Name: "the server"})
 		return slices.Concat(st.Alarms, n.host.LiveAlarms(), n.host.BackupAlarms(), n.certificates.alarms())
 	}
 	return n.Status().Alarms

@@ -42,17 +42,17 @@ const (
 	opEnd
 )
 
-// inTurn says whether the groups answer one after the other.
-func (op readOp) inTurn() bool { return op == opRows || op == opRewrite || op == opRemovals }
+// sequential says whether the groups answer one after the other.
+func (op readOp) sequential() bool { return op == opRows || op == opRewrite || op == opRemovals }
 
 // task is a plan with what is to be done with it.
 type task struct {
-	op     readOp
-	query  *plan.Query
-	schema *schema.Schema
-	asked  []groupID // whose rows make the answer
-	demand consistency.Demand
-	memory *admission.Reservation // on this node; nil if the task is never refused
+	op      readOp
+	query   *plan.Query
+	schema  *schema.Schema
+	targets []groupID // whose rows make the answer
+	demand  consistency.Demand
+	memory  *admission.Reservation // on this node; nil if the task is never refused
 	// inspect, if it is not nil, gets the joined groups in the place of an answer.
 	inspect func(*aggregate.Table) error
 }
@@ -60,7 +60,7 @@ type task struct {
 // newTask follows the request's consistency, unless something is written with the answer, or the plan needs transitions that
 // only the leaders can bring up to date.
 func newTask(ctx context.Context, op readOp, q *plan.Query, sch *schema.Schema) *task {
-	t := &task{op: op, query: q, schema: sch, asked: groupsAsked(q, sch)}
+	t := &task{op: op, query: q, schema: sch, targets: targetGroups(q, sch)}
 	if op != opRewrite && op != opRemovals && op != opBoundaries && !slices.ContainsFunc(q.Relatives, isHistory) {
 		t.demand = consistency.Of(ctx).Demand()
 	}
@@ -81,9 +81,9 @@ type openFragment interface {
 	resolve(ctx context.Context, exchange population.Exchange) error
 	// evaluate answers for all groups. Many goroutines may call add at once.
 	evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (partial, error)
-	// turn answers for one group, on the calling goroutine, with at least its first limit rows (−1: all). The groups of a remote
+	// scanGroup answers for one group, on the calling goroutine, with at least its first limit rows (−1: all). The groups of a remote
 	// fragment must be taken one at a time and in order.
-	turn(ctx context.Context, id groupID, limit int64, use func(output) error) error
+	scanGroup(ctx context.Context, id groupID, limit int64, use func(output) error) error
 	close()
 }
 
@@ -102,8 +102,8 @@ type output struct {
 	removal *change.DeleteEvents
 }
 
-// reading is a task whose fragments are open.
-type reading struct {
+// openRead is a task whose fragments are open.
+type openRead struct {
 	*task
 	n         *Node
 	fragments []fragment
@@ -111,8 +111,8 @@ type reading struct {
 }
 
 // read opens the fragments of a task and calls use, which must see that the reading is closed. Both are repeated while misrouted.
-func (n *Node) read(ctx context.Context, t *task, use func(*reading) error) error {
-	ids := t.asked
+func (n *Node) read(ctx context.Context, t *task, use func(*openRead) error) error {
+	ids := t.targets
 	if t.relative() {
 		ids = groupsOfBase(t.schema)
 	}
@@ -123,7 +123,7 @@ func (n *Node) read(ctx context.Context, t *task, use func(*reading) error) erro
 	}
 	return n.onFragments(ctx, ids, t.demand.Level, func(fragments []fragment) error {
 		t.memory.ReleaseAll() // of the attempt before
-		r := &reading{task: t, n: n, fragments: fragments}
+		r := &openRead{task: t, n: n, fragments: fragments}
 		if err := r.open(ctx); err != nil {
 			r.close()
 			return err
@@ -133,18 +133,18 @@ func (n *Node) read(ctx context.Context, t *task, use func(*reading) error) erro
 }
 
 // begin opens a task whose groups answer in turn. The caller closes the reading.
-func (n *Node) begin(ctx context.Context, t *task) (opened *reading, err error) {
+func (n *Node) begin(ctx context.Context, t *task) (opened *openRead, err error) {
 	if t.relative() || t.op == opRows {
 		n.openReservation(ctx, t)
 	}
-	err = n.read(ctx, t, func(r *reading) error {
+	err = n.read(ctx, t, func(r *openRead) error {
 		opened = r
 		return nil
 	})
 	return opened, err
 }
 
-func (r *reading) open(ctx context.Context) error {
+func (r *openRead) open(ctx context.Context) error {
 	var encode func() (wire.Encoded, error)
 	for i, s := range r.fragments {
 		if s.node == r.n.id {
@@ -171,27 +171,27 @@ func (r *reading) open(ctx context.Context) error {
 	return eachFragment(ctx, r.fragments, func(ctx context.Context, i int) error { return r.opened[i].resolve(ctx, exchanges[i]) })
 }
 
-func (r *reading) close() {
+func (r *openRead) close() {
 	for _, p := range r.opened {
 		p.close()
 	}
-	if r.op.inTurn() { // the answers of others outlive their reading: see gather
+	if r.op.sequential() { // the answers of others outlive their reading: see gather
 		r.memory.ReleaseAll()
 	}
 }
 
 // fragmentOf returns the number of the fragment that has a group.
-func (r *reading) fragmentOf(id groupID) int {
+func (r *openRead) fragmentOf(id groupID) int {
 	return slices.IndexFunc(r.fragments, func(s fragment) bool { return slices.Contains(s.of, id) })
 }
 
-// turn hands a group's answer to use. If its replica has gone before the first output, another is asked: a long statement outlives
+// scanGroup hands a group's answer to use. If its replica has gone before the first output, another is asked: a long statement outlives
 // moves of the groups that it has not come to. Relatives hold for their pins only, which a move leaves alone.
-func (r *reading) turn(ctx context.Context, id groupID, limit int64, use func(output) error) error {
+func (r *openRead) scanGroup(ctx context.Context, id groupID, limit int64, use func(output) error) error {
 	began := false
-	take := func(from *reading) error {
+	take := func(from *openRead) error {
 		i := from.fragmentOf(id)
-		err := from.opened[i].turn(ctx, id, limit, func(p output) error {
+		err := from.opened[i].scanGroup(ctx, id, limit, func(p output) error {
 			began = true
 			return use(p)
 		})
@@ -203,11 +203,11 @@ func (r *reading) turn(ctx context.Context, id groupID, limit int64, use func(ou
 		return from.fragments[i].blame(err)
 	}
 	if err := take(r); !misrouted(err) || r.n.network == nil {
-		return gone(err)
+		return explainClosed(err)
 	}
 	single := *r.task
-	single.asked = []groupID{id}
-	return r.n.read(ctx, &single, func(again *reading) error {
+	single.targets = []groupID{id}
+	return r.n.read(ctx, &single, func(again *openRead) error {
 		defer again.close()
 		return take(again)
 	})

@@ -15,7 +15,7 @@ const stayingCall = "staying members"
 // replacement names the members of a static segment, and those of the one that is built to take its place.
 type replacement struct{ Old, New schema.AttrID }
 
-type stayingQuestion struct {
+type stayingRequest struct {
 	Of    replacement
 	Chunk int
 }
@@ -26,7 +26,7 @@ type stayingAnswer struct {
 }
 
 // stayingInspection is asked of one group.
-var stayingInspection = inspection[stayingQuestion, stayingAnswer]{stayingCall, func(_ context.Context, in inspected, q stayingQuestion) (a stayingAnswer, _ error) {
+var stayingInspection = inspection[stayingRequest, stayingAnswer]{stayingCall, func(_ context.Context, in inspected, q stayingRequest) (a stayingAnswer, _ error) {
 	shard := in.groups[0].sm.Shard(in.schema.Base)
 	if shard == nil {
 		return a, nil
@@ -65,7 +65,7 @@ func (r replacement) staying(view *storage.View, chunk int) *change.Upsert {
 func (n *Node) KeepInstants(ctx context.Context, sch *schema.Schema, old, built schema.AttrID) error {
 	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
 		for chunk, chunks := 0, 1; chunk < chunks; chunk++ {
-			answers, err := stayingInspection.ask(ctx, n, []groupID{id}, sch, stayingQuestion{replacement{old, built}, chunk})
+			answers, err := stayingInspection.read(ctx, n, []groupID{id}, sch, stayingRequest{replacement{old, built}, chunk})
 			if errors.Is(err, errNoInspection) { // during an upgrade its members begin anew, as they do in that release
 				return nil
 			}

@@ -46,7 +46,7 @@ func (sc *schemaChanger) convert(ctx context.Context, now *schema.Schema, req sc
 		return a, err
 	}
 	ctx = context.WithoutCancel(ctx)
-	done, err := sc.tellSchema(ctx, groupsOfBase(begun), begun, false)
+	done, err := sc.propagateSchema(ctx, groupsOfBase(begun), begun, false)
 	if a.Schema.value, a.Misfits = begun, misfits(begun, done.Misfits); err == nil && len(a.Misfits) == 0 {
 		next := begun.Clone()
 		next.FinishConversions()

@@ -16,33 +16,33 @@ import (
 const (
 	// followPlacementEvery is how often a node looks for a new placement in its catalog.
 	followPlacementEvery = 50 * time.Millisecond
-	// holdRetry is how long a node waits after it could not open or delete a replica.
-	holdRetry = time.Second
+	// placementRetry is how long a node waits after it could not open or delete a replica.
+	placementRetry = time.Second
 )
 
 // followPlacement opens and deletes this node's replicas if the placement is newer than a revision, and returns the one that it has
 // followed.
-func (n *Node) followPlacement(ctx context.Context, held uint64) uint64 {
-	if t := n.cat.Placement(); t == nil || t.Revision == held && n.marker.Version() >= n.cat.ClusterVersion() {
-		return held
+func (n *Node) followPlacement(ctx context.Context, applied uint64) uint64 {
+	if t := n.cat.Placement(); t == nil || t.Revision == applied && n.marker.Version() >= n.cat.ClusterVersion() {
+		return applied
 	}
 	// After a start the catalog goes through old placements again. Following one of those would delete a replica that is in use.
 	if n.SyncCatalog(ctx) != nil {
-		return held
+		return applied
 	}
 	t := n.cat.Placement()
-	if err := n.holdReplicas(t); err != nil {
+	if err := n.applyPlacement(t); err != nil {
 		n.cfg.Logger.Error("replicas could not be opened or deleted; it is tried again", "err", err)
-		_ = n.sleep(ctx, holdRetry)
-		return held
+		_ = n.sleep(ctx, placementRetry)
+		return applied
 	}
 	n.member.RefreshLeaders()
 	return t.Revision
 }
 
-// holdReplicas makes the node's replicas those of a placement. The marker names a replica only while its directory is that replica's,
+// applyPlacement makes the node's replicas those of a placement. The marker names a replica only while its directory is that replica's,
 // so that a crash at any point never starts a voter with less than it had.
-func (n *Node) holdReplicas(t *placement.Table) error {
+func (n *Node) applyPlacement(t *placement.Table) error {
 	want := datadir.ReplicasOn(t, n.id)
 	want[metaGroup] = n.id
 	before := n.locals()

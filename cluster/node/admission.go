@@ -18,17 +18,17 @@ const (
 	writesPerWorker = 16
 )
 
-// guards refuse what a node has no room or no time for.
-type guards struct {
+// limiters refuse what a node has no room or no time for.
+type limiters struct {
 	memory *admission.Memory
 	// Reads that need a leader have a queue of their own, because they fill it while there is none.
 	reads, localReads *admission.Queue
 	writes            *admission.Backlog
 }
 
-func newGuards(cfg Config) guards {
+func newLimiters(cfg Config) limiters {
 	places := readsPerWorker * cfg.Workers
-	return guards{admission.NewMemory(cfg.Memory, cfg.Resident), admission.NewQueue(places), admission.NewQueue(places), new(admission.Backlog)}
+	return limiters{admission.NewMemory(cfg.Memory, cfg.Resident), admission.NewQueue(places), admission.NewQueue(places), new(admission.Backlog)}
 }
 
 // admitRead runs the evaluation of a task when its turn has come. A statement that is bound again keeps its place: one that
@@ -37,9 +37,9 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 	if n.network == nil || t.op == opBoundaries {
 		return n.guardMemory(ctx, t, evaluate)
 	}
-	queue := n.guards.reads
+	queue := n.limiters.reads
 	if t.demand.Level == consistency.Local {
-		queue = n.guards.localReads
+		queue = n.limiters.localReads
 	}
 	check, _ := ctx.Value(clockCheckKey{}).(*ClockCheck)
 	arrived := time.Now()
@@ -60,7 +60,7 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 	}()
 	// Fragments begin to evaluate before their stamps are compared. After a wait that work would be in vain, so ask for the stamps alone.
 	if check != nil && check.compared.Load() == 0 && time.Since(arrived) > time.Millisecond {
-		if _, err := stampInspection.ask(ctx, n, t.asked, t.schema, none{}); err != nil {
+		if _, err := stampInspection.read(ctx, n, t.targets, t.schema, none{}); err != nil {
 			return err
 		}
 	}
@@ -71,7 +71,7 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 // do without their boundaries, so these are never refused.
 func (n *Node) openReservation(ctx context.Context, t *task) {
 	if t.op != opBoundaries {
-		t.memory = n.guards.memory.NewReservation(t.schema.Base).Within(ctx)
+		t.memory = n.limiters.memory.NewReservation(t.schema.Base).Within(ctx)
 	}
 }
 
@@ -121,7 +121,7 @@ func (p *localFragment) reserveWidth() error {
 }
 
 // NewUpload returns the part in the node's pool of memory that the rows of one request have.
-func (n *Node) NewUpload() *admission.Upload { return n.guards.memory.NewUpload() }
+func (n *Node) NewUpload() *admission.Upload { return n.limiters.memory.NewUpload() }
 
 // NewAccount returns a part in the node's pool of memory for what outlasts a request, and what gives all of it back.
 func (n *Node) NewAccount() (account reserve.Account, release func()) {
@@ -130,7 +130,7 @@ func (n *Node) NewAccount() (account reserve.Account, release func()) {
 
 // NewAccountOf is NewAccount in the share of a base.
 func (n *Node) NewAccountOf(base schema.BaseID) (account reserve.Account, release func()) {
-	r := n.guards.memory.NewReservation(base)
+	r := n.limiters.memory.NewReservation(base)
 	if r == nil {
 		return nil, func() {}
 	}
@@ -141,12 +141,12 @@ func (n *Node) NewAccountOf(base schema.BaseID) (account reserve.Account, releas
 func (n *Node) MemoryLimit() int64 { return n.cfg.Memory }
 
 // ReservedMemory returns the bytes that statements and uploads have reserved on this node.
-func (n *Node) ReservedMemory() int64 { return n.guards.memory.Reserved() }
+func (n *Node) ReservedMemory() int64 { return n.limiters.memory.Reserved() }
 
 // guardMemory ends a statement that groups, sorts or ranks when memory runs out. Others hold little.
 func (n *Node) guardMemory(ctx context.Context, t *task, evaluate func(context.Context) error) error {
-	if t.op == opBoundaries || t.op.inTurn() || t.op == opCount && !t.relative() {
+	if t.op == opBoundaries || t.op.sequential() || t.op == opCount && !t.relative() {
 		return evaluate(ctx)
 	}
-	return n.guards.memory.Run(ctx, t.schema.Base, evaluate)
+	return n.limiters.memory.Run(ctx, t.schema.Base, evaluate)
 }

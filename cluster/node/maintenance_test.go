@@ -59,16 +59,16 @@ func TestRefusedHousekeepingStaysDue(t *testing.T) {
 	if _, err := n.Write(t.Context(), sch, events(sch, 10), Batch{}); err != nil {
 		t.Fatal(err)
 	}
-	at := target{n.local(0), sch.Base}
+	at := shardRef{n.local(0), sch.Base}
 	if err := n.local(0).Close(); err != nil {
 		t.Fatal(err)
 	}
-	u := &upkeep{n: n, ctx: t.Context(), due: map[target]bool{at: true}, wake: make(chan struct{}, 1)}
+	u := &maintenance{n: n, ctx: t.Context(), due: map[shardRef]bool{at: true}, wake: make(chan struct{}, 1)}
 	u.housekeep()
 	if !u.due[at] {
 		t.Error("what was refused is forgotten")
 	}
-	u.due = map[target]bool{{n.local(0), 999}: true}
+	u.due = map[shardRef]bool{{n.local(0), 999}: true}
 	u.housekeep()
 	if len(u.due) != 0 {
 		t.Error("a base that is not there stays due")
@@ -90,7 +90,7 @@ func TestEventsAreTidied(t *testing.T) {
 	}
 	size := func() int64 { return n.local(0).sm.Shard(sch.Base).Stats().Events[0].Bytes }
 	before := size()
-	n.upkeep.housekeep()
+	n.maintenance.housekeep()
 	if after := size(); after >= before {
 		t.Errorf("%d bytes, %d after the tick", before, after)
 	}
@@ -107,7 +107,7 @@ func TestIdleShardsWriteNothing(t *testing.T) {
 	}
 	g := n.local(0)
 	before := g.Reached()
-	u := &upkeep{n: n, ctx: t.Context(), due: map[target]bool{{g, sch.Base}: true}}
+	u := &maintenance{n: n, ctx: t.Context(), due: map[shardRef]bool{{g, sch.Base}: true}}
 	if u.housekeep(); g.Reached() != before || len(u.due) != 0 {
 		t.Errorf("the log went from %v to %v, and %d shards stay due", before, g.Reached(), len(u.due))
 	}

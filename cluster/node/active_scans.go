@@ -9,23 +9,23 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// turns are the fragments that come to one shard after the other. Some answer before they have come to the last one, or
+// activeScans are the fragments that come to one shard after the other. Some answer before they have come to the last one, or
 // write, and cannot begin anew: before a change of the schema takes values away, the shards are kept for them as they are.
-type turns struct {
+type activeScans struct {
 	mu  sync.Mutex
 	all map[*localFragment]bool
 }
 
-// takeTurns begins a reading of shards in turn. An error is a CONFLICT if the schema has changed since the plan was bound
+// beginScan begins a reading of shards in turn. An error is a CONFLICT if the schema has changed since the plan was bound
 // and what it asks for is gone; afterwards it stays, unless a write under the new schema comes before the change has.
-func (p *localFragment) takeTurns() error {
+func (p *localFragment) beginScan() error {
 	for id, s := range p.shards {
 		if s != nil {
 			p.shards[id] = s.Lazy()
 		}
 	}
-	p.inTurn = true
-	t := &p.n.turns
+	p.scanning = true
+	t := &p.n.activeScans
 	t.mu.Lock()
 	if t.all == nil {
 		t.all = map[*localFragment]bool{}
@@ -37,8 +37,8 @@ func (p *localFragment) takeTurns() error {
 	return eval.CheckSchema(p.query, p.n.newest(p.schema))
 }
 
-// keep keeps the shards of a base for those who read them in turn.
-func (t *turns) keep(base schema.BaseID) error {
+// pinShards keeps the shards of a base for those who read them in turn.
+func (t *activeScans) pinShards(base schema.BaseID) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var errs []error
@@ -46,7 +46,7 @@ func (t *turns) keep(base schema.BaseID) error {
 		if p.schema.Base != base {
 			continue
 		}
-		_, shards := p.held(p.of)
+		_, shards := p.shardsOf(p.of)
 		for _, s := range shards {
 			if err := s.PinNow(); !errors.Is(err, engine.ErrShardClosed) {
 				errs = append(errs, err)
@@ -56,11 +56,11 @@ func (t *turns) keep(base schema.BaseID) error {
 	return errors.Join(errs...)
 }
 
-func (t *turns) end(p *localFragment) {
+func (t *activeScans) end(p *localFragment) {
 	t.mu.Lock()
 	delete(t.all, p)
 	t.mu.Unlock()
-	_, shards := p.held(p.of)
+	_, shards := p.shardsOf(p.of)
 	for _, s := range shards {
 		s.Close()
 	}

@@ -18,25 +18,25 @@ import (
 // A rehearsal is played in one group after the other. The group's leader copies its shard, applies to the copy what the log would
 // have brought, and drops it. So the numbers come from the code that derives the real transitions.
 
-const playCall groupCall[play, played] = "play-rehearsal"
+const dryRunCall groupCall[dryRunRequest, dryRunResult] = "play-rehearsal"
 
-// play is the scenes of a rehearsal as one group gets them.
-type play struct {
+// dryRunRequest is the scenes of a rehearsal as one group gets them.
+type dryRunRequest struct {
 	From        schemaRef
 	Definitions uint64 // the hash of those from which the updates begin
 	Cause       transition.Cause
-	Acts        []act
+	Acts        []dryRunAction
 }
 
-// act is one of an update with the history that it needs, a change, and the keeping of instants.
-type act struct {
+// dryRunAction is one of an update with the history that it needs, a change, and the keeping of instants.
+type dryRunAction struct {
 	Update  [][]byte
 	Reaches []incremental.Reach
 	Change  []byte
 	Staying replacement
 }
 
-type played struct {
+type dryRunResult struct {
 	Moved       live.Moved
 	Unconfirmed []schema.SegmentID
 	Overtaken   bool // the shard has another schema or other definitions, and nothing was played
@@ -50,25 +50,25 @@ type Foreseen struct {
 }
 
 const (
-	// maxPlayBytes is what one group's part of a rehearsal may take. It must fit into one message between nodes.
-	maxPlayBytes = 240 << 20
-	// playAttempts is how often a group is asked whose boundaries are renewed just then.
-	playAttempts = 3
+	// maxDryRunBytes is what one group's part of a rehearsal may take. It must fit into one message between nodes.
+	maxDryRunBytes = 240 << 20
+	// dryRunAttempts is how often a group is asked whose boundaries are renewed just then.
+	dryRunAttempts = 3
 )
 
 // Moved refuses what live segments could not be evaluated under, and returns the transitions of all that was rehearsed as one operation.
 func (r *Rehearsal) Moved(ctx context.Context, cause transition.Cause) (Foreseen, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.tell()
+	r.recordFork()
 	all := Foreseen{live.Moved{}, map[schema.SegmentID]bool{}}
-	if len(r.scenes) == 0 || !live.Any(r.now()) {
+	if len(r.steps) == 0 || !live.Any(r.now()) {
 		return all, nil
 	}
 	if _, err := syncLiveCall.Call(ctx, r.n.router, refOf(r.real)); err != nil {
 		return all, err
 	}
-	s := &playbook{Rehearsal: r}
+	s := &dryRunScript{Rehearsal: r}
 	if !r.counts || !live.Any(r.real) {
 		return all, s.follow(ctx, groupsOfBase(r.real)[0])
 	}
@@ -76,7 +76,7 @@ func (r *Rehearsal) Moved(ctx context.Context, cause transition.Cause) (Foreseen
 		return all, err
 	}
 	for place, id := range groupsOfBase(r.real) {
-		done, err := s.playIn(ctx, place, id, cause)
+		done, err := s.runIn(ctx, place, id, cause)
 		if err != nil {
 			return all, err
 		}
@@ -85,26 +85,26 @@ func (r *Rehearsal) Moved(ctx context.Context, cause transition.Cause) (Foreseen
 			all.Uncounted[segment] = true
 		}
 	}
-	s.spreadDoubt(all.Uncounted)
+	s.markUncounted(all.Uncounted)
 	return all, nil
 }
 
-// playbook is the scenes of a rehearsal with their updates of live segments.
-type playbook struct {
+// dryRunScript is the scenes of a rehearsal with their updates of live segments.
+type dryRunScript struct {
 	*Rehearsal
 	drafted     bool
 	first, last *live.Definitions
-	updates     map[int]act // by scene
+	updates     map[int]dryRunAction // by scene
 }
 
 // follow makes the updates for the definitions that a group has, unless it has done so.
-func (s *playbook) follow(ctx context.Context, id groupID) error {
+func (s *dryRunScript) follow(ctx context.Context, id groupID) error {
 	st, err := s.n.live.liveStateOf(ctx, id, s.real.Base, s.first)
 	if err != nil || s.drafted && st.definitions == s.first {
 		return err
 	}
-	s.drafted, s.first, s.last, s.updates = true, st.definitions, st.definitions, map[int]act{}
-	for i, sc := range s.scenes {
+	s.drafted, s.first, s.last, s.updates = true, st.definitions, st.definitions, map[int]dryRunAction{}
+	for i, sc := range s.steps {
 		if sc.schema == nil || !live.Any(sc.schema) {
 			continue
 		}
@@ -114,37 +114,37 @@ func (s *playbook) follow(ctx context.Context, id groupID) error {
 		if err != nil {
 			return err
 		}
-		s.updates[i], s.last = act{Update: live.Update(s.last, next, sc.schema), Reaches: next.Reaches(src.Clock)}, next
+		s.updates[i], s.last = dryRunAction{Update: live.Update(s.last, next, sc.schema), Reaches: next.Reaches(src.Clock)}, next
 	}
 	return nil
 }
 
-// playIn plays the scenes in the group at a place among those of the base.
-func (s *playbook) playIn(ctx context.Context, place int, id groupID, cause transition.Cause) (played, error) {
-	for range playAttempts {
+// runIn plays the scenes in the group at a place among those of the base.
+func (s *dryRunScript) runIn(ctx context.Context, place int, id groupID, cause transition.Cause) (dryRunResult, error) {
+	for range dryRunAttempts {
 		if err := s.follow(ctx, id); err != nil {
-			return played{}, err
+			return dryRunResult{}, err
 		}
-		p := play{From: refOf(s.real), Definitions: s.first.Hash(), Cause: cause}
-		for i, sc := range s.scenes {
+		p := dryRunRequest{From: refOf(s.real), Definitions: s.first.Hash(), Cause: cause}
+		for i, sc := range s.steps {
 			a := s.updates[i]
 			if a.Staying = sc.staying; sc.changes != nil {
 				a.Change = sc.changes[place]
 			}
 			p.Acts = append(p.Acts, a)
 		}
-		if p.bytes() > maxPlayBytes {
-			return played{}, diag.New(diag.Limit, diag.Span{}, "a dry run takes at most %d MiB of rows for each group of the base", maxPlayBytes>>20).
+		if p.bytes() > maxDryRunBytes {
+			return dryRunResult{}, diag.New(diag.Limit, diag.Span{}, "a dry run takes at most %d MiB of rows for each group of the base", maxDryRunBytes>>20).
 				WithHint("try it with a part of the rows")
 		}
-		if done, err := playCall.Call(ctx, s.n.router, id, p); err != nil || !done.Overtaken {
+		if done, err := dryRunCall.Call(ctx, s.n.router, id, p); err != nil || !done.Overtaken {
 			return done, err
 		}
 	}
-	return played{}, ErrRehearsalOvertaken
+	return dryRunResult{}, ErrRehearsalOvertaken
 }
 
-func (p *play) bytes() (n int64) {
+func (p *dryRunRequest) bytes() (n int64) {
 	for _, a := range p.Acts {
 		n += int64(len(a.Change))
 		for _, piece := range a.Update {
@@ -154,23 +154,23 @@ func (p *play) bytes() (n int64) {
 	return n
 }
 
-// spreadDoubt adds the segments that compare contacts by a static segment which no real shard has, and all that use a doubtful one.
-func (s *playbook) spreadDoubt(doubtful map[schema.SegmentID]bool) {
-	sch, rehearsed := s.now(), map[schema.SegmentID]bool{}
+// markUncounted adds the segments that compare contacts by a static segment which no real shard has, and all that use a doubtful one.
+func (s *dryRunScript) markUncounted(uncounted map[schema.SegmentID]bool) {
+	sch, created := s.now(), map[schema.SegmentID]bool{}
 	for i := range sch.Segments {
 		if seg := &sch.Segments[i]; seg.Static() && !s.real.HidesMembers(seg.Attr) {
-			rehearsed[seg.ID] = true
+			created[seg.ID] = true
 		}
 	}
-	addUsers(sch, rehearsed)
+	addDependents(sch, created)
 	for _, seg := range s.last.Relative() {
-		doubtful[seg.ID] = doubtful[seg.ID] || rehearsed[seg.ID]
+		uncounted[seg.ID] = uncounted[seg.ID] || created[seg.ID]
 	}
-	addUsers(sch, doubtful)
+	addDependents(sch, uncounted)
 }
 
-// addUsers adds to some segments those that refer to them, also by way of others.
-func addUsers(sch *schema.Schema, some map[schema.SegmentID]bool) {
+// addDependents adds to some segments those that refer to them, also by way of others.
+func addDependents(sch *schema.Schema, some map[schema.SegmentID]bool) {
 	for grown := true; grown; {
 		grown = false
 		for i := range sch.Segments {
@@ -181,12 +181,12 @@ func addUsers(sch *schema.Schema, some map[schema.SegmentID]bool) {
 	}
 }
 
-// playHere plays a rehearsal on a copy of a shard that this node leads.
-func (ls *liveSegments) playHere(ctx context.Context, g *dataGroup, p play) (done played, _ error) {
+// dryRunHere plays a rehearsal on a copy of a shard that this node leads.
+func (ls *liveSegments) dryRunHere(ctx context.Context, g *dataGroup, p dryRunRequest) (done dryRunResult, _ error) {
 	data, err := g.currentShard(ctx, p.From.Base)
 	original := g.sm.Live(p.From.Base)
 	if err != nil || data == nil || original == nil {
-		return played{Overtaken: true}, err
+		return dryRunResult{Overtaken: true}, err
 	}
 	account, release := ls.node.NewAccount()
 	defer release()
@@ -202,7 +202,7 @@ func (ls *liveSegments) playHere(ctx context.Context, g *dataGroup, p play) (don
 	defer st.data.Close()
 	defer func() { _ = st.shard.Close(false) }() // its feed has no files
 	if st.data.SchemaVersion() != p.From.Version || st.shard.Definitions().Hash() != p.Definitions {
-		return played{Overtaken: true}, nil
+		return dryRunResult{Overtaken: true}, nil
 	}
 	err = engine.Guarded(func() error {
 		for i := range p.Acts {
@@ -225,7 +225,7 @@ type shardCopy struct {
 	stamp           int64
 }
 
-func (st *shardCopy) perform(ctx context.Context, a *act) error {
+func (st *shardCopy) perform(ctx context.Context, a *dryRunAction) error {
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -256,7 +256,7 @@ func (st *shardCopy) write(ch *change.Change) error {
 }
 
 // update takes the history that the new definitions ask for from the real feed.
-func (st *shardCopy) update(ctx context.Context, a *act) error {
+func (st *shardCopy) update(ctx context.Context, a *dryRunAction) error {
 	var commands [][]byte
 	for _, reach := range a.Reaches {
 		if !st.shard.Lacks(reach) {

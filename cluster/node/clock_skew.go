@@ -47,7 +47,7 @@ var stampInspection = inspection[none, bool]{"stamps", func(context.Context, ins
 // SyncClock returns once Clock is not behind any acknowledged write to a base. It is for statements that cannot be bound again.
 func (n *Node) SyncClock(ctx context.Context, sch *schema.Schema) (err error) {
 	if n.network != nil {
-		_, err = stampInspection.ask(ctx, n, groupsOfBase(sch), sch, none{})
+		_, err = stampInspection.read(ctx, n, groupsOfBase(sch), sch, none{})
 	}
 	return err
 }

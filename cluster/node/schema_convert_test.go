@@ -51,7 +51,7 @@ func TestTypeChangeCutOff(t *testing.T) {
 	if err != nil || !begun.Converting() {
 		t.Fatalf("%+v, %v", begun, err)
 	}
-	if _, err := n.schemas.tellSchema(ctx, groupsOfBase(begun), begun, false); err != nil {
+	if _, err := n.schemas.propagateSchema(ctx, groupsOfBase(begun), begun, false); err != nil {
 		t.Fatal(err)
 	}
 	if err := n.Close(ctx); err != nil {

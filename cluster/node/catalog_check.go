@@ -24,8 +24,8 @@ import (
 // ErrOlderCatalog is wrapped by the error of a start that found the catalog to be older than the groups.
 var ErrOlderCatalog = errors.New("the catalog is older than the data")
 
-// newer is what the groups know of a base and the catalog does not.
-type newer struct {
+// catalogGap is what the groups know of a base and the catalog does not.
+type catalogGap struct {
 	base    schema.BaseID
 	seen    *schema.Schema // the newest that a group has, nil if the groups have no more than the drop
 	known   *schema.Schema // the catalog's, nil if it has none
@@ -33,17 +33,17 @@ type newer struct {
 }
 
 // String says it to a person.
-func (u newer) String() string {
+func (gap catalogGap) String() string {
 	switch {
-	case u.dropped && u.known != nil:
-		return fmt.Sprintf("the base %q was dropped, the catalog still has it", u.known.Name)
-	case u.dropped:
-		return fmt.Sprintf("a base with number %d was made and dropped, of which the catalog knows nothing", u.base)
-	case u.known == nil:
-		return fmt.Sprintf("the base %q is not in the catalog", u.seen.Name)
+	case gap.dropped && gap.known != nil:
+		return fmt.Sprintf("the base %q was dropped, the catalog still has it", gap.known.Name)
+	case gap.dropped:
+		return fmt.Sprintf("a base with number %d was made and dropped, of which the catalog knows nothing", gap.base)
+	case gap.known == nil:
+		return fmt.Sprintf("the base %q is not in the catalog", gap.seen.Name)
 	}
 	return fmt.Sprintf("the base %q was written under version %d of its schema, the catalog has version %d%s",
-		u.known.Name, u.seen.Version, u.known.Version, unknownNames(u.known, u.seen))
+		gap.known.Name, gap.seen.Version, gap.known.Version, unknownNames(gap.known, gap.seen))
 }
 
 // unknownNames lists some of the attributes and events that only the groups know.
@@ -65,18 +65,18 @@ func unknownNames(known, seen *schema.Schema) string {
 	return " without " + listing.Names(names)
 }
 
-// newerThanCatalog returns what the groups know and the catalog does not, by base.
-func (n *Node) newerThanCatalog() []newer {
+// catalogGaps returns what the groups know and the catalog does not, by base.
+func (n *Node) catalogGaps() []catalogGap {
 	known := map[schema.BaseID]*schema.Schema{}
 	for _, s := range n.cat.Bases() {
 		known[s.Base] = s
 	}
 	next := n.cat.NextBase()
-	found := map[schema.BaseID]newer{}
+	found := map[schema.BaseID]catalogGap{}
 	for _, g := range n.locals() {
 		for _, base := range g.sm.DroppedBases() {
 			if known[base] != nil || base >= next {
-				found[base] = newer{base: base, known: known[base], dropped: true}
+				found[base] = catalogGap{base: base, known: known[base], dropped: true}
 			}
 		}
 	}
@@ -86,11 +86,11 @@ func (n *Node) newerThanCatalog() []newer {
 			switch old := found[base]; {
 			case old.dropped, now == nil && base < next, now != nil && seen.Version <= now.Version:
 			case old.seen == nil || old.seen.Version < seen.Version:
-				found[base] = newer{base: base, known: now, seen: seen}
+				found[base] = catalogGap{base: base, known: now, seen: seen}
 			}
 		}
 	}
-	all := make([]newer, 0, len(found))
+	all := make([]catalogGap, 0, len(found))
 	for _, base := range slices.Sorted(maps.Keys(found)) {
 		all = append(all, found[base])
 	}
@@ -110,53 +110,53 @@ func schemaOf(s *engine.Shard) *schema.Schema {
 // checkCatalog holds that the catalog is as new as the groups. If it is not, the start ends here with everything as it was,
 // or the catalog takes over what the groups know, if that is wanted.
 func (n *Node) checkCatalog(ctx context.Context) error {
-	all := n.newerThanCatalog()
+	all := n.catalogGaps()
 	if len(all) == 0 {
 		return nil
 	}
 	if !n.cfg.Recover {
 		return n.olderCatalog(all)
 	}
-	for _, u := range all {
-		if err := n.adopt(ctx, u); err != nil {
-			return fmt.Errorf("take over what the groups know of base %d: %w", u.base, err)
+	for _, gap := range all {
+		if err := n.adopt(ctx, gap); err != nil {
+			return fmt.Errorf("take over what the groups know of base %d: %w", gap.base, err)
 		}
 	}
 	return nil
 }
 
-func (n *Node) olderCatalog(all []newer) error {
+func (n *Node) olderCatalog(all []catalogGap) error {
 	found := make([]string, len(all))
-	for i, u := range all {
-		found[i] = u.String()
+	for i, gap := range all {
+		found[i] = gap.String()
 	}
 	return fmt.Errorf("%w: %s. Nothing was changed or deleted. The parts of the data folder %s are from different moments: restore the whole folder from one backup; %s",
 		ErrOlderCatalog, listing.Clauses(found), n.cfg.Dir, replica.OrRecover)
 }
 
 // adopt brings the catalog up to what the groups know of a base.
-func (n *Node) adopt(ctx context.Context, u newer) error {
-	if u.dropped && u.known != nil {
-		if _, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpDropBase, Name: u.known.Name}); err != nil {
+func (n *Node) adopt(ctx context.Context, gap catalogGap) error {
+	if gap.dropped && gap.known != nil {
+		if _, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpDropBase, Name: gap.known.Name}); err != nil {
 			return err
 		}
 	}
-	triggers := n.cat.Triggers(u.base)
-	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpAdoptBase, Base: u.base, Schema: u.seen})
+	triggers := n.cat.Triggers(gap.base)
+	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpAdoptBase, Base: gap.base, Schema: gap.seen})
 	if err != nil {
 		return err
 	}
-	if u.seen == nil {
-		n.cfg.Logger.Warn("recovered: a base that was dropped stays dropped", "base", u.base, "found", u.String())
+	if gap.seen == nil {
+		n.cfg.Logger.Warn("recovered: a base that was dropped stays dropped", "base", gap.base, "found", gap.String())
 		return nil
 	}
-	n.cfg.Logger.Warn("recovered: the catalog took over what the groups know of a base", "base", res.Schema.Name, "found", u.String())
+	n.cfg.Logger.Warn("recovered: the catalog took over what the groups know of a base", "base", res.Schema.Name, "found", gap.String())
 	n.losses.add(fmt.Sprintf("base %s: conditions of segments, look-ups and lists that were made or changed since the catalog was written are gone, and names that no row had", res.Schema.Name))
-	for _, g := range lostSegments(u.known, res.Schema) {
+	for _, g := range lostSegments(gap.known, res.Schema) {
 		n.losses.add(fmt.Sprintf("base %s: the segment %s was dropped, or something that it needs was", res.Schema.Name, g))
 	}
 	for _, t := range triggers {
-		if n.cat.Trigger(u.base, t.Name) == nil {
+		if n.cat.Trigger(gap.base, t.Name) == nil {
 			n.losses.add(fmt.Sprintf("base %s: the trigger %s was dropped, because its segment or one of its fields is gone", res.Schema.Name, t.Name))
 		}
 	}

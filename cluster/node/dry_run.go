@@ -24,18 +24,18 @@ type Rehearsal struct {
 	real   *schema.Schema // from which it began
 	counts bool           // Moved will be asked, so the changes of the shards are kept
 
-	mu      sync.Mutex
-	fork    *catalog.Fork
-	untold  bool // the fork has changed since the last scene
-	scenes  []scene
-	members map[uint64]struct{} // hashes of the ids that a static segment has got
-	bytes   int64               // of scenes, members and rows
-	lease   reserve.Lease
-	release func()
+	mu          sync.Mutex
+	fork        *catalog.Fork
+	forkChanged bool // the fork has changed since the last scene
+	steps       []dryRunStep
+	members     map[uint64]struct{} // hashes of the ids that a static segment has got
+	bytes       int64               // of scenes, members and rows
+	lease       reserve.Lease
+	release     func()
 }
 
-// scene is one thing that happens to the shards: a state of the catalog, a write, or the keeping of instants.
-type scene struct {
+// dryRunStep is one thing that happens to the shards: a state of the catalog, a write, or the keeping of instants.
+type dryRunStep struct {
 	schema  *schema.Schema
 	tables  catalog.Tables
 	changes [][]byte // encoded, by group of the base; nil for one that gets nothing
@@ -62,8 +62,8 @@ var ErrRehearsalOvertaken = diag.New(diag.Conflict, diag.Span{}, "the schema or 
 // Close gives the memory back.
 func (r *Rehearsal) Close() { r.release() }
 
-// take reserves more memory. The caller holds mu.
-func (r *Rehearsal) take(bytes int) error {
+// reserveMemory reserves more memory. The caller holds mu.
+func (r *Rehearsal) reserveMemory(bytes int) error {
 	r.bytes += int64(bytes)
 	return r.lease.Cover(r.bytes)
 }
@@ -84,14 +84,14 @@ func (r *Rehearsal) do(cmd *catalogCommand) (catalogResult, error) {
 	if err := r.n.needVersion(cmd.NeedsVersion()); err != nil {
 		return catalogResult{}, err
 	}
-	r.untold = true
+	r.forkChanged = true
 	return r.fork.Do(cmd)
 }
 
-// tell adds the state of the fork as a scene, if it has changed. The caller holds mu.
-func (r *Rehearsal) tell() {
-	if now := r.now(); r.untold {
-		r.scenes, r.untold = append(r.scenes, scene{schema: now, tables: r.fork.Tables(now)}), false
+// recordFork adds the state of the fork as a scene, if it has changed. The caller holds mu.
+func (r *Rehearsal) recordFork() {
+	if now := r.now(); r.forkChanged {
+		r.steps, r.forkChanged = append(r.steps, dryRunStep{schema: now, tables: r.fork.Tables(now)}), false
 	}
 }
 
@@ -107,7 +107,7 @@ func (r *Rehearsal) ChangeSchema(_ context.Context, _ string, edit func(*schema.
 	if now, err = r.replace(now, next); err != nil || !now.Converting() {
 		return now, err
 	}
-	r.tell()
+	r.recordFork()
 	next = now.Clone()
 	next.FinishConversions()
 	return r.replace(now, next)
@@ -138,7 +138,7 @@ func (r *Rehearsal) Write(ctx context.Context, sch *schema.Schema, ch *change.Ch
 			done.Missing += missing
 		}
 	}
-	return done, r.note(ch)
+	return done, r.recordWrite(ch)
 }
 
 // findExisting counts the rows that name nobody, and notes the others if they join a static segment.
@@ -162,11 +162,11 @@ func (r *Rehearsal) findExisting(ctx context.Context, u *change.Upsert) (missing
 		}
 	}
 	const memberBytes = 24 // in a map that has just grown
-	return missing, r.take((len(r.members) - before) * memberBytes)
+	return missing, r.reserveMemory((len(r.members) - before) * memberBytes)
 }
 
-// note adds a write as a scene.
-func (r *Rehearsal) note(ch *change.Change) error {
+// recordWrite adds a write as a scene.
+func (r *Rehearsal) recordWrite(ch *change.Change) error {
 	if !r.counts {
 		return nil
 	}
@@ -180,10 +180,10 @@ func (r *Rehearsal) note(ch *change.Change) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.tell()
-	r.scenes = append(r.scenes, scene{changes: changes})
-	const sceneBytes = 512 // beside its changes
-	return r.take(size + sceneBytes)
+	r.recordFork()
+	r.steps = append(r.steps, dryRunStep{changes: changes})
+	const stepBytes = 512 // beside its changes
+	return r.reserveMemory(size + stepBytes)
 }
 
 // Rewrite is that of Store. The plan must read nothing that the rehearsal has made.
@@ -202,7 +202,7 @@ func (r *Rehearsal) ChangeRows(_ context.Context, base schema.BaseID, id schema.
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	rows := ch.Encode()
-	if err := r.take(2 * len(rows)); err != nil { // in the table, and in the definitions of live segments
+	if err := r.reserveMemory(2 * len(rows)); err != nil { // in the table, and in the definitions of live segments
 		return tables.Done{}, err
 	}
 	res, err := r.do(&catalogCommand{Op: catalog.OpChangeRows, Base: base, Table: &catalog.TableChange{ID: id, Rows: rows}})
@@ -257,7 +257,7 @@ func (r *Rehearsal) CountMembers(ctx context.Context, attr schema.AttrID, _ *sch
 func (r *Rehearsal) KeepInstants(_ context.Context, _ *schema.Schema, old, built schema.AttrID) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.tell()
-	r.scenes = append(r.scenes, scene{staying: replacement{old, built}})
+	r.recordFork()
+	r.steps = append(r.steps, dryRunStep{staying: replacement{old, built}})
 	return nil
 }

@@ -13,47 +13,47 @@ import (
 // got events to give back the room that these do not need.
 const retentionEvery = time.Minute
 
-// upkeep keeps the housekeeping of the shards going whose groups this node leads: it proposes Maintain, a bounded slice of work each,
+// maintenance keeps the housekeeping of the shards going whose groups this node leads: it proposes Maintain, a bounded slice of work each,
 // until a shard says that nothing is left.
-type upkeep struct {
+type maintenance struct {
 	n      *Node
 	ctx    context.Context
 	cancel context.CancelFunc
 	loops  sync.WaitGroup
 
-	mu     sync.Mutex
-	due    map[target]bool
-	imaged bool // images are asked for
-	wake   chan struct{}
+	mu           sync.Mutex
+	due          map[shardRef]bool
+	imagesWanted bool // images are asked for
+	wake         chan struct{}
 
 	afterLoad *time.Timer // fires when they are to be written
 
-	live bases
+	live liveBases
 }
 
-// target is one shard.
-type target struct {
+// shardRef is one shard.
+type shardRef struct {
 	group *dataGroup
 	base  schema.BaseID
 }
 
-func startUpkeep(n *Node) *upkeep {
+func startMaintenance(n *Node) *maintenance {
 	ctx, cancel := context.WithCancel(context.Background())
-	u := &upkeep{n: n, ctx: ctx, cancel: cancel, due: map[target]bool{}, wake: make(chan struct{}, 1)}
+	u := &maintenance{n: n, ctx: ctx, cancel: cancel, due: map[shardRef]bool{}, wake: make(chan struct{}, 1)}
 	u.afterLoad = time.NewTimer(nextLoadWithin)
 	u.loops.Go(u.run)
 	return u
 }
 
-func (u *upkeep) stop() {
+func (u *maintenance) stop() {
 	u.cancel()
 	u.loops.Wait()
 }
 
-// poke says that a shard has housekeeping to do.
-func (u *upkeep) poke(g *dataGroup, base schema.BaseID) {
+// scheduleNow says that a shard has housekeeping to do.
+func (u *maintenance) scheduleNow(g *dataGroup, base schema.BaseID) {
 	u.mu.Lock()
-	u.due[target{g, base}] = true
+	u.due[shardRef{g, base}] = true
 	u.mu.Unlock()
 	select {
 	case u.wake <- struct{}{}:
@@ -61,43 +61,43 @@ func (u *upkeep) poke(g *dataGroup, base schema.BaseID) {
 	}
 }
 
-// later says that a shard got events, whose blocks may be tidied at the next tick.
-func (u *upkeep) later(g *dataGroup, base schema.BaseID) {
+// scheduleLater says that a shard got events, whose blocks may be tidied at the next tick.
+func (u *maintenance) scheduleLater(g *dataGroup, base schema.BaseID) {
 	u.mu.Lock()
-	u.due[target{g, base}] = true
+	u.due[shardRef{g, base}] = true
 	u.mu.Unlock()
 }
 
 // nextLoadWithin is how soon after one COPY of a script the next one begins. It would outdate the images of the first.
 const nextLoadWithin = 250 * time.Millisecond
 
-// image asks for an image of every group whose log would take a while to replay, after nextLoadWithin.
-func (u *upkeep) image() {
+// requestImages asks for an image of every group whose log would take a while to replay, after nextLoadWithin.
+func (u *maintenance) requestImages() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.imaged = true
+	u.imagesWanted = true
 	u.afterLoad.Reset(nextLoadWithin)
 }
 
 // cancelImages gives up the images that are not begun yet. The load that begins asks for them again, and if it never ends, the
 // groups write them by their own policy.
-func (u *upkeep) cancelImages() {
+func (u *maintenance) cancelImages() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.imaged = false
+	u.imagesWanted = false
 }
 
-func (u *upkeep) wantsImages() bool {
+func (u *maintenance) wantsImages() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return u.imaged
+	return u.imagesWanted
 }
 
 // longReplay is the replay time from which a group writes an image at the end of a load.
 const longReplay = 100 * time.Millisecond
 
-// imageLong writes the images that were asked for, one after the other.
-func (u *upkeep) imageLong() {
+// writeRequestedImages writes the images that were asked for, one after the other.
+func (u *maintenance) writeRequestedImages() {
 	if u.n.loadingPaced() { // beside live segments the groups write them by their own policy, at a pace that spares writers
 		return
 	}
@@ -111,7 +111,7 @@ func (u *upkeep) imageLong() {
 	}
 }
 
-func (u *upkeep) run() {
+func (u *maintenance) run() {
 	ticker := time.NewTicker(retentionEvery)
 	defer ticker.Stop()
 	for {
@@ -119,28 +119,28 @@ func (u *upkeep) run() {
 		case <-u.ctx.Done():
 			return
 		case <-ticker.C:
-			u.pokeRetention()
+			u.scheduleRetention()
 		case <-u.wake:
 		case <-u.afterLoad.C:
 			u.housekeep()
-			u.imageLong()
+			u.writeRequestedImages()
 		}
 		u.housekeep()
 	}
 }
 
 // housekeep does what is due. What is refused stays due until the next tick.
-func (u *upkeep) housekeep() {
+func (u *maintenance) housekeep() {
 	for _, t := range u.takeDue() {
 		s := t.group.sm.Shard(t.base)
 		if s == nil || u.n.local(t.group.id) != t.group {
 			continue // dropped or moved meanwhile
 		}
 		if !t.group.Leads() { // another node does it, or this one when it leads again
-			u.later(t.group, t.base)
+			u.scheduleLater(t.group, t.base)
 			continue
 		}
-		if !s.NeedsMaintain(u.n.keep.now(u.n.cfg.Clock(), u.n.cfg.Elapsed())) {
+		if !s.NeedsMaintain(u.n.retention.now(u.n.cfg.Clock(), u.n.cfg.Elapsed())) {
 			continue // a proposal costs an fsync and leads to an image, and small bases have thousands of shards
 		}
 		if _, err := u.n.maintain(u.ctx, t); err != nil && u.ctx.Err() == nil {
@@ -152,21 +152,21 @@ func (u *upkeep) housekeep() {
 	}
 }
 
-// pokeRetention marks the shards of all bases that forget events.
-func (u *upkeep) pokeRetention() {
+// scheduleRetention marks the shards of all bases that forget events.
+func (u *maintenance) scheduleRetention() {
 	for _, s := range u.n.cat.Bases() {
-		if !keepsForATime(s) {
+		if !hasRetention(s) {
 			continue
 		}
 		for _, g := range u.n.locals() {
 			if g.sm.Shard(s.Base) != nil {
-				u.poke(g, s.Base)
+				u.scheduleNow(g, s.Base)
 			}
 		}
 	}
 }
 
-func keepsForATime(s *schema.Schema) bool {
+func hasRetention(s *schema.Schema) bool {
 	for _, e := range s.Events {
 		if e.Keep > 0 {
 			return true
@@ -175,10 +175,10 @@ func keepsForATime(s *schema.Schema) bool {
 	return false
 }
 
-func (u *upkeep) takeDue() []target {
+func (u *maintenance) takeDue() []shardRef {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	var all []target
+	var all []shardRef
 	for t := range u.due {
 		all = append(all, t)
 	}
@@ -187,10 +187,10 @@ func (u *upkeep) takeDue() []target {
 }
 
 // maintain proposes slices of a shard's housekeeping until none is left. It reports how many.
-func (n *Node) maintain(ctx context.Context, t target) (int, error) {
+func (n *Node) maintain(ctx context.Context, t shardRef) (int, error) {
 	for slices := 1; ; slices++ {
 		cmd := housekeeping(t.base, &change.Maintain{})
-		cmd.NotAfter = n.keep.now(n.cfg.Clock(), n.cfg.Elapsed())
+		cmd.NotAfter = n.retention.now(n.cfg.Clock(), n.cfg.Elapsed())
 		res, err := settle(t.group.Propose(ctx, cmd))
 		if err != nil || !res.Pending {
 			return slices, err
