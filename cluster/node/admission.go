@@ -49,7 +49,8 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 	}
 	if !place.In(queue) {
 		place.Leave()
-		if place, err = queue.Enter(ctx, t.schema.Base); err != nil {
+		place, err = queue.Enter(ctx, t.schema.Base)
+		if err != nil {
 			return err
 		}
 	}
@@ -86,7 +87,8 @@ func (t *task) account() reserve.Account {
 // reserving returns the context for a step that may be refused memory. A group's turn is no such step: rows may have been
 // sent or written by then, and a refusal promises that nothing was.
 func (t *task) reserving(ctx context.Context) context.Context {
-	if ctx = engine.WithTenant(ctx, t.schema.Base); t.memory == nil {
+	ctx = engine.WithTenant(ctx, t.schema.Base)
+	if t.memory == nil {
 		return ctx
 	}
 	return reserve.With(ctx, t.memory)
@@ -94,7 +96,8 @@ func (t *task) reserving(ctx context.Context) context.Context {
 
 // streaming returns the context for a step that hands out rows. It takes only memory that is spare.
 func (t *task) streaming(ctx context.Context) context.Context {
-	if ctx = engine.WithTenant(ctx, t.schema.Base); t.memory == nil {
+	ctx = engine.WithTenant(ctx, t.schema.Base)
+	if t.memory == nil {
 		return ctx
 	}
 	return engine.WithSpareMemory(ctx, t.memory)

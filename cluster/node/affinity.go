@@ -26,7 +26,8 @@ func (j *resultMerger) keepWhole(rec arrow.Record) error {
 		return diag.New(diag.Limit, diag.Span{}, "the answer needs more than the statement's %d MiB of memory", budget>>20).WithHint("lower LIMIT")
 	}
 	rec.Retain()
-	w.records, w.lease.Account = append(w.records, rec), j.account
+	w.records = append(w.records, rec)
+	w.lease.Account = j.account
 	return w.lease.Cover(w.bytes)
 }
 

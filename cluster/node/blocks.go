@@ -46,7 +46,8 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 		})
 	}
 	splitting.Wait()
-	results, errs := make([][]Written, spread), make([]error, spread)
+	results := make([][]Written, spread)
+	errs := make([]error, spread)
 	for i, id := range groupsOfBase(sch) {
 		writing.Go(func() {
 			w := &blockWriter{n: n, group: id, sch: sch, done: make([]Written, len(blocks))}
@@ -141,7 +142,9 @@ func (w *blockWriter) add(ctx context.Context, p replica.Proposal, of piece) err
 			return err
 		}
 	}
-	w.list, w.of, w.size = append(w.list, p), append(w.of, of), w.size+size
+	w.list = append(w.list, p)
+	w.of = append(w.of, of)
+	w.size = w.size + size
 	return nil
 }
 
@@ -176,6 +179,8 @@ func (w *blockWriter) flush(ctx context.Context) error {
 	for i := range outcomes {
 		w.done[w.of[i].block].count(&outcomes[i], w.of[i].rows)
 	}
-	w.list, w.of, w.size = w.list[:0], w.of[:0], 0
+	w.list = w.list[:0]
+	w.of = w.of[:0]
+	w.size = 0
 	return nil
 }

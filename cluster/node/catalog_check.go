@@ -82,7 +82,8 @@ func (n *Node) catalogGaps() []catalogGap {
 	}
 	for _, g := range n.locals() {
 		for _, base := range g.sm.Bases() {
-			now, seen := known[base], schemaOf(g.sm.Shard(base))
+			now := known[base]
+			seen := schemaOf(g.sm.Shard(base))
 			switch old := found[base]; {
 			case old.dropped, now == nil && base < next, now != nil && seen.Version <= now.Version:
 			case old.seen == nil || old.seen.Version < seen.Version:

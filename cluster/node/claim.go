@@ -68,7 +68,9 @@ func (o *openClaims) reserve(claim command.Producer, now time.Duration) uint64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if age := now - o.since; o.newer == nil || len(o.newer) >= maxOpenClaims || age > openClaimsFor {
-		o.newer, o.older, o.since = map[command.ProducerID]uint64{}, o.newer, now
+		o.older = o.newer
+		o.newer = map[command.ProducerID]uint64{}
+		o.since = now
 		if age > 2*openClaimsFor {
 			o.older = nil
 		}

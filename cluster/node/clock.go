@@ -38,7 +38,8 @@ func (n *Node) clockSetBack(from, to int64) {
 	s := &n.setBack
 	s.mu.Lock()
 	known := s.to != 0 && to-s.to < time.Hour.Milliseconds() && to >= s.to
-	s.from, s.to = max(from, s.from), to
+	s.from = max(from, s.from)
+	s.to = to
 	s.mu.Unlock()
 	if !known {
 		n.cfg.Logger.Warn("this machine's clock ran ahead and is back: times are its own again; events that were dated by it meanwhile lie in the future and count when their time comes",
@@ -106,7 +107,8 @@ func (k *retentionClock) now(wall int64, elapsed time.Duration) int64 {
 		return k.at
 	}
 	before := k.behind
-	if k.behind += passed; k.behind > trustClockAfter {
+	k.behind += passed
+	if k.behind > trustClockAfter {
 		believed := k.behind - max(before, trustClockAfter)
 		k.at = min(wall, k.at+(followSpeed*believed).Milliseconds())
 	}

@@ -97,7 +97,8 @@ func noteEntries(c contactsets.Contact, sets []contactsets.Set, recorded *histor
 
 // storedContactSets is ContactSets during an upgrade, with the calls that every release has. All conditions are open.
 func (ls *liveSegments) storedContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock int64) ([]contactsets.Contact, error) {
-	all, sets := make([]contactsets.Contact, len(ids)), contactsets.Sets(sch)
+	all := make([]contactsets.Contact, len(ids))
+	sets := contactsets.Sets(sch)
 	for i, id := range ids {
 		c, found, err := ls.node.Contact(ctx, sch, id, clock, 0)
 		if err != nil {

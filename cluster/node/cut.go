@@ -66,7 +66,8 @@ func halve(dst []*change.Change, ch *change.Change) ([]*change.Change, error) {
 	}
 	for _, half := range halves {
 		var err error
-		if dst, err = halve(dst, half); err != nil {
+		dst, err = halve(dst, half)
+		if err != nil {
 			return nil, err
 		}
 	}

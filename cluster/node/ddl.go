@@ -63,7 +63,8 @@ func (n *Node) DropBase(ctx context.Context, name string) error {
 		return err
 	}
 	n.live.bases.Delete(res.Schema.Base)
-	if err = n.dropShards(ctx, res.Schema); err == nil && systemBase != nil && catalog.AnnexOf(systemBase.Name) == res.Schema.Base {
+	err = n.dropShards(ctx, res.Schema)
+	if err == nil && systemBase != nil && catalog.AnnexOf(systemBase.Name) == res.Schema.Base {
 		err = n.dropShards(ctx, systemBase)
 	}
 	return explainCommitted(err)
@@ -103,7 +104,8 @@ func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.
 					return nil, err
 				}
 			}
-			if req, err = n.schemas.changeTo(ctx, now, next); err != nil {
+			req, err = n.schemas.changeTo(ctx, now, next)
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -45,7 +45,8 @@ type dryRunStep struct {
 // Rehearse begins a dry run from the newest schema of a base. Close must end it. Without counts, Moved is not to be asked.
 func (n *Node) Rehearse(base schema.BaseID, counts bool) (*Rehearsal, error) {
 	r := &Rehearsal{n: n, counts: counts, fork: n.cat.Fork(base), members: map[uint64]struct{}{}}
-	switch r.real = r.fork.BaseByID(base); {
+	r.real = r.fork.BaseByID(base)
+	switch {
 	case r.real == nil:
 		return nil, fsm.ErrBaseDropped
 	case r.real.Converting():
@@ -91,7 +92,8 @@ func (r *Rehearsal) do(cmd *catalogCommand) (catalogResult, error) {
 // recordFork adds the state of the fork as a scene, if it has changed. The caller holds mu.
 func (r *Rehearsal) recordFork() {
 	if now := r.now(); r.forkChanged {
-		r.steps, r.forkChanged = append(r.steps, dryRunStep{schema: now, tables: r.fork.Tables(now)}), false
+		r.steps = append(r.steps, dryRunStep{schema: now, tables: r.fork.Tables(now)})
+		r.forkChanged = false
 	}
 }
 
@@ -104,7 +106,8 @@ func (r *Rehearsal) ChangeSchema(_ context.Context, _ string, edit func(*schema.
 	if err != nil || next == now {
 		return next, err
 	}
-	if now, err = r.replace(now, next); err != nil || !now.Converting() {
+	now, err = r.replace(now, next)
+	if err != nil || !now.Converting() {
 		return now, err
 	}
 	r.recordFork()
@@ -153,7 +156,8 @@ func (r *Rehearsal) findExisting(ctx context.Context, u *change.Upsert) (missing
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	joins, before := len(u.Cols) == 1 && r.now().HidesMembers(schema.AttrID(u.Cols[0].ID)), len(r.members)
+	joins := len(u.Cols) == 1 && r.now().HidesMembers(schema.AttrID(u.Cols[0].ID))
+	before := len(r.members)
 	for i, id := range ids {
 		if !known[i] {
 			missing++
@@ -171,7 +175,8 @@ func (r *Rehearsal) recordWrite(ch *change.Change) error {
 		return nil
 	}
 	spread := r.real.Options.Spread
-	changes, size := make([][]byte, spread), 0
+	changes := make([][]byte, spread)
+	size := 0
 	for i, part := range change.Split(ch, spread, func(id []byte) int { return change.GroupOf(id, spread) }) {
 		if part != nil {
 			changes[i] = change.Encode(make([]byte, 0, change.Size(part)), part)

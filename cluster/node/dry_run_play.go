@@ -103,7 +103,10 @@ func (s *dryRunScript) follow(ctx context.Context, id groupID) error {
 	if err != nil || s.drafted && st.definitions == s.first {
 		return err
 	}
-	s.drafted, s.first, s.last, s.updates = true, st.definitions, st.definitions, map[int]dryRunAction{}
+	s.drafted = true
+	s.first = st.definitions
+	s.last = st.definitions
+	s.updates = map[int]dryRunAction{}
 	for i, sc := range s.steps {
 		if sc.schema == nil || !live.Any(sc.schema) {
 			continue
@@ -114,7 +117,8 @@ func (s *dryRunScript) follow(ctx context.Context, id groupID) error {
 		if err != nil {
 			return err
 		}
-		s.updates[i], s.last = dryRunAction{Update: live.Update(s.last, next, sc.schema), Reaches: next.Reaches(src.Clock)}, next
+		s.updates[i] = dryRunAction{Update: live.Update(s.last, next, sc.schema), Reaches: next.Reaches(src.Clock)}
+		s.last = next
 	}
 	return nil
 }
@@ -128,7 +132,8 @@ func (s *dryRunScript) runIn(ctx context.Context, place int, id groupID, cause t
 		p := dryRunRequest{From: refOf(s.real), Definitions: s.first.Hash(), Cause: cause}
 		for i, sc := range s.steps {
 			a := s.updates[i]
-			if a.Staying = sc.staying; sc.changes != nil {
+			a.Staying = sc.staying
+			if sc.changes != nil {
 				a.Change = sc.changes[place]
 			}
 			p.Acts = append(p.Acts, a)
@@ -156,7 +161,8 @@ func (p *dryRunRequest) bytes() (n int64) {
 
 // markUncounted adds the segments that compare contacts by a static segment which no real shard has, and all that use a doubtful one.
 func (s *dryRunScript) markUncounted(uncounted map[schema.SegmentID]bool) {
-	sch, created := s.now(), map[schema.SegmentID]bool{}
+	sch := s.now()
+	created := map[schema.SegmentID]bool{}
 	for i := range sch.Segments {
 		if seg := &sch.Segments[i]; seg.Static() && !s.real.HidesMembers(seg.Attr) {
 			created[seg.ID] = true
@@ -196,7 +202,8 @@ func (ls *liveSegments) dryRunHere(ctx context.Context, g *dataGroup, p dryRunRe
 			WithHint("try it when fewer large statements run, or give the server more memory (serve --memory)").Because(diag.Busy)
 	}
 	st := shardCopy{original: original, op: live.Operation{ID: 1, Cause: p.Cause}, stamp: replica.Now(ls.node.cfg.Clock(), g.LastStamp())}
-	if st.shard, st.data, err = original.Copy(); err != nil {
+	st.shard, st.data, err = original.Copy()
+	if err != nil {
 		return done, err
 	}
 	defer st.data.Close()

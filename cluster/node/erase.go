@@ -64,7 +64,8 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	purged := held
 	inBoundaries, stale := n.hadBoundaries(ctx, sch) // if the groups cannot be told, the rest is erased all the same
 	if inBoundaries {
-		purged, stale = groupsOfBase(sch), n.eraseFromBoundaries(ctx, sch, e.IDs)
+		purged = groupsOfBase(sch)
+		stale = n.eraseFromBoundaries(ctx, sch, e.IDs)
 	}
 	if stale != nil && e.replayed { // or the backup could never be started
 		n.cfg.Logger.Warn("the boundaries of live segments could not be renewed, and may still name erased contacts", "base", sch.Name, "err", stale)
@@ -155,7 +156,8 @@ func (n *Node) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {
 		return err
 	}
 	done, err := settle(g.Propose(ctx, housekeeping(base, &change.Forget{})))
-	if n.follow(g, base, done); err == nil && g.sm.Live(base) != nil {
+	n.follow(g, base, done)
+	if err == nil && g.sm.Live(base) != nil {
 		_, err = settle(g.Propose(ctx, fsm.LiveProposal(base, live.Erase(e.IDs))))
 	}
 	return err

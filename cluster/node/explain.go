@@ -22,10 +22,12 @@ type Explanation struct {
 // tells what that took; the rows themselves are thrown away.
 func (n *Node) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, analyze bool) (*Explanation, error) {
 	began := time.Now()
-	out, op := &Explanation{}, opExplain
+	out := &Explanation{}
+	op := opExplain
 	var emit func(arrow.Record) error
 	if analyze {
-		op, emit = opAnalyze, func(rec arrow.Record) error {
+		op = opAnalyze
+		emit = func(rec arrow.Record) error {
 			out.Rows += uint64(rec.NumRows())
 			return nil
 		}
@@ -40,11 +42,13 @@ func (n *Node) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, a
 			return nil, err
 		}
 	}
-	if out.Rows += total.rows; !q.Count && q.Limit >= 0 {
+	out.Rows += total.rows
+	if !q.Count && q.Limit >= 0 {
 		out.Rows = min(out.Rows, uint64(q.Limit))
 	}
 	out.Rows -= min(out.Rows, uint64(q.Offset))
-	out.Explanation, out.Wall = *total.explanation, time.Since(began)
+	out.Explanation = *total.explanation
+	out.Wall = time.Since(began)
 	return out, nil
 }
 
@@ -56,7 +60,8 @@ func nanos() int64 { return int64(time.Since(started)) }
 // explain explains the plan in each shard. Of a plan that is run, groups and rows to be put in order go to add; other rows are counted.
 func (p *localFragment) explain(ctx context.Context, add func(groupID, arrow.Record) error) (*engine.Explanation, uint64, error) {
 	groups, shards := p.shardsOf(p.targets)
-	parts, counts := make([]*engine.Explanation, len(shards)), make([]uint64, len(shards))
+	parts := make([]*engine.Explanation, len(shards))
+	counts := make([]uint64, len(shards))
 	err := p.n.pool.Each(ctx, len(shards), func(ctx context.Context, i int) (err error) {
 		var run func(*engine.Explained) error
 		if p.op == opAnalyze {
@@ -71,7 +76,8 @@ func (p *localFragment) explain(ctx context.Context, add func(groupID, arrow.Rec
 	if err != nil {
 		return nil, 0, err
 	}
-	total, counted := &engine.Explanation{Dense: true}, uint64(0)
+	total := &engine.Explanation{Dense: true}
+	counted := uint64(0)
 	for i := range parts {
 		total.Merge(parts[i])
 		counted += counts[i]

@@ -49,7 +49,8 @@ func (n *Node) onFragments(ctx context.Context, ids []groupID, level consistency
 		if err == nil {
 			err = attempt(fragments)
 		}
-		if failed = nil; errors.As(err, &failed) {
+		failed = nil
+		if errors.As(err, &failed) {
 			for _, id := range failed.of {
 				failures[id]++
 			}
@@ -79,7 +80,8 @@ func (n *Node) assignFragments(ids []groupID, level consistency.Level, failures 
 		}
 		i := slices.IndexFunc(all, func(s fragment) bool { return s.node == node })
 		if i < 0 {
-			i, all = len(all), append(all, fragment{node: node})
+			i = len(all)
+			all = append(all, fragment{node: node})
 		}
 		all[i].of = append(all[i].of, id)
 	}
@@ -94,7 +96,8 @@ func (n *Node) readerOf(id groupID, level consistency.Level, failures int) strin
 	}
 	var nodes []string
 	if g := n.local(id); g != nil && isHealthyVoter(g.Group) {
-		if nodes = append(nodes, n.id); failures == 0 {
+		nodes = append(nodes, n.id)
+		if failures == 0 {
 			return n.id
 		}
 	}
@@ -120,7 +123,8 @@ func eachFragment(ctx context.Context, fragments []fragment, run func(ctx contex
 	var wg sync.WaitGroup
 	for i, s := range fragments {
 		wg.Go(func() {
-			if errs[i] = s.blame(engine.Guarded(func() error { return run(ctx, i) })); errs[i] != nil {
+			errs[i] = s.blame(engine.Guarded(func() error { return run(ctx, i) }))
+			if errs[i] != nil {
 				cancel()
 			}
 		})

@@ -32,15 +32,17 @@ type localFragment struct {
 }
 
 func (p *localFragment) confirm(ctx context.Context) (_ progress, err error) {
-	if p.groups, err = p.n.freshReplicas(ctx, p.of, p.schema, &p.demand); err != nil {
+	p.groups, err = p.n.freshReplicas(ctx, p.of, p.schema, &p.demand)
+	if err != nil {
 		return nil, err
 	}
 	for _, g := range p.groups {
-		if p.shards[g.id] = g.sm.Shard(p.schema.Base); p.shards[g.id] == nil && g.sm.HasDropped(p.schema.Base) {
+		p.shards[g.id] = g.sm.Shard(p.schema.Base)
+		if p.shards[g.id] == nil && g.sm.HasDropped(p.schema.Base) {
 			return nil, explainClosed(engine.ErrShardClosed)
 		}
 	}
-	if err = p.reserveWidth(); err != nil {
+	if err := p.reserveWidth(); err != nil {
 		return nil, err
 	}
 	if p.op.sequential() && !p.relative() && (p.op != opRows || Streams(p.query)) {
@@ -51,10 +53,12 @@ func (p *localFragment) confirm(ctx context.Context) (_ progress, err error) {
 
 // shardsOf returns the fragment's replicas among some groups that have a shard, and these shards.
 func (p *localFragment) shardsOf(among []groupID) ([]*dataGroup, []*engine.Shard) {
-	groups, shards := make([]*dataGroup, 0, len(p.groups)), make([]*engine.Shard, 0, len(p.groups))
+	groups := make([]*dataGroup, 0, len(p.groups))
+	shards := make([]*engine.Shard, 0, len(p.groups))
 	for _, g := range p.groups {
 		if p.shards[g.id] != nil && slices.Contains(among, g.id) {
-			groups, shards = append(groups, g), append(shards, p.shards[g.id])
+			groups = append(groups, g)
+			shards = append(shards, p.shards[g.id])
 		}
 	}
 	return groups, shards
@@ -69,7 +73,10 @@ func (p *localFragment) resolve(ctx context.Context, exchange population.Exchang
 	}
 	if p.op == opBoundaries {
 		err = p.findBoundaries(ctx, shards, recorded, exchange)
-	} else if p.snapshot, err = engine.NewSnapshot(p.reserving(ctx), p.n.pool, shards, p.query, p.schema, recorded, exchange); err == nil {
+	} else {
+		p.snapshot, err = engine.NewSnapshot(p.reserving(ctx), p.n.pool, shards, p.query, p.schema, recorded, exchange)
+	}
+	if err == nil && p.snapshot != nil {
 		for i, s := range p.snapshot.Shards() {
 			p.shards[groups[i].id] = s
 		}

@@ -54,26 +54,32 @@ func (p *remoteFragment) confirm(ctx context.Context) (progress, error) {
 func (p *remoteFragment) request(wholeSchema, wholeTables bool) (err error) {
 	r, s := p.openRead, p.openRead.fragments[p.index]
 	req := readRequest{Op: r.op, Groups: s.of, Shares: len(r.fragments), First: p.index == 0, Demand: r.demand}
-	if !wholeTables {
+	if wholeTables {
+		p.sent, err = wire.Encode(r.query, true)
+	} else {
 		p.sent, err = p.encode()
-	} else if p.sent, err = wire.Encode(r.query, true); err == nil {
+	}
+	if err == nil && wholeTables {
 		req.Lookups, err = encodeLookups(p.sent.Lookups)
 	}
 	if err != nil {
 		return err
 	}
 	req.Plan = p.sent.Bytes
-	if req.Schema, err = r.n.sendSchema(r.schema, wholeSchema); err != nil {
+	req.Schema, err = r.n.sendSchema(r.schema, wholeSchema)
+	if err != nil {
 		return err
 	}
-	if p.stream, err = r.n.network.Open(p.open, s.node, readStream); err != nil {
+	p.stream, err = r.n.network.Open(p.open, s.node, readStream)
+	if err != nil {
 		return err
 	}
 	return p.stream.Send(&req)
 }
 
 func (p *remoteFragment) receive(ctx context.Context) (m readMessage, err error) {
-	if err = p.stream.Recv(&m); errors.Is(err, io.EOF) {
+	err = p.stream.Recv(&m)
+	if errors.Is(err, io.EOF) {
 		err = fmt.Errorf("%w: the answer ends early", peer.ErrBroken)
 	}
 	m.Progress.noteIndexes(ctx)

@@ -84,7 +84,8 @@ func (n *Node) serveFragment(ctx context.Context, s *peer.Stream) error {
 }
 
 func (p *servedFragment) serve(ctx context.Context) (err error) {
-	if _, err = p.confirm(ctx); err == nil {
+	_, err = p.confirm(ctx)
+	if err == nil {
 		err = p.send(&readMessage{Done: true})
 	}
 	if err == nil && p.relative() {
@@ -109,7 +110,8 @@ func (n *Node) receiveTask(ctx context.Context, req *readRequest) (*task, wire.N
 	}
 	held := n.Tables(sch)
 	if len(req.Lookups) > 0 {
-		if held, err = decodeLookups(req.Lookups, sch); err != nil {
+		held, err = decodeLookups(req.Lookups, sch)
+		if err != nil {
 			return nil, nil, err
 		}
 	}

@@ -51,7 +51,8 @@ func (c *confirmations) note(id groupID, g *replica.Group, sch *schema.Schema, c
 	if last.replica != g.ID() {
 		*last = confirmation{replica: g.ID(), schemas: map[schema.BaseID]uint64{}}
 	}
-	if last.confirmedAt = max(last.confirmedAt, confirmedAt); sch != nil {
+	last.confirmedAt = max(last.confirmedAt, confirmedAt)
+	if sch != nil {
 		last.schemas[sch.Base] = max(last.schemas[sch.Base], sch.Version)
 	}
 }
@@ -67,7 +68,8 @@ func (n *Node) catchUp(ctx context.Context, ids []groupID, replicas []*replica.G
 	if n.network == nil {
 		return replica.ReadIndexes(ctx, replicas...)
 	}
-	now, wait := n.cfg.Elapsed(), catchUpWait
+	now := n.cfg.Elapsed()
+	wait := catchUpWait
 	var behind []*replica.Group
 	for i, g := range replicas {
 		if !n.confirmed.satisfies(ids[i], g, sch, d, now) {
@@ -101,7 +103,8 @@ func (n *Node) catchUp(ctx context.Context, ids []groupID, replicas []*replica.G
 
 // freshReplicas returns this node's replicas of some groups once they meet a demand.
 func (n *Node) freshReplicas(ctx context.Context, ids []groupID, sch *schema.Schema, d *consistency.Demand) ([]*dataGroup, error) {
-	groups, replicas := make([]*dataGroup, len(ids)), make([]*replica.Group, len(ids))
+	groups := make([]*dataGroup, len(ids))
+	replicas := make([]*replica.Group, len(ids))
 	for i, id := range ids {
 		g := n.local(id)
 		if g == nil || !n.leads(g.Group) && (d.Level == consistency.Linearizable || !isHealthyVoter(g.Group)) {

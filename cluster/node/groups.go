@@ -195,7 +195,8 @@ func (n *Node) watchReached() {
 // stopReached ends what watchReached began.
 func (n *Node) stopReached() error {
 	r := n.reached
-	if n.reached = nil; r == nil {
+	n.reached = nil
+	if r == nil {
 		return nil
 	}
 	return r.Close()

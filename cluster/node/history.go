@@ -205,7 +205,8 @@ var liveCountInspection = inspection[liveCountRequest, [][]feed.Totals]{"live co
 				return err
 			}
 			if s := in.groups[i].sm.Live(in.schema.Base); s != nil { // after Totals, which has had the segment evaluated once
-				t.Undecided, t.HeldBack = s.Undecided(id), s.Waiting(id)
+				t.Undecided = s.Undecided(id)
+				t.HeldBack = s.Waiting(id)
 			}
 			totals[i] = append(totals[i], t)
 		}
@@ -214,7 +215,9 @@ var liveCountInspection = inspection[liveCountRequest, [][]feed.Totals]{"live co
 }}
 
 func (c *LiveCounts) add(t feed.Totals) {
-	c.Members, c.Undecided, c.HeldBack = c.Members+t.Members, c.Undecided+t.Undecided, c.HeldBack+t.HeldBack
+	c.Members = c.Members + t.Members
+	c.Undecided = c.Undecided + t.Undecided
+	c.HeldBack = c.HeldBack + t.HeldBack
 	for _, d := range t.Days {
 		sum := c.Days[d.Day]
 		c.Days[d.Day] = feed.DayCount{Day: d.Day, Entered: sum.Entered + d.Entered, Left: sum.Left + d.Left}
@@ -225,7 +228,8 @@ func (c *LiveCounts) add(t feed.Totals) {
 func (n *Node) Transitions(sch *schema.Schema) (count uint64, bytes int64) {
 	for _, g := range n.ownFragment(sch).groups {
 		if f := g.sm.Feed(sch.Base); f != nil {
-			count, bytes = count+f.Next(), bytes+f.Bytes()
+			count = count + f.Next()
+			bytes = bytes + f.Bytes()
 		}
 	}
 	return count, bytes
@@ -236,7 +240,8 @@ func (n *Node) Transitions(sch *schema.Schema) (count uint64, bytes int64) {
 func (ls *liveSegments) eachHistory(ctx context.Context, groups []*dataGroup, sch *schema.Schema, run func(context.Context, int, history.Shard) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	errs, running := make([]error, len(groups)), make(chan struct{}, ls.node.cfg.Workers)
+	errs := make([]error, len(groups))
+	running := make(chan struct{}, ls.node.cfg.Workers)
 	var wg sync.WaitGroup
 	for i, g := range groups {
 		shard := history.Shard{Feed: g.sm.Feed(sch.Base), Snapshot: func() (history.Snapshot, uint64, error) {
@@ -248,7 +253,8 @@ func (ls *liveSegments) eachHistory(ctx context.Context, groups []*dataGroup, sc
 		}
 		running <- struct{}{}
 		wg.Go(func() {
-			if errs[i] = engine.Guarded(func() error { return run(ctx, i, shard) }); errs[i] != nil {
+			errs[i] = engine.Guarded(func() error { return run(ctx, i, shard) })
+			if errs[i] != nil {
 				cancel()
 			}
 			<-running

@@ -20,7 +20,8 @@ func (n *Node) KeysOf(sch *schema.Schema) (oldest time.Duration, fill float64) {
 		if filled >= 1 && (fill < 1 || age < ofFull) {
 			ofFull = age
 		}
-		ofAny, fill = max(ofAny, age), max(fill, filled)
+		ofAny = max(ofAny, age)
+		fill = max(fill, filled)
 	}
 	if fill >= 1 {
 		return ofFull, 1

@@ -44,10 +44,12 @@ func (c inspection[Q, A]) call() nodeCall[inspectRequest[Q], inspectAnswer[A]] {
 func (c inspection[Q, A]) serve(n *Node) {
 	c.call().Handle(n.router, func(ctx context.Context, req inspectRequest[Q]) (a inspectAnswer[A], err error) {
 		in := inspected{n: n}
-		if in.schema, err = n.receiveSchema(req.Schema); err != nil {
+		in.schema, err = n.receiveSchema(req.Schema)
+		if err != nil {
 			return a, err
 		}
-		if in.groups, err = n.freshReplicas(ctx, req.Groups, in.schema, &req.Demand); err != nil {
+		in.groups, err = n.freshReplicas(ctx, req.Groups, in.schema, &req.Demand)
+		if err != nil {
 			return a, err
 		}
 		a.Answer, err = c.answer(ctx, in, req.Question)
@@ -61,7 +63,8 @@ func (c inspection[Q, A]) read(ctx context.Context, n *Node, ids []groupID, sch 
 	demand := consistency.Of(ctx).Demand()
 	var reached []progress
 	err = n.onFragments(ctx, ids, demand.Level, func(fragments []fragment) error {
-		answers, reached = make([]A, len(fragments)), make([]progress, len(fragments))
+		answers = make([]A, len(fragments))
+		reached = make([]progress, len(fragments))
 		return eachFragment(ctx, fragments, func(ctx context.Context, i int) error {
 			a, err := c.readFromNode(ctx, n, fragments[i].node, inspectRequest[Q]{fragments[i].of, demand, sentSchema{local: sch}, args})
 			answers[i], reached[i] = a.Answer, a.Progress
@@ -92,7 +95,8 @@ func (c inspection[Q, A]) readFromNode(ctx context.Context, n *Node, node string
 	}
 	sch := req.Schema.local
 	for _, whole := range []bool{false, true} {
-		if req.Schema, err = n.sendSchema(sch, whole); err == nil {
+		req.Schema, err = n.sendSchema(sch, whole)
+		if err == nil {
 			a, err = c.call().Call(ctx, n.router, node, req)
 		}
 		if !errors.Is(err, errOtherSchema) {

@@ -137,7 +137,9 @@ func (ls *liveSegments) lockLive(ctx context.Context, sch *schema.Schema) (*live
 			b.mu.Unlock()
 			return nil, err
 		}
-		b.term, b.definitions, b.schema = term, st.definitions, nil
+		b.term = term
+		b.definitions = st.definitions
+		b.schema = nil
 		clear(b.groupStates[:])
 	}
 	return b, nil
@@ -222,7 +224,8 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 	slots := make(chan struct{}, max(1, ls.node.cfg.Workers-1)) // a core is left to writers
 	send := func(id groupID) (res change.Result, err error) {
 		st := b.groupStates[id]
-		if b.groupStates[id] = nil; st == nil {
+		b.groupStates[id] = nil
+		if st == nil {
 			st, err = ls.liveStateOf(ctx, id, sch.Base, before)
 		}
 		if err == nil && !st.has(sch, b.definitions) {
@@ -244,7 +247,8 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 		res, err := send(id)
 		// A group refuses an update if one of the leader before has arrived late. It is asked again what it has.
 		if err != nil && refusal(err).Code == diag.Internal {
-			if res, err = send(id); err == nil && req.Converts { // who got the misfits is not known
+			res, err = send(id)
+			if err == nil && req.Converts { // who got the misfits is not known
 				err = catalog.ErrStale
 			}
 		}
@@ -267,7 +271,8 @@ func (ls *liveSegments) updateLive(ctx context.Context, id groupID, sch *schema.
 		if !n.leads(n.meta) {
 			return res, replica.ErrOutcomeUnknown
 		}
-		if res, err = n.proposeOne(ctx, id, req, fsm.LiveProposal(req.Base, piece)); err != nil {
+		res, err = n.proposeOne(ctx, id, req, fsm.LiveProposal(req.Base, piece))
+		if err != nil {
 			break
 		}
 	}
@@ -276,7 +281,8 @@ func (ls *liveSegments) updateLive(ctx context.Context, id groupID, sch *schema.
 
 // draft brings a base's definitions up to date.
 func (ls *liveSegments) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renewed *live.Renewal) (err error) {
-	src, d := ls.liveSource(ctx, sch), b.definitions
+	src := ls.liveSource(ctx, sch)
+	d := b.definitions
 	src.Failed = func(seg *schema.Segment, err error) error { // the catalog has the schema, and writes need it
 		ls.stalls.Note(ctx, sch, catalog.StalledRefresh, seg, err)
 		return nil
@@ -322,7 +328,8 @@ func (ls *liveSegments) isPropagated(ctx context.Context, sch *schema.Schema) bo
 // syncLive is propagateLive outside of a change of the schema, which must be the one to bring its own steps to the groups.
 func (ls *liveSegments) syncLive(ctx context.Context, sch *schema.Schema, renewed *live.Renewal) error {
 	n := ls.node
-	if sch = n.newest(sch); !live.Any(sch) || renewed == nil && ls.isPropagated(ctx, sch) {
+	sch = n.newest(sch)
+	if !live.Any(sch) || renewed == nil && ls.isPropagated(ctx, sch) {
 		return nil
 	}
 	n.schemas.ddl.Lock()

@@ -45,10 +45,13 @@ func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stal
 		h.ErrorAt = time.Time{}
 	}
 	if stalled.Error != "" && !st.Failing {
-		h.State, h.Error, h.ErrorAt = "stalled", stalled.Error, time.UnixMilli(stalled.Since)
+		h.State = "stalled"
+		h.Error = stalled.Error
+		h.ErrorAt = time.UnixMilli(stalled.Since)
 	}
 	if t.Paused {
-		h.State, h.Error = "paused", cmp.Or(t.Reason, h.Error)
+		h.State = "paused"
+		h.Error = cmp.Or(t.Reason, h.Error)
 	} else if st.Failing {
 		h.State = "retrying"
 	}
@@ -61,7 +64,8 @@ const failingAlarmAfter = 2 * time.Second
 // findLocalAlarms sets the alarms that only this node can know of, for its reports. It is given since when each trigger has failed, and
 // returns the same for now.
 func (u *maintenance) findLocalAlarms(before map[uint64]time.Time) map[uint64]time.Time {
-	n, failing := u.n, map[uint64]time.Time{}
+	n := u.n
+	failing := map[uint64]time.Time{}
 	var alarms []string
 	for _, sch := range u.live.of(n.cat) {
 		for _, t := range n.cat.Triggers(sch.Base) {
@@ -69,7 +73,8 @@ func (u *maintenance) findLocalAlarms(before map[uint64]time.Time) map[uint64]ti
 			if !st.Failing || t.Paused {
 				continue
 			}
-			if failing[t.ID] = cmp.Or(before[t.ID], time.Now()); time.Since(failing[t.ID]) >= failingAlarmAfter {
+			failing[t.ID] = cmp.Or(before[t.ID], time.Now())
+			if time.Since(failing[t.ID]) >= failingAlarmAfter {
 				alarms = append(alarms, fmt.Sprintf("%s cannot deliver: %s", triggerOfBase(t, sch), st.Error))
 			}
 		}
@@ -134,7 +139,8 @@ func (n *Node) KeptFor(sch *schema.Schema) (oldest, complete time.Duration) {
 			segments = append(segments, sch.Segments[i].ID)
 		}
 	}
-	now, groups := n.Clock(sch), n.ownFragment(sch).groups
+	now := n.Clock(sch)
+	groups := n.ownFragment(sch).groups
 	age := func(stamp int64) time.Duration { return time.Duration(max(0, now-stamp)) * time.Millisecond }
 	for _, g := range groups {
 		if f := g.sm.Feed(sch.Base); f != nil {
@@ -155,7 +161,8 @@ func (ls *liveSegments) checkLive(ctx context.Context, sch *schema.Schema) {
 	if err != nil {
 		err = fmt.Errorf("the live segments have not reached all groups as they are now: %s", stall.Text(err))
 	}
-	if ls.stalls.Note(ctx, sch, catalog.StalledDefinitions, nil, err); err != nil {
+	ls.stalls.Note(ctx, sch, catalog.StalledDefinitions, nil, err)
+	if err != nil {
 		return
 	}
 	sch = ls.node.newest(sch)

@@ -62,7 +62,9 @@ func (ls *liveSegments) operationOf(ctx context.Context, sch *schema.Schema) liv
 func (ls *liveSegments) asOneStep(ctx context.Context, sch *schema.Schema, commands []replica.Proposal, batch Batch) {
 	op := ls.operationOf(ctx, sch)
 	if op.ID == 0 && len(commands) > 1 && ls.node.HoldsTransitions(sch) {
-		if op.ID, op.Ends = rand.Uint64()|1, true; batch.Producer != (Batch{}).Producer { // sent again, it goes on with the same one
+		op.ID = rand.Uint64() | 1
+		op.Ends = true
+		if batch.Producer != (Batch{}).Producer { // sent again, it goes on with the same one
 			op.ID = xxh3.HashSeed(batch.Producer[:], batch.Seq) | 1
 		}
 	}
@@ -75,7 +77,8 @@ func (ls *liveSegments) asOneStep(ctx context.Context, sch *schema.Schema, comma
 
 func asPart(op live.Operation, p replica.Proposal) replica.Proposal {
 	if op != (live.Operation{}) {
-		p.Kind, p.Payload = fsm.KindPart, fsm.AsPart(op, p.Payload)
+		p.Kind = fsm.KindPart
+		p.Payload = fsm.AsPart(op, p.Payload)
 	}
 	return p
 }
@@ -84,7 +87,8 @@ func asPart(op live.Operation, p replica.Proposal) replica.Proposal {
 // transitions the operation has caused; those of a group whose leader failed in between may be missing.
 func (n *Node) EndOperation(ctx context.Context, sch *schema.Schema, id uint64, contacts ...string) (live.Moved, error) {
 	all := live.Moved{}
-	if sch = n.newest(sch); !n.HoldsTransitions(sch) {
+	sch = n.newest(sch)
+	if !n.HoldsTransitions(sch) {
 		return all, nil
 	}
 	groups := groupsOfContacts(contacts, sch)
@@ -95,7 +99,8 @@ func (n *Node) EndOperation(ctx context.Context, sch *schema.Schema, id uint64, 
 	}
 	moved := make([]live.Moved, len(groups))
 	err := forGroups(groups, func(i int, group groupID) (err error) {
-		if moved[i], err = endOperationCall.Call(ctx, n.router, group, operationRef{sch.Base, id}); err != nil {
+		moved[i], err = endOperationCall.Call(ctx, n.router, group, operationRef{sch.Base, id})
+		if err != nil {
 			return refusal(err)
 		}
 		return nil
@@ -134,7 +139,8 @@ type openOperation struct {
 // endIdleOperations is given since when this node has led the shard of each open operation without a command of it, and returns the
 // same for now. It does not go by stamps: after a stop of the server, a load must have time to go on.
 func (u *maintenance) endIdleOperations(before map[openOperation]time.Duration) map[openOperation]time.Duration {
-	idle, now := map[openOperation]time.Duration{}, u.n.cfg.Elapsed()
+	idle := map[openOperation]time.Duration{}
+	now := u.n.cfg.Elapsed()
 	for _, g := range slices.DeleteFunc(slices.Clone(u.n.locals()), func(g *dataGroup) bool { return !g.Leads() }) {
 		for base, s := range g.sm.AllLive() {
 			for id, stamp := range s.Pending().Operations {

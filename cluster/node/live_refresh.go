@@ -59,7 +59,8 @@ func (ls *liveSegments) renewBoundaries(ctx context.Context, sch *schema.Schema,
 		} else if err := ls.syncLive(ctx, sch, &r); err != nil {
 			return firstError(append(errs, note(append(renewed, segments[i:]...), err)))
 		} else {
-			renewed, ids = append(renewed, seg), append(ids, seg.ID)
+			renewed = append(renewed, seg)
+			ids = append(ids, seg.ID)
 		}
 	}
 	return firstError(append(errs, note(renewed, send(live.EndRound(round, ids)))))
@@ -109,7 +110,9 @@ func (u *maintenance) refresh(before map[liveSegment]renewal) map[liveSegment]re
 		if !u.n.live.maintainsLive(sch) {
 			continue
 		}
-		now, began, waiting := u.n.Clock(sch), u.n.cfg.Elapsed(), u.n.live.unconfirmed(u.ctx, sch)
+		now := u.n.Clock(sch)
+		began := u.n.cfg.Elapsed()
+		waiting := u.n.live.unconfirmed(u.ctx, sch)
 		var tried []liveSegment
 		var relative []*schema.Segment
 		err := u.n.live.renewBoundaries(u.ctx, sch, func(seg *schema.Segment) bool {
@@ -118,7 +121,8 @@ func (u *maintenance) refresh(before map[liveSegment]renewal) map[liveSegment]re
 			last := cmp.Or(before[key], renewal{at: seg.Created})
 			due := now/seg.Refresh != last.at/seg.Refresh || u.n.live.stalls.RetriesRefresh(sch, seg.ID, now) ||
 				!last.failed && began >= last.rested && waiting(seg.ID)
-			if renewed[key] = last; due {
+			renewed[key] = last
+			if due {
 				tried = append(tried, key)
 			}
 			return due

@@ -66,7 +66,8 @@ func (ls *liveSegments) checkReaches(ctx context.Context, sch *schema.Schema, be
 		return err
 	})
 	for k := 0; k < len(req.Reaches) && err == nil; k++ {
-		r, kept := req.Reaches[k], int64(math.MinInt64)
+		r := req.Reaches[k]
+		kept := int64(math.MinInt64)
 		for _, of := range since {
 			kept = max(kept, of[k])
 		}

@@ -267,17 +267,20 @@ func (n *Node) open() error {
 func (n *Node) openFolder() (err error) {
 	dir := n.cfg.Dir
 	if dir != "" {
-		if n.lock, err = datadir.Lock(dir); err != nil {
+		n.lock, err = datadir.Lock(dir)
+		if err != nil {
 			return err
 		}
 	}
 	if err := n.marker.Open(dir, n.cfg.Recover); err != nil {
 		return err
 	}
-	if n.id = n.marker.Read().Node; dir == "" {
+	n.id = n.marker.Read().Node
+	if dir == "" {
 		return nil
 	}
-	if n.reachedBefore = datadir.ReadReached(dir); len(n.reachedBefore) == 0 && !n.cfg.Recover && !n.marker.InCluster() {
+	n.reachedBefore = datadir.ReadReached(dir)
+	if len(n.reachedBefore) == 0 && !n.cfg.Recover && !n.marker.InCluster() {
 		if err := datadir.MissingGroup(dir); err != nil {
 			return err
 		}

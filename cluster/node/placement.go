@@ -54,7 +54,8 @@ func (n *Node) applyPlacement(t *placement.Table) error {
 	}()
 	// 1. The marker forgets the replicas that go, before a file of theirs is deleted.
 	err := n.marker.Update(func(m *datadir.Marker) {
-		m.Format, m.Member.Addresses = max(m.Format, datadir.FormatOf(n.cat.ClusterVersion())), datadir.AddressesOf(t)
+		m.Format = max(m.Format, datadir.FormatOf(n.cat.ClusterVersion()))
+		m.Member.Addresses = datadir.AddressesOf(t)
 		if self := t.Node(n.id); self != nil {
 			m.Member.Name = self.Name
 		}

@@ -164,7 +164,9 @@ func (j *resultMerger) reset() {
 		j.ranked.Close()
 	}
 	j.whole.release()
-	j.total, j.groups, j.ranked = partial{}, nil, nil
+	j.total = partial{}
+	j.groups = nil
+	j.ranked = nil
 }
 
 func (j *resultMerger) groupMerger() *answer.GroupMerger {

@@ -17,7 +17,8 @@ type Recovery struct {
 // Run takes the most advanced replica of each group, with all entries of its log, committed or not. It returns what was found and
 // what is lost. The node gets a new id, so the old nodes cannot talk to it.
 func (r Recovery) Run(ctx context.Context) (found []string, err error) {
-	if found, err = datadir.Recover(r.Dir, r.Others, r.Confirmed); err != nil || !r.Confirmed {
+	found, err = datadir.Recover(r.Dir, r.Others, r.Confirmed)
+	if err != nil || !r.Confirmed {
 		return found, err
 	}
 	n, err := Open(Config{Dir: r.Dir, Recover: true, ManualFinalize: true, offline: true})

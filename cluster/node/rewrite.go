@@ -52,7 +52,8 @@ func (n *Node) rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, p
 		return Written{}, err
 	}
 	defer r.close()
-	results, errs := make([]Written, schema.Groups), make([]error, schema.Groups)
+	results := make([]Written, schema.Groups)
+	errs := make([]error, schema.Groups)
 	var wg sync.WaitGroup
 	for _, s := range r.fragments {
 		queue := make(chan groupID, len(s.of))
@@ -134,7 +135,8 @@ func (n *Node) rewriteBatch(ctx context.Context, id groupID, sch *schema.Schema,
 	}
 	w, err := n.writeGroup(ctx, id, sch, &change.Change{Parts: []change.Part{p}}, Batch{})
 	if n := len(w.Rejected); n > 0 {
-		w.Refused, w.Rejected = uint64(n), w.Rejected[:1]
+		w.Refused = uint64(n)
+		w.Rejected = w.Rejected[:1]
 	}
 	return w, err
 }

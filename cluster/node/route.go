@@ -92,7 +92,8 @@ func (n *Node) syncCatalogAsLeader(ctx context.Context, g *replica.Group) error 
 	}
 	leads := true
 	err := n.router.Retry(ctx, metaGroup, func() error {
-		if leads = g.Leads(); !leads {
+		leads = g.Leads()
+		if !leads {
 			return nil
 		}
 		return n.meta.ReadIndex(ctx)

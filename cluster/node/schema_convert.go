@@ -47,10 +47,13 @@ func (sc *schemaChanger) convert(ctx context.Context, now *schema.Schema, req sc
 	}
 	ctx = context.WithoutCancel(ctx)
 	done, err := sc.propagateSchema(ctx, groupsOfBase(begun), begun, false)
-	if a.Schema.value, a.Misfits = begun, misfits(begun, done.Misfits); err == nil && len(a.Misfits) == 0 {
+	a.Schema.value = begun
+	a.Misfits = misfits(begun, done.Misfits)
+	if err == nil && len(a.Misfits) == 0 {
 		next := begun.Clone()
 		next.FinishConversions()
-		if a.Schema.value, err = sc.replace(ctx, begun, next, producer); err == nil {
+		a.Schema.value, err = sc.replace(ctx, begun, next, producer)
+		if err == nil {
 			return a, nil
 		}
 	}

@@ -23,7 +23,9 @@ func schemaCommand(now, next *schema.Schema) (*catalogCommand, error) {
 			return &catalogCommand{Op: catalog.OpExtend, Base: now.Base, Schema: more}, nil
 		}
 		lean := *next
-		lean.Segments, lean.Tables, lean.NextTable = nil, nil, 0
+		lean.Segments = nil
+		lean.Tables = nil
+		lean.NextTable = 0
 		return &catalogCommand{Op: catalog.OpSetSchema, Base: now.Base, Schema: &lean}, nil
 	}
 	if len(changed)+len(dropped) > 1 {

@@ -72,7 +72,8 @@ func (n *Node) KeepInstants(ctx context.Context, sch *schema.Schema, old, built 
 			if err != nil {
 				return err
 			}
-			if chunks = answers[0].Chunks; answers[0].Members == nil {
+			chunks = answers[0].Chunks
+			if answers[0].Members == nil {
 				continue
 			}
 			if err := n.writeStaying(ctx, id, sch, answers[0].Members); err != nil {

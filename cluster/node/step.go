@@ -84,7 +84,8 @@ func (n *Node) CloseOperation(ctx context.Context, sch *schema.Schema, id uint64
 	}
 	_, notPropagated := syncLiveCall.Call(ctx, n.router, refOf(n.newest(sch)))
 	moved, err := n.EndOperation(ctx, sch, id)
-	switch err = cmp.Or(notPropagated, err); {
+	err = cmp.Or(notPropagated, err)
+	switch {
 	case err == nil:
 		return moved, nil
 	case notPropagated != nil && n.cat.LastOperation(sch.Base).ID == id:
@@ -122,7 +123,8 @@ func (n *Node) CanSilence() error { return n.needVersion(catalog.VersionOfCauses
 // noteOperation puts the operation of a context into a command that changes a base's schema or rows, and returns it.
 func (ls *liveSegments) noteOperation(ctx context.Context, sch *schema.Schema, cmd *catalogCommand) live.Operation {
 	op := ls.operationOf(ctx, sch)
-	if op.Ends = false; ls.node.HoldsTransitions(sch) {
+	op.Ends = false
+	if ls.node.HoldsTransitions(sch) {
 		cmd.Operation = catalog.OperationOf(op)
 	}
 	return op

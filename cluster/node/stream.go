@@ -140,7 +140,8 @@ func (r *openRead) encodeRows(ctx context.Context, encode func(arrow.Record) (en
 	}
 	return r.rows(ctx, func(rec arrow.Record) error {
 		rec.Retain()
-		if waiting = append(waiting, rec); len(waiting) < r.n.cfg.Workers {
+		waiting = append(waiting, rec)
+		if len(waiting) < r.n.cfg.Workers {
 			return nil
 		}
 		return flush()

@@ -160,7 +160,8 @@ func rowsOfSuppressedIDs(known *catalog.Suppressions, part change.Part) map[int]
 	if !known.Covers("id") {
 		return rows
 	}
-	ids, codes := change.ContactIDs(part), change.ContactCodes(part)
+	ids := change.ContactIDs(part)
+	codes := change.ContactCodes(part)
 	suppressed := make([]bool, ids.Len())
 	for i := range suppressed {
 		suppressed[i] = known.Has("id", ids.At(i))

@@ -29,7 +29,8 @@ type liveRows struct {
 // It changes a few thousand rows at a time, so that after an error those of before are done, which the result says. Sending them again
 // changes nothing more.
 func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
-	pieces, sch := splitRows(ch), n.cat.BaseByID(base)
+	pieces := splitRows(ch)
+	sch := n.cat.BaseByID(base)
 	if sch == nil || !live.Reads(sch, id) || !n.HoldsTransitions(sch) {
 		return n.changeAndPropagate(ctx, base, id, pieces, n.proposeCatalog)
 	}
@@ -91,7 +92,8 @@ func (n *Node) proposeLiveRows(ctx context.Context, cmd *catalogCommand) (_ cata
 	if sch := n.cat.BaseByID(cmd.Base); sch != nil {
 		req.Operation = n.live.noteOperation(ctx, sch, cmd)
 	}
-	if req.Command, err = n.catalogProposal(cmd); err != nil {
+	req.Command, err = n.catalogProposal(cmd)
+	if err != nil {
 		return catalogResult{}, err
 	}
 	var res asJSON[catalogResult]

@@ -28,7 +28,9 @@ func (n *Node) Totals(sch *schema.Schema) storage.Totals {
 	for _, g := range n.ownFragment(sch).groups {
 		if s := g.sm.Shard(sch.Base); s != nil {
 			t := s.Totals()
-			total.Contacts, total.Events, total.Bytes = total.Contacts+t.Contacts, total.Events+t.Events, total.Bytes+t.Bytes
+			total.Contacts = total.Contacts + t.Contacts
+			total.Events = total.Events + t.Events
+			total.Bytes = total.Bytes + t.Bytes
 		}
 	}
 	return total
@@ -55,7 +57,10 @@ var statsInspection = inspection[none, fragmentStats]{"stats", func(_ context.Co
 			st.Guards.Add(s.Guards().Usage())
 		}
 	}
-	err = in.eachShard(func(s *engine.Shard) { st.Shards, st.Leaves = append(st.Shards, s.Stats()), st.Leaves+s.Leaves() })
+	err = in.eachShard(func(s *engine.Shard) {
+		st.Shards = append(st.Shards, s.Stats())
+		st.Leaves = st.Leaves + s.Leaves()
+	})
 	return st, err
 }}
 
@@ -85,7 +90,9 @@ func (n *Node) Stats(ctx context.Context, sch *schema.Schema) (Stats, error) {
 // usage returns where the memory of a base is, the largest parts being its attributes and events.
 func (n *Node) usage(sch *schema.Schema, all fragmentStats) []Usage {
 	var st storage.Stats
-	values, dicts, events := map[schema.AttrID]int64{}, map[schema.AttrID]int64{}, map[schema.EventID]int64{}
+	values := map[schema.AttrID]int64{}
+	dicts := map[schema.AttrID]int64{}
+	events := map[schema.EventID]int64{}
 	for _, one := range all.Shards {
 		st.IDs += one.IDs
 		st.Index += one.Index

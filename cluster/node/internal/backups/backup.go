@@ -89,7 +89,8 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 	if err := checkStore(job.Location, k.cfg.Dir); err != nil {
 		return done, err
 	}
-	began, end := k.cfg.Elapsed(), k.begin(job.Location, job.scheduled)
+	began := k.cfg.Elapsed()
+	end := k.begin(job.Location, job.scheduled)
 	defer func() { end(done, err) }()
 	store, err := k.openStore(ctx, &job)
 	if err != nil {
@@ -104,7 +105,8 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 		return done, err
 	}
 	erasures := len(k.cat.Backups().Ledger) // the backup writes at least these
-	if err = k.markStore(ctx, store, job.Location); err == nil {
+	err = k.markStore(ctx, store, job.Location)
+	if err == nil {
 		done, err = k.writeToStore(ctx, store, job)
 	}
 	if err != nil {
@@ -121,7 +123,8 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 
 // openStore opens or makes the store of a job, and settles its recipients.
 func (k *Keeper) openStore(ctx context.Context, job *StoreBackup) (store *backup.Store, err error) {
-	if job.to = k.cfg.Recipients; len(job.Recipients) > 0 {
+	job.to = k.cfg.Recipients
+	if len(job.Recipients) > 0 {
 		if !job.to.IsZero() {
 			return nil, diag.New(diag.Invalid, diag.Span{}, "this server encrypts all backups to the keys of its --backup-recipient").WithHint("name no recipient")
 		}
@@ -148,7 +151,8 @@ func (k *Keeper) openStore(ctx context.Context, job *StoreBackup) (store *backup
 
 func (k *Keeper) writeToStore(ctx context.Context, store *backup.Store, job StoreBackup) (done backup.Summary, err error) {
 	for range storeAttempts {
-		if done, err = k.writeOnce(ctx, store, job); !rpc.Misrouted(err) && !errors.Is(err, feed.ErrClosed) {
+		done, err = k.writeOnce(ctx, store, job)
+		if !rpc.Misrouted(err) && !errors.Is(err, feed.ErrClosed) {
 			break
 		}
 	}

@@ -66,7 +66,8 @@ func (k *Keeper) TakePoint(ctx context.Context) (_ Point, err error) {
 		}
 		limit := min(firstHold<<attempt, longestHold)
 		c, groups := k.Fragments()
-		if err = c.Take(ctx, groups, limit); err == nil {
+		err = c.Take(ctx, groups, limit)
+		if err == nil {
 			return c, nil
 		}
 		c.Close()
@@ -93,7 +94,8 @@ func (k *Keeper) Fragments() (c Point, groups [][]groupID) {
 		led[leader] = append(led[leader], id)
 	}
 	for leader, ids := range led {
-		if groups = append(groups, ids); leader == k.id {
+		groups = append(groups, ids)
+		if leader == k.id {
 			c = append(c, k.NewLocalFragment())
 		} else {
 			c = append(c, &remoteFragment{node: k.localNode, leader: leader})
@@ -153,7 +155,9 @@ func (c *LocalFragment) Hold(_ context.Context, q HoldRequest) error {
 		if g == nil {
 			return replica.ErrNotLeader
 		}
-		c.ids, c.groups, c.terms = append(c.ids, id), append(c.groups, g), append(c.terms, g.Term())
+		c.ids = append(c.ids, id)
+		c.groups = append(c.groups, g)
+		c.terms = append(c.terms, g.Term())
 	}
 	if err := c.checkTerms(); err != nil {
 		return err

@@ -36,7 +36,8 @@ func (c *remoteFragment) Hold(ctx context.Context, q HoldRequest) (err error) {
 	if c.leader == "" {
 		return replica.ErrNotLeader
 	}
-	if c.stream, err = c.node.member.Network().Open(ctx, c.leader, pointStream); err != nil {
+	c.stream, err = c.node.member.Network().Open(ctx, c.leader, pointStream)
+	if err != nil {
 		return err
 	}
 	return c.named(exchange(c.stream, q))

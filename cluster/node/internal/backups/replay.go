@@ -31,7 +31,8 @@ const (
 // and may be cut off and begun again.
 func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) error {
 	known := rs.cat.Backups()
-	salt, later := backup.Salt(cmp.Or(stored.ForeignSalt, known.Salt)), stored.Entries.Without(known.Ledger)
+	salt := backup.Salt(cmp.Or(stored.ForeignSalt, known.Salt))
+	later := stored.Entries.Without(known.Ledger)
 	if salt == "" && len(later) > 0 {
 		return fmt.Errorf("the contacts that were erased after the backup cannot be found, because the file %s is gone; restore it again", ledgerSaltName)
 	}
@@ -229,7 +230,8 @@ func findAliasesHere(ctx context.Context, g fsm.Replica, q erasedQuery) (aliases
 	if err := g.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	shard, wanted := g.State.Shard(q.Base), q.wanted()
+	shard := g.State.Shard(q.Base)
+	wanted := q.wanted()
 	if shard == nil {
 		return nil, nil
 	}

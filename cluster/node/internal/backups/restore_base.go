@@ -38,9 +38,11 @@ func (r *restoration) keepOnly(ctx context.Context, base string) (err error) {
 	if !slices.Contains(names, base) {
 		return fmt.Errorf("the backup %s has no base %q, but %q; a base that was dropped is in the backups from before, which muster admin backup list shows", r.from.ID, base, names[:min(len(names), 50)])
 	}
-	r.extra[ledgerName], r.extra[ledgerSaltName] = backup.Ledger(r.extra[ledgerName]).Without(r.cat.Backups().Ledger), []byte(r.from.Salt)
+	r.extra[ledgerName] = backup.Ledger(r.extra[ledgerName]).Without(r.cat.Backups().Ledger)
+	r.extra[ledgerSaltName] = []byte(r.from.Salt)
 	r.format = datadir.NewestFormat() // older programs know no ledgerSaltName, and would bring erased contacts back
-	if r.base, err = r.cat.KeepOnly(base); err != nil {
+	r.base, err = r.cat.KeepOnly(base)
+	if err != nil {
 		return err
 	}
 	r.files = slices.DeleteFunc(r.files, func(f backup.StoredFile) bool { return f.Feed != "" && schema.BaseID(f.Base) != r.base.Base })

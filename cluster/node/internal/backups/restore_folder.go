@@ -80,7 +80,8 @@ func (r *restoration) openCatalog(ctx context.Context) error {
 		return nil
 	}
 	var head bytes.Buffer
-	cat, err := catalog.New(), fmt.Errorf("it lacks the group %s", metaGroup)
+	cat := catalog.New()
+	err := fmt.Errorf("it lacks the group %s", metaGroup)
 	if i := slices.IndexFunc(r.files, func(f backup.StoredFile) bool { return f.Group == metaGroup.String() }); i >= 0 {
 		err = r.store.Read(ctx, r.files[i:i+1], func(_ backup.File, content io.Reader) error {
 			if err := replica.CopyHead(&head, content); err != nil {
@@ -92,7 +93,8 @@ func (r *restoration) openCatalog(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("the backup %s was not restored: %w", r.from.ID, err)
 	}
-	r.cat, r.head = cat, head.Bytes()
+	r.cat = cat
+	r.head = head.Bytes()
 	return nil
 }
 

@@ -168,7 +168,8 @@ func (rs *Restorer) completeCluster(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("%s does not answer: %w", m.Name, err)
 		}
-		all.Entries, all.ForeignSalt = append(all.Entries, stored.Entries.Without(all.Entries)...), max(all.ForeignSalt, stored.ForeignSalt)
+		all.Entries = append(all.Entries, stored.Entries.Without(all.Entries)...)
+		all.ForeignSalt = max(all.ForeignSalt, stored.ForeignSalt)
 	}
 	rs.problem.Store(nil)
 	err := rs.host.FinishCatalogWork(ctx)

@@ -76,7 +76,8 @@ func (k *Keeper) withSchedule(edit func(*scheduleState)) scheduleState {
 }
 
 func (k *Keeper) scheduleStatusHere(_ context.Context, other BackupSchedule) (scheduleStatus, error) {
-	own, state := k.cfg.Schedule, k.withSchedule(nil)
+	own := k.cfg.Schedule
+	state := k.withSchedule(nil)
 	if own.Location != other.Location {
 		return scheduleStatus{}, nil
 	}
@@ -98,7 +99,8 @@ func (k *Keeper) Start() {
 }
 
 func (k *Keeper) backupIsDue() bool {
-	s, now := k.cfg.Schedule, k.member.Clock()
+	s := k.cfg.Schedule
+	now := k.member.Clock()
 	covers := func(at int64) bool { return at >= s.dueSince(now) && at <= now+futureSlack.Milliseconds() }
 	return !covers(k.withSchedule(nil).found) &&
 		!slices.ContainsFunc(k.stores(), func(known catalog.BackupStore) bool { return known.Location == s.Location && covers(known.Last.Time) })
@@ -115,7 +117,8 @@ func (k *Keeper) runSchedule(ctx context.Context) {
 	k.withSchedule(func(s *scheduleState) { s.running = true })
 	err := k.backUpAndPrune(ctx)
 	k.withSchedule(func(s *scheduleState) {
-		if s.running, s.failure = false, err; err != nil {
+		s.running, s.failure = false, err
+		if err != nil {
 			s.pause = min(max(2*s.pause, firstBackupPause), longestBackupPause, k.cfg.Schedule.Every)
 			s.retryAt = k.cfg.Elapsed() + s.pause
 		}

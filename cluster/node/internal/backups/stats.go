@@ -36,7 +36,8 @@ func (k *Keeper) Stats() BackupStats {
 	for _, s := range stores {
 		i := slices.IndexFunc(st.Stores, func(known StoreStats) bool { return known.Location == s.Location })
 		if i < 0 {
-			i, st.Stores = len(st.Stores), append(st.Stores, StoreStats{Location: s.Location})
+			i = len(st.Stores)
+			st.Stores = append(st.Stores, StoreStats{Location: s.Location})
 		}
 		if s.Last.Time >= st.Stores[i].Last.Time {
 			st.Stores[i].Last = s.Last
@@ -64,7 +65,8 @@ func missingErasures(ledger backup.Ledger, has, needs int) int {
 
 // begin returns the function that counts and logs the end of a backup.
 func (k *Keeper) begin(location string, scheduled bool) (end func(backup.Summary, error)) {
-	logger, began := k.cfg.Logger.With("store", location, "scheduled", scheduled), k.cfg.Elapsed()
+	logger := k.cfg.Logger.With("store", location, "scheduled", scheduled)
+	began := k.cfg.Elapsed()
 	logger.Info("a backup begins")
 	k.running.Add(1)
 	return func(done backup.Summary, err error) {
@@ -75,7 +77,8 @@ func (k *Keeper) begin(location string, scheduled bool) (end func(backup.Summary
 			logger.Error("a backup has failed", "took", took, "err", withHint(err))
 			return
 		}
-		if k.succeeded.Add(1); done.ID != "" { // a data folder has none of these
+		k.succeeded.Add(1)
+		if done.ID != "" { // a data folder has none of these
 			logger = logger.With("id", done.ID, "bytes", done.Bytes, "written_bytes", done.Added)
 		}
 		logger.Info("a backup is made", "took", took)

@@ -81,7 +81,8 @@ func (k *Keeper) stores() []catalog.BackupStore {
 
 // noteStore tells all nodes news of a store.
 func (k *Keeper) noteStore(ctx context.Context, s catalog.BackupStore, update catalog.StoreState) error {
-	if s.StoreState = update; k.catalogHasStoreStates() {
+	s.StoreState = update
+	if k.catalogHasStoreStates() {
 		return k.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpChangeStore, Store: &catalog.StoreChange{BackupStore: s}})
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
@@ -101,7 +102,8 @@ func (k *Keeper) isOwnNode(node string) bool {
 
 // sendErasures brings the ledger to those of some stores that may lack a part of it. Only a failure to note the outcome is an error.
 func (k *Keeper) sendErasures(ctx context.Context, limit time.Duration, chosen func(catalog.BackupStore) bool) error {
-	stores, size := k.stores(), len(k.cat.Backups().Ledger)
+	stores := k.stores()
+	size := len(k.cat.Backups().Ledger)
 	errs := make([]error, len(stores))
 	var wg sync.WaitGroup
 	for i, s := range stores {
@@ -131,7 +133,8 @@ func (k *Keeper) sendErasures(ctx context.Context, limit time.Duration, chosen f
 func (k *Keeper) sendLedger(ctx context.Context, limit time.Duration, q ledgerRequest, nodes []string) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	answers, othersTurn := make(chan error, len(nodes)), make(chan struct{})
+	answers := make(chan error, len(nodes))
+	othersTurn := make(chan struct{})
 	release := sync.OnceFunc(func() { close(othersTurn) })
 	defer release()
 	defer time.AfterFunc(writerHeadStart, release).Stop()
@@ -158,7 +161,8 @@ func (k *Keeper) sendLedger(ctx context.Context, limit time.Duration, q ledgerRe
 			}
 			release()
 			if cause := cmp.Or(errors.Unwrap(err), err).Error(); !said[cause] { // most nodes fail alike
-				said[cause], failures = true, append(failures, err.Error())
+				said[cause] = true
+				failures = append(failures, err.Error())
 			}
 		case <-ctx.Done():
 			return errors.New(listing.Clauses(append(failures, fmt.Sprintf("the store has not answered within %s", limit))))
@@ -289,7 +293,8 @@ func (k *Keeper) LeftBehindBy(ctx context.Context, name string) string {
 		if s.Node != name && k.member.NameOf(s.Node) != name {
 			continue
 		}
-		q, nodes := ledgerRequest{Writer: s.Node, Location: s.Location}, k.member.NodesNotDown()
+		q := ledgerRequest{Writer: s.Node, Location: s.Location}
+		nodes := k.member.NodesNotDown()
 		if i := slices.Index(nodes, s.Node); i >= 0 {
 			_ = k.sendLedger(ctx, writerHeadStart, q, []string{s.Node}) // its last chance to mark the store
 			nodes = slices.Delete(nodes, i, i+1)

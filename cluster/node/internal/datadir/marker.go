@@ -61,7 +61,8 @@ type MarkerFile struct {
 // Open reads or makes the marker. An older one is raised to the format that this program writes under version 1 of the cluster.
 func (f *MarkerFile) Open(dir string, recover bool) (err error) {
 	var found Marker
-	if f.dir = dir; dir != "" {
+	f.dir = dir
+	if dir != "" {
 		found, err = ReadMarker(dir, recover)
 		if _, absent := os.Stat(MemberFlag(dir)); absent == nil && found.Product == "" {
 			return fmt.Errorf("%s is missing or damaged, and the node was a member of a cluster; remove it there and join with an empty folder, or, if no other node will ever run again, delete %s and start once with --recover",
@@ -73,7 +74,9 @@ func (f *MarkerFile) Open(dir string, recover bool) (err error) {
 	}
 	f.content.Store(&found)
 	return f.Update(func(m *Marker) {
-		m.Product, m.Format, m.Node = "muster", max(cmp.Or(m.Format, NewestFormat()), FirstFormat), cmp.Or(m.Node, NewUUID())
+		m.Product = "muster"
+		m.Format = max(cmp.Or(m.Format, NewestFormat()), FirstFormat)
+		m.Node = cmp.Or(m.Node, NewUUID())
 	})
 }
 
@@ -114,7 +117,8 @@ func (f *MarkerFile) Update(edit func(*Marker)) error {
 	if next.Member != nil {
 		next.Member = new(*next.Member)
 	}
-	if edit(&next); f.dir != "" && !reflect.DeepEqual(&next, f.Read()) {
+	edit(&next)
+	if f.dir != "" && !reflect.DeepEqual(&next, f.Read()) {
 		if err := WriteMarker(f.dir, next); err != nil {
 			return err
 		}
@@ -126,8 +130,9 @@ func (f *MarkerFile) Update(edit func(*Marker)) error {
 // NewUUID returns a random UUID.
 func NewUUID() string {
 	var b [16]byte
-	_, _ = rand.Read(b[:]) // never fails
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
+	_, _ = rand.Read(b[:])  // never fails
+	b[6] = b[6]&0x0f | 0x40 // version 4
+	b[8] = b[8]&0x3f | 0x80 // the variant of RFC 9562
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 

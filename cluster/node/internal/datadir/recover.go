@@ -37,7 +37,8 @@ func Recover(into string, others []string, confirmed bool) (found []string, err 
 			return nil, err
 		}
 		defer lock.Close()
-		if all = append(all, s); s.marker.Member.Cluster != all[0].marker.Member.Cluster {
+		all = append(all, s)
+		if s.marker.Member.Cluster != all[0].marker.Member.Cluster {
 			return nil, fmt.Errorf("%s and %s are of different clusters", dir, into)
 		}
 	}
@@ -82,7 +83,8 @@ func mostAdvanced(all []*survivor, id int) (best *survivor, said []string) {
 	var damaged *survivor
 	for _, s := range all {
 		if last, err := s.lastEntry(id); err != nil {
-			damaged, said = cmp.Or(damaged, s), append(said, fmt.Sprintf("%s: the replica in %s cannot be read whole: %v", placement.GroupName(id), s.dir, err))
+			damaged = cmp.Or(damaged, s)
+			said = append(said, fmt.Sprintf("%s: the replica in %s cannot be read whole: %v", placement.GroupName(id), s.dir, err))
 		} else if cmp.Or(cmp.Compare(last.Term, newest.Term), cmp.Compare(last.Index, newest.Index)) > 0 {
 			best, newest = s, last
 		}

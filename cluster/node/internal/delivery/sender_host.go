@@ -183,7 +183,8 @@ func (h senderHost) computedFields(ctx context.Context, t *catalog.Trigger, cont
 	if errors.Is(err, fields.ErrTooLarge) {
 		return nil, trigger.ErrTooLarge
 	}
-	names, objects := bind.FieldNames(items), make([]json.RawMessage, len(all))
+	names := bind.FieldNames(items)
+	objects := make([]json.RawMessage, len(all))
 	for i, values := range all {
 		objects[i] = values.AppendJSON(nil, names)
 	}

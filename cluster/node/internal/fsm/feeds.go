@@ -98,7 +98,8 @@ func (a *attachment) Read(p []byte) (int, error) {
 		if len(a.files) == 0 {
 			return 0, io.EOF
 		}
-		f, expired := a.files[0], uint32(0)
+		f := a.files[0]
+		expired := uint32(0)
 		content, err := a.machine.ReadFeedFile(f)
 		if errors.Is(err, feed.ErrClosed) {
 			return 0, err
@@ -107,10 +108,12 @@ func (a *attachment) Read(p []byte) (int, error) {
 			a.machine.cfg.Live.Feed.Logger.Warn("a file of transitions cannot be read; positions up to there expire on the new replica", "err", err)
 		}
 		if content == nil { // the size was promised
-			content, expired = make([]byte, f.Size), 1
+			content = make([]byte, f.Size)
+			expired = 1
 		}
 		head, _ := binary.Append(nil, binary.LittleEndian, []uint32{uint32(f.Base), uint32(len(f.Name)), uint32(f.Size), expired}) // numbers never fail
-		a.unread, a.files = slices.Concat(head, []byte(f.Name), content), a.files[1:]
+		a.unread = slices.Concat(head, []byte(f.Name), content)
+		a.files = a.files[1:]
 	}
 	n := copy(p, a.unread)
 	a.unread = a.unread[n:]

@@ -192,7 +192,8 @@ func (p *pieceReader) Read(b []byte) (int, error) {
 		if n > maxPiece {
 			return 0, fmt.Errorf("a piece of %d bytes is longer than the %d allowed", n, maxPiece)
 		}
-		p.left, p.end = int(n), n == 0
+		p.left = int(n)
+		p.end = n == 0
 	}
 	n, err := p.r.Read(b[:min(len(b), p.left)])
 	p.left -= n
@@ -236,7 +237,9 @@ func (m *Machine) Restore(r io.Reader) error {
 	}
 	m.mu.Lock()
 	old := m.shards
-	m.shards, m.dropped, m.lives = fresh.shards, fresh.dropped, fresh.lives
+	m.shards = fresh.shards
+	m.dropped = fresh.dropped
+	m.lives = fresh.lives
 	m.mu.Unlock()
 	for _, s := range old {
 		s.Close()

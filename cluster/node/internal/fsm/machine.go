@@ -59,8 +59,10 @@ func decodeData(mem *change.Memory, cmd *command.Command) (d data, err error) {
 		return d, errNoBaseID
 	}
 	rest := cmd.Payload[4:]
-	if d.base = schema.BaseID(binary.LittleEndian.Uint32(cmd.Payload)); cmd.Kind == KindPart {
-		if d.op, rest, err = live.ReadOperation(rest); err != nil {
+	d.base = schema.BaseID(binary.LittleEndian.Uint32(cmd.Payload))
+	if cmd.Kind == KindPart {
+		d.op, rest, err = live.ReadOperation(rest)
+		if err != nil {
 			return d, err
 		}
 	}
@@ -206,11 +208,13 @@ func (m *Machine) applyLive(cmd *command.Command) (any, error) {
 		m.lives = lives
 		m.mu.Unlock()
 	}
-	l, began := m.Live(base), time.Now()
+	l := m.Live(base)
+	began := time.Now()
 	if id, ok := live.Ended(cmd.Payload[4:]); ok {
 		return l.End(id, cmd.Stamp), nil
 	}
-	before, version := l.Definitions(), s.SchemaVersion()
+	before := l.Definitions()
+	version := s.SchemaVersion()
 	res, err := l.Command(cmd.Payload[4:], cmd.Stamp)
 	if l.Definitions() != before {
 		what := LiveDefined

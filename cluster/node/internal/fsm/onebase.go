@@ -51,7 +51,8 @@ func copySection(w io.Writer, r io.Reader, keep []schema.BaseID, what string) er
 		if !slices.Contains(keep, base) {
 			return copyTo(io.Discard)
 		}
-		if found++; found < len(keep) {
+		found++
+		if found < len(keep) {
 			return writeShard(&waiting, base, copyTo)
 		}
 		return errors.Join(flush(), writeShard(w, base, copyTo))

@@ -20,7 +20,8 @@ func (m *Machine) Prefetch(cmds iter.Seq[*command.Command]) {
 	}
 	mem := memories.Get().(*change.Memory)
 	defer memories.Put(mem)
-	rows, until := map[schema.BaseID][]uint32{}, map[schema.BaseID]int64{}
+	rows := map[schema.BaseID][]uint32{}
+	until := map[schema.BaseID]int64{}
 	for cmd := range cmds {
 		if cmd.Kind != KindData && cmd.Kind != KindLive && cmd.Kind != KindPart || len(cmd.Payload) < 4 {
 			continue
@@ -29,7 +30,8 @@ func (m *Machine) Prefetch(cmds iter.Seq[*command.Command]) {
 		if lives[base] == nil {
 			continue
 		}
-		if until[base] = max(until[base], cmd.Stamp); cmd.Kind == KindLive {
+		until[base] = max(until[base], cmd.Stamp)
+		if cmd.Kind == KindLive {
 			continue
 		}
 		mem.Reset()

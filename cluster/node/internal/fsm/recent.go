@@ -30,7 +30,8 @@ func (r *RecentResults) Add(producer command.Producer, value any) any {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.ring[r.next], r.next = recentResult{producer, value}, (r.next+1)%len(r.ring)
+	r.ring[r.next] = recentResult{producer, value}
+	r.next = (r.next + 1) % len(r.ring)
 	return value
 }
 

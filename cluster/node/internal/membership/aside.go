@@ -61,7 +61,8 @@ func (n *Member) NoteDiffered(id groupID) { n.identity.noteDiffered(id) }
 // Discard deletes the directory of a replica that is closed, or moves it aside.
 func (n *Member) Discard(id groupID) error {
 	me := &n.identity
-	dir, aside := datadir.GroupDir(n.cfg.Dir, int(id)), me.asideDir(id)
+	dir := datadir.GroupDir(n.cfg.Dir, int(id))
+	aside := me.asideDir(id)
 	if _, err := os.Stat(dir); err != nil || !slices.Contains(me.record.read().Differed, id) || slices.Contains(me.keptAside(), id) {
 		return os.RemoveAll(dir)
 	}

@@ -87,21 +87,30 @@ func (cm *capacityMonitor) measure() (r capacity) {
 	n := cm.node
 	if n.cfg.Disk != nil {
 		free, limit := n.cfg.Disk.Space()
-		r.DiskFree, r.DiskLimit = int64(min(free, 1<<62)), int64(limit)
-		r.Short.Disk, r.Exhausted.Disk = r.DiskFree < r.DiskLimit+diskMargin, r.DiskFree < min(exhaustedDisk, r.DiskLimit)
+		r.DiskFree = int64(min(free, 1<<62))
+		r.DiskLimit = int64(limit)
+		r.Short.Disk = r.DiskFree < r.DiskLimit+diskMargin
+		r.Exhausted.Disk = r.DiskFree < min(exhaustedDisk, r.DiskLimit)
 		r.Low.Disk = r.Short.Disk || r.DiskFree < lowDiskFactor*r.DiskLimit
 	}
 	m := n.cfg.Memory.Level()
-	r.MemoryUsed, r.MemoryLimit, r.Low.Memory, r.Short.Memory, r.Exhausted.Memory = m.Used, m.Limit, m.Low, m.Full, m.Exhausted
+	r.MemoryUsed = m.Used
+	r.MemoryLimit = m.Limit
+	r.Low.Memory = m.Low
+	r.Short.Memory = m.Full
+	r.Exhausted.Memory = m.Exhausted
 	return r
 }
 
 // check measures, logs what has changed, and has the replicas of a member withdraw or come back.
 func (cm *capacityMonitor) check() {
-	was, r, now := cm.read(), cm.measure(), time.Now()
+	was := cm.read()
+	r := cm.measure()
+	now := time.Now()
 	r.restingSince, r.lastShort = was.restingSince, was.lastShort
 	if r.Short.any() {
-		if r.lastShort = now; !was.Resting {
+		r.lastShort = now
+		if !was.Resting {
 			r.restingSince = now
 		}
 	}
@@ -164,7 +173,8 @@ func (cm *capacityMonitor) wouldShrink(id groupID, r capacity) bool {
 	if r.Short.Disk || r.Exhausted.Memory || !leader.up {
 		return false
 	}
-	own, theirs := cm.held[id].Load(), leader.Replicas[id].Held
+	own := cm.held[id].Load()
+	theirs := leader.Replicas[id].Held
 	return theirs > 0 && theirs < own-own/8
 }
 
@@ -208,11 +218,13 @@ func (cm *capacityMonitor) otherVoters(id groupID, g *replica.Group) (c voterCou
 		case short && away:
 			c.short = node
 		case short:
-			c.short, c.following = node, c.following+1
+			c.short = node
+			c.following = c.following + 1
 		case away:
 			c.returning++
 		default:
-			c.following, c.withCapacity = c.following+1, c.withCapacity+1
+			c.following = c.following + 1
+			c.withCapacity = c.withCapacity + 1
 		}
 	}
 	return c
@@ -227,7 +239,8 @@ func (n *Member) CheckCapacity(id groupID, g *replica.Group, commands []replica.
 	if !slices.ContainsFunc(commands, func(p replica.Proposal) bool { return !p.Critical }) {
 		return nil
 	}
-	own, t := shortage{Memory: cm.node.cfg.Memory.Full()}, cm.node.cat.Placement()
+	own := shortage{Memory: cm.node.cfg.Memory.Full()}
+	t := cm.node.cat.Placement()
 	if t == nil { // the log guards the disk
 		if own.Memory {
 			return cm.node.host.MemoryFullError("the server")
@@ -260,7 +273,8 @@ func (cm *capacityMonitor) othersShortage(t *placement.Table, id groupID, g *rep
 		if r.Node == cm.node.id || !s.any() {
 			continue
 		}
-		if someShort = true; !cm.node.health.reports.get(r.Node).Copes && r.Role != placement.Leaving { // the release before takes whatever is committed
+		someShort = true
+		if !cm.node.health.reports.get(r.Node).Copes && r.Role != placement.Leaving { // the release before takes whatever is committed
 			return s.refusal(t.NameOf(r.Node))
 		}
 	}

@@ -143,7 +143,8 @@ func (n *Member) MemoryIsLow() bool {
 	if n.network == nil {
 		return n.cfg.Memory.Level().Low
 	}
-	members, low := n.members(), 0
+	members := n.members()
+	low := 0
 	for node := range members {
 		if n.capacity.capacityOf(node).Low.Memory {
 			low++

@@ -32,12 +32,17 @@ func (w *certificateWatch) check(now time.Time) {
 		if end.At.Sub(now) > certificateNotice {
 			continue
 		}
-		verb, log, msg := "ends", w.logger.Warn, "a certificate ends soon; renew it"
+		verb := "ends"
+		log := w.logger.Warn
+		msg := "a certificate ends soon; renew it"
 		if now.After(end.At) {
-			verb, log, msg = "ended", w.logger.Error, "a certificate has ended, so new connections fail; renew it"
+			verb = "ended"
+			log = w.logger.Error
+			msg = "a certificate has ended, so new connections fail; renew it"
 		}
 		alarm := fmt.Sprintf("the certificate %q %s on %s UTC; renew it, which needs no restart", end.Name, verb, end.At.UTC().Format("2006-01-02 15:04"))
-		if logged[alarm] = w.logged[alarm]; now.Sub(logged[alarm]) >= certificateLoggedEach {
+		logged[alarm] = w.logged[alarm]
+		if now.Sub(logged[alarm]) >= certificateLoggedEach {
 			log(msg, "certificate", end.Name, "end", end.At)
 			logged[alarm] = now
 		}

@@ -48,8 +48,10 @@ type ClusterConfig struct {
 
 // WithDefaults returns a copy of a configuration in which the defaults stand for what it leaves out.
 func WithDefaults(c ClusterConfig) *ClusterConfig {
-	c.Address, c.Lobby = cmp.Or(c.Address, c.Listener.Addr().String()), cmp.Or(c.Lobby, new(Lobby))
-	c.ReplaceAfter, c.LeaderWait = cmp.Or(c.ReplaceAfter, 30*time.Minute), cmp.Or(c.LeaderWait, 10*time.Second)
+	c.Address = cmp.Or(c.Address, c.Listener.Addr().String())
+	c.Lobby = cmp.Or(c.Lobby, new(Lobby))
+	c.ReplaceAfter = cmp.Or(c.ReplaceAfter, 30*time.Minute)
+	c.LeaderWait = cmp.Or(c.LeaderWait, 10*time.Second)
 	c.Silence = cmp.Or(c.Silence, peer.DefaultSilence)
 	return &c
 }

@@ -102,7 +102,8 @@ func (me *identity) seekMembers() {
 	untried := func(addresses []string) (left []string) {
 		for _, address := range addresses {
 			if !slices.Contains(tried, address) {
-				tried, left = append(tried, address), append(left, address)
+				tried = append(tried, address)
+				left = append(left, address)
 			}
 		}
 		return left
@@ -114,7 +115,8 @@ func (me *identity) seekMembers() {
 	for len(next) > 0 {
 		var more []string
 		for _, answer := range me.greetAll(n.running, next) {
-			if me.leaveIfCopy(answer.err); answer.err == nil && me.isOtherMember(answer.greeting) {
+			me.leaveIfCopy(answer.err)
+			if answer.err == nil && me.isOtherMember(answer.greeting) {
 				_ = me.verifyPeer(n.running, answer.Node, answer.Card) // it has noted the address, or raised the alarm
 				more = append(more, answer.Reaches...)
 			}

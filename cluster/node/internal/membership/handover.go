@@ -92,7 +92,8 @@ func (pl *placer) successors(id groupID, g *replica.Group, limit int) (best []st
 			continue
 		}
 		if h := pl.leaderPenalty(node); h < lowest {
-			best, lowest = []string{m.ID}, h
+			best = []string{m.ID}
+			lowest = h
 		} else if h == lowest {
 			best = append(best, m.ID)
 		}

@@ -182,7 +182,11 @@ func (me *identity) acceptRun(ctx context.Context, node string, c nodeCard) erro
 		n.cfg.Logger.Info("a node has a new address", "node", c.Name, "address", c.Address, "before", known)
 		n.network.Disconnect(node) // a run that was only paused must not come back on its old connections
 	}
-	n.health.reports.update(node, func(h *peerState) { h.run, h.address, h.probedAt = c.Run, c.Address, time.Time{} })
+	n.health.reports.update(node, func(h *peerState) {
+		h.run = c.Run
+		h.address = c.Address
+		h.probedAt = time.Time{}
+	})
 	return nil
 }
 
@@ -215,7 +219,9 @@ type Identity struct{ Name, ID, Cluster, Address, Zone string }
 func (n *Member) Identity() Identity {
 	me := Identity{ID: n.id, Cluster: n.marker.ClusterID()}
 	if c := n.cfg.Cluster; c != nil {
-		me.Name, me.Address, me.Zone = c.Name, c.Address, c.Zone
+		me.Name = c.Name
+		me.Address = c.Address
+		me.Zone = c.Zone
 	}
 	if name := n.NameOf(n.id); name != n.id {
 		me.Name = name

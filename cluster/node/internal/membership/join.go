@@ -84,7 +84,8 @@ func (e *bootstrap) settleIdentity() error {
 	if err := cmp.Or(placement.CheckName(c.Name), placement.CheckZone(c.Zone)); err != nil {
 		return err
 	}
-	began, hasData := time.Now(), e.hasData()
+	began := time.Now()
+	hasData := e.hasData()
 	switch m := n.marker.Read(); {
 	case m.Member != nil:
 		return n.identity.checkMember(m.Member)
@@ -192,7 +193,9 @@ func (e *bootstrap) joinAt(ctx context.Context, address string) error {
 	}
 	return n.marker.Update(func(m *datadir.Marker) {
 		if m.Founding == 0 {
-			m.Member, m.Format, m.CalledBy = cmp.Or(m.Member, &joined.Member), datadir.FormatOf(joined.Version), ""
+			m.Member = cmp.Or(m.Member, &joined.Member)
+			m.Format = datadir.FormatOf(joined.Version)
+			m.CalledBy = ""
 		}
 	})
 }
@@ -218,7 +221,8 @@ func (e *bootstrap) answerJoin(ctx context.Context, req joinRequest) (joinRespon
 func (e *bootstrap) addNode(ctx context.Context, req joinRequest) (w joinResponse, err error) {
 	n := e.node
 	err = n.EditPlacement(ctx, func(t *placement.Table) error {
-		if w.Version = n.cat.ClusterVersion(); req.Knows < w.Version {
+		w.Version = n.cat.ClusterVersion()
+		if req.Knows < w.Version {
 			return diag.New(diag.Invalid, diag.Span{}, "the cluster is at version %d, and this release knows the versions up to %d", w.Version, req.Knows).
 				WithHint("start the node with the release that the others run")
 		}
@@ -246,7 +250,8 @@ func (e *bootstrap) beginReplacement(t *placement.Table, successor placement.Nod
 	if old == nil {
 		return nil
 	}
-	h, wait := n.health.stateOf(old.ID), n.cfg.Cluster.LeaderWait
+	h := n.health.stateOf(old.ID)
+	wait := n.cfg.Cluster.LeaderWait
 	if !h.failed || n.addressOf(old.ID) != successor.Address && time.Since(h.since) < wait {
 		return diag.New(diag.Unavailable, diag.Span{}, "the member %s, at %s, has not been down for %s, so it is not replaced", old.Name, n.addressOf(old.ID), wait).
 			WithHint("stop it, or give this node another --name")
@@ -285,7 +290,9 @@ func (e *bootstrap) found(ctx context.Context, voters int, force bool) (string, 
 		return "", err
 	}
 	t := placement.New(cmp.Or(n.marker.ClusterID(), datadir.NewUUID()), voters, n.self())
-	t.Revision, t.Nodes[0].Zone, cmd.Placement = 1, n.storedZone(t.Nodes[0].Zone), t
+	t.Revision = 1
+	t.Nodes[0].Zone = n.storedZone(t.Nodes[0].Zone)
+	cmd.Placement = t
 	err := n.marker.Update(func(m *datadir.Marker) {
 		m.Member = &datadir.Membership{Cluster: t.Cluster, Name: t.Nodes[0].Name, Replicas: datadir.ReplicasOn(t, n.id), Addresses: datadir.AddressesOf(t)}
 		m.CalledBy = ""

@@ -40,7 +40,8 @@ func (l *leaderLog) note(now time.Time, leaders [placement.Groups]leadership) {
 				g.leaderlessSince = now
 			}
 			if !g.lost && now.Sub(g.leaderlessSince) > l.grace {
-				g.lost, lost = true, append(lost, id.String())
+				g.lost = true
+				lost = append(lost, id.String())
 			}
 			continue
 		}
@@ -54,9 +55,11 @@ func (l *leaderLog) note(now time.Time, leaders [placement.Groups]leadership) {
 			g.last = leader
 		}
 		if g.lost {
-			back, longest = append(back, id.String()), max(longest, leaderless)
+			back = append(back, id.String())
+			longest = max(longest, leaderless)
 		}
-		g.leaderlessSince, g.lost = time.Time{}, false
+		g.leaderlessSince = time.Time{}
+		g.lost = false
 	}
 	if len(lost) > 0 {
 		l.logger.Error("the quorum is lost: this node reaches no leader of these groups", "groups", lost, "down", l.down())

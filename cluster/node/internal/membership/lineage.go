@@ -50,7 +50,8 @@ func (l lineage) mayHave(stamp int64) bool { return l.has(stamp) || stamp > l.ne
 
 // with returns the lineage with one more stamp, which begins a run or continues the last.
 func (l lineage) with(now int64, begins bool) lineage {
-	stamp, runs := max(now, l.newest()+1), slices.Clone(l.Runs)
+	stamp := max(now, l.newest()+1)
+	runs := slices.Clone(l.Runs)
 	if begins || len(runs) == 0 {
 		runs = append(runs, runStamps{From: stamp})
 	}
@@ -63,7 +64,8 @@ func (l lineage) with(now int64, begins bool) lineage {
 
 // owning returns the lineage with the gap closed in which a stamp lies, and the last stamp before that gap, 0 if there is none.
 func (l lineage) owning(stamp int64) (_ lineage, before int64) {
-	runs, end := slices.Clone(l.Runs), stamp
+	runs := slices.Clone(l.Runs)
+	end := stamp
 	next := slices.IndexFunc(runs, func(r runStamps) bool { return r.From > stamp })
 	if next < 0 {
 		next = len(runs)
@@ -73,7 +75,8 @@ func (l lineage) owning(stamp int64) (_ lineage, before int64) {
 	if next == 0 {
 		return lineage{end, runs}, l.Since
 	}
-	before, runs[next-1].To = runs[next-1].To, end
+	before = runs[next-1].To
+	runs[next-1].To = end
 	return lineage{l.Since, runs}, before
 }
 
@@ -109,7 +112,9 @@ func (w *witnessed) note(node string, l lineage) bool {
 // stampFolder writes a new stamp. Only one that is on the disk is ever shown to others.
 func (me *identity) stampFolder() error {
 	return me.record.updateIfDurable(func(r *record) {
-		r.Lineage, r.Witnessed, r.stamped = r.Lineage.with(time.Now().UnixMilli(), !r.stamped), me.witnessed.all(), true
+		r.Lineage = r.Lineage.with(time.Now().UnixMilli(), !r.stamped)
+		r.Witnessed = me.witnessed.all()
+		r.stamped = true
 	})
 }
 

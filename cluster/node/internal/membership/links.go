@@ -40,12 +40,15 @@ func (l *links) note(seen []link, now time.Time) (lasted, before []link) {
 	defer l.mu.Unlock()
 	since := map[link]time.Time{}
 	for _, c := range seen {
-		if since[c] = cmp.Or(l.since[c], now); now.Sub(since[c]) >= cutFor {
+		since[c] = cmp.Or(l.since[c], now)
+		if now.Sub(since[c]) >= cutFor {
 			lasted = append(lasted, c)
 		}
 	}
 	slices.SortFunc(lasted, func(a, b link) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
-	before, l.since, l.lasted = l.lasted, since, lasted
+	before = l.lasted
+	l.since = since
+	l.lasted = lasted
 	return lasted, before
 }
 
@@ -75,7 +78,9 @@ func (r *report) reaches(node string) bool {
 // chooseRelays has a node that does not answer called through one that it does answer.
 func (ph *peerHealth) chooseRelays() {
 	n := ph.node
-	nodes, before, next := slices.Sorted(maps.Keys(n.members())), ph.relays(), map[string]string{}
+	nodes := slices.Sorted(maps.Keys(n.members()))
+	before := ph.relays()
+	next := map[string]string{}
 	for _, node := range nodes {
 		h := ph.reports.get(node)
 		silent := !h.up && (h.failed || h.err != "")

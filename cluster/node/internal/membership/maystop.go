@@ -33,7 +33,8 @@ func MayStop(st Status, name string) (StopAnswer, error) {
 		a.Reason = "the node that was asked has left the cluster; ask another one"
 	case !st.Removed:
 		for _, g := range st.Groups {
-			if a.Reason = whyNeeded(st, g, a.Node); a.Reason != "" {
+			a.Reason = whyNeeded(st, g, a.Node)
+			if a.Reason != "" {
 				break
 			}
 		}

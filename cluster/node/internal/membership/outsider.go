@@ -59,7 +59,8 @@ func (me *identity) noteMisdial(cluster, encodedCard string) {
 
 // calledBy returns the last call of a cluster to a node that is in none, nil if there was none.
 func (me *identity) calledBy() *misdial {
-	m, call := me.node.marker.Read(), me.misdialled.Load()
+	m := me.node.marker.Read()
+	call := me.misdialled.Load()
 	switch {
 	case m.Member != nil || me.node.cfg.Cluster == nil:
 		return nil

@@ -98,7 +98,8 @@ func (me *identity) clearAlarms(ctx context.Context, op Operation) (string, erro
 }
 
 func (me *identity) clearHere(_ context.Context, req clearRequest) (none, error) {
-	kept, aside := me.keptAside(), filepath.Join(me.node.cfg.Dir, asideName)
+	kept := me.keptAside()
+	aside := filepath.Join(me.node.cfg.Dir, asideName)
 	switch {
 	case req.Force:
 	case me.record.read().Behind:
@@ -144,7 +145,8 @@ func (me *identity) alarms(t *placement.Table) (alarms []string) {
 	t = t.Clone() // with the zones as they are reported: the catalog has none before an upgrade is final
 	for i, m := range t.Nodes {
 		h := me.node.health.stateOf(m.ID)
-		if t.Nodes[i].Zone = h.zone(m); h.up && h.Zone == "" {
+		t.Nodes[i].Zone = h.zone(m)
+		if h.up && h.Zone == "" {
 			zoneless = append(zoneless, m.Name)
 		}
 		if h.report != nil {

@@ -52,7 +52,8 @@ func (ph *peerHealth) leaderlessEverywhere(id groupID) bool {
 	others := 0
 	for node := range ph.node.members() {
 		if h := ph.reports.get(node); h.up {
-			if others++; !slices.Contains(h.Unled, id) {
+			others++
+			if !slices.Contains(h.Unled, id) {
 				return false
 			}
 		}

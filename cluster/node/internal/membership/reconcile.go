@@ -117,7 +117,8 @@ func (r *reconciler) postpones(step placement.Step) bool {
 func (pl *placer) followAddresses(t *placement.Table) error {
 	for i := range t.Nodes {
 		if h := pl.node.health.stateOf(t.Nodes[i].ID); h.up {
-			t.Nodes[i].Address, t.Nodes[i].Zone = h.Address, pl.node.storedZone(h.Zone)
+			t.Nodes[i].Address = h.Address
+			t.Nodes[i].Zone = pl.node.storedZone(h.Zone)
 		}
 	}
 	return nil
@@ -150,7 +151,8 @@ func (n *Member) EditPlacement(ctx context.Context, edit func(*placement.Table) 
 	if err := edit(next); err != nil {
 		return err
 	}
-	if next.Plan(pl.observe(next)); reflect.DeepEqual(now, next) {
+	next.Plan(pl.observe(next))
+	if reflect.DeepEqual(now, next) {
 		return nil
 	}
 	next.Revision++

@@ -56,7 +56,8 @@ func (f *recordFile) open(dir, node string) (err error) {
 	if dir != "" {
 		f.path = filepath.Join(dir, recordName)
 		var text []byte
-		if text, err = os.ReadFile(f.path); err == nil {
+		text, err = os.ReadFile(f.path)
+		if err == nil {
 			err = json.Unmarshal(text, &found)
 		} else if errors.Is(err, fs.ErrNotExist) {
 			err = nil
@@ -98,7 +99,8 @@ func (f *recordFile) updateIfDurable(edit func(*record)) error {
 
 func (f *recordFile) edited(edit func(*record)) *record {
 	next := *f.read()
-	next.Alarms, next.Differed = map[string]string{}, slices.Clone(next.Differed)
+	next.Alarms = map[string]string{}
+	next.Differed = slices.Clone(next.Differed)
 	maps.Copy(next.Alarms, f.read().Alarms)
 	edit(&next)
 	return &next

@@ -111,7 +111,8 @@ func (r *reports) update(node string, edit func(*peerState)) {
 	}
 	h, known := r.of[node]
 	was := h.up
-	if edit(&h); !known || h.up != was {
+	edit(&h)
+	if !known || h.up != was {
 		h.since = time.Now()
 	}
 	r.of[node] = h
@@ -123,7 +124,11 @@ func (r *reports) probeSoon() { r.urgent.Store(true) }
 func (r *reports) address(node string) string { return r.get(node).address }
 
 // take notes a report of the run that holds the node's id.
-func (h *peerState) take(r *report) { h.report, h.run, h.address = r, r.Card.Run, r.Address }
+func (h *peerState) take(r *report) {
+	h.report = r
+	h.run = r.Card.Run
+	h.address = r.Address
+}
 
 // leader returns the node that is up and says that it leads a group, in the highest term.
 func (r *reports) leader(id groupID) (node string, term uint64) {
@@ -157,13 +162,22 @@ func (ph *peerHealth) isUp(node string) bool {
 func (ph *peerHealth) report() *report {
 	n := ph.node
 	r := &report{Node: n.id, Clock: n.cfg.MachineClock(), Knows: n.cfg.NewestVersion, ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
-	r.Copes, r.Room, r.Unreached, r.Relays, r.Unled = true, n.capacity.read(), ph.unreached(), ph.relays(), ph.leaderless()
-	r.Short, r.Troubles = n.capacity.shortageForOlderRelease(r.Room), n.host.LocalLiveAlarms()
+	r.Copes = true
+	r.Room = n.capacity.read()
+	r.Unreached = ph.unreached()
+	r.Relays = ph.relays()
+	r.Unled = ph.leaderless()
+	r.Short = n.capacity.shortageForOlderRelease(r.Room)
+	r.Troubles = n.host.LocalLiveAlarms()
 	r.Certificates = n.certificates.alarms()
 	if c := n.cfg.Cluster; c != nil {
-		r.Address, r.Release, r.Zone = c.Address, c.Release, c.Zone
+		r.Address = c.Address
+		r.Release = c.Release
+		r.Zone = c.Zone
 	}
-	if r.Card, r.Alarms = n.identity.cardFor(""), n.identity.localAlarms(); n.cfg.Dir != "" {
+	r.Card = n.identity.cardFor("")
+	r.Alarms = n.identity.localAlarms()
+	if n.cfg.Dir != "" {
 		r.Aside = n.identity.record.read().Differed
 	}
 	for _, id := range rpc.AllGroups {
@@ -180,7 +194,8 @@ func (ph *peerHealth) report() *report {
 func reportOf(g *replica.Group) replicaReport {
 	r := replicaReport{ID: g.ID(), Term: g.Term(), Applied: g.Applied(), Elections: g.Elections(), Withdrawn: g.Withdrawn()}
 	if err := g.Err(); err != nil {
-		r.Problem, r.Rebuild = err.Error(), NeedsRebuild(err)
+		r.Problem = err.Error()
+		r.Rebuild = NeedsRebuild(err)
 	} else if g.Leads() {
 		members, index, committed := g.Members()
 		r.Leading = placement.Configuration{Leader: r.ID, Index: index, Committed: committed}
@@ -205,8 +220,10 @@ func (ph *peerHealth) answerProbe(ctx context.Context, from *report) (*report, e
 		return nil, err
 	}
 	ph.reports.update(from.Node, func(h *peerState) {
-		if h.take(from); !h.up {
-			h.probedAt, h.failed = time.Time{}, false
+		h.take(from)
+		if !h.up {
+			h.probedAt = time.Time{}
+			h.failed = false
 		}
 	})
 	return ph.report(), nil
@@ -220,7 +237,10 @@ func (ph *peerHealth) probePeers() {
 		if h := ph.reports.get(node); node == n.id || h.probing || !urgent && time.Since(h.probedAt) < probeEvery {
 			continue
 		}
-		ph.reports.update(node, func(h *peerState) { h.probing, h.probedAt = true, time.Now() })
+		ph.reports.update(node, func(h *peerState) {
+			h.probing = true
+			h.probedAt = time.Now()
+		})
 		n.host.Go(func() {
 			ph.probe(n.running, node)
 			ph.reports.update(node, func(h *peerState) { h.probing = false })
@@ -249,7 +269,8 @@ func (ph *peerHealth) probe(ctx context.Context, node string) {
 	n := ph.node
 	limited, cancel := context.WithTimeout(ctx, max(probeTimeout, n.cfg.Cluster.Silence+probeEvery))
 	defer cancel()
-	ours, began := ph.report(), time.Now()
+	ours := ph.report()
+	began := time.Now()
 	theirs, err := reportCall.Call(limited, n.router, node, ours)
 	roundTrip := time.Since(began)
 	if ctx.Err() != nil {
@@ -258,13 +279,17 @@ func (ph *peerHealth) probe(ctx context.Context, node string) {
 	if errors.Is(err, ErrRemoved) && !n.removed.Swap(true) {
 		n.cfg.Logger.Warn(ErrRemoved.Msg + "; stop it and delete its data folder")
 	}
-	if n.identity.leaveIfCopy(err); err == nil {
+	n.identity.leaveIfCopy(err)
+	if err == nil {
 		n.identity.witnessed.note(node, theirs.Card.Lineage)
 	}
 	changed := false
 	ph.reports.update(node, func(h *peerState) {
 		changed = h.up != (err == nil) || err != nil && h.err == "" // also the first failure after a start
-		if h.up, h.failed, h.err = err == nil, err != nil, ""; h.up {
+		h.up = err == nil
+		h.failed = err != nil
+		h.err = ""
+		if h.up {
 			h.take(theirs)
 			if h.roundTrips == nil {
 				h.roundTrips = new(telemetry.Histogram)

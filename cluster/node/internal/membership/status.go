@@ -29,18 +29,25 @@ func (n *Member) Status() Status {
 	planned := t.Clone()
 	planned.Plan(o)
 	st := Status{Cluster: n.marker.ClusterID(), Version: n.cat.ClusterVersion(), Placed: reflect.DeepEqual(planned, t), Alarms: []string{}}
-	st.Removed, st.AlarmKinds, st.CutLinks = n.removed.Load(), map[string]int{}, n.health.linkStatus(t)
+	st.Removed = n.removed.Load()
+	st.AlarmKinds = map[string]int{}
+	st.CutLinks = n.health.linkStatus(t)
 	all := map[string]*report{}
 	for _, m := range t.Nodes {
 		h := n.health.stateOf(m.ID)
 		all[m.ID] = cmp.Or(h.report, &report{})
 		s := NodeStatus{ID: m.ID, Name: m.Name, Address: m.Address, State: string(m.State), Up: o.Up[m.ID], Self: m.ID == n.id}
 		st.Placed = st.Placed && (h.up || h.failed) // else it has not been asked yet
-		s.Release, s.Knows, s.Skew = all[m.ID].Release, all[m.ID].Knows, h.skew-n.clockOffset.Load()
-		s.Address, s.Zone, s.Error = cmp.Or(h.address, all[m.ID].Address, m.Address), h.zone(m), h.err
+		s.Release = all[m.ID].Release
+		s.Knows = all[m.ID].Knows
+		s.Skew = h.skew - n.clockOffset.Load()
+		s.Address = cmp.Or(h.address, all[m.ID].Address, m.Address)
+		s.Zone = h.zone(m)
+		s.Error = h.err
 		for group := range placement.Meta {
 			if r := t.Groups[group].On(m.ID); r != nil {
-				if s.Replicas++; r.ID == o.Groups[group].Leader {
+				s.Replicas++
+				if r.ID == o.Groups[group].Leader {
 					s.Leads++
 				}
 			}
@@ -61,7 +68,8 @@ func (n *Member) Status() Status {
 	maps.DeleteFunc(healthy.Up, func(node string, _ bool) bool { return n.placer.leaderPenalty(node) > 0 })
 	for group := range t.Groups {
 		g := groupStatus(t, group, &healthy, all)
-		st.Groups, st.Placed = append(st.Groups, g), st.Placed && g.Pending == ""
+		st.Groups = append(st.Groups, g)
+		st.Placed = st.Placed && g.Pending == ""
 	}
 	if why := n.host.Restoring(); why != nil {
 		st.Placed = false
@@ -95,9 +103,11 @@ func (n *Member) placementAlone() *placement.Table {
 }
 
 func groupStatus(t *placement.Table, group int, o *placement.Observation, of map[string]*report) GroupStatus {
-	g, seen := GroupStatus{Name: placement.GroupName(group), Pending: t.Pending(group, o)}, &o.Groups[group]
+	g := GroupStatus{Name: placement.GroupName(group), Pending: t.Pending(group, o)}
+	seen := &o.Groups[group]
 	for _, r := range t.Groups[group].Replicas {
-		g.Term, g.Applied = max(g.Term, of[r.Node].Replicas[group].Term), max(g.Applied, of[r.Node].Replicas[group].Applied)
+		g.Term = max(g.Term, of[r.Node].Replicas[group].Term)
+		g.Applied = max(g.Applied, of[r.Node].Replicas[group].Applied)
 	}
 	for _, r := range t.Groups[group].Replicas {
 		said := &of[r.Node].Replicas[group]

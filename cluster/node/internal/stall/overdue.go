@@ -30,7 +30,8 @@ func (t *Tracker) NoteRefreshed(base schema.BaseID, clock int64, segments []*sch
 // NoteOverdue finds the segments whose refreshes neither succeed nor fail.
 func (t *Tracker) NoteOverdue(ctx context.Context) {
 	for base, value := range t.passes.Range {
-		pass, sch := value.(refreshPass), t.cat.BaseByID(base.(schema.BaseID))
+		pass := value.(refreshPass)
+		sch := t.cat.BaseByID(base.(schema.BaseID))
 		if sch == nil || !t.meta().Leads() {
 			t.passes.Delete(base)
 			continue
@@ -38,7 +39,8 @@ func (t *Tracker) NoteOverdue(ctx context.Context) {
 		if time.Since(pass.ended) < overdueAfter {
 			continue
 		}
-		now, stalls := t.host.Clock(sch), t.Stalls(sch)
+		now := t.host.Clock(sch)
+		stalls := t.Stalls(sch)
 		for _, seg := range pass.segments {
 			if now/seg.Refresh != pass.clock/seg.Refresh && stalls[seg.ID].Error == "" && concerns(catalog.Stall{Segment: seg.ID, Condition: ConditionOf(seg)}, sch) {
 				t.Note(ctx, sch, catalog.StalledRefresh, seg, errOverdue)

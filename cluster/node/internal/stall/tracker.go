@@ -70,7 +70,8 @@ func (t *Tracker) withStalls(base schema.BaseID, use func(baseStalls)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if term := t.meta().Term(); t.of == nil || t.term != term {
-		t.term, t.of = term, map[schema.BaseID]baseStalls{}
+		t.term = term
+		t.of = map[schema.BaseID]baseStalls{}
 	}
 	if t.of[base] == nil {
 		t.of[base] = baseStalls{}
@@ -86,12 +87,16 @@ func (t *Tracker) Note(ctx context.Context, sch *schema.Schema, kind catalog.Sta
 	if err != nil && ctx.Err() != nil || !t.meta().Leads() {
 		return
 	}
-	noted, name := notedStall{Stall: catalog.Stall{Kind: kind}, version: sch.Version}, "all"
+	noted := notedStall{Stall: catalog.Stall{Kind: kind}, version: sch.Version}
+	name := "all"
 	if seg != nil {
-		noted.Segment, noted.Condition, name = seg.ID, ConditionOf(seg), seg.Name
+		noted.Segment = seg.ID
+		noted.Condition = ConditionOf(seg)
+		name = seg.Name
 	}
 	if err != nil {
-		noted.triedAt, noted.Error = t.host.Clock(sch), Text(err)
+		noted.triedAt = t.host.Clock(sch)
+		noted.Error = Text(err)
 	}
 	t.withStalls(sch.Base, func(stalls baseStalls) {
 		key := stallKey{kind, noted.Segment}
@@ -187,7 +192,8 @@ func (t *Tracker) Publish(ctx context.Context) {
 			continue
 		}
 		stalls := t.Recorded(sch)
-		if stalls = stalls[:min(len(stalls), maxPublishedStalls)]; slices.Equal(stalls, t.cat.Stalls(base)) {
+		stalls = stalls[:min(len(stalls), maxPublishedStalls)]
+		if slices.Equal(stalls, t.cat.Stalls(base)) {
 			continue
 		}
 		// It is not forwarded: a leader that was replaced would overwrite what its successor knows.
