@@ -9,16 +9,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// activeScans are the fragments that come to one shard after the other. Some answer before they have come to the last one, or
-// write, and cannot begin anew: before a change of the schema takes values away, the shards are kept for them as they are.
+// activeScans tracks the scans that cannot restart, because they send or write rows before they have read their last shard. A
+// schema change that drops values pins their shards first, so that they go on reading the old state.
 type activeScans struct {
 	mu  sync.Mutex
 	all map[*localFragment]bool
 }
 
-// beginScan begins a reading of shards in turn. An error is a CONFLICT if the schema has changed since the plan was bound
-// and what it asks for is gone; afterwards it stays, unless a write under the new schema comes before the change has.
+// beginScan registers a fragment whose shards are read one after the other. It returns a CONFLICT if the schema has lost something
+// that the plan needs. After that the plan's columns stay readable, unless a write under the new schema overtakes the schema change.
 func (p *localFragment) beginScan() error {
+	// A lazy shard is pinned only when the scan reaches it, so a long scan does not keep old copies of all of them.
 	for id, s := range p.shards {
 		if s != nil {
 			p.shards[id] = s.Lazy()
@@ -37,7 +38,7 @@ func (p *localFragment) beginScan() error {
 	return eval.CheckSchema(p.query, p.n.newest(p.schema))
 }
 
-// pinShards keeps the shards of a base for those who read them in turn.
+// pinShards pins the shards of all active scans of a base as they are now.
 func (t *activeScans) pinShards(base schema.BaseID) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

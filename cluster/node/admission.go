@@ -12,13 +12,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// Admission control: whether a read or a write may begin now, and how much memory it may take. The queues and the memory pool
+// themselves are in cluster/admission.
+
 // How many requests a node of a cluster takes at once under an overload. A read keeps all nodes busy.
 const (
 	readsPerWorker  = 8
 	writesPerWorker = 16
 )
 
-// limiters refuse what a node has no room or no time for.
+// limiters refuse the work for which a node has no memory or no time.
 type limiters struct {
 	memory *admission.Memory
 	// Reads that need a leader have a queue of their own, because they fill it while there is none.
@@ -31,9 +34,10 @@ func newLimiters(cfg Config) limiters {
 	return limiters{admission.NewMemory(cfg.Memory, cfg.Resident), admission.NewQueue(places), admission.NewQueue(places), new(admission.Backlog)}
 }
 
-// admitRead runs the evaluation of a task when its turn has come. A statement that is bound again keeps its place: one that
-// has waited beside writes always is, and would mostly be shed the second time.
+// admitRead waits for a place in the queue of reads, and then evaluates a task. A statement that must be bound again with a later
+// clock keeps its place. Beside writes that happens to every statement that has waited, and a second wait would mostly shed it.
 func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Context) error) (err error) {
+	// Only a cluster queues reads, and live segments must never be shed.
 	if n.network == nil || t.op == opBoundaries {
 		return n.guardMemory(ctx, t, evaluate)
 	}
@@ -43,6 +47,7 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 	}
 	check, _ := ctx.Value(clockCheckKey{}).(*ClockCheck)
 	arrived := time.Now()
+	// Take the place of the attempt before, if there was one.
 	var place *admission.Place
 	if check != nil {
 		place = check.place.Swap(nil)
@@ -54,12 +59,14 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 			return err
 		}
 	}
+	// Leave the place to the next attempt if there will be one, and else free it.
 	defer func() {
 		if check == nil || !errors.Is(err, ErrClockBehind) || !check.place.CompareAndSwap(nil, place) {
 			place.Leave()
 		}
 	}()
-	// Fragments begin to evaluate before their stamps are compared. After a wait that work would be in vain, so ask for the stamps alone.
+	// Fragments begin to evaluate before their stamps are compared with the clock. After a wait the clock is likely to be too old,
+	// and that work would be wasted, so fetch the stamps alone first.
 	if check != nil && check.compared.Load() == 0 && time.Since(arrived) > time.Millisecond {
 		if _, err := stampInspection.read(ctx, n, t.targets, t.schema, none{}); err != nil {
 			return err
@@ -68,8 +75,8 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 	return n.guardMemory(ctx, t, evaluate)
 }
 
-// openReservation gives a task its part in the node's pool of memory, which the caller releases. Live segments cannot
-// do without their boundaries, so these are never refused.
+// openReservation gives a task a reservation in the node's memory pool, which the caller releases. The search for the boundaries of
+// a live segment gets none, because it must never be refused.
 func (n *Node) openReservation(ctx context.Context, t *task) {
 	if t.op != opBoundaries {
 		t.memory = n.limiters.memory.NewReservation(t.schema.Base).Within(ctx)
@@ -84,7 +91,7 @@ func (t *task) account() reserve.Account {
 	return t.memory
 }
 
-// reserving returns the context for a step that may be refused memory. A group's turn is no such step: rows may have been
+// reserving returns the context for a step that may be refused memory. The scan of a group is no such step: rows may have been
 // sent or written by then, and a refusal promises that nothing was.
 func (t *task) reserving(ctx context.Context) context.Context {
 	ctx = engine.WithTenant(ctx, t.schema.Base)
@@ -103,13 +110,13 @@ func (t *task) streaming(ctx context.Context) context.Context {
 	return engine.WithSpareMemory(ctx, t.memory)
 }
 
-// reserveWidth takes, before the first row, what it needs to copy the rows of a wide select list. Plans that name their contacts are
-// left out: triggers and watches ask these, and cannot take a refusal.
+// reserveWidth reserves, before the first row, the memory for copying the rows of a wide select list. Plans that name their contacts
+// are exempt: triggers and watches run these, and cannot handle a refusal.
 func (p *localFragment) reserveWidth() error {
 	if p.memory == nil || p.op != opRows && p.op != opRanked {
 		return nil
 	}
-	workers := 1 // a stream asks for the others
+	workers := 1 // a stream reserves for further workers if memory is spare
 	if p.op == opRanked {
 		workers = min(p.n.cfg.Workers, len(p.of))
 	}
@@ -123,10 +130,11 @@ func (p *localFragment) reserveWidth() error {
 	return p.memory.Reserve(bytes)
 }
 
-// NewUpload returns the part in the node's pool of memory that the rows of one request have.
+// NewUpload returns a memory reservation for the rows of one request.
 func (n *Node) NewUpload() *admission.Upload { return n.limiters.memory.NewUpload() }
 
-// NewAccount returns a part in the node's pool of memory for what outlasts a request, and what gives all of it back.
+// NewAccount returns a memory reservation for what outlasts a request, and the function that releases all of it. The account is nil
+// if the node has no memory limit.
 func (n *Node) NewAccount() (account reserve.Account, release func()) {
 	return n.NewAccountOf(admission.NoBase)
 }

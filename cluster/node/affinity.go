@@ -8,7 +8,8 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// The fragments of an AFFINITY count together, as they find relatives. The first of them then has the whole answer.
+// AFFINITY counts pairs of values over all contacts. Its fragments (the groups that each node reads) exchange their counts with each
+// other, so the first fragment ends with the whole answer. The coordinator has nothing to merge, and only holds the records.
 
 // wholeAnswer holds the records of an answer that needs no joining, until all fragments have ended.
 type wholeAnswer struct {
@@ -17,6 +18,7 @@ type wholeAnswer struct {
 	lease   reserve.Lease
 }
 
+// keepWhole retains a record of such an answer, within the statement's memory.
 func (j *resultMerger) keepWhole(rec arrow.Record) error {
 	w := &j.whole
 	for _, column := range rec.Columns() {

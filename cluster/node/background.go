@@ -7,7 +7,7 @@ import (
 	"github.com/musterdb/muster/engine"
 )
 
-// backgroundPool runs tasks that give way to requests. They must hold no latch.
+// backgroundPool runs tasks that pause while client requests are waiting. They must hold no latch, or the requests would wait for them.
 type backgroundPool struct{ *engine.Pool }
 
 func (p backgroundPool) Each(ctx context.Context, tasks int, run func(ctx context.Context, task int) error) error {
@@ -18,7 +18,7 @@ func (p backgroundPool) Each(ctx context.Context, tasks int, run func(ctx contex
 	})
 }
 
-// yielding is the context of such a task. Evaluation asks for its Err at least once a chunk.
+// yielding is the context of such a task. Evaluation calls Err at least once a chunk, so that is where the task pauses.
 type yielding struct {
 	context.Context
 	pacer yield.Pacer

@@ -11,7 +11,7 @@ import (
 type (
 	// BackupSchedule says when backups are made by themselves, and which of them stay.
 	BackupSchedule = backups.BackupSchedule
-	// StoreBackup asks for a backup into a store.
+	// StoreBackup describes a backup into a store.
 	StoreBackup = backups.StoreBackup
 	// BackupStats is what a node knows of backups.
 	BackupStats = backups.BackupStats

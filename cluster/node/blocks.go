@@ -16,7 +16,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Block is a change of many rows with the batch that it is. Memory is room for what is made of it, given back by the caller.
+// The write path of bulk loads. A load arrives as blocks, each a batch of rows with a sequence number. Unlike small writes
+// (propose.go), the blocks for one group are written strictly in order, many in one log entry.
+
+// Block is one batch of a load. Memory holds what is derived from the change, and is released by the caller.
 type Block struct {
 	Change *change.Change
 	Parts  [][]byte // the bytes of the change's parts, or none (change.DecodeParts)
@@ -24,9 +27,8 @@ type Block struct {
 	Memory *change.Memory
 }
 
-// WriteBlocks applies blocks of one producer as Write applies one after the other, but a group gets its parts of
-// all of them in as few entries of its log as they fit into. What a group refuses ends the blocks there, so that
-// sending them again completes them. After an error nothing is told of what is in.
+// WriteBlocks applies blocks of one producer as Write would apply them one after the other, but packs each group's parts into as few
+// log entries as they fit into. A group stops at the first block that it refuses, so sending the blocks again completes them.
 // Beside an error it returns what is known to be done.
 func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Block) ([]Written, error) {
 	for b := range blocks {
@@ -34,6 +36,7 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 			return nil, err
 		}
 	}
+	// Split all blocks by group, on all cores.
 	spread := sch.Options.Spread
 	parts := make([][]*change.Change, len(blocks)) // by block and group
 	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
@@ -46,6 +49,7 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 		})
 	}
 	splitting.Wait()
+	// Each group then writes its parts in order, independently of the others.
 	results := make([][]Written, spread)
 	errs := make([]error, spread)
 	for i, id := range groupsOfBase(sch) {
@@ -56,6 +60,7 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 		})
 	}
 	writing.Wait()
+	// Add up, for each block, what the groups did.
 	out := make([]Written, len(blocks))
 	for b := range out {
 		of := make([]Written, spread)
@@ -76,14 +81,14 @@ type blockWriter struct {
 
 	list []replica.Proposal // of the next entry
 	of   []piece            // for each of list
-	size int                // of the entry, at most
+	size int                // upper bound of the entry's bytes
 	buf  []byte             // the payloads of all entries
 }
 
 // payloads is memory for the payloads of a request, which the log copies.
 var payloads = sync.Pool{New: func() any { return new([]byte) }}
 
-// piece is a piece of a block's part.
+// piece says which block a command comes from, and how many rows it has.
 type piece struct{ block, rows int }
 
 func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(block int) *change.Change) error {
@@ -107,6 +112,7 @@ func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(bl
 			return err
 		}
 		for i := range pieces {
+			// Suppressed rows are removed after the cut, so that a repetition of the block is cut and numbered alike.
 			p, suppressed, err := w.n.withoutSuppressed(ctx, w.sch, pieces[i])
 			if err != nil {
 				return err
@@ -134,7 +140,7 @@ func (b *Block) appendPayload(dst []byte, base schema.BaseID, piece *change.Chan
 	return fsm.EncodeData(dst, base, piece)
 }
 
-// add puts a piece into the next entry, after writing what it has no room beside.
+// add puts a piece into the next entry. If it does not fit, that entry is written first.
 func (w *blockWriter) add(ctx context.Context, p replica.Proposal, of piece) error {
 	size := len(p.Payload) + command.ListOverhead
 	if w.size+size > command.MaxPayload || w.paced() {
@@ -148,8 +154,8 @@ func (w *blockWriter) add(ctx context.Context, p replica.Proposal, of piece) err
 	return nil
 }
 
-// paced says whether each piece is an entry of its own, and few are under way on the node. Live segments make a row cost many times as
-// much, and the writes of others wait behind an entry, and for a core.
+// paced says whether each piece is an entry of its own, and only a few are in flight on the node. Live segments make a row cost many
+// times as much, so a large entry would keep other writers waiting for the log and for a core.
 func (w *blockWriter) paced() bool { return live.Any(w.sch) }
 
 // loadGap is the pause after which a load has ended. The next file of a script begins sooner.
@@ -161,7 +167,7 @@ func (n *Node) loading() bool { return int64(n.cfg.Elapsed()) < n.loadingUntil.L
 // loadingPaced says whether one beside live segments does.
 func (n *Node) loadingPaced() bool { return int64(n.cfg.Elapsed()) < n.pacedUntil.Load() }
 
-// flush writes the entry and waits for it: what comes behind must not take effect if something of it is refused.
+// flush writes the entry and waits for it, because later blocks must not take effect if one of these is refused.
 func (w *blockWriter) flush(ctx context.Context) error {
 	if len(w.list) == 0 {
 		return nil
@@ -171,6 +177,7 @@ func (w *blockWriter) flush(ctx context.Context) error {
 		defer func() { <-w.n.pacedLoads }()
 		w.n.pacedUntil.Store(int64(w.n.cfg.Elapsed() + loadGap))
 	}
+	// The groups put off their images while a load goes on.
 	w.n.loadingUntil.Store(int64(w.n.cfg.Elapsed() + loadGap))
 	outcomes, err := w.n.propose(ctx, w.group, writeRequest{Base: w.sch.Base, Rows: refOf(w.sch), Commands: w.list, OneEntry: true})
 	if err != nil {

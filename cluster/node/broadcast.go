@@ -7,7 +7,7 @@ import (
 	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
-// Broadcast names a question about what the layers above keep on each node, such as its running statements.
+// Broadcast names a call to all other nodes, by which higher layers collect what each node keeps, such as its running statements.
 type Broadcast[Q, A any] string
 
 // Reply is what one node answers to a Broadcast.
@@ -24,7 +24,7 @@ func (b Broadcast[Q, A]) Serve(n *Node, f func(context.Context, Q) (A, error)) {
 	}
 }
 
-// AskOthers asks all other nodes of the cluster at once.
+// AskOthers calls all other nodes of the cluster at once.
 func (b Broadcast[Q, A]) AskOthers(ctx context.Context, n *Node, q Q) []Reply[A] {
 	if n.Name() == "" {
 		return nil

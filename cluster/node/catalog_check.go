@@ -15,11 +15,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The groups of a data folder are written after the catalog: a base, an attribute or an event type is in the catalog before
-// a group hears of it, and a base that is dropped leaves the catalog first. If the groups know more than the catalog does,
-// the catalog is an older one: a backup of it alone, a log that lost its end, or a copy that was taken while the server
-// ran. Nothing may be dropped for that, and no id that a group has seen may be given again: the data under it would be
-// taken for that of the new name.
+// The check, at the start of a node that is alone, that its catalog is not older than its data groups.
+//
+// The catalog is always written first: it has a base, an attribute or an event type before any group does, and it drops a base
+// before the groups do. So if the groups know more, the catalog is an old one: it was restored alone, its log has lost its end, or
+// it was copied while the server ran. Going on would drop data that seems to belong to no base, or reuse an id that a group has seen,
+// so that old data would appear under a new name. The start is refused instead, unless --recover lets the catalog adopt the rest.
 
 // ErrOlderCatalog is wrapped by the error of a start that found the catalog to be older than the groups.
 var ErrOlderCatalog = errors.New("the catalog is older than the data")
@@ -32,7 +33,7 @@ type catalogGap struct {
 	dropped bool           // a group has dropped the base
 }
 
-// String says it to a person.
+// String describes the gap to an operator.
 func (gap catalogGap) String() string {
 	switch {
 	case gap.dropped && gap.known != nil:
@@ -72,6 +73,7 @@ func (n *Node) catalogGaps() []catalogGap {
 		known[s.Base] = s
 	}
 	next := n.cat.NextBase()
+	// First the bases that a group has dropped, while the catalog still has them or has not yet given out their ids.
 	found := map[schema.BaseID]catalogGap{}
 	for _, g := range n.locals() {
 		for _, base := range g.sm.DroppedBases() {
@@ -84,6 +86,7 @@ func (n *Node) catalogGaps() []catalogGap {
 		for _, base := range g.sm.Bases() {
 			now := known[base]
 			seen := schemaOf(g.sm.Shard(base))
+			// Then the newest schema that any shard has. A shard of a base that the catalog has dropped is no gap: groups may lag.
 			switch old := found[base]; {
 			case old.dropped, now == nil && base < next, now != nil && seen.Version <= now.Version:
 			case old.seen == nil || old.seen.Version < seen.Version:
@@ -108,8 +111,8 @@ func schemaOf(s *engine.Shard) *schema.Schema {
 	return out
 }
 
-// checkCatalog holds that the catalog is as new as the groups. If it is not, the start ends here with everything as it was,
-// or the catalog takes over what the groups know, if that is wanted.
+// checkCatalog refuses the start, without changing anything, if the catalog is older than the groups. With Config.Recover the
+// catalog adopts what the groups know instead.
 func (n *Node) checkCatalog(ctx context.Context) error {
 	all := n.catalogGaps()
 	if len(all) == 0 {
@@ -137,11 +140,13 @@ func (n *Node) olderCatalog(all []catalogGap) error {
 
 // adopt brings the catalog up to what the groups know of a base.
 func (n *Node) adopt(ctx context.Context, gap catalogGap) error {
+	// The data of a dropped base is gone, so the drop is repeated in the catalog.
 	if gap.dropped && gap.known != nil {
 		if _, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpDropBase, Name: gap.known.Name}); err != nil {
 			return err
 		}
 	}
+	// Adoption drops the triggers that no longer fit. They are listed first, so that the operator can be told which.
 	triggers := n.cat.Triggers(gap.base)
 	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpAdoptBase, Base: gap.base, Schema: gap.seen})
 	if err != nil {

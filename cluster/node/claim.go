@@ -11,14 +11,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Other rows under the key of a batch may fall into other groups, so one group of the base remembers what the batch held. The
-// claim is an empty command, written beside the rows and not before them. Its producer is derived from the batch, and its sequence
-// number is the hash of the rows, so it is kept, replicated and forgotten as every producer is.
+// A client that reuses an idempotency key for other rows must be refused. Those rows may fall into other groups, which have never
+// seen the key. So one group of the base, chosen by the key, remembers a hash of the batch's rows: its claim.
+//
+// A claim is an empty command that is written together with the rows. Its producer id is derived from the key, and its sequence
+// number is the hash. It is therefore replicated, kept and expired like any producer.
 
 const claimCall groupCall[command.Producer, uint64] = "claim"
 
-// Claim returns the Content with which a batch came first. If it has not come before, that is its own from now on; a Content of 0
-// only asks. Nothing is written to a disk. The answer is 0 if nothing is known, as in a cluster that keeps no claims yet.
+// Claim returns the Content with which a batch's key came first. A key that is new gets the batch's own, unless that is 0, which only
+// looks the key up. Nothing is written to disk. The result is 0 if nothing is known, as in a cluster that keeps no claims yet.
 func (n *Node) Claim(ctx context.Context, sch *schema.Schema, batch Batch) (uint64, error) {
 	if n.cat.ClusterVersion() < catalog.VersionOfTraces {
 		return 0, nil
@@ -31,12 +33,14 @@ func (n *Node) Claim(ctx context.Context, sch *schema.Schema, batch Batch) (uint
 }
 
 func (n *Node) claimHere(ctx context.Context, g *dataGroup, claim command.Producer) (uint64, error) {
+	// The replica must have applied every acknowledged claim before it calls a key new.
 	if err := g.ReadIndex(ctx); err != nil {
 		return 0, err
 	}
 	if content, ok := g.HighestSeq(claim.ID); ok {
 		return content, nil
 	}
+	// The log has no claim yet, but a concurrent batch with the same key may be about to write one.
 	return g.claims.reserve(claim, n.cfg.Elapsed()), nil
 }
 
@@ -56,7 +60,8 @@ const (
 	openClaimsFor = 30 * time.Second
 )
 
-// openClaims lets one of two different batches win that come with one key at the same time.
+// openClaims are the claims that a leader has granted and that may not be in its log yet. Of two different batches that come with
+// one key at the same time, they let the first win.
 type openClaims struct {
 	mu           sync.Mutex
 	newer, older map[command.ProducerID]uint64
@@ -67,6 +72,7 @@ type openClaims struct {
 func (o *openClaims) reserve(claim command.Producer, now time.Duration) uint64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	// Claims expire a generation at a time, so that none needs a time of its own.
 	if age := now - o.since; o.newer == nil || len(o.newer) >= maxOpenClaims || age > openClaimsFor {
 		o.older = o.newer
 		o.newer = map[command.ProducerID]uint64{}

@@ -9,12 +9,15 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// A node has three clocks. Wall is the machine's. Clock is that of statements, which must not be before any write that they read.
+// retentionClock decides which events KEEP deletes, and must not follow a wall clock that leaps ahead.
+
 // Wall returns the wall clock in ms.
 func (n *Node) Wall() int64 { return n.cfg.Clock() }
 
-// Clock returns the clock for a statement over a base: the wall clock, or the newest stamp of the groups that are read if
-// that is a little later (replica.Now), so that a statement does not miss what was written before it. Of groups that others lead it
-// knows only the stamps that it has met: see clock_skew.go.
+// Clock returns the clock for a statement over a base, in ms. It is the wall clock, or the newest stamp of the base's groups if that
+// is a little later (replica.Now), so that a window which ends now has all earlier writes. Of the groups that this node does not hold
+// it knows only the stamps that reads have returned: see clock_skew.go.
 func (n *Node) Clock(sch *schema.Schema) int64 {
 	wall := n.cfg.Clock()
 	now := wall
@@ -27,13 +30,13 @@ func (n *Node) Clock(sch *schema.Schema) int64 {
 	return now
 }
 
-// clockSetbacks remembers that the groups' clocks were set back, for those who ask whether the node is well.
+// clockSetbacks remembers that the groups' stamps had run ahead and were set back, for Notes.
 type clockSetbacks struct {
 	mu       sync.Mutex
 	from, to int64 // the last one, ms; 0 if there was none
 }
 
-// clockSetBack is told by each group for itself; they all had the same wrong clock, so it is logged once.
+// clockSetBack is replica.Config.ClockSetBack. All groups had the same wrong clock, so only the first call within an hour is logged.
 func (n *Node) clockSetBack(from, to int64) {
 	s := &n.setBack
 	s.mu.Lock()
@@ -47,7 +50,7 @@ func (n *Node) clockSetBack(from, to int64) {
 	}
 }
 
-// noteFor is how long a node tells that its clock was set back, beyond the time until the last wrong instant is past.
+// noteFor is how long Notes mentions a setback, after the wall clock has passed the latest wrong stamp.
 const noteFor = 24 * time.Hour
 
 // clockNote says what was wrong with the clock lately, or nothing.
@@ -63,9 +66,9 @@ func (n *Node) clockNote() string {
 
 func instant(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
-// retentionClock is the clock by which events are past KEEP. What it forgets is gone for good, so it does not leap with the wall
-// clock: it goes as fast as time passes, and never runs ahead of the wall clock. If that has been ahead of it for an hour
-// (after a stop, or once a clock that was late is right) it follows, by a day in an hour.
+// retentionClock is the clock by which events expire under KEEP. Expired events are gone for good, so it does not leap with the wall
+// clock. It advances with elapsed time, and is never ahead of the wall clock. Once the wall clock has been ahead of it for
+// trustClockAfter, as after a long stop, it catches up at followSpeed: a day in an hour.
 type retentionClock struct {
 	mu     sync.Mutex
 	at     int64         // ms
@@ -102,10 +105,12 @@ func (k *retentionClock) now(wall int64, elapsed time.Duration) int64 {
 	passed := elapsed - k.seen
 	k.seen = elapsed
 	k.at += passed.Milliseconds()
+	// A wall clock that is level or behind can expire nothing too early, so it is taken as it is.
 	if wall <= k.at+time.Second.Milliseconds() {
 		k.at, k.behind = wall, 0
 		return k.at
 	}
+	// Only the time since the wall clock has been trusted counts for catching up.
 	before := k.behind
 	k.behind += passed
 	if k.behind > trustClockAfter {

@@ -10,8 +10,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A group's leader stamps writes by its own clock. If that is ahead of this node's, a window that ends now would miss an event that
-// was acknowledged. Fragments therefore report their newest stamps, and Node.Clock is never behind those that were reported.
+// A group's leader stamps writes by its own clock. If that is ahead of the coordinator's, a query whose window ends now would miss an
+// event that was acknowledged. So every read returns the newest stamps of its groups, and Node.Clock is never before those. A
+// statement whose clock turns out to be too early fails with ErrClockBehind, and is bound again with the later clock.
 
 // ErrClockBehind ends a read under a ClockCheck before it has answered or changed anything. The statement is to be bound again.
 var ErrClockBehind = errors.New("a group has a write that is later than the statement's clock")
@@ -52,7 +53,8 @@ func (n *Node) SyncClock(ctx context.Context, sch *schema.Schema) (err error) {
 	return err
 }
 
-// noteProgress takes note of how far the fragments of a read are.
+// noteProgress records the log indexes and stamps that the fragments of a read have returned. It returns ErrClockBehind if a stamp is
+// later than the statement's clock.
 func (n *Node) noteProgress(ctx context.Context, fragments []progress) (err error) {
 	if n.network == nil {
 		return nil
@@ -64,8 +66,10 @@ func (n *Node) noteProgress(ctx context.Context, fragments []progress) (err erro
 		p.noteIndexes(ctx)
 		for _, g := range p {
 			n.noteStamp(g.Group, g.Stamp, wall)
+			// Only a group's first stamp is compared, or a statement beside steady writes would be bound again for ever.
 			bit := uint32(1) << g.Group
-			if check != nil && check.compared.Or(bit)&bit == 0 && min(g.Stamp, replica.Now(wall, g.Stamp)) > check.clock {
+			firstStamp := check != nil && check.compared.Or(bit)&bit == 0
+			if firstStamp && min(g.Stamp, replica.Now(wall, g.Stamp)) > check.clock {
 				err = ErrClockBehind
 			}
 		}
@@ -73,7 +77,8 @@ func (n *Node) noteProgress(ctx context.Context, fragments []progress) (err erro
 	return err
 }
 
-// noteStamp keeps the newest stamp of a group that counts as now (replica.Now).
+// noteStamp records the stamp of a group, unless a later one is known. A stamp that is too far ahead to count as now (replica.Now)
+// is replaced by any other.
 func (n *Node) noteStamp(id groupID, stamp, wall int64) {
 	for {
 		old := n.stamps[id].Load()
@@ -83,7 +88,7 @@ func (n *Node) noteStamp(id groupID, stamp, wall int64) {
 	}
 }
 
-// withoutClockCheck is for what is read on a statement's way, under another clock than its own.
+// withoutClockCheck is for a read that a statement causes, but that has a clock of its own.
 func withoutClockCheck(ctx context.Context) context.Context {
 	return context.WithValue(ctx, clockCheckKey{}, nil)
 }

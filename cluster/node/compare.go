@@ -16,6 +16,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// A COPY that is run again stores only the rows that are new. It first fences the earlier run, so that none of its blocks arrives
+// late, and then compares its rows with each shard.
+
 const compareCall groupCall[compareRequest, match.Answer] = "compare"
 
 type compareRequest struct {
@@ -27,12 +30,13 @@ type compareRequest struct {
 var ErrCannotCompare = diag.New(diag.Unavailable, diag.Span{}, "a node still runs a release that cannot compare rows with the stored events; nothing was loaded").
 	WithHint("run the statement again when all nodes are upgraded, or write AGAIN to store all rows")
 
-// Compare asks one shard of a base, by its number below the spread, how some rows relate to what it holds. The answer includes every
-// write that was acknowledged before the call.
+// Compare returns how some rows relate to what one shard of a base holds. shard counts the base's shards from 0. The answer includes
+// every write that was acknowledged before the call.
 func (n *Node) Compare(ctx context.Context, sch *schema.Schema, shard int, q *match.Question) (a match.Answer, err error) {
 	id := groupsOfBase(sch)[shard]
 	err = n.router.Retry(ctx, id, func() (err error) {
 		a, err = compareCall.CallOnce(ctx, n.router, id, compareRequest{sch.Base, q})
+		// A leader of an older release does not know the call, and retrying would not help.
 		if peer.NotServed(err) {
 			return ErrCannotCompare
 		}
@@ -65,6 +69,7 @@ func (n *Node) compareHere(ctx context.Context, g *dataGroup, req compareRequest
 // either taken effect or never will.
 func (n *Node) Fence(ctx context.Context, sch *schema.Schema, batch Batch) error {
 	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
+		// An empty command in the next epoch makes the group refuse all later commands of the old one.
 		producer := batch.part(0)
 		producer.Epoch++
 		nothing := replica.Proposal{Kind: KindData, Payload: fsm.EncodeData(nil, sch.Base, &change.Change{}), Producer: producer, Critical: true}

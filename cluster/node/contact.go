@@ -12,6 +12,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// Point reads of one contact by its id.
+
 type contactRequest struct {
 	ID    string
 	Clock int64
@@ -36,9 +38,9 @@ func (n *Node) Contact(ctx context.Context, sch *schema.Schema, id string, clock
 	return a.Contact, a.Found, err
 }
 
-// Single answers a question for one contact by its id, from the group that holds it: with a row to be released, nil
-// if there is no such contact, and with the clock. It does not wait: a group that is behind, is elsewhere or has other voters is an
-// error, as is whatever else Select would say.
+// Single is the fast path of a point query, from this node's own replica. It returns the contact's row, which the caller releases, or
+// nil if there is no such contact, and the clock. It never waits: if the replica is elsewhere, lags or has other voters it returns an
+// error, and the caller falls back to Select.
 func (n *Node) Single(one *rows.Single, id string, sch *schema.Schema) (row arrow.Record, clock int64, err error) {
 	g := n.local(groupOfContact([]byte(id), sch))
 	if g == nil || !g.UpToDate() {

@@ -13,7 +13,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// sweepConditionsEvery is for how long at least the compiled conditions of a base that nobody asks are kept.
+// Which segments and other named sets a few contacts are in. The conditions of a base stay compiled (cluster/live/contactsets), and
+// are evaluated on the nodes that hold the contacts.
+
+// sweepConditionsEvery is how long the compiled conditions of a base are kept at least after their last use.
 const sweepConditionsEvery = 15 * time.Minute
 
 type contactSetsRequest struct {
@@ -27,6 +30,7 @@ type contactSetsRequest struct {
 // has a contact evaluates its conditions, so the contact's events do not travel.
 func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock, refresh int64) ([]contactsets.Contact, error) {
 	groups := groupsOfContacts(ids, sch)
+	// The answer says since when a contact is in a live segment, so the transitions that are due must be recorded first.
 	if live.Any(sch) {
 		n.live.tryCatchUpLive(ctx, sch, groups)
 	}
@@ -36,6 +40,7 @@ func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string
 	} else if err != nil {
 		return nil, err
 	}
+	// Each fragment answers for all ids, and only one of them can have found a contact.
 	all := make([]contactsets.Contact, len(ids))
 	for _, fragment := range fragments {
 		for i, c := range fragment {
@@ -62,7 +67,7 @@ var contactSetsInspection = inspection[contactSetsRequest, []contactsets.Contact
 	return all, err
 }}
 
-// contactSetsCall is an inspection that nodes of the release before lack.
+// contactSetsCall is an inspection that nodes of the previous release lack.
 const contactSetsCall = "contact sets"
 
 func (in inspected) setsOf(ctx context.Context, lookup *contactsets.Lookup, id string) (c contactsets.Contact, err error) {
@@ -74,6 +79,7 @@ func (in inspected) setsOf(ctx context.Context, lookup *contactsets.Lookup, id s
 	if shard := in.groups[i].sm.Shard(in.schema.Base); shard != nil {
 		c, err = lookup.Contact(ctx, shard, []byte(id))
 	}
+	// The transitions are read only if the contact is in a live segment.
 	sets := lookup.Sets()
 	if err != nil || !slices.ContainsFunc(c.In, func(m contactsets.Member) bool { return sets[m.Set].Segment.Live() }) {
 		return c, err
@@ -95,7 +101,8 @@ func noteEntries(c contactsets.Contact, sets []contactsets.Set, recorded *histor
 	}
 }
 
-// storedContactSets is ContactSets during an upgrade, with the calls that every release has. All conditions are open.
+// storedContactSets is ContactSets during an upgrade, with the calls that every release has. It finds stored memberships only, and
+// leaves all conditions undecided.
 func (ls *liveSegments) storedContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock int64) ([]contactsets.Contact, error) {
 	all := make([]contactsets.Contact, len(ids))
 	sets := contactsets.Sets(sch)

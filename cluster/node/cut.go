@@ -7,8 +7,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// What a command's change may take: several rows, which are cut at that, and one, which leaves room for the base's id. The
-// program compiles only where the latter is what a row may take at most.
+// The largest encoded change in one command: with several rows, and with a single row, which cannot be cut. Both leave space for the
+// command's header. The declaration below compiles only if maxOneRow equals change.MaxRowSize.
 const (
 	maxChangeBytes = 1<<20 - 4<<10
 	maxOneRow      = command.MaxPayload - 4<<10
@@ -16,11 +16,11 @@ const (
 
 var _ = [1]struct{}{maxOneRow - change.MaxRowSize: {}}
 
-// What rows cost to commit, in ns, and how much a command should: a shard commits a command in one hold of
-// its write latch, about a millisecond. Rows that may make contacts cost as much as those of twenty columns,
-// so that a command has 640 of them; a block of a load, 8,192 rows over 16 groups, is rarely cut.
+// Estimated costs of committing, in ns. A shard holds its write latch for a whole command, so one should cost at most commitCost,
+// about a millisecond. A row that may create a contact costs as much as twenty cells, which makes 640 rows a command. A block of a
+// load, 8,192 rows over 16 groups, is therefore rarely cut.
 //
-// The cost of those rows must never change: a load that an older program began is cut again as it cut it.
+// rowCost must never change: a load that an older release began must be cut in the same places when it is resumed.
 const (
 	commitCost = 640 * rowCost
 	rowCost    = 1600
@@ -29,11 +29,12 @@ const (
 	removeCost = 120 // an event
 )
 
-// cut makes pieces of a change that fit into a command and are short to commit. The pieces depend on the
-// change alone, so that a batch that is sent again is cut alike.
+// cut splits a change into pieces that each fit into a command and are quick to commit. The pieces depend on the change alone. A
+// batch that is sent again is thus cut alike, and its pieces get the same sequence numbers.
 func cut(ch *change.Change) ([]*change.Change, error) {
 	pieces := []*change.Change{ch}
 	long := tooLong(pieces)
+	// Try 2, 4, 8 … pieces with equal numbers of rows.
 	for n := 2; n <= maxParts && (long || costOf(pieces[0]) > commitCost); n *= 2 {
 		pieces = change.Cut(ch, n)
 		long = tooLong(pieces)
@@ -41,7 +42,7 @@ func cut(ch *change.Change) ([]*change.Change, error) {
 	if !long {
 		return pieces, nil
 	}
-	// Long rows stand close together: equal numbers of rows do not part them.
+	// Long rows are clustered, so equal numbers of rows do not separate them. Halve only what is too long.
 	pieces, err := halve(nil, ch)
 	if err == nil && len(pieces) > maxParts {
 		err = diag.New(diag.Limit, diag.Span{}, "the batch holds more than %d MiB for one group", maxParts*maxChangeBytes>>20).

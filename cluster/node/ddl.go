@@ -10,6 +10,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// Creating, renaming and dropping bases, the entry point of schema changes, and the catalog's records of loads.
+
 type (
 	catalogCommand = catalog.Command
 	catalogResult  = catalog.Result
@@ -24,8 +26,8 @@ func (n *Node) CreateBase(ctx context.Context, name string, opt schema.BaseOptio
 	return res.Schema, err
 }
 
-// leastLoadedGroups returns the first of as many groups as a base needs that have the fewest shares of bases, the lowest if several
-// do.
+// leastLoadedGroups returns where the run of spread groups begins that holds the smallest share of all bases. Of equal runs it takes
+// the first.
 func leastLoadedGroups(bases []*schema.Schema, spread int) int {
 	var shares [schema.Groups]int // in sixteenths: each group of a base has its part of it
 	for _, s := range bases {
@@ -54,7 +56,9 @@ func (n *Node) RenameBase(ctx context.Context, name, to string) error {
 
 // DropBase removes a base and all it holds.
 func (n *Node) DropBase(ctx context.Context, name string) error {
-	var systemBase *schema.Schema // the shards of one that is made meanwhile go as those of a drop that was cut off
+	// The catalog drops the system base with its base, so it is looked up first. If one is created in between, the catalog's
+	// leader removes its shards later, as after an interrupted drop.
+	var systemBase *schema.Schema
 	if sch, ok := n.cat.Base(name); ok {
 		systemBase = n.cat.Annex(sch.Base)
 	}
@@ -63,6 +67,7 @@ func (n *Node) DropBase(ctx context.Context, name string) error {
 		return err
 	}
 	n.live.bases.Delete(res.Schema.Base)
+	// The shards go after the catalog's entry. In the other order a crash would leave a base that has lost its data.
 	err = n.dropShards(ctx, res.Schema)
 	if err == nil && systemBase != nil && catalog.AnnexOf(systemBase.Name) == res.Schema.Base {
 		err = n.dropShards(ctx, systemBase)
@@ -70,21 +75,20 @@ func (n *Node) DropBase(ctx context.Context, name string) error {
 	return explainCommitted(err)
 }
 
-// dropShards tells groups without a shard too: a write that is under way must not make one.
+// dropShards also sends the drop to groups without a shard, so that a write in flight cannot create one.
 func (n *Node) dropShards(ctx context.Context, sch *schema.Schema) error {
 	_, err := n.everyGroup(ctx, groupsOfBase(sch), writeRequest{Base: sch.Base}, &change.DropBase{})
 	return err
 }
 
-// ChangeSchema edits the schema of a base: edit gets the newest version, which it must not change, and
-// returns the edited clone, the same schema if there is nothing to do, or an error. An edit changes one segment,
-// or none and all the rest. Data that the new
-// schema no longer names is dropped in all groups before it returns; what was added reaches a group with
-// the first write that needs it.
+// ChangeSchema edits the schema of a base. edit gets the newest version, which it must not change. It returns an edited clone, the
+// same schema if there is nothing to do, or an error. It is called again if another change comes first. One edit changes either one
+// segment, look-up or list, or anything else. Data that the new schema no longer names is dropped in all groups before ChangeSchema
+// returns. Additions reach a group with the first write that needs them.
 //
-// The edit may begin changes of types (schema.Convert). The groups write the values under new ids first, while statements read the old
-// ones and writes wait; then the names go over to the new ids. If a value does not fit, and its change is not Lossy, all stays as it
-// was and the error is a *MisfitError.
+// The edit may begin changes of types (schema.Convert). The groups first write the converted values under new ids, while statements
+// read the old ones and writes wait. Then the names move to the new ids. If a value does not fit, and its conversion is not Lossy,
+// nothing changes and the error is a *MisfitError.
 func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
 	n.schemas.editing.Lock()
 	defer n.schemas.editing.Unlock()
@@ -93,8 +97,9 @@ func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.
 		if !ok || catalog.IsAnnex(name) {
 			return nil, n.noBase(name)
 		}
+		// A schema in the middle of a conversion is not edited. The empty request waits for the leader's lock, and returns ErrStale.
 		req := schemaChange{From: refOf(now)}
-		if !now.Converting() { // else the leader answers ErrStale once that has ended
+		if !now.Converting() {
 			next, err := edit(now)
 			if err != nil || next == now {
 				return next, err
@@ -115,8 +120,7 @@ func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.
 	}
 }
 
-// drops says whether data of the old schema has no place in the new one, must be kept for a shorter
-// time, or gets other ids.
+// drops says whether going from one schema to the next removes data, shortens its retention, or moves it to other ids.
 func drops(old, next *schema.Schema) bool {
 	if old.Converting() && !next.Converting() || dropsEventID(old, next) {
 		return true
@@ -167,7 +171,7 @@ func (n *Node) noBase(name string) error {
 	return catalog.NoBase(name, have)
 }
 
-// Schema returns the newest schema of a base. It knows no annex, since names come from users.
+// Schema returns the newest schema of a base. It hides system bases, since the name comes from a user.
 func (n *Node) Schema(name string) (*schema.Schema, error) {
 	if s, ok := n.cat.Base(name); ok && !catalog.IsAnnex(name) {
 		return s, nil
@@ -181,7 +185,7 @@ func (n *Node) everyGroup(ctx context.Context, groups []groupID, req writeReques
 	return inParallel(groups, func(id groupID) (change.Result, error) { return n.proposeOne(ctx, id, req, cmd) })
 }
 
-// inParallel changes several groups at once, and adds up what that did.
+// inParallel changes several groups at once, and adds up their results.
 func inParallel(groups []groupID, do func(groupID) (change.Result, error)) (total change.Result, err error) {
 	results := make([]change.Result, len(groups))
 	err = forGroups(groups, func(i int, id groupID) (err error) {
@@ -194,17 +198,18 @@ func inParallel(groups []groupID, do func(groupID) (change.Result, error)) (tota
 	return total, err
 }
 
-// OpenLoad begins or goes on with a load.
+// OpenLoad begins a load, or resumes the one with the same key.
 func (n *Node) OpenLoad(ctx context.Context, base schema.BaseID, key string, again bool) (catalog.Load, error) {
+	// Images that the previous load has requested would be outdated at once.
 	n.maintenance.cancelImages()
 	ch := &catalog.LoadChange{Key: key, Base: base, Again: again, Producer: n.newProducer()}
 	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpOpenLoad, Load: ch})
 	return res.Load, err
 }
 
-// newProducer returns a number under which no load has run. An index of the catalog's log would not do: if the log is an
-// older one, its next indexes were given before, and the groups would take the blocks of a new load for those they have.
-// It stays below 2⁵³, so that every reader of JSON gets it whole.
+// newProducer returns a producer id that no load has had. An index of the catalog's log would not do: after the log was rolled back,
+// its indexes are given out again, and the groups would drop the blocks of a new load as duplicates. The id stays below 2⁵³, so that
+// every JSON reader gets it exactly.
 func (n *Node) newProducer() uint64 { return uint64(n.cfg.Clock())<<10 | rand.Uint64N(1<<10) }
 
 // AdvanceLoad records which blocks of a load will come next and how many are in. After the last block the groups write images, so that

@@ -17,24 +17,27 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Rehearsal is a Store that changes nothing. It applies changes of the catalog to a fork and notes those of the shards, which Moved
-// then plays on copies of them. Its reads are of the shards as they really are. Its methods are safe for concurrent use.
+// A dry run executes a statement against a Rehearsal in place of the Node. This file records what the statement would do, as a list
+// of steps. dry_run_play.go applies the steps to copies of the shards, to count the transitions of live segments.
+
+// Rehearsal is the Store of a dry run, which changes nothing. It applies changes of the catalog to a private fork, and records writes,
+// which Moved then applies to copies of the shards. Its reads see the real shards. Its methods are safe for concurrent use.
 type Rehearsal struct {
 	n      *Node
 	real   *schema.Schema // from which it began
-	counts bool           // Moved will be asked, so the changes of the shards are kept
+	counts bool           // Moved will count transitions, so writes are recorded
 
 	mu          sync.Mutex
 	fork        *catalog.Fork
-	forkChanged bool // the fork has changed since the last scene
+	forkChanged bool // since the last step was recorded
 	steps       []dryRunStep
 	members     map[uint64]struct{} // hashes of the ids that a static segment has got
-	bytes       int64               // of scenes, members and rows
+	bytes       int64               // of steps, members and rows
 	lease       reserve.Lease
 	release     func()
 }
 
-// dryRunStep is one thing that happens to the shards: a state of the catalog, a write, or the keeping of instants.
+// dryRunStep is one of three: a new state of the catalog (schema and tables), a write (changes), or a KeepInstants (staying).
 type dryRunStep struct {
 	schema  *schema.Schema
 	tables  catalog.Tables
@@ -42,7 +45,7 @@ type dryRunStep struct {
 	staying replacement
 }
 
-// Rehearse begins a dry run from the newest schema of a base. Close must end it. Without counts, Moved is not to be asked.
+// Rehearse begins a dry run from the newest schema of a base. Close must end it. Without counts, Moved counts no transitions.
 func (n *Node) Rehearse(base schema.BaseID, counts bool) (*Rehearsal, error) {
 	r := &Rehearsal{n: n, counts: counts, fork: n.cat.Fork(base), members: map[uint64]struct{}{}}
 	r.real = r.fork.BaseByID(base)
@@ -89,7 +92,7 @@ func (r *Rehearsal) do(cmd *catalogCommand) (catalogResult, error) {
 	return r.fork.Do(cmd)
 }
 
-// recordFork adds the state of the fork as a scene, if it has changed. The caller holds mu.
+// recordFork adds the state of the fork as a step, if it has changed. The caller holds mu.
 func (r *Rehearsal) recordFork() {
 	if now := r.now(); r.forkChanged {
 		r.steps = append(r.steps, dryRunStep{schema: now, tables: r.fork.Tables(now)})
@@ -110,6 +113,7 @@ func (r *Rehearsal) ChangeSchema(_ context.Context, _ string, edit func(*schema.
 	if err != nil || !now.Converting() {
 		return now, err
 	}
+	// A change of types is two schemas, and the shards must see both: one begins the conversion, and one finishes it.
 	r.recordFork()
 	next = now.Clone()
 	next.FinishConversions()
@@ -126,7 +130,7 @@ func (r *Rehearsal) replace(now, next *schema.Schema) (*schema.Schema, error) {
 	return res.Schema, err
 }
 
-// Write is that of Store. Of what the change would do it tells only the rows of contacts that are Missing, and suppressed rows.
+// Write implements Store. Its result has only the rows of contacts that are Missing, and the suppressed rows.
 func (r *Rehearsal) Write(ctx context.Context, sch *schema.Schema, ch *change.Change, _ Batch) (done Written, err error) {
 	ch, done.Rejected, err = r.n.withoutSuppressed(ctx, sch, ch)
 	if err != nil {
@@ -144,7 +148,7 @@ func (r *Rehearsal) Write(ctx context.Context, sch *schema.Schema, ch *change.Ch
 	return done, r.recordWrite(ch)
 }
 
-// findExisting counts the rows that name nobody, and notes the others if they join a static segment.
+// findExisting counts the rows of contacts that do not exist. It remembers the other contacts if the rows add them to a static segment.
 func (r *Rehearsal) findExisting(ctx context.Context, u *change.Upsert) (missing uint64, _ error) {
 	ids := make([]string, u.IDs.Len())
 	for i := range ids {
@@ -169,7 +173,7 @@ func (r *Rehearsal) findExisting(ctx context.Context, u *change.Upsert) (missing
 	return missing, r.reserveMemory((len(r.members) - before) * memberBytes)
 }
 
-// recordWrite adds a write as a scene.
+// recordWrite adds a write as a step.
 func (r *Rehearsal) recordWrite(ch *change.Change) error {
 	if !r.counts {
 		return nil
@@ -185,13 +189,14 @@ func (r *Rehearsal) recordWrite(ch *change.Change) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	// The write may need what the fork has gained, so that step comes first.
 	r.recordFork()
 	r.steps = append(r.steps, dryRunStep{changes: changes})
 	const stepBytes = 512 // beside its changes
 	return r.reserveMemory(size + stepBytes)
 }
 
-// Rewrite is that of Store. The plan must read nothing that the rehearsal has made.
+// Rewrite is that of Store. The plan must read nothing that the dry run has made.
 func (r *Rehearsal) Rewrite(ctx context.Context, q *plan.Query, _ *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (Written, error) {
 	return r.n.Rewrite(ctx, q, r.real, func(rec arrow.Record) (*change.Upsert, error) {
 		p, err := part(rec)
@@ -248,7 +253,7 @@ func (r *Rehearsal) WriteMembers(ctx context.Context, sch *schema.Schema, attr s
 	return writeMembers(ctx, r, sch, attr, ids, op, clock)
 }
 
-// CountMembers is that of Store, for the one static segment that the rehearsal fills and for those that there really are.
+// CountMembers is that of Store, for the one static segment that the dry run fills and for those that really exist.
 func (r *Rehearsal) CountMembers(ctx context.Context, attr schema.AttrID, _ *schema.Schema) (uint64, error) {
 	if r.real.HidesMembers(attr) {
 		return r.n.CountMembers(ctx, attr, r.real)

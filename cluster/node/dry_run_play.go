@@ -15,12 +15,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A rehearsal is played in one group after the other. The group's leader copies its shard, applies to the copy what the log would
-// have brought, and drops it. So the numbers come from the code that derives the real transitions.
+// The steps of a dry run (dry_run.go) are applied in one group after the other. The group's leader copies its shard, applies to the
+// copy what the log would have brought, and discards it. So the counts come from the same code as real transitions.
 
 const dryRunCall groupCall[dryRunRequest, dryRunResult] = "play-rehearsal"
 
-// dryRunRequest is the scenes of a rehearsal as one group gets them.
+// dryRunRequest is the steps of a dry run as one group gets them.
 type dryRunRequest struct {
 	From        schemaRef
 	Definitions uint64 // the hash of those from which the updates begin
@@ -28,7 +28,8 @@ type dryRunRequest struct {
 	Acts        []dryRunAction
 }
 
-// dryRunAction is one of an update with the history that it needs, a change, and the keeping of instants.
+// dryRunAction is a dryRunStep for one group: an Update of the live segments with the history that it Reaches back to, a Change, or a
+// KeepInstants (Staying).
 type dryRunAction struct {
 	Update  [][]byte
 	Reaches []incremental.Reach
@@ -39,10 +40,10 @@ type dryRunAction struct {
 type dryRunResult struct {
 	Moved       live.Moved
 	Unconfirmed []schema.SegmentID
-	Overtaken   bool // the shard has another schema or other definitions, and nothing was played
+	Overtaken   bool // the shard has another schema or other definitions, and nothing was applied
 }
 
-// Foreseen is what a rehearsed operation would do to live segments.
+// Foreseen is what the operation of a dry run would do to live segments.
 type Foreseen struct {
 	Moved live.Moved
 	// Uncounted has the segments whose transitions depend on boundaries that only the changed shards could give.
@@ -50,13 +51,14 @@ type Foreseen struct {
 }
 
 const (
-	// maxDryRunBytes is what one group's part of a rehearsal may take. It must fit into one message between nodes.
+	// maxDryRunBytes is what one group's part of a dry run may take. It must fit into one message between nodes.
 	maxDryRunBytes = 240 << 20
-	// dryRunAttempts is how often a group is asked whose boundaries are renewed just then.
+	// dryRunAttempts bounds the attempts at a group whose live segments change meanwhile, as by a refresh.
 	dryRunAttempts = 3
 )
 
-// Moved refuses what live segments could not be evaluated under, and returns the transitions of all that was rehearsed as one operation.
+// Moved returns the transitions that all recorded steps would cause as one operation. It refuses a schema under which live segments
+// could not be evaluated.
 func (r *Rehearsal) Moved(ctx context.Context, cause transition.Cause) (Foreseen, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -65,16 +67,19 @@ func (r *Rehearsal) Moved(ctx context.Context, cause transition.Cause) (Foreseen
 	if len(r.steps) == 0 || !live.Any(r.now()) {
 		return all, nil
 	}
+	// The updates are differences from the definitions that the groups have, so those are brought up to date first.
 	if _, err := syncLiveCall.Call(ctx, r.n.router, refOf(r.real)); err != nil {
 		return all, err
 	}
 	s := &dryRunScript{Rehearsal: r}
+	// There is nothing to count. Drafting the updates still finds what a real run would refuse.
 	if !r.counts || !live.Any(r.real) {
 		return all, s.follow(ctx, groupsOfBase(r.real)[0])
 	}
 	if err := r.n.needVersion(catalog.VersionOfCauses); err != nil {
 		return all, err
 	}
+	// One group at a time, so that only one copy of a shard is in memory.
 	for place, id := range groupsOfBase(r.real) {
 		done, err := s.runIn(ctx, place, id, cause)
 		if err != nil {
@@ -89,15 +94,15 @@ func (r *Rehearsal) Moved(ctx context.Context, cause transition.Cause) (Foreseen
 	return all, nil
 }
 
-// dryRunScript is the scenes of a rehearsal with their updates of live segments.
+// dryRunScript is the steps of a dry run, with the updates of live segments that follow from its schemas.
 type dryRunScript struct {
 	*Rehearsal
 	drafted     bool
 	first, last *live.Definitions
-	updates     map[int]dryRunAction // by scene
+	updates     map[int]dryRunAction // by the index of the step
 }
 
-// follow makes the updates for the definitions that a group has, unless it has done so.
+// follow drafts the updates that lead from a group's current definitions through all steps, unless it has them already.
 func (s *dryRunScript) follow(ctx context.Context, id groupID) error {
 	st, err := s.n.live.liveStateOf(ctx, id, s.real.Base, s.first)
 	if err != nil || s.drafted && st.definitions == s.first {
@@ -123,7 +128,7 @@ func (s *dryRunScript) follow(ctx context.Context, id groupID) error {
 	return nil
 }
 
-// runIn plays the scenes in the group at a place among those of the base.
+// runIn applies the steps in one group. place is the group's index among those of the base.
 func (s *dryRunScript) runIn(ctx context.Context, place int, id groupID, cause transition.Cause) (dryRunResult, error) {
 	for range dryRunAttempts {
 		if err := s.follow(ctx, id); err != nil {
@@ -142,6 +147,7 @@ func (s *dryRunScript) runIn(ctx context.Context, place int, id groupID, cause t
 			return dryRunResult{}, diag.New(diag.Limit, diag.Span{}, "a dry run takes at most %d MiB of rows for each group of the base", maxDryRunBytes>>20).
 				WithHint("try it with a part of the rows")
 		}
+		// If the definitions have changed since follow, the group refuses, and the updates are drafted again.
 		if done, err := dryRunCall.Call(ctx, s.n.router, id, p); err != nil || !done.Overtaken {
 			return done, err
 		}
@@ -159,7 +165,8 @@ func (p *dryRunRequest) bytes() (n int64) {
 	return n
 }
 
-// markUncounted adds the segments that compare contacts by a static segment which no real shard has, and all that use a doubtful one.
+// markUncounted adds the segments whose counts would be wrong. Those that rank or compare contacts read the real shards, which lack
+// any static segment that the dry run has filled. All that use such a segment are wrong too.
 func (s *dryRunScript) markUncounted(uncounted map[schema.SegmentID]bool) {
 	sch := s.now()
 	created := map[schema.SegmentID]bool{}
@@ -187,7 +194,7 @@ func addDependents(sch *schema.Schema, some map[schema.SegmentID]bool) {
 	}
 }
 
-// dryRunHere plays a rehearsal on a copy of a shard that this node leads.
+// dryRunHere applies a dry run to a copy of a shard that this node leads.
 func (ls *liveSegments) dryRunHere(ctx context.Context, g *dataGroup, p dryRunRequest) (done dryRunResult, _ error) {
 	data, err := g.currentShard(ctx, p.From.Base)
 	original := g.sm.Live(p.From.Base)
@@ -196,7 +203,7 @@ func (ls *liveSegments) dryRunHere(ctx context.Context, g *dataGroup, p dryRunRe
 	}
 	account, release := ls.node.NewAccount()
 	defer release()
-	// Rows take more room in a shard than in a change, and as much again in the cache of events.
+	// Rows take more memory in a shard than in a change, and as much again in the cache of events.
 	if need := data.Totals().Bytes + original.Bytes() + 4*p.bytes(); account != nil && account.Reserve(need) != nil {
 		return done, diag.New(diag.Unavailable, diag.Span{}, "a dry run works on a copy of one shard at a time, which needs %d MiB, and the server does not have that free", max(1, need>>20)).
 			WithHint("try it when fewer large statements run, or give the server more memory (serve --memory)").Because(diag.Busy)
@@ -208,6 +215,7 @@ func (ls *liveSegments) dryRunHere(ctx context.Context, g *dataGroup, p dryRunRe
 	}
 	defer st.data.Close()
 	defer func() { _ = st.shard.Close(false) }() // its feed has no files
+	// The copy is checked, not the original, which may change at any time.
 	if st.data.SchemaVersion() != p.From.Version || st.shard.Definitions().Hash() != p.Definitions {
 		return dryRunResult{Overtaken: true}, nil
 	}
@@ -224,7 +232,7 @@ func (ls *liveSegments) dryRunHere(ctx context.Context, g *dataGroup, p dryRunRe
 	return done, err
 }
 
-// shardCopy is that on which a rehearsal is played.
+// shardCopy is the throw-away shard of a dry run.
 type shardCopy struct {
 	original, shard *live.Shard
 	data            *engine.Shard
@@ -262,7 +270,7 @@ func (st *shardCopy) write(ch *change.Change) error {
 	return nil
 }
 
-// update takes the history that the new definitions ask for from the real feed.
+// update takes the history that the new definitions need from the real feed.
 func (st *shardCopy) update(ctx context.Context, a *dryRunAction) error {
 	var commands [][]byte
 	for _, reach := range a.Reaches {

@@ -18,6 +18,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// An erasure removes every byte of some deleted contacts from every disk. The catalog's leader runs it:
+//
+//  1. Let triggers send, for a short while, that the contacts have left their segments.
+//  2. Renew the boundaries of live segments. A boundary, such as the last contact of a TOP n, names contacts, and all groups have it.
+//  3. Remove the contacts' events, texts and transitions from their shards, and their ids from the guards of triggers.
+//  4. Enter the contacts into the erasure ledger, so that the restore of an older backup erases them again.
+//  5. Write new images and purge the logs: those of the data groups, and then the catalog's.
+//
+// All state is cleaned before its log is purged, since the new image would otherwise bring the contacts along. Every step can be
+// repeated. Success is reported only if no node is down and none keeps a diverged replica of these groups.
+
 const (
 	eraseCall      catalogCall[erasure, none] = "erase"
 	eraseShardCall groupCall[erasure, none]   = "erase-shard"
@@ -36,7 +47,8 @@ func (n *Node) serveErasures() {
 type erasure struct {
 	Schema schemaRef
 	IDs    [][]byte
-	// replayed is an erasure from the ledger. IDs lacks contacts that were deleted before the backup, whose bytes any group may have.
+	// replayed marks an erasure that a restore repeats. IDs then lacks the contacts that were already deleted in the backup, so
+	// any group may have bytes of theirs.
 	replayed bool
 }
 
@@ -56,13 +68,14 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	if err != nil {
 		return err
 	}
+	// Once the ids are out of the feeds, no receiver can be told that these contacts have left.
 	n.delivery.DrainTriggers(ctx, sch)
 	held := groupsOfContacts(e.IDs, sch)
-	if e.replayed || catalog.IsAnnex(sch.Name) { // the id of a contact is a value of its aliases, also of former ones
+	if e.replayed || catalog.IsAnnex(sch.Name) { // in a system base, any row may have the id as a value
 		held = groupsOfBase(sch)
 	}
 	purged := held
-	inBoundaries, stale := n.hadBoundaries(ctx, sch) // if the groups cannot be told, the rest is erased all the same
+	inBoundaries, stale := n.hadBoundaries(ctx, sch) // if a group does not answer, the rest is erased all the same
 	if inBoundaries {
 		purged = groupsOfBase(sch)
 		stale = n.eraseFromBoundaries(ctx, sch, e.IDs)
@@ -83,15 +96,21 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	if !e.replayed {
 		unrecorded = cmp.Or(unrecorded, n.backups.RecordErasure(ctx, sch, e.IDs))
 	}
+	// The data groups' state is clean now, so their images and logs can be replaced.
 	unpurged := forGroups(purged, func(_ int, id groupID) error {
 		_, err := purgeLogCall.Call(ctx, n.router, id, none{})
 		return err
 	})
-	return cmp.Or(n.delivery.EraseFromTriggers(ctx, sch, e.IDs), unrecorded, stale, unpurged, n.notErasedFrom(n.member.NodesDown()), n.member.NotErasedAside(ctx, purged))
+	// The catalog goes last: until the feeds are clean, a sender could save the ids there again.
+	inCatalog := n.delivery.EraseFromTriggers(ctx, sch, e.IDs)
+	// No purge reaches the disk of a node that is down, or a diverged replica that was moved aside.
+	onDownNodes := n.notErasedFrom(n.member.NodesDown())
+	inDiverged := n.member.NotErasedAside(ctx, purged)
+	return cmp.Or(inCatalog, unrecorded, stale, unpurged, onDownNodes, inDiverged)
 }
 
-// eraseFromBoundaries renews all boundaries. Those for which that fails stay as they are, but for what they have of the contacts: the
-// segment is stalled then, which is no failure of the erasure.
+// eraseFromBoundaries renews the boundaries of all live segments of a base. One that cannot be renewed only loses the ids of the
+// contacts. Its segment is stalled then, which does not fail the erasure.
 func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	renewing := ctx
 	if end, limited := ctx.Deadline(); limited { // a refresh may fail by taking too long
@@ -102,6 +121,7 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 	if n.RefreshLive(renewing, sch) == nil {
 		return nil
 	}
+	// Some refresh has failed. The lock keeps boundaries that were found before the deletion from arriving after the clean ones.
 	n.live.renewing.Lock()
 	defer n.live.renewing.Unlock()
 	sch = n.newest(sch)
@@ -114,6 +134,7 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 		contacts = append(contacts, string(id))
 	}
 	src := n.live.liveSource(ctx, sch)
+	// A search that fails for the segment's own sake returns nothing, and Without then edits the old boundary.
 	src.Find = func(q *plan.Query) ([]byte, error) {
 		found, err := n.findBoundaries(ctx, q, sch)
 		if err == nil || ctx.Err() != nil || refusal(err).Code == diag.Unavailable {
@@ -152,9 +173,11 @@ func (n *Node) hadBoundaries(ctx context.Context, sch *schema.Schema) (bool, err
 
 func (n *Node) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {
 	base := e.Schema.Base
+	// A deleted contact's events stay until maintenance sweeps them, and keep their texts in use until then.
 	if _, err := n.maintain(ctx, shardRef{g, base}); err != nil {
 		return err
 	}
+	// Forget drops the dictionary texts that nothing uses any more.
 	done, err := settle(g.Propose(ctx, housekeeping(base, &change.Forget{})))
 	n.follow(g, base, done)
 	if err == nil && g.sm.Live(base) != nil {

@@ -9,8 +9,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A shard drops the messages of erased contacts, but only after its log has them, with all that the erasure has taken from the disks.
-// So the node that takes a write looks for them first. The shard still decides: an erasure may come between the two.
+// A source may deliver an old message of a contact that was erased. The shard drops it by the contact's tombstone, but by then the
+// log has it, and the erased data is on disk again. So the coordinator of a write filters such messages out before it proposes them.
+// The shard still checks too, since an erasure may come in between.
 
 // Message is what a tombstone is compared with.
 type Message struct {
@@ -42,7 +43,7 @@ func contactsOfMessages(messages []Message) []string {
 	return ids
 }
 
-// Erased asks the groups which of some messages they would drop.
+// Erased returns which of some messages their shards would drop.
 func (n *Node) Erased(ctx context.Context, sch *schema.Schema, messages []Message) (ErasedMessages, error) {
 	erased := ErasedMessages{}
 	if len(messages) == 0 || !n.KnowsOrder() {
@@ -55,8 +56,8 @@ func (n *Node) Erased(ctx context.Context, sch *schema.Schema, messages []Messag
 	return erased, err
 }
 
-// erasedAmong finds the erased messages in what each of some groups is to get. It reads this node's own replicas as they are,
-// since an erasure is answered only when all have applied it, and asks for the other groups all at once.
+// erasedAmong finds the erased messages in the changes for some groups. It reads this node's own replicas without a read index,
+// since an erasure is acknowledged only when all replicas have applied it. The other groups take one call for each node.
 func (n *Node) erasedAmong(ctx context.Context, groups []groupID, sch *schema.Schema, changes []*change.Change) (ErasedMessages, error) {
 	var here, elsewhere []Message
 	for i, ch := range changes {
@@ -84,6 +85,7 @@ func (n *Node) erasedAmong(ctx context.Context, groups []groupID, sch *schema.Sc
 // erasedHere returns the erased messages of a change by this node's replica of a group, if it has one that can tell.
 func (n *Node) erasedHere(group groupID, sch *schema.Schema, ch *change.Change) (erased []Message, read bool) {
 	g := n.local(group)
+	// A learner or a withdrawn replica may lack the tombstones.
 	if g == nil || n.network != nil && !isHealthyVoter(g.Group) {
 		return nil, false
 	}
@@ -120,8 +122,8 @@ func eachMessage(ch *change.Change, visit func(contact []byte, earliest int64, i
 	}
 }
 
-// takeFrom returns a change without the rows of these messages, and counts those. Like suppressed rows they are taken out of a
-// command that is cut already.
+// takeFrom returns a change without the rows of these messages, and counts them in done. The change is one that was cut into
+// commands already, so that a repetition of its batch is cut alike.
 func (e ErasedMessages) takeFrom(ch *change.Change, done *Written) *change.Change {
 	if len(e) == 0 {
 		return ch

@@ -18,8 +18,8 @@ type Explanation struct {
 	Wall time.Duration // of a plan that was run
 }
 
-// Explain tells how a plan would be answered or, if analyze is set, answers it, each shard by one worker, and
-// tells what that took; the rows themselves are thrown away.
+// Explain describes how a plan would be evaluated. With analyze it also evaluates it, each shard on one worker, reports what that
+// took, and discards the rows.
 func (n *Node) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, analyze bool) (*Explanation, error) {
 	began := time.Now()
 	out := &Explanation{}
@@ -42,6 +42,7 @@ func (n *Node) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, a
 			return nil, err
 		}
 	}
+	// Shards count without LIMIT and OFFSET, so those are applied here.
 	out.Rows += total.rows
 	if !q.Count && q.Limit >= 0 {
 		out.Rows = min(out.Rows, uint64(q.Limit))
@@ -52,12 +53,12 @@ func (n *Node) Explain(ctx context.Context, q *plan.Query, sch *schema.Schema, a
 	return out, nil
 }
 
-// started is what the clock of EXPLAIN counts from.
+// started is the origin of the monotonic clock of EXPLAIN ANALYZE.
 var started = time.Now()
 
 func nanos() int64 { return int64(time.Since(started)) }
 
-// explain explains the plan in each shard. Of a plan that is run, groups and rows to be put in order go to add; other rows are counted.
+// explain explains the plan in each shard. Under ANALYZE, groups and sorted rows go to add for merging, and other rows are counted.
 func (p *localFragment) explain(ctx context.Context, add func(groupID, arrow.Record) error) (*engine.Explanation, uint64, error) {
 	groups, shards := p.shardsOf(p.targets)
 	parts := make([]*engine.Explanation, len(shards))

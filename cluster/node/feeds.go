@@ -7,11 +7,15 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// A feed is the on-disk list of one shard's transitions. It drops its oldest ones when it is full, but keeps longer what a trigger
+// has yet to send. This file gives the feeds the positions of the triggers.
+
 // tidyFeedsEvery is how often feeds drop what they kept for triggers that have caught up.
 const tidyFeedsEvery = 2 * time.Second
 
-// unsent tells a group's feed of a base what triggers have yet to send. The groups replay beside the catalog, so at first that is not
-// known. Later a catalog that lags has older positions, which only keep more.
+// unsent returns, for each segment of a base, the number of the first transition in a group's feed that some trigger has yet to send.
+// That is not known during the start, while the catalog replays its own log. Later, a catalog that lags has older positions, which
+// only make the feed keep more.
 func (ls *liveSegments) unsent(id groupID, base schema.BaseID) (_ feed.Unsent, known bool) {
 	n := ls.node
 	if !n.isOpen() || n.marker.InCluster() && !ls.caughtUpOnce.Load() {
@@ -33,7 +37,9 @@ func (ls *liveSegments) unsent(id groupID, base schema.BaseID) (_ feed.Unsent, k
 	return all, true
 }
 
+// tidyFeeds has all feeds of this node drop what they no longer need to keep.
 func (u *maintenance) tidyFeeds() {
+	// A catalog that has never caught up may lack a whole trigger, and the feeds would drop what that one needs.
 	if !u.n.live.caughtUpOnce.Load() && u.n.meta.ReadIndex(u.ctx) == nil {
 		u.n.live.caughtUpOnce.Store(true)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// ComputeFields returns a select list of some contacts, which sees every write that was answered before. list binds it under the
-// clock of now, and is called again if the clock or the schema moves on meanwhile.
+// ComputeFields evaluates a select list for some contacts, and sees every write that was acknowledged before. list binds it with the
+// current clock, and is called again if the clock or the schema moves on meanwhile.
 func (n *Node) ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error) {
 	ctx, _ = consistency.With(ctx, consistency.Demand{}) // whatever the request allows: no value may be older than its transition
 	var check ClockCheck
@@ -24,6 +24,7 @@ func (n *Node) ComputeFields(ctx context.Context, base schema.BaseID, contacts [
 		if sch == nil {
 			return nil, diag.New(diag.Name, diag.Span{}, "the base was dropped")
 		}
+		// The check notes the clock before list reads it, so it never accepts a stamp that the plan would miss.
 		checked := n.CheckClock(ctx, &check, sch.Name)
 		q, err := list(sch)
 		if err != nil {

@@ -13,14 +13,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// fragment is the groups that one node is asked for, in order. They are asked together because that takes one request, one
-// confirmation of terms and one table of groups.
+// A read is divided into fragments, one for each node that takes part. This file chooses those nodes, and retries the whole read when
+// one of them fails or no longer leads.
+
+// fragment is the groups that one node reads for a statement, in order. Reading them together takes one request, one confirmation of
+// leadership and one hash table for GROUP BY.
 type fragment struct {
 	node string // empty if no node is known for them
 	of   []groupID
 }
 
-// fragmentError is a misrouted error of a fragment.
+// fragmentError is a routing error (see rpc.Misrouted) with the fragment that had it.
 type fragmentError struct {
 	fragment
 	error
@@ -29,7 +32,7 @@ type fragmentError struct {
 // Unwrap returns why the fragment failed.
 func (e *fragmentError) Unwrap() error { return e.error }
 
-// blame notes in a misrouted error that it is the fragment's.
+// blame wraps a routing error in a fragmentError, so that the next attempt can try other replicas for these groups.
 func (s fragment) blame(err error) error {
 	if misrouted(err) {
 		return &fragmentError{s, err}
@@ -37,7 +40,8 @@ func (s fragment) blame(err error) error {
 	return err
 }
 
-// onFragments divides groups into fragments and calls attempt, again while it is misrouted. Then the error names a missing group.
+// onFragments divides groups into fragments and calls attempt. After a routing error it divides them anew and tries again, for as
+// long as an election may take. The final error names a group that was not reached.
 func (n *Node) onFragments(ctx context.Context, ids []groupID, level consistency.Level, attempt func([]fragment) error) error {
 	if n.network == nil || len(ids) == 0 {
 		return explainClosed(attempt(n.ownFragments(ids)))
@@ -57,6 +61,7 @@ func (n *Node) onFragments(ctx context.Context, ids []groupID, level consistency
 		}
 		return err
 	})
+	// Retry names the first group. Name the one that has really failed.
 	if known, ok := errors.AsType[*diag.Error](err); ok && known.Reason == diag.NoLeader && failed != nil {
 		return n.member.NoLeader(ctx, failed.of[0], failed)
 	}
@@ -71,7 +76,7 @@ func (n *Node) ownFragments(ids []groupID) (all []fragment) {
 	return append(all, fragment{n.id, ids})
 }
 
-// assignFragments returns whom to ask for groups, given how often each has failed.
+// assignFragments chooses a node for each group, given how often each group has failed, and makes one fragment for each node.
 func (n *Node) assignFragments(ids []groupID, level consistency.Level, failures *[schema.Groups]int) (all []fragment, _ error) {
 	for _, id := range ids {
 		node := n.readerOf(id, level, failures[id])
@@ -109,10 +114,11 @@ func (n *Node) readerOf(id groupID, level consistency.Level, failures int) strin
 	if len(nodes) == 0 {
 		return ""
 	}
+	// Each failure moves on to the next candidate.
 	return nodes[failures%len(nodes)]
 }
 
-// eachFragment asks all fragments at once. The first that fails ends the others, and its error is returned.
+// eachFragment calls run for all fragments at once. The first that fails cancels the others, and its error is returned.
 func eachFragment(ctx context.Context, fragments []fragment, run func(ctx context.Context, i int) error) error {
 	if len(fragments) == 1 {
 		return fragments[0].blame(run(ctx, 0))

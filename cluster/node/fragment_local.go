@@ -15,12 +15,13 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// localFragment is a fragment of this node, for its own statement or for that of another node.
+// localFragment reads the shards that this node holds of a task, for its own statement or for that of another node. It implements
+// openFragment, which describes the steps.
 type localFragment struct {
 	*task
 	n     *Node
 	of    []groupID
-	first bool // of the reading's fragments: it does what only one has to
+	first bool // among the read's fragments; it does the work that only one must do
 	alone bool // the statement is this node's, and has no other fragment
 
 	groups     []*dataGroup
@@ -36,15 +37,18 @@ func (p *localFragment) confirm(ctx context.Context) (_ progress, err error) {
 	if err != nil {
 		return nil, err
 	}
+	// The shards are looked up only now: catching up may have created, replaced or dropped them.
 	for _, g := range p.groups {
 		p.shards[g.id] = g.sm.Shard(p.schema.Base)
 		if p.shards[g.id] == nil && g.sm.HasDropped(p.schema.Base) {
 			return nil, explainClosed(engine.ErrShardClosed)
 		}
 	}
+	// Memory is reserved before any row is sent, since a refusal promises that none was.
 	if err := p.reserveWidth(); err != nil {
 		return nil, err
 	}
+	// Only a scan that reaches its shards one by one needs protection from schema changes. A relative task pins them all at once.
 	if p.op.sequential() && !p.relative() && (p.op != opRows || Streams(p.query)) {
 		err = p.beginScan()
 	}
@@ -66,7 +70,8 @@ func (p *localFragment) shardsOf(among []groupID) ([]*dataGroup, []*engine.Shard
 
 func (p *localFragment) resolve(ctx context.Context, exchange population.Exchange) (err error) {
 	groups, shards := p.shardsOf(p.of)
-	var unrecorded error // population turns errors into the user's words, and misrouted needs them as they are
+	// The engine rewords errors for the user. Those of the history are kept as they are, so that a routing error is still retried.
+	var unrecorded error
 	recorded := func(ctx context.Context, x *plan.History) (rows [][]uint64, _ error) {
 		rows, unrecorded = p.historyRows(ctx, groups, x)
 		return rows, unrecorded
@@ -76,6 +81,7 @@ func (p *localFragment) resolve(ctx context.Context, exchange population.Exchang
 	} else {
 		p.snapshot, err = engine.NewSnapshot(p.reserving(ctx), p.n.pool, shards, p.query, p.schema, recorded, exchange)
 	}
+	// The relatives hold for the pinned state only, so all further steps read the pins.
 	if err == nil && p.snapshot != nil {
 		for i, s := range p.snapshot.Shards() {
 			p.shards[groups[i].id] = s
@@ -99,6 +105,7 @@ func (p *localFragment) evaluate(ctx context.Context, add func(groupID, arrow.Re
 	case opCount:
 		out.rows, err = p.count(ctx, shards)
 	case opGroups:
+		// A fragment that has all shards may leave out groups that cannot be in the answer.
 		group := engine.GroupTable
 		if p.alone && p.inspect == nil {
 			group = engine.FinalGroupTable
@@ -145,7 +152,8 @@ func (p *localFragment) scanGroup(ctx context.Context, id groupID, limit int64, 
 	return p.n.stream(p.streaming(ctx), &q, p.schema, []*engine.Shard{s}, emit)
 }
 
-// noteIndexes comes after the shards are read, which may have taken writes since confirm.
+// noteIndexes adds the replicas' log indexes to the request's session token. It is called after the shards were read, since they may
+// have taken writes since confirm.
 func (p *localFragment) noteIndexes(ctx context.Context) {
 	p.n.progressOf(p.groups...).noteIndexes(ctx)
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/musterdb/muster/engine/exec/wire"
 )
 
-// remoteFragment is a fragment of another node.
+// remoteFragment is the coordinator's end of a fragment that another node reads (fragment_serve.go). It implements openFragment over
+// one stream, whose messages fragment_wire.go describes.
 type remoteFragment struct {
 	openRead *openRead
 	index    int // of its fragment
@@ -34,6 +35,7 @@ func newRemoteFragment(ctx context.Context, r *openRead, index int, encode func(
 
 func (p *remoteFragment) confirm(ctx context.Context) (progress, error) {
 	defer context.AfterFunc(ctx, p.end)()
+	// The first request names the schema and the look-ups by their versions. A node that has others gets them in full.
 	wholeSchema, wholeTables := false, false
 	for {
 		if err := p.request(wholeSchema, wholeTables); err != nil {
@@ -50,7 +52,7 @@ func (p *remoteFragment) confirm(ctx context.Context) (progress, error) {
 	}
 }
 
-// request opens the stream.
+// request opens a new stream and sends the task.
 func (p *remoteFragment) request(wholeSchema, wholeTables bool) (err error) {
 	r, s := p.openRead, p.openRead.fragments[p.index]
 	req := readRequest{Op: r.op, Groups: s.of, Shares: len(r.fragments), First: p.index == 0, Demand: r.demand}
@@ -101,6 +103,7 @@ func (p *remoteFragment) step(ctx context.Context, handle func(*readMessage) err
 }
 
 func (p *remoteFragment) resolve(ctx context.Context, exchange population.Exchange) error {
+	// The coordinator relays each round: it takes this fragment's contribution, and sends back those of all others.
 	_, err := p.step(ctx, func(m *readMessage) error {
 		others, err := exchange(ctx, m.Round)
 		for i := 0; i < len(others) && err == nil; i++ {
@@ -125,7 +128,7 @@ func (p *remoteFragment) evaluate(ctx context.Context, add func(groupID, arrow.R
 	return out, err
 }
 
-// scanGroup takes what the other node has sent ahead, as far as the stream's window lets it.
+// scanGroup reads the next group's output from the stream. The other node sends ahead, as far as flow control lets it.
 func (p *remoteFragment) scanGroup(ctx context.Context, _ groupID, _ int64, use func(output) error) error {
 	_, err := p.step(ctx, func(m *readMessage) error { return m.decodeOutput(use) })
 	return err

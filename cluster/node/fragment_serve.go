@@ -15,6 +15,9 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
+// The serving end of a read: another node coordinates a statement, and this one evaluates a fragment of it. The coordinator's end is
+// in fragment_remote.go, and the messages are in fragment_wire.go.
+
 func (n *Node) serveReads() {
 	stampInspection.serve(n)
 	contactInspection.serve(n)
@@ -43,14 +46,14 @@ func (n *Node) serveReads() {
 			return replica.ErrClosed
 		}
 		err := n.serveFragment(ctx, s)
-		if err != nil && (ctx.Err() != nil || n.pool.Closed()) { // whatever the engine made of it, another replica may answer
+		if err != nil && (ctx.Err() != nil || n.pool.Closed()) { // the node is stopping, so the coordinator should try another
 			return replica.ErrClosed
 		}
 		return err
 	})
 }
 
-// servedFragment is a fragment of this node that another node has asked for.
+// servedFragment is a local fragment whose output goes to a coordinator on another node.
 type servedFragment struct {
 	*localFragment
 	stream *peer.Stream
@@ -70,11 +73,13 @@ func (n *Node) serveFragment(ctx context.Context, s *peer.Stream) error {
 	} else if err != nil {
 		return err
 	}
+	// The fragment's memory counts against this node's limit, not the coordinator's.
 	p := &servedFragment{&localFragment{task: t, n: n, of: req.Groups, first: req.First}, s, req.Shares - 1, nodes}
 	n.openReservation(ctx, t)
 	defer t.memory.ReleaseAll()
 	defer p.close()
 	err = n.guardMemory(ctx, t, p.serve)
+	// The client talks to the coordinator, and must learn which node is overloaded.
 	if refusal, ok := errors.AsType[*diag.Error](err); ok && refusal.Reason == diag.Overloaded {
 		named := *refusal
 		named.Msg = "on the node " + n.member.NameOf(n.id) + ", " + named.Msg
@@ -84,6 +89,7 @@ func (n *Node) serveFragment(ctx context.Context, s *peer.Stream) error {
 }
 
 func (p *servedFragment) serve(ctx context.Context) (err error) {
+	// Evaluation begins without waiting for the coordinator, which closes the stream if another fragment fails.
 	_, err = p.confirm(ctx)
 	if err == nil {
 		err = p.send(&readMessage{Done: true})
@@ -129,7 +135,7 @@ func (n *Node) receiveTask(ctx context.Context, req *readRequest) (*task, wire.N
 	return &task{op: req.Op, query: q, schema: sch, targets: targetGroups(q, sch), demand: req.Demand}, nodes, nil
 }
 
-// send adds the progress to a message, since the asking node may stop reading after any of them.
+// send adds the progress to a message, since the coordinator may stop reading after any of them.
 func (p *servedFragment) send(m *readMessage) error {
 	m.Progress = p.n.progressOf(p.groups...)
 	return p.stream.Send(m)
@@ -143,6 +149,7 @@ func (p *servedFragment) sendOutput(id groupID, out output) error {
 	return p.send(m)
 }
 
+// sendRounds finds the relatives. In each round it sends this fragment's contribution, and receives one from every other fragment.
 func (p *servedFragment) sendRounds(ctx context.Context) error {
 	var exchange population.Exchange
 	if p.others > 0 {
@@ -161,7 +168,8 @@ func (p *servedFragment) sendRounds(ctx context.Context) error {
 	return p.send(&readMessage{Done: true})
 }
 
-// sendPartial may keep a worker in Send, but not for a client: the asking node takes all records before it answers.
+// sendPartial evaluates all groups and sends the result. A worker may block in Send, but never for a slow client: the coordinator
+// takes all records before it answers.
 func (p *servedFragment) sendPartial(ctx context.Context) error {
 	out, err := p.evaluate(ctx, func(id groupID, rec arrow.Record) error { return p.sendOutput(id, output{record: rec}) })
 	if err == nil && out.table != nil {
@@ -177,7 +185,9 @@ func (p *servedFragment) sendPartial(ctx context.Context) error {
 	return p.send(last)
 }
 
+// sendScans sends the output of one group after the other, each ended by Done.
 func (p *servedFragment) sendScans(ctx context.Context) error {
+	// The fragment as a whole never needs to send more rows than the LIMIT.
 	left := p.query.Limit
 	for _, id := range p.of {
 		if !slices.Contains(p.targets, id) {

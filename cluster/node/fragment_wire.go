@@ -22,13 +22,13 @@ import (
 //	→ readRequest
 //	← Done, once the replicas are fresh
 //	← Round  → the Round of each other fragment, as often as relatives need it; then ← Done
-//	← Record or Removal, any number; then Done. That is once, or once for each group that is asked in turn.
+//	← Record or Removal, any number; then Done. That is once, or once for each group of a sequential scan.
 const readStream = "read"
 
 type readRequest struct {
 	Op      readOp
 	Groups  []groupID
-	Shares  int // of the reading
+	Shares  int // the number of fragments of the read
 	First   bool
 	Demand  consistency.Demand
 	Schema  sentSchema
@@ -49,7 +49,7 @@ type readMessage struct {
 	Overall, Explanation, Boundaries []byte
 }
 
-// errOtherSchema and wire.ErrOtherTable make the asking node send whole what it had named by its version.
+// errOtherSchema and wire.ErrOtherTable make the coordinator send in full what it had named by its version.
 var errOtherSchema = errors.New("this node has another version of the schema")
 
 // sentSchema is the schema that a read was bound to.
@@ -62,8 +62,8 @@ type sentSchema struct {
 	local *schema.Schema
 }
 
-// sendSchema names a schema by its version, unless it is to go whole or is not the catalog's: a draft has the version that another
-// change may get.
+// sendSchema names a schema by its version. It encodes it in full if whole is set, or if the schema is not the catalog's: a draft has a
+// version number that another change may get.
 func (n *Node) sendSchema(sch *schema.Schema, whole bool) (s sentSchema, err error) {
 	s = sentSchema{Base: sch.Base, Name: sch.Name, Version: sch.Version}
 	if published, _ := n.cat.Base(sch.Name); whole || published != sch {

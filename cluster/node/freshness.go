@@ -13,6 +13,13 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// How fresh a replica must be before it is read. A linearizable read takes a read index: Raft's confirmation that the replica has
+// applied all that was committed. The weaker levels skip that if an earlier confirmation is good enough:
+//
+//	session   the replica has applied the index in the client's token
+//	bounded   the last confirmation is no older than the client allows
+//	local     any confirmation will do, and the read goes on even without one
+
 // confirmations remembers the last read index of each replica of this node, for the reads that need no new one.
 type confirmations struct {
 	mu sync.Mutex
@@ -23,15 +30,16 @@ type confirmation struct {
 	replica     string        // its id
 	confirmedAt time.Duration // by Config.Elapsed: the replica has all that was acknowledged before
 	// schemas are the versions that were published before a read index. A static segment is filled, and a type is converted, before
-	// the schema says so: a replica that is behind the schema would answer as the base never was.
+	// the schema says so: a replica that lags behind the schema would show a state that the base never had.
 	schemas map[schema.BaseID]uint64
 }
 
-// satisfies says whether a replica meets a demand as it is. sch is nil for the catalog's group.
+// satisfies says whether a replica meets a demand without a new read index. sch is nil for the catalog's group.
 func (c *confirmations) satisfies(id groupID, g *replica.Group, sch *schema.Schema, d *consistency.Demand, now time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := &c.of[id]
+	// A confirmation is void once the replica was rebuilt, or the statement has a newer schema.
 	if last.replica != g.ID() || sch != nil && last.schemas[sch.Base] < sch.Version {
 		return false
 	}
@@ -44,6 +52,7 @@ func (c *confirmations) satisfies(id groupID, g *replica.Group, sch *schema.Sche
 	return d.Level == consistency.Local
 }
 
+// note records a read index that was requested at confirmedAt and has succeeded.
 func (c *confirmations) note(id groupID, g *replica.Group, sch *schema.Schema, confirmedAt time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,7 +66,7 @@ func (c *confirmations) note(id groupID, g *replica.Group, sch *schema.Schema, c
 	}
 }
 
-// How long a replica may take to catch up: before another is asked, and before a local read takes it as it is.
+// How long a replica may take to catch up: before another is tried, and before a local read takes it as it is.
 const (
 	catchUpWait      = 2 * time.Second
 	localCatchUpWait = 300 * time.Millisecond
@@ -68,6 +77,7 @@ func (n *Node) catchUp(ctx context.Context, ids []groupID, replicas []*replica.G
 	if n.network == nil {
 		return replica.ReadIndexes(ctx, replicas...)
 	}
+	// The time is read before the read index is requested, which proves nothing about later writes.
 	now := n.cfg.Elapsed()
 	wait := catchUpWait
 	var behind []*replica.Group
@@ -88,6 +98,7 @@ func (n *Node) catchUp(ctx context.Context, ids []groupID, replicas []*replica.G
 	case err == nil:
 	case ctx.Err() != nil, d.Level == consistency.Local:
 		return ctx.Err()
+		// A slow replica gives a routing error, so that the read moves to another.
 	case waiting.Err() != nil:
 		return fmt.Errorf("%w: the replica has not caught up in %s", replica.ErrNotLeader, wait)
 	default:
@@ -115,7 +126,7 @@ func (n *Node) freshReplicas(ctx context.Context, ids []groupID, sch *schema.Sch
 	return groups, n.catchUp(ctx, ids, replicas, sch, d)
 }
 
-// isHealthyVoter says whether a replica is well, takes entries and is a voter. A learner may still be empty.
+// isHealthyVoter says whether a replica runs, takes entries and votes. A learner may still be empty.
 func isHealthyVoter(g *replica.Group) bool {
 	members, _, _ := g.Members()
 	return g.Err() == nil && !g.Withdrawn() && slices.ContainsFunc(members, func(m replica.Member) bool { return m.Voter && m.ID == g.ID() })
@@ -135,6 +146,7 @@ func (n *Node) SyncCatalogAsAsked(ctx context.Context) error {
 		return readRefusal(err)
 	}
 	noteIndex(ctx, metaGroup, visibleIndex(n.meta))
+	// Only a catalog that has caught up knows whether a restore is still under way.
 	return n.restorer.Refusal()
 }
 

@@ -18,6 +18,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// The replicas that this node holds: finding, opening and closing them.
+
 // groupsOfContacts returns the groups that hold contacts, each once and in order.
 func groupsOfContacts[ID string | []byte](ids []ID, sch *schema.Schema) (some []groupID) {
 	for _, id := range ids {
@@ -41,7 +43,7 @@ const (
 	LiveRefreshed = fsm.LiveRefreshed
 )
 
-// dataGroup is this node's replica of a data group.
+// dataGroup is this node's replica of a data group: its log, its state machine, and what its leader keeps in memory.
 type dataGroup struct {
 	*replica.Group
 	id     groupID
@@ -108,6 +110,7 @@ func (n *Node) openData(id groupID) error {
 		Live:   live.Config{Cache: &n.live.cache, Alloc: n.alloc, Feed: feed.Config{Dir: n.groupDir(id), Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}},
 		Unsent: func(base schema.BaseID) (feed.Unsent, bool) { return n.live.unsent(id, base) },
 	}
+	// A write that is retried at a new leader gets its first result from these.
 	if n.network != nil {
 		cfg.Recent = fsm.NewRecentResults(recentDataResults)
 	}
@@ -118,6 +121,7 @@ func (n *Node) openData(id groupID) error {
 		return nil
 	}
 	sm.Close()
+	// A node that is alone has no peer to rebuild from, and a rebuild would not mend every error.
 	if !n.marker.InCluster() || !membership.NeedsRebuild(err) {
 		return err
 	}
@@ -160,6 +164,7 @@ func (n *Node) closeGroups() error {
 			errs = append(errs, fmt.Errorf("close the peer listener: %w", err))
 		}
 	}
+	// The replicas are closed, so the indexes that are written now are final.
 	errs = append(errs, n.stopReached())
 	// The shards are freed after their replicas have closed, when nothing applies to them any more. The lock of the folder goes
 	// last.
@@ -172,11 +177,13 @@ func (n *Node) closeGroups() error {
 	return errors.Join(errs...)
 }
 
-// watchReached begins to write down how far the groups are. A disk that does not take that is no reason not to start.
+// watchReached starts recording the log index of each replica, by which the next start notices a log that has lost its end. A
+// failure to do so does not stop the node.
 func (n *Node) watchReached() {
 	if n.cfg.Dir == "" {
 		return
 	}
+	// A damaged replica is not open. Its old index stays on record, or the next start would accept its shortened log.
 	owed := map[string]uint64{}
 	for id := range metaGroup {
 		if _, damaged := n.damaged.Load(id); damaged {

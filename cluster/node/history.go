@@ -17,12 +17,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// Reads of the recorded transitions of live segments: ENTERED, LEFT and FOR in statements, the history of one contact, and counts.
+// The transitions are in each shard's feed, which drops its oldest ones. A shard also keeps, in its replicated state, as much history
+// as its live segments refer to. A query that reaches back beyond both is refused, and never answered in part.
+
 // prepareHistory refuses a statement that the recorded history does not cover, and else waits for the transitions that are due.
 func (ls *liveSegments) prepareHistory(ctx context.Context, q *plan.Query, sch *schema.Schema) error {
 	n := ls.node
 	if !slices.ContainsFunc(q.Relatives, isHistory) {
 		return nil
 	}
+	// Time alone moves contacts in and out, and those transitions are recorded only by the next command.
 	if err := n.CatchUpLive(ctx, sch); err != nil {
 		return err
 	}
@@ -35,6 +40,7 @@ func (ls *liveSegments) prepareHistory(ctx context.Context, q *plan.Query, sch *
 		if err == nil {
 			err = history.Covers(x, segmentOf(x, sch), since, n.Clock(sch))
 		}
+		// What the feeds have dropped may still be in the shards.
 		if _, dropped := errors.AsType[history.DroppedError](err); err != nil && (!dropped || !ls.keptInShards(ctx, sch, x)) {
 			return err
 		}
@@ -42,7 +48,7 @@ func (ls *liveSegments) prepareHistory(ctx context.Context, q *plan.Query, sch *
 	return nil
 }
 
-// keptInShards says whether all shards can answer a question from the history that they keep for live segments.
+// keptInShards says whether all shards can answer a query from the history that they keep for live segments.
 func (ls *liveSegments) keptInShards(ctx context.Context, sch *schema.Schema, x *plan.History) bool {
 	if ls.derivation() == 1 || x.Direct && x.Fn == plan.Stayed && x.From <= segmentOf(x, sch).LiveSince {
 		return false
@@ -67,7 +73,7 @@ func (g *dataGroup) recorded(sch *schema.Schema, x *plan.History) (rows []uint64
 	return nil, false
 }
 
-// segmentOf returns the segment of a question, from the schema that it was bound to.
+// segmentOf returns the segment that a history predicate is about, from the schema that it was bound to.
 func segmentOf(x *plan.History, sch *schema.Schema) *schema.Segment {
 	return &sch.Segments[slices.IndexFunc(sch.Segments, func(seg schema.Segment) bool { return seg.ID == x.Segment })]
 }
@@ -86,7 +92,7 @@ func (n *Node) HistorySince(ctx context.Context, sch *schema.Schema) (int64, err
 func (n *Node) SegmentHistorySince(ctx context.Context, sch *schema.Schema, segments ...schema.SegmentID) (int64, error) {
 	var fragments []int64
 	var err error
-	if n.live.derivation() == 1 { // no feed is thinned, and some nodes may know only this question
+	if n.live.derivation() == 1 { // no feed is thinned, and some nodes may know only this call
 		fragments, err = sinceInspection.read(ctx, n, groupsOfBase(sch), sch, none{})
 	} else {
 		fragments, err = segmentSinceInspection.read(ctx, n, groupsOfBase(sch), sch, segments)
@@ -112,7 +118,7 @@ func completeSince(groups []*dataGroup, sch *schema.Schema, segments ...schema.S
 	return since
 }
 
-// historyRows answers a question about transitions for the shards of some groups (population.History).
+// historyRows evaluates a history predicate for the shards of some groups (population.History).
 func (p *localFragment) historyRows(ctx context.Context, groups []*dataGroup, x *plan.History) ([][]uint64, error) {
 	targets := p.of
 	if !slices.ContainsFunc(p.query.Relatives, func(r plan.Relative) bool { return !isHistory(r) }) { // no contact depends on another
@@ -124,6 +130,7 @@ func (p *localFragment) historyRows(ctx context.Context, groups []*dataGroup, x 
 		if slices.Contains(targets, groups[i].id) {
 			rows[i], err = p.n.live.timelines.Rows(ctx, shard, x, seg.LiveSince)
 		}
+		// The feed no longer reaches back so far, but the shard's own history may.
 		if errors.Is(err, feed.ErrExpired) {
 			if kept, ok := groups[i].recorded(p.schema, x); ok {
 				rows[i], err = kept, nil
@@ -170,7 +177,7 @@ type LiveCounts struct {
 	HeldBack  int64 // transitions that wait for an operation or a refresh
 }
 
-// CountLive returns the counts of live segments, with their days from one on. A segment is evaluated only when it is first asked for
+// CountLive returns the counts of live segments, with their days from one on. A segment is evaluated only when it is first counted
 // after its creation or the node's start. What a call has evaluated before ctx ends is kept for the next one.
 func (n *Node) CountLive(ctx context.Context, sch *schema.Schema, segments []schema.SegmentID, from int64) (map[schema.SegmentID]*LiveCounts, error) {
 	all := make(map[schema.SegmentID]*LiveCounts, len(segments))
@@ -262,6 +269,7 @@ func (ls *liveSegments) eachHistory(ctx context.Context, groups []*dataGroup, sc
 	}
 	wg.Wait()
 	err := rootCause(errs)
+	// A replica that was moved meanwhile may have answered from a closed feed. The routing error has the read repeated.
 	if errors.Is(err, feed.ErrClosed) || slices.ContainsFunc(groups, func(g *dataGroup) bool { return ls.node.local(g.id) != g }) {
 		err = engine.ErrShardClosed
 	}

@@ -7,6 +7,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// Finding contacts by the value of an attribute, such as an e-mail address. A holder is a contact that has the value.
+
 type holdersRequest struct {
 	Attr   schema.AttrID
 	Values []string

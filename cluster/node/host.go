@@ -14,7 +14,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// host is the node as the packages below it see it. Their interfaces describe the methods.
+// host is the node as the packages in internal see it. It implements the Host interface of each, where the methods are described.
 type host struct{ n *Node }
 
 func (h host) IsOpen() bool                           { return h.n.isOpen() }

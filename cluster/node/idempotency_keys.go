@@ -6,8 +6,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// KeysOf says how this node's replicas remember the idempotency keys of a base. fill is that of the fullest group, from 0 to 1. oldest is
-// the age of the oldest key; once groups are full, it is how far back all of these still have every key.
+// KeysOf reports how far back this node's replicas remember the idempotency keys of a base. Each group has a bounded table of them.
+// fill is that of the fullest table, from 0 to 1. oldest is the age of the oldest key. Once tables are full and evict keys, it is the
+// age up to which all of them still have every key.
 func (n *Node) KeysOf(sch *schema.Schema) (oldest time.Duration, fill float64) {
 	var ofAny, ofFull time.Duration
 	now := n.Clock(sch)

@@ -12,13 +12,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// inspection is a read without a plan: one question to each fragment, and one short answer.
+// inspection is a kind of read that has no plan, such as the statistics of a base. It is routed and kept fresh like a query, but is
+// one call to each node, with one short answer. name is its name on the wire, and answer runs on each node for the groups chosen there.
 type inspection[Q, A any] struct {
 	name   string
 	answer func(context.Context, inspected, Q) (A, error)
 }
 
-// inspected is replicas of this node that hold a base.
+// inspected is the replicas of this node that an inspection reads.
 type inspected struct {
 	n      *Node
 	schema *schema.Schema
@@ -53,12 +54,13 @@ func (c inspection[Q, A]) serve(n *Node) {
 			return a, err
 		}
 		a.Answer, err = c.answer(ctx, in, req.Question)
+		// The progress is taken after the answer, so that it covers all that the answer has seen.
 		a.Progress = n.progressOf(in.groups...)
 		return a, err
 	})
 }
 
-// read returns the answers of the fragments of some groups, or none.
+// read runs the inspection on some groups, and returns one answer for each node that took part. After an error it returns none.
 func (c inspection[Q, A]) read(ctx context.Context, n *Node, ids []groupID, sch *schema.Schema, args Q) (answers []A, err error) {
 	demand := consistency.Of(ctx).Demand()
 	var reached []progress
@@ -80,7 +82,7 @@ func (c inspection[Q, A]) read(ctx context.Context, n *Node, ids []groupID, sch 
 	return answers, nil
 }
 
-// readContact asks the group of one contact.
+// readContact runs the inspection on the group of one contact.
 func (c inspection[Q, A]) readContact(ctx context.Context, n *Node, id string, sch *schema.Schema, args Q) (a A, _ error) {
 	answers, err := c.read(ctx, n, []groupID{groupOfContact([]byte(id), sch)}, sch, args)
 	if err != nil {
@@ -93,6 +95,7 @@ func (c inspection[Q, A]) readFromNode(ctx context.Context, n *Node, node string
 	if node == n.id {
 		return c.call().Call(ctx, n.router, node, req)
 	}
+	// The schema is named by its version first, and sent in full only to a node that has another.
 	sch := req.Schema.local
 	for _, whole := range []bool{false, true} {
 		req.Schema, err = n.sendSchema(sch, whole)
@@ -103,16 +106,18 @@ func (c inspection[Q, A]) readFromNode(ctx context.Context, n *Node, node string
 			break
 		}
 	}
+	// These inspections have a fallback for nodes of older releases. For all others the call is retried.
 	if (c.name == contactSetsCall || c.name == knownCall || c.name == stayingCall) && peer.NotServed(err) {
 		return a, errNoInspection
 	}
 	return a, err
 }
 
-// errNoInspection says that a node does not know an inspection. Asking it again would not help, so this is no routing error.
+// errNoInspection says that a node does not know an inspection. Calling it again would not help, so this is no routing error.
 var errNoInspection = errors.New("the node is of a release without this call")
 
-// eachShard calls f with each shard. One that was closed meanwhile has told f nothing, which is an error unless its base was dropped.
+// eachShard calls f with each shard. A shard that was closed meanwhile has looked empty to f, which is an error unless its base was
+// dropped.
 func (in inspected) eachShard(f func(*engine.Shard)) error {
 	for _, g := range in.groups {
 		s := g.sm.Shard(in.schema.Base)

@@ -8,6 +8,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// Which of some contacts exist, and the helpers by which inspections visit contacts by their ids.
+
 // knownCall is an inspection that nodes of earlier releases lack.
 const knownCall = "known contacts"
 
@@ -28,6 +30,7 @@ func (in inspected) eachContact(ids []string, f func(i int, view *storage.View, 
 
 // eachID calls f for the index of each id that belongs to a shard of the fragment, under the read latch of that shard.
 func (in inspected) eachID(ids []string, f func(i int, view *storage.View)) error {
+	// The ids are sorted by group first, so that each latch is taken once.
 	var byGroup [schema.Groups][]int
 	for i, id := range ids {
 		home := groupOfContact([]byte(id), in.schema)
@@ -64,6 +67,7 @@ func (n *Node) Known(ctx context.Context, sch *schema.Schema, ids []string) ([]b
 			_, known[i], err = n.Contact(ctx, sch, ids[i], n.Clock(sch), 0)
 		}
 	}
+	// Each fragment answers for all ids, and only one of them can know a contact.
 	for _, fragment := range fragments {
 		for i := range min(len(fragment), len(known)) {
 			known[i] = known[i] || fragment[i]

@@ -17,24 +17,25 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The leader of a data group keeps the housekeeping of its shards going (upkeep). The catalog's leader finishes what the leader before
-// it, or a stop, left half done: it takes back changes of types, and brings the shards to the catalog. It also delivers triggers and
-// places replicas.
+// What a node does while it leads a group. The leader of a data group runs the maintenance of its shards (maintenance.go). The leader
+// of the catalog delivers triggers, places replicas, and repairs what its predecessor or a crash has left half done: it rolls back
+// changes of types, drops abandoned segments, and brings all shards up to the catalog.
 
 const (
 	// pendingWorkEvery is how often the catalog's leader of a cluster looks for what another node's failure left half done.
 	pendingWorkEvery = time.Minute
 	// pendingWorkRetry is how soon it tries again what it knows to be undone.
 	pendingWorkRetry = time.Second
-	// buildingTime is how long another node may be filling a segment or a list before it is taken for cut off.
+	// buildingTime is how long another node may be filling a segment or a list before it is taken for abandoned.
 	buildingTime = 24 * time.Hour
 )
 
-// lead does what the leader of a group has to (replica.Config.Lead).
+// lead is replica.Config.Lead: it is called when the node begins to lead a group, and term ends when it stops.
 func (n *Node) lead(term context.Context, id groupID) {
 	ctx, cancel := context.WithCancel(n.running)
 	defer cancel()
 	defer context.AfterFunc(term, cancel)()
+	// A replica may win its election while Open is still setting the node's fields.
 	select {
 	case <-n.opened:
 	case <-ctx.Done():
@@ -69,14 +70,17 @@ func (n *Node) leadCatalog(ctx context.Context) {
 		loops.Go(func() { n.member.Reconcile(ctx) })
 	}
 	if n.marker.InCluster() {
+		// The previous leader may have failed between the catalog and the groups, so the first pass runs at once.
 		n.schemas.lagging.Store(true)
 		loops.Go(func() { n.restorer.Lead(ctx) })
 	} else {
+		// Open waits for this result, so that a node that is alone serves nothing half done.
 		select {
 		case n.tookCatalog <- n.startAlone(ctx):
 		default: // it has led the group before
 		}
 	}
+	// A pass runs soon after a known failure. In a cluster it also runs now and then, for the failures of other nodes.
 	for last := time.Now(); ctx.Err() == nil; _ = n.sleep(ctx, pendingWorkRetry) {
 		if !n.schemas.lagging.Swap(false) && (!n.marker.InCluster() || time.Since(last) < pendingWorkEvery) {
 			continue
@@ -91,11 +95,13 @@ func (n *Node) leadCatalog(ctx context.Context) {
 
 // startAlone is the first work of a node that is in no cluster. Its folder may have been in one: a backup, or a recovered node.
 func (n *Node) startAlone(ctx context.Context) error {
+	// The old cluster's placement names nodes that this one has nothing to do with.
 	if n.cat.Placement() != nil {
 		if _, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpSetPlacement}); err != nil {
 			return err
 		}
 	}
+	// No other node could need the old version, so the upgrade is finished here unless the operator wants a way back.
 	version := n.marker.Version()
 	if !n.cfg.ManualFinalize {
 		version = n.newestVersion()
@@ -106,8 +112,10 @@ func (n *Node) startAlone(ctx context.Context) error {
 	return n.finishPendingWork(ctx, math.MaxInt64)
 }
 
-// finishPendingWork finishes what is half done. Segments and lists whose building began before an instant are dropped.
+// finishPendingWork completes or rolls back what is half done. It drops the segments and lists that are still being built and were
+// begun before abandonedBefore (ms).
 func (n *Node) finishPendingWork(ctx context.Context, abandonedBefore int64) error {
+	// Conversions are rolled back first: they block writes and every other change of their schema.
 	for _, s := range n.cat.Bases() {
 		if !s.Converting() {
 			continue
@@ -120,6 +128,7 @@ func (n *Node) finishPendingWork(ctx context.Context, abandonedBefore int64) err
 		n.cfg.Logger.Warn("segments or lists whose building was cut off could not be dropped; the next CREATE of their names does", "err", err)
 	}
 	n.delivery.SweepAllGuards(ctx)
+	// The groups come last, so that they get the schemas as the steps above have left them.
 	return errors.Join(forGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error {
 		if err := n.repairGroup(ctx, id); err != nil {
 			return fmt.Errorf("bring group %s to the catalog: %w", id, err)
@@ -138,10 +147,12 @@ func (n *Node) repairGroup(ctx context.Context, id groupID) error {
 	for _, s := range n.cat.Bases() {
 		version, held := versions[s.Base]
 		delete(versions, s.Base)
+		// A group without a shard needs the schema only for live segments. Otherwise its first write brings it.
 		if version < s.Version && (held || live.Any(s) && slices.Contains(groupsOfBase(s), id)) {
 			err = cmp.Or(err, n.repairBase(ctx, []groupID{id}, s.Base))
 		}
 	}
+	// What is left are shards of bases that the catalog no longer has.
 	for base := range versions {
 		if base < nextBase && err == nil {
 			_, err = n.everyGroup(ctx, []groupID{id}, writeRequest{Base: base}, &change.DropBase{})

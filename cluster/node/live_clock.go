@@ -15,6 +15,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// A contact can enter or leave a live segment by time alone, when an event drops out of a window. Replicas read no clock, so a shard's
+// time moves only with the stamps of its commands. When something is due and nobody writes, the leader proposes an empty command: a
+// tick. This file has the ticks and the other background loops of live segments.
+
 const (
 	// tickEvery is how often a leader looks for shards in which somebody enters or leaves by time alone. Each costs an entry of the log.
 	tickEvery = 200 * time.Millisecond
@@ -45,6 +49,7 @@ func (n *Node) CatchUpLive(ctx context.Context, sch *schema.Schema) error {
 }
 
 func (ls *liveSegments) catchUpLive(ctx context.Context, sch *schema.Schema, groups []groupID) error {
+	// The groups get the current definitions first, so that the ticks evaluate those.
 	if _, err := syncLiveCall.Call(ctx, ls.node.router, refOf(sch)); err != nil {
 		return err
 	}
@@ -65,7 +70,7 @@ func (ls *liveSegments) tickHere(ctx context.Context, g *dataGroup, base schema.
 	return none{}, err
 }
 
-// every calls f at an interval until upkeep stops.
+// every calls f at an interval until the node stops.
 func (u *maintenance) every(interval time.Duration, f func()) {
 	u.loops.Go(func() {
 		ticker := time.NewTicker(interval)
@@ -97,11 +102,13 @@ func (u *maintenance) startLiveLoops() {
 	u.every(tickEvery, func() { u.n.WarmLive(u.ctx) })
 }
 
-// tick proposes a tick to each shard that needs one and has none on its way, and returns those that are. One that fails is due again.
+// tick proposes a tick to each shard that needs one, and returns the ticks in flight. A shard whose tick in before has not ended gets
+// no second one. A tick that fails is still due the next time.
 func (u *maintenance) tick(before map[*live.Shard]*replica.Future) map[*live.Shard]*replica.Future {
 	pending := map[*live.Shard]*replica.Future{}
 	for _, g := range u.n.locals() {
 		for base, s := range g.sm.AllLive() {
+			// Followers prepare too, so that the command that moves the clock need not compile under the write latch.
 			s.Definitions().Prepare(replica.Now(u.n.cfg.Clock(), g.LastStamp()))
 			if f := before[s]; f != nil && !isDone(f) {
 				pending[s] = f
@@ -140,14 +147,14 @@ func (l *liveBases) of(cat *catalog.Catalog) []*schema.Schema {
 	return l.bases
 }
 
-// maintainsLive says whether this node should bring a base's live segments up to date now. To wait for a group without a leader would hold
-// up the changes of all schemas.
+// maintainsLive says whether this node should bring a base's live segments up to date now. It does not while a group has no leader,
+// since waiting for one would hold the lock that all schema changes need.
 func (ls *liveSegments) maintainsLive(sch *schema.Schema) bool {
 	return ls.node.meta.Leads() && live.Any(sch) && !slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return ls.node.leaderOf(id) == "" })
 }
 
-// followTables brings rows of look-ups and lists to the groups, and whatever else they have missed. What fails is a stall, and is
-// tried again.
+// followTables propagates changed look-ups and lists to the groups, and whatever else those have missed. A failure is recorded as a
+// stall, and tried again by the next call.
 func (u *maintenance) followTables() {
 	for _, sch := range u.live.of(u.n.cat) {
 		if u.n.live.maintainsLive(sch) {

@@ -20,6 +20,19 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// How the definitions of live segments get from the catalog into the data groups. Each shard derives its transitions from its own log
+// alone, so the log must carry all that a condition needs: the schema, the rows of look-ups and lists, and the boundaries of ranks
+// (live_boundary.go). Together these are the definitions. The catalog's leader propagates them:
+//
+//  1. Before a schema change commits, draft and compile its definitions. A failure refuses the change (prepareLive).
+//  2. After the commit, find out what each group has, unless that is known from this term (liveStateOf).
+//  3. If the new definitions look back at a segment's history, have the group copy that into its state (live_seed.go).
+//  4. Propose the difference between the group's definitions and the new ones (updateLive).
+//
+// A group refuses a difference from definitions that it does not have, so a late update of an earlier leader does no harm. A group
+// that misses an update is brought up to date by a background loop. Locks are taken in the order renewing, schemaChanger.ddl,
+// liveBase.mu.
+
 const (
 	syncLiveCall    catalogCall[schemaRef, none]                 = "sync-live"
 	refreshLiveCall catalogCall[schemaRef, none]                 = "refresh-live"
@@ -74,11 +87,11 @@ func (ls *liveSegments) serve() {
 
 // liveBase is what the catalog's leader has made of the live segments of a base.
 type liveBase struct {
-	mu          sync.Mutex // held while groups are told
-	term        uint64     // of the catalog's group: in another term another node may have told them
+	mu          sync.Mutex // held while definitions are propagated
+	term        uint64     // of the catalog's group: in another term another node may have updated the groups
 	definitions *live.Definitions
 	schema      *schema.Schema            // that they are of; nil if they were taken from a group
-	groupStates [schema.Groups]*liveState // what each group has; nil if it must be asked
+	groupStates [schema.Groups]*liveState // what each group has; nil if that is not known
 	// prepared are those of an edit that is on its way to the catalog.
 	prepared    *live.Definitions
 	preparedFor uint64 // the version that it makes
@@ -110,7 +123,7 @@ func liveStateHere(ctx context.Context, g *dataGroup, req liveStateRequest) (st 
 	return st, err
 }
 
-// liveStateOf asks a group what it has. known are definitions that it is likely to have.
+// liveStateOf returns the definitions that a group has. If they equal known, they are not sent over the network.
 func (ls *liveSegments) liveStateOf(ctx context.Context, id groupID, base schema.BaseID, known *live.Definitions) (*liveState, error) {
 	st, err := liveStateCall.Call(ctx, ls.node.router, id, liveStateRequest{base, known.Hash()})
 	if st.Hash == known.Hash() {
@@ -131,6 +144,7 @@ func (ls *liveSegments) lockLive(ctx context.Context, sch *schema.Schema) (*live
 	entry, _ := ls.bases.LoadOrStore(sch.Base, &liveBase{})
 	b := entry.(*liveBase)
 	b.mu.Lock()
+	// What this node remembers from an earlier term is void: another leader may have sent newer definitions.
 	if term := ls.node.meta.Term(); b.term != term {
 		st, err := ls.liveStateOf(ctx, groupsOfBase(sch)[0], sch.Base, b.definitions)
 		if err != nil {
@@ -155,6 +169,7 @@ func (ls *liveSegments) definitionsOf(ctx context.Context, sch *schema.Schema) (
 	return b.definitions, nil
 }
 
+// liveSource returns all that the definitions of a schema are drafted from.
 func (ls *liveSegments) liveSource(ctx context.Context, sch *schema.Schema) *live.Source {
 	n := ls.node
 	return &live.Source{
@@ -184,9 +199,11 @@ func (ls *liveSegments) prepareLive(ctx context.Context, next *schema.Schema) (d
 	pacer.Yield() // compiling takes a millisecond or two with a thousand segments
 	prepared.Prepare(src.Clock)
 	pacer.Yield()
+	// A condition that looks back at transitions which are gone could never be right, so it is refused now.
 	if err := ls.checkReaches(ctx, next, before, prepared); err != nil {
 		return nil, err
 	}
+	// The draft is kept for the propagation after the commit, which then need not find the boundaries again.
 	b, err := ls.lockLive(ctx, next)
 	if err != nil {
 		return nil, err
@@ -200,8 +217,8 @@ func (ls *liveSegments) prepareLive(ctx context.Context, next *schema.Schema) (d
 	}, nil
 }
 
-// propagateLive brings groups to a schema with live segments, to the rows that its tables have now, and to new boundaries if there are any.
-// The caller holds ddl.
+// propagateLive brings some groups to a schema with live segments, to the current rows of its look-ups and lists, and to renewed
+// boundaries if there are any. The caller holds schemaChanger.ddl.
 func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch *schema.Schema, req writeRequest, renewed *live.Renewal) (change.Result, error) {
 	ctx = context.WithoutCancel(ctx) // the next update is made from the outcome of this one
 	b, err := ls.lockLive(ctx, sch)
@@ -209,6 +226,7 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 		return change.Result{}, err
 	}
 	defer b.mu.Unlock()
+	// Definitions never go back to an older schema.
 	if b.schema != nil && b.schema.Version > sch.Version {
 		sch = b.schema
 	}
@@ -216,6 +234,7 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 	if err := ls.draft(ctx, b, sch, renewed); err != nil {
 		return change.Result{}, err
 	}
+	// Most groups have the previous definitions, so that difference is computed once.
 	usual := sync.OnceValue(func() [][]byte { return live.Update(before, b.definitions, sch) })
 	seeds := seedRequest{Base: sch.Base}
 	if renewed == nil {
@@ -224,6 +243,7 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 	slots := make(chan struct{}, max(1, ls.node.cfg.Workers-1)) // a core is left to writers
 	send := func(id groupID) (res change.Result, err error) {
 		st := b.groupStates[id]
+		// Until the update is acknowledged, the group's state is unknown.
 		b.groupStates[id] = nil
 		if st == nil {
 			st, err = ls.liveStateOf(ctx, id, sch.Base, before)
@@ -245,10 +265,10 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 	}
 	return inParallel(groups, func(id groupID) (change.Result, error) {
 		res, err := send(id)
-		// A group refuses an update if one of the leader before has arrived late. It is asked again what it has.
+		// A group refuses an update if one of the leader before has arrived late. Its state is read anew, once.
 		if err != nil && refusal(err).Code == diag.Internal {
 			res, err = send(id)
-			if err == nil && req.Converts { // who got the misfits is not known
+			if err == nil && req.Converts { // the first attempt may have found values that do not fit
 				err = catalog.ErrStale
 			}
 		}
@@ -256,7 +276,7 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 	})
 }
 
-// updateLive proposes the pieces of an update, behind the history that it needs. A node that has lost the catalog's lead stops, for the next leader sends its own.
+// updateLive proposes the pieces of an update to one group, after the history that the update needs.
 func (ls *liveSegments) updateLive(ctx context.Context, id groupID, sch *schema.Schema, req writeRequest, seeds seedRequest, pieces [][]byte) (res change.Result, err error) {
 	n := ls.node
 	if len(seeds.Reaches) > 0 {
@@ -265,9 +285,11 @@ func (ls *liveSegments) updateLive(ctx context.Context, id groupID, sch *schema.
 		}
 	}
 	for i, piece := range pieces {
+		// The last piece puts the update into effect, so it carries the operation that has caused it.
 		if i == len(pieces)-1 {
 			piece = live.Under(ls.operationOf(ctx, sch), piece)
 		}
+		// A deposed leader stops here. Its successor sends an update of its own.
 		if !n.leads(n.meta) {
 			return res, replica.ErrOutcomeUnknown
 		}
@@ -287,6 +309,7 @@ func (ls *liveSegments) draft(ctx context.Context, b *liveBase, sch *schema.Sche
 		ls.stalls.Note(ctx, sch, catalog.StalledRefresh, seg, err)
 		return nil
 	}
+	// Reuse what prepareLive has drafted, and draft again only if look-ups, lists or the cluster's version have changed since.
 	known := b.isOf(sch)
 	if !known && b.prepared != nil && b.preparedFor == sch.Version {
 		d, known = b.prepared, true
@@ -305,7 +328,7 @@ func (ls *liveSegments) draft(ctx context.Context, b *liveBase, sch *schema.Sche
 	return nil
 }
 
-// isCurrent says whether definitions that were made of a schema have all that can change without it.
+// isCurrent says whether definitions are up to date with all that can change without a new schema.
 func (ls *liveSegments) isCurrent(d *live.Definitions, sch *schema.Schema) bool {
 	return d.Follows(ls.node.Tables(sch)) && d.Derivation() == ls.derivation()
 }
@@ -325,10 +348,11 @@ func (ls *liveSegments) isPropagated(ctx context.Context, sch *schema.Schema) bo
 		!slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return !b.groupStates[id].has(sch, b.definitions) })
 }
 
-// syncLive is propagateLive outside of a change of the schema, which must be the one to bring its own steps to the groups.
+// syncLive is propagateLive outside of a schema change. It waits for a change that is under way, which must propagate its own steps.
 func (ls *liveSegments) syncLive(ctx context.Context, sch *schema.Schema, renewed *live.Renewal) error {
 	n := ls.node
 	sch = n.newest(sch)
+	// Writes and reads call this often. When nothing has changed, they need not wait for the lock.
 	if !live.Any(sch) || renewed == nil && ls.isPropagated(ctx, sch) {
 		return nil
 	}

@@ -15,10 +15,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// The states, lags and alarms of live segments and triggers, for SHOW, metrics and the cluster's status.
+
 // Stall says that the transitions of a live segment are not being recorded as they should.
 type Stall = stall.Stall
 
-// Stalls returns the live segments of a base that cannot go on, with those that read them. It asks no other node.
+// Stalls returns the live segments of a base that cannot go on, with those that read them. It calls no other node.
 func (n *Node) Stalls(sch *schema.Schema) map[schema.SegmentID]Stall {
 	return n.live.stalls.Stalls(sch)
 }
@@ -40,6 +42,7 @@ func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stal
 	if st.Oldest != 0 {
 		h.Lag = max(h.Lag, time.Duration(now-st.Oldest)*time.Millisecond)
 	}
+	// Each of the following overrides the one before: shortage of memory, a stall, and then a pause or failing requests.
 	if st.ShortOfMemory && !st.Failing {
 		h.Error = "memory is short, so new transitions stay on disk, and are not counted as waiting; none is lost"
 		h.ErrorAt = time.Time{}
@@ -61,8 +64,8 @@ func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stal
 // failingAlarmAfter is for how long a trigger retries before that raises an alarm.
 const failingAlarmAfter = 2 * time.Second
 
-// findLocalAlarms sets the alarms that only this node can know of, for its reports. It is given since when each trigger has failed, and
-// returns the same for now.
+// findLocalAlarms computes the alarms that only this node can know of, which its reports then carry to the others. before has, by
+// trigger, since when it has been failing. The result is the same for the next call.
 func (u *maintenance) findLocalAlarms(before map[uint64]time.Time) map[uint64]time.Time {
 	n := u.n
 	failing := map[uint64]time.Time{}
@@ -97,7 +100,7 @@ func triggerOfBase(t *catalog.Trigger, sch *schema.Schema) string {
 	return fmt.Sprintf("the trigger %s of the base %s", phrase.Name(t.Name), phrase.Name(sch.Name))
 }
 
-// alarms tells of the live segments and triggers that cannot go on. A trigger that a statement has paused is none of them.
+// alarms returns the alarms about live segments and triggers that cannot go on. A trigger that a user has paused raises none.
 func (ls *liveSegments) alarms() (alarms []string) {
 	n := ls.node
 	if !n.isOpen() {
@@ -155,7 +158,7 @@ func (n *Node) KeptFor(sch *schema.Schema) (oldest, complete time.Duration) {
 	return oldest, -1
 }
 
-// checkLive brings a base's definitions to its groups, and notes what stands in the way of its segments, but for their refreshes.
+// checkLive propagates a base's definitions, and records the stalls of all kinds but failed refreshes.
 func (ls *liveSegments) checkLive(ctx context.Context, sch *schema.Schema) {
 	err := ls.syncLive(ctx, sch, nil)
 	if err != nil {
@@ -170,11 +173,13 @@ func (ls *liveSegments) checkLive(ctx context.Context, sch *schema.Schema) {
 	if err != nil {
 		return
 	}
+	// A condition that could be bound yesterday may fail under today's clock.
 	now := ls.node.Clock(sch)
 	unbound := d.Unbound(now)
 	for seg, err := range unbound {
 		ls.stalls.Note(ctx, sch, catalog.StalledCondition, seg, err)
 	}
+	// End the stalls whose cause is gone.
 	for _, s := range ls.stalls.Recorded(sch) {
 		switch seg := d.Segment(s.Segment); {
 		case seg == nil || stall.ConditionOf(seg) != s.Condition:

@@ -9,6 +9,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// The lag of a base's live segments is the age of the oldest transition that is due by time and not recorded yet.
+
 const liveLagCall groupCall[schema.BaseID, time.Duration] = "live-lag"
 
 func (g *dataGroup) liveLag(wall int64, base schema.BaseID) time.Duration {

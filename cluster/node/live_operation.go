@@ -16,6 +16,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// A load or a merge takes many commands, and a contact may pass through states in between that were never meant. Triggers must not
+// fire for those. So the commands are marked as parts of one operation. Each shard holds the transitions of its parts back, and records
+// only the net change when the operation ends. A group ends an operation by itself when its client has gone silent.
+
 // operationIdle is after how long without a command an operation counts as given up, as by a client that was killed.
 const operationIdle = time.Minute
 
@@ -34,7 +38,7 @@ func WithOperation(ctx context.Context, op live.Operation) context.Context {
 	return context.WithValue(ctx, operationKey{}, op)
 }
 
-// derivation returns the version of how transitions are derived that all programs of the cluster know.
+// derivation returns the newest version of the rules for deriving transitions that all nodes of the cluster know.
 func (ls *liveSegments) derivation() int {
 	switch version := ls.node.cat.ClusterVersion(); {
 	case version < catalog.VersionOfCauses:
@@ -58,13 +62,14 @@ func (ls *liveSegments) operationOf(ctx context.Context, sch *schema.Schema) liv
 	return live.Operation{}
 }
 
-// asOneStep makes the commands of one write to a group parts of the context's operation, or of their own if they are several.
+// asOneStep marks the commands of one write to a group as parts of the context's operation. Without one, a write of several commands
+// becomes an operation of its own, which its last command ends.
 func (ls *liveSegments) asOneStep(ctx context.Context, sch *schema.Schema, commands []replica.Proposal, batch Batch) {
 	op := ls.operationOf(ctx, sch)
 	if op.ID == 0 && len(commands) > 1 && ls.node.HoldsTransitions(sch) {
 		op.ID = rand.Uint64() | 1
 		op.Ends = true
-		if batch.Producer != (Batch{}).Producer { // sent again, it goes on with the same one
+		if batch.Producer != (Batch{}).Producer { // a batch that is sent again must continue the same operation
 			op.ID = xxh3.HashSeed(batch.Producer[:], batch.Seq) | 1
 		}
 	}
@@ -113,6 +118,7 @@ func (n *Node) EndOperation(ctx context.Context, sch *schema.Schema, id uint64, 
 
 // endOperationHere writes nothing to a group that the operation has not reached.
 func endOperationHere(ctx context.Context, g *dataGroup, ref operationRef) (live.Moved, error) {
+	// A new leader may not have applied the operation's commands yet, and would take it for absent.
 	if err := g.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
@@ -136,14 +142,16 @@ type openOperation struct {
 	stamp int64
 }
 
-// endIdleOperations is given since when this node has led the shard of each open operation without a command of it, and returns the
-// same for now. It does not go by stamps: after a stop of the server, a load must have time to go on.
+// endIdleOperations ends the operations that have had no command for operationIdle. before has since when each has been idle, and the
+// result is the same for the next call. Idle time counts only while this node leads, not by stamps, so that a load has time to resume
+// after a restart.
 func (u *maintenance) endIdleOperations(before map[openOperation]time.Duration) map[openOperation]time.Duration {
 	idle := map[openOperation]time.Duration{}
 	now := u.n.cfg.Elapsed()
 	for _, g := range slices.DeleteFunc(slices.Clone(u.n.locals()), func(g *dataGroup) bool { return !g.Leads() }) {
 		for base, s := range g.sm.AllLive() {
 			for id, stamp := range s.Pending().Operations {
+				// The stamp is part of the key, so each new command starts the idle time anew.
 				open := openOperation{s, id, stamp}
 				switch since, known := before[open]; {
 				case !known:

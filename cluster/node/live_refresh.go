@@ -15,11 +15,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// renewBoundaries finds the boundaries of the segments for which due is true, and brings them to the groups. A segment for which that
-// fails keeps those that it has. Each goes by itself, because the writes of a group wait while all segments of an update are evaluated.
+// A refresh evaluates the ranks and other cross-contact parts of a live segment's condition anew, and sends the resulting boundaries
+// (live_boundary.go) to all groups. The catalog's leader runs it at the segment's REFRESH interval. A transition that depends on an
+// old boundary is unconfirmed: its shard holds it back until the next refresh, which is then run early.
+
+// renewBoundaries refreshes the segments for which due is true. A segment whose refresh fails keeps its old boundaries. Each segment
+// is an update of its own, because a group's writes wait while all segments of one update are evaluated.
 func (ls *liveSegments) renewBoundaries(ctx context.Context, sch *schema.Schema, due func(*schema.Segment) bool) error {
 	ls.renewing.Lock()
 	defer ls.renewing.Unlock()
+	// Boundaries belong to definitions, so the groups must have the current ones.
 	if err := ls.syncLive(ctx, sch, nil); err != nil {
 		return err
 	}
@@ -53,6 +58,7 @@ func (ls *liveSegments) renewBoundaries(ctx context.Context, sch *schema.Schema,
 	var renewed []*schema.Segment
 	var ids []schema.SegmentID
 	for i, seg := range segments {
+		// A failed search concerns this segment only. A failed update concerns the groups, and so ends the round for all.
 		r, err := d.Renew(seg, ls.liveSource(ctx, sch))
 		if err != nil {
 			errs = append(errs, note(segments[i:i+1], err))
@@ -63,11 +69,12 @@ func (ls *liveSegments) renewBoundaries(ctx context.Context, sch *schema.Schema,
 			ids = append(ids, seg.ID)
 		}
 	}
+	// The end of the round releases the transitions that waited for these segments.
 	return firstError(append(errs, note(renewed, send(live.EndRound(round, ids)))))
 }
 
-// unconfirmed returns what says whether transitions of a segment wait for new boundaries. The groups are asked at its first call; one
-// that does not answer could not take the boundaries either.
+// unconfirmed returns a function that says whether transitions of a segment wait for new boundaries. Its first call reads that from
+// the groups. A group that does not answer is ignored, since it could not take the boundaries either.
 func (ls *liveSegments) unconfirmed(ctx context.Context, sch *schema.Schema) func(schema.SegmentID) bool {
 	all := sync.OnceValue(func() []schema.SegmentID {
 		of := make([][]schema.SegmentID, sch.Options.Spread)
@@ -119,8 +126,9 @@ func (u *maintenance) refresh(before map[liveSegment]renewal) map[liveSegment]re
 			relative = append(relative, seg)
 			key := liveSegment{sch.Base, seg.ID}
 			last := cmp.Or(before[key], renewal{at: seg.Created})
-			due := now/seg.Refresh != last.at/seg.Refresh || u.n.live.stalls.RetriesRefresh(sch, seg.ID, now) ||
-				!last.failed && began >= last.rested && waiting(seg.ID)
+			intervalPassed := now/seg.Refresh != last.at/seg.Refresh
+			mayRenewEarly := !last.failed && began >= last.rested
+			due := intervalPassed || u.n.live.stalls.RetriesRefresh(sch, seg.ID, now) || mayRenewEarly && waiting(seg.ID)
 			renewed[key] = last
 			if due {
 				tried = append(tried, key)

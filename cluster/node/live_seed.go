@@ -13,7 +13,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// seedCall brings a group's shard the history that definitions are about to ask for.
+// A live segment may refer to the history of another, as in ENTERED x WITHIN 30d. How far back it looks is its reach. The feeds have
+// that history, but are not replicated state, and each replica may have dropped another part. So before such a definition takes effect,
+// the group's leader reads its feed and proposes the history as commands. This is called seeding.
+
+// seedCall brings a group's shard the history that definitions are about to need.
 const seedCall groupCall[seedRequest, none] = "seed-history"
 
 // seedableCall answers from which instant on a group has or can get the history of each reach.
@@ -48,10 +52,11 @@ func seedHere(ctx context.Context, g *dataGroup, req seedRequest) (none, error) 
 	return none{}, nil
 }
 
-// checkReaches refuses definitions that ask for more of a segment's history than those before, if that is no longer kept.
+// checkReaches refuses definitions that need more of a segment's history than those before, if that is no longer kept.
 func (ls *liveSegments) checkReaches(ctx context.Context, sch *schema.Schema, before, next *live.Definitions) error {
 	clock := ls.node.Clock(sch)
 	had := before.Reaches(clock)
+	// What the old definitions reached is in the shards already.
 	req := seedRequest{sch.Base, slices.DeleteFunc(next.Reaches(clock), func(r incremental.Reach) bool {
 		return slices.ContainsFunc(had, func(h incremental.Reach) bool {
 			return h.Segment == r.Segment && h.From <= r.From && h.WholeFrom <= r.WholeFrom
@@ -68,6 +73,7 @@ func (ls *liveSegments) checkReaches(ctx context.Context, sch *schema.Schema, be
 	for k := 0; k < len(req.Reaches) && err == nil; k++ {
 		r := req.Reaches[k]
 		kept := int64(math.MinInt64)
+		// The history is complete only from the latest instant that any group names.
 		for _, of := range since {
 			kept = max(kept, of[k])
 		}

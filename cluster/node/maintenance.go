@@ -9,12 +9,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// retentionEvery is how often shards of bases with KEEP are asked to forget what is past it, and shards that
-// got events to give back the room that these do not need.
+// Shards defer their expensive work: sweeping the events of deleted contacts, expiring events under KEEP, and compacting blocks. All
+// replicas must do it alike, so it goes through the log, as Maintain commands that the group's leader proposes.
+
+// retentionEvery is how often shards expire the events that are past KEEP, and compact the blocks that got new events.
 const retentionEvery = time.Minute
 
-// maintenance keeps the housekeeping of the shards going whose groups this node leads: it proposes Maintain, a bounded slice of work each,
-// until a shard says that nothing is left.
+// maintenance proposes Maintain commands, each a bounded slice of work, to the shards that this node leads until nothing is left. It
+// also owns the node's other background loops, so that Close can wait for them.
 type maintenance struct {
 	n      *Node
 	ctx    context.Context
@@ -23,7 +25,7 @@ type maintenance struct {
 
 	mu           sync.Mutex
 	due          map[shardRef]bool
-	imagesWanted bool // images are asked for
+	imagesWanted bool // a load has ended, and none has begun since
 	wake         chan struct{}
 
 	afterLoad *time.Timer // fires when they are to be written
@@ -50,7 +52,7 @@ func (u *maintenance) stop() {
 	u.loops.Wait()
 }
 
-// scheduleNow says that a shard has housekeeping to do.
+// scheduleNow has a shard maintained at once.
 func (u *maintenance) scheduleNow(g *dataGroup, base schema.BaseID) {
 	u.mu.Lock()
 	u.due[shardRef{g, base}] = true
@@ -61,7 +63,7 @@ func (u *maintenance) scheduleNow(g *dataGroup, base schema.BaseID) {
 	}
 }
 
-// scheduleLater says that a shard got events, whose blocks may be tidied at the next tick.
+// scheduleLater has a shard maintained in the next pass, at the latest after retentionEvery.
 func (u *maintenance) scheduleLater(g *dataGroup, base schema.BaseID) {
 	u.mu.Lock()
 	u.due[shardRef{g, base}] = true
@@ -71,7 +73,7 @@ func (u *maintenance) scheduleLater(g *dataGroup, base schema.BaseID) {
 // nextLoadWithin is how soon after one COPY of a script the next one begins. It would outdate the images of the first.
 const nextLoadWithin = 250 * time.Millisecond
 
-// requestImages asks for an image of every group whose log would take a while to replay, after nextLoadWithin.
+// requestImages has every group whose log would take a while to replay write an image, after nextLoadWithin.
 func (u *maintenance) requestImages() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -79,8 +81,8 @@ func (u *maintenance) requestImages() {
 	u.afterLoad.Reset(nextLoadWithin)
 }
 
-// cancelImages gives up the images that are not begun yet. The load that begins asks for them again, and if it never ends, the
-// groups write them by their own policy.
+// cancelImages cancels the images that are not begun yet. The load that begins requests them again when it ends. If it never does,
+// the groups write them by their own policy.
 func (u *maintenance) cancelImages() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -96,7 +98,7 @@ func (u *maintenance) wantsImages() bool {
 // longReplay is the replay time from which a group writes an image at the end of a load.
 const longReplay = 100 * time.Millisecond
 
-// writeRequestedImages writes the images that were asked for, one after the other.
+// writeRequestedImages writes the images that were requested, one after the other.
 func (u *maintenance) writeRequestedImages() {
 	if u.n.loadingPaced() { // beside live segments the groups write them by their own policy, at a pace that spares writers
 		return
@@ -121,6 +123,7 @@ func (u *maintenance) run() {
 		case <-ticker.C:
 			u.scheduleRetention()
 		case <-u.wake:
+			// After a load the shards are compacted first, so that the images have the compact form.
 		case <-u.afterLoad.C:
 			u.housekeep()
 			u.writeRequestedImages()
@@ -129,7 +132,7 @@ func (u *maintenance) run() {
 	}
 }
 
-// housekeep does what is due. What is refused stays due until the next tick.
+// housekeep maintains the shards that are due. One that fails stays due until the next pass.
 func (u *maintenance) housekeep() {
 	for _, t := range u.takeDue() {
 		s := t.group.sm.Shard(t.base)
@@ -152,7 +155,7 @@ func (u *maintenance) housekeep() {
 	}
 }
 
-// scheduleRetention marks the shards of all bases that forget events.
+// scheduleRetention schedules the shards of all bases that have KEEP.
 func (u *maintenance) scheduleRetention() {
 	for _, s := range u.n.cat.Bases() {
 		if !hasRetention(s) {
@@ -186,10 +189,11 @@ func (u *maintenance) takeDue() []shardRef {
 	return all
 }
 
-// maintain proposes slices of a shard's housekeeping until none is left. It reports how many.
+// maintain proposes slices of a shard's maintenance until none is left, and returns how many there were.
 func (n *Node) maintain(ctx context.Context, t shardRef) (int, error) {
 	for slices := 1; ; slices++ {
 		cmd := housekeeping(t.base, &change.Maintain{})
+		// Events expire by the command's stamp. The cap keeps a wall clock that has leapt ahead from deleting them early.
 		cmd.NotAfter = n.retention.now(n.cfg.Clock(), n.cfg.Elapsed())
 		res, err := settle(t.group.Propose(ctx, cmd))
 		if err != nil || !res.Pending {

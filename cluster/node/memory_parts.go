@@ -13,6 +13,8 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
+// The hint of an out-of-memory refusal, which says what the node's memory holds.
+
 // memoryPartsFor is how long a measurement of memoryParts is reused. Refusals come in storms, and it visits every shard.
 const memoryPartsFor = time.Second
 

@@ -98,7 +98,7 @@ type Node struct {
 	results           *cache.Store
 	pool              *engine.Pool
 	maintenance       *maintenance
-	groupsPerFragment int // tests ask the groups as if a node had so many of them; 0 is all
+	groupsPerFragment int // tests read as if a node had only so many groups; 0 is all
 	activeScans       activeScans
 	limiters          limiters
 
@@ -117,7 +117,7 @@ type Node struct {
 
 	pendingBytes atomic.Int64 // of commands that have no outcome yet
 
-	// Each part has one job and owns its state. It reaches the groups, and the other parts, through the node.
+	// Each part has one job and owns its state. Those in other packages reach the node through host.
 	schemas  schemaChanger
 	live     liveSegments
 	delivery *delivery.Manager
@@ -162,9 +162,11 @@ func Open(cfg Config) (*Node, error) {
 	n.pool = engine.NewTimedPool(n.cfg.Workers, n.cfg.Elapsed)
 	n.retention = newRetentionClock(n.cfg.Clock(), n.newestBefore(), n.cfg.Elapsed())
 	n.maintenance = startMaintenance(n)
+	// The first measurement comes before the first write, which is checked against it.
 	n.member.WatchCapacity()
 	// Calls of other nodes have arrived since open, and are refused until here: their handlers need the fields above.
 	close(n.opened)
+	// A member does not wait for leaders: its peers may be waiting for it to start.
 	if !n.marker.InCluster() {
 		if err := n.awaitLead(); err != nil {
 			return nil, errors.Join(err, n.Close(context.Background()))
@@ -181,11 +183,14 @@ func Open(cfg Config) (*Node, error) {
 	n.maintenance.every(sweepConditionsEvery, n.live.conditions.Sweep)
 	n.maintenance.loops.Go(n.maintenance.tidyFeeds) // the replay has kept more, for it did not know the triggers
 	n.maintenance.every(tidyFeedsEvery, n.maintenance.tidyFeeds)
+	// A tick before the restore is complete could record a transition of a contact that is about to be erased.
 	n.restorer.Afterwards(n.maintenance.startLiveLoops)
 	n.followCluster()
+	// Founding is an ordinary operation on the catalog, so it needs all of the above.
 	if err := n.member.FinishFounding(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
+	// Triggers start last, since what they send cannot be taken back.
 	if n.cfg.offline {
 		return n, nil
 	}
@@ -251,6 +256,7 @@ func (n *Node) open() error {
 	if err := n.openFolder(); err != nil {
 		return err
 	}
+	// Joining a cluster changes the marker, which says which replicas are to be opened.
 	if err := n.connect(); err != nil {
 		return err
 	}
@@ -261,11 +267,13 @@ func (n *Node) open() error {
 	if err := n.openGroups(); err != nil || n.marker.InCluster() {
 		return err
 	}
+	// Only a node that is alone can compare the two: a member's catalog may just lag behind its groups.
 	return n.checkCatalog(context.Background())
 }
 
 func (n *Node) openFolder() (err error) {
 	dir := n.cfg.Dir
+	// The lock comes first, so that no other process changes what is read next.
 	if dir != "" {
 		n.lock, err = datadir.Lock(dir)
 		if err != nil {
@@ -279,6 +287,7 @@ func (n *Node) openFolder() (err error) {
 	if dir == "" {
 		return nil
 	}
+	// The replicas are checked against these indexes as they open. A folder without any can only be checked for missing groups.
 	n.reachedBefore = datadir.ReadReached(dir)
 	if len(n.reachedBefore) == 0 && !n.cfg.Recover && !n.marker.InCluster() {
 		if err := datadir.MissingGroup(dir); err != nil {
@@ -322,7 +331,7 @@ func (n *Node) Notes() []string {
 	return notes
 }
 
-// losses are what a start with Config.Recover could not bring back.
+// losses lists, for the operator, what a start with Config.Recover could not bring back.
 type losses struct {
 	mu  sync.Mutex
 	all []string
@@ -351,11 +360,12 @@ func (n *Node) Close(ctx context.Context) error {
 	if n.maintenance != nil {
 		n.maintenance.stop()
 	}
+	// The probes have ended, so the record is final.
 	n.member.SaveWitnessed()
 	if n.pool != nil {
 		n.pool.Close()
 	}
-	// Images come after housekeeping has stopped, so that it writes nothing behind them for the next start to replay.
+	// Images come after maintenance has stopped, so that it writes nothing after them for the next start to replay.
 	if n.cfg.Dir != "" {
 		n.WriteImages(ctx)
 	}

@@ -5,6 +5,8 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
+// Back-pressure on writes: a node refuses new batches while too many of its earlier ones wait to be replicated.
+
 // maxPendingBytes bounds the commands of this node that wait for their groups.
 const maxPendingBytes = 64 << 20
 
@@ -15,7 +17,7 @@ func payloadBytes(commands []replica.Proposal) (size int64) {
 	return size
 }
 
-// AdmitRows refuses a new batch while the groups of a cluster do not keep up. It is asked before any of the batch is written.
+// AdmitRows refuses a new batch while the groups of a cluster do not keep up. It is called before any of the batch is written.
 func (n *Node) AdmitRows() error {
 	if n.pendingBytes.Load() < maxPendingBytes || n.network == nil {
 		return n.limiters.writes.Admit(writesPerWorker * n.cfg.Workers)

@@ -13,6 +13,10 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 )
 
+// The placement is the catalog's table of which node holds which replica. The catalog's leader edits it and changes the members of
+// the Raft groups (internal/membership). Every node follows it for itself, by opening the replicas that it has gained and deleting
+// those that it has lost. The marker, a small file in the data folder, records which replicas the folder holds.
+
 const (
 	// followPlacementEvery is how often a node looks for a new placement in its catalog.
 	followPlacementEvery = 50 * time.Millisecond
@@ -20,8 +24,8 @@ const (
 	placementRetry = time.Second
 )
 
-// followPlacement opens and deletes this node's replicas if the placement is newer than a revision, and returns the one that it has
-// followed.
+// followPlacement applies the placement if it differs from the revision that was applied last, or if the folder's format must be
+// raised. It returns the revision that is applied now.
 func (n *Node) followPlacement(ctx context.Context, applied uint64) uint64 {
 	if t := n.cat.Placement(); t == nil || t.Revision == applied && n.marker.Version() >= n.cat.ClusterVersion() {
 		return applied
@@ -36,6 +40,7 @@ func (n *Node) followPlacement(ctx context.Context, applied uint64) uint64 {
 		_ = n.sleep(ctx, placementRetry)
 		return applied
 	}
+	// The reconciler waits for the report that the new replicas are open.
 	n.member.RefreshLeaders()
 	return t.Revision
 }
@@ -46,6 +51,7 @@ func (n *Node) applyPlacement(t *placement.Table) error {
 	want := datadir.ReplicasOn(t, n.id)
 	want[metaGroup] = n.id
 	before := n.locals()
+	// The log indexes are recorded in the directories of the replicas, so the recording starts anew when those change.
 	defer func() {
 		if !slices.Equal(before, n.locals()) {
 			_ = n.stopReached() // some of its files are gone
@@ -79,6 +85,7 @@ func (n *Node) applyPlacement(t *placement.Table) error {
 	if err != nil {
 		return err
 	}
+	// 4. The new replicas open empty, and get their state from their leaders. A damaged one waits to be replaced under a new id.
 	return forGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error {
 		if _, damaged := n.damaged.Load(id); damaged || want[id] == "" || n.local(id) != nil {
 			return nil
@@ -87,13 +94,14 @@ func (n *Node) applyPlacement(t *placement.Table) error {
 	})
 }
 
-// deleteUnnamed deletes what the node has of a group of which the marker names no replica, or keeps it aside.
+// deleteUnnamed closes and deletes the node's replica of a group, if the marker names none.
 func (n *Node) deleteUnnamed(_ int, id groupID) error {
 	if n.replicaID(id) != "" {
 		return nil
 	}
 	n.damaged.Delete(id)
 	if g := n.data[id].Swap(nil); g != nil {
+		// A diverged replica may be the only one with some acknowledged writes. The note makes Discard keep its files.
 		if errors.Is(g.Err(), replica.ErrDiverged) {
 			n.member.NoteDiffered(id)
 		}

@@ -13,9 +13,9 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// A node that forwards a command sends it again if the leader fails before it answers. The command takes effect once, because it has a
-// producer: the client's, or else a session of this node. The new leader answers with the result that it had when it applied the first
-// copy as a follower.
+// Exactly-once writes between nodes. A coordinator sends a command again if the leader fails before it answers. Each command has a
+// producer, which is an id with a sequence number, and a group skips a number that it has seen. The producer is the client's, or else
+// a session of this node. The new leader answers a duplicate with the result that it got when it applied the first copy as a follower.
 
 // producerSession numbers commands. One write uses it at a time, so its numbers arrive in order.
 type producerSession struct {
@@ -66,8 +66,8 @@ func (n *Node) releaseSession(id groupID, s *producerSession) {
 	p.idle = append(p.idle, s)
 }
 
-// retryWrite is retry for a write. attempt is told whether an earlier one may have taken effect, and so is the user if none succeeds.
-// unknown says that of an attempt before this call.
+// retryWrite is rpc.Router.Retry for a write. attempt learns whether an earlier one may have taken effect, and so does the user if none
+// succeeds. unknown says that of an attempt before this call.
 func (n *Node) retryWrite(ctx context.Context, id groupID, unknown bool, attempt func(again bool) error) error {
 	err := n.router.Retry(ctx, id, func() error {
 		err := attempt(unknown)
@@ -81,6 +81,7 @@ func (n *Node) retryWrite(ctx context.Context, id groupID, unknown bool, attempt
 	if refused.Code == diag.Unavailable {
 		telemetry.Blame(ctx, id.String())
 	}
+	// The last attempt wrote nothing, but an earlier one may have. The user must not take the write for failed.
 	if unknown && refused.Code == diag.Unavailable {
 		return diag.New(diag.Unavailable, diag.Span{}, "it is not known whether the write took effect: %v", err).
 			WithHint(rpc.SendAgainHint).Because(diag.OutcomeUnknown)

@@ -18,7 +18,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// explainClosed says of a statement whose shards or replicas were closed under it what that means to its user.
+// The coordinator's side of a query: the entry points, and the merging of what the fragments return. read_task.go has the steps.
+
+// explainClosed rewords, for the user, the error of a statement whose shards or replicas were closed while it ran.
 func explainClosed(err error) error {
 	switch {
 	case errors.Is(err, engine.ErrShardClosed):
@@ -29,8 +31,7 @@ func explainClosed(err error) error {
 	return err
 }
 
-// targetGroups returns the groups that a plan must ask, in order: those that hold the contacts that the plan names, if it does,
-// else all of the base.
+// targetGroups returns the groups that a plan must read, in order: those of the contacts that it names, or else all of the base.
 func targetGroups(q *plan.Query, sch *schema.Schema) []groupID {
 	ids, ok := q.Asks()
 	if !ok {
@@ -48,6 +49,7 @@ func (n *Node) Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (ui
 // Select hands the rows of a plan to emit, from the calling goroutine. A record is valid during the call.
 func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) (err error) {
 	q, emit = answer.Skipping(q, emit)
+	// Events that are grouped by their contact can be answered as sorted rows of contacts, without a hash table.
 	if rows := groupby.PerContact(q, sch); rows != nil {
 		begun := false
 		_, err = n.gather(ctx, newTask(ctx, opRanked, rows, sch), func(rec arrow.Record) error {
@@ -59,6 +61,7 @@ func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, em
 			return err
 		}
 	}
+	// These three need all fragments to have ended before the first row is known.
 	switch {
 	case q.Affinity != nil:
 		_, err = n.gather(ctx, newTask(ctx, opAffinity, q, sch), emit)
@@ -70,6 +73,7 @@ func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, em
 		_, err = n.gather(ctx, newTask(ctx, opRanked, q, sch), emit)
 		return err
 	}
+	// Plain rows are streamed, one group after the other.
 	r, err := n.begin(ctx, newTask(ctx, opRows, q, sch))
 	if err != nil {
 		return err
@@ -81,7 +85,7 @@ func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, em
 	return r.rows(ctx, emit, func() error { return nil })
 }
 
-// Groups calls use with the states of a grouped plan's totals, for a caller who wants more of them than the answer has. use is
+// Groups calls use with the states of a grouped plan's aggregates, for a caller who needs more of them than the answer has. use is
 // called again if the statement begins anew, and must not keep the table.
 func (n *Node) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, use func(*aggregate.Table) error) error {
 	t := newTask(ctx, opGroups, q, sch)
@@ -90,8 +94,8 @@ func (n *Node) Groups(ctx context.Context, q *plan.Query, sch *schema.Schema, us
 	return err
 }
 
-// gather has all fragments evaluate a task at once, and joins what they answer. Nothing goes to emit before all have answered, so
-// it can begin anew whenever a replica goes away, or a node refuses it memory.
+// gather has all fragments evaluate a task at once, and merges their results. Nothing goes to emit before all have answered, so it
+// can begin anew whenever a replica goes away or a node refuses it memory.
 func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) error) (partial, error) {
 	n.openReservation(ctx, t)
 	defer t.memory.ReleaseAll()
@@ -119,6 +123,7 @@ func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) erro
 	if admitted && admission.IsRefusal(err) { // it waits without memory and without a place in the queue
 		err = n.limiters.memory.Retry(ctx, t.schema.Base, err, attempt)
 	}
+	// From here on the statement cannot begin anew.
 	if err == nil && emit != nil {
 		err = j.finish()
 	}
@@ -144,7 +149,7 @@ func (n *Node) evaluateFragments(ctx context.Context, t *task, j *resultMerger) 
 	})
 }
 
-// resultMerger makes one answer of those of the fragments.
+// resultMerger merges the results of all fragments into one answer.
 type resultMerger struct {
 	op      readOp
 	query   *plan.Query
@@ -177,6 +182,7 @@ func (j *resultMerger) groupMerger() *answer.GroupMerger {
 	return j.groups
 }
 
+// add takes a record of a group. Fragments call it concurrently.
 func (j *resultMerger) add(id groupID, rec arrow.Record) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -193,6 +199,7 @@ func (j *resultMerger) add(id groupID, rec arrow.Record) error {
 	return j.ranked.Add(int(id), rec)
 }
 
+// join takes what a fragment has returned beside its records.
 func (j *resultMerger) join(p partial) error {
 	j.total.rows += p.rows
 	if p.overall != nil {

@@ -21,9 +21,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A plan is read in three steps. Each fragment of its groups is opened, on this node (fragment_local.go) or on another (fragment_remote.go,
-// fragment_serve.go), and confirms that its replicas are fresh enough. The fragments then find the plan's relatives together. Then they
-// answer: all at once (gather), or group by group (reading.turn).
+// The node that receives a query coordinates it. It divides the groups into fragments, one for each node that is to read some of them
+// (fragment.go). A fragment is local (fragment_local.go), or remote (fragment_remote.go and fragment_serve.go). All go through
+// three steps:
+//
+//  1. confirm: wait until the replicas are as fresh as the request demands (freshness.go).
+//  2. resolve: evaluate the plan's relatives, if it has any. A relative is a subexpression that depends on other contacts, such as a
+//     rank or an average. The fragments pin their shards and exchange partial results through the coordinator.
+//  3. Produce the answer. Counts, groups and sorted rows are evaluated by all fragments at once, and merged (Node.gather). Plain rows
+//     and the rows of UPDATE and DELETE are scanned group by group (openRead.scanGroup).
+//
+// A read is repeated after a routing error, but only as long as it has neither sent nor written a row.
 
 // readOp is what a fragment does with a plan. The numbers travel between nodes.
 type readOp uint8
@@ -42,7 +50,7 @@ const (
 	opEnd
 )
 
-// sequential says whether the groups answer one after the other.
+// sequential says whether the groups are scanned one after the other.
 func (op readOp) sequential() bool { return op == opRows || op == opRewrite || op == opRemovals }
 
 // task is a plan with what is to be done with it.
@@ -72,7 +80,7 @@ func (t *task) relative() bool {
 	return len(t.query.Relatives) > 0 || t.op == opBoundaries || t.op == opAffinity
 }
 
-// openFragment is a fragment that is open. Its methods are called in the order in which they stand; of evaluate and turn the task's readOp
+// openFragment is a fragment that is open. Its methods are called in the order in which they stand; of evaluate and scanGroup the task's readOp
 // selects one.
 type openFragment interface {
 	// confirm returns once the replicas are as fresh as the task demands.
@@ -96,7 +104,7 @@ type partial struct {
 	boundaries  []byte
 }
 
-// output is some of what a group answers in its turn.
+// output is one batch of the scan of a group: rows, or for opRemovals the events to delete.
 type output struct {
 	record  arrow.Record
 	removal *change.DeleteEvents
@@ -110,9 +118,10 @@ type openRead struct {
 	opened    []openFragment // of each fragment
 }
 
-// read opens the fragments of a task and calls use, which must see that the reading is closed. Both are repeated while misrouted.
+// read opens the fragments of a task and calls use, which must see that the openRead is closed. Both are repeated after a routing error.
 func (n *Node) read(ctx context.Context, t *task, use func(*openRead) error) error {
 	ids := t.targets
+	// A rank needs all contacts, even if the answer is about a few.
 	if t.relative() {
 		ids = groupsOfBase(t.schema)
 	}
@@ -132,7 +141,7 @@ func (n *Node) read(ctx context.Context, t *task, use func(*openRead) error) err
 	})
 }
 
-// begin opens a task whose groups answer in turn. The caller closes the reading.
+// begin opens a task whose groups are scanned one after the other. The caller closes the openRead.
 func (n *Node) begin(ctx context.Context, t *task) (opened *openRead, err error) {
 	if t.relative() || t.op == opRows {
 		n.openReservation(ctx, t)
@@ -151,6 +160,7 @@ func (r *openRead) open(ctx context.Context) error {
 			r.opened = append(r.opened, &localFragment{task: r.task, n: r.n, of: s.of, first: i == 0, alone: len(r.fragments) == 1})
 			continue
 		}
+		// The plan is encoded once for all remote fragments.
 		if encode == nil {
 			encode = sync.OnceValues(func() (wire.Encoded, error) { return wire.Encode(r.query, false) })
 		}
@@ -161,6 +171,7 @@ func (r *openRead) open(ctx context.Context) error {
 		reached[i], err = r.opened[i].confirm(ctx)
 		return err
 	})
+	// A clock that is too early must end the statement here, before any row is sent or changed.
 	if err == nil {
 		err = r.n.noteProgress(ctx, reached)
 	}
@@ -175,7 +186,7 @@ func (r *openRead) close() {
 	for _, p := range r.opened {
 		p.close()
 	}
-	if r.op.sequential() { // the answers of others outlive their reading: see gather
+	if r.op.sequential() { // gather still needs its memory after the fragments are closed
 		r.memory.ReleaseAll()
 	}
 }
@@ -185,8 +196,9 @@ func (r *openRead) fragmentOf(id groupID) int {
 	return slices.IndexFunc(r.fragments, func(s fragment) bool { return slices.Contains(s.of, id) })
 }
 
-// scanGroup hands a group's answer to use. If its replica has gone before the first output, another is asked: a long statement outlives
-// moves of the groups that it has not come to. Relatives hold for their pins only, which a move leaves alone.
+// scanGroup hands the output of one group to use. If the group's replica has gone before its first output, another replica is read,
+// so a long statement survives the move of a group that it has not reached yet. A task with relatives cannot change replicas, because
+// those hold only for its pins. A move leaves pins alone.
 func (r *openRead) scanGroup(ctx context.Context, id groupID, limit int64, use func(output) error) error {
 	began := false
 	take := func(from *openRead) error {
@@ -195,6 +207,7 @@ func (r *openRead) scanGroup(ctx context.Context, id groupID, limit int64, use f
 			began = true
 			return use(p)
 		})
+		// Another replica would repeat rows or have other ranks. This error is no routing error, so nothing retries.
 		if misrouted(err) && r.n.network != nil && (began || r.relative()) {
 			telemetry.Blame(ctx, id.String())
 			return diag.New(diag.Unavailable, diag.Span{}, "the node %s was lost while it answered for the group %s: %v", r.n.member.NameOf(from.fragments[i].node), id, err).
@@ -205,6 +218,7 @@ func (r *openRead) scanGroup(ctx context.Context, id groupID, limit int64, use f
 	if err := take(r); !misrouted(err) || r.n.network == nil {
 		return explainClosed(err)
 	}
+	// Open the one group anew, wherever it is now.
 	single := *r.task
 	single.targets = []groupID{id}
 	return r.n.read(ctx, &single, func(again *openRead) error {

@@ -12,12 +12,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// DeleteEvents removes the events that satisfy a plan over an event type, as each group held them when its
-// turn came, and returns when the removal is durable. After an error what it had removed by then is removed;
-// sending the statement again removes the rest. It is one step for each contact.
+// DeleteEvents removes the events that satisfy a plan over an event type, as each group holds them when the scan reaches it. It returns
+// when the removal is durable. It is not atomic: after an error what was removed stays removed, and sending the statement again
+// removes the rest. Live segments see one change for each contact.
 //
-// It runs on the caller's goroutine, one group after the other: it waits for the log, which would keep a
-// worker from other statements.
+// It runs on the caller's goroutine, one group after the other, because it waits for the log, which would block a worker.
 func (n *Node) DeleteEvents(ctx context.Context, q *plan.Query, sch *schema.Schema) (total Written, err error) {
 	// A write that was begun is waited for, so that what is said to be removed is removed, and nothing else.
 	writing := context.WithoutCancel(ctx)
@@ -43,6 +42,7 @@ func (n *Node) DeleteEvents(ctx context.Context, q *plan.Query, sch *schema.Sche
 			break
 		}
 	}
+	// The step ends after an error too, so that the transitions of what was removed are recorded.
 	_, unended := step.End(ctx)
 	return total, cmp.Or(err, unended)
 }

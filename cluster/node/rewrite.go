@@ -16,16 +16,18 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// UPDATE and DELETE of contacts by a condition, and the members of static segments. Such a statement reads the matching rows from a
+// pinned snapshot of each shard, and writes its changes like any client. So the log has values, and never a condition.
+
 // Batches of Rewrite, as those of a load: each becomes about a dozen commands of one group.
 const (
 	rewriteRows   = 8192
 	rewriteAtOnce = 4 // groups of this node
 )
 
-// Rewrite changes the contacts that satisfy a plan, as each group held them when it was asked: part makes a
-// change of a batch of the plan's rows, which it must not keep, though the change may alias it; nil changes nothing. No latch is held
-// meanwhile, each group is read through a pin. A row that the shard rejects stays as it is and is counted. It is
-// not atomic: after an error, or if ctx ends, what Written says is changed, exactly.
+// Rewrite changes the contacts that satisfy a plan, as each group holds them when the scan reaches it. part turns a batch of the plan's
+// rows, which it must not keep, into a change; nil changes nothing. No latch is held meanwhile. A row that the shard rejects stays as
+// it is, and is counted. Rewrite is not atomic: after an error, or if ctx ends, Written says exactly what was changed.
 func (n *Node) Rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (Written, error) {
 	return n.rewrite(ctx, q, sch, func(rec arrow.Record) (change.Part, error) {
 		p, err := part(rec)
@@ -55,6 +57,7 @@ func (n *Node) rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, p
 	results := make([]Written, schema.Groups)
 	errs := make([]error, schema.Groups)
 	var wg sync.WaitGroup
+	// Each fragment has a queue of its groups, and a few goroutines that work it off. The first error stops all of them.
 	for _, s := range r.fragments {
 		queue := make(chan groupID, len(s.of))
 		for _, id := range s.of {
@@ -86,7 +89,8 @@ func (n *Node) rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, p
 	return sum(results), rootCause(errs)
 }
 
-// rootCause returns the error that was the first: those of groups that were ended for its sake say only that.
+// rootCause picks the error to report of several. An unknown outcome comes first. Otherwise it is one that is no cancellation, since
+// the other goroutines were only cancelled because of it.
 func rootCause(errs []error) error {
 	first := firstError(errs)
 	if rpc.IsOutcomeUnknown(first) {
@@ -134,6 +138,7 @@ func (n *Node) rewriteBatch(ctx context.Context, id groupID, sch *schema.Schema,
 		return Written{}, err
 	}
 	w, err := n.writeGroup(ctx, id, sch, &change.Change{Parts: []change.Part{p}}, Batch{})
+	// A statement may reject millions of rows, so each batch keeps one as an example.
 	if n := len(w.Rejected); n > 0 {
 		w.Refused = uint64(n)
 		w.Rejected = w.Rejected[:1]

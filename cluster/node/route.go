@@ -16,6 +16,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// The node's side of calls between nodes (internal/rpc): the registration of all handlers, and waiting for the catalog to be current.
+
 // Short names for what nearly every file uses of the package rpc.
 type (
 	nodeCall[Q, A any]    = rpc.NodeCall[Q, A]

@@ -9,7 +9,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The reads of this file take many contacts by their ids, with one question to each fragment. They need catalog.VersionOfSources.
+// The reads of this file take many contacts by their ids, with one call to each node. They need catalog.VersionOfSources.
 
 // Scalar is a TEXT in S, or an INT or a TIMESTAMP in I. Null is the zero value.
 type Scalar struct {
@@ -22,7 +22,7 @@ type scalarsRequest struct {
 	Attrs []schema.AttrID
 }
 
-// foundScalars has the values of the contacts at some indexes of the question, one contact after another.
+// foundScalars has the values of the contacts at some indexes of the request, one contact after another.
 type foundScalars struct {
 	Indexes []int
 	Values  []Scalar

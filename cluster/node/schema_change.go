@@ -16,8 +16,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Any node edits a schema. The catalog's leader commits the edits one at a time and tells the groups, so that the steps of two
-// changes never mix. If it fails in between, the next leader tells them (lead.go).
+// A schema change takes these steps:
+//
+//  1. Any node edits its copy of the newest schema, and sends the resulting command to the catalog's leader (Node.ChangeSchema).
+//  2. The leader takes one change at a time. It refuses one that was made from an older version, and the node then edits again.
+//  3. It prepares the live segments under the new schema, which may refuse the change (live_define.go).
+//  4. It commits the command in the catalog. From here on the change stands.
+//  5. It propagates the schema to the groups, if data must be dropped or the base has live segments. Other changes reach a group with
+//     the first write that needs them.
+//
+// If the leader fails between steps 4 and 5, the next one propagates the schema (lead.go). A command keeps its producer through all
+// retries, so it takes effect once. A change of types takes two such changes (schema_convert.go).
 
 const (
 	changeSchemaCall catalogCall[schemaChange, schemaChanged]  = "change-schema"
@@ -84,6 +93,7 @@ func (sc *schemaChanger) changeBy(ctx context.Context, now *schema.Schema, cmd *
 // requestChange has the catalog's leader carry out a change, exactly once.
 func (sc *schemaChanger) requestChange(ctx context.Context, req schemaChange) (*schema.Schema, error) {
 	var a schemaChanged
+	// Every attempt after the first may find its own change committed by an earlier leader.
 	err := sc.node.onceInCatalog(ctx, func(producer command.Producer) (err error) {
 		req.Command.Producer = producer
 		a, err = changeSchemaCall.CallOnce(ctx, sc.node.router, req)
@@ -103,6 +113,7 @@ func (sc *schemaChanger) changeSchemaHere(ctx context.Context, req schemaChange)
 	if err != nil {
 		return a, err
 	}
+	// What an earlier operation has changed must reach the groups under that operation, not under this one.
 	sc.node.live.propagateEarlier(ctx, now.Base, req.Operation)
 	switch {
 	case now.Version != req.From.Version:
@@ -115,13 +126,14 @@ func (sc *schemaChanger) changeSchemaHere(ctx context.Context, req schemaChange)
 	return a, err
 }
 
-// finishEarlier answers a change that was not made from the newest schema: ErrStale, unless an earlier leader has committed it.
-// Only the log knows that, for a replica that began from an image has no recent results. It takes the command for a duplicate or
-// refuses it.
+// finishEarlier handles a change that was not made from the newest schema. That is ErrStale, unless the change is a retry and an earlier
+// leader has committed it, in which case its propagation is finished here.
 func (sc *schemaChanger) finishEarlier(ctx context.Context, now *schema.Schema, req schemaChange) (*schema.Schema, error) {
 	if !req.Again || req.Command.Payload == nil || now.Version < req.From.Version {
 		return nil, catalog.ErrStale
 	}
+	// Only the log can tell the two apart, since a replica that began from an image has no recent results. Proposing the command
+	// again is safe: it is either a duplicate or refused.
 	res, err := sc.node.meta.Propose(ctx, req.Command)
 	if err != nil || !res.Duplicate {
 		return nil, cmp.Or[error](err, catalog.ErrStale)
@@ -131,7 +143,7 @@ func (sc *schemaChanger) finishEarlier(ctx context.Context, now *schema.Schema, 
 	return cmp.Or(earlier.Schema, now), explainCommitted(err)
 }
 
-// replace is commitChange for an edit that the catalog's leader has made itself, to finish or take back the one before.
+// replace is commitChange for an edit that the catalog's leader has made itself, to finish or roll back a change of types.
 func (sc *schemaChanger) replace(ctx context.Context, now, next *schema.Schema, producer command.Producer) (*schema.Schema, error) {
 	req, err := sc.changeTo(WithOperation(ctx, sc.node.cat.LastOperation(now.Base)), now, next)
 	if err != nil {
@@ -141,7 +153,8 @@ func (sc *schemaChanger) replace(ctx context.Context, now, next *schema.Schema, 
 	return sc.commitChange(ctx, now, req)
 }
 
-// commitChange brings a change to the catalog, and to the groups if data has no place any more or segments live. The caller holds ddl.
+// commitChange commits a change in the catalog. It then propagates it to the groups, if it drops data or the base has live segments.
+// The caller holds ddl.
 func (sc *schemaChanger) commitChange(ctx context.Context, now *schema.Schema, req schemaChange) (*schema.Schema, error) {
 	// Live segments are prepared before the commit: if that fails, the catalog is unchanged.
 	if edited := req.Live.value; edited != nil {
@@ -154,22 +167,22 @@ func (sc *schemaChanger) commitChange(ctx context.Context, now *schema.Schema, r
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	ctx = context.WithoutCancel(ctx) // what is begun is ended, whoever still waits for it
+	ctx = context.WithoutCancel(ctx) // a cancellation must not come between the catalog and the groups
 	// The catalog first, the groups second: after a failure in between, the next leader finds groups that are behind the catalog and
-	// tells them.
+	// updates them.
 	res, err := sc.node.writeCatalogHere(ctx, req.Command)
 	if err != nil {
 		return nil, err
 	}
 	next := res.value.Schema
-	// Who begins a change of types tells the groups itself, and needs their answer.
+	// The beginning of a change of types is propagated by convert, which needs the groups' answers.
 	if dropping := drops(now, next); !next.Converting() && (dropping || live.Any(now) || live.Any(next)) {
 		_, err = sc.propagateSchema(ctx, groupsOfBase(next), next, dropping)
 	}
 	return next, explainCommitted(err)
 }
 
-// explainCommitted says of a group that could not be told that the change of the catalog stands.
+// explainCommitted rewords the failure to reach a group, so that the user knows that the change itself stands.
 func explainCommitted(err error) error {
 	known, ok := errors.AsType[*diag.Error](err)
 	if !ok || known.Code != diag.Unavailable {
@@ -179,8 +192,8 @@ func explainCommitted(err error) error {
 		WithHint("do not repeat it: the group gets it when it is back").Because(diag.OutcomeUnknown)
 }
 
-// propagateSchema brings a schema to those of the groups that have a shard of its base. With live segments or a change of types it goes to
-// all of them. The caller holds ddl.
+// propagateSchema sends a schema to those of some groups that have a shard of its base. With live segments or a change of types it
+// goes to all of them. The caller holds ddl.
 func (sc *schemaChanger) propagateSchema(ctx context.Context, groups []groupID, sch *schema.Schema, dropping bool) (res change.Result, err error) {
 	n := sc.node
 	req := writeRequest{Base: sch.Base, Converts: sch.Converting(), Drops: dropping}
@@ -191,6 +204,7 @@ func (sc *schemaChanger) propagateSchema(ctx context.Context, groups []groupID, 
 		req.IfHeld = !req.Converts
 		res, err = n.everyGroup(ctx, groups, req, &change.Schema{To: sch})
 	}
+	// The loop of the catalog's leader tries again (lead.go).
 	if err != nil {
 		sc.lagging.Store(true)
 	}

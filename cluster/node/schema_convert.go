@@ -15,8 +15,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// gates keep a change of types from beginning in a shard while rows are on their way into its log. Bases share them, which costs one
-// of them a wait now and then.
+// A change of types converts all values of an attribute or a property, and either succeeds in all groups or in none:
+//
+//  1. The catalog commits a schema in which the conversion has begun. Writes to the base wait from now on.
+//  2. Each group writes the converted values under a new id, and returns those that do not fit: the misfits.
+//  3. Without misfits, a second schema moves the name to the new id. Otherwise a second schema drops the new id.
+//
+// The old values stay until step 3, so a conversion that is found half done can always be rolled back.
+
+// gates keep a change of types from beginning in a shard while rows are on their way into its log. Rows hold the read lock, and the
+// conversion takes the write lock. Several bases share a gate, which costs one of them a wait now and then.
 type gates [64]sync.RWMutex
 
 func (g *gates) of(base schema.BaseID) *sync.RWMutex { return &g[int(base)%len(g)] }
@@ -45,6 +53,7 @@ func (sc *schemaChanger) convert(ctx context.Context, now *schema.Schema, req sc
 	if err != nil {
 		return a, err
 	}
+	// Writes to the base are blocked now, so the conversion must end whether or not the caller still waits.
 	ctx = context.WithoutCancel(ctx)
 	done, err := sc.propagateSchema(ctx, groupsOfBase(begun), begun, false)
 	a.Schema.value = begun
@@ -57,19 +66,20 @@ func (sc *schemaChanger) convert(ctx context.Context, now *schema.Schema, req sc
 			return a, nil
 		}
 	}
+	// A value does not fit, or a step has failed: roll back.
 	_, notUndone := sc.settledSchema(ctx, begun.Base)
 	return a, cmp.Or(err, notUndone)
 }
 
-// misfits returns the values that do not fit where they must.
+// misfits returns the misfits that fail a conversion, which are those of conversions that are not lossy.
 func misfits(sch *schema.Schema, all []change.Misfits) []change.Misfits {
 	return slices.DeleteFunc(all, func(m change.Misfits) bool {
 		return slices.ContainsFunc(sch.Conversions, func(c schema.Conversion) bool { return c.Event == m.Event && c.To == m.To && c.Lossy })
 	})
 }
 
-// settledSchema returns the newest schema of a base. The caller holds ddl, so a change of types that is under way has failed: it is
-// taken back first, with what the groups made for it.
+// settledSchema returns the newest schema of a base, in which no conversion is under way. The caller holds ddl, so a conversion that it
+// finds has failed, and is rolled back first.
 func (sc *schemaChanger) settledSchema(ctx context.Context, base schema.BaseID) (*schema.Schema, error) {
 	for {
 		now := sc.node.cat.BaseByID(base)
@@ -88,7 +98,7 @@ func (sc *schemaChanger) settledSchema(ctx context.Context, base schema.BaseID) 
 	}
 }
 
-// newest returns the base's schema of now, if it is known under the name that it had.
+// newest returns the current schema of a base. If the base was renamed or dropped, it returns sch.
 func (n *Node) newest(sch *schema.Schema) *schema.Schema {
 	if now, ok := n.cat.Base(sch.Name); ok && now.Base == sch.Base && now.Version > sch.Version {
 		return now

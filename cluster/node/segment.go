@@ -11,17 +11,22 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// schemaCommand returns the command that makes one schema of another. Segments, and look-ups and lists, have commands
-// of their own, so that an edit changes either one of them or what is none.
+// The catalog commands for a changed schema, and the life of a static segment. A static segment is created in the state Building,
+// which statements do not see, then filled, and then published under its name. So no reader sees it half filled.
+
+// schemaCommand returns the catalog command that turns one schema into the next. Segments, look-ups and lists have commands of their
+// own, so one edit changes either one of them, or anything else.
 func schemaCommand(now, next *schema.Schema) (*catalogCommand, error) {
 	if cmd, err := tableCommand(now, next); cmd != nil || err != nil {
 		return cmd, err
 	}
 	changed, dropped := segmentDiff(now, next)
 	if len(changed)+len(dropped) == 0 {
+		// Pure additions are sent as a difference, so that the command stays small however large the schema is.
 		if more := catalog.Extension(now, next); more != nil && !drops(now, next) {
 			return &catalogCommand{Op: catalog.OpExtend, Base: now.Base, Schema: more}, nil
 		}
+		// The catalog keeps its segments, look-ups and lists, so they are left out.
 		lean := *next
 		lean.Segments = nil
 		lean.Tables = nil
@@ -102,8 +107,7 @@ func (n *Node) buildingSegment(base schema.BaseID, id schema.SegmentID) (*schema
 	return nil, nil, fsm.ErrBaseDropped
 }
 
-// DropBuilding gives a segment that is being built up, with the members that it has. That it is gone already
-// is no error.
+// DropBuilding drops a segment that is being built, with the members that it has so far. It is no error if it is gone already.
 func (n *Node) DropBuilding(ctx context.Context, base schema.BaseID, id schema.SegmentID) error {
 	n.schemas.editing.Lock()
 	defer n.schemas.editing.Unlock()
@@ -119,7 +123,8 @@ func (n *Node) DropBuilding(ctx context.Context, base schema.BaseID, id schema.S
 	}
 }
 
-// dropAbandoned drops the segments and lists whose building began before an instant and was cut off: nobody goes on with them.
+// dropAbandoned drops the segments and lists that are still being built and were begun before an instant (ms). Their statements are
+// taken to have died.
 func (n *Node) dropAbandoned(ctx context.Context, before int64) error {
 	for _, s := range n.cat.Bases() {
 		for i := range s.Tables {

@@ -9,6 +9,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// CREATE OR REPLACE of a static segment fills a new segment beside the old one. A contact that is in both is staying, and must keep
+// the instant at which it was first added. Members are stored as a hidden attribute whose value is that instant.
+
 // stayingCall is an inspection that nodes of earlier releases lack.
 const stayingCall = "staying members"
 
@@ -25,7 +28,7 @@ type stayingAnswer struct {
 	Chunks  int            // of the shard
 }
 
-// stayingInspection is asked of one group.
+// stayingInspection reads one chunk of one group.
 var stayingInspection = inspection[stayingRequest, stayingAnswer]{stayingCall, func(_ context.Context, in inspected, q stayingRequest) (a stayingAnswer, _ error) {
 	shard := in.groups[0].sm.Shard(in.schema.Base)
 	if shard == nil {
@@ -64,6 +67,7 @@ func (r replacement) staying(view *storage.View, chunk int) *change.Upsert {
 // to replace. The arguments are the hidden attributes of the two.
 func (n *Node) KeepInstants(ctx context.Context, sch *schema.Schema, old, built schema.AttrID) error {
 	return forGroups(groupsOfBase(sch), func(_ int, id groupID) error {
+		// One chunk at a time bounds the size of an answer. The first answer says how many chunks there are.
 		for chunk, chunks := 0, 1; chunk < chunks; chunk++ {
 			answers, err := stayingInspection.read(ctx, n, []groupID{id}, sch, stayingRequest{replacement{old, built}, chunk})
 			if errors.Is(err, errNoInspection) { // during an upgrade its members begin anew, as they do in that release

@@ -12,6 +12,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// The coordinator's side of an operation: a statement of several commands that live segments must see as one change. The groups' side
+// is in live_operation.go.
+
 // KeepOperationEvery is how often an operation that has nothing to write must say that it goes on.
 const KeepOperationEvery = operationIdle / 4
 
@@ -22,8 +25,8 @@ type keptOperation struct {
 	Operation live.Operation
 }
 
-// Step is an operation of a user that one request carries out. It costs nothing until it turns out to need several commands. It is
-// used by one goroutine at a time.
+// Step makes the writes of one request a single change for live segments, so that no trigger fires for a state in between. It costs
+// nothing until Hold is called. It is used by one goroutine at a time.
 type Step struct {
 	n    *Node
 	op   live.Operation // its ID is used from Hold on
@@ -44,6 +47,7 @@ func (s *Step) Hold(sch *schema.Schema) {
 	}
 	ctx, stop := context.WithCancel(s.n.running)
 	s.sch, s.stop = sch, stop
+	// A group ends an operation that stays silent, so this sends keep-alives until End.
 	go func(op live.Operation) {
 		for s.n.sleep(ctx, KeepOperationEvery) == nil {
 			_ = s.n.KeepOperation(ctx, sch, op) // there are three more tries before a group gives it up
@@ -82,6 +86,7 @@ func (n *Node) CloseOperation(ctx context.Context, sch *schema.Schema, id uint64
 	if !n.HoldsTransitions(n.newest(sch)) {
 		return nil, nil
 	}
+	// Changed look-ups must reach the groups before the end, or their transitions would not be part of the operation.
 	_, notPropagated := syncLiveCall.Call(ctx, n.router, refOf(n.newest(sch)))
 	moved, err := n.EndOperation(ctx, sch, id)
 	err = cmp.Or(notPropagated, err)
@@ -130,8 +135,8 @@ func (ls *liveSegments) noteOperation(ctx context.Context, sch *schema.Schema, c
 	return op
 }
 
-// propagateEarlier comes before the catalog takes a change under an operation. It brings the groups what another one has changed, which would
-// else reach them as a part of this one. A group that cannot be told must not hold up the change. The caller holds ddl.
+// propagateEarlier is called before the catalog takes a change under the operation next. It propagates what another operation has
+// changed, which would otherwise reach the groups as a part of this one. A failure does not hold up the change. The caller holds ddl.
 func (ls *liveSegments) propagateEarlier(ctx context.Context, base schema.BaseID, next live.Operation) {
 	sch := ls.node.cat.BaseByID(base)
 	if sch != nil && !sch.Converting() && ls.node.cat.LastOperation(base) != next && ls.maintainsLive(sch) && !ls.isPropagated(ctx, sch) {
@@ -139,8 +144,8 @@ func (ls *liveSegments) propagateEarlier(ctx context.Context, base schema.BaseID
 	}
 }
 
-// operationContext returns the context under which a group is brought from its state to a schema and its rows: that of the operation which has
-// changed them, whoever does the telling.
+// operationContext returns the context for bringing a group from its state to a schema and its rows. It carries the operation that has
+// changed those, whichever request happens to propagate them.
 func (ls *liveSegments) operationContext(ctx context.Context, st *liveState, sch *schema.Schema) context.Context {
 	if st.Version >= sch.Version && st.definitions.Follows(ls.node.Tables(sch)) {
 		return WithOperation(ctx, live.Operation{})

@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Store is what a base is changed through: a Node, or for a dry run a Rehearsal. The methods are described at Node.
+// Store is what a statement changes a base through: a Node, or for a dry run a Rehearsal. The methods are described at Node.
 type Store interface {
 	Schema(name string) (*schema.Schema, error)
 	Clock(sch *schema.Schema) int64

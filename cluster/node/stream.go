@@ -12,8 +12,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// stream hands out the shards' rows one shard after the other. The workers copy them ahead of the caller, who
-// may take his time: a client that reads slowly keeps no worker from other statements.
+// Streaming of unsorted rows, as for an export. Rows leave as they are read, group by group, in the same order on any number of nodes.
+
+// stream hands out the rows of one shard after the other. Workers copy them ahead of the caller, so a client that reads slowly
+// blocks no worker.
 func (n *Node) stream(ctx context.Context, q *plan.Query, sch *schema.Schema, shards []*engine.Shard, emit func(arrow.Record) error) error {
 	if engine.AsksForOne(q) {
 		for _, s := range shards { // at most one: see targetGroups
@@ -26,8 +28,8 @@ func (n *Node) stream(ctx context.Context, q *plan.Query, sch *schema.Schema, sh
 	return engine.Records(ctx, n.pool, shards, q, sch, emit)
 }
 
-// Streams says whether the rows of a plan may leave through Stream: those of a ranking or of groups are there
-// only when all of them are, and a single contact is not worth it.
+// Streams says whether the rows of a plan may leave through Stream. Sorted rows and groups cannot, since none is known before all are,
+// and a single contact is not worth it.
 func Streams(q *plan.Query) bool {
 	return !q.Count && !q.Grouped && q.Affinity == nil && len(q.Order) == 0 && q.Offset == 0 && !engine.AsksForOne(q)
 }
@@ -38,10 +40,10 @@ type encoded struct {
 	rows  int64
 }
 
-// buffers are those of pieces that were written, for the next of whatever answer: they are megabytes each.
+// buffers recycles the buffers of encoded pieces across answers, since each has megabytes.
 var buffers sync.Pool
 
-// maxBufferBytes is the most that is kept of one.
+// maxBufferBytes is the size above which a buffer is not recycled.
 const maxBufferBytes = 16 << 20
 
 // Stream is Select for a plan that Streams, whose rows leave as bytes: encode appends those of a record, which
@@ -71,6 +73,7 @@ func (n *Node) Stream(ctx context.Context, q *plan.Query, sch *schema.Schema, be
 	}
 	use := func(e encoded) error {
 		err := write(*e.bytes, e.rows)
+		// After a failure the writer may still be using the piece, so it is not recycled.
 		if err == nil && cap(*e.bytes) <= maxBufferBytes {
 			buffers.Put(e.bytes)
 		}
@@ -82,7 +85,8 @@ func (n *Node) Stream(ctx context.Context, q *plan.Query, sch *schema.Schema, be
 	return r.encodeRows(ctx, toBytes, use)
 }
 
-// localShards returns the shards of a node that is alone. They are read as one stream, in which the workers run ahead into the next shard.
+// localShards returns all shards of the read, if the node is alone. No shard can move then, so they are read as one stream, in which
+// the workers run ahead into the next shard.
 func (r *openRead) localShards() ([]*engine.Shard, bool) {
 	if r.n.network != nil || len(r.opened) > 1 {
 		return nil, false
@@ -116,7 +120,7 @@ func (r *openRead) rows(ctx context.Context, emit func(arrow.Record) error, flus
 
 var errLimitReached = errors.New("the answer has all its rows")
 
-// encodeRows is rows with a record for each worker encoded at once.
+// encodeRows is rows with encoding. It collects one record for each worker, encodes them in parallel, and passes them on in order.
 func (r *openRead) encodeRows(ctx context.Context, encode func(arrow.Record) (encoded, error), use func(encoded) error) error {
 	var waiting []arrow.Record
 	release := func() {

@@ -12,8 +12,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Suppressed values are refused where every write passes, before it reaches a log: in writeParts and in WriteBlocks. They are
-// taken out of each command after the change was cut, so that a batch which is sent again is cut as the first time.
+// An erasure can suppress a contact's id or e-mail address, so that no later import brings the person back. The catalog keeps keyed
+// hashes of such values. Every write is checked against them before it reaches a log, in writeParts or WriteBlocks. The rows are removed
+// after the change was cut into commands, so that a batch which is sent again is cut as it was the first time.
 
 // AttributeValue is a text of an attribute, or with the name id the id of a contact.
 type AttributeValue struct {
@@ -50,6 +51,7 @@ func (n *Node) changeSuppressions(ctx context.Context, sch *schema.Schema, value
 	if err := n.proposeSuppressions(ctx, sch, suppressionChange(kind, hashes)); err != nil {
 		return err
 	}
+	// The stores of backups get the change too, so that a restore repeats it.
 	return n.backups.Record(ctx, func(backup.Salt) backup.Ledger { return entries })
 }
 
@@ -71,6 +73,7 @@ func (n *Node) keyedSuppressions(ctx context.Context, sch *schema.Schema, key st
 	if known := n.cat.Suppressions(sch.Base); known != nil {
 		return known, nil
 	}
+	// The key was accepted and is gone, so the base was dropped meanwhile.
 	return nil, catalog.NoBase(sch.Name, nil)
 }
 
@@ -142,6 +145,7 @@ func (n *Node) SuppressedRows(ctx context.Context, sch *schema.Schema, part chan
 				values = append(values, string(c.Text(row)))
 			}
 		}
+		// Only rows with a suppressed value cost a read of what their contacts have.
 		has, err := n.HaveSuppressed(ctx, sch, attr, contacts, values)
 		if err != nil {
 			return nil, err

@@ -11,6 +11,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// The schema changes of look-ups and lists, which the code calls tables. Like a static segment, a list is created in the state
+// Building, then filled, and then published under its name. Their rows are changed in table_rows.go.
+
 // tableCommand returns the command that changes the look-ups and lists of one schema to those of another, nil if they
 // are the same.
 func tableCommand(now, next *schema.Schema) (*catalogCommand, error) {
@@ -75,8 +78,7 @@ func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.T
 	}
 }
 
-// DropBuildingTable gives a list that is being built up, with the values that it has. That it is gone already is no
-// error.
+// DropBuildingTable drops a list that is being built, with the values that it has so far. It is no error if it is gone already.
 func (n *Node) DropBuildingTable(ctx context.Context, base schema.BaseID, id schema.TableID) error {
 	n.schemas.editing.Lock()
 	defer n.schemas.editing.Unlock()

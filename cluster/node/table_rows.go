@@ -14,6 +14,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// Changes of the rows of look-ups and lists. The rows are in the catalog. If a live segment reads them, every group also needs a copy
+// in its log (live_define.go).
+
 // liveRowsCall changes rows that live segments read.
 const liveRowsCall catalogCall[liveRows, asJSON[catalogResult]] = "change-live-rows"
 
@@ -23,11 +26,11 @@ type liveRows struct {
 	Command   replica.Proposal
 }
 
-// ChangeRows stores or removes rows of a look-up or a list, and returns when that is durable and live segments judge every write by
-// it. Within an operation with an ID they do so once CloseOperation returns, because each telling copies the whole table.
+// ChangeRows stores or removes rows of a look-up or a list. It returns when that is durable, and live segments evaluate every later
+// write with the new rows. Within an operation with an ID they do so only once CloseOperation returns, because each propagation copies
+// the whole table.
 //
-// It changes a few thousand rows at a time, so that after an error those of before are done, which the result says. Sending them again
-// changes nothing more.
+// It changes a few thousand rows at a time. After an error the earlier ones are done, as the result says. Sending them again is harmless.
 func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
 	pieces := splitRows(ch)
 	sch := n.cat.BaseByID(base)
@@ -35,8 +38,10 @@ func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.Tab
 		return n.changeAndPropagate(ctx, base, id, pieces, n.proposeCatalog)
 	}
 	switch op := n.live.operationOf(ctx, sch); {
+	// The caller's operation propagates the rows when it ends.
 	case op.ID != 0:
 		return changeEach(ctx, base, id, pieces, n.proposeLiveRows)
+		// Several commands become one operation, so that no trigger fires for a table that is half changed.
 	case len(pieces) > 1:
 		step := n.NewStep(live.Operation{Cause: cmp.Or(op.Cause, transition.Write), Silent: op.Silent})
 		step.Hold(sch)
@@ -106,19 +111,20 @@ func (n *Node) proposeLiveRows(ctx context.Context, cmd *catalogCommand) (_ cata
 }
 
 func (n *Node) liveRowsHere(ctx context.Context, req liveRows) (asJSON[catalogResult], error) {
+	// The lock keeps another operation's change from coming between the propagation and the commit.
 	n.schemas.ddl.Lock()
 	defer n.schemas.ddl.Unlock()
 	n.live.propagateEarlier(ctx, req.Base, req.Operation)
 	return n.writeCatalogHere(ctx, req.Command)
 }
 
-// What a command changes of rows at most, so that it has room for them, as text, and is short to apply.
+// The limits of one command, so that its rows fit when they are encoded as text, and it is quick to apply.
 const (
 	maxRowsOfCommand = 4096
 	maxRowBytes      = 512 << 10
 )
 
-// splitRows makes pieces of a change that a command has room for. A row that is longer than a piece is one of its own.
+// splitRows splits a change into pieces within those limits. A row that is larger than a piece becomes one by itself.
 func splitRows(ch *tables.Change) []*tables.Change {
 	var out []*tables.Change
 	from, size := 0, 0

@@ -10,6 +10,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// Reads of the dictionaries of text columns, for warnings and for estimating the number of groups.
+
 type fewValuesRequest struct {
 	Attr schema.AttrID
 	Most int64
@@ -30,7 +32,7 @@ func (n *Node) FewValues(ctx context.Context, sch *schema.Schema, attr schema.At
 	return !slices.Contains(answers, false), err
 }
 
-// TextsQuestion asks for the dictionaries of a property of an event, or of an attribute where Event is 0.
+// TextsQuestion selects the dictionaries of a property of an event, or of an attribute where Event is 0.
 type TextsQuestion struct {
 	Event  schema.EventID
 	Attr   schema.AttrID
@@ -79,7 +81,7 @@ const textsWait = time.Second
 
 // EachTexts calls f with the answer of each shard, until it returns false. The texts are valid during the call.
 func (n *Node) EachTexts(ctx context.Context, sch *schema.Schema, q TextsQuestion, f func(Texts) bool) error {
-	if n.network == nil { // every ORDER BY of a text asks, so nothing is copied
+	if n.network == nil { // every ORDER BY of a text calls this, so nothing is copied
 		return n.ownFragment(sch).eachTexts(q, f)
 	}
 	ctx, cancel := context.WithTimeout(ctx, textsWait)

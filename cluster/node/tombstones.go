@@ -9,6 +9,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// A deleted contact may leave a tombstone: a hash of its id with the time. Its shard then drops older messages that a source delivers
+// late, which would otherwise create the contact again.
+
 // KnowsOrder says whether all nodes know messages, tombstones and suppressions. Until then none may be written.
 func (n *Node) KnowsOrder() bool { return n.cat.ClusterVersion() >= catalog.VersionOfOrder }
 

@@ -15,6 +15,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// The memory that a base and the process take, for SHOW STORAGE and metrics.
+
 // Usage is how many bytes one part of a base, or of the process, takes.
 type Usage struct {
 	Part  string // ids, index, attribute, dictionary, segment, event, object, look-up, list, …
@@ -64,7 +66,7 @@ var statsInspection = inspection[none, fragmentStats]{"stats", func(_ context.Co
 	return st, err
 }}
 
-// Stats asks every group of a base what it holds.
+// Stats reads what every group of a base holds.
 func (n *Node) Stats(ctx context.Context, sch *schema.Schema) (Stats, error) {
 	fragments, err := statsInspection.read(ctx, n, groupsOfBase(sch), sch, none{})
 	if err != nil {
@@ -89,6 +91,7 @@ func (n *Node) Stats(ctx context.Context, sch *schema.Schema) (Stats, error) {
 
 // usage returns where the memory of a base is, the largest parts being its attributes and events.
 func (n *Node) usage(sch *schema.Schema, all fragmentStats) []Usage {
+	// Add up the shards by the ids of attributes and events, and then name the sums by the schema.
 	var st storage.Stats
 	values := map[schema.AttrID]int64{}
 	dicts := map[schema.AttrID]int64{}

@@ -10,14 +10,14 @@ import (
 )
 
 // The version of the cluster says what nodes may write. Each version has its data format. A node raises its folder's format when the
-// version rises, not when it starts, so that the release before can be started again until then.
+// version rises, not when it starts, so that the previous release can be started again until then.
 
 const raiseCall groupCall[uint64, none] = "raise"
 
 // newestVersion returns the newest version of the cluster that this program knows.
 func (n *Node) newestVersion() uint64 { return uint64(len(n.cfg.behaviours)) }
 
-// needVersion refuses what the release before could not read, until the upgrade is finalized.
+// needVersion refuses what the previous release could not read, until the upgrade is finalized.
 func (n *Node) needVersion(version uint64) error {
 	if now := n.cat.ClusterVersion(); now < version {
 		return diag.New(diag.Invalid, diag.Span{}, "this needs version %d of the cluster, which is at version %d", version, now).
@@ -27,6 +27,7 @@ func (n *Node) needVersion(version uint64) error {
 }
 
 func (n *Node) raiseCatalog(ctx context.Context, version uint64) error {
+	// The folder's format is raised first, so that an older program refuses the folder instead of meeting a command that it lacks.
 	err := n.raiseFormat(version)
 	if err == nil && version > n.cat.ClusterVersion() {
 		_, err = n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpRaiseCluster, Cluster: version})

@@ -20,7 +20,7 @@ type ReplicaSize struct {
 	Log, Image int64 // the newest image
 }
 
-// Vitals returns those of now. It asks no other node.
+// Vitals returns the current ones. It calls no other node.
 func (n *Node) Vitals() Vitals {
 	v := Vitals{Syncs: &n.syncs, Commits: &n.commits, RoundTrips: n.member.RoundTrips()}
 	for _, g := range n.replicas() {

@@ -12,6 +12,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// What subscriptions to live segments (cluster/live/watch) need of a node.
+
 // The types of subscriptions to live segments.
 type (
 	SubscribeOptions = watch.Options
@@ -80,6 +82,7 @@ func (h watchHost) RetryAtLeaders(ctx context.Context, attempt func() (failed in
 		if err := n.sleep(ctx, pause); err != nil {
 			return err
 		}
+		// Wait out the election here, so that the next attempt finds the new leader.
 		if _, err := awaitLeaderCall.Call(ctx, n.router, groupID(failed), none{}); err != nil {
 			return err
 		}

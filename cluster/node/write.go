@@ -51,7 +51,7 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	return n.writeParts(ctx, groupsOfBase(sch), sch, splitByGroup(mem, sch, ch), batch, !sch.Converting())
 }
 
-// checkKnown refuses a change that a node of the release before could not apply.
+// checkKnown refuses a change that a node of the previous release could not apply.
 func (n *Node) checkKnown(ch *change.Change) error {
 	if slices.ContainsFunc(ch.Parts, change.NeedsOrder) {
 		return n.needVersion(catalog.VersionOfOrder)

@@ -17,7 +17,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// All bytes of a backup pass through the node that is asked, so only that node needs the folder or the keys of the bucket.
+// All bytes of a backup pass through the node that got the request, so only that node needs the folder or the keys of the bucket.
 
 // Keeper makes backups, keeps their schedule, and carries erasures to their stores.
 type Keeper struct {
@@ -60,6 +60,7 @@ func (k *Keeper) Backup(ctx context.Context, dir string) (err error) {
 	folder.paced, folder.limits = true, k.cfg.Limits
 	_, format, err := k.copyPoint(ctx, folder.add)
 	if err == nil {
+		// The marker comes last, so that no node starts on a backup that was cut short.
 		err = folder.finish(format)
 	}
 	if err != nil {
@@ -68,10 +69,10 @@ func (k *Keeper) Backup(ctx context.Context, dir string) (err error) {
 	return nil
 }
 
-// storeAttempts is how often a backup to a store begins with a new cut when a node goes away. What was written is not written again.
+// storeAttempts is how often a backup to a store begins with a new backup point when a node goes away. What was written is not written again.
 const storeAttempts = 3
 
-// StoreBackup asks for a backup into a store.
+// StoreBackup describes a backup into a store.
 type StoreBackup struct {
 	Location string
 	Full     bool
@@ -96,7 +97,7 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 	if err != nil {
 		return done, err
 	}
-	// Before the backup point, so that an erasure is either in the backup point or on its way to the store.
+	// The store is registered before the backup point. Every erasure is then either in the backup, or sent to the store.
 	own := catalog.BackupStore{Node: k.id, Location: job.Location}
 	if err := k.addToBackups(ctx, catalog.Backups{Salt: string(backup.NewSalt()), Stores: []catalog.BackupStore{own}}); err != nil {
 		return done, err
@@ -104,7 +105,8 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 	if err := k.host.SyncCatalog(ctx); err != nil {
 		return done, err
 	}
-	erasures := len(k.cat.Backups().Ledger) // the backup writes at least these
+	// The length is read before the backup, so the store is never recorded as having more of the ledger than it got.
+	erasures := len(k.cat.Backups().Ledger)
 	err = k.markStore(ctx, store, job.Location)
 	if err == nil {
 		done, err = k.writeToStore(ctx, store, job)
@@ -112,6 +114,7 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 	if err != nil {
 		return done, notWritten(job.Location, err).WithHint("see to what is wrong and begin again; earlier backups and the server's own data are as they were")
 	}
+	// The backup is committed. What follows is bookkeeping, whose failure does not fail it.
 	made := catalog.BackupMade{Time: done.Time.UnixMilli(), Millis: (k.cfg.Elapsed() - began).Milliseconds(), Bytes: done.Bytes, Added: done.Added}
 	unrecorded := errors.Join(k.noteStore(ctx, own, catalog.StoreState{Has: erasures, Last: made}),
 		k.sendErasures(ctx, ledgerTimeout, func(s catalog.BackupStore) bool { return s.Location == job.Location && s.Lacks() }))
@@ -139,6 +142,7 @@ func (k *Keeper) openStore(ctx context.Context, job *StoreBackup) (store *backup
 	if err := k.host.SyncCatalog(ctx); err != nil || job.Shared {
 		return store, err
 	}
+	// A server on a wrong or empty folder must not add its backups to the real ones, where it would make the newest.
 	switch id, err := store.Foreign(ctx, backup.Salt(k.cat.Backups().Salt)); {
 	case err != nil:
 		return nil, notWritten(job.Location, err)
@@ -169,6 +173,7 @@ func (k *Keeper) writeOnce(ctx context.Context, store *backup.Store, job StoreBa
 	if err != nil {
 		return backup.Summary{}, err
 	}
+	// The ledger is read after the copy, so that it has the erasures that happened during it.
 	known := k.cat.Backups()
 	return w.Commit(at, format, backup.Salt(known.Salt), known.Ledger)
 }
@@ -181,6 +186,7 @@ func (k *Keeper) copyPoint(ctx context.Context, to FileSink) (at time.Time, form
 	}
 	defer c.Close()
 	at = time.UnixMilli(k.member.Clock())
+	// The version is read after the pins, so the backup's format is never lower than that of its data.
 	if err := k.host.SyncCatalog(ctx); err != nil {
 		return at, 0, err
 	}

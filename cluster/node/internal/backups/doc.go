@@ -1,7 +1,7 @@
 // Package backups makes consistent backups of a running cluster and restores them, without ever bringing an erased contact back.
 // The format of a store of backups belongs to cluster/backup.
 //
-// A backup into a store takes these steps, all on the node that was asked (backup.go):
+// A backup into a store takes these steps, all on the node that got the request (backup.go):
 //
 //  1. Register the store in the catalog. From then on every erasure is also sent to the store.
 //  2. Take a backup point (point.go): the leaders of all groups hold their proposals back, pin their state, and let go.

@@ -9,9 +9,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// From the first backup to a store on, the catalog has a ledger of erased contacts, and each store has a copy beside its backups.
-// What a store's ledger has beyond that in a backup's catalog was erased after that backup. Only those erasures are repeated when
-// it is restored, so a contact that was made anew after its erasure stays in the backups that have it.
+// Backups are never rewritten, so an erased contact stays in the older ones. From the first backup to a store on, the catalog therefore
+// has a ledger of erased contacts, as salted hashes, and each store has a copy beside its backups. Whatever the store's ledger has beyond
+// the one in a backup's own catalog was erased after that backup, and a restore erases it again (replay.go). A contact that was created
+// anew after its erasure stays in the backups that have it.
 
 const (
 	// ledgerName is the store's ledger in a restored data folder, until the first start has applied it.
@@ -43,6 +44,7 @@ func (k *Keeper) RecordErasure(ctx context.Context, sch *schema.Schema, ids [][]
 
 // Record adds entries to the ledger, if there is one, and has it written to the stores. A store that cannot be reached is no failure.
 func (k *Keeper) Record(ctx context.Context, entries func(backup.Salt) backup.Ledger) error {
+	// A catalog that lags might not know of the first backup yet, and the erasure would never reach its store.
 	if err := k.host.SyncCatalog(ctx); err != nil {
 		return err
 	}
@@ -50,6 +52,7 @@ func (k *Keeper) Record(ctx context.Context, entries func(backup.Salt) backup.Le
 	if salt == "" {
 		return nil
 	}
+	// The catalog comes first: what it has is sent again until every store has it.
 	if err := k.addToBackups(ctx, catalog.Backups{Ledger: entries(salt)}); err != nil {
 		return err
 	}

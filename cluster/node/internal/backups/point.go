@@ -14,10 +14,16 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 )
 
-// A backup point takes two rounds. In the first, the leaders of all groups hold their proposals back. In the second, each pins its groups and
-// lets go. Take a moment between the rounds: all that was committed by then is in the backup point, and nothing that was proposed later. So
-// no write is in it without those that were answered before it began, and no group knows more than the catalog. A leader whose hold
-// ran out or whose term ended cannot vouch for that, and the backup point is taken again.
+// A backup point is a consistent snapshot of all groups, whose leaders may be on different nodes. It takes two rounds:
+//
+//  1. Hold: the leader of every group stops taking proposals.
+//  2. Pin: once all hold, each leader pins its state and takes proposals again.
+//
+// Take any moment between the rounds. The backup point has all that was committed by then, and nothing that was proposed later. So it
+// has no write without those that were acknowledged before that one began, and no group in it knows more than the catalog.
+//
+// A hold expires, so that a failed coordinator cannot block writes. A leader whose hold has expired or whose term has ended cannot vouch
+// for the above, and the backup point is taken again.
 
 // How long writers wait for a backup point at most: in its first attempt, and in the later ones, each of which may take twice as long.
 const (
@@ -54,6 +60,7 @@ func (k *Keeper) TakePoint(ctx context.Context) (_ Point, err error) {
 	if err := k.member.Outsider(); err != nil { // its backup would be taken for the cluster's newest
 		return nil, err
 	}
+	// Each attempt allows twice as long a hold as the one before.
 	for attempt := range pointAttempts {
 		err = rpc.ForGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error { // nobody is held for a backup point that cannot succeed
 			return k.host.AwaitLeader(ctx, id)
@@ -83,6 +90,7 @@ func (c Point) Take(ctx context.Context, groups [][]groupID, limit time.Duration
 	if err := c.each(func(i int) error { return c[i].Hold(ctx, HoldRequest{groups[i], limit}) }); err != nil {
 		return err
 	}
+	// No group is pinned before all are held. Otherwise a write could be missing from one group, and a later write be in another.
 	return c.each(func(i int) error { return c[i].Pin(ctx) })
 }
 
@@ -150,6 +158,7 @@ func (c *LocalFragment) ReleaseWrites() { c.release() }
 
 // Hold implements Fragment.
 func (c *LocalFragment) Hold(_ context.Context, q HoldRequest) error {
+	// The terms are noted first, so that Pin can prove that this node has led without a break.
 	for _, id := range q.Groups {
 		g := c.node.host.Replica(id)
 		if g == nil {
@@ -196,9 +205,11 @@ func (c *LocalFragment) Pin(ctx context.Context) error {
 		}
 		c.pins = append(c.pins, p)
 	}
+	// If the timer has fired, writes may have passed before the last group was pinned.
 	if !c.expiry.Stop() {
 		return ErrHoldExpired
 	}
+	// Writers need not wait for the confirmation below, which takes a round trip.
 	c.ReleaseWrites()
 	if err := replica.ReadIndexes(ctx, c.groups...); err != nil { // a leader that is cut off does not know that it was replaced
 		return err
@@ -206,7 +217,7 @@ func (c *LocalFragment) Pin(ctx context.Context) error {
 	return c.checkTerms()
 }
 
-// Copy begins with the feeds, whose oldest files expire as time passes.
+// Copy implements Fragment. It begins with the feeds, whose oldest files expire as time passes.
 func (c *LocalFragment) Copy(ctx context.Context, to FileSink) error {
 	for i, id := range c.ids {
 		if id == metaGroup {
@@ -227,6 +238,7 @@ func (c *LocalFragment) Copy(ctx context.Context, to FileSink) error {
 		if err := to(backup.File{Group: c.ids[i].String(), Index: p.Index()}, p.Encode); err != nil {
 			return err
 		}
+		// Each pin is released as soon as it is copied, since it keeps old versions of the shards in memory.
 		p.Release()
 		c.pins[i] = nil
 	}

@@ -101,6 +101,7 @@ func (k *Keeper) servePoint(ctx context.Context, stream *peer.Stream) error {
 	if !k.host.IsOpen() {
 		return replica.ErrClosed
 	}
+	// Each step waits for the coordinator's next message. If the stream breaks, Close releases the holds and the pins.
 	c := k.NewLocalFragment()
 	defer c.Close()
 	var q HoldRequest

@@ -18,6 +18,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// A restore repeats the erasures that came after its backup. The ledger has only salted hashes of ids (ledger.go), so every id in the
+// restored data is hashed to find them. The ledger also has tombstones, which keep late messages from creating an erased contact again,
+// and suppressions, which keep imports from doing so.
+
 const (
 	// erasuresAtOnce keeps the commands of a replay small, also with the longest ids.
 	erasuresAtOnce = 128
@@ -28,7 +32,7 @@ const (
 )
 
 // replayErasures repeats the erasures of a store's ledger that the restored catalog does not know. It runs on the catalog's leader,
-// and may be cut off and begun again.
+// and may be interrupted and begun again.
 func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) error {
 	known := rs.cat.Backups()
 	salt := backup.Salt(cmp.Or(stored.ForeignSalt, known.Salt))
@@ -36,6 +40,7 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 	if salt == "" && len(later) > 0 {
 		return fmt.Errorf("the contacts that were erased after the backup cannot be found, because the file %s is gone; restore it again", ledgerSaltName)
 	}
+	// Sort the entries by base and kind.
 	hashes := map[schema.BaseID][]backup.ContactHash{}
 	tombstones := map[schema.BaseID][]backup.Erasure{}
 	for e := range later.All() {
@@ -47,6 +52,7 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 		}
 	}
 	for _, sch := range rs.cat.Bases() {
+		// Tombstones go first, so that the deletions below find the original times in them.
 		if err := rs.replayTombstones(ctx, sch, salt, tombstones[sch.Base]); err != nil {
 			return fmt.Errorf("repeat the tombstones and suppressions that base %s got after the backup: %w", rs.cat.ShownName(sch), err)
 		}
@@ -60,6 +66,7 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 	if stored.ForeignSalt != "" { // they are another database's
 		return nil
 	}
+	// The catalog gets the entries last. Until then a replay that is interrupted finds them missing, and begins again.
 	for entries := range slices.Chunk(later, erasuresAtOnce*len(backup.Erasure{})) {
 		if err := rs.addToBackups(ctx, catalog.Backups{Ledger: entries}); err != nil {
 			return err
@@ -110,8 +117,8 @@ func (rs *Restorer) replayTombstones(ctx context.Context, sch *schema.Schema, sa
 	return nil
 }
 
-// replayIn repeats the erasures of one base. In an annex it also takes the aliases that name an erased contact: the ledger lacks
-// those that had ceased to by the time of the erasure.
+// replayIn repeats the erasures of one base. In a system base, where sources keep the aliases of visitors, it also erases the aliases
+// that name an erased contact. The ledger lacks those that no longer did when the contact was erased.
 func (rs *Restorer) replayIn(ctx context.Context, sch *schema.Schema, q erasedQuery) error {
 	ids, err := rs.findErased(ctx, sch, q)
 	if err != nil {
@@ -152,6 +159,7 @@ func (rs *Restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]
 		}
 	}
 	rs.cfg.Logger.Info("contacts that were erased after the backup are erased again", "base", rs.cat.ShownName(sch), "contacts", len(ids))
+	// This runs even without ids: the backup may have the bytes of contacts that were deleted before it, and erased after it.
 	for {
 		some := ids[:min(len(ids), erasuresPerImage)]
 		if err := rs.host.EraseAgain(ctx, sch, some); err != nil || len(some) == len(ids) {
@@ -161,7 +169,7 @@ func (rs *Restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]
 	}
 }
 
-// erasedQuery asks for the ids of a base that have one of some hashes.
+// erasedQuery selects the ids of a base that have one of some hashes.
 type erasedQuery struct {
 	Base   schema.BaseID
 	Salt   backup.Salt
@@ -176,7 +184,7 @@ func (q erasedQuery) wanted() map[backup.ContactHash]bool {
 	return wanted
 }
 
-// matches returns those of the ids which each passes on that are asked for, each once.
+// matches returns those of the ids that each visits whose hashes are wanted, each once.
 func (q erasedQuery) matches(each func(visit func(id []byte)) error) (ids [][]byte, _ error) {
 	wanted := q.wanted()
 	err := each(func(id []byte) {
@@ -225,7 +233,7 @@ func findErasedHere(ctx context.Context, g fsm.Replica, q erasedQuery) ([][]byte
 	return q.matches(func(visit func(id []byte)) error { return visitIDs(g.State, q.Base, visit) })
 }
 
-// findAliasesHere returns the aliases in the group's shard of an annex that name a contact which is asked for.
+// findAliasesHere returns the aliases in the group's shard of a system base that name one of the wanted contacts.
 func findAliasesHere(ctx context.Context, g fsm.Replica, q erasedQuery) (aliases [][]byte, _ error) {
 	if err := g.ReadIndex(ctx); err != nil {
 		return nil, err

@@ -38,6 +38,8 @@ func (r *restoration) keepOnly(ctx context.Context, base string) (err error) {
 	if !slices.Contains(names, base) {
 		return fmt.Errorf("the backup %s has no base %q, but %q; a base that was dropped is in the backups from before, which muster admin backup list shows", r.from.ID, base, names[:min(len(names), 50)])
 	}
+	// KeepOnly makes the catalog that of a new database, without the ledger and the salt. So the later erasures are worked out
+	// first, and stored with the old salt.
 	r.extra[ledgerName] = backup.Ledger(r.extra[ledgerName]).Without(r.cat.Backups().Ledger)
 	r.extra[ledgerSaltName] = []byte(r.from.Salt)
 	r.format = datadir.NewestFormat() // older programs know no ledgerSaltName, and would bring erased contacts back

@@ -22,6 +22,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// Writing a data folder from the files of a backup. Each group gets its image and an empty log. No node runs meanwhile.
+
 // Restore writes a backup into a new or empty folder. A node starts alone on it, and first erases the contacts that were erased
 // after the backup. Other nodes may then join.
 func Restore(ctx context.Context, store *backup.Store, m *backup.Manifest, dir string) error {
@@ -104,6 +106,7 @@ func (r *restoration) write(ctx context.Context, dir string) error {
 		return err
 	}
 	folder.assignment = r.assignment
+	// The ledger is written first and the marker last, so no node can start on the data without repeating the erasures.
 	for name, content := range r.extra {
 		err = errors.Join(err, durable.ReplaceFile(filepath.Join(dir, name), content))
 	}
@@ -125,6 +128,7 @@ func (r *restoration) copyFile(w io.Writer, f backup.File, content io.Reader) er
 	switch {
 	case f.Group == metaGroup.String() && r.cat != nil:
 		return writeCatalog(w, r.head, r.cat)
+		// Of a group's image only the one base is kept, with its system base.
 	case f.Feed == "" && r.base != nil:
 		if err := replica.CopyHead(w, content); err != nil {
 			return err
@@ -199,12 +203,13 @@ func (w *folderWriter) add(f backup.File, write func(io.Writer) error) error {
 	return fsm.WriteFeedFile(group, schema.BaseID(f.Base), f.Feed, content.Bytes())
 }
 
-// finish writes the marker, without which no node starts on the folder. Without a seat it names no node and no cluster.
+// finish writes the marker, without which no node starts on the folder. Without an assignment it names no node and no cluster.
 func (w *folderWriter) finish(format int) error {
 	for _, id := range rpc.AllGroups {
 		if !w.assignment.holds(id.String()) {
 			continue
 		}
+		// A group that is missing would start empty, and its contacts would be lost without a word.
 		if w.reached[datadir.ReachedKey(id.String(), w.assignment.replicaID(int(id)))] == 0 {
 			return fmt.Errorf("it lacks the group %s", id)
 		}
@@ -212,6 +217,7 @@ func (w *folderWriter) finish(format int) error {
 			return err
 		}
 	}
+	// This file has the first start complete the restore.
 	if err := durable.ReplaceFile(filepath.Join(w.dir, restoredName), nil); err != nil {
 		return err
 	}

@@ -55,6 +55,7 @@ func PlanRestore(m *backup.Manifest, base *string, voters int, nodes []PlannedNo
 	if err != nil {
 		return nil, err
 	}
+	// No node serves until the catalog's leader has repeated the erasures and cleared this.
 	t.Restoring = true
 	c := planContent{Backup: m.ID, Base: base, Format: datadir.NewestFormat(), Placement: t}
 	c.Checksum = c.checksum()
@@ -129,7 +130,7 @@ func (p *RestorePlan) Restore(ctx context.Context, store *backup.Store, name, di
 	return PlannedNode{self.Name, self.Address, self.Zone}, r.write(ctx, dir)
 }
 
-// assignment is the place of a restored folder in its cluster. The zero value is that of a node that is alone.
+// assignment says which node of which cluster a restored folder is for. The zero value is a node that is alone.
 type assignment struct {
 	table *placement.Table
 	node  string

@@ -22,7 +22,7 @@ import (
 
 // What is restored must branch its feeds and repeat the erasures since the backup, before a client or a trigger sees it and before
 // time moves a live segment. A node that is alone does that while it opens. In a cluster the catalog's leader does, and all nodes
-// wait while the placement is Restoring. Both begin again if they are cut off.
+// wait while the placement is Restoring. Both begin again if they are interrupted.
 
 const (
 	storedLedgerCall rpc.NodeCall[none, storedLedger]     = "stored-ledger"
@@ -83,7 +83,7 @@ func (rs *Restorer) completeAlone(ctx context.Context) error {
 			return err
 		}
 		rs.host.WarnOfRestoredTriggers()
-	} else if !rs.has(ledgerName) { // the release before leaves the ledger alone if it is cut off
+	} else if !rs.has(ledgerName) { // an interrupted start of the previous release leaves the ledger's file only
 		return nil
 	}
 	stored, err := rs.readLedger()
@@ -93,6 +93,7 @@ func (rs *Restorer) completeAlone(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// The files go last. While they are there, every start repeats the steps above.
 	return rs.removeFiles()
 }
 
@@ -130,7 +131,7 @@ func (rs *Restorer) Pending() bool {
 	return t != nil && t.Restoring && rs.marker.InCluster()
 }
 
-// Refusal says why the cluster does not serve yet, or is nil.
+// Refusal returns the error for requests while the cluster's restore is not complete, and else nil.
 func (rs *Restorer) Refusal() error {
 	if !rs.Pending() {
 		return nil
@@ -172,6 +173,7 @@ func (rs *Restorer) completeCluster(ctx context.Context) error {
 		all.ForeignSalt = max(all.ForeignSalt, stored.ForeignSalt)
 	}
 	rs.problem.Store(nil)
+	// The groups must be at the catalog's version before they can take the commands below.
 	err := rs.host.FinishCatalogWork(ctx)
 	if err == nil {
 		err = rs.branchFeeds(ctx)
@@ -180,6 +182,7 @@ func (rs *Restorer) completeCluster(ctx context.Context) error {
 		err = rs.replayErasures(ctx, all)
 	}
 	if err == nil {
+		// This one change of the catalog lets all nodes serve.
 		err = rs.member.EditPlacement(ctx, func(t *placement.Table) error {
 			t.Restoring = false
 			return nil
@@ -223,8 +226,8 @@ func (rs *Restorer) removeFiles() error {
 	return nil
 }
 
-// branchFeeds tells the feeds that their next numbers may have been given out before, so that they refuse the positions which are
-// newer than the backup.
+// branchFeeds starts a new branch in every feed. The transition numbers after the backup may have been given out before, for other
+// transitions. A subscriber's position from that lost future is then refused instead of being misread.
 func (rs *Restorer) branchFeeds(ctx context.Context) error {
 	if rs.cat.ClusterVersion() < catalog.VersionOfCauses { // older feeds have no branches
 		return nil

@@ -12,8 +12,9 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 )
 
-// Every node with a schedule sees when a backup is due. It is made by the one with the lowest id that is up and has not failed at it,
-// so a folder keeps its writer. Nodes that cannot reach each other may both make one, which harms nothing.
+// Scheduled backups need no leader. Every node with a schedule sees when a backup is due. The one with the lowest id that is up and has
+// not failed at it makes it, so a store in a local folder keeps its writer. Nodes that cannot reach each other may both make one, which
+// is harmless.
 
 // BackupSchedule says when backups are made by themselves, and which of them stay.
 type BackupSchedule struct {
@@ -60,7 +61,7 @@ type scheduleState struct {
 	found   int64         // the time of the newest backup that the store was seen to have, ms
 }
 
-// scheduleStatus is what a node says to another one that finds a backup due.
+// scheduleStatus is a node's answer to another one that finds a backup due.
 type scheduleStatus struct {
 	Running bool
 	Willing bool // it has the same schedule, and has not failed at it
@@ -125,7 +126,8 @@ func (k *Keeper) runSchedule(ctx context.Context) {
 	})
 }
 
-// isResponsible passes over nodes that do not answer.
+// isResponsible says whether this node is to make the backup that is due: no other is making it, and none with a lower id is willing.
+// Nodes that do not answer are passed over.
 func (k *Keeper) isResponsible(ctx context.Context) bool {
 	return !slices.ContainsFunc(k.member.NodesNotDown(), func(node string) bool {
 		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
@@ -146,12 +148,14 @@ func (k *Keeper) backUpAndPrune(ctx context.Context) error {
 		k.begin(s.Location, true)(backup.Summary{}, err)
 		return err
 	}
+	// The store may have shown that another node has made it.
 	if !k.backupIsDue() {
 		return nil
 	}
 	if _, err := k.BackupToStore(ctx, job); err != nil {
 		return err
 	}
+	// Old backups are dropped only after a new one is committed.
 	dropped, err := store.RetainScheduled(ctx, backup.Salt(k.cat.Backups().Salt), s.Keep)
 	if len(dropped) > 0 {
 		k.cfg.Logger.Info("old backups were dropped", "store", s.Location, "ids", dropped)
@@ -163,7 +167,7 @@ func (k *Keeper) backUpAndPrune(ctx context.Context) error {
 	return nil
 }
 
-// findLatest asks the store, which knows of backups that this node has not heard of. It stops the schedule of a restored copy that was
+// findLatest reads the store, which knows of backups that this node has not heard of. It stops the schedule of a restored copy that was
 // started with its original's options, which would put its own backups among the real ones and prune those.
 func (k *Keeper) findLatest(ctx context.Context, store *backup.Store) error {
 	latest, err := store.Latest(ctx, backup.Salt(k.cat.Backups().Salt))

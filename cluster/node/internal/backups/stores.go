@@ -17,8 +17,10 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// The catalog knows a store by its location and the node that wrote a backup there. That node carries erasures to it. When it cannot,
-// any other does that finds the same store at that location. What fails is noted for all nodes, and is an alarm until it succeeds.
+// Keeping the stores' copies of the erasure ledger (ledger.go) complete. The catalog knows a store by its location and its writer, the
+// node that made a backup there. It also records how many bytes of the ledger the store Has, and how many it Needs. The writer appends
+// new erasures to the store. When it cannot, any other node does that finds the same store at that location. A failure is recorded for
+// all nodes, and is an alarm until a retry succeeds.
 
 const (
 	writeLedgerCall rpc.NodeCall[ledgerRequest, none]       = "carry-erasures"
@@ -33,7 +35,7 @@ const (
 	peerTimeout = 3 * time.Second
 )
 
-// ledgerRequest asks for a part of the ledger to be written to a store. An empty part only tries the way.
+// ledgerRequest has a node write the bytes From to To of the ledger to a store. An empty range only tests that it could.
 type ledgerRequest struct {
 	Writer, Location string
 	From, To         int
@@ -79,17 +81,18 @@ func (k *Keeper) stores() []catalog.BackupStore {
 	return all
 }
 
-// noteStore tells all nodes news of a store.
+// noteStore records an update of a store's state for all nodes.
 func (k *Keeper) noteStore(ctx context.Context, s catalog.BackupStore, update catalog.StoreState) error {
 	s.StoreState = update
 	if k.catalogHasStoreStates() {
 		return k.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpChangeStore, Store: &catalog.StoreChange{BackupStore: s}})
 	}
+	// Until the upgrade is finalized the catalog cannot hold the state, so each node is sent it to keep in memory.
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, node := range k.member.NodesNotDown() {
-		wg.Go(func() { _, _ = storeStateCall.Call(ctx, k.router, node, s) }) // one that misses it hears the next news
+		wg.Go(func() { _, _ = storeStateCall.Call(ctx, k.router, node, s) }) // one that misses it gets the next update
 	}
 	wg.Wait()
 	return nil
@@ -129,7 +132,8 @@ func (k *Keeper) sendErasures(ctx context.Context, limit time.Duration, chosen f
 	return errors.Join(errs...)
 }
 
-// sendLedger returns as soon as one of some nodes has done what is asked. The store's writer begins.
+// sendLedger has some nodes try a request, and returns as soon as one has succeeded. The store's writer goes first. The others start
+// when it has failed, or after writerHeadStart.
 func (k *Keeper) sendLedger(ctx context.Context, limit time.Duration, q ledgerRequest, nodes []string) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -193,6 +197,7 @@ func (k *Keeper) callWriteLedger(ctx context.Context, node string, q ledgerReque
 }
 
 func (k *Keeper) writeLedgerHere(ctx context.Context, q ledgerRequest) error {
+	// The bytes come from this node's own catalog, which may lag behind the caller's.
 	if len(k.cat.Backups().Ledger) < q.To {
 		if err := k.host.SyncCatalog(ctx); err != nil {
 			return err
@@ -229,7 +234,8 @@ func (k *Keeper) markStore(ctx context.Context, store *backup.Store, location st
 
 var errRestoredCopy = errors.New("this server began as a copy of the database, and writes to the original's store only after a backup by hand")
 
-// checkMayWrite keeps a restored copy from the store of its original, and a node from taking its own folder for that of the writer.
+// checkMayWrite is for a node that is not the store's writer. It keeps a restored copy from the store of its original, and a node from
+// mistaking a local folder of the same name for the writer's.
 func (k *Keeper) checkMayWrite(ctx context.Context, store *backup.Store, q ledgerRequest) error {
 	writers, err := store.Writers(ctx)
 	switch {
@@ -320,6 +326,7 @@ func (k *Keeper) ForgetStore(ctx context.Context, location string) error {
 		if !slices.Contains(known, s.Location) {
 			known = append(known, s.Location)
 		}
+		// A store that can still be written to has backups that could bring contacts back, so it is not forgotten.
 		if s.Location != location || k.sendLedger(ctx, ledgerTimeout, ledgerRequest{s.Node, s.Location, s.Has, max(s.Has, s.Needs)}, k.member.NodesNotDown()) == nil {
 			continue
 		}

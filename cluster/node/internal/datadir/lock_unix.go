@@ -36,6 +36,7 @@ func Lock(dir string) (*os.File, error) {
 		return nil, fmt.Errorf("the data folder %s is in use by another Muster (process %s); stop it, or choose another folder with --data",
 			dir, strings.TrimSpace(string(holder)))
 	}
+	// The process id only serves the message above, so a failure to write it is ignored.
 	if err := f.Truncate(0); err == nil {
 		_, _ = f.WriteAt(fmt.Appendf(nil, "%d\n", os.Getpid()), 0)
 	}

@@ -19,6 +19,9 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 )
 
+// The marker is a small JSON file at the top of a data folder. It has the folder's format, the node's id, and for a member of a cluster
+// all that it must know before it can read the catalog.
+
 // MarkerName is the file that makes a folder a data folder of Muster.
 const MarkerName = "muster.json"
 
@@ -41,7 +44,7 @@ type Marker struct {
 // Membership is what a node must know of its cluster before it can read the catalog.
 type Membership struct {
 	Cluster   string                   `json:"cluster"`
-	Name      string                   `json:"name,omitempty"` // the node's; the release before did not write it
+	Name      string                   `json:"name,omitempty"` // the node's; the previous release did not write it
 	Replicas  [placement.Groups]string `json:"replicas"`       // the ids of those in this folder, by group
 	Addresses map[string]string        `json:"addresses"`      // by node; replaced, never changed
 }
@@ -64,6 +67,7 @@ func (f *MarkerFile) Open(dir string, recover bool) (err error) {
 	f.dir = dir
 	if dir != "" {
 		found, err = ReadMarker(dir, recover)
+		// Without its marker a member would start alone under a new id, as a second database beside its cluster.
 		if _, absent := os.Stat(MemberFlag(dir)); absent == nil && found.Product == "" {
 			return fmt.Errorf("%s is missing or damaged, and the node was a member of a cluster; remove it there and join with an empty folder, or, if no other node will ever run again, delete %s and start once with --recover",
 				filepath.Join(dir, MarkerName), MemberFlag(dir))
@@ -73,6 +77,7 @@ func (f *MarkerFile) Open(dir string, recover bool) (err error) {
 		}
 	}
 	f.content.Store(&found)
+	// A new folder gets the newest format. An existing one keeps its own, so that the previous release can still open it.
 	return f.Update(func(m *Marker) {
 		m.Product = "muster"
 		m.Format = max(cmp.Or(m.Format, NewestFormat()), FirstFormat)
@@ -113,6 +118,7 @@ func (f *MarkerFile) Version() uint64 { return uint64(f.Read().Format - FirstFor
 func (f *MarkerFile) Update(edit func(*Marker)) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	// Readers take no lock, so the edit works on a copy.
 	next := *f.Read()
 	if next.Member != nil {
 		next.Member = new(*next.Member)
@@ -123,6 +129,7 @@ func (f *MarkerFile) Update(edit func(*Marker)) error {
 			return err
 		}
 	}
+	// The copy is published only now that it is on disk.
 	f.content.Store(&next)
 	return nil
 }
@@ -152,6 +159,7 @@ func ReadMarker(dir string, recover bool) (m Marker, err error) {
 		return m, fmt.Errorf("the data folder %s cannot be read: %w", dir, err)
 	}
 	if err := json.Unmarshal(text, &m); err != nil || m.Product != "muster" {
+		// Without groups, the file belongs to some other program. With them, it is a damaged marker.
 		if !HoldsGroups(dir) {
 			return m, fmt.Errorf("%s is not a marker of Muster; choose another data folder", path)
 		}
@@ -175,6 +183,7 @@ func checkUnmarked(dir, path string, recover bool) (m Marker, err error) {
 	}
 	var others []string
 	for _, e := range entries {
+		// The folder counts as empty with this start's lock, the file system's own folder, and a marker that was never finished.
 		switch e.Name() {
 		case lockName, LostAndFound, MarkerName + ".tmp":
 		default:

@@ -18,10 +18,11 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 )
 
-// Every group's directory has a file that says how far all groups were, by the indexes of their logs. It is written a few
-// times a second while there are writes, and at the stop. A start compares: a group that does not come so far has lost the
-// end of its log, or its directory is older than the others. Since the file only names what was on disk already, it may be
-// late, or missing in some directories, and is never wrong.
+// A Raft log cannot tell by itself that it has lost its end, or that it comes from an older copy. So every group's directory has a file
+// with the last durable log index of all groups. It is written a few times a second while there are writes, and at the stop. The next
+// start refuses a group that does not reach the highest index which any of these files names for it.
+//
+// The file only names entries that were on disk already. It may therefore be late, torn or missing, and still never causes a false alarm.
 
 // reachedName is the file's name in a group's directory.
 const reachedName = "reached"
@@ -34,12 +35,12 @@ const reachedEvery = 50 * time.Millisecond
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// ReachedKey names a replica in the file. One that was made anew has a number, and owes nothing of what the one before it had.
+// ReachedKey names a replica in the file. A replica that was rebuilt has a numbered id, so its predecessor's index does not count for it.
 func ReachedKey(group, replicaID string) string {
 	return group + strings.TrimPrefix(replicaID, replica.NodeOf(replicaID))
 }
 
-// ReadReached returns how far the groups of a data folder were, by name: the newest that any of the files says.
+// ReadReached returns the highest index that any of the files in a data folder has for each ReachedKey.
 func ReadReached(dir string) map[string]uint64 {
 	all := map[string]uint64{}
 	for _, name := range findfiles.In(dir, "*/"+reachedName) {
@@ -54,10 +55,10 @@ func ReadReached(dir string) map[string]uint64 {
 	return all
 }
 
-// MissingGroup finds the directory of a group gone in a folder whose groups do not say yet how far they were.
+// MissingGroup returns an error if the directory of a group is missing. It is for folders that have no recorded indexes yet.
 func MissingGroup(dir string) error {
 	if len(findfiles.In(dir, "*/snap/*/manifest")) == 0 {
-		return nil // a first start may have been cut off
+		return nil // a first start may have been interrupted
 	}
 	for id := range placement.Groups {
 		path := filepath.Join(dir, placement.GroupName(id))
@@ -94,7 +95,7 @@ func decodeReached(text string) (all map[string]uint64) {
 // ReachedWriter keeps the files up to date.
 type ReachedWriter struct {
 	groups []*replica.Group
-	owed   map[string]uint64 // of damaged replicas, which the next start must refuse again
+	owed   map[string]uint64 // the old indexes of damaged replicas, which the next start must refuse again
 	files  []*os.File
 	last   []byte
 	stop   chan struct{}
@@ -141,6 +142,7 @@ func (r *ReachedWriter) write(sync bool) error {
 	if !sync && string(text) == string(r.last) {
 		return nil
 	}
+	// The files are overwritten in place, and mostly not synced. A torn one fails its checksum, and the others stand in for it.
 	r.last = text
 	var errs []error
 	for _, f := range r.files {

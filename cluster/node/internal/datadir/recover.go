@@ -12,7 +12,9 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 )
 
-// survivor is the folder of a node, locked.
+// Disaster recovery: a cluster has lost its quorum for good, and the folders of some stopped members are merged into one.
+
+// survivor is the data folder of a stopped member.
 type survivor struct {
 	dir    string
 	marker Marker
@@ -30,6 +32,7 @@ func (s *survivor) lastEntry(id int) (replica.EntryID, error) {
 // Recover turns the folder of a stopped member into that of a node that is alone. Of each group it takes the most advanced replica
 // in that folder or in those of other members. It returns what it has found. Unless it is confirmed, it changes nothing.
 func Recover(into string, others []string, confirmed bool) (found []string, err error) {
+	// All folders stay locked until the end, so that no node runs on them meanwhile.
 	var all []*survivor
 	for _, dir := range append([]string{into}, others...) {
 		s, lock, err := openSurvivor(dir)
@@ -42,6 +45,7 @@ func Recover(into string, others []string, confirmed bool) (found []string, err 
 			return nil, fmt.Errorf("%s and %s are of different clusters", dir, into)
 		}
 	}
+	// The most advanced log has the best chance to hold every acknowledged write.
 	for id := range placement.Groups {
 		best, said := mostAdvanced(all, id)
 		found = append(found, said...)
@@ -54,10 +58,11 @@ func Recover(into string, others []string, confirmed bool) (found []string, err 
 	if !confirmed {
 		return found, nil
 	}
+	// The new marker names no node, so the next start makes a new id, with which the old members cannot talk.
 	if err := os.RemoveAll(MemberFlag(into)); err != nil {
 		return found, err
 	}
-	syscall.Sync() // the copies, before the marker
+	syscall.Sync() // the copies must be on disk before the marker declares the folder recovered
 	return found, WriteMarker(into, Marker{Product: "muster", Format: all[0].marker.Format, RecoveredFrom: all[0].marker.Member.Cluster})
 }
 
@@ -113,5 +118,6 @@ func copyReplica(into string, id int, from *survivor) error {
 	if err := os.CopyFS(to, os.DirFS(filepath.Join(from.dir, placement.GroupName(id)))); err != nil {
 		return err
 	}
+	// The other node's record of log indexes is about its own replicas, not about those in this folder.
 	return errors.Join(os.Chmod(to, 0o700), os.RemoveAll(filepath.Join(to, reachedName)))
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// The part of an erasure that concerns triggers. Parked transitions in the catalog and waiting ones in the guard ledgers have the ids
+// of contacts, and so may a sender's memory.
+
 // drainTimeout is how long an erasure waits for triggers to send that the contact has left.
 const drainTimeout = 2 * time.Second
 
@@ -52,6 +55,7 @@ func (d *Manager) reviseTriggers(ctx context.Context, sch *schema.Schema, ids []
 			d.cfg.Logger.Warn("a trigger skips saved transitions of erased contacts", "base", sch.Name, "trigger", t.Name)
 		}
 	}
+	// The command also raises the triggers' revisions, so the catalog refuses what older senders try to save.
 	for some := range slices.Chunk(contacts, erasuresAtOnce) {
 		if err := d.ChangeTrigger(ctx, d.host.NewestSchema(sch), catalog.OpEraseTransitions, &catalog.TriggerChange{Contacts: some}); err != nil {
 			return err

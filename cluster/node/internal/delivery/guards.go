@@ -18,7 +18,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The guards of triggers keep a ledger in each shard (cluster/live/guard). These calls reach it at its group's leader.
+// A guard is an option of a trigger that delays or suppresses its mails, such as a wait or a frequency cap. Each shard keeps a ledger
+// of what waits and what was sent for its contacts (cluster/live/guard). The senders run on the catalog's leader, and reach the ledgers
+// at the leaders of their groups through these calls.
 const (
 	guardStepCall    rpc.GroupCall[ledgerRequest, guard.Report]             = "guard-step"
 	guardSummaryCall rpc.GroupCall[schema.BaseID, map[uint64]guard.Summary] = "guard-summary"
@@ -153,6 +155,7 @@ func (d *Manager) CarryMails(ctx context.Context, sch *schema.Schema, source, ta
 	if !d.mayHaveLedgers(sch.Base) { // mails outlast the option that counted them, and those on a channel their trigger
 		return nil
 	}
+	// The source is retired first, so that it gets no further mail after its past was copied.
 	past, err := d.retire(ctx, sch, source)
 	if err == nil && len(past) > 0 {
 		inherit := ledgerRequest{Base: sch.Base, Command: guard.Inherit(target, past), Adds: true}

@@ -53,13 +53,15 @@ func New(cfg Config, host Host) *Manager {
 	return d
 }
 
-// Lead returns when the term of leading or the node ends.
+// Lead runs the senders until the node's term of leading the catalog ends, or Stop is called.
 func (d *Manager) Lead(term context.Context) {
+	// The senders of the previous term may still be saving their positions.
 	d.running.Lock()
 	defer d.running.Unlock()
 	ctx, cancel := context.WithCancel(d.open)
 	defer cancel()
 	defer context.AfterFunc(term, cancel)()
+	// Nothing is sent before Start allows it.
 	select {
 	case <-d.serving:
 	case <-ctx.Done():
@@ -99,7 +101,7 @@ func (d *Manager) WhileLeadingCatalog(ctx context.Context, run func(context.Cont
 // deliveryPause has channels that are closed when the positions are saved, and when delivery may go on.
 type deliveryPause struct{ saved, over chan struct{} }
 
-// runUntilPaused returns when a pause is over or ctx has ended.
+// runUntilPaused runs the senders until Pause is called, and returns when that pause is over or ctx has ended.
 func (d *Manager) runUntilPaused(ctx context.Context) {
 	run, cancel := context.WithCancel(ctx)
 	var senders sync.WaitGroup
@@ -110,6 +112,7 @@ func (d *Manager) runUntilPaused(ctx context.Context) {
 	case <-ctx.Done():
 	}
 	cancel()
+	// A sender saves its position as it ends, so Pause may return only after all have.
 	senders.Wait()
 	close(p.saved)
 	select {
@@ -138,9 +141,10 @@ func (d *Manager) isServing() bool {
 	}
 }
 
-// Stop returns when the positions are saved.
+// Stop ends delivery for good, and returns when the positions are saved.
 func (d *Manager) Stop() {
 	d.close()
+	// Lead holds the lock until its senders have ended.
 	d.running.Lock()
 	defer d.running.Unlock()
 	d.client.Close()

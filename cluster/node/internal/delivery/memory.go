@@ -13,14 +13,15 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// This file has what triggers need of the node to stay within its memory (cluster/live/trigger/gate_memory.go), and what they show of it.
+// What senders need of the node to stay within its memory (cluster/live/trigger/gate_memory.go). When memory is short they leave new
+// transitions in the feeds, and look ahead there before they send an older one.
 
 // Memory returns the smallest limit of any node, 0 if none has one, and whether any is low. Each may hold replicas of the ledgers.
 func (h senderHost) Memory() (limit int64, low bool) { return h.d.cfg.Member.SmallestMemory() }
 
 const lookAheadCall rpc.GroupCall[lookAheadRequest, []bool] = "trigger-look-ahead"
 
-// lookAheadRequest asks for each of some contacts whether it has a transition in a segment from a number of the feed on.
+// lookAheadRequest is a query, for each of some contacts, whether it has a transition in a segment from a number of the feed on.
 type lookAheadRequest struct {
 	Base     schema.BaseID
 	Segment  schema.SegmentID

@@ -117,7 +117,7 @@ func (h senderHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []s
 		}
 		attrs[i] = a.ID
 	}
-	// Each group's leader is asked once, for all of its contacts.
+	// Each group's leader is called once, for all of its contacts.
 	places := map[groupID][]int{} // indexes into contacts
 	for i, contact := range contacts {
 		id := rpc.GroupOfContact([]byte(contact), sch)
@@ -162,7 +162,7 @@ func (d *Manager) fieldsHere(ctx context.Context, g fsm.Replica, q fieldsRequest
 		}
 		object := fields.Values{Values: values}.AppendJSON(nil, q.Names)
 		objects = append(objects, object)
-		size = size + len(object)
+		size += len(object)
 	}
 	return objects, nil
 }

@@ -13,8 +13,8 @@ const (
 	bulkPatience = 50 * time.Millisecond
 )
 
-// BulkCores has a place for each core. Such changes wait here and not in the scheduler's queues, where a single write would stand
-// behind all of them at each of its steps. nil has no bound.
+// BulkCores is a semaphore with one slot for each core. Large changes wait here and not in the Go scheduler's queues, where a small
+// write would queue after all of them at each of its steps. nil has no bound.
 type BulkCores chan struct{}
 
 // take waits for a core, lets requests go first, and returns what gives it back.

@@ -120,7 +120,7 @@ func (a *attachment) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// readAttachments reads the rest of an image, and says whether it has put files aside for adoptReceived.
+// readAttachments reads the rest of an image, and says whether it has staged files for adoptReceived.
 func (m *Machine) readAttachments(r io.Reader) (received bool, err error) {
 	if m.cfg.Live.Feed.Dir == "" {
 		_, err := io.Copy(io.Discard, r)
@@ -137,6 +137,7 @@ func (m *Machine) readAttachments(r io.Reader) (received bool, err error) {
 		if _, err := replica.HeadVersion(head[:len(head)-4], attachmentName, attachmentVersion); err != nil {
 			return false, err
 		}
+// Only the last attachment counts, so the files of an earlier one go.
 		if err := errors.Join(os.RemoveAll(staging), replica.MakeDir(feedsDir(staging))); err != nil {
 			return false, err
 		}
@@ -176,7 +177,7 @@ func (m *Machine) adoptReceived() error {
 	return durable.Sync(group)
 }
 
-// dropReceived removes what a Restore has left aside, also one that was cut off by a crash.
+// dropReceived removes the files that a Restore has staged, also one that a crash has interrupted.
 func (m *Machine) dropReceived() {
 	if group := m.cfg.Live.Feed.Dir; group != "" {
 		if err := os.RemoveAll(filepath.Join(group, receivedDir)); err != nil {

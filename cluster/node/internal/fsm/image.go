@@ -86,6 +86,7 @@ func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
 		return out.n, err
 	}
 	for i, base := range img.bases {
+// An image may be sent to any node, so it has the newest encoding that the cluster's version guarantees.
 		write := img.pins[i].WritePlainImage
 		switch {
 		case img.version >= sparseChunksVersion:
@@ -106,7 +107,8 @@ func (img *groupImage) writeLives(w io.Writer) error {
 		return err
 	}
 	for _, base := range slices.Sorted(maps.Keys(img.lives)) {
-		if err := img.lives[base].Sync(); err != nil { // a log that can never be cut would be worse
+// The log before this image will be deleted, so the transitions derived from it must be on disk first.
+		if err := img.lives[base].Sync(); err != nil { // failing would keep the log from ever being truncated
 			img.logger.Warn("the files of a feed could not be synced; what they lack after a crash is expired", "err", err)
 		}
 		err := writeShard(w, base, func(w io.Writer) error {
@@ -219,7 +221,8 @@ func noEOF(err error) error {
 	return err
 }
 
-// Restore replaces the group's shards by an image's, built aside.
+// Restore replaces the group's state by that of an image. The new shards are built beside the old ones, which stay if the image is
+// damaged.
 func (m *Machine) Restore(r io.Reader) error {
 	fresh := New(m.cfg)
 	images, err := fresh.read(r)
@@ -235,6 +238,7 @@ func (m *Machine) Restore(r io.Reader) error {
 		fresh.Close()
 		return fmt.Errorf("read the image of a group: %w", err)
 	}
+// Swap first and close second, so that no new reader finds a closed shard.
 	m.mu.Lock()
 	old := m.shards
 	m.shards = fresh.shards
@@ -247,8 +251,8 @@ func (m *Machine) Restore(r io.Reader) error {
 	return nil
 }
 
-// takeFeeds gives a new machine its live segments. That cuts the files of the old one's feeds, so it comes last, when the image has
-// been read and verified whole.
+// takeFeeds gives a new machine its live segments. That truncates the files of the old machine's feeds, so it comes last, when the
+// whole image has been read and verified.
 func (m *Machine) takeFeeds(old *Machine, images map[schema.BaseID][]byte, received bool) error {
 	for base, l := range old.AllLive() {
 		if err := l.Close(images[base] == nil); err != nil {

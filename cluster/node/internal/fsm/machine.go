@@ -1,5 +1,21 @@
-// Package fsm owns the state machine of a data group: it applies the group's commands to the shards of all bases, writes and reads
-// the group's images, and hashes the state. It knows nothing of other groups, of leaders or of the catalog.
+// Package fsm is the Raft state machine of a data group. It applies the group's commands to its shards, one shard for each base. It
+// also writes and reads the group's images (Raft snapshots), and hashes its state so that replicas can be compared. It knows nothing of
+// other groups, of leaders or of the catalog.
+//
+// [Machine.Apply] takes these steps for each committed command:
+//
+//  1. Read the base's id from the payload, and decode the rest.
+//  2. Find the base's shard, or create it, unless the base was dropped.
+//  3. Apply the change: through the shard's live segments if it has ever had any, and else directly.
+//  4. Remember the result under the command's producer, for a retry that comes after a change of leader.
+//
+// Invariants:
+//
+//   - The state depends on the log alone. The only clock that affects it is the stamp in each command.
+//   - A command is applied or refused alike on all replicas. One that this program is too old to understand panics, which stops the
+//     replica: refusing it would let this replica diverge from newer ones.
+//   - A base that was dropped never gets a shard again.
+//   - [Machine.Restore] reads and verifies a whole image before it replaces any shard or feed.
 package fsm
 
 import (
@@ -41,7 +57,7 @@ func AsPart(op live.Operation, data []byte) []byte {
 	return append(live.AppendOperation(part, op), data[4:]...)
 }
 
-// memories is room for the changes of commands, which are gone once they are applied.
+// memories recycles the buffers into which changes are decoded. Nothing refers to a change once it is applied.
 var memories = sync.Pool{New: func() any { return new(change.Memory) }}
 
 var errNoBaseID = errors.New("the data command is shorter than its base id")
@@ -149,7 +165,8 @@ func (m *Machine) Apply(_ uint64, cmd *command.Command) any {
 	default:
 		err = fmt.Errorf("%w: a command of kind %d", command.ErrVersion, cmd.Kind)
 	}
-	switch { // a refusal of what is not known would leave this replica with another state than the others
+	// Newer replicas apply a command that this one does not understand. Refusing it would make the states differ, so stop instead.
+switch {
 	case errors.Is(err, command.ErrVersion):
 		panic(err)
 	case errors.Is(err, change.ErrNewer):
@@ -177,6 +194,7 @@ func (m *Machine) applyData(cmd *command.Command) (change.Result, error) {
 	if s == nil {
 		return change.Result{}, ErrBaseDropped
 	}
+// Live segments must see every change of their shard, before and after it is committed.
 	if l := m.Live(base); l != nil {
 		if l.Definitions() != nil && change.RowCount(ch) >= BulkRows {
 			defer m.cfg.BulkCores.take()()
@@ -202,6 +220,7 @@ func (m *Machine) applyLive(cmd *command.Command) (any, error) {
 		return nil, ErrBaseDropped
 	}
 	if m.Live(base) == nil {
+// Readers use the map without the lock, so it is replaced, not changed.
 		lives := map[schema.BaseID]*live.Shard{base: live.NewShard(m.liveConfigOf(base), s)}
 		m.mu.Lock()
 		maps.Copy(lives, m.lives)
@@ -231,7 +250,8 @@ func OnlyEvents(kind uint8, payload []byte) bool {
 	return kind == KindData && len(payload) >= 4 && change.OnlyEvents(payload[4:])
 }
 
-// ApplyTogether applies changes that add events of one type to one base.
+// ApplyTogether applies several commands in one commit, if all only add events of one type to one base. Otherwise it changes nothing
+// and returns nil, and the caller applies them one by one.
 func (m *Machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 	if m.areOwnSteps(cmds) {
 		return nil
@@ -270,7 +290,8 @@ func (m *Machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 	return out
 }
 
-// areOwnSteps says whether commands are the writes of several clients to a shard with live segments, for which each is a step.
+// areOwnSteps says whether commands come from several clients to a shard with live segments. Those must evaluate each client's write by
+// itself, or the transitions in between would be lost.
 func (m *Machine) areOwnSteps(cmds []command.Command) bool {
 	first := &cmds[0]
 	if len(first.Payload) < 4 || m.Live(schema.BaseID(binary.LittleEndian.Uint32(first.Payload))) == nil {
@@ -301,6 +322,7 @@ func (m *Machine) drop(base schema.BaseID) {
 	delete(m.lives, base)
 	m.dropped[base] = true
 	m.mu.Unlock()
+// Closing may wait for readers, so it happens outside of the lock.
 	if s != nil {
 		m.closeShard(s, l, true)
 	}
@@ -323,7 +345,7 @@ func (m *Machine) ensure(base schema.BaseID) *engine.Shard {
 	return s
 }
 
-// Close gives the shards' memory back; whoever still asks one gets an error.
+// Close gives the shards' memory back; whoever still reads one gets an error.
 func (m *Machine) Close() {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

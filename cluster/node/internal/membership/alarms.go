@@ -7,6 +7,8 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/listing"
 )
 
+// The kinds of alarms, and those that follow from a status alone.
+
 // The kinds of alarms, as Status.AlarmKinds counts them.
 const (
 	AlarmNodeDown    = "node_down"
@@ -29,7 +31,7 @@ func AlarmKinds() []string {
 	return []string{AlarmNodeDown, AlarmLink, AlarmDisk, AlarmMemory, AlarmClock, AlarmReplica, AlarmNoLeader, AlarmFewVoters, AlarmIdentity, AlarmLive, AlarmBackup, AlarmCertificate, AlarmOther}
 }
 
-// FewVotersAlarm is how the alarm of the kind AlarmFewVoters begins. The release before names no kinds.
+// FewVotersAlarm is how the alarm of the kind AlarmFewVoters begins. The previous release names no kinds.
 const FewVotersAlarm = "these groups have fewer than 3 voters"
 
 // raise adds alarms of one kind to a status.

@@ -15,9 +15,10 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 )
 
-// A replica that differs from the majority may be the only one that is right: after another node's folder was rolled back, it can
-// hold acknowledged writes that the rest has lost. So it is moved aside when it is rebuilt, and stays until an operator clears the
-// alarm. Only the first of each group is kept, which bounds the room, and that is the one with those writes.
+// Replicas compare hashes of their state, and one that differs from the majority is rebuilt. But it may be the only one that is right:
+// after another node's folder was rolled back, it can hold acknowledged writes that the rest has lost. So its directory is moved aside,
+// not deleted, and stays until an operator clears the alarm. Only the first of each group is kept. That bounds the disk space, and the
+// first is the one with those writes.
 
 const asideName = "aside"
 
@@ -63,6 +64,7 @@ func (n *Member) Discard(id groupID) error {
 	me := &n.identity
 	dir := datadir.GroupDir(n.cfg.Dir, int(id))
 	aside := me.asideDir(id)
+	// Delete it, unless it is the first replica of its group that differed.
 	if _, err := os.Stat(dir); err != nil || !slices.Contains(me.record.read().Differed, id) || slices.Contains(me.keptAside(), id) {
 		return os.RemoveAll(dir)
 	}
@@ -73,6 +75,7 @@ func (n *Member) Discard(id groupID) error {
 		return err
 	}
 	n.cfg.Logger.Warn("a replica that differed from the others is kept aside", "group", id.String(), "dir", aside)
+	// The rename must be durable before a new replica is created under the old name.
 	return errors.Join(durable.Sync(filepath.Dir(aside)), durable.Sync(n.cfg.Dir))
 }
 

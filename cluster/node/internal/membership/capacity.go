@@ -17,15 +17,16 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// A node that is short of disk or memory gives up leading (handover.go), and its replicas of data groups withdraw where the other voters
-// are a majority with room. It keeps following the catalog, which takes little, so it still answers clients from the other nodes.
-// Where there is no such majority, its replicas stay, so that reads and deletes go on, and the leader refuses other writes.
+// A node that is short of disk or memory must not stop its cluster. It gives up leading (handover.go), and its replicas of data groups
+// withdraw: they take no more log entries. A replica withdraws only where the other voters are a majority that has capacity. Otherwise
+// it stays, so that reads and deletes go on, and the leader refuses other writes. The node keeps following the catalog, which takes
+// little, so it can still answer clients from the other nodes.
 
 const (
 	measureEvery = 100 * time.Millisecond
 	// shortageGrace is how long a shortage lasts before the node gives up leading: memory may be garbage that is being collected.
 	shortageGrace = 500 * time.Millisecond
-	// recoveryTime is how long a node must have had room before it takes entries and leads again.
+	// recoveryTime is how long a node must have had enough before it takes entries and leads again.
 	recoveryTime = 2 * time.Second
 
 	// diskMargin makes a node short before its log refuses the largest entry.
@@ -41,7 +42,7 @@ type shortage struct{ Disk, Memory bool }
 
 func (s shortage) any() bool { return s.Disk || s.Memory }
 
-// capacity is what a node has left, as it reports it.
+// capacity is what a node has left of disk and memory, as it reports it.
 type capacity struct {
 	Low       shortage // a warning is due
 	Short     shortage // it stores no more
@@ -69,7 +70,7 @@ type capacityMonitor struct {
 
 func (cm *capacityMonitor) read() capacity { return *cmp.Or(cm.last.Load(), &capacity{}) }
 
-// capacityOf returns the room of a node, which may be this one. The release before says only what it is short of.
+// capacityOf returns the capacity of a node, which may be this one. The previous release reports only what it is short of.
 func (cm *capacityMonitor) capacityOf(node string) capacity {
 	switch h := cm.node.health.reports.get(node); {
 	case node == cm.node.id:
@@ -114,6 +115,7 @@ func (cm *capacityMonitor) check() {
 			r.restingSince = now
 		}
 	}
+	// A node counts as resting for a while after the shortage, so that leadership does not flap with each garbage collection.
 	r.Resting = now.Sub(r.lastShort) < recoveryTime
 	cm.last.Store(&r)
 	cm.logChanges(r, now)
@@ -153,21 +155,24 @@ func (cm *capacityMonitor) withdrawReplicas(r capacity) bool {
 // shouldWithdraw decides for one replica. Two nodes may withdraw at once, each counting on the other. Both then see that the group
 // lacks a majority, and come back.
 func (cm *capacityMonitor) shouldWithdraw(id groupID, g *replica.Group, r capacity) bool {
+	// The catalog's replica stays until nothing at all is left.
 	if !r.Resting || id == metaGroup && (!r.Exhausted.any() || r.justBegan()) || cm.wouldShrink(id, r) {
 		return false
 	}
 	others := cm.otherVoters(id, g)
 	switch {
+	// The shortage has just ended. Stay away a little longer only if the others can do without this replica.
 	case !r.Short.any():
 		return g.Withdrawn() && others.withCapacity >= others.majority
 	case !others.selfVotes || others.withCapacity >= others.majority:
 		return true
 	}
+	// No majority has capacity. Come back only if the group needs this replica to commit at all.
 	return g.Withdrawn() && others.following >= others.majority
 }
 
 // wouldShrink says whether a replica's leader has much less in memory than it has. A replica that has withdrawn learns of no
-// deletes, so a node that is full of data would else never have room again.
+// deletes, so a node that is full of data would otherwise never get memory back.
 func (cm *capacityMonitor) wouldShrink(id groupID, r capacity) bool {
 	leader := cm.node.health.reports.get(cm.node.LeaderOf(id))
 	if r.Short.Disk || r.Exhausted.Memory || !leader.up {
@@ -233,9 +238,10 @@ func (cm *capacityMonitor) otherVoters(id groupID, g *replica.Group) (c voterCou
 // errHandingOver has a write wait for the next leader of its group.
 var errHandingOver = fmt.Errorf("%w: it has no room, and hands the group over", replica.ErrNotLeader)
 
-// CheckCapacity refuses commands for which no majority of a group that this node leads has room.
+// CheckCapacity refuses commands for which no majority of a group that this node leads has capacity.
 func (n *Member) CheckCapacity(id groupID, g *replica.Group, commands []replica.Proposal) error {
 	cm := &n.capacity
+	// Critical commands, such as deletes, always pass: they are how capacity comes back.
 	if !slices.ContainsFunc(commands, func(p replica.Proposal) bool { return !p.Critical }) {
 		return nil
 	}
@@ -254,7 +260,7 @@ func (n *Member) CheckCapacity(id groupID, g *replica.Group, commands []replica.
 	return cm.othersShortage(t, id, g)
 }
 
-// ownShortage is the error of a leader without room.
+// ownShortage is the error of a leader that is short. If the others can go on without it, the write waits for one of them.
 func (cm *capacityMonitor) ownShortage(id groupID, g *replica.Group, s shortage) error {
 	if others := cm.otherVoters(id, g); others.withCapacity+others.returning >= others.majority {
 		return errHandingOver
@@ -265,7 +271,7 @@ func (cm *capacityMonitor) ownShortage(id groupID, g *replica.Group, s shortage)
 	return s.refusal(cm.node.NameOf(cm.node.id))
 }
 
-// othersShortage is the error of a leader with room, or nil.
+// othersShortage is the error of a leader that has capacity while too many of its followers have none, or nil.
 func (cm *capacityMonitor) othersShortage(t *placement.Table, id groupID, g *replica.Group) error {
 	someShort := false
 	for _, r := range t.Groups[id].Replicas {
@@ -274,7 +280,7 @@ func (cm *capacityMonitor) othersShortage(t *placement.Table, id groupID, g *rep
 			continue
 		}
 		someShort = true
-		if !cm.node.health.reports.get(r.Node).Copes && r.Role != placement.Leaving { // the release before takes whatever is committed
+		if !cm.node.health.reports.get(r.Node).Copes && r.Role != placement.Leaving { // the previous release takes whatever is committed
 			return s.refusal(t.NameOf(r.Node))
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 )
 
+// How a node's capacity (capacity.go) is shown: in metrics, in the status and in the log. The exported names call it room.
+
 // Room is what a node has left of disk and memory, for its metrics.
 type Room struct {
 	Disk, Memory RoomLevel
@@ -18,7 +20,7 @@ type Room struct {
 	DiskFree, DiskLimit, MemoryUsed, MemoryLimit int64
 	// Withdrawn is how many replicas of the node take no entries.
 	Withdrawn int
-	// WritesRefused says that the node is alone and short, or leads a group of which no majority has room.
+	// WritesRefused says that the node is alone and short, or leads a group of which no majority has capacity.
 	WritesRefused bool
 }
 
@@ -62,7 +64,7 @@ func (n *Member) Room() Room {
 	return out
 }
 
-// shortageForOlderRelease is what the release before is told. Its leaders refuse writes while any replica is short, so they do not hear of a
+// shortageForOlderRelease is what the previous release is told. Its leaders refuse writes while any replica is short, so they do not hear of a
 // shortage that has made all replicas withdraw.
 func (cm *capacityMonitor) shortageForOlderRelease(r capacity) shortage {
 	for _, g := range cm.node.replicasOf(rpc.AllGroups[:metaGroup]) {
@@ -73,7 +75,7 @@ func (cm *capacityMonitor) shortageForOlderRelease(r capacity) shortage {
 	return shortage{}
 }
 
-// describe adds the alarms and warnings about the room of a node to a status.
+// describe adds the alarms and warnings about the capacity of a node to a status.
 func (r capacity) describe(st *Status, s *NodeStatus) {
 	var disk, memory string
 	if r.DiskLimit > 0 {
@@ -103,7 +105,7 @@ type loggedLevel struct {
 	held  time.Time // when the measurement was last as bad
 }
 
-// quietLog is how long things must be better before the log says so. Memory goes up and down with every collection.
+// quietLog is how long a level must be better before the log says so. Memory goes up and down with every collection.
 const quietLog = 10 * time.Second
 
 // changes says whether a level is to be logged.

@@ -41,6 +41,7 @@ func (w *certificateWatch) check(now time.Time) {
 			msg = "a certificate has ended, so new connections fail; renew it"
 		}
 		alarm := fmt.Sprintf("the certificate %q %s on %s UTC; renew it, which needs no restart", end.Name, verb, end.At.UTC().Format("2006-01-02 15:04"))
+		// The alarm is always shown, but logged only once a day.
 		logged[alarm] = w.logged[alarm]
 		if now.Sub(logged[alarm]) >= certificateLoggedEach {
 			log(msg, "certificate", end.Name, "end", end.At)

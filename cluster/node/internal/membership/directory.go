@@ -13,6 +13,9 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
+// Who the members are, where they are, what they are called, and who leads. Each answer combines the catalog, the marker and the
+// newest reports, since any of them may be out of date.
+
 // members returns the addresses of all nodes that this one knows of, by their ids. After a start the catalog may be behind the marker.
 func (n *Member) members() map[string]string {
 	all := map[string]string{}
@@ -81,6 +84,7 @@ func (n *Member) LeaderOf(id groupID) string {
 	if g != nil && n.router.Leads(g) {
 		return n.id
 	}
+	// Of the other nodes' reports and this node's own replica, the one with the higher term is believed.
 	node, term := n.health.reports.leader(id)
 	if g != nil && g.Term() > term {
 		if leader := g.Leader(); leader != "" {

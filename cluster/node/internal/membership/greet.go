@@ -11,7 +11,10 @@ import (
 	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
-// greetCall asks who is at an address. Every node answers it from the moment that its peer port is open.
+// A greeting is the one call that needs no membership: it finds out which node, of which cluster, is at an address. Members use it to
+// find each other again after their addresses have changed, and new nodes to avoid founding a second cluster.
+
+// greetCall is answered by every node from the moment that its peer port is open.
 const greetCall = "greet"
 
 // seekEvery is how often a member looks for those that do not answer.
@@ -21,7 +24,7 @@ const seekEvery = time.Second
 type greeting struct {
 	Node, Cluster string
 	Card          nodeCard
-	Challenge     bool     // the caller is vetting a run, and must not be vetted in turn
+	Challenge     bool     // the caller is verifying a run, so verifying the caller in turn would never end
 	Stage         stage    // of a node that is in no cluster
 	Reaches       []string // the addresses at which members answer it
 }
@@ -57,6 +60,7 @@ func (me *identity) isOtherMember(g greeting) bool {
 
 func (me *identity) answerGreeting(ctx context.Context, from greeting) (greeting, error) {
 	n := me.node
+	// A challenge under this node's own id comes from a process that is starting on a copy of its folder.
 	if from.Node == n.id && from.Card.Run != me.run && from.Challenge {
 		me.noteCopy(n.id, from.Card, n.cfg.Cluster.Address)
 	} else if me.isOtherMember(from) && !from.Challenge {
@@ -112,6 +116,7 @@ func (me *identity) seekMembers() {
 	if len(up) > 0 {
 		next = append(next, up[rand.IntN(len(up))])
 	}
+	// A breadth-first search: each member that answers names the addresses at which it reaches others.
 	for len(next) > 0 {
 		var more []string
 		for _, answer := range me.greetAll(n.running, next) {

@@ -11,10 +11,11 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 )
 
-// A node that is short of room, or at the end of a cut link, gives the groups that it leads to voters that are better off. It does so
-// by itself, since the catalog's leader may be the one that it cannot reach. The reconciler hands them back once it is well.
+// A node that is short of disk or memory, or at one end of a cut link, transfers the groups that it leads to healthier voters. It does
+// so by itself, since the catalog's leader may be the very node that it cannot reach. The reconciler transfers them back once it has
+// recovered. A node that stops transfers its groups too.
 
-// shortagePenalty weighs more than any number of cut links: a leader without room takes no writes at all.
+// shortagePenalty weighs more than any number of cut links: a leader without capacity takes no writes at all.
 const shortagePenalty = 2 * placement.MaxNodes
 
 // leaderPenalty says how badly a node would lead. 0 is a healthy node.
@@ -75,6 +76,7 @@ func (pl *placer) transferAll(ctx context.Context, limit int) ([]string, error) 
 		if len(best) == 0 {
 			return nil
 		}
+		// The group's number picks among equally good successors, so that the groups spread over them.
 		handed[i] = id.String()
 		return pl.transfer(ctx, g, best[int(id)/2%len(best)])
 	})

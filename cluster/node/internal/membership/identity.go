@@ -18,9 +18,9 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// A node's id is in its folder, so a copy of the folder has it too. Each start therefore makes an id for that run, and shows it on a
-// card whenever it connects. A node that sees a new run asks who answers at the address that it knew. If the old run does, the new
-// one is a second process on a copy, and is refused.
+// Two processes under one node id would vote twice, and a cloned disk makes exactly that: the id is in the data folder. So each start
+// also makes a random id for its run, and shows it on a nodeCard whenever it connects. A node that sees a new run of a member calls the
+// address at which it knew the old run. If that still answers, the new one is a second process on a copy, and is refused.
 
 // identity is the part of a Member that knows who it is.
 type identity struct {
@@ -30,17 +30,17 @@ type identity struct {
 	record     recordFile
 	witnessed  witnessed
 	abstaining [placement.Groups]atomic.Bool
-	verifying  sync.Map // by node: a channel with room for the one connection that is being vetted
+	verifying  sync.Map // by node: a channel that serves as the lock of acceptRun
 
 	isCopy     atomic.Bool // the others have refused this run
 	misdialled atomic.Pointer[misdial]
 }
 
-// nodeCard is what a node says of itself to another.
+// nodeCard is how a node identifies itself to another, with each connection and each report.
 type nodeCard struct {
 	Run, Name, Address string
 	Lineage            lineage
-	Witnessed          int64 // the newest stamp that it knows of the other
+	Witnessed          int64 // the newest folder stamp that it has seen of the receiver (lineage.go)
 }
 
 // challengeTimeout is how long the run before gets to show that it is still there. It is well below the time that a caller waits.
@@ -63,15 +63,17 @@ func (me *identity) open() {
 	r := me.record.read()
 	me.witnessed.of = map[string]int64{}
 	maps.Copy(me.witnessed.of, r.Witnessed)
+	// A node that stopped before it had caught up after a rollback must still not vote.
 	for id := range me.abstaining {
 		me.abstaining[id].Store(r.Behind)
 	}
+	// The directories are the truth, in case the record was lost.
 	for _, id := range me.keptAside() {
 		me.noteDiffered(id)
 	}
 }
 
-// follow starts the loops of this file's neighbours.
+// follow starts the loops that stamp the folder, end abstentions, notice diverged replicas and look for lost members.
 func (me *identity) follow() {
 	n := me.node
 	var stampedAt uint64
@@ -104,6 +106,7 @@ func (me *identity) checkMember(m *datadir.Membership) error {
 		return fmt.Errorf("the data folder %s is that of the node %s, but --name is %s; if it is a copy, as of a cloned disk, empty it and join; else start with --name %[2]s",
 			n.cfg.Dir, m.Name, c.Name)
 	}
+	// The original would be at the address in the marker, or at the one that this process was given.
 	for _, address := range slices.Compact([]string{m.Addresses[n.id], c.Address}) {
 		if me.otherRunAt(n.running, address, n.id, me.run) {
 			return fmt.Errorf("the node %s runs already at %s, so the data folder %s is a copy, as of a cloned disk; empty it, and join with a --name of its own",
@@ -137,7 +140,7 @@ func (me *identity) verifyEncoded(ctx context.Context, node, encoded string) err
 }
 
 // verifyPeer refuses a member that is a second process under one id, or that must learn of its rollback before it takes part. A node of
-// the release before has an empty card.
+// the previous release has an empty card.
 func (me *identity) verifyPeer(ctx context.Context, node string, c nodeCard) error {
 	if c.Run == "" {
 		return nil
@@ -145,6 +148,7 @@ func (me *identity) verifyPeer(ctx context.Context, node string, c nodeCard) err
 	if err := me.acceptRun(ctx, node, c); err != nil {
 		return err
 	}
+	// Each side is the other's witness: first this node's folder is checked, then the caller's.
 	me.detectRollback(c)
 	if !me.witnessed.note(node, c.Lineage) {
 		return errRolledBack
@@ -158,6 +162,7 @@ func (me *identity) acceptRun(ctx context.Context, node string, c nodeCard) erro
 	if n.health.reports.get(node).run == c.Run {
 		return nil
 	}
+	// A restarted node opens many connections at once. One of them makes the check, and the others wait for its result.
 	stored, _ := me.verifying.LoadOrStore(node, make(chan none, 1))
 	turn := stored.(chan none)
 	select {
@@ -174,7 +179,7 @@ func (me *identity) acceptRun(ctx context.Context, node string, c nodeCard) erro
 		me.noteCopy(node, c, known)
 		return ErrCopy
 	}
-	if err := ctx.Err(); err != nil { // the question was cut short
+	if err := ctx.Err(); err != nil { // the check was cut short, so it proves nothing
 		return err
 	}
 	moved := known != "" && known != c.Address
@@ -190,7 +195,7 @@ func (me *identity) acceptRun(ctx context.Context, node string, c nodeCard) erro
 	return nil
 }
 
-// otherRunAt says whether a node answers at an address, in another run than one. The release before knows no runs and no greeting,
+// otherRunAt says whether a node answers at an address, in another run than one. The previous release knows no runs and no greeting,
 // but accepts a connection only under its own id.
 func (me *identity) otherRunAt(ctx context.Context, address, node, run string) bool {
 	ctx, cancel := context.WithTimeout(ctx, challengeTimeout)
@@ -204,7 +209,8 @@ func (me *identity) noteCopy(node string, second nodeCard, original string) {
 		second.Address, second.Name, original))
 }
 
-// leaveIfCopy looks at what another node has answered. A copy falls silent for good, or it would take over when the original restarts.
+// leaveIfCopy closes the network if another node has answered that this process runs on a copy. A copy must stay silent for good, or it
+// would take over when the original restarts.
 func (me *identity) leaveIfCopy(answered error) {
 	if errors.Is(answered, ErrCopy) && !me.isCopy.Swap(true) {
 		me.node.cfg.Logger.Error(ErrCopy.Error())

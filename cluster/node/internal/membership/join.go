@@ -19,7 +19,16 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// These are asked by address, because one side is in no cluster yet.
+// How a node becomes a member:
+//
+//  1. The new node calls any member, by an address of --join or after an invitation.
+//  2. That member forwards the request to the catalog's leader, which checks the version and adds the node to the placement.
+//  3. The new node writes the cluster's id and the members' addresses into its marker. From then on it is a member.
+//  4. It opens an empty replica of the catalog. The reconciler gives it replicas of data groups (reconcile.go).
+//
+// Repeating steps 1 and 2 is harmless, so a node that fails before step 3 just starts again.
+
+// These calls go to an address, not to a node's id, because one side is in no cluster yet.
 const (
 	joinCall   = "join"
 	inviteCall = "invite"
@@ -55,7 +64,7 @@ func (n *Member) self() placement.Node {
 	return placement.Node{ID: n.id, Name: c.Name, Address: c.Address, Zone: c.Zone}
 }
 
-// storedZone returns what the placement may have of a zone: nothing while a node of the release before could read it.
+// storedZone returns what the placement may have of a zone: nothing while a node of the previous release could read it.
 func (n *Member) storedZone(zone string) string {
 	if n.cat.ClusterVersion() < catalog.VersionOfZones {
 		return ""
@@ -63,7 +72,7 @@ func (n *Member) storedZone(zone string) string {
 	return zone
 }
 
-// handleGuestCalls serves what is asked by address, before the peer port opens.
+// handleGuestCalls registers the calls that come by address, before the peer port opens.
 func (e *bootstrap) handleGuestCalls() {
 	n := e.node
 	if c := n.cfg.Cluster; (len(c.Join) > 0 || c.Standby || c.ClusterID != "") && !e.hasData() {
@@ -89,12 +98,14 @@ func (e *bootstrap) settleIdentity() error {
 	switch m := n.marker.Read(); {
 	case m.Member != nil:
 		return n.identity.checkMember(m.Member)
+		// An earlier start has decided to found a cluster. FinishFounding completes that.
 	case m.Founding > 0:
 		return nil
 	case hasData && c.ClusterID != "":
 		return fmt.Errorf("the data folder %s is that of a node that is alone, but --cluster-id is %s; check which volume is mounted, or join with an empty folder", n.cfg.Dir, c.ClusterID)
 	case hasData && (c.Standby || len(c.Join) > 0 && !slices.Contains(c.Join, c.Address)):
 		return fmt.Errorf("the data folder %s has data of its own, so it cannot join a cluster; join with an empty folder, or make this node the first one: start it without --join and run `muster admin init`", n.cfg.Dir)
+		// The options say that the node belongs to a cluster, so it waits below.
 	case len(c.Join) > 0 || c.Standby || c.ClusterID != "":
 	case hasData || !e.listenForCluster():
 		return nil
@@ -116,12 +127,14 @@ func (e *bootstrap) awaitCluster(began time.Time, hasData bool) error {
 	n := e.node
 	c := n.cfg.Cluster
 	defer c.Lobby.wait.Store(nil)
+	// A node with data cannot be invited, since joining would discard that data.
 	if !hasData {
 		e.stage.Store(int32(waiting))
 		peer.HandleGuest(n.network, inviteCall, func(ctx context.Context, member string) (none, error) { return none{}, e.joinAt(ctx, member) })
 	}
 	failures := map[string]string{} // by address
 	logged := began.Add(time.Second - joinLogEvery)
+	// An invitation or `muster admin init` may end the wait from another goroutine, by writing the marker.
 	for i := 0; !n.marker.InCluster() && n.marker.Read().Founding == 0; i++ {
 		why := e.whyWaiting(hasData, failures)
 		c.Lobby.wait.Store(&lobbyWait{n, began, why})
@@ -132,7 +145,7 @@ func (e *bootstrap) awaitCluster(began time.Time, hasData bool) error {
 		if through := e.joinAddresses(); len(through) > 0 && !hasData {
 			address := through[i%len(through)]
 			err := e.joinAt(n.running, address)
-			// A leader of the release before does not know Replace, and refuses until an operator has removed the member.
+			// A leader of the previous release does not know Replace, and refuses until an operator has removed the member.
 			if refused, ok := errors.AsType[*diag.Error](err); err == nil || ok && refused.Code == diag.Invalid && !c.Replace {
 				return err
 			}
@@ -147,7 +160,7 @@ func (e *bootstrap) awaitCluster(began time.Time, hasData bool) error {
 	return nil
 }
 
-// joinAddresses returns whom the node asks to take it in. One that replaces a member needs no Join: that cluster calls it.
+// joinAddresses returns the addresses at which the node requests to join. One that replaces a member needs no Join: that cluster calls it.
 func (e *bootstrap) joinAddresses() []string {
 	c := e.node.cfg.Cluster
 	if call := e.node.identity.calledBy(); len(c.Join) == 0 && c.Replace && call != nil && call.caller.Address != "" {
@@ -178,7 +191,7 @@ func (e *bootstrap) whyWaiting(hasData bool, failures map[string]string) *diag.E
 	return why.WithHint("if there is no cluster yet, run `muster admin init` on one of its nodes")
 }
 
-// joinAt asks the member at an address to take this node in. Asking again is harmless.
+// joinAt joins through the member at an address. It may be repeated.
 func (e *bootstrap) joinAt(ctx context.Context, address string) error {
 	n := e.node
 	if m := n.marker.Read(); m.Member != nil || m.Founding > 0 {
@@ -192,6 +205,7 @@ func (e *bootstrap) joinAt(ctx context.Context, address string) error {
 		return fmt.Errorf("join through %s: %w", address, err)
 	}
 	return n.marker.Update(func(m *datadir.Marker) {
+		// An operator may have initialised this node while the call was under way, and that decision stands.
 		if m.Founding == 0 {
 			m.Member = cmp.Or(m.Member, &joined.Member)
 			m.Format = datadir.FormatOf(joined.Version)
@@ -222,6 +236,7 @@ func (e *bootstrap) addNode(ctx context.Context, req joinRequest) (w joinRespons
 	n := e.node
 	err = n.EditPlacement(ctx, func(t *placement.Table) error {
 		w.Version = n.cat.ClusterVersion()
+		// A node of an older release could not apply what the logs already have.
 		if req.Knows < w.Version {
 			return diag.New(diag.Invalid, diag.Span{}, "the cluster is at version %d, and this release knows the versions up to %d", w.Version, req.Knows).
 				WithHint("start the node with the release that the others run")

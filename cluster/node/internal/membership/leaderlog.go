@@ -35,6 +35,7 @@ func (l *leaderLog) note(now time.Time, leaders [placement.Groups]leadership) {
 	var longest time.Duration
 	for _, id := range rpc.AllGroups {
 		g, leader := &l.groups[id], leaders[id]
+		// A gap of up to grace is an ordinary election. A longer one is logged once, as a lost quorum.
 		if leader.node == "" {
 			if g.leaderlessSince.IsZero() {
 				g.leaderlessSince = now

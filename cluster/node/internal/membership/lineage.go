@@ -11,10 +11,15 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 )
 
-// A member stamps its folder with the time at each start, and once a second while its logs move. It tells the others the stamps that
-// are on its disk, and they write down the newest. If one of them knows a stamp that the folder does not, the folder is an older copy:
-// its replicas may have forgotten entries that they acknowledged. They then keep out of elections until they have caught up with a
-// leader that the others elected, because their votes could elect one that lacks those entries.
+// Raft assumes that a voter never forgets what it has acknowledged. A data folder that is restored from a disk snapshot breaks that, and
+// the node cannot see it by itself. So the other nodes act as witnesses:
+//
+//  1. A member writes a timestamp into its folder at each start, and once a second while its logs grow. All its stamps are its lineage.
+//  2. It shows the lineage to the others, and each records the newest stamp that it has seen.
+//  3. They show that stamp back to it. If its lineage lacks the stamp, the folder is an older copy.
+//
+// The node's replicas then abstain from elections, because their votes could elect a leader that lacks acknowledged entries. Each votes
+// again when it has caught up with a leader that the others elected.
 
 const (
 	stampEvery = time.Second
@@ -45,7 +50,7 @@ func (l lineage) has(stamp int64) bool {
 	return stamp <= l.Since || slices.ContainsFunc(l.Runs, func(r runStamps) bool { return r.From <= stamp && stamp <= r.To })
 }
 
-// mayHave is has for a copy that was sent a moment ago, whose last run may have gone on or begun since.
+// mayHave is has for a lineage that another node sent a moment ago. That node may have written newer stamps since.
 func (l lineage) mayHave(stamp int64) bool { return l.has(stamp) || stamp > l.newest() }
 
 // with returns the lineage with one more stamp, which begins a run or continues the last.
@@ -62,7 +67,8 @@ func (l lineage) with(now int64, begins bool) lineage {
 	return lineage{l.Since, runs}
 }
 
-// owning returns the lineage with the gap closed in which a stamp lies, and the last stamp before that gap, 0 if there is none.
+// owning returns the lineage extended to cover a stamp that it lacks, so that one rollback is reported once. before is the last stamp
+// before the gap, which is about when the copy was made, or 0.
 func (l lineage) owning(stamp int64) (_ lineage, before int64) {
 	runs := slices.Clone(l.Runs)
 	end := stamp
@@ -98,7 +104,7 @@ func (w *witnessed) all() map[string]int64 {
 	return maps.Clone(w.of)
 }
 
-// note takes the newest stamp of a node, unless its folder lacks the one that was noted before: that one is the evidence.
+// note records the newest stamp of a node. It returns false, and keeps the earlier stamp as evidence, if the node's lineage lacks that.
 func (w *witnessed) note(node string, l lineage) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -118,7 +124,8 @@ func (me *identity) stampFolder() error {
 	})
 }
 
-// keepRecord is called again and again with what it returned last: the sum of the terms and indexes at the newest stamp.
+// keepRecord stamps the folder if any log has moved. stampedAt is the sum of all terms and applied indexes at the last stamp, and the
+// result is the same for the next call.
 func (me *identity) keepRecord(stampedAt uint64) uint64 {
 	if !me.node.marker.InCluster() {
 		return stampedAt
@@ -141,16 +148,18 @@ func (n *Member) SaveWitnessed() {
 	}
 }
 
-// detectRollback compares the folder with what another node knows of it.
+// detectRollback checks that this folder has the stamp which another node has seen of it.
 func (me *identity) detectRollback(witness nodeCard) {
 	if me.record.read().Lineage.has(witness.Witnessed) {
 		return
 	}
 	var alarm string
 	err := me.record.update(func(r *record) {
+		// Checked again under the record's lock, since several witnesses may call at once.
 		if r.Lineage.has(witness.Witnessed) {
 			return
 		}
+		// Voting stops before the record is written, and whether or not that succeeds.
 		for id := range me.abstaining {
 			me.abstaining[id].Store(true)
 		}
@@ -186,6 +195,7 @@ func (me *identity) rejoinElections() {
 	defer cancel()
 	err := rpc.ForGroups(rpc.AllGroups[:], func(_ int, id groupID) error {
 		if g := n.host.Replica(id); g != nil && me.abstaining[id].Load() {
+			// A read index succeeds only under an elected leader, and once this replica has applied all that is committed.
 			if err := g.ReadIndex(ctx); err != nil {
 				return err
 			}

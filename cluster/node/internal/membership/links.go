@@ -91,6 +91,7 @@ func (ph *peerHealth) chooseRelays() {
 			next[node] = before[node]
 			continue
 		}
+		// The previous relay is preferred. A relay must itself be reached directly, so that no call takes more than two hops.
 		candidates := append([]string{before[node]}, nodes...)
 		if i := slices.IndexFunc(candidates, func(relay string) bool {
 			r := ph.reports.get(relay)
@@ -111,7 +112,8 @@ type directTrial struct {
 	ended chan bool // gets whether it succeeded
 }
 
-// answersDirectly says whether a trial has just succeeded, and keeps trials going while the node has a relay. It does not wait.
+// answersDirectly says whether an attempt to reach a node without its relay has just succeeded. It keeps such attempts going while the
+// node has a relay, and never waits for one.
 func (ph *peerHealth) answersDirectly(node string, relayed bool) bool {
 	n := ph.node
 	trial, running := ph.trials[node]

@@ -12,8 +12,9 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// Nodes that share one command line all wait to join, until an operator initialises one. That one first says that it is asking, and
-// then asks every address of Join. Of two that do so at once, at least one sees the other, so there are never two clusters.
+// Nodes that are all started with the same --join list wait for each other, until an operator initialises one of them. That must never
+// make two clusters, even if two are initialised at once. So the node first announces that it is consulting, and only then greets every
+// address of the list. Of two nodes that do so at the same time, at least one sees the other, and the one with the lower id goes on.
 
 // stage is how far a node that is in no cluster is.
 type stage int32
@@ -21,7 +22,7 @@ type stage int32
 const (
 	alone      stage = iota // it serves by itself, or has data and waits to be initialised
 	waiting                 // it waits to join, with an empty folder
-	consulting              // whether it may found a cluster
+	consulting              // it is finding out whether it may found a cluster
 	founding                // it has decided to
 )
 
@@ -44,13 +45,14 @@ func (l *Lobby) Why() *diag.Error {
 	return nil
 }
 
-// Init has the waiting node become the first of a cluster, which it is when Open returns. The caller must have checked who asks.
+// Init has the waiting node become the first of a cluster, which it is when Open returns. The caller must have authorised the request.
 func (l *Lobby) Init(ctx context.Context, op Operation) (string, error) {
 	w := l.wait.Load()
 	if w == nil {
 		return "", errEntered
 	}
 	n := w.node
+	// An existing cluster that misses a member at this address must have had time to call.
 	if err := n.router.Sleep(ctx, n.cfg.Cluster.Listen-time.Since(w.began)); err != nil {
 		return "", err
 	}
@@ -69,6 +71,7 @@ func (e *bootstrap) decideToFound(ctx context.Context, voters int, force bool) e
 	if id := n.cfg.Cluster.ClusterID; id != "" {
 		return diag.New(diag.Invalid, diag.Span{}, "the node expects the cluster %s, so it begins no new one", id).WithHint("start it without --cluster-id")
 	}
+	// The stage is set before the others are greeted. In the other order, two nodes could each see the other as waiting.
 	before := stage(e.stage.Load())
 	if before == consulting || !e.stage.CompareAndSwap(int32(before), int32(consulting)) {
 		return diag.New(diag.Conflict, diag.Span{}, "the node is being initialised already").WithHint("`muster admin status --wait` shows the outcome")
@@ -80,6 +83,7 @@ func (e *bootstrap) decideToFound(ctx context.Context, voters int, force bool) e
 	if err := e.awaitConsent(ctx, force); err != nil {
 		return err
 	}
+	// A cluster may have called, or taken this node in, while the others were being greeted.
 	refusal := n.identity.mayLeaveCaller(force)
 	err := n.marker.Update(func(m *datadir.Marker) {
 		if m.Member != nil || m.Founding > 0 {
@@ -133,7 +137,7 @@ func (e *bootstrap) objection(other greetResult, force bool) (final bool, _ erro
 	return false, nil
 }
 
-// FinishFounding makes the cluster that the marker has decided on. A start that is cut off does it again.
+// FinishFounding makes the cluster that the marker has decided on. If it is interrupted, the next start does it again.
 func (n *Member) FinishFounding() error {
 	voters := n.marker.Read().Founding
 	if voters == 0 || n.network == nil {

@@ -9,6 +9,8 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
+// Judgements for operators, from a status alone: whether a node may be stopped, and whether a cluster has settled.
+
 // StopAnswer says whether a node may be stopped now.
 type StopAnswer = protocol.StopAnswer
 
@@ -91,13 +93,13 @@ func whyUnfit(st Status, g GroupStatus, r ReplicaStatus) string {
 		return "the replica on " + r.Node + " has stopped"
 	case st.Nodes[i].Short != "":
 		return r.Node + " is short of " + st.Nodes[i].Short
-	case r.Behind || g.Pending == "catching up on "+r.Node: // the release before says only the second
+	case r.Behind || g.Pending == "catching up on "+r.Node: // the previous release says only the second
 		return r.Node + " has not caught up"
 	}
 	return ""
 }
 
-// Unsettled says what keeps a cluster from being settled, or nothing. It also judges the status of the release before, which calls a
+// Unsettled says what keeps a cluster from being settled, or nothing. It also judges the status of the previous release, which calls a
 // cluster settled while a voter is down.
 func Unsettled(st Status) string {
 	switch pending := unsettledGroups(st); {

@@ -14,6 +14,8 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
+// The commands of `muster admin`. Most only edit the placement on the catalog's leader. The reconciler then moves the replicas.
+
 const operateCall rpc.CatalogCall[operateRequest, string] = "operate"
 
 // Operation is an operator's change of the cluster.
@@ -44,6 +46,7 @@ func (n *Member) Operate(ctx context.Context, op Operation) (string, error) {
 }
 
 func (n *Member) operateHere(ctx context.Context, op operateRequest) (message string, err error) {
+	// An operation is judged by which nodes are up, so that knowledge must be fresh.
 	n.ProbeNow(ctx)
 	switch t := n.cat.Placement(); {
 	case op.Op == "init":
@@ -77,6 +80,7 @@ func (op operateRequest) apply(t *placement.Table, o *placement.Observation) (st
 		return "", noGroup
 	case op.Op == "move":
 		message := fmt.Sprintf("%s is moving from %s to %s", op.Group, op.Node, op.To)
+		// An earlier attempt may have begun the move, which would make this one fail.
 		if op.Again && t.Moved(group, op.Node, op.To) {
 			return message, nil
 		}

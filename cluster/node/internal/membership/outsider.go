@@ -10,9 +10,10 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// A node that is in no cluster serves alone. If a member of a cluster looks for another node at its address, and has its
-// certificates, then it most likely stands in for that node with an empty or a wrong volume. It stops serving, also after a restart,
-// until it joins or an operator makes it a cluster of its own.
+// A node that is in no cluster serves alone. Suppose that a member of a cluster with the same certificates dials its address, and
+// expects another node there. Then this node was most likely meant to be that one, and has started on an empty or a wrong volume. If it
+// went on, clients would see an empty database and write into it. So it stops serving, also across restarts, until it joins or an
+// operator makes it a cluster of its own.
 
 // NotAMember is the reason why a node refuses a request that is meant for a cluster to which it does not belong.
 const NotAMember diag.Reason = "NOT_A_MEMBER"
@@ -23,7 +24,7 @@ const calledWithin = 5 * time.Second
 // misdial is the call of a member of a cluster that was meant for another node.
 type misdial struct {
 	cluster string
-	caller  nodeCard // empty if it runs the release before
+	caller  nodeCard // empty if it runs the previous release
 	at      time.Time
 }
 
@@ -44,6 +45,7 @@ func (me *identity) noteMisdial(cluster, encodedCard string) {
 	if m := n.marker.Read(); m.Member != nil || m.CalledBy != "" || m.RecoveredFrom == cluster {
 		return
 	}
+	// The call is recorded in the marker, so that a restart does not let the node serve. It also cancels a founding.
 	err := n.marker.Update(func(m *datadir.Marker) {
 		if m.Member == nil {
 			m.CalledBy, m.Founding = cluster, 0

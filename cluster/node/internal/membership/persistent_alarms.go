@@ -17,7 +17,8 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// Some alarms are about what has happened, not about how things are. They stand, also over restarts, until an operator clears them.
+// Most alarms describe the present, and end by themselves. A persistent alarm reports something that has happened and may have lost
+// data, such as a rolled-back folder. It is kept in the node's record, and survives restarts until an operator clears it.
 
 const clearCall rpc.NodeCall[clearRequest, none] = "clear"
 
@@ -26,7 +27,7 @@ type clearRequest struct {
 	DryRun bool
 }
 
-// raisePersistentAlarm logs and remembers an alarm, unless one about the same matter stands.
+// raisePersistentAlarm logs and records an alarm that survives restarts, once for each key.
 func (me *identity) raisePersistentAlarm(key, alarm string) {
 	if _, raised := me.record.read().Alarms[key]; raised {
 		return
@@ -42,7 +43,7 @@ func (n *Member) NoteForgetful(id groupID, forgetful string, acknowledged, has u
 		n.NameOf(node), id, acknowledged, has))
 }
 
-// localAlarms returns what is wrong with who this node is, and the alarms that stand on it.
+// localAlarms returns the alarms about this node's identity, and its persistent ones.
 func (me *identity) localAlarms() (alarms []string) {
 	if err := me.node.Outsider(); err != nil {
 		alarms = append(alarms, err.Error())
@@ -66,7 +67,7 @@ func (me *identity) localAlarms() (alarms []string) {
 	return alarms
 }
 
-// clearAlarms clears the standing alarms of one node, or of all. It needs no quorum, and clears none if any node refuses.
+// clearAlarms clears the persistent alarms of one node, or of all. It needs no quorum, and clears none if any node refuses.
 func (me *identity) clearAlarms(ctx context.Context, op Operation) (string, error) {
 	n := me.node
 	nodes := slices.Sorted(maps.Keys(n.members()))
@@ -81,10 +82,11 @@ func (me *identity) clearAlarms(ctx context.Context, op Operation) (string, erro
 	} else if op.Node != "" || len(nodes) == 0 {
 		nodes = []string{n.id}
 	}
+	// The first pass only checks that no node refuses, and the second clears.
 	for _, dryRun := range []bool{true, false} {
 		for _, node := range nodes {
 			switch _, err := clearCall.Call(ctx, n.router, node, clearRequest{op.Force, dryRun}); {
-			case peer.NotServed(err): // the release before has no such alarms
+			case peer.NotServed(err): // the previous release has no such alarms
 			case rpc.Misrouted(err):
 				return "", diag.New(diag.Unavailable, diag.Span{}, "%s does not answer, so its alarms cannot be cleared", n.NameOf(node)).
 					WithHint("start it, or name the node whose alarms are to be cleared")
@@ -100,6 +102,7 @@ func (me *identity) clearAlarms(ctx context.Context, op Operation) (string, erro
 func (me *identity) clearHere(_ context.Context, req clearRequest) (none, error) {
 	kept := me.keptAside()
 	aside := filepath.Join(me.node.cfg.Dir, asideName)
+	// Clearing lets the node vote again and deletes the replicas that are kept aside. Either may lose writes, so it takes --force.
 	switch {
 	case req.Force:
 	case me.record.read().Behind:

@@ -12,6 +12,8 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 )
 
+// Whether a member is ready, which is what load balancers go by. It is not if clients would be better off at another node.
+
 // leaderlessElections is for how many election timeouts a node may reach no leader of a group and still be ready. Requests wait that out.
 const leaderlessElections = 3
 
@@ -46,7 +48,7 @@ func (ph *peerHealth) noteLeaders() (lost []groupID) {
 	return lost
 }
 
-// leaderlessEverywhere says whether the other nodes reach no leader of a group either. A client gains nothing by asking them then, and
+// leaderlessEverywhere says whether the other nodes reach no leader of a group either. A client gains nothing by turning to them then, and
 // would lose the bases that do not need the group if no node were ready.
 func (ph *peerHealth) leaderlessEverywhere(id groupID) bool {
 	others := 0

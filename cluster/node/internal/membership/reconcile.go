@@ -16,8 +16,15 @@ import (
 	"github.com/musterdb/muster/cluster/replica/command"
 )
 
-// The catalog's leader is the one reconciler. It edits the placement, and has the leader of each group change its members step by step.
-// Every node opens and deletes its own replicas as the placement says.
+// The placement is the catalog's table of which node should hold which replica. The reconciler makes the Raft groups match it, and runs
+// on the catalog's leader only. Each round takes these steps:
+//
+//  1. Plan: edit the placement for nodes that have joined, drain or are lost (cluster/catalog/placement decides).
+//  2. Compare it with the members that each group's leader reports.
+//  3. Have those leaders take the next step each: add a learner, promote, demote, transfer leadership or remove.
+//  4. Drop from the placement the replicas whose removal is committed. Only then do their nodes delete the files.
+//
+// A round keeps no progress of its own, so a new leader just goes on. Every node opens and deletes its own replicas.
 
 const stepCall rpc.NodeCall[placement.Step, none] = "step"
 
@@ -78,11 +85,13 @@ func (r *reconciler) round(ctx context.Context) error {
 		done.Go(func() { errs[i] = n.placer.takeStep(ctx, step) })
 	}
 	done.Wait()
+	// The next round must see the effect of these steps, and should come at once.
 	n.ProbeNow(ctx)
 	n.placer.unsettled.Store(true)
 	if !n.meta().Leads() {
 		return nil
 	}
+	// A replica leaves the placement only after its removal is committed, or a voter's files could be deleted.
 	return n.EditPlacement(ctx, func(t *placement.Table) error {
 		for i, step := range steps {
 			if step.Action == placement.Remove && errs[i] == nil {
@@ -93,19 +102,21 @@ func (r *reconciler) round(ctx context.Context) error {
 	})
 }
 
-// postpones holds back a transfer that was tried just now, to a node that cannot dial and so could win no election, or from a
-// voter that stays to a node that is sick.
+// postpones says whether a transfer of leadership should wait. Writes pause during each attempt, so hopeless ones are not made.
 func (r *reconciler) postpones(step placement.Step) bool {
 	last := &r.transfers[step.Group]
 	if step.Action != placement.Transfer {
 		return false
 	}
+	// A node that cannot dial out could win no election.
 	if h := r.n.health.reports.get(replica.NodeOf(step.Replica)); h.up && slices.Contains(h.Unreached, r.n.id) {
 		return true
 	}
+	// An unhealthy node would hand the group straight back, unless the present leader is leaving.
 	if id := groupID(step.Group); r.n.placer.staysVoter(id, r.n.LeaderOf(id)) && r.n.placer.leaderPenalty(replica.NodeOf(step.Replica)) > 0 {
 		return true
 	}
+	// The same transfer was tried just now, and the target has not restarted since.
 	if last.to == step.Replica && time.Since(last.at) < transferPause && last.at.After(r.n.health.reports.get(replica.NodeOf(last.to)).since) {
 		return true
 	}
@@ -155,6 +166,7 @@ func (n *Member) EditPlacement(ctx context.Context, edit func(*placement.Table) 
 	if reflect.DeepEqual(now, next) {
 		return nil
 	}
+	// The catalog refuses a revision that does not follow its own, so a deposed leader's edit cannot overwrite a newer one.
 	next.Revision++
 	err := n.host.ProposeCatalogAsLeader(ctx, &catalog.Command{Op: catalog.OpSetPlacement, Placement: next})
 	pl.unsettled.Store(true)
@@ -185,11 +197,13 @@ func (pl *placer) observe(t *placement.Table) *placement.Observation {
 			if r.Withdrawn {
 				withdrawn[group] = append(withdrawn[group], r.ID)
 			}
+			// Two nodes may both claim to lead a group. The higher term is right.
 			if r.Leading.Leader != "" && r.Term > terms[group] {
 				g.Configuration, terms[group] = r.Leading, r.Term
 			}
 		}
 	}
+	// A leader's word that a follower has caught up counts only if the follower itself reports a healthy replica.
 	for group := range o.Groups {
 		g := &o.Groups[group]
 		g.Members = slices.Clone(g.Members)

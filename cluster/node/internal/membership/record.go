@@ -26,7 +26,7 @@ type record struct {
 	Witnessed map[string]int64 `json:"witnessed,omitempty"`
 	// Behind is set from when the folder is found to be an older copy until all its replicas have caught up.
 	Behind   bool              `json:"behind,omitempty"`
-	Alarms   map[string]string `json:"alarms,omitempty"`   // by what they are about
+	Alarms   map[string]string `json:"alarms,omitempty"`   // persistent alarms, by key
 	Differed []groupID         `json:"differed,omitempty"` // sorted
 
 	stamped bool // by this run
@@ -35,7 +35,7 @@ type record struct {
 // maxPersistentAlarms bounds what a report carries.
 const maxPersistentAlarms = 16
 
-// raise adds an alarm. The first about a matter stays as it is.
+// raise adds a persistent alarm, unless there is one with that key.
 func (r *record) raise(key, alarm string) {
 	if _, raised := r.Alarms[key]; !raised && len(r.Alarms) < maxPersistentAlarms {
 		r.Alarms[key] = alarm
@@ -63,6 +63,7 @@ func (f *recordFile) open(dir, node string) (err error) {
 			err = nil
 		}
 	}
+	// The earlier stamps are unknown, so all up to now count as the folder's. Otherwise every witness would prove a rollback.
 	if err != nil {
 		found = record{Node: node, Lineage: lineage{Since: time.Now().UnixMilli()}}
 	} else if found.Node != node { // a folder that was recovered has a new id

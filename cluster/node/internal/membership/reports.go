@@ -16,8 +16,9 @@ import (
 	"github.com/musterdb/muster/cluster/replica/command"
 )
 
-// Every node exchanges reports with every other one a few times a second. They tell who is up and who leads, also when the catalog has
-// no leader. They are hints: nothing that is stored or answered depends on their being fresh.
+// Failure detection and gossip. Every node probes every other one twice a second. Both the probe and its answer are a report of the
+// sender's state. Reports tell who is up and who leads, even while the catalog has no leader. They are hints: nothing that is stored or
+// answered depends on their being fresh.
 
 // peerHealth is the part of a Member that knows which other nodes are up, how they are reached, and which groups have no leader.
 type peerHealth struct {
@@ -50,7 +51,7 @@ type report struct {
 	Troubles               []string // of live segments and triggers, as alarms
 	Replicas               [placement.Groups]replicaReport
 
-	Copes  bool // it relays calls, withdraws when it is short, and says the three below; the release before does not
+	Copes  bool // it relays calls, withdraws when it is short, and says the three below; the previous release does not
 	Room   capacity
 	Relays map[string]string // by the nodes that it calls through another: that other
 	Unled  []groupID         // of which it reaches no leader
@@ -84,7 +85,7 @@ type peerState struct {
 	probedAt time.Time
 	probing  bool
 
-	run     string // that holds the node's id; empty if it runs the release before
+	run     string // that holds the node's id; empty if it runs the previous release
 	address string // where that run says that it is
 	err     string // why the last probe failed
 
@@ -221,6 +222,7 @@ func (ph *peerHealth) answerProbe(ctx context.Context, from *report) (*report, e
 	}
 	ph.reports.update(from.Node, func(h *peerState) {
 		h.take(from)
+		// The caller runs, but only a probe of this node's own marks it as up. That one is sent at once.
 		if !h.up {
 			h.probedAt = time.Time{}
 			h.failed = false
@@ -273,6 +275,7 @@ func (ph *peerHealth) probe(ctx context.Context, node string) {
 	began := time.Now()
 	theirs, err := reportCall.Call(limited, n.router, node, ours)
 	roundTrip := time.Since(began)
+	// A probe that this node has cancelled says nothing about the other.
 	if ctx.Err() != nil {
 		return
 	}
@@ -298,6 +301,7 @@ func (ph *peerHealth) probe(ctx context.Context, node string) {
 		} else {
 			h.err = err.Error()
 		}
+		// The other clock was read about half a round trip ago. A slow probe would make that estimate too rough.
 		if took := time.Since(began); h.up && took < maxSkew/2 {
 			h.skew = theirs.Clock - n.cfg.MachineClock() + took.Milliseconds()/2
 		}
@@ -342,6 +346,7 @@ func (ph *peerHealth) correctClock() {
 	}
 	slices.Sort(skews)
 	agrees := func(skew int64) bool { return max(skew, -skew) < maxSkew.Milliseconds() }
+	// With an even number of nodes there are two medians. If they disagree there is no majority, and nothing changes.
 	switch low, high := skews[(len(skews)-1)/2], skews[len(skews)/2]; {
 	case len(skews) < 2 || !agrees(high-low):
 	case agrees(low) || agrees(high):

@@ -11,6 +11,8 @@ import (
 	"github.com/musterdb/muster/cluster/protocol"
 )
 
+// The status of the cluster is put together from the placement and the newest reports. It calls no other node.
+
 // The description of a cluster, as clients get it.
 type (
 	Status        = protocol.Status
@@ -26,6 +28,7 @@ func (n *Member) Status() Status {
 		t = n.placementAlone()
 	}
 	o := n.placer.observe(t)
+	// The cluster is placed only if the reconciler would change nothing.
 	planned := t.Clone()
 	planned.Plan(o)
 	st := Status{Cluster: n.marker.ClusterID(), Version: n.cat.ClusterVersion(), Placed: reflect.DeepEqual(planned, t), Alarms: []string{}}
@@ -37,7 +40,7 @@ func (n *Member) Status() Status {
 		h := n.health.stateOf(m.ID)
 		all[m.ID] = cmp.Or(h.report, &report{})
 		s := NodeStatus{ID: m.ID, Name: m.Name, Address: m.Address, State: string(m.State), Up: o.Up[m.ID], Self: m.ID == n.id}
-		st.Placed = st.Placed && (h.up || h.failed) // else it has not been asked yet
+		st.Placed = st.Placed && (h.up || h.failed) // else it has not been probed yet
 		s.Release = all[m.ID].Release
 		s.Knows = all[m.ID].Knows
 		s.Skew = h.skew - n.clockOffset.Load()
@@ -63,7 +66,7 @@ func (n *Member) Status() Status {
 		}
 		st.Nodes = append(st.Nodes, s)
 	}
-	healthy := *o // nothing waits for a sick node to catch up or to lead
+	healthy := *o // nothing waits for an unhealthy node to catch up or to lead
 	healthy.Up = maps.Clone(o.Up)
 	maps.DeleteFunc(healthy.Up, func(node string, _ bool) bool { return n.placer.leaderPenalty(node) > 0 })
 	for group := range t.Groups {
@@ -112,6 +115,7 @@ func groupStatus(t *placement.Table, group int, o *placement.Observation, of map
 	for _, r := range t.Groups[group].Replicas {
 		said := &of[r.Node].Replicas[group]
 		s := ReplicaStatus{Node: t.NameOf(r.Node), Voter: r.Role == placement.Voter, Lag: g.Applied - said.Applied, Elections: said.Elections, Problem: said.Problem}
+		// The leader's Raft configuration says who really votes. The placement only says who should.
 		if seen.Leader != "" {
 			s.Voter = slices.ContainsFunc(seen.Members, func(m placement.Member) bool { return m.ID == r.ID && m.Voter })
 			s.Behind = r.ID != seen.Leader && !slices.ContainsFunc(seen.Members, func(m placement.Member) bool { return m.ID == r.ID && m.CaughtUp })
@@ -124,7 +128,7 @@ func groupStatus(t *placement.Table, group int, o *placement.Observation, of map
 	return g
 }
 
-// Alarms are the alarms of the status. A node that is alone has those of its room, live segments, triggers, backups and certificates only.
+// Alarms are the alarms of the status. A node that is alone has those of its capacity, live segments, triggers, backups and certificates only.
 func (n *Member) Alarms() (notes []string) {
 	if !n.marker.InCluster() {
 		st := Status{AlarmKinds: map[string]int{}}

@@ -39,6 +39,7 @@ func (t *Tracker) NoteOverdue(ctx context.Context) {
 		if time.Since(pass.ended) < overdueAfter {
 			continue
 		}
+		// No pass has ended for a long time. Every segment whose interval has elapsed since the last one is overdue.
 		now := t.host.Clock(sch)
 		stalls := t.Stalls(sch)
 		for _, seg := range pass.segments {

@@ -23,7 +23,7 @@ func (s Stall) Lag(now int64) time.Duration {
 	return time.Duration(max(0, now-s.Since)) * time.Millisecond
 }
 
-// Stalls returns the live segments of a base that cannot go on, with those that read them. It asks no other node.
+// Stalls returns the live segments of a base that cannot go on, with those that read them. It calls no other node.
 func (t *Tracker) Stalls(sch *schema.Schema) map[schema.SegmentID]Stall {
 	recorded := t.Recorded(sch)
 	if len(recorded) == 0 {
@@ -53,6 +53,7 @@ func (t *Tracker) Stalls(sch *schema.Schema) map[schema.SegmentID]Stall {
 
 // addReaders adds the live segments that refer to stalled ones, be it through others.
 func addReaders(stalls map[schema.SegmentID]Stall, sch *schema.Schema) {
+	// Invert the references, walk them from each stalled segment, and then add those reached that have no stall of their own.
 	readers := map[schema.SegmentID][]*schema.Segment{}
 	for i := range sch.Segments {
 		for _, used := range sch.Segments[i].Uses {

@@ -49,7 +49,7 @@ func NewTracker(cat *catalog.Catalog, host Host, logger *slog.Logger) *Tracker {
 // meta returns the node's replica of the catalog's group.
 func (t *Tracker) meta() *replica.Group { return t.host.Replica(rpc.MetaGroup) }
 
-// baseStalls has the stalls of one base.
+// baseStalls has the stalls of one base. A segment of 0 stands for all its live segments.
 type baseStalls map[stallKey]notedStall
 
 type stallKey struct {
@@ -64,11 +64,12 @@ type notedStall struct {
 	version uint64 // of the schema
 }
 
-// withStalls calls use with the page of a base, under the book's lock.
+// withStalls calls use with the stalls of a base, under the lock.
 func (t *Tracker) withStalls(base schema.BaseID, use func(baseStalls)) {
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	// Another leader may have begun or ended stalls since, so each term starts from the catalog.
 	if term := t.meta().Term(); t.of == nil || t.term != term {
 		t.term = term
 		t.of = map[schema.BaseID]baseStalls{}
@@ -82,7 +83,8 @@ func (t *Tracker) withStalls(base schema.BaseID, use func(baseStalls)) {
 	use(t.of[base])
 }
 
-// Note records how a step went for a live segment, or with nil for all of a base. A step that was called off says nothing.
+// Note records the outcome of one kind of work for a live segment, or with nil for all of a base. Work that was cancelled says nothing,
+// and only the catalog's leader records.
 func (t *Tracker) Note(ctx context.Context, sch *schema.Schema, kind catalog.StallKind, seg *schema.Segment, err error) {
 	if err != nil && ctx.Err() != nil || !t.meta().Leads() {
 		return
@@ -106,6 +108,7 @@ func (t *Tracker) Note(ctx context.Context, sch *schema.Schema, kind catalog.Sta
 			delete(stalls, key)
 			t.logger.Info("a live segment goes on", "base", sch.Name, "segment", name, "step", kind)
 		case err == nil:
+			// The stall goes on, and keeps its beginning.
 		case stalled && before.Condition == noted.Condition:
 			noted.Since = before.Since
 			stalls[key] = noted
@@ -127,7 +130,7 @@ const maxStallText = 600 // bytes
 // quotedText finds a text in quotes, but no apostrophe.
 var quotedText = regexp.MustCompile(`(^|[ (])("(\\.|[^"\\])*"|'(''|[^'])*')`)
 
-// Text returns an error without the texts in quotes behind its subject. They may be ids and values of contacts, which no erasure
+// Text returns an error's text without the quoted texts after its first colon. They may be ids and values of contacts, which no erasure
 // would find in the catalog.
 func Text(err error) string {
 	text := err.Error()
@@ -152,7 +155,7 @@ func (t *Tracker) RetriesRefresh(sch *schema.Schema, id schema.SegmentID, now in
 	return due
 }
 
-// Recorded returns the stalls of the segments that a schema has as they were then, in a fixed order.
+// Recorded returns the stalls of a schema's live segments, in a fixed order. It leaves out those of earlier definitions.
 func (t *Tracker) Recorded(sch *schema.Schema) []catalog.Stall {
 	var all []catalog.Stall
 	if t.meta().Leads() { // also where the catalog cannot take them
@@ -170,7 +173,7 @@ func (t *Tracker) Recorded(sch *schema.Schema) []catalog.Stall {
 	return slices.DeleteFunc(all, func(s catalog.Stall) bool { return !concerns(s, sch) })
 }
 
-// concerns is false where the segment of a stall was dropped or replaced.
+// concerns says whether a stall is about a segment that the schema still has. It is not if the segment was dropped or replaced.
 func concerns(s catalog.Stall, sch *schema.Schema) bool {
 	return slices.ContainsFunc(sch.Segments, func(seg schema.Segment) bool {
 		return seg.Live() && (s.Segment == 0 || seg.ID == s.Segment && ConditionOf(&seg) == s.Condition)
@@ -180,7 +183,7 @@ func concerns(s catalog.Stall, sch *schema.Schema) bool {
 // maxPublishedStalls keeps the stalls of a base within one command.
 const maxPublishedStalls = 1000
 
-// Publish brings the catalog up to the book. What fails is tried again by the next call.
+// Publish writes the leader's stalls to the catalog where they differ. What fails is tried again by the next call.
 func (t *Tracker) Publish(ctx context.Context) {
 	if !t.meta().Leads() {
 		return
@@ -201,7 +204,7 @@ func (t *Tracker) Publish(ctx context.Context) {
 	}
 }
 
-// stalledBases returns those with stalls in the book or in the catalog.
+// stalledBases returns the bases with stalls in the tracker or in the catalog.
 func (t *Tracker) stalledBases() []schema.BaseID {
 	bases := t.cat.StalledBases()
 	t.mu.Lock()
@@ -218,6 +221,7 @@ func (t *Tracker) stalledBases() []schema.BaseID {
 func (t *Tracker) forgetStalls(base schema.BaseID, sch *schema.Schema) {
 	t.withStalls(base, func(stalls baseStalls) {
 		for key, s := range stalls {
+			// A stall that was noted under a newer schema than sch cannot be judged by it.
 			if sch == nil || s.version <= sch.Version && !concerns(s.Stall, sch) {
 				delete(stalls, key)
 			}
