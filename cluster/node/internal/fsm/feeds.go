@@ -137,7 +137,7 @@ func (m *Machine) readAttachments(r io.Reader) (received bool, err error) {
 		if _, err := replica.HeadVersion(head[:len(head)-4], attachmentName, attachmentVersion); err != nil {
 			return false, err
 		}
-// Only the last attachment counts, so the files of an earlier one go.
+		// Only the last attachment counts, so the files of an earlier one go.
 		if err := errors.Join(os.RemoveAll(staging), replica.MakeDir(feedsDir(staging))); err != nil {
 			return false, err
 		}

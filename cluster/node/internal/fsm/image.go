@@ -86,7 +86,7 @@ func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
 		return out.n, err
 	}
 	for i, base := range img.bases {
-// An image may be sent to any node, so it has the newest encoding that the cluster's version guarantees.
+		// An image may be sent to any node, so it has the newest encoding that the cluster's version guarantees.
 		write := img.pins[i].WritePlainImage
 		switch {
 		case img.version >= sparseChunksVersion:
@@ -107,7 +107,7 @@ func (img *groupImage) writeLives(w io.Writer) error {
 		return err
 	}
 	for _, base := range slices.Sorted(maps.Keys(img.lives)) {
-// The log before this image will be deleted, so the transitions derived from it must be on disk first.
+		// The log before this image will be deleted, so the transitions derived from it must be on disk first.
 		if err := img.lives[base].Sync(); err != nil { // failing would keep the log from ever being truncated
 			img.logger.Warn("the files of a feed could not be synced; what they lack after a crash is expired", "err", err)
 		}
@@ -238,7 +238,7 @@ func (m *Machine) Restore(r io.Reader) error {
 		fresh.Close()
 		return fmt.Errorf("read the image of a group: %w", err)
 	}
-// Swap first and close second, so that no new reader finds a closed shard.
+	// Swap first and close second, so that no new reader finds a closed shard.
 	m.mu.Lock()
 	old := m.shards
 	m.shards = fresh.shards

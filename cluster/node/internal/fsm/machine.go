@@ -166,7 +166,7 @@ func (m *Machine) Apply(_ uint64, cmd *command.Command) any {
 		err = fmt.Errorf("%w: a command of kind %d", command.ErrVersion, cmd.Kind)
 	}
 	// Newer replicas apply a command that this one does not understand. Refusing it would make the states differ, so stop instead.
-switch {
+	switch {
 	case errors.Is(err, command.ErrVersion):
 		panic(err)
 	case errors.Is(err, change.ErrNewer):
@@ -194,7 +194,7 @@ func (m *Machine) applyData(cmd *command.Command) (change.Result, error) {
 	if s == nil {
 		return change.Result{}, ErrBaseDropped
 	}
-// Live segments must see every change of their shard, before and after it is committed.
+	// Live segments must see every change of their shard, before and after it is committed.
 	if l := m.Live(base); l != nil {
 		if l.Definitions() != nil && change.RowCount(ch) >= BulkRows {
 			defer m.cfg.BulkCores.take()()
@@ -220,7 +220,7 @@ func (m *Machine) applyLive(cmd *command.Command) (any, error) {
 		return nil, ErrBaseDropped
 	}
 	if m.Live(base) == nil {
-// Readers use the map without the lock, so it is replaced, not changed.
+		// Readers use the map without the lock, so it is replaced, not changed.
 		lives := map[schema.BaseID]*live.Shard{base: live.NewShard(m.liveConfigOf(base), s)}
 		m.mu.Lock()
 		maps.Copy(lives, m.lives)
@@ -322,7 +322,7 @@ func (m *Machine) drop(base schema.BaseID) {
 	delete(m.lives, base)
 	m.dropped[base] = true
 	m.mu.Unlock()
-// Closing may wait for readers, so it happens outside of the lock.
+	// Closing may wait for readers, so it happens outside of the lock.
 	if s != nil {
 		m.closeShard(s, l, true)
 	}

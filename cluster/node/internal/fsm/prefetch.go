@@ -20,7 +20,7 @@ func (m *Machine) Prefetch(cmds iter.Seq[*command.Command]) {
 	}
 	mem := memories.Get().(*change.Memory)
 	defer memories.Put(mem)
-// Collect, for each base, the rows that the commands touch, and the latest stamp up to which time will move.
+	// Collect, for each base, the rows that the commands touch, and the latest stamp up to which time will move.
 	rows := map[schema.BaseID][]uint32{}
 	until := map[schema.BaseID]int64{}
 	for cmd := range cmds {
