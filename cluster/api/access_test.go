@@ -156,6 +156,9 @@ UPSERT CONTACT 'c' SET salary = 9`)
 			t.Errorf("%s: %s", text, got)
 		}
 	}
+	if got := lastVersionID(t, s); got != "null" {
+		t.Errorf("the version %s tells of a hidden condition", got)
+	}
 }
 
 // heldWatch is a WATCH that runs.

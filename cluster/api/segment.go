@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -144,7 +145,7 @@ func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) e
 	} else {
 		b.fill = func() (node.Written, error) { return x.fillByIDs(ctx, b, stmt.IDs) }
 	}
-	res, err := b.finish(ctx, stmt.Replace)
+	res, err := b.finish(ctx)
 	x.status.rowsChanged.Store(max(x.status.rowsChanged.Load(), rowsWritten(res)))
 	return x.confirm(err, "%s", res.String())
 }
@@ -152,6 +153,7 @@ func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) e
 // segmentBuilder is a static segment that is being built.
 type segmentBuilder struct {
 	*Session
+	stmt   *ast.CreateSegment
 	op     *operation
 	builds *activeBuilds  // the service's, or in a dry run one of its own
 	sch    *schema.Schema // under which the base is read; it has the segment, unless this is a dry run
@@ -162,7 +164,7 @@ type segmentBuilder struct {
 
 // beginStatic adds the empty, hidden segment to the schema. If it fails, it has ended the operation.
 func (o *operation) beginStatic(ctx context.Context, stmt *ast.CreateSegment, params map[string]schema.Value) (*segmentBuilder, error) {
-	b := &segmentBuilder{Session: o.session, op: o, builds: &o.session.builds}
+	b := &segmentBuilder{Session: o.session, stmt: stmt, op: o, builds: &o.session.builds}
 	if o.effects.DryRun {
 		b.builds = &activeBuilds{}
 	}
@@ -232,15 +234,15 @@ func (b *segmentBuilder) dropLeftover(ctx context.Context, name ast.Ident) error
 }
 
 // finish fills the segment, publishes it and ends the operation. After a failure nothing is left of the segment.
-func (b *segmentBuilder) finish(ctx context.Context, replace bool) (SegmentResult, error) {
-	res, err := b.publish(ctx, replace)
+func (b *segmentBuilder) finish(ctx context.Context) (SegmentResult, error) {
+	res, err := b.publish(ctx)
 	res.DryRun = b.op.effects.DryRun
 	res.Triggers, err = b.op.end(ctx, err)
 	return res, err
 }
 
 // publish fills the segment and makes it visible. After a failure it drops the segment.
-func (b *segmentBuilder) publish(ctx context.Context, replace bool) (SegmentResult, error) {
+func (b *segmentBuilder) publish(ctx context.Context) (SegmentResult, error) {
 	key := segmentKey{b.sch.Base, b.seg.ID}
 	defer b.builds.set(key, false)
 	old, replaced := b.sch.Segment(b.seg.Name)
@@ -258,10 +260,10 @@ func (b *segmentBuilder) publish(ctx context.Context, replace bool) (SegmentResu
 	if err == nil {
 		members, err = b.op.store.CountMembers(ctx, b.seg.Attr, b.sch)
 	}
-	if err == nil {
-		_, err = b.op.store.PublishSegment(b.op.definitionContext(context.WithoutCancel(ctx), b.seg.Name), key.base, key.id, replace)
-	}
 	if err != nil {
+		return SegmentResult{}, b.abandon(ctx, key, b.staleOr(err))
+	}
+	if err := b.makeVisible(b.op.definitionContext(context.WithoutCancel(ctx), b.seg.Name), key); err != nil {
 		return SegmentResult{}, b.abandon(ctx, key, err)
 	}
 	res := SegmentResult{Segment: b.seg.Name, Replaced: replaced, Members: members, Unknown: done.Missing, stored: members}
@@ -271,6 +273,31 @@ func (b *segmentBuilder) publish(ctx context.Context, replace bool) (SegmentResu
 		res.Withheld = true
 	}
 	return res, nil
+}
+
+// makeVisible puts the filled segment in the place of the one that has its name.
+func (b *segmentBuilder) makeVisible(ctx context.Context, key segmentKey) (err error) {
+	if b.op.effects.DryRun {
+		_, err = b.op.store.PublishSegment(ctx, key.base, key.id, b.stmt.Replace)
+		return err
+	}
+	// begin has checked if_version, but another statement may have replaced or dropped the old segment while this one was filled.
+	_, err = b.node.PublishSegmentIf(ctx, key.base, key.id, b.stmt.Replace, b.checkVersion)
+	return err
+}
+
+func (b *segmentBuilder) checkVersion(now *schema.Schema) error {
+	return write.CheckVersion(b.stmt.Name, b.stmt.Replace, b.stmt.Options, now)
+}
+
+// staleOr returns the error of a failed filling, unless if_version is stale by now. Filling reads the old segment's members, so the
+// statement that has replaced them may be the cause.
+func (b *segmentBuilder) staleOr(failure error) error {
+	now, err := b.op.store.Schema(b.sch.Name)
+	if err != nil {
+		return failure
+	}
+	return cmp.Or(b.checkVersion(now), failure)
 }
 
 // cleanUpTimeout bounds the time for dropping an unfinished segment.

@@ -81,7 +81,7 @@ func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast
 	}
 	rows := &memberRows{segmentBuilder: b, status: q, column: cmp.Or(req.By, "id"), by: by, exact: req.Options.Dialect.ExactIDs, allowEmpty: req.AllowEmpty}
 	b.fill = func() (node.Written, error) { return rows.fill(ctx, r) }
-	res, err := b.finish(ctx, req.Replace)
+	res, err := b.finish(ctx)
 	res.Rejected = rows.rejected
 	res.FirstUnknown = rows.examples
 	return res, err

@@ -164,7 +164,7 @@ func TestOperationThatIsGivenUp(t *testing.T) {
 	s.restart(true)
 	l.hears("c+buyer write")
 	for row := range strings.Lines(s.answer("SHOW SEGMENTS")) {
-		if !strings.HasSuffix(strings.TrimSpace(row), " | 1") {
+		if !strings.Contains(row, " | 1 | v") { // held_back stands before version_id
 			t.Errorf("one transition should be held back in %s", row)
 		}
 	}

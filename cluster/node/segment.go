@@ -69,11 +69,19 @@ func segmentDiff(now, next *schema.Schema) (changed []*schema.Segment, dropped [
 // PublishSegment ends the building of a static segment. Without replace it fails if a segment of its name was
 // made meanwhile. The members that the segment of its name had are dropped.
 func (n *Node) PublishSegment(ctx context.Context, base schema.BaseID, id schema.SegmentID, replace bool) (*schema.Schema, error) {
+	return n.PublishSegmentIf(ctx, base, id, replace, func(*schema.Schema) error { return nil })
+}
+
+// PublishSegmentIf is PublishSegment that fails with the error of check, which sees exactly the schema that is changed.
+func (n *Node) PublishSegmentIf(ctx context.Context, base schema.BaseID, id schema.SegmentID, replace bool, check func(*schema.Schema) error) (*schema.Schema, error) {
 	n.schemas.editing.Lock()
 	defer n.schemas.editing.Unlock()
 	for {
 		now, seg, err := n.buildingSegment(base, id)
 		if err != nil {
+			return nil, err
+		}
+		if err := check(now); err != nil {
 			return nil, err
 		}
 		if _, taken := now.Segment(seg.Name); taken && !replace {

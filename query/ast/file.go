@@ -12,6 +12,8 @@ const (
 
 	OptionTriggers = "triggers" // false: no trigger sends the transitions that the statement causes
 
+	OptionIfVersion = "if_version" // the version of a segment or a waterfall that a replacement started from
+
 	OptionOnlyEmpty    = "only_empty"    // a row sets only the attributes that are null
 	OptionOnlyExisting = "only_existing" // a row creates no contact
 	OptionOnlyNew      = "only_new"      // a row changes no contact that exists
@@ -34,6 +36,9 @@ var FileOptions = []string{
 
 // DefinitionOptions are the options that WITH has behind a segment, a waterfall or a list that is not read from a file.
 var DefinitionOptions = []string{OptionDryRun, OptionTriggers}
+
+// SegmentOptions are the DefinitionOptions and those that only a segment or a waterfall has.
+var SegmentOptions = []string{OptionDryRun, OptionTriggers, OptionIfVersion}
 
 // OptionExcel is the option of a file that is written for spreadsheets.
 const OptionExcel = "excel"

@@ -84,7 +84,7 @@ type CreateSegment struct {
 	Refresh *Literal `ast:"optional"` // of a live segment: REFRESH EVERY; nil without
 
 	// Of one of a file, as COPY has them. Map has one element at most: (email = "E-Mail") finds the contacts by email.
-	// Any other has only Options, which are DefinitionOptions then.
+	// Any other has only Options, which are SegmentOptions then.
 	Map       []Assign `ast:"optional"`
 	Options   []Option `ast:"optional"`
 	SkipBad   bool

@@ -85,7 +85,7 @@ type CreateWaterfall struct {
 	Name    Ident
 	Replace bool
 	Parts   []WaterfallPart
-	Options []Option `ast:"optional"` // DefinitionOptions, in lower case
+	Options []Option `ast:"optional"` // SegmentOptions, in lower case
 
 	IfNotExists bool
 }

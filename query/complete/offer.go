@@ -101,7 +101,8 @@ func (o *offers) clauses() {
 		if o.clause > 0 && c.words == "REMOVE" || insteadOf[o.shape[o.clause].words] == c.words {
 			continue
 		}
-		if c.slot == slotDefinitionOptions && !strings.Contains(o.shape[0].words, "OR REPLACE") { // what is new moves nobody
+		isDefinition := c.slot == slotDefinitionOptions || c.slot == slotSegmentOptions
+		if isDefinition && !strings.Contains(o.shape[0].words, "OR REPLACE") { // what is new moves nobody
 			continue
 		}
 		if (c.slot == slotFileOptions || c.slot == slotExportOptions) && o.shape[o.clause].slot != slotFile { // no file is named yet
@@ -345,6 +346,9 @@ func (o *offers) names(f *frame) {
 			return
 		case slotDefinitionOptions:
 			o.fileOptions(ast.DefinitionOptions)
+			return
+		case slotSegmentOptions:
+			o.fileOptions(ast.SegmentOptions)
 			return
 		case slotExportOptions:
 			o.fileOptions(ast.ExportOptions)

@@ -40,6 +40,7 @@ const (
 	slotFileOptions
 	slotExportOptions
 	slotDefinitionOptions
+	slotSegmentOptions
 	slotDuration
 	slotDescribe
 	slotObject
@@ -119,6 +120,7 @@ var hookSlots = map[string]slot{
 	"AffinityStmt": slotBasket,
 	"optionsHook":  slotOptions, "fileOptionsHook": slotFileOptions, "sourceOptionsHook": slotFileOptions,
 	"triggerOptionsHook": slotTriggerOptions, "watchOptionsHook": slotWatchOptions, "definitionOptionsHook": slotDefinitionOptions,
+	"segmentOptionsHook": slotSegmentOptions,
 }
 
 // kindSlots are the slots of a name by the word before it.
@@ -135,8 +137,8 @@ var slotAfter = map[string]slot{
 // narrowed are the later clauses of the statements for which the grammar does not tell them: its production takes more
 // than the statement may say, or a hook reads their words.
 var narrowed = map[string][]clause{
-	"CREATE SEGMENT":      {{"AS", slotCondition, true}, {"WITH", slotDefinitionOptions, false}},
-	"CREATE LIVE SEGMENT": {{"AS", slotCondition, true}, {"REFRESH EVERY", slotDuration, false}, {"WITH", slotDefinitionOptions, false}},
+	"CREATE SEGMENT":      {{"AS", slotCondition, true}, {"WITH", slotSegmentOptions, false}},
+	"CREATE LIVE SEGMENT": {{"AS", slotCondition, true}, {"REFRESH EVERY", slotDuration, false}, {"WITH", slotSegmentOptions, false}},
 	"CREATE STATIC SEGMENT": {{"AS", slotCondition, false}, {"FROM", slotFile, false}, {"WITH", slotFileOptions, false},
 		{"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
 	"CREATE LIST": {{"FROM", slotFile, false}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},

@@ -24,6 +24,9 @@ const Recovering Reason = "RECOVERING"
 // Expired is a reason of Unauthenticated: the credentials were right once.
 const Expired Reason = "EXPIRED"
 
+// StaleVersion is a reason of Conflict: the definition that a replacement started from is not the stored one any more.
+const StaleVersion Reason = "STALE_VERSION"
+
 // Status is how an error is called by each protocol.
 type Status struct {
 	HTTP     int

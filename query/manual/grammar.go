@@ -21,9 +21,9 @@ var hookNames = map[string]string{
 // narrowed are the statements of which the parser's production takes more than the statement may say, so that the
 // mistake can be told by its name.
 var narrowed = map[string]string{
-	"createSegmentStatement": `"CREATE" (("OR" "REPLACE" "SEGMENT" | "SEGMENT" ifNotExists) name "AS" condition ("WITH" definitionOptions)?` +
-		` | ("OR" "REPLACE" "STATIC" "SEGMENT" | "STATIC" "SEGMENT" ifNotExists) name (body | ("AS" condition | members) "WITH" definitionOptions)` +
-		` | ("OR" "REPLACE" "LIVE" "SEGMENT" | "LIVE" "SEGMENT" ifNotExists) name "AS" condition ("REFRESH" "EVERY" duration)? ("WITH" definitionOptions)?)`,
+	"createSegmentStatement": `"CREATE" (("OR" "REPLACE" "SEGMENT" | "SEGMENT" ifNotExists) name "AS" condition ("WITH" segmentOptions)?` +
+		` | ("OR" "REPLACE" "STATIC" "SEGMENT" | "STATIC" "SEGMENT" ifNotExists) name (body | ("AS" condition | members) "WITH" segmentOptions)` +
+		` | ("OR" "REPLACE" "LIVE" "SEGMENT" | "LIVE" "SEGMENT" ifNotExists) name "AS" condition ("REFRESH" "EVERY" duration)? ("WITH" segmentOptions)?)`,
 	"trackStatement":          `"TRACK" name "FOR" value ("AT" (value | "now" "(" ")" (("+" | "-") duration)?))? ("ID" value)? ("(" assigns? ")")?`,
 	"alterPrincipalStatement": `"ALTER" (("TOKEN" | "USER") name "WITH" "(" principalOptions ")" | "USER" name "PASSWORD" value ("WITH" "(" principalOptions ")")?)`,
 	"copyFromStatement":       `"COPY" (name "FROM" text ("(" mapping ")")? | "contacts" "FROM" text "(" contactsMapping ")") ("WITH" "(" fileOptions ")")? ("ON" "ERROR" "SKIP" ("REJECTS" "TO" text)?)? "AGAIN"?`,

@@ -85,11 +85,18 @@ func (h *sourceOptionsHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) { return p.bracketedOptions(ast.FileOptions) })
 }
 
-// definitionOptionsHook reads the options of a segment, a waterfall or a list without a file, with their brackets.
+// definitionOptionsHook reads the options of a list without a file, with their brackets.
 type definitionOptionsHook struct{ L []ast.Option }
 
 func (h *definitionOptionsHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) { return p.bracketedOptions(ast.DefinitionOptions) })
+}
+
+// segmentOptionsHook reads the options of a waterfall, or of a segment without a file, with their brackets.
+type segmentOptionsHook struct{ L []ast.Option }
+
+func (h *segmentOptionsHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) { return p.bracketedOptions(ast.SegmentOptions) })
 }
 
 // list returns the options, or none.

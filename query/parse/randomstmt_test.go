@@ -83,7 +83,7 @@ func (g *generator) segments() ast.Stmt {
 	switch g.IntN(5) {
 	case 0:
 		s := &ast.CreateSegment{Name: g.ident(), Replace: g.one(2), Kind: ast.SegmentKind(g.IntN(3)), Where: g.cond()}
-		s.Options = g.fileOptions(ast.DefinitionOptions)
+		s.Options = g.fileOptions(ast.SegmentOptions)
 		if s.Kind == ast.SegmentLive && g.one(2) {
 			s.Refresh = g.duration()
 		}
@@ -91,7 +91,7 @@ func (g *generator) segments() ast.Stmt {
 	case 1:
 		s := &ast.CreateSegment{Name: g.ident(), Kind: ast.SegmentStatic}
 		if g.one(2) {
-			s.IDs, s.Options = several(g, 1, 2, g.key), g.fileOptions(ast.DefinitionOptions)
+			s.IDs, s.Options = several(g, 1, 2, g.key), g.fileOptions(ast.SegmentOptions)
 			return s
 		}
 		s.File, s.Options, s.SkipBad = g.text(), g.fileOptions(ast.FileOptions), g.one(2)
@@ -105,7 +105,7 @@ func (g *generator) segments() ast.Stmt {
 	case 2:
 		return &ast.AlterSegment{Name: g.ident(), Add: g.one(2), IDs: several(g, 1, 2, g.key)}
 	case 3:
-		s := &ast.CreateWaterfall{Name: g.ident(), Replace: g.one(2), Options: g.fileOptions(ast.DefinitionOptions)}
+		s := &ast.CreateWaterfall{Name: g.ident(), Replace: g.one(2), Options: g.fileOptions(ast.SegmentOptions)}
 		s.Parts = several(g, 1, 3, func() ast.WaterfallPart { return ast.WaterfallPart{Name: g.ident(), Where: g.cond()} })
 		if g.one(2) {
 			s.Parts = append(s.Parts, ast.WaterfallPart{Name: g.ident()})

@@ -229,13 +229,13 @@ func (p *parser) ids() ([]ast.Expr, error) {
 }
 
 type createSegmentStmt struct {
-	Replace bool                  `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
-	Kind    string                `parser:"@( 'STATIC' | 'LIVE' )? 'SEGMENT'"`
-	If      ifNotExistsHook       `parser:"@@"`
-	Name    segmentName           `parser:"@@"`
-	Body    bodyClause            `parser:"@@"`
-	Refresh *durationHook         `parser:"( 'REFRESH' 'EVERY' @@ )?"`
-	Options definitionOptionsHook `parser:"( 'WITH' @@ )?"`
+	Replace bool               `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
+	Kind    string             `parser:"@( 'STATIC' | 'LIVE' )? 'SEGMENT'"`
+	If      ifNotExistsHook    `parser:"@@"`
+	Name    segmentName        `parser:"@@"`
+	Body    bodyClause         `parser:"@@"`
+	Refresh *durationHook      `parser:"( 'REFRESH' 'EVERY' @@ )?"`
+	Options segmentOptionsHook `parser:"( 'WITH' @@ )?"`
 }
 
 func (s *createSegmentStmt) node() (ast.Stmt, error) {

@@ -15,12 +15,12 @@ import (
 const waterfallShape = "CREATE [OR REPLACE] WATERFALL name AS part: condition, part: condition, …, rest"
 
 type createWaterfallStmt struct {
-	Replace bool                  `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
-	If      ifNotExistsHook       `parser:"'WATERFALL' @@"`
-	Name    waterfallName         `parser:"@@"`
-	NoAs    partsMistake          `parser:"( 'AS' | @@ )"`
-	Parts   partsHook             `parser:"@@"`
-	Options definitionOptionsHook `parser:"( 'WITH' @@ )?"`
+	Replace bool               `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
+	If      ifNotExistsHook    `parser:"'WATERFALL' @@"`
+	Name    waterfallName      `parser:"@@"`
+	NoAs    partsMistake       `parser:"( 'AS' | @@ )"`
+	Parts   partsHook          `parser:"@@"`
+	Options segmentOptionsHook `parser:"( 'WITH' @@ )?"`
 }
 
 func (s *createWaterfallStmt) node() (ast.Stmt, error) {

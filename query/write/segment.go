@@ -139,6 +139,9 @@ func creatable(s *ast.CreateSegment, sch *schema.Schema, old *schema.Segment, ex
 	if err := checkName(s.Name.At, "a segment", s.Name.Name, nil); err != nil {
 		return err
 	}
+	if err := CheckVersion(s.Name, s.Replace, s.Options, sch); err != nil {
+		return err
+	}
 	if exists {
 		return replaces(s.Name, old, s.Replace, false, kindWord(s.Kind))
 	}

@@ -18,6 +18,9 @@ func CreateWaterfall(s *ast.CreateWaterfall, sch *schema.Schema, opt bind.Option
 	if err := checkName(s.Name.At, "a waterfall", s.Name.Name, nil); err != nil {
 		return nil, err
 	}
+	if err := CheckVersion(s.Name, s.Replace, s.Options, sch); err != nil {
+		return nil, err
+	}
 	if exists {
 		if err := replaces(s.Name, old, s.Replace, true, ""); err != nil {
 			return nil, err

@@ -139,7 +139,7 @@ func (x *Statement) liveStateOf(ctx context.Context, sch *schema.Schema, segment
 	return s, err
 }
 
-// liveColumns end the rows of SHOW SEGMENTS.
+// liveColumns are the columns of SHOW SEGMENTS that only a live segment fills.
 var liveColumns = []column{
 	{"entered_today", intColumn}, {"left_today", intColumn}, {"lag_seconds", floatColumn}, {"refresh", textColumn}, {"undecided", intColumn}, {"error", textColumn},
 	{"held_back", intColumn},

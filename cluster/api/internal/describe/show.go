@@ -2,6 +2,7 @@ package describe
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -147,9 +148,10 @@ func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error 
 	for i := range sch.Segments {
 		// From here on seg lacks its condition if the caller may not see that.
 		seg := p.Segment(&sch.Segments[i])
+		version := []any{orNil(p.VersionID(&sch.Segments[i]))}
 		if seg.Waterfall() {
 			for _, part := range partRows(seg) {
-				rows = append(rows, append(part, live.cells(seg)...))
+				rows = append(rows, slices.Concat(part, live.cells(seg), version))
 			}
 			continue
 		}
@@ -165,13 +167,13 @@ func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error 
 		}
 		cells := live.cells(seg)
 		x.withholdTransitions(ctx, sch, seg, live.today, cells)
-		row := append([]any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)}, cells...)
+		row := slices.Concat([]any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)}, cells, version)
 		// A number is null if it is below the minimum, or if the segment is hidden.
 		rows = append(rows, withhold(row, func(n int64) bool { return p.MayKnow(n) && !p.Mask.Segment(seg.ID) }))
 	}
-	return x.table(append([]column{
+	return x.table(slices.Concat([]column{
 		{"segment", textColumn}, {"kind", textColumn}, {"members", intColumn}, {"condition", textColumn}, {"created", timeColumn},
-	}, liveColumns...), rows...)
+	}, liveColumns, []column{{"version_id", textColumn}}), rows...)
 }
 
 // partRows lists the parts of a waterfall, which conditions use like segments.

@@ -55,6 +55,14 @@ func (p Policy) Segment(seg *schema.Segment) *schema.Segment {
 	return &bare
 }
 
+// VersionID returns the version of a segment, or nothing if the caller could test guesses of a hidden condition against it.
+func (p Policy) VersionID(seg *schema.Segment) string {
+	if !seg.Static() && p.Segment(seg) != seg {
+		return ""
+	}
+	return seg.VersionID()
+}
+
 // Schema returns a schema as the caller may see it. It is for showing: nothing may be bound or written under it.
 func (p Policy) Schema(sch *schema.Schema) *schema.Schema {
 	shown := sch
