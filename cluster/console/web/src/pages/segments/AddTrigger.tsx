@@ -3,6 +3,7 @@ import { quoteName, quoteText, useAction, useClient } from '../../api';
 import { useReadableAttributes } from '../../builder/panels/Members';
 import { Button, Checkbox, Dialog, FormDialog, LinkButton, Notice, Plain, Select, Statement, TextField, href } from '../../ui';
 import type { Saved } from './saved';
+import { StaleNotice } from './Stale';
 
 const directions = [
   { id: 'ENTERED', label: 'enters the segment' },
@@ -12,7 +13,15 @@ const directions = [
 
 const title = 'Add a trigger';
 
-export function AddTrigger({ saved, changed, onClose }: { saved: Saved; changed: boolean; onClose: () => void }) {
+interface Props {
+  saved: Saved;
+  /** The version that the page started from. */
+  seen: string | undefined;
+  changed: boolean;
+  onClose: () => void;
+}
+
+export function AddTrigger({ saved, seen, changed, onClose }: Props) {
   const client = useClient();
   const attributes = useReadableAttributes();
   const [name, setName] = useState('');
@@ -45,6 +54,7 @@ export function AddTrigger({ saved, changed, onClose }: { saved: Saved; changed:
   }
   return (
     <FormDialog title={title} submitLabel="Add the trigger" isDisabled={!name.trim() || !url.trim()} action={action} onClose={onClose}>
+      <StaleNotice name={saved.name} seen={seen} />
       {changed && <Notice tone="warning">The trigger follows the saved condition, not your unsaved changes.</Notice>}
       <TextField label="Name" autoFocus value={name} onChange={setName} />
       <Select label="When a contact" options={directions} value={direction} onChange={setDirection} />

@@ -1,8 +1,22 @@
-import { useState } from 'react';
+import { useEffect, useState } from 'react';
 import { useAccess, useAction, useClient, useRefresh, useRemote } from '../../api';
 import { countEach, type Count } from '../../builder/counting';
-import { Checkbox, FormDialog, Loaded, Notice, Plain, Statement, TextField, formatNumber, navigate, segmentLink, sentence } from '../../ui';
+import {
+  Checkbox,
+  Dialog,
+  FormDialog,
+  Loaded,
+  Notice,
+  Plain,
+  Statement,
+  TextField,
+  formatNumber,
+  navigate,
+  segmentLink,
+  sentence,
+} from '../../ui';
 import { createStatement, inSegment, type Kind, type Saved } from './saved';
+import { BothDefinitions, StaleChoice, useStored } from './Stale';
 
 interface Props {
   /** The canonical text of the condition. */
@@ -44,8 +58,8 @@ function useSave(statement: string, name: string) {
   });
 }
 
-export function SaveNew({ where, onClose }: Props) {
-  const [name, setName] = useState('');
+export function SaveNew({ where, onClose, proposedName = '' }: Props & { proposedName?: string }) {
+  const [name, setName] = useState(proposedName);
   const [kind, setKind] = useState<Kind>('plain');
   const offered: Kind[] = useAccess().can('read') ? ['plain', 'live', 'static'] : ['plain', 'live'];
   const statement = createStatement(name.trim() || 'name', kind, where);
@@ -59,9 +73,53 @@ export function SaveNew({ where, onClose }: Props) {
   );
 }
 
+/** Saves an edit of a segment. It replaces only the version that the edit started from, or one that the user has seen beside the edit. */
+export function SaveChanges({ name, startedFrom, ...props }: Props & { name: string; startedFrom: string | undefined }) {
+  const remote = useStored(name);
+  const [accepted, setAccepted] = useState<string>();
+  const [savesNew, setSavesNew] = useState(false);
+  const stored = remote.pending ? undefined : remote.data;
+  if (savesNew) return <SaveNew {...props} proposedName={stored ? '' : name} />;
+  if (stored === undefined) {
+    return (
+      <Dialog title={<ChangesTitle name={name} />} onClose={props.onClose}>
+        <Loaded remote={{ ...remote, data: undefined }}>{() => null}</Loaded>
+      </Dialog>
+    );
+  }
+  if (stored && stored.version === (accepted ?? startedFrom)) {
+    return <Replace {...props} saved={stored} showsBoth={accepted !== undefined} onStale={remote.reload} />;
+  }
+  return (
+    <StaleChoice
+      {...props}
+      name={name}
+      stored={stored}
+      isOriginKnown={startedFrom !== undefined}
+      onReplace={setAccepted}
+      onSaveNew={() => setSavesNew(true)}
+    />
+  );
+}
+
+function ChangesTitle({ name }: { name: string }) {
+  return (
+    <>
+      Save changes to <Plain>{name}</Plain>
+    </>
+  );
+}
+
+interface ReplaceProps extends Props {
+  saved: Saved;
+  showsBoth: boolean;
+  /** The server has refused, because `saved` is not current. */
+  onStale: () => void;
+}
+
 /** Replaces a segment, after it has shown who enters and leaves by that, and what triggers get. */
-export function SaveChanges({ saved, where, onClose }: Props & { saved: Saved }) {
-  const [kind, setKind] = useState(saved.kind);
+function Replace({ saved, where, showsBoth, onStale, onClose }: ReplaceProps) {
+  const [kind, setKind] = useState<Kind>(saved.kind === 'live' ? 'live' : 'plain');
   const [silent, setSilent] = useState(false);
   const seesTriggers = useAccess().can('export');
   const trial = createStatement(saved.name, kind, where, saved, ['dry_run']);
@@ -78,18 +136,20 @@ export function SaveChanges({ saved, where, onClose }: Props & { saved: Saved })
   });
   const statement = createStatement(saved.name, kind, where, saved, silent ? ['triggers = false'] : []);
   const action = useSave(statement, saved.name);
+  const isStale = [action.error, effects.error].some((error) => error?.problem.reason === 'STALE_VERSION');
+  useEffect(() => {
+    if (isStale) onStale();
+  }, [isStale, onStale]);
   return (
     <FormDialog
-      title={
-        <>
-          Save changes to <Plain>{saved.name}</Plain>
-        </>
-      }
+      title={<ChangesTitle name={saved.name} />}
+      wide={showsBoth}
       submitLabel="Save"
       isDisabled={effects.pending}
       action={action}
       onClose={onClose}
     >
+      {showsBoth && <BothDefinitions stored={saved} where={where} />}
       <Loaded remote={effects}>
         {({ enter, leave, stay, triggers }) => (
           <>
@@ -110,6 +170,7 @@ export function SaveChanges({ saved, where, onClose }: Props & { saved: Saved })
       )}
       <KindChoice offered={['plain', 'live']} value={kind} onChange={setKind} />
       {saved.kind === 'live' && kind !== 'live' && <Notice tone="warning">The record of who entered and left is lost.</Notice>}
+      {saved.kind === 'static' && <Notice tone="warning">The fixed list of contacts is lost.</Notice>}
       <Statement text={statement} />
     </FormDialog>
   );

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'react';
+import { useState } from 'react';
 import { quoteName, useAccess, useRemote } from '../../api';
 import { checkText } from '../../builder/check';
 import { Conditions, ConditionText } from '../../builder/Conditions';
@@ -10,26 +10,30 @@ import { Differences } from '../../builder/panels/Differences';
 import { History } from '../../builder/panels/History';
 import { Members } from '../../builder/panels/Members';
 import { useCondition, type Condition } from '../../builder/useCondition';
-import { Badge, Button, MenuButton, Notice, Page, Plain, href, navigate, sentence, useRoute } from '../../ui';
+import { Badge, Button, MenuButton, Notice, Page, Plain, href, navigate, sentence } from '../../ui';
 import { Confirm } from '../../ui/Confirm';
+import { useAddress, type Unsaved } from './address';
 import { AddTrigger } from './AddTrigger';
 import { Compare } from './Compare';
 import { Export } from './Export';
 import { Feed } from './Feed';
 import { SaveChanges, SaveNew } from './Save';
 import { inSegment, type Saved } from './saved';
+import { StaleNotice } from './Stale';
 
 type Opened = 'compare' | 'export' | 'save new' | 'save changes' | 'trigger' | 'delete';
 
 const liveEveryMs = 2000;
 
-/** The builder with all its panels. `unsaved` is a condition that takes the place of the saved one. */
-export function Segment({ saved, unsaved }: { saved?: Saved; unsaved: string | undefined }) {
+/** The builder with all its panels. `unsaved` takes the place of the saved condition. */
+export function Segment({ saved, unsaved }: { saved?: Saved; unsaved: Unsaved | undefined }) {
   const access = useAccess();
   const savedText = saved?.kind === 'static' ? inSegment(saved.name) : (saved?.condition ?? '');
-  const condition = useCondition(unsaved ?? inLines(savedText));
+  const condition = useCondition(unsaved?.text ?? inLines(savedText));
+  // `saved` is renewed while the page is open, but the rows are not.
+  const [startedFrom] = useState(unsaved ? unsaved.startedFrom : saved?.version);
   const changed = useChanged(condition, savedText, unsaved !== undefined);
-  useAddress(condition, changed);
+  useAddress(condition, changed, startedFrom);
   const live = saved?.kind === 'live' && !changed ? saved.name : undefined;
   const counted = useCount(condition, live === undefined ? undefined : liveEveryMs);
   const [opened, setOpened] = useState<{ dialog: Opened; where: string }>();
@@ -93,9 +97,11 @@ export function Segment({ saved, unsaved }: { saved?: Saved; unsaved: string | u
       {dialog && opened.dialog === 'compare' && <Compare {...dialog} own={changed ? undefined : saved?.name} />}
       {dialog && opened.dialog === 'export' && <Export {...dialog} name={saved?.name ?? 'segment'} />}
       {dialog && opened.dialog === 'save new' && <SaveNew {...dialog} />}
-      {dialog && saved && opened.dialog === 'save changes' && <SaveChanges {...dialog} saved={saved} />}
-      {dialog && saved && opened.dialog === 'trigger' && <AddTrigger onClose={dialog.onClose} saved={saved} changed={changed} />}
-      {dialog && saved && opened.dialog === 'delete' && <Delete onClose={dialog.onClose} saved={saved} />}
+      {dialog && saved && opened.dialog === 'save changes' && <SaveChanges {...dialog} name={saved.name} startedFrom={startedFrom} />}
+      {dialog && saved && opened.dialog === 'trigger' && (
+        <AddTrigger onClose={dialog.onClose} saved={saved} seen={startedFrom} changed={changed} />
+      )}
+      {dialog && saved && opened.dialog === 'delete' && <Delete onClose={dialog.onClose} saved={saved} seen={startedFrom} />}
     </Page>
   );
 }
@@ -104,22 +110,6 @@ function useChanged({ tree, unfinished, opened, behind }: Condition, savedText: 
   const saved = useRemote(savedText, (client, signal) => checkText(client, savedText, signal));
   if (!opened || !saved.data) return atFirst;
   return behind || unfinished.size > 0 || !sameTree(tree, saved.data.tree);
-}
-
-/** Keeps a condition that is not saved in the address, so that reloading the page, or a look at a contact and back, loses nothing. */
-function useAddress({ reading, behind }: Condition, changed: boolean) {
-  const { page, path, params } = useRoute();
-  const others = Object.fromEntries([...params].filter(([key]) => key !== 'condition'));
-  const text = changed ? reading?.text : '';
-  const known = text !== undefined && !behind && (text !== '' || !reading?.error);
-  const address = known ? href([page, ...path], text ? { ...others, condition: inLines(text) } : others) : undefined;
-  useEffect(() => {
-    if (address === undefined) return;
-    const here = location.hash;
-    const replace = () => location.hash === here && history.replaceState(null, '', address);
-    const timer = setTimeout(replace, 200); // browsers allow only a few such calls a second
-    return () => clearTimeout(timer);
-  }, [address]);
 }
 
 function StaticNotice({ saved }: { saved: Saved }) {
@@ -140,7 +130,7 @@ function StaticNotice({ saved }: { saved: Saved }) {
   );
 }
 
-function Delete({ saved, onClose }: { saved: Saved; onClose: () => void }) {
+function Delete({ saved, seen, onClose }: { saved: Saved; seen: string | undefined; onClose: () => void }) {
   return (
     <Confirm
       title={
@@ -154,6 +144,7 @@ function Delete({ saved, onClose }: { saved: Saved; onClose: () => void }) {
       onClose={onClose}
       onDone={() => navigate(href(['segments']))}
     >
+      <StaleNotice name={saved.name} seen={seen} />
       <p>The contacts stay.{saved.kind === 'live' && ' The record of who entered and left is lost.'}</p>
     </Confirm>
   );

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'react';
 import { useQuery } from '../../api';
 import { Empty, Loaded, Page, href, useRoute } from '../../ui';
+import { unsavedIn, type Unsaved } from './address';
 import { List } from './List';
 import { Segment } from './Segment';
 import { savedSegments } from './saved';
@@ -12,7 +13,7 @@ export default function Segments() {
   const { path, params } = useRoute();
   const visit = useVisit();
   const [part, name] = path;
-  const unsaved = params.get('condition') ?? undefined;
+  const unsaved = unsavedIn(params);
   if (part === 'new') return <Segment key={visit} unsaved={unsaved} />;
   return part === 'saved' && name ? <Opened key={`${visit} ${name}`} name={name} unsaved={unsaved} /> : <List />;
 }
@@ -28,7 +29,8 @@ function useVisit(): number {
   return visit;
 }
 
-function Opened({ name, unsaved }: { name: string; unsaved: string | undefined }) {
+function Opened({ name, unsaved }: { name: string; unsaved: Unsaved | undefined }) {
+  const { params } = useRoute();
   const listed = useQuery('SHOW SEGMENTS');
   const saved = listed.data && savedSegments(listed.data).find((segment) => segment.name === name);
   if (saved && (saved.kind === 'static' || saved.condition !== null)) return <Segment saved={saved} unsaved={unsaved} />;
@@ -39,7 +41,10 @@ function Opened({ name, unsaved }: { name: string; unsaved: string | undefined }
           saved ? (
             <Empty title="Your roles do not show this segment">Its condition uses personal attributes.</Empty>
           ) : (
-            <Empty title="There is no segment of this name">It may have been renamed or deleted.</Empty>
+            <Empty title="There is no segment of this name">
+              It may have been renamed or deleted.
+              {unsaved && <a href={href(['segments', 'new'], Object.fromEntries(params))}>Open your edit as a new segment</a>}
+            </Empty>
           )
         }
       </Loaded>

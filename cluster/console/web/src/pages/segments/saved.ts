@@ -1,4 +1,4 @@
-import { numberOf, quoteName, records, textOf, type Answer } from '../../api';
+import { numberOf, quoteName, quoteText, records, textOf, type Answer } from '../../api';
 
 export type Kind = 'plain' | 'live' | 'static';
 
@@ -6,6 +6,8 @@ export type Kind = 'plain' | 'live' | 'static';
 export interface Saved {
   name: string;
   kind: Kind;
+  /** Names this definition. Empty if the caller may not see the condition. */
+  version: string;
   /** Null if the caller may not see it, or if a static segment was made of ids. */
   condition: string | null;
   /** Only live and static segments know their size. */
@@ -27,6 +29,7 @@ export function savedSegments(answer: Answer): Saved[] {
     return {
       name: textOf(row.segment),
       kind,
+      version: textOf(row.version_id),
       condition: textOf(row.condition) || null,
       ...numbers,
       refresh: textOf(row.refresh),
@@ -39,8 +42,12 @@ export const inSegment = (name: string): string => `IN SEGMENT ${quoteName(name)
 
 const defaultRefresh = '1m';
 
-/** `where` is a canonical text. A live segment that is replaced keeps its REFRESH EVERY. */
-export function createStatement(name: string, kind: Kind, where: string, replaced?: Saved, options: string[] = []): string {
+/**
+ * `where` is a canonical text. The server refuses the statement if `replaced` is not what it has stored any more. A live segment that is
+ * replaced keeps its REFRESH EVERY.
+ */
+export function createStatement(name: string, kind: Kind, where: string, replaced?: Saved, more: string[] = []): string {
+  const options = replaced ? [`if_version = ${quoteText(replaced.version)}`, ...more] : more;
   const refresh = kind === 'live' && replaced?.refresh !== defaultRefresh && /^[\d.]+[a-z]+$/.exec(replaced?.refresh ?? '');
   return [
     replaced ? 'CREATE OR REPLACE' : 'CREATE',

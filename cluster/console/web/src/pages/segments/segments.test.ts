@@ -23,10 +23,10 @@ test('a watch goes on after its last whole line, and stops at an error that does
   expect(seen).toMatchObject({ state: 'ended', entered: 2, latest: [{ contact: 'ben' }, { contact: 'anna' }] });
 });
 
-test('a live segment that is replaced keeps how often it is refreshed', () => {
-  const saved = { refresh: '6h' } as Saved;
+test('a live segment that is replaced names its version, and keeps how often it is refreshed', () => {
+  const saved = { refresh: '6h', version: 'v1' } as Saved;
   expect(createStatement('a b', 'live', 'vip', saved, ['dry_run'])).toBe(
-    'CREATE OR REPLACE LIVE SEGMENT "a b" AS vip REFRESH EVERY 6h WITH (dry_run)',
+    `CREATE OR REPLACE LIVE SEGMENT "a b" AS vip REFRESH EVERY 6h WITH (if_version = 'v1', dry_run)`,
   );
-  expect(createStatement('a', 'plain', 'vip', saved)).toBe('CREATE OR REPLACE SEGMENT a AS vip');
+  expect(createStatement('a', 'plain', 'vip', saved)).toBe(`CREATE OR REPLACE SEGMENT a AS vip WITH (if_version = 'v1')`);
 });
