@@ -70,9 +70,10 @@ type scope struct {
 	noData bool                // AS OF: only constants
 	g      *grouping           // outside the totals of a grouped statement
 
-	row     *alias    // the row of a statement over an event
-	arg     *argument // in the calculation of an aggregate of events
-	bundled bool      // behind PER, or behind the BY of a mode
+	row     *alias      // the row of a statement over an event
+	arg     *argument   // in the calculation of an aggregate of events
+	funnel  *funnelWalk // in the GROUP BY of a funnel
+	bundled bool        // behind PER, or behind the BY of a mode
 }
 
 // compiler checks a statement and makes closures of it.
@@ -245,6 +246,9 @@ func (c *compiler) name(n *ast.Name, sc scope) (node, error) {
 			return node{}, diag.New(diag.Invalid, n.Span(), "%q is neither grouped nor in a total", joinNames(n.Parts))
 		}
 		return c.property(sc.types, joinNames(n.Parts), n.Span())
+	}
+	if _, isAttribute := c.s().Attr(joinNames(n.Parts)); sc.funnel != nil && len(n.Parts) > 1 && !isAttribute {
+		return c.ofFunnelStep(n, sc.funnel)
 	}
 	return c.attribute(joinNames(n.Parts), n.Span(), sc)
 }

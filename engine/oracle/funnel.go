@@ -27,11 +27,11 @@ func (c *compiler) funnel(s *ast.Funnel, clock int64) (Answer, error) {
 	if err != nil {
 		return Answer{}, err
 	}
-	walk, steps, err := c.funnelWalk(s.Sequence)
+	walk, err := c.funnelWalk(s)
 	if err != nil {
 		return Answer{}, err
 	}
-	g, err := c.grouping(&ast.Select{Group: s.Group}, scope{})
+	g, err := c.grouping(&ast.Select{Group: s.Group}, scope{funnel: walk})
 	if err != nil {
 		return Answer{}, err
 	}
@@ -45,11 +45,11 @@ func (c *compiler) funnel(s *ast.Funnel, clock int64) (Answer, error) {
 	}
 	a := answerOf(found)
 	for _, group := range groups {
-		took := make([][]int64, steps)
+		took := make([][]int64, walk.positive)
 		for _, en := range group.group {
-			times := walk(en)
-			for i, at := range times {
-				took[i] = append(took[i], at-times[max(0, i-1)])
+			events := slices.DeleteFunc(walk.taken(en), func(e *event) bool { return e == nil })
+			for i, e := range events {
+				took[i] = append(took[i], e.ms-events[max(0, i-1)].ms)
 			}
 			if en.err != nil {
 				return Answer{}, en.err
@@ -89,13 +89,21 @@ func funnelRows(terms []Cell, took [][]int64) (rows [][]Cell) {
 	return rows
 }
 
-// funnelWalk compiles the steps to what gives the times of the positive ones that a contact came to, and counts the positive ones.
-func (c *compiler) funnelWalk(q *ast.Sequence) (walk func(*env) []int64, positive int, err error) {
+// funnelWalk is the steps of a funnel.
+type funnelWalk struct {
+	positive int     // how many of them have no NOT
+	seen     []alias // their names
+	// taken returns for each step the event of a contact's attempt that counts; nil for a step with NOT or one that is not reached.
+	taken func(*env) []*event
+}
+
+func (c *compiler) funnelWalk(s *ast.Funnel) (*funnelWalk, error) {
+	q := s.Sequence
 	if _, err := c.sequence(q, scope{}); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	if q.Steps[len(q.Steps)-1].Not {
-		return nil, 0, diag.New(diag.Invalid, q.At, "a funnel ends with an event that happened")
+		return nil, diag.New(diag.Invalid, q.At, "a funnel ends with an event that happened")
 	}
 	list, _ := c.steps(q, scope{}) // all of this was checked as a sequence
 	named := c.allOf(list)
@@ -105,13 +113,44 @@ func (c *compiler) funnelWalk(q *ast.Sequence) (walk func(*env) []int64, positiv
 		d, _ := parseDuration(q.Spanning)
 		spanning = &d
 	}
-	for _, s := range list {
-		positive += boolToInt(!s.not)
+	walk := &funnelWalk{}
+	for i, one := range list {
+		walk.positive += boolToInt(!one.not)
+		if a, ok := aliasOf(q.Steps[i].Sel, q.Steps[i].As, i, one.types); ok && !one.not {
+			walk.seen = append(walk.seen, a)
+		}
 	}
-	return func(en *env) []int64 {
-		w := &walker{zone: c.db.zone, en: en, steps: list, events: named.events(en), window: win(en), spanning: spanning, chosen: make([]*event, len(list))}
-		return w.times()
-	}, positive, nil
+	walk.taken = func(en *env) []*event {
+		w := &walker{zone: c.db.zone, en: en, steps: list, events: named.events(en), window: win(en), spanning: spanning, furthest: s.Furthest}
+		w.chosen = make([]*event, len(list))
+		w.best = make([]*event, len(list))
+		w.extend(-1)
+		return w.best
+	}
+	return walk, nil
+}
+
+// ofFunnelStep compiles step.property in the GROUP BY of a funnel.
+func (c *compiler) ofFunnelStep(n *ast.Name, walk *funnelWalk) (node, error) {
+	steps := named(walk.seen, n.Parts[0].Name)
+	switch len(steps) {
+	case 0:
+		return c.attribute(joinNames(n.Parts), n.Span(), scope{})
+	case 1:
+	default:
+		return node{}, diag.New(diag.Invalid, n.Span(), "two steps have this name")
+	}
+	prop, err := c.property(steps[0].types, joinNames(n.Parts[1:]), n.Span())
+	read := prop.ev
+	prop.ev = func(en *env) val {
+		ofStep := *en
+		ofStep.e = walk.taken(en)[steps[0].step]
+		if ofStep.e == nil {
+			return null
+		}
+		return read(&ofStep)
+	}
+	return prop, err
 }
 
 // walker takes one contact through a funnel.
@@ -122,28 +161,46 @@ type walker struct {
 	events   []*event // of all types that the steps name, in their order
 	window   reach
 	spanning *span
+	furthest bool
 	chosen   []*event // by step
+	best     []*event // the first of the choices that came furthest
 }
 
-func (w *walker) times() (times []int64) {
-	before := -1 // the positive step
-	for i, s := range w.steps {
-		if s.not {
+// extend tries every event for the positive step after one (−1: none yet), or only the first that fits.
+func (w *walker) extend(before int) {
+	i := before + 1
+	for i < len(w.steps) && w.steps[i].not {
+		i++
+	}
+	if i == len(w.steps) {
+		return
+	}
+	for _, e := range w.events {
+		if !w.mayBe(i, before, e) {
 			continue
 		}
-		at := slices.IndexFunc(w.events, func(e *event) bool { return w.mayBe(i, before, e) })
-		if at < 0 {
-			break
-		}
-		w.chosen[i] = w.events[at]
-		for not := before + 1; not < i; not++ {
-			if slices.ContainsFunc(w.events, func(e *event) bool { return e.ms <= w.chosen[i].ms && w.follows(not, before, e) }) {
-				return times
+		w.chosen[i] = e
+		if !w.isBarred(before, i) {
+			if w.best[i] == nil {
+				copy(w.best, w.chosen)
 			}
+			w.extend(i)
 		}
-		times, before = append(times, w.chosen[i].ms), i
+		w.chosen[i] = nil
+		if !w.furthest || w.best[len(w.best)-1] != nil {
+			return
+		}
 	}
-	return times
+}
+
+// isBarred says whether a step with NOT has an event between two positive steps.
+func (w *walker) isBarred(before, i int) bool {
+	for not := before + 1; not < i; not++ {
+		if slices.ContainsFunc(w.events, func(e *event) bool { return e.ms <= w.chosen[i].ms && w.follows(not, before, e) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // mayBe says whether an event fits a positive step.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
@@ -25,18 +26,18 @@ func (b *binder) funnel(q *plan.Query, s *ast.Funnel) error {
 	if err != nil {
 		return err
 	}
-	terms, err := b.funnelTerms(q, s.Group)
+	sequence := bound.(*plan.Sequence)
+	terms, err := b.funnelTerms(q, s, sequence)
 	if err != nil {
 		return err
 	}
 	q.Grouped, q.Visible = true, len(terms)+len(funnelColumns)
-	sequence := bound.(*plan.Sequence)
 	var counts []plan.Expr
 	for i, step := range sequence.Steps {
 		if step.Not {
 			continue
 		}
-		took := &plan.FunnelStep{Of: sequence, Step: i}
+		took := &plan.FunnelStep{Of: sequence, Step: i, Furthest: s.Furthest}
 		counts = append(counts, addTotal(q, plan.Total{Fn: plan.TotalCount, X: took, T: plan.Of(schema.KindInt)}))
 		q.Items = append(append(q.Items, terms...), funnelRow(q, took, counts)...)
 	}
@@ -80,10 +81,23 @@ func funnelRow(q *plan.Query, took *plan.FunnelStep, counts []plan.Expr) []plan.
 	return row
 }
 
-// funnelTerms binds GROUP BY, and returns a column for each term.
-func (b *binder) funnelTerms(q *plan.Query, group []ast.Expr) (columns []plan.Item, err error) {
+// funnelTerms binds GROUP BY, and returns a column for each term. A term sees the contact, and the events that its steps have taken.
+func (b *binder) funnelTerms(q *plan.Query, s *ast.Funnel, sequence *plan.Sequence) (columns []plan.Item, err error) {
+	steps, _, err := b.stepNames(s.Sequence)
+	if err != nil {
+		return nil, err
+	}
+	for i, step := range sequence.Steps {
+		steps[i].Kind = names.StepChosen
+		if step.Not {
+			steps[i].Kind = names.StepAbsent
+		}
+	}
+	b.scope.Steps = steps
+	b.scope.Funnel = &plan.FunnelStep{Of: sequence, Furthest: s.Furthest}
+
 	g := newGrouping(q, b.scope, nil)
-	for i, x := range group {
+	for i, x := range s.Group {
 		if err := tooWide(i+1, "GROUP BY", x.Span()); err != nil {
 			return nil, err
 		}

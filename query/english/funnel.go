@@ -11,7 +11,11 @@ func funnel(s *ast.Funnel) string {
 	if len(s.Group) > 0 {
 		out += ", for each " + list(values(s.Group), "and")
 	}
-	return out + ": " + clause(s.Sequence) + ". Each step takes the earliest event that fits."
+	out += ": " + clause(s.Sequence)
+	if s.Furthest {
+		return out + ". Each contact counts with the attempt that came furthest."
+	}
+	return out + ". Each step takes the earliest event that fits."
 }
 
 func affinity(s *ast.Affinity) string {

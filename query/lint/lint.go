@@ -73,6 +73,7 @@ func (c *checker) stmt(s ast.Stmt) {
 		c.query(s)
 	case *ast.Funnel:
 		c.own = clockOf(s.AsOf)
+		c.firstAttemptOnly(s)
 		c.where(ofContacts, s.Sequence)
 		c.where(ofContacts, s.Among)
 	case *ast.Affinity:

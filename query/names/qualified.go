@@ -128,6 +128,29 @@ func (s Scope) ofStep(x *ast.Name) (meaning, error) {
 	}, PerHas(step.Per, prop, x.Span())
 }
 
+// ofFunnelStep binds a property of the event that a funnel has taken for a step.
+func (s Scope) ofFunnelStep(x *ast.Name) (plan.Expr, error) {
+	found, err := s.ofStep(x)
+	if err != nil {
+		return nil, err
+	}
+	if prop, ok := found.e.(*plan.StepProp); ok {
+		return &plan.FunnelStep{Of: s.Funnel.Of, Furthest: s.Funnel.Furthest, Step: prop.Step, Prop: prop.Prop}, nil
+	}
+	for _, step := range s.Steps {
+		switch {
+		case step.Name != x.Parts[0].Name:
+		case step.Kind == StepAbsent:
+			return nil, diag.New(diag.Invalid, x.Span(), "the step %s has NOT, so there is no event to take a property of", phrase.Name(step.Name)).
+				WithHint("name a step that happened")
+		default:
+			ofStep := Scope{Schema: s.Schema, Kind: OfEvent, Events: step.Events}
+			return nil, ofStep.unknownProperty(&ast.Name{Parts: x.Parts[1:]})
+		}
+	}
+	return nil, UnknownAttribute(s.Schema, x)
+}
+
 // Column binds a column of the look-up's row that the event points to; nil if the name is none.
 func (s Scope) Column(x *ast.Name) (*plan.Look, error) {
 	m, err := s.ofLookup(x)

@@ -32,6 +32,7 @@ type Scope struct {
 	Columns []Column            // OfFile
 	Table   bool                // OfEvent: the statement's rows are events; else names stand inside […]
 	Steps   []Step              // OfEvent: the steps of the sequence round the […], in order
+	Funnel  *plan.FunnelStep    // OfContact: the first step of the funnel whose Steps can be named; nil outside of its GROUP BY
 	Row     *Row                // OfEvent: the row of the statement, if that is over an event type
 	Lookups Lookups             // the rows of look-ups; nil: plans have none and cannot be evaluated
 	Needs   *Needs              // notes what is named; nil: nobody asks
@@ -60,6 +61,9 @@ func (s Scope) ofContact(x *ast.Name) (plan.Expr, error) {
 	if a, ok := s.Schema.Attr(name); ok {
 		s.Needs.attr(a)
 		return Attr(a), nil
+	}
+	if s.Funnel != nil && len(x.Parts) > 1 {
+		return s.ofFunnelStep(x)
 	}
 	return nil, UnknownAttribute(s.Schema, x)
 }

@@ -10,7 +10,7 @@ import (
 // The statements FUNNEL and AFFINITY.
 
 const (
-	funnelShape   = "FUNNEL (step THEN step …) [SPANNING duration] [window] [AMONG condition] [GROUP BY columns] [AS OF instant]"
+	funnelShape   = "FUNNEL [FURTHEST] (step THEN step …) [SPANNING duration] [window] [AMONG condition] [GROUP BY columns] [AS OF instant]"
 	affinityShape = "AFFINITY event.property [PER property] [window] [AMONG condition] [LIMIT n] [AS OF instant]"
 )
 
@@ -33,14 +33,15 @@ var (
 )
 
 type funnelStmt struct {
-	Steps stepsHook `parser:"'FUNNEL' @@"`
-	Among needHook  `parser:"( 'AMONG' @@ )?"`
-	Group groupHook `parser:"( 'GROUP' 'BY' @@ )?"`
-	AsOf  sumHook   `parser:"( 'AS' 'OF' @@ )?"`
+	Furthest bool      `parser:"'FUNNEL' @'FURTHEST'?"`
+	Steps    stepsHook `parser:"@@"`
+	Among    needHook  `parser:"( 'AMONG' @@ )?"`
+	Group    groupHook `parser:"( 'GROUP' 'BY' @@ )?"`
+	AsOf     sumHook   `parser:"( 'AS' 'OF' @@ )?"`
 }
 
 func (s *funnelStmt) node() (ast.Stmt, error) {
-	return &ast.Funnel{Sequence: s.Steps.X, Among: s.Among.X, Group: s.Group.L, AsOf: s.AsOf.X}, nil
+	return &ast.Funnel{Sequence: s.Steps.X, Among: s.Among.X, Group: s.Group.L, AsOf: s.AsOf.X, Furthest: s.Furthest}, nil
 }
 
 // stepsHook reads "(" step { THEN step } ")" [ SPANNING duration ] [ window ].

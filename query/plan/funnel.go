@@ -9,14 +9,23 @@ import (
 
 // FunnelStep is how long a contact took from the positive step before to a positive step of a sequence: a DURATION, 0 for the
 // first step, and null if the contact did not come so far. Each step takes the earliest event that fits after those taken
-// before, and no other choice is tried. The steps of one funnel share their Sequence.
+// before, and no other choice is tried. The steps of one funnel share their Sequence, and agree in Furthest.
 type FunnelStep struct {
 	Of   *Sequence // its last step is positive
 	Step int       // in Of.Steps
+	// Furthest has every choice of events tried. Of those that come furthest the one with the earliest events counts, step by step.
+	Furthest bool
+	// Prop, unless it is nil, makes the value this property of the step's event in place of the time.
+	Prop *Prop
 }
 
-// Type returns DURATION.
-func (x *FunnelStep) Type() Type { return Of(schema.KindDuration) }
+// Type returns DURATION, or the type of the property.
+func (x *FunnelStep) Type() Type {
+	if x.Prop != nil {
+		return x.Prop.T
+	}
+	return Of(schema.KindDuration)
+}
 
 // Affinity lists for each value of Item the others that most units have with it. A unit is the selected events of a contact that
 // satisfies Query.Where, or with Per those of them that have one value. Events whose Item or Per is null are left out.
@@ -54,6 +63,13 @@ func (a *Affinity) Reads() []Expr {
 
 func (p *printer) funnelStep(x *FunnelStep) {
 	fmt.Fprintf(p, "(funnel step%d ", x.Step)
+	if x.Furthest {
+		p.WriteString("furthest ")
+	}
+	if x.Prop != nil {
+		p.expr(x.Prop)
+		p.WriteByte(' ')
+	}
 	p.sequence(x.Of)
 	p.WriteByte(')')
 }

@@ -32,6 +32,9 @@ func VisitExpr(x Expr, f func(Expr)) {
 		f(x.OfOn)
 	case *FunnelStep:
 		f(x.Of) // the parts of the sequence are those of the step
+		if x.Prop != nil {
+			f(x.Prop)
+		}
 	}
 	Parts(x, func(part *Expr) { VisitExpr(*part, f) })
 }

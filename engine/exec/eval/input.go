@@ -51,7 +51,10 @@ func (c *compiler) input(x plan.Expr, in scope) (input, error) {
 	case *plan.Call:
 		return c.callInput(x, in), nil
 	case *plan.FunnelStep:
-		f, err := c.funnelOf(x.Of)
+		f, err := c.funnelOf(x)
+		if x.Prop != nil {
+			return c.contactInput(&funnelPropertyInput{f, x}, in), err
+		}
 		return &funnelInput{f, x.Step}, err
 	case *plan.RelRef:
 		if x.Index < len(c.known) && c.known[x.Index].Codes != nil {

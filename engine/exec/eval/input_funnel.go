@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/internal/sequence"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -53,11 +54,7 @@ func (in *funnelInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	run := w.funnel
 	if run.of != in.funnel || run.chunk != s.chunk || kernel.AndNotCount(rows, run.rows[:len(rows)]) > 0 {
 		run.begin(in.funnel, rows)
-		find := in.byBlocks
-		if !in.plain {
-			find = in.byContacts
-		}
-		if err := find(w, s, run); err != nil {
+		if err := in.findSteps(w, s, run); err != nil {
 			return nil, err
 		}
 		run.of, run.chunk = in.funnel, s.chunk
@@ -90,7 +87,45 @@ func (r *funnelReach) note(row int, took int64) {
 	r.took[row], r.longest = took, max(r.longest, took)
 }
 
-// byBlocks finds the steps of a plain funnel, with one pass over the blocks for each.
+// findSteps finds how far the rows of a run came.
+func (f *funnel) findSteps(w *Worker, s *Source, run *funnelRun) error {
+	defer w.Release(w.Mark())
+	rows := run.rows[:kernel.Words(s.n)]
+	if f.plain {
+		if err := f.byBlocks(w, s, run); err != nil || !f.furthest {
+			return err
+		}
+		var err error
+		rows, err = f.comeFurther(w, s, run)
+		if err != nil {
+			return err
+		}
+	}
+	return f.walkEach(w, s, rows, func(row int, walk *funnelWalk) {
+		for step := range walk.reached {
+			run.steps[step].note(row, walk.took[step])
+		}
+	})
+}
+
+// comeFurther returns the rows that have a further attempt than their earliest. A sequence finds them much faster than a walk does.
+func (f *funnel) comeFurther(w *Worker, s *Source, run *funnelRun) ([]uint64, error) {
+	all := w.Words(s.n)
+	stopped := w.Words(s.n)
+	further := w.Words(s.n)
+	clear(all)
+	for step, withNext := range f.prefixes {
+		copy(stopped, run.steps[step].rows[:])
+		kernel.AndNot(stopped, run.steps[step+1].rows[:len(stopped)])
+		if err := withNext.eval(w, s, stopped, further); err != nil {
+			return nil, err
+		}
+		kernel.Or(all, further)
+	}
+	return all, nil
+}
+
+// byBlocks finds the earliest attempts of a plain funnel, with one pass over the blocks for each.
 func (f *funnel) byBlocks(w *Worker, s *Source, run *funnelRun) error {
 	words := kernel.Words(s.n)
 	for row := range run.open[:s.n] {
@@ -170,13 +205,14 @@ func (r *funnelRun) taken(before int, row uint16, ref uint64) bool {
 	return slices.ContainsFunc(r.steps[:before], func(s *funnelReach) bool { return s.chosen[row] == ref })
 }
 
-// byContacts finds the steps of any funnel from the gathered events of each contact.
-func (f *funnel) byContacts(w *Worker, s *Source, run *funnelRun) error {
+// walkEach takes those of some rows that have the first step through any funnel, by their gathered events, and calls use for each.
+func (f *funnel) walkEach(w *Worker, s *Source, rows []uint64, use func(row int, walk *funnelWalk)) error {
 	defer w.Release(w.Mark())
 	some := w.Words(s.n)
-	if err := f.eventMerge.parts[0].exists().raw(w, s, run.rows[:len(some)], some); err != nil {
+	if err := f.eventMerge.parts[0].exists().raw(w, s, rows, some); err != nil {
 		return err
 	}
+	kernel.And(some, rows)
 	lines, err := w.gatherAll(f.events, s, some)
 	if err != nil {
 		return err
@@ -199,10 +235,25 @@ func (f *funnel) byContacts(w *Worker, s *Source, run *funnelRun) error {
 			if err := walk.run(f, r); err != nil {
 				return err
 			}
-			for step := range walk.reached {
-				run.steps[step].note(row, walk.took[step])
-			}
+			use(row, walk)
 		}
 	}
 	return nil
+}
+
+// funnelPropertyInput is a property of the event that a funnel has taken for a step.
+type funnelPropertyInput struct {
+	*funnel
+	step *plan.FunnelStep
+}
+
+func (in *funnelPropertyInput) cost() int { return 4000 }
+
+func (in *funnelPropertyInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector, error) {
+	values := w.NewBuilder(in.step.Type(), s.n)
+	err := in.walkEach(w, s, rows, func(row int, walk *funnelWalk) { values.Set(row, walk.value(in.step)) })
+	if err != nil {
+		return nil, err
+	}
+	return values.Vector(), nil
 }

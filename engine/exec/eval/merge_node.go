@@ -22,7 +22,7 @@ func (c *compiler) eventMerge(x plan.Expr) (*eventMerge, error) {
 	case *plan.Sequence:
 		return c.sequence(x)
 	case *plan.FunnelStep:
-		f, err := c.funnelOf(x.Of)
+		f, err := c.funnelOf(x)
 		if err != nil {
 			return nil, err
 		}
@@ -202,10 +202,14 @@ func (r *mergedRow) ask(l *mergedEvents) (bool, error) {
 	r.load(l)
 	ok, err := l.of.ask.answer(r)
 	if errors.Is(err, sequence.ErrBudget) {
-		return false, diag.New(diag.Limit, diag.Span{}, "contact %q has too many combinations of events for this condition", r.ID()).
-			WithHint("narrow the filters, or shorten the windows")
+		return false, r.tooManyCombinations()
 	}
 	return ok, err
+}
+
+func (r *mergedRow) tooManyCombinations() error {
+	return diag.New(diag.Limit, diag.Span{}, "contact %q has too many combinations of events for this condition", r.ID()).
+		WithHint("narrow the filters, or shorten the windows")
 }
 
 // load sets r.events.

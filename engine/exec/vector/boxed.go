@@ -75,6 +75,30 @@ func (o *boxed) eval(b *batch) *Vector {
 	return m.result()
 }
 
+// Builder makes a vector of values that come one by one. It takes its memory from a Scratch at the start.
+type Builder struct {
+	merger
+	failed bool
+}
+
+// NewBuilder returns a builder of n rows of a type, all of them null.
+func (s *Scratch) NewBuilder(t plan.Type, n int) *Builder { return &Builder{merger: s.merger(t, n)} }
+
+// Set gives a row its value, once at most.
+func (b *Builder) Set(row int, v scalar.Value) {
+	if !b.failed && !v.Null() {
+		b.failed = !b.set(row, &v)
+	}
+}
+
+// Vector returns the rows; nil if a vector has no place for one of the values.
+func (b *Builder) Vector() *Vector {
+	if b.failed {
+		return nil
+	}
+	return b.result()
+}
+
 // set gives one row a value that is not null. It returns false if the merger's type has no place for it.
 func (m *merger) set(i int, v *scalar.Value) bool {
 	out, word, ok := m.out, v.I, v.Kind == m.typ.Kind

@@ -11,7 +11,10 @@ import (
 // Funnel returns a random FUNNEL. Half of them have only steps that look at nothing but their own event. The run must be whole.
 func (run *Run) Funnel() string {
 	var seen []field
-	plain, steps, text := run.chance(0.5), 1+run.r.IntN(4), "FUNNEL ("
+	var properties []field // of the positive steps
+	plain := run.chance(0.5)
+	steps := 1 + run.r.IntN(4)
+	text := pick(run, []string{"FUNNEL (", "FUNNEL FURTHEST ("})
 	for i := range steps {
 		form := ""
 		switch {
@@ -23,9 +26,14 @@ func (run *Run) Funnel() string {
 			form = " THEN NEXT "
 		}
 		events, sel := run.seeing(2, seen)
-		if text += form + sel; !plain && form != " THEN NOT " {
+		text += form + sel
+		if form != " THEN NOT " {
 			as := "s" + strconv.Itoa(i)
-			text, seen = text+" AS "+as, append(seen, run.seenAs(as, events)...)
+			text += " AS " + as
+			properties = append(properties, run.seenAs(as, events)...)
+		}
+		if !plain {
+			seen = properties
 		}
 		if i > 0 && run.chance(0.3) {
 			text += " WITHIN " + pick(run, []string{"0d", "1h", "7d", "30d", "1mo", "1y"})
@@ -35,8 +43,11 @@ func (run *Run) Funnel() string {
 		text += " SPANNING " + run.duration()
 	}
 	text += run.windowAndAmong()
-	if run.chance(0.4) {
+	switch {
+	case run.chance(0.3):
 		text += " GROUP BY " + run.funnelTerm()
+	case run.chance(0.4) && len(properties) > 0:
+		text += " GROUP BY " + pick(run, properties).text
 	}
 	return text + run.asOf()
 }

@@ -144,7 +144,11 @@ func (e *explainer) answer(b *branch) *branch {
 		b = b.add(join(e.order(), e.ordered()))
 	}
 	if q.Stacked > 0 {
-		b = b.add(fmt.Sprintf("funnel of %s, each the earliest event that fits", plural(uint64(q.Stacked), "step")))
+		choice := "each the earliest event that fits"
+		if step, ok := q.Totals[0].X.(*plan.FunnelStep); ok && step.Furthest {
+			choice = "by each contact's furthest attempt"
+		}
+		b = b.add(fmt.Sprintf("funnel of %s, %s", plural(uint64(q.Stacked), "step"), choice))
 	}
 	if q.Grouped {
 		b = e.groups(b)

@@ -110,9 +110,9 @@ export function Steps({ events, attributes, segments }: InsightProps) {
     <InsightView
       title={`From ${steps[0]} to ${steps.at(-1)}`}
       fields={[stepsField, gapField, periodField, splitField, segmentField]}
-      statements={[`FUNNEL (${sequence})${window}${among(segment)}${isSplit ? `\nGROUP BY ${split.id}` : ''}`]}
+      statements={[`FUNNEL FURTHEST (${sequence})${window}${among(segment)}${isSplit ? `\nGROUP BY ${split.id}` : ''}`]}
       draw={([answer]) => answer && <Funnels answer={answer} steps={steps} split={isSplit ? split.label : undefined} />}
-      note="A contact counts once in a step. The funnel follows their earliest event of each step in the period, and tries no later one."
+      note="A contact counts once in a step, with their attempt that came furthest in the period."
     />
   );
 }
