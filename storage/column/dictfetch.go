@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"github.com/musterdb/muster/storage/internal/textpack"
-	"github.com/musterdb/muster/storage/kernel"
 )
 
 // FetchCodes is a good number of codes for one Fetch: their texts stay in the first-level cache until they are read.
@@ -31,44 +30,35 @@ func (d *Dict) Fetch(codes []uint32) {
 	}
 	var segments [FetchCodes]*textpack.Segment
 	var places [FetchCodes]int
-	var lists [FetchCodes]*plainTexts
-	var indexes [FetchCodes]uint32
+	var plain [FetchCodes]*byte
 	for some := range slices.Chunk(codes, FetchCodes) {
 		numPacked, numPlain := 0, 0
 		for _, code := range some {
+			var text []byte
 			if code < d.headLen {
-				lists[numPlain] = &d.head
-				indexes[numPlain] = code
-				numPlain++
-				continue
+				text = d.head.at(code)
+			} else {
+				k, place := d.segmentOf(code)
+				switch s := list[k].Load(); {
+				case s.packed != nil:
+					segments[numPacked] = s.packed
+					places[numPacked] = place
+					numPacked++
+				case s.plain != nil:
+					text = s.plain.at(uint32(place))
+				}
 			}
-			k, place := d.segmentOf(code)
-			switch s := list[k].Load(); {
-			case s.packed != nil:
-				segments[numPacked] = s.packed
-				places[numPacked] = place
-				numPacked++
-			case s.plain != nil:
-				lists[numPlain] = s.plain
-				indexes[numPlain] = uint32(place)
+			if len(text) > 0 {
+				plain[numPlain] = &text[0]
 				numPlain++
 			}
 		}
-		fetchPlain(lists[:numPlain], indexes[:numPlain])
+		var read byte
+		for _, first := range plain[:numPlain] {
+			read += *first
+		}
+		runtime.KeepAlive(read)
 		textpack.Fetch(segments[:numPacked], places[:numPacked])
-	}
-}
-
-// fetchPlain brings text indexes[k] of each lists[k] into the cache: first all references, then all texts.
-func fetchPlain(lists []*plainTexts, indexes []uint32) {
-	var read textRef
-	for k, list := range lists {
-		array, at := refPlace(indexes[k])
-		read += list.refArray(array)[at]
-	}
-	runtime.KeepAlive(read)
-	for k, list := range lists {
-		kernel.Fetch(list.at(indexes[k]))
 	}
 }
 
