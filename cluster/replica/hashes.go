@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/replica/command"
 )
 
-// The leader of a group of several members writes hash marks. Every replica takes a hash at each, and asks the voters for theirs.
+// The leader of a group of several members writes hash marks. Every replica takes a hash at each, and requests those of the voters.
 // One that finds a majority of the voters agreeing on another hash stops itself, the leader too. Without such a majority nobody
 // can tell who is right: the difference is logged, and all go on.
 
