@@ -71,10 +71,10 @@ func Size(x Expr, most int) (n int) {
 }
 
 // ReplaceColumns returns a copy of a tree in which replace has been asked for each name that may be a column of the statement's
-// rows; nil leaves the name. What asks for a contact's events is left as it is. With inAggregate the name is all that an
+// rows; nil leaves the name. Subqueries, and what asks for a contact's events, are left as they are. With inAggregate the name is all that an
 // aggregate is of, and may be an event as well.
 func ReplaceColumns[T any](tree T, replace func(n *Name, inAggregate bool) Expr) T {
-	return Rewrite(tree, func(x Expr) Expr {
+	return RewriteOwn(tree, func(x Expr) Expr {
 		switch x := x.(type) {
 		case *Name:
 			return replace(x, false)
@@ -130,11 +130,11 @@ func (q *Select) MixesEvents(alias string) (mixes bool) {
 		mixes = mixes || selected || ok && len(n.Parts) > 1 && n.Parts[0].Name != alias && n.Parts[0].Name != "contact"
 		return !mixes
 	}
-	for _, x := range Expressions(q) {
-		Walk(x, func(x Expr) bool {
+	for _, x := range q.Clauses() {
+		WalkOwn(x, func(x Expr) bool {
 			a, ok := x.(*Aggregate)
 			if ok {
-				Walk(a.Arg, other)
+				WalkOwn(a.Arg, other)
 			}
 			return !ok
 		})
@@ -161,9 +161,9 @@ func (q *Select) QualifiedOrder() (order []OrderItem) {
 			unseen[i.Alias.Name] = i.X
 		}
 	}
-	Walk(q.Qualify, func(x Expr) bool {
+	WalkOwn(q.Qualify, func(x Expr) bool {
 		if n, ok := x.(*Name); ok {
-			Walk(unseen[Dotted(n.Parts)], find)
+			WalkOwn(unseen[Dotted(n.Parts)], find)
 			delete(unseen, Dotted(n.Parts))
 		}
 		return find(x)
@@ -193,7 +193,7 @@ func (x *Over) Picks() bool {
 // RanksContacts says whether a statement of contacts, if it has no groups, is to make one of each: it names its columns, and has a window function.
 func (q *Select) RanksContacts() (found bool) {
 	for _, x := range Expressions(&Select{Items: q.Items, Qualify: q.Qualify, Order: q.Order}) {
-		Walk(x, func(x Expr) bool {
+		WalkOwn(x, func(x Expr) bool {
 			_, over := x.(*Over)
 			found = found || over
 			return !found
@@ -223,12 +223,12 @@ func (q *Select) ContactTerms(ofContacts func(*Name) bool) []Expr {
 		return true
 	}
 	for _, i := range q.Items {
-		if Walk(i.X, visit); i.Alias != nil {
+		if WalkOwn(i.X, visit); i.Alias != nil {
 			aliases[i.Alias.Name] = true
 		}
 	}
 	for _, x := range Expressions(&Select{Qualify: q.Qualify, Order: q.Order}) {
-		Walk(x, visit)
+		WalkOwn(x, visit)
 	}
 	return terms
 }

@@ -16,6 +16,7 @@ type Item struct {
 	X     Expr   `ast:"optional"`
 	Alias *Ident `ast:"optional"`
 	Star  bool
+	Of    *Ident `ast:"optional"` // the table before the star: t.*
 	At    Span
 }
 
@@ -27,10 +28,13 @@ type OrderItem struct {
 }
 
 // Select is SELECT items FROM source [WHERE] [GROUP BY] [HAVING] [ORDER BY] [LIMIT] [AS OF].
+//
+// A FROM that is one name, with an alias or without, is in From and As. Any other is in Source. Without FROM all three are zero.
+// With Compound, only With, Order, Limit, Offset and AsOf may be set beside it. Only the outermost SELECT has AsOf.
 type Select struct {
-	Items  []Item
-	From   Ident       // contacts, or an event type
-	As     *Ident      `ast:"optional"` // of events: what the row is called, so that From means those of its contact
+	Items  []Item      `ast:"optional"`
+	From   Ident       `ast:"optional"` // contacts, an event type, or a name of WITH
+	As     *Ident      `ast:"optional"` // what the row is called; of events, From then means those of its contact
 	Where  Expr        `ast:"optional"`
 	Group  []Expr      `ast:"optional"` // each an expression, an alias of the list or a 1-based column number
 	Having Expr        `ast:"optional"`
@@ -41,6 +45,11 @@ type Select struct {
 	Distinct bool
 	Qualify  Expr     `ast:"optional"` // of the groups that HAVING leaves, with their window functions
 	Offset   *Literal `ast:"optional"`
+
+	With       []NamedSelect `ast:"optional"`
+	DistinctOn []Expr        `ast:"optional"` // Distinct is false then
+	Source     *Source       `ast:"optional"`
+	Compound   *Compound     `ast:"optional"`
 }
 
 // Update is UPDATE contacts SET assignments WHERE condition. WHERE must be there, if only as WHERE TRUE,

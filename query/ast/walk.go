@@ -1,7 +1,7 @@
 package ast
 
 // Walk calls visit for an expression and for all that stands in it, what contains before what is contained
-// and in the order of the text. It does not look into an expression for which visit returns false.
+// and in the order of the text, also in subqueries. It does not look into an expression for which visit returns false.
 func Walk(x Expr, visit func(Expr) bool) {
 	if x == nil || !visit(x) {
 		return
@@ -126,6 +126,11 @@ func partsOfRelation(x Expr, each func(...Expr)) {
 		each(x.Sel.Conditions()...)
 	case *Transition:
 		partsOfWindow(x.Window, each)
+	case *InSubquery:
+		each(x.X)
+		each(Expressions(x.Query)...)
+	case *Subquery, *Exists:
+		each(Expressions(QueryOf(x))...)
 	}
 }
 
@@ -166,7 +171,32 @@ func (e *expressions) parts(parts []WaterfallPart) {
 }
 
 func (e *expressions) query(s *Select) {
+	for _, named := range s.With {
+		e.query(named.Query)
+	}
+	if s.Compound != nil {
+		e.query(s.Compound.Left)
+		e.query(s.Compound.Right)
+	}
+	e.add(s.DistinctOn...)
 	e.items(s.Items)
+	e.source(s.Source)
+	e.afterFrom(s)
+}
+
+func (e *expressions) source(s *Source) {
+	switch {
+	case s == nil:
+	case s.Query != nil:
+		e.query(s.Query)
+	case s.Join != nil:
+		e.source(s.Join.Left)
+		e.source(s.Join.Right)
+		e.add(s.Join.On)
+	}
+}
+
+func (e *expressions) afterFrom(s *Select) {
 	e.add(s.Where)
 	e.add(s.Group...)
 	e.add(s.Having, s.Qualify)
@@ -176,7 +206,8 @@ func (e *expressions) query(s *Select) {
 	e.add(ifParam(s.Limit), ifParam(s.Offset), s.AsOf)
 }
 
-// Expressions returns the expressions of a statement in the order of the text; absent ones are left out.
+// Expressions returns the expressions of a statement in the order of the text; absent ones are left out. Those of WITH, derived tables,
+// joins and set operators are among them.
 func Expressions(s Stmt) []Expr {
 	var out expressions
 	if r := rowOf(s); r.gather != nil {
