@@ -148,7 +148,8 @@ func TestUnnestCountsAsHasDoes(t *testing.T) {
 // TestSubselectsThatWouldMislead are refused: taken into one statement, they would answer something else than SQL does.
 func TestSubselectsThatWouldMislead(t *testing.T) {
 	t.Parallel()
-	converse(t, openService(t), `CREATE EVENT buy (amount INT, id TEXT)
+	s := openService(t)
+	converse(t, s, `CREATE EVENT buy (amount INT, id TEXT)
 		CREATE EVENT refund ()
 		UPSERT CONTACT 'a' SET n = 4, s = 'x'
 		SELECT count(*) FROM buy WHERE id IN (SELECT contact FROM refund) => SYNTAX
@@ -168,7 +169,6 @@ func TestSubselectsThatWouldMislead(t *testing.T) {
 		SELECT id, sum(amount) / (SELECT sum(amount) FROM buy) FROM buy GROUP BY 1 HAVING count(*) > 1 => SYNTAX
 		SELECT count(*), (SELECT count(*) FROM buy) => SYNTAX
 		SELECT contact FROM buy UNION ALL SELECT contact FROM refund => SYNTAX
-		SELECT contact FROM buy UNION SELECT contact FROM refund INTERSECT SELECT id FROM contacts => SYNTAX
 		SELECT tile, count(*) FROM (SELECT ntile(2) OVER (ORDER BY n) AS tile FROM contacts WHERE s = 'x') t GROUP BY 1 => SYNTAX
 		SELECT count(*) FROM (SELECT row_number() OVER (PARTITION BY contact ORDER BY time) AS r FROM buy) t WHERE r = 2 => SYNTAX
 		SELECT DISTINCT ON (contact) contact, amount FROM buy ORDER BY contact, amount => SYNTAX`)
@@ -176,11 +176,11 @@ func TestSubselectsThatWouldMislead(t *testing.T) {
 	for i := range 60 {
 		doubling += fmt.Sprintf(", t%d AS (SELECT id FROM contacts WHERE id IN (SELECT id FROM t%d) OR id IN (SELECT id FROM t%[2]d))", i+1, i)
 	}
-	_, err := parse.Statement(doubling + " SELECT * FROM t60")
+	_, err := do(s, doubling+" SELECT * FROM t60")
 	if d, ok := errors.AsType[*diag.Error](err); !ok || d.Code != diag.Limit {
 		t.Errorf("a statement that doubles with each name: %v", err)
 	}
-	_, err = parse.Statement("SELECT s" + strings.Repeat(", (SELECT count(*) FROM contacts)", 257) + " FROM contacts GROUP BY 1")
+	_, err = do(s, "SELECT s"+strings.Repeat(", (SELECT count(*) FROM contacts)", 257)+" FROM contacts GROUP BY 1")
 	if d, ok := errors.AsType[*diag.Error](err); !ok || d.Code != diag.Limit {
 		t.Errorf("a statement with very many subselects: %v", err)
 	}
@@ -205,12 +205,12 @@ func TestNamesInSubselects(t *testing.T) {
 		"SELECT count(*) FROM buy WHERE contact IN (SELECT buy.contact FROM buy WHERE buy.amount > 1) => 1",
 		"SELECT (SELECT contact.s FROM buy WHERE contact = c.id ORDER BY time LIMIT 1) FROM contacts c => SYNTAX",
 		"SELECT id FROM contacts AS OF (SELECT max(time) FROM buy) => SYNTAX",
-		// an alias that may be a column
-		"SELECT DISTINCT ON (contact) amount AS s, s AS t FROM buy ORDER BY contact, time => SYNTAX",
-		"SELECT * FROM (SELECT m AS n, rank() OVER (ORDER BY n) AS r FROM contacts) t => SYNTAX",
-		"SELECT * FROM (SELECT m AS n FROM contacts QUALIFY rank() OVER (ORDER BY n) = 1) t => SYNTAX",
-		"SELECT * FROM (SELECT m AS n, n AS k FROM contacts GROUP BY 1, 2) t => SYNTAX",
-		"SELECT * FROM (SELECT m AS n, count(*) AS k FROM contacts GROUP BY m, n) t => SYNTAX",
+		// an alias that is a column too
+		"SELECT DISTINCT ON (contact) amount AS s, s AS t FROM buy ORDER BY contact, time => 5 | y",
+		"SELECT * FROM (SELECT m AS n, rank() OVER (ORDER BY n) AS r FROM contacts) t => 2 | 1; 1 | 2",
+		"SELECT * FROM (SELECT m AS n FROM contacts QUALIFY rank() OVER (ORDER BY n) = 1) t => 2",
+		"SELECT * FROM (SELECT m AS n, n AS k FROM contacts GROUP BY 1, 2) t => 1 | 6; 2 | 4",
+		"SELECT * FROM (SELECT m AS n, count(*) AS k FROM contacts GROUP BY m, n) t => 1 | 1; 2 | 1",
 		"SELECT * FROM (SELECT m + 1 AS k, rank() OVER (ORDER BY k) AS r FROM contacts GROUP BY k) t WHERE r = 1 => 2 | 1",
 		"SELECT * FROM (SELECT m AS n, rank() OVER (ORDER BY id) AS r FROM contacts QUALIFY r = 1 ORDER BY n) t => 2 | 1",
 		"SELECT id, m AS n FROM contacts QUALIFY rank() OVER (ORDER BY n) = 1 => a | 2",
@@ -228,13 +228,46 @@ func TestNamesInSubselects(t *testing.T) {
 	} {
 		t.Run("", func(t *testing.T) { converse(t, s, line) })
 	}
-	// Whoever reads a column by its name must not get the number of another.
-	stmt, err := parse.Statement("SELECT count(*), (SELECT count(*) FROM contacts) FROM buy")
-	if err != nil {
-		t.Fatal(err)
+}
+
+// TestSubselectsOutsideOfSelect asks them in the other statements that have a condition. A segment is stored in Muster's own words.
+func TestSubselectsOutsideOfSelect(t *testing.T) {
+	t.Parallel()
+	s := openService(t)
+	converse(t, s, `CREATE EVENT buy (amount INT)
+		UPSERT CONTACT 'a' SET n = 4
+		UPSERT CONTACT 'b' SET n = 6
+		TRACK buy FOR 'a' (amount = 5)
+		TRACK buy FOR 'a' (amount = 7)
+		COUNT id IN (SELECT contact FROM buy) => 1
+		COUNT n > (SELECT avg(n) FROM contacts) => 1
+		CREATE LIVE SEGMENT big AS EXISTS (SELECT 1 FROM buy b WHERE b.contact = contacts.id AND b.amount > 6)
+		CREATE STATIC SEGMENT idle AS id NOT IN (SELECT contact FROM buy)
+		CREATE WATERFALL w AS buyer: id IN (SELECT contact FROM buy), rest
+		SELECT id FROM segments.big => a
+		SELECT id FROM segments.idle => b
+		COUNT IN SEGMENT w.buyer => 1
+		CREATE SEGMENT some AS id IN (SELECT contact FROM buy LIMIT 1) => SYNTAX
+		UPDATE contacts SET n = (SELECT sum(amount) FROM buy WHERE contact = contacts.id) WHERE id IN (SELECT contact FROM buy)
+		SELECT sum(n) FROM contacts => 18
+		DELETE FROM buy WHERE amount > 6 AND contact IN (SELECT id FROM contacts WHERE n = 12)
+		COUNT IN SEGMENT big => 0`)
+	for text, want := range map[string]string{
+		"DESCRIBE SEGMENT big":  "DID buy[amount > 6]",
+		"DESCRIBE SEGMENT idle": "DID NOT buy",
+		"DESCRIBE WATERFALL w":  "DID buy",
+		"EXPLAIN CONTACT 'a' WHERE id IN (SELECT contact FROM buy)": "DID buy",
+		"EXPLAIN ENGLISH COUNT id IN (SELECT contact FROM buy)":     "did buy",
+	} {
+		if got := mustDo(t, s, text); !strings.Contains(got, want) || strings.Contains(got, "SELECT") {
+			t.Errorf("%s is %q, want %s and no SELECT in it", text, got, want)
+		}
 	}
-	if got := print.Stmt(stmt); !strings.HasSuffix(got, `AS "count(*)", count(*) AS "(SELECT count(*) FROM contacts)" FROM contacts`) {
-		t.Errorf("the columns of %s are not called as they were written", got)
+	// A parameter counts as used even if the rewriting drops its column.
+	to, params := &answers{}, map[string]schema.Value{"1": {Kind: schema.KindInt, I: 2}, "2": {Kind: schema.KindInt, I: 1}}
+	_, err := s.Query(t.Context(), Request{Base: "shop", Text: "SELECT id FROM (SELECT id, n + $1 AS m FROM contacts ORDER BY n LIMIT $2) t", Params: params}, to)
+	if err != nil || to.String() != "b" {
+		t.Errorf("with parameters: %q, %v", to, err)
 	}
 }
 

@@ -23,6 +23,7 @@ type Checked struct {
 	Err       error          // a *diag.Error with its place in the text, or nil
 	Warnings  []diag.Warning // of what is legal but rarely meant
 	Stmt      ast.Stmt       // nil if it does not parse
+	Flat      ast.Stmt       // Stmt as it is bound, see bind.Flatten; Stmt itself if there is an error
 }
 
 // Check parses and binds a statement and runs nothing. What depends on data, such as whether a contact or a
@@ -52,10 +53,12 @@ func (s *Session) check(ctx context.Context, req Request, stmt ast.Stmt, canonic
 	if err == nil {
 		err = x.checkBinding(stmt)
 	}
-	c := Checked{Canonical: canonical, Err: s.userError(ctx, req, err), Stmt: stmt}
+	c := Checked{Canonical: canonical, Err: s.userError(ctx, req, err), Stmt: stmt, Flat: stmt}
 	// Only a statement that passed the access checks is linted, since warnings name parts of the schema.
 	if c.Err == nil {
-		c.Warnings = x.lint(&parsed{stmt: stmt}).Warnings
+		t := &parsed{stmt: stmt}
+		c.Warnings = x.lint(t).Warnings
+		c.Flat = x.flat(t)
 	}
 	return c
 }
@@ -201,7 +204,7 @@ func (x *execution) lint(t *parsed) (found lint.Found) {
 			found = lint.Found{}
 		}
 	}()
-	found = lint.Look(t.stmt, sch)
+	found = lint.Look(t.flat(sch), sch)
 	t.linted.Store(&linted{sch, found})
 	return found
 }

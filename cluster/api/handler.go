@@ -102,7 +102,7 @@ func queryHandler[S ast.Stmt](rule policy.Rule) handler[S] {
 			_, err := x.plan(stmt, sch, opt)
 			return err
 		},
-		run: func(x *execution, ctx context.Context, stmt S) error { return x.runQuery(ctx, stmt) },
+		run: func(x *execution, ctx context.Context, _ S) error { return x.runQuery(ctx) },
 	}
 }
 

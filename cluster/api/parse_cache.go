@@ -7,6 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/lint"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
@@ -16,12 +17,42 @@ import (
 // schema, clock and parameters.
 type parsed struct {
 	stmt       ast.Stmt
+	flattened  atomic.Pointer[flattened]
 	linted     atomic.Pointer[linted]
 	pointQuery atomic.Pointer[pointQuery] // the cached plan, if the statement is a point query whose id is a parameter
 	auditText  atomic.Pointer[string]     // see forAudit
 
 	examined   sync.Once
 	candidates []differenceCandidate // see warnOfDifferences
+}
+
+// flattened is a statement as the binder rewrites it under one schema.
+type flattened struct {
+	schema *schema.Schema
+	stmt   ast.Stmt
+}
+
+// flat returns the statement over one table that stands for the parsed one, so that it is not rewritten for each execution. It returns
+// the parsed one if there is none, or if the rewriting drops a parameter, whose value would then be refused.
+func (t *parsed) flat(sch *schema.Schema) ast.Stmt {
+	if known := t.flattened.Load(); known != nil && known.schema == sch {
+		return known.stmt
+	}
+	stmt, err := bind.Flatten(t.stmt, sch)
+	if err != nil || stmt != t.stmt && len(bind.Parameters(stmt)) < len(bind.Parameters(t.stmt)) {
+		stmt = t.stmt
+	}
+	t.flattened.Store(&flattened{schema: sch, stmt: stmt})
+	return stmt
+}
+
+// flat is parsed.flat under the current schema of the request's base.
+func (x *execution) flat(t *parsed) ast.Stmt {
+	sch, err := x.node.Schema(x.req.Base)
+	if err != nil {
+		return t.stmt
+	}
+	return t.flat(sch)
 }
 
 // linted has the warnings of a statement under one schema, which is immutable.

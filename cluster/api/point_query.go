@@ -103,7 +103,7 @@ func (s *pointQuery) idAmong(params map[string]schema.Value) (string, bool) {
 
 // cachePointQuery caches the statement's plan if it is a point query.
 func (x *execution) cachePointQuery(q *plan.Query, sch *schema.Schema) {
-	stmt, ok := x.tree.stmt.(*ast.Select)
+	stmt, ok := x.tree.flat(sch).(*ast.Select)
 	// The fast path has neither AS OF nor warnings.
 	if !ok || stmt.AsOf != nil || len(x.warnings) > 0 {
 		return

@@ -51,7 +51,7 @@ func (x *execution) warnOfDifferences(t *parsed) {
 	if !x.req.WarnOfDifferences {
 		return
 	}
-	t.examined.Do(func() { t.candidates = differenceCandidates(t.stmt) })
+	t.examined.Do(func() { t.candidates = differenceCandidates(x.flat(t)) })
 	for _, s := range t.candidates {
 		x.warnOfCandidate(s)
 	}

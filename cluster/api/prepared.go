@@ -117,7 +117,7 @@ func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.S
 	var known *diag.Error
 	switch {
 	case err == nil && q != nil:
-		return answerSchemaOf(stmt, q, params), nil
+		return answerSchemaOf((&parsed{stmt: stmt}).flat(sch), q, params), nil
 	// An unknown name and a refusal hold whatever the values are. Other errors may be caused by the nulls, and are left to the execution.
 	case len(params) > 0 && errors.As(err, &known) && known.Code != diag.Name && known.Code != diag.Forbidden:
 		return nil, nil
@@ -137,7 +137,7 @@ func answerSchemaOf(stmt ast.Stmt, q *plan.Query, params []string) *arrow.Schema
 		stmt = &ast.Select{Group: funnel.Group}
 	}
 	// Parameters in WHERE cannot change a column's type, but those in the select list and in GROUP BY can.
-	if sel, ok := stmt.(*ast.Select); len(params) > 0 && (!ok || len(bind.Parameters(&ast.Select{Items: sel.Items, From: sel.From, Group: sel.Group})) > 0) {
+	if sel, ok := stmt.(*ast.Select); len(params) > 0 && (!ok || len(ast.Selects(sel)) > 1 || len(bind.Parameters(&ast.Select{Items: sel.Items, From: sel.From, Group: sel.Group})) > 0) {
 		return nil
 	}
 	return answer.AnswerSchema(q)

@@ -16,13 +16,13 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 )
 
-// runQuery binds and runs a query.
-func (x *execution) runQuery(ctx context.Context, stmt ast.Stmt) error {
+// runQuery binds and runs the statement, which is a query.
+func (x *execution) runQuery(ctx context.Context) error {
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
-	q, masked, err := x.bind(stmt, sch, x.bindOptions(sch))
+	q, masked, err := x.bind(x.tree.flat(sch), sch, x.bindOptions(sch))
 	if err != nil {
 		return err
 	}

@@ -158,7 +158,7 @@ func (s *Session) SignatureAssuming(ctx context.Context, req Request, examples m
 		return sig, s.userError(ctx, x.req, err)
 	}
 	sig.Partial = err != nil
-	sig.ParamTypes, sig.ElementTypes = x.parameterTypes(t.stmt, types)
+	sig.ParamTypes, sig.ElementTypes = x.parameterTypes(x.flat(t), types)
 	hasCondition := ast.TraitsOf(t.stmt).Query || queryIn(t.stmt) != nil
 	for name, sample := range samples {
 		if !sample.Null() {
@@ -172,7 +172,7 @@ func (s *Session) SignatureAssuming(ctx context.Context, req Request, examples m
 	if _, ok := t.stmt.(*ast.Count); ok {
 		sig.Columns = countAnswers.Schema()
 	}
-	if sel, ok := t.stmt.(*ast.Select); ok {
+	if sel, ok := x.flat(t).(*ast.Select); ok {
 		sig.Columns = cmp.Or(x.selectedColumns(sel, sig.ParamTypes), sig.Columns)
 	}
 	return sig, nil
@@ -244,7 +244,7 @@ func queryIn(stmt ast.Stmt) ast.Stmt {
 
 // selectedColumns returns the columns that a select list has if its parameters have the advised types, or nil.
 func (x *execution) selectedColumns(sel *ast.Select, types map[string]schema.Type) *arrow.Schema {
-	bare := &ast.Select{Items: sel.Items, From: sel.From, As: sel.As, Distinct: sel.Distinct, Group: sel.Group}
+	bare := &ast.Select{Items: sel.Items, From: sel.From, As: sel.As, Distinct: sel.Distinct, Group: sel.Group, With: sel.With, Source: sel.Source, Compound: sel.Compound}
 	x.req.Params = bind.UsedParameters(bare, x.req.Params)
 	for name, sample := range x.req.Params {
 		if t := types[name]; sample.Null() {

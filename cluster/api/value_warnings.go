@@ -29,7 +29,7 @@ const (
 
 // foundNothing says whether a result may be empty: no rows, a COUNT of 0, or the single row of aggregates without GROUP BY.
 func (x *execution) foundNothing() bool {
-	switch stmt := x.tree.stmt.(type) {
+	switch stmt := x.flat(x.tree).(type) {
 	case *ast.Count:
 		return x.zero
 	case *ast.Select:

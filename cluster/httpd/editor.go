@@ -104,7 +104,7 @@ func (s *server) check(w http.ResponseWriter, r *http.Request) {
 func checkedStatement(c api.Checked) checked {
 	out := verdict(c)
 	if c.Stmt != nil {
-		out.English = english.Stmt(c.Stmt)
+		out.English = english.Stmt(c.Flat)
 		out.Tree, _ = tree.EncodeStmt(c.Stmt) // what the parser makes has a tree
 	}
 	return out
@@ -113,7 +113,7 @@ func checkedStatement(c api.Checked) checked {
 func checkedCondition(c api.Checked) checked {
 	out := verdict(c)
 	if count, ok := c.Stmt.(*ast.Count); ok {
-		out.English = english.Condition(count.Where)
+		out.English = english.Condition(c.Flat.(*ast.Count).Where)
 		out.Tree, _ = tree.Encode(count.Where) // what the parser makes has a tree
 	}
 	return out

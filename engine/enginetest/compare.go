@@ -10,7 +10,6 @@ import (
 	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/parse"
 )
 
 // Verdict says how a comparison ended.
@@ -96,7 +95,7 @@ func without(a, b []string) []string {
 
 func sameRows(o *script.Oracle, statement string, clockMS int64, want, got oracle.Answer) error {
 	w, g := lines(want.Rows), lines(got.Rows)
-	stmt, err := parse.Statement(statement)
+	stmt, err := o.Flat(statement)
 	if err != nil {
 		return err
 	}

@@ -140,6 +140,9 @@ func (db *DB) forget(c *contact) {
 	c.events, c.objects = slices.DeleteFunc(c.events, gone), slices.DeleteFunc(c.objects, gone)
 }
 
+// Schema returns the schema of the base.
+func (db *DB) Schema() *schema.Schema { return db.schema }
+
 // Len returns the number of contacts.
 func (db *DB) Len() int { return len(db.contacts) }
 

@@ -117,6 +117,9 @@ func bindQuery(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, err
 	if err != nil {
 		return nil, err
 	}
+	if stmt, err = Flatten(stmt, sch); err != nil {
+		return nil, err
+	}
 	if stmt, err = queryDurations(stmt, opt.Params); err != nil {
 		return nil, err
 	}

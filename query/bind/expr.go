@@ -140,6 +140,8 @@ func (b *binder) test(x ast.Expr) (plan.Expr, error) {
 		return b.subsetOf(x)
 	case *ast.InWindow:
 		return b.inWindow(x)
+	case *ast.Subquery, *ast.Exists, *ast.InSubquery:
+		return nil, misplacedSubquery(x)
 	}
 	return nil, diag.New(diag.Internal, x.Span(), "the binder does not know %T", x)
 }

@@ -9,16 +9,22 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/internal/unnest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Inline returns a condition with literals in the place of its parameters, and with no name that an attribute could take over, so that its text can be stored.
+// Inline returns a condition with literals in the place of its parameters, without subqueries, and with no name that an attribute could
+// take over, so that its text can be stored.
 func Inline(cond ast.Expr, sch *schema.Schema, opt Options) (ast.Expr, error) {
+	cond, err := unnest.Condition(ContactsTable, cond, sch)
+	if err != nil {
+		return nil, err
+	}
 	if len(Parameters(&ast.Count{Where: cond})) == 0 {
 		return explicitCalls(cond, sch, opt), nil
 	}
-	cond, err := Durations(cond, opt.Params)
+	cond, err = Durations(cond, opt.Params)
 	if err != nil {
 		return nil, err
 	}

@@ -27,8 +27,13 @@ func Samples(stmt ast.Stmt, clock int64) map[string]schema.Value {
 	if limit != nil {
 		set(limit, schema.Value{Kind: schema.KindInt, I: 1})
 	}
-	if s, ok := stmt.(*ast.Select); ok && s.Offset != nil {
-		set(s.Offset, schema.Value{Kind: schema.KindInt})
+	for _, s := range ast.Selects(stmt) {
+		if s.Limit != nil {
+			set(s.Limit, schema.Value{Kind: schema.KindInt, I: 1})
+		}
+		if s.Offset != nil {
+			set(s.Offset, schema.Value{Kind: schema.KindInt})
+		}
 	}
 	instants(asOf)
 	for _, x := range ast.Expressions(stmt) {

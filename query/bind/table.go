@@ -3,6 +3,7 @@ package bind
 import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/internal/unnest"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
@@ -12,7 +13,10 @@ import (
 // Rows binds a question for the rows of a table that satisfy a condition, whose items are the contact's id,
 // and for an event or an object its contact and time.
 func Rows(table string, where ast.Expr, sch *schema.Schema, opt Options) (*plan.Query, error) {
-	where, err := Durations(where, opt.Params)
+	where, err := unnest.Condition(table, where, sch)
+	if err == nil {
+		where, err = Durations(where, opt.Params)
+	}
 	if err != nil {
 		return nil, err
 	}

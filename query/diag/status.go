@@ -27,6 +27,9 @@ const Expired Reason = "EXPIRED"
 // StaleVersion is a reason of Conflict: the definition that a replacement started from is not the stored one any more.
 const StaleVersion Reason = "STALE_VERSION"
 
+// NotOnePlan is a reason of an error of binding: the statement may be legal, but shards cannot answer it as one plan.
+const NotOnePlan Reason = "NOT_ONE_PLAN"
+
 // Status is how an error is called by each protocol.
 type Status struct {
 	HTTP     int

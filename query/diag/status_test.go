@@ -40,8 +40,8 @@ func TestStatuses(t *testing.T) {
 				s, ok := statuses[Code(text)]
 				check(text, s, ok)
 			case "Reason":
-				if Reason(text) == Recovering {
-					break // PostgreSQL's state for it is that of Unavailable itself
+				if Reason(text) == Recovering || Reason(text) == NotOnePlan {
+					break // PostgreSQL's state for these is that of their code
 				}
 				s, ok := reasons[Reason(text)]
 				check(text, s, ok)

@@ -78,6 +78,9 @@ func asOf(x ast.Expr) string {
 }
 
 func selection(s *ast.Select) string {
+	if s.From.Name == "" || len(s.With) > 0 || len(s.DistinctOn) > 0 { // there are sentences for one table only
+		return "Shows the answer of " + print.Stmt(s) + "."
+	}
 	var b strings.Builder
 	items := make([]string, len(s.Items))
 	for i, item := range s.Items {

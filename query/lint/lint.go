@@ -34,7 +34,7 @@ func Look(stmt ast.Stmt, sch *schema.Schema) Found {
 		return Found{}
 	}
 	c := &checker{sch: sch}
-	c.stmt(stmt)
+	c.nested(stmt)
 	slices.SortStableFunc(c.found, func(a, b diag.Warning) int { return a.Span.Start - b.Span.Start })
 	return Found{c.found[:min(len(c.found), maxWarnings)], c.equals, c.ordered}
 }

@@ -59,8 +59,7 @@ func Grammar() string {
 		}
 		return s
 	})
-	text = strings.Replace(text, " | selectStatement", " | selectStatement | withStatement", 1) // which is read by hand
-	text = strings.Replace(text, `"(" selectStatement ")"`, `"(" (selectStatement | withStatement) ")"`, 1)
+	text = strings.Replace(text, " | selectStatement", " | query", 1) // WITH and the set operators are read by hand
 	text = nameOf.ReplaceAllString(text, "name")
 	text = strings.ReplaceAll(text, "updateTable", `"contacts"`)
 	text = replacing.ReplaceAllString(text, `("OR" "REPLACE" $1 | $1 ifNotExists)`)

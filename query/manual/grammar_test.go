@@ -21,7 +21,6 @@ var terminals = map[string][]string{
 	"name": {"abc", "price", `"Order Completed"`, "city"}, "text": {"'PL'", "'it''s'"}, "int": {"2", "3", "17"}, "number": {"5", "2.5"},
 	"duration": {"30d", "3mo", "90m"}, "ordinal": {"2ND", "3RD"}, "parameter": {"$p", "$1"}, "zone": {"'Europe/Paris'", "'-05:00'"},
 	"functionName": {"lower", "now", "round"}, "tree": {`'{"type":"not","x":{"name":"a"}}'`},
-	"subselectName": {"spend"}, // which no table has: what a statement may ask of a subselect is no matter of grammar
 }
 
 // rules reads a grammar in the form that Grammar returns.

@@ -160,6 +160,9 @@ func (p *parser) quantified(x ast.Expr, op ast.Op) (ast.Expr, error) {
 		return nil, p.expected("a value").hint("= ANY (…) is IN and <> ALL (…) is NOT IN; else compare with least(…) or greatest(…)")
 	}
 	p.advance()
+	if p.queryAhead(0) {
+		return p.inSubquery(x, not)
+	}
 	among, err := p.factor()
 	if err != nil {
 		return nil, err

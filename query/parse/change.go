@@ -81,9 +81,6 @@ var strangeFunctions = map[string]string{
 
 // strangeFunction reports a function that is written differently here.
 func (p *parser) strangeFunction(fn ast.Ident) error {
-	if fn.Name == "exists" && p.wordAhead(2) == lex.Select {
-		return p.noSubselectHere()
-	}
 	hint := strangeFunctions[fn.Name]
 	if hint == "" {
 		return nil

@@ -232,8 +232,8 @@ func (p *parser) in(x ast.Expr, not bool) (ast.Expr, error) {
 		return &ast.In{X: x, Values: []ast.Expr{v}, Not: not, At: p.spanFrom(x)}, err
 	case !p.punct("("):
 		return nil, p.noList(x, not)
-	case p.innerAhead(0):
-		return p.inSubselect(x, not)
+	case p.queryAhead(0):
+		return p.inSubquery(x, not)
 	}
 	values, err := p.valuesOr((*parser).condition, (*parser).sum)
 	if err != nil {

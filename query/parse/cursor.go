@@ -18,7 +18,8 @@ const maxChain = 10_000
 // parser is the part written by hand: conditions, expressions and what statements take over from them. It
 // stands at a token of the statement; the last token is always EOF.
 type parser struct {
-	source *lexer.PeekingLexer // participle's view of toks, at the token where this parser began; nil for a condition alone
+	source   *lexer.PeekingLexer // participle's view of toks, at the token where this parser began
+	passedTo *lexer.PeekingLexer // the same after the last production that the parser has run; nil before the first
 
 	toks []lexer.Token
 	at   int
@@ -31,21 +32,22 @@ type parser struct {
 	joins    bool // || was read
 	inItem   bool // in a select list, where a value with a window may stand for itself
 
-	rows    *outerRows             // of the statement that is being read; nil where no subselect may stand
-	around  []*outerRows           // of the statements in whose conditions and values that one stands, the nearest last
-	named   map[string]*ast.Select // the subselects of WITH
-	waiting []*ast.Select          // the subselects that do not name the row; see wait
-
 	inArgument int // aggregates round the next token: in them a selector may stand before a property
 
 	trailing *ast.Aggregate // the last aggregate that has its window after the brackets
 	json     *ast.Paren     // the last JSON tree
 }
 
-func newParser(toks []lexer.Token) *parser {
-	p := &parser{toks: toks}
-	p.load()
-	return p
+// lexerHere returns participle's view of the tokens, at the next one. It can only move forward, a token at a time.
+func (p *parser) lexerHere() lexer.PeekingLexer {
+	toks := *p.source
+	if p.passedTo != nil && int(p.passedTo.RawCursor()) <= p.at {
+		toks = *p.passedTo
+	}
+	for int(toks.RawCursor()) < p.at && !toks.Peek().EOF() {
+		toks.Next()
+	}
+	return toks
 }
 
 func (p *parser) load() {
@@ -192,7 +194,7 @@ func (p *parser) expectedName(what string) error {
 	switch p.tok.Type {
 	case tokPunct:
 		if p.punct("(") && isWord(p.ahead(1), "SELECT") {
-			return f.hint("a subselect cannot stand here: put the conditions into one WHERE; a stored condition is a segment, IN SEGMENT name")
+			return f.hint("a subselect cannot stand here; a stored condition is a segment, IN SEGMENT name")
 		}
 	case tokText:
 		return f.hint(`names stand in double quotes or none: %s`, lex.Quote(lex.Unquote(p.tok.Value), '"'))

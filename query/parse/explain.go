@@ -58,7 +58,7 @@ func (p *parser) explained() error {
 		return p.expected(what).hint("write %s", explainContactShape)
 	case p.is("JSON"):
 		return p.expected(what).hint("write EXPLAIN FORMAT JSON and the statement")
-	case p.is("VERBOSE"), p.punct("("):
+	case p.is("VERBOSE"), p.punct("(") && !p.bracketsAroundQuery(0):
 		return p.expected(what).hint("EXPLAIN has no options but ANALYZE, ENGLISH and FORMAT JSON: EXPLAIN ANALYZE COUNT country = 'PL'")
 	case p.tok.Type == tokIdent && next.Type == tokPunct && next.Value != "(" && next.Value != "*" && !p.is("COUNT") && !p.is("SELECT"):
 		return p.expected(what).hint("a condition is explained by EXPLAIN COUNT %s %s …", shorten(p.tok.Value, maxShown), next.Value)

@@ -34,6 +34,9 @@ func dispatch(p *parser) (*form, error) {
 	if p.end() {
 		return nil, syntax(spanOf(p.tok), "the statement is empty").hint("write for example COUNT country = 'PL'")
 	}
+	if p.bracketsAroundQuery(0) {
+		return forms["SELECT"], nil
+	}
 	if p.tok.Type != tokIdent {
 		return nil, p.expected("a statement").hint("statements begin with %s", oneOf(firstWords))
 	}
@@ -85,16 +88,8 @@ func (f *form) explain(err error, p *parser) error {
 // unexpected says what could have come instead of the token at an offset.
 func (f *form) unexpected(p *parser, offset int) error {
 	at := f.find(p, offset)
-	if at.depth > 0 && f == forms["COPY ("] {
-		p.back(at.open)
-		if p.advance(); !p.is("SELECT") && !p.is("WITH") {
-			return p.expected("SELECT after COPY (").suggest("SELECT").
-				or(`the answer of another statement is saved by muster query --format csv -c "…" > file.csv`)
-		}
-		return insideCopy.unexpected(p, offset)
-	}
 	want, mayEnd := f.wanted(at)
-	if f == insideCopy && mayEnd {
+	if mayEnd && (f == copiedSelect || f == nestedSelect) {
 		want, mayEnd = append(want, ")"), false
 	}
 	if at.depth > 0 && p.end() {

@@ -1,89 +1,172 @@
 package parse
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/print"
 )
 
-// fromHook is what follows FROM. The tree has only a table: schemas, aliases and a subselect are taken into the rest of the statement.
-type fromHook struct{ source }
-
-type source struct {
-	table    ast.Ident
-	alias    *ast.Ident  // of events, by which conditions over other events name the row
-	prefixes [][]string  // what may stand before the name of a column, the longest first
-	inner    *ast.Select // the subselect, or the members of a segment; nil without
-	own      bool        // the table is no name of WITH, whatever it is called
-	none     bool        // there is no FROM, and the table is that of contacts
-	at       ast.Span
-}
+// fromHook is what follows FROM: tables, subselects and their joins.
+type fromHook struct{ X *ast.Source }
 
 func (h *fromHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.source, (*parser).from)
+	return read(toks, &h.X, (*parser).from)
 }
 
-// from reads ( table | "(" subselect ")" ) [ [ AS ] name ].
-func (p *parser) from() (s source, err error) {
-	start := spanOf(p.tok)
-	if p.punct("(") && p.wordAhead(1) == lex.Select {
-		if s.inner, err = p.subselect(); err == nil {
-			s.table, s.alias = s.inner.From, s.inner.As
+// from reads joins { "," joins }. Each join counts as a level of nesting, since the tree leans to the left.
+func (p *parser) from() (*ast.Source, error) {
+	left, err := p.joinedTables()
+	for err == nil && p.punct(",") {
+		join := &ast.Join{Kind: ast.JoinCross, Left: left, At: spanOf(p.advance())}
+		err = p.enter()
+		if err == nil {
+			join.Right, err = p.joinedTables()
 		}
-	} else {
+		left = &ast.Source{Join: join, At: p.spanSince(left.At)}
+	}
+	return left, err
+}
+
+// joinedTables reads a table and all that is joined to it by words.
+func (p *parser) joinedTables() (*ast.Source, error) {
+	left, err := p.tableOfFrom()
+	if err != nil {
+		return nil, err
+	}
+	return p.joinsAfter(left)
+}
+
+var (
+	joinWords = []string{"JOIN", "INNER", "LEFT", "RIGHT", "FULL", "OUTER", "CROSS", "NATURAL"}
+	joinKinds = map[string]ast.JoinKind{"INNER": ast.JoinInner, "LEFT": ast.JoinLeft, "RIGHT": ast.JoinRight, "FULL": ast.JoinFull, "CROSS": ast.JoinCross}
+)
+
+func (p *parser) joinsAfter(left *ast.Source) (*ast.Source, error) {
+	for p.tok.Type == tokIdent && contains(joinWords, strings.ToUpper(p.tok.Value)) {
+		if err := p.enter(); err != nil {
+			return nil, err
+		}
+		join, err := p.joinOperator()
+		if err != nil {
+			return nil, err
+		}
+		join.Left = left
+		join.Right, err = p.tableOfFrom()
+		if err == nil && join.Kind != ast.JoinCross && !join.Natural {
+			err = p.joinCondition(join)
+		}
+		if err != nil {
+			return nil, err
+		}
+		left = &ast.Source{Join: join, At: p.spanSince(left.At)}
+	}
+	return left, nil
+}
+
+// joinOperator reads [ NATURAL ] [ INNER | ( LEFT | RIGHT | FULL ) [ OUTER ] ] JOIN, or CROSS JOIN.
+func (p *parser) joinOperator() (*ast.Join, error) {
+	start := spanOf(p.tok)
+	join := &ast.Join{Natural: p.takeWords("NATURAL")}
+	kind, named := joinKinds[strings.ToUpper(p.tok.Value)]
+	if named && (kind != ast.JoinCross || !join.Natural) {
+		p.advance()
+		join.Kind = kind
+	}
+	if join.Kind != ast.JoinInner && join.Kind != ast.JoinCross {
+		p.takeWords("OUTER")
+	}
+	if !p.takeWords("JOIN") {
+		return nil, p.expected("JOIN").suggest("JOIN").or("write JOIN, LEFT JOIN, RIGHT JOIN, FULL JOIN or CROSS JOIN")
+	}
+	join.At = p.spanSince(start)
+	return join, nil
+}
+
+// joinCondition reads ON condition, or USING "(" columns ")". Joins before it belong to the right table.
+func (p *parser) joinCondition(join *ast.Join) (err error) {
+	join.Right, err = p.joinsAfter(join.Right)
+	switch {
+	case err != nil:
+	case p.take(lex.On):
+		join.On, err = p.condition()
+	case p.takeWords("USING"):
+		join.Using, err = p.columnNames()
+	default:
+		err = p.expected("ON or USING").hint("say which rows belong together, as in FROM purchase p JOIN contacts c ON c.id = p.contact")
+	}
+	return err
+}
+
+// tableOfFrom reads a table, a subselect or a join in brackets, and its alias.
+func (p *parser) tableOfFrom() (s *ast.Source, err error) {
+	start := spanOf(p.tok)
+	switch {
+	case p.queryAhead(0), p.punct("(") && p.wordAhead(1) == lex.Select:
+		s = &ast.Source{}
+		s.Query, err = p.subselect()
+	case p.punct("("):
+		s, err = p.bracketedTables()
+		if err != nil || s.Query == nil || s.Alias != nil {
+			return s, err
+		}
+	default:
 		s, err = p.table()
 	}
 	if err != nil {
-		return s, err
+		return nil, err
 	}
-	if s.at = p.spanSince(start); p.tableAliasAhead() {
-		p.take(lex.As)
-		alias := identOf(p.advance())
-		if s.prefixes = [][]string{{alias.Name}}; s.inner == nil && s.table.Name != contactsTable {
-			s.alias = &alias
-		}
+	s.At = p.spanSince(start)
+	if !p.tableAliasAhead(s) {
+		return s, nil
 	}
-	return s, p.noJoin(s)
+	p.take(lex.As)
+	alias := identOf(p.advance())
+	s.Alias = &alias
+	if p.punct("(") {
+		s.Columns, err = p.columnNames()
+	}
+	return s, err
 }
 
-// The table of contacts, its column of ids, and the column of an event that has the id.
-const (
-	contactsTable = "contacts"
-	idColumn      = "id"
-	contactColumn = "contact"
-)
+func (p *parser) bracketedTables() (*ast.Source, error) {
+	if err := p.enter(); err != nil {
+		return nil, err
+	}
+	open := spanOf(p.advance())
+	s, err := p.joinedTables()
+	if err != nil {
+		return nil, err
+	}
+	return s, p.close(")", open)
+}
 
 // table reads name, public.name or segments.name.
-func (p *parser) table() (s source, err error) {
-	if s.table, err = p.ident("contacts or the name of an event"); err != nil || !p.takePunct(".") {
-		return s, err
+func (p *parser) table() (*ast.Source, error) {
+	if isPunct(p.ahead(1), "(") && (p.is("UNNEST") || p.is("LATERAL")) || p.is("LATERAL") && isWord(p.ahead(1), "UNNEST") {
+		return nil, syntax(spanOf(p.tok), "there is no %s in FROM", strings.ToUpper(p.tok.Value)).
+			hint("each value of a SET is a group in SELECT unnest(tags), count(*) FROM contacts GROUP BY 1")
 	}
-	schema := s.table
-	if s.table, err = p.ident("a name after the point"); err != nil {
-		return s, err
+	first, err := p.ident("contacts or the name of an event")
+	if err != nil || !p.takePunct(".") {
+		return &ast.Source{Table: &first}, err
 	}
-	s.prefixes = [][]string{{schema.Name, s.table.Name}, {s.table.Name}}
-	switch schema.Name {
-	case "public":
-	case "segments":
-		members := &ast.InSegment{Names: []ast.SegmentName{{Name: s.table}}, At: s.table.At}
-		s.table.Name, s.table.Quoted = contactsTable, false
-		s.inner = &ast.Select{Items: []ast.Item{{Star: true, At: members.At}}, From: s.table, Where: members}
-	default:
-		return s, syntax(schema.At, "there is no schema %s", print.Name(schema)).
-			hint("write FROM %s; USE chooses the base, and SHOW EVENTS and DESCRIBE contacts say what it has", print.Name(s.table))
+	table, err := p.ident("a name after the point")
+	if err != nil {
+		return nil, err
 	}
-	return s, nil
+	if first.Name != "public" && first.Name != "segments" {
+		return nil, syntax(first.At, "there is no schema %s", print.Name(first)).
+			hint("write FROM %s; USE chooses the base, and SHOW EVENTS and DESCRIBE contacts say what it has", print.Name(table))
+	}
+	return &ast.Source{Schema: &first, Table: &table}, nil
 }
 
 // clauseWords may follow a table, beside the reserved ones.
-var clauseWords = []string{"QUALIFY", "OFFSET", "FETCH", "UNION", "INTERSECT", "EXCEPT", "WINDOW", "TABLESAMPLE", "USING"}
+var clauseWords = []string{"QUALIFY", "OFFSET", "FETCH", "UNION", "INTERSECT", "EXCEPT", "WINDOW", "TABLESAMPLE", "USING", "ON"}
 
 // endsTable tells whether a token may follow a table and is no name of it.
 func endsTable(t *lexer.Token) bool {
@@ -93,214 +176,10 @@ func endsTable(t *lexer.Token) bool {
 }
 
 // tableAliasAhead takes a word without AS for a name only if a clause follows, so that a mistyped WHERE is still told as one.
-func (p *parser) tableAliasAhead() bool {
-	if next := p.ahead(1); p.word == lex.As {
+func (p *parser) tableAliasAhead(s *ast.Source) bool {
+	next := p.ahead(1)
+	if p.word == lex.As {
 		return next.Type == tokQuoted || next.Type == tokIdent && wordOf(next) != lex.Of
 	}
-	return p.nameHere() && !p.word.Reserved() && !endsTable(p.tok) && endsTable(p.ahead(1))
-}
-
-// into returns a statement with the source as its table. p counts what is repeated, and has the names of WITH.
-func (s source) into(q *ast.Select, p *parser) (_ *ast.Select, err error) {
-	if named := p.named[s.table.Name]; named != nil && !s.own && s.inner == nil && len(s.prefixes) < 2 {
-		if s.inner = named; len(s.prefixes) == 0 {
-			s.prefixes = [][]string{{s.table.Name}}
-		}
-		for _, x := range ast.Expressions(named) { // a name may be used several times
-			if err := p.repeat(x); err != nil {
-				return nil, err
-			}
-		}
-	}
-	if s.inner != nil {
-		if s.inner, err = p.fitted(s, q); err != nil {
-			return nil, err
-		}
-		s.table, s.alias = s.inner.From, s.inner.As
-	}
-	q.From, q.As = s.table, s.alias
-	if len(s.prefixes) == 0 && s.inner == nil || s.alias != nil && s.inner == nil && q.MixesEvents(s.alias.Name) {
-		return q, nil
-	}
-	c := columns{source: s, parser: p, answered: map[string]int{}}
-	for n, i := range q.Items {
-		if i.Alias != nil {
-			c.answered[i.Alias.Name] = n
-		}
-	}
-	if s.inner != nil {
-		c.choose()
-	}
-	if err := c.outOfReach(q); err != nil {
-		return q, err
-	}
-	if c.statement(q); c.err == nil && len(s.prefixes) == 1 && (s.alias == nil || s.inner != nil) {
-		c.err = leftOver(q, s.prefixes[0][0])
-	}
-	return q, c.err
-}
-
-// outOfReach refuses a calculated or renamed column of a subselect where other events are asked. There the name would be taken for
-// a property of the row.
-func (c *columns) outOfReach(q *ast.Select) (err error) {
-	if len(c.selected) == 0 {
-		return nil
-	}
-	for _, x := range ast.Expressions(q) {
-		unreplaced := ast.ReplaceColumns(x, func(*ast.Name, bool) ast.Expr { return &ast.Name{Parts: make([]ast.Ident, 1)} })
-		ast.Walk(unreplaced, func(x ast.Expr) bool {
-			if n, ok := x.(*ast.Name); ok && err == nil && c.unqualified(n) != n {
-				name := ast.Dotted(c.unqualified(n).Parts)
-				if column := c.selected[name]; column != nil && columnName(ast.Item{X: column}) != name {
-					err = syntax(n.Span(), "the column %s of the subselect does not reach into a question about a contact's events", print.Expr(n)).
-						hint("ask the events without a subselect, and write out what the column stands for")
-				}
-			}
-			return err == nil
-		})
-	}
-	return err
-}
-
-// leftOver refuses the alias of contacts or of a subselect where other events are asked, which know the row by other words.
-func leftOver(q *ast.Select, alias string) (err error) {
-	if alias == "contact" || alias == q.From.Name || q.As != nil && alias == q.As.Name {
-		return nil
-	}
-	for _, x := range ast.Expressions(q) {
-		ast.Walk(x, func(x ast.Expr) bool {
-			if n, ok := x.(*ast.Name); ok && len(n.Parts) > 1 && n.Parts[0].Name == alias && err == nil {
-				err = syntax(n.Span(), "the name %s does not reach into a question about a contact's events", print.Name(n.Parts[0])).
-					hint("an attribute is contact.%s inside square brackets, and %[1]s in a window", print.Expr(&ast.Name{Parts: n.Parts[1:]}))
-			}
-			return err == nil
-		})
-	}
-	return err
-}
-
-func columnName(i ast.Item) string {
-	if i.Alias != nil {
-		return i.Alias.Name
-	}
-	if n, ok := ast.Bare(i.X).(*ast.Name); ok {
-		return ast.Dotted(n.Parts)
-	}
-	return ""
-}
-
-// columns puts what a table has in the place of the names by which a statement asks its source.
-type columns struct {
-	source
-	*parser
-	answered map[string]int      // the aliases of the statement's own list, the index in it
-	selected map[string]ast.Expr // the columns of the subselect
-	open     bool                // which has * too
-	err      error
-}
-
-// choose notes the columns of the subselect.
-func (c *columns) choose() {
-	c.selected = map[string]ast.Expr{}
-	for _, i := range c.inner.Items {
-		if c.open = c.open || i.Star; !i.Star {
-			c.selected[columnName(i)] = i.X
-		}
-	}
-}
-
-func (c *columns) statement(q *ast.Select) {
-	q.Where, q.Having, q.Qualify = c.in(q.Where), c.in(q.Having), c.in(q.Qualify)
-	for n, x := range q.Group {
-		if at, ok := c.aliased(x); ok && c.inner != nil && !c.open && c.selected[q.Items[at].Alias.Name] == nil {
-			x = q.Items[at].X
-		}
-		if q.Group[n] = c.in(x); literalOf(ast.Bare(q.Group[n]), ast.LitInt) != nil && literalOf(ast.Bare(x), ast.LitInt) == nil {
-			c.err = syntax(x.Span(), "this is the same in every row").hint("leave it out of GROUP BY")
-		}
-	}
-	for n, o := range q.Order {
-		if _, ok := c.aliased(o.X); ok {
-			continue
-		}
-		x := c.in(o.X)
-		if _, ok := c.aliased(x); ok || literalOf(x, ast.LitInt) != nil && literalOf(o.X, ast.LitInt) == nil {
-			x = &ast.Paren{X: x, At: o.X.Span()} // which names no column of the answer
-		}
-		q.Order[n].X = x
-	}
-	q.Items = c.items(q.Items)
-	if c.inner != nil {
-		takeClauses(q, c.inner)
-	}
-}
-
-// aliased returns the column of the answer whose alias an expression is.
-func (c *columns) aliased(x ast.Expr) (int, bool) {
-	n, ok := x.(*ast.Name)
-	if !ok || len(n.Parts) > 1 {
-		return 0, false
-	}
-	at, ok := c.answered[n.Parts[0].Name]
-	return at, ok
-}
-
-func (c *columns) items(items []ast.Item) (out []ast.Item) {
-	for _, i := range items {
-		if i.Star && c.inner != nil {
-			if out = append(out, c.inner.Items...); len(items) > 1 {
-				for _, again := range c.inner.Items {
-					c.note(c.repeat(&ast.Paren{X: again.X, At: again.At}))
-				}
-			}
-			if c.err != nil {
-				return nil
-			}
-			continue
-		}
-		n, isName := i.X.(*ast.Name)
-		if i.X = c.in(i.X); isName && i.Alias == nil {
-			if parts := c.unqualified(n).Parts; ast.Dotted(parts) != columnName(i) {
-				i.Alias = &parts[len(parts)-1]
-			}
-		}
-		out = append(out, i)
-	}
-	return out
-}
-
-func (c *columns) note(err error) {
-	if c.err == nil {
-		c.err = err
-	}
-}
-
-func (c *columns) unqualified(n *ast.Name) *ast.Name {
-	for _, prefix := range c.prefixes {
-		if len(n.Parts) > len(prefix) && slices.EqualFunc(prefix, n.Parts[:len(prefix)], func(s string, part ast.Ident) bool { return s == part.Name }) {
-			return &ast.Name{Parts: n.Parts[len(prefix):]}
-		}
-	}
-	return n
-}
-
-func (c *columns) in(x ast.Expr) ast.Expr {
-	return ast.ReplaceColumns(x, func(written *ast.Name, inAggregate bool) ast.Expr {
-		n := c.unqualified(written)
-		name := ast.Dotted(n.Parts)
-		if column := c.selected[name]; column != nil {
-			if _, plain := column.(*ast.Name); !plain && c.err == nil {
-				c.err = c.repeat(column)
-			}
-			return bracketed(column)
-		}
-		_, alias := c.answered[name]
-		if noColumn := n == written && (alias || ast.ClockFunction(n) != ""); c.inner != nil && !c.open && !noColumn {
-			c.note(fail(diag.Name, written.Span(), "the subselect has no column %s", print.Expr(n)).WithHint("add it to the columns of the subselect").failure())
-		}
-		if n == written && inAggregate {
-			return nil
-		}
-		return n
-	})
+	return p.nameHere() && !p.word.Reserved() && !endsTable(p.tok) && (endsTable(next) || s.Query != nil && isPunct(next, "("))
 }

@@ -8,7 +8,7 @@ import (
 
 // The statements, one production each. The tags are the grammar; hooks read conditions, values and
 // names. Every production begins with the words by which dispatch has chosen it, and never goes back on a token that it
-// has taken. No production contains itself, so participle's recursion is bounded whatever the text.
+// has taken. No production contains itself. A hook that runs one, as for a subselect, counts a level of nesting first.
 
 type createBaseStmt struct {
 	If      ifNotExistsHook `parser:"'CREATE' 'BASE' @@"`
@@ -205,12 +205,10 @@ func reader[P any]() func(*parser) (*P, error) {
 	if err != nil {
 		panic(err) // a production that grammar does not have
 	}
-	return func(p *parser) (*P, error) {
-		toks := *p.source // a copy: whoever made the parser moves the original
-		for int(toks.RawCursor()) < p.at {
-			toks.Next()
-		}
-		v, err := built.ParseFromLexer(&toks, participle.AllowTrailing(true))
+	return func(p *parser) (v *P, err error) {
+		toks := p.lexerHere()
+		p.nested(func() { v, err = built.ParseFromLexer(&toks, participle.AllowTrailing(true)) })
+		p.passedTo = &toks
 		p.back(int(toks.RawCursor()))
 		return v, err
 	}

@@ -24,9 +24,8 @@ func read[T any](toks *lexer.PeekingLexer, into *T, f func(*parser) (T, error)) 
 	if err != nil && p.at == start {
 		p.at++
 	}
-	for int(toks.RawCursor()) < p.at && !toks.Peek().EOF() {
-		toks.Next()
-	}
+	p.report()
+	*toks = p.lexerHere()
 	if err == nil {
 		*into = v
 	}
@@ -52,6 +51,7 @@ func parserAt(toks *lexer.PeekingLexer) *parser {
 	at := toks.RawCursor()
 	p := &parser{toks: toks.Range(0, at+lexer.RawCursor(tokensLeft(toks.Peek()))), at: int(at), source: toks}
 	p.load()
+	p.inherit()
 	return p
 }
 
@@ -70,18 +70,7 @@ func (p *parser) conditionAhead() bool {
 type needHook struct{ X ast.Expr }
 
 func (h *needHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.X, func(p *parser) (ast.Expr, error) {
-		p.rows = p.rowsBeforeWhere()
-		cond, err := p.condition()
-		if err != nil || p.rows == nil {
-			return cond, err
-		}
-		s, err := p.withAnswers(&ast.Select{From: p.rows.table, Where: cond})
-		if err != nil {
-			return nil, err
-		}
-		return s.Where, nil
-	})
+	return read(toks, &h.X, (*parser).condition)
 }
 
 // sumHook is a value.
@@ -379,8 +368,10 @@ func (p *parser) order() (o ast.OrderItem, err error) {
 // item reads one column of a select list.
 func (p *parser) item() (i ast.Item, err error) {
 	start := spanOf(p.tok)
-	if p.nameHere() && isPunct(p.ahead(1), ".") && isPunct(p.ahead(2), "*") { // there is one table
-		p.back(p.at + 2)
+	if p.nameHere() && isPunct(p.ahead(1), ".") && isPunct(p.ahead(2), "*") {
+		table := identOf(p.tok)
+		p.back(p.at + 3)
+		return ast.Item{Star: true, Of: &table, At: p.spanSince(start)}, nil
 	}
 	if p.punct("*") {
 		p.advance()

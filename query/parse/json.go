@@ -38,11 +38,13 @@ func (p *parser) jsonTree() (ast.Expr, error) {
 // reread prints an expression and parses the text, in the depth at which the parser stands.
 func (p *parser) reread(x ast.Expr) (ast.Expr, error) {
 	text := print.Expr(x)
-	toks, err := tokens(text)
+	scanned, err := scan(text)
 	if err != nil {
 		return nil, err
 	}
-	q := newParser(toks)
+	buf := bufferOf(text, scanned)
+	defer buf.release()
+	q := parserAt(&buf.start)
 	q.depth, q.inItem = p.depth, p.inItem
 	if x, err = q.condition(); err != nil {
 		return nil, err

@@ -81,6 +81,12 @@ func TestLimits(t *testing.T) {
 		{"10,001 plus", "COUNT a" + rep("+a", 10_001) + " > 1", "more than 10000 operators"},
 		{"10,001 OR", "COUNT a" + rep(" OR a", 10_001), "more than 10000 operators"},
 		{"chains within chains", "COUNT " + rep("(", 100) + "a" + rep(rep(" OR a", 200)+")", 100), "more than 10000 operators"},
+		{"NOT within subselects", "COUNT " + rep(rep("NOT ", 100)+"EXISTS (SELECT a FROM b WHERE ", 100) + "a" + rep(")", 100), "nested deeper than 200"},
+		{"chains within subselects", "COUNT " + rep("(SELECT ", 50) + "a" + rep(" FROM b)"+rep(" + a", 400), 50), "more than 10000 operators"},
+		{"100,000 joins", "SELECT a FROM b" + rep(" JOIN b ON a", 100_000), "nested deeper than 200"},
+		{"100,000 joins without ON", "SELECT a FROM b" + rep(" JOIN b", 100_000), "nested deeper than 200"},
+		{"100,000 tables", "SELECT a FROM b" + rep(", b", 100_000), "nested deeper than 200"},
+		{"100,000 UNION", "SELECT a FROM b" + rep(" UNION SELECT a FROM b", 100_000), "nested deeper than 200"},
 		{"300,000 mixed", "COUNT a" + rep(" OR a AND a", 300_000), "AND and OR are mixed"},
 		{"a long number of days", "COUNT a WITHIN " + rep("9", 1<<20) + "d", "is too long"},
 		{"more months than fit", "COUNT a WITHIN 2147483648mo", "is too long"},
@@ -117,6 +123,7 @@ func TestAtLimits(t *testing.T) {
 		"a text of 1 MiB":      "COUNT a = '" + rep("x", 1<<20) + "'",
 		"10,000 OR":            "COUNT a" + rep(" OR a", 10_000),
 		"10,000 plus":          "COUNT a" + rep(" + a", 10_000) + " > 1",
+		"10,000 subselects":    "COUNT a IN (" + rep("(SELECT a FROM b), ", 10_000) + "1)",
 		"many chains, not one": "COUNT a IN (" + rep("a + a + a + a, ", 20_000) + "1)",
 	}
 	for name, text := range cases {

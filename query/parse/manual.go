@@ -32,7 +32,7 @@ var unlisted = regexp.MustCompile(strings.Join([]string{
 	` \| \w+Mistake`, ` restHook`, // hooks that only serve messages
 	`\(\?= (?:[^()]|\([^()]*\))*\) `, // look-aheads
 	` fetchHook\?`,
-	` \("AS" "OF" earlyHook\)\?`, ` \| "ANALYSE"`, `withHook \| `, // second ways to write the same
+	` \("AS" "OF" earlyHook\)\?`, ` \| "ANALYSE"`, // second ways to write the same
 }, "|"))
 
 // loneWord and doubled match the brackets that have no use once unlisted is gone.
@@ -45,5 +45,6 @@ var (
 // after the hook, such as condHook.
 func EBNF() string {
 	text := unlisted.ReplaceAllString(statements.String(), "")
+	text = strings.Replace(text, `("FROM" fromHook)?`, `"FROM" fromHook`, 1) // only beside other SELECTs may one be without it
 	return doubled.ReplaceAllString(loneWord.ReplaceAllString(text, "$1"), "$1")
 }

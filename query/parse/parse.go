@@ -8,6 +8,7 @@
 package parse
 
 import (
+	"cmp"
 	"errors"
 	"iter"
 	"strings"
@@ -40,15 +41,15 @@ func (p *parser) statement() (ast.Stmt, error) {
 	if err != nil {
 		return nil, err
 	}
-	return form.read(p, (*parser).end)
+	return form.read(p)
 }
 
-// read reads a statement of this form, up to a place where it may end, and tells its mistakes in the form's words.
-func (f *form) read(p *parser, mayEnd func(*parser) bool) (ast.Stmt, error) {
+// read reads a statement of this form, to the end of the text, and tells its mistakes in the form's words.
+func (f *form) read(p *parser) (ast.Stmt, error) {
 	start := p.at
 	s, err := f.parse(p)
-	if err == nil && mayEnd(p) {
-		return s, bounded(s)
+	if err == nil && p.end() {
+		return s, cmp.Or(bounded(s), p.refuseSubselects(s))
 	}
 	if err == nil {
 		err = p.unexpected()
@@ -62,11 +63,13 @@ func (p *parser) unexpected() error { return &participle.UnexpectedTokenError{Un
 
 // Condition parses a condition or an expression alone.
 func Condition(text string) (ast.Expr, error) {
-	toks, err := tokens(text)
+	scanned, err := scan(text)
 	if err != nil {
 		return nil, err
 	}
-	p := newParser(toks)
+	buf := bufferOf(text, scanned)
+	defer buf.release()
+	p := parserAt(&buf.start)
 	x, err := p.condition()
 	if err == nil && !p.end() {
 		err = afterValue(p, []string{"AND", "OR"}, true)

@@ -2,7 +2,6 @@ package parse
 
 import (
 	"cmp"
-	"strings"
 
 	"github.com/alecthomas/participle/v2/lexer"
 
@@ -24,7 +23,7 @@ func (s *countStmt) node() (ast.Stmt, error) {
 type selectStmt struct {
 	Distinct distinctHook `parser:"'SELECT' @@"`
 	Items    itemsHook    `parser:"@@"`
-	From     fromHook     `parser:"'FROM' @@"`
+	From     fromHook     `parser:"( 'FROM' @@ )?"`
 	Where    needHook     `parser:"( 'WHERE' @@ )?"`
 	Early    earlyHook    `parser:"( 'AS' 'OF' @@ )?"`
 	Group    groupHook    `parser:"( 'GROUP' 'BY' @@ )?"`
@@ -40,7 +39,7 @@ type selectStmt struct {
 // distinctHook is the DISTINCT of SELECT DISTINCT, if it is there.
 type distinctHook struct {
 	written bool
-	on      ast.Expr // of DISTINCT ON (…)
+	on      []ast.Expr // of DISTINCT ON (…)
 }
 
 func (h *distinctHook) Parse(toks *lexer.PeekingLexer) error {
@@ -51,16 +50,10 @@ func (p *parser) distinct() (h distinctHook, err error) {
 	if p.word != lex.Distinct || p.wordAhead(1) != lex.On || !isPunct(p.ahead(2), "(") {
 		return distinctHook{written: p.takeDistinct()}, nil
 	}
-	start := spanOf(p.advance())
 	p.advance()
-	keys, err := p.values()
-	if err != nil {
-		return h, err
-	}
-	if len(keys) > 1 {
-		return h, noDistinctOn(p.spanSince(start))
-	}
-	return distinctHook{on: keys[0]}, nil
+	p.advance()
+	h.on, err = p.values()
+	return h, err
 }
 
 // offsetHook is the number after OFFSET, with the word ROWS or without.
@@ -112,9 +105,7 @@ func (p *parser) fetch() (*ast.Literal, error) {
 // earlyHook is the instant of an AS OF that stands before GROUP BY, and not at the end.
 type earlyHook struct{ sumHook }
 
-func (s *selectStmt) node() (ast.Stmt, error) { return s.query(&parser{}) }
-
-func (s *selectStmt) query(p *parser) (*ast.Select, error) {
+func (s *selectStmt) query() (*ast.Select, error) {
 	switch {
 	case s.Early.X != nil && s.AsOf.X != nil:
 		return nil, syntax(s.AsOf.X.Span(), "the statement has two AS OF").hint("write one of them")
@@ -122,53 +113,32 @@ func (s *selectStmt) query(p *parser) (*ast.Select, error) {
 		return nil, syntax(s.Fetch.X.At, "the statement has two limits").hint("write one of them")
 	}
 	q := &ast.Select{
-		Distinct: s.Distinct.written, Items: s.Items.L, Where: s.Where.X, Group: s.Group.L, Having: s.Having.X, Qualify: s.Qualify.X,
+		Distinct: s.Distinct.written, DistinctOn: s.Distinct.on, Items: s.Items.L, Where: s.Where.X, Group: s.Group.L, Having: s.Having.X, Qualify: s.Qualify.X,
 		Order: s.Order.L, Limit: cmp.Or(s.Limit.X, s.Fetch.X), Offset: s.Offset.X, AsOf: cmp.Or(s.AsOf.X, s.Early.X),
 	}
-	if key := s.Distinct.on; key != nil { // as a term of the order, its names are replaced like all others
-		q.Order = append([]ast.OrderItem{{X: key}}, q.Order...)
-	}
-	var written []ast.Expr
-	if len(p.around) > 0 {
-		written = ast.Expressions(q)
-	}
-	q, err := s.From.into(q, p)
-	if err == nil && written != nil {
-		err = p.unreachedRow(written, s.From.source, q.From)
-	}
-	if err == nil && s.Distinct.on != nil {
-		q, err = p.distinctOn(q, s.Distinct.on.Span())
-	}
-	if err != nil {
-		return nil, err
-	}
-	if s.From.none {
-		return p.sideBySide(q)
-	}
-	return p.withAnswers(q)
+	q.SetInput(s.From.X)
+	return q, nil
 }
 
 type copyToStmt struct {
-	With    withHook          `parser:"'COPY' '(' ( @@"`
-	Query   selectStmt        `parser:"| @@ ) ')'"`
+	Query   queryHook         `parser:"'COPY' '(' @@ ')'"`
 	File    fileHook          `parser:"'TO' @@"`
 	Options exportOptionsHook `parser:"( 'WITH' @@ )?"`
 }
 
-func (s *copyToStmt) node() (_ ast.Stmt, err error) {
-	query, withNames := s.With.S.(*ast.Select)
-	if !withNames {
-		query, err = s.Query.query(&parser{})
-	}
-	return &ast.CopyTo{Query: query, File: s.File.X, Options: s.Options.L}, err
+func (s *copyToStmt) node() (ast.Stmt, error) {
+	return &ast.CopyTo{Query: s.Query.X, File: s.File.X, Options: s.Options.L}, nil
 }
 
-// withHook is a SELECT that has other ones in it, or WITH before it. Its mistakes are told by its own form.
-type withHook struct{ S ast.Stmt }
+// queryHook is the query of COPY (…) TO.
+type queryHook struct{ X *ast.Select }
 
-func (h *withHook) Parse(toks *lexer.PeekingLexer) error {
-	ahead := func(p *parser) bool { return p.is("WITH") || p.word == lex.Select && p.selectFollows() }
-	return readIf(toks, ahead, &h.S, func(p *parser) (ast.Stmt, error) {
-		return forms[strings.ToUpper(p.tok.Value)].read(p, func(*parser) bool { return true }) // COPY asks for its bracket
+func (h *queryHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.X, func(p *parser) (*ast.Select, error) {
+		if p.word != lex.Select && !p.is("WITH") && !p.bracketsAroundQuery(0) {
+			return nil, p.expected("SELECT after COPY (").suggest("SELECT").
+				or(`the answer of another statement is saved by muster query --format csv -c "…" > file.csv`)
+		}
+		return p.query(copiedSelect)
 	})
 }

@@ -51,6 +51,7 @@ var everyNode = []reflect.Type{
 	reflect.TypeFor[ast.InSegment](), reflect.TypeFor[ast.Sequence](), reflect.TypeFor[ast.LastOf](), reflect.TypeFor[ast.InTop](),
 	reflect.TypeFor[ast.Ntile](), reflect.TypeFor[ast.Population](), reflect.TypeFor[ast.Same](), reflect.TypeFor[ast.HasObject](),
 	reflect.TypeFor[ast.Transition](), reflect.TypeFor[ast.GroupSets](),
+	reflect.TypeFor[ast.Subquery](), reflect.TypeFor[ast.Exists](), reflect.TypeFor[ast.InSubquery](),
 	reflect.TypeFor[ast.Count](), reflect.TypeFor[ast.Select](), reflect.TypeFor[ast.Update](), reflect.TypeFor[ast.DeleteEvents](),
 	reflect.TypeFor[ast.CreateSegment](), reflect.TypeFor[ast.AlterSegment](), reflect.TypeFor[ast.Explain](), reflect.TypeFor[ast.ExplainContact](),
 	reflect.TypeFor[ast.Describe](), reflect.TypeFor[ast.ShowContact](), reflect.TypeFor[ast.ShowSegmentsOf](), reflect.TypeFor[ast.ShowHistory](), reflect.TypeFor[ast.Kill](),

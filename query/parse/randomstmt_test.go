@@ -66,6 +66,70 @@ func (g *generator) query() *ast.Select {
 	if g.one(3) {
 		s.Limit = &ast.Literal{Kind: ast.LitInt, Text: "10"}
 	}
+	if g.one(4) {
+		nested := g.nested(2)
+		nested.AsOf = s.AsOf
+		return nested
+	}
+	return s
+}
+
+// nested makes a SELECT with others in it, to a depth. Its own conditions are simple.
+func (g *generator) nested(depth int) *ast.Select {
+	s := &ast.Select{}
+	if depth > 0 && g.one(4) {
+		s.With = several(g, 1, 2, func() ast.NamedSelect {
+			return ast.NamedSelect{Name: g.ident(), Columns: several(g, 0, 2, g.ident), Query: g.nested(depth - 1)}
+		})
+	}
+	if g.one(4) {
+		s.Limit = &ast.Literal{Kind: ast.LitInt, Text: "10"}
+	}
+	if depth > 0 && g.one(3) {
+		s.Compound = &ast.Compound{Op: ast.SetOp(g.IntN(3)), All: g.one(2), Left: g.nested(depth - 1), Right: g.nested(depth - 1)}
+		return s
+	}
+	s.Items = []ast.Item{choose(g, ast.Item{Star: true}, ast.Item{Star: true, Of: &ast.Ident{Name: "t"}}, ast.Item{X: g.subquery(depth)})}
+	s.SetInput(g.fromTable(depth))
+	if g.one(2) {
+		s.Where = g.subquery(depth)
+	}
+	return s
+}
+
+func (g *generator) subquery(depth int) ast.Expr {
+	name := &ast.Name{Parts: []ast.Ident{{Name: "a"}}}
+	if depth == 0 {
+		return name
+	}
+	q := g.nested(depth - 1)
+	return g.noted(choose[ast.Expr](g, &ast.Subquery{Query: q}, &ast.Exists{Query: q}, &ast.InSubquery{X: name, Query: q, Not: g.one(2)}))
+}
+
+func (g *generator) fromTable(depth int) *ast.Source {
+	s := &ast.Source{Table: g.identPtr()}
+	switch {
+	case depth > 0 && g.one(3):
+		join := &ast.Join{Kind: ast.JoinKind(g.IntN(5)), Left: g.fromTable(depth - 1), Right: g.fromTable(depth - 1)}
+		switch {
+		case join.Kind == ast.JoinCross:
+		case g.one(3):
+			join.Natural = true
+		case g.one(2):
+			join.Using = several(g, 1, 2, g.ident)
+		default:
+			join.On = g.subquery(depth - 1)
+		}
+		return &ast.Source{Join: join}
+	case depth > 0 && g.one(2):
+		s = &ast.Source{Query: g.nested(depth - 1)}
+	case g.one(3):
+		s.Schema = &ast.Ident{Name: "public"}
+	}
+	if g.one(2) {
+		s.Alias = g.identPtr()
+		s.Columns = several(g, 0, 2, g.ident)
+	}
 	return s
 }
 

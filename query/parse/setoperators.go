@@ -9,65 +9,135 @@ import (
 	"github.com/musterdb/muster/query/lex"
 )
 
-// UNION, INTERSECT and EXCEPT of lists of contacts are one condition on contacts. Other rows cannot be put together.
-
-// setOperators have what joins the two conditions, and the hint where the two sides are no lists of contacts.
-var setOperators = map[string]struct {
-	joins ast.Op
-	hint  string
-}{
-	"UNION": {ast.OpOr, "the rows of two SELECTs take two statements; single values stand side by side, as in SELECT (SELECT count(*) FROM sent), (SELECT count(*) FROM open); " +
-		"the contacts of either are DID a[…] OR DID b[…]"},
-	"INTERSECT": {ast.OpAnd, "the contacts of both are DID a[…] AND DID b[…]; " +
-		"other values of one table are found by GROUP BY x HAVING count(*) FILTER (WHERE …) > 0 AND count(*) FILTER (WHERE …) > 0"},
-	"EXCEPT": {ast.OpAnd, "the contacts of the first alone are DID a[…] AND DID NOT b[…]; " +
-		"other values of one table are found by GROUP BY x HAVING count(*) FILTER (WHERE …) > 0 AND count(*) FILTER (WHERE …) = 0"},
-}
+var setOperators = map[string]ast.SetOp{"UNION": ast.Union, "INTERSECT": ast.Intersect, "EXCEPT": ast.Except}
 
 func isSetOperator(t *lexer.Token) bool {
-	_, ok := setOperators[strings.ToUpper(t.Value)]
-	return ok && t.Type == tokIdent
+	return isWord(t, "UNION") || isWord(t, "INTERSECT") || isWord(t, "EXCEPT")
 }
 
-// combined reads a set operator and the SELECT behind it, and returns the SELECT of both. first is the first operator of the chain.
-func (p *parser) combined(left *selectStmt, first *lexer.Token, outermost bool) (*selectStmt, error) {
-	word, at := strings.ToUpper(p.tok.Value), spanOf(p.advance())
-	op := setOperators[word]
-	refused := syntax(at, "%s takes only SELECTs of contacts' ids, without ALL", word).hint("%s", op.hint)
-	if !strings.EqualFold(word, first.Value) {
-		return nil, syntax(at, "%s and %s are mixed", strings.ToUpper(first.Value), word).hint("give one of them a name with WITH")
+// compound reads SELECTs with set operators between them, or one alone. Each operator counts as a level of nesting, which the caller
+// gives back.
+func (p *parser) compound(f *form) (*ast.Select, error) {
+	var operands []*ast.Select
+	var operators []*ast.Compound
+	for {
+		inBrackets := p.punct("(")
+		q, err := p.setOperand(f)
+		if err != nil {
+			return nil, err
+		}
+		operands = append(operands, q)
+		if !isSetOperator(p.tok) {
+			return p.endCompound(operands, operators, inBrackets)
+		}
+		if q.AsOf != nil {
+			return nil, misplacedClock(q)
+		}
+		if err := p.enter(); err != nil {
+			return nil, err
+		}
+		operators = append(operators, p.setOperator())
 	}
-	if p.take(lex.Distinct); p.word != lex.Select || left.Offset.X != nil || left.Fetch.X != nil || left.AsOf.X != nil || left.Early.X != nil {
-		return nil, refused
+}
+
+func (p *parser) setOperand(f *form) (*ast.Select, error) {
+	switch {
+	case p.punct("("):
+		return p.subselect()
+	case p.word == lex.Select:
+		return p.oneSelect(f)
 	}
-	if err := p.enter(); err != nil { // each operator puts brackets round what is before it
+	return nil, p.expected("SELECT").suggest("SELECT")
+}
+
+// setOperator reads ( UNION | INTERSECT | EXCEPT ) [ ALL | DISTINCT ].
+func (p *parser) setOperator() *ast.Compound {
+	word := p.advance()
+	c := &ast.Compound{Op: setOperators[strings.ToUpper(word.Value)], At: spanOf(word)}
+	c.All = p.take(lex.All_)
+	if !c.All {
+		p.take(lex.Distinct)
+	}
+	return c
+}
+
+// endCompound puts the operands together. ORDER BY, LIMIT, OFFSET and AS OF after the last of them belong to the whole.
+func (p *parser) endCompound(operands []*ast.Select, operators []*ast.Compound, lastInBrackets bool) (*ast.Select, error) {
+	whole, last := byPrecedence(operands, operators), operands[len(operands)-1]
+	if !lastInBrackets {
+		if whole != last {
+			moveLastClauses(whole, last)
+		}
+		return whole, nil
+	}
+	start := spanOf(p.tok)
+	after, err := p.lastClauses()
+	switch {
+	case err != nil:
 		return nil, err
+	case !choosesRows(after):
+		whole.AsOf = after.AsOf
+	case choosesRows(whole):
+		return nil, syntax(start, "the SELECT in the brackets has ORDER BY, LIMIT or OFFSET already").hint("write SELECT * FROM before the brackets")
+	default:
+		moveLastClauses(whole, after)
 	}
-	right, err := p.clauses(outermost)
+	return whole, nil
+}
+
+// byPrecedence joins the operands from the left, those of INTERSECT first.
+func byPrecedence(operands []*ast.Select, operators []*ast.Compound) *ast.Select {
+	joined := func(left *ast.Select, c *ast.Compound, right *ast.Select) *ast.Select {
+		c.Left = left
+		c.Right = right
+		return &ast.Select{Compound: c}
+	}
+	terms := []*ast.Select{operands[0]}
+	var loose []*ast.Compound
+	for i, c := range operators {
+		if c.Op == ast.Intersect {
+			terms[len(terms)-1] = joined(terms[len(terms)-1], c, operands[i+1])
+			continue
+		}
+		terms = append(terms, operands[i+1])
+		loose = append(loose, c)
+	}
+	whole := terms[0]
+	for i, c := range loose {
+		whole = joined(whole, c, terms[i+1])
+	}
+	return whole
+}
+
+func choosesRows(q *ast.Select) bool { return len(q.Order) > 0 || q.Limit != nil || q.Offset != nil }
+
+func moveLastClauses(to, from *ast.Select) {
+	to.Order, from.Order = from.Order, nil
+	to.Limit, from.Limit = from.Limit, nil
+	to.Offset, from.Offset = from.Offset, nil
+	to.AsOf, from.AsOf = from.AsOf, nil
+}
+
+// lastClauses reads what may follow a SELECT in brackets.
+func (p *parser) lastClauses() (_ *ast.Select, err error) {
+	var s selectStmt
+	if p.word == lex.Order {
+		s.Order.L, err = p.orderBy()
+	}
+	if err == nil && p.take(lex.Limit) {
+		s.Limit.X, err = p.limit()
+	}
+	if err == nil && p.takeWords("OFFSET") {
+		s.Offset.X, err = p.offset()
+	}
+	if err == nil && p.fetchAhead() {
+		s.Fetch.X, err = p.fetch()
+	}
+	if err == nil && p.takeWords("AS", "OF") {
+		s.AsOf.X, err = p.sum()
+	}
 	if err != nil {
 		return nil, err
 	}
-	// What stands behind the last SELECT belongs to all.
-	out := &selectStmt{Order: right.Order, Limit: right.Limit, Offset: right.Offset, Fetch: right.Fetch, AsOf: right.AsOf, Early: right.Early}
-	right.Order.L, right.Limit.X, right.Offset.X, right.Fetch.X = nil, nil, nil, nil
-	name := left.Items.L[0].Alias
-	if n, ok := left.Items.L[0].X.(*ast.Name); ok && name == nil && n.Parts[len(n.Parts)-1].Name != idColumn {
-		name = &n.Parts[len(n.Parts)-1]
-	}
-	var sides [2]ast.Expr
-	for i, side := range []*selectStmt{left, right} {
-		s, err := side.query(p)
-		if err == nil {
-			sides[i], err = p.isListed(&outerRows{contacts: true}, s, i == 1 && word == "EXCEPT", at)
-		}
-		if err != nil {
-			return nil, err
-		} else if sides[i] == nil {
-			return nil, refused
-		}
-	}
-	out.Items.L = []ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: idColumn, At: at}}}, Alias: name, At: at}}
-	out.From.table, out.From.own = ast.Ident{Name: contactsTable, At: at}, true
-	out.Where.X = &ast.Binary{Op: op.joins, X: sides[0], Y: sides[1], OpAt: at}
-	return out, nil
+	return s.query()
 }

@@ -1,14 +1,16 @@
 package parse
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // forms are the statements by their first word, or by their first two.
 var forms = map[string]*form{
 	"COUNT": {"COUNT condition [AS OF instant]",
 		[]clause{{words: "COUNT", joins: "AND OR"}, {words: "AS OF"}}, production[countStmt](), countHints},
-	"SELECT": {"SELECT [DISTINCT] columns FROM contacts [WHERE condition] [GROUP BY columns] [HAVING condition] [QUALIFY condition] [ORDER BY columns] [LIMIT n] [OFFSET n] [AS OF instant]",
-		selectClauses, selectStatement(production[selectStmt]()), nil},
-	"WITH": {"WITH name AS (SELECT …), … SELECT … FROM name", selectClauses, (*parser).withStatement, nil},
+	"SELECT": {selectShape, selectClauses, (*parser).selectStatement, nil},
+	"WITH":   {"WITH name AS (SELECT …), … SELECT … FROM name", selectClauses, (*parser).selectStatement, nil},
 	"UPDATE": {"UPDATE contacts SET attribute = value, … WHERE condition",
 		[]clause{{words: "UPDATE"}, {words: "SET", need: true, joins: ","}, {words: "WHERE", joins: "AND OR"}}, production[updateStmt](), updateHints},
 	"DELETE FROM": {"DELETE FROM contacts | event WHERE condition",
@@ -90,7 +92,7 @@ var forms = map[string]*form{
 	"COPY": {"COPY contacts | event | object | look-up FROM 'file' [([*,] [contact BY attribute = expression,] column = expression, …)] [WITH (option = value, …)] [ON ERROR SKIP [REJECTS TO 'file']] [AGAIN]",
 		[]clause{{words: "COPY"}, {words: "FROM", need: true}, {words: "("}, {words: "WITH ("}, {words: "ON ERROR SKIP"}, {words: "REJECTS TO"}, {words: "AGAIN"}},
 		production[copyFromStmt](), map[string]string{"TO": "a file is written by COPY (SELECT …) TO 'file.csv'"}},
-	"COPY (": {"COPY (SELECT …) TO 'file' [WITH (option = value, …)]",
+	"COPY (": {copyToShape,
 		[]clause{{words: "COPY"}, {words: "(", need: true}, {words: "TO", need: true}, {words: "WITH ("}}, production[copyToStmt](), nil},
 	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | OBJECTS | LOOKUPS | LISTS | TRIGGERS | SOURCES | STORAGE | QUERIES | TOKENS | USERS | GRANTS | NODES | GROUPS | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
 
@@ -132,8 +134,17 @@ var selectClauses = []clause{{words: "SELECT", joins: ", AS"}, {words: "FROM", n
 	{words: "GROUP BY", joins: ","}, {words: "HAVING", joins: "AND OR"}, {words: "QUALIFY", joins: "AND OR", silent: true},
 	{words: "ORDER BY", joins: ", DESC ASC"}, {words: "LIMIT"}, {words: "OFFSET", silent: true}, {words: "AS OF"}}
 
-// insideCopy is the SELECT in the brackets of COPY (SELECT …) TO, which a bracket ends.
-var insideCopy = &form{shape: forms["COPY ("].shape, clauses: selectClauses}
+const (
+	selectShape = "SELECT [DISTINCT] columns FROM contacts [WHERE condition] [GROUP BY columns] [HAVING condition] [QUALIFY condition] [ORDER BY columns] [LIMIT n] [OFFSET n] [AS OF instant]"
+	copyToShape = "COPY (SELECT …) TO 'file' [WITH (option = value, …)]"
+)
+
+// The forms that tell the mistakes of one SELECT, by where it stands. A bracket ends all but the first.
+var (
+	outermostSelect = &form{shape: selectShape, clauses: selectClauses}
+	copiedSelect    = &form{shape: copyToShape, clauses: selectClauses}
+	nestedSelect    = &form{shape: "(" + strings.TrimSuffix(selectShape, " [AS OF instant]") + ")", clauses: selectClauses[:len(selectClauses)-1]}
+)
 
 // firstWords are the words that begin a statement, for messages.
 var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "UPSERT", "UPDATE", "TRACK", "DELETE", "MERGE", "COPY", "OVERLAP", "FUNNEL", "AFFINITY",

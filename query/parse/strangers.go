@@ -11,7 +11,7 @@ import (
 
 // What people write who know another SQL, and what to write here instead.
 
-const noJoins = "there are no joins: contacts have DID purchase and sum(purchase.amount), an event has contact.country, and a table such as products is made by CREATE LOOKUP"
+const noJoins = "a join stands in the FROM of a SELECT; elsewhere contacts have DID purchase and sum(purchase.amount), an event has contact.country, and a table such as products is made by CREATE LOOKUP"
 
 const noRollup = "group by the columns alone; sum(count(*)) OVER () has the whole, and sum(count(*)) OVER (PARTITION BY country) a subtotal"
 
@@ -144,7 +144,7 @@ func strangerHint(p *parser) string {
 		return hint
 	}
 	if isSetOperator(p.tok) {
-		return setOperators[strings.ToUpper(p.tok.Value)].hint
+		return "a set operator stands between two SELECTs; conditions are joined by OR, AND and AND NOT"
 	}
 	prev := p.prev()
 	if hint := p.hintBehind(prev); hint != "" {

@@ -360,7 +360,7 @@ func (p *parser) written(text string, at diag.Span, args ...ast.Expr) (ast.Expr,
 // bracketed puts brackets round what has an operator, so that it may stand anywhere.
 func bracketed(x ast.Expr) ast.Expr {
 	switch x.(type) {
-	case *ast.Name, *ast.Literal, *ast.Param, *ast.Paren, *ast.Call, *ast.Aggregate, *ast.Case, *ast.TryCast, *ast.Filtered, *ast.Over:
+	case *ast.Name, *ast.Literal, *ast.Param, *ast.Paren, *ast.Call, *ast.Aggregate, *ast.Case, *ast.TryCast, *ast.Filtered, *ast.Over, *ast.Subquery:
 		return x
 	}
 	return &ast.Paren{X: x, At: x.Span()}

@@ -46,7 +46,9 @@ func (d definition) Lex(_ string, r io.Reader) (lexer.Lexer, error) {
 	if err != nil {
 		return nil, err
 	}
-	toks, err := tokens(string(text))
+	scanned, err := scan(string(text))
+	toks := make([]lexer.Token, len(scanned))
+	convert(toks, string(text), scanned)
 	return &replay{toks: toks}, err
 }
 
@@ -77,17 +79,6 @@ func scan(text string) ([]lex.Token, error) {
 	return scanned, nil
 }
 
-// tokens returns the tokens of a text in participle's form.
-func tokens(text string) ([]lexer.Token, error) {
-	scanned, err := scan(text)
-	if err != nil {
-		return nil, err
-	}
-	out := make([]lexer.Token, len(scanned))
-	convert(out, text, scanned)
-	return out, nil
-}
-
 // convert writes the scanned tokens into as many empty ones of participle.
 func convert(out []lexer.Token, text string, scanned []lex.Token) {
 	for i, t := range scanned {
@@ -111,13 +102,14 @@ var buffers [bits.UintSize]sync.Pool
 
 // bufferOf returns a buffer with the tokens of a text. Nothing may point to them after release.
 func bufferOf(text string, scanned []lex.Token) *buffer {
-	n := len(scanned)
+	n := len(scanned) + 1 // see nesting
 	b, _ := buffers[bits.Len(uint(n))].Get().(*buffer)
 	if b == nil || b.capacity < n {
 		start, _ := lexer.Upgrade(&blanks{left: n}) // it fails only if its lexer does
 		b = &buffer{start: *start, capacity: n}
 	}
 	b.used = n
+	b.tokens()[n-1] = lexer.Token{}
 	convert(b.tokens(), text, scanned)
 	return b
 }

@@ -142,8 +142,8 @@ func (p *parser) punctFactor() (ast.Expr, error) {
 	case "-":
 		return p.negative(open)
 	case "(":
-		if p.innerAhead(0) {
-			return p.valueOfSubselect()
+		if p.queryAhead(0) {
+			return p.subquery()
 		}
 		p.advance()
 		x, err := p.condition()
@@ -180,7 +180,7 @@ func (p *parser) noOperand() error {
 	f := p.expected(p.operandAfter())
 	switch {
 	case p.word == lex.Select:
-		return p.noSubselectHere()
+		return noSubselectHere(spanOf(p.tok))
 	case p.word == lex.Not, p.word == lex.Did, p.word == lex.Never:
 		return f.hint("put the condition into brackets: (%s …)", p.word)
 	case p.punct("*"):
@@ -249,7 +249,7 @@ func (p *parser) wordFactor() (ast.Expr, error) {
 	case lex.Case:
 		return p.caseOf()
 	}
-	if p.is("EXISTS") && p.innerAhead(1) {
+	if p.is("EXISTS") && p.queryAhead(1) {
 		return p.exists()
 	}
 	if p.word.Reserved() && !p.softName() {

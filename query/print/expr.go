@@ -31,7 +31,7 @@ func levelOf(x ast.Expr) level {
 		}
 	case *ast.Between, *ast.In, *ast.IsNull, *ast.IsDistinct, *ast.Has, *ast.SubsetOf, *ast.InWindow,
 		*ast.Did, *ast.Nth, *ast.KnownFor, *ast.InSegment, *ast.Sequence, *ast.LastOf, *ast.InTop, *ast.HasObject,
-		*ast.Transition:
+		*ast.Transition, *ast.InSubquery:
 		return levelCompare
 	case *ast.Same:
 		if x.Mode != ast.SameCount {
@@ -107,6 +107,8 @@ func (p *printer) expr(x ast.Expr, min level) {
 		p.words("KNOWN FOR ", x.Duration.Text)
 	case *ast.InSegment:
 		p.inSegment(x)
+	case *ast.Subquery, *ast.Exists, *ast.InSubquery:
+		p.subquery(x)
 	default:
 		if !p.relation(x) {
 			p.comparison(x)
@@ -132,7 +134,7 @@ func beforeWindow(x ast.Expr) level {
 	need := levelSum
 	ast.Walk(x, func(x ast.Expr) bool {
 		switch x.(type) {
-		case *ast.Paren, *ast.Call:
+		case *ast.Paren, *ast.Call, *ast.Subquery, *ast.Exists:
 			return false
 		case *ast.Aggregate:
 			need = levelBrackets

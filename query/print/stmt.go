@@ -129,33 +129,6 @@ func (p *printer) count(s *ast.Count) {
 	p.optional(" AS OF ", s.AsOf, levelSum)
 }
 
-func (p *printer) sel(s *ast.Select) {
-	p.WriteString("SELECT ")
-	if s.Distinct {
-		p.distinct(s.Items)
-	}
-	list(p, s.Items, p.item)
-	p.named(" FROM ", s.From)
-	if s.As != nil {
-		p.named(" AS ", quotedKeyword(*s.As))
-	}
-	asOf := s.AsOf
-	if s.Having != nil || len(s.Group) > 0 || len(s.Order) > 0 || s.Limit != nil {
-		asOf = nil // it does not stand behind WHERE
-	}
-	p.beforeAsOf(" WHERE ", s.Where, asOf)
-	p.group(s)
-	p.beforeAsOf(" QUALIFY ", s.Qualify, s.AsOf)
-	p.order(s)
-	if s.Limit != nil {
-		p.words(" LIMIT ", s.Limit.Text)
-	}
-	if s.Offset != nil {
-		p.words(" OFFSET ", s.Offset.Text)
-	}
-	p.optional(" AS OF ", s.AsOf, levelSum)
-}
-
 // Items returns the canonical text of a select list.
 func Items(items []ast.Item) string {
 	var p printer
@@ -164,6 +137,10 @@ func Items(items []ast.Item) string {
 }
 
 func (p *printer) item(i ast.Item) {
+	if i.Of != nil {
+		p.leading(*i.Of)
+		p.WriteByte('.')
+	}
 	if i.Star {
 		p.WriteByte('*')
 		return

@@ -33,7 +33,13 @@ func missing(v reflect.Value) string {
 	case ast.Selector:
 		return needsIf(!x.Any && len(x.Events) == 0, "events or any")
 	case ast.Item:
-		return needsIf(!x.Star && x.X == nil, "an x or star")
+		return needsIf(!x.Star && (x.X == nil || x.Of != nil), "an x or star")
+	case ast.Select:
+		return missingInSelect(&x)
+	case ast.Source:
+		return missingInSource(&x)
+	case ast.Join:
+		return missingInJoin(&x)
 	case ast.GroupSets:
 		return needsIf(len(x.Segments) == 0 && x.Waterfall == nil, "segments or a waterfall")
 	case ast.ShowSegmentsOf:
@@ -66,6 +72,50 @@ func needsIf(lacks bool, what string) string {
 		return what
 	}
 	return ""
+}
+
+// howMany counts the conditions that hold.
+func howMany(conditions ...bool) (n int) {
+	for _, holds := range conditions {
+		if holds {
+			n++
+		}
+	}
+	return n
+}
+
+func missingInSelect(s *ast.Select) string {
+	named := s.From.Name != ""
+	switch {
+	case s.Compound != nil:
+		own := ast.Select{Items: s.Items, DistinctOn: s.DistinctOn, Where: s.Where, Group: s.Group, Having: s.Having, Qualify: s.Qualify}
+		return needsIf(len(s.Items) > 0 || len(own.Clauses()) > 0 || s.Distinct || s.Input() != nil, "nothing beside compound but with, order, limit, offset and as_of")
+	case len(s.Items) == 0:
+		return "a member items"
+	case s.As != nil && !named:
+		return "a member from"
+	}
+	return needsIf(named && s.Source != nil, "either from or source")
+}
+
+func missingInSource(s *ast.Source) string {
+	switch {
+	case howMany(s.Table != nil, s.Query != nil, s.Join != nil) != 1:
+		return "one of table, query and join"
+	case s.Schema != nil && s.Table == nil:
+		return "a table if it has a schema"
+	case s.Alias != nil && s.Join != nil:
+		return "no alias if it has a join"
+	}
+	return needsIf(len(s.Columns) > 0 && s.Alias == nil, "an alias if it has columns")
+}
+
+func missingInJoin(j *ast.Join) string {
+	conditions := howMany(j.Natural, j.On != nil, len(j.Using) > 0)
+	if j.Kind == ast.JoinCross {
+		return needsIf(conditions > 0, "none of natural, on and using, since its kind is cross")
+	}
+	return needsIf(conditions != 1, "one of natural, on and using")
 }
 
 func missingInWindow(w *ast.Window) string {

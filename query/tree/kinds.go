@@ -28,6 +28,7 @@ var exprs = []kind{
 	of[ast.Transition]("transition"), of[ast.GroupSets]("group_sets"),
 	of[ast.Filtered]("filtered"), of[ast.Over]("over"),
 	of[ast.EventProp]("event_prop"),
+	of[ast.Subquery]("subquery"), of[ast.Exists]("exists"), of[ast.InSubquery]("in_subquery"),
 }
 
 // stmts are the statements, under the names that the table of ast gives them.
@@ -70,6 +71,8 @@ var words = map[reflect.Type][]string{
 	reflect.TypeFor[ast.WindowKind](): {
 		"within", "within_after", "within_before", "within_next", "between_ago", "before_ago", "since", "before", "during", "each_of",
 	},
+	reflect.TypeFor[ast.JoinKind]():      {"inner", "left", "right", "full", "cross"},
+	reflect.TypeFor[ast.SetOp]():         {"union", "intersect", "except"},
 	reflect.TypeFor[ast.Direction]():     {"both", "entered", "left"},
 	reflect.TypeFor[ast.TriggerAction](): {"pause", "resume", "drop", "resend_parked", "drop_parked", "rotate_secret"},
 	reflect.TypeFor[ast.SourceKind]():    {"tracking", "webhook", "kafka"},

@@ -27,6 +27,11 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
+	flat, err := bind.Flatten(s, sch)
+	if err != nil {
+		return nil, err
+	}
+	s = flat.(*ast.CreateSegment)
 	if s.Kind != ast.SegmentStatic {
 		where, err := bind.Inline(s.Where, sch, opt)
 		if err != nil {
@@ -185,7 +190,9 @@ func kindWord(k ast.SegmentKind) string {
 // filled checks what a static segment is filled with.
 func filled(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) error {
 	if s.Where != nil {
-		_, err := bind.Query(&ast.Count{Where: s.Where}, sch, opt)
+		count := &ast.Count{Where: s.Where}
+		opt.Params = bind.UsedParameters(count, opt.Params)
+		_, err := bind.Query(count, sch, opt)
 		return err
 	}
 	_, err := SegmentIDs(s.IDs, opt)

@@ -43,8 +43,12 @@ func Update(s *ast.Update, sch *schema.Schema, opt bind.Options) (*UpdatePlan, e
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
+	flat, err := bind.Flatten(s, sch)
+	if err != nil {
+		return nil, err
+	}
+	s = flat.(*ast.Update)
 	u := &updater{binder: binder{sch: sch, clock: opt.Clock}}
-	var err error
 	if u.Values, err = bind.OverContact(sch, opt); err != nil {
 		return nil, err
 	}

@@ -78,6 +78,7 @@ var floors = [][]string{
 	{"query/manual"},
 	{"query/write"},
 	{"query/bind", "query/complete", "query/lint", "query/parse"},
+	{"query/internal/unnest"},
 	{"query/names", "query/period"},
 	{"query/typing"},
 	{"query/phrase", "query/english"},

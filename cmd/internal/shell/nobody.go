@@ -53,10 +53,23 @@ func whereOf(stmt ast.Stmt) ast.Expr {
 		return stmt.Where
 	case *ast.Select:
 		if strings.EqualFold(stmt.From.Name, "contacts") {
-			return stmt.Where
+			return ownWhere(stmt)
 		}
 	}
 	return nil
+}
+
+// ownWhere returns the WHERE of a SELECT without its table's alias. It is nil if its names are those of a subselect or a join.
+func ownWhere(s *ast.Select) ast.Expr {
+	if s.From.Name == "" || len(s.With) > 0 {
+		return nil
+	}
+	return ast.ReplaceColumns(s.Where, func(n *ast.Name, _ bool) ast.Expr {
+		if s.As != nil && len(n.Parts) > 1 && n.Parts[0].Name == s.As.Name {
+			return &ast.Name{Parts: n.Parts[1:]}
+		}
+		return nil
+	})
 }
 
 // ofNobody says whether an answer has no rows, or is one count of 0.
@@ -71,7 +84,7 @@ func ofNobody(t *render.Table) bool {
 
 // compared returns the comparisons of a TEXT attribute with a text that stand in a condition.
 func compared(where ast.Expr, sch *schema.Schema) (out []*ast.Binary) {
-	ast.Walk(where, func(x ast.Expr) bool {
+	ast.WalkOwn(where, func(x ast.Expr) bool {
 		if _, ok := x.(*ast.Did); ok { // its comparisons are of properties
 			return false
 		}

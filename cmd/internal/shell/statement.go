@@ -58,7 +58,7 @@ func (s *Shell) remember(stmt ast.Stmt) {
 	case *ast.Count:
 		s.where = condition(stmt.Where)
 	case *ast.Select:
-		s.where = condition(stmt.Where)
+		s.where = condition(ownWhere(stmt))
 	case *ast.CreateBase:
 		if s.session.Base == "" && s.cfg.Terminal {
 			s.session.Base = stmt.Name.Name

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
@@ -38,11 +40,21 @@ func (o *Oracle) SetSchema(s *schema.Schema) error {
 
 // Eval parses and answers a statement.
 func (o *Oracle) Eval(statement string, clockMS int64) (oracle.Answer, error) {
-	stmt, err := parse.Statement(statement)
+	stmt, err := o.Flat(statement)
 	if err != nil {
 		return oracle.Answer{}, err
 	}
 	return o.DB.Eval(stmt, clockMS)
+}
+
+// Flat parses a statement, and has its subselects and joins rewritten: the oracle knows one table at a time. The rewriting itself is
+// compared with SQLite.
+func (o *Oracle) Flat(statement string) (ast.Stmt, error) {
+	stmt, err := parse.Statement(statement)
+	if err != nil {
+		return nil, err
+	}
+	return bind.Flatten(stmt, o.DB.Schema())
 }
 
 // Failure is a line of a script that did not hold.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/english"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
@@ -20,7 +21,7 @@ import (
 func (x *Statement) explain(ctx context.Context, s *ast.Explain) error {
 	switch s.Mode {
 	case ast.ExplainEnglish:
-		return x.otherForm(s, "english", func(s ast.Stmt) (string, error) { return english.Stmt(s), nil })
+		return x.otherForm(s, "english", x.inEnglish)
 	case ast.ExplainJSON:
 		return x.otherForm(s, "json", func(s ast.Stmt) (string, error) {
 			text, err := tree.EncodeStmt(s)
@@ -28,6 +29,21 @@ func (x *Statement) explain(ctx context.Context, s *ast.Explain) error {
 		})
 	}
 	return x.explainPlan(ctx, s)
+}
+
+// inEnglish translates a statement in the form in which it runs, if that is one plan.
+func (x *Statement) inEnglish(stmt ast.Stmt) (string, error) {
+	if len(ast.Selects(stmt)) == 0 {
+		return english.Stmt(stmt), nil
+	}
+	sch, err := x.Schema()
+	if err != nil {
+		return "", err
+	}
+	if flat, err := bind.Flatten(stmt, sch); err == nil {
+		stmt = flat
+	}
+	return english.Stmt(stmt), nil
 }
 
 // otherForm answers with a translation of the statement, one line in each row.

@@ -29,6 +29,11 @@ func (x *Statement) explainContact(ctx context.Context, s *ast.ExplainContact) e
 	if err != nil {
 		return err
 	}
+	flat, err := bind.Flatten(&ast.Count{Where: where}, sch)
+	if err != nil {
+		return err
+	}
+	where = flat.(*ast.Count).Where
 	// The search for the next change reads durations from the syntax tree, so parameters that are durations become literals first.
 	where, err = bind.Durations(where, all)
 	if err != nil {

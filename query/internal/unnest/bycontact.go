@@ -1,4 +1,4 @@
-package parse
+package unnest
 
 import (
 	"slices"
@@ -10,11 +10,11 @@ import (
 
 // overContacts writes a SELECT of events with GROUP BY contact as one of contacts, which is plain: each total becomes an aggregate of
 // the contact's events. It returns nil if there are no such words for it. The SELECT has no aliases in its clauses.
-func (p *parser) overContacts(s *ast.Select) *ast.Select {
+func (f *flattener) overContacts(s *ast.Select) *ast.Select {
 	if s.From.Name == contactsTable || len(s.Group) != 1 || s.Qualify != nil || s.Limit != nil || slices.ContainsFunc(s.Items, isStar) {
 		return nil
 	}
-	t := byContact{parser: p, table: s.From, filter: withoutTable(s.Where, s.From)}
+	t := byContact{flattener: f, table: s.From, filter: withoutTable(s.Where, s.From)}
 	if !t.isContact(s.Group[0]) || asksEvents(s.Where) {
 		return nil
 	}
@@ -37,7 +37,7 @@ func (p *parser) overContacts(s *ast.Select) *ast.Select {
 
 // byContact writes values of the groups of one contact each as values of contacts.
 type byContact struct {
-	*parser
+	*flattener
 	table  ast.Ident
 	filter ast.Expr // of the events
 	among  ast.Expr // the contacts that have a group
@@ -56,12 +56,12 @@ func (t *byContact) selector(also ast.Expr) *ast.Selector {
 }
 
 func (t *byContact) value(x ast.Expr) ast.Expr {
-	return ast.Rewrite(x, func(x ast.Expr) ast.Expr {
+	return ast.RewriteOwn(x, func(x ast.Expr) ast.Expr {
 		switch x := x.(type) {
 		case *ast.Name:
 			t.failed = t.failed || !t.isContact(x) && ast.ClockFunction(x) == ""
 			if t.isContact(x) {
-				return &ast.Name{Parts: []ast.Ident{{Name: idColumn, At: x.Span()}}}
+				return nameAt(idColumn, x.Span())
 			}
 		case *ast.Aggregate:
 			return t.aggregate(x, nil)
@@ -102,7 +102,7 @@ func (t *byContact) ofEvents(out *ast.Aggregate, arg, only ast.Expr) {
 		return
 	}
 	mentions := false
-	out.Arg = ast.Rewrite(arg, func(x ast.Expr) ast.Expr {
+	out.Arg = ast.RewriteOwn(arg, func(x ast.Expr) ast.Expr {
 		n, ok := x.(*ast.Name)
 		if !ok || ast.ClockFunction(n) != "" {
 			return nil
@@ -165,8 +165,8 @@ func (t *byContact) neverNull(x ast.Expr) bool {
 }
 
 // asNtile returns ntile(n) OVER (ORDER BY x) as the ntile of the contacts of a condition; nil for any other window function.
-func (p *parser) asNtile(x *ast.Over, among ast.Expr) *ast.Ntile {
-	if x.Fn.Name != "ntile" || len(x.Args) != 1 || len(x.Partition) > 0 || len(x.Order) != 1 || among == nil || p.repeat(among) != nil {
+func (f *flattener) asNtile(x *ast.Over, among ast.Expr) *ast.Ntile {
+	if x.Fn.Name != "ntile" || len(x.Args) != 1 || len(x.Partition) > 0 || len(x.Order) != 1 || among == nil || f.repeat(among) != nil {
 		return nil
 	}
 	if l := literalOf(x.Args[0], ast.LitInt); l != nil {
@@ -194,7 +194,7 @@ func columnOf(x ast.Expr, table ast.Ident) string {
 
 // asksEvents tells whether a condition is about other events than the row, which square brackets cannot hold.
 func asksEvents(cond ast.Expr) (asks bool) {
-	ast.Walk(cond, func(x ast.Expr) bool {
+	ast.WalkOwn(cond, func(x ast.Expr) bool {
 		asks = asks || len(ast.Selectors(x)) > 0
 		return !asks
 	})

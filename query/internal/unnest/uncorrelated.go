@@ -1,8 +1,7 @@
-package parse
+package unnest
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -12,38 +11,17 @@ import (
 )
 
 // A subselect that does not name the row has one answer for the whole statement. How that is asked depends on the table and the groups
-// that the statement has in the end, so until then a parameter holds its place, which no text can spell and no name is replaced in.
-
-// The first characters of those parameters.
-const (
-	valueMark = '('
-	listMark  = ','
-)
-
-// wait returns what holds the place of a subselect.
-func (p *parser) wait(s *ast.Select, mark rune, at ast.Span) ast.Expr {
-	p.waiting = append(p.waiting, s)
-	return &ast.Param{Name: string(mark) + strconv.Itoa(len(p.waiting)-1), At: at}
-}
-
-// waitingAt returns the subselect whose place an expression holds, or nil.
-func (p *parser) waitingAt(x ast.Expr, mark byte) *ast.Select {
-	if param, ok := x.(*ast.Param); ok && param.Name[0] == mark {
-		n, _ := strconv.Atoi(param.Name[1:])
-		return p.waiting[n]
-	}
-	return nil
-}
+// that the statement has in the end, so until then it waits in the tree, with a flat SELECT.
 
 // waitsIn tells whether a subselect waits in a statement.
-func (p *parser) waitsIn(q *ast.Select) (found bool) {
-	for _, x := range ast.Expressions(q) {
-		ast.Walk(x, func(x ast.Expr) bool {
-			found = found || p.waitingAt(x, valueMark) != nil || p.waitingAt(x, listMark) != nil
-			return !found
-		})
+func waitsIn(q *ast.Select) bool { return slices.ContainsFunc(q.Clauses(), hasSubquery) }
+
+// waitingValue returns the SELECT of a subquery that waits in the place of a value, or nil.
+func waitingValue(x ast.Expr) *ast.Select {
+	if waiting, ok := x.(*ast.Subquery); ok {
+		return waiting.Query
 	}
-	return found
+	return nil
 }
 
 // isOneRow tells whether a statement aggregates all its rows into one.
@@ -53,7 +31,7 @@ func isOneRow(s *ast.Select) bool {
 
 // answers writes out the subselects that wait in one statement.
 type answers struct {
-	*parser
+	*flattener
 	q     *ast.Select
 	count int
 	err   error
@@ -63,15 +41,15 @@ type answers struct {
 const maxAnswers = 256
 
 // withAnswers returns a statement in which no subselect waits.
-func (p *parser) withAnswers(q *ast.Select) (*ast.Select, error) {
-	if len(p.waiting) == 0 {
+func (f *flattener) withAnswers(q *ast.Select) (*ast.Select, error) {
+	if !waitsIn(q) {
 		return q, nil
 	}
-	a := answers{parser: p, q: q}
+	a := answers{flattener: f, q: q}
 	out := *q
 	out.Where, out.Group = answered(&a, q.Where, a.ofAllContacts), answered(&a, q.Group, a.ofAllContacts)
 	if a.q = &out; a.err == nil && isOneRow(q) && a.besideTotals() {
-		return p.sideBySide(&out)
+		return f.sideBySide(&out)
 	}
 	out.Items = slices.Clone(q.Items)
 	places := placesOf(q.Items)
@@ -89,8 +67,8 @@ func (p *parser) withAnswers(q *ast.Select) (*ast.Select, error) {
 // besideTotals tells whether a subselect stands in the columns, outside of the aggregates.
 func (a *answers) besideTotals() (found bool) {
 	for _, i := range a.q.Items {
-		ast.Walk(i.X, func(x ast.Expr) bool {
-			found = found || a.waitingAt(x, valueMark) != nil
+		ast.WalkOwn(i.X, func(x ast.Expr) bool {
+			found = found || waitingValue(x) != nil
 			return !isTotal(x)
 		})
 	}
@@ -99,13 +77,13 @@ func (a *answers) besideTotals() (found bool) {
 
 // answered replaces the subselects of a clause. value writes those outside of aggregates, and gives nil if it cannot.
 func answered[T any](a *answers, clause T, value func(*ast.Select) ast.Expr) T {
-	return ast.Rewrite(clause, func(x ast.Expr) ast.Expr {
-		if in, ok := x.(*ast.In); ok && len(in.Values) == 1 && a.waitingAt(in.Values[0], listMark) != nil {
+	return ast.RewriteOwn(clause, func(x ast.Expr) ast.Expr {
+		if in, ok := x.(*ast.InSubquery); ok {
 			return a.listed(in)
 		}
-		if s := a.waitingAt(x, valueMark); s != nil {
+		if s := waitingValue(x); s != nil {
 			if a.count++; a.count > maxAnswers && a.err == nil {
-				a.err = fail(diag.Limit, x.Span(), "a statement has at most %d subselects of one value", maxAnswers).WithHint("ask in several statements").failure()
+				a.err = diag.New(diag.Limit, x.Span(), "a statement has at most %d subselects of one value", maxAnswers).WithHint("ask in several statements")
 			}
 			if a.err != nil {
 				return x
@@ -113,7 +91,7 @@ func answered[T any](a *answers, clause T, value func(*ast.Select) ast.Expr) T {
 			return a.checked(value(s), x, noValue(x.Span()))
 		}
 		if isTotal(x) {
-			return ast.Rewrite(x, func(part ast.Expr) ast.Expr {
+			return ast.RewriteOwn(x, func(part ast.Expr) ast.Expr {
 				if isTotal(part) {
 					return nil
 				}
@@ -138,18 +116,18 @@ func (a *answers) checked(written, place ast.Expr, otherwise error) ast.Expr {
 }
 
 func noValue(at ast.Span) error {
-	return syntax(at, "the value of this subselect cannot be had within the statement").
-		hint("this takes two statements: ask the subselect by itself, and put in its answer")
+	return notOnePlan(at, "the value of this subselect cannot be had within the statement").
+		WithHint("this takes two statements: ask the subselect by itself, and put in its answer")
 }
 
 // listed writes x IN (SELECT …) of a statement over a subselect.
-func (a *answers) listed(in *ast.In) ast.Expr {
+func (a *answers) listed(in *ast.InSubquery) ast.Expr {
 	rows := &outerRows{contacts: a.q.From.Name == contactsTable}
 	if a.err != nil || !rows.isContact(withoutTable(in.X, a.q.From), false) {
 		return a.checked(nil, in, noSubselect(in.At))
 	}
 	var cond ast.Expr
-	cond, a.err = a.isListed(rows, a.waitingAt(in.Values[0], listMark), in.Not, in.At)
+	cond, a.err = a.isListed(rows, in.Query, in.Not, in.At)
 	return a.checked(cond, in, noSubselect(in.At))
 }
 
@@ -164,7 +142,7 @@ func (a *answers) ofAllContacts(s *ast.Select) ast.Expr {
 		}
 		out := &ast.Population{Fn: total.Fn, X: total.Argument(), At: total.At}
 		if total.Star {
-			out.X = &ast.Name{Parts: []ast.Ident{{Name: idColumn, At: total.At}}}
+			out.X = nameAt(idColumn, total.At)
 		}
 		if among != nil {
 			out.Among = bracketed(among)
@@ -211,8 +189,8 @@ func (a *answers) splits(s *ast.Select) bool {
 }
 
 // sideBySide writes a statement of one row, and the subselects beside its aggregates, as aggregates over all contacts.
-func (p *parser) sideBySide(q *ast.Select) (*ast.Select, error) {
-	a := answers{parser: p, q: &ast.Select{From: ast.Ident{Name: contactsTable, At: q.From.At}, Limit: q.Limit, Offset: q.Offset, AsOf: q.AsOf}}
+func (f *flattener) sideBySide(q *ast.Select) (*ast.Select, error) {
+	a := answers{flattener: f, q: &ast.Select{From: ast.Ident{Name: contactsTable, At: q.From.At}, Limit: q.Limit, Offset: q.Offset, AsOf: q.AsOf}}
 	filtered := func(total *ast.Aggregate, among ast.Expr) ast.Expr {
 		if among == nil {
 			return total
@@ -221,10 +199,10 @@ func (p *parser) sideBySide(q *ast.Select) (*ast.Select, error) {
 	}
 	for _, i := range q.Items {
 		if i.Alias == nil {
-			i.Alias = p.nameAsWritten(i)
+			i.Alias = nameAsWritten(i)
 		}
-		i.X = a.checked(p.totalsOfContacts(q, i.X, filtered), i.X, noValue(i.At))
-		i.X = answered(&a, i.X, func(s *ast.Select) ast.Expr { return p.totalsOfContacts(s, s.Items[0].X, filtered) })
+		i.X = a.checked(f.totalsOfContacts(q, i.X, filtered), i.X, noValue(i.At))
+		i.X = answered(&a, i.X, func(s *ast.Select) ast.Expr { return f.totalsOfContacts(s, s.Items[0].X, filtered) })
 		a.q.Items = append(a.q.Items, i)
 	}
 	return a.q, a.err
@@ -232,11 +210,11 @@ func (p *parser) sideBySide(q *ast.Select) (*ast.Select, error) {
 
 // nameAsWritten returns the text of a column as its alias, since what takes its place may read like another column: count(*) is then
 // that of contacts. It is nil for a calculation with a subselect, and for a text that is too long.
-func (p *parser) nameAsWritten(i ast.Item) *ast.Ident {
+func nameAsWritten(i ast.Item) *ast.Ident {
 	name := ""
-	if s := p.waitingAt(i.X, valueMark); s != nil {
+	if s := waitingValue(i.X); s != nil {
 		name = "(" + print.Stmt(s) + ")"
-	} else if !p.waitsIn(&ast.Select{Items: []ast.Item{i}}) {
+	} else if !waitsIn(&ast.Select{Items: []ast.Item{i}}) {
 		name = print.Expr(i.X)
 	}
 	if name == "" || len(name) > schema.MaxNameBytes {
@@ -247,23 +225,23 @@ func (p *parser) nameAsWritten(i ast.Item) *ast.Ident {
 
 // totalsOfContacts writes the aggregates over the rows of a statement, in a value, as such over contacts; nil if one has no such form.
 // over makes one of an aggregate and the contacts that it is among, or gives nil.
-func (p *parser) totalsOfContacts(s *ast.Select, value ast.Expr, over func(*ast.Aggregate, ast.Expr) ast.Expr) ast.Expr {
+func (f *flattener) totalsOfContacts(s *ast.Select, value ast.Expr, over func(*ast.Aggregate, ast.Expr) ast.Expr) ast.Expr {
 	failed := false
-	value = ast.Rewrite(withoutTable(value, s.From), func(x ast.Expr) ast.Expr {
+	value = ast.RewriteOwn(withoutTable(value, s.From), func(x ast.Expr) ast.Expr {
 		if !isTotal(x) {
 			return nil
 		}
 		where, written := s.Where, ast.Expr(nil)
-		if f, ok := x.(*ast.Filtered); ok {
-			x, where = f.X, both(where, f.Where)
+		if filtered, ok := x.(*ast.Filtered); ok {
+			x, where = filtered.X, both(where, filtered.Where)
 		}
 		total, ok := x.(*ast.Aggregate)
 		switch where = withoutTable(where, s.From); {
-		case !ok || where != nil && p.repeat(where) != nil:
+		case !ok || where != nil && f.repeat(where) != nil:
 		case s.From.Name == contactsTable:
 			written = over(total, where)
 		case !asksEvents(where):
-			written = (&byContact{parser: p, table: s.From, filter: where}).ofAll(total, over)
+			written = (&byContact{flattener: f, table: s.From, filter: where}).ofAll(total, over)
 		}
 		if failed = failed || written == nil; failed {
 			return x
@@ -290,9 +268,9 @@ func (t *byContact) ofAll(x *ast.Aggregate, over func(*ast.Aggregate, ast.Expr) 
 		out = over(&ast.Aggregate{Fn: x.Fn, Star: true, At: x.At}, &ast.Did{Sel: t.selector(nil), At: x.At})
 	case overAll(x) == nil:
 	case fn == "count": // a base may have no contacts
-		out, _ = t.written("coalesce($1, 0)", x.At, nested("sum", fn))
+		out = orZero(nested("sum", fn), x.At)
 	case fn == "avg":
-		out, _ = t.written("$1 / $2", x.At, nested("sum", "sum"), nested("sum", "count"))
+		out = bracketed(&ast.Binary{Op: ast.OpDiv, X: nested("sum", "sum"), Y: nested("sum", "count"), OpAt: x.At})
 	default:
 		out = nested(fn, fn)
 	}

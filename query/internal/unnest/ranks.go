@@ -1,4 +1,4 @@
-package parse
+package unnest
 
 import (
 	"cmp"
@@ -11,14 +11,14 @@ import (
 // Window functions are over groups. Over single rows, SQL mostly uses them for what contacts have words for.
 
 // ranked returns a subselect with window functions and without GROUP BY in a form that a statement can take in; nil if there is none.
-func (p *parser) ranked(inner, outer *ast.Select) *ast.Select {
+func (f *flattener) ranked(inner, outer *ast.Select) *ast.Select {
 	switch {
 	case inner.From.Name != contactsTable:
-		return p.numberedOne(inner, outer)
+		return f.numberedOne(inner, outer)
 	case slices.ContainsFunc(inner.Items, isStar) || finds(inner, isTotal):
 		return nil
 	case makesGroups(outer):
-		return p.tiled(inner)
+		return f.tiled(inner)
 	}
 	out := *inner
 	out.Group = inner.ContactTerms(func(*ast.Name) bool { return true }) // it refers to no alias
@@ -26,36 +26,36 @@ func (p *parser) ranked(inner, outer *ast.Select) *ast.Select {
 }
 
 // noRanks says what stands for the window functions of a subselect. An ntile is written out, so that its order and its WHERE are kept.
-func (p *parser) noRanks(s *ast.Select, at ast.Span) error {
-	f := syntax(at, "the window functions of this subselect cannot be asked, since its rows are no groups")
+func (f *flattener) noRanks(s *ast.Select, at ast.Span) error {
+	e := notOnePlan(at, "the window functions of this subselect cannot be asked, since its rows are no groups")
 	if s.From.Name != contactsTable {
-		return f.hint("of a contact's events, row_number() OVER (PARTITION BY contact ORDER BY time) = 1 can be chosen, " +
+		return e.WithHint("of a contact's events, row_number() OVER (PARTITION BY contact ORDER BY time) = 1 can be chosen, " +
 			"and with FROM purchase AS p the one before the row is last(purchase BEFORE p.time).time")
 	}
 	var tiles *ast.Ntile
 	finds(s, func(x ast.Expr) bool {
 		if over, ok := x.(*ast.Over); ok {
-			tiles = p.asNtile(over, cmp.Or[ast.Expr](s.Where, &ast.Literal{Kind: ast.LitBool, Text: "TRUE"}))
+			tiles = f.asNtile(over, cmp.Or[ast.Expr](s.Where, &ast.Literal{Kind: ast.LitBool, Text: "TRUE"}))
 		}
 		return tiles != nil
 	})
 	if tiles == nil || isKnownWhere(tiles.X, s.Where) {
-		return f.hint("name the columns, and only choose among the rows; the best contacts are IN TOP 10 BY x, and ntile(10, x DESC AMONG condition) cuts them into parts")
+		return e.WithHint("name the columns, and only choose among the rows; the best contacts are IN TOP 10 BY x, and ntile(10, x DESC AMONG condition) cuts them into parts")
 	}
-	return f.hint("write %s, or add %s IS NOT NULL to the subselect's WHERE; either leaves out those without a value",
+	return e.WithHint("write %s, or add %s IS NOT NULL to the subselect's WHERE; either leaves out those without a value",
 		shorten(print.Expr(tiles), 2*maxHint), shorten(print.Expr(bracketed(tiles.X)), maxHint))
 }
 
 // tiled writes the ntile of a subselect of contacts. Those without a value would be in no tile, so the WHERE has to leave them out.
-func (p *parser) tiled(s *ast.Select) *ast.Select {
+func (f *flattener) tiled(s *ast.Select) *ast.Select {
 	out, fits := *s, s.Qualify == nil
 	out.Order = nil
-	out.Items = ast.Rewrite(s.Items, func(x ast.Expr) ast.Expr {
+	out.Items = ast.RewriteOwn(s.Items, func(x ast.Expr) ast.Expr {
 		over, ok := x.(*ast.Over)
 		if !ok {
 			return nil
 		}
-		tiles := p.asNtile(over, s.Where)
+		tiles := f.asNtile(over, s.Where)
 		if fits = fits && tiles != nil && isKnownWhere(tiles.X, s.Where); !fits {
 			return x
 		}
@@ -83,8 +83,8 @@ func isKnownWhere(value, cond ast.Expr) bool {
 
 // numberedOne writes a subselect of events as one of contacts, if the statement takes only the rows whose
 // row_number() OVER (PARTITION BY contact ORDER BY time) is 1. That condition is taken out of the statement.
-func (p *parser) numberedOne(inner, outer *ast.Select) *ast.Select {
-	t := byContact{parser: p, table: inner.From, filter: withoutTable(inner.Where, inner.From)}
+func (f *flattener) numberedOne(inner, outer *ast.Select) *ast.Select {
+	t := byContact{flattener: f, table: inner.From, filter: withoutTable(inner.Where, inner.From)}
 	at := slices.IndexFunc(inner.Items, func(i ast.Item) bool {
 		x, ok := i.X.(*ast.Over)
 		return ok && i.Alias != nil && x.Fn.Name == "row_number" && len(x.Partition) == 1 && t.isContact(x.Partition[0])
@@ -146,12 +146,12 @@ func columnsAskedBy(q *ast.Select) (items []ast.Item) {
 }
 
 // distinctOn writes SELECT DISTINCT ON (contact) … ORDER BY contact, time as a statement over contacts. The key stands before its order.
-func (p *parser) distinctOn(q *ast.Select, at ast.Span) (*ast.Select, error) {
-	s, err := p.withoutAliases(q)
+func (f *flattener) distinctOn(q *ast.Select, at ast.Span) (*ast.Select, error) {
+	s, err := f.withoutAliases(q)
 	if err != nil {
 		return nil, err
 	}
-	t := byContact{parser: p, table: s.From, filter: withoutTable(s.Where, s.From)}
+	t := byContact{flattener: f, table: s.From, filter: withoutTable(s.Where, s.From)}
 	if s.From.Name == contactsTable || len(s.Order) < 2 || !t.isContact(s.Order[0].X) || !t.isContact(s.Order[1].X) {
 		return nil, noDistinctOn(at)
 	}
@@ -164,8 +164,8 @@ func (p *parser) distinctOn(q *ast.Select, at ast.Span) (*ast.Select, error) {
 }
 
 func noDistinctOn(at ast.Span) error {
-	return syntax(at, "DISTINCT ON takes only contact, with named columns and ORDER BY contact, time").
-		hint("for another key or order make the rows groups: SELECT country, id FROM contacts GROUP BY country, id, ltv QUALIFY row_number() OVER (PARTITION BY country ORDER BY ltv DESC) = 1")
+	return notOnePlan(at, "DISTINCT ON takes only contact, with named columns and ORDER BY contact, time").
+		WithHint("for another key or order make the rows groups: SELECT country, id FROM contacts GROUP BY country, id, ltv QUALIFY row_number() OVER (PARTITION BY country ORDER BY ltv DESC) = 1")
 }
 
 // endOf returns first or last for an order of events by their time alone, and nothing for any other.
@@ -205,13 +205,13 @@ func (t *byContact) oneEventEach(s *ast.Select, end string) *ast.Select {
 // ofOneEvent writes a value of an event as that of the contact's first or last.
 func (t *byContact) ofOneEvent(x ast.Expr, end string) ast.Expr {
 	t.failed = t.failed || asksEvents(x)
-	return ast.Rewrite(withoutTable(x, t.table), func(x ast.Expr) ast.Expr {
+	return ast.RewriteOwn(withoutTable(x, t.table), func(x ast.Expr) ast.Expr {
 		n, ok := x.(*ast.Name)
 		switch {
 		case !ok || ast.ClockFunction(n) != "":
 			return nil
 		case t.isContact(n):
-			return &ast.Name{Parts: []ast.Ident{{Name: idColumn, At: n.Span()}}}
+			return nameAt(idColumn, n.Span())
 		case n.Parts[0].Name == contactColumn:
 			return &ast.Name{Parts: n.Parts[1:]}
 		}
