@@ -61,7 +61,11 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 	}
 	// Leave the place to the next attempt if there will be one, and else free it.
 	defer func() {
-		if check == nil || !errors.Is(err, ErrClockBehind) || !check.place.CompareAndSwap(nil, place) {
+		handedOn := false
+		if check != nil && errors.Is(err, ErrClockBehind) {
+			handedOn = check.place.CompareAndSwap(nil, place)
+		}
+		if !handedOn {
 			place.Leave()
 		}
 	}()
@@ -156,7 +160,8 @@ func (n *Node) ReservedMemory() int64 { return n.limiters.memory.Reserved() }
 
 // guardMemory ends a statement that groups, sorts or ranks when memory runs out. Others hold little.
 func (n *Node) guardMemory(ctx context.Context, t *task, evaluate func(context.Context) error) error {
-	if t.op == opBoundaries || t.op.sequential() || t.op == opCount && !t.relative() {
+	plainCount := t.op == opCount && !t.relative()
+	if plainCount || t.op.sequential() || t.op == opBoundaries {
 		return evaluate(ctx)
 	}
 	return n.limiters.memory.Run(ctx, t.schema.Base, evaluate)

@@ -82,7 +82,11 @@ func (n *Node) noteProgress(ctx context.Context, fragments []progress) (err erro
 func (n *Node) noteStamp(id groupID, stamp, wall int64) {
 	for {
 		old := n.stamps[id].Load()
-		if stamp == old || replica.Now(wall, stamp) < replica.Now(wall, old) || n.stamps[id].CompareAndSwap(old, stamp) {
+		if stamp == old || replica.Now(wall, stamp) < replica.Now(wall, old) {
+			return
+		}
+		stored := n.stamps[id].CompareAndSwap(old, stamp)
+		if stored {
 			return
 		}
 	}

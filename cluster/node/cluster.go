@@ -112,6 +112,7 @@ func (n *Node) Operate(ctx context.Context, op Operation) (string, error) {
 
 // connect makes the node's Member. With peers it opens the peer listener, and has a new node join its cluster.
 func (n *Node) connect() error {
+	// A member that served alone would accept writes that its cluster never sees.
 	switch m := n.marker.Membership(); {
 	case m != nil && n.cfg.Cluster == nil:
 		return fmt.Errorf("the data folder %s is that of a node of a cluster; start it with --peer %s and --certs, or, if the other nodes are lost for good, run `muster admin recover` first",
@@ -140,6 +141,7 @@ func (n *Node) connect() error {
 	if n.network == nil {
 		return nil
 	}
+	// From here on the node goes by the cluster's clock if the machine's is far off.
 	n.cfg.Clock = n.member.Clock
 	n.catalog.recent = fsm.NewRecentResults(recentCatalogResults)
 	n.peers = replica.NewPeers(n.network)

@@ -48,6 +48,7 @@ func (n *Node) Compare(ctx context.Context, sch *schema.Schema, shard int, q *ma
 	return a, err
 }
 
+// compareHere answers compareCall. The memory of the comparison counts as that of an upload.
 func (n *Node) compareHere(ctx context.Context, g *dataGroup, req compareRequest) (a match.Answer, err error) {
 	shard, err := g.currentShard(ctx, req.Base)
 	if shard == nil {

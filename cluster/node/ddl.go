@@ -130,6 +130,7 @@ func drops(old, next *schema.Schema) bool {
 			return true
 		}
 	}
+	// The members of a static segment are stored as a hidden attribute.
 	for i := range old.Segments {
 		if seg := &old.Segments[i]; seg.Static() {
 			if _, ok := next.AttrByID(seg.Attr); !ok {

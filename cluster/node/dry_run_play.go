@@ -240,6 +240,7 @@ type shardCopy struct {
 	stamp           int64
 }
 
+// perform applies one action to the copy.
 func (st *shardCopy) perform(ctx context.Context, a *dryRunAction) error {
 	switch {
 	case ctx.Err() != nil:

@@ -80,7 +80,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		purged = groupsOfBase(sch)
 		stale = n.eraseFromBoundaries(ctx, sch, e.IDs)
 	}
-	if stale != nil && e.replayed { // or the backup could never be started
+	if stale != nil && e.replayed { // a restore goes on, or its node could never start
 		n.cfg.Logger.Warn("the boundaries of live segments could not be renewed, and may still name erased contacts", "base", sch.Name, "err", stale)
 		stale = nil
 	}

@@ -118,7 +118,11 @@ func (n *Node) freshReplicas(ctx context.Context, ids []groupID, sch *schema.Sch
 	replicas := make([]*replica.Group, len(ids))
 	for i, id := range ids {
 		g := n.local(id)
-		if g == nil || !n.leads(g.Group) && (d.Level == consistency.Linearizable || !isHealthyVoter(g.Group)) {
+		if g == nil {
+			return nil, replica.ErrNotLeader
+		}
+		// A follower serves only the weaker levels, and only if it is a healthy voter.
+		if !n.leads(g.Group) && (d.Level == consistency.Linearizable || !isHealthyVoter(g.Group)) {
 			return nil, replica.ErrNotLeader
 		}
 		groups[i], replicas[i] = g, g.Group

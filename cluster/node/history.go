@@ -41,7 +41,11 @@ func (ls *liveSegments) prepareHistory(ctx context.Context, q *plan.Query, sch *
 			err = history.Covers(x, segmentOf(x, sch), since, n.Clock(sch))
 		}
 		// What the feeds have dropped may still be in the shards.
-		if _, dropped := errors.AsType[history.DroppedError](err); err != nil && (!dropped || !ls.keptInShards(ctx, sch, x)) {
+		_, dropped := errors.AsType[history.DroppedError](err)
+		if dropped && ls.keptInShards(ctx, sch, x) {
+			continue
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -107,7 +107,8 @@ func (c inspection[Q, A]) readFromNode(ctx context.Context, n *Node, node string
 		}
 	}
 	// These inspections have a fallback for nodes of older releases. For all others the call is retried.
-	if (c.name == contactSetsCall || c.name == knownCall || c.name == stayingCall) && peer.NotServed(err) {
+	hasFallback := c.name == contactSetsCall || c.name == knownCall || c.name == stayingCall
+	if hasFallback && peer.NotServed(err) {
 		return a, errNoInspection
 	}
 	return a, err

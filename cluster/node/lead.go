@@ -82,7 +82,9 @@ func (n *Node) leadCatalog(ctx context.Context) {
 	}
 	// A pass runs soon after a known failure. In a cluster it also runs now and then, for the failures of other nodes.
 	for last := time.Now(); ctx.Err() == nil; _ = n.sleep(ctx, pendingWorkRetry) {
-		if !n.schemas.lagging.Swap(false) && (!n.marker.InCluster() || time.Since(last) < pendingWorkEvery) {
+		lagging := n.schemas.lagging.Swap(false)
+		intervalPassed := n.marker.InCluster() && time.Since(last) >= pendingWorkEvery
+		if !lagging && !intervalPassed {
 			continue
 		}
 		last = time.Now()
@@ -148,7 +150,8 @@ func (n *Node) repairGroup(ctx context.Context, id groupID) error {
 		version, held := versions[s.Base]
 		delete(versions, s.Base)
 		// A group without a shard needs the schema only for live segments. Otherwise its first write brings it.
-		if version < s.Version && (held || live.Any(s) && slices.Contains(groupsOfBase(s), id)) {
+		needsSchema := held || live.Any(s) && slices.Contains(groupsOfBase(s), id)
+		if needsSchema && version < s.Version {
 			err = cmp.Or(err, n.repairBase(ctx, []groupID{id}, s.Base))
 		}
 	}

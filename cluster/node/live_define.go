@@ -85,16 +85,16 @@ func (ls *liveSegments) serve() {
 	handleGroup(n, tickCall, ls.tickHere)
 }
 
-// liveBase is what the catalog's leader has made of the live segments of a base.
+// liveBase is the catalog leader's record of the definitions of one base, and of which groups have them.
 type liveBase struct {
 	mu          sync.Mutex // held while definitions are propagated
 	term        uint64     // of the catalog's group: in another term another node may have updated the groups
 	definitions *live.Definitions
-	schema      *schema.Schema            // that they are of; nil if they were taken from a group
+	schema      *schema.Schema            // that the definitions were drafted from; nil if they were taken from a group
 	groupStates [schema.Groups]*liveState // what each group has; nil if that is not known
 	// prepared are those of an edit that is on its way to the catalog.
 	prepared    *live.Definitions
-	preparedFor uint64 // the version that it makes
+	preparedFor uint64 // the version of the schema that the edit makes
 }
 
 type liveStateRequest struct {
@@ -220,7 +220,7 @@ func (ls *liveSegments) prepareLive(ctx context.Context, next *schema.Schema) (d
 // propagateLive brings some groups to a schema with live segments, to the current rows of its look-ups and lists, and to renewed
 // boundaries if there are any. The caller holds schemaChanger.ddl.
 func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch *schema.Schema, req writeRequest, renewed *live.Renewal) (change.Result, error) {
-	ctx = context.WithoutCancel(ctx) // the next update is made from the outcome of this one
+	ctx = context.WithoutCancel(ctx) // the next update is a difference from this one, so its outcome must be known
 	b, err := ls.lockLive(ctx, sch)
 	if err != nil {
 		return change.Result{}, err
@@ -265,7 +265,7 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 	}
 	return inParallel(groups, func(id groupID) (change.Result, error) {
 		res, err := send(id)
-		// A group refuses an update if one of the leader before has arrived late. Its state is read anew, once.
+		// A group refuses an update if one from the previous leader has arrived late. Its state is read anew, once.
 		if err != nil && refusal(err).Code == diag.Internal {
 			res, err = send(id)
 			if err == nil && req.Converts { // the first attempt may have found values that do not fit
@@ -305,7 +305,8 @@ func (ls *liveSegments) updateLive(ctx context.Context, id groupID, sch *schema.
 func (ls *liveSegments) draft(ctx context.Context, b *liveBase, sch *schema.Schema, renewed *live.Renewal) (err error) {
 	src := ls.liveSource(ctx, sch)
 	d := b.definitions
-	src.Failed = func(seg *schema.Segment, err error) error { // the catalog has the schema, and writes need it
+	// The catalog has the schema already, and writes need it in the groups. So a boundary that cannot be found only stalls its segment.
+	src.Failed = func(seg *schema.Segment, err error) error {
 		ls.stalls.Note(ctx, sch, catalog.StalledRefresh, seg, err)
 		return nil
 	}

@@ -135,6 +135,7 @@ func (u *maintenance) refresh(before map[liveSegment]renewal) map[liveSegment]re
 			}
 			return due
 		})
+		// The longer this refresh took, the longer the rest before an early one.
 		ended := u.n.cfg.Elapsed()
 		for _, key := range tried {
 			renewed[key] = renewal{now, err != nil, ended + restPerRefresh*(ended-began)}

@@ -77,74 +77,78 @@ type Config struct {
 	// Cluster connects the node to others. Without it the node is alone.
 	Cluster *ClusterConfig
 	// ManualFinalize keeps the version of the cluster, and so the data format, until an operator raises it. Until then the
-	// release before can still be started.
+	// previous release can still be started.
 	ManualFinalize bool
 
 	behaviours []replica.Behaviour // of the versions of the cluster; tests know more than the program
-	offline    bool                // a tool has opened the folder: no trigger is delivered
+	offline    bool                // a tool has opened the folder: no trigger is delivered, and no backup is made
 }
 
 // Node is this process's part of a cluster: the catalog, and any of the data groups. A node that is alone has and leads them all.
 type Node struct {
-	cfg               Config
-	id                string // a UUID
-	lock              *os.File
-	marker            datadir.MarkerFile
-	cat               *catalog.Catalog
-	catalog           catalogMachine
-	meta              *replica.Group
-	data              [schema.Groups]atomic.Pointer[dataGroup]
-	alloc             *slab.Allocator // of all shards: small bases share what they do not fill
-	results           *cache.Store
-	pool              *engine.Pool
-	maintenance       *maintenance
-	groupsPerFragment int // tests read as if a node had only so many groups; 0 is all
-	activeScans       activeScans
-	limiters          limiters
+	cfg     Config
+	id      string          // a UUID
+	opened  chan struct{}   // closed when all fields are set
+	running context.Context // ends with stop
+	stop    context.CancelFunc
 
-	disk      *replica.DiskGuard // nil if nothing is on disk
-	imageGate chan struct{}
-	router    *rpc.Router
-	opened    chan struct{}   // closed when all fields are set
-	running   context.Context // ends with stop
-	stop      context.CancelFunc
+	// The data folder. The pointers are nil if nothing is on disk.
+	lock          *os.File
+	marker        datadir.MarkerFile
+	disk          *replica.DiskGuard
+	reached       *datadir.ReachedWriter
+	reachedBefore map[string]uint64 // the log index of each replica before this start, by datadir.ReachedKey
+	losses        losses
 
-	member   *membership.Member
-	network  *peer.Network // nil without a ClusterConfig
-	peers    *replica.Peers
-	sessions [placement.Groups]producerSessions
-	damaged  sync.Map // by groupID: why this node's replica could not be opened
-
-	pendingBytes atomic.Int64 // of commands that have no outcome yet
-
-	// Each part has one job and owns its state. Those in other packages reach the node through host.
-	schemas  schemaChanger
-	live     liveSegments
-	delivery *delivery.Manager
-	backups  *backups.Keeper
-	restorer *backups.Restorer
-
-	memoryParts memoryParts
-
-	tookCatalog chan error // the outcome of the first time that this node came to lead the catalog
-
-	pacedLoads   chan struct{} // a place for each entry of a load beside live segments that is under way
-	loadingUntil atomic.Int64  // by Config.Elapsed
-	pacedUntil   atomic.Int64  // likewise
-	bulkCores    fsm.BulkCores
-
-	gatherer gatherer
-
-	confirmed confirmations
-	stamps    [schema.Groups]atomic.Int64 // the newest that reads have met, ms
-
+	// The replicas.
+	cat            *catalog.Catalog
+	catalog        catalogMachine // cat as a state machine
+	meta           *replica.Group // the catalog's group
+	data           [schema.Groups]atomic.Pointer[dataGroup]
+	damaged        sync.Map            // by groupID: why this node's replica could not be opened
+	imageGate      chan struct{}       // lets one group at a time write an image
+	tookCatalog    chan error          // the outcome of startAlone, for Open
 	syncs, commits telemetry.Histogram // of all replicas
 
-	setBack       clockSetbacks
-	retention     *retentionClock
-	reached       *datadir.ReachedWriter // nil if nothing is on disk
-	losses        losses
-	reachedBefore map[string]uint64 // how far the replicas were before this start, by datadir.ReachedKey
+	// The other nodes. network and peers are nil without a ClusterConfig.
+	member  *membership.Member
+	router  *rpc.Router
+	network *peer.Network
+	peers   *replica.Peers
+
+	// Memory and cores, which all shards share.
+	alloc       *slab.Allocator
+	results     *cache.Store
+	pool        *engine.Pool
+	bulkCores   fsm.BulkCores
+	limiters    limiters
+	memoryParts memoryParts
+
+	// Writes.
+	sessions     [placement.Groups]producerSessions
+	gatherer     gatherer
+	pendingBytes atomic.Int64  // of commands that have no outcome yet
+	pacedLoads   chan struct{} // a slot for each entry in flight of a load beside live segments
+	loadingUntil atomic.Int64  // by Config.Elapsed
+	pacedUntil   atomic.Int64  // likewise, for such a load
+
+	// Reads.
+	confirmed         confirmations
+	activeScans       activeScans
+	groupsPerFragment int // tests read as if a node had only so many groups; 0 is all
+
+	// Clocks.
+	stamps    [schema.Groups]atomic.Int64 // the newest that reads have returned, ms
+	setBack   clockSetbacks
+	retention *retentionClock
+
+	// Each part has one job and owns its state. Those in other packages reach the node through host.
+	schemas     schemaChanger
+	live        liveSegments
+	maintenance *maintenance
+	delivery    *delivery.Manager
+	backups     *backups.Keeper
+	restorer    *backups.Restorer
 }
 
 // Open recovers the node's groups, all at once. A node that is alone returns when they serve. A member of a cluster does not wait
@@ -190,10 +194,10 @@ func Open(cfg Config) (*Node, error) {
 	if err := n.member.FinishFounding(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
-	// Triggers start last, since what they send cannot be taken back.
 	if n.cfg.offline {
 		return n, nil
 	}
+	// Triggers start last, since what they send cannot be taken back.
 	if err := n.delivery.Start(); err != nil {
 		return nil, errors.Join(err, n.Close(context.Background()))
 	}
@@ -213,7 +217,6 @@ func newNode(cfg Config) *Node {
 	n.schemas.node = n
 	n.live.node = n
 	n.live.stalls = stall.NewTracker(n.cat, host{n}, cfg.Logger)
-
 	return n
 }
 

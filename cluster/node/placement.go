@@ -27,7 +27,9 @@ const (
 // followPlacement applies the placement if it differs from the revision that was applied last, or if the folder's format must be
 // raised. It returns the revision that is applied now.
 func (n *Node) followPlacement(ctx context.Context, applied uint64) uint64 {
-	if t := n.cat.Placement(); t == nil || t.Revision == applied && n.marker.Version() >= n.cat.ClusterVersion() {
+	known := n.cat.Placement()
+	formatIsCurrent := n.marker.Version() >= n.cat.ClusterVersion()
+	if known == nil || known.Revision == applied && formatIsCurrent {
 		return applied
 	}
 	// After a start the catalog goes through old placements again. Following one of those would delete a replica that is in use.
@@ -100,7 +102,9 @@ func (n *Node) deleteUnnamed(_ int, id groupID) error {
 		return nil
 	}
 	n.damaged.Delete(id)
-	if g := n.data[id].Swap(nil); g != nil {
+	// The replica is unpublished before it is closed, so that no new request finds it.
+	g := n.data[id].Swap(nil)
+	if g != nil {
 		// A diverged replica may be the only one with some acknowledged writes. The note makes Discard keep its files.
 		if errors.Is(g.Err(), replica.ErrDiverged) {
 			n.member.NoteDiffered(id)

@@ -69,7 +69,8 @@ type task struct {
 // only the leaders can bring up to date.
 func newTask(ctx context.Context, op readOp, q *plan.Query, sch *schema.Schema) *task {
 	t := &task{op: op, query: q, schema: sch, targets: targetGroups(q, sch)}
-	if op != opRewrite && op != opRemovals && op != opBoundaries && !slices.ContainsFunc(q.Relatives, isHistory) {
+	answerIsWritten := op == opRewrite || op == opRemovals || op == opBoundaries
+	if !answerIsWritten && !slices.ContainsFunc(q.Relatives, isHistory) {
 		t.demand = consistency.Of(ctx).Demand()
 	}
 	return t

@@ -176,7 +176,9 @@ func (sc *schemaChanger) commitChange(ctx context.Context, now *schema.Schema, r
 	}
 	next := res.value.Schema
 	// The beginning of a change of types is propagated by convert, which needs the groups' answers.
-	if dropping := drops(now, next); !next.Converting() && (dropping || live.Any(now) || live.Any(next)) {
+	dropping := drops(now, next)
+	groupsNeedIt := dropping || live.Any(now) || live.Any(next)
+	if groupsNeedIt && !next.Converting() {
 		_, err = sc.propagateSchema(ctx, groupsOfBase(next), next, dropping)
 	}
 	return next, explainCommitted(err)

@@ -139,7 +139,10 @@ func (ls *liveSegments) noteOperation(ctx context.Context, sch *schema.Schema, c
 // changed, which would otherwise reach the groups as a part of this one. A failure does not hold up the change. The caller holds ddl.
 func (ls *liveSegments) propagateEarlier(ctx context.Context, base schema.BaseID, next live.Operation) {
 	sch := ls.node.cat.BaseByID(base)
-	if sch != nil && !sch.Converting() && ls.node.cat.LastOperation(base) != next && ls.maintainsLive(sch) && !ls.isPropagated(ctx, sch) {
+	if sch == nil || sch.Converting() || ls.node.cat.LastOperation(base) == next {
+		return
+	}
+	if ls.maintainsLive(sch) && !ls.isPropagated(ctx, sch) {
 		_, _ = ls.propagateLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: base}, nil)
 	}
 }

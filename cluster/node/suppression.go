@@ -159,6 +159,7 @@ func (n *Node) SuppressedRows(ctx context.Context, sch *schema.Schema, part chan
 	return suppressed, nil
 }
 
+// rowsOfSuppressedIDs is SuppressedRows for the ids of the contacts alone.
 func rowsOfSuppressedIDs(known *catalog.Suppressions, part change.Part) map[int]string {
 	rows := map[int]string{}
 	if !known.Covers("id") {
@@ -171,7 +172,12 @@ func rowsOfSuppressedIDs(known *catalog.Suppressions, part change.Part) map[int]
 		suppressed[i] = known.Has("id", ids.At(i))
 	}
 	for row := range change.PartRowCount(part) {
-		if codes == nil && suppressed[row] || codes != nil && suppressed[codes[row]] {
+		// A part lists its ids either once for each row, or once each, with a code in each row.
+		id := row
+		if codes != nil {
+			id = int(codes[row])
+		}
+		if suppressed[id] {
 			rows[row] = "id"
 		}
 	}

@@ -212,7 +212,9 @@ func checkBackupFolder(dir, dataDir string) error {
 		return diag.New(diag.Invalid, diag.Span{}, "%q is no absolute path; the server writes the backup, from a folder of its own", dir).
 			WithHint("write the whole path, such as /backups/monday")
 	}
-	if own, err := filepath.Abs(dataDir); dataDir != "" && err == nil && (dir == own || strings.HasPrefix(filepath.Clean(dir)+"/", own+"/")) {
+	own, err := filepath.Abs(dataDir)
+	inside := dir == own || strings.HasPrefix(filepath.Clean(dir)+"/", own+"/")
+	if dataDir != "" && err == nil && inside {
 		return diag.New(diag.Invalid, diag.Span{}, "%s lies in the data folder", dir).WithHint("choose a folder elsewhere, best on another disk")
 	}
 	return nil

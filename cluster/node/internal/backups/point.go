@@ -78,7 +78,11 @@ func (k *Keeper) TakePoint(ctx context.Context) (_ Point, err error) {
 			return c, nil
 		}
 		c.Close()
-		if !rpc.Misrouted(err) && !errors.Is(err, ErrHoldExpired) || k.router.Sleep(ctx, limit) != nil {
+		if !rpc.Misrouted(err) && !errors.Is(err, ErrHoldExpired) {
+			break
+		}
+		// Writers get as much time as they may have lost, before they are held again.
+		if k.router.Sleep(ctx, limit) != nil {
 			break
 		}
 	}
@@ -206,7 +210,8 @@ func (c *LocalFragment) Pin(ctx context.Context) error {
 		c.pins = append(c.pins, p)
 	}
 	// If the timer has fired, writes may have passed before the last group was pinned.
-	if !c.expiry.Stop() {
+	inTime := c.expiry.Stop()
+	if !inTime {
 		return ErrHoldExpired
 	}
 	// Writers need not wait for the confirmation below, which takes a round trip.

@@ -152,7 +152,9 @@ func (rs *Restorer) Lead(ctx context.Context) {
 		if err == nil || ctx.Err() != nil {
 			continue
 		}
-		if before := rs.problem.Swap(new(err.Error())); before == nil || *before != err.Error() {
+		// The same failure is logged once.
+		before := rs.problem.Swap(new(err.Error()))
+		if before == nil || *before != err.Error() {
 			rs.cfg.Logger.Warn("the restore is not complete yet; it is tried again", "err", err)
 		}
 	}

@@ -107,6 +107,7 @@ func (k *Keeper) backupIsDue() bool {
 		!slices.ContainsFunc(k.stores(), func(known catalog.BackupStore) bool { return known.Location == s.Location && covers(known.Last.Time) })
 }
 
+// runSchedule makes the scheduled backup if it is due and this node's to make. After a failure it backs off exponentially.
 func (k *Keeper) runSchedule(ctx context.Context) {
 	if !k.backupIsDue() {
 		k.withSchedule(func(s *scheduleState) { *s = scheduleState{found: s.found} })

@@ -155,6 +155,7 @@ func (k *Keeper) sendLedger(ctx context.Context, limit time.Duration, q ledgerRe
 			answers <- k.callWriteLedger(ctx, node, q)
 		}()
 	}
+	// Wait for the first success. Any failure lets the other nodes start at once.
 	said := map[string]bool{}
 	for range nodes {
 		select {
@@ -187,6 +188,7 @@ func (k *Keeper) callWriteLedger(ctx context.Context, node string, q ledgerReque
 	if err == nil {
 		_, err = writeLedgerCall.Call(ctx, k.router, node, q)
 	}
+	// During an upgrade the writer may run a release that knows only the older call.
 	if err != nil && node == q.Writer && node != k.id && !k.catalogHasStoreStates() {
 		_, err = storeLedgerCall.Call(ctx, k.router, node, none{})
 	}

@@ -125,6 +125,7 @@ func (img *groupImage) writeLives(w io.Writer) error {
 // pieceBuffers spares each of a group's many small shards a buffer that is far larger than its image.
 var pieceBuffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, maxPiece) }}
 
+// writeShard writes a base's id, and then all that write produces as pieces, ended by one of length 0.
 func writeShard(w io.Writer, base schema.BaseID, write func(io.Writer) error) error {
 	if _, err := w.Write(binary.LittleEndian.AppendUint32(nil, uint32(base))); err != nil {
 		return err

@@ -259,6 +259,7 @@ func (m *Machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 	mem := memories.Get().(*change.Memory)
 	defer memories.Put(mem)
 	mem.Reset()
+	// All commands are decoded and checked before any is applied, so that giving up changes nothing.
 	list := make([]*change.Change, len(cmds))
 	var base schema.BaseID
 	for i := range cmds {
@@ -266,7 +267,10 @@ func (m *Machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 			return nil
 		}
 		d, err := decodeData(mem, &cmds[i])
-		if err != nil || i > 0 && (d.base != base || eventOf(d.change) != eventOf(list[0])) {
+		if err != nil {
+			return nil
+		}
+		if i > 0 && (d.base != base || eventOf(d.change) != eventOf(list[0])) {
 			return nil
 		}
 		base, list[i] = d.base, d.change

@@ -24,7 +24,8 @@ func (m *Machine) Prefetch(cmds iter.Seq[*command.Command]) {
 	rows := map[schema.BaseID][]uint32{}
 	until := map[schema.BaseID]int64{}
 	for cmd := range cmds {
-		if cmd.Kind != KindData && cmd.Kind != KindLive && cmd.Kind != KindPart || len(cmd.Payload) < 4 {
+		namesBase := cmd.Kind == KindData || cmd.Kind == KindLive || cmd.Kind == KindPart
+		if !namesBase || len(cmd.Payload) < 4 {
 			continue
 		}
 		base := schema.BaseID(binary.LittleEndian.Uint32(cmd.Payload))

@@ -84,6 +84,7 @@ func (cm *capacityMonitor) capacityOf(node string) capacity {
 	}
 }
 
+// measure reads the free disk space and the memory in use, and compares them with the limits.
 func (cm *capacityMonitor) measure() (r capacity) {
 	n := cm.node
 	if n.cfg.Disk != nil {
@@ -119,12 +120,17 @@ func (cm *capacityMonitor) check() {
 	r.Resting = now.Sub(r.lastShort) < recoveryTime
 	cm.last.Store(&r)
 	cm.logChanges(r, now)
-	if cm.node.marker.InCluster() && (cm.withdrawReplicas(r) || r.Short != was.Short || r.Resting != was.Resting) {
+	if !cm.node.marker.InCluster() {
+		return
+	}
+	replicasChanged := cm.withdrawReplicas(r)
+	// The other nodes decide by this node's report whether they may withdraw, so they must hear of a change at once.
+	if replicasChanged || r.Short != was.Short || r.Resting != was.Resting {
 		cm.node.health.reports.probeSoon()
 	}
 }
 
-// withdrawReplicas says whether a replica has withdrawn or come back.
+// withdrawReplicas has each replica withdraw or come back as shouldWithdraw decides, and says whether any did.
 func (cm *capacityMonitor) withdrawReplicas(r capacity) bool {
 	n := cm.node
 	var gone, back []string
@@ -156,7 +162,8 @@ func (cm *capacityMonitor) withdrawReplicas(r capacity) bool {
 // lacks a majority, and come back.
 func (cm *capacityMonitor) shouldWithdraw(id groupID, g *replica.Group, r capacity) bool {
 	// The catalog's replica stays until nothing at all is left.
-	if !r.Resting || id == metaGroup && (!r.Exhausted.any() || r.justBegan()) || cm.wouldShrink(id, r) {
+	keepsCatalog := id == metaGroup && (!r.Exhausted.any() || r.justBegan())
+	if !r.Resting || keepsCatalog || cm.wouldShrink(id, r) {
 		return false
 	}
 	others := cm.otherVoters(id, g)
@@ -208,6 +215,7 @@ type voterCount struct {
 	short        string // the node of one that is short
 }
 
+// otherVoters counts the other voters of a group by their last reports. Those that are down or have stopped count only for the majority.
 func (cm *capacityMonitor) otherVoters(id groupID, g *replica.Group) (c voterCount) {
 	members, _, _ := g.Members()
 	members = slices.DeleteFunc(members, func(m replica.Member) bool { return !m.Voter })

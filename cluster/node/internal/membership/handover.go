@@ -53,7 +53,8 @@ const handOverTime = 5 * time.Second
 
 // HandOver passes on the groups that a stopping node leads, so that no request has to wait for an election.
 func (n *Member) HandOver(ctx context.Context) {
-	if n.stopping.Swap(true) || !n.marker.InCluster() {
+	wasStopping := n.stopping.Swap(true)
+	if wasStopping || !n.marker.InCluster() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, handOverTime)
@@ -90,7 +91,11 @@ func (pl *placer) successors(id groupID, g *replica.Group, limit int) (best []st
 	lowest := limit - 1
 	for _, m := range members {
 		node := replica.NodeOf(m.ID)
-		if m.ID == g.ID() || !m.Voter || !m.CaughtUp || !pl.node.health.isUp(node) || !pl.node.stopping.Load() && !pl.staysVoter(id, node) {
+		if m.ID == g.ID() || !m.Voter || !m.CaughtUp || !pl.node.health.isUp(node) {
+			continue
+		}
+		// A node that is stopping takes any successor, even one that will have to pass the group on.
+		if !pl.node.stopping.Load() && !pl.staysVoter(id, node) {
 			continue
 		}
 		if h := pl.leaderPenalty(node); h < lowest {

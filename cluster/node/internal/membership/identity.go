@@ -212,7 +212,11 @@ func (me *identity) noteCopy(node string, second nodeCard, original string) {
 // leaveIfCopy closes the network if another node has answered that this process runs on a copy. A copy must stay silent for good, or it
 // would take over when the original restarts.
 func (me *identity) leaveIfCopy(answered error) {
-	if errors.Is(answered, ErrCopy) && !me.isCopy.Swap(true) {
+	if !errors.Is(answered, ErrCopy) {
+		return
+	}
+	known := me.isCopy.Swap(true)
+	if !known {
 		me.node.cfg.Logger.Error(ErrCopy.Error())
 		_ = me.node.network.Close() // it never fails
 	}

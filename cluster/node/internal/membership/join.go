@@ -146,7 +146,9 @@ func (e *bootstrap) awaitCluster(began time.Time, hasData bool) error {
 			address := through[i%len(through)]
 			err := e.joinAt(n.running, address)
 			// A leader of the previous release does not know Replace, and refuses until an operator has removed the member.
-			if refused, ok := errors.AsType[*diag.Error](err); err == nil || ok && refused.Code == diag.Invalid && !c.Replace {
+			refused, ok := errors.AsType[*diag.Error](err)
+			final := ok && refused.Code == diag.Invalid && !c.Replace
+			if err == nil || final {
 				return err
 			}
 			failures[address] = err.Error()
@@ -169,6 +171,7 @@ func (e *bootstrap) joinAddresses() []string {
 	return slices.DeleteFunc(slices.Clone(c.Join), func(address string) bool { return address == c.Address })
 }
 
+// whyWaiting tells the operator why the node has not joined, and what to do. failures has the last error of each address.
 func (e *bootstrap) whyWaiting(hasData bool, failures map[string]string) *diag.Error {
 	n := e.node
 	c := n.cfg.Cluster
@@ -304,6 +307,7 @@ func (e *bootstrap) found(ctx context.Context, voters int, force bool) (string, 
 	if err := cmp.Or(CheckVoters(voters), n.identity.mayLeaveCaller(force), n.host.NeedVersion(cmd.NeedsVersion())); err != nil {
 		return "", err
 	}
+	// A marker that an interrupted attempt has written keeps its cluster id.
 	t := placement.New(cmp.Or(n.marker.ClusterID(), datadir.NewUUID()), voters, n.self())
 	t.Revision = 1
 	t.Nodes[0].Zone = n.storedZone(t.Nodes[0].Zone)

@@ -84,7 +84,11 @@ func (ph *peerHealth) chooseRelays() {
 	for _, node := range nodes {
 		h := ph.reports.get(node)
 		silent := !h.up && (h.failed || h.err != "")
-		if node == n.id || !silent && before[node] == "" || ph.answersDirectly(node, before[node] != "") {
+		relayed := before[node] != ""
+		if node == n.id || !silent && !relayed {
+			continue
+		}
+		if ph.answersDirectly(node, relayed) {
 			continue
 		}
 		if h.up { // its relay works, even if that has missed a probe; a change would close all connections to it

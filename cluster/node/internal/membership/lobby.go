@@ -73,7 +73,8 @@ func (e *bootstrap) decideToFound(ctx context.Context, voters int, force bool) e
 	}
 	// The stage is set before the others are greeted. In the other order, two nodes could each see the other as waiting.
 	before := stage(e.stage.Load())
-	if before == consulting || !e.stage.CompareAndSwap(int32(before), int32(consulting)) {
+	swapped := e.stage.CompareAndSwap(int32(before), int32(consulting))
+	if before == consulting || !swapped {
 		return diag.New(diag.Conflict, diag.Span{}, "the node is being initialised already").WithHint("`muster admin status --wait` shows the outcome")
 	}
 	defer e.stage.Store(int32(before))
@@ -144,7 +145,10 @@ func (n *Member) FinishFounding() error {
 		return nil
 	}
 	_, err := n.Operate(n.running, Operation{Op: "init", Voters: voters})
-	if said, ok := errors.AsType[*diag.Error](err); err != nil && (!ok || said.Code != diag.Exists || !n.marker.InCluster()) {
+	// An earlier start may have founded the cluster, and stopped before it cleared the marker.
+	refused, ok := errors.AsType[*diag.Error](err)
+	founded := ok && refused.Code == diag.Exists && n.marker.InCluster()
+	if err != nil && !founded {
 		return fmt.Errorf("begin the cluster: %w", err)
 	}
 	return n.marker.Update(func(m *datadir.Marker) { m.Founding = 0 })

@@ -96,7 +96,10 @@ const inviteWait = 3 * time.Second
 func (n *Member) invite(ctx context.Context, address string) (err error) {
 	for began := time.Now(); ; {
 		_, err = peer.CallAddress[string, none](ctx, n.network, address, inviteCall, n.cfg.Cluster.Address)
-		if !rpc.Misrouted(err) || time.Since(began) > inviteWait || n.router.Sleep(ctx, joinRetry) != nil {
+		if !rpc.Misrouted(err) || time.Since(began) > inviteWait {
+			break
+		}
+		if n.router.Sleep(ctx, joinRetry) != nil {
 			break
 		}
 	}

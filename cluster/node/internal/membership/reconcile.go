@@ -58,8 +58,15 @@ func (n *Member) Reconcile(ctx context.Context) {
 	var failed string
 	for last := time.Now(); n.router.Sleep(ctx, fastProbeEvery) == nil; {
 		t := n.cat.Placement()
-		if t == nil || t.Cluster != n.marker.ClusterID() || n.stopping.Load() || time.Since(last) < probeEvery && !n.placer.unsettled.Swap(false) {
+		if t == nil || t.Cluster != n.marker.ClusterID() || n.stopping.Load() {
 			continue
+		}
+		// A round runs every probeEvery, and earlier if there is known work.
+		if time.Since(last) < probeEvery {
+			unsettled := n.placer.unsettled.Swap(false)
+			if !unsettled {
+				continue
+			}
 		}
 		last = time.Now()
 		if err := r.round(ctx); err != nil && ctx.Err() == nil && err.Error() != failed {

@@ -160,6 +160,7 @@ func (ph *peerHealth) isUp(node string) bool {
 	return h.up && !h.Stopping
 }
 
+// report returns this node's current report.
 func (ph *peerHealth) report() *report {
 	n := ph.node
 	r := &report{Node: n.id, Clock: n.cfg.MachineClock(), Knows: n.cfg.NewestVersion, ManualFinalize: n.cfg.ManualFinalize, Stopping: n.stopping.Load()}
@@ -236,7 +237,9 @@ func (ph *peerHealth) probePeers() {
 	n := ph.node
 	urgent := ph.reports.urgent.Swap(false)
 	for node := range n.members() {
-		if h := ph.reports.get(node); node == n.id || h.probing || !urgent && time.Since(h.probedAt) < probeEvery {
+		state := ph.reports.get(node)
+		due := urgent || time.Since(state.probedAt) >= probeEvery
+		if node == n.id || state.probing || !due {
 			continue
 		}
 		ph.reports.update(node, func(h *peerState) {
@@ -267,6 +270,7 @@ func (n *Member) ProbeNow(ctx context.Context) {
 	probes.Wait()
 }
 
+// probe exchanges reports with one node, and records whether it has answered.
 func (ph *peerHealth) probe(ctx context.Context, node string) {
 	n := ph.node
 	limited, cancel := context.WithTimeout(ctx, max(probeTimeout, n.cfg.Cluster.Silence+probeEvery))
@@ -279,8 +283,12 @@ func (ph *peerHealth) probe(ctx context.Context, node string) {
 	if ctx.Err() != nil {
 		return
 	}
-	if errors.Is(err, ErrRemoved) && !n.removed.Swap(true) {
-		n.cfg.Logger.Warn(ErrRemoved.Msg + "; stop it and delete its data folder")
+	// A node learns from the answers to its probes that it was removed, or that it runs on a copy.
+	if errors.Is(err, ErrRemoved) {
+		known := n.removed.Swap(true)
+		if !known {
+			n.cfg.Logger.Warn(ErrRemoved.Msg + "; stop it and delete its data folder")
+		}
 	}
 	n.identity.leaveIfCopy(err)
 	if err == nil {
