@@ -168,6 +168,7 @@ func TestComparisonTellsOnlyWhatTheRolesAllow(t *testing.T) {
 	reader, writer := basic("reader:password"), basic("writer:password")
 	const dryRun, withheld = "COPY contacts FROM 'a.csv' WITH (dry_run)", "were not counted"
 	d.upload(dryRun, "id,n\nc1,1\n", "Authorization", reader).holds(t, `"unchanged":1`)
+	d.upload(dryRun, "id,n\nc1,2\nc1,3\nc2,1\nc2,2\n", "Authorization", reader).holds(t, `"new":1,"updated":3,"changed_records":1`)
 	d.upload(dryRun, "id,n\nc1,1\n", "Authorization", writer).holds(t, withheld)
 	d.upload(dryRun, "id,email\nc1,a@b.example\n", "Authorization", reader).holds(t, withheld)
 	d.upload("COPY buy FROM 'a.csv'", "contact,time\nc1,2026-01-01\n", "Authorization", writer).holds(t, `"already_in":1`)

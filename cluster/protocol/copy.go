@@ -37,6 +37,9 @@ type Compared struct {
 	Unchanged int64 `json:"unchanged,omitempty"`
 	Existing  int64 `json:"existing,omitempty"` // left out by only_new
 	Missing   int64 `json:"missing,omitempty"`  // left out by only_existing
+
+	// ChangedRecords is how many stored contacts, objects or rows of a look-up the Updated rows change. Only a dry run counts them.
+	ChangedRecords int64 `json:"changed_records,omitempty"`
 }
 
 // ComparisonMedia is the type of the bodies in which COPY asks about the stored rows, and is answered.

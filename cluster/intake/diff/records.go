@@ -25,6 +25,8 @@ type records struct {
 	sent []uint64
 	// created has, in a dry run, the rows that would create their record. Only the first of each record does.
 	created *spill
+	// changed has, in a dry run, the rows that would change a stored record, so that each record is counted once.
+	changed *spill
 	onlyNew bool
 	scratch []byte
 }
@@ -84,6 +86,7 @@ func (r *records) count(part change.Part, effects []match.Effect, plan *write.Ma
 	}
 	if r.DryRun && r.created == nil {
 		r.created = newSpill(keyPartitions)
+		r.changed = newSpill(keyPartitions)
 	}
 	r.tally.Counted, r.onlyNew = true, plan.OnlyNew
 	for i, effect := range effects {
@@ -102,6 +105,11 @@ func (r *records) count(part change.Part, effects []match.Effect, plan *write.Ma
 			r.tally.Existing++
 		case effect == match.Changes:
 			r.tally.Updated++
+			if r.DryRun {
+				if err := r.changed.addByKey(&entry{contact: record}); err != nil {
+					return nil, err
+				}
+			}
 		default:
 			r.tally.Unchanged++
 		}
@@ -138,10 +146,18 @@ func (r *records) finish(ctx context.Context) (Tally, error) {
 		}
 		return nil
 	})
+	if err != nil {
+		return r.tally, err
+	}
+	err = eachGroup(ctx, r.changed, r.memory, func([]entry) error {
+		r.tally.ChangedRecords++
+		return nil
+	})
 	return r.tally, err
 }
 
 func (r *records) close() {
 	r.created.close()
+	r.changed.close()
 	r.memory.Lease.Release()
 }
