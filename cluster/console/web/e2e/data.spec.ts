@@ -73,6 +73,49 @@ test('a file is asked about, shown and loaded, and the result equals that of COP
   expect(JSON.stringify([got.columns, got.rows])).toBe(JSON.stringify([want.columns, want.rows]));
 });
 
+const shop = [
+  "UPSERT CONTACT '1' SET email = 'anna@mail.example', opt_in = TRUE, zip = '3'",
+  "UPSERT CONTACT '2' SET email = 'ben@mail.example', opt_in = TRUE",
+];
+const figure = (page: Page, label: string) => page.locator(`dt:text-is("${label}") + dd`);
+const keyChoice = (page: Page) => page.getByRole('button', { name: / That column has$/ });
+
+test('a file of addresses finds the contacts who have them, and says so first', async ({ page }) => {
+  // The last contact is the duplicate that an earlier load has left.
+  const base = await createBase('data_keys', ...shop, "UPSERT CONTACT 'ben@mail.example'");
+  await page.goto('/#/data/load?base=data_keys');
+  await pickFile(
+    page,
+    'out.csv',
+    'E-Mail,opt_in\nAnna@mail.example,false\nben@mail.example,false\nben@mail.example,false\nnew@mail.example,false\n',
+  );
+  await expect(keyChoice(page)).toContainText('the email of known contacts');
+  await expect(page.locator('dt + dd')).toHaveText(['2', '0', '1']);
+  await expect(figure(page, 'Contacts updated')).toHaveText('2');
+  await screenshots(page, 'key');
+
+  await choose(page, 'That column has', 'ids of contacts');
+  await expect(page.getByText('looks like the attribute email')).toBeVisible();
+  await expect(figure(page, 'Contacts created')).toHaveText('2');
+  await choose(page, 'Column that names the contact', 'opt_in');
+  await choose(page, 'Column that names the contact', 'E-Mail');
+  await button(page, 'Load 3 rows, leave out 1').click();
+  await expect(page.getByText('3 rows loaded')).toBeVisible();
+  expect((await base.query('SELECT count(*), count(*) FILTER (WHERE opt_in) FROM contacts')).rows).toEqual([['3', '0']]);
+});
+
+test('events are matched by the values of their key, and new numbers stay ids', async ({ page }) => {
+  await createBase('data_event_keys', ...shop, 'CREATE EVENT opened');
+  await page.goto('/#/data/load?base=data_event_keys');
+  await pickFile(page, 'opens.csv', 'contact,no,time\nanna@mail.example,3,2026-01-10\nben@mail.example,3,2026-01-11\n');
+  await choose(page, 'Each row is', 'an event: opened');
+  await expect(keyChoice(page)).toContainText('the email of known contacts');
+  await expect(figure(page, 'Contacts created')).toHaveText('0');
+  await choose(page, 'Column that names the contact', 'no');
+  await expect(figure(page, 'Contacts created')).toHaveText('1');
+  await expect(keyChoice(page)).toContainText('ids of contacts');
+});
+
 test('a load of events is cancelled and goes on, and a second one finds them stored', async ({ page }) => {
   const base = await createBase('data_events');
   const text = 'contact,when\nc1,2026-01-10T09:30:00Z\nc2,2026-01-11T09:30:00Z\n';

@@ -3,7 +3,8 @@ import { DropZone, FileTrigger, ProgressBar, Text, isFileDropItem } from 'react-
 import { asRequestError, useAccess, useClient, useRefresh, useRemote, type Schema } from '../../api';
 import { Bar, Button, Card, ErrorNote, FirstSteps, LinkButton, Notice, formatBytes, formatCount, href } from '../../ui';
 import { copyStatement, runCopy, withOption, type Manner, type Outcome, type Plan, type Progress } from './copy';
-import { PlanForm } from './PlanForm';
+import { preview as previewOf } from './key';
+import { PlanForm, useMayFindBy } from './PlanForm';
 import { Notes, Preview, Rejections } from './Preview';
 
 export function LoadFile({ schema, isFirst }: { schema: Schema; isFirst: boolean }) {
@@ -36,13 +37,14 @@ function FileChooser({ onChoose }: { onChoose: (file?: File) => void }) {
 /** A load from its start on. It runs as long as it has neither an outcome nor was cancelled. */
 interface Load {
   statement: string;
+  plan: Plan;
   manner: Manner;
   progress?: Progress;
   outcome?: Partial<Outcome>;
   cancelled?: boolean;
 }
 
-function useLoad(file: File, plan: Plan) {
+function useLoad(file: File) {
   const client = useClient();
   const refresh = useRefresh();
   const [load, setLoad] = useState<Load>();
@@ -56,8 +58,8 @@ function useLoad(file: File, plan: Plan) {
     return () => window.removeEventListener('beforeunload', warn);
   }, [running]);
 
-  const start = async (manner: Manner) => {
-    const begun = { manner, statement: copyStatement(file.name, plan, manner) };
+  const start = async (plan: Plan, manner: Manner) => {
+    const begun = { plan, manner, statement: copyStatement(file.name, plan, manner) };
     const { signal } = (abort.current = new AbortController());
     setLoad(begun);
     try {
@@ -70,7 +72,7 @@ function useLoad(file: File, plan: Plan) {
   return {
     load,
     running,
-    start: (manner: Manner) => void start(manner),
+    start: (plan: Plan, manner: Manner) => void start(plan, manner),
     cancel: () => abort.current?.abort(),
     forget: () => setLoad(undefined),
   };
@@ -78,16 +80,22 @@ function useLoad(file: File, plan: Plan) {
 
 function ChosenFile({ file, schema, onLeave }: { file: File; schema: Schema; onLeave: () => void }) {
   const [plan, setPlan] = useState<Plan>({ event: null, options: [] });
-  const { load, running, start, cancel, forget } = useLoad(file, plan);
+  const { load, running, start, cancel, forget } = useLoad(file);
   const [reading, setReading] = useState<Progress>();
   const [columns, setColumns] = useState<string[]>([]);
-  const dryRun = load ? null : copyStatement(file.name, plan, { dryRun: true, skip: true });
-  const preview = useRemote(dryRun, async (client, signal) => {
-    setReading(undefined);
-    const outcome = await runCopy(client, dryRun ?? '', file, signal, setReading);
-    if (outcome.result.file_columns) setColumns(outcome.result.file_columns);
-    return outcome;
+  const mayFindBy = useMayFindBy();
+  const preview = useRemote(load ? null : JSON.stringify(plan), (client, signal) => {
+    const run = async (statement: string) => {
+      setReading(undefined);
+      const outcome = await runCopy(client, statement, file, signal, setReading);
+      if (outcome.result.file_columns) setColumns(outcome.result.file_columns);
+      return outcome;
+    };
+    return previewOf(plan, { client, signal, run, mayFindBy, attributes: schema.attributes, fileName: file.name });
   });
+  // The form shows the key that the preview has chosen, and the load takes the plan that was previewed.
+  const previewed = preview.pending ? undefined : preview.data;
+  const shownPlan = previewed?.plan ?? plan;
 
   const leave = <Button onPress={onLeave}>Choose another file</Button>;
   if (load && running) {
@@ -101,11 +109,11 @@ function ChosenFile({ file, schema, onLeave }: { file: File; schema: Schema; onL
       </Card>
     );
   }
-  if (load) return <Ended name={file.name} load={load} onStart={start} onBack={forget} onLeave={onLeave} />;
+  if (load) return <Ended name={file.name} load={load} onStart={(manner) => start(load.plan, manner)} onBack={forget} onLeave={onLeave} />;
   return (
     <>
       <Card title={file.name} aside={formatBytes(file.size)}>
-        <PlanForm plan={plan} onChange={setPlan} columns={columns} schema={schema} />
+        <PlanForm plan={shownPlan} onChange={setPlan} columns={columns} schema={schema} />
       </Card>
       {preview.pending && (
         <Card>
@@ -113,12 +121,12 @@ function ChosenFile({ file, schema, onLeave }: { file: File; schema: Schema; onL
         </Card>
       )}
       {preview.error && <ErrorNote error={preview.error} onRetry={preview.reload} />}
-      {preview.data && !preview.pending ? (
+      {previewed ? (
         <Preview
-          outcome={preview.data}
-          statement={dryRun}
-          onLoad={start}
-          onAnswer={(option) => setPlan({ ...plan, options: withOption(plan.options, option) })}
+          previewed={previewed}
+          statement={copyStatement(file.name, shownPlan, { dryRun: true, skip: true })}
+          onLoad={(manner) => start(shownPlan, manner)}
+          onAnswer={(option) => setPlan({ ...shownPlan, options: withOption(plan.options, option) })}
         >
           {leave}
         </Preview>

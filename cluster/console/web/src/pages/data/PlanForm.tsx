@@ -1,7 +1,8 @@
 import { useState } from 'react';
 import { useAccess, type Schema } from '../../api';
 import { Button, FormDialog, Plain, Select, TextField } from '../../ui';
-import { optionMeanings, optionText, withOption, type Option, type Plan } from './copy';
+import { keyColumn, optionMeanings, optionText, withOption, type Option, type Plan } from './copy';
+import { canBeKey } from './key';
 
 interface PlanFormProps {
   plan: Plan;
@@ -14,16 +15,20 @@ interface PlanFormProps {
 // The ids of choices have a prefix, so that no name can be taken for one of the fixed choices.
 const choice = (name: string, label = name) => ({ id: `:${name}`, label });
 
+/** Returns whether the caller's roles allow finding contacts by an attribute. */
+export function useMayFindBy(): (attribute: { personal?: boolean }) => boolean {
+  const access = useAccess();
+  return ({ personal }) => access.can('read') && (!personal || access.can('personal'));
+}
+
 /** Asks what the rows of a file are, and whose. */
 export function PlanForm({ plan, onChange, columns, schema }: PlanFormProps) {
-  const access = useAccess();
   const [dialog, setDialog] = useState<'event' | 'option'>();
   const close = () => setDialog(undefined);
   const events = [...new Set([...schema.event_types.map(({ name }) => name), ...(plan.event === null ? [] : [plan.event])])];
-  const usual = (name: string) => columns.find((column) => column.toLowerCase() === name);
-  const contact = plan.contact ?? usual(plan.event === null ? 'id' : 'contact');
-  const time = plan.time ?? usual('time');
-  const findable = schema.attributes.filter(({ type, personal }) => /^(TEXT|INT)$/.test(type) && (!personal || access.can('personal')));
+  const contact = keyColumn(plan, columns);
+  const time = plan.time ?? columns.find((column) => column.toLowerCase() === 'time');
+  const findable = schema.attributes.filter(canBeKey).filter(useMayFindBy());
   const columnField = {
     className: 'data-narrow',
     options: columns.map((name) => choice(name)),
@@ -48,15 +53,15 @@ export function PlanForm({ plan, onChange, columns, schema }: PlanFormProps) {
           label="Column that names the contact"
           {...columnField}
           value={contact ? `:${contact}` : null}
-          onChange={(id) => onChange({ ...plan, contact: id.slice(1) })}
+          onChange={(id) => onChange({ ...plan, contact: id.slice(1), by: undefined })}
         />
-        {contact && findable.length > 0 && access.can('read') && (
+        {contact && findable.length > 0 && (
           <Select
             label="That column has"
             className="data-narrow"
             options={[{ id: 'id', label: 'ids of contacts' }, ...findable.map(({ name }) => choice(name, `the ${name} of known contacts`))]}
             value={plan.by ? `:${plan.by}` : 'id'}
-            onChange={(id) => onChange({ ...plan, contact, by: id === 'id' ? undefined : id.slice(1) })}
+            onChange={(id) => onChange({ ...plan, contact, by: id === 'id' ? null : id.slice(1) })}
           />
         )}
         {plan.event !== null && (

@@ -1,10 +1,11 @@
 import type { ReactNode } from 'react';
 import type { RequestError } from '../../api';
-import { Badge, Button, Card, ErrorNote, Notice, Plain, Table, formatCount, formatNumber, sentence } from '../../ui';
-import { optionText, proposedOptions, type Copied, type Manner, type Option, type Outcome } from './copy';
+import { Badge, Button, Card, ErrorNote, Figures, Notice, Plain, Table, formatCount, formatNumber, sentence } from '../../ui';
+import { optionText, proposedOptions, type Copied, type Manner, type Option } from './copy';
+import type { Previewed } from './key';
 
 interface PreviewProps {
-  outcome: Outcome;
+  previewed: Previewed;
   statement: string | null;
   onAnswer: (option: Option) => void;
   onLoad: (manner: Manner) => void;
@@ -13,7 +14,8 @@ interface PreviewProps {
 }
 
 /** What a dry run has found: a question, an error, or the columns and the rows that do not fit. */
-export function Preview({ outcome: { result, error }, statement, onAnswer, onLoad, children }: PreviewProps) {
+export function Preview({ previewed, statement, onAnswer, onLoad, children }: PreviewProps) {
+  const { result, error } = previewed;
   if (error) {
     return (
       <>
@@ -33,6 +35,7 @@ export function Preview({ outcome: { result, error }, statement, onAnswer, onLoa
         <Question key={reason} text={reason.replace(/; say .*/s, '')} options={proposedOptions([reason])} onAnswer={onAnswer} />
       ))}
       <Card title="What the file becomes" aside="nothing is written yet" statement={statement}>
+        <Contacts {...previewed} />
         <Table
           label="Columns"
           rows={columns}
@@ -83,6 +86,42 @@ export function Preview({ outcome: { result, error }, statement, onAnswer, onLoa
   );
 }
 
+/** What the load does to the contacts. */
+function Contacts({ plan, result: { compared, rejected }, created, resembles }: Previewed) {
+  const changed = compared?.changed_records ?? 0;
+  const repeating = (compared?.updated ?? 0) - changed;
+  const idle = (compared?.unchanged ?? 0) + (compared?.existing ?? 0) + (compared?.missing ?? 0);
+  const ofContacts = plan.event === null && compared !== undefined;
+  const figures = [
+    ofContacts && { label: 'Contacts updated', value: formatNumber(changed) },
+    created !== undefined && {
+      label: 'Contacts created',
+      // The ids of events are counted apart from their other columns, so also in rows that do not fit.
+      value: `${plan.event !== null && created > 0 && rejected > 0 ? 'up to ' : ''}${formatNumber(created)}`,
+    },
+    ofContacts && repeating > 0 && { label: 'Further rows of these contacts', value: formatNumber(repeating) },
+    ofContacts && idle > 0 && { label: 'Rows that change nothing', value: formatNumber(idle) },
+  ].filter((figure) => figure !== false);
+  return (
+    <>
+      {figures.length > 0 && <Figures figures={figures} />}
+      {resembles !== undefined && created !== 0 && (
+        <Notice tone="warning">
+          <div>
+            The column that names the contact looks like the attribute <Plain>{resembles}</Plain>, but is read as ids. A contact who has
+            such a value and another id is not updated: a second contact is created.
+          </div>
+        </Notice>
+      )}
+      {plan.by && (
+        <p className="muted">
+          Rows find their contact by its <Plain>{plan.by}</Plain>. One that finds nobody, or several contacts, is left out.
+        </p>
+      )}
+    </>
+  );
+}
+
 /** The server writes names as a statement has them. */
 function unquoted(name: string): string {
   return /^"((?:[^"]|"")*)"$/.exec(name)?.[1]?.replaceAll('""', '"') ?? name;
@@ -126,7 +165,7 @@ function Question({ text, options, onAnswer }: { text: string; options: Option[]
 export function Notes({ notes }: { notes: string[] }) {
   return notes.map((note, i) => (
     <p key={i} className="muted wrap">
-      {sentence(note.replace(/^new: /, 'New: '))}
+      {sentence(note.replace(/^new: /, 'New: ').replace(/^[\d,]+ new, /, 'Rows: $&'))}
     </p>
   ));
 }

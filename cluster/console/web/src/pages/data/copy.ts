@@ -9,10 +9,15 @@ export interface Plan {
   event: string | null;
   /** The column that says whose a row is. Without it the file must have id, or for events contact. */
   contact?: string;
-  /** The attribute whose values that column has, if they are not ids. */
-  by?: string;
+  /** The attribute whose values that column has, or null if they are ids. Without it the data decide. */
+  by?: string | null;
   time?: string;
   options: Option[];
+}
+
+/** The column that says whose a row is, as far as the file has one. */
+export function keyColumn(plan: Plan, columns: string[]): string | undefined {
+  return plan.contact ?? columns.find((column) => column.toLowerCase() === (plan.event === null ? 'id' : 'contact'));
 }
 
 /** An option of COPY … WITH. */
@@ -47,6 +52,8 @@ export const optionMeanings: Record<string, string> = {
 };
 
 const switches = ['header', 'only_empty', 'only_existing', 'only_new', 'replace_by_id', 'triggers'];
+/** The options that say what is done with the rows. The others say how the file is read. */
+const ofWriting = /^(only_|replace_|triggers$)/;
 const repeatable = ['null', 'json'];
 
 export function optionText({ name, value }: Option): string {
@@ -72,9 +79,12 @@ export interface Manner {
   /** Leaves out rows that do not fit, and does not stop at the first. */
   skip?: boolean;
   again?: boolean;
+  /** Reads nothing but the key column, as the ids of contacts. */
+  keyOnly?: boolean;
 }
 
-export function copyStatement(fileName: string, plan: Plan, { dryRun, skip, again }: Manner): string {
+export function copyStatement(fileName: string, plan: Plan, { dryRun, skip, again, keyOnly }: Manner): string {
+  if (keyOnly) plan = { event: null, contact: plan.contact, options: plan.options.filter(({ name }) => !ofWriting.test(name)) };
   const whose = plan.by ? `contact BY ${quoteName(plan.by)}` : plan.event === null ? 'id' : 'contact';
   const mapping = [
     ...(plan.contact ? [`${whose} = ${quoteName(plan.contact)}`] : []),
@@ -83,7 +93,7 @@ export function copyStatement(fileName: string, plan: Plan, { dryRun, skip, agai
   const options = [...plan.options.map(optionText), ...(dryRun ? ['dry_run'] : [])];
   return [
     `COPY ${quoteName(plan.event ?? 'contacts')} FROM ${quoteText(fileName)}`,
-    mapping.length > 0 && `(*, ${mapping.join(', ')})`,
+    mapping.length > 0 && `(${keyOnly ? '' : '*, '}${mapping.join(', ')})`,
     options.length > 0 && `WITH (${options.join(', ')})`,
     skip && 'ON ERROR SKIP',
     again && 'AGAIN',

@@ -1,0 +1,110 @@
+// Finds out how the rows of a file name their contacts: by their ids, or by an attribute such as the e-mail address.
+import { quoteName, quoteText, type Client, type Schema } from '../../api';
+import { countEach } from '../../builder/counting';
+import { copyStatement, keyColumn, type Outcome, type Plan } from './copy';
+
+type Attribute = Schema['attributes'][number];
+
+/** A dry run, with the plan that it was made of. */
+export interface Previewed extends Outcome {
+  plan: Plan;
+  /** The contacts that the rows name and the base lacks. Undefined if the caller may not know. */
+  created?: number;
+  /** An attribute whose values the key column seems to have, although the plan takes them for ids. */
+  resembles?: string;
+}
+
+export interface Setting {
+  client: Client;
+  signal: AbortSignal;
+  attributes: Attribute[];
+  /** Whether the caller's roles allow finding contacts by an attribute. */
+  mayFindBy: (attribute: Attribute) => boolean;
+  /** Runs a COPY with the file. */
+  run: (statement: string) => Promise<Outcome>;
+  fileName: string;
+}
+
+export const canBeKey = ({ type }: Attribute): boolean => /^(TEXT|INT)$/.test(type);
+
+const manner = { dryRun: true, skip: true };
+const addressNames = /mail|phone|mobile/i;
+const maxAttributesSearched = 20;
+/** Of an attribute that identifies contacts, few contacts share a value. */
+const maxContactsPerValue = 2;
+
+const lettersOf = (name: string) => name.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '');
+const sameName = (a: string, b: string) => lettersOf(a) === lettersOf(b);
+
+/** Makes the dry run of a plan. What the plan leaves open about the key is chosen so that the rows find most contacts. */
+export async function preview(plan: Plan, setting: Setting): Promise<Previewed> {
+  const first = await dryRun(plan, setting);
+  const columns = first.result.file_columns ?? [];
+  if (keyColumn(plan, columns) !== undefined) return withBestKey(first, setting);
+
+  // The file has no ids. A column of addresses is taken without asking only if it finds contacts, since it then creates none.
+  const addresses = setting.attributes.filter(({ name }) => addressNames.test(name));
+  const contact = columns.find((column) => addresses.some(({ name }) => sameName(name, column)));
+  if (contact === undefined) return first;
+  const guessed = await withBestKey(await dryRun({ ...plan, contact }, setting), setting);
+  return guessed.plan.by && foundRows(guessed) > 0 ? guessed : first;
+}
+
+async function dryRun(plan: Plan, { run, fileName }: Setting): Promise<Previewed> {
+  return { ...(await run(copyStatement(fileName, plan, manner))), plan };
+}
+
+/** Of a dry run by an attribute, the rows that have found their contact. */
+function foundRows({ result: { stored, compared } }: Outcome): number {
+  return stored + (compared?.already_in ?? 0) + (compared?.differing ?? 0);
+}
+
+async function withBestKey(asPlanned: Previewed, setting: Setting): Promise<Previewed> {
+  const { plan, result, error } = asPlanned;
+  const contact = keyColumn(plan, result.file_columns ?? []);
+  if (error || contact === undefined) return asPlanned;
+  if (plan.by) return { ...asPlanned, created: 0 };
+
+  // The dry run of events does not say whom they name. That of the key column alone does, and its unchanged rows are the known ids.
+  const readIds = async () =>
+    (await setting.run(copyStatement(setting.fileName, { ...plan, contact }, { ...manner, keyOnly: true }))).result;
+  const idsOfEvents = plan.event === null ? undefined : await readIds();
+  const { compared, columns } = idsOfEvents ?? result;
+  const asIds = { ...asPlanned, created: compared?.new };
+  if (compared && compared.new + (compared.missing ?? 0) === 0) return asIds;
+
+  const attribute = await likelyAttribute(contact, columns?.[0]?.values ?? [], setting);
+  if (!attribute) return asIds;
+  const doubted = { ...asIds, resembles: attribute.name };
+  if (plan.by === null || !setting.mayFindBy(attribute)) return doubted;
+  const byAttribute = await dryRun({ ...plan, contact, by: attribute.name }, setting);
+  const knownIds = (idsOfEvents ?? (await readIds())).compared?.unchanged ?? 0;
+  return knownIds === 0 || foundRows(byAttribute) > knownIds ? { ...byAttribute, created: 0 } : doubted;
+}
+
+/** The attribute that has the first values of a column, or else one that has its name or its kind of values. */
+async function likelyAttribute(column: string, sample: string[], setting: Setting): Promise<Attribute | undefined> {
+  const { client, signal, attributes, mayFindBy } = setting;
+  const hasAddresses = sample.some((value) => /^\S+@\S+$/.test(value));
+  const isAlike = ({ name, type }: Attribute) => sameName(name, column) || (hasAddresses && type === 'TEXT' && /mail/i.test(name));
+  const alike = attributes.filter(canBeKey).filter(isAlike);
+  // Numbers are not searched: a new customer number is easily somebody's postcode.
+  const texts = sample.filter((value) => /[^\d\s.,-]/.test(value)).map((value) => quoteText(value.toLowerCase()));
+  const rank = (attribute: Attribute) => (isAlike(attribute) ? 0 : attribute.personal || addressNames.test(attribute.name) ? 1 : 2);
+  const searched = (texts.length > 0 ? attributes.filter((attribute) => attribute.type === 'TEXT' && mayFindBy(attribute)) : [])
+    .toSorted((a, b) => rank(a) - rank(b))
+    .slice(0, maxAttributesSearched);
+  const readable = alike.filter(mayFindBy);
+
+  // An attribute that only repeats the ids finds nobody else than they do, and could create nobody.
+  const differsFromId = ({ name }: Attribute) => `lower(CAST(${quoteName(name)} AS TEXT)) <> lower(id)`;
+  const hasSample = (attribute: Attribute) =>
+    `lower(${quoteName(attribute.name)}) IN (${texts.join(', ')}) AND ${differsFromId(attribute)}`;
+  const counts = await countEach(client, [...searched.map(hasSample), ...readable.map(differsFromId)], signal);
+  const byValues = searched
+    .map((attribute, i) => ({ attribute, hits: counts[i] ?? 0 }))
+    .filter(({ hits }) => hits > 0 && hits <= texts.length * maxContactsPerValue)
+    .toSorted((a, b) => b.hits - a.hits);
+  const byName = readable.find((_, i) => counts[searched.length + i] !== 0);
+  return byValues[0]?.attribute ?? byName ?? alike.find((attribute) => !mayFindBy(attribute));
+}
