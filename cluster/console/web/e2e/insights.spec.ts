@@ -129,6 +129,7 @@ test('experiment', async ({ page }) => {
   const names = ['Control: control', `Variant: ${hostileShown}`];
   await expect.poll(shown).toEqual(arms.map(([, ...numbers], i) => [names[i], ...numbers.map(Number)]));
   await expect(page.getByText(/The variant is ahead by .*\(p < 0\.001\)/)).toBeVisible();
+  await expect(page.getByText('There is no winner yet')).toBeVisible();
   await expectAccessible(page);
 
   await choose(page, 'Goal', 'visit');

@@ -1,0 +1,65 @@
+// What the numbers of an experiment allow one to say.
+import { formatNumber } from '../../ui/format';
+import type { Tone } from '../../ui';
+
+// Below these the normal distribution, on which the p-value rests, fits badly.
+const minContacts = 100;
+const minConverted = 10;
+const significance = 0.05;
+/** Groups that were drawn at random fail a check of their likeness this often, and then lose their verdict. */
+const significanceOfChecks = 0.01;
+/** Mails of one campaign go out within hours of each other. */
+const maxSecondsApart = 86_400;
+
+export interface Arm {
+  name: string;
+  contacts: string;
+  converted: string;
+  mean: number | null;
+  margin: number | null;
+  /** The mean instant at which its contacts started, in seconds since 1970. */
+  start: number | null;
+}
+
+export interface Evidence {
+  control: Arm;
+  variant: Arm;
+  /** Only what came after each contact's start is counted. */
+  hasStarts: boolean;
+  /** The p-values of the differences in the goal, in the goal before the start, and in the start. Null where nothing varies. */
+  p: number | null;
+  pBefore: number | null;
+  pStart: number | null;
+}
+
+/** Says why a difference between the groups need not be an effect, if the data show a reason. */
+function otherCause({ control, variant, hasStarts, pBefore, pStart }: Evidence): string | undefined {
+  if (pBefore !== null && pBefore < significanceOfChecks) return 'they differed already before they started';
+  const secondsApart = Math.abs((variant.start ?? 0) - (control.start ?? 0));
+  if (hasStarts && secondsApart > maxSecondsApart && (pStart ?? 0) < significanceOfChecks) return 'they started on different days';
+  return undefined;
+}
+
+export function verdict(evidence: Evidence): [Tone, string] {
+  const { control, variant, p, hasStarts } = evidence;
+  const isSmall = ({ contacts, converted }: Arm) => Number(contacts) < minContacts || Number(converted) < minConverted;
+  if (p === null || control.mean === null || variant.mean === null || isSmall(control) || isSmall(variant)) {
+    return ['neutral', `It is too early to tell. Each group needs ${minContacts} contacts, and ${minConverted} who reach the goal.`];
+  }
+  const chance = p < 0.001 ? 'p < 0.001' : `p = ${p.toFixed(3)}`;
+  if (p >= significance) return ['neutral', `There is no clear difference: chance alone often parts two groups this far (${chance}).`];
+  const cause = otherCause(evidence);
+  if (cause) return ['neutral', `There is no winner. The groups differ (${chance}), but ${cause}, so this need not be an effect.`];
+
+  const isBetter = variant.mean > control.mean;
+  const by = control.mean > 0 ? ` by ${formatNumber(Math.abs((variant.mean / control.mean - 1) * 100).toFixed(1))} %` : '';
+  const standing = `The variant is ${isBetter ? 'ahead' : 'behind'}${by}`;
+  if (!hasStarts) {
+    const advice = 'Say under “Count after” when the experiment began.';
+    return [
+      'neutral',
+      `There is no winner yet, since this also counts what came before the groups were formed. ${advice} ${standing} over the whole period (${chance}).`,
+    ];
+  }
+  return [isBetter ? 'good' : 'warning', `${standing}, and that is unlikely to be chance (${chance}).`];
+}
