@@ -137,6 +137,33 @@ test('text and rows follow each other, and what is unfinished or wrong is not sa
   await expect(button(page, 'Save')).toBeDisabled();
 });
 
+test('what is unfinished outlasts a reload and typing, and goes only when the user says so', async ({ page }) => {
+  await page.goto(builderLink('demo', 'saved/vip'));
+  const value = page.getByRole('textbox', { name: 'Value' }).first();
+  await value.fill('1,000');
+  await expect(page).toHaveURL(/1%2C000/);
+  const link = page.url();
+  await page.reload();
+  await expect(value).toHaveValue('1,000');
+  await expect(editor(page)).toHaveText('orders >= 4');
+  await editor(page).press('End');
+  await page.keyboard.type('0');
+  await expect(editor(page)).toHaveText('orders >= 4');
+  await expect(page.getByText('Counted without 1 unfinished condition')).toBeVisible();
+  await expect(button(page, 'Save')).toBeDisabled();
+
+  await button(page, 'Remove what is unfinished').click();
+  await expect(value).toHaveValue('4');
+  await retype(editor(page), 'orders >= 4 AND ltv >');
+  await expect(page).toHaveURL(/ltv\+%3E$/);
+  await page.reload();
+  await expect(editor(page)).toHaveText('orders >= 4 AND ltv >');
+  await expect(button(page, 'Save')).toBeDisabled();
+
+  await page.goto(link.slice(0, -20));
+  await expect(page.getByText('This link is damaged')).toBeVisible();
+});
+
 test('an edit cancels the count before it, and nothing else is asked until the count has come', async ({ page }) => {
   await page.goto(builderLink('demo', 'new', 'orders >= 1 AND email_opt_in'));
   await expect(page.getByRole('region', { name: 'Count' })).toContainText('exact');

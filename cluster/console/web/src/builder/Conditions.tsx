@@ -4,6 +4,7 @@ import { Bar, Button, Card, Loaded, Loading, Notice, formatNumber, sentence } fr
 import { Editor } from '../ui/editor';
 import { countEach, countEachStatement, useLater, type Count, type Counted } from './counting';
 import type * as draft from './model/draft';
+import { read } from './model/read';
 import type { Scope } from './model/vocabulary';
 import { write } from './model/write';
 import { FormContext, UnfinishedContext } from './rows/context';
@@ -103,17 +104,33 @@ function StepCount({ count, total, busy }: { count: Count | undefined; total: Co
 }
 
 /** The condition as text. The editor is the largest part of the console, so it is loaded only once there is a text or a wish for one. */
-export function ConditionText({ condition: { text, type, reading } }: Pick<Props, 'condition'>) {
+export function ConditionText({ condition: { text, type, reading, unfinished, tree, edit } }: Pick<Props, 'condition'>) {
   const [shownFor, setShownFor] = useState<'text' | 'typing'>();
   if (text !== '' && !shownFor) setShownFor('text');
   return (
     <Card title="As text" aside="edit either side">
       {shownFor ? (
-        <Editor kind="condition" label="Condition as text" lines={2} autoFocus={shownFor === 'typing'} value={text} onChange={type} />
+        <Editor
+          kind="condition"
+          label="Condition as text"
+          lines={2}
+          autoFocus={shownFor === 'typing'}
+          readOnly={unfinished.size > 0}
+          value={text}
+          onChange={type}
+        />
       ) : (
         <Button className="text-invitation" onPress={() => setShownFor('typing')}>
           Or type a condition
         </Button>
+      )}
+      {shownFor && unfinished.size > 0 && (
+        <div className="row">
+          <span className="muted small">The text lacks what is unfinished, and can be edited once that is finished or removed.</span>
+          <Button variant="link" onPress={() => edit(read(tree))}>
+            Remove what is unfinished
+          </Button>
+        </div>
       )}
       <p className="muted small english">{reading?.sentence && sentence(`contacts for whom ${reading.sentence}`)}</p>
     </Card>

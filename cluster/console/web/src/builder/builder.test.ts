@@ -5,6 +5,7 @@ import * as blank from './model/blank';
 import type * as draft from './model/draft';
 import { narrowed, withSubject } from './model/operators';
 import { read } from './model/read';
+import { deserialize, serialize } from './model/serial';
 import { inLines, plainTree, type Expression } from './model/tree';
 import { write } from './model/write';
 
@@ -45,6 +46,18 @@ test('numbers keep their digits', () => {
 test.each(['', '1,000', '1.', '-', '1e3', '5 OR TRUE'])('a row whose number is "%s" is left out and named', (text) => {
   const row = older(text);
   expect(write(blank.group('or', [blank.test(blank.field(['vip']), 'true'), row]))).toEqual({ tree: vip, unfinished: new Set([row.id]) });
+});
+
+test('every kind of row comes back from a link with its holes, and nothing else does', () => {
+  const aggregate = blank.test(blank.aggregate(), '>=');
+  const kinds = [blank.behaviour, blank.sequence, blank.response, blank.possession, blank.membership, blank.rank, blank.split, blank.group];
+  const group = blank.group('or', [older('1,000'), aggregate, ...kinds.map((make) => make()), ...read(false).rows]);
+  const text = serialize(group);
+  const again = deserialize(text) ?? blank.group();
+  expect(JSON.parse(serialize(again))).toEqual(JSON.parse(text));
+  expect(write(again).unfinished.size).toBe(10);
+  const withPart = text.replace('"path":["age"]', '"path":["age"],"part":"1) OR (2"');
+  for (const other of ['null', text.slice(0, -1), text.replace('"1,000"', '7'), withPart]) expect(deserialize(other)).toBeUndefined();
 });
 
 test('an empty group and a hole in a filter are unfinished', () => {

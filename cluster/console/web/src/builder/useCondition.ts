@@ -13,6 +13,7 @@ export interface Condition extends Written {
   edit: (draft: Group) => void;
   /** What the editor of the text shows. */
   text: string;
+  /** The text replaces all rows, so it must not be called while some are unfinished. */
   type: (text: string) => void;
   undo: (() => void) | undefined;
   /** False until the first text has been read. */
@@ -40,9 +41,12 @@ type Change = { edited: Group } | { typed: string } | { read: string; reading: R
 
 const undosAtMost = 100;
 
+/** An unfinished row that comes or goes is a step of its own, so that no Undo takes it away beside another edit. */
+const differ = (a: Written, b: Written) => !sameTree(a.tree, b.tree) || a.unfinished.size !== b.unfinished.size;
+
 function changed(state: State, change: Change): State {
   const replaced = (draft: Group) => {
-    const worthKeeping = state.opened && !sameTree(write(state.draft).tree, write(draft).tree);
+    const worthKeeping = state.opened && differ(write(state.draft), write(draft));
     return { ...state, draft, earlier: worthKeeping ? [...state.earlier, state.draft].slice(-undosAtMost) : state.earlier };
   };
   if (change === 'undo') {
@@ -63,14 +67,13 @@ function changed(state: State, change: Change): State {
   return { ...replaced(read(tree)), opened: true, ...(givenAsTree ? { typed: undefined } : { source: change.read }) };
 }
 
-export function useCondition(initialText: string): Condition {
-  const [state, change] = useReducer(changed, initialText, (text) => ({
-    draft: blank.group(),
-    earlier: [],
-    typed: text || undefined,
-    source: undefined,
-    opened: !text,
-  }));
+function firstState(initial: string | Group): State {
+  if (typeof initial !== 'string') return { draft: initial, earlier: [], typed: undefined, source: undefined, opened: true };
+  return { draft: blank.group(), earlier: [], typed: initial || undefined, source: undefined, opened: !initial };
+}
+
+export function useCondition(initial: string | Group): Condition {
+  const [state, change] = useReducer(changed, initial, firstState);
   const { draft, typed, opened } = state;
   const written = useMemo(() => write(draft), [draft]);
   const checked = useRemote(JSON.stringify(typed ?? [written.tree]), async (client, signal) => {

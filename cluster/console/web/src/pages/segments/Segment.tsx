@@ -29,7 +29,7 @@ const liveEveryMs = 2000;
 export function Segment({ saved, unsaved }: { saved?: Saved; unsaved: Unsaved | undefined }) {
   const access = useAccess();
   const savedText = saved?.kind === 'static' ? inSegment(saved.name) : (saved?.condition ?? '');
-  const condition = useCondition(unsaved?.text ?? inLines(savedText));
+  const condition = useCondition(unsaved?.condition ?? inLines(savedText));
   // `saved` is renewed while the page is open, but the rows are not.
   const [startedFrom] = useState(unsaved ? unsaved.startedFrom : saved?.version);
   const changed = useChanged(condition, savedText, unsaved !== undefined);
@@ -108,8 +108,9 @@ export function Segment({ saved, unsaved }: { saved?: Saved; unsaved: Unsaved | 
 
 function useChanged({ tree, unfinished, opened, behind }: Condition, savedText: string, atFirst: boolean): boolean {
   const saved = useRemote(savedText, (client, signal) => checkText(client, savedText, signal));
+  if (unfinished.size > 0) return true;
   if (!opened || !saved.data) return atFirst;
-  return behind || unfinished.size > 0 || !sameTree(tree, saved.data.tree);
+  return behind || !sameTree(tree, saved.data.tree);
 }
 
 function StaticNotice({ saved }: { saved: Saved }) {

@@ -14,6 +14,13 @@ export default function Segments() {
   const visit = useVisit();
   const [part, name] = path;
   const unsaved = unsavedIn(params);
+  if (unsaved === 'damaged') {
+    return (
+      <Page title={name ?? 'New segment'} parent={{ label: 'Segments', href: href(['segments']) }}>
+        <Empty title="This link is damaged">Its conditions cannot be read. It may have been cut off when it was copied.</Empty>
+      </Page>
+    );
+  }
   if (part === 'new') return <Segment key={visit} unsaved={unsaved} />;
   return part === 'saved' && name ? <Opened key={`${visit} ${name}`} name={name} unsaved={unsaved} /> : <List />;
 }

@@ -1,7 +1,7 @@
 import { acceptCompletion, autocompletion, closeCompletion } from '@codemirror/autocomplete';
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
 import { linter, type Diagnostic } from '@codemirror/lint';
-import { Annotation, EditorState, type Extension } from '@codemirror/state';
+import { Annotation, Compartment, EditorState, type Extension } from '@codemirror/state';
 import { EditorView, highlightSpecialChars, keymap, placeholder } from '@codemirror/view';
 import { useLayoutEffect, useRef, useState } from 'react';
 import { useClient } from '../../api';
@@ -20,6 +20,7 @@ export interface EditorProps {
   placeholder?: string;
   /** Takes the focus when it appears. */
   autoFocus?: boolean;
+  readOnly?: boolean;
   /** The least height; 3 unless given. */
   lines?: number;
   /** Errors and warnings are only underlined, because the page shows their messages itself. */
@@ -28,10 +29,12 @@ export interface EditorProps {
 
 const checkAfterMs = 350;
 const fromProps = Annotation.define<true>();
+const lock = new Compartment();
 
 // Where Chromium itself types over a selection, it keeps the old colour in a style attribute, which the Content-Security-Policy refuses.
 const typeOverSelection = EditorView.domEventHandlers({
   beforeinput({ inputType, data }, editor) {
+    if (editor.state.readOnly) return true;
     // The editor's own selection may not have followed the browser's yet. Only in Chromium does a shadow root have getSelection.
     const selected = (editor.root as Partial<Document>).getSelection?.();
     const range = selected?.rangeCount === 1 ? selected.getRangeAt(0) : undefined;
@@ -60,7 +63,7 @@ const plainEditing: Extension = [
 const pageNonce = () => document.querySelector<HTMLMetaElement>('meta[property="csp-nonce"]')?.nonce ?? '';
 
 export default function CodeEditor(props: EditorProps) {
-  const { kind, label, value, placeholder: hint = '', lines = 3 } = props;
+  const { kind, label, value, placeholder: hint = '', lines = 3, readOnly = false } = props;
   const client = useClient();
   const parent = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView>(null);
@@ -87,6 +90,7 @@ export default function CodeEditor(props: EditorProps) {
     const extensions = [
       keymap.of([{ key: 'Mod-Enter', run }]),
       plainEditing,
+      lock.of(EditorState.readOnly.of(newest.current.readOnly ?? false)),
       placeholder(hint),
       autocompletion({ override: [(context) => complete(client, context, kind)], icons: false }),
       linter(check, { delay: checkAfterMs }),
@@ -108,6 +112,10 @@ export default function CodeEditor(props: EditorProps) {
     if (!editor || editor.state.doc.toString() === value) return;
     editor.dispatch({ changes: { from: 0, to: editor.state.doc.length, insert: value }, annotations: fromProps.of(true) });
   }, [value]);
+
+  useLayoutEffect(() => {
+    view.current?.dispatch({ effects: lock.reconfigure(EditorState.readOnly.of(readOnly)) });
+  }, [readOnly]);
 
   const messages = checked?.text === value && !props.hideMessages ? checked.diagnostics : [];
   return (
