@@ -132,6 +132,17 @@ func (l *lookupRows) ValueByHash(hash uint64, column int) schema.Value {
 	return schema.Value{}
 }
 
+// Gaps returns the first column, and the keys of the rows in which it is null.
+func (l *lookupRows) Gaps() (column int, keys []string) {
+	for key, row := range l.rows {
+		if row[0].Null() {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return 0, keys
+}
+
 type listRows struct {
 	version uint64
 	zone    string

@@ -97,6 +97,15 @@ func (c *compiler) lookedUp(t *schema.Table, column string, at diag.Span, sc sco
 			return mapped(key, typeOf(col.Type), func(_ *env, v val) val { return fromStored(rowOf(rows, key.t, v)[i]) }), nil
 		}
 	}
+	if column == t.Key {
+		rows := c.db.lookups[t.ID]
+		return mapped(key, key.t, func(_ *env, v val) val {
+			if rowOf(rows, key.t, v) == nil {
+				return fromStored(schema.Value{})
+			}
+			return v
+		}), nil
+	}
 	return node{}, diag.New(diag.Name, at, "look-up %q has no column %q", t.Name, column)
 }
 

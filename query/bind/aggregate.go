@@ -224,6 +224,8 @@ func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn, sel *ast.Selector)
 		return out, b.rank(x, sel, types, out)
 	case fn == plan.AggShare && sel.Per != nil:
 		return shareOfPer(out), b.again(x.At, 1, out)
+	case fn == plan.AggShare && out.Sel.Filter == nil: // of [TRUE]; a share always has its condition
+		out.Sel.Filter = plan.IntConst(schema.KindBool, 1)
 	}
 	return out, nil
 }

@@ -81,7 +81,8 @@ func (b *binder) selected(s *ast.Selector, events []*schema.EventType, steps []n
 	sc := b.ofOthers(events)
 	sc.Steps = steps
 	err := b.within(sc, func() (err error) {
-		if s.Filter != nil {
+		// The rewriting of subselects writes [TRUE] to mark a contact's events, and that must cost nothing.
+		if l, ok := s.Filter.(*ast.Literal); s.Filter != nil && (!ok || l.Kind != ast.LitBool || l.Text != "TRUE") {
 			out.Filter, err = b.condition(s.Filter)
 		}
 		return err

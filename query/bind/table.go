@@ -49,22 +49,9 @@ func (b *binder) identify(q *plan.Query) {
 	}
 }
 
-// starOfEvents is contact, time, event_id if the type has ids, and every property; of objects, which have no time,
-// contact and every property, the id first.
 func (b *binder) starOfEvents(q *plan.Query) {
 	ev := b.scope.Events[0]
-	props := []schema.PropID{schema.PropContact}
-	if !ev.Object {
-		props = append(props, schema.PropTime)
-	}
-	if ev.HasID && !ev.Object {
-		props = append(props, schema.PropEventID)
-	}
-	for _, p := range ev.Props {
-		props = append(props, p.ID)
-	}
-	for _, id := range props {
-		p, _ := ev.PropByID(id)
+	for _, p := range names.StarOf(ev) {
 		q.Items = append(q.Items, plan.Item{Name: p.Name, X: propExpr(ev, p)})
 	}
 }

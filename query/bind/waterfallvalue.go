@@ -22,6 +22,9 @@ func (b *binder) nameOrWaterfall(x *ast.Name) (plan.Expr, error) {
 	if d, ok := errors.AsType[*diag.Error](err); !ok || d.Code != diag.Name {
 		return e, err
 	}
+	if key, err := b.lookupKey(x); key != nil || err != nil {
+		return key, err
+	}
 	n := x.Parts[len(x.Parts)-1]
 	ofContact := b.scope.Kind == names.OfContact && len(x.Parts) == 1
 	ofEvent := b.scope.Kind == names.OfEvent && len(x.Parts) == 2 && x.Parts[0].Name == names.Contact

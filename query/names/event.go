@@ -34,6 +34,24 @@ func FindProp(ev *schema.EventType, name string) (schema.Property, bool) {
 	return ev.Prop(name)
 }
 
+// StarOf returns the columns that * lists: contact, time, event_id if the type has ids, and every property. Objects have no time, and
+// their id is their first property.
+func StarOf(ev *schema.EventType) []schema.Property {
+	pseudo := []schema.PropID{schema.PropContact}
+	if !ev.Object {
+		pseudo = append(pseudo, schema.PropTime)
+	}
+	if ev.HasID && !ev.Object {
+		pseudo = append(pseudo, schema.PropEventID)
+	}
+	columns := make([]schema.Property, 0, len(pseudo)+len(ev.Props))
+	for _, id := range pseudo {
+		p, _ := ev.PropByID(id)
+		columns = append(columns, p)
+	}
+	return append(columns, ev.Props...)
+}
+
 // Props returns the names of the properties of events, those that every event has last.
 func Props(events []*schema.EventType) []string {
 	seen := map[string]bool{}

@@ -17,6 +17,10 @@ type Table struct {
 
 	mu    sync.Mutex
 	reads map[schema.Type][]schema.Value // of a list: its texts as values
+
+	gapsFound sync.Once // see Gaps
+	fullest   int
+	gaps      []string
 }
 
 // New returns an empty table with columns of some types. Its version is where it was made in the log, as that of
@@ -58,6 +62,39 @@ func (t *Table) cell(r row, ok bool, column int) schema.Value {
 func (t *Table) Has(key string) bool {
 	_, ok := t.rows.get(key)
 	return ok
+}
+
+// Gaps returns the column that is null in the fewest rows, and the keys of those rows, which are not to be changed. Without columns it
+// returns -1 and all keys. The rows are read once for each state of the table.
+func (t *Table) Gaps() (column int, keys []string) {
+	t.gapsFound.Do(func() {
+		t.fullest = t.fullestColumn()
+		t.rows.each(func(r row) bool {
+			if t.cell(r, true, t.fullest).Null() {
+				t.gaps = append(t.gaps, r.key())
+			}
+			return true
+		})
+	})
+	return t.fullest, t.gaps
+}
+
+func (t *Table) fullestColumn() int {
+	fullest, fewest := -1, t.Len()+1
+	for column := 0; column < len(t.types) && fewest > 0; column++ {
+		nulls := 0
+		t.rows.each(func(r row) bool {
+			if t.cell(r, true, column).Null() {
+				nulls++
+			}
+			return nulls < fewest
+		})
+		if nulls < fewest {
+			fullest = column
+			fewest = nulls
+		}
+	}
+	return fullest
 }
 
 // Keys returns at most a number of keys, those with the least hashes.

@@ -34,6 +34,13 @@ func (f *flattener) withoutAliases(s *ast.Select) (_ *ast.Select, err error) {
 			aliases[i.Alias.Name] = out.Items[n].X
 		}
 	}
+	// WHERE is asked of rows, which have all columns of the table.
+	out.Where = outsideTotals(s.Where, func(n *ast.Name) ast.Expr {
+		if f.isColumn(s.From, ast.Dotted(n.Parts)) {
+			return nil
+		}
+		return resolved(n)
+	})
 	for _, i := range s.Items { // from here on, the name of a window function means that
 		if i.Alias != nil && hasWindows(&ast.Select{Items: []ast.Item{i}}) {
 			delete(usable, i.Alias.Name)

@@ -19,7 +19,7 @@ func (f *flattener) overContacts(s *ast.Select) *ast.Select {
 		return nil
 	}
 	out := &ast.Select{From: ast.Ident{Name: contactsTable, At: s.From.At}}
-	out.Where = both(&ast.Did{Sel: t.selector(nil), At: s.From.At}, t.value(s.Having))
+	out.Where = both(t.hasAny(t.selector(nil), false, s.From.At), t.value(s.Having))
 	t.among = out.Where
 	t.having = s.Having
 	for _, i := range s.Items {

@@ -30,7 +30,7 @@ func rowsOf(s source) *outerRows {
 
 // unreachedRow refuses a name of a row around a subselect, if the one statement would take it for something else. Only the nearest
 // row can be named, if it is one of a table, and not by the name of the table that the subselect reads in the end.
-func (f *flattener) unreachedRow(written []ast.Expr, own string, table ast.Ident) (err error) {
+func (f *flattener) unreachedRow(written []ast.Expr, own []string, table ast.Ident) (err error) {
 	if len(f.around) == 0 {
 		return nil
 	}
@@ -41,7 +41,9 @@ func (f *flattener) unreachedRow(written []ast.Expr, own string, table ast.Ident
 			reached[name] = false
 		}
 	}
-	reached[own] = true
+	for _, name := range own {
+		reached[name] = true
+	}
 	for _, x := range written {
 		ast.WalkOwn(x, func(x ast.Expr) bool {
 			if n, ok := x.(*ast.Name); ok && len(n.Parts) > 1 && err == nil {
@@ -81,13 +83,21 @@ func (r *outerRows) isNamedBy(x ast.Expr) (named bool) {
 }
 
 // did returns the condition that the row's contact has an event of a table that fits a filter, which may name the row.
-func (r *outerRows) did(table ast.Ident, filter ast.Expr, not bool, at ast.Span) ast.Expr {
+func (f *flattener) did(r *outerRows, table ast.Ident, filter ast.Expr, not bool, at ast.Span) ast.Expr {
 	filter = r.inBrackets(filter, table)
-	did := &ast.Did{Not: not, Sel: &ast.Selector{Events: []ast.Ident{table}, Filter: filter, At: table.At}, At: at}
+	did := f.hasAny(&ast.Selector{Events: []ast.Ident{table}, Filter: filter, At: table.At}, not, at)
 	if r.contacts || r.isNamedBy(filter) {
 		return bracketed(did)
 	}
 	return r.ofContact(did, at)
+}
+
+// hasAny returns the condition that a contact has one of the events or objects of a selector, or with not that it has none.
+func (f *flattener) hasAny(sel *ast.Selector, not bool, at ast.Span) ast.Expr {
+	if ev, ok := f.sch.Event(sel.Events[0].Name); ok && ev.Object {
+		return &ast.HasObject{No: not, Sel: sel, At: at}
+	}
+	return &ast.Did{Not: not, Sel: sel, At: at}
 }
 
 // inBrackets returns a condition on the events of a table in the words of square brackets.
@@ -142,6 +152,9 @@ func (f *flattener) subquery(x ast.Expr) (ast.Expr, error) {
 	case *ast.Exists:
 		return f.exists(s, x.At)
 	}
+	if len(s.Group) > 0 {
+		return f.valueOfGroup(s)
+	}
 	return f.valueOfSubquery(s, x.Span()), nil
 }
 
@@ -176,7 +189,7 @@ func (f *flattener) isListed(rows *outerRows, s *ast.Select, not bool, at ast.Sp
 	case ofEvents && (column != contactColumn || asksEvents(s.Where)), !ofEvents && (column != idColumn || s.Having != nil):
 		return nil, nil
 	case ofEvents && s.Having == nil: // every group of an event has its contact
-		return rows.did(s.From, s.Where, not, at), nil
+		return f.did(rows, s.From, s.Where, not, at), nil
 	case ofEvents:
 		s = f.overContacts(s)
 	}
@@ -235,7 +248,7 @@ func (f *flattener) exists(s *ast.Select, at ast.Span) (ast.Expr, error) {
 	case s.From.Name == contactsTable:
 		return f.rows.holdsOfContact(filter, s.From, false, at), nil
 	case !asksEvents(filter):
-		return f.rows.did(s.From, filter, false, at), nil
+		return f.did(f.rows, s.From, filter, false, at), nil
 	}
 	return nil, nil
 }
@@ -249,6 +262,21 @@ func (f *flattener) groupExists(s *ast.Select, at ast.Span) (ast.Expr, error) {
 	}
 	all.Items = []ast.Item{{X: nameAt(contactColumn, at), At: at}}
 	return f.isListed(f.rows, all, false, at)
+}
+
+// valueOfGroup rewrites a subquery for a value of the group of the row, which is a contact. Without such a group it is null.
+func (f *flattener) valueOfGroup(s *ast.Select) (ast.Expr, error) {
+	all, err := f.unlinkedGroups(s)
+	if all == nil || !f.rows.contacts || len(s.Items) != 1 || f.rows.isNamedBy(all.Where) || f.rows.isNamedBy(s.Items[0].X) || f.rows.isNamedBy(all.Having) {
+		return nil, err
+	}
+	// Without brackets sum(buy.amount) would pass for an aggregate over the rows of the statement.
+	all.Where = cmp.Or[ast.Expr](all.Where, truth(true, s.From.At))
+	each := f.overContacts(all)
+	if each == nil {
+		return nil, nil
+	}
+	return &ast.Case{Whens: []ast.When{{Cond: each.Where, Then: each.Items[0].X}}, At: s.Items[0].At}, nil
 }
 
 // unlinkedGroups returns a SELECT of groups of events without the equation in WHERE or HAVING that chooses the row's contact; nil if it
@@ -283,7 +311,7 @@ func termsOf(x ast.Expr, terms []ast.Expr) []ast.Expr {
 
 // valueOfSubquery rewrites a subselect that stands for one value.
 func (f *flattener) valueOfSubquery(s *ast.Select, at ast.Span) ast.Expr {
-	if len(s.Items) != 1 || s.Items[0].Star || len(s.Group) > 0 || s.Having != nil || hasWindows(s) {
+	if len(s.Items) != 1 || s.Items[0].Star || s.Having != nil || hasWindows(s) {
 		return nil
 	}
 	if filter, ok := f.rows.linked(s, s.Where); ok {

@@ -51,7 +51,7 @@ func (f *flattener) flatSelect(s *ast.Select) (*ast.Select, error) {
 	written := q.Clauses()
 	q, err = f.into(q, from)
 	if err == nil {
-		err = f.unreachedRow(written, rowsOf(from).name, q.From)
+		err = f.unreachedRow(written, []string{rowsOf(from).name}, q.From)
 	}
 	if err != nil {
 		return nil, err

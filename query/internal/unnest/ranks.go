@@ -184,7 +184,7 @@ func (t *byContact) oneEventEach(s *ast.Select, end string) *ast.Select {
 	if end == "" || makesGroups(s) || hasWindows(s) || asksEvents(s.Where) || slices.ContainsFunc(s.Items, isStar) {
 		return nil
 	}
-	out := &ast.Select{From: ast.Ident{Name: contactsTable, At: s.From.At}, Where: &ast.Did{Sel: t.selector(nil), At: s.From.At}, Limit: s.Limit, Offset: s.Offset, AsOf: s.AsOf}
+	out := &ast.Select{From: ast.Ident{Name: contactsTable, At: s.From.At}, Where: t.hasAny(t.selector(nil), false, s.From.At), Limit: s.Limit, Offset: s.Offset, AsOf: s.AsOf}
 	for _, i := range s.Items {
 		if name := columnName(i); i.Alias == nil && name != "" {
 			i.Alias = &ast.Ident{Name: name, At: i.At}

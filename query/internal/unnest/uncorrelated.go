@@ -191,21 +191,23 @@ func (a *answers) splits(s *ast.Select) bool {
 // sideBySide writes a statement of one row, and the subselects beside its aggregates, as aggregates over all contacts.
 func (f *flattener) sideBySide(q *ast.Select) (*ast.Select, error) {
 	a := answers{flattener: f, q: &ast.Select{From: ast.Ident{Name: contactsTable, At: q.From.At}, Limit: q.Limit, Offset: q.Offset, AsOf: q.AsOf}}
-	filtered := func(total *ast.Aggregate, among ast.Expr) ast.Expr {
-		if among == nil {
-			return total
-		}
-		return &ast.Filtered{X: total, Where: among, At: total.At}
-	}
 	for _, i := range q.Items {
 		if i.Alias == nil {
 			i.Alias = nameAsWritten(i)
 		}
-		i.X = a.checked(f.totalsOfContacts(q, i.X, filtered), i.X, noValue(i.At))
-		i.X = answered(&a, i.X, func(s *ast.Select) ast.Expr { return f.totalsOfContacts(s, s.Items[0].X, filtered) })
+		i.X = a.checked(f.totalsOfContacts(q, i.X, filteredTotal), i.X, noValue(i.At))
+		i.X = answered(&a, i.X, func(s *ast.Select) ast.Expr { return f.totalsOfContacts(s, s.Items[0].X, filteredTotal) })
 		a.q.Items = append(a.q.Items, i)
 	}
 	return a.q, a.err
+}
+
+// filteredTotal returns an aggregate over the contacts of a condition, which may be missing.
+func filteredTotal(total *ast.Aggregate, among ast.Expr) ast.Expr {
+	if among == nil {
+		return total
+	}
+	return &ast.Filtered{X: total, Where: among, At: total.At}
 }
 
 // nameAsWritten returns the text of a column as its alias, since what takes its place may read like another column: count(*) is then
@@ -265,7 +267,7 @@ func (t *byContact) ofAll(x *ast.Aggregate, over func(*ast.Aggregate, ast.Expr) 
 	var out ast.Expr
 	switch fn := x.Fn.Name; {
 	case fn == "count" && x.Distinct && len(x.Options) == 0 && t.isContact(x.Argument()):
-		out = over(&ast.Aggregate{Fn: x.Fn, Star: true, At: x.At}, &ast.Did{Sel: t.selector(nil), At: x.At})
+		out = over(&ast.Aggregate{Fn: x.Fn, Star: true, At: x.At}, t.hasAny(t.selector(nil), false, x.At))
 	case overAll(x) == nil:
 	case fn == "count": // a base may have no contacts
 		out = orZero(nested("sum", fn), x.At)
