@@ -81,6 +81,9 @@ func wordOf(x exact.Number, t plan.Type) (int64, bool) {
 	return x.Fits(t.Scale)
 }
 
+// ReadValue reads a value that AppendValue has written under the type t, and returns the bytes after it.
+func ReadValue(b []byte, t plan.Type) (scalar.Value, []byte, error) { return readValue(b, t) }
+
 // readValue reads a value of type t and returns the bytes after it.
 func readValue(b []byte, t plan.Type) (scalar.Value, []byte, error) {
 	if len(b) == 0 {

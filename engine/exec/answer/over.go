@@ -2,6 +2,7 @@ package answer
 
 import (
 	"cmp"
+	"context"
 	"math/big"
 	"slices"
 	"unsafe"
@@ -106,39 +107,59 @@ func comparer(keys []sortKey) func(a, b int32) int {
 
 // over returns the values of a window function by slot. It sorts the slots.
 func (f *finisher) over(o *plan.Over, slots []int32, env scalar.Env) (_ []scalar.Value, err error) {
-	p := partition{Over: o}
-	if p.out, err = f.newValues(); err != nil {
+	var w WindowValues
+	if w.Out, err = f.newValues(); err != nil {
 		return nil, err
 	}
-	if p.of, err = f.evaluate(o.X, slots, env); err != nil {
+	if w.Of, err = f.evaluate(o.X, slots, env); err != nil {
 		return nil, err
 	}
-	if p.otherwise, err = f.evaluate(o.Else, slots, env); err != nil {
+	if w.Else, err = f.evaluate(o.Else, slots, env); err != nil {
 		return nil, err
 	}
 	defer func(held int64) { f.held = held }(f.held) // the answer may share texts with what is held so far
-	var keys []sortKey
-	for _, x := range o.Partition {
-		keys = append(keys, sortKey{})
-		if keys[len(keys)-1].values, err = f.evaluate(x, slots, env); err != nil {
+	for _, x := range WindowKeys(o) {
+		values, err := f.evaluate(x, slots, env)
+		if err != nil {
 			return nil, err
 		}
+		w.Keys = append(w.Keys, values)
 	}
+	return w.Out, ComputeWindow(f.ctx, o, slots, w)
+}
+
+// WindowValues are the values of the expressions of a window function, and its own. Each slice is indexed by the number of a row.
+type WindowValues struct {
+	Of, Else []scalar.Value   // nil where the function has no such argument
+	Keys     [][]scalar.Value // of its WindowKeys
+	Out      []scalar.Value
+}
+
+// WindowKeys returns the terms of PARTITION BY, then those of ORDER BY.
+func WindowKeys(o *plan.Over) []plan.Expr {
+	keys := slices.Clone(o.Partition)
 	for _, term := range o.Order {
-		keys = append(keys, sortKey{desc: term.Desc})
-		if keys[len(keys)-1].values, err = f.evaluate(term.X, slots, env); err != nil {
-			return nil, err
-		}
+		keys = append(keys, term.X)
 	}
-	p.compare = comparer(keys)
-	if !stoppable.SortStable(f.ctx.Done(), slots, p.compare) {
-		return nil, f.ctx.Err()
+	return keys
+}
+
+// ComputeWindow sets w.Out for some rows, which it sorts. Rows that tie keep their order.
+func ComputeWindow(ctx context.Context, o *plan.Over, rows []int32, w WindowValues) (err error) {
+	keys := make([]sortKey, len(w.Keys))
+	for i, values := range w.Keys {
+		term := i - len(o.Partition)
+		keys[i] = sortKey{values: values, desc: term >= 0 && o.Order[term].Desc}
 	}
-	for apart := comparer(keys[:len(o.Partition)]); len(slots) > 0 && err == nil; slots = slots[len(p.slots):] {
-		p.slots = slots[:runOf(slots, apart)]
-		err = p.compute()
+	p := partition{Over: o, compare: comparer(keys), of: w.Of, otherwise: w.Else, out: w.Out}
+	if !stoppable.SortStable(ctx.Done(), rows, p.compare) {
+		return ctx.Err()
 	}
-	return p.out, err
+	for apart := comparer(keys[:len(o.Partition)]); len(rows) > 0 && err == nil; rows = rows[len(p.slots):] {
+		p.slots = rows[:runOf(rows, apart)]
+		err = p.compute(ctx)
+	}
+	return err
 }
 
 // runOf returns how many slots at the beginning are equal.
@@ -158,7 +179,7 @@ type partition struct {
 	of, otherwise, out []scalar.Value // by slot
 }
 
-func (p *partition) compute() (err error) {
+func (p *partition) compute(ctx context.Context) (err error) {
 	n, frame := len(p.slots), frame{partition: p}
 	firstPeer, afterPeers, ranks := 0, 0, 0
 	for i := 0; i < n && err == nil; i++ {
@@ -178,9 +199,13 @@ func (p *partition) compute() (err error) {
 		case plan.OverShift:
 			*out = p.shifted(i)
 		default:
-			frame.moveTo(p.frameOf(i, afterPeers))
-			*out, err = frame.value()
+			from, to := p.frameOf(i, afterPeers)
+			frame.moveTo(ctx, from, to)
+			if ctx.Err() == nil {
+				*out, err = frame.value()
+			}
 		}
+		err = cmp.Or(err, ctx.Err())
 	}
 	return err
 }
@@ -234,14 +259,15 @@ type frame struct {
 
 func (f *frame) at(row int) *scalar.Value { return &f.of[f.slots[row]] }
 
-func (f *frame) moveTo(from, to int) {
-	for ; f.to < to; f.to++ {
+// moveTo stops early when ctx ends, since one frame may be all rows.
+func (f *frame) moveTo(ctx context.Context, from, to int) {
+	for ; f.to < to && ctx.Err() == nil; f.to++ {
 		f.count(f.to, 1)
 		if (f.Fn == plan.OverMin || f.Fn == plan.OverMax) && !f.at(f.to).Null() {
 			f.offer(f.to)
 		}
 	}
-	for ; f.from < from; f.from++ {
+	for ; f.from < from && ctx.Err() == nil; f.from++ {
 		f.count(f.from, -1)
 		if len(f.best) > 0 && f.best[0] == f.from {
 			f.best = f.best[1:]
