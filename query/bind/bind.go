@@ -64,6 +64,8 @@ type binder struct {
 	params map[string]schema.Value
 	scope  scope
 
+	relation Resolver // the columns of rows that come of joins and subselects; nil for those of a table
+
 	sources map[plan.Expr]ast.Expr // see Options
 	types   map[ast.Span]plan.Type
 	calls   map[*ast.Name]*ast.Call

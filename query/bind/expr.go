@@ -56,6 +56,11 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 			return e, err
 		}
 	}
+	if b.relation != nil {
+		if e, ok, err := b.ofRelation(x); ok {
+			return e, err
+		}
+	}
 	switch x := x.(type) {
 	case *ast.Literal:
 		return typing.Literal(x, "")

@@ -29,6 +29,7 @@ type grouping struct {
 	sets     *setsTerm            // SEGMENT (…) or WATERFALL; nil: neither
 	overs    []string             // the plan texts of q.Overs
 	bundle   *bundle              // nil: the groups are those of the statement
+	ofRows   bool                 // there are no groups: window functions are over the rows of a Relation
 	compared int                  // the work of finding terms: nodes bound and bytes of plans
 }
 
@@ -77,7 +78,7 @@ func (b *binder) grouped(s *ast.Select) bool {
 // hasTotal says whether a total stands in an expression.
 func (b *binder) hasTotal(x ast.Expr) bool {
 	found := false
-	ast.Walk(x, func(x ast.Expr) bool {
+	ast.WalkOwn(x, func(x ast.Expr) bool {
 		switch x := x.(type) {
 		case *ast.Aggregate:
 			found = found || b.isTotal(x)
@@ -174,6 +175,9 @@ func (b *binder) addGroupTerm(g *grouping, s *ast.Select, x ast.Expr) error {
 
 // knownName says whether a name is an attribute or a property of a row. An alias comes before a waterfall.
 func (b *binder) knownName(n *ast.Name) bool {
+	if b.relation != nil {
+		return b.relation.Has(n)
+	}
 	_, err := b.scope.Name(n)
 	return err == nil
 }

@@ -32,7 +32,7 @@ var overForms = map[string]overForm{
 }
 
 func hasOver(x ast.Expr) (found bool) {
-	ast.Walk(x, func(x ast.Expr) bool {
+	ast.WalkOwn(x, func(x ast.Expr) bool {
 		_, over := x.(*ast.Over)
 		found = found || over
 		return !found
@@ -190,6 +190,7 @@ func (b *binder) overRows(x *ast.Over) error {
 		return e.WithHint("a condition on groups stands after QUALIFY; contacts are ranked by IN TOP 10 BY x and ntile(10, x), and compared with POPULATION(avg, x)")
 	}
 	e.Msg = "a window function is over the groups of a statement, and this one has no GROUP BY"
+	e = e.Because(diag.NotOnePlan)
 	if !b.scope.Table {
 		return e.WithHint("name the columns in place of *, and each contact is a group")
 	}

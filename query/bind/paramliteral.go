@@ -49,7 +49,9 @@ func queryDurations(stmt ast.Stmt, params map[string]schema.Value) (ast.Stmt, er
 	var limits []*ast.Literal
 	switch s := stmt.(type) {
 	case *ast.Select:
-		limits = append(limits, s.Limit, s.Offset)
+		for _, s := range ast.Selects(s) {
+			limits = append(limits, s.Limit, s.Offset)
+		}
 	case *ast.Affinity:
 		limits = append(limits, s.Limit)
 	}

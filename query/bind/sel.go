@@ -136,6 +136,11 @@ func (b *binder) from(q *plan.Query, n ast.Ident) error {
 // noTable is the error of a table that does not exist, with what else has that name.
 func (b *binder) noTable(n ast.Ident) error {
 	e := phrase.Unknown(n.At, "table", n.Name, append(names.Events(b.sch), ContactsTable))
+	_, isLookup := b.sch.Table(n.Name, false)
+	_, isList := b.sch.Table(n.Name, true)
+	if isLookup || isList { // package relational selects from these
+		e = e.Because(diag.NotOnePlan)
+	}
 	if e.Hint != "" {
 		return e
 	}
@@ -145,10 +150,10 @@ func (b *binder) noTable(n ast.Ident) error {
 	} else if ok {
 		return e.WithHint("%s is a segment; write FROM contacts WHERE IN SEGMENT %[1]s", name)
 	}
-	if _, ok := b.sch.Table(n.Name, false); ok {
+	if isLookup {
 		return e.WithHint("%s is a look-up, whose columns stand in queries about events; DESCRIBE LOOKUP %[1]s shows what is in it", name)
 	}
-	if _, ok := b.sch.Table(n.Name, true); ok {
+	if isList {
 		return e.WithHint("%s is a list; DESCRIBE LIST %[1]s shows what is in it", name)
 	}
 	if objects := names.Objects(b.sch); len(objects) > 0 {

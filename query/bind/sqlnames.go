@@ -204,7 +204,7 @@ func (b *binder) groupedByColumns(s *ast.Select, distinct bool) (*ast.Select, er
 		if len(s.Group) == 0 {
 			return s, nil // one row
 		}
-		return nil, diag.New(diag.Invalid, s.Items[0].At, "SELECT DISTINCT makes groups, and so does GROUP BY").WithHint("%s", insteadOfDistinct(s))
+		return nil, diag.New(diag.Invalid, s.Items[0].At, "SELECT DISTINCT makes groups, and so does GROUP BY").WithHint("%s", insteadOfDistinct(s)).Because(diag.NotOnePlan)
 	}
 	out := *s
 	out.Group = nil
@@ -217,7 +217,7 @@ func (b *binder) groupedByColumns(s *ast.Select, distinct bool) (*ast.Select, er
 		}
 	}
 	if distinct && len(out.Group) == 0 || s.Distinct && slices.ContainsFunc(s.Items, func(i ast.Item) bool { return hasOver(i.X) }) {
-		return nil, diag.New(diag.Invalid, s.Items[0].At, "SELECT DISTINCT takes values of rows").WithHint("write GROUP BY with the columns whose values are to differ")
+		return nil, diag.New(diag.Invalid, s.Items[0].At, "SELECT DISTINCT takes values of rows").WithHint("write GROUP BY with the columns whose values are to differ").Because(diag.NotOnePlan)
 	}
 	return &out, nil
 }

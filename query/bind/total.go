@@ -24,6 +24,9 @@ const totalNames = "count, count(DISTINCT …), sum, avg, median, p1 to p99, min
 // isTotal says whether an aggregate is over rows, contacts or the events of a table, and not over one
 // contact's events: count(*), a total of an expression, or of a name of the row.
 func (b *binder) isTotal(x *ast.Aggregate) bool {
+	if b.relation != nil {
+		return b.isTotalOfRelation(x)
+	}
 	if x.Star || x.Sel == nil {
 		return len(b.mentions(x.Arg)) == 0
 	}

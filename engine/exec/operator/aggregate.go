@@ -1,0 +1,175 @@
+package operator
+
+import (
+	"cmp"
+	"math/big"
+
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/relational"
+)
+
+// grouper runs an Aggregate.
+type grouper struct {
+	*relational.Aggregate
+	e       *execution
+	query   *plan.Query // the terms and totals, as aggregate.Table takes them
+	input   producer
+	terms   []evaluator // of an unnest: its set
+	unnest  int         // the term that is one; −1: none
+	totals  []evaluator // nil for count(*)
+	results []*scalar.Expr
+
+	values []scalar.Value // of the terms of the current row
+	key    []byte
+	group  groupRow
+}
+
+// groupRow is a finished group, as the results of an Aggregate see it.
+type groupRow struct {
+	scalar.NoRow
+	table *aggregate.Table
+	slot  int32
+	err   error // the first of a total, which was null then
+}
+
+var _ scalar.FinishedRow = (*groupRow)(nil)
+
+// Total returns a total.
+func (r *groupRow) Total(i int) scalar.Value {
+	v, err := r.table.Total(i, r.slot)
+	r.err = cmp.Or(r.err, err)
+	return v
+}
+
+// ExactTotal returns a total before it is rounded.
+func (r *groupRow) ExactTotal(i int) *big.Rat { return r.table.ExactTotal(i, r.slot) }
+
+// Group is null: operators above read the terms as columns.
+func (r *groupRow) Group(int) scalar.Value { return scalar.Value{} }
+
+// Over is null: window functions are computed above.
+func (r *groupRow) Over(int) scalar.Value { return scalar.Value{} }
+
+func (e *execution) aggregate(op *relational.Aggregate) producer {
+	g := &grouper{Aggregate: op, e: e, query: &plan.Query{Grouped: true, Totals: op.Totals}, input: e.compile(op.Input), unnest: -1}
+	for i, term := range op.Terms {
+		x := term.X
+		g.query.Group = append(g.query.Group, x)
+		if unnest, ok := x.(*plan.Unnest); ok {
+			g.unnest = i
+			x = unnest.X
+		}
+		g.terms = append(g.terms, e.evaluator(x))
+	}
+	g.values = make([]scalar.Value, len(op.Terms))
+	g.totals = make([]evaluator, len(op.Totals))
+	for i, total := range op.Totals {
+		if total.X != nil {
+			g.totals[i] = e.evaluator(total.X)
+		}
+	}
+	for _, result := range op.Results {
+		compiled, err := scalar.Compile(result.X, e.env)
+		e.failed = cmp.Or(e.failed, err)
+		g.results = append(g.results, compiled)
+	}
+	return g.produce
+}
+
+func (g *grouper) produce(next func() error) error {
+	table := aggregate.New(g.query, g.e.Budget)
+	table.ReserveFrom(g.e.memory)
+	defer table.Release()
+	g.group = groupRow{table: table}
+	defer func() { g.group.table = nil }()
+	if err := table.Seed(); err != nil {
+		return answer.Failure(err)
+	}
+	if err := g.input(g.addRow); err != nil {
+		return err
+	}
+	for slot := range int32(table.Len()) {
+		if err := g.e.ctx.Err(); err != nil {
+			return err
+		}
+		if err := g.finish(slot); err != nil {
+			return answer.Failure(err)
+		}
+		if err := next(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (g *grouper) addRow() (err error) {
+	for i, term := range g.terms {
+		g.values[i], err = term()
+		if err != nil {
+			return err
+		}
+	}
+	if g.unnest < 0 {
+		return g.addToGroup()
+	}
+	for _, element := range g.values[g.unnest].Set {
+		g.values[g.unnest] = scalar.Text(element)
+		if err := g.addToGroup(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addToGroup adds the current row to the group of g.values.
+func (g *grouper) addToGroup() (err error) {
+	table := g.group.table
+	var slot int32
+	if len(g.values) > 0 {
+		g.key = g.key[:0]
+		for i, v := range g.values {
+			g.key = aggregate.AppendValue(g.key, v, g.query.Group[i].Type())
+		}
+		slot, err = table.Slot(g.key)
+		if err != nil {
+			return answer.Failure(err)
+		}
+	}
+	for i, total := range g.totals {
+		if table.Follows(i) {
+			continue
+		}
+		var v scalar.Value
+		if total != nil {
+			v, err = total()
+			if err != nil {
+				return err
+			}
+		}
+		if err := table.Add(i, slot, v); err != nil {
+			return answer.Failure(err)
+		}
+	}
+	return nil
+}
+
+// finish makes a group the current row.
+func (g *grouper) finish(slot int32) (err error) {
+	g.group.slot = slot
+	for i, term := range g.Terms {
+		g.e.row[term.Column], err = g.group.table.Value(i, slot)
+		if err != nil {
+			return err
+		}
+	}
+	for i, result := range g.Results {
+		g.e.row[result.Column], err = g.results[i].Value(&g.group)
+		if err != nil {
+			return err
+		}
+	}
+	return g.group.err
+}

@@ -1,0 +1,125 @@
+package operator
+
+import (
+	"errors"
+	"unsafe"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/relational"
+)
+
+const valueBytes = int64(unsafe.Sizeof(scalar.Value{}))
+
+// subquery returns the evaluator of a column that is a subquery, and nil for any other.
+func (e *execution) subquery(id relational.ColumnID) evaluator {
+	sub := e.plan.Columns[id].Subquery
+	if known := e.subqueries[id]; known != nil || sub == nil {
+		return known
+	}
+	input := e.compile(sub.Input)
+	var evaluate evaluator
+	switch sub.Kind {
+	case relational.InSubquery:
+		evaluate = e.in(sub, input)
+	case relational.ExistsSubquery:
+		evaluate = e.cached(exists(input), sub.Outer)
+	default:
+		evaluate = e.cached(e.onlyValue(sub, input), sub.Outer)
+	}
+	e.subqueries[id] = evaluate
+	return evaluate
+}
+
+// exists runs an input that has at most one row.
+func exists(input producer) evaluator {
+	return func() (scalar.Value, error) {
+		found := false
+		err := input(func() error {
+			found = true
+			return nil
+		})
+		return scalar.Bool(scalar.Truth(found)), err
+	}
+}
+
+func (e *execution) onlyValue(sub *relational.Subquery, input producer) evaluator {
+	return func() (only scalar.Value, err error) {
+		found := false
+		err = input(func() error {
+			if found {
+				return diag.New(diag.Invalid, diag.Span{}, "a subselect stands for one value, and has more than one row").
+					WithHint("select an aggregate such as max(…), or add ORDER BY and LIMIT 1")
+			}
+			found = true
+			only = e.row[sub.Result]
+			return nil
+		})
+		return only, err
+	}
+}
+
+func (e *execution) in(sub *relational.Subquery, input producer) evaluator {
+	test := e.evaluator(sub.Test)
+	enough := newEnough()
+	return func() (scalar.Value, error) {
+		found := scalar.False
+		err := input(func() error {
+			v, err := test()
+			if err != nil || v.Tri() == scalar.False {
+				return err
+			}
+			found = v.Tri()
+			if found == scalar.True {
+				return enough
+			}
+			return nil
+		})
+		return scalar.Bool(found), unlessEnough(err, enough)
+	}
+}
+
+// cached returns an evaluator that runs a subquery once for each combination of the outer columns that it reads. It forgets the
+// values when they take an eighth of the budget.
+func (e *execution) cached(evaluate evaluator, outer []relational.ColumnID) evaluator {
+	if len(outer) == 0 {
+		return e.once(evaluate)
+	}
+	const entryBytes = 2 * (valueBytes + 16) // a map is at least half full
+	known := map[string]scalar.Value{}
+	held := e.newHolding()
+	var key []byte
+	return func() (scalar.Value, error) {
+		key = e.encode(key[:0], outer)
+		if v, ok := known[string(key)]; ok {
+			return v, nil
+		}
+		v, err := evaluate()
+		if err != nil {
+			return v, err
+		}
+		// The cache only saves time, so a lack of memory for it is no error.
+		if held.bytes > e.Budget/8 || held.add(entryBytes+int64(len(key))+textBytes(&v)) != nil {
+			known = map[string]scalar.Value{}
+			held.release()
+			return v, nil
+		}
+		known[string(key)] = v
+		return v, nil
+	}
+}
+
+// once has an uncorrelated subquery run before the first row. An error that its values cause counts only if the subquery is read.
+func (e *execution) once(evaluate evaluator) evaluator {
+	var value scalar.Value
+	var failed error
+	e.preparations = append(e.preparations, func() error {
+		value, failed = evaluate()
+		known, ok := errors.AsType[*diag.Error](failed)
+		if ok && (known.Code == diag.Invalid || known.Code == diag.Type || known.Code == diag.Overflow) {
+			return nil
+		}
+		return failed
+	})
+	return func() (scalar.Value, error) { return value, failed }
+}

@@ -1,0 +1,287 @@
+package bind
+
+import (
+	"math"
+	"slices"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// This file binds the expressions of a SELECT whose rows are not those of a shard, but come of joins and subselects. Package relational
+// knows where the columns come from. What is computed of them means the same as in any other statement.
+
+// Resolver knows the columns of such rows.
+type Resolver interface {
+	// Has says whether a name is a column, of these rows or of an outer SELECT.
+	Has(n *ast.Name) bool
+	// Column binds a name. outer says that it is a column of an outer SELECT, and so the same for all rows and groups of this one.
+	Column(n *ast.Name) (e plan.Expr, outer bool, err error)
+	// Star returns an item for each column of * or t.*.
+	Star(i ast.Item) ([]ast.Item, error)
+	// Subquery binds a Subquery, an Exists or an InSubquery.
+	Subquery(x ast.Expr) (plan.Expr, error)
+	// OfContact binds what only a shard can compute, such as DID or IN SEGMENT.
+	OfContact(x ast.Expr) (plan.Expr, error)
+}
+
+// Relation binds expressions over the columns of a Resolver.
+type Relation struct{ b *binder }
+
+// OverRelation returns a binder of expressions over some columns. asOf is that of the statement, or nil.
+func OverRelation(columns Resolver, asOf ast.Expr, sch *schema.Schema, opt Options) (*Relation, error) {
+	b, err := newBinder(sch, opt, names.Scope{Kind: names.OfConstant})
+	if err != nil {
+		return nil, err
+	}
+	err = b.head(b.newQuery(), nil, asOf)
+	b.relation = columns
+	return &Relation{b}, err
+}
+
+// Clock returns the clock of the statement in ms, after AS OF.
+func (r *Relation) Clock() int64 { return r.b.clock }
+
+// Condition binds a condition on a row.
+func (r *Relation) Condition(x ast.Expr) (plan.Expr, error) { return r.b.condition(x) }
+
+// Operand binds a value. Called by the Resolver, it binds it in the place of the subquery, which may be among groups.
+func (r *Relation) Operand(x ast.Expr) (typing.Operand, error) { return r.b.operand(x) }
+
+// Equal binds x = y.
+func (r *Relation) Equal(x, y typing.Operand) (plan.Expr, error) {
+	return r.b.compareOperands(ast.OpEq, x, y)
+}
+
+// Unify brings values to one type, as those of a CASE, and returns it. in says where they stand, for the error.
+func (r *Relation) Unify(values []typing.Operand, in string) (plan.Type, error) {
+	return r.b.unify(values, in)
+}
+
+// Selection is a SELECT without its FROM. Window functions may stand in it though it has no groups, and DISTINCT makes none.
+type Selection struct {
+	*plan.Query
+	Distinct   bool
+	DistinctOn []int // indexes into Items
+}
+
+// Select binds all clauses of a SELECT but WITH and FROM.
+func (r *Relation) Select(s *ast.Select) (Selection, error) {
+	b := r.b
+	s, err := b.spelledOutOfRelation(s)
+	if err != nil {
+		return Selection{}, err
+	}
+	out := Selection{Query: b.newQuery(), Distinct: s.Distinct}
+	q := out.Query
+	if s.Where != nil {
+		q.Where, err = b.condition(s.Where)
+		if err != nil {
+			return out, err
+		}
+	}
+	g := newGrouping(q, b.scope, s.Items)
+	q.Grouped = b.grouped(s)
+	g.ofRows = !q.Grouped
+	for i, x := range s.Group {
+		if err := tooWide(i+1, "GROUP BY", x.Span()); err != nil {
+			return out, err
+		}
+		if sets, ok := x.(*ast.GroupSets); ok {
+			return out, diag.New(diag.Invalid, sets.Span(), "segments group the rows of one table, and these come of a join or a subselect").
+				WithHint("group by the segments in a subselect that reads the table itself")
+		}
+		if err := b.addGroupTerm(g, s, x); err != nil {
+			return out, err
+		}
+	}
+	sc := b.scope
+	sc.group = g
+	if err := b.within(sc, func() error { return b.selection(&out, s) }); err != nil {
+		return out, err
+	}
+	if !q.Grouped && len(q.Totals) > 0 {
+		return out, misplacedTotal(diag.Span{})
+	}
+	if err := b.limit(&q.Limit, s.Limit); err != nil {
+		return out, err
+	}
+	if err := b.limit(&q.Offset, s.Offset); err != nil {
+		return out, err
+	}
+	if q.Limit > 0 {
+		q.Limit += min(q.Offset, math.MaxInt64-q.Limit)
+	}
+	return out, tooLarge(q.Size(maxNodes), diag.Span{})
+}
+
+// spelledOutOfRelation is spelledOut for the rows of a Resolver. It also writes out the stars, and leaves DISTINCT to the caller.
+func (b *binder) spelledOutOfRelation(s *ast.Select) (*ast.Select, error) {
+	out := *s
+	if b.abbreviates(s) {
+		w := speller{binder: b, from: s, aliases: map[string]ast.Expr{}, known: map[string]bool{}, keepsTable: true}
+		out = *w.statement()
+		if w.err != nil {
+			return nil, w.err
+		}
+	}
+	written := out.Items
+	out.Items = nil
+	for _, i := range written {
+		if !i.Star {
+			out.Items = append(out.Items, i)
+			continue
+		}
+		columns, err := b.relation.Star(i)
+		if err != nil {
+			return nil, err
+		}
+		out.Items = append(out.Items, columns...)
+		if err := tooWide(len(out.Items), "the answer", i.At); err != nil {
+			return nil, err
+		}
+	}
+	if other := b.distinctInBrackets(&out); other != nil {
+		out = *other
+	}
+	if len(out.Group) == 1 && b.meansAll(out.Group[0], &out) {
+		out.Distinct = false // the groups differ anyway
+		return b.groupedByColumns(&out, false)
+	}
+	return &out, nil
+}
+
+// selection binds the clauses that are about groups, or about rows beside their window functions.
+func (b *binder) selection(out *Selection, s *ast.Select) error {
+	q := out.Query
+	for _, i := range s.Items {
+		if err := b.item(q, i); err != nil {
+			return err
+		}
+		if err := tooWide(len(q.Items), "the answer", i.At); err != nil {
+			return err
+		}
+	}
+	q.Visible = len(q.Items)
+	b.scope.group.aliases = b.scope.group.listed
+	if err := b.havingAndOrder(q, s); err != nil {
+		return err
+	}
+	columns := columnsOf(q, s)
+	for _, x := range s.DistinctOn {
+		item, err := b.orderItem(q, columns, x)
+		if err != nil {
+			return err
+		}
+		out.DistinctOn = append(out.DistinctOn, item)
+	}
+	return nil
+}
+
+// ofRelation binds what the Resolver knows; ok is false for all else.
+func (b *binder) ofRelation(x ast.Expr) (e plan.Expr, ok bool, err error) {
+	switch x := x.(type) {
+	case *ast.Name:
+		return b.columnOfRelation(x)
+	case *ast.Subquery, *ast.Exists, *ast.InSubquery:
+		e, err = b.relation.Subquery(x)
+	case *ast.Aggregate:
+		switch {
+		case !b.isTotal(x):
+			e, err = b.relation.OfContact(x)
+		case b.scope.group == nil || b.scope.group.ofRows:
+			err = misplacedTotal(x.At)
+		default:
+			e, err = b.total(x)
+		}
+	case *ast.Did, *ast.Nth, *ast.KnownFor, *ast.Sequence, *ast.LastOf, *ast.HasObject, *ast.InSegment,
+		*ast.InTop, *ast.Ntile, *ast.Population, *ast.Same, *ast.Transition:
+		e, err = b.relation.OfContact(x)
+	default:
+		return nil, false, nil
+	}
+	return e, true, err
+}
+
+func misplacedTotal(at diag.Span) error {
+	return diag.New(diag.Invalid, at, "an aggregate over rows stands in a select list, after HAVING or in ORDER BY, and in no other aggregate").
+		WithHint("compute it in a subselect")
+}
+
+func (b *binder) columnOfRelation(n *ast.Name) (_ plan.Expr, ok bool, err error) {
+	g := b.scope.group
+	// Among groups nameInGroup finds an alias of the select list, or says that a column must be in GROUP BY.
+	if g != nil && ast.ClockFunction(n) == "" && !b.relation.Has(n) {
+		return nil, false, nil
+	}
+	e, outer, err := b.relation.Column(n)
+	if err != nil && ast.ClockFunction(n) != "" {
+		e, err = b.clockName(n, err)
+		return e, true, err
+	}
+	isUngrouped := err == nil && !outer && g != nil && !g.ofRows
+	return e, !isUngrouped, err
+}
+
+// isTotalOfRelation is isTotal for the rows of a Resolver, whose columns come before the names of events.
+func (b *binder) isTotalOfRelation(x *ast.Aggregate) bool {
+	if x.Star || x.Sel == nil {
+		return x.Window == nil
+	}
+	name, simple := x.Argument().(*ast.Name)
+	if !simple || len(x.Pick) > 0 {
+		return false
+	}
+	_, isEvent := b.sch.Event(name.Parts[0].Name)
+	return !isEvent || b.relation.Has(name)
+}
+
+// Table is SELECT * of a table of the base, to which columns may be added.
+type Table struct {
+	Query *plan.Query
+	b     *binder
+}
+
+// OpenTable binds the FROM, WHERE and AS OF of a SELECT over one table, and selects all its columns.
+func OpenTable(s *ast.Select, sch *schema.Schema, opt Options) (*Table, error) {
+	b, err := newBinder(sch, opt, names.Scope{})
+	if err != nil {
+		return nil, err
+	}
+	q := b.newQuery()
+	if err := b.from(q, s.From); err != nil {
+		return nil, err
+	}
+	// The alias matters here only to conditions over other events. One that cannot name a row there is still good for a join.
+	_ = b.nameRow(s.As)
+	if err := b.head(q, s.Where, s.AsOf); err != nil {
+		return nil, err
+	}
+	b.star(q)
+	q.Visible = len(q.Items)
+	q.Relatives = slices.Clone(b.rels.list)
+	return &Table{Query: q, b: b}, nil
+}
+
+// Add binds an expression over the table's rows, and makes it the last column.
+func (t *Table) Add(x ast.Expr) error {
+	if err := t.b.item(t.Query, ast.Item{X: x}); err != nil {
+		return err
+	}
+	t.Query.Visible = len(t.Query.Items)
+	t.Query.Relatives = slices.Clone(t.b.rels.list)
+	return nil
+}
+
+// WithDurations returns a query in which the parameters that stand for durations are literals, as Relation and Table expect.
+func WithDurations(s *ast.Select, params map[string]schema.Value) (*ast.Select, error) {
+	stmt, err := queryDurations(s, params)
+	if err != nil {
+		return nil, err
+	}
+	return stmt.(*ast.Select), nil
+}

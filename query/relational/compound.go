@@ -1,0 +1,97 @@
+package relational
+
+import (
+	"fmt"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// compound translates UNION, INTERSECT and EXCEPT. All three append the rows of one side to those of the other, and then group them.
+func (p *planner) compound(c *ast.Compound, env environment) (relation, error) {
+	left, err := p.subselect(c.Left, env)
+	if err != nil {
+		return left, err
+	}
+	right, err := p.subselect(c.Right, env)
+	if err != nil {
+		return right, err
+	}
+	if len(left.fields) != len(right.fields) {
+		return left, diag.New(diag.Invalid, c.At, "the two sides of %s have %d and %d columns", c.Op, len(left.fields), len(right.fields)).
+			WithHint("select as many on both sides")
+	}
+	sc, err := p.newScope(relation{}, env)
+	if err != nil {
+		return left, err
+	}
+	var out relation
+	var columns []ColumnID
+	sides := [2]*Project{{Input: left.op}, {Input: right.op}}
+	for i, f := range left.fields {
+		values := []typing.Operand{p.valueOf(f, c.At), p.valueOf(right.fields[i], c.At)}
+		t, err := sc.binder.Unify(values, fmt.Sprintf("the values of column %d of %s", i+1, c.Op))
+		if err != nil {
+			return left, err
+		}
+		if t.Kind == schema.KindNull {
+			t = plan.Of(schema.KindText)
+		}
+		id := p.newColumn(f.name, t)
+		for k, side := range sides {
+			side.Assignments = append(side.Assignments, Assignment{id, converted(values[k].E, t)})
+		}
+		columns = append(columns, id)
+		out.fields = append(out.fields, field{name: f.name, column: id})
+	}
+	switch {
+	case c.Op != ast.Union:
+		out.op = p.intersectOrExcept(c, sides, columns)
+	case c.All:
+		out.op = &Append{sides[0], sides[1]}
+	default:
+		out.op = p.inOrderOfTerms(p.groupedBy(&Append{sides[0], sides[1]}, columns))
+	}
+	return out, nil
+}
+
+// valueOf returns a column of one side, or the constant that it is. A select list gives NULL the type TEXT, which is taken back here.
+func (p *planner) valueOf(f field, at diag.Span) typing.Operand {
+	value := typing.Operand{X: &ast.Name{Parts: []ast.Ident{{Name: f.name, At: at}}}, E: p.ref(f.column)}
+	if f.constant == nil || f.constant.T.Kind != schema.KindText {
+		return value
+	}
+	value.E = f.constant
+	if f.constant.Value.Null() {
+		value.E = &plan.Const{}
+	}
+	return value
+}
+
+// intersectOrExcept marks each row with its side, 0 or 1, and keeps the groups that have both sides, or only the first.
+func (p *planner) intersectOrExcept(c *ast.Compound, sides [2]*Project, columns []ColumnID) Operator {
+	integer := plan.Of(schema.KindInt)
+	side := p.newColumn("", integer)
+	for k, project := range sides {
+		project.Assignments = append(project.Assignments, Assignment{side, plan.IntConst(schema.KindInt, int64(k))})
+	}
+	both := &Append{sides[0], sides[1]}
+	// With ALL, the n-th copy of a row is paired with the n-th copy on the other side.
+	if c.All {
+		copyNumber := p.newColumn("", integer)
+		both = &Append{p.numbered(sides[0], columns, copyNumber), p.numbered(sides[1], columns, copyNumber)}
+		columns = append(columns, copyNumber)
+	}
+	groups := p.groupedBy(both, columns)
+	first, last := p.newColumn("", integer), p.newColumn("", integer)
+	groups.Totals = []plan.Total{{Fn: plan.TotalMin, X: p.ref(side), T: integer}, {Fn: plan.TotalMax, X: p.ref(side), T: integer}}
+	groups.Results = []Assignment{{first, &plan.TotalRef{Index: 0, T: integer}}, {last, &plan.TotalRef{Index: 1, T: integer}}}
+	kept := &plan.Cmp{Op: plan.Ne, X: p.ref(first), Y: p.ref(last)}
+	if c.Op == ast.Except {
+		kept = &plan.Cmp{Op: plan.Eq, X: p.ref(last), Y: plan.IntConst(schema.KindInt, 0)}
+	}
+	return filter(p.inOrderOfTerms(groups), []plan.Expr{kept})
+}

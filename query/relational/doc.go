@@ -1,0 +1,22 @@
+// Package relational plans a SELECT that the shards cannot answer as one plan. It cuts the statement into pieces, each an ordinary
+// plan.Query, and returns a tree of operators that joins, groups and sorts the rows of these pieces on the node that was asked.
+// Package engine/exec/operator runs that tree. Every expression is bound by package bind, and so means what it means in a shard.
+//
+// Planning takes these steps:
+//
+//  1. Each SELECT of the statement, the outer ones first, is offered to bind.Query. One that binds is a piece (select.go).
+//  2. Any other is translated clause by clause. A table in its FROM begins as a piece with all rows and columns (from.go, scope.go).
+//  3. Conditions move down the tree, and into the pieces. So do computed columns, groups, orders and limits that directly follow a
+//     piece (pushdown.go, scan.go). Joins are put in order, and their smaller side gets a hash index (join.go).
+//  4. What a correlated subquery reads again and again is kept in a hash index too (subquery.go).
+//  5. Columns and orders that nobody needs are dropped (prune.go).
+//
+// Invariants:
+//
+//   - Every column has one number in the whole statement. An operator writes its columns and leaves all others as they are, so an
+//     expression may read any column below it, and a subquery those of the outer row. No operator has a layout of its own.
+//   - Only a Scan reads contacts and events, and Plan.Pieces lists every Scan. The caller applies its rules of access to their final
+//     plans, so nothing that is moved into a piece escapes them.
+//   - All pieces have the same clock.
+//   - A column of a subselect has the value that its answer would show: a quotient is rounded to its decimals.
+package relational

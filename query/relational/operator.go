@@ -1,0 +1,244 @@
+package relational
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Plan is a SELECT as a tree of operators.
+type Plan struct {
+	Root    Operator
+	Answer  []plan.Item // each is a reference to a column
+	Columns []Column    // by ColumnID
+	Clock   int64       // ms
+	Zone    string
+	// Pieces and Tables are all that the plan reads, also in its subqueries.
+	Pieces []*Scan
+	Tables []*TableScan
+}
+
+// ColumnID is the number of a column in its statement.
+type ColumnID int
+
+// Column is a value that operators pass on, or that a subquery computes whenever an expression reads it.
+type Column struct {
+	// Ref stands for the column in expressions. It is a property of no event type, which no plan of a shard has.
+	Ref      *plan.Prop
+	Subquery *Subquery // nil for a column of an operator
+}
+
+// ColumnOf returns the column that an expression refers to, if it is such a reference.
+func ColumnOf(x plan.Expr) (ColumnID, bool) {
+	ref, ok := x.(*plan.Prop)
+	if !ok {
+		return 0, false
+	}
+	id, ok := ref.ByEvent[0]
+	return ColumnID(id) - ColumnID(schema.FirstPropID), ok
+}
+
+// SubqueryKind says what is made of the rows of a subquery.
+type SubqueryKind uint8
+
+// The kinds of subqueries.
+const (
+	ScalarSubquery SubqueryKind = iota // Result of the only row; null without one
+	ExistsSubquery                     // whether there is a row
+	InSubquery                         // true if Test is for some row, else unknown if it is for some, else false
+)
+
+// Subquery is a SELECT in an expression.
+type Subquery struct {
+	Kind   SubqueryKind
+	Input  Operator
+	Result ColumnID
+	Test   plan.Expr
+	// Outer are the columns of outer rows that the SELECT reads. Without any it is uncorrelated.
+	Outer []ColumnID
+}
+
+// Operator produces rows. It is one of the pointer types of this file.
+type Operator interface {
+	// parts returns the places of its inputs, the expressions that it evaluates, and the columns that it writes.
+	parts() (inputs []*Operator, exprs []plan.Expr, writes []ColumnID)
+}
+
+// Scan is a piece: the answer of the shards to a plan.
+type Scan struct {
+	Query   *plan.Query
+	Columns []ColumnID // of the visible items; one for a count
+	// Parameters are uncorrelated subqueries to which Query refers. Their values are put in before it runs.
+	Parameters []plan.Expr
+	// Inspected are the items that operators compute with, as opposed to those that are only passed on to the answer.
+	Inspected []plan.Item
+}
+
+// TableScan is the rows of a look-up or a list.
+type TableScan struct {
+	Table   *schema.Table
+	Columns []ColumnID // the key, then those of Table.Columns
+}
+
+// SingleRow is the one row, without columns, of a SELECT without FROM.
+type SingleRow struct{}
+
+// Filter passes the rows for which all conditions are true.
+type Filter struct {
+	Input      Operator
+	Conditions []plan.Expr
+}
+
+// Assignment gives a column the value of an expression.
+type Assignment struct {
+	Column ColumnID
+	X      plan.Expr
+}
+
+// Project adds columns to each row. It rounds a quotient, unless the column's type is one too.
+type Project struct {
+	Input       Operator
+	Assignments []Assignment
+}
+
+// Join pairs each row of Left with those of Right for which all conditions are true. In a finished plan Right is an Index.
+type Join struct {
+	Left, Right Operator
+	Conditions  []plan.Expr
+	// With KeepLeft a row of Left without a partner is kept, with null in the columns of Right. KeepRight is the reverse.
+	KeepLeft, KeepRight bool
+	LeftColumns         []ColumnID // those that are read above the join
+}
+
+// Index keeps the rows of its input in memory, and hands out those whose Keys may equal the Probes, in their order. It only compares
+// hashes, so whoever reads it tests the equalities again. Without keys it hands out all rows.
+type Index struct {
+	Input        Operator
+	Keys, Probes []plan.Expr // Keys are of its rows, Probes of the row for which it is asked
+	Columns      []ColumnID  // those that are kept
+	// WithUnknown adds one row for which the equality is unknown, if there is one, as IN needs.
+	WithUnknown bool
+	// Correlated says that the input reads outer rows, so that it must be read anew whenever the join above it begins.
+	Correlated bool
+}
+
+// Aggregate makes groups of rows, in no order. Without terms there is exactly one.
+type Aggregate struct {
+	Input  Operator
+	Terms  []Assignment
+	Totals []plan.Total
+	// Results are of a group: each is a plan.TotalRef or a plan.Statistic.
+	Results []Assignment
+}
+
+// Window adds the values of window functions to each row. The rows stay in their order, which also breaks ties.
+type Window struct {
+	Input     Operator
+	Functions []plan.Over
+	Results   []ColumnID // one for each function
+	Columns   []ColumnID // those that are kept meanwhile
+}
+
+// Sort puts rows in order. Those that tie stay in theirs.
+type Sort struct {
+	Input   Operator
+	Keys    []plan.OverOrder
+	Limit   int64      // only so many first rows are needed; −1: all
+	Columns []ColumnID // those that are kept meanwhile
+}
+
+// Limit passes the first Count rows, less the first Offset ones.
+type Limit struct {
+	Input         Operator
+	Count, Offset int64 // Count is −1 for all
+}
+
+// Append is the rows of Left, then those of Right. Both write the same columns.
+type Append struct{ Left, Right Operator }
+
+func (o *Scan) parts() ([]*Operator, []plan.Expr, []ColumnID)      { return nil, o.Parameters, o.Columns }
+func (o *TableScan) parts() ([]*Operator, []plan.Expr, []ColumnID) { return nil, nil, o.Columns }
+func (o *SingleRow) parts() ([]*Operator, []plan.Expr, []ColumnID) { return nil, nil, nil }
+
+func (o *Filter) parts() ([]*Operator, []plan.Expr, []ColumnID) {
+	return []*Operator{&o.Input}, o.Conditions, nil
+}
+
+func (o *Project) parts() ([]*Operator, []plan.Expr, []ColumnID) {
+	exprs, writes := split(o.Assignments)
+	return []*Operator{&o.Input}, exprs, writes
+}
+
+func (o *Join) parts() ([]*Operator, []plan.Expr, []ColumnID) {
+	return []*Operator{&o.Left, &o.Right}, o.Conditions, nil
+}
+
+func (o *Index) parts() ([]*Operator, []plan.Expr, []ColumnID) {
+	return []*Operator{&o.Input}, slices.Concat(o.Keys, o.Probes), nil
+}
+
+func (o *Aggregate) parts() ([]*Operator, []plan.Expr, []ColumnID) {
+	exprs, writes := split(o.Terms)
+	for _, total := range o.Totals {
+		if total.X != nil {
+			exprs = append(exprs, total.X)
+		}
+	}
+	_, results := split(o.Results)
+	return []*Operator{&o.Input}, exprs, append(writes, results...)
+}
+
+func (o *Window) parts() ([]*Operator, []plan.Expr, []ColumnID) {
+	var exprs []plan.Expr
+	for i := range o.Functions {
+		exprs = append(exprs, o.Functions[i].Exprs()...)
+	}
+	return []*Operator{&o.Input}, exprs, o.Results
+}
+
+func (o *Sort) parts() ([]*Operator, []plan.Expr, []ColumnID) {
+	var exprs []plan.Expr
+	for _, key := range o.Keys {
+		exprs = append(exprs, key.X)
+	}
+	return []*Operator{&o.Input}, exprs, nil
+}
+
+func (o *Limit) parts() ([]*Operator, []plan.Expr, []ColumnID) {
+	return []*Operator{&o.Input}, nil, nil
+}
+
+func (o *Append) parts() ([]*Operator, []plan.Expr, []ColumnID) {
+	return []*Operator{&o.Left, &o.Right}, nil, nil
+}
+
+func split(assignments []Assignment) (exprs []plan.Expr, columns []ColumnID) {
+	for _, a := range assignments {
+		exprs = append(exprs, a.X)
+		columns = append(columns, a.Column)
+	}
+	return exprs, columns
+}
+
+// Inputs returns the operators whose rows an operator reads.
+func Inputs(op Operator) []Operator {
+	places, _, _ := op.parts()
+	inputs := make([]Operator, len(places))
+	for i, place := range places {
+		inputs[i] = *place
+	}
+	return inputs
+}
+
+// Subqueries returns the subqueries that an operator evaluates itself, each once.
+func (p *Plan) Subqueries(op Operator) []*Subquery {
+	_, exprs, _ := op.parts()
+	var found []*Subquery
+	for _, id := range p.reads(exprs...).sorted() {
+		if sub := p.Columns[id].Subquery; sub != nil {
+			found = append(found, sub)
+		}
+	}
+	return found
+}

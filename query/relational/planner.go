@@ -1,0 +1,204 @@
+package relational
+
+import (
+	"context"
+	"errors"
+	"maps"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+const (
+	// maxRelations bounds the tables and SELECTs of a statement. A name of WITH counts as often as it is used, so a short text may
+	// stand for very many.
+	maxRelations = 250
+	// maxColumns bounds the columns of all of them together.
+	maxColumns = 100_000
+	// maxBoundNodes bounds the expressions that are bound, each as often as a SELECT around it is offered to the shards.
+	maxBoundNodes = 2 * schema.MaxStatementBytes
+)
+
+// planner plans one statement.
+type planner struct {
+	*Plan
+	ctx        context.Context
+	sch        *schema.Schema
+	opt        bind.Options
+	asOf       ast.Expr // of the statement; nil: none
+	relations  int      // planned so far
+	boundNodes int      // see maxBoundNodes
+}
+
+// relation is the rows of a table, a join or a SELECT, with the names of their columns.
+type relation struct {
+	op     Operator
+	fields []field
+	tables []*baseTable // the tables of the base whose rows these still are, and to which columns can be added
+}
+
+// environment is what a SELECT sees beside its own FROM.
+type environment struct {
+	with  *namedSelect // the latest name of WITH; nil: none
+	outer *scope       // the rows of the SELECT in whose expression it stands; nil: none
+}
+
+// namedSelect is a name of WITH, and what its SELECT sees.
+type namedSelect struct {
+	ast.NamedSelect
+	sees environment
+}
+
+// Refused is a SELECT that bind.Query has refused, and that may be legal all the same.
+type Refused struct {
+	Select  *ast.Select
+	refusal error
+}
+
+// MayPlan says whether a statement is worth planning after bind.Query has returned an error for it, which may be nil.
+func MayPlan(stmt ast.Stmt, refusal error) (Refused, bool) {
+	s, ok := stmt.(*ast.Select)
+	if !ok || refusal == nil {
+		return Refused{}, false
+	}
+	// The binder rewrites subselects and joins before it looks at names and types, so a mistake may be one of the rewriting.
+	rewritten := len(ast.Selects(s)) > 1 || s.Source != nil && s.Source.Join != nil
+	return Refused{s, refusal}, bind.NeedsGeneralLayer(refusal) || rewritten && isMistake(refusal)
+}
+
+func isMistake(err error) bool {
+	e, ok := errors.AsType[*diag.Error](err)
+	return ok && (e.Code == diag.Name || e.Code == diag.Type || e.Code == diag.Invalid || e.Code == diag.Syntax)
+}
+
+// betterError chooses between the binder's refusal of a SELECT and the planner's error. If both have found a mistake, the binder knows
+// better what was meant.
+func betterError(refusal, err error) error {
+	if isMistake(err) && isMistake(refusal) && !bind.NeedsGeneralLayer(refusal) {
+		return refusal
+	}
+	return err
+}
+
+// New plans a SELECT. Errors are *diag.Error without the statement's text, unless ctx has ended.
+func New(ctx context.Context, r Refused, sch *schema.Schema, opt bind.Options) (*Plan, error) {
+	p, err := newPlan(ctx, r.Select, sch, opt)
+	if err != nil {
+		return nil, betterError(r.refusal, err)
+	}
+	return p, nil
+}
+
+func newPlan(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind.Options) (*Plan, error) {
+	if err := bind.CheckParameters(s, opt.Params); err != nil {
+		return nil, err
+	}
+	s, err := bind.WithDurations(s, opt.Params)
+	if err != nil {
+		return nil, err
+	}
+	p := &planner{Plan: &Plan{}, ctx: ctx, sch: sch, opt: opt, asOf: s.AsOf}
+	if err := p.setClock(); err != nil {
+		return nil, err
+	}
+	r, err := p.translate(s, environment{})
+	if err != nil {
+		return nil, err
+	}
+	answered := columnSet{}
+	names := map[string]bool{}
+	for _, f := range r.fields {
+		// An answer in JSON finds its columns by their names.
+		if names[f.name] {
+			return nil, diag.New(diag.Invalid, diag.Span{}, "two columns are called %s", phrase.Name(f.name)).
+				WithHint("give one of them another name: … AS other_name")
+		}
+		names[f.name] = true
+		answered[f.column] = true
+		p.Answer = append(p.Answer, plan.Item{Name: f.name, X: p.ref(f.column)})
+	}
+	p.Root = p.prune(p.pushDown(r.op, nil), answered, true)
+	return p.Plan, p.listInputs()
+}
+
+func (p *planner) setClock() error {
+	zone, err := bind.Zone(p.sch)
+	if err != nil {
+		return err
+	}
+	sc, err := p.newScope(relation{}, environment{})
+	if err != nil {
+		return err
+	}
+	p.Zone = zone.Name()
+	p.Clock = sc.binder.Clock()
+	return nil
+}
+
+// count notes one more table or SELECT.
+func (p *planner) count() error {
+	p.relations++
+	if p.relations > maxRelations || len(p.Columns) > maxColumns {
+		return diag.New(diag.Limit, diag.Span{}, "the statement has more than %d tables and subselects, or these have more than %d columns", maxRelations, maxColumns).
+			WithHint("a name of WITH counts as often as it is used; ask in several statements")
+	}
+	return context.Cause(p.ctx)
+}
+
+// countNodes notes that a SELECT is about to be bound.
+func (p *planner) countNodes(s *ast.Select) error {
+	for _, x := range ast.Expressions(s) {
+		p.boundNodes += ast.Size(x, maxBoundNodes)
+	}
+	if p.boundNodes > maxBoundNodes {
+		return diag.New(diag.Limit, diag.Span{}, "the statement is too long for so many subselects").
+			WithHint("keep many values in a list and write IN LIST name, or ask in several statements")
+	}
+	return nil
+}
+
+// listInputs fills in Pieces and Tables, and says of each piece which items the operators compute with.
+func (p *planner) listInputs() error {
+	inspected := columnSet{}
+	visited := map[*Subquery]bool{}
+	var visit func(op Operator)
+	visit = func(op Operator) {
+		switch op := op.(type) {
+		case *Scan:
+			p.Pieces = append(p.Pieces, op)
+		case *TableScan:
+			p.Tables = append(p.Tables, op)
+		}
+		_, exprs, _ := op.parts()
+		maps.Copy(inspected, p.reads(exprs...))
+		for _, sub := range p.Subqueries(op) {
+			if !visited[sub] {
+				visited[sub] = true
+				inspected[sub.Result] = true
+				walk(sub.Input, visit)
+			}
+		}
+	}
+	walk(p.Root, visit)
+	for _, piece := range p.Pieces {
+		for i, item := range piece.Query.Items[:piece.Query.Visible] {
+			if inspected[piece.Columns[i]] {
+				piece.Inspected = append(piece.Inspected, item)
+			}
+		}
+	}
+	return context.Cause(p.ctx)
+}
+
+// replace is plan.Replace, and keeps for EXPLAIN what the expression was written as.
+func (p *planner) replace(x plan.Expr, f func(plan.Expr) plan.Expr) plan.Expr {
+	out := plan.Replace(x, f)
+	if source, ok := p.opt.Sources[x]; ok && p.opt.Sources[out] == nil {
+		p.opt.Sources[out] = source
+	}
+	return out
+}

@@ -1,0 +1,87 @@
+package relational
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// prune returns an operator that computes and keeps no columns but the needed ones. Unless ordered is set, nobody sees the order of
+// its rows. needed is not changed.
+func (p *planner) prune(op Operator, needed columnSet, ordered bool) Operator {
+	switch op := op.(type) {
+	case *Scan:
+		p.pruneScan(op, needed, ordered)
+		return op
+	case *Project:
+		op.Assignments = slices.DeleteFunc(op.Assignments, func(a Assignment) bool { return !needed[a.Column] })
+		if len(op.Assignments) == 0 {
+			return p.prune(op.Input, needed, ordered)
+		}
+	case *Sort:
+		if !ordered {
+			return p.prune(op.Input, needed, false)
+		}
+		op.Columns = needed.among(written(op))
+	case *Limit:
+		ordered = true
+	case *Index:
+		op.Columns = needed.among(written(op))
+	case *Join:
+		op.LeftColumns = needed.among(written(op.Left))
+		ordered = false
+	case *Aggregate:
+		needed = nil
+		ordered = false
+	case *Window:
+		ordered = true
+	}
+	inputs, exprs, _ := op.parts()
+	below := p.reads(exprs...)
+	maps.Copy(below, needed)
+	if window, ok := op.(*Window); ok {
+		window.Columns = below.among(written(window.Input))
+	}
+	for _, input := range inputs {
+		*input = p.prune(*input, below, ordered)
+	}
+	return op
+}
+
+// pruneScan leaves a piece the needed items, and hidden after them those that only its order has.
+func (p *planner) pruneScan(scan *Scan, needed columnSet, ordered bool) {
+	q := scan.Query
+	if q.Count {
+		return
+	}
+	if !ordered && scan.extensible() {
+		q.Order = nil
+	}
+	items, columns := q.Items, scan.Columns
+	q.Items = nil
+	scan.Columns = nil
+	moved := map[int]int{}
+	for i, id := range columns {
+		if needed[id] {
+			moved[i] = len(q.Items)
+			q.Items = append(q.Items, items[i])
+			scan.Columns = append(scan.Columns, id)
+		}
+	}
+	// Rows that are only counted still need a column to travel in.
+	if len(q.Items) == 0 {
+		q.Items = []plan.Item{{Name: "1", X: plan.IntConst(schema.KindBool, 1)}}
+		scan.Columns = []ColumnID{p.newColumn("", plan.Of(schema.KindBool))}
+	}
+	q.Visible = len(q.Items)
+	for i, o := range q.Order {
+		if _, ok := moved[o.Item]; !ok {
+			moved[o.Item] = len(q.Items)
+			q.Items = append(q.Items, items[o.Item])
+		}
+		q.Order[i].Item = moved[o.Item]
+	}
+	scan.noteParameters(p.Plan)
+}

@@ -1,0 +1,136 @@
+package relational
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// maxInlinedGrowth is by how many nodes an expression may grow when columns are replaced by what they stand for. Without a bound
+// each subselect could double it.
+const maxInlinedGrowth = 1000
+
+// pushDown returns an operator for those rows of another that satisfy some conditions. It tests each as early as it can, and leaves to
+// the shards what directly follows a piece. It uses the given tree up.
+func (p *planner) pushDown(op Operator, conditions []plan.Expr) Operator {
+	switch op := op.(type) {
+	case *Scan:
+		return filter(op, p.filterInShards(op, conditions))
+	case *Filter:
+		return p.pushDown(op.Input, slices.Concat(op.Conditions, conditions))
+	case *Project:
+		below, above := p.divide(conditions, op.Assignments, nil)
+		op.Input = p.pushDown(op.Input, below)
+		if scan, ok := op.Input.(*Scan); ok && p.projectInShards(scan, op) {
+			return filter(scan, p.filterInShards(scan, above))
+		}
+		return filter(op, above)
+	case *Join:
+		return p.planJoin(op, conditions)
+	case *Aggregate:
+		return p.pushDownAggregate(op, conditions)
+	case *Append:
+		op.Left = p.pushDown(op.Left, conditions)
+		op.Right = p.pushDown(op.Right, conditions)
+		return op
+	case *Sort:
+		// A Sort with a limit lies directly below a Limit, which passes no condition on.
+		op.Input = p.pushDown(op.Input, conditions)
+		if scan, ok := op.Input.(*Scan); ok && p.sortInShards(scan, op) {
+			return scan
+		}
+		return op
+	case *Limit:
+		op.Input = p.pushDown(op.Input, nil)
+		if scan, ok := op.Input.(*Scan); ok && scan.extensible() {
+			scan.Query.Limit = op.Count
+			scan.Query.Offset = op.Offset
+			return filter(scan, conditions)
+		}
+	case *Window:
+		op.Input = p.pushDown(op.Input, nil)
+	}
+	return filter(op, conditions)
+}
+
+func (p *planner) pushDownAggregate(op *Aggregate, conditions []plan.Expr) Operator {
+	// A condition on the terms alone chooses whole groups. But the one group of an Aggregate without terms exists also without rows.
+	var below []plan.Expr
+	if len(op.Terms) > 0 {
+		_, results := split(op.Results)
+		below, conditions = p.divide(conditions, op.Terms, setOf(results...))
+	}
+	op.Input = p.pushDown(op.Input, below)
+	if scan, ok := op.Input.(*Scan); ok {
+		if grouped := p.groupInShards(scan, op); grouped != nil {
+			return p.pushDown(grouped, conditions)
+		}
+	}
+	return filter(op, conditions)
+}
+
+// divide returns the conditions that can be tested before some columns are assigned, in the form that they have there, and the others.
+// One that reads a blocked column cannot.
+func (p *planner) divide(conditions []plan.Expr, assignments []Assignment, blocked columnSet) (below, above []plan.Expr) {
+	values := map[ColumnID]plan.Expr{}
+	for _, a := range assignments {
+		if id, plain := ColumnOf(a.X); !plain || id != a.Column {
+			values[a.Column] = a.X
+		}
+	}
+	for _, condition := range conditions {
+		if inlined := p.inline(condition, values); inlined != nil && !p.reads(condition).overlaps(blocked) {
+			below = append(below, inlined)
+		} else {
+			above = append(above, condition)
+		}
+	}
+	return below, above
+}
+
+// inline returns an expression with values in the place of their columns, or nil if that cannot be done.
+func (p *planner) inline(x plan.Expr, values map[ColumnID]plan.Expr) plan.Expr {
+	possible := true
+	inlined := p.replace(x, func(x plan.Expr) plan.Expr {
+		id, ok := ColumnOf(x)
+		if !ok {
+			return nil
+		}
+		if p.Columns[id].Subquery != nil {
+			// A subquery reads the columns themselves.
+			for read := range p.reads(x) {
+				possible = possible && values[read] == nil
+			}
+		}
+		if values[id] == nil {
+			return x
+		}
+		value := asColumn(values[id], x.Type())
+		possible = possible && value != nil
+		return value
+	})
+	limit := plan.Size(x, schema.MaxStatementBytes) + maxInlinedGrowth
+	if !possible || plan.Size(inlined, limit) >= limit {
+		return nil
+	}
+	return inlined
+}
+
+// asColumn returns an expression for what a column of a type holds once a value is assigned to it, or nil if there is none.
+func asColumn(value plan.Expr, t plan.Type) plan.Expr {
+	switch value := value.(type) {
+	case *plan.Unnest:
+		return nil
+	case *plan.Const:
+		return Constant(value.Value, value.T)
+	}
+	switch {
+	case value.Type() == t:
+		return value
+	case t.Kind == schema.KindDecimal:
+		return typing.Rounded(value)
+	}
+	return nil
+}

@@ -1,0 +1,257 @@
+package relational
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// This file moves the work of an operator into the piece below it.
+
+// extensible says whether clauses can be added to a piece, and then apply to all of its rows.
+func (o *Scan) extensible() bool { return !o.Query.Count && o.Query.Limit < 0 && o.Query.Offset == 0 }
+
+// itemsOf returns what each column of a piece is in its plan.
+func itemsOf(scan *Scan) map[ColumnID]plan.Expr {
+	items := make(map[ColumnID]plan.Expr, len(scan.Columns))
+	for i, id := range scan.Columns {
+		items[id] = scan.Query.Items[i].X
+	}
+	return items
+}
+
+// forShards returns an expression as the shards can evaluate it, or nil. It may read the items of the piece, and subqueries that
+// have one value for the whole statement.
+func (p *planner) forShards(x plan.Expr, items map[ColumnID]plan.Expr) plan.Expr {
+	for id := range p.reads(x) {
+		sub := p.Columns[id].Subquery
+		isParameter := sub != nil && sub.Kind != InSubquery && len(sub.Outer) == 0
+		if items[id] == nil && !isParameter {
+			return nil
+		}
+	}
+	return p.inline(x, items)
+}
+
+// filterInShards adds conditions to a piece, and returns those that it cannot take.
+func (p *planner) filterInShards(scan *Scan, conditions []plan.Expr) (left []plan.Expr) {
+	if len(conditions) == 0 || !scan.extensible() {
+		return conditions
+	}
+	q, items := scan.Query, itemsOf(scan)
+	where, having, qualify := conjuncts(q.Where), conjuncts(q.Having), conjuncts(q.Qualify)
+	for _, condition := range conditions {
+		x := p.forShards(condition, items)
+		switch {
+		case x == nil:
+			left = append(left, condition)
+		case !q.Grouped:
+			where = append(where, x)
+		case len(q.Overs) > 0 || q.Qualify != nil:
+			qualify = append(qualify, x)
+		default:
+			if ofRows := p.overTerms(q, x); ofRows != nil {
+				where = append(where, ofRows)
+			} else {
+				having = append(having, x)
+			}
+		}
+	}
+	q.Where = conjunction(where)
+	q.Having = conjunction(having)
+	q.Qualify = conjunction(qualify)
+	scan.noteParameters(p.Plan)
+	return left
+}
+
+// overTerms returns a condition on groups as one on their rows, or nil if it asks for more than the terms.
+func (p *planner) overTerms(q *plan.Query, x plan.Expr) plan.Expr {
+	// Without terms, or with segments as the only one, there are groups even if there are no rows.
+	possible := len(q.Group) > 0
+	for _, term := range q.Group {
+		switch term.(type) {
+		case *plan.Unnest, *plan.InSets:
+			possible = false
+		}
+	}
+	ofRows := p.replace(x, func(x plan.Expr) plan.Expr {
+		switch x := x.(type) {
+		case *plan.GroupRef:
+			return q.Group[x.Index]
+		case *plan.TotalRef, *plan.Statistic:
+			possible = false
+		}
+		return nil
+	})
+	limit := plan.Size(x, schema.MaxStatementBytes) + maxInlinedGrowth
+	if !possible || plan.Size(ofRows, limit) >= limit {
+		return nil
+	}
+	return ofRows
+}
+
+func conjunction(terms []plan.Expr) plan.Expr {
+	switch len(terms) {
+	case 0:
+		return nil
+	case 1:
+		return terms[0]
+	}
+	return &plan.And{Terms: terms}
+}
+
+// noteParameters sets Parameters after a change of the plan.
+func (o *Scan) noteParameters(p *Plan) {
+	found := columnSet{}
+	plan.Visit(o.Query, func(x plan.Expr) {
+		if id, ok := ColumnOf(x); ok {
+			found[id] = true
+		}
+	})
+	o.Parameters = nil
+	for _, id := range found.sorted() {
+		o.Parameters = append(o.Parameters, p.ref(id))
+	}
+}
+
+// WithValues returns the plan of a piece with constants in the place of its Parameters.
+func (o *Scan) WithValues(values map[ColumnID]plan.Expr) *plan.Query {
+	if len(values) == 0 {
+		return o.Query
+	}
+	q := *o.Query
+	q.Items = slices.Clone(q.Items)
+	q.Group = slices.Clone(q.Group)
+	q.Totals = slices.Clone(q.Totals)
+	places := []*plan.Expr{&q.Where, &q.Having, &q.Qualify}
+	for i := range q.Items {
+		places = append(places, &q.Items[i].X)
+	}
+	for i := range q.Group {
+		places = append(places, &q.Group[i])
+	}
+	for i := range q.Totals {
+		places = append(places, &q.Totals[i].X)
+	}
+	valueOf := func(x plan.Expr) plan.Expr {
+		if id, ok := ColumnOf(x); ok {
+			return values[id]
+		}
+		return nil
+	}
+	for _, place := range places {
+		if *place != nil {
+			*place = plan.Replace(*place, valueOf)
+		}
+	}
+	return &q
+}
+
+// projectInShards adds the columns of a Project to a piece, if it can take them all.
+func (p *planner) projectInShards(scan *Scan, project *Project) bool {
+	if !scan.extensible() {
+		return false
+	}
+	items := itemsOf(scan)
+	var added []plan.Item
+	for _, a := range project.Assignments {
+		column := p.Columns[a.Column].Ref
+		x := p.forShards(a.X, items)
+		if x == nil || column.T.Quotient { // the shards would round it
+			return false
+		}
+		added = append(added, plan.Item{Name: column.Name, X: x})
+	}
+	_, columns := split(project.Assignments)
+	scan.Columns = append(scan.Columns, columns...)
+	scan.Query.Items = append(scan.Query.Items, added...)
+	scan.Query.Visible = len(scan.Query.Items)
+	scan.noteParameters(p.Plan)
+	return true
+}
+
+// sortInShards gives a piece the order of a Sort, if it can take it. Its former order breaks ties.
+func (p *planner) sortInShards(scan *Scan, sort *Sort) bool {
+	if !scan.extensible() {
+		return false
+	}
+	var order []plan.Order
+	for _, key := range sort.Keys {
+		id, _ := ColumnOf(key.X)
+		item := slices.Index(scan.Columns, id)
+		if kind := key.X.Type().Kind; item < 0 || kind == schema.KindSet || kind == schema.KindKey {
+			return false
+		}
+		order = append(order, plan.Order{Item: item, Desc: key.Desc})
+	}
+	ordered := map[int]bool{}
+	scan.Query.Order = slices.DeleteFunc(append(order, scan.Query.Order...), func(o plan.Order) bool {
+		repeated := ordered[o.Item]
+		ordered[o.Item] = true
+		return repeated
+	})
+	return true
+}
+
+// groupInShards returns a piece that answers the groups of an Aggregate, or nil if the shards cannot compute them.
+func (p *planner) groupInShards(scan *Scan, groups *Aggregate) Operator {
+	if !scan.extensible() || scan.Query.Grouped {
+		return nil
+	}
+	items := itemsOf(scan)
+	q := *scan.Query
+	q.Grouped = true
+	q.Items = nil
+	q.Order = nil
+	grouped := &Scan{Query: &q}
+	answer := func(id ColumnID, x plan.Expr) {
+		grouped.Columns = append(grouped.Columns, id)
+		q.Items = append(q.Items, plan.Item{Name: p.Columns[id].Ref.Name, X: x})
+	}
+	seen := map[string]bool{}
+	for i, term := range groups.Terms {
+		x := p.forShards(term.X, items)
+		if x == nil || x.Type().Quotient || x.Type().Kind == schema.KindSet || seen[plan.String(x)] {
+			return nil
+		}
+		seen[plan.String(x)] = true
+		q.Group = append(q.Group, x)
+		answer(term.Column, &plan.GroupRef{Index: i, T: x.Type()})
+	}
+	for _, total := range groups.Totals {
+		if total.X != nil {
+			total.X = p.forShards(total.X, items)
+			if total.X == nil {
+				return nil
+			}
+		}
+		q.Totals = append(q.Totals, total)
+	}
+	averages := &Project{Input: grouped}
+	for _, result := range groups.Results {
+		if !result.X.Type().Quotient {
+			answer(result.Column, result.X)
+			continue
+		}
+		// An answer of the shards has a quotient rounded. So they answer the sum and the count of an average, which are divided here.
+		avg := q.Totals[result.X.(*plan.TotalRef).Index]
+		if avg.Fn != plan.TotalAvg || avg.T.Kind != schema.KindDecimal {
+			return nil
+		}
+		integer := plan.Of(schema.KindInt)
+		wide := plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: avg.X.Type().Scale}} // its column has 128 bits
+		sum, count := p.newColumn("", wide), p.newColumn("", integer)
+		answer(sum, &plan.TotalRef{Index: len(q.Totals), T: wide})
+		answer(count, &plan.TotalRef{Index: len(q.Totals) + 1, T: integer})
+		q.Totals = append(q.Totals, plan.Total{Fn: plan.TotalSum, X: avg.X, T: avg.X.Type()}, plan.Total{Fn: plan.TotalCount, X: avg.X, T: integer})
+		quotient := &plan.Arith{Op: plan.Div, X: p.ref(sum), Y: p.ref(count), T: avg.T}
+		averages.Assignments = append(averages.Assignments, Assignment{result.Column, quotient})
+	}
+	q.Visible = len(q.Items)
+	grouped.noteParameters(p.Plan)
+	if len(averages.Assignments) > 0 {
+		return averages
+	}
+	return grouped
+}
