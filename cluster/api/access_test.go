@@ -46,7 +46,7 @@ func withToken(t *testing.T, root *Session, rest string) *Session {
 }
 
 // converse carries out lines of "statement => answer". The answer has ; between rows, or is the code of an error. Without => the
-// statement must succeed.
+// statement must succeed, and with "in pieces" it must do so without being rewritten into one plan.
 func converse(t *testing.T, s *Session, lines string) {
 	t.Helper()
 	for line := range strings.Lines(strings.TrimSpace(lines)) {
@@ -55,6 +55,8 @@ func converse(t *testing.T, s *Session, lines string) {
 		got := strings.ReplaceAll(to.String(), "\n", "; ")
 		if c, _ := code(err); err != nil {
 			got = string(c)
+		} else if want == " in pieces" && strings.Contains(mustDo(t, s, "EXPLAIN "+text), "in the shards: ") {
+			continue
 		}
 		if compare && got != strings.TrimSpace(want) || !compare && err != nil {
 			t.Errorf("%s\n  is %s (%v)\nwant%s", text, got, err, want)

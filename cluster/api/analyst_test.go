@@ -122,8 +122,8 @@ func TestNamesOfSQLKeepTheirMeaning(t *testing.T) {
 		COUNT IN SEGMENT before => 1
 		SELECT DISTINCT (s), n > 3 FROM contacts => x | true
 		SELECT count(*) FROM (SELECT amount FROM buy AS b) b WHERE DID buy[amount = b.amount] => 1
-		SELECT count(*) FROM (SELECT amount + 1 AS amount FROM buy) buy WHERE DID buy[amount = buy.amount] => SYNTAX
-		SELECT count(buy[amount = b.amount]) FROM (SELECT amount + 1 AS amount FROM buy AS b) b => SYNTAX`)
+		SELECT count(*) FROM (SELECT amount + 1 AS amount FROM buy) buy WHERE DID buy[amount = buy.amount] => INVALID
+		SELECT count(buy[amount = b.amount]) FROM (SELECT amount + 1 AS amount FROM buy AS b) b => INVALID`)
 }
 
 // TestUnnestCountsAsHasDoes holds the groups of a stored SET, which are found value by value, to conditions on each value.
@@ -152,26 +152,26 @@ func TestSubselectsThatWouldMislead(t *testing.T) {
 	converse(t, s, `CREATE EVENT buy (amount INT, id TEXT)
 		CREATE EVENT refund ()
 		UPSERT CONTACT 'a' SET n = 4, s = 'x'
-		SELECT count(*) FROM buy WHERE id IN (SELECT contact FROM refund) => SYNTAX
-		SELECT count(*) FROM buy WHERE contact IN (SELECT contact FROM buy b WHERE b.amount > buy.amount) => SYNTAX
-		SELECT count(*) FROM contacts WHERE EXISTS (SELECT 1 FROM buy WHERE amount > 5) => SYNTAX
-		SELECT count(*) FROM contacts WHERE EXISTS (SELECT 1 FROM buy WHERE contact = id) => SYNTAX
-		SELECT count(*) FROM contacts c WHERE EXISTS (SELECT count(*) FROM buy WHERE contact = c.id) => SYNTAX
-		SELECT count(*) FROM contacts WHERE id IN (SELECT contact FROM buy ORDER BY amount LIMIT 3) => SYNTAX
-		SELECT count(*) FROM contacts c WHERE n > (SELECT avg(n) FROM contacts WHERE s = c.s) => SYNTAX
-		SELECT 1 FROM (SELECT count(*) FROM buy) t => SYNTAX
-		SELECT count(*) FROM (SELECT id FROM contacts LIMIT 3) t => SYNTAX
-		SELECT s FROM (SELECT s, n FROM contacts GROUP BY ALL) t => SYNTAX
-		SELECT count(*) FROM (SELECT contact, amount FROM buy GROUP BY 1, 2) t => SYNTAX
-		SELECT id, (SELECT count(*) FROM buy WHERE contact = contact.id) FROM contacts => SYNTAX
-		SELECT id, (SELECT count(*) FROM buy b WHERE b.amount = c.n) FROM contacts c => SYNTAX
-		SELECT id, sum(amount) / (SELECT sum(amount) FROM buy) FROM buy WHERE amount > 5 GROUP BY 1 => SYNTAX
-		SELECT id, sum(amount) / (SELECT sum(amount) FROM buy) FROM buy GROUP BY 1 HAVING count(*) > 1 => SYNTAX
-		SELECT count(*), (SELECT count(*) FROM buy) => SYNTAX
-		SELECT contact FROM buy UNION ALL SELECT contact FROM refund => SYNTAX
-		SELECT tile, count(*) FROM (SELECT ntile(2) OVER (ORDER BY n) AS tile FROM contacts WHERE s = 'x') t GROUP BY 1 => SYNTAX
-		SELECT count(*) FROM (SELECT row_number() OVER (PARTITION BY contact ORDER BY time) AS r FROM buy) t WHERE r = 2 => SYNTAX
-		SELECT DISTINCT ON (contact) contact, amount FROM buy ORDER BY contact, amount => SYNTAX`)
+		SELECT count(*) FROM buy WHERE id IN (SELECT contact FROM refund) => in pieces
+		SELECT count(*) FROM buy WHERE contact IN (SELECT contact FROM buy b WHERE b.amount > buy.amount) => in pieces
+		SELECT count(*) FROM contacts WHERE EXISTS (SELECT 1 FROM buy WHERE amount > 5) => in pieces
+		SELECT count(*) FROM contacts WHERE EXISTS (SELECT 1 FROM buy WHERE contact = id) => in pieces
+		SELECT count(*) FROM contacts c WHERE EXISTS (SELECT count(*) FROM buy WHERE contact = c.id) => in pieces
+		SELECT count(*) FROM contacts WHERE id IN (SELECT contact FROM buy ORDER BY amount LIMIT 3) => in pieces
+		SELECT count(*) FROM contacts c WHERE n > (SELECT avg(n) FROM contacts WHERE s = c.s) => in pieces
+		SELECT 1 FROM (SELECT count(*) FROM buy) t => in pieces
+		SELECT count(*) FROM (SELECT id FROM contacts LIMIT 3) t => in pieces
+		SELECT s FROM (SELECT s, n FROM contacts GROUP BY ALL) t => in pieces
+		SELECT count(*) FROM (SELECT contact, amount FROM buy GROUP BY 1, 2) t => in pieces
+		SELECT id, (SELECT count(*) FROM buy WHERE contact = contact.id) FROM contacts => in pieces
+		SELECT id, (SELECT count(*) FROM buy b WHERE b.amount = c.n) FROM contacts c => in pieces
+		SELECT id, sum(amount) / (SELECT sum(amount) FROM buy) FROM buy WHERE amount > 5 GROUP BY 1 => in pieces
+		SELECT id, sum(amount) / (SELECT sum(amount) FROM buy) FROM buy GROUP BY 1 HAVING count(*) > 1 => in pieces
+		SELECT count(*), (SELECT count(*) FROM buy) => in pieces
+		SELECT contact FROM buy UNION ALL SELECT contact FROM refund => in pieces
+		SELECT tile, count(*) FROM (SELECT ntile(2) OVER (ORDER BY n) AS tile FROM contacts WHERE s = 'x') t GROUP BY 1 => in pieces
+		SELECT count(*) FROM (SELECT row_number() OVER (PARTITION BY contact ORDER BY time) AS r FROM buy) t WHERE r = 2 => in pieces
+		SELECT DISTINCT ON (contact) contact, amount FROM buy ORDER BY contact, amount => in pieces`)
 	doubling := "WITH t0 AS (SELECT id FROM contacts WHERE n > 1)"
 	for i := range 60 {
 		doubling += fmt.Sprintf(", t%d AS (SELECT id FROM contacts WHERE id IN (SELECT id FROM t%d) OR id IN (SELECT id FROM t%[2]d))", i+1, i)
@@ -197,13 +197,13 @@ func TestNamesInSubselects(t *testing.T) {
 		TRACK buy FOR 'a' AT '2020-06-01' (amount = 5, s = 'y')`)
 	for _, line := range []string{
 		// a row round the subselect
-		"SELECT id FROM contacts WHERE id IN (SELECT id FROM contacts c WHERE n > (SELECT avg(n) FROM contacts d WHERE d.m = contacts.m)) => SYNTAX",
-		"WITH q AS (SELECT * FROM buy) SELECT count(*) FROM buy WHERE contact IN (SELECT contact FROM q WHERE q.amount > buy.amount) => SYNTAX",
-		"SELECT count(*) FROM buy WHERE contact IN (SELECT contact FROM buy b WHERE b.amount > buy.amount UNION SELECT contact FROM buy) => SYNTAX",
-		"WITH contacts AS (SELECT * FROM contacts WHERE m > 0) SELECT (SELECT count(*) FROM contacts c WHERE c.n > contacts.n) FROM contacts => SYNTAX",
-		"SELECT (SELECT count(*) FROM buy WHERE amount > contact.n) FROM (SELECT * FROM contacts) contact => SYNTAX",
+		"SELECT id FROM contacts WHERE id IN (SELECT id FROM contacts c WHERE n > (SELECT avg(n) FROM contacts d WHERE d.m = contacts.m)) => in pieces",
+		"WITH q AS (SELECT * FROM buy) SELECT count(*) FROM buy WHERE contact IN (SELECT contact FROM q WHERE q.amount > buy.amount) => in pieces",
+		"SELECT count(*) FROM buy WHERE contact IN (SELECT contact FROM buy b WHERE b.amount > buy.amount UNION SELECT contact FROM buy) => in pieces",
+		"WITH contacts AS (SELECT * FROM contacts WHERE m > 0) SELECT (SELECT count(*) FROM contacts c WHERE c.n > contacts.n) FROM contacts => in pieces",
+		"SELECT (SELECT count(*) FROM buy WHERE amount > contact.n) FROM (SELECT * FROM contacts) contact => in pieces",
 		"SELECT count(*) FROM buy WHERE contact IN (SELECT buy.contact FROM buy WHERE buy.amount > 1) => 1",
-		"SELECT (SELECT contact.s FROM buy WHERE contact = c.id ORDER BY time LIMIT 1) FROM contacts c => SYNTAX",
+		"SELECT (SELECT contact.s FROM buy WHERE contact = c.id ORDER BY time LIMIT 1) FROM contacts c => in pieces",
 		"SELECT id FROM contacts AS OF (SELECT max(time) FROM buy) => SYNTAX",
 		// an alias that is a column too
 		"SELECT DISTINCT ON (contact) amount AS s, s AS t FROM buy ORDER BY contact, time => 5 | y",
@@ -219,10 +219,10 @@ func TestNamesInSubselects(t *testing.T) {
 		firsts + "SELECT amount AS s FROM r WHERE rn = 1 AND s = 'y' => 5",
 		firsts + "SELECT amount AS k, count(*) AS s FROM r WHERE rn = 1 GROUP BY k HAVING min(s) = 'y' ORDER BY k => 5 | 1",
 		// the clauses of a subselect
-		"SELECT DISTINCT ON (contact) contact FROM (SELECT * FROM buy ORDER BY contact, time LIMIT 9) t => SYNTAX",
-		"SELECT DISTINCT ON (contact) c FROM (SELECT s AS contact, contact AS c, time FROM buy) t ORDER BY c, time => SYNTAX",
-		"SELECT t FROM (SELECT ntile(2) OVER (ORDER BY sum(amount)) AS t FROM buy GROUP BY contact) x WHERE t <= (SELECT max(n) FROM contacts) => SYNTAX",
-		"SELECT count(*), (SELECT max(n) FROM contacts) FROM contacts WHERE n > 9 GROUP BY ALL => SYNTAX",
+		"SELECT DISTINCT ON (contact) contact FROM (SELECT * FROM buy ORDER BY contact, time LIMIT 9) t => in pieces",
+		"SELECT DISTINCT ON (contact) c FROM (SELECT s AS contact, contact AS c, time FROM buy) t ORDER BY c, time => in pieces",
+		"SELECT t FROM (SELECT ntile(2) OVER (ORDER BY sum(amount)) AS t FROM buy GROUP BY contact) x WHERE t <= (SELECT max(n) FROM contacts) => in pieces",
+		"SELECT count(*), (SELECT max(n) FROM contacts) FROM contacts WHERE n > 9 GROUP BY ALL => in pieces",
 		"SELECT n > (SELECT avg(n) FROM contacts) AS rich, min(id) FROM contacts GROUP BY rich ORDER BY 1 LIMIT 1 => false | a",
 		"SELECT n > (SELECT avg(n) FROM contacts), min(id) FROM contacts GROUP BY 1 ORDER BY 2 DESC LIMIT 1 => true | b",
 	} {
@@ -281,8 +281,8 @@ func TestNtileOfSubselectCountsEveryGroup(t *testing.T) {
 		TRACK buy FOR 'a' (amount = 10)
 		TRACK buy FOR 'b'
 		TRACK buy FOR 'c' (amount = 5)
-		`+tiles("sum(amount)", "")+` => SYNTAX
-		`+tiles("count(*) / count(amount)", "")+` => SYNTAX
+		`+tiles("sum(amount)", "")+` => 3 | 3
+		`+tiles("count(*) / count(amount)", "")+` => 3 | 3
 		`+tiles("sum(amount)", "HAVING sum(amount) IS NOT NULL")+` => 2 | 2
 		`+tiles("coalesce(sum(amount), 0)", "")+` => 3 | 3
 		`+tiles("current_date - max(time)::date", "")+` => 3 | 3

@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -113,6 +114,13 @@ func (s *Session) tryBind(base string, stmt ast.Stmt, params []string) (*arrow.S
 		q, err = s.plan(stmt, sch, opt)
 	} else if h := handlerOf(stmt); h.checkAtPrepare {
 		err = h.check(x, stmt, sch, opt)
+	}
+	if _, ok := relational.MayPlan(stmt, err); ok {
+		var columns *arrow.Schema
+		columns, err = s.columnsOf(context.Background(), stmt, sch, opt)
+		if err == nil && len(params) == 0 {
+			return columns, nil
+		}
 	}
 	var known *diag.Error
 	switch {

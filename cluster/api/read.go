@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/relational"
 )
 
 // runQuery binds and runs the statement, which is a query.
@@ -23,6 +24,9 @@ func (x *execution) runQuery(ctx context.Context) error {
 		return err
 	}
 	q, masked, err := x.bind(x.tree.flat(sch), sch, x.bindOptions(sch))
+	if sel, ok := relational.MayPlan(x.tree.stmt, err); ok {
+		return x.answerWithOperators(ctx, sel, sch)
+	}
 	if err != nil {
 		return err
 	}
@@ -70,8 +74,12 @@ func (x *execution) answerNullCount() error {
 	if err := x.to.Begin(countAnswers.Schema()); err != nil {
 		return err
 	}
+	return x.to.Record(nullCount())
+}
+
+func nullCount() arrow.Record {
 	null := array.MakeArrayOfNull(memory.DefaultAllocator, arrow.PrimitiveTypes.Int64, 1)
-	return x.to.Record(array.NewRecord(countAnswers.Schema(), []arrow.Array{null}, 1))
+	return array.NewRecord(countAnswers.Schema(), []arrow.Array{null}, 1)
 }
 
 // countAnswers makes the answers to COUNT.
@@ -106,6 +114,7 @@ func (x *execution) describe(ctx context.Context, stmt ast.Stmt) error {
 		Schema: x.schema, Options: x.bindOptions, Bind: x.plan, Running: x.otherStatements,
 		Who: x.who.Principal, Policy: x.policy, Bases: x.basesWith, Audit: x.readAudit,
 		Sources: x.sources, Missing: x.warnIfMissing,
+		Operators: describe.Operators{Plan: x.planOperators, Run: x.runOperators},
 	}
 	err := d.Answer(ctx, stmt)
 	x.clock = d.Clock

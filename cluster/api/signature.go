@@ -118,10 +118,7 @@ func (x *execution) signature(stmt ast.Stmt, types map[ast.Span]plan.Type) (sig 
 	}
 	opt := x.bindOptions(sch)
 	opt.Types = types
-	q, err := x.plan(stmt, sch, opt)
-	if err == nil {
-		sig.Columns = answerSchemaOf(stmt, q, nil)
-	}
+	sig.Columns, err = x.columnsOf(context.Background(), stmt, sch, opt)
 	return sig, err
 }
 
@@ -188,7 +185,7 @@ func (x *execution) parameterTypes(stmt ast.Stmt, types map[ast.Span]plan.Type) 
 		opt := x.optionsFor(sch, inner)
 		opt.Types = types
 		// Only the types are wanted, and those that were recorded before an error are valid.
-		_, _ = x.plan(inner, sch, opt)
+		_, _ = x.columnsOf(context.Background(), inner, sch, opt)
 	}
 	typeQualified(stmt, types)
 	return bind.ParameterTypes(stmt, sch, types), elementTypes(stmt, types)

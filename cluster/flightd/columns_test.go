@@ -25,3 +25,14 @@ func TestDecimalsTellDriversTheirScale(t *testing.T) {
 		d.want("38 2", precision, scale)
 	}
 }
+
+func TestASelectOfSeveralPiecesHasItsColumnsBeforeItRuns(t *testing.T) {
+	t.Parallel()
+	d := newFrontend(t, false, Config{})
+	d.local("UPSERT CONTACT 'a' SET n = 2")
+	const text = "SELECT sum(a.n * b.n) AS square FROM contacts a JOIN contacts b ON a.n = b.n"
+	prepared, err := d.Prepare(d.ctx, text)
+	d.must(err)
+	d.want("square int64", prepared.DatasetSchema().Field(0).Name, prepared.DatasetSchema().Field(0).Type.String())
+	d.want("4", d.fetch(prepared.Execute(d.ctx)))
+}

@@ -158,6 +158,15 @@ func (n *Node) MemoryLimit() int64 { return n.cfg.Memory }
 // ReservedMemory returns the bytes that statements and uploads have reserved on this node.
 func (n *Node) ReservedMemory() int64 { return n.limiters.memory.Reserved() }
 
+// WithMemory runs the part of a statement that holds rows outside the shards. It may reserve from the node's pool through the account,
+// which is nil if that has no limit. Its context ends if memory runs out all the same.
+func (n *Node) WithMemory(ctx context.Context, sch *schema.Schema, run func(context.Context, reserve.Account) error) error {
+	t := &task{schema: sch}
+	n.openReservation(ctx, t)
+	defer t.memory.ReleaseAll()
+	return n.limiters.memory.Run(ctx, sch.Base, func(ctx context.Context) error { return run(ctx, t.account()) })
+}
+
 // guardMemory ends a statement that groups, sorts or ranks when memory runs out. Others hold little.
 func (n *Node) guardMemory(ctx context.Context, t *task, evaluate func(context.Context) error) error {
 	plainCount := t.op == opCount && !t.relative()

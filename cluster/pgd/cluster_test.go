@@ -22,6 +22,8 @@ func TestThroughANodeWithoutData(t *testing.T) {
 	c.script("SELECT tablename FROM pg_tables", `… ["contacts"] ["visit"] SELECT 2 Z:I`)
 	loadMany(c)
 
+	c.script("SELECT count(*) FROM (SELECT id FROM contacts LIMIT 7) a, (SELECT count(*) AS n FROM contacts) b WHERE n = 30000", `… ["7"] SELECT 1 Z:I`)
+
 	c.script("SET muster.consistency = session", "SET Z:I")
 	for age := range 10 {
 		c.script(fmt.Sprintf("UPSERT CONTACT '0' SET age = %d; COUNT age = %[1]d", age), `… ["1"] SELECT 1 Z:I`)

@@ -109,6 +109,18 @@ func (t *Table) Keys(most int) []string {
 	return out
 }
 
+// EachRow calls use with the key and the columns of each row, in no order, until it returns false. The slice is valid during the call.
+func (t *Table) EachRow(use func(values []schema.Value) bool) {
+	values := make([]schema.Value, 1+len(t.types))
+	t.rows.each(func(r row) bool {
+		values[0] = schema.Value{Kind: schema.KindText, S: r.key()}
+		for i, typ := range t.types {
+			values[1+i] = r.cell(i, typ)
+		}
+		return use(values)
+	})
+}
+
 // Bytes returns about how much memory the rows take.
 func (t *Table) Bytes() int64 {
 	const perRow = 8 + 4 + 8 // hash, end and a share of the leaf and the nodes above it

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/query/english"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/query/tree"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -69,6 +70,9 @@ func (x *Statement) explainPlan(ctx context.Context, s *ast.Explain) error {
 	// The binder records the expression that each node of the plan came from, so the tree can quote the statement.
 	opt.Sources = map[plan.Expr]ast.Expr{}
 	q, err := x.Bind(s.Stmt, sch, opt)
+	if sel, ok := relational.MayPlan(s.Stmt, err); ok {
+		return x.explainOperators(ctx, sel, s.Mode == ast.ExplainAnalyze, sch, opt)
+	}
 	if err != nil {
 		return err
 	}

@@ -35,6 +35,8 @@ type Statement struct {
 	Bind    explaincontact.Binder
 	Running func(context.Context) []Running // the other running statements, as far as the caller may see them
 
+	Operators Operators
+
 	Who    *auth.Principal // nil if the caller did not have to log in
 	Policy func(*schema.Schema) policy.Policy
 	Bases  func(auth.Roles) []*schema.Schema // on which the caller has some roles

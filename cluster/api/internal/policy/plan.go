@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -52,6 +53,19 @@ func (p Policy) Permit(q *plan.Query) error {
 		p.hideSmallSteps(q)
 	case q.Grouped:
 		return p.dropSmallGroups(q)
+	}
+	return nil
+}
+
+// PermitTable refuses a caller who may not select from a look-up or a list.
+func (p Policy) PermitTable(t *schema.Table) error {
+	if !p.Roles.Has(auth.Read) {
+		return needsRead("a SELECT from a look-up or a list")
+	}
+	// The keys may be values of a PERSONAL attribute, and nothing records whether they are. So any mask hides them.
+	if p.Mask != nil {
+		return diag.New(diag.Forbidden, diag.Span{}, "a SELECT from %s needs the role personal, since its keys may be values of a PERSONAL attribute", phrase.Name(t.Name)).
+			WithHint("without that role, write x IN LIST name, or name.column beside the events that point to a look-up")
 	}
 	return nil
 }

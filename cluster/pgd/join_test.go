@@ -1,0 +1,19 @@
+package pgd
+
+import (
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+)
+
+func TestJoinsAndSubselects(t *testing.T) {
+	c := newServer(t, Config{}).connect()
+	c.script(
+		"WITH contacts AS (SELECT * FROM contacts WHERE id = 'a') SELECT sum(age) AS n FROM contacts", `<n:20> ["31"] SELECT 1 Z:I`,
+		"SELECT count(*) AS n FROM (SELECT * FROM contacts LIMIT 10) t", `<n:20> ["2"] SELECT 1 Z:I`,
+	)
+	const text = "SELECT a.id, b.ltv FROM contacts a JOIN (SELECT * FROM contacts WHERE age = $1 LIMIT $2) b ON a.age > b.age + $3"
+	c.expect("…20 20 20…<id:25,ltv:1700> Z:I", &pgproto3.Parse{Name: "s", Query: text}, &pgproto3.Describe{ObjectType: 'S', Name: "s"}, flushAll)
+	values := [][]byte{[]byte("31"), []byte("5"), []byte("0")}
+	c.expect(`["b" "19.99"] SELECT 1 Z:I`, &pgproto3.Bind{PreparedStatement: "s", Parameters: values}, &pgproto3.Execute{}, flushAll)
+}
