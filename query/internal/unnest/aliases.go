@@ -35,8 +35,8 @@ func (f *flattener) withoutAliases(s *ast.Select) (_ *ast.Select, err error) {
 		}
 	}
 	// WHERE is asked of rows, which have all columns of the table.
-	out.Where = outsideTotals(s.Where, func(n *ast.Name) ast.Expr {
-		if f.isColumn(s.From, ast.Dotted(n.Parts)) {
+	out.Where = ast.ReplaceColumns(s.Where, func(n *ast.Name, inAggregate bool) ast.Expr {
+		if inAggregate || aliases[ast.Dotted(n.Parts)] == nil || f.isColumn(s.From, ast.Dotted(n.Parts)) {
 			return nil
 		}
 		return resolved(n)
