@@ -83,11 +83,14 @@ func TestJoinTellsRowsOfNullsFromMissingRows(t *testing.T) {
 func TestJoinsKeepMasksAndMinimums(t *testing.T) {
 	t.Parallel()
 	root := openService(t)
-	converse(t, root, joinedShop+"\nCREATE SEGMENT mailed AS email IS NOT NULL")
+	converse(t, root, joinedShop+"\nCREATE LIVE SEGMENT mailed AS email IS NOT NULL")
 	const join = " FROM buy b JOIN contacts c ON c.id = b.contact"
 	converse(t, withToken(t, root, "r ROLES read ON shop"), `SELECT c.email, b.sku`+join+` WHERE b.amount = 1 => null | p
 		SELECT count(*)`+join+` AND c.email LIKE 'a%' => FORBIDDEN
-		SELECT count(*) FROM buy b JOIN segments.mailed m ON m.id = b.contact => FORBIDDEN`)
+		SELECT count(*) FROM buy b JOIN segments.mailed m ON m.id = b.contact => FORBIDDEN
+		SELECT id FROM segments.mailed => FORBIDDEN
+		COUNT id IN (SELECT id FROM segments.mailed) => FORBIDDEN
+		SELECT id FROM (SELECT * FROM segments.mailed LIMIT 1) t WHERE plan = 'pro' => FORBIDDEN`)
 	converse(t, withToken(t, root, "k ROLES count ON shop WITH (minimum = 2)"), `SELECT c.plan, count(*)`+join+` GROUP BY 1 => pro | 2
 		SELECT c.id`+join+` => FORBIDDEN`)
 }

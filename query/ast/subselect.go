@@ -20,6 +20,14 @@ type Source struct {
 	At      Span
 }
 
+// Members returns the condition on contacts that a table segments.name stands for, and nil for any other source.
+func (s *Source) Members() *InSegment {
+	if s.Schema == nil || s.Schema.Name != "segments" {
+		return nil
+	}
+	return &InSegment{Names: []SegmentName{{Name: *s.Table}}, At: s.Table.At}
+}
+
 // JoinKind says which rows without a partner a join keeps.
 type JoinKind uint8
 

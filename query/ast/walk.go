@@ -187,6 +187,8 @@ func (e *expressions) query(s *Select) {
 func (e *expressions) source(s *Source) {
 	switch {
 	case s == nil:
+	case s.Members() != nil:
+		e.add(s.Members())
 	case s.Query != nil:
 		e.query(s.Query)
 	case s.Join != nil:
@@ -207,7 +209,7 @@ func (e *expressions) afterFrom(s *Select) {
 }
 
 // Expressions returns the expressions of a statement in the order of the text; absent ones are left out. Those of WITH, derived tables,
-// joins and set operators are among them.
+// joins and set operators are among them, and so is the IN SEGMENT that a table segments.name stands for.
 func Expressions(s Stmt) []Expr {
 	var out expressions
 	if r := rowOf(s); r.gather != nil {

@@ -125,8 +125,8 @@ func (f *flattener) source(written *ast.Source) (from source, err error) {
 		from.inner, err = f.subselect(written.Query, nil)
 	case written.Schema != nil:
 		from.prefixes = [][]string{{written.Schema.Name, written.Table.Name}, {written.Table.Name}}
-		if written.Schema.Name == "segments" {
-			from.inner = membersOf(*written.Table)
+		if members := written.Members(); members != nil {
+			from.inner = &ast.Select{Items: []ast.Item{{Star: true, At: members.At}}, From: ast.Ident{Name: contactsTable, At: members.At}, Where: members}
 		}
 	case f.named(written.Table.Name) != nil:
 		from.prefixes = [][]string{{written.Table.Name}}
@@ -150,15 +150,6 @@ func (f *flattener) source(written *ast.Source) (from source, err error) {
 		from.alias = written.Alias
 	}
 	return from, nil
-}
-
-// membersOf returns the SELECT that segments.name stands for.
-func membersOf(segment ast.Ident) *ast.Select {
-	return &ast.Select{
-		Items: []ast.Item{{Star: true, At: segment.At}},
-		From:  ast.Ident{Name: contactsTable, At: segment.At},
-		Where: &ast.InSegment{Names: []ast.SegmentName{{Name: segment}}, At: segment.At},
-	}
 }
 
 // into gives a statement, which the caller owns, the source as its table.
