@@ -13,7 +13,8 @@ import (
 
 // withoutAliases returns a subselect whose clauses do not refer to its columns, since the statement around it has other ones.
 func (f *flattener) withoutAliases(s *ast.Select) (_ *ast.Select, err error) {
-	out, aliases, places := *s, map[string]ast.Expr{}, placesOf(s.Items)
+	out := *s
+	aliases, places := map[string]ast.Expr{}, placesOf(s.Items)
 	usable := usableColumns(s, places)
 	resolved := func(x ast.Expr) ast.Expr {
 		return outsideTotals(x, func(n *ast.Name) ast.Expr {
@@ -25,12 +26,15 @@ func (f *flattener) withoutAliases(s *ast.Select) (_ *ast.Select, err error) {
 			return bracketed(aliases[name])
 		})
 	}
-	out.Items, out.Group, out.Order = slices.Clone(s.Items), slices.Clone(s.Group), slices.Clone(s.Order)
+	out.Items = slices.Clone(s.Items)
+	out.Group = slices.Clone(s.Group)
+	out.Order = slices.Clone(s.Order)
 	for n, i := range s.Items {
 		if i.Star {
 			continue
 		}
-		if out.Items[n].X = resolved(i.X); i.Alias != nil && !namesOutsideTotals(i.X, i.Alias.Name) {
+		out.Items[n].X = resolved(i.X)
+		if i.Alias != nil && !namesOutsideTotals(i.X, i.Alias.Name) {
 			aliases[i.Alias.Name] = out.Items[n].X
 		}
 	}
@@ -97,7 +101,8 @@ func usableColumns(s *ast.Select, places map[string]int) map[string]bool {
 		needs := map[string]bool{}
 		note(s.Items[at].X, needs)
 		maps.Copy(usable, needs)
-		if maps.DeleteFunc(needs, func(name string, _ bool) bool { return grouped[name] }); len(needs) == 0 {
+		maps.DeleteFunc(needs, func(name string, _ bool) bool { return grouped[name] })
+		if len(needs) == 0 {
 			usable[s.Items[at].Alias.Name] = true
 		}
 	}
@@ -107,7 +112,8 @@ func usableColumns(s *ast.Select, places map[string]int) map[string]bool {
 // groupedForDistinct writes the DISTINCT of a statement without other groups as GROUP BY.
 func groupedForDistinct(s *ast.Select) *ast.Select {
 	out := *s
-	if out.Distinct = false; !s.Distinct || makesGroups(&out) || hasWindows(s) || slices.ContainsFunc(s.Items, isStar) {
+	out.Distinct = false
+	if !s.Distinct || makesGroups(&out) || hasWindows(s) || slices.ContainsFunc(s.Items, isStar) {
 		return s
 	}
 	for _, i := range s.Items {

@@ -108,7 +108,8 @@ func (t *byContact) ofEvents(out *ast.Aggregate, arg, only ast.Expr) {
 			return nil
 		}
 		first := !mentions
-		if mentions = true; first && (t.filter != nil || only != nil) { // one mention chooses the events for all
+		mentions = true
+		if first && (t.filter != nil || only != nil) { // one mention chooses the events for all
 			return &ast.EventProp{Sel: t.selector(only), Prop: n.Parts, At: n.Span()}
 		}
 		return &ast.Name{Parts: append([]ast.Ident{t.table}, n.Parts...)}

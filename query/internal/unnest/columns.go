@@ -39,12 +39,15 @@ func (f *flattener) newColumns(from source, q *ast.Select) *columns {
 }
 
 func (c *columns) statement(q *ast.Select) {
-	q.Where, q.Having, q.Qualify = c.in(q.Where), c.in(q.Having), c.in(q.Qualify)
+	q.Where = c.in(q.Where)
+	q.Having = c.in(q.Having)
+	q.Qualify = c.in(q.Qualify)
 	for n, x := range q.Group {
 		if at, ok := c.aliased(x); ok && c.inner != nil && !c.open && c.selected[q.Items[at].Alias.Name] == nil {
 			x = q.Items[at].X
 		}
-		if q.Group[n] = c.in(x); literalOf(ast.Bare(q.Group[n]), ast.LitInt) != nil && literalOf(ast.Bare(x), ast.LitInt) == nil {
+		q.Group[n] = c.in(x)
+		if literalOf(ast.Bare(q.Group[n]), ast.LitInt) != nil && literalOf(ast.Bare(x), ast.LitInt) == nil {
 			c.err = notOnePlan(x.Span(), "this is the same in every row").WithHint("leave it out of GROUP BY")
 		}
 	}
@@ -88,7 +91,8 @@ func (c *columns) aliased(x ast.Expr) (int, bool) {
 func (c *columns) items(items []ast.Item) (out []ast.Item) {
 	for _, i := range items {
 		if i.Star && c.inner != nil {
-			if out = append(out, c.inner.Items...); len(items) > 1 {
+			out = append(out, c.inner.Items...)
+			if len(items) > 1 {
 				for _, again := range c.inner.Items {
 					c.note(c.repeat(&ast.Paren{X: again.X, At: again.At}))
 				}
@@ -99,7 +103,8 @@ func (c *columns) items(items []ast.Item) (out []ast.Item) {
 			continue
 		}
 		n, isName := i.X.(*ast.Name)
-		if i.X = c.in(i.X); isName && i.Alias == nil {
+		i.X = c.in(i.X)
+		if isName && i.Alias == nil {
 			if parts := c.unqualified(n).Parts; ast.Dotted(parts) != columnName(i) {
 				i.Alias = &parts[len(parts)-1]
 			}

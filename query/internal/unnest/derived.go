@@ -190,7 +190,8 @@ func (f *flattener) fitted(from source, outer *ast.Select) (*ast.Select, error) 
 	}
 	if len(inner.Group) == 0 && inner.Limit == nil && !inner.Distinct && hasWindows(inner) {
 		written := inner
-		if inner = f.ranked(written, outer); inner == nil {
+		inner = f.ranked(written, outer)
+		if inner == nil {
 			return nil, f.noRanks(written, at)
 		}
 	}
@@ -279,9 +280,14 @@ func takeClauses(q, inner *ast.Select) {
 	case len(inner.Group) == 0:
 		q.Where = both(inner.Where, q.Where)
 	case hasWindows(inner):
-		q.Where, q.Group, q.Having, q.Qualify = inner.Where, inner.Group, inner.Having, both(inner.Qualify, q.Where)
+		q.Qualify = both(inner.Qualify, q.Where)
+		q.Where = inner.Where
+		q.Group = inner.Group
+		q.Having = inner.Having
 	default:
-		q.Where, q.Group, q.Having = inner.Where, inner.Group, both(inner.Having, q.Where)
+		q.Having = both(inner.Having, q.Where)
+		q.Where = inner.Where
+		q.Group = inner.Group
 	}
 	for i := 0; keepsOrder && i < len(inner.Order); i++ {
 		o := inner.Order[i]

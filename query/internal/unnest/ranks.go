@@ -56,7 +56,8 @@ func (f *flattener) tiled(s *ast.Select) *ast.Select {
 			return nil
 		}
 		tiles := f.asNtile(over, s.Where)
-		if fits = fits && tiles != nil && isKnownWhere(tiles.X, s.Where); !fits {
+		fits = fits && tiles != nil && isKnownWhere(tiles.X, s.Where)
+		if !fits {
 			return x
 		}
 		return tiles
@@ -157,7 +158,8 @@ func (f *flattener) distinctOn(q *ast.Select, at ast.Span) (*ast.Select, error) 
 	}
 	end := t.endOf(s.Order[2:])
 	s.Order = s.Order[1:2]
-	if s = t.oneEventEach(s, end); s == nil {
+	s = t.oneEventEach(s, end)
+	if s == nil {
 		return nil, noDistinctOn(at)
 	}
 	return s, nil

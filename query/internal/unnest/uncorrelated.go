@@ -48,7 +48,8 @@ func (f *flattener) withAnswers(q *ast.Select) (*ast.Select, error) {
 	a := answers{flattener: f, q: q}
 	out := *q
 	out.Where, out.Group = answered(&a, q.Where, a.ofAllContacts), answered(&a, q.Group, a.ofAllContacts)
-	if a.q = &out; a.err == nil && isOneRow(q) && a.besideTotals() {
+	a.q = &out
+	if a.err == nil && isOneRow(q) && a.besideTotals() {
 		return f.sideBySide(&out)
 	}
 	out.Items = slices.Clone(q.Items)
@@ -60,7 +61,9 @@ func (f *flattener) withAnswers(q *ast.Select) (*ast.Select, error) {
 		}
 	}
 	out.Having = answered(&a, q.Having, a.besideGroup)
-	out.Items, out.Qualify, out.Order = answered(&a, out.Items, a.besideGroups), answered(&a, q.Qualify, a.besideGroups), answered(&a, q.Order, a.besideGroups)
+	out.Items = answered(&a, out.Items, a.besideGroups)
+	out.Qualify = answered(&a, q.Qualify, a.besideGroups)
+	out.Order = answered(&a, q.Order, a.besideGroups)
 	return &out, a.err
 }
 
@@ -82,7 +85,8 @@ func answered[T any](a *answers, clause T, value func(*ast.Select) ast.Expr) T {
 			return a.listed(in)
 		}
 		if s := waitingValue(x); s != nil {
-			if a.count++; a.count > maxAnswers && a.err == nil {
+			a.count++
+			if a.count > maxAnswers && a.err == nil {
 				a.err = diag.New(diag.Limit, x.Span(), "a statement has at most %d subselects of one value", maxAnswers).WithHint("ask in several statements")
 			}
 			if a.err != nil {
@@ -245,7 +249,8 @@ func (f *flattener) totalsOfContacts(s *ast.Select, value ast.Expr, over func(*a
 		case !asksEvents(where):
 			written = (&byContact{flattener: f, table: s.From, filter: where}).ofAll(total, over)
 		}
-		if failed = failed || written == nil; failed {
+		failed = failed || written == nil
+		if failed {
 			return x
 		}
 		return written
