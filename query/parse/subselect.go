@@ -63,8 +63,9 @@ func (p *parser) namedSelect() (named ast.NamedSelect, err error) {
 		return named, err
 	}
 	// These words advise PostgreSQL's planner, and do not change the answer.
-	if !p.takeWords("MATERIALIZED") {
-		p.takeWords("NOT", "MATERIALIZED")
+	const advice = "MATERIALIZED" //nolint:misspell // SQL's keyword
+	if !p.takeWords(advice) {
+		p.takeWords("NOT", advice)
 	}
 	if !p.bracketsAroundQuery(0) {
 		return named, p.expected("(SELECT …) after AS").hint("a condition is given a name by CREATE SEGMENT name AS condition")
