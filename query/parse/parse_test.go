@@ -254,3 +254,25 @@ func benchmarkParse(b *testing.B, text string) {
 		}
 	}
 }
+
+// TestWalkSeesNestedSelects: the checks of access and the parameters rely on a walk that finds each segment, wherever it is named.
+func TestWalkSeesNestedSelects(t *testing.T) {
+	stmt, err := Statement(`WITH w AS (SELECT id FROM contacts WHERE IN SEGMENT a)
+		SELECT (SELECT count(*) FROM segments.b) FROM (SELECT id FROM segments.c) t JOIN segments.d ON IN SEGMENT e
+		UNION SELECT id FROM w WHERE EXISTS (SELECT 1 FROM segments.f) AND id IN (SELECT id FROM contacts WHERE IN SEGMENT g)`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	found := ""
+	for _, x := range ast.Expressions(stmt) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			if in, ok := x.(*ast.InSegment); ok {
+				found += in.Names[0].Name.Name
+			}
+			return true
+		})
+	}
+	if found != "abcdefg" {
+		t.Errorf("the walk finds the segments %s, want abcdefg", found)
+	}
+}
