@@ -55,7 +55,7 @@ func (sc *scope) Subquery(x ast.Expr) (plan.Expr, error) {
 		sub.Input = &Limit{Input: r.op, Count: 2} // a second row is an error
 		t = p.ref(sub.Result).Type()
 	}
-	p.optimize(sub)
+	p.optimise(sub)
 	id := p.newColumn("the subquery", t)
 	p.Columns[id].Subquery = sub
 	ref := p.ref(id)
@@ -66,8 +66,8 @@ func (sc *scope) Subquery(x ast.Expr) (plan.Expr, error) {
 	return ref, nil
 }
 
-// optimize finishes the operators of a subquery. It may be evaluated for each outer row, but reads each piece only once.
-func (p *planner) optimize(sub *Subquery) {
+// optimise finishes the operators of a subquery. It may be evaluated for each outer row, but reads each piece only once.
+func (p *planner) optimise(sub *Subquery) {
 	sub.Input = p.pushDown(sub.Input, nil)
 	sub.Outer = p.outerColumns(sub.Input)
 	switch equal, isEquality := sub.Test.(*plan.Cmp); {
