@@ -66,6 +66,7 @@ func TestSelectsOverSeveralPieces(t *testing.T) {
 		SELECT b.contact FROM contacts c JOIN buy b ON b.time = c.born => b
 		SELECT c.id, sum(buy.amount) FROM contacts c JOIN products p ON p.price = c.score WHERE DID buy => a | 30
 		SELECT b.contact.plan, products.price FROM buy b JOIN banned l ON l.value <> b.sku WHERE b.amount = 5 LIMIT 1 => free | 10
+		SELECT count(DISTINCT bucket('x')) = (SELECT count(DISTINCT bucket('x')) FROM contacts) AS same FROM contacts, banned => true
 		SELECT y.id, c.id AS other FROM segments.young y JOIN public.contacts c ON c.plan = y.plan AND c.id <> y.id => d | a
 		SELECT count(*) FROM (SELECT id FROM contacts WHERE DID buy LIMIT 9) t AS OF '2025-04-03' => 2
 		SELECT CASE WHEN age > 99 THEN (SELECT sku FROM products) END AS x FROM contacts, banned LIMIT 1 => null

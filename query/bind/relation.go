@@ -198,6 +198,11 @@ func (b *binder) ofRelation(x ast.Expr) (e plan.Expr, ok bool, err error) {
 		default:
 			e, err = b.total(x)
 		}
+	case *ast.Call:
+		if x.Fn.Name != ast.WaterfallFn && typing.Functions[x.Fn.Name].Takes != typing.ASalt {
+			return nil, false, nil
+		}
+		e, err = b.relation.OfContact(x)
 	case *ast.Did, *ast.Nth, *ast.KnownFor, *ast.Sequence, *ast.LastOf, *ast.HasObject, *ast.InSegment,
 		*ast.InTop, *ast.Ntile, *ast.Population, *ast.Same, *ast.Transition:
 		e, err = b.relation.OfContact(x)
