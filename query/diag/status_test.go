@@ -40,7 +40,7 @@ func TestStatuses(t *testing.T) {
 				s, ok := statuses[Code(text)]
 				check(text, s, ok)
 			case "Reason":
-				if Reason(text) == Recovering || Reason(text) == NotOnePlan {
+				if Reason(text) == Recovering || Reason(text) == NotOnePlan || Reason(text) == StaleVersion {
 					break // PostgreSQL's state for these is that of their code
 				}
 				s, ok := reasons[Reason(text)]
