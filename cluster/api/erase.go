@@ -68,7 +68,7 @@ func (x *execution) deleteAndErase(ctx context.Context, sch *schema.Schema, id s
 		return done, err
 	}
 	// Erasing rewrites the files without what is deleted, so it comes last. Both erasures run even if the first fails.
-	return done, cmp.Or(x.erase(ctx, sch, append(forgotten.Visitors, id)), x.sources.EraseNow(ctx, forgotten))
+	return done, cmp.Or(x.erase(ctx, sch, append(forgotten.DeletedIDs, id)), x.sources.EraseNow(ctx, forgotten))
 }
 
 // eraseIfRecreated deletes and erases a contact once more if it exists.

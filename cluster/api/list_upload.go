@@ -28,9 +28,10 @@ type ListRequest struct {
 	Replace bool
 	// AllowEmpty lets a body without rows replace a list that has values.
 	AllowEmpty bool
-	Effects    write.Effects
-	Body       io.Reader
-	Options    tabular.Options
+	// Effects says whether it is a dry run, and whether triggers fire.
+	Effects write.Effects
+	Body    io.Reader
+	Options tabular.Options
 	// Interrupt, if not nil, is called when the request is killed. It must end a blocked read of Body.
 	Interrupt func()
 }
@@ -41,7 +42,8 @@ type ListResult = objects.ListResult
 // FillList creates a list from rows, atomically: after an error there is no new list. A row that cannot be read, or whose value is too
 // long, is an error. Rows without a value are counted and left out.
 func (s *Session) FillList(ctx context.Context, req ListRequest) (objects.ListResult, error) {
-	return guarded(ctx, s, policy.OfDefinition(policy.Base("CREATE LIST", auth.Define), req.Effects).Into(req.List), req.Base, func(ctx context.Context) (objects.ListResult, error) {
+	rule := policy.OfDefinition(policy.Base("CREATE LIST", auth.Define), req.Effects).Into(req.List)
+	return guarded(ctx, s, rule, req.Base, func(ctx context.Context) (objects.ListResult, error) {
 		return s.fillList(ctx, req)
 	})
 }
@@ -72,13 +74,15 @@ func (s *Session) fillList(ctx context.Context, req ListRequest) (objects.ListRe
 	return res, s.userError(ctx, described, err)
 }
 
-// beginFilling begins the operation of a request that makes a list or a static segment of rows.
+// beginFilling begins the operation of a request that makes a list or a static segment of rows. An operation counts the transitions that
+// its writes cause; see operation.go.
 func (s *Session) beginFilling(base string, effects write.Effects) (*operation, error) {
 	sch, err := s.node.Schema(base)
 	if err != nil {
 		return nil, err
 	}
-	return s.beginOperation(sch, 0, transition.Definition, effects)
+	const newID = 0 // the operation draws its own
+	return s.beginOperation(sch, newID, transition.Definition, effects)
 }
 
 // makeList calls fill with the keeper and the context of the operation, and then ends the operation.

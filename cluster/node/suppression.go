@@ -14,7 +14,7 @@ import (
 
 // An erasure can suppress a contact's id or e-mail address, so that no later import brings the person back. The catalog keeps keyed
 // hashes of such values. Every write is checked against them before it reaches a log, in writeParts or WriteBlocks. The rows are removed
-// after the change was cut into commands, so that a batch which is sent again is cut as it was the first time.
+// after the change was split into commands, so that a batch which is sent again is split as it was the first time.
 
 // AttributeValue is a text of an attribute, or with the name id the id of a contact.
 type AttributeValue struct {
@@ -32,10 +32,12 @@ func (n *Node) Unsuppress(ctx context.Context, sch *schema.Schema, values []Attr
 }
 
 func (n *Node) changeSuppressions(ctx context.Context, sch *schema.Schema, values []AttributeValue, kind backup.EntryKind) error {
+	// Suppressions came with the same version of the cluster as the order of messages.
 	if err := cmp.Or(n.needVersion(catalog.VersionOfOrder), n.SyncCatalog(ctx)); err != nil {
 		return err
 	}
-	// A backup that lacks the key has the salt, and so can use the hashes that the ledger gets after it.
+	// A new key is the backups' salt. So a backup that is older than the key can still use the hashes that the backups' ledger of
+	// erasures gets later.
 	known, err := n.keyedSuppressions(ctx, sch, cmp.Or(n.cat.Backups().Salt, rand.Text()))
 	if err != nil {
 		return err

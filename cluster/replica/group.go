@@ -255,7 +255,7 @@ func (g *Group) failure() error {
 	if p := g.stopped.Load(); p != nil {
 		return *p
 	}
-	return g.log.latched()
+	return g.log.latchedError()
 }
 
 // stop makes the replica refuse everything, to its peers too, until it is opened again.

@@ -143,7 +143,7 @@ func (l *logStore) StoreLogs(logs []*raft.Log) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	// After a failed sync the kernel may have dropped the dirty pages, and a later sync would succeed without them.
-	if err := l.latched(); err != nil {
+	if err := l.latchedError(); err != nil {
 		return err
 	}
 	sealed, size := sealRecords(logs)
@@ -152,16 +152,16 @@ func (l *logStore) StoreLogs(logs []*raft.Log) error {
 		defer l.files.large.forget()
 	}
 	defer l.syncs.AddSince(time.Now())
-	if err := l.watched(func() error { return l.raw.StoreLogs(sealed) }); err != nil {
+	if err := l.underWatchdog(func() error { return l.raw.StoreLogs(sealed) }); err != nil {
 		return l.fail(fmt.Errorf("%w: storing entry %d in %s: %w", ErrFatal, logs[0].Index, l.dir, err))
 	}
 	l.stored.Add(size)
 	// The watchdog may have failed the store while the write hung. The entries are not acknowledged then.
-	return l.latched()
+	return l.latchedError()
 }
 
-// watched latches the store if a write hangs.
-func (l *logStore) watched(write func() error) error {
+// underWatchdog latches the store if a write hangs.
+func (l *logStore) underWatchdog(write func() error) error {
 	defer watch(l.stall, func() {
 		_ = l.fail(fmt.Errorf("%w: a log write in %s takes longer than %s; the disk hangs", ErrFatal, l.dir, l.stall))
 	}).stop()
@@ -185,10 +185,10 @@ func sealRecords(logs []*raft.Log) (sealed []*raft.Log, size int64) {
 func (l *logStore) DeleteRange(lo, hi uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.latched(); err != nil {
+	if err := l.latchedError(); err != nil {
 		return err
 	}
-	if err := l.watched(func() error { return l.raw.DeleteRange(lo, hi) }); err != nil {
+	if err := l.underWatchdog(func() error { return l.raw.DeleteRange(lo, hi) }); err != nil {
 		return l.fail(fmt.Errorf("%w: cutting entries %d to %d in %s: %w", ErrFatal, lo, hi, l.dir, err))
 	}
 	return nil
@@ -245,7 +245,7 @@ func (l *logStore) fail(err error) error {
 	return err
 }
 
-func (l *logStore) latched() error {
+func (l *logStore) latchedError() error {
 	if p := l.failed.Load(); p != nil {
 		return *p
 	}
@@ -278,7 +278,7 @@ func (l *logStore) endSegmentOf(index uint64) uint64 {
 			return f.base - 1
 		}
 	}
-	if sealed := l.files.sealed.Load(); sealed >= index { // the next file is being made
+	if sealed := l.files.sealedThrough.Load(); sealed >= index { // the next file is being made
 		return sealed
 	}
 	l.rotateNext()

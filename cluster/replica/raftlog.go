@@ -91,7 +91,7 @@ func (l *raftLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log
 
 // StoreLogs implements raft.LogStore.
 func (l *raftLog) StoreLogs(logs []*raft.Log) error {
-	// A cut mark ends its segment, so that the segment can be deleted without waiting for it to fill.
+	// The mark that CutLog writes ends its segment, so that the segment can be deleted without waiting for it to fill.
 	for _, log := range logs {
 		if log.Type == raft.LogCommand && command.PeekMark(log.Data) == command.MarkCut {
 			l.rotateNext()
@@ -125,13 +125,14 @@ func (l *raftLog) DeleteRange(lo, hi uint64) error {
 		l.latest.Store(l.previous.Load())
 	}
 	l.staleEnd.Store(hi)
+	// The last index of the sealed segment may be among the deleted ones, and be given out again.
 	if l.files != nil {
-		l.files.sealed.Store(0)
+		l.files.sealedThrough.Store(0)
 	}
 	return l.logStore.DeleteRange(lo, hi)
 }
 
-// compactThrough deletes the beginning of the log. Entry 1 does not go alone: raft sends an image only if it misses an entry, and an
+// compactThrough deletes the beginning of the log. It never deletes entry 1 alone: raft sends an image only if it misses an entry, and an
 // image at that index would stand for it.
 func (l *raftLog) compactThrough(index uint64) error {
 	if index <= 1 {
@@ -171,13 +172,13 @@ func (l *raftLog) Set(key, value []byte) error {
 }
 
 func (l *raftLog) storeStable(store func() error) error {
-	if err := l.latched(); err != nil {
+	if err := l.latchedError(); err != nil {
 		return err
 	}
-	if err := l.watched(store); err != nil {
+	if err := l.underWatchdog(store); err != nil {
 		return l.fail(fmt.Errorf("%w: storing term and vote in %s: %w", ErrFatal, l.dir, err))
 	}
-	return l.latched()
+	return l.latchedError()
 }
 
 // entryCache holds the end of the log, which a leader reads for each follower, and a follower to apply it.

@@ -12,10 +12,10 @@ import (
 // segment early; raft-wal fixes one size at Open and knows no early end.
 type segmentFiler struct {
 	types.SegmentFiler
-	size   atomic.Uint32
-	seal   atomic.Bool
-	sealed atomic.Uint64 // last index of the segment ended early most recently
-	large  largeRecords
+	size          atomic.Uint32
+	seal          atomic.Bool
+	sealedThrough atomic.Uint64 // last index of the segment ended early most recently
+	large         largeRecords
 }
 
 func newSegmentFiler(f types.SegmentFiler, size uint32) *segmentFiler {
@@ -74,7 +74,7 @@ func (w *sealingWriter) Append(entries []types.LogEntry) error {
 	// The entries are durable before the segment is sealed.
 	requested := w.filer.seal.Swap(false)
 	if requested {
-		w.filer.sealed.Store(w.writer.LastIndex())
+		w.filer.sealedThrough.Store(w.writer.LastIndex())
 		if _, err := w.writer.ForceSeal(); err != nil {
 			return err
 		}

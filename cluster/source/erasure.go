@@ -19,10 +19,10 @@ const idsPerScan = 10_000
 // Forgotten lists what Forget has deleted, so that the caller can also purge it from disk.
 type Forgotten struct {
 	systemBase *schema.Schema
-	// Visitors are the ids that Forget has deleted from the base: the contacts' visitors and leads, the ids that were merged into the
+	// DeletedIDs are the ids that Forget has deleted from the base: the contacts' visitors and leads, the ids that were merged into the
 	// contacts, and the ids that carry the tombstones of their addresses.
-	Visitors  []string
-	systemIDs []string // the ids that were deleted from the system base
+	DeletedIDs []string
+	systemIDs  []string // the ids that were deleted from the system base
 }
 
 // Forget deletes what sources keep about some contacts: their aliases, their visitors and their parked messages. The visitors get the given
@@ -72,7 +72,7 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 		if len(visitors) > 0 {
 			part := deletion(visitors...)
 			part.Tombstone = tombstone
-			part.MergedIDs, err = w.mergedIDs(ctx, sch, page, part)
+			part.MergedIDs, err = w.recentMessageIDs(ctx, sch, page, part)
 			if err != nil {
 				return f, err
 			}
@@ -85,7 +85,7 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 		if _, err := w.apply(ctx, f.systemBase, deletion(systemIDs...)); err != nil {
 			return f, err
 		}
-		f.Visitors = append(f.Visitors, visitors...)
+		f.DeletedIDs = append(f.DeletedIDs, visitors...)
 		f.systemIDs = append(f.systemIDs, systemIDs...)
 	}
 	return f, nil
@@ -95,9 +95,9 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 // number of devices to a contact.
 const maxMergedIDs = 1 << 14
 
-// mergedIDs returns the message ids for the visitors' tombstones, by which a retry is recognised whatever time it claims. The merges have
-// moved these ids to the contacts, so they are read there. Only the tombstone of an erasure keeps ids.
-func (w *Writer) mergedIDs(ctx context.Context, sch *schema.Schema, contacts []string, visitors *change.Delete) (ids []uint64, _ error) {
+// recentMessageIDs returns the message ids for the visitors' tombstones, by which a retry is recognised whatever time it claims. The
+// merges have moved these ids to the contacts, so they are read there. Only the tombstone of an erasure, a LastingTombstone, keeps ids.
+func (w *Writer) recentMessageIDs(ctx context.Context, sch *schema.Schema, contacts []string, visitors *change.Delete) (ids []uint64, _ error) {
 	if visitors.Tombstone != change.LastingTombstone {
 		return nil, nil
 	}
@@ -142,7 +142,9 @@ func (w *Writer) Merged(ctx context.Context, sch *schema.Schema, from, into stri
 			switch {
 			case r[0].S == into && r[1+i].S == from: // a contact is no alias of itself
 				u.rows.Put(uint32(attr), textType, change.OpNull, schema.Value{})
-			case r[0].S == from && attr != attrFormer, r[1+i].S == from:
+			case r[1+i].S == from: // an alias that named from
+				u.set(attr, textValue(into))
+			case r[0].S == from && attr != attrFormer: // the row of from itself, which gains an owner but no former one
 				u.set(attr, textValue(into))
 			}
 		}

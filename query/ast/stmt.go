@@ -388,7 +388,7 @@ var showText = [...]string{"BASES", "ATTRIBUTES", "EVENTS", "STORAGE", "SEGMENTS
 // String returns the kind as it is written.
 func (k ShowKind) String() string { return showText[k] }
 
-// Show is SHOW BASES|ATTRIBUTES|EVENTS|STORAGE|SEGMENTS|QUERIES.
+// Show is SHOW followed by a ShowKind.
 type Show struct{ Kind ShowKind }
 
 func (*Count) stmt()           {}

@@ -327,7 +327,7 @@ func (g *generator) table() ast.Stmt {
 func (g *generator) explored() ast.Stmt {
 	switch g.IntN(6) {
 	case 0:
-		return &ast.Show{Kind: ast.ShowKind(g.IntN(11))}
+		return &ast.Show{Kind: ast.ShowKind(g.IntN(int(ast.ShowSources) + 1))}
 	case 1:
 		return &ast.Describe{Kind: ast.DescribeKind(g.IntN(9)), Name: *g.name()}
 	case 2:

@@ -76,7 +76,8 @@ func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, ru
 		w.erasures = t.Erasures
 		w.timers = &timers{parkedTried: time.Now()}
 		// An erasure revises every trigger of its base. Frequent erasures must not restart the retry period for ever.
-		if old != nil && w.revision-old.revision == w.erasures-old.erasures {
+		revisedOnlyByErasures := old != nil && w.revision-old.revision == w.erasures-old.erasures
+		if revisedOnlyByErasures {
 			w.timers = old.timers
 		}
 		d.workers[t.ID] = w
@@ -179,13 +180,14 @@ func (d *Dispatcher) Status(t *catalog.Trigger) (st Status) {
 }
 
 // Drain returns when the triggers of a base have sent the transitions that there are now, or ctx has ended. It does not wait for
-// those that are paused or failing.
+// those that are paused or failing. An erasure calls it.
 func (d *Dispatcher) Drain(ctx context.Context, base schema.BaseID) {
 	begin := time.Now()
 	d.await(ctx, base, func(t *catalog.Trigger, st Status) bool { return t.Paused || st.Failing || st.caughtUp.After(begin) })
 }
 
-// AwaitRevisions returns when no sender of a base's triggers works under an earlier revision than that of now, or ctx has ended.
+// AwaitRevisions returns when no sender of a base's triggers works under an earlier revision than that of now, ctx has ended, or
+// saveTimeout has passed. An erasure calls it.
 func (d *Dispatcher) AwaitRevisions(ctx context.Context, base schema.BaseID) {
 	ctx, cancel := context.WithTimeout(ctx, saveTimeout) // the trigger may be dropped meanwhile
 	defer cancel()
