@@ -35,6 +35,16 @@ func TestFurthestAttemptAndSplitByAStep(t *testing.T) {
 		FUNNEL (visit) GROUP BY visit.contact => FORBIDDEN`)
 }
 
+// TestALaterAttemptHasItsOwnSpan: the cart that led nowhere within the span of the first visit is tried again for the second.
+func TestALaterAttemptHasItsOwnSpan(t *testing.T) {
+	t.Parallel()
+	converse(t, openService(t), `TRACK visit FOR 'a' AT '2026-01-01 10:00'
+		TRACK visit FOR 'a' AT '2026-01-01 10:02'
+		TRACK cart FOR 'a' AT '2026-01-01 10:03'
+		TRACK buy FOR 'a' AT '2026-01-01 10:05'
+		FUNNEL FURTHEST (visit THEN cart THEN buy) SPANNING 4m => 1 | 1 | null | 1 | null; 2 | 1 | 60000ms | 1 | 1; 3 | 1 | 120000ms | 1 | 1`)
+}
+
 // TestFurthestCountsAsSequencesDo: each step has the contacts for whom DID SEQUENCE holds up to it. The events are so dense, and so
 // often simultaneous, that most contacts need a second choice.
 func TestFurthestCountsAsSequencesDo(t *testing.T) {
