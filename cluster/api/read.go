@@ -35,7 +35,7 @@ func (x *execution) runQuery(ctx context.Context) error {
 	// Say what the policy has changed in the result, so that a null or a missing group is not taken for data.
 	switch {
 	case len(masked) > 0:
-		x.warnOf("PERSONAL columns are null without the role personal: " + phrase.List(masked))
+		x.warnOfMasked(masked)
 	case p.Minimum > 0 && q.Stacked > 0:
 		x.warnOf(fmt.Sprintf("the times are null, and so are the numbers of a step that fewer than %d contacts came to", p.Minimum))
 	case p.Minimum > 0 && q.Affinity != nil:
@@ -119,4 +119,9 @@ func (x *execution) describe(ctx context.Context, stmt ast.Stmt) error {
 	err := d.Answer(ctx, stmt)
 	x.clock = d.Clock
 	return err
+}
+
+// warnOfMasked says which columns of the answer the mask has made null.
+func (x *execution) warnOfMasked(masked []string) {
+	x.warnOf("PERSONAL columns are null without the role personal: " + phrase.List(masked))
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/storage/schema"
@@ -77,7 +76,7 @@ func (x *execution) answerWithOperators(ctx context.Context, sel relational.Refu
 	x.clock = tree.Clock
 	p := x.policy(sch)
 	if len(masked) > 0 {
-		x.warnOf("PERSONAL columns are null without the role personal: " + phrase.List(masked))
+		x.warnOfMasked(masked)
 	}
 	if p.Minimum > 0 && len(tree.Pieces) > 0 {
 		x.warnOf(fmt.Sprintf("each subselect leaves out its groups of fewer than %d contacts, and a count of fewer is null", p.Minimum))

@@ -25,6 +25,17 @@ func Terms(x Expr) []Expr {
 	return []Expr{x}
 }
 
+// Conjunction is the inverse of Terms: the condition that all terms hold, and nil if there are none.
+func Conjunction(terms []Expr) Expr {
+	switch len(terms) {
+	case 0:
+		return nil
+	case 1:
+		return terms[0]
+	}
+	return &And{Terms: terms}
+}
+
 // ContactIn returns the contact ids one of which a condition over an event asks for, by contact = '…' or
 // contact IN ('…', …).
 func ContactIn(x Expr) (ids []string, ok bool) {

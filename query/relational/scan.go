@@ -58,9 +58,9 @@ func (p *planner) filterInShards(scan *Scan, conditions []plan.Expr) (left []pla
 			}
 		}
 	}
-	q.Where = conjunction(where)
-	q.Having = conjunction(having)
-	q.Qualify = conjunction(qualify)
+	q.Where = plan.Conjunction(where)
+	q.Having = plan.Conjunction(having)
+	q.Qualify = plan.Conjunction(qualify)
 	scan.noteParameters(p.Plan)
 	return left
 }
@@ -89,16 +89,6 @@ func (p *planner) overTerms(q *plan.Query, x plan.Expr) plan.Expr {
 		return nil
 	}
 	return ofRows
-}
-
-func conjunction(terms []plan.Expr) plan.Expr {
-	switch len(terms) {
-	case 0:
-		return nil
-	case 1:
-		return terms[0]
-	}
-	return &plan.And{Terms: terms}
 }
 
 // noteParameters sets Parameters after a change of the plan.

@@ -111,7 +111,7 @@ func bestAt(col arrow.Array, i int, t plan.Type) (scalar.Value, error) {
 	if b.IsNull(i) {
 		return scalar.Value{}, nil
 	}
-	v, _, err := readValue(b.Value(i), t)
+	v, _, err := ReadValue(b.Value(i), t)
 	return v, err
 }
 

@@ -58,7 +58,7 @@ func TestKeys(t *testing.T) {
 		if (string(a) == string(b)) != c.same {
 			t.Errorf("%s: keys %x and %x", c.name, a, b)
 		}
-		back, rest, err := readValue(a, c.typ)
+		back, rest, err := ReadValue(a, c.typ)
 		if err != nil || len(rest) > 0 || back.Null() != c.x.Null() || !back.Null() && scalar.Compare(back, c.x) != 0 {
 			t.Errorf("%s: read back as %v (%v)", c.name, back, err)
 		}

@@ -237,7 +237,7 @@ func (m *median) valueOf(x held) scalar.Value {
 	if x.word {
 		return m.wordAt(x.w)
 	}
-	v, _, _ := readValue(m.values.text(int32(x.w)), m.of) // merge has seen that it can be read
+	v, _, _ := ReadValue(m.values.text(int32(x.w)), m.of) // merge has seen that it can be read
 	return v
 }
 
@@ -354,7 +354,7 @@ func (m *median) joinSlot(slot int32, o *median, from int32) (grew int64) {
 
 // readable says whether a key is that of a value of the type.
 func (m *median) readable(key []byte) bool {
-	v, rest, err := readValue(key, m.of)
+	v, rest, err := ReadValue(key, m.of)
 	return err == nil && len(rest) == 0 && !v.Null() && v.Kind != schema.KindSet && (m.of.Kind == schema.KindText) == (key[0] == tagText)
 }
 

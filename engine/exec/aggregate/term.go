@@ -68,7 +68,7 @@ func (v *termValues) value(number int32) (scalar.Value, error) {
 		return scalar.Text(string(v.texts.text(number))), nil
 	}
 	var room [16]byte
-	value, _, err := readValue(v.appendKey(room[:0], number), v.typ)
+	value, _, err := ReadValue(v.appendKey(room[:0], number), v.typ)
 	return value, err
 }
 

@@ -82,10 +82,7 @@ func wordOf(x exact.Number, t plan.Type) (int64, bool) {
 }
 
 // ReadValue reads a value that AppendValue has written under the type t, and returns the bytes after it.
-func ReadValue(b []byte, t plan.Type) (scalar.Value, []byte, error) { return readValue(b, t) }
-
-// readValue reads a value of type t and returns the bytes after it.
-func readValue(b []byte, t plan.Type) (scalar.Value, []byte, error) {
+func ReadValue(b []byte, t plan.Type) (scalar.Value, []byte, error) {
 	if len(b) == 0 {
 		return scalar.Value{}, nil, errValue
 	}
@@ -141,7 +138,7 @@ func splitValue(b []byte, t plan.Type) (first, rest []byte, err error) {
 	case len(b) > 1 && b[0] == tagText && b[1] < 0x80 && len(b) >= 2+int(b[1]):
 		return b[:2+int(b[1])], b[2+int(b[1]):], nil
 	}
-	_, rest, err = readValue(b, t)
+	_, rest, err = ReadValue(b, t)
 	return b[:len(b)-len(rest)], rest, err
 }
 

@@ -20,7 +20,7 @@ import (
 type finisher struct {
 	ctx     context.Context // a long select list over many groups takes time, so it is asked for each group
 	query   *plan.Query
-	row     groupRow
+	row     GroupRow
 	having  *groupColumn // HAVING, and once the window functions are computed QUALIFY; nil: none
 	left    []bool       // by slot: what HAVING left for the window functions; nil before
 	items   []groupColumn
@@ -32,7 +32,7 @@ type finisher struct {
 }
 
 func newFinisher(ctx context.Context, q *plan.Query, t *aggregate.Table, env scalar.Env, budget int64, account reserve.Account) (*finisher, error) {
-	f := &finisher{ctx: ctx, query: q, budget: budget, row: groupRow{table: t}, items: make([]groupColumn, len(q.Items))}
+	f := &finisher{ctx: ctx, query: q, budget: budget, row: GroupRow{Table: t}, items: make([]groupColumn, len(q.Items))}
 	f.vectors = groupVectors{ctx: ctx, table: t}
 	f.lease.Account = account
 	for i, it := range q.Items {
@@ -97,7 +97,7 @@ func (f *finisher) answer() (records []arrow.Record, err error) {
 
 // eachStride calls use with all slots of the table, a stride at a time. use may change them.
 func (f *finisher) eachStride(use func(slots []int32) error) error {
-	groups := f.row.table.Len()
+	groups := f.row.Table.Len()
 	stride := make([]int32, min(groups, gather.Stride))
 	for first := 0; first < groups; first += len(stride) {
 		slots := stride[:min(len(stride), groups-first)]
@@ -114,7 +114,7 @@ func (f *finisher) eachStride(use func(slots []int32) error) error {
 // allSatisfying returns the slots that satisfy the condition.
 func (f *finisher) allSatisfying() (all []int32, err error) {
 	if f.having == nil {
-		all = make([]int32, 0, f.row.table.Len())
+		all = make([]int32, 0, f.row.Table.Len())
 	}
 	err = f.eachStride(func(slots []int32) error {
 		slots, err := f.satisfying(slots)
@@ -140,9 +140,9 @@ func (f *finisher) satisfying(slots []int32) ([]int32, error) {
 	}
 	kept := slots[:0]
 	for _, slot := range slots {
-		f.row.slot = slot
+		f.row.Slot = slot
 		truth, err := f.having.expr.Test(&f.row)
-		if err = cmp.Or(f.row.err, err, f.ctx.Err()); err != nil {
+		if err = cmp.Or(f.row.Err, err, f.ctx.Err()); err != nil {
 			return nil, err
 		}
 		if truth == scalar.True {
@@ -166,7 +166,7 @@ func (f *finisher) passing(slots []int32) ([]int32, error) {
 			continue
 		}
 		for _, slot := range slots {
-			f.row.slot = slot
+			f.row.Slot = slot
 			if _, err := it.cell(&f.row); err != nil {
 				return nil, err
 			}

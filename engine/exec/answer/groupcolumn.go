@@ -12,32 +12,32 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// groupRow is a group as expressions see it. Values and totals are made when they are asked for.
-type groupRow struct {
+// GroupRow is a group as expressions see it. Values and totals are made when they are asked for.
+type GroupRow struct {
 	scalar.NoRow
-	table *aggregate.Table
+	Table *aggregate.Table
 	overs [][]scalar.Value // of each window function, by slot
-	slot  int32
-	err   error // the first that one of them gave, which was null then
+	Slot  int32
+	Err   error // the first that one of them gave, which was null then
 }
 
-var _ scalar.FinishedRow = (*groupRow)(nil)
+var _ scalar.FinishedRow = (*GroupRow)(nil)
 
 // Group returns a value of the group.
-func (r *groupRow) Group(i int) scalar.Value { return r.note(r.table.Value(i, r.slot)) }
+func (r *GroupRow) Group(i int) scalar.Value { return r.note(r.Table.Value(i, r.Slot)) }
 
 // Total returns a total.
-func (r *groupRow) Total(i int) scalar.Value { return r.note(r.table.Total(i, r.slot)) }
+func (r *GroupRow) Total(i int) scalar.Value { return r.note(r.Table.Total(i, r.Slot)) }
 
 // ExactTotal returns a total before it is rounded.
-func (r *groupRow) ExactTotal(i int) *big.Rat { return r.table.ExactTotal(i, r.slot) }
+func (r *GroupRow) ExactTotal(i int) *big.Rat { return r.Table.ExactTotal(i, r.Slot) }
 
 // Over returns the value of a window function.
-func (r *groupRow) Over(i int) scalar.Value { return r.overs[i][r.slot] }
+func (r *GroupRow) Over(i int) scalar.Value { return r.overs[i][r.Slot] }
 
-func (r *groupRow) note(v scalar.Value, err error) scalar.Value {
+func (r *GroupRow) note(v scalar.Value, err error) scalar.Value {
 	if err != nil {
-		r.err = cmp.Or(r.err, err)
+		r.Err = cmp.Or(r.Err, err)
 		return scalar.Value{}
 	}
 	return v
@@ -76,22 +76,22 @@ func (f *finisher) newColumn(x plan.Expr, env scalar.Env) (c groupColumn, err er
 func (c *groupColumn) isTextTerm() bool { return c.term >= 0 && c.typ.Kind == schema.KindText }
 
 // cell returns the cell of a group, of an expression, a term or a total.
-func (c *groupColumn) cell(r *groupRow) (scalar.Value, error) {
+func (c *groupColumn) cell(r *GroupRow) (scalar.Value, error) {
 	switch {
 	case c.term >= 0:
-		return r.table.Value(c.term, r.slot)
+		return r.Table.Value(c.term, r.Slot)
 	case c.total >= 0:
-		return r.table.Total(c.total, r.slot)
+		return r.Table.Total(c.total, r.Slot)
 	}
 	v, err := c.expr.Value(r)
-	if err != nil || r.err != nil {
-		return v, cmp.Or(r.err, err)
+	if err != nil || r.Err != nil {
+		return v, cmp.Or(r.Err, err)
 	}
 	return CellOf(v, c.typ)
 }
 
 // add adds the cells of a stride of slots to column k of a batch, and returns how many it took.
-func (c *groupColumn) add(b *gather.Batch, k int, r *groupRow, slots []int32, vectors *groupVectors) (int, error) {
+func (c *groupColumn) add(b *gather.Batch, k int, r *GroupRow, slots []int32, vectors *groupVectors) (int, error) {
 	if c.isTextTerm() {
 		texts := vectors.textsOf(c.term, slots)
 		return b.Texts(k, len(slots), func(i int) ([]byte, bool) { return texts[i], texts[i] != nil }), nil
@@ -101,7 +101,7 @@ func (c *groupColumn) add(b *gather.Batch, k int, r *groupRow, slots []int32, ve
 		return len(slots), nil
 	}
 	for i, slot := range slots {
-		r.slot = slot
+		r.Slot = slot
 		v, err := c.cell(r)
 		if err != nil {
 			return 0, err

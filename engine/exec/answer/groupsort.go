@@ -33,7 +33,7 @@ type sortColumn struct {
 
 // sortedSlots returns the slots of the answer's rows. The limit is not 0.
 func (f *finisher) sortedSlots() ([]int32, error) {
-	if f.row.table.Len() == 1 { // as most totals are
+	if f.row.Table.Len() == 1 { // as most totals are
 		return f.passing([]int32{0})
 	}
 	s := groupSorter{finisher: f, limit: math.MaxInt32, last: -1}
@@ -43,11 +43,11 @@ func (f *finisher) sortedSlots() ([]int32, error) {
 	if err := s.findColumns(); err != nil {
 		return nil, err
 	}
-	if s.limit >= f.row.table.Len() && f.having == nil {
-		if err := f.hold(4 * int64(f.row.table.Len())); err != nil {
+	if s.limit >= f.row.Table.Len() && f.having == nil {
+		if err := f.hold(4 * int64(f.row.Table.Len())); err != nil {
 			return nil, err
 		}
-		s.slots = make([]int32, 0, f.row.table.Len())
+		s.slots = make([]int32, 0, f.row.Table.Len())
 	}
 	if err := f.eachStride(s.offer); err != nil {
 		return nil, err
@@ -101,7 +101,7 @@ func (s *groupSorter) offer(slots []int32) error {
 
 // notAfterLast drops slots that come after the last row by the first column, if that is cheap to read.
 func (s *groupSorter) notAfterLast(slots []int32) []int32 {
-	first, table := &s.columns[0], s.row.table
+	first, table := &s.columns[0], s.row.Table
 	if first.isTextTerm() {
 		last, known := table.ValueText(first.term, s.last)
 		return slices.DeleteFunc(slots, func(slot int32) bool {
@@ -161,7 +161,7 @@ func (s *groupSorter) sortBytes() int64 {
 
 // load returns the cells of a column for some slots.
 func (s *groupSorter) load(k int, slots []int32) (order.Column, error) {
-	c, table := &s.columns[k], s.row.table
+	c, table := &s.columns[k], s.row.Table
 	if c.isTextTerm() {
 		texts := func(cells []uint32, texts [][]byte) {
 			var batch [order.TextBatch]int32
@@ -223,7 +223,7 @@ func (f *finisher) ranks(term int) (groupColumn, error) {
 		slot int32
 	}
 	const quotientBytes = 64 + 8
-	t := f.row.table
+	t := f.row.Table
 	f.held += quotientBytes * int64(t.Len())
 	if err := f.hold(0); err != nil {
 		return groupColumn{}, err

@@ -26,7 +26,7 @@ func (f *finisher) computeOvers(env scalar.Env) (err error) {
 	if err != nil {
 		return err
 	}
-	f.left = make([]bool, f.row.table.Len())
+	f.left = make([]bool, f.row.Table.Len())
 	for _, slot := range slots {
 		f.left[slot] = true
 	}
@@ -45,7 +45,7 @@ func (f *finisher) slotsByTerms() (slots []int32, err error) {
 	if slots, err = f.allSatisfying(); err != nil {
 		return nil, err
 	}
-	defer func(held int64) { f.held = held + 5*int64(f.row.table.Len()) }(f.held)
+	defer func(held int64) { f.held = held + 5*int64(f.row.Table.Len()) }(f.held)
 	keys := make([]sortKey, len(f.query.Group))
 	for i, x := range f.query.Group {
 		if keys[i].values, err = f.evaluate(&plan.GroupRef{Index: i, T: x.Type()}, slots, scalar.Env{}); err != nil {
@@ -69,20 +69,20 @@ func (f *finisher) evaluate(x plan.Expr, slots []int32, env scalar.Env) ([]scala
 	}
 	values, err := f.newValues()
 	for i := 0; i < len(slots) && err == nil; i++ {
-		f.row.slot = slots[i]
+		f.row.Slot = slots[i]
 		v, failed := e.Value(&f.row)
 		values[slots[i]], f.held = v, f.held+int64(len(v.S))
-		err = cmp.Or(f.row.err, failed, f.hold(0), f.ctx.Err())
+		err = cmp.Or(f.row.Err, failed, f.hold(0), f.ctx.Err())
 	}
 	return values, err
 }
 
 func (f *finisher) newValues() ([]scalar.Value, error) {
-	f.held += valueBytes * int64(f.row.table.Len())
+	f.held += valueBytes * int64(f.row.Table.Len())
 	if err := f.hold(0); err != nil {
 		return nil, err
 	}
-	return make([]scalar.Value, f.row.table.Len()), nil
+	return make([]scalar.Value, f.row.Table.Len()), nil
 }
 
 // sortKey is what groups are sorted by. Nulls come last, up and down.

@@ -104,7 +104,7 @@ func (f *finisher) canRankByFirstColumn() bool {
 	}
 	for i, item := range f.query.Items {
 		isNeeded := i == order[0].Column || f.items[i].mayFail
-		if isNeeded && !isComputable(item.X, f.row.table) {
+		if isNeeded && !isComputable(item.X, f.row.Table) {
 			return false
 		}
 	}

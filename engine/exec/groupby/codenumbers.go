@@ -63,23 +63,30 @@ func (c *codeNumbers) begin(g *grouper, v *vector.Vector) {
 func (c *codeNumbers) number(g *grouper, v *vector.Vector, rows []uint32) ([]int32, error) {
 	c.begin(g, v)
 	numbers := scan.Sized(&g.texts, v.Len())
-	switch {
-	case c.sparse != nil:
-		words := g.w.Ints(v)
-		for batch := range slices.Chunk(rows, aggregate.ProbeBatch) {
-			if err := g.reserve(c.sparse.Growth(len(batch))); err != nil {
-				return nil, err
-			}
-			c.sparse.Number(numbers, words, batch)
+	if c.sparse == nil {
+		g.widenCodes(numbers, v, 0)
+		return numbers, nil
+	}
+	words := g.w.Ints(v)
+	for batch := range slices.Chunk(rows, aggregate.ProbeBatch) {
+		if err := g.reserve(c.sparse.Growth(len(batch))); err != nil {
+			return nil, err
 		}
-	case v.Width() == 2:
-		widen(numbers, v.U16(), v.Base())
-	case v.Width() == 4:
-		widen(numbers, v.U32(), v.Base())
-	default:
-		widen(numbers, g.w.Ints(v), 0)
+		c.sparse.Number(numbers, words, batch)
 	}
 	return numbers, nil
+}
+
+// widenCodes sets numbers[row] to the code of each row of a TEXT, plus an offset. That of a null means nothing.
+func (g *grouper) widenCodes(numbers []int32, v *vector.Vector, offset int64) {
+	switch v.Width() {
+	case 2:
+		widen(numbers, v.U16(), v.Base()+offset)
+	case 4:
+		widen(numbers, v.U32(), v.Base()+offset)
+	default:
+		widen(numbers, g.w.Ints(v), offset)
+	}
 }
 
 func widen[C aggregate.Word](numbers []int32, codes []C, base int64) {

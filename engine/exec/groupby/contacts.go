@@ -132,25 +132,11 @@ func (t *term) byCode(g *grouper, s *eval.Source, rows selection, numbers []int3
 	}
 	v := g.w.OfColumn(g.w.Column(s, t.Stored), s.Len())
 	rows, null := g.split(s.Len(), rows, v.Valid)
+	if len(rows.list) > 0 {
+		t.dict = v.Dict
+		g.widenCodes(numbers, v, nullCode+1)
+	}
 	fill(numbers, null, nullCode)
-	if len(rows.list) == 0 {
-		return
-	}
-	t.dict = v.Dict
-	switch v.Width() {
-	case 2:
-		takeCodes(numbers, v.U16(), v.Base()+1, rows.list)
-	case 4:
-		takeCodes(numbers, v.U32(), v.Base()+1, rows.list)
-	default:
-		takeCodes(numbers, g.w.Ints(v), 1, rows.list)
-	}
-}
-
-func takeCodes[C aggregate.Word](numbers []int32, codes []C, base int64, rows []uint32) {
-	for _, row := range rows {
-		numbers[row] = int32(base + int64(codes[row]))
-	}
 }
 
 // decodeContacts sets numbers[i] to the result's number for the contact in row codes[i] of a chunk.

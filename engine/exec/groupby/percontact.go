@@ -37,7 +37,7 @@ func PerContact(q *plan.Query, sch *schema.Schema) *plan.Query {
 	if q.Having != nil {
 		where = append(where, plan.Terms(r.replace(q.Having))...)
 	}
-	out.Where, out.Items, out.Order = allOf(where), nil, slices.Clone(q.Order)
+	out.Where, out.Items, out.Order = plan.Conjunction(where), nil, slices.Clone(q.Order)
 	for _, it := range q.Items {
 		out.Items = append(out.Items, plan.Item{Name: it.Name, X: r.replace(it.X)})
 	}
@@ -118,17 +118,7 @@ func looksAt(x plan.Expr) (event, others bool) {
 
 // selector returns the events of a group that satisfy some more conditions.
 func (r *perContact) selector(more ...plan.Expr) *plan.Selector {
-	return &plan.Selector{Events: []schema.EventID{r.query.From}, Filter: allOf(slices.Concat(r.filter, more))}
-}
-
-func allOf(terms []plan.Expr) plan.Expr {
-	switch len(terms) {
-	case 0:
-		return nil
-	case 1:
-		return terms[0]
-	}
-	return &plan.And{Terms: terms}
+	return &plan.Selector{Events: []schema.EventID{r.query.From}, Filter: plan.Conjunction(slices.Concat(r.filter, more))}
 }
 
 // mapTerms accepts terms that have one value for each contact.

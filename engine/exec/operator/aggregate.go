@@ -2,7 +2,6 @@ package operator
 
 import (
 	"cmp"
-	"math/big"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
@@ -24,34 +23,8 @@ type grouper struct {
 
 	values []scalar.Value // of the terms of the current row
 	key    []byte
-	group  groupRow
+	group  answer.GroupRow
 }
-
-// groupRow is a finished group, as the results of an Aggregate see it.
-type groupRow struct {
-	scalar.NoRow
-	table *aggregate.Table
-	slot  int32
-	err   error // the first of a total, which was null then
-}
-
-var _ scalar.FinishedRow = (*groupRow)(nil)
-
-// Total returns a total.
-func (r *groupRow) Total(i int) scalar.Value {
-	v, err := r.table.Total(i, r.slot)
-	r.err = cmp.Or(r.err, err)
-	return v
-}
-
-// ExactTotal returns a total before it is rounded.
-func (r *groupRow) ExactTotal(i int) *big.Rat { return r.table.ExactTotal(i, r.slot) }
-
-// Group is null: operators above read the terms as columns.
-func (r *groupRow) Group(int) scalar.Value { return scalar.Value{} }
-
-// Over is null: window functions are computed above.
-func (r *groupRow) Over(int) scalar.Value { return scalar.Value{} }
 
 func (e *execution) aggregate(op *relational.Aggregate) producer {
 	g := &grouper{Aggregate: op, e: e, query: &plan.Query{Grouped: true, Totals: op.Totals}, input: e.compile(op.Input), unnest: -1}
@@ -83,8 +56,8 @@ func (g *grouper) produce(next func() error) error {
 	table := aggregate.New(g.query, g.e.Budget)
 	table.ReserveFrom(g.e.memory)
 	defer table.Release()
-	g.group = groupRow{table: table}
-	defer func() { g.group.table = nil }()
+	g.group = answer.GroupRow{Table: table}
+	defer func() { g.group.Table = nil }()
 	if err := table.Seed(); err != nil {
 		return answer.Failure(err)
 	}
@@ -126,7 +99,7 @@ func (g *grouper) addRow() (err error) {
 
 // addToGroup adds the current row to the group of g.values.
 func (g *grouper) addToGroup() (err error) {
-	table := g.group.table
+	table := g.group.Table
 	var slot int32
 	if len(g.values) > 0 {
 		g.key = g.key[:0]
@@ -158,9 +131,9 @@ func (g *grouper) addToGroup() (err error) {
 
 // finish makes a group the current row.
 func (g *grouper) finish(slot int32) (err error) {
-	g.group.slot = slot
+	g.group.Slot = slot
 	for i, term := range g.Terms {
-		g.e.row[term.Column], err = g.group.table.Value(i, slot)
+		g.e.row[term.Column], err = g.group.Table.Value(i, slot)
 		if err != nil {
 			return err
 		}
@@ -171,5 +144,5 @@ func (g *grouper) finish(slot int32) (err error) {
 			return err
 		}
 	}
-	return g.group.err
+	return g.group.Err
 }

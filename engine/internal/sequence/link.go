@@ -31,9 +31,9 @@ func Split(filter plan.Expr) (alone plan.Expr, l Link) {
 			own = append(own, t)
 		}
 	}
-	l.Cond = conjunction(linked)
+	l.Cond = plan.Conjunction(linked)
 	l.Same = sameOf(l.Cond)
-	return conjunction(own), l
+	return plan.Conjunction(own), l
 }
 
 // LinkOn returns the link that ON is in FOR … OF LAST, where one of the last events is step 0.
@@ -55,16 +55,6 @@ func flat(x plan.Expr, to []plan.Expr) []plan.Expr {
 		to = flat(t, to)
 	}
 	return to
-}
-
-func conjunction(terms []plan.Expr) plan.Expr {
-	switch len(terms) {
-	case 0:
-		return nil
-	case 1:
-		return terms[0]
-	}
-	return &plan.And{Terms: terms}
 }
 
 // stepsIn returns the steps that an expression looks at, by bits.

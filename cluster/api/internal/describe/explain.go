@@ -82,8 +82,13 @@ func (x *Statement) explainPlan(ctx context.Context, s *ast.Explain) error {
 		return err
 	}
 	e := explainer{q: q, sch: sch, sources: opt.Sources, facts: facts, analyze: s.Mode == ast.ExplainAnalyze}
+	return x.planLines(e.lines(print.Stmt(s.Stmt)))
+}
+
+// planLines answers with a row for each line of a plan.
+func (x *Statement) planLines(lines []string) error {
 	var rows [][]any
-	for _, line := range e.lines(print.Stmt(s.Stmt)) {
+	for _, line := range lines {
 		rows = append(rows, []any{line})
 	}
 	return x.table(planColumns, rows...)

@@ -46,11 +46,7 @@ func (x *Statement) explainOperators(ctx context.Context, sel relational.Refused
 	}
 	top := &branch{}
 	e.add(top, tree.Root)
-	var table [][]any
-	for _, line := range append(top.lines([]string{print.Stmt(sel.Select)}, ""), last) {
-		table = append(table, []any{line})
-	}
-	return x.table(planColumns, table...)
+	return x.planLines(append(top.lines([]string{print.Stmt(sel.Select)}, ""), last))
 }
 
 // operatorExplainer renders a tree of operators.
