@@ -36,7 +36,7 @@ func values(xs []ast.Expr) []string { return (&writer{}).values(xs) }
 // inner is a clause that stands beside others: an alternative of them stands in brackets.
 func (w *writer) inner(x ast.Expr) string {
 	b, ok := withoutNot(x).(*ast.Binary)
-	if ok && joins(b) {
+	if flag, _ := lenientFlagOf(b); ok && joins(b) && flag == nil {
 		return "(" + w.clause(x) + ")"
 	}
 	return w.clause(x)
@@ -102,6 +102,9 @@ func (w *writer) binary(x *ast.Binary) string {
 	if share, ok := randomShare(x); ok {
 		return share
 	}
+	if text, ok := w.lenientFlag(x); ok {
+		return text
+	}
 	switch {
 	case joins(x):
 		return w.junction(x)
@@ -113,6 +116,36 @@ func (w *writer) binary(x *ast.Binary) string {
 		verb = negated[x.Op]
 	}
 	return w.value(x.X) + " " + verb + " " + w.value(x.Y)
+}
+
+// lenientFlagOf returns the name in a IS NULL OR a, or in a IS NULL OR NOT a, and the one value that this refuses.
+func lenientFlagOf(x *ast.Binary) (flag *ast.Name, refused bool) {
+	if x == nil || x.Op != ast.OpOr {
+		return nil, false
+	}
+	null, ok := ast.Bare(x.X).(*ast.IsNull)
+	if !ok || null.Not {
+		return nil, false
+	}
+	tested := ast.Bare(x.Y)
+	if not, ok := tested.(*ast.Unary); ok && not.Op == ast.OpNot {
+		tested, refused = ast.Bare(not.X), true
+	}
+	flag, ok = tested.(*ast.Name)
+	if !ok || print.Expr(flag) != print.Expr(ast.Bare(null.X)) {
+		return nil, false
+	}
+	return flag, refused
+}
+
+// lenientFlag writes such a pair as one test. Consent is asked in this way, so most mailings have one.
+func (w *writer) lenientFlag(x ast.Expr) (string, bool) {
+	b, _ := x.(*ast.Binary)
+	flag, refused := lenientFlagOf(b)
+	if flag == nil {
+		return "", false
+	}
+	return w.value(flag) + " is not set to " + strconv.FormatBool(refused), true
 }
 
 // junction writes a chain of AND or OR.
@@ -201,6 +234,8 @@ func (w *writer) test(x ast.Expr) (string, bool) {
 func (w *writer) inWindow(x *ast.InWindow, not bool) string {
 	day, ok := anniversaryOf(x.X)
 	switch {
+	case !ok && x.Window.Kind == ast.WinSince:
+		return w.value(x.X) + isOrNot(not) + "on or after " + strings.TrimPrefix(w.window(x.Window), "since ")
 	case !ok:
 		return w.value(x.X) + isOrNot(not) + w.window(x.Window)
 	case not:

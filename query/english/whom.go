@@ -20,6 +20,9 @@ func (w *writer) relativeClause(x ast.Expr) (pronoun, rest string) {
 	}
 	defer func() { w.depth-- }()
 	x = withoutNot(x)
+	if text, ok := w.lenientFlag(x); ok {
+		return "whose", text
+	}
 	if b, ok := x.(*ast.Binary); ok && joins(b) {
 		return "", w.relativeClauses(b)
 	}
