@@ -1,5 +1,5 @@
 import { textOf, useQuery, type Schema } from '../../api';
-import { Card, Checkbox, Select, TextField } from '../../ui';
+import { Card, Checkbox, Plain, Select, TextField } from '../../ui';
 import { useSegmentOptions } from '../../ui/segments';
 import { ConditionRows } from '../triggers/ConditionRows';
 import { Several, type Editing } from '../triggers/inputs';
@@ -7,6 +7,11 @@ import type { Plan } from './plan';
 import { hasPlans } from './roles';
 
 const plannedNames = "SELECT campaign, max(time) FROM planned WHERE campaign != '' GROUP BY 1 ORDER BY 2 DESC LIMIT 100";
+
+const furtherSegments = [
+  { key: 'alsoTo', title: 'Also send to', label: 'Include more' },
+  { key: 'notTo', title: 'Do not send to', label: 'Exclude some' },
+] as const;
 
 /** The part of a campaign's form that says who gets it. */
 export function Audience({ schema, value: plan, onChange }: Editing<Plan> & { schema: Schema }) {
@@ -20,6 +25,22 @@ export function Audience({ schema, value: plan, onChange }: Editing<Plan> & { sc
         <TextField label="Name" placeholder="Spring sale" autoFocus value={plan.name} onChange={(name) => set({ name })} />
         <Select label="Segment" options={segments} value={plan.segment || null} onChange={(segment) => set({ segment })} />
       </div>
+      {segments.length > 1 && (
+        <div className="row fields">
+          {furtherSegments.map(({ key, title, label }) => (
+            <div key={key} className="field" role="group" aria-label={title}>
+              <span className="label">{title}</span>
+              <Several
+                label={label}
+                options={segments.filter(({ id }) => id !== plan.segment)}
+                other={(id) => <Plain>{segments.find((segment) => segment.id === id)?.label ?? id}</Plain>}
+                value={plan[key]}
+                onChange={(chosen) => set({ [key]: chosen })}
+              />
+            </div>
+          ))}
+        </div>
+      )}
       <ConditionRows label="Only contacts who match" value={plan.onlyIf} onChange={(onlyIf) => set({ onlyIf })} />
       {planned.length + plan.without.length > 0 && (
         <div className="field" role="group" aria-label="Campaigns to leave out">

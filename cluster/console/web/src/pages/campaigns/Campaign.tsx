@@ -1,6 +1,6 @@
 import { useState } from 'react';
-import { useZone } from '../../api';
-import { Card, Loaded, Notice, Page, formatTime, href } from '../../ui';
+import { useAccess, useZone } from '../../api';
+import { Card, LinkButton, Loaded, Notice, Page, formatTime, href } from '../../ui';
 import { DaysField, useDays } from './days';
 import { Lift } from './Lift';
 import { Planned } from './Planned';
@@ -14,25 +14,31 @@ const freshMs = 3_600_000;
 const freshEveryMs = 3000;
 
 export function CampaignPage({ assignment, name }: { assignment: Assignment; name: string }) {
-  const [days, zone] = [useDays(), useZone()];
+  const [days, zone, mayPlan] = [useDays(), useZone(), useAccess().can('ingest')];
   const [everyMs, setEveryMs] = useState<number>();
   const campaigns = useCampaigns(assignment, days, [name], everyMs);
   const campaign = campaigns.data?.[0];
   if (campaign && !everyMs && Math.abs(Date.now() - Date.parse(campaign.began)) < freshMs) setEveryMs(freshEveryMs);
   const mailing = { assignment, name, days };
   const when = campaign && `${campaign.numbers.sent ? 'First sent' : 'Due'} ${formatTime(campaign.began, zone).slice(0, 16)} (${zone})`;
+  const actions = campaign && (
+    <div className="row fields">
+      {!campaign.isScheduled && <DaysField />}
+      {mayPlan && campaign.planned !== undefined && <LinkButton href={href(['campaigns', 'new'], { copy: name })}>Duplicate</LinkButton>}
+    </div>
+  );
   return (
     <Page
       title={name || '(no name)'}
-      description={campaign?.isPaused ? 'Paused' : when}
+      description={campaign?.paused ? 'Paused' : when}
       parent={{ label: 'Campaigns', href: href(['campaigns']) }}
-      actions={campaign && !campaign.isScheduled && <DaysField />}
+      actions={actions}
     >
       <Loaded remote={campaigns}>
         {() =>
           campaign ? (
             <>
-              {campaign.planned !== undefined && <Planned assignment={assignment} campaign={campaign} />}
+              {campaign.planned !== undefined && <Planned {...{ assignment, campaign, everyMs }} />}
               <Versions {...{ assignment, name, days, everyMs }} />
               {campaign.numbers.sent && (
                 <Card title="Results" statement={reportStatement(assignment, days, [name])}>

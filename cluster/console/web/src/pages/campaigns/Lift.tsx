@@ -95,8 +95,9 @@ function Outcome({ comparison, mailing, reachedTitle, isDrawn }: OutcomeProps) {
   const { name, days } = mailing;
   const { mailed, held, leaked } = comparison;
   const { tone, title, reason, isEffect } = verdict(comparison, subjectOf(mailing));
+  const unsent = mailed.contacts - mailed.sent;
   const groups = [
-    { ...mailed, label: isDrawn ? 'Targeted' : 'Mailed' },
+    { ...mailed, label: isDrawn || unsent > 0 ? 'Targeted' : 'Mailed' },
     { ...held, label: 'Held out' },
   ];
   const link = (count: number, condition: string, who: string) => (
@@ -155,11 +156,17 @@ function Outcome({ comparison, mailing, reachedTitle, isDrawn }: OutcomeProps) {
       <div className="campaign-groups">
         <Table label="Groups" columns={columns} rows={groups} />
       </div>
+      {!isDrawn && unsent > 0 && mailed.sent > 0 && (
+        <Notice>
+          Only {formatNumber(mailed.sent)} of the {formatNumber(mailed.contacts)} targeted contacts were sent the mail. The others stay in
+          their group, since the hold-out has such contacts too. So the mail’s effect looks smaller than it is.
+        </Notice>
+      )}
       {leaked > 0 && <Notice tone="warning">{formatCount(leaked, 'held-out contact')} got the mail all the same.</Notice>}
       <p className="muted small">
         {isDrawn
           ? `Only the ${formatCount(days, 'day')} after each contact was first due to get it count. Those for whom it was called off or held back stay in their group, so that both groups remain alike. The steps of a series share their hold-out, so this judges them together.`
-          : `Only the ${formatCount(days, 'day')} after each contact's own mail count, and for the held out those after they would have got it. A planned contact whom a trigger held back stays in the mailed group, so that both groups remain alike.`}
+          : `Only the ${formatCount(days, 'day')} after each contact's own mail count, and for the held out those after they would have got it.`}
       </p>
     </>
   );

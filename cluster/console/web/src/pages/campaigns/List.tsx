@@ -2,7 +2,7 @@ import { Download, Plus, Settings2 } from 'lucide-react';
 import { useState } from 'react';
 import { useAccess, useAction, useClient, useZone } from '../../api';
 import { Badge, Button, Card, Empty, ErrorNote, LinkButton, Loaded, Notice, Page, Plain, Select, Table, TextField } from '../../ui';
-import { download, formatCount, formatTime, href, type TableColumn } from '../../ui';
+import { download, formatCount, formatNumber, formatTime, href, type TableColumn } from '../../ui';
 import { campaignLink, DaysField, useDays } from './days';
 import { Contacts, HowCounted, money, percent, shareOf } from './numbers';
 import { reactionsOf, reportStatement, useCampaigns, withAmounts, type Campaign, type Reaction } from './report';
@@ -97,7 +97,7 @@ function Report({ assignment, all }: { assignment: Assignment; all: Campaign[] }
   const columns: TableColumn<Campaign>[] = [
     {
       title: 'Campaign',
-      cell: ({ name, began, isScheduled, isPaused, planned, numbers }) => (
+      cell: ({ name, began, isScheduled, paused, planned, numbers }) => (
         <>
           <a href={campaignLink(name, days)}>
             <strong>
@@ -105,15 +105,26 @@ function Report({ assignment, all }: { assignment: Assignment; all: Campaign[] }
             </strong>
           </a>
           <p className="muted small">
-            {isPaused ? <Badge tone="warning">Paused</Badge> : formatTime(began, zone).slice(0, 16)}{' '}
+            {paused > 0 ? <Badge tone="warning">Paused</Badge> : formatTime(began, zone).slice(0, 16)}{' '}
             {!numbers.sent && (
-              <Badge>{`${isScheduled && !isPaused ? 'Scheduled' : 'Planned'} for ${formatCount(planned ?? 0, 'contact')}`}</Badge>
+              <Badge>{`${isScheduled && paused === 0 ? 'Scheduled' : 'Planned'} for ${formatCount(planned ?? 0, 'contact')}`}</Badge>
             )}
           </p>
         </>
       ),
     },
-    { title: 'Sent', numeric: true, cell: (campaign) => contacts(campaign, 'sent') },
+    {
+      title: 'Sent',
+      numeric: true,
+      cell: (campaign) => (
+        <>
+          {contacts(campaign, 'sent')}
+          {Number(campaign.numbers.sent) < Number(campaign.planned) && (
+            <p className="muted small">of {formatNumber(campaign.planned ?? 0)} planned</p>
+          )}
+        </>
+      ),
+    },
     ...reactionsOf(assignment).flatMap((of) => (of === 'bought' && hasRevenue ? [reaction(of), ...revenue] : reaction(of))),
   ];
   return (

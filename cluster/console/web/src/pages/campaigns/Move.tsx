@@ -1,62 +1,78 @@
-// Gives a planned campaign another time, pauses it, or resumes it.
+// Gives a planned campaign another time, pauses it, resumes it, or cancels it.
 import { useState, type ReactNode } from 'react';
-import { useAction, useClient, useRefresh, useZone, type Schema } from '../../api';
-import { CodeOnly, FormDialog, Loaded, Notice, Plain, Select, Statement } from '../../ui';
-import { whenSent } from '../../ui/whenSent';
+import { useAccess, useAction, useClient, useRefresh, useZone, type Schema } from '../../api';
+import { CodeOnly, FormDialog, Loaded, Notice, Plain, Statement, formatCount, href, navigate } from '../../ui';
 import { useTriggers } from '../triggers/stored';
 import { testOf } from './abTest';
-import { DueField, minuteIn, nowIn } from './DueField';
+import { keepTiming } from './kept';
 import { isOnPlans, isReceiver } from './plan';
-import { replan, replanning, type Change } from './replan';
-import { propertiesOf } from './roles';
+import { barChanges, isPausedTerm, partsOf, pausing, replan, resuming, type Change, type Standing, type Target } from './replan';
+import { propertiesOf, type Assignment } from './roles';
+import { Schedule, useSchedule } from './Schedule';
+import { hasSettings } from './settings';
+import { whenWords } from './skipping';
+import { dueOf, problemsOfTiming, type Timing } from './timing';
+import { nowIn, TimingFields } from './TimingFields';
 
 const copied = ['campaign', 'held', 'due', 'via'];
 
-/** A plan with further properties would lose them, and the versions of a test have to go out together. */
-export function canMove(schema: Schema, name: string): boolean {
+/** A plan with further properties would lose them. */
+export function canMove(schema: Schema): boolean {
   const properties = propertiesOf(schema, 'planned').flatMap((property) => (property.name === 'event_id' ? [] : property.name));
-  return testOf(name) === undefined && properties.toSorted().join() === copied.toSorted().join();
+  return properties.toSorted().join() === copied.toSorted().join();
 }
 
 interface Props {
-  name: string;
-  /** The trigger that hands the mails over, or empty. */
-  trigger: string;
-  /** The instant at which it is due, or was before its pause. */
-  present: string;
+  assignment: Assignment;
+  target: Target;
+  standing: Standing;
   onClose: () => void;
 }
 
+const titleOf = ({ names: [name = '', other] }: Target) => (other === undefined ? name : (testOf(name) ?? name));
+
+const ofVersions = ({ names }: Target) => names.length > 1 && ' That holds for both versions of the test.';
+
 interface ChangeProps extends Props {
-  change: Change;
+  /** Undefined while it is unfinished. */
+  change: Change | undefined;
   title: string;
   submitLabel: string;
-  isDisabled?: boolean;
+  onChanged?: () => Promise<unknown>;
   children: ReactNode;
 }
 
-function ChangeDialog({ name, trigger, change, title, submitLabel, isDisabled = false, onClose, children }: ChangeProps) {
-  const [client, refresh, zone, triggers] = [useClient(), useRefresh(), useZone(), useTriggers()];
-  const [attempt] = useState(Date.now);
-  const time = change.kind === 'pause' ? undefined : change.time;
-  const isPast = time !== undefined && time <= nowIn(zone);
-  const steps = replanning(name, trigger, change, attempt);
+function ChangeDialog({ target, standing, change, title, submitLabel, onChanged, onClose, children }: ChangeProps) {
+  const [client, refresh, triggers] = [useClient(), useRefresh(), useTriggers()];
+  const [seen] = useState(standing);
+  const [hasTried, setTried] = useState(false);
   const others = triggers.data?.map(({ definition }) => definition).filter((other) => isOnPlans(other) && !isReceiver(other));
   const action = useAction(async () => {
-    await replan(client, steps);
-    onClose();
-    refresh();
+    if (!change) return;
+    setTried(true);
+    try {
+      await replan(client, target, seen, change, hasTried);
+      await onChanged?.();
+      onClose();
+    } finally {
+      refresh();
+    }
   });
+  const statements = [
+    ...(change && change.kind !== 'resume' ? pausing(target, seen, false) : []),
+    ...(change && change.kind !== 'pause'
+      ? resuming(target, change.kind === 'move' ? { ...seen, pauses: ['the time of that pause'] } : seen, change.due, false)
+      : []),
+  ];
   return (
     <FormDialog
       title={<Plain>{title}</Plain>}
       submitLabel={submitLabel}
-      isDisabled={isDisabled || isPast || others?.length !== 0}
+      isDisabled={!change || others?.length !== 0}
       action={action}
       onClose={onClose}
     >
       {children}
-      {time !== '' && isPast && <Notice tone="warning">That time has passed. Choose one in the future.</Notice>}
       <Loaded remote={triggers}>
         {() =>
           Boolean(others?.length) && (
@@ -67,72 +83,104 @@ function ChangeDialog({ name, trigger, change, title, submitLabel, isDisabled = 
         }
       </Loaded>
       <CodeOnly>
-        <Statement text={steps.statements.join(';\n')} />
+        <Statement text={statements.join(';\n')} />
       </CodeOnly>
     </FormDialog>
   );
 }
 
-export function MoveDialog(props: Props) {
-  const present = minuteIn(props.present, useZone());
-  const [time, setTime] = useState(present);
-  return (
-    <ChangeDialog
-      {...props}
-      change={{ kind: 'move', time }}
-      title={`Change the time of ${props.name}`}
-      submitLabel="Change the time"
-      isDisabled={time === present}
-    >
-      <p>The recipients and the hold-out stay the same.</p>
-      <DueField value={time} onChange={setTime} />
-    </ChangeDialog>
-  );
-}
-
 export function PauseDialog(props: Props) {
+  const { target } = props;
   return (
-    <ChangeDialog {...props} change={{ kind: 'pause' }} title={`Pause ${props.name}?`} submitLabel="Pause the campaign">
-      <p>No mail of it goes out until you resume it. The recipients and the hold-out stay the same, and other campaigns go on.</p>
-      {!props.trigger && <Notice tone="warning">If you have exported its contacts already, stop the mail in your mail tool too.</Notice>}
+    <ChangeDialog {...props} change={{ kind: 'pause' }} title={`Pause ${titleOf(target)}?`} submitLabel="Pause the campaign">
+      <p>
+        Mails that are due in more than a minute wait until you resume it. The recipients and the hold-out stay the same, and other
+        campaigns go on.{ofVersions(target)}
+      </p>
+      {!target.trigger && <Notice tone="warning">If you have exported its contacts already, stop the mail in your mail tool too.</Notice>}
     </ChangeDialog>
   );
 }
 
-const moments = [
-  { id: 'now', label: 'Now' },
-  { id: 'later', label: 'At a later time' },
-];
+interface TimeProps extends Props {
+  kind: 'move' | 'resume';
+  /** What it is planned for, or was before its pause. */
+  present: Timing;
+  /** How many recipients it is about. */
+  count: number;
+}
 
-export function ResumeDialog({ pausedAt, recipients, ...props }: Props & { pausedAt: string; recipients: string }) {
-  const { name, trigger } = props;
-  const zone = useZone();
-  const present = minuteIn(props.present, zone);
-  const offered = present > nowIn(zone) ? present : '';
-  const [time, setTime] = useState<string | undefined>(offered);
-  const stored = useTriggers().data?.find(({ definition }) => definition.name === trigger);
-  const soonest = whenSent(stored?.state === 'paused', Object.keys(stored?.definition.options ?? {}));
-  const when = time === undefined ? soonest : 'at that time';
+/** Moves a campaign, or resumes it. */
+export function TimeDialog({ kind, present, count, ...props }: TimeProps) {
+  const { assignment, target } = props;
+  const [client, zone] = [useClient(), useZone()];
+  const [timing, setTiming] = useState(present);
+  const name = titleOf(target);
+  const [problem] = problemsOfTiming(timing, zone, nowIn);
+  const { own, isPaused, isWaiting } = partsOf(target.names);
+  const recipients = `${kind === 'move' ? isWaiting : isPaused} AND DID planned[${own} AND NOT held]`;
+  const schedule = useSchedule(assignment, timing, name, problem ? undefined : recipients);
+  const isReady =
+    !problem && !schedule.pending && !schedule.error && (kind === 'resume' || JSON.stringify(timing) !== JSON.stringify(present));
+  const stored = useTriggers().data?.find(({ definition }) => definition.name === target.trigger);
+  const when = whenWords(timing, zone, stored?.definition.options ?? {}, stored?.state === 'paused');
+  const sends = target.trigger !== '' && timing.kind === 'now';
   return (
     <ChangeDialog
       {...props}
-      change={{ kind: 'resume', time, pausedAt }}
-      title={`Resume ${name}?`}
-      submitLabel={trigger && time === undefined ? 'Send now' : 'Resume the campaign'}
+      change={isReady ? { kind, due: dueOf(timing, name, assignment) } : undefined}
+      title={kind === 'move' ? `Change the time of ${name}` : `Resume ${name}?`}
+      submitLabel={sends ? 'Send now' : kind === 'move' ? 'Change the time' : 'Resume the campaign'}
+      onChanged={async () => hasSettings(assignment.schema) && keepTiming(client, assignment.schema, name, timing)}
     >
-      <Select
-        label="Send"
-        options={moments}
-        value={time === undefined ? 'now' : 'later'}
-        onChange={(id) => setTime(id === 'now' ? undefined : offered)}
-      />
-      {time !== undefined && <DueField value={time} onChange={setTime} />}
-      <p>
-        {trigger && 'Up to '}
-        <strong>{recipients}</strong>{' '}
-        <Plain>{trigger ? `will be sent to ${trigger} ${when}` : `will be listed for you to mail ${when}`}</Plain>. The recipients and the
-        hold-out are those that were planned.{trigger && ' The trigger checks its conditions, such as consent, when the mail is due.'}
+      <TimingFields assignment={assignment} isOneTime={!target.trigger} value={timing} onChange={setTiming} />
+      {problem ? (
+        timing.time !== '' && <Notice tone="warning">{problem}</Notice>
+      ) : (
+        <p>
+          At most <strong>{formatCount(count, 'contact')}</strong>{' '}
+          <Plain>{target.trigger ? `will be sent to ${target.trigger} ${when}` : `will be listed for you to mail ${when}`}</Plain>.
+        </p>
+      )}
+      <Schedule timing={timing} schedule={schedule} />
+      <p className="muted">
+        The recipients and the hold-out stay the same.{ofVersions(target)}
+        {kind === 'move' && ' Mails that are due within a minute keep their time.'}
+        {target.trigger && ' The trigger checks its conditions, such as consent, when a mail is due.'}
       </p>
     </ChangeDialog>
+  );
+}
+
+/** `count` is the number of recipients who are still to get it. */
+export function CancelDialog({ assignment: { schema }, target, count, onClose }: Omit<Props, 'standing'> & { count: number }) {
+  const [client, refresh, mayPlan] = [useClient(), useRefresh(), useAccess().can('ingest')];
+  const [hasTried, setTried] = useState(false);
+  const hasPauses = propertiesOf(schema, 'planned').some(({ name }) => name === 'via');
+  const statement = `DELETE FROM planned WHERE ${partsOf(target.names).own} AND (due > now()${hasPauses ? ` OR ${isPausedTerm}` : ''})`;
+  const action = useAction(async () => {
+    setTried(true);
+    // A change that has failed keeps its ID for good, and must not make a campaign impossible to cancel.
+    if (mayPlan && canMove(schema) && !hasTried) await barChanges(client, target.names);
+    await client.query(statement);
+    navigate(href(['campaigns']));
+    refresh();
+  });
+  return (
+    <FormDialog
+      title={<Plain>{`Cancel ${titleOf(target)}?`}</Plain>}
+      submitLabel="Cancel the campaign"
+      cancelLabel="Keep it"
+      danger
+      action={action}
+      onClose={onClose}
+    >
+      <p>
+        The mails to {formatCount(count, 'contact')} that are not due yet are deleted, and never go out.{ofVersions(target)}
+      </p>
+      <CodeOnly>
+        <Statement text={statement} />
+      </CodeOnly>
+    </FormDialog>
   );
 }

@@ -12,29 +12,39 @@ import { Problems } from '../triggers/Problems';
 import { Receiver } from '../triggers/Receiver';
 import { StateBadge } from '../triggers/StateBadge';
 import { useTriggers, type Options, type Stored } from '../triggers/stored';
-import { restName, sparedByRest } from './abTest';
+import { restName, sparedByRest, testOf } from './abTest';
 import { Audience } from './Audience';
 import { useConsent, type Consent } from './consent';
-import { DueField, nowIn } from './DueField';
-import { audienceOf, heldOf, isReceiver, newReceiver, problemsOf, problemsOfAudience, type Plan } from './plan';
+import { loadKept, type Kept } from './kept';
+import { audienceOf, heldOf, isReceiver, membersOf, newReceiver, problemsOf, problemsOfAudience, recipientsOf, type Plan } from './plan';
 import { Review, type Split } from './Review';
 import type { Assignment } from './roles';
-import { loadTested, type Tested } from './tested';
+import { atOnce, problemsOfTiming } from './timing';
+import { nowIn, TimingFields } from './TimingFields';
+
+/** The campaign or the test that a new one begins with. */
+function originOf(params: URLSearchParams): { name: string; isTest: boolean } | undefined {
+  const copied = params.get('copy');
+  const test = params.get('test') ?? testOf(copied ?? '');
+  if (test !== undefined) return { name: test, isTest: true };
+  return copied === null ? undefined : { name: copied, isTest: false };
+}
 
 export function NewCampaign({ assignment }: { assignment: Assignment }) {
   const consent = useConsent(assignment);
   const triggers = useTriggers({ isAsked: useAccess().can('export') });
-  const [test, segments] = [useRoute().params.get('test'), useSegmentOptions()];
-  const stored = useRemote(consent.data ? test : null, async (client, signal) =>
-    test === null || !consent.data ? undefined : loadTested(client, assignment.schema, test, consent.data, signal),
+  const [origin, segments] = [originOf(useRoute().params), useSegmentOptions()];
+  const stored = useRemote(consent.data && origin ? JSON.stringify(origin) : null, async (client, signal) =>
+    origin && consent.data ? loadKept(client, assignment.schema, origin, consent.data, signal) : undefined,
   );
-  const tested = segments.data?.some(({ id }) => id === stored.data?.segment) ? stored.data : undefined;
+  const exists = (segment: string) => segments.data?.some(({ id }) => id === segment);
+  const kept = stored.data && [stored.data.segment, ...stored.data.alsoTo, ...stored.data.notTo].every(exists) ? stored.data : undefined;
   // The form begins with what the triggers are, and stays while they are read again.
   const [isReady, setReady] = useState(false);
   if ([consent, triggers, segments, stored].every(({ pending }) => !pending) && !isReady) setReady(true);
   return (
     <Page title="New campaign" parent={{ label: 'Campaigns', href: href(['campaigns']) }}>
-      <Loaded remote={consent}>{(given) => isReady && <Form {...{ assignment, triggers, tested }} consent={given} />}</Loaded>
+      <Loaded remote={consent}>{(given) => isReady && <Form {...{ assignment, triggers, kept }} consent={given} />}</Loaded>
     </Page>
   );
 }
@@ -42,69 +52,64 @@ export function NewCampaign({ assignment }: { assignment: Assignment }) {
 function useSplit(plan: Plan): Remote<Split> {
   const isWhole = problemsOfAudience(plan).length === 0;
   const counts = `count(*), count(*) FILTER (WHERE ${audienceOf(plan)}), count(*) FILTER (WHERE ${audienceOf(plan)} AND ${heldOf(plan)})`;
-  const remote = useQuery(isWhole ? `SELECT ${counts} FROM contacts WHERE IN SEGMENT ${plan.segment}` : null);
+  const remote = useQuery(isWhole ? `SELECT ${counts} FROM contacts WHERE ${membersOf(plan)}` : null);
   const [members = 0, audience = 0, held = 0] = remote.data?.rows[0]?.map((cell) => numberOf(cell) ?? 0) ?? [];
   return { ...remote, data: remote.data && { mailed: audience - held, held, leftOut: members - audience } };
 }
 
-const times = [
-  { id: 'now', label: 'Now' },
-  { id: 'later', label: 'At a later time' },
-];
-
-/** The address may name a segment, or an A/B test and the version of it that goes to the rest. */
-function firstPlan(params: URLSearchParams, consent: Consent, triggers: Stored[], tested: Tested | undefined): Plan {
-  const [test, version] = [params.get('test'), params.get('version') ?? ''];
-  const segment = params.get('segment');
-  const receivers = triggers.filter(({ definition }) => isReceiver(definition));
-  return {
-    name: test === null ? '' : restName(test, version),
-    segment: tested?.segment ?? (segment === null ? '' : quoteName(segment)),
-    onlyIf: tested?.onlyIf ?? consent.rows,
-    without: test === null ? [] : [...new Set([...(tested?.without ?? []), ...sparedByRest(test, version)])],
+/** The address may name a segment, a campaign to copy, or an A/B test and the version of it that goes to the rest. */
+function firstPlan(params: URLSearchParams, consent: Consent, triggers: Stored[], kept: Kept | undefined): Plan {
+  const [test, version, segment] = [params.get('test'), params.get('version') ?? '', params.get('segment')];
+  const receivers = triggers.filter(({ definition }) => isReceiver(definition)).map(({ definition }) => definition.name);
+  const plan: Plan = {
+    name: params.has('copy') ? `${originOf(params)?.name} (copy)` : '',
+    segment: segment === null ? '' : quoteName(segment),
+    alsoTo: [],
+    notTo: [],
+    onlyIf: consent.rows,
+    without: [],
     testPercent: undefined,
     heldPercent: '10',
-    due: undefined,
-    via: receivers.length === 1 ? receivers[0]?.definition.name : undefined,
+    timing: atOnce,
+    ...kept,
+    via: receivers.find((name) => name === kept?.via) ?? (receivers.length === 1 ? receivers[0] : undefined),
   };
+  if (test === null) return plan;
+  const without = [...new Set([...plan.without, ...sparedByRest(test, version)])];
+  return { ...plan, name: restName(test, version), without, testPercent: undefined, timing: atOnce };
 }
 
 interface FormProps {
   assignment: Assignment;
   consent: Consent;
   triggers: Remote<Stored[]>;
-  /** The audience of the test whose rest this is. */
-  tested: Tested | undefined;
+  /** The campaign of which this is a copy, or the test whose rest this is. */
+  kept: Kept | undefined;
 }
 
-function Form({ assignment, consent, triggers, tested }: FormProps) {
+function Form({ assignment, consent, triggers, kept }: FormProps) {
   const [zone, { params }] = [useZone(), useRoute()];
-  const [plan, setPlan] = useState(() => firstPlan(params, consent, triggers.data ?? [], tested));
+  const [plan, setPlan] = useState(() => firstPlan(params, consent, triggers.data ?? [], kept));
   const [step, setStep] = useState<'editing' | 'refused' | 'reviewing'>('editing');
   const set = (changes: Partial<Plan>) => setPlan({ ...plan, ...changes });
   const split = useSplit(plan);
   const [unfinished] = problemsOfAudience(plan);
-  const problems = problemsOf(plan, nowIn(zone));
+  const problems = problemsOf(plan, problemsOfTiming(plan.timing, zone, nowIn));
   return (
     <div className="with-side trigger-form">
       <div className="stack">
         {params.has('test') && (
           <Notice>
-            {tested ? 'It has the segment and the conditions of the test.' : 'Choose the segment and the conditions of the test again.'} The
+            {kept ? 'It has the segment and the conditions of the test.' : 'Choose the segment and the conditions of the test again.'} The
             test's contacts are left out.
           </Notice>
         )}
+        {params.has('copy') && !kept && (
+          <Notice>What that campaign was made of is not stored, or no longer exists. Choose its segment and conditions again.</Notice>
+        )}
         <Audience schema={assignment.schema} value={plan} onChange={setPlan} />
         <Card title="When and how">
-          <div className="row fields">
-            <Select
-              label="Send"
-              options={times}
-              value={plan.due === undefined ? 'now' : 'later'}
-              onChange={(id) => set({ due: id === 'now' ? undefined : '' })}
-            />
-            {plan.due !== undefined && <DueField value={plan.due} onChange={(due) => set({ due })} />}
-          </div>
+          <TimingFields assignment={assignment} value={plan.timing} onChange={(timing) => set({ timing })} />
           <Delivery assignment={assignment} triggers={triggers.data ?? []} value={plan.via} onChange={(via) => set({ via })} />
         </Card>
         {typeof plan.via === 'string' && <LackingConsent only={plan.via} />}
@@ -140,12 +145,12 @@ const smallHoldOut = 200;
 
 function Numbers({ plan, split: { mailed, held, leftOut } }: { plan: Plan; split: Split }) {
   const figures = [
-    { label: 'Recipients', count: mailed, condition: `${audienceOf(plan)} AND NOT (${heldOf(plan)})` },
+    { label: 'Recipients', count: mailed, condition: recipientsOf(plan) },
     { label: 'Held out', count: held, condition: `${audienceOf(plan)} AND ${heldOf(plan)}` },
     {
       label: 'Left out',
       count: leftOut,
-      condition: `IN SEGMENT ${plan.segment} AND CASE WHEN ${audienceOf(plan)} THEN FALSE ELSE TRUE END`,
+      condition: `${membersOf(plan)} AND CASE WHEN ${audienceOf(plan)} THEN FALSE ELSE TRUE END`,
     },
   ];
   return (

@@ -1,7 +1,6 @@
 import { useState } from 'react';
-import { useAccess, useAction, useClient, useRefresh, useZone, type Remote } from '../../api';
+import { textOf, useAccess, useAction, useClient, useQuery, useRefresh, useZone, type Remote } from '../../api';
 import { Checkbox, CodeOnly, FormDialog, Loaded, Notice, Plain, Sentence, Statement, formatCount, navigate, useNames } from '../../ui';
-import { whenSent } from '../../ui/whenSent';
 import { creation } from '../triggers/draft';
 import { guardSentences } from '../triggers/guards';
 import { SecretDialog, secretIn } from '../triggers/Secret';
@@ -9,12 +8,15 @@ import type { Options, Stored } from '../triggers/stored';
 import { Summary } from '../triggers/Summary';
 import type { Consent } from './consent';
 import { campaignLink } from './days';
-import { declarations, isOnPlans, isReceiver, namesOf, receiverOf, trackStatement, viaOf, withoutTies, type Plan } from './plan';
+import { keepPlan } from './kept';
+import { declarations, isOnPlans, isReceiver, namesOf, receiverOf, recipientsOf, trackStatement, viaOf, withoutTies } from './plan';
+import type { Plan } from './plan';
 import { useCampaigns } from './report';
 import type { Assignment } from './roles';
+import { Schedule, useSchedule } from './Schedule';
 import { storePlan } from './send';
 import { hasSettings } from './settings';
-import { storeTested } from './tested';
+import { cappedOf, maySkip, whenWords } from './skipping';
 
 export interface Split {
   mailed: number;
@@ -48,10 +50,32 @@ function Guards({ options }: { options: Options }) {
   );
 }
 
+/** Whom the trigger's limits leave out. */
+function Skipped({ plan, options }: { plan: Plan; options: Options }) {
+  const capped = cappedOf(options);
+  const counted = useQuery(capped ? `COUNT ${recipientsOf(plan)} AND ${capped}` : null);
+  if (!['cap', 'every', 'once'].some((guard) => guard in options)) return null;
+  return (
+    <Notice tone="warning">
+      <div>
+        Fewer may get it: the trigger skips whoever has had too many messages lately, and does not send to them later.
+        <Loaded remote={counted}>
+          {({ rows }) => (
+            <p>
+              As of now, its cap skips <strong>{formatCount(textOf(rows[0]?.[0]), 'contact')}</strong> of these.
+            </p>
+          )}
+        </Loaded>
+        {!capped && ' How many is known only when the mails are due.'}
+      </div>
+    </Notice>
+  );
+}
+
 /** Says what a send meets, and then stores it. After a failure it can be sent again, and does what is left. */
 export function Review({ assignment, plan, consent, split, triggers, onChange, onClose }: Props) {
   const [client, refresh, zone, access] = [useClient(), useRefresh(), useZone(), useAccess()];
-  const keepsAudience = plan.testPercent !== undefined && (hasSettings(assignment.schema) || access.can('define'));
+  const mayKeep = hasSettings(assignment.schema) || access.can('define');
   const [secret, setSecret] = useState<string>();
   const [isStored, setStored] = useState(false);
   const [acceptsOthers, setAcceptsOthers] = useState(false);
@@ -62,6 +86,8 @@ export function Review({ assignment, plan, consent, split, triggers, onChange, o
   const trigger = typeof plan.via === 'object' ? creation(receiverOf(plan.via, consent.rows)) : undefined;
   const chosen = triggers.data?.find(({ definition }) => definition.name === plan.via);
   const others = (triggers.data ?? []).map(({ definition }) => definition).filter((other) => isOnPlans(other) && !isReceiver(other));
+  const { options = {} } = (typeof plan.via === 'object' ? plan.via : chosen?.definition) ?? {};
+  const schedule = useSchedule(assignment, plan.timing, name, recipientsOf(plan));
   const leave = () => {
     refresh();
     navigate(campaignLink(names[0] ?? name), { replace: true });
@@ -76,8 +102,8 @@ export function Review({ assignment, plan, consent, split, triggers, onChange, o
         setSecret(shown);
         onChange({ ...plan, via: viaOf(plan) });
       }
-      if (keepsAudience && !namesake) await storeTested(client, assignment.schema, plan);
-      await storePlan(client, plan);
+      if (mayKeep && !namesake) await keepPlan(client, assignment.schema, plan);
+      await storePlan(client, assignment, plan);
     } catch (error) {
       refresh();
       throw error;
@@ -88,12 +114,10 @@ export function Review({ assignment, plan, consent, split, triggers, onChange, o
   if (isStored && secret) return <SecretDialog title="The campaign is planned" secret={secret} onClose={leave} />;
 
   const isTaken = namesake !== undefined && namesake.planned === undefined;
-  const isChecked = [earlier, split, triggers].every(({ pending, error }) => !pending && !error);
-  const sends = plan.via !== undefined && plan.due === undefined;
-  const { options = {} } = (typeof plan.via === 'object' ? plan.via : chosen?.definition) ?? {};
-  const soonest = whenSent(chosen?.state === 'paused', Object.keys(options));
-  const when = plan.due === undefined ? soonest : `on ${plan.due.replace('T', ' at ')} (${zone})`;
-  const statements = [...declarations(assignment, plan), ...(trigger ? [trigger.statement] : []), trackStatement(plan)];
+  const isChecked = [earlier, split, triggers, schedule].every(({ pending, error }) => !pending && !error);
+  const sends = plan.via !== undefined && plan.timing.kind === 'now';
+  const when = whenWords(plan.timing, zone, options, chosen?.state === 'paused');
+  const statements = [...declarations(assignment, plan), ...(trigger ? [trigger.statement] : []), trackStatement(assignment, plan)];
   return (
     <FormDialog
       title={<Plain>{`${sends ? 'Send' : 'Plan'} ${name}?`}</Plain>}
@@ -114,6 +138,7 @@ export function Review({ assignment, plan, consent, split, triggers, onChange, o
             <Loaded remote={split}>
               {({ mailed, held }) => (
                 <p>
+                  {maySkip(options) && 'At most '}
                   <strong>{formatCount(mailed, 'contact')}</strong>{' '}
                   <Plain>
                     {plan.via === undefined ? `will be listed for you to mail ${when}` : `will be sent to ${viaOf(plan)} ${when}`}
@@ -130,6 +155,7 @@ export function Review({ assignment, plan, consent, split, triggers, onChange, o
           )
         }
       </Loaded>
+      {!namesake && <Schedule timing={plan.timing} schedule={schedule} />}
       {names.length > 1 && (
         <p>
           <Plain>{`They are parted at random into the campaigns “${names.join('” and “')}”. Your mail tool tells the versions apart by these names.`}</Plain>
@@ -137,11 +163,7 @@ export function Review({ assignment, plan, consent, split, triggers, onChange, o
       )}
       <Loaded remote={triggers}>{() => chosen && <Summary {...withoutTies(chosen.definition)} />}</Loaded>
       {trigger && <Guards options={options} />}
-      {('cap' in options || 'every' in options) && (
-        <Notice tone="warning">
-          Fewer may get it: the trigger skips whoever has had too many messages lately, and does not send to them later.
-        </Notice>
-      )}
+      <Skipped plan={plan} options={options} />
       {trigger && consent.text && (
         <p className="muted">
           When a mail is due, the trigger checks consent again. It sends only to: <Sentence condition={consent.text} />

@@ -1,5 +1,6 @@
 // The mailed and the held-out contacts of a campaign, each counted from their own start.
 import { numberOf, quoteText, records, type Client } from '../../api';
+import { isPausedTerm } from './replan';
 import { spent, type Mailing } from './report';
 import { didAny, eventsOf, firstTime, hasPlans, selector, typeOf, type Role } from './roles';
 import type { Counts } from './verdict';
@@ -26,6 +27,8 @@ export interface Arm extends Counts {
   /** The conditions for those who are counted, and for those of them who reached the goal. */
   who: string;
   whoReached: string;
+  /** Those of them whose mail is recorded. */
+  sent: number;
   revenue: number | null;
 }
 
@@ -55,7 +58,8 @@ const mailsOf = ({ assignment: { schema, roles }, name }: Mailing): string[] => 
 async function designOfPlan(client: Client, mailing: Mailing, signal: AbortSignal): Promise<Design | undefined> {
   const { assignment, name } = mailing;
   if (mailing.isTrigger || !hasPlans(assignment.schema)) return undefined;
-  const plan = `planned[campaign = ${quoteText(name)}]`;
+  const sends = typeOf(assignment.schema, 'planned', 'via') === 'TEXT' ? ` AND NOT (${isPausedTerm})` : '';
+  const plan = `planned[campaign = ${quoteText(name)}${sends}]`;
   const mails = mailsOf(mailing);
   const hasDue = typeOf(assignment.schema, 'planned', 'due') === 'TIMESTAMP';
   const due = hasDue ? `coalesce(first(${plan}).due, first(${plan}).time)` : `first(${plan}).time`;
@@ -106,12 +110,14 @@ async function designOfDraw(client: Client, mailing: Mailing, { start, isHeld, s
   return { mailed: group(`NOT (${isHeld})`), held: group(isHeld), spread: 0, leaked: numberOf(rows[0]?.[0]) ?? 0 };
 }
 
-async function countArm(client: Client, { assignment, goal, days }: Question, { condition, start }: Group, signal: AbortSignal) {
+async function countArm(client: Client, question: Question, { condition, start }: Group, signal: AbortSignal) {
+  const { assignment, goal, days } = question;
   const goals = goal.map((role) => selector(assignment.schema, role));
   const [who, reached] = [`${condition} AND ${start} <= now()`, didAny(goals, `WITHIN ${days}d AFTER ${start}`)];
   const revenue = spent(assignment, goal, start, days);
   const columns = [
     'count(*) AS contacts',
+    `count(*) FILTER (WHERE ${didAny(mailsOf(question))}) AS sent`,
     `count(*) FILTER (WHERE ${reached}) AS reached`,
     `count(*) FILTER (WHERE ${didAny(goals, `WITHIN ${daysBefore}d BEFORE ${start}`)}) AS reached_before`,
     `count(*) FILTER (WHERE ${start} > now() - ${days}d) AS running`,
@@ -127,6 +133,7 @@ async function countArm(client: Client, { assignment, goal, days }: Question, { 
     who,
     whoReached: `${who} AND ${reached}`,
     contacts: number('contacts'),
+    sent: number('sent'),
     reached: number('reached'),
     reachedBefore: number('reached_before'),
     running: number('running'),

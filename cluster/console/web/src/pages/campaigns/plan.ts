@@ -6,21 +6,24 @@ import { allOf } from '../triggers/conditions';
 import { newDraft, onEvent, problemOfHoldOut, problemsOf as problemsOfTrigger, type Draft } from '../triggers/draft';
 import type { Definition } from '../triggers/stored';
 import { terms } from '../triggers/text';
-import { propertiesOf, type Assignment } from './roles';
+import { anyOf, propertiesOf, type Assignment } from './roles';
 import { versionName, versions } from './abTest';
+import { dueOf, isSpread, type Timing } from './timing';
 
 export interface Plan {
   name: string;
   /** What stands behind IN SEGMENT, or empty. */
   segment: string;
+  /** Further segments whose members get it, and segments whose members do not. */
+  alsoTo: string[];
+  notTo: string[];
   onlyIf: Group;
   /** The planned campaigns whose contacts are left out, held out or not. */
   without: string[];
   /** The share of the audience that each version of an A/B test gets, or undefined for one version. */
   testPercent: string | undefined;
   heldPercent: string;
-  /** A time of the base's zone, or undefined for now. */
-  due: string | undefined;
+  timing: Timing;
   /** The trigger that hands the mails over: a stored one's name, a new one, or none. */
   via: string | Draft | undefined;
 }
@@ -35,10 +38,13 @@ export function namesOf({ name, testPercent }: Plan): string[] {
   return testPercent === undefined ? [name.trim()] : versions.map((version) => versionName(name.trim(), version));
 }
 
+export const membersOf = ({ segment, alsoTo }: Plan): string => anyOf([segment, ...alsoTo].map((one) => `IN SEGMENT ${one}`));
+
 export function audienceOf(plan: Plan): string {
   const { tree } = write(plan.onlyIf);
   return [
-    `IN SEGMENT ${plan.segment}`,
+    membersOf(plan),
+    ...plan.notTo.map((one) => `NOT (IN SEGMENT ${one})`),
     ...(tree === undefined ? [] : [quoteTree(tree)]),
     ...(plan.without.length > 0 ? [`DID NOT ${plannedFor(plan.without)}`] : []),
     ...(plan.testPercent === undefined ? [] : [`${drawOf(plan)} < ${versions.length * buckets(plan.testPercent)}`]),
@@ -50,13 +56,15 @@ export function heldOf({ name, heldPercent }: Plan): string {
   return `bucket(${quoteText(`hold-out of ${name.trim()}`)}) < ${buckets(heldPercent)}`;
 }
 
+export const recipientsOf = (plan: Plan): string => `${audienceOf(plan)} AND NOT (${heldOf(plan)})`;
+
 export const viaOf = ({ via = '' }: Plan): string => (typeof via === 'string' ? via : via.name.trim());
 
 /** The server remembers the ID of a send also after its events are deleted. So each use of a cancelled campaign's name has its own. */
 export const idOf = (plan: Plan, use: number): string => `${namesOf(plan)[0]}${use > 1 ? ` (use ${use})` : ''}`;
 
 /** Its ID makes it safe to repeat. DID NOT also spares those whom a statement with another ID has planned. */
-export function trackStatement(plan: Plan, use = 1): string {
+export function trackStatement(assignment: Assignment, plan: Plan, use = 1): string {
   const [first = '', second = ''] = namesOf(plan).map(quoteText);
   // One draw decides between the versions, so nobody gets both.
   const campaign =
@@ -64,7 +72,7 @@ export function trackStatement(plan: Plan, use = 1): string {
   const values = [
     `campaign = ${campaign}`,
     `held = ${heldOf(plan)}`,
-    `due = ${plan.due === undefined ? 'now()' : quoteText(plan.due.replace('T', ' '))}`,
+    `due = ${dueOf(plan.timing, plan.name.trim(), assignment)}`,
     ...(plan.via === undefined ? [] : [`via = ${quoteText(viaOf(plan))}`]),
   ];
   return `TRACK planned FOR contacts\nWHERE ${audienceOf(plan)} AND DID NOT ${plannedFor(namesOf(plan))}\nID ${quoteText(idOf(plan, use))} (${values.join(', ')})`;
@@ -130,12 +138,12 @@ export function problemsOfAudience(plan: Plan): string[] {
   ].filter((problem) => problem !== false);
 }
 
-/** `now` is the time of the base's zone, written as a plan's. */
-export function problemsOf(plan: Plan, now: string): string[] {
+export function problemsOf(plan: Plan, ofTiming: string[]): string[] {
   const problems = [
     plan.name.trim() === '' && 'Give the campaign a name.',
     ...problemsOfAudience(plan),
-    plan.due !== undefined && plan.due <= now && 'Choose a day and a time in the future.',
+    ...ofTiming,
+    isSpread(plan.timing) && plan.via === undefined && 'Mails with times of their own need a trigger. Choose one under “Delivery”.',
   ];
   return [...problems.filter((problem) => problem !== false), ...(typeof plan.via === 'object' ? problemsOfTrigger(plan.via, true) : [])];
 }

@@ -130,10 +130,15 @@ function plansStatement({ schema }: Assignment, only?: string[]): string | undef
   if (!hasPlans(schema)) return undefined;
   const due = typeOf(schema, 'planned', 'due') === 'TIMESTAMP' ? 'coalesce(due, time)' : 'time';
   const where = only === undefined ? 'campaign IS NOT NULL' : `campaign IN (${only.map(quoteText).join(', ')})`;
+  const sends = typeOf(schema, 'planned', 'via') === 'TEXT' ? `NOT (${isPausedTerm})` : 'TRUE';
+  const recipients = (...more: string[]) => `count(DISTINCT contact) FILTER (WHERE ${['NOT held', ...more].join(' AND ')})`;
+  const edge = (of: string) => `coalesce(${of}(${due}) FILTER (WHERE ${sends}), ${of}(${due}))`;
   const columns = [
-    `min(${due}) AS due`,
-    'count(DISTINCT contact) FILTER (WHERE NOT held) AS planned',
-    ...(typeOf(schema, 'planned', 'via') === 'TEXT' ? [`count(*) FILTER (WHERE NOT (${isPausedTerm})) AS unpaused`] : []),
+    `${edge('min')} AS first_due`,
+    `${edge('max')} AS last_due`,
+    `${recipients()} AS planned`,
+    `${recipients(sends)} AS unpaused`,
+    `${recipients(sends, `${due} > now()`)} AS waiting`,
   ];
   return `SELECT campaign, ${columns.join(', ')} FROM planned WHERE ${where} GROUP BY 1`;
 }
@@ -142,9 +147,12 @@ export interface Campaign {
   name: string;
   /** The first mail, or else when it is due. */
   began: string;
-  /** It is still to go out: at its time, or when it is resumed. */
+  lastDue: string;
+  /** All of it is still to go out: at its time, or when it is resumed. */
   isScheduled: boolean;
-  isPaused: boolean;
+  /** How many recipients are not due yet, and how many others are paused. */
+  waiting: number;
+  paused: number;
   /** How many are to get it, if it has a plan. */
   planned: string | undefined;
   /** Its row of the report, which is empty until a mail is recorded. */
@@ -166,13 +174,14 @@ export function useCampaigns(assignment: Assignment, days: number, only?: string
       const names = new Set([...(sent?.keys() ?? []), ...(planned?.keys() ?? [])]);
       const campaigns = [...names].map((name) => {
         const [numbers = {}, plan] = [sent?.get(name), planned?.get(name)];
-        const began = textOf(numbers.began ?? plan?.due);
-        const isPaused = plan?.unpaused === '0';
+        const [all = 0, unpaused = 0, waiting = 0] = [plan?.planned, plan?.unpaused, plan?.waiting].map((cell) => Number(cell ?? 0));
         return {
           name,
-          began,
-          isScheduled: isPaused || (!numbers.began && Date.parse(began) > (plans?.clock ?? 0)),
-          isPaused,
+          began: textOf(numbers.began ?? plan?.first_due),
+          lastDue: textOf(plan?.last_due ?? numbers.began),
+          isScheduled: !numbers.began && all > 0 && waiting === unpaused,
+          waiting,
+          paused: all - unpaused,
           planned: plan && textOf(plan.planned),
           numbers,
         };

@@ -1,6 +1,7 @@
 // Stores a plan under an ID that the server takes.
 import { RequestError, numberOf, quoteText, type Client } from '../../api';
 import { idOf, namesOf, plannedFor, trackStatement, type Plan } from './plan';
+import type { Assignment } from './roles';
 
 /** How often one name may be planned and cancelled. */
 const mostUses = 20;
@@ -20,9 +21,9 @@ async function countPlanned(client: Client, plan: Plan): Promise<{ all: number; 
 }
 
 /** Says whether the server knows the ID as that of a complete send, or of another one. */
-async function track(client: Client, plan: Plan, use: number): Promise<'stored' | 'complete' | 'other'> {
+async function track(client: Client, statement: string): Promise<'stored' | 'complete' | 'other'> {
   try {
-    const { message = '' } = await client.query(trackStatement(plan, use));
+    const { message = '' } = await client.query(statement);
     return message.startsWith('nothing changed') ? 'complete' : 'stored';
   } catch (error) {
     if (error instanceof RequestError && error.message.includes('was made with another condition')) return 'other';
@@ -31,16 +32,17 @@ async function track(client: Client, plan: Plan, use: number): Promise<'stored' 
 }
 
 /** A plan that is there is finished under its own ID. The IDs of cancelled ones are passed over. */
-export async function storePlan(client: Client, plan: Plan): Promise<void> {
+export async function storePlan(client: Client, assignment: Assignment, plan: Plan): Promise<void> {
   for (let use = 1; use <= mostUses; use++) {
     // It is asked each time, since a colleague may be planning the same name.
     const { all, byUse } = await countPlanned(client, plan);
     if (all > 0) {
       const own = byUse.findIndex((count) => count > 0) + 1;
-      if (own === 0 || (await track(client, plan, own)) === 'other') throw nameIsUsed('another campaign of this name is planned already');
+      if (own === 0 || (await track(client, trackStatement(assignment, plan, own))) === 'other')
+        throw nameIsUsed('another campaign of this name is planned already');
       return;
     }
-    if ((await track(client, plan, use)) === 'stored') return;
+    if ((await track(client, trackStatement(assignment, plan, use))) === 'stored') return;
   }
   throw nameIsUsed(`this name has been used ${mostUses} times`);
 }
