@@ -84,12 +84,18 @@ func drawLand(r *rand.Rand) *land {
 	return &lands[0]
 }
 
+// The least orders of the higher tiers of loyalty.
+const (
+	silverOrders = 4
+	goldOrders   = 8
+)
+
 // loyalty is the tier that the orders make.
 func (x *contact) loyalty() string {
 	switch {
-	case x.orders >= 8:
+	case x.orders >= goldOrders:
 		return "gold"
-	case x.orders >= 4:
+	case x.orders >= silverOrders:
 		return "silver"
 	case x.orders >= 1:
 		return "bronze"

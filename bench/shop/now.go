@@ -1,9 +1,13 @@
 package shop
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 	"time"
+
+	"github.com/apache/arrow/go/v17/arrow/array"
 )
 
 // Now draws what a few contacts of a shop are doing at an instant: visits, some with a cart, some with a
@@ -33,4 +37,30 @@ func (c Config) Now(r *rand.Rand, at time.Time, contacts, turn int) []Table {
 		}
 	}
 	return out
+}
+
+// Bookkeeping returns the statements that add the purchases among some tables of Now to their contacts' orders, ltv and loyalty.
+// They are to run once, when the tables are stored.
+func Bookkeeping(tables []Table) (statements []string) {
+	for _, t := range tables {
+		if t.Name != "purchase" {
+			continue
+		}
+		bought := "purchase[order_id IN (" + t.quoted("order_id") + ")]"
+		orders := "orders + count(" + bought + ")"
+		statements = append(statements, fmt.Sprintf("UPDATE contacts SET orders = %[1]s, ltv = ltv + sum(%[2]s.amount), "+
+			"loyalty = CASE WHEN %[1]s >= %[3]d THEN 'gold' WHEN %[1]s >= %[4]d THEN 'silver' ELSE 'bronze' END WHERE id IN (%[5]s)",
+			orders, bought, goldOrders, silverOrders, t.quoted("contact")))
+	}
+	return statements
+}
+
+// quoted returns the ids in a column as a list for a statement. The shop's ids have no quotes in them.
+func (t Table) quoted(column string) string {
+	ids := t.Rows.Column(t.Rows.Schema().FieldIndices(column)[0]).(*array.String)
+	texts := make([]string, ids.Len())
+	for i := range texts {
+		texts[i] = "'" + ids.Value(i) + "'"
+	}
+	return strings.Join(texts, ", ")
 }

@@ -92,9 +92,18 @@ func Live(ctx context.Context, svc *api.Service, base string, cfg shop.Config, p
 			return nil
 		case now := <-tick.C:
 			visitors := max(1, perSecond*int(beat)/int(time.Second))
-			if _, err := loadTables(ctx, svc, base, cfg.Now(r, now.UTC(), visitors, turn)); err != nil && ctx.Err() == nil {
+			if err := happen(ctx, svc, base, cfg.Now(r, now.UTC(), visitors, turn)); err != nil && ctx.Err() == nil {
 				return err
 			}
 		}
 	}
+}
+
+// happen stores what contacts are doing, and then raises the totals of those who have bought.
+func happen(ctx context.Context, svc *api.Service, base string, tables []shop.Table) error {
+	bookkeeping := shop.Bookkeeping(tables) // loading releases the rows
+	if _, err := loadTables(ctx, svc, base, tables); err != nil {
+		return err
+	}
+	return run(ctx, svc, base, bookkeeping)
 }
