@@ -1,13 +1,13 @@
 // How many contacts did something once, twice, and more often.
-import { quoteName } from '../../api';
+import { RequestError, quoteName } from '../../api';
 import { Bar, Table, formatCount, formatNumber, formatShare, useNames, type TableColumn } from '../../ui';
 import { useAmong } from './among';
-import { inRange } from './calendar';
+import { inRange, lengthOf } from './calendar';
 import { EventsRow, selectorOf, sharedProperties, usePicking, type Picked } from './events';
 import { Line, useChoice, usualEvent, type InsightProps } from './form';
 import { Contacts, InsightView, nothingFits, type Drawn } from './InsightView';
 import { usePeriod } from './period';
-import { allOf, countEach, during, type Ask } from './statement';
+import { allOf, countEach, during, where, type Ask } from './statement';
 import type { Frame } from './totals';
 
 /** The least number of each row. A row reaches up to the next. */
@@ -18,6 +18,7 @@ interface Question extends Frame {
   /** The number of a contact. */
   tally: string;
   unit: string;
+  countsDays: boolean;
 }
 
 interface Row {
@@ -46,6 +47,20 @@ async function rowsOf({ tally, among }: Question, ask: Ask): Promise<Row[]> {
   return rows.filter(({ atLeast }) => atLeast.count !== '0');
 }
 
+/** The contacts of an average day, as a share of those of the whole period. */
+async function stickinessInWords({ tally, among, range }: Question, ask: Ask): Promise<string> {
+  try {
+    const { rows } = await ask(`SELECT avg(${tally}) FROM contacts${where([`${tally} >= 1`, ...among.ofContact])}`);
+    const [mean, days] = [Number(rows[0]?.[0]), lengthOf(range)];
+    const share = `${formatShare(mean / days)} of them did it on an average day`;
+    return ` They did it on ${formatNumber(mean.toFixed(2))} of ${formatCount(days, 'day')} on average. So ${share}: that is the stickiness, or DAU ÷ MAU.`;
+  } catch (error) {
+    // A caller with a minimum may only count.
+    if (error instanceof RequestError && error.code === 'FORBIDDEN') return '';
+    throw error;
+  }
+}
+
 async function drawFrequency(question: Question, ask: Ask): Promise<Drawn> {
   const { events, unit, range } = question;
   const rows = await rowsOf(question, ask);
@@ -71,10 +86,11 @@ async function drawFrequency(question: Question, ask: Ask): Promise<Drawn> {
     },
     { title: 'Their share', numeric: true, cell: ({ atLeast }) => shareOf(atLeast.count) },
   ];
+  const stickiness = question.countsDays ? await stickinessInWords(question, ask) : '';
   const isKnown = all !== null && repeated !== null;
   return {
     conclusion: isKnown
-      ? `${formatCount(all, 'contact')} did ${events.label} ${inRange(range)}, and ${formatNumber(repeated)} of them (${shareOf(repeated)}) count 2 or more.`
+      ? `${formatCount(all, 'contact')} did ${events.label} ${inRange(range)}, and ${formatNumber(repeated)} of them (${shareOf(repeated)}) count 2 or more.${stickiness}`
       : undefined,
     picture: <Table label="Frequency" columns={columns} rows={rows} />,
     sheet: {
@@ -102,14 +118,14 @@ export function Frequency({ events: all, segments }: InsightProps) {
       label: `Different ${names.property(events.draft.names, name)}`,
       different: `${selector}.${quoteName(name)}`,
     }));
-  const [{ label: unit, different }, unitField] = useChoice('unit', 'Count', [times, ...ofPeriods, ...ofProperties]);
+  const [{ id: unitId, label: unit, different }, unitField] = useChoice('unit', 'Count', [times, ...ofPeriods, ...ofProperties]);
   const [{ days, moving, instead }, periodField] = usePeriod(events.types, '365');
   const [among, amongField] = useAmong(segments);
   const tallyIn = (window: string) => (different ? `distinct(${different} ${window})` : `count(${selector} ${window})`);
   return (
     <InsightView
       title={`How often contacts did ${events.label}`}
-      question={days && { range: days.range, among, events, unit, tally: tallyIn(during(days.range)) }}
+      question={days && { range: days.range, among, events, unit, countsDays: unitId === 'day', tally: tallyIn(during(days.range)) }}
       draw={drawFrequency}
       moving={moving}
       instead={instead}

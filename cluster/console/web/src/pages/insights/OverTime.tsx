@@ -8,7 +8,7 @@ import { Kept, Line, inSentence, useChoice, useParams, usualEvent, type Changes,
 import { InsightView } from './InsightView';
 import { isAdditive, measureChanges, useMeasuring } from './measure';
 import { grains, usePeriod } from './period';
-import { useSplit } from './split';
+import { splitByFirst, useSplit } from './split';
 import { drawSummary } from './summary';
 import type { Metric } from './totals';
 
@@ -67,7 +67,9 @@ export function OverTime(props: InsightProps) {
   const types = metrics.flatMap(({ events }) => events.types);
   const [{ days, moving, instead }, periodField] = usePeriod(types);
   const [grain, grainField] = useGrain(days?.range);
-  const [split, splitField] = useSplit(types, props);
+  const byFirst = splitByFirst(first.metric.events);
+  const haveOneFirst = metrics.every(({ events }) => splitByFirst(events).firstTime === byFirst.firstTime);
+  const [split, splitField] = useSplit(types, props, haveOneFirst ? [byFirst] : []);
   const [among, amongField] = useAmong(props.segments);
   const [combination, combinationField] = useChoice('combine', 'Draw', combinations);
   const isShare = metrics.length === 2 && combination.id === 'share';

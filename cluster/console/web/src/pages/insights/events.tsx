@@ -22,6 +22,8 @@ export interface Picked {
   label: string;
 }
 
+export const notTest = '(test IS NULL OR NOT test)';
+
 /** The link has the types with a line break between them, which no name can have. Any event is the empty text. */
 export function changesOf(key: string, events: draft.Events | undefined): Changes {
   return { [key]: events && (events.any ? '' : events.names.join('\n')), [`${key}.where`]: events && paramOf(events.where) };
@@ -43,7 +45,7 @@ export function usePicking(all: Some<EventType>): (key: string, usual: string) =
       key,
       draft: { names: chosen, any, where: filter.rows },
       types: [first, ...others],
-      conditions: omitsTests ? [...filter.conditions, '(test IS NULL OR NOT test)'] : filter.conditions,
+      conditions: omitsTests ? [...filter.conditions, notTest] : filter.conditions,
       omitsTests,
       unfinished: filter.unfinished,
       gone: wanted.filter((name) => !all.some((type) => type.name === name)),

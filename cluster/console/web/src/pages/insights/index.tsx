@@ -1,7 +1,7 @@
 import { useMemo } from 'react';
 import { useAccess, useSchema, type Schema } from '../../api';
 import { FormContext } from '../../builder/rows/context';
-import { Card, Empty, Loaded, Page, Tabs, href, navigate, useRoute } from '../../ui';
+import { Card, Empty, Loaded, MenuButton, Page, Tabs, href, navigate, useRoute } from '../../ui';
 import { useSegmentOptions } from '../../ui/segments';
 import { Cohorts } from './Cohorts';
 import { Experiment } from './Experiment';
@@ -9,6 +9,8 @@ import { Frequency } from './Frequency';
 import { Hours } from './Hours';
 import { Lifecycle } from './Lifecycle';
 import { OverTime } from './OverTime';
+import { Paths } from './Paths';
+import { questionsOf } from './questions';
 import { SavedList } from './SavedList';
 import { Steps } from './Steps';
 import { Together } from './Together';
@@ -18,6 +20,7 @@ import './insights.css';
 const insights = [
   { id: 'trend', label: 'Trend', Insight: OverTime },
   { id: 'funnel', label: 'Funnel', Insight: Steps },
+  { id: 'paths', label: 'Paths', Insight: Paths },
   { id: 'cohorts', label: 'Cohorts', Insight: Cohorts },
   { id: 'lifecycle', label: 'Lifecycle', Insight: Lifecycle },
   { id: 'frequency', label: 'Frequency', Insight: Frequency },
@@ -40,8 +43,16 @@ export default function InsightsPage() {
   const isList = path[0] === savedTab.id;
   const name = params.get('name');
   const kept = Object.fromEntries([...params].filter(([key]) => sharedChoices.includes(key)));
+  const questions = (schema.data ? questionsOf(schema.data) : []).map(({ kind, choices, ...words }) => ({
+    ...words,
+    onAction: () => navigate(href(['insights', kind], choices)),
+  }));
   return (
-    <Page title={name || 'Insights'} parent={name ? { label: savedTab.label, href: href(['insights', savedTab.id]) } : undefined}>
+    <Page
+      title={name || 'Insights'}
+      actions={questions.length > 0 && <MenuButton label="Common questions" items={questions} />}
+      parent={name ? { label: savedTab.label, href: href(['insights', savedTab.id]) } : undefined}
+    >
       <Tabs
         label="Insights"
         tabs={[...insights, savedTab]}

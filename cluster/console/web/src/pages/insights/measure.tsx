@@ -52,8 +52,14 @@ type Properties = EventType['properties'];
 
 const orderNames = [/order|invoice|receipt|transaction|basket/i];
 
+/** The property that tells which events belong to one order. */
+export function orderIn(properties: Properties): Properties[number] | undefined {
+  const countable = properties.filter(({ type }) => type !== 'SET');
+  return named(countable, ...orderNames.map((pattern) => new RegExp(`(${pattern.source}).?(id|no|nr|number)?$`, 'i')));
+}
+
 /** What an event is worth, if its names tell. Events that came in different ways may have it under two names. */
-function revenueIn(numbers: Properties): Amount | undefined {
+export function revenueIn(numbers: Properties): Amount | undefined {
   const [first, second] = numbers.filter(({ name }) => /^(revenue|amount|total|value)$/i.test(name));
   if (first && second) return { property: first.name, sign: signs[4], other: second.name };
   const whole = first ?? named(numbers, /revenue|amount|total/i);
@@ -102,7 +108,7 @@ function read(params: URLSearchParams, key: string, properties: Properties, offe
   const [, linkedKind, linkedProperty] = /^(\w+)(?: (.*))?$/s.exec(params.get(key) ?? '') ?? [];
   const kind = possible.find(({ id }) => id === linkedKind) ?? possible[0] ?? kinds[0];
   const operands = takenBy(kind) ?? [];
-  const order = named(countable, ...orderNames.map((pattern) => new RegExp(`(${pattern.source}).?(id|no|nr|number)?$`, 'i')));
+  const order = orderIn(properties);
   const revenue = revenueIn(numbers);
 
   const property = operands.find(({ name }) => name === linkedProperty);

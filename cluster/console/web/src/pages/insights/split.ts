@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import { quoteName, quoteText, textOf, type Cell } from '../../api';
 import { useNames, type Option } from '../../ui';
-import { sharedProperties } from './events';
+import { notTest, selectorOf, sharedProperties, type Picked } from './events';
 import { nothing, useChoice, useParams, type EventType, type InsightProps } from './form';
 
 export interface Split extends Option {
@@ -11,6 +11,8 @@ export interface Split extends Option {
   ofEvent: string;
   /** Its value in a condition of a contact, unless it is a property. */
   ofContact?: string;
+  /** If it parts a contact's first event from the later ones: the instant of that one. */
+  firstTime?: string;
 }
 
 /** Some of the events and contacts. Each list has conditions. */
@@ -21,11 +23,23 @@ export interface Part {
   /** For a condition of a contact: within the brackets of the events, and beside them. */
   inBrackets: string[];
   ofContact: string[];
+  /** Writes a further condition of a contact, given the events that are looked at with their window. */
+  amongEvents?: (events: string) => string;
 }
 
 export const whole: Part = { label: '', ofEvent: [], inBrackets: [], ofContact: [] };
 
 const splits = ({ type }: { type: string }) => /^(TEXT|BOOL|INT)$/.test(type);
+
+export const firstOrAgain = 'first or again';
+const firstLabel = 'New: their first time';
+
+/** New against returning. The first is a contact's first event of these types that is kept, whatever its properties. */
+export function splitByFirst({ draft, omitsTests }: Picked): Split {
+  const firstTime = `first(${selectorOf({ draft, conditions: omitsTests ? [notTest] : [] })}).time`;
+  const ofEvent = `CASE WHEN time <= ${firstTime} THEN ${quoteText(firstLabel)} ELSE 'Returning' END`;
+  return { id: firstOrAgain, label: 'New or returning', type: 'TEXT', ofEvent, firstTime };
+}
 
 /** `more` is offered before the usual splits. */
 export function useSplit(
@@ -68,6 +82,11 @@ function partWhere(split: Split, label: string, test: (value: string) => string)
 }
 
 export function partOf(split: Split, value: Cell): Part {
+  if (split.firstTime) {
+    const amongEvents = (events: string) =>
+      value === firstLabel ? `first(${events}).time <= ${split.firstTime}` : `last(${events}).time > ${split.firstTime}`;
+    return { ...whole, label: textOf(value), ofEvent: [`${split.ofEvent} = ${literalOf(split, value)}`], amongEvents };
+  }
   if (value === null) return partWhere(split, 'No value', (x) => `${x} IS NULL`);
   if (typeof value === 'boolean') return partWhere(split, value ? 'Yes' : 'No', (x) => (value ? x : `NOT ${x}`));
   return partWhere(split, textOf(value) || '(empty)', (x) => `${x} = ${literalOf(split, value)}`);

@@ -48,8 +48,9 @@ export function statementOf({ events, measure }: Metric, { range, among }: Frame
 
 /** The contacts behind a number, and words for them. */
 export function contactsOf(events: Picked, { range, among }: Frame, part: Part = whole) {
+  const seen = `${selectorOf(events, ...part.inBrackets)} ${during(range)}`;
   return {
-    condition: allOf([`DID ${selectorOf(events, ...part.inBrackets)} ${during(range)}`, ...part.ofContact, ...among.ofContact]),
+    condition: allOf([`DID ${seen}`, ...(part.amongEvents ? [part.amongEvents(seen)] : []), ...part.ofContact, ...among.ofContact]),
     title: `${events.label} ${inRange(range)}${part.label && `: ${part.label}`}`,
   };
 }
