@@ -140,6 +140,7 @@ test('connecting a provider, and assigning an event as a refusal, mend the trigg
 
 test('a birthday begins and ends at each contact’s own midnight', async ({ page, receiver }) => {
   const zones = ['Pacific/Honolulu', 'America/Los_Angeles', 'Europe/Berlin', 'Asia/Kolkata', 'Asia/Tokyo', 'Pacific/Auckland'];
+  zones.push('Pacific/Pago_Pago', 'Pacific/Chatham', 'Pacific/Kiritimati');
   const days = ['01-01', '07-01'];
   const contacts = days.flatMap((day) =>
     [...zones, null].map((zone) => ({ id: `${day} ${zone}`, birthday: `1990-${day}`, time_zone: zone })),

@@ -51,7 +51,7 @@ test('a guarded cart reminder reaches the receiver, and says whom it spared and 
   await field(page, 'Name').fill('Cart reminder');
   await choose(page, 'When a contact', 'does something (an event)');
   await choose(page, 'Event', 'Cart');
-  await choose(page, 'Add an event', 'Purchase');
+  await expect(button(page, 'Remove Purchase')).toBeVisible();
   for (const title of ['Wait before', 'Leave time', 'certain causes', 'an imported file']) await guard(page, title).check();
   await field(page, 'Address (URL)').fill(receiver.url);
   await screenshots(page, 'cart-reminder');

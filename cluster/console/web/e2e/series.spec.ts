@@ -47,7 +47,7 @@ test('a welcome is tested before it starts, and its next step has the same recei
 
   await client.query(`CREATE TRIGGER "Ann's welcome (old)" ON EVENT purchase POST '${receiver.url}'`);
   await page.goto('/#/triggers?base=series');
-  await expect(page.getByRole('row').nth(2)).toContainText('(step 2)Again, after 1 second');
+  await expect(page.getByRole('row').nth(3)).toContainText('(step 2)after 1 second');
   await screenshots(page, 'series-list');
   await page.getByRole('link', { name: '(old)' }).click();
   await button(page, 'Record them from now on').click();

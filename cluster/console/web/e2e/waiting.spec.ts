@@ -94,6 +94,7 @@ test('each waiting message says whether it would go out, and just those do', asy
   await client.query("TRACK refund FOR 'refunded'");
   await page.goto('/#/triggers/saved/refill?base=waiting');
   await expect(region(page, 'Waiting')).toContainText('As things stand, 2 of 6 messages would go out.');
+  await expect(figure(page, 'Waiting')).toHaveText('4');
   expect((await cellsOf(page, 'Waiting')).map((cells) => `${cells[0]}: ${cells[3]}`).sort()).toEqual([
     'both: Would go out',
     ...['both', 'cup', 'refunded', 'refused'].map((id) => `${id}: Would not go out`),
@@ -105,6 +106,7 @@ test('each waiting message says whether it would go out, and just those do', asy
   await client.query("ALTER TRIGGER refill ON EVENT line AFTER date_trunc('day', time) + 1d WHERE product = 'tea'");
   await page.reload();
   await expect(region(page, 'Waiting')).toContainText('Which of them would go out cannot be told');
+  await expect(figure(page, 'Waiting')).toHaveText('up to 6');
   await client.query(
     "ALTER TRIGGER refill ON EVENT line AFTER 1m WHERE product = 'tea' AND contact IN (opt_in) AND DID NOT refund SINCE time UNSET (after)",
   );

@@ -40,7 +40,7 @@ export function Lift({ mailing, draw, everyMs }: Props) {
   const goal = event === undefined ? roles.bought : [roleOf(schema, 'bought', event)];
   const reachedTitle = event === undefined ? 'Bought' : names.event(event);
   const compared = useRemote(
-    chosen && JSON.stringify([roles, mailing.name, mailing.days, goal, draw]),
+    chosen && JSON.stringify([roles, mailing.name, mailing.steps, mailing.days, goal, draw]),
     (client, signal) => compare(client, { ...mailing, goal, draw }, signal),
     { everyMs },
   );
@@ -64,12 +64,12 @@ export function Lift({ mailing, draw, everyMs }: Props) {
       <Loaded remote={compared}>
         {(comparison) =>
           comparison ? (
-            <Outcome {...{ comparison, mailing, reachedTitle }} isDrawn={draw !== undefined} />
+            <Outcome {...{ comparison, mailing, reachedTitle, draw }} />
           ) : (
-            <Empty title={mailing.isTrigger ? 'This trigger has no hold-out' : 'This campaign had no hold-out'}>
+            <Empty title={mailing.isTrigger ? `This ${subject} has no hold-out` : 'This campaign had no hold-out'}>
               So nobody can tell how many would have bought anyway.{' '}
               {mailing.isTrigger
-                ? 'For a trigger on an event, choose “Edit” and “Hold some contacts out”. A new one for sign-ups or birthdays offers that too.'
+                ? 'On an event, choose “Edit” and “Hold some contacts out”, or for a whole flow “Hold-out”. Any other trigger gets one when it is made: “More” and “Duplicate” begin a new one like it.'
                 : '“New campaign” keeps a random part of a segment from getting the mail.'}
             </Empty>
           )
@@ -79,25 +79,28 @@ export function Lift({ mailing, draw, everyMs }: Props) {
   );
 }
 
-const subjectOf = ({ isTrigger }: Mailing) => (isTrigger ? 'trigger' : 'campaign');
+const subjectOf = ({ isTrigger, steps = [] }: Mailing) => (steps.length > 1 ? 'flow' : isTrigger ? 'trigger' : 'campaign');
 const rateOf = ({ reached, contacts }: Arm) => reached / contacts;
 const perContact = ({ revenue, contacts }: Arm) => (revenue ?? 0) / contacts;
 const signed = (value: number, decimals: number) => `${value < 0 ? '−' : '+'}${formatNumber(Math.abs(value).toFixed(decimals))}`;
+
+const sinceCommonStart =
+  'The groups are those who have entered since the hold-out began. All that they did since then counts, also before they entered, which adds the same to both. If contacts enter by buying, compare the revenue.';
 
 interface OutcomeProps {
   comparison: Comparison;
   mailing: Mailing;
   reachedTitle: string;
-  isDrawn: boolean;
+  draw: Draw | undefined;
 }
 
-function Outcome({ comparison, mailing, reachedTitle, isDrawn }: OutcomeProps) {
+function Outcome({ comparison, mailing, reachedTitle, draw }: OutcomeProps) {
   const { name, days } = mailing;
   const { mailed, held, leaked } = comparison;
   const { tone, title, reason, isEffect } = verdict(comparison, subjectOf(mailing));
   const unsent = mailed.contacts - mailed.sent;
   const groups = [
-    { ...mailed, label: isDrawn || unsent > 0 ? 'Targeted' : 'Mailed' },
+    { ...mailed, label: draw || unsent > 0 ? 'Targeted' : 'Mailed' },
     { ...held, label: 'Held out' },
   ];
   const link = (count: number, condition: string, who: string) => (
@@ -156,7 +159,7 @@ function Outcome({ comparison, mailing, reachedTitle, isDrawn }: OutcomeProps) {
       <div className="campaign-groups">
         <Table label="Groups" columns={columns} rows={groups} />
       </div>
-      {!isDrawn && unsent > 0 && mailed.sent > 0 && (
+      {!draw && unsent > 0 && mailed.sent > 0 && (
         <Notice>
           Only {formatNumber(mailed.sent)} of the {formatNumber(mailed.contacts)} targeted contacts were sent the mail. The others stay in
           their group, since the hold-out has such contacts too. So the mail’s effect looks smaller than it is.
@@ -164,8 +167,8 @@ function Outcome({ comparison, mailing, reachedTitle, isDrawn }: OutcomeProps) {
       )}
       {leaked > 0 && <Notice tone="warning">{formatCount(leaked, 'held-out contact')} got the mail all the same.</Notice>}
       <p className="muted small">
-        {isDrawn
-          ? `Only the ${formatCount(days, 'day')} after each contact was first due to get it count. Those for whom it was called off or held back stay in their group, so that both groups remain alike. The steps of a series share their hold-out, so this judges them together.`
+        {draw
+          ? `${draw.isCommonStart ? sinceCommonStart : `Only the ${formatCount(days, 'day')} after each contact was first due to get it count.`} Those for whom it was called off or held back stay in their group, so that both groups remain alike. The steps of a flow share their hold-out, so this judges them together.`
           : `Only the ${formatCount(days, 'day')} after each contact's own mail count, and for the held out those after they would have got it.`}
       </p>
     </>

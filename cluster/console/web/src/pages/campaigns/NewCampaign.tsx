@@ -6,7 +6,7 @@ import { useSegmentOptions } from '../../ui/segments';
 import { onEvent } from '../triggers/draft';
 import { useFieldOffers } from '../triggers/fields';
 import { Frequency, Timing } from '../triggers/GuardFields';
-import type { Editing } from '../triggers/inputs';
+import { including, type Editing } from '../triggers/inputs';
 import { LackingConsent } from '../triggers/LackingConsent';
 import { Problems } from '../triggers/Problems';
 import { Receiver } from '../triggers/Receiver';
@@ -193,7 +193,7 @@ function Delivery({ assignment, triggers, value, onChange }: Editing<Plan['via']
     <div className="row fields">
       <Select
         label="Delivery"
-        options={options}
+        options={typeof value === 'string' ? including(options, `:${value}`, `Through ${value}`) : options}
         value={value === undefined ? 'list' : typeof value === 'string' ? `:${value}` : 'new'}
         onChange={choose}
       />

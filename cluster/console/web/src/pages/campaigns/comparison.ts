@@ -1,7 +1,7 @@
 // The mailed and the held-out contacts of a campaign, each counted from their own start.
 import { numberOf, quoteText, records, type Client } from '../../api';
 import { isPausedTerm } from './replan';
-import { spent, type Mailing } from './report';
+import { eventsIn, spent, type Mailing } from './report';
 import { didAny, eventsOf, firstTime, hasPlans, selector, typeOf, type Role } from './roles';
 import type { Counts } from './verdict';
 
@@ -45,6 +45,8 @@ export interface Draw {
   isHeld: string;
   /** The instant since which it is drawn. */
   since: string;
+  /** All contacts start at `since`, and count until now. */
+  isCommonStart?: boolean;
 }
 
 export interface Question extends Mailing {
@@ -52,7 +54,7 @@ export interface Question extends Mailing {
   draw?: Draw;
 }
 
-const mailsOf = ({ assignment: { schema, roles }, name }: Mailing): string[] => eventsOf(schema, roles.sent, name);
+const mailsOf = (mailing: Mailing): string[] => eventsIn(mailing, mailing.assignment.roles.sent);
 
 /** The groups stay as they were drawn, whoever then got no mail: the hold-out has such contacts too, and nobody knows which. */
 async function designOfPlan(client: Client, mailing: Mailing, signal: AbortSignal): Promise<Design | undefined> {

@@ -4,6 +4,7 @@ import type { Group } from '../../builder/model/draft';
 import { bucketsPerPercent, isPercentage, write } from '../../builder/model/write';
 import { allOf } from '../triggers/conditions';
 import { newDraft, onEvent, problemOfHoldOut, problemsOf as problemsOfTrigger, type Draft } from '../triggers/draft';
+import { usualChannel } from '../triggers/guards';
 import type { Definition } from '../triggers/stored';
 import { terms } from '../triggers/text';
 import { anyOf, propertiesOf, type Assignment } from './roles';
@@ -101,7 +102,11 @@ const ownTerms = (trigger: string) => ['NOT held', `via = ${quoteText(trigger)}`
 export function newReceiver(assignment: Assignment, fields: string[]): Draft {
   const record = recordOf(assignment);
   const on = { ...onEvent('planned'), due: 'due' };
-  return { ...newDraft(on, fields), name: 'Campaign mails', options: record ? { record: quoteName(record) } : {} };
+  return {
+    ...newDraft(on, fields),
+    name: 'Campaign mails',
+    options: { channel: usualChannel, ...(record && { record: quoteName(record) }) },
+  };
 }
 
 /** The trigger sends only the plans that name it, and asks for consent again when a mail is due. */

@@ -20,16 +20,25 @@ export interface Mailing {
   days: number;
   /** A trigger may mail a contact again and again, and then the days begin anew. */
   isTrigger?: boolean;
+  /** The triggers of a flow, which are counted as one. */
+  steps?: string[];
+  /** Of a trigger: the condition for the contacts who are counted, such as those of one version. */
+  among?: string;
 }
+
+/** Writes the events that some roles have for a mailing. */
+export const eventsIn = ({ assignment, name, steps = [name] }: Mailing, roles: Role[]): string[] =>
+  steps.flatMap((step) => eventsOf(assignment.schema, roles, step));
 
 export type Conditions = Partial<Record<'sent' | Reaction, string>>;
 
 /** The condition for those of the mailed who reacted. An event that names its campaign counts whenever it comes. */
-export function reactionTo({ assignment, name, days, isTrigger }: Mailing, of: Reaction): string {
+export function reactionTo(mailing: Mailing, of: Reaction): string {
+  const { assignment, days, isTrigger } = mailing;
   const { schema, roles } = assignment;
-  const mails = eventsOf(schema, roles.sent, name);
+  const mails = eventsIn(mailing, roles.sent);
   const reacted = (role: Role) => {
-    if (role.campaign) return didAny(eventsOf(schema, [role], name));
+    if (role.campaign) return didAny(eventsIn(mailing, [role]));
     if (!isTrigger) return `DID ${selector(schema, role)} WITHIN ${days}d AFTER ${firstTime(mails)}`;
     const later = selector(schema, role, undefined, 'time > this_mail.time');
     return anyOf(mails.map((mail) => `DID SEQUENCE (${mail} AS this_mail THEN ${later} WITHIN ${days}d)`));
@@ -39,9 +48,9 @@ export function reactionTo({ assignment, name, days, isTrigger }: Mailing, of: R
 
 /** The conditions for the contacts behind the numbers. */
 export function contactsOf(mailing: Mailing): Conditions {
-  const { schema, roles } = mailing.assignment;
+  const { roles } = mailing.assignment;
   if (roles.sent.length === 0) return {};
-  const sent = didAny(eventsOf(schema, roles.sent, mailing.name));
+  const sent = [didAny(eventsIn(mailing, roles.sent)), ...(mailing.among ? [mailing.among] : [])].join(' AND ');
   const conditions = reactionsOf(mailing.assignment).map((of) => [of, `${sent} AND ${reactionTo(mailing, of)}`] as const);
   return { sent, ...Object.fromEntries(conditions) };
 }
@@ -108,12 +117,14 @@ export function reportStatement(assignment: Assignment, days: number, only?: str
 
 /** One row with a campaign's columns, and `mails`. A purchase counts once, however many mails came before it. */
 export function triggerStatement(mailing: Mailing): string {
-  const { assignment, name, days } = mailing;
+  const { assignment, days } = mailing;
   const { schema, roles } = assignment;
-  const mails = eventsOf(schema, roles.sent, name);
+  const mails = eventsIn(mailing, roles.sent);
+  const among = mailing.among ? [mailing.among] : [];
   const sums = withAmounts(roles.bought).map((role) => {
     const amounts = amountsOf(schema, role).map((amount) => `this_sale.${quoteName(amount)}`);
-    const where = [...filtersOf(schema, role), didAny(mails, `WITHIN ${days}d BEFORE this_sale.time`)].join(' AND ');
+    const isAfterMail = didAny(mails, `WITHIN ${days}d BEFORE this_sale.time`);
+    const where = [...filtersOf(schema, role), isAfterMail, ...among.map((condition) => `contact IN (${condition})`)].join(' AND ');
     return `(SELECT coalesce(sum(coalesce(${amounts.join(', ')}, 0)), 0) FROM ${quoteName(role.event)} AS this_sale WHERE ${where})`;
   });
   const count = `coalesce(sum(${mails.map((mail) => `count(${mail})`).join(' + ')}), 0)`;
@@ -123,7 +134,7 @@ export function triggerStatement(mailing: Mailing): string {
     ...Object.entries(contactsOf(mailing)).map(([of, condition]) => `count(*) FILTER (WHERE ${condition}) AS ${of}`),
     ...(sums.length > 0 ? [`round(${revenue}, 2) AS revenue`, `round(${revenue} / ${count}, 2) AS revenue_per_mail`] : []),
   ];
-  return `SELECT ${columns.join(',\n  ')}\nFROM contacts WHERE ${didAny(mails)}`;
+  return `SELECT ${columns.join(',\n  ')}\nFROM contacts WHERE ${[didAny(mails), ...among].join(' AND ')}`;
 }
 
 function plansStatement({ schema }: Assignment, only?: string[]): string | undefined {

@@ -1,27 +1,32 @@
 import { useState } from 'react';
-import { useAccess, useRemote, useSchema } from '../../api';
+import { quoteTree, useAccess, useRemote, useSchema } from '../../api';
 import { checkText } from '../../builder/check';
+import { write } from '../../builder/model/write';
 import { Button, Card, LinkButton, Loaded, Notice, Page, TextField, href, useRoute } from '../../ui';
 import { useConsent, type Consent } from '../campaigns/consent';
-import { useAssignment, usualRecord } from '../campaigns/roles';
-import { firstConditions, noConditions, readConditions, whereOf } from './conditions';
-import { alteration, draftOf, newDraft, onEvent, problemsOf, type Draft } from './draft';
+import { useAssignment, usualRecord, type Assignment } from '../campaigns/roles';
+import { firstConditions, whereOf } from './conditions';
+import { alteration, fieldsOf, newDraft, onEvent, problemsOf, type Draft } from './draft';
 import { useFieldOffers } from './fields';
 import { Frequency, Safety, Timing } from './GuardFields';
-import { millisecondsOf, units } from './guards';
-import { holdOutTerm } from './holdOut';
+import { millisecondsOf, units, usualChannel } from './guards';
+import { holdOutTerm, newHoldOut } from './holdOut';
 import { heeding } from './lacking';
 import { LackingConsent } from './LackingConsent';
 import { isAnniversary, useMadeSegments } from './occasions';
+import { openDraft } from './opening';
 import { Problems } from './Problems';
 import { Receiver } from './Receiver';
 import { ReviewChange } from './ReviewChange';
 import { ReviewNew } from './ReviewNew';
 import { preparationOf, useCandidates, type Candidate } from './segments';
-import { nextStep } from './series';
+import { copyOf, nextStep, stepOf } from './series';
 import { Source } from './Source';
+import { SplitField } from './SplitField';
 import { triggerLink, type Definition, type Options } from './stored';
 import { Summary } from './Summary';
+
+const purchasesOf = (assignment: Assignment | undefined) => assignment?.roles.bought.map(({ event }) => event) ?? [];
 
 /** The address may name the segment or the event to start from. */
 export function NewTrigger() {
@@ -33,7 +38,8 @@ export function NewTrigger() {
   const event = params.get('event');
   const on = event === null ? ({ kind: 'segment', segment: params.get('segment') ?? '', direction: 'entered' } as const) : onEvent(event);
   // Without a record there are no results.
-  const options: Options = mayRecord && event !== usualRecord ? { record: usualRecord } : {};
+  const options: Options = { channel: usualChannel, ...(mayRecord && event !== usualRecord && { record: usualRecord }) };
+  const purchases = purchasesOf(assignment.data);
   return (
     <Page title="New trigger" parent={{ label: 'Triggers', href: href(['triggers']) }}>
       <Loaded remote={{ ...segments, error: segments.error ?? assignment.error ?? consent.error }}>
@@ -41,7 +47,8 @@ export function NewTrigger() {
           schema.data &&
           consent.data && (
             <Form
-              initial={{ ...newDraft(on, offers(on).usual), options, conditions: firstConditions(on, consent.data) }}
+              initial={{ ...newDraft(on, offers(on).usual), options, conditions: firstConditions(on, consent.data, purchases) }}
+              purchases={purchases}
               segments={all}
               consent={consent.data}
             />
@@ -55,9 +62,7 @@ export function NewTrigger() {
 export function EditTrigger({ definition }: { definition: Definition }) {
   // The list of triggers is renewed while the form is open, but a change is measured against what the form began with.
   const [stored] = useState(definition);
-  const opened = useRemote(stored.name, async (client, signal) =>
-    draftOf(stored, stored.on.kind === 'event' ? await readConditions(client, stored.on, signal) : noConditions()),
-  );
+  const opened = useRemote(stored.name, (client, signal) => openDraft(client, stored, signal));
   const segments = useCandidates().data;
   return (
     <Page title={`Edit ${stored.name}`} parent={{ label: 'Triggers', href: href(['triggers']) }}>
@@ -66,15 +71,25 @@ export function EditTrigger({ definition }: { definition: Definition }) {
   );
 }
 
-/** A new trigger that begins as the `last` step of a series. On an event it also heeds the refusals which that one misses. */
-export function NextStep({ last }: { last: Definition }) {
+/** Opens a stored trigger for a new one like it. On an event that also heeds the refusals which the stored one misses. */
+function useCopy(original: Definition, copy: (draft: Draft) => Draft) {
   const [assignment, segments] = [useAssignment(), useCandidates()];
   const consent = useConsent(assignment.data);
-  const opened = useRemote(consent.data && segments.data ? last.name : null, async (client, signal) => {
-    if (last.on.kind === 'segment' || !consent.data) return nextStep(draftOf(last, noConditions()), last);
-    const on = heeding(last.on, consent.data, segments.data ?? []);
-    return nextStep(draftOf(last, await readConditions(client, on, signal)), last);
+  const opened = useRemote(consent.data && segments.data ? original.name : null, async (client, signal) => {
+    const on = original.on.kind === 'event' && consent.data ? heeding(original.on, consent.data, segments.data ?? []) : original.on;
+    return copy(await openDraft(client, { ...original, on }, signal));
   });
+  return {
+    opened: { ...opened, error: opened.error ?? segments.error ?? assignment.error ?? consent.error },
+    segments: segments.data ?? [],
+    consent: consent.data,
+    purchases: purchasesOf(assignment.data),
+  };
+}
+
+/** A new trigger that begins as the `last` step of a flow. */
+export function NextStep({ last }: { last: Definition }) {
+  const { opened, segments } = useCopy(last, (draft) => nextStep(draft, last));
   return (
     <Page title="Next step" parent={{ label: last.name, href: triggerLink(last.name) }}>
       <Notice>
@@ -82,9 +97,21 @@ export function NextStep({ last }: { last: Definition }) {
         their names.
       </Notice>
       {last.on.kind === 'segment' && <LackingConsent only={last.name} />}
-      <Loaded remote={{ ...opened, error: opened.error ?? segments.error ?? assignment.error ?? consent.error }}>
-        {(draft) => <Form initial={draft} previous={last} segments={segments.data ?? []} />}
-      </Loaded>
+      <Loaded remote={opened}>{(draft) => <Form initial={draft} previous={last} isStep segments={segments} />}</Loaded>
+    </Page>
+  );
+}
+
+export function Duplicate({ original }: { original: Definition }) {
+  const { opened, ...known } = useCopy(original, (draft) => {
+    const { holdOut } = draft.conditions;
+    // With the original's draw, the copy would be judged by what the original has brought.
+    const conditions = { ...draft.conditions, holdOut: holdOut && newHoldOut(holdOut.percent) };
+    return copyOf({ ...draft, conditions }, original, `Copy of ${stepOf(original.name).series}`);
+  });
+  return (
+    <Page title="New trigger" parent={{ label: original.name, href: triggerLink(original.name) }}>
+      <Loaded remote={opened}>{(draft) => <Form initial={draft} previous={original} {...known} />}</Loaded>
     </Page>
   );
 }
@@ -92,13 +119,16 @@ export function NextStep({ last }: { last: Definition }) {
 interface FormProps {
   initial: Draft;
   stored?: Definition;
-  /** The step before, in a series. */
+  /** The trigger that it is a copy of. */
   previous?: Definition;
+  /** It follows that one in a flow. */
+  isStep?: boolean;
+  purchases?: string[];
   segments: Candidate[];
   consent?: Consent;
 }
 
-function Form({ initial, stored, previous, segments, consent }: FormProps) {
+function Form({ initial, stored, previous, isStep, purchases = [], segments, consent }: FormProps) {
   const [draft, setDraft] = useState(initial);
   const [step, setStep] = useState<'editing' | 'refused' | 'reviewing'>('editing');
   const { on } = draft;
@@ -109,8 +139,13 @@ function Form({ initial, stored, previous, segments, consent }: FormProps) {
   const canAsk =
     consent?.text && on.kind === 'segment' && on.direction === 'entered' && segment && !segment.condition.includes(consent.text);
   const agreed = canAsk ? { value: wantsConsent, onChange: setWantsConsent } : undefined;
-  const { holdOut } = draft.conditions;
-  const narrowing = { consent: canAsk && wantsConsent ? consent.text : '', notHeldOut: holdOut ? holdOutTerm(holdOut) : '' };
+  const { holdOut, ofContact } = draft.conditions;
+  const { tree } = write(ofContact);
+  const narrowing = {
+    consent: canAsk && wantsConsent ? consent.text : '',
+    only: tree === undefined ? '' : quoteTree(tree),
+    notHeldOut: holdOut ? holdOutTerm(holdOut) : '',
+  };
   const preparation = segment && preparationOf(segment, segments, narrowing);
   const ignoresConsent = Boolean(consent?.text) && on.kind === 'segment' && (on.direction !== 'entered' || agreed?.value === false);
   const outlastsDay = segment && isAnniversary(segment.condition) && millisecondsOf(draft.options.after ?? '') >= units.d.ms;
@@ -119,6 +154,10 @@ function Form({ initial, stored, previous, segments, consent }: FormProps) {
     ...(outlastsDay ? ['It is called off when the day is over. Wait less than a day.'] : []),
   ];
   const guards = { value: draft.options, onChange: (options: Options) => setDraft({ ...draft, options }) };
+  const offers = useFieldOffers();
+  // Beside the version, the server no longer sends by itself what it does without any field.
+  const changeSplit = (split: Draft['split']) =>
+    setDraft({ ...draft, split, fields: draft.fields.length > 0 ? draft.fields : offers(on).implied });
   const close = () => setStep('editing');
   return (
     <div className="with-side trigger-form">
@@ -135,13 +174,15 @@ function Form({ initial, stored, previous, segments, consent }: FormProps) {
           </Card>
         )}
         <Source
-          isNew={!stored && !previous}
-          {...{ segments, segment, made, preparation, consent, agreed }}
+          isNew={!stored && !isStep}
+          isStored={stored !== undefined}
+          {...{ purchases, segments, segment, made, preparation, consent, agreed }}
           value={draft}
           onChange={setDraft}
         />
         <Timing isOnEvent={on.kind === 'event'} {...guards} />
-        <Frequency {...guards} />
+        <Frequency name={stored?.name} {...guards} />
+        <SplitField value={draft.split} onChange={changeSplit} />
         <Receiver stored={stored?.receiver} previous={previous} value={draft} onChange={setDraft} />
         <Safety isOnEvent={on.kind === 'event'} {...guards} />
       </div>
@@ -166,7 +207,8 @@ function Form({ initial, stored, previous, segments, consent }: FormProps) {
 }
 
 /** `kept` is the trigger whose receiver it has, unless an address is given. */
-function DraftSummary({ draft: { on, conditions, options, url }, kept }: { draft: Draft; kept?: Definition }) {
+function DraftSummary({ draft, kept }: { draft: Draft; kept?: Definition }) {
+  const { on, conditions, options, url } = draft;
   const written = on.kind === 'event' ? whereOf(on, conditions) : '';
   // The summary reads the canonical text, which the server gives also for names that only an event has.
   const where = useRemote(written, async (client, signal) => (await checkText(client, written, signal)).text);
@@ -175,6 +217,7 @@ function DraftSummary({ draft: { on, conditions, options, url }, kept }: { draft
     <Summary
       on={on.kind === 'event' ? { ...on, where: where.data ?? '' } : on}
       options={options}
+      fields={fieldsOf(draft)}
       receiver={origin ?? kept?.receiver ?? ''}
     />
   );

@@ -2,13 +2,14 @@ import { useState, type ReactNode } from 'react';
 import { quoteName, useAccess, useSchema, useZone } from '../../api';
 import { Card, Checkbox, Select, TextField, useNames } from '../../ui';
 import { usualRecord } from '../campaigns/roles';
-import { causes, causesOf, quotaText, readQuota, titles, withOptions, type Guard } from './guards';
+import { causes, causesOf, quotaText, readQuota, titles, usualChannel, withOptions, type Guard } from './guards';
 import { daytime, isZone } from './hours';
 import { HoursInput } from './HoursInput';
 import { DurationInput, QuotaInput, including, type Editing } from './inputs';
 import { clockOf } from './occasions';
 import type { Options } from './stored';
 import { unquote } from './text';
+import { Uncounted } from './Uncounted';
 
 type Props = Editing<Options> & { isOnEvent: boolean };
 
@@ -25,15 +26,19 @@ interface SwitchProps extends Editing<Options> {
   initial: string;
   /** What is switched on with it. */
   along?: Partial<Options>;
+  /** What is switched on when it goes. */
+  instead?: Partial<Options>;
   hint: string;
   children?: (editing: Editing<string>) => ReactNode;
 }
 
-function Switch({ guard, initial, along, hint, children, value: options, onChange }: SwitchProps) {
+function Switch({ guard, initial, along, instead, hint, children, value: options, onChange }: SwitchProps) {
   const value = options[guard];
   const toggle = (isOn: boolean) => {
     const gone = isOn ? excluded[guard] : dependent[guard];
-    onChange(withOptions(options, { [guard]: isOn ? initial : undefined, ...(gone && { [gone]: undefined }), ...(isOn && along) }));
+    onChange(
+      withOptions(options, { [guard]: isOn ? initial : undefined, ...(gone && { [gone]: undefined }), ...(isOn ? along : instead) }),
+    );
   };
   return (
     <div className="guard" role="group" aria-label={titles[guard]}>
@@ -58,7 +63,7 @@ export function Timing({ isOnEvent, ...editing }: Props) {
   const zone = clockOf(useSchema().data);
   const check = isOnEvent
     ? 'The conditions are checked when the wait is over.'
-    : 'It is called off if the contact enters or leaves again meanwhile. To stop at a purchase, use a segment of those who have not bought.';
+    : 'It is called off if the contact enters or leaves again meanwhile. A new trigger can stop at a purchase too, under “Only for contacts who match”.';
   return (
     <Card title="Timing">
       <Switch {...editing} guard="after" initial="1h" hint={check}>
@@ -114,7 +119,7 @@ function Clock({ value: options, onChange }: Editing<Options>) {
 }
 
 /** The guards that keep a contact from getting too much. A trigger that campaigns share must be able to send more than once. */
-export function Frequency({ isShared, ...editing }: Editing<Options> & { isShared?: boolean }) {
+export function Frequency({ name, isShared, ...editing }: Editing<Options> & { name?: string; isShared?: boolean }) {
   return (
     <Card title="How often">
       {!isShared && <Switch {...editing} guard="once" initial="TRUE" hint="As for a welcome mail." />}
@@ -129,24 +134,26 @@ export function Frequency({ isShared, ...editing }: Editing<Options> & { isShare
         {...editing}
         guard="cap"
         initial="3 PER 7d"
-        hint="A frequency cap, which several triggers share. What is over it is held back."
+        instead={{ channel: editing.value.channel ?? usualChannel }}
+        hint="A frequency cap, or smart sending: it counts the messages of all triggers and campaigns. What is over it is held back."
       >
-        {(cap) => <Cap cap={cap} {...editing} />}
+        {(cap) => <Cap {...{ name, cap }} {...editing} />}
       </Switch>
       {editing.value.cap === undefined && (
         <Switch
           {...editing}
           guard="channel"
-          initial={quoteName('default')}
-          hint="This trigger sends without a cap, and the others then send less."
+          initial={usualChannel}
+          hint="This trigger sends without a cap, and those with one then send less. Switch it off for a receipt, or for what is no mail."
         />
       )}
     </Card>
   );
 }
 
-function Cap({ cap, value: options, onChange }: Editing<Options> & { cap: Editing<string> }) {
+function Cap({ name, cap, value: options, onChange }: Editing<Options> & { name: string | undefined; cap: Editing<string> }) {
   const quota = readQuota(cap.value);
+  const [isTyped, setTyped] = useState(false);
   const events = useEventOptions().map(({ id, label }) => ({ id, label: `the contact's events “${label}”` }));
   return (
     <>
@@ -167,12 +174,15 @@ function Cap({ cap, value: options, onChange }: Editing<Options> & { cap: Editin
             hideLabel
             label="Channel"
             placeholder="default"
-            value={unquote(options.channel ?? '')}
-            onChange={(name) => onChange(withOptions(options, { channel: name ? quoteName(name) : undefined }))}
+            value={options.channel === usualChannel && !isTyped ? '' : unquote(options.channel ?? '')}
+            onChange={(typed) => {
+              setTyped(true);
+              onChange(withOptions(options, { channel: typed ? quoteName(typed) : undefined }));
+            }}
           />
         )}
       </div>
-      {!quota.of && <p className="muted small">A trigger without a cap of its own is counted only if it has “{titles.channel}”.</p>}
+      <Uncounted name={name} options={options} />
     </>
   );
 }

@@ -1,5 +1,5 @@
 import { quoteText } from '../../api';
-import { Button, Card, Checkbox, Plain, Select, TextField } from '../../ui';
+import { Button, Card, Checkbox, Plain, Select, TextField, visible } from '../../ui';
 import { readable } from '../../ui/names';
 import type { Draft, Header } from './draft';
 import { useFieldOffers } from './fields';
@@ -11,7 +11,7 @@ import { unquote } from './text';
 interface Props extends Editing<Draft> {
   /** What the server shows of the address that the trigger has. */
   stored?: string;
-  /** The step before, whose receiver it can share. */
+  /** The step before or the original, whose receiver it can share. */
   previous?: Definition;
 }
 
@@ -30,7 +30,7 @@ export function Receiver({ stored, previous, value: draft, onChange }: Props) {
             isSelected={isShared}
             onChange={(isOn) => onChange({ ...draft, url: '', sameReceiverAs: isOn ? previous.name : undefined })}
           >
-            The same receiver as the step before
+            {`The same receiver as “${visible(previous.name)}”`}
           </Checkbox>
           <p className="description">
             <Plain>{`${previous.receiver}, with the same address, headers and signing secret.`}</Plain>

@@ -1,6 +1,6 @@
-// What a trigger's mails have brought, counted as a campaign's.
-import { quoteName, quoteText, records, useAccess, useAction, useClient, useQuery, useRefresh, useRemote, type Client } from '../../api';
-import { checkText } from '../../builder/check';
+// What the mails of a trigger or a flow have brought, counted as a campaign's.
+import { useState } from 'react';
+import { quoteName, records, useAccess, useAction, useClient, useQuery, useRefresh, useRemote } from '../../api';
 import { Button, Card, Empty, ErrorNote, Loaded, Plain } from '../../ui';
 import '../campaigns/campaigns.css';
 import type { Draw } from '../campaigns/comparison';
@@ -8,63 +8,38 @@ import { DaysField, useDays } from '../campaigns/days';
 import { Lift } from '../campaigns/Lift';
 import { reactionsOf, triggerStatement, type Mailing } from '../campaigns/report';
 import { Results } from '../campaigns/Results';
-import { typeOf, useAssignment, usualRecord, type Assignment } from '../campaigns/roles';
-import { allOf, eventTermsOf, holdOutIn } from './conditions';
+import { useAssignment, usualRecord, type Assignment } from '../campaigns/roles';
 import { recordDeclaration } from './draft';
-import { readDuration } from './guards';
-import { holdOutOf, holdOutTerm, type HoldOut } from './holdOut';
-import { entryOf } from './occasions';
-import { loadCandidates } from './segments';
+import { units } from './guards';
+import { drawOf, mailingOf, resultsEveryMs as everyMs } from './results';
 import type { Definition } from './stored';
-import { terms, unquote } from './text';
+import { Versions } from './Versions';
 
-/** Null if the trigger has no hold-out. Conditions on the contact are left aside, since the mail itself may have changed them. */
-async function drawOf(client: Client, { on, options }: Definition, signal: AbortSignal): Promise<Draw | null> {
-  // The millisecond makes an instant of a day.
-  const draw = (holdOut: HoldOut, moment: string, ...waits: (string | undefined)[]): Draw => ({
-    start: `(${[moment, '1ms', ...waits.filter((wait) => readDuration(wait ?? ''))].join(' + ')})`,
-    isHeld: `NOT (${holdOutTerm(holdOut)})`,
-    since: holdOut.since,
-  });
-  if (on.kind === 'segment') {
-    const condition = (await loadCandidates(client, signal)).find(({ name }) => name === on.segment)?.condition ?? '';
-    const [holdOut] = terms(condition).flatMap((term) => holdOutOf(term) ?? []);
-    const entry = entryOf(terms(condition)[0] ?? '');
-    return holdOut && entry ? draw(holdOut, entry, options.after) : null;
-  }
-  const holdOut = holdOutIn(on.where);
-  if (!holdOut) return null;
-  const own = eventTermsOf(on);
-  const filtered = `${quoteName(on.event)}[${allOf(own)}]`;
-  const fits = own.length > 0 && !(await checkText(client, `DID ${filtered}`, signal)).error;
-  return draw(holdOut, `first(${fits ? filtered : quoteName(on.event)} SINCE ${quoteText(holdOut.since)}).time`, on.due, options.after);
-}
-
-/** Results take more to count than the state of a trigger, so they are renewed less often. */
-const everyMs = 30_000;
-
-export function Report({ definition }: { definition: Definition }) {
+/** `steps` are one trigger, or all of a flow. */
+export function Report({ name, steps }: { name: string; steps: Definition[] }) {
   const [remote, days] = [useAssignment(), useDays()];
-  const event = unquote(definition.options.record ?? '');
+  const [first] = steps;
+  if (!first) return null;
   const content = (assignment: Assignment) => {
-    const namesTrigger = ['TEXT', 'KEY'].includes(typeOf(assignment.schema, event, 'trigger') ?? '');
-    if (!namesTrigger) return <Unrecorded definition={definition} assignment={assignment} />;
-    const sent = [{ event, campaign: 'trigger', kind: '', kinds: [], amount: '' }];
-    const own = { ...assignment, roles: { ...assignment.roles, sent } };
-    return <Recorded definition={definition} mailing={{ assignment: own, name: definition.name, days, isTrigger: true }} />;
+    const mailing = mailingOf(name, steps, assignment, days);
+    if (!mailing) return steps.length === 1 && <Unrecorded definition={first} assignment={assignment} />;
+    return <Recorded first={first} mailing={mailing} isFlow={steps.length > 1} />;
   };
   return <Loaded remote={remote}>{content}</Loaded>;
 }
 
-function Recorded({ definition, mailing }: { definition: Definition; mailing: Mailing }) {
+function Recorded({ first, mailing, isFlow }: { first: Definition; mailing: Mailing; isFlow: boolean }) {
   const report = useQuery(triggerStatement(mailing), { everyMs });
-  const draw = useRemote(JSON.stringify(definition), (client, signal) => drawOf(client, definition, signal));
+  const draw = useRemote(JSON.stringify(first), (client, signal) => drawOf(client, first, signal));
   const { assignment, name } = mailing;
   const needsName = reactionsOf(assignment).some((of) => assignment.roles[of].some(({ campaign }) => campaign !== ''));
   const hasMails = report.data !== undefined && records(report.data)[0]?.mails !== '0';
+  const advice = isFlow
+    ? 'under the name of the step. So give each mail that name there'
+    : `for the campaign “${name}”. So give the mail that name there`;
   return (
     <>
-      <Card title="Results" aside={hasMails && <DaysField />} statement={report.data?.statement}>
+      <Card title={isFlow ? 'Results of all steps' : 'Results'} aside={hasMails && <DaysField />} statement={report.data?.statement}>
         <Loaded remote={report}>
           {(answer) =>
             hasMails ? <Results mailing={mailing} numbers={records(answer)[0] ?? {}} /> : <p className="muted">No mail is recorded yet.</p>
@@ -72,15 +47,21 @@ function Recorded({ definition, mailing }: { definition: Definition; mailing: Ma
         </Loaded>
         {needsName && (
           <p className="muted small">
-            <Plain>{`Opens, clicks and unsubscribes count if your mail tool reports them for the campaign “${name}”. So give the mail that name there.`}</Plain>
+            <Plain>{`Opens, clicks and unsubscribes count if your mail tool reports them ${advice}.`}</Plain>
           </p>
         )}
       </Card>
-      <Loaded remote={draw}>
-        {(found) => (found || hasMails) && <Lift mailing={mailing} draw={found ?? undefined} everyMs={everyMs} />}
-      </Loaded>
+      {!isFlow && <Versions definition={first} mailing={mailing} />}
+      <Loaded remote={draw}>{(found) => (found || hasMails) && <Verdict mailing={mailing} draw={found ?? undefined} />}</Loaded>
     </>
   );
+}
+
+function Verdict({ mailing, draw }: { mailing: Mailing; draw: Draw | undefined }) {
+  const [now] = useState(Date.now);
+  // From a common start the days must reach beyond today, also while the page stays open.
+  const days = draw?.isCommonStart ? Math.max(0, Math.ceil((now - Date.parse(draw.since)) / units.d.ms)) + mailing.days : mailing.days;
+  return <Lift mailing={{ ...mailing, days }} draw={draw} everyMs={everyMs} />;
 }
 
 function Unrecorded({ definition: { name, on, options }, assignment }: { definition: Definition; assignment: Assignment }) {

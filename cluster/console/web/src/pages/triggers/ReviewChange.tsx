@@ -6,6 +6,7 @@ import { Warnings } from '../../ui/Warnings';
 import { whereOf } from './conditions';
 import { alteration, recordDeclaration, type Draft } from './draft';
 import { guardSentences } from './guards';
+import { splitField } from './split';
 import { storedTriggers, triggerLink, useTriggers, type Definition } from './stored';
 import { Summary } from './Summary';
 import { recording, useDryRun } from './trial';
@@ -76,6 +77,7 @@ function Differences({ before, after }: { before: Draft; after: Draft }) {
     ...next.filter((words) => !old.includes(words)).map((words) => `New: ${words}`),
     differs(({ url }) => url.trim()) && 'It sends to another address',
     differs(({ fields }) => fields) && 'It sends other data',
+    differs(({ split, on }) => split && splitField(split, on)) && (after.split ? 'It splits into versions anew' : 'It sends one version'),
     differs(({ headers }) => headers) && 'Its headers change',
     differs(({ options: { retry, batch, method, path, body } }) => [retry, batch, method, path, body]) && 'Its requests change',
   ].filter((line) => line !== false);

@@ -1,36 +1,17 @@
 // What a new trigger meets, shown before it is saved.
 import { useState } from 'react';
-import { quoteName, textOf, useAction, useClient, useQuery, useRefresh, useSchema, type Client } from '../../api';
+import { quoteName, textOf, useAction, useClient, useQuery, useRefresh, useSchema } from '../../api';
 import { Checkbox, CodeOnly, FormDialog, Loaded, Notice, Plain, Statement, formatCount, navigate, useNames } from '../../ui';
 import { ContactsLink } from '../../ui/ContactsLink';
 import { Warnings } from '../../ui/Warnings';
+import { create, createPaused } from './create';
 import { creation, recordDeclaration, type Draft } from './draft';
-import { SecretDialog, secretIn } from './Secret';
+import { SecretDialog } from './Secret';
 import type { Preparation } from './segments';
 import { triggerLink, useTriggers, type Definition } from './stored';
 import { Wait } from './Summary';
 import { TestRequest } from './TestRequest';
 import { recording, useDryRun } from './trial';
-
-/** Returns the signing secret, if the trigger has a new one. */
-async function create(client: Client, draft: Draft, { replace = false } = {}): Promise<string | undefined> {
-  const { statement, params } = creation(draft, { replace });
-  return secretIn(await client.query(statement, { params }));
-}
-
-/** A new trigger is active. So it is made with a wait that never ends, and gets its own options once it is paused. */
-async function createPaused(client: Client, draft: Draft): Promise<string | undefined> {
-  const name = quoteName(draft.name.trim());
-  const secret = await create(client, { ...draft, options: { after: '3650d' } });
-  try {
-    await client.query(`PAUSE TRIGGER ${name}`);
-    await create(client, draft, { replace: true });
-  } catch (error) {
-    await client.query(`DROP TRIGGER ${name}`);
-    throw error;
-  }
-  return secret;
-}
 
 /** Says whether a stored trigger sends for the same occasion after the same wait. */
 function coincides({ on, options }: Draft, other: Definition): boolean {
@@ -56,7 +37,7 @@ export function ReviewNew({ draft, preparation, ignoresConsent, onClose }: NewPr
   const final = preparation && on.kind === 'segment' ? { ...draft, on: { ...on, segment: preparation.segment } } : draft;
   const { statement } = creation(final);
   const declaration = recordDeclaration(draft.options, useSchema().data);
-  const before = [declaration, preparation?.statement].filter((one) => one !== undefined);
+  const before = [declaration, ...(preparation?.statements ?? [])].filter((one) => one !== undefined);
   const twins = (useTriggers().data ?? []).map(({ definition }) => definition).filter((other) => coincides(final, other));
   // The server tries a trigger only on a segment that is live already.
   const trial = useDryRun(

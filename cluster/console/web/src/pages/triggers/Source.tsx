@@ -4,10 +4,10 @@ import { Card, Checkbox, CodeOnly, Notice, Plain, Select, Sentence, TextField, u
 import type { Consent } from '../campaigns/consent';
 import { usualRecord } from '../campaigns/roles';
 import { ConditionRows } from './ConditionRows';
-import { firstConditions, type Conditions } from './conditions';
+import { firstConditions, noConditions, type Conditions } from './conditions';
 import { onEvent, type Draft } from './draft';
 import { useFieldOffers } from './fields';
-import { readDuration, withOptions } from './guards';
+import { readDuration, usualChannel, withOptions } from './guards';
 import { HoldOutField } from './HoldOutField';
 import { daytime } from './hours';
 import { DurationInput, RemoveButton, Several, including, type Editing } from './inputs';
@@ -27,6 +27,10 @@ const occasions = [
 interface Props extends Editing<Draft> {
   /** A stored trigger stays on its segment or its event type. */
   isNew: boolean;
+  /** A trigger on a segment can get conditions only as long as it is not stored. */
+  isStored: boolean;
+  /** The event types that are a purchase. */
+  purchases: string[];
   segments: Candidate[];
   /** What the chosen segment's name stands for. */
   segment: Candidate | undefined;
@@ -38,7 +42,8 @@ interface Props extends Editing<Draft> {
 }
 
 /** What fires a trigger. */
-export function Source({ isNew, segments, segment, made, preparation, consent, agreed, value: draft, onChange }: Props) {
+export function Source(props: Props) {
+  const { isNew, isStored, purchases, segments, segment, made, preparation, consent, agreed, value: draft, onChange } = props;
   const [names, offers, schema] = [useNames(), useFieldOffers(), useSchema().data];
   const { on } = draft;
   const [preset, setPreset] = useState<Partial<Options>>({});
@@ -57,23 +62,28 @@ export function Source({ isNew, segments, segment, made, preparation, consent, a
     const options = withOptions(own, { causes: undefined, ...guards });
     setPreset(guards);
     setReplaced(Object.fromEntries(Object.keys(guards).map((name) => [name, own[name]])));
-    change({ ...draft, on: next, options, fields: offers(next).usual, conditions: firstConditions(next, consent) });
+    change({ ...draft, on: next, options, fields: offers(next).usual, conditions: firstConditions(next, consent, purchases) });
   };
-  // The usual record was not asked for, so it goes where the server would refuse it.
+  // The usual record and channel were not asked for, so they go where the server would refuse them.
   const change = (next: Draft) => {
-    const canRecord = next.on.kind === 'event' ? next.on.event !== usualRecord : next.on.direction !== 'both';
-    onChange(
-      canRecord || next.options.record !== usualRecord ? next : { ...next, options: withOptions(next.options, { record: undefined }) },
-    );
+    const sendsBoth = next.on.kind === 'segment' && next.on.direction === 'both';
+    const canRecord = next.on.kind === 'event' ? next.on.event !== usualRecord : !sendsBoth;
+    const options = withOptions(next.options, {
+      ...(!canRecord && next.options.record === usualRecord && { record: undefined }),
+      ...(sendsBoth && next.options.channel === usualChannel && { channel: undefined }),
+    });
+    onChange({ ...next, options });
   };
   const choose = (id: (typeof occasions)[number]['id']) => {
     if (id === 'event') startOver(onEvent(''));
     else if (id === 'anniversary' || id === 'signUp')
       startOver({ kind: 'segment', segment: made[id][0]?.name ?? '', direction: 'entered', made: id }, guardsOf[id]);
-    else if (on.kind === 'segment' && !on.made) change({ ...draft, on: { ...on, direction: id } });
+    else if (on.kind === 'segment' && !on.made) change({ ...draft, on: { ...on, direction: id }, conditions: noConditions() });
     else startOver({ kind: 'segment', segment: '', direction: id });
   };
   const occasion = on.kind === 'event' ? 'event' : (on.made ?? on.direction);
+  // Who stops matching would leave the narrower segment, so it fits only a trigger for entering.
+  const canNarrow = !isStored && segment !== undefined && on.kind === 'segment' && on.direction === 'entered';
   const isOffered = (id: string) =>
     id === 'anniversary' || id === 'signUp' ? isNew && made[id].length > 0 : isNew || (id === 'event') === (on.kind === 'event');
   return (
@@ -116,22 +126,32 @@ export function Source({ isNew, segments, segment, made, preparation, consent, a
           </p>
         </div>
       )}
-      {preparation && (
-        <Notice>
-          <Plain>{preparation.words}</Plain>
-        </Notice>
+      {canNarrow && (
+        <ConditionRows
+          label="Only for contacts who match"
+          value={draft.conditions.ofContact}
+          onChange={(ofContact) => onChange({ ...draft, conditions: { ...draft.conditions, ofContact } })}
+        />
       )}
       {on.kind === 'event' && on.event !== '' && (
         <>
           <Due value={on} onChange={(changed) => onChange({ ...draft, on: changed })} />
           <EventConditions event={on.event} value={draft.conditions} onChange={(conditions) => onChange({ ...draft, conditions })} />
+          {draft.conditions.unless.length > 0 && !draft.options.after && !on.due && (
+            <Notice>It goes out at once, so there is no time to call it off. Switch on “Wait before sending” below.</Notice>
+          )}
         </>
       )}
-      {(on.kind === 'event' ? on.event !== '' && on.event !== 'planned' : on.made) && (
+      {(on.kind === 'event' ? on.event !== '' && on.event !== 'planned' : canNarrow && isNew) && (
         <HoldOutField
           value={draft.conditions.holdOut}
           onChange={(holdOut) => onChange({ ...draft, conditions: { ...draft.conditions, holdOut } })}
         />
+      )}
+      {preparation && (
+        <Notice>
+          <Plain>{preparation.words}</Plain>
+        </Notice>
       )}
     </Card>
   );

@@ -1,15 +1,16 @@
 import { Plus } from 'lucide-react';
 import { Card, LinkButton, Plain } from '../../ui';
 import { durationWords } from './guards';
+import { flowLink, stepOf } from './series';
 import { triggerLink, type Definition } from './stored';
 
 export const waitWords = ({ options: { after } }: Definition): string => (after ? `after ${durationWords(after)}` : 'at once');
 
-/** The series of the trigger `name`, and the way to its next step. */
+/** The flow of the trigger `name`, and the way to its next step. */
 export function Steps({ name, steps, mayChange }: { name: string; steps: Definition[]; mayChange: boolean }) {
   if (steps.length < 2 && !mayChange) return null;
   return (
-    <Card title="Series">
+    <Card title="Flow" aside={steps.length > 1 && <LinkButton href={flowLink(stepOf(name).series)}>See the whole flow</LinkButton>}>
       {steps.length > 1 ? (
         <ol className="trigger-changes" aria-label="Steps">
           {steps.map((step) => (
@@ -28,7 +29,7 @@ export function Steps({ name, steps, mayChange }: { name: string; steps: Definit
           ))}
         </ol>
       ) : (
-        <p className="muted">A next step goes to the same receiver later, with the same conditions and limits.</p>
+        <p className="muted">A next step makes this a flow. It goes to the same receiver later, and can have conditions of its own.</p>
       )}
       {mayChange && (
         <div className="row">

@@ -5,6 +5,7 @@ import type { Names } from '../../ui/names';
 import { allOf, contactConditionOf, eventTermsOf, holdOutIn, repeatIn, unlessOf } from './conditions';
 import { durationWords, guardSentences, millisecondsOf, readDuration } from './guards';
 import { holdOutOf } from './holdOut';
+import { splitIn } from './split';
 import type { Definition, OnEvent } from './stored';
 import { terms, unquote } from './text';
 
@@ -30,7 +31,8 @@ export function Occasion({ on }: Pick<Definition, 'on'>) {
 }
 
 /** The steps from the occasion to the receiver. */
-export function Summary({ on, options, receiver }: Pick<Definition, 'on' | 'options' | 'receiver'>) {
+export function Summary({ on, options, receiver, fields = [] }: Pick<Definition, 'on' | 'options' | 'receiver'> & { fields?: string[] }) {
+  const split = splitIn(fields);
   const sentences = guardSentences(options, useNames(), useZone());
   return (
     <ol className="trigger-steps" aria-label="What it does">
@@ -43,6 +45,8 @@ export function Summary({ on, options, receiver }: Pick<Definition, 'on' | 'opti
           <Plain>{words}</Plain>
         </li>
       ))}
+      {split && 'since' in split && <li>Sends version A or B at random</li>}
+      {split && 'condition' in split && <Only lead="Sends version B, but A to" condition={split.condition} />}
       <li>
         Sends to <Plain>{receiver || '…'}</Plain>
       </li>
@@ -51,12 +55,12 @@ export function Summary({ on, options, receiver }: Pick<Definition, 'on' | 'opti
 }
 
 /** With `isOfEvent` the condition is a DID that stands for the trigger's own event, and for no earlier one. */
-function Only({ condition, isOfEvent = false }: { condition: string; isOfEvent?: boolean }) {
+function Only({ lead = 'Only for', condition, isOfEvent = false }: { lead?: string; condition: string; isOfEvent?: boolean }) {
   const { data, pending } = useSentence(condition);
   const words = (isOfEvent ? data?.replace(/^Contacts who did/, 'the event') : data)?.replace(/^Contacts/, 'contacts');
   return (
     <li aria-busy={pending}>
-      Only for <Plain>{words ? words.replace(/\.$/, '') : pending ? '…' : condition}</Plain>
+      {lead} <Plain>{words ? words.replace(/\.$/, '') : pending ? '…' : condition}</Plain>
     </li>
   );
 }

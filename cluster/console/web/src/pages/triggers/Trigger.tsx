@@ -2,7 +2,7 @@ import { Pause, Pencil, Play, Send } from 'lucide-react';
 import { useState } from 'react';
 import { quoteName, useAccess, useAction, useClient, useRefresh, useZone } from '../../api';
 import { Button, Card, ErrorNote, Figures, LinkButton, MenuButton, Notice, Page, Plain } from '../../ui';
-import { formatCount, formatDuration, formatNumber, formatTime, href, sentence } from '../../ui';
+import { formatCount, formatDuration, formatTime, href, navigate, sentence } from '../../ui';
 import { isReceiver } from '../campaigns/plan';
 import { dialogs } from './dialogs';
 import { useFieldOffers } from './fields';
@@ -10,17 +10,17 @@ import { Held } from './Held';
 import { LackingConsent } from './LackingConsent';
 import { Failed } from './Messages';
 import { Report } from './Report';
+import { splitLabel, splitOf } from './split';
 import { triggerLink, type Definition, type Stored } from './stored';
 import { StateBadge } from './StateBadge';
 import { Steps } from './Steps';
 import { Summary } from './Summary';
-
-export const countText = (count: number | null): string => (count === null ? '–' : formatNumber(count));
+import { countText, useWaiting, waitingText } from './waiting';
 
 /** A delay that is shorter is the usual time of a request. */
 const notableLagSeconds = 5;
 
-/** The page of a stored trigger. `steps` are those of its series, itself too. */
+/** The page of a stored trigger. `steps` are those of its flow, itself too. */
 export function Trigger({ trigger, steps }: { trigger: Stored; steps: Definition[] }) {
   const [client, refresh] = [useClient(), useRefresh()];
   const mayChange = useAccess().can('define', 'export');
@@ -33,6 +33,7 @@ export function Trigger({ trigger, steps }: { trigger: Stored; steps: Definition
   });
   const entry = (label: string, dialog: keyof typeof dialogs) => ({ label, onAction: () => setOpen(dialog) });
   const more = [
+    ...(isReceiver(definition) ? [] : [{ label: 'Duplicate', onAction: () => navigate(triggerLink(name, 'duplicate')) }]),
     ...(on.kind === 'segment' && on.direction !== 'left' ? [entry('Send to all current members…', 'SendToMembers')] : []),
     ...(definition.receiver.startsWith('kafka:') ? [] : [entry('New signing secret…', 'NewSecret')]),
     entry('Delete…', 'Delete'),
@@ -76,7 +77,7 @@ export function Trigger({ trigger, steps }: { trigger: Stored; steps: Definition
               </div>
             )}
           </Failed>
-          {!isReceiver(definition) && <Report definition={definition} />}
+          {!isReceiver(definition) && <Report name={name} steps={[definition]} />}
           <Held trigger={trigger} />
         </div>
         <div className="stack">
@@ -95,18 +96,24 @@ export function Trigger({ trigger, steps }: { trigger: Stored; steps: Definition
 function Activity({ trigger }: { trigger: Stored }) {
   const zone = useZone();
   const { error, errorAt, lagSeconds, skipped } = trigger;
+  const waiting = useWaiting([trigger]);
   const hasPlans = isReceiver(trigger.definition);
   const { on } = trigger.definition;
   const isChecked = on.kind === 'event' && on.where !== '';
   const figures = [
     { label: 'Delivered', value: countText(trigger.delivered), remark: 'the receiver accepted them' },
-    { label: 'Waiting', value: countText(trigger.waiting), remark: isChecked ? 'are checked when due' : 'go out later' },
+    { label: 'Waiting', value: waitingText(waiting), remark: isChecked ? 'are checked when due' : 'go out later' },
     { label: 'Held back', value: countText(trigger.heldBack), remark: 'never go out' },
     { label: 'Failed', value: countText(trigger.failed), remark: 'can be tried again' },
   ];
   return (
     <Card title="Messages" statement="SHOW TRIGGERS">
       <Figures figures={figures} />
+      {(waiting.count ?? 0) < (trigger.waiting ?? 0) && (
+        <p className="muted">
+          “Waiting” leaves out the events that lack the properties asked for. They are listed below, and send nothing.
+        </p>
+      )}
       {hasPlans && (
         <p className="muted">
           It hands over the mails of{' '}
@@ -129,7 +136,9 @@ function Activity({ trigger }: { trigger: Stored }) {
 
 function SentData({ definition: { on, fields, headers } }: { definition: Definition }) {
   const { options, implied, idOf } = useFieldOffers()(on);
-  const labels = (fields.length > 0 ? fields : implied).map((field) => options.find(({ id }) => id === idOf(field))?.label ?? field);
+  const labels = (fields.length > 0 ? fields : implied).map((field) =>
+    splitOf(field) ? splitLabel : (options.find(({ id }) => id === idOf(field))?.label ?? field),
+  );
   return (
     <>
       <p className="muted small wrap">

@@ -17,16 +17,22 @@ export interface Conditions {
   unless: string[];
   /** The terms that no control holds. They are kept as they are. */
   other: string[];
-  /** A trigger that makes its segment has this too. */
+  /** A new trigger on a segment has this and `ofContact` too, which go into a segment that it makes. */
   holdOut?: HoldOut;
 }
 
 export const noConditions = (): Conditions => ({ ofEvent: blank.group(), ofContact: blank.group(), unless: [], other: [] });
 
-/** A new trigger on an event asks for consent, unless that event withdraws it. */
-export function firstConditions(on: Definition['on'], consent: Consent | undefined): Conditions {
+/** What a contact does on the way to a purchase. */
+const beforePurchase = /cart|basket|checkout|browse|view|visit/i;
+/** These have such a word in them, and come after it. */
+const afterPurchase = /review|complete/i;
+
+/** A new trigger on an event asks for consent, unless that event withdraws it. A reminder to buy is called off by the `purchases`. */
+export function firstConditions(on: Definition['on'], consent: Consent | undefined, purchases: string[]): Conditions {
   const asks = consent && on.kind === 'event' && !consent.withdrawals.includes(on.event);
-  return { ...noConditions(), ...(asks && { ofContact: consent.rows }) };
+  const reminds = on.kind === 'event' && beforePurchase.test(on.event) && !afterPurchase.test(on.event) && !purchases.includes(on.event);
+  return { ...noConditions(), unless: reminds ? purchases : [], ...(asks && { ofContact: consent.rows }) };
 }
 
 const unlessTerm = new RegExp(`^DID NOT (${namePattern}) SINCE time$`, 'u');

@@ -1,11 +1,12 @@
 // What can be done to a stored trigger, each after a question.
 import { useState } from 'react';
-import { quoteName, textOf, useAction, useClient, useQuery } from '../../api';
-import { FormDialog, Loaded, Plain, Select, formatCount, href, navigate } from '../../ui';
+import { quoteName, textOf, useAction, useClient, useQuery, useRefresh } from '../../api';
+import { CodeOnly, FormDialog, Loaded, Plain, Select, Statement, formatCount, href, navigate } from '../../ui';
 import { Confirm } from '../../ui/Confirm';
 import { SecretDialog, secretIn } from './Secret';
-import type { Stored } from './stored';
+import { sumOf, type Stored } from './stored';
 import { TestRequest } from './TestRequest';
+import { useWaiting } from './waiting';
 
 interface Props {
   trigger: Stored;
@@ -17,24 +18,39 @@ const starts = [
   { id: 'now', label: 'From now on', clause: ' FROM NOW', effect: 'It gives up all that is not sent yet, also what waits or has failed.' },
 ] as const;
 
-function Resume({ trigger: { definition, waiting, delivered }, onClose }: Props) {
+/** `triggers` are one, or the paused steps of a flow. */
+export function Resume({ name, triggers, onClose }: { name: string; triggers: Stored[]; onClose: () => void }) {
+  const [client, refresh, waiting] = [useClient(), useRefresh(), useWaiting(triggers)];
   // One that has sent nothing yet may have been paused since its test, and then what has piled up is not meant to go out.
-  const [chosen, setChosen] = useState(delivered === 0 ? null : 'stop');
+  const [chosen, setChosen] = useState(sumOf(triggers, 'delivered') === 0 ? null : 'stop');
   const start = starts.find(({ id }) => id === chosen);
-  const statement = `RESUME TRIGGER ${quoteName(definition.name)}${start?.clause ?? ''}`;
+  const statements = triggers.map(({ definition }) => `RESUME TRIGGER ${quoteName(definition.name)}${start?.clause ?? ''}`);
+  const action = useAction(async () => {
+    try {
+      for (const statement of statements) await client.query(statement);
+      onClose();
+    } finally {
+      refresh();
+    }
+  });
+  const remark = triggers.length > 1 && chosen === 'stop' ? ' A contact may then get several steps at once.' : '';
   return (
-    <Confirm
-      title={<Plain>{`Resume ${definition.name}`}</Plain>}
-      statement={statement}
-      submitLabel="Resume"
-      isDisabled={!start}
-      onClose={onClose}
-    >
-      {Boolean(waiting) && <p>Waiting now: {formatCount(waiting ?? 0, 'message')}.</p>}
-      <Select label="Go on" options={starts} value={start?.id ?? null} onChange={setChosen} description={start?.effect} />
-    </Confirm>
+    <FormDialog title={<Plain>{`Resume ${name}`}</Plain>} submitLabel="Resume" isDisabled={!start} action={action} onClose={onClose}>
+      {Boolean(waiting.count) && (
+        <p>
+          Waiting now: {waiting.isUpperBound && 'up to '}
+          {formatCount(waiting.count ?? 0, 'message')}.
+        </p>
+      )}
+      <Select label="Go on" options={starts} value={start?.id ?? null} onChange={setChosen} description={start && start.effect + remark} />
+      <CodeOnly>
+        <Statement text={statements.join(';\n')} />
+      </CodeOnly>
+    </FormDialog>
   );
 }
+
+const ResumeOne = ({ trigger, onClose }: Props) => <Resume name={trigger.definition.name} triggers={[trigger]} onClose={onClose} />;
 
 function SendToMembers({ trigger: { definition }, onClose }: Props) {
   const { name, on } = definition;
@@ -97,4 +113,4 @@ function NewSecret({ trigger: { definition }, onClose }: Props) {
 
 const Test = ({ trigger, onClose }: Props) => <TestRequest definition={trigger.definition} onClose={onClose} />;
 
-export const dialogs = { Resume, SendToMembers, Delete, GiveUp, NewSecret, Test };
+export const dialogs = { Resume: ResumeOne, SendToMembers, Delete, GiveUp, NewSecret, Test };

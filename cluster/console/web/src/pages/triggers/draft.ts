@@ -1,9 +1,10 @@
 // A trigger while it is edited, and the statement that saves it.
 import { quoteName, quoteText, type Params, type Schema } from '../../api';
-import { isPercentage } from '../../builder/model/write';
+import { isPercentage, write } from '../../builder/model/write';
 import { propertiesOf } from '../campaigns/roles';
 import { isFinished, noConditions, whereOf, type Conditions } from './conditions';
 import { problemsOfGuards } from './guards';
+import { splitField, type SplitDraft } from './split';
 import type { Definition, OnEvent, OnSegment, Options } from './stored';
 import { unquote } from './text';
 
@@ -23,7 +24,9 @@ export interface Draft {
   url: string;
   /** The stored trigger whose address, headers and secret a new one gets, in the place of its own. */
   sameReceiverAs?: string;
+  /** Without the one that a split makes. */
   fields: string[];
+  split?: SplitDraft;
   headers: Header[];
   options: Options;
 }
@@ -65,7 +68,7 @@ function receiverOf({ url, headers, sameReceiverAs }: Draft): Pick<Draft, 'url' 
 
 /** Says what keeps a draft from being saved. */
 export function problemsOf(draft: Draft, isNew: boolean): string[] {
-  const { on, conditions } = draft;
+  const { on, conditions, split, options } = draft;
   const { url, headers } = receiverOf(draft);
   const headerNames = new Set(headers.map(({ name }) => name.trim().toLowerCase()));
   const problems = [
@@ -73,7 +76,14 @@ export function problemsOf(draft: Draft, isNew: boolean): string[] {
     on.kind === 'segment' && on.segment === '' && 'Choose the segment.',
     on.kind === 'event' && on.event === '' && 'Choose the event.',
     on.kind === 'event' && /^(ms|[smhd])$/.test(on.due) && 'Say how long after the event it is due.',
-    on.kind === 'event' && !isFinished(conditions) && 'Finish or remove the unfinished condition.',
+    !isFinished(conditions) && 'Finish or remove the unfinished condition.',
+    split !== undefined &&
+      'rows' in split &&
+      (!splitField(split, on) || write(split.rows).unfinished.size > 0) &&
+      'Finish the condition for version A, or send one version.',
+    split !== undefined &&
+      options.body?.includes('{version') === false &&
+      'Put {version} into your own body, or the receiver cannot tell the versions apart.',
     conditions.holdOut !== undefined && problemOfHoldOut(conditions.holdOut.percent),
     (isNew || url !== '') &&
       draft.sameReceiverAs === undefined &&
@@ -89,6 +99,11 @@ function sourceOf({ on, conditions }: Draft): string {
   if (on.kind === 'segment') return `ON SEGMENT ${quoteName(on.segment)}${on.direction === 'both' ? '' : ` ${on.direction.toUpperCase()}`}`;
   const where = whereOf(on, conditions);
   return `ON EVENT ${quoteName(on.event)}${on.alias && ` AS ${on.alias}`}${on.due && ` AFTER ${on.due}`}${where && ` WHERE ${where}`}`;
+}
+
+export function fieldsOf({ fields, split, on }: Draft): string[] {
+  const version = split && splitField(split, on);
+  return version ? [...fields, version] : fields;
 }
 
 const clause = (word: string, items: string[]) => (items.length > 0 ? [`${word} (${items.join(', ')})`] : []);
@@ -108,7 +123,7 @@ function secretsOf(draft: Draft) {
 
 export function creation(draft: Draft, { dryRun = false, replace = false } = {}): Write {
   const { receiver, headers, params } = secretsOf(draft);
-  const options = [...clause('fields =', draft.fields), ...headers, ...assignments(Object.entries(draft.options))];
+  const options = [...clause('fields =', fieldsOf(draft)), ...headers, ...assignments(Object.entries(draft.options))];
   const all = clause('WITH', dryRun ? [...options, 'dry_run'] : options);
   const head = `CREATE ${replace ? 'OR REPLACE ' : ''}TRIGGER ${quoteName(draft.name.trim())} ${sourceOf(draft)}`;
   return { statement: [head, ...receiver, ...all].join('\n'), params };
@@ -117,9 +132,9 @@ export function creation(draft: Draft, { dryRun = false, replace = false } = {})
 /** Names only what differs. So whatever the editor has no control for stays, and so do the secrets. Undefined if nothing differs. */
 export function alteration(before: Draft, after: Draft, { dryRun = false } = {}): Write | undefined {
   const { receiver, headers, params } = secretsOf(after);
-  const optionsOf = ({ options, fields }: Draft): Options => ({
-    ...options,
-    ...(fields.length > 0 && { fields: `(${fields.join(', ')})` }),
+  const optionsOf = (draft: Draft): Options => ({
+    ...draft.options,
+    ...(fieldsOf(draft).length > 0 && { fields: `(${fieldsOf(draft).join(', ')})` }),
   });
   const [old, next] = [optionsOf(before), optionsOf(after)];
   const removedHeaders = before.headers

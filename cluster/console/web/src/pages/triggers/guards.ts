@@ -54,6 +54,15 @@ function quotaWords(text: string): string {
   return `${number} in ${durationWords(per)}`;
 }
 
+/** The channel of a cap that names none. */
+export const usualChannel = 'default';
+
+/** The channel on which a trigger's messages count, as the server spells it. */
+export function channelOf({ channel, cap }: Options): string | undefined {
+  if (channel !== undefined) return unquote(channel).toLowerCase();
+  return cap !== undefined && !readQuota(cap).of ? usualChannel : undefined;
+}
+
 export const causes = {
   write: 'new activity or a changed attribute',
   time: 'time passing',
@@ -86,7 +95,7 @@ export type Guard = keyof typeof titles;
 /** Returns a sentence for each guard that is set. */
 export function guardSentences(options: Options, names: Names, zone: string): string[] {
   const clock = options.zone ? `in the contact's time zone (${names.attribute(unquote(options.zone))})` : `(${zone})`;
-  const channel = options.channel && `on the channel “${unquote(options.channel)}”`;
+  const channel = options.channel && channelOf(options) !== usualChannel && `on the channel “${unquote(options.channel)}”`;
   const counted = (of: string) => (of ? `, counting the events “${names.event(unquote(of))}”` : channel ? ` ${channel}` : '');
   const causeWords = (cause: string) => causes[cause as keyof typeof causes] ?? cause;
   const words: Record<Guard, (value: string) => string | []> = {
@@ -100,7 +109,7 @@ export function guardSentences(options: Options, names: Names, zone: string): st
     brake: (value) => `Pauses at more than ${quotaWords(value)}`,
     causes: (value) => `Sends only for ${causesOf(value).map(causeWords).join(', ') || '…'}`,
     record: (value) => `Records each message as “${value ? names.event(unquote(value)) : '…'}”`,
-    channel: () => (options.cap ? [] : `Its messages count ${channel}`),
+    channel: () => (options.cap ? [] : `Counts towards caps${channel ? ` ${channel}` : ''}`),
   };
   return Object.entries(words).flatMap(([name, say]) => (options[name] === undefined ? [] : say(options[name])));
 }

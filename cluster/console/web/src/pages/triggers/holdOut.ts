@@ -1,4 +1,4 @@
-// The contacts whom a trigger spares at random, so that its effect shows. The draw's name tells since when, and the steps of a series share it.
+// The contacts whom a trigger spares at random, so that its effect shows. The draw's name tells since when, and the steps of a flow share it.
 import { quoteText } from '../../api';
 import { bucketsPerPercent } from '../../builder/model/write';
 

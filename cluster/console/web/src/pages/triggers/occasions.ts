@@ -17,13 +17,25 @@ const farEast = "'+13:00'";
 /** A spelling that only the sending hours can read gets this zone's day. Then hours that end at 20:00 fall on the right day everywhere. */
 const unreadZone = "'-06:00'";
 
+/** The zones whose hour would suggest another day, each with its spellings in lower case. */
+const beyond = {
+  '+14:00': ['pacific/kiritimati', 'etc/gmt-14', '+14:00'],
+  'Pacific/Chatham': ['pacific/chatham', 'nz-chat'],
+  '-11:00': ['pacific/pago_pago', 'pacific/niue', 'pacific/midway', 'pacific/samoa', 'us/samoa', 'etc/gmt+11', '-11:00'],
+};
+
 /** With `clock` it goes by the contact's own day. */
 export function anniversaryCondition(date: string, clock: string | undefined, baseZone: string): string {
   if (!clock) return `anniversary(${date}) DURING TODAY`;
   const hour = `coalesce(local_hour(${clock}), local_hour(CASE WHEN ${clock} IS NULL THEN ${quoteText(baseZone)} ELSE ${unreadZone} END))`;
   const on = (day: string, order: string) =>
     `(anniversary(${date}) DURING ${day} IN TIME ZONE ${farEast} AND ${hour} ${order} local_hour(${farEast}))`;
-  return `(${on('TODAY', '<=')} OR ${on('YESTERDAY', '>')})`;
+  const isIn = (zones: string[]) => `lower(coalesce(${clock}, ${quoteText(baseZone)})) IN (${zones.map(quoteText).join(', ')})`;
+  const usual = `((${on('TODAY', '<=')} OR ${on('YESTERDAY', '>')}) AND NOT ${isIn(Object.values(beyond).flat())})`;
+  const others = Object.entries(beyond).map(
+    ([zone, spellings]) => `(anniversary(${date}) DURING TODAY IN TIME ZONE ${quoteText(zone)} AND ${isIn(spellings)})`,
+  );
+  return `(${[usual, ...others].join(' OR ')})`;
 }
 
 const daysAhead = [1, 3, 5, 7, 14];

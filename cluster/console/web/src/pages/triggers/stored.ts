@@ -57,6 +57,11 @@ export interface Stored {
   errorAt: string;
 }
 
+/** Null if it is not known for one of them. */
+export function sumOf(triggers: Stored[], column: 'delivered' | 'failed' | 'waiting' | 'heldBack'): number | null {
+  return triggers.some((trigger) => trigger[column] === null) ? null : triggers.reduce((sum, trigger) => sum + (trigger[column] ?? 0), 0);
+}
+
 const eventHead = new RegExp(`^ON EVENT (${namePattern})(?: AS (${namePattern}))?(?: AFTER (.*))?$`, 'su');
 
 function readEvent(sends: string): OnEvent {

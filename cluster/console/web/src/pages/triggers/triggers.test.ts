@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
+import { firstConditions } from './conditions';
+import { onEvent } from './draft';
+import { channelOf } from './guards';
 import { hoursText, readHours } from './hours';
 import { outlooksOf } from './outlook';
+import { drawOnSegment } from './results';
+import { splitField, splitOf } from './split';
 import { readOptions } from './stored';
 import { terms } from './text';
 
@@ -39,4 +44,36 @@ test.each([
   [0, 0, 'unknown unknown'],
 ])('two messages that are due with %i events, of which %i match, are: %s', (events, matching, expected) => {
   expect(outlooksOf({ keys: ['a', 'b'], events, matching }).map(([, outlook]) => outlook)).toEqual(expected.split(' '));
+});
+
+test.each([
+  ['add_to_cart', ['order_completed']],
+  ['Product Viewed', ['order_completed']],
+  ['review', []],
+  ['checkout_completed', []],
+  ['signup', []],
+])('a new trigger on %s is called off by %j', (event, unless) => {
+  expect(firstConditions(onEvent(event), undefined, ['order_completed']).unless).toEqual(unless);
+});
+
+test('a cap implies the usual channel, unless it counts events', () => {
+  const options: Record<string, string>[] = [{}, { cap: '1 PER 1d' }, { cap: '1 PER 1d OF sent' }, { channel: '"Text Messages"' }];
+  expect(options.map(channelOf)).toEqual([undefined, 'default', undefined, 'text messages']);
+});
+
+test('a random split is read as it was written, on an event and on a segment', () => {
+  const split = { since: '2027-01-01T00:00:00.000Z' };
+  const fields = [onEvent('cart'), { kind: 'segment', segment: 's', direction: 'entered' } as const].map((on) => splitField(split, on));
+  expect(fields.map((field) => splitOf(field ?? ''))).toEqual([split, split]);
+});
+
+test('a step on a part of a segment has the hold-out of that segment', () => {
+  const since = '2027-01-01T00:00:00.000Z';
+  const segments = Object.entries({
+    all: 'points > 5',
+    drawn: `IN SEGMENT all AND bucket('hold-out since ${since}') >= 1000`,
+    part: 'IN SEGMENT drawn AND DID NOT purchase',
+  }).map(([name, condition]) => ({ name, condition, kind: 'live', version: '' }));
+  expect(drawOnSegment('part', '1d', segments)).toMatchObject({ since, isCommonStart: true });
+  expect(drawOnSegment('all', '1d', segments)).toBeNull();
 });
