@@ -105,6 +105,9 @@ func (w *writer) call(x *ast.Call) string {
 	if x.Fn.Name == "extract" && len(args) == 2 {
 		return "the " + strings.Trim(args[0], "'") + " of " + args[1]
 	}
+	if x.Fn.Name == "distance_km" && len(args) == 4 {
+		return fmt.Sprintf("the distance in km from (%s, %s) to (%s, %s)", args[0], args[1], args[2], args[3])
+	}
 	if form, ok := functions[x.Fn.Name]; ok && len(args) == 1 {
 		return fmt.Sprintf(form, args[0])
 	}
