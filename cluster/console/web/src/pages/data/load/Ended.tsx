@@ -1,7 +1,9 @@
+import { useState } from 'react';
 import { quoteName, quoteText } from '../../../api';
 import { Button, Card, ContactsLink, ErrorNote, Notice, Plain, formatCount } from '../../../ui';
 import { LackingConsent } from '../../triggers/LackingConsent';
 import type { Copied } from './copy';
+import { FurtherLoad } from './FurtherLoad';
 import { NextSteps } from './NextSteps';
 import { taggingOf, type Plan } from './plan';
 import { copyStatement, trial } from './statement';
@@ -20,15 +22,41 @@ interface Props {
 
 /** How a load has ended, and what can be done next. */
 export function Ended({ file, load, onGoOn, onBack, onChoose }: Props) {
-  const { job, state, result, error, orders } = load;
-  const tagging = taggingOf(job.plan, job.schema);
+  const { job, state, result, error, orders, second } = load;
+  const [step, setStep] = useState<'asking' | 'tagged'>();
+  const tagging = second ? taggingOf(second.plan, second.schema) : taggingOf(job.plan, job.schema);
+  const isTagWaiting = second !== undefined && !second.isDone && step !== 'tagged';
   const isDone = state === 'done';
   const waitingOrders = orders?.result ? undefined : orders;
   return (
     <>
       <Card title={file.name} statement={load.statement}>
         {isDone && result && <Summary result={result} orders={orders?.result} />}
-        {isDone && tagging && (
+        {isTagWaiting && (
+          <Notice tone="warning">
+            <div>The tag is not given yet, because that would set off a trigger.</div>
+            <Button variant="primary" onPress={() => setStep('asking')}>
+              Give the tag…
+            </Button>
+          </Notice>
+        )}
+        {second && step === 'asking' && (
+          <FurtherLoad
+            title="Give the tag?"
+            submitLabel="Give the tag"
+            file={file}
+            statementOf={(manner) => copyStatement(file.name, second.plan, second.schema, manner)}
+            onClose={() => setStep(undefined)}
+            onDone={() => setStep('tagged')}
+          >
+            {() => (
+              <p>
+                The contacts of the file get the tag “<Plain>{tagging?.tag ?? ''}</Plain>” beside their others.
+              </p>
+            )}
+          </FurtherLoad>
+        )}
+        {isDone && tagging && !isTagWaiting && (
           <p>
             <ContactsLink condition={`${quoteName(tagging.attribute)} HAS ${quoteText(tagging.tag)}`} title={`Tagged ${tagging.tag}`}>
               The contacts with the tag “<Plain>{tagging.tag}</Plain>”

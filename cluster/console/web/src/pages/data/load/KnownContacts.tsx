@@ -1,5 +1,5 @@
 import { Select, TextField, useNames } from '../../../ui';
-import { addsToLists, canCreate, listsOf, overwrites, taggingOf, tagsOf } from './plan';
+import { addsToLists, canCreate, listsOf, overwrites, ownTagsOf, taggingOf, tagsOf } from './plan';
 import type { Planned } from './PlanForm';
 
 const treatments = [
@@ -33,11 +33,12 @@ export function KnownContacts({ plan, onChange, schema }: Planned) {
     .map((treatment) => ({ ...treatment, label: wordsWithoutCreating[treatment.id] ?? treatment.label }));
   const hasKnown = schema.attributes.length > 0;
   const lists = listsOf(plan, schema).map(({ name }) => names.attribute(name));
-  const canTag = tagsOf(plan, schema) !== undefined;
+  const own = ownTagsOf(plan, schema);
+  const canTag = tagsOf(plan, schema) !== undefined && (!own || (own.column !== undefined && overwrites(plan)));
   const hasTagsOfText = schema.attributes.some(({ name, type }) => name.toLowerCase() === 'tags' && type !== 'SET');
   const whyNoTag = hasTagsOfText
     ? 'First give Tags the type “List of values”, under Attributes.'
-    : 'The file has tags of its own. To add one to all, keep them as a list after the load, and choose “Edit all”.';
+    : 'The file has tags of its own. To add one to all, keep them as a list after the load, and choose “All members”.';
   return (
     <div className="row fields data-treatment">
       {hasKnown && (

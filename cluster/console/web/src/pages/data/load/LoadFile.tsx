@@ -13,8 +13,9 @@ import { PlanForm } from './PlanForm';
 import { Preview } from './Preview';
 import { Obstacle } from './Questions';
 import { ReadingOptions } from './ReadingOptions';
+import { UnsubscribedPreview } from './Unsubscribed';
 import { useLoad } from './useLoad';
-import { usePreview } from './usePreview';
+import { useIsOfUnsubscribed, usePreview } from './usePreview';
 
 /** A file, with its plan if that is known. */
 interface Chosen {
@@ -38,12 +39,13 @@ export function LoadFile({ schema, isFirst }: { schema: Schema; isFirst: boolean
 }
 
 function FileChooser({ onChoose }: { onChoose: (file?: File) => void }) {
+  const isOfUnsubscribed = useIsOfUnsubscribed();
   return (
     <DropZone className="data-drop" onDrop={({ items }) => void items.find(isFileDropItem)?.getFile().then(onChoose)}>
       <div className="empty">
         <Upload size={28} aria-hidden />
         <Text slot="label" elementType="strong">
-          Drop a file of contacts, orders or other events here
+          Drop a file of {isOfUnsubscribed ? 'people who want no mail' : 'contacts, orders or other events'} here
         </Text>
         <p>CSV, Excel, JSON, Parquet or Arrow, also compressed. You see how it is read before anything is written.</p>
         <FileTrigger onSelect={(files) => onChoose(files?.[0])}>
@@ -88,15 +90,16 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
     return <Ended file={file} load={load} onGoOn={goOn} onBack={forget} onChoose={onChoose} />;
   }
 
-  const begin = (agreed: Plan, manner: Manner) => {
+  const begin = (agreed: Plan, manner: Manner, afterwards?: () => Promise<void>) => {
     const marked = fieldsOf(agreed, schema).filter(marks.isMarked);
     // A column without values has no type, and makes no attribute.
     const personal = marked.flatMap(({ name }) => {
       const type = copiedColumn(previewed?.result, name)?.type;
       return type ? { name, type } : [];
     });
-    start({ plan: agreed, schema, manner, personal });
+    start({ plan: agreed, schema, manner, personal, afterwards });
   };
+  const Outlook = plan?.unsubscribes ? UnsubscribedPreview : Preview;
   const aside = (
     <>
       {formatBytes(file.size)}
@@ -125,13 +128,13 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
         </Notice>
       )}
       {previewed && sample && (
-        <Preview
+        <Outlook
           previewed={previewed}
           file={file}
           sample={sample}
           schema={schema}
           statementOf={(manner) => copyStatement(file.name, previewed.plan, schema, manner)}
-          onLoad={(manner) => begin(previewed.plan, manner)}
+          onLoad={(...how) => begin(previewed.plan, ...how)}
           onChange={planning.setPlan}
           onAnswer={planning.answer}
         />

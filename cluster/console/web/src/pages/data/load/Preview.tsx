@@ -2,17 +2,19 @@ import { useState } from 'react';
 import { useAccess, type Schema } from '../../../api';
 import { Button, Card, Figures, Notice, Plain, Select, formatCount, formatNumber, useNames } from '../../../ui';
 import { OtherCapitals } from '../../contacts/OtherCapitals';
-import type { Copied } from './copy';
+import type { Sparing } from '../../triggers/sparing';
+import { copiedColumn, type Copied } from './copy';
 import { asEvents, guessEventName, timeColumn, type Sample } from './guess';
 import type { Previewed } from './key';
 import type { Option } from './options';
-import { addsToLists, canCreate, hasOption, listsOf, overwrites, rowsTypeOf, taggingOf, type Plan } from './plan';
+import { addsToLists, canCreate, hasOption, listsOf, overwrites, ownTagsOf, rowsTypeOf, secondPlanOf, taggingOf, type Plan } from './plan';
 import { trial, type Manner } from './statement';
 import { Doubts, Notes, Obstacle } from './Questions';
 import { Rejections } from './Rejections';
+import { Strangers } from './Strangers';
 import { useSurroundings } from './usePreview';
 
-interface PreviewProps {
+export interface PreviewProps {
   previewed: Previewed;
   file: File;
   sample: Sample;
@@ -20,14 +22,16 @@ interface PreviewProps {
   statementOf: (manner: Manner) => string;
   onChange: (plan: Plan) => void;
   onAnswer: (option: Option) => void;
-  onLoad: (manner: Manner) => void;
+  onLoad: (manner: Manner, afterwards?: () => Promise<void>) => void;
+  /** The triggers that are changed with the load. */
+  sparing?: Sparing;
 }
 
 type Sending = 'send' | 'silent';
 
 /** What a dry run has found: a question, an error, or what the load meets. */
 export function Preview(props: PreviewProps) {
-  const { previewed, file, statementOf, onAnswer, onLoad } = props;
+  const { previewed, file, statementOf, onAnswer, onLoad, sparing } = props;
   const [sending, setSending] = useState<Sending | null>(null);
   const { plan, result, error } = previewed;
   if (error) return <Obstacle error={error} onAnswer={onAnswer} />;
@@ -45,11 +49,13 @@ export function Preview(props: PreviewProps) {
       <Card title="What the load does" aside="the file is not loaded yet" statement={statementOf(manner)}>
         <Figures figures={plan.event === null ? figuresOfContacts(previewed, props.schema) : figuresOfEvents(previewed)} />
         <Cautions {...props} />
+        <Strangers previewed={previewed} file={file} schema={props.schema} />
         <Rejections result={result} file={file} statement={statementOf(trial)} />
         <Notes notes={result.notes} onAnswer={onAnswer} />
         {triggers.length > 0 && <Triggers triggers={triggers} value={sending} onChange={setSending} />}
+        {sparing?.fields}
         <div className="row">
-          <Button variant="primary" isDisabled={!hasWork || isUndecided} onPress={() => onLoad(manner)}>
+          <Button variant="primary" isDisabled={!hasWork || isUndecided || sparing?.pending} onPress={() => onLoad(manner, sparing?.run)}>
             {stored === 0 && plan.orders ? 'Make orders of the stored lines' : `Load ${formatCount(stored, 'row')}`}
             {stored > 0 && rejected > 0 && `, leave out ${formatNumber(rejected)}`}
           </Button>
@@ -114,6 +120,7 @@ function Cautions({ previewed, sample, schema, onChange, onAnswer }: PreviewProp
   const lists = addsToLists(plan, schema) ? [] : listsOf(plan, schema);
   const tagging = taggingOf(plan, schema);
   const hasTags = schema.attributes.some(({ name }) => name === tagging?.attribute);
+  const ownTags = secondPlanOf(plan, schema) && ownTagsOf(plan, schema);
   const creates = plan.event === null && canCreate(plan, schema) && !hasOption(plan, 'only_existing');
   return (
     <>
@@ -154,6 +161,12 @@ function Cautions({ previewed, sample, schema, onChange, onAnswer }: PreviewProp
       )}
       {losesValues && plan.clearsEmpty && <Notice tone="warning">An empty cell clears the value that a contact has.</Notice>}
       {tagging && hasTags && <OtherCapitals attribute={tagging.attribute} values={[tagging.tag]} />}
+      {ownTags &&
+        ((ownTags.known ?? copiedColumn(result, ownTags.name))?.type === 'SET' ? (
+          <p className="muted">After the load, all its contacts get your tag beside those of the file.</p>
+        ) : (
+          <Notice tone="warning">Your tag will not be given. Below, give the file’s column of tags the type “List of values”.</Notice>
+        ))}
       {plan.by && (
         <p className="muted">
           Rows find their contact by its <Plain>{names.attribute(plan.by)}</Plain>.{' '}

@@ -1,7 +1,10 @@
 import { Button, Notice, Plain, useNames } from '../../../ui';
-import { unsubscribing } from '../../campaigns/consent';
+import { unsubscribing, useConsent } from '../../campaigns/consent';
+import { useAssignment } from '../../campaigns/roles';
+import { useSparing, useSparingOfSource } from '../../triggers/sparing';
 import { asUnsubscribed, seemsOfUnsubscribed } from './guess';
 import type { Planned } from './PlanForm';
+import { Preview, type PreviewProps } from './Preview';
 
 /** Says what a suppression list does, or asks whether the file is one. */
 export function Unsubscribed({ plan, onChange, sample, schema }: Planned) {
@@ -22,4 +25,14 @@ export function Unsubscribed({ plan, onChange, sample, schema }: Planned) {
       <Button onPress={() => onChange(asUnsubscribed(plan))}>Unsubscribe them all</Button>
     </Notice>
   );
+}
+
+/** The preview of a suppression list. Stored triggers learn to ask for its mark in the same step. */
+export function UnsubscribedPreview(props: PreviewProps) {
+  const mark = unsubscribing(props.schema)[0]?.name ?? '';
+  const isNew = !props.schema.attributes.some(({ name }) => name === mark);
+  const words = `are marked “${useNames().attribute(mark)}”`;
+  const consent = useConsent(useAssignment().data);
+  const [ofNew, ofStored] = [useSparingOfSource(isNew ? words : undefined), useSparing(isNew ? undefined : consent.data)];
+  return <Preview {...props} sparing={isNew ? ofNew : { ...ofStored, pending: ofStored.pending || consent.pending }} />;
 }

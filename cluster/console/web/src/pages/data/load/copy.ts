@@ -50,6 +50,11 @@ export async function runCopy(client: Client, statement: string, file: File, opt
   throw unreachable('the answer broke off');
 }
 
+export function resultOf({ result, error }: Outcome): Copied {
+  if (error) throw error;
+  return result;
+}
+
 /** What a dry run says of an attribute or property. */
 export function copiedColumn(result: Copied | undefined, name: string): Schemas['ProtocolCopiedColumn'] | undefined {
   return result?.columns?.find((column) => unquoted(column.name) === name);

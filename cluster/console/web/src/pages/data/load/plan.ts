@@ -150,18 +150,29 @@ export function canCreate({ by }: Plan, schema: Schema): boolean {
   return !by || schema.attributes.some(({ name, type }) => name === by && type === 'TEXT' && isAddress(name));
 }
 
-/** The attribute that takes the plan's tag. Undefined if a column fills it, or if the name has another use. */
+/** The attribute that takes the plan's tag. Undefined if the name has another use. */
 export function tagsOf(plan: Plan, schema: Schema): string | undefined {
   const known = schema.attributes.find(({ name, type, computed }) => type === 'SET' && !computed && /^(tags?|labels?)$/i.test(name));
   const name = known?.name ?? (schema.attributes.some((other) => other.name.toLowerCase() === 'tags') ? undefined : 'tags');
-  const isFilled = fieldsOf(plan, schema).some((field) => !field.isLeftOut && field.name.toLowerCase() === name?.toLowerCase());
-  return plan.event === null && !isFilled ? name : undefined;
+  return plan.event === null ? name : undefined;
 }
 
-/** The tag that the load gives, with its attribute. */
+/** The column or the computed value that fills that attribute. */
+export function ownTagsOf(plan: Plan, schema: Schema): Field | undefined {
+  return fieldsOf(plan, schema).find(({ name, isLeftOut }) => !isLeftOut && name.toLowerCase() === tagsOf(plan, schema)?.toLowerCase());
+}
+
+/** The tag that the load itself gives, with its attribute. */
 export function taggingOf(plan: Plan, schema: Schema): { attribute: string; tag: string } | undefined {
   const [attribute, tag] = [tagsOf(plan, schema), plan.tag?.trim()];
-  return attribute !== undefined && tag ? { attribute, tag } : undefined;
+  return attribute !== undefined && tag && !ownTagsOf(plan, schema) ? { attribute, tag } : undefined;
+}
+
+/** A load fills an attribute from one place only. So beside the file's own tags, the plan's takes a second load, which leaves those out. */
+export function secondPlanOf(plan: Plan, schema: Schema): Plan | undefined {
+  const own = ownTagsOf(plan, schema);
+  if (own?.column === undefined || !plan.tag?.trim() || !overwrites(plan)) return undefined;
+  return withEdit(plan, { column: own.column, isLeftOut: true });
 }
 
 /** The lists of known contacts that columns fill. */

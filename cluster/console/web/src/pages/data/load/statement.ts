@@ -91,6 +91,13 @@ export function idsStatement(fileName: string, column: string, options: Option[]
   return statementOf('contacts', fileName, [`id = ${quoteName(column)}`], options.filter(isOfReading), trial);
 }
 
+/** Creates the contacts whose addresses a file of events has, and changes no other. */
+export function strangersStatement(fileName: string, { by, contact = '', options }: Plan, manner: Manner): string {
+  const switches = ['create_missing', 'only_new'].map((name) => ({ name, value: 'true' }));
+  const mapping = [`contact BY ${quoteName(by ?? '')} = ${quoteName(contact)}`];
+  return statementOf('contacts', fileName, mapping, [...options.filter(isOfReading), ...switches], manner);
+}
+
 export function sampleStatement(fileName: string, options: Option[]): string {
   return statementOf('contacts', fileName, [], options, { dryRun: true });
 }

@@ -1,8 +1,8 @@
 import { useEffect, useRef, useState } from 'react';
 import { asRequestError, quoteName, useAccess, useClient, useRefresh, type Client, type RequestError, type Schema } from '../../../api';
-import { runCopy, type Copied, type Outcome, type Progress } from './copy';
+import { resultOf, runCopy, type Copied, type Progress } from './copy';
 import { ordersOf, type OrdersFile } from './orders';
-import type { Plan } from './plan';
+import { secondPlanOf, taggingOf, type Plan } from './plan';
 import { copyStatement, trial, type Manner } from './statement';
 
 /** What the user has seen in the preview and agreed to. */
@@ -13,6 +13,8 @@ export interface Job {
   manner: Manner;
   /** New attributes that are personal. */
   personal: { name: string; type: string }[];
+  /** What is done once the rows are in. */
+  afterwards?: () => Promise<void>;
 }
 
 /** A load from its start on. */
@@ -25,11 +27,8 @@ export interface Load {
   error?: RequestError;
   /** The orders that the lines have made. Without a result they are not stored, because the user has to look at them first. */
   orders?: OrdersFile & { result?: Copied };
-}
-
-function resultOf({ result, error }: Outcome): Copied {
-  if (error) throw error;
-  return result;
+  /** The second load that gives the tag. It is not done if it would set off a trigger, which the user has to decide on. */
+  second?: { plan: Plan; schema: Schema; isDone: boolean };
 }
 
 /** They are made before the first row, so that no value is ever stored without its mask. */
@@ -50,6 +49,17 @@ async function storeOrders(client: Client, { file, plan, number }: OrdersFile, m
   const { result, error } = await run(trial);
   const needsLook = error !== undefined || result.rejected > 0 || result.compared?.differing || result.triggers?.length;
   return needsLook ? undefined : resultOf(await run({}));
+}
+
+async function giveTag(client: Client, file: File, job: Job, signal: AbortSignal): Promise<Load['second']> {
+  const plan = secondPlanOf(job.plan, job.schema);
+  const schema = plan && (await client.schema(signal));
+  if (!plan || !schema || !taggingOf(plan, schema)) return undefined;
+  const run = async (manner: Manner) => resultOf(await runCopy(client, copyStatement(file.name, plan, schema, manner), file, { signal }));
+  const { silent } = job.manner;
+  const isDone = silent === true || !(await run(trial)).triggers?.length;
+  if (isDone) await run({ skip: true, silent });
+  return { plan, schema, isDone };
 }
 
 export function useLoad(file: File) {
@@ -77,6 +87,8 @@ export function useLoad(file: File) {
       const { result, error } = await runCopy(client, statement, file, { signal, onProgress: (progress) => update({ progress }) });
       update({ result });
       if (error) throw error;
+      await job.afterwards?.();
+      update({ second: await giveTag(client, file, job, signal) });
       if (job.plan.orders) update({ state: 'grouping' });
       const orders = await ordersOf(client, job.plan, job.schema, signal);
       update({ orders: orders && { ...orders, result: await storeOrders(client, orders, mayDefine, signal) }, state: 'done' });

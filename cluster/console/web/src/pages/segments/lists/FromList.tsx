@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import { quoteName, useAccess, useAction, useClient, useRefresh } from '../../../api';
-import { Button, Card, Empty, ErrorNote, Page, formatCount, href, navigate, segmentLink } from '../../../ui';
+import { Button, Card, Empty, ErrorNote, Notice, Page, formatCount, href, navigate, segmentLink } from '../../../ui';
 import { DetailFields, detailOptions, noDetails, useNameCheck } from '../Details';
 import { usePeople } from './People';
 import '../segments.css';
@@ -10,6 +10,12 @@ export function FromList() {
   const mayUpload = useAccess().can('define', 'read');
   return (
     <Page title="From a file or list" parent={{ label: 'Segments', href: href(['segments']) }}>
+      <Notice>
+        <div>
+          Are these people who want no mail? A segment stops none:{' '}
+          <a href={href(['data', 'load'], { rows: 'unsubscribed' })}>load a suppression list</a> instead.
+        </div>
+      </Notice>
       {mayUpload ? <ListForm /> : <Empty title="Your roles do not allow this">It needs the roles define and read.</Empty>}
     </Page>
   );
@@ -46,12 +52,6 @@ export function ListForm({ file }: { file?: File }) {
           {ids.length > 0 ? `Save with ${formatCount(ids.length, 'contact')}` : 'Save'}
         </Button>
         <p className="muted small">It is a fixed list, to which you can add later. No contact is created or changed.</p>
-        {!file && (
-          <p className="muted small">
-            A list stops no mail. For a suppression list, <a href={href(['data', 'load'])}>load the file</a> and say that each row is
-            someone who unsubscribed.
-          </p>
-        )}
       </Card>
     </div>
   );
