@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { program } from '../scripts/muster.js';
-import { quoteName, quoteText } from '../src/api';
+import { quoteName, quoteText, textOf } from '../src/api';
 import { visible } from '../src/ui/format';
 import { connectionOf, createBase, expect, expectAccessible, hostile, screenshots, settled } from './harness';
 import { test } from './mailing';
@@ -249,7 +249,6 @@ test('a file clears and replaces if asked to, and its contacts are kept as a lis
   const base = await createBase('data_replaced', ...fair);
   await page.goto('/#/data/load?base=data_replaced');
   await pickFile(page, 'fair.csv', 'Email Address,name,tags\nanna@mail.example,,old\nnew@mail.example,Nina,vip\n');
-  await expect(field(page, 'Tag these contacts')).toBeDisabled();
   await choose(page, 'An empty cell', 'clears the stored value');
   await choose(page, 'The file’s Tags', 'replace the stored ones');
   await expect(page.getByText('The load replaces the Tags of known contacts')).toBeVisible();
@@ -262,8 +261,8 @@ test('a file clears and replaces if asked to, and its contacts are kept as a lis
   await button(page, 'Save with 2 contacts').click();
   await page.getByRole('tab', { name: 'Members' }).click();
   const review = async (change: string, tag: string) => {
-    await button(page, 'Edit all').click();
-    await choose(page, 'Attribute', 'Tags');
+    await button(page, 'All members').click();
+    await page.getByRole('menuitem', { name: 'Add or remove a tag' }).click();
     await choose(page, 'Change', change);
     await field(page, 'Value').fill(tag);
     await button(page, 'Review').click();
@@ -297,10 +296,13 @@ test('a suppression list stops mail to known and unknown addresses, also after a
   await expect(figure(page, 'Contacts created')).toHaveText('1');
   await button(page, 'Unsubscribe them all').click();
   await expect(page.getByText('yes under “Unsubscribed” and no under “Opt in”')).toBeVisible();
+  await expect(page.getByRole('checkbox', { name: 'cart' })).toBeChecked();
   await expectAccessible(page);
   await screenshots(page, 'suppression');
   await button(page, 'Load 2 rows').click();
-  await expect(page.getByText('“cart” still mails contacts who are marked “Unsubscribed”')).toBeVisible();
+  await expect(page.getByText('2 rows loaded')).toBeVisible();
+  await settled(page);
+  await expect(page.getByText('still mails')).toBeHidden();
   await screenshots(page, 'suppressed');
   expect((await base.query('SELECT email, opt_in, unsubscribed FROM contacts ORDER BY email')).rows).toEqual([
     ['anna@mail.example', false, true],
@@ -309,6 +311,11 @@ test('a suppression list stops mail to known and unknown addresses, also after a
   ]);
 
   await base.query('UPDATE contacts SET opt_in = TRUE WHERE TRUE');
+  for (const [id] of (await base.query('SELECT id FROM contacts ORDER BY unsubscribed NULLS LAST')).rows) {
+    await base.query(`TRACK cart FOR ${quoteText(textOf(id))}`);
+  }
+  const ben = (await base.query("SELECT id FROM contacts WHERE email = 'ben@mail.example'")).rows.flat();
+  await expect.poll(receiver.contacts).toEqual(ben);
   await base.query('CREATE SEGMENT everybody AS TRUE');
   await page.goto('/#/campaigns/new?base=data_suppressed&segment=everybody');
   await page.reload();

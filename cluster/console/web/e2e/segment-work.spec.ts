@@ -170,7 +170,8 @@ test('all members are unsubscribed at once, and nobody else is', async ({ page }
   );
   const members = people.filter(({ score }) => score !== null && score < 33);
   await page.goto(`${builderLink('unsubscribed', 'new', 'score < 33')}&view=members`);
-  await button(page, 'Edit all').click();
+  await button(page, 'All members').click();
+  await page.getByRole('menuitem', { name: 'Edit an attribute' }).click();
   await choose(page, 'Attribute', 'Email opt in');
   await page.getByRole('button', { name: 'No value Email opt in' }).click();
   await page.getByRole('option', { name: 'No', exact: true }).click();
@@ -251,7 +252,7 @@ test('each template fits the demo, and asks only for consent', { tag: '@slow' },
   await page.goto('/#/segments/templates?base=demo');
   await expectAccessible(page);
   await screenshots(page, 'templates');
-  const all = await page.locator('.template').all();
+  const all = await page.locator('.template').filter({ hasNotText: 'Near a place' }).all();
   expect(all).toHaveLength(12);
   for (const template of all) {
     await template.click();

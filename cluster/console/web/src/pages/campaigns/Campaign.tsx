@@ -3,7 +3,9 @@ import { useAccess, useZone } from '../../api';
 import { Card, LinkButton, Loaded, Notice, Page, formatTime, href } from '../../ui';
 import { DaysField, useDays } from './days';
 import { Lift } from './Lift';
+import { Links } from './Links';
 import { Planned } from './Planned';
+import { DownloadRecipients } from './Recipients';
 import { reportStatement, useCampaigns } from './report';
 import { Results } from './Results';
 import type { Assignment } from './roles';
@@ -43,9 +45,11 @@ export function CampaignPage({ assignment, name }: { assignment: Assignment; nam
               {campaign.numbers.sent && (
                 <Card title="Results" statement={reportStatement(assignment, days, [name])}>
                   <Results mailing={mailing} numbers={campaign.numbers} />
+                  <DownloadRecipients mailing={mailing} />
                 </Card>
               )}
               {!campaign.isScheduled && <Lift mailing={mailing} everyMs={everyMs} />}
+              {campaign.numbers.sent && <Links mailing={mailing} />}
             </>
           ) : (
             <Notice>No mail of a campaign of this name is planned or recorded.</Notice>

@@ -1,9 +1,9 @@
-import { textOf, type Row } from '../../api';
+import { quoteName, quoteText, textOf, type Row } from '../../api';
 import { formatCount } from '../../ui';
 import { ContactsLink } from '../../ui/ContactsLink';
 import { Contacts, HowCounted, money, percent, shareOf } from './numbers';
 import { contactsOf, reactionTo, reactionsOf, type Mailing } from './report';
-import { roleTitles } from './roles';
+import { anyOf, mailReports, roleTitles } from './roles';
 
 /** What a campaign or a trigger has brought. */
 export function Results({ mailing, numbers }: { mailing: Mailing; numbers: Row }) {
@@ -41,11 +41,16 @@ const followUps = [
   { label: 'Clicked, but did not buy', from: 'clicked', without: 'bought' },
 ] as const;
 
-/** The contacts to whom a second mail usually goes. */
+const troubles = { bounced: 'Bounced', complained: 'Marked it as spam' };
+
+/** The contacts to whom a second mail usually goes, and those for whom a provider has reported trouble. */
 function FollowUp({ mailing }: { mailing: Mailing }) {
   const contacts = contactsOf(mailing);
   const groups = followUps.filter(({ from, without }) => contacts[from] && contacts[without]);
-  if (groups.length === 0) return null;
+  const reports = mailReports(mailing.assignment.schema);
+  const reported = (kind: string) =>
+    anyOf(reports.map((event) => `DID ${quoteName(event)}[kind = ${quoteText(kind)} AND campaign = ${quoteText(mailing.name)}]`));
+  if (groups.length + reports.length === 0) return null;
   return (
     <div className="row campaign-follow-up">
       <span className="label">Follow up</span>
@@ -58,6 +63,12 @@ function FollowUp({ mailing }: { mailing: Mailing }) {
           {label}
         </ContactsLink>
       ))}
+      {reports.length > 0 &&
+        Object.entries(troubles).map(([kind, label]) => (
+          <ContactsLink key={kind} condition={reported(kind)} title={`${label}: ${mailing.name}`}>
+            {label}
+          </ContactsLink>
+        ))}
     </div>
   );
 }

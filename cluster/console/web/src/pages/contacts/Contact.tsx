@@ -1,16 +1,19 @@
 import { useState } from 'react';
-import { quoteText, records, textOf, useAccess, useQuery, useSchema, type Row } from '../../api';
+import { quoteText, records, textOf, useAccess, useAction, useClient, useQuery, useSchema, type Row } from '../../api';
 import { AttributeValue } from '../../builder/panels/MemberTable';
-import { Button, Card, Loaded, Page, Plain, contactName, href, useNames } from '../../ui';
+import { Button, Card, ErrorNote, Loaded, Page, Plain, contactName, download, href, useNames, useRoute } from '../../ui';
 import { Consent } from './Consent';
 import { EditContact } from './Edit';
 import { Erase } from './Erase';
+import { Merge } from './Merge';
 import { Segments } from './Segments';
 import { Properties, Timeline } from './Timeline';
 import { setOf } from './values';
 
 const firstEvents = 50;
 const maxEvents = 10_000;
+/** The most that the server gives. A download that is cut off has a row that says so. */
+const eventsInDownload = 100_000;
 
 function Attributes({ rows }: { rows: Row[] }) {
   const attributes = useSchema().data?.attributes ?? [];
@@ -48,9 +51,11 @@ function Objects({ rows }: { rows: Row[] }) {
 }
 
 export function Contact({ id, onErased }: { id: string; onErased: (message: string) => void }) {
-  const access = useAccess();
+  const [access, client] = [useAccess(), useClient()];
+  const duplicate = useRoute().params.get('merge') ?? undefined;
+  const mayMerge = access.can('ingest', 'erase');
   const [limit, setLimit] = useState(firstEvents);
-  const [opened, setOpened] = useState<'edit' | 'erase'>();
+  const [opened, setOpened] = useState<'edit' | 'erase' | 'merge' | undefined>(duplicate !== undefined && mayMerge ? 'merge' : undefined);
   const close = () => setOpened(undefined);
   const contact = useQuery(`SHOW CONTACT ${quoteText(id)} LIMIT ${limit}`);
   const rows = contact.data ? records(contact.data) : [];
@@ -59,9 +64,17 @@ export function Contact({ id, onErased }: { id: string; onErased: (message: stri
   const called = contactName(id, values);
   const hidesSome = useSchema().data?.attributes.some(({ personal }) => personal) && !access.can('personal');
   const onMore = limit < maxEvents ? () => setLimit(Math.min(maxEvents, limit * 4)) : undefined;
+  const save = useAction(async () => {
+    const statement = `SHOW CONTACT ${quoteText(id)} LIMIT ${eventsInDownload}`;
+    download(await client.export(statement, 'csv', { excel: true }), `${called}.csv`);
+  });
   const actions = contact.data && (
     <>
       <Button onPress={contact.reload}>Refresh</Button>
+      <Button isPending={save.pending} onPress={() => save.run()}>
+        Download their data
+      </Button>
+      {mayMerge && <Button onPress={() => setOpened('merge')}>Merge…</Button>}
       {access.can('erase') && <Button onPress={() => setOpened('erase')}>Erase…</Button>}
       {access.can('ingest') && (
         <Button variant="primary" onPress={() => setOpened('edit')}>
@@ -72,6 +85,7 @@ export function Contact({ id, onErased }: { id: string; onErased: (message: stri
   );
   return (
     <Page title={called} parent={{ label: 'Contacts', href: href(['contacts']) }} actions={actions}>
+      {save.error && <ErrorNote error={save.error} />}
       <Loaded remote={contact}>
         {({ statement }) => (
           <div className="profile">
@@ -105,6 +119,7 @@ export function Contact({ id, onErased }: { id: string; onErased: (message: stri
         </p>
       )}
       {opened === 'edit' && <EditContact id={id} onClose={close} onSaved={close} />}
+      {opened === 'merge' && <Merge id={id} other={duplicate} onClose={close} />}
       {opened === 'erase' && <Erase id={id} called={called} onClose={close} onErased={onErased} />}
     </Page>
   );

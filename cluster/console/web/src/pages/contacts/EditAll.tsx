@@ -1,28 +1,34 @@
 import { useState } from 'react';
-import { RequestError, quoteName, textOf, useAccess, useAction, useClient, useRemote } from '../../api';
+import { RequestError, quoteName, textOf, useAccess, useAction, useClient, useRemote, useSchema } from '../../api';
 import { countOf } from '../../builder/counting';
 import { FormDialog, Loaded, Notice, Plain, Select, TextField, formatCount, formatNumber, useNames } from '../../ui';
 import { ValueField, useEditableAttributes } from './Edit';
-import { isAddress } from './find';
+import { isAddress, type Attribute } from './find';
 import { OtherCapitals } from './OtherCapitals';
 import { faultOf, listChanges, wordsOf, writtenOf, type ListChange } from './values';
 import { ConfirmWrite, type RowWrite } from './Write';
 
 /** Without the role export an answer has no more ids. With it, the rows are still one request that a browser can hold. */
-const mostContacts = (mayExport: boolean) => (mayExport ? 100_000 : 10_000);
+export const mostContacts = (mayExport: boolean) => (mayExport ? 100_000 : 10_000);
+
+/** The attribute that the first tag of a base makes. */
+const firstTags: Attribute = { name: 'tags', type: 'SET' };
 
 /**
  * Gives an attribute one value for all who meet a condition. It writes a row for each, since UPDATE has no dry run and cannot be kept from
  * triggers. So it also reaches exactly the contacts that were counted for the question.
  */
-export function EditAll({ where, onClose }: { where: string; onClose: () => void }) {
+export function EditAll({ where, isTagging = false, onClose }: { where: string; isTagging?: boolean; onClose: () => void }) {
   const client = useClient();
   const names = useNames();
   const most = mostContacts(useAccess().can('export'));
   // One address for many is never meant.
-  const attributes = useEditableAttributes().filter(({ name, type }) => !(type === 'TEXT' && isAddress(name)));
+  const stored = useEditableAttributes().filter(({ name, type }) => !(type === 'TEXT' && isAddress(name)));
+  const isNameFree = !useSchema().data?.attributes.some(({ name }) => name.toLowerCase() === firstTags.name);
+  const tags = stored.find(({ name, type }) => type === 'SET' && /^(tags?|labels?)$/i.test(name)) ?? (isNameFree ? firstTags : undefined);
+  const attributes = isTagging && tags === firstTags ? [...stored, firstTags] : stored;
   const count = useRemote(where, (client, signal) => countOf(client, where, signal));
-  const [chosen, setChosen] = useState<string>();
+  const [chosen = isTagging ? tags?.name : undefined, setChosen] = useState<string>();
   const [typed, setTyped] = useState('');
   const [listChange, setListChange] = useState<ListChange>('add');
   const [write, setWrite] = useState<RowWrite>();
@@ -31,12 +37,14 @@ export function EditAll({ where, onClose }: { where: string; onClose: () => void
   const review = useAction(async () => {
     if (!attribute) return;
     const { name, type } = attribute;
-    const { rows } = await client.query(`SELECT id${isList ? `, ${quoteName(name)}` : ''} FROM contacts WHERE ${where}`);
+    const { rows } = await client.query(
+      `SELECT id${isList && attribute !== firstTags ? `, ${quoteName(name)}` : ''} FROM contacts WHERE ${where}`,
+    );
     // One list for all would wipe out each one's own.
-    const valueAfter = (stored: unknown) =>
-      isList ? listChanges[listChange].apply(Array.isArray(stored) ? stored.map(String) : [], typed.trim()) : writtenOf(typed, type);
-    const changed = rows.flatMap(([id, stored]) => {
-      const value = valueAfter(stored);
+    const valueAfter = (list: unknown) =>
+      isList ? listChanges[listChange].apply(Array.isArray(list) ? list.map(String) : [], typed.trim()) : writtenOf(typed, type);
+    const changed = rows.flatMap(([id, list]) => {
+      const value = valueAfter(list);
       return value === undefined ? [] : { [name]: value, id: textOf(id) };
     });
     if (changed.length === 0) throw new RequestError({ code: 'INVALID', message: 'this would change no member', hint: 'check the value' });
@@ -62,7 +70,7 @@ export function EditAll({ where, onClose }: { where: string; onClose: () => void
             are lost. This cannot be undone.
           </p>
         )}
-        {isList && listChange === 'add' && <OtherCapitals attribute={attribute.name} values={[typed.trim()]} />}
+        {isList && listChange === 'add' && attribute !== firstTags && <OtherCapitals attribute={attribute.name} values={[typed.trim()]} />}
       </ConfirmWrite>
     );
   }
@@ -73,7 +81,13 @@ export function EditAll({ where, onClose }: { where: string; onClose: () => void
     setTyped('');
   };
   return (
-    <FormDialog title="Edit all members" submitLabel="Review" isDisabled={!isReady} action={review} onClose={onClose}>
+    <FormDialog
+      title={isTagging ? 'Tag all members' : 'Edit all members'}
+      submitLabel="Review"
+      isDisabled={!isReady}
+      action={review}
+      onClose={onClose}
+    >
       <Loaded remote={count}>
         {() =>
           members > most ? (

@@ -5,12 +5,13 @@ import { Button, Empty, LinkButton, Notice, Page, href, navigate, useRoute } fro
 import { Browser, noSearch, type Search as Searched } from './Browser';
 import { EditContact } from './Edit';
 import { Unsuppress } from './Erase';
+import { Duplicates } from './Merge';
 
 /** `message` tells of what was just done. */
 export function Search({ message }: { message?: string }) {
   const { params } = useRoute();
   const access = useAccess();
-  const [opened, setOpened] = useState<'add' | 'unsuppress'>();
+  const [opened, setOpened] = useState<'add' | 'unsuppress' | 'duplicates'>();
   const close = () => setOpened(undefined);
   const search = { text: params.get('q') ?? '', place: params.get('in') ?? noSearch.place };
   const onSearch = ({ text, place }: Searched) => navigate(href(['contacts'], { q: text, in: place }), { replace: true });
@@ -20,6 +21,16 @@ export function Search({ message }: { message?: string }) {
         <Button variant="quiet" onPress={() => setOpened('unsuppress')}>
           Lift a block
         </Button>
+      )}
+      {access.can('ingest', 'erase') && (
+        <Button variant="quiet" onPress={() => setOpened('duplicates')}>
+          Find duplicates
+        </Button>
+      )}
+      {access.can('ingest') && (
+        <LinkButton variant="quiet" href={href(['data', 'load'], { rows: 'unsubscribed' })}>
+          Suppress a list
+        </LinkButton>
       )}
       {access.can('ingest') && (
         <LinkButton href={href(['data', 'load'])}>
@@ -43,6 +54,7 @@ export function Search({ message }: { message?: string }) {
       {message && <Notice tone="good">{message}</Notice>}
       <Browser label="Contacts" search={search} onSearch={onSearch} empty={empty} />
       {opened === 'add' && <EditContact onClose={close} onSaved={(id) => navigate(href(['contacts', id]))} />}
+      {opened === 'duplicates' && <Duplicates onClose={close} />}
       {opened === 'unsuppress' && <Unsuppress onClose={close} />}
     </Page>
   );

@@ -30,7 +30,6 @@ import {
 } from '../../ui';
 import { movingDaysIn } from '../../ui/movingDays';
 import { kindWords } from '../../ui/segments';
-import { EditAll } from '../contacts/EditAll';
 import { useAddress, type Unsaved } from './address';
 import { AllMembers } from './AllMembers';
 import { Compare } from './Compare';
@@ -38,6 +37,7 @@ import { Delete } from './Delete';
 import { EditDetails } from './Details';
 import { Export } from './Export';
 import { Feed } from './Feed';
+import { ForAll } from './ForAll';
 import { LackingInTotals } from './LackingValues';
 import { ChangeMembers } from './lists/ChangeMembers';
 import { SaveChanges, SaveNew } from './Save';
@@ -47,7 +47,7 @@ import { Definition } from './Stale';
 import { UsedBy } from './UsedBy';
 import { Versions } from './Versions';
 
-type Opened = 'export' | 'save new' | 'save changes' | 'restore' | 'details' | 'members' | 'edit all' | 'delete';
+type Opened = 'export' | 'save new' | 'save changes' | 'restore' | 'details' | 'members' | 'delete';
 
 const liveEveryMs = 2000;
 
@@ -106,11 +106,7 @@ export function Segment({ saved, all, unsaved }: Props) {
         </Badge>
       )}
       {saved?.kind === 'static' && access.can('define', 'read') && <Button onPress={open('members')}>Add or remove</Button>}
-      {view === 'members' && access.can('ingest') && (
-        <Button isDisabled={whole === undefined} onPress={open('edit all')}>
-          Edit all
-        </Button>
-      )}
+      <ForAll where={whole} />
       {access.can('read') && (
         <Button isDisabled={whole === undefined} onPress={open('export')}>
           Export
@@ -172,7 +168,6 @@ export function Segment({ saved, all, unsaved }: Props) {
         {view === 'versions' && saved && <Versions name={saved.name} onRestore={(where) => setOpened({ dialog: 'restore', where })} />}
       </Tabs>
       {opened?.dialog === 'export' && <Export where={opened.where} name={saved?.name ?? 'segment'} onClose={onClose} />}
-      {opened?.dialog === 'edit all' && <EditAll where={opened.where} onClose={onClose} />}
       {opened?.dialog === 'save new' && (
         <SaveNew
           where={opened.where}

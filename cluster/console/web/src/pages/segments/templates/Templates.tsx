@@ -52,14 +52,20 @@ function Gallery({ schema }: { schema: Schema }) {
   );
 }
 
-const isAmount = (typed: string) => /^[1-9]\d{0,4}$/.test(typed);
+/** With `degrees` it is an angle of at most so many, to either side. */
+function faultOf(typed = '', degrees?: number): string | undefined {
+  if (degrees === undefined) return /^[1-9]\d{0,4}$/.test(typed) ? undefined : 'Write a whole number from 1 to 99999.';
+  const isAngle = /^-?\d+(\.\d+)?$/.test(typed) && Math.abs(Number(typed)) <= degrees;
+  return isAngle ? undefined : `Write a number from -${degrees} to ${degrees} with a decimal point, as a map shows it.`;
+}
 
 function Fitting({ template, base, onClose }: { template: Template; base: Base; onClose: () => void }) {
   const [chosen, setChosen] = useState<Fit>({});
   const [numbers, setNumbers] = useState(template.numbers.map(([, usual]) => String(usual)));
   const parts = fitted([...template.parts, 'consent'], base, chosen);
   const lacking = lackingOf(parts);
-  const isWhole = parts.every(({ value }) => value !== undefined) && numbers.every(isAmount);
+  const faults = template.numbers.map(([, , degrees], i) => faultOf(numbers[i], degrees));
+  const isWhole = parts.every(({ value }) => value !== undefined) && !faults.some(Boolean);
   const fit = Object.fromEntries(parts.map(({ part, value }) => [part, value])) as Record<Part, string>;
   const condition = isWhole ? [template.condition(fit, ...numbers), fit.consent].filter((part) => part !== everybody).join(' AND ') : null;
   const count = useRemote(useAccess().can('count') ? condition : null, (client, signal) => countOf(client, condition ?? '', signal));
@@ -74,14 +80,14 @@ function Fitting({ template, base, onClose }: { template: Template; base: Base; 
       onClose={onClose}
     >
       <p className="muted">{template.purpose}</p>
-      {template.numbers.map(([label], i) => (
+      {template.numbers.map(([label, , degrees], i) => (
         <TextField
           key={label}
           label={label}
-          inputMode="numeric"
+          inputMode={degrees ? 'text' : 'numeric'}
           validationBehavior="aria"
-          isInvalid={!isAmount(numbers[i] ?? '')}
-          description={!isAmount(numbers[i] ?? '') && 'Write a whole number from 1 to 99999.'}
+          isInvalid={faults[i] !== undefined}
+          description={faults[i]}
           value={numbers[i]}
           onChange={(typed) => setNumbers(numbers.with(i, typed.trim()))}
         />

@@ -6,6 +6,7 @@ import {
   HeartHandshake,
   MailCheck,
   MailX,
+  MapPin,
   Repeat,
   ShoppingBag,
   ShoppingCart,
@@ -21,8 +22,8 @@ export interface Template {
   Icon: LucideIcon;
   /** A part that depends on another stands behind it. */
   parts: Part[];
-  /** The numbers that the user can set: the label of each, and its usual value. */
-  numbers: [string, number][];
+  /** The numbers that the user can set: the label of each, its usual value, and for an angle its most degrees. */
+  numbers: [label: string, usual: number, degrees?: number][];
   condition: (fit: Record<Part, string>, ...numbers: string[]) => string;
 }
 
@@ -139,5 +140,17 @@ export const templates: Template[] = [
     ],
     condition: ({ sent, opened, clicked }, times, days) =>
       `DID ${sent} AT LEAST ${times} TIMES WITHIN ${days}d AND DID NOT ${opened} WITHIN ${days}d AND DID NOT ${clicked} WITHIN ${days}d`,
+  },
+  {
+    title: 'Near a place',
+    purpose: 'They live within a radius round a shop or a town.',
+    Icon: MapPin,
+    parts: ['latitude', 'longitude'],
+    numbers: [
+      ['Within … km', 50],
+      ['Latitude of the place', 51.507, 90],
+      ['Longitude of the place', -0.128, 180],
+    ],
+    condition: ({ latitude, longitude }, km, north, east) => `distance_km(${latitude}, ${longitude}, ${north}, ${east}) <= ${km}`,
   },
 ];

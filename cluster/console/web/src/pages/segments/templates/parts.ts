@@ -8,7 +8,8 @@ export interface Candidate extends Option {
   isLikely: boolean;
 }
 
-export type Part = 'purchase' | 'cart' | 'view' | 'sent' | 'opened' | 'clicked' | 'amount' | 'birthday' | 'joined' | 'consent';
+export type Part =
+  'purchase' | 'cart' | 'view' | 'sent' | 'opened' | 'clicked' | 'amount' | 'birthday' | 'joined' | 'latitude' | 'longitude' | 'consent';
 
 export type Fit = Partial<Record<Part, string>>;
 
@@ -60,6 +61,13 @@ function dates(pattern: RegExp, setting: Setting): Candidate[] {
       isLikely: fits(pattern, attribute),
     }));
 }
+
+const coordinates =
+  (pattern: RegExp) =>
+  (setting: Setting): Candidate[] =>
+    attributesOf(setting)
+      .filter((attribute) => isNumeric(attribute.type) && fits(pattern, attribute))
+      .map(({ name }) => ({ id: quoteName(name), label: setting.names.attribute(name), isLikely: true }));
 
 function amounts({ schema, names, fit }: Setting): Candidate[] {
   const type = schema.event_types?.find(({ name }) => quoteName(name) === fit.purchase);
@@ -143,6 +151,12 @@ export const needs: Record<Part, Need> = {
     candidates: (setting) => dates(/birth|^dob$|born/, setting),
   },
   joined: { question: 'Which date says when they joined?', lacking: 'a date of joining', candidates: joined },
+  latitude: { question: 'Which attribute is the latitude?', lacking: 'a latitude', candidates: coordinates(/\blat(itude)?$/) },
+  longitude: {
+    question: 'Which attribute is the longitude?',
+    lacking: 'a longitude',
+    candidates: coordinates(/\b(lng|lon|long|longitude)$/),
+  },
   consent: { question: 'Who may be in it?', lacking: 'consent', candidates: consents },
 };
 

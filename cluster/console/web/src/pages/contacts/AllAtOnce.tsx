@@ -1,0 +1,103 @@
+// Unsubscribes or deletes all who meet a condition. Each reaches exactly the contacts that were counted for its question.
+import { useState } from 'react';
+import { RequestError, textOf, useAccess, useAction, useClient, useRefresh, useRemote, useSchema, type Remote } from '../../api';
+import { countOf } from '../../builder/counting';
+import { Button, Dialog, FormDialog, Loaded, Notice, Plain, TextField, formatCount, formatNumber, useNames } from '../../ui';
+import { unsubscribing } from '../campaigns/consent';
+import { useTriggers } from '../triggers/stored';
+import { mostContacts } from './EditAll';
+import { ConfirmWrite } from './Write';
+
+const idsInStatement = 1000;
+
+interface Props {
+  where: string;
+  onClose: () => void;
+}
+
+function useIds(where: string): Remote<string[]> {
+  const most = mostContacts(useAccess().can('export'));
+  return useRemote(where, async (client, signal) => {
+    const count = (await countOf(client, where, signal)) ?? 0;
+    if (count === 0) throw new RequestError({ code: 'INVALID', message: 'nobody meets these conditions' });
+    if (count > most) {
+      const message = `at most ${formatNumber(most)} contacts are changed at once`;
+      throw new RequestError({ code: 'LIMIT', message, hint: 'narrow the conditions' });
+    }
+    return (await client.query(`SELECT id FROM contacts WHERE ${where}`, { signal })).rows.map(([id]) => textOf(id));
+  });
+}
+
+export function UnsubscribeAll({ where, onClose }: Props) {
+  const [names, ids, schema] = [useNames(), useIds(where), useSchema().data];
+  if (!ids.data || !schema) {
+    return (
+      <Dialog title="Unsubscribe all members" onClose={onClose}>
+        <Loaded remote={ids}>{() => null}</Loaded>
+        <div className="row end">
+          <Button onPress={onClose}>Cancel</Button>
+        </div>
+      </Dialog>
+    );
+  }
+  // Stored triggers do not ask for an attribute that is new, so one is made only if there is no other.
+  const stored = unsubscribing(schema).filter(({ name }) => schema.attributes.some((attribute) => attribute.name === name));
+  const values = stored.length > 0 ? stored : unsubscribing(schema);
+  const marks = Object.fromEntries(values.map(({ name, value }) => [name, value]));
+  const write = { route: ['contacts'], rows: ids.data.map((id) => ({ ...marks, id })), options: { only_existing: 'true' } };
+  const words = values.map(({ name, value }) => `${value ? 'yes' : 'no'} under “${names.attribute(name)}”`);
+  return (
+    <ConfirmWrite title={`Unsubscribe ${formatCount(ids.data.length, 'contact')}?`} write={write} onClose={onClose} onDone={onClose}>
+      <p>
+        Each gets <Plain>{words.join(' and ')}</Plain>, so that campaigns leave them out. Their data stay.
+      </p>
+      {stored.length === 0 && <Notice tone="warning">Triggers that exist do not ask for that yet. Open Triggers afterwards.</Notice>}
+    </ConfirmWrite>
+  );
+}
+
+export function DeleteAll({ where, onClose }: Props) {
+  const [client, refresh, ids, mayExport] = [useClient(), useRefresh(), useIds(where), useAccess().can('export')];
+  const [typed, setTyped] = useState('');
+  const triggers = useTriggers({ isAsked: mayExport });
+  const onLeaving = (triggers.data ?? []).flatMap(({ definition: { name, on } }) =>
+    on.kind === 'segment' && on.direction !== 'entered' ? name : [],
+  );
+  const all = ids.data ?? [];
+  const action = useAction(async () => {
+    for (let from = 0; from < all.length; from += idsInStatement) {
+      await client.query('DELETE FROM contacts WHERE id IN $ids', { params: { ids: all.slice(from, from + idsInStatement) } });
+    }
+    onClose();
+    refresh();
+  });
+  const isConfirmed = all.length > 0 && typed.replace(/\D/g, '') === String(all.length) && !triggers.pending;
+  return (
+    <FormDialog
+      title="Delete all members?"
+      submitLabel="Delete for good"
+      danger
+      isDisabled={!isConfirmed}
+      action={action}
+      onClose={onClose}
+    >
+      <Loaded remote={ids}>
+        {({ length }) => (
+          <>
+            <p>
+              This deletes <strong>{formatCount(length, 'contact')}</strong> with all their events, also from the results of campaigns, and
+              cannot be undone. Who has unsubscribed is forgotten too.
+            </p>
+            <p className="muted">For a request to be forgotten, use “Erase…” on the contact’s page, which also clears the server’s logs.</p>
+            {(onLeaving.length > 0 || !triggers.data) && (
+              <Notice tone="warning">
+                <Plain>{`They leave all segments, and triggers on leaving may send that${onLeaving.length > 0 ? `: ${onLeaving.join(', ')}` : ''}.`}</Plain>
+              </Notice>
+            )}
+            <TextField label="Type their number to confirm" inputMode="numeric" value={typed} onChange={setTyped} />
+          </>
+        )}
+      </Loaded>
+    </FormDialog>
+  );
+}
