@@ -78,6 +78,30 @@ test('revenue is parted into first and later purchases, and the stickiness is th
   await expect(page.locator('.conclusion')).toContainText(/on 1\.33 of 10 days on average\. So 13\s%/);
 });
 
+test('a funnel tells the time to convert, and leaves out attempts with an event between', slow, async ({ page }) => {
+  const client = await createBase('questions', 'CREATE EVENT cart', 'CREATE EVENT purchase', 'CREATE EVENT coupon');
+  const minutes = {
+    cart: { fast: [0], again: [0, 100], slow: [0], late: [0], never: [0] },
+    purchase: { fast: [10], again: [120], slow: [200], late: [8 * 1440] },
+    coupon: { slow: [50], again: [50] },
+  };
+  for (const [type, ofContacts] of Object.entries(minutes)) {
+    const rows = Object.entries(ofContacts).flatMap(([contact, all]) => all.map((minute) => ({ contact, time: at(1, minute) })));
+    await client.post(client.basePath('events', type), rows);
+  }
+  const times = async () => (await cellsOf(page, 'Time to convert')).map((cells) => cells[2]);
+  await page.goto(insightLink('questions', 'funnel', march));
+  await pick(page, 'Show', 'the steps and the time to convert');
+  await expectSoon(times, ['1', '1', '0', '1']);
+  await expect(page.locator('.insight .notice')).toHaveCount(0);
+  await expectAccessible(page);
+  await screenshots(page, 'time-to-convert');
+  await pick(page, 'In between', 'with no Coupon between');
+  await expectSoon(times, ['1', '1']);
+  await expect(page.locator('.conclusion')).toContainText('2 of 5 contacts');
+  await expectLinksToCount(page, client, 5);
+});
+
 test('each common question opens an insight that answers it', slow, async ({ page }) => {
   const titles = {
     'Revenue by month': 'Purchase: total of Amount by month',
@@ -100,6 +124,7 @@ test('each common question opens an insight that answers it', slow, async ({ pag
     await expect(page.locator('.insight h2')).toContainText(title, { ignoreCase: true });
     await settled(page);
     await expect(page.locator('.conclusion')).toBeVisible();
+    await expect(page.locator('.insight .notice')).toHaveCount(0);
   }
   await expectLinksToCount(page, clientOf('demo'), 10);
   await screenshots(page, 'paths');

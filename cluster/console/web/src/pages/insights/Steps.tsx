@@ -1,5 +1,7 @@
+import { quoteName } from '../../api';
 import type * as draft from '../../builder/model/draft';
 import { Add, Remove } from '../../builder/rows/chips';
+import { useNames } from '../../ui';
 import { useAmong } from './among';
 import { EventsRow, changesOf, usePicking, type Picked } from './events';
 import { Kept, Line, named, purchaseNames, useChoice, useParams, type EventType, type InsightProps, type Some } from './form';
@@ -23,6 +25,11 @@ const gaps = [
 const origins = [
   { id: 'before', label: 'of the step before' },
   { id: 'first', label: 'of the first step' },
+] as const;
+
+const views = [
+  { id: 'steps', label: 'the steps' },
+  { id: 'times', label: 'the steps and the time to convert' },
 ] as const;
 
 const byTime = ['Day', 'Week', 'Month'].map((label): Split => {
@@ -53,13 +60,21 @@ function useSteps(events: Some<EventType>): Some<Picked> {
 }
 
 export function Steps(props: InsightProps) {
-  const { set } = useParams();
+  const [{ set }, names] = [useParams(), useNames()];
   const steps = useSteps(props.events);
   const [gap, gapField] = useChoice('gap', 'Each step', gaps, '7d');
   const [origin, originField] = useChoice('origin', 'Counted from', origins);
   const [{ days, moving, instead }, periodField] = usePeriod(steps.flatMap(({ types }) => types));
   const [split, splitField] = useSplit(steps[0].types, props, byTime);
   const [among, amongField] = useAmong(props.segments);
+
+  const [view, viewField] = useChoice('show', 'Show', views);
+  // With the type of a step, the funnel's numbers would not be those of the contacts that they lead to.
+  const excludable = props.events.filter((event) => !steps.some(({ types }) => types.includes(event)));
+  const [{ without }, withoutField] = useChoice('without', 'In between', [
+    { id: '*', label: 'whatever came between', without: undefined },
+    ...excludable.map(({ name }) => ({ id: quoteName(name), label: `with no ${names.event(name)} between`, without: name })),
+  ]);
 
   const drafts = steps.map((step) => step.draft);
   const change = (to: draft.Events[]) =>
@@ -68,8 +83,8 @@ export function Steps(props: InsightProps) {
   const overlaps = split && split.ofContact === undefined ? ' A contact whose first steps have several values counts in each of them.' : '';
   return (
     <InsightView
-      title={`From ${steps[0].label} to ${steps.at(-1)?.label}`}
-      question={days && { range: days.range, steps, limit, split, among }}
+      title={`From ${steps[0].label} to ${steps.at(-1)?.label}${without === undefined ? '' : `, without ${names.event(without)}`}`}
+      question={days && { range: days.range, steps, limit, without, split, among, showsTimes: view.id === 'times' }}
       draw={drawFunnels}
       moving={moving}
       instead={instead}
@@ -87,13 +102,14 @@ export function Steps(props: InsightProps) {
         </Line>
       ))}
       <Line label="Each step">
-        {gapField} {limit && originField}
+        {gapField} {limit && originField} {excludable.length > 0 && withoutField}
         {steps.length < keys.length && <Add onPress={() => change([...drafts, ...drafts.slice(-1)])}>another step</Add>}
         <Kept choices={{ length: String(steps.length) }} />
       </Line>
       {amongField}
       <Line label="Split by">{splitField}</Line>
       <Line label="When">{periodField}</Line>
+      <Line label="Show">{viewField}</Line>
     </InsightView>
   );
 }

@@ -3,31 +3,21 @@ import { numberOf, records, textOf } from '../../api';
 import { Plain, Table, formatCount, formatDuration, formatNumber, formatShare, type TableColumn } from '../../ui';
 import { Funnel } from '../../ui/charts';
 import { inRange } from './calendar';
-import { selectorOf, type Picked } from './events';
-import type { Some } from './form';
 import { Contacts, nothingFits, type Drawn } from './InsightView';
+import { sequenceOf, type Sequence } from './sequence';
 import { partOf, whole, type Part, type Split } from './split';
-import { allOf, among, during, type Ask } from './statement';
-import { breakdownOf, type Frame } from './totals';
+import { allOf, among, type Ask } from './statement';
+import { TimeToConvert, timesOf } from './TimeToConvert';
+import { breakdownOf } from './totals';
 
-interface Question extends Frame {
-  steps: Some<Picked>;
-  /** The time for each step, or for all of them together. */
-  limit: { length: string; isOverall: boolean } | undefined;
+interface Question extends Sequence {
   split: Split | undefined;
+  showsTimes: boolean;
 }
 
 const maxParts = 20;
 /** With fewer contacts a group is often best by chance. */
 const minContactsOfBest = 30;
-
-/** Writes the first steps with their limits. A split by a property narrows the first. */
-function sequenceOf({ steps, limit, range }: Question, part: Part, count: number): string {
-  const gap = limit && !limit.isOverall ? ` WITHIN ${limit.length}` : '';
-  const written = steps.slice(0, count).map((step, i) => (i === 0 ? selectorOf(step, ...part.inBrackets) : selectorOf(step) + gap));
-  if (count === 1) return `${written[0]} ${during(range)}`;
-  return `(${written.join(' THEN ')})${limit?.isOverall ? ` SPANNING ${limit.length}` : ''} ${during(range)}`;
-}
 
 /**
  * Each group has a statement of its own. GROUP BY would put a contact into the group of their best attempt alone, and no condition
@@ -99,6 +89,7 @@ export async function drawFunnels(question: Question, ask: Ask): Promise<Drawn> 
   const [all, parts] = await Promise.all([funnelOf(question, ask, whole), partsOf(question, ask)]);
   if (all.entered === 0) return nothingFits;
   const groups = await Promise.all(parts.slice(0, maxParts).map((part) => funnelOf(question, ask, part)));
+  const times = question.showsTimes ? await timesOf(question, ask) : [];
   const kept = question.split?.type === 'DATE' ? 'latest' : 'largest';
   const percent = (share: number | null) => (share === null ? null : (100 * share).toFixed(2));
   return {
@@ -106,6 +97,7 @@ export async function drawFunnels(question: Question, ask: Ask): Promise<Drawn> 
     picture: (
       <>
         <Funnel label="Funnel" steps={all.steps} />
+        {times.length > 0 && <TimeToConvert times={times} converted={all.steps.at(-1)?.count ?? null} />}
         {groups.length > 0 && <Groups question={question} groups={groups} />}
         {parts.length > maxParts && (
           <p className="muted small">

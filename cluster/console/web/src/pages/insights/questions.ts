@@ -34,7 +34,7 @@ function ofActivity({ event_types: events }: Schema): Entry[] {
     ask('Weekly active users', 'In the last 90 days', 'trend', { ...active, period: '90', grain: 'week' }),
     ask('Monthly active users', 'In the last 12 months', 'trend', { ...active, period: '12 months', grain: 'month' }),
     ask('Stickiness', 'On how many days they come, and DAU ÷ MAU', 'frequency', { event, unit: 'day', period: '30' }),
-    events.length > 1 && ask('Conversion and time to convert', 'Who comes how far, and how fast', 'funnel', {}),
+    events.length > 1 && ask('Conversion and time to convert', 'Who comes how far, and how fast', 'funnel', { show: 'times' }),
     ask('What people do next', 'Their paths', 'paths', { event }),
   ];
 }
