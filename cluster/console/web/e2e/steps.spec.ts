@@ -110,6 +110,11 @@ test(
     const sends = await shown(client, 'sends');
     expect(sends.Copy).toMatch(/DID NOT purchase SINCE time.*bucket\('hold-out since .*'\) >= 1000/);
     expect(sends['Copy (step 2)']).toBe(sends.Copy);
+
+    await button(page, 'Delete…').click();
+    await button(page, 'Delete').click();
+    await expectSoon(() => states('Copy'), [undefined, undefined]);
+    expect(await states(first)).toEqual(['active', 'active']);
   },
 );
 
@@ -244,4 +249,25 @@ test('a trigger on a segment asks more, spares its hold-out, and is judged by th
   await page.getByRole('menuitem', { name: 'Duplicate' }).click();
   await expect(field(page, 'Name')).toHaveValue('Copy of Best');
   await expect(guard(page, 'The same receiver')).toBeChecked();
+});
+
+test('the anniversary of a first purchase is that of no later one', slow, async ({ page, receiver }) => {
+  const client = await createBase('steps', 'CREATE EVENT purchase (amount DECIMAL(2))');
+  await page.goto('/#/triggers/new?base=steps');
+  await field(page, 'Name').fill('Anniversary');
+  await choose(page, 'When a contact', 'has a birthday or anniversary');
+  await expect(region(page, 'When')).toContainText('Each year on the day of “First Purchase”');
+  await guard(page, 'certain hours').uncheck();
+  await guard(page, 'Hold some contacts out').check();
+  await field(page, 'Hold-out in percent').fill('0');
+  await start(page, receiver.url);
+  const yearsAgo = `2020${hoursAgo(0).slice(4)}`;
+  await client.post(client.basePath('events', 'purchase'), [
+    { contact: 'loyal', time: yearsAgo },
+    { contact: 'earlier', time: `2016${hoursAgo(24 * 100).slice(4)}` },
+    { contact: 'earlier', time: yearsAgo },
+    { contact: 'new', time: hoursAgo(0) },
+  ]);
+  await expectSoon(receiver.contacts, ['loyal']);
+  await expect(region(page, 'Did it work?')).toContainText('Nothing to compare yet');
 });

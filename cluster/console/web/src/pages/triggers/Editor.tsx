@@ -132,7 +132,7 @@ function Form({ initial, stored, previous, isStep, purchases = [], segments, con
   const [draft, setDraft] = useState(initial);
   const [step, setStep] = useState<'editing' | 'refused' | 'reviewing'>('editing');
   const { on } = draft;
-  const made = useMadeSegments(draft.options);
+  const made = useMadeSegments(draft.options, purchases);
   const segment = on.kind === 'segment' ? (on.made ? made[on.made] : segments).find(({ name }) => name === on.segment) : undefined;
   const [wantsConsent, setWantsConsent] = useState(true);
   // Who withdraws consent would leave such a segment, so it fits only a trigger for entering.

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { quoteName, useAccess, useAction, useClient, useRefresh } from '../../api';
 import { Button, Card, ErrorNote, LinkButton, Page, Plain, href } from '../../ui';
 import { useAssignment } from '../campaigns/roles';
-import { Resume } from './dialogs';
+import { DeleteFlow, Resume } from './dialogs';
 import { DuplicateFlow } from './DuplicateFlow';
 import { FlowHoldOut } from './FlowHoldOut';
 import { Overview } from './Overview';
@@ -17,7 +17,7 @@ import { Occasion } from './Summary';
 export function Flow({ flow }: { flow: Steps }) {
   const [client, refresh, assignment] = [useClient(), useRefresh(), useAssignment()];
   const mayChange = useAccess().can('define', 'export');
-  const [open, setOpen] = useState<'resume' | 'duplicate' | 'holdOut'>();
+  const [open, setOpen] = useState<'resume' | 'duplicate' | 'holdOut' | 'delete'>();
   const { name, steps } = flow;
   const [paused, running] = [steps.filter(({ state }) => state === 'paused'), steps.filter(({ state }) => state !== 'paused')];
   const pause = useAction(async () => {
@@ -47,6 +47,7 @@ export function Flow({ flow }: { flow: Steps }) {
         </Button>
       )}
       {steps.every(({ definition }) => definition.on.kind === 'event') && <Button onPress={() => setOpen('holdOut')}>Hold-out…</Button>}
+      <Button onPress={() => setOpen('delete')}>Delete…</Button>
       <LinkButton variant="primary" href={triggerLink(first.name, 'copy')}>
         <Plus /> Add a step
       </LinkButton>
@@ -83,6 +84,7 @@ export function Flow({ flow }: { flow: Steps }) {
       <Report name={name} steps={steps.map(({ definition }) => definition)} />
       {open === 'resume' && <Resume name={name} triggers={paused} onClose={close} />}
       {open === 'holdOut' && <FlowHoldOut flow={flow} onClose={close} />}
+      {open === 'delete' && <DeleteFlow flow={flow} onClose={close} />}
       {open === 'duplicate' && <DuplicateFlow flow={flow} onClose={close} />}
     </Page>
   );

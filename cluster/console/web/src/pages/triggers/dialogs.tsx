@@ -4,6 +4,7 @@ import { quoteName, textOf, useAction, useClient, useQuery, useRefresh } from '.
 import { CodeOnly, FormDialog, Loaded, Plain, Select, Statement, formatCount, href, navigate } from '../../ui';
 import { Confirm } from '../../ui/Confirm';
 import { SecretDialog, secretIn } from './Secret';
+import type { Flow } from './series';
 import { sumOf, type Stored } from './stored';
 import { TestRequest } from './TestRequest';
 import { useWaiting } from './waiting';
@@ -87,6 +88,23 @@ function Delete({ trigger: { definition }, onClose }: Props) {
     >
       <p>It sends nothing more, and what waits or has failed is given up. It forgets who has had a message.</p>
     </Confirm>
+  );
+}
+
+export function DeleteFlow({ flow: { name, steps }, onClose }: { flow: Flow; onClose: () => void }) {
+  const [client, refresh] = [useClient(), useRefresh()];
+  const action = useAction(async () => {
+    try {
+      for (const { definition } of steps) await client.query(`DROP TRIGGER ${quoteName(definition.name)}`);
+      navigate(href(['triggers']));
+    } finally {
+      refresh();
+    }
+  });
+  return (
+    <FormDialog title={<Plain>{`Delete ${name}?`}</Plain>} submitLabel="Delete" danger action={action} onClose={onClose}>
+      <p>All {steps.length} steps send nothing more, and what waits or has failed is given up. They forget who has had a message.</p>
+    </FormDialog>
   );
 }
 

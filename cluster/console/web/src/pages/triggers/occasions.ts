@@ -41,18 +41,18 @@ export function anniversaryCondition(date: string, clock: string | undefined, ba
 const daysAhead = [1, 3, 5, 7, 14];
 
 /** The segments that a new trigger with these options could make, the likeliest first. */
-export function useMadeSegments(options: Options): Record<Made, Candidate[]> {
+export function useMadeSegments(options: Options, purchases: string[]): Record<Made, Candidate[]> {
   const [names, zone, schema] = [useNames(), useZone(), useSchema().data];
   const dates = (schema?.attributes ?? []).filter(({ type }) => type === 'DATE' || type === 'TIMESTAMP').map(({ name }) => name);
   const clock = options.hours ? options.zone : clockOf(schema);
   const today = quoteText(formatTime(new Date().toISOString(), zone).slice(0, 10));
   const made = (name: string, condition: string, words: string): Candidate => ({ name, condition, words, kind: 'made', version: '' });
   const isBirthday = (name: string) => Number(/birth/i.test(name));
-  const onTheDay = (name: string) =>
+  const onTheDay = (label: string, date: string) =>
     made(
-      `Anniversary of ${names.attribute(name)}`,
-      anniversaryCondition(quoteName(name), clock, zone),
-      `Each year on the day of “${names.attribute(name)}”, by ${clock ? "the contact's own calendar" : `the calendar of ${zone}`}.`,
+      `Anniversary of ${label}`,
+      anniversaryCondition(date, clock, zone),
+      `Each year on the day of “${label}”, by ${clock ? "the contact's own calendar" : `the calendar of ${zone}`}.`,
     );
   const ahead = (name: string, days: number) =>
     made(
@@ -62,7 +62,8 @@ export function useMadeSegments(options: Options): Record<Made, Candidate[]> {
     );
   return {
     anniversary: [
-      ...dates.toSorted((a, b) => isBirthday(b) - isBirthday(a)).map(onTheDay),
+      ...dates.toSorted((a, b) => isBirthday(b) - isBirthday(a)).map((name) => onTheDay(names.attribute(name), quoteName(name))),
+      ...purchases.map((event) => onTheDay(`First ${names.event(event)}`, `first(${quoteName(event)}).time`)),
       ...dates.filter(isBirthday).flatMap((name) => daysAhead.map((days) => ahead(name, days))),
     ],
     // The day is fixed, so nobody leaves while a later step waits.
@@ -81,7 +82,7 @@ export function useMadeSegments(options: Options): Record<Made, Candidate[]> {
   };
 }
 
-const anniversaryOf = new RegExp(`^\\(*anniversary\\((${namePattern})\\)`, 'u');
+const anniversaryOf = new RegExp(`^\\(*anniversary\\((first\\((?:${namePattern})\\)\\.time|${namePattern})\\)`, 'u');
 const signUpOf = new RegExp(`^(${namePattern}) SINCE '`, 'u');
 
 /** Its members leave after one day. */
