@@ -88,6 +88,24 @@ test('a time on each recipient’s clock is planned, paused, moved and copied', 
   await expect(page.getByRole('button', { name: /Without one, use/ })).toContainText('Africa/Lagos');
 });
 
+test('without a zone of their own, contacts have that of their country', { tag: '@slow' }, async ({ page, receiver }) => {
+  const countries = { delhi: 'IN', lost: 'XX', tokyo: 'jp' };
+  const client = await createBase(
+    'timing',
+    ...Object.entries(countries).map(([id, country]) => `UPSERT CONTACT '${id}' SET country = '${country}'`),
+    ...mailsTo(receiver.url),
+  );
+  const wall = Date.parse(`${hoursAgo(-72).slice(0, 10)}T09:00Z`);
+  await begin(page, 'Sale');
+  await choose(page, 'Send', 'In each recipient’s time zone');
+  await page.getByLabel('Day and time').fill(minuteOf(wall));
+  await button(page, 'Review').click();
+  await expect(page.getByRole('dialog')).toContainText('so UTC is used: 1 contact');
+  await button(page, 'Plan it').click();
+  await expect(region(page, 'Plan')).toBeVisible();
+  expect(await duesOf(client, 'Sale')).toEqual(Object.entries({ delhi: wall - 5.5 * hourMs, lost: wall, tokyo: wall - 9 * hourMs }));
+});
+
 test('best hours, batches, several segments, and both versions of a test', { tag: '@slow' }, async ({ page, receiver }) => {
   const ids = Array.from({ length: 40 }, (_, n) => `c${n + 10}`);
   const opened = `${hoursAgo(48).slice(0, 10)} 07:20`;

@@ -2,6 +2,7 @@ import { useAccess, useZone } from '../../api';
 import { Select, TextField, formatTime, useNames } from '../../ui';
 import { isZone } from '../triggers/hours';
 import { including, type Editing } from '../triggers/inputs';
+import { isCountry } from './countries';
 import type { Assignment } from './roles';
 import { daysOfHabit, isSpread, type Timing } from './timing';
 
@@ -29,7 +30,9 @@ export function TimingFields({ assignment, isOneTime = false, value: timing, onC
   const { kind } = timing;
   const set = (changes: Partial<Timing>) => onChange({ ...timing, ...changes });
   const clocks = assignment.schema.attributes
-    .filter((attribute) => isZone(attribute) && (mayUsePersonal || !attribute.personal))
+    .filter(({ type, personal }) => type === 'TEXT' && (mayUsePersonal || !personal))
+    .filter((attribute) => isZone(attribute) || isCountry(attribute.name))
+    .toSorted((a, b) => Number(isCountry(a.name)) - Number(isCountry(b.name)))
     .map(({ name }) => ({ id: name, label: names.attribute(name) }));
   const kinds: { id: Timing['kind']; label: string; description?: string }[] = [
     { id: 'now', label: 'Now' },
@@ -66,7 +69,7 @@ export function TimingFields({ assignment, isOneTime = false, value: timing, onC
       )}
       {kind === 'local' && clocks.length > 0 && (
         <div className="row fields">
-          <Select label="Their time zone is in" options={clocks} value={timing.clock || null} onChange={(clock) => set({ clock })} />
+          <Select label="Take their time zone from" options={clocks} value={timing.clock || null} onChange={(clock) => set({ clock })} />
           <Select
             label="Without one, use"
             options={including([{ id: ofBase, label: zone }, ...zones], timing.fallback)}
@@ -75,6 +78,12 @@ export function TimingFields({ assignment, isOneTime = false, value: timing, onC
           />
           <Select label="Where the time has passed, send" options={lateRules} value={timing.late} onChange={(late) => set({ late })} />
         </div>
+      )}
+      {kind === 'local' && isCountry(timing.clock) && (
+        <p className="muted small">
+          It reads the codes of the larger countries, such as DE. One with several zones counts as that of most of its people, so the US as
+          New York.
+        </p>
       )}
       {kind === 'best' && (
         <p className="muted small">

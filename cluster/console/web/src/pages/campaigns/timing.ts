@@ -1,5 +1,6 @@
 // When the mails of a campaign are due: all at once, or each at a time of its own.
 import { quoteName, quoteText } from '../../api';
+import { isCountry, zoneOfCountry } from './countries';
 import { selector, type Assignment } from './roles';
 
 export const timingKinds = ['now', 'at', 'local', 'best', 'batches'] as const;
@@ -9,7 +10,7 @@ export interface Timing {
   kind: (typeof timingKinds)[number];
   /** As 2027-01-31T09:00: on each recipient's clock for `local`, and else on the base's. */
   time: string;
-  /** The attribute with a contact's zone. */
+  /** The attribute with a contact's zone, or with their country. */
   clock: string;
   /** The zone of those who have none, or empty for the base's. */
   fallback: string;
@@ -37,7 +38,10 @@ const dayAfter = (time: string) => new Date(Date.parse(`${time}Z`) + 86_400_000)
 /** It is null if the expression `zone` names no zone. */
 const onClockOf = (zone: string, time: string) => `parse_date(concat(${quoteText(`${wallText(time)} `)}, ${zone}), 'YYYY-MM-DD HH:mm Z')`;
 
-const onOwnClock = ({ clock }: Timing, time: string) => onClockOf(`trim(${quoteName(clock)})`, time);
+function onOwnClock({ clock }: Timing, time: string): string {
+  const value = `trim(${quoteName(clock)})`;
+  return onClockOf(isCountry(clock) ? zoneOfCountry(value) : value, time);
+}
 
 function localInstant(timing: Timing, time: string): string {
   return `coalesce(${onOwnClock(timing, time)}, ${timing.fallback ? onClockOf(quoteText(timing.fallback), time) : onBaseClock(time)})`;
