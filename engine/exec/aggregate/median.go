@@ -39,7 +39,6 @@ type multisets struct {
 
 	piles     []pile // by slot: words that came in bulk, and are in no bag yet
 	pileBytes int64
-	piled     uint64 // how many words the piles have, which bounds their counters
 }
 
 func newMedian(t *plan.Total) *median {

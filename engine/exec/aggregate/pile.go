@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"cmp"
 	"math"
 	"math/bits"
 	"slices"
@@ -10,37 +11,77 @@ import (
 // they lie close together, a window has a counter for each number. The others lie loose, as they came. The window grows round its
 // centre as far as the words are dense enough to pay for it.
 //
+// A counter is one byte, so that wide windows stay in the processor's cache. What it cannot hold is carried into a map.
+//
 // Loose words that are equal take memory each, which those of a bag do not. So piles are settled into bags when memory gets short.
 type pile struct {
-	lo     int64    // the word of counts[0]
-	counts []uint32 // the window
-	loose  []int64  // none of them lies in the window
-	centre int64
+	lo      int64            // the word of counts[0]
+	counts  []uint8          // the window
+	carried map[int64]uint64 // by word of the window: how much more often it is there than its counter says
+	loose   []int64          // none of them lies in the window
+	centre  int64
 }
 
 const (
-	pileHeaderBytes = 2 * 64  // a pile without words, and as much again while slices grow
-	fewLoose        = 64      // the number of loose words up to which no window is made of them
-	countersForWord = 8       // how many counters may be added for each loose word that they take in
-	maxSideBits     = 20      // a window reaches at most 2^20 from its centre
-	maxPiled        = 1 << 31 // how many words the piles may have, so that no counter overflows when two are joined
+	pileHeaderBytes = 2 * 72 // a pile without words, and as much again while slices grow
+	carryBytes      = 48     // an entry of the map
+	fewLoose        = 64     // the number of loose words up to which no window is made of them
+	countersForWord = 16     // how many counters may be added for each loose word that they take in
+	maxSideBits     = 20     // a window reaches at most 2^20 from its centre
 )
 
-func (p *pile) bytes() int64 { return 4*int64(cap(p.counts)) + 8*int64(cap(p.loose)) }
+func (p *pile) bytes() int64 {
+	return int64(cap(p.counts)) + carryBytes*int64(len(p.carried)) + 8*int64(cap(p.loose))
+}
+
+// increment is the usual case of add, and small enough to be inlined. It says whether it has added the word.
+func (p *pile) increment(w int64) bool {
+	at := uint64(w - p.lo)
+	if at >= uint64(len(p.counts)) || p.counts[at] == math.MaxUint8 {
+		return false
+	}
+	p.counts[at]++
+	return true
+}
 
 // add adds a word and returns by how many bytes the pile grew.
-func (p *pile) add(w int64) (grew int64) {
+func (p *pile) add(w int64) int64 {
+	before := p.bytes()
 	if len(p.loose) == cap(p.loose) {
-		grew = -p.bytes()
 		p.makeRoom()
-		grew += p.bytes()
 	}
-	if at := uint64(w - p.lo); at < uint64(len(p.counts)) {
-		p.counts[at]++
-	} else {
+	p.put(w)
+	return p.bytes() - before
+}
+
+// put counts a word if it lies in the window, and else leaves it loose.
+func (p *pile) put(w int64) {
+	at := uint64(w - p.lo)
+	if at >= uint64(len(p.counts)) {
 		p.loose = append(p.loose, w)
+		return
 	}
-	return grew
+	p.counts[at]++
+	if p.counts[at] == 0 {
+		p.carry(w, 1<<8)
+	}
+}
+
+func (p *pile) carry(w int64, n uint64) {
+	if p.carried == nil {
+		p.carried = map[int64]uint64{}
+	}
+	p.carried[w] += n
+}
+
+// carries returns what was carried, in the order of the words.
+func (p *pile) carries() []times {
+	all := make([]times, 0, len(p.carried))
+	for w, n := range p.carried {
+		all = append(all, times{w, n})
+	}
+	slices.SortFunc(all, func(a, b times) int { return cmp.Compare(a.w, b.w) })
+	return all
 }
 
 // makeRoom leaves at least half of the room for loose words free.
@@ -92,18 +133,14 @@ func (p *pile) cover(lo, end int64) {
 	if int(end-lo) == len(p.counts) {
 		return
 	}
-	counts := make([]uint32, end-lo)
+	counts := make([]uint8, end-lo)
 	copy(counts[p.lo-lo:], p.counts)
 	p.lo, p.counts = lo, counts
-	loose := p.loose[:0]
-	for _, w := range p.loose {
-		if at := uint64(w - lo); at < uint64(len(counts)) {
-			counts[at]++
-		} else {
-			loose = append(loose, w)
-		}
+	loose := p.loose
+	p.loose = loose[:0]
+	for _, w := range loose {
+		p.put(w)
 	}
-	p.loose = loose
 }
 
 // join adds the words of another pile, unless their windows lie too far apart for one.
@@ -120,6 +157,12 @@ func (p *pile) join(o *pile) bool {
 		counts := p.counts[o.lo-lo:]
 		for i, n := range o.counts {
 			counts[i] += n
+			if counts[i] < n {
+				p.carry(o.lo+int64(i), 1<<8)
+			}
+		}
+		for w, n := range o.carried {
+			p.carry(w, n)
 		}
 	}
 	for _, w := range o.loose {
@@ -135,6 +178,9 @@ func (p *pile) at(percent uint8) int64 {
 	for _, n := range p.counts {
 		counted += uint64(n)
 	}
+	for _, n := range p.carried {
+		counted += n
+	}
 	for _, w := range p.loose {
 		if w < p.lo {
 			below++
@@ -147,11 +193,22 @@ func (p *pile) at(percent uint8) int64 {
 	case rank > below+counted:
 		return nth(p.loose, int(rank-1-counted))
 	}
-	at := 0
-	for left := rank - below; left > uint64(p.counts[at]); at++ {
-		left -= uint64(p.counts[at])
+	return p.countedAt(rank - below)
+}
+
+// countedAt returns the word of the window that has a rank, from 1, among those that are counted.
+func (p *pile) countedAt(rank uint64) int64 {
+	carries, passed := p.carries(), uint64(0)
+	for w := p.lo; ; w++ {
+		passed += uint64(p.counts[w-p.lo])
+		if len(carries) > 0 && carries[0].w == w {
+			passed += carries[0].n
+			carries = carries[1:]
+		}
+		if passed >= rank {
+			return w
+		}
 	}
-	return p.lo + int64(at)
 }
 
 // nth returns the word that is at place k when the words are sorted. It moves them about: a histogram tells the bucket that has
@@ -197,7 +254,7 @@ func (p *pile) sorted(scratch *[]times) []times {
 		sortTimes(loose, scratch)
 		loose = joined(loose)
 	}
-	different, below := len(loose), 0
+	different, below := len(loose)+len(p.carried), 0 // a word that has carried may be counted twice
 	for _, n := range p.counts {
 		different += int(min(n, 1))
 	}
@@ -205,92 +262,15 @@ func (p *pile) sorted(scratch *[]times) []times {
 		below++
 	}
 	all := append(make([]times, 0, different+1), loose[:below]...)
-	free, n := all[:different+1], below
+	free, n, carries := all[:different+1], below, p.carries()
 	for i, count := range p.counts { // writes each and keeps some, since which are empty cannot be predicted
-		free[n] = times{p.lo + int64(i), uint64(count)}
-		n += int(min(count, 1))
+		x := times{p.lo + int64(i), uint64(count)}
+		if len(carries) > 0 && carries[0].w == x.w {
+			x.n += carries[0].n
+			carries = carries[1:]
+		}
+		free[n] = x
+		n += int(min(x.n, 1))
 	}
 	return append(all[:n], loose[below:]...)
-}
-
-// pile returns the pile of a slot, nil if it has no words.
-func (m *multisets) pile(slot int32) *pile {
-	if int(slot) >= len(m.piles) || m.piles[slot].counts == nil && len(m.piles[slot].loose) == 0 {
-		return nil
-	}
-	return &m.piles[slot]
-}
-
-// growPiles gives every slot a pile, makes sure that so many more words can be counted, and returns by how many bytes all grew.
-func (m *multisets) growPiles(words uint64) (grew int64) {
-	if m.piled+words > maxPiled {
-		grew = m.settleAll()
-	}
-	more := pileHeaderBytes * int64(len(m.bags)-len(m.piles))
-	m.piles, m.piled, m.pileBytes = grown(m.piles, len(m.bags)), m.piled+words, m.pileBytes+more
-	return grew + more
-}
-
-// addWords adds words[row] to slots[row] for each of the rows, and returns by how many bytes the states grew.
-func (m *multisets) addWords(slots []int32, words []int64, rows []uint32) int64 {
-	grew, more, piles := m.growPiles(uint64(len(rows))), int64(0), m.piles
-	for _, row := range rows {
-		p, w := &piles[slots[row]], words[row]
-		if at := uint64(w - p.lo); at < uint64(len(p.counts)) {
-			p.counts[at]++
-		} else {
-			more += p.add(w)
-		}
-	}
-	m.pileBytes += more
-	return grew + more
-}
-
-// joinPile takes the pile of a slot of other, or has other settle it, and returns by how many bytes the states grew.
-func (m *multisets) joinPile(slot int32, other *multisets, from int32) int64 {
-	o := other.pile(from)
-	if o == nil {
-		return 0
-	}
-	words := uint64(len(o.loose))
-	for _, n := range o.counts {
-		words += uint64(n)
-	}
-	grew := m.growPiles(words)
-	p := &m.piles[slot]
-	before := p.bytes()
-	if !p.join(o) {
-		other.settle(from)
-	}
-	m.pileBytes += p.bytes() - before
-	return grew + p.bytes() - before
-}
-
-// settle moves the words of a slot's pile into its bag, and returns by how many bytes the states grew.
-func (m *multisets) settle(slot int32) (grew int64) {
-	p := m.pile(slot)
-	if p == nil {
-		return 0
-	}
-	b, before := &m.bags[slot], cap(m.bags[slot].all)+cap(m.scratch)
-	words := p.sorted(&m.scratch)
-	if len(b.all) == 0 {
-		*b = bag{all: words, sorted: len(words)}
-	} else {
-		b.all = append(b.all, words...)
-		b.sort(&m.scratch)
-	}
-	freed := p.bytes()
-	*p, m.pileBytes = pile{}, m.pileBytes-freed
-	return timesBytes*int64(cap(b.all)+cap(m.scratch)-before) - freed
-}
-
-// settleAll is settle of every slot.
-func (m *multisets) settleAll() (grew int64) {
-	for slot := range int32(len(m.piles)) {
-		grew += m.settle(slot)
-	}
-	grew -= m.pileBytes + timesBytes*int64(cap(m.scratch))
-	m.piles, m.pileBytes, m.piled, m.scratch = nil, 0, 0, nil
-	return grew
 }

@@ -113,8 +113,7 @@ func checkFrequencies(t *testing.T, table *Table, sorted []int64) {
 	}
 }
 
-// TestPilesAreSettled: words that lie far apart and repeat take memory once each when it gets short, and counters are emptied before
-// they could overflow.
+// TestPilesAreSettled: words that lie far apart and repeat take memory once each when it gets short.
 func TestPilesAreSettled(t *testing.T) {
 	words := make([]int64, 100_000)
 	for i := range words {
@@ -124,13 +123,24 @@ func TestPilesAreSettled(t *testing.T) {
 	if v, _ := table.Total(0, 0); string(v.Append(nil)) != strconv.Itoa(50<<40) {
 		t.Errorf("the median is %s", v.Append(nil))
 	}
-	table = piled(t, percentiles(50), 1<<26, slices.Repeat([]int64{7}, 1000))
-	m := table.tallies[0].(*median)
-	m.piles[0].counts[7-m.piles[0].lo], m.piled = math.MaxUint32-5, math.MaxUint32
-	if err := table.AddWords(0, []int32{0}, []int64{7}, make([]uint32, 10)); err != nil {
-		t.Fatal(err)
-	}
-	if f, _ := table.MedianFrequencies(0, 0, 1); f.Top[0].Rows != math.MaxUint32+5 {
-		t.Errorf("%d rows are left", f.Top[0].Rows)
+}
+
+// TestPileCountersCarry: words are there a few times more or less than a counter holds, in one table and in two that are joined.
+func TestPileCountersCarry(t *testing.T) {
+	q := percentiles(1, 33, 34, 50, 66, 67, 100)
+	for _, n := range []int{127, 128, 129, 255, 256, 257, 512, 70_000} {
+		words := slices.Repeat([]int64{7, -3, 9}, n)
+		once, twice := piled(t, q, 1<<26, words), piled(t, q, 1<<26, words)
+		if err := twice.Join(piled(t, q, 1<<26, words)); err != nil {
+			t.Fatal(err)
+		}
+		for copies, table := range map[int]*Table{1: once, 2: twice} {
+			for i, want := range []string{"-3", "-3", "7", "7", "7", "9", "9"} {
+				if v, _ := table.Total(i, 0); string(v.Append(nil)) != want {
+					t.Errorf("%d copies of %d: percentile %d is %s, want %s", copies, n, q.Totals[i].Percent, v.Append(nil), want)
+				}
+			}
+			checkFrequencies(t, table, slices.Sorted(slices.Values(slices.Repeat(words, copies))))
+		}
 	}
 }

@@ -58,6 +58,8 @@ func (d *dense) newAccumulator(f *feed) accumulator {
 		return &extremeAccumulator{wordAccumulator: l, sign: -1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
 	case plan.TotalMax:
 		return &extremeAccumulator{wordAccumulator: l, sign: 1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
+	case plan.TotalMedian:
+		return &medianAccumulator{wordAccumulator: l, n: make([]uint64, d.codes)}
 	}
 	return &fed
 }
@@ -280,4 +282,52 @@ func (l *extremeAccumulator) flush(code int, slot int32) error {
 		return nil
 	}
 	return l.d.g.table.AddWord(l.total, slot, l.best[code])
+}
+
+// medianAccumulator is median(x) and the other percentiles. It holds no value: it hands them to the table by their codes.
+type medianAccumulator struct {
+	wordAccumulator
+	n    []uint64 // rows of each code that have a value
+	zero []uint8
+}
+
+func (l *medianAccumulator) add(s *eval.Source, st *strip, n int) error {
+	if l.v == nil || st.u16 != nil {
+		return l.fedAccumulator.add(s, st, n)
+	}
+	known := *st
+	if l.v.Valid != nil {
+		known.mask, known.hist = l.known(s, st), nil
+	}
+	slots, err := l.slotsByCode(s, &known)
+	if err != nil {
+		return err
+	}
+	codes := known.u8
+	if known.constant() {
+		codes = scan.Sized(&l.zero, s.Len())
+	}
+	switch v, table := l.v, l.d.g.table; v.Width() {
+	case 1:
+		return aggregate.PileCodes(table, l.total, slots, codes, v.U8(), v.Base(), known.mask)
+	case 2:
+		return aggregate.PileCodes(table, l.total, slots, codes, v.U16(), v.Base(), known.mask)
+	case 4:
+		return aggregate.PileCodes(table, l.total, slots, codes, v.U32(), v.Base(), known.mask)
+	default:
+		return aggregate.PileCodes(table, l.total, slots, codes, l.words, 0, known.mask)
+	}
+}
+
+// slotsByCode returns the slots of a strip's codes of one byte. A code that no row has had may lack one, since it must not become a group.
+func (l *medianAccumulator) slotsByCode(s *eval.Source, st *strip) ([]int32, error) {
+	d := l.d
+	countStrip(l.n, st, rowsIn(s, st))
+	d.missing = d.missing[:0]
+	for code := st.off; code < min(st.off+256, d.codes); code++ {
+		if l.n[code] > 0 && d.slots[code] < 0 {
+			d.missing = append(d.missing, code)
+		}
+	}
+	return d.slots[st.off:], d.findAll(d.missing)
 }
