@@ -28,10 +28,7 @@ func (t *Table) AddWords(i int, slots []int32, words []int64, rows []uint32) err
 	case *count:
 		t.AddRows(i, slots, rows)
 	case *sum:
-		states := y.states
-		for _, row := range rows {
-			states[slots[row]].add(1, words[row])
-		}
+		y.addWords(slots, words, rows)
 	case *wordExtreme:
 		y.addWords(slots, words, rows)
 	case *wordSets:

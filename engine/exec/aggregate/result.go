@@ -222,15 +222,15 @@ func (s *sum) words(slots []int32, out *Column) bool {
 		return false
 	}
 	out.Scale = s.of.Scale
-	for _, slot := range slots {
-		w, fits := s.states[slot].whole.Int64()
-		if !fits {
-			return false
-		}
-		out.add(w, s.states[slot].n == 0)
-		if isMean {
-			out.Dens = append(out.Dens, max(1, int64(s.states[slot].n)))
+	out.Words = withCapacity(out.Words, len(slots))[:len(slots)]
+	for i, slot := range slots {
+		out.Words[i] = s.states[slot].word
+		if s.states[slot].n == 0 {
+			out.Nulls = append(out.Nulls, uint32(i))
 		}
 	}
-	return true
+	for i := 0; i < len(slots) && isMean; i++ {
+		out.Dens = append(out.Dens, max(1, int64(s.states[slots[i]].n)))
+	}
+	return len(s.wraps) == 0 || !slices.ContainsFunc(slots, func(slot int32) bool { return s.wrapsOf(slot) != 0 })
 }

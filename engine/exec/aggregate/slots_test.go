@@ -227,7 +227,7 @@ func TestBytesOfAGroup(t *testing.T) {
 	if limit, ok := errors.AsType[*diag.Error](err); !ok || limit.Code != diag.Limit || table.Len() < groups {
 		t.Fatalf("%d groups: %v", table.Len(), err)
 	}
-	held := table.terms[0].bytes() + 8*int64(cap(table.Counts(0))) + 24*int64(cap(table.tallies[1].(*sum).states))
+	held := table.terms[0].bytes() + 8*int64(cap(table.Counts(0))) + 16*int64(cap(table.tallies[1].(*sum).states))
 	if held > table.budget {
 		t.Errorf("%d bytes are allocated under a budget of %d", held, table.budget)
 	}

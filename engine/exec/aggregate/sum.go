@@ -3,7 +3,6 @@ package aggregate
 import (
 	"encoding/binary"
 	"errors"
-	"math/bits"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -21,40 +20,80 @@ type sum struct {
 	of     plan.Type // of the expression
 	typ    plan.Type // of the total
 	states []sumState
+	wraps  []int64 // by slot: the multiple of 2^64 that its word lacks. It ends after the last slot whose word has wrapped round
 	more   map[int32]*exact.Sum
 	buf    []byte
 }
 
 // sumState is the number of a slot's terms and the sum of its words, side by side so that a row touches one line of the cache.
 type sumState struct {
-	n     uint64
-	whole exact.Int128
+	n    uint64
+	word int64
 }
 
-// add adds n terms that come to a word.
-func (s *sumState) add(n uint64, w int64) {
+// add adds n terms that come to a word, and says whether the state's word has wrapped round. The caller must then call sum.wrap.
+func (s *sumState) add(n uint64, w int64) (wrapped bool) {
+	before := s.word
 	s.n += n
-	lo, carry := bits.Add64(s.whole.Lo, uint64(w), 0)
-	s.whole.Lo = lo
-	s.whole.Hi += w>>63 + int64(carry)
+	s.word += w
+	return (before^s.word)&(w^s.word) < 0
 }
 
-func (s *sum) width() int64 { return 8 + 16 }
+// addWord adds n terms that come to a word to a slot.
+func (s *sum) addWord(slot int32, n uint64, w int64) {
+	if s.states[slot].add(n, w) {
+		s.wrap(slot, w>>63|1)
+	}
+}
+
+// addWords adds words[row] to slots[row] for each of the rows.
+func (s *sum) addWords(slots []int32, words []int64, rows []uint32) {
+	states := s.states
+	for _, row := range rows {
+		if states[slots[row]].add(1, words[row]) {
+			s.wrap(slots[row], words[row]>>63|1)
+		}
+	}
+}
+
+// wrap adds a multiple of 2^64 to a slot.
+func (s *sum) wrap(slot int32, multiple int64) {
+	if multiple != 0 {
+		s.wraps = grown(s.wraps, max(len(s.wraps), int(slot)+1))
+		s.wraps[slot] += multiple
+	}
+}
+
+func (s *sum) wrapsOf(slot int32) int64 {
+	if int(slot) >= len(s.wraps) {
+		return 0
+	}
+	return s.wraps[slot]
+}
+
+// whole returns the sum of the words of a slot.
+func (s *sum) whole(slot int32) exact.Int128 {
+	word := s.states[slot].word
+	return exact.Int128{Hi: s.wrapsOf(slot) + word>>63, Lo: uint64(word)}
+}
+
+// width counts the wraps too, which few sums ever allocate.
+func (s *sum) width() int64 { return 16 + 8 }
 
 func (s *sum) grow(slots int) { s.states = grown(s.states, slots) }
 
 func (s *sum) add(slot int32, v scalar.Value) int64 {
-	s.states[slot].n++
 	if !v.IsNumber() {
-		s.states[slot].whole.AddInt64(v.I)
+		s.addWord(slot, 1, v.I)
 		return 0
 	}
 	if x := v.Num; !x.Quotient() && x.Scale() == int(s.of.Scale) {
 		if n, err := x.Unscaled(s.of.Scale); err == nil {
-			s.states[slot].whole.AddInt64(n)
+			s.addWord(slot, 1, n)
 			return 0
 		}
 	}
+	s.states[slot].n++
 	m, grew := s.other(slot)
 	before := m.Denominators()
 	m.Add(v.Num)
@@ -83,8 +122,8 @@ func (s *sum) other(slot int32) (*exact.Sum, int64) {
 func (s *sum) all(slot int32) *exact.Sum {
 	total := &exact.Sum{}
 	m := s.more[slot]
-	if s.states[slot].whole != (exact.Int128{}) || m == nil {
-		total.AddDecimal(s.states[slot].whole, s.of.Scale)
+	if whole := s.whole(slot); whole != (exact.Int128{}) || m == nil {
+		total.AddDecimal(whole, s.of.Scale)
 	}
 	if m != nil {
 		total.Merge(m)
@@ -123,7 +162,7 @@ func (s *sum) appendState(b array.Builder, slot int32) int {
 	if _, ok := s.more[slot]; ok {
 		state = s.all(slot).Append(append(state, stateSum))
 	} else {
-		x := s.states[slot].whole
+		x := s.whole(slot)
 		state = binary.LittleEndian.AppendUint64(append(state, stateWhole), uint64(x.Hi))
 		state = binary.LittleEndian.AppendUint64(state, x.Lo)
 	}
@@ -145,11 +184,12 @@ func (s *sum) merge(slot int32, col arrow.Array, i int) (int64, error) {
 	}
 	if len(state) == 17 && state[0] == stateWhole {
 		x := exact.Int128{Hi: int64(binary.LittleEndian.Uint64(state[1:])), Lo: binary.LittleEndian.Uint64(state[9:])}
-		whole, ok := s.states[slot].whole.Add(x)
-		if !ok {
+		if _, ok := s.whole(slot).Add(x); !ok {
 			return 0, errValue // no number of words can come to that
 		}
-		s.states[slot].n, s.states[slot].whole = s.states[slot].n+n, whole
+		word := int64(x.Lo)
+		s.addWord(slot, n, word)
+		s.wrap(slot, x.Hi-word>>63)
 		return 0, nil
 	}
 	if len(state) == 0 || state[0] != stateSum {
@@ -166,14 +206,15 @@ func (s *sum) merge(slot int32, col arrow.Array, i int) (int64, error) {
 func (s *sum) join(slots []int32, other tally, from []int32) (grew int64) {
 	o := other.(*sum)
 	for i, slot := range slots {
-		state, added := &s.states[slot], &o.states[from[i]]
-		state.n += added.n
-		state.whole, _ = state.whole.Add(added.whole) // fewer than 2^63 words fit
+		if added := o.states[from[i]]; s.states[slot].add(added.n, added.word) {
+			s.wrap(slot, added.word>>63|1)
+		}
 	}
-	if len(o.more) == 0 {
+	if len(o.more) == 0 && len(o.wraps) == 0 {
 		return 0
 	}
 	for i, slot := range slots {
+		s.wrap(slot, o.wrapsOf(from[i]))
 		if more := o.more[from[i]]; more != nil {
 			grew += s.addSum(slot, more)
 		}

@@ -175,7 +175,7 @@ func (t *Table) Rows(i int, slot int32, n uint64) { t.tallies[i].(*count).n[slot
 
 // AddSum adds n words that come to a sum to total i of a slot, a sum or avg that is no FLOAT.
 func (t *Table) AddSum(i int, slot int32, n uint64, words int64) {
-	t.tallies[i].(*sum).states[slot].add(n, words)
+	t.tallies[i].(*sum).addWord(slot, n, words)
 }
 
 // AddWord adds a word to total i of a slot, as AddWords does.
