@@ -1,5 +1,7 @@
 package kernel
 
+import "math"
+
 // arithmetic is the part of a version that computes with int64. All of it wraps round: callers know from the bounds of
 // their values whether it can.
 type arithmetic struct {
@@ -11,12 +13,14 @@ type arithmetic struct {
 	divide          func(dst, x []int64, from, by int64)
 	add, sub, mul32 func(dst, x, y []int64)
 	greater, equal  func(out []uint64, x, y []int64)
+	bounds          func(x []int64) (lo, hi int64)
 }
 
 var portableArithmetic = arithmetic{
 	widen8: widenGo[uint8], widen16: widenGo[uint16], widen32: widenGo[uint32],
 	scale16: scaleGo[uint16], scale32: scaleGo[uint32], divide: divideGo,
 	add: addGo, sub: subGo, mul32: mul32Go, greater: greaterGo, equal: equalGo,
+	bounds: boundsGo,
 }
 
 // Widen8 sets dst[i] = base + x[i] for all of x.
@@ -67,6 +71,17 @@ func Greater(out []uint64, x, y []int64) { active.greater(out, x, y[:len(x)]) }
 
 // Equal sets bit i of out where x[i] = y[i].
 func Equal(out []uint64, x, y []int64) { active.equal(out, x, y[:len(x)]) }
+
+// Bounds returns the least and the greatest of x. lo is above hi if x is empty.
+func Bounds(x []int64) (lo, hi int64) { return active.bounds(x) }
+
+func boundsGo(x []int64) (lo, hi int64) {
+	lo, hi = math.MaxInt64, math.MinInt64
+	for _, v := range x {
+		lo, hi = min(lo, v), max(hi, v)
+	}
+	return lo, hi
+}
 
 func widenGo[T uint8 | uint16 | uint32](dst []int64, x []T, base int64) {
 	dst = dst[:len(x)]

@@ -9,6 +9,7 @@ var avx2Arithmetic = arithmetic{
 	scale16: wideScale(scale16AVX2), scale32: wideScale(scale32AVX2), divide: wideDivide,
 	add: widePairwise(addAVX2, addGo), sub: widePairwise(subAVX2, subGo), mul32: widePairwise(mul32AVX2, mul32Go),
 	greater: wideCompare(greaterAVX2, greaterGo), equal: wideCompare(equalAVX2, equalGo),
+	bounds: wideBounds,
 }
 
 // arithmeticRound is the number of values that the assembly writes in one round.
@@ -61,4 +62,16 @@ func wideCompare(fast func(out *uint64, x, y *int64, n int), slow func(out []uin
 		}
 		slow(out[n:], x[n*64:], y[n*64:])
 	}
+}
+
+func wideBounds(x []int64) (lo, hi int64) {
+	n := len(x) / arithmeticRound
+	if n < 2 {
+		return boundsGo(x)
+	}
+	var lanes [16]int64
+	boundsAVX2(&lanes, &x[0], n)
+	lo, hi = boundsGo(lanes[:])
+	restLo, restHi := boundsGo(x[n*arithmeticRound:])
+	return min(lo, restLo), max(hi, restHi)
 }

@@ -71,3 +71,23 @@ func checkInts(t *testing.T, what string, n int, f func(dst []int64), want func(
 		t.Fatalf("%s n=%d: wrote beyond its values", what, n)
 	}
 }
+
+// TestBounds puts the least and the greatest value at each place in turn.
+func TestBounds(t *testing.T) {
+	eachVersion(t, func(t *testing.T) {
+		if lo, hi := Bounds(nil); lo <= hi {
+			t.Errorf("nothing has the bounds %d and %d", lo, hi)
+		}
+		for _, n := range []int{2, 31, 32, 33, 100} {
+			for _, edge := range []int64{9, math.MaxInt64} {
+				for at := range n {
+					x := slices.Repeat([]int64{3}, n)
+					x[at], x[(at+n/2)%n] = ^edge, edge
+					if lo, hi := Bounds(x); lo != ^edge || hi != edge {
+						t.Fatalf("%d has the bounds %d and %d", x, lo, hi)
+					}
+				}
+			}
+		}
+	})
+}

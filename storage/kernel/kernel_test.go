@@ -326,10 +326,12 @@ func testCounts(t *testing.T, n int, x, y []uint64) {
 func randomWords(rng *rand.Rand, n int) []uint64 {
 	x := make([]uint64, Words(n))
 	for i := range x {
-		switch rng.IntN(4) {
+		switch rng.IntN(5) {
 		case 0:
 			x[i] = ^uint64(0)
 		case 1:
+		case 2: // about four bits, where kernels change their ways
+			x[i] = rng.Uint64() & rng.Uint64() & rng.Uint64() & rng.Uint64()
 		default:
 			x[i] = rng.Uint64()
 		}

@@ -38,7 +38,7 @@ var avx2 = version{
 	spells:   true,
 	setRows:  wideSetRows,
 	fetch:    fetchLines,
-	rows32:   wideRows,
+	rows32:   wideRows(rows32BMI),
 	and:      wideWords(andAVX2, andGo),
 	andNot:   wideWords(andNotAVX2, andNotGo),
 	or:       wideWords(orAVX2, orGo),
@@ -74,7 +74,7 @@ var avx512 = version{
 	spells:  true,
 	setRows: wideSetRows,
 	fetch:   fetchLines,
-	rows32:  wideRows,
+	rows32:  wideRows(rows32AVX512),
 	and:     wideWords(andAVX512, andGo),
 	andNot:  wideWords(andNotAVX512, andNotGo),
 	or:      wideWords(orAVX512, orGo),
@@ -232,16 +232,18 @@ func wideSetRows(out *[RowWords]uint64, rows []uint16) {
 }
 
 // wideRows makes room for all numbers and those that are written ahead.
-func wideRows(dst []uint32, x []uint64, first uint32) []uint32 {
-	const ahead = 4
-	n := Count(x)
-	if n == 0 {
-		return dst
+func wideRows(fast func(out *uint32, x *uint64, n int, first uint32)) func([]uint32, []uint64, uint32) []uint32 {
+	const ahead = 16
+	return func(dst []uint32, x []uint64, first uint32) []uint32 {
+		n := Count(x)
+		if n == 0 {
+			return dst
+		}
+		dst = slices.Grow(dst, n+ahead)
+		n += len(dst)
+		fast(&dst[:n][len(dst)], &x[0], len(x), first)
+		return dst[:n]
 	}
-	dst = slices.Grow(dst, n+ahead)
-	n += len(dst)
-	rows32BMI(&dst[:n][len(dst)], &x[0], len(x), first)
-	return dst[:n]
 }
 
 func wideWords(fast func(*uint64, *uint64, int), slow func(dst, x []uint64)) func(dst, x []uint64) {

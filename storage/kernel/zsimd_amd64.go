@@ -130,10 +130,15 @@ func lookUp16AVX2(out *uint64, x *uint16, n int, set *uint64)
 //go:noescape
 func setRowsBTS(out *[1024]uint64, rows *uint16, n int)
 
-// rows32BMI writes first + i for each bit i set in x, for n > 0 words. Up to four more values behind the last are written over.
+// rows32BMI writes first + i for each bit i set in x, for n > 0 words. Up to 4 more values behind the last are written over.
 //
 //go:noescape
 func rows32BMI(out *uint32, x *uint64, n int, first uint32)
+
+// rows32AVX512 writes first + i for each bit i set in x, for n > 0 words. Up to 16 more values behind the last are written over.
+//
+//go:noescape
+func rows32AVX512(out *uint32, x *uint64, n int, first uint32)
 
 // locate32AVX2 is Locate for n > 0 values in size > 0 elements, a multiple of 32.
 //
@@ -250,6 +255,11 @@ func scale32AVX2(dst *int64, x *uint32, n int, base int64, unit int64)
 //
 //go:noescape
 func divideAVX2(dst *int64, x *int64, n int, from int64, two52 uint64, almost uint64, inverse uint64)
+
+// boundsAVX2 fills lanes with values of x, among them the least and the greatest, for n > 0 times 16 values.
+//
+//go:noescape
+func boundsAVX2(lanes *[16]int64, x *int64, n int)
 
 // addAVX2 sets dst = x + y for n > 0 times 16 values.
 //

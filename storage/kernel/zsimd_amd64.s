@@ -1406,6 +1406,8 @@ TEXT ·rows32BMI(SB), NOSPLIT, $0-28
 rows32BMI:
 	MOVQ    (CX), SI
 	POPCNTQ SI, DI
+	CMPQ    DI, $0x04
+	JA      many
 	TZCNTQ  SI, R8
 	ADDL    BX, R8
 	MOVL    R8, (AX)
@@ -1422,9 +1424,10 @@ rows32BMI:
 	ADDL    BX, R8
 	MOVL    R8, 12(AX)
 	BLSRQ   SI, SI
-	TESTQ   SI, SI
-	JZ      few
-	LEAQ    16(AX), R8
+	JMP     written
+
+many:
+	MOVQ AX, R8
 
 more:
 	TZCNTQ SI, R9
@@ -1435,13 +1438,155 @@ more:
 	TESTQ  SI, SI
 	JNZ    more
 
-few:
+written:
 	LEAQ (AX)(DI*4), AX
 	ADDQ $0x08, CX
 	ADDL $0x40, BX
 	DECQ DX
 	JNZ  rows32BMI
 	RET
+
+// func rows32AVX512(out *uint32, x *uint64, n int, first uint32)
+// Requires: AVX, AVX512F, BMI, POPCNT
+TEXT ·rows32AVX512(SB), NOSPLIT, $0-28
+	MOVQ out+0(FP), AX
+	MOVQ x+8(FP), CX
+	MOVQ n+16(FP), DX
+	MOVL first+24(FP), BX
+
+rows32AVX512:
+	MOVQ    (CX), SI
+	POPCNTQ SI, DI
+	CMPQ    DI, $0x04
+	JA      many
+	TZCNTQ  SI, R8
+	ADDL    BX, R8
+	MOVL    R8, (AX)
+	BLSRQ   SI, SI
+	TZCNTQ  SI, R8
+	ADDL    BX, R8
+	MOVL    R8, 4(AX)
+	BLSRQ   SI, SI
+	TZCNTQ  SI, R8
+	ADDL    BX, R8
+	MOVL    R8, 8(AX)
+	BLSRQ   SI, SI
+	TZCNTQ  SI, R8
+	ADDL    BX, R8
+	MOVL    R8, 12(AX)
+	BLSRQ   SI, SI
+	JMP     written
+
+many:
+	MOVQ         AX, R8
+	VPBROADCASTD BX, Z0
+	MOVWQZX      SI, R9
+	SHRQ         $0x10, SI
+	KMOVW        R9, K1
+	VPADDD       places<>+0(SB), Z0, Z1
+	VPCOMPRESSD  Z1, K1, Z1
+	VMOVDQU32    Z1, (R8)
+	POPCNTQ      R9, R9
+	LEAQ         (R8)(R9*4), R8
+	MOVWQZX      SI, R9
+	SHRQ         $0x10, SI
+	KMOVW        R9, K1
+	VPADDD       places<>+64(SB), Z0, Z1
+	VPCOMPRESSD  Z1, K1, Z1
+	VMOVDQU32    Z1, (R8)
+	POPCNTQ      R9, R9
+	LEAQ         (R8)(R9*4), R8
+	MOVWQZX      SI, R9
+	SHRQ         $0x10, SI
+	KMOVW        R9, K1
+	VPADDD       places<>+128(SB), Z0, Z1
+	VPCOMPRESSD  Z1, K1, Z1
+	VMOVDQU32    Z1, (R8)
+	POPCNTQ      R9, R9
+	LEAQ         (R8)(R9*4), R8
+	MOVWQZX      SI, R9
+	SHRQ         $0x10, SI
+	KMOVW        R9, K1
+	VPADDD       places<>+192(SB), Z0, Z0
+	VPCOMPRESSD  Z0, K1, Z0
+	VMOVDQU32    Z0, (R8)
+	POPCNTQ      R9, R9
+	LEAQ         (R8)(R9*4), R8
+
+written:
+	LEAQ (AX)(DI*4), AX
+	ADDQ $0x08, CX
+	ADDL $0x40, BX
+	DECQ DX
+	JNZ  rows32AVX512
+	VZEROUPPER
+	RET
+
+DATA places<>+0(SB)/4, $0x00000000
+DATA places<>+4(SB)/4, $0x00000001
+DATA places<>+8(SB)/4, $0x00000002
+DATA places<>+12(SB)/4, $0x00000003
+DATA places<>+16(SB)/4, $0x00000004
+DATA places<>+20(SB)/4, $0x00000005
+DATA places<>+24(SB)/4, $0x00000006
+DATA places<>+28(SB)/4, $0x00000007
+DATA places<>+32(SB)/4, $0x00000008
+DATA places<>+36(SB)/4, $0x00000009
+DATA places<>+40(SB)/4, $0x0000000a
+DATA places<>+44(SB)/4, $0x0000000b
+DATA places<>+48(SB)/4, $0x0000000c
+DATA places<>+52(SB)/4, $0x0000000d
+DATA places<>+56(SB)/4, $0x0000000e
+DATA places<>+60(SB)/4, $0x0000000f
+DATA places<>+64(SB)/4, $0x00000010
+DATA places<>+68(SB)/4, $0x00000011
+DATA places<>+72(SB)/4, $0x00000012
+DATA places<>+76(SB)/4, $0x00000013
+DATA places<>+80(SB)/4, $0x00000014
+DATA places<>+84(SB)/4, $0x00000015
+DATA places<>+88(SB)/4, $0x00000016
+DATA places<>+92(SB)/4, $0x00000017
+DATA places<>+96(SB)/4, $0x00000018
+DATA places<>+100(SB)/4, $0x00000019
+DATA places<>+104(SB)/4, $0x0000001a
+DATA places<>+108(SB)/4, $0x0000001b
+DATA places<>+112(SB)/4, $0x0000001c
+DATA places<>+116(SB)/4, $0x0000001d
+DATA places<>+120(SB)/4, $0x0000001e
+DATA places<>+124(SB)/4, $0x0000001f
+DATA places<>+128(SB)/4, $0x00000020
+DATA places<>+132(SB)/4, $0x00000021
+DATA places<>+136(SB)/4, $0x00000022
+DATA places<>+140(SB)/4, $0x00000023
+DATA places<>+144(SB)/4, $0x00000024
+DATA places<>+148(SB)/4, $0x00000025
+DATA places<>+152(SB)/4, $0x00000026
+DATA places<>+156(SB)/4, $0x00000027
+DATA places<>+160(SB)/4, $0x00000028
+DATA places<>+164(SB)/4, $0x00000029
+DATA places<>+168(SB)/4, $0x0000002a
+DATA places<>+172(SB)/4, $0x0000002b
+DATA places<>+176(SB)/4, $0x0000002c
+DATA places<>+180(SB)/4, $0x0000002d
+DATA places<>+184(SB)/4, $0x0000002e
+DATA places<>+188(SB)/4, $0x0000002f
+DATA places<>+192(SB)/4, $0x00000030
+DATA places<>+196(SB)/4, $0x00000031
+DATA places<>+200(SB)/4, $0x00000032
+DATA places<>+204(SB)/4, $0x00000033
+DATA places<>+208(SB)/4, $0x00000034
+DATA places<>+212(SB)/4, $0x00000035
+DATA places<>+216(SB)/4, $0x00000036
+DATA places<>+220(SB)/4, $0x00000037
+DATA places<>+224(SB)/4, $0x00000038
+DATA places<>+228(SB)/4, $0x00000039
+DATA places<>+232(SB)/4, $0x0000003a
+DATA places<>+236(SB)/4, $0x0000003b
+DATA places<>+240(SB)/4, $0x0000003c
+DATA places<>+244(SB)/4, $0x0000003d
+DATA places<>+248(SB)/4, $0x0000003e
+DATA places<>+252(SB)/4, $0x0000003f
+GLOBL places<>(SB), RODATA|NOPTR, $256
 
 // func locate32AVX2(places *uint32, x *uint32, size int, values *int64, n int, base int64) int
 // Requires: AVX, AVX2, BMI
@@ -2240,6 +2385,48 @@ divideAVX2:
 	ADDQ     $0x00000080, AX
 	DECQ     DX
 	JNZ      divideAVX2
+	VZEROUPPER
+	RET
+
+// func boundsAVX2(lanes *[16]int64, x *int64, n int)
+// Requires: AVX, AVX2
+TEXT ·boundsAVX2(SB), NOSPLIT, $0-24
+	MOVQ    lanes+0(FP), AX
+	MOVQ    x+8(FP), CX
+	MOVQ    n+16(FP), DX
+	VMOVDQU (CX), Y0
+	VMOVDQU (CX), Y1
+	VMOVDQU (CX), Y2
+	VMOVDQU (CX), Y3
+
+boundsAVX2:
+	VMOVDQU   (CX), Y4
+	VPCMPGTQ  Y4, Y0, Y5
+	VPCMPGTQ  Y2, Y4, Y6
+	VBLENDVPD Y5, Y4, Y0, Y0
+	VBLENDVPD Y6, Y4, Y2, Y2
+	VMOVDQU   32(CX), Y4
+	VPCMPGTQ  Y4, Y1, Y5
+	VPCMPGTQ  Y3, Y4, Y6
+	VBLENDVPD Y5, Y4, Y1, Y1
+	VBLENDVPD Y6, Y4, Y3, Y3
+	VMOVDQU   64(CX), Y4
+	VPCMPGTQ  Y4, Y0, Y5
+	VPCMPGTQ  Y2, Y4, Y6
+	VBLENDVPD Y5, Y4, Y0, Y0
+	VBLENDVPD Y6, Y4, Y2, Y2
+	VMOVDQU   96(CX), Y4
+	VPCMPGTQ  Y4, Y1, Y5
+	VPCMPGTQ  Y3, Y4, Y6
+	VBLENDVPD Y5, Y4, Y1, Y1
+	VBLENDVPD Y6, Y4, Y3, Y3
+	ADDQ      $0x00000080, CX
+	DECQ      DX
+	JNZ       boundsAVX2
+	VMOVDQU   Y0, (AX)
+	VMOVDQU   Y1, 32(AX)
+	VMOVDQU   Y2, 64(AX)
+	VMOVDQU   Y3, 96(AX)
 	VZEROUPPER
 	RET
 

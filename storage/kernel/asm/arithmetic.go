@@ -20,6 +20,7 @@ func arithmetic256() {
 	scale256(16, func(from Mem, to VecVirtual) { VPMOVZXWQ(from, to) })
 	scale256(32, func(from Mem, to VecVirtual) { VPMOVZXDQ(from, to) })
 	divide256()
+	bounds256()
 	pairwise256("addAVX2", "x + y", func(y Mem, x VecVirtual) { VPADDQ(y, x, x) })
 	pairwise256("subAVX2", "x − y", func(y Mem, x VecVirtual) { VPSUBQ(y, x, x) })
 	pairwise256("mul32AVX2", "int32(x) · int32(y)", func(y Mem, x VecVirtual) { VPMULDQ(y, x, x) })
@@ -130,5 +131,32 @@ func comparePairs256(name, what string, op func(y Mem, x VecVirtual)) {
 		ADDQ(U32(64*8), y)
 		ADDQ(U8(8), out)
 	})
+	end()
+}
+
+// bounds256 keeps two pairs of vectors, since each comparison waits for the one before.
+func bounds256() {
+	function("boundsAVX2", "func(lanes *[16]int64, x *int64, n int)",
+		fmt.Sprintf("boundsAVX2 fills lanes with values of x, among them the least and the greatest, for n > 0 times %d values.", arithmeticRound))
+	lanes, x, n := pointer("lanes"), pointer("x"), pointer("n")
+	kept := []VecVirtual{YMM(), YMM(), YMM(), YMM()}
+	for _, v := range kept {
+		VMOVDQU(at(x, 0), v)
+	}
+	rounds(n, "boundsAVX2", func() {
+		for i := range arithmeticRound / 4 {
+			least, greatest := kept[i%2], kept[2+i%2]
+			v, below, above := YMM(), YMM(), YMM()
+			VMOVDQU(at(x, i*32), v)
+			VPCMPGTQ(v, least, below)
+			VPCMPGTQ(greatest, v, above)
+			VBLENDVPD(below, v, least, least)
+			VBLENDVPD(above, v, greatest, greatest)
+		}
+		ADDQ(U32(arithmeticRound*8), x)
+	})
+	for i, v := range kept {
+		VMOVDQU(v, at(lanes, i*32))
+	}
 	end()
 }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+
 	. "github.com/mmcloughlin/avo/build"
 	. "github.com/mmcloughlin/avo/operand"
 	. "github.com/mmcloughlin/avo/reg"
@@ -85,41 +87,72 @@ func lookUp16() {
 const ahead = 4
 
 // listRows writes the number of each bit that is set. Where one row in thirty is set most words have few: the first
-// four are written without asking, since a branch for each would be guessed wrong as often as not.
-func listRows() {
-	function("rows32BMI", "func(out *uint32, x *uint64, n int, first uint32)",
-		"rows32BMI writes first + i for each bit i set in x, for n > 0 words. Up to four more values behind the last are written over.")
+// four are written without asking, since a branch for each would be guessed wrong as often as not. many writes a word that has more.
+func listRows(name string, beyond int, many func(out, x, first GPVirtual), leave func()) {
+	function(name, "func(out *uint32, x *uint64, n int, first uint32)",
+		fmt.Sprintf("%s writes first + i for each bit i set in x, for n > 0 words. Up to %d more values behind the last are written over.", name, beyond))
 	out, x, n := pointer("out"), pointer("x"), pointer("n")
 	first := Load(Param("first"), GP32()).(GPVirtual)
-	rounds(n, "rows32BMI", func() {
+	rounds(n, name, func() {
 		word, count := GP64(), GP64()
 		MOVQ(at(x, 0), word)
 		POPCNTQ(word, count)
-		one := func(to Mem) {
-			r := GP64()
-			TZCNTQ(word, r)
-			ADDL(first, r.As32())
-			MOVL(r.As32(), to)
-			BLSRQ(word, word)
-		}
+		CMPQ(count, U8(ahead))
+		JA(LabelRef("many"))
 		for i := range ahead {
-			one(at(out, 4*i))
+			takeLowest(word, first, at(out, 4*i))
 		}
-		TESTQ(word, word)
-		JZ(LabelRef("few"))
-		next := GP64()
-		LEAQ(at(out, 4*ahead), next)
-		Label("more")
-		one(at(next, 0))
-		ADDQ(U8(4), next)
-		TESTQ(word, word)
-		JNZ(LabelRef("more"))
-		Label("few")
+		JMP(LabelRef("written"))
+		Label("many")
+		many(out, word, first)
+		Label("written")
 		LEAQ(Mem{Base: out, Index: count, Scale: 4}, out)
 		ADDQ(U8(8), x)
 		ADDL(U8(64), first)
 	})
-	RET()
+	leave()
+}
+
+// takeLowest writes the number of the lowest bit of a word, and clears it.
+func takeLowest(word, first GPVirtual, to Mem) {
+	r := GP64()
+	TZCNTQ(word, r)
+	ADDL(first, r.As32())
+	MOVL(r.As32(), to)
+	BLSRQ(word, word)
+}
+
+// oneByOne writes the numbers of the bits of a word that has some.
+func oneByOne(out, word, first GPVirtual) {
+	next := GP64()
+	MOVQ(out, next)
+	Label("more")
+	takeLowest(word, first, at(next, 0))
+	ADDQ(U8(4), next)
+	TESTQ(word, word)
+	JNZ(LabelRef("more"))
+}
+
+// compressed writes the numbers of the bits of a word 16 bits at a time, without a branch.
+func compressed(out, word, first GPVirtual) {
+	places := GLOBL("places", RODATA|NOPTR)
+	for i := range 64 {
+		DATA(4*i, U32(i))
+	}
+	next, firsts := GP64(), ZMM()
+	MOVQ(out, next)
+	VPBROADCASTD(first.As32(), firsts)
+	for quarter := range 4 {
+		bits, mask, numbers := GP64(), K(), ZMM()
+		MOVWQZX(word.As16(), bits)
+		SHRQ(U8(16), word)
+		KMOVW(bits.As32(), mask)
+		VPADDD(places.Offset(64*quarter), firsts, numbers)
+		VPCOMPRESSD(numbers, mask, numbers)
+		VMOVDQU32(numbers, at(next, 0))
+		POPCNTQ(bits, bits)
+		LEAQ(Mem{Base: next, Index: bits, Scale: 4}, next)
+	}
 }
 
 // fetchLines asks for cache lines that are read later.
