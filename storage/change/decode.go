@@ -8,6 +8,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -412,7 +413,7 @@ func (d *decoder) steps(n int) []uint32 {
 	}
 	off := room[uint32](d.mem, n+1)
 	off[0] = 0
-	if r.width == 8 || !readNarrow(&r, off[1:]) {
+	if r.width == 8 || !r.readUint32s(off[1:]) {
 		d.fail("a length of more than 4 GiB")
 		return nil
 	}
@@ -441,7 +442,7 @@ func (d *decoder) optional32(most int) []uint32 {
 		return nil
 	}
 	v := room[uint32](d.mem, n)
-	if r.lo < 0 || r.width == 8 || !readNarrow(&r, v) {
+	if r.lo < 0 || r.width == 8 || !r.readUint32s(v) {
 		d.fail("a value does not fit 32 bits")
 		return nil
 	}
@@ -457,7 +458,7 @@ func (d *decoder) ints(n int) []int64 {
 		return nil
 	}
 	v := room[int64](d.mem, n)
-	readNarrow(&r, v)
+	r.readInts(v)
 	return v
 }
 
@@ -478,7 +479,7 @@ func (d *decoder) deltas(most int) []int64 {
 		if d.err != nil {
 			return nil
 		}
-		readNarrow(&r, run)
+		r.readInts(run)
 		for i, delta := range run {
 			sum += delta
 			run[i] = sum
@@ -502,10 +503,35 @@ func (d *decoder) narrow(n int) narrowArray {
 	return narrowArray{w, d.int(), d.bytes(n * int(w))}
 }
 
-// readNarrow reads the values of an array into v, as many as there are. It says whether all of them fit, if they are
-// of 32 bits; those of 64 bits wrap.
-func readNarrow[T int64 | uint32](r *narrowArray, v []T) (fits bool) {
-	lo, top := T(r.lo), uint64(0)
+// readInts reads the values of an array into v, as many as there are. They wrap round.
+func (r *narrowArray) readInts(v []int64) {
+	raw := r.raw[:len(v)*int(r.width)]
+	switch r.width {
+	case 0:
+		for i := range v {
+			v[i] = r.lo
+		}
+	case 1:
+		kernel.Widen8(v, raw, r.lo)
+	case 2:
+		kernel.Widen16(v, valuesOf[uint16](raw), r.lo)
+	case 4:
+		kernel.Widen32(v, valuesOf[uint32](raw), r.lo)
+	case 8:
+		for i := range v {
+			v[i] = r.lo + int64(binary.LittleEndian.Uint64(raw[8*i:8*i+8:8*i+8]))
+		}
+	}
+}
+
+// valuesOf returns little-endian bytes as their values, which need not be aligned.
+func valuesOf[T uint16 | uint32](raw []byte) []T {
+	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(raw))), len(raw)/int(unsafe.Sizeof(T(0))))
+}
+
+// readUint32s reads the values of an array of at most four bytes each into v, as many as there are. It says whether all of them fit.
+func (r *narrowArray) readUint32s(v []uint32) (fits bool) {
+	lo, top := uint32(r.lo), uint64(0)
 	switch r.width {
 	case 0:
 		for i := range v {
@@ -513,21 +539,17 @@ func readNarrow[T int64 | uint32](r *narrowArray, v []T) (fits bool) {
 		}
 	case 1:
 		for i, x := range r.raw[:len(v)] {
-			v[i], top = lo+T(x), max(top, uint64(x))
+			v[i], top = lo+uint32(x), max(top, uint64(x))
 		}
 	case 2:
 		for i := range v {
 			x := binary.LittleEndian.Uint16(r.raw[2*i : 2*i+2 : 2*i+2])
-			v[i], top = lo+T(x), max(top, uint64(x))
+			v[i], top = lo+uint32(x), max(top, uint64(x))
 		}
 	case 4:
 		for i := range v {
 			x := binary.LittleEndian.Uint32(r.raw[4*i : 4*i+4 : 4*i+4])
-			v[i], top = lo+T(x), max(top, uint64(x))
-		}
-	case 8:
-		for i := range v {
-			v[i] = lo + T(binary.LittleEndian.Uint64(r.raw[8*i:8*i+8:8*i+8]))
+			v[i], top = lo+uint32(x), max(top, uint64(x))
 		}
 	}
 	return r.lo >= 0 && r.lo <= math.MaxUint32 && uint64(r.lo)+top <= math.MaxUint32

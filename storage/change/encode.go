@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -297,21 +298,22 @@ func (e *encoder) optional32(v []uint32) {
 		return
 	}
 	e.uint(uint64(len(v)) + 1)
-	writeNarrow(e, v)
+	if len(v) > 0 {
+		writeNarrow(e, v, slices.Min(v), slices.Max(v))
+	}
 }
 
 // ints writes integers as differences to the least, in as many bytes as the greatest needs. The reader
 // knows how many there are.
-func (e *encoder) ints(v []int64) { writeNarrow(e, v) }
+func (e *encoder) ints(v []int64) {
+	if len(v) > 0 {
+		lo, hi := kernel.Bounds(v)
+		writeNarrow(e, v, lo, hi)
+	}
+}
 
-func writeNarrow[T int64 | uint32](e *encoder, v []T) {
-	if len(v) == 0 {
-		return
-	}
-	lo, hi := v[0], v[0]
-	for _, x := range v {
-		lo, hi = min(lo, x), max(hi, x)
-	}
+// writeNarrow writes some values, given the least and the greatest.
+func writeNarrow[T int64 | uint32](e *encoder, v []T, lo, hi T) {
 	w := e.narrow(int64(lo), uint64(hi)-uint64(lo))
 	to := e.room(len(v), w)
 	switch w {

@@ -2,6 +2,7 @@ package column
 
 import (
 	"math"
+	"slices"
 	"unsafe"
 
 	"github.com/musterdb/muster/storage/kernel"
@@ -146,30 +147,31 @@ func (c *Chunk) SetInt(i int, v int64) {
 // SetInts is SetInt of each value, in their order. Its row is the low 16 bits of its element of rows, and lies below Len.
 func (c *Chunk) SetInts(rows []uint32, values []int64) {
 	// A value that does not fit the encoding changes it, after which the next ones may fit.
-	for i := 0; i < len(rows); i++ {
-		i += c.overwriteFitting(rows[i:], values[i:])
-		if i < len(rows) {
+	for i := 0; i < len(rows); {
+		n := c.overwriteFitting(rows[i:], values[i:])
+		if n == 0 {
 			c.SetInt(int(uint16(rows[i])), values[i])
 		}
+		i += max(n, 1)
 	}
 }
 
-// overwriteFitting is SetInts of the first values for which the encoding can stay as it is, and returns how many those are.
+// overwriteFitting is SetInts of the first values for which the encoding can stay as it is, and returns how many it has set.
 func (c *Chunk) overwriteFitting(rows []uint32, values []int64) (n int) {
 	if c.enc != Narrow || c.secs {
 		return 0
 	}
-	lo, hi := values[0], values[0]
+	// Runs are short, so that a value which does not fit wastes little.
+	const run = 1024
 	least, greatest := c.fitting()
-	for _, v := range values[:len(rows)] {
-		if v < least || v > greatest {
-			break
-		}
-		lo, hi = min(lo, v), max(hi, v)
-		n++
-	}
-	if n == 0 {
+	n = min(len(rows), run)
+	if values[0] < least || values[0] > greatest {
 		return 0
+	}
+	lo, hi := kernel.Bounds(values[:n])
+	if lo < least || hi > greatest {
+		n = slices.IndexFunc(values, func(v int64) bool { return v < least || v > greatest })
+		lo, hi = kernel.Bounds(values[:n])
 	}
 	rows, values = rows[:n], values[:n]
 	c.note(lo)
@@ -189,10 +191,14 @@ func (c *Chunk) overwriteFitting(rows []uint32, values []int64) (n int) {
 			c.sketch.codes[uint16(row)] = c.sketch.code(uint64(values[i] - c.base))
 		}
 	}
-	for _, row := range rows {
-		at := uint16(row)
-		if c.valid != nil && c.valid[at>>6]>>(at&63)&1 == 0 {
-			c.place(int(at))
+	if valid := c.valid; valid != nil {
+		for _, row := range rows {
+			if at := uint16(row); valid[at>>6]>>(at&63)&1 == 0 {
+				c.place(int(at))
+				if c.valid == nil { // that was the last null
+					break
+				}
+			}
 		}
 	}
 	return n

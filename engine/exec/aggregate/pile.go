@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // pile is the words of one slot of a median, kept so that adding one costs a step or two and nothing is ever sorted. Where
@@ -215,10 +217,7 @@ func (p *pile) countedAt(rank uint64) int64 {
 // the word, those of the bucket are brought to the front, and so on with these.
 func nth(words []int64, k int) int64 {
 	for len(words) > fewLoose {
-		lo, hi := words[0], words[0]
-		for _, w := range words {
-			lo, hi = min(lo, w), max(hi, w)
-		}
+		lo, hi := kernel.Bounds(words)
 		if lo == hi {
 			return lo
 		}

@@ -2,7 +2,6 @@ package answer
 
 import (
 	"context"
-	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
@@ -203,12 +202,8 @@ func (g *groupVectors) ofColumn(kind schema.Kind, scale uint8) *vector.Vector {
 
 func (g *groupVectors) ofInts(kind schema.Kind, words []int64, valid []uint64) *vector.Vector {
 	values := vector.Buffer[int64](&g.scratch, len(words))
-	lo, hi := int64(math.MaxInt64), int64(math.MinInt64)
-	for i, w := range words {
-		values[i] = w
-		lo = min(lo, w)
-		hi = max(hi, w)
-	}
+	copy(values, words)
+	lo, hi := kernel.Bounds(words)
 	return g.scratch.OfInts(kind, values, valid, lo, hi)
 }
 
