@@ -32,9 +32,9 @@ type itemCells struct {
 
 // strideScratch has a place for each row of a stride.
 type strideScratch struct {
-	numbers, contacts, ranks, places [gather.Stride]uint32
-	words                            [gather.Stride]int64
-	text                             column.TextBuffer
+	numbers, contacts, places [gather.Stride]uint32
+	words                     [gather.Stride]int64
+	text                      column.TextBuffer
 }
 
 // projector returns the worker's projector, for a source. What it reads lies on the worker's stack: close it before that is released.
@@ -152,26 +152,25 @@ func (p *projector) stride(b *gather.Batch, rows []uint32) (taken int, err error
 
 // copyCells adds item k of rows from its vector, and returns how many the batch took.
 func (p *projector) copyCells(b *gather.Batch, k int, rows []uint32) int {
+	defer p.w.Release(p.w.Mark())
 	v := p.items[k].vector
 	if p.items[k].byRank {
-		rows = p.ranks[:len(rows)]
-		for i := range rows {
-			rows[i] = uint32(p.rank - p.items[k].first + i)
-		}
+		v = p.w.Slice(v, p.rank-p.items[k].first, len(rows))
+	} else {
+		v = vector.Take(&p.w.Scratch, v, rows)
 	}
 	switch v.Kind {
 	case schema.KindNull:
 		return b.Column(k, nil, rows)
 	case schema.KindText:
 		return b.Texts(k, len(rows), func(i int) ([]byte, bool) {
-			if v.Null(int(rows[i])) {
+			if v.Null(i) {
 				return nil, false
 			}
-			return v.Text(int(rows[i]), &p.text), true
+			return v.Text(i, &p.text), true
 		})
 	}
-	defer p.w.Release(p.w.Mark())
-	b.Array(k, p.w.Array(vector.Take(&p.w.Scratch, v, rows)))
+	b.Array(k, p.w.Array(v))
 	return len(rows)
 }
 

@@ -16,6 +16,38 @@ type index interface {
 // Take returns the values of some rows of a vector, in their order: those of the contacts of events, for example.
 func Take[I index](s *Scratch, v *Vector, rows []I) *Vector { return take(s, v, rows, 0) }
 
+// Slice returns n rows of a vector from one on. It shares their values.
+func (s *Scratch) Slice(v *Vector, from, n int) *Vector {
+	out := s.alias(v)
+	out.n = n
+	if v.Kind == schema.KindBool {
+		out.data = bytesOf(s.sliceBits(v.Bits(), from, n))
+	} else {
+		out.data = v.data[from*int(v.width):]
+	}
+	if v.Valid != nil {
+		out.Valid = s.sliceBits(v.Valid, from, n)
+	}
+	if v.Den != nil {
+		out.Den = s.Slice(v.Den, from, n)
+	}
+	return out
+}
+
+// sliceBits returns a copy of n bits from one on.
+func (s *Scratch) sliceBits(bits []uint64, from, n int) []uint64 {
+	out := Buffer[uint64](s, kernel.Words(n))
+	bits, shift := bits[from>>6:], uint(from&63)
+	for w := range out {
+		out[w] = bits[w] >> shift
+		if w+1 < len(bits) {
+			out[w] |= bits[w+1] << (64 - shift)
+		}
+	}
+	kernel.Trim(out, n)
+	return out
+}
+
 // lookUp returns the entries of a table whose first is for the integer first.
 func (s *Scratch) lookUp(table *Vector, first int64, at *Vector) *Vector {
 	switch at.width {
