@@ -49,17 +49,36 @@ func mergeRuns(entries, spare []entry) bool {
 	return true
 }
 
-// mergeTwo merges the two runs before and from a place into out.
+// mergeTwo merges the two runs before and from a place into out. Each step waits for the one before, so it works from both ends at once.
 func mergeTwo(out, runs []entry, middle int) {
-	left, right, n := 0, middle, 0
-	for ; left < middle && right < len(runs); n++ {
+	left, right, front := 0, middle, 0
+	lastLeft, lastRight, back := middle-1, len(runs)-1, len(runs)-1
+	for left < lastLeft && right < lastRight {
 		// Which run goes on cannot be predicted, so it is chosen without a branch.
-		_, borrow := bits.Sub64(runs[right].word, runs[left].word, 0)
-		takesRight := int(borrow)
-		out[n] = runs[left^(left^right)&-takesRight]
+		takesRight := isLess(&runs[right], &runs[left])
+		out[front] = runs[left^(left^right)&-takesRight]
+		left += 1 - takesRight
+		right += takesRight
+		front++
+
+		takesLeft := isLess(&runs[lastRight], &runs[lastLeft])
+		out[back] = runs[lastRight^(lastRight^lastLeft)&-takesLeft]
+		lastLeft -= takesLeft
+		lastRight -= 1 - takesLeft
+		back--
+	}
+	for ; left <= lastLeft && right <= lastRight; front++ {
+		takesRight := isLess(&runs[right], &runs[left])
+		out[front] = runs[left^(left^right)&-takesRight]
 		left += 1 - takesRight
 		right += takesRight
 	}
-	n += copy(out[n:], runs[left:middle])
-	copy(out[n:], runs[right:])
+	front += copy(out[front:], runs[left:lastLeft+1])
+	copy(out[front:], runs[right:lastRight+1])
+}
+
+// isLess returns 1 if the word of a is less than that of b, and else 0.
+func isLess(a, b *entry) int {
+	_, borrow := bits.Sub64(a.word, b.word, 0)
+	return int(borrow)
 }
