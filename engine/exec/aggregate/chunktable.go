@@ -83,10 +83,10 @@ func (t *Table) Expect(factor int) error {
 		if err := t.take(pairs.wordsGrowth(groups - pairs.Len())); err != nil {
 			return err
 		}
-		pairs.words = withCapacity(pairs.words, groups)
+		enlarge(&pairs.words, groups)
 	}
 	if ids := &t.terms[t.contact].integers; *ids != nil {
-		*ids = slices.Grow(*ids, len(*ids)*max(factor-1, 0))
+		enlarge(ids, len(*ids)*factor)
 	}
 	return t.reserveSlots(groups)
 }

@@ -26,8 +26,13 @@ func (t *Table) NumberIntegerIDs(term int, numbers []int32, ids []int64) error {
 	for i := range ids {
 		numbers[i] = int32(len(v.integers) + i)
 	}
-	v.integers = append(withCapacity(v.integers, len(v.integers)+len(ids)), ids...)
+	v.appendIntegers(ids)
 	return t.growSlots()
+}
+
+func (v *termValues) appendIntegers(ids []int64) {
+	enlarge(&v.integers, len(v.integers)+len(ids))
+	v.integers = append(v.integers, ids...)
 }
 
 // IntegerIDs appends the values that a term has in some slots. It returns nil unless they are ids that are kept as integers.

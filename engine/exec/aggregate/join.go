@@ -4,7 +4,8 @@ import "slices"
 
 // Join adds the groups of another table of the query, which must not be used afterwards.
 func (t *Table) Join(other *Table) error {
-	defer other.lease.Release()
+	defer other.Release()
+	defer other.Recycle()
 	j, err := newJoin(t, other, nil)
 	if err != nil {
 		return err
@@ -50,7 +51,8 @@ func (t *Table) JoinSlots(other *Table, slots []int32, decode Decoder) error {
 // Keep drops all groups but those of some slots, each of which is named once. All slots and numbers change.
 func (t *Table) Keep(slots []int32) error {
 	old := *t
-	defer old.lease.Release()
+	defer old.Release()
+	defer old.Recycle()
 	*t = *New(old.query, old.budget)
 	t.ReserveFrom(old.lease.Account)
 	return t.JoinSlots(&old, slots, nil)
@@ -98,7 +100,7 @@ func (j *join) adoptContacts() error {
 			return err
 		}
 		j.firstContact, j.adopted = int32(v.len()), true
-		v.integers = append(v.integers, other.integers...)
+		v.appendIntegers(other.integers)
 		return t.growSlots()
 	}
 	texts, others := v.texts(), other.texts()

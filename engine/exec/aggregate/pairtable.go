@@ -31,12 +31,13 @@ func (p *pairTable) fit(firsts, seconds int, maxBytes int64) {
 	switch {
 	case !indexIsCached && cells <= min(maxGridCells, cellsPerPair*int64(p.Len()), maxBytes/4):
 		p.index, p.indexed = nil, 0
-		p.grid, p.secondBits = make([]int32, cells), secondBits
+		recycle(&p.grid)
+		p.grid, p.secondBits = newArray[int32](int(cells)), secondBits
 		for number, pair := range p.words {
 			p.grid[p.cellOf(pair)] = int32(number) + 1
 		}
 	case p.grid != nil:
-		p.grid = nil
+		recycle(&p.grid)
 		p.rebuildIndex()
 	}
 }
@@ -48,7 +49,7 @@ func (p *pairTable) cellOf(pair int64) uint32 {
 // rebuildIndex indexes all pairs. Numbering them again in their order gives each the number that it had.
 func (p *pairTable) rebuildIndex() {
 	pairs := p.words
-	p.words = pairs[:0]
+	p.words = pairs[:0] // which never needs more room than it has, so pairs is not recycled
 	var numbers [ProbeBatch]int32
 	for from := 0; from < len(pairs); from += ProbeBatch {
 		batch := pairs[from:min(from+ProbeBatch, len(pairs))]
@@ -69,7 +70,7 @@ func (p *pairTable) numberByGrid(numbers []int32, pairs []int64) {
 		unknown[n%ProbeBatch] = uint8(i)
 		n += uint32(number) >> 31
 	}
-	p.words = withCapacity(p.words, len(p.words)+int(n))
+	enlarge(&p.words, len(p.words)+int(n))
 	for _, i := range unknown[:n] {
 		cell := &grid[p.cellOf(pairs[i])]
 		if *cell == 0 {

@@ -51,7 +51,8 @@ func (t *Table) newSlots(slots []int32, numbers [][]int32, rows []uint32) ([]int
 		if err := t.take(pairs.wordsGrowth(len(rows))); err != nil {
 			return nil, err
 		}
-		pairs.words = grown(pairs.words, first+len(rows))
+		enlarge(&pairs.words, first+len(rows))
+		pairs.words = pairs.words[:first+len(rows)]
 		for k, row := range rows {
 			pairs.words[first+k] = packPair(prefixes[row], second[row])
 			slots[row] = int32(first + k)

@@ -77,8 +77,12 @@ func ByContact(t *plan.Total) bool { return t.Fn == plan.TotalDistinct && plan.I
 // count is count(*) and count(x).
 type count struct{ n []uint64 }
 
-func (c *count) width() int64   { return 8 }
-func (c *count) grow(slots int) { c.n = grown(c.n, slots) }
+func (c *count) width() int64 { return 8 }
+
+func (c *count) grow(slots int) {
+	enlarge(&c.n, slots)
+	c.n = c.n[:slots]
+}
 
 func (c *count) add(slot int32, _ scalar.Value) int64 {
 	c.n[slot]++

@@ -59,7 +59,7 @@ func (t *WordTable) wordsGrowth(n int) int64 {
 
 // grow makes room for n more words.
 func (t *WordTable) grow(n int) {
-	t.words = withCapacity(t.words, len(t.words)+n)
+	enlarge(&t.words, len(t.words)+n)
 	length := indexLength(t.indexed, n)
 	if length <= len(t.index) {
 		return

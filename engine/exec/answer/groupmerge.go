@@ -104,9 +104,12 @@ func (m *GroupMerger) Sort(ctx context.Context) error {
 	if err := f.computeOvers(env); err != nil {
 		return Failure(err)
 	}
-	m.answer, err = f.answer()
-	m.sorted = err == nil
-	return Failure(err)
+	if m.answer, err = f.answer(); err != nil {
+		return Failure(err)
+	}
+	m.sorted = true
+	m.table.Recycle() // the answer has copies
+	return nil
 }
 
 func (m *GroupMerger) send() error {
