@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"syscall"
@@ -11,8 +12,9 @@ import (
 // scheduler takes it away, as much as 20 ms later: with sixteen logs and two processors that is a tenth of a load. One that
 // waits for a syncer keeps none.
 type syncer struct {
-	ctx     uintptr  // of Linux's asynchronous operations
-	ended   *os.File // an eventfd: readable once the operation has ended
+	ctx     uintptr         // of Linux's asynchronous operations
+	ended   *os.File        // an eventfd, which signals the end of each operation
+	signals syscall.RawConn // of ended
 	request operation
 	list    [1]*operation
 	answer  outcomeEvent
@@ -59,6 +61,11 @@ func takeSyncer() (*syncer, error) {
 		return nil, errno
 	}
 	s.ended = os.NewFile(fd, "eventfd")
+	signals, err := s.ended.SyscallConn()
+	if err != nil {
+		return nil, errors.Join(err, s.ended.Close())
+	}
+	s.signals = signals
 	s.request = operation{code: codeDatasync, flags: flagEventfd, eventfd: uint32(fd)}
 	s.list[0] = &s.request
 	if _, _, errno := syscall.Syscall(syscall.SYS_IO_SETUP, 1, uintptr(unsafe.Pointer(&s.ctx)), 0); errno != 0 {
@@ -87,42 +94,52 @@ func (s *syncer) begin(fd uintptr) bool {
 	return errno == 0 && n == 1
 }
 
-// end waits for what begin began and returns its error.
-func (s *syncer) end() error {
-	var count [8]byte
-	if _, err := s.ended.Read(count[:]); err != nil {
-		return err
-	}
-	n, _, errno := syscall.Syscall6(syscall.SYS_IO_GETEVENTS, s.ctx, 1, 1, uintptr(unsafe.Pointer(&s.answer)), 0, 0)
+// outcome says whether what begin began has ended, and with which error. It does not wait.
+func (s *syncer) outcome() (ended bool, err error) {
+	n, _, errno := syscall.Syscall6(syscall.SYS_IO_GETEVENTS, s.ctx, 0, 1, uintptr(unsafe.Pointer(&s.answer)), 0, 0)
 	switch {
 	case errno != 0:
-		return errno
-	case n != 1:
-		return errors.New("the kernel does not say whether the file is durable")
+		return true, errno
+	case n == 0:
+		return false, nil
 	case s.answer.result < 0:
-		return syscall.Errno(-s.answer.result)
+		return true, syscall.Errno(-s.answer.result)
 	}
-	return nil
+	return true, nil
+}
+
+// run has the kernel make a file durable, and waits for that. If the kernel has not taken the operation, nothing is in flight.
+func (s *syncer) run(file syscall.RawConn) (taken bool, err error) {
+	// Go's poller wakes a reader at each signal of the eventfd, so its counter need not be read. It forgets the signals from before
+	// a Read, so the operation begins inside one.
+	waitErr := s.signals.Read(func(uintptr) (done bool) {
+		if taken {
+			done, err = s.outcome()
+			return done
+		}
+		err = file.Control(func(fd uintptr) { taken = s.begin(fd) })
+		return !taken
+	})
+	return taken, cmp.Or(waitErr, err)
 }
 
 // datasync makes a file's bytes and size durable, without its times. Where the kernel has no such operations, or a sandbox
 // forbids them, a thread waits.
 func datasync(f syncable) error {
+	file, err := f.SyscallConn()
+	if err != nil {
+		return f.Sync()
+	}
 	s, err := takeSyncer()
 	if err != nil {
 		return f.Sync()
 	}
-	conn, err := f.SyscallConn()
-	begun := false
-	if err == nil {
-		err = conn.Control(func(fd uintptr) { begun = s.begin(fd) })
-	}
-	// If the kernel has not taken the operation, nothing is in flight, and the ordinary call can take its place.
-	if err != nil || !begun {
+	taken, err := s.run(file)
+	switch {
+	case !taken:
 		s.close()
 		return f.Sync()
-	}
-	if err := s.end(); err != nil {
+	case err != nil:
 		s.close() // which waits for what may still go on
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"syscall"
 	"testing"
 )
@@ -58,6 +59,34 @@ func TestDatasync(t *testing.T) {
 	f.Close()
 	if err := datasync(f); !errors.Is(err, os.ErrClosed) {
 		t.Errorf("a closed file: %v, want os.ErrClosed", err)
+	}
+}
+
+// TestDatasyncMissesNoSignal: many short syncs at once all return, and none before the kernel has reported its end.
+func TestDatasyncMissesNoSignal(t *testing.T) {
+	drainSyncers()
+	var writers sync.WaitGroup
+	for range 8 {
+		f, err := os.CreateTemp(t.TempDir(), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer f.Close()
+		writers.Go(func() {
+			for range 300 {
+				if err := datasync(f); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	writers.Wait()
+	for len(idleSyncers) > 0 {
+		s := <-idleSyncers
+		if ended, _ := s.outcome(); ended {
+			t.Error("a syncer was put to rest without the outcome of its operation")
+		}
+		s.close()
 	}
 }
 
