@@ -74,7 +74,7 @@ var floors = [][]string{
 	{"engine/exec/aggregate", "engine/exec/order", "engine/exec/cache", "engine/internal/scan"},
 	{"engine/exec/gather", "engine/tabular/rowtext"},
 	{"engine/scalar"},
-	{"engine/scalar/exact", "engine/internal/digits", "engine/internal/stoppable", "engine/reserve", "engine/internal/sequence", "engine/scalar/text", "engine/incremental/transition"},
+	{"engine/scalar/exact", "engine/internal/digits", "engine/internal/stoppable", "engine/internal/recycle", "engine/reserve", "engine/internal/sequence", "engine/scalar/text", "engine/incremental/transition"},
 	{"engine/exec/wire"},
 	{"query/manual"},
 	{"query/write", "query/relational"},

@@ -1,9 +1,6 @@
 package aggregate
 
-import (
-	"slices"
-	"sync"
-)
+import "github.com/musterdb/muster/engine/internal/recycle"
 
 // NewChunkTable returns an empty table for the groups of one chunk, which are to join t. The query has the contact among two or more
 // terms. The caller must release the table.
@@ -104,13 +101,9 @@ func (t *Table) InContactOrder(slots []int32) error {
 	if err := t.take(12 * int64(len(slots))); err != nil {
 		return err
 	}
-	memory := orderMemories.Get().(*orderMemory)
-	if len(slots) <= keptOrderSlots {
-		defer orderMemories.Put(memory)
-	}
-	memory.rows = slices.Grow(memory.rows[:0], len(slots))
-	memory.entries = slices.Grow(memory.entries[:0], len(slots))
-	rows, entries := memory.rows[:len(slots)], memory.entries[:len(slots)]
+	rows, entries := recycle.Dirty[int32](len(slots)), recycle.Dirty[slotByRow](len(slots))
+	defer recycle.Free(&rows)
+	defer recycle.Free(&entries)
 	t.numbersAt(t.contact, slots, rows)
 	var byLow, byHigh [256]int32 // where the next slot with each byte goes
 	for _, row := range rows {
@@ -130,21 +123,11 @@ func (t *Table) InContactOrder(slots []int32) error {
 	return nil
 }
 
-// orderMemory is the memory of InContactOrder, which the next chunk takes over unless it is for more than keptOrderSlots.
-type orderMemory struct {
-	rows    []int32
-	entries []slotByRow
-}
-
 // slotByRow is a slot with the high byte of its contact's row.
 type slotByRow struct {
 	slot int32
 	high uint8
 }
-
-const keptOrderSlots = 1 << 18
-
-var orderMemories = sync.Pool{New: func() any { return new(orderMemory) }}
 
 // toStarts replaces each count by the sum of those before it.
 func toStarts(counts *[256]int32) {

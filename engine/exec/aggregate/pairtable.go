@@ -1,6 +1,10 @@
 package aggregate
 
-import "math/bits"
+import (
+	"math/bits"
+
+	"github.com/musterdb/muster/engine/internal/recycle"
+)
 
 // pairTable numbers packed pairs. Where both halves have few values and many of their combinations occur, as with country and city,
 // a direct-addressed array replaces the hash index. The zero value is empty.
@@ -30,14 +34,15 @@ func (p *pairTable) fit(firsts, seconds int, maxBytes int64) {
 	indexIsCached := indexLength(p.Len(), 0) <= cachedEntries
 	switch {
 	case !indexIsCached && cells <= min(maxGridCells, cellsPerPair*int64(p.Len()), maxBytes/4):
-		p.index, p.indexed = nil, 0
-		recycle(&p.grid)
-		p.grid, p.secondBits = newArray[int32](int(cells)), secondBits
+		recycle.Free(&p.index)
+		p.indexed = 0
+		recycle.Free(&p.grid)
+		p.grid, p.secondBits = recycle.Make[int32](int(cells)), secondBits
 		for number, pair := range p.words {
 			p.grid[p.cellOf(pair)] = int32(number) + 1
 		}
 	case p.grid != nil:
-		recycle(&p.grid)
+		recycle.Free(&p.grid)
 		p.rebuildIndex()
 	}
 }

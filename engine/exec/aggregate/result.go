@@ -107,9 +107,9 @@ func sameBytes(a, b []byte) int {
 // fewValuesShare is how many slots there must be for each value of a term, for ValueRanks to pay.
 const fewValuesShare = 8
 
-// ValueRanks returns for each of the slots a number that is ordered as its value of a term of TEXT is, with −1 for null. It returns nil
+// ValueRanks appends for each of the slots a number that is ordered as its value of a term of TEXT is, with −1 for null. It returns nil
 // if the term has so many values that sorting them all takes longer than sorting the slots.
-func (t *Table) ValueRanks(term int, slots []int32) []int64 {
+func (t *Table) ValueRanks(ranks []int64, term int, slots []int32) []int64 {
 	v := &t.terms[term]
 	if v.len() > min(len(slots)/fewValuesShare, cachedEntries) {
 		return nil
@@ -126,7 +126,6 @@ func (t *Table) ValueRanks(term int, slots []int32) []int64 {
 	if v.null >= 0 {
 		rankOf[v.null] = -1
 	}
-	ranks := make([]int64, 0, len(slots))
 	var numbers [ProbeBatch]int32
 	for batch := range slices.Chunk(slots, ProbeBatch) {
 		t.numbersAt(term, batch, numbers[:])

@@ -3,6 +3,8 @@ package aggregate
 import (
 	"encoding/binary"
 	"math/bits"
+
+	"github.com/musterdb/muster/engine/internal/recycle"
 )
 
 // WordTable numbers 64-bit integers from 0, in the order in which they are first seen. It is a hash table with linear probing.
@@ -60,12 +62,16 @@ func (t *WordTable) wordsGrowth(n int) int64 {
 // grow makes room for n more words.
 func (t *WordTable) grow(n int) {
 	enlarge(&t.words, len(t.words)+n)
-	length := indexLength(t.indexed, n)
-	if length <= len(t.index) {
-		return
+	if length := indexLength(t.indexed, n); length > len(t.index) {
+		t.rehash(length)
 	}
+}
+
+// rehash moves the entries into a longer index.
+func (t *WordTable) rehash(length int) {
 	old := t.index
-	t.index = make([]wordEntry, length)
+	defer recycle.Free(&old)
+	t.index = recycle.Make[wordEntry](length)
 	index, shift, mask := t.index, t.shift(), uint64(length-1)
 	// Which entries are free cannot be predicted, so the others are first moved together without a branch.
 	used := 0

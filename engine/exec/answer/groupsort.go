@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/gather"
 	"github.com/musterdb/muster/engine/exec/order"
 	"github.com/musterdb/muster/engine/internal/digits"
+	"github.com/musterdb/muster/engine/internal/recycle"
 	"github.com/musterdb/muster/engine/internal/stoppable"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
@@ -23,7 +24,8 @@ type groupSorter struct {
 	columns []sortColumn
 	limit   int
 	slots   []int32
-	last    int32 // the slot of the last row, once limit rows are known; else −1
+	words   []int64 // of the column that is being sorted by
+	last    int32   // the slot of the last row, once limit rows are known; else −1
 }
 
 // sortColumn is a column that groups are ordered by. Nulls come last, up and down.
@@ -151,6 +153,8 @@ func (s *groupSorter) sort() (err error) {
 	if err := s.hold(s.sortBytes()); err != nil {
 		return err
 	}
+	s.words = recycle.Dirty[int64](len(s.slots))
+	defer recycle.Free(&s.words)
 	s.slots, err = order.ByColumns(s.ctx, s.slots, s.limit, len(s.columns), s.load)
 	return err
 }
@@ -164,10 +168,10 @@ func (s *groupSorter) sortBytes() int64 {
 func (s *groupSorter) load(k int, slots []int32) (order.Column, error) {
 	c, table := &s.columns[k], s.row.Table
 	if c.isTextTerm() {
-		if ids := table.IntegerIDs(nil, c.term, slots); ids != nil && digits.RankAsTexts(ids) {
+		if ids := table.IntegerIDs(s.words[:0], c.term, slots); ids != nil && digits.RankAsTexts(ids) {
 			return c.ofRanks(ids), nil
 		}
-		if ranks := table.ValueRanks(c.term, slots); ranks != nil {
+		if ranks := table.ValueRanks(s.words[:0], c.term, slots); ranks != nil {
 			return c.ofRanks(ranks), nil
 		}
 		texts := func(cells []uint32, texts [][]byte) {
@@ -179,14 +183,11 @@ func (s *groupSorter) load(k int, slots []int32) (order.Column, error) {
 		}
 		return order.Column{Desc: c.desc, Texts: texts, Prefix: table.CommonPrefix(c.term, len(slots))}, nil
 	}
-	var out order.Column
+	out := order.Column{Words: s.words[:0]}
 	for stride := range slices.Chunk(slots, gather.Stride) {
 		words := s.vectors.words(&c.groupColumn, stride)
 		if words == nil {
 			return s.loadKeys(c, slots)
-		}
-		if out.Words == nil {
-			out.Words = make([]int64, 0, len(slots))
 		}
 		for _, i := range words.Nulls {
 			out.SetNull(len(out.Words) + int(i))

@@ -4,11 +4,11 @@ import (
 	"context"
 	"math"
 	"slices"
-	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/exec/gather"
+	"github.com/musterdb/muster/engine/internal/recycle"
 )
 
 // Column is the cells of one term of an order, for some rows. It has Words or Texts. Nulls come last.
@@ -99,12 +99,9 @@ func ByColumns(ctx context.Context, rows []int32, limit, columns int, load func(
 	if len(rows) < 2 {
 		return rows, nil
 	}
-	memory := entryMemories.Get().(*[]entry)
-	*memory = slices.Grow((*memory)[:0], 2*len(rows))[:2*len(rows)]
-	if len(rows) <= keptEntries {
-		defer entryMemories.Put(memory)
-	}
-	s := columnSorter{ctx: ctx, limit: limit, entries: (*memory)[:len(rows)], spare: (*memory)[len(rows):]}
+	memory := recycle.Dirty[entry](2 * len(rows))
+	defer recycle.Free(&memory)
+	s := columnSorter{ctx: ctx, limit: limit, entries: memory[:len(rows)], spare: memory[len(rows):]}
 	for i, row := range rows {
 		s.entries[i].row = uint32(row)
 	}
@@ -131,9 +128,6 @@ func ByColumns(ctx context.Context, rows []int32, limit, columns int, load func(
 	}
 	return rows, nil
 }
-
-// entryMemories keeps the entries of sorts that have ended. New memory of this size often has to come from the system, page by page.
-var entryMemories = sync.Pool{New: func() any { return new([]entry) }}
 
 type columnSorter struct {
 	ctx            context.Context
