@@ -64,13 +64,20 @@ clean:            ## removes the program, packages, the built console and the si
 	rm -rf muster dist _site $(SITE)
 
 ##@ Test
-.PHONY: test test-long test-rest race invariants ratios test-clients cross arm64
+.PHONY: test test-kills test-thorough test-long test-rest race invariants ratios test-clients cross arm64
 
 # The short targets give a commit the same verdict each time. The long ones draw new seeds, and so find new faults.
-test test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell sh .ci/seed)
+test test-kills test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell sh .ci/seed)
 
 test:             ## the short form: fewer random rounds, and no kills, faults of processes, benchmarks, tmux or SQLite
 	$(GO) test -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(PKGS)
+
+test-kills:       ## kill -9 of a server during loads, writes and changes of types
+	$(GO) test -vet=off -timeout 30m -run '^TestKill' ./cmd/muster
+
+test-thorough: test-rest ## what the gate has no time for: the long tests, and the chosen ones with invariants and the race detector; 20 minutes
+	bash .ci/invariants
+	bash .ci/race
 
 test-long:        ## all tests at their full size
 	$(GO) test -tags sqlite -vet=off -timeout 30m $(PKGS)
@@ -104,7 +111,7 @@ arm64:            ## the fixed hashes of states and answers on arm64; needs qemu
 ##@ Check
 .PHONY: lint fmt vet tidy modules fresh apidiff
 
-lint: fmt vet     ## golangci-lint, built from the module proxy at a pinned version
+lint: fmt         ## golangci-lint with go vet, built from the module proxy at a pinned version
 	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(LINT_VERSION) run $(PKGS)
 
 fmt:              ## fails if a file is not formatted
