@@ -77,16 +77,16 @@ func (n *Node) sendRound(writes []*smallWrite) {
 	// One caller that gives up must not cancel the writes of others.
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	var callers atomic.Int32
-	callers.Store(int32(len(writes)))
-	for _, w := range writes {
-		stop := context.AfterFunc(w.caller, func() {
-			if callers.Add(-1) == 0 {
-				cancel()
+	go func() {
+		defer cancel()
+		for _, w := range writes {
+			select {
+			case <-w.caller.Done():
+			case <-ctx.Done():
+				return
 			}
-		})
-		defer stop()
-	}
+		}
+	}()
 
 	var sending sync.WaitGroup
 	bundles := map[string][]*sharedWrite{}
