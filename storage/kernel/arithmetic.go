@@ -8,6 +8,7 @@ type arithmetic struct {
 	widen8          func(dst []int64, x []uint8, base int64)
 	widen16         func(dst []int64, x []uint16, base int64)
 	widen32         func(dst []int64, x []uint32, base int64)
+	scale8          func(dst []int64, x []uint8, base int64, unit uint32)
 	scale16         func(dst []int64, x []uint16, base int64, unit uint32)
 	scale32         func(dst []int64, x []uint32, base int64, unit uint32)
 	divide          func(dst, x []int64, from, by int64)
@@ -18,7 +19,7 @@ type arithmetic struct {
 
 var portableArithmetic = arithmetic{
 	widen8: widenGo[uint8], widen16: widenGo[uint16], widen32: widenGo[uint32],
-	scale16: scaleGo[uint16], scale32: scaleGo[uint32], divide: divideGo,
+	scale8: scaleGo[uint8], scale16: scaleGo[uint16], scale32: scaleGo[uint32], divide: divideGo,
 	add: addGo, sub: subGo, mul32: mul32Go, greater: greaterGo, equal: equalGo,
 	bounds: boundsGo,
 }
@@ -31,6 +32,11 @@ func Widen16(dst []int64, x []uint16, base int64) { active.widen16(dst[:len(x)],
 
 // Widen32 sets dst[i] = base + x[i] for all of x.
 func Widen32(dst []int64, x []uint32, base int64) { active.widen32(dst[:len(x)], x, base) }
+
+// Scale8 is Scale16 of bytes.
+func Scale8(dst []int64, x []uint8, base int64, unit uint32) {
+	active.scale8(dst[:len(x)], x, base, unit)
+}
 
 // Scale16 sets dst[i] = base + x[i] · unit for all of x.
 func Scale16(dst []int64, x []uint16, base int64, unit uint32) {
@@ -90,7 +96,7 @@ func widenGo[T uint8 | uint16 | uint32](dst []int64, x []T, base int64) {
 	}
 }
 
-func scaleGo[T uint16 | uint32](dst []int64, x []T, base int64, unit uint32) {
+func scaleGo[T uint8 | uint16 | uint32](dst []int64, x []T, base int64, unit uint32) {
 	dst = dst[:len(x)]
 	for i, v := range x {
 		dst[i] = base + int64(v)*int64(unit)

@@ -6,7 +6,7 @@ import "math"
 
 var avx2Arithmetic = arithmetic{
 	widen8: wideWiden(widen8AVX2), widen16: wideWiden(widen16AVX2), widen32: wideWiden(widen32AVX2),
-	scale16: wideScale(scale16AVX2), scale32: wideScale(scale32AVX2), divide: wideDivide,
+	scale8: wideScale(scale8AVX2), scale16: wideScale(scale16AVX2), scale32: wideScale(scale32AVX2), divide: wideDivide,
 	add: widePairwise(addAVX2, addGo), sub: widePairwise(subAVX2, subGo), mul32: widePairwise(mul32AVX2, mul32Go),
 	greater: wideCompare(greaterAVX2, greaterGo), equal: wideCompare(equalAVX2, equalGo),
 	bounds: wideBounds,
@@ -25,7 +25,7 @@ func wideWiden[T uint8 | uint16 | uint32](fast func(dst *int64, x *T, n int, bas
 	}
 }
 
-func wideScale[T uint16 | uint32](fast func(dst *int64, x *T, n int, base, unit int64)) func([]int64, []T, int64, uint32) {
+func wideScale[T uint8 | uint16 | uint32](fast func(dst *int64, x *T, n int, base, unit int64)) func([]int64, []T, int64, uint32) {
 	return func(dst []int64, x []T, base int64, unit uint32) {
 		n := len(x) / arithmeticRound
 		if n > 0 {

@@ -35,6 +35,7 @@ func TestArithmetic(t *testing.T) {
 			checkWiden(t, Widen16, x, base, 1)
 			checkWiden(t, Widen32, x, base, 1)
 			unit := rng.Uint32() >> rng.IntN(32)
+			checkWiden(t, func(dst []int64, x []uint8, base int64) { Scale8(dst, x, base, unit) }, x, base, unit)
 			checkWiden(t, func(dst []int64, x []uint16, base int64) { Scale16(dst, x, base, unit) }, x, base, unit)
 			checkWiden(t, func(dst []int64, x []uint32, base int64) { Scale32(dst, x, base, unit) }, x, base, unit)
 			for _, by := range []int64{1, 3, 24, 49, 3_600_000, 86_400_000, 1 + rng.Int64N(MaxDividend>>rng.IntN(50))} {

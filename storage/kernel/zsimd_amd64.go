@@ -240,6 +240,11 @@ func widen16AVX2(dst *int64, x *uint16, n int, base int64)
 //go:noescape
 func widen32AVX2(dst *int64, x *uint32, n int, base int64)
 
+// scale8AVX2 sets dst = base + x · uint32(unit) for n > 0 times 16 values.
+//
+//go:noescape
+func scale8AVX2(dst *int64, x *uint8, n int, base int64, unit int64)
+
 // scale16AVX2 sets dst = base + x · uint32(unit) for n > 0 times 16 values.
 //
 //go:noescape

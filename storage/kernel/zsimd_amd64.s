@@ -2251,6 +2251,43 @@ widen32AVX2:
 	VZEROUPPER
 	RET
 
+// func scale8AVX2(dst *int64, x *uint8, n int, base int64, unit int64)
+// Requires: AVX, AVX2
+TEXT ·scale8AVX2(SB), NOSPLIT, $0-40
+	MOVQ         dst+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVQ         base+24(FP), BX
+	VMOVQ        BX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         unit+32(FP), BX
+	VMOVQ        BX, X1
+	VPBROADCASTQ X1, Y1
+
+scale8AVX2:
+	VPMOVZXBQ (CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, (AX)
+	VPMOVZXBQ 4(CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, 32(AX)
+	VPMOVZXBQ 8(CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, 64(AX)
+	VPMOVZXBQ 12(CX), Y2
+	VPMULUDQ  Y1, Y2, Y2
+	VPADDQ    Y0, Y2, Y2
+	VMOVDQU   Y2, 96(AX)
+	ADDQ      $0x00000010, CX
+	ADDQ      $0x00000080, AX
+	DECQ      DX
+	JNZ       scale8AVX2
+	VZEROUPPER
+	RET
+
 // func scale16AVX2(dst *int64, x *uint16, n int, base int64, unit int64)
 // Requires: AVX, AVX2
 TEXT ·scale16AVX2(SB), NOSPLIT, $0-40

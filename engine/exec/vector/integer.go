@@ -81,10 +81,26 @@ func (s *Scratch) mul(x, y *Vector) *Vector {
 	switch {
 	case x.constant():
 		return s.repeated(schema.KindInt, x.n, x.base*y.base)
+	case y.constant() && x.Kind != schema.KindBool && x.width < 8 && uint64(y.base) <= math.MaxUint32:
+		return s.OfInts(schema.KindInt, s.scaled(x, uint32(y.base)), nil, lo, hi)
 	case x.within(math.MaxInt32) && y.within(math.MaxInt32):
 		return s.pairwise(kernel.Mul32, x, y, lo, hi)
 	}
 	return s.pairwise(kernel.Mul, x, y, lo, hi)
+}
+
+// scaled returns the products of narrow integers and a factor. It widens and multiplies in one pass.
+func (s *Scratch) scaled(x *Vector, factor uint32) []int64 {
+	out, base := Buffer[int64](s, x.n), x.base*int64(factor)
+	switch x.width {
+	case 1:
+		kernel.Scale8(out, x.U8(), base, factor)
+	case 2:
+		kernel.Scale16(out, x.U16(), base, factor)
+	default:
+		kernel.Scale32(out, x.U32(), base, factor)
+	}
+	return out
 }
 
 func (s *Scratch) pairwise(op func(dst, x, y []int64), x, y *Vector, lo, hi int64) *Vector {

@@ -17,6 +17,7 @@ func arithmetic256() {
 	widen256(8, func(from Mem, to VecVirtual) { VPMOVZXBQ(from, to) })
 	widen256(16, func(from Mem, to VecVirtual) { VPMOVZXWQ(from, to) })
 	widen256(32, func(from Mem, to VecVirtual) { VPMOVZXDQ(from, to) })
+	scale256(8, func(from Mem, to VecVirtual) { VPMOVZXBQ(from, to) })
 	scale256(16, func(from Mem, to VecVirtual) { VPMOVZXWQ(from, to) })
 	scale256(32, func(from Mem, to VecVirtual) { VPMOVZXDQ(from, to) })
 	divide256()
