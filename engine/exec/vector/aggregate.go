@@ -81,31 +81,6 @@ func (s *Scratch) noContacts() *[kernel.RowWords]uint64 {
 	return (*[kernel.RowWords]uint64)(zeros[uint64](s, kernel.RowWords))
 }
 
-// count has counters as wide as the greatest possible count demands.
-func (s *Scratch) count(events *Events) (*Vector, error) {
-	switch {
-	case events.Most <= math.MaxUint8:
-		return countInto(s, events, kernel.Count8, kernel.Count8Sel)
-	case events.Most <= math.MaxUint16:
-		return countInto(s, events, kernel.Count16, kernel.Count16Sel)
-	}
-	return countInto(s, events, kernel.Count32, kernel.Count32Sel)
-}
-
-func countInto[T uint8 | uint16 | uint32](s *Scratch, events *Events,
-	all func(*[kernel.Rows]T, []uint16), some func(*[kernel.Rows]T, []uint16, []uint64)) (*Vector, error) {
-	counts := places[T](s, events.Contacts)
-	err := events.Each(func(b *Block) error {
-		if b.Taken == nil {
-			all(counts, b.Rows)
-		} else {
-			some(counts, b.Rows, b.Taken)
-		}
-		return nil
-	})
-	return OfCounts(s, counts[:events.Contacts], events.Most), err
-}
-
 // fold is an aggregate with an argument, while it is computed. It sees values as words: integers that are equal where the
 // values are, and in their order unless they are texts.
 type fold struct {
@@ -222,72 +197,6 @@ func (f *fold) each(visit func(rows []uint16, words []int64) error) error {
 		}
 		return visit(someRows[:n], someWords[:n])
 	})
-}
-
-// sum returns the sums, or with mean the sums over the counts.
-func (f *fold) sum(mean bool) (*Vector, error) {
-	n := f.Contacts
-	sums, have := places[int64](f.Scratch, n), f.noContacts()
-	var counts *[kernel.Rows]uint32
-	if mean {
-		counts = places[uint32](f.Scratch, n)
-	}
-	err := f.Each(func(b *Block) error {
-		v := b.Values
-		if v.Kind == schema.KindNull {
-			return nil
-		}
-		if !f.hasType(v) {
-			return ErrGaveUp
-		}
-		f.lo, f.hi = min(f.lo, v.Lo), max(f.hi, v.Hi)
-		taken := f.copyOfRows(v.n, f.Both(v.n, f.taken(b), v.Valid))
-		f.addTo(sums, b.Rows, v, taken)
-		switch {
-		case mean:
-			kernel.Count32Sel(counts, b.Rows, taken)
-		case v.Lo <= 0: // positive values, as amounts are, show in the sum that there were some
-			kernel.SetRowsSel(have, b.Rows, taken)
-		}
-		return nil
-	})
-	if err != nil || f.lo > f.hi {
-		return f.Nulls(n), err
-	}
-	var fitsLo, fitsHi bool
-	f.lo, fitsLo = mul64(min(f.lo, 0), int64(f.Most))
-	if f.hi, fitsHi = mul64(max(f.hi, 0), int64(f.Most)); !fitsLo || !fitsHi {
-		return nil, ErrGaveUp
-	}
-	if !mean {
-		positive := Buffer[uint64](f.Scratch, kernel.Words(n))
-		kernel.RangeI64(positive, sums[:n], 1, math.MaxInt64)
-		kernel.Or(have[:len(positive)], positive)
-		return f.values(sums[:], have), nil
-	}
-	kernel.Range32(have[:], counts[:n], 1, math.MaxUint32)
-	out := f.values(sums[:], have)
-	if out.Kind != schema.KindNull {
-		out.Den = OfCounts(f.Scratch, counts[:n], f.Most)
-		if out.Den.Lo = 1; out.Kind == schema.KindInt {
-			out.Kind = schema.KindDecimal
-		}
-	}
-	return out, nil
-}
-
-// addTo adds the values that are taken to the sums of their contacts, and reads them as narrow as they are stored.
-func (s *Scratch) addTo(sums *[kernel.Rows]int64, contacts []uint16, v *Vector, taken []uint64) {
-	switch v.width {
-	case 1:
-		kernel.Sum8Sel(sums, contacts, v.U8(), v.base, taken)
-	case 2:
-		kernel.Sum16Sel(sums, contacts, v.U16(), v.base, taken)
-	case 4:
-		kernel.Sum32Sel(sums, contacts, v.U32(), v.base, taken)
-	default:
-		kernel.Sum64Sel(sums, contacts, view[uint64](bytesOf(s.Ints(v)), v.n), 0, taken)
-	}
 }
 
 func (f *fold) extreme(greatest bool) (*Vector, error) {

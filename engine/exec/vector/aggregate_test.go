@@ -155,3 +155,16 @@ func TestModeOfFewTexts(t *testing.T) {
 		s.Reset()
 	}
 }
+
+// TestSumsBecomeWide: sums that begin in 32 bits reach their end, pass it by one, or meet a negative value in a later block.
+func TestSumsBecomeWide(t *testing.T) {
+	const third = math.MaxUint32 / 3
+	first := block{[]uint16{0, 1, 0}, []int64{third, 0, third}}
+	for _, value := range []int64{third, third + 1, -1, -3 * third, 1 << 40} {
+		for _, fn := range []plan.AggFn{plan.AggSum, plan.AggAvg} {
+			if aggregate(t, fn, schema.KindInt, []block{first, {[]uint16{0, 2}, []int64{value, value}}}) == nil {
+				t.Errorf("aggregate %d gives up at %d", fn, value)
+			}
+		}
+	}
+}
