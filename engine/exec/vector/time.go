@@ -1,7 +1,8 @@
 package vector
 
 import (
-	"slices"
+	"cmp"
+	"sync"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -106,8 +107,10 @@ func (b *batch) monthsLater(zone *calendar.Zone, t *Vector, months int) *Vector 
 
 // dayFunction is a function of a day, such as its month. Days are few beside rows, so it keeps a table of those it has met.
 type dayFunction struct {
-	kind  schema.Kind // of the result
-	of    func(day int64) int64
+	kind schema.Kind // of the result
+	of   func(day int64) int64
+
+	mu    sync.Mutex // held while a table is made, since the workers all want about the same one at once
 	table atomic.Pointer[dayTable]
 }
 
@@ -116,6 +119,11 @@ type dayTable struct {
 	first  int64
 	values []int64
 	narrow *Vector // the same in as few bytes as they need, which the processor's cache has room for
+}
+
+// has says whether a table, which may be nil, has the days from first to last.
+func (t *dayTable) has(first, last int64) bool {
+	return t != nil && t.first <= first && last < t.first+int64(len(t.values))
 }
 
 func (f *dayFunction) apply(b *batch, days *Vector) *Vector {
@@ -153,14 +161,16 @@ func (f *dayFunction) each(b *batch, days *Vector) *Vector {
 // tableFor returns a table that has the days; nil if they are too many for the rows that are asked.
 func (f *dayFunction) tableFor(b *batch, days *Vector) *dayTable {
 	first, last := days.Lo, days.Hi
-	old := f.table.Load()
-	if old == nil {
-		old = &dayTable{first: first}
+	if t := f.table.Load(); t.has(first, last) {
+		return t
 	}
-	end := old.first + int64(len(old.values))
-	if old.first <= first && last < end {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	old := cmp.Or(f.table.Load(), &dayTable{first: first})
+	if old.has(first, last) {
 		return old
 	}
+	end := old.first + int64(len(old.values))
 	// Blocks of events come in the order of time. A table that grows leaves room, so that it is made few times.
 	slack := int64(min(len(old.values), 256))
 	if first = min(first, old.first); first < old.first {
@@ -180,7 +190,8 @@ func (f *dayFunction) tableFor(b *batch, days *Vector) *dayTable {
 			t.values[i] = f.of(day)
 		}
 	}
-	t.narrow = b.asTable(b.OfInts(schema.KindInt, t.values, nil, slices.Min(t.values), slices.Max(t.values)))
+	lo, hi := kernel.Bounds(t.values)
+	t.narrow = b.asTable(b.OfInts(schema.KindInt, t.values, nil, lo, hi))
 	f.table.Store(t)
 	return t
 }
