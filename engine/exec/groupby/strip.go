@@ -1,6 +1,8 @@
 package groupby
 
 import (
+	"math/bits"
+
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -17,17 +19,6 @@ type strip struct {
 	off  int
 	// hist is how many rows each code of u8 has, if that is known and all rows count.
 	hist []uint32
-}
-
-// code returns the code of a row of a strip.
-func (st *strip) code(i int) int {
-	switch {
-	case st.u8 != nil:
-		return st.off + int(st.u8[i])
-	case st.u16 != nil:
-		return st.off + int(st.u16[i])
-	}
-	return st.off
 }
 
 // constant says whether all rows of a strip have one code.
@@ -72,9 +63,24 @@ func combine(combined []uint16, strips []strip, stride int) {
 		kernel.AddCodes16(combined, combined, 0, add)
 	}
 	for k := range strips[:len(strips)-1] {
-		off := strips[k].off
-		for i := range scan.RowsOf(strips[k].mask) {
-			combined[i] += uint16((off - last.code(i)) * stride)
+		shift := uint16((strips[k].off - last.off) * stride)
+		switch mask := strips[k].mask; {
+		case last.u8 != nil:
+			replaceCodes(combined, mask, last.u8, mul, shift)
+		case last.u16 != nil:
+			replaceCodes(combined, mask, last.u16, mul, shift)
+		default:
+			replaceCodes(combined, mask, combined, 0, shift)
+		}
+	}
+}
+
+// replaceCodes takes mul times its code out of each row of a mask, and adds shift instead.
+func replaceCodes[C aggregate.Code](combined []uint16, mask []uint64, codes []C, mul, shift uint16) {
+	for at, word := range mask {
+		for ; word != 0; word &= word - 1 {
+			row := at<<6 + bits.TrailingZeros64(word)
+			combined[row] += shift - mul*uint16(codes[row])
 		}
 	}
 }

@@ -209,6 +209,8 @@ func (t *term) byVector(g *grouper, v *vector.Vector, rows selection, numbers []
 		return t.texts.number(g, numbers, v, rows.list, func(rows []uint32) error {
 			return g.numberTexts(numbers, v, rows, t.numberBatch(g))
 		})
+	case v.Den == nil && v.Width() == 1:
+		return t.byByte(g, v, rows.list, numbers)
 	case v.Den == nil:
 		return g.table.NumberWords(t.index, numbers, g.w.Ints(v), rows.list)
 	}
@@ -220,6 +222,18 @@ func (t *term) byVector(g *grouper, v *vector.Vector, rows selection, numbers []
 		}
 	}
 	return nil
+}
+
+// byByte numbers rows whose values take a byte, as most counts do. The table is asked once for each value.
+func (t *term) byByte(g *grouper, v *vector.Vector, rows []uint32, numbers []int32) error {
+	var known [256]int32
+	bytes, words := v.U8(), vector.Buffer[int64](&g.w.Scratch, v.Len())
+	return numberByCode(g, known[:], numbers, bytes, rows, func(firsts []uint32) error {
+		for _, row := range firsts {
+			words[row] = v.Base() + int64(bytes[row])
+		}
+		return g.table.NumberWords(t.index, numbers, words, firsts)
+	})
 }
 
 // rowByRow numbers rows by what package scalar makes of each.
