@@ -325,6 +325,9 @@ func (d *divider) sort(w words, spans []span) error {
 		return 1
 	})
 	found := make([][]boundary, len(spans))
+	for i, s := range spans {
+		found[i] = make([]boundary, 0, s.n)
+	}
 	var mu sync.Mutex
 	size := int64(0)
 	add := func(span int, b boundary) error {
