@@ -157,3 +157,14 @@ func TestContactsFinishInTheirChunk(t *testing.T) {
 		t.Errorf("%d groups are left for a window function (%v)", table.Len(), err)
 	}
 }
+
+// TestGroupsByCounts holds terms that take a byte above some base against the same row by row.
+func TestGroupsByCounts(t *testing.T) {
+	_, s := evaltest.NewModel(t, evaltest.Rand(t), 1500)
+	for _, term := range []string{"count(buy)", "count(buy) + 1000", "count(buy) - 3"} {
+		q := bound(t, "SELECT "+term+", count(*) FROM contacts GROUP BY 1")
+		if fast, slow := groupedBy(t, q, &s.View, false), groupedBy(t, q, &s.View, true); !slices.Equal(fast, slow) || len(slow) < 2 {
+			t.Errorf("%s has the groups %q, want %q", term, fast, slow)
+		}
+	}
+}
