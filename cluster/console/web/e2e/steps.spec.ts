@@ -271,3 +271,49 @@ test('the anniversary of a first purchase is that of no later one', slow, async 
   await expectSoon(receiver.contacts, ['loyal']);
   await expect(region(page, 'Did it work?')).toContainText('Nothing to compare yet');
 });
+
+test('a trigger wins neither by whom its mail brought back into the segment, nor by another’s mails', slow, async ({ page, receiver }) => {
+  const ids = Array.from({ length: 400 }, (_, i) => `c${i}`);
+  const client = await createBase('steps', 'CREATE EVENT purchase (amount INT)', 'CREATE EVENT trigger_message (trigger TEXT)');
+  const setPoints = (some: string[], points: number) =>
+    client.post(
+      client.basePath('contacts'),
+      some.map((id) => ({ id, points })),
+    );
+  const buy = (some: string[]) =>
+    client.post(
+      client.basePath('events', 'purchase'),
+      some.map((contact) => ({ contact, time: hoursAgo(0), amount: 5 })),
+    );
+  const create = (name: string) =>
+    client.query(`CREATE TRIGGER "${name}" ON SEGMENT drawn ENTERED POST '${receiver.url}' WITH (record = trigger_message, once = TRUE)`);
+  const recorded = async () => (await client.query('SELECT count(*) FROM trigger_message')).rows[0]?.[0];
+  const verdictOn = async (name: string) => {
+    await page.goto(`/#/triggers/saved/${name}?base=steps`);
+    await page.reload();
+    return region(page, 'Did it work?');
+  };
+  const [regulars, newcomers] = [ids.slice(0, 200), ids.slice(200)];
+  await setPoints(regulars, 9);
+  await client.query('CREATE LIVE SEGMENT best AS points > 5');
+  await client.query(`CREATE LIVE SEGMENT drawn AS IN SEGMENT best AND bucket('hold-out since ${hoursAgo(1)}') >= 5000`);
+  await create('Best');
+  await client.query('RESUME TRIGGER "Best" FROM START');
+  await setPoints(newcomers, 9);
+  const mailed = (await client.query('SELECT id FROM contacts WHERE IN SEGMENT drawn')).rows.flat().map(textOf);
+  await expectSoon(recorded, String(mailed.length));
+  // All regulars buy, mailed or not. Only the mailed ones leave and enter again, but for one.
+  await buy(regulars);
+  const returning = regulars.filter((id) => mailed.includes(id)).slice(1);
+  for (const points of [0, 9]) await setPoints(returning, points);
+  await expect(await verdictOn('Best')).toContainText(/Too early to tell.*all who have been members/);
+  expect((await cellsOf(page, 'Groups')).map((cells) => cells[1])).toEqual([mailed.length, 400 - mailed.length].map(String));
+
+  await buy(mailed);
+  await create('Copy');
+  await expect(await verdictOn('Best')).toContainText('The trigger is working');
+  await expect(await verdictOn('Copy')).toContainText('Nothing to compare yet');
+  for (const points of [0, 9]) await setPoints(returning.slice(0, 1), points);
+  await expectSoon(recorded, String(mailed.length + 1));
+  await expect(await verdictOn('Copy')).toContainText(/No verdict.*held out of “Best”/);
+});

@@ -84,8 +84,25 @@ const rateOf = ({ reached, contacts }: Arm) => reached / contacts;
 const perContact = ({ revenue, contacts }: Arm) => (revenue ?? 0) / contacts;
 const signed = (value: number, decimals: number) => `${value < 0 ? '−' : '+'}${formatNumber(Math.abs(value).toFixed(decimals))}`;
 
-const sinceCommonStart =
-  'The groups are those who have entered since the hold-out began. All that they did since then counts, also before they entered, which adds the same to both. If contacts enter by buying, compare the revenue.';
+/** Says whom and what a comparison counts. */
+function methodOf({ hasAllMembers }: Comparison, days: number, draw: Draw | undefined): string {
+  const only = `Only the ${formatCount(days, 'day')} after each contact`;
+  if (!draw) return `${only}'s own mail count, and for the held out those after they would have got it.`;
+  const counted = draw.startOfMembers
+    ? [
+        hasAllMembers
+          ? 'It has mailed earlier members too, so the groups are all who have been members since the hold-out began.'
+          : 'The groups are those who have entered since the hold-out began.',
+        'All that they did since then counts, also before their mail. That adds the same to both, so the lift looks smaller than it is.',
+        'If contacts enter by buying, compare the revenue.',
+      ]
+    : [`${only} was first due to get it count.`];
+  return [
+    ...counted,
+    'Those for whom it was called off or held back stay in their group, so that both groups remain alike.',
+    'The steps of a flow share their hold-out, so this judges them together.',
+  ].join(' ');
+}
 
 interface OutcomeProps {
   comparison: Comparison;
@@ -97,7 +114,7 @@ interface OutcomeProps {
 function Outcome({ comparison, mailing, reachedTitle, draw }: OutcomeProps) {
   const { name, days } = mailing;
   const { mailed, held, leaked } = comparison;
-  const { tone, title, reason, isEffect } = verdict(comparison, subjectOf(mailing));
+  const { tone, title, reason, isEffect } = verdict({ ...comparison, draw }, subjectOf(mailing));
   const unsent = mailed.contacts - mailed.sent;
   const groups = [
     { ...mailed, label: draw || unsent > 0 ? 'Targeted' : 'Mailed' },
@@ -166,11 +183,7 @@ function Outcome({ comparison, mailing, reachedTitle, draw }: OutcomeProps) {
         </Notice>
       )}
       {leaked > 0 && <Notice tone="warning">{formatCount(leaked, 'held-out contact')} got the mail all the same.</Notice>}
-      <p className="muted small">
-        {draw
-          ? `${draw.isCommonStart ? sinceCommonStart : `Only the ${formatCount(days, 'day')} after each contact was first due to get it count.`} Those for whom it was called off or held back stay in their group, so that both groups remain alike. The steps of a flow share their hold-out, so this judges them together.`
-          : `Only the ${formatCount(days, 'day')} after each contact's own mail count, and for the held out those after they would have got it.`}
-      </p>
+      <p className="muted small">{methodOf(comparison, days, draw)}</p>
     </>
   );
 }

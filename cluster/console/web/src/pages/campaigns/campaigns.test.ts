@@ -4,6 +4,7 @@ import { chanceOf, verdict, type Counts } from './verdict';
 const week = 7 * 86_400;
 const group = (contacts: number, reached: number, more: Partial<Counts> = {}): Counts => ({
   contacts,
+  sent: 0,
   reached,
   reachedBefore: 0,
   running: 0,

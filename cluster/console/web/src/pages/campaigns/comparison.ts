@@ -21,18 +21,18 @@ interface Design {
   spread: number;
   /** Held-out contacts who got the mail all the same. */
   leaked: number;
+  /** The groups have all members of a segment, and not only those who have entered. */
+  hasAllMembers?: boolean;
 }
 
 export interface Arm extends Counts {
   /** The conditions for those who are counted, and for those of them who reached the goal. */
   who: string;
   whoReached: string;
-  /** Those of them whose mail is recorded. */
-  sent: number;
   revenue: number | null;
 }
 
-export interface Comparison extends Pick<Design, 'spread' | 'leaked'> {
+export interface Comparison extends Pick<Design, 'spread' | 'leaked' | 'hasAllMembers'> {
   mailed: Arm;
   held: Arm;
   statement: string;
@@ -45,8 +45,10 @@ export interface Draw {
   isHeld: string;
   /** The instant since which it is drawn. */
   since: string;
-  /** All contacts start at `since`, and count until now. */
-  isCommonStart?: boolean;
+  /** If all contacts start at `since`, and count until now: the start that includes those who were members then. */
+  startOfMembers?: string;
+  /** The triggers of other flows that have sent with the same hold-out. */
+  rivals?: string[];
 }
 
 export interface Question extends Mailing {
@@ -106,10 +108,17 @@ async function designOfEvents(client: Client, mailing: Mailing, signal: AbortSig
 }
 
 /** Both groups count from the same kind of moment, whether or not a mail then went out. */
-async function designOfDraw(client: Client, mailing: Mailing, { start, isHeld, since }: Draw, signal: AbortSignal): Promise<Design> {
-  const { rows } = await client.query(`COUNT ${isHeld} AND ${didAny(mailsOf(mailing), `SINCE ${quoteText(since)}`)}`, { signal });
+async function designOfDraw(client: Client, mailing: Mailing, draw: Draw, signal: AbortSignal): Promise<Design> {
+  const { isHeld, since, startOfMembers } = draw;
+  const counts = `count(*) FILTER (WHERE ${isHeld}), count(*) FILTER (WHERE ${draw.start} IS NULL)`;
+  const wasMailed = didAny(mailsOf(mailing), `SINCE ${quoteText(since)}`);
+  const { rows } = await client.query(`SELECT ${counts} FROM contacts WHERE ${wasMailed}`, { signal });
+  const [leaked = 0, withoutStart = 0] = (rows[0] ?? []).map((cell) => numberOf(cell) ?? 0);
+  // A mail to those who were members already can make them leave and enter again, which would put them into one group alone.
+  const hasAllMembers = startOfMembers !== undefined && withoutStart > 0;
+  const start = hasAllMembers ? startOfMembers : draw.start;
   const group = (condition: string): Group => ({ condition: `${condition} AND ${start} >= ${quoteText(since)}`, start });
-  return { mailed: group(`NOT (${isHeld})`), held: group(isHeld), spread: 0, leaked: numberOf(rows[0]?.[0]) ?? 0 };
+  return { mailed: group(`NOT (${isHeld})`), held: group(isHeld), spread: 0, leaked, hasAllMembers };
 }
 
 async function countArm(client: Client, question: Question, { condition, start }: Group, signal: AbortSignal) {

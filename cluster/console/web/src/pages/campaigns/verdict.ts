@@ -4,6 +4,8 @@ import { otherCause, significance } from '../../ui/verdict';
 
 export interface Counts {
   contacts: number;
+  /** Those whose mail is recorded. */
+  sent: number;
   reached: number;
   /** Those who reached the goal in the days before their start. */
   reachedBefore: number;
@@ -49,6 +51,8 @@ export interface Evidence {
   held: Counts;
   /** By how many seconds the mails' delays differ. */
   spread: number;
+  /** A trigger's hold-out. Its mails are all recorded, and `rivals` are the triggers of other flows that have sent with it. */
+  draw?: { rivals?: string[] };
 }
 
 export interface Verdict {
@@ -62,8 +66,9 @@ export interface Verdict {
 /** Chance moves a mean by more standard errors than these as seldom as `significance` says. */
 const errorsByChance = 2.576;
 
-/** Beside what holds for every experiment, a mailing has doubts of its own about the time. */
-function doubtOf({ mailed, held, spread }: Evidence): string | undefined {
+/** Beside what holds for every experiment, a mailing has doubts of its own. */
+function doubtOf({ mailed, held, spread, draw }: Evidence): string | undefined {
+  if (draw?.rivals?.length) return `the same contacts are held out of “${draw.rivals.join('” and “')}”`;
   const apart = mailed.meanStart - held.meanStart;
   const startsDiffer = Math.abs(apart) >= errorsByChance * Math.hypot(mailed.startError, held.startError);
   const pBefore = chanceOf(mailed.reachedBefore, mailed.contacts, held.reachedBefore, held.contacts);
@@ -85,6 +90,7 @@ export function verdict(evidence: Evidence, subject = 'campaign'): Verdict {
   const { mailed, held } = evidence;
   const open = (title: string, reason: string): Verdict => ({ tone: 'neutral', title, reason, isEffect: false });
   if (mailed.contacts === 0 || held.contacts === 0) return open('Nothing to compare yet', 'The comparison begins when the mails are due.');
+  if (evidence.draw && mailed.sent === 0) return open('Nothing to compare yet', 'The comparison begins with the first mail.');
   const isRunning = mailed.running + held.running > 0;
   const chance = chanceOf(mailed.reached, mailed.contacts, held.reached, held.contacts);
   const byChance = `Chance alone makes such a difference ${oftenWords(chance)}.`;

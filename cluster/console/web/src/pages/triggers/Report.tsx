@@ -60,7 +60,7 @@ function Recorded({ first, mailing, isFlow }: { first: Definition; mailing: Mail
 function Verdict({ mailing, draw }: { mailing: Mailing; draw: Draw | undefined }) {
   const [now] = useState(Date.now);
   // From a common start the days must reach beyond today, also while the page stays open.
-  const days = draw?.isCommonStart ? Math.max(0, Math.ceil((now - Date.parse(draw.since)) / units.d.ms)) + mailing.days : mailing.days;
+  const days = draw?.startOfMembers ? Math.max(0, Math.ceil((now - Date.parse(draw.since)) / units.d.ms)) + mailing.days : mailing.days;
   return <Lift mailing={{ ...mailing, days }} draw={draw} everyMs={everyMs} />;
 }
 

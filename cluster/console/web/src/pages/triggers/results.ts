@@ -9,7 +9,8 @@ import { readDuration } from './guards';
 import { holdOutOf, holdOutTerm, type HoldOut } from './holdOut';
 import { entryOf } from './occasions';
 import { isMembership, loadCandidates, type Candidate } from './segments';
-import type { Definition } from './stored';
+import { stepOf } from './series';
+import { storedTriggers, type Definition } from './stored';
 import { terms, unquote } from './text';
 
 /** Results take more to count than the state of a trigger, so they are renewed less often. */
@@ -17,7 +18,7 @@ export const resultsEveryMs = 30_000;
 
 const recordOf = ({ options }: Definition) => unquote(options.record ?? '');
 
-export const isRecorded = (definition: Definition, { schema }: Assignment): boolean =>
+const isRecorded = (definition: Definition, { schema }: Assignment): boolean =>
   ['TEXT', 'KEY'].includes(typeOf(schema, recordOf(definition), 'trigger') ?? '');
 
 /** The mails of some triggers as one mailing. Undefined if none of them records its messages under its name. */
@@ -46,14 +47,37 @@ export function drawOnSegment(name: string, wait: string | undefined, all: Candi
   if (entry) return { ...groupsOf(holdOut), start: after(entry, wait) };
   if (wider?.kind !== 'live') return null;
   // A statement can ask whether a contact has entered, but not when.
-  const since = quoteText(holdOut.since);
-  const start = `CASE WHEN ENTERED SEGMENT ${quoteName(wider.name)} SINCE ${since} THEN CAST(${since} AS TIMESTAMP) END`;
-  return { ...groupsOf(holdOut), start, isCommonStart: true };
+  const [segment, since] = [`SEGMENT ${quoteName(wider.name)}`, quoteText(holdOut.since)];
+  const startOf = (who: string) => `CASE WHEN ${who} THEN CAST(${since} AS TIMESTAMP) END`;
+  return {
+    ...groupsOf(holdOut),
+    start: startOf(`ENTERED ${segment} SINCE ${since}`),
+    startOfMembers: startOf(`IN ${segment} OR LEFT ${segment} SINCE ${since}`),
+  };
+}
+
+/** The hold-out lies in the segment, so a copy of a trigger has that of its original. */
+async function sharedDraw(
+  client: Client,
+  name: string,
+  segment: string,
+  wait: string | undefined,
+  signal: AbortSignal,
+): Promise<Draw | null> {
+  const [segments, triggers] = await Promise.all([loadCandidates(client, signal), client.query('SHOW TRIGGERS', { signal })]);
+  const draw = drawOnSegment(segment, wait, segments);
+  if (!draw) return null;
+  const isRival = ({ name: other, on }: Definition) =>
+    stepOf(other).series !== stepOf(name).series &&
+    on.kind === 'segment' &&
+    drawOnSegment(on.segment, undefined, segments)?.since === draw.since;
+  const rivals = storedTriggers(triggers).filter(({ definition, delivered }) => delivered !== 0 && isRival(definition));
+  return { ...draw, rivals: rivals.map(({ definition }) => definition.name) };
 }
 
 /** Null if the trigger has no hold-out. Conditions on the contact are left aside, since the mail itself may have changed them. */
-export async function drawOf(client: Client, { on, options }: Definition, signal: AbortSignal): Promise<Draw | null> {
-  if (on.kind === 'segment') return drawOnSegment(on.segment, options.after, await loadCandidates(client, signal));
+export async function drawOf(client: Client, { name, on, options }: Definition, signal: AbortSignal): Promise<Draw | null> {
+  if (on.kind === 'segment') return sharedDraw(client, name, on.segment, options.after, signal);
   const holdOut = holdOutIn(on.where);
   if (!holdOut) return null;
   const own = eventTermsOf(on);

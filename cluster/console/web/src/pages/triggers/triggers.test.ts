@@ -74,6 +74,6 @@ test('a step on a part of a segment has the hold-out of that segment', () => {
     drawn: `IN SEGMENT all AND bucket('hold-out since ${since}') >= 1000`,
     part: 'IN SEGMENT drawn AND DID NOT purchase',
   }).map(([name, condition]) => ({ name, condition, kind: 'live', version: '' }));
-  expect(drawOnSegment('part', '1d', segments)).toMatchObject({ since, isCommonStart: true });
+  expect(drawOnSegment('part', '1d', segments)).toMatchObject({ since });
   expect(drawOnSegment('all', '1d', segments)).toBeNull();
 });
