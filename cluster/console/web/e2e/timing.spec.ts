@@ -1,7 +1,7 @@
 // Campaigns whose mails have times of their own.
 import type { Page } from '@playwright/test';
 import { textOf, type Client } from '../src/api';
-import { createBase, dropIfThere, expect, expectAccessible, screenshots } from './harness';
+import { createBase, createBaseInZone, dropIfThere, expect, expectAccessible, screenshots } from './harness';
 import { button, expectSoon, field, figure, guard, hoursAgo, region, test } from './mailing';
 import { cellsOf, choose } from './reading';
 
@@ -180,4 +180,26 @@ test('those whom a cap skips are counted beforehand, and never as mailed', { tag
   await screenshots(page, 'cap-report');
   await page.goto('/#/campaigns?base=timing');
   await expect(page.getByRole('row', { name: 'Sale' })).toContainText(`of ${planned.length} planned`);
+});
+
+test('a best hour keeps to the clock when summer time begins', { tag: '@slow' }, async ({ page, receiver }) => {
+  const day = hoursAgo(48).slice(0, 10);
+  const client = await createBaseInZone(
+    'Europe/Berlin',
+    'timing',
+    ...Object.entries({ evening: 19, morning: 7 }).map(
+      ([id, hour]) => `TRACK open FOR '${id}' AT '${day} ${String(hour).padStart(2, '0')}:20' (campaign = 'old')`,
+    ),
+    ...mailsTo(receiver.url),
+  );
+  await begin(page, 'Best');
+  await choose(page, 'Send', 'In each recipient’s best hour');
+  await page.getByLabel('Day and time').fill('2037-03-28T10:15');
+  await button(page, 'Review').click();
+  await button(page, 'Plan it').click();
+  await expect(region(page, 'Plan')).toBeVisible();
+  expect(await duesOf(client, 'Best')).toEqual([
+    ['evening', Date.parse('2037-03-28T19:15+01:00')],
+    ['morning', Date.parse('2037-03-29T07:15+02:00')],
+  ]);
 });

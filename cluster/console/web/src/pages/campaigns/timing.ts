@@ -29,7 +29,7 @@ export const daysOfHabit = 90;
 const mostBatches = 100;
 const mostHoursApart = 168;
 /** The zone in which a time of day passes last. */
-export const lastZone = 'Etc/GMT+12';
+const lastZone = 'Etc/GMT+12';
 
 const wallText = (time: string) => time.replace('T', ' ');
 const onBaseClock = (time: string) => `CAST(${quoteText(wallText(time))} AS TIMESTAMP)`;
@@ -53,6 +53,13 @@ function usualHour({ schema, roles }: Assignment): string {
   return hours.length === 1 ? hours.join('') : `coalesce(${hours.join(', ')})`;
 }
 
+/** When the base's clock next shows the expression `hour`, from `time` on. Adding hours would miss it when the clocks change. */
+function nextAtHour(hour: string, time: string): string {
+  const dayOf = (wall: string) => quoteText(`${wall.slice(0, 10)} `);
+  const day = `CASE WHEN ${hour} >= ${Number(time.slice(11, 13))} THEN ${dayOf(time)} ELSE ${dayOf(dayAfter(time))} END`;
+  return `parse_date(concat(${day}, ${hour}, ${quoteText(time.slice(13))}), 'YYYY-MM-DD HH:mm')`;
+}
+
 /** The instant at which a contact's mail is due. The campaign's name draws the batches. */
 export function dueOf(timing: Timing, name: string, assignment: Assignment): string {
   const { kind, time } = timing;
@@ -67,7 +74,7 @@ export function dueOf(timing: Timing, name: string, assignment: Assignment): str
       return `CASE WHEN ${wanted} > now() THEN ${wanted} ELSE greatest(${localInstant(timing, dayAfter(time))}, now()) END`;
     }
     case 'best':
-      return `${onBaseClock(time)} + coalesce((${usualHour(assignment)} + ${24 - Number(time.slice(11, 13))}) % 24, 0) * 1h`;
+      return `coalesce(${nextAtHour(usualHour(assignment), time)}, ${onBaseClock(time)})`;
     case 'batches':
       return `${onBaseClock(time)} + (bucket(${quoteText(`batches of ${name}`)}) % ${Number(timing.batches)}) * ${Number(timing.hoursApart)}h`;
   }
