@@ -183,3 +183,23 @@ test('a campaign lists its links, and what each recipient did is downloaded', { 
   await page.getByRole('link', { name: 'Bounced' }).click();
   await expect(page.getByRole('table', { name: 'Members' }).locator('tbody tr')).toHaveText([/cy@/]);
 });
+
+test('a merge warns of consent for another address, and stops at a no that came meanwhile', { tag: '@slow' }, async ({ page }) => {
+  const client = await createBase(
+    'upkeep',
+    "UPSERT CONTACT 'home' SET email = 'ann@mail.example', opt_in = TRUE",
+    "UPSERT CONTACT 'work' SET email = 'ann@work.example'",
+  );
+  const consents = async () => (await client.query('SELECT opt_in FROM contacts ORDER BY id')).rows.flat();
+  const dialog = page.getByRole('dialog');
+  await page.goto('/#/contacts/work?base=upkeep&merge=home');
+  await expect(dialog).toContainText('The address that stays would get that consent');
+  await client.query("UPDATE contacts SET opt_in = (id = 'work') WHERE TRUE");
+  await button(page, 'Merge').click();
+  await expect(dialog).toContainText('one of the two has changed');
+  await expect(page.getByRole('checkbox', { name: 'has said no' })).toBeChecked();
+  await expect(dialog).not.toContainText('would get that consent');
+  expect(await consents()).toEqual([false, true]);
+  await button(page, 'Merge').click();
+  await expectSoon(consents, [false]);
+});

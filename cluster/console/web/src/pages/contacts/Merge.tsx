@@ -1,6 +1,6 @@
 // Two contacts who are one person: finding them, and making one of them.
 import { useState } from 'react';
-import { quoteName, quoteText, records, textOf, useAction, useClient, useQuery, useRefresh, type Row } from '../../api';
+import { RequestError, quoteName, quoteText, records, textOf, useAction, useClient, useQuery, useRefresh, type Row } from '../../api';
 import { AttributeValue } from '../../builder/panels/MemberTable';
 import { Button, Checkbox, CodeOnly, Dialog, Empty, FormDialog, Loaded, Notice, Plain, Select, Statement, Table } from '../../ui';
 import { TextField, contactName, href, navigate, useNames } from '../../ui';
@@ -22,6 +22,17 @@ function refusalsLost(attributes: Attribute[], kept: Row, gone: Row): string[] {
     if (yes === undefined || gone[name] !== no || kept[name] === no || kept[name] === null) return [];
     return `${quoteName(name)} = ${typeof no === 'boolean' ? String(no).toUpperCase() : quoteText(no)}`;
   });
+}
+
+/** Says whether the merged contact would have a yes that was given for another address. */
+function borrowsConsent(attributes: Attribute[], kept: Row, gone: Row): boolean {
+  const address = (row: Row, name: string) =>
+    textOf(row[name] ?? '')
+      .trim()
+      .toLowerCase();
+  const isOther = ({ name }: Attribute) => isAddress(name) && kept[name] !== null && address(kept, name) !== address(gone, name);
+  const isGained = (attribute: Attribute) => kept[attribute.name] === null && gone[attribute.name] === agreeingValue(attribute);
+  return attributes.some(isOther) && attributes.some(isGained);
 }
 
 function Finder({ id, onFound }: { id: string; onFound: (id: string) => void }) {
@@ -60,9 +71,9 @@ export function Merge({ id, other, onClose }: { id: string; other: string | unde
   const [client, refresh, names, attributes] = [useClient(), useRefresh(), useNames(), useEditableAttributes()];
   const [[keptId, goneId], setPair] = useState<[string, string | undefined]>([id, other]);
   const [keepsRefusal, setKeepsRefusal] = useState(true);
-  const pair = useQuery(goneId === undefined ? null : `SELECT ${columnsOf(attributes)} FROM contacts WHERE id IN $ids`, {
-    params: { ids: [keptId, goneId ?? ''].sort() },
-  });
+  const reading = `SELECT ${columnsOf(attributes)} FROM contacts WHERE id IN $ids ORDER BY id`;
+  const params = { ids: [keptId, goneId ?? ''].sort() };
+  const pair = useQuery(goneId === undefined ? null : reading, { params });
   const [kept, gone] = [keptId, goneId].map((wanted) => pair.data && records(pair.data).find((row) => row.id === wanted));
   const refusals = kept && gone ? refusalsLost(attributes, kept, gone) : [];
   const statements = [
@@ -70,6 +81,11 @@ export function Merge({ id, other, onClose }: { id: string; other: string | unde
     `MERGE CONTACT ${quoteText(goneId ?? '')} INTO ${quoteText(keptId)}`,
   ];
   const action = useAction(async () => {
+    // A no that has come since would be lost, and a contact who was erased since would be made again.
+    if (JSON.stringify((await client.query(reading, { params })).rows) !== JSON.stringify(pair.data?.rows)) {
+      pair.reload();
+      throw new RequestError({ code: 'CONFLICT', message: 'nothing was merged: one of the two has changed', hint: 'look at them again' });
+    }
     for (const statement of statements) await client.query(statement);
     onClose();
     navigate(href(['contacts', keptId]), { replace: true });
@@ -106,6 +122,11 @@ export function Merge({ id, other, onClose }: { id: string; other: string | unde
           <Checkbox isSelected={keepsRefusal} onChange={setKeepsRefusal}>
             The duplicate has said no to messages. Let that hold for the merged contact
           </Checkbox>
+        )}
+        {borrowsConsent(attributes, stays, goes) && (
+          <Notice tone="warning">
+            Only the duplicate has agreed to messages, and their addresses differ. The address that stays would get that consent.
+          </Notice>
         )}
         <Notice>If the merged contact enters or leaves a live segment, its triggers may send.</Notice>
         <CodeOnly>
