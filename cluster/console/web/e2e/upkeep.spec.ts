@@ -203,3 +203,26 @@ test('a merge warns of consent for another address, and stops at a no that came 
   await button(page, 'Merge').click();
   await expectSoon(consents, [false]);
 });
+
+test('a deletion that is cut off says how far it came, and asks again for the rest', { tag: '@slow' }, async ({ page }) => {
+  const client = await createBase('upkeep', "UPSERT CONTACT 'stays' SET n = 0", 'CREATE SEGMENT old AS n = 1');
+  await client.post(
+    client.basePath('contacts'),
+    Array.from({ length: 1200 }, (_, i) => ({ id: `c${i}`, n: 1 })),
+  );
+  let deletions = 0;
+  await page.route('**/v1/query*', (route) =>
+    route.request().postData()?.includes('DELETE FROM') && ++deletions === 2 ? route.abort() : route.continue(),
+  );
+  const confirm = async (count: string) => {
+    await field(page, 'Type their number to confirm').fill(count);
+    await button(page, 'Delete for good').click();
+  };
+  await page.goto('/#/segments/saved/old?base=upkeep');
+  await button(page, 'All members').click();
+  await page.getByRole('menuitem', { name: 'Delete the contacts' }).click();
+  await confirm('1200');
+  await expect(page.getByRole('dialog')).toContainText(/deletes 200 contacts.*1,000 of the 1,200 contacts are deleted/);
+  await confirm('200');
+  await expectSoon(async () => (await client.query('SELECT id FROM contacts')).rows.flat(), ['stays']);
+});

@@ -1,6 +1,7 @@
 // Unsubscribes or deletes all who meet a condition. Each reaches exactly the contacts that were counted for its question.
 import { useState } from 'react';
-import { RequestError, textOf, useAccess, useAction, useClient, useRefresh, useRemote, useSchema, type Remote } from '../../api';
+import { RequestError, asRequestError, textOf, useAccess, useAction, useClient, useRefresh, useRemote, useSchema } from '../../api';
+import type { Client, Remote } from '../../api';
 import { countOf } from '../../builder/counting';
 import { Button, Dialog, FormDialog, Loaded, Notice, Plain, TextField, formatCount, formatNumber, useNames } from '../../ui';
 import { unsubscribing } from '../campaigns/consent';
@@ -56,6 +57,18 @@ export function UnsubscribeAll({ where, onClose }: Props) {
   );
 }
 
+async function deleteContacts(client: Client, ids: string[]): Promise<void> {
+  for (let from = 0; from < ids.length; from += idsInStatement) {
+    try {
+      await client.query('DELETE FROM contacts WHERE id IN $ids', { params: { ids: ids.slice(from, from + idsInStatement) } });
+    } catch (thrown) {
+      const { problem } = asRequestError(thrown);
+      const done = `${formatNumber(from)} of the ${formatCount(ids.length, 'contact')} are deleted, and then it stopped`;
+      throw from === 0 ? thrown : new RequestError({ ...problem, message: `${done}: ${problem.message}` });
+    }
+  }
+}
+
 export function DeleteAll({ where, onClose }: Props) {
   const [client, refresh, ids, mayExport] = [useClient(), useRefresh(), useIds(where), useAccess().can('export')];
   const [typed, setTyped] = useState('');
@@ -65,13 +78,14 @@ export function DeleteAll({ where, onClose }: Props) {
   );
   const all = ids.data ?? [];
   const action = useAction(async () => {
-    for (let from = 0; from < all.length; from += idsInStatement) {
-      await client.query('DELETE FROM contacts WHERE id IN $ids', { params: { ids: all.slice(from, from + idsInStatement) } });
+    try {
+      await deleteContacts(client, all);
+      onClose();
+    } finally {
+      refresh();
     }
-    onClose();
-    refresh();
   });
-  const isConfirmed = all.length > 0 && typed.replace(/\D/g, '') === String(all.length) && !triggers.pending;
+  const isConfirmed = all.length > 0 && typed.replace(/\D/g, '') === String(all.length) && !ids.pending && !triggers.pending;
   return (
     <FormDialog
       title="Delete all members?"
