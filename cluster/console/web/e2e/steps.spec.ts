@@ -1,6 +1,6 @@
 // Flows as a whole, and what a step can do: count towards caps, split, narrow its segment and hold contacts out of it.
 import type { Page } from '@playwright/test';
-import { records, textOf, type Client } from '../src/api';
+import { quoteText, records, textOf, type Client } from '../src/api';
 import { createBase, dropIfThere, expect, expectAccessible, screenshots } from './harness';
 import { button, expectSoon, field, figure, guard, hoursAgo, region, start, test } from './mailing';
 import { cellsOf, choose } from './reading';
@@ -77,6 +77,12 @@ test(
     await expect(region(page, 'Results of all steps').locator('dt + dd')).toHaveText(['3', '2', '3', '3,210.00']);
     await expectAccessible(page);
     await screenshots(page, 'flow');
+
+    await client.query(`TRACK mail FOR 'c' (kind = 'bounced', campaign = ${quoteText(second)}, machine = FALSE)`);
+    await page.reload();
+    await page.getByRole('link', { name: 'Bounced' }).click();
+    await expect(page.getByRole('table', { name: 'Members' }).locator('tbody tr')).toHaveCount(1);
+    await page.goBack();
 
     const states = async (name: string) => {
       const all = await shown(client, 'state');

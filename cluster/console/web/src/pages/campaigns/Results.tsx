@@ -48,8 +48,9 @@ function FollowUp({ mailing }: { mailing: Mailing }) {
   const contacts = contactsOf(mailing);
   const groups = followUps.filter(({ from, without }) => contacts[from] && contacts[without]);
   const reports = mailReports(mailing.assignment.schema);
+  const names = (mailing.steps ?? [mailing.name]).map(quoteText).join(', ');
   const reported = (kind: string) =>
-    anyOf(reports.map((event) => `DID ${quoteName(event)}[kind = ${quoteText(kind)} AND campaign = ${quoteText(mailing.name)}]`));
+    anyOf(reports.map((event) => `DID ${quoteName(event)}[kind = ${quoteText(kind)} AND campaign IN (${names})]`));
   if (groups.length + reports.length === 0) return null;
   return (
     <div className="row campaign-follow-up">
