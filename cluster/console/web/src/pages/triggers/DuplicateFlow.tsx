@@ -2,7 +2,7 @@ import { useState } from 'react';
 import { useAction, useClient, useRefresh } from '../../api';
 import { FormDialog, Notice, Plain, TextField, formatCount, navigate } from '../../ui';
 import { createPaused } from './create';
-import { copyOf, flowLink, holdOutOfStep, stepName, stepOf, withHoldOut, type Flow } from './series';
+import { copyOf, flowLink, holdOutOfStep, stepName, stepOf, withHoldOut, withNewVersions, type Flow } from './series';
 import { useTriggers } from './stored';
 
 /** The copy is paused, since it would send each message a second time. */
@@ -17,7 +17,7 @@ export function DuplicateFlow({ flow, onClose }: { flow: Flow; onClose: () => vo
     try {
       for (const [i, { definition }] of flow.steps.entries()) {
         const holdOut = holdOutOfStep(definition);
-        const draft = withHoldOut(definition, holdOut && { ...holdOut, since });
+        const draft = withNewVersions(withHoldOut(definition, holdOut && { ...holdOut, since }), since);
         await createPaused(client, copyOf(draft, definition, stepName(name, i + 1)));
       }
       navigate(flowLink(name));

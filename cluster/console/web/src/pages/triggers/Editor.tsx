@@ -20,7 +20,7 @@ import { Receiver } from './Receiver';
 import { ReviewChange } from './ReviewChange';
 import { ReviewNew } from './ReviewNew';
 import { preparationOf, useCandidates, type Candidate } from './segments';
-import { copyOf, nextStep, stepOf } from './series';
+import { copyOf, nextStep, stepOf, withNewVersions } from './series';
 import { Source } from './Source';
 import { SplitField } from './SplitField';
 import { triggerLink, type Definition, type Options } from './stored';
@@ -107,7 +107,7 @@ export function Duplicate({ original }: { original: Definition }) {
     const { holdOut } = draft.conditions;
     // With the original's draw, the copy would be judged by what the original has brought.
     const conditions = { ...draft.conditions, holdOut: holdOut && newHoldOut(holdOut.percent) };
-    return copyOf({ ...draft, conditions }, original, `Copy of ${stepOf(original.name).series}`);
+    return copyOf(withNewVersions({ ...draft, conditions }, new Date().toISOString()), original, `Copy of ${stepOf(original.name).series}`);
   });
   return (
     <Page title="New trigger" parent={{ label: original.name, href: triggerLink(original.name) }}>

@@ -4,6 +4,7 @@ import { holdOutIn, noConditions } from './conditions';
 import { draftOf, type Draft } from './draft';
 import { readDuration, units, withOptions } from './guards';
 import type { HoldOut } from './holdOut';
+import { splitIn, splitOf } from './split';
 import type { Definition, Stored } from './stored';
 import { terms } from './text';
 
@@ -74,4 +75,11 @@ export function nextStep(draft: Draft, last: Definition): Draft {
     ...copyOf(draft, last, stepName(series, step + 1)),
     options: withOptions(draft.options, { after: dayLonger(after), expires: expires && dayLonger(expires) }),
   };
+}
+
+/** Draws a copy's random versions anew, or it would be judged by what those of the original have brought. */
+export function withNewVersions(draft: Draft, since: string): Draft {
+  const split = draft.split ?? splitIn(draft.fields);
+  if (!split || !('since' in split)) return draft;
+  return { ...draft, fields: draft.fields.filter((field) => !splitOf(field)), split: { since } };
 }

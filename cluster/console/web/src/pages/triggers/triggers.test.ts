@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
 import { firstConditions } from './conditions';
-import { onEvent } from './draft';
+import { fieldsOf, newDraft, onEvent } from './draft';
 import { channelOf } from './guards';
 import { hoursText, readHours } from './hours';
 import { outlooksOf } from './outlook';
 import { drawOnSegment } from './results';
+import { withNewVersions } from './series';
 import { splitField, splitOf } from './split';
 import { readOptions } from './stored';
 import { terms } from './text';
@@ -76,4 +77,11 @@ test('a step on a part of a segment has the hold-out of that segment', () => {
   }).map(([name, condition]) => ({ name, condition, kind: 'live', version: '' }));
   expect(drawOnSegment('part', '1d', segments)).toMatchObject({ since });
   expect(drawOnSegment('all', '1d', segments)).toBeNull();
+});
+
+test('a copy draws random versions anew, and keeps those by a condition', () => {
+  const [on, old, since] = [onEvent('cart'), '2027-01-01T00:00:00.000Z', '2027-02-01T00:00:00.000Z'];
+  const splitsOfCopy = (field = '') => fieldsOf(withNewVersions(newDraft(on, ['email', field]), since)).map(splitOf);
+  expect(splitsOfCopy(splitField({ since: old }, on))).toEqual([undefined, { since }]);
+  expect(splitsOfCopy("CASE WHEN vip THEN 'A' ELSE 'B' END AS version")).toEqual([undefined, { condition: 'vip' }]);
 });
