@@ -75,7 +75,7 @@ test('revenue is parted into first and later purchases, and the stickiness is th
   );
   await expectLinksToCount(page, client, 3);
   await page.goto(insightLink('questions', 'frequency', { ...march, unit: 'day' }));
-  await expect(page.locator('.conclusion')).toContainText(/on 1\.33 of 10 days on average\. So 13\s%/);
+  await expect(page.locator('.conclusion')).toContainText(/on 1\.33 of 10 days on average\. So 13\s%.*the stickiness\.$/);
 });
 
 test('a funnel tells the time to convert, and leaves out attempts with an event between', slow, async ({ page }) => {

@@ -52,8 +52,9 @@ async function stickinessInWords({ tally, among, range }: Question, ask: Ask): P
   try {
     const { rows } = await ask(`SELECT avg(${tally}) FROM contacts${where([`${tally} >= 1`, ...among.ofContact])}`);
     const [mean, days] = [Number(rows[0]?.[0]), lengthOf(range)];
+    const isMonth = days >= 28 && days <= 31;
     const share = `${formatShare(mean / days)} of them did it on an average day`;
-    return ` They did it on ${formatNumber(mean.toFixed(2))} of ${formatCount(days, 'day')} on average. So ${share}: that is the stickiness, or DAU ÷ MAU.`;
+    return ` They did it on ${formatNumber(mean.toFixed(2))} of ${formatCount(days, 'day')} on average. So ${share}: that is the stickiness${isMonth ? ', or DAU ÷ MAU' : ''}.`;
   } catch (error) {
     // A caller with a minimum may only count.
     if (error instanceof RequestError && error.code === 'FORBIDDEN') return '';
