@@ -321,3 +321,42 @@ test('a suppression list stops mail to known and unknown addresses, also after a
   await page.reload();
   await expect(figure(page, 'Left out')).toHaveText('2');
 });
+
+test('a suppression list unsubscribes all contacts who share an address', async ({ page }) => {
+  const base = await createBase(
+    'data_sharers',
+    'CREATE ATTRIBUTE email TEXT PERSONAL',
+    ...shop,
+    "UPSERT CONTACT '17.0' SET email = 'ANNA@mail.example', opt_in = TRUE",
+  );
+  await page.goto('/#/data/load?base=data_sharers&rows=unsubscribed');
+  await pickFile(page, 'list.csv', 'email\nAnna@mail.example\n');
+  await expect(figure(page, 'Contacts updated')).toHaveText('2');
+  await expect(page.getByText('All 2 of them are unsubscribed')).toBeVisible();
+  await screenshots(page, 'sharers');
+  await button(page, 'Load 1 row').click();
+  await expect(page.getByText('1 row loaded.', { exact: true })).toBeVisible();
+  expect((await base.query('SELECT id, opt_in, unsubscribed FROM contacts ORDER BY id')).rows).toEqual([
+    ['1', false, true],
+    ['17.0', false, true],
+    ['2', true, null],
+  ]);
+});
+
+test('unsubscribing those who share an address asks before it sets off a trigger', { tag: '@slow' }, async ({ page, receiver }) => {
+  const base = await createBase(
+    'data_sharers_sent',
+    ...shop,
+    "UPSERT CONTACT '3' SET email = 'anna@mail.example', opt_in = TRUE",
+    'CREATE LIVE SEGMENT agreed AS opt_in',
+    `CREATE TRIGGER bye ON SEGMENT agreed LEFT POST '${receiver.url}'`,
+  );
+  await page.goto('/#/data/load?base=data_sharers_sent&rows=unsubscribed');
+  await pickFile(page, 'list.csv', 'email\nanna@mail.example\nben@mail.example\nn/a\n');
+  await expect(page.getByText('sets off the trigger bye 3 times')).toBeVisible();
+  await page.getByRole('button', { name: 'What triggers do' }).click();
+  await page.getByRole('option', { name: 'Send these now' }).click();
+  await button(page, 'Load 2 rows, leave out 1').click();
+  await expect(page.getByText('was set off 3 times')).toBeVisible();
+  expect((await base.query('SELECT id FROM contacts WHERE opt_in')).rows).toEqual([]);
+});

@@ -75,7 +75,14 @@ export function Ended({ file, load, onGoOn, onBack, onChoose }: Props) {
             </Button>
           </Notice>
         )}
-        {result && <Rejections result={result} file={file} statement={copyStatement(file.name, job.plan, job.schema, trial)} />}
+        {result && (
+          <Rejections
+            result={result}
+            file={file}
+            statement={copyStatement(file.name, job.plan, job.schema, trial)}
+            except={load.shared?.lines}
+          />
+        )}
         <Notes notes={result?.notes} />
         <div className="row">
           {!isDone && (

@@ -1,10 +1,13 @@
-import { Button, Notice, Plain, useNames } from '../../../ui';
+import { useRemote } from '../../../api';
+import { Button, Loaded, Notice, Plain, useNames } from '../../../ui';
 import { unsubscribing, useConsent } from '../../campaigns/consent';
 import { useAssignment } from '../../campaigns/roles';
 import { useSparing, useSparingOfSource } from '../../triggers/sparing';
 import { asUnsubscribed, seemsOfUnsubscribed } from './guess';
 import type { Planned } from './PlanForm';
 import { Preview, type PreviewProps } from './Preview';
+import { hasSharers, unsubscribeSharers, withShared } from './sharers';
+import { trial } from './statement';
 
 /** Says what a suppression list does, or asks whether the file is one. */
 export function Unsubscribed({ plan, onChange, sample, schema }: Planned) {
@@ -34,5 +37,18 @@ export function UnsubscribedPreview(props: PreviewProps) {
   const words = `are marked “${useNames().attribute(mark)}”`;
   const consent = useConsent(useAssignment().data);
   const [ofNew, ofStored] = [useSparingOfSource(isNew ? words : undefined), useSparing(isNew ? undefined : consent.data)];
-  return <Preview {...props} sparing={isNew ? ofNew : { ...ofStored, pending: ofStored.pending || consent.pending }} />;
+  const Outlook = !props.previewed.error && hasSharers(props.previewed.result) ? WithSharers : Preview;
+  return <Outlook {...props} sparing={isNew ? ofNew : { ...ofStored, pending: ofStored.pending || consent.pending }} />;
+}
+
+function WithSharers(props: PreviewProps) {
+  const { previewed, file, schema, statementOf } = props;
+  const tried = useRemote(statementOf(trial), async (client, signal) => ({
+    shared: await unsubscribeSharers({ client, file, plan: previewed.plan, schema, signal }, trial),
+  }));
+  return (
+    <Loaded remote={tried}>
+      {({ shared }) => <Preview {...props} shared={shared} previewed={{ ...previewed, result: withShared(previewed.result, shared) }} />}
+    </Loaded>
+  );
 }
