@@ -80,6 +80,18 @@ test('those near a place are tagged, unsubscribed and deleted, and nobody else',
     await button(page.getByRole('dialog'), 'Save').click();
     await expect(page.getByRole('dialog')).toBeHidden();
   };
+  const count = page.getByRole('status', { name: 'Contacts in this segment' });
+  await expect(field(page, 'Longitude of the place')).toHaveValue('-0.128');
+  await field(page, 'Kilometres').fill('5');
+  await expect(count).toHaveText('1');
+  await field(page, 'Kilometres').fill('400');
+  await expect(count).toHaveText('3');
+  await field(page, 'Latitude of the place').fill('91');
+  await expect(button(page, 'All members')).toBeDisabled();
+  await field(page, 'Latitude of the place').fill('51.5');
+  await field(page, 'Kilometres').fill('50');
+  await expect(count).toHaveText('2');
+  await expectAccessible(page);
   await screenshots(page, 'near-segment');
   await forAll('Add or remove a tag');
   await field(page, 'Value').fill('london');

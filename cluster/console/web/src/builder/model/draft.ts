@@ -201,10 +201,23 @@ export interface Split extends Identified {
   name: string;
 }
 
+/** How far a contact is from a place. */
+export interface Radius extends Identified {
+  kind: 'radius';
+  op: '<' | '<=' | '>' | '>=';
+  km: string;
+  /** Of the contact. */
+  latitude: Operand;
+  longitude: Operand;
+  /** Of the place, in degrees. */
+  north: string;
+  east: string;
+}
+
 /** A condition for which the builder has no form. Its tree is passed on as it came. */
 export interface Verbatim extends Identified {
   kind: 'verbatim';
   tree: Expression;
 }
 
-export type Row = Group | Test | Behaviour | Sequence | Response | Possession | Membership | Rank | Split | Verbatim;
+export type Row = Group | Test | Behaviour | Sequence | Response | Possession | Membership | Rank | Split | Radius | Verbatim;

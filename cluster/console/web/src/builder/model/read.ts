@@ -72,7 +72,7 @@ function guessRow(x: Expression): draft.Row | undefined {
     case 'in_top':
       return { ...blank.rank(), bottom: !!x.bottom, n: digits(x.n), percent: !!x.percent, by: operand(x.by), among: read(x.among) };
     case 'compare':
-      return split(x) ?? comparison(x);
+      return split(x) ?? radius(x) ?? comparison(x);
     default:
       return test(x);
   }
@@ -222,6 +222,14 @@ function membership(x: Node<'in_segment'>): draft.Membership {
   const m = blank.membership(segmentPath(x.names[0]));
   const [stayed, ago] = [duration(x.for), is(x.as_of, 'arithmetic') ? duration(x.as_of.y) : undefined];
   return { ...m, relation: stayed ? 'for' : ago ? 'was' : 'in', length: stayed ?? ago ?? m.length };
+}
+
+function radius({ op, x, y }: Node<'compare'>): draft.Radius | undefined {
+  if (!is(x, 'call') || x.function !== 'distance_km' || (op !== '<' && op !== '<=' && op !== '>' && op !== '>=')) return undefined;
+  const [latitude, longitude, north, east] = x.args ?? [];
+  const degrees = (angle: Expression | undefined) => (is(angle, 'negative') ? `-${digits(angle.x)}` : digits(angle));
+  const own = { latitude: operand(latitude), longitude: operand(longitude) };
+  return { kind: 'radius', id: blank.newId(), op, km: digits(y), ...own, north: degrees(north), east: degrees(east) };
 }
 
 function split(x: Node<'compare'>): draft.Split | undefined {

@@ -132,5 +132,6 @@ const row = union<draft.Row>({
   rank: { id, bottom: flag, n: text, percent: flag, by: operand, among: group },
   split: { id, outside: flag, percent: text, name: text },
   // Only the server reads this tree.
+  radius: { id, op: oneOf('<', '<=', '>', '>='), km: text, latitude: operand, longitude: operand, north: text, east: text },
   verbatim: { id, tree: checked<Expression>((x) => x !== undefined) },
 });

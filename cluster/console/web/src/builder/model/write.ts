@@ -20,6 +20,8 @@ export const isNumber = (text: string): boolean => /^-?\d+(\.\d+)?$/.test(text);
 export const isAmount = (text: string): boolean => /^\d+(\.\d+)?$/.test(text);
 export const isWhole = (text: string): boolean => /^\d{1,15}$/.test(text);
 export const isPercentage = (text: string): boolean => /^\d+(\.\d\d?)?$/.test(text) && Number(text) <= 100;
+export const isLatitude = (text: string): boolean => isNumber(text) && Math.abs(Number(text)) <= 90;
+export const isLongitude = (text: string): boolean => isNumber(text) && Math.abs(Number(text)) <= 180;
 
 /** bucket() gives a number below 10,000. */
 export const bucketsPerPercent = 100;
@@ -134,6 +136,8 @@ class Writer {
         return this.rank(row);
       case 'split':
         return split(row);
+      case 'radius':
+        return this.radius(row);
       case 'verbatim':
         return row.tree;
     }
@@ -308,6 +312,13 @@ class Writer {
       case 'left':
         return { type: 'transition', ...flag('left', m.relation === 'left'), segment, window: this.neededWindow(m.timeframe) };
     }
+  }
+
+  private radius(r: draft.Radius): Expression {
+    need(isLatitude(r.north) && isLongitude(r.east));
+    const place = [r.north, r.east].map((text) => literal({ kind: 'number', text, percent: false }));
+    const args = [this.operand(r.latitude), this.operand(r.longitude), ...place];
+    return { type: 'compare', op: r.op, x: { type: 'call', function: 'distance_km', args }, y: amount(r.km) };
   }
 
   private rank(r: draft.Rank): Expression {

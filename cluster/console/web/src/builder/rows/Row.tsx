@@ -7,6 +7,7 @@ import type { Scope } from '../model/vocabulary';
 import { Behaviour, Response, Sequence } from './behaviour';
 import type { Editing } from './context';
 import { NestedGroup } from './Group';
+import { Radius } from './Radius';
 import { Membership, Possession, Rank, Split } from './relations';
 import { Test } from './Test';
 
@@ -31,6 +32,8 @@ export function Row({ scope, value, onChange }: Editing<draft.Row> & { scope: Sc
       return <Rank {...{ value, onChange }} />;
     case 'split':
       return <Split {...{ value, onChange }} />;
+    case 'radius':
+      return <Radius {...{ scope, value, onChange }} />;
     case 'verbatim':
       return <Verbatim tree={value.tree} />;
   }
