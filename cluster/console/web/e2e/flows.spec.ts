@@ -319,3 +319,34 @@ test('a campaign that is moved keeps its contacts, and a cancelled one frees its
   await expect(figure(page, 'Waiting')).toHaveText(String((await plans()).filter(([, , held]) => !held).length));
   expect(receiver.contacts()).toEqual([]);
 });
+
+test('the end of a flow leads to those who got its last mail and stayed silent', { tag: '@slow' }, async ({ page, receiver }) => {
+  const got = (id: string, step: string, days: number) => `TRACK trigger_message FOR '${id}' AT now() - ${days}d (trigger = '${step}')`;
+  const through = ['silent', 'opened', 'openedBefore'];
+  const client = await createBase(
+    'flows',
+    'CREATE EVENT quiet',
+    'CREATE EVENT trigger_message (trigger TEXT)',
+    ...[...through, 'recent', 'halfway'].flatMap((id) => [`UPSERT CONTACT '${id}' SET opt_in = TRUE`, got(id, 'Sunset', 20)]),
+    ...through.map((id) => got(id, 'Sunset (step 2)', 10)),
+    got('recent', 'Sunset (step 2)', 2),
+    "TRACK open FOR 'opened' AT now() - 15d (campaign = 'Another')",
+    "TRACK open FOR 'openedBefore' AT now() - 200d (campaign = 'Old')",
+    ...['Sunset', 'Sunset (step 2)'].map(
+      (step) => `CREATE TRIGGER "${step}" ON EVENT quiet POST '${receiver.url}' WITH (record = trigger_message)`,
+    ),
+  );
+  await page.goto('/#/triggers/saved/Sunset?base=flows');
+  await button(page, 'Tag or unsubscribe…').click();
+  await expect(page.getByRole('group', { name: 'Got the last message' })).toContainText('4 contacts');
+  const silent = page.getByRole('group', { name: 'Got it and stayed silent' }).getByRole('link');
+  await expect(silent).toHaveText('2 contacts');
+  await expectAccessible(page);
+  await screenshots(page, 'flow-end');
+  await silent.click();
+  await button(page, 'All members').click();
+  await page.getByRole('menuitem', { name: 'Unsubscribe them' }).click();
+  await button(page.getByRole('dialog'), 'Save').click();
+  const unsubscribed = async () => (await client.query('SELECT id FROM contacts WHERE NOT opt_in ORDER BY id')).rows.flat();
+  await expectSoon(unsubscribed, ['openedBefore', 'silent']);
+});

@@ -5,7 +5,7 @@ import { write } from '../../builder/model/write';
 import { Button, Card, LinkButton, Loaded, Notice, Page, TextField, href, useRoute } from '../../ui';
 import { useConsent, type Consent } from '../campaigns/consent';
 import { useAssignment, usualRecord, type Assignment } from '../campaigns/roles';
-import { firstConditions, whereOf } from './conditions';
+import { allOf, firstConditions, whereOf } from './conditions';
 import { alteration, fieldsOf, newDraft, onEvent, problemsOf, type Draft } from './draft';
 import { useFieldOffers } from './fields';
 import { Frequency, Safety, Timing } from './GuardFields';
@@ -187,7 +187,11 @@ function Form({ initial, stored, previous, isStep, purchases = [], segments, con
         <Safety isOnEvent={on.kind === 'event'} {...guards} />
       </div>
       <Card title="What it will do" className="in-view">
-        <DraftSummary draft={draft} kept={stored ?? (draft.sameReceiverAs === undefined ? undefined : previous)} />
+        <DraftSummary
+          draft={draft}
+          only={allOf([narrowing.consent, narrowing.only].filter((term) => term !== ''))}
+          kept={stored ?? (draft.sameReceiverAs === undefined ? undefined : previous)}
+        />
         {step === 'refused' && <Problems problems={problems} />}
         <div className="row end">
           <LinkButton href={stored ? triggerLink(stored.name) : href(['triggers'])}>Cancel</LinkButton>
@@ -207,7 +211,7 @@ function Form({ initial, stored, previous, isStep, purchases = [], segments, con
 }
 
 /** `kept` is the trigger whose receiver it has, unless an address is given. */
-function DraftSummary({ draft, kept }: { draft: Draft; kept?: Definition }) {
+function DraftSummary({ draft, only, kept }: { draft: Draft; only: string; kept?: Definition }) {
   const { on, conditions, options, url } = draft;
   const written = on.kind === 'event' ? whereOf(on, conditions) : '';
   // The summary reads the canonical text, which the server gives also for names that only an event has.
@@ -216,6 +220,7 @@ function DraftSummary({ draft, kept }: { draft: Draft; kept?: Definition }) {
   return (
     <Summary
       on={on.kind === 'event' ? { ...on, where: where.data ?? '' } : on}
+      only={only}
       options={options}
       fields={fieldsOf(draft)}
       receiver={origin ?? kept?.receiver ?? ''}

@@ -4,6 +4,7 @@ import { useState } from 'react';
 import { quoteName, useAccess, useAction, useClient, useRefresh } from '../../api';
 import { Button, Card, ErrorNote, LinkButton, Page, Plain, href } from '../../ui';
 import { useAssignment } from '../campaigns/roles';
+import { Aftermath } from './Aftermath';
 import { DeleteFlow, Resume } from './dialogs';
 import { DuplicateFlow } from './DuplicateFlow';
 import { FlowHoldOut } from './FlowHoldOut';
@@ -74,7 +75,7 @@ export function Flow({ flow }: { flow: Steps }) {
   return (
     <Page title={name} description={<Occasion on={first.on} />} parent={{ label: 'Triggers', href: href(['triggers']) }} actions={actions}>
       {pause.error && <ErrorNote error={pause.error} />}
-      <Card title="Steps">
+      <Card title="Steps" aside={<Aftermath name={name} steps={steps.map(({ definition }) => definition)} />}>
         <Overview label="Steps" {...{ lines, assignment }} />
         <p className="muted small">
           Each wait counts from the start of the flow. “Delivered” counts messages, and the results count contacts. A purchase after two

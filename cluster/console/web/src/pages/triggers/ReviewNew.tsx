@@ -81,7 +81,9 @@ export function ReviewNew({ draft, preparation, ignoresConsent, onClose }: NewPr
       )}
       <Wait on={on} options={draft.options} />
       {on.kind === 'event' && !['once', 'every', 'cap'].some((guard) => guard in draft.options) && (
-        <Notice tone="warning">A contact who does this five times gets five messages. You can limit that under “How often”.</Notice>
+        <Notice tone="warning">
+          A contact gets it again each time that they do this and the conditions hold. You can limit that under “How often”.
+        </Notice>
       )}
       {ignoresConsent && <Notice tone="warning">It also sends for contacts who have not agreed to mail, or have unsubscribed.</Notice>}
       {twins.length > 0 && (

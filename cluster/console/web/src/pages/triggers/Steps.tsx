@@ -1,5 +1,6 @@
 import { Plus } from 'lucide-react';
 import { Card, LinkButton, Plain } from '../../ui';
+import { Aftermath } from './Aftermath';
 import { durationWords } from './guards';
 import { flowLink, stepOf } from './series';
 import { triggerLink, type Definition } from './stored';
@@ -36,6 +37,7 @@ export function Steps({ name, steps, mayChange }: { name: string; steps: Definit
           <LinkButton href={triggerLink(name, 'copy')}>
             <Plus /> Write again later…
           </LinkButton>
+          <Aftermath name={stepOf(name).series} steps={steps} />
         </div>
       )}
     </Card>

@@ -30,16 +30,23 @@ export function Occasion({ on }: Pick<Definition, 'on'>) {
   );
 }
 
+interface SummaryProps extends Pick<Definition, 'on' | 'options' | 'receiver'> {
+  fields?: string[];
+  /** The condition by which its segment is yet to be narrowed. */
+  only?: string;
+  /** Said in place of its event or segment. */
+  occasion?: string;
+}
+
 /** The steps from the occasion to the receiver. */
-export function Summary({ on, options, receiver, fields = [] }: Pick<Definition, 'on' | 'options' | 'receiver'> & { fields?: string[] }) {
+export function Summary({ on, options, receiver, fields = [], only, occasion }: SummaryProps) {
   const split = splitIn(fields);
   const sentences = guardSentences(options, useNames(), useZone());
   return (
     <ol className="trigger-steps" aria-label="What it does">
-      <li>
-        <Occasion on={on} />
-      </li>
+      <li>{occasion ?? <Occasion on={on} />}</li>
       {on.kind === 'event' && <EventSteps on={on} />}
+      {on.kind === 'segment' && only && <Only condition={only} />}
       {sentences.map((words) => (
         <li key={words}>
           <Plain>{words}</Plain>

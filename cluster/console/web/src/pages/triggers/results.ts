@@ -18,7 +18,7 @@ export const resultsEveryMs = 30_000;
 
 const recordOf = ({ options }: Definition) => unquote(options.record ?? '');
 
-const isRecorded = (definition: Definition, { schema }: Assignment): boolean =>
+export const isRecorded = (definition: Definition, { schema }: Assignment): boolean =>
   ['TEXT', 'KEY'].includes(typeOf(schema, recordOf(definition), 'trigger') ?? '');
 
 /** The mails of some triggers as one mailing. Undefined if none of them records its messages under its name. */
