@@ -153,6 +153,23 @@ test('best hours, batches, several segments, and both versions of a test', { tag
   await expectSoon(drawn, []);
 });
 
+test('the first of some batches can go out at once', { tag: '@slow' }, async ({ page, receiver }) => {
+  const ids = Array.from({ length: 30 }, (_, n) => `c${n}`);
+  const client = await createBase('timing', ...ids.map((id) => `UPSERT CONTACT '${id}' SET n = 1`), ...mailsTo(receiver.url));
+  await begin(page, 'Slow');
+  await choose(page, 'Send', 'Gradually, in batches');
+  await field(page, 'Number of batches').fill('2');
+  await guard(page, 'Send the first batch at once').check();
+  await button(page, 'Review').click();
+  await expect(page.getByRole('dialog')).toContainText('beginning at once');
+  await button(page, 'Send now').click();
+  await expect(region(page, 'Plan')).toContainText('in 2 batches');
+  const dues = await duesOf(client, 'Slow');
+  expect(new Set(dues.map(([, due]) => Math.abs(Math.round((due - Date.now()) / hourMs))))).toEqual(new Set([0, 1]));
+  const first = dues.filter(([, due]) => due <= Date.now()).map(([id]) => id);
+  await expectSoon(() => receiver.contacts().toSorted(), first.toSorted());
+});
+
 test('those whom a cap skips are counted beforehand, and never as mailed', { tag: '@slow' }, async ({ page, receiver }) => {
   const ids = Array.from({ length: 30 }, (_, n) => `c${n}`);
   const tired = ids.slice(0, 20);

@@ -11,7 +11,7 @@ import { propertiesOf, type Assignment } from './roles';
 import { Schedule, useSchedule } from './Schedule';
 import { hasSettings } from './settings';
 import { whenWords } from './skipping';
-import { dueOf, problemsOfTiming, type Timing } from './timing';
+import { dueOf, needsTime, problemsOfTiming, type Timing } from './timing';
 import { nowIn, TimingFields } from './TimingFields';
 
 const copied = ['campaign', 'held', 'due', 'via'];
@@ -124,7 +124,7 @@ export function TimeDialog({ kind, present, count, ...props }: TimeProps) {
     !problem && !schedule.pending && !schedule.error && (kind === 'resume' || JSON.stringify(timing) !== JSON.stringify(present));
   const stored = useTriggers().data?.find(({ definition }) => definition.name === target.trigger);
   const when = whenWords(timing, zone, stored?.definition.options ?? {}, stored?.state === 'paused');
-  const sends = target.trigger !== '' && timing.kind === 'now';
+  const sends = target.trigger !== '' && !needsTime(timing);
   return (
     <ChangeDialog
       {...props}

@@ -17,6 +17,7 @@ import { Schedule, useSchedule } from './Schedule';
 import { storePlan } from './send';
 import { hasSettings } from './settings';
 import { cappedOf, maySkip, whenWords } from './skipping';
+import { needsTime } from './timing';
 
 export interface Split {
   mailed: number;
@@ -115,7 +116,7 @@ export function Review({ assignment, plan, consent, split, triggers, onChange, o
 
   const isTaken = namesake !== undefined && namesake.planned === undefined;
   const isChecked = [earlier, split, triggers, schedule].every(({ pending, error }) => !pending && !error);
-  const sends = plan.via !== undefined && plan.timing.kind === 'now';
+  const sends = plan.via !== undefined && !needsTime(plan.timing);
   const when = whenWords(plan.timing, zone, options, chosen?.state === 'paused');
   const statements = [...declarations(assignment, plan), ...(trigger ? [trigger.statement] : []), trackStatement(assignment, plan)];
   return (
@@ -161,7 +162,7 @@ export function Review({ assignment, plan, consent, split, triggers, onChange, o
           <Plain>{`They are parted at random into the campaigns “${names.join('” and “')}”. Your mail tool tells the versions apart by these names.`}</Plain>
         </p>
       )}
-      <Loaded remote={triggers}>{() => chosen && <Summary {...withoutTies(chosen.definition)} />}</Loaded>
+      <Loaded remote={triggers}>{() => chosen && <Summary {...withoutTies(chosen.definition)} occasion="When a mail is due" />}</Loaded>
       {trigger && <Guards options={options} />}
       <Skipped plan={plan} options={options} />
       {trigger && consent.text && (

@@ -1,10 +1,10 @@
 import { useAccess, useZone } from '../../api';
-import { Select, TextField, formatTime, useNames } from '../../ui';
+import { Checkbox, Select, TextField, formatTime, useNames } from '../../ui';
 import { isZone } from '../triggers/hours';
 import { including, type Editing } from '../triggers/inputs';
 import { isCountry } from './countries';
 import type { Assignment } from './roles';
-import { daysOfHabit, isSpread, type Timing } from './timing';
+import { daysOfHabit, isSpread, needsTime, type Timing } from './timing';
 
 /** An instant in a zone, written as the field's value. */
 export const minuteIn = (instant: string, zone: string): string => formatTime(instant, zone).replace(' ', 'T').slice(0, 16);
@@ -54,7 +54,7 @@ export function TimingFields({ assignment, isOneTime = false, value: timing, onC
           value={kind}
           onChange={(chosen) => set({ kind: chosen, clock: timing.clock || (clocks[0]?.id ?? '') })}
         />
-        {kind !== 'now' && (
+        {needsTime(timing) && (
           <TextField
             label={kind === 'local' ? 'Day and time (on their clock)' : `Day and time${kind === 'at' ? '' : ' to begin'} (${zone})`}
             type="datetime-local"
@@ -89,6 +89,11 @@ export function TimingFields({ assignment, isOneTime = false, value: timing, onC
         <p className="muted small">
           Within 24 hours from then, each gets it in the hour in which they have opened most mail in the last {daysOfHabit} days.
         </p>
+      )}
+      {kind === 'batches' && (
+        <Checkbox isSelected={timing.beginsNow} onChange={(beginsNow) => set({ beginsNow })}>
+          Send the first batch at once
+        </Checkbox>
       )}
       {kind === 'batches' && (
         <div className="row fields">

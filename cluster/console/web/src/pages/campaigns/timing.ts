@@ -18,11 +18,24 @@ export interface Timing {
   late: 'next day' | 'at once';
   batches: string;
   hoursApart: string;
+  /** The first batch is due at once, whatever `time` says. */
+  beginsNow: boolean;
 }
 
-export const atOnce: Timing = { kind: 'now', time: '', clock: '', fallback: '', late: 'next day', batches: '4', hoursApart: '1' };
+export const atOnce: Timing = {
+  kind: 'now',
+  time: '',
+  clock: '',
+  fallback: '',
+  late: 'next day',
+  batches: '4',
+  hoursApart: '1',
+  beginsNow: false,
+};
 
 export const isSpread = ({ kind }: Timing): boolean => kind !== 'now' && kind !== 'at';
+
+export const needsTime = ({ kind, beginsNow }: Timing): boolean => kind !== 'now' && !(kind === 'batches' && beginsNow);
 
 /** So many days of opens tell a contact's usual hour. */
 export const daysOfHabit = 90;
@@ -76,7 +89,7 @@ export function dueOf(timing: Timing, name: string, assignment: Assignment): str
     case 'best':
       return `coalesce(${nextAtHour(usualHour(assignment), time)}, ${onBaseClock(time)})`;
     case 'batches':
-      return `${onBaseClock(time)} + (bucket(${quoteText(`batches of ${name}`)}) % ${Number(timing.batches)}) * ${Number(timing.hoursApart)}h`;
+      return `${timing.beginsNow ? 'now()' : onBaseClock(time)} + (bucket(${quoteText(`batches of ${name}`)}) % ${Number(timing.batches)}) * ${Number(timing.hoursApart)}h`;
   }
 }
 
@@ -96,7 +109,7 @@ export function timingWords(timing: Timing, zone: string): string {
     at: `on ${when} (${zone})`,
     local: `on ${when} in each recipient’s time zone`,
     best: `in each recipient’s best hour of the 24 that begin on ${when} (${zone})`,
-    batches: `in ${timing.batches} batches, ${apart}, beginning on ${when} (${zone})`,
+    batches: `in ${timing.batches} batches, ${apart}, beginning ${timing.beginsNow ? 'at once' : `on ${when} (${zone})`}`,
   }[timing.kind];
 }
 
@@ -107,7 +120,7 @@ export function problemsOfTiming(timing: Timing, zone: string, nowIn: (zone: str
   const { kind, time } = timing;
   const isAhead = /^\d{4}-\d\d-\d\dT\d\d:\d\d$/.test(time) && time > nowIn(kind === 'local' ? lastZone : zone);
   return [
-    kind !== 'now' && !isAhead && 'Choose a day and a time in the future.',
+    needsTime(timing) && !isAhead && 'Choose a day and a time in the future.',
     kind === 'local' && timing.clock === '' && 'Choose the attribute that has the time zone.',
     kind === 'batches' && !isWithin(timing.batches, 2, mostBatches) && `Choose 2 to ${mostBatches} batches.`,
     kind === 'batches' && !isWithin(timing.hoursApart, 1, mostHoursApart) && `Batches are 1 to ${mostHoursApart} whole hours apart.`,
@@ -118,7 +131,7 @@ export function problemsOfTiming(timing: Timing, zone: string, nowIn: (zone: str
 export function readTiming(stored: Record<string, unknown> | undefined): Timing | undefined {
   const kind = timingKinds.find((known) => known === stored?.kind);
   if (!stored || !kind) return undefined;
-  const text = (key: keyof Timing) => (typeof stored[key] === 'string' ? stored[key] : atOnce[key]);
+  const text = (key: Exclude<keyof Timing, 'beginsNow'>) => (typeof stored[key] === 'string' ? stored[key] : atOnce[key]);
   const late = stored.late === 'at once' ? 'at once' : 'next day';
   return {
     kind,
@@ -128,5 +141,6 @@ export function readTiming(stored: Record<string, unknown> | undefined): Timing 
     fallback: text('fallback'),
     batches: text('batches'),
     hoursApart: text('hoursApart'),
+    beginsNow: stored.beginsNow === true,
   };
 }
