@@ -1,7 +1,7 @@
 // The numbers and the picture of a funnel.
 import { numberOf, records, textOf } from '../../api';
 import { Plain, Table, formatCount, formatDuration, formatNumber, formatShare, type TableColumn } from '../../ui';
-import { Funnel } from '../../ui/charts';
+import { Funnel, Trend } from '../../ui/charts';
 import { inRange } from './calendar';
 import { Contacts, nothingFits, type Drawn } from './InsightView';
 import { sequenceOf, type Sequence } from './sequence';
@@ -77,6 +77,15 @@ function Groups({ question: { steps, split }, groups }: { question: Question; gr
   return <Table label="Groups" columns={columns} rows={groups} />;
 }
 
+/** `groups` are periods, the latest first. */
+function OverTime({ groups }: { groups: Counted[] }) {
+  const periods = groups.toReversed();
+  const values = periods.map(({ conversion }) => (conversion === null ? null : (100 * conversion).toFixed(1)));
+  return (
+    <Trend label="Conversion over time" x={periods.map(({ part }) => part.label)} series={[{ name: 'First to last step, in %', values }]} />
+  );
+}
+
 async function partsOf(question: Question, ask: Ask): Promise<Part[]> {
   const { steps, split } = question;
   if (!split) return [];
@@ -98,6 +107,7 @@ export async function drawFunnels(question: Question, ask: Ask): Promise<Drawn> 
       <>
         <Funnel label="Funnel" steps={all.steps} />
         {times.length > 0 && <TimeToConvert times={times} converted={all.steps.at(-1)?.count ?? null} />}
+        {question.split?.type === 'DATE' && groups.length > 1 && <OverTime groups={groups} />}
         {groups.length > 0 && <Groups question={question} groups={groups} />}
         {parts.length > maxParts && (
           <p className="muted small">
