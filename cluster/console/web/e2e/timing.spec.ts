@@ -182,6 +182,7 @@ test('those whom a cap skips are counted beforehand, and never as mailed', { tag
   await begin(page, 'Sale', '20');
   await button(page, 'Review').click();
   await expect(page.getByRole('dialog')).toContainText('As of now, its cap skips');
+  await expect(page.getByRole('dialog')).toContainText(/At most \d+ contacts/);
   const review = await page.getByRole('dialog').innerText();
   await screenshots(page, 'cap-counted');
   await button(page, 'Send now').click();
