@@ -71,6 +71,12 @@ test('a pasted list becomes a segment without its misses, and a file takes membe
   expect(await written.text()).toContain('kept from trigger hello');
   await expect.poll(() => firstCells(page, 'Segments')).toEqual(['fair', 'of_fair']);
   expect(await membersOf(client, 'fair')).toEqual(['c2', 'c3', 'c7']);
+
+  await page.getByRole('button', { name: /Remove from a list$/ }).click();
+  await page.getByRole('option', { name: 'fair' }).click();
+  await inDialog(page, 'Remove 1 contact').click();
+  await expect(page.getByText('This contact is in no segment.')).toBeVisible();
+  expect(await membersOf(client, 'fair')).toEqual(['c2', 'c3']);
 });
 
 test('the members of an unsaved condition are paged and searched, and an overlap leads to its contacts', async ({ page }) => {

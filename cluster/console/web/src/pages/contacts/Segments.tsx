@@ -4,7 +4,7 @@ import { FixedOffers, Picker } from '../../builder/rows/Picker';
 import { Badge, Button, Card, Dialog, Plain, Table, Value, segmentLink, visible, type Option, type TableColumn } from '../../ui';
 import { kindWords, kindsOfAnswers, useSegmentOptions } from '../../ui/segments';
 import { Why } from '../../ui/Why';
-import { AddToList } from './AddToList';
+import { ChangeList } from './ChangeList';
 
 function wordsOfKind(answered: string): string {
   const kind = kindsOfAnswers[answered];
@@ -14,7 +14,7 @@ function wordsOfKind(answered: string): string {
 /** The segments that a contact is in, from the rows of SHOW CONTACT, with the reasons for these and for all others. */
 export function Segments({ contact, called, rows, statement }: { contact: string; called: string; rows: Row[]; statement: string }) {
   const zone = useZone();
-  const mayAdd = useAccess().can('define');
+  const mayChange = useAccess().can('define');
   const all = useSegmentOptions().data ?? [];
   const [asked, setAsked] = useState<Option>();
   const others = all.filter(({ label }) => !rows.some((row) => row.name === label));
@@ -55,9 +55,11 @@ export function Segments({ contact, called, rows, statement }: { contact: string
       )}
     </Picker>
   );
+  const lists = { member: { id: contact, called }, joined: rows.map((row) => textOf(row.name)) };
   const aside = (
     <>
-      {mayAdd && <AddToList member={{ id: contact, called }} joined={rows.map((row) => textOf(row.name))} />}
+      {mayChange && <ChangeList verb="ADD" {...lists} />}
+      {mayChange && <ChangeList verb="REMOVE" {...lists} />}
       {whyNot}
     </>
   );

@@ -5,16 +5,20 @@ import { FixedOffers, Picker } from '../../builder/rows/Picker';
 import { ChangeMember } from '../segments/lists/ChangeMembers';
 import { savedSegments } from '../segments/saved';
 
-/** Offers the fixed lists that a contact is not on. `joined` names the segments that it is in. */
-export function AddToList({ member, joined }: { member: Member; joined: string[] }) {
+const placeholders = { ADD: 'Add to a list', REMOVE: 'Remove from a list' };
+
+/** Offers the fixed lists that a contact can be added to or removed from. `joined` names the segments that it is in. */
+export function ChangeList({ verb, member, joined }: { verb: keyof typeof placeholders; member: Member; joined: string[] }) {
   const listed = useQuery('SHOW SEGMENTS').data;
   const [chosen, setChosen] = useState<string>();
-  const lists = (listed ? savedSegments(listed) : []).filter(({ kind, name }) => kind === 'static' && !joined.includes(name));
+  const lists = (listed ? savedSegments(listed) : []).filter(
+    ({ kind, name }) => kind === 'static' && joined.includes(name) === (verb === 'REMOVE'),
+  );
   const list = lists.find(({ name }) => name === chosen);
   if (lists.length === 0) return null;
   return (
     <>
-      <Picker label="Fixed list" placeholder="Add to a list" tone="segment">
+      <Picker label="Fixed list" placeholder={placeholders[verb]} tone="segment">
         {(close) => (
           <FixedOffers
             offers={lists.map(({ name }) => ({ id: name, label: name }))}
@@ -26,7 +30,7 @@ export function AddToList({ member, joined }: { member: Member; joined: string[]
           />
         )}
       </Picker>
-      {list && <ChangeMember verb="ADD" list={list} member={member} onClose={() => setChosen(undefined)} />}
+      {list && <ChangeMember verb={verb} list={list} member={member} onClose={() => setChosen(undefined)} />}
     </>
   );
 }
