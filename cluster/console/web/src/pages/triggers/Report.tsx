@@ -15,6 +15,9 @@ import { drawOf, mailingOf, resultsEveryMs as everyMs } from './results';
 import type { Definition } from './stored';
 import { Versions } from './Versions';
 
+/** Or the page would say that no mail is recorded long after it has counted some as delivered. */
+const untilFirstMailMs = 3000;
+
 /** `steps` are one trigger, or all of a flow. */
 export function Report({ name, steps }: { name: string; steps: Definition[] }) {
   const [remote, days] = [useAssignment(), useDays()];
@@ -29,11 +32,13 @@ export function Report({ name, steps }: { name: string; steps: Definition[] }) {
 }
 
 function Recorded({ first, mailing, isFlow }: { first: Definition; mailing: Mailing; isFlow: boolean }) {
-  const report = useQuery(triggerStatement(mailing), { everyMs });
+  const [hadMails, setHadMails] = useState(false);
+  const report = useQuery(triggerStatement(mailing), { everyMs: hadMails ? everyMs : untilFirstMailMs });
   const draw = useRemote(JSON.stringify(first), (client, signal) => drawOf(client, first, signal));
   const { assignment, name } = mailing;
   const needsName = reactionsOf(assignment).some((of) => assignment.roles[of].some(({ campaign }) => campaign !== ''));
   const hasMails = report.data !== undefined && records(report.data)[0]?.mails !== '0';
+  if (hasMails && !hadMails) setHadMails(true);
   const advice = isFlow
     ? 'under the name of the step. So give each mail that name there'
     : `for the campaign “${name}”. So give the mail that name there`;
