@@ -32,9 +32,9 @@ const views = [
   { id: 'times', label: 'the steps and the time to convert' },
 ] as const;
 
-const byTime = ['Day', 'Week', 'Month'].map((label): Split => {
-  const grain = label.toLowerCase();
-  return { id: `by ${grain}`, label: `${label} of the first step`, type: 'DATE', ofEvent: `date_trunc('${grain}', time)` };
+const byTime = (['day', 'week', 'month'] as const).map((grain): Split => {
+  const label = { day: 'Day', week: 'Week', month: 'Month' }[grain];
+  return { id: `by ${grain}`, label: `${label} of the first step`, type: 'DATE', grain, ofEvent: `date_trunc('${grain}', time)` };
 });
 
 /** From looking to buying, if the names tell these steps, and else the first two types of events. */

@@ -2,7 +2,7 @@
 import { numberOf, records, textOf } from '../../api';
 import { Plain, Table, formatCount, formatDuration, formatNumber, formatShare, type TableColumn } from '../../ui';
 import { Funnel, Trend } from '../../ui/charts';
-import { inRange } from './calendar';
+import { inPeriod, inRange } from './calendar';
 import { Contacts, nothingFits, type Drawn } from './InsightView';
 import { sequenceOf, type Sequence } from './sequence';
 import { partOf, whole, type Part, type Split } from './split';
@@ -50,7 +50,7 @@ async function funnelOf(question: Question, ask: Ask, part: Part) {
 
 type Counted = Awaited<ReturnType<typeof funnelOf>>;
 
-function conclusionOf({ steps, entered, conversion }: Counted, groups: Counted[]): string | undefined {
+function conclusionOf({ steps, entered, conversion }: Counted, groups: Counted[], split: Split | undefined): string | undefined {
   const last = steps.at(-1);
   if (!last || last.count === null || entered === null || conversion === null) return undefined;
   const outcome = `${formatNumber(last.count)} of ${formatCount(entered, 'contact')} (${formatShare(conversion)}) came to the last step.`;
@@ -62,7 +62,9 @@ function conclusionOf({ steps, entered, conversion }: Counted, groups: Counted[]
   const which = large.length < groups.length ? `Of the groups with ${minContactsOfBest} contacts or more, ` : '';
   const overlap = groups.reduce((sum, group) => sum + (group.entered ?? 0), 0) > entered;
   const why = overlap && best.conversion < conversion ? ' That is less than overall, since a contact can try in several groups.' : '';
-  return `${outcome}${loss} ${which}“${best.part.label}” has the highest share: ${formatShare(best.conversion)}.${why}`;
+  const { label } = best.part;
+  const who = split?.grain ? `${which ? 'those' : 'Those'} who began ${inPeriod(label, split.grain)} have` : `“${label}” has`;
+  return `${outcome}${loss} ${which}${who} the highest share: ${formatShare(best.conversion)}.${why}`;
 }
 
 function Groups({ question: { steps, split }, groups }: { question: Question; groups: Counted[] }) {
@@ -102,7 +104,7 @@ export async function drawFunnels(question: Question, ask: Ask): Promise<Drawn> 
   const kept = question.split?.type === 'DATE' ? 'latest' : 'largest';
   const percent = (share: number | null) => (share === null ? null : (100 * share).toFixed(2));
   return {
-    conclusion: conclusionOf(all, groups),
+    conclusion: conclusionOf(all, groups, question.split),
     picture: (
       <>
         <Funnel label="Funnel" steps={all.steps} />

@@ -2,6 +2,7 @@
 import type { ReactNode } from 'react';
 import { quoteName, quoteText, textOf, type Cell } from '../../api';
 import { useNames, type Option } from '../../ui';
+import type { Grain } from './calendar';
 import { notTest, selectorOf, sharedProperties, type Picked } from './events';
 import { nothing, useChoice, useParams, type EventType, type InsightProps } from './form';
 
@@ -13,6 +14,8 @@ export interface Split extends Option {
   ofContact?: string;
   /** If it parts a contact's first event from the later ones: the instant of that one. */
   firstTime?: string;
+  /** If its values are periods: their length. */
+  grain?: Grain;
 }
 
 /** Some of the events and contacts. Each list has conditions. */
