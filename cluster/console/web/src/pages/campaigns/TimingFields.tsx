@@ -100,7 +100,8 @@ export function TimingFields({ assignment, isOneTime = false, value: timing, onC
           <TextField label="Number of batches" inputMode="numeric" value={timing.batches} onChange={(batches) => set({ batches })} />
           <TextField
             label="Hours between batches"
-            inputMode="numeric"
+            description="0.25 is 15 minutes, and 0.5 is 30."
+            inputMode="decimal"
             value={timing.hoursApart}
             onChange={(hoursApart) => set({ hoursApart })}
           />

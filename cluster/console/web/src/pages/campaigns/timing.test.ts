@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { cappedOf, whenWords } from './skipping';
-import { atOnce, problemsOfTiming, readTiming, type Timing } from './timing';
+import { atOnce, problemsOfTiming, readTiming, timingWords, type Timing } from './timing';
 
 const nowIn = (zone: string) => (zone === 'UTC' ? '2027-01-10T12:00' : '2027-01-10T00:00');
 const problems = (timing: Partial<Timing>) => problemsOfTiming({ ...atOnce, clock: 'tz', ...timing }, 'UTC', nowIn);
@@ -17,6 +17,13 @@ test('a stored timing brings nothing but numbers into the batches', () => {
   expect(stored).toEqual({ ...atOnce, kind: 'batches', time: '2028-01-01T09:00', batches: '2) OR (1' });
   expect(problems({ ...stored })).toEqual(['Choose 2 to 100 batches.']);
   expect(readTiming({ kind: 'other' })).toBeUndefined();
+});
+
+test('batches can be a quarter or half of an hour apart', () => {
+  const timing: Timing = { ...atOnce, kind: 'batches', beginsNow: true, hoursApart: '0.25' };
+  expect(problems(timing)).toEqual([]);
+  expect(timingWords(timing, 'UTC')).toBe('in 4 batches, one every 15 minutes, beginning at once');
+  expect(problems({ ...timing, hoursApart: '0.33' })).toHaveLength(1);
 });
 
 test('only a cap on events can be counted beforehand', () => {

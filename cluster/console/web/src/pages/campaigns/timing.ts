@@ -33,6 +33,10 @@ export const atOnce: Timing = {
   beginsNow: false,
 };
 
+const partsOfHour = ['0.25', '0.5'];
+
+const minutesApart = ({ hoursApart }: Timing) => Number(hoursApart) * 60;
+
 export const isSpread = ({ kind }: Timing): boolean => kind !== 'now' && kind !== 'at';
 
 export const needsTime = ({ kind, beginsNow }: Timing): boolean => kind !== 'now' && !(kind === 'batches' && beginsNow);
@@ -89,7 +93,7 @@ export function dueOf(timing: Timing, name: string, assignment: Assignment): str
     case 'best':
       return `coalesce(${nextAtHour(usualHour(assignment), time)}, ${onBaseClock(time)})`;
     case 'batches':
-      return `${timing.beginsNow ? 'now()' : onBaseClock(time)} + (bucket(${quoteText(`batches of ${name}`)}) % ${Number(timing.batches)}) * ${Number(timing.hoursApart)}h`;
+      return `${timing.beginsNow ? 'now()' : onBaseClock(time)} + (bucket(${quoteText(`batches of ${name}`)}) % ${Number(timing.batches)}) * ${minutesApart(timing)}m`;
   }
 }
 
@@ -103,7 +107,8 @@ export function exceptionsOf(timing: Timing, assignment: Assignment): { unknown:
 /** Goes on from "will be sent". */
 export function timingWords(timing: Timing, zone: string): string {
   const when = timing.time.replace('T', ' at ');
-  const apart = timing.hoursApart === '1' ? 'one an hour' : `one every ${timing.hoursApart} hours`;
+  const gap = partsOfHour.includes(timing.hoursApart) ? `${minutesApart(timing)} minutes` : `${timing.hoursApart} hours`;
+  const apart = timing.hoursApart === '1' ? 'one an hour' : `one every ${gap}`;
   return {
     now: 'now',
     at: `on ${when} (${zone})`,
@@ -123,7 +128,10 @@ export function problemsOfTiming(timing: Timing, zone: string, nowIn: (zone: str
     needsTime(timing) && !isAhead && 'Choose a day and a time in the future.',
     kind === 'local' && timing.clock === '' && 'Choose the attribute that has the time zone.',
     kind === 'batches' && !isWithin(timing.batches, 2, mostBatches) && `Choose 2 to ${mostBatches} batches.`,
-    kind === 'batches' && !isWithin(timing.hoursApart, 1, mostHoursApart) && `Batches are 1 to ${mostHoursApart} whole hours apart.`,
+    kind === 'batches' &&
+      !partsOfHour.includes(timing.hoursApart) &&
+      !isWithin(timing.hoursApart, 1, mostHoursApart) &&
+      `Batches are 0.25, 0.5, or 1 to ${mostHoursApart} whole hours apart.`,
   ].filter((problem) => problem !== false);
 }
 
