@@ -57,7 +57,7 @@ export function Planned({ assignment, campaign, everyMs }: Props) {
       {paused > 0 && (
         <Notice tone="warning">
           {isScheduled && waiting === 0
-            ? 'This campaign is paused. No mail of it goes out until it is resumed.'
+            ? 'This campaign is paused. No mail of it goes out until it is resumed, and then you can choose another time.'
             : `This campaign is paused for ${formatCount(paused, 'contact')}, who get nothing until it is resumed.`}
         </Notice>
       )}

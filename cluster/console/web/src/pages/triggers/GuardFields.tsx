@@ -1,6 +1,6 @@
 import { useState, type ReactNode } from 'react';
 import { quoteName, useAccess, useSchema, useZone } from '../../api';
-import { Card, Checkbox, Select, TextField, useNames } from '../../ui';
+import { Card, Checkbox, Select, TextField, href, useNames } from '../../ui';
 import { usualRecord } from '../campaigns/roles';
 import { causes, causesOf, quotaText, readQuota, titles, usualChannel, withOptions, type Guard } from './guards';
 import { daytime, isZone } from './hours';
@@ -113,7 +113,11 @@ function Clock({ value: options, onChange }: Editing<Options>) {
         value={options.zone ?? none}
         onChange={(id) => onChange(withOptions(options, { zone: id === none ? undefined : id }))}
       />
-      {offered.length === 0 && <span className="muted small">For each contact's own clock, add an attribute “Time zone”.</span>}
+      {offered.length === 0 && (
+        <span className="muted small">
+          For each contact's own clock, <a href={href(['data', 'load'])}>load a column “Time zone”</a> with values such as Europe/Paris.
+        </span>
+      )}
     </div>
   );
 }
