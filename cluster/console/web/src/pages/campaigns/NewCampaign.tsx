@@ -88,6 +88,7 @@ interface FormProps {
 }
 
 function Form({ assignment, consent, triggers, kept }: FormProps) {
+  const mayRepeat = useAccess().can('define', 'export');
   const [zone, { params }] = [useZone(), useRoute()];
   const [plan, setPlan] = useState(() => firstPlan(params, consent, triggers.data ?? [], kept));
   const [step, setStep] = useState<'editing' | 'refused' | 'reviewing'>('editing');
@@ -111,6 +112,12 @@ function Form({ assignment, consent, triggers, kept }: FormProps) {
         <Card title="When and how">
           <TimingFields assignment={assignment} value={plan.timing} onChange={(timing) => set({ timing })} />
           <Delivery assignment={assignment} triggers={triggers.data ?? []} value={plan.via} onChange={(via) => set({ via })} />
+          {mayRepeat && (
+            <p className="muted small">
+              A campaign goes out once. For every week or every weekday,{' '}
+              <a href={href(['triggers', 'new'], { repeats: '1' })}>send on a schedule</a>.
+            </p>
+          )}
         </Card>
         {typeof plan.via === 'string' && <LackingConsent only={plan.via} />}
         {typeof plan.via === 'object' && <NewReceiver value={plan.via} onChange={(via) => set({ via })} />}

@@ -11,14 +11,25 @@ import { guessRoles, mailReports, selector, typeOf, type Assignment, type Role }
 const agreeing = /^(e?mail_?)?(marketing_?)?(opt(ed)?_?in|consent|subscribed)$|^(newsletter|accepts_?marketing)$/i;
 const refusing = /^(is_?)?(e?mail_?)?(marketing_?)?(opt(ed)?_?out|unsubscribed)$|^do_?not_?(e?mail|contact)$/i;
 const mailChannels = ['email', 'e-mail', 'mail', 'newsletter', 'marketing'];
+const agreeingToSms = /^(accepts_?)?(sms|text)_?(marketing_?)?(opt(ed)?_?in|consent|subscribed)$/i;
+const refusingSms = /^(is_?)?(sms|text)_?(marketing_?)?(opt(ed)?_?out|unsubscribed)$|^do_?not_?(text|sms|contact)$/i;
 
-/** Where consent is kept as events, as a contact's page writes them, the last word on mail must not be a no. */
-function lastWordOf(schema: Schema): string[] {
+/** Where consent is kept as events, as a contact's page writes them, the last word on the channel must not be a no. */
+function lastWordOf(schema: Schema, channels: string[]): string[] {
   const kept = consentEventOf(schema);
   if (!kept) return [];
-  const onMail = kept.channel ? `[lower(${quoteName(kept.channel)}) IN (${mailChannels.map(quoteText).join(', ')})]` : '';
-  const word = `last(${quoteName(kept.event)}${onMail}).${quoteName(kept.given)}`;
+  const onChannel = kept.channel ? `[lower(${quoteName(kept.channel)}) IN (${channels.map(quoteText).join(', ')})]` : '';
+  const word = `last(${quoteName(kept.event)}${onChannel}).${quoteName(kept.given)}`;
   return [`(${word} IS NULL OR ${word})`];
+}
+
+/** Who may get an SMS, beginning with the attribute that says yes. Empty if the base has none. */
+function smsConsentOf(schema: Schema): string {
+  const named = (pattern: RegExp) =>
+    (schema.attributes ?? []).filter(({ name, type }) => type === 'BOOL' && pattern.test(name)).map(({ name }) => quoteName(name));
+  const [yes] = named(agreeingToSms);
+  const noRefusal = named(refusingSms).map((name) => `(${name} IS NULL OR NOT ${name})`);
+  return yes ? [yes, ...noRefusal, ...lastWordOf(schema, ['sms', 'text', 'marketing'])].join(' AND ') : '';
 }
 
 /**
@@ -63,7 +74,7 @@ export function refusalsOf({ schema, roles }: Assignment): Refusal[] {
     ...named(refusing).map((name) =>
       refusal(`are marked “${names.attribute(name)}”`, `(${quoteName(name)} IS NULL OR NOT ${quoteName(name)})`),
     ),
-    ...lastWordOf(schema).map((term) => refusal('withdrew their consent', term)),
+    ...lastWordOf(schema, mailChannels).map((term) => refusal('withdrew their consent', term)),
     ...(hasShop ? [refusal('unsubscribed in the shop', inShop, flags.length > 0 ? inShop : "email_consent = 'subscribed'")] : []),
     ...withdrawals
       .filter((role) => !isOfKind(role))
@@ -86,6 +97,8 @@ export interface Consent {
   /** What a new mailing asks. It is canonical, and empty if the base shows no consent. */
   text: string;
   rows: Group;
+  /** The same as `text` for an SMS. */
+  sms: string;
   /** With canonical terms, so that they can be found in stored conditions. */
   refusals: Refusal[];
   /** The event types that are nothing but a withdrawal. A trigger on one is about those who have said no. */
@@ -96,23 +109,26 @@ const withdrawalsOf = ({ roles }: Assignment) => roles.unsubscribed.filter(({ ki
 
 export async function loadConsent(client: Client, assignment: Assignment, signal?: AbortSignal): Promise<Consent> {
   const refusals = refusalsOf(assignment);
-  const check = async (part: 'term' | 'asked') => {
-    const { tree, text, error } = await checkText(client, refusals.map((one) => one[part]).join(' AND '), signal);
+  const all = (part: 'term' | 'asked') => refusals.map((one) => one[part]).join(' AND ');
+  const check = async (condition: string) => {
+    const { tree, text, error } = await checkText(client, condition, signal);
     // Rows without it would send to everybody.
     if (tree === undefined && error) throw error;
     return { tree, text, terms: terms(text) };
   };
-  const [asked, least] = await Promise.all([check('asked'), check('term')]);
+  const [asked, least, sms] = await Promise.all([check(all('asked')), check(all('term')), check(smsConsentOf(assignment.schema))]);
   return {
     text: asked.text,
     rows: read(asked.tree),
+    sms: sms.text,
     refusals: refusals.map((one, i) => ({ ...one, term: least.terms[i] ?? one.term, asked: asked.terms[i] ?? one.asked })),
     withdrawals: withdrawalsOf(assignment),
   };
 }
 
 export function useConsent(assignment: Assignment | undefined): Remote<Consent> {
-  return useRemote(assignment ? JSON.stringify([refusalsOf(assignment), withdrawalsOf(assignment)]) : null, async (client, signal) => {
+  const key = assignment ? JSON.stringify([refusalsOf(assignment), withdrawalsOf(assignment), smsConsentOf(assignment.schema)]) : null;
+  return useRemote(key, async (client, signal) => {
     if (!assignment) throw new Error('the roles are not known yet');
     return loadConsent(client, assignment, signal);
   });

@@ -1,8 +1,8 @@
 import { useState } from 'react';
-import { quoteTree, useAccess, useRemote, useSchema } from '../../api';
+import { quoteTree, useAccess, useRemote, useSchema, useZone } from '../../api';
 import { checkText } from '../../builder/check';
 import { write } from '../../builder/model/write';
-import { Button, Card, LinkButton, Loaded, Notice, Page, TextField, href, useRoute } from '../../ui';
+import { Button, Card, LinkButton, Loaded, Notice, Page, TextField, formatTime, href, useRoute } from '../../ui';
 import { useConsent, type Consent } from '../campaigns/consent';
 import { useAssignment, usualRecord, type Assignment } from '../campaigns/roles';
 import { allOf, firstConditions, whereOf } from './conditions';
@@ -11,7 +11,7 @@ import { useFieldOffers } from './fields';
 import { Frequency, Safety, Timing } from './GuardFields';
 import { millisecondsOf, units, usualChannel } from './guards';
 import { holdOutTerm, newHoldOut } from './holdOut';
-import { heeding } from './lacking';
+import { heeding, missedWith } from './lacking';
 import { LackingConsent } from './LackingConsent';
 import { isAnniversary, useMadeSegments } from './occasions';
 import { openDraft } from './opening';
@@ -19,16 +19,18 @@ import { Problems } from './Problems';
 import { Receiver } from './Receiver';
 import { ReviewChange } from './ReviewChange';
 import { ReviewNew } from './ReviewNew';
+import { isSchedule, onSchedule, problemsOfSchedule, scheduleGuards, usualSchedule } from './schedule';
 import { preparationOf, useCandidates, type Candidate } from './segments';
 import { copyOf, nextStep, stepOf, withNewVersions } from './series';
 import { Source } from './Source';
 import { SplitField } from './SplitField';
 import { triggerLink, type Definition, type Options } from './stored';
 import { Summary } from './Summary';
+import { terms } from './text';
 
 const purchasesOf = (assignment: Assignment | undefined) => assignment?.roles.bought.map(({ event }) => event) ?? [];
 
-/** The address may name the segment or the event to start from. */
+/** The address may name the segment or the event to start from, or ask for a schedule. */
 export function NewTrigger() {
   const { params } = useRoute();
   const [offers, schema, segments] = [useFieldOffers(), useSchema(), useCandidates()];
@@ -36,9 +38,15 @@ export function NewTrigger() {
   const consent = useConsent(assignment.data);
   const mayRecord = useAccess().can('ingest');
   const event = params.get('event');
-  const on = event === null ? ({ kind: 'segment', segment: params.get('segment') ?? '', direction: 'entered' } as const) : onEvent(event);
+  const repeats = params.has('repeats');
+  const onSegment = { kind: 'segment', segment: params.get('segment') ?? '', direction: 'entered' } as const;
+  const on = repeats ? onSchedule(usualSchedule) : event === null ? onSegment : onEvent(event);
   // Without a record there are no results.
-  const options: Options = { channel: usualChannel, ...(mayRecord && event !== usualRecord && { record: usualRecord }) };
+  const options: Options = {
+    channel: usualChannel,
+    ...(mayRecord && event !== usualRecord && { record: usualRecord }),
+    ...(repeats && scheduleGuards),
+  };
   const purchases = purchasesOf(assignment.data);
   return (
     <Page title="New trigger" parent={{ label: 'Triggers', href: href(['triggers']) }}>
@@ -76,7 +84,8 @@ function useCopy(original: Definition, copy: (draft: Draft) => Draft) {
   const [assignment, segments] = [useAssignment(), useCandidates()];
   const consent = useConsent(assignment.data);
   const opened = useRemote(consent.data && segments.data ? original.name : null, async (client, signal) => {
-    const on = original.on.kind === 'event' && consent.data ? heeding(original.on, consent.data, segments.data ?? []) : original.on;
+    const on =
+      original.on.kind === 'event' && consent.data ? heeding(original.on, original.fields, consent.data, segments.data ?? []) : original.on;
     return copy(await openDraft(client, { ...original, on }, signal));
   });
   return {
@@ -116,6 +125,10 @@ export function Duplicate({ original }: { original: Definition }) {
   );
 }
 
+/** A segment can name the consent to mail without requiring it, as one does that was made for "mail, or else SMS". */
+const asksFor = (consent: Consent, { condition }: Candidate, fields: string[]) =>
+  condition.includes(consent.text) && missedWith(terms(condition), fields, consent).length === 0;
+
 interface FormProps {
   initial: Draft;
   stored?: Definition;
@@ -132,17 +145,18 @@ function Form({ initial, stored, previous, isStep, purchases = [], segments, con
   const [draft, setDraft] = useState(initial);
   const [step, setStep] = useState<'editing' | 'refused' | 'reviewing'>('editing');
   const { on } = draft;
-  const made = useMadeSegments(draft.options, purchases);
+  const made = useMadeSegments(draft.options, purchases, on.kind === 'segment' ? on.schedule : undefined);
+  const today = formatTime(new Date().toISOString(), useZone()).slice(0, 10);
   const segment = on.kind === 'segment' ? (on.made ? made[on.made] : segments).find(({ name }) => name === on.segment) : undefined;
   const [wantsConsent, setWantsConsent] = useState(true);
   // Who withdraws consent would leave such a segment, so it fits only a trigger for entering.
-  const canAsk =
-    consent?.text && on.kind === 'segment' && on.direction === 'entered' && segment && !segment.condition.includes(consent.text);
-  const agreed = canAsk ? { value: wantsConsent, onChange: setWantsConsent } : undefined;
-  const { holdOut, ofContact } = draft.conditions;
+  const splitFields = draft.split ? (previous?.fields ?? []) : [];
+  const canAsk = consent?.text && on.kind === 'segment' && on.direction === 'entered' && segment && !asksFor(consent, segment, splitFields);
+  const { holdOut, ofContact, orSms } = draft.conditions;
+  const agreed = canAsk && !orSms ? { value: wantsConsent, onChange: setWantsConsent } : undefined;
   const { tree } = write(ofContact);
   const narrowing = {
-    consent: canAsk && wantsConsent ? consent.text : '',
+    consent: orSms?.either ?? (canAsk && wantsConsent ? consent.text : ''),
     only: tree === undefined ? '' : quoteTree(tree),
     notHeldOut: holdOut ? holdOutTerm(holdOut) : '',
   };
@@ -152,6 +166,7 @@ function Form({ initial, stored, previous, isStep, purchases = [], segments, con
   const problems = [
     ...problemsOf(draft, !stored),
     ...(outlastsDay ? ['It is called off when the day is over. Wait less than a day.'] : []),
+    ...(on.kind === 'segment' && segment && isSchedule(segment.condition) ? problemsOfSchedule(on, draft.options, today) : []),
   ];
   const guards = { value: draft.options, onChange: (options: Options) => setDraft({ ...draft, options }) };
   const offers = useFieldOffers();
@@ -182,7 +197,7 @@ function Form({ initial, stored, previous, isStep, purchases = [], segments, con
         />
         <Timing isOnEvent={on.kind === 'event'} {...guards} />
         <Frequency name={stored?.name} {...guards} />
-        <SplitField value={draft.split} onChange={changeSplit} />
+        {!orSms && <SplitField value={draft.split} onChange={changeSplit} />}
         <Receiver stored={stored?.receiver} previous={previous} value={draft} onChange={setDraft} />
         <Safety isOnEvent={on.kind === 'event'} {...guards} />
       </div>

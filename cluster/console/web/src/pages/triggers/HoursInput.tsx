@@ -25,21 +25,28 @@ export function HoursInput({ value, onChange }: Editing<string>) {
   );
 }
 
-function SpanInput({ value, onChange }: Editing<Span>) {
-  const { days, from, to } = value;
+/** At least one day stays chosen. */
+export function DaysInput({ value: days, onChange }: Editing<string[]>) {
   const toggle = (day: string) => {
     const next = days.includes(day) ? days.filter((other) => other !== day) : [...days, day];
-    if (next.length > 0) onChange({ ...value, days: next });
+    if (next.length > 0) onChange(next);
   };
   return (
+    <span className="weekdays">
+      {weekdays.map((day) => (
+        <Button key={day} aria-pressed={days.includes(day)} onPress={() => toggle(day)}>
+          {day}
+        </Button>
+      ))}
+    </span>
+  );
+}
+
+function SpanInput({ value, onChange }: Editing<Span>) {
+  const { days, from, to } = value;
+  return (
     <>
-      <span className="weekdays">
-        {weekdays.map((day) => (
-          <Button key={day} aria-pressed={days.includes(day)} onPress={() => toggle(day)}>
-            {day}
-          </Button>
-        ))}
-      </span>
+      <DaysInput value={days} onChange={(chosen) => onChange({ ...value, days: chosen })} />
       <Select
         hideLabel
         label="From"

@@ -1,11 +1,12 @@
 // What a new trigger meets, shown before it is saved.
 import { useState } from 'react';
-import { quoteName, textOf, useAction, useClient, useQuery, useRefresh, useSchema } from '../../api';
+import { quoteName, textOf, useAction, useClient, useQuery, useRefresh, useSchema, useZone } from '../../api';
 import { Checkbox, CodeOnly, FormDialog, Loaded, Notice, Plain, Statement, formatCount, navigate, useNames } from '../../ui';
 import { ContactsLink } from '../../ui/ContactsLink';
 import { Warnings } from '../../ui/Warnings';
 import { create, createPaused } from './create';
 import { creation, recordDeclaration, type Draft } from './draft';
+import { audienceOf, type Schedule } from './schedule';
 import { SecretDialog } from './Secret';
 import type { Preparation } from './segments';
 import { triggerLink, useTriggers, type Definition } from './stored';
@@ -72,7 +73,9 @@ export function ReviewNew({ draft, preparation, ignoresConsent, onClose }: NewPr
       action={action}
       onClose={onClose}
     >
-      {on.kind === 'segment' ? (
+      {on.kind === 'segment' && on.schedule && preparation ? (
+        <Scheduled name={on.segment} schedule={on.schedule} members={preparation.members} />
+      ) : on.kind === 'segment' ? (
         <PresentMembers condition={preparation?.members ?? `IN SEGMENT ${quoteName(on.segment)}`} entersOnly={on.direction === 'entered'} />
       ) : (
         <p>
@@ -104,6 +107,21 @@ export function ReviewNew({ draft, preparation, ignoresConsent, onClose }: NewPr
         <Statement text={[...before, statement].join(';\n')} />
       </CodeOnly>
     </FormDialog>
+  );
+}
+
+function Scheduled({ name, schedule, members }: { name: string; schedule: Schedule; members: string }) {
+  const zone = useZone();
+  const condition = audienceOf(members, schedule, zone);
+  return (
+    <Loaded remote={useQuery(`COUNT ${condition}`)}>
+      {({ rows }) => (
+        <p>
+          It sends every {name} ({zone}) to all who match then. Now that would be{' '}
+          <ContactsLink condition={condition}>{formatCount(textOf(rows[0]?.[0]), 'contact')}</ContactsLink>. Starting sends them nothing.
+        </p>
+      )}
+    </Loaded>
   );
 }
 

@@ -12,6 +12,9 @@ import { HoldOutField } from './HoldOutField';
 import { daytime } from './hours';
 import { DurationInput, RemoveButton, Several, including, type Editing } from './inputs';
 import { clockOf } from './occasions';
+import { OrSms } from './OrSms';
+import { onSchedule, scheduleGuards, usualSchedule } from './schedule';
+import { ScheduleFields } from './ScheduleFields';
 import type { Candidate, Preparation } from './segments';
 import type { Made, OnEvent, Options } from './stored';
 
@@ -21,6 +24,7 @@ const occasions = [
   { id: 'both', label: 'enters or leaves a segment' },
   { id: 'signUp', label: 'signs up or is new' },
   { id: 'anniversary', label: 'has a birthday or anniversary' },
+  { id: 'schedule', label: 'is due on a schedule', description: 'A mailing that repeats, such as every Monday' },
   { id: 'event', label: 'does something (an event)' },
 ] as const;
 
@@ -54,6 +58,7 @@ export function Source(props: Props) {
   const guardsOf: Record<Made, Partial<Options>> = {
     // The day begins at midnight, when nobody wants a message.
     anniversary: { once: undefined, ...(!own.hours && { hours: daytime, zone: clockOf(schema) }) },
+    schedule: { once: undefined, hours: undefined, zone: undefined, ...scheduleGuards },
     // The customers of an imported file are new here, but have not signed up.
     signUp: { once: 'TRUE', every: undefined, causes: '(write, time, merge)' },
   };
@@ -76,6 +81,7 @@ export function Source(props: Props) {
   };
   const choose = (id: (typeof occasions)[number]['id']) => {
     if (id === 'event') startOver(onEvent(''));
+    else if (id === 'schedule') startOver(onSchedule(usualSchedule), guardsOf.schedule);
     else if (id === 'anniversary' || id === 'signUp')
       startOver({ kind: 'segment', segment: made[id][0]?.name ?? '', direction: 'entered', made: id }, guardsOf[id]);
     else if (on.kind === 'segment' && !on.made) change({ ...draft, on: { ...on, direction: id }, conditions: noConditions() });
@@ -84,8 +90,11 @@ export function Source(props: Props) {
   const occasion = on.kind === 'event' ? 'event' : (on.made ?? on.direction);
   // Who stops matching would leave the narrower segment, so it fits only a trigger for entering.
   const canNarrow = !isStored && segment !== undefined && on.kind === 'segment' && on.direction === 'entered';
+  const asksConsent = on.kind === 'event' ? on.event !== '' && !consent?.withdrawals.includes(on.event) : agreed?.value;
   const isOffered = (id: string) =>
-    id === 'anniversary' || id === 'signUp' ? isNew && made[id].length > 0 : isNew || (id === 'event') === (on.kind === 'event');
+    id === 'anniversary' || id === 'signUp' || id === 'schedule'
+      ? isNew && made[id].length > 0
+      : isNew || (id === 'event') === (on.kind === 'event');
   return (
     <Card title="When">
       <div className="row fields">
@@ -95,7 +104,7 @@ export function Source(props: Props) {
           value={occasion}
           onChange={(id) => id !== occasion && choose(id)}
         />
-        {on.kind === 'segment' ? (
+        {on.kind === 'segment' && !on.schedule && (
           <Select
             label={on.made ? 'Going by' : 'Segment'}
             isDisabled={!isNew}
@@ -103,7 +112,8 @@ export function Source(props: Props) {
             value={on.segment || null}
             onChange={(segment) => onChange({ ...draft, on: { ...on, segment } })}
           />
-        ) : (
+        )}
+        {on.kind === 'event' && (
           <Select
             label="Event"
             isDisabled={!isNew}
@@ -113,6 +123,9 @@ export function Source(props: Props) {
           />
         )}
       </div>
+      {on.kind === 'segment' && on.schedule && (
+        <ScheduleFields value={on.schedule} onChange={(schedule) => onChange({ ...draft, on: onSchedule(schedule) })} />
+      )}
       {segment && segment.kind !== 'static' && (
         <p className="muted">{segment.words ? <Plain>{segment.words}</Plain> : <Sentence condition={segment.condition} />}</p>
       )}
@@ -142,7 +155,10 @@ export function Source(props: Props) {
           )}
         </>
       )}
-      {(on.kind === 'event' ? on.event !== '' && on.event !== 'planned' : canNarrow && isNew) && (
+      {consent?.text && consent.sms && (asksConsent || draft.conditions.orSms) && (
+        <OrSms consent={consent} value={draft} onChange={onChange} />
+      )}
+      {(on.kind === 'event' ? on.event !== '' && on.event !== 'planned' : canNarrow && isNew && !on.schedule) && (
         <HoldOutField
           value={draft.conditions.holdOut}
           onChange={(holdOut) => onChange({ ...draft, conditions: { ...draft.conditions, holdOut } })}

@@ -15,6 +15,7 @@ export function Occasion({ on }: Pick<Definition, 'on'>) {
   const names = useNames();
   if (on.kind === 'event') return <Plain>{`At each “${on.event ? names.event(on.event) : '…'}”`}</Plain>;
   if (on.made === 'signUp') return 'When a contact is new';
+  if (on.made === 'schedule') return `Every ${on.segment}`;
   if (on.made) return <Plain>{`At each “${on.segment}”`}</Plain>;
   return (
     <>

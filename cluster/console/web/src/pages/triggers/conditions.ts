@@ -19,6 +19,8 @@ export interface Conditions {
   other: string[];
   /** A new trigger on a segment has this and `ofContact` too, which go into a segment that it makes. */
   holdOut?: HoldOut;
+  /** In a new trigger: who gets the mail as version A, and who gets `either` that or the SMS. Once stored it is a split like any other. */
+  orSms?: { mail: Group; either: string };
 }
 
 export const noConditions = (): Conditions => ({ ofEvent: blank.group(), ofContact: blank.group(), unless: [], other: [] });
@@ -72,7 +74,7 @@ export const allOf = (conditions: string[]): string => conditions.map((condition
 
 export async function readConditions(client: Client, on: OnEvent, signal: AbortSignal): Promise<Conditions> {
   const { event, where } = on;
-  const sorted: Record<Exclude<keyof Conditions, 'holdOut'>, string[]> = { ofEvent: [], ofContact: [], unless: [], other: [] };
+  const sorted: Record<Exclude<keyof Conditions, 'holdOut' | 'orSms'>, string[]> = { ofEvent: [], ofContact: [], unless: [], other: [] };
   const holds = async (condition: string) => !(await checkText(client, condition, signal)).error;
   for (const term of terms(where)) {
     const [unless, ofContact] = [term === repeatIn(on) ? event : unlessOf(term), contactConditionOf(term)];
@@ -93,7 +95,7 @@ export async function readConditions(client: Client, on: OnEvent, signal: AbortS
   return { ...sorted, holdOut: holdOutIn(where), ofEvent: await group(sorted.ofEvent), ofContact: await group(sorted.ofContact) };
 }
 
-export function whereOf(on: Definition['on'], { ofEvent, ofContact, unless, other, holdOut }: Conditions): string {
+export function whereOf(on: Definition['on'], { ofEvent, ofContact, unless, other, holdOut, orSms }: Conditions): string {
   const [eventTree, contactTree] = [write(ofEvent).tree, write(ofContact).tree];
   const filter = eventTree === undefined ? '' : `[${quoteTree(eventTree)}]`;
   // Without the millisecond an event would call off its own message.
@@ -101,6 +103,7 @@ export function whereOf(on: Definition['on'], { ofEvent, ofContact, unless, othe
   return allOf([
     ...(eventTree === undefined ? [] : [quoteTree(eventTree)]),
     ...(contactTree === undefined ? [] : [`contact IN (${quoteTree(contactTree)})`]),
+    ...(orSms ? [`contact IN ${orSms.either}`] : []),
     ...unless.map((event) => `DID NOT ${quoteName(event)}${since(event)}`),
     ...other,
     ...(holdOut ? [`contact IN (${holdOutTerm(holdOut)})`] : []),

@@ -81,7 +81,7 @@ export function problemsOf(draft: Draft, isNew: boolean): string[] {
       'rows' in split &&
       (!splitField(split, on) || write(split.rows).unfinished.size > 0) &&
       'Finish the condition for version A, or send one version.',
-    split !== undefined &&
+    versionsOf(draft) !== undefined &&
       options.body?.includes('{version') === false &&
       'Put {version} into your own body, or the receiver cannot tell the versions apart.',
     conditions.holdOut !== undefined && problemOfHoldOut(conditions.holdOut.percent),
@@ -101,7 +101,10 @@ function sourceOf({ on, conditions }: Draft): string {
   return `ON EVENT ${quoteName(on.event)}${on.alias && ` AS ${on.alias}`}${on.due && ` AFTER ${on.due}`}${where && ` WHERE ${where}`}`;
 }
 
-export function fieldsOf({ fields, split, on }: Draft): string[] {
+const versionsOf = ({ conditions: { orSms }, split }: Draft) => (orSms ? { rows: orSms.mail } : split);
+
+export function fieldsOf(draft: Draft): string[] {
+  const [{ fields, on }, split] = [draft, versionsOf(draft)];
   const version = split && splitField(split, on);
   return version ? [...fields, version] : fields;
 }

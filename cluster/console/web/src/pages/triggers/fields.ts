@@ -10,11 +10,15 @@ export interface FieldOffers {
   usual: string[];
   /** What the server sends if no field is named. */
   implied: string[];
+  /** What an SMS needs: the contact's phone numbers. */
+  phones: string[];
   /** Returns the id of the option that a stored field means, or else the field. */
   idOf: (field: string) => string;
 }
 
 export const isEmail = (attribute: string): boolean => /^e?[-_ ]?mail([-_ ]?address)?$/i.test(attribute);
+
+const isPhone = (attribute: string) => /^(phone|mobile|mobile[-_ ]?phone|cell[-_ ]?phone)([-_ ]?number)?$/i.test(attribute);
 
 /** Returns a function, since a form needs the offers for a source as soon as that is chosen. */
 export function useFieldOffers(): (on: Definition['on']) => FieldOffers {
@@ -30,7 +34,13 @@ export function useFieldOffers(): (on: Definition['on']) => FieldOffers {
         })),
       );
       const own = attributes.map((name) => ({ id: quoteName(name), label: names.attribute(name) }));
-      return { options: [...own, ...latest], usual: attributes.filter(isEmail).map(quoteName), implied: [], idOf: (field) => field };
+      return {
+        options: [...own, ...latest],
+        usual: attributes.filter(isEmail).map(quoteName),
+        implied: [],
+        phones: attributes.filter(isPhone).map(quoteName),
+        idOf: (field) => field,
+      };
     }
     const properties = (types.find(({ name }) => name === on.event)?.properties ?? []).map(({ name }) => name);
     const ofContact = (name: string) => `contact.${quoteName(name)} AS ${quoteName(properties.includes(name) ? `contact_${name}` : name)}`;
@@ -45,6 +55,7 @@ export function useFieldOffers(): (on: Definition['on']) => FieldOffers {
       ],
       usual: [...attributes.filter(isEmail).map(ofContact), ...properties.map(quoteName)],
       implied: properties.map(quoteName),
+      phones: attributes.filter(isPhone).map(ofContact),
       idOf: (field) => spellings.get(field) ?? field,
     };
   };

@@ -30,7 +30,7 @@ export function readHours(text: string): Span[] {
     });
 }
 
-function runsOf(days: string[]): string {
+export function runsOf(days: string[]): string {
   const has = (i: number) => days.includes(weekdays[i] ?? '');
   const marked = weekdays.map((day, i) => (!has(i) ? '' : !has(i - 1) ? `,${day}` : !has(i + 1) ? `-${day}` : ''));
   return marked.join('').slice(1);

@@ -5,11 +5,12 @@ import { loadAssignment } from '../campaigns/roles';
 import { allOf, contactConditionOf, noConditions } from './conditions';
 import { alteration, draftOf } from './draft';
 import { isMembership, loadCandidates, type Candidate } from './segments';
+import { splitIn } from './split';
 import { storedTriggers, type Definition, type OnEvent } from './stored';
-import { terms } from './text';
+import { alternatives, terms } from './text';
 
 /** What triggers have to heed. */
-export type Demands = Pick<Consent, 'refusals' | 'withdrawals'>;
+export type Demands = Pick<Consent, 'refusals' | 'withdrawals' | 'sms'>;
 
 export interface Lack {
   trigger: Definition;
@@ -29,29 +30,40 @@ function required(condition: string, segments: Candidate[]): string[] {
   });
 }
 
-function missedOn({ event, where }: OnEvent, demands: Demands, segments: Candidate[]): Refusal[] {
+/** A refusal is heeded too if it keeps a contact from version A, and only their consent to SMS lets them through to B. */
+export function missedWith(asked: string[], fields: string[], demands: Demands): Refusal[] {
+  const [split, [agreesToSms]] = [splitIn(fields), terms(demands.sms)];
+  const missed = missedBy(asked, demands);
+  if (!split || !('condition' in split) || agreesToSms === undefined) return missed;
+  const heeds = (condition: string, refusal: Refusal) => missedBy(terms(condition), { refusals: [refusal] }).length === 0;
+  const leavesOnlySms = (refusal: Refusal) =>
+    asked.some((term) => alternatives(term).every((way) => heeds(way, refusal) || terms(way).includes(agreesToSms)));
+  return missed.filter((refusal) => !heeds(split.condition, refusal) || !leavesOnlySms(refusal));
+}
+
+function missedOn({ event, where }: OnEvent, fields: string[], demands: Demands, segments: Candidate[]): Refusal[] {
   const asked = terms(where).flatMap((term) => required(contactConditionOf(term) ?? '', segments));
-  return demands.withdrawals.includes(event) ? [] : missedBy(asked, demands);
+  return demands.withdrawals.includes(event) ? [] : missedWith(asked, fields, demands);
 }
 
 const conditionOf = (refusals: Refusal[]) => allOf(refusals.map(({ term }) => term));
 
 /** The occasion of a trigger on an event, without the contacts who have said no. */
-export function heeding(on: OnEvent, demands: Demands, segments: Candidate[]): OnEvent {
-  const missed = missedOn(on, demands, segments);
+export function heeding(on: OnEvent, fields: string[], demands: Demands, segments: Candidate[]): OnEvent {
+  const missed = missedOn(on, fields, demands, segments);
   return missed.length === 0 ? on : { ...on, where: allOf([...terms(on.where), `contact IN (${conditionOf(missed)})`]) };
 }
 
 function lackOf(trigger: Definition, demands: Demands, segments: Candidate[], all: Definition[]): Lack | undefined {
-  const { on } = trigger;
+  const { on, fields } = trigger;
   if (on.kind === 'event') {
     const requiring = ({ where }: OnEvent) => draftOf(trigger, { ...noConditions(), other: terms(where) });
-    const statement = alteration(requiring(on), requiring(heeding(on, demands, segments)))?.statement;
-    return { trigger, missed: missedOn(on, demands, segments), statement };
+    const statement = alteration(requiring(on), requiring(heeding(on, fields, demands, segments)))?.statement;
+    return { trigger, missed: missedOn(on, fields, demands, segments), statement };
   }
   const segment = segments.find(({ name }) => name === on.segment);
   if (!segment || on.direction !== 'entered') return undefined;
-  const missed = missedBy(required(segment.condition, segments), demands);
+  const missed = missedWith(required(segment.condition, segments), fields, demands);
   const narrowed = `CREATE OR REPLACE LIVE SEGMENT ${quoteName(segment.name)} AS (${segment.condition}) AND ${conditionOf(missed)}`;
   const sendsToLeavers = all.some(({ on }) => on.kind === 'segment' && on.segment === segment.name && on.direction !== 'entered');
   return {

@@ -1,7 +1,8 @@
-// The occasions that need no stored segment, because the trigger makes its own: a sign-up and an anniversary.
+// The occasions that need no stored segment, because the trigger makes its own: a sign-up, an anniversary and a schedule.
 import { quoteName, quoteText, useSchema, useZone, type Schema } from '../../api';
 import { formatCount, formatTime, useNames } from '../../ui';
 import { isZone } from './hours';
+import { scheduleSegment, usualSchedule } from './schedule';
 import type { Candidate } from './segments';
 import type { Made, Options } from './stored';
 import { namePattern } from './text';
@@ -41,7 +42,7 @@ export function anniversaryCondition(date: string, clock: string | undefined, ba
 const daysAhead = [1, 3, 5, 7, 14];
 
 /** The segments that a new trigger with these options could make, the likeliest first. */
-export function useMadeSegments(options: Options, purchases: string[]): Record<Made, Candidate[]> {
+export function useMadeSegments(options: Options, purchases: string[], schedule = usualSchedule): Record<Made, Candidate[]> {
   const [names, zone, schema] = [useNames(), useZone(), useSchema().data];
   const dates = (schema?.attributes ?? []).filter(({ type }) => type === 'DATE' || type === 'TIMESTAMP').map(({ name }) => name);
   const clock = options.hours ? options.zone : clockOf(schema);
@@ -61,9 +62,11 @@ export function useMadeSegments(options: Options, purchases: string[]): Record<M
       `Each year ${formatCount(days, 'day')} before the day of “${names.attribute(name)}”, by the calendar of ${zone}.`,
     );
   return {
+    schedule: [scheduleSegment(schedule, zone)],
     anniversary: [
       ...dates.toSorted((a, b) => isBirthday(b) - isBirthday(a)).map((name) => onTheDay(names.attribute(name), quoteName(name))),
       ...purchases.map((event) => onTheDay(`First ${names.event(event)}`, `first(${quoteName(event)}).time`)),
+      onTheDay('Created at', 'created_at'),
       ...dates.filter(isBirthday).flatMap((name) => daysAhead.map((days) => ahead(name, days))),
     ],
     // The day is fixed, so nobody leaves while a later step waits.

@@ -1,10 +1,11 @@
 import { numberOf, records, textOf, useRemote, type Answer, type Remote } from '../../api';
 import { href } from '../../ui/route';
+import type { Schedule } from './schedule';
 import { listItems, namePattern, outline, unquote } from './text';
 
 export type Direction = 'entered' | 'left' | 'both';
 
-export type Made = 'anniversary' | 'signUp';
+export type Made = 'anniversary' | 'signUp' | 'schedule';
 
 export interface OnSegment {
   kind: 'segment';
@@ -12,6 +13,7 @@ export interface OnSegment {
   direction: Direction;
   /** In a draft: `segment` names one that the trigger will make, and no stored one. */
   made?: Made;
+  schedule?: Schedule;
 }
 
 export interface OnEvent {

@@ -40,3 +40,6 @@ export function terms(condition: string): string[] {
   if (outlined.includes(' OR ') || !outlined.includes(' AND ')) return [condition];
   return splitBy(condition, outlined, ' AND ').flatMap(terms);
 }
+
+/** Returns the conditions of which one must hold, given one of the `terms`. */
+export const alternatives = (term: string): string[] => splitBy(term, outline(term), ' OR ');
