@@ -21,7 +21,7 @@ const insights = [
   { id: 'trend', label: 'Trend', Insight: OverTime },
   { id: 'funnel', label: 'Funnel', Insight: Steps },
   { id: 'paths', label: 'Paths', Insight: Paths },
-  { id: 'cohorts', label: 'Cohorts', Insight: Cohorts },
+  { id: 'cohorts', label: 'Retention cohorts', Insight: Cohorts },
   { id: 'lifecycle', label: 'Lifecycle', Insight: Lifecycle },
   { id: 'frequency', label: 'Frequency', Insight: Frequency },
   { id: 'heatmap', label: 'Heatmap', Insight: Hours },

@@ -54,7 +54,12 @@ export function Summary({ on, options, receiver, fields = [], only, occasion }: 
         </li>
       ))}
       {split && 'since' in split && <li>Sends version A or B at random</li>}
-      {split && 'condition' in split && <Only lead="Sends version B, but A to" condition={split.condition} />}
+      {split && 'condition' in split && (
+        <>
+          <Only lead="Sends version A to" condition={split.condition} />
+          <li>Sends version B to the others</li>
+        </>
+      )}
       <li>
         Sends to <Plain>{receiver || '…'}</Plain>
       </li>
