@@ -40,7 +40,7 @@ test('the rows of every recipe make its tree again, and few are text', async () 
     expect(await treeOf(client, quoteTree(written.tree)), condition).toEqual(tree);
     if (verbatim(draft)) asText.push(base);
   }
-  expect(asText).toEqual(['s08', 's14', 's16', 's71', 's76', 's77', 's83']);
+  expect(asText).toEqual(['s14', 's16', 's71', 's76', 's77', 's83']);
 });
 
 for (const { title, base, condition, definitions } of recipes) {
