@@ -549,7 +549,7 @@ func (r *narrowArray) readUint32s(v []uint32) (fits bool) {
 	case 4:
 		for i := range v {
 			x := binary.LittleEndian.Uint32(r.raw[4*i : 4*i+4 : 4*i+4])
-			v[i], top = lo+uint32(x), max(top, uint64(x))
+			v[i], top = lo+x, max(top, uint64(x))
 		}
 	}
 	return r.lo >= 0 && r.lo <= math.MaxUint32 && uint64(r.lo)+top <= math.MaxUint32
