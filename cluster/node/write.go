@@ -156,19 +156,8 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 	// All commands are encoded before any is sent, so that an error here leaves nothing written.
 	short := false // some group gets few rows
 	bytes := int64(0)
-	// A small write has a part for half of the groups, and one command in each. So these are allocated together.
-	groupsWritten := 1 // for a claim
-	for _, part := range parts {
-		if part != nil {
-			groupsWritten++
-		}
-	}
-	memory := make([]struct {
-		write    groupWrite
-		commands [1]replica.Proposal
-	}, groupsWritten)
-	writes := make([]*groupWrite, 0, groupsWritten)
-	piecesOf := make([][]*change.Change, 0, groupsWritten)
+	writes := make([]*groupWrite, 0, len(parts))
+	piecesOf := make([][]*change.Change, 0, len(parts))
 	for i, part := range parts {
 		// One group also records the hash of the batch's rows, even if it gets none of them.
 		claims := batch.Content != 0 && i == batch.home(len(parts))
@@ -184,8 +173,7 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 			}
 			short = short || change.RowCount(part) < fsm.BulkRows
 		}
-		own := &memory[len(writes)]
-		req.Commands = slices.Grow(own.commands[:0], len(pieces))[:len(pieces)]
+		req.Commands = make([]replica.Proposal, len(pieces))
 		for k := range pieces {
 			// Rows are removed after the cut: a retry must be cut into the same commands, whatever has been suppressed meanwhile.
 			piece, suppressed, err := n.withoutSuppressed(ctx, sch, pieces[k])
@@ -205,8 +193,7 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 			req.Commands = append(req.Commands, replica.Proposal{Kind: KindData, Payload: fsm.EncodeData(nil, sch.Base, nothing), SchemaVersion: sch.Version, Producer: batch.claim()})
 		}
 		bytes += payloadBytes(req.Commands)
-		own.write.forGroup = forGroup[writeRequest]{Group: groups[i], Request: req}
-		writes = append(writes, &own.write)
+		writes = append(writes, &groupWrite{forGroup: forGroup[writeRequest]{Group: groups[i], Request: req}})
 		piecesOf = append(piecesOf, pieces)
 	}
 	// Loads and images give way while a short write is in flight.
