@@ -131,7 +131,7 @@ const row = union<draft.Row>({
   membership: { id, relation: oneOf('in', 'not in', 'for', 'was', 'entered', 'left'), path, length: duration, timeframe },
   rank: { id, bottom: flag, n: text, percent: flag, by: operand, among: group },
   split: { id, outside: flag, percent: text, name: text },
-  // Only the server reads this tree.
   radius: { id, op: oneOf('<', '<=', '>', '>='), km: text, latitude: operand, longitude: operand, north: text, east: text },
+  // Only the server reads this tree.
   verbatim: { id, tree: checked<Expression>((x) => x !== undefined) },
 });
