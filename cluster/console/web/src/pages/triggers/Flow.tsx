@@ -1,7 +1,7 @@
 // The steps of a flow in their order, with the results of each and of all.
 import { Copy, Pause, Play, Plus } from 'lucide-react';
 import { useState } from 'react';
-import { quoteName, useAccess, useAction, useClient, useRefresh } from '../../api';
+import { quoteName, useAccess, useRefresh } from '../../api';
 import { Button, Card, ErrorNote, LinkButton, Page, Plain, href } from '../../ui';
 import { useAssignment } from '../campaigns/roles';
 import { Aftermath } from './Aftermath';
@@ -14,20 +14,16 @@ import type { Flow as Steps } from './series';
 import { waitWords } from './Steps';
 import { triggerLink } from './stored';
 import { Occasion } from './Summary';
+import { useStatements } from './useStatements';
 
 export function Flow({ flow }: { flow: Steps }) {
-  const [client, refresh, assignment] = [useClient(), useRefresh(), useAssignment()];
+  const [refresh, assignment] = [useRefresh(), useAssignment()];
   const mayChange = useAccess().can('define', 'export');
   const [open, setOpen] = useState<'resume' | 'duplicate' | 'holdOut' | 'delete'>();
   const { name, steps } = flow;
   const [paused, running] = [steps.filter(({ state }) => state === 'paused'), steps.filter(({ state }) => state !== 'paused')];
-  const pause = useAction(async () => {
-    try {
-      for (const { definition } of running) await client.query(`PAUSE TRIGGER ${quoteName(definition.name)}`);
-    } finally {
-      refresh();
-    }
-  });
+  const pausing = running.map(({ definition }) => `PAUSE TRIGGER ${quoteName(definition.name)}`);
+  const pause = useStatements(pausing, { onChanged: refresh });
   const first = steps[0]?.definition;
   if (!first) return null;
   const actions = mayChange && (

@@ -1,28 +1,22 @@
 import { useState } from 'react';
-import { useAction, useClient, useRefresh } from '../../api';
+import { useRefresh } from '../../api';
 import { CodeOnly, FormDialog, Plain, Statement } from '../../ui';
 import { alteration, problemOfHoldOut } from './draft';
 import { HoldOutField } from './HoldOutField';
 import { Problems } from './Problems';
 import { holdOutOfStep, withHoldOut, type Flow } from './series';
+import { useStatements } from './useStatements';
 
 /** Gives all steps of a flow on an event one hold-out, since who is held out of only some would still get mail. */
 export function FlowHoldOut({ flow, onClose }: { flow: Flow; onClose: () => void }) {
-  const [client, refresh] = [useClient(), useRefresh()];
+  const refresh = useRefresh();
   const steps = flow.steps.map(({ definition }) => definition);
   const [holdOut, setHoldOut] = useState(() => steps.flatMap((step) => holdOutOfStep(step) ?? [])[0]);
   const problem = holdOut && problemOfHoldOut(holdOut.percent);
   const statements = steps.flatMap(
     (step) => alteration(withHoldOut(step, holdOutOfStep(step)), withHoldOut(step, holdOut))?.statement ?? [],
   );
-  const action = useAction(async () => {
-    try {
-      for (const statement of statements) await client.query(statement);
-      onClose();
-    } finally {
-      refresh();
-    }
-  });
+  const action = useStatements(statements, { onDone: onClose, onChanged: refresh });
   return (
     <FormDialog
       title={<Plain>{`Hold-out of ${flow.name}`}</Plain>}

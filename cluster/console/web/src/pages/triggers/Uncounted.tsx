@@ -1,10 +1,11 @@
 // The triggers whose messages a cap does not see, and the way to change that.
 import { useState } from 'react';
-import { quoteName, useAccess, useAction, useClient } from '../../api';
+import { quoteName, useAccess } from '../../api';
 import { Button, Checkbox, CodeOnly, FormDialog, Loaded, Notice, Plain, Statement } from '../../ui';
 import { channelOf, readQuota } from './guards';
 import { useTriggers, type Definition, type Options } from './stored';
 import { unquote } from './text';
+import { useStatements } from './useStatements';
 
 const namesOf = (triggers: Definition[]) => triggers.map(({ name }) => `“${name}”`).join(', ');
 
@@ -54,18 +55,10 @@ interface CountProps {
 }
 
 function Count({ uncounted, channel, onChanged, onClose }: CountProps) {
-  const client = useClient();
   const [declined, setDeclined] = useState<string[]>([]);
   const chosen = uncounted.filter(({ name }) => !declined.includes(name));
   const statements = chosen.map(({ name }) => `ALTER TRIGGER ${quoteName(name)} SET (channel = ${quoteName(channel)})`);
-  const action = useAction(async () => {
-    try {
-      for (const statement of statements) await client.query(statement);
-      onClose();
-    } finally {
-      onChanged();
-    }
-  });
+  const action = useStatements(statements, { onDone: onClose, onChanged });
   return (
     <FormDialog
       title="Count these towards caps?"

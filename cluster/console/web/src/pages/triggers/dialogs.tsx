@@ -7,6 +7,7 @@ import { SecretDialog, secretIn } from './Secret';
 import type { Flow } from './series';
 import { sumOf, type Stored } from './stored';
 import { TestRequest } from './TestRequest';
+import { useStatements } from './useStatements';
 import { useWaiting } from './waiting';
 
 interface Props {
@@ -21,19 +22,12 @@ const starts = [
 
 /** `triggers` are one, or the paused steps of a flow. */
 export function Resume({ name, triggers, onClose }: { name: string; triggers: Stored[]; onClose: () => void }) {
-  const [client, refresh, waiting] = [useClient(), useRefresh(), useWaiting(triggers)];
+  const [refresh, waiting] = [useRefresh(), useWaiting(triggers)];
   // One that has sent nothing yet may have been paused since its test, and then what has piled up is not meant to go out.
   const [chosen, setChosen] = useState(sumOf(triggers, 'delivered') === 0 ? null : 'stop');
   const start = starts.find(({ id }) => id === chosen);
   const statements = triggers.map(({ definition }) => `RESUME TRIGGER ${quoteName(definition.name)}${start?.clause ?? ''}`);
-  const action = useAction(async () => {
-    try {
-      for (const statement of statements) await client.query(statement);
-      onClose();
-    } finally {
-      refresh();
-    }
-  });
+  const action = useStatements(statements, { onDone: onClose, onChanged: refresh });
   const remark = triggers.length > 1 && chosen === 'stop' ? ' A contact may then get several steps at once.' : '';
   return (
     <FormDialog title={<Plain>{`Resume ${name}`}</Plain>} submitLabel="Resume" isDisabled={!start} action={action} onClose={onClose}>
@@ -92,15 +86,9 @@ function Delete({ trigger: { definition }, onClose }: Props) {
 }
 
 export function DeleteFlow({ flow: { name, steps }, onClose }: { flow: Flow; onClose: () => void }) {
-  const [client, refresh] = [useClient(), useRefresh()];
-  const action = useAction(async () => {
-    try {
-      for (const { definition } of steps) await client.query(`DROP TRIGGER ${quoteName(definition.name)}`);
-      navigate(href(['triggers']));
-    } finally {
-      refresh();
-    }
-  });
+  const refresh = useRefresh();
+  const statements = steps.map(({ definition }) => `DROP TRIGGER ${quoteName(definition.name)}`);
+  const action = useStatements(statements, { onDone: () => navigate(href(['triggers'])), onChanged: refresh });
   return (
     <FormDialog title={<Plain>{`Delete ${name}?`}</Plain>} submitLabel="Delete" danger action={action} onClose={onClose}>
       <p>All {steps.length} steps send nothing more, and what waits or has failed is given up. They forget who has had a message.</p>
