@@ -37,13 +37,15 @@ func DateOfDay(day int64) (year int64, month, dayOfMonth int) {
 	era := FloorDiv(day, daysPerEra)
 	// Within an era all numbers are small and not negative, and so are divided fastest without a sign.
 	doe := uint32(day - era*daysPerEra)
-	yoe := (doe - doe/1460 + doe/36524 - doe/146096) / 365
-	doy := doe - (365*yoe + yoe/4 - yoe/100)
+	// Counted in quarters of days, a century and a year each have one length, and the leap day comes last.
+	century, dayOfCentury := (4*doe+3)/daysPerEra, (4*doe+3)%daysPerEra/4
+	yearOfCentury, doy := (4*dayOfCentury+3)/1461, (4*dayOfCentury+3)%1461/4
+	yoe := 100*century + yearOfCentury
 	mp := (5*doy + 2) / 153
 	dayOfMonth = int(doy - (153*mp+2)/5 + 1)
-	month = int((mp+2)%12 + 1)
-	year = int64(yoe) + era*400
-	if month <= 2 {
+	month, year = int(mp+3), int64(yoe)+era*400
+	if month > 12 {
+		month -= 12
 		year++
 	}
 	return year, month, dayOfMonth
