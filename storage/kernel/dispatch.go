@@ -20,9 +20,6 @@ type version struct {
 	edges16 func(out, at []uint64, x []uint16, lo, hi uint16)
 	edges32 func(out, at []uint64, x []uint32, lo, hi uint32)
 
-	addCodes8  func(dst []uint16, x []uint8, mul, add uint16)
-	addCodes16 func(dst, x []uint16, mul, add uint16)
-
 	split8 func(over, at []uint64, x []uint8, v uint8)
 
 	in8  func(out []uint64, x []uint8, t *Table8)
@@ -46,18 +43,21 @@ type version struct {
 
 	unscale func(dst []float64, x []uint32, divisor float64)
 	arithmetic
+	codes
+	selective
 }
 
 var portable = version{
 	name:   "portable",
 	range8: range8Go, range16: range16Go, range32: range32Go, range64: range64Go, rangeI64: rangeI64Go, rangeF64: rangeF64Go,
-	addCodes8: addCodesGo[uint8], addCodes16: addCodesGo[uint16],
 	edges16: edges(range16Go), edges32: edges(range32Go),
 	split8: split8Go, in8: in8Go, in16: in16Go, few16: few16Go, find: findGo, setRows: setRowsGo, fetch: func(*byte, int) {}, rows32: appendRows[uint32],
 	and: andGo, andNot: andNotGo, or: orGo, count: countGo, andCount: andCountGo, andNotCount: andNotCountGo,
 	locate32:   locateGo[uint32],
 	unscale:    unscaleGo,
 	arithmetic: portableArithmetic,
+	codes:      portableCodes,
+	selective:  portableSelective,
 }
 
 // versions are those that the CPU can do, the fastest last. Files for one CPU add theirs before main.

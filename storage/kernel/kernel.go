@@ -226,17 +226,3 @@ func setRowsGo(out *[RowWords]uint64, rows []uint16) {
 		out[r>>6] |= 1 << (r & 63)
 	}
 }
-
-// SetRowsSel sets the bit of each row i whose bit i of sel is set.
-func SetRowsSel(out *[RowWords]uint64, rows []uint16, sel []uint64) {
-	for i, w := range sel[:Words(len(rows))] {
-		if w == selAll {
-			SetRows(out, rows[i<<6:i<<6+64])
-			continue
-		}
-		for ; w != 0; w &= w - 1 {
-			r := rows[i<<6+bits.TrailingZeros64(w)]
-			out[r>>6] |= 1 << (r & 63)
-		}
-	}
-}

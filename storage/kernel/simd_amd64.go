@@ -47,7 +47,8 @@ var avx2 = version{
 
 	locate32:   wideLocate,
 	arithmetic: avx2Arithmetic,
-	addCodes8:  wideAddCodes(addCodes8AVX2), addCodes16: wideAddCodes(addCodes16AVX2),
+	codes:      avx2Codes,
+	selective:  avx2Selective,
 }
 
 var avx512 = version{
@@ -83,7 +84,8 @@ var avx512 = version{
 
 	locate32:   wideLocate,
 	arithmetic: avx2Arithmetic,
-	addCodes8:  wideAddCodes(addCodes8AVX2), addCodes16: wideAddCodes(addCodes16AVX2),
+	codes:      avx2Codes,
+	selective:  avx2Selective,
 }
 
 // split returns how many whole words x answers, and checks that out has a word for each 64 values begun.

@@ -145,15 +145,30 @@ func rows32AVX512(out *uint32, x *uint64, n int, first uint32)
 //go:noescape
 func locate32AVX2(places *uint32, x *uint32, size int, values *int64, n int, base int64) int
 
-// addCodes8AVX2 is AddCodes of whole words.
+// addCodes8AVX2 is AddCodes of whole words. sel moves by selStep bytes for each.
 //
 //go:noescape
-func addCodes8AVX2(dst *uint16, x *uint8, words int, mul uint16, add uint16)
+func addCodes8AVX2(dst *uint16, x *uint8, sel *uint64, selStep int, words int, mul uint16, add uint16)
 
-// addCodes16AVX2 is AddCodes of whole words.
+// addCodes16AVX2 is AddCodes of whole words. sel moves by selStep bytes for each.
 //
 //go:noescape
-func addCodes16AVX2(dst *uint16, x *uint16, words int, mul uint16, add uint16)
+func addCodes16AVX2(dst *uint16, x *uint16, sel *uint64, selStep int, words int, mul uint16, add uint16)
+
+// divideCodesAVX2 sets dst = floor((x + plus) · inverse) for n > 0 times 16 values. The last two are the bits of floats.
+//
+//go:noescape
+func divideCodesAVX2(dst *uint16, x *uint16, n int, plus uint32, inverse uint32)
+
+// lowBits8AVX2 sets dst to the low bits of x + plus for n > 0 times 16 values.
+//
+//go:noescape
+func lowBits8AVX2(dst *uint8, x *int64, n int, plus uint32)
+
+// lowBits16AVX2 sets dst to the low bits of x + plus for n > 0 times 16 values.
+//
+//go:noescape
+func lowBits16AVX2(dst *uint16, x *int64, n int, plus uint32)
 
 // fetchLines has n > 0 cache lines brought from memory while the caller goes on.
 //
@@ -290,3 +305,34 @@ func greaterAVX2(out *uint64, x *int64, y *int64, n int)
 //
 //go:noescape
 func equalAVX2(out *uint64, x *int64, y *int64, n int)
+
+// compactAVX2 writes the selected values one after the other, for n > 0 words, and returns how many they are.
+// Up to 8 more values are written over, but none beyond the 64 of each word.
+//
+//go:noescape
+func compactAVX2(dst *uint16, x *uint16, sel *uint64, n int, shuffles *[256][16]uint8) int
+
+// blendAVX2 copies the selected values, for n > 0 words.
+//
+//go:noescape
+func blendAVX2(dst *int64, x *int64, sel *uint64, n int)
+
+// sumSelected8AVX2 adds up the selected values, for n > 0 words.
+//
+//go:noescape
+func sumSelected8AVX2(x *uint8, sel *uint64, n int) int64
+
+// sumSelected16AVX2 adds up the selected values, for n > 0 words.
+//
+//go:noescape
+func sumSelected16AVX2(x *uint16, sel *uint64, n int) int64
+
+// sumSelected32AVX2 adds up the selected values, for n > 0 words.
+//
+//go:noescape
+func sumSelected32AVX2(x *uint32, sel *uint64, n int) int64
+
+// sumSelected64AVX2 adds up the selected values, for n > 0 words.
+//
+//go:noescape
+func sumSelected64AVX2(x *int64, sel *uint64, n int) int64

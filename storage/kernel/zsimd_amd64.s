@@ -1652,87 +1652,261 @@ done:
 	MOVQ R8, ret+48(FP)
 	RET
 
-// func addCodes8AVX2(dst *uint16, x *uint8, words int, mul uint16, add uint16)
+// func addCodes8AVX2(dst *uint16, x *uint8, sel *uint64, selStep int, words int, mul uint16, add uint16)
 // Requires: AVX, AVX2
-TEXT ·addCodes8AVX2(SB), NOSPLIT, $0-28
+TEXT ·addCodes8AVX2(SB), NOSPLIT, $0-44
 	MOVQ         dst+0(FP), AX
 	MOVQ         x+8(FP), CX
-	MOVQ         words+16(FP), DX
-	MOVWLZX      mul+24(FP), BX
-	VMOVD        BX, X0
+	MOVQ         sel+16(FP), DX
+	MOVQ         selStep+24(FP), BX
+	MOVQ         words+32(FP), SI
+	MOVWLZX      mul+40(FP), DI
+	VMOVD        DI, X0
 	VPBROADCASTW X0, Y0
-	MOVWLZX      add+26(FP), BX
-	VMOVD        BX, X1
+	MOVWLZX      add+42(FP), DI
+	VMOVD        DI, X1
 	VPBROADCASTW X1, Y1
+	VMOVDQU      addCodes8AVX2Bits<>+0(SB), Y2
 
 word:
-	VPMOVZXBW (CX), Y2
-	VPMULLW   Y0, Y2, Y2
-	VPADDW    Y1, Y2, Y2
-	VPADDW    (AX), Y2, Y2
-	VMOVDQU   Y2, (AX)
-	VPMOVZXBW 16(CX), Y2
-	VPMULLW   Y0, Y2, Y2
-	VPADDW    Y1, Y2, Y2
-	VPADDW    32(AX), Y2, Y2
-	VMOVDQU   Y2, 32(AX)
-	VPMOVZXBW 32(CX), Y2
-	VPMULLW   Y0, Y2, Y2
-	VPADDW    Y1, Y2, Y2
-	VPADDW    64(AX), Y2, Y2
-	VMOVDQU   Y2, 64(AX)
-	VPMOVZXBW 48(CX), Y2
-	VPMULLW   Y0, Y2, Y2
-	VPADDW    Y1, Y2, Y2
-	VPADDW    96(AX), Y2, Y2
-	VMOVDQU   Y2, 96(AX)
-	ADDQ      $0x00000040, CX
-	ADDQ      $0x00000080, AX
+	VPMOVZXBW    (CX), Y3
+	VPBROADCASTW (DX), Y4
+	VPAND        Y2, Y4, Y4
+	VPCMPEQW     Y2, Y4, Y4
+	VPMULLW      Y0, Y3, Y3
+	VPADDW       Y1, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPADDW       (AX), Y3, Y3
+	VMOVDQU      Y3, (AX)
+	VPMOVZXBW    16(CX), Y3
+	VPBROADCASTW 2(DX), Y4
+	VPAND        Y2, Y4, Y4
+	VPCMPEQW     Y2, Y4, Y4
+	VPMULLW      Y0, Y3, Y3
+	VPADDW       Y1, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPADDW       32(AX), Y3, Y3
+	VMOVDQU      Y3, 32(AX)
+	VPMOVZXBW    32(CX), Y3
+	VPBROADCASTW 4(DX), Y4
+	VPAND        Y2, Y4, Y4
+	VPCMPEQW     Y2, Y4, Y4
+	VPMULLW      Y0, Y3, Y3
+	VPADDW       Y1, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPADDW       64(AX), Y3, Y3
+	VMOVDQU      Y3, 64(AX)
+	VPMOVZXBW    48(CX), Y3
+	VPBROADCASTW 6(DX), Y4
+	VPAND        Y2, Y4, Y4
+	VPCMPEQW     Y2, Y4, Y4
+	VPMULLW      Y0, Y3, Y3
+	VPADDW       Y1, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPADDW       96(AX), Y3, Y3
+	VMOVDQU      Y3, 96(AX)
+	ADDQ         $0x00000040, CX
+	ADDQ         $0x00000080, AX
+	ADDQ         BX, DX
+	DECQ         SI
+	JNZ          word
+	VZEROUPPER
+	RET
+
+DATA addCodes8AVX2Bits<>+0(SB)/8, $0x0008000400020001
+DATA addCodes8AVX2Bits<>+8(SB)/8, $0x0080004000200010
+DATA addCodes8AVX2Bits<>+16(SB)/8, $0x0800040002000100
+DATA addCodes8AVX2Bits<>+24(SB)/8, $0x8000400020001000
+GLOBL addCodes8AVX2Bits<>(SB), RODATA|NOPTR, $32
+
+// func addCodes16AVX2(dst *uint16, x *uint16, sel *uint64, selStep int, words int, mul uint16, add uint16)
+// Requires: AVX, AVX2
+TEXT ·addCodes16AVX2(SB), NOSPLIT, $0-44
+	MOVQ         dst+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         sel+16(FP), DX
+	MOVQ         selStep+24(FP), BX
+	MOVQ         words+32(FP), SI
+	MOVWLZX      mul+40(FP), DI
+	VMOVD        DI, X0
+	VPBROADCASTW X0, Y0
+	MOVWLZX      add+42(FP), DI
+	VMOVD        DI, X1
+	VPBROADCASTW X1, Y1
+	VMOVDQU      addCodes16AVX2Bits<>+0(SB), Y2
+
+word:
+	VMOVDQU      (CX), Y3
+	VPBROADCASTW (DX), Y4
+	VPAND        Y2, Y4, Y4
+	VPCMPEQW     Y2, Y4, Y4
+	VPMULLW      Y0, Y3, Y3
+	VPADDW       Y1, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPADDW       (AX), Y3, Y3
+	VMOVDQU      Y3, (AX)
+	VMOVDQU      32(CX), Y3
+	VPBROADCASTW 2(DX), Y4
+	VPAND        Y2, Y4, Y4
+	VPCMPEQW     Y2, Y4, Y4
+	VPMULLW      Y0, Y3, Y3
+	VPADDW       Y1, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPADDW       32(AX), Y3, Y3
+	VMOVDQU      Y3, 32(AX)
+	VMOVDQU      64(CX), Y3
+	VPBROADCASTW 4(DX), Y4
+	VPAND        Y2, Y4, Y4
+	VPCMPEQW     Y2, Y4, Y4
+	VPMULLW      Y0, Y3, Y3
+	VPADDW       Y1, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPADDW       64(AX), Y3, Y3
+	VMOVDQU      Y3, 64(AX)
+	VMOVDQU      96(CX), Y3
+	VPBROADCASTW 6(DX), Y4
+	VPAND        Y2, Y4, Y4
+	VPCMPEQW     Y2, Y4, Y4
+	VPMULLW      Y0, Y3, Y3
+	VPADDW       Y1, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPADDW       96(AX), Y3, Y3
+	VMOVDQU      Y3, 96(AX)
+	ADDQ         $0x00000080, CX
+	ADDQ         $0x00000080, AX
+	ADDQ         BX, DX
+	DECQ         SI
+	JNZ          word
+	VZEROUPPER
+	RET
+
+DATA addCodes16AVX2Bits<>+0(SB)/8, $0x0008000400020001
+DATA addCodes16AVX2Bits<>+8(SB)/8, $0x0080004000200010
+DATA addCodes16AVX2Bits<>+16(SB)/8, $0x0800040002000100
+DATA addCodes16AVX2Bits<>+24(SB)/8, $0x8000400020001000
+GLOBL addCodes16AVX2Bits<>(SB), RODATA|NOPTR, $32
+
+// func divideCodesAVX2(dst *uint16, x *uint16, n int, plus uint32, inverse uint32)
+// Requires: AVX, AVX2
+TEXT ·divideCodesAVX2(SB), NOSPLIT, $0-32
+	MOVQ         dst+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVL         plus+24(FP), BX
+	VMOVD        BX, X0
+	VPBROADCASTD X0, Y0
+	MOVL         inverse+28(FP), BX
+	VMOVD        BX, X1
+	VPBROADCASTD X1, Y1
+
+divideCodesAVX2:
+	VPMOVZXWD  (CX), Y2
+	VCVTDQ2PS  Y2, Y2
+	VADDPS     Y0, Y2, Y2
+	VMULPS     Y1, Y2, Y2
+	VCVTTPS2DQ Y2, Y2
+	VPMOVZXWD  16(CX), Y3
+	VCVTDQ2PS  Y3, Y3
+	VADDPS     Y0, Y3, Y3
+	VMULPS     Y1, Y3, Y3
+	VCVTTPS2DQ Y3, Y3
+	VPACKUSDW  Y3, Y2, Y2
+	VPERMQ     $0xd8, Y2, Y2
+	VMOVDQU    Y2, (AX)
+	ADDQ       $0x20, CX
+	ADDQ       $0x20, AX
+	DECQ       DX
+	JNZ        divideCodesAVX2
+	VZEROUPPER
+	RET
+
+// func lowBits8AVX2(dst *uint8, x *int64, n int, plus uint32)
+// Requires: AVX, AVX2
+TEXT ·lowBits8AVX2(SB), NOSPLIT, $0-28
+	MOVQ         dst+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVL         plus+24(FP), BX
+	VMOVD        BX, X0
+	VPBROADCASTD X0, Y0
+	VMOVDQU      lowBits8AVX2Mask<>+0(SB), Y1
+	VMOVDQU      lowBits8AVX2Order<>+0(SB), Y2
+
+lowBits8AVX2:
+	VMOVDQU      (CX), Y3
+	VSHUFPS      $0x88, 32(CX), Y3, Y3
+	VPADDD       Y0, Y3, Y3
+	VPAND        Y1, Y3, Y3
+	VMOVDQU      64(CX), Y4
+	VSHUFPS      $0x88, 96(CX), Y4, Y4
+	VPADDD       Y0, Y4, Y4
+	VPAND        Y1, Y4, Y4
+	VPACKUSDW    Y4, Y3, Y3
+	VPERMD       Y3, Y2, Y3
+	VEXTRACTI128 $0x01, Y3, X4
+	VPACKUSWB    X4, X3, X4
+	VMOVDQU      X4, (AX)
+	ADDQ         $0x00000080, CX
+	ADDQ         $0x10, AX
+	DECQ         DX
+	JNZ          lowBits8AVX2
+	VZEROUPPER
+	RET
+
+DATA lowBits8AVX2Mask<>+0(SB)/8, $0x000000ff000000ff
+DATA lowBits8AVX2Mask<>+8(SB)/8, $0x000000ff000000ff
+DATA lowBits8AVX2Mask<>+16(SB)/8, $0x000000ff000000ff
+DATA lowBits8AVX2Mask<>+24(SB)/8, $0x000000ff000000ff
+GLOBL lowBits8AVX2Mask<>(SB), RODATA|NOPTR, $32
+
+DATA lowBits8AVX2Order<>+0(SB)/8, $0x0000000400000000
+DATA lowBits8AVX2Order<>+8(SB)/8, $0x0000000500000001
+DATA lowBits8AVX2Order<>+16(SB)/8, $0x0000000600000002
+DATA lowBits8AVX2Order<>+24(SB)/8, $0x0000000700000003
+GLOBL lowBits8AVX2Order<>(SB), RODATA|NOPTR, $32
+
+// func lowBits16AVX2(dst *uint16, x *int64, n int, plus uint32)
+// Requires: AVX, AVX2
+TEXT ·lowBits16AVX2(SB), NOSPLIT, $0-28
+	MOVQ         dst+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVL         plus+24(FP), BX
+	VMOVD        BX, X0
+	VPBROADCASTD X0, Y0
+	VMOVDQU      lowBits16AVX2Mask<>+0(SB), Y1
+	VMOVDQU      lowBits16AVX2Order<>+0(SB), Y2
+
+lowBits16AVX2:
+	VMOVDQU   (CX), Y3
+	VSHUFPS   $0x88, 32(CX), Y3, Y3
+	VPADDD    Y0, Y3, Y3
+	VPAND     Y1, Y3, Y3
+	VMOVDQU   64(CX), Y4
+	VSHUFPS   $0x88, 96(CX), Y4, Y4
+	VPADDD    Y0, Y4, Y4
+	VPAND     Y1, Y4, Y4
+	VPACKUSDW Y4, Y3, Y3
+	VPERMD    Y3, Y2, Y3
+	VMOVDQU   Y3, (AX)
+	ADDQ      $0x00000080, CX
+	ADDQ      $0x20, AX
 	DECQ      DX
-	JNZ       word
+	JNZ       lowBits16AVX2
 	VZEROUPPER
 	RET
 
-// func addCodes16AVX2(dst *uint16, x *uint16, words int, mul uint16, add uint16)
-// Requires: AVX, AVX2
-TEXT ·addCodes16AVX2(SB), NOSPLIT, $0-28
-	MOVQ         dst+0(FP), AX
-	MOVQ         x+8(FP), CX
-	MOVQ         words+16(FP), DX
-	MOVWLZX      mul+24(FP), BX
-	VMOVD        BX, X0
-	VPBROADCASTW X0, Y0
-	MOVWLZX      add+26(FP), BX
-	VMOVD        BX, X1
-	VPBROADCASTW X1, Y1
+DATA lowBits16AVX2Mask<>+0(SB)/8, $0x0000ffff0000ffff
+DATA lowBits16AVX2Mask<>+8(SB)/8, $0x0000ffff0000ffff
+DATA lowBits16AVX2Mask<>+16(SB)/8, $0x0000ffff0000ffff
+DATA lowBits16AVX2Mask<>+24(SB)/8, $0x0000ffff0000ffff
+GLOBL lowBits16AVX2Mask<>(SB), RODATA|NOPTR, $32
 
-word:
-	VMOVDQU (CX), Y2
-	VPMULLW Y0, Y2, Y2
-	VPADDW  Y1, Y2, Y2
-	VPADDW  (AX), Y2, Y2
-	VMOVDQU Y2, (AX)
-	VMOVDQU 32(CX), Y2
-	VPMULLW Y0, Y2, Y2
-	VPADDW  Y1, Y2, Y2
-	VPADDW  32(AX), Y2, Y2
-	VMOVDQU Y2, 32(AX)
-	VMOVDQU 64(CX), Y2
-	VPMULLW Y0, Y2, Y2
-	VPADDW  Y1, Y2, Y2
-	VPADDW  64(AX), Y2, Y2
-	VMOVDQU Y2, 64(AX)
-	VMOVDQU 96(CX), Y2
-	VPMULLW Y0, Y2, Y2
-	VPADDW  Y1, Y2, Y2
-	VPADDW  96(AX), Y2, Y2
-	VMOVDQU Y2, 96(AX)
-	ADDQ    $0x00000080, CX
-	ADDQ    $0x00000080, AX
-	DECQ    DX
-	JNZ     word
-	VZEROUPPER
-	RET
+DATA lowBits16AVX2Order<>+0(SB)/8, $0x0000000400000000
+DATA lowBits16AVX2Order<>+8(SB)/8, $0x0000000500000001
+DATA lowBits16AVX2Order<>+16(SB)/8, $0x0000000600000002
+DATA lowBits16AVX2Order<>+24(SB)/8, $0x0000000700000003
+GLOBL lowBits16AVX2Order<>(SB), RODATA|NOPTR, $32
 
 // func fetchLines(p *byte, n int)
 // Requires: MMX+
@@ -2751,3 +2925,643 @@ equalAVX2:
 	JNZ       equalAVX2
 	VZEROUPPER
 	RET
+
+// func compactAVX2(dst *uint16, x *uint16, sel *uint64, n int, shuffles *[256][16]uint8) int
+// Requires: AVX, POPCNT
+TEXT ·compactAVX2(SB), NOSPLIT, $0-48
+	MOVQ dst+0(FP), AX
+	MOVQ x+8(FP), CX
+	MOVQ sel+16(FP), DX
+	MOVQ n+24(FP), BX
+	MOVQ shuffles+32(FP), SI
+	XORQ DI, DI
+
+compactAVX2:
+	MOVQ    (DX), R8
+	MOVBQZX (DX), R9
+	SHLQ    $0x04, R9
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(R9*1), X0, X0
+	MOVBQZX 1(DX), R9
+	SHLQ    $0x04, R9
+	VMOVDQU 16(CX), X1
+	VPSHUFB (SI)(R9*1), X1, X1
+	MOVBQZX 2(DX), R9
+	SHLQ    $0x04, R9
+	VMOVDQU 32(CX), X2
+	VPSHUFB (SI)(R9*1), X2, X2
+	MOVBQZX 3(DX), R9
+	SHLQ    $0x04, R9
+	VMOVDQU 48(CX), X3
+	VPSHUFB (SI)(R9*1), X3, X3
+	MOVBQZX 4(DX), R9
+	SHLQ    $0x04, R9
+	VMOVDQU 64(CX), X4
+	VPSHUFB (SI)(R9*1), X4, X4
+	MOVBQZX 5(DX), R9
+	SHLQ    $0x04, R9
+	VMOVDQU 80(CX), X5
+	VPSHUFB (SI)(R9*1), X5, X5
+	MOVBQZX 6(DX), R9
+	SHLQ    $0x04, R9
+	VMOVDQU 96(CX), X6
+	VPSHUFB (SI)(R9*1), X6, X6
+	MOVBQZX 7(DX), R9
+	SHLQ    $0x04, R9
+	VMOVDQU 112(CX), X7
+	VPSHUFB (SI)(R9*1), X7, X7
+	VMOVDQU X0, (AX)(DI*2)
+	MOVBQZX R8, R9
+	SHRQ    $0x08, R8
+	POPCNTQ R9, R9
+	ADDQ    R9, DI
+	VMOVDQU X1, (AX)(DI*2)
+	MOVBQZX R8, R9
+	SHRQ    $0x08, R8
+	POPCNTQ R9, R9
+	ADDQ    R9, DI
+	VMOVDQU X2, (AX)(DI*2)
+	MOVBQZX R8, R9
+	SHRQ    $0x08, R8
+	POPCNTQ R9, R9
+	ADDQ    R9, DI
+	VMOVDQU X3, (AX)(DI*2)
+	MOVBQZX R8, R9
+	SHRQ    $0x08, R8
+	POPCNTQ R9, R9
+	ADDQ    R9, DI
+	VMOVDQU X4, (AX)(DI*2)
+	MOVBQZX R8, R9
+	SHRQ    $0x08, R8
+	POPCNTQ R9, R9
+	ADDQ    R9, DI
+	VMOVDQU X5, (AX)(DI*2)
+	MOVBQZX R8, R9
+	SHRQ    $0x08, R8
+	POPCNTQ R9, R9
+	ADDQ    R9, DI
+	VMOVDQU X6, (AX)(DI*2)
+	MOVBQZX R8, R9
+	SHRQ    $0x08, R8
+	POPCNTQ R9, R9
+	ADDQ    R9, DI
+	VMOVDQU X7, (AX)(DI*2)
+	MOVBQZX R8, R9
+	SHRQ    $0x08, R8
+	POPCNTQ R9, R9
+	ADDQ    R9, DI
+	ADDQ    $0x00000080, CX
+	ADDQ    $0x08, DX
+	DECQ    BX
+	JNZ     compactAVX2
+	MOVQ    DI, ret+40(FP)
+	RET
+
+// func blendAVX2(dst *int64, x *int64, sel *uint64, n int)
+// Requires: AVX, AVX2
+TEXT ·blendAVX2(SB), NOSPLIT, $0-32
+	MOVQ    dst+0(FP), AX
+	MOVQ    x+8(FP), CX
+	MOVQ    sel+16(FP), DX
+	MOVQ    n+24(FP), BX
+	VMOVDQU blendAVX2Shifts<>+0(SB), Y0
+
+blendAVX2:
+	VPBROADCASTQ (DX), Y1
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      (AX), Y3
+	VBLENDVPD    Y2, (CX), Y3, Y3
+	VMOVDQU      Y3, (AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      32(AX), Y3
+	VBLENDVPD    Y2, 32(CX), Y3, Y3
+	VMOVDQU      Y3, 32(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      64(AX), Y3
+	VBLENDVPD    Y2, 64(CX), Y3, Y3
+	VMOVDQU      Y3, 64(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      96(AX), Y3
+	VBLENDVPD    Y2, 96(CX), Y3, Y3
+	VMOVDQU      Y3, 96(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      128(AX), Y3
+	VBLENDVPD    Y2, 128(CX), Y3, Y3
+	VMOVDQU      Y3, 128(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      160(AX), Y3
+	VBLENDVPD    Y2, 160(CX), Y3, Y3
+	VMOVDQU      Y3, 160(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      192(AX), Y3
+	VBLENDVPD    Y2, 192(CX), Y3, Y3
+	VMOVDQU      Y3, 192(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      224(AX), Y3
+	VBLENDVPD    Y2, 224(CX), Y3, Y3
+	VMOVDQU      Y3, 224(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      256(AX), Y3
+	VBLENDVPD    Y2, 256(CX), Y3, Y3
+	VMOVDQU      Y3, 256(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      288(AX), Y3
+	VBLENDVPD    Y2, 288(CX), Y3, Y3
+	VMOVDQU      Y3, 288(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      320(AX), Y3
+	VBLENDVPD    Y2, 320(CX), Y3, Y3
+	VMOVDQU      Y3, 320(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      352(AX), Y3
+	VBLENDVPD    Y2, 352(CX), Y3, Y3
+	VMOVDQU      Y3, 352(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      384(AX), Y3
+	VBLENDVPD    Y2, 384(CX), Y3, Y3
+	VMOVDQU      Y3, 384(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      416(AX), Y3
+	VBLENDVPD    Y2, 416(CX), Y3, Y3
+	VMOVDQU      Y3, 416(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      448(AX), Y3
+	VBLENDVPD    Y2, 448(CX), Y3, Y3
+	VMOVDQU      Y3, 448(AX)
+	VPSLLVQ      Y0, Y1, Y2
+	VPSRLQ       $0x04, Y1, Y1
+	VMOVDQU      480(AX), Y1
+	VBLENDVPD    Y2, 480(CX), Y1, Y1
+	VMOVDQU      Y1, 480(AX)
+	ADDQ         $0x08, DX
+	ADDQ         $0x00000200, AX
+	ADDQ         $0x00000200, CX
+	DECQ         BX
+	JNZ          blendAVX2
+	VZEROUPPER
+	RET
+
+DATA blendAVX2Shifts<>+0(SB)/8, $0x000000000000003f
+DATA blendAVX2Shifts<>+8(SB)/8, $0x000000000000003e
+DATA blendAVX2Shifts<>+16(SB)/8, $0x000000000000003d
+DATA blendAVX2Shifts<>+24(SB)/8, $0x000000000000003c
+GLOBL blendAVX2Shifts<>(SB), RODATA|NOPTR, $32
+
+// func sumSelected8AVX2(x *uint8, sel *uint64, n int) int64
+// Requires: AVX, AVX2
+TEXT ·sumSelected8AVX2(SB), NOSPLIT, $0-32
+	MOVQ    x+0(FP), AX
+	MOVQ    sel+8(FP), CX
+	MOVQ    n+16(FP), DX
+	VMOVDQU sumSelected8AVX2Shifts<>+0(SB), Y0
+	VPXOR   Y1, Y1, Y1
+	VPXOR   Y2, Y2, Y2
+
+sumSelected8AVX2:
+	VPBROADCASTQ (CX), Y3
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    (AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    4(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    8(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    12(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    16(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    20(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    24(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    28(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    32(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    36(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    40(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    44(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    48(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    52(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    56(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXBQ    60(AX), Y3
+	VBLENDVPD    Y4, Y3, Y1, Y3
+	VPADDQ       Y3, Y2, Y2
+	ADDQ         $0x08, CX
+	ADDQ         $0x00000040, AX
+	DECQ         DX
+	JNZ          sumSelected8AVX2
+	VEXTRACTI128 $0x01, Y2, X0
+	VPADDQ       X0, X2, X2
+	VPSRLDQ      $0x08, X2, X0
+	VPADDQ       X0, X2, X2
+	VMOVQ        X2, AX
+	MOVQ         AX, ret+24(FP)
+	VZEROUPPER
+	RET
+
+DATA sumSelected8AVX2Shifts<>+0(SB)/8, $0x000000000000003f
+DATA sumSelected8AVX2Shifts<>+8(SB)/8, $0x000000000000003e
+DATA sumSelected8AVX2Shifts<>+16(SB)/8, $0x000000000000003d
+DATA sumSelected8AVX2Shifts<>+24(SB)/8, $0x000000000000003c
+GLOBL sumSelected8AVX2Shifts<>(SB), RODATA|NOPTR, $32
+
+// func sumSelected16AVX2(x *uint16, sel *uint64, n int) int64
+// Requires: AVX, AVX2
+TEXT ·sumSelected16AVX2(SB), NOSPLIT, $0-32
+	MOVQ    x+0(FP), AX
+	MOVQ    sel+8(FP), CX
+	MOVQ    n+16(FP), DX
+	VMOVDQU sumSelected16AVX2Shifts<>+0(SB), Y0
+	VPXOR   Y1, Y1, Y1
+	VPXOR   Y2, Y2, Y2
+
+sumSelected16AVX2:
+	VPBROADCASTQ (CX), Y3
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    (AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    8(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    16(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    24(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    32(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    40(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    48(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    56(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    64(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    72(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    80(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    88(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    96(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    104(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    112(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXWQ    120(AX), Y3
+	VBLENDVPD    Y4, Y3, Y1, Y3
+	VPADDQ       Y3, Y2, Y2
+	ADDQ         $0x08, CX
+	ADDQ         $0x00000080, AX
+	DECQ         DX
+	JNZ          sumSelected16AVX2
+	VEXTRACTI128 $0x01, Y2, X0
+	VPADDQ       X0, X2, X2
+	VPSRLDQ      $0x08, X2, X0
+	VPADDQ       X0, X2, X2
+	VMOVQ        X2, AX
+	MOVQ         AX, ret+24(FP)
+	VZEROUPPER
+	RET
+
+DATA sumSelected16AVX2Shifts<>+0(SB)/8, $0x000000000000003f
+DATA sumSelected16AVX2Shifts<>+8(SB)/8, $0x000000000000003e
+DATA sumSelected16AVX2Shifts<>+16(SB)/8, $0x000000000000003d
+DATA sumSelected16AVX2Shifts<>+24(SB)/8, $0x000000000000003c
+GLOBL sumSelected16AVX2Shifts<>(SB), RODATA|NOPTR, $32
+
+// func sumSelected32AVX2(x *uint32, sel *uint64, n int) int64
+// Requires: AVX, AVX2
+TEXT ·sumSelected32AVX2(SB), NOSPLIT, $0-32
+	MOVQ    x+0(FP), AX
+	MOVQ    sel+8(FP), CX
+	MOVQ    n+16(FP), DX
+	VMOVDQU sumSelected32AVX2Shifts<>+0(SB), Y0
+	VPXOR   Y1, Y1, Y1
+	VPXOR   Y2, Y2, Y2
+
+sumSelected32AVX2:
+	VPBROADCASTQ (CX), Y3
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    (AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    16(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    32(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    48(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    64(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    80(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    96(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    112(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    128(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    144(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    160(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    176(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    192(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    208(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    224(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VPMOVZXDQ    240(AX), Y3
+	VBLENDVPD    Y4, Y3, Y1, Y3
+	VPADDQ       Y3, Y2, Y2
+	ADDQ         $0x08, CX
+	ADDQ         $0x00000100, AX
+	DECQ         DX
+	JNZ          sumSelected32AVX2
+	VEXTRACTI128 $0x01, Y2, X0
+	VPADDQ       X0, X2, X2
+	VPSRLDQ      $0x08, X2, X0
+	VPADDQ       X0, X2, X2
+	VMOVQ        X2, AX
+	MOVQ         AX, ret+24(FP)
+	VZEROUPPER
+	RET
+
+DATA sumSelected32AVX2Shifts<>+0(SB)/8, $0x000000000000003f
+DATA sumSelected32AVX2Shifts<>+8(SB)/8, $0x000000000000003e
+DATA sumSelected32AVX2Shifts<>+16(SB)/8, $0x000000000000003d
+DATA sumSelected32AVX2Shifts<>+24(SB)/8, $0x000000000000003c
+GLOBL sumSelected32AVX2Shifts<>(SB), RODATA|NOPTR, $32
+
+// func sumSelected64AVX2(x *int64, sel *uint64, n int) int64
+// Requires: AVX, AVX2
+TEXT ·sumSelected64AVX2(SB), NOSPLIT, $0-32
+	MOVQ    x+0(FP), AX
+	MOVQ    sel+8(FP), CX
+	MOVQ    n+16(FP), DX
+	VMOVDQU sumSelected64AVX2Shifts<>+0(SB), Y0
+	VPXOR   Y1, Y1, Y1
+	VPXOR   Y2, Y2, Y2
+
+sumSelected64AVX2:
+	VPBROADCASTQ (CX), Y3
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      (AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      32(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      64(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      96(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      128(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      160(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      192(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      224(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      256(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      288(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      320(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      352(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      384(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      416(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      448(AX), Y5
+	VBLENDVPD    Y4, Y5, Y1, Y5
+	VPADDQ       Y5, Y2, Y2
+	VPSLLVQ      Y0, Y3, Y4
+	VPSRLQ       $0x04, Y3, Y3
+	VMOVDQU      480(AX), Y3
+	VBLENDVPD    Y4, Y3, Y1, Y3
+	VPADDQ       Y3, Y2, Y2
+	ADDQ         $0x08, CX
+	ADDQ         $0x00000200, AX
+	DECQ         DX
+	JNZ          sumSelected64AVX2
+	VEXTRACTI128 $0x01, Y2, X0
+	VPADDQ       X0, X2, X2
+	VPSRLDQ      $0x08, X2, X0
+	VPADDQ       X0, X2, X2
+	VMOVQ        X2, AX
+	MOVQ         AX, ret+24(FP)
+	VZEROUPPER
+	RET
+
+DATA sumSelected64AVX2Shifts<>+0(SB)/8, $0x000000000000003f
+DATA sumSelected64AVX2Shifts<>+8(SB)/8, $0x000000000000003e
+DATA sumSelected64AVX2Shifts<>+16(SB)/8, $0x000000000000003d
+DATA sumSelected64AVX2Shifts<>+24(SB)/8, $0x000000000000003c
+GLOBL sumSelected64AVX2Shifts<>(SB), RODATA|NOPTR, $32

@@ -136,12 +136,20 @@ func (s *pieces) cut(zone *calendar.Zone, unit calendar.Unit, lo, hi int64, most
 		return false
 	}
 	s.end = hi
+	var offset int64   // from UTC
+	offsetChange := lo // the first instant that may have another
 	for at := lo; ; {
-		s.start = append(s.start, at)
-		next, ok := nextPiece(zone, unit, at)
-		if !ok {
+		if at > math.MaxInt64/4 || at < math.MinInt64/4 {
 			return false
 		}
+		if at == offsetChange {
+			offset, offsetChange = zone.Offset(at), zone.NextOffset(at)
+		}
+		s.start = append(s.start, at)
+
+		// A piece also ends where the offset changes. Within one, local days follow each other, which they need not where clocks are
+		// set back over a midnight.
+		next := min(nextBorder(unit, at+offset)-offset, offsetChange)
 		if next > hi {
 			break
 		}
@@ -163,26 +171,17 @@ func (s *pieces) cut(zone *calendar.Zone, unit calendar.Unit, lo, hi int64, most
 	return true
 }
 
-// nextPiece returns the first instant after at in another unit, or under another offset from UTC: within one,
-// local days follow each other, which they need not where clocks are set back over a midnight.
-func nextPiece(zone *calendar.Zone, unit calendar.Unit, at int64) (int64, bool) {
-	if at > math.MaxInt64/4 || at < math.MinInt64/4 {
-		return 0, false
-	}
-	offset := zone.Offset(at)
-	local := at + offset
-	var border int64
+// nextBorder returns the first local time after one that lies in another unit.
+func nextBorder(unit calendar.Unit, local int64) int64 {
 	switch unit {
 	case calendar.UnitSecond:
-		border = (calendar.FloorDiv(local, calendar.Second) + 1) * calendar.Second
+		return (calendar.FloorDiv(local, calendar.Second) + 1) * calendar.Second
 	case calendar.UnitMinute:
-		border = (calendar.FloorDiv(local, calendar.Minute) + 1) * calendar.Minute
+		return (calendar.FloorDiv(local, calendar.Minute) + 1) * calendar.Minute
 	case calendar.UnitHour:
-		border = (calendar.FloorDiv(local, calendar.Hour) + 1) * calendar.Hour
-	default:
-		border = calendar.StepDay(unit, calendar.FloorDiv(local, calendar.Day), 1) * calendar.Day
+		return (calendar.FloorDiv(local, calendar.Hour) + 1) * calendar.Hour
 	}
-	return min(border-offset, zone.NextOffset(at)), true
+	return calendar.StepDay(unit, calendar.FloorDiv(local, calendar.Day), 1) * calendar.Day
 }
 
 // of returns the piece of an instant within the span.
@@ -240,7 +239,7 @@ func (s *pieces) blockStrips(w *eval.Worker, block tile.Block, rows []uint64, b 
 	return out
 }
 
-// divide sets codes to the pieces of a block's events, counted from the first, by one multiplication each. That needs pieces of
+// divide sets codes to the pieces of a block's events, counted from the first, by one division each. That needs pieces of
 // one length, in whole units of the block; false if they are not. There are at least three. Events outside of the span get any code.
 func (s *pieces) divide(codes []uint16, block tile.Block, first, last int) bool {
 	start, unit := s.start[first:last+1], block.Unit()
@@ -254,11 +253,6 @@ func (s *pieces) divide(codes []uint16, block tile.Block, first, last int) bool 
 	if length%unit != 0 || border%unit != 0 || start[1]-start[0] > length || min(block.MaxTime(), s.end)-start[len(start)-1] >= length {
 		return false
 	}
-	// The dividend is below 2^17 and the divisor below 2^16, for which 40 bits of the reciprocal give the exact quotient.
-	shift, reciprocal := uint64((length-border)/unit), 1<<40/uint64(length/unit)+1
-	codes = codes[:len(block.T())]
-	for i, t := range block.T() {
-		codes[i] = uint16((uint64(t) + shift) * reciprocal >> 40)
-	}
+	kernel.DivideCodes(codes, block.T(), int32((length-border)/unit), int32(length/unit))
 	return true
 }

@@ -1,8 +1,6 @@
 package groupby
 
 import (
-	"math/bits"
-
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -49,38 +47,18 @@ func countStrip(rows []uint64, st *strip, n int) {
 	}
 }
 
-// combine adds stride times its code to each row of the strips of one coder, of which only the last may have an array. The last
-// is added to all rows at once, and put right for the rows of the others. Rows of no strip get any code.
+// combine adds stride times its code to each row of the strips of one coder.
 func combine(combined []uint16, strips []strip, stride int) {
-	last := &strips[len(strips)-1]
-	mul, add := uint16(stride), uint16(last.off*stride)
-	switch {
-	case last.u8 != nil:
-		kernel.AddCodes8(combined, last.u8, mul, add)
-	case last.u16 != nil:
-		kernel.AddCodes16(combined, last.u16, mul, add)
-	case add != 0:
-		kernel.AddCodes16(combined, combined, 0, add)
-	}
-	for k := range strips[:len(strips)-1] {
-		shift := uint16((strips[k].off - last.off) * stride)
-		switch mask := strips[k].mask; {
-		case last.u8 != nil:
-			replaceCodes(combined, mask, last.u8, mul, shift)
-		case last.u16 != nil:
-			replaceCodes(combined, mask, last.u16, mul, shift)
-		default:
-			replaceCodes(combined, mask, combined, 0, shift)
-		}
-	}
-}
-
-// replaceCodes takes mul times its code out of each row of a mask, and adds shift instead.
-func replaceCodes[C aggregate.Code](combined []uint16, mask []uint64, codes []C, mul, shift uint16) {
-	for at, word := range mask {
-		for ; word != 0; word &= word - 1 {
-			row := at<<6 + bits.TrailingZeros64(word)
-			combined[row] += shift - mul*uint16(codes[row])
+	for i := range strips {
+		st := &strips[i]
+		mul, add := uint16(stride), uint16(st.off*stride)
+		switch {
+		case st.u8 != nil:
+			kernel.AddCodes8(combined, st.u8, st.mask, mul, add)
+		case st.u16 != nil:
+			kernel.AddCodes16(combined, st.u16, st.mask, mul, add)
+		case add != 0:
+			kernel.AddCodes16(combined, combined, st.mask, 0, add)
 		}
 	}
 }

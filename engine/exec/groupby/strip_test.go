@@ -13,6 +13,7 @@ func TestCombine(t *testing.T) {
 		"words":    {off: 2, u16: []uint16{1, 60_000, 0, 4}},
 		"constant": {off: 2},
 	} {
+		last.mask = []uint64{0b1101}
 		combined := []uint16{0, 1, 2, 0}
 		combine(combined, []strip{{mask: []uint64{0b0010}, off: null}, last}, stride)
 		want := []uint16{3 * stride, 1 + null*stride, 2 + 2*stride, 6 * stride}

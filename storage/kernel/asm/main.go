@@ -40,6 +40,9 @@ func main() {
 	locate256()
 	addCodes("addCodes8AVX2", 8)
 	addCodes("addCodes16AVX2", 16)
+	divideCodes()
+	lowBits256(8)
+	lowBits256(16)
 	fetchLines()
 	words512()
 	words256()
@@ -47,6 +50,7 @@ func main() {
 	counts256()
 	unscale256()
 	arithmetic256()
+	selected256()
 	Generate()
 }
 
