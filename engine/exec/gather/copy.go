@@ -5,6 +5,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/bitutil"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
+
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // Array is a column of a record as plain slices over the record's memory. Its type says which of them are in use.
@@ -27,6 +29,25 @@ func (a *Array) Null(row int) bool {
 		return a.Type == arrow.NULL
 	}
 	return a.Valid[row>>3]>>(row&7)&1 == 0
+}
+
+// mostFetched is the most bytes of text that Fetch asks for. Longer ones are read in order anyway.
+const mostFetched = 8 << 10
+
+// Fetch has the cells of some rows brought from memory, while the caller goes on.
+func (a *Array) Fetch(from, to int) {
+	switch {
+	case a.Words != nil:
+		kernel.FetchAll(a.Words[from:to])
+	case a.Decimals != nil:
+		kernel.FetchAll(a.Decimals[from:to])
+	case a.Floats != nil:
+		kernel.FetchAll(a.Floats[from:to])
+	case a.Type == arrow.STRING:
+		kernel.FetchAll(a.Offsets[from:to])
+		text := a.Text[a.Offsets[from]:a.Offsets[to]]
+		kernel.FetchAll(text[:min(len(text), mostFetched)])
+	}
 }
 
 // Arrays returns the columns of a record that has rows, and whose types are those of answers.

@@ -249,7 +249,7 @@ func (k *Keys) Append(rec arrow.Record, desc bool) {
 	p := newPacker(gather.Arrays(rec), []Term{{Desc: desc}})
 	k.ends = slices.Grow(k.ends, int(rec.NumRows()))
 	for row := range int(rec.NumRows()) {
-		k.bytes = p.append(k.bytes, row)
+		k.bytes = p[0].append(k.bytes, row)
 		k.ends = append(k.ends, len(k.bytes))
 	}
 }

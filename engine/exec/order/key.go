@@ -66,51 +66,51 @@ func newPacker(arrays []gather.Array, terms []Term) packer {
 	return p
 }
 
-// append appends the key of a row.
-func (p packer) append(dst []byte, row int) []byte {
-	for i := range p {
-		t := &p[i]
-		if t.Null(row) {
-			dst = append(dst, tagNull)
-			continue
-		}
-		var v int64
-		switch t.Type {
-		case arrow.STRING, arrow.BINARY, arrow.LIST:
-			dst = t.appendTexts(dst, row)
-			continue
-		case arrow.DECIMAL128:
-			d := t.Decimals[row]
-			if v = int64(d.LowBits()); d.HighBits() != v>>63 {
-				dst = appendWide(dst, d.HighBits()^t.flip, uint64(v^t.flip))
-				continue
-			}
-		case arrow.BOOL:
-			v = int64(t.Bits[row>>3] >> (row & 7) & 1)
-		case arrow.DATE32:
-			v = int64(t.Days[row])
-		case arrow.FLOAT64:
-			v = exact.RankFloat(t.Floats[row])
-		case arrow.UINT64:
-			v = t.Words[row] ^ math.MinInt64
-		default:
-			v = t.Words[row]
-		}
-		dst = appendInt(dst, v^t.flip)
+// append appends the cell of a row.
+func (t *packedTerm) append(dst []byte, row int) []byte {
+	if t.Null(row) {
+		return append(dst, tagNull)
 	}
-	return dst
+	var v int64
+	switch t.Type {
+	case arrow.STRING, arrow.BINARY, arrow.LIST:
+		return t.appendTexts(dst, row)
+	case arrow.DECIMAL128:
+		d := t.Decimals[row]
+		if v = int64(d.LowBits()); d.HighBits() != v>>63 {
+			return appendWide(dst, d.HighBits()^t.flip, uint64(v^t.flip))
+		}
+	case arrow.BOOL:
+		v = int64(t.Bits[row>>3] >> (row & 7) & 1)
+	case arrow.DATE32:
+		v = int64(t.Days[row])
+	case arrow.FLOAT64:
+		v = exact.RankFloat(t.Floats[row])
+	case arrow.UINT64:
+		v = t.Words[row] ^ math.MinInt64
+	default:
+		v = t.Words[row]
+	}
+	at := len(dst)
+	dst = slices.Grow(dst, intBytes)
+	return dst[:at+putInt((*[intBytes]byte)(dst[at:at+intBytes]), v^t.flip)]
 }
 
 // tagOf returns the first byte of an integer of so many bytes. sign is 0, or all ones if it is negative.
 func tagOf(length int, sign int64) byte { return byte(tagPositive+length) ^ byte(sign) }
 
-func appendInt(dst []byte, v int64) []byte {
+// The most bytes that an integer takes in a key.
+const (
+	intBytes  = 1 + 8
+	wideBytes = 1 + 16
+)
+
+// putInt writes an integer, and returns how many bytes it takes.
+func putInt(out *[intBytes]byte, v int64) int {
 	length := (bits.Len64(uint64(v^v>>63)) + 7) >> 3
-	at := len(dst)
-	dst = slices.Grow(dst, 9)[:at+9]
-	dst[at] = tagOf(length, v>>63)
-	binary.BigEndian.PutUint64(dst[at+1:], uint64(v)<<((64-8*length)&63))
-	return dst[:at+1+length]
+	out[0] = tagOf(length, v>>63)
+	binary.BigEndian.PutUint64(out[1:], uint64(v)<<((64-8*length)&63))
+	return 1 + length
 }
 
 // appendWide appends an integer that 64 bits do not hold. Its tag lies beyond those of all that they do.

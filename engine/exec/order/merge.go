@@ -16,7 +16,7 @@ func Merge(runs [][]arrow.Record, terms []Term, limit int64, out *Output) error 
 	if limit < 0 {
 		limit = math.MaxInt64
 	}
-	m := newMerger(runs, terms)
+	m := newMerger(runs, terms, limit)
 	from := out.sources(m.records)
 	out.Batch.Expect(int(min(m.rows, limit)))
 	places := make([]gather.Place, 0, min(m.rows, limit, gather.Stride))
@@ -38,6 +38,7 @@ type merger struct {
 	records [][]gather.Array // of all runs, one run after the other
 	lengths []uint32         // of each record
 	rows    int64
+	ahead   int // how many keys of a run are made at once
 	heads   []head
 	// losers[0] is the run whose head comes first. losers[i] is the run that lost match i, which is between the winners of the matches 2i
 	// and 2i+1. Run r stands in the place of match len(heads)+r.
@@ -51,10 +52,12 @@ type head struct {
 	at        gather.Place
 	end       uint32 // the record after the run's last
 	packer    packer
+	keys      *keyBatch // of this row and the next ones
+	used      int       // how many of them were loaded
 }
 
-func newMerger(runs [][]arrow.Record, terms []Term) *merger {
-	m := &merger{terms: terms}
+func newMerger(runs [][]arrow.Record, terms []Term, limit int64) *merger {
+	m := &merger{terms: terms, ahead: int(max(1, min(limit, batchKeys)))}
 	for _, run := range runs {
 		first := len(m.records)
 		for _, rec := range run {
@@ -64,7 +67,7 @@ func newMerger(runs [][]arrow.Record, terms []Term) *merger {
 			}
 		}
 		if len(m.records) > first {
-			m.heads = append(m.heads, head{at: gather.Place{Record: uint32(first)}, end: uint32(len(m.records))})
+			m.heads = append(m.heads, head{at: gather.Place{Record: uint32(first)}, end: uint32(len(m.records)), keys: new(keyBatch)})
 			m.load(&m.heads[len(m.heads)-1])
 		}
 	}
@@ -89,16 +92,31 @@ func (m *merger) play(match int) int {
 
 // load makes the key of a head. That of a run which has ended comes after all others: it has more nulls than a row can have.
 func (m *merger) load(h *head) {
-	switch {
-	case h.at.Record == h.end:
+	if h.at.Record == h.end {
 		h.key = bytes.Repeat([]byte{tagNull}, len(m.terms)+1)
-	case h.at.Row == 0:
-		h.packer = newPacker(m.records[h.at.Record], m.terms)
-		fallthrough
-	default:
-		h.key = h.packer.append(h.key[:0], int(h.at.Row))
+	} else {
+		if h.used == h.keys.n {
+			m.packAhead(h)
+		}
+		h.key = h.keys.key(h.used)
+		h.used++
 	}
 	h.high, h.low = h.key.word(0), h.key.word(8)
+}
+
+// packAhead makes the keys of a head and the rows behind it. It also has their other cells fetched: the runs are read in turns, at
+// more places than the processor keeps track of.
+func (m *merger) packAhead(h *head) {
+	arrays, row := m.records[h.at.Record], int(h.at.Row)
+	if row == 0 {
+		h.packer = newPacker(arrays, m.terms)
+	}
+	rows := min(m.ahead, int(m.lengths[h.at.Record])-row)
+	for i := range arrays {
+		arrays[i].Fetch(row, row+rows)
+	}
+	h.keys.pack(h.packer, row, rows)
+	h.used = 0
 }
 
 // before says whether the head of run a comes before that of run b.

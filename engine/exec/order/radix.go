@@ -20,6 +20,7 @@ type keyed struct {
 	entries []entry
 	spare   []entry
 	ties    []tie
+	batch   keyBatch
 }
 
 // tie is entries whose keys have the first depth bytes in common.
@@ -36,17 +37,20 @@ const checkRows = 1 << 16
 // pack makes an entry of each of so many rows, except for those that come after last, if it is not nil.
 func (k *keyed) pack(ctx context.Context, p packer, rows, cellBytes int, last Key) error {
 	bytes, offsets, entries := k.bytes[:0], append(slices.Grow(k.offsets[:0], rows+1), 0), slices.Grow(k.entries[:0], rows)
-	longest := 64
+	batch, i := &k.batch, 0
+	batch.n = 0
 	for row := range rows {
-		from := len(bytes)
-		if cap(bytes)-from < longest {
-			bytes = slices.Grow(bytes, longest+keysToCome(from, row, rows, cellBytes))
+		if i == batch.n {
+			batch.pack(p, row, rows-row)
+			i = 0
 		}
-		bytes = p.append(bytes, row)
-		longest = max(longest, len(bytes)-from)
-		if key := Key(bytes[from:]); last != nil && string(key) > string(last) {
-			bytes = bytes[:from]
-		} else {
+		key := batch.key(i)
+		i++
+		if last == nil || string(key) <= string(last) {
+			if cap(bytes)-len(bytes) < len(key) {
+				bytes = slices.Grow(bytes, len(key)+keysToCome(len(bytes), row, rows, cellBytes))
+			}
+			bytes = append(bytes, key...)
 			entries = append(entries, entry{word: key.word(0), row: uint32(row)})
 		}
 		offsets = append(offsets, uint32(len(bytes)))
