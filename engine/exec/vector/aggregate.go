@@ -202,9 +202,9 @@ func (f *fold) each(visit func(rows []uint16, words []int64) error) error {
 func (f *fold) extreme(greatest bool) (*Vector, error) {
 	best, have := places[int64](f.Scratch, 0), f.noContacts()
 	if greatest {
-		fill(best[:f.Contacts], math.MinInt64)
+		Fill(best[:f.Contacts], math.MinInt64)
 	} else {
-		fill(best[:f.Contacts], math.MaxInt64)
+		Fill(best[:f.Contacts], math.MaxInt64)
 	}
 	err := f.each(func(rows []uint16, words []int64) error {
 		if words = words[:len(rows)]; greatest {

@@ -2,7 +2,6 @@ package vector
 
 import (
 	"math"
-	"math/bits"
 
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/plan"
@@ -45,6 +44,44 @@ func (c *choice) eval(b *batch) *Vector {
 	return m.result()
 }
 
+// defaulted is the coalesce of an input and a constant. Often the place of a null holds the constant already, as that of a sum over
+// no events holds 0. No value is copied then.
+type defaulted struct{ *choice }
+
+// withDefault returns a coalesce as a defaulted, if it is one.
+func withDefault(c *choice) operation {
+	if len(c.arms) != 2 || c.typ.Quotient || !isExact(c.typ.Kind) {
+		return c
+	}
+	_, isInput := c.arms[0].then.(input)
+	_, isConstant := c.arms[1].then.(*constant)
+	if !isInput || !isConstant {
+		return c
+	}
+	return defaulted{c}
+}
+
+func (d defaulted) eval(b *batch) *Vector {
+	x, fallback := b.conform(d.arms[0].then.eval(b), d.typ), b.conform(d.arms[1].then.eval(b), d.typ)
+	if x == nil || fallback == nil || x.Kind == schema.KindNull || fallback.Kind == schema.KindNull || !fallback.constant() {
+		return d.choice.eval(b)
+	}
+	if x.Valid == nil {
+		return x
+	}
+	out := b.alias(x)
+	out.Valid, out.Lo, out.Hi = nil, math.MinInt64, math.MaxInt64 // the bounds of x say nothing of its nulls
+	right := Buffer[uint64](b.Scratch, kernel.Words(b.n))
+	between(right, out, fallback.base, fallback.base)
+	kernel.Or(right, x.Valid)
+	kernel.Trim(right, b.n)
+	if kernel.Count(right) < b.n {
+		return d.choice.eval(b)
+	}
+	out.Lo, out.Hi = min(x.Lo, fallback.base), max(x.Hi, fallback.base)
+	return out
+}
+
 // restricted is a choice of one arm, as FILTER and the statistics are written. It copies no value, and only makes rows null.
 type restricted struct {
 	arm
@@ -72,7 +109,7 @@ func (r *restricted) valuesOf(b *batch, rows []uint64) *Vector {
 // computesNoValue says whether only the condition needs to be evaluated batch by batch.
 func (r *restricted) computesNoValue() bool {
 	switch r.then.(type) {
-	case input, *constant:
+	case input, *constant, defaulted:
 		return true
 	}
 	return false
@@ -156,33 +193,7 @@ func (m *merger) putInts(to *Vector, at int, v *Vector, rows []uint64) {
 		widen(dst, v)
 		return
 	}
-	copyRows(dst, m.s.Ints(v), rows)
-}
-
-// copyRows copies some rows. It costs by the rows that are copied or by the others, whichever are fewer: the ELSE of a CASE and the
-// default of a coalesce often take nearly all.
-func copyRows(dst, src []int64, rows []uint64) {
-	var others [64]int64
-	for w, word := range rows {
-		first := 64 * w
-		if bits.OnesCount64(word) <= 48 || len(dst)-first < 64 {
-			for ; word != 0; word &= word - 1 {
-				row := first + bits.TrailingZeros64(word)
-				dst[row] = src[row]
-			}
-			continue
-		}
-		to := (*[64]int64)(dst[first:])
-		for rest := ^word; rest != 0; rest &= rest - 1 {
-			i := bits.TrailingZeros64(rest) & 63
-			others[i] = to[i]
-		}
-		copy(to[:], src[first:])
-		for rest := ^word; rest != 0; rest &= rest - 1 {
-			i := bits.TrailingZeros64(rest) & 63
-			to[i] = others[i]
-		}
-	}
+	kernel.Blend(dst, m.s.Ints(v), rows)
 }
 
 // putTexts copies texts, and before them those of the rows that have codes of another dictionary so far.

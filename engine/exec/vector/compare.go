@@ -144,7 +144,7 @@ func (t *translator) translate(b *batch, x, y *Vector) *Vector {
 		if x.Dict.Len() > kernel.Count(b.all) || to.forgot() {
 			return x
 		}
-		codes := fill(Buffer[int64](b.Scratch, x.Dict.Len()), -1)
+		codes := Fill(Buffer[int64](b.Scratch, x.Dict.Len()), -1)
 		for i := range codes {
 			if code, ok := (*column.Dict)(to).Code(x.Dict.Text(i, &b.spare[0])); ok {
 				codes[i] = int64(code)

@@ -162,7 +162,7 @@ func (c *compiler) call(x *plan.Call) operation {
 		for _, arg := range c.all(x.Args) {
 			out.arms = append(out.arms, arm{then: arg})
 		}
-		return out
+		return withDefault(out)
 	case plan.FnLeast:
 		return c.extreme(plan.Lt, x)
 	case plan.FnGreatest:

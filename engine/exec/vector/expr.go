@@ -90,6 +90,11 @@ func (e *Expr) Eval(ctx context.Context, s *Scratch, inputs []*Vector, n int, ro
 	if in, ok := e.root.(input); ok {
 		return s.conform(inputs[in], e.typ)
 	}
+	if d, ok := e.root.(defaulted); ok {
+		whole := s.begin(ctx, inputs, rows)
+		whole.n = n
+		return whole.only(rows, d)
+	}
 	if r, ok := e.root.(*restricted); ok && r.computesNoValue() {
 		taken := Buffer[uint64](s, kernel.Words(n))
 		if !(&Expr{root: r.when}).Test(ctx, s, inputs, n, rows, true, taken) {

@@ -3,6 +3,7 @@ package vector
 import (
 	"math"
 
+	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -15,26 +16,32 @@ type endFinder struct {
 	*fold
 	last  bool
 	open  *[kernel.RowWords]uint64 // the contacts whose events still matter
+	have  *[kernel.RowWords]uint64 // the contacts that have an event; of one type it is set at the end
 	found *[kernel.Rows]int64
-	have  *[kernel.RowWords]uint64 // the contacts whose value is not null
+	null  *[kernel.RowWords]uint64 // the contacts whose value is null, although they have an event
 	bars  *[kernel.Rows]int64      // an event replaces the one that was found if its key is at least the contact's bar
 	twice *[kernel.RowWords]uint64 // the contacts that had two events in the block that settled them
 }
 
 // atEnd returns the value of the first or the last event, which may be null.
 func (f *fold) atEnd(last bool) (*Vector, error) {
-	e := endFinder{fold: f, last: last, open: f.noContacts(), have: f.noContacts(), twice: f.noContacts()}
+	e := endFinder{fold: f, last: last, open: f.noContacts(), have: f.noContacts(), null: f.noContacts(), twice: f.noContacts()}
 	copy(e.open[:], f.Wanted)
 	e.found = places[int64](f.Scratch, f.Contacts)
 	e.bars = places[int64](f.Scratch, 0)
 	each := f.Each
 	switch {
 	case !f.OneType:
-		fill(e.bars[:f.Contacts], math.MinInt64)
+		Fill(e.bars[:f.Contacts], math.MinInt64)
 	case last:
 		each = f.EachBackward
 	}
 	err := each(e.offer)
+	if f.OneType {
+		copy(e.have[:], f.Wanted)
+		kernel.AndNot(e.have[:], e.open[:])
+	}
+	kernel.AndNot(e.have[:], e.null[:])
 	return f.values(e.found[:], e.have), err
 }
 
@@ -48,52 +55,62 @@ func (e *endFinder) offer(b *Block) (err error) {
 			return err
 		}
 	}
-	events := kernel.AppendRowsFrom(Buffer[uint32](e.Scratch, n+64)[:0], taken, 0)
 	if e.OneType {
-		events = e.settle(b.Rows, events, words, valid)
+		taken = e.settle(b, taken, words)
+	} else {
+		kernel.SetRowsSel(e.have, b.Rows, taken)
 	}
-	e.compareTimes(b, events, words, valid)
+	e.compareTimes(b, taken, words, valid)
 	return nil
 }
 
 // settle gives the contacts of some events their values and closes them. It returns the events of those that have several.
-func (e *endFinder) settle(contacts []uint16, events []uint32, words []int64, valid []uint64) []uint32 {
-	found, have, open, twice := e.found, e.have, e.open, e.twice
-	for _, i := range events {
-		contact := contacts[i]
-		at, bit := contact>>6, uint64(1)<<(contact&63)
-		found[contact] = words[i]
-		have[at] |= bit & -(valid[i>>6] >> (i & 63) & 1)
-		twice[at] |= bit &^ open[at]
-		open[at] &^= bit
+func (e *endFinder) settle(b *Block, taken []uint64, words []int64) (repeated []uint64) {
+	n := len(b.Rows)
+	events := kernel.AppendRowsFrom(Buffer[uint32](e.Scratch, n+64)[:0], taken, 0)
+	contacts := kernel.Compact(Buffer[uint16](e.Scratch, n), b.Rows, taken)
+	found := e.found
+	for k, i := range events[:len(contacts)] {
+		found[contacts[k]] = words[i]
 	}
-	kept := 0
-	for _, i := range events {
-		events[kept] = i
-		kept += int(twice[contacts[i]>>6] >> (contacts[i] & 63) & 1)
+	if b.Values.Valid != nil {
+		nulls := e.copyOfRows(n, taken)
+		kernel.AndNot(nulls, b.Values.Valid)
+		kernel.SetRowsSel(e.null, b.Rows, nulls)
 	}
-	for _, i := range events[:kept] {
-		e.bars[contacts[i]] = math.MinInt64
+
+	open, anyTwice := e.open, false
+	for _, contact := range contacts {
+		word, bit := &open[contact>>6], uint64(1)<<(contact&63)
+		if *word&bit == 0 {
+			e.twice[contact>>6] |= bit
+			e.bars[contact] = math.MinInt64
+			anyTwice = true
+		}
+		*word &^= bit
 	}
-	return events[:kept]
+	if !anyTwice {
+		return nil
+	}
+	return e.Both(n, taken, takeBits(e.Scratch, e.twice[:], b.Rows, 0))
 }
 
 // compareTimes lets some events replace those that were found. Events of one instant come in their total order, so the first is the
 // one that came first, and the last the one that came last.
-func (e *endFinder) compareTimes(b *Block, events []uint32, words []int64, valid []uint64) {
+func (e *endFinder) compareTimes(b *Block, events []uint64, words []int64, valid []uint64) {
 	// For the first, keys count time backwards, and the bar is set above the key.
 	sign, above := int64(-1), int64(1)
 	if e.last {
 		sign, above = 1, 0
 	}
-	for _, i := range events {
-		contact, key := b.Rows[i], sign*b.Times.Time(int(i))
+	for i := range scan.RowsOf(events) {
+		contact, key := b.Rows[i], sign*b.Times.Time(i)
 		if key < e.bars[contact] {
 			continue
 		}
 		at, bit := contact>>6, uint64(1)<<(contact&63)
 		e.bars[contact] = key + above
 		e.found[contact] = words[i]
-		e.have[at] = e.have[at]&^bit | bit&-(valid[i>>6]>>(i&63)&1)
+		e.null[at] = e.null[at]&^bit | bit&-(^valid[i>>6]>>(i&63)&1)
 	}
 }

@@ -106,7 +106,7 @@ func (d *distance) eval(b *batch) *Vector {
 	}
 	// No way is shorter than the difference of the latitudes. The margin is far above the formula's rounding.
 	band := d.horizon/(scalar.EarthRadiusKM*math.Pi/180)*1.001 + 0.001
-	out, near := fill(Buffer[float64](b.Scratch, b.n), math.Inf(1)), onGlobe
+	out, near := Fill(Buffer[float64](b.Scratch, b.n), math.Inf(1)), onGlobe
 	for w := range near {
 		word, from := uint64(0), deg[0][w<<6:min(w<<6+64, b.n)]
 		for i, to := range deg[2][w<<6:][:len(from)] {

@@ -103,8 +103,8 @@ func zeros[T element](s *Scratch, n int) []T {
 	return x
 }
 
-// fill sets all elements to one value, by copies that double.
-func fill[T element](x []T, v T) []T {
+// Fill sets all elements to one value, by copies that double.
+func Fill[T element](x []T, v T) []T {
 	for i := range x[:min(len(x), 16)] {
 		x[i] = v
 	}
@@ -215,7 +215,7 @@ func widen(dst []int64, v *Vector) {
 			dst[i] = int64(bits[i>>6] >> (i & 63) & 1)
 		}
 	case v.width == 0:
-		fill(dst, v.base)
+		Fill(dst, v.base)
 	case v.width == 1:
 		kernel.Widen8(dst, v.U8(), v.base)
 	case v.width == 2:

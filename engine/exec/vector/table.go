@@ -169,7 +169,7 @@ func (t *table) resultsOf(b *batch, x *Vector) *Vector {
 		return b.Nulls(b.n)
 	}
 	if x.Valid != nil && !results.Null(int(null)) {
-		at := fill(Buffer[int64](b.Scratch, b.n), null)
+		at := Fill(Buffer[int64](b.Scratch, b.n), null)
 		values := b.Ints(x)
 		for i := range scan.RowsOf(x.Valid) {
 			at[i] = values[i] - t.lo
@@ -178,6 +178,10 @@ func (t *table) resultsOf(b *batch, x *Vector) *Vector {
 	}
 	if results = b.alias(results); t.nullForNull {
 		results.Valid = nil
+	}
+	if x.width == 8 && t.trueCodes != nil {
+		x = b.alias(x)
+		x.width, x.base, x.data = 1, t.lo, lowBits[uint8](b.Scratch, x.I64(), -t.lo)
 	}
 	var out *Vector
 	if x.width == 1 && x.base == t.lo && t.trueCodes != nil {

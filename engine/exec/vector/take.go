@@ -130,6 +130,23 @@ func takeBits[I index](s *Scratch, bits []uint64, rows []I, offset int64) []uint
 // lowBits returns as many bits of each value plus an offset as a T has.
 func lowBits[T uint8 | uint16, I index](s *Scratch, values []I, offset int64) []T {
 	out := Buffer[T](s, len(values))[:len(values)]
+	bytes, toBytes := any(out).([]uint8)
+	halves, toHalves := any(out).([]uint16)
+	switch from := any(values).(type) {
+	case []int64:
+		if toBytes {
+			kernel.LowBits8(bytes, from, offset)
+		} else {
+			kernel.LowBits16(halves, from, offset)
+		}
+		return out
+	case []uint16:
+		if toHalves {
+			clear(halves)
+			kernel.AddCodes16(halves, from, nil, 1, uint16(offset))
+			return out
+		}
+	}
 	for i, x := range values {
 		out[i] = T(int64(x) + offset)
 	}
