@@ -25,21 +25,18 @@ type funnelRun struct {
 	rows  rowBits // that were asked
 	steps [sequence.MaxSteps]*funnelReach
 
-	open  [kernel.Rows]openSpan
-	first [kernel.Rows]int64 // the time of each row's first step
-	asked rowBits
+	// Of the step at hand: the rows that a later block may have an earlier event for, and those for which none has.
+	asked, settled rowBits
 }
 
 // funnelReach is the contacts that came to one step.
 type funnelReach struct {
-	rows    rowBits
-	took    [kernel.Rows]int64 // ms since the step before
-	longest int64
-	chosen  [kernel.Rows]uint64 // the event, as eventRef names it
+	rows   rowBits
+	times  [kernel.Rows]int64   // of the step's event, or noEvent. Only their distances from those of the step before are read
+	chosen *[kernel.Rows]uint64 // the event, as eventRef names it; nil until a funnel has steps that may take the same event
 }
 
-// openSpan is when a contact's next step may be: from ≤ time < before. A step that is found is at before.
-type openSpan struct{ from, before int64 }
+const noEvent = math.MaxInt64
 
 // eventRef names the events of one chunk and window: by their type, and their number in the blocks that a cursor gives of it.
 func eventRef(event schema.EventID, n int) uint64 { return uint64(event)<<32 | uint64(n) }
@@ -60,7 +57,18 @@ func (in *funnelInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	}
 	reach, valid := run.steps[in.step], w.Words(s.n)
 	copy(valid, reach.rows[:])
-	return w.OfInts(schema.KindDuration, append(vector.Buffer[int64](&w.Scratch, s.n)[:0], reach.took[:s.n]...), valid, 0, reach.longest), nil
+	took, longest := run.took(w, in.step, s.n), int64(0)
+	if in.step > 0 && kernel.Any(valid) {
+		_, longest = vector.Bounds(took, valid)
+	}
+	return w.OfInts(schema.KindDuration, took, valid, 0, longest), nil
+}
+
+// took returns the ms from the step before to one, on the worker's stack; 0 for the first. Those of rows that lack the step mean nothing.
+func (r *funnelRun) took(w *Worker, step, rows int) []int64 {
+	took := vector.Buffer[int64](&w.Scratch, rows)
+	kernel.Sub(took, r.steps[step].times[:], r.steps[max(step-1, 0)].times[:])
+	return took
 }
 
 func (r *funnelRun) begin(f *funnel, rows []uint64) {
@@ -70,7 +78,10 @@ func (r *funnelRun) begin(f *funnel, rows []uint64) {
 		if r.steps[i] == nil {
 			r.steps[i] = &funnelReach{}
 		}
-		r.steps[i].rows, r.steps[i].longest = rowBits{}, 0
+		r.steps[i].rows = rowBits{}
+		if f.sharesEvents && r.steps[i].chosen == nil {
+			r.steps[i].chosen = new([kernel.Rows]uint64)
+		}
 	}
 }
 
@@ -79,11 +90,6 @@ func (r *funnelRun) forget() {
 	if r != nil {
 		r.of = nil
 	}
-}
-
-func (r *funnelReach) note(row int, took int64) {
-	r.rows.set(uint16(row))
-	r.took[row], r.longest = took, max(r.longest, took)
 }
 
 // findSteps finds how far the rows of a run came.
@@ -101,8 +107,11 @@ func (f *funnel) findSteps(w *Worker, s *Source, run *funnelRun) error {
 		}
 	}
 	return f.walkEach(w, s, rows, func(row int, walk *funnelWalk) {
-		for step := range walk.reached {
-			run.steps[step].note(row, walk.took[step])
+		sinceFirst := int64(0)
+		for step, reach := range run.steps[:walk.reached] {
+			sinceFirst += walk.took[step]
+			reach.times[row] = sinceFirst
+			reach.rows.set(uint16(row))
 		}
 	})
 }
@@ -126,32 +135,42 @@ func (f *funnel) comeFurther(w *Worker, s *Source, run *funnelRun) ([]uint64, er
 
 // byBlocks finds the earliest attempts of a plain funnel, with one pass over the blocks for each.
 func (f *funnel) byBlocks(w *Worker, s *Source, run *funnelRun) error {
-	words := kernel.Words(s.n)
-	for row := range run.open[:s.n] {
-		run.open[row] = openSpan{math.MinInt64, math.MaxInt64}
-	}
 	run.asked = run.rows
 	for step := range f.x.Steps {
+		reach := run.steps[step]
+		vector.Fill(reach.times[:s.n], noEvent)
+		run.settled = rowBits{}
 		if err := f.earliest(w, s.chunk, step, run); err != nil {
 			return err
 		}
-		reach := run.steps[step]
-		for row := range scan.RowsOf(reach.rows[:words]) {
-			open := &run.open[row]
-			if step == 0 {
-				open.from, run.first[row] = open.before, open.before
-			}
-			reach.note(row, open.before-open.from)
-			if open.from = open.before; step+1 < len(f.x.Steps) {
-				open.before = min(f.deadline(step+1, run.first[row], open.from), math.MaxInt64-1) + 1
-			}
+		kernel.RangeI64(reach.rows[:], reach.times[:s.n], math.MinInt64, noEvent-1)
+		if step > 0 {
+			f.dropLate(w, run, step, s.n)
 		}
 		run.asked = reach.rows
 	}
 	return nil
 }
 
-// earliest finds for the rows that are asked the first event of a step in their open spans.
+// dropLate takes the rows out of a step whose earliest event comes after its deadline.
+func (f *funnel) dropLate(w *Worker, run *funnelRun, step, rows int) {
+	defer w.Release(w.Mark())
+	reach := run.steps[step]
+	reached, inTime := reach.rows[:kernel.Words(rows)], w.Words(rows)
+	if longest, isFixed := f.within[step].Fixed(); isFixed && !f.spanning.Bounded() {
+		kernel.RangeI64(inTime, run.took(w, step, rows), 0, longest)
+		kernel.And(reached, inTime)
+		return
+	}
+	first, previous := &run.steps[0].times, &run.steps[step-1].times
+	for row := range scan.RowsOf(reached) {
+		if reach.times[row] > f.deadline(step, first[row], previous[row]) {
+			reach.rows.clear(uint16(row))
+		}
+	}
+}
+
+// earliest finds for the rows that are asked the first event of a step that is not before the previous step.
 func (f *funnel) earliest(w *Worker, chunk, step int, run *funnelRun) error {
 	part := &f.eventMerge.parts[step]
 	event, passed := schema.EventID(0), 0
@@ -161,40 +180,88 @@ func (f *funnel) earliest(w *Worker, chunk, step int, run *funnelRun) error {
 		if c.event != event {
 			event, passed = c.event, 0
 		}
-		if err := run.offer(w, &c, step, eventRef(event, passed)); err != nil {
+		if err := f.offer(w, run, &c, step, eventRef(event, passed)); err != nil {
 			return err
 		}
 	}
 	return w.ctx.Err()
 }
 
-// offer holds the events of a block against the open spans. first is the eventRef of the block's first event.
-func (r *funnelRun) offer(w *Worker, c *cursor, step int, first uint64) error {
+// offer lets the events of a block replace later ones of their rows. first is the eventRef of the block's first event.
+func (f *funnel) offer(w *Worker, run *funnelRun, c *cursor, step int, first uint64) error {
 	defer w.Release(w.Mark())
-	b, reach := c.block, r.steps[step]
-	wanted, err := c.eventsOf((*[kernel.RowWords]uint64)(&r.asked))
+	b, reach := c.block, run.steps[step]
+	wanted, err := c.eventsOf((*[kernel.RowWords]uint64)(&run.asked))
 	if err != nil {
 		return err
 	}
-	// The blocks of a type follow one another in time, so no later block of the last type has an earlier event for a row.
-	settles := c.next == len(c.sel.events)
 	events := kernel.AppendRowsFrom(vector.Buffer[uint32](&w.Scratch, b.Len()+64)[:0], wanted, 0)
-	times, rows := b.TimesAt(vector.Buffer[int64](&w.Scratch, len(events)), events), b.Rows()
-	for k, i := range events {
-		row, at := rows[i], times[k]
-		open := &r.open[row]
-		if at < open.from || at == open.from && r.taken(step, row, first+uint64(i)) {
-			continue
-		}
-		if settles {
-			r.asked.clear(row)
-		}
-		if at < open.before {
-			open.before, reach.chosen[row] = at, first+uint64(i)
-			reach.rows.set(row)
-		}
+	if len(events) == 0 {
+		return w.Check()
+	}
+	rows := kernel.Compact(vector.Buffer[uint16](&w.Scratch, b.Len()), b.Rows(), wanted)
+	times := b.TimesAt(vector.Buffer[int64](&w.Scratch, len(events)), events)
+	switch {
+	case f.sharesEvents:
+		rows = run.offerNamed(step, rows, times, events, first)
+	case step == 0:
+		reach.lower(rows, times)
+	default:
+		rows = run.steps[step-1].keepNotBefore(rows, times)
+		reach.lower(rows, times)
+	}
+
+	// The blocks of a type follow one another in time, so no later block of the last type has an earlier event for a row.
+	if c.next == len(c.sel.events) {
+		kernel.SetRows((*[kernel.RowWords]uint64)(&run.settled), rows)
+		kernel.AndNot(run.asked[:], run.settled[:])
 	}
 	return w.Check()
+}
+
+// lower gives rows the times that are earlier than theirs.
+func (r *funnelReach) lower(rows []uint16, times []int64) {
+	for k, at := range times[:len(rows)] {
+		earliest := &r.times[rows[k]]
+		*earliest ^= (*earliest ^ at) & -int64(kernel.Bit(at < *earliest))
+	}
+}
+
+// keepNotBefore moves the events that are not before the step of their row to the front of both lists, and returns their rows. Which
+// they are cannot be predicted, so it takes no branch.
+func (r *funnelReach) keepNotBefore(rows []uint16, times []int64) []uint16 {
+	var fits [256]uint8
+	kept := 0
+	for from := 0; from < len(rows); from += len(fits) {
+		some := rows[from:min(from+len(fits), len(rows))]
+		// This loop stores at places that are known ahead, so that its misses of the cache overlap.
+		for k, at := range times[from:][:len(some)] {
+			fits[uint8(k)] = uint8(kernel.Bit(at >= r.times[some[k]]))
+		}
+		for k, row := range some {
+			rows[kept], times[kept] = row, times[from+k]
+			kept += int(fits[uint8(k)])
+		}
+	}
+	return rows[:kept]
+}
+
+// offerNamed is keepNotBefore and lower for steps that may take the same event, which only the first of them does.
+func (r *funnelRun) offerNamed(step int, rows []uint16, times []int64, events []uint32, first uint64) []uint16 {
+	reach, kept := r.steps[step], rows[:0]
+	for k, row := range rows {
+		at, ref := times[k], first+uint64(events[k])
+		if step > 0 {
+			if previous := r.steps[step-1].times[row]; at < previous || at == previous && r.taken(step, row, ref) {
+				continue
+			}
+		}
+		if at < reach.times[row] {
+			reach.times[row], reach.chosen[row] = at, ref
+		}
+		kept = append(kept, row)
+	}
+	return kept
 }
 
 // taken says whether a step before another has chosen an event.

@@ -1,9 +1,12 @@
 package eval
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/engine/internal/sequence"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // funnel is a sequence through which each contact comes some steps far. Part i of its event merge is step i.
@@ -16,6 +19,8 @@ type funnel struct {
 	spanning   sequence.Span
 	// plain says that a step depends on nothing but the times of those before it, and that the window is the same for all.
 	plain bool
+	// sharesEvents says that an event type is in several steps.
+	sharesEvents bool
 	// furthest has every choice of events tried. Otherwise each step takes the earliest event that fits.
 	furthest bool
 	// lastLinked is the last step whose filter refers to an earlier one; 0 if none does.
@@ -36,7 +41,12 @@ func (c *compiler) funnelOf(step *plan.FunnelStep) (*funnel, error) {
 	}
 	f := &funnel{sequenceOf: j.ask.(*sequenceOf), x: x, eventMerge: j, spanning: sequence.NewSpan(x.Spanning, c.zone()), plain: x.Window.Own == nil}
 	f.furthest = step.Furthest
+	var earlier []schema.EventID
 	for i, s := range x.Steps {
+		for _, event := range s.Sel.Events {
+			f.sharesEvents = f.sharesEvents || slices.Contains(earlier, event)
+		}
+		earlier = append(earlier, s.Sel.Events...)
 		if f.links[i].Cond != nil {
 			f.lastLinked = i
 		}

@@ -45,6 +45,14 @@ func NewSpan(d *calendar.Duration, zone *calendar.Zone) Span {
 // Bounded says whether the span has an end.
 func (s Span) Bounded() bool { return s.d != nil }
 
+// Fixed returns the length of the span in ms, which is the greatest of all if it has no end; false if it has months.
+func (s Span) Fixed() (ms int64, ok bool) {
+	if s.d == nil {
+		return forever, true
+	}
+	return s.d.MS, s.d.Months == 0
+}
+
 // End returns the last instant of the span that begins at an instant.
 func (s Span) End(from int64) int64 {
 	if s.fixedMS > 0 && from <= forever-s.fixedMS { // it is asked for each event, and inlined
