@@ -60,25 +60,35 @@ func (c *compiler) localHour() function {
 	}
 }
 
-// ReturnsBetween returns Returns for fixed bounds, to be asked about many days. Before the year of lo only the month and the day of
-// the month matter, so these are decided once.
-func ReturnsBetween(lo, hi int64) func(day int64) bool {
+// ReturnsBetween returns Returns for fixed bounds, to be asked about many days: it sets returns[i] to 1 or 0 for the day first + i.
+// Before the year of lo only the month and the day of the month matter, so these are decided once.
+func ReturnsBetween(lo, hi int64) func(first int64, returns []int64) {
 	year, _, _ := calendar.DateOfDay(lo)
 	newYear := calendar.DayOfDate(year, 1, 1)
 	earlierLeapYear := (calendar.FloorDiv(year, 400) - 1) * 400
-	var returns [13][32]bool
+	var ofDate [13][32]int64
 	for month := 1; month <= 12; month++ {
 		for dom := 1; dom <= calendar.DaysIn(earlierLeapYear, month); dom++ {
-			returns[month][dom] = Returns(calendar.DayOfDate(earlierLeapYear, month, dom), lo, hi)
+			ofDate[month][dom] = oneIf(Returns(calendar.DayOfDate(earlierLeapYear, month, dom), lo, hi))
 		}
 	}
-	return func(day int64) bool {
-		if day >= newYear {
-			return Returns(day, lo, hi)
+	return func(day int64, returns []int64) {
+		for len(returns) > 0 && day < newYear {
+			year, month, dom := calendar.DateOfDay(day)
+			days := copy(returns, ofDate[month][dom:calendar.DaysIn(year, month)+1])
+			day, returns = day+int64(days), returns[days:]
 		}
-		_, month, dom := calendar.DateOfDay(day)
-		return returns[month][dom]
+		for i := range returns {
+			returns[i] = oneIf(Returns(day+int64(i), lo, hi))
+		}
 	}
+}
+
+func oneIf(holds bool) int64 {
+	if holds {
+		return 1
+	}
+	return 0
 }
 
 // Returns says whether the day of some yearly return of a day, after the day itself, lies in [lo, hi]. 29 February

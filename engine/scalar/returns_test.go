@@ -12,10 +12,11 @@ func TestReturnsBetweenIsReturns(t *testing.T) {
 		for _, from := range []int64{0, 57, 58, 59, 60, 360} {
 			for _, length := range []int64{-1, 0, 7, 400} {
 				lo, hi := newYear+from, newYear+from+length
-				returns := ReturnsBetween(lo, hi)
-				for day := newYear - 1500; day < newYear+800; day++ {
-					if returns(day) != Returns(day, lo, hi) {
-						t.Fatalf("day %d between %d and %d: %v", day, lo, hi, returns(day))
+				first, returns := newYear-1500, make([]int64, 2300)
+				ReturnsBetween(lo, hi)(first, returns)
+				for i, got := range returns {
+					if day := first + int64(i); got != oneIf(Returns(day, lo, hi)) {
+						t.Fatalf("day %d between %d and %d: %d", day, lo, hi, got)
 					}
 				}
 			}

@@ -7,7 +7,6 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -94,6 +93,11 @@ func (c *compiler) instant(x plan.Expr) operation {
 
 // ofDay compiles a function of the day of a DATE or TIMESTAMP.
 func (c *compiler) ofDay(x plan.Expr, kind schema.Kind, of func(day int64) int64) operation {
+	return c.ofDays(x, kind, dayByDay(of))
+}
+
+// ofDays is ofDay of a function that takes many days at once.
+func (c *compiler) ofDays(x plan.Expr, kind schema.Kind, of ofDays) operation {
 	f, zone := &dayFunction{kind: kind, of: of}, c.env.Zone
 	return &unary{c.compile(x), func(b *batch, t *Vector) *Vector { return f.apply(b, b.days(zone, t)) }}
 }
@@ -227,8 +231,7 @@ func (c *compiler) calendarCall(x *plan.Call) operation {
 		lo, isConst := plan.AsConst(x.Args[1])
 		hi, isConst2 := plan.AsConst(x.Args[2])
 		if isConst && isConst2 && !lo.Value.Null() && !hi.Value.Null() && x.Args[0].Type().Kind == schema.KindDate {
-			returns := scalar.ReturnsBetween(lo.Value.I, hi.Value.I)
-			return c.ofDay(x.Args[0], schema.KindBool, func(day int64) int64 { return int64(kernel.Bit(returns(day))) })
+			return c.ofDays(x.Args[0], schema.KindBool, scalar.ReturnsBetween(lo.Value.I, hi.Value.I))
 		}
 	}
 	return nil

@@ -108,10 +108,22 @@ func (b *batch) monthsLater(zone *calendar.Zone, t *Vector, months int) *Vector 
 // dayFunction is a function of a day, such as its month. Days are few beside rows, so it keeps a table of those it has met.
 type dayFunction struct {
 	kind schema.Kind // of the result
-	of   func(day int64) int64
+	of   ofDays
 
 	mu    sync.Mutex // held while a table is made, since the workers all want about the same one at once
 	table atomic.Pointer[dayTable]
+}
+
+// ofDays sets values[i] to the value of a function for the day first + i.
+type ofDays func(first int64, values []int64)
+
+// dayByDay returns the ofDays of a function of one day.
+func dayByDay(of func(day int64) int64) ofDays {
+	return func(first int64, values []int64) {
+		for i := range values {
+			values[i] = of(first + int64(i))
+		}
+	}
 }
 
 // dayTable has the values of the days from first on. It never changes.
@@ -132,7 +144,9 @@ func (f *dayFunction) apply(b *batch, days *Vector) *Vector {
 	}
 	var out *Vector
 	if days.constant() {
-		out = b.repeated(schema.KindInt, b.n, f.of(days.base))
+		value := Buffer[int64](b.Scratch, 1)
+		f.of(days.base, value)
+		out = b.repeated(schema.KindInt, b.n, value[0])
 	} else if t := f.tableFor(b, days); t != nil {
 		out = b.lookUp(t.narrow, t.first, days)
 	} else {
@@ -152,7 +166,7 @@ func (f *dayFunction) each(b *batch, days *Vector) *Vector {
 	out, in := Buffer[int64](b.Scratch, b.n), b.Ints(days)
 	lo, hi := int64(0), int64(0)
 	for i := range scan.RowsOf(days.Valid) {
-		out[i] = f.of(in[i])
+		f.of(in[i], out[i:i+1])
 		lo, hi = min(lo, out[i]), max(hi, out[i])
 	}
 	return b.OfInts(schema.KindInt, out, nil, lo, hi)
@@ -183,13 +197,9 @@ func (f *dayFunction) tableFor(b *batch, days *Vector) *dayTable {
 		return nil
 	}
 	t := &dayTable{first: first, values: make([]int64, last-first+1)}
-	for i := range t.values {
-		if day := first + int64(i); old.first <= day && day < end {
-			t.values[i] = old.values[day-old.first]
-		} else {
-			t.values[i] = f.of(day)
-		}
-	}
+	f.of(first, t.values[:old.first-first])
+	copy(t.values[old.first-first:], old.values)
+	f.of(end, t.values[end-first:])
 	lo, hi := kernel.Bounds(t.values)
 	t.narrow = b.asTable(b.OfInts(schema.KindInt, t.values, nil, lo, hi))
 	f.table.Store(t)
