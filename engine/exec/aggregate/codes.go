@@ -3,6 +3,8 @@ package aggregate
 import (
 	"encoding/binary"
 	"math/bits"
+
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // The loops over codes: small numbers that stand for the values of a group. Slices are indexed by code; mask
@@ -18,14 +20,12 @@ type (
 
 // CountCodes counts the rows of each code.
 func CountCodes[C Code](n []uint64, codes []C, mask []uint64) {
-	if small, ok := inLanes(codes, mask); ok {
-		countInLanes(n, small, mask)
+	if lanesPay(codes, len(n), mask) {
+		countInLanes(n, codes, mask)
 		return
 	}
 	if mask == nil {
-		for _, c := range codes {
-			n[c]++
-		}
+		countAll(n, codes)
 		return
 	}
 	for w, word := range mask {
@@ -34,14 +34,26 @@ func CountCodes[C Code](n []uint64, codes []C, mask []uint64) {
 		}
 		part := codes[w<<6 : min(w<<6+64, len(codes))]
 		if word == ^uint64(0) {
-			for _, c := range part {
-				n[c]++
-			}
+			countAll(n, part)
 			continue
 		}
 		for ; word != 0; word &= word - 1 {
 			n[part[bits.TrailingZeros64(word)]]++
 		}
+	}
+}
+
+// countAll reads four codes before it counts one, since a load may have to wait for the addresses of all stores before it.
+func countAll[C Code](n []uint64, codes []C) {
+	for i := 0; i < len(codes)-3; i += 4 {
+		c0, c1, c2, c3 := codes[i], codes[i+1], codes[i+2], codes[i+3]
+		n[c0]++
+		n[c1]++
+		n[c2]++
+		n[c3]++
+	}
+	for _, c := range codes[len(codes)&^3:] {
+		n[c]++
 	}
 }
 
@@ -55,7 +67,7 @@ type Summed struct {
 // The caller knows that no sum passes 64 bits.
 func SumCodes[C Code, V Word](sums []Summed, codes []C, values []V, base int64, mask []uint64, most uint64) {
 	values = values[:len(codes)]
-	if small, ok := inLanes(codes, mask); ok && sumInLanes(sums, small, values, base, mask, most) {
+	if lanesPay(codes, len(sums), mask) && sumInLanes(sums, codes, values, base, mask, most) {
 		return
 	}
 	if mask == nil {
@@ -85,13 +97,8 @@ func Sum[V Word](values []V, base int64, mask []uint64) (n uint64, sum int64) {
 		}
 		return uint64(len(values)), sum + base*int64(len(values))
 	}
-	for w, word := range mask {
-		n += uint64(bits.OnesCount64(word))
-		for ; word != 0; word &= word - 1 {
-			sum += int64(values[w<<6+bits.TrailingZeros64(word)])
-		}
-	}
-	return n, sum + base*int64(n)
+	n = uint64(kernel.Count(mask))
+	return n, kernel.SumSelected(values, mask) + base*int64(n)
 }
 
 // ExtremeCodes counts the rows of each code and keeps the greatest of best and base + their values if sign is
