@@ -97,43 +97,19 @@ func (t *Table) InContactOrder(slots []int32) error {
 	if t.HasValues(t.contact) {
 		return nil
 	}
-	// A radix sort, first by the low byte of the row and then by the high one. In between, each slot carries its high byte.
-	if err := t.take(12 * int64(len(slots))); err != nil {
+	if err := t.take(20 * int64(len(slots))); err != nil {
 		return err
 	}
-	rows, entries := recycle.Dirty[int32](len(slots)), recycle.Dirty[slotByRow](len(slots))
+	rows, entries := recycle.Dirty[int32](len(slots)), recycle.Dirty[uint64](2*len(slots))
 	defer recycle.Free(&rows)
 	defer recycle.Free(&entries)
 	t.numbersAt(t.contact, slots, rows)
-	var byLow, byHigh [256]int32 // where the next slot with each byte goes
-	for _, row := range rows {
-		byLow[uint8(row)]++
-		byHigh[uint8(row>>8)]++
-	}
-	toStarts(&byLow)
-	toStarts(&byHigh)
 	for i, row := range rows {
-		entries[byLow[uint8(row)]] = slotByRow{slots[i], uint8(row >> 8)}
-		byLow[uint8(row)]++
+		entries[i] = uint64(slots[i])<<16 | uint64(row)
 	}
-	for _, e := range entries {
-		slots[byHigh[e.high]] = e.slot
-		byHigh[e.high]++
+	SortByRow(entries[:len(slots)], entries[len(slots):])
+	for i := range slots {
+		slots[i] = int32(entries[i] >> 16)
 	}
 	return nil
-}
-
-// slotByRow is a slot with the high byte of its contact's row.
-type slotByRow struct {
-	slot int32
-	high uint8
-}
-
-// toStarts replaces each count by the sum of those before it.
-func toStarts(counts *[256]int32) {
-	sum := int32(0)
-	for i, n := range counts {
-		counts[i] = sum
-		sum += n
-	}
 }

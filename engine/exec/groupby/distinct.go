@@ -115,9 +115,8 @@ type contactPairs struct {
 }
 
 type pairScratch struct {
-	pairs, sorted []uint64 // the slot, and below it 16 bits of the contact's row
-	last          []uint32 // by slot: one more than the row
-	next          [kernel.Rows]uint32
+	pairs, spare []uint64 // the slot, and below it 16 bits of the contact's row
+	last         []uint32 // by slot: one more than the row
 }
 
 // pairScratches keeps the memory of counts that have ended, up to fewPairs each.
@@ -155,24 +154,13 @@ func (c *contactPairs) add(g *grouper, total int, s *eval.Source, events []uint3
 
 // dropRepeats leaves each pair once.
 func (c *contactPairs) dropRepeats(slots int) {
-	pairs, next := c.pairs, &c.next
-	clear(next[:])
-	for _, p := range pairs {
-		next[uint16(p)]++
-	}
-	sum := uint32(0)
-	for row, n := range next {
-		next[row], sum = sum, sum+n
-	}
-	c.sorted = slices.Grow(c.sorted[:0], len(pairs))[:len(pairs)]
-	sorted := c.sorted
-	for _, p := range pairs {
-		sorted[next[uint16(p)]] = p
-		next[uint16(p)]++
-	}
+	pairs := c.pairs
+	c.spare = slices.Grow(c.spare[:0], len(pairs))[:len(pairs)]
+	aggregate.SortByRow(pairs, c.spare)
+
 	c.last = append(c.last[:0], make([]uint32, slots)...)
 	last, n := c.last, 0
-	for _, p := range sorted { // writes each and keeps some, since which repeat cannot be predicted
+	for _, p := range pairs { // writes each and keeps some, since which repeat cannot be predicted
 		row := uint32(uint16(p)) + 1
 		pairs[n] = p
 		n += int(min(last[p>>16]^row, 1))
