@@ -99,10 +99,12 @@ func (g *grouper) addByValue(s *eval.Source, mask []uint64, set int, c *column.C
 // countByValue counts the rows of each value. Where all rows are wanted, the chunk knows the numbers.
 func (g *grouper) countByValue(s *eval.Source, mask []uint64, c *column.Chunk, codes []uint32) error {
 	all := c.Len() == s.Len() && kernel.Count(mask) == s.Len()
+	wanted := g.w.RowBits()
+	clear(wanted[copy(wanted[:], mask):])
 	for _, code := range codes {
 		n := c.SetCount(code)
 		if !all {
-			n = countHolders(mask, c, code)
+			n = countHolders(wanted, c, code)
 		}
 		if n == 0 {
 			continue
@@ -127,23 +129,23 @@ func holders(out, mask []uint64, c *column.Chunk, code uint32) {
 }
 
 // countHolders returns how many rows of a mask have a set that holds a code.
-func countHolders(mask []uint64, c *column.Chunk, code uint32) int {
+func countHolders(mask *rowBits, c *column.Chunk, code uint32) int {
 	words, list := c.SetRows(code)
 	if words != nil {
-		return kernel.AndCount(words[:min(len(words), len(mask))], mask)
+		return kernel.AndCount(words, mask[:])
 	}
-	n := uint64(0)
-	for _, row := range list {
-		if int(row>>6) < len(mask) {
-			n += mask[row>>6] >> (row & 63) & 1
-		}
+	n := 0
+	var held [16]uint64
+	for some := range slices.Chunk(list, 64*len(held)) {
+		kernel.GatherBits(held[:], mask, some)
+		n += kernel.Count(held[:kernel.Words(len(some))])
 	}
-	return int(n)
+	return n
 }
 
 // countInto adds rows to the counts of the group of a text.
 func (g *grouper) countInto(text string, rows int) error {
-	slot, err := g.table.Slot(aggregate.AppendText(g.key[:0], []byte(text)))
+	slot, err := g.terms[0].ofText(g, text) // the number of the only term's value
 	for i := 0; i < len(g.feeds) && err == nil; i++ {
 		g.table.Rows(i, slot, uint64(rows))
 	}
