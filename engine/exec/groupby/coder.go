@@ -85,6 +85,7 @@ func (c compiler) termCoders() error {
 		}
 		if k := c.columnCoder(col.x, xs); k != nil && !c.prefersCache(k) {
 			p.addCoder(k, col.terms)
+			c.compileOfCodes(k, col.x)
 		}
 	}
 	return nil
@@ -250,10 +251,18 @@ func (k *coder) value(code int) schema.Value {
 	case code == k.null():
 		return schema.Value{}
 	case k.pieces != nil:
-		return schema.Value{Kind: schema.KindTimestamp, I: k.pieces.start[code]}
+		return schema.Value{Kind: schema.KindTimestamp, I: k.integer(code)}
 	case k.dict != nil:
 		return schema.Value{Kind: schema.KindText, S: k.dict.Text(uint32(code))}
 	default:
-		return schema.Value{Kind: t.Kind, Scale: t.Scale, I: k.lo + int64(code)}
+		return schema.Value{Kind: t.Kind, Scale: t.Scale, I: k.integer(code)}
 	}
+}
+
+// integer returns what a code stands for in a column of integers or instants. It is not that of null.
+func (k *coder) integer(code int) int64 {
+	if k.pieces != nil {
+		return k.pieces.start[code]
+	}
+	return k.lo + int64(code)
 }

@@ -84,6 +84,9 @@ func (a *axis) fold(g *grouper) {
 	if a.cond != nil || a.codes > g.prog.rows || slices.ContainsFunc(a.terms, func(i int) bool { return !a.evaluates(g.terms[i].rowExpr) }) {
 		return
 	}
+	if a.numberAllComputed(g) != nil {
+		return
+	}
 	class, classes := make([]uint16, a.codes), map[string]uint16{}
 	var first []int
 	var numbers []byte
@@ -310,19 +313,19 @@ func (d *dense) findSlots(codes []int) error {
 	if err != nil {
 		return err
 	}
+	var room [slotStride]int
+	own := room[:len(codes)]
 	for i := range d.axes {
 		a := &d.axes[i]
 		for k, code := range codes {
-			own := int(uint32(code) / uint32(a.stride) % uint32(a.size))
+			own[k] = int(uint32(code) / uint32(a.stride) % uint32(a.size))
 			if a.class != nil {
-				own = a.first[own]
+				own[k] = a.first[own[k]]
 			}
-			for _, term := range a.terms {
-				if known := g.terms[term].known; own < len(known) && known[own] > 0 {
-					numbers[term][k] = known[own] - 1
-				} else if numbers[term][k], err = g.terms[term].ofCode(g, own); err != nil {
-					return err
-				}
+		}
+		for _, term := range a.terms {
+			if err := g.terms[term].numberCodes(g, numbers[term], own); err != nil {
+				return err
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -29,6 +30,7 @@ type rowExpr struct {
 	// coder gives the rows codes on which the value depends alone. A total has one only if it asks which values there are, or how often.
 	coder    *coder
 	function *textFunction // of a term without a coder that is computed from one stored TEXT
+	ofCodes  *vector.Expr  // of a term with a coder of many integers: its value for what they stand for. May be nil
 }
 
 // compiler compiles the terms and the totals.

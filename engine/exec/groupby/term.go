@@ -91,6 +91,21 @@ func (t *term) ofCode(g *grouper, code int) (n int32, err error) {
 	return n, err
 }
 
+// numberCodes sets numbers[i] to ofCode of codes[i], of which there are at most slotStride.
+func (t *term) numberCodes(g *grouper, numbers []int32, codes []int) (err error) {
+	if err := t.numberComputed(g, codes); err != nil {
+		return err
+	}
+	for i, code := range codes {
+		if code < len(t.known) && t.known[code] > 0 {
+			numbers[i] = t.known[code] - 1
+		} else if numbers[i], err = t.ofCode(g, code); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // number sets numbers[row] for the rows of a source. set is the one that they are in, if the term is sets.
 func (t *term) number(g *grouper, s *eval.Source, rows selection, set int, numbers []int32) error {
 	defer g.w.Release(g.w.Mark())
