@@ -18,6 +18,7 @@ import (
 type StreamSink interface {
 	Sink
 	// Streams says whether the answer's format can be encoded in independent pieces. It is called before Begin.
+	// Record then keeps nothing of a record either, not even by Retain.
 	Streams() bool
 	// Encode appends the rows of a record in the answer's format. The record is valid during the call. Many goroutines call it at once.
 	Encode(dst []byte, rec arrow.Record) ([]byte, error)
@@ -73,7 +74,9 @@ func (x *execution) answerRows(ctx context.Context, q *plan.Query, sch *schema.S
 	// Begin is delayed until there is a result, since a statement can be retried only while the sink has heard nothing.
 	begin := func() error { return x.to.Begin(answer.AnswerSchema(q)) }
 	// In a stream the workers encode the rows in parallel. Those bypass checkedSink.Record, so each piece is checked here.
-	if s, ok := x.to.Sink.(StreamSink); ok && node.Streams(q) && s.Streams() {
+	s, inPieces := x.to.Sink.(StreamSink)
+	inPieces = inPieces && s.Streams()
+	if inPieces && node.Streams(q) {
 		return x.node.Stream(ctx, q, sch, begin, s.Encode, func(piece []byte, rows int64) error {
 			if err := x.releaseRows(rows); err != nil {
 				return err
@@ -81,7 +84,11 @@ func (x *execution) answerRows(ctx context.Context, q *plan.Query, sch *schema.S
 			return s.Encoded(piece, rows)
 		})
 	}
-	err := x.node.Select(ctx, q, sch, func(rec arrow.Record) error {
+	selectRows := x.node.Select
+	if inPieces {
+		selectRows = x.node.SelectLent
+	}
+	err := selectRows(ctx, q, sch, func(rec arrow.Record) error {
 		if !x.status.answered {
 			if err := begin(); err != nil {
 				return err

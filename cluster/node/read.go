@@ -47,12 +47,27 @@ func (n *Node) Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (ui
 }
 
 // Select hands the rows of a plan to emit, from the calling goroutine. A record is valid during the call.
-func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) (err error) {
+func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
+	return n.selectRows(ctx, q, sch, false, emit)
+}
+
+// SelectLent is Select for an emit that keeps nothing of a record, not even by Retain. All records may then have the same memory.
+func (n *Node) SelectLent(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
+	return n.selectRows(ctx, q, sch, true, emit)
+}
+
+func (n *Node) selectRows(ctx context.Context, q *plan.Query, sch *schema.Schema, lends bool, emit func(arrow.Record) error) (err error) {
 	q, emit = answer.Skipping(q, emit)
+	merge := func(op readOp, q *plan.Query, emit func(arrow.Record) error) error {
+		t := newTask(ctx, op, q, sch)
+		t.lends = lends
+		_, err := n.gather(ctx, t, emit)
+		return err
+	}
 	// Events that are grouped by their contact can be answered as sorted rows of contacts, without a hash table.
 	if rows := groupby.PerContact(q, sch); rows != nil {
 		begun := false
-		_, err = n.gather(ctx, newTask(ctx, opRanked, rows, sch), func(rec arrow.Record) error {
+		err = merge(opRanked, rows, func(rec arrow.Record) error {
 			begun = true
 			return emit(rec)
 		})
@@ -64,14 +79,11 @@ func (n *Node) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, em
 	// These three need all fragments to have ended before the first row is known.
 	switch {
 	case q.Affinity != nil:
-		_, err = n.gather(ctx, newTask(ctx, opAffinity, q, sch), emit)
-		return err
+		return merge(opAffinity, q, emit)
 	case q.Grouped:
-		_, err = n.gather(ctx, newTask(ctx, opGroups, q, sch), emit)
-		return err
+		return merge(opGroups, q, emit)
 	case len(q.Order) > 0:
-		_, err = n.gather(ctx, newTask(ctx, opRanked, q, sch), emit)
-		return err
+		return merge(opRanked, q, emit)
 	}
 	// Plain rows are streamed, one group after the other.
 	r, err := n.begin(ctx, newTask(ctx, opRows, q, sch))
@@ -100,6 +112,9 @@ func (n *Node) gather(ctx context.Context, t *task, emit func(arrow.Record) erro
 	n.openReservation(ctx, t)
 	defer t.memory.ReleaseAll()
 	j := &resultMerger{op: t.op, query: t.query, account: t.account(), emit: emit}
+	if t.lends {
+		j.lending = ctx
+	}
 	defer j.reset()
 	admitted := false
 	attempt := func() error {
@@ -155,6 +170,7 @@ type resultMerger struct {
 	query   *plan.Query
 	account reserve.Account
 	emit    func(arrow.Record) error
+	lending context.Context // the statement's, if records are lent to emit; else nil
 	total   partial
 
 	mu     sync.Mutex // of add
@@ -178,6 +194,9 @@ func (j *resultMerger) groupMerger() *answer.GroupMerger {
 	if j.groups == nil {
 		j.groups = answer.NewGroupMerger(j.query, 1, j.emit)
 		j.groups.ReserveFrom(j.account)
+		if j.lending != nil {
+			j.groups.Lend(j.lending)
+		}
 	}
 	return j.groups
 }
@@ -195,6 +214,9 @@ func (j *resultMerger) add(id groupID, rec arrow.Record) error {
 	if j.ranked == nil {
 		j.ranked = answer.NewMerger(j.query, schema.Groups, j.emit)
 		j.ranked.ReserveFrom(j.account)
+		if j.lending != nil {
+			j.ranked.Lend()
+		}
 	}
 	return j.ranked.Add(int(id), rec)
 }

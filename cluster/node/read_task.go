@@ -65,6 +65,7 @@ type task struct {
 	integerIDs bool
 	// inspect, if it is not nil, gets the joined groups in the place of an answer.
 	inspect func(*aggregate.Table) error
+	lends   bool // the records of the answer, as SelectLent does
 }
 
 // newTask follows the request's consistency, unless something is written with the answer, or the plan needs transitions that

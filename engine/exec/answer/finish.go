@@ -64,35 +64,52 @@ func (f *finisher) hold(more int64) error {
 	return f.lease.Cover(f.held + more)
 }
 
-// answer returns the records of the answer.
-func (f *finisher) answer() (records []arrow.Record, err error) {
-	if f.query.Limit == 0 {
-		return nil, nil
-	}
-	slots, err := f.sortedSlots()
-	if err != nil {
-		return nil, err
-	}
+// records returns the records of the answer, which has the groups of some slots.
+func (f *finisher) records(slots []int32) (records []arrow.Record, err error) {
 	if f.query.Stacked > 0 {
 		return f.stacked(slots)
 	}
-	b := gather.New(AnswerSchema(f.query), MaxBatchRows, MaxBatchBytes)
+	err = f.eachBatch(slots, MaxBatchRows, func(b *gather.Batch) error {
+		f.held += int64(b.Bytes())
+		records = append(records, b.Take())
+		return f.hold(0)
+	})
+	return records, err
+}
+
+// eachBatch makes the rows of some slots, and has each batch of at most so many emptied.
+func (f *finisher) eachBatch(slots []int32, rows int, empty func(*gather.Batch) error) error {
+	b := gather.New(AnswerSchema(f.query), rows, MaxBatchBytes)
 	b.Expect(len(slots))
 	for len(slots) > 0 {
 		stride := slots[:min(len(slots), gather.Stride, b.Room())]
 		kept, err := f.add(b, f.items[:f.query.Visible], stride)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if slots = slots[kept:]; kept < len(stride) || b.Room() == 0 || len(slots) == 0 {
-			f.held += int64(b.Bytes())
-			if err := f.hold(0); err != nil {
-				return nil, err
+			if err := empty(b); err != nil {
+				return err
 			}
-			records = append(records, b.Take())
 		}
 	}
-	return records, nil
+	return nil
+}
+
+// canLend says whether an answer of so many rows may be made while it is sent. No cell may be an error then, since an error must come
+// before the first row. All groups are tried for that, in the order of their memory, which pays only if most are in the answer.
+func (f *finisher) canLend(rows int) (bool, error) {
+	if f.query.Stacked > 0 || rows <= lentRows || rows < f.row.Table.Len()/2 {
+		return false, nil
+	}
+	allSucceed := true
+	err := f.eachStride(func(slots []int32) error {
+		for i := 0; i < f.query.Visible && allSucceed; i++ {
+			allSucceed = f.items[i].isTextTerm() || f.vectors.succeeds(&f.items[i], slots)
+		}
+		return nil
+	})
+	return allSucceed, err
 }
 
 // eachStride calls use with all slots of the table, a stride at a time. use may change them.

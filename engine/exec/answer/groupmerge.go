@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/gather"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
@@ -26,6 +27,10 @@ type GroupMerger struct {
 	account reserve.Account
 	sorted  bool
 	answer  []arrow.Record // once it is sorted; the memory is the collector's, and needs no Release
+
+	lending context.Context // of Lend; else nil
+	unsent  *finisher       // in place of answer: what will make the rows of slots
+	slots   []int32
 }
 
 // NewGroupMerger returns a merger of so many parts. The answer's records, of AnswerSchema, go to emit, which
@@ -44,6 +49,10 @@ func (m *GroupMerger) ReserveFrom(a reserve.Account) {
 	m.account = a
 	m.table.ReserveFrom(a)
 }
+
+// Lend says that emit keeps nothing of a record, not even by Retain. A long answer is then never held whole: its records are made as
+// they are sent, in the same memory, until the context ends.
+func (m *GroupMerger) Lend(ctx context.Context) { m.lending = ctx }
 
 // Know says what relatives of the statement came to that have one value for all rows (Known.Overall). Call it
 // before the first Done.
@@ -74,7 +83,7 @@ func (m *GroupMerger) Done(int) error {
 }
 
 // Close lets go of what is held; further calls do nothing.
-func (m *GroupMerger) Close() { m.table, m.answer = nil, nil }
+func (m *GroupMerger) Close() { m.table, m.answer, m.unsent = nil, nil, nil }
 
 // Inspect calls use with the groups as they are, for a caller who wants more of their states than the answer has.
 func (m *GroupMerger) Inspect(use func(*aggregate.Table) error) error {
@@ -84,7 +93,7 @@ func (m *GroupMerger) Inspect(use func(*aggregate.Table) error) error {
 	return Failure(use(m.table))
 }
 
-// Sort does all that takes memory or time ahead of the last Done, which then only sends. Nothing may be added afterwards.
+// Sort does all that takes memory or may fail ahead of the last Done, which then only sends. Nothing may be added afterwards.
 func (m *GroupMerger) Sort(ctx context.Context) error {
 	if m.sorted {
 		return nil
@@ -104,15 +113,45 @@ func (m *GroupMerger) Sort(ctx context.Context) error {
 	if err := f.computeOvers(env); err != nil {
 		return Failure(err)
 	}
-	if m.answer, err = f.answer(); err != nil {
-		return Failure(err)
+	if m.query.Limit != 0 {
+		if err := m.prepareRows(f); err != nil {
+			return Failure(err)
+		}
 	}
 	m.sorted = true
-	m.table.Recycle() // the answer has copies
+	if m.unsent == nil {
+		m.table.Recycle() // the answer has copies
+	}
 	return nil
 }
 
+// prepareRows sets either answer or unsent.
+func (m *GroupMerger) prepareRows(f *finisher) error {
+	slots, err := f.sortedSlots()
+	if err != nil {
+		return err
+	}
+	lends := false
+	if m.lending != nil {
+		if lends, err = f.canLend(len(slots)); err != nil {
+			return err
+		}
+	}
+	if !lends {
+		m.answer, err = f.records(slots)
+		return err
+	}
+	f.ctx, f.vectors.ctx = m.lending, m.lending // that of Sort may end with it
+	m.unsent, m.slots = f, slots
+	return f.hold(MaxBatchBytes)
+}
+
 func (m *GroupMerger) send() error {
+	if f := m.unsent; f != nil {
+		m.unsent = nil
+		defer m.table.Recycle()
+		return f.eachBatch(m.slots, lentRows, func(b *gather.Batch) error { return b.Lend(m.emit) })
+	}
 	for _, rec := range m.answer {
 		if err := m.emit(rec); err != nil {
 			return err

@@ -27,6 +27,7 @@ type Merger struct {
 	held   int64
 	budget int64
 	lease  reserve.Lease
+	lends  bool
 }
 
 type part struct {
@@ -45,6 +46,13 @@ func (m *Merger) SetBudget(bytes int64) { m.budget = bytes }
 
 // ReserveFrom has the merger reserve what it holds from an account.
 func (m *Merger) ReserveFrom(a reserve.Account) { m.lease.Account = a }
+
+// Lend says that emit keeps nothing of a record, not even by Retain. Those of an ordered answer are then made one after the other in
+// the same memory.
+func (m *Merger) Lend() { m.lends = true }
+
+// lentRows is the most rows of a record that is lent. They are still in the processor's cache when they are encoded.
+const lentRows = 4096
 
 // AddCount adds a part's count.
 func (m *Merger) AddCount(n uint64) { m.total += n }
@@ -155,7 +163,11 @@ func (m *Merger) mergeOrdered() error {
 		runs[i] = m.parts[i].records
 	}
 	terms := append(OrderTerms(m.query), order.Term{Column: len(m.query.Items)})
-	return order.Merge(runs, terms, m.query.Limit, OutputOf(AnswerSchema(m.query), m.emit))
+	out := OutputOf(AnswerSchema(m.query), m.emit)
+	if m.lends {
+		out.Batch, out.Lends = gather.New(AnswerSchema(m.query), lentRows, MaxBatchBytes), true
+	}
+	return order.Merge(runs, terms, m.query.Limit, out)
 }
 
 // OrderTerms returns the terms of ORDER BY, for rows that have a column for each item.

@@ -155,6 +155,14 @@ func (b *Batch) View() arrow.Record {
 	return rec
 }
 
+// Lend calls use with a View of the rows; the batch is empty then.
+func (b *Batch) Lend(use func(arrow.Record) error) error {
+	defer b.Reset()
+	rec := b.View()
+	defer rec.Release()
+	return use(rec)
+}
+
 // Take returns the rows as a record that owns its memory; the batch is empty then.
 func (b *Batch) Take() arrow.Record {
 	rec := b.View()

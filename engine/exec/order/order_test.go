@@ -74,11 +74,17 @@ func randomCell(rng *rand.Rand, kind schema.Kind) scalar.Value {
 	return whole(randomWord(rng))
 }
 
+// randomRows returns rows that may lack nulls, or bytes to be escaped: the keys of such columns are made by other loops.
 func randomRows(rng *rand.Rand, n int) [][]scalar.Value {
 	rows := make([][]scalar.Value, n)
+	hasNulls, hasEscapes := rng.IntN(2) == 0, rng.IntN(2) == 0
 	for i := range rows {
 		for _, kind := range kinds {
-			rows[i] = append(rows[i], randomCell(rng, kind))
+			cell := randomCell(rng, kind)
+			for !hasNulls && cell.Null() && kind != schema.KindNull || !hasEscapes && strings.ContainsAny(cell.S, "\x00\x01") {
+				cell = randomCell(rng, kind)
+			}
+			rows[i] = append(rows[i], cell)
 		}
 		rows[i] = append(rows[i], scalar.Number(exact.FromInt(int64(i))))
 	}
@@ -131,7 +137,9 @@ func TestOrder(t *testing.T) {
 			runs = append(runs, sortedRun(t, part, terms, limit, bound))
 		}
 		var got evaltest.Collector
-		if err := order.Merge(runs, terms, limit, answer.OutputOf(rowSchema, got.Take)); err != nil {
+		out := answer.OutputOf(rowSchema, got.Take)
+		out.Batch, out.Lends = gather.New(rowSchema, 100, 10_000), rng.IntN(2) == 0
+		if err := order.Merge(runs, terms, limit, out); err != nil {
 			t.Fatal(err)
 		}
 		slices.SortStableFunc(rows, func(a, b []scalar.Value) int {

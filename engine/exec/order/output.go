@@ -12,6 +12,8 @@ type Output struct {
 	Columns []int         // for each column of the batch, the one that it is copied from
 	// Emit gets the records. It must Retain what it keeps.
 	Emit func(arrow.Record) error
+	// Lends says that Emit keeps nothing, so that all records can have the same memory.
+	Lends bool
 }
 
 // sources returns for each column of the batch its array in each record.
@@ -46,6 +48,9 @@ func (o *Output) add(from [][]*gather.Array, places []gather.Place) error {
 func (o *Output) flush() error {
 	if o.Batch.Rows() == 0 {
 		return nil
+	}
+	if o.Lends {
+		return o.Batch.Lend(o.Emit)
 	}
 	rec := o.Batch.Take()
 	defer rec.Release()
