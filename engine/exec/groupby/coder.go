@@ -83,7 +83,7 @@ func (c compiler) termCoders() error {
 		for _, i := range col.terms {
 			xs = append(xs, terms[i])
 		}
-		if k := c.columnCoder(col.x, xs); k != nil && !c.prefersCache(k) {
+		if k := c.columnCoder(col.x, xs); k != nil && !c.prefersCache(k, !plan.SameColumn(xs[0], col.x)) {
 			p.addCoder(k, col.terms)
 			c.compileOfCodes(k, col.x)
 		}
@@ -93,8 +93,13 @@ func (c compiler) termCoders() error {
 
 // prefersCache says whether a coder's dictionary is so large for the rows that are read that a codeCache is faster. That looks at
 // no code that the rows do not have, and hands their texts to the table in batches.
-func (c compiler) prefersCache(k *coder) bool {
-	return k.dict != nil && k.codes > max(fewCodes, c.prog.rows/rowsForText)
+// A function of the texts is then computed in batches too, which pays from fewer codes on.
+func (c compiler) prefersCache(k *coder, isComputed bool) bool {
+	least := fewCodes
+	if isComputed {
+		least = manyCodes
+	}
+	return k.dict != nil && k.codes > max(least, c.prog.rows/rowsForText)
 }
 
 func (p *Program) addCoder(k *coder, terms []int) {
