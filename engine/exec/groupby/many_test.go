@@ -160,7 +160,9 @@ func TestContactsFinishInTheirChunk(t *testing.T) {
 
 // TestGroupsByCounts holds terms that take a byte above some base against the same row by row.
 func TestGroupsByCounts(t *testing.T) {
-	_, s := evaltest.NewModel(t, evaltest.Rand(t), 1500)
+	rng := evaltest.Rand(t)
+	m, s := evaltest.NewModel(t, rng, 1500)
+	m.Track(t, rng, s, evaltest.EventBuy, 900, nil) // a model may have none
 	for _, term := range []string{"count(buy)", "count(buy) + 1000", "count(buy) - 3"} {
 		q := bound(t, "SELECT "+term+", count(*) FROM contacts GROUP BY 1")
 		if fast, slow := groupedBy(t, q, &s.View, false), groupedBy(t, q, &s.View, true); !slices.Equal(fast, slow) || len(slow) < 2 {
