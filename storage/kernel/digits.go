@@ -8,6 +8,8 @@ type Speller struct {
 	digitBits uint8
 	length    int // of a text
 	reads     int // how many bytes are read from the beginning of a record
+
+	sumOfRest uint64 // what the sums of the kernels lack
 }
 
 // spellStep makes stepBytes bytes of a text. The assembly knows its layout.
@@ -49,6 +51,7 @@ func NewSpeller(skeleton, positions, alphabet []byte, digitBits uint8) *Speller 
 		step.multipliers[lane] = 1 << (16 - int(digitBits) - bit%8)
 		digit++
 	}
+	s.sumOfRest = sumOfRest(skeleton, positions, alphabet[0])
 	return s
 }
 
@@ -62,3 +65,6 @@ func (s *Speller) Append(dst, data []byte) ([]byte, bool) {
 	s.spell(spare, data)
 	return dst[:len(dst)+s.length], true
 }
+
+// Reads returns how many bytes are read from the beginning of a record.
+func (s *Speller) Reads() int { return s.reads }

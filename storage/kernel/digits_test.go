@@ -3,6 +3,7 @@ package kernel
 import (
 	"bytes"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/musterdb/muster/storage/testseed"
@@ -44,6 +45,7 @@ func TestSpeller(t *testing.T) {
 			if s == nil {
 				return
 			}
+			checkSums(t, s, draw(300), 1+rng.IntN(5))
 			spare, padding := rng.IntN(24), rng.IntN(24)
 			memory := append([]byte("before"), make([]byte, len(skeleton)+64)...)
 			got, ok := s.Append(memory[:len("before"):len(want)+spare], record[:(len(positions)*digitBits+7)/8+padding])
@@ -55,4 +57,20 @@ func TestSpeller(t *testing.T) {
 			}
 		}
 	})
+}
+
+// checkSums compares the sums of n records that overlap with those of their texts.
+func checkSums(t *testing.T, s *Speller, data []byte, n int) {
+	t.Helper()
+	var offsets, want []uint64
+	for i := range n {
+		text, _ := s.Append(make([]byte, 0, MaxSummed), data[3*i:])
+		offsets, want = append(offsets, uint64(3*i)), append(want, Mix(TextSum(text)+7))
+	}
+	if !s.Sums(offsets, data, 7) || !slices.Equal(offsets, want) {
+		t.Fatalf("%d bits in %d bytes: the sums are %x, want %x", s.digitBits, s.length, offsets, want)
+	}
+	if s.Sums([]uint64{0, uint64(len(data) - s.Reads() + 1)}, data, 0) {
+		t.Fatal("read beyond the records")
+	}
 }

@@ -24,10 +24,12 @@ type version struct {
 
 	in8  func(out []uint64, x []uint8, t *Table8)
 	in16 func(out []uint64, x []uint16, set *[RowWords]uint64)
+	in32 func(out []uint64, x []uint32, set []uint64)
 
 	few16 func(out []uint64, x []uint16, t *Table16)
 
-	find func(out []uint64, x []byte, n *Needle) bool
+	find      func(out []uint64, x []byte, n *Needle) bool
+	findPairs func(x []byte, spans []Span, p *Pairs) uint64
 
 	locate32 func(places, x []uint32, values []int64, base int64) int
 
@@ -53,6 +55,8 @@ var portable = version{
 	edges16: edges(range16Go), edges32: edges(range32Go),
 	split8: split8Go, in8: in8Go, in16: in16Go, few16: few16Go, find: findGo, setRows: setRowsGo, fetch: func(*byte, int) {}, rows32: appendRows[uint32],
 	and: andGo, andNot: andNotGo, or: orGo, count: countGo, andCount: andCountGo, andNotCount: andNotCountGo,
+	in32:       in32Go,
+	findPairs:  findPairsGo,
 	locate32:   locateGo[uint32],
 	unscale:    unscaleGo,
 	arithmetic: portableArithmetic,
@@ -118,6 +122,9 @@ func In8(out []uint64, x []uint8, t *Table8) { active.in8(out, x, t) }
 
 // In16 sets bit i of out where bit x[i] of set is set.
 func In16(out []uint64, x []uint16, set *[RowWords]uint64) { active.in16(out, x, set) }
+
+// In32 sets bit i of out where bit x[i] of set is set; codes beyond set are not in it.
+func In32(out []uint64, x []uint32, set []uint64) { active.in32(out, x, set) }
 
 // Few16 sets bit i of out where t holds x[i].
 func Few16(out []uint64, x []uint16, t *Table16) { active.few16(out, x, t) }

@@ -65,8 +65,7 @@ func few16Go(out []uint64, x []uint16, t *Table16) {
 	}
 }
 
-// In32 sets bit i of out where bit x[i] of set is set; codes beyond set are not in it.
-func In32(out []uint64, x []uint32, set []uint64) {
+func in32Go(out []uint64, x []uint32, set []uint64) {
 	for k := 0; k < len(x); k += 64 {
 		w := uint64(0)
 		for j, c := range x[k:min(k+64, len(x))] {

@@ -11,38 +11,40 @@ import (
 
 func init() {
 	x := &cpu.X86
-	if x.HasAVX2 && x.HasPOPCNT && x.HasBMI1 {
+	if x.HasAVX2 && x.HasPOPCNT && x.HasBMI1 && x.HasBMI2 {
 		versions = append(versions, avx2)
 	}
-	if x.HasAVX512F && x.HasAVX512BW && x.HasAVX512DQ && x.HasAVX512VL {
+	if x.HasAVX512F && x.HasAVX512BW && x.HasAVX512DQ && x.HasAVX512VL && x.HasBMI2 {
 		versions = append(versions, avx512)
 	}
 	active = versions[len(versions)-1]
 }
 
 var avx2 = version{
-	name:     "AVX2",
-	range8:   wide(range8AVX2, range8Go),
-	range16:  wide(range16AVX2, range16Go),
-	range32:  wide(range32AVX2, range32Go),
-	range64:  wide(range64AVX2, range64Go),
-	rangeI64: wideSigned(range64AVX2),
-	rangeF64: wideFloat(rangeF64AVX2),
-	edges16:  edges(wide(range16AVX2, range16Go)),
-	edges32:  edges(wide(range32AVX2, range32Go)),
-	split8:   wideSplit(split8AVX2),
-	in8:      in8ByAVX2,
-	in16:     wideIn16,
-	few16:    wideFew16,
-	find:     wideFind,
-	spells:   true,
-	setRows:  wideSetRows,
-	fetch:    fetchLines,
-	rows32:   wideRows(rows32BMI),
-	and:      wideWords(andAVX2, andGo),
-	andNot:   wideWords(andNotAVX2, andNotGo),
-	or:       wideWords(orAVX2, orGo),
-	count:    wideCount(countPOPCNT), andCount: widePair(andCountPOPCNT, andCountGo), andNotCount: widePair(andNotCountPOPCNT, andNotCountGo),
+	name:      "AVX2",
+	range8:    wide(range8AVX2, range8Go),
+	range16:   wide(range16AVX2, range16Go),
+	range32:   wide(range32AVX2, range32Go),
+	range64:   wide(range64AVX2, range64Go),
+	rangeI64:  wideSigned(range64AVX2),
+	rangeF64:  wideFloat(rangeF64AVX2),
+	edges16:   edges(wide(range16AVX2, range16Go)),
+	edges32:   edges(wide(range32AVX2, range32Go)),
+	split8:    wideSplit(split8AVX2),
+	in8:       in8ByAVX2,
+	in16:      wideIn16,
+	in32:      wideIn32,
+	few16:     wideFew16,
+	find:      wideFind,
+	findPairs: wideFindPairs,
+	spells:    true,
+	setRows:   wideSetRows,
+	fetch:     fetchLines,
+	rows32:    wideRows(rows32BMI),
+	and:       wideWords(andAVX2, andGo),
+	andNot:    wideWords(andNotAVX2, andNotGo),
+	or:        wideWords(orAVX2, orGo),
+	count:     wideCount(countPOPCNT), andCount: widePair(andCountPOPCNT, andCountGo), andNotCount: widePair(andNotCountPOPCNT, andNotCountGo),
 	unscale: wideUnscale,
 
 	locate32:   wideLocate,
@@ -69,17 +71,19 @@ var avx512 = version{
 			wideIn8(out, x, t, in8AVX512)
 		}
 	},
-	in16:    wideIn16,
-	few16:   wideFew16,
-	find:    wideFind,
-	spells:  true,
-	setRows: wideSetRows,
-	fetch:   fetchLines,
-	rows32:  wideRows(rows32AVX512),
-	and:     wideWords(andAVX512, andGo),
-	andNot:  wideWords(andNotAVX512, andNotGo),
-	or:      wideWords(orAVX512, orGo),
-	count:   wideCount(countAVX512), andCount: widePair(andCountAVX512, andCountGo), andNotCount: widePair(andNotCountAVX512, andNotCountGo),
+	in16:      wideIn16,
+	in32:      wideIn32,
+	few16:     wideFew16,
+	find:      wideFind,
+	findPairs: wideFindPairs,
+	spells:    true,
+	setRows:   wideSetRows,
+	fetch:     fetchLines,
+	rows32:    wideRows(rows32AVX512),
+	and:       wideWords(andAVX512, andGo),
+	andNot:    wideWords(andNotAVX512, andNotGo),
+	or:        wideWords(orAVX512, orGo),
+	count:     wideCount(countAVX512), andCount: widePair(andCountAVX512, andCountGo), andNotCount: widePair(andNotCountAVX512, andNotCountGo),
 	unscale: wideUnscale,
 
 	locate32:   wideLocate,
@@ -210,6 +214,17 @@ func wideIn16(out []uint64, x []uint16, set *[RowWords]uint64) {
 		lookUp16AVX2(&out[n], &x[len(x)-64], 1, &set[0])
 		out[n] >>= 64 - rest
 	}
+}
+
+func wideIn32(out []uint64, x []uint32, set []uint64) {
+	const allCodes = 1 << 32 / 64 // words
+	n := split(out, x)
+	if n == 0 || len(set) == 0 {
+		in32Go(out, x, set)
+		return
+	}
+	lookUp32AVX2(&out[0], &x[0], n, &set[0], 2*uint32(min(len(set), allCodes)))
+	in32Go(out[n:], x[64*n:], set)
 }
 
 func wideFew16(out []uint64, x []uint16, t *Table16) {

@@ -110,6 +110,12 @@ func few16AVX2(out *uint64, x *uint16, n int, t *[4][16]uint8)
 //go:noescape
 func findAVX2(out *uint64, x *uint8, n int, at *[4]int, want *[4]uint8, caseBit uint8, highBit uint8) uint64
 
+// findPairsAVX2 returns a bit for each of n spans of x, from 1 to 64, that has a byte of the first set, or one of the second
+// directly before one of the third. It reads up to 64 bytes beyond a span.
+//
+//go:noescape
+func findPairsAVX2(x *uint8, spans *uint32, n int, sets *[6][16]uint8) uint64
+
 // spell16AVX2 writes 16 bytes of a text for each of n > 0 steps. It reads 16 bytes of the record for each.
 //
 //go:noescape
@@ -120,10 +126,27 @@ func spell16AVX2(out *uint8, record *uint8, steps *[12]uint64, n int, alphabet *
 //go:noescape
 func spell64AVX2(out *uint8, record *uint8, steps *[12]uint64, n int, alphabet *[64]uint8, shift uint64)
 
+// sumSpelled16AVX2 replaces the offsets into data of pairs > 0 of records, which are in sums, by the sums of their letters in n > 0 steps.
+// Where a text has no digit, it takes digit 0.
+//
+//go:noescape
+func sumSpelled16AVX2(sums *uint64, pairs int, data *uint8, steps *[12]uint64, n int, alphabet *[64]uint8, letters uint16, factors *[128]uint64)
+
+// sumSpelled64AVX2 replaces the offsets into data of pairs > 0 of records, which are in sums, by the sums of their letters in n > 0 steps.
+// Where a text has no digit, it takes digit 0.
+//
+//go:noescape
+func sumSpelled64AVX2(sums *uint64, pairs int, data *uint8, steps *[12]uint64, n int, alphabet *[64]uint8, letters uint16, factors *[128]uint64)
+
 // lookUp16AVX2 sets bit i of out where bit x[i] of a set of 65,536 is set, for n > 0 words of 64 values.
 //
 //go:noescape
 func lookUp16AVX2(out *uint64, x *uint16, n int, set *uint64)
+
+// lookUp32AVX2 sets bit i of out where bit x[i] of a set of so many half words is set, for n > 0 words of 64 values.
+//
+//go:noescape
+func lookUp32AVX2(out *uint64, x *uint32, n int, set *uint64, halves uint32)
 
 // setRowsBTS sets the bit of each row, for n > 0 times 8 rows.
 //

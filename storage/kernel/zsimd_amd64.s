@@ -1064,6 +1064,145 @@ findAVX2:
 	VZEROUPPER
 	RET
 
+// func findPairsAVX2(x *uint8, spans *uint32, n int, sets *[6][16]uint8) uint64
+// Requires: AVX, AVX2, BMI2, CMOV, MMX+
+TEXT ·findPairsAVX2(SB), NOSPLIT, $0-40
+	MOVQ           x+0(FP), AX
+	MOVQ           spans+8(FP), CX
+	MOVQ           n+16(FP), DX
+	MOVQ           sets+24(FP), BX
+	VBROADCASTI128 (BX), Y0
+	VBROADCASTI128 16(BX), Y1
+	VBROADCASTI128 32(BX), Y2
+	VBROADCASTI128 48(BX), Y3
+	VBROADCASTI128 64(BX), Y4
+	VBROADCASTI128 80(BX), Y5
+	MOVQ           $0x0707070707070707, BX
+	VMOVQ          BX, X6
+	VPBROADCASTQ   X6, Y6
+	MOVQ           $0x8080808080808080, BX
+	VMOVQ          BX, X7
+	VPBROADCASTQ   X7, Y7
+	MOVQ           $0x8040201008040201, BX
+	VMOVQ          BX, X8
+	VPBROADCASTQ   X8, Y8
+	MOVQ           DX, R8
+	MOVQ           $0x0000000c, R9
+
+fetch:
+	TESTQ      R8, R8
+	JZ         begin
+	MOVL       -8(CX)(R8*8), BX
+	MOVL       -4(CX)(R8*8), SI
+	SUBQ       BX, SI
+	LEAQ       32(BX), DI
+	CMPQ       SI, $0x20
+	CMOVQLS    BX, DI
+	PREFETCHT0 (AX)(BX*1)
+	PREFETCHT0 31(AX)(DI*1)
+	DECQ       R8
+	DECQ       R9
+	JNZ        fetch
+
+begin:
+	XORQ R9, R9
+
+span:
+	TESTQ      R8, R8
+	JZ         fetched
+	MOVL       -8(CX)(R8*8), BX
+	MOVL       -4(CX)(R8*8), SI
+	SUBQ       BX, SI
+	LEAQ       32(BX), DI
+	CMPQ       SI, $0x20
+	CMOVQLS    BX, DI
+	PREFETCHT0 (AX)(BX*1)
+	PREFETCHT0 31(AX)(DI*1)
+	DECQ       R8
+
+fetched:
+	MOVL -8(CX)(DX*8), BX
+	MOVL -4(CX)(DX*8), SI
+	SUBQ BX, SI
+	XORQ R10, R10
+
+piece:
+	LEAQ      32(BX), DI
+	CMPQ      SI, $0x20
+	CMOVQLS   BX, DI
+	VMOVDQU   (AX)(DI*1), Y9
+	VPXOR     Y7, Y9, Y10
+	VPSRLW    $0x04, Y9, Y11
+	VPAND     Y6, Y11, Y11
+	VPSHUFB   Y11, Y8, Y11
+	VPSHUFB   Y9, Y0, Y12
+	VPSHUFB   Y10, Y1, Y13
+	VPOR      Y13, Y12, Y12
+	VPAND     Y11, Y12, Y12
+	VPCMPEQB  Y11, Y12, Y12
+	VPMOVMSKB Y12, DI
+	VPSHUFB   Y9, Y2, Y12
+	VPSHUFB   Y10, Y3, Y13
+	VPOR      Y13, Y12, Y12
+	VPAND     Y11, Y12, Y12
+	VPCMPEQB  Y11, Y12, Y12
+	VPMOVMSKB Y12, R11
+	VPSHUFB   Y9, Y4, Y9
+	VPSHUFB   Y10, Y5, Y10
+	VPOR      Y10, Y9, Y9
+	VPAND     Y11, Y9, Y9
+	VPCMPEQB  Y11, Y9, Y9
+	VPMOVMSKB Y9, R12
+	VMOVDQU   (AX)(BX*1), Y9
+	VPXOR     Y7, Y9, Y10
+	VPSRLW    $0x04, Y9, Y11
+	VPAND     Y6, Y11, Y11
+	VPSHUFB   Y11, Y8, Y11
+	VPSHUFB   Y9, Y0, Y12
+	VPSHUFB   Y10, Y1, Y13
+	VPOR      Y13, Y12, Y12
+	VPAND     Y11, Y12, Y12
+	VPCMPEQB  Y11, Y12, Y12
+	VPMOVMSKB Y12, R13
+	VPSHUFB   Y9, Y2, Y12
+	VPSHUFB   Y10, Y3, Y13
+	VPOR      Y13, Y12, Y12
+	VPAND     Y11, Y12, Y12
+	VPCMPEQB  Y11, Y12, Y12
+	VPMOVMSKB Y12, R14
+	VPSHUFB   Y9, Y4, Y9
+	VPSHUFB   Y10, Y5, Y10
+	VPOR      Y10, Y9, Y9
+	VPAND     Y11, Y9, Y9
+	VPCMPEQB  Y11, Y9, Y9
+	VPMOVMSKB Y9, R15
+	SHLQ      $0x20, DI
+	ORQ       R13, DI
+	SHLQ      $0x20, R11
+	ORQ       R14, R11
+	SHLQ      $0x20, R12
+	ORQ       R15, R12
+	ADDQ      R11, R11
+	ANDQ      R12, R11
+	ORQ       R11, DI
+	CMPQ      SI, $0x40
+	JBE       last
+	ORQ       DI, R10
+	ADDQ      $0x3f, BX
+	SUBQ      $0x3f, SI
+	JMP       piece
+
+last:
+	BZHIQ SI, DI, DI
+	ORQ   DI, R10
+	NEGQ  R10
+	ADCQ  R9, R9
+	DECQ  DX
+	JNZ   span
+	MOVQ  R9, ret+32(FP)
+	VZEROUPPER
+	RET
+
 // func spell16AVX2(out *uint8, record *uint8, steps *[12]uint64, n int, alphabet *[64]uint8, shift uint64)
 // Requires: AVX, AVX2
 TEXT ·spell16AVX2(SB), NOSPLIT, $0-48
@@ -1146,6 +1285,149 @@ spell64AVX2:
 	ADDQ           $0x60, DX
 	DECQ           BX
 	JNZ            spell64AVX2
+	VZEROUPPER
+	RET
+
+// func sumSpelled16AVX2(sums *uint64, pairs int, data *uint8, steps *[12]uint64, n int, alphabet *[64]uint8, letters uint16, factors *[128]uint64)
+// Requires: AVX, AVX2, MMX+
+TEXT ·sumSpelled16AVX2(SB), NOSPLIT, $0-64
+	MOVQ           sums+0(FP), AX
+	MOVQ           pairs+8(FP), CX
+	MOVQ           data+16(FP), DX
+	MOVQ           alphabet+40(FP), BX
+	MOVWLZX        letters+48(FP), SI
+	VMOVD          SI, X0
+	VPBROADCASTW   X0, Y0
+	VBROADCASTI128 (BX), Y1
+	LEAQ           (CX)(CX*1), SI
+
+fetch:
+	MOVQ       -8(AX)(SI*8), BX
+	PREFETCHT0 (DX)(BX*1)
+	DECQ       SI
+	JNZ        fetch
+
+pair:
+	MOVQ  steps+24(FP), DI
+	MOVQ  n+32(FP), R8
+	MOVQ  factors+56(FP), R9
+	MOVQ  (AX), BX
+	ADDQ  DX, BX
+	MOVQ  8(AX), SI
+	ADDQ  DX, SI
+	VPXOR Y2, Y2, Y2
+
+step:
+	MOVQ           80(DI), R10
+	VBROADCASTI128 (BX)(R10*1), Y3
+	VPSHUFB        (DI), Y3, Y3
+	VPMULLW        32(DI), Y3, Y3
+	VPMULHUW       Y0, Y3, Y3
+	VBROADCASTI128 (SI)(R10*1), Y4
+	VPSHUFB        (DI), Y4, Y4
+	VPMULLW        32(DI), Y4, Y4
+	VPMULHUW       Y0, Y4, Y4
+	VPACKUSWB      Y4, Y3, Y3
+	VPSHUFB        Y3, Y1, Y3
+	VPSRLQ         $0x20, Y3, Y4
+	VPMULUDQ       (R9), Y3, Y3
+	VPADDQ         Y3, Y2, Y2
+	VPMULUDQ       32(R9), Y4, Y4
+	VPADDQ         Y4, Y2, Y2
+	ADDQ           $0x60, DI
+	ADDQ           $0x40, R9
+	DECQ           R8
+	JNZ            step
+	VEXTRACTI128   $0x01, Y2, X3
+	VPADDQ         X2, X3, X3
+	VMOVDQU        X3, (AX)
+	ADDQ           $0x10, AX
+	DECQ           CX
+	JNZ            pair
+	VZEROUPPER
+	RET
+
+// func sumSpelled64AVX2(sums *uint64, pairs int, data *uint8, steps *[12]uint64, n int, alphabet *[64]uint8, letters uint16, factors *[128]uint64)
+// Requires: AVX, AVX2, MMX+
+TEXT ·sumSpelled64AVX2(SB), NOSPLIT, $0-64
+	MOVQ           sums+0(FP), AX
+	MOVQ           pairs+8(FP), CX
+	MOVQ           data+16(FP), DX
+	MOVQ           alphabet+40(FP), BX
+	MOVWLZX        letters+48(FP), SI
+	VMOVD          SI, X0
+	VPBROADCASTW   X0, Y0
+	VBROADCASTI128 (BX), Y1
+	VBROADCASTI128 16(BX), Y2
+	VBROADCASTI128 32(BX), Y3
+	VBROADCASTI128 48(BX), Y4
+	MOVQ           $0x1010101010101010, BX
+	VMOVQ          BX, X5
+	VPBROADCASTQ   X5, Y5
+	MOVQ           $0x7070707070707070, BX
+	VMOVQ          BX, X6
+	VPBROADCASTQ   X6, Y6
+	LEAQ           (CX)(CX*1), SI
+
+fetch:
+	MOVQ       -8(AX)(SI*8), BX
+	PREFETCHT0 (DX)(BX*1)
+	DECQ       SI
+	JNZ        fetch
+
+pair:
+	MOVQ  steps+24(FP), DI
+	MOVQ  n+32(FP), R8
+	MOVQ  factors+56(FP), R9
+	MOVQ  (AX), BX
+	ADDQ  DX, BX
+	MOVQ  8(AX), SI
+	ADDQ  DX, SI
+	VPXOR Y7, Y7, Y7
+
+step:
+	MOVQ           80(DI), R10
+	VBROADCASTI128 (BX)(R10*1), Y8
+	VPSHUFB        (DI), Y8, Y8
+	VPMULLW        32(DI), Y8, Y8
+	VPMULHUW       Y0, Y8, Y8
+	VBROADCASTI128 (SI)(R10*1), Y9
+	VPSHUFB        (DI), Y9, Y9
+	VPMULLW        32(DI), Y9, Y9
+	VPMULHUW       Y0, Y9, Y9
+	VPACKUSWB      Y9, Y8, Y8
+	VPXOR          Y9, Y9, Y9
+	VPADDUSB       Y6, Y8, Y10
+	VPSUBB         Y5, Y8, Y8
+	VPSHUFB        Y10, Y1, Y10
+	VPOR           Y10, Y9, Y9
+	VPADDUSB       Y6, Y8, Y10
+	VPSUBB         Y5, Y8, Y8
+	VPSHUFB        Y10, Y2, Y10
+	VPOR           Y10, Y9, Y9
+	VPADDUSB       Y6, Y8, Y10
+	VPSUBB         Y5, Y8, Y8
+	VPSHUFB        Y10, Y3, Y10
+	VPOR           Y10, Y9, Y9
+	VPADDUSB       Y6, Y8, Y10
+	VPSUBB         Y5, Y8, Y8
+	VPSHUFB        Y10, Y4, Y10
+	VPOR           Y10, Y9, Y9
+	VPSRLQ         $0x20, Y9, Y8
+	VPMULUDQ       (R9), Y9, Y9
+	VPADDQ         Y9, Y7, Y7
+	VPMULUDQ       32(R9), Y8, Y8
+	VPADDQ         Y8, Y7, Y7
+	ADDQ           $0x60, DI
+	ADDQ           $0x40, R9
+	DECQ           R8
+	JNZ            step
+	VEXTRACTI128   $0x01, Y7, X8
+	VPADDQ         X7, X8, X8
+	VMOVDQU        X8, (AX)
+	ADDQ           $0x10, AX
+	DECQ           CX
+	JNZ            pair
 	VZEROUPPER
 	RET
 
@@ -1332,6 +1614,106 @@ word:
 	ADDQ        $0x08, AX
 	DECQ        DX
 	JNZ         word
+	VZEROUPPER
+	RET
+
+// func lookUp32AVX2(out *uint64, x *uint32, n int, set *uint64, halves uint32)
+// Requires: AVX, AVX2
+TEXT ·lookUp32AVX2(SB), NOSPLIT, $0-36
+	MOVQ         out+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVQ         set+24(FP), BX
+	MOVL         halves+32(FP), SI
+	VMOVD        SI, X0
+	VPBROADCASTD X0, Y0
+	VPCMPEQD     Y1, Y1, Y1
+	VPSRLD       $0x1b, Y1, Y1
+
+word:
+	VMOVDQU    (CX), Y2
+	VPSRLD     $0x05, Y2, Y12
+	VPCMPGTD   Y12, Y0, Y13
+	VPXOR      Y14, Y14, Y14
+	VPGATHERDD Y13, (BX)(Y12*4), Y14
+	VPANDN     Y1, Y2, Y2
+	VPSLLVD    Y2, Y14, Y2
+	VMOVMSKPS  Y2, SI
+	VMOVDQU    32(CX), Y2
+	VPSRLD     $0x05, Y2, Y12
+	VPCMPGTD   Y12, Y0, Y13
+	VPXOR      Y14, Y14, Y14
+	VPGATHERDD Y13, (BX)(Y12*4), Y14
+	VPANDN     Y1, Y2, Y2
+	VPSLLVD    Y2, Y14, Y2
+	VMOVMSKPS  Y2, DI
+	SHLQ       $0x08, DI
+	ORQ        DI, SI
+	VMOVDQU    64(CX), Y2
+	VPSRLD     $0x05, Y2, Y12
+	VPCMPGTD   Y12, Y0, Y13
+	VPXOR      Y14, Y14, Y14
+	VPGATHERDD Y13, (BX)(Y12*4), Y14
+	VPANDN     Y1, Y2, Y2
+	VPSLLVD    Y2, Y14, Y2
+	VMOVMSKPS  Y2, DI
+	SHLQ       $0x10, DI
+	ORQ        DI, SI
+	VMOVDQU    96(CX), Y2
+	VPSRLD     $0x05, Y2, Y12
+	VPCMPGTD   Y12, Y0, Y13
+	VPXOR      Y14, Y14, Y14
+	VPGATHERDD Y13, (BX)(Y12*4), Y14
+	VPANDN     Y1, Y2, Y2
+	VPSLLVD    Y2, Y14, Y2
+	VMOVMSKPS  Y2, DI
+	SHLQ       $0x18, DI
+	ORQ        DI, SI
+	VMOVDQU    128(CX), Y2
+	VPSRLD     $0x05, Y2, Y12
+	VPCMPGTD   Y12, Y0, Y13
+	VPXOR      Y14, Y14, Y14
+	VPGATHERDD Y13, (BX)(Y12*4), Y14
+	VPANDN     Y1, Y2, Y2
+	VPSLLVD    Y2, Y14, Y2
+	VMOVMSKPS  Y2, DI
+	SHLQ       $0x20, DI
+	ORQ        DI, SI
+	VMOVDQU    160(CX), Y2
+	VPSRLD     $0x05, Y2, Y12
+	VPCMPGTD   Y12, Y0, Y13
+	VPXOR      Y14, Y14, Y14
+	VPGATHERDD Y13, (BX)(Y12*4), Y14
+	VPANDN     Y1, Y2, Y2
+	VPSLLVD    Y2, Y14, Y2
+	VMOVMSKPS  Y2, DI
+	SHLQ       $0x28, DI
+	ORQ        DI, SI
+	VMOVDQU    192(CX), Y2
+	VPSRLD     $0x05, Y2, Y12
+	VPCMPGTD   Y12, Y0, Y13
+	VPXOR      Y14, Y14, Y14
+	VPGATHERDD Y13, (BX)(Y12*4), Y14
+	VPANDN     Y1, Y2, Y2
+	VPSLLVD    Y2, Y14, Y2
+	VMOVMSKPS  Y2, DI
+	SHLQ       $0x30, DI
+	ORQ        DI, SI
+	VMOVDQU    224(CX), Y2
+	VPSRLD     $0x05, Y2, Y12
+	VPCMPGTD   Y12, Y0, Y13
+	VPXOR      Y14, Y14, Y14
+	VPGATHERDD Y13, (BX)(Y12*4), Y14
+	VPANDN     Y1, Y2, Y2
+	VPSLLVD    Y2, Y14, Y2
+	VMOVMSKPS  Y2, DI
+	SHLQ       $0x38, DI
+	ORQ        DI, SI
+	MOVQ       SI, (AX)
+	ADDQ       $0x00000100, CX
+	ADDQ       $0x08, AX
+	DECQ       DX
+	JNZ        word
 	VZEROUPPER
 	RET
 
