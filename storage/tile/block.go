@@ -106,9 +106,21 @@ func (b Block) Rows() []uint16 { return b.h.rows() }
 // Fetch has the rows brought from memory, and the values of a property if p is not 0, while the caller reads other blocks.
 func (b Block) Fetch(p schema.PropID) {
 	kernel.Fetch(b.h.rows())
+	b.FetchValues(p)
+}
+
+// FetchValues is Fetch without the rows.
+func (b Block) FetchValues(p schema.PropID) {
 	if l := b.h.vectorOf(p); l != nil {
 		kernel.Fetch(b.h.vectorBytes(l))
 	}
+}
+
+// FetchTimes is Fetch of the times.
+func (b Block) FetchTimes() {
+	kernel.Fetch(b.T())
+	kernel.Fetch(b.h.res16())
+	kernel.Fetch(b.h.res32())
 }
 
 // T returns the events' times in Units after Start, rounded down.

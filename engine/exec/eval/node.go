@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/tile"
 )
 
 // node is a condition in the form that is evaluated.
@@ -205,6 +206,9 @@ func (w *Worker) Column(s *Source, r *Column) *column.Chunk {
 	p, ok := r.Props[s.event]
 	if !ok || !s.block.PropInto(p, &w.leaf) {
 		return nil
+	}
+	if s.ahead != (tile.Block{}) { // what is read of one block is mostly read of the next
+		s.ahead.FetchValues(p)
 	}
 	return &w.leaf
 }

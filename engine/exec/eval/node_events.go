@@ -60,6 +60,7 @@ type cursor struct {
 	chunk int
 	next  int // index of the next type
 	rest  []tile.Block
+	ahead tile.Block // the next of them; the zero Block if there is none
 	event schema.EventID
 	block tile.Block
 	reads *Column // a property that is read of each block, or nil
@@ -157,19 +158,21 @@ func (c *cursor) retreat() bool {
 // to do so.
 func (c *cursor) fetch(next int) {
 	if len(c.rest) == 0 {
+		c.ahead = tile.Block{}
 		return
 	}
+	c.ahead = c.rest[next]
 	var prop schema.PropID
 	if c.reads != nil {
 		prop = c.reads.Props[c.event]
 	}
-	c.rest[next].Fetch(prop)
+	c.ahead.Fetch(prop)
 }
 
 // source returns the block as a source.
 func (c *cursor) source() Source {
 	return Source{
-		n: c.block.Len(), chunk: c.chunk, isBlock: true, event: c.event, block: c.block,
+		n: c.block.Len(), chunk: c.chunk, isBlock: true, event: c.event, block: c.block, ahead: c.ahead,
 		walk: blockWalk{c.sel, c.asked, c.wanted},
 	}
 }

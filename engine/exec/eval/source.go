@@ -20,6 +20,7 @@ type Source struct {
 	isBlock bool
 	event   schema.EventID // of the block
 	block   tile.Block
+	ahead   tile.Block    // that will be read next; may be the zero Block
 	walk    blockWalk     // that the block is a part of
 	cells   *column.Chunk // of a sparse chunk, if the rows are its places: see testCells
 }
