@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/slab"
 )
 
@@ -50,6 +51,29 @@ func (p *plainTexts) at(i uint32) []byte {
 	}
 	offset := int(uint16(ref >> 16))
 	return page[offset : offset+length : offset+length]
+}
+
+// findPairs is kernel.FindPairs of the texts at codes[i] - first, which are at most 64. spans is scratch for so many.
+func (p *plainTexts) findPairs(spans []kernel.Span, codes []uint32, first uint32, pairs *kernel.Pairs) (found uint64) {
+	pages := p.pageList()
+	var page []byte // of the texts from one on
+	var number textRef
+	from := 0
+	for i, code := range codes {
+		k, at := refPlace(code - first)
+		ref := p.refArray(k)[at]
+		offset, length := uint32(uint16(ref>>16)), uint32(uint16(ref))
+		if length != 0 && (page == nil || ref>>32 != number) {
+			found |= kernel.FindPairs(page, spans[from:i], pairs) << from
+			number, from = ref>>32, i
+			page = pages[number]
+		}
+		if length == wholePage {
+			length = uint32(len(page))
+		}
+		spans[i] = kernel.Span{From: offset, To: offset + length}
+	}
+	return found | kernel.FindPairs(page, spans[from:len(codes)], pairs)<<from
 }
 
 // add appends a copy of a text, and returns how many bytes it had to allocate.

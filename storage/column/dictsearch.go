@@ -1,65 +1,70 @@
 package column
 
 import (
-	"sync/atomic"
+	"math/bits"
+	"slices"
 
 	"github.com/musterdb/muster/storage/internal/textpack"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
-// DictSearch finds a literal in the packed texts of a dictionary without decoding them. It takes half a byte a code for the
-// segments that it has met. Any number of goroutines may use it.
+// DictSearch finds a literal in the packed texts of a dictionary without decoding them. It takes up to half a byte a code for the
+// segments that it has met. It is of one goroutine.
 type DictSearch struct {
 	dict     *Dict
 	literal  *textpack.Literal
 	isCut    bool // only the beginning of the literal is searched for
-	segments []segmentSearch
+	sifter   *textpack.Sifter
+	segments []*segmentSearch
+
+	plainPairs *kernel.Pairs // nil until a plain text is asked
+	reader     TextReader
+	spans      [64]kernel.Span
 }
 
+// segmentSearch rules most texts of a segment out by a sieve, and searches the others. Each of the two is prepared when it has been
+// missed for about as long as preparing it takes. Until then the texts are decoded.
 type segmentSearch struct {
-	search atomic.Pointer[textpack.Search]
-	asked  atomic.Int32 // texts before there was one
+	sieve       textpack.Sieve
+	search      *textpack.Search
+	asked, kept int // texts
 }
 
-// textsBeforeSearch is how many texts of a segment are left to be decoded before a search is prepared, which costs about as much.
-const textsBeforeSearch = 48
+const (
+	textsBeforeSieve  = 8
+	textsBeforeSearch = 32
+)
 
 // Search returns a search for a literal that is not empty. With fold, its ASCII letters are found in either case.
 func (d *Dict) Search(literal string, fold bool) *DictSearch {
+	l := textpack.NewLiteral(literal[:min(len(literal), textpack.MaxLiteral)], fold)
 	return &DictSearch{
 		dict:     d,
-		literal:  textpack.NewLiteral(literal[:min(len(literal), textpack.MaxLiteral)], fold),
+		literal:  l,
+		sifter:   textpack.NewSifter(l),
 		isCut:    len(literal) > textpack.MaxLiteral,
-		segments: make([]segmentSearch, d.segmentCount()),
+		segments: make([]*segmentSearch, d.segmentCount()),
 	}
 }
 
-// Find takes at most 64 codes, and returns a bit for each whose text contains the literal, and one for each whose text must be read
-// to tell. The other texts do not contain it, in any case of any letter if the search folds.
+// Find takes at most 64 ascending codes, and returns a bit for each whose text contains the literal, and one for each whose text must
+// be read to tell. The other texts do not contain it, in any case of any letter if the search folds.
 func (s *DictSearch) Find(codes []uint32) (found, unsure uint64) {
-	var search *textpack.Search
-	last := -1 // the segment of search
-	for i, code := range codes {
-		bit := uint64(1) << (i & 63)
-		if code < s.dict.headLen {
-			unsure |= bit
-			continue
+	d := s.dict
+	for done := 0; done < len(codes); {
+		k, end := -1, d.headLen
+		if codes[done] >= d.headLen {
+			k, _ = d.segmentOf(codes[done])
+			end = d.firstCode(k + 1)
 		}
-		k, place := s.dict.segmentOf(code)
-		if k != last || search == nil {
-			search = s.ofSegment(k)
-			last = k
+		next := len(codes)
+		if codes[next-1] >= end {
+			next, _ = slices.BinarySearch(codes, end)
 		}
-		if search == nil {
-			unsure |= bit
-			continue
-		}
-		isFound, isUnsure := search.Find(place)
-		if isFound {
-			found |= bit
-		}
-		if isUnsure {
-			unsure |= bit
-		}
+		someFound, someUnsure := s.findIn(k, codes[done:next])
+		found |= someFound << done
+		unsure |= someUnsure << done
+		done = next
 	}
 	if s.isCut {
 		return 0, found | unsure
@@ -67,21 +72,67 @@ func (s *DictSearch) Find(codes []uint32) (found, unsure uint64) {
 	return found, unsure &^ found
 }
 
-// ofSegment returns the search in segment k; nil if it has none.
-func (s *DictSearch) ofSegment(k int) *textpack.Search {
-	packed := s.dict.segment(k).packed
-	if packed == nil || k >= len(s.segments) {
-		return nil
+// findIn is Find of codes of segment k, which is -1 for the head.
+func (s *DictSearch) findIn(k int, codes []uint32) (found, unsure uint64) {
+	all := uint64(1)<<len(codes) - 1
+	if k < 0 {
+		return s.findPlain(&s.dict.head, codes, 0)
 	}
-	own := &s.segments[k]
-	search := own.search.Load()
-	if search != nil && search.Segment() == packed {
-		return search
+	segment, first := s.dict.segment(k), s.dict.firstCode(k)
+	if segment.plain != nil {
+		return s.findPlain(segment.plain, codes, first)
 	}
-	if !packed.CanSearch() || own.asked.Add(1) <= textsBeforeSearch {
-		return nil
+	packed := segment.packed
+	if packed == nil || k >= len(s.segments) || !packed.CanSearch() {
+		return 0, all
 	}
-	search = packed.Search(s.literal)
-	own.search.Store(search)
-	return search
+	if s.segments[k] == nil {
+		s.segments[k] = new(segmentSearch)
+	}
+	own := s.segments[k]
+	own.asked += len(codes)
+	kept := all
+	if own.asked > textsBeforeSieve {
+		if own.sieve.Segment() != packed {
+			own.sieve = s.sifter.Sieve(packed, int(codes[0]-first))
+		}
+		kept = own.sieve.Keep(codes, first)
+	}
+	own.kept += bits.OnesCount64(kept)
+	hasSearch := own.kept > textsBeforeSearch
+	if hasSearch && (own.search == nil || own.search.Segment() != packed) {
+		own.search = packed.Search(s.literal)
+	}
+	for ; kept != 0; kept &= kept - 1 {
+		i := bits.TrailingZeros64(kept)
+		var isFound, isUnsure bool
+		if hasSearch {
+			isFound, isUnsure = own.search.Find(int(codes[i] - first))
+		} else {
+			isFound, isUnsure = s.literal.Find(s.reader.Text(s.dict, codes[i]))
+		}
+		found |= kernel.Bit(isFound) << i
+		unsure |= kernel.Bit(isUnsure) << i
+	}
+	return found, unsure
+}
+
+// findPlain is Find of texts that are not packed, whose places are codes[i] - first.
+func (s *DictSearch) findPlain(plain *plainTexts, codes []uint32, first uint32) (found, unsure uint64) {
+	if s.plainPairs == nil {
+		s.plainPairs = s.sifter.PlainPairs(func(yield func([]byte) bool) {
+			for _, code := range codes {
+				if !yield(plain.at(code - first)) {
+					return
+				}
+			}
+		})
+	}
+	for kept := plain.findPairs(s.spans[:], codes, first, s.plainPairs); kept != 0; kept &= kept - 1 {
+		i := bits.TrailingZeros64(kept)
+		isFound, isUnsure := s.literal.Find(plain.at(codes[i] - first))
+		found |= kernel.Bit(isFound) << i
+		unsure |= kernel.Bit(isUnsure) << i
+	}
+	return found, unsure
 }

@@ -89,7 +89,57 @@ func (l *textLeaf) testCodes(w *Worker, s *Source, c *column.Chunk, alive, out [
 			return scan.NoRow, err
 		}
 	}
+	if f.Set() == nil && paysToTestAhead(w, s, f, alive) {
+		if err := l.testAhead(w, s, f); err != nil {
+			return scan.NoRow, err
+		}
+	}
 	return f.Test(w.ctx, &w.Stack, out, c, alive)
+}
+
+// paysToTestAhead says, once a chunk at most, that the texts of a block's whole walk will be needed: most of the block's events, and
+// more than a few, are asked, and no LIMIT may end the walk.
+func paysToTestAhead(w *Worker, s *Source, f *scan.DictFilter, alive []uint64) bool {
+	q, walk := w.prog.Query(), &s.walk
+	mayEndEarly := q != nil && q.From != 0 && !q.Grouped && q.Limit >= 0
+	if walk.sel == nil || mayEndEarly || w.testedAhead[f] == s.chunk+1 {
+		return false
+	}
+	defer w.Release(w.Mark())
+	within := w.Words(s.n)
+	EventsWithin(w, within, s.block, walk.win)
+	if asked := kernel.Count(alive); asked < 16 || 4*asked < 3*kernel.Count(within) {
+		return false
+	}
+	if w.testedAhead == nil {
+		w.testedAhead = map[*scan.DictFilter]int{}
+	}
+	w.testedAhead[f] = s.chunk + 1
+	return f.PaysToTestAhead(walk.sel.about(w, walk.win, s.chunk))
+}
+
+// testAhead tests the texts of all events of a block's walk.
+func (l *textLeaf) testAhead(w *Worker, s *Source, f *scan.DictFilter) error {
+	walk := s.walk
+	return f.TestAhead(w.ctx, &w.Stack, func(yield func(*column.Chunk, []uint64) bool) {
+		var texts column.Chunk
+		c := w.cursorFor(walk.sel, walk.win, s.chunk, walk.wanted)
+		c.reads = &l.Column
+		for mark := w.Mark(); c.advance(); w.Release(mark) {
+			if prop, ok := l.Props[c.event]; !ok || !c.block.PropInto(prop, &texts) {
+				continue
+			}
+			within := w.Words(c.block.Len())
+			if c.withinWindow() {
+				kernel.Fill(within, c.block.Len())
+			} else {
+				EventsWithin(w, within, c.block, c.win)
+			}
+			if !yield(&texts, within) {
+				return
+			}
+		}
+	})
 }
 
 // paysToComplete says whether testing all texts costs less than testing those that rows will show, if the other sources are asked

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
@@ -29,6 +30,8 @@ type Worker struct {
 	lease reserve.Lease // for the most that they have held
 
 	indexes map[*indexed]*chunkIndex
+
+	testedAhead map[*scan.DictFilter]int // the last chunk, plus 1
 
 	found [4]int64 // chunks by cache.Source
 }

@@ -86,6 +86,11 @@ func randomCodes(rng *rand.Rand, d *column.Dict, limit int) (c *column.Chunk, al
 // checkChunk compares a filter's answer for a random chunk with testing the text of each row.
 func checkChunk(t *testing.T, rng *rand.Rand, w *Stack, f *DictFilter, limit int) {
 	c, alive := randomCodes(rng, f.dict, limit)
+	if rng.IntN(8) == 0 {
+		if err := f.TestAhead(t.Context(), w, func(yield func(*column.Chunk, []uint64) bool) { yield(c, alive) }); err != nil {
+			t.Error(err)
+		}
+	}
 	out := make([]uint64, len(alive))
 	verdict, err := f.Test(t.Context(), w, out, c, alive)
 	if err != nil {
@@ -101,7 +106,7 @@ func checkChunk(t *testing.T, rng *rand.Rand, w *Stack, f *DictFilter, limit int
 	}
 }
 
-// TestDictFilter asks filters from two goroutines: without a cache, with one, and once they are complete.
+// TestDictFilter asks filters from two goroutines: without results, with them, ahead of the rows, and once they are complete.
 func TestDictFilter(t *testing.T) {
 	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
@@ -154,6 +159,45 @@ func TestDictFilterTestsWhatRowsShow(t *testing.T) {
 	}
 }
 
+// TestSearchesTakeWholeStrides counts the texts that are tested once rows have shown many of one stride: all of it for a rare
+// literal, and no others.
+func TestSearchesTakeWholeStrides(t *testing.T) {
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
+	d, w := urlDict(t, rng, 20_000, column.NewPackedDict), new(Stack)
+	const strideCodes = 64 * strideWords
+	for pattern, whole := range map[string]bool{"77/bags": true, "/": false} {
+		m, err := text.NewMatcher(plan.Contains, pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f, err := NewDictFilter(t.Context(), w, d, text.Chain{}.Matches(m))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 60 {
+			checkChunk(t, rng, w, f, strideCodes/2)
+		}
+		// The first few rows come before results are kept.
+		if tested, _ := f.Counts(); tested >= strideCodes != whole || tested > strideCodes+100 {
+			t.Errorf("%s: %d texts were tested", pattern, tested)
+		}
+	}
+}
+
+func TestLacksAll(t *testing.T) {
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
+	for range 500 {
+		set, code := NewCodeSet(1000), rng.Uint32N(1000)
+		set.Add(code)
+		lo := rng.Uint32N(1200)
+		hi := lo + rng.Uint32N(400)
+		has, isNear := lo <= code && code <= hi, lo < code+64 && code < hi+64
+		if lacks := set.LacksAll(lo, hi); lacks && has || !lacks && !isNear {
+			t.Fatalf("a set of %d lacks all from %d to %d: %v", code, lo, hi, lacks)
+		}
+	}
+}
+
 // TestPackedTextsAreSearched compares the searches in packed texts with testing each text, for all codes.
 func TestPackedTextsAreSearched(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
@@ -174,8 +218,8 @@ func TestPackedTextsAreSearched(t *testing.T) {
 		}
 		test := text.Chain{}.Matches(m)
 		f, err := NewDictFilter(t.Context(), w, d, test)
-		if err != nil || len(f.searches.each) == 0 || f.searches.decides != tc.decides {
-			t.Fatalf("%s: the searches are %+v (%v)", tc.pattern, f.searches, err)
+		if err != nil || len(literalSearches(d, test)) == 0 || test.Shortcuts().LiteralsDecide != tc.decides {
+			t.Fatalf("%s: the shortcuts are %+v (%v)", tc.pattern, test.Shortcuts(), err)
 		}
 		checkChunk(t, rng, w, f, d.Len())
 		set, err := f.Complete(t.Context(), w)

@@ -8,30 +8,29 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// literalSearches look for the literals of a test in the packed texts of one dictionary, of which most then need not be decoded.
-type literalSearches struct {
-	each    []*column.DictSearch
-	decides bool // a text passes if one of them finds its literal
-}
-
 // maxSearches is the number of literals up to which searching a packed text for each is faster than decoding it.
 const maxSearches = 3
 
-// newLiteralSearches returns the searches of a test, which are none if it has no literals or too many.
-func newLiteralSearches(d *column.Dict, t *text.Test) *literalSearches {
-	shortcuts := t.Shortcuts()
-	searches := &literalSearches{decides: shortcuts.LiteralsDecide}
-	if len(shortcuts.Literals) <= maxSearches {
-		for _, l := range shortcuts.Literals {
-			searches.each = append(searches.each, d.Search(l.Text, l.Fold))
-		}
+// literalSearches returns the searches for the literals of a test in packed texts, of which most then need not be decoded. There
+// are none if it has no literals or too many.
+func literalSearches(d *column.Dict, t *text.Test) (searches []*column.DictSearch) {
+	if !d.Packs() || len(t.Shortcuts().Literals) > maxSearches {
+		return nil
+	}
+	for _, l := range t.Shortcuts().Literals {
+		searches = append(searches, d.Search(l.Text, l.Fold))
 	}
 	return searches
 }
 
-// testCodes tests the texts of at most 64 codes, and returns a bit for each that passes. searches may be nil.
-func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test, searches *literalSearches) (passed uint64) {
-	switch shortcuts := t.Shortcuts(); {
+// testCodes tests the texts of at most 64 ascending codes, and returns a bit for each that passes.
+func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test, searches []*column.DictSearch) (passed uint64) {
+	shortcuts := t.Shortcuts()
+	if len(searches) > 0 && shortcuts.ByOrder == nil {
+		return s.testSearched(d, codes, t, searches)
+	}
+	d.Fetch(codes)
+	switch {
 	case shortcuts.ByOrder != nil:
 		for i, code := range codes {
 			passed |= bit(shortcuts.ByOrder(d.Compare(code, shortcuts.Bound))) << i
@@ -42,26 +41,28 @@ func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test, se
 			passed |= bit(shortcuts.ByLength(s.reader.Characters(d, code))) << i
 		}
 		return passed
-	case searches == nil || len(searches.each) == 0:
-		return s.testDecoded(d, codes, t)
 	}
+	return s.testDecoded(d, codes, t)
+}
+
+// testSearched is testCodes that reads only the texts which the searches leave open.
+func (s *textScratch) testSearched(d *column.Dict, codes []uint32, t *text.Test, searches []*column.DictSearch) (passed uint64) {
 	var open uint64
-	for _, search := range searches.each {
+	for _, search := range searches {
 		found, unsure := search.Find(codes)
 		open |= unsure
-		if searches.decides {
+		if t.Shortcuts().LiteralsDecide {
 			passed |= found
 		} else {
 			open |= found
 		}
 	}
-	var openCodes [64]uint32
-	n := 0
-	for i := range BitsOf(open) {
-		openCodes[n] = codes[i]
-		n++
+	if open == 0 {
+		return passed
 	}
-	results := s.testDecoded(d, openCodes[:n], t)
+	openCodes := AppendChosen(s.open[:0], codes, open)
+	d.Fetch(openCodes)
+	results := s.testDecoded(d, openCodes, t)
 	for i := range BitsOf(open) {
 		passed |= results & 1 << i
 		results >>= 1

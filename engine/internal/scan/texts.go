@@ -17,8 +17,11 @@ type textScratch struct {
 	reader   column.TextReader
 	rows     [3 * 64]uint32 // fewer than two words' rows, and room for the kernel that lists them
 	ends     [64]int32
-	joined   []byte   // the texts of some of them
-	places   []uint64 // a bit for each byte of joined: a needle may begin there
+	codes    []uint32       // of a dictionary, which are to be tested
+	batch    [2 * 64]uint32 // likewise
+	open     [64]uint32     // those of them that must be read
+	joined   []byte         // the texts of some of them
+	places   []uint64       // a bit for each byte of joined: a needle may begin there
 }
 
 // Texts returns the stack's buffers for testing texts.

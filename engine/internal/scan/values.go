@@ -116,6 +116,13 @@ func (s *CodeSet) Has(code uint32) bool {
 	return int(code>>6) < len(s.bits) && s.bits[code>>6]>>(code&63)&1 == 1
 }
 
+// LacksAll says whether no code from lo to hi passes. It may say false of a long range, or of one that has such a code nearby.
+func (s *CodeSet) LacksAll(lo, hi uint32) bool {
+	const longRange = 256 // words
+	from, to := min(int(lo>>6), len(s.bits)), min(int(hi>>6)+1, len(s.bits))
+	return to-from <= longRange && !kernel.Any(s.bits[from:max(from, to)])
+}
+
 // ZoneOfCodes says what the bounds of a chunk of codes tell of those in s.
 func ZoneOfCodes(c *column.Chunk, s *CodeSet) Verdict {
 	switch lo, hi, ok := c.MinMax(); {

@@ -1,5 +1,10 @@
 package textpack
 
+import (
+	"strings"
+	"unsafe"
+)
+
 // Texts are searched for a literal without being decoded, by the shift-or algorithm (Baeza-Yates and Gonnet, 1992). Bit 63-j of
 // the state is 0 if the bytes so far end with the first j+1 bytes of the literal. A byte shifts the state by one and sets the bits
 // of the places at which the literal has another byte. Such steps add up, so a whole symbol is one step too.
@@ -20,12 +25,13 @@ const (
 type Literal struct {
 	steps   [256]uint64 // by byte
 	matched uint64      // the bits of the state of which one is 0 after a step in which a match has ended
+	text    string
 	fold    bool
 }
 
 // NewLiteral prepares a text of 1 to MaxLiteral bytes. With fold, its ASCII letters are found in either case.
 func NewLiteral(text string, fold bool) *Literal {
-	l := &Literal{matched: (1<<maxSymbolBytes - 1) << (64 - len(text) - (maxSymbolBytes - 1)), fold: fold}
+	l := &Literal{matched: (1<<maxSymbolBytes - 1) << (64 - len(text) - (maxSymbolBytes - 1)), text: text, fold: fold}
 	for b := range l.steps {
 		l.steps[b] = ^uint64(0)<<(64-len(text)) | uint64(b)&stepBeyondASCII | 1
 	}
@@ -36,6 +42,20 @@ func NewLiteral(text string, fold bool) *Literal {
 		}
 	}
 	return l
+}
+
+// Find is Search.Find of a text that is not packed.
+func (l *Literal) Find(text []byte) (found, unsure bool) {
+	if !l.fold {
+		return strings.Contains(unsafe.String(unsafe.SliceData(text), len(text)), l.text), false
+	}
+	p := progress{state: ^uint64(0), states: ^uint64(0)}
+	for _, b := range text {
+		if p = p.after(l.steps[b]); ^p.state&l.matched != 0 {
+			return true, false
+		}
+	}
+	return false, p.flags&stepBeyondASCII != 0
 }
 
 // progress is a search after some steps.
@@ -63,25 +83,35 @@ func (s *Segment) CanSearch() bool { return !s.fixed }
 
 // Search prepares the search for a literal in a segment that CanSearch.
 func (s *Segment) Search(l *Literal) *Search {
-	search := &Search{segment: s, literal: l, start: progress{state: ^uint64(0), states: ^uint64(0)}}
-	for _, b := range s.prefix {
-		search.start = search.start.after(l.steps[b])
-	}
+	search := &Search{segment: s, literal: l, start: s.afterPrefix(l)}
 	if s.symbols == nil {
 		search.steps = l.steps
 		return search
 	}
-	for code, size := range &s.symbols.sizes {
-		var symbol progress
-		value := s.symbols.values[code]
-		for range size {
-			symbol = symbol.after(l.steps[uint8(value)])
-			value >>= 8
-		}
-		search.steps[code] = symbol.state&^stepLowByte | symbol.flags&stepBeyondASCII | uint64(size)
+	for code := range search.steps {
+		search.steps[code] = s.symbols.step(uint8(code), l)
 	}
 	search.steps[escape] = stepEscape
 	return search
+}
+
+func (s *Segment) afterPrefix(l *Literal) progress {
+	p := progress{state: ^uint64(0), states: ^uint64(0)}
+	for _, b := range s.prefix {
+		p = p.after(l.steps[b])
+	}
+	return p
+}
+
+// step returns the step of a symbol.
+func (t *symbolTable) step(code uint8, l *Literal) uint64 {
+	var symbol progress
+	value, size := t.values[code], t.sizes[code]
+	for range size {
+		symbol = symbol.after(l.steps[uint8(value)])
+		value >>= 8
+	}
+	return symbol.state&^stepLowByte | symbol.flags&stepBeyondASCII | uint64(size)
 }
 
 // Segment returns the segment that is searched.
