@@ -1,9 +1,13 @@
 package aggregate
 
 import (
+	"math"
 	"slices"
+	"unsafe"
 
+	"github.com/musterdb/muster/engine/internal/recycle"
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // NumberSets has a set of small numbers for each slot of a table. The zero value is empty.
@@ -14,6 +18,8 @@ type NumberSets struct {
 	owner  []int32  // by number: the slot plus 1, or 0 if it has none yet
 	others pairLog  // the numbers that slots have and do not own
 	n      []uint64 // by slot: how many numbers it has, but for those that others has not settled
+
+	before []int32 // scratch: the owners that the numbers of a batch had
 }
 
 // The bytes of a slot and of a number, with the scratch of the log and of whoever lists the members.
@@ -28,10 +34,16 @@ func (d *NumberSets) Grow(t *Table, numbers int) int64 {
 	d.others.patience = patienceFor(t.budget / int64(len(t.tallies)))
 	d.grow(t.Len())
 	if d.owner == nil { // most callers know all numbers from the start
-		d.owner = make([]int32, numbers)
+		d.owner = recycle.Make[int32](numbers)
 	}
 	d.owner = grown(d.owner, numbers)
 	return setSlotBytes*int64(cap(d.n)-slotsBefore) + setNumberBytes*int64(cap(d.owner)-numbersBefore)
+}
+
+// Recycle hands the large arrays to later statements. The sets must not be used afterwards.
+func (d *NumberSets) Recycle() {
+	recycle.Free(&d.owner)
+	recycle.Free(&d.others.pairs)
 }
 
 func (d *NumberSets) grow(slots int) {
@@ -41,12 +53,13 @@ func (d *NumberSets) grow(slots int) {
 
 // AppendMembers appends the numbers that any slot has, in ascending order.
 func (d *NumberSets) AppendMembers(dst []uint32) []uint32 {
-	members, n := slices.Grow(dst, len(d.owner))[:len(dst)+len(d.owner)], len(dst)
-	for number, owner := range d.owner {
-		members[n] = uint32(number)
-		n += int(min(owner, 1))
+	var has [64]uint64
+	for first := 0; first < len(d.owner); first += 64 * len(has) {
+		owners := d.owner[first:min(first+64*len(has), len(d.owner))]
+		kernel.Range32(has[:], unsafe.Slice((*uint32)(unsafe.Pointer(&owners[0])), len(owners)), 1, math.MaxInt32)
+		dst = kernel.AppendRowsFrom(dst, has[:kernel.Words(len(owners))], uint32(first))
 	}
-	return members[:n]
+	return dst
 }
 
 // Add adds numbers[row] to slots[row] for each of the rows, and returns by how many bytes the sets grew.
@@ -58,26 +71,57 @@ func (d *NumberSets) Add(slots, numbers []int32, rows []uint32) int64 {
 		return d.others.bytes() - before
 	}
 	for batch := range slices.Chunk(rows, ProbeBatch) {
-		owner, n := d.owner, d.n
-		logged := len(d.others.pairs)
-		log := withCapacity(d.others.pairs, logged+len(batch))[:logged+len(batch)]
-		// Neither which numbers are new nor who owns them can be predicted. This form is compiled without branches.
-		for _, row := range batch {
-			slot, number := slots[row], numbers[row]
-			first := owner[number]
-			isNew := int32((uint64(uint32(first)) - 1) >> 63)
-			first |= (slot + 1) & -isNew
-			owner[number] = first
-			n[slot] += uint64(isNew)
-			log[logged] = slotNumber{slot, number}
-			logged += int(min(uint32(first^(slot+1)), 1))
+		d.before = withCapacity(d.before, len(batch))[:len(batch)]
+		claimNumbers(d.owner, d.before, slots, numbers, batch)
+		if countClaimed(d.n, d.before, slots, batch) {
+			d.logUnowned(slots, numbers, batch)
 		}
-		d.others.pairs = log[:logged]
 		if d.others.isDue(len(d.owner)) {
 			d.others.settle(d.n, len(d.owner))
 		}
 	}
 	return d.others.bytes() - before
+}
+
+// Neither which numbers are new nor who owns them can be predicted. The next three loops have no branch on that, and are so short that
+// their variables stay in registers, which inlining would undo.
+
+// claimNumbers gives the numbers of some rows that have no owner to the rows' slots. It sets before to the owners that each row found.
+//
+//go:noinline
+func claimNumbers(owner, before, slots, numbers []int32, rows []uint32) {
+	before = before[:len(rows)]
+	for i, row := range rows {
+		own, first := slots[row]+1, &owner[numbers[row]]
+		before[i] = *first
+		*first = before[i] | own&((before[i]-1)>>31)
+	}
+}
+
+// countClaimed counts the numbers that were claimed, and says whether a row has one that another slot owns.
+//
+//go:noinline
+func countClaimed(n []uint64, before, slots []int32, rows []uint32) bool {
+	var others int32
+	for i, first := range before[:len(rows)] {
+		slot, isNew := slots[rows[i]], (first-1)>>31
+		n[slot] -= uint64(isNew)
+		others |= (first ^ (slot + 1)) &^ isNew
+	}
+	return others != 0
+}
+
+// logUnowned notes the rows whose numbers another slot owns.
+func (d *NumberSets) logUnowned(slots, numbers []int32, rows []uint32) {
+	logged := len(d.others.pairs)
+	enlarge(&d.others.pairs, logged+len(rows))
+	log := d.others.pairs[:logged+len(rows)]
+	for i, first := range d.before[:len(rows)] {
+		slot := slots[rows[i]]
+		log[logged] = slotNumber{slot, numbers[rows[i]]}
+		logged += int(min(uint32((first^(slot+1))&^((first-1)>>31)), 1))
+	}
+	d.others.pairs = log[:logged]
 }
 
 // Up to fewNumbers and fewSlots, a set of bits for every slot takes little memory, and is faster than the log.

@@ -1,5 +1,7 @@
 package aggregate
 
+import "github.com/musterdb/muster/engine/internal/recycle"
+
 // pairLog is a set of pairs of a slot and a number. Adding a pair only appends it, which touches no other memory. Repeats are
 // dropped for many pairs at once, by sorting. The zero value is empty.
 //
@@ -45,8 +47,9 @@ func (l *pairLog) settle(counts []uint64, most int) {
 		counts[p.slot]-- // they are counted again below
 	}
 	l.sortBySlot()
-	l.lastSlot = withCapacity(l.lastSlot[:0], most)[:most]
-	clear(l.lastSlot)
+	l.lastSlot = recycle.Make[int32](most)
+	defer recycle.Free(&l.lastSlot)
+	defer recycle.Free(&l.sorted)
 	kept, from := 0, uint32(0)
 	for slot, to := range l.ends {
 		if to > from {
@@ -72,7 +75,7 @@ func (l *pairLog) settle(counts []uint64, most int) {
 // sortBySlot sets sorted to the numbers of all pairs by slot, and ends to where those of each slot end.
 func (l *pairLog) sortBySlot() {
 	l.ends = withCapacity(l.ends[:0], len(l.sets))[:len(l.sets)]
-	l.sorted = withCapacity(l.sorted[:0], len(l.pairs))[:len(l.pairs)]
+	l.sorted = recycle.Dirty[int32](len(l.pairs))
 	next, sorted := l.ends, l.sorted
 	clear(next)
 	for _, p := range l.pairs {
