@@ -146,3 +146,26 @@ func TestSpeculation(t *testing.T) {
 		}
 	}
 }
+
+// TestSpeculationSkipsBlocks has sessions that follow each other in time, so that most blocks have none of the long ones.
+func TestSpeculationSkipsBlocks(t *testing.T) {
+	const sessions = 6000
+	w := newVisits(t, 4, 0)
+	for session := range sessions {
+		visits := 1 + w.rng.IntN(3)
+		if w.rng.IntN(300) == 0 {
+			visits += 10 + w.rng.IntN(40)
+		}
+		props := map[schema.PropID]schema.Value{
+			schema.FirstPropID:     {Kind: schema.KindText, S: testtext.Named("uuid").Text(session)},
+			schema.FirstPropID + 2: {Kind: schema.KindInt, I: 1 + w.rng.Int64N(3)},
+		}
+		for i := range visits {
+			at := w.now - int64(sessions+50-session-i)*900_000
+			ev := oracle.Event{Type: "visit", Contact: fmt.Sprint("c", session%speculationContacts), TimeMS: at, Props: props}
+			w.both(func(target oracle.Target) error { return target.Track(ev, w.now) })
+		}
+	}
+	w.judge("SELECT sid, count(*) FROM visit GROUP BY 1 HAVING count(*) > 9",
+		"SELECT sid, sum(n) FROM visit GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 8")
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/recycle"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
@@ -72,6 +73,12 @@ func (c *codeCache) begin(g *grouper, dict vector.Dictionary) {
 	}
 }
 
+// forget empties the cache, and hands its array to another.
+func (c *codeCache) forget() {
+	recycle.Free(&c.known)
+	*c = codeCache{}
+}
+
 // extend makes room for so many codes.
 func (c *codeCache) extend(g *grouper, codes int) error {
 	had := len(c.known)
@@ -83,7 +90,7 @@ func (c *codeCache) extend(g *grouper, codes int) error {
 		if err := g.cache(4 * int64(capacity-cap(c.known))); err != nil {
 			return err
 		}
-		c.known = append(make([]int32, 0, capacity), c.known...)[:codes]
+		c.known = append(recycle.Make[int32](capacity)[:0], c.known...)[:codes]
 		return nil
 	}
 	c.known = c.known[:codes]

@@ -87,7 +87,7 @@ type scratch struct {
 
 	// Of a Speculation, with a place for each code.
 	weights []int64
-	hashes  []uint64
+	reader  column.TextReader
 }
 
 // scratches keeps the scratch of groupers that have ended.
@@ -102,12 +102,12 @@ const keptCodes = 1 << 19
 func (g *grouper) close() {
 	g.w.Close()
 	g.lease.Release()
+	g.forgetCodes()
 	for _, b := range g.bufs[:g.bufsUsed] {
 		clear(b.strips[:cap(b.strips)]) // they alias the view's memory
 	}
-	if max(cap(g.weights), cap(g.hashes), cap(g.list)) > keptCodes {
+	if max(cap(g.weights), cap(g.list)) > keptCodes {
 		g.weights = nil
-		g.hashes = nil
 		g.list = nil
 	}
 	if g.bufsUsed = 0; len(g.numbers) <= keptBuffers && len(g.bufs) <= keptBuffers {

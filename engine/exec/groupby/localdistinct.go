@@ -45,13 +45,14 @@ func (d *localDistinct) flush(g *grouper) error {
 		return nil
 	}
 	g.list = d.sets.AppendMembers(g.list[:0])
-	members := g.list
-	entries, err := g.hashTexts(d.numbers.dict, d.numbers.codes(members))
-	if err != nil {
+	if err := g.speculation.keep(g, d.bytes+d.numbers.bytes()); err != nil {
 		return err
 	}
-	d.hashes = newHashList(entries, members)
-	return g.speculation.keep(g, d.bytes+d.numbers.bytes()+d.hashes.bytes())
+	var err error
+	if d.hashes, err = g.newHashList(g.list); err != nil {
+		return err
+	}
+	return g.hashTexts(d.hashes.entries, d.numbers.dict, d.numbers.codes(g.list))
 }
 
 // reconcile has each text that may be in several of the shards counted by its text, and not by its code.

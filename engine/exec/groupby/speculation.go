@@ -94,7 +94,18 @@ func (sp *Speculation) Next() *Speculation {
 }
 
 // Release gives back the memory that the shards keep.
-func (sp *Speculation) Release() { sp.lease.Release() }
+func (sp *Speculation) Release() {
+	for _, s := range sp.shards {
+		if s.narrowed != nil {
+			s.narrowed.hashes.recycle()
+		}
+		for _, d := range s.distinct {
+			d.hashes.recycle()
+			d.sets.Recycle()
+		}
+	}
+	sp.lease.Release()
+}
 
 // errAbandoned ends a shard's step when the speculation will not pay, or needs more memory than a table of groups may have.
 var errAbandoned = errors.New("the speculation is abandoned")

@@ -57,14 +57,23 @@ func (g *grouper) forgetNumbers() {
 		t := &g.terms[i]
 		clear(t.known)
 		clear(t.sets)
-		t.texts = codeCache{}
-		t.inputs = codeCache{}
 	}
 	for i := range g.feeds {
-		g.feeds[i].texts = codeCache{}
 		g.feeds[i].lastSlots = vector.CodeTables{}
 	}
+	g.forgetCodes()
 	g.cached = 0
+}
+
+// forgetCodes empties each codeCache.
+func (g *grouper) forgetCodes() {
+	for i := range g.terms {
+		g.terms[i].texts.forget()
+		g.terms[i].inputs.forget()
+	}
+	for i := range g.feeds {
+		g.feeds[i].texts.forget()
+	}
 }
 
 // ofCode returns the number of the term's value for a code of its coder.

@@ -24,7 +24,10 @@ const (
 const nullHash = 0
 
 func packWeight(weight int64) uint64 {
-	shift := max(bits.Len64(uint64(weight))-(mantissaBits-1), 0)
+	if weight < 1<<(mantissaBits-1) {
+		return uint64(weight)
+	}
+	shift := bits.Len64(uint64(weight)) - (mantissaBits - 1)
 	return uint64(shift)<<mantissaBits | uint64(weight+1<<shift-1)>>shift
 }
 
@@ -39,20 +42,19 @@ func lessRounding(weight int64) int64 { return weight - weight>>7 }
 func (w *weigher) listHashes() (*hashList, error) {
 	numbers, weights := w.takeWeights()
 	function := w.g.prog.terms[w.top.term].function
-	if len(weights) > fewCodes && function == nil && w.top.limit > 0 && slices.Max(weights) == 1 {
+	if len(weights) > fewCodes && function == nil && w.top.limit > 0 && !slices.ContainsFunc(weights, func(weight int64) bool { return weight > 1 }) {
 		return nil, errAbandoned // texts that never repeat all tie
 	}
-	codes := w.numbers.codes(numbers)
-	entries, err := w.hashValues(function, codes)
+	list, err := w.g.newHashList(w.numbers.codes(numbers))
 	if err != nil {
+		return nil, err
+	}
+	entries := list.entries
+	if err := w.hashValues(entries, function, list.codes); err != nil {
 		return nil, err
 	}
 	for i, weight := range weights {
 		entries[i] = entries[i]&weightedHash | packWeight(weight)
-	}
-	list := newHashList(entries, codes)
-	if err := w.g.speculation.keep(w.g, list.bytes()); err != nil {
-		return nil, err
 	}
 	// A function may have so few results that the first ones have most of the codes. One shard tells that.
 	if function != nil && !w.top.tried.Swap(true) {
@@ -63,49 +65,43 @@ func (w *weigher) listHashes() (*hashList, error) {
 	return list, nil
 }
 
-// hashValues returns the hashes of the term's values for some codes. function is nil if the term is the text itself.
-func (w *weigher) hashValues(function *textFunction, codes []uint32) ([]uint64, error) {
-	g := w.g
-	if function == nil && len(g.speculation.shards) > 1 {
-		return g.hashTexts(w.numbers.dict, codes)
-	}
-	hashes, err := g.roomForHashes(len(codes))
-	if err != nil {
-		return nil, err
-	}
-	if function == nil { // in one shard a code stands for its text
-		for _, code := range codes {
-			hashes = append(hashes, uint64(code)*0x9E3779B97F4A7C15)
+// hashValues sets the hashes of the term's values for some codes. function is nil if the term is the text itself.
+func (w *weigher) hashValues(hashes []uint64, function *textFunction, codes []uint32) error {
+	switch {
+	case function != nil:
+		for from := 0; from < len(codes); from += len(places) {
+			if err := w.hashResults(hashes[from:], function, codes[from:min(from+len(places), len(codes))]); err != nil {
+				return err
+			}
 		}
-		return hashes, nil
-	}
-	for some := range slices.Chunk(codes, len(places)) {
-		if hashes, err = w.appendResultHashes(hashes, function, some); err != nil {
-			return nil, err
+	case len(w.g.speculation.shards) > 1:
+		return w.g.hashTexts(hashes, w.numbers.dict, codes)
+	default: // in one shard a code stands for its text
+		for i, code := range codes {
+			hashes[i] = kernel.Mix(uint64(code))
 		}
 	}
-	return hashes, nil
+	return nil
 }
 
-// appendResultHashes appends the hashes of a function's results for some codes. That the function has a vector for them shows that
-// none of their rows fails.
-func (w *weigher) appendResultHashes(hashes []uint64, function *textFunction, codes []uint32) ([]uint64, error) {
+// hashResults sets the hashes of a function's results for some codes. That the function has a vector for them shows that none of
+// their rows fails.
+func (w *weigher) hashResults(hashes []uint64, function *textFunction, codes []uint32) error {
 	g := w.g
 	defer g.w.Release(g.w.Mark())
 	input := vector.OfCounts(&g.w.Scratch, codes, uint64(w.numbers.size))
 	input.Kind, input.Dict = schema.KindText, w.numbers.texts
 	results := function.evaluate(g, input, places[:len(codes)])
 	if results == nil {
-		return nil, cmp.Or(g.ctx.Err(), errAbandoned)
+		return cmp.Or(g.ctx.Err(), errAbandoned)
 	}
 	for i, code := range g.w.Ints(results) {
-		hash := uint64(nullHash)
+		hashes[i] = nullHash
 		if !results.Null(i) {
-			hash = scalar.HashKey(results.Dict.Text(int(code), &g.text))
+			hashes[i] = scalar.HashKey(results.Dict.Text(int(code), &g.text))
 		}
-		hashes = append(hashes, hash)
 	}
-	return hashes, g.w.Check()
+	return g.w.Check()
 }
 
 // chooseHashes adds up the weights of some lists by hash. It returns the hashes to keep, the forced ones among them, and the
@@ -119,12 +115,16 @@ func (top *topGroups) chooseHashes(ctx context.Context, lists []*hashList, force
 	}
 	err = mergeEqual(ctx, lists, weightedHash, add, func(merged []uint64) {
 		hashes += len(merged)
+		least := max(top.floor, lessRounding(heaviest.bound))
 		for _, entry := range merged {
-			if weight := unpackWeight(entry); weight >= max(top.floor, lessRounding(heaviest.bound)) {
-				heavy = append(heavy, entry)
-				if top.limit > 0 {
-					heaviest.add([]int64{weight})
-				}
+			weight := unpackWeight(entry)
+			if weight < least {
+				continue
+			}
+			heavy = append(heavy, entry)
+			if top.limit > 0 {
+				heaviest.add([]int64{weight})
+				least = max(top.floor, lessRounding(heaviest.bound))
 			}
 		}
 	})

@@ -26,10 +26,18 @@ type weigher struct {
 	g       *grouper
 	column  *eval.Column
 	numbers codeNumbers
-	weights []int64    // by number
-	matches [][]uint64 // by source: the rows that satisfy the condition; nil if there are none
+	weights []int64        // by number
+	matches []matchingRows // by source
 
 	matchBytes int64
+}
+
+// matchingRows is the rows of a source that satisfy the condition.
+type matchingRows struct {
+	rows []uint64 // nil if there are none
+	// If bounded, none is null, and their codes are from least on. The ids of a block are mostly new, so these lie close together.
+	least   uint32
+	bounded bool
 }
 
 // weighShard weighs the rows of the grouper's shard, and leaves the evidence. It returns the rows to be grouped, whose codes are
@@ -87,14 +95,14 @@ func (w *weigher) weighAll() error {
 	return w.g.eachSource(func(c *eval.SourceCursor, _ int) error {
 		rows, err := c.Matching()
 		if err != nil || !kernel.Any(rows) {
-			w.matches = append(w.matches, nil)
+			w.matches = append(w.matches, matchingRows{})
 			return err
 		}
 		w.matchBytes += 8 * int64(len(rows))
 		if err := w.g.reserve(8 * int64(len(rows))); err != nil {
 			return err
 		}
-		w.matches = append(w.matches, slices.Clone(rows))
+		w.matches = append(w.matches, matchingRows{rows: slices.Clone(rows)})
 		return w.weigh(c.Source(), rows)
 	})
 }
@@ -112,8 +120,8 @@ func (w *weigher) weigh(s *eval.Source, mask []uint64) error {
 		return nil
 	}
 	w.numbers.begin(g, texts)
-	if summed == nil && w.numbers.sparse == nil && texts.Width() >= 2 && kernel.Count(mask) == s.Len() {
-		return w.countAll(texts)
+	if (summed == nil || summed.Valid == nil) && w.numbers.sparse == nil && texts.Width() >= 2 && kernel.Count(mask) == s.Len() {
+		return w.weighEvery(texts, summed)
 	}
 	rows := g.selected(s, mask, &g.list).list
 	numbers, err := w.numbers.number(g, texts, rows)
@@ -141,26 +149,48 @@ func (w *weigher) weigh(s *eval.Source, mask []uint64) error {
 	return nil
 }
 
-// countAll counts all rows of a source, whose codes are their numbers.
-func (w *weigher) countAll(texts *vector.Vector) error {
+// weighEvery is weigh of all rows of a source, whose codes are their numbers and none of whose values is null.
+func (w *weigher) weighEvery(texts, summed *vector.Vector) error {
 	if err := w.grow(); err != nil {
 		return err
 	}
+	var values []int64
+	if summed != nil {
+		values = w.g.w.Ints(summed)
+	}
+	var least int64
 	switch texts.Width() {
 	case 2:
-		countWords(w.weights[texts.Base():], texts.U16())
+		least = texts.Base() + weighWords(w.weights[texts.Base():], texts.U16(), values)
 	case 4:
-		countWords(w.weights[texts.Base():], texts.U32())
+		least = texts.Base() + weighWords(w.weights[texts.Base():], texts.U32(), values)
 	default:
-		countWords(w.weights, texts.I64())
+		least = weighWords(w.weights, texts.I64(), values)
 	}
+	source := &w.matches[len(w.matches)-1]
+	source.least = uint32(least)
+	source.bounded = true
 	return nil
 }
 
-func countWords[C aggregate.Word](counts []int64, codes []C) {
-	for _, code := range codes {
-		counts[code]++
+// weighWords adds the weights of rows, which are 1 if values is nil. It returns the least of the codes, of which there is one at least.
+//
+//go:noinline
+func weighWords[C aggregate.Word](weights []int64, codes []C, values []int64) int64 {
+	least := int64(codes[0])
+	if values == nil {
+		for _, code := range codes {
+			weights[code]++
+			least = min(least, int64(code))
+		}
+		return least
 	}
+	for i, value := range values[:len(codes)] {
+		code := int64(codes[i])
+		weights[code] = min(weights[code]+min(max(value, 1), maxWeight), maxWeight)
+		least = min(least, code)
+	}
+	return least
 }
 
 // grow gives each number a weight.
@@ -215,10 +245,16 @@ func (w *weigher) takeWeights() (numbers []uint32, weights []int64) {
 func (w *weigher) nameHeaviest() error {
 	const namedBytes = 96 // of a text in the map, without its bytes
 	top, sp := w.top, w.g.speculation
-	heaviest := greatest{n: top.candidates()}
 	numbers, weights := w.takeWeights()
+	first := greatest{n: top.limit}
+	first.add(weights)
+	atLimit := first.nth(top.limit)
+	heaviest := greatest{n: top.candidates()}
+	if top.isTight { // the order of the weights is that of the totals, so far lighter texts need no names
+		heaviest.bound = atLimit / 4
+	}
 	heaviest.add(weights)
-	atLimit, others := heaviest.nth(top.limit), heaviest.nth(heaviest.n)
+	others := max(heaviest.nth(heaviest.n), heaviest.bound)
 	// Contacts are spread evenly, so what does not stand out in this shard will not in all together.
 	if others >= maxWeight || atLimit < others+(others+1)/2 {
 		return errAbandoned
@@ -258,7 +294,7 @@ func (w *weigher) nameHeaviest() error {
 
 // narrowedRows is the rows of a shard that satisfy the condition, and in which a column is null or has one of some codes.
 type narrowedRows struct {
-	matches [][]uint64 // as in weigher
+	matches []matchingRows // as in weigher
 	column  *eval.Column
 	dict    *column.Dict // of the column; nil if none of the rows has a text
 	size    int          // the rows have codes below it
@@ -283,11 +319,15 @@ func (n *narrowedRows) keepTexts(texts []*namedText) bool {
 // each calls f with the rows of each source that has some.
 func (n *narrowedRows) each(g *grouper, f func(s *eval.Source, rows []uint64) error) error {
 	return g.eachSource(func(c *eval.SourceCursor, place int) error {
-		s, rows := c.Source(), n.matches[place]
+		s, matching := c.Source(), &n.matches[place]
+		rows := matching.rows
 		if rows == nil {
 			return nil
 		}
 		if texts := g.w.Column(s, n.column); texts != nil && texts.Enc() != column.AllNull {
+			if _, most, ok := texts.MinMax(); ok && matching.bounded && n.codes.LacksAll(matching.least, uint32(most)) {
+				return nil
+			}
 			dropped := g.w.Words(s.Len())
 			scan.Settle(dropped, s.Len(), texts, scan.TestCodes(&g.w.Stack, dropped, texts, n.codes), true)
 			kernel.AndNot(rows, dropped)
