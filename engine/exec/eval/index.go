@@ -283,8 +283,8 @@ func (x *chunkIndex) fill(w *Worker, chunk int, pieces []piece) error {
 	s := w.source()
 	defer w.endSource()
 	for _, p := range pieces {
-		for _, b := range x.blocks {
-			*s = Source{n: b.block.Len(), chunk: chunk, isBlock: true, event: b.event, block: b.block}
+		for i, b := range x.blocks {
+			*s = x.sourceAt(chunk, i)
 			if err := x.add(w, s, b, p); err != nil {
 				return err
 			}
@@ -292,6 +292,18 @@ func (x *chunkIndex) fill(w *Worker, chunk int, pieces []piece) error {
 		x.Sort(p.from, p.to, x.of.least)
 	}
 	return nil
+}
+
+// sourceAt returns block i as a source, and has the next one brought from memory.
+func (x *chunkIndex) sourceAt(chunk, i int) Source {
+	b := &x.blocks[i]
+	s := Source{n: b.block.Len(), chunk: chunk, isBlock: true, event: b.event, block: b.block}
+	if i+1 < len(x.blocks) {
+		s.ahead = x.blocks[i+1].block
+		s.ahead.Fetch(0)
+		s.ahead.FetchTimes()
+	}
+	return s
 }
 
 // add adds the events of a block that belong to a piece.
@@ -307,19 +319,26 @@ func (x *chunkIndex) add(w *Worker, s *Source, b numberedBlock, p piece) error {
 	if err != nil {
 		return err
 	}
-	events := w.list(keys.valid)
-	x.Add(&eventindex.Batch{Events: events, FirstRef: b.first, Contacts: contacts, Keys: keys.of, Times: w.Ints(w.OfTimes(s.block))})
+	batch := w.batchOf(b, keys)
+	x.Add(&batch)
 	for k, value := range x.of.columns {
 		read, err := value.read(w, s, keys.valid, x.columns[k])
 		if err != nil {
 			return err
 		}
-		x.Columns[k].Add(events, read.of, read.valid)
+		x.Columns[k].Add(batch.Events, read.of, read.valid)
 	}
 	if err := w.Err(); err != nil {
 		return err
 	}
 	return x.account(w)
+}
+
+// batchOf returns the events of a block that have keys, on the stack.
+func (w *Worker) batchOf(b numberedBlock, keys words) eventindex.Batch {
+	return eventindex.Batch{
+		Events: w.list(keys.valid), FirstRef: b.first, Contacts: b.block.Rows(), Keys: keys.of, Times: w.Ints(w.OfTimes(b.block)),
+	}
 }
 
 // list returns the numbers of some rows, on the stack.

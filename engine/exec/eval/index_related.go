@@ -263,6 +263,10 @@ func (n *related) build(w *Worker, x *chunkIndex, chunk int) error {
 	if err == nil {
 		err = x.fill(w, chunk, x.pieces)
 	}
+	if err == nil && len(n.keys) > 0 && w.hasRoomFor(x.KeyTableBytes()) && x.MakeKeyTable() {
+		x.entries += x.KeyTableBytes()
+		err = x.account(w)
+	}
 	if err != nil {
 		x.drop(w)
 		return err
@@ -518,7 +522,15 @@ func (n *relatedNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	if err != nil {
 		return err
 	}
-	return n.each(w, s, x, events, found, func(i int, r eventindex.Result) { out[i>>6] ^= kernel.Bit(n.holds(r) != usual) << (i & 63) })
+	if n.byPairs() || len(n.columns) > 0 {
+		return n.each(w, s, x, events, found, func(i int, r eventindex.Result) { out[i>>6] ^= kernel.Bit(n.holds(r) != usual) << (i & 63) })
+	}
+	least, most, flip := n.did.Min, n.did.Max, kernel.Bit(usual)
+	for k, i := range events { // whether a row has events cannot be predicted
+		count := uint64(found[k].Len())
+		out[i>>6] ^= (kernel.Bit(least <= count)&kernel.Bit(count <= most) ^ flip) << (i & 63)
+	}
+	return x.account(w)
 }
 
 // Related answers for one event.

@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"errors"
 	"math"
 	"slices"
 
@@ -96,12 +97,8 @@ type bundles struct {
 // bundleBatch is the number of events from which on no further contact is added to those that are evaluated together.
 const bundleBatch = 4096
 
-// each calls f with the bundles of some contacts of a chunk, a batch at a time. sel is that of m, or leaves out whole bundles.
-// What f takes of the worker's stack is released.
-func (m *summary) each(w *Worker, x *chunkIndex, sel *selector, chunk int, contacts []uint64, f func(*bundles) error) error {
-	if err := x.choose(w, sel, m.win, chunk, contacts); err != nil {
-		return err
-	}
+// each calls f with the bundles of the events that x has chosen, a batch at a time. What f takes of the worker's stack is released.
+func (m *summary) each(w *Worker, x *chunkIndex, chunk int, f func(*bundles) error) error {
 	b := &bundles{chunkIndex: x, chunk: chunk}
 	for i := range x.pieces {
 		if err := x.fill(w, chunk, x.pieces[i:i+1]); err != nil {
@@ -150,50 +147,59 @@ func (b *bundles) columnOf(t bundleTotal) *eventindex.Column {
 	return &b.Columns[t.column]
 }
 
-func (b *bundles) coderOf(t bundleTotal) *eventindex.Coder {
+func (x *chunkIndex) coderOf(t bundleTotal) *eventindex.Coder {
 	if t.column < 0 {
 		return nil
 	}
-	return b.columns[t.column]
+	return x.columns[t.column]
 }
 
-// values returns the expression's value for each bundle; nil if they must be evaluated one by one.
-func (m *summary) values(w *Worker, b *bundles) *vector.Vector {
+// bundleVectors has a row for each of some bundles. A vector is nil if its values have none.
+type bundleVectors interface {
+	keyVector(w *Worker, all []uint64) *vector.Vector
+	totalVector(w *Worker, k int, t bundleTotal) *vector.Vector
+}
+
+func (b *bundles) keyVector(w *Worker, all []uint64) *vector.Vector {
+	keys := vector.Buffer[int64](&w.Scratch, b.len())
+	for i := range keys {
+		keys[i] = b.key(i)
+	}
+	return b.keys[0].Vector(&w.Scratch, keys, all)
+}
+
+func (b *bundles) totalVector(w *Worker, _ int, t bundleTotal) *vector.Vector {
+	out := eventindex.NewResults(&w.Scratch, t.Agg, b.len())
+	if out.SetAll(&w.Scratch, b.columnOf(t), t.Agg, b.bounds) != nil {
+		return nil
+	}
+	return out.Vector(&w.Scratch, b.coderOf(t))
+}
+
+// values returns the expression's value for the bundles of some contacts; nil if they must be evaluated one by one.
+func (m *summary) values(w *Worker, chunk int, contacts []uint16, b bundleVectors) *vector.Vector {
 	if m.expr == nil {
 		return nil
 	}
-	all := w.Words(b.len())
-	kernel.Fill(all, b.len())
+	all := w.Words(len(contacts))
+	kernel.Fill(all, len(contacts))
 	inputs := make([]*vector.Vector, len(m.inputs))
 	for k := range inputs {
-		if inputs[k] = m.input(w, b, k, all); inputs[k] == nil {
+		switch x := m.expr.Inputs[k].(type) {
+		case *plan.GroupRef:
+			inputs[k] = b.keyVector(w, all)
+		case *plan.TotalRef:
+			inputs[k] = b.totalVector(w, x.Index, m.totals[x.Index])
+		default:
+			if v, err := w.keptVector(m.inputs[k], chunk); v != nil && err == nil {
+				inputs[k] = vector.Take(&w.Scratch, v, contacts)
+			}
+		}
+		if inputs[k] == nil {
 			return nil
 		}
 	}
-	return m.expr.Eval(w.ctx, &w.Scratch, inputs, b.len(), all)
-}
-
-func (m *summary) input(w *Worker, b *bundles, k int, all []uint64) *vector.Vector {
-	switch x := m.expr.Inputs[k].(type) {
-	case *plan.GroupRef:
-		keys := vector.Buffer[int64](&w.Scratch, b.len())
-		for i := range keys {
-			keys[i] = b.key(i)
-		}
-		return b.keys[0].Vector(&w.Scratch, keys, all)
-	case *plan.TotalRef:
-		t := m.totals[x.Index]
-		out := eventindex.NewResults(&w.Scratch, t.Agg, b.len())
-		if out.SetAll(&w.Scratch, b.columnOf(t), t.Agg, b.bounds) != nil {
-			return nil
-		}
-		return out.Vector(&w.Scratch, b.coderOf(t))
-	}
-	v, err := w.keptVector(m.inputs[k], b.chunk)
-	if v == nil || err != nil {
-		return nil
-	}
-	return vector.Take(&w.Scratch, v, b.contacts)
+	return m.expr.Eval(w.ctx, &w.Scratch, inputs, len(contacts), all)
 }
 
 // holding returns the bundles of which the expression is true, or all if there is none.
@@ -202,14 +208,19 @@ func (m *summary) holding(w *Worker, b *bundles) ([]uint64, error) {
 	if kernel.Fill(out, b.len()); m.scalar == nil {
 		return out, nil
 	}
-	v := m.values(w, b)
-	switch {
-	case v == nil:
+	v := m.values(w, b.chunk, b.contacts, b)
+	if v == nil {
 		return out, m.holdingOneByOne(w, b, out)
-	case v.Kind == schema.KindNull:
-		return v.Valid, nil
 	}
-	return w.Both(b.len(), w.Both(b.len(), out, v.Bits()), v.Valid), nil
+	return w.trueOf(v, out), nil
+}
+
+// trueOf returns those of some rows in which a BOOL is true.
+func (w *Worker) trueOf(v *vector.Vector, rows []uint64) []uint64 {
+	if v.Kind == schema.KindNull {
+		return v.Valid
+	}
+	return w.Both(v.Len(), w.Both(v.Len(), rows, v.Bits()), v.Valid)
 }
 
 func (m *summary) holdingOneByOne(w *Worker, b *bundles, out []uint64) error {
@@ -331,24 +342,31 @@ func (n *leadsNode) find(w *Worker, x *chunkIndex, chunk int) error {
 	if d := &x.demand; !d.all {
 		sel = n.keyRange.narrow(w, sel, chunk, d.events, d.win)
 	}
-	var leading []uint64
-	err := n.each(w, x, sel, chunk, x.demand.contacts[:], func(b *bundles) error {
-		if leading == nil {
-			leading = make([]uint64, len(x.taken))
-		}
-		holding, err := n.holding(w, b)
+	if err := x.choose(w, sel, n.win, chunk, x.demand.contacts[:]); err != nil {
+		return err
+	}
+	leading := make([]uint64, len(x.taken))
+	err := n.leadingByTally(w, x, chunk, leading)
+	if errors.Is(err, errNeedsIndex) {
+		err = n.leadingByIndex(w, x, chunk, leading)
+	}
+	if err == nil {
+		copy(x.taken, leading)
+		x.chunk = chunk
+	}
+	return err
+}
+
+// leadingByIndex is leadingByTally for any bundles.
+func (m *summary) leadingByIndex(w *Worker, x *chunkIndex, chunk int, leading []uint64) error {
+	return m.each(w, x, chunk, func(b *bundles) error {
+		holding, err := m.holding(w, b)
 		for i := range scan.RowsOf(holding) {
 			number := b.Refs[b.bounds[i]]
 			leading[number>>6] |= 1 << (number & 63)
 		}
 		return err
 	})
-	if err == nil {
-		clear(x.taken)
-		copy(x.taken, leading)
-		x.chunk = chunk
-	}
-	return err
 }
 
 // rankedInput is a plan.Agg with a Rank.
@@ -372,8 +390,11 @@ func (in *rankedInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	x, mode := w.indexOf(&in.indexed), plan.Agg{Fn: plan.AggMode}
 	defer x.drop(w)
 	out, rank := eventindex.NewResults(&w.Scratch, &mode, s.n), ranking{}
-	err := in.each(w, x, in.sel, s.chunk, rows, func(b *bundles) error {
-		if !rank.of(w, b, in.values(w, b), in.by) {
+	if err := x.choose(w, in.sel, in.win, s.chunk, rows); err != nil {
+		return nil, err
+	}
+	err := in.each(w, x, s.chunk, func(b *bundles) error {
+		if !rank.of(w, b, in.values(w, b.chunk, b.contacts, b), in.by) {
 			return vector.ErrGaveUp
 		}
 		for lo, hi := 0, 0; lo < len(b.contacts); lo = hi {

@@ -187,6 +187,9 @@ func (w *Worker) Reserve(bytes int64) error {
 	return w.lease.Cover(w.used + w.held)
 }
 
+// hasRoomFor says whether so many bytes, which only save time, leave half of the budget.
+func (w *Worker) hasRoomFor(bytes int64) bool { return w.used+w.held+bytes <= w.prog.budget/2 }
+
 // Unreserve takes back what Reserve counted.
 func (w *Worker) Unreserve(bytes int64) { w.used -= bytes }
 

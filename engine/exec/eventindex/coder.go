@@ -27,6 +27,9 @@ type Coder struct {
 // NewCoder returns a coder of a type.
 func NewCoder(t schema.Type) *Coder { return &Coder{typ: t} }
 
+// KeptIn says that each word that the coder gives out will be in a list before it is asked again. It then need not note them.
+func (c *Coder) KeptIn(words *[]int64) { c.texts.kept = words }
+
 // Bytes returns the memory that it has taken for texts.
 func (c *Coder) Bytes() int64 { return c.texts.size + c.texts.tables.Bytes() }
 
@@ -126,6 +129,7 @@ type texts struct {
 	first  vector.Dictionary
 	offset int      // codes below it are those of first
 	met    []uint64 // the codes of first that were given out; nil once they are in slots, from when on all texts are looked up
+	kept   *[]int64 // if not nil, these codes are in it, and not yet in met
 
 	others []byte // the texts of the codes from offset on
 	ends   []int  // of each of them
@@ -147,7 +151,9 @@ func (t *texts) words(s *vector.Scratch, v *vector.Vector, rows []uint64) []int6
 		t.size += int64(8 * len(t.met))
 	}
 	if t.met != nil && v.Dict == t.first && v.Hi < int64(t.offset) {
-		t.meet(codes, rows)
+		if t.kept == nil {
+			t.meet(codes, rows)
+		}
 		return codes
 	}
 	words, table := vector.Buffer[int64](s, len(codes)), t.tables.Of(v.Dict, kernel.Count(rows))
@@ -187,6 +193,11 @@ func (t *texts) meet(codes []int64, rows []uint64) {
 func (t *texts) code(s []byte) int64 {
 	if t.slots == nil {
 		t.slots = make([]slot, 64)
+		if t.kept != nil {
+			for _, code := range *t.kept {
+				t.met[code>>6] |= 1 << (code & 63)
+			}
+		}
 		for code := range scan.RowsOf(t.met) {
 			t.insert(slot{uint32(scalar.HashKey(t.first.Text(code, &t.buf[1]))), uint32(code) + 1})
 		}

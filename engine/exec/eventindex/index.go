@@ -4,6 +4,8 @@
 //
 // Events are appended as their blocks give them, into one array for each field. Counting passes then find their order, and each
 // array is gathered once. No event is written to a random place, and a field that nobody needs costs nothing.
+//
+// Keys that mostly belong to one contact, as the ids of orders do, need no search (keytable.go), and their sums no order ([Tally]).
 package eventindex
 
 import (
@@ -32,6 +34,8 @@ type Index struct {
 
 	// starts[i] is where the entries of contact i begin, and starts[i+1] where they end. Only the contacts of sorted pieces have them.
 	starts *[kernel.Rows + 1]uint32
+
+	keyTable []Range // by the low bits of a key; empty unless it was made
 
 	sortScratch
 }
@@ -66,6 +70,7 @@ func Bytes(events, piece, columns, contacts int, keyed bool) int64 {
 func (x *Index) Reset(events int, keyed bool, coders []*Coder) {
 	x.keyed = keyed
 	x.sorted = 0
+	x.keyTable = x.keyTable[:0]
 	x.Contacts = sized(x.Contacts, events)[:0]
 	x.Keys = sized(x.Keys, events*int(kernel.Bit(keyed)))[:0]
 	x.Times = sized(x.Times, events)[:0]
@@ -142,8 +147,12 @@ type Probe struct {
 
 // Find sets found[i] to the events that probes[i] asks for.
 func (x *Index) Find(found []Range, probes []Probe) {
-	// Contacts that ask in the order of time lie anywhere in the index. In a loop of their own their waits for memory overlap.
 	found = found[:len(probes)]
+	if len(x.keyTable) > 0 {
+		x.findByKeys(found, probes)
+		return
+	}
+	// Contacts that ask in the order of time lie anywhere in the index. In a loop of their own their waits for memory overlap.
 	for i := range probes {
 		found[i] = x.Run(int(probes[i].Contact))
 	}

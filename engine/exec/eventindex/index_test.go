@@ -29,7 +29,25 @@ func randomEvents(rng *rand.Rand, contacts int) *Batch {
 		b.Times = append(b.Times, int64(i/4)+rng.Int64N(disorder))
 		b.Events = append(b.Events, uint32(i))
 	}
+	if rng.IntN(3) == 0 {
+		giveIDs(rng, b)
+	}
 	return b
+}
+
+// giveIDs makes the keys ids that rise with time and mostly belong to one contact. Some differ from others in their high bits only.
+func giveIDs(rng *rand.Rand, b *Batch) {
+	for i := range b.Keys {
+		b.Keys[i] = int64(i) - 500
+		if i == 0 || rng.IntN(3) == 0 {
+			continue
+		}
+		earlier := i - 1 - rng.IntN(min(i, 40))
+		b.Keys[i] = b.Keys[earlier] + int64(rng.IntN(80)/79)<<40
+		if rng.IntN(80) > 0 {
+			b.Contacts[i] = b.Contacts[earlier]
+		}
+	}
 }
 
 // entry is what an index holds of an event.
@@ -87,6 +105,7 @@ func sortedEntries(b *Batch, keyed bool) (entries []entry) {
 // TestSortAndFind compares an index with a sorted list of its events.
 func TestSortAndFind(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
+	tables := 0
 	for range 200 {
 		contacts, keyed := 1+rng.IntN(40), rng.IntN(4) > 0
 		b := randomEvents(rng, contacts)
@@ -103,16 +122,25 @@ func TestSortAndFind(t *testing.T) {
 			}
 		}
 		checkFind(t, rng, x, want, contacts)
+		if keyed && x.MakeKeyTable() {
+			tables++
+			checkFind(t, rng, x, want, contacts)
+		}
 		x.Close()
+	}
+	if tables == 0 {
+		t.Error("no keys suited a table")
 	}
 }
 
 func checkFind(t *testing.T, rng *rand.Rand, x *Index, entries []entry, contacts int) {
 	var probes []Probe
-	for range min(len(entries), 20) {
+	for range min(len(entries), 50) {
 		near := entries[rng.IntN(len(entries))]
 		p := Probe{Contact: near.contact, Key: near.key - rng.Int64N(5)/4, From: near.time - rng.Int64N(30), To: near.time + rng.Int64N(30) - 3}
 		switch rng.IntN(8) {
+		case 2:
+			p.Key += 1 << 41
 		case 0:
 			p.Contact = uint16(rng.IntN(contacts))
 		case 1:
