@@ -216,3 +216,32 @@ func TestDistinctOfRepeats(t *testing.T) {
 		}
 	}
 }
+
+// TestDistinctOfIDs counts texts of which some have one contact and others several, in one dictionary and in two.
+func TestDistinctOfIDs(t *testing.T) {
+	s, views, buys := keyedShard(t, evaltest.Rand(t))
+	for argument, takes := range map[string]func(contact int) []keyedEvent{
+		"view.cat": func(contact int) []keyedEvent { return views[contact] },
+		"view.cat WITHIN 40d": func(contact int) []keyedEvent {
+			return slices.DeleteFunc(slices.Clone(views[contact]), func(e keyedEvent) bool { return e.age >= 40*evaltest.Day })
+		},
+		"(view, buy).cat WITHIN 20d": func(contact int) []keyedEvent {
+			return slices.DeleteFunc(slices.Concat(views[contact], buys[contact]), func(e keyedEvent) bool { return e.age >= 20*evaltest.Day })
+		},
+	} {
+		contacts := map[int]int{} // by their number of different values
+		for contact := range views {
+			values := map[int64]bool{}
+			for _, e := range takes(contact) {
+				values[e.id] = true
+			}
+			contacts[len(values)]++
+		}
+		for _, n := range []int{1, 2, 5, 12} {
+			statement := fmt.Sprintf("COUNT distinct(%s) = %d", argument, n)
+			if got := countOf(t, s, statement); got != contacts[n] {
+				t.Errorf("%s: %d contacts, want %d", statement, got, contacts[n])
+			}
+		}
+	}
+}

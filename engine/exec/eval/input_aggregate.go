@@ -48,11 +48,39 @@ func (c *compiler) aggregate(x *plan.Agg) (*aggregate, error) {
 			return nil, err
 		}
 	}
-	c.slow = c.slow || x.Fn != plan.AggCount && x.Fn != plan.AggSum && !a.isLastTime()
+	c.slow = c.slow || x.Fn != plan.AggCount && x.Fn != plan.AggSum && !a.isLastTime() && !c.countsFewTexts(a)
 	if a.byRows = c.byRows - byRows; len(c.aggregates) < maxShared {
 		c.aggregates = append(c.aggregates, a)
 	}
 	return a, nil
+}
+
+// fewForLatch is the number of events of a shard whose different values are counted in about a millisecond at worst.
+const fewForLatch = 1 << 15
+
+// countsFewTexts says whether an aggregate is distinct of a stored TEXT in so few events that it needs no pin, which would take a
+// large part of the time.
+func (c *compiler) countsFewTexts(a *aggregate) bool {
+	if a.fold.Fn != plan.AggDistinct || a.reads == nil || a.reads.Type.Kind != schema.KindText || c.view == nil {
+		return false
+	}
+	events := 0
+	for _, event := range a.sel.events {
+		for chunk := range c.view.Chunks() {
+			t := c.view.Tile(event, chunk)
+			if t == nil {
+				continue
+			}
+			if t.About(a.written.Window.From, a.written.Window.To) > fewForLatch { // which spares looking at the blocks
+				return false
+			}
+			if events += inBlocks(t, a.written.Window); events > fewForLatch {
+				return false
+			}
+		}
+	}
+	c.own = true
+	return true
 }
 
 // argument compiles what an aggregate takes of each event.
@@ -110,6 +138,7 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	defer func() { w.Unreserve(reserved) }()
 	v, err := w.Aggregate(&a.fold, &vector.Events{
 		Contacts: s.n, Most: mostEvents(w, a.sel, a.written.Window, s.chunk), OneType: len(a.sel.events) == 1, Wanted: rows, Done: w.done,
+		About: a.sel.about(w, a.written.Window, s.chunk), Texts: a.storedTexts(w),
 		Each:         func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, wanted, false, f) },
 		EachBackward: func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, wanted, true, f) },
 		Reserve: func(bytes int64) error {
@@ -130,12 +159,24 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	return w.Restrict(v, known), nil
 }
 
+// storedTexts returns the size of the largest dictionary of the argument; 0 if that is no stored TEXT.
+func (a *aggregate) storedTexts(w *Worker) (n int) {
+	if a.reads == nil {
+		return 0
+	}
+	for event, prop := range a.reads.Props {
+		if d := w.view.Events.Texts(event, prop); d != nil {
+			n = max(n, d.Len())
+		}
+	}
+	return n
+}
+
 // eachBlock implements vector.Events.Each and EachBackward. What f takes of the worker's stack is released after each block.
 func (a *aggregate) eachBlock(w *Worker, chunk int, wanted *[kernel.RowWords]uint64, backward bool, f func(*vector.Block) error) error {
 	s, block := w.source(), new(vector.Block)
 	defer w.endSource()
 	c := w.cursorFor(a.sel, a.written.Window, chunk, wanted)
-	c.reads = a.reads
 	for mark := w.Mark(); backward && c.retreat() || !backward && c.advance(); w.Release(mark) {
 		*s = c.source()
 		*block = vector.Block{Rows: c.block.Rows(), Times: c.block}

@@ -16,6 +16,8 @@ import (
 type Events struct {
 	Contacts int      // rows of the chunk
 	Most     uint64   // no contact has more events
+	About    int      // how many events there are
+	Texts    int      // the size of the dictionary, if the argument is a stored TEXT
 	OneType  bool     // all are of one event type
 	Wanted   []uint64 // the contacts that the result must be right for
 	// Each calls f with one block after the other, in the order of event types and then of time, until f returns an error.

@@ -35,7 +35,11 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 		}
 	}()
 	out, have := places[int64](f.Scratch, f.Contacts), f.noContacts()
-	ends, err := f.gather(g, have, a.Fn == plan.AggDistinct)
+	var owners firstOwners
+	if a.Fn == plan.AggDistinct {
+		owners = f.firstOwners()
+	}
+	ends, err := f.gather(g, have, a.Fn == plan.AggDistinct, &owners)
 	if err != nil {
 		return nil, err
 	}
@@ -57,14 +61,15 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 		}
 	}
 	if a.Fn == plan.AggDistinct {
+		owners.addTo(out)
 		return f.OfInts(schema.KindInt, out[:f.Contacts], nil, 0, int64(f.Most)), nil
 	}
 	return f.values(out[:], have), nil
 }
 
 // gather fills g and sets have to the contacts with a word. It returns where the words of each end in g.byContact. With
-// distinct, a word that a contact has already may be left out.
-func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64, distinct bool) (*[kernel.Rows]uint32, error) {
+// distinct, a word that a contact has already may be left out. Those that the owners count are.
+func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64, distinct bool, owners *firstOwners) (*[kernel.Rows]uint32, error) {
 	ends := places[uint32](f.Scratch, f.Contacts)
 	f.leaveOutUnwanted(1)
 	g.rows, g.words = g.rows[:0], g.words[:0]
@@ -73,6 +78,7 @@ func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64, distinct bool)
 		repeats.last = places[int64](f.Scratch, f.Contacts)
 	}
 	err := f.each(func(rows []uint16, words []int64) error {
+		rows, words = owners.drop(f.Scratch, rows, words)
 		rows, words = repeats.drop(f.Scratch, rows, words)
 		if err := f.Reserve(int64(len(rows)) * gatheredBytes); err != nil {
 			return err

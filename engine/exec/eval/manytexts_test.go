@@ -1,0 +1,102 @@
+package eval
+
+import (
+	"fmt"
+	"strconv"
+	"testing"
+
+	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/slab"
+)
+
+const pagesADay = 400
+
+// pagesShard returns a shard with the views of 100 days. Each has a text of its own, and qty has seven values.
+func pagesShard(t *testing.T) *storage.Shard {
+	s := storage.New(slab.New(), evaltest.Schema())
+	t.Cleanup(s.Free)
+	tr := &change.Track{Stamp: evaltest.Clock, Event: evaltest.EventView}
+	var numbers, texts []schema.Value
+	for i := range int64(100 * pagesADay) {
+		tr.IDs.AppendString(strconv.Itoa(int(i % 5000)))
+		tr.Times = append(tr.Times, evaltest.Clock-100*evaltest.Day+(i+1)*evaltest.Day/pagesADay)
+		numbers = append(numbers, evaltest.IntValue(schema.KindInt, i%7))
+		texts = append(texts, evaltest.TextValue(fmt.Sprint("/page/", i)))
+	}
+	tr.Props = []change.Column{
+		evaltest.NewColumn(uint32(evaltest.PropViewQty), evaltest.Type(schema.KindInt), numbers),
+		evaltest.NewColumn(uint32(evaltest.PropViewCat), evaltest.Type(schema.KindText), texts),
+	}
+	evaltest.Apply(t, s, tr)
+	return s
+}
+
+func programOf(t *testing.T, s *storage.Shard, statement string) *Program {
+	t.Helper()
+	q, err := bound(statement)
+	if err != nil {
+		t.Fatal(statement, err)
+	}
+	p, err := Compile(q, s.Schema(), &s.View)
+	if err != nil {
+		t.Fatal(statement, err)
+	}
+	return p
+}
+
+// TestTextsAreTestedAhead counts the texts that are tested ahead when the first block has been answered: those of the window, unless
+// the statement may end early.
+func TestTextsAreTestedAhead(t *testing.T) {
+	s := pagesShard(t)
+	for limit, want := range map[string]uint64{"": 10 * pagesADay, " LIMIT 1": 0} {
+		w := programOf(t, s, "SELECT contact FROM view WHERE time WITHIN 10d AND cat CONTAINS 'page'"+limit).Worker()
+		sources := 0
+		err := w.EachSource(t.Context(), func(*Source, []uint64) (bool, error) {
+			sources++
+			return sources == 2, nil // the window may leave few events of the first
+		})
+		var tested uint64
+		for f := range w.testedAhead {
+			tested, _ = f.Counts()
+		}
+		if err != nil || tested < want || tested > want+want/10 {
+			t.Errorf("%q: %d texts were tested, want %d (%v)", limit, tested, want, err)
+		}
+		w.Close()
+	}
+}
+
+func TestFewTextsAreCountedUnderTheLatch(t *testing.T) {
+	s := pagesShard(t)
+	for condition, long := range map[string]bool{
+		"distinct(view.cat WITHIN 30d) > 1": false, "distinct(view.cat) > 1": true, "distinct(lower(view.cat) WITHIN 30d) > 1": true,
+	} {
+		if got := programOf(t, s, "COUNT "+condition).MayTakeLong(); got != long {
+			t.Errorf("%s may take long: %v", condition, got)
+		}
+	}
+}
+
+// TestIDsAreTallied has PER tally the bundles of ids, and sort those of a key that all contacts have.
+func TestIDsAreTallied(t *testing.T) {
+	s := pagesShard(t)
+	for key, tallied := range map[string]bool{"cat": true, "qty": false} {
+		w := programOf(t, s, "COUNT DID view PER "+key+" [sum(qty) > 100]").Worker()
+		if _, err := w.Count(t.Context(), 0); err != nil || len(w.indexes) != 1 {
+			t.Fatal(err, len(w.indexes))
+		}
+		for of, x := range w.indexes {
+			m := &summary{indexed: *of}
+			if err := x.choose(w, m.sel, m.win, 0, w.alive(0)); err != nil {
+				t.Fatal(err)
+			}
+			if err := m.leadingByTally(w, x, 0, make([]uint64, len(x.taken))); (err == nil) != tallied {
+				t.Errorf("PER %s: %v", key, err)
+			}
+		}
+		w.Close()
+	}
+}
