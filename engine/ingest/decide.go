@@ -17,9 +17,9 @@ type decision struct {
 	columns []bind.Column      // with the types that their cells show
 	draft   *schema.Schema     // the base's schema with fields
 	plan    *write.MappingPlan // under draft
-	mapper  *Mapper
-	fields  []write.Field // new names, wider types and forms to remember
-	made    bool          // the target itself is new
+	mapper  *Mapper            // nil after mapPlain
+	fields  []write.Field      // new names, wider types and forms to remember
+	made    bool               // the target itself is new
 	// stays has the type that the cells of a name ask for and that it does not get.
 	stays map[string]schema.Type
 	// causes has the cell for which a name becomes a TEXT or a SET.
@@ -33,6 +33,7 @@ func (im *Import) decide() (*decision, error) {
 	if err := im.sketch(); err != nil {
 		return nil, err
 	}
+	im.expect()
 	d := &decision{columns: im.columns, draft: im.sch, plan: im.outline, made: im.outline.NewEvent, causes: map[string]string{}}
 	if err := im.draftNames(d); err != nil {
 		return nil, err

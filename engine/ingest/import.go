@@ -46,6 +46,8 @@ type Import struct {
 	shape    int           // of the batch that showed them
 	crowd    crowd
 	outline  *write.MappingPlan // of columns under sch; nil if either has changed
+	cached   *cachedOutline     // has outline; nil if the cache has not
+	expects  bool               // the survey was told of outline
 	last     boundMapping       // the mapping whose targets were last needed
 
 	decision *decision              // nil if it is to be made anew
@@ -120,13 +122,26 @@ func (im *Import) needsSurvey() bool {
 		})
 }
 
-// see adds a batch to the survey, which is told first what its columns are read for.
+// see binds the outline over a batch, and adds the batch to the survey.
 func (im *Import) see(b *tabular.Batch) error {
 	err := im.outlineOf(b)
 	if err == nil {
-		im.survey.Add(b)
+		im.addToSurvey(b)
 	}
 	return err
+}
+
+func (im *Import) addToSurvey(b *tabular.Batch) {
+	im.expect()
+	im.survey.Add(b)
+}
+
+// expect tells the survey what the outline reads the columns for, once after each binding.
+func (im *Import) expect() {
+	if !im.expects {
+		im.survey.Expect(im.uses(im.outline, nil))
+		im.expects = true
+	}
 }
 
 // outlineOf binds the outline over the columns of a batch, if they are others than before.
@@ -147,12 +162,12 @@ func (im *Import) sketch() (err error) {
 	if im.outline != nil {
 		return nil
 	}
-	im.last, err = im.cfg.Outlines.outline(im.cfg.Stmt, im.columns, im.sch, im.cfg.Options)
+	im.last, im.cached, err = im.cfg.Outlines.outline(im.cfg.Stmt, im.columns, im.sch, im.cfg.Options)
 	if err != nil {
 		return err
 	}
 	im.outline = im.last.plan
-	im.survey.Expect(im.uses(im.outline, nil))
+	im.expects = false
 	return nil
 }
 
@@ -203,15 +218,29 @@ func (im *Import) draft(ctx context.Context, b *tabular.Batch) (Result, error) {
 	if im.surveyed && !im.knows(b) {
 		return Result{}, diag.New(diag.Conflict, diag.Span{}, "the file has changed while it was read").WithHint("run the statement again once it is written")
 	}
-	if !im.surveyed {
-		if err := im.see(b); err != nil {
-			return Result{}, err
-		}
-		if im.needsSurvey() {
-			im.decision = nil
-		}
+	if im.surveyed {
+		return im.mapped(ctx, b)
 	}
-	return im.mapped(ctx, b)
+	return im.draftOfStream(ctx, b)
+}
+
+// draftOfStream maps a batch by what it and those before it show.
+func (im *Import) draftOfStream(ctx context.Context, b *tabular.Batch) (Result, error) {
+	if err := im.outlineOf(b); err != nil {
+		return Result{}, err
+	}
+	if res, done := im.mapPlain(b); done {
+		return res, nil
+	}
+	im.addToSurvey(b)
+	if im.needsSurvey() {
+		im.decision = nil
+	}
+	res, err := im.mapped(ctx, b)
+	if err == nil {
+		im.keepIfPlain(b, &res)
+	}
+	return res, err
 }
 
 // knows says whether the survey has seen the columns of a batch.
@@ -223,7 +252,7 @@ func (im *Import) knows(b *tabular.Batch) bool {
 // mapped maps a batch by the decision, which is made anew for as long as numbers or times ask for wider types.
 func (im *Import) mapped(ctx context.Context, b *tabular.Batch) (res Result, err error) {
 	for range maxRounds {
-		if im.decision == nil {
+		if im.decision == nil || im.decision.mapper == nil {
 			if im.decision, err = im.decide(); err != nil {
 				return Result{}, err
 			}

@@ -22,10 +22,13 @@ const clock = 1768003200000
 // base returns a strict schema with a few attributes and an event with an ID.
 func base(t *testing.T) *schema.Schema {
 	t.Helper()
-	sch := schema.New(1, "shop", schema.BaseOptions{Spread: 1, Mode: schema.Strict})
-	for _, text := range []string{
-		"CREATE ATTRIBUTE n INT", "CREATE ATTRIBUTE name TEXT", "CREATE ATTRIBUTE tags SET", "CREATE EVENT buy (amount DECIMAL(2), line KEY) ID line",
-	} {
+	return withDefinitions(t, schema.New(1, "shop", schema.BaseOptions{Spread: 1, Mode: schema.Strict}),
+		"CREATE ATTRIBUTE n INT", "CREATE ATTRIBUTE name TEXT", "CREATE ATTRIBUTE tags SET", "CREATE EVENT buy (amount DECIMAL(2), line KEY) ID line")
+}
+
+func withDefinitions(t *testing.T, sch *schema.Schema, statements ...string) *schema.Schema {
+	t.Helper()
+	for _, text := range statements {
 		stmt, err := parse.Statement(text)
 		if err != nil {
 			t.Fatal(err)

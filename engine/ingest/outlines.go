@@ -12,8 +12,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// OutlineCache shares bound outlines between imports. A client's requests mostly have the same columns, and for a few rows binding
-// them costs as much as parsing the rows. The zero value is ready, and nil caches nothing. It is safe for concurrent use.
+// OutlineCache shares bound outlines between imports, and their decisions for plain cells. A client's requests mostly have the same
+// columns, and for a few rows binding them costs as much as parsing the rows. The zero value is ready, and nil caches nothing. It is
+// safe for concurrent use.
 type OutlineCache struct {
 	slots [64]atomic.Pointer[cachedOutline] // by a hash of base, target and columns; a collision replaces the entry
 }
@@ -21,12 +22,13 @@ type OutlineCache struct {
 // maxCachedColumns bounds the memory of an entry.
 const maxCachedColumns = 256
 
-// cachedOutline is an outline with all that it depends on. Nothing in it is ever changed.
+// cachedOutline is an outline with all that it depends on. Nothing in it but plain is ever changed.
 type cachedOutline struct {
 	sch     *schema.Schema
 	target  string
 	columns []bind.Column
 	bound   boundMapping
+	plain   atomic.Pointer[plainDecision] // nil until a batch of plain cells was decided
 }
 
 // boundMapping is a mapping with its targets.
@@ -35,26 +37,28 @@ type boundMapping struct {
 	targets []target // allTargets of plan
 }
 
-// outline binds a statement over columns whose values are not known yet.
-func (c *OutlineCache) outline(stmt *ast.CopyFrom, columns []bind.Column, sch *schema.Schema, options func(*schema.Schema) bind.Options) (boundMapping, error) {
+// outline binds a statement over columns whose values are not known yet. It also returns the cache's entry, if there is one.
+func (c *OutlineCache) outline(stmt *ast.CopyFrom, columns []bind.Column, sch *schema.Schema, options func(*schema.Schema) bind.Options) (boundMapping, *cachedOutline, error) {
 	var slot *atomic.Pointer[cachedOutline]
 	if c != nil && onlyNamesTarget(stmt) && len(columns) <= maxCachedColumns {
 		slot = c.slotOf(sch, stmt.Target.Name, columns)
 		if e := slot.Load(); e != nil && e.sch == sch && e.target == stmt.Target.Name && slices.Equal(e.columns, columns) {
-			return e.bound, nil
+			return e.bound, e, nil
 		}
 	}
 
 	p, err := write.Outline(stmt, columns, sch, options(sch))
 	if err != nil {
-		return boundMapping{}, err
+		return boundMapping{}, nil, err
 	}
 	bound := boundMapping{p, allTargets(p)}
 	// An expression may hold the clock, so only a mapping of plain columns serves a later import.
-	if slot != nil && !slices.ContainsFunc(bound.targets, isComputed) {
-		slot.Store(&cachedOutline{sch, stmt.Target.Name, slices.Clone(columns), bound})
+	if slot == nil || slices.ContainsFunc(bound.targets, isComputed) {
+		return bound, nil, nil
 	}
-	return bound, nil
+	e := &cachedOutline{sch: sch, target: stmt.Target.Name, columns: slices.Clone(columns), bound: bound}
+	slot.Store(e)
+	return bound, e, nil
 }
 
 func (c *OutlineCache) slotOf(sch *schema.Schema, target string, columns []bind.Column) *atomic.Pointer[cachedOutline] {

@@ -35,7 +35,7 @@ func TestCachedOutlinesEqualFreshOnes(t *testing.T) {
 	}
 	options := func(*schema.Schema) bind.Options { return bind.Options{Clock: clock} }
 	outline := func(cache *OutlineCache, r request) boundMapping {
-		bound, err := cache.outline(r.stmt, r.columns, r.sch, options)
+		bound, _, err := cache.outline(r.stmt, r.columns, r.sch, options)
 		if err != nil {
 			t.Fatal(err)
 		}

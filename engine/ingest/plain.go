@@ -1,0 +1,78 @@
+package ingest
+
+import (
+	"github.com/musterdb/muster/engine/tabular"
+)
+
+// For a request of a few rows, to survey and decide its columns costs twice as much as to map the rows. If all its cells are plain
+// (tabular.Use.AllPlain), the decision is that of any earlier such request with the same outline, so the outline's cache keeps it.
+
+// plainDecision is the decision for plain cells. It has nothing of the cells that it was made for, and is never changed.
+type plainDecision struct {
+	uses   []tabular.Use
+	mapper Mapper // without clock, options and memory
+}
+
+// mayBePlain says whether a batch is all that the import gets, and nothing but its cells can say how they are read.
+func (im *Import) mayBePlain(b *tabular.Batch) bool {
+	return im.cached != nil && b.First == 1 && b.Source < tabular.BatchRows && im.cfg.Dialect.LeavesCellsOpen()
+}
+
+func allPlain(uses []tabular.Use, b *tabular.Batch) bool {
+	for i := range b.Columns {
+		if !uses[i].AllPlain(&b.Columns[i], b.Rows) {
+			return false
+		}
+	}
+	return true
+}
+
+// mapPlain maps a batch by the cached decision, if there is one and it holds for the batch.
+func (im *Import) mapPlain(b *tabular.Batch) (_ Result, done bool) {
+	if !im.mayBePlain(b) {
+		return Result{}, false
+	}
+	plain := im.cached.plain.Load()
+	if plain == nil || !allPlain(plain.uses, b) {
+		return Result{}, false
+	}
+	mapper := plain.mapper
+	mapper.env.Clock = im.survey.Now
+	mapper.exactIDs = im.cfg.Dialect.ExactIDs
+	for i := range b.Columns {
+		b.Columns[i].Form = mapper.forms[i]
+	}
+	res := mapper.Map(b)
+	if res.Rows < b.Rows { // a value may ask for a wider type, and the reason of a row says how it would fit
+		for i := range b.Columns {
+			b.Columns[i].Form = nil // the survey would take it for an option
+		}
+		return Result{}, false
+	}
+	im.decision = &decision{columns: im.columns, draft: im.sch, plan: im.outline}
+	return res, true
+}
+
+// keepIfPlain caches the decision by which a batch was mapped, if it holds for all plain ones.
+func (im *Import) keepIfPlain(b *tabular.Batch, res *Result) {
+	if !im.mayBePlain(b) || im.cached.plain.Load() != nil {
+		return
+	}
+	d := im.decision
+	if d.changes() || len(d.stays) > 0 || d.plan != im.outline || len(im.denied) > 0 || len(res.misfits) > 0 {
+		return
+	}
+	uses := im.uses(d.plan, d)
+	if !allPlain(uses, b) {
+		return
+	}
+	im.cached.plain.Store(&plainDecision{uses, d.mapper.shareable()})
+}
+
+// shareable returns a mapper of plain columns without what belongs to one import.
+func (m *Mapper) shareable() Mapper {
+	shared := Mapper{plan: m.plan, cells: m.cells, id: m.id, key: m.key, time: m.time, event: m.event}
+	shared.env.Zone = m.env.Zone
+	shared.forms = m.forms
+	return shared
+}
