@@ -111,6 +111,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	if err != nil {
 		return nil, Unreadable(err)
 	}
+	defer r.Recycle() // after done; nothing here outlives the request
 	defer done()
 	in.reader = r
 	f := finder.New(w.node)

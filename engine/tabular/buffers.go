@@ -27,5 +27,35 @@ func (r *Reader) releaseBuffers() {
 		b.Reset(nil)
 		streamBuffers.Put(b)
 	}
-	r.buffers = nil
+	clear(r.buffers)
+	r.buffers = r.buffers[:0]
+}
+
+// readers holds empty Readers, of which those that were recycled have memory for a few rows of JSON. To allocate it costs more than to
+// parse them.
+var readers = sync.Pool{New: func() any { return new(Reader) }}
+
+// A Reader is recycled only after a stream of at most so many bytes and columns, which bounds the memory that it keeps.
+const (
+	maxRecycledBytes   = 32 << 10
+	maxRecycledColumns = 64
+)
+
+// Recycle lets a later Reader have the memory of one that is closed. Neither it nor its batch may be used afterwards.
+func (r *Reader) Recycle() {
+	if r.rows != &r.json || r.limit.n > maxRecycledBytes || len(r.batch.Columns) > maxRecycledColumns || r.json.row.each != "" {
+		return
+	}
+	r.releaseBuffers()
+	buffers, b, lines, parser := r.buffers, &r.batch, r.json.lines.buf, &r.json.row
+	columns, rows, rowLines, names := b.Columns, b.Row, b.Line, b.names
+	cells, path := parser.cells, parser.path
+	clear(names)
+
+	*r = Reader{}
+	r.buffers = buffers
+	b.Columns, b.Row, b.Line, b.names = columns[:0], rows[:0], rowLines[:0], names
+	r.json.lines.buf = lines[:0]
+	parser.cells, parser.path = cells[:0], path[:0]
+	readers.Put(r)
 }

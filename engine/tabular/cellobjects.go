@@ -23,7 +23,9 @@ type cellObjects struct {
 }
 
 func newCellObjects(src source, opt Options) *cellObjects {
-	return &cellObjects{src: src, names: opt.Dialect.JSON, keys: opt.Keys, cell: newJSONParser(opt)}
+	o := &cellObjects{src: src, names: opt.Dialect.JSON, keys: opt.Keys}
+	o.cell.follow(opt)
+	return o
 }
 
 func (o *cellObjects) fill(b *Batch) error {
@@ -47,7 +49,7 @@ func (o *cellObjects) fill(b *Batch) error {
 	}
 	for _, name := range o.keys { // rows may follow that have them
 		if _, ok := b.names[name]; !ok && end == nil && slices.ContainsFunc(o.names, func(of string) bool { return isWithin(name, of) }) {
-			b.addColumn(o.cell.columnOf(name))
+			o.cell.addColumn(b, []byte(name))
 		}
 	}
 	o.keys = nil

@@ -25,9 +25,13 @@ type CellError struct {
 // A text is read by the column's Form, or by what these cells show if no Survey has decided that; an empty one is null for
 // every type but TEXT. Dates and times without a zone are of the zone. Nothing is rounded: what does not fit is an error.
 func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone) (change.Column, []CellError) {
-	cv := converter{in: c, form: c.Form, zone: zone, out: change.Column{ID: id, Type: t}}
+	cv := converter{in: c, rows: rows, form: c.Form, zone: zone, out: change.Column{ID: id, Type: t}}
 	if rows > 0 && cv.shares() && !c.hasAlwaysNull(rows) {
 		cv.share(rows)
+		return cv.out, nil
+	}
+	if t.Kind == schema.KindText && c.hasOnlyStrings(rows) {
+		cv.out.Texts = change.Strings{Off: slices.Clone(c.Texts.Off[:rows+1]), Bytes: slices.Clone(c.Texts.Bytes[:c.Texts.Off[rows]])}
 		return cv.out, nil
 	}
 	if c.Form == nil || !c.Form.decided {
@@ -68,6 +72,14 @@ func (cv *converter) shares() bool {
 	return in.Type == t
 }
 
+// hasOnlyStrings says whether the first rows cells of a column are strings of JSON, each of which is a TEXT as it is.
+func (c *Column) hasOnlyStrings(rows int) bool {
+	if rows == 0 || c.Kinds == nil || c.Valid != nil || c.Form.hasTextNulls() {
+		return false
+	}
+	return !slices.ContainsFunc(c.Kinds[:rows], func(k CellKind) bool { return k != CellText })
+}
+
 // share takes over the column as a whole. Sets keep the order and the repetitions of their elements, which say nothing.
 func (cv *converter) share(rows int) {
 	in, out := cv.in, &cv.out
@@ -94,6 +106,7 @@ func some[T any](s []T) []T {
 
 type converter struct {
 	in   *Column
+	rows int
 	form *Form // of its texts
 	zone *calendar.Zone
 	out  change.Column
@@ -132,7 +145,7 @@ func (cv *converter) row(i int) {
 // setOp records an operation that is not OpSet.
 func (cv *converter) setOp(i int, op change.Op) {
 	if cv.out.Ops == nil {
-		cv.out.Ops = make([]change.Op, i, max(i+1, BatchRows))
+		cv.out.Ops = make([]change.Op, i, cv.rows)
 		for j := range cv.out.Ops {
 			cv.out.Ops[j] = change.OpSet
 		}

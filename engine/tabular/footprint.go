@@ -24,8 +24,8 @@ type footprint struct {
 	batch, batchLimit int64
 }
 
-func newFootprint(opt Options) *footprint {
-	f := &footprint{batchLimit: blocksInMemory * cmp.Or(opt.MaxMemory, DefaultMemory)}
+func newFootprint(opt Options) footprint {
+	f := footprint{batchLimit: blocksInMemory * cmp.Or(opt.MaxMemory, DefaultMemory)}
 	f.Limit, f.Lease.Account = f.batchLimit, opt.Account
 	f.Over = batchTooLargeError(f.Limit)
 	if opt.MaxMemory == 0 { // a user's own file may have any number of pages open; the offsets of a batch's texts have 32 bits

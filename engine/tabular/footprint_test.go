@@ -321,7 +321,7 @@ func (*busyOnce) Release(int64) {}
 // Who peeks at a stream may pass an error over. The bytes that were refused must not just be missing.
 func TestRefusedStreamStaysRefused(t *testing.T) {
 	const size = 1 << 20
-	in := &limited{r: bytes.NewReader(make([]byte, 2*size)), memory: newFootprint(Options{Account: &busyOnce{}})}
+	in := &limited{r: bytes.NewReader(make([]byte, 2*size)), memory: new(newFootprint(Options{Account: &busyOnce{}}))}
 	for range 2 {
 		if n, err := in.Read(make([]byte, size)); n > 0 || !errors.Is(err, errEmptyPool) {
 			t.Errorf("%d bytes, %v", n, err)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/encoding/unicode"
@@ -55,35 +56,40 @@ const (
 	jsonEnded  // the array was closed
 )
 
-// newJSON returns the reader of NDJSON, or of JSON that need not be lines.
-func newJSON(r *bufio.Reader, opt Options) (*jsonReader, error) {
-	head, _ := r.Peek(2)
-	var in io.Reader = r
+// begin has an empty reader read NDJSON, or JSON that need not be lines.
+func (r *jsonReader) begin(stream *bufio.Reader, opt Options) error {
+	head, _ := stream.Peek(2)
+	var in io.Reader = stream
 	if len(head) == 2 && (head[0] == 0) != (head[1] == 0) { // an ASCII character of UTF-16 without a mark
 		order := unicode.LittleEndian
 		if head[0] == 0 {
 			order = unicode.BigEndian
 		}
-		in = transform.NewReader(r, unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder())
+		in = transform.NewReader(stream, unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder())
 	}
-	j := &jsonReader{lines: lineBuffer{r: in, line: 1}, row: newJSONParser(opt), keys: opt.Keys, lacking: opt.KeysMayLack}
+	r.lines.r = in
+	r.lines.line = 1
 	// A short request has arrived whole. One byte more tells its end from a full buffer.
-	j.lines.buf = make([]byte, 0, r.Buffered()+1)
-	if j.row.each = opt.Dialect.Each; opt.OnlyAndFirst && len(opt.Only) > 0 {
-		j.listed = opt.Only[0]
+	r.lines.buf = slices.Grow(r.lines.buf, stream.Buffered()+1)
+	r.keys = opt.Keys
+	r.lacking = opt.KeysMayLack
+	r.row.follow(opt)
+	r.row.each = opt.Dialect.Each
+	if opt.OnlyAndFirst && len(opt.Only) > 0 {
+		r.listed = opt.Only[0]
 	}
 	if opt.Format == JSON {
-		j.form = jsonValues
-		switch c, err := j.lines.peek(); {
+		r.form = jsonValues
+		switch c, err := r.lines.peek(); {
 		case errors.Is(err, io.EOF):
-			return nil, errors.New("it is empty; JSON is an array of objects, or one object")
+			return errors.New("it is empty; JSON is an array of objects, or one object")
 		case err != nil:
-			return nil, err
+			return err
 		case c == '[':
-			j.open()
+			r.open()
 		}
 	}
-	return j, nil
+	return nil
 }
 
 // open passes over the bracket of the array that holds the rows.
@@ -123,7 +129,7 @@ func (r *jsonReader) fill(b *Batch) error {
 func (r *jsonReader) addKeys(b *Batch) {
 	for _, name := range r.keys {
 		if _, ok := b.names[name]; !ok {
-			b.addColumn(r.row.columnOf(name))
+			r.row.addColumn(b, []byte(name))
 		}
 	}
 	r.keys = nil
@@ -169,7 +175,7 @@ func (r *jsonReader) line(b *Batch) error {
 	if err != nil {
 		return err
 	}
-	switch text = bytes.Trim(text, " \t\r"); {
+	switch text = trimLine(text); {
 	case long > 0:
 		b.addError(line, "", fmt.Sprintf("the line has %d bytes; the longest is %d", long, MaxLineBytes), nil)
 	case len(text) > 0:
@@ -189,6 +195,14 @@ func (r *jsonReader) line(b *Batch) error {
 		r.add(b, line)
 	}
 	return nil
+}
+
+// trimLine returns a line without the blanks round it. Most lines have none.
+func trimLine(text []byte) []byte {
+	if len(text) > 0 && text[0] > ' ' && text[len(text)-1] > ' ' {
+		return text
+	}
+	return bytes.Trim(text, " \t\r")
 }
 
 // value reads the next value of those that may stretch over lines.

@@ -2,9 +2,12 @@ package tabular
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/bits"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -28,19 +31,27 @@ func (p *jsonParser) columnAt(b *Batch) (int, error) {
 		if len(p.path) > schema.MaxTextBytes {
 			return 0, rowFault("the key is too long")
 		}
-		i = b.addColumn(p.columnOf(string(p.path)))
+		i = p.addColumn(b, p.path)
 	}
 	p.guess = i + 1
 	return i, nil
 }
 
-// columnOf returns a new column for a key.
-func (p *jsonParser) columnOf(name string) Column {
+// addColumn gives a batch a column for a key, and returns its index. It takes the memory that a recycled batch has in that place.
+func (p *jsonParser) addColumn(b *Batch, key []byte) int {
+	var old Column
+	if n := len(b.Columns); n < cap(b.Columns) {
+		old = b.Columns[:n+1][n]
+	}
+	name := old.Name
+	if name != string(key) {
+		name = string(key)
+	}
 	c := Column{Name: name, Type: schema.Type{Kind: schema.KindText}, Untyped: true, Form: p.form.of(name)}
-	c.Kinds = make([]CellKind, 0, fewRows)
-	c.Texts.Off = make([]uint32, 0, fewRows+1)
-	c.Texts.Bytes = make([]byte, 0, 16*fewRows)
-	return c
+	c.Kinds = slices.Grow(old.Kinds[:0], fewRows)
+	c.Texts.Off = slices.Grow(old.Texts.Off[:0], fewRows+1)
+	c.Texts.Bytes = slices.Grow(old.Texts.Bytes[:0], 16*fewRows)
+	return b.addColumn(c)
 }
 
 // jsonParser reads one object by the grammar of RFC 8259.
@@ -66,13 +77,15 @@ type jsonParser struct {
 	guess    int // where in the batch's columns the next key probably is
 }
 
-func newJSONParser(opt Options) jsonParser {
-	p := jsonParser{form: opt.Dialect.form(), wanted: opt.wanted()}
+// follow has an empty parser read as some options say.
+func (p *jsonParser) follow(opt Options) {
+	p.form = opt.Dialect.form()
+	p.wanted = opt.wanted()
 	p.anyKeys = p.wanted.onlyASCII()
 	if len(opt.Dialect.Nulls) > 0 {
-		p.isNull = opt.Dialect.isNull
+		dialect := opt.Dialect // so that only this is on the heap, and only here
+		p.isNull = dialect.isNull
 	}
-	return p
 }
 
 // cell is one value of the row being read.
@@ -484,6 +497,20 @@ func (p *jsonParser) skipObject(depth int) error {
 	return nil
 }
 
+// plainASCII returns how many bytes a text begins with that stand for themselves in a string, and are ASCII. It looks at eight at a
+// time, and so may leave out some of the last seven.
+func plainASCII(text []byte) (n int) {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	for ; n+8 <= len(text); n += 8 {
+		w := binary.LittleEndian.Uint64(text[n:])
+		// A byte that is too small borrows, and so gets its high bit. That can only mislead about the bytes behind it.
+		if others := (w | (w - ' '*ones) | ((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones)) & highs; others != 0 {
+			return n + bits.TrailingZeros64(others)/8
+		}
+	}
+	return n
+}
+
 // string reads a string. The result aliases the line, or spare where something was escaped.
 func (p *jsonParser) string() ([]byte, error) {
 	if !p.accept('"') {
@@ -493,12 +520,14 @@ func (p *jsonParser) string() ([]byte, error) {
 		return nil, p.errorf("no string")
 	}
 	start := p.at
+	p.at += plainASCII(p.text[start:])
+	ascii := p.at
 	for ; p.at < len(p.text); p.at++ {
 		switch c := p.text[p.at]; {
 		case c == '"':
 			s := p.text[start:p.at]
 			p.at++
-			if !utf8.Valid(s) && !p.anyBytes {
+			if ascii < p.at-1 && !utf8.Valid(s) && !p.anyBytes {
 				return nil, rowFault(misencoded(s, ""))
 			}
 			return s, nil

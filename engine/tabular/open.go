@@ -108,11 +108,13 @@ var ErrTooLarge = errors.New("the decompressed stream is too large")
 type Reader struct {
 	accents accents
 	hashed  bool
-	memory  *footprint
+	memory  footprint
+	json    jsonReader // is src, if that is the format
 	src     source
 	rows    source // src, or what is made of its rows
 	batch   Batch
-	counter *counter
+	counter counter
+	limit   limited
 	size    int64
 	closers []io.Closer
 	buffers []*bufio.Reader
@@ -167,7 +169,12 @@ func Open(path string, opt Options) (*Reader, error) {
 // NewReader reads a stream. Parquet needs its end first: a stream that is no io.ReaderAt with a Size is read
 // into memory, up to MaxMemory.
 func NewReader(in io.Reader, opt Options) (*Reader, error) {
-	r := &Reader{counter: &counter{r: in}, size: opt.Size, next: 1, hashed: !opt.Unhashed, memory: newFootprint(opt)}
+	r := readers.Get().(*Reader)
+	r.counter = counter{r: in}
+	r.size = opt.Size
+	r.next = 1
+	r.hashed = !opt.Unhashed
+	r.memory = newFootprint(opt)
 	opt.MaxMemory = cmp.Or(opt.MaxMemory, DefaultMemory)
 	r.accents.join = opt.Dialect.joinsAccents()
 	opt.Format = cmp.Or(opt.Dialect.Format, opt.Format)
@@ -204,20 +211,20 @@ func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, e
 	switch format {
 	case CSV:
 		if opt.Dialect.ofTable() == "" && holdsObjects(plain) {
-			return newJSON(plain, opt)
+			return &r.json, r.json.begin(plain, opt)
 		}
 		if isBinary(plain) {
 			return nil, &Problem{"the file is no text: there are bytes of 0 in its first line", "save or export it as CSV; if it is of another format, give its name that ending"}
 		}
 		return newCSV(plain, opt)
 	case NDJSON, JSON:
-		return newJSON(plain, opt)
+		return &r.json, r.json.begin(plain, opt)
 	case Parquet:
-		return newParquet(in, plain, len(r.closers) > 0, opt, r.memory)
+		return newParquet(in, plain, len(r.closers) > 0, opt, &r.memory)
 	case Arrow, ArrowFile:
-		return newArrow(in, plain, len(r.closers) > 0, opt, r.memory)
+		return newArrow(in, plain, len(r.closers) > 0, opt, &r.memory)
 	case Workbook:
-		src, closer, err := newWorkbook(plain, opt, r.memory)
+		src, closer, err := newWorkbook(plain, opt, &r.memory)
 		if err == nil {
 			r.closers = append(r.closers, closer)
 		}
@@ -275,7 +282,7 @@ func sniff(head []byte, named Format) Format {
 
 // decompress returns the plain stream; compression is told by the first bytes.
 func (r *Reader) decompress(opt Options) (*bufio.Reader, error) {
-	raw := r.buffered(r.counter)
+	raw := r.buffered(&r.counter)
 	head, err := raw.Peek(4)
 	if err != nil && err != io.EOF {
 		return nil, err
@@ -297,7 +304,8 @@ func (r *Reader) decompress(opt Options) (*bufio.Reader, error) {
 	default:
 		plain = raw
 	}
-	return r.buffered(&limited{r: plain, in: r.counter, opt: opt, memory: r.memory}), nil
+	r.limit = limited{r: plain, in: &r.counter, maxBytes: opt.MaxBytes, maxRatio: opt.MaxRatio, memory: &r.memory}
+	return r.buffered(&r.limit), nil
 }
 
 // isZstd says whether a stream begins as one of zstd does: with a frame, or with one to be skipped, which pzstd and other
@@ -448,12 +456,12 @@ func (c *counter) Read(p []byte) (int, error) {
 
 // limited bounds what comes out of a decompressor.
 type limited struct {
-	r       io.Reader
-	in      *counter
-	opt     Options
-	n       int64
-	memory  *footprint // what is read for a batch may all be in memory at once
-	refused error      // for good: the bytes are gone, and who peeks may pass an error over
+	r                  io.Reader
+	in                 *counter
+	maxBytes, maxRatio int64 // as in Options
+	n                  int64
+	memory             *footprint // what is read for a batch may all be in memory at once
+	refused            error      // for good: the bytes are gone, and who peeks may pass an error over
 }
 
 func (g *limited) Read(p []byte) (int, error) {
@@ -469,11 +477,11 @@ func (g *limited) Read(p []byte) (int, error) {
 
 func (g *limited) count(bytes int) error {
 	g.n += int64(bytes)
-	if g.opt.MaxBytes > 0 && g.n > g.opt.MaxBytes {
-		return fmt.Errorf("%w: more than %d bytes", ErrTooLarge, g.opt.MaxBytes)
+	if g.maxBytes > 0 && g.n > g.maxBytes {
+		return fmt.Errorf("%w: more than %d bytes", ErrTooLarge, g.maxBytes)
 	}
-	if g.opt.MaxRatio > 0 && g.n > 1<<20 && g.n > g.opt.MaxRatio*g.in.n {
-		return fmt.Errorf("%w: more than %d times what was sent", ErrTooLarge, g.opt.MaxRatio)
+	if g.maxRatio > 0 && g.n > 1<<20 && g.n > g.maxRatio*g.in.n {
+		return fmt.Errorf("%w: more than %d times what was sent", ErrTooLarge, g.maxRatio)
 	}
 	return g.memory.addToBatch(bytes)
 }

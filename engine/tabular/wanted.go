@@ -26,8 +26,9 @@ func (o *Options) wanted() *wanted {
 	}
 	w := &wanted{first: o.OnlyAndFirst}
 	if w.first && len(o.Only) > 0 {
+		listed, anyCapitals := o.Only[0], o.AnyCapitals
 		w.isListed = func(column string) bool {
-			return column == o.Only[0] || o.AnyCapitals && strings.EqualFold(column, o.Only[0])
+			return column == listed || anyCapitals && strings.EqualFold(column, listed)
 		}
 	}
 	for _, name := range slices.Concat(o.Only, o.Dialect.JSON) {
