@@ -53,18 +53,11 @@ func decode(m *Memory, b []byte, allow func(bytes int) error, took func(part []b
 	if d.err == nil && d.version < oldest {
 		return nil, fmt.Errorf("%w: version %d, this program knows %d to %d", ErrBytes, d.version, oldest, Version)
 	}
-	// Most changes have one part, whose place is allocated with the change.
-	alloc := new(struct {
-		Change
-		first [1]Part
-	})
-	ch := &alloc.Change
+	decoded := m.newChange()
+	ch := &decoded.Change
 	for n := d.count(maxParts, "parts"); n > 0 && d.allowed(int(unsafe.Sizeof(Track{}))); n-- {
 		from := d.b
-		if ch.Parts == nil {
-			ch.Parts = alloc.first[:0]
-		}
-		ch.Parts = append(ch.Parts, d.part())
+		decoded.add(d.part())
 		if took != nil {
 			took(from[:len(from)-len(d.b)])
 		}

@@ -13,6 +13,7 @@ type Memory struct {
 	// A small write has a part for most groups, with a row or two. Their headers are then larger than their arrays.
 	tracks  stock[Track]
 	columns stock[Column]
+	changes stock[changeOfOne]
 }
 
 // stock is room for values that have pointers.
@@ -39,6 +40,27 @@ func (s *stock[T]) take(n int) []T {
 func (s *stock[T]) reset() {
 	clear(s.all[:s.used])
 	s.used = 0
+}
+
+// changeOfOne is a change with the place of its first part. Most have no other.
+type changeOfOne struct {
+	Change
+	first [1]Part
+}
+
+// add appends a part.
+func (c *changeOfOne) add(p Part) {
+	if c.Parts == nil {
+		c.Parts = c.first[:0]
+	}
+	c.Parts = append(c.Parts, p)
+}
+
+func (m *Memory) newChange() *changeOfOne {
+	if m == nil {
+		return new(changeOfOne)
+	}
+	return &m.changes.take(1)[0]
 }
 
 func (m *Memory) newTrack() *Track {
@@ -74,6 +96,7 @@ func (m *Memory) Reset() {
 	m.free, m.over = m.all, 0
 	m.tracks.reset()
 	m.columns.reset()
+	m.changes.reset()
 }
 
 // room returns n elements, which hold anything.

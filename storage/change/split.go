@@ -39,14 +39,14 @@ func Split(ch *Change, n int, shard func(id []byte) int) []*Change { return Spli
 // SplitIn is Split with the rows' arrays in m.
 func SplitIn(m *Memory, ch *Change, n int, shard func(id []byte) int) []*Change {
 	out := make([]*Change, n)
-	changes := make([]Change, n)
-	firstParts := make([]Part, n) // most shards get one part
 	add := func(i int, p Part) {
-		if out[i] == nil {
-			out[i] = &changes[i]
-			out[i].Parts = firstParts[i : i : i+1]
+		if out[i] != nil {
+			out[i].Parts = append(out[i].Parts, p)
+			return
 		}
-		out[i].Parts = append(out[i].Parts, p)
+		first := m.newChange()
+		first.add(p)
+		out[i] = &first.Change
 	}
 	for _, p := range ch.Parts {
 		who, some := contactsOf(p)
@@ -61,10 +61,13 @@ func SplitIn(m *Memory, ch *Change, n int, shard func(id []byte) int) []*Change 
 			add(one, p)
 			continue
 		}
-		for i, picked := range distribute(m, to, n) {
-			if len(picked) > 0 {
-				add(i, pick(m, p, picked))
+		rows, ends := sortByShard(m, to, n)
+		from := uint32(0)
+		for i, end := range ends {
+			if from < end {
+				add(i, pick(m, p, rows[from:end]))
 			}
+			from = end
 		}
 	}
 	return out
@@ -161,7 +164,14 @@ func Columns(p Part) []Column {
 // RowsByShard returns, for each of n shards, which rows of a part go there. The part must be one with rows.
 func RowsByShard(p Part, n int, shard func(id []byte) int) [][]uint32 {
 	who, _ := contactsOf(p)
-	return distribute(nil, who.shards(nil, shard), n)
+	rows, ends := sortByShard(nil, who.shards(nil, shard), n)
+	out := make([][]uint32, n)
+	from := uint32(0)
+	for i, end := range ends {
+		out[i] = rows[from:end]
+		from = end
+	}
+	return out
 }
 
 func (c contacts) rows() int {
@@ -227,24 +237,22 @@ func rowsOf(p Part) (int, bool) {
 	return who.rows(), true
 }
 
-// distribute returns for each of n shards the rows that go there.
-func distribute(m *Memory, to []uint16, n int) [][]uint32 {
-	ends := make([]uint32, n+1)
+// sortByShard returns the rows in the order of the n shards that they go to, and where those of each shard end.
+func sortByShard(m *Memory, to []uint16, n int) (rows, ends []uint32) {
+	ends = room[uint32](m, n+1)
+	clear(ends)
 	for _, i := range to {
 		ends[i+1]++
 	}
 	for i := range n {
 		ends[i+1] += ends[i]
 	}
-	all, out := room[uint32](m, len(to)), make([][]uint32, n)
-	for i := range out {
-		out[i] = all[ends[i]:ends[i+1]]
-	}
+	rows = room[uint32](m, len(to))
 	for row, i := range to { // ends[i] is now where shard i goes on
-		all[ends[i]] = uint32(row)
+		rows[ends[i]] = uint32(row)
 		ends[i]++
 	}
-	return out
+	return rows, ends[:n]
 }
 
 func span(lo, hi int) []uint32 {
