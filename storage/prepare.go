@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
@@ -18,6 +19,8 @@ type Prepared struct {
 	tx    *tile.Tx
 	steps []step
 	done  bool
+
+	pooled []trackStep // from trackSteps, or nil
 
 	maintained bool // has a Maintain
 
@@ -152,6 +155,7 @@ func (p *Prepared) Commit() change.Result {
 	p.tx.Commit()
 	p.s.level(min(first, p.s.rows>>16))
 	p.s.Settle()
+	p.releaseSteps()
 	return total
 }
 
@@ -197,6 +201,7 @@ func (p *Prepared) Abort() {
 	for _, d := range p.dicts {
 		d.Free()
 	}
+	p.releaseSteps()
 }
 
 func (p *Prepared) finish() {
@@ -249,28 +254,69 @@ type targets struct {
 
 func (p *Prepared) targets(ids *change.Strings) (*targets, error) {
 	t := &targets{}
-	return t, p.resolveTargets(t, ids)
+	r := resolver{p: p}
+	if err := r.add(t, ids, make([]uint32, ids.Len())); err != nil {
+		return nil, err
+	}
+	return t, r.flush()
 }
 
-func (p *Prepared) resolveTargets(t *targets, ids *change.Strings) error {
+// resolver finds the rows of ids in groups, whose lookups wait for memory together. A group may have the ids of many small parts.
+type resolver struct {
+	p     *Prepared
+	keys  [together]key // that wait
+	nKeys int
+	runs  [together]idRun // say whose keys these are
+	nRuns int
+}
+
+// idRun is some ids of one part that follow each other.
+type idRun struct {
+	of      *targets
+	from, n int
+}
+
+// add has ids resolved into t, which gets rows for them, at the next flush or before.
+func (r *resolver) add(t *targets, ids *change.Strings, rows []uint32) error {
 	t.ids = ids
-	t.rows = make([]uint32, ids.Len())
-	first := len(p.s.created)
-	var keys [together]key
-	var rows [together]uint32
-	for from := 0; from < len(t.rows); from += together {
-		some := keys[:min(together, len(t.rows)-from)]
-		for i := range some {
-			some[i].read(ids.At(from + i))
+	t.rows = rows
+	for from := 0; from < len(rows); {
+		n := min(len(rows)-from, together-r.nKeys)
+		for i := range n {
+			r.keys[r.nKeys+i].read(ids.At(from + i))
 		}
-		indexed := p.s.index.lookupAll(&p.s.View, some, &rows)
-		for i := range some {
-			if err := p.target(t, from+i, &some[i], rows[i], indexed>>i&1 != 0); err != nil {
-				return err
-			}
+		r.runs[r.nRuns] = idRun{t, from, n}
+		r.nRuns++
+		r.nKeys += n
+		from += n
+		if r.nKeys < together {
+			break
+		}
+		if err := r.flush(); err != nil {
+			return err
 		}
 	}
-	t.created = p.s.created[first:len(p.s.created):len(p.s.created)]
+	return nil
+}
+
+// flush resolves the ids that wait, in their order.
+func (r *resolver) flush() error {
+	s := r.p.s
+	var rows [together]uint32
+	indexed := s.index.lookupAll(&s.View, r.keys[:r.nKeys], &rows)
+	k := 0
+	for _, run := range r.runs[:r.nRuns] {
+		first := len(s.created) - len(run.of.created)
+		for i := range run.n {
+			if err := r.p.target(run.of, run.from+i, &r.keys[k], rows[k], indexed>>k&1 != 0); err != nil {
+				return err
+			}
+			k++
+		}
+		run.of.created = slices.Clip(s.created[first:])
+	}
+	r.nKeys = 0
+	r.nRuns = 0
 	return nil
 }
 
@@ -368,40 +414,27 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 	if !ok && !dropped {
 		return fmt.Errorf("the base has no event type %d", event)
 	}
-	// The parts of a shared log entry are many and have a row or two each, so their state is allocated together.
-	steps := make([]trackStep, len(list))
+	steps := p.newTrackSteps(len(list))
+	if err := p.resolveTracks(part, list, steps); err != nil {
+		return err
+	}
 	batches := make([]*tile.Batch, len(list))
 	p.steps = slices.Grow(p.steps, len(list))
-	p.s.warmIDs(list)
 	for i, c := range list {
-		late, err := p.late(part+i, event, c.Props, c.Rows())
-		if err != nil {
-			return err
-		}
-		if late != nil {
-			all := *c
-			all.Props = late.cols
-			c = late.fitting(&all).(*change.Track)
-		}
 		st := &steps[i]
-		if c.Existing {
-			c = p.existingEvents(st, c)
-		} else if err := p.resolveTargets(&st.targets, &c.IDs); err != nil {
-			return err
-		}
+		st.stamp = c.Stamp
 		st.batch = tile.Batch{Event: event, Rows: spread(st.rows, c.Codes), Times: c.Times, IDs: c.EventIDs, NearIDs: c.NearIDs}
 		batches[i] = &st.batch
 		if !dropped {
-			batches[i].Props = p.keptProps(ev, c.Props)
-			if batches[i].IDs, err = eventIDs(ev, c); err != nil {
+			var err error
+			st.batch.Props = p.keptProps(ev, c.Props)
+			if st.batch.IDs, err = eventIDs(ev, c); err != nil {
 				return err
 			}
 			if c.Messages.Resent {
-				p.removeResent(batches[i])
+				p.removeResent(&st.batch)
 			}
 		}
-		st.stamp = c.Stamp
-		st.rejected = late.reasons()
 		p.steps = append(p.steps, st)
 	}
 	if n := len(p.s.match.entries); n > p.most {
@@ -414,21 +447,64 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 	return err
 }
 
-// warmIDs looks the first ids of many small parts up together, so that their cache misses overlap. Part by part, each would wait for its own.
-func (s *Shard) warmIDs(list []*change.Track) {
-	if len(list) == 1 {
-		return
-	}
-	var keys [together]key
-	var rows [together]uint32
-	n := 0
+// resolveTracks gives each step the rows of its part's contacts. A part that loses events on the way is replaced in the list.
+func (p *Prepared) resolveTracks(part int, list []*change.Track, steps []trackStep) error {
+	ids := 0
 	for _, c := range list {
-		for i := 0; i < c.IDs.Len() && n < together; i++ {
-			keys[n].read(c.IDs.At(i))
-			n++
-		}
+		ids += c.IDs.Len()
 	}
-	s.index.lookupAll(&s.View, keys[:n], &rows)
+	rows := make([]uint32, ids)
+	r := resolver{p: p}
+	for i, c := range list {
+		late, err := p.late(part+i, c.Event, c.Props, c.Rows())
+		if err != nil {
+			return err
+		}
+		if late != nil {
+			all := *c
+			all.Props = late.cols
+			c = late.fitting(&all).(*change.Track)
+		}
+		st := &steps[i]
+		st.rejected = late.reasons()
+		if c.Existing {
+			err = r.flush() // the contacts that earlier parts bring along exist
+			c = p.existingEvents(st, c)
+		} else {
+			n := c.IDs.Len()
+			err = r.add(&st.targets, &c.IDs, rows[:n:n])
+			rows = rows[n:]
+		}
+		if err != nil {
+			return err
+		}
+		list[i] = c
+	}
+	return r.flush()
+}
+
+// trackSteps holds memory for the steps of a change. Those of a shared log entry are many, and larger than their rows.
+var trackSteps = sync.Pool{New: func() any { return new([maxPooledSteps]trackStep) }}
+
+const maxPooledSteps = 32
+
+// newTrackSteps returns n empty steps, which last until the change has ended.
+func (p *Prepared) newTrackSteps(n int) []trackStep {
+	outlast := p.s.records // the effects refer to their batches
+	if outlast || p.pooled != nil || n > maxPooledSteps {
+		return make([]trackStep, n)
+	}
+	p.pooled = trackSteps.Get().(*[maxPooledSteps]trackStep)[:n]
+	return p.pooled
+}
+
+// releaseSteps is the last that Commit and Abort do.
+func (p *Prepared) releaseSteps() {
+	p.steps = nil
+	if p.pooled != nil {
+		clear(p.pooled)
+		trackSteps.Put((*[maxPooledSteps]trackStep)(p.pooled[:maxPooledSteps]))
+	}
 }
 
 // keptProps returns the columns without those of properties that were dropped since the change was made.

@@ -102,14 +102,9 @@ func (tx *Tx) Append(list ...*Batch) (duplicates int, err error) {
 		mem = &tx.s.scr.values
 		mem.reset()
 	}
-	cols := make([][]values, len(list))
-	for i, b := range list {
-		if err := b.check(); err != nil {
-			return 0, err
-		}
-		if cols[i], err = tx.encode(t.info, b, mem); err != nil {
-			return 0, err
-		}
+	cols, err := tx.encodeAll(t.info, list, mem)
+	if err != nil {
+		return 0, err
 	}
 	b, all := join(list, cols, mem)
 	if len(b.Rows) == 0 {
@@ -143,10 +138,29 @@ func (tx *Tx) Append(list ...*Batch) (duplicates int, err error) {
 	return duplicates, nil
 }
 
-// join makes one batch of several, with the values of each.
-func join(list []*Batch, cols [][]values, mem *valueMemory) (*Batch, []values) {
+// encodeAll checks some batches, and returns the values of their properties, batch after batch.
+func (tx *Tx) encodeAll(info *typeInfo, list []*Batch, mem *valueMemory) ([]values, error) {
+	props := 0
+	for _, b := range list {
+		props += len(b.Props)
+	}
+	all := make([]values, 0, props)
+	for _, b := range list {
+		err := b.check()
+		if err == nil {
+			all, err = tx.encode(all, info, b, mem)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// join makes one batch of several, with the values that encodeAll has returned for them.
+func join(list []*Batch, cols []values, mem *valueMemory) (*Batch, []values) {
 	if len(list) == 1 {
-		return list[0], cols[0]
+		return list[0], cols
 	}
 	rows, ids := 0, false
 	for _, b := range list {
@@ -157,16 +171,17 @@ func join(list []*Batch, cols [][]values, mem *valueMemory) (*Batch, []values) {
 		all.IDs = make([]uint64, rows)
 	}
 	var joined []values
-	for i, b := range list {
+	for _, b := range list {
 		from := len(all.Rows)
 		all.Rows, all.Times = append(all.Rows, b.Rows...), append(all.Times, b.Times...)
 		if b.IDs != nil {
 			copy(all.IDs[from:], b.IDs)
 			all.NearIDs = b.NearIDs
 		}
-		for j := range cols[i] {
-			joined = addValues(joined, &cols[i][j], from, len(b.Rows), rows, mem)
+		for j := range b.Props {
+			joined = addValues(joined, &cols[j], from, len(b.Rows), rows, mem)
 		}
+		cols = cols[len(b.Props):]
 	}
 	for j := range joined {
 		joined[j].dropOK()

@@ -49,10 +49,9 @@ func (m *valueMemory) zeros(n int) []int64 {
 	return v
 }
 
-// encode resolves the columns of a batch. Texts that are new are added to the dictionary at once: it is
+// encode appends the columns of a batch to out. Texts that are new are added to the dictionary at once: it is
 // shared, append-only and no part of the state, so an aborted change leaves them there.
-func (tx *Tx) encode(info *typeInfo, b *Batch, mem *valueMemory) ([]values, error) {
-	out := make([]values, len(b.Props))
+func (tx *Tx) encode(out []values, info *typeInfo, b *Batch, mem *valueMemory) ([]values, error) {
 	for i := range b.Props {
 		col := &b.Props[i]
 		slot, ok := info.slot(schema.PropID(col.ID))
@@ -66,8 +65,8 @@ func (tx *Tx) encode(info *typeInfo, b *Batch, mem *valueMemory) ([]values, erro
 		if p.exhausted() {
 			return nil, fmt.Errorf("property %d of event type %d has had as many different values as a shard can hold: drop it and add it anew", col.ID, info.id)
 		}
-		out[i] = values{slot: uint16(slot), kind: p.typ.Kind}
-		if err := out[i].read(p, col, len(b.Rows), mem); err != nil {
+		out = append(out, values{slot: uint16(slot), kind: p.typ.Kind})
+		if err := out[len(out)-1].read(p, col, len(b.Rows), mem); err != nil {
 			return nil, fmt.Errorf("property %d of event type %d: %w", col.ID, info.id, err)
 		}
 		if p.outgrown() && !slices.Contains(tx.grown, info.id) {

@@ -85,7 +85,7 @@ func (tx *Tx) PutObjects(o *Objects) (done ObjectCounts, err error) {
 		return done, nil
 	}
 	p := &objectPut{tx: tx, o: o, info: t.info, done: &done}
-	if p.cols, err = tx.encode(t.info, &Batch{Rows: o.Rows, Props: o.Props}, nil); err != nil {
+	if p.cols, err = tx.encode(nil, t.info, &Batch{Rows: o.Rows, Props: o.Props}, nil); err != nil {
 		return done, err
 	}
 	if slices.ContainsFunc(p.cols, func(v values) bool { return v.slot == objectSlot }) {
