@@ -103,11 +103,14 @@ func (n *Node) catalogGaps() []catalogGap {
 
 // schemaOf returns the schema that a shard knows.
 func schemaOf(s *engine.Shard) *schema.Schema {
-	out := &schema.Schema{}
-	_ = s.Read(func(v *storage.View) error { // a shard that is closed has none
+	var out *schema.Schema
+	closed := s.Read(func(v *storage.View) error {
 		out = v.Schema()
 		return nil
 	})
+	if closed != nil {
+		return &schema.Schema{}
+	}
 	return out
 }
 

@@ -69,10 +69,9 @@ func (ls *liveSegments) operationOf(ctx context.Context, sch *schema.Schema) liv
 	return op
 }
 
-// asOneStep marks the commands of one write to a group as parts of the context's operation. Without one, a write of several commands
+// asOneStep marks the commands of one write to a group as parts of its context's operation. Without one, a write of several commands
 // becomes an operation of its own, which its last command ends.
-func (ls *liveSegments) asOneStep(ctx context.Context, sch *schema.Schema, commands []replica.Proposal, batch Batch) {
-	op := ls.operationOf(ctx, sch)
+func (ls *liveSegments) asOneStep(op live.Operation, sch *schema.Schema, commands []replica.Proposal, batch Batch) {
 	if op.ID == 0 && len(commands) > 1 && ls.node.HoldsTransitions(sch) {
 		op.ID = rand.Uint64() | 1
 		op.Ends = true

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
-	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -70,7 +69,21 @@ type sharedWrite struct {
 	groupWrite
 	parts  []*groupWrite
 	owners []*smallWrite // of each part
+
+	kind    entryKind
+	earlier *sharedWrite // the request before it for the same group that may get more parts
 }
+
+// entryKind is what the commands of an entry have in common, so that nothing but their own rows could have one refused and not the
+// other.
+type entryKind struct {
+	rows     schemaRef
+	critical bool
+	events   bool // a shard applies an entry faster that has nothing else
+}
+
+// sharedWrites holds empty requests with the memory of their lists.
+var sharedWrites = sync.Pool{New: func() any { return new(sharedWrite) }}
 
 // sendRound tries all parts of some writes once.
 func (n *Node) sendRound(writes []*smallWrite) {
@@ -95,7 +108,8 @@ func (n *Node) sendRound(writes []*smallWrite) {
 		s.tried = true
 		s.distribute()
 	}
-	for _, s := range shareEntries(writes) {
+	shared := shareEntries(writes)
+	for _, s := range shared {
 		if node := n.bundleNodeOf(&s.groupWrite); node != "" {
 			bundles[node] = append(bundles[node], s)
 		} else {
@@ -119,49 +133,65 @@ func (n *Node) sendRound(writes []*smallWrite) {
 		})
 	}
 	sending.Wait()
+	for _, s := range shared {
+		s.recycle()
+	}
 }
 
-// shareEntries returns the requests of a round. Parts share one if nothing but their own rows could have one refused and not the
-// other.
-func shareEntries(writes []*smallWrite) (all []*sharedWrite) {
-	type shard struct {
-		group    groupID
-		rows     schemaRef
-		critical bool
-		events   bool // a shard applies an entry faster that has nothing else
-	}
-	shared := make(map[shard]*sharedWrite, schema.Groups)
-	parts := 0
-	for _, w := range writes {
-		parts += len(w.parts)
-	}
-	likelyParts := min(len(writes), parts/schema.Groups+2) // of one request, where rows are spread over all groups
+// shareEntries returns the requests of a round. Parts of one kind share one.
+func shareEntries(writes []*smallWrite) []*sharedWrite {
+	all := make([]*sharedWrite, 0, schema.Groups)
+	var latest [schema.Groups]*sharedWrite
 	for _, w := range writes {
 		for _, part := range w.parts {
 			commands := part.Request.Commands
-			key := shard{part.Group, part.Request.Rows, commands[0].Critical, fsm.OnlyEvents(commands[0].Kind, commands[0].Payload)}
-			if s := shared[key]; s != nil && len(commands) == 1 {
+			if len(commands) > 1 {
+				all = append(all, newSharedWrite(w, part))
+				continue
+			}
+			kind := entryKind{part.Request.Rows, commands[0].Critical, fsm.OnlyEvents(commands[0].Kind, commands[0].Payload)}
+			if s := latest[part.Group].ofKind(kind); s != nil {
 				s.add(w, part)
 				continue
 			}
-			s := newSharedWrite(w, part, likelyParts)
+			s := newSharedWrite(w, part)
+			s.kind = kind
+			s.earlier = latest[part.Group]
+			latest[part.Group] = s
 			all = append(all, s)
-			if len(commands) == 1 {
-				shared[key] = s
-			}
 		}
 	}
 	return all
 }
 
-// newSharedWrite returns the request of one part, with capacity for the parts of so many writes.
-func newSharedWrite(owner *smallWrite, part *groupWrite, writes int) *sharedWrite {
-	s := &sharedWrite{}
-	s.parts = append(make([]*groupWrite, 0, writes), part)
-	s.owners = append(make([]*smallWrite, 0, writes), owner)
-	s.forGroup = part.forGroup
-	s.Request.Commands = append(make([]replica.Proposal, 0, writes), part.Request.Commands...)
+// ofKind returns the request of a kind among this one, which may be nil, and the earlier ones.
+func (s *sharedWrite) ofKind(kind entryKind) *sharedWrite {
+	for s != nil && s.kind != kind {
+		s = s.earlier
+	}
 	return s
+}
+
+// newSharedWrite returns the request of one part.
+func newSharedWrite(owner *smallWrite, part *groupWrite) *sharedWrite {
+	s := sharedWrites.Get().(*sharedWrite)
+	commands := append(s.Request.Commands, part.Request.Commands...)
+	s.forGroup = part.forGroup
+	s.Request.Commands = commands
+	s.parts = append(s.parts, part)
+	s.owners = append(s.owners, owner)
+	return s
+}
+
+// recycle is called when the round has ended.
+func (s *sharedWrite) recycle() {
+	commands, parts, owners := s.Request.Commands, s.parts, s.owners
+	clear(commands)
+	clear(parts)
+	clear(owners)
+	*s = sharedWrite{parts: parts[:0], owners: owners[:0]}
+	s.Request.Commands = commands[:0]
+	sharedWrites.Put(s)
 }
 
 func (s *sharedWrite) add(owner *smallWrite, part *groupWrite) {

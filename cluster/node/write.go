@@ -43,12 +43,17 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if n.network != nil {
 		defer n.limiters.writes.Add(change.RowCount(ch))()
 	}
-	// The parts are encoded before anything is sent, so nothing refers to their memory once writeParts has returned.
+	// The memory goes back before the write waits, so that the next write finds it in the processor's cache.
 	mem := splitMemories.Get().(*change.Memory)
-	defer splitMemories.Put(mem)
 	mem.Reset()
+	w := newEncodedWrite()
+	err := n.encodeParts(ctx, w, groupsOfBase(sch), sch, splitByGroup(mem, sch, ch), batch)
+	splitMemories.Put(mem)
+	if err != nil {
+		return w.leftOut, err
+	}
 	// During a change of types a write may wait at its shard for long, and must not hold up the others of a round.
-	return n.writeParts(ctx, groupsOfBase(sch), sch, splitByGroup(mem, sch, ch), batch, !sch.Converting())
+	return n.sendEncoded(ctx, w, !sch.Converting())
 }
 
 // checkKnown refuses a change that a node of the previous release could not apply.
@@ -132,15 +137,18 @@ func sum(results []Written) Written {
 	return total
 }
 
-// writeGroup is writeParts for one group.
+// writeGroup is Write for a change that is all for one group.
 func (n *Node) writeGroup(ctx context.Context, id groupID, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
-	return n.writeParts(ctx, []groupID{id}, sch, []*change.Change{ch}, batch, false)
+	w := newEncodedWrite()
+	if err := n.encodeParts(ctx, w, []groupID{id}, sch, []*change.Change{ch}, batch); err != nil {
+		return w.leftOut, err
+	}
+	return n.sendEncoded(ctx, w, false)
 }
 
-// writeParts brings each group its part, which may be nil, in as many commands as its size needs. It may change parts.
-// Beside an error it returns what
-// is known to be done. With gather, a small write may wait for others and share entries with them.
-func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Schema, parts []*change.Change, batch Batch, gather bool) (total Written, _ error) {
+// encodeParts gives w the commands for each group's part, which may be nil, as many as its size needs. It may change parts. All
+// commands are encoded before any is sent, so that an error here leaves nothing written.
+func (n *Node) encodeParts(ctx context.Context, w *encodedWrite, groups []groupID, sch *schema.Schema, parts []*change.Change, batch Batch) error {
 	if n.cat.ClusterVersion() < catalog.VersionOfShares {
 		batch.Purpose = command.ForAnything
 	}
@@ -151,71 +159,66 @@ func (n *Node) writeParts(ctx context.Context, groups []groupID, sch *schema.Sch
 	}
 	erased, err := n.erasedAmong(ctx, groups, sch, parts)
 	if err != nil {
-		return total, err
+		return err
 	}
-	// All commands are encoded before any is sent, so that an error here leaves nothing written.
-	short := false // some group gets few rows
-	bytes := int64(0)
-	writes := make([]*groupWrite, 0, len(parts))
-	piecesOf := make([][]*change.Change, 0, len(parts))
+	op := n.live.operationOf(ctx, sch)
+	buf := payloads.Get().(*[]byte)
+	defer payloads.Put(buf)
 	for i, part := range parts {
 		// One group also records the hash of the batch's rows, even if it gets none of them.
 		claims := batch.Content != 0 && i == batch.home(len(parts))
 		if part == nil && !claims {
 			continue
 		}
-		req := writeRequest{Base: sch.Base, Rows: refOf(sch)}
 		var pieces []*change.Change
 		if part != nil {
 			pieces, err = batch.cut(parts[i : i+1 : i+1])
 			if err != nil {
-				return total, err
+				return err
 			}
-			short = short || change.RowCount(part) < fsm.BulkRows
+			w.short = w.short || change.RowCount(part) < fsm.BulkRows
 		}
-		req.Commands = make([]replica.Proposal, len(pieces))
+		first := len(w.commands)
 		for k := range pieces {
 			// Rows are removed after the cut: a retry must be cut into the same commands, whatever has been suppressed meanwhile.
 			piece, suppressed, err := n.withoutSuppressed(ctx, sch, pieces[k])
 			if err != nil {
-				return total, err
+				return err
 			}
-			piece = erased.takeFrom(piece, &total)
-			pieces[k] = piece
-			total.Rejected = append(total.Rejected, suppressed...)
-			req.Commands[k] = n.proposal(sch, piece, encodePiece(sch.Base, piece), batch.part(k))
-			req.Commands[k].NotBefore = notBefore
+			piece = erased.takeFrom(piece, &w.leftOut)
+			w.leftOut.Rejected = append(w.leftOut.Rejected, suppressed...)
+			*buf = fsm.EncodeData((*buf)[:0], sch.Base, piece)
+			cmd := n.proposal(sch, piece, w.keep(*buf), batch.part(k))
+			cmd.NotBefore = notBefore
+			w.addCommand(cmd, change.RowCount(piece))
 		}
-		n.live.asOneStep(ctx, sch, req.Commands, batch)
+		n.live.asOneStep(op, sch, w.commands[first:], batch)
 		if claims {
-			nothing := &change.Change{}
-			pieces = append(pieces, nothing)
-			req.Commands = append(req.Commands, replica.Proposal{Kind: KindData, Payload: fsm.EncodeData(nil, sch.Base, nothing), SchemaVersion: sch.Version, Producer: batch.claim()})
+			nothing := fsm.EncodeData(nil, sch.Base, &change.Change{})
+			w.addCommand(replica.Proposal{Kind: KindData, Payload: nothing, SchemaVersion: sch.Version, Producer: batch.claim()}, 0)
 		}
-		bytes += payloadBytes(req.Commands)
-		writes = append(writes, &groupWrite{forGroup: forGroup[writeRequest]{Group: groups[i], Request: req}})
-		piecesOf = append(piecesOf, pieces)
+		w.addPart(groups[i], writeRequest{Base: sch.Base, Rows: refOf(sch), Commands: slices.Clip(w.commands[first:])})
 	}
+	return nil
+}
+
+// sendEncoded brings each group its commands, and ends w. Beside an error it returns what is known to be done. With gather, a small
+// write may wait for others and share entries with them.
+func (n *Node) sendEncoded(ctx context.Context, w *encodedWrite, gather bool) (Written, error) {
 	// Loads and images give way while a short write is in flight.
-	if short {
+	if w.short {
 		yield.BeginWrite()
 		defer yield.EndWrite()
 	}
-	if gather && short && bytes <= maxGatheredBytes {
-		if err := n.proposeSmall(ctx, writes, bytes); err != nil {
-			return total, err
+	if bytes := payloadBytes(w.commands); gather && w.short && bytes <= maxGatheredBytes {
+		if err := n.proposeSmall(ctx, w.parts, bytes); err != nil {
+			return w.leftOut, err // w is not recycled, for a round still has its parts
 		}
 	} else {
-		n.proposeAll(ctx, writes)
+		n.proposeAll(ctx, w.parts)
 	}
-	errs := make([]error, len(writes))
-	for i, w := range writes {
-		for k := range w.answer.Outcomes {
-			total.count(&w.answer.Outcomes[k], change.RowCount(piecesOf[i][k]))
-		}
-		errs[i] = w.err
-	}
-	return total, firstError(errs)
+	defer w.recycle()
+	return w.outcome()
 }
 
 // count adds the outcome of a command of so many rows.
@@ -232,14 +235,6 @@ func (b Batch) cut(whole []*change.Change) ([]*change.Change, error) {
 		return whole, nil
 	}
 	return cut(whole[0])
-}
-
-// encodePiece returns the payload of a piece. It is encoded in a reused buffer and copied, so that it is allocated once.
-func encodePiece(base schema.BaseID, piece *change.Change) []byte {
-	buf := payloads.Get().(*[]byte)
-	defer payloads.Put(buf)
-	*buf = fsm.EncodeData((*buf)[:0], base, piece)
-	return slices.Clone(*buf)
 }
 
 // part returns the producer of piece i of a batch.
