@@ -87,16 +87,18 @@ func (s *syncer) close() {
 	s.ended.Close()
 }
 
+// Neither begin nor outcome waits, so Go's scheduler is not told of their calls: that would wake its monitor thread each time.
+
 // begin hands a file to the kernel; false if it does not take it.
 func (s *syncer) begin(fd uintptr) bool {
 	s.request.file = uint32(fd)
-	n, _, errno := syscall.Syscall(syscall.SYS_IO_SUBMIT, s.ctx, 1, uintptr(unsafe.Pointer(&s.list)))
+	n, _, errno := syscall.RawSyscall(syscall.SYS_IO_SUBMIT, s.ctx, 1, uintptr(unsafe.Pointer(&s.list)))
 	return errno == 0 && n == 1
 }
 
 // outcome says whether what begin began has ended, and with which error. It does not wait.
 func (s *syncer) outcome() (ended bool, err error) {
-	n, _, errno := syscall.Syscall6(syscall.SYS_IO_GETEVENTS, s.ctx, 0, 1, uintptr(unsafe.Pointer(&s.answer)), 0, 0)
+	n, _, errno := syscall.RawSyscall6(syscall.SYS_IO_GETEVENTS, s.ctx, 0, 1, uintptr(unsafe.Pointer(&s.answer)), 0, 0)
 	switch {
 	case errno != 0:
 		return true, errno

@@ -106,6 +106,9 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	return results
 }
 
+// commandLists holds memory for the commands of an entry that small writes share.
+var commandLists = sync.Pool{New: func() any { return new([16]command.Command) }}
+
 // applyEntry applies one log entry and returns the Results of its commands or an error. In a list, the commands after
 // one that is refused are not applied and have no Result.
 func (m *machine) applyEntry(log *raft.Log) any {
@@ -124,10 +127,13 @@ func (m *machine) applyEntry(log *raft.Log) any {
 		m.applied = log.Index
 		return []Result{{Index: log.Index, Stamp: m.stamp}}
 	}
-	list, err := command.DecodeAll(log.Data)
+	spare := commandLists.Get().(*[16]command.Command)
+	list, err := command.DecodeAllIn(spare[:], log.Data)
 	if err != nil {
 		return m.quarantine(log.Index, err, "")
 	}
+	defer commandLists.Put(spare)
+	defer clear(list)
 	results, err := m.applyTogether(log.Index, list)
 	if err != nil {
 		return err

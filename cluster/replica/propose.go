@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -160,7 +161,8 @@ func (g *Group) enqueue(list []Proposal, f *Future) error {
 	if err != nil {
 		return err
 	}
-	cmds := make([]command.Command, len(list))
+	var few [16]command.Command // on the stack
+	cmds := slices.Grow(few[:0], len(list))[:len(list)]
 	size := 0
 	for i, p := range list {
 		// The commit index lets a replica that restarts apply this much of its log without a leader, see committedBy.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"slices"
 )
 
 // A list is its version, three zero bytes and the number of commands (u32), then for each command its length (u32)
@@ -41,9 +42,12 @@ func AppendList(dst []byte, list []Command) ([]byte, error) {
 }
 
 // DecodeAll reads the commands of an entry as Decode reads one.
-func DecodeAll(b []byte) ([]Command, error) {
+func DecodeAll(b []byte) ([]Command, error) { return DecodeAllIn(nil, b) }
+
+// DecodeAllIn is DecodeAll with the commands in the memory of spare, if that is enough. It must hold zero commands only.
+func DecodeAllIn(spare []Command, b []byte) ([]Command, error) {
 	if len(b) == 0 || b[offVersion] != ListVersion {
-		one := make([]Command, 1)
+		one := slices.Grow(spare[:0], 1)[:1]
 		return one, one[0].decode(b)
 	}
 	if len(b) < listHeader+sumSize {
@@ -59,7 +63,7 @@ func DecodeAll(b []byte) ([]Command, error) {
 	if body[1]|body[2]|body[3] != 0 || n == 0 || int64(n) > int64(len(rest)/(listLength+headerSize)) {
 		return nil, fmt.Errorf("%w: a list of %d commands in %d bytes", ErrMalformed, n, len(rest))
 	}
-	list := make([]Command, n)
+	list := slices.Grow(spare[:0], int(n))[:n]
 	for i := range list {
 		if len(rest) < listLength {
 			return nil, fmt.Errorf("%w: command %d of a list is cut off", ErrMalformed, i)
