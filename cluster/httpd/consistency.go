@@ -24,8 +24,8 @@ func consistent(next http.HandlerFunc) http.HandlerFunc {
 		out := &tokenWriter{ResponseWriter: w, request: request}
 		next(out, r.WithContext(ctx))
 		out.begin()
-		if token := request.Token().String(); token != out.sent { // a long answer has read on since its header
-			w.Header().Set(http.TrailerPrefix+consistency.TokenHeader, token)
+		if token := request.Token(); token != out.sent { // a long answer has read on since its header
+			w.Header().Set(http.TrailerPrefix+consistency.TokenHeader, token.String())
 		}
 	}
 }
@@ -35,15 +35,17 @@ type tokenWriter struct {
 	http.ResponseWriter
 	request *consistency.Request
 	begun   bool
-	sent    string
+	sent    consistency.Token
 }
 
 func (w *tokenWriter) begin() {
 	if w.begun {
 		return
 	}
-	if w.begun, w.sent = true, w.request.Token().String(); w.sent != "" {
-		w.Header().Set(consistency.TokenHeader, w.sent)
+	w.begun = true
+	w.sent = w.request.Token()
+	if text := w.sent.String(); text != "" {
+		w.Header().Set(consistency.TokenHeader, text)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"sync"
@@ -51,7 +52,7 @@ func (s *server) lookups(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Request) {
-	if r.URL.Query().Has("load") {
+	if queryOf(r).Has("load") {
 		s.block(w, r)
 		return
 	}
@@ -59,7 +60,7 @@ func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Reque
 	if err == nil {
 		err = readWhose(r, &req)
 	}
-	if req.Counted = r.URL.Query().Has(ast.OptionTriggers); err == nil {
+	if req.Counted = queryOf(r).Has(ast.OptionTriggers); err == nil {
 		req.Effects, err = readEffects(r)
 	}
 	if err != nil {
@@ -84,6 +85,14 @@ func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Reque
 		status = http.StatusUnprocessableEntity
 	}
 	writeJSON(w, status, res)
+}
+
+// queryOf returns the parameters of a URL to be read. Most requests with rows have none, and need no map.
+func queryOf(r *http.Request) url.Values {
+	if r.URL.RawQuery == "" {
+		return nil
+	}
+	return r.URL.Query()
 }
 
 // rows reads the body and takes its rows.
@@ -135,6 +144,9 @@ func bodyOptions(r *http.Request) (opt tabular.Options, err error) {
 	opt = tabular.Options{MaxRatio: maxRatio, MaxMemory: maxRowsPlain}
 	if opt.Format, err = bodyFormat(r); err != nil {
 		return opt, err
+	}
+	if r.URL.RawQuery == "" && opt.Format != tabular.CSV {
+		return opt, nil
 	}
 	given := r.URL.Query()
 	if opt.Format == tabular.CSV { // text/csv may say its charset, and that it has no header

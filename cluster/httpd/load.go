@@ -33,7 +33,7 @@ var effectParams = []string{ast.OptionTriggers, ast.OptionDryRun}
 
 // readEffects reads them.
 func readEffects(r *http.Request) (e write.Effects, err error) {
-	if e.DryRun, err = switchParam(r, ast.OptionDryRun); err != nil || !r.URL.Query().Has(ast.OptionTriggers) {
+	if e.DryRun, err = switchParam(r, ast.OptionDryRun); err != nil || !queryOf(r).Has(ast.OptionTriggers) {
 		return e, err
 	}
 	fires, err := switchParam(r, ast.OptionTriggers)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/listener"
 )
 
@@ -22,13 +23,14 @@ type callerKey struct{}
 
 func callerOf(r *http.Request) *caller { return r.Context().Value(callerKey{}).(*caller) }
 
-// identified gives a request its caller, and the client's address in place of a proxy's. Where other machines reach the frontend,
-// it paces callers that do not log in, and those whose body found no room: each of their tries costs a new connection.
+// identified gives a request its caller, a place for the group to blame, and the client's address in place of a proxy's. Where other
+// machines reach the frontend, it paces callers that do not log in, and those whose body found no room: each of their tries costs a new
+// connection.
 func identified(cfg Config, next http.Handler) http.Handler {
 	pacer := new(listener.Strangers)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		who := &caller{}
-		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, who))
+		r = r.WithContext(telemetry.WithBlame(context.WithValue(r.Context(), callerKey{}, who)))
 		r.RemoteAddr = clientOf(r, cfg.Proxies)
 		next.ServeHTTP(w, r)
 		body, _ := r.Body.(*upload)

@@ -34,7 +34,6 @@ func (p Problem) failure() telemetry.Failure {
 func (s *server) observed(next http.Handler) http.Handler {
 	traffic := s.svc.Traffic()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r = r.WithContext(telemetry.WithBlame(r.Context()))
 		defer func() {
 			n := negotiatorOf(w)
 			route, status, failure := cmp.Or(n.outcome.route, otherRoute), cmp.Or(n.status, http.StatusOK), n.outcome.failure

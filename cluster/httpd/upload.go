@@ -39,7 +39,7 @@ type upload struct {
 	all     int64         // bytes of room that the body may need
 	held    int64         // of these, reserved now
 	waiting bool
-	yield   *time.Timer
+	yield   *time.Timer // nil unless it has room to give way with
 }
 
 // patient gives up bodies that stall.
@@ -93,7 +93,7 @@ func (u *upload) begin(now time.Time) {
 		deadline = u.last
 	}
 	_ = u.until(deadline) // without deadlines there are no connections that stall
-	if u.room != nil {
+	if u.yield != nil {
 		u.waiting = true
 		u.yield.Reset(yieldAfter)
 	}
@@ -115,7 +115,7 @@ func (u *upload) end(n int, took time.Duration, err error) error {
 	case u.last.IsZero():
 		_ = u.until(time.Time{}) // in HTTP/2 a deadline ends the body even while nobody reads
 	}
-	if u.room != nil {
+	if u.yield != nil {
 		u.yield.Stop()
 		if n > 0 && u.held < u.all {
 			if !u.room.take(u.all-u.held, u.held) {
@@ -145,7 +145,9 @@ func (u *upload) enter(f *inFlight, bytes int64) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.room, u.all, u.held = f, bytes, bytes
-	u.yield = time.AfterFunc(time.Hour, u.giveWay)
+	if bytes > leastWeight {
+		u.yield = time.AfterFunc(time.Hour, u.giveWay)
+	}
 	return true
 }
 
@@ -163,9 +165,11 @@ func (u *upload) giveWay() {
 func (u *upload) leave() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.yield.Stop()
+	if u.yield != nil {
+		u.yield.Stop()
+	}
 	u.room.now.Add(-u.held)
-	u.room, u.held = nil, 0
+	u.room, u.held, u.yield = nil, 0, nil
 }
 
 // stalledError says that a client stopped sending.

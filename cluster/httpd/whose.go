@@ -42,7 +42,7 @@ func readWhose(r *http.Request, req *intake.Request) (err error) {
 
 // switchParam reads a parameter that is true or false, and true where its name stands alone.
 func switchParam(r *http.Request, name string) (bool, error) {
-	given := r.URL.Query()
+	given := queryOf(r)
 	if given.Get(name) == "" {
 		return given.Has(name), nil
 	}
