@@ -88,3 +88,16 @@ func TestApplyEvents(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// Events that are only for contacts who exist find those whom an earlier change of the same commit brings along.
+func TestApplyEventsFindsContactsOfEarlierChanges(t *testing.T) {
+	event := func(existing bool) *change.Change {
+		track := &change.Track{Event: 1, Existing: existing, Times: []int64{1}}
+		track.IDs.AppendString("new")
+		return &change.Change{Parts: []change.Part{track}}
+	}
+	got := eventsShard(t, 1).ApplyEvents([]*change.Change{event(true), event(false), event(true)}, 1)
+	if want := []change.Result{{Missing: 1}, {Created: 1, Events: 1}, {Events: 1}}; !reflect.DeepEqual(got, want) {
+		t.Errorf("%+v, want %+v", got, want)
+	}
+}
