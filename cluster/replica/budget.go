@@ -48,6 +48,17 @@ func (b *budget) acquire(ctx context.Context, n int64, stop <-chan struct{}) err
 	}
 }
 
+// tryAcquire is acquire where that would not wait, and else returns false.
+func (b *budget) tryAcquire(n int64) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.waiting) > 0 || !b.fits(n) {
+		return false
+	}
+	b.take(n)
+	return true
+}
+
 func (b *budget) fits(n int64) bool { return b.slots > 0 && b.bytes >= n }
 
 func (b *budget) take(n int64) {

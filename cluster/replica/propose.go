@@ -35,6 +35,8 @@ type Future struct {
 	err     error
 	began   time.Time // zero for an entry that is not timed
 	bytes   int64     // taken from the budget with one slot; 0 for an entry that took neither
+
+	then func([]Result, error) // gets the outcome in place of done, unless it is nil
 }
 
 // Done is closed when the outcome is known.
@@ -76,6 +78,23 @@ func (g *Group) ProposeList(ctx context.Context, list []Proposal) ([]Result, err
 	return f.wait(ctx)
 }
 
+// TryProposeList is ProposeList without a goroutine that waits. It returns false, with nothing proposed, where ProposeList would fail
+// or wait for its turn. Else then gets the outcome, on a goroutine of the group that it must not hold up.
+func (g *Group) TryProposeList(list []Proposal, then func([]Result, error)) bool {
+	if !g.Leads() || g.transfers.Load() > 0 {
+		return false
+	}
+	bytes, err := g.admit(list)
+	if err != nil || !g.budget.tryAcquire(bytes) {
+		return false
+	}
+	if g.enqueue(list, &Future{bytes: bytes, began: time.Now(), then: then}) != nil {
+		g.budget.release(bytes)
+		return false
+	}
+	return true
+}
+
 // Propose appends a command to the log and returns once it is durable and
 // applied. The error speaks about the log (see the errors of this package);
 // what the state machine thought of the command is in Result.Err.
@@ -105,8 +124,8 @@ func (g *Group) propose(ctx context.Context, list ...Proposal) (*Future, error) 
 	return g.submit(ctx, list...)
 }
 
-// submit is propose for a caller that knows that this node leads.
-func (g *Group) submit(ctx context.Context, list ...Proposal) (*Future, error) {
+// admit checks an entry against the limits of the log and the disk, and returns the bytes that it needs of the budget.
+func (g *Group) admit(list []Proposal) (bytes int64, _ error) {
 	size := 0
 	critical := true
 	for i := range list {
@@ -115,19 +134,27 @@ func (g *Group) submit(ctx context.Context, list ...Proposal) (*Future, error) {
 	}
 	const limit = command.MaxPayload
 	if len(list) == 1 && len(list[0].Payload) > limit || len(list) > 1 && size > limit {
-		return nil, fmt.Errorf("%w: %d bytes, the limit is %d (1 MiB) per log entry; split the batch", command.ErrTooLarge, size, limit)
+		return 0, fmt.Errorf("%w: %d bytes, the limit is %d (1 MiB) per log entry; split the batch", command.ErrTooLarge, size, limit)
 	}
 	if err := g.usable(); err != nil {
-		return nil, err
+		return 0, err
 	}
 	if g.cfg.Disk != nil {
 		if err := g.cfg.Disk.Admit(size, critical); err != nil {
-			return nil, err
+			return 0, err
 		}
+	}
+	return min(int64(size), g.cfg.Limits.OutstandingBytes), nil
+}
+
+// submit is propose for a caller that knows that this node leads.
+func (g *Group) submit(ctx context.Context, list ...Proposal) (*Future, error) {
+	bytes, err := g.admit(list)
+	if err != nil {
+		return nil, err
 	}
 	// The budget is taken before proposeMu: the wait for it can be long, and it guarantees capacity in the queues, so enqueue never
 	// blocks.
-	bytes := min(int64(size), g.cfg.Limits.OutstandingBytes)
 	began := time.Now()
 	if err := g.budget.acquire(ctx, bytes, g.closing); err != nil {
 		return nil, err
@@ -190,34 +217,43 @@ func encode(dst []byte, cmds []command.Command) ([]byte, error) {
 	return command.AppendList(dst, cmds)
 }
 
-// complete settles proposals in log order until the queue closes.
+// complete settles the proposals that raft has got, in log order, until the queue closes.
 func (g *Group) complete() {
 	defer close(g.completed)
 	for p := range g.queue {
 		err := p.raft.Error()
-		switch res := p.raft.Response().(type) {
-		case []Result:
-			p.ours.results = res
-		case error:
-			err = res
-		}
-		p.ours.err = outcome(err)
-		if errors.Is(err, ErrPoisoned) && g.replicated() { // the others may apply it
-			p.ours.err = fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
-		}
-		if err == nil && !p.ours.began.IsZero() {
-			g.cfg.Commits.AddSince(p.ours.began)
-		}
-		// The budget is released before the caller is woken, so that its next proposal need not wait.
-		if p.ours.bytes > 0 {
-			g.budget.release(p.ours.bytes)
-		}
-		close(p.ours.done)
-		// Small entries that waited for those in flight go to raft now, and share a sync.
-		left := g.dispatcher.inFlight.Add(-1)
-		if left == 0 {
-			g.flush()
-		}
+		g.settle(p.ours, p.raft.Response(), err)
+	}
+}
+
+// settle ends a proposal with the response of the machine, or the error of the log.
+func (g *Group) settle(f *Future, response any, err error) {
+	switch res := response.(type) {
+	case []Result:
+		f.results = res
+	case error:
+		err = res
+	}
+	f.err = outcome(err)
+	if errors.Is(err, ErrPoisoned) && g.replicated() { // the others may apply it
+		f.err = fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
+	}
+	if err == nil && !f.began.IsZero() {
+		g.cfg.Commits.AddSince(f.began)
+	}
+	// The budget is released before the caller is woken, so that its next proposal need not wait.
+	if f.bytes > 0 {
+		g.budget.release(f.bytes)
+	}
+	if f.then != nil {
+		f.then(f.results, f.err)
+	} else {
+		close(f.done)
+	}
+	// Small entries that waited for those in flight go to raft now, and share a sync.
+	left := g.dispatcher.inFlight.Add(-1)
+	if left == 0 {
+		g.flush()
 	}
 }
 
