@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/replica"
@@ -20,7 +21,7 @@ import (
 //     (write.go). In a cluster every command gets a producer, the client's or one of the node's sessions (producer_session.go).
 //  2. It sends each group's commands to that group's leader. Small writes of concurrent clients are first collected into a round,
 //     in which they share log entries (propose_gather.go, propose_round.go). Small requests for the same node share a call
-//     (propose_bundle.go).
+//     (propose_bundle.go). A round needs no call for a group that this node leads and that is ready (tryWriteHere).
 //  3. The leader checks its capacity, makes sure that the shard has the schema, proposes the commands, and responds when they are
 //     committed and applied (writeHere).
 //  4. The coordinator retries a request that reached no leader, or whose outcome is unknown, until an election would have ended.
@@ -35,7 +36,9 @@ import (
 const writeCall groupCall[writeRequest, writeAnswer] = "write"
 
 func (n *Node) serveWrites() {
-	n.gatherer.send = func(round []*smallWrite) { go n.sendRound(round) }
+	n.gatherer.send = func(round []*smallWrite) {
+		n.senders.start(new(sync.WaitGroup), func() { n.sendRound(round) })
+	}
 	handleGroup(n, writeCall, n.writeHere)
 	handleGroup(n, claimCall, n.claimHere)
 	handleGroup(n, compareCall, n.compareHere)
@@ -172,6 +175,37 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 	} else {
 		results, err = proposeEach(ctx, g, req.Commands)
 	}
+	return n.answerOf(g, &req, results, err)
+}
+
+// tryWriteHere is writeHere for the first attempt of one entry of rows, without a goroutine that waits for it. It returns false, with
+// nothing proposed, where writeHere would refuse the request or have to wait before it proposes. Else then gets the answer, on a
+// goroutine of the group.
+func (n *Node) tryWriteHere(id groupID, req *writeRequest, then func(writeAnswer, error)) bool {
+	g := n.local(id)
+	if g == nil || !n.leads(g.Group) || len(req.Commands) > 1 && !req.OneEntry {
+		return false
+	}
+	if n.member.CheckCapacity(g.id, g.Group, req.Commands) != nil {
+		return false
+	}
+	gate := n.tryEnterRows(g, req.Rows)
+	if gate == nil {
+		return false
+	}
+	proposed := g.TryProposeList(req.Commands, func(results []replica.Result, err error) {
+		a, err := n.answerOf(g, req, results, err)
+		gate.RUnlock()
+		then(a, err)
+	})
+	if !proposed {
+		gate.RUnlock()
+	}
+	return proposed
+}
+
+// answerOf returns the answer to a request, given what the log has made of its commands.
+func (n *Node) answerOf(g *dataGroup, req *writeRequest, results []replica.Result, err error) (a writeAnswer, _ error) {
 	// Results are reported beside an error too: some commands may be durable.
 	a.Outcomes = make([]outcome, len(results))
 	for i, res := range results {

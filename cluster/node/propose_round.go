@@ -54,8 +54,8 @@ func (n *Node) proposeSmall(ctx context.Context, parts []*groupWrite, bytes int6
 
 	var retrying sync.WaitGroup
 	for _, part := range parts {
-		if part.tried && part.err == nil {
-			n.sendWrite(ctx, part) // it has its answer
+		if part.tried && part.err == nil && part.answer.Refusal == nil {
+			n.endWrite(ctx, part)
 		} else {
 			retrying.Go(func() { n.sendWrite(ctx, part) })
 		}
@@ -87,6 +87,33 @@ var sharedWrites = sync.Pool{New: func() any { return new(sharedWrite) }}
 
 // sendRound tries all parts of some writes once.
 func (n *Node) sendRound(writes []*smallWrite) {
+	shared := shareEntries(writes)
+	// The entries of groups that this node leads mostly go straight into their logs, and the groups hand out the answers. A goroutine
+	// for each would cost as much as its proposal.
+	var proposed sync.WaitGroup
+	var rest []*sharedWrite
+	for _, s := range shared {
+		proposed.Add(1)
+		answered := func(a writeAnswer, err error) {
+			s.finish(a, err)
+			proposed.Done()
+		}
+		if !n.tryWriteHere(s.Group, &s.Request, answered) {
+			proposed.Done()
+			rest = append(rest, s)
+		}
+	}
+	if len(rest) > 0 {
+		n.callLeaders(writes, rest)
+	}
+	proposed.Wait()
+	for _, s := range shared {
+		s.recycle()
+	}
+}
+
+// callLeaders sends some requests of a round's writes as calls, and returns when all have ended.
+func (n *Node) callLeaders(writes []*smallWrite, shared []*sharedWrite) {
 	// One caller that gives up must not cancel the writes of others.
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -103,12 +130,7 @@ func (n *Node) sendRound(writes []*smallWrite) {
 
 	var sending sync.WaitGroup
 	bundles := map[string][]*sharedWrite{}
-	sendOne := func(s *sharedWrite) {
-		s.answer, s.err = writeCall.CallOnce(ctx, n.router, s.Group, s.Request)
-		s.tried = true
-		s.distribute()
-	}
-	shared := shareEntries(writes)
+	sendOne := func(s *sharedWrite) { s.finish(writeCall.CallOnce(ctx, n.router, s.Group, s.Request)) }
 	for _, s := range shared {
 		if node := n.bundleNodeOf(&s.groupWrite); node != "" {
 			bundles[node] = append(bundles[node], s)
@@ -133,9 +155,6 @@ func (n *Node) sendRound(writes []*smallWrite) {
 		})
 	}
 	sending.Wait()
-	for _, s := range shared {
-		s.recycle()
-	}
 }
 
 // shareEntries returns the requests of a round. Parts of one kind share one.
@@ -202,6 +221,14 @@ func (s *sharedWrite) add(owner *smallWrite, part *groupWrite) {
 	s.Request.OneEntry = true
 	s.parts = append(s.parts, part)
 	s.owners = append(s.owners, owner)
+}
+
+// finish ends the attempt of a request.
+func (s *sharedWrite) finish(a writeAnswer, err error) {
+	s.answer = a
+	s.err = err
+	s.tried = true
+	s.distribute()
 }
 
 // distribute tells each part what became of it.

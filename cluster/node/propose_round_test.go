@@ -154,3 +154,82 @@ func TestCallerThatGivesUpLeavesTheRoundToTheOthers(t *testing.T) {
 		}
 	}
 }
+
+// withShard returns a base of one group, whose shard has the schema.
+func withShard(t *testing.T, n *Node) *schema.Schema {
+	sch := withEvent(t, n, 1)
+	if _, err := n.Write(t.Context(), sch, events(sch, 1), Batch{}); err != nil {
+		t.Fatal(err)
+	}
+	return sch
+}
+
+func fourWrites(sch *schema.Schema) []*roundWrite {
+	return []*roundWrite{{ch: events(sch, 1)}, {ch: events(sch, 2)}, {ch: events(sch, 3)}, {ch: events(sch, 4)}}
+}
+
+// A round makes a call only for a group that is not ready, here because a change of types has its gate.
+func TestRoundCallsOnlyGroupsThatMakeItWait(t *testing.T) {
+	n := open(t, Config{})
+	sch := withShard(t, n)
+	gate := n.local(groupsOfBase(sch)[0]).gates.of(sch.Base)
+	var calls atomic.Int32
+	interceptWrites(n, func(_ context.Context, write func() (writeAnswer, error)) (writeAnswer, error) {
+		calls.Add(1)
+		gate.Unlock()
+		return write()
+	})
+	for wantCalls := range int32(2) {
+		writes := fourWrites(sch)
+		inOneRound(t, n, sch, writes...)
+		for i, w := range writes {
+			if w.err != nil || w.done.Events != uint64(i+1) {
+				t.Errorf("write %d: %+v, %v", i, w.done, w.err)
+			}
+		}
+		if calls.Load() != wantCalls || !gate.TryLock() {
+			t.Fatalf("%d calls, want %d and a free gate", calls.Load(), wantCalls)
+		}
+	}
+	gate.Unlock()
+}
+
+// The round still has the commands of a caller that gave up, so no later write may get their memory.
+func TestWriteOfACallerThatGivesUpIsNotRecycled(t *testing.T) {
+	n := open(t, Config{})
+	sch := withShard(t, n)
+	w := newEncodedWrite()
+	if err := n.encodeParts(t.Context(), w, groupsOfBase(sch), sch, []*change.Change{events(sch, 5)}, Batch{}); err != nil {
+		t.Fatal(err)
+	}
+	rounds := make(chan []*smallWrite, 1)
+	n.gatherer.send = func(round []*smallWrite) { rounds <- round }
+	n.gatherer.writers = minWriters
+	n.gatherer.lastLeft = time.Now().Add(time.Hour)
+	gone, giveUp := context.WithCancel(t.Context())
+	giveUp()
+	if _, err := n.sendEncoded(gone, w, true); err == nil || len(w.parts) == 0 {
+		t.Fatalf("%d parts are left, %v", len(w.parts), err)
+	}
+	n.sendRound(<-rounds)
+}
+
+func TestRoundIsRefusedWhenMemoryIsFull(t *testing.T) {
+	dir := t.TempDir()
+	n, err := Open(Config{Dir: dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	sch := withShard(t, n)
+	if err := n.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	n = open(t, Config{Dir: dir, Memory: 1})
+	writes := fourWrites(sch)
+	inOneRound(t, n, sch, writes...)
+	for i, w := range writes {
+		if known, ok := errors.AsType[*diag.Error](w.err); !ok || known.Code != diag.Unavailable {
+			t.Errorf("write %d: %+v, %v", i, w.done, w.err)
+		}
+	}
+}

@@ -256,7 +256,7 @@ func refOf(sch *schema.Schema) schemaRef { return schemaRef{sch.Base, sch.Name, 
 
 // schemaSince returns the newest schema of a base that this node has, which is at least the one named. It is for the leader of g.
 func (n *Node) schemaSince(ctx context.Context, g *replica.Group, ref schemaRef) (*schema.Schema, error) {
-	if sch, ok := n.cat.Base(ref.Name); ok && sch.Base == ref.Base && sch.Version >= ref.Version {
+	if sch := n.schemaAtHand(ref); sch != nil {
 		return sch, nil
 	}
 	if err := n.syncCatalogAsLeader(ctx, g); err != nil {
@@ -266,6 +266,14 @@ func (n *Node) schemaSince(ctx context.Context, g *replica.Group, ref schemaRef)
 		return sch, nil
 	}
 	return nil, fsm.ErrBaseDropped
+}
+
+// schemaAtHand is schemaSince where the catalog need not be synced, and else nil.
+func (n *Node) schemaAtHand(ref schemaRef) *schema.Schema {
+	if sch, ok := n.cat.Base(ref.Name); ok && sch.Base == ref.Base && sch.Version >= ref.Version {
+		return sch
+	}
+	return nil
 }
 
 // conversionPoll is how often a write looks whether a change of types has ended.
@@ -297,6 +305,20 @@ func (n *Node) enterRows(ctx context.Context, g *dataGroup, ref schemaRef) (leav
 			return nil, err
 		}
 	}
+}
+
+// tryEnterRows is enterRows where that need not wait, and else nil. It returns the gate, of which the caller has a read lock.
+func (n *Node) tryEnterRows(g *dataGroup, ref schemaRef) *sync.RWMutex {
+	sch := n.schemaAtHand(ref)
+	gate := g.gates.of(ref.Base)
+	if sch == nil || !gate.TryRLock() {
+		return nil
+	}
+	if !g.takesRows(sch) {
+		gate.RUnlock()
+		return nil
+	}
+	return gate
 }
 
 // takesRows says whether the group's shard is ready for rows under a schema. With live segments it is enough that it knows all
