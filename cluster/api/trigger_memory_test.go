@@ -70,8 +70,14 @@ func TestWaitingTransitionsStayWithinTheirMemory(t *testing.T) {
 	f.pass(24 * time.Hour)
 	f.shows("| 0 | null | 11990 | overtaken 11990")
 	f.gets(11, "c0:entered", "c10:entered", "c1:entered", "c2:entered", "c3:entered", "c4:entered", "c5:entered", "c6:entered", "c7:entered", "c8:entered", "c9:entered")
-	if shown := f.do("SHOW TRIGGERS"); f.storageOf("t") != 0 || strings.Contains(shown, "memory") {
-		t.Errorf("the trigger holds %d bytes; want none, and no word of memory in\n%s", f.storageOf("t"), shown)
+	for end := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) { // the sender renews its status after the delivery
+		shown := f.do("SHOW TRIGGERS")
+		if f.storageOf("t") == 0 && !strings.Contains(shown, "memory") {
+			break
+		}
+		if time.Now().After(end) {
+			t.Fatalf("the trigger holds %d bytes; want none, and no word of memory in\n%s", f.storageOf("t"), shown)
+		}
 	}
 }
 
