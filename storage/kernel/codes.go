@@ -14,14 +14,19 @@ var portableCodes = codes{
 	lowBits8: lowBitsGo[uint8], lowBits16: lowBitsGo[uint16],
 }
 
-// AddCodes8 adds x[i] · mul + add to dst[i], modulo 2^16, where bit i of sel is set. A nil sel has all. It combines the codes of several
-// columns into one.
-func AddCodes8(dst []uint16, x []uint8, sel []uint64, mul, add uint16) {
+// AddCodes8 adds x[i] · mul + add to dst[i], modulo 2^16. It combines the codes of several columns into one.
+func AddCodes8(dst []uint16, x []uint8, mul, add uint16) { AddSelectedCodes8(dst, x, nil, mul, add) }
+
+// AddCodes16 is AddCodes8 of wider codes.
+func AddCodes16(dst, x []uint16, mul, add uint16) { AddSelectedCodes16(dst, x, nil, mul, add) }
+
+// AddSelectedCodes8 is AddCodes8 where bit i of sel is set. A nil sel has all.
+func AddSelectedCodes8(dst []uint16, x []uint8, sel []uint64, mul, add uint16) {
 	active.addCodes8(dst[:len(x)], x, sel, mul, add)
 }
 
-// AddCodes16 is AddCodes8 of wider codes. x may be dst.
-func AddCodes16(dst, x []uint16, sel []uint64, mul, add uint16) {
+// AddSelectedCodes16 is AddSelectedCodes8 of wider codes. x may be dst.
+func AddSelectedCodes16(dst, x []uint16, sel []uint64, mul, add uint16) {
 	active.addCodes16(dst[:len(x)], x, sel, mul, add)
 }
 

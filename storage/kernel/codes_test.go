@@ -30,8 +30,8 @@ func TestAddCodes(t *testing.T) {
 					}
 				}
 				got8, got16 := slices.Clone(before), slices.Clone(before)
-				AddCodes8(got8, narrow, sel, mul, add)
-				AddCodes16(got16, wide, sel, mul, add)
+				AddSelectedCodes8(got8, narrow, sel, mul, add)
+				AddSelectedCodes16(got16, wide, sel, mul, add)
 				if !slices.Equal(got8, want8) || !slices.Equal(got16, want16) {
 					t.Errorf("%d codes are added wrongly; with a selection: %t", n, sel != nil)
 				}

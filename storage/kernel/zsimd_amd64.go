@@ -168,12 +168,12 @@ func rows32AVX512(out *uint32, x *uint64, n int, first uint32)
 //go:noescape
 func locate32AVX2(places *uint32, x *uint32, size int, values *int64, n int, base int64) int
 
-// addCodes8AVX2 is AddCodes of whole words. sel moves by selStep bytes for each.
+// addCodes8AVX2 is AddSelectedCodes of whole words. sel moves by selStep bytes for each.
 //
 //go:noescape
 func addCodes8AVX2(dst *uint16, x *uint8, sel *uint64, selStep int, words int, mul uint16, add uint16)
 
-// addCodes16AVX2 is AddCodes of whole words. sel moves by selStep bytes for each.
+// addCodes16AVX2 is AddSelectedCodes of whole words. sel moves by selStep bytes for each.
 //
 //go:noescape
 func addCodes16AVX2(dst *uint16, x *uint16, sel *uint64, selStep int, words int, mul uint16, add uint16)

@@ -256,7 +256,7 @@ func (d *dense) combine(s *eval.Source, rows []uint64) ([]uint16, error) {
 			if err := d.transpose(s, rows, i, n, func(masks [][]uint64) { aggregate.CodesOfBits(codes, masks) }); err != nil {
 				return nil, err
 			}
-			kernel.AddCodes8(combined, codes, nil, uint16(a.stride), 0)
+			kernel.AddCodes8(combined, codes, uint16(a.stride), 0)
 			i += n
 			continue
 		}

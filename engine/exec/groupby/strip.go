@@ -54,11 +54,11 @@ func combine(combined []uint16, strips []strip, stride int) {
 		mul, add := uint16(stride), uint16(st.off*stride)
 		switch {
 		case st.u8 != nil:
-			kernel.AddCodes8(combined, st.u8, st.mask, mul, add)
+			kernel.AddSelectedCodes8(combined, st.u8, st.mask, mul, add)
 		case st.u16 != nil:
-			kernel.AddCodes16(combined, st.u16, st.mask, mul, add)
+			kernel.AddSelectedCodes16(combined, st.u16, st.mask, mul, add)
 		case add != 0:
-			kernel.AddCodes16(combined, combined, st.mask, 0, add)
+			kernel.AddSelectedCodes16(combined, combined, st.mask, 0, add)
 		}
 	}
 }

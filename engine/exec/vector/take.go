@@ -143,7 +143,7 @@ func lowBits[T uint8 | uint16, I index](s *Scratch, values []I, offset int64) []
 	case []uint16:
 		if toHalves {
 			clear(halves)
-			kernel.AddCodes16(halves, from, nil, 1, uint16(offset))
+			kernel.AddCodes16(halves, from, 1, uint16(offset))
 			return out
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // addCodes adds x[i] · mul + add to lanes of 16 bits, for codes of so many bits.
 func addCodes(name string, bits int) {
 	function(name, fmt.Sprintf("func(dst *uint16, x *uint%d, sel *uint64, selStep, words int, mul, add uint16)", bits),
-		name+" is AddCodes of whole words. sel moves by selStep bytes for each.")
+		name+" is AddSelectedCodes of whole words. sel moves by selStep bytes for each.")
 	dst, x, sel, selStep, n := pointer("dst"), pointer("x"), pointer("sel"), pointer("selStep"), pointer("words")
 	mul, add := spread("mul", 16, YMM()), spread("add", 16, YMM())
 	const fourBits = 0x0008_0004_0002_0001
