@@ -100,6 +100,8 @@ func (s *syncer) begin(fd uintptr) bool {
 func (s *syncer) outcome() (ended bool, err error) {
 	n, _, errno := syscall.RawSyscall6(syscall.SYS_IO_GETEVENTS, s.ctx, 0, 1, uintptr(unsafe.Pointer(&s.answer)), 0, 0)
 	switch {
+	case errno == syscall.EINTR: // what the kernel says in place of 0 while a signal is pending
+		return false, nil
 	case errno != 0:
 		return true, errno
 	case n == 0:

@@ -4,7 +4,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 )
@@ -87,6 +89,31 @@ func TestDatasyncMissesNoSignal(t *testing.T) {
 			t.Error("a syncer was put to rest without the outcome of its operation")
 		}
 		s.close()
+	}
+}
+
+// TestSignalsFailNoSync: the kernel answers EINTR in place of "nothing yet" to a thread that has a signal pending, and Go preempts
+// by signals. That is no end of the operation, and no failure of the disk.
+func TestSignalsFailNoSync(t *testing.T) {
+	s, err := takeSyncer()
+	if err != nil {
+		t.Skipf("no asynchronous operations here: %v", err)
+	}
+	defer s.close()
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	thread := syscall.Gettid()
+	var sent atomic.Bool
+	go func() {
+		defer sent.Store(true)
+		for range 50_000 {
+			_ = syscall.Tgkill(syscall.Getpid(), thread, syscall.SIGURG)
+		}
+	}()
+	for !sent.Load() {
+		if ended, err := s.outcome(); ended {
+			t.Fatalf("an operation that was never begun has ended, with the error %v", err)
+		}
 	}
 }
 
