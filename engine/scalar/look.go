@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -69,7 +70,7 @@ func ReturnsBetween(lo, hi int64) func(first int64, returns []int64) {
 	var ofDate [13][32]int64
 	for month := 1; month <= 12; month++ {
 		for dom := 1; dom <= calendar.DaysIn(earlierLeapYear, month); dom++ {
-			ofDate[month][dom] = oneIf(Returns(calendar.DayOfDate(earlierLeapYear, month, dom), lo, hi))
+			ofDate[month][dom] = int64(kernel.Bit(Returns(calendar.DayOfDate(earlierLeapYear, month, dom), lo, hi)))
 		}
 	}
 	return func(day int64, returns []int64) {
@@ -79,16 +80,9 @@ func ReturnsBetween(lo, hi int64) func(first int64, returns []int64) {
 			day, returns = day+int64(days), returns[days:]
 		}
 		for i := range returns {
-			returns[i] = oneIf(Returns(day+int64(i), lo, hi))
+			returns[i] = int64(kernel.Bit(Returns(day+int64(i), lo, hi)))
 		}
 	}
-}
-
-func oneIf(holds bool) int64 {
-	if holds {
-		return 1
-	}
-	return 0
 }
 
 // Returns says whether the day of some yearly return of a day, after the day itself, lies in [lo, hi]. 29 February

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 func TestReturnsBetweenIsReturns(t *testing.T) {
@@ -15,7 +16,7 @@ func TestReturnsBetweenIsReturns(t *testing.T) {
 				first, returns := newYear-1500, make([]int64, 2300)
 				ReturnsBetween(lo, hi)(first, returns)
 				for i, got := range returns {
-					if day := first + int64(i); got != oneIf(Returns(day, lo, hi)) {
+					if day := first + int64(i); got != int64(kernel.Bit(Returns(day, lo, hi))) {
 						t.Fatalf("day %d between %d and %d: %d", day, lo, hi, got)
 					}
 				}
