@@ -74,7 +74,8 @@ func (c *compiler) countsFewTexts(a *aggregate) bool {
 			if t.About(a.written.Window.From, a.written.Window.To) > fewForLatch { // which spares looking at the blocks
 				return false
 			}
-			if events += inBlocks(t, a.written.Window); events > fewForLatch {
+			events += inBlocks(t, a.written.Window)
+			if events > fewForLatch {
 				return false
 			}
 		}

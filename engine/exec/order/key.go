@@ -77,7 +77,8 @@ func (t *packedTerm) append(dst []byte, row int) []byte {
 		return t.appendTexts(dst, row)
 	case arrow.DECIMAL128:
 		d := t.Decimals[row]
-		if v = int64(d.LowBits()); d.HighBits() != v>>63 {
+		v = int64(d.LowBits())
+		if d.HighBits() != v>>63 { // the high half is more than the sign of the low one
 			return appendWide(dst, d.HighBits()^t.flip, uint64(v^t.flip))
 		}
 	case arrow.BOOL:

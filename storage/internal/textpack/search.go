@@ -49,14 +49,18 @@ func (l *Literal) Find(text []byte) (found, unsure bool) {
 	if !l.fold {
 		return strings.Contains(unsafe.String(unsafe.SliceData(text), len(text)), l.text), false
 	}
-	p := progress{state: ^uint64(0), states: ^uint64(0)}
+	p := noProgress()
 	for _, b := range text {
-		if p = p.after(l.steps[b]); ^p.state&l.matched != 0 {
+		p = p.after(l.steps[b])
+		if ^p.state&l.matched != 0 { // a match ends with this byte
 			return true, false
 		}
 	}
 	return false, p.flags&stepBeyondASCII != 0
 }
+
+// noProgress returns a search before its first step.
+func noProgress() progress { return progress{state: ^uint64(0), states: ^uint64(0)} }
 
 // progress is a search after some steps.
 type progress struct {
@@ -96,7 +100,7 @@ func (s *Segment) Search(l *Literal) *Search {
 }
 
 func (s *Segment) afterPrefix(l *Literal) progress {
-	p := progress{state: ^uint64(0), states: ^uint64(0)}
+	p := noProgress()
 	for _, b := range s.prefix {
 		p = p.after(l.steps[b])
 	}
