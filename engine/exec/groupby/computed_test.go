@@ -10,7 +10,9 @@ import (
 // TestTermsOfManyCodes holds terms that are computed for batches of codes against the same row by row. Some are null for some codes, or
 // have no vector for all.
 func TestTermsOfManyCodes(t *testing.T) {
-	_, s := evaltest.NewModel(t, evaltest.Rand(t), 2500)
+	rng := evaltest.Rand(t)
+	m, s := evaltest.NewModel(t, rng, 2500)
+	m.Track(t, rng, s, evaltest.EventBuy, 900, nil) // a model may have none
 	for _, statement := range []string{
 		"SELECT hour(time), count(*) FROM buy WHERE time WITHIN 30d GROUP BY 1",
 		"SELECT date_trunc('hour', time), count(*) FROM buy WHERE time WITHIN 30d GROUP BY 1",
