@@ -155,32 +155,55 @@ const codeStride = 4096
 // numberByCode sets numbers[row] to known[codes[row]] - 1 for some rows. Codes that are not known are asked of fresh, many at once,
 // and noted.
 func numberByCode[C aggregate.Word](g *grouper, known, numbers []int32, codes []C, rows []uint32, fresh numberer) error {
-	room := vector.Buffer[uint32](&g.w.Scratch, min(len(rows), codeStride))
-	for {
-		rows = rows[numberKnown(known, numbers, codes, rows):]
-		if len(rows) == 0 {
-			return nil
+	unknownRoom := vector.Buffer[uint32](&g.w.Scratch, min(len(rows), codeStride))
+	firstsRoom := vector.Buffer[uint32](&g.w.Scratch, len(unknownRoom))
+	for stride := range slices.Chunk(rows, codeStride) {
+		if numberKnown(known, numbers, codes, stride) {
+			continue
 		}
-		firsts := firstsOfCodes(room, known, codes, rows[:min(len(rows), codeStride)])
+		unknown := unnumbered(unknownRoom, numbers, stride)
+		firsts := firstsOfCodes(firstsRoom, known, codes, unknown)
 		if err := fresh(firsts); err != nil {
 			return err
 		}
 		for _, row := range firsts {
 			known[codes[row]] = numbers[row] + 1
 		}
+		if len(firsts) < len(unknown) {
+			numberKnown(known, numbers, codes, unknown)
+		}
 	}
+	return nil
 }
 
-// numberKnown sets the numbers of the rows up to the first whose code is not known, and returns how many these are.
-func numberKnown[C aggregate.Word](known, numbers []int32, codes []C, rows []uint32) int {
-	for i, row := range rows {
-		number := known[codes[row]]
-		if number == 0 {
-			return i
+// numberKnown sets numbers[row] to known[codes[row]] - 1 for some ascending rows, and says whether none of these is negative.
+func numberKnown[C aggregate.Word](known, numbers []int32, codes []C, rows []uint32) bool {
+	all := int32(0)
+	if first, last := rows[0], rows[len(rows)-1]; int(last-first) == len(rows)-1 {
+		numbers = numbers[first : last+1]
+		for i, code := range codes[first:][:len(numbers)] {
+			number := known[code] - 1
+			numbers[i] = number
+			all |= number
 		}
-		numbers[row] = number - 1
+		return all >= 0
 	}
-	return len(rows)
+	for _, row := range rows {
+		number := known[codes[row]] - 1
+		numbers[row] = number
+		all |= number
+	}
+	return all >= 0
+}
+
+// unnumbered returns those of some rows whose numbers are negative. room has a place for all rows.
+func unnumbered(room []uint32, numbers []int32, rows []uint32) []uint32 {
+	n := uint32(0)
+	for _, row := range rows {
+		room[n] = row
+		n += uint32(numbers[row]) >> 31
+	}
+	return room[:n]
 }
 
 // firstsOfCodes returns the first row of each code that is not known. firsts has room for all rows.

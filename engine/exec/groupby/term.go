@@ -137,7 +137,7 @@ func (t *term) number(g *grouper, s *eval.Source, rows selection, set int, numbe
 				return err
 			}
 		}
-		return t.lookUp(numbers, codes[:s.Len()], rows.list, func(code int) (int32, error) { return t.ofCode(g, code) })
+		return t.byCoder(g, codes[:s.Len()], rows.list, numbers)
 	case t.IsID:
 		return t.numberContacts(g, s.Chunk(), contactsOf(s), rows.list, numbers)
 	case t.function != nil:
@@ -166,22 +166,17 @@ func fill(numbers []int32, mask []uint64, n int32) {
 	}
 }
 
-// lookUp sets numbers[row] to that of codes[row]. fresh is called for a code whose number is not known, and must note it.
-func (t *term) lookUp(numbers []int32, codes []uint16, rows []uint32, fresh func(code int) (int32, error)) error {
-	known := t.known
-	for _, row := range rows {
-		code := int(codes[row])
-		if code < len(known) && known[code] > 0 {
-			numbers[row] = known[code] - 1
-			continue
-		}
-		n, err := fresh(code)
-		if err != nil {
-			return err
-		}
-		numbers[row], known = n, t.known
+// byCoder numbers rows by the codes of the term's coder.
+func (t *term) byCoder(g *grouper, codes []uint16, rows []uint32, numbers []int32) error {
+	if t.known == nil {
+		t.known = make([]int32, t.coder.codes)
 	}
-	return nil
+	return numberByCode(g, t.known, numbers, codes, rows, func(firsts []uint32) (err error) {
+		for i := 0; i < len(firsts) && err == nil; i++ {
+			numbers[firsts[i]], err = t.ofCode(g, int(codes[firsts[i]]))
+		}
+		return err
+	})
 }
 
 // numberContacts numbers rows by their contacts' ids, each of which is looked at once. contacts has for each row its contact's row in
