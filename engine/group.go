@@ -20,7 +20,11 @@ import (
 // A worker adds shard after shard to one table, so that a group that is in all shards is made once for each
 // worker and not once for each shard; the tables are joined pairwise by the workers as well.
 func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (*aggregate.Table, error) {
-	t := groupTables{newTable: func() *aggregate.Table { return aggregate.New(q, answer.GroupBudgetOf(q)) }}
+	t := groupTables{newTable: func() *aggregate.Table {
+		table := aggregate.New(q, answer.GroupBudgetOf(q))
+		table.Defer()
+		return table
+	}}
 	err := t.fill(ctx, pool, len(shards), func(ctx context.Context, i int, table *aggregate.Table) error {
 		return shards[i].GroupInto(ctx, q, sch, table)
 	})
@@ -224,6 +228,9 @@ func (g *groupTables) join(ctx context.Context, pool *Pool) (*aggregate.Table, e
 		return nil, nil
 	}
 	table := g.free[0]
+	if err := table.Complete(); err != nil {
+		return nil, err
+	}
 	g.free = nil
 	return table, nil
 }

@@ -11,5 +11,7 @@
 // words or of texts, and a chain of tables of packed pairs combines the numbers. All of these are probed in
 // batches, and hold no pointers but those to pages of text. Keys of bytes exist only in records.
 //
+// Counts and sums by several terms may wait in a Direct, which has a cell for each combination of the terms' numbers.
+//
 // What a table holds is counted against a budget, beyond which adding fails with a diag.Limit.
 package aggregate

@@ -6,12 +6,20 @@ import "slices"
 func (t *Table) Join(other *Table) error {
 	defer other.Release()
 	defer other.Recycle()
+	if err := t.Complete(); err != nil {
+		return err
+	}
 	j, err := newJoin(t, other, nil)
 	if err != nil {
 		return err
 	}
 	if err := j.adoptContacts(); err != nil {
 		return err
+	}
+	if other.direct != nil {
+		if err := other.direct.moveTo(t, j.slotsOfCells); err != nil {
+			return err
+		}
 	}
 	var from [ProbeBatch]int32
 	for first := 0; first < other.Len(); first += ProbeBatch {
@@ -142,6 +150,18 @@ func (j *join) add(from []int32) error {
 		}
 	}
 	return nil
+}
+
+// slotsOfCells returns the slots in the new table of at most ProbeBatch cells of the other's Direct, until the next call.
+func (j *join) slotsOfCells(cells []int32) ([]int32, error) {
+	old, s := j.from.scratchFor(len(cells)).numbers, j.to.scratchFor(len(cells))
+	j.from.direct.unpack(old, cells)
+	for term := range old {
+		if err := j.translate(term, s.numbers[term], old[term]); err != nil {
+			return nil, err
+		}
+	}
+	return j.to.Slots(s.slots, s.numbers, firstRows[:len(cells)])
 }
 
 // translate sets numbers[i] to the number in the new table of the value that has old[i] in the other.

@@ -13,6 +13,7 @@ type pairTable struct {
 
 	grid       []int32 // at first<<secondBits | second: the pair's number plus 1, or 0. nil while the hash index is in use
 	secondBits uint
+	expected   int // there will be at least so many pairs
 }
 
 // A grid has at most maxGridCells, and at most cellsPerPair for each pair that has occurred.
@@ -31,9 +32,10 @@ func (p *pairTable) fit(firsts, seconds int, maxBytes int64) {
 	}
 	secondBits := uint(bits.Len(uint(seconds - 1)))
 	cells := int64(1) << bits.Len(uint(firsts-1)) << secondBits
-	indexIsCached := indexLength(p.Len(), 0) <= cachedEntries
+	pairs := max(p.Len(), p.expected)
+	indexIsCached := indexLength(pairs, 0) <= cachedEntries
 	switch {
-	case !indexIsCached && cells <= min(maxGridCells, cellsPerPair*int64(p.Len()), maxBytes/4):
+	case !indexIsCached && cells <= min(maxGridCells, cellsPerPair*int64(pairs), maxBytes/4):
 		recycle.Free(&p.index)
 		p.indexed = 0
 		recycle.Free(&p.grid)
@@ -108,4 +110,15 @@ func (t *Table) numberPairs(i int, numbers []int32, pairs []int64) error {
 		return t.growSlots()
 	}
 	return t.numberAll(&p.WordTable, numbers, pairs, firstRows[:len(pairs)])
+}
+
+// expectGroups makes room in a table of two or more terms that will have at least so many groups.
+func (t *Table) expectGroups(groups int) error {
+	p := &t.pairs[len(t.pairs)-1]
+	p.expected = groups
+	if err := t.take(p.wordsGrowth(groups - p.Len())); err != nil {
+		return err
+	}
+	enlarge(&p.words, groups)
+	return t.reserveSlots(groups)
 }

@@ -27,6 +27,10 @@ type Table struct {
 
 	lastChunk *Table // the chunk table that was joined last, whose arrays the next one takes
 
+	defers   bool    // see Defer
+	direct   *Direct // what it holds is missing in the slots; may be nil
+	rowsSeen int64   // that DirectFor was told of
+
 	tallies  []tally
 	slots    int   // that the tallies have
 	capacity int   // of the tallies, in slots
@@ -168,7 +172,10 @@ func (t *Table) check() error {
 }
 
 // Release gives back the memory that the table has reserved. It must not be used afterwards.
-func (t *Table) Release() { t.lease.Release() }
+func (t *Table) Release() {
+	t.dropDirect()
+	t.lease.Release()
+}
 
 // Rows adds n rows to total i of a slot, which must be a count, or of contacts as ByContact says.
 func (t *Table) Rows(i int, slot int32, n uint64) { t.tallies[i].(*count).n[slot] += n }

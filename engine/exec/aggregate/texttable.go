@@ -153,7 +153,7 @@ func (t *textTable) number(numbers []int32, batch *TextBatch) {
 	for i := range hashes {
 		hashes[i] = hashText(batch.text(i))
 	}
-	if len(t.index) > cachedEntries {
+	if len(t.index) >= cachedEntries {
 		t.prefetch(hashes)
 	}
 	for i, hash := range hashes {

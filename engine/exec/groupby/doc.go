@@ -8,6 +8,9 @@
 // the numbers into slots. A feed then adds each total's values to these slots. A source for which an expression has no vector is
 // evaluated row by row, for that expression alone.
 //
+// If all totals are counts and sums, and the terms have at most a few million combinations, the rows need no slots. They go to the
+// cells of an [aggregate.Direct], which a worker keeps from shard to shard.
+//
 // A text is decoded and hashed once for each code that the rows have, and a function of it is computed as often: see codeCache.
 //
 // # The dense way

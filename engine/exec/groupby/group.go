@@ -70,6 +70,7 @@ type grouper struct {
 type scratch struct {
 	list     []uint32 // of rows
 	slots    []int32
+	cells    []int32 // of an aggregate.Direct
 	texts    []int32 // their numbers
 	sparse   []int32 // of a codeCache
 	results  []int32 // of a textFunction
@@ -259,11 +260,11 @@ func (g *grouper) addNumbered(s *eval.Source, mask []uint64, set int) error {
 			return err
 		}
 	}
-	slots, err := g.table.Slots(scan.Sized(&g.slots, s.Len()), numbers, rows.list)
+	placed, err := g.place(s, rows, numbers)
 	for i := 0; i < len(g.feeds) && err == nil; i++ {
 		f, mark := &g.feeds[i], g.w.Mark()
 		if err = f.begin(g, s, mask); err == nil {
-			err = f.add(g, s, rows, slots)
+			err = placed.addTo(f, g, s)
 		}
 		f.end(g)
 		g.w.Release(mark)

@@ -409,6 +409,11 @@ func grouped(t testing.TB, rng *rand.Rand, q *plan.Query, shards []*storage.Shar
 	m := answer.NewGroupMerger(q, len(shards), out.Take)
 	defer m.Close()
 	tables := []*aggregate.Table{aggregate.New(q, budget), aggregate.New(q, budget)}
+	for _, table := range tables {
+		if rng.IntN(4) > 0 {
+			table.Defer()
+		}
+	}
 	for _, i := range rng.Perm(len(shards)) {
 		v := &shards[i].View
 		p, err := Compile(q, v.Schema(), v, nil, nil)
@@ -428,7 +433,16 @@ func grouped(t testing.TB, rng *rand.Rand, q *plan.Query, shards []*storage.Shar
 			return nil, err
 		}
 	}
+	if rng.IntN(2) == 0 {
+		if err := tables[0].Join(tables[1]); err != nil {
+			return nil, err
+		}
+		tables = tables[:1]
+	}
 	for _, table := range tables {
+		if err := table.Complete(); err != nil {
+			return nil, err
+		}
 		if err := m.Join(table); err != nil {
 			return nil, err
 		}
