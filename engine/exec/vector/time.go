@@ -130,7 +130,7 @@ func dayByDay(of func(day int64) int64) ofDays {
 type dayTable struct {
 	first  int64
 	values []int64
-	narrow *Vector // the same in as few bytes as they need, which the processor's cache has room for
+	narrow *Vector // the same in as few bits as they need, which the processor's cache has room for
 }
 
 // has says whether a table, which may be nil, has the days from first to last.
@@ -154,11 +154,19 @@ func (f *dayFunction) apply(b *batch, days *Vector) *Vector {
 		out = f.each(b, days)
 	}
 	if f.kind == schema.KindBool {
-		bits := Buffer[uint64](b.Scratch, kernel.Words(b.n))
-		between(bits, out, 1, 1)
-		return b.OfBits(b.n, bits, days.Valid)
+		return b.OfBits(b.n, b.truths(out).Bits(), days.Valid)
 	}
 	return as(f.kind, out, days)
+}
+
+// truths returns a BOOL, or integers of which 1 stands for true, as a BOOL.
+func (s *Scratch) truths(v *Vector) *Vector {
+	if v.Kind == schema.KindBool {
+		return v
+	}
+	bits := Buffer[uint64](s, kernel.Words(v.n))
+	between(bits, v, 1, 1)
+	return s.OfBits(v.n, bits, nil)
 }
 
 // each computes the function for each row.
@@ -201,7 +209,11 @@ func (f *dayFunction) tableFor(b *batch, days *Vector) *dayTable {
 	copy(t.values[old.first-first:], old.values)
 	f.of(end, t.values[end-first:])
 	lo, hi := kernel.Bounds(t.values)
-	t.narrow = b.asTable(b.OfInts(schema.KindInt, t.values, nil, lo, hi))
+	values := b.OfInts(schema.KindInt, t.values, nil, lo, hi)
+	if f.kind == schema.KindBool {
+		values = b.truths(values)
+	}
+	t.narrow = b.asTable(values)
 	f.table.Store(t)
 	return t
 }
