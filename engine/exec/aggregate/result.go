@@ -107,11 +107,21 @@ func sameBytes(a, b []byte) int {
 // fewValuesShare is how many slots there must be for each value of a term, for ValueRanks to pay.
 const fewValuesShare = 8
 
+func (v *termValues) areFewFor(slots int) bool {
+	return v.len() <= min(slots/fewValuesShare, cachedEntries)
+}
+
+// HasRanks says whether IntegerIDs or ValueRanks answers for so many slots of a term of TEXT.
+func (t *Table) HasRanks(term, slots int) bool {
+	v := &t.terms[term]
+	return v.integers != nil || v.areFewFor(slots)
+}
+
 // ValueRanks appends for each of the slots a number that is ordered as its value of a term of TEXT is, with −1 for null. It returns nil
 // if the term has so many values that sorting them all takes longer than sorting the slots.
 func (t *Table) ValueRanks(ranks []int64, term int, slots []int32) []int64 {
 	v := &t.terms[term]
-	if v.len() > min(len(slots)/fewValuesShare, cachedEntries) {
+	if !v.areFewFor(len(slots)) {
 		return nil
 	}
 	sorted := make([]int32, v.len())

@@ -155,8 +155,27 @@ func (s *groupSorter) sort() (err error) {
 	}
 	s.words = recycle.Dirty[int64](len(s.slots))
 	defer recycle.Free(&s.words)
+	if s.packingPays() {
+		if sorted, err := order.ByPackedColumns(s.ctx, s.slots, len(s.columns), s.load); sorted || err != nil {
+			return err
+		}
+	}
 	s.slots, err = order.ByColumns(s.ctx, s.slots, s.limit, len(s.columns), s.load)
 	return err
+}
+
+// manyGroups is the number of slots from which on packing may pay.
+const manyGroups = 1 << 12
+
+// packingPays says whether all of many slots are wanted in the order of several terms whose values are words or have ranks. The first
+// terms then leave many ties.
+func (s *groupSorter) packingPays() bool {
+	if len(s.slots) < manyGroups || len(s.slots) > s.limit || len(s.columns) < 2 {
+		return false
+	}
+	return !slices.ContainsFunc(s.columns, func(c sortColumn) bool {
+		return c.term < 0 || c.isTextTerm() && !s.row.Table.HasRanks(c.term, len(s.slots))
+	})
 }
 
 // sortBytes returns what it takes to sort the slots by a column of words.

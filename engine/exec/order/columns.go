@@ -45,6 +45,12 @@ const (
 
 // setWordDigits gives entries the digit at a depth of their words.
 func (c *Column) setWordDigits(entries []entry, depth int) {
+	if depth == 0 && len(c.nulls) == 0 {
+		for i := range entries {
+			entries[i].word = uint64(c.Words[entries[i].cell] ^ math.MinInt64)
+		}
+		return
+	}
 	for i := range entries {
 		e := &entries[i]
 		switch {
@@ -151,16 +157,12 @@ func (s *columnSorter) sortBy(c *Column, spans []span) (ties []span, err error) 
 		s.setDigits(c, spans, depth)
 		for _, t := range spans {
 			sortAllWords(s.entries[t.from:t.to], s.spare[t.from:t.to], s.limit-int(t.from))
-			for from := t.from; from < t.to && int(from) < s.limit; {
-				run := s.runAt(from, t.to)
-				switch {
-				case run.to-run.from == 1:
-				case c.hasMore(s.entries[from].word, depth):
+			for run := s.nextTie(t.from, t.to); run.from < t.to && int(run.from) < s.limit; run = s.nextTie(run.to, t.to) {
+				if c.hasMore(s.entries[run.from].word, depth) {
 					deeper = append(deeper, run)
-				default:
+				} else {
 					ties = append(ties, run)
 				}
-				from = run.to
 			}
 			if err := s.count(int(t.to - t.from)); err != nil {
 				return nil, err
@@ -219,13 +221,21 @@ func (s *columnSorter) setDigits(c *Column, spans []span, depth int) {
 	read()
 }
 
-// runAt returns the entries from a place on, and before end, that have one digit.
-func (s *columnSorter) runAt(from, end uint32) span {
-	to := from + 1
-	for to < end && s.entries[to].word == s.entries[from].word {
+// nextTie returns the first two or more entries from a place on, and before end, that have one digit. It begins at end if there are none.
+func (s *columnSorter) nextTie(from, end uint32) span {
+	entries := s.entries[:end]
+	to := int(from) + 1
+	for to < len(entries) && entries[to].word != entries[to-1].word {
 		to++
 	}
-	return span{from, to}
+	if to >= len(entries) {
+		return span{end, end}
+	}
+	first := to - 1
+	for to < len(entries) && entries[to].word == entries[first].word {
+		to++
+	}
+	return span{uint32(first), uint32(to)}
 }
 
 // count notes that entries were sorted, and returns the context's error now and then.

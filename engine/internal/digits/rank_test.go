@@ -27,3 +27,17 @@ func TestRanksAreOrderedAsTexts(t *testing.T) {
 		t.Error("a number without a rank has got one")
 	}
 }
+
+// TestRanksOfShortNumbers: ranks are in order whichever number is the longest, and take few more bits than that.
+func TestRanksOfShortNumbers(t *testing.T) {
+	for _, count := range []int64{1, 10, 11, 1000, 1001} {
+		var numbers []int64
+		for number := range count {
+			numbers = append(numbers, number)
+		}
+		slices.SortFunc(numbers, func(a, b int64) int { return cmp.Compare(strconv.FormatInt(a, 10), strconv.FormatInt(b, 10)) })
+		if !RankAsTexts(numbers) || !slices.IsSorted(numbers) || len(slices.Compact(slices.Clone(numbers))) != int(count) || slices.Max(numbers) > 40*count {
+			t.Errorf("the numbers below %d have the ranks %v", count, numbers)
+		}
+	}
+}

@@ -1,0 +1,119 @@
+package order
+
+import (
+	"context"
+	"math"
+	"math/bits"
+
+	"github.com/musterdb/muster/engine/internal/recycle"
+	"github.com/musterdb/muster/storage/kernel"
+)
+
+// ByPackedColumns is ByColumns without a limit, for columns of words that are likely to leave many ties. It packs all cells of a row
+// and the row itself into one word, and sorts these. So it reads every column, but moves half as many bytes and never looks at a tie.
+//
+// It returns false, and has changed nothing, if a column has texts or the cells need too many bits. No row is negative.
+func ByPackedColumns(ctx context.Context, rows []int32, columns int, load func(column int, rows []int32) (Column, error)) (bool, error) {
+	keys := recycle.Make[uint64](len(rows))
+	defer recycle.Free(&keys)
+	allRows := int32(0)
+	for _, row := range rows {
+		allRows |= row
+	}
+	rowBits, cellBits := bits.Len32(uint32(allRows)), 0
+	for k := range columns {
+		column, err := load(k, rows)
+		if err != nil || column.Texts != nil {
+			return false, err
+		}
+		width, fits := column.packInto(keys, 64-rowBits-cellBits)
+		if !fits {
+			return false, nil
+		}
+		cellBits += width
+	}
+	for i, row := range rows {
+		keys[i] = keys[i]<<(rowBits&63) | uint64(row)
+	}
+
+	spare := recycle.Dirty[uint64](len(rows))
+	defer recycle.Free(&spare)
+	passes := (cellBits + maxDigitBits - 1) / maxDigitBits
+	for pass := range passes {
+		from, to := cellBits*pass/passes, cellBits*(pass+1)/passes
+		sortByDigit(spare, keys, rowBits+from, to-from)
+		keys, spare = spare, keys
+		if err := ctx.Err(); err != nil {
+			return false, err
+		}
+	}
+	for i, key := range keys {
+		rows[i] = int32(key & (1<<(rowBits&63) - 1))
+	}
+	return true, nil
+}
+
+// packInto shifts each key to the left, and puts the distance of its cell from the least one into the bits that become free. Null
+// comes after the greatest. It returns how many bits that takes, or false if they would be more than most.
+func (c *Column) packInto(keys []uint64, most int) (width int, fits bool) {
+	words := c.Words[:len(keys)]
+	lo, hi := c.bounds()
+	span := uint64(hi - lo)
+	if len(c.nulls) > 0 {
+		if span == math.MaxUint64 {
+			return 0, false
+		}
+		span++
+	}
+	if width = bits.Len64(span); width > min(most, 63) {
+		return 0, false
+	}
+	for i, word := range words {
+		distance := uint64(word - lo)
+		if c.null(uint32(i)) {
+			distance = span
+		}
+		keys[i] = keys[i]<<(width&63) | distance
+	}
+	return width, true
+}
+
+// bounds returns the least and the greatest word that is not null; zeros if there is none.
+func (c *Column) bounds() (lo, hi int64) {
+	if len(c.nulls) == 0 && len(c.Words) > 0 {
+		return kernel.Bounds(c.Words)
+	}
+	lo, hi = math.MaxInt64, math.MinInt64
+	for i, word := range c.Words {
+		if !c.null(uint32(i)) {
+			lo, hi = min(lo, word), max(hi, word)
+		}
+	}
+	if lo > hi {
+		return 0, 0
+	}
+	return lo, hi
+}
+
+// maxDigitBits bounds the places that a pass writes to at once, so that these stay in the processor's cache.
+const maxDigitBits = 12
+
+// sortByDigit copies keys in the order of so many bits from a shift on. Those with equal digits stay in their order.
+func sortByDigit(to, keys []uint64, shift, width int) {
+	const allDigits = 1 << maxDigitBits
+	var next [allDigits]uint32 // where the next key with each digit goes
+	mask := uint64(1)<<width - 1
+	for _, key := range keys {
+		next[key>>(shift&63)&mask%allDigits]++
+	}
+	sum := uint32(0)
+	for digit, n := range next[:mask+1] {
+		next[digit] = sum
+		sum += n
+	}
+	for _, key := range keys {
+		at := &next[key>>(shift&63)&mask%allDigits]
+		to[*at] = key
+		*at++
+	}
+}
