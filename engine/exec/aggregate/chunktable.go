@@ -3,7 +3,7 @@ package aggregate
 import "github.com/musterdb/muster/engine/internal/recycle"
 
 // NewChunkTable returns an empty table for the groups of one chunk, which are to join t. The query has the contact among two or more
-// terms. The caller must release the table.
+// terms. The caller must release and recycle the table.
 //
 // The table does not know the values of the terms that are marked as coded. The caller gives Slots numbers of its own for them,
 // which must be equal exactly where the values are, and translates them in JoinSlots. So no text is read for a group that is dropped.
@@ -12,57 +12,27 @@ func (t *Table) NewChunkTable(coded []bool) (*Table, error) {
 	chunk.ReserveFrom(t.lease.Account)
 	chunk.coded = coded
 
-	// Chunks are much alike, so the arrays of the last one spare growing, and are still in the processor's cache.
-	if last := t.takeLastChunk(); last != nil {
-		return chunk, chunk.reuse(last)
+	// Chunks are much alike, so room for the groups of the last one spares growing.
+	if err := chunk.expectGroups(t.lastChunk.groups); err != nil {
+		return chunk, err
 	}
-	return chunk, nil
+	keys := &chunk.pairs[len(chunk.pairs)-1]
+	if err := chunk.take(keys.Growth(t.lastChunk.indexed)); err != nil {
+		return chunk, err
+	}
+	keys.grow(t.lastChunk.indexed)
+	return chunk, chunk.beginFirstPairs()
 }
 
-// keepChunk keeps a chunk table that has been joined for the next one, unless it takes more than an eighth of the budget.
-func (t *Table) keepChunk(chunk *Table) error {
-	if chunk.used > t.budget/8 {
-		return nil
-	}
-	t.lastChunk = chunk
-	return t.take(chunk.used)
-}
+// chunkSize is how many groups a chunk table had, and how many of them were in its hash index.
+type chunkSize struct{ groups, indexed int }
 
-// takeLastChunk returns what keepChunk has kept, or nil. It no longer counts as memory of t.
-func (t *Table) takeLastChunk() *Table {
-	last := t.lastChunk
-	if last != nil {
-		t.lastChunk = nil
-		t.used -= last.used
+// noteChunk notes the size of a chunk table for the next one, unless it takes more than an eighth of the budget.
+func (t *Table) noteChunk(chunk *Table) {
+	t.lastChunk = chunkSize{}
+	if chunk.used <= t.budget/8 {
+		t.lastChunk = chunkSize{chunk.Len(), chunk.pairs[len(chunk.pairs)-1].indexed}
 	}
-	return last
-}
-
-// reuse gives an empty table the emptied arrays of another of the same query, as far as they hold nothing but numbers.
-func (t *Table) reuse(old *Table) error {
-	keys := &t.pairs[len(t.pairs)-1].WordTable
-	oldKeys := &old.pairs[len(old.pairs)-1]
-	keys.words = oldKeys.words[:0]
-	keys.index = oldKeys.index
-	clear(keys.index)
-	if err := t.take(keys.Bytes()); err != nil {
-		return err
-	}
-	for i, y := range t.tallies {
-		switch y := y.(type) {
-		case *count:
-			y.n = emptied(old.tallies[i].(*count).n)
-		case *sum:
-			y.states = emptied(old.tallies[i].(*sum).states)
-		}
-	}
-	return t.reserveSlots(old.capacity)
-}
-
-// emptied returns s without elements. Its capacity is zeroed, as grown expects.
-func emptied[T any](s []T) []T {
-	clear(s)
-	return s[:0]
 }
 
 // Expect makes room for factor times as many groups as the table has, which spares copying them while it grows. It does nothing unless

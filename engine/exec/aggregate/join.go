@@ -51,7 +51,7 @@ func (t *Table) JoinSlots(other *Table, slots []int32, decode Decoder) error {
 		}
 	}
 	if other.coded != nil {
-		return t.keepChunk(other)
+		t.noteChunk(other)
 	}
 	return nil
 }
@@ -173,6 +173,9 @@ func (j *join) translate(term int, numbers, old []int32) error {
 		return nil
 	}
 	values, known := &j.from.terms[term], j.translated[term]
+	if known != nil && translateKnown(numbers, old, known) {
+		return nil
+	}
 	batch := termBatch{table: j.to, term: term, numbers: numbers}
 	for i, number := range old {
 		var err error
@@ -197,4 +200,15 @@ func (j *join) translate(term int, numbers, old []int32) error {
 		known[old[i]] = numbers[i] + 1
 	}
 	return nil
+}
+
+// translateKnown sets numbers[i] to known[old[i]] - 1, and says whether none of these is negative.
+func translateKnown(numbers, old, known []int32) bool {
+	all := int32(0)
+	numbers = numbers[:len(old)]
+	for i, number := range old {
+		numbers[i] = known[number] - 1
+		all |= numbers[i]
+	}
+	return all >= 0
 }

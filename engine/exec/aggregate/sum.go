@@ -80,10 +80,7 @@ func (s *sum) whole(slot int32) exact.Int128 {
 // width counts the wraps too, which few sums ever allocate.
 func (s *sum) width() int64 { return 16 + 8 }
 
-func (s *sum) grow(slots int) {
-	enlarge(&s.states, slots)
-	s.states = s.states[:slots]
-}
+func (s *sum) grow(slots int) { resize(&s.states, slots) }
 
 func (s *sum) add(slot int32, v scalar.Value) int64 {
 	if !v.IsNumber() {

@@ -25,7 +25,8 @@ type Table struct {
 	// Pruned is how many groups there were after the last attempt to drop some. It is kept for whoever calls Keep.
 	Pruned int
 
-	lastChunk *Table // the chunk table that was joined last, whose arrays the next one takes
+	firstPairs *firstPairs // of a chunk table; may be nil
+	lastChunk  chunkSize   // of the chunk table that was joined last
 
 	defers   bool    // see Defer
 	direct   *Direct // what it holds is missing in the slots; may be nil
@@ -135,8 +136,15 @@ func (t *Table) reserveSlots(slots int) error {
 	}
 	t.capacity = capacity
 	for _, y := range t.tallies {
-		y.grow(slots)
-		y.grow(t.slots)
+		switch y := y.(type) {
+		case *count:
+			enlarge(&y.n, slots)
+		case *sum:
+			enlarge(&y.states, slots)
+		default:
+			y.grow(slots)
+			y.grow(t.slots)
+		}
 	}
 	return nil
 }
@@ -161,7 +169,6 @@ func (t *Table) take(bytes int64) error {
 
 func (t *Table) check() error {
 	if t.used > t.budget {
-		t.takeLastChunk()
 		t.settle()
 	}
 	if t.used > t.budget {
@@ -283,9 +290,6 @@ func (t *Table) Add(i int, slot int32, v scalar.Value) error {
 
 // checkTotal is check after total i has grown.
 func (t *Table) checkTotal(i int) error {
-	if t.used > t.budget {
-		t.takeLastChunk()
-	}
 	t.settle()
 	if t.used <= t.budget {
 		return t.lease.Cover(t.used)

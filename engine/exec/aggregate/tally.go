@@ -79,10 +79,7 @@ type count struct{ n []uint64 }
 
 func (c *count) width() int64 { return 8 }
 
-func (c *count) grow(slots int) {
-	enlarge(&c.n, slots)
-	c.n = c.n[:slots]
-}
+func (c *count) grow(slots int) { resize(&c.n, slots) }
 
 func (c *count) add(slot int32, _ scalar.Value) int64 {
 	c.n[slot]++

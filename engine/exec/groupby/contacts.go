@@ -66,6 +66,7 @@ func (g *grouper) beginChunkTable() (err error) {
 
 func (g *grouper) releaseChunkTable() {
 	if g.table != g.result {
+		g.table.Recycle()
 		g.table.Release()
 		g.table = g.result
 	}

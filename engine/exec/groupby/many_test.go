@@ -73,6 +73,7 @@ func TestManyGroups(t *testing.T) {
 		"SELECT qty, price, ok, count(DISTINCT cat) FROM buy GROUP BY 1, 2, 3",
 		"SELECT price, ref, count(*) FROM buy GROUP BY 1, 2 ORDER BY 1 DESC LIMIT 30",
 		"SELECT contact, cat, count(*), sum(amount) FROM buy GROUP BY 1, 2",
+		"SELECT qty, ok, contact, count(*) FROM buy GROUP BY 1, 2, 3 ORDER BY 2 DESC",
 		"SELECT ok, contact, qty, count(DISTINCT cat) AS n, median(amount) FROM buy GROUP BY 1, 2, 3 ORDER BY n DESC LIMIT 25",
 		"SELECT contact, ok, min(cat), avg(qty / 3), count(DISTINCT contact) FROM buy GROUP BY 1, 2 HAVING count(*) > 2",
 		// A chunk table has neither ids nor the texts of cat, which HAVING, the order or an item that may fail can need.
