@@ -102,13 +102,14 @@ func TestManyGroups(t *testing.T) {
 // Ids that are integers are kept as such, until texts join them or they are too long to be ranked. They are ordered as texts.
 func TestGroupsByContactsOfAnyIDs(t *testing.T) {
 	rng := evaltest.Rand(t)
+	const manyPurchases = 3000 // so that three shards have enough groups to be sorted in packed words
 	for _, prefixes := range [][]string{{"1", "9", "25"}, {"B", "1", "9"}, {"1", "9", "B"}, {"1", "900000000000000"}} {
 		var models []*evaltest.Model
 		var shards []*storage.Shard
 		for _, prefix := range prefixes {
 			m, s := evaltest.NewModelOf(t, rng, 0, prefix)
 			m.Upsert(t, rng, s, 1100)
-			m.Track(t, rng, s, evaltest.EventBuy, 2000, func() string { return fmt.Sprint("c", rng.IntN(3)) })
+			m.Track(t, rng, s, evaltest.EventBuy, manyPurchases, func() string { return fmt.Sprint("c", rng.IntN(3)) })
 			models, shards = append(models, m), append(shards, s)
 		}
 		for _, statement := range []string{
