@@ -13,25 +13,19 @@ func (t *Table) NewChunkTable(coded []bool) (*Table, error) {
 	chunk.coded = coded
 
 	// Chunks are much alike, so room for the groups of the last one spares growing.
-	if err := chunk.expectGroups(t.lastChunk.groups); err != nil {
-		return chunk, err
-	}
 	keys := &chunk.pairs[len(chunk.pairs)-1]
-	if err := chunk.take(keys.Growth(t.lastChunk.indexed)); err != nil {
+	if err := chunk.take(keys.Growth(t.chunkGroups)); err != nil {
 		return chunk, err
 	}
-	keys.grow(t.lastChunk.indexed)
-	return chunk, chunk.beginFirstPairs()
+	keys.grow(t.chunkGroups)
+	return chunk, chunk.reserveSlots(t.chunkGroups)
 }
-
-// chunkSize is how many groups a chunk table had, and how many of them were in its hash index.
-type chunkSize struct{ groups, indexed int }
 
 // noteChunk notes the size of a chunk table for the next one, unless it takes more than an eighth of the budget.
 func (t *Table) noteChunk(chunk *Table) {
-	t.lastChunk = chunkSize{}
+	t.chunkGroups = 0
 	if chunk.used <= t.budget/8 {
-		t.lastChunk = chunkSize{chunk.Len(), chunk.pairs[len(chunk.pairs)-1].indexed}
+		t.chunkGroups = chunk.Len()
 	}
 }
 

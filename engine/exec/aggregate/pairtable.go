@@ -91,9 +91,6 @@ func (p *pairTable) numberByGrid(numbers []int32, pairs []int64) {
 // numberPairs sets numbers[k] to the number that Table.pairs[i] has for pairs[k], of which there are at most ProbeBatch.
 func (t *Table) numberPairs(i int, numbers []int32, pairs []int64) error {
 	p := &t.pairs[i]
-	if t.firstPairs != nil && i == max(t.contact-1, 0) {
-		return t.numberContactPairs(&p.WordTable, numbers, pairs)
-	}
 	firsts := t.terms[0].len()
 	if i > 0 {
 		firsts = t.pairs[i-1].Len()

@@ -40,9 +40,6 @@ func (t *Table) Recycle() {
 		recycle.Free(&t.terms[i].integers)
 		t.terms[i].words.recycle()
 	}
-	if t.firstPairs != nil {
-		recycle.Free(&t.firstPairs.numbers)
-	}
 }
 
 func (t *WordTable) recycle() {

@@ -25,8 +25,7 @@ type Table struct {
 	// Pruned is how many groups there were after the last attempt to drop some. It is kept for whoever calls Keep.
 	Pruned int
 
-	firstPairs *firstPairs // of a chunk table; may be nil
-	lastChunk  chunkSize   // of the chunk table that was joined last
+	chunkGroups int   // of the chunk table that was joined last
 
 	defers   bool    // see Defer
 	direct   *Direct // what it holds is missing in the slots; may be nil
