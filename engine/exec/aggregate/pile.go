@@ -27,7 +27,8 @@ type pile struct {
 const (
 	pileHeaderBytes = 2 * 72 // a pile without words, and as much again while slices grow
 	carryBytes      = 48     // an entry of the map
-	fewLoose        = 64     // the number of loose words up to which no window is made of them
+	fewLoose        = 1024   // the number of loose words up to which no window is made of them
+	fewWords        = 64     // are sorted to find one of them
 	countersForWord = 16     // how many counters may be added for each loose word that they take in
 	maxSideBits     = 20     // a window reaches at most 2^20 from its centre
 )
@@ -48,6 +49,10 @@ func (p *pile) increment(w int64) bool {
 
 // add adds a word and returns by how many bytes the pile grew.
 func (p *pile) add(w int64) int64 {
+	if p.counts == nil && len(p.loose) < cap(p.loose) { // as in most of many groups
+		p.loose = append(p.loose, w)
+		return 0
+	}
 	before := p.bytes()
 	if len(p.loose) == cap(p.loose) {
 		p.makeRoom()
@@ -92,7 +97,7 @@ func (p *pile) makeRoom() {
 		p.widen()
 	}
 	if 2*len(p.loose) >= cap(p.loose) {
-		p.loose = append(make([]int64, 0, max(4, 2*cap(p.loose))), p.loose...)
+		p.loose = append(make([]int64, 0, max(8, 2*cap(p.loose))), p.loose...)
 	}
 }
 
@@ -152,7 +157,7 @@ func (p *pile) join(o *pile) bool {
 	}
 	if o.counts != nil {
 		lo, end := min(p.lo, o.lo), max(p.lo+int64(len(p.counts)), o.lo+int64(len(o.counts)))
-		if uint64(end-lo) > 2*uint64(len(p.counts)+len(o.counts)) {
+		if uint64(end-lo) > 2*uint64(len(p.counts)+len(o.counts))+countersForWord*fewLoose {
 			return false
 		}
 		p.cover(lo, end)
@@ -216,7 +221,7 @@ func (p *pile) countedAt(rank uint64) int64 {
 // nth returns the word that is at place k when the words are sorted. It moves them about: a histogram tells the bucket that has
 // the word, those of the bucket are brought to the front, and so on with these.
 func nth(words []int64, k int) int64 {
-	for len(words) > fewLoose {
+	for len(words) > fewWords {
 		lo, hi := kernel.Bounds(words)
 		if lo == hi {
 			return lo
