@@ -7,7 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar/exact"
 )
 
-// The totals of many rows at once. Slots and values have a place for each row of a source, and rows are those that count.
+// The totals of many rows at once. Slots and values have a place for each row of a source, and rows are those that count, each once.
 
 // Counts returns total i of all slots, which must be a count, to be added to.
 func (t *Table) Counts(i int) []uint64 { return t.tallies[i].(*count).n }
@@ -15,6 +15,12 @@ func (t *Table) Counts(i int) []uint64 { return t.tallies[i].(*count).n }
 // AddRows adds each row to total i of its slot, which must be a count.
 func (t *Table) AddRows(i int, slots []int32, rows []uint32) {
 	n := t.Counts(i)
+	if len(rows) == len(slots) {
+		for _, slot := range slots {
+			n[slot]++
+		}
+		return
+	}
 	for _, row := range rows {
 		n[slots[row]]++
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// Direct holds counts and sums for a table in direct-addressed arrays, with a cell for each combination of the terms' numbers.
+// Direct holds counts, sums and extremes for a table in direct-addressed arrays, with a cell for each combination of the terms' numbers.
 //
 // A row then needs no slot, and its states are a third as large as the table's. That matters from some ten thousand groups on, where
 // each array that a row touches costs a miss of the cache. A state that is full spills into the table.
@@ -25,10 +25,11 @@ type Direct struct {
 	lease  reserve.Lease
 }
 
-// cellTotals is one total of all cells. That of count(*) has neither array.
+// cellTotals is one total of all cells. That of count(*) has no array.
 type cellTotals struct {
-	counts []uint8 // of count(x)
-	sums   []int64 // of sum and avg: the sum times 256, plus the number of its terms
+	counts []uint8  // of count(x)
+	sums   []int64  // of sum and avg: the sum times 256, plus the number of its terms
+	ranks  []uint64 // of min and max, as in a wordExtreme; 0 for a cell without a value
 }
 
 // spill is a state on its way into the table, in the form of cellTotals.sums.
@@ -41,7 +42,7 @@ const (
 	// fullRows is the number of rows at which a state spills. That is looked at after each 64 rows, so it never has more than 191.
 	fullRows = 128
 
-	// MaxDirectWord is the greatest magnitude of a word that SumCells takes. 256 of them fit into 56 bits.
+	// MaxDirectWord is the greatest magnitude of a word that AddToCells takes. 256 of them fit into 56 bits.
 	MaxDirectWord = 1<<47 - 1
 
 	// Cells cost time whether or not rows have them.
@@ -62,6 +63,8 @@ func needsSlots(t plan.Total) bool {
 		return ByContact(&t)
 	case *sum:
 		return t.X.Type().Quotient
+	case *wordExtreme:
+		return false
 	}
 	return true
 }
@@ -97,7 +100,7 @@ func (v *termValues) directSize() int32 { return int32(v.len() + v.len()/8 + 2) 
 func (t *Table) cellBytes() int64 {
 	bytes := int64(1)
 	for i, y := range t.tallies {
-		if _, isSum := y.(*sum); isSum {
+		if _, isCount := y.(*count); !isCount {
 			bytes += 8
 		} else if t.query.Totals[i].Fn != plan.TotalRows {
 			bytes++
@@ -117,10 +120,15 @@ func (t *Table) beginDirect(cells int) (*Direct, error) {
 	}
 	d.rows = recycle.Make[uint8](cells)
 	for i, y := range t.tallies {
-		if _, isSum := y.(*sum); isSum {
+		switch y.(type) {
+		case *sum:
 			d.totals[i].sums = recycle.Make[int64](cells)
-		} else if t.query.Totals[i].Fn != plan.TotalRows {
-			d.totals[i].counts = recycle.Make[uint8](cells)
+		case *wordExtreme:
+			d.totals[i].ranks = recycle.Make[uint64](cells)
+		case *count:
+			if t.query.Totals[i].Fn != plan.TotalRows {
+				d.totals[i].counts = recycle.Make[uint8](cells)
+			}
 		}
 	}
 	t.direct = d
@@ -212,9 +220,39 @@ func countWord(counts []uint8, cells []int32, word uint64) (all uint8) {
 	return all
 }
 
-// SumCells adds base + the value of each row of a mask to total i of its cell, a sum or an avg. None then has a greater magnitude than
-// MaxDirectWord.
-func SumCells[V Word](d *Direct, i int, cells []int32, values []V, base int64, mask []uint64) error {
+// AddToCells adds base + the value of each row of a mask to total i of its cell: a sum, an avg, a min or a max. None then has a greater
+// magnitude than MaxDirectWord.
+func AddToCells[V Word](d *Direct, i int, cells []int32, values []V, base int64, mask []uint64) error {
+	e, isExtreme := d.table.tallies[i].(*wordExtreme)
+	if !isExtreme {
+		return sumCells(d, i, cells, values, base, mask)
+	}
+	ranks, flip := d.totals[i].ranks, e.flip()
+	for w, word := range mask {
+		if word != 0 {
+			rankWord(ranks, cells[w<<6:], values[w<<6:], base, flip, word)
+		}
+	}
+	return nil
+}
+
+// rankWord keeps the best ranks of the rows of one word of a mask.
+func rankWord[V Word](ranks []uint64, cells []int32, values []V, base int64, flip, word uint64) {
+	if word == math.MaxUint64 {
+		values = values[:64]
+		for row, cell := range cells[:64] {
+			ranks[cell] = max(ranks[cell], uint64(base+int64(values[row]))^flip)
+		}
+		return
+	}
+	for ; word != 0; word &= word - 1 {
+		row := bits.TrailingZeros64(word)
+		rank := &ranks[cells[row]]
+		*rank = max(*rank, uint64(base+int64(values[row]))^flip)
+	}
+}
+
+func sumCells[V Word](d *Direct, i int, cells []int32, values []V, base int64, mask []uint64) error {
 	sums := d.totals[i].sums
 	for w, word := range mask {
 		if word == 0 {
@@ -335,6 +373,11 @@ func (d *Direct) moveTotal(i int, cells []int32, to tally, slots []int32) {
 		for k, cell := range cells {
 			to.addWord(slots[k], uint64(uint8(sums[cell])), sums[cell]>>8)
 		}
+	case *wordExtreme:
+		ranks := d.totals[i].ranks
+		for k, cell := range cells {
+			to.ranks[slots[k]] = max(to.ranks[slots[k]], ranks[cell])
+		}
 	case *count:
 		counts := d.totals[i].counts
 		if counts == nil {
@@ -357,6 +400,7 @@ func (t *Table) dropDirect() {
 	for i := range d.totals {
 		recycle.Free(&d.totals[i].counts)
 		recycle.Free(&d.totals[i].sums)
+		recycle.Free(&d.totals[i].ranks)
 	}
 	d.lease.Release()
 }

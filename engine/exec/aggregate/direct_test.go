@@ -77,7 +77,7 @@ func addDirectRows(t *testing.T, rng *rand.Rand, table *Table, values int64, bas
 	if err := d.AddRows(1, cells, known); err != nil {
 		t.Fatal(err)
 	}
-	if err := SumCells(d, 2, cells, words, base, known); err != nil {
+	if err := AddToCells(d, 2, cells, words, base, known); err != nil {
 		t.Fatal(err)
 	}
 	return true

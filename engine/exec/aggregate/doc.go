@@ -9,9 +9,10 @@
 //
 // A key is never made of bytes while rows are added. Each term numbers its values in a hash table of its own, of
 // words or of texts, and a chain of tables of packed pairs combines the numbers. All of these are probed in
-// batches, and hold no pointers but those to pages of text. Keys of bytes exist only in records.
+// batches, and hold no pointers but those to pages of text. Words that lie close together are found in an array instead.
+// Keys of bytes exist only in records.
 //
-// Counts and sums by several terms may wait in a Direct, which has a cell for each combination of the terms' numbers.
+// Counts, sums and extremes by several terms may wait in a Direct, which has a cell for each combination of the terms' numbers.
 //
 // What a table holds is counted against a budget, beyond which adding fails with a diag.Limit.
 package aggregate

@@ -121,7 +121,7 @@ type wordExtreme struct {
 	extreme
 	// ranks has the best word of each slot, mapped so that a greater rank is a better word. 0, which new slots have, is the worst.
 	ranks []uint64
-	has   []bool
+	worst []bool // the slot has had the word of rank 0
 	wide  map[int32]scalar.Value
 }
 
@@ -129,7 +129,7 @@ func (e *wordExtreme) width() int64 { return 8 + 1 }
 
 func (e *wordExtreme) grow(slots int) {
 	e.ranks = grown(e.ranks, slots)
-	e.has = grown(e.has, slots)
+	e.worst = grown(e.worst, slots)
 }
 
 func (e *wordExtreme) add(slot int32, v scalar.Value) int64 {
@@ -162,24 +162,32 @@ func (e *wordExtreme) flip() uint64 {
 // word returns the best word of a slot that has one.
 func (e *wordExtreme) word(slot int32) int64 { return int64(e.ranks[slot] ^ e.flip()) }
 
+// has says whether a slot has a word.
+func (e *wordExtreme) has(slot int32) bool { return e.ranks[slot] != 0 || e.worst[slot] }
+
 func (e *wordExtreme) addWord(slot int32, w int64) {
-	e.ranks[slot] = max(e.ranks[slot], uint64(w)^e.flip())
-	e.has[slot] = true
+	rank := uint64(w) ^ e.flip()
+	e.ranks[slot] = max(e.ranks[slot], rank)
+	if rank == 0 {
+		e.worst[slot] = true
+	}
 }
 
 // addWords adds words[row] to slots[row] for each of the rows. It has no branch that depends on a state, so cache misses overlap.
 func (e *wordExtreme) addWords(slots []int32, words []int64, rows []uint32) {
-	ranks, has, flip := e.ranks, e.has, e.flip()
+	ranks, flip := e.ranks, e.flip()
 	for _, row := range rows {
-		slot := slots[row]
-		ranks[slot] = max(ranks[slot], uint64(words[row])^flip)
-		has[slot] = true
+		slot, rank := slots[row], uint64(words[row])^flip
+		ranks[slot] = max(ranks[slot], rank)
+		if rank == 0 {
+			e.worst[slot] = true
+		}
 	}
 }
 
 func (e *wordExtreme) value(slot int32) (scalar.Value, error) {
 	v, ok := e.wide[slot]
-	if !e.has[slot] {
+	if !e.has(slot) {
 		return v, nil
 	}
 	w := wordValue(e.word(slot), e.of)
@@ -207,7 +215,7 @@ func (e *wordExtreme) join(slots []int32, other tally, from []int32) int64 {
 }
 
 func (e *wordExtreme) joinSlot(slot int32, o *wordExtreme, from int32) int64 {
-	if o.has[from] {
+	if o.has(from) {
 		e.addWord(slot, o.word(from))
 	}
 	if v, ok := o.wide[from]; ok {

@@ -45,4 +45,5 @@ func (t *Table) Recycle() {
 func (t *WordTable) recycle() {
 	recycle.Free(&t.words)
 	recycle.Free(&t.index)
+	recycle.Free(&t.window)
 }

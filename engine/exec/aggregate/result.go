@@ -209,7 +209,7 @@ func (t *Table) TotalWords(i int, slots []int32, out *Column) bool {
 	case *wordExtreme:
 		out.Scale = y.of.Scale
 		for _, slot := range slots {
-			out.add(y.word(slot), !y.has[slot])
+			out.add(y.word(slot), !y.has(slot))
 		}
 		return len(y.wide) == 0 && inWords(total.T) && total.T.Scale == y.of.Scale
 	}

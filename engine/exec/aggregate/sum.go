@@ -49,6 +49,14 @@ func (s *sum) addWord(slot int32, n uint64, w int64) {
 // addWords adds words[row] to slots[row] for each of the rows.
 func (s *sum) addWords(slots []int32, words []int64, rows []uint32) {
 	states := s.states
+	if len(rows) == len(slots) {
+		for row, word := range words[:len(slots)] {
+			if states[slots[row]].add(1, word) {
+				s.wrap(slots[row], word>>63|1)
+			}
+		}
+		return
+	}
 	for _, row := range rows {
 		if states[slots[row]].add(1, words[row]) {
 			s.wrap(slots[row], words[row]>>63|1)

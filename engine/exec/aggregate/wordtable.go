@@ -13,7 +13,9 @@ type WordTable struct {
 	words   []int64     // by number
 	index   []wordEntry // the length is a power of two
 	indexed int         // how many words the index has
-	loaded  int32       // takes the loads of prefetch, which the compiler would drop otherwise
+	window  []int32     // by word - first: the number plus 1, or 0. The last entry is for all other words, and stays 0. May be nil
+	first   int64
+	loaded  int32 // takes the loads of prefetch, which the compiler would drop otherwise
 }
 
 // wordEntry has its word as bytes, so that it takes 12 bytes and not 16.
@@ -43,7 +45,9 @@ func (t *WordTable) Word(number int32) int64 { return t.words[number] }
 func (t *WordTable) shift() uint { return uint(bits.LeadingZeros64(uint64(len(t.index))) + 1) }
 
 // Bytes returns the memory of the table.
-func (t *WordTable) Bytes() int64 { return 8*int64(cap(t.words)) + wordEntryBytes*int64(len(t.index)) }
+func (t *WordTable) Bytes() int64 {
+	return 8*int64(cap(t.words)) + wordEntryBytes*int64(len(t.index)) + 4*int64(len(t.window))
+}
 
 // Growth returns how many bytes the table allocates when it is asked for n words.
 func (t *WordTable) Growth(n int) int64 {
@@ -91,6 +95,16 @@ func (t *WordTable) rehash(length int) {
 // Number sets numbers[row] to the number of words[row] for each of the rows, of which there are at most ProbeBatch.
 func (t *WordTable) Number(numbers []int32, words []int64, rows []uint32) {
 	t.grow(len(rows))
+	if t.window != nil {
+		var room [ProbeBatch]uint32
+		t.numberByIndex(numbers, words, t.numberByWindow(numbers, words, rows, &room))
+		return
+	}
+	t.numberByIndex(numbers, words, rows)
+}
+
+// numberByIndex is Number of words outside the window, for which there is room.
+func (t *WordTable) numberByIndex(numbers []int32, words []int64, rows []uint32) {
 	index, shift, mask := t.index, t.shift(), uint64(len(t.index)-1)
 	if len(index) > cachedEntries {
 		t.prefetch(words, rows)

@@ -161,7 +161,7 @@ func numberByCode[C aggregate.Word](g *grouper, known, numbers []int32, codes []
 		if numberKnown(known, numbers, codes, stride) {
 			continue
 		}
-		unknown := unnumbered(unknownRoom, numbers, stride)
+		unknown := aggregate.Unnumbered(unknownRoom, numbers, stride)
 		firsts := firstsOfCodes(firstsRoom, known, codes, unknown)
 		if err := fresh(firsts); err != nil {
 			return err
@@ -194,16 +194,6 @@ func numberKnown[C aggregate.Word](known, numbers []int32, codes []C, rows []uin
 		all |= number
 	}
 	return all >= 0
-}
-
-// unnumbered returns those of some rows whose numbers are negative. room has a place for all rows.
-func unnumbered(room []uint32, numbers []int32, rows []uint32) []uint32 {
-	n := uint32(0)
-	for _, row := range rows {
-		room[n] = row
-		n += uint32(numbers[row]) >> 31
-	}
-	return room[:n]
 }
 
 // firstsOfCodes returns the first row of each code that is not known. firsts has room for all rows.

@@ -14,12 +14,13 @@ import (
 // maxCodes is the number of codes that dense groups are counted by.
 const maxCodes = 1 << 16
 
-// Codes cost time whether or not rows have them. Beyond fewCodes, there must be a row for each code of dense groups, and
-// rowsForPiece for each piece of time, for which the calendar is asked.
+// Codes cost time whether or not rows have them. Beyond fewCodes, there must be rowsForCode for each code of dense groups, which
+// each shard hands to the table, and rowsForPiece for each piece of time, for which the calendar is asked.
 const (
 	fewCodes     = 1 << 12
+	rowsForCode  = 8
 	rowsForPiece = 8
-	rowsForText  = 32 // see prefersCache
+	rowsForValue = 32 // see prefersVectors
 )
 
 // coder gives rows small codes without evaluating anything for each. A code is a value of one column, a stretch of time, the
@@ -83,7 +84,8 @@ func (c compiler) termCoders() error {
 		for _, i := range col.terms {
 			xs = append(xs, terms[i])
 		}
-		if k := c.columnCoder(col.x, xs); k != nil && !c.prefersCache(k, !plan.SameColumn(xs[0], col.x)) {
+		isComputed := slices.ContainsFunc(xs, func(x plan.Expr) bool { return !plan.SameColumn(x, col.x) })
+		if k := c.columnCoder(col.x, xs); k != nil && !c.prefersVectors(k, isComputed) {
 			p.addCoder(k, col.terms)
 			c.compileOfCodes(k, col.x)
 		}
@@ -91,15 +93,15 @@ func (c compiler) termCoders() error {
 	return nil
 }
 
-// prefersCache says whether a coder's dictionary is so large for the rows that are read that a codeCache is faster. That looks at
-// no code that the rows do not have, and hands their texts to the table in batches.
-// A function of the texts is then computed in batches too, which pays from fewer codes on.
-func (c compiler) prefersCache(k *coder, isComputed bool) bool {
+// prefersVectors says whether a coder has so many values for the rows that are read that it is faster to do without. The table then gets
+// integers as they are, and texts in batches through a codeCache, which looks at no code that the rows do not have.
+// A function of texts is then computed in batches too, which pays from fewer codes on. One of integers always needs the coder.
+func (c compiler) prefersVectors(k *coder, isComputed bool) bool {
 	least := fewCodes
 	if isComputed {
 		least = manyCodes
 	}
-	return k.dict != nil && k.codes > max(least, c.prog.rows/rowsForText)
+	return (k.dict != nil || !isComputed) && k.codes > max(least, c.prog.rows/rowsForValue)
 }
 
 func (p *Program) addCoder(k *coder, terms []int) {

@@ -42,7 +42,7 @@ func (t *term) numberComputed(g *grouper, codes []int) error {
 	}
 	fresh, values := vector.Buffer[uint32](s, len(codes))[:0], vector.Buffer[int64](s, len(codes))[:0]
 	for _, code := range codes {
-		if t.known[code] == 0 && code != k.null() {
+		if t.known[code] <= 0 && code != k.null() {
 			fresh = append(fresh, uint32(code))
 			values = append(values, k.integer(code))
 		}

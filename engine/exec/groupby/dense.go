@@ -52,7 +52,7 @@ func (g *grouper) newDense() *dense {
 	for _, k := range g.prog.coders {
 		d.axes = append(d.axes, axis{coder: k, bufs: g.terms[k.terms[0]].bufs, size: k.codes})
 	}
-	most := min(maxCodes, max(fewCodes, g.prog.rows))
+	most := min(maxCodes, max(fewCodes, g.prog.rows/rowsForCode))
 	for i := 0; !d.layOut(most); i++ {
 		if i == len(d.axes) || len(d.axes) == 1 {
 			return nil

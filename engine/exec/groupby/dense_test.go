@@ -97,7 +97,7 @@ func TestDenseIsTaken(t *testing.T) {
 		"text":           {Group: []plan.Expr{evaltest.Attr(evaltest.AttrText)}, Totals: []plan.Total{rows}},
 		"text and bool":  {Group: []plan.Expr{evaltest.Attr(evaltest.AttrText), evaltest.Attr(evaltest.AttrBool)}, Totals: []plan.Total{rows}},
 		"small int":      {Group: []plan.Expr{evaltest.Attr(evaltest.AttrSmall)}, Totals: []plan.Total{{Fn: plan.TotalMax, X: evaltest.Attr(evaltest.AttrDate), T: evaltest.Attr(evaltest.AttrDate).T}}},
-		"day":            {Group: []plan.Expr{evaltest.Attr(evaltest.AttrDate)}, Totals: []plan.Total{rows}},
+		"month of a day": {Group: []plan.Expr{month(evaltest.Attr(evaltest.AttrDate))}, Totals: []plan.Total{rows}},
 		"lower(text)":    {Group: []plan.Expr{lower}, Totals: []plan.Total{{Fn: plan.TotalAvg, X: count, T: plan.Of(schema.KindDecimal)}}},
 		"month":          {Group: []plan.Expr{month(evaltest.Attr(evaltest.AttrTime))}, Totals: []plan.Total{rows}},
 		"month of event": {From: evaltest.EventBuy, Group: []plan.Expr{month(evaltest.Prop("time"))}, Totals: []plan.Total{{Fn: plan.TotalSum, X: evaltest.Prop("amount"), T: evaltest.Prop("amount").T}}},

@@ -47,7 +47,7 @@ func (p *placedRows) addTo(f *feed, g *grouper, s *eval.Source) error {
 	case v != nil && f.fn == plan.TotalCount:
 		return p.direct.AddRows(f.total, p.cells, g.w.Both(s.Len(), p.mask, v.Valid))
 	case v != nil && hasDirectWords(v):
-		return p.sum(g, f.total, v, g.w.Both(s.Len(), p.mask, v.Valid))
+		return p.addWords(g, f.total, v, g.w.Both(s.Len(), p.mask, v.Valid))
 	}
 	if err := p.findSlots(g, s); err != nil {
 		return err
@@ -55,20 +55,20 @@ func (p *placedRows) addTo(f *feed, g *grouper, s *eval.Source) error {
 	return f.add(g, s, p.selection, p.slots)
 }
 
-// sum adds the values of some of the rows to their cells.
-func (p *placedRows) sum(g *grouper, total int, v *vector.Vector, mask []uint64) error {
+// addWords adds the values of some of the rows to their cells.
+func (p *placedRows) addWords(g *grouper, total int, v *vector.Vector, mask []uint64) error {
 	switch v.Width() {
 	case 1:
-		return aggregate.SumCells(p.direct, total, p.cells, v.U8(), v.Base(), mask)
+		return aggregate.AddToCells(p.direct, total, p.cells, v.U8(), v.Base(), mask)
 	case 2:
-		return aggregate.SumCells(p.direct, total, p.cells, v.U16(), v.Base(), mask)
+		return aggregate.AddToCells(p.direct, total, p.cells, v.U16(), v.Base(), mask)
 	case 4:
-		return aggregate.SumCells(p.direct, total, p.cells, v.U32(), v.Base(), mask)
+		return aggregate.AddToCells(p.direct, total, p.cells, v.U32(), v.Base(), mask)
 	}
-	return aggregate.SumCells(p.direct, total, p.cells, g.w.Ints(v), 0, mask)
+	return aggregate.AddToCells(p.direct, total, p.cells, g.w.Ints(v), 0, mask)
 }
 
-// hasDirectWords says whether the values of a sum are words that a Direct takes.
+// hasDirectWords says whether the values are words that a Direct takes.
 func hasDirectWords(v *vector.Vector) bool {
-	return v.Kind != schema.KindNull && v.Den == nil && v.Lo >= -aggregate.MaxDirectWord && v.Hi <= aggregate.MaxDirectWord
+	return v.Kind != schema.KindNull && v.Kind != schema.KindBool && v.Den == nil && v.Lo >= -aggregate.MaxDirectWord && v.Hi <= aggregate.MaxDirectWord
 }

@@ -8,7 +8,7 @@
 // the numbers into slots. A feed then adds each total's values to these slots. A source for which an expression has no vector is
 // evaluated row by row, for that expression alone.
 //
-// If all totals are counts and sums, and the terms have at most a few million combinations, the rows need no slots. They go to the
+// If all totals are counts, sums and extremes, and the terms have at most a few million combinations, the rows need no slots. They go to the
 // cells of an [aggregate.Direct], which a worker keeps from shard to shard.
 //
 // A text is decoded and hashed once for each code that the rows have, and a function of it is computed as often: see codeCache.
@@ -17,7 +17,7 @@
 //
 // It needs a coder for every term. A coder gives each row a small number without evaluating a term: a code of a dictionary, the
 // distance from the smallest value, a stretch of time, or the truth of a condition. Terms of one column share their coder. If the
-// codes have at most 65,536 combinations, a total is an array with a place for each: an accumulator. The rows of a source reach the accumulators as
+// codes have at most 65,536 combinations, and far fewer than there are rows, a total is an array with a place for each: an accumulator. The rows of a source reach the accumulators as
 // strips, each a mask with codes. A term is evaluated once for each code that occurs, when its slot is needed. Two codes may then
 // turn out to be one group. Totals that have no fixed size, such as medians, go through their feed.
 //

@@ -64,6 +64,8 @@ func TestManyGroups(t *testing.T) {
 		"SELECT cat, ok, sum(amount) FROM buy GROUP BY 1, 2",
 		"SELECT ok, cat, count(*), count(price), count(*) FILTER (WHERE qty > 1), avg(qty), sum(qty * 100000000000000) FROM buy GROUP BY 1, 2",
 		"SELECT length(cat), ok, sum(qty * 100000000000000), avg(amount), count(ref) FROM buy GROUP BY 1, 2",
+		"SELECT length(cat), ok, min(amount), max(qty), max(time), min(ok), max(qty * 100000000000000) FROM buy GROUP BY 1, 2",
+		"SELECT length(cat) * 7 - 500, count(*) FROM buy GROUP BY 1",
 		"SELECT upper(cat), avg(qty) AS a FROM buy GROUP BY cat HAVING sum(qty) / count(*) > 1 ORDER BY a DESC LIMIT 40",
 		"SELECT cat, max(price) AS p FROM buy GROUP BY 1 HAVING cat LIKE '%7?%' ORDER BY p LIMIT 5",
 		"SELECT split_part(cat, '?', 1), count(*), count(DISTINCT cat), min(cat), max(contact) FROM buy GROUP BY 1",

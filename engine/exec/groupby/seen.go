@@ -21,7 +21,7 @@ func (c compiler) totalCoder(t *plan.Total) *coder {
 	case plan.TotalDistinct, plan.TotalMin, plan.TotalMax, plan.TotalMedian:
 		if col, ok := eval.OnlyColumn(t.X); ok && (!aggregate.Words(t) || !plan.SameColumn(col, t.X)) {
 			k := c.columnCoder(col, []plan.Expr{t.X})
-			if k != nil && t.Fn == plan.TotalDistinct && t.X.Type().Kind == schema.KindText && c.prefersCache(k, false) {
+			if k != nil && t.Fn == plan.TotalDistinct && t.X.Type().Kind == schema.KindText && c.prefersVectors(k, false) {
 				return nil
 			}
 			return k

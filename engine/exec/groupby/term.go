@@ -171,11 +171,20 @@ func (t *term) byCoder(g *grouper, codes []uint16, rows []uint32, numbers []int3
 	if t.known == nil {
 		t.known = make([]int32, t.coder.codes)
 	}
-	return numberByCode(g, t.known, numbers, codes, rows, func(firsts []uint32) (err error) {
-		for i := 0; i < len(firsts) && err == nil; i++ {
-			numbers[firsts[i]], err = t.ofCode(g, int(codes[firsts[i]]))
+	return numberByCode(g, t.known, numbers, codes, rows, func(firsts []uint32) error {
+		var fresh [slotStride]int
+		for some := range slices.Chunk(firsts, slotStride) {
+			for i, row := range some {
+				fresh[i] = int(codes[row])
+			}
+			if err := t.numberCodes(g, g.found[:], fresh[:len(some)]); err != nil {
+				return err
+			}
+			for i, row := range some {
+				numbers[row] = g.found[i]
+			}
 		}
-		return err
+		return nil
 	})
 }
 
@@ -231,6 +240,9 @@ func (t *term) byVector(g *grouper, v *vector.Vector, rows selection, numbers []
 	case v.Den == nil && v.Width() == 1:
 		return t.byByte(g, v, rows.list, numbers)
 	case v.Den == nil:
+		if err := g.table.ExpectWords(t.index, v.Lo, v.Hi, g.prog.rows); err != nil {
+			return err
+		}
 		return g.table.NumberWords(t.index, numbers, g.w.Ints(v), rows.list)
 	}
 	for _, row := range rows.list {

@@ -51,7 +51,7 @@ func (top *topGroups) weighShard(g *grouper) (*narrowedRows, error) {
 			w.column = &input
 		}
 	}
-	hasFewTexts := term.coder != nil && g.prog.Dense() && term.coder.codes*rowsForText <= g.prog.rows
+	hasFewTexts := term.coder != nil && g.prog.Dense() && term.coder.codes*rowsForValue <= g.prog.rows
 	if w.column == nil || hasFewTexts {
 		return nil, errAbandoned
 	}
