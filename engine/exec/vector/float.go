@@ -70,7 +70,7 @@ func (b *batch) roundFloats(x *Vector, decimals int) *Vector {
 	}
 	for i := range scan.RowsOf(rows) {
 		scaled := float64(in[i] * scale)
-		if whole := math.Round(scaled); math.Abs(scaled) < 1<<40 && math.Abs(scaled-whole) < 0.499 && whole != 0 {
+		if whole := math.RoundToEven(scaled); math.Abs(scaled) < 1<<40 && math.Abs(scaled-whole) < 0.499 && whole != 0 {
 			out[i] = whole / scale
 			continue
 		}

@@ -45,21 +45,17 @@ func (s *FloatSum) Add(f float64) {
 	if s.pending++; s.pending >= maxPending {
 		s.carry()
 	}
-	s.place(mant, uint(exp-1), f < 0)
+	s.place(mant, uint(exp-1), int64(b)>>63|1)
 }
 
-// place adds ± mant · 2^(shift−1074).
-func (s *FloatSum) place(mant uint64, shift uint, negative bool) {
+// place adds sign · mant · 2^(shift−1074). It takes no branch on the sign, which could not be predicted.
+func (s *FloatSum) place(mant uint64, shift uint, sign int64) {
 	at, off := shift/digitBits, shift%digitBits
 	hi, lo := bits.Mul64(mant, 1<<off)
 	d := s.digit[at : at+3 : at+3]
-	a, b, c := int64(lo&math.MaxUint32), int64(lo>>digitBits), int64(hi)
-	if negative {
-		a, b, c = -a, -b, -c
-	}
-	d[0] += a
-	d[1] += b
-	d[2] += c
+	d[0] += sign * int64(lo&math.MaxUint32)
+	d[1] += sign * int64(lo>>digitBits)
+	d[2] += sign * int64(hi)
 }
 
 // Merge adds all terms of t, which is left as it is in value.
