@@ -91,6 +91,31 @@ const (
 	last  = 1 << 56            // a bit of the last digit, which is printed even if it is 0
 )
 
+// PutInts writes numbers in decimal from text[at] on, one after the other, and sets where each ends. text has Room behind each.
+func PutInts(text []byte, at int, ends []int32, values []int64) {
+	ends = ends[:len(values)]
+	for i, v := range values {
+		out := (*Room)(text[at:])
+		// This is putUint for the lengths of most ids. Its calls would cost a third of the time.
+		high := uint64(v) / 1e8
+		low := eight(uint32(uint64(v) - high*1e8))
+		switch {
+		case high == 0:
+			lead := bits.TrailingZeros64(low|last) >> 3
+			binary.LittleEndian.PutUint64(out[:], (low|zeros)>>(8*lead&63))
+			at += 8 - lead
+		case high < uint64(len(small)):
+			t := &small[high]
+			*(*[4]byte)(out[:]) = t.text
+			binary.LittleEndian.PutUint64(out[t.n&7:], low|zeros)
+			at += int(t.n) + 8
+		default:
+			at += putLarge(out, v)
+		}
+		ends[i] = int32(at)
+	}
+}
+
 // putLarge is PutInt of any number.
 func putLarge(out *Room, v int64) int {
 	if v >= 0 {

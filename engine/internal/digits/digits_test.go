@@ -36,6 +36,22 @@ func TestIntegers(t *testing.T) {
 	}
 }
 
+func TestManyIntegers(t *testing.T) {
+	var values []int64
+	for _, v := range edges() {
+		values = append(values, int64(v))
+	}
+	text, ends := make([]byte, 1+len(values)*len(Room{})), make([]int32, len(values))
+	PutInts(text, 1, ends, values)
+	from := int32(1)
+	for i, end := range ends {
+		if got, want := string(text[from:end]), strconv.FormatInt(values[i], 10); got != want {
+			t.Fatalf("%s, want %s", got, want)
+		}
+		from = end
+	}
+}
+
 // slowDecimal places the point in the digits as text.
 func slowDecimal(v int64, scale int) string {
 	d := new(big.Int).Abs(big.NewInt(v)).String()
