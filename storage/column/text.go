@@ -1,6 +1,7 @@
 package column
 
 import (
+	"runtime"
 	"unsafe"
 
 	"github.com/zeebo/xxh3"
@@ -117,58 +118,99 @@ const partSize = 32
 // nullEntry stands for the entry of a null row.
 var nullEntry [1 + partSize]byte
 
-// entryWithRoom returns the entry of a row, behind its length and with whatever follows it; nil if it is long or ends its page.
-func (c *Chunk) entryWithRoom(refs []uint32, row uint32) *[1 + partSize]byte {
-	if c.valid != nil && c.valid[row>>6]>>(row&63)&1 == 0 {
-		return &nullEntry
-	}
-	if page, at := int(refs[row]>>16), int(refs[row]&0xffff); page < len(c.heap.pages) {
-		if p := c.heap.pages[page]; at+partSize < len(p) && p[at] <= partSize {
-			return (*[1 + partSize]byte)(unsafe.Pointer(&p[at]))
-		}
-	}
-	return nil
+// partRows is how many rows copyParts finds before it copies one.
+const partRows = 128
+
+// rowParts is where the texts of some rows lie.
+type rowParts struct {
+	entries [partRows]*[1 + partSize]byte // of the heads, with whatever follows them
+	sizes   [partRows]uint8               // of the heads
+	endings [partRows]uint8
 }
 
-// copyParts is heap.copyShort for a chunk with nulls or endings, and heads of up to partSize bytes. For the same reason it finds
-// some rows before it copies one.
+// find finds the parts of rows, up to the first whose head is long or ends its page, and returns how many these are. Each step has a
+// short loop of its own, since only there do many misses of the cache overlap.
+func (p *rowParts) find(c *Chunk, rows []uint32) int {
+	var refs [partRows]uint32
+	all := c.refs()
+	for i, row := range rows {
+		refs[i%partRows] = all[row]
+	}
+	if c.endings != nil {
+		codes := c.endings.codes
+		for i, row := range rows {
+			p.endings[i%partRows] = codes[row]
+		}
+	}
+	valid, pages := c.valid, c.heap.pages
+	for i, row := range rows {
+		page, at := int(refs[i%partRows]>>16), int(refs[i%partRows]&0xffff)
+		if valid != nil && valid[row>>6]>>(row&63)&1 == 0 {
+			p.entries[i%partRows] = &nullEntry
+			continue
+		}
+		if page >= len(pages) || at+partSize >= len(pages[page]) {
+			rows = rows[:i]
+			break
+		}
+		p.entries[i%partRows] = (*[1 + partSize]byte)(unsafe.Pointer(&pages[page][at]))
+	}
+	var read uint8
+	for i, entry := range p.entries[:len(rows)] {
+		p.sizes[i] = entry[0]
+		read += entry[partSize] // it may lie in the next line of the cache
+	}
+	runtime.KeepAlive(read)
+	for i, size := range p.sizes[:len(rows)] {
+		if size > partSize {
+			return i
+		}
+	}
+	return len(rows)
+}
+
+// noEndings stands for the endings of a chunk that has none.
+var noEndings endingTable
+
+// copyParts is heap.copyShort for a chunk with nulls or endings, and heads of up to partSize bytes.
 func (c *Chunk) copyParts(dst []byte, at int, ends []int32, rows []uint32) (taken, end int) {
-	var entries [32]*[1 + partSize]byte
-	var endings [len(entries)]uint8
-	refs := c.refs()
-	for rows = rows[:min(len(rows), len(ends))]; ; {
-		some := rows[taken:min(len(rows), taken+len(entries), taken+max(len(dst)-at, 0)/(2*partSize))]
-		for i, row := range some {
-			if entries[i] = c.entryWithRoom(refs, row); entries[i] == nil {
-				some = some[:i]
-				break
-			}
-		}
-		if e := c.endings; e != nil { // these misses of the cache overlap too only in a loop of their own
-			for i, row := range some {
-				endings[i] = e.codes[row]
-			}
-		}
-		for i := range some {
-			copyPart(dst, at, unsafe.Pointer(&entries[i][1]))
-			at += int(entries[i][0])
-			if e := c.endings; e != nil {
-				ending := &e.table.texts[endings[i]]
-				copyPart(dst, at, unsafe.Pointer(ending))
-				at += int(ending.size)
-			}
-			ends[taken+i] = int32(at)
-		}
-		if taken += len(some); len(some) < len(entries) {
+	var parts rowParts
+	table := &noEndings
+	if c.endings != nil {
+		table = c.endings.table
+	}
+	rows = rows[:min(len(rows), len(ends))]
+	// The first rows are few, since what is found behind a long head is found in vain.
+	for most := partRows / 8; ; most = partRows {
+		some := rows[taken:min(len(rows), taken+most, taken+max(len(dst)-at, 0)/(2*partSize))]
+		n := parts.find(c, some)
+		at = parts.copyTo(dst, at, ends[taken:][:n], table)
+		if taken += n; n < most {
 			return taken, at
 		}
 	}
 }
 
-// copyPart copies partSize bytes to dst[at:], which has room for them, in halves because those take one instruction.
-func copyPart(dst []byte, at int, part unsafe.Pointer) {
-	from, to := (*[2][16]byte)(part), (*[2][16]byte)(unsafe.Pointer(&dst[at]))
-	to[0], to[1] = from[0], from[1]
+// copyTo copies a text for each of ends to dst[at:], which has room for two parts of each, and returns where the last one ends.
+func (p *rowParts) copyTo(dst []byte, at int, ends []int32, table *endingTable) int {
+	base, first := unsafe.Pointer(unsafe.SliceData(dst)), at
+	for i := range ends {
+		at += int(p.sizes[i%partRows]) + int(table.texts[p.endings[i%partRows]].size)
+		ends[i] = int32(at)
+	}
+	for i, end := range ends {
+		copyPart(unsafe.Add(base, first), unsafe.Pointer(&p.entries[i%partRows][1]))
+		copyPart(unsafe.Add(base, first+int(p.sizes[i%partRows])), unsafe.Pointer(&table.texts[p.endings[i%partRows]]))
+		first = int(end)
+	}
+	return at
+}
+
+// copyPart copies partSize bytes, in halves because those take one instruction.
+func copyPart(dst, part unsafe.Pointer) {
+	from, to := (*[2][16]byte)(part), (*[2][16]byte)(dst)
+	to[0] = from[0]
+	to[1] = from[1]
 }
 
 func (c *Chunk) refs() []uint32 { return view[uint32](c.data, len(c.data)/4) }
