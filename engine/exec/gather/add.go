@@ -68,14 +68,10 @@ func (b *Batch) IntegerIDs(k int, ids []int64) {
 
 // printIntegers adds texts of digits, and leaves it to the caller to count them.
 func (c *cells) printIntegers(values []int64) {
-	n, ends := len(c.text), c.ends
 	text := slices.Grow(c.text, 20*len(values)+len(digits.Room{}))
-	text = text[:cap(text)]
-	for _, v := range values {
-		n += digits.PutInt((*digits.Room)(text[n:]), v)
-		ends = append(ends, int32(n))
-	}
-	c.text, c.ends = text[:n], ends
+	ends := c.ends[:len(c.ends)+len(values)]
+	digits.PutInts(text[:cap(text)], len(text), ends[len(c.ends):], values)
+	c.text, c.ends = text[:ends[len(ends)-1]], ends
 }
 
 // addNulls adds n nulls.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/memory"
 )
 
 // Batch is a record under construction. Rows are added in strides: each column takes the same rows, then
@@ -16,6 +17,7 @@ type Batch struct {
 	maxRows  int
 	maxBytes int
 	expected int // rows that are still to come, if that is known
+	recycles bool
 
 	fixed int // bytes of a row without texts
 	texts int // columns that have some
@@ -79,10 +81,17 @@ const (
 	StrideTexts = 2 * strideBytes
 )
 
+// sampleRows is the first stride of a record that expects many rows. It tells how much memory they need, and is then copied there.
+const sampleRows = 128
+
 // StrideRows returns the most rows to be added at once: Stride, or fewer where rows are wide.
 func (b *Batch) StrideRows() int {
 	const unchecked = 20 // bytes of a printed id or a short text, which are added without a look at textLimit
-	return max(1, min(Stride, strideBytes/(1+b.fixed+unchecked*b.texts)))
+	most := Stride
+	if b.rows == 0 && b.expected > Stride {
+		most = sampleRows
+	}
+	return max(1, min(most, strideBytes/(1+b.fixed+unchecked*b.texts)))
 }
 
 // textLimit returns the length of a column's texts at which it takes no more rows of a stride.
@@ -123,12 +132,12 @@ func (b *Batch) Expect(rows int) { b.expected = rows }
 // reserve makes room for the rows that are expected, as far as they will fit. It takes them to be as long as the first ones.
 func (b *Batch) reserve() {
 	fitting := b.maxBytes / max(b.Bytes()/b.rows, 1)
-	rows := min(b.rows+b.expected, b.maxRows, fitting+b.rows) // a stride is added before it is cut
+	rows := min(b.rows+b.expected, b.maxRows, fitting+Stride) // a stride is added before it is cut
 	if rows <= b.rows {
 		return
 	}
 	for i := range b.cols {
-		b.cols[i].reserve(rows)
+		b.cols[i].reserve(rows, b.recycles)
 	}
 }
 
@@ -143,10 +152,13 @@ func (b *Batch) bytes(rows int) int {
 
 // View returns the rows as a record whose memory is the batch's: valid until the next call of anything but
 // Release of the record.
-func (b *Batch) View() arrow.Record {
+func (b *Batch) View() arrow.Record { return b.record(nil) }
+
+// record returns the rows. owner, unless it is nil, gets their memory when the record is released.
+func (b *Batch) record(owner memory.Allocator) arrow.Record {
 	arrays := make([]arrow.Array, len(b.cols))
 	for i := range b.cols {
-		arrays[i] = b.cols[i].array(b.rows)
+		arrays[i] = b.cols[i].array(b.rows, owner)
 	}
 	rec := array.NewRecord(b.schema, arrays, int64(b.rows))
 	for _, a := range arrays {
@@ -165,7 +177,11 @@ func (b *Batch) Lend(use func(arrow.Record) error) error {
 
 // Take returns the rows as a record that owns its memory; the batch is empty then.
 func (b *Batch) Take() arrow.Record {
-	rec := b.View()
+	var owner memory.Allocator
+	if b.recycles {
+		owner = recycler{}
+	}
+	rec := b.record(owner)
 	for i := range b.cols {
 		b.cols[i].handOver()
 		if b.expected > 0 { // the next record may be much shorter

@@ -46,22 +46,25 @@ func withRoom[T any](s []T, n int) []T {
 }
 
 // reserve makes room for so many cells in all, which are more than there are, and for texts as long as theirs.
-func (c *cells) reserve(rows int) {
+func (c *cells) reserve(rows int, recycles bool) {
 	more := rows - c.n
-	c.ints = reserved(c.ints, more)
-	c.days = reserved(c.days, more)
-	c.decimals = reserved(c.decimals, more)
-	c.floats = reserved(c.floats, more)
-	c.ends = reserved(c.ends, more)
+	c.ints = reserved(c.ints, more, recycles)
+	c.days = reserved(c.days, more, recycles)
+	c.decimals = reserved(c.decimals, more, recycles)
+	c.floats = reserved(c.floats, more, recycles)
+	c.ends = reserved(c.ends, more, recycles)
 	// Texts are written into room for the longest that a stride may have.
 	text := len(c.text) * more / c.n
-	c.text = reserved(c.text, text+text/16+20*min(more, Stride))
+	c.text = reserved(c.text, text+text/16+20*min(more, Stride), recycles)
 }
 
 // reserved returns s with room for n more elements, if it is in use.
-func reserved[T any](s []T, n int) []T {
-	if len(s) == 0 {
+func reserved[T any](s []T, n int, recycles bool) []T {
+	switch {
+	case len(s) == 0 || cap(s)-len(s) >= n:
 		return s
+	case recycles:
+		return append(recycled[T](len(s)+n), s...)
 	}
 	return slices.Grow(s, n)
 }
@@ -169,27 +172,31 @@ func (c *cells) handOver() {
 	*c = cells{typ: c.typ, was: was}
 }
 
-// array returns the first n rows over the column's memory.
-func (c *cells) array(n int) arrow.Array {
-	var valid *memory.Buffer
+// array returns the first n rows over the column's memory. owner, unless it is nil, gets that back when the array is released.
+func (c *cells) array(n int, owner memory.Allocator) arrow.Array {
+	buffers := make([]*memory.Buffer, 1, 3)
 	if c.nulls > 0 {
-		valid = memory.NewBufferBytes(c.valid)
+		buffers[0] = memory.NewBufferBytes(c.valid)
 	}
-	d := array.NewData(c.typ, n, append([]*memory.Buffer{valid}, c.buffers()...), c.children(), c.nulls, 0)
+	d := array.NewData(c.typ, n, c.appendBuffers(buffers, owner), c.children(), c.nulls, 0)
 	defer d.Release()
+	for _, b := range d.Buffers()[1:] {
+		b.Release() // d holds it now
+	}
 	return array.MakeFromData(d)
 }
 
-// buffers returns the buffers after the first.
-func (c *cells) buffers() []*memory.Buffer {
+// appendBuffers appends the buffers after the first.
+func (c *cells) appendBuffers(dst []*memory.Buffer, owner memory.Allocator) []*memory.Buffer {
 	var values []byte
 	switch c.typ.ID() {
 	case arrow.NULL:
-		return nil
+		return dst
 	case arrow.STRING, arrow.BINARY:
-		return []*memory.Buffer{c.offsets(c.ends), memory.NewBufferBytes(c.text)}
+		dst = append(dst, memory.NewBufferWithAllocator(offsetBytes(c.ends), owner))
+		values = c.text
 	case arrow.LIST:
-		return []*memory.Buffer{c.offsets(c.ends)}
+		values = offsetBytes(c.ends)
 	case arrow.BOOL:
 		values = c.bits
 	case arrow.FLOAT64:
@@ -201,15 +208,15 @@ func (c *cells) buffers() []*memory.Buffer {
 	default:
 		values = arrow.Int64Traits.CastToBytes(c.ints)
 	}
-	return []*memory.Buffer{memory.NewBufferBytes(values)}
+	return append(dst, memory.NewBufferWithAllocator(values, owner))
 }
 
-// offsets returns a buffer of ends, which has at least one.
-func (c *cells) offsets(ends []int32) *memory.Buffer {
+// offsetBytes returns the bytes of ends, which have at least one.
+func offsetBytes(ends []int32) []byte {
 	if len(ends) == 0 {
 		ends = []int32{0}
 	}
-	return memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(ends))
+	return arrow.Int32Traits.CastToBytes(ends)
 }
 
 // children returns the array of a SET's elements.
@@ -219,5 +226,5 @@ func (c *cells) children() []arrow.ArrayData {
 	}
 	n := max(len(c.elems)-1, 0)
 	return []arrow.ArrayData{array.NewData(arrow.BinaryTypes.String, n,
-		[]*memory.Buffer{nil, c.offsets(c.elems), memory.NewBufferBytes(c.text)}, nil, 0, 0)}
+		[]*memory.Buffer{nil, memory.NewBufferBytes(offsetBytes(c.elems)), memory.NewBufferBytes(c.text)}, nil, 0, 0)}
 }

@@ -128,7 +128,7 @@ func (b *Batch) Copy(k int, from []*Array, at []Place) int {
 		c.copyFixed(from, at)
 	}
 	nulls := b.nulls[:0]
-	if hasNulls(from) {
+	if HasNulls(from) {
 		for i, p := range at[:n] {
 			if from[p.Record].Null(int(p.Row)) {
 				nulls = append(nulls, uint32(i))
@@ -140,7 +140,8 @@ func (b *Batch) Copy(k int, from []*Array, at []Place) int {
 	return n
 }
 
-func hasNulls(arrays []*Array) bool {
+// HasNulls says whether one of some arrays has bits for its nulls.
+func HasNulls(arrays []*Array) bool {
 	for _, a := range arrays {
 		if a.Valid != nil {
 			return true
@@ -182,37 +183,6 @@ func (c *cells) copyFixed(from []*Array, at []Place) {
 			out[i] = from[p.Record].Words[p.Row]
 		}
 	}
-}
-
-// copyTexts adds texts until there are more than limit bytes of them, and returns how many it added. The offsets are read
-// in a loop of their own, in which the misses of the cache overlap.
-func (c *cells) copyTexts(from []*Array, at []Place, limit int) int {
-	c.begin(len(at))
-	ends, size := c.ends, len(c.text)
-	for i, p := range at {
-		offsets := from[p.Record].Offsets
-		size += int(offsets[p.Row+1] - offsets[p.Row])
-		if ends = append(ends, int32(size)); size > limit {
-			at = at[:i+1]
-			break
-		}
-	}
-	const wide = 2 * short // a text up to this length is copied without a call, with what follows it
-	end := len(c.text)
-	text := withRoom(c.text, size-end+wide)[:size+wide]
-	for i, next := range ends[len(c.ends):] {
-		a := from[at[i].Record]
-		s := a.Text[a.Offsets[at[i].Row]:]
-		if int(next)-end <= wide && len(s) >= wide {
-			*(*[short]byte)(text[end:]) = [short]byte(s)
-			*(*[short]byte)(text[end+short:]) = [short]byte(s[short:])
-		} else {
-			copy(text[end:next], s)
-		}
-		end = int(next)
-	}
-	c.text, c.ends = text[:size], ends
-	return len(at)
 }
 
 // copySets is copyTexts for sets.

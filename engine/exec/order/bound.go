@@ -42,28 +42,33 @@ func (b *Bound) lowerLocked(key Key) {
 }
 
 // finish takes the sorted rows of a sorter that gets no more. The first rows of several sorters give a tighter bound than those of any one.
-func (b *Bound) finish(k *keyed, limit int) {
-	size := 0
-	for _, e := range k.entries {
-		size += len(k.key(e.row))
+func (b *Bound) finish(p packer, rows []int32, limit int) {
+	const headerBytes = 24
+	var own Key
+	var ends []int
+	for _, row := range rows {
+		own = p.append(own, int(row))
+		ends = append(ends, len(own))
+		if len(own)+headerBytes*len(rows) > maxBoundBytes {
+			return
+		}
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	const headerBytes = 24
-	need := size + headerBytes*len(k.entries)
-	if len(k.entries) == 0 || b.bytes+need > maxBoundBytes {
+	need := cap(own) + headerBytes*len(rows)
+	if len(rows) == 0 || b.bytes+need > maxBoundBytes {
 		return
 	}
 	b.bytes += need
-	own, old := make([]byte, 0, size), b.first
-	merged := make([]Key, 0, len(old)+len(k.entries))
-	for _, e := range k.entries {
-		key := k.key(e.row)
+	old, from := b.first, 0
+	merged := make([]Key, 0, len(old)+len(rows))
+	for _, end := range ends {
+		key := own[from:end]
 		for ; len(old) > 0 && bytes.Compare(old[0], key) < 0; old = old[1:] {
 			merged = append(merged, old[0])
 		}
-		own = append(own, key...)
-		merged = append(merged, own[len(own)-len(key):])
+		merged = append(merged, key)
+		from = end
 	}
 	if b.first = append(merged, old...); len(b.first) >= limit {
 		b.first = b.first[:limit]

@@ -66,6 +66,14 @@ func newPacker(arrays []gather.Array, terms []Term) packer {
 	return p
 }
 
+// append appends the key of a row.
+func (p packer) append(dst Key, row int) Key {
+	for i := range p {
+		dst = p[i].append(dst, row)
+	}
+	return dst
+}
+
 // append appends the cell of a row.
 func (t *packedTerm) append(dst []byte, row int) []byte {
 	if t.Null(row) {
@@ -100,11 +108,8 @@ func (t *packedTerm) append(dst []byte, row int) []byte {
 // tagOf returns the first byte of an integer of so many bytes. sign is 0, or all ones if it is negative.
 func tagOf(length int, sign int64) byte { return byte(tagPositive+length) ^ byte(sign) }
 
-// The most bytes that an integer takes in a key.
-const (
-	intBytes  = 1 + 8
-	wideBytes = 1 + 16
-)
+// intBytes is the most that an integer of 64 bits takes in a key.
+const intBytes = 1 + 8
 
 // putInt writes an integer, and returns how many bytes it takes.
 func putInt(out *[intBytes]byte, v int64) int {

@@ -2,8 +2,10 @@ package order
 
 import (
 	"bytes"
+	"context"
 	"math"
-	"math/bits"
+	"slices"
+	"sort"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
@@ -12,140 +14,149 @@ import (
 
 // Merge hands the first limit rows of sorted runs to out, all of them if limit is negative. A run is records of one schema. Of rows
 // with equal keys, those of an earlier run come first.
+//
+// It works in rounds. Each takes from the beginning of every run the rows that no later row comes before, and sorts them together.
+// They are few enough to stay in the processor's cache until they are copied.
 func Merge(runs [][]arrow.Record, terms []Term, limit int64, out *Output) error {
-	if limit < 0 {
-		limit = math.MaxInt64
-	}
-	m := newMerger(runs, terms, limit)
-	from := out.sources(m.records)
-	out.Batch.Expect(int(min(m.rows, limit)))
-	places := make([]gather.Place, 0, min(m.rows, limit, gather.Stride))
-	for left := min(m.rows, limit); left > 0; left -= int64(len(places)) {
-		places = places[:min(left, gather.Stride)]
-		for i := range places {
-			places[i] = m.next()
+	m := merger{terms: terms}
+	left := int64(0)
+	for _, records := range runs {
+		for _, rec := range records {
+			left += rec.NumRows()
 		}
-		if err := out.add(from, places); err != nil {
+		if r := (&run{rest: records}); r.nextRecord(terms) {
+			m.runs = append(m.runs, r)
+		}
+	}
+	if limit >= 0 {
+		left = min(left, limit)
+	}
+	out.Batch.Expect(int(left))
+	for left > 0 {
+		places, err := m.round(int(min(left, math.MaxInt32)))
+		if err != nil {
 			return err
 		}
+		if err := out.add(out.sources(m.records), places); err != nil {
+			return err
+		}
+		left -= int64(len(places))
 	}
 	return out.flush()
 }
 
-// merger is a tournament between the first rows of the runs.
+// roundRows is how many rows the runs offer to a round together.
+const roundRows = 4096
+
+// merger is the runs that have rows left, and the memory of a round.
 type merger struct {
-	terms   []Term
-	records [][]gather.Array // of all runs, one run after the other
-	lengths []uint32         // of each record
-	rows    int64
-	ahead   int // how many keys of a run are made at once
-	heads   []head
-	// losers[0] is the run whose head comes first. losers[i] is the run that lost match i, which is between the winners of the matches 2i
-	// and 2i+1. Run r stands in the place of match len(heads)+r.
-	losers []int
+	terms []Term
+	runs  []*run
+
+	records       [][]gather.Array // that give rows to the round
+	taken, sorted []gather.Place
+	rows          []int32
+	key, last     Key
 }
 
-// head is the first row of a run that is not merged yet.
-type head struct {
-	high, low uint64 // the first 16 bytes of the key, which decide most matches
-	key       Key
-	at        gather.Place
-	end       uint32 // the record after the run's last
-	packer    packer
-	keys      *keyBatch // of this row and the next ones
-	used      int       // how many of them were loaded
+// run is the rows of a run that are not merged yet.
+type run struct {
+	arrays  []gather.Array // of the record at hand
+	keys    packer
+	at, end int // its rows that are left
+	rest    []arrow.Record
 }
 
-func newMerger(runs [][]arrow.Record, terms []Term, limit int64) *merger {
-	m := &merger{terms: terms, ahead: int(max(1, min(limit, batchKeys)))}
-	for _, run := range runs {
-		first := len(m.records)
-		for _, rec := range run {
-			if rec.NumRows() > 0 {
-				m.records, m.lengths = append(m.records, gather.Arrays(rec)), append(m.lengths, uint32(rec.NumRows()))
-				m.rows += rec.NumRows()
-			}
-		}
-		if len(m.records) > first {
-			m.heads = append(m.heads, head{at: gather.Place{Record: uint32(first)}, end: uint32(len(m.records)), keys: new(keyBatch)})
-			m.load(&m.heads[len(m.heads)-1])
+// nextRecord moves to the next record that has rows; false if there is none.
+func (r *run) nextRecord(terms []Term) bool {
+	for len(r.rest) > 0 {
+		rec := r.rest[0]
+		r.rest = r.rest[1:]
+		if rec.NumRows() > 0 {
+			r.arrays = gather.Arrays(rec)
+			r.keys = newPacker(r.arrays, terms)
+			r.at, r.end = 0, int(rec.NumRows())
+			return true
 		}
 	}
-	if m.losers = make([]int, len(m.heads)); len(m.heads) > 0 {
-		m.losers[0] = m.play(1)
-	}
-	return m
+	return false
 }
 
-// play plays a match and all below it, and returns the winner.
-func (m *merger) play(match int) int {
-	if match >= len(m.heads) {
-		return match - len(m.heads)
+// round returns the next rows in order, at least one and at most so many, as places in m.records.
+func (m *merger) round(most int) ([]gather.Place, error) {
+	m.take(max(1, min(roundRows/len(m.runs), most)))
+	if len(m.records) == 1 {
+		return m.taken, nil
 	}
-	winner, loser := m.play(2*match), m.play(2*match+1)
-	if m.before(loser, winner) {
-		winner, loser = loser, winner
+	m.rows = slices.Grow(m.rows[:0], len(m.taken))[:len(m.taken)]
+	in := recordRows{terms: m.terms, records: m.records, places: m.taken}
+	rows, err := in.sort(context.Background(), m.rows, most)
+	m.sorted = slices.Grow(m.sorted[:0], len(rows))[:len(rows)]
+	for i, row := range rows {
+		m.sorted[i] = m.taken[row]
 	}
-	m.losers[match] = loser
-	return winner
+	return m.sorted, err
 }
 
-// load makes the key of a head. That of a run which has ended comes after all others: it has more nulls than a row can have.
-func (m *merger) load(h *head) {
-	if h.at.Record == h.end {
-		h.key = bytes.Repeat([]byte{tagNull}, len(m.terms)+1)
-	} else {
-		if h.used == h.keys.n {
-			m.packAhead(h)
+// take takes the rows of a round from the runs, of which each offers so many.
+func (m *merger) take(offered int) {
+	m.records, m.taken = m.records[:0], m.taken[:0]
+	closing := m.findLast(offered)
+	for i, r := range m.runs {
+		n := min(offered, r.end-r.at)
+		if closing >= 0 && i != closing {
+			n = m.countBeforeLast(r, n, i < closing)
 		}
-		h.key = h.keys.key(h.used)
-		h.used++
-	}
-	h.high, h.low = h.key.word(0), h.key.word(8)
-}
-
-// packAhead makes the keys of a head and the rows behind it. It also has their other cells fetched: the runs are read in turns, at
-// more places than the processor keeps track of.
-func (m *merger) packAhead(h *head) {
-	arrays, row := m.records[h.at.Record], int(h.at.Row)
-	if row == 0 {
-		h.packer = newPacker(arrays, m.terms)
-	}
-	rows := min(m.ahead, int(m.lengths[h.at.Record])-row)
-	for i := range arrays {
-		arrays[i].Fetch(row, row+rows)
-	}
-	h.keys.pack(h.packer, row, rows)
-	h.used = 0
-}
-
-// before says whether the head of run a comes before that of run b.
-func (m *merger) before(a, b int) bool {
-	c := bytes.Compare(m.heads[a].key, m.heads[b].key)
-	return c < 0 || c == 0 && a < b
-}
-
-// next returns the first row and moves past it. There must be one.
-func (m *merger) next() gather.Place {
-	winner := m.losers[0]
-	h := &m.heads[winner]
-	first := h.at
-	if h.at.Row++; h.at.Row == m.lengths[h.at.Record] {
-		h.at = gather.Place{Record: h.at.Record + 1}
-	}
-	m.load(h)
-	for match := (len(m.heads) + winner) / 2; match > 0; match /= 2 {
-		other := m.losers[match]
-		x, y := &m.heads[other], &m.heads[winner]
-		// Who wins cannot be predicted, so the exchange is made without a branch.
-		_, borrow := bits.Sub64(x.low, y.low, 0)
-		_, beats := bits.Sub64(x.high, y.high, borrow)
-		if (x.high^y.high)|(x.low^y.low) == 0 && m.before(other, winner) {
-			beats = 1
+		if n == 0 {
+			continue
 		}
-		exchange := (other ^ winner) & -int(beats)
-		m.losers[match], winner = other^exchange, winner^exchange
+		// The runs are read in turns, at more places than the processor keeps track of.
+		for k := range r.arrays {
+			r.arrays[k].Fetch(r.at, r.at+n)
+		}
+		m.taken = appendPlaces(m.taken, len(m.records), r.at, n)
+		m.records = append(m.records, r.arrays)
+		r.at += n
 	}
-	m.losers[0] = winner
-	return first
+	m.runs = slices.DeleteFunc(m.runs, func(r *run) bool { return r.at == r.end && !r.nextRecord(m.terms) })
+}
+
+// appendPlaces appends n rows of a record that follow each other.
+func appendPlaces(dst []gather.Place, record, first, n int) []gather.Place {
+	dst = slices.Grow(dst, n)
+	added := dst[len(dst) : len(dst)+n]
+	for i := range added {
+		added[i] = gather.Place{Record: uint32(record), Row: uint32(first + i)}
+	}
+	return dst[:len(dst)+n]
+}
+
+// findLast sets m.last to the key of the round's last row, and returns the run that has it. It is the first in order of the rows
+// with which an offer ends while its run goes on. It returns −1 if the runs offer all that they have.
+func (m *merger) findLast(offered int) (closing int) {
+	closing = -1
+	for i, r := range m.runs {
+		if r.at+offered >= r.end && len(r.rest) == 0 {
+			continue
+		}
+		m.key = r.keys.append(m.key[:0], min(r.at+offered, r.end)-1)
+		if closing < 0 || bytes.Compare(m.key, m.last) < 0 {
+			closing, m.key, m.last = i, m.last, m.key
+		}
+	}
+	return closing
+}
+
+// countBeforeLast returns how many of the next n rows of a run come before the round's last row. Those with its key do if the run is
+// earlier than that row's.
+func (m *merger) countBeforeLast(r *run, n int, isEarlier bool) int {
+	comesAfter := func(i int) bool {
+		m.key = r.keys.append(m.key[:0], r.at+i)
+		order := bytes.Compare(m.key, m.last)
+		return order > 0 || order == 0 && !isEarlier
+	}
+	if comesAfter(0) { // as in most rounds, where the runs hardly overlap
+		return 0
+	}
+	return sort.Search(n, comesAfter)
 }

@@ -74,15 +74,24 @@ func randomCell(rng *rand.Rand, kind schema.Kind) scalar.Value {
 	return whole(randomWord(rng))
 }
 
-// randomRows returns rows that may lack nulls, or bytes to be escaped: the keys of such columns are made by other loops.
+// randomRows returns rows that may lack nulls, bytes to be escaped, or numbers beyond 64 bits: such columns are read by other loops.
+// Nearly all of their texts may begin alike.
 func randomRows(rng *rand.Rand, n int) [][]scalar.Value {
 	rows := make([][]scalar.Value, n)
 	hasNulls, hasEscapes := rng.IntN(2) == 0, rng.IntN(2) == 0
+	isNarrow, beginning := rng.IntN(2) == 0, "1000000000"[:rng.IntN(2)*rng.IntN(11)]
 	for i := range rows {
 		for _, kind := range kinds {
-			cell := randomCell(rng, kind)
+			drawn := kind
+			if kind == schema.KindDecimal && isNarrow {
+				drawn = schema.KindInt
+			}
+			cell := randomCell(rng, drawn)
 			for !hasNulls && cell.Null() && kind != schema.KindNull || !hasEscapes && strings.ContainsAny(cell.S, "\x00\x01") {
-				cell = randomCell(rng, kind)
+				cell = randomCell(rng, drawn)
+			}
+			if cell.Kind == schema.KindText && rng.IntN(n) > 0 {
+				cell.S = beginning + cell.S
 			}
 			rows[i] = append(rows[i], cell)
 		}

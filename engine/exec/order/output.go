@@ -20,14 +20,15 @@ type Output struct {
 func (o *Output) sources(records [][]gather.Array) [][]*gather.Array {
 	from := make([][]*gather.Array, len(o.Columns))
 	for k, column := range o.Columns {
-		for _, arrays := range records {
-			from[k] = append(from[k], &arrays[column])
+		from[k] = make([]*gather.Array, len(records))
+		for i, arrays := range records {
+			from[k][i] = &arrays[column]
 		}
 	}
 	return from
 }
 
-// add copies a stride of rows, and sends off the batch whenever it is full.
+// add copies rows, and sends off the batch whenever it is full.
 func (o *Output) add(from [][]*gather.Array, places []gather.Place) error {
 	for len(places) > 0 {
 		taken := min(len(places), o.Batch.Room(), o.Batch.StrideRows())

@@ -1,117 +1,16 @@
 package order
 
-import (
-	"context"
-	"math/bits"
-	"slices"
-)
+import "math/bits"
 
-// entry is a row, and the eight bytes of its key that it is being sorted by.
+// entry is a row, and the digit of its cell that it is being sorted by.
 type entry struct {
 	word uint64
 	row  uint32
-	cell uint32 // of ByColumns: the place of the row's cell in the column at hand
+	cell uint32 // the place of the row's cell in the column at hand
 }
 
-// keyed is rows with their keys, and the memory to sort them in.
-type keyed struct {
-	bytes   []byte
-	offsets []uint32 // of each row's key in bytes, and of the end
-	entries []entry
-	spare   []entry
-	ties    []tie
-	batch   keyBatch
-}
-
-// tie is entries whose keys have the first depth bytes in common.
-type tie struct{ from, to, depth int }
-
-// keyedBytes is what a row takes in a keyed beside its key.
-const keyedBytes = 4 + 2*16
-
-func (k *keyed) key(row uint32) Key { return k.bytes[k.offsets[row]:k.offsets[row+1]] }
-
-// checkRows is how many rows are packed or sorted between two looks at the context: a few milliseconds.
+// checkRows is how many rows are sorted between two looks at the context: a few milliseconds.
 const checkRows = 1 << 16
-
-// pack makes an entry of each of so many rows, except for those that come after last, if it is not nil.
-func (k *keyed) pack(ctx context.Context, p packer, rows, cellBytes int, last Key) error {
-	bytes, offsets, entries := k.bytes[:0], append(slices.Grow(k.offsets[:0], rows+1), 0), slices.Grow(k.entries[:0], rows)
-	batch, i := &k.batch, 0
-	batch.n = 0
-	for row := range rows {
-		if i == batch.n {
-			batch.pack(p, row, rows-row)
-			i = 0
-		}
-		key := batch.key(i)
-		i++
-		if last == nil || string(key) <= string(last) {
-			if cap(bytes)-len(bytes) < len(key) {
-				bytes = slices.Grow(bytes, len(key)+keysToCome(len(bytes), row, rows, cellBytes))
-			}
-			bytes = append(bytes, key...)
-			entries = append(entries, entry{word: key.word(0), row: uint32(row)})
-		}
-		offsets = append(offsets, uint32(len(bytes)))
-		if row%checkRows == checkRows-1 && ctx.Err() != nil {
-			return ctx.Err()
-		}
-	}
-	k.bytes, k.offsets, k.entries = bytes, offsets, entries
-	return nil
-}
-
-// keysToCome returns the bytes by which the keys grow when those of the first rows have filled their memory. Each growth leaves a copy
-// that no budget counts, so it takes the other keys to be as long, and makes room for all. The first may be the longest, so the guess ends
-// at the size of the rows' cells.
-func keysToCome(used, done, rows, cellBytes int) int {
-	const sampleBytes = 64 << 10
-	if used < sampleBytes || done == 0 {
-		return used + 1024
-	}
-	expected := (used/done + 1) * (rows - done)
-	return max(used/4, min(expected+expected/16, cellBytes-used))
-}
-
-// sort puts the first limit entries in the order of their keys, and drops the others. Equal keys stay in the order of their rows.
-func (k *keyed) sort(ctx context.Context, limit int) error {
-	k.spare = slices.Grow(k.spare[:0], len(k.entries))[:len(k.entries)]
-	k.ties = append(k.ties[:0], tie{to: len(k.entries)})
-	for work := 0; len(k.ties) > 0; {
-		t := k.ties[len(k.ties)-1]
-		k.ties = k.ties[:len(k.ties)-1]
-		part := k.entries[t.from:t.to]
-		if t.depth > 0 {
-			for i := range part {
-				part[i].word = k.key(part[i].row).word(t.depth)
-			}
-		}
-		sortAllWords(part, k.spare[t.from:t.to], limit-t.from)
-		k.noteTies(t, limit)
-		if work += len(part); work >= checkRows {
-			if work = 0; ctx.Err() != nil {
-				return ctx.Err()
-			}
-		}
-	}
-	k.entries = k.entries[:min(limit, len(k.entries))]
-	return nil
-}
-
-// noteTies finds the entries of a tie that its next eight bytes have not told apart. Where one of their keys has ended, all have.
-func (k *keyed) noteTies(t tie, limit int) {
-	for from := t.from; from < min(t.to, limit); {
-		to := from + 1
-		for to < t.to && k.entries[to].word == k.entries[from].word {
-			to++
-		}
-		if to-from > 1 && len(k.key(k.entries[from].row)) > t.depth+8 {
-			k.ties = append(k.ties, tie{from, to, t.depth + 8})
-		}
-		from = to
-	}
-}
 
 // fewEntries is the number of entries up to which inserting each beats counting them.
 const fewEntries = 24
@@ -130,18 +29,22 @@ func sortWords(entries, spare []entry, wanted int) {
 	if differ == 0 {
 		return
 	}
+	if len(entries) >= fewestInPairs && len(entries) <= mostInPairs && wanted >= len(entries) {
+		sortByDigitPair(entries, spare, differ)
+		return
+	}
 	width := min(8, bits.Len(uint(len(entries)))-1)
 	digit := newRadixDigit(differ, width)
 	var next [256]uint32 // where the next entry of each digit goes
 	for i := range entries {
-		next[digit.of(entries[i].word)]++
+		next[uint8(digit.of(entries[i].word))]++
 	}
 	sum := uint32(0)
 	for d, n := range next[:1<<width] {
 		next[d], sum = sum, sum+n
 	}
 	for _, e := range entries {
-		d := digit.of(e.word)
+		d := uint8(digit.of(e.word))
 		spare[next[d]] = e
 		next[d]++
 	}
@@ -155,32 +58,100 @@ func sortWords(entries, spare []entry, wanted int) {
 	}
 }
 
+// Between so many entries two digits are sorted by at once. Fewer do not pay for their counts, and more do not fit into the cache.
+const (
+	fewestInPairs = 128
+	mostInPairs   = 16 << 10
+	pairedBits    = 11 // of each digit at most
+)
+
+// sortByDigitPair is sortWords of all entries. It deals them out by the second digit and then by the first. That leaves hardly any to be
+// inserted, whose branches cannot be predicted.
+func sortByDigitPair(entries, spare []entry, differ uint64) {
+	width := min(pairedBits, bits.Len(uint(len(entries))))
+	first := newRadixDigit(differ, width)
+	differ &= first.below()
+	second := newRadixDigit(differ|1, width)
+	var next [2][1 << pairedBits]uint16
+	countDigits(&next[0], entries, first, width)
+	if differ == 0 {
+		dealOut(spare, entries, &next[0], first)
+		copy(entries, spare)
+		return
+	}
+	countDigits(&next[1], entries, second, width)
+	dealOut(spare, entries, &next[1], second)
+	dealOut(entries, spare[:len(entries)], &next[0], first)
+	if differ&second.below() == 0 {
+		return
+	}
+	settled := ^second.below()
+	for from := 0; from < len(entries); {
+		to := from + 1
+		for to < len(entries) && (entries[to].word^entries[from].word)&settled == 0 {
+			to++
+		}
+		if to-from > 1 {
+			sortWords(entries[from:to], spare[from:to], to-from)
+		}
+		from = to
+	}
+}
+
+// countDigits sets next, which is 0, to where the first entry of each digit goes.
+func countDigits(next *[1 << pairedBits]uint16, entries []entry, digit radixDigit, width int) {
+	for i := range entries {
+		next[digit.of(entries[i].word)%uint16(len(next))]++
+	}
+	sum := uint16(0)
+	for d, n := range next[:1<<width] {
+		next[d], sum = sum, sum+n
+	}
+}
+
+// dealOut moves each entry to the next place of its digit.
+func dealOut(to, entries []entry, next *[1 << pairedBits]uint16, digit radixDigit) {
+	for _, e := range entries {
+		d := digit.of(e.word) % uint16(len(next))
+		to[next[d]] = e
+		next[d]++
+	}
+}
+
 // radixDigit takes the bits of a word that entries are dealt out by. They are two runs, since the bits between them may be the same in
 // all words: of a text of decimal digits, only the lower half of each byte tells anything.
 type radixDigit struct {
 	highShift, lowShift uint
-	highMask, lowMask   uint8
+	highMask, lowMask   uint16
 }
 
-// newRadixDigit returns a digit of so many bits, at most 8, that has the highest of the bits that differ.
+// newRadixDigit returns a digit of so many bits, at most 16, that has the highest of the bits that differ.
 func newRadixDigit(differ uint64, width int) radixDigit {
 	top := bits.Len64(differ)
 	highBits := bits.LeadingZeros64(^(differ << (64 - top)))
 	lowBits := width - highBits
 	below := differ & (1<<(top-highBits) - 1)
 	if lowBits <= 0 || bits.Len64(below) < lowBits {
-		return radixDigit{highShift: uint(max(0, top-width)), highMask: uint8(1<<width - 1)}
+		return radixDigit{highShift: uint(max(0, top-width)), highMask: uint16(1<<width - 1)}
 	}
 	return radixDigit{
 		highShift: uint(top - width),
-		highMask:  uint8((1<<highBits - 1) << lowBits),
+		highMask:  uint16((1<<highBits - 1) << lowBits),
 		lowShift:  uint(bits.Len64(below) - lowBits),
-		lowMask:   uint8(1<<lowBits - 1),
+		lowMask:   uint16(1<<lowBits - 1),
 	}
 }
 
-func (d radixDigit) of(word uint64) uint8 {
-	return uint8(word>>(d.highShift&63))&d.highMask | uint8(word>>(d.lowShift&63))&d.lowMask
+func (d radixDigit) of(word uint64) uint16 {
+	return uint16(word>>(d.highShift&63))&d.highMask | uint16(word>>(d.lowShift&63))&d.lowMask
+}
+
+// below returns the bits of a word that lie below the digit.
+func (d radixDigit) below() uint64 {
+	if d.lowMask == 0 {
+		return 1<<d.highShift - 1
+	}
+	return 1<<d.lowShift - 1
 }
 
 func insertWords(entries []entry) {

@@ -1,13 +1,16 @@
 package order
 
 import (
+	"bytes"
 	"context"
 	"math"
+	"sort"
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/exec/gather"
+	"github.com/musterdb/muster/engine/internal/recycle"
 )
 
 // Sorter puts rows in order. Rows with equal keys stay in the order in which they were added. It is used by one goroutine at a time.
@@ -18,13 +21,10 @@ type Sorter struct {
 	bound       *Bound
 	rows, spare *gather.Batch
 	kept        int // rows that the last Trim left
-	keys        *keyed
 }
 
-// closed keeps the memory of closed sorters, up to keptEntries rows each. The sorter of a statement's next shard needs as much.
-var closed = sync.Pool{New: func() any { return &Sorter{keys: &keyed{}} }}
-
-const keptEntries = 1 << 18
+// closed keeps the memory of closed sorters, up to crowdedBytes each. The sorter of a statement's next shard needs as much.
+var closed = sync.Pool{New: func() any { return &Sorter{} }}
 
 // NewSorter returns a sorter of rows of a schema that wants the first limit of them, more than none, or all if limit is negative.
 // bound is that of the statement's other sorters, nil if there are none.
@@ -39,7 +39,7 @@ func NewSorter(s *arrow.Schema, terms []Term, limit int64, bound *Bound) *Sorter
 	if old.rows == nil || !old.schema.Equal(s) {
 		old.rows = unbounded(s)
 	}
-	return &Sorter{schema: s, terms: terms, limit: int(limit), bound: bound, rows: old.rows, keys: old.keys}
+	return &Sorter{schema: s, terms: terms, limit: int(limit), bound: bound, rows: old.rows}
 }
 
 // unbounded returns a batch that is never full. Whoever adds to it holds Sorter.Bytes against a budget, which is far below 2 GiB.
@@ -47,18 +47,21 @@ func unbounded(s *arrow.Schema) *gather.Batch { return gather.New(s, math.MaxInt
 
 // Close gives the sorter's memory back. The sorter must not be used then.
 func (s *Sorter) Close() {
-	if k := s.keys; cap(k.entries) <= keptEntries && cap(k.bytes) <= 64*keptEntries && s.rows.Bytes() <= crowdedBytes {
+	if s.rows.Bytes() <= crowdedBytes {
 		s.rows.Reset()
-		closed.Put(&Sorter{schema: s.schema, rows: s.rows, keys: k})
+		closed.Put(&Sorter{schema: s.schema, rows: s.rows})
 	}
-	s.keys, s.rows = nil, nil
+	s.rows = nil
 }
 
 // Rows returns the batch that rows are to be added to, until the next Trim.
 func (s *Sorter) Rows() *gather.Batch { return s.rows }
 
-// Bytes returns about what it takes to hold and sort the rows: their cells, as much again for keys or copies, and their entries.
-func (s *Sorter) Bytes() int64 { return 2*int64(s.rows.Bytes()) + keyedBytes*int64(s.rows.Rows()) }
+// sortedBytes is what a row takes while it is sorted: its number and two entries.
+const sortedBytes = 4 + 2*16
+
+// Bytes returns about what it takes to hold and sort the rows: their cells, as much again for digits or copies, and their entries.
+func (s *Sorter) Bytes() int64 { return 2*int64(s.rows.Bytes()) + sortedBytes*int64(s.rows.Rows()) }
 
 // Last returns a key that no wanted row comes after; nil if none is known.
 func (s *Sorter) Last() Key { return s.bound.Last() }
@@ -84,7 +87,7 @@ func (s *Sorter) Trim(ctx context.Context) error {
 	for k := range all.Columns {
 		all.Columns[k] = k
 	}
-	if err := s.copySorted(ctx, &all, func() {}); err != nil {
+	if err := s.copySorted(ctx, &all, func(packer, []int32) {}); err != nil {
 		return err
 	}
 	s.rows, s.spare, s.kept = s.spare, s.rows, s.spare.Rows()
@@ -97,11 +100,11 @@ func (s *Sorter) Send(ctx context.Context, out *Output) error {
 	if s.rows.Rows() == 0 {
 		return nil
 	}
-	err := s.copySorted(ctx, out, func() {
+	err := s.copySorted(ctx, out, func(keys packer, rows []int32) {
 		// Trim expects nothing: its batch has no bound, and the first rows may be far longer than the others.
-		out.Batch.Expect(len(s.keys.entries))
+		out.Batch.Expect(len(rows))
 		if s.limit < math.MaxInt32 {
-			s.bound.finish(s.keys, s.limit)
+			s.bound.finish(keys, rows, s.limit)
 		}
 	})
 	if err != nil {
@@ -110,31 +113,49 @@ func (s *Sorter) Send(ctx context.Context, out *Output) error {
 	return out.flush()
 }
 
-// copySorted sorts the rows, of which there are some, calls sorted, and copies the wanted ones.
-func (s *Sorter) copySorted(ctx context.Context, out *Output, sorted func()) error {
+// copySorted sorts the rows, of which there are some, calls sorted with the wanted ones, and copies these.
+func (s *Sorter) copySorted(ctx context.Context, out *Output, sorted func(keys packer, rows []int32)) error {
 	rec := s.rows.View()
 	defer rec.Release()
-	arrays, k := gather.Arrays(rec), s.keys
-	if err := k.pack(ctx, newPacker(arrays, s.terms), s.rows.Rows(), s.rows.Bytes(), s.Last()); err != nil {
+	arrays := gather.Arrays(rec)
+	numbers := recycle.Dirty[int32](s.rows.Rows())
+	defer recycle.Free(&numbers)
+	in := recordRows{terms: s.terms, records: [][]gather.Array{arrays}}
+	rows, err := in.sort(ctx, numbers, s.limit)
+	if err != nil {
 		return err
 	}
-	if err := k.sort(ctx, s.limit); err != nil {
-		return err
+	var keys packer
+	if s.limit < math.MaxInt32 {
+		keys = newPacker(arrays, s.terms)
+		rows = s.withinBound(keys, rows)
 	}
-	if len(k.entries) == s.limit {
-		s.bound.lower(k.key(k.entries[s.limit-1].row))
-	}
-	sorted()
-	from := out.sources([][]gather.Array{arrays})
-	places := make([]gather.Place, min(len(k.entries), gather.Stride))
-	for left := k.entries; len(left) > 0 && ctx.Err() == nil; left = left[len(places):] {
+	sorted(keys, rows)
+	from := out.sources(in.records)
+	places := make([]gather.Place, min(len(rows), gather.Stride))
+	for left := rows; len(left) > 0 && ctx.Err() == nil; left = left[len(places):] {
 		places = places[:min(len(places), len(left))]
 		for i := range places {
-			places[i].Row = left[i].row
+			places[i].Row = uint32(left[i])
 		}
 		if err := out.add(from, places); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
+}
+
+// withinBound returns those of the first rows in order that do not come after the bound, and lowers it if they fill the answer.
+func (s *Sorter) withinBound(keys packer, rows []int32) []int32 {
+	var key Key
+	if last := s.Last(); last != nil {
+		rows = rows[:sort.Search(len(rows), func(i int) bool {
+			key = keys.append(key[:0], int(rows[i]))
+			return bytes.Compare(key, last) > 0
+		})]
+	}
+	if len(rows) == s.limit {
+		s.bound.lower(keys.append(key[:0], int(rows[s.limit-1])))
+	}
+	return rows
 }

@@ -15,7 +15,7 @@ import (
 
 const (
 	leastBytes = 32 << 10 // the runtime has its own free lists for smaller arrays
-	mostKept   = 64       // arrays, which bounds a search
+	mostKept   = 128      // arrays, which bounds a search
 )
 
 // array is memory that nothing else refers to.

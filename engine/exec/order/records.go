@@ -1,0 +1,234 @@
+package order
+
+import (
+	"context"
+	"encoding/binary"
+	"math"
+	"math/bits"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/engine/exec/gather"
+	"github.com/musterdb/muster/engine/internal/recycle"
+	"github.com/musterdb/muster/engine/scalar/exact"
+)
+
+// recordRows reads the terms of rows of records for ByColumns.
+type recordRows struct {
+	terms   []Term
+	records [][]gather.Array
+	places  []gather.Place // of the rows; nil if they are those of the only record
+}
+
+// sort returns the numbers of the first limit rows in order. They lie in rows, which has a place for each row.
+func (r *recordRows) sort(ctx context.Context, rows []int32, limit int) ([]int32, error) {
+	for i := range rows {
+		rows[i] = int32(i)
+	}
+	var words []int64
+	defer recycle.Free(&words)
+	arrays := make([]*gather.Array, len(r.records))
+	steps := r.steps()
+	return ByColumns(ctx, rows, limit, len(steps), func(k int, tied []int32) (Column, error) {
+		for i, rec := range r.records {
+			arrays[i] = &rec[steps[k].Column]
+		}
+		cells := termCells{arrays: arrays, rows: tied, places: r.places, desc: steps[k].Desc}
+		if steps[k].isWholeText {
+			return Column{Texts: cells.texts, Desc: cells.desc}, nil
+		}
+		if words == nil { // no later step has more rows
+			words = recycle.Dirty[int64](len(tied))
+		}
+		c := Column{Words: words[:len(tied)]}
+		if !cells.readWords(c.Words) {
+			return cells.packed(), nil
+		}
+		cells.markNulls(&c)
+		return c, nil
+	})
+}
+
+// step is a column of ByColumns. A text has two: eight of its bytes as a word, which tell most rows apart, and then all of them.
+type step struct {
+	Term
+	isWholeText bool
+}
+
+func (r *recordRows) steps() []step {
+	var steps []step
+	for _, t := range r.terms {
+		steps = append(steps, step{Term: t})
+		if typ := r.records[0][t.Column].Type; typ == arrow.STRING || typ == arrow.BINARY {
+			steps = append(steps, step{Term: t, isWholeText: true})
+		}
+	}
+	return steps
+}
+
+// termCells is the cells of one term for some rows.
+type termCells struct {
+	arrays []*gather.Array // by record
+	rows   []int32
+	places []gather.Place
+	desc   bool
+}
+
+// at returns where a row lies.
+func (t *termCells) at(row int32) (*gather.Array, int) {
+	if t.places == nil {
+		return t.arrays[0], int(row)
+	}
+	p := t.places[row]
+	return t.arrays[p.Record], int(p.Row)
+}
+
+// flip returns all ones if the term descends.
+func (t *termCells) flip() int64 {
+	if t.desc {
+		return -1
+	}
+	return 0
+}
+
+// readWords sets a word for each row in the order of the term. It returns false if 64 bits do not hold some cell
+// that is no text.
+func (t *termCells) readWords(words []int64) bool {
+	flip := t.flip()
+	switch t.arrays[0].Type {
+	case arrow.NULL:
+	case arrow.LIST:
+		return false
+	case arrow.STRING, arrow.BINARY:
+		t.readTextWords(words)
+	case arrow.DECIMAL128:
+		beyond := int64(0)
+		for i, row := range t.rows {
+			a, at := t.at(row)
+			low := int64(a.Decimals[at].LowBits())
+			beyond |= a.Decimals[at].HighBits() ^ low>>63
+			words[i] = low ^ flip
+		}
+		return beyond == 0
+	case arrow.BOOL:
+		for i, row := range t.rows {
+			a, at := t.at(row)
+			words[i] = int64(a.Bits[at>>3]>>(at&7)&1) ^ flip
+		}
+	case arrow.DATE32:
+		for i, row := range t.rows {
+			a, at := t.at(row)
+			words[i] = int64(a.Days[at]) ^ flip
+		}
+	case arrow.FLOAT64:
+		for i, row := range t.rows {
+			a, at := t.at(row)
+			words[i] = exact.RankFloat(a.Floats[at]) ^ flip
+		}
+	case arrow.UINT64:
+		flip ^= math.MinInt64
+		fallthrough
+	default:
+		for i, row := range t.rows {
+			a, at := t.at(row)
+			words[i] = a.Words[at] ^ flip
+		}
+	}
+	return true
+}
+
+// readTextWords sets words to eight bytes of the texts, behind those of the first eight that all have alike, as ids often do.
+func (t *termCells) readTextWords(words []int64) {
+	first := t.text(0).word(0)
+	differ := uint64(0)
+	for i := 0; i < len(t.rows); i += 1 + len(t.rows)/8 {
+		differ |= first ^ t.text(len(t.rows)-1-i).word(0)
+	}
+	guess := bits.LeadingZeros64(differ) / 8
+	if alike := t.readTextWordsAt(words, guess, first); alike < guess {
+		t.readTextWordsAt(words, alike, first)
+	}
+}
+
+// readTextWordsAt sets words to eight bytes of the texts from a place on, which is at most 8, with zeros beyond their ends. It returns
+// how many bytes of first all texts begin with, which is exact if it is less than that place.
+func (t *termCells) readTextWordsAt(words []int64, skip int, first uint64) (alike int) {
+	flip, differ := t.flip()^math.MinInt64, uint64(0)
+	for i, row := range t.rows {
+		a, at := t.at(row)
+		from, to := int(a.Offsets[at]), int(a.Offsets[at+1])
+		if left := to - from - skip; left > 0 && from+16 <= len(a.Text) {
+			text := (*[16]byte)(a.Text[from:])
+			differ |= first ^ binary.BigEndian.Uint64(text[:])
+			words[i] = int64(binary.BigEndian.Uint64(text[min(uint(skip), 8):])&firstBytes[min(left, 8)]) ^ flip
+		} else {
+			differ |= first ^ Key(a.Text[from:to]).word(0)
+			words[i] = int64(Key(a.Text[from:to]).word(skip)) ^ flip
+		}
+	}
+	return bits.LeadingZeros64(differ) / 8
+}
+
+// firstBytes has masks for so many bytes of a word.
+var firstBytes = func() (masks [9]uint64) {
+	for n := range masks {
+		masks[n] = ^(math.MaxUint64 >> (8 * n))
+	}
+	return masks
+}()
+
+// text returns the text of a cell; that of null means nothing.
+func (t *termCells) text(cell int) Key {
+	a, at := t.at(t.rows[cell])
+	return a.Text[a.Offsets[at]:a.Offsets[at+1]]
+}
+
+// markNulls tells a column of words which of them stand for null.
+func (t *termCells) markNulls(c *Column) {
+	if t.arrays[0].Type != arrow.NULL && !gather.HasNulls(t.arrays) {
+		return
+	}
+	for i, row := range t.rows {
+		if a, at := t.at(row); a.Null(at) {
+			c.SetNull(i)
+		}
+	}
+}
+
+// texts is Column.Texts.
+func (t *termCells) texts(cells []uint32, texts [][]byte) {
+	for i, cell := range cells {
+		switch a, at := t.at(t.rows[cell]); {
+		case a.Null(at):
+			texts[i] = nil
+		case a.Text == nil: // all are empty, which is not null
+			texts[i] = []byte{}
+		default:
+			texts[i] = a.Text[a.Offsets[at]:a.Offsets[at+1]]
+		}
+	}
+}
+
+// packed returns cells that are neither words nor texts, each as a Key.
+func (t *termCells) packed() Column {
+	term := packedTerm{flip: t.flip(), escapes: true}
+	appendKey := func(dst []byte, row int32) []byte {
+		var at int
+		term.Array, at = t.at(row)
+		return term.append(dst, at)
+	}
+	// The keys are measured first: memory that grows leaves copies, which no budget counts.
+	keys := Keys{ends: make([]int, len(t.rows))}
+	var key Key
+	size := 0
+	for i, row := range t.rows {
+		key = appendKey(key[:0], row)
+		size += len(key)
+		keys.ends[i] = size
+	}
+	keys.bytes = make([]byte, 0, size+intBytes)
+	for _, row := range t.rows {
+		keys.bytes = appendKey(keys.bytes, row)
+	}
+	return keys.Column()
+}
