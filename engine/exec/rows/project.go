@@ -32,9 +32,10 @@ type itemCells struct {
 
 // strideScratch has a place for each row of a stride.
 type strideScratch struct {
-	numbers, contacts, places [gather.Stride]uint32
-	words                     [gather.Stride]int64
-	text                      column.TextBuffer
+	numbers          [gather.Stride + 64]uint32 // kernel.AppendRowsFrom takes new memory unless it has room for a word more
+	contacts, places [gather.Stride]uint32
+	words            [gather.Stride]int64
+	text             column.TextBuffer
 }
 
 // projector returns the worker's projector, for a source. What it reads lies on the worker's stack: close it before that is released.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/eval"
@@ -33,18 +34,41 @@ func (p *Program) Rank(ctx context.Context, bound *order.Bound, emit func(arrow.
 	if err != nil {
 		return answer.Failure(err)
 	}
-	out := answer.OutputOf(answer.PartialSchema(q), emit)
-	out.Columns[len(q.Items)] = k.id
+	out := k.output(emit)
+	out.Batch.Recycle() // the records are only kept until they are merged
 	return answer.Failure(k.sorter.Send(ctx, out))
 }
 
+// output returns what makes records of PartialSchema of the sorter's rows. Their last column is the id, which is not copied once more
+// if it is an item.
+func (k *ranking) output(emit func(arrow.Record) error) *order.Output {
+	items, partial := len(k.prog.items), answer.PartialSchema(k.prog.Query())
+	if k.id == items {
+		return answer.OutputOf(partial, emit)
+	}
+	ofItems := arrow.NewSchema(partial.Fields()[:items], nil)
+	out := answer.OutputOf(ofItems, func(rec arrow.Record) error {
+		ids := rec.Column(k.id).Data()
+		data := array.NewData(partial.Field(items).Type, ids.Len(), ids.Buffers(), nil, ids.NullN(), 0)
+		defer data.Release()
+		tie := array.MakeFromData(data)
+		defer tie.Release()
+		whole := array.NewRecord(partial, append(slices.Clip(rec.Columns()), tie), rec.NumRows())
+		defer whole.Release()
+		return emit(whole)
+	})
+	out.Batch = gather.New(ofItems, answer.MaxBatchRows, answer.MaxBatchBytes/2) // a message has the ids twice
+	return out
+}
+
 // ranking is one run of an ordered statement over a shard. The sorter's rows have a column for each item, and those that break
-// ties: the contact's id, unless it is an item, and of events the time and the order of arrival.
+// ties, unless they are items: the contact's id, and of events the time and the order of arrival.
 type ranking struct {
 	*worker
 	sorter  *order.Sorter
 	terms   []order.Term
 	id      int   // the column of the contact's id
+	time    int   // that of an event's time
 	sources int64 // that were met so far
 	lease   reserve.Lease
 }
@@ -53,15 +77,29 @@ type ranking struct {
 func (k *ranking) layOut() (*arrow.Schema, []order.Term) {
 	q := k.prog.Query()
 	fields := answer.PartialSchema(q).Fields()[:len(q.Items)]
-	if k.id = slices.IndexFunc(k.prog.items, func(it item) bool { return it.IsID }); k.id < 0 {
-		k.id, fields = len(fields), append(fields, arrow.Field{Type: arrow.BinaryTypes.String})
+	columnOf := func(is func(item) bool, t arrow.DataType) int {
+		if column := slices.IndexFunc(k.prog.items, is); column >= 0 {
+			return column
+		}
+		fields = append(fields, arrow.Field{Type: t})
+		return len(fields) - 1
 	}
+	k.id = columnOf(func(it item) bool { return it.IsID }, arrow.BinaryTypes.String)
 	terms := order.Then(answer.OrderTerms(q), order.Term{Column: k.id})
 	if q.From != 0 {
-		terms = append(terms, order.Term{Column: len(fields)}, order.Term{Column: len(fields) + 1})
-		fields = append(fields, arrow.Field{Type: arrow.PrimitiveTypes.Int64}, arrow.Field{Type: arrow.PrimitiveTypes.Int64})
+		k.time = columnOf(func(it item) bool { return it.IsTime }, arrow.PrimitiveTypes.Int64)
+		terms = order.Then(terms, order.Term{Column: k.time})
+	}
+	if k.numbersArrivals() {
+		terms = append(terms, order.Term{Column: len(fields)})
+		fields = append(fields, arrow.Field{Type: arrow.PrimitiveTypes.Int64})
 	}
 	return arrow.NewSchema(fields, nil), terms
+}
+
+// numbersArrivals says whether the order of arrival needs a column. Without a limit, events are added in that order.
+func (k *ranking) numbersArrivals() bool {
+	return k.prog.Query().From != 0 && k.prog.Query().Limit >= 0
 }
 
 // firstSample is how many rows of a source are ranked at least before the others are compared with the bound again.
@@ -148,13 +186,16 @@ func (k *ranking) addTies(p *projector, b *gather.Batch, rows []uint32) int {
 		rows = rows[:p.copyIDs(b, column, rows)]
 		column++
 	}
-	if p.s.IsBlock() {
+	if p.s.IsBlock() && k.time == column {
 		b.Words(column, p.s.Block().TimesAt(p.words[:], rows), nil)
+		column++
+	}
+	if k.numbersArrivals() {
 		arrivals := p.words[:len(rows)]
 		for i, row := range rows {
 			arrivals[i] = k.sources<<32 | int64(row)
 		}
-		b.Words(column+1, arrivals, nil)
+		b.Words(column, arrivals, nil)
 	}
 	return len(rows)
 }
