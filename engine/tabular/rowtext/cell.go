@@ -21,9 +21,9 @@ func (c *column) appendPlain(dst []byte, i int) []byte {
 	case schema.KindDecimal:
 		return appendDecimal(dst, c.decimals[i], c.scale)
 	case schema.KindTimestamp:
-		return c.appendTimestamp(dst, c.ints[i])
+		return appendTimestamp(dst, c.ints[i])
 	case schema.KindDate:
-		return c.day.append(dst, int64(c.days[i]))
+		return appendDate(dst, int64(c.days[i]))
 	case schema.KindFloat:
 		return exact.AppendFloat(dst, c.floats[i])
 	case schema.KindBool:
@@ -62,40 +62,6 @@ func (c *column) appendSet(dst []byte, i int) []byte {
 		dst = appendJSONText(dst, c.elems.at(j))
 	}
 	return append(dst, ']')
-}
-
-// dayText is the text of the day that a column printed last: days repeat from row to row.
-type dayText struct {
-	day  int64
-	n    int
-	text [24]byte
-}
-
-// append appends a day as 2026-04-01.
-func (t *dayText) append(dst []byte, day int64) []byte {
-	if t.n == 0 || t.day != day {
-		t.day, t.n = day, len(calendar.AppendDate(t.text[:0], day))
-	}
-	return append(dst, t.text[:t.n]...)
-}
-
-const dayMS = 24 * 60 * 60 * 1000
-
-// appendTimestamp appends an instant as calendar.AppendTimestamp does.
-func (c *column) appendTimestamp(dst []byte, ms int64) []byte {
-	day := ms / dayMS
-	if ms%dayMS < 0 {
-		day--
-	}
-	of := uint32(ms - day*dayMS)
-	dst = c.day.append(dst, day)
-	s := of / 1000
-	h, m := s/3600, s/60%60
-	dst = append(dst, 'T', byte('0'+h/10), byte('0'+h%10), ':', byte('0'+m/10), byte('0'+m%10), ':', byte('0'+s%60/10), byte('0'+s%10))
-	if milli := of % 1000; milli != 0 {
-		dst = append(dst, '.', byte('0'+milli/100), byte('0'+milli/10%10), byte('0'+milli%10))
-	}
-	return append(dst, 'Z')
 }
 
 // appendJSON appends cell i, which is not null, as a JSON value: numbers with all their digits, a FLOAT that is infinite as

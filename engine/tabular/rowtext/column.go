@@ -62,8 +62,6 @@ type column struct {
 	elems    texts            // SET
 
 	lookalikes map[int]bool // TEXT: the cells that stand in quotes for the sake of their row, see markLookalikes
-
-	day dayText // the day printed last
 }
 
 // texts are the buffers of an array of texts.

@@ -115,10 +115,12 @@ func joinRows(dst []byte, strips []strip, after []byte, rows int) []byte {
 	to := unsafe.Pointer(unsafe.SliceData(dst))
 	for i := range quick {
 		for j := range strips {
+			// All is read before anything is written, since a load may have to wait for the addresses of the stores before it.
 			s := &strips[j]
-			n += put(unsafe.Add(to, n), unsafe.Pointer(unsafe.SliceData(s.joint)), len(s.joint))
 			ends := (*[2]int32)(unsafe.Add(unsafe.Pointer(unsafe.SliceData(s.ends)), 4*i)) // i is below quick
-			n += put(unsafe.Add(to, n), unsafe.Add(unsafe.Pointer(unsafe.SliceData(s.text)), ends[0]), int(ends[1]-ends[0]))
+			cell, size := unsafe.Add(unsafe.Pointer(unsafe.SliceData(s.text)), ends[0]), int(ends[1]-ends[0])
+			n += put(unsafe.Add(to, n), unsafe.Pointer(unsafe.SliceData(s.joint)), len(s.joint))
+			n += put(unsafe.Add(to, n), cell, size)
 		}
 		n += put(unsafe.Add(to, n), unsafe.Pointer(unsafe.SliceData(after)), len(after))
 	}
@@ -164,6 +166,8 @@ func (s *strip) print(f Form, c *column, from, to int) {
 		s.printInts(c, null, from, to)
 	case schema.KindDecimal:
 		s.printDecimals(c, null, from, to)
+	case schema.KindTimestamp:
+		s.printTimestamps(c, null, f != CSV, from, to)
 	default:
 		s.printAny(f, c, null, from, to)
 	}
@@ -186,18 +190,41 @@ func (s *strip) printInts(c *column, null string, from, to int) {
 }
 
 func (s *strip) printDecimals(c *column, null string, from, to int) {
+	text, ends := s.text, s.ends[:to-from+1]
 	for i, v := range c.decimals[from:to] {
-		n := len(s.text)
+		n := len(text)
 		switch low := int64(v.LowBits()); {
 		case c.valid != nil && c.null(from+i):
-			s.text = append(s.text, null...)
-		case c.scale == 2 && low>>63 == v.HighBits() && cap(s.text)-n >= len(digits.Room{}):
-			s.text = s.text[:n+digits.PutMoney((*digits.Room)(s.text[n:n+len(digits.Room{})]), low)]
+			text = append(text, null...)
+		case c.scale == 2 && low>>63 == v.HighBits() && cap(text)-n >= len(digits.Room{}):
+			text = text[:n+digits.PutMoney((*digits.Room)(text[n:n+len(digits.Room{})]), low)]
 		default:
-			s.text = appendDecimal(s.text, v, c.scale)
+			text = appendDecimal(text, v, c.scale)
 		}
-		s.ends = append(s.ends, int32(len(s.text)))
+		ends[i+1] = int32(len(text))
 	}
+	s.ends, s.text = ends, text
+}
+
+func (s *strip) printTimestamps(c *column, null string, inQuotes bool, from, to int) {
+	text := slices.Grow(s.text, (to-from)*(len(timeRoom{})+2))
+	text = text[:cap(text)]
+	n, ends, tables := 0, s.ends[:to-from+1], tablesOfTimes()
+	for i, ms := range c.ints[from:to] {
+		switch {
+		case c.valid != nil && c.null(from+i):
+			n += copy(text[n:], null)
+		case inQuotes:
+			text[n] = '"'
+			n += 1 + tables.putTimestamp((*timeRoom)(text[n+1:]), ms)
+			text[n] = '"'
+			n++
+		default:
+			n += tables.putTimestamp((*timeRoom)(text[n:]), ms)
+		}
+		ends[i+1] = int32(n)
+	}
+	s.ends, s.text = ends, text[:n]
 }
 
 // printAny prints cells of any type, nulls among them.
