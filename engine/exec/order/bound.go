@@ -44,8 +44,11 @@ func (b *Bound) lowerLocked(key Key) {
 // finish takes the sorted rows of a sorter that gets no more. The first rows of several sorters give a tighter bound than those of any one.
 func (b *Bound) finish(p packer, rows []int32, limit int) {
 	const headerBytes = 24
-	var own Key
-	var ends []int
+	if len(rows) == 0 || headerBytes*len(rows) > maxBoundBytes {
+		return
+	}
+	own := make(Key, 0, headerBytes*len(rows)) // which is about a number and an id for each
+	ends := make([]int, 0, len(rows))
 	for _, row := range rows {
 		own = p.append(own, int(row))
 		ends = append(ends, len(own))
@@ -56,7 +59,7 @@ func (b *Bound) finish(p packer, rows []int32, limit int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	need := cap(own) + headerBytes*len(rows)
-	if len(rows) == 0 || b.bytes+need > maxBoundBytes {
+	if b.bytes+need > maxBoundBytes {
 		return
 	}
 	b.bytes += need
