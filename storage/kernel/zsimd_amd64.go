@@ -110,6 +110,11 @@ func few16AVX2(out *uint64, x *uint16, n int, t *[4][16]uint8)
 //go:noescape
 func findAVX2(out *uint64, x *uint8, n int, at *[4]int, want *[4]uint8, caseBit uint8, highBit uint8) uint64
 
+// findAVX512 is findAVX2.
+//
+//go:noescape
+func findAVX512(out *uint64, x *uint8, n int, at *[4]int, want *[4]uint8, caseBit uint8, highBit uint8) uint64
+
 // findPairsAVX2 returns a bit for each of n spans of x, from 1 to 64, that has a byte of the first set, or one of the second
 // directly before one of the third. It reads up to 64 bytes beyond a span.
 //

@@ -1064,6 +1064,53 @@ findAVX2:
 	VZEROUPPER
 	RET
 
+// func findAVX512(out *uint64, x *uint8, n int, at *[4]int, want *[4]uint8, caseBit uint8, highBit uint8) uint64
+// Requires: AVX, AVX512BW, AVX512F, MMX+
+TEXT ·findAVX512(SB), NOSPLIT, $0-56
+	MOVQ         out+0(FP), AX
+	MOVQ         x+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVQ         at+24(FP), BX
+	MOVQ         want+32(FP), SI
+	MOVBLZX      caseBit+40(FP), DI
+	VMOVD        DI, X0
+	VPBROADCASTB X0, Z0
+	MOVBLZX      highBit+41(FP), DI
+	VMOVD        DI, X1
+	VPBROADCASTB X1, Z1
+	MOVQ         (BX), DI
+	VPBROADCASTB (SI), Z2
+	MOVQ         8(BX), R8
+	VPBROADCASTB 1(SI), Z3
+	MOVQ         16(BX), R9
+	VPBROADCASTB 2(SI), Z4
+	MOVQ         24(BX), BX
+	VPBROADCASTB 3(SI), Z5
+	XORQ         SI, SI
+
+findAVX512:
+	PREFETCHT0 3072(CX)
+	VPORQ      (CX)(DI*1), Z0, Z6
+	VPCMPEQB   Z6, Z2, K1
+	VPTESTMB   Z6, Z1, K2
+	VPORQ      (CX)(R8*1), Z0, Z6
+	VPCMPEQB   Z6, Z3, K1, K1
+	VPORQ      (CX)(R9*1), Z0, Z6
+	VPCMPEQB   Z6, Z4, K1, K1
+	VPORQ      (CX)(BX*1), Z0, Z6
+	VPCMPEQB   Z6, Z5, K1, K1
+	KORQ       K2, K1, K1
+	KMOVQ      K1, R10
+	ORQ        R10, (AX)
+	ORQ        R10, SI
+	ADDQ       $0x40, CX
+	ADDQ       $0x08, AX
+	DECQ       DX
+	JNZ        findAVX512
+	MOVQ       SI, ret+48(FP)
+	VZEROUPPER
+	RET
+
 // func findPairsAVX2(x *uint8, spans *uint32, n int, sets *[6][16]uint8) uint64
 // Requires: AVX, AVX2, BMI2, CMOV, MMX+
 TEXT ·findPairsAVX2(SB), NOSPLIT, $0-40

@@ -31,6 +31,7 @@ func main() {
 	low256("in8TwoAVX2", 2)
 	few256()
 	find256()
+	find512()
 	findPairs256()
 	spell256("spell16AVX2", 1)
 	spell256("spell64AVX2", 4)
