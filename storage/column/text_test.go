@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -124,11 +125,22 @@ func TestSearch(t *testing.T) {
 		for range 30 {
 			texts := []string{"b" + strconv.Itoa(100+r.IntN(900)), strconv.Itoa(100+r.IntN(900)) + "x"}
 			needles := []kernel.Needle{kernel.NewNeedle(texts[0], false), kernel.NewNeedle(texts[1], false)}
-			for word, rows := range f.c.Valid() {
+			asked := slices.Clone(f.c.Valid()[:kernel.Words(f.c.Len())])
+			for word := range asked {
 				if r.IntN(10) == 0 {
-					rows &= r.Uint64() & r.Uint64()
+					asked[word] &= r.Uint64() & r.Uint64() & -r.Uint64N(2)
 				}
-				found := s.Search(f.c, word, rows, needles)
+			}
+			kept := slices.Clone(asked)
+			for word, words := 0, 1+r.IntN(2*SearchWords); word < len(kept); word += words {
+				if words == 1 {
+					kept[word] = s.Search(f.c, word, kept[word], needles)
+				} else {
+					s.Narrow(f.c, word, kept[word:min(word+words, len(kept))], needles)
+				}
+			}
+			for word, rows := range asked {
+				found := kept[word]
 				if found&^rows != 0 {
 					t.Fatalf("word %d: rows %x of %x", word, found, rows)
 				}

@@ -2,7 +2,6 @@ package scan
 
 import (
 	"context"
-	"math/bits"
 	"slices"
 
 	"github.com/musterdb/muster/engine/scalar/text"
@@ -118,14 +117,20 @@ func (s *plainScan) byEndings() {
 	}
 	var passing, undecided kernel.Table8
 	undecided.Add(0)
+	decides := false
 	for _, n := s.chunk.EndingCodes(); n > 1; n-- {
 		code := uint8(n - 1)
-		switch passes, known := s.shortcuts.ByEnding(&s.Buffers, s.chunk.Ending(code)); {
+		passes, known := s.shortcuts.ByEnding(&s.Buffers, s.chunk.Ending(code))
+		decides = decides || known
+		switch {
 		case !known:
 			undecided.Add(code)
 		case passes:
 			passing.Add(code)
 		}
+	}
+	if !decides {
+		return
 	}
 	passed := s.among(s.codes, &passing)
 	kernel.And(passed, s.open)
@@ -140,33 +145,33 @@ func (s *plainScan) byNeedles() {
 		return
 	}
 	inEnding := s.foundInEndings()
+	if inEnding != nil {
+		kernel.And(inEnding, s.open)
+		kernel.AndNot(s.open, inEnding)
+		defer kernel.Or(s.open, inEnding)
+	}
 	searched, found := 0, 0
-	for word, rows := range s.open {
-		if inEnding != nil {
-			rows &^= inEnding[word]
-		}
-		if rows == 0 {
-			continue
-		}
-		kept := s.searcher.Search(s.chunk, word, rows, needles)
-		s.open[word] &^= rows &^ kept
-		searched, found = searched+bits.OnesCount64(rows), found+bits.OnesCount64(kept)
+	for word := 0; word < len(s.open); word += column.SearchWords {
+		rows := s.open[word:min(word+column.SearchWords, len(s.open))]
+		searched += kernel.Count(rows)
+		s.searcher.Narrow(s.chunk, word, rows, needles)
+		found += kernel.Count(rows)
 		if searched >= 4*ManyTexts && 4*found > 3*searched {
 			return
 		}
 	}
 }
 
-// foundInEndings returns the rows whose ending may contain a needle; nil if there are no endings.
+// foundInEndings returns the rows whose ending may contain a needle; nil if none does.
 func (s *plainScan) foundInEndings() []uint64 {
-	if s.codes == nil {
-		return nil
-	}
 	var found kernel.Table8
 	for _, n := s.chunk.EndingCodes(); n > 1; n-- {
 		if code := uint8(n - 1); s.shortcuts.NeedleIn(s.chunk.Ending(code)) {
 			found.Add(code)
 		}
+	}
+	if found == (kernel.Table8{}) {
+		return nil
 	}
 	return s.among(s.codes, &found)
 }
