@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/order"
@@ -80,13 +81,35 @@ func (s *Shard) Select(ctx context.Context, q *plan.Query, sch *schema.Schema, e
 }
 
 // SelectIntegerIDs is Select for an unordered plan over contacts whose first item is the id. That column is an INT if the shard keeps
-// all its ids as integers, which spares printing them.
+// all its ids as integers, which spares printing them. The last record comes without the pin, for which a write of its rows would
+// have to copy their chunks. Nothing that is read from a record may be kept beyond its release.
 func (s *Shard) SelectIntegerIDs(ctx context.Context, q *plan.Query, sch *schema.Schema, emit func(arrow.Record) error) error {
 	if AsksForOne(q) {
 		return s.Select(ctx, q, sch, emit)
 	}
 	a := asked[*rows.Program]{q, sch, rows.CompileIntegerIDs}
-	return a.pinned(s, func(p *rows.Program) error { return p.Select(ctx, emit) })
+	var held arrow.Record // is handed over when the next one comes, or the pin has gone
+	hold := func(rec arrow.Record) {
+		if held != nil {
+			held.Release()
+		}
+		held = rec
+	}
+	defer hold(nil)
+	err := a.pinned(s, func(p *rows.Program) error {
+		return p.Select(ctx, func(rec arrow.Record) (err error) {
+			if held != nil {
+				err = emit(held)
+			}
+			rec.Retain()
+			hold(rec)
+			return err
+		})
+	})
+	if err != nil || held == nil {
+		return err
+	}
+	return answer.Failure(emit(held))
 }
 
 // Ranked hands the rows that each shard has of an ordered plan to emit, as Select does, from the pool's workers. The shards share

@@ -22,11 +22,12 @@ var _ = [1]struct{}{maxOneRow - change.MaxRowSize: {}}
 //
 // rowCost must never change: a load that an older release began must be cut in the same places when it is resumed.
 const (
-	commitCost = 640 * rowCost
-	rowCost    = 1600
-	narrowCell = 75  // of a contact that exists (storage.BenchmarkCommitExisting)
-	textCell   = 200 // likewise
-	removeCost = 120 // an event
+	commitCost  = 640 * rowCost
+	rowCost     = 1600
+	narrowCell  = 75  // of a contact that exists (storage.BenchmarkCommitExisting)
+	textCell    = 200 // likewise
+	orderedCell = 30  // a narrow one of an UPDATE, whose contacts come in the order of their rows
+	removeCost  = 120 // an event
 )
 
 // cut splits a change into pieces that each fit into a command and are quick to commit. The pieces depend on the change alone. A
@@ -119,13 +120,17 @@ func upsertCost(u *change.Upsert) int {
 	if !u.Existing {
 		return rowCost
 	}
+	narrow := narrowCell
+	if u.IntegerIDs != nil {
+		narrow = orderedCell
+	}
 	cost := 0
 	for i := range u.Cols {
 		switch u.Cols[i].Type.Kind {
 		case schema.KindText, schema.KindSet:
 			cost += textCell
 		default:
-			cost += narrowCell
+			cost += narrow
 		}
 	}
 	return cost

@@ -130,11 +130,12 @@ func (n *Node) rewriteGroup(ctx context.Context, r *openRead, id groupID, part p
 	writing := context.WithoutCancel(ctx)
 	err = r.scanGroup(ctx, id, -1, func(p output) error {
 		rec := p.record
-		for at := int64(0); at < rec.NumRows(); at += rewriteRows {
+		most := batchRowsOf(rec)
+		for at := int64(0); at < rec.NumRows(); at += most {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			w, err := n.rewriteBatch(writing, id, r.schema, rec.NewSlice(at, min(at+rewriteRows, rec.NumRows())), part)
+			w, err := n.rewriteBatch(writing, id, r.schema, rec.NewSlice(at, min(at+most, rec.NumRows())), part)
 			total = sum([]Written{total, w})
 			if err != nil {
 				return err
@@ -143,6 +144,17 @@ func (n *Node) rewriteGroup(ctx context.Context, r *openRead, id groupID, part p
 		return nil
 	})
 	return total, err
+}
+
+// batchRowsOf returns how many rows of a record are written at once. Each batch waits for a sync of its own, which costs as much as
+// thousands of rows of numbers. So batches without texts are larger.
+func batchRowsOf(rec arrow.Record) int64 {
+	for _, column := range rec.Columns() {
+		if !arrow.IsPrimitive(column.DataType().ID()) && !arrow.IsDecimal(column.DataType().ID()) {
+			return rewriteRows
+		}
+	}
+	return 4 * rewriteRows
 }
 
 func (n *Node) rewriteBatch(ctx context.Context, id groupID, sch *schema.Schema, rec arrow.Record, part partMaker) (Written, error) {

@@ -61,7 +61,9 @@ func (p *Program) selectPlain(ctx context.Context, emit func(arrow.Record) error
 // batch returns a batch for the rows of an unordered SELECT, with room for one if it asks for one contact.
 func (p *Program) batch() *gather.Batch {
 	if p.integerIDs != nil {
-		return gather.New(p.integerIDs, answer.MaxBatchRows, answer.MaxBatchBytes)
+		b := gather.New(p.integerIDs, answer.MaxBatchRows, answer.MaxBatchBytes)
+		b.Recycle() // the records are only kept until they are written
+		return b
 	}
 	if ids, ok := p.Query().Asks(); ok && len(ids) == 1 && p.Query().From == 0 {
 		return gather.New(answer.AnswerSchema(p.Query()), 1, answer.MaxBatchBytes)
