@@ -119,8 +119,15 @@ func checkAppendTexts(t *testing.T, r *rand.Rand, c *Chunk, model []cell) {
 func TestSearch(t *testing.T) {
 	r := textRand(t)
 	var s Searcher
-	for _, again := range []int{0, 300, 9000} {
+	for _, again := range []int{0, 1, 300, 9000} {
 		f := addresses(r, 9000, again)
+		if again == 1 { // neighbours lie side by side, but not in their order
+			f = newFixture(f.typ)
+			f.c.toPlain()
+			for i := range 9000 {
+				f.put(i^1, address(r))
+			}
+		}
 		left := 0
 		for range 30 {
 			texts := []string{"b" + strconv.Itoa(100+r.IntN(900)), strconv.Itoa(100+r.IntN(900)) + "x"}
