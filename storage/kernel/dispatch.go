@@ -33,7 +33,8 @@ type version struct {
 
 	locate32 func(places, x []uint32, values []int64, base int64) int
 
-	spells bool // it has the kernels of a Speller
+	spells  bool // it has the kernels of a Speller
+	expands bool // and that of an Expansion
 
 	setRows func(out *[RowWords]uint64, rows []uint16)
 	fetch   func(p *byte, lines int)

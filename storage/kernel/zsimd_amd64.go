@@ -121,6 +121,11 @@ func findAVX512(out *uint64, x *uint8, n int, at *[4]int, want *[4]uint8, caseBi
 //go:noescape
 func findPairsAVX2(x *uint8, spans *uint32, n int, sets *[6][16]uint8) uint64
 
+// expandAhead is Expansion.Expand of n spans, of which there is one at least. It reads the prefix by whole words.
+//
+//go:noescape
+func expandAhead(dst *uint8, size int, capacity int, limit int, ends *int32, x *uint8, spans *uint32, n int, prefix *uint8, prefixSize int, table *uint64) int
+
 // spell16AVX2 writes 16 bytes of a text for each of n > 0 steps. It reads 16 bytes of the record for each.
 //
 //go:noescape

@@ -1250,6 +1250,101 @@ last:
 	VZEROUPPER
 	RET
 
+// func expandAhead(dst *uint8, size int, capacity int, limit int, ends *int32, x *uint8, spans *uint32, n int, prefix *uint8, prefixSize int, table *uint64) int
+// Requires: MMX+
+TEXT ·expandAhead(SB), NOSPLIT, $0-96
+	MOVQ x+40(FP), AX
+	MOVQ spans+48(FP), CX
+	MOVQ table+80(FP), DX
+	MOVQ dst+0(FP), BX
+	ADDQ size+8(FP), BX
+	XORQ DI, DI
+	MOVQ $0x00000008, SI
+
+fetch:
+	CMPQ       DI, n+56(FP)
+	JAE        begin
+	MOVL       (CX)(DI*8), R8
+	MOVL       4(CX)(DI*8), R9
+	PREFETCHT0 (AX)(R8*1)
+	PREFETCHT0 -1(AX)(R9*1)
+	INCQ       DI
+	DECQ       SI
+	JNZ        fetch
+
+begin:
+	XORQ SI, SI
+
+span:
+	CMPQ       DI, n+56(FP)
+	JAE        fetched
+	MOVL       (CX)(DI*8), R8
+	MOVL       4(CX)(DI*8), R9
+	PREFETCHT0 (AX)(R8*1)
+	PREFETCHT0 -1(AX)(R9*1)
+	INCQ       DI
+
+fetched:
+	MOVL (CX)(SI*8), R11
+	MOVL 4(CX)(SI*8), R10
+	MOVQ BX, R8
+	SUBQ dst+0(FP), R8
+	CMPQ R8, limit+24(FP)
+	JGE  return
+	MOVQ R10, R9
+	SUBQ R11, R9
+	LEAQ 8(R8)(R9*8), R8
+	ADDQ prefixSize+72(FP), R8
+	CMPQ R8, capacity+16(FP)
+	JGT  return
+	MOVQ prefix+64(FP), R9
+	XORQ R12, R12
+
+prefix:
+	MOVQ (R9)(R12*1), R8
+	MOVQ R8, (BX)(R12*1)
+	ADDQ $0x08, R12
+	CMPQ R12, prefixSize+72(FP)
+	JLT  prefix
+	ADDQ prefixSize+72(FP), BX
+	SUBQ R10, R11
+	JZ   ended
+	ADDQ AX, R10
+
+code:
+	MOVBLZX (R10)(R11*1), R12
+	CMPL    R12, $0x000000ff
+	JE      escaped
+	MOVQ    (DX)(R12*8), R8
+	MOVBLZX 2048(DX)(R12*1), R9
+	MOVQ    R8, (BX)
+	ADDQ    R9, BX
+
+next:
+	INCQ R11
+	JNZ  code
+
+ended:
+	MOVQ BX, R8
+	SUBQ dst+0(FP), R8
+	MOVQ ends+32(FP), R9
+	MOVL R8, (R9)(SI*4)
+	INCQ SI
+	CMPQ SI, n+56(FP)
+	JB   span
+
+return:
+	MOVQ SI, ret+88(FP)
+	RET
+
+escaped:
+	INCQ R11
+	JZ   ended
+	MOVB (R10)(R11*1), R8
+	MOVB R8, (BX)
+	INCQ BX
+	JMP  next
+
 // func spell16AVX2(out *uint8, record *uint8, steps *[12]uint64, n int, alphabet *[64]uint8, shift uint64)
 // Requires: AVX, AVX2
 TEXT ·spell16AVX2(SB), NOSPLIT, $0-48

@@ -33,6 +33,7 @@ func main() {
 	find256()
 	find512()
 	findPairs256()
+	expand()
 	spell256("spell16AVX2", 1)
 	spell256("spell64AVX2", 4)
 	sumSpelled256("sumSpelled16AVX2", 1)
