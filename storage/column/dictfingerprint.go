@@ -21,7 +21,6 @@ func (r *TextReader) Fingerprints(out []uint64, d *Dict, codes []uint32) {
 // fingerprintDecoded is Fingerprints that decodes the texts. It stops when it has some KiB, and returns how many it has set.
 func (r *TextReader) fingerprintDecoded(out []uint64, d *Dict, codes []uint32) int {
 	const decodedBytes = 8 << 10
-	d.Fetch(codes)
 	// A text that was just written is slow to read, so several are decoded before the first is hashed.
 	var room [FetchCodes]int32
 	texts, ends := d.AppendTexts(r.buf[:0], room[:0], codes, decodedBytes)

@@ -1,6 +1,10 @@
 package column
 
-import "github.com/musterdb/muster/storage/internal/textpack"
+import (
+	"slices"
+
+	"github.com/musterdb/muster/storage/internal/textpack"
+)
 
 // Text returns the text of a code below Len. It is read only, and valid as long as the dictionary. In a dictionary of
 // NewPackedDict the texts after the first PlainCodes are allocated, which AppendText, TextIn and TextReader avoid.
@@ -29,19 +33,34 @@ func (d *Dict) AppendText(dst []byte, code uint32) []byte {
 }
 
 // AppendTexts appends the texts of codes below Len to dst, and where each ends to ends. It stops once dst has limit bytes, which
-// must leave room for one more text below 2 GiB. It may write to all the spare capacity of dst.
+// must leave room for one more text below 2 GiB. It may write to all the spare capacity of dst. It needs no Fetch before it, and is
+// fastest if the codes ascend.
 func (d *Dict) AppendTexts(dst []byte, ends []int32, codes []uint32, limit int) ([]byte, []int32) {
-	for len(codes) > 0 && len(dst) < limit {
-		before := len(ends)
-		if packed, first := d.packedOf(codes[0]); packed != nil {
-			dst, ends = packed.AppendTexts(dst, ends, codes, first, limit)
-		} else {
-			dst = d.AppendText(dst, codes[0])
-			ends = append(ends, int32(len(dst)))
+	for some := range slices.Chunk(codes, FetchCodes) {
+		if len(dst) >= limit {
+			break
 		}
-		codes = codes[len(ends)-before:]
+		if !d.decodingFetches(some) {
+			d.Fetch(some)
+		}
+		for len(some) > 0 && len(dst) < limit {
+			before := len(ends)
+			if packed, first := d.packedOf(some[0]); packed != nil {
+				dst, ends = packed.AppendTexts(dst, ends, some, first, limit)
+			} else {
+				dst = d.AppendText(dst, some[0])
+				ends = append(ends, int32(len(dst)))
+			}
+			some = some[len(ends)-before:]
+		}
 	}
 	return dst, ends
+}
+
+// decodingFetches says that some codes are likely to come in a few runs, each of a segment that fetches its texts while it decodes.
+func (d *Dict) decodingFetches(codes []uint32) bool {
+	packed, _ := d.packedOf(codes[0])
+	return packed != nil && packed.FetchesAhead() && codes[len(codes)-1]-codes[0] < 2*segmentTexts && slices.IsSorted(codes)
 }
 
 // packedOf returns the packed segment of a code and its first code; nil if the code's text is plain or forgotten.

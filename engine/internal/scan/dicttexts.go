@@ -26,17 +26,17 @@ func literalSearches(d *column.Dict, t *text.Test) (searches []*column.DictSearc
 // testCodes tests the texts of at most 64 ascending codes, and returns a bit for each that passes.
 func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test, searches []*column.DictSearch) (passed uint64) {
 	shortcuts := t.Shortcuts()
-	if len(searches) > 0 && shortcuts.ByOrder == nil {
-		return s.testSearched(d, codes, t, searches)
-	}
-	d.Fetch(codes)
 	switch {
 	case shortcuts.ByOrder != nil:
+		d.Fetch(codes)
 		for i, code := range codes {
 			passed |= bit(shortcuts.ByOrder(d.Compare(code, shortcuts.Bound))) << i
 		}
 		return passed
+	case len(searches) > 0:
+		return s.testSearched(d, codes, t, searches)
 	case shortcuts.ByLength != nil:
+		d.Fetch(codes)
 		for i, code := range codes {
 			passed |= bit(shortcuts.ByLength(s.reader.Characters(d, code))) << i
 		}
@@ -60,9 +60,7 @@ func (s *textScratch) testSearched(d *column.Dict, codes []uint32, t *text.Test,
 	if open == 0 {
 		return passed
 	}
-	openCodes := AppendChosen(s.open[:0], codes, open)
-	d.Fetch(openCodes)
-	results := s.testDecoded(d, openCodes, t)
+	results := s.testDecoded(d, AppendChosen(s.open[:0], codes, open), t)
 	for i := range BitsOf(open) {
 		passed |= results & 1 << i
 		results >>= 1

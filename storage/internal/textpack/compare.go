@@ -70,8 +70,8 @@ const undecided uint8 = 2
 func (s *Segment) verdictsByFirstCode(other []byte, passes Verdict) (verdicts [256]uint8) {
 	var room [maxPrefix + maxSymbolBytes]byte
 	prefix := append(room[:0], s.prefix...)
-	for code, size := range &s.symbols.sizes {
-		beginning := binary.LittleEndian.AppendUint64(prefix, s.symbols.values[code])[:len(prefix)+int(size)]
+	for code, size := range &s.symbols.Sizes {
+		beginning := binary.LittleEndian.AppendUint64(prefix, s.symbols.Values[code])[:len(prefix)+int(size)]
 		verdicts[code] = undecided
 		if !bytes.HasPrefix(other, beginning) {
 			verdicts[code] = uint8(kernel.Bit(passes(ComparePlain(beginning, other))))
@@ -92,7 +92,7 @@ func ComparePlain(text, other []byte) (order int, hasPrefix bool) {
 // compare is Segment.Compare of the text that some codes stand for.
 func (t *symbolTable) compare(codes, other []byte) (order int, hasPrefix bool) {
 	for i := 0; i < len(codes); i++ {
-		value, size := t.values[codes[i]], int(t.sizes[codes[i]])
+		value, size := t.Values[codes[i]], int(t.Sizes[codes[i]])
 		if codes[i] == escape && i+1 < len(codes) {
 			i++
 			value, size = uint64(codes[i]), 1

@@ -18,8 +18,8 @@ func (s *Segment) ASCIILength(place int) (length int, ok bool) {
 	table := s.symbols
 	for i := 0; i < len(entry); i++ {
 		code := entry[i]
-		length += int(table.sizes[code])
-		letters |= table.values[code]
+		length += int(table.Sizes[code])
+		letters |= table.Values[code]
 		if code == escape && i+1 < len(entry) {
 			i++
 			length++

@@ -242,10 +242,10 @@ func (p *packer) appendHead(dst []byte, present *Presence) []byte {
 		}
 	}
 	if p.useSymbols {
-		for _, value := range &p.trainer.table.values {
+		for _, value := range &p.trainer.table.Values {
 			dst = le.AppendUint64(dst, value)
 		}
-		dst = append(dst, p.trainer.table.sizes[:]...)
+		dst = append(dst, p.trainer.table.Sizes[:]...)
 	}
 	if !p.fixed() {
 		dst = appendOffsets(dst, p.offsets, groupShift)

@@ -110,7 +110,7 @@ func (s *Segment) afterPrefix(l *Literal) progress {
 // step returns the step of a symbol.
 func (t *symbolTable) step(code uint8, l *Literal) uint64 {
 	var symbol progress
-	value, size := t.values[code], t.sizes[code]
+	value, size := t.Values[code], t.Sizes[code]
 	for range size {
 		symbol = symbol.after(l.steps[uint8(value)])
 		value >>= 8

@@ -13,7 +13,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"math/bits"
-	"runtime"
 	"slices"
 	"unsafe"
 
@@ -115,34 +114,6 @@ func (s *Segment) AppendText(dst []byte, place int) []byte {
 	return s.symbols.appendDecoded(dst, s.data[from:], to-from)
 }
 
-// AppendTexts appends the texts of the places codes[i] - first to dst, and where each ends to ends. It stops before a code that is
-// no place of the segment, and once dst has limit bytes. It leaves room after each text, with which they are decoded fastest.
-func (s *Segment) AppendTexts(dst []byte, ends []int32, codes []uint32, first uint32, limit int) ([]byte, []int32) {
-	var speller *kernel.Speller
-	if s.fixed && s.present == nil {
-		speller = s.patterns[0].speller
-	}
-	for _, code := range codes {
-		place := code - first
-		if place >= Texts || len(dst) >= limit {
-			break
-		}
-		dst = slices.Grow(dst, DecodeRoom)
-		spelled := false
-		if speller != nil {
-			dst, spelled = speller.Append(dst, s.data[int(place)*s.recordBytes:])
-		}
-		if !spelled {
-			dst = s.AppendText(dst, int(place))
-		}
-		ends = append(ends, int32(len(dst)))
-	}
-	return dst, ends
-}
-
-// DecodeRoom is the spare capacity with which usual texts are decoded fastest.
-const DecodeRoom = 256
-
 // entry returns what is stored for a place: the record of a pattern, or with a nil pattern what follows the prefix. The padding
 // lies within its capacity. It returns false if the place holds no text.
 func (s *Segment) entry(place int) (*pattern, []byte, bool) {
@@ -170,28 +141,6 @@ func (s *Segment) entryOf(place int) (int, bool) {
 	}
 	word, bit := s.present[place>>6], uint64(1)<<(place&63)
 	return int(s.ranks[place>>6]) + bits.OnesCount64(word&(bit-1)), word&bit != 0
-}
-
-// FetchTexts is the most texts of one Fetch.
-const FetchTexts = 64
-
-// Fetch brings the entry of places[i] of each segments[i] into the processor's cache. It reads all offsets and then all entries, in
-// loops so short that the processor waits for many loads at once.
-func Fetch(segments []*Segment, places []int) {
-	var offsets [FetchTexts]int
-	for k, s := range segments {
-		i, _ := s.entryOf(places[k]) // without a text, that of the next one or of the padding
-		if s.fixed {
-			offsets[k] = i * s.recordBytes
-		} else {
-			offsets[k] = s.offset(i)
-		}
-	}
-	var read byte
-	for k, s := range segments {
-		read += s.data[offsets[k]]
-	}
-	runtime.KeepAlive(read)
 }
 
 func (s *Segment) offset(i int) int { return int(s.bases[i>>(s.groupShift&7)]) + int(s.deltas[i]) }
@@ -236,13 +185,14 @@ func Open(mem []byte) (*Segment, error) {
 		p.speller = kernel.NewSpeller(p.skeleton, p.positions, p.alphabet, p.digitBits)
 		s.patterns = append(s.patterns, p)
 	}
-	s.prefix = r.take(prefixBytes)
+	s.prefix = r.rest[:min(prefixBytes, len(r.rest))] // its capacity has the padding, so it can be read by words too
+	r.take(prefixBytes)
 	s.prefixIsASCII = IsASCII(s.prefix)
 	s.data = r.take(int(binary.LittleEndian.Uint32(header[4:])) + paddingBytes)
 	switch {
 	case r.short || len(r.rest) > 0:
 		return nil, errShort
-	case s.symbols != nil && (slices.Max(s.symbols.sizes[:]) > maxSymbolBytes || s.symbols.sizes[escape] != 0):
+	case s.symbols != nil && (slices.Max(s.symbols.Sizes[:]) > maxSymbolBytes || s.symbols.Sizes[escape] != 0):
 		return nil, errSymbol
 	}
 	if s.fixed {

@@ -47,7 +47,7 @@ const (
 func (f *Sifter) Sieve(s *Segment, place int) Sieve {
 	sieve, l := Sieve{sifter: f, segment: s}, f.literal
 	if s.symbols != nil {
-		kernel.FetchAll(s.symbols.values[:])
+		kernel.FetchAll(s.symbols.Values[:])
 	}
 	start := s.afterPrefix(l)
 	if ^start.states&l.matched != 0 || l.fold && !s.prefixIsASCII {
@@ -128,7 +128,7 @@ func (s *Sieve) addBytes(l *Literal, anchor int, escaped bool) {
 func (s *Sieve) addSymbols(l *Literal, anchor int) {
 	table := s.segment.symbols
 	for code := range s.sifter.symbolsAt(table, anchor) {
-		value, size := table.values[code], table.sizes[code]
+		value, size := table.Values[code], table.Sizes[code]
 		if size == 0 {
 			continue
 		}
@@ -150,7 +150,7 @@ func (s *Sieve) addSymbols(l *Literal, anchor int) {
 // search unsure, and of a few more. Most do not, and need no step.
 func (f *Sifter) symbolsAt(table *symbolTable, anchor int) iter.Seq[uint8] {
 	const firstBytes, lastBytes = 0x0101010101010101, 0x8080808080808080
-	l, values := f.literal, unsafe.Slice((*uint8)(unsafe.Pointer(&table.values)), unsafe.Sizeof(table.values))
+	l, values := f.literal, unsafe.Slice((*uint8)(unsafe.Pointer(&table.Values)), unsafe.Sizeof(table.Values))
 	all, seconds, zeros := &f.bytes[0], &f.bytes[1], &f.bytes[2]
 	findCases := func(out []uint64, j int) {
 		cases := l.cases(j)

@@ -4,20 +4,19 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"unsafe"
+
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 const (
 	maxSymbols     = 255
-	maxSymbolBytes = 8
-	escape         = 255 // the code before a byte that stands for itself
+	maxSymbolBytes = kernel.SymbolBytes
+	escape         = kernel.Escape
 )
 
 // symbolTable maps codes of one byte to symbols of 1 to 8 bytes, as in FSST (Boncz, Neumann and Leis, VLDB 2020). It lies in a
-// segment as it does here. Escape and unused codes have size 0.
-type symbolTable struct {
-	values [256]uint64 // the bytes of each symbol, little endian, zero beyond its size
-	sizes  [256]uint8
-}
+// segment as it does here. Escape and unused codes have size 0, and a value is zero beyond its size.
+type symbolTable kernel.Symbols
 
 const symbolTableBytes = int(unsafe.Sizeof(symbolTable{}))
 
@@ -54,20 +53,20 @@ func (t *symbolTable) appendDecoded(dst, codes []byte, n int) []byte {
 // putBlock stores the symbols of eight codes, each as a whole word, and returns their size. It finds all places before it stores:
 // where speculative store bypass is off, as in many virtual machines, a load waits for the addresses of all stores before it.
 func (t *symbolTable) putBlock(out []byte, codes uint64) (size int, fits bool) {
-	at1 := int(t.sizes[uint8(codes)])
-	at2 := at1 + int(t.sizes[uint8(codes>>8)])
-	at3 := at2 + int(t.sizes[uint8(codes>>16)])
-	at4 := at3 + int(t.sizes[uint8(codes>>24)])
-	at5 := at4 + int(t.sizes[uint8(codes>>32)])
-	at6 := at5 + int(t.sizes[uint8(codes>>40)])
-	at7 := at6 + int(t.sizes[uint8(codes>>48)])
-	size = at7 + int(t.sizes[codes>>56])
+	at1 := int(t.Sizes[uint8(codes)])
+	at2 := at1 + int(t.Sizes[uint8(codes>>8)])
+	at3 := at2 + int(t.Sizes[uint8(codes>>16)])
+	at4 := at3 + int(t.Sizes[uint8(codes>>24)])
+	at5 := at4 + int(t.Sizes[uint8(codes>>32)])
+	at6 := at5 + int(t.Sizes[uint8(codes>>40)])
+	at7 := at6 + int(t.Sizes[uint8(codes>>48)])
+	size = at7 + int(t.Sizes[codes>>56])
 	if at7+maxSymbolBytes > len(out) {
 		return 0, false
 	}
 	start := unsafe.Pointer(&out[0])
 	put := func(at int, code uint8) { // the last word fits, so all do
-		binary.LittleEndian.PutUint64((*[8]byte)(unsafe.Add(start, at))[:], t.values[code])
+		binary.LittleEndian.PutUint64((*[8]byte)(unsafe.Add(start, at))[:], t.Values[code])
 	}
 	put(0, uint8(codes))
 	put(at1, uint8(codes>>8))
@@ -84,16 +83,16 @@ func (t *symbolTable) putBlock(out []byte, codes uint64) (size int, fits bool) {
 func (t *symbolTable) appendEach(dst, codes []byte) []byte {
 	for i := 0; i < len(codes); i++ {
 		code := codes[i]
-		size := int(t.sizes[code])
+		size := int(t.Sizes[code])
 		switch {
 		case code == escape:
 			i++
 			dst = append(dst, codes[i:min(i+1, len(codes))]...)
 		case cap(dst)-len(dst) >= maxSymbolBytes:
-			dst = binary.LittleEndian.AppendUint64(dst, t.values[code])[:len(dst)+size]
+			dst = binary.LittleEndian.AppendUint64(dst, t.Values[code])[:len(dst)+size]
 		default:
 			var word [maxSymbolBytes]byte
-			binary.LittleEndian.PutUint64(word[:], t.values[code])
+			binary.LittleEndian.PutUint64(word[:], t.Values[code])
 			dst = append(dst, word[:size]...)
 		}
 	}
@@ -140,7 +139,7 @@ func (e *symbolEncoder) slot(s symbol) *uint8 {
 // reset empties the table.
 func (e *symbolEncoder) reset() {
 	for code := range e.n {
-		*e.slot(symbol{e.table.values[code], e.table.sizes[code]}) = 0
+		*e.slot(symbol{e.table.Values[code], e.table.Sizes[code]}) = 0
 	}
 	e.table = symbolTable{}
 	e.n = 0
@@ -152,8 +151,8 @@ func (e *symbolEncoder) add(s symbol) {
 	if *slot != 0 {
 		return
 	}
-	e.table.values[e.n] = s.value
-	e.table.sizes[e.n] = s.size
+	e.table.Values[e.n] = s.value
+	e.table.Sizes[e.n] = s.size
 	e.n++
 	*slot = uint8(e.n)
 }
@@ -163,8 +162,8 @@ func (e *symbolEncoder) match(text []byte) (code uint8, size int) {
 	word := firstWord(text)
 	// An empty slot gives escape, whose size in the table is 0.
 	code = e.long[longSlot(word)] - 1
-	size = int(e.table.sizes[code])
-	if size != 0 && size <= len(text) && (word^e.table.values[code])<<(uint(64-8*size)&63) == 0 {
+	size = int(e.table.Sizes[code])
+	if size != 0 && size <= len(text) && (word^e.table.Values[code])<<(uint(64-8*size)&63) == 0 {
 		return code, size
 	}
 	if pair := e.pairs[uint16(word)]; pair != 0 && len(text) >= 2 {

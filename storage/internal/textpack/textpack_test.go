@@ -102,6 +102,11 @@ func readAll(mem []byte) {
 		s.Compare(place, buf)
 		s.ASCIILength(place)
 	}
+	codes := make([]uint32, Texts)
+	for place := range codes {
+		codes[place] = uint32(place)
+	}
+	s.AppendTexts(nil, nil, codes, 0, 1<<20)
 	s.AppendPassing(nil, 0, Texts, buf, func(_ int, hasPrefix bool) bool { return hasPrefix })
 }
 

@@ -103,7 +103,7 @@ func (t *trainer) symbolOf(token uint32) symbol {
 	if token >= 256 {
 		return symbol{uint64(token - 256), 1}
 	}
-	return symbol{t.table.values[token], t.table.sizes[token]}
+	return symbol{t.table.Values[token], t.table.Sizes[token]}
 }
 
 // gatherCandidates turns the counts into candidates, the best first. Their order is total, so equal samples give equal tables.
