@@ -1,6 +1,7 @@
 package vector
 
 import (
+	"cmp"
 	"math"
 	"strings"
 
@@ -137,7 +138,7 @@ func (c *compiler) cast(x *plan.Cast) operation {
 }
 
 // textLoops are the functions that make a text.
-var textLoops = map[plan.Fn]func([]byte, *arguments) ([]byte, outcome){
+var textLoops = map[plan.Fn]textLoop{
 	plan.FnLower: appendLower, plan.FnUpper: appendUpper, plan.FnDomain: appendDomain, plan.FnTrim: appendTrimmed,
 	plan.FnSubstring: appendSubstring, plan.FnSplit: appendPart, plan.FnReplace: appendReplaced, plan.FnConcat: appendJoined,
 	plan.FnSplitPart: appendRawPart,
@@ -149,7 +150,7 @@ func (c *compiler) call(x *plan.Call) operation {
 		if in, ok := f.args[0].(input); ok && x.Fn == plan.FnDomain {
 			return &domains{tabulated{input: in, inner: f, typ: x.T}}
 		}
-		return f
+		return cmp.Or(newSplitter(x.Fn, f), operation(f))
 	}
 	switch x.Fn {
 	case plan.FnLength:

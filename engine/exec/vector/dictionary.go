@@ -82,11 +82,19 @@ func (t *Texts) Len() int { return len(t.ends) }
 func (t *Texts) Lasting() bool { return t.lasting }
 
 // Text implements Dictionary.
-func (t *Texts) Text(code int, _ *column.TextBuffer) []byte {
-	if code == 0 {
-		return t.bytes[:t.ends[0]]
+func (t *Texts) Text(code int, _ *column.TextBuffer) []byte { return t.at(code) }
+
+func (t *Texts) at(code int) []byte {
+	from, to := t.span(code)
+	return t.bytes[from:to]
+}
+
+// span returns where the text of a code begins and ends.
+func (t *Texts) span(code int) (from, to uint32) {
+	if code > 0 {
+		from = uint32(t.ends[code-1])
 	}
-	return t.bytes[t.ends[code-1]:t.ends[code]]
+	return from, uint32(t.ends[code])
 }
 
 // add appends a text and returns its code.

@@ -42,10 +42,19 @@ func (t *tabulated) evalPacked(b *batch, x *Vector) *Vector {
 			return t.byMemo(b, x, m)
 		}
 	}
-	if _, computes := t.inner.(*textFunction); t.typ.Kind == schema.KindText && !computes {
+	if t.typ.Kind == schema.KindText && !makesTexts(t.inner) {
 		return t.inner.eval(b) // it may hand the codes on, as coalesce does
 	}
 	return t.evalDecoded(b, x, b.wanted)
+}
+
+// makesTexts says whether an operation computes each text of its result.
+func makesTexts(op operation) bool {
+	switch op.(type) {
+	case *textFunction, *splitter:
+		return true
+	}
+	return false
 }
 
 // evalDecoded evaluates some rows of the batch on copies of their texts.

@@ -52,6 +52,15 @@ func (v *Vector) isPacked() bool {
 // texts of these into the processor's cache.
 func (v *Vector) TextCodes(buf *[column.FetchCodes]uint32, rows []uint32) []uint32 {
 	codes := buf[:min(len(rows), len(buf))]
+	v.takeCodes(codes, rows)
+	if v.isPacked() {
+		v.Stored().Fetch(codes)
+	}
+	return codes
+}
+
+// takeCodes fills codes with those of the first of some rows of a TEXT.
+func (v *Vector) takeCodes(codes, rows []uint32) {
 	switch v.width {
 	case 2:
 		takeCodes(codes, v.U16(), v.base, rows)
@@ -62,16 +71,19 @@ func (v *Vector) TextCodes(buf *[column.FetchCodes]uint32, rows []uint32) []uint
 			codes[i] = uint32(v.Int(int(rows[i])))
 		}
 	}
-	if v.isPacked() {
-		v.Stored().Fetch(codes)
-	}
-	return codes
 }
 
 func takeCodes[T uint16 | uint32](codes []uint32, stored []T, base int64, rows []uint32) {
 	for i, row := range rows[:len(codes)] {
 		codes[i] = uint32(base) + uint32(stored[row])
 	}
+}
+
+// OfCodes returns the TEXT that some codes of a dictionary stand for.
+func (s *Scratch) OfCodes(d Dictionary, codes []uint32) *Vector {
+	v := OfCounts(s, codes, uint64(d.Len()))
+	v.Kind, v.Dict = schema.KindText, d
+	return v
 }
 
 // TakeTexts is Take of some rows of a TEXT, none of them null. The result has copies of their texts, so that packed ones are
@@ -81,19 +93,22 @@ func (s *Scratch) TakeTexts(v *Vector, rows []uint32) *Vector {
 	if d == nil {
 		return nil
 	}
-	texts := s.newTexts()
-	var buf [column.FetchCodes]uint32
-	for texts.Len() < len(rows) {
-		texts.bytes, texts.ends = d.AppendTexts(texts.bytes, texts.ends, v.TextCodes(&buf, rows[texts.Len():]), maxTextsBytes+1)
-		if texts.full() {
-			return nil
-		}
+	texts, stored := s.newTexts(), Buffer[uint32](s, len(rows))
+	v.takeCodes(stored, rows)
+	texts.bytes, texts.ends = d.AppendTexts(texts.bytes, texts.ends, stored, maxTextsBytes+1)
+	if texts.full() {
+		return nil
 	}
-	codes := Buffer[int64](s, len(rows))
-	for i := range codes {
-		codes[i] = int64(i)
-	}
-	out := s.OfInts(schema.KindText, codes, nil, 0, max(int64(len(rows))-1, 0))
+	out := s.OfInts(schema.KindText, s.ascending(len(rows)), nil, 0, max(int64(len(rows))-1, 0))
 	out.Dict = texts
+	return out
+}
+
+// ascending returns the integers from 0 up to n.
+func (s *Scratch) ascending(n int) []int64 {
+	out := Buffer[int64](s, n)
+	for i := range out {
+		out[i] = int64(i)
+	}
 	return out
 }

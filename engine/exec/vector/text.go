@@ -32,51 +32,105 @@ type textFunction struct {
 	args []operation
 	// lenient says that null arguments do not make the result null.
 	lenient bool
-	// append appends the result for one row, and nothing unless it says madeText.
-	append func(dst []byte, row *arguments) ([]byte, outcome)
+	// mayTakeLong says that one row may take milliseconds.
+	mayTakeLong bool
+	append      textLoop
 }
 
-// arguments is the arguments of a textFunction for one row.
-type arguments struct {
-	vectors []*Vector
-	ints    [][]int64 // of the vectors
-	i       int
-	spare   *[3]column.TextBuffer
+// textLoop appends the result for one row, and nothing unless it says madeText.
+type textLoop func(dst []byte, args []argument) ([]byte, outcome)
+
+// argument is the value of one argument of a textFunction in the row at hand. A text that is null is empty.
+type argument struct {
+	text []byte
+	int  int64
 }
 
-// text returns an argument that is a TEXT. It lasts until the third next is asked for.
-func (a *arguments) text(k int) []byte {
-	return a.vectors[k].Dict.Text(int(a.int(k)), &a.spare[k%len(a.spare)])
+// argumentRows is an argument for all rows.
+type argumentRows struct {
+	*Vector
+	ints     []int64
+	computed *Texts // the dictionary, if it is of that kind: then a text is found without a call
+	value    *argument
+	buf      *column.TextBuffer
 }
 
-func (a *arguments) int(k int) int64 { return a.ints[k][a.i] }
+// moveTo sets the argument's value to that of a row.
+func (a *argumentRows) moveTo(row int) {
+	switch {
+	case a.Kind != schema.KindText && a.Kind != schema.KindNull:
+		a.value.int = a.ints[row]
+	case a.Null(row):
+		a.value.text = nil
+	case a.computed != nil:
+		a.value.text = a.computed.at(int(a.ints[row]))
+	default:
+		a.value.text = a.Dict.Text(int(a.ints[row]), a.buf)
+	}
+}
 
-func (f *textFunction) eval(b *batch) *Vector {
-	row, rows := &arguments{vectors: make([]*Vector, len(f.args)), spare: &b.spare}, b.copyOfRows(b.n, b.wanted)
+// isWhole says whether a vector has integers of 64 bits, and no fractions.
+func (v *Vector) isWhole() bool {
+	return v.Den == nil && v.Scale == 0 && v.wide == nil && v.Kind != schema.KindFloat
+}
+
+// bind returns the rows that have a result, and the arguments that differ between rows. It sets the values of the others. The rows
+// are nil if an argument has no vector.
+func (f *textFunction) bind(b *batch, first *Vector, values []argument) (rows []uint64, varying []argumentRows) {
+	rows = b.copyOfRows(b.n, b.wanted)
 	for k, arg := range f.args {
-		v := arg.eval(b)
-		if v == nil || v.Den != nil || v.Scale > 0 || v.wide != nil || v.Kind == schema.KindFloat {
-			return nil
+		v := first
+		if k > 0 {
+			v = arg.eval(b)
 		}
-		row.vectors[k] = v
-		row.ints = append(row.ints, b.Ints(v))
+		if v == nil || !v.isWhole() {
+			return nil, nil
+		}
 		if !f.lenient && v.Valid != nil {
 			kernel.And(rows, v.Valid)
 		}
+		computed, _ := v.Dict.(*Texts)
+		all := argumentRows{Vector: v, computed: computed, value: &values[k]}
+		if _, isConstant := arg.(*constant); isConstant {
+			all.ints = []int64{v.base}
+			all.moveTo(0)
+			continue
+		}
+		all.ints = b.Ints(v)
+		varying = append(varying, all)
 	}
-	if b.crowded() {
+	for k := range varying {
+		if k < len(b.spare) {
+			varying[k].buf = &b.spare[k]
+		} else {
+			varying[k].buf = new(column.TextBuffer)
+		}
+	}
+	return rows, varying
+}
+
+func (f *textFunction) eval(b *batch) *Vector { return f.evalOf(b, f.args[0].eval(b)) }
+
+// evalOf is eval when the first argument has been evaluated.
+func (f *textFunction) evalOf(b *batch, first *Vector) *Vector {
+	values := make([]argument, len(f.args))
+	rows, varying := f.bind(b, first, values)
+	if rows == nil || b.crowded() {
 		return nil
 	}
 	codes, texts := zeros[int64](b.Scratch, b.n), b.newTexts()
-	for row.i = range scan.RowsOf(rows) {
+	for row := range scan.RowsOf(rows) {
+		for k := range varying {
+			varying[k].moveTo(row)
+		}
 		var made outcome
-		switch texts.bytes, made = f.append(texts.bytes, row); {
-		case made == tooLong || texts.full():
+		switch texts.bytes, made = f.append(texts.bytes, values); {
+		case made == tooLong || texts.full() || f.mayTakeLong && b.ended():
 			return nil
 		case made == madeNull:
-			rows[row.i>>6] &^= 1 << (row.i & 63)
+			rows[row>>6] &^= 1 << (row & 63)
 		default:
-			codes[row.i] = texts.end()
+			codes[row] = texts.end()
 		}
 	}
 	out := b.OfInts(schema.KindText, codes, rows, 0, max(int64(texts.Len())-1, 0))
@@ -84,60 +138,57 @@ func (f *textFunction) eval(b *batch) *Vector {
 	return out
 }
 
-func appendLower(dst []byte, row *arguments) ([]byte, outcome) {
-	return text.AppendLower(dst, row.text(0)), madeText
+func appendLower(dst []byte, args []argument) ([]byte, outcome) {
+	return text.AppendLower(dst, args[0].text), madeText
 }
 
-func appendUpper(dst []byte, row *arguments) ([]byte, outcome) {
-	return text.AppendUpper(dst, row.text(0)), madeText
+func appendUpper(dst []byte, args []argument) ([]byte, outcome) {
+	return text.AppendUpper(dst, args[0].text), madeText
 }
 
-func appendDomain(dst []byte, row *arguments) ([]byte, outcome) {
-	dst, ok := text.AppendDomain(dst, row.text(0))
+func appendDomain(dst []byte, args []argument) ([]byte, outcome) {
+	dst, ok := text.AppendDomain(dst, args[0].text)
 	return dst, madeIf(ok)
 }
 
-func appendTrimmed(dst []byte, row *arguments) ([]byte, outcome) {
-	if len(row.vectors) == 1 {
-		return append(dst, text.Trim(row.text(0))...), madeText
+func appendTrimmed(dst []byte, args []argument) ([]byte, outcome) {
+	if len(args) == 1 {
+		return append(dst, text.Trim(args[0].text)...), madeText
 	}
-	return append(dst, text.TrimAny(row.text(0), row.text(1))...), madeText
+	return append(dst, text.TrimAny(args[0].text, args[1].text)...), madeText
 }
 
-func appendSubstring(dst []byte, row *arguments) ([]byte, outcome) {
-	s := row.text(0)
+func appendSubstring(dst []byte, args []argument) ([]byte, outcome) {
+	s := args[0].text
 	length := int64(len(s)) + 1
-	if len(row.vectors) > 2 {
-		length = row.int(2)
+	if len(args) > 2 {
+		length = args[2].int
 	}
-	part, ok := text.Substring(s, row.int(1), length)
+	part, ok := text.Substring(s, args[1].int, length)
 	return append(dst, part...), madeIf(ok)
 }
 
-func appendPart(dst []byte, row *arguments) ([]byte, outcome) {
-	part, ok := text.Part(row.text(0), row.text(1), row.int(2))
+func appendPart(dst []byte, args []argument) ([]byte, outcome) {
+	part, ok := text.Part(args[0].text, args[1].text, args[2].int)
 	return append(dst, part...), madeIf(ok)
 }
 
-func appendRawPart(dst []byte, row *arguments) ([]byte, outcome) {
-	return append(dst, text.RawPart(row.text(0), row.text(1), row.int(2))...), madeIf(row.int(2) != 0)
+func appendRawPart(dst []byte, args []argument) ([]byte, outcome) {
+	return append(dst, text.RawPart(args[0].text, args[1].text, args[2].int)...), madeIf(args[2].int != 0)
 }
 
-func appendReplaced(dst []byte, row *arguments) ([]byte, outcome) {
-	dst, ok := text.AppendReplace(dst, row.text(0), row.text(1), row.text(2), schema.MaxTextBytes)
+func appendReplaced(dst []byte, args []argument) ([]byte, outcome) {
+	dst, ok := text.AppendReplace(dst, args[0].text, args[1].text, args[2].text, schema.MaxTextBytes)
 	if !ok {
 		return dst, tooLong
 	}
 	return dst, madeText
 }
 
-func appendJoined(dst []byte, row *arguments) ([]byte, outcome) {
+func appendJoined(dst []byte, args []argument) ([]byte, outcome) {
 	start := len(dst)
-	for k, v := range row.vectors {
-		if v.Null(row.i) {
-			continue
-		}
-		if dst = append(dst, row.text(k)...); len(dst)-start > schema.MaxTextBytes {
+	for _, arg := range args {
+		if dst = append(dst, arg.text...); len(dst)-start > schema.MaxTextBytes {
 			return dst[:start], tooLong
 		}
 	}

@@ -10,14 +10,31 @@ func RawPart(s, separator []byte, n int64) []byte {
 		}
 		return nil
 	}
+	part, _ := nthPart(s, separator, n)
+	return part
+}
+
+// nthPart is RawPart for a separator that is not empty. It says whether there is such a part.
+func nthPart(s, separator []byte, n int64) ([]byte, bool) {
 	if n < 0 {
 		n += int64(bytes.Count(s, separator)) + 2
 	}
-	for more := true; more && n > 0; n-- {
-		var part []byte
-		if part, s, more = bytes.Cut(s, separator); n == 1 {
-			return part
+	for ; n > 0; n-- {
+		var at int
+		if len(separator) == 1 { // as most are; this saves two calls
+			at = bytes.IndexByte(s, separator[0])
+		} else {
+			at = bytes.Index(s, separator)
 		}
+		switch {
+		case at < 0 && n == 1:
+			return s, true
+		case at < 0:
+			return nil, false
+		case n == 1:
+			return s[:at], true
+		}
+		s = s[at+len(separator):]
 	}
-	return nil
+	return nil, false
 }

@@ -154,16 +154,8 @@ func Part(s, separator []byte, n int64) ([]byte, bool) {
 	if len(separator) == 0 {
 		return nil, false
 	}
-	if n < 0 {
-		n += int64(bytes.Count(s, separator)) + 2
-	}
-	for more := true; more && n > 0; n-- {
-		var part []byte
-		if part, s, more = bytes.Cut(s, separator); n == 1 {
-			return Trim(part), true
-		}
-	}
-	return nil, false
+	part, ok := nthPart(s, separator, n)
+	return Trim(part), ok
 }
 
 // AppendReplace appends s with each from replaced by to; an empty from replaces nothing. It returns false, and appends
