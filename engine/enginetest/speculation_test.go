@@ -147,6 +147,27 @@ func TestSpeculation(t *testing.T) {
 	}
 }
 
+// TestSpeculationOfPages has a few pages that stand far out among many URLs, which are packed.
+func TestSpeculationOfPages(t *testing.T) {
+	const visits = 24_000
+	w := newVisits(t, 4, 0)
+	for i := range visits {
+		page := fmt.Sprintf("https://shop.example/größe/%d", int(math.Pow(1e6, math.Pow(w.rng.Float64(), 1.5))))
+		w.visit(i%speculationContacts, "s", page+[]string{"", "?", fmt.Sprintf("?click=%x", w.rng.Uint64())}[min(w.rng.IntN(9), 2)], w.rng.Int64N(12)-2)
+	}
+	statements := []string{
+		"SELECT split_part(page, '?', 1), count(*) FROM visit GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 3",
+		"SELECT split(page, '?', 1), sum(n), min(page) FROM visit WHERE time WITHIN 15d GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 2",
+		"SELECT split_part(page, '?', 1), count(*) FROM visit GROUP BY 1 HAVING count(*) > 300",
+	}
+	w.judge(append(statements, "SELECT split(page, '?', 2), count(*) FROM visit GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 2")...)
+	for _, statement := range statements {
+		if made := w.groupsMade(statement); made > 100 {
+			t.Errorf("%d groups are made of %s", made, statement)
+		}
+	}
+}
+
 // TestSpeculationSkipsBlocks has sessions that follow each other in time, so that most blocks have none of the long ones.
 func TestSpeculationSkipsBlocks(t *testing.T) {
 	const sessions = 6000

@@ -166,13 +166,21 @@ type hashFilter struct {
 // newHashFilter returns the filter of some entries, which about one other hash in a thousand passes.
 func newHashFilter(entries []uint64) *hashFilter {
 	const maxBits = 26
-	sizeBits := min(bits.Len(uint(len(entries)))+10, maxBits)
-	f := &hashFilter{bits: make([]uint64, 1<<sizeBits/64), shift: uint(64 - sizeBits)}
+	f := emptyHashFilter(min(bits.Len(uint(len(entries)))+10, maxBits))
 	for _, entry := range entries {
-		at := entry >> f.shift
-		f.bits[at>>6] |= 1 << (at & 63)
+		f.add(entry)
 	}
 	return f
+}
+
+// emptyHashFilter returns a filter that goes by so many of the highest bits.
+func emptyHashFilter(sizeBits int) *hashFilter {
+	return &hashFilter{bits: make([]uint64, 1<<sizeBits/64), shift: uint(64 - sizeBits)}
+}
+
+func (f hashFilter) add(entry uint64) {
+	at := entry >> f.shift
+	f.bits[at>>6] |= 1 << (at & 63)
 }
 
 func (f hashFilter) has(entry uint64) bool {

@@ -162,7 +162,9 @@ func (sp *Speculation) GroupInto(ctx context.Context, shard int, t *aggregate.Ta
 	g.speculation = sp
 	g.narrowed = s.narrowed
 	if sp.top != nil && sp.top.byHash {
-		s.narrowed.hashes.eachPassing(sp.top.chosen, s.narrowed.codes.Add)
+		if err := s.narrowed.keepHashes(g, &g.terms[sp.top.term], sp.top.chosen); err != nil {
+			return sp.outcome(err)
+		}
 	}
 	for k, i := range sp.local {
 		d := &localDistinct{table: t, total: i, sharedTotal: len(sp.query.Totals) + k}

@@ -1,6 +1,9 @@
 package groupby
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -65,6 +68,11 @@ func (t *term) compute(g *grouper, s *eval.Source, input *vector.Vector, rows []
 	if results == nil {
 		return t.evaluateListed(g, s, rows, numbers)
 	}
+	return t.numberResults(g, results, rows, numbers)
+}
+
+// numberResults numbers some rows by their results, which are in their order.
+func (t *term) numberResults(g *grouper, results *vector.Vector, rows []uint32, numbers []int32) error {
 	n := len(rows)
 	all := g.w.Words(n)
 	kernel.Fill(all, n)
@@ -75,6 +83,31 @@ func (t *term) compute(g *grouper, s *eval.Source, input *vector.Vector, rows []
 	}
 	for i, row := range rows {
 		numbers[row] = found[i]
+	}
+	return nil
+}
+
+// computeAhead numbers the results for some codes that rows will have, so that these find them in the cache. In ascending order
+// texts are decoded in a fraction of the time.
+func (t *term) computeAhead(g *grouper, texts vector.Dictionary, codes []uint32) error {
+	var numbers [len(places)]int32
+	for some := range slices.Chunk(codes, len(places)) {
+		if err := g.ctx.Err(); err != nil {
+			return err
+		}
+		mark := g.w.Mark()
+		input := g.w.OfCodes(texts, some)
+		err := t.inputs.number(g, numbers[:], input, places[:len(some)], func(rows []uint32) error {
+			results := t.function.evaluate(g, input, rows)
+			if results == nil {
+				return cmp.Or(g.ctx.Err(), errAbandoned)
+			}
+			return t.numberResults(g, results, rows, numbers[:])
+		})
+		g.w.Release(mark)
+		if err != nil || g.cached > g.cacheBudget() { // the cache would be forgotten
+			return err
+		}
 	}
 	return nil
 }

@@ -26,7 +26,8 @@ import (
 //     and those with the greatest bounds are kept. The other texts are never read. It works where the first groups stand out in
 //     every shard, as those of URLs do.
 //   - By hash (tophashes.go). Each shard lists the hash and the weight of every text, and these are added up. It works also for ids
-//     of sessions, for HAVING, and where the term is a function of the text.
+//     of sessions, for HAVING, and where the term is a function of the text. Where the first groups stand far out, hashes are added up
+//     by their highest bits alone (topbuckets.go).
 type topGroups struct {
 	term, total int
 	limit       int   // how many groups are answered; 0 if floor decides

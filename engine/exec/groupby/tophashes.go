@@ -6,10 +6,8 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/kernel"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // The way of topGroups that adds weights up by hash. An entry of its hashList has a weight in its lowest bits, rounded up to a
@@ -89,9 +87,7 @@ func (w *weigher) hashValues(hashes []uint64, function *textFunction, codes []ui
 func (w *weigher) hashResults(hashes []uint64, function *textFunction, codes []uint32) error {
 	g := w.g
 	defer g.w.Release(g.w.Mark())
-	input := vector.OfCounts(&g.w.Scratch, codes, uint64(w.numbers.size))
-	input.Kind, input.Dict = schema.KindText, w.numbers.texts
-	results := function.evaluate(g, input, places[:len(codes)])
+	results := function.evaluate(g, g.w.OfCodes(w.numbers.texts, codes), places[:len(codes)])
 	if results == nil {
 		return cmp.Or(g.ctx.Err(), errAbandoned)
 	}
@@ -107,6 +103,26 @@ func (w *weigher) hashResults(hashes []uint64, function *textFunction, codes []u
 // chooseHashes adds up the weights of some lists by hash. It returns the hashes to keep, the forced ones among them, and the
 // greatest weight that another one may have. The filter is nil if so many codes pass it that little is gained.
 func (top *topGroups) chooseHashes(ctx context.Context, lists []*hashList, forced []uint64) (chosen *hashFilter, bound int64, err error) {
+	chosen, bound = top.chooseBuckets(lists, forced)
+	if chosen == nil {
+		if chosen, bound, err = top.chooseMerged(ctx, lists, forced); err != nil {
+			return nil, 0, err
+		}
+	}
+
+	// One shard is a fair sample.
+	passed := 0
+	for _, entry := range lists[0].entries {
+		passed += int(kernel.Bit(chosen.has(entry)))
+	}
+	if passed > max(len(lists[0].entries)/5*2, top.candidates()) {
+		return nil, 0, nil
+	}
+	return chosen, bound, nil
+}
+
+// chooseMerged is chooseHashes that finds the weight of each hash.
+func (top *topGroups) chooseMerged(ctx context.Context, lists []*hashList, forced []uint64) (chosen *hashFilter, bound int64, err error) {
 	heaviest := greatest{n: top.groupsKept()}
 	var heavy []uint64 // all entries that are kept, and some more
 	hashes := 0
@@ -141,15 +157,6 @@ func (top *topGroups) chooseHashes(ctx context.Context, lists []*hashList, force
 	chosen = newHashFilter(slices.Concat(heavy, forced))
 	if len(heavy) < hashes {
 		bound = least - 1
-	}
-
-	// One shard is a fair sample.
-	passed := 0
-	for _, entry := range lists[0].entries {
-		passed += int(kernel.Bit(chosen.has(entry)))
-	}
-	if passed > max(len(lists[0].entries)/5*2, top.candidates()) {
-		return nil, 0, nil
 	}
 	return chosen, bound, nil
 }

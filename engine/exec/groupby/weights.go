@@ -58,7 +58,7 @@ func (top *topGroups) weighShard(g *grouper) (*narrowedRows, error) {
 	if err := w.weighAll(); err != nil {
 		return nil, err
 	}
-	rows := &narrowedRows{matches: w.matches, column: w.column, dict: w.numbers.dict, size: w.numbers.size}
+	rows := &narrowedRows{matches: w.matches, column: w.column, dict: w.numbers.dict, texts: w.numbers.texts, size: w.numbers.size}
 	rows.codes = scan.NewCodeSet(rows.size)
 	if err := g.speculation.keep(g, w.matchBytes+int64(rows.size/8)); err != nil {
 		return nil, err
@@ -296,8 +296,9 @@ func (w *weigher) nameHeaviest() error {
 type narrowedRows struct {
 	matches []matchingRows // as in weigher
 	column  *eval.Column
-	dict    *column.Dict // of the column; nil if none of the rows has a text
-	size    int          // the rows have codes below it
+	dict    *column.Dict      // of the column; nil if none of the rows has a text
+	texts   vector.Dictionary // the same
+	size    int               // the rows have codes below it
 	codes   *scan.CodeSet
 	hashes  *hashList // of a choice by hash
 }
@@ -314,6 +315,19 @@ func (n *narrowedRows) keepTexts(texts []*namedText) bool {
 		}
 	}
 	return !n.dict.HasForgotten()
+}
+
+// keepHashes adds the codes whose hashes pass a filter, and has the term computed for them if it is a function.
+func (n *narrowedRows) keepHashes(g *grouper, t *term, chosen *hashFilter) error {
+	n.hashes.eachPassing(chosen, n.codes.Add)
+	if t.function == nil || n.dict == nil {
+		return nil
+	}
+	if err := g.reserve(4 * int64(n.codes.Passed)); err != nil {
+		return err
+	}
+	g.list = n.codes.AppendTo(g.list[:0])
+	return t.computeAhead(g, n.texts, g.list)
 }
 
 // each calls f with the rows of each source that has some.

@@ -116,6 +116,9 @@ func (s *CodeSet) Has(code uint32) bool {
 	return int(code>>6) < len(s.bits) && s.bits[code>>6]>>(code&63)&1 == 1
 }
 
+// AppendTo appends the codes in ascending order.
+func (s *CodeSet) AppendTo(dst []uint32) []uint32 { return kernel.AppendRowsFrom(dst, s.bits, 0) }
+
 // LacksAll says whether no code from lo to hi passes. It may say false of a long range, or of one that has such a code nearby.
 func (s *CodeSet) LacksAll(lo, hi uint32) bool {
 	const longRange = 256 // words
