@@ -43,29 +43,27 @@ func (s *Segment) AppendTexts(dst []byte, ends []int32, codes []uint32, first ui
 // expand is AppendTexts of the first few codes, as long as their texts are made of symbols and dst has room for them.
 func (s *Segment) expand(dst []byte, ends []int32, codes []uint32, first uint32, limit int) ([]byte, []int32) {
 	var room [FetchTexts]kernel.Span
-	n := 0
-	for n < min(len(room), len(codes)) && codes[n]-first < Texts {
-		n++
-	}
-	spans := room[:n]
-	s.findSpans(spans, codes[:n], first)
-	if s.present != nil || len(s.patterns) > 0 {
-		spans = s.symbolsOnly(spans, codes, first)
-	}
+	spans := s.spansOfSymbols(room[:min(len(room), len(codes))], codes, first)
 	ends = slices.Grow(ends, len(spans))
 	expansion := kernel.Expansion{Prefix: s.prefix, Symbols: (*kernel.Symbols)(s.symbols), Codes: s.data}
-	dst, n = expansion.Expand(dst, ends[len(ends):cap(ends)], spans, limit)
+	dst, n := expansion.Expand(dst, ends[len(ends):cap(ends)], spans, limit)
 	return dst, ends[:len(ends)+n]
 }
 
-// symbolsOnly returns the spans before the first that is of a record, or of a place without a text. It takes their tags off.
-func (s *Segment) symbolsOnly(spans []kernel.Span, codes []uint32, first uint32) []kernel.Span {
-	tagBytes := uint32(min(len(s.patterns), 1))
-	for k := range spans {
-		if _, holdsText := s.entryOf(int(codes[k] - first)); !holdsText || tagBytes > 0 && s.data[spans[k].From] != 0 {
+// spansOfSymbols fills spans with where the symbols of the first codes lie. It stops before a code that is no place of the segment,
+// holds no text, or has a record.
+func (s *Segment) spansOfSymbols(spans []kernel.Span, codes []uint32, first uint32) []kernel.Span {
+	hasTags := len(s.patterns) > 0
+	for k, code := range codes[:len(spans)] {
+		if code-first >= Texts {
 			return spans[:k]
 		}
-		spans[k].From += tagBytes
+		i, holdsText := s.entryOf(int(code - first))
+		from := s.offset(i)
+		if !holdsText || hasTags && s.data[from] != 0 {
+			return spans[:k]
+		}
+		spans[k] = kernel.Span{From: uint32(from) + uint32(kernel.Bit(hasTags)), To: uint32(s.offset(i + 1))}
 	}
 	return spans
 }
