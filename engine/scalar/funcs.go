@@ -171,7 +171,7 @@ func (c *compiler) function(x *plan.Call) (function, error) {
 	case plan.FnLocalHour:
 		return c.localHour(), nil
 	case plan.FnRegexpReplace:
-		return replaceMatches(constText(x, 1), constText(x, 2), true, false)
+		return replaceMatches(ownReplacer(x))
 	case plan.FnParseDate:
 		return c.parseDate(x)
 	case plan.FnParseNumber:

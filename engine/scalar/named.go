@@ -53,9 +53,9 @@ func (c *compiler) namedFunction(name plan.Named, x *plan.Call) (function, error
 	case plan.NamedNumberText:
 		return numberText(constText(x, 1))
 	case plan.NamedRegexpSubstring:
-		return regexpSubstring(constText(x, 1))
+		return regexpSubstring(x)
 	case plan.NamedRegexpReplace:
-		return replaceMatches(constText(x, 1), constText(x, 2), constTruth(x, 3), true)
+		return replaceMatches(postgresReplacer(x))
 	}
 	if f, ok := namedFunctions[name]; ok {
 		return f, nil

@@ -1,8 +1,6 @@
 package scalar
 
 import (
-	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -157,22 +155,6 @@ func chr(a []Value) (Value, error) {
 		return Value{}, &UndefinedError{"chr met a number that is no character"}
 	}
 	return Text(string(c)), nil
-}
-
-func regexpSubstring(pattern string) (function, error) {
-	re, err := regexp.Compile(pattern)
-	if err != nil {
-		return nil, fmt.Errorf("substring: %w", err)
-	}
-	re.Longest()
-	group := min(re.NumSubexp(), 1)
-	return func(a []Value) (Value, error) {
-		at := re.FindStringSubmatchIndex(a[0].S)
-		if at == nil || at[2*group] < 0 {
-			return Value{}, nil
-		}
-		return Text(a[0].S[at[2*group]:at[2*group+1]]), nil
-	}, nil
 }
 
 // maxRowPattern bounds a pattern that is no constant, in bytes. A match takes up to the product of the two lengths.

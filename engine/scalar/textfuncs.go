@@ -3,7 +3,6 @@ package scalar
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/musterdb/muster/engine/scalar/exact"
@@ -132,81 +131,6 @@ func setOf(args []eval) eval {
 		}
 		return NewSet(got), nil
 	}
-}
-
-// replacement is what regexp_replace puts in place of each match: texts with groups between them.
-type replacement struct {
-	template string // as package regexp writes it
-	literal  int    // bytes that are the same for every match
-	groups   int    // how often a group is named
-}
-
-// readReplacement reads \1 to \9 as groups, \0 as the whole match and \\ as a backslash.
-func readReplacement(s string) replacement {
-	var r replacement
-	var b strings.Builder
-	for i := 0; i < len(s); i++ {
-		switch c := s[i]; {
-		case c == '\\' && i+1 < len(s) && s[i+1] >= '0' && s[i+1] <= '9':
-			i++
-			r.groups++
-			b.WriteString("${" + s[i:i+1] + "}")
-			continue
-		case c == '\\' && i+1 < len(s) && s[i+1] == '\\':
-			i++
-			b.WriteByte('\\')
-		case c == '$':
-			b.WriteString("$$")
-		default:
-			b.WriteByte(c)
-		}
-		r.literal++
-	}
-	r.template = b.String()
-	return r
-}
-
-// replaceMatches replaces every match, or the first.
-func replaceMatches(pattern, with string, all, longest bool) (function, error) {
-	re, err := regexp.Compile(pattern)
-	if err != nil {
-		return nil, fmt.Errorf("regexp_replace: %w", err)
-	}
-	if longest {
-		re.Longest()
-	}
-	to := readReplacement(with)
-	if !all {
-		return func(a []Value) (Value, error) { return to.first(re, a[0].S) }, nil
-	}
-	return func(a []Value) (Value, error) {
-		s := a[0].S
-		// Between n bytes there are n + 1 places to match, and what the matches hold is no longer than the text.
-		if most := len(s) + (len(s)+1)*to.literal + to.groups*len(s); most > schema.MaxTextBytes {
-			matches, matched := 0, 0
-			re.ReplaceAllStringFunc(s, func(m string) string {
-				matches, matched = matches+1, matched+len(m)
-				return ""
-			})
-			if len(s)-matched+matches*to.literal+to.groups*matched > schema.MaxTextBytes {
-				return Value{}, errLong("regexp_replace")
-			}
-		}
-		return Text(re.ReplaceAllString(s, to.template)), nil
-	}, nil
-}
-
-// first replaces the first match.
-func (r replacement) first(re *regexp.Regexp, s string) (Value, error) {
-	match := re.FindStringSubmatchIndex(s)
-	if match == nil {
-		return Text(s), nil
-	}
-	matched := match[1] - match[0]
-	if len(s)-matched+r.literal+r.groups*matched > schema.MaxTextBytes {
-		return Value{}, errLong("regexp_replace")
-	}
-	return Text(string(re.ExpandString([]byte(s[:match[0]]), r.template, s, match)) + s[match[1]:]), nil
 }
 
 func constText(x *plan.Call, i int) string {

@@ -221,12 +221,17 @@ func (c *compiler) operation(x plan.Expr) operation {
 	c.eachOperand(x, func(y plan.Expr) { operands = append(operands, y) })
 	e, err := scalar.CompileOver(x, operands, c.env)
 	c.failed = c.failed || err != nil
+	c.noteCostly()
+	return &boxed{expr: e, operands: c.all(operands), typ: x.Type()}
+}
+
+// noteCostly notes that the part at hand may take long for each value that it is evaluated for.
+func (c *compiler) noteCostly() {
 	if c.table != nil {
 		c.expr.ByText = append(c.expr.ByText, int(c.table.input))
 	} else {
 		c.expr.ByRow = true
 	}
-	return &boxed{expr: e, operands: c.all(operands), typ: x.Type()}
 }
 
 // eachOperand calls f with the inputs in x as they are written.

@@ -175,6 +175,9 @@ func (c *compiler) call(x *plan.Call) operation {
 	case plan.FnDistanceKM:
 		return &distance{args: [4]operation(c.all(x.Args)), horizon: math.MaxFloat32}
 	}
+	if op := c.regexpCall(x); op != nil {
+		return op
+	}
 	if op := c.mathCall(x); op != nil {
 		return op
 	}

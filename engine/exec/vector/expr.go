@@ -16,7 +16,7 @@ const batchRows = 2048
 type Expr struct {
 	// Inputs are the parts of the expression that the caller reads for it; see [IsInput].
 	Inputs []plan.Expr
-	// ByRow says that a function has no loop and no table, so that engine/scalar evaluates it for each row.
+	// ByRow says that a costly function has no table, and is evaluated for each row: a regular expression, or one without a loop.
 	ByRow bool
 	// ByText lists the inputs for which the same holds if their texts are not in a dictionary.
 	ByText []int

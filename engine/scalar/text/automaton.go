@@ -14,10 +14,15 @@ type automaton struct {
 	start   state
 	matched state // the second row; it and failed lead only to themselves
 
+	alphabet
+	change func(rune) rune // applied to each character beyond ASCII before it is read; may be nil
+}
+
+// alphabet gives each character its class.
+type alphabet struct {
 	ascii   [utf8.RuneSelf]uint8 // the class of each ASCII character
 	firsts  []rune               // ascending from 0: where a range of characters of one class begins
 	classes []uint8              // the class of each range
-	change  func(rune) rune      // applied to each character beyond ASCII before it is read; may be nil
 }
 
 type state uint16
@@ -70,7 +75,7 @@ func (a *automaton) runRunes(s state, text []byte) state {
 	return s
 }
 
-func (a *automaton) classOf(r rune) uint8 {
+func (a *alphabet) classOf(r rune) uint8 {
 	i, found := slices.BinarySearch(a.firsts, r)
 	if !found {
 		i--

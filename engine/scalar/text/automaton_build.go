@@ -23,7 +23,7 @@ type builder struct {
 	context bool   // the program looks for the ends of words or lines
 	work    int
 
-	subsets []subset // by row; the first two stand for failed and matched
+	subsets []subset // by row; in an automaton the first two stand for failed and matched
 	rows    map[string]int
 	key     []byte
 
@@ -34,12 +34,23 @@ type builder struct {
 
 // subset is where the program can be between two characters.
 type subset struct {
-	at     []uint32 // instructions, ascending
+	at     []uint32 // instructions; ascending in an automaton
 	before rune     // stands for the character before; −1 at the start of the text
 }
 
 // newAutomaton returns nil if the tree is nil or needs too large a table.
 func newAutomaton(tree *syntax.Regexp) *automaton {
+	b := newBuilder(tree, 2)
+	if b == nil || !b.fill() {
+		return nil
+	}
+	b.dropHopeless()
+	return b.a
+}
+
+// newBuilder returns a builder that has found the classes, and whose first rows stand for no subset; nil if the tree is nil or has
+// too many classes.
+func newBuilder(tree *syntax.Regexp, firstRows int) *builder {
 	if tree == nil {
 		return nil
 	}
@@ -47,12 +58,11 @@ func newAutomaton(tree *syntax.Regexp) *automaton {
 	if err != nil {
 		return nil
 	}
-	b := builder{prog: prog, a: &automaton{}, subsets: make([]subset, 2), rows: map[string]int{}, visited: make([]int, len(prog.Inst))}
-	if !b.findClasses() || !b.fill() {
+	b := &builder{prog: prog, a: &automaton{}, subsets: make([]subset, firstRows), rows: map[string]int{}, visited: make([]int, len(prog.Inst))}
+	if !b.findClasses() {
 		return nil
 	}
-	b.dropHopeless()
-	return b.a
+	return b
 }
 
 // findClasses cuts the characters into ranges, and gives one class to the ranges that all instructions treat alike.
