@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/internal/evaltest"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
 )
@@ -96,6 +97,41 @@ func TestIDsAreTallied(t *testing.T) {
 			if err := m.leadingByTally(w, x, 0, make([]uint64, len(x.taken))); (err == nil) != tallied {
 				t.Errorf("PER %s: %v", key, err)
 			}
+		}
+		w.Close()
+	}
+}
+
+// TestAbsentTextsReadNoBlock counts the blocks that a statement and a selector walk, and the events that pass.
+func TestAbsentTextsReadNoBlock(t *testing.T) {
+	const all = 100 * pagesADay
+	s := pagesShard(t)
+	for condition, want := range map[string]struct {
+		walks  bool
+		events int
+	}{
+		"cat = 'absent'": {}, "qty > 2 AND cat IN ('absent', 'gone')": {},
+		"cat = '/page/39000'": {true, 1}, "cat IN ('absent', '/page/7')": {true, 1}, "cat <> 'absent'": {true, all},
+		"cat = 'absent' OR qty >= 0": {true, all}, "upper(cat) = '/PAGE/7'": {true, 1},
+	} {
+		w := programOf(t, s, "SELECT contact FROM view WHERE "+condition).Worker()
+		if walks := w.Sources(0).Next(); walks != want.walks {
+			t.Errorf("%s: the statement walks blocks: %t", condition, walks)
+		}
+		events := 0
+		err := w.EachSource(t.Context(), func(_ *Source, rows []uint64) (bool, error) {
+			events += kernel.Count(rows)
+			return false, nil
+		})
+		if err != nil || events != want.events {
+			t.Errorf("%s: %d events, want %d (%v)", condition, events, want.events, err)
+		}
+		w.Close()
+
+		w = programOf(t, s, "COUNT DID view["+condition+"]").Worker()
+		did := w.prog.where.(*didNode)
+		if c := w.cursor(did.sel, did.win, 0); c.advance() != want.walks {
+			t.Errorf("%s: the selector walks blocks: %t", condition, !want.walks)
 		}
 		w.Close()
 	}

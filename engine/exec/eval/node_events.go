@@ -117,7 +117,7 @@ func (c *cursor) nextType() bool {
 	c.win.From = c.sel.from(c.event, c.asked)
 	c.next++
 	c.rest = nil
-	if t := c.w.view.Tile(c.event, c.chunk); t != nil {
+	if t := c.w.view.Tile(c.event, c.chunk); t != nil && !ruledOut(c.sel.filter, c.w.view, c.event) {
 		c.rest = t.Blocks()[t.From(c.win.From):]
 	}
 	c.fetch(0)

@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -8,6 +9,7 @@ import (
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // textLeaf tests a TEXT column.
@@ -44,6 +46,29 @@ func (l *textLeaf) cost() int {
 		return 300
 	}
 	return 40
+}
+
+// maxLookedUp is the length up to which a list is looked up in a dictionary before any block is read.
+const maxLookedUp = 64
+
+// ruledOut says that a condition is true of no event of a type, since it asks for some of very many texts, and the view has none of
+// them. The id of an order or a request is in one shard, and the others then read no block.
+func ruledOut(condition node, v *storage.View, event schema.EventID) bool {
+	switch n := condition.(type) {
+	case *andNode:
+		return slices.ContainsFunc(n.terms, func(term node) bool { return ruledOut(term, v, event) })
+	case *textLeaf:
+		list := n.test.List()
+		if !n.manyValues || n.neg || list == nil || len(list.Texts()) > maxLookedUp {
+			return false
+		}
+		d := v.Events.Texts(event, n.Props[event])
+		return d != nil && !slices.ContainsFunc(list.Texts(), func(listed string) bool {
+			_, has := d.Code(text.Bytes(listed))
+			return has
+		})
+	}
+	return false
 }
 
 // filter returns the leaf's filter for a chunk of codes. Of two workers that make one at once, both use the first.

@@ -73,6 +73,9 @@ func (p *Program) compileWhere(c *compiler) error {
 		terms = append(terms, n)
 	}
 	p.where = andOf(terms)
+	if p.query.From != 0 && ruledOut(p.where, p.view, p.query.From) {
+		p.reach.keep(nil)
+	}
 	return nil
 }
 
