@@ -17,6 +17,13 @@ const (
 	mergeAt  = 512                       // neighbours with fewer events together are merged
 )
 
+// A statement pays for each block about as much as for 500 of its events. Blocks of at most six days may therefore be larger. Wider
+// ones may not: a short window would read mostly events outside of it.
+const (
+	maxKShort    = 19
+	splitShortAt = 4 * splitAt
+)
+
 // header describes one block. A published header is never changed: a change makes a copy.
 type header struct {
 	mem     unsafe.Pointer // the slab allocation; nil only while a block is being laid out

@@ -13,8 +13,9 @@
 //
 // A new block takes the widest aligned span that no other block touches, and a block that has splitAt
 // events is split in halves until it is 2^16 s wide. Blocks therefore hold some hundred events however
-// rare their type is, whatever order the events arrive in; dense types reach k = 16, where time is whole
-// seconds. Maintain merges what deletions and retention leave small.
+// rare their type is, whatever order the events arrive in. Those of a few days hold up to splitShortAt if
+// their times have milliseconds. Dense types reach k = 16, where time is whole seconds. Maintain merges
+// what deletions and retention leave small.
 //
 // # Writing and reading
 //

@@ -191,16 +191,25 @@ func (h *header) addVectors(info *typeInfo, vectors []vector) []vector {
 	return vectors
 }
 
-// split halves block i until its parts have fewer than splitAt events or count in seconds. Only the last parts are laid out,
-// so each event is copied once.
+// isFull says whether a block of 2^k seconds with n events must be split. The events are some of those of h.
+func (h *header) isFull(k uint8, n int) bool {
+	// Whole seconds need no residuals once a block counts in seconds, so such events go there as soon as they can.
+	inSeconds := h.min%1000 == 0 && h.max%1000 == 0
+	if k <= maxKShort && !inSeconds && !h.info.object {
+		return k > minK && n >= splitShortAt
+	}
+	return k > minK && n >= splitAt
+}
+
+// split halves block i until none of its parts is full. Only the last parts are laid out, so each event is copied once.
 func (tx *Tx) split(d *draft, i int) {
 	h := d.blocks[i].h
-	if h.n < splitAt || h.k == minK {
+	if !h.isFull(h.k, int(h.n)) {
 		return
 	}
 	scr := tx.s.scr
 	scr.halved = append(scr.halved[:0], scr.all(int(h.n))...)
-	parts := scr.halve(nil, h.times(&scr.times), blockPart{h.span, h.k, scr.halved})
+	parts := scr.halve(nil, h, h.times(&scr.times), blockPart{h.span, h.k, scr.halved})
 
 	tx.s.index.drop(indexKey{d.key, h.span})
 	blocks := make([]*header, len(parts))
@@ -220,12 +229,12 @@ type blockPart struct {
 	events []uint32
 }
 
-// halve appends the parts that split makes of one, in the order of their spans. It reorders the part's events.
-func (s *scratch) halve(dst []blockPart, times []int64, p blockPart) []blockPart {
+// halve appends the parts that split makes of one of h, in the order of their spans. It reorders the part's events.
+func (s *scratch) halve(dst []blockPart, h *header, times []int64, p blockPart) []blockPart {
 	if len(p.events) == 0 {
 		return dst
 	}
-	if len(p.events) < splitAt || p.k == minK {
+	if !h.isFull(p.k, len(p.events)) {
 		return append(dst, p)
 	}
 	k := p.k - 1
@@ -241,6 +250,6 @@ func (s *scratch) halve(dst []blockPart, times []int64, p blockPart) []blockPart
 	}
 	s.late = late
 	copy(p.events[len(early):], late)
-	dst = s.halve(dst, times, blockPart{p.span, k, early})
-	return s.halve(dst, times, blockPart{second, k, p.events[len(early):]})
+	dst = s.halve(dst, h, times, blockPart{p.span, k, early})
+	return s.halve(dst, h, times, blockPart{second, k, p.events[len(early):]})
 }
