@@ -4,6 +4,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/storage/internal/textpack"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // Compare compares the text of a code below Len with another one as bytes.Compare does, and says whether it begins with that one.
@@ -16,6 +17,34 @@ func (d *Dict) Compare(code uint32, other []byte) (order int, hasPrefix bool) {
 	return textpack.ComparePlain(plain, other)
 }
 
+// DictComparer compares many texts of a dictionary with one, at far less for each than Compare costs. It is of one goroutine.
+type DictComparer struct {
+	dict     *Dict
+	comparer textpack.Comparer
+}
+
+// Comparer returns a comparer that lets the texts pass of whose results of Compare a function approves.
+func (d *Dict) Comparer(other []byte, passes func(order int, hasPrefix bool) bool) *DictComparer {
+	return &DictComparer{d, textpack.Comparer{Other: other, Passes: passes}}
+}
+
+// Passing takes at most 64 ascending codes below Len, and returns a bit for each whose text passes.
+func (c *DictComparer) Passing(codes []uint32) (passed uint64) {
+	d := c.dict
+	for done := 0; done < len(codes); {
+		_, run := d.firstRun(codes[done:])
+		if packed, first := d.packedOf(run[0]); packed != nil {
+			passed |= c.comparer.Passing(packed, run, first) << done
+		} else {
+			for i, code := range run {
+				passed |= kernel.Bit(c.comparer.Passes(d.Compare(code, c.comparer.Other))) << (done + i)
+			}
+		}
+		done += len(run)
+	}
+	return passed
+}
+
 // AppendPassing compares the texts of some thousand codes with another one, and appends the codes that pass a verdict on the results
 // of Compare. It costs far less for each text than Compare does. The codes are from first on and below end, which is at most Len.
 // It returns the code to go on with.
@@ -26,7 +55,8 @@ func (d *Dict) AppendPassing(dst []uint32, first, end uint32, other []byte, pass
 		k, place := d.segmentOf(first)
 		end = min(end, d.firstCode(k+1))
 		if packed := d.segment(k).packed; packed != nil && place == 0 {
-			return packed.AppendPassing(dst, first, int(end-first), other, passes), end
+			comparer := textpack.Comparer{Other: other, Passes: passes}
+			return comparer.AppendPassing(dst, packed, first, int(end-first)), end
 		}
 	}
 	for code := first; code < end; code++ {

@@ -2,7 +2,6 @@ package column
 
 import (
 	"math/bits"
-	"slices"
 
 	"github.com/musterdb/muster/storage/internal/textpack"
 	"github.com/musterdb/muster/storage/kernel"
@@ -50,21 +49,12 @@ func (d *Dict) Search(literal string, fold bool) *DictSearch {
 // Find takes at most 64 ascending codes, and returns a bit for each whose text contains the literal, and one for each whose text must
 // be read to tell. The other texts do not contain it, in any case of any letter if the search folds.
 func (s *DictSearch) Find(codes []uint32) (found, unsure uint64) {
-	d := s.dict
 	for done := 0; done < len(codes); {
-		k, end := -1, d.headLen
-		if codes[done] >= d.headLen {
-			k, _ = d.segmentOf(codes[done])
-			end = d.firstCode(k + 1)
-		}
-		next := len(codes)
-		if codes[next-1] >= end {
-			next, _ = slices.BinarySearch(codes, end)
-		}
-		someFound, someUnsure := s.findIn(k, codes[done:next])
+		k, run := s.dict.firstRun(codes[done:])
+		someFound, someUnsure := s.findIn(k, run)
 		found |= someFound << done
 		unsure |= someUnsure << done
-		done = next
+		done += len(run)
 	}
 	if s.isCut {
 		return 0, found | unsure

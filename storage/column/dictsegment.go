@@ -1,6 +1,7 @@
 package column
 
 import (
+	"slices"
 	"sync/atomic"
 	"unsafe"
 
@@ -49,6 +50,20 @@ func (d *Dict) segmentOf(code uint32) (k, place int) {
 
 // firstCode returns the first code of segment k.
 func (d *Dict) firstCode(k int) uint32 { return d.headLen + uint32(k)*segmentTexts }
+
+// firstRun returns the segment of the first of some ascending codes, which is -1 for the head, and those of them that it has.
+func (d *Dict) firstRun(codes []uint32) (k int, run []uint32) {
+	k, end := -1, d.headLen
+	if codes[0] >= d.headLen {
+		k, _ = d.segmentOf(codes[0])
+		end = d.firstCode(k + 1)
+	}
+	if codes[len(codes)-1] < end {
+		return k, codes
+	}
+	n, _ := slices.BinarySearch(codes, end)
+	return k, codes[:n]
+}
 
 func (d *Dict) appendSegment(s *dictSegment) {
 	var list []atomic.Pointer[dictSegment]

@@ -19,6 +19,7 @@ type codeTester struct {
 	next *codeTester
 
 	searches []*column.DictSearch // for the literals of the test, if the dictionary packs its texts
+	comparer *column.DictComparer // if the test asks only how each of many texts compares with one
 
 	// These have a bit for each code. They are nil until enough rows were asked to pay for clearing them.
 	failing, passing []uint64
@@ -48,6 +49,9 @@ func (f *DictFilter) takeTester() *codeTester {
 		}
 	}
 	t := &codeTester{DictFilter: f, searches: literalSearches(f.dict, f.test)}
+	if f.size > ManyTexts && f.test.Shortcuts().ByOrder != nil {
+		t.comparer = f.dict.Comparer(f.test.Shortcuts().Bound, f.test.Shortcuts().ByOrder)
+	}
 	t.busy.Store(true)
 	for {
 		t.next = f.testers.Load()
@@ -226,12 +230,15 @@ func testFewRows[T uint8 | uint16 | uint32](ctx context.Context, t *codeTester, 
 }
 
 // testCodes tests at most 64 ascending codes, and returns a bit for each that passes.
-func (t *codeTester) testCodes(s *textScratch, codes []uint32) uint64 {
-	searches := t.searches
-	if !t.test.Shortcuts().LiteralsDecide && t.passed.Load() > t.tested.Load()/2 {
-		searches = nil // most texts must be decoded anyway
+func (t *codeTester) testCodes(s *textScratch, codes []uint32) (passed uint64) {
+	switch {
+	case t.comparer != nil:
+		passed = t.comparer.Passing(codes)
+	case !t.test.Shortcuts().LiteralsDecide && t.passed.Load() > t.tested.Load()/2: // most texts must be decoded anyway
+		passed = s.testCodes(t.dict, codes, t.test, nil)
+	default:
+		passed = s.testCodes(t.dict, codes, t.test, t.searches)
 	}
-	passed := s.testCodes(t.dict, codes, t.test, searches)
 	t.tested.Add(int64(len(codes)))
 	t.passed.Add(int64(bits.OnesCount64(passed)))
 	return passed

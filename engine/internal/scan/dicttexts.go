@@ -27,12 +27,6 @@ func literalSearches(d *column.Dict, t *text.Test) (searches []*column.DictSearc
 func (s *textScratch) testCodes(d *column.Dict, codes []uint32, t *text.Test, searches []*column.DictSearch) (passed uint64) {
 	shortcuts := t.Shortcuts()
 	switch {
-	case shortcuts.ByOrder != nil:
-		d.Fetch(codes)
-		for i, code := range codes {
-			passed |= bit(shortcuts.ByOrder(d.Compare(code, shortcuts.Bound))) << i
-		}
-		return passed
 	case len(searches) > 0:
 		return s.testSearched(d, codes, t, searches)
 	case shortcuts.ByLength != nil:

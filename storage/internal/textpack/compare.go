@@ -5,9 +5,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"math/bits"
-	"slices"
-
-	"github.com/musterdb/muster/storage/kernel"
 )
 
 // Most comparisons are decided by the first symbols or digits of a text, so the rest is not decoded.
@@ -27,57 +24,6 @@ func (s *Segment) Compare(place int, other []byte) (order int, hasPrefix bool) {
 		return ComparePlain(entry, other[len(s.prefix):])
 	}
 	return s.symbols.compare(entry, other[len(s.prefix):])
-}
-
-// Verdict decides by the results of a comparison.
-type Verdict = func(order int, hasPrefix bool) bool
-
-// AppendPassing appends first plus each place below end whose text passes a verdict on its comparison with another one.
-func (s *Segment) AppendPassing(dst []uint32, first uint32, end int, other []byte, passes Verdict) []uint32 {
-	if s.symbols == nil || s.fixed || s.present != nil {
-		for place := range end {
-			if passes(s.Compare(place, other)) {
-				dst = append(dst, first+uint32(place))
-			}
-		}
-		return dst
-	}
-	byFirstCode := s.verdictsByFirstCode(other, passes)
-	tagBytes := min(len(s.patterns), 1)
-	dst = slices.Grow(dst, end)
-	kept, n := dst[:cap(dst)], len(dst)
-	from := s.offset(0)
-	for place := range end {
-		to := s.offset(place + 1)
-		verdict := undecided
-		if from+tagBytes < to && (tagBytes == 0 || s.data[from] == 0) {
-			verdict = byFirstCode[s.data[from+tagBytes]]
-		}
-		if verdict == undecided {
-			verdict = uint8(kernel.Bit(passes(s.Compare(place, other))))
-		}
-		kept[n] = first + uint32(place)
-		n += int(verdict)
-		from = to
-	}
-	return kept[:n]
-}
-
-// undecided stands beside 1 for a text that passes, and 0 for one that fails.
-const undecided uint8 = 2
-
-// verdictsByFirstCode returns what the prefix and the first symbol of a text tell of it.
-func (s *Segment) verdictsByFirstCode(other []byte, passes Verdict) (verdicts [256]uint8) {
-	var room [maxPrefix + maxSymbolBytes]byte
-	prefix := append(room[:0], s.prefix...)
-	for code, size := range &s.symbols.Sizes {
-		beginning := binary.LittleEndian.AppendUint64(prefix, s.symbols.Values[code])[:len(prefix)+int(size)]
-		verdicts[code] = undecided
-		if !bytes.HasPrefix(other, beginning) {
-			verdicts[code] = uint8(kernel.Bit(passes(ComparePlain(beginning, other))))
-		}
-	}
-	return verdicts
 }
 
 // ComparePlain is Segment.Compare of a text that is not packed.

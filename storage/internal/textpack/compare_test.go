@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -55,24 +56,39 @@ func TestWithoutDecoding(t *testing.T) {
 	}
 }
 
-// checkPassing holds AppendPassing to Compare, for each result that a comparison can have.
+// checkPassing holds a Comparer to Compare, for each result that a comparison can have.
 func checkPassing(t *testing.T, rng *rand.Rand, s *Segment, other []byte) {
 	t.Helper()
 	const first = 70
-	for _, passes := range []Verdict{
+	for _, passes := range []func(int, bool) bool{
 		func(order int, _ bool) bool { return order < 0 },
 		func(order int, _ bool) bool { return order == 0 },
 		func(_ int, hasPrefix bool) bool { return hasPrefix },
 	} {
-		end := Texts - rng.IntN(2)*rng.IntN(Texts)
-		want := []uint32{1}
+		c, codes := &Comparer{Other: other, Passes: passes, segment: new(Segment)}, make([]uint32, 64)
+		for i := range c.verdicts {
+			c.verdicts[i] = fails // as an earlier segment may have left them
+		}
+		end, all := Texts-rng.IntN(2)*rng.IntN(Texts), []uint32{1}
 		for place := range end {
 			if passes(s.Compare(place, other)) {
-				want = append(want, first+uint32(place))
+				all = append(all, first+uint32(place))
 			}
 		}
-		if got := s.AppendPassing([]uint32{1}, first, end, other, passes); !slices.Equal(got, want) {
-			t.Fatalf("with %.200q, %d texts pass, want %d", other, len(got)-1, len(want)-1)
+		if got := c.AppendPassing([]uint32{1}, s, first, end); !slices.Equal(got, all) {
+			t.Fatalf("with %.200q, %d texts pass, want %d", other, len(got)-1, len(all)-1)
+		}
+		c.segment = new(Segment)
+		for range 20 {
+			var want uint64
+			codes = codes[:rng.IntN(65)]
+			for i := range codes {
+				codes[i] = uint32(first + rng.IntN(Texts))
+				want |= kernel.Bit(passes(s.Compare(int(codes[i]-first), other))) << i
+			}
+			if got := c.Passing(s, codes, first); got != want {
+				t.Fatalf("with %.200q, the texts %b pass, want %b", other, got, want)
+			}
 		}
 	}
 }

@@ -107,7 +107,11 @@ func readAll(mem []byte) {
 		codes[place] = uint32(place)
 	}
 	s.AppendTexts(nil, nil, codes, 0, 1<<20)
-	s.AppendPassing(nil, 0, Texts, buf, func(_ int, hasPrefix bool) bool { return hasPrefix })
+	c := Comparer{Other: buf, Passes: func(_ int, hasPrefix bool) bool { return hasPrefix }}
+	for some := range slices.Chunk(codes, 64) {
+		c.Passing(s, some, 0)
+	}
+	c.AppendPassing(nil, s, 0, Texts)
 }
 
 func FuzzOpen(f *testing.F) {
