@@ -376,6 +376,11 @@ func (d *dense) slotsOf(s *eval.Source, st *strip) (_ selection, slots []int32, 
 func gatherSlots[C aggregate.Code](d *dense, slots []int32, codes []C, off int, rows []uint32) error {
 	const sought = -2
 	known := d.slots[off:]
+	if d.counter == nil && len(d.slots) <= len(rows) { // each block has days of its own, which would cost two more passes
+		if err := d.findCounted(); err != nil {
+			return err
+		}
+	}
 	for stride := range slices.Chunk(rows, codeStride) {
 		if lookUpSlots(slots, known, codes, stride) {
 			continue
@@ -416,18 +421,23 @@ func (d *dense) findAll(codes []int) error {
 	return nil
 }
 
-// flush hands the accumulators to the table.
-func (d *dense) flush() error {
+// findCounted finds the slots of all codes that have rows.
+func (d *dense) findCounted() error {
 	d.missing = d.missing[:0]
-	for code := range d.rows {
-		if d.counter != nil {
-			d.rows[code] += d.counter.sums[code].N
-		}
-		if d.rows[code] > 0 && d.slots[code] < 0 {
+	for code, n := range d.rows {
+		if n > 0 && d.slots[code] < 0 {
 			d.missing = append(d.missing, code)
 		}
 	}
-	if err := d.findAll(d.missing); err != nil {
+	return d.findAll(d.missing)
+}
+
+// flush hands the accumulators to the table.
+func (d *dense) flush() error {
+	for code := 0; code < len(d.rows) && d.counter != nil; code++ {
+		d.rows[code] += d.counter.sums[code].N
+	}
+	if err := d.findCounted(); err != nil {
 		return err
 	}
 	for _, l := range d.accumulators {
