@@ -168,6 +168,17 @@ func TestSpeculationOfPages(t *testing.T) {
 	}
 }
 
+// TestFilteredCounts has conditions of one column, which are unknown for some rows, beside counts that only look like these.
+func TestFilteredCounts(t *testing.T) {
+	w := newVisits(t, 4, 1500)
+	const counts = "count(*) FILTER (WHERE n >= 5), count(*) FILTER (WHERE NOT n = 3), count(*) FILTER (WHERE page STARTS WITH '/p/1'), " +
+		"count(*) FILTER (WHERE sid IS NULL), count(sid) FILTER (WHERE n > 2), count(CASE WHEN n > 2 THEN 1 ELSE 0 END), " +
+		"sum(CASE WHEN n > 2 THEN 2 END), count(*) FILTER (WHERE n > length(page))"
+	w.judge("SELECT "+counts+" FROM visit",
+		"SELECT n, "+counts+" FROM visit WHERE time WITHIN 9d GROUP BY 1",
+		"SELECT day(time), n > 4, "+counts+", count(DISTINCT sid) FROM visit WHERE page <> '/p/2' GROUP BY 1, 2")
+}
+
 // TestSpeculationSkipsBlocks has sessions that follow each other in time, so that most blocks have none of the long ones.
 func TestSpeculationSkipsBlocks(t *testing.T) {
 	const sessions = 6000

@@ -35,6 +35,8 @@ func (d *dense) newAccumulator(f *feed) accumulator {
 		return &rowsAccumulator{at}
 	case f.idle:
 		return &at
+	case f.counted != nil:
+		return &filteredAccumulator{accumulatorAt: at, condition: f.counted, n: make([]uint64, d.codes)}
 	case f.coder != nil && f.local == nil:
 		if l := d.newCodedAccumulator(at, f.rowExpr, t.Fn); l != nil {
 			return l

@@ -29,8 +29,9 @@ type rowExpr struct {
 	values *eval.Values // nil if it has no vector, or needs none
 	// coder gives the rows codes on which the value depends alone. A total has one only if it asks which values there are, or how often.
 	coder    *coder
-	function *textFunction // of a term without a coder that is computed from one stored TEXT
-	ofCodes  *vector.Expr  // of a term with a coder of many integers: its value for what they stand for. May be nil
+	function *textFunction   // of a term without a coder that is computed from one stored TEXT
+	ofCodes  *vector.Expr    // of a term with a coder of many integers: its value for what they stand for. May be nil
+	counted  *eval.Condition // of a total that counts the rows which satisfy it. May be nil
 }
 
 // compiler compiles the terms and the totals.
@@ -112,6 +113,9 @@ func (c compiler) totals() (err error) {
 			return err
 		}
 		if x.values, err = c.Values(t.X); err != nil {
+			return err
+		}
+		if x.counted, err = c.countedRows(t); err != nil {
 			return err
 		}
 		x.coder = c.totalCoder(t)
