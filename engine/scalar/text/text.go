@@ -1,5 +1,5 @@
 // Package text has the language's functions and tests of texts, on bytes and without allocating: changes of case,
-// parts of texts, patterns and lists. A Test joins them to a condition over one text, with the
+// parts of texts, patterns, regular expressions and lists. A Test joins them to a condition over one text, with the
 // shortcuts that engine/internal/scan takes over a column.
 //
 // A function whose result is a part of its argument returns that part. The others append to a buffer, which must not
