@@ -16,7 +16,8 @@ func (c compiler) countedRows(t *plan.Total) (*eval.Condition, error) {
 	when := filtered.Whens[0]
 	then, isConst := when.Then.(*plan.Const)
 	otherwise, isConstToo := filtered.Else.(*plan.Const)
-	if !isConst || then.Value.Null() || filtered.Else != nil && !(isConstToo && otherwise.Value.Null()) {
+	othersAreNull := filtered.Else == nil || isConstToo && otherwise.Value.Null()
+	if !isConst || then.Value.Null() || !othersAreNull {
 		return nil, nil
 	}
 	column, ok := eval.OnlyColumn(when.Cond)

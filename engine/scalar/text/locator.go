@@ -91,9 +91,9 @@ func (l *locator) matchAt(text []byte, from int) (end, stop int) {
 	cells, s := l.cells, int(l.start(text, from))
 	end = -1
 	for stop = from; s != int(failed); {
-		class, size := 0, 1
+		var class, size int
 		if stop < len(text) && text[stop] < utf8.RuneSelf {
-			class = int(l.ascii[text[stop]])
+			class, size = int(l.ascii[text[stop]]), 1
 		} else {
 			class, size = l.classAt(text, stop)
 		}
