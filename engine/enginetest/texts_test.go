@@ -42,6 +42,9 @@ var textStatements = []string{
 	"SELECT count(*) FROM view WHERE key STARTS WITH '%.3[1]s' OR length(page) > 90 OR (page >= key AND key <= '%[1]s')",
 	"SELECT count(*) FROM view WHERE page STARTS WITH 'https://shop.example/p' AND page < 'https://shop.example/product/k'",
 	"COUNT DID SEQUENCE (view THEN cart[key = view.key] WITHIN 6h)",
+	"SELECT split_part(page, '?', 1), count(*) FROM view GROUP BY 1 HAVING count(*) > 12",
+	`SELECT regexp_replace(split(page, '/', 4), '([a-z])[a-z]+|[0-9]', '\1'), count(*) FILTER (WHERE key >= 'c') FROM view GROUP BY 1`,
+	"COUNT DID view[page STARTS WITH 'https://shop.example/product/w'] WITHIN 20h OR DID cart[key = 'absent']",
 }
 
 // textWorld is the oracle and the engine, with the same events.
