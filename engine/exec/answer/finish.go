@@ -82,7 +82,7 @@ func (f *finisher) eachBatch(slots []int32, rows int, empty func(*gather.Batch) 
 	b := gather.New(AnswerSchema(f.query), rows, MaxBatchBytes)
 	b.Expect(len(slots))
 	for len(slots) > 0 {
-		stride := slots[:min(len(slots), gather.Stride, b.Room())]
+		stride := slots[:min(len(slots), b.StrideRows(), b.Room())]
 		kept, err := f.add(b, f.items[:f.query.Visible], stride)
 		if err != nil {
 			return err

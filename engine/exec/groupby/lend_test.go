@@ -56,7 +56,7 @@ func TestLentAnswers(t *testing.T) {
 	if want := groupedBy(t, q, &s.View, false); err != nil || !slices.Equal(got.Rows, want) {
 		t.Errorf("%d rows were lent (%v), which are not the %d of the answer", len(got.Rows), err, len(want))
 	}
-	if records < 2 || len(memories) != 1 {
+	if records < 2 || records > 4 || len(memories) != 1 {
 		t.Errorf("%d records lie at %d places", records, len(memories))
 	}
 
