@@ -25,7 +25,7 @@ func (t *Table) NewChunkTable(coded []bool) (*Table, error) {
 func (t *Table) noteChunk(chunk *Table) {
 	t.chunkGroups = 0
 	if chunk.used <= t.budget/8 {
-		t.chunkGroups = chunk.Len()
+		t.chunkGroups = chunk.Len() + chunk.Len()/8
 	}
 }
 

@@ -22,13 +22,15 @@ func (t *Table) Slots(slots []int32, numbers [][]int32, rows []uint32) ([]int32,
 	var packed [ProbeBatch]int64
 	var prefixes [ProbeBatch]int32
 	for batch := range slices.Chunk(rows, ProbeBatch) {
-		first := numbers[0]
-		for k, row := range batch {
-			prefixes[k] = first[row]
-		}
 		for i, second := range numbers[1:] {
-			for k, row := range batch {
-				packed[k] = packPair(prefixes[k], second[row])
+			if first := numbers[0]; i == 0 {
+				for k, row := range batch {
+					packed[k] = packPair(first[row], second[row])
+				}
+			} else {
+				for k, row := range batch {
+					packed[k] = packPair(prefixes[k], second[row])
+				}
 			}
 			if err := t.numberPairs(i, prefixes[:], packed[:len(batch)]); err != nil {
 				return nil, err

@@ -25,7 +25,7 @@ type Table struct {
 	// Pruned is how many groups there were after the last attempt to drop some. It is kept for whoever calls Keep.
 	Pruned int
 
-	chunkGroups int   // of the chunk table that was joined last
+	chunkGroups int // that the next chunk table expects
 
 	defers   bool    // see Defer
 	direct   *Direct // what it holds is missing in the slots; may be nil

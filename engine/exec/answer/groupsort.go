@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/engine/internal/stoppable"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -221,6 +222,9 @@ func (s *groupSorter) load(k int, slots []int32) (order.Column, error) {
 // ofRanks returns the cells of a term of TEXT as words, given numbers that are ordered as they are, with −1 for null.
 func (c *sortColumn) ofRanks(ranks []int64) order.Column {
 	out := order.Column{Words: ranks}
+	if least, _ := kernel.Bounds(ranks); least >= 0 && !c.desc {
+		return out
+	}
 	for i, rank := range ranks {
 		if rank < 0 {
 			out.SetNull(i)

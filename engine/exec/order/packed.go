@@ -6,6 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/musterdb/muster/engine/internal/recycle"
+	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -13,27 +14,26 @@ import (
 // and the row itself into one word, and sorts these. So it reads every column, but moves half as many bytes and never looks at a tie.
 //
 // It returns false, and has changed nothing, if a column has texts or the cells need too many bits. No row is negative.
+// It may overwrite the words that load returns.
 func ByPackedColumns(ctx context.Context, rows []int32, columns int, load func(column int, rows []int32) (Column, error)) (bool, error) {
-	keys := recycle.Make[uint64](len(rows))
+	keys := recycle.Dirty[uint64](len(rows))
 	defer recycle.Free(&keys)
 	allRows := int32(0)
-	for _, row := range rows {
+	for i, row := range rows {
+		keys[i] = uint64(row)
 		allRows |= row
 	}
 	rowBits, cellBits := bits.Len32(uint32(allRows)), 0
-	for k := range columns {
+	for k := columns - 1; k >= 0; k-- {
 		column, err := load(k, rows)
 		if err != nil || column.Texts != nil {
 			return false, err
 		}
-		width, fits := column.packInto(keys, 64-rowBits-cellBits)
+		width, fits := column.packInto(keys, rowBits+cellBits)
 		if !fits {
 			return false, nil
 		}
 		cellBits += width
-	}
-	for i, row := range rows {
-		keys[i] = keys[i]<<(rowBits&63) | uint64(row)
 	}
 
 	spare := recycle.Dirty[uint64](len(rows))
@@ -53,10 +53,9 @@ func ByPackedColumns(ctx context.Context, rows []int32, columns int, load func(c
 	return true, nil
 }
 
-// packInto shifts each key to the left, and puts the distance of its cell from the least one into the bits that become free. Null
-// comes after the greatest. It returns how many bits that takes, or false if they would be more than most.
-func (c *Column) packInto(keys []uint64, most int) (width int, fits bool) {
-	words := c.Words[:len(keys)]
+// packInto puts the distance of each cell from the least one into its key, from a bit on. Null comes after the greatest. It returns
+// how many bits that takes, or false if the keys have too few.
+func (c *Column) packInto(keys []uint64, shift int) (width int, fits bool) {
 	lo, hi := c.bounds()
 	span := uint64(hi - lo)
 	if len(c.nulls) > 0 {
@@ -65,15 +64,15 @@ func (c *Column) packInto(keys []uint64, most int) (width int, fits bool) {
 		}
 		span++
 	}
-	if width = bits.Len64(span); width > min(most, 63) {
+	if width = bits.Len64(span); shift+width > 64 {
 		return 0, false
 	}
+	words := c.Words[:len(keys)]
+	for i := range scan.RowsOf(c.nulls) {
+		words[i] = lo + int64(span)
+	}
 	for i, word := range words {
-		distance := uint64(word - lo)
-		if c.null(uint32(i)) {
-			distance = span
-		}
-		keys[i] = keys[i]<<(width&63) | distance
+		keys[i] |= uint64(word-lo) << (shift & 63)
 	}
 	return width, true
 }
