@@ -13,8 +13,8 @@ import (
 // overwritten lies elsewhere, and is left to the caller.
 type Searcher struct {
 	places                 [heapPage/64 + 2]uint64 // a bit for each byte of a span: a needle may begin there
-	stretch                stretch
-	one                    [1]uint64 // of Search
+	stretch                *stretch                // behind a pointer, so that programs can compare Searchers as before
+	one                    [1]uint64               // of Search
 	left, together, owners [SearchWords]uint64
 }
 
@@ -39,17 +39,20 @@ func (s *Searcher) Search(c *Chunk, word int, rows uint64, needles []kernel.Need
 
 // Narrow is Search of several words of rows, from a word on. It clears the rows that Search would not return.
 func (s *Searcher) Narrow(c *Chunk, word int, rows []uint64, needles []kernel.Needle) {
+	if s.stretch == nil {
+		s.stretch = new(stretch)
+	}
 	entryBytes := 1 + int(c.heap.live)/max(1, c.n-c.nulls)
 	words := max(1, min(SearchWords, stretchBytes/(64*entryBytes)))
 	for some := range slices.Chunk(rows, words) {
 		if kernel.Any(some) {
 			refs := c.refs()[word<<6 : min((word+len(some))<<6, c.n)]
-			s.stretch = stretch{chunk: c, word: word, refs: refs, entryBytes: entryBytes}
+			*s.stretch = stretch{chunk: c, word: word, refs: refs, entryBytes: entryBytes}
 			s.narrow(some[:kernel.Words(len(refs))], needles)
 		}
 		word += len(some)
 	}
-	s.stretch = stretch{} // the searcher outlives the chunk
+	*s.stretch = stretch{} // the searcher outlives the chunk
 }
 
 // stretch is rows that follow each other, and the span of them that is at hand.
@@ -69,7 +72,7 @@ type stretch struct {
 
 // narrow is Narrow of one stretch.
 func (s *Searcher) narrow(rows []uint64, needles []kernel.Needle) {
-	t := &s.stretch
+	t := s.stretch
 	left, together, owners := s.left[:len(rows)], s.together[:len(rows)], s.owners[:len(rows)]
 	copy(left, rows)
 	for try := 0; try < spansPerStretch && t.findSpan(left); try++ {
