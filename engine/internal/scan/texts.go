@@ -153,6 +153,9 @@ func (s *plainScan) byNeedles() {
 	searched, found := 0, 0
 	for word := 0; word < len(s.open); word += column.SearchWords {
 		rows := s.open[word:min(word+column.SearchWords, len(s.open))]
+		if !kernel.Any(rows) { // as where the endings have decided all
+			continue
+		}
 		searched += kernel.Count(rows)
 		s.searcher.Narrow(s.chunk, word, rows, needles)
 		found += kernel.Count(rows)
