@@ -40,11 +40,9 @@ func (t *Table) Expect(factor int) error {
 		return nil
 	}
 	for i := range t.pairs {
-		pairs := &t.pairs[i].WordTable
-		if err := t.take(pairs.wordsGrowth(groups - pairs.Len())); err != nil {
+		if err := t.reservePairs(i, groups); err != nil {
 			return err
 		}
-		enlarge(&pairs.words, groups)
 	}
 	if ids := &t.terms[t.contact].integers; *ids != nil {
 		enlarge(ids, len(*ids)*factor)

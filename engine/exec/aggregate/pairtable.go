@@ -114,11 +114,20 @@ func (t *Table) numberPairs(i int, numbers []int32, pairs []int64) error {
 
 // expectGroups makes room in a table of two or more terms that will have at least so many groups.
 func (t *Table) expectGroups(groups int) error {
-	p := &t.pairs[len(t.pairs)-1]
-	p.expected = groups
-	if err := t.take(p.wordsGrowth(groups - p.Len())); err != nil {
+	last := len(t.pairs) - 1
+	t.pairs[last].expected = groups
+	if err := t.reservePairs(last, groups); err != nil {
 		return err
 	}
-	enlarge(&p.words, groups)
 	return t.reserveSlots(groups)
+}
+
+// reservePairs gives Table.pairs[i] the capacity for so many pairs in all. Its index stays as it is.
+func (t *Table) reservePairs(i, pairs int) error {
+	p := &t.pairs[i]
+	if err := t.take(p.wordsGrowth(pairs - p.Len())); err != nil {
+		return err
+	}
+	enlarge(&p.words, pairs)
+	return nil
 }

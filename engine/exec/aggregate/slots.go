@@ -50,10 +50,9 @@ func (t *Table) newSlots(slots []int32, numbers [][]int32, rows []uint32) ([]int
 	for i, second := range numbers[1:] {
 		pairs := &t.pairs[i].WordTable
 		first := pairs.Len()
-		if err := t.take(pairs.wordsGrowth(len(rows))); err != nil {
+		if err := t.reservePairs(i, first+len(rows)); err != nil {
 			return nil, err
 		}
-		enlarge(&pairs.words, first+len(rows))
 		pairs.words = pairs.words[:first+len(rows)]
 		for k, row := range rows {
 			pairs.words[first+k] = packPair(prefixes[row], second[row])
