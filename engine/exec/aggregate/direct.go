@@ -86,7 +86,8 @@ func (t *Table) DirectFor(rows int) (*Direct, error) {
 	most := min(maxDirectCells, cellsPerRow*t.rowsSeen, t.budget/8/t.cellBytes())
 	cells := int64(1)
 	for i := range t.terms {
-		if cells *= int64(t.terms[i].directSize()); cells > most {
+		cells *= int64(t.terms[i].directSize())
+		if cells > most {
 			return nil, nil
 		}
 	}

@@ -24,7 +24,8 @@ func (c *cells) copyTexts(from []*Array, at []Place, limit int) (added int) {
 		size := int(ends[n])
 		text := withRoom(c.text, size-len(c.text)+widest)[:size+widest]
 		for i := 0; i < n; i++ {
-			if i += copyFound(text, ends[i:], found[i:n], lengths); i < n {
+			i += copyFound(text, ends[i:], found[i:n], lengths)
+			if i < n { // copyFound has stopped at a text that needs a call
 				a := from[some[i].Record]
 				copy(text[ends[i]:ends[i+1]], a.Text[a.Offsets[some[i].Row]:])
 			}

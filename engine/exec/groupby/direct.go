@@ -25,7 +25,8 @@ func (g *grouper) place(s *eval.Source, rows selection, numbers [][]int32) (p pl
 		return p, err
 	}
 	if p.direct == nil {
-		return p, p.findSlots(g, s)
+		err = p.findSlots(g, s)
+		return p, err
 	}
 	p.cells = scan.Sized(&g.cells, s.Len())
 	return p, p.direct.Place(p.cells, numbers, rows.mask)

@@ -64,7 +64,8 @@ func (c *Column) packInto(keys []uint64, shift int) (width int, fits bool) {
 		}
 		span++
 	}
-	if width = bits.Len64(span); shift+width > 64 {
+	width = bits.Len64(span)
+	if shift+width > 64 {
 		return 0, false
 	}
 	words := c.Words[:len(keys)]

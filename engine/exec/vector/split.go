@@ -101,7 +101,8 @@ func (p *textParts) setTrimmed(row int, from, to uint32) {
 func nextBit(set []uint64, from, end uint32) uint32 {
 	word := set[from>>6] >> (from & 63)
 	for word == 0 {
-		if from = (from | 63) + 1; from >= end {
+		from = (from | 63) + 1 // the first bit of the next word
+		if from >= end {
 			return end
 		}
 		word = set[from>>6]

@@ -188,7 +188,8 @@ func appendReplaced(dst []byte, args []argument) ([]byte, outcome) {
 func appendJoined(dst []byte, args []argument) ([]byte, outcome) {
 	start := len(dst)
 	for _, arg := range args {
-		if dst = append(dst, arg.text...); len(dst)-start > schema.MaxTextBytes {
+		dst = append(dst, arg.text...)
+		if len(dst)-start > schema.MaxTextBytes {
 			return dst[:start], tooLong
 		}
 	}

@@ -75,7 +75,8 @@ func (b *locatorBuilder) addRow(from subset) bool {
 			c |= 1
 		}
 		l.cells = append(l.cells, c)
-		if b.work += 1 + len(readers); b.work > maxWork || len(b.subsets)*l.width > maxCells {
+		b.work += 1 + len(readers)
+		if b.work > maxWork || len(b.subsets)*l.width > maxCells {
 			return false
 		}
 	}
