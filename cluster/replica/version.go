@@ -33,6 +33,8 @@ var behaviours = []Behaviour{
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
 	// Triggers on events, named values, the dialect, and what describes definitions.
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
+	// The order of the records of one key, and numbers beside a FLOAT in stored definitions.
+	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.
