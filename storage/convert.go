@@ -48,8 +48,10 @@ func (p *Prepared) convert(was *schema.Schema) error {
 		if k, ok := p.s.findColumn(schema.AttrID(from)); ok {
 			st.cols = append(st.cols, p.convertColumn(a.ID, &p.s.cols[k], v, st.misfitsOf(0, uint32(a.ID))))
 		}
-		if k, ok := p.s.findColumn(schema.AttrID(from) | hiddenColumn); ok {
-			st.cols = append(st.cols, cloneColumn(&p.s.cols[k], a.ID|hiddenColumn))
+		for _, hidden := range []schema.AttrID{hiddenColumn, positionsColumn} {
+			if k, ok := p.s.findColumn(schema.AttrID(from) | hidden); ok {
+				st.cols = append(st.cols, cloneColumn(&p.s.cols[k], a.ID|hidden))
+			}
 		}
 	}
 	props, err := p.conversions(was, st)

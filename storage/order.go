@@ -16,6 +16,9 @@ import (
 const (
 	// hiddenColumn is set in the id of a hidden column. Beside it stands the id of the attribute whose write times the column has.
 	hiddenColumn schema.AttrID = 1 << 31
+	// positionsColumn is set instead in the id of the column with the position (change.Position) of the message that last wrote the
+	// attribute. A cell is null if its last writer had none.
+	positionsColumn = hiddenColumn | 1<<30
 	// messageIDsColumn is a TEXT of ids of messageIDBytes each, the oldest first.
 	messageIDsColumn = hiddenColumn
 )
@@ -33,14 +36,18 @@ const (
 const never = math.MinInt64
 
 var (
-	instantType = schema.Type{Kind: schema.KindTimestamp}
-	textType    = schema.Type{Kind: schema.KindText}
+	instantType  = schema.Type{Kind: schema.KindTimestamp}
+	positionType = schema.Type{Kind: schema.KindInt}
+	textType     = schema.Type{Kind: schema.KindText}
 )
 
 // hiddenType returns the type of a hidden column.
 func hiddenType(id schema.AttrID) schema.Type {
 	if id == messageIDsColumn {
 		return textType
+	}
+	if id&positionsColumn == positionsColumn {
+		return positionType
 	}
 	return instantType
 }
@@ -50,12 +57,18 @@ func ownerOf(id schema.AttrID) schema.AttrID {
 	if id == messageIDsColumn {
 		return schema.AttrCreatedAt
 	}
-	return id &^ hiddenColumn
+	return id &^ positionsColumn
 }
 
 // WriteTime returns when an attribute of the contact in a row was last written or cleared, in ms, if the shard has noted that.
 func (v *View) WriteTime(attr schema.AttrID, row uint32) (time int64, ok bool) {
 	return intAt(v.AttrChunks(attr|hiddenColumn), row)
+}
+
+// WritePosition returns the position of the message that last wrote or cleared an attribute of the contact in a row, or 0.
+func (v *View) WritePosition(attr schema.AttrID, row uint32) int64 {
+	position, _ := intAt(v.AttrChunks(attr|positionsColumn), row)
+	return position
 }
 
 // MessageIDs returns what the contact in a row remembers of the ids of its last messages, the oldest first.
@@ -105,6 +118,7 @@ func textAt(chunks []column.AttrChunk, buf *column.TextBuffer, row uint32) []byt
 type pendingOrder struct {
 	since      int64 // as View.orderedSince
 	times      map[cell]int64
+	positions  map[cell]int64
 	messageIDs map[uint32][]byte // by row
 }
 
@@ -195,8 +209,10 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 	attr := schema.AttrID(c.ID)
 	times := &change.Column{ID: uint32(attr | hiddenColumn), Type: instantType}
 	o.hidden = append(o.hidden, upsertColumn{src: times, attr: attr | hiddenColumn})
+	positions := o.positionsOf(attr)
 	if o.outdated == nil && o.repeated == nil {
 		o.stampCells(c, times)
+		positions.clearWritten(times)
 		return c
 	}
 	decided := *c
@@ -218,14 +234,21 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 			time = min(o.part.Messages.Times[i], time)
 		}
 		last := o.lastWrite(cell{row, attr}, values, written)
+		position := change.PositionAt(o.part, i)
+		newest := o.outdated == nil || o.supersedes(writeOrder{time, position}, writeOrder{last, positions.last(i)})
 		switch {
 		case op == change.OpFill && hasValue(values, row):
 			continue
 		case op != change.OpSet && op != change.OpNull: // it overwrites nothing
 			time = max(time, last)
-		case o.outdated != nil && time < last:
+		case !newest:
 			o.outdated[i] = true
 			continue
+		case position != 0: // what was out of date before must not win now
+			time = max(time, last)
+		}
+		if newest {
+			positions.set(i, position)
 		}
 		decided.Ops[i] = op
 		times.Ops[i] = change.OpSet
@@ -233,6 +256,26 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 		o.order.times[cell{row, attr}] = time
 	}
 	return &decided
+}
+
+// writeOrder is what orders the writes of a cell.
+type writeOrder struct {
+	time     int64 // ms
+	position int64
+}
+
+// supersedes says whether a message is newer than the last write of a cell.
+func (o *orderedRows) supersedes(message, last writeOrder) bool {
+	resent := o.part.Messages.Resent
+	switch {
+	case !change.SameStream(message.position, last.position), resent && message.position == last.position:
+		return message.time >= last.time
+	case resent:
+		return message.position > last.position
+	}
+	// The cell has the latest time of all that wrote it. So an earlier position with a later time is no repetition: the stream has
+	// lost its end, and uses the offsets again.
+	return message.position >= last.position || message.time > last.time
 }
 
 // lastWrite returns when a cell was last written, in ms.

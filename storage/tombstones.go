@@ -34,6 +34,26 @@ func (v *View) Erased(contact []byte, earliest int64, message uint64) bool {
 	return message != 0 && known
 }
 
+// FollowsDeletion says whether a message comes after its contact's deletion in the stream that deleted it. It then counts even if
+// it is Erased by its time. That never holds against an erasure. The view must be the shard's own.
+func (v *View) FollowsDeletion(contact []byte, position int64) bool {
+	at, deleted := v.watermarks.index[change.TombstoneKey(contact)]
+	if !deleted {
+		return false
+	}
+	tombstone := v.watermarks.log[at]
+	deletion, _ := v.watermarks.get(positionKey(tombstone.key, tombstone.time))
+	return tombstone.expires != forever && change.SameStream(position, deletion) && position > deletion
+}
+
+// positionKey returns the key of the watermark that has, in place of a time, the position of the deletion that left a tombstone.
+// It depends on the tombstone's time, so a newer deletion begins without a position.
+func positionKey(contact uint64, deletedAt int64) uint64 {
+	var time [8]byte
+	binary.LittleEndian.PutUint64(time[:], uint64(deletedAt))
+	return xxh3.HashSeed(time[:], ^contact)
+}
+
 // messageKey returns the key of the watermark of one message, or one event, of a contact.
 func messageKey(contact, message uint64) uint64 {
 	var id [8]byte
@@ -77,7 +97,8 @@ func (p *Prepared) withoutErased(part change.Part) change.Part {
 		return part
 	}
 	return change.Filter(part, func(row int) bool {
-		erased := p.s.Erased(change.MessageAt(part, row))
+		contact, earliest, id := change.MessageAt(part, row)
+		erased := p.s.Erased(contact, earliest, id) && !p.s.FollowsDeletion(contact, change.PositionAt(part, row))
 		if erased {
 			p.dropped.Erased++
 		}
@@ -128,7 +149,38 @@ func (p *Prepared) leaveTombstone(c *change.Delete, i int) {
 			p.raised.raise(watermark{messageKey(tombstone.key, message), math.MaxInt64, expiryAfter(c.Stamp)})
 		}
 	}
+	p.notePosition(tombstone, change.PositionAt(c, i))
 	p.raised.raise(tombstone)
+}
+
+// notePosition keeps the position of a deletion for as long as the contact's tombstone is owed to that stream alone.
+func (p *Prepared) notePosition(tombstone watermark, position int64) {
+	deletedAt, deleted := p.watermark(tombstone.key)
+	if !deleted || tombstone.time > deletedAt {
+		if position != 0 {
+			p.raised.raise(watermark{positionKey(tombstone.key, tombstone.time), position, tombstone.expires})
+		}
+		return
+	}
+	key := positionKey(tombstone.key, deletedAt)
+	previous, known := p.watermark(key)
+	if !known {
+		return
+	}
+	if !change.SameStream(position, previous) {
+		position = math.MaxInt64 // no message follows that, so times decide
+	}
+	p.raised.raise(watermark{key, position, tombstone.expires})
+}
+
+// watermark returns the time that a key has after the parts that are prepared so far.
+func (p *Prepared) watermark(key uint64) (time int64, ok bool) {
+	stored, isStored := p.s.watermarks.get(key)
+	raised, isRaised := p.raised.get(key)
+	if !isRaised || isStored && stored > raised {
+		return stored, isStored
+	}
+	return raised, true
 }
 
 // erasedEventIDs is how many of an erased contact's newest events are remembered by their ids.

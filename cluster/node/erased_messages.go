@@ -18,6 +18,13 @@ type Message struct {
 	Contact  string
 	Earliest int64  // as change.Messages.Earliest
 	ID       uint64 // of its row; 0 is none
+	Position int64  // as change.Messages.Positions; 0 is none
+}
+
+// messageAt returns the message of a row of a part that canBeErased.
+func messageAt(part change.Part, row int) Message {
+	contact, earliest, id := change.MessageAt(part, row)
+	return Message{string(contact), earliest, id, change.PositionAt(part, row)}
 }
 
 // ErasedMessages is a set of messages that their shards would drop.
@@ -28,7 +35,7 @@ var erasedInspection = inspection[[]Message, []int]{"erased messages", readErase
 // readErased returns the indexes of the messages that are erased.
 func readErased(_ context.Context, in inspected, messages []Message) (erased []int, _ error) {
 	err := in.eachID(contactsOfMessages(messages), func(i int, view *storage.View) {
-		if m := messages[i]; view.Erased([]byte(m.Contact), m.Earliest, m.ID) {
+		if m := messages[i]; view.Erased([]byte(m.Contact), m.Earliest, m.ID) && !view.FollowsDeletion([]byte(m.Contact), m.Position) {
 			erased = append(erased, i)
 		}
 	})
@@ -67,8 +74,8 @@ func (n *Node) erasedAmong(ctx context.Context, groups []groupID, sch *schema.Sc
 		found, read := n.erasedHere(groups[i], sch, ch)
 		here = append(here, found...)
 		if !read {
-			eachMessage(ch, func(contact []byte, earliest int64, id uint64) {
-				elsewhere = append(elsewhere, Message{string(contact), earliest, id})
+			eachMessage(ch, func(part change.Part, row int) {
+				elsewhere = append(elsewhere, messageAt(part, row))
 			})
 		}
 	}
@@ -97,9 +104,10 @@ func (n *Node) erasedHere(group groupID, sch *schema.Schema, ch *change.Change) 
 		if !view.HasWatermarks() {
 			return nil
 		}
-		eachMessage(ch, func(contact []byte, earliest int64, id uint64) {
-			if view.Erased(contact, earliest, id) {
-				erased = append(erased, Message{string(contact), earliest, id})
+		eachMessage(ch, func(part change.Part, row int) {
+			contact, earliest, id := change.MessageAt(part, row)
+			if view.Erased(contact, earliest, id) && !view.FollowsDeletion(contact, change.PositionAt(part, row)) {
+				erased = append(erased, messageAt(part, row))
 			}
 		})
 		return nil
@@ -112,11 +120,11 @@ func canBeErased(part change.Part) bool {
 	return messages != nil && messages.Earliest != nil
 }
 
-func eachMessage(ch *change.Change, visit func(contact []byte, earliest int64, id uint64)) {
+func eachMessage(ch *change.Change, visit func(part change.Part, row int)) {
 	for _, part := range ch.Parts {
 		if canBeErased(part) {
 			for row := range change.PartRowCount(part) {
-				visit(change.MessageAt(part, row))
+				visit(part, row)
 			}
 		}
 	}
@@ -132,10 +140,7 @@ func (e ErasedMessages) takeFrom(ch *change.Change, done *Written) *change.Chang
 	for _, part := range ch.Parts {
 		rest := part
 		if canBeErased(part) {
-			rest = change.Filter(part, func(row int) bool {
-				contact, earliest, id := change.MessageAt(part, row)
-				return !e[Message{string(contact), earliest, id}]
-			})
+			rest = change.Filter(part, func(row int) bool { return !e[messageAt(part, row)] })
 		}
 		done.Erased += uint64(change.PartRowCount(part) - change.PartRowCount(rest))
 		if rest != nil {

@@ -70,6 +70,8 @@ func versionOfPart(part change.Part) uint64 {
 	u, isUpsert := part.(*change.Upsert)
 	t, isTrack := part.(*change.Track)
 	switch {
+	case change.HasPositions(part):
+		return catalog.VersionOfPositions
 	case isTrack && t.Existing:
 		return catalog.VersionOfSends
 	case isUpsert && u.IntegerIDs != nil:

@@ -138,24 +138,26 @@ func (m *mapping) deleteContacts(ctx context.Context, rows []row) (change.Part, 
 	if err != nil {
 		return nil, err
 	}
-	deletedAt := map[string]int64{}
+	deletions := map[string]row{} // by contact: the latest time, and the last position
 	for i, id := range ids {
 		if id == "" {
 			m.reject(rows[i], "a row was deleted, and the mapping finds no contact in its key")
 		} else {
-			deletedAt[id] = max(deletedAt[id], cmp.Or(rows[i].time, Untimed))
+			deletions[id] = row{time: max(deletions[id].time, cmp.Or(rows[i].time, Untimed)), position: rows[i].position}
 		}
 	}
-	ids = slices.Sorted(maps.Keys(deletedAt))
+	ids = slices.Sorted(maps.Keys(deletions))
 	if len(ids) == 0 {
 		return nil, nil
 	}
 	times := make([]int64, len(ids))
+	last := make([]row, len(ids))
 	for i, id := range ids {
-		times[i] = deletedAt[id]
+		last[i] = deletions[id]
+		times[i] = last[i].time
 	}
 	if OnDelete(&m.src.SourceDefinition) == OnDeleteClear {
-		return m.clearAttributes(ids, times)
+		return m.clearAttributes(ids, change.Messages{Times: times, Positions: positionsOf(last)})
 	}
 	part := deletion(ids...)
 	part.Tombstone = m.node.TombstoneOf(m.sch, false)
@@ -163,14 +165,15 @@ func (m *mapping) deleteContacts(ctx context.Context, rows []row) (change.Part, 
 	// after the deletion is older than this write, and would be dropped.
 	if part.Tombstone != change.NoTombstone {
 		part.Times = times
+		part.Positions = positionsOf(last)
 	}
 	// The aliases go before the caller writes the part. Otherwise a pending merge could create the contact again.
 	_, err = m.Forget(ctx, m.sch, ids, part.Tombstone)
 	return part, err
 }
 
-// clearAttributes returns the part that sets every attribute to null which the source writes. times has the time of each deletion.
-func (m *mapping) clearAttributes(ids []string, times []int64) (change.Part, error) {
+// clearAttributes returns the part that sets every attribute to null which the source writes.
+func (m *mapping) clearAttributes(ids []string, deletions change.Messages) (change.Part, error) {
 	// Plan the mapping for a row with all columns of the upstream table, to learn which attributes it sets.
 	keys := slices.Compact(slices.Sorted(slices.Values(slices.Concat(keysOf(m.spec.stmt), m.block.Columns))))
 	columns := make([]bind.Column, len(keys))
@@ -192,7 +195,7 @@ func (m *mapping) clearAttributes(ids []string, times []int64) (change.Part, err
 	}
 	// Update only: clearing must not create a contact.
 	part := &change.Upsert{Existing: true, IDs: cleared.ids, Cols: cleared.rows.Columns()}
-	m.attachMessageInfo(m.src, part, change.Messages{Times: times})
+	m.attachMessageInfo(m.src, part, deletions)
 	return part, nil
 }
 

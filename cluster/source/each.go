@@ -16,8 +16,9 @@ const (
 
 // row is the input for one contact, event or object: a whole record, or one element of its array together with the rest of the record.
 type row struct {
-	record int   // its index in the block
-	time   int64 // of its message, ms; 0 if that has none
+	record   int   // its index in the block
+	time     int64 // of its message, ms; 0 if that has none
+	position int64 // of its message (change.Position); 0 if that has none, or only its time counts
 	// contact is set if BY has looked it up, or the row was redirected to a merge target.
 	contact    string
 	redirected bool // it is older than the merge of its own contact, and goes to the merge target

@@ -16,7 +16,7 @@ import (
 
 // Messages arrive twice, late and out of order. The shards resolve that, in the same step in which they store the rows: the newest write of
 // an attribute wins, a known message id is dropped, and so is a message that is not newer than its contact's tombstone. This file only
-// attaches what they need for it, the times and ids of change.Messages.
+// attaches what they need for it, the times, positions and ids of change.Messages.
 
 // Untimed stands for the time of a message that has none. Such a message counts as made when a shard applies it. Had the receiving node
 // stamped it, clock skew could make it older than a statement that was acknowledged before it arrived.
@@ -64,12 +64,28 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 		}
 	}
 	messages.IDs = m.recordIDs(p)
+	messages.Positions = positionsOf(p.rows)
+	messages.Resent = messages.Positions != nil && m.block.Resending != nil
 	// A write time for each object costs memory, so it is kept only with the option time or a preset. A topic delivers objects in order
 	// anyway.
 	if _, isObjects := p.Part.(*change.Objects); isObjects && m.spec.time == nil && m.spec.provider == nil {
 		messages.Times = nil
 	}
 	return messages
+}
+
+// positionsOf returns the positions of some rows, or nil if none has one. A redirected row loses its own, as it does its time.
+func positionsOf(rows []row) (positions []int64) {
+	for i, r := range rows {
+		if r.position == 0 || r.redirected {
+			continue
+		}
+		if positions == nil {
+			positions = make([]int64, len(rows))
+		}
+		positions[i] = r.position
+	}
+	return positions
 }
 
 // recordIDs returns deduplication ids for webhook records that write attributes, or nil. Times alone do not detect a retry: its time may

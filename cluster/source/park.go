@@ -33,6 +33,7 @@ type Parked struct {
 	Earliest int64
 
 	rowID     uint64 // the deduplication id of one of its rows, which a tombstone may remember; 0 if there is none
+	position  int64  // as row.position
 	hasTraits bool   // it is also written as a row of attributes, which the shard counts if it is suppressed
 }
 
@@ -121,7 +122,10 @@ func (w *Writer) dropErased(ctx context.Context, base *schema.Schema, parked []P
 	var identified []node.Message
 	for i, p := range parked {
 		refs[i] = contactRef{p.Contact, p.Earliest}
-		if p.rowID != 0 {
+		if p.position != 0 {
+			refs[i].earliest = Untimed // its time is compared together with its position
+		}
+		if p.rowID != 0 || p.position != 0 && ValidID(p.Contact) {
 			identified = append(identified, p.row())
 		}
 	}
@@ -141,7 +145,11 @@ func (w *Writer) dropErased(ctx context.Context, base *schema.Schema, parked []P
 }
 
 // row returns the message in a form that a tombstone can match only by its id: Untimed is later than any deletion.
+// A record with a position keeps its time, since only the shard knows which of the two decides.
 func (p *Parked) row() node.Message {
+	if p.position != 0 {
+		return node.Message{Contact: p.Contact, Earliest: cmp.Or(p.Earliest, Untimed), Position: p.position}
+	}
 	return node.Message{Contact: p.Contact, Earliest: Untimed, ID: p.rowID}
 }
 

@@ -28,13 +28,14 @@ import (
 
 // Block is a batch of records for a source with a mapping: a webhook or a Kafka topic.
 type Block struct {
-	Records [][]byte // one JSON object each; a missing key leaves its attribute unchanged
-	Sent    [][]byte // optional: each record with the envelope that it came in, which is what gets parked
-	Times   []int64  // optional: when each record was made, by its sender's clock, ms; 0 if unknown
-	Keys    [][]byte // optional: Spec.KeyRecord of each record; an object is then removed from its previous contact
-	Columns []string // for deletions: the columns of the upstream table, if known
-	Parked  []Parked // the messages that could not be decoded into a record
-	Skipped int      // how many messages the decoder has skipped because of the source's options
+	Records   [][]byte // one JSON object each; a missing key leaves its attribute unchanged
+	Sent      [][]byte // optional: each record with the envelope that it came in, which is what gets parked
+	Times     []int64  // optional: when each record was made, by its sender's clock, ms; 0 if unknown
+	Positions []int64  // optional: the change.Position of each record; they need catalog.VersionOfPositions
+	Keys      [][]byte // optional: Spec.KeyRecord of each record; an object is then removed from its previous contact
+	Columns   []string // for deletions: the columns of the upstream table, if known
+	Parked    []Parked // the messages that could not be decoded into a record
+	Skipped   int      // how many messages the decoder has skipped because of the source's options
 	// As, unless zero, is the block's idempotency key. A retry must have the same records in the same order, the same Clock and the same
 	// cuts (see Ready).
 	As    node.Batch
@@ -214,8 +215,16 @@ func (m *mapping) wholeRows() []row {
 		if m.block.Times != nil {
 			rows[i].time = m.block.Times[i]
 		}
+		if m.block.Positions != nil {
+			rows[i].position = m.block.Positions[i]
+		}
 		if m.block.Resending != nil {
 			rows[i].time = m.block.Resending.madeAt[string(m.block.asSent(i))]
+			rows[i].position = m.block.Resending.positionOf[string(m.block.asSent(i))]
+		}
+		// Events and objects are stored in the order in which they come. With the option time, the user has chosen another order.
+		if m.src.Target != bind.ContactsTable || m.spec.time != nil {
+			rows[i].position = 0
 		}
 	}
 	return rows
@@ -489,13 +498,13 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 		if i > 0 && contacts[i] == contacts[i-1] && m.sameMessage(r.row, rows[i-1]) {
 			continue
 		}
-		p := Parked{Contact: contacts[i], Reason: r.reason, Message: r.alone(m.block.Records[r.record]), Earliest: r.time}
+		p := Parked{Contact: contacts[i], Reason: r.reason, Message: r.alone(m.block.Records[r.record]), Earliest: r.time, position: r.position}
 		// Park the whole message if it has an envelope. A resend needs it too, since it recognises its failures by their text.
 		if m.block.Sent != nil || m.block.Resending != nil {
 			p.Message = string(m.block.asSent(r.record))
 		}
 		if m.src.Kind == catalog.Kafka {
-			p.Reason = withTimeOfRow(p.Reason, cmp.Or(r.time, m.block.Clock))
+			p.Reason = withOrderOfRow(p.Reason, cmp.Or(r.time, m.block.Clock), r.position)
 		}
 		// Two equal records of a topic are two messages. So they are deduplicated by their position, and not by their text.
 		if m.block.As != (node.Batch{}) {

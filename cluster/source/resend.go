@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -25,8 +26,9 @@ type Resent struct {
 
 // Resending is the state of one batch of parked messages that are sent again. Its maps are keyed by the text of a message.
 type Resending struct {
-	failed map[string]bool  // the messages that the write path would have parked again
-	madeAt map[string]int64 // the time of a record that has none of its own, ms
+	failed     map[string]bool  // the messages that the write path would have parked again
+	madeAt     map[string]int64 // the time of a record that has none of its own, ms
+	positionOf map[string]int64 // the position of a record of a topic
 	// contactOf has the contact with which each text was parked.
 	contactOf map[string]string
 }
@@ -39,9 +41,10 @@ const resendPageSize = 256
 
 // parkedMessage is a parked message as Resend reads it from the system base.
 type parkedMessage struct {
-	key    parkedKey
-	text   string
-	madeAt int64 // ms
+	key      parkedKey
+	text     string
+	madeAt   int64 // ms
+	position int64
 }
 
 // Resend writes the parked messages of a source again, the oldest first, and removes those that now fit. Each is removed only after it is
@@ -65,6 +68,7 @@ func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender)
 		m := parkedMessage{key: parkedKey{r[0].S, uint64(r[1].I)}, text: r[2].S, madeAt: r[4].I}
 		if src.Kind == catalog.Kafka {
 			m.madeAt = timeOfRow(r[3].S)
+			m.position = positionOfRow(r[3].S)
 		}
 		// Skip what cannot be replayed: a shard's rejection has no text, a truncated message is incomplete, and a Kafka record without a
 		// time was no row.
@@ -88,10 +92,11 @@ func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender)
 // resendPage writes a batch of parked messages, and then removes those that were stored whole.
 func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, send Resender, page []parkedMessage, done *Resent) error {
 	texts := make([]string, len(page))
-	as := &Resending{failed: map[string]bool{}, madeAt: map[string]int64{}, contactOf: map[string]string{}}
+	as := &Resending{failed: map[string]bool{}, madeAt: map[string]int64{}, positionOf: map[string]int64{}, contactOf: map[string]string{}}
 	for i, m := range page {
 		texts[i] = m.text
 		as.madeAt[m.text] = m.madeAt
+		as.positionOf[m.text] = max(as.positionOf[m.text], m.position)
 		as.contactOf[m.text] = m.key.contact
 	}
 	// Write first and delete afterwards. After a crash between the two the messages are still parked.
@@ -164,12 +169,32 @@ func (w *Writer) FollowParked(ctx context.Context, src *catalog.Source, as *Rese
 // only with its original time, or it would overwrite later records. The mark identifies such a row, and carries that time.
 const timeOfRowMark = "; the record is of "
 
-func withTimeOfRow(reason string, at int64) string {
+// positionOfRowMark precedes the record's position, if it has one, directly before timeOfRowMark. It is stored too.
+const positionOfRowMark = "; order key "
+
+func withOrderOfRow(reason string, at, position int64) string {
 	suffix := timeOfRowMark + time.UnixMilli(at).UTC().Format(time.RFC3339Nano)
+	if position != 0 {
+		suffix = positionOfRowMark + strconv.FormatInt(position, 16) + suffix
+	}
 	return truncate(reason, maxReasonBytes-len(truncationMark)-len(suffix)) + suffix
 }
 
-// timeOfRow returns the time that withTimeOfRow has given a reason, or 0.
+// positionOfRow returns the position that withOrderOfRow has given a reason, or 0.
+func positionOfRow(reason string) int64 {
+	reason = reason[:max(0, strings.LastIndex(reason, timeOfRowMark))]
+	mark := strings.LastIndex(reason, positionOfRowMark)
+	if mark < 0 {
+		return 0
+	}
+	position, err := strconv.ParseInt(reason[mark+len(positionOfRowMark):], 16, 64)
+	if err != nil {
+		return 0
+	}
+	return position
+}
+
+// timeOfRow returns the time that withOrderOfRow has given a reason, or 0.
 func timeOfRow(reason string) int64 {
 	mark := strings.LastIndex(reason, timeOfRowMark)
 	if mark < 0 {

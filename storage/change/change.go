@@ -266,6 +266,7 @@ type Delete struct {
 	Tombstone Tombstone
 	Stamp     int64   // ms: the time of writing
 	Times     []int64 // ms; nil, or one for each id
+	Positions []int64 // as those of Messages, and only with a Tombstone; nil, or one for each id
 	// MergedIDs are ids of messages and events that each of the contacts may have had before it was merged into another. A lasting
 	// tombstone knows them as it knows the contact's own.
 	MergedIDs []uint64

@@ -41,6 +41,9 @@ func validatePart(p Part) error {
 		if p.Times != nil && len(p.Times) != p.IDs.Len() {
 			return fmt.Errorf("%d times for %d deletions", len(p.Times), p.IDs.Len())
 		}
+		if p.Positions != nil && len(p.Positions) != p.IDs.Len() {
+			return fmt.Errorf("%d positions for %d deletions", len(p.Positions), p.IDs.Len())
+		}
 		return checkIDs(&p.IDs)
 	case *Tombstones:
 		if len(p.Times) != len(p.Keys) {

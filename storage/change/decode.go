@@ -242,6 +242,8 @@ func (d *decoder) part() Part {
 		return &Delete{IfHash: d.uint(), IDs: d.strings(MaxRows)}
 	case kindDeleteWithTombstone:
 		return d.deleteWithTombstone()
+	case kindPositions:
+		return d.partWithPositions()
 	case kindMessages:
 		return d.partOfMessages()
 	case kindTombstones:

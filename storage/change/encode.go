@@ -40,6 +40,7 @@ const (
 	kindKeepOrder
 	kindIntegerIDs    // an Upsert with IntegerIDs
 	kindTrackExisting // a Track with Existing
+	kindPositions     // the positions of the part that follows
 )
 
 // Encode appends the bytes of a valid change to dst. Equal changes have equal bytes.

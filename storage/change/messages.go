@@ -17,12 +17,18 @@ type Messages struct {
 	Earliest []int64
 	// IDs are hashes of the ids of the messages; 0 is none. A row of an Upsert does nothing if its contact remembers the id.
 	IDs []uint64
-	// Resent says that the rows of a Track take the place of the stored events that have their contacts, times and event ids.
+	// Positions are the places of the messages in their streams (see Position). Against an attribute or a tombstone from the same
+	// stream, a later position wins whatever the times are.
+	Positions []int64
+	// Resent says that the rows of a Track take the place of the stored events that have their contacts, times and event ids, and
+	// that those of an Upsert may come after later ones of their stream.
 	Resent bool
 }
 
 // Any says whether the rows come from messages.
-func (m *Messages) Any() bool { return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Resent }
+func (m *Messages) Any() bool {
+	return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Positions != nil || m.Resent
+}
 
 // MessagesOf returns the messages of a part, or nil for a kind of part that has none.
 func MessagesOf(p Part) *Messages {
@@ -93,20 +99,29 @@ func NeedsOrder(p Part) bool {
 }
 
 func (m *Messages) pick(mem *Memory, rows []uint32) Messages {
-	return Messages{Times: pickSlice(mem, m.Times, rows), Earliest: pickSlice(mem, m.Earliest, rows), IDs: pickSlice(mem, m.IDs, rows), Resent: m.Resent}
+	return Messages{
+		Times: pickSlice(mem, m.Times, rows), Earliest: pickSlice(mem, m.Earliest, rows), IDs: pickSlice(mem, m.IDs, rows),
+		Positions: pickSlice(mem, m.Positions, rows), Resent: m.Resent,
+	}
 }
 
-func (m *Messages) size() int { return 8 * (len(m.Times) + len(m.Earliest) + len(m.IDs)) }
+func (m *Messages) size() int {
+	return 8 * (len(m.Times) + len(m.Earliest) + len(m.IDs) + len(m.Positions))
+}
 
 func (m *Messages) check(rows int) error {
 	if m.Times != nil && len(m.Times) != rows || m.Earliest != nil && len(m.Earliest) != rows || m.IDs != nil && len(m.IDs) != rows {
 		return fmt.Errorf("%d times, %d earliest times and %d ids of messages for %d rows", len(m.Times), len(m.Earliest), len(m.IDs), rows)
+	}
+	if m.Positions != nil && len(m.Positions) != rows {
+		return fmt.Errorf("%d positions of messages for %d rows", len(m.Positions), rows)
 	}
 	return nil
 }
 
 // messages writes what stands before a part whose rows come from messages.
 func (e *encoder) messages(m *Messages, rows int) {
+	e.positions(m.Positions)
 	e.byte(kindMessages)
 	e.uint(uint64(rows))
 	e.optionalInts(m.Times)
@@ -132,7 +147,7 @@ func (d *decoder) partOfMessages() Part {
 		m.IDs = d.hashes(rows)
 	}
 	m.Resent = d.bool()
-	if len(d.b) > 0 && d.b[0] == kindMessages { // or a few bytes could nest without end
+	if len(d.b) > 0 && (d.b[0] == kindMessages || d.b[0] == kindPositions) { // or a few bytes could nest without end
 		d.fail("messages follow messages")
 	}
 	p := d.part()
@@ -154,6 +169,7 @@ func (d *decoder) optionalInts(n int) []int64 {
 func (e *encoder) delete(p *Delete) {
 	switch {
 	case p.Tombstone != NoTombstone:
+		e.positions(p.Positions)
 		e.byte(kindDeleteWithTombstone)
 		e.byte(byte(p.Tombstone))
 		e.uint(p.IfHash)

@@ -310,6 +310,7 @@ func pickValues(m *Memory, p Part, rows []uint32) Part {
 		d := *p
 		d.IDs = pickStrings(m, &p.IDs, rows)
 		d.Times = pickSlice(m, p.Times, rows)
+		d.Positions = pickSlice(m, p.Positions, rows)
 		return &d
 	case *Track:
 		t := m.newTrack()
@@ -447,7 +448,7 @@ func Size(ch *Change) int {
 		case *Upsert:
 			size += stringsSize(&p.IDs) + 8*len(p.IntegerIDs) + columnsSize(p.Cols, perColumn)
 		case *Delete:
-			size += stringsSize(&p.IDs) + 8*len(p.Times) + 8*len(p.MergedIDs)
+			size += stringsSize(&p.IDs) + 8*len(p.Times) + 8*len(p.Positions) + 8*len(p.MergedIDs)
 		case *Tombstones:
 			size += 16 * len(p.Keys)
 		case *DeleteEvents:

@@ -40,6 +40,8 @@ type row struct {
 	keyRecord   []byte
 	time        int64
 	deletes     bool
+	partition   int
+	offset      int64
 }
 
 func (b *block) full(records int) bool {
@@ -67,7 +69,7 @@ func (b *block) add(partition int, r broker.Record, d decoded) {
 			b.deletedAt[string(r.Key)] = len(b.rows)
 			b.columns = d.columns
 		}
-		b.rows = append(b.rows, row{r.Key, d.object, d.keyRecord, d.time, d.deletes})
+		b.rows = append(b.rows, row{r.Key, d.object, d.keyRecord, d.time, d.deletes, partition, r.Offset})
 	}
 }
 
@@ -76,8 +78,8 @@ func whereAndWhy(partition int, r broker.Record, d decoded) string {
 }
 
 // changes splits the block into writes and deletions. It drops each row that a later record of the block deletes, so that running all
-// deletions first has the same result as the order of the topic.
-func (b *block) changes() (stored, deleted source.Block) {
+// deletions first has the same result as the order of the topic. If order is nil, the rows get no positions.
+func (b *block) changes(order *streams) (stored, deleted source.Block) {
 	stored = source.Block{Records: make([][]byte, 0, len(b.rows)), Parked: b.parked, Skipped: b.skipped}
 	deleted = source.Block{Columns: b.columns}
 	for i, r := range b.rows {
@@ -85,9 +87,11 @@ func (b *block) changes() (stored, deleted source.Block) {
 		case r.deletes:
 			deleted.Records = append(deleted.Records, r.object)
 			deleted.Times = append(deleted.Times, r.time)
+			deleted.Positions = append(deleted.Positions, order.positionOf(r))
 		case i >= b.deletedAt[string(r.key)]:
 			stored.Records = append(stored.Records, r.object)
 			stored.Times = append(stored.Times, r.time)
+			stored.Positions = append(stored.Positions, order.positionOf(r))
 			if r.keyRecord != nil {
 				stored.Keys = append(stored.Keys, r.keyRecord)
 			}

@@ -174,6 +174,7 @@ func (c *consumer) store(ctx context.Context, b *block) error {
 		return errSourceChanged
 	}
 	next := c.position.withAnnouncement(b.ends, c.node.Clock(sch), c.digestOf(b))
+	next.Open.Ordered = c.node.Catalog().ClusterVersion() >= catalog.VersionOfPositions
 	mapped := false
 	c.meter.SetLag(lagOf(next.Stored, b.ends)+b.lag, b.oldest)
 	// The announcement is saved between mapping and writing. Earlier, the cuts would not be known. Later, a crash would leave rows that the
@@ -211,7 +212,7 @@ func (c *consumer) write(ctx context.Context, b *block, p position, ready func(c
 		return err
 	}
 	defer release()
-	stored, deleted := b.changes()
+	stored, deleted := b.changes(streamsOf(c.source, p))
 	stored.As = c.batch("rows", p.Seq)
 	stored.Clock = p.Open.Clock
 	deleted.As = c.batch("deletions", p.Seq)

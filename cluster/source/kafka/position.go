@@ -28,6 +28,8 @@ type announcement struct {
 	Clock  int64   `json:"clock"`          // ms
 	Digest uint64  `json:"digest"`         // of the records and of how they are mapped
 	Cuts   uint64  `json:"cuts,omitempty"` // see source.Block.Ready
+	// Ordered says that the rows carry their offsets. That moves the cuts, so a replay after an upgrade must not add them.
+	Ordered bool `json:"ordered,omitempty"`
 }
 
 func positionOf(src *catalog.Source) (p position, err error) {

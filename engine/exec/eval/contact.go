@@ -19,6 +19,7 @@ type Contact struct {
 	More    int            // older events that were left out
 
 	Written    map[schema.AttrID]int64 // when attributes were written or cleared, ms, as far as the shard has noted it
+	Positions  map[schema.AttrID]int64 // of the messages that did so, if they had any
 	MessageIDs []uint64                // of its last messages, the oldest first
 
 	Hash          uint64 // of all that the shard has of the contact, for change.Delete
@@ -66,6 +67,12 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 				c.Written = map[schema.AttrID]int64{}
 			}
 			c.Written[a.ID] = time
+		}
+		if position := v.WritePosition(a.ID, row); position != 0 {
+			if c.Positions == nil {
+				c.Positions = map[schema.AttrID]int64{}
+			}
+			c.Positions[a.ID] = position
 		}
 	}
 	c.MessageIDs = v.MessageIDs(row)

@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -17,28 +18,39 @@ type assignment struct {
 	value schema.Value
 }
 
+// lastWrite is when a value was written, in ms, and the position of its message, or 0.
+type lastWrite struct{ time, position int64 }
+
+func (w lastWrite) compare(other lastWrite) int {
+	return cmp.Or(cmp.Compare(w.time, other.time), cmp.Compare(w.position, other.position))
+}
+
 // attributes returns the changes that give the target the source's attributes and static segments, and create it if need be.
 func (m *merger) attributes(source, target *eval.Contact) []change.Part {
 	// Values keep the times at which they were written, so a late message is decided as if there had been one contact all along. A part
-	// has one time, so the values are grouped by it.
+	// has one time and one position, so the values are grouped by them.
 	var untimed []assignment
-	byTime := map[int64][]assignment{}
+	byWrite := map[lastWrite][]assignment{}
 	for _, a := range m.assignments(source, target) {
 		if time, noted := source.Written[a.attr]; noted && a.attr != schema.AttrCreatedAt {
 			// Of two messages with the same time, the visitor's came before the login, and so must lose.
 			if m.newestWins {
 				time--
 			}
-			byTime[time] = append(byTime[time], a)
+			written := lastWrite{time, source.Positions[a.attr]}
+			byWrite[written] = append(byWrite[written], a)
 		} else {
 			untimed = append(untimed, a)
 		}
 	}
 	// The first part is written even if it has no value, since it creates the target.
 	parts := []change.Part{m.upsert(untimed)}
-	for _, time := range slices.Sorted(maps.Keys(byTime)) {
-		part := m.upsert(byTime[time])
-		part.Messages.Times = slices.Repeat([]int64{time}, part.IDs.Len())
+	for _, written := range slices.SortedFunc(maps.Keys(byWrite), lastWrite.compare) {
+		part := m.upsert(byWrite[written])
+		part.Messages.Times = slices.Repeat([]int64{written.time}, part.IDs.Len())
+		if written.position != 0 {
+			part.Messages.Positions = slices.Repeat([]int64{written.position}, part.IDs.Len())
+		}
 		parts = append(parts, part)
 	}
 	// Retries of the source's messages will go to the target, so it needs their ids to drop them.
