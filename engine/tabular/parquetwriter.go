@@ -1,6 +1,8 @@
 package tabular
 
 import (
+	"bytes"
+	"encoding/binary"
 	"fmt"
 	"io"
 
@@ -114,6 +116,9 @@ func (p *parquetWriter) writeColumn(i int, whole arrow.Array, from, to int64) er
 	if err != nil {
 		return err
 	}
+	if stats := w.PageStatistics(); stats != nil && stats.HasDistinctCount() {
+		stats.Reset() // new statistics claim that there are no distinct values; see writeFooter
+	}
 	a := array.NewSlice(whole, from, to)
 	defer a.Release()
 	p.bytes += int64(a.Data().SizeInBytes())
@@ -134,11 +139,40 @@ func (p *parquetWriter) Close() error {
 	if err := p.closeGroup(); err != nil {
 		return err
 	}
-	if err := p.file.FlushWithFooter(); err != nil { // the file's Close would drop this error
+	if err := p.writeFooter(); err != nil {
 		return err
 	}
 	if err := p.file.Close(); err != nil {
 		return err
 	}
 	return p.out.err
+}
+
+// writeFooter writes the library's footer without its counts of distinct values, which are 0 whatever the columns hold.
+func (p *parquetWriter) writeFooter() error {
+	var footer bytes.Buffer
+	stream := p.out.w
+	p.out.w = &footer
+	err := p.file.FlushWithFooter() // the file's Close would drop this error
+	p.out.w = stream
+	if err != nil {
+		return err
+	}
+	meta, err := metadata.NewFileMetaData(footer.Bytes(), nil)
+	if err != nil {
+		return err
+	}
+	for _, group := range meta.RowGroups {
+		for _, column := range group.Columns {
+			if stats := column.MetaData.Statistics; stats != nil {
+				stats.DistinctCount = nil
+			}
+		}
+	}
+	size, err := meta.WriteTo(p.out, nil)
+	if err != nil {
+		return err
+	}
+	_, err = p.out.Write(append(binary.LittleEndian.AppendUint32(nil, uint32(size)), "PAR1"...))
+	return err
 }
