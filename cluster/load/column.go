@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -37,7 +38,7 @@ type source struct {
 type columnReader struct {
 	source
 	client   *client.Client
-	column   string // its name; of a file without it the first is taken
+	column   string // its name; choose says which is taken of a file without it
 	progress Progress
 	// isValue says whether the name of the first column is itself a value: many lists of ids have no header. It is nil
 	// for a list.
@@ -47,6 +48,7 @@ type columnReader struct {
 	opt     options
 	rows    *tabular.Reader
 	header  string // what of the first line was taken for the name of the column, if that may surprise
+	picked  string // the column that was taken where another may have been meant
 	sch     *schema.Schema
 	mapper  *ingest.Mapper
 	bound   int // the rows' shape when mapper was bound
@@ -132,6 +134,38 @@ func (f *columnReader) open() (b *tabular.Batch, err error) {
 		f.opt.Dialect.Header = tabular.HeaderNone
 		return f.first()
 	}
+	if columns := f.rows.Columns(); len(f.take) == 0 && f.isValue != nil && len(columns) > 1 {
+		return f.amongSeveral(columns, b)
+	}
+	return b, f.checkName(b)
+}
+
+// Names of columns that hold the ids of contacts: as Muster calls them, and as other systems do.
+var (
+	contactColumn = regexp.MustCompile(`(?i)^contact([ _.-]?id)?$`)
+	personColumn  = regexp.MustCompile(`(?i)^(contact|customer|client|user|member|subscriber|person)[ _.-]?(id|no|nr|number)?$`)
+	// recordColumn matches the numbers of other things, which equal ids of contacts by chance.
+	recordColumn = regexp.MustCompile(`(?i)^(order|invoice|ticket|transaction|event|product|row|line|index|#|)[ _.-]?(id|no|nr|number|#)?\.?$`)
+)
+
+// amongSeveral settles which of several columns has the ids of a segment, and returns the first rows as open does.
+func (f *columnReader) amongSeveral(columns []string, b *tabular.Batch) (*tabular.Batch, error) {
+	taken := f.choose(columns)
+	if taken != columns[0] && !strings.EqualFold(taken, f.column) {
+		f.opt.Only = []string{taken} // so far the reader has passed over damage in this column
+		f.picked = taken
+		return f.first()
+	}
+	rival := slices.IndexFunc(columns, func(c string) bool { return c != taken && personColumn.MatchString(c) })
+	named := strings.EqualFold(taken, f.column) || contactColumn.MatchString(taken)
+	switch {
+	case named && rival < 0:
+	case !named && rival >= 0 && recordColumn.MatchString(taken):
+		return nil, diag.New(diag.Invalid, f.file.At, "%s has no column id or contact, and %s or %s may hold the ids; nothing was made or replaced", f.file.Text, phrase.Name(taken), phrase.Name(columns[rival])).
+			WithHint("say which column has them: FROM 'file' (id = %s)", phrase.Name(columns[rival]))
+	default:
+		f.picked = taken
+	}
 	return b, f.checkName(b)
 }
 
@@ -194,13 +228,14 @@ func (f *columnReader) headerIsValue() (bool, error) {
 	if f.saysHeader() || len(columns) == 0 || len(f.take) > 0 || f.isValue == nil {
 		return false, nil
 	}
-	if name := f.choose(columns); !strings.EqualFold(name, f.column) {
-		return f.isValue(name)
+	if !strings.EqualFold(f.choose(columns), f.column) {
+		return f.isValue(columns[0])
 	}
 	return false, nil
 }
 
-// choose returns the column that is taken where the statement says none: by its name, in any letters, else the first.
+// choose returns the column that is taken where the statement says none: by its name, in any letters; else for a segment the
+// column contact, unless the first names persons too; else the first.
 func (f *columnReader) choose(columns []string) string {
 	for _, same := range []func(string, string) bool{func(a, b string) bool { return a == b }, strings.EqualFold} {
 		for _, c := range columns {
@@ -208,6 +243,9 @@ func (f *columnReader) choose(columns []string) string {
 				return c
 			}
 		}
+	}
+	if i := slices.IndexFunc(columns, contactColumn.MatchString); i >= 0 && f.isValue != nil && !personColumn.MatchString(columns[0]) {
+		return columns[i]
 	}
 	return columns[0]
 }

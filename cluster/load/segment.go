@@ -24,7 +24,7 @@ type SegmentConfig struct {
 }
 
 // Segment makes a static segment of the contacts that a file names: by the attribute that the statement says, else by their
-// ids in the column called id, else in the first. Rows that name nobody are counted; one that cannot be read is an error.
+// ids in the column called id or contact, else in the first. Rows that name nobody are counted; one that cannot be read is an error.
 // Hint, if there is one, says what may have gone wrong. Errors have no text of the statement.
 func Segment(ctx context.Context, cfg SegmentConfig) (seg *client.Segment, hint string, err error) {
 	defer cfg.Progress.Done()
@@ -55,6 +55,9 @@ func Segment(ctx context.Context, cfg SegmentConfig) (seg *client.Segment, hint 
 // withNotes returns a hint and what the reader says of the file, such as the lines that it left out.
 func (f *columnReader) withNotes(hint string) string {
 	notes := f.rows.Notes()
+	if f.picked != "" {
+		notes = append(notes, "the ids were taken from the column "+phrase.Name(f.picked)+"; for another write FROM 'file' (id = column)")
+	}
 	if hint != "" {
 		notes = append(notes, hint)
 	}

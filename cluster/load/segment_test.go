@@ -40,3 +40,24 @@ func TestFileOfIDs(t *testing.T) {
 	s.ask("UPSERT CONTACT 'v' SET version = '17850.0'")
 	s.is("COUNT version IN LIST l", "1")
 }
+
+func TestWhichColumnHasTheIDs(t *testing.T) {
+	s := newShop(t, "UPSERT CONTACT '1' SET n = 1", "UPSERT CONTACT '3' SET n = 1")
+	const create = "CREATE OR REPLACE STATIC SEGMENT s FROM '@/x.csv'"
+	for header, member := range map[string]string{
+		"order_no,contact":    "3",
+		"Order,Contact ID":    "3",
+		"contact,id":          "3",
+		"customer_no,contact": "1",
+		"key,visits":          "1",
+	} {
+		s.file("x.csv", header+"\n1,3\n")
+		s.says(create, "Members:1", "taken from the column")
+		s.is("SELECT id FROM contacts WHERE IN SEGMENT s", member)
+	}
+	s.file("x.csv", "order_no,customer_id\n1,3\n")
+	s.says(create, "error:", "order_no or customer_id")
+	s.says(create+" (id = order_no)", "Members:1")
+	s.file("x.csv", "order_no,contact\n\xff,3\n2,\xff\n")
+	s.says(create, "error:", "line 3", "not UTF-8")
+}
