@@ -49,7 +49,7 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	}
 	defer c.release(copyInSize)
 	stream.request, req.Body = rows.request(), &csvBody{rows: rows}
-	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true, NullsKnown: true}
+	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true, NullsKnown: true, Multiline: tabular.MultilineAlways}
 	req.Options = tabular.Options{Format: tabular.CSV, MaxMemory: maxBatchMemory, Dialect: exact}
 	req.Copy, req.Effects = &p.copy.loading, p.copy.effects
 	result, err := p.session.Ingest(ctx, req)

@@ -47,10 +47,10 @@ func (t *table) roundCell(c *cell, from *tabular.Column, row int, into *change.C
 	}
 	number := scalar.Of(cell)
 	if cell.Kind == schema.KindText {
-		isJSONNumber := from.Kinds != nil && from.Kinds[row] == tabular.CellNumber
+		isNumber := from.IsNumber(row)
 		var err error
-		number, err = from.Form.Read(cell.S, isJSONNumber, typing.AnyNumber.Type, t.m.env.Zone)
-		if err != nil && isJSONNumber { // such as 1e-100
+		number, err = from.Form.Read(cell.S, isNumber, typing.AnyNumber.Type, t.m.env.Zone)
+		if err != nil && isNumber { // such as 1e-100
 			number, err = from.Form.Read(cell.S, true, schema.Type{Kind: schema.KindFloat}, t.m.env.Zone)
 		}
 		if err != nil {

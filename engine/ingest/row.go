@@ -39,13 +39,13 @@ func (r *row) Prop(p *plan.Prop) schema.Value {
 // Number is part of scalar.FileRow.
 func (r *row) Number() int64 { return r.b.Row[r.i] }
 
-// numbers says whether the row's values in some columns are numbers of JSON.
+// numbers says whether the row's values in some columns are numbers of JSON or of a workbook.
 func (r *row) numbers(columns []int) bool {
 	for _, i := range columns {
 		if i >= len(r.b.Columns) {
 			continue
 		}
-		if c := &r.b.Columns[i]; !c.Null(r.i) && (c.Kinds == nil || c.Kinds[r.i] != tabular.CellNumber) {
+		if c := &r.b.Columns[i]; !c.Null(r.i) && !c.IsNumber(r.i) {
 			return false
 		}
 	}

@@ -42,7 +42,7 @@ func (t *table) converted(c *cell) change.Column {
 		holds := c.typ
 		v := from.Value(e.Row, t.m.env.Zone)
 		if v.Kind == schema.KindText && from.Form != nil {
-			holds = from.Form.Beside(v.S, from.Kinds != nil && from.Kinds[e.Row] == tabular.CellNumber, c.typ)
+			holds = from.Form.Beside(v.S, from.IsNumber(e.Row), c.typ)
 		} else if !v.Null() {
 			holds = beside(scalar.Of(v), c.typ)
 		}

@@ -60,9 +60,28 @@ type Column struct {
 	Codes []uint32
 	Dict  change.Strings
 
-	quotedMarkers []uint64 // of a CSV column, bit i: row i is NULL or its like in quotes; it ends with its last bit
+	quotedMarkers rowSet // of a CSV column: NULL or its like in quotes
+	fractions     rowSet // of a workbook: numbers with decimals, as opposed to texts that look so
 
 	uncounted int // bytes of texts that were read for it, and that the reader's footprint does not have yet
+}
+
+// rowSet has a bit for each of some rows of a batch. It ends with its last bit.
+type rowSet []uint64
+
+func (s *rowSet) add(row int) {
+	for row>>6 >= len(*s) {
+		*s = append(*s, 0)
+	}
+	(*s)[row>>6] |= 1 << (row & 63)
+}
+
+func (s rowSet) has(row int) bool { return row>>6 < len(s) && s[row>>6]>>(row&63)&1 == 1 }
+
+// IsNumber says whether the text of row i stands for a number of JSON or a fraction of a workbook. Its point is the decimal
+// mark, whatever mark the column's other texts have.
+func (c *Column) IsNumber(i int) bool {
+	return c.Kinds != nil && c.Kinds[i] == CellNumber || c.fractions.has(i)
 }
 
 // Coded says whether the column's texts have a dictionary that is worth using: at most half as many texts as the column.
@@ -165,6 +184,7 @@ func (b *Batch) reset(first int64) {
 func (c *Column) reset() {
 	c.Valid, c.Absent = c.Valid[:0], c.Absent[:0]
 	c.quotedMarkers = c.quotedMarkers[:0]
+	c.fractions = c.fractions[:0]
 	c.Ints, c.Floats, c.SetOff, c.Kinds = c.Ints[:0], c.Floats[:0], c.SetOff[:0], c.Kinds[:0]
 	c.Texts.Off, c.Texts.Bytes = c.Texts.Off[:0], c.Texts.Bytes[:0]
 	c.Codes, c.Dict.Off, c.Dict.Bytes = c.Codes[:0], c.Dict.Off[:0], c.Dict.Bytes[:0]
@@ -254,8 +274,8 @@ func (c *Column) copyCell(row int, from *Column, i int) {
 		c.null(row)
 	case c.Type.Kind == schema.KindText:
 		c.text(row, from.Texts.At(i))
-		if from.isQuotedMarker(i) {
-			c.markQuoted(row)
+		if from.quotedMarkers.has(i) {
+			c.quotedMarkers.add(row)
 		}
 	case c.Type.Kind == schema.KindSet:
 		for j := from.SetOff[i]; j < from.SetOff[i+1]; j++ {

@@ -34,6 +34,9 @@ func (b beginning) rows(comma byte) []sample {
 		if !ok || n == 0 {
 			break
 		}
+		if row.bad != "" && len(firstLine(head[at:])) < n { // a stray quote must not hide the rows below it
+			n, _ = c.parseLine(head[at:], true)
+		}
 		s := sample{at: at, line: line, bad: row.bad != "", escaped: c.escaped}
 		for _, f := range c.fields {
 			if len(bytes.TrimSpace(f.text)) > 0 {

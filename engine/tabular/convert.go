@@ -266,7 +266,7 @@ func (cv *converter) fromText(i int) (change.Op, error) {
 	if cv.form.isNullIn(text, t) {
 		return change.OpNull, nil
 	}
-	return change.OpSet, cv.read(text, kind == CellNumber)
+	return change.OpSet, cv.read(text, cv.in.IsNumber(i))
 }
 
 // read adds the value of a text, unless it has none.

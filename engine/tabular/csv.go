@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/tabular/rowtext"
@@ -38,6 +40,9 @@ type csvReader struct {
 	nameless []bool // columns that are passed over; nil: none
 	unnamed  int    // the first of them that has no name and had a value, from 1; 0: none
 	left     leftOut
+	joined   joinedLines
+	hidden   tally  // rows that a workbook does not show
+	merged   tally  // cells of a workbook
 	note     string // of the file as a whole
 
 	fields []field
@@ -60,6 +65,7 @@ type field struct {
 	text   []byte
 	quoted bool
 	marked bool // as a text, for spreadsheets; the mark is gone
+	number bool // of a workbook, with a decimal point
 }
 
 func newCSV(r *bufio.Reader, opt Options) (source, error) {
@@ -124,11 +130,11 @@ func (c *csvReader) readHeader() error {
 // nameColumns takes the fields for the names. What is wrong with the name of a column that nobody reads does not matter.
 func (c *csvReader) nameColumns(line int64) error {
 	for _, f := range c.fields {
-		c.wanted.see(strings.TrimSpace(string(f.text)))
+		c.wanted.see(c.nameOf(f))
 	}
 	seen, allFound := map[string]bool{}, c.wanted.among(c.fields)
 	for i, f := range c.fields {
-		name := strings.TrimSpace(string(f.text))
+		name := c.nameOf(f)
 		switch {
 		case name == "", (seen[name] || allFound && !utf8.ValidString(name)) && !c.wanted.has(name, i):
 			if c.nameless == nil {
@@ -150,6 +156,18 @@ func (c *csvReader) nameColumns(line int64) error {
 		return &Problem{fmt.Sprintf("line %d, the header: no column has a name", line), "name the columns in that line, or say header = false"}
 	}
 	return nil
+}
+
+// breakInName matches the line breaks and tabs with which a header is laid out.
+var breakInName = regexp.MustCompile(` *[\t-\r][\t-\r ]*`)
+
+// nameOf returns the name that a cell of the header gives its column: on one line, unless it is asked for as it is written.
+func (c *csvReader) nameOf(f field) string {
+	name := strings.TrimSpace(string(f.text))
+	if !strings.ContainsFunc(name, unicode.IsControl) || c.wanted.spells(name) {
+		return name
+	}
+	return breakInName.ReplaceAllString(name, " ")
 }
 
 func (c *csvReader) fill(b *Batch) error {
@@ -197,7 +215,10 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 		case len(f.text) > 0:
 			col.text(b.Rows, f.text)
 			if (f.quoted || f.marked) && isNullMarker(f.text) {
-				col.markQuoted(b.Rows)
+				col.quotedMarkers.add(b.Rows)
+			}
+			if f.number {
+				col.fractions.add(b.Rows)
 			}
 		default:
 			if c.countEmpty(row.line); c.emptyIsText() {
@@ -206,6 +227,9 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 				col.null(b.Rows)
 			}
 		}
+	}
+	if row.hidden {
+		c.hidden.add(row.line)
 	}
 	b.addRow(row.line)
 }
@@ -267,10 +291,14 @@ type csvRow struct {
 	begins bool // a byte-order mark stood before it, as it does before a file
 	apart  bool // blank lines before it were left out
 	held   bool // it was read ahead, and is no note below the table
+	hidden bool // the workbook does not show it
 }
 
 // scan reads one record. It parses what is in the buffer and starts again with more if that ends early.
 func (c *csvReader) scan() (csvRow, error) {
+	if c.joined.rejectTo > 0 {
+		return c.rejectLine(), nil
+	}
 	for {
 		data, begins := bytes.CutPrefix(c.lines.data(), []byte(rowtext.ByteOrderMark))
 		row, n, ok := c.parseAny(data, c.lines.eof)
@@ -279,8 +307,14 @@ func (c *csvReader) scan() (csvRow, error) {
 				return row, io.EOF
 			}
 			row.line, row.begins = c.lines.line, begins
-			row.raw = c.lines.take(len(c.lines.data()) - len(data) + n)
 			var err error
+			if len(firstLine(data[:n])) < n {
+				n, err = c.checkJoined(&row, data[:n])
+				if err != nil {
+					return row, err
+				}
+			}
+			row.raw = c.lines.take(len(c.lines.data()) - len(data) + n)
 			if !c.needless && row.bad == "" {
 				err = c.watchQuotes(row.line)
 			}
@@ -314,6 +348,10 @@ func (c *csvReader) skipLong() (csvRow, error) {
 // parseAny is parse, but a record whose quotes are right only if a backslash stands before those within a field is read so,
 // and all behind it.
 func (c *csvReader) parseAny(data []byte, eof bool) (row csvRow, n int, ok bool) {
+	if c.say.Multiline == MultilineNever {
+		n, ok = c.parseLine(data, eof)
+		return row, n, ok
+	}
 	row, n, ok = c.parse(data, eof)
 	if row.bad == "" || c.escaped {
 		return row, n, ok

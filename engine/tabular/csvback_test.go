@@ -27,7 +27,7 @@ import (
 func TestWrittenTextsComeBack(t *testing.T) {
 	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
-	titled := 0
+	titled, asked := 0, 0
 	for round := range 3000 {
 		rec := awkwardRecord(r)
 		var out bytes.Buffer
@@ -53,7 +53,14 @@ func TestWrittenTextsComeBack(t *testing.T) {
 			titled++
 			continue
 		}
+		if format == CSV && asksAboutLines(out.String()) {
+			asked++
+			continue
+		}
 		sameTexts(t, round, format, out.String(), rec)
+	}
+	if asked > 2 {
+		t.Errorf("in %d files the lines of a cell were taken for rows", asked)
 	}
 	if titled > 5 {
 		t.Errorf("%d files of one column were taken for tables below a title", titled)
@@ -63,6 +70,12 @@ func TestWrittenTextsComeBack(t *testing.T) {
 // isTitled says whether the first line is taken for a title. A few cells such as a;b and 1;2 in one column have the bytes of a table below one.
 func isTitled(file string) bool {
 	return layoutOf(bufio.NewReader(strings.NewReader(file)), Dialect{}, 0).above > 0
+}
+
+// asksAboutLines says whether a cell has the bytes of rows between two stray quotes, so that the option multiline must decide.
+func asksAboutLines(file string) bool {
+	read, _ := dump(strings.NewReader(file), Options{Format: CSV})
+	return strings.Contains(read, "which look like rows")
 }
 
 var awkwardPieces = []string{

@@ -26,7 +26,7 @@ type extent struct{ from, to uint32 }
 
 // addPlain adds the plain rows at the beginning of the buffer and says whether there were any.
 func (c *csvReader) addPlain(b *Batch) bool {
-	if c.careful || c.padded || c.escaped || len(c.ahead) > 0 || c.lines.line < c.carefulTo {
+	if c.careful || c.padded || c.escaped || len(c.ahead) > 0 || c.lines.line < c.carefulTo || c.joined.rejectTo > 0 {
 		return false
 	}
 	// So much is searched that all that is copied at once lies in the buffer, and no field is too long.
@@ -86,7 +86,7 @@ func (c *csvReader) dropNulls(data []byte, places []extent) {
 func (c *csvReader) markQuotedMarkers(col *Column, row int, data []byte, places []extent) {
 	for k := 0; k < len(places); k += len(c.header) {
 		if p := places[k]; p.from > 0 && data[p.from-1] == c.quote && isNullMarker(data[p.from:p.to]) {
-			col.markQuoted(row)
+			col.quotedMarkers.add(row)
 		}
 		row++
 	}

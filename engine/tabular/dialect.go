@@ -28,6 +28,7 @@ type Dialect struct {
 	ExactIDs   bool   // ids are taken as they are written, not as PlainID reads them
 	NullsKnown bool   // the sender has said how it writes null, so an answer does not ask whether a text NULL is one
 	Empty      Empty
+	Multiline  Multiline
 	JSON       []string // columns whose cells are JSON objects, of which each key becomes a dotted column
 	Format     Format   // of a file whose name does not say it, or says another
 
@@ -46,7 +47,7 @@ const (
 
 // DialectOptions are the names that Set takes, but for format: a request has its Content-Type for that.
 func DialectOptions() []string {
-	return []string{"dates", "decimal", "timezone", "encoding", "null", "delimiter", "header", "sets", "sheet", "each", "ids", "json", "empty"}
+	return []string{"dates", "decimal", "timezone", "encoding", "null", "delimiter", "header", "sets", "sheet", "each", "ids", "json", "empty", "multiline"}
 }
 
 // Set sets one option by the name and the text that COPY … WITH has for it. null and json may be set several times.
@@ -93,12 +94,26 @@ func (d *Dialect) Set(name, value string) (err error) {
 		if d.Empty = map[string]Empty{"text": EmptyText, "null": EmptyNull}[strings.ToLower(value)]; d.Empty == EmptyByFile {
 			return fmt.Errorf(`empty says what "" is, 'null' or 'text', not %q`, value)
 		}
+	case "multiline":
+		err = d.setMultiline(value)
 	case "format":
 		err = d.setFormat(value)
 	default:
 		return fmt.Errorf("there is no option %q; a file's options are %s", name, strings.Join(DialectOptions(), ", "))
 	}
 	return err
+}
+
+func (d *Dialect) setMultiline(value string) error {
+	allowed, err := scalar.ParseBool(value)
+	if err != nil {
+		return fmt.Errorf("multiline is true or false, not %q", value)
+	}
+	d.Multiline = MultilineNever
+	if allowed {
+		d.Multiline = MultilineAlways
+	}
+	return nil
 }
 
 // setFormat takes the ending that a file of the format has.

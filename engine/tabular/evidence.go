@@ -110,6 +110,8 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 		kind := CellText
 		if c.Kinds != nil {
 			kind = c.Kinds[i]
+		} else if c.fractions.has(i) {
+			kind = cellFraction
 		}
 		if is := e.cell(unsafe.String(&text[0], len(text)), kind); e.use.Required && rejected != nil && e.use.reads&^is&asDate != 0 {
 			rejected[i] = true
@@ -201,7 +203,7 @@ func (e *Evidence) families(text string, kind CellKind, wanted family) (is famil
 	case CellJSON, CellObjects:
 		return 0
 	}
-	if wanted&asNumber != 0 && e.numbers.cell(text, kind == CellNumber, e.line) {
+	if wanted&asNumber != 0 && e.number(text, kind) {
 		is |= asNumber
 	}
 	if wanted&asDate != 0 && e.days.cell(e, text) {
@@ -214,6 +216,17 @@ func (e *Evidence) families(text string, kind CellKind, wanted family) (is famil
 		is |= asSet
 	}
 	return is
+}
+
+// cellFraction is the kind of a workbook's number with decimals. No column has it among its Kinds.
+const cellFraction = ^CellKind(0)
+
+// number takes in a cell and says whether it is a number.
+func (e *Evidence) number(text string, kind CellKind) bool {
+	if kind == cellFraction {
+		return e.numbers.fraction(text, e.line)
+	}
+	return e.numbers.cell(text, kind == CellNumber, e.line)
 }
 
 func (e *Evidence) noteNull(word string) {

@@ -342,7 +342,9 @@ func (f *Finding) Shown(t schema.Type) (shown schema.Form) {
 			shown.Marks = markLetters[n.marks|f.Form.Mark]
 		}
 	case asDate:
-		shown.Orders = orderLetters[(e.days.orders|f.Form.Order)&^calendar.YearFirst]
+		if e.days.joint != '.' { // dates with points have their day first everywhere, and so say nothing of others
+			shown.Orders = orderLetters[(e.days.orders|f.Form.Order)&^calendar.YearFirst]
+		}
 	case asSet:
 		if by := f.Form.Sets; by == wholeCell {
 			shown.Separators = "w"

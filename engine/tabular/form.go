@@ -14,7 +14,7 @@ type Form struct {
 	Zone  *calendar.Zone    // of times without a zone; nil: the base's
 	Sets  byte              // between the values of a SET; 0: what the cells show
 
-	Canonical bool // numbers have a decimal point, whatever else could be made of 1.234: so a workbook's cells are read
+	Canonical bool // numbers have a decimal point, whatever else could be made of 1.234
 
 	decided     bool      // by Evidence; else Convert looks at the column first
 	nulls       wordList  // texts that stand for no value in all but a TEXT

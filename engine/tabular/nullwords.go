@@ -167,18 +167,6 @@ func (f *Finding) decideNullsOfExisting() {
 	}
 }
 
-// markQuoted notes that the cell of a row is a null marker in quotes.
-func (c *Column) markQuoted(row int) {
-	for row>>6 >= len(c.quotedMarkers) {
-		c.quotedMarkers = append(c.quotedMarkers, 0)
-	}
-	c.quotedMarkers[row>>6] |= 1 << (row & 63)
-}
-
-func (c *Column) isQuotedMarker(row int) bool {
-	return row>>6 < len(c.quotedMarkers) && c.quotedMarkers[row>>6]>>(row&63)&1 == 1
-}
-
 // borrowedText returns the cell of a row without copying it.
 func (c *Column) borrowedText(row int) string {
 	text := c.Texts.At(row)
@@ -197,7 +185,7 @@ func (c *Column) isAlwaysNull(row int) bool {
 	case f.nullsInText && f.IsNull(c.borrowedText(row)):
 		return true
 	}
-	return isNullMarker(c.Texts.At(row)) && f.file.markers.has(c.borrowedText(row)) && (f.file.quoted || !c.isQuotedMarker(row))
+	return isNullMarker(c.Texts.At(row)) && f.file.markers.has(c.borrowedText(row)) && (f.file.quoted || !c.quotedMarkers.has(row))
 }
 
 // hasAlwaysNull says whether one of the first rows has such a cell.

@@ -56,6 +56,17 @@ func (n *numberEvidence) cell(text string, json bool, line int64) bool {
 	return true
 }
 
+// fraction takes in a workbook's number with decimals. It says nothing of the mark of texts, and has its decimals by either mark.
+func (n *numberEvidence) fraction(text string, line int64) bool {
+	marks, open, opened, before := n.marks, n.open, n.opened, n.decimals
+	n.decimals = [2]int{}
+	ok := n.cell(text, false, line)
+	own := n.decimals[0]
+	n.marks, n.open, n.opened = marks, open, opened
+	n.decimals = [2]int{max(before[0], own), max(before[1], own)}
+	return ok
+}
+
 // plainNumber counts the digits of the plainest numbers, such as -12.50, before and behind their point.
 func plainNumber(s string) (digits, decimals int, ok bool) {
 	if s[0] == '-' {

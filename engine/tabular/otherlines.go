@@ -176,7 +176,7 @@ func (c *csvReader) isHeader(row *csvRow) bool {
 	}
 	got, want := make([]string, len(c.fields)), make([]string, len(c.fields))
 	for j, f := range c.fields {
-		got[j] = strings.ToLower(strings.TrimSpace(string(f.text)))
+		got[j] = strings.ToLower(c.nameOf(f))
 	}
 	for j, name := range c.header {
 		want[j] = strings.ToLower(name)

@@ -83,7 +83,7 @@ func TestCSV(t *testing.T) {
 		{"not UTF-8", "a,b\n\xff,2\n1,2\n", `2/3: "1" "2"` + "\n1/2! column a: the text is not UTF-8; it reads \"ÿ\" with encoding = 'windows-1252', \"˙\" with encoding = 'windows-1250', \"я\" with encoding = 'windows-1251'; or save the file as \"CSV UTF-8\"\n"},
 		{"text after a quote", "a,b\n\"x\"y,2\n1,2\n", `2/3: "1" "2"` + "\n1/2! text follows a closing quote; a quote within a quoted field is written twice\n"},
 		{"quote within a field", "a,b\n5\",2\n", `1/2: "5\"" "2"` + "\n"},
-		{"quote not closed", "a,b\n1,2\n\"x,2\n3,4\n", `1/2: "1" "2"` + "\n2/3! a quoted field is not closed\n"},
+		{"quote not closed", "a,b\n1,2\n\"x,2\n3,4\n", `1/2: "1" "2"` + "\n" + `3/4: "3" "4"` + "\n2/3! a quoted field is not closed; if the quote belongs to the text say multiline = false\n"},
 		{"long field", "a,b\n" + long + ",2\n1,2\n", `2/3: "1" "2"` + "\n1/2! column a: the field has 1048577 bytes; the longest is 1048576\n"},
 		{"header only", "a,b\n", ""},
 		{"semicolons", "a;b\n1,5;x\n", `1/2: "1,5" "x"` + "\n"},

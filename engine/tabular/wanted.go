@@ -9,7 +9,8 @@ import (
 // wanted are the columns that somebody reads: Options.Only, by their letters, or all but Options.Except. Nil stands for all.
 type wanted struct {
 	names    []string
-	first    bool // the first column stands in unless isListed says so of one
+	written  []string // Options.Only
+	first    bool     // the first column stands in unless isListed says so of one
 	isListed func(column string) bool
 	except   []string // if it is not nil, all others are read
 }
@@ -24,7 +25,7 @@ func (o *Options) wanted() *wanted {
 	if o.Only == nil {
 		return nil
 	}
-	w := &wanted{first: o.OnlyAndFirst}
+	w := &wanted{first: o.OnlyAndFirst, written: o.Only}
 	if w.first && len(o.Only) > 0 {
 		listed, anyCapitals := o.Only[0], o.AnyCapitals
 		w.isListed = func(column string) bool {
@@ -45,6 +46,11 @@ func lettersOf(name string) string {
 		}
 		return unicode.ToLower(r)
 	}, name)
+}
+
+// spells says whether the options name a column in exactly these letters.
+func (w *wanted) spells(column string) bool {
+	return w != nil && (slices.Contains(w.written, column) || slices.Contains(w.except, column))
 }
 
 // see takes in the name of a column that every row has.

@@ -28,14 +28,8 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io
 		return nil, nil, err
 	}
 	say := opt.Dialect
-	say.Decimal = 0 // a number in a cell has no mark; texts show theirs
-	form := Form{Canonical: true}
-	if f := say.form(); f != nil {
-		form = *f
-		form.Canonical = true
-	}
 	s := &sheet{rows: rows, footprint: footprint}
-	c := &csvReader{ids: opt.IDs, say: say, form: &form, record: s.record, wanted: opt.wanted(), careful: true}
+	c := &csvReader{ids: opt.IDs, say: say, form: say.form(), record: s.record, wanted: opt.wanted(), careful: true}
 	if say.Sheet == "" {
 		s.others = rows.Others()
 	}
@@ -95,10 +89,24 @@ func (s *sheet) begin() error {
 	if s.to.say.Header == HeaderFirst {
 		s.ahead = s.ahead[headerOf(s.ahead):]
 		s.to.dataTop = looksLikeRow(s.ahead)
+		if len(s.ahead) > 0 {
+			s.countMerges(s.ahead[0].line)
+		}
 		return nil
 	}
 	s.to.number(width)
+	s.countMerges(0)
 	return nil
+}
+
+// countMerges counts the merged cells below the header. Their values are not repeated: the total of an order, merged over its
+// lines, would count for each of them.
+func (s *sheet) countMerges(header int) {
+	for _, row := range s.rows.MergedRows() {
+		if row > header {
+			s.to.merged.add(int64(row))
+		}
+	}
 }
 
 // checkTable refuses a sheet that is no table, by its first rows.
@@ -159,6 +167,8 @@ func (s *sheet) next() (sample, bool, error) {
 		}
 		if r.fields[i].text = []byte(text); text != "" {
 			r.filled++
+			_, decimals, _ := plainNumber(text) // a date is a fraction in the file too
+			r.fields[i].number = (decimals > 0 || strings.Contains(text, "E")) && s.rows.IsFraction(s.line, i+1)
 		}
 	}
 	return r, true, nil
@@ -188,7 +198,7 @@ func (s *sheet) record() (csvRow, error) {
 	for _, f := range c.fields {
 		s.memory = append(append(s.memory, f.text...), 0)
 	}
-	row := csvRow{line: int64(r.line), raw: s.memory, apart: s.apart}
+	row := csvRow{line: int64(r.line), raw: s.memory, apart: s.apart, hidden: s.rows.Hidden(r.line)}
 	s.apart = r.title
 	return row, nil
 }

@@ -28,13 +28,16 @@ const (
 	OptionReplaceBefore = "replace_before" // the file replaces the events before this instant
 )
 
-// optionHeader says whether a file names its columns.
-const optionHeader = "header"
+// Whether a file names its columns, and whether its fields may hold line breaks.
+const (
+	optionHeader    = "header"
+	optionMultiline = "multiline"
+)
 
 // FileOptions are the options that WITH has where a statement reads a file.
 var FileOptions = []string{
 	"dates", "decimal", "timezone", "encoding", OptionNull, "delimiter", optionHeader, "sets", "sheet", OptionEach, "ids",
-	"format", "json", "empty", OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionDryRun, OptionTriggers,
+	"format", "json", "empty", optionMultiline, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionDryRun, OptionTriggers,
 	OptionReplaceByID, OptionReplaceSince, OptionReplaceBefore, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets,
 }
 
@@ -53,7 +56,7 @@ var ExportOptions = []string{OptionExcel, "delimiter", "decimal", "sets"}
 // IsSwitch says whether an option is true or false, and true where its name stands alone.
 func IsSwitch(option string) bool {
 	switch option {
-	case optionHeader, OptionDryRun, OptionTriggers, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionReplaceByID,
+	case optionHeader, optionMultiline, OptionDryRun, OptionTriggers, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionReplaceByID,
 		OptionInferred, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets:
 		return true
 	}

@@ -109,7 +109,8 @@ func checkName(at diag.Span, what, name string, reserved []string) error {
 	case len(name) > schema.MaxNameBytes:
 		return diag.New(diag.Limit, at, "the name of %s is at most %d bytes long", what, schema.MaxNameBytes)
 	case !utf8.ValidString(name) || hasControl(name):
-		return diag.New(diag.Invalid, at, "the name of %s is UTF-8 without control characters", what)
+		return diag.New(diag.Invalid, at, "the name of %s is UTF-8 without control characters", what).
+			WithHint("give %q another name, or leave it out", name)
 	case slices.Contains(reserved, name):
 		return diag.New(diag.Invalid, at, "%s cannot be called %s: the system uses that name", what, phrase.Name(name)).WithHint("choose another name")
 	}

@@ -1,6 +1,7 @@
 package workbook
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -11,8 +12,15 @@ import (
 // spelling, whatever the format of the person who saved it, and prices and shares are their numbers. Formats of zeros alone
 // are kept, for the zeros they put in front belong to the code that is meant: 01234.
 
-// instant is how dates are read: the library knows times to the second.
-const instant = "yyyy-mm-dd hh:mm:ss"
+// How dates are read. Milliseconds count only where the cell shows them: elsewhere they may be the error of a formula, or of a
+// program that writes few digits, and 23:59:59.997 would be the wrong day.
+const (
+	instant     = "yyyy-mm-dd hh:mm:ss"
+	fineInstant = instant + noMilliseconds
+)
+
+// noMilliseconds is what the library shows of any milliseconds: it rounds times to the second.
+const noMilliseconds = ".000"
 
 // noFormat is the number of no format, so that the library hands a cell on. Its General shows ten digits, as a narrow column does.
 const noFormat = -1
@@ -23,12 +31,12 @@ func (r *Rows) plainFormats() error {
 	if styles == nil || styles.CellXfs == nil { // styles are optional, but NewStyle panics without them
 		return nil
 	}
-	code := instant
-	id, err := r.file.NewStyle(&excelize.Style{CustomNumFmt: &code})
-	if err != nil {
+	id, err := r.file.NewStyle(&excelize.Style{CustomNumFmt: new(instant)})
+	fineID, fineErr := r.file.NewStyle(&excelize.Style{CustomNumFmt: new(fineInstant)})
+	if err := cmp.Or(err, fineErr); err != nil {
 		return fmt.Errorf("the workbook's styles are damaged: %w", err)
 	}
-	if id >= len(styles.CellXfs.Xf) {
+	if max(id, fineID) >= len(styles.CellXfs.Xf) {
 		return nil
 	}
 	own := map[int]string{}
@@ -40,6 +48,7 @@ func (r *Rows) plainFormats() error {
 		}
 	}
 	date, none := styles.CellXfs.Xf[id].NumFmtID, noFormat
+	fineDate := styles.CellXfs.Xf[fineID].NumFmtID
 	for i := range styles.CellXfs.Xf {
 		xf := &styles.CellXfs.Xf[i]
 		if xf.NumFmtID == nil {
@@ -49,6 +58,8 @@ func (r *Rows) plainFormats() error {
 		switch kindOf(*xf.NumFmtID, format, known) {
 		case aDate:
 			xf.NumFmtID = date
+		case aFineDate:
+			xf.NumFmtID = fineDate
 		case aNumber:
 			xf.NumFmtID = &none
 		}
@@ -61,7 +72,8 @@ type formatKind uint8
 const (
 	aNumber formatKind = iota
 	aDate
-	aCode // or a time of day: read as it is shown
+	aFineDate // with parts of a second
+	aCode     // or a time of day: read as it is shown
 )
 
 // kindOf says what a format makes of a number. The numbers below 164 are formats that every program knows.
@@ -82,6 +94,8 @@ func kindOfFormat(format string) formatKind {
 	switch {
 	case strings.Contains(bare, "general"):
 		return aNumber
+	case strings.ContainsAny(bare, "yd") && strings.Contains(bare, "s.0"):
+		return aFineDate
 	case strings.ContainsAny(bare, "yd"):
 		return aDate
 	case strings.ContainsAny(bare, "hs"):

@@ -4,6 +4,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 )
 
@@ -28,12 +29,26 @@ func cellText(shown, held string) string {
 	switch {
 	case shown == strconv.FormatFloat(f, 'G', shownDigits, 64):
 		return number
+	case strings.Contains(shown, ":") && strings.HasSuffix(shown, noMilliseconds):
+		return withMilliseconds(shown, f)
 	case strings.Contains(shown, ":") || strings.ContainsFunc(shown, unicode.IsLetter): // a date, a time, TRUE, No. 0012
 		return shown
 	case strings.ContainsAny(number, ".E"):
 		return number
 	}
 	return inCode(shown, number)
+}
+
+// withMilliseconds returns a date that the library has rounded to the second with the milliseconds of its count of days.
+func withMilliseconds(shown string, days float64) string {
+	const day = 24 * time.Hour
+	rounded, err := time.Parse(time.DateTime, shown)
+	if err != nil { // a time of day
+		return shown
+	}
+	ofDay := time.Duration((days - math.Floor(days)) * float64(day)).Round(time.Millisecond)
+	midnight := rounded.Add(-ofDay).Round(day)
+	return midnight.Add(ofDay).Format(time.DateTime + ".999")
 }
 
 // numberText writes a number without an exponent and without the error of binary arithmetic: 0.1 + 0.2 is 0.3.

@@ -2,11 +2,14 @@ package workbook
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/xml"
 	"fmt"
 	"path"
 	"strconv"
 	"strings"
+
+	"github.com/xuri/excelize/v2"
 )
 
 // The library takes an error in a sheet's XML for its end, and copies a shared text for each cell that names it before it returns a
@@ -14,14 +17,15 @@ import (
 
 const sharedTextsPart = "xl/sharedStrings.xml"
 
-// checkSheet refuses a sheet that is damaged, or of which one row may take more than so many bytes.
+// checkSheet refuses a sheet that is damaged, or of which one row may take more than so many bytes. It keeps the outline.
 func (r *Rows) checkSheet(name string, most int64) error {
 	mostCells := most / (r.longestSharedText() + 1)
 	for _, part := range r.partsOf(name) {
-		if err := checkRows(r.decoder(part), mostCells); err != nil {
+		if err := r.outline.readRows(r.decoder(part), mostCells); err != nil {
 			return fmt.Errorf("the sheet %q %w", name, err)
 		}
 	}
+	r.outline.sort()
 	return nil
 }
 
@@ -91,9 +95,10 @@ func (r *Rows) longestSharedText() (longest int64) {
 	}
 }
 
-// checkRows reads a part up to the end of its rows, if it has any. Rows whose numbers do not rise are one row for the library.
-func checkRows(d *xml.Decoder, mostCells int64) error {
+// readRows reads the rows of a part, if it has any. Rows whose numbers do not rise are one row for the library.
+func (o *outline) readRows(d *xml.Decoder, mostCells int64) error {
 	begun, row, highest, cells := false, 0, 0, int64(0)
+	column, numeric, inNumber := 0, false, false
 	for {
 		token, err := d.Token()
 		switch t := token.(type) {
@@ -102,8 +107,15 @@ func checkRows(d *xml.Decoder, mostCells int64) error {
 				return nil
 			}
 			return fmt.Errorf("is damaged in or after row %d (%w); save the workbook again", highest, err)
+		case xml.CharData:
+			if inNumber && bytes.ContainsAny(t, ".eE") {
+				o.fractions = append(o.fractions, place{int32(highest), int32(column)})
+				inNumber, numeric = false, false
+			}
 		case xml.EndElement:
+			inNumber = false
 			if t.Name.Local == "sheetData" {
+				o.readMerges(d)
 				return nil
 			}
 		case xml.StartElement:
@@ -112,9 +124,16 @@ func checkRows(d *xml.Decoder, mostCells int64) error {
 				begun = true
 			case "row":
 				if row = numberOf(t, row+1); row > highest {
-					highest, cells = row, 0
+					highest, cells, column = row, 0, 0
 				}
+				if hidden, _ := strconv.ParseBool(attribute(t, "hidden")); hidden || attribute(t, "ht") == "0" {
+					o.hidden = append(o.hidden, int32(highest))
+				}
+			case "v":
+				inNumber = numeric
 			case "c":
+				column = columnOf(t, column+1)
+				numeric = cmp.Or(attribute(t, "t"), "n") == "n"
 				if cells++; cells > mostCells {
 					return fmt.Errorf("has too many cells in row %d for texts as long as its longest; save the sheet as CSV", highest)
 				}
@@ -129,6 +148,14 @@ func numberOf(row xml.StartElement, next int) int {
 		if n, _ := strconv.Atoi(a.Value); a.Name.Local == "r" && n != 0 {
 			return n
 		}
+	}
+	return next
+}
+
+// columnOf returns the column that a cell gives itself, or next.
+func columnOf(cell xml.StartElement, next int) int {
+	if column, _, err := excelize.CellNameToCoordinates(attribute(cell, "r")); err == nil {
+		return column
 	}
 	return next
 }

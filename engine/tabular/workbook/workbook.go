@@ -15,8 +15,9 @@ import (
 
 // Rows are the rows of one sheet, from the first on. They are not for concurrent use.
 type Rows struct {
-	file  *excelize.File
-	sheet string
+	file    *excelize.File
+	sheet   string
+	outline outline
 	// The library tells either what cells show or what they hold, and not of which type they are. So both are read side by side.
 	shown, held *excelize.Rows
 }
