@@ -109,7 +109,7 @@ arm64:            ## the fixed hashes of states and answers on arm64; needs qemu
 	GOOS=linux GOARCH=arm64 $(GO) test -exec qemu-aarch64 -count=1 -run TestFault32HashVectors ./engine/enginetest
 
 ##@ Check
-.PHONY: lint fmt vet tidy modules fresh apidiff
+.PHONY: lint fmt vet tidy modules fresh apidiff previous-release
 
 lint: fmt         ## golangci-lint with go vet, built from the module proxy at a pinned version
 	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(LINT_VERSION) run $(PKGS)
@@ -133,6 +133,11 @@ fresh: generate   ## fails if generated files were not fresh
 apidiff:          ## fails if a package of docs/reference/go-packages.md would break a program that compiled at RELEASED
 	@if git cat-file -e $(RELEASED); then $(GO) run -C .ci/apidiff . $(CURDIR) $(RELEASED); \
 	else echo "SKIPPED: this clone lacks the commit $(RELEASED); git fetch --unshallow gets it"; fi
+
+previous-release: ## fails if RELEASED stores or answers otherwise than this tree, unless that is listed as intended; OLD, NEW, ARGS
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && git archive -o "$$dir/source.tar" $(RELEASED) && tar -xf "$$dir/source.tar" -C "$$dir" && \
+	$(if $(OLD),,$(GO) build -C "$$dir" -o old ./cmd/muster &&) $(if $(NEW),,$(GO) build -o "$$dir/new" ./cmd/muster &&) \
+	$(GO) run ./bench/previous -old "$(or $(OLD),$$dir/old)" -new "$(or $(NEW),$$dir/new)" -source "$$dir" -intended bench/previous/intended/$(RELEASED).txt $(ARGS)
 
 ##@ The web console
 .PHONY: console console-check console-lint console-types console-unit console-browser console-slow bench-console bench-console-wide screenshot console-generate console-program

@@ -1,0 +1,26 @@
+package main
+
+import (
+	"regexp"
+	"strings"
+)
+
+var (
+	// perRun matches what no two runs share: ports, secrets, and how long something took.
+	perRun = regexp.MustCompile(`127\.0\.0\.1:\d+|\b(ms[a-z]|whsec)_[\w+/=-]{16,}|\([0-9.µms]+, [0-9,]+ rows/s\)|"(elapsed_ms|clock)":[0-9.]+`)
+	// clockTime matches a time of day with parts of a second. Examples write none, so it comes from the clock.
+	clockTime = regexp.MustCompile(`\d\d:\d\d:\d\d\.\d+`)
+)
+
+// mask returns a text without what differs between two runs of one program.
+func (in *instance) mask(text string) string {
+	text = strings.ReplaceAll(text, in.dir, "…")
+	return in.maskClock(perRun.ReplaceAllString(text, "…"))
+}
+
+func (in *instance) maskClock(text string) string {
+	if !in.scenario.clocked {
+		return text
+	}
+	return clockTime.ReplaceAllString(text, "…")
+}
