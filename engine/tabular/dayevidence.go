@@ -83,6 +83,7 @@ func (d *dayEvidence) byPattern(e *Evidence, p *calendar.Pattern, text string) b
 	d.clock = d.clock || precision > calendar.ToDay
 	if how, ok := calendar.Spell(text); ok && how.Orders&calendar.YearFirst == 0 {
 		d.orders |= orderOfPattern(p)
+		d.joint = max(d.joint, how.Separator)
 	}
 	if hasShortYear(p, text) {
 		d.shortYear(e, text, at)

@@ -152,7 +152,7 @@ func (f *Finding) markOfSource(known scalar.Mark, file habits) (mark scalar.Mark
 
 func (f *Finding) decideOrder(file habits) {
 	e, d := f.evidence, &f.evidence.days
-	order, from := one(e.form.Order, d.orders, file.orders, ordersOf(e.use.Known.Orders))
+	order, from := one(e.form.Order, d.orders, file.orders, ordersOf(e.use.Known.OrdersOf(d.joint)))
 	if from <= fromCells || d.open.text != "" {
 		f.Form.Order = order
 	}
@@ -188,7 +188,7 @@ func (f *Finding) decideSeparator() {
 	known := byte(0)
 	if s := e.use.Known.Separators; s == "w" {
 		known = wholeCell
-	} else if len(s) == 1 {
+	} else if len(s) == 1 && e.use.Known.Orders == "" {
 		known = s[0]
 	}
 	if f.Form.Sets = e.sets.separator(known); f.Form.Sets == 0 {
@@ -287,7 +287,7 @@ func (f *Finding) inferDates() (t schema.Type, reason string) {
 		return textType, "some dates have their day first and some their month"
 	case d.unsettled(f.Form.Order):
 		return textType, fmt.Sprintf("%q may be a date; if it is, say dates = '%s' or as it is written", d.vague.text, d.pattern(calendar.DayFirst, "YY"))
-	case f.Form.Order == 0 || d.joint == 0:
+	case f.Form.Order == 0 || d.joint == 0 || f.Form.Dates != nil:
 	case d.shortYears:
 		reason = d.pattern(f.Form.Order, "YY")
 	default:
@@ -344,6 +344,9 @@ func (f *Finding) Shown(t schema.Type) (shown schema.Form) {
 	case asDate:
 		if e.days.joint != '.' { // dates with points have their day first everywhere, and so say nothing of others
 			shown.Orders = orderLetters[(e.days.orders|f.Form.Order)&^calendar.YearFirst]
+		}
+		if shown.Orders != "" {
+			shown.Separators = string(e.days.joint)
 		}
 	case asSet:
 		if by := f.Form.Sets; by == wholeCell {

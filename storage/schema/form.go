@@ -12,7 +12,7 @@ type Form struct {
 	// Marks, Orders and Separators have a character for each form that was seen. One that has several decides nothing.
 	Marks      string `json:",omitempty"` // before decimals: . and ,
 	Orders     string `json:",omitempty"` // of dates: d for the day first, m for the month first
-	Separators string `json:",omitempty"` // between the values of a SET; w for cells that hold one value each
+	Separators string `json:",omitempty"` // between the values of a SET; w for cells that hold one value each. Beside Orders: between the numbers of those dates
 
 	Nulls      string `json:",omitempty"` // the texts that stand for no value, one a line
 	Currencies string `json:",omitempty"` // the signs and codes that prices had, one a line; since version 5 of the cluster
@@ -40,6 +40,14 @@ const (
 	MaxCurrencies = 16
 	MaxWordBytes  = 32
 )
+
+// OrdersOf returns the orders that are known of dates with a separator. Those that were remembered without one hold for all.
+func (f Form) OrdersOf(separator byte) string {
+	if f.Separators != "" && strings.IndexByte(f.Separators, separator) < 0 {
+		return ""
+	}
+	return f.Orders
+}
 
 // NullWords returns the texts that stand for no value.
 func (f Form) NullWords() []string { return wordsOf(f.Nulls) }
