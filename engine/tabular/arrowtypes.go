@@ -401,7 +401,7 @@ func readFloat(c *Column, row int, a arrow.Array, i int) string {
 	case *array.Float16:
 		c.float(row, half(a.Value(i).Uint16()))
 	case *array.Float32:
-		c.float(row, float64(a.Value(i)))
+		c.float(row, widened(a.Value(i)))
 	case *array.Float64:
 		c.float(row, a.Value(i))
 	}

@@ -204,6 +204,9 @@ func (f *Form) Cast(v scalar.Value, t schema.Type, zone *calendar.Zone) (scalar.
 		if short, ok := typing.Shortened(v.Num.String()); ok {
 			return f.Read(short, true, t, zone)
 		}
+		if short, ok := withoutRemainder(v.Num, t.Scale); ok {
+			return scalar.Of(schema.Value{Kind: t.Kind, Scale: t.Scale, I: short}), nil
+		}
 	}
 	return out, err
 }

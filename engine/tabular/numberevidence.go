@@ -147,7 +147,11 @@ func (n *numberEvidence) version(text string, digits, decimals int, line int64) 
 
 // written takes in any number as people write it.
 func (n *numberEvidence) written(text string, json bool, line int64) bool {
-	if short, ok := typing.Shortened(text); ok {
+	short, isArtefact := typing.Shortened(text)
+	if !isArtefact && typing.IsRemainder(text) {
+		short, isArtefact = "0", true
+	}
+	if isArtefact {
 		digits, decimals, _ := plainNumber(short)
 		n.plain(short, digits, decimals, json, line)
 		return true

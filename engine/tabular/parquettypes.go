@@ -34,7 +34,7 @@ func (c *parquetColumn) describe(leaf *pq.Column) {
 		openAs(c, cellWriter[parquet.Int96]{one: addInt96})
 	case parquet.Types.Float:
 		kind(schema.KindFloat)
-		openAs(c, cellWriter[float32]{one: func(col *Column, row int, v float32) string { col.float(row, float64(v)); return "" }})
+		openAs(c, cellWriter[float32]{one: func(col *Column, row int, v float32) string { col.float(row, widened(v)); return "" }})
 	case parquet.Types.Double:
 		kind(schema.KindFloat)
 		openAs(c, cellWriter[float64]{one: func(col *Column, row int, v float64) string { col.float(row, v); return "" }})

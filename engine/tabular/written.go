@@ -110,10 +110,27 @@ func (f *Form) fixed(text string, json bool, scale uint8) (int64, error) {
 	if v, ok := x.Fits(scale); ok {
 		return v, nil
 	}
+	if short, ok := withoutRemainder(x, scale); ok {
+		return short, nil
+	}
 	if f.byPoint(text, json) {
 		return scalar.ReadFixed(f.digits(text), scale, scalar.Point) // for its words
 	}
 	return scalar.ReadFixed(f.digits(text), scale, f.Mark)
+}
+
+// withoutRemainder returns typing.WithoutRemainder of a number in units of a scale, unless the scale is fine enough for 1e-10 to matter.
+func withoutRemainder(x exact.Number, scale uint8) (int64, bool) {
+	const finestScale = 9
+	text, ok := typing.WithoutRemainder(x.Float64())
+	if !ok || scale > finestScale {
+		return 0, false
+	}
+	short, err := exact.Parse(text)
+	if err != nil {
+		return 0, false
+	}
+	return short.Fits(scale)
 }
 
 // rounded says whether a text such as 6.20123E+12 has fewer digits than its number: spreadsheets write so from 12 digits on.

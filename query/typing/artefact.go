@@ -8,6 +8,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// cancelled is what is left of the error of amounts up to a million when they are subtracted.
+const cancelled = 1e-10
+
 // Shortened returns the short decimal that a number such as 3.3000000000000003 was before binary arithmetic touched it, as
 // JavaScript's does. It is false for any other text.
 func Shortened(text string) (string, bool) {
@@ -15,8 +18,7 @@ func Shortened(text string) (string, bool) {
 		artefactDigits = 15 // a double prints that many or up to two more where it is no short decimal
 		longestText    = 30
 		shortDigits    = 13
-		units          = 16    // in the last place, which a few products and sums lose
-		cancelled      = 1e-10 // what is left of the error of amounts up to a million when they are subtracted
+		units          = 16 // in the last place, which a few products and sums lose
 	)
 	if len(text) <= artefactDigits {
 		return "", false
@@ -51,4 +53,38 @@ func ShortValue(v schema.Value) schema.Value {
 	v.I, _ = strconv.ParseInt(whole+decimals, 10, 64)
 	v.Scale = uint8(len(decimals))
 	return v
+}
+
+// WithoutRemainder returns the decimal with three places that a number is within 1e-10 of, however many digits it was printed with.
+// It is for a number that its column's type cannot hold as it is.
+func WithoutRemainder(x float64) (string, bool) {
+	const largestAmount = 1e6
+	near := math.Round(x*1000) / 1000
+	if near == 0 {
+		return "0", math.Abs(x) <= cancelled
+	}
+	return strconv.FormatFloat(near, 'f', -1, 64), math.Abs(x) <= largestAmount && math.Abs(x-near) <= cancelled
+}
+
+// IsRemainder says whether a text such as 1.776357e-15 is what a subtraction has left in place of 0. Such a number is a small multiple
+// of a power of two, which tells it from a measurement such as 6.674e-11. The more digits it has, the larger the multiple may be.
+func IsRemainder(text string) bool {
+	const (
+		fewestDigits = 5
+		smallest     = 1e-18
+	)
+	if !strings.ContainsAny(text, "eE") && !strings.Contains(text, ".0000000000") {
+		return false
+	}
+	x, err := strconv.ParseFloat(text, 64)
+	x = math.Abs(x)
+	if err != nil || x > cancelled || x < smallest {
+		return false
+	}
+	printed := strconv.FormatFloat(x, 'e', -1, 64)
+	digits := strings.IndexByte(printed, 'e') - len(".")
+	bits := 2 * (digits - 3) // so that hardly one other number in a thousand passes
+	fraction, exponent := math.Frexp(x)
+	multiple := math.Ldexp(math.Round(math.Ldexp(fraction, bits)), exponent-bits)
+	return digits >= fewestDigits && strconv.FormatFloat(multiple, 'e', digits-1, 64) == printed
 }
