@@ -25,14 +25,24 @@ type Tables struct {
 	rows map[schema.TableID]*tables.Table
 	sch  *schema.Schema
 	// catalog is nil for tables that somebody keeps apart.
-	catalog *Catalog
+	catalog          *Catalog
+	exactBesideFloat bool
 }
 
 // Tables returns the rows of a base's look-ups and lists as they are now.
 func (c *Catalog) Tables(sch *schema.Schema) Tables {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	return Tables{c.rows[sch.Base], sch, c}
+	return Tables{c.rows[sch.Base], sch, c, c.st.Cluster < VersionOfRounding}
+}
+
+// ExactBesideFloat says that the tables are of a moment before VersionOfRounding (bind.OlderRules).
+func (t Tables) ExactBesideFloat() bool { return t.exactBesideFloat }
+
+// BeforeRounding returns the same tables as of a moment before VersionOfRounding.
+func (t Tables) BeforeRounding() Tables {
+	t.exactBesideFloat = true
+	return t
 }
 
 // TablesOf returns tables that somebody keeps apart from the catalog.

@@ -52,6 +52,9 @@ const VersionOfDroppedIDs = 5
 // VersionOfSourceOptions is the first version of the cluster under which a source has WHERE, and more than its first options.
 const VersionOfSourceOptions = 6
 
+// VersionOfRounding is the first version of the cluster under which a DECIMAL that is compared with a FLOAT is the nearest FLOAT.
+const VersionOfRounding = 9
+
 // VersionOfPositions is the first version of the cluster whose shards know change.Messages.Positions.
 const VersionOfPositions = 9
 

@@ -127,6 +127,9 @@ func (all items) schema() (*schema.Schema, catalog.Tables) {
 			rows[it.table.ID] = it.rows
 		}
 	}
+	if all.derivation() < DerivationOfRounding {
+		return &sch, catalog.TablesOf(&sch, rows).BeforeRounding()
+	}
 	return &sch, catalog.TablesOf(&sch, rows)
 }
 

@@ -55,7 +55,7 @@ func (c *Cache) Draft(src *Source, older *Definitions) (*Definitions, error) {
 		return nil, nil
 	}
 	older = older.orNone()
-	all, err := collect(src, older.items)
+	all, err := collect(src, older.items, older.NextDerivation(src.Derivation))
 	if err != nil {
 		return nil, err
 	}
@@ -101,15 +101,15 @@ func failure(seg *schema.Segment, err error) error {
 }
 
 // collect returns the items that the catalog has: all but boundaries.
-func collect(src *Source, older items) (all items, err error) {
+func collect(src *Source, older items, derivation int) (all items, err error) {
 	sch, names := src.Schema, key{kind: namesKind}
 	all = make(items, len(older)+1)
 	all[names], err = itemOf(namesKind, &schema.Schema{Base: sch.Base, Options: sch.Options, Attrs: sch.Attrs, Events: sch.Events}, older[names])
 	if err != nil {
 		return nil, err
 	}
-	if src.Derivation > 1 {
-		all[key{kind: derivationKind}] = newItem([]byte{byte(src.Derivation)})
+	if derivation > 1 {
+		all[key{kind: derivationKind}] = newItem([]byte{byte(derivation)})
 	}
 	usedTables := map[schema.TableID]bool{}
 	var seg schema.Segment
@@ -221,11 +221,13 @@ func (all items) renew(seg *schema.Segment, src *Source) error {
 // Relative returns the live segments that have boundaries, ascending by id. The slice is read only.
 func (d *Definitions) Relative() []*schema.Segment { return d.orNone().relative }
 
-// Renewal is newly computed boundaries of one segment, which Cache.With installs.
+// Renewal is newly computed boundaries of one segment, or a correction, which Cache.With installs.
 type Renewal struct {
 	segment *schema.Segment
 	needs   items // the segment's dependencies, with the new boundaries
 	erases  bool  // the old boundaries have erased ids, so they are replaced even if the new ones do not fit
+	// corrects is set in a correction, to the definitions that it is for. needs then has all items.
+	corrects *Definitions
 }
 
 // Renew finds the boundaries of one of the Relative segments, which may take as long as a statement.
@@ -239,6 +241,12 @@ func (d *Definitions) Renew(seg *schema.Segment, src *Source) (Renewal, error) {
 
 // With returns the definitions with new boundaries, unless their segment has changed since these were found.
 func (c *Cache) With(d *Definitions, r Renewal, clock int64) (*Definitions, error) {
+	if r.corrects != nil {
+		if r.corrects != d {
+			return d, nil
+		}
+		return c.get(r.needs.hash(), d, func() (items, error) { return r.needs, nil })
+	}
 	k := key{boundariesKind, uint32(r.segment.ID)}
 	if d.orNone().items[k] == nil || r.needs[k] == nil || !r.needs.sameCondition(d.items, r.segment.ID) {
 		return d, nil

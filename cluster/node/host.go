@@ -68,7 +68,11 @@ func (h host) RaiseVersion(ctx context.Context, version uint64) error {
 	if err := h.n.raiseCatalog(ctx, version); err != nil {
 		return err
 	}
-	return h.n.raiseGroups(ctx)
+	if err := h.n.raiseGroups(ctx); err != nil {
+		return err
+	}
+	h.n.live.correctAll(ctx)
+	return nil
 }
 
 func (h host) Ready() error                   { return h.n.Ready() }

@@ -111,7 +111,11 @@ func (n *Node) startAlone(ctx context.Context) error {
 	if err := n.raiseCatalog(ctx, version); err != nil {
 		return err
 	}
-	return n.finishPendingWork(ctx, math.MaxInt64)
+	if err := n.finishPendingWork(ctx, math.MaxInt64); err != nil {
+		return err
+	}
+	n.live.correctAll(ctx)
+	return nil
 }
 
 // finishPendingWork completes or rolls back what is half done. It drops the segments and lists that are still being built and were

@@ -312,7 +312,7 @@ func (ls *liveSegments) draft(ctx context.Context, b *liveBase, sch *schema.Sche
 	}
 	// Reuse what prepareLive has drafted, and draft again only if look-ups, lists or the cluster's version have changed since.
 	known := b.isOf(sch)
-	if !known && b.prepared != nil && b.preparedFor == sch.Version {
+	if !known && b.prepared != nil && b.preparedFor == sch.Version && b.prepared.Derivation() >= d.Derivation() {
 		d, known = b.prepared, true
 	}
 	if !known || !ls.isCurrent(d, sch) {
@@ -331,7 +331,7 @@ func (ls *liveSegments) draft(ctx context.Context, b *liveBase, sch *schema.Sche
 
 // isCurrent says whether definitions are up to date with all that can change without a new schema.
 func (ls *liveSegments) isCurrent(d *live.Definitions, sch *schema.Schema) bool {
-	return d.Follows(ls.node.Tables(sch)) && d.Derivation() == ls.derivation()
+	return d.Follows(ls.node.Tables(sch)) && d.Derivation() == d.NextDerivation(ls.derivation())
 }
 
 func (b *liveBase) isOf(sch *schema.Schema) bool {

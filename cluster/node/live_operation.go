@@ -45,6 +45,8 @@ func (ls *liveSegments) derivation() int {
 		return 1
 	case version < catalog.VersionOfClockEpochs:
 		return incremental.DerivationOfCauses
+	case version < catalog.VersionOfRounding:
+		return live.DerivationOfRounding - 1
 	}
 	return live.NewestDerivation
 }

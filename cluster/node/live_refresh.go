@@ -117,6 +117,7 @@ func (u *maintenance) refresh(before map[liveSegment]renewal) map[liveSegment]re
 		if !u.n.live.maintainsLive(sch) {
 			continue
 		}
+		_ = u.n.live.correct(u.ctx, sch) // the next round tries again
 		now := u.n.Clock(sch)
 		began := u.n.cfg.Elapsed()
 		waiting := u.n.live.unconfirmed(u.ctx, sch)

@@ -239,8 +239,8 @@ func paramOf(v pgvalue.Value, atFloat bool) (schema.Value, error) {
 	return schema.Value{Kind: schema.KindSet, Set: slices.Compact(texts)}, nil
 }
 
-// forPlace makes a number with decimals a FLOAT beside a FLOAT, and exact elsewhere. Muster compares the two without rounding, so
-// otherwise 0.1 would not find the value that prints as 0.1.
+// forPlace makes a number with decimals a FLOAT beside a FLOAT, and exact elsewhere. So arithmetic with a DECIMAL stays exact, and
+// 0.1 finds the FLOAT that prints as 0.1 even before catalog.VersionOfRounding.
 func forPlace(v schema.Value, atFloat bool) schema.Value {
 	switch {
 	case v.Kind == schema.KindFloat && !atFloat:

@@ -66,7 +66,7 @@ func TestDecimalsBesideFloats(t *testing.T) {
 	for _, condition := range []string{
 		"score = 0.1", "0.1 < score", "score IN (0.5, -0.1)", "score BETWEEN 0 AND 0.1", "score >= 0.3", "contacts.score = 0.1", "score IS DISTINCT FROM 0.1",
 	} {
-		c.script("SELECT count(*) FROM contacts WHERE "+condition, "WARNING(…is exact here…")
+		c.script("SELECT count(*) FROM contacts WHERE "+condition, "<count…") // no warning comes first
 	}
 	c.script("COUNT score = 0.5 OR score >= 0.1 OR score > 0.3 OR score = 0.1e0 OR ltv = 0.1", "<count:20> …")
 }
@@ -130,7 +130,7 @@ func TestEachDifferenceNamesTheSwitch(t *testing.T) {
 	}
 	for _, text := range []string{
 		`note LIKE 'test\_%' FROM contacts`, "created_at + INTERVAL '1 day' FROM contacts", "created_at - age * INTERVAL '1 week' FROM contacts",
-		"max(created_at)::date - min(born) FROM contacts", "score >= 0.7 FROM contacts", "score = ltv FROM contacts", "(age / 10)::int FROM contacts",
+		"max(created_at)::date - min(born) FROM contacts", "(age / 10)::int FROM contacts",
 		"age / 10 FROM contacts GROUP BY 1", "DISTINCT(age) FROM contacts", "stddev(age) FROM contacts", "note || 'x' FROM contacts",
 		"greatest(age, 18) FROM contacts", "id FROM contacts ORDER BY age DESC", "rank() OVER (ORDER BY age DESC) FROM contacts",
 		"regexp_replace(note, 'e', '') FROM contacts", "round(score) FROM contacts", "score::int FROM contacts", "sum(1.0 / age) FROM contacts",

@@ -64,8 +64,8 @@ func asKey(n node) node {
 	}}
 }
 
-// common brings expressions to one kind, so that their values compare; numbers keep their own types,
-// because numbers of every type compare by value.
+// common brings expressions to one kind, so that their values compare. A DECIMAL beside a FLOAT is rounded.
+// Other numbers keep their own types, and compare by value.
 func (c *compiler) common(ns []node) ([]node, typ, error) {
 	has := map[typ]bool{}
 	for _, n := range ns {
@@ -79,6 +79,10 @@ func (c *compiler) common(ns []node) ([]node, typ, error) {
 			return nil, t, err
 		}
 		switch t.kind {
+		case kFloat:
+			if n.t.kind == kDecimal {
+				n = asFloat(n)
+			}
 		case kTimestamp:
 			n = c.asTimestamp(n)
 		case kKey:

@@ -89,7 +89,7 @@ func (b *binder) unifyFor(os []operand, op ast.Op) (plan.Type, error) {
 			b.inDays(&os[i])
 		}
 	}
-	b.compared(os, op)
+	b.roundBesideFloat(os)
 	b.amongLocalTimes(os)
 	t := b.common(os)
 	for i := range os {
@@ -299,6 +299,7 @@ func (b *binder) inValuesOr(left operand, values []ast.Expr) (plan.Expr, error) 
 func (b *binder) inValues(left operand, values []ast.Expr) (*plan.In, []plan.Expr, error) {
 	out := &plan.In{X: left.E, Values: make([]schema.Value, 0, len(values))}
 	var others []plan.Expr
+	var floats *plan.In // the FLOATs among the values, for which a DECIMAL on the left is rounded
 	for _, v := range values {
 		if c, ok := asWritten(left.E, v); ok {
 			out.Values = append(out.Values, c)
@@ -325,7 +326,17 @@ func (b *binder) inValues(left operand, values []ast.Expr) (*plan.In, []plan.Exp
 			out.X, out.Values = cmp.X, append(out.Values, c.Value)
 			continue
 		}
-		others = append(others, cmp)
+		c, constant := plan.AsConst(cmp.Y)
+		switch {
+		case !constant || c.T.Kind != schema.KindFloat || left.E.Type().Kind != schema.KindDecimal:
+			others = append(others, cmp)
+		case floats == nil:
+			floats = &plan.In{X: cmp.X, Values: []schema.Value{c.Value}}
+			others = append(others, floats)
+		default:
+			floats.Values = append(floats.Values, c.Value)
+			continue
+		}
 		if err := b.again(v.Span(), 1, left.E); err != nil {
 			return nil, nil, err
 		}

@@ -6,9 +6,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -17,7 +15,6 @@ type difference struct{ what, instead string }
 
 var (
 	wholeDivision    = difference{"an INT divided by an INT keeps its decimals: 31 / 10 is 3.1", "write floor(a / b) for a whole number"}
-	exactBesideFloat = difference{"a FLOAT is compared with an exact number without rounding that", "write CAST(x AS FLOAT) of the exact one"}
 	likeBackslash    = difference{"a backslash in the pattern of LIKE stands for itself", `write ESCAPE '\' after the pattern`}
 	fixedDays        = difference{"a day of an INTERVAL has 24 hours, also where the clocks change", "for days of the calendar, add to CAST(x AS DATE)"}
 	datesApart       = difference{"one DATE minus another is a duration, not a whole number", "write floor((a - b) / 1d) for that"}
@@ -117,44 +114,7 @@ func (b *binder) warnOfCast(x *ast.TryCast, from schema.Kind) {
 	}
 }
 
-// besideFloat rounds a DECIMAL that is compared with a FLOAT, or warns where that would change the result. op has the FLOAT on its left.
-func (b *binder) besideFloat(float operand, op ast.Op, exact *operand) {
-	if float.E.Type().Kind != schema.KindFloat || exact.E.Type().Kind != schema.KindDecimal {
-		return
-	}
-	c, constant := plan.AsConst(exact.E)
-	switch {
-	case b.postgres():
-		exact.E = asFloat(exact.E)
-	case !constant:
-		b.warn(exact.X.Span(), exactBesideFloat)
-	case b.warns() && roundingMatters(op, c.Value):
-		digits := phrase.Expr(exact.X)
-		b.warn(exact.X.Span(), difference{digits + " is exact here, so the FLOAT that prints as " + digits + " does not equal it", "write " + digits + "e0 for that FLOAT"})
-	}
-}
-
-// roundingMatters says whether some FLOAT compares otherwise with a number than with the FLOAT that is nearest to the number.
-func roundingMatters(op ast.Op, number schema.Value) bool {
-	written := exactValue(number)
-	nearest, _ := written.Float64()
-	switch order := new(big.Rat).SetFloat64(nearest).Cmp(written); op {
-	case ast.OpGt, ast.OpLe:
-		return order > 0
-	case ast.OpLt, ast.OpGe:
-		return order < 0
-	default:
-		return order != 0
-	}
-}
-
 // exactValue returns an INT or a DECIMAL as a fraction.
 func exactValue(v schema.Value) *big.Rat {
 	return new(big.Rat).SetFrac(big.NewInt(v.I), new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(v.Scale)), nil))
-}
-
-// compared is besideFloat for both sides of a comparison.
-func (b *binder) compared(sides []operand, op ast.Op) {
-	b.besideFloat(sides[0], op, &sides[1])
-	b.besideFloat(sides[1], typing.Mirrored(op), &sides[0])
 }

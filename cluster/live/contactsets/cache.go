@@ -67,8 +67,11 @@ func (c *Cache) Lookup(ctx context.Context, req Request, rows func(*schema.Schem
 // compiled returns the conditions of the request's schema with the current tables, or those of a newer schema.
 func (b *base) compiled(ctx context.Context, req Request, rows func(*schema.Schema) catalog.Tables) (*compiled, error) {
 	sch := req.Schema
+	sameMeaning := func(c *compiled) bool {
+		return c.schema.Version == sch.Version && c.exactBesideFloat == rows(sch).ExactBesideFloat()
+	}
 	serves := func(c *compiled) bool {
-		return c != nil && (c.schema.Version > sch.Version || c.schema.Version == sch.Version && slices.Equal(c.versions, Versions(sch, rows(sch))))
+		return c != nil && (c.schema.Version > sch.Version || sameMeaning(c) && slices.Equal(c.versions, Versions(sch, rows(sch))))
 	}
 	if c := b.newest.Load(); serves(c) {
 		return c, nil
@@ -82,7 +85,7 @@ func (b *base) compiled(ctx context.Context, req Request, rows func(*schema.Sche
 	if serves(older) {
 		return older, nil
 	}
-	if older != nil && older.schema.Version != sch.Version {
+	if older != nil && !sameMeaning(older) {
 		older = nil
 	}
 	c, err := compile(sch, rows(sch), req.Clock, older)

@@ -37,6 +37,8 @@ type compiled struct {
 	sets       []Set
 	conditions []*condition       // by set; nil of a static segment
 	rules      *incremental.Rules // of the conditions of one contact; the id of each is the place of its set
+
+	exactBesideFloat bool // as bind.OlderRules
 }
 
 // condition is that of one set.
@@ -54,7 +56,7 @@ func compile(sch *schema.Schema, rows catalog.Tables, clock int64, older *compil
 	if err != nil {
 		return nil, err
 	}
-	c := &compiled{schema: sch, zone: zone, versions: Versions(sch, rows), sets: Sets(sch)}
+	c := &compiled{schema: sch, zone: zone, versions: Versions(sch, rows), sets: Sets(sch), exactBesideFloat: rows.ExactBesideFloat()}
 	c.conditions = make([]*condition, len(c.sets))
 	var own []*incremental.Segment
 	budget := maxAllNodes

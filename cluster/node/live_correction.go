@@ -1,0 +1,47 @@
+package node
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// correct brings the live segments of a base to the corrected rules of the cluster's version, if they are from before it.
+func (ls *liveSegments) correct(ctx context.Context, sch *schema.Schema) error {
+	if !live.Any(sch) || ls.derivation() < live.DerivationOfRounding {
+		return nil
+	}
+	d, err := ls.definitionsOf(ctx, sch)
+	if err != nil || !d.Uncorrected() {
+		return err
+	}
+	// The correction is silent, so what has moved ranks since their last refresh is recorded first. A failure is noted as a stall.
+	_ = ls.renewBoundaries(ctx, sch, func(*schema.Segment) bool { return true })
+	ls.renewing.Lock()
+	defer ls.renewing.Unlock()
+	// For the same reason, every group must have all earlier changes.
+	if err := ls.syncLive(ctx, sch, nil); err != nil {
+		return err
+	}
+	sch = ls.node.newest(sch)
+	d, err = ls.definitionsOf(ctx, sch)
+	if err != nil || !d.Uncorrected() {
+		return err
+	}
+	correction, err := d.Correct(ls.liveSource(ctx, sch))
+	if err != nil {
+		return err
+	}
+	return ls.syncLive(ctx, sch, &correction)
+}
+
+// correctAll is called when the version has risen, so that the next write is judged by the corrected rules. The loop that refreshes
+// boundaries makes up for what fails here.
+func (ls *liveSegments) correctAll(ctx context.Context) {
+	for _, sch := range ls.node.cat.Bases() {
+		if err := ls.correct(ctx, sch); err != nil {
+			ls.node.cfg.Logger.Warn("live segments still have the rules from before the upgrade; it is tried again", "base", sch.Name, "err", err)
+		}
+	}
+}
