@@ -5,6 +5,9 @@ import { defineConfig } from '@playwright/test';
 // The shell has no windows of its own to make for each test, and is much faster for that.
 const programs = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome'];
 
+// Chromium calls its maker's services by itself.
+const onlyLoopback = ['--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost', '--no-proxy-server'];
+
 function findChromium(): string {
   const folders = (process.env.PATH ?? '').split(delimiter);
   const onPath = programs.flatMap((name) => folders.map((folder) => join(folder, name)));
@@ -30,6 +33,6 @@ export default defineConfig({
     locale: 'en-US',
     timezoneId: 'UTC',
     actionTimeout: 60_000,
-    launchOptions: { executablePath: findChromium(), args: ['--disable-gpu', '--disable-quic'] },
+    launchOptions: { executablePath: findChromium(), args: ['--disable-gpu', '--disable-quic', ...onlyLoopback] },
   },
 });

@@ -93,7 +93,7 @@ var floors = [][]string{
 	{"storage/internal/textpack"},
 	{"storage/kernel", "storage/slab", "storage/section"},
 	{"storage/schema"},
-	{"storage/testseed", "storage/testtext"},
+	{"storage/testnet", "storage/testseed", "storage/testtext"},
 }
 
 // onlyImporters names who alone may import a library, and why: to swap or patch it, one folder changes.

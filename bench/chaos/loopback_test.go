@@ -1,0 +1,3 @@
+package chaos
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,3 @@
+package merge
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,3 @@
+package backup
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,3 @@
+package clustertest
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,3 @@
+package readtest
+
+import _ "github.com/musterdb/muster/storage/testnet"

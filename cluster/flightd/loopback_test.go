@@ -1,0 +1,3 @@
+package flightd
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,3 @@
+package httpd
+
+import _ "github.com/musterdb/muster/storage/testnet"

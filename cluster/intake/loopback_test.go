@@ -1,0 +1,3 @@
+package intake
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,3 @@
+package load
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,3 @@
+package rpc
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,3 @@
+package node
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,3 @@
+package pgd
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,3 @@
+package peer
+
+import _ "github.com/musterdb/muster/storage/testnet"

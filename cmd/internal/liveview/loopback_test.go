@@ -1,0 +1,3 @@
+package liveview
+
+import _ "github.com/musterdb/muster/storage/testnet"

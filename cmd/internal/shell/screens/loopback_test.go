@@ -1,0 +1,3 @@
+package screens
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,3 @@
+package synthetic
+
+import _ "github.com/musterdb/muster/storage/testnet"
