@@ -57,6 +57,12 @@ func (h *history) definition() catalog.TriggerDefinition {
 		if h.one(2) {
 			r.Cap, r.Channel = guard.Quota{Count: 1 + h.rng.IntN(3), Per: h.ticks(30)}, "mail"
 		}
+		if r.Cap.Given() && h.one(2) {
+			r.CapOf, r.Channel = mailEvent, ""
+		}
+		if !h.one(3) {
+			r.Record = mailEvent
+		}
 	}
 	if h.one(4) {
 		r.Rate = guard.Quota{Count: 1 + h.rng.IntN(4), Per: h.ticks(3)}
@@ -92,6 +98,13 @@ func (h *history) write() {
 			late = 0
 		}
 		h.flip(p, transition.Time, late, false)
+	case 6: // a mail that no trigger has sent
+		p.events = append(p.events, h.now)
+		p.storedEvents = append(p.storedEvents, h.now)
+	case 7: // several mails to one contact are due at once
+		for range 4 {
+			h.flip(p, transition.Write, 0, false)
+		}
 	default:
 		h.flip(p, transition.Write, 0, false)
 	}
@@ -166,8 +179,18 @@ func (h *history) turns() {
 			h.describe(m)
 			h.Fatalf("at %d, trigger %s (entered %t, left %t, retry %d, %s): %v", h.now, m.name, m.Entered, m.Left, m.Retry, m.Guards, err)
 		}
+		h.locked(h.compareEvents)
 		if t := h.catalog.Trigger(1, m.name); t.Paused != m.paused && h.outage == 0 {
 			h.Fatalf("at %d, trigger %s (%s): paused is %t, for %q", h.now, m.name, m.Guards, t.Paused, t.Reason)
+		}
+	}
+}
+
+// compareEvents holds that each mail of a trigger with record has become one event.
+func (h *history) compareEvents() {
+	for _, p := range h.people {
+		if !slices.Equal(p.storedEvents, p.events) {
+			h.Fatalf("at %d, %s has events at %d, want %d", h.now, p.id, p.storedEvents, p.events)
 		}
 	}
 }

@@ -22,7 +22,12 @@ type person struct {
 	member  bool
 	deleted bool
 	mails   []mail
+	// The times of its events of the type mailEvent: as the model expects them, and as the shard has stored them.
+	events, storedEvents []int64
 }
+
+// mailEvent is the event type that triggers record, and that their caps count.
+const mailEvent = "sent"
 
 type mail struct {
 	trigger, channel string
@@ -94,7 +99,7 @@ func (m *modelTrigger) catchUp(moves []move) {
 func (m *modelTrigger) judge(moves []move, place int, now int64, local func(*person) time.Time) verdict {
 	r, mv := m.Guards, moves[place]
 	hours := r.Hours.From != r.Hours.To
-	checks, counts := r.Delayed || hours, r.Once || r.Every > 0 || r.Channel != ""
+	checks, counts := r.Delayed || hours, r.Once || r.Every > 0 || r.Channel != "" || r.Record != "" || r.CapOf != ""
 	switch {
 	case mv.who.deleted && (checks || counts) && (mv.Entered || !m.Entered),
 		checks && slices.ContainsFunc(moves[place+1:], func(later move) bool { return later.Contact == mv.Contact }),
@@ -119,7 +124,16 @@ func (m *modelTrigger) judge(moves []move, place int, now int64, local func(*per
 			onChannel++
 		}
 	}
-	if r.Cap.Given() && onChannel >= r.Cap.Count {
+	capped := onChannel
+	if r.CapOf != "" {
+		capped = 0
+		for _, at := range mv.who.events {
+			if now < at+r.Cap.Per {
+				capped++
+			}
+		}
+	}
+	if r.Cap.Given() && capped >= r.Cap.Count {
 		return dropForNow
 	}
 	return send
@@ -162,6 +176,9 @@ func (m *modelTrigger) compare(moves []move, now int64, local func(*person) time
 		case v == send && i >= 0 && !m.paused:
 			accepted, m.sentAt = slices.Delete(accepted, i, i+1), append(m.sentAt, now)
 			mv.who.mails = append(mv.who.mails, mail{m.name, m.Guards.Channel, now})
+			if m.Guards.Record != "" {
+				mv.who.events = append(mv.who.events, now)
+			}
 		case v == send && mv.who.deleted && m.Guards.Hours != (guard.Hours{}): // another zone counts from the next look on
 			still = append(still, p)
 		case v == hold, v != drop && (stuck || m.paused):

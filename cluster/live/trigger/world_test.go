@@ -71,8 +71,13 @@ func newWorld(t *testing.T, seed uint64, now int64, lowMemory bool) *world {
 		w.ledgers[i] = &guard.Ledger{}
 	}
 	w.must(w.apply(catalog.Command{Op: catalog.OpCreateBase, Options: &schema.BaseOptions{Spread: 1}}))
-	w.must(w.apply(catalog.Command{Op: catalog.OpRaiseCluster, Cluster: catalog.VersionOfLookAhead}))
+	w.must(w.apply(catalog.Command{Op: catalog.OpRaiseCluster, Cluster: catalog.VersionOfEventTriggers}))
 	sch, _ := w.catalog.Base("shop")
+	sch = sch.Clone()
+	sch.Events = append(sch.Events, schema.EventType{ID: sch.NextEvent, Name: mailEvent})
+	sch.NextEvent++
+	sch.Version++
+	w.must(w.apply(catalog.Command{Op: catalog.OpSetSchema, Schema: sch}))
 	w.must(w.apply(catalog.Command{Op: catalog.OpPutSegment, Change: &catalog.SegmentChange{Version: sch.Version, Segment: &schema.Segment{ID: 1, Name: "s", LiveSince: 1}}}))
 	w.start()
 	return w
@@ -332,13 +337,25 @@ type worldShard struct {
 
 func (s worldShard) NextNumber() uint64                    { return s.w.numbers[s.shard] }
 func (worldShard) Unsettled(uint32, schema.SegmentID) bool { return false }
-func (worldShard) Record(guard.Mail)                       {}
+
+func (s worldShard) Record(m guard.Mail) {
+	if p := s.in(m.Row); p != nil && m.RecordAs == mailEvent {
+		p.storedEvents = append(p.storedEvents, m.SentAt)
+	}
+}
 
 func (worldShard) Repeats(uint32, schema.SegmentID, string) bool { return false }
 
 func (worldShard) WakeSender(schema.SegmentID, guard.Transition) {}
 
-func (worldShard) EventTimes(dst []int64, _ uint32, _ string, _ int64) []int64 { return dst }
+func (s worldShard) EventTimes(dst []int64, row uint32, event string, from int64) []int64 {
+	for _, at := range s.in(row).storedEvents {
+		if event == mailEvent && at >= from {
+			dst = append(dst, at)
+		}
+	}
+	return dst
+}
 
 func (s worldShard) Row(id string) (uint32, bool) {
 	if p := s.w.people[id]; p != nil {
@@ -402,6 +419,8 @@ func (w *world) merge(source, target *person) {
 		w.must(w.command(shardOf(target.id), guard.Inherit(target.id, w.ledgers[shardOf(source.id)].PastOf(source.row))))
 	}
 	target.mails = append(target.mails, source.mails...)
+	target.events = append(target.events, source.events...)
+	target.storedEvents = append(target.storedEvents, source.storedEvents...)
 	if source.member && !target.member {
 		w.flip(target, transition.Merge, 0, false)
 	}
