@@ -204,3 +204,21 @@ func TestOnlyTheTombstonesOfErasuresLast(t *testing.T) {
 		}
 	}
 }
+
+func TestMessageFromTheFutureBlocksNoLaterOne(t *testing.T) {
+	s := New(slab.New(), testSchema())
+	defer s.Free()
+	attr := attrOf(schema.KindInt).ID
+	for i, c := range []struct{ arrived, sent, value, want int64 }{
+		{arrived: 100, sent: 9000, value: 1, want: 1},
+		{arrived: 200, sent: 99, value: 2, want: 1},
+		{arrived: 300, sent: 101, value: 3, want: 3},
+	} {
+		msg := orderMessage{"ann", uint64(i + 1), c.sent, map[schema.AttrID]schema.Value{attr: {Kind: schema.KindInt, I: c.value}}}
+		mustApply(t, s, upsertOf([]orderMessage{msg}, c.arrived, false))
+		row, _ := s.Lookup([]byte("ann"))
+		if got, _ := intAt(s.AttrChunks(attr), row); got != c.want {
+			t.Errorf("after %+v the value is %d", c, got)
+		}
+	}
+}

@@ -95,3 +95,19 @@ func TestTextsAreBounded(t *testing.T) {
 		t.Errorf("%d bytes are kept", kept.trees.bytes)
 	}
 }
+
+// TestRepeatedJoinSeesANewAttribute: the cached rewriting of a join has its stars written out, so it holds for one schema only.
+func TestRepeatedJoinSeesANewAttribute(t *testing.T) {
+	t.Parallel()
+	s := openService(t)
+	mustDo(t, s, "UPSERT CONTACT 'c1' SET n = 5")
+	mustDo(t, s, "TRACK seen FOR 'c1' (k = 1)")
+	const join = "SELECT c.* FROM seen s JOIN contacts c ON c.id = s.contact"
+	for range 3 {
+		mustDo(t, s, join)
+	}
+	mustDo(t, s, "UPSERT CONTACT 'c1' SET city = 'Oslo'")
+	if got := mustDo(t, s, join); !strings.Contains(got, "Oslo") {
+		t.Errorf("%q lacks the new attribute", got)
+	}
+}

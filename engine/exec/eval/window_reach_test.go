@@ -103,6 +103,36 @@ func TestOwnWindowsSkipBlocks(t *testing.T) {
 	}
 }
 
+// TestReachHasTheWindowsOffset compares the two ends of a window, for few contacts and for so many that the chunk's bounds are taken.
+func TestReachHasTheWindowsOffset(t *testing.T) {
+	const week = 7*evaltest.Day - 1 // from its first millisecond to its last
+	s := signupShard(t, evaltest.Rand(t))
+	signup := evaltest.Schema().Attrs[evaltest.AttrTime-schema.FirstAttrID].Name
+	for _, anchor := range []string{signup, "last(buy).time"} {
+		for _, side := range []string{"AFTER", "BEFORE"} {
+			q, err := bound("COUNT DID view WITHIN 7d " + side + " " + anchor)
+			if err != nil {
+				t.Fatal(err)
+			}
+			p, err := Compile(q, s.Schema(), &s.View)
+			if err != nil {
+				t.Fatal(err)
+			}
+			w, reach := p.Worker(), p.where.(*didNode).sel.reach
+			all := w.alive(0)
+			few := make([]uint64, len(all))
+			few[0] = all[0]
+			for _, contacts := range [][]uint64{few, all} {
+				from, to := reach.from.bounds(w, 0, contacts), reach.to.bounds(w, 0, contacts)
+				if to.Lo-from.Lo != week || to.Hi-from.Hi != week {
+					t.Errorf("the weeks %s %s of %d contacts begin in %v and end in %v", side, anchor, kernel.Count(contacts), from, to)
+				}
+			}
+			w.Close()
+		}
+	}
+}
+
 // timelineAnswer evaluates a condition row by row for all contacts, so that no block is out of reach.
 func timelineAnswer(t *testing.T, v *storage.View, x plan.Expr) map[string]bool {
 	t.Helper()
