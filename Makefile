@@ -64,18 +64,24 @@ clean:            ## removes the program, packages, the built console and the si
 	rm -rf muster dist _site $(SITE)
 
 ##@ Test
-.PHONY: test test-kills test-thorough test-long test-rest race invariants ratios test-clients cross arm64
+.PHONY: test test-promises test-kills test-thorough test-long test-rest race invariants ratios test-clients cross arm64
+
+test_files = $$(git ls-files '*_test.go' ':!*/testdata/*' $(foreach m,$(shell git ls-files '*/go.mod'),':!$(dir $m)'))
 
 # The short targets give a commit the same verdict each time. The long ones draw new seeds, and so find new faults.
-test test-kills test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell sh .ci/seed)
+test test-promises test-kills test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell sh .ci/seed)
 
 test:             ## the short form: fewer random rounds, and no kills, faults of processes, benchmarks, tmux or SQLite
-	$(GO) test -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(PKGS)
+	$(GO) test -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $(PKGS)
+
+test-promises:    ## the long tests of the gate: those that promises.md marks CI, the manual's examples, and the commit's slice of the others
+	@long=$$($(GO) run ./cmd/internal/house/gate choose $(MUSTER_COMMIT_SEED) $(test_files)) && \
+	$(GO) test -tags sqlite -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $$long
 
 test-kills:       ## kill -9 of a server during loads, writes and changes of types
 	$(GO) test -vet=off -timeout 30m -run '^TestKill' ./cmd/muster
 
-test-thorough: test-rest ## what the gate has no time for: the long tests, and the chosen ones with invariants and the race detector; 20 minutes
+test-thorough: test-rest ## all slices of the long tests, and the chosen ones with invariants and the race detector; 20 minutes
 	bash .ci/invariants
 	bash .ci/race
 
@@ -83,7 +89,7 @@ test-long:        ## all tests at their full size
 	$(GO) test -tags sqlite -vet=off -timeout 30m $(PKGS)
 
 test-rest:        ## only the tests that `make test` leaves out or shortens, at their full size
-	@long=$$($(GO) run ./.ci/longtests $$(git ls-files '*_test.go' $(foreach m,$(shell git ls-files '*/go.mod'),':!$(dir $m)'))) && \
+	@long=$$($(GO) run ./cmd/internal/house/gate long $(test_files)) && \
 	$(GO) test -tags sqlite -vet=off -timeout 30m $$long
 
 race:             ## the tests under the race detector; slabs come from the Go heap

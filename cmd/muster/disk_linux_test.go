@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// TestFullDisk runs a server over a small volume and fills it: writes are refused with the reason, reads
+// TestServerOnAFullVolume runs a server over a small volume and fills it: writes are refused with the reason, reads
 // and deletes go on, and writing resumes when there is room.
-func TestFullDisk(t *testing.T) {
+func TestServerOnAFullVolume(t *testing.T) {
 	if testing.Short() {
 		t.Skip("SKIPPED: -short: fills a volume")
 	}

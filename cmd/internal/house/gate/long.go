@@ -1,5 +1,3 @@
-// Command longtests prints the arguments with which `go test` runs what `make test` leaves out or shortens: the tests that
-// ask testing.Short or twin.NeedSQLite, themselves or through helpers of their package. It is given the test files.
 package main
 
 import (
@@ -7,23 +5,32 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"log"
 	"maps"
-	"os"
 	"path"
 	"slices"
 	"strings"
 )
 
-// callers has, for each name that is used in the tests of one package, the functions that use it.
-type callers map[string][]string
+// testSet has, for the name of a test, the folders that have such a test.
+type testSet map[string][]string
 
-func main() {
+// arguments returns those with which `go test` runs the set.
+func (s testSet) arguments() string {
+	dirs := slices.Concat(slices.Collect(maps.Values(s))...)
+	slices.Sort(dirs)
+	slices.Reverse(dirs) // cmd/muster takes longest, and should not begin when the others are done
+	names := slices.Sorted(maps.Keys(s))
+	return fmt.Sprintf("-run ^(%s)$ %s", strings.Join(names, "|"), strings.Join(slices.Compact(dirs), " "))
+}
+
+// findLong returns the tests of some files that `make test` leaves out or shortens: those that ask testing.Short or twin.NeedSQLite,
+// themselves or through helpers of their package.
+func findLong(files []string) (testSet, error) {
 	packages := map[string]callers{}
-	for _, name := range os.Args[1:] {
+	for _, name := range files {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
 		if err != nil {
-			log.Fatal(err)
+			return nil, err
 		}
 		dir := "./" + path.Dir(name)
 		if packages[dir] == nil {
@@ -31,19 +38,20 @@ func main() {
 		}
 		packages[dir].add(file)
 	}
-	var tests, dirs []string
-	for _, dir := range slices.Sorted(maps.Keys(packages)) {
-		if long := packages[dir].testsThatReach(".Short", ".NeedSQLite"); len(long) > 0 {
-			tests, dirs = append(tests, long...), append(dirs, dir)
+	long := testSet{}
+	for dir, calls := range packages {
+		for _, name := range calls.testsThatReach(".Short", ".NeedSQLite") {
+			long[name] = append(long[name], dir)
 		}
 	}
-	if len(tests) == 0 {
-		log.Fatal("no long test was found")
+	if len(long) == 0 {
+		return nil, fmt.Errorf("none of %d files has a long test", len(files))
 	}
-	slices.Sort(tests)
-	slices.Reverse(dirs) // cmd/muster takes longest, and should not begin when the others are done
-	fmt.Printf("-run ^(%s)$ %s\n", strings.Join(slices.Compact(tests), "|"), strings.Join(dirs, " "))
+	return long, nil
 }
+
+// callers has, for each name that is used in the tests of one package, the functions that use it.
+type callers map[string][]string
 
 // add notes the calls of a file's functions. A method, or a function of another package, has a point before its name.
 func (c callers) add(file *ast.File) {
