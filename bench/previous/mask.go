@@ -6,8 +6,16 @@ import (
 )
 
 var (
-	// perRun matches what no two runs share: ports, secrets, and how long something took.
-	perRun = regexp.MustCompile(`127\.0\.0\.1:\d+|\b(ms[a-z]|whsec)_[\w+/=-]{16,}|\([0-9.µms]+, [0-9,]+ rows/s\)|"(elapsed_ms|clock)":[0-9.]+`)
+	// perRun matches what no two runs share.
+	perRun = regexp.MustCompile(strings.Join([]string{
+		`127\.0\.0\.1:\d+`,
+		`\b(ms[a-z]|whsec)_[\w+/=-]{16,}`, // secrets
+		`\bv[0-9a-f]{16}\b`,               // versions of segments
+		`\([0-9.µms]+, [0-9,]+ rows/s\)`,
+		`"(elapsed_ms|clock)":[0-9.]+`,
+		`[0-9][0-9.,]* ([nµm]?s|rows a second)\b`, // of EXPLAIN ANALYZE
+		`process,[a-z ]+,\d+`,                     // its memory
+	}, "|"))
 	// clockTime matches a time of day with parts of a second. Examples write none, so it comes from the clock.
 	clockTime = regexp.MustCompile(`\d\d:\d\d:\d\d\.\d+`)
 )
