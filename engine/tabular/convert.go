@@ -242,9 +242,8 @@ func (cv *converter) fromText(i int) (change.Op, error) {
 	if cv.in.isAlwaysNull(i) {
 		return change.OpNull, nil
 	}
-	kind := CellText
 	if cv.in.Kinds != nil {
-		if kind = cv.in.Kinds[i]; kind == CellSet && cv.form.isNullIn(string(raw), t) {
+		if cv.in.Kinds[i] == CellSet && cv.form.isNullIn(string(raw), t) {
 			return change.OpNull, nil
 		}
 		if err := cv.kindError(i); err != nil {

@@ -37,8 +37,9 @@ type csvReader struct {
 	header   []string
 	names    *rowtext.Names // of a line of the file; nil until the rows begin
 	wanted   *wanted
-	nameless []bool // columns that are passed over; nil: none
-	unnamed  int    // the first of them that has no name and had a value, from 1; 0: none
+	listed   []string // names of columns as the statement writes them
+	nameless []bool   // columns that are passed over; nil: none
+	unnamed  int      // the first of them that has no name and had a value, from 1; 0: none
 	left     leftOut
 	joined   joinedLines
 	hidden   tally  // rows that a workbook does not show
@@ -74,7 +75,7 @@ func newCSV(r *bufio.Reader, opt Options) (source, error) {
 	head, _ := r.Peek(layoutBytes)
 	c := &csvReader{
 		lines: lineBuffer{r: r, line: int64(l.lines) + 1}, comma: l.comma, quote: l.quote, escaped: l.escaped, comments: l.commented, say: opt.Dialect, form: opt.Dialect.form(),
-		quoting: newQuoting(head, l, opt), padded: l.padded, dataTop: l.dataTop, ids: opt.IDs, wanted: opt.wanted(),
+		quoting: newQuoting(head, l, opt), padded: l.padded, dataTop: l.dataTop, ids: opt.IDs, wanted: opt.wanted(), listed: opt.listed(),
 		careful: l.comma >= utf8.RuneSelf || strings.IndexByte(" \r'=", l.comma) >= 0, // these have a meaning of their own beside a field
 	}
 	_, _ = r.Discard(l.above)
@@ -158,13 +159,14 @@ func (c *csvReader) nameColumns(line int64) error {
 	return nil
 }
 
-// breakInName matches the line breaks and tabs with which a header is laid out.
-var breakInName = regexp.MustCompile(` *[\t-\r][\t-\r ]*`)
+// breakInName matches the line breaks and tabs with which a header is laid out. A carriage return alone is none of them: it may
+// end a row that was not told from the header.
+var breakInName = regexp.MustCompile(` *((\r*\n|\t) *)+`)
 
 // nameOf returns the name that a cell of the header gives its column: on one line, unless it is asked for as it is written.
 func (c *csvReader) nameOf(f field) string {
 	name := strings.TrimSpace(string(f.text))
-	if !strings.ContainsFunc(name, unicode.IsControl) || c.wanted.spells(name) {
+	if !strings.ContainsFunc(name, unicode.IsControl) || slices.Contains(c.listed, name) {
 		return name
 	}
 	return breakInName.ReplaceAllString(name, " ")

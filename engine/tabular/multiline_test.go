@@ -67,6 +67,10 @@ func TestMultilineOption(t *testing.T) {
 	toldCase{"id,name\na,\"big\nb,27\"\n", `a big\nb,27`, "1 row with a cell whose lines may be rows (line 2)"}.check(t, Options{})
 }
 
+func TestLineFeedInACellBetweenCarriageReturns(t *testing.T) {
+	toldCase{"id,note\ra,\"x\ny\"\rb,z\r", `a x\ny | b z`, ""}.check(t, Options{})
+}
+
 func TestQuotesThatStopAFile(t *testing.T) {
 	for in, want := range map[string]string{
 		"id,\"name\n1,x\n2,27\"\n3,y\n":            "the header: quotes join lines 1 to 3",
@@ -80,11 +84,11 @@ func TestQuotesThatStopAFile(t *testing.T) {
 
 func TestHeaderCellOfSeveralLines(t *testing.T) {
 	const in = "id,\"Total \r\nspent\",\"a\tb\",c  d\n1,2,3,4\n"
-	for want, only := range map[string][]string{
+	for want, keys := range map[string][]string{
 		"id|Total spent|a b|c  d":     nil,
 		"id|Total \r\nspent|a b|c  d": {"id", "Total \r\nspent"},
 	} {
-		r, err := NewReader(strings.NewReader(in), Options{Format: CSV, Only: only})
+		r, err := NewReader(strings.NewReader(in), Options{Format: CSV, Keys: keys})
 		if err == nil {
 			_, err = r.Next()
 		}

@@ -75,10 +75,30 @@ func isText(r *bufio.Reader) bool {
 // withLineFeeds returns a text whose lines end in carriage returns alone, as old Macs wrote them, with line feeds.
 func withLineFeeds(r *bufio.Reader) *bufio.Reader {
 	head, _ := r.Peek(layoutBytes)
-	if bytes.IndexByte(head, '\r') < 0 || bytes.IndexByte(head, '\n') >= 0 || head[len(head)-1] == '\r' && bytes.Count(head, []byte{'\r'}) == 1 {
+	if !endsLinesWithReturns(head) {
 		return r
 	}
 	return bufio.NewReaderSize(returns{r}, bufferBytes)
+}
+
+// endsLinesWithReturns looks at the beginning of a text. Spreadsheets write line feeds within the cells of such a file too.
+func endsLinesWithReturns(head []byte) bool {
+	head = bytes.TrimSuffix(head, []byte{'\r'}) // a line feed may follow
+	if bytes.IndexByte(head, '\n') < 0 {
+		return bytes.IndexByte(head, '\r') >= 0
+	}
+	quoted, found := false, false
+	for _, c := range head {
+		switch {
+		case c == '"':
+			quoted = !quoted
+		case c == '\n' && !quoted:
+			return false
+		case c == '\r' && !quoted:
+			found = true
+		}
+	}
+	return found
 }
 
 type returns struct{ r io.Reader }

@@ -9,8 +9,7 @@ import (
 // wanted are the columns that somebody reads: Options.Only, by their letters, or all but Options.Except. Nil stands for all.
 type wanted struct {
 	names    []string
-	written  []string // Options.Only
-	first    bool     // the first column stands in unless isListed says so of one
+	first    bool // the first column stands in unless isListed says so of one
 	isListed func(column string) bool
 	except   []string // if it is not nil, all others are read
 }
@@ -25,7 +24,7 @@ func (o *Options) wanted() *wanted {
 	if o.Only == nil {
 		return nil
 	}
-	w := &wanted{first: o.OnlyAndFirst, written: o.Only}
+	w := &wanted{first: o.OnlyAndFirst}
 	if w.first && len(o.Only) > 0 {
 		listed, anyCapitals := o.Only[0], o.AnyCapitals
 		w.isListed = func(column string) bool {
@@ -38,6 +37,9 @@ func (o *Options) wanted() *wanted {
 	return w
 }
 
+// listed returns the columns that the options name.
+func (o *Options) listed() []string { return slices.Concat(o.Keys, o.Only, o.Except) }
+
 // lettersOf returns a name without what may differ between it and the name that it is taken for.
 func lettersOf(name string) string {
 	return strings.Map(func(r rune) rune {
@@ -46,11 +48,6 @@ func lettersOf(name string) string {
 		}
 		return unicode.ToLower(r)
 	}, name)
-}
-
-// spells says whether the options name a column in exactly these letters.
-func (w *wanted) spells(column string) bool {
-	return w != nil && (slices.Contains(w.written, column) || slices.Contains(w.except, column))
 }
 
 // see takes in the name of a column that every row has.

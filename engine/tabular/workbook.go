@@ -29,7 +29,7 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io
 	}
 	say := opt.Dialect
 	s := &sheet{rows: rows, footprint: footprint}
-	c := &csvReader{ids: opt.IDs, say: say, form: say.form(), record: s.record, wanted: opt.wanted(), careful: true}
+	c := &csvReader{ids: opt.IDs, say: say, form: say.form(), record: s.record, wanted: opt.wanted(), listed: opt.listed(), careful: true}
 	if say.Sheet == "" {
 		s.others = rows.Others()
 	}
