@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/diag"
 )
 
 func init() {
@@ -31,7 +32,7 @@ type backupRequest struct {
 // backup writes a data folder of this moment on the server's machine and answers once it is durable.
 func (s *server) backup(w http.ResponseWriter, r *http.Request) {
 	var in backupRequest
-	if !readJSON(w, r, &in) {
+	if !readBackupRequest(w, r, &in) {
 		return
 	}
 	begin := time.Now()
@@ -60,7 +61,7 @@ type storeBackupResult struct {
 // backupToStore answers once the store has the backup's manifest.
 func (s *server) backupToStore(w http.ResponseWriter, r *http.Request) {
 	var in storeBackupRequest
-	if !readJSON(w, r, &in) {
+	if !readBackupRequest(w, r, &in) {
 		return
 	}
 	begin := time.Now()
@@ -86,4 +87,13 @@ func (s *server) forgetStore(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	writeJSON(w, http.StatusOK, in)
+}
+
+// readBackupRequest is readJSON that also refuses a base in the URL, where other routes take it.
+func readBackupRequest(w http.ResponseWriter, r *http.Request, into any) bool {
+	if r.URL.Query().Has("base") {
+		fail(w, diag.New(diag.Invalid, diag.Span{}, "a backup has all bases").WithHint("leave base out; muster restore --base takes one base from a backup"))
+		return false
+	}
+	return readJSON(w, r, into)
 }

@@ -192,8 +192,12 @@ func (s *server) mergeContact(w http.ResponseWriter, r *http.Request, id string)
 		return nil, err
 	}
 	var in mergeRequest
-	if !utf8.Valid(body) || json.Unmarshal(body, &in) != nil || in.From == "" {
-		return nil, diag.New(diag.Invalid, diag.Span{}, "the body does not name the contact to merge into this one").WithHint(`send {"from": "anonymous-7"}`)
+	const hint = `send {"from": "anonymous-7"}`
+	if err := decodeBody(body, &in, hint); err != nil {
+		return nil, err
+	}
+	if !utf8.Valid(body) || in.From == "" {
+		return nil, diag.New(diag.Invalid, diag.Span{}, "the body does not name the contact to merge into this one").WithHint(hint)
 	}
 	return s.session(r).Merge(r.Context(), r.PathValue("base"), in.From, id)
 }

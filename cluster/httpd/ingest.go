@@ -3,9 +3,7 @@ package httpd
 import (
 	"cmp"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"mime"
 	"net/http"
@@ -328,17 +326,4 @@ func answerJSON(w http.ResponseWriter, res any, err error) {
 		return
 	}
 	writeJSON(w, http.StatusOK, res)
-}
-
-func readJSON(w http.ResponseWriter, r *http.Request, into any) bool {
-	text, err := readBody(w, r, maxLoadBody)
-	if err != nil {
-		fail(w, err)
-		return false
-	}
-	if err := json.Unmarshal(text, into); err != nil {
-		fail(w, diag.New(diag.Invalid, diag.Span{}, "%s", fmt.Sprintf("the body cannot be read: %v", err)))
-		return false
-	}
-	return true
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -63,15 +62,7 @@ func (in *asked) document(body []byte, doc any) (err error) {
 	if !utf8.Valid(body) {
 		return diag.New(diag.Invalid, diag.Span{}, "the body is not UTF-8")
 	}
-	dec := json.NewDecoder(bytes.NewReader(body))
-	dec.DisallowUnknownFields()
-	err = dec.Decode(doc)
-	if err == nil {
-		if _, more := dec.Token(); !errors.Is(more, io.EOF) {
-			err = errors.New("there is text after its end")
-		}
-	}
-	if err != nil {
+	if err := decodeStrictly(body, doc); err != nil {
 		return diag.New(diag.Invalid, diag.Span{}, "the body is not a JSON document with a statement: %s", strings.TrimPrefix(err.Error(), "json: ")).
 			WithHint(`send {"statement": "COUNT country = $c", "params": {"c": "PL"}}, or the statement itself as text/plain`)
 	}

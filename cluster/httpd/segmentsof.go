@@ -1,7 +1,6 @@
 package httpd
 
 import (
-	"encoding/json"
 	"net/http"
 	"unicode/utf8"
 
@@ -61,8 +60,13 @@ func (s *server) getMemberships(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var in membershipsRequest
-	if !utf8.Valid(body) || json.Unmarshal(body, &in) != nil || in.IDs == nil {
-		fail(w, diag.New(diag.Invalid, diag.Span{}, "the body does not list the ids of contacts").WithHint(`send {"ids": ["c1", "c2"]}`))
+	const hint = `send {"ids": ["c1", "c2"]}`
+	if err := decodeBody(body, &in, hint); err != nil {
+		fail(w, err)
+		return
+	}
+	if !utf8.Valid(body) || in.IDs == nil {
+		fail(w, diag.New(diag.Invalid, diag.Span{}, "the body does not list the ids of contacts").WithHint(hint))
 		return
 	}
 	for _, id := range in.IDs {

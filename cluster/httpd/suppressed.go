@@ -1,11 +1,9 @@
 package httpd
 
 import (
-	"encoding/json"
 	"net/http"
 
 	"github.com/musterdb/muster/cluster/protocol"
-	"github.com/musterdb/muster/query/diag"
 )
 
 func init() {
@@ -22,8 +20,8 @@ func (s *server) findSuppressed(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var question protocol.SuppressionQuestion
-	if err := json.Unmarshal(body, &question); err != nil {
-		fail(w, diag.New(diag.Invalid, diag.Span{}, "the body cannot be read: %v", err))
+	if err := decodeBody(body, &question, fieldsHint); err != nil {
+		fail(w, err)
 		return
 	}
 	answer, err := s.session(r).FindSuppressed(r.Context(), r.PathValue("base"), question)

@@ -1,7 +1,6 @@
 package httpd
 
 import (
-	"encoding/json"
 	"net/http"
 	"strconv"
 
@@ -70,8 +69,8 @@ func (s *server) findContacts(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var in intake.Sought
-	if err := json.Unmarshal(body, &in); err != nil {
-		fail(w, diag.New(diag.Invalid, diag.Span{}, "the body cannot be read: %v", err))
+	if err := decodeBody(body, &in, fieldsHint); err != nil {
+		fail(w, err)
 		return
 	}
 	found, err := s.session(r).FindContacts(r.Context(), r.PathValue("base"), in)
