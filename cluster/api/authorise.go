@@ -173,17 +173,18 @@ func (x *execution) schema() (*schema.Schema, error) {
 
 // bind returns the plan of a query, restricted to what the caller may see, and the names of the columns that are masked.
 func (s *Session) bind(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (q *plan.Query, masked []string, err error) {
+	p := s.policy(sch)
+	opt.StoredKeysOnly = p.StoredKeysOnly()
 	q, err = bind.Query(stmt, sch, opt)
 	if err != nil {
 		return nil, nil, err
 	}
-	p := s.policy(sch)
 	// Masking comes first. It replaces plain PERSONAL columns by null, so Permit refuses only the other uses of them.
 	masked = p.MaskColumns(q)
 	if err := p.Permit(q); err != nil {
 		return nil, nil, s.blameSegment(err, stmt, sch, opt)
 	}
-	return q, masked, nil
+	return q, masked, reserveForPrograms(opt.Budget, q, sch)
 }
 
 // plan is bind for callers that do not need the names of the masked columns.
@@ -197,6 +198,7 @@ func (s *Session) checkSingling(where ast.Expr, sch *schema.Schema, opt bind.Opt
 	count := &ast.Count{Where: where}
 	opt.Params = bind.UsedParameters(count, opt.Params)
 	opt.Types = nil
+	opt.StoredKeysOnly = s.policy(sch).StoredKeysOnly()
 	q, err := bind.Query(count, sch, opt)
 	if err != nil {
 		return err

@@ -30,6 +30,11 @@ type Checked struct {
 // file is there, is not looked at, and neither are the values of parameters.
 func (s *Session) Check(ctx context.Context, base, text string) Checked {
 	req := Request{Base: base, Text: text}
+	ctx, memory, err := s.reserveForPlan(ctx, base, text, editedTokenBytes)
+	defer memory.close()
+	if err != nil {
+		return Checked{Err: s.userError(ctx, req, err)}
+	}
 	stmt, err := parse.Statement(text)
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
@@ -40,6 +45,11 @@ func (s *Session) Check(ctx context.Context, base, text string) Checked {
 // CheckCondition is Check for a condition alone. Stmt is its COUNT; the canonical text and all places are those of the condition.
 func (s *Session) CheckCondition(ctx context.Context, base, text string) Checked {
 	req := Request{Base: base, Text: text}
+	ctx, memory, err := s.reserveForPlan(ctx, base, text, editedTokenBytes)
+	defer memory.close()
+	if err != nil {
+		return Checked{Err: s.userError(ctx, req, err)}
+	}
 	where, err := parse.Condition(text)
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}

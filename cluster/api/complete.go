@@ -21,6 +21,11 @@ import (
 // Complete returns the completions of a statement at the cursor, which is a byte offset. An unknown base is no error: it has no names to
 // offer.
 func (s *Session) Complete(ctx context.Context, base, text string, cursor int) complete.Result {
+	ctx, memory, err := s.reserveForPlan(ctx, base, text, editedTokenBytes)
+	defer memory.close()
+	if err != nil {
+		return complete.Result{Start: cursor, End: cursor, Candidates: []complete.Candidate{}}
+	}
 	names := complete.Names{}
 	// A base that the caller may not use is treated as unknown, so completion reveals none of its names.
 	if s.authorise(completionRule, base) != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -42,7 +43,29 @@ func (x *execution) definedValue(stmt *ast.CreateValue, sch *schema.Schema, opt 
 	if err != nil {
 		return nil, err
 	}
+	if x.policy(sch).StoredKeysOnly() && mayBeKey(v.ID, sch) {
+		return nil, diag.New(diag.Forbidden, stmt.X.Span(), "replacing a named value that a definition uses beside a look-up or a list needs the role read").
+			WithHint("give the new value another name")
+	}
 	return v, x.checkDefinition(stmt, v, sch, opt, &ast.IsNull{X: stmt.X, At: stmt.X.Span()})
+}
+
+// mayBeKey says whether a definition that reads a look-up or a list uses a named value, be it through other values.
+func mayBeKey(value schema.SegmentID, sch *schema.Schema) bool {
+	definitions := slices.Concat(sch.Segments, sch.Values)
+	reached := []schema.SegmentID{value}
+	for i := 0; i < len(reached); i++ {
+		for k := range definitions {
+			switch user := &definitions[k]; {
+			case !slices.Contains(user.Uses, reached[i]):
+			case len(user.Tables) > 0:
+				return true
+			case user.Value && !slices.Contains(reached, user.ID):
+				reached = append(reached, user.ID)
+			}
+		}
+	}
+	return false
 }
 
 // markGuardValues has the groups get the named values that a trigger's guards read. It returns the schema after that.

@@ -68,6 +68,11 @@ func (s *Session) Prepare(base, text string) (Prepared, error) {
 
 // PrepareContext is Prepare that ends with its context.
 func (s *Session) PrepareContext(ctx context.Context, base, text string) (Prepared, error) {
+	ctx, memory, err := s.reserveForPlan(ctx, base, text, parsedTokenBytes)
+	defer memory.close()
+	if err != nil {
+		return Prepared{}, err
+	}
 	stmt, err := parse.Statement(text)
 	if err != nil {
 		return Prepared{}, err
@@ -110,7 +115,7 @@ func (s *Session) tryBind(ctx context.Context, base string, stmt ast.Stmt, param
 	if err != nil {
 		return nil, err
 	}
-	opt := bind.Options{Clock: s.node.Clock(sch), Params: map[string]schema.Value{}, Tables: s.node.Tables(sch)}
+	opt := bind.Options{Clock: s.node.Clock(sch), Params: map[string]schema.Value{}, Tables: s.node.Tables(sch), Budget: budgetOf(ctx)}
 	for _, name := range params {
 		opt.Params[name] = schema.Value{}
 	}

@@ -27,11 +27,12 @@ import (
 
 // planOperators is Session.bind for such a SELECT.
 func (s *Session) planOperators(ctx context.Context, sel relational.Refused, sch *schema.Schema, opt bind.Options) (_ *relational.Plan, masked []string, _ error) {
+	p := s.policy(sch)
+	opt.StoredKeysOnly = p.StoredKeysOnly()
 	tree, err := relational.New(ctx, sel, sch, opt)
 	if err != nil {
 		return nil, nil, err
 	}
-	p := s.policy(sch)
 	for _, scan := range tree.Tables {
 		if err := p.PermitTable(scan.Table); err != nil {
 			return nil, nil, err
@@ -44,6 +45,9 @@ func (s *Session) planOperators(ctx context.Context, sel relational.Refused, sch
 		}
 		masked = append(masked, p.MaskColumns(piece.Query)...)
 		if err := p.Permit(piece.Query); err != nil {
+			return nil, nil, err
+		}
+		if err := reserveForPrograms(opt.Budget, piece.Query, sch); err != nil {
 			return nil, nil, err
 		}
 	}

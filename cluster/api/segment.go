@@ -353,7 +353,8 @@ func unknownIDsText(n uint64) string {
 // fillByCondition adds the contacts that satisfy a condition, under the clock of the segment.
 func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, where ast.Expr) (node.Written, error) {
 	x.clock = b.clock
-	q, err := bind.Rows(bind.ContactsTable, where, b.sch, bind.Options{Clock: b.clock, Params: x.req.Params, Tables: x.node.Tables(b.sch)})
+	opt := bind.Options{Clock: b.clock, Params: x.req.Params, Tables: x.node.Tables(b.sch), Budget: budgetOf(x.planning)}
+	q, err := bind.Rows(bind.ContactsTable, where, b.sch, opt)
 	if err != nil {
 		return node.Written{}, err
 	}

@@ -204,6 +204,13 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 
 // execute takes a statement through the steps of the package comment. t is nil if its text is yet to be parsed.
 func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
+	planning, memory, err := x.reserveForPlan(ctx, x.req.Base, x.req.Text, parsedTokenBytes)
+	defer memory.close()
+	if err != nil {
+		return err
+	}
+	x.planning = planning
+	x.planMemory = memory
 	if t == nil {
 		t, err = x.parseCache.parse(x.req.Text, x.req.Dialect)
 		if err != nil {
@@ -211,6 +218,10 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 		}
 	}
 	x.tree = t
+	// Parsing cannot be interrupted, and may have taken seconds.
+	if err := context.Cause(ctx); err != nil && len(x.req.Text) > maxCachedTextBytes {
+		return err
+	}
 	defer x.clockCheck.Close()
 	// The catalog comes before the access check, which must see a role that was just revoked through another node.
 	if err := x.syncCatalog(ctx, t.stmt); err != nil {
@@ -236,7 +247,7 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 	ctx = x.inSeries(ctx, t.stmt)
 	// Bind and run again for as long as a concurrent change of the schema or the clock is all that went wrong.
 	for {
-		err = x.dispatch(x.checkingClock(ctx, t.stmt), t.stmt)
+		err = memory.cause(x.dispatch(x.checkingClock(ctx, t.stmt), t.stmt))
 		if !x.shouldRetry(ctx, err) {
 			break
 		}
@@ -278,6 +289,7 @@ type execution struct {
 	to          checkedSink
 	status      *runningStatement
 	tree        *parsed
+	planMemory  *planMemory
 	clock       int64          // the statement's now(), ms
 	boundSchema *schema.Schema // the schema under which the statement was last bound
 

@@ -32,6 +32,11 @@ func (s *Service) Outline(text string) (Outline, error) { return s.OutlineIn(tex
 
 // OutlineIn is Outline in a dialect.
 func (s *Service) OutlineIn(text string, dialect ast.Dialect) (Outline, error) {
+	release, err := s.ReserveForParsing(context.Background(), text)
+	if err != nil {
+		return Outline{}, err
+	}
+	defer release()
 	t, err := s.parseCache.parse(text, dialect)
 	if err != nil {
 		return Outline{}, err
@@ -77,6 +82,11 @@ type Signature struct {
 
 // Signature binds a request with its values, and runs nothing.
 func (s *Session) Signature(ctx context.Context, req Request) (Signature, error) {
+	ctx, memory, err := s.reserveForPlan(ctx, req.Base, req.Text, parsedTokenBytes)
+	defer memory.close()
+	if err != nil {
+		return Signature{}, err
+	}
 	t, err := s.parseCache.parse(req.Text, req.Dialect)
 	if err != nil {
 		return Signature{}, err
@@ -135,6 +145,11 @@ func (s *Session) SignatureUnbound(ctx context.Context, base, text string) (Sign
 // SignatureAssuming is SignatureUnbound where more is known of some parameters: their values, or examples of their types. An example
 // stands in only where the place itself suggests no value.
 func (s *Session) SignatureAssuming(ctx context.Context, req Request, examples map[string]schema.Value) (Signature, error) {
+	ctx, memory, err := s.reserveForPlan(ctx, req.Base, req.Text, parsedTokenBytes)
+	defer memory.close()
+	if err != nil {
+		return Signature{}, err
+	}
 	t, err := s.parseCache.parse(req.Text, req.Dialect)
 	if err != nil {
 		return Signature{}, err

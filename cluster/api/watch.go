@@ -66,6 +66,7 @@ func (x *execution) watch(ctx context.Context, stmt *ast.Watch) error {
 			WithHint("run it over HTTP, in the shell or with muster query")
 	}
 	// The time limit has covered the set-up. From here on the watch ends with the caller's access, or with the server.
+	x.planMemory.close() // its plan is resident by now, and a watch never ends
 	x.timeLimit.Stop()
 	defer x.cancelOnRevocation(x.status.cancel, endless)()
 	defer context.AfterFunc(x.watching, func() { x.status.cancel(errWatchesEnded) })()

@@ -23,7 +23,7 @@ import (
 // statement's clock.
 func (x *execution) bindOptions(sch *schema.Schema) bind.Options {
 	x.clock = x.node.Clock(sch)
-	opt := bind.Options{Clock: x.clock, Params: x.req.Params, Tables: x.node.Tables(sch)}
+	opt := bind.Options{Clock: x.clock, Params: x.req.Params, Tables: x.node.Tables(sch), Budget: budgetOf(x.planning)}
 	if x.tree != nil {
 		opt.Dialect = x.tree.dialect
 	}

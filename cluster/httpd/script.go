@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/parse"
 )
 
@@ -43,13 +44,29 @@ func (s *server) split(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	statements, err := statementsOf(string(body))
+	script := string(body)
+	release, err := s.session(r).ReserveForParsing(r.Context(), longestStatement(script))
+	if err != nil {
+		fail(w, err)
+		return
+	}
+	defer release()
+	statements, err := statementsOf(script)
 	if err != nil {
 		fail(w, err)
 		return
 	}
 	w.Header().Set("Cache-Control", "no-store") // a script may have secrets
 	writeJSON(w, http.StatusOK, splitScript{statements})
+}
+
+func longestStatement(script string) (longest string) {
+	for span, next, _ := lex.Split(script, 0); span.Start < span.End; span, next, _ = lex.Split(script, next) {
+		if span.End-span.Start > len(longest) {
+			longest = script[span.Start:span.End]
+		}
+	}
+	return longest
 }
 
 func statementsOf(script string) ([]scriptStatement, error) {

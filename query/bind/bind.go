@@ -38,12 +38,22 @@ type Options struct {
 	Differs func(diag.Warning)
 	// Segment is the stored segment whose condition is bound from its own text, if there is one.
 	Segment *schema.Segment
+	// StoredKeysOnly refuses to ask a look-up or a list with a value that the statement itself chooses.
+	StoredKeysOnly bool
+	// Budget, if it is not nil, is told as the plan grows.
+	Budget Budget
 
 	calls map[*ast.Name]*ast.Call // if it is not nil, it gets the names that stand for a call
 	// ofContact, if it is not nil, lets the names of a statement over events mean the contact's where they mean nothing of the event.
 	// It gets these names, each with its full form.
 	ofContact map[*ast.Name]*ast.Name
 	sqlTypes  map[plan.Expr]plan.SQLType // see SharingTypes
+}
+
+// Budget bounds the memory and the time of binding.
+type Budget interface {
+	// Grow counts further nodes of a plan. Its error ends the binding.
+	Grow(nodes int) error
 }
 
 // Tables finds the rows of the look-ups and lists of a base, as they are at the moment of the statement. It returns
@@ -76,6 +86,9 @@ type binder struct {
 	clock  int64          // the clock under which what is being bound is asked: asked, or AS OF of a segment
 	params map[string]schema.Value
 	scope  scope
+
+	storedKeysOnly bool   // see Options
+	budget         Budget // see Options
 
 	relation Resolver // the columns of rows that come of joins and subselects; nil for those of a table
 
@@ -124,7 +137,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 	sc.Schema = sch
 	return &binder{sch: sch, zone: cmp.Or(opt.Zone, zone), baseZone: zone, now: opt.Clock, asked: opt.Clock, clock: opt.Clock, params: opt.Params, scope: scope{Scope: sc},
 		sources: opt.Sources, types: opt.Types, calls: opt.calls, ofContact: opt.ofContact, tables: opt.Tables, pastRetention: opt.PastRetention, segment: opt.Segment,
-		dialect: opt.Dialect, sqlTypes: opt.sqlTypes, differs: opt.Differs}, nil
+		dialect: opt.Dialect, sqlTypes: opt.sqlTypes, differs: opt.Differs, storedKeysOnly: opt.StoredKeysOnly, budget: opt.Budget}, nil
 }
 
 // within binds under another scope.

@@ -40,6 +40,9 @@ func (b *binder) sides(x *ast.Binary) (l, r operand, err error) {
 // expr binds a condition or a value.
 func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 	b.steps++
+	if err := b.grow(1); err != nil {
+		return nil, err
+	}
 	if b.depth++; b.depth > maxDepth {
 		return nil, diag.New(diag.Limit, x.Span(), "the statement is nested too deeply")
 	}

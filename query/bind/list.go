@@ -26,6 +26,9 @@ func (b *binder) inList(x *ast.In) (plan.Expr, error) {
 	if !listable(kind.Kind) {
 		return nil, notInList(x, left)
 	}
+	if err := b.checkStoredKey(left.E, listValueFunctions, x.At); err != nil {
+		return nil, err
+	}
 	if b.tables == nil || b.tables.List(t.ID) == nil {
 		return nil, diag.New(diag.Unavailable, x.List.At, "this node does not hold the list %s yet", phrase.Name(t.Name)).
 			WithHint("try again in a moment")

@@ -40,5 +40,5 @@ func (b *binder) lookupValue(x *ast.LookupValue) (plan.Expr, error) {
 		return nil, diag.New(diag.Type, x.Key.Span(), "the look-up %s is found by a TEXT, INT or KEY; %s", phrase.Name(x.Lookup.Name), key.Describe()).
 			WithHint("the brackets hold the key of one row, and no condition: %s['key'].%s", phrase.Name(x.Lookup.Name), phrase.Name(ast.Dotted(x.Column)))
 	}
-	return look, nil
+	return look, b.checkStoredKey(key.E, keyFunctions, x.At)
 }

@@ -48,14 +48,26 @@ func tooLarge(nodes int, at diag.Span) error {
 		WithHint("BETWEEN, IN, and windows of a calculation ask for it more than once: do not put them into each other")
 }
 
+// grow tells Options.Budget of further nodes.
+func (b *binder) grow(nodes int) error {
+	if b.budget == nil {
+		return nil
+	}
+	return b.budget.Grow(nodes)
+}
+
 // again notes that expressions stand in the plan n times more, before anything walks over it.
 func (b *binder) again(at diag.Span, n int, xs ...plan.Expr) error {
 	for _, x := range xs {
 		if x == nil || n == 0 {
 			continue
 		}
-		b.repeated += n * plan.Size(x, maxNodes/n+1)
+		nodes := n * plan.Size(x, maxNodes/n+1)
+		b.repeated += nodes
 		if err := tooLarge(b.repeated, at); err != nil {
+			return err
+		}
+		if err := b.grow(nodes); err != nil {
 			return err
 		}
 	}

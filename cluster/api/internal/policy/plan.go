@@ -61,6 +61,10 @@ func (p Policy) Permit(q *plan.Query) error {
 	return nil
 }
 
+// StoredKeysOnly is bind.Options.StoredKeysOnly for the caller, who would otherwise read by counts what PermitTable refuses. A plan
+// cannot decide that, since it does not tell the caller's keys from those of a stored definition.
+func (p Policy) StoredKeysOnly() bool { return p.Roles.Has(auth.Count) && !p.Roles.Has(auth.Read) }
+
 // PermitTable refuses a caller who may not select from a look-up or a list.
 func (p Policy) PermitTable(t *schema.Table) error {
 	if !p.Roles.Has(auth.Read) {

@@ -1,0 +1,61 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/parse"
+)
+
+func manyValues(rows int) string {
+	return "SELECT * FROM (VALUES (1,1,1,1)" + strings.Repeat(",(1,1,1,1)", rows-1) + ") v"
+}
+
+func TestTreesAndPlansReserveMemory(t *testing.T) {
+	t.Parallel()
+	f := newClocked(t)
+	f.withMemory(24<<20, 3)
+	for name, text := range map[string]string{
+		"a large tree":  manyValues(90_000),
+		"a long list":   "COUNT age IN (1" + strings.Repeat(",1", 90_000) + ")",
+		"a reused WITH": "WITH w AS (" + manyValues(1000) + ") SELECT count(*) FROM w" + strings.Repeat(" UNION ALL SELECT count(*) FROM w", 30),
+		"nested calls":  "COUNT " + strings.Repeat("nullif(", 16) + "age" + strings.Repeat(", 1)", 16) + " = 1",
+	} {
+		refusals := map[string]error{"Check": f.s.Check(t.Context(), "shop", text).Err}
+		_, refusals["Query"] = ask(f.s, "shop", text)
+		_, refusals["Prepare"] = f.s.Prepare("shop", text)
+		_, refusals["Signature"] = f.s.Signature(t.Context(), Request{Base: "shop", Text: text})
+		_, refusals["SignatureUnbound"] = f.s.SignatureUnbound(t.Context(), "shop", text)
+		for call, err := range refusals {
+			if !hasCode(err, diag.Limit) || !strings.Contains(err.Error(), "too large to be planned") {
+				t.Errorf("%s of %s: %.200v", call, name, err)
+			}
+		}
+	}
+	f.answers("COUNT age IN (1"+strings.Repeat(",1", 20_000)+")", "3")
+	if left := f.s.node.ReservedMemory(); left != 0 {
+		t.Errorf("%d bytes stay reserved", left)
+	}
+}
+
+func TestKillEndsBinding(t *testing.T) {
+	t.Parallel()
+	f := newClocked(t)
+	text := "COUNT age IN (1" + strings.Repeat(",1", 50_000) + ")"
+	ctx, kill := context.WithCancel(t.Context())
+	_, memory, reserveErr := f.s.reserveForPlan(ctx, "shop", text, parsedTokenBytes)
+	defer memory.close()
+	kill()
+	stmt, parseErr := parse.Statement(text)
+	sch, schemaErr := f.s.node.Schema("shop")
+	if err := errors.Join(reserveErr, parseErr, schemaErr); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := bind.Query(stmt, sch, bind.Options{Budget: memory}); !errors.Is(err, context.Canceled) {
+		t.Errorf("binding ends with %v", err)
+	}
+}
