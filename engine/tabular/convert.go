@@ -62,7 +62,7 @@ func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone)
 func (cv *converter) shares() bool {
 	in, t := cv.in, cv.out.Type
 	switch {
-	case in.Unsupported != "" || in.Local || in.Kinds != nil:
+	case in.Unsupported != "" || in.Local || in.Kinds != nil || len(in.Absent) > 0:
 		return false
 	case in.Untyped:
 		return t.Kind == schema.KindText

@@ -411,9 +411,11 @@ func (r *Reader) Unnamed() int {
 }
 
 // Unfilled returns those of some columns of a file without types that no row so far had a value for.
-func (r *Reader) Unfilled(names []string) (out []string) {
+func (r *Reader) Unfilled(names []string) []string { return r.batch.unfilled(names) }
+
+func (b *Batch) unfilled(names []string) (out []string) {
 	for _, name := range names {
-		if c, ok := r.batch.Column(name); ok && c.Untyped && !c.Filled && !c.HasObjects && !slices.Contains(out, name) {
+		if c, ok := b.Column(name); ok && c.Untyped && !c.Filled && !c.HasObjects && !slices.Contains(out, name) {
 			out = append(out, name)
 		}
 	}

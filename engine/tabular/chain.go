@@ -1,0 +1,312 @@
+package tabular
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"sync"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Chain reads several files as one table, one file at a time. Columns are matched by name, and rows are numbered through all files.
+// A batch has rows of one file only. It is not for concurrent use, except for FileOf.
+type Chain struct {
+	paths []string
+	opt   Options
+	size  int64 // bytes of all files
+
+	heads []Column // the columns of all files so far, without rows
+	batch Batch
+
+	current   *Reader // nil between two files
+	doneSize  int64   // bytes of the files before it
+	rows      int64   // source rows of the batches so far
+	delimiter byte
+	notes     []string
+	moreNotes int
+
+	mu        sync.Mutex
+	firstRows []int64 // the number of the first row of each file that was begun
+}
+
+// FileError says which file of a Chain cannot be read.
+type FileError struct {
+	Path string
+	Err  error
+}
+
+// Error names the file and the cause.
+func (e *FileError) Error() string { return e.Path + ": " + e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *FileError) Unwrap() error { return e.Err }
+
+// OpenChain reads the first rows of each file, so that a file of another table is refused before any row is returned.
+func OpenChain(paths []string, opt Options) (*Chain, error) {
+	c := &Chain{paths: paths, opt: opt, batch: Batch{names: map[string]int{}}}
+	for _, path := range paths {
+		if err := c.peek(path); err != nil {
+			return nil, &FileError{path, err}
+		}
+	}
+	return c, nil
+}
+
+func (c *Chain) peek(path string) error {
+	opt := c.opt
+	opt.Unhashed = true
+	r, err := Open(path, opt)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = r.Close() }()
+	c.size += r.size
+	c.delimiter = cmp.Or(c.delimiter, r.Delimiter())
+	b, err := r.Next()
+	if err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	// Also without rows: the only row of a part that lacks its header would be taken for one.
+	if err := c.checkColumns(r.batch.Columns); err != nil || b == nil {
+		return err
+	}
+	for i := range b.Columns {
+		head, column := c.headOf(&b.Columns[i]), &b.Columns[i]
+		if head.Untyped == column.Untyped && head.Type == column.Type && head.Local == column.Local {
+			continue
+		}
+		// The files disagree, as when pandas has made floats of one part. The survey then finds one type for the texts of all.
+		*head = Column{Name: head.Name, Untyped: true, Form: c.opt.Dialect.form()}
+	}
+	return nil
+}
+
+// checkColumns lets a file have more columns than those before it, or fewer, but not others. Rows of JSON may have any keys.
+func (c *Chain) checkColumns(columns []Column) error {
+	isKey := func(column Column) bool { return column.Kinds != nil }
+	if slices.ContainsFunc(columns, isKey) || slices.ContainsFunc(c.heads, isKey) {
+		return nil
+	}
+	firstNotIn := func(these, those []Column) int {
+		return slices.IndexFunc(these, func(a Column) bool {
+			return !slices.ContainsFunc(those, func(b Column) bool { return a.Name == b.Name })
+		})
+	}
+	added, lacking := firstNotIn(columns, c.heads), firstNotIn(c.heads, columns)
+	if added < 0 || lacking < 0 {
+		return nil
+	}
+	return &Problem{
+		fmt.Sprintf("it has the column %s and lacks %s, unlike the files before it", scalar.Quote(columns[added].Name), scalar.Quote(c.heads[lacking].Name)),
+		"the files of one COPY are parts of one table, each with its header; name only these, as in 'folder/orders-*.csv'",
+	}
+}
+
+// headOf returns the head with the name of a column, which is added if it is new.
+func (c *Chain) headOf(column *Column) *Column {
+	i, known := c.batch.names[column.Name]
+	if !known {
+		i = len(c.heads)
+		c.batch.names[column.Name] = i
+		head := Column{Name: column.Name, Type: column.Type, Untyped: column.Untyped, Local: column.Local, Unsupported: column.Unsupported, Form: column.Form}
+		if column.Kinds != nil {
+			head.Kinds = []CellKind{}
+		}
+		c.heads = append(c.heads, head)
+	}
+	return &c.heads[i]
+}
+
+// Next is Reader.Next. Its errors other than io.EOF are FileErrors.
+func (c *Chain) Next() (*Batch, error) {
+	for c.current != nil || len(c.firstRows) < len(c.paths) {
+		b, err := c.nextOfFile()
+		switch {
+		case errors.Is(err, io.EOF):
+			c.endFile()
+		case err != nil:
+			return nil, &FileError{c.paths[len(c.firstRows)-1], err}
+		default:
+			return b, nil
+		}
+	}
+	return nil, io.EOF
+}
+
+func (c *Chain) nextOfFile() (b *Batch, err error) {
+	if c.current == nil {
+		path := c.paths[len(c.firstRows)]
+		c.mu.Lock()
+		c.firstRows = append(c.firstRows, c.rows+1)
+		c.mu.Unlock()
+		if c.current, err = Open(path, c.opt); err != nil {
+			return nil, damagedIfEOF(err)
+		}
+	}
+	if b, err = c.current.Next(); err != nil {
+		return nil, err
+	}
+	return &c.batch, c.align(b)
+}
+
+// damagedIfEOF keeps an error of opening from passing for the end of the rows.
+func damagedIfEOF(err error) error {
+	if errors.Is(err, io.EOF) {
+		return damaged(err)
+	}
+	return err
+}
+
+func (c *Chain) endFile() {
+	const mostNotes = 20
+	notes := c.current.Notes()
+	if c.current.OnlyHeader() {
+		notes = append(notes, "its only line was taken for the names of the columns")
+	}
+	for _, note := range notes {
+		if len(c.notes) == mostNotes {
+			c.moreNotes++
+			continue
+		}
+		c.notes = append(c.notes, c.paths[len(c.firstRows)-1]+": "+note)
+	}
+	c.doneSize += c.current.size
+	_ = c.Close() // it was only read
+}
+
+// align makes the chain's batch of a file's.
+func (c *Chain) align(b *Batch) error {
+	out := &c.batch
+	rowsBefore := c.rows + 1 - b.First
+	c.rows += int64(b.Source)
+	out.First, out.Source, out.Rows, out.Hash = b.First+rowsBefore, b.Source, b.Rows, b.Hash
+	out.Line = b.Line
+	out.Row = out.Row[:0]
+	for _, row := range b.Row {
+		out.Row = append(out.Row, row+rowsBefore)
+	}
+	out.RowErrors = slices.Clone(b.RowErrors)
+	for i := range out.RowErrors {
+		out.RowErrors[i].Row += rowsBefore
+	}
+
+	for i := range b.Columns {
+		c.headOf(&b.Columns[i])
+	}
+	out.Columns = out.Columns[:0]
+	for i := range c.heads {
+		head := &c.heads[i]
+		column, has := b.Column(head.Name)
+		switch {
+		case !has:
+			column = absentColumn(*head, b.Rows)
+		case head.Untyped && !column.Untyped:
+			column = untypedColumn(*head, column, b.Rows)
+		case head.Untyped != column.Untyped || !head.Untyped && head.Type != column.Type:
+			return &Problem{"its column " + scalar.Quote(head.Name) + " does not have the type of the other files", "load it by a COPY of its own"}
+		}
+		// What one file has shown of a column holds for all.
+		head.Filled = head.Filled || column.Filled
+		head.HasObjects = head.HasObjects || column.HasObjects
+		out.Columns = append(out.Columns, *column)
+		out.Columns[i].Filled = head.Filled
+		out.Columns[i].HasObjects = head.HasObjects
+	}
+	return nil
+}
+
+// absentColumn says nothing of its rows, as a key that JSON lacks. So it clears no attribute.
+func absentColumn(column Column, rows int) *Column {
+	for row := range rows {
+		column.null(row)
+	}
+	column.Absent = slices.Repeat([]uint64{math.MaxUint64}, (rows+63)/64)
+	return &column
+}
+
+// untypedColumn writes typed values as the cells of JSON, whose numbers depend on no decimal mark.
+func untypedColumn(column Column, typed *Column, rows int) *Column {
+	column.Kinds = make([]CellKind, 0, rows)
+	column.Unsupported = typed.Unsupported
+	var text []byte
+	for row := range rows {
+		value := typed.Value(row, calendar.UTC)
+		if value.Null() {
+			column.null(row)
+			continue
+		}
+		if typed.Local {
+			value.I = typed.Ints[row]
+		}
+		text = scalar.AppendText(text[:0], value)
+		kind := CellText
+		switch {
+		case typed.Local:
+			text = bytes.TrimSuffix(text, []byte("Z"))
+		case typed.Type.Numeric():
+			kind = CellNumber
+		case value.Kind == schema.KindBool:
+			kind = CellBool
+		case value.Kind == schema.KindSet:
+			kind = CellSet
+			text, _ = json.Marshal(append([]string{}, value.Set...)) // texts
+		}
+		column.text(row, text)
+		column.Kinds = append(column.Kinds, kind)
+		column.Filled = true
+	}
+	return &column
+}
+
+// FileOf returns the path of the file that has a row which was read.
+func (c *Chain) FileOf(row int64) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	after, _ := slices.BinarySearch(c.firstRows, row+1)
+	return c.paths[max(0, after-1)]
+}
+
+// Progress returns how many bytes of all files have been read, and how many there are.
+func (c *Chain) Progress() (read, total int64) {
+	if c.current != nil {
+		read, _ = c.current.Progress()
+	}
+	return c.doneSize + read, c.size
+}
+
+// Delimiter returns that of the first CSV, or 0.
+func (c *Chain) Delimiter() byte { return c.delimiter }
+
+// Unfilled is Reader.Unfilled.
+func (c *Chain) Unfilled(names []string) []string {
+	if len(c.batch.Columns) == 0 {
+		return nil
+	}
+	return c.batch.unfilled(names)
+}
+
+// Notes returns those of the files that were read to their ends.
+func (c *Chain) Notes() []string {
+	if c.moreNotes > 0 {
+		return append(slices.Clip(c.notes), fmt.Sprintf("and %d notes on further files", c.moreNotes))
+	}
+	return c.notes
+}
+
+// Close closes the file that is being read.
+func (c *Chain) Close() error {
+	if c.current == nil {
+		return nil
+	}
+	err := c.current.Close()
+	c.current = nil
+	return err
+}
