@@ -52,7 +52,7 @@ func (n *Node) Compare(ctx context.Context, sch *schema.Schema, shard int, q *ma
 func (n *Node) compareHere(ctx context.Context, g *dataGroup, req compareRequest) (a match.Answer, err error) {
 	shard, err := g.currentShard(ctx, req.Base)
 	if shard == nil {
-		return a, err
+		return match.Answer{Detailed: true}, err
 	}
 	account := n.NewUpload()
 	defer account.Close()

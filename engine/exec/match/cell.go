@@ -111,7 +111,53 @@ func (t *cellTable) of(i int) []uint64 { return t.cells[i*t.width : (i+1)*t.widt
 func (t *cellTable) digest(i int) uint64 {
 	var sum uint64
 	for _, cell := range t.of(i) {
-		sum = mix(sum ^ cell)
+		sum = Fold(sum, cell)
 	}
 	return sum
+}
+
+// Fold adds a cell to a hash of several.
+func Fold(sum, cell uint64) uint64 { return mix(sum ^ cell) }
+
+// Width returns how many cells a row has: one for each column, and with CompareIDs a last one for the event id.
+func (s *Spec) Width() int {
+	if s.CompareIDs {
+		return len(s.Columns) + 1
+	}
+	return len(s.Columns)
+}
+
+// FillCells writes the cells of some rows into a zeroed array, row after row. The cell of no value is 0.
+func (s *Spec) FillCells(cells []uint64, part *change.Track, zone *calendar.Zone) {
+	table := cellTable{s.Width(), cells}
+	for c := range part.Props {
+		col := &part.Props[c]
+		h := hasher{typ: s.Columns[col.ID].Type, zone: zone}
+		for i := range part.Rows() {
+			table.of(i)[col.ID] = h.ofRow(col, i)
+		}
+	}
+	if s.CompareIDs {
+		for i, id := range part.EventIDs {
+			table.of(i)[len(s.Columns)] = idCell(id)
+		}
+	}
+}
+
+// KeyOf returns the hash of the key of a row.
+func (s *Spec) KeyOf(cells []uint64, ms int64) uint64 {
+	digest := s.keySeed(ms)
+	for c, col := range s.Columns {
+		if col.Key {
+			digest = Fold(digest, cells[c])
+		}
+	}
+	return digest
+}
+
+func (s *Spec) keySeed(ms int64) uint64 {
+	if s.TimeInKey {
+		return intCell(ms)
+	}
+	return 0
 }

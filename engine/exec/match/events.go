@@ -1,8 +1,6 @@
 package match
 
 import (
-	"cmp"
-	"math"
 	"slices"
 
 	"github.com/musterdb/muster/storage/change"
@@ -21,7 +19,7 @@ type Candidates struct {
 	Class    []uint64 // the class of that event
 
 	// These have an element for each group.
-	ByID []bool  // its events were found by their id, not by their minute
+	ByID []bool  // its events were found by their id or key, not by their minute
 	Ends []int32 // its events end here, and begin where those of the group before end
 
 	// These have an element for each stored event.
@@ -75,43 +73,56 @@ func (c *Candidates) Insert(shard *Candidates, rows []uint32) {
 // rowBytes is what a row takes while it is compared, without its cells.
 const rowBytes = 96
 
-// events finds the candidates of the rows of some parts. contacts has the shard row of each, or NoContact.
-func (s Shard) events(spec *Spec, parts []*change.Track, contacts []uint32) (_ Candidates, outOfScope int64, err error) {
+// events finds the candidates of the rows of a question. contacts has the shard row of each, or NoContact.
+func (s Shard) events(q *Question, contacts []uint32) (_ Answer, err error) {
 	if err := s.Memory.Take(len(contacts) * rowBytes); err != nil {
-		return Candidates{}, 0, err
+		return Answer{}, err
 	}
-	m := &matcher{search: search{Shard: s, event: spec.Event}, spec: spec, keyOfRow: make([]int32, len(contacts))}
+	spec := &q.Spec
+	m := &matcher{search: search{Shard: s, event: spec.Event, lookup: spec.Lookup}, spec: spec, shows: q.Show}
+	m.keyOfRow = slices.Repeat([]int32{noKey}, len(contacts))
 	m.timeOfRow = make([]int64, 0, len(contacts))
-	for _, part := range parts {
+	for _, part := range q.Events {
 		m.timeOfRow = append(m.timeOfRow, part.Times...)
 	}
-	if err := m.findHits(parts, contacts); err != nil {
-		return Candidates{}, 0, err
+	if m.rows, err = m.cellsOfRows(q.Events); err != nil {
+		return Answer{}, err
+	}
+	if spec.ByKey {
+		err = m.findByKey(contacts)
+	} else {
+		err = m.findHits(q.Events, contacts)
+	}
+	if err != nil {
+		return Answer{}, err
 	}
 	if m.stored, err = m.cells(spec); err != nil {
-		return Candidates{}, 0, err
+		return Answer{}, err
 	}
-	if m.rows, err = m.cellsOfRows(parts); err != nil {
-		return Candidates{}, 0, err
-	}
-	found := m.candidates()
-	return found, m.outOfScope, nil
+	m.answerAll()
+	return m.answer, nil
 }
 
 // matcher is one call of Shard.events.
 type matcher struct {
 	search
-	spec *Spec
+	spec  *Spec
+	shows bool // see Question.Show
 
 	keys      int32   // how many there are
-	idKeys    int32   // the keys with lower numbers are ids, the others minutes
+	idKeys    int32   // the keys with lower numbers are ids or declared keys, the others minutes
 	keyOfRow  []int32 // noKey for a row without a contact
 	timeOfRow []int64
 	rows      cellTable
-	stored    cellTable // by hit
-	// takenAt has for each hit the least distance of a row whose nearest event it is; 0 if there is none.
-	takenAt    []uint8
-	outOfScope int64 // rows
+
+	// These are by hit.
+	stored     cellTable
+	hashes     []uint64 // nil without Spec.Hashes
+	unlabelled []bool
+	hasEqual   []bool  // a row has its instant and its values
+	takenAt    []uint8 // the least distance of a row whose nearest event it is; 0 if there is none
+
+	answer Answer
 }
 
 const noKey = -1
@@ -129,9 +140,6 @@ func eachRow(parts []*change.Track, f func(row int, part *change.Track, i int)) 
 
 // findHits gives each row its key, and finds the stored events of the keys.
 func (m *matcher) findHits(parts []*change.Track, contacts []uint32) error {
-	for row := range m.keyOfRow {
-		m.keyOfRow[row] = noKey
-	}
 	if m.spec.ByID {
 		ids := newKeyTable(0, len(contacts))
 		eachRow(parts, func(row int, part *change.Track, i int) {
@@ -154,198 +162,109 @@ func (m *matcher) findHits(parts []*change.Track, contacts []uint32) error {
 	for row, contact := range contacts {
 		hasHit := m.keyOfRow[row] != noKey && found[m.keyOfRow[row]]
 		if contact != NoContact && !hasHit {
-			m.keyOfRow[row] = minutes.add(key{contact, uint64(m.timeOfRow[row] / Minute)})
+			m.keyOfRow[row] = minutes.add(key{contact, m.lookup.MinuteOf(m.timeOfRow[row])})
 		}
 	}
 	m.keys = minutes.end()
 	return m.byMinute(minutes, m.spec.ByID)
 }
 
+// findByKey is findHits under Lookup.ByKey.
+func (m *matcher) findByKey(contacts []uint32) error {
+	keys := newKeyTable(0, len(contacts))
+	for row, contact := range contacts {
+		if contact != NoContact {
+			digest := m.spec.KeyOf(m.rows.of(row), m.timeOfRow[row])
+			m.keyOfRow[row] = keys.add(key{contact, digest})
+		}
+	}
+	m.keys = keys.end()
+	m.idKeys = m.keys
+	return m.byKey(keys, m.spec)
+}
+
 // cellsOfRows returns the cells of all rows. A column that a part lacks is null.
 func (m *matcher) cellsOfRows(parts []*change.Track) (cellTable, error) {
-	if len(m.hits) == 0 {
-		return cellTable{}, nil
-	}
 	table, err := newCellTable(m.Shard, m.spec, len(m.keyOfRow))
 	if err != nil {
 		return table, err
 	}
 	first := 0
 	for _, part := range parts {
-		for c := range part.Props {
-			col := &part.Props[c]
-			h := hasher{typ: m.spec.Columns[col.ID].Type, zone: m.Zone}
-			for i := range part.Rows() {
-				table.of(first + i)[col.ID] = h.ofRow(col, i)
-			}
-		}
-		if m.spec.CompareIDs {
-			for i, id := range part.EventIDs {
-				table.of(first + i)[len(m.spec.Columns)] = idCell(id)
-			}
-		}
+		m.spec.FillCells(table.cells[first*table.width:], part, m.Zone)
 		first += part.Rows()
 	}
 	return table, nil
 }
 
-// candidates makes the answer, key by key.
-func (m *matcher) candidates() Candidates {
+// answerAll makes the answer, key by key.
+func (m *matcher) answerAll() {
 	n := len(m.keyOfRow)
-	out := NoCandidates(n)
-	out.ByID, out.Ends = make([]bool, 0, m.keys), make([]int32, 0, m.keys)
+	m.answer.Candidates = NoCandidates(n)
+	m.answer.Candidates.ByID = make([]bool, 0, m.keys)
+	m.answer.Candidates.Ends = make([]int32, 0, m.keys)
+	m.unlabelled = make([]bool, len(m.hits))
+	m.hasEqual = make([]bool, len(m.hits))
 	m.takenAt = make([]uint8, len(m.hits))
-	var hashes []uint64
 	if m.spec.Hashes {
-		hashes = m.contentHashes()
+		m.hashes = m.contentHashes()
 	}
 	hitsOf := groupByKey(m.keys, len(m.hits), func(i int) int32 { return m.hits[i].key })
 	rowsOf := groupByKey(m.keys, n, func(i int) int32 { return m.keyOfRow[i] })
 	scoped := slices.ContainsFunc(m.spec.Columns, func(c Column) bool { return c.Scope })
 
-	var classes []uint64 // of one group
+	group := eventGroup{matcher: m}
 	for k := range m.keys {
 		hits, rows := hitsOf.at(k), rowsOf.at(k)
-		if scoped && k >= m.idKeys && len(hits) > 0 {
-			hits = slices.DeleteFunc(hits, func(h int32) bool { return !m.inScope(rows[0], h) })
+		identified := k < m.idKeys
+		// A contact has one event with each ID, whichever source it came from.
+		if scoped && len(hits) > 0 && (!identified || m.spec.ByKey) {
+			hits = slices.DeleteFunc(hits, func(h int32) bool { return !m.checkScope(rows[0], h) })
 			if len(hits) == 0 {
-				m.outOfScope += int64(len(rows))
+				m.answer.Count += int64(len(rows))
 			}
 		}
 		if len(hits) == 0 {
 			continue
 		}
-		// The numbers of classes must be the same in each call, however the blocks were split or merged in between.
-		if len(hits) > 1 {
-			slices.SortStableFunc(hits, func(a, b int32) int { return cmp.Compare(m.timeOf(a), m.timeOf(b)) })
+		if !identified {
+			m.setAside(rows, hits)
 		}
-
-		group := eventGroup{matcher: m, hits: hits}
-		group.index()
-		classes = classes[:0]
-		for place, h := range hits {
-			switch {
-			case hashes != nil:
-				classes = append(classes, hashes[h])
-			case place == 0:
-				classes = append(classes, 0)
-			default:
-				first, _ := group.firstEqual(&m.stored, h)
-				classes = append(classes, uint64(first))
-			}
-		}
-		for _, row := range rows {
-			place, isEqual := group.firstEqual(&m.rows, row)
-			if isEqual {
-				out.Twin[row] = group.takeTwin(row, classes, classes[place])
-			} else {
-				place, out.Distance[row], out.Column[row] = group.nearest(row)
-			}
-			out.Group[row] = int32(len(out.Ends))
-			out.Class[row] = classes[place]
-		}
-		for place, h := range hits {
-			if place >= smallGroup || !group.isTwin[place] {
-				out.Times = append(out.Times, m.timeOf(h))
-				out.Classes = append(out.Classes, classes[place])
-			}
-		}
-		out.ByID = append(out.ByID, k < m.idKeys)
-		out.Ends = append(out.Ends, int32(len(out.Times)))
+		group.reset(hits, identified)
+		group.answerRows(rows)
 	}
-	return out
 }
 
 func (m *matcher) timeOf(h int32) int64 { return m.hits[h].time }
 
-// inScope says whether a stored event has the row's value, or none, in each column of the scope.
-func (m *matcher) inScope(row, h int32) bool {
+// checkScope says whether a stored event has the row's value, or none, in each column of the scope. It notes if it has none.
+func (m *matcher) checkScope(row, h int32) bool {
 	for c, col := range m.spec.Columns {
 		stored := m.stored.of(int(h))[c]
-		if col.Scope && stored != nullCell && stored != m.rows.of(int(row))[c] {
+		if !col.Scope || stored == m.rows.of(int(row))[c] {
+			continue
+		}
+		if stored != nullCell {
 			return false
 		}
+		m.unlabelled[h] = true
 	}
 	return true
 }
 
-// These keep a contact with thousands of events at one instant from costing the square of that.
-const (
-	// smallGroup is up to how many events of a group an equal one is sought one by one, and how many may be twins.
-	smallGroup = 32
-	// nearestAmong is among how many the most similar one is sought. The longest invoices have about a thousand lines.
-	nearestAmong = 2048
-)
-
-// eventGroup is the stored events of one key.
-type eventGroup struct {
-	*matcher
-	hits     []int32
-	isTwin   [smallGroup]bool
-	byDigest map[uint64]int // the place in hits of the first event with these values; nil of a small group
-}
-
-func (g *eventGroup) index() {
-	if len(g.hits) <= smallGroup {
-		return
-	}
-	g.byDigest = make(map[uint64]int, len(g.hits))
-	for place, h := range slices.Backward(g.hits) {
-		g.byDigest[g.stored.digest(int(h))] = place
-	}
-}
-
-// firstEqual returns the place of the first event that has the values of element i of a table.
-func (g *eventGroup) firstEqual(table *cellTable, i int32) (place int, ok bool) {
-	if g.byDigest != nil {
-		place, ok = g.byDigest[table.digest(int(i))]
-		return place, ok
-	}
-	cells := table.of(int(i))
-	place = slices.IndexFunc(g.hits, func(h int32) bool { return slices.Equal(g.stored.of(int(h)), cells) })
-	return place, place >= 0
-}
-
-// takeTwin looks among the first events of the group for one of a class, at a row's instant, that is no twin yet.
-func (g *eventGroup) takeTwin(row int32, classes []uint64, class uint64) bool {
-	for place, h := range g.hits[:min(len(g.hits), smallGroup)] {
-		if !g.isTwin[place] && classes[place] == class && g.timeOf(h) == g.timeOfRow[row] {
-			g.isTwin[place] = true
-			return true
+// setAside makes some rows and stored events equal in the columns that are not to be compared.
+func (m *matcher) setAside(rows, hits []int32) {
+	for c := range m.spec.Columns {
+		if !m.spec.Columns[c].Aside {
+			continue
+		}
+		for _, row := range rows {
+			m.rows.of(int(row))[c] = nullCell
+		}
+		for _, h := range hits {
+			m.stored.of(int(h))[c] = nullCell
 		}
 	}
-	return false
-}
-
-// nearest returns the place of the event that is most similar to a row, among the first of the group, and how the two differ.
-// It prefers one at the row's instant. Of equally similar ones it prefers one that no row before has taken: an export with a row
-// number differs from all its events, and its rows are told apart by their other values.
-func (g *eventGroup) nearest(row int32) (place int, distance uint8, column uint16) {
-	cells, best := g.rows.of(int(row)), math.MaxInt
-	for at, h := range g.hits[:min(len(g.hits), nearestAmong)] {
-		differing, first := 0, 0
-		for c, stored := range slices.Backward(g.stored.of(int(h))) {
-			if stored != cells[c] {
-				differing++
-				first = c
-			}
-		}
-		differing = min(differing, math.MaxUint8)
-		cost := 2 * differing
-		if taken := int(g.takenAt[h]); taken > 0 && taken <= differing {
-			cost++
-		}
-		if g.timeOf(h) != g.timeOfRow[row] {
-			cost += 2 * (math.MaxUint8 + 1)
-		}
-		if cost < best {
-			best, place, distance, column = cost, at, uint8(differing), uint16(first)
-		}
-	}
-	if taken := &g.takenAt[g.hits[place]]; *taken == 0 || distance < *taken {
-		*taken = distance
-	}
-	return place, distance, column
 }
 
 // grouping has the indexes of some elements by their keys, in their order.

@@ -2,7 +2,7 @@
 // file may be, and whether a row would change its contact or object. It only reads. What follows from a match is decided
 // in cluster/intake/diff, which sees all rows of a file.
 //
-// Values are compared by 64-bit hashes, and only among the events of one contact and minute, or of one id.
+// Values are compared by 64-bit hashes, and only among the events of one contact and minute, or of one id or key.
 package match
 
 import (
@@ -22,6 +22,10 @@ type Column struct {
 	Type schema.Type
 	// Scope says that all rows have the same value, and that a stored event with another one is no counterpart of any.
 	Scope bool
+	// Key says that the column is a part of the key. See Spec.ByKey.
+	Key bool
+	// Aside says that the column is not compared among the events of a minute. It still limits the scope.
+	Aside bool
 }
 
 // Spec says how rows are compared. In the rows themselves, the ID of a change.Column is its index in Columns.
@@ -34,7 +38,21 @@ type Spec struct {
 	CompareIDs bool
 	// Hashes asks for the content hashes of the stored events, by which they can be removed.
 	Hashes bool
+	Lookup
 }
+
+// Lookup says among which events of its contact a row is sought. The zero Lookup takes those of its minute.
+type Lookup struct {
+	// ByKey takes the events in Within that have the row's values in the columns of the key, and with TimeInKey also its time.
+	ByKey     bool `json:"by_key,omitempty"`
+	TimeInKey bool `json:"time_in_key,omitempty"`
+	Within    Span `json:"within,omitzero"`
+	// Lead is how many ms early each minute begins, so that a time shares its minute with what it is rounded to.
+	Lead int64 `json:"lead,omitempty"`
+}
+
+// MinuteOf returns the number of the minute that an instant belongs to.
+func (l Lookup) MinuteOf(ms int64) uint64 { return uint64((ms + l.Lead) / Minute) }
 
 // NoContact stands for the shard row of a contact that does not exist.
 const NoContact = math.MaxUint32

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Kind says what a Question asks.
@@ -12,8 +13,8 @@ type Kind string
 // The kinds of questions, with the fields of the Answer that each fills.
 const (
 	AskExtent  Kind = "extent"  // Extent: between which instants the type has events
-	AskCount   Kind = "count"   // Count: how many of its events lie in Span
-	AskList    Kind = "list"    // Page, Next and More: its events in Span, from Cursor on
+	AskCount   Kind = "count"   // Count and Unlabelled: how many of its events lie in Span and in the scope
+	AskList    Kind = "list"    // Page, Next and More: its events in Span and in the scope, from Cursor on
 	AskEvents  Kind = "events"  // Candidates: which stored events the rows of Events may be. Count: the rows that only the scope leaves none
 	AskEffects Kind = "effects" // Effects and Stored: what the rows of Contacts or of Objects would do
 )
@@ -24,6 +25,10 @@ type Question struct {
 	Spec   Spec
 	Span   Span
 	Cursor Cursor
+	// Scope has for each of Spec.Columns the value that an event must have to be counted or listed.
+	Scope []schema.Value
+	// Show asks for the values of the event that is most similar to the first row.
+	Show bool
 
 	Events   []*change.Track
 	Contacts *change.Upsert
@@ -41,6 +46,12 @@ type Answer struct {
 	Page change.DeleteEvents
 	Next Cursor
 	More bool
+
+	// Detailed is false in the answer of a program before data format 13, which ignores keys and Scope and lacks what follows.
+	Detailed   bool
+	Details    Details
+	Unlabelled int64          // events that are out of the scope only because they have no value
+	Shown      []schema.Value // by column
 }
 
 // Add adds the rows of a part to a question.
@@ -76,11 +87,11 @@ func (s Shard) Answer(q *Question, contacts []uint32) (a Answer, err error) {
 	case q.Kind == AskExtent:
 		a.Extent = s.extent(event)
 	case q.Kind == AskCount:
-		a.Count = s.count(event, q.Span)
+		a.Count, a.Unlabelled = s.count(q)
 	case q.Kind == AskList:
-		a.Page, a.Next, a.More, err = s.list(event, q.Span, q.Cursor)
+		a.Page, a.Next, a.More, err = s.list(q)
 	case q.Kind == AskEvents:
-		a.Candidates, a.Count, err = s.events(&q.Spec, q.Events, contacts)
+		a, err = s.events(q, contacts)
 	case q.Kind == AskEffects && q.Contacts != nil:
 		a.Stored = s.View.LiveCount() > 0
 		a.Effects = s.contacts(&q.Spec, q.Contacts, contacts)
@@ -90,5 +101,6 @@ func (s Shard) Answer(q *Question, contacts []uint32) (a Answer, err error) {
 	default:
 		err = fmt.Errorf("a shard cannot answer a comparison of the kind %q", q.Kind)
 	}
+	a.Detailed = true
 	return a, err
 }

@@ -74,8 +74,9 @@ const hitBytes = 64
 // search finds the stored events of some keys. Hits of one block are next to each other.
 type search struct {
 	Shard
-	event schema.EventID
-	hits  []hit
+	event  schema.EventID
+	lookup Lookup
+	hits   []hit
 }
 
 // byID finds the events that have some ids. An id says nothing of its event's time, so this reads the ids of whole tiles.
@@ -112,6 +113,58 @@ func (s *search) byID(sought *keyTable) error {
 	return nil
 }
 
+// byKey finds the events that have some keys. It reads the columns of the key for all events of their contacts in Lookup.Within.
+func (s *search) byKey(sought *keyTable, spec *Spec) (err error) {
+	asked := make([]uint64, s.View.Events.Chunks(s.event)*schema.ChunkRows/64)
+	for _, k := range sought.keys {
+		if int(k.row/64) < len(asked) {
+			asked[k.row/64] |= 1 << (k.row % 64)
+		}
+	}
+	var memory column.Chunk
+	var digests []uint64
+	s.eachIn(s.event, spec.Within, Cursor{}, func(chunk int, block tile.Block, indexes []uint32) bool {
+		rows := block.Rows()
+		indexes = slices.DeleteFunc(indexes, func(i uint32) bool {
+			row := shardRow(chunk, rows[i])
+			return asked[row/64]>>(row%64)&1 == 0
+		})
+		digests = digests[:0]
+		for _, i := range indexes {
+			digests = append(digests, spec.keySeed(block.Time(int(i))))
+		}
+		for _, col := range spec.Columns {
+			if !col.Key || len(indexes) == 0 {
+				continue
+			}
+			h := hasher{typ: col.Type, zone: s.Zone}
+			values := s.property(s.event, block, col.ID, &memory)
+			for n, i := range indexes {
+				digests[n] = Fold(digests[n], h.ofStored(values, int(i)))
+			}
+		}
+		before := len(s.hits)
+		for n, i := range indexes {
+			if number, ok := sought.find(key{shardRow(chunk, rows[i]), digests[n]}); ok {
+				s.hits = append(s.hits, hit{number, int32(i), block.Time(int(i)), block})
+			}
+		}
+		err = s.Memory.Take((len(s.hits) - before) * hitBytes)
+		return err == nil
+	})
+	return err
+}
+
+// property returns the values of a property in a block, in memory; nil if all are null.
+func (s Shard) property(event schema.EventID, block tile.Block, id uint32, memory *column.Chunk) *column.Chunk {
+	// A shard learns of a new property with the first rows that it gets after it.
+	eventType, _ := s.View.Schema().EventByID(event)
+	if _, known := eventType.PropByID(schema.PropID(id)); !known || !block.PropInto(schema.PropID(id), memory) {
+		return nil
+	}
+	return memory
+}
+
 func shardRow(chunk int, row uint16) uint32 { return uint32(chunk)*schema.ChunkRows + uint32(row) }
 
 // byMinute finds the events in some minutes of some contacts. It reads the rows of each block once, however many contacts
@@ -138,7 +191,7 @@ func (s *search) byMinute(sought *keyTable, withoutID bool) error {
 				continue
 			}
 			ms := block.Time(i)
-			if number, ok := sought.find(key{shardRow(chunk, row), uint64(ms / Minute)}); ok {
+			if number, ok := sought.find(key{shardRow(chunk, row), s.lookup.MinuteOf(ms)}); ok {
 				s.hits = append(s.hits, hit{number, int32(i), ms, block})
 			}
 		}
@@ -185,7 +238,7 @@ func (s *search) visits(keys []key) (blocks []tile.Block, visits []visit) {
 			t.first = int32(len(blocks))
 			blocks = append(blocks, t.tile.Blocks()...)
 		}
-		from := int64(k.at) * Minute
+		from := int64(k.at)*Minute - s.lookup.Lead
 		if t.lastSpan.Has(from) && t.lastSpan.Has(from+Minute-1) { // as nearly always, if the rows are in the order of time
 			visits = append(visits, visit{t.last, k.row})
 			continue
@@ -217,20 +270,13 @@ func (s *search) cells(spec *Spec) (cellTable, error) {
 	if err != nil || len(s.hits) == 0 {
 		return table, err
 	}
-	event, _ := s.View.Schema().EventByID(s.event)
-	var values column.Chunk
+	var memory column.Chunk
 	for c, col := range spec.Columns {
-		// A shard learns of a new property with the first rows that it gets after it.
-		if _, known := event.PropByID(schema.PropID(col.ID)); !known {
-			continue
-		}
 		h := hasher{typ: col.Type, zone: s.Zone}
 		s.eachBlock(func(first int, hits []hit) {
-			if !hits[0].block.PropInto(schema.PropID(col.ID), &values) {
-				return
-			}
+			values := s.property(s.event, hits[0].block, col.ID, &memory)
 			for i := range hits {
-				table.of(first + i)[c] = h.ofStored(&values, int(hits[i].index))
+				table.of(first + i)[c] = h.ofStored(values, int(hits[i].index))
 			}
 		})
 	}
@@ -260,10 +306,7 @@ func (s *search) contentHashes() []uint64 {
 
 // newCellTable returns a table of nulls for so many rows.
 func newCellTable(s Shard, spec *Spec, rows int) (cellTable, error) {
-	width := len(spec.Columns)
-	if spec.CompareIDs {
-		width++
-	}
+	width := spec.Width()
 	if err := s.Memory.Take(8 * width * rows); err != nil {
 		return cellTable{}, err
 	}

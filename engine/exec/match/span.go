@@ -2,8 +2,10 @@ package match
 
 import (
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -31,6 +33,17 @@ func (s Span) Union(other Span) Span {
 	return Span{min(s.From, other.From), max(s.To, other.To)}
 }
 
+// Widened returns the span with so many ms more at each end. An empty one stays empty.
+func (s Span) Widened(ms int64) Span {
+	if s.Empty() {
+		return s
+	}
+	return Span{s.From - ms, s.To + ms}
+}
+
+// Overlaps says whether two spans share an instant.
+func (s Span) Overlaps(other Span) bool { return max(s.From, other.From) < min(s.To, other.To) }
+
 // extent returns whole minutes outside of which a type has no event. It reads two blocks of each tile.
 func (s Shard) extent(event schema.EventID) Span {
 	var all Span
@@ -46,17 +59,37 @@ func (s Shard) extent(event schema.EventID) Span {
 	return all
 }
 
-// count returns how many events of a type lie in a span.
-func (s Shard) count(event schema.EventID, span Span) int64 {
-	if all := s.extent(event); span.From <= all.From && all.To <= span.To && s.View.Unswept() == 0 {
-		return int64(s.View.Events.Events(event))
+// count returns how many events lie in the span and the scope of a question, and how many more lack a value of the scope.
+func (s Shard) count(q *Question) (count, unlabelled int64) {
+	event := q.Spec.Event
+	all := s.extent(event)
+	if q.Span.From <= all.From && all.To <= q.Span.To && s.View.Unswept() == 0 && len(q.Scope) == 0 {
+		return int64(s.View.Events.Events(event)), 0
 	}
-	var count int64
-	s.eachIn(event, span, Cursor{}, func(_ int, _ tile.Block, indexes []uint32) bool {
-		count += int64(len(indexes))
+	s.eachIn(event, q.Span, Cursor{}, func(_ int, block tile.Block, indexes []uint32) bool {
+		indexes = s.inScope(q, block, indexes, true)
+		withNulls := len(indexes)
+		labelled := len(s.inScope(q, block, indexes, false))
+		count += int64(labelled)
+		unlabelled += int64(withNulls - labelled)
 		return true
 	})
-	return count
+	return count, unlabelled
+}
+
+// inScope filters some events of a block in place. It keeps those that have each value of the scope, or with orNull none.
+func (s Shard) inScope(q *Question, block tile.Block, indexes []uint32, orNull bool) []uint32 {
+	var memory column.Chunk
+	for c, value := range q.Scope {
+		h := hasher{typ: q.Spec.Columns[c].Type, zone: s.Zone}
+		wanted := h.ofValue(value)
+		values := s.property(q.Spec.Event, block, q.Spec.Columns[c].ID, &memory)
+		indexes = slices.DeleteFunc(indexes, func(i uint32) bool {
+			stored := h.ofStored(values, int(i))
+			return stored != wanted && (stored != nullCell || !orNull)
+		})
+	}
+	return indexes
 }
 
 // Cursor says where a listing goes on. It stays valid while blocks are split and merged. The zero Cursor is the beginning.
@@ -68,11 +101,12 @@ type Cursor struct {
 // pageEvents is after how many events a page takes no further block.
 const pageEvents = 1 << 15
 
-// list returns a page of the events of a type in a span, as the change that would remove them. more is false after the last page.
-func (s Shard) list(event schema.EventID, span Span, from Cursor) (page change.DeleteEvents, next Cursor, more bool, err error) {
-	page.Event = event
+// list returns a page of the events that a question asks for, as the change that would remove them. more is false after the last page.
+func (s Shard) list(q *Question) (page change.DeleteEvents, next Cursor, more bool, err error) {
+	page.Event = q.Spec.Event
 	var id []byte
-	s.eachIn(event, span, from, func(chunk int, block tile.Block, indexes []uint32) bool {
+	s.eachIn(page.Event, q.Span, q.Cursor, func(chunk int, block tile.Block, indexes []uint32) bool {
+		indexes = s.inScope(q, block, indexes, false)
 		before := len(page.IDs.Bytes)
 		rows := block.Rows()
 		for _, i := range indexes {
