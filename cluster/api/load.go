@@ -15,6 +15,8 @@ import (
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -83,13 +85,18 @@ func (s *Session) compareRows(ctx context.Context, base string, q *diff.Question
 		return nil, err
 	}
 	may := s.policy(sch)
+	// An event type may remember that rows replace events, which the options of a COPY then do not show.
+	if q.Reads() && (!may.Roles.Has(auth.Erase) || !may.Roles.Has(auth.Read)) {
+		return nil, diag.New(diag.Forbidden, diag.Span{}, "a COPY into %s replaces events, which needs the roles erase and read", phrase.Name(q.Target)).
+			WithHint("have them granted, or leave corrections out with the option rows = 'repeat'")
+	}
 	isMasked := func(c diff.Column) bool {
 		attr, _ := sch.Attr(c.Name)
 		return q.Target == bind.ContactsTable && may.Mask.Attribute(attr.ID)
 	}
 	// Whether a row would change its record reveals the stored values, so that needs read, and no masked column. Whether an event is
 	// stored is told to the role ingest, since a load of events cannot work without it.
-	if q.Kind == match.AskEffects && (!may.Roles.Has(auth.Read) || slices.ContainsFunc(q.Columns, isMasked)) {
+	if (q.Kind == match.AskEffects || q.Show) && (!may.Roles.Has(auth.Read) || slices.ContainsFunc(q.Columns, isMasked)) {
 		return &diff.Answer{Withheld: true}, nil
 	}
 	return s.intake.Compare(ctx, base, q)

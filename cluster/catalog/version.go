@@ -112,9 +112,14 @@ const VersionOfPausedSources = 8
 // VersionOfFormulas is the first version of the cluster under which a definition may have a call of which formula.IsNew is true.
 const VersionOfFormulas = 8
 
+// VersionOfCopyDefaults is the first version of the cluster under which an event type remembers options of COPY.
+const VersionOfCopyDefaults = 9
+
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasCopyDefaults):
+		return VersionOfCopyDefaults
 	case c.Trigger != nil && c.Trigger.Definition.usesEvents(), c.Schema != nil && c.Schema.HasEventFeeds():
 		return VersionOfEventTriggers
 	case c.Change != nil && c.Change.Segment != nil && c.Change.Segment.LocalTimes:
@@ -166,6 +171,8 @@ func (c *Command) NeedsVersion() uint64 {
 	}
 	return 2
 }
+
+func hasCopyDefaults(ev schema.EventType) bool { return !ev.Copy.IsZero() }
 
 // hasNewID says whether the ID of an event type was added later, or is event_id.
 func hasNewID(ev schema.EventType) bool { return ev.IDAdded || ev.HasID && ev.IDProp == 0 }

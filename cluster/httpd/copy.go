@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,6 +17,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Limits of COPY with an uploaded file.
@@ -47,7 +49,8 @@ type copyLine struct {
 // pass through the routes as the caller's own. So the result, the roles and the audit log are those of any other COPY.
 func (s *server) copyFile(w http.ResponseWriter, r *http.Request) {
 	cfg := load.Config{Base: r.PathValue("base"), Text: r.URL.Query().Get("statement")}
-	if err := checkCopyParameters(r); err != nil {
+	cfg.Params = map[string]schema.Value{}
+	if err := cmp.Or(checkCopyParameters(r), urlParams(r.URL.Query(), cfg.Params)); err != nil {
 		fail(w, err)
 		return
 	}

@@ -81,12 +81,20 @@ func (c *comparison) prepare() error {
 	if len(q.Blocks) > diff.MaxBlocks || len(q.Columns)+len(q.Ignored) > 2*schema.MaxAttributes {
 		return badQuestion("it has %d blocks and %d columns", len(q.Blocks), len(q.Columns))
 	}
-	c.spec = match.Spec{ByID: q.ByID, CompareIDs: q.CompareIDs, Hashes: q.Hashes}
-	for _, column := range q.Columns {
+	if len(q.Scope) > len(q.Columns) || q.Lead < 0 || q.Lead >= match.Minute {
+		return badQuestion("its scope or its minutes are wrong")
+	}
+	for i, value := range q.Scope {
+		if !value.Null() && value.Type() != q.Columns[i].Type {
+			return badQuestion("a value of its scope does not have the type of its column")
+		}
+	}
+	c.spec = q.Spec()
+	for i, column := range q.Columns {
 		if !column.Type.Storable() {
 			return badQuestion("the column %.40q has no type", column.Name)
 		}
-		c.spec.Columns = append(c.spec.Columns, match.Column{ID: c.storedID(column.Name), Type: column.Type, Scope: column.Scope})
+		c.spec.Columns[i].ID = c.storedID(column.Name)
 	}
 	if event, ok := c.sch.Event(q.Target); ok {
 		if event.Object && q.Kind != match.AskEffects {
@@ -151,19 +159,12 @@ func (c *comparison) decode(block diff.Block) (change.Part, error) {
 	if columns == nil || kind != c.question.Kind || len(*columns) != len(block.Columns) {
 		return nil, badQuestion("a block does not have the rows or the columns that it says")
 	}
-	var compared []change.Column
-	for i, index := range block.Columns {
-		if index == diff.NotCompared {
-			continue
-		}
-		if index < 0 || index >= len(c.question.Columns) {
+	for _, index := range block.Columns {
+		if index < diff.NotCompared || index >= len(c.question.Columns) {
 			return nil, badQuestion("there is no column %d", index)
 		}
-		column := (*columns)[i]
-		column.ID = uint32(index)
-		compared = append(compared, column)
 	}
-	*columns = compared
+	*columns = block.Compared(*columns)
 	return ch.Parts[0], nil
 }
 
@@ -174,6 +175,7 @@ func (c *comparison) askShards(ctx context.Context, question func(shard int) *ma
 	asking.SetLimit(2 * runtime.GOMAXPROCS(0))
 	for shard := range answers {
 		asking.Go(func() (err error) {
+			answers[shard].Detailed = true
 			if q := question(shard); q != nil {
 				answers[shard], err = c.node.Compare(ctx, c.sch, shard, q)
 			}
@@ -197,7 +199,7 @@ func (c *comparison) askWithRows(ctx context.Context) (_ []match.Answer, rowsOf 
 		rowsOf[shard] = make([]uint32, 0, c.rows/spread*9/8)
 	}
 	answers, err := c.askShards(ctx, func(shard int) *match.Question {
-		q, first := &match.Question{Kind: c.question.Kind, Spec: c.spec}, 0
+		q, first := &match.Question{Kind: c.question.Kind, Spec: c.spec, Show: c.question.Show}, 0
 		for i, part := range c.parts {
 			if mine := byPart[i][shard]; len(mine) > 0 {
 				q.Add(change.PickIn(memories[shard], part, mine))
@@ -215,12 +217,18 @@ func (c *comparison) askWithRows(ctx context.Context) (_ []match.Answer, rowsOf 
 	return answers, rowsOf, err
 }
 
+func allDetailed(answers []match.Answer) bool {
+	return !slices.ContainsFunc(answers, func(a match.Answer) bool { return !a.Detailed })
+}
+
 // totals answers with the extent or the count.
 func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
-	q := &match.Question{Kind: c.question.Kind, Spec: c.spec, Span: c.question.Span}
+	q := &match.Question{Kind: c.question.Kind, Spec: c.spec, Span: c.question.Span, Scope: c.question.Scope}
 	answers, err := c.askShards(ctx, func(int) *match.Question { return q })
 	all := &diff.Answer{CutOff: c.node.Catalog().NewestLoadIsCutOff(loadKey(c.sch, diff.KeyPrefix(c.question.Target)))}
+	all.Detailed = allDetailed(answers)
 	for i := range answers {
+		all.Unlabelled += answers[i].Unlabelled
 		all.Extent = all.Extent.Union(answers[i].Extent)
 		all.Count += answers[i].Count
 	}
@@ -233,7 +241,7 @@ func (c *comparison) page(ctx context.Context) (*diff.Answer, error) {
 	if cursor.Shard < 0 || cursor.Shard >= spread {
 		return nil, badQuestion("the base has no shard %d", cursor.Shard)
 	}
-	listed, err := c.node.Compare(ctx, c.sch, cursor.Shard, &match.Question{Kind: match.AskList, Spec: c.spec, Span: c.question.Span, Cursor: cursor.Cursor})
+	listed, err := c.node.Compare(ctx, c.sch, cursor.Shard, &match.Question{Kind: match.AskList, Spec: c.spec, Span: c.question.Span, Scope: c.question.Scope, Cursor: cursor.Cursor})
 	answer := &diff.Answer{Answer: listed, NextShard: cursor.Shard}
 	if !listed.More {
 		answer.NextShard, answer.Next = cursor.Shard+1, match.Cursor{}
@@ -248,11 +256,14 @@ func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {
 		return nil, err
 	}
 	all := &diff.Answer{}
+	all.Detailed = allDetailed(answers)
 	all.Candidates = match.NoCandidates(c.rows)
 	all.Candidates.Ends, all.Candidates.ByID = make([]int32, 0, c.rows), make([]bool, 0, c.rows)
 	for shard := range answers {
 		all.Count += answers[shard].Count
 		all.Candidates.Insert(&answers[shard].Candidates, rowsOf[shard])
+		all.Details.Insert(&answers[shard].Details, rowsOf[shard], c.rows)
+		all.Shown = append(all.Shown, answers[shard].Shown...)
 	}
 	return all, nil
 }

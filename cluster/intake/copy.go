@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -17,6 +18,11 @@ type Copy struct {
 	Options []ast.Option
 	Again   bool     // all rows are stored, without a comparison
 	Ask     diff.Ask // api.Session sets it, with the caller's roles
+
+	Where ast.Expr    // over the columns of the rows; may be nil
+	Parts *diff.Parts // makes one load of several COPYs; may be nil
+	// Reworded returns the statement with some options more, for an error that names the choices. It may be nil.
+	Reworded func([]ast.Option) string
 }
 
 // beginCopy prepares the comparison of a request that is a COPY. Unless it fails, done must follow.
@@ -29,8 +35,11 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 	if err != nil {
 		return nil, err
 	}
-	options, err := diff.OptionsOf(in.stmt, sch, in.dialect.Zone)
-	if err != nil || c.Again {
+	options, err := diff.OptionsOf(in.stmt, sch, in.dialect.Zone, in.options(sch))
+	// Later parts must know the rows of one that is not compared.
+	isRemembered := c.Parts != nil && req.Event
+	in.storesAll = c.Again || options.AllNew()
+	if err != nil || in.storesAll && !isRemembered {
 		return func() {}, err
 	}
 	memory := in.node.NewUpload()
@@ -38,7 +47,11 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 		in.compared.Close()
 		memory.Close()
 	}
-	in.compared, err = diff.Begin(ctx, diff.Config{Stmt: in.stmt, Options: options, Ask: c.Ask, DryRun: req.Effects.DryRun, Memory: memory}, sch)
+	cfg := diff.Config{Stmt: in.stmt, Options: options, Ask: c.Ask, DryRun: req.Effects.DryRun, Memory: memory, Parts: c.Parts, Reworded: c.Reworded}
+	if cfg.Reworded == nil {
+		cfg.Reworded = print.Options
+	}
+	in.compared, err = diff.Begin(ctx, cfg, sch)
 	if err != nil {
 		done()
 	}
@@ -55,7 +68,7 @@ func (in *upload) compare(ctx context.Context, b *tabular.Batch, res *ingest.Res
 
 // finishCopy writes what the comparison has held back, once all other rows are written.
 func (in *upload) finishCopy(ctx context.Context) error {
-	if in.compared == nil {
+	if in.compared == nil || in.storesAll {
 		return nil
 	}
 	sch, err := in.store.Schema(in.base)
@@ -66,7 +79,7 @@ func (in *upload) finishCopy(ctx context.Context) error {
 	tally, err := in.compared.Finish(ctx, func(ch *change.Change, _ int) error {
 		in.step.Hold(sch)
 		return in.change(ctx, ch, node.Batch{})
-	})
+	}, nil)
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,9 @@ func (r *Result) Notices() []string {
 		notices = append(notices, "the column "+phrase.Name(column)+" went to "+phrase.Name(r.Renamed[column]))
 	}
 	notices = append(notices, r.Notes...) // they name the columns that were left out
+	if r.Filtered > 0 {
+		notices = append(notices, phrase.Counted(uint64(r.Filtered), "row")+" left out by WHERE")
+	}
 	if r.Skipped > 0 {
 		notices = append(notices, phrase.Counted(r.Skipped, "row")+" named a contact that exists, and changed nothing")
 	}

@@ -78,6 +78,7 @@ type Result struct {
 	Missing    uint64     `json:"missing,omitempty"`  // rows of contacts that do not exist and were not to be created
 	Skipped    uint64     `json:"skipped,omitempty"`  // rows of contacts that exist and were only to be created
 	Removed    uint64     `json:"removed,omitempty"`  // events that a COPY has replaced or removed
+	Filtered   int64      `json:"filtered,omitempty"` // rows that the WHERE of a COPY has left out
 	Rejected   int64      `json:"rejected"`
 	Errors     []RowError `json:"errors,omitempty"` // of the first rejected rows
 
@@ -185,6 +186,9 @@ func (in *upload) partly(err error) error {
 		in.total.Rows, in.total.Rejected = 0, 0
 		in.torn = in.torn || in.total.Events+in.total.Removed > 0
 	}
+	if errors.Is(err, diff.ErrUnclear) { // which says itself that nothing is in
+		return err
+	}
 	var known *diag.Error
 	if !errors.As(err, &known) {
 		known = diag.New(diag.Internal, diag.Span{}, "%v", err)
@@ -221,7 +225,7 @@ func (in *upload) wayOn(cause *diag.Error) string {
 		hint = ""
 	}
 	switch {
-	case in.compared != nil && (in.torn || in.total.Rows > 0) && cause.Code != diag.Limit:
+	case in.compared != nil && !in.storesAll && (in.torn || in.total.Rows > 0) && cause.Code != diag.Limit:
 		return hint + "run the COPY again: it stores only what is not in yet"
 	case cause.Code == diag.Limit && !in.torn && in.compared.Held() == 0:
 		return behind + ", in several batches, each with a key of its own if it has one"
@@ -264,7 +268,8 @@ type upload struct {
 	ownKey bool     // Request.KeyOfBody
 	hashes []uint64 // room for those of a batch's rows
 
-	compared *diff.Load // nil unless the rows are compared with the stored ones
+	compared  *diff.Load // nil unless the rows are compared with the stored ones
+	storesAll bool       // compared only remembers them for later parts
 
 	backlog *backlog // of a bulk upload; until it is settled, total counts the queued rows too
 
@@ -290,6 +295,7 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 		return err
 	}
 	in.count(int64(b.Source), res.Rejected)
+	in.total.Filtered += int64(len(res.Filtered))
 	return nil
 }
 

@@ -34,3 +34,12 @@ func (r *Result) Rejection() *diag.Error {
 	}
 	return refusal
 }
+
+// Taken returns how many rows of a request were stored, for a protocol whose answer is one number. A row that overwrites a record
+// counts even if it has changed nothing.
+func (r *Result) Taken(req *Request) int64 {
+	if req.Event {
+		return int64(r.Events)
+	}
+	return r.Rows - r.Rejected - r.Filtered - int64(r.Skipped+r.Missing)
+}

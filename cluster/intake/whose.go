@@ -27,6 +27,7 @@ func (req *Request) statement() *ast.CopyFrom {
 	}
 	if req.Copy != nil {
 		stmt.Options, stmt.Again = append(stmt.Options, req.Copy.Options...), req.Copy.Again
+		stmt.Where = req.Copy.Where
 	}
 	return stmt
 }

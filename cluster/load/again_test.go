@@ -169,8 +169,8 @@ func TestWhatTheStatementAdds(t *testing.T) {
 	s.file("o.csv", head+"b,2026-01-05,3\na,2026-01-01,1\na,2026-01-01,2\n")
 	load("Berlin", "", "1 new, 2 already in")
 	load("Berlin", " WITH (replace_since = '2026-01-01')", "0 new, 3 already in")
-	load("Paris", " WITH (replace_since = '2026-01-05')", "3 new, 0 already in, 1 stored event removed", "another value for a constant")
-	s.is("SELECT store, count(*) FROM buy GROUP BY 1 ORDER BY 1", "Berlin,2\nParis,3")
+	load("Paris", " WITH (replace_since = '2026-01-05')", "3 new, 0 already in\n", "another value for a constant")
+	s.is("SELECT store, count(*) FROM buy GROUP BY 1 ORDER BY 1", "Berlin,3\nParis,3")
 }
 
 func TestLongInvoiceWithARowNumber(t *testing.T) {
@@ -181,7 +181,8 @@ func TestLongInvoiceWithARowNumber(t *testing.T) {
 	rows := strings.SplitAfter(numbered("a,2026-01-01,%d,second %[1]d\n", 105), "\n")
 	slices.Reverse(rows)
 	s.file("o.csv", "contact,time,n,note\n"+strings.Join(rows, ""))
-	s.says(copyBuy, "5 new, 0 already in, 100 differ")
+	s.asks(copyBuy)
+	s.says(copyBuy+" WITH (rows = 'repeat')", "5 new, 0 already in, 100 differ")
 	s.has(105)
 }
 
@@ -220,7 +221,7 @@ func TestEventsThatFollowCloselyAreOthers(t *testing.T) {
 	s.file("o.csv", head+"a,2026-01-01 10:00:00,1\na,2026-01-01 11:00:00,1\n")
 	s.says(copyBuy)
 	s.file("o.csv", head+"a,2026-01-01 10:00:01,1\na,2026-01-01 11:00:01,1\n")
-	s.says(copyBuy, "2 rows in", "but not its instant; counted as new: lines 2, 3")
+	s.says(copyBuy, "2 rows in", "of another event; counted as new, first line 2")
 }
 
 func TestMatchesByChance(t *testing.T) {
@@ -240,7 +241,9 @@ func TestMatchesByChance(t *testing.T) {
 		s.says(copyBuy, words...)
 	}
 	load(days("a", 200))
-	load(days("b", 200)+shared, "202 rows in", "2 rows have the contact and the time of a stored event", "lines 202, 203")
+	s.file("o.csv", head+days("b", 200)+shared)
+	s.asks(copyBuy)
+	s.says(copyBuy+" WITH (rows = 'new')", "202 rows in")
 	load(days("b", 200)+shared, "0 new, 202 already in")
 
 	t.Log("the file has all the few events that are stored")
@@ -251,7 +254,7 @@ func TestMatchesByChance(t *testing.T) {
 	load("z,2025-12-31,0\n")
 	load("z,2025-12-31,0\n"+days("c", 200), "200 new, 1 already in")
 	load("y1,2025-12-01,0\ny2,2025-12-02,0\ny3,2025-12-03,0\n")
-	load("y1,2025-12-01,1\ny2,2025-12-02,1\ny3,2025-12-03,1\n"+days("e", 200), "200 new, 0 already in, 3 differ")
+	load("y1,2025-12-01,1\ny2,2025-12-02,1\ny3,2025-12-03,1\n"+days("e", 200), "203 rows in")
 
 	t.Log("a load that was cut off has left a few of its rows")
 	s.file("first.csv", head+"d5,2026-01-06,5\n")
@@ -269,10 +272,10 @@ func TestEventsWithAnID(t *testing.T) {
 	s.file("o.csv", head+"b,2026-01-02,2,5\nb,2026-01-02,2,7\na,2026-01-01,1,0\nc,2025-06-01,3,1\n")
 	s.says(copyBuy, "1 new, 0 already in, 2 differ, 1 repeats an id", "line 4 differs from its stored event in amount", "replace_by_id", "line 3 repeats")
 	s.is("SELECT sum(amount) FROM buy", "16")
-	s.says(copyBuy+" WITH (replace_by_id, dry_run)", "0 new, 1 already in, 2 replaced")
-	s.says(copyBuy+" WITH (replace_by_id)", "2 rows in", "0 new, 1 already in, 2 replaced")
+	s.says(copyBuy+" WITH (replace_by_id, dry_run)", "0 new, 0 already in, 3 replaced, 1 repeats an id")
+	s.says(copyBuy+" WITH (replace_by_id)", "3 rows in", "0 new, 0 already in, 3 replaced, 1 repeats an id")
 	s.says(copyBuy+" WITH (replace_by_id)", "0 new, 3 already in")
-	s.is("SELECT no, amount, time < '2026-01-01' FROM buy ORDER BY no", "1,0,false\n2,5,false\n3,1,true")
+	s.is("SELECT no, amount, time < '2026-01-01' FROM buy ORDER BY no", "1,0,false\n2,7,false\n3,1,true")
 }
 
 func TestIDThatCameLater(t *testing.T) {
@@ -334,6 +337,17 @@ func TestOptionsThatDoNotFit(t *testing.T) {
 		copyBuy + " WITH (replace_since = '2026-01-02', replace_before = '2026-01-02')": "has no instant",
 		copyBuy + " WITH (replace_since = '2026-01-02') AGAIN":                          "cannot replace",
 		copyBuy + " WITH (allow_empty)":                                                 "removes nothing",
+		copyBuy + " WITH (allow_removal)":                                               "removes nothing",
+		copyBuy + " WITH (rows = 'old')":                                                "write one of 'new'",
+		copyBuy + " WITH (rows = 'repeat') AGAIN":                                       "without a comparison",
+		copyBuy + " WITH (rows = 'new', key = n)":                                       "without a comparison",
+		copyBuy + " WITH (key = (contact))":                                             "1 to 32 properties",
+		copyBuy + " WITH (key = (n))":                                                   "the rows do not fill",
+		copyBuy + " WITH (replace_since = time)":                                        "cannot depend on the rows",
+		copyBuy + " WITH (replace_since = row_number())":                                "cannot depend on the rows",
+		copyBuy + " WITH (replace_since = NULL)":                                        "a day or an instant",
+		copyBuy + " WITH (replace_since = $since)":                                      "$since",
+		"COPY contacts FROM '@/o.csv' WITH (rows = 'new')":                              "an option for events",
 		copyBuy + " WITH (only_new)":                                                    "for rows of contacts",
 		"COPY contacts FROM '@/o.csv' WITH (replace_before = '2026-01-02')":             "an option for events",
 		"COPY contacts FROM '@/o.csv' WITH (only_new, only_existing)":                   "no row would do anything",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -31,14 +32,28 @@ import (
 // which the file may change. Such a load is positional. It sends all rows, and a later run goes on after the blocks that are in,
 // if these still have the hashes that were announced, and the base has not been changed under it.
 //
-// Events that find their contacts by an attribute are both. They are compared, but by the next run the attribute may name other
-// contacts. So as long as the comparison has held no row back, a later run goes on by position. It compares the remaining rows
-// with the extent that the first run saw, which the record keeps as its trace.
+// Another part of a table shares contacts, times and even whole rows with the stored events. Half of it would look like a repeat. So
+// once a comparison has found that all its rows are new, a second run stores them by position.
+//
+// Events that find their contacts by an attribute do the same, because by the next run the attribute may name other contacts. Their
+// first load holds no row back, and goes on by position as it is: the record keeps the extent that it saw as its trace.
 
 // isPositional says whether the statement begins a positional load.
 func (l *loader) isPositional() bool {
 	s := l.Stmt
-	return s.Again && l.hasEvents || s.By != nil && s.Target.Name == bind.ContactsTable || l.happensNow()
+	return l.storesAll() || s.By != nil && s.Target.Name == bind.ContactsTable
+}
+
+// storesAll says whether the rows are events that are not compared.
+func (l *loader) storesAll() bool { return l.replace.AllNew() || l.happensNow() || l.comparedBy != nil }
+
+// takeOver ends the record of the run that compared, once this one has announced blocks. Until then that record keeps two runs of
+// the file apart: if another has begun meanwhile, this fails before a row is sent.
+func (l *loader) takeOver(ctx context.Context) error {
+	if l.comparedBy == nil || l.comparedBy.session.Key == l.session.Key {
+		return nil
+	}
+	return l.comparedBy.advance(ctx, nil, true)
 }
 
 func (l *loader) findsContactsOfEvents() bool { return l.hasEvents && l.Stmt.By != nil }
@@ -46,7 +61,7 @@ func (l *loader) findsContactsOfEvents() bool { return l.hasEvents && l.Stmt.By 
 // happensNow says whether the statement gives its events an instant that no other run will give them.
 func (l *loader) happensNow() bool {
 	said := assigned("time", l.Stmt)
-	return l.hasEvents && len(said) > 0 && isNow(said[0].X) && !l.replace.Replaces()
+	return l.hasEvents && len(said) > 0 && isNow(said[0].X) && !l.replace.Replaces() && !l.replace.HasKey()
 }
 
 // isNow says whether an expression is now(), perhaps moved by a duration.
@@ -74,12 +89,13 @@ func isNow(x ast.Expr) bool {
 // findCutOff looks for a load of this file that was cut off and may go on by position. It records nothing. A load that AGAIN began
 // is found by the statement without it.
 func (l *loader) findCutOff(ctx context.Context) error {
-	if l.Stmt.Again || !l.hasEvents && !l.isPositional() {
+	if l.Stmt.Again || l.comparedBy != nil || !l.hasEvents && !l.isPositional() {
 		return nil
 	}
 	was, err := l.Client.PeekLoad(ctx, l.Base, l.statementKey(), nil)
 	isTraced := err == nil && !isCutOff(was) && l.hasEvents
 	if isTraced {
+		l.lastContent = was.Content
 		was, err = l.findTraced(ctx)
 	}
 	if err != nil || was == nil || !isCutOff(was) {
@@ -94,7 +110,7 @@ func (l *loader) findCutOff(ctx context.Context) error {
 }
 
 // isOvertaken says whether the base no longer is as a load of events left it when it was cut off: its events were deleted, or
-// another load has followed, which may have brought its remaining rows. No other load has the events of one at now().
+// another load has followed, which may have brought its remaining rows. No other load has the events of one at now(), or of one declared new.
 func (l *loader) isOvertaken(ctx context.Context) (bool, error) {
 	count := func(span match.Span) (*diff.Answer, error) {
 		return l.ask(ctx, &diff.Question{Kind: match.AskCount, Target: l.Stmt.Target.Name, Span: span})
@@ -110,7 +126,11 @@ func (l *loader) isOvertaken(ctx context.Context) (bool, error) {
 		}
 		all.Count -= others.Count
 	}
-	return uint64(max(all.Count, 0)) < l.cutOff.Rows-l.cutOff.Rejected || !all.CutOff && !l.happensNow(), nil
+	stored := l.cutOff.Rows - l.cutOff.Rejected
+	if l.Stmt.Where != nil { // the record does not say how many rows that has left out
+		stored = min(stored, 1)
+	}
+	return uint64(max(all.Count, 0)) < stored || !all.CutOff && !l.storesAll(), nil
 }
 
 // extentOfCutOff returns the extent that the first run of the load saw, nil if it compared nothing.
@@ -139,6 +159,11 @@ func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
 			return err
 		}
 		l.afterCutOff = true
+	}
+	if l.comparedBy != nil { // this fails if another run of the file has begun
+		if err := l.comparedBy.advance(ctx, nil, false); err != nil {
+			return err
+		}
 	}
 	if l.isPositional() {
 		l.session, err = l.openAnew(ctx, l.statementKey())
@@ -188,16 +213,27 @@ func (l *loader) openCompared(ctx context.Context) (*client.Load, error) {
 // beginComparison begins that of the run, against the extent of an earlier one unless that is nil. Contacts that are found by an
 // attribute are compared only to be counted.
 func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent *match.Span) (err error) {
-	if l.Stmt.Again || l.happensNow() {
+	if l.Stmt.Again || l.storesAll() {
 		return nil
 	}
 	l.comparison, err = diff.Begin(ctx, diff.Config{
 		Stmt: l.Stmt, Options: l.replace, Ask: l.ask, DryRun: l.dryRun, AfterCutOff: l.afterCutOff, Extent: extent, Memory: l.file.limits.Account,
+		CanRestart: !l.dryRun && !l.file.isStream() && extent == nil, Reworded: l.reworded, FileOf: fileOf(l.reader),
 	}, sch)
 	if err == nil && l.findsContactsOfEvents() && !l.dryRun && l.session.Traceable {
 		l.trace, err = json.Marshal(l.comparison.Extent())
 	}
 	return err
+}
+
+// reworded returns the statement with some options in the place of those of their names.
+func (l *loader) reworded(options []ast.Option) string {
+	stmt := *l.Stmt
+	stmt.Options = slices.DeleteFunc(slices.Clone(stmt.Options), func(had ast.Option) bool {
+		return slices.ContainsFunc(options, func(o ast.Option) bool { return o.Key.Name == had.Key.Name })
+	})
+	stmt.Options = append(stmt.Options, options...)
+	return print.Stmt(&stmt)
 }
 
 // ask is the diff.Ask of a client.
@@ -218,7 +254,17 @@ func (l *loader) ask(ctx context.Context, q *diff.Question) (answer *diff.Answer
 
 // statementKey names a positional load by the file's place and by what its rows become. Whether bad rows are skipped and where
 // their list goes may differ from run to run.
-func (l *loader) statementKey() string { return l.key(l.Stmt.Star, l.Stmt.Map, l.Stmt.Options) }
+func (l *loader) statementKey() string {
+	key := l.key(l.Stmt.Star, l.Stmt.Map, l.Stmt.Options)
+	if l.Stmt.Where == nil && len(l.Params) == 0 {
+		return key
+	}
+	rest, _ := json.Marshal(l.Params) // sorted by name
+	if l.Stmt.Where != nil {
+		rest = append(rest, print.Expr(l.Stmt.Where)...)
+	}
+	return fmt.Sprintf("%s-%016x", key, xxh3.Hash(rest))
+}
 
 // fileKey names a compared load, by the file's place.
 func (l *loader) fileKey() string { return l.key(false, nil, nil) + "-compared" }
@@ -227,6 +273,7 @@ func (l *loader) fileKey() string { return l.key(false, nil, nil) + "-compared" 
 func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string {
 	options = slices.DeleteFunc(slices.Clone(options), isOfOneRun)
 	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: l.file.place()}, Star: star, Map: list, By: l.Stmt.By, Options: options}
+	plain.MoreFiles = l.Stmt.MoreFiles
 	h := xxh3.HashString128(print.Stmt(plain)).Bytes()
 	return diff.KeyPrefix(l.Stmt.Target.Name) + hex.EncodeToString(h[:])
 }
@@ -250,10 +297,11 @@ func assigned(name string, stmt *ast.CopyFrom) []ast.Assign {
 // optionsOf returns how the file is read under some options.
 func (l *loader) optionsOf(list []ast.Option) (options, error) {
 	opt, err := readOptions(list)
-	if opt.Keys = columnsIn(l.Stmt.Map); !l.Stmt.Star {
-		opt.Only = opt.Keys
-	} else {
+	opt.Keys = columnsRead(l.Stmt)
+	if l.Stmt.Star {
 		opt.Except = replacedColumns(l.Stmt)
+	} else if len(l.Stmt.Map) > 0 {
+		opt.Only = opt.Keys
 	}
 	opt.IDs = columnsIn(slices.Concat(assigned("id", l.Stmt), assigned("contact", l.Stmt)))
 	return opt, err

@@ -83,7 +83,7 @@ func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Id
 	if f.opt.DryRun {
 		f.rejects = nil
 	}
-	if f.bad, err = openRejects(f.rejects, f.file, 0); err != nil {
+	if f.bad, err = openRejects(f.rejects, f.in.paths(), nil, 0); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.bad.close()) }()

@@ -76,11 +76,19 @@ func (m *mapping) owner() string {
 
 // replacedColumns returns the names that a list with * gives another value, without using their own columns: these are not read.
 func replacedColumns(stmt *ast.CopyFrom) (names []string) {
-	used := columnsIn(stmt.Map)
+	used := columnsRead(stmt)
 	for _, a := range stmt.Map {
 		if name := ast.Dotted(a.Name.Parts); !slices.Contains(used, name) {
 			names = append(names, name)
 		}
 	}
 	return names
+}
+
+// columnsRead returns the columns that the list and the WHERE of a COPY name.
+func columnsRead(stmt *ast.CopyFrom) []string {
+	if stmt.Where == nil {
+		return columnsIn(stmt.Map)
+	}
+	return columnsIn(append(slices.Clip(stmt.Map), ast.Assign{X: stmt.Where}))
 }

@@ -5,7 +5,6 @@ import (
 	"io"
 	"math"
 	"os"
-	"path/filepath"
 
 	"github.com/musterdb/muster/cluster/intake/valuelist"
 	"github.com/musterdb/muster/engine/tabular"
@@ -15,9 +14,10 @@ import (
 
 // input is the file that a statement names. Of a pipe that must be read more than once it keeps a copy.
 type input struct {
-	name *ast.Literal
-	copy *os.File // has no name, so nothing is left of it however the program ends
-	size int64    // of copy
+	name  *ast.Literal
+	parts []string // the paths, if the statement names a list, a folder or a pattern
+	copy  *os.File // has no name, so nothing is left of it however the program ends
+	size  int64    // of copy
 
 	uploaded bool            // copy came from a client, and name is no path on this machine
 	limits   tabular.Options // of reading copy
@@ -25,7 +25,7 @@ type input struct {
 
 // isStream says whether the input can be read only once.
 func (in *input) isStream() bool {
-	if in.copy != nil {
+	if in.copy != nil || in.parts != nil {
 		return false
 	}
 	st, err := os.Stat(in.name.Text)
@@ -69,10 +69,49 @@ func (in *input) place() string {
 	if in.uploaded {
 		return "upload:" + in.name.Text
 	}
-	if path, err := filepath.Abs(in.name.Text); err == nil {
-		return path
+	return absolute(in.name.Text)
+}
+
+// rowReader is a tabular.Reader or a tabular.Chain.
+type rowReader interface {
+	Next() (*tabular.Batch, error)
+	Progress() (read, total int64)
+	Delimiter() byte
+	Unfilled(names []string) []string
+	Notes() []string
+	Close() error
+}
+
+// openAll is open for an input that may have several files.
+func (in *input) openAll(opt tabular.Options) (rowReader, error) {
+	if in.parts == nil {
+		r, err := in.open(opt)
+		if err != nil {
+			return nil, err
+		}
+		return r, nil
 	}
-	return in.name.Text
+	chain, err := tabular.OpenChain(in.parts, opt)
+	if err != nil {
+		return nil, unreadable(in.name, err)
+	}
+	return chain, nil
+}
+
+// paths returns those of all files.
+func (in *input) paths() []string {
+	if in.parts == nil {
+		return []string{in.name.Text}
+	}
+	return in.parts
+}
+
+// fileOf returns how to name the file of a row, or nil if there is only one.
+func fileOf(r rowReader) func(row int64) string {
+	if chain, ok := r.(*tabular.Chain); ok {
+		return chain.FileOf
+	}
+	return nil
 }
 
 // open returns a reader of the rows from the first on.

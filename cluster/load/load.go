@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -37,6 +39,7 @@ type Config struct {
 	Base     string
 	Text     string // the statement, for places in errors
 	Stmt     *ast.CopyFrom
+	Params   map[string]schema.Value
 	Progress Progress
 	// Draw, if not nil, writes the tables in the report of a dry run.
 	Draw func(w io.Writer, names []string, cells [][]string) error
@@ -44,9 +47,14 @@ type Config struct {
 
 // Copy carries out COPY … FROM. The report says what is in even if an error ended the load.
 func Copy(ctx context.Context, cfg Config) (*Report, error) {
-	file, report := &input{name: cfg.Stmt.File}, newReport()
+	parts, err := filesOf(cfg.Stmt)
+	if err != nil {
+		return nil, cfg.placed(err)
+	}
+	file, report := &input{name: cfg.Stmt.File, parts: parts}, newReport()
 	defer file.close()
-	err := copyInput(ctx, cfg, file, report)
+	report.files = len(parts)
+	err = copyInput(ctx, cfg, file, report)
 	if err != nil && report.empty() {
 		return nil, err
 	}
@@ -61,11 +69,19 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 	err := l.load(ctx)
 	if errors.Is(err, errFileChanged) {
 		report.restart()
+		report.streamedTo = 0
 		if l.isPositional() { // else the comparison tells what was in
 			report.note(fmt.Sprintf("the file has changed since a load of it was cut off after %s, which stay; it was read from its first row", counted(int64(l.in.rows), "row")))
 		}
 		l = newLoader(cfg, file, report, op)
 		l.restarts = true
+		err = l.load(ctx)
+	}
+	if errors.Is(err, diff.ErrAllNew) {
+		report.restart()
+		compared := l
+		l = newLoader(cfg, file, report, op)
+		l.comparedBy = compared
 		err = l.load(ctx)
 	}
 	if err != nil {
@@ -95,24 +111,29 @@ func (l *loader) load(ctx context.Context) error {
 		return l.foresee(ctx)
 	}
 	err := l.run(ctx)
-	l.report.made = append(l.report.made, l.mapping.said()...)
+	if l.comparedBy != nil { // that run has made the columns
+		l.report.made = slices.Concat(l.comparedBy.allNewNotes, l.comparedBy.mapping.said())
+	} else {
+		l.report.made = l.mapping.said()
+	}
 	return err
 }
 
 // loader is one COPY under way.
 type loader struct {
 	Config
-	reader  *tabular.Reader
+	reader  rowReader
 	session *client.Load
 	mapping *mapping
 	rejects *rejectFile
 	report  *Report
 
-	operation *operation
-	dryRun    bool
-	counts    bool   // the dry run is to count what triggers would get
-	uncounted string // why it does not, if that is to be said
-	trial     *trial // nil unless this is the run that counts
+	operation   *operation
+	dryRun      bool
+	isRehearsal bool   // the dry run of rehearse
+	counts      bool   // the dry run is to count what triggers would get
+	uncounted   string // why it does not, if that is to be said
+	trial       *trial // nil unless this is the run that counts
 
 	file      *input
 	hasEvents bool         // the rows are events
@@ -125,10 +146,15 @@ type loader struct {
 	traced      bool         // it goes on with a load of data format 7 or 8 (traced.go)
 	afterCutOff bool         // it takes the place of a run that was cut off
 	trace       []byte       // what its record is to keep for a later run; may be nil
+	comparedBy  *loader      // the run that has found all rows new, which this one stores by position; may be nil
+	lastContent uint64       // of the file when this statement last loaded it by position; 0 if it has not
 
 	// These belong to the goroutine that reads, until it has ended.
-	comparison *diff.Load  // nil if the rows are not compared
-	tally      *diff.Tally // once the comparison has handed out its last block
+	comparison  *diff.Load  // nil if the rows are not compared
+	tally       *diff.Tally // once the comparison has handed out its last block
+	allNewNotes []string    // of a comparison that has ended in diff.ErrAllNew
+	rehearsed   bool        // see rehearse
+	content     uint64      // a hash of the batches so far
 
 	suppressions *protocol.SuppressionAnswer // says which attributes have any; nil until it is asked
 
@@ -161,10 +187,14 @@ func (l *loader) settled(ctx context.Context) error {
 // progress is how much of the file is in, earlier runs of a positional load included.
 type progress struct{ blocks, rows, rejected uint64 }
 
-func (l *loader) placed(err error) error {
+func (cfg Config) bindOptions() bind.Options {
+	return bind.Options{Clock: time.Now().UnixMilli(), Params: cfg.Params}
+}
+
+func (cfg Config) placed(err error) error {
 	var known *diag.Error
 	if errors.As(err, &known) && known.Text == "" && known.Span != (diag.Span{}) {
-		return known.In(l.Text)
+		return known.In(cfg.Text)
 	}
 	return err
 }
@@ -182,7 +212,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 		return err
 	}
 	l.hasEvents = diff.HasEvents(sch, l.Stmt.Target.Name)
-	if l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone); err != nil {
+	if l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.bindOptions()); err != nil {
 		return err
 	}
 	if err := l.prepareEffects(ctx, opt); err != nil {
@@ -196,10 +226,10 @@ func (l *loader) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if l.reader, err = l.file.open(opt.Options); err != nil {
+	if l.reader, err = l.file.openAll(opt.Options); err != nil {
 		return err
 	}
-	l.mapping = newMapping(sch, l.Stmt, opt, l.file, l.reader)
+	l.mapping = newMapping(sch, l.Stmt, opt, l.file, l.reader, l.bindOptions)
 	l.mapping.settled, l.mapping.find, l.mapping.fit = l.settled, l.findContacts, l.fit
 	if l.dryRun && l.trial == nil {
 		return l.beginComparison(ctx, sch, nil)
@@ -209,8 +239,8 @@ func (l *loader) open(ctx context.Context) (err error) {
 
 // prepareEffects asks the server what triggers = false and dry_run need to know before the file is read.
 func (l *loader) prepareEffects(ctx context.Context, opt options) error {
-	l.dryRun = opt.DryRun
-	if l.restarts || l.trial != nil {
+	l.dryRun = opt.DryRun || l.isRehearsal
+	if l.restarts || l.trial != nil || l.isRehearsal {
 		return nil
 	}
 	if l.operation.running.Silent = opt.Silent; opt.Silent {
@@ -236,7 +266,7 @@ func (l *loader) start(ctx context.Context, sch *schema.Schema) (err error) {
 		return nil
 	}
 	l.operation.begin(ctx, l.session.Key)
-	l.rejects, err = openRejects(l.Stmt.RejectsTo, l.Stmt.File, l.session.Rejected)
+	l.rejects, err = openRejects(l.Stmt.RejectsTo, l.file.paths(), fileOf(l.reader), l.session.Rejected)
 	return err
 }
 
@@ -266,22 +296,30 @@ func columnsIn(list []ast.Assign) (out []string) {
 // openFile opens the file that COPY names, relative to the folder the client runs in.
 func openFile(name *ast.Literal, opt tabular.Options) (*tabular.Reader, error) {
 	r, err := tabular.Open(name.Text, opt)
-	if err == nil {
-		return r, nil
+	if err != nil {
+		return nil, unopened(name, err)
 	}
+	return r, nil
+}
+
+// unopened is the error of a file that cannot be opened.
+func unopened(name *ast.Literal, err error) error {
 	if errors.Is(err, os.ErrNotExist) {
 		dir, _ := os.Getwd()
 		e := diag.New(diag.Invalid, name.At, "there is no file %s", name.Text)
 		if near, ok := nearFile(name.Text); ok {
-			return nil, e.WithHint("did you mean '%s'?", near)
+			return e.WithHint("did you mean '%s'?", near)
 		}
-		return nil, e.WithHint("paths are relative to %s, where this client runs", dir)
+		return e.WithHint("paths are relative to %s, where this client runs", dir)
 	}
-	return nil, unreadable(name, err)
+	return unreadable(name, err)
 }
 
 // unreadable is the error of a file that is not what it should be.
 func unreadable(name *ast.Literal, err error) *diag.Error {
+	if part, ok := errors.AsType[*tabular.FileError](err); ok {
+		name = &ast.Literal{Text: part.Path, At: name.At}
+	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return diag.New(diag.Invalid, name.At, "the file %s is cut off: it ends in the middle", name.Text).
 			WithHint("fetch or write it once more; a copy that was still under way looks like this")
@@ -320,12 +358,14 @@ type block struct {
 	hash     uint64
 	source   int64    // rows of the file
 	good     int64    // those of them that fit
+	filtered int64    // those that WHERE leaves out
 	stored   int64    // rows that count as stored once the block is in
 	first    int64    // number of the first source row
 	target   string   // where it goes (client.Block)
 	parts    [][]byte // the change that each sender sends, empty for one that has none of its rows; of a look-up its rows
 	schema   uint64
 	rejected []tabular.RowError
+	leftOut  []tabular.RowError // by the comparison; they are only listed
 	read     int64
 	total    int64
 	err      error // the file cannot be read on, or a row stops the load
@@ -349,13 +389,18 @@ func (l *loader) run(ctx context.Context) error {
 		l.report.triggers, unended = l.operation.end(ctx) // first, for only then are they counted
 		return cmp.Or(l.advance(ctx, nil, true), unended)
 	}
+	if errors.Is(failed, diff.ErrAllNew) {
+		return failed
+	}
 	if l.announced == 0 || errors.Is(failed, errFileChanged) {
 		return l.interrupted(failed)
 	}
+	// A run that was refused before its first write has cut nothing off. But it must not hide an earlier one that was.
+	isDone := l.comparison.Held() > 0 && !l.operation.wrote.Load() && !l.comparison.FollowsCutOff()
 	// What is in is recorded even if the load was interrupted: the next run goes on behind it.
 	last, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer stop()
-	if err := l.advance(last, nil, false); err != nil && !isUnreachable(err) {
+	if err := l.advance(last, nil, isDone); err != nil && !isUnreachable(err) {
 		l.report.notes = append(l.report.notes, fmt.Sprintf("how far the load came could not be recorded: %v", err))
 	}
 	return l.interrupted(failed)
@@ -366,9 +411,12 @@ func (l *loader) notice() {
 	for _, name := range l.reader.Unfilled(l.mapping.options.Keys) {
 		l.report.notes = append(l.report.notes, "no row of the file has a value for "+phrase.Name(name))
 	}
-	if l.reader.OnlyHeader() {
+	if l.isPositional() && l.lastContent != 0 && l.lastContent == l.content {
+		l.report.note("this statement has loaded the same file before; its rows are not compared, so they were stored once more")
+	}
+	if file, isOne := l.reader.(*tabular.Reader); isOne && file.OnlyHeader() {
 		l.report.notes = append(l.report.notes, onlyTop)
-	} else if l.reader.HeaderIsRow() {
+	} else if isOne && file.HeaderIsRow() {
 		l.report.notes = append(l.report.notes, topTaken)
 	}
 	l.report.notes = append(l.report.notes, l.reader.Notes()...)
@@ -465,7 +513,11 @@ func (l *loader) announce(ctx context.Context, blocks []block) error {
 	// An announcement is not given up half-way: what is recorded after an interruption builds on it.
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), announceWithin)
 	defer stop()
-	return l.advance(ctx, hashes, false)
+	isFirst := l.announced == 0
+	if err := l.advance(ctx, hashes, false); err != nil || !isFirst {
+		return err
+	}
+	return l.takeOver(ctx)
 }
 
 // announceWithin is how long an announcement may take.
@@ -476,9 +528,13 @@ func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) (err e
 	l.mu.Lock()
 	in := l.in
 	l.mu.Unlock()
+	var content uint64
+	if done && l.hasEvents && l.isPositional() && l.comparedBy == nil {
+		content = l.content
+	}
 	err = l.Client.AdvanceLoad(ctx, l.Base, &client.Advance{
 		Key: l.session.Key, Producer: l.session.Producer, From: l.announced, Hashes: hashes,
-		In: in.blocks, Rows: in.rows, Rejected: in.rejected, Done: done, Trace: l.trace,
+		In: in.blocks, Rows: in.rows, Rejected: in.rejected, Done: done, Content: content, Trace: l.trace,
 	})
 	if err == nil {
 		l.announced += uint64(len(hashes))
@@ -548,7 +604,7 @@ func (l *loader) take(b block, w *client.Written) error {
 		l.report.add(w)
 		rejected += w.Rejected
 	}
-	if err := l.rejects.write(b.rejected); err != nil {
+	if err := l.rejects.write(slices.Concat(b.rejected, b.leftOut)); err != nil {
 		return fmt.Errorf("the file for rejected rows cannot be written: %w", err)
 	}
 	l.report.count(b)

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/url"
 	"sync"
-	"time"
 
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
@@ -23,7 +22,7 @@ type mapping struct {
 	stmt    *ast.CopyFrom
 	options options
 	file    *input
-	reader  *tabular.Reader
+	reader  rowReader
 	rows    *ingest.Import
 	sizes   [maxSenders]int // of the parts of the block before
 	memory  change.Memory   // of a group's rows, until they are encoded
@@ -34,11 +33,11 @@ type mapping struct {
 	fit      func(context.Context, []write.Field) (*schema.Schema, error)
 }
 
-func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input, r *tabular.Reader) *mapping {
+func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input, r rowReader, with func() bind.Options) *mapping {
 	m := &mapping{stmt: stmt, options: opt, file: file, reader: r}
 	m.rows = ingest.NewImport(ingest.Config{
 		Stmt: stmt, Dialect: opt.Dialect, Delimiter: r.Delimiter(), Skips: stmt.SkipBad,
-		Options: func(*schema.Schema) bind.Options { return bind.Options{Clock: time.Now().UnixMilli()} },
+		Options: func(*schema.Schema) bind.Options { return with() },
 		Fit: func(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
 			if err := m.settled(ctx); err != nil { // earlier blocks hold values of the types that were
 				return nil, err
@@ -63,7 +62,7 @@ func (m *mapping) survey(ctx context.Context, first *tabular.Batch) error {
 	}
 	opt := m.options.Options
 	opt.Unhashed = true
-	again, err := m.file.open(opt)
+	again, err := m.file.openAll(opt)
 	if err != nil {
 		return err
 	}
@@ -147,7 +146,8 @@ const (
 // orRow says beside an error that tells the columns' names that these may be the values of a row.
 func (m *mapping) orRow(err error) error {
 	var known *diag.Error
-	if errors.As(err, &known) && known.Hint != "" && m.reader.HeaderIsRow() {
+	file, isOne := m.reader.(*tabular.Reader)
+	if errors.As(err, &known) && known.Hint != "" && isOne && file.HeaderIsRow() {
 		return known.WithHint("%s; they are from the first line: %s", known.Hint, orRow)
 	}
 	return err

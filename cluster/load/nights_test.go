@@ -63,6 +63,10 @@ func TestNights(t *testing.T) {
 			}
 		})
 	}
+	t.Run("sources", func(t *testing.T) {
+		t.Parallel()
+		nightsOfSeveralFiles(t, seed)
+	})
 }
 
 // day lets customers order, and the shop and the base's users change the past.
@@ -101,6 +105,9 @@ func (n *nightly) day(night int) {
 		touch(n.truth[i].at)
 		n.truth, n.cancelled = slices.Delete(n.truth, i, i+1), true
 	case 2:
+		if night < 4 { // it would leave too few events to show an overlap
+			return
+		}
 		from := n.truth[n.r.IntN(len(n.truth))].at
 		touch(from)
 		n.ask(fmt.Sprintf("DELETE FROM buy WHERE contact != '0' AND time >= '%s' AND time < '%s'", from.Format(time.RFC3339), from.Add(30*time.Hour).Format(time.RFC3339)))

@@ -33,7 +33,7 @@ func readOptions(list []ast.Option) (o options, err error) {
 			}
 		case ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionOnlyNew, ast.OptionCreateMissing, ast.OptionSkipEmpty, ast.OptionAddToSets: // the mapping reads them
 			o.ofContacts = &x
-		case ast.OptionReplaceByID, ast.OptionReplaceSince, ast.OptionReplaceBefore: // the comparison reads them
+		case ast.OptionReplaceByID, ast.OptionReplaceSince, ast.OptionReplaceBefore, ast.OptionAllowRemoval, ast.OptionRows, ast.OptionKey: // the comparison reads them
 			o.ofEvents = &x
 		default:
 			err = o.Dialect.Set(x.Key.Name, x.Value)

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/scalar"
@@ -63,9 +65,26 @@ func (l *loader) preview(ctx context.Context) error {
 	return nil
 }
 
+// rehearse makes a dry run before the first change of the schema, so that a load which asks leaves no new column or wider type.
+func (l *loader) rehearse(ctx context.Context) error {
+	if l.rehearsed || !l.comparison.MayRefuse() || l.file.isStream() {
+		return nil
+	}
+	l.rehearsed = true
+	dry := newLoader(l.Config, l.file, newReport(), l.operation)
+	dry.isRehearsal = true
+	dry.afterCutOff = l.afterCutOff
+	err := dry.load(ctx)
+	stopsAtRow := dry.report.rejected() > dry.report.suppressed && !l.Stmt.SkipBad
+	if errors.Is(err, diff.ErrUnclear) && !stopsAtRow {
+		return err
+	}
+	return nil // the load meets any other error itself
+}
+
 func (l *loader) previewNoRows(ctx context.Context) error {
 	text := "nothing would be written: the file has no rows"
-	if l.reader.OnlyHeader() {
+	if file, isOne := l.reader.(*tabular.Reader); isOne && file.OnlyHeader() {
 		text = "nothing would be written: " + onlyTop
 	}
 	if err := l.countHeld(ctx); err != nil {
@@ -84,7 +103,7 @@ func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Res
 			return err
 		}
 		l.report.suppressed += int64(suppressed)
-		counts := block{source: int64(b.Source), good: int64(res.Rows), stored: int64(res.Rows), rejected: res.Rejected}
+		counts := block{source: int64(b.Source), good: int64(res.Rows), stored: int64(res.Rows), filtered: int64(len(res.Filtered)), rejected: res.Rejected}
 		if l.comparison != nil {
 			heldBefore := l.comparison.Held()
 			if _, err := l.comparison.Add(ctx, b, &res, l.mapping.rows.Plan()); err != nil {
@@ -119,7 +138,7 @@ func (l *loader) countHeld(ctx context.Context) error {
 	tally, err := l.comparison.Finish(ctx, func(_ *change.Change, rows int) error {
 		l.report.count(block{stored: int64(rows)})
 		return nil
-	})
+	}, nil)
 	if err == nil {
 		l.report.compared(&tally)
 	}
@@ -130,13 +149,13 @@ func (l *loader) countHeld(ctx context.Context) error {
 func (l *loader) writeCounts(out *strings.Builder) {
 	r := l.report
 	for _, bad := range r.rejections[:min(len(r.rejections), previewRows)] {
-		out.WriteString(bad.Where() + " does not fit: " + reason(bad) + "\n")
+		out.WriteString(l.where(bad) + " does not fit: " + reason(bad) + "\n")
 	}
 	counts := r.outcomes()
-	if len(counts) == 0 {
-		counts = append(counts, phrase.Thousands(r.good)+" to be stored")
+	if r.tally == nil || r.tally.Summary() == "" {
+		counts = slices.Insert(counts, 0, phrase.Thousands(r.good)+" to be stored")
 	}
-	rejected := r.read - r.good
+	rejected := r.rejected()
 	fmt.Fprintf(out, "Of %s: %s, %s rejected", counted(r.read, "row"), strings.Join(counts, ", "), phrase.Thousands(rejected))
 	r.writeReasons(out)
 	if rejected > r.suppressed && !l.Stmt.SkipBad {

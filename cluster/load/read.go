@@ -11,6 +11,8 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/intake/rowhash"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -36,7 +38,7 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 	err := l.readFile(ctx, handOut)
 
 	// The rows before one that stops the load are to be in, also those that were held back. But half a file replaces nothing.
-	stoppedByFile := errors.As(err, new(*diag.Error)) && !l.replace.Replaces()
+	stoppedByFile := errors.As(err, new(*diag.Error)) && !l.replace.Replaces() && !errors.Is(err, diff.ErrUnclear)
 	if l.comparison != nil && (err == nil || stoppedByFile) {
 		err = cmp.Or(l.finishComparison(ctx, handOut), err)
 	}
@@ -47,7 +49,7 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 
 func (l *loader) readFile(ctx context.Context, handOut func(block) error) error {
 	var pacer yield.Pacer
-	for first := int64(1); ; first += tabular.BatchRows {
+	for first := int64(1); ; {
 		batch, err := l.reader.Next()
 		switch {
 		case errors.Is(err, io.EOF) && l.mapped < uint64(len(l.session.Hashes)):
@@ -59,6 +61,8 @@ func (l *loader) readFile(ctx context.Context, handOut func(block) error) error 
 		}
 		pacer.Yield() // reading runs seconds ahead, and the answers of the senders must not wait for it
 		l.report.see(batch)
+		first += int64(batch.Source)
+		l.content = rowhash.Pair(l.content, batch.Hash)
 		next, isIn, err := l.prepare(ctx, batch)
 		switch {
 		case err != nil:
@@ -109,9 +113,7 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 		return next, false, err
 	}
 	next.good, next.stored, next.rejected = int64(mapped.Rows), int64(mapped.Rows), mapped.Rejected
-	if mapped.Rows == 0 {
-		return next, false, nil
-	}
+	next.filtered = int64(len(mapped.Filtered))
 
 	if l.isPositional() { // its blocks are the same whatever is suppressed between two runs
 		next.suppressedSent = suppressed
@@ -132,6 +134,9 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 			part = needed
 		}
 	}
+	if mapped.Rows == 0 {
+		return next, false, nil
+	}
 	next.target, next.schema = targetOf(l.mapping.rows.Plan()), l.mapping.rows.Schema().Version
 	switch {
 	case mapped.Lookup != nil:
@@ -145,9 +150,19 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 // finishComparison hands out what the comparison has held back and finds necessary.
 func (l *loader) finishComparison(ctx context.Context, handOut func(block) error) error {
 	target := "events/" + url.PathEscape(l.Stmt.Target.Name)
+	var leftOut diff.LeftOut
+	if l.rejects != nil {
+		leftOut = func(rows []tabular.RowError) error {
+			// These blocks take next to no room, so they must not pile up.
+			return cmp.Or(handOut(block{leftOut: rows}), l.settled(ctx))
+		}
+	}
 	tally, err := l.comparison.Finish(ctx, func(ch *change.Change, rows int) error {
 		return handOut(block{stored: int64(rows), target: target, schema: l.mapping.rows.Schema().Version, parts: l.mapping.deal(ch)})
-	})
+	}, leftOut)
+	if errors.Is(err, diff.ErrAllNew) {
+		l.allNewNotes = tally.Notes()
+	}
 	if err == nil {
 		l.tally = &tally
 	}
@@ -157,7 +172,7 @@ func (l *loader) finishComparison(ctx context.Context, handOut func(block) error
 // withRowsIn adds to an error of the file what has become of the rows before some row.
 func (l *loader) withRowsIn(err error, first int64) error {
 	known, ofFile := errors.AsType[*diag.Error](err)
-	if !ofFile || first == 1 {
+	if !ofFile || first == 1 || errors.Is(err, diff.ErrUnclear) {
 		return err
 	}
 	said := *known
@@ -174,13 +189,25 @@ func (l *loader) badRow(bad tabular.RowError, first int64) error {
 	if first > 1 && !l.replace.Replaces() {
 		in = fmt.Sprintf("the %d rows before row %d are in", first-1, first)
 	}
-	e := diag.New(diag.Invalid, l.Stmt.File.At, "%s of %s does not fit: %s; %s", bad.Where(), l.Stmt.File.Text, reason(bad), in)
+	where := l.where(bad)
+	if l.file.parts == nil {
+		where += " of " + l.Stmt.File.Text
+	}
+	e := diag.New(diag.Invalid, l.Stmt.File.At, "%s does not fit: %s; %s", where, reason(bad), in)
 	if how, ok := wayOut(bad.Reason); ok {
 		return e.WithHint("%s", how)
 	}
 	const mend = "fix the row and run the statement again, which goes on there, or write ON ERROR SKIP"
-	if by := l.reader.Separator(); by != "" && strings.HasPrefix(bad.Reason, "the row has ") {
-		return e.WithHint("the fields were separated by %s, and one that holds it stands in quotes; if others separate them write WITH (delimiter = '…'), else %s", by, mend)
+	if file, isOne := l.reader.(*tabular.Reader); isOne && file.Separator() != "" && strings.HasPrefix(bad.Reason, "the row has ") {
+		return e.WithHint("the fields were separated by %s, and one that holds it stands in quotes; if others separate them write WITH (delimiter = '…'), else %s", file.Separator(), mend)
 	}
 	return e.WithHint(mend)
+}
+
+// where names the place of a row, and its file if there are several.
+func (l *loader) where(bad tabular.RowError) string {
+	if name := fileOf(l.reader); name != nil {
+		return fmt.Sprintf("line %d of %s", bad.Line, name(bad.Row))
+	}
+	return bad.Where()
 }

@@ -1,14 +1,9 @@
 package load
 
 import (
-	"encoding/csv"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -16,26 +11,26 @@ import (
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
-	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 )
 
 // Report says what a load did.
 type Report struct {
-	begin   time.Time
-	read    int64       // source rows of this run
-	good    int64       // those that fit
-	stored  int64       // those of them that it brought in; rows of contacts count also if they changed nothing
-	before  int64       // source rows that earlier runs of a positional load brought in
-	tally   *diff.Tally // nil unless the rows were compared to the end
-	written client.Written
-	created string // what is created beside what is loaded: contacts, but of a look-up its rows
-	reasons map[string]int64
-	preview string          // of WITH (dry_run), which is then all
-	made    []string        // what the base got for it: names and their types
-	notes   []string        // what else must be said
-	took    []time.Duration // from sending a request to its answer, which says that its blocks are durable
+	begin    time.Time
+	read     int64       // source rows of this run
+	files    int         // 0 unless the statement names a list, a folder or a pattern
+	filtered int64       // rows that WHERE has left out
+	good     int64       // the others that fit
+	stored   int64       // those of them that it brought in; rows of contacts count also if they changed nothing
+	before   int64       // source rows that earlier runs of a positional load brought in
+	tally    *diff.Tally // nil unless the rows were compared to the end
+	written  client.Written
+	created  string // what is created beside what is loaded: contacts, but of a look-up its rows
+	reasons  map[string]int64
+	preview  string          // of WITH (dry_run), which is then all
+	made     []string        // what the base got for it: names and their types
+	notes    []string        // what else must be said
+	took     []time.Duration // from sending a request to its answer, which says that its blocks are durable
 
 	triggers *protocol.Triggers
 	// suppressed is how many of the rejected rows of a dry run would not stop the load.
@@ -47,6 +42,7 @@ type Report struct {
 	rejections  []tabular.RowError            // the first ones
 	examples    map[string][]tabular.RowError // the first ones of each reason
 	onRejected  func(rows []tabular.RowError) // gets all of them; may be nil
+	streamedTo  int64                         // the last row that onRejected has got; a run that reads the file again does not repeat it
 	refusals    map[string]int64              // by reason, the rows that the server has rejected, whose lines are not known
 	foreseen    []string                      // what a dry run says of triggers
 	wouldGet    *protocol.Triggers            // the same in numbers
@@ -60,6 +56,8 @@ func newReport() *Report {
 func (r *Report) restart() {
 	fresh := newReport()
 	fresh.begin = r.begin
+	fresh.files = r.files
+	fresh.streamedTo = r.streamedTo
 	fresh.onRejected = r.onRejected
 	*r = *fresh
 }
@@ -82,7 +80,7 @@ func (r *Report) add(w *client.Written) {
 	r.written.Missing += w.Missing
 	r.written.Skipped += w.Skipped
 	r.good -= int64(w.Rejected) // which the block counts as good
-	r.stored -= int64(w.Rejected)
+	r.stored -= int64(w.Rejected + w.Duplicates)
 	for i := range w.Rejected {
 		text := "other reasons"
 		if i < uint64(len(w.Errors)) {
@@ -99,6 +97,7 @@ func (r *Report) add(w *client.Written) {
 func (r *Report) count(b block) {
 	r.read += b.source
 	r.good += b.good
+	r.filtered += b.filtered
 	r.stored += b.stored
 	r.rejections = append(r.rejections, b.rejected[:min(len(b.rejected), listedRejections-len(r.rejections))]...)
 	for _, bad := range b.rejected {
@@ -111,7 +110,8 @@ func (r *Report) count(b block) {
 			r.examples[text] = append(r.examples[text], bad)
 		}
 	}
-	if r.onRejected != nil && len(b.rejected) > 0 {
+	if r.onRejected != nil && len(b.rejected) > 0 && b.rejected[0].Row > r.streamedTo {
+		r.streamedTo = b.rejected[len(b.rejected)-1].Row
 		r.onRejected(b.rejected)
 	}
 }
@@ -120,7 +120,6 @@ func (r *Report) count(b block) {
 // not know of: those whose id an earlier row of the file has.
 func (r *Report) compared(t *diff.Tally) {
 	t.Dropped(r.written.Duplicates)
-	r.stored -= int64(r.written.Duplicates)
 	r.tally, r.written.Duplicates = t, 0
 }
 
@@ -139,6 +138,8 @@ const maxReasons = 1000
 // Rows returns how many rows this run brought in.
 func (r *Report) Rows() int64 { return r.stored }
 
+func (r *Report) rejected() int64 { return r.read - r.filtered - r.good }
+
 // Elapsed returns how long the run has taken.
 func (r *Report) Elapsed() time.Duration { return time.Since(r.begin) }
 
@@ -153,7 +154,10 @@ func (r *Report) String() string {
 	var b strings.Builder
 	took := r.Elapsed()
 	fmt.Fprintf(&b, "%s in", counted(r.stored, "row"))
-	rejected := r.read - r.good
+	if r.files > 0 {
+		fmt.Fprintf(&b, " from %s", counted(int64(r.files), "file"))
+	}
+	rejected := r.rejected()
 	if rejected > 0 {
 		fmt.Fprintf(&b, ", %s rejected", phrase.Thousands(rejected))
 	}
@@ -181,6 +185,9 @@ func (r *Report) String() string {
 func (r *Report) outcomes() (said []string) {
 	if r.tally != nil && r.tally.Summary() != "" {
 		said = append(said, r.tally.Summary())
+	}
+	if r.filtered > 0 {
+		said = append(said, phrase.Thousands(r.filtered)+" left out by WHERE")
 	}
 	if n := r.written.Skipped; n > 0 {
 		said = append(said, counted(int64(n), "row")+" named a contact that exists and changed nothing")
@@ -230,90 +237,4 @@ func (r *Report) writeReasons(b *strings.Builder) {
 		}
 		fmt.Fprintf(b, "\n  %s: %s", text, counted(r.reasons[text], "row"))
 	}
-}
-
-// rejectFile lists rejected rows: line, column, reason. A nil rejectFile lists nothing.
-type rejectFile struct {
-	f *os.File
-	w *csv.Writer
-}
-
-// openRejects opens the file of REJECTS TO, if there is one. Of a load that goes on it keeps the rows of
-// the blocks that are in, and drops those of a block that was cut off, which comes again.
-func openRejects(to, of *ast.Literal, keep uint64) (*rejectFile, error) {
-	if to == nil {
-		return nil, nil
-	}
-	if sameFile(to.Text, of.Text) {
-		return nil, diag.New(diag.Invalid, to.At, "the rejected rows cannot go into the file that is read").
-			WithHint("give them a file of their own, for example 'rejects.csv'")
-	}
-	f, err := os.OpenFile(to.Text, os.O_CREATE|os.O_RDWR, 0o644)
-	if err != nil {
-		return nil, diag.New(diag.Invalid, to.At, "the file for rejected rows cannot be written: %v", err).
-			WithHint("name a file in a folder that exists and that you may write to")
-	}
-	end, err := endOfRejects(f, keep)
-	if err == nil {
-		err = f.Truncate(end)
-	}
-	if err == nil {
-		_, err = f.Seek(end, io.SeekStart)
-	}
-	r := &rejectFile{f, csv.NewWriter(f)}
-	if err == nil && end == 0 {
-		err = r.w.Write([]string{"line", "column", "reason"})
-	}
-	if err != nil {
-		f.Close()
-		return nil, fmt.Errorf("the file for rejected rows cannot be written: %w", err)
-	}
-	return r, nil
-}
-
-func sameFile(a, b string) bool {
-	x, err1 := os.Stat(a)
-	y, err2 := os.Stat(b)
-	return err1 == nil && err2 == nil && os.SameFile(x, y)
-}
-
-// endOfRejects returns where the header and the first rows of a list end; 0 if the list is to begin anew.
-func endOfRejects(f *os.File, rows uint64) (int64, error) {
-	if rows == 0 {
-		return 0, nil
-	}
-	r := csv.NewReader(f)
-	r.FieldsPerRecord, r.ReuseRecord = -1, true
-	end := int64(0)
-	for range rows + 1 {
-		if _, err := r.Read(); errors.Is(err, io.EOF) {
-			break // the list of earlier runs went elsewhere
-		} else if err != nil {
-			return 0, err
-		}
-		end = r.InputOffset()
-	}
-	return end, nil
-}
-
-// write lists rows. They are in the file when it returns: the next run counts on it.
-func (r *rejectFile) write(rows []tabular.RowError) error {
-	if r == nil || len(rows) == 0 {
-		return nil
-	}
-	for _, bad := range rows {
-		if err := r.w.Write([]string{strconv.FormatInt(bad.Line, 10), bad.Column, bad.Reason}); err != nil {
-			return err
-		}
-	}
-	r.w.Flush()
-	return r.w.Error()
-}
-
-func (r *rejectFile) close() error {
-	if r == nil {
-		return nil
-	}
-	r.w.Flush()
-	return errors.Join(r.w.Error(), r.f.Close())
 }

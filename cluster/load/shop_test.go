@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/webhook"
@@ -200,6 +202,34 @@ func (s *shop) says(text string, words ...string) {
 			s.t.Errorf("%s does not say %q:\n%s", text, w, said)
 		}
 	}
+}
+
+// asks runs a COPY that must ask and change nothing. It returns the statements that it offers.
+func (s *shop) asks(text string, words ...string) (choices []string) {
+	s.t.Helper()
+	state := func() string {
+		return s.ask("SHOW DEFINITIONS") + s.ask("COUNT") + s.ask("SELECT * FROM buy ORDER BY contact, time")
+	}
+	before := state()
+	report, err := s.copy(s.t.Context(), text)
+	if !errors.Is(err, diff.ErrUnclear) {
+		s.t.Errorf("%s does not ask: %v, %v", text, report, err)
+		return nil
+	}
+	if state() != before {
+		s.t.Errorf("%s has asked, and changed the base", text)
+	}
+	for _, w := range words {
+		if !strings.Contains(err.Error(), w) {
+			s.t.Errorf("%s does not say %q:\n%v", text, w, err)
+		}
+	}
+	for line := range strings.Lines(err.Error()) {
+		if strings.HasPrefix(line, "    COPY ") {
+			choices = append(choices, strings.Trim(line, " ;\n"))
+		}
+	}
+	return choices
 }
 
 // killed runs a COPY that ends in its first request of blocks.

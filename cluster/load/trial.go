@@ -155,6 +155,9 @@ func (t *trial) add(frame []byte) error {
 func (l *loader) fit(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
 	t := l.trial
 	if t == nil {
+		if err := l.rehearse(ctx); err != nil {
+			return nil, err
+		}
 		return l.Client.Fit(ctx, l.Base, l.Stmt.Target.Name, fields)
 	}
 	text, err := json.Marshal(fields)

@@ -40,8 +40,12 @@ type Upload struct {
 	OnRejected func([]protocol.Rejection)
 }
 
-// CheckUpload refuses a COPY that a server must not run, because it would write a file there.
+// CheckUpload refuses a COPY that a server must not run, because it would read or write a file there.
 func CheckUpload(stmt *ast.CopyFrom, text string) error {
+	if len(stmt.MoreFiles) > 0 {
+		return diag.New(diag.Invalid, stmt.MoreFiles[0].At, "an upload is one file").
+			WithHint("send each part WITH (rows = 'new'), or run the COPY in muster shell").In(text)
+	}
 	if stmt.RejectsTo == nil {
 		return nil
 	}
@@ -73,11 +77,13 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 		r.note(counted(r.before, "row") + " of the file had been read by an earlier load")
 	}
 	out := protocol.Copied{
-		FileColumns: r.fileColumns, Columns: r.columns, Stored: r.stored, Created: r.written.Created, Rejected: r.read - r.good,
+		FileColumns: r.fileColumns, Columns: r.columns, Stored: r.stored, Created: r.written.Created, Rejected: r.rejected(), Filtered: r.filtered,
 		Notes: slices.Concat(r.outcomes(), r.lines(), r.foreseen), Rejections: listed(r.rejections), Triggers: cmp.Or(r.triggers, r.wouldGet),
 	}
 	if r.tally != nil && r.tally.Counted {
 		out.Compared = &r.tally.Compared
+	} else if repeated := int64(r.written.Duplicates); repeated > 0 {
+		out.Compared = &protocol.Compared{New: r.stored, AlreadyIn: repeated}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(r.refusals)) {
 		out.Notes = append(out.Notes, reason+": "+counted(r.refusals[reason], "row"))

@@ -86,6 +86,7 @@ func (c *conn) serve() {
 		c.sendError("FATAL", err)
 	}
 	c.closePortals()
+	c.tx.parts.Close()
 	c.release(c.held)
 }
 

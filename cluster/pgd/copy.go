@@ -2,6 +2,8 @@ package pgd
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/intake"
@@ -10,6 +12,8 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -33,7 +37,7 @@ type copyStatement struct {
 
 // loadingOptions are the options of Muster's own COPY that COPY FROM STDIN takes too.
 var loadingOptions = []string{
-	ast.OptionReplaceByID, ast.OptionReplaceSince, ast.OptionReplaceBefore, ast.OptionAllowEmpty,
+	ast.OptionRows, ast.OptionKey, ast.OptionReplaceByID, ast.OptionReplaceSince, ast.OptionReplaceBefore, ast.OptionAllowEmpty, ast.OptionAllowRemoval,
 	ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun,
 }
 
@@ -77,11 +81,85 @@ func readCopy(text string) (*copyStatement, error) {
 	case !st.in && st.table != "":
 		st.query = selectFrom(namespace, st.table, st.columns)
 	}
-	options, err := readCopyOptions(&s)
+	head := strings.TrimSpace(text[:s.Token.At.Start])
+	options, err := readCopyOptions(&s, text)
 	if err != nil {
 		return nil, err
 	}
+	where := ""
+	if st.in && s.Token.Is("where") {
+		where = " " + text[s.Token.At.Start:]
+		// Blanks keep the places of errors.
+		condition := strings.Repeat(" ", s.Token.At.End) + text[s.Token.At.End:]
+		if st.loading.Where, err = parse.Condition(condition); err != nil {
+			return nil, err
+		}
+	} else if s.Token.Kind != pglex.End {
+		return nil, s.Unexpected("an option of COPY")
+	}
+	st.loading.Reworded = func(more []ast.Option) string { return head + " (" + writeCopyOptions(options, more) + ")" + where }
 	return st, cmp.Or(st.setOptions(options), st.setLoading(options))
+}
+
+// isInMustersWords says whether the value of an option is read by Muster's parser. Such a value is kept as it is written.
+func isInMustersWords(name string) bool {
+	return name == ast.OptionKey || name == ast.OptionReplaceSince || name == ast.OptionReplaceBefore
+}
+
+// parseOption reads such a value as a COPY of a file would.
+func parseOption(name, written string) (ast.Option, error) {
+	stmt, err := parse.Statement("COPY t FROM 'f' WITH (" + name + " = " + written + ")")
+	if copied, ok := stmt.(*ast.CopyFrom); ok && err == nil {
+		option := copied.Options[0]
+		option.At = diag.Span{}
+		return option, nil
+	}
+	return ast.Option{}, invalid("the value of %s cannot be read: %.80s", strings.ToUpper(name), written).
+		WithHint("write it like KEY (order_no, line), REPLACE_SINCE '2026-01-31' or REPLACE_SINCE today() - 7d")
+}
+
+// writeCopyOptions returns the list of a statement's options with some more.
+func writeCopyOptions(options map[string]string, more []ast.Option) string {
+	options = maps.Clone(options)
+	for _, o := range more {
+		options[o.Key.Name] = o.Value
+		if o.List != nil {
+			var names []string
+			for _, name := range o.List.Values {
+				names = append(names, print.Expr(name))
+			}
+			options[o.Key.Name] = "(" + strings.Join(names, ", ") + ")"
+		}
+	}
+	var list []string
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		value := options[name]
+		if !isInMustersWords(name) {
+			value = lex.Quote(value, '\'')
+		}
+		list = append(list, strings.ToUpper(name)+" "+value)
+	}
+	return strings.Join(list, ", ")
+}
+
+// readExpression returns the text up to the next comma or closing parenthesis of a list. Outside a list it takes one value.
+func readExpression(s *pglex.Scanner, text string, inList bool) string {
+	first := s.Token
+	for s.Token.Kind != pglex.End && !s.Token.Is(",") && !s.Token.Is(")") {
+		if s.Token.Is("(") {
+			readBracketed(s, text)
+		} else {
+			s.Next()
+		}
+		if !inList {
+			break
+		}
+	}
+	written := strings.TrimSpace(text[first.At.Start:s.Token.At.Start])
+	if first.IsValue() && first.Kind != pglex.Word && written == s.Written(first) { // in any of PostgreSQL's quotes
+		return lex.Quote(first.Text, '\'')
+	}
+	return written
 }
 
 // setLoading takes the options that say what becomes of stored rows. The service checks their values.
@@ -92,6 +170,12 @@ func (st *copyStatement) setLoading(options map[string]string) (err error) {
 		case !given:
 		case !st.in:
 			return invalid("%s is an option of COPY FROM", strings.ToUpper(name))
+		case isInMustersWords(name):
+			option, err := parseOption(name, value)
+			if err != nil {
+				return err
+			}
+			st.loading.Options = append(st.loading.Options, option)
 		case name != "again":
 			st.loading.Options = append(st.loading.Options, ast.Option{Key: ast.Ident{Name: name}, Value: value})
 		default:
@@ -149,21 +233,23 @@ func selectFrom(namespace, table string, columns []string) string {
 }
 
 // readCopyOptions reads them in brackets, or as they were written before PostgreSQL 9.
-func readCopyOptions(s *pglex.Scanner) (map[string]string, error) {
+func readCopyOptions(s *pglex.Scanner, text string) (map[string]string, error) {
 	options := map[string]string{}
 	s.Take("with")
 	bracketed := s.Take("(")
-	for s.Token.Kind == pglex.Word {
+	for s.Token.Kind == pglex.Word && !s.Token.Is("where") {
 		option := s.Token
 		name, value := s.Next().Text, "true"
 		switch s.Take("as"); name {
 		case "csv", "binary":
 			name, value = "format", name
-		case "header", "again", ast.OptionReplaceByID, ast.OptionAllowEmpty, ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun:
+		case "header", "again", ast.OptionReplaceByID, ast.OptionAllowEmpty, ast.OptionAllowRemoval, ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun:
 			if bracketed && s.Token.IsValue() {
 				value = s.Next().Text
 			}
-		case "format", "delimiter", "null", "quote", "escape", "encoding", ast.OptionReplaceSince, ast.OptionReplaceBefore:
+		case ast.OptionKey, ast.OptionReplaceSince, ast.OptionReplaceBefore:
+			value = readExpression(s, text, bracketed)
+		case "format", "delimiter", "null", "quote", "escape", "encoding", ast.OptionRows:
 			if !s.Token.IsValue() {
 				return nil, s.Unexpected("the value of " + strings.ToUpper(name))
 			}
@@ -176,7 +262,7 @@ func readCopyOptions(s *pglex.Scanner) (map[string]string, error) {
 			break
 		}
 	}
-	if bracketed && !s.Take(")") || s.Token.Kind != pglex.End {
+	if bracketed && !s.Take(")") {
 		return nil, s.Unexpected("an option of COPY")
 	}
 	return options, nil

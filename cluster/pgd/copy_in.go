@@ -51,7 +51,9 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	stream.request, req.Body = rows.request(), &csvBody{rows: rows}
 	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true, NullsKnown: true, Multiline: tabular.MultilineAlways}
 	req.Options = tabular.Options{Format: tabular.CSV, MaxMemory: maxBatchMemory, Dialect: exact}
-	req.Copy, req.Effects = &p.copy.loading, p.copy.effects
+	loading := p.copy.loading
+	loading.Parts = c.partsOfTransaction()
+	req.Copy, req.Effects = &loading, p.copy.effects
 	result, err := p.session.Ingest(ctx, req)
 	stored := result != nil && result.Rows > result.Rejected
 	if err != nil {
@@ -72,7 +74,7 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	if stored {
 		c.wrote()
 	}
-	return "COPY " + strconv.FormatInt(result.Rows, 10), nil
+	return "COPY " + strconv.FormatInt(result.Taken(&req), 10), nil
 }
 
 // tableColumns returns the stored ones of SELECT *, or of a look-up its key and its columns.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 )
@@ -16,7 +17,8 @@ type transaction struct {
 	writes       int
 	brokenOff    bool // the write that is failing may have changed something
 	savepoints   []savepoint
-	lastPortal   uint64 // the serial of the newest portal before it
+	lastPortal   uint64      // the serial of the newest portal before it
+	parts        *diff.Parts // of its COPYs; nil before the first
 }
 
 type savepoint struct {
@@ -85,6 +87,14 @@ func (c *conn) begin() {
 	c.tx.open = true
 }
 
+// partsOfTransaction makes the COPYs from BEGIN on one load. It returns nil outside of a transaction.
+func (c *conn) partsOfTransaction() *diff.Parts {
+	if c.tx.open && c.tx.parts == nil {
+		c.tx.parts = diff.NewParts(c.account)
+	}
+	return c.tx.parts
+}
+
 func (c *conn) commit() (tag string, _ error) {
 	if c.tx.failed {
 		return c.rollBack()
@@ -111,6 +121,7 @@ func cannotUndo(writes int) error {
 
 func (c *conn) endTransaction() {
 	c.closePortalsIf(func(p *portal) bool { return !p.holds })
+	c.tx.parts.Close()
 	c.tx = transaction{lastPortal: c.lastPortal}
 	c.settings, c.before = c.lasting, c.lasting
 }

@@ -15,8 +15,9 @@ type Copied struct {
 	Stored      int64          `json:"stored"`            // rows
 	Created     uint64         `json:"created"`           // contacts, or rows of a look-up; a dry run does not count them
 	Rejected    int64          `json:"rejected"`
+	Filtered    int64          `json:"filtered,omitempty"`   // rows that WHERE has left out
 	Rejections  []Rejection    `json:"rejections,omitempty"` // the first ones
-	Compared    *Compared      `json:"compared,omitempty"`   // absent after a first load, and with AGAIN
+	Compared    *Compared      `json:"compared,omitempty"`   // absent after a first load, and if AGAIN has stored all rows
 	Notes       []string       `json:"notes,omitempty"`
 
 	Reasons  []RejectedRows `json:"reasons,omitempty"` // of all rejected rows, the most frequent first

@@ -28,6 +28,7 @@ type Mapper struct {
 	key   *cell  // of an object or a look-up's row; else nil
 	time  *cell
 	event *cell
+	where *scalar.Expr // nil takes all rows
 	pool  change.Pooler
 
 	matches []Match // of the rows of the batch, where the plan has By
@@ -74,6 +75,11 @@ func newMapper(p *write.MappingPlan, clock int64, zone *calendar.Zone, r rules) 
 	}
 	if m.event, err = m.optional("event_id", schema.Type{Kind: schema.KindKey}, p.EventID); err != nil {
 		return nil, err
+	}
+	if p.Where != nil {
+		if m.where, err = scalar.Compile(p.Where, m.env); err != nil {
+			return nil, err
+		}
 	}
 	for _, t := range targetsOf(p) {
 		c, err := m.cell(t.id, t.name, t.typ, t.x)
@@ -129,6 +135,8 @@ type Result struct {
 	Lookup   *LookupRows // nil but for a look-up of which a row is left
 	Rows     int
 	Rejected []tabular.RowError // rows that could not be read, and rows that do not fit, by row
+	Filtered []int64            // the numbers of the rows that WHERE has left out
+	Refused  int                // those of Rejected that fit, and were taken out by Reject
 	Rounded  int                // numbers that were rounded, under Config.Rounds
 
 	misfits   []misfit // the numbers and times which did not fit, one for each type that would hold some
@@ -147,6 +155,7 @@ type LookupRows struct {
 // errors are among the rejected rows.
 func (m *Mapper) Map(b *tabular.Batch) Result {
 	t := &table{m: m, b: b, bad: map[int]badCell{}}
+	t.filter()
 	t.checkKeys()
 	t.ids = t.optional(m.id)
 	t.keys = t.optional(m.key)
@@ -197,14 +206,18 @@ type table struct {
 	mended        tallies
 	nullWords     nullWords
 	roundedValues int
+	filtered      []int64 // see Result
 }
 
 // badCell is why a row is rejected, and the column of the file that it lies at, if it lies at one.
-type badCell struct{ column, reason string }
+type badCell struct {
+	column, reason string
+	filtered       bool // the row is not rejected, but left out by WHERE
+}
 
 func (t *table) reject(row int, column, reason string) {
 	if _, ok := t.bad[row]; !ok {
-		t.bad[row] = badCell{column, plainReason(column, reason)}
+		t.bad[row] = badCell{column: column, reason: plainReason(column, reason)}
 	}
 }
 
@@ -220,6 +233,25 @@ func (t *table) optional(c *cell) *change.Column {
 	}
 	col := t.column(c)
 	return &col
+}
+
+// filter leaves out the rows of which WHERE is not true. It comes first, so that nothing else in such a row can reject it.
+func (t *table) filter() {
+	if t.m.where == nil {
+		return
+	}
+	r := &row{b: t.b, zone: t.m.env.Zone}
+	for i := range t.b.Rows {
+		r.i = i
+		holds, err := t.m.where.Test(r)
+		switch {
+		case err != nil:
+			t.reject(i, "", fmt.Sprintf("WHERE: %v", err))
+		case holds != scalar.True:
+			t.bad[i] = badCell{filtered: true}
+			t.filtered = append(t.filtered, t.b.Row[i])
+		}
+	}
 }
 
 // checkKeys rejects rows with a key that can have no place.
@@ -293,6 +325,7 @@ func (t *table) checkTimes(times *change.Column) {
 func (t *table) result(cols []change.Column) Result {
 	res := Result{Rows: t.b.Rows - len(t.bad), Rejected: t.rejected(), misfits: t.misfits, mended: t.mended, nullWords: t.nullWords}
 	res.Rounded = t.roundedValues
+	res.Filtered = t.filtered
 	if res.Rows == 0 {
 		return res
 	}
@@ -383,7 +416,7 @@ func Unread(b *tabular.Batch) []tabular.RowError {
 func (t *table) rejected() []tabular.RowError {
 	out := Unread(t.b)
 	for i := range t.b.Rows {
-		if bad, ok := t.bad[i]; ok {
+		if bad, ok := t.bad[i]; ok && !bad.filtered {
 			out = append(out, tabular.RowError{Row: t.b.Row[i], Line: t.b.Line[i], Column: bad.column, Reason: bad.reason})
 		}
 	}

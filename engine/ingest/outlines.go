@@ -71,7 +71,7 @@ func (c *OutlineCache) slotOf(sch *schema.Schema, target string, columns []bind.
 
 // onlyNamesTarget says whether a statement maps each column to its name, and says nothing else that its mapping depends on.
 func onlyNamesTarget(stmt *ast.CopyFrom) bool {
-	return stmt.File == nil && stmt.By == nil && len(stmt.Map) == 0 && len(stmt.Options) == 0 && !stmt.Again
+	return stmt.File == nil && stmt.By == nil && stmt.Where == nil && len(stmt.Map) == 0 && len(stmt.Options) == 0 && !stmt.Again
 }
 
 func isComputed(t target) bool {

@@ -48,15 +48,15 @@ func targetsOf(p *write.MappingPlan) []target {
 }
 
 // numKeyTargets is how many targets allTargets adds at most.
-const numKeyTargets = 4
+const numKeyTargets = 5
 
-// allTargets is targetsOf with the ids and the time.
+// allTargets is targetsOf with the ids, the time and WHERE.
 func allTargets(p *write.MappingPlan) []target {
 	time := target{name: "created_at", typ: schema.Type{Kind: schema.KindTimestamp}, x: p.Time}
 	if p.Event != nil {
 		time.name, time.form = "time", p.Event.TimeForm
 	}
-	all := append(targetsOf(p), time, target{x: p.Contact}, target{x: p.Key}, target{x: p.EventID})
+	all := append(targetsOf(p), time, target{x: p.Contact}, target{x: p.Key}, target{x: p.EventID}, target{x: p.Where})
 	all = slices.DeleteFunc(all, func(t target) bool { return t.x == nil })
 	for i := range all {
 		all[i].columns = columnsUnder(all[i].x)

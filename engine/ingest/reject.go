@@ -13,22 +13,33 @@ func (r *Result) Reject(b *tabular.Batch, reasons map[int]string) {
 	if len(reasons) == 0 {
 		return
 	}
-	rejected, ahead := slices.Clone(r.Rejected), r.Rejected
-	inPart := 0
-	for i, number := range b.Row {
-		for len(ahead) > 0 && ahead[0].Row < number {
-			ahead = ahead[1:]
-		}
-		if len(ahead) > 0 && ahead[0].Row == number {
-			continue
-		}
+	rejected := slices.Clone(r.Rejected)
+	for inPart, i := range r.Kept(b) {
 		if reason := reasons[inPart]; reason != "" {
-			rejected = append(rejected, tabular.RowError{Row: number, Line: b.Line[i], Reason: reason})
+			rejected = append(rejected, tabular.RowError{Row: b.Row[i], Line: b.Line[i], Reason: reason})
+			r.Refused++
 		}
-		inPart++
 	}
 	slices.SortFunc(rejected, func(a, b tabular.RowError) int { return cmp.Compare(a.Row, b.Row) })
 	r.Rejected = rejected
 	r.Part = change.Filter(r.Part, func(row int) bool { return reasons[row] == "" })
 	r.Rows = change.PartRowCount(r.Part)
+}
+
+// Kept returns for each row of the part its index in the batch that it was made of.
+func (r *Result) Kept(b *tabular.Batch) []int {
+	kept := make([]int, 0, r.Rows)
+	rejected, filtered := r.Rejected, r.Filtered
+	for i, number := range b.Row {
+		for len(rejected) > 0 && rejected[0].Row < number {
+			rejected = rejected[1:]
+		}
+		switch {
+		case len(filtered) > 0 && filtered[0] == number:
+			filtered = filtered[1:]
+		case len(rejected) == 0 || rejected[0].Row != number:
+			kept = append(kept, i)
+		}
+	}
+	return kept
 }

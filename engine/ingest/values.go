@@ -69,7 +69,7 @@ type misfit struct {
 // reason that names an option has that already.
 func (t *table) misfit(c *cell, holds schema.Type, reason string, row int, v scalar.Value) string {
 	field := write.Field{Name: c.name, Type: holds}
-	if holds != c.typ && !slices.ContainsFunc(t.misfits, func(m misfit) bool { return m.Field == field }) {
+	if holds != c.typ && !t.bad[row].filtered && !slices.ContainsFunc(t.misfits, func(m misfit) bool { return m.Field == field }) {
 		cell := fmt.Sprintf("%s in line %d", scalar.Quote(string(v.Append(nil))), t.b.Line[row])
 		t.misfits = append(t.misfits, misfit{field, cell})
 	}

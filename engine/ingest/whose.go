@@ -36,6 +36,7 @@ func (im *Import) match(ctx context.Context, b *tabular.Batch) (err error) {
 // sought returns the value by which each row names its contact; nothing for a row that has no usable one.
 func (m *Mapper) sought(b *tabular.Batch) []string {
 	t := &table{m: m, b: b, bad: map[int]badCell{}}
+	t.filter()
 	if t.ids = t.optional(m.id); !m.exactIDs {
 		t.mendIDs()
 	}

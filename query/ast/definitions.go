@@ -10,9 +10,9 @@ const (
 
 // The options of [AlterOptions], by what it names. CREATE takes them too.
 var (
-	DescriptionOptions = []string{OptionDescription, OptionLabels}   // a segment or a waterfall
-	AttributeOptions   = []string{OptionDisplayName, OptionInferred} // an attribute or a property
-	EventOptions       = []string{OptionDisplayName}                 // an event type or a type of objects
+	DescriptionOptions = []string{OptionDescription, OptionLabels}          // a segment or a waterfall
+	AttributeOptions   = []string{OptionDisplayName, OptionInferred}        // an attribute or a property
+	EventOptions       = []string{OptionDisplayName, OptionRows, OptionKey} // an event type or a type of objects
 )
 
 // ValueOptions are the options of CREATE ATTRIBUTE … AS.
@@ -59,7 +59,7 @@ func (*DropVersions) stmt() {}
 
 func (e *expressions) options(options []Option) {
 	for _, o := range options {
-		e.add(o.Param)
+		e.add(o.Param, o.X)
 		if o.List != nil {
 			e.add(o.List.Values...)
 		}

@@ -1,6 +1,9 @@
 package ast
 
-import "strconv"
+import (
+	"strconv"
+	"strings"
+)
 
 // OptionNull is the option that may be given several times: each is a text that stands for no value.
 const OptionNull = "null"
@@ -26,7 +29,32 @@ const (
 	OptionReplaceByID   = "replace_by_id"  // a row replaces the event of its contact that has its id
 	OptionReplaceSince  = "replace_since"  // the file replaces the events from this instant on
 	OptionReplaceBefore = "replace_before" // the file replaces the events before this instant
+	OptionAllowRemoval  = "allow_removal"  // a range is replaced even if the file looks incomplete
+
+	OptionRows = "rows" // what the rows are to the stored events: one of RowsValues
+	OptionKey  = "key"  // the columns that identify an event among those of its contact; its List has their names as texts
 )
+
+// The values of OptionRows.
+const (
+	RowsAuto      = "auto"      // COPY acts on clear evidence, and otherwise asks
+	RowsNew       = "new"       // all rows are new events
+	RowsOverlap   = "overlap"   // rows that equal a stored event are in already, and all others are new
+	RowsRepeat    = "repeat"    // a row that differs from its stored event is left out
+	RowsCorrected = "corrected" // a row that differs from its stored event replaces it
+)
+
+// RowsValues are the values of OptionRows.
+var RowsValues = []string{RowsNew, RowsOverlap, RowsRepeat, RowsCorrected, RowsAuto}
+
+// KeyOption returns key = (names).
+func KeyOption(names ...string) Option {
+	list := &OptionList{}
+	for _, name := range names {
+		list.Values = append(list.Values, &Literal{Kind: LitText, Text: name})
+	}
+	return Option{Key: Ident{Name: OptionKey}, List: list}
+}
 
 // Whether a file names its columns, and whether its fields may hold line breaks.
 const (
@@ -39,6 +67,7 @@ var FileOptions = []string{
 	"dates", "decimal", "timezone", "encoding", OptionNull, "delimiter", optionHeader, "sets", "sheet", OptionEach, "ids",
 	"format", "json", "empty", optionMultiline, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionDryRun, OptionTriggers,
 	OptionReplaceByID, OptionReplaceSince, OptionReplaceBefore, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets,
+	OptionAllowRemoval, OptionRows, OptionKey,
 }
 
 // DefinitionOptions are the options that WITH has behind a segment, a waterfall or a list that is not read from a file.
@@ -57,7 +86,7 @@ var ExportOptions = []string{OptionExcel, "delimiter", "decimal", "sets"}
 func IsSwitch(option string) bool {
 	switch option {
 	case optionHeader, optionMultiline, OptionDryRun, OptionTriggers, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionReplaceByID,
-		OptionInferred, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets:
+		OptionInferred, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets, OptionAllowRemoval:
 		return true
 	}
 	return false
@@ -68,6 +97,8 @@ func (o Option) Replaces() bool {
 	switch o.Key.Name {
 	case OptionReplaceSince, OptionReplaceBefore:
 		return true
+	case OptionRows:
+		return strings.EqualFold(o.Value, RowsCorrected)
 	case OptionReplaceByID:
 		on, err := strconv.ParseBool(o.Value)
 		return on || err != nil

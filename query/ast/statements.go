@@ -92,7 +92,7 @@ func statementTable() []row {
 		of("upsert", writesOnce, func(s *Upsert, e *expressions) { e.add(s.ID); e.assigns(s.Set) }),
 		of("track", writesOnce, func(s *Track, e *expressions) { e.add(s.Contact, s.Time, s.EventID); e.assigns(s.Props) }),
 		of("delete_contact", writesOnce, func(s *DeleteContact, e *expressions) { e.add(s.ID) }),
-		of("copy_from", defines, func(s *CopyFrom, e *expressions) { e.assigns(s.Map) }),
+		of("copy_from", defines, func(s *CopyFrom, e *expressions) { e.assigns(s.Map); e.add(s.Where); e.options(s.Options) }),
 		of("copy_to", exports, func(s *CopyTo, e *expressions) { e.query(s.Query) }),
 		of[*Show]("show", shows, nil),
 		of("create_object", defines, func(s *CreateObject, e *expressions) { e.options(s.Options) }),

@@ -201,9 +201,10 @@ type Option struct {
 	Value string // the text, number or word as written, unquoted
 	At    Span
 
-	// Either of these may stand in the place of Value.
+	// One of these may stand in the place of Value.
 	Param Expr        `ast:"optional"`
 	List  *OptionList `ast:"optional"`
+	X     Expr        `ast:"optional"` // of replace_since and replace_before
 }
 
 // Use is USE name: the shell's and the query tool's base from then on.
@@ -335,9 +336,9 @@ type DeleteContacts struct {
 // MergeContact is MERGE CONTACT 'id' INTO 'id'; each is a text literal or a parameter.
 type MergeContact struct{ From, Into Expr }
 
-// CopyFrom is COPY target FROM 'file' ([*,] column = expression, …) [WITH (options)] [ON ERROR SKIP [REJECTS TO 'file']]
-// [AGAIN]. Without a list every column of the file is mapped to the name it has, with * every one that the list does
-// not mention.
+// CopyFrom is COPY target FROM 'file', … ([*,] column = expression, …) [WHERE condition] [WITH (options)]
+// [ON ERROR SKIP [REJECTS TO 'file']] [AGAIN]. Without a list every column of the file is mapped to the name it has, with * every
+// one that the list does not mention.
 type CopyFrom struct {
 	Target    Ident // contacts, or an event type
 	File      *Literal
@@ -348,7 +349,13 @@ type CopyFrom struct {
 	SkipBad   bool
 	RejectsTo *Literal `ast:"optional"`
 	Again     bool
+
+	MoreFiles []*Literal `ast:"optional"` // after File; all are one load
+	Where     Expr       `ast:"optional"` // over the columns of the file
 }
+
+// Files returns File and MoreFiles.
+func (s *CopyFrom) Files() []*Literal { return append([]*Literal{s.File}, s.MoreFiles...) }
 
 // ContactField returns the name to which the list assigns what says whose a row is.
 func (s *CopyFrom) ContactField() string {

@@ -46,6 +46,15 @@ func (v *Values) Operand(x ast.Expr) (typing.Operand, error) {
 	return v.b.operand(x)
 }
 
+// Condition binds a condition.
+func (v *Values) Condition(x ast.Expr) (plan.Expr, error) {
+	x, err := Durations(x, v.b.params)
+	if err != nil {
+		return nil, err
+	}
+	return v.b.condition(x)
+}
+
 // Assigned binds a value to the type of the name it is assigned to: a constant of it, a plan.Cast that must
 // fit, or a null constant.
 func (v *Values) Assigned(name string, t schema.Type, o typing.Operand) (plan.Expr, error) {

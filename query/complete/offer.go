@@ -453,6 +453,10 @@ func (o *offers) option(f *frame) {
 		for _, z := range []string{"'UTC'", "'Europe/Warsaw'", "'Europe/Berlin'", "'Europe/London'", "'America/New_York'", "'Asia/Tokyo'"} {
 			o.add(KindValue, z, "")
 		}
+	case ast.OptionRows:
+		for _, value := range ast.RowsValues {
+			o.add(KindValue, "'"+value+"'", "")
+		}
 	case "dates":
 		o.add(KindValue, "'DD.MM.YYYY'", "the day first")
 		o.add(KindValue, "'MM/DD/YYYY'", "the month first")

@@ -27,7 +27,7 @@ var narrowed = map[string]string{
 	"trackStatement":          `"TRACK" name "FOR" value ("AT" (value | "now" "(" ")" (("+" | "-") duration)?))? ("ID" value)? ("(" assigns? ")")?`,
 	"trackContactsStatement":  `"TRACK" name "FOR" "contacts" "WHERE" condition "ID" value ("(" assigns? ")")? "AGAIN"?`,
 	"alterPrincipalStatement": `"ALTER" (("TOKEN" | "USER") name "WITH" "(" principalOptions ")" | "USER" name "PASSWORD" value ("WITH" "(" principalOptions ")")?)`,
-	"copyFromStatement":       `"COPY" (name "FROM" text ("(" mapping ")")? | "contacts" "FROM" text "(" contactsMapping ")") ("WITH" "(" fileOptions ")")? ("ON" "ERROR" "SKIP" ("REJECTS" "TO" text)?)? "AGAIN"?`,
+	"copyFromStatement":       `"COPY" (name "FROM" text ("," text)* ("(" mapping ")")? | "contacts" "FROM" text ("," text)* "(" contactsMapping ")") ("WHERE" condition)? ("WITH" "(" fileOptions ")")? ("ON" "ERROR" "SKIP" ("REJECTS" "TO" text)?)? "AGAIN"?`,
 	"createLookupStatement":   `"CREATE" ("LOOKUP" ifNotExists name "(" fields ")" "KEY" name | ("OR" "REPLACE" "LOOKUP" | "LOOKUP" ifNotExists) name "KEY" name "AS" affinityStatement)`,
 	"createSourceStatement": `"CREATE" ("OR" "REPLACE" "SOURCE" | "SOURCE" ifNotExists) name` +
 		` ("TRACKING" | ("WEBHOOK" | "FROM" value) "INTO" (name ("(" mapping ")")? | "contacts" "(" contactsMapping ")") ("WHERE" condition)?)` +

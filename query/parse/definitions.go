@@ -79,12 +79,8 @@ func (p *parser) optionOrParameter() (o ast.Option, err error) {
 	return o, err
 }
 
-// labels reads labels = ( [ value { , value } ] ). One value needs no brackets.
-func (p *parser) labels() (o ast.Option, err error) {
-	o.Key = identOf(p.advance())
-	if err := p.needPunct("=", " after the option's name"); err != nil {
-		return o, err
-	}
+// labels reads labels = ( [ value { , value } ] ).
+func (p *parser) labels() (ast.Option, error) {
 	count := 0
 	label := func(p *parser) (ast.Expr, error) {
 		count++
@@ -93,15 +89,24 @@ func (p *parser) labels() (o ast.Option, err error) {
 		}
 		return p.textOrParameter("a label in single quotes", "write labels = ('sales', 'weekly'), or labels = () for none")
 	}
+	return p.listOption(label)
+}
+
+// listOption reads name = ( [ element { , element } ] ). One element needs no parentheses.
+func (p *parser) listOption(element func(*parser) (ast.Expr, error)) (o ast.Option, err error) {
+	o.Key = identOf(p.advance())
+	if err := p.needPunct("=", " after the option's name"); err != nil {
+		return o, err
+	}
 	o.List = &ast.OptionList{}
 	open := spanOf(p.tok)
 	switch {
 	case !p.takePunct("("):
 		var only ast.Expr
-		only, err = label(p)
+		only, err = element(p)
 		o.List.Values = []ast.Expr{only}
 	case !p.takePunct(")"):
-		o.List.Values, err = listOf(label)(p)
+		o.List.Values, err = listOf(element)(p)
 		if err == nil {
 			err = p.close(")", open)
 		}

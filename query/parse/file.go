@@ -141,12 +141,44 @@ func (p *parser) fileOption(known []string) (ast.Option, error) {
 	switch name := strings.ToLower(identOf(word).Name); {
 	case name == ast.OptionLabels && word.Type != tokText:
 		readOption = p.labels
+	case name == ast.OptionKey && word.Type != tokText:
+		readOption = p.keyOption
+	case name == ast.OptionReplaceSince, name == ast.OptionReplaceBefore:
+		readOption = p.optionOrExpression
 	case ast.TakesParameter(name):
 		readOption = p.optionOrParameter
 	}
 	o, err := readOption()
 	o.Key = ast.Ident{Name: strings.ToLower(o.Key.Name), At: o.Key.At}
 	return o, err
+}
+
+// optionOrExpression reads name = sum. A text or a number alone is the option's Value.
+func (p *parser) optionOrExpression() (o ast.Option, err error) {
+	value, after := p.ahead(2), p.ahead(3)
+	isLiteral := value.Type == tokText || value.Type == tokQuoted || value.Type == tokInt
+	if !isPunct(p.ahead(1), "=") || isLiteral && (isPunct(after, ",") || isPunct(after, ")")) {
+		return p.option()
+	}
+	o.Key, err = p.ident("the name of an option")
+	if err != nil {
+		return o, err
+	}
+	p.advance()
+	o.X, err = p.sum()
+	o.At = p.spanSince(o.Key.At)
+	return o, err
+}
+
+// keyOption reads key = ( [ name { , name } ] ). A name may be written as a text.
+func (p *parser) keyOption() (ast.Option, error) {
+	return p.listOption(func(p *parser) (ast.Expr, error) {
+		if p.tok.Type == tokText {
+			return p.file()
+		}
+		name, err := p.ident("the name of a property")
+		return &ast.Literal{Kind: ast.LitText, Text: name.Name, At: name.At}, err
+	})
 }
 
 func knownOption(key ast.Ident, known []string) error {

@@ -12,8 +12,10 @@ import (
 // frequencyAhead tells whether a frequency comes next.
 func (p *parser) frequencyAhead() bool {
 	switch p.word {
-	case lex.At, lex.Exactly, lex.More, lex.Fewer, lex.Once, lex.Twice, lex.On, lex.Between:
+	case lex.At, lex.Exactly, lex.More, lex.Fewer, lex.Once, lex.Twice, lex.Between:
 		return true
+	case lex.On: // unless it follows the WHERE of a COPY
+		return !isWord(p.ahead(1), "ERROR")
 	}
 	return p.is("LESS")
 }

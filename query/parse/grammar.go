@@ -112,7 +112,9 @@ type mergeContactStmt struct {
 type copyFromStmt struct {
 	Target  tableName        `parser:"'COPY' @@"`
 	File    fileHook         `parser:"'FROM' @@"`
+	More    []fileHook       `parser:"( ',' @@ )*"`
 	Map     *mappingHook     `parser:"( '(' @@ ')' )?"`
+	Where   *needHook        `parser:"( 'WHERE' @@ )?"`
 	Options *fileOptionsHook `parser:"( 'WITH' '(' @@ ')' )?"`
 	Skip    bool             `parser:"( 'ON' 'ERROR' @'SKIP'"`
 	Rejects *fileHook        `parser:"( 'REJECTS' 'TO' @@ )? )?"`

@@ -172,6 +172,12 @@ func (s *mergeContactStmt) node() (ast.Stmt, error) {
 
 func (s *copyFromStmt) node() (ast.Stmt, error) {
 	n := &ast.CopyFrom{Target: s.Target.Ident, File: s.File.X, Options: s.Options.list(), SkipBad: s.Skip, Again: s.Again}
+	for _, file := range s.More {
+		n.MoreFiles = append(n.MoreFiles, file.X)
+	}
+	if s.Where != nil {
+		n.Where = s.Where.X
+	}
 	if s.Rejects != nil {
 		n.RejectsTo = s.Rejects.X
 	}

@@ -271,6 +271,12 @@ func (g *generator) change() ast.Stmt {
 		if s.SkipBad && g.one(2) {
 			s.RejectsTo = g.text()
 		}
+		if g.one(2) {
+			s.MoreFiles = several(g, 1, 3, g.text)
+		}
+		if g.one(2) {
+			s.Where = g.cond()
+		}
 		if len(s.Map) > 0 && g.one(2) {
 			s.By, s.Map[g.IntN(len(s.Map))].Name = g.name(), ast.Name{Parts: []ast.Ident{{Name: s.ContactField()}}}
 		}
@@ -293,6 +299,12 @@ func (g *generator) fileOptions(known []string) (out []ast.Option) {
 	for _, name := range known {
 		if g.one(5) {
 			o := ast.Option{Key: ast.Ident{Name: name}, Value: []string{"", "x", "12", "DD.MM.YYYY", "it's", "true", "NULL"}[g.IntN(7)]}
+			if name == ast.OptionKey {
+				o = ast.KeyOption([]string{"no", "it's"}[:g.IntN(3)]...)
+			}
+			if name == ast.OptionReplaceSince && g.one(2) {
+				o = ast.Option{Key: o.Key, X: &ast.Call{Fn: ast.Ident{Name: "today"}}}
+			}
 			if ast.IsSwitch(name) {
 				o.Value = []string{"true", "false", "x y"}[g.IntN(3)]
 			}

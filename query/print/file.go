@@ -1,6 +1,8 @@
 package print
 
 import (
+	"strings"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 )
@@ -33,6 +35,8 @@ func (p *printer) fileOption(o ast.Option) {
 	switch {
 	case o.Param != nil:
 		p.optional(" = ", o.Param, levelSum)
+	case o.X != nil:
+		p.optional(" = ", o.X, levelSum)
 	case o.List != nil:
 		p.WriteString(" = (")
 		p.sums(o.List.Values)
@@ -43,4 +47,11 @@ func (p *printer) fileOption(o ast.Option) {
 	default:
 		p.words(" = ", lex.Quote(o.Value, '\''))
 	}
+}
+
+// Options returns WITH and a list of options.
+func Options(options []ast.Option) string {
+	var p printer
+	p.withOptions(options)
+	return strings.TrimSpace(p.String())
 }

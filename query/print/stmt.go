@@ -330,10 +330,11 @@ func (p *printer) track(s *ast.Track) {
 func (p *printer) copyFrom(s *ast.CopyFrom) {
 	p.named("COPY ", s.Target)
 	p.WriteString(" FROM ")
-	p.literal(s.File)
+	list(p, s.Files(), p.literal)
 	if s.Star || len(s.Map) > 0 {
 		p.mapping(s)
 	}
+	p.optional(" WHERE ", s.Where, levelOr)
 	p.source(nil, s.Options, s.SkipBad, s.RejectsTo)
 	p.flag(s.Again, " AGAIN")
 }

@@ -380,6 +380,9 @@ func addID(ev *schema.EventType, n *ast.Ident, sch *schema.Schema) error {
 	if ev.Object {
 		return diag.New(diag.Invalid, n.At, "every object has an id of its own, so its type takes no ID")
 	}
+	if len(ev.Copy.Key) > 0 {
+		return keyInTheWay(n.At, ev)
+	}
 	ev.IDProp = 0
 	if _, ok := ev.Prop(n.Name); !ok && n.Name != "event_id" {
 		return noField(n.At, ev, n.Name)
@@ -451,6 +454,8 @@ func dropProperty(s *ast.AlterEvent, out *schema.Schema, ev *schema.EventType, s
 		return nil, diag.New(diag.Invalid, s.Drop.At, "every event has %s; it cannot be dropped", s.Drop.Name)
 	case i < 0:
 		return nil, noField(s.Drop.At, ev, s.Drop.Name)
+	case slices.Contains(ev.Copy.Key, s.Drop.Name):
+		return nil, keyInTheWay(s.Drop.At, ev)
 	case ev.IDProp == ev.Props[i].ID:
 		return nil, diag.New(diag.Invalid, s.Drop.At, "%s is the ID of %s: without it the same event could not be told twice", phrase.Name(s.Drop.Name), phrase.Name(ev.Name)).
 			WithHint("take the ID away first: %s", dropIDStatement(ev))

@@ -126,7 +126,10 @@ func checkShortText(at diag.Span, what, text string) error {
 }
 
 func describeEvent(ev *schema.EventType, options []ast.Option) error {
-	return setFieldOptions(&ev.DisplayName, new(bool), "", options)
+	if err := rememberCopyDefaults(ev, options); err != nil {
+		return err
+	}
+	return setFieldOptions(&ev.DisplayName, new(bool), "", slices.DeleteFunc(slices.Clone(options), DeclaresRows))
 }
 
 func describeValue(v *schema.Segment, options []ast.Option) error {

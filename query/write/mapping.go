@@ -37,6 +37,8 @@ type MappingPlan struct {
 	Props   []MappedProp   // of an object without "id"; null stores null
 	Columns []MappedColumn // of a look-up; null stores null
 
+	Where plan.Expr // a row is left out unless this is true; nil takes all
+
 	Whose
 
 	NewAttrs []schema.Attribute
@@ -120,6 +122,12 @@ func mapping(m *mapper, sch *schema.Schema) (*MappingPlan, error) {
 		}
 	}
 	m.settleEventID()
+	if s.Where != nil {
+		m.out.Where, err = m.Condition(s.Where)
+		if err != nil {
+			return nil, err
+		}
+	}
 	return m.out, m.required()
 }
 

@@ -168,7 +168,19 @@ type EventType struct {
 	Feed EventFeed `json:",omitzero"`
 
 	DisplayName string `json:",omitempty"` // as an attribute's
+
+	// Copy is what COPY assumes where its statement says nothing. Shards are not told.
+	Copy CopyDefaults `json:",omitzero"`
 }
+
+// CopyDefaults are the options rows and key of COPY, as an event type remembers them.
+type CopyDefaults struct {
+	Rows string   `json:",omitempty"` // empty for auto
+	Key  []string `json:",omitempty"` // names of properties, or time; never changed in place
+}
+
+// IsZero says whether nothing is declared.
+func (c CopyDefaults) IsZero() bool { return c.Rows == "" && len(c.Key) == 0 }
 
 // ObjectID is the name of the first property of a type of objects, a TEXT.
 const ObjectID = "id"

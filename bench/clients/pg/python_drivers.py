@@ -120,7 +120,7 @@ def with_sqlalchemy() -> None:
         check(f"{word} segment", lambda: shown(pandas.read_sql_table("big", engine, schema="segments")))
 
     def copy(table: Any, connection: Any, columns: list[str], rows: Any) -> None:
-        with connection.connection.cursor().copy(f"COPY {table.name} ({', '.join(columns)}) FROM STDIN") as sent:
+        with connection.connection.cursor().copy(f"COPY {table.name} ({', '.join(columns)}) FROM STDIN (ROWS 'new')") as sent:
             for row in rows:
                 sent.write_row(row)
 

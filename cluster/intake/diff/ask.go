@@ -9,6 +9,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -31,12 +32,16 @@ type asking struct {
 	underWay chan error // the same for its second step
 
 	// This belongs to the question that asks.
+	undetailed bool  // a node of an earlier release has answered
 	outOfScope int64 // rows whose candidates all have another value for a constant of the statement
 
 	// These belong to the question that spills.
 	entries *spill // rows and their candidates
 	answers uint32
 	decoded change.Memory
+	cells   []uint64
+	// added counts for each column the rows that have a value where their most similar event has none, less those that differ otherwise.
+	added [match.LastBit + 1]int64
 }
 
 // wait returns when no question is under way.
@@ -59,97 +64,120 @@ func (a *asking) close() {
 
 // question returns how rows are compared by what is known of the file so far.
 func (e *events) question() *Question {
-	return &Question{
+	q := &Question{
 		Kind: match.AskEvents, Target: e.Stmt.Target.Name, Columns: slices.Clone(e.columns), Ignored: slices.Clone(e.ignored),
 		ByID: e.hasID && e.hasIDs, CompareIDs: e.hasIDs || e.Options.Replaces(), Hashes: e.Options.Replaces(),
 	}
+	if key := e.Options.key; len(key) > 0 {
+		q.Lookup = match.Lookup{ByKey: true, TimeInKey: slices.Contains(key, "time"), Within: match.Always}
+	}
+	return q
 }
 
 // askedOtherwise says whether the file has brought another column or type since the first question. Answers to different
 // questions do not fit together.
-func (e *events) askedOtherwise() bool {
-	if e.askedBy == nil {
+func (p *pass) askedOtherwise() bool {
+	if p.askedBy == nil {
 		return false
 	}
-	now := e.question()
-	return !slices.Equal(now.Columns, e.askedBy.Columns) || now.ByID != e.askedBy.ByID || now.CompareIDs != e.askedBy.CompareIDs
+	now := p.question()
+	return !slices.Equal(now.Columns, p.askedBy.Columns) || now.ByID != p.askedBy.ByID || now.CompareIDs != p.askedBy.CompareIDs
 }
 
 // askAhead begins a question if enough rows wait for one. A load that replaces asks only at its end, because the hashes of stored
 // events change with the types of their properties.
-func (e *events) askAhead(ctx context.Context) error {
-	if e.Options.Replaces() || e.askedOtherwise() {
+func (p *pass) askAhead(ctx context.Context) error {
+	if p.Options.Replaces() || p.askedOtherwise() {
 		return nil
 	}
-	if end := e.endOfQuestion(); end < len(e.held.blocks) {
-		return e.askUpTo(ctx, end)
+	if end := p.endOfQuestion(); end < len(p.held.blocks) {
+		return p.askUpTo(ctx, end)
 	}
 	return nil
 }
 
 // askRest returns when all held rows and their candidates are in the spill of entries.
-func (e *events) askRest(ctx context.Context) error {
-	if err := e.wait(); err != nil {
+func (p *pass) askRest(ctx context.Context) error {
+	if err := p.wait(); err != nil {
 		return err
 	}
-	if e.askedBy == nil || e.askedOtherwise() {
-		e.entries.close()
-		e.asking = asking{entries: newSpill(keyPartitions)}
+	if p.askedBy == nil || p.askedOtherwise() {
+		p.entries.close()
+		p.asking = asking{entries: newSpill(keyPartitions)}
 	}
-	for e.asked < len(e.held.blocks) {
-		if err := e.askUpTo(ctx, e.endOfQuestion()); err != nil {
+	for p.asked < len(p.held.blocks) {
+		if err := p.askUpTo(ctx, p.endOfQuestion()); err != nil {
 			return err
 		}
 	}
-	return e.wait()
+	return p.wait()
 }
 
 // endOfQuestion returns the first held block for which the next question has no room.
-func (e *events) endOfQuestion() int {
-	mostRows := min(questionRows, questionCells/max(1, len(e.columns)))
-	rows, size := 0, 0
-	for i, block := range e.held.blocks[e.asked:] {
-		rows += len(block.verdicts)
+func (p *pass) endOfQuestion() int {
+	mostRows := min(questionRows, questionCells/max(1, len(p.columns)))
+	blocks, rows, size := 0, 0, 0
+	for i, block := range p.held.blocks[p.asked:] {
+		if block.outside {
+			continue
+		}
+		blocks++
+		rows += block.rows
 		size += block.change.size
-		if i == MaxBlocks || i > 0 && (rows > mostRows || size > questionBytes) {
-			return e.asked + i
+		if blocks > MaxBlocks || blocks > 1 && (rows > mostRows || size > questionBytes) {
+			return p.asked + i
 		}
 	}
-	return len(e.held.blocks)
+	return len(p.held.blocks)
 }
 
 // askUpTo begins the question of the next held blocks, when the one before is answered.
-func (e *events) askUpTo(ctx context.Context, end int) error {
-	q, first, rows := e.question(), e.asked, 0
-	for _, block := range e.held.blocks[first:end] {
-		encoded, err := e.held.spool.read(nil, block.change)
+func (p *pass) askUpTo(ctx context.Context, end int) error {
+	q, rows := p.question(), 0
+	q.Lead = p.lead
+	for c := range q.Columns {
+		q.Columns[c].Aside = p.aside.Has(c)
+	}
+	var numbers []int // of the question's blocks among the held ones
+	var span match.Span
+	for number := p.asked; number < end; number++ {
+		block := &p.held.blocks[number]
+		if block.outside {
+			continue
+		}
+		encoded, err := p.held.spool.read(nil, block.change)
 		if err != nil {
 			return err
 		}
 		q.Blocks = append(q.Blocks, Block{Columns: block.columns, Change: encoded})
-		rows += len(block.verdicts)
+		rows += block.rows
+		numbers = append(numbers, number)
+		span = span.Union(block.span)
 	}
-	if err := outcomeOf(&e.answered); err != nil {
+	if q.TimeInKey {
+		q.Within = span
+	}
+	if err := outcomeOf(&p.answered); err != nil {
 		return err
 	}
-	if e.entries == nil {
-		e.entries = newSpill(keyPartitions)
+	if p.entries == nil {
+		p.entries = newSpill(keyPartitions)
 	}
-	if e.askedBy == nil {
-		e.askedBy = e.question()
+	if p.askedBy == nil {
+		p.askedBy = p.question()
 	}
-	earlier, answered, spilled := e.underWay, make(chan error, 1), make(chan error, 1)
-	e.asked, e.answered, e.underWay = end, answered, spilled
+	earlier, answered, spilled := p.underWay, make(chan error, 1), make(chan error, 1)
+	p.asked, p.answered, p.underWay = end, answered, spilled
 	go func() {
-		var found match.Candidates
+		var found *match.Answer
 		err := survive(func() (err error) {
-			found, err = e.findCandidates(ctx, q, rows)
+			found, err = p.findCandidates(ctx, q, rows)
 			return err
 		})
 		err = cmp.Or(outcomeOf(&earlier), err)
 		answered <- err
 		if err == nil {
-			err = survive(func() error { return e.spillAnswer(q, first, &found) })
+			err = survive(func() error { return p.spillAnswer(q, numbers, found) })
 		}
 		spilled <- err
 	}()
@@ -167,39 +195,56 @@ func survive(step func() error) (err error) {
 }
 
 // findCandidates asks a question about so many rows.
-func (e *events) findCandidates(ctx context.Context, q *Question, rows int) (match.Candidates, error) {
-	if e.stored.Empty() {
-		return match.NoCandidates(rows), nil
+func (p *pass) findCandidates(ctx context.Context, q *Question, rows int) (*match.Answer, error) {
+	if p.stored.Empty() || rows == 0 {
+		return &match.Answer{Candidates: match.NoCandidates(rows)}, nil
 	}
-	answer, err := e.Ask(ctx, q)
+	answer, err := p.Ask(ctx, q)
 	if err != nil {
-		return match.Candidates{}, err
+		return nil, err
 	}
 	if got := len(answer.Candidates.Group); got != rows {
-		return match.Candidates{}, fmt.Errorf("%d rows were compared, and the answer is about %d", rows, got)
+		return nil, fmt.Errorf("%d rows were compared, and the answer is about %d", rows, got)
 	}
-	e.outOfScope += answer.Count
-	return answer.Candidates, nil
+	if !answer.Detailed {
+		if q.ByKey {
+			return nil, errOlderNode
+		}
+		p.undetailed = true
+		answer.Details = match.Details{}
+	}
+	p.outOfScope += answer.Count
+	return &answer.Answer, nil
 }
 
-// spillAnswer makes the entries of the answer to a question whose blocks are the held ones from first on.
-func (e *events) spillAnswer(q *Question, first int, found *match.Candidates) error {
-	e.answers++
+var errOlderNode = diag.New(diag.Unavailable, diag.Span{}, "a node runs a release that cannot make this comparison; nothing was changed").
+	WithHint("run the statement again when all nodes are upgraded")
 
-	spilled := make([]bool, len(found.Ends)) // by group
+// spillAnswer makes the entries of the answer to a question. numbers has those of its blocks among the held ones.
+func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) error {
+	p.answers++
+
+	spec := q.Spec()
+	spilled := make([]bool, len(found.Candidates.Ends)) // by group
 	row := 0
-	for number, block := range q.Blocks {
-		part, err := decodePart(&e.decoded, block.Change)
+	for b, block := range q.Blocks {
+		part, err := decodePart(&p.decoded, block.Change)
 		if err != nil {
 			return err
 		}
 		track := part.(*change.Track)
+		if q.ByKey {
+			p.cells = cellsOf(p.cells, &spec, comparedRows(track, block.Columns), p.Options.zone)
+		}
 		for i, ms := range track.Times {
-			next := entry{contact: xxh3.Hash(track.Contact(i)), time: ms, place: placeOf(first+number, i), answer: e.answers, kind: rowByID}
-			if q.ByID && track.EventIDs != nil {
+			next := entry{contact: xxh3.Hash(track.Contact(i)), time: ms, place: placeOf(numbers[b], i), answer: p.answers, kind: rowByID}
+			switch {
+			case q.ByKey:
+				next.at = spec.KeyOf(p.cells[i*spec.Width():], ms)
+			case q.ByID && track.EventIDs != nil:
 				next.at = track.EventIDs[i]
 			}
-			if err := e.spillRow(&next, found, row, spilled); err != nil {
+			if err := p.spillRow(&next, found, row, spilled); err != nil {
 				return err
 			}
 			row++
@@ -209,25 +254,36 @@ func (e *events) spillAnswer(q *Question, first int, found *match.Candidates) er
 }
 
 // spillRow adds the entries of one row, and those of its group's stored events unless they are spilled. next has the row's id, or 0.
-func (a *asking) spillRow(next *entry, found *match.Candidates, row int, spilled []bool) error {
+func (p *pass) spillRow(next *entry, answer *match.Answer, row int, spilled []bool) error {
+	found, details := &answer.Candidates, &answer.Details
 	group := found.Group[row]
 	if group == match.NoGroup || !found.ByID[group] {
 		// A row whose id is not stored still meets the other rows with that id.
 		if next.at != 0 {
-			if err := a.entries.addByKey(next); err != nil {
+			if err := p.entries.addByKey(next); err != nil {
 				return err
 			}
 		}
 		if group == match.NoGroup {
 			return nil
 		}
-		next.kind, next.at = rowByMinute, uint64(next.time/match.Minute)
+		next.kind = rowByMinute
+		next.at = match.Lookup{Lead: p.lead}.MinuteOf(next.time)
 	}
-	next.twin = found.Twin[row]
+	if found.Twin[row] {
+		next.flags = twin
+	}
 	next.class = found.Class[row]
 	next.distance = found.Distance[row]
 	next.column = found.Column[row]
-	if err := a.entries.addByKey(next); err != nil || spilled[group] {
+	if next.distance > 0 {
+		next.differing = match.SetOf(int(next.column)) // all that an earlier release tells
+		if details.Differing != nil {
+			next.differing = details.Differing[row]
+			p.countAdded(next.differing, details.Added[row])
+		}
+	}
+	if err := p.entries.addByKey(next); err != nil || spilled[group] {
 		return err
 	}
 
@@ -235,9 +291,22 @@ func (a *asking) spillRow(next *entry, found *match.Candidates, row int, spilled
 	from, to := found.Events(group)
 	for k := from; k < to; k++ {
 		stored := entry{contact: next.contact, at: next.at, time: found.Times[k], class: found.Classes[k], answer: next.answer, kind: storedEvent}
-		if err := a.entries.addByKey(&stored); err != nil {
+		if details.Unlabelled != nil && details.Unlabelled[k] {
+			stored.flags = unlabelled
+		}
+		if err := p.entries.addByKey(&stored); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (a *asking) countAdded(differing, added match.ColumnSet) {
+	for c := range differing.All() {
+		if added.Has(c) {
+			a.added[c]++
+		} else {
+			a.added[c]--
+		}
+	}
 }

@@ -4,23 +4,23 @@
 //
 // # Events
 //
-// A load takes three steps.
+// A first load passes its rows on at once. Any other takes four steps.
 //
-//  1. While the file is read, [Load.Add] lets the rows pass whose time lies outside the extent of the stored events: nothing
-//     stored can be their counterpart. A first load has no others. The remaining rows are held back in a temporary file.
-//  2. [Load.Finish] asks the shards for the candidates of the held rows, and pairs rows with stored events, each at most once.
-//     Equal rows of one file may lie far apart, so rows and candidates go through a hash partitioning on disk (spill.go) and
-//     are paired a contact and a minute at a time (pair.go). Each row gets a verdict.
-//  3. With all verdicts known, it decides whether the file overlaps at all (overlap.go), and hands out the changes: rows without
-//     a counterpart, then replacements, then removals.
+//  1. While the file is read, [Load.Add] holds its rows back in a temporary file (held.go).
+//  2. A pass asks the shards for the candidates of the rows (ask.go), and pairs rows with stored events, each at most once
+//     (pair.go). Equal rows of one file may lie far apart, so both go through a hash partitioning on disk (spill.go).
+//  3. A pair by an ID or a key is one event. A pair by contact and time may be chance, so it counts only if the statement says
+//     so, or if the whole file is clear evidence (judge.go). If the evidence is unclear, the load asks (doubt.go).
+//  4. [Load.Finish] hands out the changes: new rows and replacements, then removals (outcome.go, replace.go).
 //
 // Invariants:
-//   - No held row is written before all are compared, and passing rows share no minute with held ones. So a load never takes
-//     its own rows for stored ones.
+//   - No row is written before all are compared. So a load never takes its own rows for stored ones, and one that asks has
+//     stored nothing.
+//   - Each row that fits ends in exactly one count of the [Tally].
 //   - Each step only brings the base nearer to the file. After a kill the same load, run again from its first row, finds what is
 //     in and does the rest.
 //   - A stored event is removed in the same command that stores its replacement.
-//   - A load that replaces holds back all rows, so it changes nothing unless the whole file could be read.
+//   - A load that replaces changes nothing unless the whole file could be read.
 //
 // The comparison is not atomic with the writes. Two overlapping files that load at the same time may both store an event.
 //

@@ -2,6 +2,8 @@ package diff
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -23,29 +26,37 @@ type events struct {
 	memory *reserve.Budget
 
 	// These are known before the first row.
-	stored      match.Span // the extent of the stored events
-	afterCutOff bool       // a load into the type was cut off, and may have left any few rows of this file
-	hasID       bool       // the type has an ID
-	idName      string     // of that ID
-	keptSince   int64      // ms: KEEP removes the events before; 0 without it
+	stored      match.Span    // the extent of the stored events
+	afterCutOff bool          // a load into the type was cut off, and may have left any few rows of this file
+	hasID       bool          // the type has an ID
+	idName      string        // of that ID
+	keptSince   int64         // ms: KEEP removes the events before; 0 without it
+	part        *earlierParts // nil unless the COPY is one of several
 
 	// These grow while the file is read.
-	columns  []Column   // of all held rows, each with the type that it had last
-	ignored  []string   // their properties that are not compared
-	hasIDs   bool       // a held row has an event id
-	span     match.Span // of all rows
-	passed   int64      // rows that were not held
-	inExtent int64      // held rows that lie in the extent
-	inRange  int64      // those in the range that is replaced
-	expired  int64      // rows before keptSince
-	held     held
-	repeats  repeatFinder
+	columns    []Column   // of all held rows, each with the type that it had last
+	ignored    []string   // their properties that are not compared
+	hasIDs     bool       // a held row has an event id
+	span       match.Span // of all rows
+	passed     int64      // rows that were not held
+	heldRows   int64
+	inExtent   int64 // held rows that may share a minute with a stored event
+	nearExtent int64 // those within probeReach of one
+	inRange    int64 // rows in the range that is replaced
+	expired    int64 // rows before keptSince
+	rejected   int64 // rows that do not fit
+	held       held
+	repeats    repeatFinder
 
-	asking
-	pairing
+	passes   []*pass  // the first begins while the file is read
+	profiled *profile // nil until it is needed
+	listing
+	tally Tally
 }
 
 func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
+	e.tally = Tally{events: true, dryRun: e.DryRun}
+	e.newPass()
 	event, exists := sch.Event(e.Stmt.Target.Name)
 	if !exists {
 		return nil
@@ -62,62 +73,76 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 		return nil
 	}
 	answer, err := e.Ask(ctx, &Question{Kind: match.AskExtent, Target: event.Name})
-	if err == nil {
-		e.stored, e.afterCutOff = answer.Extent, answer.CutOff || e.AfterCutOff
+	if err != nil {
+		return err
 	}
-	return err
+	e.stored = answer.Extent
+	e.afterCutOff = answer.CutOff || e.AfterCutOff
+	e.part = e.Parts.into(typeOfBase{sch.Base, event.ID}, e.stored)
+	// An id or a key means the same event in whichever part, and a range is listed as it is now.
+	if e.part != nil && !e.hasID && len(e.Options.key) == 0 && e.Options.replaceRange.Empty() {
+		e.stored = e.part.extent
+	}
+	return nil
 }
 
 func (e *events) close() {
-	e.asking.close()
+	for _, p := range e.passes {
+		p.close()
+	}
 	e.held.spool.close()
-	e.pairing.close()
+	e.listed.spool.close()
 	e.memory.Lease.Release()
 }
 
-// add returns the rows of a batch that need no comparison, and holds the others back.
+// isIdentified says whether the held rows find their events by an ID or a key.
+func (e *events) isIdentified() bool { return len(e.Options.key) > 0 || e.hasID && e.hasIDs }
+
+// add returns the rows of a batch if they need no comparison, and otherwise holds them back.
 func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
 	track, ok := mapped.Part.(*change.Track)
 	if !ok {
 		return nil, diag.New(diag.Conflict, diag.Span{}, "the event type was dropped while the load ran").WithHint("run the COPY again")
 	}
-	inExtent := e.noteTimes(track.Times)
+	e.noteTimes(track.Times)
+	block := heldBlock{firstRow: batch.First, columns: e.columnsOf(track, plan)}
 
-	// An id may be stored under any time. In a dry run no shard tells which ids repeat, so they are held for that.
-	byID := e.hasID && track.EventIDs != nil
-	holdsAll := e.Options.Replaces() || byID && (!e.stored.Empty() || e.DryRun) || inExtent == track.Rows()
-	switch {
-	case holdsAll:
-		return nil, e.hold(ctx, track, e.linesOf(batch, mapped), plan)
-	case inExtent == 0:
-		if byID {
-			e.repeats.search(track, func() []int64 { return e.linesOf(batch, mapped) })
+	// Only the comparison finds the rows that repeat a key. In a dry run no shard tells which repeat an id either.
+	byID, byKey := e.hasID && track.EventIDs != nil, len(e.Options.key) > 0
+	mustHold := !e.stored.Empty() || e.Options.Replaces() || byKey || byID && e.DryRun
+	if e.Options.AllNew() || !mustHold {
+		if byID && e.tally.firstRepeat == "" {
+			if row, found := e.repeats.search(track); found {
+				e.tally.firstRepeat = e.lineOf(batch.First, e.linesOf(batch, mapped)[row])
+			}
 		}
 		e.passed += int64(track.Rows())
+		if e.part != nil {
+			return track, e.remember(track, block.columns)
+		}
 		return track, nil
 	}
 
-	var inside, outside []uint32
-	var linesInside []int64
-	for row, line := range e.linesOf(batch, mapped) {
-		if e.stored.Has(track.Times[row]) {
-			inside = append(inside, uint32(row))
-			linesInside = append(linesInside, line)
-		} else {
-			outside = append(outside, uint32(row))
+	lines := e.linesOf(batch, mapped)
+	if byKey {
+		if err := e.checkKeys(track, &block, lines); err != nil {
+			return nil, err
 		}
 	}
-	e.passed += int64(len(outside))
-	return change.Pick(track, outside), e.hold(ctx, change.Pick(track, inside).(*change.Track), linesInside, plan)
+	if err := e.hold(block, track, lines, byID || byKey); err != nil {
+		return nil, err
+	}
+	return nil, e.passes[0].askAhead(ctx)
 }
 
-// noteTimes takes the times of some rows into what is known of the file, and returns how many lie in the extent.
-func (e *events) noteTimes(times []int64) (inExtent int) {
-	e.span = e.span.Union(match.Span{From: slices.Min(times), To: slices.Max(times) + 1})
+func spanOf(times []int64) match.Span {
+	return match.Span{From: slices.Min(times), To: slices.Max(times) + 1}
+}
+
+// noteTimes takes the times of some rows into what is known of the file.
+func (e *events) noteTimes(times []int64) {
+	e.span = e.span.Union(spanOf(times))
 	for _, ms := range times {
-		if e.stored.Has(ms) {
-			inExtent++
-		}
 		if e.Options.replaceRange.Has(ms) {
 			e.inRange++
 		}
@@ -125,40 +150,108 @@ func (e *events) noteTimes(times []int64) (inExtent int) {
 			e.expired++
 		}
 	}
-	e.inExtent += int64(inExtent)
-	return inExtent
 }
 
 // linesOf returns the line of each row that fits, or its number in a format without lines.
 func (e *events) linesOf(batch *tabular.Batch, mapped *ingest.Result) []int64 {
-	lines := make([]int64, 0, mapped.Rows)
 	all := batch.Line
 	if e.Stmt.File == nil { // the rows of a protocol are read from a text that their sender has never seen
 		all = batch.Row
 	}
-	rejected := mapped.Rejected // in the order of rows
-	for i, row := range batch.Row {
-		for len(rejected) > 0 && rejected[0].Row < row {
-			rejected = rejected[1:]
-		}
-		if len(rejected) == 0 || rejected[0].Row != row {
-			lines = append(lines, all[i])
-		}
+	lines := make([]int64, 0, mapped.Rows)
+	for _, i := range mapped.Kept(batch) {
+		lines = append(lines, all[i])
 	}
 	return lines
 }
 
-func (e *events) hold(ctx context.Context, track *change.Track, lines []int64, plan *write.MappingPlan) error {
+// lineOf names a line of the file that has some row.
+func (e *events) lineOf(row, line int64) string {
+	if e.FileOf == nil {
+		return fmt.Sprintf("line %d", line)
+	}
+	return fmt.Sprintf("line %d of %s", line, e.FileOf(row))
+}
+
+// where names the line of a held row.
+func (e *events) where(at place) (string, error) {
+	lines, err := e.held.linesOf(at.block())
+	if err != nil {
+		return "", err
+	}
+	return e.lineOf(e.held.blocks[at.block()].firstRow, lines[at.row()]), nil
+}
+
+// checkKeys refuses rows that the key cannot identify. All such rows of a contact would be taken for one event.
+func (e *events) checkKeys(track *change.Track, block *heldBlock, lines []int64) error {
+	for _, name := range e.Options.key {
+		if name != "time" && !slices.ContainsFunc(e.columns, func(c Column) bool { return c.Name == name }) {
+			return diag.New(diag.Invalid, diag.Span{}, "the key has %s, which the rows do not fill; nothing was changed", phrase.Name(name)).
+				WithHint("a key names properties of %s as they are stored; key = () loads without one", phrase.Name(e.Stmt.Target.Name))
+		}
+	}
+	if slices.Contains(e.Options.key, "time") {
+		return nil
+	}
+	key := slices.DeleteFunc(comparedRows(track, block.columns).Props, func(c change.Column) bool { return !e.columns[c.ID].Key || e.columns[c.ID].Scope })
+	for row, line := range lines {
+		if len(key) > 0 && !slices.ContainsFunc(key, func(c change.Column) bool { return c.Op(row).Sets() }) {
+			return diag.New(diag.Invalid, diag.Span{}, "%s has no value for the key %s; nothing was changed", e.lineOf(block.firstRow, line), phrase.List(e.Options.key)).
+				WithHint("give it one, add time to the key, or leave such rows out with WHERE")
+		}
+	}
+	return nil
+}
+
+// hold keeps the rows that may have candidates apart from the others. With anyTime all may, as an id is stored under any time.
+func (e *events) hold(block heldBlock, track *change.Track, lines []int64, anyTime bool) error {
 	e.hasIDs = e.hasIDs || slices.ContainsFunc(track.EventIDs, func(id uint64) bool { return id != 0 })
+	e.heldRows += int64(track.Rows())
+	// A time that is rounded up may lie in the minute after its counterpart's.
+	extent, near := e.stored.Widened(match.Minute/2), e.stored.Widened(probeReach)
+	var inside, outside []uint32
+	for row, ms := range track.Times {
+		if near.Has(ms) {
+			e.nearExtent++
+		}
+		if anyTime || extent.Has(ms) {
+			inside = append(inside, uint32(row))
+		} else {
+			outside = append(outside, uint32(row))
+		}
+	}
+	e.inExtent += int64(len(inside))
+	if err := e.holdRows(block, track, lines, inside); err != nil {
+		return err
+	}
+	block.outside = true
+	return e.holdRows(block, track, lines, outside)
+}
+
+func (e *events) holdRows(block heldBlock, track *change.Track, lines []int64, rows []uint32) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	if len(rows) < track.Rows() {
+		track = change.Pick(track, rows).(*change.Track)
+		all := lines
+		lines = make([]int64, len(rows))
+		for i, row := range rows {
+			lines[i] = all[row]
+		}
+	}
+	block.span = spanOf(track.Times)
+	return e.held.add(block, track, lines, e.memory)
+}
+
+// columnsOf returns Block.Columns for some rows.
+func (e *events) columnsOf(track *change.Track, plan *write.MappingPlan) []int {
 	names := namesOf(plan)
 	columns := make([]int, len(track.Props))
 	for i, prop := range track.Props {
 		columns[i] = e.column(names[prop.ID], prop.Type)
 	}
-	if err := e.held.add(track, lines, columns, e.memory); err != nil {
-		return err
-	}
-	return e.askAhead(ctx)
+	return columns
 }
 
 // column returns the index of a property among the compared ones, or NotCompared.
@@ -173,73 +266,65 @@ func (e *events) column(name string, typ schema.Type) int {
 	i := slices.IndexFunc(e.columns, func(c Column) bool { return c.Name == name })
 	if i < 0 {
 		i = len(e.columns)
-		e.columns = append(e.columns, Column{Name: name, Scope: from == fromConstant})
+		e.columns = append(e.columns, Column{Name: name, Scope: from == fromConstant, Key: slices.Contains(e.Options.key, name)})
 	}
 	e.columns[i].Type = typ
 	return i
 }
 
-func (e *events) finish(ctx context.Context, write Write) (Tally, error) {
-	tally := Tally{events: true, dryRun: e.DryRun}
-	if e.inRange == 0 && !e.Options.replaceRange.Empty() && !e.Options.allowEmpty {
-		return tally, diag.New(diag.Invalid, diag.Span{}, "no row of the file that fits lies in the range, so all events of the range would be removed; nothing was changed").
+func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error {
+	o := &e.Options
+	if e.inRange == 0 && !o.replaceRange.Empty() && !o.allowEmpty {
+		return diag.New(diag.Invalid, diag.Span{}, "no row of the file that fits lies in the range, so all events of the range would be removed; nothing was changed").
 			WithHint("if that is meant, add the option allow_empty")
 	}
-	if err := e.pairAll(ctx); err != nil {
-		return tally, err
+	p, err := e.compare(ctx)
+	if err != nil {
+		return err
 	}
-	if err := e.decide(ctx, &tally); err != nil {
-		return tally, err
+	if !o.replaceRange.Empty() {
+		if err := p.pairRange(ctx); err != nil {
+			return err
+		}
+		if err := e.checkRemovals(ctx); err != nil {
+			return err
+		}
 	}
-	if err := e.writeRows(ctx, write); err != nil {
-		return tally, err
+	isAllNew := e.heldRows > 0 && e.tally.New == e.heldRows && !o.Replaces()
+	if isAllNew && e.CanRestart && (p.pairs > 0 && !o.isDeclared() || e.Stmt.By != nil) {
+		return ErrAllNew
 	}
-	return tally, e.writeRemovals(ctx, write)
+	if err := p.writeRows(ctx, write, leftOut); err != nil {
+		return err
+	}
+	return e.writeRemovals(ctx, write)
 }
 
-// writeRows hands out the held rows that are new or replace an event, block by block.
-func (e *events) writeRows(ctx context.Context, write Write) error {
-	var victims []entry
-	for block := range e.held.blocks {
-		added := e.held.rowsWith(block, unpaired)
-		if e.victims != nil {
-			var err error
-			if victims, err = e.victims.read(victims[:0], block); err != nil {
-				return err
-			}
-		}
-		if len(added)+len(victims) == 0 {
-			continue
-		}
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		part, err := e.held.part(block)
-		if err != nil {
-			return err
-		}
-		ch := &change.Change{Parts: replacement(part.(*change.Track), victims)}
-		if len(added) > 0 {
-			ch.Parts = append(ch.Parts, change.Pick(part, added))
-		}
-		if err := write(ch, len(added)+len(victims)); err != nil {
-			return err
-		}
+// compare returns the pass that has the final verdict of each held row.
+func (e *events) compare(ctx context.Context) (*pass, error) {
+	if err := e.holdEarlierRows(); err != nil {
+		return nil, err
 	}
-	return nil
+	if err := e.passes[0].run(ctx); err != nil {
+		return nil, err
+	}
+	p, ruling, err := e.judge(ctx, e.passes[0])
+	if d, isUnclear := errors.AsType[*doubt](err); isUnclear {
+		return nil, e.askUser(ctx, d)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p, p.settle(ruling)
 }
 
 // repeatFinder looks for the first row whose id an earlier row of its block has, among rows that pass without a comparison. The
 // shards count all such rows, also across blocks, but know no lines.
 type repeatFinder struct {
-	line  int64    // 0 until one is found
 	slots []uint16 // a hash table of row + 1
 }
 
-func (f *repeatFinder) search(track *change.Track, lines func() []int64) {
-	if f.line > 0 {
-		return
-	}
+func (f *repeatFinder) search(track *change.Track) (row int, found bool) {
 	const slots = 4 * tabular.BatchRows
 	if f.slots == nil {
 		f.slots = make([]uint16, slots)
@@ -253,10 +338,10 @@ func (f *repeatFinder) search(track *change.Track, lines func() []int64) {
 		for ; f.slots[at] != 0; at = (at + 1) % slots {
 			earlier := int(f.slots[at] - 1)
 			if track.EventIDs[earlier] == id && string(track.Contact(earlier)) == string(track.Contact(row)) {
-				f.line = lines()[row]
-				return
+				return row, true
 			}
 		}
 		f.slots[at] = uint16(row + 1)
 	}
+	return 0, false
 }

@@ -2,51 +2,42 @@ package diff
 
 import (
 	"encoding/binary"
+	"slices"
 
+	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/change"
 )
 
-// verdict is what becomes of a held row, or of a stored event in a range that is replaced.
-type verdict uint8
-
-const (
-	unpaired  verdict = iota // a row is stored; a stored event is removed
-	alreadyIn                // it has an equal counterpart
-	differs                  // its counterpart has other values, and stays
-	replaces                 // its counterpart has other values, and gives way
-	// These two are alreadyIn and differs for a counterpart whose time is the same only without seconds or milliseconds.
-	roughlyIn
-	roughlyDiffers
-	verdicts
-
-	// repeatsID is added to the verdict of a row whose id an earlier row has. A shard would drop it.
-	repeatsID verdict = 1 << 7
-)
-
-// held is parts of changes that wait in a spool, with a verdict for each row. The verdicts are all that it keeps in memory.
+// held is parts of changes that wait in a spool.
 type held struct {
 	spool  spool
 	blocks []heldBlock
-	rows   int64
 
 	encoded []byte
 	decoded change.Memory
 }
 
 type heldBlock struct {
-	change   extent
-	lines    extent // the steps from one row's line in the file to the next, as varints
-	columns  []int  // see Block
-	verdicts []verdict
+	change  extent
+	lines   extent // the steps from one row's line in the file to the next, as varints
+	columns []int  // see Block
+	rows    int
+	span    match.Span // of the rows' times
+
+	firstRow int64 // the number of the first row of the batch, which tells the file
+	outside  bool  // the rows lie outside the extent of the stored events, so the shards need not be asked
+	earlier  bool  // see ofEarlierPart
 }
 
-func (h *held) add(part change.Part, lines []int64, columns []int, memory *reserve.Budget) (err error) {
-	rows := change.PartRowCount(part)
-	if err := memory.Take(rows + 8*len(columns)); err != nil {
+// add completes a block with its rows and their lines.
+func (h *held) add(block heldBlock, part change.Part, lines []int64, memory *reserve.Budget) (err error) {
+	const blockBytes = 128
+	if err := memory.Take(blockBytes + 8*len(block.columns)); err != nil {
 		return err
 	}
-	block := heldBlock{columns: columns, verdicts: make([]verdict, rows)}
+	block.rows = change.PartRowCount(part)
 	h.encoded = encode(h.encoded[:0], part)
 	if block.change, err = h.spool.append(h.encoded); err != nil {
 		return err
@@ -61,7 +52,6 @@ func (h *held) add(part change.Part, lines []int64, columns []int, memory *reser
 		return err
 	}
 	h.blocks = append(h.blocks, block)
-	h.rows += int64(rows)
 	return nil
 }
 
@@ -83,66 +73,39 @@ func decodePart(memory *change.Memory, encoded []byte) (change.Part, error) {
 	return ch.Parts[0], nil
 }
 
-// line returns where a row stands in the file.
-func (h *held) line(at place) (line int64, _ error) {
-	steps, err := h.spool.read(nil, h.blocks[at.block()].lines)
-	for i := 0; i <= at.row() && err == nil; i++ {
+// track is part for a block of events.
+func (h *held) track(block int) (*change.Track, error) {
+	part, err := h.part(block)
+	if err != nil {
+		return nil, err
+	}
+	return part.(*change.Track), nil
+}
+
+// linesOf returns where the rows of a block stand in their file.
+func (h *held) linesOf(block int) (lines []int64, _ error) {
+	steps, err := h.spool.read(nil, h.blocks[block].lines)
+	for line := int64(0); len(steps) > 0; {
 		step, size := binary.Varint(steps)
 		line += step
+		lines = append(lines, line)
 		steps = steps[size:]
 	}
-	return line, err
+	return lines, err
 }
 
-func (h *held) verdict(at place) *verdict { return &h.blocks[at.block()].verdicts[at.row()] }
-
-// first returns the places of the first rows whose verdict is wanted, at most so many.
-func (h *held) first(most int, wanted func(verdict) bool) (places []place) {
-	for block := range h.blocks {
-		for row, v := range h.blocks[block].verdicts {
-			if len(places) == most {
-				return places
-			}
-			if wanted(v) {
-				places = append(places, placeOf(block, row))
-			}
-		}
-	}
-	return places
+// comparedRows returns some rows as a shard sees them: with only the compared columns, by their indexes.
+func comparedRows(track *change.Track, columns []int) *change.Track {
+	compared := *track
+	compared.Props = Block{Columns: columns}.Compared(track.Props)
+	return &compared
 }
 
-// rowsWith returns the rows of a block that have a verdict.
-func (h *held) rowsWith(block int, wanted verdict) (rows []uint32) {
-	for row, v := range h.blocks[block].verdicts {
-		if v == wanted {
-			rows = append(rows, uint32(row))
-		}
-	}
-	return rows
-}
-
-// count returns how many rows have each verdict. Rows that would be stored, but for repeatsID, are counted apart.
-func (h *held) count() (counts [verdicts]int64, repeats int64) {
-	for block := range h.blocks {
-		for _, v := range h.blocks[block].verdicts {
-			if v == unpaired|repeatsID {
-				repeats++
-			} else {
-				counts[v&^repeatsID]++
-			}
-		}
-	}
-	return counts, repeats
-}
-
-// unpair takes two verdicts back.
-func (h *held) unpair(one, other verdict) {
-	for block := range h.blocks {
-		all := h.blocks[block].verdicts
-		for row, v := range all {
-			if v&^repeatsID == one || v&^repeatsID == other {
-				all[row] = v & repeatsID
-			}
-		}
-	}
+// cellsOf returns the cells of compared rows, in the memory of dst.
+func cellsOf(dst []uint64, spec *match.Spec, compared *change.Track, zone *calendar.Zone) []uint64 {
+	size := spec.Width() * compared.Rows()
+	dst = slices.Grow(dst[:0], size)[:size]
+	clear(dst)
+	spec.FillCells(dst, compared, zone)
+	return dst
 }

@@ -3,6 +3,7 @@ package diff
 import (
 	"cmp"
 	"context"
+	"errors"
 	"math"
 
 	"github.com/musterdb/muster/engine/exec/match"
@@ -26,6 +27,22 @@ type Config struct {
 	// Extent is that of an earlier run which this one goes on with, and whose rows all lay outside of it. It may be nil.
 	Extent *match.Span
 	Memory reserve.Account // may be nil
+	Parts  *Parts          // nil unless the COPY is one of several that are one load
+
+	// CanRestart says that the caller can read the rows again, and answers ErrAllNew.
+	CanRestart bool
+	// Reworded returns the text of the statement with some options more.
+	Reworded func([]ast.Option) string
+	// FileOf names the file that has a row. It is nil if there is only one.
+	FileOf func(row int64) string
+}
+
+// ErrAllNew ends a load before its first write. All its rows are new, but after a kill no comparison could tell which of them are in.
+// The caller is to store them in a load that goes on by position. The tally is valid.
+var ErrAllNew = errors.New("all rows are new events")
+
+func newBudget(account reserve.Account) *reserve.Budget {
+	return &reserve.Budget{Limit: math.MaxInt64, Lease: reserve.Lease{Account: account}}
 }
 
 // Load compares the batches of one COPY, in their order. It is used by one goroutine at a time, and must be closed.
@@ -37,7 +54,7 @@ type Load struct {
 
 // Begin asks what must be known before the first row is written.
 func Begin(ctx context.Context, cfg Config, sch *schema.Schema) (*Load, error) {
-	memory := &reserve.Budget{Limit: math.MaxInt64, Lease: reserve.Lease{Account: cfg.Memory}}
+	memory := newBudget(cfg.Memory)
 	if !HasEvents(sch, cfg.Stmt.Target.Name) {
 		return &Load{records: &records{Config: cfg, memory: memory}}, nil
 	}
@@ -48,6 +65,9 @@ func Begin(ctx context.Context, cfg Config, sch *schema.Schema) (*Load, error) {
 // Add takes what a batch was mapped to. It returns the rows that are to be written now, nil if there are none. Rows of a look-up
 // are only counted, and are all to be written.
 func (l *Load) Add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
+	if l.events != nil { // a suppressed contact has no events that a range could lose
+		l.events.rejected += int64(len(mapped.Rejected) - mapped.Refused)
+	}
 	switch {
 	case mapped.Rows == 0:
 		return nil, nil
@@ -62,25 +82,40 @@ func (l *Load) Add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Res
 // Extent returns the time of the stored events when the load began. The rows must be events.
 func (l *Load) Extent() match.Span { return l.events.stored }
 
+// MayRefuse says whether Finish may end the load for what the stored events are. l may be nil.
+func (l *Load) MayRefuse() bool {
+	if l == nil || l.events == nil || l.events.stored.Empty() {
+		return false
+	}
+	return l.events.Options.rows == "" || l.events.Options.Replaces()
+}
+
+// FollowsCutOff says whether an earlier load into the type was cut off. The rows must be events.
+func (l *Load) FollowsCutOff() bool { return l.events.afterCutOff }
+
 // Held returns how many rows wait for Finish. l may be nil.
 func (l *Load) Held() int64 {
 	if l == nil || l.events == nil {
 		return 0
 	}
-	return l.events.held.rows
+	return l.events.heldRows
 }
 
 // Write stores a change. rows is how many rows of the file it has. The change is valid until Write returns.
 type Write func(ch *change.Change, rows int) error
 
+// LeftOut gets rows that are neither stored nor in already. Their Row only tells the file.
+type LeftOut func([]tabular.RowError) error
+
 // Finish compares the rows that were held back, and hands the changes to write. It may follow a part of the file, unless the
-// load replaces events. An error before the first call of write means that no held row is to be stored.
-func (l *Load) Finish(ctx context.Context, write Write) (Tally, error) {
+// load replaces events. An error before the first call of write means that no held row is to be stored. leftOut may be nil.
+func (l *Load) Finish(ctx context.Context, write Write, leftOut LeftOut) (Tally, error) {
 	if l.failed != nil {
 		return Tally{}, l.failed
 	}
 	if l.events != nil {
-		return l.events.finish(ctx, write)
+		err := l.events.finish(ctx, write, leftOut)
+		return l.events.tally, err
 	}
 	return l.records.finish(ctx)
 }

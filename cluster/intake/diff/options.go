@@ -1,41 +1,57 @@
 package diff
 
 import (
-	"slices"
+	"cmp"
 	"strconv"
-	"strings"
 
 	"github.com/musterdb/muster/engine/exec/match"
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Options are what a COPY says of stored events.
+// Options are what a COPY, or its event type, says of stored events.
 type Options struct {
+	rows string // one of ast.RowsValues; empty if nobody has said
+	key  []string
+
 	replaceByID  bool
 	replaceRange match.Span // empty if no range is replaced
 	allowEmpty   bool       // a file without rows may empty the range
+	allowRemoval bool       // a file that looks incomplete may replace it
+
+	scope scope
+	zone  *calendar.Zone // of the base
 }
 
 // Replaces says whether the load may remove stored events.
-func (o Options) Replaces() bool { return o.replaceByID || !o.replaceRange.Empty() }
+func (o *Options) Replaces() bool { return o.correctsIdentified() || !o.replaceRange.Empty() }
+
+// AllNew says whether all rows are declared to be new events.
+func (o *Options) AllNew() bool { return o.rows == ast.RowsNew }
+
+// HasKey says whether columns are declared that identify an event.
+func (o *Options) HasKey() bool { return len(o.key) > 0 }
+
+// correctsIdentified says whether a row replaces the event that has its id or its key.
+func (o *Options) correctsIdentified() bool { return o.replaceByID || o.rows == ast.RowsCorrected }
+
+// isDeclared says whether somebody has said what a shared contact and time means.
+func (o *Options) isDeclared() bool { return o.rows != "" || !o.replaceRange.Empty() }
 
 // OptionsOf reads the options of a statement, and refuses those that do not fit its target. Times without a zone are in the
 // file's, or if that is nil in the base's.
-func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone) (o Options, err error) {
-	zone := fileZone
-	if zone == nil {
-		if zone, err = bind.Zone(sch); err != nil {
-			return o, err
-		}
+func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, with bind.Options) (o Options, err error) {
+	if o.zone, err = bind.Zone(sch); err != nil {
+		return o, err
 	}
+	values := constants{sch: sch, with: with, zone: cmp.Or(fileZone, o.zone)}
 	span := match.Always
-	var ofRange, ofID, ofEmpty *ast.Option
+	var ofRange, ofID, ofAllow *ast.Option
 	for i := range stmt.Options {
 		option := &stmt.Options[i]
 		switch option.Key.Name {
@@ -43,22 +59,28 @@ func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone) 
 			ofID = option
 			o.replaceByID, err = switchOf(option)
 		case ast.OptionAllowEmpty:
-			ofEmpty = option
+			ofAllow = option
 			o.allowEmpty, err = switchOf(option)
+		case ast.OptionAllowRemoval:
+			ofAllow = option
+			o.allowRemoval, err = switchOf(option)
 		case ast.OptionReplaceSince:
 			ofRange = option
-			span.From, err = instantOf(option, zone)
+			span.From, err = values.instant(option)
 		case ast.OptionReplaceBefore:
 			ofRange = option
-			span.To, err = instantOf(option, zone)
+			span.To, err = values.instant(option)
+		case ast.OptionRows, ast.OptionKey:
+			err = checkOfEvents(option, stmt, sch)
 		}
 		if err != nil {
 			return o, err
 		}
 	}
 
-	if o.allowEmpty && ofRange == nil {
-		return o, diag.New(diag.Invalid, ofEmpty.At, "allow_empty is for a segment, a list or a range that is replaced; this COPY removes nothing").WithHint("leave it out")
+	if (o.allowEmpty || o.allowRemoval) && ofRange == nil {
+		return o, diag.New(diag.Invalid, ofAllow.At, "%s is for a segment, a list or a range that is replaced; this COPY removes nothing", ofAllow.Key.Name).
+			WithHint("leave it out")
 	}
 	if ofRange != nil {
 		if span.Empty() {
@@ -71,9 +93,52 @@ func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone) 
 		o.replaceRange = span
 	}
 	if o.replaceByID {
-		err = checkReplaces(ofID, stmt, sch)
+		if err := checkReplaces(ofID, stmt, sch); err != nil {
+			return o, err
+		}
 	}
+	if !HasEvents(sch, stmt.Target.Name) {
+		return o, nil
+	}
+	event, exists := sch.Event(stmt.Target.Name)
+	if !exists {
+		event = &schema.EventType{Name: stmt.Target.Name}
+	}
+	if err := o.declare(stmt, event); err != nil {
+		return o, err
+	}
+	o.scope, err = values.scopeOf(stmt, event)
 	return o, err
+}
+
+// declare takes rows and key from the statement, or else from its event type. What the type remembers gives way wherever the
+// statement contradicts it.
+func (o *Options) declare(stmt *ast.CopyFrom, event *schema.EventType) error {
+	unremembered := *event
+	unremembered.Copy = schema.CopyDefaults{}
+	said, err := write.Declared(&unremembered, stmt.Options)
+	if err != nil {
+		return err
+	}
+	compares := o.Replaces() || len(said.Key) > 0 || said.Rows != "" && said.Rows != ast.RowsNew
+	if stmt.Again || said.Rows == ast.RowsNew {
+		if compares {
+			return diag.New(diag.Invalid, stmt.Target.At, "AGAIN and rows = 'new' store all rows without a comparison, but another option needs one").
+				WithHint("leave one of them out")
+		}
+		o.rows = ast.RowsNew
+		return nil
+	}
+	all, err := write.Declared(event, stmt.Options)
+	o.rows, o.key = all.Rows, all.Key
+	if o.AllNew() && compares {
+		o.rows = ""
+	}
+	// Under overlap a row is its own identity.
+	if o.rows == ast.RowsOverlap && len(said.Key) == 0 {
+		o.key = nil
+	}
+	return err
 }
 
 func switchOf(option *ast.Option) (bool, error) {
@@ -84,22 +149,22 @@ func switchOf(option *ast.Option) (bool, error) {
 	return on, nil
 }
 
-func instantOf(option *ast.Option, zone *calendar.Zone) (int64, error) {
-	ms, err := scalar.ParseInstant(option.Value, zone)
-	if err != nil {
-		return 0, diag.New(diag.Invalid, option.At, "%s is a day or an instant: %v", option.Key.Name, err)
+func checkOfEvents(option *ast.Option, stmt *ast.CopyFrom, sch *schema.Schema) error {
+	if HasEvents(sch, stmt.Target.Name) {
+		return nil
 	}
-	return ms, nil
+	return diag.New(diag.Invalid, option.At, "%s is an option for events, and these are rows of %s", option.Key.Name, phrase.Name(stmt.Target.Name)).
+		WithHint("leave it out: such rows overwrite what is stored anyway")
 }
 
 // checkReplaces refuses an option that replaces events where the statement cannot.
 func checkReplaces(option *ast.Option, stmt *ast.CopyFrom, sch *schema.Schema) error {
 	name, target := option.Key.Name, phrase.Name(stmt.Target.Name)
 	event, exists := sch.Event(stmt.Target.Name)
+	if err := checkOfEvents(option, stmt, sch); err != nil {
+		return err
+	}
 	switch {
-	case !HasEvents(sch, stmt.Target.Name):
-		return diag.New(diag.Invalid, option.At, "%s is an option for events, and these are rows of %s", name, target).
-			WithHint("leave it out: such rows overwrite what is stored anyway")
 	case stmt.Again:
 		return diag.New(diag.Invalid, option.At, "AGAIN stores all rows without looking at the stored events, so it cannot replace any").
 			WithHint("leave out AGAIN or %s", name)
@@ -117,39 +182,4 @@ func HasEvents(sch *schema.Schema, target string) bool {
 	}
 	_, isLookup := sch.Table(target, false)
 	return !isLookup && target != bind.ContactsTable
-}
-
-// origin says where the statement takes a property from.
-type origin int
-
-const (
-	fromFile     origin = iota
-	fromConstant        // such as campaign = 'one'; events with another value are other events
-	fromLoad            // now(), today() or row_number(), which tell of the load and not of the event
-)
-
-func originOf(stmt *ast.CopyFrom, name string) origin {
-	for _, assign := range stmt.Map {
-		if !strings.EqualFold(ast.Dotted(assign.Name.Parts), name) {
-			continue
-		}
-		readsFile, readsLoad := false, false
-		ast.Walk(assign.X, func(x ast.Expr) bool {
-			switch x := x.(type) {
-			case *ast.Name:
-				readsFile = true
-			case *ast.Call:
-				readsLoad = readsLoad || slices.Contains([]string{"now", "today", "row_number"}, x.Fn.Name)
-			}
-			return true
-		})
-		switch {
-		case readsFile:
-			return fromFile
-		case readsLoad:
-			return fromLoad
-		}
-		return fromConstant
-	}
-	return fromFile
 }

@@ -1,296 +1,211 @@
 package diff
 
 import (
-	"cmp"
 	"context"
 	"math/bits"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
-	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 )
 
-// keyPartitions is into how many parts the entries of a load are split. One part is in memory at a time.
-const keyPartitions = 256
+// pass is one comparison of all held rows with the stored events. Most loads need only the first.
+type pass struct {
+	*events
+	lead  int64           // see match.Lookup
+	aside match.ColumnSet // the columns that are not compared
+	whole verdictTable    // with aside, the verdicts of the pass that compared all columns
 
-// pairing is what a load of events knows while it pairs its held rows with stored events.
-type pairing struct {
-	victims *spill // by held block: the stored events that its rows replace; nil unless the load replaces
-	listing        // of the range that is replaced
+	asking
+	evidence
 
-	ofGroup    []entry // memory for the stored events of one group
-	pairedByID bool
-	rough      roughEvidence
-	// firstOf has the first row in the file with each verdict for which columns differ.
-	firstOf map[verdict]entry
+	// verdicts are provisional for the pairs of unequal, until they are settled.
+	verdicts verdictTable
+	// unequal has the pairs that differ in time or values, by held block: each is its row's entry with the event's time and class.
+	unequal *spill
+	claims  *spill // see listing; nil unless a range is replaced
+
+	ofGroup []entry // memory for the stored events of one group
 }
 
-func (p *pairing) close() {
-	p.victims.close()
-	p.listing.close()
+func (e *events) newPass() *pass {
+	p := &pass{events: e, evidence: evidence{patterns: map[pattern]*occurrences{}}}
+	e.passes = append(e.passes, p)
+	return p
 }
 
-// pairAll gives each held row its verdict, and each stored event of a range that is replaced.
-func (e *events) pairAll(ctx context.Context) error {
-	e.firstOf = map[verdict]entry{}
-	if e.Options.Replaces() {
-		e.victims = newSpill(len(e.held.blocks))
-	}
-	if !e.Options.replaceRange.Empty() {
-		e.claims = newSpill(keyPartitions)
-	}
-	if err := e.askRest(ctx); err != nil {
+func (p *pass) close() {
+	p.asking.close()
+	p.unequal.close()
+	p.claims.close()
+}
+
+// run pairs all rows.
+func (p *pass) run(ctx context.Context) (err error) {
+	if err := p.askRest(ctx); err != nil {
 		return err
 	}
-	if err := eachGroup(ctx, e.entries, e.memory, e.pairGroup); err != nil {
+	defer p.entries.close()
+	if p.verdicts, err = newVerdictTable(&p.held, p.memory); err != nil {
 		return err
 	}
-	e.entries.close()
-	if e.claims == nil {
-		return nil
+	p.unequal = newSpill(len(p.held.blocks))
+	if !p.Options.replaceRange.Empty() {
+		p.claims = newSpill(keyPartitions)
 	}
-	return e.pairRange(ctx)
+	return eachGroup(ctx, p.entries, p.memory, p.pairGroup)
 }
-
-// eachGroup calls f with the entries of each contact and at. They come by kind, and those of one kind in the order in which
-// they were added. f may reorder them.
-func eachGroup(ctx context.Context, s *spill, memory *reserve.Budget, f func(group []entry) error) error {
-	var entries, group []entry
-	var slots, next []int32 // a hash table of the first entry of each group, and the chains from there
-	for number := range s.partitions {
-		n := s.partitions[number].entries
-		if n == 0 {
-			continue
-		}
-		// One contact may have nearly all entries at one instant, so a group may be as large as the partition.
-		needed := n * (2*entryMemory + 5*4)
-		if err := cmp.Or(ctx.Err(), memory.Take(needed)); err != nil {
-			return err
-		}
-		var err error
-		if entries, err = s.read(entries[:0], number); err != nil {
-			return err
-		}
-
-		const none = -1
-		size := 2 << bits.Len(uint(n))
-		slots = slices.Grow(slots[:0], size)[:size]
-		next = slices.Grow(next[:0], n)[:n]
-		for i := range slots {
-			slots[i] = none
-		}
-		for i := n - 1; i >= 0; i-- { // backwards, so that each chain runs forwards
-			e := &entries[i]
-			hash := e.hash()
-			at := int(hash^hash>>29) & (size - 1)
-			for slots[at] != none && (entries[slots[at]].contact != e.contact || entries[slots[at]].at != e.at) {
-				at = (at + 1) & (size - 1)
-			}
-			next[i] = slots[at]
-			slots[at] = int32(i)
-		}
-
-		for _, first := range slots {
-			if first == none {
-				continue
-			}
-			if next[first] == none { // as most are
-				if err := f(entries[first : first+1 : first+1]); err != nil {
-					return err
-				}
-				continue
-			}
-			group = group[:0]
-			for i := first; i != none; i = next[i] {
-				group = append(group, entries[i])
-			}
-			slices.SortStableFunc(group, func(a, b entry) int { return cmp.Compare(a.kind, b.kind) })
-			if err := f(group); err != nil {
-				return err
-			}
-		}
-		memory.Give(needed)
-	}
-	return nil
-}
-
-// splitGroup parts the entries of a group by their kind.
-func splitGroup(group []entry) (stored, rows []entry) {
-	n := 0
-	for n < len(group) && group[n].kind == storedEvent {
-		n++
-	}
-	return group[:n], group[n:]
-}
-
-// A rule says which rows and stored events are counterparts.
-type rule struct {
-	verdict verdict
-	values  values
-	// The times must be equal after that of the row, or of the stored event, is cut to a multiple of so many ms.
-	// 0 for both takes any time.
-	rowUnit, storedUnit int64
-}
-
-// values says what a rule asks of them.
-type values int
-
-const (
-	equalValues   values = iota
-	nearestValues        // no other stored event is more similar to the row
-	anyValues
-)
-
-func (r rule) rough() bool { return r.rowUnit != r.storedUnit }
-
-const second = 1000
-
-// The rules in the order in which they are applied. Each pairs what those before it have left.
-var (
-	exactRule = rule{alreadyIn, equalValues, 1, 1}
-
-	// A file that a spreadsheet has saved has lost its seconds. It may come before the original or after it.
-	roughRules = []rule{
-		{roughlyIn, equalValues, 1, second}, {roughlyIn, equalValues, 1, match.Minute}, {roughlyIn, equalValues, second, 1}, {roughlyIn, equalValues, match.Minute, 1},
-	}
-	rulesByMinute = slices.Concat([]rule{exactRule, {differs, nearestValues, 1, 1}, {differs, anyValues, 1, 1}}, roughRules, []rule{
-		{roughlyDiffers, anyValues, 1, second}, {roughlyDiffers, anyValues, 1, match.Minute}, {roughlyDiffers, anyValues, second, 1}, {roughlyDiffers, anyValues, match.Minute, 1},
-	})
-	rulesByID = []rule{exactRule, {differs, anyValues, 0, 0}}
-)
 
 // pairGroup pairs the rows of one contact and minute, or of one id, with their stored events.
-func (e *events) pairGroup(group []entry) (err error) {
-	if !slices.ContainsFunc(group, func(row entry) bool { return !row.twin || row.answer != group[0].answer }) {
-		for i := range group { // each row has a twin of its own
-			if err := e.pair(alreadyIn, &group[i], &group[i], len(group)); err != nil {
-				return err
-			}
-		}
-		return nil
+func (p *pass) pairGroup(group []entry) error {
+	pairsBefore := p.pairs
+	var err error
+	if slices.ContainsFunc(group, func(row entry) bool { return !row.flags.has(twin) || row.answer != group[0].answer }) {
+		err = p.pairByRules(group)
+	} else {
+		err = p.pairTwins(group)
 	}
-	stored, rows := e.storedAndRows(group)
-	byID, storedAtFirst := rows[0].kind == rowByID, len(stored)
-	rules := rulesByMinute
-	if byID {
-		rules = rulesByID
+	if p.pairs > pairsBefore {
+		p.moments++
 	}
-	for _, r := range rules {
-		if len(rows) == 0 || len(stored) == 0 {
-			break
+	return err
+}
+
+// pairTwins is the short way for a group in which each row has a twin of its own.
+func (p *pass) pairTwins(rows []entry) error {
+	for i := range rows {
+		if p.isEarlier(rows[i]) {
+			continue
 		}
-		if r.rough() && e.Options.replaceRange.Has(rows[0].time) {
-			break // the range is to have the file's own times
-		}
-		rows, stored, err = r.apply(rows, stored, func(row, event *entry) error { return e.pair(r.verdict, row, event, storedAtFirst) })
-		if err != nil {
+		if err := p.pair(exactRule, &rows[i], &rows[i]); err != nil {
 			return err
 		}
 	}
+	return nil
+}
 
-	// A contact has one event with each id: the stored one, or else that of the first row.
-	if byID {
-		if storedAtFirst == 0 {
-			rows = rows[1:]
-		}
-		for _, row := range rows {
-			*e.held.verdict(row.place) |= repeatsID
+func (p *pass) isEarlier(row entry) bool { return p.held.blocks[row.place.block()].earlier }
+
+func (p *pass) pairByRules(group []entry) (err error) {
+	stored, rows := p.storedAndRows(group)
+	if rows[0].kind == rowByID {
+		return p.pairIdentified(rows, stored)
+	}
+	if slices.ContainsFunc(rows, p.isEarlier) {
+		earlier := slices.DeleteFunc(slices.Clone(rows), func(row entry) bool { return !p.isEarlier(row) })
+		_, stored, _ = exactRule.apply(earlier, stored, nil, func(rule, *entry, *entry) error { return nil })
+		rows = slices.DeleteFunc(rows, p.isEarlier)
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+
+	rules := rulesByMinute
+	isAtOtherInstant := func(e entry) bool { return e.time != rows[0].time }
+	oneInstant := !slices.ContainsFunc(rows, isAtOtherInstant) && !slices.ContainsFunc(stored, isAtOtherInstant)
+	if oneInstant || p.Options.replaceRange.Has(rows[0].time) { // the range is to have the file's own times
+		rules = rulesByInstant
+	}
+	equalBefore := p.equal.count
+	for _, r := range rules {
+		if rows, stored, err = r.apply(rows, stored, p.whole, p.pair); err != nil {
+			return err
 		}
 	}
+	// An event just before the file begins is not one that it lacks.
+	if slices.ContainsFunc(stored, func(event entry) bool { return p.span.Has(event.time) && !event.flags.has(unlabelled) }) {
+		p.crowded += p.equal.count - equalBefore
+	}
 	return nil
+}
+
+// pairIdentified pairs the rows that have one id or key. A contact has one such event: the stored one, or else that of the first
+// row. Where corrections apply it is that of the last row, so that a log of changes can be loaded.
+func (p *pass) pairIdentified(rows, stored []entry) (err error) {
+	sharing := len(stored)
+	if p.Options.correctsIdentified() && sharing <= 1 {
+		last := len(rows) - 1
+		p.verdicts.markRepeats(rows[:last])
+		rows = rows[last:]
+	}
+	if sharing == 0 {
+		p.verdicts.markRepeats(rows[1:])
+		return nil
+	}
+	if rows, stored, err = exactRule.apply(rows, stored, nil, p.pair); err != nil {
+		return err
+	}
+	rows, _, err = anyTimeRule.apply(rows, stored, nil, func(r rule, row, event *entry) error {
+		if sharing > 1 && p.wouldReplace(row, event) {
+			return p.ambiguousID(row, sharing)
+		}
+		return p.pair(r, row, event)
+	})
+	p.verdicts.markRepeats(rows)
+	return err
 }
 
 // storedAndRows parts a group. It takes the stored events from the first answer that has them, twins included.
-func (p *pairing) storedAndRows(group []entry) (stored, rows []entry) {
+func (p *pass) storedAndRows(group []entry) (stored, rows []entry) {
 	_, rows = splitGroup(group)
 	p.ofGroup = p.ofGroup[:0]
 	for _, e := range group {
-		if e.answer == rows[0].answer && (e.kind == storedEvent || e.twin) {
+		if e.answer == rows[0].answer && (e.kind == storedEvent || e.flags.has(twin)) {
 			p.ofGroup = append(p.ofGroup, e)
 		}
 	}
 	return p.ofGroup, rows
 }
 
-// apply calls pair with the counterparts by a rule, and returns the entries that are left. Of several rows that could have the
-// same counterpart the most similar gets it, and of those the first in the file.
-func (r rule) apply(rows, stored []entry, pair func(row, event *entry) error) (rowsLeft, storedLeft []entry, err error) {
-	compare := func(a *entry, aUnit int64, b *entry, bUnit int64) int {
-		order := 0
-		if aUnit > 0 {
-			order = cmp.Compare(a.time-a.time%aUnit, b.time-b.time%bUnit)
-		}
-		if order == 0 && r.values == equalValues {
-			order = cmp.Compare(a.distance, b.distance) // stored events have distance 0
-		}
-		if order == 0 && r.values != anyValues {
-			order = cmp.Compare(a.class, b.class)
-		}
-		return order
-	}
-	slices.SortFunc(rows, func(a, b entry) int {
-		return cmp.Or(compare(&a, r.rowUnit, &b, r.rowUnit), cmp.Compare(a.distance, b.distance), cmp.Compare(a.place, b.place))
-	})
-	slices.SortStableFunc(stored, func(a, b entry) int { return compare(&a, r.storedUnit, &b, r.storedUnit) })
-
-	rowsLeft, storedLeft = rows[:0], stored[:0]
-	for len(rows) > 0 && len(stored) > 0 {
-		switch order := compare(&rows[0], r.rowUnit, &stored[0], r.storedUnit); {
-		case order < 0:
-			rowsLeft = append(rowsLeft, rows[0])
-			rows = rows[1:]
-		case order > 0:
-			storedLeft = append(storedLeft, stored[0])
-			stored = stored[1:]
-		default:
-			if err := pair(&rows[0], &stored[0]); err != nil {
-				return nil, nil, err
-			}
-			rows, stored = rows[1:], stored[1:]
-		}
-	}
-	return append(rowsLeft, rows...), append(storedLeft, stored...), nil
+// wouldReplace says whether a row that differs from its event takes its place.
+func (p *pass) wouldReplace(row, event *entry) bool {
+	o := &p.Options
+	return o.rows == ast.RowsCorrected || row.kind == rowByID && o.replaceByID || o.replaceRange.Has(row.time) || o.replaceRange.Has(event.time)
 }
 
-// pair records that a row has a counterpart. sharing is how many stored events its group has.
-func (e *events) pair(v verdict, row, event *entry, sharing int) error {
-	byID, inRange := row.kind == rowByID, e.Options.replaceRange
-	e.pairedByID = e.pairedByID || byID
-	if v == differs && (byID && e.Options.replaceByID || inRange.Has(row.time) || inRange.Has(event.time)) {
-		if byID && sharing > 1 {
-			return e.ambiguousID(row, sharing)
-		}
+// pair records that a rule has found a counterpart for a row.
+func (p *pass) pair(r rule, row, event *entry) error {
+	pair := *row
+	pair.time = event.time
+	pair.class = event.class
+	pair.flags = r.flags() | event.flags&unlabelled
+	if row.class != event.class {
+		pair.flags |= loose
+	}
+	v := alreadyIn
+	switch {
+	case r.values != equalValues && p.wouldReplace(row, event):
 		v = replaces
-		if err := e.victims.add(row.place.block(), &entry{place: row.place, time: event.time, class: event.class}); err != nil {
-			return err
-		}
+	case r.values != equalValues:
+		v = differs
+	case p.whole != nil && p.whole.of(row.place) != alreadyIn:
+		v = differs
+		pair.flags |= onlyAside
+		pair.distance = 1
+		pair.column = uint16(bits.TrailingZeros64(uint64(p.aside)))
 	}
-	*e.held.verdict(row.place) |= v
-
-	if v == roughlyIn || v == roughlyDiffers {
-		e.rough.add(row, event)
+	p.verdicts.set(row.place, v)
+	if err := p.weigh(&pair, row.time, p.memory); err != nil {
+		return err
 	}
-	if v == differs || v == roughlyDiffers {
-		if first, ok := e.firstOf[v]; !ok || row.place < first.place {
-			e.firstOf[v] = *row
-		}
+	if v == alreadyIn && !pair.flags.has(rounded) {
+		return p.claim(&pair)
 	}
-	if inRange.Has(event.time) {
-		return e.claim(event)
-	}
-	return nil
+	return p.unequal.add(row.place.block(), &pair)
 }
 
-// ambiguousID refuses to replace one of several events with the same id, such as the lines of an order. A shard would drop the
-// replacement for the others' sake.
+// ambiguousID refuses to replace one of several events with the same id or key, such as the lines of an order.
 func (e *events) ambiguousID(row *entry, sharing int) error {
-	line, err := e.held.line(row.place)
+	where, err := e.where(row.place)
 	if err != nil {
 		return err
 	}
+	refusal := diag.New(diag.Conflict, diag.Span{}, "%s is to replace an event, but %d stored events of its contact have its id; nothing was changed", where, sharing)
+	if len(e.Options.key) > 0 {
+		return refusal.WithHint("the key does not tell the events apart: add a column to it, or write key = () and replace a range of time")
+	}
 	target := phrase.Name(e.Stmt.Target.Name)
-	return diag.New(diag.Conflict, diag.Span{}, "line %d is to replace an event, but %d stored events of its contact have its id; nothing was changed", line, sharing).
-		WithHint("the ID of %s does not tell its events apart: take it away with ALTER EVENT %[1]s DROP ID %s, and replace a range of time", target, phrase.Name(e.idName))
+	return refusal.WithHint("the ID of %s does not tell its events apart: take it away with ALTER EVENT %[1]s DROP ID %s, and replace a range of time", target, phrase.Name(e.idName))
 }

@@ -10,6 +10,7 @@ import (
 	"io"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -29,8 +30,12 @@ type Question struct {
 	Hashes     bool     `json:"hashes,omitempty"`
 	Blocks     []Block  `json:"blocks,omitempty"`
 
-	Span   match.Span `json:"span"`
-	Cursor Cursor     `json:"cursor"`
+	match.Lookup
+	Show bool `json:"show,omitempty"`
+
+	Scope  []schema.Value `json:"scope,omitempty"`
+	Span   match.Span     `json:"span"`
+	Cursor Cursor         `json:"cursor"`
 }
 
 // Column is a match.Column by its name.
@@ -38,6 +43,17 @@ type Column struct {
 	Name  string      `json:"name"`
 	Type  schema.Type `json:"type"`
 	Scope bool        `json:"scope,omitempty"`
+	Key   bool        `json:"key,omitempty"`
+	Aside bool        `json:"aside,omitempty"`
+}
+
+// Spec returns how the rows are compared, without the ids of the type and the columns.
+func (q *Question) Spec() match.Spec {
+	spec := match.Spec{ByID: q.ByID, CompareIDs: q.CompareIDs, Hashes: q.Hashes, Lookup: q.Lookup}
+	for _, c := range q.Columns {
+		spec.Columns = append(spec.Columns, match.Column{Type: c.Type, Scope: c.Scope, Key: c.Key, Aside: c.Aside})
+	}
+	return spec
 }
 
 // Block is some rows of a question.
@@ -45,6 +61,18 @@ type Block struct {
 	// Columns has for each column of the change its index in Question.Columns, or NotCompared.
 	Columns []int  `json:"columns"`
 	Change  []byte `json:"-"` // encoded, with one part
+}
+
+// Compared returns the columns of the block's change that are compared, each with its index in the question as its ID.
+func (b Block) Compared(all []change.Column) (compared []change.Column) {
+	for i, index := range b.Columns {
+		if index != NotCompared {
+			column := all[i]
+			column.ID = uint32(index)
+			compared = append(compared, column)
+		}
+	}
+	return compared
 }
 
 // NotCompared is the index of a column that a comparison leaves out.
@@ -61,7 +89,7 @@ type Answer struct {
 	match.Answer
 	NextShard int  // of Next
 	CutOff    bool // with the extent: the newest load into the type has not finished
-	Withheld  bool // with effects: the caller may not read the records, so there are none
+	Withheld  bool // with effects or Show: the caller may not read, so there are none
 }
 
 // Reads says whether the answer shows values or contacts, and not only whether a row is stored.

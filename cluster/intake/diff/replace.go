@@ -9,56 +9,67 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // A range of time is replaced by its difference from the file, not by deleting it and loading it anew. Events that are equal are
 // never gone, so readers and live segments see only what really changes, and a kill leaves no hole.
 
-// listing is the stored events of a range that is replaced.
+// listing is the stored events of the statement's source in a range that is replaced. They meet the counterparts of the rows in the
+// claims of a pass. A listed event that no row claims is one that the file lacks.
 type listing struct {
-	listed held // as changes that would remove them
-	// claims has each listed event, and each counterpart that a row has found in the range. A listed event that no row claims is
-	// one that the file lacks. It is nil unless a range is replaced.
-	claims *spill
-}
-
-func (l *listing) close() {
-	l.listed.spool.close()
-	l.claims.close()
+	listed         held // as changes that would remove them
+	listedVerdicts verdictTable
+	beyondFile     int64 // unclaimed events before the file's first time or after its last
 }
 
 // claimKey is the same for the events of a contact that cannot be told apart.
 func claimKey(ms int64, contentHash uint64) uint64 { return contentHash + uint64(ms) }
 
 // claim keeps a stored event from being removed with those that the file lacks.
-func (l *listing) claim(event *entry) error {
-	return l.claims.addByKey(&entry{contact: event.contact, at: claimKey(event.time, event.class), kind: rowByMinute})
+func (p *pass) claim(event *entry) error {
+	if !p.Options.replaceRange.Has(event.time) {
+		return nil
+	}
+	return p.claims.addByKey(&entry{contact: event.contact, at: claimKey(event.time, event.class), kind: rowByMinute})
 }
 
 // pairRange lists the range, and gives the events that rows have claimed their verdict.
-func (e *events) pairRange(ctx context.Context) error {
-	q := &Question{Kind: match.AskList, Target: e.Stmt.Target.Name, Span: e.Options.replaceRange}
-	for more := !e.stored.Empty(); more; {
-		answer, err := e.Ask(ctx, q)
+func (p *pass) pairRange(ctx context.Context) (err error) {
+	q := p.Options.scope.question(match.AskList, p.Stmt.Target.Name, p.Options.replaceRange)
+	for more := !p.stored.Empty(); more; {
+		answer, err := p.Ask(ctx, q)
 		if err != nil {
 			return err
 		}
-		if err := e.holdPage(&answer.Page); err != nil {
+		if !answer.Detailed && len(q.Scope) > 0 {
+			return errOlderNode
+		}
+		if err := p.holdPage(&answer.Page); err != nil {
 			return err
 		}
 		q.Cursor, more = Cursor{answer.NextShard, answer.Next}, answer.More
 	}
-	return eachGroup(ctx, e.claims, e.memory, func(group []entry) error {
+	if p.listedVerdicts, err = newVerdictTable(&p.listed, p.memory); err != nil {
+		return err
+	}
+	return eachGroup(ctx, p.claims, p.memory, func(group []entry) error {
 		listed, claims := splitGroup(group)
-		for _, event := range listed[:min(len(listed), len(claims))] {
-			*e.listed.verdict(event.place) = alreadyIn
+		for i, event := range listed {
+			if i < len(claims) {
+				p.listedVerdicts.set(event.place, alreadyIn)
+			} else if !p.span.Has(event.time) {
+				p.beyondFile++
+			}
 		}
 		return nil
 	})
 }
 
-func (e *events) holdPage(page *change.DeleteEvents) error {
+func (p *pass) holdPage(page *change.DeleteEvents) error {
 	if page.Rows() == 0 {
 		return nil
 	}
@@ -66,17 +77,84 @@ func (e *events) holdPage(page *change.DeleteEvents) error {
 		for _, part := range piece.Parts {
 			events := part.(*change.DeleteEvents)
 			for i, ms := range events.Times {
-				listed := entry{contact: xxh3.Hash(events.Contact(i)), at: claimKey(ms, events.Hashes[i]), place: placeOf(len(e.listed.blocks), i), kind: storedEvent}
-				if err := e.claims.addByKey(&listed); err != nil {
+				listed := entry{contact: xxh3.Hash(events.Contact(i)), at: claimKey(ms, events.Hashes[i]), time: ms, kind: storedEvent}
+				listed.place = placeOf(len(p.listed.blocks), i)
+				if err := p.claims.addByKey(&listed); err != nil {
 					return err
 				}
 			}
-			if err := e.listed.add(events, nil, nil, e.memory); err != nil {
+			if err := p.listed.add(heldBlock{}, events, nil, p.memory); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// checkRemovals counts the events that the file lacks, and refuses to remove them if it may lack them by accident.
+func (e *events) checkRemovals(ctx context.Context) error {
+	counts, _ := e.listedVerdicts.count()
+	removed, listed := counts[unpaired], counts[unpaired]+counts[alreadyIn]
+	e.tally.Removed = removed
+	if removed+e.tally.Replaced == 0 || e.Options.allowRemoval {
+		return nil
+	}
+	refuse := func(why, way string) error {
+		return unclear{diag.New(diag.Invalid, diag.Span{}, "%s of %s in the range would be removed, but %s; nothing was changed",
+			phrase.Thousands(removed), counted(listed, "stored event", "stored events"), why).
+			WithHint("%s; if they are to go, add the option allow_removal", way)}
+	}
+	// So many events at the edge of a range may well have been cancelled.
+	const fewEvents = 5
+	const isWhole = "check that the file is whole, and that the range is that of the export"
+	switch {
+	case e.part.overlaps(e.Options.replaceRange):
+		return refuse("an earlier COPY of the transaction has rows there", "send all rows of a range in one COPY")
+	case removed == 0:
+		return nil
+	case e.rejected > 0:
+		return refuse(counted(e.rejected, "row was", "rows were")+" rejected, and may stand for them", "fix these rows, or leave them out with WHERE")
+	case e.inRange == 0: // allow_empty has said so
+		return nil
+	}
+	column, err := e.columnOfSource(ctx, listed)
+	switch {
+	case err != nil:
+		return err
+	case column != "":
+		return refuse("all rows have one value of "+column+", and the range also has others", "to replace one source, name it by a constant: (*, "+column+" = '…')")
+	case 2*removed > listed && removed > 1, 5*removed > listed && removed > fewEvents:
+		return refuse("the file may have been cut short", isWhole)
+	case e.beyondFile > fewEvents:
+		return refuse(phrase.Thousands(e.beyondFile)+" of them lie outside the time of the file, which may have been cut short", isWhole)
+	}
+	return nil
+}
+
+// columnOfSource looks for a column of texts that has one value in all rows, and another in events that would be removed.
+func (e *events) columnOfSource(ctx context.Context, listed int64) (string, error) {
+	file, err := e.profile(ctx)
+	if err != nil {
+		return "", err
+	}
+	own, err := e.count(ctx, e.Options.scope, e.Options.replaceRange)
+	if err != nil {
+		return "", err
+	}
+	for c, column := range e.columns {
+		if column.Scope || file.varying.Has(c) || file.firstValues[c].Kind != schema.KindText {
+			continue
+		}
+		alike, err := e.count(ctx, e.Options.scope.with(column.Name, file.firstValues[c]), e.Options.replaceRange)
+		if err != nil {
+			return "", err
+		}
+		nulls := max(0, alike.Unlabelled-own.Unlabelled)
+		if listed-alike.Count-nulls > e.tally.Replaced {
+			return phrase.Name(column.Name), nil
+		}
+	}
+	return "", nil
 }
 
 // replacement returns the parts by which some rows of a block replace their victims. Row i of both parts is about the same event.
@@ -101,7 +179,7 @@ func replacement(block *change.Track, victims []entry) []change.Part {
 // has lost nothing.
 func (e *events) writeRemovals(ctx context.Context, write Write) error {
 	for block := range e.listed.blocks {
-		rows := e.listed.rowsWith(block, unpaired)
+		rows := e.listedVerdicts.rowsWith(block, unpaired)
 		if len(rows) == 0 {
 			continue
 		}

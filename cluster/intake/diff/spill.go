@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -77,18 +78,37 @@ func noRoom(cause error) error {
 type entry struct {
 	// Only entries with the same contact and the same at are paired.
 	contact uint64 // a hash of its id
-	at      uint64 // the event's id, or its minute
+	at      uint64 // the event's id or key, or its minute
 
-	time  int64
-	class uint64 // see match.Candidates
-	place place  // of a row among the held ones
+	time      int64
+	class     uint64          // see match.Candidates
+	place     place           // of a row among the held ones
+	differing match.ColumnSet // from the most similar event
 	// answer is the number of the answer that the entry came from. Each that has a row of a group has all its stored events.
 	answer   uint32
-	twin     bool // the row also stands for a stored event with its time and its class
-	kind     entryKind
+	column   uint16 // the first that differs
 	distance uint8
-	column   uint16
+	kind     entryKind
+	flags    entryFlags
 }
+
+type entryFlags uint8
+
+// The flags of entries. They leave the lowest two bits to the kind.
+const (
+	twin       entryFlags = 4 << iota // the row also stands for a stored event with its time and its class
+	unlabelled                        // the stored event lacks a constant of the statement
+	// These are of pairs.
+	rowRounded   // the row's time is the event's without seconds or milliseconds
+	eventRounded // the other way round
+	loose        // the event is not the one that is most similar to the row, so they may differ in more columns than is known
+	onlyAside    // the two differ only in columns that the pass does not compare
+
+	rounded  = rowRounded | eventRounded
+	kindBits = 3
+)
+
+func (f entryFlags) has(some entryFlags) bool { return f&some != 0 }
 
 type entryKind uint8
 
@@ -96,7 +116,7 @@ type entryKind uint8
 const (
 	storedEvent entryKind = iota
 	rowByMinute           // a row with candidates in its minute
-	rowByID               // a row with an id, whether or not that is stored
+	rowByID               // a row with an id or a key, whether or not that is stored
 )
 
 // place is the number of a held block in its upper half, and that of a row in the block in its lower half.
@@ -108,11 +128,9 @@ func (p place) row() int           { return int(uint32(p)) }
 
 // entrySize is the bytes of an entry in a spill, and entryMemory those in a slice.
 const (
-	entrySize   = 48
-	entryMemory = 56
+	entrySize   = 56
+	entryMemory = 64
 )
-
-const twinBit = 1 << 7 // beside the kind
 
 func (e *entry) append(dst []byte) []byte {
 	var b [entrySize]byte
@@ -124,10 +142,9 @@ func (e *entry) append(dst []byte) []byte {
 	le.PutUint64(b[32:], uint64(e.place))
 	le.PutUint32(b[40:], e.answer)
 	le.PutUint16(b[44:], e.column)
-	b[46], b[47] = e.distance, byte(e.kind)
-	if e.twin {
-		b[47] |= twinBit
-	}
+	b[46] = e.distance
+	b[47] = byte(e.kind) | byte(e.flags)
+	le.PutUint64(b[48:], uint64(e.differing))
 	return append(dst, b[:]...)
 }
 
@@ -141,8 +158,9 @@ func (e *entry) read(b *[entrySize]byte) {
 	e.answer = le.Uint32(b[40:])
 	e.column = le.Uint16(b[44:])
 	e.distance = b[46]
-	e.kind = entryKind(b[47] &^ twinBit)
-	e.twin = b[47]&twinBit != 0
+	e.kind = entryKind(b[47] & kindBits)
+	e.flags = entryFlags(b[47] &^ kindBits)
+	e.differing = match.ColumnSet(le.Uint64(b[48:]))
 }
 
 // spillMemory is how many bytes of entries a spill buffers before it moves them to its spool.

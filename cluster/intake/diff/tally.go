@@ -1,7 +1,6 @@
 package diff
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/protocol"
@@ -14,10 +13,10 @@ type Tally struct {
 	// Counted says that the numbers are worth telling. They are not after a first load, whose rows are all new.
 	Counted bool
 
-	events     bool
-	dryRun     bool
-	repeatLine int64 // of a row that repeats an id; 0 if none is known
-	notes      []string
+	events      bool
+	dryRun      bool
+	firstRepeat string // the place of a row that repeats an id; empty if none is known
+	notes       []string
 }
 
 func (t *Tally) note(text string) { t.notes = append(t.notes, text) }
@@ -72,10 +71,10 @@ func (t *Tally) Notes() []string {
 		return t.notes
 	}
 	which := "some rows repeat"
-	if t.repeatLine > 0 {
-		which = fmt.Sprintf("line %d repeats", t.repeatLine)
+	if t.firstRepeat != "" {
+		which = t.firstRepeat + " repeats"
 	}
-	const consequence = "a contact has one event with each id, so such rows are left out; if they are events of their own, such as the lines of an order, the ID must tell them apart"
+	const consequence = "a contact has one event with each id, so such rows are left out; if they are events of their own, such as the lines of an order, the ID or the key must tell them apart"
 	return append(t.notes[:len(t.notes):len(t.notes)], which+" the id of another row of the file; "+consequence)
 }
 

@@ -27,7 +27,7 @@ func findFiles(stmt ast.Stmt) {
 	var names []*ast.Literal
 	switch s := stmt.(type) {
 	case *ast.CopyFrom:
-		names = []*ast.Literal{s.File, s.RejectsTo}
+		names = append(s.Files(), s.RejectsTo)
 	case *ast.CopyTo:
 		names = []*ast.Literal{s.File}
 	case *ast.CreateSegment:

@@ -5,6 +5,7 @@ package session
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -261,8 +262,18 @@ func (s *Session) keepZone(sch *schema.Schema) *calendar.Zone {
 }
 
 func (s *Session) copyFrom(ctx context.Context, text string, stmt *ast.CopyFrom) error {
+	params := map[string]schema.Value{}
+	for name, value := range s.params(stmt) {
+		encoded, err := json.Marshal(value)
+		if err != nil {
+			return err
+		}
+		if params[name], err = protocol.ParamValue(name, encoded); err != nil {
+			return err
+		}
+	}
 	report, err := load.Copy(ctx, load.Config{
-		Client: s.Client, Base: s.Base, Text: text, Stmt: stmt, Progress: render.NewProgress(s.Notes, s.Terminal), Draw: render.Texts,
+		Client: s.Client, Base: s.Base, Text: text, Stmt: stmt, Params: params, Progress: render.NewProgress(s.Notes, s.Terminal), Draw: render.Texts,
 	})
 	if report != nil {
 		fmt.Fprintln(s.Notes, report)

@@ -55,6 +55,10 @@ func (s *script) eventTypes() {
 		properties := list(declared, func(p schema.Property) string { return name(p.Name) + " " + p.Type.String() })
 		idProperty, _ := ev.PropByID(ev.IDProp)
 		with := fieldOptions(ev.DisplayName, false)
+		with.addText(ast.OptionRows, ev.Copy.Rows)
+		if len(ev.Copy.Key) > 0 {
+			with.add(ast.OptionKey, list(ev.Copy.Key, name))
+		}
 		s.statement("CREATE ", kind.String(), " ", name(ev.Name), when(len(declared) > 0, " "+properties),
 			when(ev.HasID && !ev.Object, " ID "+name(cmp.Or(idProperty.Name, "event_id"))),
 			when(ev.Keep != 0, " KEEP "+calendar.FormatDuration(ev.Keep.Milliseconds())), with.clause())

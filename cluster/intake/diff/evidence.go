@@ -1,0 +1,87 @@
+package diff
+
+import (
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/reserve"
+)
+
+// evidence sums up the pairs of a pass.
+type evidence struct {
+	identified int64 // pairs by an id or a key, which nothing below counts
+
+	pairs   int64
+	moments int64 // in how many groups of a contact and a minute they lie
+
+	equal   occurrences // pairs with the same instant and the same values
+	crowded int64       // those of them beside which a stored event is left that the file lacks
+
+	equalRounded occurrences // pairs with the same values, and a time that one of the two has rounded
+	delays       match.Span  // from the event to the row, of those
+
+	patterns     map[pattern]*occurrences // pairs with other values, which are called conflicts
+	lastConflict int64                    // the latest time of their rows, in ms
+}
+
+// pattern is how a row and its stored event differ.
+type pattern struct {
+	differing match.ColumnSet
+	flags     entryFlags
+}
+
+func patternOf(pair *entry) pattern { return pattern{pair.differing, pair.flags} }
+
+func (p pattern) isConflict() bool { return p.differing != 0 || p.flags.has(loose) }
+
+// occurrences counts some pairs, and keeps the first in the file as an example.
+type occurrences struct {
+	count int64
+	first entry
+}
+
+func (o *occurrences) add(count int64, first *entry) {
+	if count > 0 && (o.count == 0 || first.place < o.first.place) {
+		o.first = *first
+	}
+	o.count += count
+}
+
+// weigh adds a pair, which has the time of its event.
+func (v *evidence) weigh(pair *entry, rowTime int64, memory *reserve.Budget) error {
+	if pair.kind == rowByID {
+		v.identified++
+		return nil
+	}
+	v.pairs++
+	switch how := patternOf(pair); {
+	case how.isConflict():
+		if v.patterns[how] == nil {
+			if err := memory.Take(2 * entryMemory); err != nil {
+				return err
+			}
+			v.patterns[how] = &occurrences{}
+		}
+		v.patterns[how].add(1, pair)
+		v.lastConflict = max(v.lastConflict, rowTime)
+	case how.flags.has(rounded):
+		v.equalRounded.add(1, pair)
+		v.delays = v.delays.Union(match.Span{From: rowTime - pair.time, To: rowTime - pair.time + 1})
+	default:
+		v.equal.add(1, pair)
+	}
+	return nil
+}
+
+// conflicts returns those that have a wanted pattern.
+func (v *evidence) conflicts(wanted func(pattern) bool) (found occurrences) {
+	for how, some := range v.patterns {
+		if wanted(how) {
+			found.add(some.count, &some.first)
+		}
+	}
+	return found
+}
+
+func anyPattern(pattern) bool { return true }
+
+// sameValues returns how many pairs are no conflicts.
+func (v *evidence) sameValues() int64 { return v.equal.count + v.equalRounded.count }

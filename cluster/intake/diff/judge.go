@@ -1,0 +1,279 @@
+package diff
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/ast"
+)
+
+// This file decides what pairs by contact and time mean. docs/how-to/load-every-night.md has the rule in users' words. Both storing
+// a paired row and leaving it out need evidence of their own, and a file that has neither ends in a doubt.
+
+func nearlyAll(part, whole int64) bool { return part > 0 && 10*part >= 9*whole }
+func hardlyAny(part, whole int64) bool { return 10*part <= whole }
+
+// manyPairs is from how many on pairs are not taken for an accident.
+const manyPairs = 10
+
+// ruling says which pairs by contact and time are one event. The zero ruling takes all rows for new events.
+type ruling struct {
+	equal       bool // those with the same instant and values
+	rounded     bool // those with a rounded time count as if it were the same
+	corrections map[pattern]bool
+}
+
+// judgement is the way from a pass to its ruling.
+type judgement struct {
+	*pass
+	file             *profile
+	storedInSpan     int64 // the events of the file's source in the file's time
+	unlabelledInSpan int64 // those in its time that name no source
+	ruling           ruling
+}
+
+// judge returns the pass that counts and its ruling, or a *doubt.
+func (e *events) judge(ctx context.Context, first *pass) (*pass, ruling, error) {
+	p, err := first.withBestRounding(ctx)
+	if err != nil {
+		return nil, ruling{}, err
+	}
+	j := &judgement{pass: p}
+	if err := j.decide(ctx); err != nil {
+		return nil, ruling{}, err
+	}
+	return j.pass, j.ruling, j.checkShiftedTimes(ctx)
+}
+
+// withBestRounding looks again if times seem rounded, because one that is rounded up may lie in the next minute.
+func (p *pass) withBestRounding(ctx context.Context) (*pass, error) {
+	roundedConflicts := p.conflicts(func(how pattern) bool { return how.flags.has(rounded) })
+	if p.equalRounded.count == 0 && 2*roundedConflicts.count <= p.pairs || p.undetailed {
+		return p, nil
+	}
+	best := p
+	for _, rounding := range roundings {
+		if best.pairs+best.identified >= p.inExtent {
+			break
+		}
+		next := p.newPass()
+		next.lead = rounding.lead
+		if err := next.run(ctx); err != nil {
+			return nil, err
+		}
+		if cmp.Or(cmp.Compare(next.sameValues(), best.sameValues()), cmp.Compare(next.pairs, best.pairs)) > 0 {
+			best = next
+		}
+	}
+	return best, nil
+}
+
+func (j *judgement) decide(ctx context.Context) error {
+	// The usual night has only equal pairs, and needs no second look at the rows.
+	onlyEqual := j.pairs == j.equal.count
+	j.ruling.equal = true
+	if j.pairs == 0 || onlyEqual && (j.Options.isDeclared() || j.pairs == j.heldRows) {
+		return nil
+	}
+	span := j.span
+	if j.delays.From < 0 || j.delays.To > 1 { // rounded events lie just outside
+		span = match.Span{From: span.From - max(0, j.delays.To-1), To: span.To - min(0, j.delays.From)}
+	}
+	counted, err := j.count(ctx, j.Options.scope, span)
+	if err != nil {
+		return err
+	}
+	j.storedInSpan, j.unlabelledInSpan = counted.Count, counted.Unlabelled
+	if onlyEqual && j.crowded == 0 && j.covers(j.pairs) {
+		return nil
+	}
+
+	if j.file, err = j.profile(ctx); err != nil {
+		return err
+	}
+	if j.Options.isDeclared() {
+		return j.followDeclaration()
+	}
+	if j.undetailed && len(j.patterns) > 0 {
+		return j.doubtAbout(j.conflicts(anyPattern))
+	}
+	if err := j.setExportColumnsAside(ctx); err != nil {
+		return err
+	}
+	if err := j.judgeRoundedTimes(); err != nil {
+		return err
+	}
+	if j.isAnotherPart() {
+		j.ruling = ruling{equal: j.equal.count == 0} // which leaves pairs by id as they are
+		return nil
+	}
+	return j.judgeRepeat()
+}
+
+// covers says whether so many pairs are nearly all stored events of the file's time, or nearly all rows of the stored events' time.
+func (j *judgement) covers(pairs int64) bool {
+	pairs += j.identified
+	return nearlyAll(pairs, j.storedInSpan) || nearlyAll(pairs, j.heldRows) || pairs >= manyPairs && nearlyAll(pairs, j.inExtent)
+}
+
+// coversStored is covers for the stored events alone. Even of a few, one may have been cancelled.
+func (j *judgement) coversStored(pairs int64) bool {
+	pairs += j.identified
+	return nearlyAll(pairs, j.storedInSpan) || pairs > 1 && pairs+1 >= j.storedInSpan
+}
+
+// counts says whether the times of a pair are taken for the same.
+func (j *judgement) counts(how pattern) bool { return j.ruling.rounded || !how.flags.has(rounded) }
+
+// equalPairs returns those that count and have the same values.
+func (j *judgement) equalPairs() occurrences {
+	pairs := j.equal
+	if j.ruling.rounded {
+		pairs.add(j.equalRounded.count, &j.equalRounded.first)
+	}
+	return pairs
+}
+
+// lacksOnlyConstants says whether an event would equal its row if it had the constants of the statement.
+func (j *judgement) lacksOnlyConstants(how pattern) bool {
+	return how.flags.has(unlabelled) && !how.flags.has(loose) && how.differing&^j.scopeColumns() == 0
+}
+
+// followDeclaration takes the pairs for what the statement or the type says that they are.
+func (j *judgement) followDeclaration() error {
+	roundedConflicts := j.conflicts(func(how pattern) bool { return how.flags.has(rounded) })
+	j.ruling.rounded = !j.followAtOneDelay() && (j.equalRounded.count > 0 || j.covers(roundedConflicts.count))
+	if j.Options.rows == ast.RowsOverlap {
+		return nil
+	}
+	// A range alone does not say whether events without its constants are of its source.
+	if relabelled := j.conflicts(j.lacksOnlyConstants); j.Options.rows == "" && relabelled.count > 0 {
+		if !nearlyAll(relabelled.count, j.unlabelledInSpan) || j.file.varying == 0 {
+			return j.doubtAbout(relabelled)
+		}
+	}
+	j.ruling.corrections = map[pattern]bool{}
+	for how := range j.patterns {
+		j.ruling.corrections[how] = !how.flags.has(unlabelled) || j.lacksOnlyConstants(how)
+	}
+	return nil
+}
+
+// followAtOneDelay says whether the rows with a seemingly rounded event all come the same while after it, as an effect follows its
+// cause. Lost seconds would vary.
+func (j *judgement) followAtOneDelay() bool {
+	return j.delays.From > 0 && j.delays.To == j.delays.From+1 && j.file.unique&^j.aside == 0
+}
+
+// judgeRoundedTimes decides whether the pairs whose times differ by lost seconds count.
+func (j *judgement) judgeRoundedTimes() error {
+	pairs := j.equalRounded.count
+	hasOwnNumbers := j.file.unique&^j.aside != 0
+	// Round stored times alone show nothing: mails are sent on the minute, and delivered within it.
+	isTelling := j.file.agreeing(j.aside) != 0 || j.delays.From < 0
+	switch {
+	case pairs == 0, j.followAtOneDelay():
+	case hasOwnNumbers, isTelling && j.moments > 1 && j.covers(j.pairs):
+		j.ruling.rounded = true
+	case !hardlyAny(j.sameValues(), min(j.inExtent, j.storedInSpan)):
+		return j.doubtAbout(j.equalRounded)
+	}
+	return nil
+}
+
+// isAnotherPart says whether the file clearly repeats nothing.
+func (j *judgement) isAnotherPart() bool {
+	isKnown := func(how pattern) bool { return how.differing != 0 && (j.counts(how) || how.flags.has(rowRounded)) }
+	conflicts := j.conflicts(isKnown).count
+
+	// If one table has equal rows, so have its parts among each other. But a load that was cut off may have left any few rows.
+	if equal := j.equalPairs().count; equal > 0 {
+		if !j.file.hasEqualRows || !hardlyAny(equal, conflicts) || j.afterCutOff || j.identified > 0 {
+			return false
+		}
+	}
+	if conflicts == 0 {
+		return true
+	}
+
+	// Rows that keep what identifies them, and change the rest, may be corrections as well as events that refer to the stored ones.
+	changing := j.scopeColumns()
+	for c := range j.file.filled.All() {
+		agree := j.conflicts(func(how pattern) bool { return isKnown(how) && !how.differing.Has(c) }).count
+		if agree > 0 && j.file.unique.Has(c) {
+			return false
+		}
+		if !nearlyAll(agree, conflicts) {
+			changing |= match.SetOf(c)
+		}
+	}
+	return !j.file.singlesOut(changing)
+}
+
+// judgeRepeat succeeds if the file clearly repeats stored events, and each conflict clearly is a correction or another event.
+func (j *judgement) judgeRepeat() error {
+	equal, conflicts := j.equalPairs(), j.conflicts(j.counts)
+	if equal.count+j.identified == 0 {
+		return j.doubtAbout(j.conflicts(anyPattern))
+	}
+	// A page that begins in the middle of an order may begin with a line that the order has twice.
+	if j.moments == 1 && j.identified == 0 && equal.count < manyPairs && j.crowded+conflicts.count > 0 {
+		return j.doubtAbout(cmp.Or(conflicts, equal))
+	}
+
+	candidates := j.conflicts(func(how pattern) bool { return j.counts(how) && !j.isOtherEvent(how) })
+	j.ruling.corrections = map[pattern]bool{}
+	unclear := j.conflicts(func(how pattern) bool {
+		if !j.counts(how) || j.isOtherEvent(how) {
+			return false
+		}
+		j.ruling.corrections[how] = true
+		return !j.isCorrection(how, equal.count, candidates.count)
+	})
+	if unclear.count > 0 {
+		return j.doubtAbout(unclear)
+	}
+	if equal.count > 0 && !j.covers(equal.count+candidates.count) && !j.file.singlesOut(j.aside) {
+		return j.doubtAbout(equal)
+	}
+	return nil
+}
+
+// isOtherEvent says whether a conflict in a repeat clearly is two events: the stored one is of no source or has another number, and
+// beyond that they share nothing that singles them out.
+func (j *judgement) isOtherEvent(how pattern) bool {
+	if j.file.singlesOut(how.differing|j.aside) && !j.hasOtherNumber(how) || how.differing.Len() < 2 {
+		return false
+	}
+	return how.flags.has(unlabelled) || j.hasOtherNumber(how) && !j.file.identifies(0)
+}
+
+// hasOtherNumber says whether the file has unique columns, and a pair differs in all of them.
+func (j *judgement) hasOtherNumber(how pattern) bool {
+	unique := j.file.unique &^ j.aside
+	return unique != 0 && unique&^how.differing == 0
+}
+
+// isCorrection says whether a conflict clearly is one event, in a file with so many equal pairs and possible corrections.
+func (j *judgement) isCorrection(how pattern, equal, candidates int64) bool {
+	if how.flags.has(unlabelled) && j.aside&j.scopeColumns() == 0 {
+		return false
+	}
+	paired := equal + candidates
+	certain := equal + j.identified
+	if !how.flags.has(loose) && j.file.singlesOut(how.differing|j.aside) && !j.hasOtherNumber(how) {
+		// The lines of an order and its credit note share its number too. But a file of those lacks the events beside its own.
+		if nearlyAll(certain, certain+candidates) && 2*j.crowded < certain {
+			return true
+		}
+		// Statuses may change for most rows. Unlike another part, such an export goes on where the stored events end.
+		goesOn := !hardlyAny(j.heldRows-j.inExtent, j.heldRows) && !hardlyAny(certain, paired)
+		return j.coversStored(paired) && (certain >= candidates || goesOn)
+	}
+	// The pair itself shows nothing. The evidence is that the export has all other events of its time, and this row in the place of
+	// that one.
+	const equalPerCorrection = 4
+	isComplete := paired+j.identified >= j.storedInSpan || j.coversStored(paired) && j.file.identifies(0)
+	return isComplete && certain >= equalPerCorrection*candidates
+}

@@ -1,0 +1,207 @@
+package diff
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// profile says what the columns of a file can show. That a row and an event agree in an order number is evidence; that they agree in
+// a country or a currency is none. It goes by the values alone, never by names.
+type profile struct {
+	// These are of all rows.
+	filled      match.ColumnSet // some row has a value
+	varying     match.ColumnSet // the rows do not all have the same
+	counters    match.ColumnSet // whole numbers that rise by one from line to line
+	firstValues []schema.Value  // by column
+
+	// These are of the sample.
+	sample       []sampledRow // all different
+	hasEqualRows bool
+	unique       match.ColumnSet // texts, whole numbers and ids that are different in each row
+
+	identifying map[match.ColumnSet]bool // the answers of identifies
+}
+
+type sampledRow struct {
+	contact uint64 // a hash of its id
+	instant uint64 // a hash of its time
+	cells   []uint64
+}
+
+// The sample has the rows whose instants have the least hashes. So the lines of an order are in it together, in whatever order the
+// file has them.
+const (
+	sampleRows  = 1 << 14
+	sampleCells = 1 << 19
+)
+
+// profile reads all held rows when it is first called.
+func (e *events) profile(ctx context.Context) (*profile, error) {
+	if e.profiled != nil {
+		return e.profiled, nil
+	}
+	spec := e.question().Spec()
+	b := profiler{spec: &spec, zone: e.Options.zone, bound: math.MaxUint64, counted: make([]int64, len(e.columns))}
+	b.room = min(sampleRows, sampleCells/max(1, spec.Width()))
+	b.firstValues = make([]schema.Value, len(e.columns))
+	rowsInMemory := int(min(e.heldRows, tabular.BatchRows) + min(e.heldRows, 2*int64(b.room)))
+	if err := e.memory.Take(rowsInMemory * (entryMemory + 8*spec.Width())); err != nil {
+		return nil, err
+	}
+	for number, block := range e.held.blocks {
+		if block.earlier {
+			continue
+		}
+		track, err := e.held.track(number)
+		if err != nil {
+			return nil, err
+		}
+		lines, err := e.held.linesOf(number)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+		b.add(comparedRows(track, block.columns), lines)
+	}
+	e.profiled = b.finish()
+	return e.profiled, nil
+}
+
+// profiler builds a profile.
+type profiler struct {
+	profile
+	spec *match.Spec
+	zone *calendar.Zone
+
+	cells      []uint64 // of one block
+	firstCells []uint64
+	steps      int64   // from a row to the next
+	counted    []int64 // by column, those of a counter
+	room       int     // rows of the sample
+	bound      uint64  // no instant from this one on is sampled
+}
+
+func (b *profiler) add(track *change.Track, lines []int64) {
+	width := b.spec.Width()
+	b.cells = cellsOf(b.cells, b.spec, track, b.zone)
+	if b.firstCells == nil {
+		b.firstCells = slices.Clone(b.cells[:width])
+		for i := range track.Props {
+			if column := &track.Props[i]; column.Op(0).Sets() {
+				b.firstValues[column.ID] = column.Value(0).Clone()
+			}
+		}
+	}
+	for row, ms := range track.Times {
+		cells := b.cells[row*width:][:width]
+		for c, cell := range cells {
+			if cell != 0 {
+				b.filled |= match.SetOf(c)
+			}
+			if cell != b.firstCells[c] {
+				b.varying |= match.SetOf(c)
+			}
+		}
+		if instant := match.Fold(0, uint64(ms)); instant < b.bound {
+			b.sample = append(b.sample, sampledRow{xxh3.Hash(track.Contact(row)), instant, slices.Clone(cells)})
+		}
+		if len(b.sample) == 2*b.room {
+			slices.SortStableFunc(b.sample, func(x, y sampledRow) int { return cmp.Compare(x.instant, y.instant) })
+			b.bound = b.sample[b.room].instant
+			b.sample = b.sample[:b.room]
+		}
+	}
+
+	b.steps += int64(len(lines) - 1)
+	for _, column := range track.Props {
+		for row := 1; row < len(lines) && column.Type.Kind == schema.KindInt; row++ {
+			// Rows in between may be elsewhere, and a row may have several lines.
+			step := column.Ints[row] - column.Ints[row-1]
+			if step >= 1 && step <= lines[row]-lines[row-1] {
+				b.counted[column.ID]++
+			}
+		}
+	}
+}
+
+func (b *profiler) finish() *profile {
+	p := b.profile
+	p.identifying = map[match.ColumnSet]bool{}
+	seen := map[uint64]bool{}
+	p.sample = slices.DeleteFunc(p.sample, func(row sampledRow) bool {
+		digest := row.digest(match.Fold(row.contact, row.instant), p.varying)
+		isRepeated := seen[digest]
+		seen[digest] = true
+		return isRepeated
+	})
+	p.hasEqualRows = len(p.sample) < len(b.sample)
+
+	for c := range (p.varying &^ match.SetOf(match.LastBit)).All() {
+		kind := schema.KindKey // of the event id
+		if c < len(b.spec.Columns) {
+			kind = b.spec.Columns[c].Type.Kind
+		}
+		if kind == schema.KindInt && nearlyAll(b.counted[c], b.steps) {
+			p.counters |= match.SetOf(c)
+		}
+		canName := kind == schema.KindInt || kind == schema.KindText || kind == schema.KindKey
+		if canName && p.distinct(func(row *sampledRow) uint64 { return row.cells[c] }) == len(p.sample) {
+			p.unique |= match.SetOf(c)
+		}
+	}
+	return &p
+}
+
+func (r *sampledRow) digest(seed uint64, columns match.ColumnSet) uint64 {
+	for c, cell := range r.cells {
+		if columns.Has(c) {
+			seed = match.Fold(seed, cell)
+		}
+	}
+	return seed
+}
+
+func (p *profile) distinct(hash func(*sampledRow) uint64) int {
+	seen := make(map[uint64]struct{}, len(p.sample))
+	for i := range p.sample {
+		seen[hash(&p.sample[i])] = struct{}{}
+	}
+	return len(seen)
+}
+
+// identifies says whether the time and some columns tell 19 of 20 different rows apart, without the help of the contact.
+func (p *profile) identifies(columns match.ColumnSet) bool {
+	if columns&p.unique != 0 {
+		return true
+	}
+	// A wide file may have as many patterns as rows. Beyond so many no set identifies, and the load asks.
+	const mostSets = 1024
+	if _, known := p.identifying[columns]; !known && len(p.identifying) < mostSets {
+		told := p.distinct(func(row *sampledRow) uint64 { return row.digest(row.instant, columns) })
+		p.identifying[columns] = 20*told >= 19*len(p.sample)
+	}
+	return p.identifying[columns]
+}
+
+// agreeing returns the columns in which it means something to agree, without some that differ. Of a single row, each value may.
+func (p *profile) agreeing(differing match.ColumnSet) match.ColumnSet {
+	if len(p.sample) == 1 {
+		return p.filled &^ differing
+	}
+	return p.varying &^ differing
+}
+
+// singlesOut says whether a row and an event that differ in only some columns still share values that no other row has.
+func (p *profile) singlesOut(differing match.ColumnSet) bool {
+	agreeing := p.agreeing(differing)
+	return agreeing != 0 && p.identifies(agreeing)
+}

@@ -1,0 +1,115 @@
+package diff
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/musterdb/muster/engine/exec/match"
+)
+
+// A rule says which rows and stored events of a group are paired.
+type rule struct {
+	values values
+	// The times must be equal after that of the row, or of the stored event, has lost precision.
+	row, stored precision
+}
+
+// values says what a rule asks of them.
+type values int
+
+const (
+	equalValues   values = iota
+	nearestValues        // no other stored event is more similar to the row
+	anyValues
+)
+
+// precision takes times down to a multiple of unit, after lead is added: 0 cuts, and half a unit rounds. Both are in ms.
+type precision struct{ unit, lead int64 }
+
+func (p precision) of(ms int64) int64 { return (ms + p.lead) / p.unit * p.unit }
+
+const second = 1000
+
+var (
+	exact   = precision{unit: 1}
+	anyTime = precision{unit: math.MaxInt64}
+	// A spreadsheet cuts or rounds times. Its file may come before the original or after it.
+	cuts      = []precision{{second, 0}, {match.Minute, 0}}
+	roundings = []precision{{second, second / 2}, {match.Minute, match.Minute / 2}}
+)
+
+// The rules of a list are applied in its order. Each pairs what those before it have left.
+var (
+	exactRule   = rule{equalValues, exact, exact}
+	anyTimeRule = rule{anyValues, anyTime, anyTime}
+
+	rulesByInstant = []rule{exactRule, {nearestValues, exact, exact}, {anyValues, exact, exact}}
+	rulesByMinute  = slices.Concat(rulesByInstant[:1], roundedRules(equalValues), rulesByInstant[1:], roundedRules(nearestValues), roundedRules(anyValues))
+)
+
+func roundedRules(v values) (rules []rule) {
+	for _, coarse := range slices.Concat(cuts, roundings) {
+		rules = append(rules, rule{v, exact, coarse}, rule{v, coarse, exact})
+	}
+	return rules
+}
+
+// flags returns what the rule says of the times of its pairs.
+func (r rule) flags() entryFlags {
+	switch {
+	case r.row == r.stored:
+		return 0
+	case r.row == exact:
+		return rowRounded
+	}
+	return eventRounded
+}
+
+// apply calls pair with the counterparts by a rule, and returns the entries that are left. Of several rows that could have the
+// same counterpart the most similar gets it, and of those the first in the file. whole is as in a pass, and may be nil.
+func (r rule) apply(rows, stored []entry, whole verdictTable, pair func(r rule, row, event *entry) error) (rowsLeft, storedLeft []entry, err error) {
+	if len(rows) == 0 || len(stored) == 0 {
+		return rows, stored, nil
+	}
+	compare := func(a *entry, ofA precision, b *entry, ofB precision) int {
+		order := cmp.Compare(ofA.of(a.time), ofB.of(b.time))
+		if order == 0 && r.values == equalValues {
+			order = cmp.Compare(a.distance, b.distance) // stored events have distance 0
+		}
+		if order == 0 && r.values != anyValues {
+			order = cmp.Compare(a.class, b.class)
+		}
+		return order
+	}
+	distance := func(row *entry) int {
+		if whole != nil && whole.of(row.place) == alreadyIn {
+			return -1
+		}
+		return int(row.distance)
+	}
+	slices.SortFunc(rows, func(a, b entry) int {
+		return cmp.Or(compare(&a, r.row, &b, r.row), cmp.Compare(distance(&a), distance(&b)), cmp.Compare(a.place, b.place))
+	})
+	slices.SortStableFunc(stored, func(a, b entry) int {
+		return cmp.Or(compare(&a, r.stored, &b, r.stored), cmp.Compare(a.flags&unlabelled, b.flags&unlabelled))
+	})
+
+	rowsLeft, storedLeft = rows[:0], stored[:0]
+	for len(rows) > 0 && len(stored) > 0 {
+		switch order := compare(&rows[0], r.row, &stored[0], r.stored); {
+		case order < 0:
+			rowsLeft = append(rowsLeft, rows[0])
+			rows = rows[1:]
+		case order > 0:
+			storedLeft = append(storedLeft, stored[0])
+			stored = stored[1:]
+		default:
+			if err := pair(r, &rows[0], &stored[0]); err != nil {
+				return nil, nil, err
+			}
+			rows, stored = rows[1:], stored[1:]
+		}
+	}
+	return append(rowsLeft, rows...), append(storedLeft, stored...), nil
+}

@@ -1,0 +1,147 @@
+package diff
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// A file that is read in another time zone than before, or that has days in the place of times, pairs with nothing. So some rows
+// without an equal event are sought by their values alone.
+
+const (
+	probeRows = 256
+	// probeReach is how far from its stored event a shifted row may lie, in ms: the longest day.
+	probeReach     = 25 * calendar.Hour
+	mostZoneOffset = 14 * calendar.Hour
+	zoneStep       = 15 * match.Minute
+)
+
+// shift is how the time of a row relates to that of an event with its values: the offset of a zone in ms, or lostPrecision.
+type shift int64
+
+const lostPrecision shift = 1
+
+// checkShiftedTimes ends in a doubt, or leaves a note, if many rows equal stored events but for their times.
+func (j *judgement) checkShiftedTimes(ctx context.Context) error {
+	unexplained := j.nearExtent - j.sameValues()
+	// A later part would find the rows of the earlier ones.
+	if unexplained <= j.sameValues() || j.isIdentified() || !j.Options.replaceRange.Empty() || j.part.isLater() {
+		return nil
+	}
+	q, probes, err := j.probe(unexplained)
+	if err != nil || len(probes) == 0 {
+		return err
+	}
+	answer, err := j.Ask(ctx, q)
+	if err != nil || !answer.Detailed || len(answer.Candidates.Group) != len(probes) {
+		return err
+	}
+
+	by, shifted := j.commonestShift(probes, &answer.Candidates)
+	// An export also has new rows, and daylight saving time splits the others between two offsets.
+	if shifted.count == 0 || 5*shifted.count < int64(len(probes)) {
+		return nil
+	}
+	why := "one of the two has only the day, or is rounded"
+	if by != lostPrecision {
+		why = "they lie " + calendar.FormatDuration(max(int64(by), -int64(by))) + " apart, as in another time zone"
+	}
+	finding := fmt.Sprintf("%d of %s equal a stored event but for the time: %s", shifted.count, counted(int64(len(probes)), "row tried", "rows tried"), why)
+	// A file of one instant may be the next of an hourly series.
+	if j.Options.isDeclared() || shifted.count == 1 || by != lostPrecision && j.span.To == j.span.From+1 {
+		j.tally.note(finding + "; counted as new")
+		return nil
+	}
+	return &doubt{finding: finding, example: shifted.first, shifted: true}
+}
+
+// probe returns a question about rows that are spread over the unexplained ones, and their places and times.
+func (j *judgement) probe(unexplained int64) (q *Question, probes []entry, _ error) {
+	reach := j.stored.Widened(probeReach)
+	var blocks []int
+	for number, block := range j.held.blocks {
+		if block.span.Overlaps(reach) {
+			blocks = append(blocks, number)
+		}
+	}
+	blockStride := len(blocks)/MaxBlocks + 1
+	rowStride := int(unexplained)/blockStride/probeRows + 1
+
+	q = j.question()
+	q.Lookup = match.Lookup{ByKey: true, Within: j.span.Widened(probeReach)}
+	for c := range q.Columns {
+		q.Columns[c].Key = true
+	}
+	passed := 0
+	for b := 0; b < len(blocks); b += blockStride {
+		number := blocks[b]
+		track, err := j.held.track(number)
+		if err != nil {
+			return nil, nil, err
+		}
+		var rows []uint32
+		for row, ms := range track.Times {
+			at := placeOf(number, row)
+			if !reach.Has(ms) || j.verdicts.of(at) != unpaired {
+				continue
+			}
+			if passed%rowStride == 0 {
+				rows = append(rows, uint32(row))
+				probes = append(probes, entry{place: at, time: ms})
+			}
+			passed++
+		}
+		if len(rows) > 0 {
+			q.Blocks = append(q.Blocks, Block{Columns: j.held.blocks[number].columns, Change: encode(nil, change.Pick(track, rows))})
+		}
+	}
+	return q, probes, nil
+}
+
+// commonestShift returns the shift that most rows have. A row with several is one of a regular series, and does not count.
+func (j *judgement) commonestShift(probes []entry, found *match.Candidates) (commonest shift, _ occurrences) {
+	byShift := map[shift]occurrences{}
+	for row, probe := range probes {
+		if found.Group[row] == match.NoGroup || found.Distance[row] > 0 {
+			continue
+		}
+		eventTimes := map[shift]int64{}
+		from, to := found.Events(found.Group[row])
+		for _, ms := range found.Times[from:to] {
+			if by := j.shiftOf(probe.time, ms); by != 0 {
+				eventTimes[by] = ms
+			}
+		}
+		if len(eventTimes) > 1 {
+			continue
+		}
+		for by, ms := range eventTimes {
+			rows := byShift[by]
+			rows.add(1, &entry{place: probe.place, time: ms})
+			byShift[by] = rows
+			if rows.count > byShift[commonest].count {
+				commonest = by
+			}
+		}
+	}
+	return commonest, byShift[commonest]
+}
+
+// shiftOf returns 0 if two times have nothing to do with each other.
+func (j *judgement) shiftOf(row, event int64) shift {
+	earlier, later := min(row, event), max(row, event)
+	zone := j.Options.zone
+	switch apart := later - earlier; {
+	case apart == 0:
+		return 0
+	case earlier == zone.Midnight(zone.DayOf(later)), later == roundings[0].of(earlier):
+		return lostPrecision
+	case apart%zoneStep == 0 && apart <= mostZoneOffset:
+		return shift(row - event)
+	}
+	return 0
+}

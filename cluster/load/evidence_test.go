@@ -1,0 +1,263 @@
+package load
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// rowsOf writes so many lines.
+func rowsOf(header string, n int, line func(i int) string) string {
+	lines := []string{header}
+	for i := range n {
+		lines = append(lines, line(i))
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+// instant is the time of order i, with seconds that vary.
+func instant(i int) time.Time { return time.Unix(1.7e9+int64(i)*4007, 0).UTC() }
+
+func stamp(at time.Time) string { return at.Format("2006-01-02 15:04:05.000") }
+
+// TestWhatAFileIs loads some files without saying what they are. The last one leaves so many events, or asks.
+func TestWhatAFileIs(t *testing.T) {
+	t.Parallel()
+	const asks = -1
+	f := fmt.Sprintf
+	numberedAt := func(n int, at func(i int) time.Time) string {
+		return rowsOf("contact,time,no,amount", n, func(i int) string { return f("c%d,%s,%d,%d", i%40, stamp(at(i)), 100+i, i*37%90) })
+	}
+	precise := func(i int) time.Time { return instant(i).Add(time.Duration(i*131%1000) * time.Millisecond) }
+	campaign := func(name string, from int) string {
+		return rowsOf("contact,time,campaign,country", 80, func(i int) string { return f("c%d,2026-01-05,%s,L%d", from+i, name, (from+i)%3) })
+	}
+	store := func(firstNo int) string {
+		return rowsOf("contact,time,no,amount", 200, func(i int) string { return f("c%d,2026-01-%02d,%d,%d", i%30, 1+i/20, firstNo+i, i*firstNo%97) })
+	}
+	withID := func(prefix string) string {
+		return rowsOf("contact,time,event_id", 30, func(i int) string { return f("c%d,2026-01-%02d,%s%d", i, 1+i/10, prefix, i) })
+	}
+	mails := func(column, value string, delay int) string {
+		return rowsOf("contact,time,mail"+column, 50, func(i int) string {
+			return f("c%d,%s,m%d%s", i, stamp(instant(i).Truncate(time.Minute).Add(time.Duration(delay*(2+i%38))*time.Second)), i, value)
+		})
+	}
+	window := func(from int, column string, value func(i int) any) string {
+		return rowsOf("contact,time,no,"+column, 60, func(i int) string { return f("c%d,%s,N%d,%v", (from+i)%9, stamp(instant(from+i)), from+i, value(i)) })
+	}
+	always := func(v any) func(int) any { return func(int) any { return v } }
+	lineNumber := func(i int) any { return i + 1 }
+	status := func(i int) any {
+		return []string{"delivered", "delivered", "delivered", "delivered", "shipped", "paid"}[i/10]
+	}
+	creditNotes := func(n int) string {
+		return rowsOf("contact,time,no,amount", n, func(i int) string { return f("c%d,%s,%d,%d", 5*i%40, stamp(instant(5*i)), 100+5*i, -1-i) })
+	}
+	hourly := func(day int) string {
+		return rowsOf("contact,time,plan", 72, func(i int) string { return f("c%d,2026-01-%02d %02d:00,p%[1]d", i%3, day, i/3) })
+	}
+	orders := numberedAt(200, instant)
+
+	s := newShop(t)
+	for _, c := range []struct {
+		name   string
+		files  []string // each may have the rest of its statement after a |
+		events int
+	}{
+		{"one row of another campaign", []string{"contact,time,campaign\na,2026-01-05,one", "contact,time,campaign\na,2026-01-05,two"}, 2},
+		{"two campaigns of one day", []string{campaign("one", 0), campaign("two", 40)}, 160},
+		{"two campaigns with numbers", []string{campaign("1", 0), campaign("2", 40)}, 160},
+		{"two stores", []string{store(1000), store(5000)}, 400},
+		{"only the second store is named", []string{store(1000), store(5000) + "|(*, store = 'B')"}, 400},
+		{"other event ids", []string{withID("a"), withID("b")}, 60},
+		{"sends and deliveries", []string{mails(",status", ",sent", 0), mails(",status", ",delivered", 1)}, 100},
+		{"an hourly series", []string{hourly(1), hourly(2)}, 144},
+
+		{"a few rows were tried", []string{store(1000), rowsOf("contact,time", 500, func(i int) string { return f("x%d,%s", i, stamp(instant(i/3))) }), numberedAt(5, instant), orders}, 900},
+		{"one row of a named store", []string{
+			"contact,time,no\n" + numbered("p%d,2026-01-05,1\n", 20) + "|(*, store = 'P')", "contact,time,no\nb1,2026-01-05,7|(*, store = 'B')",
+			"contact,time,no\n" + numbered("b%d,2026-01-05,7\n", 20) + "|(*, store = 'B')",
+		}, 40},
+		{"a row number", []string{window(0, "line", lineNumber), window(20, "line", lineNumber)}, 80},
+		{"the day of the export", []string{window(0, "day", always("2026-01-01")), window(20, "day", always("2026-01-02"))}, 80},
+		{"a job that gains a constant", []string{numberedAt(100, instant), orders + "|(*, store = 'B')"}, 200},
+		{"statuses that move on", []string{window(0, "status", status), window(30, "status", status)}, 90},
+		{"rounded seconds", []string{numberedAt(500, precise), numberedAt(510, func(i int) time.Time { return precise(i).Round(time.Second) })}, 510},
+		{"rounded minutes first", []string{numberedAt(190, func(i int) time.Time { return instant(i).Round(time.Minute) }), orders}, 200},
+
+		{"credit notes", []string{orders, creditNotes(20)}, asks},
+		{"credit notes that overlap", []string{orders, creditNotes(30) + "|AGAIN", creditNotes(32)}, asks},
+		{"one order with another amount", []string{orders, creditNotes(1)}, asks},
+		{"another status for all", []string{window(0, "status", always("ordered")), window(20, "status", always("paid"))}, asks},
+		{"deliveries with a new column", []string{mails("", "", 0), mails(",status", ",delivered", 1)}, asks},
+		{"nothing but contacts and days", []string{"contact,time\na,2026-01-05\nb,2026-01-05", "contact,time\nb,2026-01-05\nc,2026-01-05"}, asks},
+		{"a page begins with a line that its order has twice", []string{
+			"contact,time,sku\na,2026-01-05,x\na,2026-01-05,y", "contact,time,sku\na,2026-01-05,y\nb,2026-01-06,z",
+		}, asks},
+		{"a forgotten zone", []string{orders, orders + "|WITH (timezone = 'Asia/Kolkata')"}, asks},
+		{"days in the place of times", []string{orders, numberedAt(210, func(i int) time.Time { return instant(i).Truncate(24 * time.Hour) })}, asks},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s.t = t
+			s.ask("DROP EVENT IF EXISTS buy")
+			for i, file := range c.files {
+				text, rest, _ := strings.Cut(file, "|")
+				s.file("o.csv", text)
+				if i == len(c.files)-1 && c.events == asks {
+					s.asks(copyBuy + " " + rest)
+					return
+				}
+				s.says(copyBuy + " " + rest)
+			}
+			s.is("SELECT count(*) FROM buy", fmt.Sprint(c.events))
+		})
+	}
+}
+
+func TestEachOfferedStatementDoesWhatItSays(t *testing.T) {
+	t.Parallel()
+	const head = "contact,time,no,amount\n"
+	s := newShop(t)
+	s.file("first.csv", head+"a,2026-01-01 10:00,1,10\nb,2026-01-02 10:00,2,20\n")
+	for file, answers := range map[string][]string{
+		"a,2026-01-01 10:00,1,-10.5\nc,2026-01-09 10:00,3,0\n": {"4,19.50,40", "4,19.50,40", "3,30.00,30", "3,9.50,30"},
+		"a,2026-01-01 12:00,1,10\nb,2026-01-02 12:00,2,20\n":   {"4,60,44", "2,30,20", "2,30,24"},
+	} {
+		s.file("o.csv", head+file)
+		for choice, want := range answers {
+			s.ask("DROP EVENT IF EXISTS buy")
+			s.says("COPY buy FROM '@/first.csv'")
+			offered := s.asks(copyBuy, `line 2: contact "a"`, `stored: contact "a", 2026-01-01T10:00:00Z, no 1, amount 10`)
+			if len(offered) != len(answers) {
+				t.Fatalf("the choices are %q", offered)
+			}
+			s.says(offered[choice])
+			s.is("SELECT count(*), sum(amount), sum(hour(time)) FROM buy", want)
+		}
+	}
+}
+
+// TestPartWithEqualRowsGoesOnAfterAKill has a part that no comparison could finish: some of its rows equal those of the first.
+func TestPartWithEqualRowsGoesOnAfterAKill(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, createBuy)
+	part := func(offset int) string {
+		return rowsOf("contact,time,n", 300, func(i int) string {
+			n := offset + 2*i
+			if i%100 < 2 {
+				n = -1
+			}
+			return fmt.Sprintf("c%d,%s,%d", i/10, stamp(instant(i/10)), n)
+		})
+	}
+	s.file("o.csv", part(0))
+	s.says(copyBuy)
+	s.file("o.csv", part(1))
+	s.killed(copyBuy)
+	s.says(copyBuy, "had arrived before the cut")
+	s.says(copyBuy, "0 new, 300 already in")
+	s.is(totals, "600,589")
+}
+
+func TestTypeRemembersWhatItsRowsAre(t *testing.T) {
+	t.Parallel()
+	const head, all = "contact,time,no,line,status\n", "SELECT no, line, status FROM buy ORDER BY 1, 2, 3"
+	s := newShop(t, "CREATE EVENT buy (no INT, line INT, status TEXT) WITH (rows = 'corrected', key = (no, line))")
+	s.file("o.csv", head+"a,2026-01-01,1,1,open\na,2026-01-01,1,2,open\na,2026-01-02,1,1,paid\n")
+	s.says(copyBuy, "2 new, 0 already in, 1 repeats an id")
+	s.file("o.csv", head+"a,2026-03-01,1,2,back\na,2026-01-01,1,3,open\n")
+	s.says(copyBuy+" WITH (rows = 'repeat') ON ERROR SKIP REJECTS TO '@/bad.csv'", "1 new, 0 already in, 1 differs")
+	s.lists("line,column,reason\n2,,left out: it differs from its stored event in status\n")
+	s.says(copyBuy, "0 new, 1 already in, 1 replaced")
+	s.is(all, "1,1,paid\n1,2,back\n1,3,open")
+
+	s.file("blank.csv", head+"a,2026-01-01,7,1,x\na,2026-01-01,,,x\n")
+	s.says("COPY buy FROM '@/blank.csv'", "error:", "line 3 has no value for the key")
+	for _, change := range []string{"DROP line", "ID no", "WITH (key = (nothing))"} {
+		if _, err := s.client.Query(t.Context(), "shop", "ALTER EVENT buy "+change, "csv"); err == nil {
+			t.Errorf("%s was accepted", change)
+		}
+	}
+
+	s.ask("ALTER EVENT buy WITH (rows = 'new', key = ())")
+	s.says(copyBuy, "2 rows in")
+	s.says(copyBuy, "2 rows in", "has loaded the same file before")
+	s.says(copyBuy+" WITH (rows = 'auto')", "0 new, 2 already in")
+}
+
+func (s *shop) lists(want string) {
+	s.t.Helper()
+	list, _ := os.ReadFile(filepath.Join(s.dir, "bad.csv"))
+	if got := strings.ReplaceAll(string(list), s.dir, "@"); got != want {
+		s.t.Errorf("the list of rejected rows is\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestRepeatedFileAtNowIsNamed(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("o.csv", "contact\na\n")
+	s.says(copyBuy + " (*, time = now())")
+	s.says(copyBuy+" (*, time = now())", "has loaded the same file before")
+}
+
+func TestReplacementRemovesNothingByAccident(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, createBuy)
+	const since = " WITH (replace_since = '2020-01-01'"
+	const replace = copyBuy + " (*, note = 'B')" + since
+	const stores = "SELECT note, count(*) FROM buy GROUP BY 1 ORDER BY 2"
+	s.file("o.csv", head+orders(200, 203))
+	s.says(copyBuy)
+	s.file("o.csv", head+orders(0, 7))
+	s.says(copyBuy + " (*, note = 'P')")
+	s.file("o.csv", head+orders(0, 100))
+	s.says(replace+")", "100 new")
+
+	for file, why := range map[string]string{
+		orders(0, 10) + orders(60, 100): "cut short",
+		orders(0, 93):                   "7 of them lie outside",
+		orders(0, 100, 50):              "1 row was rejected",
+	} {
+		s.file("o.csv", head+file)
+		s.asks(replace+") ON ERROR SKIP", why, "allow_removal")
+	}
+	s.file("o.csv", "contact,time,n,note\n"+strings.ReplaceAll(orders(0, 100), "\n", ",B\n"))
+	s.asks(copyBuy+since+")", "(*, note = '…')")
+
+	s.file("o.csv", head+orders(0, 10))
+	s.says(replace+", allow_removal)", "90 stored events removed")
+	s.is(stores, ",3\nP,7\nB,10")
+	s.file("o.csv", head)
+	s.says(replace+", allow_empty)", "10 stored events removed")
+	s.is(stores, ",3\nP,7")
+}
+
+func TestWhereAndAMovingRange(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, createBuy)
+	day := func(ago int) string { return time.Now().AddDate(0, 0, -ago).Format(time.DateOnly) }
+	s.file("o.csv", fmt.Sprintf("contact,time,n,note\na,%s,1,ok\n,never,many,void\nb,%s,2,ok\nc,%[2]s,30,ok\n", day(20), day(3)))
+	s.says(copyBuy+" WHERE note != 'void' WITH (dry_run)", "3 new, 0 already in, 1 left out by WHERE, 0 rejected")
+	s.says(copyBuy+" (contact = contact, time = time, n = n) WHERE note != 'void'", "3 rows in (", "1 left out by WHERE")
+	s.says(copyBuy+" WHERE nothing = 1", "error:", "nothing")
+
+	s.file("o.csv", fmt.Sprintf(head+"b,%s,2\nc,%[1]s,30\n", day(3)))
+	s.says(copyBuy+" WHERE n > 4 WITH (replace_since = today() - 7d)", "1 already in, 1 stored event removed")
+	s.is("SELECT n FROM buy ORDER BY n", "1\n30")
+	_, err := Copy(t.Context(), Config{
+		Client: s.client, Base: "shop", Progress: silent{}, Stmt: s.statement(copyBuy + " WHERE n > $least WITH (replace_since = $since)").(*ast.CopyFrom),
+		Params: map[string]schema.Value{"since": {Kind: schema.KindText, S: day(30)}, "least": {Kind: schema.KindInt, I: 1}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.is("SELECT n FROM buy ORDER BY n", "2\n30")
+}

@@ -1,0 +1,135 @@
+package load
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// filesOf returns the files that a COPY names by a list, folders or patterns. It returns nil for the name of one file, which is for
+// openFile to find or to miss.
+func filesOf(stmt *ast.CopyFrom) (paths []string, _ error) {
+	seen := map[string]bool{}
+	for _, name := range stmt.Files() {
+		info, err := os.Stat(name.Text)
+		isPattern := err != nil && strings.ContainsAny(name.Text, "*?[")
+		found := []string{name.Text}
+		switch {
+		case isPattern || err == nil && info.IsDir():
+			if found, err = expand(name, isPattern, stmt.RejectsTo); err != nil {
+				return nil, err
+			}
+		case len(stmt.MoreFiles) == 0:
+			return nil, nil
+		case err != nil:
+			return nil, unopened(name, err)
+		case !info.Mode().IsRegular():
+			return nil, diag.New(diag.Invalid, name.At, "%s is a pipe, which cannot be one of several files", name.Text).WithHint("write its rows to a file first")
+		}
+		for _, path := range found {
+			resolved, err := filepath.EvalSymlinks(absolute(path))
+			if err != nil {
+				return nil, unreadable(name, err)
+			}
+			if seen[resolved] {
+				return nil, diag.New(diag.Invalid, name.At, "the file %s is named twice, so its rows would be loaded twice", path).WithHint("name each file once")
+			}
+			seen[resolved] = true
+		}
+		paths = append(paths, found...)
+	}
+	return paths, nil
+}
+
+func absolute(path string) string {
+	if whole, err := filepath.Abs(path); err == nil {
+		return whole
+	}
+	return path
+}
+
+// expand returns the files of a folder or a pattern, without the list of rejected rows, which may be nil.
+func expand(name *ast.Literal, isPattern bool, rejects *ast.Literal) (paths []string, err error) {
+	roots := []string{name.Text}
+	if isPattern {
+		if roots, err = matching(name.Text); err != nil || strings.Contains(name.Text, "**") {
+			return nil, diag.New(diag.Invalid, name.At, "%s is neither a file nor a pattern", name.Text).
+				WithHint("a pattern has *, ? or [a-z] within names; a folder stands for all files below it")
+		}
+	}
+	for _, root := range roots {
+		if paths, err = appendFiles(paths, root); err != nil {
+			return nil, unreadable(name, err)
+		}
+	}
+	if rejects != nil {
+		// Any other file of that name stays, so that it is not overwritten.
+		paths = slices.DeleteFunc(paths, func(path string) bool { return sameFile(path, rejects.Text) && listsRejects(path) })
+	}
+	if len(paths) == 0 {
+		return nil, diag.New(diag.Invalid, name.At, "there is no file with rows in %s", name.Text).
+			WithHint("paths are relative to %s, where this client runs; names that begin with . or _ are passed over", absolute("."))
+	}
+	slices.SortFunc(paths, func(a, b string) int {
+		return cmp.Or(cmp.Compare(paddedNumbers(a), paddedNumbers(b)), cmp.Compare(a, b))
+	})
+	return paths, nil
+}
+
+// matching returns the paths that a pattern stands for. Folders that exist are taken as they are written, such as data[prod].
+func matching(pattern string) ([]string, error) {
+	folder, rest := filepath.Dir(pattern), filepath.Base(pattern)
+	for folder != filepath.Dir(folder) {
+		if _, err := os.Stat(folder); err == nil {
+			break
+		}
+		rest = filepath.Join(filepath.Base(folder), rest)
+		folder = filepath.Dir(folder)
+	}
+	paths, err := fs.Glob(os.DirFS(folder), rest)
+	if !slices.ContainsFunc(strings.Split(rest, "/"), isHidden) {
+		paths = slices.DeleteFunc(paths, func(path string) bool { return slices.ContainsFunc(strings.Split(path, "/"), isHidden) })
+	}
+	for i := range paths {
+		paths[i] = filepath.Join(folder, paths[i])
+	}
+	return paths, err
+}
+
+// appendFiles appends a file that has bytes, or all such below a folder. The system ends a circle of links with an error.
+func appendFiles(paths []string, path string) ([]string, error) {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return nil, err
+	case info.Mode().IsRegular() && info.Size() > 0:
+		return append(paths, path), nil
+	case !info.IsDir():
+		return paths, nil
+	}
+	entries, err := os.ReadDir(path)
+	for _, entry := range entries {
+		if err == nil && !isHidden(entry.Name()) {
+			paths, err = appendFiles(paths, filepath.Join(path, entry.Name()))
+		}
+	}
+	return paths, err
+}
+
+// isHidden is true of what parallel exports leave beside their parts, such as _SUCCESS and .part-0.crc.
+func isHidden(path string) bool { return strings.IndexAny(filepath.Base(path), "._") == 0 }
+
+var digits = regexp.MustCompile(`[0-9]+`)
+
+// paddedNumbers makes page-2 sort before page-10. The order matters, because the last row of a contact wins.
+func paddedNumbers(path string) string {
+	return digits.ReplaceAllStringFunc(path, func(number string) string { return fmt.Sprintf("%020s", number) })
+}
