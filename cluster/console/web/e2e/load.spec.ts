@@ -125,6 +125,17 @@ test('a load of events is cancelled and goes on, and a second one finds them sto
   expect((await base.query('SELECT count(*) FROM opened')).rows).toEqual([['4']]);
 });
 
+test('a file that may repeat stored events is asked about', async ({ page }) => {
+  const base = await createBase('data_unclear', "TRACK buy FOR 'a' AT '2026-01-05' (number = 7, amount = 10)");
+  await page.goto('/#/data/load?base=data_unclear');
+  await pickFile(page, 'buy.csv', 'contact,time,number,amount\na,2026-01-05,7,-10\n');
+  await expect(page.getByText(/stored: contact "a".*amount 10/)).toBeVisible();
+  await button(page, 'All rows are new events').click();
+  await button(page, 'Load 1 row').click();
+  await expect(page.getByText('1 row loaded')).toBeVisible();
+  expect((await base.query('SELECT count(*) FROM buy')).rows).toEqual([['2']]);
+});
+
 test('columns are renamed, typed, computed, left out and marked as personal', { tag: '@slow' }, async ({ page }) => {
   const base = await createBase('data_columns', "UPSERT CONTACT '1' SET notes = 'stored'");
   const toggle = (name: string) => page.getByRole('checkbox', { name, exact: true }).press('Space');

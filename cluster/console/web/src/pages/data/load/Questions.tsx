@@ -1,7 +1,7 @@
 import type { RequestError } from '../../../api';
 import { Button, Card, ErrorNote, Notice, Plain, sentence, useShowCode } from '../../../ui';
 import type { Copied } from './copy';
-import { optionInWords, optionText, proposedOptions, type Option } from './options';
+import { offeredRows, optionInWords, optionText, proposedOptions, type Option } from './options';
 import { isWorthSaying, withoutAdvice } from './words';
 
 interface Answering {
@@ -12,6 +12,11 @@ interface Answering {
 export function Obstacle({ error, onAnswer, onRetry }: Answering & { error: RequestError; onRetry?: () => void }) {
   if (error.message.startsWith('nothing is mapped to time')) {
     return <Notice tone="warning">Which column says when it happened? Choose it above.</Notice>;
+  }
+  const rows = offeredRows(error.problem.hint ?? '');
+  if (rows.length > 0) {
+    const [text = '', ...example] = error.message.split('\n');
+    return <Question text={text} example={example} options={rows} onAnswer={onAnswer} />;
   }
   const options = proposedOptions([error.message, error.problem.hint ?? '']);
   return options.length > 0 ? (
@@ -33,10 +38,15 @@ export function Doubts({ result, onAnswer }: Answering & { result: Copied }) {
     .map((reason) => <Question key={reason} text={reason} options={proposedOptions([reason])} onAnswer={onAnswer} />);
 }
 
-function Question({ text, options, onAnswer }: Answering & { text: string; options: Option[] }) {
+function Question({ text, example = [], options, onAnswer }: Answering & { text: string; example?: string[]; options: Option[] }) {
   return (
     <Card title="How is this meant?" className="data-question">
       <p className="wrap">{withoutAdvice(text)}</p>
+      {example.map((line) => (
+        <p key={line} className="wrap muted">
+          <Plain>{line}</Plain>
+        </p>
+      ))}
       <div className="row">
         {options.map((option) => (
           <Button key={optionText(option)} onPress={() => onAnswer(option)}>

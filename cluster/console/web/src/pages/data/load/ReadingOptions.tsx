@@ -2,7 +2,7 @@ import { SlidersHorizontal, X } from 'lucide-react';
 import { useState } from 'react';
 import { useAccess } from '../../../api';
 import { Button, Plain, Select, TextField } from '../../../ui';
-import { optionInWords, optionText, readingOptions, replacingOptions, withOption, type Option } from './options';
+import { comparingOptions, isSetting, optionInWords, optionText, readingOptions, replacingOptions, withOption, type Option } from './options';
 import { ValueDialog } from './ValueDialog';
 
 interface Props {
@@ -15,8 +15,8 @@ interface Props {
 export function ReadingOptions({ options, onChange, ofEvents }: Props) {
   const [added, setAdded] = useState<Option>();
   const mayReplace = useAccess().can('erase', 'read');
-  const meanings = { ...readingOptions, ...(ofEvents && mayReplace && replacingOptions) };
-  const shown = options.filter(({ name }) => name in readingOptions || name in replacingOptions);
+  const meanings = { ...readingOptions, ...(ofEvents && comparingOptions), ...(ofEvents && mayReplace && replacingOptions) };
+  const shown = options.filter(isSetting);
   return (
     <div className="row">
       {shown.map((option) => (

@@ -31,24 +31,42 @@ export const readingOptions: Record<string, Meaning> = {
   format: { label: 'Kind of file', hint: 'csv, xlsx, json, parquet or arrow.', isLayout: true },
 };
 
+/** The options that say what the rows are to the stored events. */
+export const comparingOptions: Record<string, Meaning> = {
+  rows: { label: 'What the rows are', hint: 'Write new, overlap, repeat or corrected.' },
+  key: { label: 'Property that identifies an event', hint: 'Such as the number of an order.' },
+};
+
 /** The options that say which stored events the rows replace. */
 export const replacingOptions: Record<string, Meaning> = {
   replace_by_id: { label: 'Replace events with the same id', hint: 'Write true.' },
   replace_since: { label: 'Replace stored events from', hint: 'A day, such as 2026-01-31. Stored events that the file lacks are deleted.' },
   replace_before: { label: 'Replace stored events before', hint: 'A day. Stored events that the file lacks are deleted.' },
+  allow_removal: { label: 'Delete even if the file looks incomplete', hint: 'Write true.' },
 };
+
+const meanings = { ...readingOptions, ...comparingOptions, ...replacingOptions };
 
 const switches = ['header', 'only_empty', 'only_existing', 'only_new', 'create_missing', 'skip_empty', 'add_to_sets', 'replace_by_id'];
 const repeatable = ['null', 'json'];
 
 export const isOfReading = ({ name }: Option): boolean => name in readingOptions;
+export const isSetting = ({ name }: Option): boolean => name in meanings;
 export const isOfLayout = ({ name }: Option): boolean => readingOptions[name]?.isLayout === true;
 
 export function optionText({ name, value }: Option): string {
   return `${name} = ${switches.includes(name) && /^(true|false)$/.test(value) ? value : quoteText(value)}`;
 }
 
+const rowsInWords: Record<string, string> = {
+  new: 'All rows are new events',
+  overlap: 'Equal rows are stored already, the others are new',
+  repeat: 'Rows that differ are corrections: leave them out',
+  corrected: 'Rows that differ are corrections: apply them',
+};
+
 const phrases: Record<string, (value: string) => string | undefined> = {
+  rows: (value) => rowsInWords[value],
   dates: (value) => (/^D/.test(value) ? `Day first: ${value}` : /^M/.test(value) ? `Month first: ${value}` : undefined),
   decimal: (value) => ({ ',': 'Decimal comma: 1.234,50', '.': 'Decimal point: 1,234.50' })[value],
   null: (value) => `“${value}” means no value`,
@@ -58,7 +76,7 @@ const phrases: Record<string, (value: string) => string | undefined> = {
 };
 
 export function optionInWords({ name, value }: Option): string {
-  return phrases[name]?.(value) ?? `${(readingOptions[name] ?? replacingOptions[name])?.label ?? name}: ${value}`;
+  return phrases[name]?.(value) ?? `${meanings[name]?.label ?? name}: ${value}`;
 }
 
 export function withOption(options: Option[], added: Option): Option[] {
@@ -74,4 +92,9 @@ export function proposedOptions(sentences: string[]): Option[] {
   );
   const whole = found.filter(({ value }) => value !== '…');
   return [...new Map(whole.map((option) => [optionText(option), option])).values()];
+}
+
+/** Finds the answers in the statements that a COPY offers when it asks what its rows are. Those that also need a key are left out. */
+export function offeredRows(hint: string): Option[] {
+  return [...hint.matchAll(/^ +COPY .*\brows = '(\w+)'\)/gm)].map(([, value = '']) => ({ name: 'rows', value }));
 }

@@ -1,7 +1,7 @@
 // The COPY that does what a plan says.
 import { quoteName, quoteText, type Schema } from '../../../api';
 import { unsubscribing } from '../../campaigns/consent';
-import { isOfReading, optionText, type Option } from './options';
+import { comparingOptions, isOfReading, optionText, type Option } from './options';
 import { addsToLists, canCreate, fieldsOf, hasOption, isNumber, overwrites, rowsTypeOf, taggingOf } from './plan';
 import type { Field, Formula, Operand, Plan } from './plan';
 
@@ -70,7 +70,9 @@ export interface Manner {
 }
 
 function statementOf(target: string, fileName: string, mapping: string[], given: Option[], manner: Manner): string {
-  const options = [...given.map(optionText), ...(manner.silent ? ['triggers = false'] : []), ...(manner.dryRun ? ['dry_run'] : [])];
+  // AGAIN compares nothing, whatever was said of the rows before.
+  const kept = given.filter(({ name }) => !(manner.again && name in comparingOptions));
+  const options = [...kept.map(optionText), ...(manner.silent ? ['triggers = false'] : []), ...(manner.dryRun ? ['dry_run'] : [])];
   return [
     `COPY ${quoteName(target)} FROM ${quoteText(fileName)}`,
     mapping.length > 0 && `(${mapping.join(', ')})`,
