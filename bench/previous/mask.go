@@ -14,7 +14,7 @@ var (
 		`\([0-9.µms]+, [0-9,]+ rows/s\)`,
 		`"(elapsed_ms|clock)":[0-9.]+`,
 		`[0-9][0-9.,]* ([nµm]?s|rows a second)\b`, // of EXPLAIN ANALYZE
-		`process,[a-z ]+,\d+`,                     // its memory
+		`(process,[a-z ]+|\bbytes,),\d+`,          // memory
 	}, "|"))
 	// clockTime matches a time of day with parts of a second. Examples write none, so it comes from the clock.
 	clockTime = regexp.MustCompile(`\d\d:\d\d:\d\d\.\d+`)

@@ -39,6 +39,15 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestDifferencesOfExamplesMustRecur(t *testing.T) {
+	lasting := difference{step: "a", aspect: aspectLost}
+	first := []difference{lasting, {step: "b", aspect: aspectAnswer}}
+	second := []difference{{step: "a", aspect: aspectAnswer}, lasting}
+	if got := recurring(first, second); !reflect.DeepEqual(got, []difference{lasting}) {
+		t.Errorf("%v, want only %v", got, lasting)
+	}
+}
+
 func TestOnlyWhatIsListedIsIntended(t *testing.T) {
 	intents, err := parseIntents("Parts are stored whole.\n  load/dealt/.*/3|load/paged/2 gained message\n")
 	if err != nil {

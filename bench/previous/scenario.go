@@ -49,10 +49,20 @@ type result struct {
 
 func (s scenario) compare(programs [2]string) result {
 	r := s.compareOnce(programs)
-	if s.clocked && len(r.differences) > 0 { // a second may have ended between the two programs
-		r = s.compareOnce(programs)
+	if !s.clocked || len(r.differences) == 0 {
+		return r
 	}
-	return r
+	// A minute may have ended between the two programs, or a time may have had no milliseconds to be masked by.
+	second := s.compareOnce(programs)
+	second.differences = recurring(r.differences, second.differences)
+	return second
+}
+
+// recurring returns the differences of a second run whose step and aspect differed in the first too.
+func recurring(first, second []difference) []difference {
+	return slices.DeleteFunc(second, func(d difference) bool {
+		return !slices.ContainsFunc(first, func(e difference) bool { return e.step == d.step && e.aspect == d.aspect })
+	})
 }
 
 func (s scenario) compareOnce(programs [2]string) result {
