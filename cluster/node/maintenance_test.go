@@ -79,7 +79,8 @@ func TestRefusedHousekeepingStaysDue(t *testing.T) {
 func TestEventsAreTidied(t *testing.T) {
 	n := open(t, Config{})
 	sch := withEvent(t, n, 1)
-	for k := range 5 { // in several batches, so that blocks grow
+	n.maintenance.stop() // its first pass comes soon after the start, and could tidy the blocks before they are measured
+	for k := range 5 {   // in several batches, so that blocks grow
 		ch := events(sch, 3000)
 		for i := range ch.Parts[0].(*change.Track).Times {
 			ch.Parts[0].(*change.Track).Times[i] = int64(i%(200*(k+1))) * 3_600_000
@@ -90,7 +91,11 @@ func TestEventsAreTidied(t *testing.T) {
 	}
 	size := func() int64 { return n.local(0).sm.Shard(sch.Base).Stats().Events[0].Bytes }
 	before := size()
-	n.maintenance.housekeep()
+	u := &maintenance{n: n, ctx: t.Context(), due: map[shardRef]bool{}}
+	for _, shard := range n.maintenance.takeDue() {
+		u.due[shard] = true
+	}
+	u.housekeep()
 	if after := size(); after >= before {
 		t.Errorf("%d bytes, %d after the tick", before, after)
 	}
