@@ -122,7 +122,7 @@ func TestPausedStartOutlastsTheNextStart(t *testing.T) {
 		s.Stop(0)
 		s.startsPaused = paused
 		s.Restart(0)
-		s.Settle()
+		s.await("the node to be ready", func() bool { return s.Node(0).Ready() == nil })
 		s.do("UPSERT CONTACT 'c-%t' SET n = 1", paused)
 		if !s.shows("SHOW TRIGGERS", "--pause-triggers") || len(s.received()) > 0 {
 			t.Fatalf("the receiver has %v of %s", s.received(), s.do("SHOW TRIGGERS"))
