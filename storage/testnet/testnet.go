@@ -25,8 +25,8 @@ func newResolver(report func(name string)) *net.Resolver {
 	dial := func(context.Context, string, string) (net.Conn, error) {
 		client, server := net.Pipe()
 		go func() {
-			defer server.Close()
 			report(readQuestion(server))
+			_ = server.Close() // that of a pipe cannot fail
 		}()
 		return client, nil
 	}
