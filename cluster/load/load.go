@@ -33,6 +33,12 @@ type Progress interface {
 	Done()
 }
 
+// silent is the Progress that shows nothing.
+type silent struct{}
+
+func (silent) Update(_, _, _ int64) {}
+func (silent) Done()                {}
+
 // Config is one COPY … FROM.
 type Config struct {
 	Client   *client.Client

@@ -73,6 +73,7 @@ func (l *loader) rehearse(ctx context.Context) error {
 	l.rehearsed = true
 	dry := newLoader(l.Config, l.file, newReport(), l.operation)
 	dry.isRehearsal = true
+	dry.Progress = silent{}
 	dry.afterCutOff = l.afterCutOff
 	err := dry.load(ctx)
 	stopsAtRow := dry.report.rejected() > dry.report.suppressed && !l.Stmt.SkipBad

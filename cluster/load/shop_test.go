@@ -157,11 +157,6 @@ func (s *shop) file(name, text string) string {
 	return path
 }
 
-type silent struct{}
-
-func (silent) Update(_, _, _ int64) {}
-func (silent) Done()                {}
-
 // statement reads a statement in which @ stands for the folder.
 func (s *shop) statement(text string) ast.Stmt {
 	s.t.Helper()
