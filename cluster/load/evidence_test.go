@@ -261,3 +261,12 @@ func TestWhereAndAMovingRange(t *testing.T) {
 	}
 	s.is("SELECT n FROM buy ORDER BY n", "2\n30")
 }
+
+func TestFloatsThatAnEarlierReleaseWidenedAreIn(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE EVENT buy (price FLOAT)", "TRACK buy FOR 'a' AT '2026-01-01' (price = 1.9900000095367432e0)")
+	s.file("o.csv", "contact,time,price\na,2026-01-01,1.99\n")
+	s.says(copyBuy, "0 new, 1 already in")
+	s.says(copyBuy+" WITH (rows = 'corrected')", "1 replaced")
+	s.is("COUNT DID buy[price = 1.99]", "1")
+}

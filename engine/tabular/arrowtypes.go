@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
+
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/engine/tabular/guard"
@@ -401,7 +402,7 @@ func readFloat(c *Column, row int, a arrow.Array, i int) string {
 	case *array.Float16:
 		c.float(row, half(a.Value(i).Uint16()))
 	case *array.Float32:
-		c.float(row, widened(a.Value(i)))
+		c.float(row, scalar.FromFloat32(a.Value(i)))
 	case *array.Float64:
 		c.float(row, a.Value(i))
 	}

@@ -8,6 +8,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/parquet"
 	pq "github.com/apache/arrow/go/v17/parquet/schema"
+
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
@@ -34,7 +36,7 @@ func (c *parquetColumn) describe(leaf *pq.Column) {
 		openAs(c, cellWriter[parquet.Int96]{one: addInt96})
 	case parquet.Types.Float:
 		kind(schema.KindFloat)
-		openAs(c, cellWriter[float32]{one: func(col *Column, row int, v float32) string { col.float(row, widened(v)); return "" }})
+		openAs(c, cellWriter[float32]{one: func(col *Column, row int, v float32) string { col.float(row, scalar.FromFloat32(v)); return "" }})
 	case parquet.Types.Double:
 		kind(schema.KindFloat)
 		openAs(c, cellWriter[float64]{one: func(col *Column, row int, v float64) string { col.float(row, v); return "" }})

@@ -11,7 +11,7 @@ import (
 
 func TestAFloat32IsTheDecimalThatItPrintsAs(t *testing.T) {
 	for _, want := range []float64{1.99, -0.1, 9999.99, 12345.67, 0.123456, 1e-20, 1 << 30, 0} {
-		if got := widened(float32(want)); got != want {
+		if got := scalar.FromFloat32(float32(want)); got != want {
 			t.Errorf("%v became %v", want, got)
 		}
 	}

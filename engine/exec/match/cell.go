@@ -22,6 +22,13 @@ type hasher struct {
 	typ    schema.Type
 	zone   *calendar.Zone
 	buffer column.TextBuffer
+	// asPrinted takes 1.9900000095367432 for 1.99. Before data format 13, a float of 32 bits was stored as the former.
+	asPrinted bool
+}
+
+// hasher returns that of a column of events. A load that replaces them sees every difference, and so corrects it.
+func (s *Spec) hasher(col Column, zone *calendar.Zone) hasher {
+	return hasher{typ: col.Type, zone: zone, asPrinted: !s.Hashes || col.Key}
 }
 
 // ofRow returns the cell of the value that row i sets.
@@ -34,7 +41,7 @@ func (h *hasher) ofRow(c *change.Column, i int) uint64 {
 	case c.Type.Kind == schema.KindText:
 		return xxh3.Hash(c.Text(i)) | 1
 	case c.Type.Kind == schema.KindFloat:
-		return floatCell(c.Floats[i])
+		return h.floatCell(c.Floats[i])
 	}
 	return intCell(c.Ints[i])
 }
@@ -49,7 +56,7 @@ func (h *hasher) ofStored(c *column.Chunk, i int) uint64 {
 	case h.typ.Kind == schema.KindText:
 		return xxh3.Hash(c.TextIn(&h.buffer, i)) | 1
 	case h.typ.Kind == schema.KindFloat:
-		return floatCell(c.Float(i))
+		return h.floatCell(c.Float(i))
 	}
 	return intCell(c.Int(i))
 }
@@ -68,7 +75,7 @@ func (h *hasher) ofValue(v schema.Value) uint64 {
 	case schema.KindText:
 		return xxh3.HashString(v.S) | 1
 	case schema.KindFloat:
-		return floatCell(v.F)
+		return h.floatCell(v.F)
 	case schema.KindSet:
 		cell := uint64(len(v.Set))
 		for _, element := range v.Set {
@@ -80,7 +87,12 @@ func (h *hasher) ofValue(v schema.Value) uint64 {
 }
 
 // floatCell takes -0 for 0, as storage does.
-func floatCell(f float64) uint64 { return mix(math.Float64bits(f+0)) | 1 }
+func (h *hasher) floatCell(f float64) uint64 {
+	if h.asPrinted && float64(float32(f)) == f {
+		f = scalar.FromFloat32(float32(f))
+	}
+	return mix(math.Float64bits(f+0)) | 1
+}
 
 func intCell(n int64) uint64 { return mix(uint64(n)) | 1 }
 
@@ -132,7 +144,7 @@ func (s *Spec) FillCells(cells []uint64, part *change.Track, zone *calendar.Zone
 	table := cellTable{s.Width(), cells}
 	for c := range part.Props {
 		col := &part.Props[c]
-		h := hasher{typ: s.Columns[col.ID].Type, zone: zone}
+		h := s.hasher(s.Columns[col.ID], zone)
 		for i := range part.Rows() {
 			table.of(i)[col.ID] = h.ofRow(col, i)
 		}

@@ -137,7 +137,7 @@ func (s *search) byKey(sought *keyTable, spec *Spec) (err error) {
 			if !col.Key || len(indexes) == 0 {
 				continue
 			}
-			h := hasher{typ: col.Type, zone: s.Zone}
+			h := spec.hasher(col, s.Zone)
 			values := s.property(s.event, block, col.ID, &memory)
 			for n, i := range indexes {
 				digests[n] = Fold(digests[n], h.ofStored(values, int(i)))
@@ -272,7 +272,7 @@ func (s *search) cells(spec *Spec) (cellTable, error) {
 	}
 	var memory column.Chunk
 	for c, col := range spec.Columns {
-		h := hasher{typ: col.Type, zone: s.Zone}
+		h := spec.hasher(col, s.Zone)
 		s.eachBlock(func(first int, hits []hit) {
 			values := s.property(s.event, hits[0].block, col.ID, &memory)
 			for i := range hits {

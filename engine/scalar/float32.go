@@ -1,12 +1,12 @@
-package tabular
+package scalar
 
 import (
 	"math"
 	"strconv"
 )
 
-// widened returns the FLOAT that prints as a float32 does: 1.99, and not 1.9900000095367432. A whole number keeps all its digits.
-func widened(narrow float32) float64 {
+// FromFloat32 returns the FLOAT that prints as a float32 does: 1.99, and not 1.9900000095367432. A whole number keeps all its digits.
+func FromFloat32(narrow float32) float64 {
 	x := float64(narrow)
 	if x == math.Trunc(x) || math.IsNaN(x) {
 		return x
