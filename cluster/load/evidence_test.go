@@ -89,9 +89,16 @@ func TestWhatAFileIs(t *testing.T) {
 		{"the day of the export", []string{window(0, "day", always("2026-01-01")), window(20, "day", always("2026-01-02"))}, 80},
 		{"a job that gains a constant", []string{numberedAt(100, instant), orders + "|(*, store = 'B')"}, 200},
 		{"statuses that move on", []string{window(0, "status", status), window(30, "status", status)}, 90},
+		{"the name of the run", []string{window(0, "run", always("run-1")), window(20, "run", always("run-2"))}, 80},
+		{"an age", []string{window(0, "age", func(i int) any { return i / 7 }), window(20, "age", func(i int) any { return 50 + i/7 })}, 80},
 		{"rounded seconds", []string{numberedAt(500, precise), numberedAt(510, func(i int) time.Time { return precise(i).Round(time.Second) })}, 510},
 		{"rounded minutes first", []string{numberedAt(190, func(i int) time.Time { return instant(i).Round(time.Minute) }), orders}, 200},
 
+		{"invoices with numbers of their own", []string{window(0, "doc", lineNumber), window(0, "doc", func(i int) any { return 5001 + i })}, asks},
+		{"a second instalment", []string{window(0, "due", always("2024-02-01")), window(0, "due", always("2024-03-01"))}, asks},
+		{"every amount has changed", []string{
+			"contact,time,eur\na,2026-01-05,10.10\nb,2026-01-06,17.10", "contact,time,eur\na,2026-01-05,10.35\nb,2026-01-06,17.35\nc,2026-01-07,1.00",
+		}, asks},
 		{"credit notes", []string{orders, creditNotes(20)}, asks},
 		{"credit notes that overlap", []string{orders, creditNotes(30) + "|AGAIN", creditNotes(32)}, asks},
 		{"one order with another amount", []string{orders, creditNotes(1)}, asks},
@@ -231,6 +238,8 @@ func TestReplacementRemovesNothingByAccident(t *testing.T) {
 	}
 	s.file("o.csv", "contact,time,n,note\n"+strings.ReplaceAll(orders(0, 100), "\n", ",B\n"))
 	s.asks(copyBuy+since+")", "(*, note = '…')")
+	s.file("o.csv", "contact,time,n,note\n"+strings.ReplaceAll(orders(50, 100), "\n", "00,C\n"))
+	s.asks(copyBuy+" WITH (replace_since = '2023-11-14 23:04', replace_before = '2023-11-15')", "0 of 50", "(*, note = '…')")
 
 	s.file("o.csv", head+orders(0, 10))
 	s.says(replace+", allow_removal)", "90 stored events removed")

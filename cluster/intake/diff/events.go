@@ -286,7 +286,7 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 		if err := p.pairRange(ctx); err != nil {
 			return err
 		}
-		if err := e.checkRemovals(ctx); err != nil {
+		if err := p.checkRemovals(ctx); err != nil {
 			return err
 		}
 	}

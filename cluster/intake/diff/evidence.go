@@ -20,6 +20,8 @@ type evidence struct {
 
 	patterns     map[pattern]*occurrences // pairs with other values, which are called conflicts
 	lastConflict int64                    // the latest time of their rows, in ms
+	// rivalsAgree has the columns in which a row that is left beside a conflict agrees with its most similar event.
+	rivalsAgree match.ColumnSet
 }
 
 // pattern is how a row and its stored event differ.

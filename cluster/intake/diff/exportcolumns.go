@@ -1,9 +1,13 @@
 package diff
 
 import (
+	"bytes"
 	"context"
+	"time"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -36,12 +40,13 @@ func (j *judgement) setExportColumnsAside(ctx context.Context) error {
 	}
 
 	hasValues := j.file.agreeing(aside) != 0
-	spansTime := j.span.To > j.span.From+1
+	hasOwnInstants := j.file.identifies(0) && j.goesOnAfterConflicts()
+	spansTime := j.spansTime()
 	isNoAccident := without.moments > 1 && (gained >= manyPairs || j.file.singlesOut(aside))
 	isWhole := without.coversStored(without.pairs) || without.covers(without.sameValues()) && j.heldRows > j.inExtent
 	// Rows that follow round times and bring another column are what deliveries are to sends.
 	follows := without.delays.From > 0 && 2*without.equalRounded.count > gained
-	if labels == 0 && !follows && hasValues && spansTime && isNoAccident && isWhole {
+	if labels == 0 && !follows && (hasValues || hasOwnInstants) && spansTime && isNoAccident && isWhole {
 		*j = without
 		return nil
 	}
@@ -56,10 +61,9 @@ func (j *judgement) setExportColumnsAside(ctx context.Context) error {
 }
 
 // exportColumns returns the columns in which most conflicts differ, and that may tell of the export. labels are those of them that
-// may as well name a campaign or a status.
+// may as well name a campaign, a status or an invoice.
 func (j *judgement) exportColumns(conflicts int64) (aside, labels match.ColumnSet) {
-	goesOn := j.lastConflict < j.span.To-1
-	for c, column := range j.columns[:min(len(j.columns), match.LastBit)] {
+	for c := range min(len(j.columns), match.LastBit) {
 		differing := j.conflicts(func(how pattern) bool { return how.differing.Has(c) }).count
 		isAdded := j.added[c] > 0
 		isConstant := !j.file.varying.Has(c)
@@ -67,13 +71,34 @@ func (j *judgement) exportColumns(conflicts int64) (aside, labels match.ColumnSe
 			continue
 		}
 		aside |= match.SetOf(c)
-		switch kind := column.Type.Kind; {
-		case !isConstant, kind == schema.KindDate, kind == schema.KindTimestamp:
-		case isAdded && !column.Scope && differing >= manyPairs:
-		case goesOn && (isAdded || kind == schema.KindInt): // such as the number of the run
-		default:
+		if !j.tellsOfExport(c, differing) {
 			labels |= match.SetOf(c)
 		}
 	}
 	return aside, labels
 }
+
+// tellsOfExport is asked of a column that counts, has one value or is new, and in which so many conflicts differ.
+func (j *judgement) tellsOfExport(c int, differing int64) bool {
+	isAdded, value := j.added[c] > 0, j.file.firstValues[c]
+	switch {
+	case j.file.counters.Has(c) && j.file.nearOne.Has(c):
+		return true
+	case isAdded && !j.columns[c].Scope && (differing >= manyPairs || j.file.varying.Has(c)):
+		return true
+	case j.goesOnAfterConflicts(): // the number or the date of the run, in any spelling
+		return isAdded || value.Kind != schema.KindDecimal && bytes.ContainsAny(scalar.AppendText(nil, value), "0123456789")
+	case value.Kind == schema.KindDate:
+		return j.mayBeTimeOfExport(value.I * calendar.Day)
+	}
+	return value.Kind == schema.KindTimestamp && j.mayBeTimeOfExport(value.I)
+}
+
+// mayBeTimeOfExport says whether an instant is near the last row or the present.
+func (j *judgement) mayBeTimeOfExport(ms int64) bool {
+	near := match.Span{From: ms, To: ms + 1}.Widened(7 * calendar.Day)
+	return near.Has(j.span.To) || near.Has(time.Now().UnixMilli())
+}
+
+// goesOnAfterConflicts is true of the next export, and not of a file of events that refer to the stored ones.
+func (j *judgement) goesOnAfterConflicts() bool { return j.lastConflict < j.span.To-1 }

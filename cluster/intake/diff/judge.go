@@ -3,6 +3,7 @@ package diff
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/query/ast"
@@ -184,17 +185,15 @@ func (j *judgement) judgeRoundedTimes() error {
 
 // isAnotherPart says whether the file clearly repeats nothing.
 func (j *judgement) isAnotherPart() bool {
-	isKnown := func(how pattern) bool { return how.differing != 0 && (j.counts(how) || how.flags.has(rowRounded)) }
-	conflicts := j.conflicts(isKnown).count
-
-	// If one table has equal rows, so have its parts among each other. But a load that was cut off may have left any few rows.
-	if equal := j.equalPairs().count; equal > 0 {
-		if !j.file.hasEqualRows || !hardlyAny(equal, conflicts) || j.afterCutOff || j.identified > 0 {
-			return false
-		}
+	// One row in sixty has a round time by chance. If many more have, the file may have lost its seconds.
+	roundRows := j.conflicts(func(how pattern) bool { return how.flags.has(rowRounded) }).count
+	mayBeRounded := !hardlyAny(roundRows, min(j.inExtent, j.storedInSpan))
+	isKnown := func(how pattern) bool {
+		return how.differing != 0 && (j.counts(how) || mayBeRounded && how.flags.has(rowRounded))
 	}
+	equal, conflicts := j.equalPairs().count, j.conflicts(isKnown).count
 	if conflicts == 0 {
-		return true
+		return equal == 0
 	}
 
 	// Rows that keep what identifies them, and change the rest, may be corrections as well as events that refer to the stored ones.
@@ -208,13 +207,58 @@ func (j *judgement) isAnotherPart() bool {
 			changing |= match.SetOf(c)
 		}
 	}
-	return !j.file.singlesOut(changing)
+	if j.file.singlesOut(changing) || j.mirrorsStored(equal+conflicts, changing) {
+		return false
+	}
+	return equal == 0 || j.equalByChance(equal, conflicts, changing)
+}
+
+// mirrorsStored says whether the file has one row for each stored event of its time, as an export does in which a column has changed
+// throughout. Its pairs differ in the changing columns.
+func (j *judgement) mirrorsStored(pairs int64, changing match.ColumnSet) bool {
+	agreeing := j.file.agreeing(changing)
+	// Two stores may have the same customers on the same days, but then have other numbers and other values.
+	if agreeing == 0 && j.file.unique != 0 && j.file.varying.Len() > 1 {
+		return false
+	}
+	if j.moments < 2 || !j.spansTime() || !nearlyAll(pairs, j.storedInSpan) || j.storedInSpan == 0 {
+		return false
+	}
+	return j.goesOn() || j.file.identifiesOfContact(agreeing) && (agreeing != 0 || nearlyAll(pairs, j.inExtent))
+}
+
+// goesOn says whether the file has more rows beyond the stored events than another part would have by accident.
+func (j *judgement) goesOn() bool {
+	beyond := j.heldRows - j.inExtent
+	return beyond >= manyPairs || !hardlyAny(beyond, j.heldRows)
+}
+
+func (j *judgement) spansTime() bool { return j.span.To > j.span.From+1 }
+
+// equalByChance says whether a few equal pairs are what any part of this table would have. changing are the columns in which the
+// conflicts differ.
+func (j *judgement) equalByChance(equal, conflicts int64, changing match.ColumnSet) bool {
+	// A load that was cut off may have left any few rows, and somebody who tried the file has left its first ones.
+	if !hardlyAny(equal, conflicts) || j.afterCutOff || j.identified > 0 || j.beginsWithEqualRows() {
+		return false
+	}
+	// Each row meets several lines of its order.
+	const linesMet = 5
+	expected := linesMet * float64(conflicts) * j.file.chanceOfEqual(changing)
+	return j.file.hasEqualRows || 2*conflicts > j.heldRows && float64(equal) <= expected
+}
+
+func (j *judgement) beginsWithEqualRows() bool {
+	const rows = 3
+	first := j.verdicts[0]
+	return len(first) >= rows && !slices.ContainsFunc(first[:rows], func(v verdict) bool { return v != alreadyIn })
 }
 
 // judgeRepeat succeeds if the file clearly repeats stored events, and each conflict clearly is a correction or another event.
 func (j *judgement) judgeRepeat() error {
 	equal, conflicts := j.equalPairs(), j.conflicts(j.counts)
-	if equal.count+j.identified == 0 {
+	// A row that has lost its event to a more similar one, but has that event's number, would be stored as new.
+	if j.rivalsAgree&j.file.unique&^j.aside != 0 {
 		return j.doubtAbout(j.conflicts(anyPattern))
 	}
 	// A page that begins in the middle of an order may begin with a line that the order has twice.
@@ -233,6 +277,9 @@ func (j *judgement) judgeRepeat() error {
 	})
 	if unclear.count > 0 {
 		return j.doubtAbout(unclear)
+	}
+	if equal.count+j.identified+candidates.count == 0 {
+		return j.doubtAbout(j.conflicts(anyPattern))
 	}
 	if equal.count > 0 && !j.covers(equal.count+candidates.count) && !j.file.singlesOut(j.aside) {
 		return j.doubtAbout(equal)
@@ -262,18 +309,20 @@ func (j *judgement) isCorrection(how pattern, equal, candidates int64) bool {
 	}
 	paired := equal + candidates
 	certain := equal + j.identified
+	const equalPerCorrection = 4
+	areFew := certain >= equalPerCorrection*candidates
 	if !how.flags.has(loose) && j.file.singlesOut(how.differing|j.aside) && !j.hasOtherNumber(how) {
 		// The lines of an order and its credit note share its number too. But a file of those lacks the events beside its own.
-		if nearlyAll(certain, certain+candidates) && 2*j.crowded < certain {
+		if areFew && 2*j.crowded < certain {
 			return true
 		}
-		// Statuses may change for most rows. Unlike another part, such an export goes on where the stored events end.
-		goesOn := !hardlyAny(j.heldRows-j.inExtent, j.heldRows) && !hardlyAny(certain, paired)
-		return j.coversStored(paired) && (certain >= candidates || goesOn)
+		// A status or an age may change in most rows. Unlike another part, such an export goes on where the stored events end.
+		// But one new value in all rows may name other events.
+		mostlyAgrees := how.differing&^j.file.varying == 0 && j.file.agreeing(how.differing).Len() >= how.differing.Len()
+		return j.coversStored(paired) && (certain >= candidates || j.goesOn() && (mostlyAgrees || !hardlyAny(certain, paired)))
 	}
 	// The pair itself shows nothing. The evidence is that the export has all other events of its time, and this row in the place of
 	// that one.
-	const equalPerCorrection = 4
 	isComplete := paired+j.identified >= j.storedInSpan || j.coversStored(paired) && j.file.identifies(0)
-	return isComplete && certain >= equalPerCorrection*candidates
+	return isComplete && areFew
 }

@@ -87,7 +87,7 @@ func (p *pass) noteOtherEvents(rows occurrences, r ruling) error {
 	where, err := p.where(rows.first.place)
 	equal := ""
 	if !r.equal {
-		equal = fmt.Sprintf(", and %s also its values, as some rows of the file equal each other", phrase.Thousands(p.equal.count))
+		equal = fmt.Sprintf(", and %s also its values, as other rows of the file share theirs", phrase.Thousands(p.equal.count))
 	}
 	p.tally.note(fmt.Sprintf("%s the contact and the minute of another event%s; counted as new, first %s", counted(rows.count, "row has", "rows have"), equal, where))
 	return err

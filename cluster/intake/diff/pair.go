@@ -108,10 +108,15 @@ func (p *pass) pairByRules(group []entry) (err error) {
 	if oneInstant || p.Options.replaceRange.Has(rows[0].time) { // the range is to have the file's own times
 		rules = rulesByInstant
 	}
-	equalBefore := p.equal.count
+	equalBefore, conflictsBefore := p.equal.count, p.pairs-p.sameValues()
 	for _, r := range rules {
 		if rows, stored, err = r.apply(rows, stored, p.whole, p.pair); err != nil {
 			return err
+		}
+	}
+	for _, row := range rows {
+		if row.distance > 0 && p.pairs-p.sameValues() > conflictsBefore {
+			p.rivalsAgree |= ^row.differing
 		}
 	}
 	// An event just before the file begins is not one that it lacks.

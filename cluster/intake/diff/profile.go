@@ -21,7 +21,8 @@ type profile struct {
 	// These are of all rows.
 	filled      match.ColumnSet // some row has a value
 	varying     match.ColumnSet // the rows do not all have the same
-	counters    match.ColumnSet // whole numbers that rise by one from line to line
+	counters    match.ColumnSet // whole numbers that rise or fall by one from line to line
+	nearOne     match.ColumnSet // whole numbers of which one is 0, 1 or 2, as a row number has
 	firstValues []schema.Value  // by column
 
 	// These are of the sample.
@@ -85,7 +86,7 @@ type profiler struct {
 	cells      []uint64 // of one block
 	firstCells []uint64
 	steps      int64   // from a row to the next
-	counted    []int64 // by column, those of a counter
+	counted    []int64 // by column, those that count up, less those that count down
 	room       int     // rows of the sample
 	bound      uint64  // no instant from this one on is sampled
 }
@@ -123,11 +124,17 @@ func (b *profiler) add(track *change.Track, lines []int64) {
 
 	b.steps += int64(len(lines) - 1)
 	for _, column := range track.Props {
-		for row := 1; row < len(lines) && column.Type.Kind == schema.KindInt; row++ {
+		if column.Type.Kind != schema.KindInt {
+			continue
+		}
+		if least := slices.Min(column.Ints); least >= 0 && least <= 2 {
+			b.nearOne |= match.SetOf(int(column.ID))
+		}
+		for row := 1; row < len(lines); row++ {
 			// Rows in between may be elsewhere, and a row may have several lines.
 			step := column.Ints[row] - column.Ints[row-1]
-			if step >= 1 && step <= lines[row]-lines[row-1] {
-				b.counted[column.ID]++
+			if max(step, -step) <= lines[row]-lines[row-1] {
+				b.counted[column.ID] += int64(cmp.Compare(step, 0))
 			}
 		}
 	}
@@ -150,7 +157,7 @@ func (b *profiler) finish() *profile {
 		if c < len(b.spec.Columns) {
 			kind = b.spec.Columns[c].Type.Kind
 		}
-		if kind == schema.KindInt && nearlyAll(b.counted[c], b.steps) {
+		if kind == schema.KindInt && nearlyAll(max(b.counted[c], -b.counted[c]), b.steps) {
 			p.counters |= match.SetOf(c)
 		}
 		canName := kind == schema.KindInt || kind == schema.KindText || kind == schema.KindKey
@@ -178,6 +185,18 @@ func (p *profile) distinct(hash func(*sampledRow) uint64) int {
 	return len(seen)
 }
 
+// chanceOfEqual returns how likely two different rows are to have the same values in some columns.
+func (p *profile) chanceOfEqual(columns match.ColumnSet) float64 {
+	seen := make(map[uint64]int, len(p.sample))
+	equalPairs := 0
+	for i := range p.sample {
+		digest := p.sample[i].digest(0, columns)
+		equalPairs += seen[digest]
+		seen[digest]++
+	}
+	return float64(equalPairs) / float64(max(1, len(p.sample)*(len(p.sample)-1)/2))
+}
+
 // identifies says whether the time and some columns tell 19 of 20 different rows apart, without the help of the contact.
 func (p *profile) identifies(columns match.ColumnSet) bool {
 	if columns&p.unique != 0 {
@@ -187,10 +206,17 @@ func (p *profile) identifies(columns match.ColumnSet) bool {
 	const mostSets = 1024
 	if _, known := p.identifying[columns]; !known && len(p.identifying) < mostSets {
 		told := p.distinct(func(row *sampledRow) uint64 { return row.digest(row.instant, columns) })
-		p.identifying[columns] = 20*told >= 19*len(p.sample)
+		p.identifying[columns] = p.areMostRows(told)
 	}
 	return p.identifying[columns]
 }
+
+// identifiesOfContact is identifies among the rows of each contact.
+func (p *profile) identifiesOfContact(columns match.ColumnSet) bool {
+	return p.areMostRows(p.distinct(func(row *sampledRow) uint64 { return row.digest(match.Fold(row.contact, row.instant), columns) }))
+}
+
+func (p *profile) areMostRows(rows int) bool { return 20*rows >= 19*len(p.sample) }
 
 // agreeing returns the columns in which it means something to agree, without some that differ. Of a single row, each value may.
 func (p *profile) agreeing(differing match.ColumnSet) match.ColumnSet {

@@ -9,10 +9,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/tabular"
-	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/change"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // A range of time is replaced by its difference from the file, not by deleting it and loading it anew. Events that are equal are
@@ -89,72 +86,6 @@ func (p *pass) holdPage(page *change.DeleteEvents) error {
 		}
 	}
 	return nil
-}
-
-// checkRemovals counts the events that the file lacks, and refuses to remove them if it may lack them by accident.
-func (e *events) checkRemovals(ctx context.Context) error {
-	counts, _ := e.listedVerdicts.count()
-	removed, listed := counts[unpaired], counts[unpaired]+counts[alreadyIn]
-	e.tally.Removed = removed
-	if removed+e.tally.Replaced == 0 || e.Options.allowRemoval {
-		return nil
-	}
-	refuse := func(why, way string) error {
-		return unclear{diag.New(diag.Invalid, diag.Span{}, "%s of %s in the range would be removed, but %s; nothing was changed",
-			phrase.Thousands(removed), counted(listed, "stored event", "stored events"), why).
-			WithHint("%s; if they are to go, add the option allow_removal", way)}
-	}
-	// So many events at the edge of a range may well have been cancelled.
-	const fewEvents = 5
-	const isWhole = "check that the file is whole, and that the range is that of the export"
-	switch {
-	case e.part.overlaps(e.Options.replaceRange):
-		return refuse("an earlier COPY of the transaction has rows there", "send all rows of a range in one COPY")
-	case removed == 0:
-		return nil
-	case e.rejected > 0:
-		return refuse(counted(e.rejected, "row was", "rows were")+" rejected, and may stand for them", "fix these rows, or leave them out with WHERE")
-	case e.inRange == 0: // allow_empty has said so
-		return nil
-	}
-	column, err := e.columnOfSource(ctx, listed)
-	switch {
-	case err != nil:
-		return err
-	case column != "":
-		return refuse("all rows have one value of "+column+", and the range also has others", "to replace one source, name it by a constant: (*, "+column+" = '…')")
-	case 2*removed > listed && removed > 1, 5*removed > listed && removed > fewEvents:
-		return refuse("the file may have been cut short", isWhole)
-	case e.beyondFile > fewEvents:
-		return refuse(phrase.Thousands(e.beyondFile)+" of them lie outside the time of the file, which may have been cut short", isWhole)
-	}
-	return nil
-}
-
-// columnOfSource looks for a column of texts that has one value in all rows, and another in events that would be removed.
-func (e *events) columnOfSource(ctx context.Context, listed int64) (string, error) {
-	file, err := e.profile(ctx)
-	if err != nil {
-		return "", err
-	}
-	own, err := e.count(ctx, e.Options.scope, e.Options.replaceRange)
-	if err != nil {
-		return "", err
-	}
-	for c, column := range e.columns {
-		if column.Scope || file.varying.Has(c) || file.firstValues[c].Kind != schema.KindText {
-			continue
-		}
-		alike, err := e.count(ctx, e.Options.scope.with(column.Name, file.firstValues[c]), e.Options.replaceRange)
-		if err != nil {
-			return "", err
-		}
-		nulls := max(0, alike.Unlabelled-own.Unlabelled)
-		if listed-alike.Count-nulls > e.tally.Replaced {
-			return phrase.Name(column.Name), nil
-		}
-	}
-	return "", nil
 }
 
 // replacement returns the parts by which some rows of a block replace their victims. Row i of both parts is about the same event.

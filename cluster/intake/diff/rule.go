@@ -34,9 +34,9 @@ const second = 1000
 var (
 	exact   = precision{unit: 1}
 	anyTime = precision{unit: math.MaxInt64}
-	// A spreadsheet cuts or rounds times. Its file may come before the original or after it.
+	// A spreadsheet cuts or rounds times, and half a second either way. Its file may come before the original or after it.
 	cuts      = []precision{{second, 0}, {match.Minute, 0}}
-	roundings = []precision{{second, second / 2}, {match.Minute, match.Minute / 2}}
+	roundings = []precision{{second, second / 2}, {second, second/2 - 1}, {match.Minute, match.Minute / 2}}
 )
 
 // The rules of a list are applied in its order. Each pairs what those before it have left.

@@ -52,7 +52,7 @@ func (j *judgement) checkShiftedTimes(ctx context.Context) error {
 	}
 	finding := fmt.Sprintf("%d of %s equal a stored event but for the time: %s", shifted.count, counted(int64(len(probes)), "row tried", "rows tried"), why)
 	// A file of one instant may be the next of an hourly series.
-	if j.Options.isDeclared() || shifted.count == 1 || by != lostPrecision && j.span.To == j.span.From+1 {
+	if j.Options.isDeclared() || shifted.count == 1 || by != lostPrecision && !j.spansTime() {
 		j.tally.note(finding + "; counted as new")
 		return nil
 	}

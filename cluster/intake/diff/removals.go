@@ -1,0 +1,81 @@
+package diff
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// checkRemovals counts the events that the file lacks, and refuses to remove them if it may lack them by accident.
+func (p *pass) checkRemovals(ctx context.Context) error {
+	counts, _ := p.listedVerdicts.count()
+	removed, listed := counts[unpaired], counts[unpaired]+counts[alreadyIn]
+	p.tally.Removed = removed
+	if removed+p.tally.Replaced == 0 || p.Options.allowRemoval {
+		return nil
+	}
+	refuse := func(why, way string) error {
+		return unclear{diag.New(diag.Invalid, diag.Span{}, "%s of %s in the range would be removed and %s replaced, but %s; nothing was changed",
+			phrase.Thousands(removed), counted(listed, "stored event", "stored events"), phrase.Thousands(p.tally.Replaced), why).
+			WithHint("%s; if they are to go, add the option allow_removal", way)}
+	}
+	// So many events at the edge of a range may well have been cancelled.
+	const fewEvents = 5
+	const isWhole = "check that the file is whole, and that the range is that of the export"
+	switch {
+	case p.part.overlaps(p.Options.replaceRange):
+		return refuse("an earlier COPY of the transaction has rows there", "send all rows of a range in one COPY")
+	case removed > 0 && p.rejected > 0:
+		return refuse(counted(p.rejected, "row was", "rows were")+" rejected, and may stand for them", "fix these rows, or leave them out with WHERE")
+	case p.inRange == 0: // allow_empty has said so
+		return nil
+	}
+	column, err := p.columnOfSource(ctx, listed)
+	switch {
+	case err != nil:
+		return err
+	case column != "":
+		return refuse("all rows have one value of "+column+", and the range also has others", "to replace one source, name it by a constant: (*, "+column+" = '…')")
+	case 2*removed > listed && removed > 1, 5*removed > listed && removed > fewEvents:
+		return refuse("the file may have been cut short", isWhole)
+	case p.beyondFile > fewEvents:
+		return refuse(phrase.Thousands(p.beyondFile)+" of them lie outside the time of the file, which may have been cut short", isWhole)
+	}
+	return nil
+}
+
+// columnOfSource looks for a text or a whole number that is the same in all rows, and another in events that would be lost.
+func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error) {
+	file, err := p.profile(ctx)
+	if err != nil {
+		return "", err
+	}
+	own, err := p.count(ctx, p.Options.scope, p.Options.replaceRange)
+	if err != nil {
+		return "", err
+	}
+	for c, column := range p.columns {
+		kind := file.firstValues[c].Kind
+		mayName := kind == schema.KindText || kind == schema.KindInt && p.heldRows > 1
+		if column.Scope || file.varying.Has(c) || !mayName {
+			continue
+		}
+		alike, err := p.count(ctx, p.Options.scope.with(column.Name, file.firstValues[c]), p.Options.replaceRange)
+		if err != nil {
+			return "", err
+		}
+		nulls := max(0, alike.Unlabelled-own.Unlabelled)
+		// An event whose row only brings a new status is not lost.
+		corrected := p.conflicts(func(how pattern) bool {
+			rest := how.differing &^ match.SetOf(c)
+			return how.differing.Has(c) && (rest&file.varying == 0 || file.singlesOut(rest))
+		})
+		if listed-alike.Count-nulls > corrected.count+min(p.identified, p.tally.Replaced) {
+			return phrase.Name(column.Name), nil
+		}
+	}
+	return "", nil
+}
