@@ -9,6 +9,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// fewEvents is how many may well have been cancelled, wherever they lie.
+const fewEvents = 5
+
 // checkRemovals counts the events that the file lacks, and refuses to remove them if it may lack them by accident.
 func (p *pass) checkRemovals(ctx context.Context) error {
 	counts, _ := p.listedVerdicts.count()
@@ -22,8 +25,6 @@ func (p *pass) checkRemovals(ctx context.Context) error {
 			phrase.Thousands(removed), counted(listed, "stored event", "stored events"), phrase.Thousands(p.tally.Replaced), why).
 			WithHint("%s; if they are to go, add the option allow_removal", way)}
 	}
-	// So many events at the edge of a range may well have been cancelled.
-	const fewEvents = 5
 	const isWhole = "check that the file is whole, and that the range is that of the export"
 	switch {
 	case p.part.overlaps(p.Options.replaceRange):
@@ -73,7 +74,10 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 			rest := how.differing &^ match.SetOf(c)
 			return how.differing.Has(c) && (rest&file.varying == 0 || file.singlesOut(rest))
 		})
-		if listed-alike.Count-nulls > corrected.count+min(p.identified, p.tally.Replaced) {
+		kept := corrected.count + min(p.identified, p.tally.Replaced)
+		lost := listed - alike.Count - nulls - kept
+		// If most such events are kept, the column names the run. One that was cut off may have left only its removals to do.
+		if 4*lost > kept && (lost > fewEvents || !p.afterCutOff) {
 			return phrase.Name(column.Name), nil
 		}
 	}
