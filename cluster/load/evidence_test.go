@@ -99,6 +99,10 @@ func TestWhatAFileIs(t *testing.T) {
 		{"every amount has changed", []string{
 			"contact,time,eur\na,2026-01-05,10.10\nb,2026-01-06,17.10", "contact,time,eur\na,2026-01-05,10.35\nb,2026-01-06,17.35\nc,2026-01-07,1.00",
 		}, asks},
+		{"another order of the same product", []string{
+			"contact,time,no,sku,cents\n" + numbered("c%d,2026-01-05,1%[1]d,p%[1]d,9%[1]d\n", 9),
+			"contact,time,no,sku,cents\nc7,2026-01-05,55,p7,3\n" + numbered("c%d,2026-01-05,1%[1]d,p%[1]d,9%[1]d\n", 4),
+		}, asks},
 		{"credit notes", []string{orders, creditNotes(20)}, asks},
 		{"credit notes that overlap", []string{orders, creditNotes(30) + "|AGAIN", creditNotes(32)}, asks},
 		{"one order with another amount", []string{orders, creditNotes(1)}, asks},

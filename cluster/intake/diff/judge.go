@@ -311,9 +311,12 @@ func (j *judgement) isCorrection(how pattern, equal, candidates int64) bool {
 	certain := equal + j.identified
 	const equalPerCorrection = 4
 	areFew := certain >= equalPerCorrection*candidates
-	if !how.flags.has(loose) && j.file.singlesOut(how.differing|j.aside) && !j.hasOtherNumber(how) {
+	// In a small file any column may be unique, so one that agrees does not outweigh two that differ.
+	unique := j.file.unique &^ j.aside
+	keepsNumbers := 2*(unique&how.differing).Len() <= unique.Len()
+	if !how.flags.has(loose) && j.file.singlesOut(how.differing|j.aside) && keepsNumbers {
 		// The lines of an order and its credit note share its number too. But a file of those lacks the events beside its own.
-		if areFew && 2*j.crowded < certain {
+		if areFew && certain >= manyPairs && 2*j.crowded < certain {
 			return true
 		}
 		// A status or an age may change in most rows. Unlike another part, such an export goes on where the stored events end.

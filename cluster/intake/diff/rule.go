@@ -57,10 +57,10 @@ func roundedRules(v values) (rules []rule) {
 
 // flags returns what the rule says of the times of its pairs.
 func (r rule) flags() entryFlags {
-	switch {
-	case r.row == r.stored:
+	switch r.row {
+	case r.stored:
 		return 0
-	case r.row == exact:
+	case exact:
 		return rowRounded
 	}
 	return eventRounded
