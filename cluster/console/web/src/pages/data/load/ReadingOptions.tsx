@@ -2,7 +2,16 @@ import { SlidersHorizontal, X } from 'lucide-react';
 import { useState } from 'react';
 import { useAccess } from '../../../api';
 import { Button, Plain, Select, TextField } from '../../../ui';
-import { comparingOptions, isSetting, optionInWords, optionText, readingOptions, replacingOptions, withOption, type Option } from './options';
+import {
+  comparingOptions,
+  isSetting,
+  optionInWords,
+  optionText,
+  readingOptions,
+  replacingOptions,
+  withOption,
+  type Option,
+} from './options';
 import { ValueDialog } from './ValueDialog';
 
 interface Props {
