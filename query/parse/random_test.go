@@ -2,6 +2,7 @@ package parse
 
 import (
 	"math/rand/v2"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -16,7 +17,7 @@ import (
 // for brackets, and its own text must hold the law of printing to the letter.
 func TestRandomTrees(t *testing.T) {
 	seed, cases := uint64(1), 5_000
-	if testing.Verbose() {
+	if testing.Verbose() && os.Getenv("MUSTER_COMMIT_SEED") == "" {
 		seed, cases = rand.Uint64(), 100_000
 	}
 	seed = testseed.Or(t, seed)

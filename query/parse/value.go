@@ -388,7 +388,7 @@ func (p *parser) arguments(fn ast.Ident) (ast.Expr, error) {
 		return p.aggregate(fn)
 	case fn.Name == "string_agg", fn.Name == "array_agg":
 		return p.orderedCall(fn)
-	case fn.Name == "ntile" && !isWord(p.ahead(3), "OVER"):
+	case fn.Name == "ntile" && (isPunct(p.ahead(2), ",") || !isWord(p.ahead(3), "OVER")):
 		return p.ntile(fn)
 	case fn.Name == "population":
 		return p.population(fn)
