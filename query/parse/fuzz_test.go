@@ -66,7 +66,7 @@ func checkStatement(t *testing.T, text string) {
 // swapped, dropped, doubled and taken from elsewhere.
 func TestShuffled(t *testing.T) {
 	seed := rand.Uint64()
-	if !testing.Verbose() {
+	if !testing.Verbose() || os.Getenv("MUSTER_COMMIT_SEED") != "" {
 		seed = 1
 	}
 	seed = testseed.Or(t, seed)
