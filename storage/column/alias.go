@@ -24,8 +24,12 @@ type Alias struct {
 // Alias makes c a read-only view of values that lie elsewhere. Such a chunk must not be changed or freed,
 // has no postings and no histogram, and is never Plain.
 func (c *Chunk) Alias(a Alias) {
+	var reused *chunkArray // a worker points one alias at block after block, without allocating
+	if c.isAlias {
+		reused = c.array
+	}
 	*c = Chunk{dict: a.Dict, sets: a.Sets, typ: a.Type, width: uint8(a.Width), n: a.Len, base: a.Base,
-		min: a.Lo, max: a.Hi, zone: true, enc: Narrow, valid: a.Valid}
+		min: a.Lo, max: a.Hi, zone: true, enc: Narrow, valid: a.Valid, isAlias: true, array: reused}
 	size := a.Width * a.Len
 	switch a.Type.Kind {
 	case schema.KindBool:

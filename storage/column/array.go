@@ -1,103 +1,153 @@
 package column
 
 import (
-	"fmt"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 
-	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/slab"
 )
 
-// ArrayHolder is the headers of one Arrow array, which can be pointed at one buffer after another without allocating.
-// The zero value is ready for use, and must not be copied once it was used. The array data that it gives is valid until
-// its next use, and no longer than the latch or pin under which the values were read. It need not be released.
-type ArrayHolder struct {
-	data             array.Data
-	validity, values memory.Buffer
-	buffers          [2]*memory.Buffer
-	retained         bool
+// A chunk of fixed-width values owns an Arrow array. Scans and vectors read that array. The writer, and readers of single
+// cells, use the chunk's slices of the same buffers, which saves them a cache miss.
+//
+// Overwriting a value changes only a buffer. Any other write must end with syncArray if it changed the encoding, and with
+// syncBuffers if it changed the length, the null count or the address of a buffer. Readers never change a stored chunk's array.
+
+// The positions of the buffers of a fixed-width Arrow array.
+const (
+	validityBuffer = 0
+	valuesBuffer   = 1
+)
+
+// chunkArray holds the headers of a chunk's array in one allocation. A server may have thousands of tiny bases, so a chunk
+// has none until it has two distinct values, and the header of the validity bitmap exists only while there are nulls.
+type chunkArray struct {
+	data    array.Data
+	values  memory.Buffer
+	buffers [2]*memory.Buffer
+	offsets OffsetType // the type of data, if it holds offsets
 }
 
-// Uint16s returns values without nulls as Arrow array data, without copying.
-func (h *ArrayHolder) Uint16s(values []uint16) arrow.ArrayData {
-	return h.hold(arrow.PrimitiveTypes.Uint16, len(values), bytesOf(values), nil, 0)
-}
-
-// Int64s returns values as Arrow array data, without copying. valid has a bit for each that is not null, or is nil.
-func (h *ArrayHolder) Int64s(values []int64, valid []uint64) arrow.ArrayData {
-	nulls := 0
-	if valid != nil {
-		nulls = len(values) - kernel.Count(valid)
+// Data returns the chunk's Arrow array, in the stored width:
+//
+//	Bits    boolean
+//	Floats  float64
+//	Codes   uint8, uint16 or uint32: indices into Dict
+//	Narrow  OffsetType
+//	Scaled  ScaledType
+//
+// It returns nil for the other encodings. The array is read only, needs no Release, and is valid as long as the latch or
+// pin under which the chunk was read.
+//
+// Most aliases are read cell by cell, so an Alias sets up its array here. Only one goroutine may call Data on an Alias.
+func (c *Chunk) Data() *array.Data {
+	hasArray := c.array != nil
+	if c.isAlias {
+		hasArray = c.syncArray()
 	}
-	return h.hold(arrow.PrimitiveTypes.Int64, len(values), bytesOf(values), valid, nulls)
+	if !hasArray {
+		return nil
+	}
+	return &c.array.data
 }
 
-func (h *ArrayHolder) hold(t arrow.DataType, n int, values []byte, valid []uint64, nulls int) arrow.ArrayData {
-	if !h.retained { // the holder's own reference, so that an array made of the data can be released
-		h.data.Retain()
-		h.retained = true
-	}
-	h.values.Reset(values)
-	h.validity.Reset(bytesOf(valid))
-	h.buffers = [2]*memory.Buffer{nil, &h.values}
-	if nulls > 0 {
-		h.buffers[0] = &h.validity
-	}
-	h.data.Reset(t, n, h.buffers[:], nil, nulls, 0)
-	return &h.data
+// Values returns the stored values of an array from Chunk.Data, without copying. T must have the stored width.
+func Values[T slab.Number](data *array.Data) []T {
+	return view[T](data.Buffers()[valuesBuffer].Bytes(), data.Len())
 }
 
-func bytesOf[T slab.Number](s []T) []byte {
-	var zero T
-	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(s))), len(s)*int(unsafe.Sizeof(zero)))
+// Booleans returns the values of a boolean array from Chunk.Data as words of 64 bits, without copying.
+func Booleans(data *array.Data) []uint64 {
+	return view[uint64](data.Buffers()[valuesBuffer].Bytes(), (data.Len()+63)/64)
 }
 
-// ArrayInto returns the chunk's values as Arrow array data, without copying or allocating. Integers and dictionary codes
-// are unsigned and as they are stored: value = (Base + raw) * Unit + MS. Bits and Floats are Arrow's booleans and float64.
-// It returns false for the other encodings, Scaled among them; ReadInts and ReadFloats read numbers of any encoding.
-func (c *Chunk) ArrayInto(h *ArrayHolder) (arrow.ArrayData, bool) {
-	t := c.arrowType()
-	if t == nil {
-		return nil, false
+// HeaderBytes returns the memory that the chunk and its array take on the Go heap. Bytes counts the buffers.
+func (c *Chunk) HeaderBytes() int64 {
+	size := unsafe.Sizeof(*c)
+	if c.array != nil {
+		size += unsafe.Sizeof(*c.array)
+		if c.valid != nil {
+			size += unsafe.Sizeof(memory.Buffer{})
+		}
 	}
-	size := c.n * int(c.width)
-	if c.enc == Bits {
-		size = (c.n + 63) / 64 * 8
-	}
-	return h.hold(t, c.n, c.data[:size], c.Valid(), c.nulls), true
+	return int64(size)
 }
 
-// Array returns what ArrayInto does as an array with headers of its own. It is a view under the rules of the package: it
-// dies with the latch or pin, so it must not leave the engine.
-func (c *Chunk) Array() (arrow.Array, error) {
-	data, ok := c.ArrayInto(new(ArrayHolder))
-	if !ok {
-		return nil, fmt.Errorf("column: %v has no fixed-width array", c.enc)
+// syncArray gives the array the type of the chunk's encoding and its current buffers. It reports whether the encoding has
+// an array.
+func (c *Chunk) syncArray() bool {
+	dataType := c.storageType()
+	if dataType == nil {
+		return false
 	}
-	return array.MakeFromData(data), nil
+	if c.array == nil {
+		c.array = new(chunkArray)
+		c.array.buffers[valuesBuffer] = &c.array.values
+		c.array.data.Retain() // the chunk's own reference, so that a reader's Retain and Release leave the array intact
+	}
+	switch {
+	case c.enc == Scaled:
+		dataType = &scaledTypes[c.scale]
+	case c.enc == Narrow, c.enc == Codes && c.base != 0: // only the codes of an Alias can have a base
+		c.array.offsets = OffsetType{ExtensionBase: arrow.ExtensionBase{Storage: dataType}, Base: c.base, Unit: c.Unit()}
+		dataType = &c.array.offsets
+	}
+	c.resetArray(dataType)
+	return true
 }
 
-// arrowType returns the type of the chunk's buffer of values, or nil if that is no Arrow array.
-func (c *Chunk) arrowType() arrow.DataType {
+// syncBuffers updates the length, the null count and the buffers of the array, if there is one.
+func (c *Chunk) syncBuffers() {
+	if c.array != nil {
+		c.resetArray(c.array.data.DataType())
+	}
+}
+
+func (c *Chunk) resetArray(dataType arrow.DataType) {
+	a := c.array
+	a.values.Reset(c.data)
+	switch {
+	case c.valid == nil:
+		a.buffers[validityBuffer] = nil
+	case a.buffers[validityBuffer] == nil:
+		a.buffers[validityBuffer] = memory.NewBufferBytes(bytesOf(c.valid))
+	default:
+		a.buffers[validityBuffer].Reset(bytesOf(c.valid))
+	}
+	a.data.Reset(dataType, c.n, a.buffers[:], nil, c.nulls, 0)
+}
+
+// detachArray gives a copy of a Chunk struct an array of its own.
+func (c *Chunk) detachArray() {
+	c.array = nil
+	c.syncArray()
+}
+
+// storageType returns the Arrow type of the stored values, or nil if they do not have a fixed width.
+func (c *Chunk) storageType() arrow.DataType {
 	switch c.enc {
 	case Bits:
 		return arrow.FixedWidthTypes.Boolean
 	case Floats:
 		return arrow.PrimitiveTypes.Float64
-	case Narrow, Codes:
-		switch c.width {
-		case 1:
-			return arrow.PrimitiveTypes.Uint8
-		case 2:
-			return arrow.PrimitiveTypes.Uint16
-		case 4:
-			return arrow.PrimitiveTypes.Uint32
-		}
+	}
+	switch c.Width() {
+	case 1:
+		return arrow.PrimitiveTypes.Uint8
+	case 2:
+		return arrow.PrimitiveTypes.Uint16
+	case 4:
+		return arrow.PrimitiveTypes.Uint32
+	case 8:
 		return arrow.PrimitiveTypes.Uint64
 	}
 	return nil
+}
+
+func bytesOf[T slab.Number](s []T) []byte {
+	var zero T
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(s))), len(s)*int(unsafe.Sizeof(zero)))
 }

@@ -5,20 +5,25 @@ import (
 	"testing"
 	"unsafe"
 
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
 )
 
-// checkArray reads the chunk with Arrow's own accessors.
-func checkArray(c *Chunk, h *ArrayHolder) error {
-	data, ok := c.ArrayInto(h)
-	if fixed := c.Enc() == Bits || c.Enc() == Narrow || c.Enc() == Codes || c.Enc() == Floats; ok != fixed {
-		return fmt.Errorf("%v has an array: %v", c.Enc(), ok)
+// checkArray reads the chunk's array with Arrow's own accessors, and decodes it by its type alone.
+func checkArray(c *Chunk) error {
+	data := c.Data()
+	if fixed := c.Enc() == Bits || c.Width() > 0; fixed != (data != nil) {
+		return fmt.Errorf("%v has an array: %v", c.Enc(), data != nil)
 	}
-	if !ok {
+	if data == nil {
 		return nil
+	}
+	if unsafe.SliceData(data.Buffers()[valuesBuffer].Bytes()) != unsafe.SliceData(c.data) ||
+		c.valid != nil && &data.Buffers()[validityBuffer].Bytes()[0] != &bytesOf(c.valid)[0] {
+		return fmt.Errorf("the array of %v has stale buffers", c.Enc())
 	}
 	a := array.MakeFromData(data)
 	defer a.Release()
@@ -31,8 +36,10 @@ func checkArray(c *Chunk, h *ArrayHolder) error {
 		case c.Null(i):
 		case c.Enc() == Bits:
 			want = c.Int(i) == 1
-		case c.Enc() == Floats:
+		case c.Type().Kind == schema.KindFloat:
 			want = c.Float(i)
+		case c.Enc() == Narrow:
+			want = floorDiv(c.Int(i), c.Unit()) * c.Unit()
 		default:
 			want = c.raw(i)
 		}
@@ -48,6 +55,12 @@ func arrowValue(a interface{ IsNull(i int) bool }, i int) any {
 		return nil
 	}
 	switch a := a.(type) {
+	case array.ExtensionArray:
+		stored := int64(arrowValue(a.Storage(), i).(uint64))
+		if t, ok := a.DataType().(*OffsetType); ok {
+			return (t.Base + stored) * t.Unit
+		}
+		return float64(stored-1<<31) / a.DataType().(*ScaledType).Divisor()
 	case *array.Boolean:
 		return a.Value(i)
 	case *array.Float64:
@@ -105,5 +118,46 @@ func TestArrayIsAView(t *testing.T) {
 	var h ArrayHolder
 	if n := testing.AllocsPerRun(10, func() { f.c.ArrayInto(&h) }); n != 0 {
 		t.Errorf("ArrayInto allocates %v times", n)
+	}
+}
+
+func TestCloneHasItsOwnArray(t *testing.T) {
+	c := newFixture(schema.Type{Kind: schema.KindInt}).c
+	AppendRun(c, []int64{7, 8, 9}, nil)
+	clone := c.Clone()
+	clone.SetInt(5, -1<<40)
+	for _, chunk := range []*Chunk{c, clone} {
+		if err := checkArray(chunk); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestAliasReusesItsArray(t *testing.T) {
+	stored := []uint16{1, 2, 3}
+	block := Alias{Type: schema.Type{Kind: schema.KindInt}, Len: 3, Values: unsafe.Pointer(&stored[0])}
+	var c Chunk
+	for _, block.Width = range []int{2, 0, 1} {
+		block.Base += 100
+		allocs := testing.AllocsPerRun(10, func() {
+			c.Alias(block)
+			c.Data()
+		})
+		if err := checkArray(&c); err != nil || allocs != 0 {
+			t.Errorf("width %d: %v allocations, error %v", block.Width, allocs, err)
+		}
+	}
+}
+
+func TestExtensionTypesRoundTrip(t *testing.T) {
+	offsets := &OffsetType{arrow.ExtensionBase{Storage: arrow.PrimitiveTypes.Uint16}, -5, 1000}
+	for _, want := range []arrow.ExtensionType{offsets, &scaledTypes[3]} {
+		got, err := want.Deserialize(want.StorageType(), want.Serialize())
+		if err != nil || !arrow.TypeEqual(got, want) || arrow.TypeEqual(got, &scaledTypes[2]) {
+			t.Errorf("%s became %v: %v", want.Serialize(), got, err)
+		}
+		if _, err := want.Deserialize(want.StorageType(), "10"); err == nil {
+			t.Errorf("%s accepts wrong metadata", want.ExtensionName())
+		}
 	}
 }

@@ -2,6 +2,7 @@ package column
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -92,6 +93,9 @@ func (m *attrModel) check(a AttrChunk, want map[int]schema.Value) {
 	// An image refuses a dense chunk that breaks an invariant, such as a null that is not zero.
 	dense := a.Dense(m.rows, &m.expansion)
 	m.throughImage(DenseChunk(dense)).Free()
+	if err := errors.Join(checkArray(dense), checkArray(a.Values())); err != nil {
+		m.t.Fatal(err)
+	}
 	var asked []uint32
 	for row := range m.rows {
 		same("the expansion", row, dense.Value(row))

@@ -5,6 +5,8 @@
 // A Chunk has one writer. Readers read it under the shard's latch, or hold a pin of the shard's arena:
 // then the writer calls Writable first and changes a copy. Null cells hold zero raw bits.
 //
+// A chunk of fixed-width values owns an Arrow array in the stored width; see Chunk.Data.
+//
 // An attribute's Chunk lies in an AttrChunk, which leaves out the rows without a value where most have none.
 package column
 
@@ -66,10 +68,12 @@ type Chunk struct {
 	data  []byte   // n*width bytes (Bits: words), then room that is zero
 	ms    []uint16 // TIMESTAMP in seconds: the rest in milliseconds; nil if all are 0
 
-	born  uint64 // epoch of the buffers
-	alloc *slab.Arena
-	dict  *Dict
-	nulls int
+	array   *chunkArray // the Arrow array of valid and data; nil if the encoding has none
+	isAlias bool        // the buffers belong to someone else
+	born    uint64      // epoch of the buffers
+	alloc   *slab.Arena
+	dict    *Dict
+	nulls   int
 
 	min, max   int64
 	fmin, fmax float64
@@ -226,6 +230,7 @@ func (c *Chunk) Clone() *Chunk {
 	d.store = c.store.clone(c.alloc)
 	d.post = c.post.clone(c.alloc)
 	d.sketch = c.sketch.clone(c.alloc)
+	d.detachArray()
 	return &d
 }
 
@@ -266,6 +271,7 @@ func (c *Chunk) extend(n int) {
 	}
 	c.nulls += n - c.n
 	c.n = n
+	c.syncBuffers()
 }
 
 // ExtendNull makes the chunk n rows long if it is shorter; the new rows are null.
@@ -289,6 +295,7 @@ func (c *Chunk) SetNull(i int) {
 	}
 	c.valid[i>>6] &^= 1 << (i & 63)
 	c.nulls++
+	c.syncBuffers()
 }
 
 // makeValid makes the null bits of a chunk that had none: all rows so far are valid.
@@ -329,6 +336,7 @@ func (c *Chunk) append(i int) {
 		c.valid[i>>6] |= 1 << (i & 63)
 	}
 	c.n = i + 1
+	c.syncBuffers()
 }
 
 // unnull counts a null less, and drops the null bits with the last.
@@ -337,6 +345,7 @@ func (c *Chunk) unnull() {
 		slab.Release(c.alloc, c.valid)
 		c.valid = nil
 	}
+	c.syncBuffers()
 }
 
 // reserve makes room for n values in the encoding's buffers; it does not change Len.
@@ -350,6 +359,7 @@ func (c *Chunk) reserve(n int) {
 	}
 	if need > len(c.data) {
 		c.data = whole(growTo(c.alloc, c.data, need))
+		c.syncBuffers()
 	}
 	if c.ms != nil && n > len(c.ms) {
 		c.ms = whole(growTo(c.alloc, c.ms, n))

@@ -49,6 +49,7 @@ func (a AttrChunk) Dense(n int, e *Expansion) *Chunk {
 		endings.codes = spread(new([]uint64), n, endings.codes[:from.n], rows)
 		d.endings = &endings
 	}
+	d.detachArray()
 	return &d
 }
 

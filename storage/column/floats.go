@@ -151,6 +151,7 @@ func (c *Chunk) AppendFloats(vals []float64, present Present) {
 		}
 		c.n++
 	}
+	c.syncBuffers()
 }
 
 // expandFloats sets dst to the values of all rows as Floats has them: 0 where null.
@@ -169,6 +170,7 @@ func (c *Chunk) toFloats() {
 	c.expandFloats(values)
 	slab.Release(c.alloc, c.data)
 	c.enc, c.base, c.width, c.data = Floats, 0, 8, slab.Bytes(values)
+	c.syncArray()
 }
 
 // scaleFloats makes a Floats chunk Scaled if its values allow it. A chunk's scale never falls, so writes cost it at most
@@ -179,6 +181,7 @@ func (c *Chunk) scaleFloats() {
 		if c.scaleInto(raw) {
 			slab.Release(c.alloc, c.data)
 			c.enc, c.width, c.data = Scaled, 4, slab.Bytes(raw)
+			c.syncArray()
 			return
 		}
 	}

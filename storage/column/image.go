@@ -116,6 +116,7 @@ func ReadChunk(d *section.Decoder, a *slab.Arena, t schema.Type, dict *Dict, n i
 		c.scaleFloats()
 	}
 	c.packInstants()
+	c.syncArray()
 	return c
 }
 

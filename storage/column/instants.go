@@ -31,6 +31,7 @@ func (c *Chunk) packInstants() {
 	old := c.data
 	c.base, c.width, c.secs, c.data, c.ms = c.base*1000, width, false, nil, nil
 	c.reserve(c.n)
+	c.syncArray()
 	for i, s := range seconds {
 		c.putRaw(i, uint64(s)*1000+uint64(ms[i]))
 	}
@@ -43,6 +44,7 @@ func (c *Chunk) unpackInstants() {
 	c.sketch.free(c.alloc)
 	old := c.data
 	*c = *c.inSeconds(c.alloc)
+	c.syncArray()
 	slab.Release(c.alloc, old)
 }
 

@@ -267,6 +267,7 @@ func (c *Chunk) appendFast(v int64) bool {
 	}
 	c.putRaw(c.n, uint64(v-c.base))
 	c.n++
+	c.syncBuffers()
 	c.note(v)
 	return true
 }
@@ -318,6 +319,7 @@ func (c *Chunk) unConst(v int64) {
 	k := c.base
 	c.encodeFor(min(k, v), max(k, v), false)
 	c.reserve(c.n)
+	c.syncArray()
 	for i := range c.n {
 		if !c.Null(i) {
 			c.put(i, k)
@@ -386,6 +388,7 @@ func (c *Chunk) widen(v int64) {
 	c.sketch.free(c.alloc)
 	c.encodeFor(lo, hi, v == lo)
 	c.reserve(old.n)
+	c.syncArray()
 	for i := range old.n {
 		if !old.Null(i) {
 			c.put(i, old.Int(i))

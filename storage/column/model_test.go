@@ -134,11 +134,8 @@ func check(c *Chunk, model []cell) error {
 	if err := checkScattered(c, model); err != nil {
 		return err
 	}
-	return errors.Join(checkPostings(c, model), checkArray(c, &holder), checkRead(c))
+	return errors.Join(checkPostings(c, model), checkArray(c), checkRead(c))
 }
-
-// holder serves all chunks, as a worker's does.
-var holder ArrayHolder
 
 // checkScattered reads every other one of 64 rows of a column that has the chunk between two that are missing.
 func checkScattered(c *Chunk, model []cell) error {

@@ -208,6 +208,7 @@ func (c *Chunk) grown(n, at int, present Present) {
 	}
 	c.nulls += nulls
 	c.n += n
+	c.syncBuffers()
 }
 
 // AddTexts adds n texts as SetText does one by one.

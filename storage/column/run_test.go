@@ -41,6 +41,10 @@ func TestAppendRun(t *testing.T) {
 			}
 			ints, codes, floats, off := make([]int64, n), make([]uint32, n), make([]float64, n), []uint32{0}
 			present := somePresent(r, n)
+			// A run of nulls starts the encoding of sets, and single nulls do not. The bytes are equal from the first value on.
+			if typ.Kind == schema.KindSet && one.enc != Sets && one.Len() > 12_000 {
+				present = nil
+			}
 			for i := range n {
 				ints[i] = r.Int64N(span) / step * step
 				codes[i] = uint32(r.IntN(min(dict.Len(), int(min(span, 1<<20)))))
@@ -85,6 +89,9 @@ func TestAppendRun(t *testing.T) {
 			}
 			one.Settle()
 			all.Settle()
+			if err := checkArray(all); err != nil {
+				t.Fatal(err)
+			}
 		}
 		sameChunk(t, one, all)
 		if t.Failed() {

@@ -29,6 +29,7 @@ func (c *Chunk) unConstBool() {
 	was := c.base
 	c.enc, c.base = Bits, 0
 	c.reserve(max(c.n, 1))
+	c.syncArray()
 	if was == 0 {
 		return
 	}

@@ -254,6 +254,7 @@ func (c *Chunk) toPlain() {
 	old := *c
 	c.enc, c.width, c.base, c.zone = Plain, 4, 0, false
 	c.data, c.hist = nil, nil
+	c.array = nil
 	if old.enc == AllNull && c.n > 0 {
 		c.valid = growTo[uint64](c.alloc, nil, (c.n+63)/64)
 	}

@@ -41,7 +41,7 @@ var avx2 = version{
 	expands:   true,
 	setRows:   wideSetRows,
 	fetch:     fetchLines,
-	rows32:    wideRows(rows32BMI),
+	rows32:    wideRows(rows32AVX2),
 	and:       wideWords(andAVX2, andGo),
 	andNot:    wideWords(andNotAVX2, andNotGo),
 	or:        wideWords(orAVX2, orGo),

@@ -163,10 +163,10 @@ func lookUp32AVX2(out *uint64, x *uint32, n int, set *uint64, halves uint32)
 //go:noescape
 func setRowsBTS(out *[1024]uint64, rows *uint16, n int)
 
-// rows32BMI writes first + i for each bit i set in x, for n > 0 words. Up to 4 more values behind the last are written over.
+// rows32AVX2 writes first + i for each bit i set in x, for n > 0 words. Up to 8 more values behind the last are written over.
 //
 //go:noescape
-func rows32BMI(out *uint32, x *uint64, n int, first uint32)
+func rows32AVX2(out *uint32, x *uint64, n int, first uint32)
 
 // rows32AVX512 writes first + i for each bit i set in x, for n > 0 words. Up to 16 more values behind the last are written over.
 //

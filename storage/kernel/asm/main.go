@@ -41,7 +41,7 @@ func main() {
 	lookUp16()
 	lookUp32()
 	setRows()
-	listRows("rows32BMI", ahead, oneByOne, func() { RET() })
+	listRows("rows32AVX2", 8, byBytes, end)
 	listRows("rows32AVX512", 16, compressed, end)
 	locate256()
 	addCodes("addCodes8AVX2", 8)

@@ -122,15 +122,35 @@ func takeLowest(word, first GPVirtual, to Mem) {
 	BLSRQ(word, word)
 }
 
-// oneByOne writes the numbers of the bits of a word that has some.
-func oneByOne(out, word, first GPVirtual) {
-	next := GP64()
+// byBytes writes the numbers of the bits of a word 8 bits at a time, without a branch. A table lists the bits of each byte.
+func byBytes(out, word, first GPVirtual) {
+	lists := GLOBL("bitsOfBytes", RODATA|NOPTR)
+	for b := range 256 {
+		var list uint64
+		for bit := 7; bit >= 0; bit-- {
+			if b>>bit&1 != 0 {
+				list = list<<8 | uint64(bit)
+			}
+		}
+		DATA(8*b, U64(list))
+	}
+	next, table, firsts, eights := GP64(), GP64(), YMM(), YMM()
 	MOVQ(out, next)
-	Label("more")
-	takeLowest(word, first, at(next, 0))
-	ADDQ(U8(4), next)
-	TESTQ(word, word)
-	JNZ(LabelRef("more"))
+	LEAQ(lists, table)
+	VMOVD(first.As32(), firsts.AsX())
+	VPBROADCASTD(firsts.AsX(), firsts)
+	VPBROADCASTD(ConstData("bitsInByte", U32(8)), eights)
+	for range 8 {
+		bits, numbers := GP64(), YMM()
+		MOVBQZX(word.As8(), bits)
+		SHRQ(U8(8), word)
+		VPMOVZXBD(Mem{Base: table, Index: bits, Scale: 8}, numbers)
+		VPADDD(firsts, numbers, numbers)
+		VMOVDQU(numbers, at(next, 0))
+		VPADDD(eights, firsts, firsts)
+		POPCNTQ(bits, bits)
+		LEAQ(Mem{Base: next, Index: bits, Scale: 4}, next)
+	}
 }
 
 // compressed writes the numbers of the bits of a word 16 bits at a time, without a branch.
