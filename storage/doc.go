@@ -4,9 +4,8 @@
 // and no files, and takes no locks: whoever holds a Shard (package engine) keeps Commit away from readers.
 //
 // Memory comes from an Arrow allocator outside the Go heap (package slab). Numbers, times, booleans and
-// dictionary codes, of attributes and of event blocks, are Arrow buffers with Arrow's validity bitmaps, and
-// column.Chunk.ArrayInto gives them as arrays without copying. Constants, plain texts, sets and floats
-// with few decimals have smaller layouts of their own.
+// dictionary codes, of attributes and of event blocks, are Arrow arrays in their stored widths
+// (column.Chunk.Data). Constants, plain texts and sets have smaller layouts of their own.
 //
 // A contact has a row for life. Rows are numbered from 0 in chunks of schema.ChunkRows; a deleted row is
 // given to another contact only after its events have been swept. Applying the same changes to the same

@@ -105,9 +105,14 @@ func (v *View) appendHead(e *section.Encoder, version uint64) []byte {
 	e.Uint(uint64(v.sweep.from.Span))
 	e.Uint(uint64(len(v.cols)))
 	e.Uint(uint64(v.memberChunks()))
-	if v.orderedSince != 0 || len(v.watermarks.log) > 0 { // else programs from before there was order can read the image
+	key := v.watermarks.hashKey
+	if v.orderedSince != 0 || len(v.watermarks.log) > 0 || !key.IsZero() { // else programs from before there was order can read the image
 		e.Uint(uint64(v.orderedSince))
 		e.Uint(uint64(v.watermarks.sections()))
+	}
+	if !key.IsZero() {
+		e.Uint(key[0])
+		e.Uint(key[1])
 	}
 	return e.B
 }
@@ -238,6 +243,9 @@ func (s *Shard) readHead(r *section.Reader) (imageHead, error) {
 	if d.Left() > 0 {
 		s.orderedSince = int64(d.Uint())
 		head.watermarks = d.Count(math.MaxUint32 / watermarksPerSection)
+	}
+	if d.Left() > 0 {
+		s.watermarks.hashKey = change.HashKey{d.Uint(), d.Uint()}
 	}
 	return head, d.End()
 }

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -46,6 +47,25 @@ func (p *Prepared) late(part int, event schema.EventID, cols []change.Column, ro
 		return nil, nil
 	}
 	l.sort(bad)
+	return l, nil
+}
+
+// lateEvents is late for a Track. An urgent one was made under the shard's schema, and gets its values in both types of each conversion
+// that is under way. One that does not fit the new type is null there.
+func (p *Prepared) lateEvents(part int, t *change.Track) (*late, error) {
+	if !t.Urgent {
+		return p.late(part, t.Event, t.Props, t.Rows())
+	}
+	l := &late{part: part, cols: slices.Clone(t.Props)}
+	for i := range t.Props {
+		if c, pending := p.schema.Conversion(t.Event, t.Props[i].ID); pending {
+			converted, err := p.lateColumn(&t.Props[i], c, make([]string, t.Rows()))
+			if err != nil {
+				return nil, err
+			}
+			l.cols = append(l.cols, converted)
+		}
+	}
 	return l, nil
 }
 

@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"cmp"
+
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -43,7 +45,7 @@ func (p *Prepared) maintain(c *change.Maintain) error {
 		}
 	}
 	if p.s.watermarks.needsCompaction(c.Stamp) {
-		p.compacted = new(p.s.watermarks.compacted(c.Stamp))
+		p.rewritten = new(cmp.Or(p.rewritten, &p.s.watermarks).compacted(c.Stamp))
 	}
 	st.left = p.tx.Maintain(c.Stamp, maintainBudget) || len(st.sweep.rows)+len(st.dead) > 0
 	p.steps = append(p.steps, st)

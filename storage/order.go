@@ -210,7 +210,7 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 	times := &change.Column{ID: uint32(attr | hiddenColumn), Type: instantType}
 	o.hidden = append(o.hidden, upsertColumn{src: times, attr: attr | hiddenColumn})
 	positions := o.positionsOf(attr)
-	if o.outdated == nil && o.repeated == nil {
+	if o.outdated == nil && o.repeated == nil && !change.HasAuthorships(o.part) {
 		o.stampCells(c, times)
 		positions.clearWritten(times)
 		return c
@@ -238,6 +238,10 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 		newest := o.outdated == nil || o.supersedes(writeOrder{time, position}, writeOrder{last, positions.last(i)})
 		switch {
 		case op == change.OpFill && hasValue(values, row):
+			continue
+		case op == change.OpNull && change.IsAuthorship(position) && newest:
+			// The write time stays, so that the null does not keep out the late value of another writer.
+			decided.Ops[i] = positions.withdraw(i, position)
 			continue
 		case op != change.OpSet && op != change.OpNull: // it overwrites nothing
 			time = max(time, last)
@@ -268,6 +272,8 @@ type writeOrder struct {
 func (o *orderedRows) supersedes(message, last writeOrder) bool {
 	resent := o.part.Messages.Resent
 	switch {
+	case change.SameAuthor(message.position, last.position) && change.AuthoredAt(message.position) < change.AuthoredAt(last.position):
+		return false
 	case !change.SameStream(message.position, last.position), resent && message.position == last.position:
 		return message.time >= last.time
 	case resent:

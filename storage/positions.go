@@ -52,6 +52,19 @@ func (w *writePositions) set(i int, position int64) {
 	}
 }
 
+// withdraw notes an author's null in row i of the upsert, and returns what it does to the value.
+func (w *writePositions) withdraw(i int, authorship int64) change.Op {
+	last := w.last(i)
+	switch {
+	case last == 0, change.IsWithdrawn(last):
+		w.set(i, change.Withdrawn(authorship))
+	case change.SameAuthor(authorship, last):
+		w.set(i, change.Withdrawn(authorship))
+		return change.OpNull
+	}
+	return change.OpSkip
+}
+
 // clearWritten takes the positions from the cells to which a statement or a file gives write times.
 func (w *writePositions) clearWritten(times *change.Column) {
 	if len(w.stored) == 0 && w.upsert.order.positions == nil {

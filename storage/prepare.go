@@ -24,6 +24,9 @@ type Prepared struct {
 
 	maintained bool // has a Maintain
 
+	replaced []tile.Removed // what the last part has removed, if the next one replaces that row by row
+	serials  uint64         // how many the change has drawn
+
 	schema *schema.Schema                 // as the parts so far leave it
 	types  map[schema.AttrID]schema.Type  // of its attributes, once a part changed it
 	next   int                            // rows as the parts so far leave them
@@ -36,7 +39,7 @@ type Prepared struct {
 
 	order     pendingOrder
 	raised    watermarks    // that the change enters
-	compacted *watermarks   // take the place of the shard's; nil unless a Maintain has made them
+	rewritten *watermarks   // take the place of the shard's; nil unless a Maintain or a SetHashKey has made them
 	dropped   change.Result // counts the rows of messages that are out of date
 }
 
@@ -75,7 +78,7 @@ func (s *Shard) PrepareFew(ch *change.Change, most int) (*Prepared, error) {
 		if len(tracks) > 0 {
 			err = p.track(i, tracks)
 		} else {
-			err = p.part(i, parts[i])
+			err = p.part(i, parts[i], parts[i+1:])
 		}
 		if err != nil {
 			p.Abort()
@@ -86,7 +89,7 @@ func (s *Shard) PrepareFew(ch *change.Change, most int) (*Prepared, error) {
 	return p, nil
 }
 
-// tracksFrom returns the parts from the first on that add events of one type.
+// tracksFrom returns the parts from the first on that add events of one type. A correction must see all before it, so it begins a run.
 func tracksFrom(parts []change.Part) []*change.Track {
 	first, ok := parts[0].(*change.Track)
 	if !ok {
@@ -95,7 +98,7 @@ func tracksFrom(parts []change.Part) []*change.Track {
 	n := 1
 	for n < len(parts) {
 		t, ok := parts[n].(*change.Track)
-		if !ok || t.Event != first.Event {
+		if !ok || t.Event != first.Event || t.Corrects {
 			break
 		}
 		n++
@@ -107,7 +110,7 @@ func tracksFrom(parts []change.Part) []*change.Track {
 	return out
 }
 
-func (p *Prepared) part(i int, part change.Part) error {
+func (p *Prepared) part(i int, part change.Part, rest []change.Part) error {
 	switch c := part.(type) {
 	case *change.Schema:
 		return p.setSchema(c)
@@ -116,7 +119,7 @@ func (p *Prepared) part(i int, part change.Part) error {
 	case *change.Delete:
 		return p.delete(c)
 	case *change.DeleteEvents:
-		return p.deleteEvents(c)
+		return p.deleteEvents(c, len(rest) > 0 && c.IsReplacedBy(rest[0]))
 	case *change.Objects:
 		return p.objects(i, c)
 	case *change.Maintain:
@@ -129,6 +132,9 @@ func (p *Prepared) part(i int, part change.Part) error {
 		return p.forget()
 	case *change.Tombstones:
 		p.tombstones(c)
+		return nil
+	case *change.SetHashKey:
+		p.setHashKey(c.Key)
 		return nil
 	case *change.KeepOrder:
 		p.keepOrder(c.Stamp)
@@ -164,8 +170,8 @@ func (p *Prepared) commitOrder() {
 	if p.order.since != 0 {
 		p.s.orderedSince = p.order.since
 	}
-	if p.compacted != nil {
-		p.s.watermarks = *p.compacted
+	if p.rewritten != nil {
+		p.s.watermarks = *p.rewritten
 	}
 	for _, m := range p.raised.log {
 		p.s.watermarks.raise(m)
@@ -404,6 +410,9 @@ type trackStep struct {
 	stamp    int64
 	missing  int // events that were only for contacts who exist, and found none
 	rejected []change.Rejection
+
+	replaced   []tile.Removed // by row, if rows take the places of stored events
+	superseded int            // corrections that a later row of their part has made needless
 }
 
 // track adds events of one type, of several parts at once: what a tile costs for each change it costs once.
@@ -415,6 +424,13 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 		return fmt.Errorf("the base has no event type %d", event)
 	}
 	steps := p.newTrackSteps(len(list))
+	steps[0].replaced = p.replaced
+	p.replaced = nil
+	if list[0].Corrects {
+		last := lastOfEachID(list[0])
+		steps[0].superseded = list[0].Rows() - last.Rows()
+		list[0] = last
+	}
 	if err := p.resolveTracks(part, list, steps); err != nil {
 		return err
 	}
@@ -427,12 +443,15 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 		batches[i] = &st.batch
 		if !dropped {
 			var err error
-			st.batch.Props = p.keptProps(ev, c.Props)
+			st.batch.Props = c.Props
+			if !c.Urgent {
+				st.batch.Props = p.keptProps(ev, c.Props)
+			}
 			if st.batch.IDs, err = eventIDs(ev, c); err != nil {
 				return err
 			}
-			if c.Messages.Resent {
-				p.removeResent(&st.batch)
+			if err := p.traceLineage(st, c); err != nil {
+				return err
 			}
 		}
 		p.steps = append(p.steps, st)
@@ -456,7 +475,7 @@ func (p *Prepared) resolveTracks(part int, list []*change.Track, steps []trackSt
 	rows := make([]uint32, ids)
 	r := resolver{p: p}
 	for i, c := range list {
-		late, err := p.late(part+i, c.Event, c.Props, c.Rows())
+		late, err := p.lateEvents(part+i, c)
 		if err != nil {
 			return err
 		}
@@ -467,6 +486,11 @@ func (p *Prepared) resolveTracks(part int, list []*change.Track, steps []trackSt
 		}
 		st := &steps[i]
 		st.rejected = late.reasons()
+		if st.replaced != nil {
+			for row := range c.Rows() {
+				st.replaced[row] = st.replaced[late.rowOf(row)]
+			}
+		}
 		if c.Existing {
 			err = r.flush() // the contacts that earlier parts bring along exist
 			c = p.existingEvents(st, c)
@@ -524,7 +548,7 @@ func (st *trackStep) commit(s *Shard, r *change.Result) {
 	s.touchEvents(st.batch.Event, st.rows)
 	r.Created += uint64(len(st.created))
 	r.Events += uint64(len(st.batch.Rows) - st.batch.Dropped)
-	r.Duplicates += uint64(st.batch.Dropped)
+	r.Duplicates += uint64(st.batch.Dropped + st.superseded)
 	r.Missing += uint64(st.missing)
 	r.Rejected = append(r.Rejected, st.rejected...)
 }

@@ -15,7 +15,8 @@ type removeStep struct {
 	removed, missing int
 }
 
-func (p *Prepared) deleteEvents(c *change.DeleteEvents) error {
+// deleteEvents removes events. isReplaced says that the next part has their corrections.
+func (p *Prepared) deleteEvents(c *change.DeleteEvents, isReplaced bool) error {
 	if _, ok := p.schema.EventByID(c.Event); !ok {
 		if c.Event == 0 || c.Event >= p.schema.NextEvent {
 			return fmt.Errorf("the base has no event type %d", c.Event)
@@ -25,6 +26,7 @@ func (p *Prepared) deleteEvents(c *change.DeleteEvents) error {
 	}
 	rows, known := p.rowsOf(&c.IDs)
 	r := tile.Removal{Event: c.Event}
+	var places []int
 	for i := range c.Rows() {
 		at := i
 		if c.Codes != nil {
@@ -34,24 +36,52 @@ func (p *Prepared) deleteEvents(c *change.DeleteEvents) error {
 			r.Rows = append(r.Rows, rows[at])
 			r.Times = append(r.Times, c.Times[i])
 			r.Hashes = append(r.Hashes, c.Hashes[i])
+			places = append(places, i)
 		}
 	}
+	if isReplaced {
+		r.Removed = make([]tile.Removed, len(places))
+	}
 	n := p.tx.Remove(&r)
+	if isReplaced {
+		p.replaced = scatter(r.Removed, places, c.Rows())
+	}
 	p.steps = append(p.steps, removeStep{c.Event, r.Rows, n, c.Rows() - n})
 	return nil
 }
 
-// removeResent removes the stored events that those of a batch are to replace.
-func (p *Prepared) removeResent(b *tile.Batch) {
+// removeByID removes the stored events that have the ids of a batch's, and returns them by its rows. Without anyTime they must have
+// the same times too.
+func (p *Prepared) removeByID(b *tile.Batch, anyTime bool) []tile.Removed {
 	r := tile.Removal{Event: b.Event, ByID: true}
+	var places []int
 	for i, id := range b.IDs {
-		if id != 0 && int(b.Rows[i]) < p.s.rows {
+		if id == 0 {
+			continue
+		}
+		ms, mayExist := b.Times[i], int(b.Rows[i]) < p.s.rows
+		if anyTime {
+			ms, mayExist = p.tx.TimeOfID(b.Event, b.Rows[i], id)
+		}
+		if mayExist {
 			r.Rows = append(r.Rows, b.Rows[i])
-			r.Times = append(r.Times, b.Times[i])
+			r.Times = append(r.Times, ms)
 			r.Hashes = append(r.Hashes, id)
+			places = append(places, i)
 		}
 	}
+	r.Removed = make([]tile.Removed, len(places))
 	p.steps = append(p.steps, removeStep{event: b.Event, rows: r.Rows, removed: p.tx.Remove(&r)})
+	return scatter(r.Removed, places, len(b.Rows))
+}
+
+// scatter returns n elements, of which those in some places are given.
+func scatter(some []tile.Removed, places []int, n int) []tile.Removed {
+	all := make([]tile.Removed, n)
+	for i, place := range places {
+		all[place] = some[i]
+	}
+	return all
 }
 
 // rowsOf returns the rows of contacts, and which of them exist.

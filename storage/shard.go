@@ -11,10 +11,11 @@ import (
 // It has one writer.
 type Shard struct {
 	View
-	arena  *slab.Arena
-	store  *tile.Store
-	match  matcher
-	caster Caster
+	arena       *slab.Arena
+	store       *tile.Store
+	match       matcher
+	caster      Caster
+	serialSeeds SerialSeeds // nil if no event gets a new serial
 
 	created []created // contacts that the change at hand creates; memory for the next one's
 

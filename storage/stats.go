@@ -42,6 +42,7 @@ type EventStats struct {
 type Totals struct {
 	Contacts, Events int // events of unswept rows included
 	Bytes            int64
+	Pinned           int64 // those of Bytes that only pins keep
 }
 
 // Totals returns what the shard holds, without a look at where. It needs the latch that a reader needs.
@@ -50,21 +51,18 @@ func (s *Shard) Totals() Totals {
 	for i := range s.schema.Events {
 		t.Events += s.Events.Events(s.schema.Events[i].ID)
 	}
-	t.Bytes, _ = s.arena.Used()
+	t.Bytes, t.Pinned = s.arena.Used()
 	return t
 }
 
 // Headers lie on the Go heap. They are most of a small shard.
-const (
-	chunkHeader = int64(unsafe.Sizeof(column.Chunk{}))
-	dictHeader  = int64(unsafe.Sizeof(column.Dict{}))
-)
+const dictHeader = int64(unsafe.Sizeof(column.Dict{}))
 
 // Stats returns where the shard's memory goes. It needs the latch that a reader needs.
 func (s *Shard) Stats() Stats {
 	st := Stats{Contacts: s.alive, Rows: s.rows, Unswept: s.Unswept(), Free: len(s.free), Index: s.index.bytes(), Pins: s.arena.Pins()}
 	for c := range s.ids {
-		st.IDs += chunkHeader + s.ids[c].values.Bytes()
+		st.IDs += s.ids[c].values.HeaderBytes() + s.ids[c].values.Bytes()
 		st.Live += int64(cap(s.live[c].words)) * 8
 	}
 	for k := range s.cols {
@@ -93,7 +91,7 @@ func (col *attrColumn) stats() AttributeStats {
 	st := AttributeStats{ID: col.id, Encodings: map[column.Encoding]int{}}
 	for _, c := range col.chunks {
 		if values := c.Values(); values != nil {
-			st.Values += chunkHeader + c.Bytes()
+			st.Values += values.HeaderBytes() + c.Bytes()
 			st.Encodings[values.Enc()]++
 		}
 	}

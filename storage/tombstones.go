@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
 
@@ -16,6 +17,25 @@ import (
 // DeletedAt returns the time of a contact's tombstone in ms. The view must be the shard's own.
 func (v *View) DeletedAt(id []byte) (time int64, ok bool) {
 	return v.watermarks.get(change.TombstoneKey(id))
+}
+
+// WasErased says whether a contact has a lasting tombstone. The view must be the shard's own.
+func (v *View) WasErased(id []byte) bool {
+	tombstone, deleted := v.watermarks.find(change.TombstoneKey(id))
+	return deleted && tombstone.expires == forever
+}
+
+// HashKey returns the key of the shard's tombstones. It is zero until the first erasure in the base.
+func (v *View) HashKey() change.HashKey { return v.watermarks.hashKey }
+
+// AppendErasedKeys appends the change.TombstoneKey of each contact that WasErased, under the HashKey. Some may occur twice.
+func (v *View) AppendErasedKeys(keys []uint64) []uint64 {
+	for _, m := range v.watermarks.log {
+		if m.expires == forever {
+			keys = append(keys, m.key)
+		}
+	}
+	return keys
 }
 
 // HasWatermarks says whether any message can be Erased.
@@ -37,11 +57,10 @@ func (v *View) Erased(contact []byte, earliest int64, message uint64) bool {
 // FollowsDeletion says whether a message comes after its contact's deletion in the stream that deleted it. It then counts even if
 // it is Erased by its time. That never holds against an erasure. The view must be the shard's own.
 func (v *View) FollowsDeletion(contact []byte, position int64) bool {
-	at, deleted := v.watermarks.index[change.TombstoneKey(contact)]
+	tombstone, deleted := v.watermarks.find(change.TombstoneKey(contact))
 	if !deleted {
 		return false
 	}
-	tombstone := v.watermarks.log[at]
 	deletion, _ := v.watermarks.get(positionKey(tombstone.key, tombstone.time))
 	return tombstone.expires != forever && change.SameStream(position, deletion) && position > deletion
 }
@@ -205,5 +224,11 @@ func (v *View) RecentIDs(contact []byte) []uint64 {
 func (p *Prepared) tombstones(c *change.Tombstones) {
 	for i, key := range c.Keys {
 		p.raised.raise(watermark{key, c.Times[i], forever})
+	}
+}
+
+func (p *Prepared) setHashKey(key change.HashKey) {
+	if current := cmp.Or(p.rewritten, &p.s.watermarks); current.hashKey.IsZero() {
+		p.rewritten = new(current.withHashKey(key))
 	}
 }

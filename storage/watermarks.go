@@ -6,6 +6,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/section"
 )
 
@@ -34,19 +35,31 @@ type watermarks struct {
 	index map[uint64]uint32
 	// firstExpiry is the earliest expiry in the log, if that has entries.
 	firstExpiry int64
+	// hashKey was applied to the keys in log and index. find, get and raise take keys without it.
+	hashKey change.HashKey
+}
+
+// find returns the watermark of a key.
+func (w *watermarks) find(key uint64) (m watermark, ok bool) {
+	if len(w.index) == 0 {
+		return m, false
+	}
+	at, ok := w.index[w.hashKey.Apply(key)]
+	if !ok {
+		return m, false
+	}
+	return watermark{key, w.log[at].time, w.log[at].expires}, true
 }
 
 // get returns the time of a key.
 func (w *watermarks) get(key uint64) (time int64, ok bool) {
-	at, ok := w.index[key]
-	if !ok {
-		return 0, false
-	}
-	return w.log[at].time, true
+	m, ok := w.find(key)
+	return m.time, ok
 }
 
 // raise enters a watermark. Neither the time nor the expiry of a key ever falls.
 func (w *watermarks) raise(m watermark) {
+	m.key = w.hashKey.Apply(m.key)
 	if at, ok := w.index[m.key]; ok {
 		old := w.log[at]
 		m.time = max(m.time, old.time)
@@ -76,11 +89,20 @@ func (w *watermarks) needsCompaction(now int64) bool {
 
 // compacted returns the watermarks that count at an instant in ms, in memory of their own.
 func (w *watermarks) compacted(now int64) watermarks {
-	var out watermarks
+	out := watermarks{hashKey: w.hashKey}
 	for at, m := range w.log {
 		if m.expires >= now && w.index[m.key] == uint32(at) {
 			out.append(m)
 		}
+	}
+	return out
+}
+
+// withHashKey converts watermarks that have no hash key, in memory of their own.
+func (w *watermarks) withHashKey(key change.HashKey) watermarks {
+	out := watermarks{hashKey: key}
+	for _, m := range w.log {
+		out.raise(m)
 	}
 	return out
 }

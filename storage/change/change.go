@@ -18,7 +18,8 @@ type Change struct {
 	Parts []Part
 }
 
-// Part is one of *Schema, *Upsert, *Track, *Objects, *Delete, *DeleteEvents, *DropBase, *Maintain, *Forget, *Tombstones and *KeepOrder.
+// Part is one of *Schema, *Upsert, *Track, *Objects, *Delete, *DeleteEvents, *DropBase, *Maintain, *Forget, *Tombstones, *KeepOrder
+// and *SetHashKey.
 type Part interface{ part() }
 
 // Schema brings the shard to a version of the base's schema: it always holds the whole of it, so a
@@ -202,7 +203,12 @@ type Track struct {
 	NearIDs  bool     // an id repeats only one at most schema.NearIDs away: so programs before format 4 took their changes
 	// Existing creates nobody: rows whose contact does not exist do nothing and are counted as Missing. It excludes NearIDs.
 	Existing bool
-	Props    []Column
+	// Corrects has each row take the place of its contact's event with the same id, whatever time that has. The event keeps its
+	// serial, and nothing else. Of several rows with one id the last counts. A row whose id is not stored is a new event.
+	Corrects bool
+	// Urgent is for events that a shard makes itself, and that cannot wait for the end of a change of types. It is never encoded.
+	Urgent   bool
+	Props    []Column // schema.PropSerial and schema.PropOrigin may be among them
 	Messages Messages // only Earliest and Resent count
 }
 
@@ -222,6 +228,8 @@ func contact(ids *Strings, codes []uint32, i int) []byte {
 // DeleteEvents removes events of one type. Each row removes one event of its contact with its time and
 // content (tile.Block.ContentHashes), the first to arrive of those that are equal; a row that finds none is
 // counted as Missing. An event whose type lost a property after the hash was taken may not be found.
+//
+// If the next part is a Track of the same type with the same contacts row by row, each of its rows corrects the event that is removed.
 type DeleteEvents struct {
 	Event  schema.EventID
 	IDs    Strings  // contact ids

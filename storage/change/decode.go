@@ -236,6 +236,8 @@ func (d *decoder) part() Part {
 		t := d.track()
 		t.Existing = true
 		return t
+	case kindCorrects:
+		return d.correctingTrack()
 	case kindDelete:
 		return &Delete{IDs: d.strings(MaxRows)}
 	case kindDeleteIf:
@@ -248,6 +250,8 @@ func (d *decoder) part() Part {
 		return d.partOfMessages()
 	case kindTombstones:
 		return d.tombstones()
+	case kindSetHashKey:
+		return &SetHashKey{HashKey{d.uint(), d.uint()}}
 	case kindKeepOrder:
 		return &KeepOrder{d.int()}
 	case kindDeleteEvents:
@@ -317,7 +321,7 @@ func (d *decoder) track() *Track {
 	if d.bool() {
 		t.EventIDs = d.hashes(n)
 	}
-	t.Props = d.columns(n, schema.MaxProps)
+	t.Props = d.columns(n, schema.MaxProps+hiddenProps)
 	return t
 }
 

@@ -41,6 +41,8 @@ const (
 	kindIntegerIDs    // an Upsert with IntegerIDs
 	kindTrackExisting // a Track with Existing
 	kindPositions     // the positions of the part that follows
+	kindCorrects      // the Track that follows has Corrects
+	kindSetHashKey
 )
 
 // Encode appends the bytes of a valid change to dst. Equal changes have equal bytes.
@@ -112,6 +114,9 @@ func (e *encoder) part(p Part) {
 	case *Upsert:
 		e.upsert(p)
 	case *Track:
+		if p.Corrects {
+			e.byte(kindCorrects)
+		}
 		switch {
 		case p.Existing:
 			e.byte(kindTrackExisting)
@@ -125,6 +130,10 @@ func (e *encoder) part(p Part) {
 		e.delete(p)
 	case *Tombstones:
 		e.tombstones(p)
+	case *SetHashKey:
+		e.byte(kindSetHashKey)
+		e.uint(p.Key[0])
+		e.uint(p.Key[1])
 	case *KeepOrder:
 		e.byte(kindKeepOrder)
 		e.int(p.Stamp)

@@ -68,8 +68,8 @@ const (
 	LastingTombstone                   // for ever
 )
 
-// TombstoneKey returns what a tombstone has of a contact's id. Logs, images and the ledgers of backups hold such keys, so the way
-// to compute them must never change.
+// TombstoneKey returns the hash by which the tombstone of a contact is found. Images hold it under a HashKey, and the ledgers of
+// backups under their salt, so the way to compute it must never change.
 func TombstoneKey(id []byte) uint64 { return xxh3.HashSeed(id, 0x746f6d62) }
 
 // Tombstones leaves lasting tombstones of contacts whose ids are not known. It repeats erasures in a restored backup.
@@ -89,7 +89,7 @@ func (*KeepOrder) part()  {}
 // NeedsOrder says whether a part is unknown to the programs from before there were messages and tombstones.
 func NeedsOrder(p Part) bool {
 	switch p := p.(type) {
-	case *Tombstones, *KeepOrder:
+	case *Tombstones, *KeepOrder, *SetHashKey:
 		return true
 	case *Delete:
 		return p.Tombstone != NoTombstone

@@ -15,7 +15,7 @@ func Position(stream uint64, offset int64) int64 {
 }
 
 // SameStream says whether two positions are of one stream. The greater is then the later.
-func SameStream(a, b int64) bool { return a != 0 && a>>offsetBits == b>>offsetBits }
+func SameStream(a, b int64) bool { return a > 0 && a>>offsetBits == b>>offsetBits }
 
 // PositionAt returns the position of the message of a row, or 0.
 func PositionAt(p Part, row int) int64 {

@@ -197,7 +197,7 @@ func (d *decoder) schema() *schema.Schema {
 	for n := d.count(schema.MaxEventTypes, "event types"); n > 0 && d.err == nil; n-- {
 		s.Events = append(s.Events, d.event())
 	}
-	return s
+	return s.Clone() // every shard keeps one, so its lists should have no spare capacity
 }
 
 func (d *decoder) event() schema.EventType {

@@ -315,7 +315,7 @@ func pickValues(m *Memory, p Part, rows []uint32) Part {
 	case *Track:
 		t := m.newTrack()
 		*t = Track{
-			Stamp: p.Stamp, Event: p.Event, NearIDs: p.NearIDs, Existing: p.Existing,
+			Stamp: p.Stamp, Event: p.Event, NearIDs: p.NearIDs, Existing: p.Existing, Corrects: p.Corrects,
 			Times: pickSlice(m, p.Times, rows), EventIDs: pickSlice(m, p.EventIDs, rows), Props: pickColumns(m, p.Props, rows),
 		}
 		t.IDs, t.Codes = pickTexts(m, &p.IDs, p.Codes, rows)

@@ -125,6 +125,15 @@ const (
 	FirstPropID PropID = 16
 )
 
+// The hidden properties, which no statement can name.
+const (
+	// PropSerial is a KEY by which a waiting mail finds its event. An event gets one when it fires a trigger, and keeps it through
+	// corrections, changes of its type and merges. It is null in all other events, and takes no memory there.
+	PropSerial PropID = 4
+	// PropOrigin is a TEXT that a change may have and no shard stores: the id of the visitor who made an event that goes to a user.
+	PropOrigin PropID = 5
+)
+
 // Attribute is one attribute of a base's contacts.
 type Attribute struct {
 	ID       AttrID
@@ -171,6 +180,8 @@ type EventType struct {
 
 	// Copy is what COPY assumes where its statement says nothing. Shards are not told.
 	Copy CopyDefaults `json:",omitzero"`
+	// Meaning is for reports. Shards are not told.
+	Meaning Meaning `json:",omitzero"`
 }
 
 // CopyDefaults are the options rows and key of COPY, as an event type remembers them.
@@ -215,6 +226,8 @@ func PseudoProp(id PropID) (Property, bool) {
 		return Property{ID: PropTime, Name: "time", Type: Type{Kind: KindTimestamp}}, true
 	case PropEventID:
 		return Property{ID: PropEventID, Name: "event_id", Type: Type{Kind: KindKey}}, true
+	case PropSerial:
+		return Property{ID: PropSerial, Type: Type{Kind: KindKey}}, true
 	case PropContact:
 		return Property{ID: PropContact, Name: "contact", Type: Type{Kind: KindText}}, true
 	}
@@ -233,6 +246,8 @@ type Segment struct {
 	Text string `json:",omitempty"`
 	// Value marks a named value, which is among Schema.Values and no segment. Its Text is an expression of any type.
 	Value bool `json:",omitempty"`
+	// Address makes it a channel (channel.go), and names the attribute or the named value that has a contact's address.
+	Address string `json:",omitempty"`
 	// ForGuards marks a named value that is the zone or the cap of a trigger. Guards decide in the groups, which therefore get it as they get
 	// live segments.
 	ForGuards bool `json:",omitempty"`
@@ -333,6 +348,8 @@ type BaseOptions struct {
 	// KeepKinds lets inferred types widen among numbers and among times only: no write makes a TEXT or a SET of one.
 	// Shards are not told.
 	KeepKinds bool `json:",omitempty"`
+	// Quota is how many bytes of memory the base's data may take; 0 is no limit. Shards are not told.
+	Quota int64 `json:",omitempty"`
 }
 
 // Schema is one version of one base's names and types. A published Schema is never changed: a change
@@ -349,6 +366,8 @@ type Schema struct {
 	Segments []Segment `json:",omitempty"`
 	// Values are the named values, in creation order; see value.go.
 	Values []Segment `json:",omitempty"`
+	// Channels are in creation order; see channel.go.
+	Channels []Segment `json:",omitempty"`
 	// Tables are look-ups and lists, in creation order. Shards are not told of them.
 	Tables []Table `json:",omitempty"`
 	// NextTable is 0 in schemas of before there were tables, which means 1.
@@ -378,6 +397,7 @@ func (s *Schema) Clone() *Schema {
 	c.Events = append([]EventType(nil), s.Events...)
 	c.Segments = append([]Segment(nil), s.Segments...) // what a segment holds is never changed in place
 	c.Values = append([]Segment(nil), s.Values...)
+	c.Channels = append([]Segment(nil), s.Channels...)
 	c.Tables = append([]Table(nil), s.Tables...)
 	c.Conversions = append([]Conversion(nil), s.Conversions...)
 	for i := range c.Events {

@@ -14,6 +14,8 @@ type Table struct {
 	// Building marks a list that is being filled and takes the place of the one called Name once it is complete.
 	Building bool  `json:",omitempty"`
 	Created  int64 // ms
+	// Refusals marks the table of the channel called Name (channel.go).
+	Refusals bool `json:",omitempty"`
 }
 
 // Column is a column of a look-up.
@@ -25,11 +27,14 @@ type Column struct {
 // List says whether the table is a list.
 func (t *Table) List() bool { return t.Key == "" }
 
+// Nameable says whether statements can name the table.
+func (t *Table) Nameable() bool { return !t.Building && !t.Refusals }
+
 // Table returns the look-up or the list with that name, not one that is still being built. The two have name
 // spaces of their own. The pointer is into the schema and is read only.
 func (s *Schema) Table(name string, list bool) (*Table, bool) {
 	for i := range s.Tables {
-		if t := &s.Tables[i]; t.Name == name && t.List() == list && !t.Building {
+		if t := &s.Tables[i]; t.Name == name && t.List() == list && t.Nameable() {
 			return t, true
 		}
 	}

@@ -29,10 +29,10 @@ func (s *Schema) Readable(name string) bool {
 	return stored || computed
 }
 
-// Definitions yields the segments and then the named values, each in creation order. The pointers are into the schema.
+// Definitions yields the segments, the named values and the channels, each in creation order. The pointers are into the schema.
 func (s *Schema) Definitions() iter.Seq[*Segment] {
 	return func(yield func(*Segment) bool) {
-		for _, list := range [...][]Segment{s.Segments, s.Values} {
+		for _, list := range [...][]Segment{s.Segments, s.Values, s.Channels} {
 			for i := range list {
 				if !yield(&list[i]) {
 					return
@@ -58,12 +58,20 @@ func (s *Schema) PutDefinition(d *Segment) {
 		*old = *d
 		return
 	}
-	if d.Value {
+	s.AppendDefinition(d)
+	s.NextSegment = d.ID + 1
+}
+
+// AppendDefinition adds a definition to the list of its kind.
+func (s *Schema) AppendDefinition(d *Segment) {
+	switch {
+	case d.Value:
 		s.Values = append(s.Values, *d)
-	} else {
+	case d.IsChannel():
+		s.Channels = append(s.Channels, *d)
+	default:
 		s.Segments = append(s.Segments, *d)
 	}
-	s.NextSegment = d.ID + 1
 }
 
 // DropDefinition takes a segment or a named value out of a schema that is being edited.
@@ -71,6 +79,7 @@ func (s *Schema) DropDefinition(id SegmentID) {
 	dropped := func(d Segment) bool { return d.ID == id }
 	s.Segments = slices.DeleteFunc(s.Segments, dropped)
 	s.Values = slices.DeleteFunc(s.Values, dropped)
+	s.Channels = slices.DeleteFunc(s.Channels, dropped)
 }
 
 // PersonalDefinitions returns the segments and named values that read a PERSONAL attribute, be it through others.

@@ -21,6 +21,8 @@ type Batch struct {
 	// NearIDs says that an id repeats only one at most schema.NearIDs away; all batches of an Append that have ids say the same.
 	NearIDs bool
 	Props   []change.Column // as long as Rows; a cell that is not OpSet is null
+	// Lineage is nil, or has an element for each event. It is not stored, only handed on to Appended.
+	Lineage []Lineage
 
 	Dropped int // set by Append: how many were duplicates
 }
@@ -96,6 +98,9 @@ func (tx *Tx) Append(list ...*Batch) (duplicates int, err error) {
 	}
 	if t.info.object {
 		return 0, fmt.Errorf("event type %d is one of objects", list[0].Event)
+	}
+	if slices.ContainsFunc(list, (*Batch).hasSerials) {
+		t = tx.withSerials(t)
 	}
 	var mem *valueMemory
 	if !tx.records { // else the values outlive the call
@@ -177,6 +182,12 @@ func join(list []*Batch, cols []values, mem *valueMemory) (*Batch, []values) {
 		if b.IDs != nil {
 			copy(all.IDs[from:], b.IDs)
 			all.NearIDs = b.NearIDs
+		}
+		if b.Lineage != nil {
+			if all.Lineage == nil {
+				all.Lineage = make([]Lineage, rows)
+			}
+			copy(all.Lineage[from:], b.Lineage)
 		}
 		for j := range b.Props {
 			joined = addValues(joined, &cols[j], from, len(b.Rows), rows, mem)

@@ -32,6 +32,20 @@ func (a *Appended) Row(i int) uint32 { return a.batch.Rows[a.kept[i]] }
 // Time returns the time of event i, ms.
 func (a *Appended) Time(i int) int64 { return a.batch.Times[a.kept[i]] }
 
+// Lineage is where an appended event comes from.
+type Lineage struct {
+	Corrects bool   // it takes the place of a stored event
+	Origin   []byte // see schema.PropOrigin
+}
+
+// Lineage returns that of event i.
+func (a *Appended) Lineage(i int) Lineage {
+	if a.batch.Lineage == nil {
+		return Lineage{}
+	}
+	return a.batch.Lineage[a.kept[i]]
+}
+
 // Cell returns the time, the id or a property of event i as column.Cell has it; false if it is null.
 func (a *Appended) Cell(prop schema.PropID, i int) (int64, bool) {
 	at := int(a.kept[i])

@@ -57,7 +57,7 @@ func (h *header) addProps(sums []uint64, sel []uint32, now *typeInfo) {
 	var texts column.TextReader
 	for _, l := range h.vectorList() {
 		p := &now.props[l.slot]
-		if p.dropped {
+		if p.dropped || p.id == schema.PropSerial {
 			continue
 		}
 		h.alias(&l, p, &c)

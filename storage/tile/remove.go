@@ -16,6 +16,15 @@ type Removal struct {
 	Times  []int64  // ms
 	Hashes []uint64 // as View.ContentHashes gives them
 	ByID   bool     // Hashes are the ids of the events, whatever their content
+
+	// Removed is nil, or is as long as Rows and gets what each element has removed.
+	Removed []Removed
+}
+
+// Removed is what a correction needs of the event whose place it takes.
+type Removed struct {
+	Found  bool
+	Serial uint64 // 0 is none
 }
 
 // victim is what is known of events to remove.
@@ -33,8 +42,9 @@ func compareVictims(a, b victim) int {
 
 // lostEvent is an event that was removed.
 type lostEvent struct {
-	row uint16
-	ms  int64
+	row          uint16
+	ms           int64
+	hash, serial uint64
 }
 
 // Remove removes events and returns how many it found. What is left keeps its order of arrival. It copies
@@ -76,7 +86,45 @@ func (tx *Tx) removeFrom(d *draft, r *Removal, elements []uint32) int {
 		end = from
 	}
 	tx.liveFewer(d, lost)
+	if r.Removed != nil {
+		r.noteRemoved(elements, lost)
+	}
 	return len(lost)
+}
+
+// noteRemoved gives each event that a tile has lost to the first element that names it and has none yet.
+func (r *Removal) noteRemoved(elements []uint32, lost []lostEvent) {
+	serials := make(map[victim][]uint64, len(lost))
+	for _, l := range lost {
+		v := victim{row: l.row, ms: l.ms, hash: l.hash}
+		serials[v] = append(serials[v], l.serial)
+	}
+	for _, e := range elements {
+		v := victim{row: uint16(r.Rows[e]), ms: r.Times[e], hash: r.Hashes[e]}
+		if left := serials[v]; len(left) > 0 {
+			r.Removed[e] = Removed{Found: true, Serial: left[0]}
+			serials[v] = left[1:]
+		}
+	}
+}
+
+// TimeOfID returns the time of a row's event that has an id, as the change so far leaves it. Of several it takes the latest.
+func (tx *Tx) TimeOfID(event schema.EventID, row uint32, id uint64) (ms int64, found bool) {
+	d := tx.draft(findType(tx.types, event), int(row>>16))
+	for i := len(d.blocks) - 1; i >= 0 && !found; i-- {
+		b := d.blocks[i]
+		ids := b.IDs()
+		if ids == nil {
+			continue
+		}
+		for e := range placesOf(b.Rows(), uint16(row)) {
+			if ids[e] == id {
+				ms = max(ms, b.Time(e))
+				found = true
+			}
+		}
+	}
+	return ms, found
 }
 
 // joinEqual makes one of equal victims, which are neighbours.
@@ -115,7 +163,7 @@ func (tx *Tx) removeIn(d *draft, victims []victim, byID bool, lost []lostEvent) 
 			found, sums = found[1:], sums[1:]
 			if i, ok := slices.BinarySearchFunc(victims, v, compareVictims); ok && victims[i].n > 0 {
 				victims[i].n--
-				lost = append(lost, lostEvent{v.row, v.ms})
+				lost = append(lost, lostEvent{v.row, v.ms, v.hash, Block{h}.Serial(int(e))})
 				continue
 			}
 		}

@@ -1,0 +1,58 @@
+package schema
+
+import (
+	"strings"
+)
+
+// A channel declares who may be reached: CREATE CHANNEL name ADDRESS attribute CONSENT (condition). It is a definition, as segments and
+// named values are, with the consent as its Text. So what it reads cannot be dropped, masks cover it, and live segments follow it. Its
+// receiver has secrets, and is in the catalog only.
+//
+// Its refusals are the rows of a table that no statement can name. A row has the latest word about one address, under the address's hash.
+// So it needs no contact, and outlasts an erasure without keeping the address.
+
+// Limits of channels.
+const (
+	MaxChannels    = 100         // of a base
+	MaxRefusalRows = 100_000_000 // of a channel
+)
+
+// The columns of a table of refusals.
+const (
+	RefusedColumn = iota // false once the address has subscribed again
+	RefusalReasonColumn
+	RefusalTimeColumn
+)
+
+// NewRefusals returns the table for the refusals of a channel.
+func NewRefusals(id TableID, channel string, created int64) Table {
+	return Table{ID: id, Name: channel, Key: "address", Refusals: true, Created: created, Columns: []Column{
+		RefusedColumn:       {"refused", Type{Kind: KindBool}},
+		RefusalReasonColumn: {"reason", Type{Kind: KindText}},
+		RefusalTimeColumn:   {"since", Type{Kind: KindTimestamp}},
+	}}
+}
+
+// IsChannel says whether a definition is among Schema.Channels.
+func (s *Segment) IsChannel() bool { return s.Address != "" }
+
+// Channel returns the declared channel with that name, in any capitals. The pointer is into the schema and is read only.
+func (s *Schema) Channel(name string) (*Segment, bool) {
+	name = strings.ToLower(name)
+	for i := range s.Channels {
+		if s.Channels[i].Name == name {
+			return &s.Channels[i], true
+		}
+	}
+	return nil, false
+}
+
+// Refusals returns the id of the table with a channel's refusals, or 0. The table stays when the channel is dropped.
+func (s *Schema) Refusals(channel string) TableID {
+	for i := range s.Tables {
+		if t := &s.Tables[i]; t.Refusals && t.Name == channel {
+			return t.ID
+		}
+	}
+	return 0
+}
