@@ -8,11 +8,24 @@ const (
 	OptionInferred    = "inferred"     // the type of an attribute or a property widens when a value needs it
 )
 
+// The options by which an event type declares what its events mean.
+const (
+	OptionRole       = "role"
+	OptionRoleBy     = "role_by"
+	OptionCampaignBy = "campaign_by"
+	OptionAmountBy   = "amount_by"
+	OptionIgnoreIf   = "ignore_if"
+	OptionPassive    = "passive"
+)
+
+// RoleOptions are all of these.
+var RoleOptions = []string{OptionRole, OptionRoleBy, OptionCampaignBy, OptionAmountBy, OptionIgnoreIf, OptionPassive}
+
 // The options of [AlterOptions], by what it names. CREATE takes them too.
 var (
-	DescriptionOptions = []string{OptionDescription, OptionLabels}          // a segment or a waterfall
-	AttributeOptions   = []string{OptionDisplayName, OptionInferred}        // an attribute or a property
-	EventOptions       = []string{OptionDisplayName, OptionRows, OptionKey} // an event type or a type of objects
+	DescriptionOptions = []string{OptionDescription, OptionLabels}                                  // a segment or a waterfall
+	AttributeOptions   = []string{OptionDisplayName, OptionInferred}                                // an attribute or a property
+	EventOptions       = append([]string{OptionDisplayName, OptionRows, OptionKey}, RoleOptions...) // an event type or a type of objects
 )
 
 // ValueOptions are the options of CREATE ATTRIBUTE … AS.

@@ -31,6 +31,12 @@ const (
 	OptionReplaceBefore = "replace_before" // the file replaces the events before this instant
 	OptionAllowRemoval  = "allow_removal"  // a range is replaced even if the file looks incomplete
 
+	OptionLookupKey = "lookup_key" // the target is a look-up with this key, which is created if the base lacks it
+	OptionReuseIDs  = "reuse_ids"  // a row creates its contact again, even if that was merged away or erased
+
+	OptionQuery         = "query"          // the SELECT that a database is asked
+	OptionDeleteMissing = "delete_missing" // how many contacts that the source lacks may be deleted
+
 	OptionRows = "rows" // what the rows are to the stored events: one of RowsValues
 	OptionKey  = "key"  // the columns that identify an event among those of its contact; its List has their names as texts
 )
@@ -67,7 +73,7 @@ var FileOptions = []string{
 	"dates", "decimal", "timezone", "encoding", OptionNull, "delimiter", optionHeader, "sets", "sheet", OptionEach, "ids",
 	"format", "json", "empty", optionMultiline, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionDryRun, OptionTriggers,
 	OptionReplaceByID, OptionReplaceSince, OptionReplaceBefore, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets,
-	OptionAllowRemoval, OptionRows, OptionKey,
+	OptionAllowRemoval, OptionRows, OptionKey, OptionLookupKey, OptionReuseIDs, OptionQuery, OptionDeleteMissing,
 }
 
 // DefinitionOptions are the options that WITH has behind a segment, a waterfall or a list that is not read from a file.
@@ -86,7 +92,7 @@ var ExportOptions = []string{OptionExcel, "delimiter", "decimal", "sets"}
 func IsSwitch(option string) bool {
 	switch option {
 	case optionHeader, optionMultiline, OptionDryRun, OptionTriggers, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionReplaceByID,
-		OptionInferred, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets, OptionAllowRemoval:
+		OptionInferred, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets, OptionAllowRemoval, OptionReuseIDs:
 		return true
 	}
 	return false

@@ -17,9 +17,14 @@ const (
 	ArrayElement = "element of array_agg"
 	// GenerateSeries in a select list repeats the row for each of its values.
 	GenerateSeries = "generate_series"
+	// MakeInterval has the IntervalArguments.
+	MakeInterval = "make_interval"
 	// WholeRow is the last part of the name in count(t.*).
 	WholeRow = "*"
 )
+
+// IntervalArguments are the names of the arguments of MakeInterval, in their order.
+var IntervalArguments = []string{"years", "months", "weeks", "days", "hours", "mins", "secs"}
 
 // CallOf returns an expression if it is a call of one of some functions, and else nil.
 func CallOf(x Expr, names ...string) *Call {

@@ -16,6 +16,9 @@ type Guards struct {
 
 	CapOf  *Ident `ast:"optional"` // the event type that Cap counts
 	Record *Ident `ast:"optional"` // the event type as which each mail is stored
+
+	Holdout       *Literal `ast:"optional"` // percent
+	RecordHoldout *Ident   `ast:"optional"`
 }
 
 // Quota is count PER duration. A cap may take the count from an attribute; then Count, if it is given, stands for a null.

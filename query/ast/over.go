@@ -282,7 +282,7 @@ func (q *Select) ContactTerms(ofContacts func(*Name) bool) []Expr {
 				}
 			}
 			return false
-		case *Aggregate, *Did, *Nth, *Sequence, *LastOf, *HasObject, *InSegment, *InTop, *Ntile, *Population, *Same:
+		case *Aggregate, *Did, *Nth, *Sequence, *LastOf, *HasObject, *InSegment, *Reachable, *InTop, *Ntile, *Population, *Same:
 			terms = append(terms, x)
 			return false
 		case *Call:

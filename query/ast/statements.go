@@ -65,8 +65,8 @@ func statementTable() []row {
 	return []row{
 		of("count", counts, func(s *Count, e *expressions) { e.add(s.Where, s.AsOf) }),
 		of("select", selects, func(s *Select, e *expressions) { e.query(s) }),
-		of("update", writes, func(s *Update, e *expressions) { e.assigns(s.Set); e.add(s.Where) }),
-		of("delete_events", writes, func(s *DeleteEvents, e *expressions) { e.add(s.Where) }),
+		of("update", writes, func(s *Update, e *expressions) { e.assigns(s.Set); e.endOfWrite(s.From, s.Where, s.Returning) }),
+		of("delete_events", writes, func(s *DeleteEvents, e *expressions) { e.endOfWrite(s.Using, s.Where, s.Returning) }),
 		of("create_segment", defines, func(s *CreateSegment, e *expressions) {
 			e.add(s.Where)
 			e.add(s.IDs...)
@@ -91,7 +91,7 @@ func statementTable() []row {
 		of[*Rename]("rename", defines, nil),
 		of("upsert", writesOnce, func(s *Upsert, e *expressions) { e.add(s.ID); e.assigns(s.Set) }),
 		of("track", writesOnce, func(s *Track, e *expressions) { e.add(s.Contact, s.Time, s.EventID); e.assigns(s.Props) }),
-		of("delete_contact", writesOnce, func(s *DeleteContact, e *expressions) { e.add(s.ID) }),
+		of("delete_contact", writesOnce, func(s *DeleteContact, e *expressions) { e.add(s.IDs()...) }),
 		of("copy_from", defines, func(s *CopyFrom, e *expressions) { e.assigns(s.Map); e.add(s.Where); e.options(s.Options) }),
 		of("copy_to", exports, func(s *CopyTo, e *expressions) { e.query(s.Query) }),
 		of[*Show]("show", shows, nil),
@@ -120,7 +120,7 @@ func statementTable() []row {
 		of("merge_contact", merges, func(s *MergeContact, e *expressions) { e.add(s.From, s.Into) }),
 		of("funnel", selects, func(s *Funnel, e *expressions) { e.funnel(s) }),
 		of("affinity", selects, func(s *Affinity, e *expressions) { e.affinity(s) }),
-		of("delete_contacts", writes, func(s *DeleteContacts, e *expressions) { e.add(s.Where) }),
+		of("delete_contacts", writes, func(s *DeleteContacts, e *expressions) { e.endOfWrite(s.Using, s.Where, s.Returning) }),
 		of("create_source", defines, func(s *CreateSource, e *expressions) {
 			e.add(s.URL)
 			e.assigns(s.Map)
@@ -132,11 +132,26 @@ func statementTable() []row {
 		of("unsuppress", defines, func(s *Unsuppress, e *expressions) { e.assigns(s.Values) }),
 		of("alter_trigger", defines, func(s *AlterTrigger, e *expressions) { e.alterTrigger(s) }),
 		of("test_trigger", exports, func(s *TestTrigger, e *expressions) { e.add(s.Contact) }),
+		of("create_channel", defines, func(s *CreateChannel, e *expressions) { e.add(s.Consent); e.trigger(s.Trigger()) }),
+		of("alter_channel", defines, func(s *AlterChannel, e *expressions) { e.add(s.Consent); e.alterTrigger(s.Trigger()) }),
+		of[*DropChannel]("drop_channel", defines, nil),
+		of("show_channels", shows, func(s *ShowChannels, e *expressions) { e.add(s.Contact) }),
+		of[*ShowRefusals]("show_refusals", shows, nil),
+		of("subscription", merges, func(s *Subscription, e *expressions) { e.subscription(s) }),
 		of("create_value", defines, func(s *CreateValue, e *expressions) { e.add(s.X); e.options(s.Options) }),
 		of("track_contacts", writes, func(s *TrackContacts, e *expressions) { e.add(s.Where, s.EventID); e.assigns(s.Props) }),
 		of("alter_options", defines, func(s *AlterOptions, e *expressions) { e.options(s.Options) }),
 		of[*ShowVersions]("show_versions", shows, nil),
 		of[*DropVersions]("drop_versions", defines, nil),
+		of("insert", writes, func(s *Insert, e *expressions) { e.insert(s) }),
+		of("create_campaign", defines, func(s *CreateCampaign, e *expressions) { e.campaign(s.Audience, s.Options) }),
+		of("alter_campaign", defines, func(s *AlterCampaign, e *expressions) { e.campaign(s.Audience, s.Set, s.Options) }),
+		of("send_campaign", defines, func(s *SendCampaign, e *expressions) { e.campaign(nil, s.Options) }),
+		of[*ControlCampaign]("control_campaign", defines, nil),
+		of[*ShowCampaigns]("show_campaigns", shows, nil),
+		of[*ShowEventRoles]("show_event_roles", shows, nil),
+		of("report", shows, func(s *Report, e *expressions) { e.campaign(nil, s.Options) }),
+		of("report_lift", shows, func(s *ReportLift, e *expressions) { e.campaign(nil, s.Options) }),
 	}
 }
 
@@ -179,6 +194,9 @@ func Statements() iter.Seq2[string, Stmt] {
 
 // TraitsOf returns the traits of a statement. Those of nil are zero, and promise nothing.
 func TraitsOf(s Stmt) Traits {
+	if send, ok := s.(*SendCampaign); ok && send.DryRun() {
+		return shows
+	}
 	t := rowOf(s).traits
 	t.NeedsBase = t.NeedsBase && !aboutServer(s)
 	return t
@@ -193,7 +211,7 @@ func aboutServer(s Stmt) bool {
 		return s.Kind == KindBase
 	case *Show:
 		switch s.Kind {
-		case ShowBases, ShowStorage, ShowQueries, ShowTokens, ShowUsers, ShowGrants, ShowNodes, ShowGroups:
+		case ShowBases, ShowStorage, ShowUsage, ShowQueries, ShowTokens, ShowUsers, ShowGrants, ShowNodes, ShowGroups:
 			return true
 		}
 	}

@@ -56,15 +56,23 @@ type Select struct {
 // Update is UPDATE contacts SET assignments WHERE condition. WHERE must be there, if only as WHERE TRUE,
 // which the binder says.
 type Update struct {
-	Table Ident // contacts; anything else is the binder's error
+	Table Ident
 	Set   []Assign
-	Where Expr `ast:"optional"`
+	Where Expr   `ast:"optional"`
+	As    *Ident `ast:"optional"` // the alias of the table
+
+	From      *Source    `ast:"optional"` // the tables that are joined to it
+	Returning *Returning `ast:"optional"`
 }
 
 // DeleteEvents is DELETE FROM event WHERE condition over the event.
 type DeleteEvents struct {
 	From  Ident
-	Where Expr `ast:"optional"`
+	Where Expr   `ast:"optional"`
+	As    *Ident `ast:"optional"` // the alias of the table
+
+	Using     *Source    `ast:"optional"` // the tables that are joined to it
+	Returning *Returning `ast:"optional"`
 }
 
 // SegmentKind says how a segment holds its members.
@@ -285,6 +293,7 @@ type Drop struct {
 	Name Ident
 
 	IfExists bool
+	Now      bool // of a base: it is erased from all disks and backups
 }
 
 // Rename is RENAME BASE|ATTRIBUTE|EVENT|SEGMENT name TO name.
@@ -314,11 +323,23 @@ type Track struct {
 	Props   []Assign `ast:"optional"`
 }
 
-// DeleteContact is DELETE CONTACT 'id' [NOW [SUPPRESS (attribute, …)]].
+// DeleteContact is DELETE CONTACT 'id', … [NOW [SUPPRESS (attribute, …)]].
 type DeleteContact struct {
 	ID       Expr
 	Now      bool
 	Suppress *SuppressList `ast:"optional"`
+	More     *IDList       `ast:"optional"` // the ids after the first
+}
+
+// IDList is ids of contacts.
+type IDList struct{ IDs []Expr }
+
+// IDs returns all ids of the statement.
+func (s *DeleteContact) IDs() []Expr {
+	if s.More == nil {
+		return []Expr{s.ID}
+	}
+	return append([]Expr{s.ID}, s.More.IDs...)
 }
 
 // SuppressList is the attributes behind SUPPRESS, of which id may be one.
@@ -327,10 +348,17 @@ type SuppressList struct{ Attributes []Ident }
 // Unsuppress is UNSUPPRESS (attribute = 'value', …).
 type Unsuppress struct{ Values []Assign }
 
-// DeleteContacts is DELETE FROM contacts WHERE condition.
+// DeleteContacts is DELETE FROM contacts WHERE condition [NOW [SUPPRESS (attribute, …)]].
 type DeleteContacts struct {
 	Where Expr
-	At    Span // of the word contacts
+	At    Span   // of the word contacts
+	As    *Ident `ast:"optional"` // the alias of the table
+
+	Using     *Source    `ast:"optional"` // the tables that are joined to it
+	Returning *Returning `ast:"optional"`
+
+	Now      bool
+	Suppress *SuppressList `ast:"optional"`
 }
 
 // MergeContact is MERGE CONTACT 'id' INTO 'id'; each is a text literal or a parameter.
@@ -400,10 +428,11 @@ const (
 	ShowGroups
 	ShowSources
 	ShowDefinitions
+	ShowUsage
 )
 
 var showText = [...]string{"BASES", "ATTRIBUTES", "EVENTS", "STORAGE", "SEGMENTS", "QUERIES", "LISTS", "OBJECTS", "LOOKUPS", "WATERFALLS", "TRIGGERS",
-	"TOKENS", "USERS", "GRANTS", "NODES", "GROUPS", "SOURCES", "DEFINITIONS"}
+	"TOKENS", "USERS", "GRANTS", "NODES", "GROUPS", "SOURCES", "DEFINITIONS", "USAGE"}
 
 // String returns the kind as it is written.
 func (k ShowKind) String() string { return showText[k] }

@@ -15,9 +15,9 @@ func (d Direction) String() string { return [...]string{"", "ENTERED", "LEFT"}[d
 
 // TriggerOptions are the options of CREATE TRIGGER, in lower case.
 var TriggerOptions = []string{
-	"fields", "batch", "retry", "secret", "headers",
+	"fields", "batch", "retry", "secret", "headers", "park_errors",
 	"causes", "after", "expires", "once", "every", "hours", "zone", "rate", "brake", "cap", "channel",
-	"record",
+	"record", "holdout", "record_holdout",
 	"tls", "ca", "sasl", "user", "password",
 	"method", "path", "body", "accept", "left_method", "left_path", "left_body", "left_accept",
 }
@@ -32,7 +32,7 @@ type CreateTrigger struct {
 	Replace   bool
 	Segment   Ident `ast:"optional"` // empty with Event
 	Direction Direction
-	URL       Expr // as Secret a text literal or a parameter
+	URL       Expr `ast:"optional"` // as Secret a text literal or a parameter; nil for the receiver of its channel
 
 	// The options; nil where they are left out.
 	Fields []Name   `ast:"optional"`
@@ -53,6 +53,30 @@ type CreateTrigger struct {
 	DryRun  bool
 
 	Event *TriggerEvent `ast:"optional"` // instead of Segment and Direction
+
+	ParkErrors *Literal `ast:"optional"` // TRUE or FALSE
+
+	Steps     []FlowStep `ast:"optional"` // those after the first, which is the trigger itself
+	Paused    *Literal   `ast:"optional"` // TRUE or FALSE
+	IfVersion Expr       `ast:"optional"`
+}
+
+// TriggerStatementOptions may stand among a trigger's options, and are no part of its definition.
+var TriggerStatementOptions = []string{"paused", OptionIfVersion}
+
+// UnsetSteps stands in UNSET for the later steps of a flow.
+const UnsetSteps = "steps"
+
+// FlowStep is THEN AFTER duration [WHERE (condition)].
+type FlowStep struct {
+	After *Literal
+	Where Expr `ast:"optional"`
+}
+
+func (e *expressions) flowSteps(steps []FlowStep) {
+	for _, step := range steps {
+		e.add(step.Where)
+	}
 }
 
 // TriggerEvent is ON EVENT name [AS name] [AFTER value] [WHERE condition]. Its expressions are those of a statement over the event type.

@@ -17,7 +17,8 @@ type AlterTrigger struct {
 	Add     *OptionValues `ast:"optional"` // fields and headers, which join the trigger's own or replace those of their names
 	DryRun  bool
 
-	On *TriggerSource `ast:"optional"` // replaces all that follows ON
+	On    *TriggerSource `ast:"optional"` // replaces all that follows ON
+	Steps []FlowStep     `ast:"optional"` // replace all later steps
 }
 
 // TriggerSource is what follows ON. Each field is that of CreateTrigger.
@@ -52,6 +53,10 @@ type OptionValues struct {
 	Request  []Setting `ast:"optional"`
 	Guards   *Guards   `ast:"optional"`
 	Settings []Setting `ast:"optional"`
+
+	ParkErrors *Literal `ast:"optional"`
+	Paused     *Literal `ast:"optional"`
+	IfVersion  Expr     `ast:"optional"`
 }
 
 // TestTrigger is TEST TRIGGER name [ENTERED | LEFT] [FOR 'contact'] [WITH (dry_run)].
@@ -70,6 +75,7 @@ func (e *expressions) alterTrigger(s *AlterTrigger) {
 	e.add(s.URL)
 	e.trigger(s.Set.Trigger())
 	e.trigger(s.Add.Trigger())
+	e.flowSteps(s.Steps)
 }
 
 // The functions below find options by the names of the fields, so that a new option needs no entry here.

@@ -40,6 +40,8 @@ const (
 	pSegDone  // AS OF, FOR
 	pSegOf    // OF
 	pKnown    // FOR
+	pReach    // BY, after REACHABLE
+	pChannel  // a channel
 	pDuration // a duration and nothing else
 	pIs
 	pIsNot
@@ -170,7 +172,7 @@ func (m *machine) baseFrame(s slot) frame {
 		f.role, f.phase, f.cmp = roleValue, pOperand, &ref{kind: schema.KindTimestamp}
 	case slotTable, slotContacts:
 		f.phase = pTable
-	case slotEvent, slotAttribute, slotSegment, slotBase, slotProperty, slotDescribe, slotObject, slotLookup, slotList, slotWaterfall, slotTrigger:
+	case slotEvent, slotAttribute, slotSegment, slotBase, slotProperty, slotDescribe, slotObject, slotLookup, slotList, slotWaterfall, slotTrigger, slotChannel:
 		f.phase = pName
 	case slotSegments:
 		f.role, f.phase = roleSegments, pAnyName
@@ -189,7 +191,7 @@ func (m *machine) baseFrame(s slot) frame {
 	case slotAssign:
 		f.role, f.phase = roleMap, pTarget
 	case slotOptions, slotFileOptions, slotExportOptions, slotDefinitionOptions, slotSegmentOptions, slotTriggerOptions, slotWatchOptions, slotDryRun,
-		slotDescriptionOptions, slotAttributeOptions, slotEventOptions:
+		slotDescriptionOptions, slotAttributeOptions, slotEventOptions, slotCampaignOptions, slotSendOptions, slotReportOptions:
 		f.phase = pOptionsOpen
 	case slotDuration:
 		f.phase = pDuration

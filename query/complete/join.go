@@ -125,7 +125,7 @@ func (o *offers) columnsOfTable(name string) {
 	case o.event(name) != nil:
 		o.properties([]*schema.EventType{o.event(name)}, false)
 	case isLookup:
-		o.named(KindProperty, lookup.Key, false, "TEXT")
+		o.named(KindProperty, lookup.Key, false, "the key")
 		for _, c := range lookup.Columns {
 			o.named(KindProperty, c.Name, false, c.Type.String())
 		}

@@ -273,7 +273,7 @@ func (m *machine) top() *frame { return &m.frames[len(m.frames)-1] }
 // expectsName tells whether every word is a name here, whatever it is called.
 func (m *machine) expectsName() bool {
 	switch m.top().phase {
-	case pDid, pNthEvent, pSegName, pTable, pName, pNew, pDot, pTarget, pAnyName, pStep, pWithout, pLastOf, pOnName, pObject, pSameName, pThing, pBasketName, pPer:
+	case pDid, pNthEvent, pSegName, pChannel, pTable, pName, pNew, pDot, pTarget, pAnyName, pStep, pWithout, pLastOf, pOnName, pObject, pSameName, pThing, pBasketName, pPer:
 		return true
 	}
 	return false

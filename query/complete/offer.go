@@ -243,6 +243,10 @@ func (o *offers) behaving(f *frame) bool {
 	case pSegDone:
 		o.keywords("FOR,AS OF")
 		o.connectives(f)
+	case pReach:
+		o.keywords("BY")
+	case pChannel:
+		o.channels()
 	case pKnown:
 		o.keywords("FOR")
 	default:
@@ -397,6 +401,15 @@ func (o *offers) names(f *frame) {
 		case slotTriggerOptions:
 			o.fileOptions(ast.TriggerOptions)
 			return
+		case slotCampaignOptions:
+			o.fileOptions(ast.CampaignOptions)
+			return
+		case slotSendOptions:
+			o.fileOptions(ast.SendOptions)
+			return
+		case slotReportOptions:
+			o.fileOptions(ast.ReportOptions)
+			return
 		case slotDryRun:
 			o.fileOptions([]string{ast.OptionDryRun})
 			return
@@ -492,6 +505,8 @@ func (o *offers) namesOf(s slot) {
 		o.segmentNames()
 	case slotObject, slotLookup, slotList, slotWaterfall:
 		o.things(s)
+	case slotChannel:
+		o.channels()
 	case slotTrigger:
 		for _, t := range o.machine.names.Triggers {
 			o.add(KindTrigger, nameText(t, false), "")
@@ -533,4 +548,11 @@ func (o *offers) targets(f *frame) {
 		o.keywords("id")
 	}
 	o.attributes(false, o.sch.Attrs[:len(o.sch.Attrs)-len(o.sch.Values)]) // named values, which come last, cannot be written
+}
+
+// channels offers them as segments, since clients know a fixed list of kinds.
+func (o *offers) channels() {
+	for i := range o.sch.Channels {
+		o.add(KindSegment, nameText(o.sch.Channels[i].Name, false), "channel")
+	}
 }

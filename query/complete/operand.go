@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -57,6 +58,15 @@ func (o *offers) properties(events []*schema.EventType, leading bool) {
 	for _, ev := range events {
 		for _, p := range propsOf(ev)[len(ev.Props):] {
 			o.named(KindProperty, p.Name, leading, fmt.Sprintf("%s of %s", p.Type, ev.Name))
+		}
+	}
+}
+
+// lookupColumns offers lookup.column for the look-ups that events point to.
+func (o *offers) lookupColumns(events []*schema.EventType, leading bool) {
+	for _, t := range names.LookupsOf(o.sch, events) {
+		for _, c := range t.Columns {
+			o.named(KindProperty, t.Name+"."+c.Name, leading, fmt.Sprintf("%s by %s", c.Type, t.Key))
 		}
 	}
 }
@@ -160,6 +170,7 @@ const maxNames = 30
 func (o *offers) scopeNames(f *frame) {
 	if f.events != nil {
 		o.properties(f.events, true)
+		o.lookupColumns(f.events, true)
 		o.contactNames()
 		return
 	}
@@ -203,6 +214,9 @@ func (o *offers) conditionStarts(f *frame) {
 	o.keywords("DID,NOT,DID NOT,NEVER DID")
 	if len(o.sch.Segments) > 0 || o.at.prefix != "" {
 		o.keywords("IN SEGMENT")
+	}
+	if len(o.sch.Channels) > 0 {
+		o.keywords("REACHABLE BY")
 	}
 	o.keywords("KNOWN FOR,FIRST,LAST")
 	if len(o.sch.Segments) > 0 {
@@ -322,6 +336,7 @@ func (o *offers) afterPoint(f *frame) {
 	}
 	if f.pick != nil {
 		o.properties(f.pick, false)
+		o.lookupColumns(f.pick, false)
 		return
 	}
 	if len(f.path) == 0 {
@@ -335,9 +350,14 @@ func (o *offers) afterPoint(f *frame) {
 	if len(f.path) == 1 {
 		o.columnsOfTable(o.tableCalled(f.path[0]))
 	}
+	if row := o.lookup(f.path[len(f.path)-1]); row != nil && (f.events != nil || o.event(f.path[0]) != nil || f.slot == slotDescribe) {
+		o.declared([]*schema.EventType{row}, false)
+		return
+	}
 	o.properties(o.rowEvents(f.path[0]), false)
 	if ev := o.event(f.path[0]); ev != nil {
 		o.properties([]*schema.EventType{ev}, false)
+		o.lookupColumns([]*schema.EventType{ev}, false)
 	}
 	for _, a := range o.sch.Attrs {
 		if rest, ok := strings.CutPrefix(a.Name, prefix); ok {

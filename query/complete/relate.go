@@ -261,7 +261,7 @@ func (o *offers) tablesNamed(list bool) {
 	for i := range o.sch.Tables {
 		t := &o.sch.Tables[i]
 		switch {
-		case t.Building || t.List() != list:
+		case !t.Nameable() || t.List() != list:
 		case list:
 			o.named(KindList, t.Name, false, "list of values")
 		default:

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 )
 
@@ -17,7 +18,7 @@ var wellFormedHeaders = regexp.MustCompile(`^\s*=\s*\((?:\s*'[^']*'\s*=\s*(?:'(?
 // WithoutSecrets returns statements as they may be shown to others or written to a file. The texts of CREATE and ALTER TRIGGER, which are
 // its URL, its secret and its headers, become '…', also in the wrong quotes or place, and so do those of CREATE SOURCE and passwords. The statements may be cut off or have mistakes.
 func WithoutSecrets(text string) string {
-	text = withoutPasswords(text)
+	text = withoutPasswords(diag.MaskPasswords(text))
 	var b strings.Builder
 	var trigger, creates, hide bool
 	copied, previous := 0, ""
@@ -31,7 +32,7 @@ func WithoutSecrets(text string) string {
 			trigger, creates, hide = false, false, false
 		case word == "SECRET" && previous == "ROTATE":
 			trigger, hide = true, true
-		case (word == "TRIGGER" || word == "SOURCE") && (previous == "CREATE" || previous == "REPLACE" || previous == "ALTER"), (word == "SEGMENT" || word == "EVENT") && previous == "ON":
+		case (word == "TRIGGER" || word == "SOURCE" || word == "CHANNEL") && (previous == "CREATE" || previous == "REPLACE" || previous == "ALTER"), (word == "SEGMENT" || word == "EVENT") && previous == "ON":
 			trigger, creates = true, true
 		case word == "TRIGGER":
 			trigger = true

@@ -53,11 +53,15 @@ const (
 	slotSegments
 	slotParts
 	slotTrigger
+	slotChannel
 	slotTriggerOptions
 	slotWatchOptions
 	slotSteps
 	slotBasket
 	slotDryRun
+	slotCampaignOptions
+	slotSendOptions
+	slotReportOptions
 )
 
 // clause is a part of a statement: its words and what follows them.
@@ -85,6 +89,10 @@ func shapeFrom(parts []part) []clause {
 		return append(shape, rest...)
 	}
 	for _, p := range parts[1:] {
+		// The grammar has these after every DROP and DELETE FROM, but most refuse them.
+		if (p.words == "NOW" || p.words == "SUPPRESS") && head.words != "DROP BASE" {
+			continue
+		}
 		if s := slotOf(p); s != noSlot || len(p.hooks) == 0 {
 			shape = append(shape, clause{p.words, s, p.need})
 		}
@@ -116,9 +124,9 @@ func slotOf(p part) slot {
 var hookSlots = map[string]slot{
 	"condHook": slotCondition, "needHook": slotCondition, "storedHook": slotCondition, "sumHook": slotInstant,
 	"itemsHook": slotItems, "groupHook": slotGroup, "orderHook": slotOrder, "limitHook": slotNumber, "numberHook": slotNumber,
-	"tableName": slotTable, "fromHook": slotTable, "offsetHook": slotNumber, "updateTable": slotContacts, "eventName": slotEvent, "baseName": slotBase, "segmentName": slotSegment,
+	"tableName": slotTable, "fromHook": slotTable, "offsetHook": slotNumber, "updateTable": slotContacts, "writtenTableHook": slotTable, "insertedTableHook": slotTable, "insertedRowsHook": slotNew, "insertedQueryHook": slotNew, "onConflictHook": slotNew, "eventName": slotEvent, "baseName": slotBase, "segmentName": slotSegment,
 	"anyName": slotNew, "rowName": slotNew, "propertyName": slotNew, "principalName": slotNew, "scopeHook": slotNew, "describedHook": slotDescribe,
-	"keyHook": slotID, "urlHook": slotID, "topicHook": slotID, "sourceName": slotNew, "suppressedHook": slotAttribute, "settingsHook": slotNew, "secretHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
+	"keyHook": slotID, "urlHook": slotID, "topicHook": slotID, "sourceName": slotNew, "channelName": slotChannel, "addressHook": slotAttribute, "reasonHook": slotID, "suppressedHook": slotAttribute, "settingsHook": slotNew, "secretHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
 	"fileHook": slotFile, "fieldsHook": slotFields, "assignsHook": slotAssign, "durationHook": slotDuration,
 	"segmentsHook": slotSegments, "watchedHook": slotSegments, "partsHook": slotParts, "stepsHook": slotSteps, "basketHook": slotBasket,
 	"AffinityStmt": slotBasket,
@@ -126,6 +134,8 @@ var hookSlots = map[string]slot{
 	"triggerOptionsHook": slotTriggerOptions, "watchOptionsHook": slotWatchOptions, "definitionOptionsHook": slotDefinitionOptions,
 	"segmentOptionsHook": slotSegmentOptions, "descriptionOptionsHook": slotDescriptionOptions,
 	"attributeOptionsHook": slotAttributeOptions, "eventOptionsHook": slotEventOptions, "valueOptionsHook": slotDefinitionOptions,
+	"campaignName": slotNew, "campaignOptionsHook": slotCampaignOptions, "campaignUnsetHook": slotCampaignOptions, "campaignVersionHook": slotNew,
+	"sendOptionsHook": slotSendOptions, "reportOptionsHook": slotReportOptions, "liftOptionsHook": slotNew,
 	"changedOptionsHook": slotTriggerOptions, "unsetOptionsHook": slotTriggerOptions, "dryRunHook": slotDryRun,
 }
 
@@ -159,7 +169,7 @@ var narrowed = map[string][]clause{
 	"TRACK":            {{"FOR", slotID, true}, {"WHERE", slotCondition, false}, {"AT", slotInstant, false}, {"ID", slotID, false}, {"AGAIN", noSlot, false}},
 	"CREATE TRIGGER": {{"ON SEGMENT", slotSegment, false}, {"ENTERED", noSlot, false}, {"LEFT", noSlot, false},
 		{"ON EVENT", slotEvent, false}, {"AS", slotNew, false}, {"AFTER", slotInstant, false}, {"WHERE", slotCondition, false},
-		{"POST", slotID, false}, {"PRODUCE", slotID, false}, {"WITH", slotTriggerOptions, false}},
+		{"POST", slotID, false}, {"PRODUCE", slotID, false}, {"WITH", slotTriggerOptions, false}, {"THEN AFTER", slotNew, false}},
 	"DELETE CONTACT": {{"NOW", noSlot, true}, {"SUPPRESS", slotAttribute, false}},
 	"GRANT":          {{"ON", slotBase, true}, {"TO", slotNew, true}},
 	"REVOKE":         {{"ON", slotBase, true}, {"FROM", slotNew, true}},
@@ -167,7 +177,7 @@ var narrowed = map[string][]clause{
 
 // offeredFirst is the order in which the words after a first word are offered. Others follow in the order of the grammar.
 var offeredFirst = map[string]string{
-	"SHOW": "ATTRIBUTES,EVENTS,BASES,SEGMENTS,CONTACT,HISTORY OF SEGMENT,QUERIES,STORAGE,OBJECTS,LOOKUPS,LISTS,WATERFALLS,TRIGGERS,PARKED OF TRIGGER,HELD OF TRIGGER",
+	"SHOW": "ATTRIBUTES,EVENTS,BASES,SEGMENTS,CONTACT,HISTORY OF SEGMENT,QUERIES,STORAGE,USAGE,OBJECTS,LOOKUPS,LISTS,WATERFALLS,TRIGGERS,PARKED OF TRIGGER,HELD OF TRIGGER",
 	"CREATE": "SEGMENT,STATIC SEGMENT,OR REPLACE SEGMENT,OR REPLACE STATIC SEGMENT,LIVE SEGMENT,OR REPLACE LIVE SEGMENT," +
 		"WATERFALL,OR REPLACE WATERFALL,OBJECT,LOOKUP,LIST,OR REPLACE LIST,ATTRIBUTE,EVENT",
 	"DESCRIBE": "ATTRIBUTE,EVENT,SEGMENT",
@@ -190,9 +200,10 @@ func rank(words string) int {
 var copyShape = []clause{{"COPY", noSlot, false}, {"TO", slotFile, true}, {"WITH", slotExportOptions, false}}
 
 // starts are offered where a statement begins.
-var starts = strings.Split("COUNT,SELECT,DESCRIBE,SHOW,EXPLAIN,EXPLAIN ANALYZE,EXPLAIN ENGLISH,EXPLAIN CONTACT,CREATE SEGMENT,CREATE STATIC SEGMENT,CREATE WATERFALL,CREATE OBJECT,CREATE LOOKUP,CREATE LIST,CREATE ATTRIBUTE,CREATE EVENT,CREATE BASE,UPSERT CONTACT,UPDATE contacts,"+
+var starts = strings.Split("COUNT,SELECT,DESCRIBE,SHOW,EXPLAIN,EXPLAIN ANALYZE,EXPLAIN ENGLISH,EXPLAIN CONTACT,CREATE SEGMENT,CREATE STATIC SEGMENT,CREATE WATERFALL,CREATE OBJECT,CREATE LOOKUP,CREATE LIST,CREATE ATTRIBUTE,CREATE EVENT,CREATE BASE,INSERT INTO,UPSERT CONTACT,UPDATE contacts,"+
 	"TRACK,DELETE CONTACT,DELETE FROM,MERGE CONTACT,COPY,OVERLAP,FUNNEL (,AFFINITY,WATCH SEGMENT,UPSERT OBJECT,UPSERT LOOKUP,DELETE OBJECT,ALTER,DROP,RENAME,USE,KILL,CREATE TRIGGER,PAUSE TRIGGER,RESUME TRIGGER,RESEND PARKED OF TRIGGER,ROTATE SECRET OF TRIGGER,TEST TRIGGER,"+
-	"CREATE SOURCE,PAUSE SOURCE,RESUME SOURCE,ROTATE KEY OF SOURCE", ",")
+	"CREATE CAMPAIGN,SEND CAMPAIGN,PAUSE CAMPAIGN,RESUME CAMPAIGN,CANCEL CAMPAIGN,REPORT,"+
+	"CREATE SOURCE,PAUSE SOURCE,RESUME SOURCE,ROTATE KEY OF SOURCE,CREATE CHANNEL,UNSUBSCRIBE,SUBSCRIBE", ",")
 
 // shapeOf returns the shape that words in capitals begin, and how many words of them are its first clause's.
 func shapeOf(words []string) (shape []clause, n int) {

@@ -1,6 +1,8 @@
 package complete
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/lex"
@@ -134,11 +136,16 @@ func (m *machine) push(w word) {
 
 // lookupBefore returns the look-up whose name has just been read, as an event type with the id 0 whose properties are its columns; or nil.
 func (m *machine) lookupBefore(f *frame) *schema.EventType {
-	if len(f.path) != 1 || m.event(f.path[0]) != nil {
+	if len(f.path) != 1 {
 		return nil
 	}
-	t, ok := m.sch.Table(f.path[0], false)
-	if !ok {
+	return m.lookup(f.path[0])
+}
+
+// lookup returns the look-up with a name in the same form. It returns nil if there is none, or an event type hides it.
+func (m *machine) lookup(name string) *schema.EventType {
+	t, ok := m.sch.Table(name, false)
+	if !ok || m.event(name) != nil {
 		return nil
 	}
 	row := &schema.EventType{Name: t.Name}
@@ -341,6 +348,8 @@ func (m *machine) operandWord(up string) (phase, bool) {
 		return pNever, true
 	case "IN":
 		return pInSeg, true
+	case "REACHABLE":
+		return pReach, m.nextIs("BY")
 	case "KNOWN":
 		return pKnown, m.nextIs("FOR")
 	case "HAS":
@@ -427,6 +436,12 @@ func (m *machine) resolve(f *frame, path []string) ref {
 	if row := m.rowEvents(path[0]); row != nil && len(path) > 1 {
 		return property(row, strings.Join(path[1:], "."))
 	}
+	if last := len(path) - 1; last > 0 {
+		row := m.lookup(cmp.Or(m.tableCalled(path[last-1]), path[last-1]))
+		if row != nil && slices.ContainsFunc(row.Props, func(p schema.Property) bool { return p.Name == path[last] }) {
+			return property([]*schema.EventType{row}, path[last])
+		}
+	}
 	switch table := m.tableCalled(path[0]); {
 	case len(path) == 1:
 	case table == "contacts":
@@ -479,6 +494,9 @@ func (m *machine) dotted(w word) {
 	name := m.name(w)
 	if f.pick != nil {
 		f.value(property(f.pick, name))
+		if row := m.lookup(name); row != nil {
+			f.pick = []*schema.EventType{row}
+		}
 		return
 	}
 	if len(f.path) < maxParts {

@@ -289,6 +289,10 @@ func (m *machine) test(w word) bool {
 		return m.segmentDone(w, up)
 	case pSegOf:
 		f.phase, f.cmp = pOperand, &ref{kind: schema.KindTimestamp}
+	case pReach:
+		f.phase = pChannel
+	case pChannel:
+		f.phase, f.said, f.cmp, f.path = pClause, true, nil, nil
 	case pKnown:
 		f.phase = pDuration
 	case pIs, pIsNot:

@@ -15,10 +15,12 @@ var clauseWords = func() map[string]bool {
 	for _, w := range strings.Fields(`AFFINITY ENGLISH EVERY FORMAT FUNNEL JSON LISTS LOOKUP LOOKUPS OBJECT OBJECTS OVERLAP POPULATION REFRESH START WATCH WATERFALL WATERFALLS
 		ADD AGAIN ALTER ANALYZE ASC ATTRIBUTE ATTRIBUTES BASE BASES BY CALENDAR CONTACT COPY COUNT CREATE DELETE
 		DESC DESCRIBE DROP ERROR EVENTS EXISTS EXPLAIN HISTORY IF KEEP KEY KILL INTO LIVE MERGE NOW OF PER PERIODS PERSONAL QUERIES REJECTS REMOVE RENAME REPLACE SEGMENTS
-		SET SHOW SKIP STATIC STORAGE THAN TIME TO TRACK UPDATE UPSERT USE ZONE
+		SET SHOW SKIP STATIC STORAGE THAN TIME TO TRACK UPDATE UPSERT USAGE USE ZONE CONFLICT DO INSERT NOTHING
 		HELD PARKED PAUSE POST RESEND RESUME ROTATE SECRET TEST TRIGGER TRIGGERS UNSET
 		PRODUCE SOURCE SOURCES SUPPRESS TRACKING UNSUPPRESS WEBHOOK
 		DEFINITIONS VERSIONS
+		ADDRESS CHANNEL CHANNELS CONSENT FILE REACHABLE REASON REFUSALS SUBSCRIBE UNSUBSCRIBE
+		CAMPAIGN CAMPAIGNS CANCEL LIFT REPORT SEND STEP VARIANT
 		AUDIT GRANT GRANTS GROUPS NODES PASSWORD REVOKE ROLES TOKEN TOKENS USER USERS
 		BOOL INT FLOAT DECIMAL TEXT DATE TIMESTAMP`) {
 		m[w] = true
@@ -72,9 +74,11 @@ var help = map[string]string{
 	"CREATE WATERFALL": "segments of which a contact is in the first that fits", "CREATE OBJECT": "a type of things that contacts have", "CREATE LOOKUP": "rows that a property of events points to",
 	"CREATE LIST": "values for IN LIST", "OVERLAP": "how many contacts are in which segments at once", "EXPLAIN ENGLISH": "a statement as a sentence", "EXPLAIN CONTACT": "why a contact is in a segment or not",
 	"FUNNEL (": "how many contacts come to each step: a THEN b", "AFFINITY": "which values of a property go together",
-	"UPSERT OBJECT": "set properties of one object", "UPSERT LOOKUP": "set columns of one row", "DELETE OBJECT": "of one contact",
+	"INSERT INTO": "add contacts or events", "UPSERT OBJECT": "set properties of one object", "UPSERT LOOKUP": "set columns of one row", "DELETE OBJECT": "of one contact",
 	"CREATE TRIGGER": "post who enters or leaves a live segment, or each new event, to a URL", "ROTATE SECRET OF TRIGGER": "sign with a new secret", "PAUSE TRIGGER": "stop sending", "RESUME TRIGGER": "go on sending", "RESEND PARKED OF TRIGGER": "send again what kept failing",
 	"TEST TRIGGER": "send one request, and show the answer", "UNSET": "options go back to their defaults",
+	"CREATE CAMPAIGN": "a draft of one mail to an audience", "SEND CAMPAIGN": "plan a draft, and hand its mails over", "PAUSE CAMPAIGN": "stop sending for now",
+	"RESUME CAMPAIGN": "go on sending", "CANCEL CAMPAIGN": "stop sending for good", "REPORT": "what campaigns and flows have brought",
 	"CREATE SOURCE": "take rows from tracking SDKs, a webhook or Kafka", "PAUSE SOURCE": "stop taking rows", "RESUME SOURCE": "go on taking rows", "ROTATE KEY OF SOURCE": "get a new key",
 	"DID SEQUENCE (": "events that follow one another", "SEQUENCE (": "events that follow one another: a THEN b", "WITHOUT": "… that no such event belongs to", "FOR": "… ANY OF LAST n events ON a property",
 	"IN TOP": "… n [PERCENT] BY a value", "IN BOTTOM": "… n [PERCENT] BY a value", "AMONG": "which contacts are ranked", "HAS NO": "has no such object", "SPANNING": "from the first step to the last",

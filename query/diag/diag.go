@@ -59,6 +59,8 @@ type Warning struct {
 	Span Span
 	Msg  string // one sentence without a full stop
 	Hint string // what to write instead; may be empty
+	// Reason is set if programs act on the warning.
+	Reason Reason
 }
 
 // New returns an error at a span.
@@ -72,9 +74,13 @@ func (e *Error) WithHint(format string, args ...any) *Error {
 	return e
 }
 
-// In returns the error with the statement's text, which gives it a line, a column and a caret.
+// In returns the error with the statement's text, which gives it a line, a column and a caret. Passwords of connection strings are masked.
 func (e *Error) In(text string) *Error {
-	e.Text = text
+	e.Text = MaskPasswords(text)
+	if e.Text != text {
+		e.Msg = MaskPasswords(e.Msg)
+		e.Hint = MaskPasswords(e.Hint)
+	}
 	return e
 }
 

@@ -18,6 +18,9 @@ const (
 // MemoryFull is a reason of Unavailable: delete data or add memory first.
 const MemoryFull Reason = "MEMORY_FULL"
 
+// QuotaExceeded is a reason of Unavailable: delete data of the base, or raise its quota first.
+const QuotaExceeded Reason = "QUOTA_EXCEEDED"
+
 // Recovering is a reason of Unavailable: nothing of the request was carried out, so ask another server, or this one later.
 const Recovering Reason = "RECOVERING"
 
@@ -26,6 +29,12 @@ const Expired Reason = "EXPIRED"
 
 // StaleVersion is a reason of Conflict: the definition that a replacement started from is not the stored one any more.
 const StaleVersion Reason = "STALE_VERSION"
+
+// DuplicateKey is a reason of Exists: a row that is inserted has the id of a stored one.
+const DuplicateKey Reason = "DUPLICATE_KEY"
+
+// NoTable says that the table of a statement in the dialect postgresql does not exist. Tools probe for tables by its SQLSTATE.
+const NoTable Reason = "NO_TABLE"
 
 // NotOnePlan is a reason of an error of binding: the statement may be legal, but shards cannot answer it as one plan.
 const NotOnePlan Reason = "NOT_ONE_PLAN"
@@ -66,10 +75,13 @@ var reasons = map[Reason]Status{
 	Stopping:   {503, 14, "57P01"},
 	Busy:       {503, 14, "53000"},
 
+	QuotaExceeded:  {507, 8, "53401"},
 	NoLeader:       {503, 14, "57000"},
 	Overloaded:     {429, 8, "53300"},
 	OutcomeUnknown: {503, 2, "40003"},
 	Expired:        {401, 16, "28000"},
+	NoTable:        {404, 5, "42P01"},
+	DuplicateKey:   {409, 6, "23505"},
 }
 
 // StatusOf returns how protocols call an error with a code and a reason, which may be empty.
@@ -91,7 +103,8 @@ func (e *Error) Because(why Reason) *Error {
 
 // SaysTryAgain says whether programs take the error for a refusal that left nothing behind, and send the request again.
 func (e *Error) SaysTryAgain() bool {
-	return e.Code == RateLimited || e.Code == Unavailable && e.Reason != OutcomeUnknown && e.Reason != DiskFull && e.Reason != MemoryFull
+	full := e.Reason == DiskFull || e.Reason == MemoryFull || e.Reason == QuotaExceeded
+	return e.Code == RateLimited || e.Code == Unavailable && e.Reason != OutcomeUnknown && !full
 }
 
 // AfterChanges returns a copy of the error for a request that has taken effect in part, and would do that part twice if it were
@@ -103,3 +116,12 @@ func (e *Error) AfterChanges(hint string) *Error {
 	}
 	return &said
 }
+
+// NoContact tells a contact that does not exist from another unknown name.
+const NoContact Reason = "NO_CONTACT"
+
+// NoTime says that no column gives the events of a load their time.
+const NoTime Reason = "NO_TIME"
+
+// BelowMinimum is the reason of the warning that an answer lacks the groups which the caller's minimum hides.
+const BelowMinimum Reason = "BELOW_MINIMUM"

@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"slices"
 	"strconv"
 	"testing"
 )
@@ -40,7 +41,7 @@ func TestStatuses(t *testing.T) {
 				s, ok := statuses[Code(text)]
 				check(text, s, ok)
 			case "Reason":
-				if Reason(text) == Recovering || Reason(text) == NotOnePlan || Reason(text) == StaleVersion {
+				if slices.Contains([]Reason{Recovering, NotOnePlan, StaleVersion, NoContact, NoTime, BelowMinimum}, Reason(text)) {
 					break // PostgreSQL's state for these is that of their code
 				}
 				s, ok := reasons[Reason(text)]

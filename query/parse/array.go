@@ -8,8 +8,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// inQuotedArray reads "(" '{a,b}' [ "::" type "[" "]" ] ")" after = ANY or <> ALL. The elements are texts, which take the type of x.
-func (p *parser) inQuotedArray(x ast.Expr, not bool) (ast.Expr, error) {
+// quotedArray reads "(" '{a,b}' [ "::" type "[" "]" ] ")" after = ANY or <> ALL. The elements are texts, which take the type of the left side.
+func (p *parser) quotedArray() ([]ast.Expr, error) {
 	open := spanOf(p.advance())
 	array := p.advance()
 	if p.takePunct("::") {
@@ -29,15 +29,24 @@ func (p *parser) inQuotedArray(x ast.Expr, not bool) (ast.Expr, error) {
 		return nil, syntax(spanOf(array), "%s is no array of one dimension", shorten(array.Value, maxShown)).hint(`write '{a,"b c"}', or IN ('a', 'b c')`)
 	case len(values) > schema.MaxListValues:
 		return nil, tooManyValues(spanOf(array))
-	case len(values) == 0 && not:
-		return &ast.Literal{Kind: ast.LitBool, Text: "TRUE", At: p.spanFrom(x)}, nil
-	case len(values) == 0:
-		return &ast.Literal{Kind: ast.LitBool, Text: "FALSE", At: p.spanFrom(x)}, nil
 	}
-	return &ast.In{X: x, Values: values, Not: not, At: p.spanFrom(x)}, nil
+	return values, nil
 }
 
 const arrayBlanks = " \t\n\r\v\f"
+
+// TextArray reads an array of one dimension as PostgreSQL writes it: {a,"b c"}. ok is false for any other text, and if an element is null.
+func TextArray(text string) (elements []string, ok bool) {
+	values, ok := arrayElements(text, ast.Span{})
+	for _, v := range values {
+		l := literalOf(v, ast.LitText)
+		if l == nil {
+			return nil, false
+		}
+		elements = append(elements, l.Text)
+	}
+	return elements, ok && len(values) <= schema.MaxListValues
+}
 
 // arrayElements reads the text of an array. It stops after more elements than a list may have.
 func arrayElements(text string, at ast.Span) (values []ast.Expr, ok bool) {

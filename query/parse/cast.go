@@ -170,42 +170,6 @@ func (p *parser) array() (ast.Expr, error) {
 	return x, err
 }
 
-// quantified reads ANY "(" values ")" behind = and ALL "(" values ")" behind <>, which are IN and NOT IN, or of a SET, HAS.
-func (p *parser) quantified(x ast.Expr, op ast.Op) (ast.Expr, error) {
-	not := p.word == lex.All_
-	if not && op != ast.OpNe || !not && op != ast.OpEq {
-		if p.postgres() && p.queryAhead(1) {
-			return p.quantifiedSubquery(x, op)
-		}
-		return nil, p.expected("a value").hint("= ANY (…) is IN and <> ALL (…) is NOT IN; else compare with least(…) or greatest(…)")
-	}
-	p.advance()
-	if p.queryAhead(0) {
-		return p.inSubquery(x, not)
-	}
-	if isPunct(p.tok, "(") && p.ahead(1).Type == tokText {
-		return p.inQuotedArray(x, not)
-	}
-	among, err := p.factor()
-	if err != nil {
-		return nil, err
-	}
-	at := p.spanFrom(x)
-	switch among := ast.Bare(among).(type) {
-	case *ast.Param:
-		return &ast.In{X: x, Values: []ast.Expr{among}, Not: not, At: at.To(among.At)}, nil // as IN $1 ends, by which it is known for a list
-	case *ast.Call:
-		if (among.Fn.Name == "set" || among.Fn.Name == "array") && len(among.Args) > 0 {
-			return &ast.In{X: x, Values: among.Args, Not: not, At: at}, nil
-		}
-	}
-	var has ast.Expr = &ast.Has{X: bracketed(ast.Bare(among)), Values: []ast.Expr{x}, At: at}
-	if not {
-		has = &ast.Unary{Op: ast.OpNot, X: has, At: at}
-	}
-	return has, nil
-}
-
 func (p *parser) intervalAhead() bool {
 	next := p.ahead(1)
 	return p.is("INTERVAL") && (next.Type == tokText || next.Type == tokInt && unitNamed(p.ahead(2).Value) != "")

@@ -1,6 +1,8 @@
 package parse
 
 import (
+	"slices"
+
 	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/musterdb/muster/query/ast"
@@ -9,37 +11,96 @@ import (
 )
 
 type updateStmt struct {
-	Table updateTable  `parser:"'UPDATE' @@"`
-	Set   *assignsHook `parser:"'SET' @@"`
-	Where *needHook    `parser:"( 'WHERE' @@ )?"`
+	Table     updateTable  `parser:"'UPDATE' @@"`
+	Set       *assignsHook `parser:"'SET' @@"`
+	From      fromHook     `parser:"( 'FROM' @@ )?"`
+	Where     *needHook    `parser:"( 'WHERE' @@ )?"`
+	Returning itemsHook    `parser:"( 'RETURNING' @@ )?"`
 }
 
 func (s *updateStmt) node() (ast.Stmt, error) {
-	return &ast.Update{Table: s.Table.Ident, Set: s.Set.list(), Where: s.Where.value()}, nil
+	return &ast.Update{Table: s.Table.Ident, As: s.Table.alias, Set: s.Set.list(), From: s.From.X, Where: s.Where.value(), Returning: returningOf(s.Returning)}, nil
+}
+
+// writtenTable is the table that a statement changes.
+type writtenTable struct {
+	ast.Ident
+	alias *ast.Ident
+}
+
+// writtenTable reads [ public "." ] name [ [ AS ] alias ]. A word is an alias only before the next clause, so that a mistyped one is still
+// told as such.
+func (p *parser) writtenTable(what string, nextClauses ...string) (t writtenTable, err error) {
+	p.skipPublicSchema()
+	t.Ident, err = p.ident(what)
+	if err != nil {
+		return t, err
+	}
+	clauseAfter := func(n int) bool {
+		return slices.ContainsFunc(nextClauses, func(word string) bool { return isWord(p.ahead(n), word) })
+	}
+	if p.word == lex.As && clauseAfter(2) {
+		p.advance()
+	}
+	if p.nameHere() && !p.is(nextClauses[0]) && clauseAfter(1) {
+		t.alias = new(identOf(p.advance()))
+	}
+	return t, nil
+}
+
+func (p *parser) skipPublicSchema() {
+	if p.nameHere() && identOf(p.tok).Name == "public" && isPunct(p.ahead(1), ".") {
+		p.back(p.at + 2)
+	}
 }
 
 // updateTable is the table of UPDATE, which people leave out.
-type updateTable struct{ ast.Ident }
+type updateTable struct{ writtenTable }
 
 func (n *updateTable) Parse(t *lexer.PeekingLexer) error {
-	return read(t, &n.Ident, func(p *parser) (ast.Ident, error) {
+	return read(t, &n.writtenTable, func(p *parser) (writtenTable, error) {
 		if p.is("SET") && !isWord(p.ahead(1), "SET") {
-			return ast.Ident{}, p.expected("contacts after UPDATE").hint("write UPDATE contacts SET …")
+			return writtenTable{}, p.expected("contacts after UPDATE").hint("write UPDATE contacts SET …")
 		}
-		return p.ident("contacts")
+		return p.writtenTable("contacts", "SET")
+	})
+}
+
+// writtenTableHook is the table of DELETE FROM.
+type writtenTableHook struct{ writtenTable }
+
+func (h *writtenTableHook) Parse(t *lexer.PeekingLexer) error {
+	return read(t, &h.writtenTable, func(p *parser) (writtenTable, error) {
+		return p.writtenTable("contacts or the name of an event", "WHERE", "USING")
 	})
 }
 
 type deleteEventsStmt struct {
-	From  tableName `parser:"'DELETE' 'FROM' @@"`
-	Where *needHook `parser:"( 'WHERE' @@ )?"`
+	From      writtenTableHook `parser:"'DELETE' 'FROM' @@"`
+	Using     fromHook         `parser:"( 'USING' @@ )?"`
+	Where     *needHook        `parser:"( 'WHERE' @@ )?"`
+	Returning itemsHook        `parser:"( 'RETURNING' @@ )?"`
+
+	Now      bool            `parser:"( @'NOW'"`
+	Suppress *suppressedHook `parser:"( 'SUPPRESS' '(' @@ ')' )? )?"`
 }
 
 func (s *deleteEventsStmt) node() (ast.Stmt, error) {
-	if s.From.Name == "contacts" {
-		return &ast.DeleteContacts{Where: s.Where.value(), At: s.From.At}, nil
+	if s.Now {
+		return s.erasure()
 	}
-	return &ast.DeleteEvents{From: s.From.Ident, Where: s.Where.value()}, nil
+	if s.From.Name == "contacts" {
+		return &ast.DeleteContacts{Where: s.Where.value(), At: s.From.At, As: s.From.alias, Using: s.Using.X, Returning: returningOf(s.Returning)}, nil
+	}
+	return &ast.DeleteEvents{From: s.From.Ident, As: s.From.alias, Using: s.Using.X, Where: s.Where.value(), Returning: returningOf(s.Returning)}, nil
+}
+
+// erasure is node for a statement with NOW.
+func (s *deleteEventsStmt) erasure() (ast.Stmt, error) {
+	if s.From.Name != "contacts" || s.Using.X != nil || returningOf(s.Returning) != nil {
+		return nil, syntax(s.From.At, "NOW erases whole contacts, and takes neither USING nor RETURNING").hint("leave NOW out, or write DELETE FROM contacts WHERE … NOW")
+	}
+	return &ast.DeleteContacts{Where: s.Where.value(), At: s.From.At, As: s.From.alias, Now: true, Suppress: s.Suppress.list()}, nil
 }
 
 // value returns the hook's condition, or nil.

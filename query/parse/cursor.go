@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/alecthomas/participle/v2/lexer"
@@ -15,16 +16,14 @@ import (
 // tree by recursion needs a bounded stack: a + a + … leans to the left.
 const maxChain = 10_000
 
-// parser is the part written by hand: conditions, expressions and what statements take over from them. It
-// stands at a token of the statement; the last token is always EOF.
+// parser is a cursor over the tokens of a statement, the last of which is always EOF. It runs participle's productions, reads the
+// values and lists that they leave to hooks, and counts what the limits bound.
 type parser struct {
-	source   *lexer.PeekingLexer // participle's view of toks, at the token where this parser began
-	passedTo *lexer.PeekingLexer // the same after the last production that the parser has run; nil before the first
-
-	toks []lexer.Token
-	at   int
-	tok  *lexer.Token // the next token
-	word lex.Word     // the keyword it is, if it is a word without quotes
+	buffer *buffer // which owns toks
+	toks   []lexer.Token
+	at     int
+	tok    *lexer.Token // the next token
+	word   lex.Word     // the keyword it is, if it is a word without quotes
 
 	depth    int  // of nesting
 	links    int  // operators on the longest path since it was last set to 0; see maxChain
@@ -32,7 +31,8 @@ type parser struct {
 	joins    bool // || was read
 	inItem   bool // in a select list, where a value with a window may stand for itself
 
-	inArgument int // aggregates round the next token: in them a selector may stand before a property
+	repetitions int // in the production that is being matched; see belowRepetitionLimit
+	inArgument  int // aggregates round the next token: in them a selector may stand before a property
 
 	functionNames map[ast.Expr]string // in the dialect postgresql; see noteFunction
 
@@ -40,17 +40,8 @@ type parser struct {
 	json     *ast.Paren     // the last JSON tree
 }
 
-// lexerHere returns participle's view of the tokens, at the next one. It can only move forward, a token at a time.
-func (p *parser) lexerHere() lexer.PeekingLexer {
-	toks := *p.source
-	if p.passedTo != nil && int(p.passedTo.RawCursor()) <= p.at {
-		toks = *p.passedTo
-	}
-	for int(toks.RawCursor()) < p.at && !toks.Peek().EOF() {
-		toks.Next()
-	}
-	return toks
-}
+// lexerHere returns participle's view of the tokens, at the next one.
+func (p *parser) lexerHere() lexer.PeekingLexer { return p.buffer.lexerAt(min(p.at, len(p.toks)-1)) }
 
 func (p *parser) load() {
 	p.tok = &p.toks[p.at]
@@ -219,4 +210,25 @@ func (p *parser) suffixes() ([]ast.Ident, error) {
 		out = append(out, n)
 	}
 	return out, nil
+}
+
+// count reads a whole number.
+func (p *parser) count(what string) (uint64, error) {
+	if p.tok.Type != tokInt {
+		return 0, p.expected(what)
+	}
+	n, err := strconv.ParseUint(p.tok.Value, 10, 64)
+	if err != nil {
+		return 0, fail(diag.Limit, spanOf(p.tok), "the number %s is too large to count with", shorten(p.tok.Value, maxShown)).failure()
+	}
+	p.advance()
+	return n, nil
+}
+
+// spanFrom returns the span from an expression's start to the last token read.
+func (p *parser) spanFrom(x ast.Expr) diag.Span { return p.spanSince(x.Span()) }
+
+// spanSince returns the span from a span's start to the last token read.
+func (p *parser) spanSince(s diag.Span) diag.Span {
+	return s.To(spanOf(p.prev()))
 }

@@ -16,41 +16,56 @@ import (
 // binds more tightly. The tree says these in Muster's words. Functions stay calls under PostgreSQL's names, for the binder.
 
 // StatementIn is Statement for a caller who writes a dialect. It also returns the dialect that the statement has, in which it must be
-// bound. Only queries, UPDATE and DELETE FROM can have PostgreSQL's, so what is stored has one meaning, whoever defines it.
+// bound. Only queries, INSERT, UPDATE and DELETE FROM can have PostgreSQL's, so what is stored has one meaning, whoever defines it.
 func StatementIn(text string, d ast.Dialect) (ast.Stmt, ast.Dialect, error) {
+	s, err := scanIn(text, d)
+	if err != nil {
+		return nil, d, err
+	}
+	if d == ast.PostgreSQL && !s.takesDialect() {
+		return StatementIn(text, ast.Muster)
+	}
+	if !s.isQuery() {
+		stmt, err := s.statement(d)
+		return stmt, d, err
+	}
+	stmt, err := cached(shapes, s, startRule{statement: true, dialect: d}, func() (ast.Stmt, error) { return s.statement(d) })
+	return stmt, d, err
+}
+
+func scanIn(text string, d ast.Dialect) (scannedText, error) {
 	newScanner := lex.New
 	if d == ast.PostgreSQL {
 		newScanner = lex.NewOfPostgreSQL
 	}
-	scanned, err := scanWith(newScanner, text)
-	if err != nil {
-		return nil, d, err
-	}
-	buf := bufferOf(text, scanned)
+	tokens, err := scanWith(newScanner, text)
+	return scannedText{text: text, tokens: tokens}, err
+}
+
+// statement parses the text, without the cache.
+func (s scannedText) statement(d ast.Dialect) (ast.Stmt, error) {
+	buf := bufferOf(s.text, s.tokens)
 	defer buf.release()
-	if toks := buf.tokens()[:len(scanned)]; d == ast.PostgreSQL {
-		if !takesDialect(toks) {
-			return StatementIn(text, ast.Muster)
-		}
-		markPostgreSQL(toks)
+	if d == ast.PostgreSQL {
+		markPostgreSQL(buf.tokens())
 	}
-	s, err := parserAt(&buf.start).statement()
+	stmt, err := parserAt(&buf.start).statement()
 	if err != nil {
-		return nil, d, located(err, text)
+		return nil, located(err, s.text)
 	}
-	return s, d, nil
+	return stmt, nil
 }
 
 // takesDialect says whether the first words are those of a statement that has a dialect. EXPLAIN JSON and EXPLAIN ENGLISH have none,
 // since they translate a text for use elsewhere.
-func takesDialect(toks []lexer.Token) bool {
-	for isWord(&toks[0], "EXPLAIN") || isWord(&toks[0], "ANALYZE") { // the last token is no word
-		toks = toks[1:]
+func (s scannedText) takesDialect() bool {
+	first := 0
+	begins := func(word string) bool { return strings.EqualFold(s.spelling(first), word) }
+	for begins("EXPLAIN") || begins("ANALYZE") { // the last token is no word
+		first++
 	}
-	first := &toks[0]
-	begins := func(word string) bool { return isWord(first, word) }
-	return isPunct(first, "(") || begins("DELETE") && isWord(&toks[1], "FROM") ||
-		slices.ContainsFunc([]string{"SELECT", "WITH", "COUNT", "OVERLAP", "FUNNEL", "AFFINITY", "UPDATE"}, begins)
+	return begins("(") || begins("DELETE") && strings.EqualFold(s.spelling(first+1), "FROM") ||
+		slices.ContainsFunc([]string{"SELECT", "WITH", "COUNT", "OVERLAP", "FUNNEL", "AFFINITY", "INSERT", "UPDATE"}, begins)
 }
 
 // markPostgreSQL puts names without quotes into lower case, and notes the dialect in the last token, which every hook's parser can see.
@@ -127,6 +142,9 @@ func (p *parser) postgresCast(x *ast.TryCast) (ast.Expr, error) {
 	err := p.typeArguments(&x.Type)
 	if args := x.Type.Args; t.tree == "DECIMAL" && len(args) > 0 { // the first counts digits, and the tree has only the decimals
 		x.Type.Args = append(args, 0)[1:max(2, len(args))]
+	}
+	if err == nil && p.punct("[") {
+		return p.arrayCast(x)
 	}
 	return x, err
 }
@@ -253,26 +271,4 @@ func (p *parser) columnName(x ast.Expr) (name string, firm bool) {
 		return "case", false
 	}
 	return "?column?", false
-}
-
-// andBeforeOr goes on after the first term of a condition in which AND binds more tightly than OR.
-func (p *parser) andBeforeOr(first ast.Expr) (ast.Expr, error) {
-	left, err := p.sameConnective(first, lex.And, (*parser).term)
-	if err != nil || p.word != lex.Or {
-		return left, err
-	}
-	return p.sameConnective(bracketedAnd(left), lex.Or, func(p *parser) (ast.Expr, error) {
-		x, err := p.term()
-		if err == nil {
-			x, err = p.sameConnective(x, lex.And, (*parser).term)
-		}
-		return bracketedAnd(x), err
-	})
-}
-
-func bracketedAnd(x ast.Expr) ast.Expr {
-	if b, ok := x.(*ast.Binary); ok && b.Op == ast.OpAnd {
-		return bracketed(x)
-	}
-	return x
 }

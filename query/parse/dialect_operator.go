@@ -19,39 +19,6 @@ func (p *parser) postgresComparisonAhead() bool {
 		p.tok.Type == tokPunct && strings.Contains(p.tok.Value, "~~")
 }
 
-// postgresComparison reads what postgresComparisonAhead has seen, after its left side.
-func (p *parser) postgresComparison(x ast.Expr) (ast.Expr, error) {
-	op := p.advance()
-	switch {
-	case op.Type == tokIdent:
-		return &ast.IsNull{X: x, Not: op.Value == "notnull", At: p.spanFrom(x)}, nil
-	case strings.HasSuffix(op.Value, "~~"):
-		return p.binary(x, ast.OpLike, op.Value[0] == '!', spanOf(op))
-	case strings.HasSuffix(op.Value, "~~*"):
-		return p.binary(x, ast.OpILike, op.Value[0] == '!', spanOf(op))
-	}
-	y, err := p.sum()
-	if err != nil {
-		return nil, err
-	}
-	at := p.spanFrom(x)
-	switch op.Value {
-	case "@>":
-		return hasElements(x, ast.HasAll, y, at)
-	case "&&":
-		if isWrittenArray(x) {
-			return hasElements(y, ast.HasAny, x, at)
-		}
-		return hasElements(x, ast.HasAny, y, at)
-	}
-	if !isWrittenArray(y) {
-		return hasElements(y, ast.HasAll, x, at)
-	}
-	elements, err := elementsOf(y)
-	set := &ast.Call{Fn: ast.Ident{Name: "set", At: y.Span()}, Args: elements, At: y.Span()}
-	return &ast.SubsetOf{X: x, Y: set, At: at}, err
-}
-
 // hasElements returns the test of a SET for all or any of the elements of an array, or of another SET.
 func hasElements(set ast.Expr, mode ast.HasMode, of ast.Expr, at ast.Span) (ast.Expr, error) {
 	if !isWrittenArray(of) {
@@ -104,9 +71,9 @@ func (p *parser) arrayCast(x *ast.TryCast) (ast.Expr, error) {
 	if x.Type.Name == "TEXT" || x.Type.Name == ast.TypeVarchar {
 		return x.X, nil
 	}
-	array, ok := ast.Bare(x.X).(*ast.Call)
-	if !ok || array.Fn.Name != "array" {
-		return nil, syntax(p.spanFrom(x.X), "only ARRAY[…] can be cast to an array of this type").hint("leave the cast out")
+	array := writtenArray(x.X)
+	if array == nil {
+		return nil, syntax(p.spanFrom(x.X), "only ARRAY[…] and '{…}' can be cast to an array of this type").hint("leave the cast out")
 	}
 	for i, element := range array.Args {
 		array.Args[i] = &ast.TryCast{Strict: true, X: element, Type: x.Type, At: element.Span()}

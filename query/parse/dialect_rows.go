@@ -110,26 +110,6 @@ func balanced(op ast.Op, tests []ast.Expr) ast.Expr {
 	return bracketed(&ast.Binary{Op: op, X: balanced(op, left), Y: balanced(op, right), OpAt: right[0].Span()})
 }
 
-// opposites has for each comparison the one that is true where it is false.
-var opposites = map[ast.Op]ast.Op{
-	ast.OpEq: ast.OpNe, ast.OpNe: ast.OpEq, ast.OpLt: ast.OpGe, ast.OpGe: ast.OpLt, ast.OpGt: ast.OpLe, ast.OpLe: ast.OpGt,
-}
-
-// quantifiedSubquery reads ANY or ALL and a subselect after a comparison. x > ALL (…) is NOT x <= ANY (…).
-func (p *parser) quantifiedSubquery(x ast.Expr, op ast.Op) (ast.Expr, error) {
-	all := p.word == lex.All_
-	p.advance()
-	if all {
-		op = opposites[op]
-	}
-	q, err := p.subselect()
-	some := &ast.InSubquery{X: x, Query: q, Compare: op.String(), At: p.spanFrom(x)}
-	if all {
-		return &ast.Unary{Op: ast.OpNot, X: some, At: some.At}, err
-	}
-	return some, err
-}
-
 // groupingSetsAhead says whether ROLLUP, CUBE, GROUPING SETS or a list of terms in brackets comes next.
 func (p *parser) groupingSetsAhead() bool {
 	next := p.ahead(1)

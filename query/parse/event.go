@@ -16,63 +16,6 @@ var aggregates = map[string]bool{
 	"smallest": true, "gap": true, "values": true,
 }
 
-// selector reads ( name | ( names ) | ANY EVENT ) [ "[" condition "]" ] [ PER name [ "[" condition "]" ] ].
-func (p *parser) selector() (*ast.Selector, error) {
-	s := &ast.Selector{At: spanOf(p.tok)}
-	if err := p.events(s); err != nil {
-		return nil, err
-	}
-	var err error
-	if s.Filter, err = p.bracketed(); err == nil && p.perAhead(0) {
-		s.Per, err = p.per()
-	}
-	if err != nil {
-		return nil, err
-	}
-	s.At = p.spanSince(s.At)
-	return s, nil
-}
-
-// bracketed reads [ "[" condition "]" ].
-func (p *parser) bracketed() (ast.Expr, error) {
-	if !p.punct("[") {
-		return nil, nil
-	}
-	open, outer := spanOf(p.advance()), p.inArgument
-	p.inArgument = 0
-	x, err := p.condition()
-	if p.inArgument = outer; err != nil {
-		return nil, err
-	}
-	return x, p.close("]", open)
-}
-
-// events reads the names of a selector.
-func (p *parser) events(s *ast.Selector) error {
-	if p.word == lex.Any && p.wordAhead(1) == lex.Event {
-		p.advance()
-		p.advance()
-		s.Any = true
-		return nil
-	}
-	if !p.punct("(") {
-		n, err := p.ident("the name of an event")
-		s.Events = []ast.Ident{n}
-		return err
-	}
-	open := spanOf(p.advance())
-	for {
-		n, err := p.ident("the name of an event")
-		if err != nil {
-			return err
-		}
-		s.Events = append(s.Events, n)
-		if !p.takePunct(",") {
-			return p.close(")", open)
-		}
-	}
-}
-
 // aggregate reads what follows the function's name; see ast.Aggregate.
 func (p *parser) aggregate(fn ast.Ident) (ast.Expr, error) {
 	a := &ast.Aggregate{Fn: fn, At: fn.At}
@@ -225,29 +168,6 @@ func (p *parser) selectorEnd() bool {
 	return p.punct(")") || p.punct("[") || p.punct(",") || p.punct(".") || p.end() || p.windowAhead() || p.perAhead(0)
 }
 
-// nthAhead tells whether FIRST x, LAST x or 2ND x comes next, and not an attribute named first.
-func (p *parser) nthAhead() bool {
-	if p.tok.Type == tokMeasure {
-		_, _, ok := ordinal(p.tok.Value)
-		return ok
-	}
-	if p.word != lex.First && p.word != lex.Last {
-		return false
-	}
-	if isPunct(p.ahead(1), "(") {
-		return p.bracketsThenFilter()
-	}
-	return p.nthSelector()
-}
-
-// bracketsThenFilter tells FIRST (open, click)[…] from first(open). Only names are read ahead.
-func (p *parser) bracketsThenFilter() bool {
-	at := p.at
-	defer p.back(at)
-	p.advance()
-	return p.skipNames() && (p.punct("[") || p.perAhead(0))
-}
-
 // skipNames passes over ( name { , name } ) if it comes next.
 func (p *parser) skipNames() bool {
 	p.advance()
@@ -258,53 +178,6 @@ func (p *parser) skipNames() bool {
 		}
 	}
 	return p.takePunct(")")
-}
-
-// nthSelector tells whether what follows FIRST begins a selector. After an attribute's name an operator
-// would come; an event that is called like one shows itself by the window behind it.
-func (p *parser) nthSelector() bool {
-	next := p.ahead(1)
-	w := wordOf(next)
-	ends := p.followsValue(1)
-	if next.Type == tokQuoted || next.Type == tokIdent && !ends && w != lex.Not && startsOperand(next) {
-		return true
-	}
-	if w == lex.None && !ends || w.Reserved() && !w.Soft() && w != lex.Not {
-		return false
-	}
-	at := p.at
-	defer p.back(at)
-	p.advance()
-	p.advance()
-	after := p.ahead(1)
-	return p.punct("[") || p.perAhead(0) || p.windowAhead() && !after.EOF() && !isPunct(after, ")") && (!wordOf(after).Reserved() || p.word == lex.In)
-}
-
-// nth reads ( FIRST | LAST | ordinal ) selector window.
-func (p *parser) nth() (ast.Expr, error) {
-	n := &ast.Nth{At: spanOf(p.tok)}
-	switch p.word {
-	case lex.First:
-		n.N = 1
-	case lex.Last:
-	default:
-		number, right, _ := ordinal(p.tok.Value)
-		if number == 0 || right != "" {
-			return nil, syntax(n.At, "%s is no ordinal", p.tok.Value).hint("write %s", right)
-		}
-		n.N = number
-	}
-	p.advance()
-	var err error
-	if n.Sel, err = p.selector(); err != nil {
-		return nil, err
-	}
-	if !p.windowAhead() {
-		return nil, p.expected("a window such as WITHIN 30d").hint("FIRST, LAST and 2ND ask when the event was; to test its property write first(x).property = …")
-	}
-	n.Window, err = p.window()
-	n.At = p.spanSince(n.At)
-	return n, err
 }
 
 // firstBrackets turns first(x) WITHIN 30d, which the loop has read as an aggregate, into FIRST x WITHIN

@@ -5,28 +5,6 @@ import (
 	"github.com/musterdb/muster/query/lex"
 )
 
-// perAhead tells whether PER and a name come after n more tokens. PER is no keyword, and may be a name itself.
-func (p *parser) perAhead(n int) bool {
-	key := p.ahead(n + 1)
-	word := wordOf(key)
-	return isWord(p.ahead(n), "PER") && (key.Type == tokQuoted || key.Type == tokIdent && !word.Reserved())
-}
-
-// per reads PER name [ "[" condition "]" ].
-func (p *parser) per() (*ast.Per, error) {
-	out := &ast.Per{At: spanOf(p.advance())}
-	out.Key = identOf(p.advance())
-	var err error
-	if out.Filter, err = p.bracketed(); err != nil {
-		return nil, err
-	}
-	if p.perAhead(0) {
-		return nil, syntax(spanOf(p.tok), "PER takes one property").hint("choose the other by a condition before it: line[sku = 'a'] PER invoice")
-	}
-	out.At = p.spanSince(out.At)
-	return out, nil
-}
-
 // modeBy reads [ BY sum ] behind the options of an aggregate.
 func (p *parser) modeBy(a *ast.Aggregate) (err error) {
 	if !p.is("BY") {

@@ -22,14 +22,14 @@ func (s *describeStmt) node() (ast.Stmt, error) {
 }
 
 type showStmt struct {
-	What string `parser:"'SHOW' @( 'BASES' | 'ATTRIBUTES' | 'EVENTS' | 'STORAGE' | 'QUERIES' | 'LISTS' | 'OBJECTS' | 'LOOKUPS' | 'WATERFALLS' | 'TRIGGERS' | 'SOURCES' | 'DEFINITIONS' | 'TOKENS' | 'USERS' | 'GRANTS' | 'NODES' | 'GROUPS' )"`
+	What string `parser:"'SHOW' @( 'BASES' | 'ATTRIBUTES' | 'EVENTS' | 'STORAGE' | 'USAGE' | 'QUERIES' | 'LISTS' | 'OBJECTS' | 'LOOKUPS' | 'WATERFALLS' | 'TRIGGERS' | 'SOURCES' | 'DEFINITIONS' | 'TOKENS' | 'USERS' | 'GRANTS' | 'NODES' | 'GROUPS' )"`
 }
 
 var showKinds = map[string]ast.ShowKind{
 	"BASES": ast.ShowBases, "ATTRIBUTES": ast.ShowAttributes, "EVENTS": ast.ShowEvents, "STORAGE": ast.ShowStorage, "QUERIES": ast.ShowQueries,
 	"LISTS": ast.ShowLists, "OBJECTS": ast.ShowObjects, "LOOKUPS": ast.ShowLookups, "WATERFALLS": ast.ShowWaterfalls, "TRIGGERS": ast.ShowTriggers,
 	"TOKENS": ast.ShowTokens, "USERS": ast.ShowUsers, "GRANTS": ast.ShowGrants, "NODES": ast.ShowNodes, "GROUPS": ast.ShowGroups, "SOURCES": ast.ShowSources,
-	"DEFINITIONS": ast.ShowDefinitions,
+	"DEFINITIONS": ast.ShowDefinitions, "USAGE": ast.ShowUsage,
 }
 
 func (s *showStmt) node() (ast.Stmt, error) {

@@ -48,6 +48,8 @@ func dispatch(p *parser) (*form, error) {
 		return orReplace(p)
 	case pair == "CREATE ATTRIBUTE" && p.valueAhead(2):
 		return forms["CREATE ATTRIBUTE AS"], nil
+	case pair == "SHOW EVENT" && isWord(p.ahead(2), "ROLES"):
+		return forms["SHOW EVENT ROLES"], nil
 	case first == "TRACK":
 		return trackForm(p)
 	case isWord(p.ahead(3), "SOURCE") && forms[pair+" OF SOURCE"] != nil:

@@ -6,6 +6,7 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/print"
 )
@@ -154,17 +155,19 @@ func (p *parser) seriesAhead(n int) bool {
 func (p *parser) valuesRows() ([]ast.ValuesRow, error) {
 	open := spanOf(p.advance())
 	p.advance()
-	rows, err := listOf(func(p *parser) (row ast.ValuesRow, err error) {
-		if !p.punct("(") {
-			return row, p.expected("a row in brackets")
-		}
-		row.Values, err = p.valuesOr((*parser).argumentValue, (*parser).argumentValue)
-		return row, err
-	})(p)
+	rows, err := listOf((*parser).valuesRow)(p)
 	if err != nil {
 		return nil, err
 	}
 	return rows, p.close(")", open)
+}
+
+func (p *parser) valuesRow() (row ast.ValuesRow, err error) {
+	if !p.punct("(") {
+		return row, p.expected("a row in brackets")
+	}
+	row.Values, err = p.valuesOr((*parser).argumentValue, (*parser).argumentValue)
+	return row, err
 }
 
 func (p *parser) tableFunction() (*ast.Source, error) {
@@ -204,8 +207,12 @@ func (p *parser) table() (*ast.Source, error) {
 		return nil, err
 	}
 	if first.Name != "public" && first.Name != "segments" {
-		return nil, syntax(first.At, "there is no schema %s", print.Name(first)).
+		unknown := syntax(first.At, "there is no schema %s", print.Name(first)).
 			hint("write FROM %s; USE chooses the base, and SHOW EVENTS and DESCRIBE contacts say what it has", print.Name(table))
+		if p.postgres() {
+			unknown.err.Reason = diag.NoTable
+		}
+		return nil, unknown
 	}
 	return &ast.Source{Schema: &first, Table: &table}, nil
 }
@@ -226,5 +233,5 @@ func (p *parser) tableAliasAhead(s *ast.Source) bool {
 	if p.word == lex.As {
 		return next.Type == tokQuoted || next.Type == tokIdent && wordOf(next) != lex.Of
 	}
-	return p.nameHere() && !p.word.Reserved() && !endsTable(p.tok) && (endsTable(next) || s.Table == nil && s.Join == nil && isPunct(next, "("))
+	return p.nameHere() && !p.word.Reserved() && !endsTable(p.tok) && (endsTable(next) || isWord(next, "RETURNING") || s.Table == nil && s.Join == nil && isPunct(next, "("))
 }

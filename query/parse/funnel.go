@@ -52,8 +52,7 @@ func (h *stepsHook) Parse(toks *lexer.PeekingLexer) error {
 		if !p.punct("(") {
 			return nil, p.expected("( after FUNNEL").hint("the steps stand in brackets: FUNNEL (view THEN cart_add THEN purchase) WITHIN 30d")
 		}
-		s := &ast.Sequence{At: spanOf(p.tok)}
-		return s, p.bracketedSteps(s)
+		return build[stepsRule, *ast.Sequence](p)
 	})
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/musterdb/muster/query/ast"
 )
 
-// The statements, one production each. The tags are the grammar; hooks read conditions, values and
-// names. Every production begins with the words by which dispatch has chosen it, and never goes back on a token that it
+// The statements, one production each. The tags are the grammar; hooks read values and names, and run the productions of conditions.
+// Every production begins with the words by which dispatch has chosen it, and never goes back on a token that it
 // has taken. No production contains itself. A hook that runs one, as for a subselect, counts a level of nesting first.
 
 type createBaseStmt struct {
@@ -73,6 +73,7 @@ type dropStmt struct {
 	Kind string       `parser:"'DROP' @( 'BASE' | 'ATTRIBUTE' | 'EVENT' | 'SEGMENT' | 'OBJECT' | 'LOOKUP' | 'LIST' | 'WATERFALL' )"`
 	If   ifExistsHook `parser:"@@"`
 	Name anyName      `parser:"@@"`
+	Now  bool         `parser:"@'NOW'?"`
 }
 
 type renameStmt struct {
@@ -96,6 +97,7 @@ type trackStmt struct {
 
 type deleteContactStmt struct {
 	ID       keyHook         `parser:"'DELETE' 'CONTACT' @@"`
+	More     []keyHook       `parser:"( ',' @@ )*"`
 	Now      bool            `parser:"( @'NOW'"`
 	Suppress *suppressedHook `parser:"( 'SUPPRESS' '(' @@ ')' )? )?"`
 }
@@ -139,6 +141,7 @@ type grammar struct {
 	Rename          *renameStmt          `parser:"| @@"`
 	Upsert          *upsertStmt          `parser:"| @@"`
 	Track           *trackStmt           `parser:"| @@"`
+	Insert          *insertStmt          `parser:"| @@"`
 	TrackContacts   *trackContactsStmt   `parser:"| @@"`
 	DeleteContact   *deleteContactStmt   `parser:"| @@"`
 	Unsuppress      *unsuppressStmt      `parser:"| @@"`
@@ -173,11 +176,27 @@ type grammar struct {
 	CreateTrigger   *createTriggerStmt   `parser:"| @@"`
 	AlterTrigger    *alterTriggerStmt    `parser:"| @@"`
 	TestTrigger     *testTriggerStmt     `parser:"| @@"`
+	CreateChannel   *createChannelStmt   `parser:"| @@"`
+	AlterChannel    *alterChannelStmt    `parser:"| @@"`
+	DropChannel     *dropChannelStmt     `parser:"| @@"`
+	ShowChannels    *showChannelsStmt    `parser:"| @@"`
+	ShowRefusals    *showRefusalsStmt    `parser:"| @@"`
+	Subscription    *subscriptionStmt    `parser:"| @@"`
 	StopTrigger     *stopTriggerStmt     `parser:"| @@"`
 	ResumeTrigger   *resumeTriggerStmt   `parser:"| @@"`
 	RotateSecret    *rotateSecretStmt    `parser:"| @@"`
 	Parked          *parkedStmt          `parser:"| @@"`
 	ShowHeld        *showHeldStmt        `parser:"| @@"`
+	CreateCampaign  *createCampaignStmt  `parser:"| @@"`
+	AlterCampaign   *alterCampaignStmt   `parser:"| @@"`
+	SendCampaign    *sendCampaignStmt    `parser:"| @@"`
+	ControlCampaign *controlCampaignStmt `parser:"| @@"`
+	DropCampaign    *dropCampaignStmt    `parser:"| @@"`
+	ShowCampaigns   *showCampaignsStmt   `parser:"| @@"`
+	ShowCampaign    *showCampaignStmt    `parser:"| @@"`
+	ShowEventRoles  *showEventRolesStmt  `parser:"| @@"`
+	Report          *reportStmt          `parser:"| @@"`
+	ReportLift      *reportLiftStmt      `parser:"| @@"`
 	CreatePrincipal *createPrincipalStmt `parser:"| @@"`
 	AlterPrincipal  *alterPrincipalStmt  `parser:"| @@"`
 	DropPrincipal   *dropPrincipalStmt   `parser:"| @@"`
@@ -219,11 +238,5 @@ func reader[P any]() func(*parser) (*P, error) {
 	if err != nil {
 		panic(err) // a production that grammar does not have
 	}
-	return func(p *parser) (v *P, err error) {
-		toks := p.lexerHere()
-		p.nested(func() { v, err = built.ParseFromLexer(&toks, participle.AllowTrailing(true)) })
-		p.passedTo = &toks
-		p.back(int(toks.RawCursor()))
-		return v, err
-	}
+	return func(p *parser) (*P, error) { return runProduction(p, built) }
 }

@@ -10,7 +10,9 @@ import (
 // groupTerm reads an expression, an alias or the number of a column.
 func (p *parser) groupTerm() (ast.Expr, error) {
 	next := p.ahead(1)
-	named := next.Type == tokQuoted || next.Type == tokIdent && startsOperand(next)
+	// In GROUP BY waterfall NOT IN (…), the word is an attribute.
+	negatesOperator := wordOf(next) == lex.Not && p.ahead(2).Type == tokIdent && !p.followsValue(2) && p.wordAhead(2) != lex.As
+	named := next.Type == tokQuoted || next.Type == tokIdent && startsOperand(next) && !negatesOperator
 	switch {
 	case p.postgres() && p.groupingSetsAhead():
 		return p.groupingSets()

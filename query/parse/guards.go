@@ -27,10 +27,7 @@ func (p *parser) guard(option string, g *ast.Guards) (err error) {
 	case "every":
 		g.Every, err = p.duration("a duration such as 7d")
 	case "once":
-		if p.word != lex.True && p.word != lex.False {
-			return p.expected("TRUE or FALSE").hint("write once = TRUE, or every = 7d for once in a period")
-		}
-		g.Once = p.constant(ast.LitBool).(*ast.Literal)
+		g.Once, err = p.trueOrFalse("write once = TRUE, or every = 7d for once in a period")
 	case "hours":
 		if p.tok.Type != tokText {
 			return p.expected("hours in single quotes").hint("write hours = '09:00-20:00'")
@@ -50,6 +47,10 @@ func (p *parser) guard(option string, g *ast.Guards) (err error) {
 		}
 	case "record":
 		g.Record, err = p.eventOfOption("record = sent")
+	case "record_holdout":
+		g.RecordHoldout, err = p.eventOfOption("record_holdout = held_out")
+	case "holdout":
+		g.Holdout, err = p.holdout()
 	case "channel":
 		if !p.nameHere() {
 			return p.expected("the name of a channel").hint("write channel = mail, without quotes")
@@ -58,6 +59,15 @@ func (p *parser) guard(option string, g *ast.Guards) (err error) {
 		g.Channel = &name
 	}
 	return err
+}
+
+func (p *parser) holdout() (*ast.Literal, error) {
+	mistake := p.expected("the percentage of contacts who are held out").hint("write holdout = 10")
+	x, _ := p.factor()
+	if l, ok := x.(*ast.Literal); ok && (l.Kind == ast.LitInt || l.Kind == ast.LitDecimal) {
+		return l, nil
+	}
+	return nil, mistake
 }
 
 // eventOfOption reads the name of an event type.
@@ -134,4 +144,11 @@ func (p *parser) countOfAttribute(q *ast.Quota) (err error) {
 		return err
 	}
 	return p.needPunct(")", " after the number")
+}
+
+func (p *parser) trueOrFalse(hint string) (*ast.Literal, error) {
+	if p.word != lex.True && p.word != lex.False {
+		return nil, p.expected("TRUE or FALSE").hint("%s", hint)
+	}
+	return p.constant(ast.LitBool).(*ast.Literal), nil
 }

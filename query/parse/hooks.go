@@ -12,8 +12,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The types in this file are the leaves of participle's grammar: each reads itself with the hand-written
-// parser. A hook that fails moves on by a token, if there is one: participle, which runs with a
+// The types in this file are the leaves of the grammar of statements: each reads itself with a parser of its
+// own. A hook that fails moves on by a token, if there is one: participle, which runs with a
 // look-ahead of 0, takes an error without progress for an absent optional part and would drop it.
 
 // read runs a hook.
@@ -44,15 +44,6 @@ func readIf[T any](toks *lexer.PeekingLexer, ahead func(*parser) bool, into *T, 
 // more about what stands there than the statement's form could.
 func refuse(toks *lexer.PeekingLexer, why func(*parser) error) error {
 	return read(toks, &struct{}{}, func(p *parser) (struct{}, error) { return struct{}{}, why(p) })
-}
-
-// parserAt returns a parser that stands where participle does. Its tokens are participle's own.
-func parserAt(toks *lexer.PeekingLexer) *parser {
-	at := toks.RawCursor()
-	p := &parser{toks: toks.Range(0, at+lexer.RawCursor(tokensLeft(toks.Peek()))), at: int(at), source: toks}
-	p.load()
-	p.inherit()
-	return p
 }
 
 // condHook is an optional condition: none before AS OF and at the end.
@@ -431,10 +422,10 @@ func (p *parser) option() (o ast.Option, err error) {
 	if err = p.needPunct("=", " after the option's name"); err != nil {
 		return o, err
 	}
-	switch p.tok.Type {
-	case tokText, tokQuoted:
+	switch kind := p.tok.Type; {
+	case kind == tokText, kind == tokQuoted:
 		o.Value = lex.Unquote(p.tok.Value)
-	case tokIdent, tokInt:
+	case kind == tokIdent, kind == tokInt, kind == tokMeasure && strings.EqualFold(o.Key.Name, "quota"):
 		o.Value = p.tok.Value
 	default:
 		return o, p.expected("a text, a number or a word")

@@ -42,7 +42,7 @@ func (p *parser) lookupValue(lookup ast.Ident) (ast.Expr, error) {
 		return nil, err
 	}
 	defer p.leave()
-	key, err := p.bracketed()
+	key, err := build[eventFilterRule, ast.Expr](p)
 	if err != nil {
 		return nil, err
 	}

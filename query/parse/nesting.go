@@ -1,50 +1,61 @@
 package parse
 
-import "github.com/alecthomas/participle/v2/lexer"
+import (
+	"sync"
 
-// nesting is what the limits of a statement have counted around a production. Each hook has a parser of its own, and participle hands
-// it nothing but the tokens. So the counts lie in a spare token after EOF, and a subselect cannot begin them anew.
-type nesting struct {
-	depth    int // at which the production stands
-	links    int // the most that one of its hooks has counted
-	repeated int // by the hooks of all subselects so far
+	"github.com/alecthomas/participle/v2"
+	"github.com/alecthomas/participle/v2/lexer"
+)
+
+// Parsers and productions call each other: a parser runs a production, whose hooks need that parser's state, such as the depth of
+// nesting. Participle hands a hook nothing but the tokens, so the hook finds their buffer by address, and the parser in the buffer.
+
+// buffersInUse maps the address of a buffer's first token to the buffer, from bufferOf until release.
+var buffersInUse sync.Map
+
+func firstToken(toks *lexer.PeekingLexer) *lexer.Token { return &toks.Range(0, 1)[0] }
+
+func bufferWith(toks *lexer.PeekingLexer) *buffer {
+	b, _ := buffersInUse.Load(firstToken(toks))
+	return b.(*buffer)
 }
 
-func nestingIn(spare *lexer.Token) nesting {
-	return nesting{depth: spare.Pos.Line, links: spare.Pos.Column, repeated: spare.Pos.Offset}
+// runProduction has participle match a production from the next token, and moves the parser to where participle stopped.
+func runProduction[P any](p *parser, production *participle.Parser[P]) (*P, error) {
+	outer := p.buffer.caller
+	p.buffer.caller = p
+	toks := p.lexerHere()
+	matched, err := production.ParseFromLexer(&toks, participle.AllowTrailing(true))
+	p.buffer.caller = outer
+	p.back(int(toks.RawCursor()))
+	return matched, err
 }
 
-func (n nesting) storeIn(spare *lexer.Token) {
-	spare.Pos = lexer.Position{Line: n.depth, Column: n.links, Offset: n.repeated}
+// callerAt returns the parser that runs the current production, moved to where participle stands. The leaves of a condition share it.
+func callerAt(toks *lexer.PeekingLexer) *parser {
+	p := bufferWith(toks).caller
+	p.back(int(toks.RawCursor()))
+	return p
 }
 
-// spare returns the token that holds the nesting.
-func (p *parser) spare() *lexer.Token { return &p.toks[:len(p.toks)+1][len(p.toks)] }
-
-// inherit begins the counts of a hook with those around its production.
-func (p *parser) inherit() {
-	around := nestingIn(p.spare())
-	p.depth = around.depth
-	p.repeated = around.repeated
-}
-
-// report adds the counts of a hook that has ended to those of its production. Each clause of the outermost statement may repeat as much.
-func (p *parser) report() {
-	around := nestingIn(p.spare())
-	around.links = max(around.links, p.links)
-	if around.depth > 0 {
-		around.repeated = p.repeated
+// parserAt returns a new parser that stands where participle does. Each hook of a statement has one. It continues the caller's counts,
+// so that a subselect cannot escape the limits.
+func parserAt(toks *lexer.PeekingLexer) *parser {
+	b := bufferWith(toks)
+	p := &parser{buffer: b, toks: b.tokens()}
+	p.back(int(toks.RawCursor()))
+	if b.caller != nil {
+		p.depth = b.caller.depth
+		p.repeated = b.caller.repeated
 	}
-	around.storeIn(p.spare())
+	return p
 }
 
-// nested runs a production whose hooks go on from the parser's counts, and takes theirs over.
-func (p *parser) nested(production func()) {
-	around := nestingIn(p.spare())
-	nesting{depth: p.depth, repeated: p.repeated}.storeIn(p.spare())
-	production()
-	inside := nestingIn(p.spare())
-	p.links = max(p.links, inside.links)
-	p.repeated = inside.repeated
-	around.storeIn(p.spare())
+// report adds the counts of a hook that has ended to the caller's. Each clause of the outermost statement has its own maxRepeated.
+func (p *parser) report() {
+	caller := p.buffer.caller
+	caller.links = max(caller.links, p.links)
+	if caller.depth > 0 {
+		caller.repeated = p.repeated
+	}
 }

@@ -120,7 +120,11 @@ var objectKinds = map[string]ast.ObjectKind{
 }
 
 func (s *dropStmt) node() (ast.Stmt, error) {
-	return &ast.Drop{Kind: objectKinds[strings.ToUpper(s.Kind)], Name: s.Name.Ident, IfExists: s.If.written}, nil
+	n := &ast.Drop{Kind: objectKinds[strings.ToUpper(s.Kind)], Name: s.Name.Ident, IfExists: s.If.written, Now: s.Now}
+	if n.Now && n.Kind != ast.KindBase {
+		return nil, syntax(n.Name.At, "only a base is dropped with NOW").hint("leave NOW out")
+	}
+	return n, nil
 }
 
 func (s *renameStmt) node() (ast.Stmt, error) {
@@ -148,11 +152,22 @@ func (s *trackStmt) node() (ast.Stmt, error) {
 }
 
 func (s *deleteContactStmt) node() (ast.Stmt, error) {
-	n := &ast.DeleteContact{ID: s.ID.X, Now: s.Now}
-	if s.Suppress != nil {
-		n.Suppress = &ast.SuppressList{Attributes: s.Suppress.L}
+	n := &ast.DeleteContact{ID: s.ID.X, Now: s.Now, Suppress: s.Suppress.list()}
+	if len(s.More) > 0 {
+		n.More = &ast.IDList{}
+		for _, id := range s.More {
+			n.More.IDs = append(n.More.IDs, id.X)
+		}
 	}
 	return n, nil
+}
+
+// list returns the attributes, or nil.
+func (h *suppressedHook) list() *ast.SuppressList {
+	if h == nil {
+		return nil
+	}
+	return &ast.SuppressList{Attributes: h.L}
 }
 
 // suppressedHook reads name { "," name }.

@@ -166,7 +166,7 @@ func noFrame(at diag.Span) error {
 
 // argumentValue reads a value or a condition. The tree has brackets round a condition, written or not.
 func (p *parser) argumentValue() (ast.Expr, error) {
-	if p.word == lex.Not || p.clause() != nil {
+	if p.word == lex.Not || p.clauseAhead() {
 		x, err := p.condition()
 		if err != nil {
 			return nil, err

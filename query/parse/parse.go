@@ -1,7 +1,9 @@
 // Package parse owns the grammar of the segment language: it turns text into the tree of query/ast, or
-// says in the user's words why it cannot. Participle reads every statement, by the productions that grammar.go lists.
-// Their hooks read conditions, values, names and lists with a hand-written Pratt parser. The parser knows no schema:
-// whether a name exists and what it means is for the binder.
+// says in the user's words why it cannot. The parser knows no schema: whether a name exists and what it means is for the binder.
+//
+// Participle parses statements by the productions that grammar.go lists, and conditions by those in grammar_*.go. Start reading at
+// grammar_condition.go, then rules.go. Values (arithmetic, calls, CASE) and lists are leaves of these grammars, which a hand-written
+// Pratt parser reads (value.go). Trees are cached by the shape of their text (cache.go).
 //
 // All errors are *diag.Error with the statement's text. Time and memory are linear in the text, and
 // recursion is bounded (schema.MaxNesting), whatever the text.
@@ -54,11 +56,16 @@ func (p *parser) unexpected() error { return &participle.UnexpectedTokenError{Un
 
 // Condition parses a condition or an expression alone.
 func Condition(text string) (ast.Expr, error) {
-	scanned, err := scan(text)
+	s, err := scanIn(text, ast.Muster)
 	if err != nil {
 		return nil, err
 	}
-	buf := bufferOf(text, scanned)
+	return cached(shapes, s, startRule{}, s.condition)
+}
+
+// condition parses the text, without the cache.
+func (s scannedText) condition() (ast.Expr, error) {
+	buf := bufferOf(s.text, s.tokens)
 	defer buf.release()
 	p := parserAt(&buf.start)
 	x, err := p.condition()
@@ -66,7 +73,7 @@ func Condition(text string) (ast.Expr, error) {
 		err = afterValue(p, []string{"AND", "OR"}, true)
 	}
 	if err != nil {
-		return nil, located(err, text)
+		return nil, located(err, s.text)
 	}
 	return x, nil
 }

@@ -48,6 +48,10 @@ func (h *distinctHook) Parse(toks *lexer.PeekingLexer) error {
 }
 
 func (p *parser) distinct() (h distinctHook, err error) {
+	if next := p.ahead(1); p.postgres() && p.word == lex.All_ && (startsOperand(next) || isPunct(next, "*") || isPunct(next, "+")) {
+		p.advance()
+		return h, nil
+	}
 	if p.word != lex.Distinct || p.wordAhead(1) != lex.On || !isPunct(p.ahead(2), "(") {
 		return distinctHook{written: p.takeDistinct()}, nil
 	}

@@ -42,13 +42,28 @@ func TestRandomTrees(t *testing.T) {
 	}
 }
 
+func TestNamesThatLookLikeClauses(t *testing.T) {
+	for _, text := range []string{
+		"SELECT count(*) FROM contacts GROUP BY waterfall NOT IN (1, 2), waterfall NOT LIKE 'a', waterfall NOT BETWEEN 1 AND 2",
+		"TRACK planned FOR contacts WHERE HAS NO order ID 'w'",
+		"TRACK planned FOR contacts WHERE first ID $1",
+		"CREATE TRIGGER t ON EVENT e WHERE last POST 'url'",
+	} {
+		s, err := Statement(text)
+		if err != nil {
+			t.Fatal(render(err))
+		}
+		law(t, s)
+	}
+}
+
 // everyNode are the types of nodes that the generator must have made.
 var everyNode = []reflect.Type{
 	reflect.TypeFor[ast.Literal](), reflect.TypeFor[ast.Param](), reflect.TypeFor[ast.Name](), reflect.TypeFor[ast.Unary](),
 	reflect.TypeFor[ast.Binary](), reflect.TypeFor[ast.Paren](), reflect.TypeFor[ast.Between](), reflect.TypeFor[ast.In](),
 	reflect.TypeFor[ast.IsNull](), reflect.TypeFor[ast.IsDistinct](), reflect.TypeFor[ast.Has](), reflect.TypeFor[ast.SubsetOf](),
 	reflect.TypeFor[ast.InWindow](), reflect.TypeFor[ast.Call](), reflect.TypeFor[ast.Aggregate](), reflect.TypeFor[ast.Case](),
-	reflect.TypeFor[ast.TryCast](), reflect.TypeFor[ast.Did](), reflect.TypeFor[ast.Nth](), reflect.TypeFor[ast.KnownFor](),
+	reflect.TypeFor[ast.TryCast](), reflect.TypeFor[ast.Did](), reflect.TypeFor[ast.Nth](), reflect.TypeFor[ast.KnownFor](), reflect.TypeFor[ast.Reachable](),
 	reflect.TypeFor[ast.InSegment](), reflect.TypeFor[ast.Sequence](), reflect.TypeFor[ast.LastOf](), reflect.TypeFor[ast.InTop](),
 	reflect.TypeFor[ast.Ntile](), reflect.TypeFor[ast.Population](), reflect.TypeFor[ast.Same](), reflect.TypeFor[ast.HasObject](),
 	reflect.TypeFor[ast.Transition](), reflect.TypeFor[ast.GroupSets](),
@@ -56,16 +71,19 @@ var everyNode = []reflect.Type{
 	reflect.TypeFor[ast.Count](), reflect.TypeFor[ast.Select](), reflect.TypeFor[ast.Update](), reflect.TypeFor[ast.DeleteEvents](),
 	reflect.TypeFor[ast.CreateSegment](), reflect.TypeFor[ast.AlterSegment](), reflect.TypeFor[ast.Explain](), reflect.TypeFor[ast.ExplainContact](),
 	reflect.TypeFor[ast.Describe](), reflect.TypeFor[ast.ShowContact](), reflect.TypeFor[ast.ShowSegmentsOf](), reflect.TypeFor[ast.ShowHistory](), reflect.TypeFor[ast.Kill](),
+	reflect.TypeFor[ast.CreateCampaign](), reflect.TypeFor[ast.AlterCampaign](), reflect.TypeFor[ast.SendCampaign](), reflect.TypeFor[ast.ControlCampaign](),
+	reflect.TypeFor[ast.ShowCampaigns](), reflect.TypeFor[ast.ShowEventRoles](), reflect.TypeFor[ast.Report](), reflect.TypeFor[ast.ReportLift](),
 	reflect.TypeFor[ast.AlterBase](), reflect.TypeFor[ast.MergeContact](),
 	reflect.TypeFor[ast.CreateBase](), reflect.TypeFor[ast.Use](), reflect.TypeFor[ast.CreateAttribute](), reflect.TypeFor[ast.CreateEvent](),
 	reflect.TypeFor[ast.AlterEvent](), reflect.TypeFor[ast.Drop](), reflect.TypeFor[ast.Rename](), reflect.TypeFor[ast.Upsert](),
 	reflect.TypeFor[ast.AlterTrigger](), reflect.TypeFor[ast.TestTrigger](),
+	reflect.TypeFor[ast.CreateChannel](), reflect.TypeFor[ast.AlterChannel](), reflect.TypeFor[ast.DropChannel](), reflect.TypeFor[ast.ShowChannels](), reflect.TypeFor[ast.ShowRefusals](), reflect.TypeFor[ast.Subscription](),
 	reflect.TypeFor[ast.CreateTrigger](), reflect.TypeFor[ast.ControlTrigger](), reflect.TypeFor[ast.ShowParked](), reflect.TypeFor[ast.ShowHeld](),
 	reflect.TypeFor[ast.Track](), reflect.TypeFor[ast.DeleteContact](), reflect.TypeFor[ast.CopyFrom](), reflect.TypeFor[ast.CopyTo](),
 	reflect.TypeFor[ast.Show](), reflect.TypeFor[ast.CreateObject](), reflect.TypeFor[ast.CreateLookup](), reflect.TypeFor[ast.CreateList](),
 	reflect.TypeFor[ast.AlterList](), reflect.TypeFor[ast.UpsertObject](), reflect.TypeFor[ast.DeleteObject](), reflect.TypeFor[ast.UpsertLookup](),
 	reflect.TypeFor[ast.DeleteLookup](), reflect.TypeFor[ast.CreateWaterfall](), reflect.TypeFor[ast.Overlap](), reflect.TypeFor[ast.Watch](),
-	reflect.TypeFor[ast.CreateValue](), reflect.TypeFor[ast.TrackContacts](), reflect.TypeFor[ast.LookupValue](),
+	reflect.TypeFor[ast.CreateValue](), reflect.TypeFor[ast.TrackContacts](), reflect.TypeFor[ast.Insert](), reflect.TypeFor[ast.LookupValue](),
 	reflect.TypeFor[ast.AlterOptions](), reflect.TypeFor[ast.ShowVersions](), reflect.TypeFor[ast.DropVersions](),
 	reflect.TypeFor[ast.Funnel](), reflect.TypeFor[ast.Affinity](),
 	reflect.TypeFor[ast.Unsuppress](), reflect.TypeFor[ast.DeleteContacts](), reflect.TypeFor[ast.CreateSource](), reflect.TypeFor[ast.ControlSource](), reflect.TypeFor[ast.ShowSourceParked](),
@@ -200,7 +218,7 @@ func (g *generator) instant(d int) ast.Expr {
 	case 1:
 		return g.aggregate(d - 1)
 	case 2:
-		return &ast.Binary{Op: choose(g, ast.OpAdd, ast.OpSub), X: g.name(), Y: g.expr(d - 1)}
+		return withSign(&ast.Binary{Op: choose(g, ast.OpAdd, ast.OpSub), X: g.name(), Y: g.expr(d - 1)})
 	}
 	return g.name()
 }
@@ -244,6 +262,9 @@ func (g *generator) operation(d int) ast.Expr {
 		b.Op = ast.OpAnd
 	}
 	b.Not = b.Op >= ast.OpLike && b.Op <= ast.OpContains && g.one(2)
+	if b.Op == ast.OpAdd || b.Op == ast.OpSub {
+		return withSign(b) // the parser makes no other tree of x + -3mo
+	}
 	return b
 }
 
@@ -346,7 +367,7 @@ func (g *generator) behaviour(d int) ast.Expr {
 	case 1:
 		return &ast.Nth{N: choose[uint64](g, 0, 1, 2, 11, 23), Sel: g.selector(d), Window: g.window(d)}
 	case 2:
-		return &ast.KnownFor{Duration: g.duration()}
+		return choose[ast.Expr](g, &ast.KnownFor{Duration: g.duration()}, &ast.Reachable{Channel: g.ident()})
 	case 3:
 		return g.lastOf(d, not, never)
 	case 4, 5:

@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
@@ -8,7 +9,7 @@ import (
 
 // stmt makes a random statement.
 func (g *generator) stmt() ast.Stmt {
-	s := choose(g, g.question, g.question, g.question, g.segments, g.definition, g.change, g.table, g.explored, g.trigger, g.source, g.described)()
+	s := choose(g, g.question, g.question, g.question, g.segments, g.definition, g.change, g.table, g.explored, g.trigger, g.source, g.described, g.campaign)()
 	g.note(s)
 	return s
 }
@@ -247,6 +248,14 @@ func (g *generator) assigns(min int) []ast.Assign {
 func (g *generator) change() ast.Stmt {
 	switch g.IntN(7) {
 	case 0:
+		if g.one(2) {
+			rows := several(g, 1, 2, func() ast.ValuesRow { return ast.ValuesRow{Values: g.exprs(1, 1)} })
+			onConflict := choose(g, nil, &ast.OnConflict{Key: several(g, 0, 2, g.ident), Set: g.assigns(0)})
+			if onConflict != nil && len(onConflict.Set) > 0 && g.one(2) {
+				onConflict.Where = g.cond()
+			}
+			return &ast.Insert{Table: g.ident(), Columns: several(g, 1, 3, g.ident), Rows: rows, OnConflict: onConflict, Returning: g.returning()}
+		}
 		return &ast.Upsert{ID: g.key(), Set: g.assigns(0)}
 	case 1:
 		if g.one(2) {
@@ -286,13 +295,19 @@ func (g *generator) change() ast.Stmt {
 	case 5:
 		table := g.ident()
 		table.Name = "contacts"
-		return &ast.Update{Table: table, Set: g.assigns(1), Where: g.cond()}
+		return &ast.Update{Table: table, Set: g.assigns(1), From: g.joinedTo(), Where: g.cond(), Returning: g.returning()}
 	}
 	from := g.ident()
 	if from.Name == "contacts" {
 		from.Name = "purchase"
 	}
-	return &ast.DeleteEvents{From: from, Where: g.cond()}
+	return &ast.DeleteEvents{From: from, Using: g.joinedTo(), Where: g.cond(), Returning: g.returning()}
+}
+
+func (g *generator) joinedTo() *ast.Source { return choose(g, nil, &ast.Source{Table: new(g.ident())}) }
+
+func (g *generator) returning() *ast.Returning {
+	return choose(g, nil, &ast.Returning{Items: []ast.Item{{X: g.name()}, {Star: true}}})
 }
 
 func (g *generator) fileOptions(known []string) (out []ast.Option) {
@@ -383,7 +398,7 @@ func (g *generator) table() ast.Stmt {
 func (g *generator) explored() ast.Stmt {
 	switch g.IntN(6) {
 	case 0:
-		return &ast.Show{Kind: ast.ShowKind(g.IntN(int(ast.ShowDefinitions) + 1))}
+		return &ast.Show{Kind: ast.ShowKind(g.IntN(int(ast.ShowUsage) + 1))}
 	case 1:
 		return &ast.Describe{Kind: ast.DescribeKind(g.IntN(9)), Name: *g.name()}
 	case 2:
@@ -403,8 +418,22 @@ func (g *generator) explored() ast.Stmt {
 	return s
 }
 
+func (g *generator) channel() ast.Stmt {
+	options := choose(g, nil, &ast.OptionValues{Guards: &ast.Guards{Hours: g.text()}})
+	consent := cmp.Or[ast.Expr](g.maybe(), g.name())
+	whom := choose(g, &ast.Subscription{Contact: g.key(), Reason: g.key()}, &ast.Subscription{Addresses: several(g, 1, 3, g.key), Time: g.key()},
+		&ast.Subscription{Where: consent}, &ast.Subscription{File: g.text()})
+	whom.Subscribe, whom.Channel = g.one(2), g.ident()
+	return choose[ast.Stmt](g, whom, &ast.DropChannel{Name: g.ident(), IfExists: g.one(2)},
+		&ast.ShowChannels{Contact: choose(g, nil, g.key())}, &ast.ShowRefusals{Channel: g.ident()},
+		&ast.CreateChannel{Name: g.ident(), Replace: g.one(2), Address: *g.name(), Consent: consent, URL: choose(g, nil, g.key()), Options: options, DryRun: g.one(2)},
+		&ast.AlterChannel{Name: g.ident(), Address: choose(g, nil, g.name()), Consent: g.maybe(), URL: g.key(), Produce: g.one(2), Set: options})
+}
+
 func (g *generator) trigger() ast.Stmt {
-	switch g.IntN(6) {
+	switch g.IntN(9) {
+	case 6, 7, 8:
+		return g.channel()
 	case 0:
 		return choose[ast.Stmt](g, &ast.ShowParked{Trigger: g.ident()}, &ast.ShowHeld{Trigger: g.ident()})
 	case 1:
@@ -441,13 +470,17 @@ func (g *generator) trigger() ast.Stmt {
 	if g.one(2) {
 		s.Request = []ast.Setting{{Name: ast.Ident{Name: choose(g, ast.RequestOptions...)}, Values: []ast.Expr{g.text()}}}
 	}
+	if g.one(3) {
+		s.Steps = several(g, 1, 3, func() ast.FlowStep { return ast.FlowStep{After: g.duration(), Where: g.maybe()} })
+		s.IfVersion = g.key()
+	}
 	s.DryRun = g.one(3)
 	return choose[ast.Stmt](g, s, s, g.alterationBy(s), &ast.TestTrigger{Name: s.Name, Direction: s.Direction, Contact: choose(g, nil, g.key()), DryRun: s.DryRun})
 }
 
 // alterationBy returns an ALTER TRIGGER with the URL and the options of another statement.
 func (g *generator) alterationBy(s *ast.CreateTrigger) *ast.AlterTrigger {
-	alter := &ast.AlterTrigger{Name: s.Name, URL: s.URL, Produce: s.Produce, DryRun: s.DryRun}
+	alter := &ast.AlterTrigger{Name: s.Name, Steps: s.Steps, URL: s.URL, Produce: s.Produce, DryRun: s.DryRun}
 	alter.On = choose(g, nil, &ast.TriggerSource{Segment: s.Segment, Direction: s.Direction, Event: s.Event})
 	if slices.ContainsFunc(ast.TriggerOptions, s.HasOption) {
 		alter.Set = s.Options()
@@ -466,7 +499,10 @@ func (g *generator) source() ast.Stmt {
 	if g.one(2) {
 		return choose[ast.Stmt](g, &ast.ShowSourceParked{Source: g.ident()}, &ast.ControlSource{Action: ast.SourceAction(g.IntN(6)), Name: g.ident()},
 			&ast.ControlSource{Action: ast.ResumeSource, Name: g.ident(), Start: true}, &ast.ControlSource{Action: ast.RotateKey, Name: g.ident(), Overlap: g.duration()},
-			&ast.DeleteContacts{Where: g.cond()}, &ast.AlterEvent{Name: g.ident(), ID: g.identPtr()},
+			&ast.DeleteContacts{Where: g.cond()},
+			&ast.DeleteContacts{Where: g.cond(), Now: true, Suppress: &ast.SuppressList{Attributes: []ast.Ident{g.ident()}}},
+			&ast.DeleteContact{ID: g.key(), More: &ast.IDList{IDs: []ast.Expr{g.key()}}}, &ast.Drop{Kind: ast.KindBase, Name: g.ident(), Now: true},
+			&ast.AlterEvent{Name: g.ident(), ID: g.identPtr()},
 			&ast.AlterEvent{Name: g.ident(), DropID: g.identPtr()})
 	}
 	s := &ast.CreateSource{Name: g.ident(), Replace: g.one(2), Kind: ast.SourceKind(g.IntN(3))}
@@ -498,4 +534,34 @@ func (g *generator) funnelOrAffinity() ast.Stmt {
 		return &ast.CreateLookup{Name: g.ident(), Key: g.ident(), Replace: g.one(2), Affinity: s}
 	}
 	return s
+}
+
+func (g *generator) campaign() ast.Stmt {
+	options := func(min int, known ...string) []ast.CampaignOption {
+		return several(g, min, 3, func() ast.CampaignOption {
+			o := ast.CampaignOption{Name: ast.Ident{Name: choose(g, known...)}}
+			switch o.Name.Name {
+			case "fields":
+				o.Items = []ast.Item{{X: g.name(), Alias: g.identPtr()}}
+			case "split":
+				o.Shares = g.assigns(1)
+			default:
+				o.X = g.maybe()
+			}
+			return o
+		})
+	}
+	return choose[ast.Stmt](g,
+		&ast.CreateCampaign{Name: g.ident(), Replace: g.one(2), Audience: g.cond(), Options: options(0, ast.CampaignOptions...)},
+		&ast.AlterCampaign{Name: g.ident(), Audience: g.maybe(), Unset: []ast.Ident{{Name: "at"}}, Set: options(0, ast.CampaignOptions...)},
+		&ast.AlterCampaign{Name: g.ident(), Audience: g.maybe(), Set: options(0, ast.CampaignOptions...), Options: options(0, ast.OptionIfVersion)},
+		&ast.SendCampaign{Name: g.ident(), Options: options(0, ast.SendOptions...)},
+		&ast.ControlCampaign{Name: g.ident(), Action: ast.CampaignAction(g.IntN(len(ast.CampaignVerbs)))},
+		&ast.ShowCampaigns{Name: choose(g, nil, g.identPtr())},
+		&ast.ShowEventRoles{},
+		&ast.Report{Campaign: g.identPtr(), By: ast.ReportSplit(g.IntN(len(ast.ReportSplits))), Options: options(0, ast.ReportOptions...)},
+		&ast.Report{Trigger: g.identPtr(), Segments: several(g, 0, 3, g.segmentName)},
+		&ast.Report{Waterfall: g.identPtr()},
+		&ast.ReportLift{Options: options(1, ast.LiftOptions...)},
+	)
 }

@@ -12,72 +12,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// segmentRef tells whether SEGMENT or ANY SEGMENT stands behind the IN that comes next.
-func (p *parser) segmentRef() bool {
-	w := p.wordAhead(1)
-	return w == lex.Segment || w == lex.Any
-}
-
-// inSegment reads IN SEGMENT name [ . part ] [ AS OF sum | FOR duration ] | IN ANY SEGMENT ( name, … ).
-func (p *parser) inSegment() (ast.Expr, error) {
-	x := &ast.InSegment{At: spanOf(p.advance())}
-	x.Any = p.take(lex.Any)
-	err := p.need(lex.Segment, " after IN ANY")
-	if err == nil && x.Any {
-		err = p.anySegments(x)
-	} else if err == nil {
-		err = p.oneSegment(x)
-	}
-	x.At = p.spanSince(x.At)
-	return x, err
-}
-
-func (p *parser) anySegments(x *ast.InSegment) error {
-	open := spanOf(p.tok)
-	if err := p.needPunct("(", " and the names of segments"); err != nil {
-		return err
-	}
-	for {
-		n, err := p.segmentName()
-		if err != nil {
-			return err
-		}
-		if x.Names = append(x.Names, n); !p.takePunct(",") {
-			return p.close(")", open)
-		}
-	}
-}
-
-func (p *parser) oneSegment(x *ast.InSegment) error {
-	if p.punct("(") {
-		return p.expected("the name of a segment").hint("write IN ANY SEGMENT (a, b), or IN SEGMENT a AND IN SEGMENT b")
-	}
-	n, err := p.segmentName()
-	if err != nil {
-		return err
-	}
-	x.Names = []ast.SegmentName{n}
-	switch {
-	case p.word == lex.As && p.wordAhead(1) == lex.Of:
-		p.advance()
-		p.advance()
-		x.AsOf, err = p.sum()
-	case p.take(lex.For):
-		x.For, err = p.durationOrParam("a duration such as 6mo after FOR")
-	}
-	return err
-}
-
-// segmentName reads name [ . part ].
-func (p *parser) segmentName() (n ast.SegmentName, err error) {
-	if n.Name, err = p.ident("the name of a segment"); err != nil || !p.takePunct(".") {
-		return n, err
-	}
-	part, err := p.ident("the name of a part after the point")
-	n.Part = &part
-	return n, err
-}
-
 // wholeSegment reads the name of a segment where a part of a waterfall cannot stand.
 func (p *parser) wholeSegment(what string) (ast.Ident, error) {
 	name, err := p.ident(what)
@@ -95,42 +29,6 @@ func (p *parser) wholeSegment(what string) (ast.Ident, error) {
 		return name, f.hint("make a live segment over it, and name that: CREATE LIVE SEGMENT name AS IN SEGMENT %s", part)
 	}
 	return name, f.hint("name the waterfall: WATERFALL %s; CREATE OR REPLACE WATERFALL %[1]s AS … changes its parts", waterfall)
-}
-
-// transition reads ( ENTERED | LEFT ) SEGMENT name [ . part ] window.
-func (p *parser) transition() (ast.Expr, error) {
-	x := &ast.Transition{Left: p.word == lex.Left, At: spanOf(p.tok)}
-	word := p.word.String()
-	p.advance()
-	p.advance()
-	var err error
-	if x.Segment, err = p.segmentName(); err != nil {
-		return nil, err
-	}
-	if !p.windowAhead() {
-		return nil, p.expected("a window such as WITHIN 7d").hint("%s asks when that was; who is in the segment now is IN SEGMENT %s", word, print.Name(x.Segment.Name))
-	}
-	x.Window, err = p.window()
-	x.At = p.spanSince(x.At)
-	return x, err
-}
-
-// valueInSegment reports x IN SEGMENT: segments hold contacts, not values. IN is the token before.
-func (p *parser) valueInSegment(x ast.Expr, not bool) error {
-	form := "IN SEGMENT name"
-	if p.word == lex.Any {
-		form = "IN ANY SEGMENT (a, b)"
-	} else if n := p.ahead(1); n.Type == tokIdent || n.Type == tokQuoted {
-		form = "IN SEGMENT " + shorten(n.Value, maxShown)
-	}
-	if not {
-		form = "NOT " + form
-	}
-	f := syntax(x.Span().To(spanOf(p.tok)), "a segment is asked of the contact, not of a value")
-	if n, ok := x.(*ast.Name); ok && len(n.Parts) == 1 && n.Parts[0].Name == "contact" {
-		return f.hint("write contact IN (%s); in a condition over contacts write %[1]s", form)
-	}
-	return f.hint("write %s", form)
 }
 
 // bodyClause is what CREATE SEGMENT stores: one of a condition, a file and a list of ids.
@@ -322,7 +220,7 @@ func orReplace(p *parser) (*form, error) {
 			return forms["CREATE LIVE"], nil
 		}
 		return segment, nil
-	case "WATERFALL", "LIST", "LOOKUP", "TRIGGER", "SOURCE":
+	case "WATERFALL", "LIST", "LOOKUP", "TRIGGER", "CAMPAIGN", "SOURCE", "CHANNEL":
 		return forms["CREATE OR "+kind], nil
 	case "BASE", "ATTRIBUTE", "EVENT", "OBJECT":
 		return nil, syntax(spanOf(p.ahead(1)).To(spanOf(p.ahead(2))), "OR REPLACE is for segments, waterfalls, named values, lists, look-ups of AFFINITY, triggers and sources only").
@@ -332,5 +230,5 @@ func orReplace(p *parser) (*form, error) {
 	p.advance()
 	p.advance()
 	return nil, p.expected("SEGMENT, STATIC SEGMENT, LIVE SEGMENT, WATERFALL, LIST, LOOKUP, TRIGGER or SOURCE after CREATE OR REPLACE").
-		suggest("SEGMENT", "STATIC", "LIVE", "WATERFALL", "LIST", "LOOKUP", "TRIGGER", "SOURCE")
+		suggest("SEGMENT", "STATIC", "LIVE", "WATERFALL", "LIST", "LOOKUP", "TRIGGER", "SOURCE", "CHANNEL")
 }

@@ -12,9 +12,9 @@ var forms = map[string]*form{
 	"SELECT": {selectShape, selectClauses, (*parser).selectStatement, nil},
 	"WITH":   {"WITH name AS (SELECT …), … SELECT … FROM name", selectClauses, (*parser).selectStatement, nil},
 	"UPDATE": {"UPDATE contacts SET attribute = value, … WHERE condition",
-		[]clause{{words: "UPDATE"}, {words: "SET", need: true, joins: ","}, {words: "WHERE", joins: "AND OR"}}, production[updateStmt](), updateHints},
-	"DELETE FROM": {"DELETE FROM contacts | event WHERE condition",
-		[]clause{{words: "DELETE FROM"}, {words: "WHERE", joins: "AND OR"}}, production[deleteEventsStmt](), nil},
+		[]clause{{words: "UPDATE"}, {words: "SET", need: true, joins: ","}, {words: "WHERE", joins: "AND OR"}, returningClause}, production[updateStmt](), updateHints},
+	"DELETE FROM": {"DELETE FROM contacts | event WHERE condition [NOW [SUPPRESS (attribute, …)]]",
+		[]clause{{words: "DELETE FROM"}, {words: "WHERE", joins: "AND OR"}, returningClause}, production[deleteEventsStmt](), nil},
 	"CREATE SEGMENT": {segmentShape, segmentClauses("CREATE SEGMENT"), production[createSegmentStmt](), segmentHints},
 	"CREATE STATIC":  {segmentShape, segmentClauses("CREATE STATIC SEGMENT"), production[createSegmentStmt](), segmentHints},
 	"CREATE LIVE": {segmentShape, segmentClauses("CREATE LIVE SEGMENT", clause{words: "REFRESH EVERY"}),
@@ -89,9 +89,10 @@ var forms = map[string]*form{
 	"TRACK": {"TRACK event FOR 'id' [AT instant] [ID 'id'] [(property = value, …)]",
 		[]clause{{words: "TRACK"}, {words: "FOR", need: true}, {words: "AT"}, {words: "ID"}, {words: "("}}, production[trackStmt](), nil},
 	"TRACK FOR contacts": sendForm,
-	"DELETE CONTACT": {"DELETE CONTACT 'id' [NOW [SUPPRESS (attribute, …)]]",
+	"DELETE CONTACT": {"DELETE CONTACT 'id', … [NOW [SUPPRESS (attribute, …)]]",
 		[]clause{{words: "DELETE CONTACT"}, {words: "NOW"}, {words: "SUPPRESS (", silent: true}}, production[deleteContactStmt](),
 		map[string]string{"SUPPRESS": "only an erasure suppresses: write DELETE CONTACT 'id' NOW SUPPRESS (id, email)"}},
+	"INSERT":     insertForm,
 	"UNSUPPRESS": {"UNSUPPRESS (attribute = 'value', …)", []clause{{words: "UNSUPPRESS"}, {words: "(", need: true}}, production[unsuppressStmt](), nil},
 	"MERGE CONTACT": {"MERGE CONTACT 'id' INTO 'id'",
 		[]clause{{words: "MERGE CONTACT"}, {words: "INTO", need: true}}, production[mergeContactStmt](),
@@ -101,7 +102,7 @@ var forms = map[string]*form{
 		production[copyFromStmt](), map[string]string{"TO": "a file is written by COPY (SELECT …) TO 'file.csv'"}},
 	"COPY (": {copyToShape,
 		[]clause{{words: "COPY"}, {words: "(", need: true}, {words: "TO", need: true}, {words: "WITH ("}}, production[copyToStmt](), nil},
-	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | OBJECTS | LOOKUPS | LISTS | TRIGGERS | SOURCES | DEFINITIONS | STORAGE | QUERIES | TOKENS | USERS | GRANTS | NODES | GROUPS | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
+	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | OBJECTS | LOOKUPS | LISTS | TRIGGERS | SOURCES | DEFINITIONS | STORAGE | USAGE | QUERIES | TOKENS | USERS | GRANTS | NODES | GROUPS | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
 
 	"CREATE TRIGGER":    createTriggerForm("CREATE TRIGGER"),
 	"CREATE OR TRIGGER": createTriggerForm("CREATE OR REPLACE TRIGGER"),
@@ -116,6 +117,15 @@ var forms = map[string]*form{
 	"SHOW PARKED": parkedForm("SHOW"), "RESEND PARKED": parkedForm("RESEND"), "DROP PARKED": parkedForm("DROP"),
 	"SHOW HELD": {"SHOW HELD OF TRIGGER name", []clause{{words: "SHOW HELD OF TRIGGER"}}, production[showHeldStmt](), nil},
 
+	"CREATE CHANNEL":    createChannelForm("CREATE CHANNEL"),
+	"CREATE OR CHANNEL": createChannelForm("CREATE OR REPLACE CHANNEL"),
+	"ALTER CHANNEL":     alterChannelForm,
+	"DROP CHANNEL":      {"DROP CHANNEL [IF EXISTS] name", []clause{{words: "DROP CHANNEL"}}, production[dropChannelStmt](), nil},
+	"SHOW CHANNELS":     {"SHOW CHANNELS [OF CONTACT 'id']", []clause{{words: "SHOW CHANNELS"}, {words: "OF CONTACT"}}, production[showChannelsStmt](), nil},
+	"SHOW REFUSALS":     {"SHOW REFUSALS OF CHANNEL name", []clause{{words: "SHOW REFUSALS OF CHANNEL"}}, production[showRefusalsStmt](), nil},
+	"UNSUBSCRIBE":       subscriptionForm("UNSUBSCRIBE", "FROM"),
+	"SUBSCRIBE":         subscriptionForm("SUBSCRIBE", "TO"),
+
 	"CREATE SOURCE":    createSourceForm("CREATE SOURCE"),
 	"CREATE OR SOURCE": createSourceForm("CREATE OR REPLACE SOURCE"),
 	"PAUSE SOURCE":     {"PAUSE SOURCE name", []clause{{words: "PAUSE SOURCE"}}, production[stopSourceStmt](), nil},
@@ -124,6 +134,20 @@ var forms = map[string]*form{
 		production[resumeSourceStmt](), nil},
 	"ROTATE KEY":            {"ROTATE KEY OF SOURCE name [OVERLAP 24h]", []clause{{words: "ROTATE KEY OF SOURCE"}, {words: "OVERLAP"}}, production[rotateKeyStmt](), nil},
 	"SHOW PARKED OF SOURCE": sourceParkedForm("SHOW"), "DROP PARKED OF SOURCE": sourceParkedForm("DROP"), "RESEND PARKED OF SOURCE": sourceParkedForm("RESEND"),
+
+	"CREATE CAMPAIGN":    createCampaignForm("CREATE CAMPAIGN"),
+	"CREATE OR CAMPAIGN": createCampaignForm("CREATE OR REPLACE CAMPAIGN"),
+	"ALTER CAMPAIGN":     alterCampaignForm,
+	"SEND CAMPAIGN":      sendCampaignForm,
+	"PAUSE CAMPAIGN":     controlCampaignForm("PAUSE"),
+	"RESUME CAMPAIGN":    controlCampaignForm("RESUME"),
+	"CANCEL CAMPAIGN":    controlCampaignForm("CANCEL"),
+	"DROP CAMPAIGN":      {"DROP CAMPAIGN [IF EXISTS] name", []clause{{words: "DROP CAMPAIGN"}}, production[dropCampaignStmt](), nil},
+	"SHOW CAMPAIGNS":     {"SHOW CAMPAIGNS", []clause{{words: "SHOW CAMPAIGNS"}}, production[showCampaignsStmt](), nil},
+	"SHOW CAMPAIGN":      {"SHOW CAMPAIGN name", []clause{{words: "SHOW CAMPAIGN"}}, production[showCampaignStmt](), nil},
+	"SHOW EVENT ROLES":   {"SHOW EVENT ROLES", []clause{{words: "SHOW EVENT ROLES"}}, production[showEventRolesStmt](), nil},
+	"REPORT":             reportForm,
+	"REPORT LIFT":        reportLiftForm,
 
 	"CREATE TOKEN": {"CREATE TOKEN name [ROLES role, … ON base, … | *] [" + principalOptionsShape + "]",
 		[]clause{{words: "CREATE TOKEN"}, {words: "ROLES", joins: ","}, {words: "WITH ("}}, production[createPrincipalStmt](), nil},
@@ -156,18 +180,19 @@ var (
 )
 
 // firstWords are the words that begin a statement, for messages.
-var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "UPSERT", "UPDATE", "TRACK", "DELETE", "MERGE", "COPY", "OVERLAP", "FUNNEL", "AFFINITY",
-	"WATCH", "PAUSE", "RESUME", "RESEND", "ROTATE", "SHOW", "DESCRIBE", "EXPLAIN", "KILL", "GRANT", "REVOKE", "UNSUPPRESS", "TEST"}
+var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "RENAME", "INSERT", "UPSERT", "UPDATE", "TRACK", "DELETE", "MERGE", "COPY", "OVERLAP", "FUNNEL", "AFFINITY",
+	"WATCH", "PAUSE", "RESUME", "RESEND", "ROTATE", "SHOW", "DESCRIBE", "EXPLAIN", "KILL", "GRANT", "REVOKE", "UNSUPPRESS", "TEST", "UNSUBSCRIBE", "SUBSCRIBE", "SEND", "CANCEL", "REPORT"}
 
 // namedKinds are the kinds of things that have names.
 var namedKinds = []string{"BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "WATERFALL", "OBJECT", "LOOKUP", "LIST"}
 
 // secondWords are the words that follow a first word that needs one.
 var secondWords = map[string][]string{
-	"CREATE": append(slices.Clone(namedKinds), "TRIGGER", "SOURCE", "TOKEN", "USER"), "DROP": append(slices.Clone(namedKinds), "TRIGGER", "SOURCE", "PARKED", "VERSIONS", "TOKEN", "USER"),
-	"PAUSE": {"TRIGGER", "SOURCE"}, "RESUME": {"TRIGGER", "SOURCE"}, "RESEND": {"PARKED"}, "ROTATE": {"SECRET", "KEY"},
-	"RENAME": namedKinds, "ALTER": {"BASE", "ATTRIBUTE", "EVENT", "OBJECT", "SEGMENT", "WATERFALL", "LIST", "TRIGGER", "TOKEN", "USER"}, "TEST": {"TRIGGER"},
+	"CREATE": append(slices.Clone(namedKinds), "TRIGGER", "CAMPAIGN", "CHANNEL", "SOURCE", "TOKEN", "USER"), "DROP": append(slices.Clone(namedKinds), "TRIGGER", "CAMPAIGN", "CHANNEL", "SOURCE", "PARKED", "VERSIONS", "TOKEN", "USER"),
+	"SEND": {"CAMPAIGN"}, "CANCEL": {"CAMPAIGN"}, "REPORT": {"CAMPAIGN", "CAMPAIGNS", "TRIGGER", "LIFT"},
+	"PAUSE": {"TRIGGER", "SOURCE", "CAMPAIGN"}, "RESUME": {"TRIGGER", "SOURCE", "CAMPAIGN"}, "RESEND": {"PARKED"}, "ROTATE": {"SECRET", "KEY"},
+	"RENAME": namedKinds, "ALTER": {"BASE", "ATTRIBUTE", "EVENT", "OBJECT", "SEGMENT", "WATERFALL", "LIST", "TRIGGER", "CAMPAIGN", "CHANNEL", "TOKEN", "USER"}, "TEST": {"TRIGGER"},
 	"UPSERT": {"CONTACT", "OBJECT", "LOOKUP"}, "DELETE": {"CONTACT", "OBJECT", "LOOKUP", "FROM"}, "WATCH": {"SEGMENT"}, "MERGE": {"CONTACT"},
-	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "SOURCES", "PARKED", "HELD", "STORAGE", "QUERIES", "CONTACT", "HISTORY",
-		"TOKENS", "USERS", "GRANTS", "AUDIT", "NODES", "GROUPS", "DEFINITIONS", "VERSIONS"},
+	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "SOURCES", "PARKED", "HELD", "STORAGE", "USAGE", "QUERIES", "CONTACT", "HISTORY",
+		"TOKENS", "USERS", "GRANTS", "AUDIT", "NODES", "GROUPS", "DEFINITIONS", "VERSIONS", "CAMPAIGNS", "CHANNELS", "REFUSALS"},
 }

@@ -33,14 +33,13 @@ var strangers = map[string]string{
 
 // strangeStatements are first words of other languages' statements.
 var strangeStatements = map[string]string{
-	"INSERT": "write UPSERT CONTACT 'id' SET …, or TRACK event FOR 'id' (…)",
-	"DID":    "a condition is counted by COUNT: COUNT DID purchase WITHIN 30d",
-	"NEVER":  "a condition is counted by COUNT: COUNT NEVER DID purchase",
-	"WHERE":  "a condition is counted by COUNT: COUNT DID purchase WITHIN 30d",
-	"IN":     "a condition is counted by COUNT: COUNT IN SEGMENT vip",
-	"FROM":   "the columns come first: SELECT id FROM contacts",
-	"DESC":   "write DESCRIBE", "ANALYZE": "write EXPLAIN ANALYZE and the statement", "LIST": "write SHOW",
-	"BEGIN": "there are no transactions: each statement takes effect by itself, whole or not at all", "COMMIT": "there are no transactions",
+	"DID":   "a condition is counted by COUNT: COUNT DID purchase WITHIN 30d",
+	"NEVER": "a condition is counted by COUNT: COUNT NEVER DID purchase",
+	"WHERE": "a condition is counted by COUNT: COUNT DID purchase WITHIN 30d",
+	"IN":    "a condition is counted by COUNT: COUNT IN SEGMENT vip",
+	"FROM":  "the columns come first: SELECT id FROM contacts",
+	"DESC":  "write DESCRIBE", "ANALYZE": "write EXPLAIN ANALYZE and the statement", "LIST": "write SHOW",
+	"BEGIN": "there are no transactions: each statement takes effect at once, and one that writes many rows can fail halfway", "COMMIT": "there are no transactions",
 	"ROLLBACK": "there are no transactions", "TRUNCATE": "write DELETE FROM event WHERE TRUE", "REPLACE": "write UPSERT CONTACT 'id' SET …",
 	"SET": "options are set when a base is created: CREATE BASE name WITH (…)",
 }
@@ -96,7 +95,7 @@ var countHints = map[string]string{
 	"BY":     "COUNT gives one number: write SELECT country, count(*) FROM contacts GROUP BY country",
 }
 
-var updateHints = map[string]string{"FROM": noJoins, textToken: "one contact is changed by UPSERT CONTACT 'id' SET …", "LIMIT": "UPDATE changes every contact that matches; narrow the condition"}
+var updateHints = map[string]string{textToken: "one contact is changed by UPSERT CONTACT 'id' SET …", "LIMIT": "UPDATE changes every contact that matches; narrow the condition"}
 
 // segmentHints are what people write after a segment's condition.
 var segmentHints = map[string]string{

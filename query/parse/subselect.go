@@ -193,7 +193,7 @@ func (p *parser) backTo(offset int) {
 }
 
 func (p *parser) endsSelect(f *form) bool {
-	return p.end() || isSetOperator(p.tok) || f != outermostSelect && p.punct(")")
+	return p.end() || isSetOperator(p.tok) || f != outermostSelect && p.punct(")") || f == insertedSelect && (p.is("ON") || p.is("RETURNING"))
 }
 
 // bracketsAroundQuery tells whether one or more brackets open after so many tokens, with SELECT or WITH in them.
@@ -269,7 +269,7 @@ func (p *parser) inSubquery(x ast.Expr, not bool) (ast.Expr, error) {
 // refuseSubselects refuses the subselects of a statement whose expressions are about no table of the base.
 func (p *parser) refuseSubselects(s ast.Stmt) (err error) {
 	switch s.(type) {
-	case *ast.Select, *ast.CopyTo, *ast.Count, *ast.Update, *ast.DeleteContacts, *ast.DeleteEvents, *ast.CreateSegment, *ast.CreateWaterfall,
+	case *ast.Select, *ast.CopyTo, *ast.Count, *ast.Insert, *ast.Update, *ast.DeleteContacts, *ast.DeleteEvents, *ast.CreateSegment, *ast.CreateWaterfall,
 		*ast.CreateValue, *ast.TrackContacts, *ast.Explain, *ast.ExplainContact:
 		return nil
 	}

@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -19,6 +20,17 @@ var otherNames = map[string]string{
 	"stddev_pop": "stddev", "var_samp": "variance", "isodow": "weekday", "dayofmonth": "day", "strpos": "instr", "list_has": "list_contains",
 	"array_contains": "list_contains", "regexp_like": "regexp_matches", "current_date": "today", "current_timestamp": "now",
 	"iif": "if", "iff": "if", "countif": "count_if", "weekofyear": "week", "date_diff": "datediff",
+}
+
+// FunctionAliases returns the other names of a function in Muster's dialect, sorted.
+func FunctionAliases(name string) (aliases []string) {
+	for alias, function := range otherNames {
+		if function == name {
+			aliases = append(aliases, alias)
+		}
+	}
+	slices.Sort(aliases)
+	return aliases
 }
 
 // canonical returns a call in the spelling that the tree has.

@@ -112,6 +112,33 @@ func convert(out []lexer.Token, text string, scanned []lex.Token) {
 type buffer struct {
 	start          lexer.PeekingLexer // at the first token
 	used, capacity int                // in tokens
+	checkpoints    []lexer.Checkpoint // of every checkpointStride-th token
+	caller         *parser            // which runs the innermost production; nil outside of productions
+}
+
+// checkpointStride bounds the steps to any token: participle's lexer cannot seek, but it can return to a checkpoint.
+const checkpointStride = 8
+
+func newBuffer(capacity int) *buffer {
+	toks, _ := lexer.Upgrade(&blanks{left: capacity}) // it fails only if its lexer does
+	b := &buffer{start: *toks, capacity: capacity}
+	for i := range capacity {
+		if i%checkpointStride == 0 {
+			b.checkpoints = append(b.checkpoints, toks.MakeCheckpoint())
+		}
+		toks.Next()
+	}
+	return b
+}
+
+// lexerAt returns participle's view of the tokens, at the one with an index.
+func (b *buffer) lexerAt(index int) lexer.PeekingLexer {
+	toks := b.start
+	toks.LoadCheckpoint(b.checkpoints[index/checkpointStride])
+	for range index % checkpointStride {
+		toks.Next()
+	}
+	return toks
 }
 
 // buffers are pooled by the power of two of their capacity, so that short statements keep no large buffer alive.
@@ -119,14 +146,13 @@ var buffers [bits.UintSize]sync.Pool
 
 // bufferOf returns a buffer with the tokens of a text. Nothing may point to them after release.
 func bufferOf(text string, scanned []lex.Token) *buffer {
-	n := len(scanned) + 1 // see nesting
+	n := len(scanned)
 	b, _ := buffers[bits.Len(uint(n))].Get().(*buffer)
 	if b == nil || b.capacity < n {
-		start, _ := lexer.Upgrade(&blanks{left: n}) // it fails only if its lexer does
-		b = &buffer{start: *start, capacity: n}
+		b = newBuffer(n)
 	}
 	b.used = n
-	b.tokens()[n-1] = lexer.Token{}
+	buffersInUse.Store(firstToken(&b.start), b)
 	convert(b.tokens(), text, scanned)
 	return b
 }
@@ -134,6 +160,8 @@ func bufferOf(text string, scanned []lex.Token) *buffer {
 func (b *buffer) tokens() []lexer.Token { return b.start.Range(0, lexer.RawCursor(b.used)) }
 
 func (b *buffer) release() {
+	buffersInUse.Delete(firstToken(&b.start))
+	b.caller = nil
 	clear(b.tokens())
 	buffers[bits.Len(uint(b.capacity))].Put(b)
 }
@@ -149,8 +177,8 @@ func (b *blanks) Next() (lexer.Token, error) {
 	return lexer.Token{}, nil
 }
 
-// tokensLeft returns the number of tokens from this one to EOF, both included.
-func tokensLeft(t *lexer.Token) int { return t.Pos.Column }
+// tokensLeft returns the number of tokens from the one at a position to EOF, both included.
+func tokensLeft(pos lexer.Position) int { return pos.Column }
 
 // wordOf returns the keyword that a token is: the scanner has put its number where the line would be.
 func wordOf(t *lexer.Token) lex.Word { return lex.Word(t.Pos.Line) }

@@ -36,14 +36,28 @@ type createTriggerStmt struct {
 	After   sumHook            `parser:"( 'AFTER' @@ )?"`
 	Where   needHook           `parser:"( 'WHERE' @@ )? )"`
 	URL     urlHook            `parser:"( 'POST' @@"`
-	Topic   topicHook          `parser:"| 'PRODUCE' @@ )"`
+	Topic   topicHook          `parser:"| 'PRODUCE' @@ )?"`
 	Options triggerOptionsHook `parser:"( 'WITH' '(' @@ ')' )?"`
+	Steps   []flowStepClause   `parser:"@@*"`
+}
+
+type flowStepClause struct {
+	After durationHook `parser:"'THEN' 'AFTER' @@"`
+	Where needHook     `parser:"( 'WHERE' '(' @@ ')' )?"`
+}
+
+func flowSteps(clauses []flowStepClause) (steps []ast.FlowStep) {
+	for _, c := range clauses {
+		steps = append(steps, ast.FlowStep{After: c.After.X, Where: c.Where.X})
+	}
+	return steps
 }
 
 var directions = map[string]ast.Direction{"ENTERED": ast.OnlyEntered, "LEFT": ast.OnlyLeft}
 
 func (s *createTriggerStmt) node() (ast.Stmt, error) {
 	n := s.Options.n
+	n.Steps = flowSteps(s.Steps)
 	n.Name, n.Replace, n.Segment, n.URL = s.Name.Ident, s.Replace, s.Segment.Ident, s.URL.X
 	n.Direction, n.IfNotExists = directions[strings.ToUpper(s.Only)], s.If.written()
 	if s.Event != nil {
@@ -62,12 +76,12 @@ func (s *createTriggerStmt) node() (ast.Stmt, error) {
 func createTriggerForm(words string) *form {
 	const both = "without ENTERED and LEFT a trigger sends both"
 	return &form{
-		"CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] | ON EVENT name [AS name] [AFTER 2d] [WHERE condition] POST 'url' | PRODUCE 'kafka://broker/topic' [WITH (fields = (attribute, …), batch = 100, retry = 1h, secret = 'whsec_…')]",
+		"CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] | ON EVENT name [AS name] [AFTER 2d] [WHERE condition] POST 'url' | PRODUCE 'kafka://broker/topic' [WITH (fields = (attribute, …), batch = 100, retry = 1h, secret = 'whsec_…')] [THEN AFTER 1d [WHERE (condition)] …]",
 		[]clause{{words: words}, {words: "ON", need: true, joins: "SEGMENT EVENT", open: true},
 			{words: "SEGMENT", silent: true, joins: "ENTERED LEFT"}, {words: "LEFT", silent: true}, {words: "ENTERED", silent: true},
 			{words: "EVENT", silent: true, joins: "AS AFTER WHERE"}, {words: "AS", silent: true, joins: "AFTER WHERE"},
 			{words: "AFTER", silent: true, joins: "WHERE"}, {words: "WHERE", silent: true, joins: "AND OR"},
-			{words: "POST", need: true}, {words: "PRODUCE", silent: true}, {words: "WITH ("}},
+			{words: "POST", need: true}, {words: "PRODUCE", silent: true}, {words: "WITH ("}, {words: "THEN AFTER"}},
 		production[createTriggerStmt](), map[string]string{"OR": both, "AND": both},
 	}
 }
@@ -148,7 +162,7 @@ type triggerOptionsHook struct{ n ast.CreateTrigger }
 
 func (h *triggerOptionsHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, &h.n, func(p *parser) (ast.CreateTrigger, error) {
-		return p.triggerOptions(slices.Concat(ast.TriggerOptions, []string{ast.OptionDryRun}))
+		return p.triggerOptions(slices.Concat(ast.TriggerOptions, ast.TriggerStatementOptions, []string{ast.OptionDryRun}))
 	})
 }
 
@@ -201,6 +215,12 @@ func (p *parser) triggerOptions(known []string) (n ast.CreateTrigger, err error)
 			n.Batch, err = p.whole("the number of transitions in a request")
 		case "retry":
 			n.Retry, err = p.duration("a duration such as 1h")
+		case "park_errors":
+			n.ParkErrors, err = p.trueOrFalse("write park_errors = TRUE")
+		case "paused":
+			n.Paused, err = p.trueOrFalse("write paused = TRUE")
+		case ast.OptionIfVersion:
+			n.IfVersion, err = p.textOrParameter("the version in single quotes", "SHOW TRIGGERS has it")
 		case "secret":
 			n.Secret, err = p.textOrParameter("the secret in single quotes", "write secret = 'whsec_…'")
 		case "tls", "ca", "sasl", "user", "password":

@@ -25,11 +25,13 @@ type alterTriggerStmt struct {
 	Unset   unsetOptionsHook   `parser:"( 'UNSET' '(' @@ ')' )?"`
 	Set     changedOptionsHook `parser:"( 'SET' '(' @@ ')' )?"`
 	Add     changedOptionsHook `parser:"( 'ADD' '(' @@ ')' )?"`
+	Steps   []flowStepClause   `parser:"@@*"`
 	DryRun  dryRunHook         `parser:"( 'WITH' '(' @@ ')' )?"`
 }
 
 func (s *alterTriggerStmt) node() (ast.Stmt, error) {
 	n := &ast.AlterTrigger{Name: s.Name.Ident, URL: s.URL.X, Unset: s.Unset.L, Set: s.Set.O, Add: s.Add.O, DryRun: s.DryRun.On}
+	n.Steps = flowSteps(s.Steps)
 	if s.Segment != nil {
 		n.On = &ast.TriggerSource{Segment: s.Segment.Ident, Direction: directions[strings.ToUpper(s.Only)]}
 	}
@@ -53,10 +55,10 @@ const (
 )
 
 var alterTriggerForm = &form{
-	"ALTER TRIGGER name [ON SEGMENT … | ON EVENT …] [POST 'url' | PRODUCE 'url'] [UNSET (option, …)] [SET (option = value, …)] [ADD (fields = (…), headers = (…))] [WITH (dry_run)]",
+	"ALTER TRIGGER name [ON SEGMENT … | ON EVENT …] [POST 'url' | PRODUCE 'url'] [UNSET (option, …)] [SET (option = value, …)] [ADD (fields = (…), headers = (…))] [THEN AFTER 1d [WHERE (condition)] …] [WITH (dry_run)]",
 	[]clause{{words: "ALTER TRIGGER"}, {words: "ON", joins: "SEGMENT EVENT", open: true},
 		{words: "SEGMENT", silent: true, joins: "ENTERED LEFT"}, {words: "EVENT", silent: true, joins: "AS AFTER WHERE"},
-		{words: "POST"}, {words: "PRODUCE", silent: true}, {words: "UNSET ("}, {words: "SET ("}, {words: "ADD ("}, {words: "WITH ("}},
+		{words: "POST"}, {words: "PRODUCE", silent: true}, {words: "UNSET ("}, {words: "SET ("}, {words: "ADD ("}, {words: "THEN AFTER"}, {words: "WITH ("}},
 	production[alterTriggerStmt](),
 	map[string]string{
 		"ENTERED": directionHint, "LEFT": directionHint, "AFTER": eventsHint, "WHERE": eventsHint,
@@ -86,7 +88,7 @@ type changedOptionsHook struct{ O *ast.OptionValues }
 
 func (h *changedOptionsHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, &h.O, func(p *parser) (*ast.OptionValues, error) {
-		s, err := p.triggerOptions(ast.TriggerOptions)
+		s, err := p.triggerOptions(slices.Concat(ast.TriggerOptions, ast.TriggerStatementOptions))
 		return s.Options(), err
 	})
 }
@@ -100,7 +102,7 @@ func (h *unsetOptionsHook) Parse(toks *lexer.PeekingLexer) error {
 
 func (p *parser) unsetOption() (u ast.UnsetOption, err error) {
 	option := strings.ToLower(p.tok.Value)
-	if p.tok.Type != tokIdent || !slices.Contains(ast.TriggerOptions, option) {
+	if p.tok.Type != tokIdent || !slices.Contains(ast.TriggerOptions, option) && option != ast.UnsetSteps {
 		return u, p.expected("an option: " + oneOf(ast.TriggerOptions)).suggest(ast.TriggerOptions...)
 	}
 	u.Option = ast.Ident{Name: option, At: spanOf(p.advance())}

@@ -162,6 +162,11 @@ func (p *parser) punctFactor() (ast.Expr, error) {
 	switch p.tok.Value {
 	case "-":
 		return p.negative(open)
+	case "+":
+		if p.postgres() { // as -(-x) it keeps the type of x, and takes only numbers and intervals
+			x, err := p.negative(open)
+			return &ast.Unary{Op: ast.OpNeg, X: x, At: open}, err
+		}
 	case "(":
 		if p.queryAhead(0) {
 			return p.subquery()
@@ -217,7 +222,7 @@ func (p *parser) noOperand() error {
 		return f.hint("put the condition into brackets: (%s …)", p.word)
 	case p.punct("*"):
 		return f.hint("* stands in count(*) and alone in a select list")
-	case p.punct(")") && isPunct(p.prev(), "(") && isWord(p.passed(2), "COUNT"):
+	case p.punct(")") && isPunct(p.passed(1), "(") && isWord(p.passed(2), "COUNT"):
 		return f.hint("write count(*) for the rows, or count(x) for what is counted")
 	case p.punct(")") && isWord(p.passed(2), "MODE"):
 		f.err.Msg = "there is no mode of rows"
@@ -297,8 +302,8 @@ func (p *parser) wordFactor() (ast.Expr, error) {
 	switch next := p.ahead(1); {
 	case isPunct(next, "(") && !p.word.Reserved():
 		return p.function()
-	case countSame(p.tok, next):
-		return p.same(ast.SameCount)
+	case p.is("COUNT") && wordOf(next) == lex.Of:
+		return build[countOfSameRule, ast.Expr](p)
 	}
 	return p.fullName()
 }
@@ -417,6 +422,10 @@ func (p *parser) call(fn ast.Ident) (*ast.Call, error) {
 		p.advance()
 		out.At = p.spanSince(fn.At)
 		return out, nil
+	}
+	if p.postgres() && fn.Name == ast.MakeInterval {
+		args, err := p.intervalArguments()
+		return &ast.Call{Fn: fn, Args: args, At: p.spanSince(fn.At)}, err
 	}
 	args, err := p.valuesOr((*parser).argumentValue, (*parser).argumentValue)
 	if err != nil {

@@ -101,16 +101,18 @@ func (p *printer) nth(x *ast.Nth) {
 }
 
 // hasObject writes HAS [NO] object. An object called no is quoted, since HAS no would take what follows for
-// its name.
+// its name. So is one called limit after NO, which could begin a clause.
 func (p *printer) hasObject(x *ast.HasObject) {
 	p.WriteString("HAS ")
 	p.flag(x.No, "NO ")
 	s := x.Sel
-	if len(s.Events) == 1 && lex.Lookup(s.Events[0].Name) == lex.No {
+	if len(s.Events) == 1 && (lex.Lookup(s.Events[0].Name) == lex.No || x.No && beginsClauseAlone(lex.Lookup(s.Events[0].Name))) {
 		s = quotedEvent(s)
 	}
 	p.selector(s)
 }
+
+func beginsClauseAlone(w lex.Word) bool { return w.Reserved() && w != lex.Order && w != lex.Group }
 
 // quotedEvent returns a selector whose one event is printed in quotes if it is a keyword.
 func quotedEvent(s *ast.Selector) *ast.Selector {

@@ -30,7 +30,7 @@ func levelOf(x ast.Expr) level {
 			return levelNot
 		}
 	case *ast.Between, *ast.In, *ast.IsNull, *ast.IsDistinct, *ast.Has, *ast.SubsetOf, *ast.InWindow,
-		*ast.Did, *ast.Nth, *ast.KnownFor, *ast.InSegment, *ast.Sequence, *ast.LastOf, *ast.InTop, *ast.HasObject,
+		*ast.Did, *ast.Nth, *ast.KnownFor, *ast.InSegment, *ast.Reachable, *ast.Sequence, *ast.LastOf, *ast.InTop, *ast.HasObject,
 		*ast.Transition, *ast.InSubquery:
 		return levelCompare
 	case *ast.Same:
@@ -106,6 +106,8 @@ func (p *printer) expr(x ast.Expr, min level) {
 		p.did(x)
 	case *ast.Nth:
 		p.nth(x)
+	case *ast.Reachable:
+		p.named("REACHABLE BY ", x.Channel)
 	case *ast.KnownFor:
 		p.words("KNOWN FOR ", x.Duration.Text)
 	case *ast.InSegment:

@@ -47,6 +47,11 @@ func (p *printer) guards(g *ast.Guards, option func(name string)) {
 		option("record")
 		p.named("", *g.Record)
 	}
+	literal("holdout", g.Holdout)
+	if g.RecordHoldout != nil {
+		option("record_holdout")
+		p.named("", *g.RecordHoldout)
+	}
 }
 
 func (p *printer) quotaCount(q *ast.Quota) {

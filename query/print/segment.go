@@ -39,7 +39,7 @@ func (p *printer) explore(s ast.Stmt) {
 	case *ast.ExplainContact:
 		p.explainContact(s)
 	default:
-		if p.table(s) || p.trigger(s) || p.aboutSource(s) || p.access(s) || p.aboutDefinition(s) {
+		if p.table(s) || p.trigger(s) || p.channel(s) || p.aboutSource(s) || p.access(s) || p.aboutDefinition(s) || p.campaign(s) {
 			return
 		}
 		panic(fmt.Sprintf("print: statement %T has no text", s)) // a new node without its printer

@@ -101,11 +101,7 @@ func (p *printer) fromTable(s *ast.Source, asOf ast.Expr) {
 		p.WriteByte(')')
 	case len(s.Values) > 0:
 		p.WriteString("(VALUES ")
-		list(p, s.Values, func(row ast.ValuesRow) {
-			p.WriteByte('(')
-			p.sums(row.Values)
-			p.WriteByte(')')
-		})
+		list(p, s.Values, p.valuesRow)
 		p.WriteByte(')')
 	case s.Query != nil:
 		p.subselect(s.Query)
@@ -137,7 +133,7 @@ func (p *printer) join(j *ast.Join, asOf ast.Expr) {
 func (p *printer) columnNames(names []ast.Ident) {
 	if len(names) > 0 {
 		p.WriteString(" (")
-		list(p, names, p.name)
+		list(p, names, p.leading) // (select, from) would begin a query
 		p.WriteByte(')')
 	}
 }

@@ -43,6 +43,7 @@ func (p *printer) stmt(s ast.Stmt) {
 		p.alterEvent(s)
 	case *ast.Drop:
 		p.dropped(s.Kind.String(), s.IfExists, s.Name)
+		p.flag(s.Now, " NOW")
 	case *ast.Rename:
 		p.named("RENAME "+s.Kind.String()+" ", s.Name)
 		p.named(" TO ", s.To)
@@ -75,13 +76,8 @@ func (p *printer) change(s ast.Stmt) {
 		p.flag(s.Again, " AGAIN")
 	case *ast.DeleteContact:
 		p.WriteString("DELETE CONTACT ")
-		p.expr(s.ID, levelSum)
-		p.flag(s.Now, " NOW")
-		if s.Suppress != nil {
-			p.WriteString(" SUPPRESS (")
-			list(p, s.Suppress.Attributes, func(name ast.Ident) { p.named("", name) })
-			p.WriteString(")")
-		}
+		list(p, s.IDs(), func(id ast.Expr) { p.expr(id, levelSum) })
+		p.erasure(s.Now, s.Suppress)
 	case *ast.Unsuppress:
 		p.WriteString("UNSUPPRESS (")
 		list(p, s.Values, p.assign)
@@ -97,18 +93,40 @@ func (p *printer) change(s ast.Stmt) {
 		p.WriteString(") TO ")
 		p.literal(s.File)
 		p.source(nil, s.Options, false, nil)
+	case *ast.Insert:
+		p.insert(s)
 	case *ast.Update:
 		p.named("UPDATE ", s.Table)
+		p.aliasOfWrite(s.As)
 		p.WriteString(" SET ")
 		list(p, s.Set, p.assign)
+		p.joinedTo(" FROM ", s.From)
 		p.optional(" WHERE ", s.Where, levelOr)
+		p.returning(s.Returning)
 	case *ast.DeleteContacts:
-		p.optional("DELETE FROM contacts WHERE ", s.Where, levelOr)
+		p.WriteString("DELETE FROM contacts")
+		p.aliasOfWrite(s.As)
+		p.joinedTo(" USING ", s.Using)
+		p.optional(" WHERE ", s.Where, levelOr)
+		p.returning(s.Returning)
+		p.erasure(s.Now, s.Suppress)
 	case *ast.DeleteEvents:
 		p.named("DELETE FROM ", s.From)
+		p.aliasOfWrite(s.As)
+		p.joinedTo(" USING ", s.Using)
 		p.optional(" WHERE ", s.Where, levelOr)
+		p.returning(s.Returning)
 	default:
 		p.explore(s)
+	}
+}
+
+func (p *printer) erasure(now bool, suppress *ast.SuppressList) {
+	p.flag(now, " NOW")
+	if suppress != nil {
+		p.WriteString(" SUPPRESS (")
+		list(p, suppress.Attributes, func(name ast.Ident) { p.named("", name) })
+		p.WriteString(")")
 	}
 }
 
@@ -353,4 +371,10 @@ func (p *printer) mapping(s *ast.CopyFrom) {
 		p.assign(a)
 	}
 	p.WriteByte(')')
+}
+
+func (p *printer) aliasOfWrite(alias *ast.Ident) {
+	if alias != nil {
+		p.words(" AS ", lex.Quote(alias.Name, '"'))
+	}
 }

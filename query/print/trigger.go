@@ -10,10 +10,9 @@ func (p *printer) trigger(s ast.Stmt) bool {
 		p.flag(s.Replace, "OR REPLACE ")
 		p.created("TRIGGER ", s.IfNotExists, s.Name)
 		p.triggerSource(s)
-		p.flag(s.Produce, " PRODUCE")
-		p.flag(!s.Produce, " POST")
-		p.optional(" ", s.URL, levelSum)
+		p.receiver(s.URL, s.Produce)
 		p.triggerOptions(" WITH (", s)
+		p.flowSteps(s.Steps)
 	case *ast.AlterTrigger:
 		p.alterTrigger(s)
 	case *ast.TestTrigger:
@@ -64,11 +63,20 @@ func (p *printer) alterTrigger(s *ast.AlterTrigger) {
 	if s.On != nil {
 		p.triggerSource(s.On.Trigger())
 	}
-	if s.Produce {
-		p.optional(" PRODUCE ", s.URL, levelSum)
+	p.deliveryChanges(s)
+}
+
+func (p *printer) receiver(url ast.Expr, produce bool) {
+	if produce {
+		p.optional(" PRODUCE ", url, levelSum)
 	} else {
-		p.optional(" POST ", s.URL, levelSum)
+		p.optional(" POST ", url, levelSum)
 	}
+}
+
+// deliveryChanges writes the clauses that change a receiver and options.
+func (p *printer) deliveryChanges(s *ast.AlterTrigger) {
+	p.receiver(s.URL, s.Produce)
 	if len(s.Unset) > 0 {
 		p.WriteString(" UNSET (")
 		list(p, s.Unset, p.unsetOption)
@@ -76,7 +84,15 @@ func (p *printer) alterTrigger(s *ast.AlterTrigger) {
 	}
 	p.triggerOptions(" SET (", s.Set.Trigger())
 	p.triggerOptions(" ADD (", s.Add.Trigger())
+	p.flowSteps(s.Steps)
 	p.flag(s.DryRun, " WITH (dry_run)")
+}
+
+func (p *printer) flowSteps(steps []ast.FlowStep) {
+	for _, step := range steps {
+		p.words(" THEN AFTER ", step.After.Text)
+		p.conditionInBrackets(" WHERE ", step.Where)
+	}
 }
 
 func (p *printer) unsetOption(u ast.UnsetOption) {
@@ -129,6 +145,10 @@ func (p *printer) triggerOptions(before string, s *ast.CreateTrigger) {
 		})
 		p.WriteByte(')')
 	}
+	if s.ParkErrors != nil {
+		option("park_errors")
+		p.literal(s.ParkErrors)
+	}
 	for _, set := range s.Request {
 		option(set.Name.Name)
 		p.settingValues(set)
@@ -139,6 +159,14 @@ func (p *printer) triggerOptions(before string, s *ast.CreateTrigger) {
 	for _, set := range s.Settings {
 		option(set.Name.Name)
 		p.settingValues(set)
+	}
+	if s.Paused != nil {
+		option("paused")
+		p.literal(s.Paused)
+	}
+	if s.IfVersion != nil {
+		option(ast.OptionIfVersion)
+		p.expr(s.IfVersion, levelSum)
 	}
 	if s.DryRun {
 		p.words(before, ast.OptionDryRun)

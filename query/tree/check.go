@@ -57,10 +57,16 @@ func missing(v reflect.Value) string {
 	case ast.CreateTrigger:
 		onEvent := x.Event != nil
 		return needsIf((x.Segment.Name != "") == onEvent || onEvent && x.Direction != ast.BothDirections, "either a segment, perhaps with a direction, or an event")
+	case ast.Subscription:
+		return needsIf(howMany(x.Contact != nil, len(x.Addresses) > 0, x.Where != nil, x.File != nil) != 1, "one of contact, addresses, where and file")
 	case ast.Guards:
 		return needsIf(x.CapOf != nil && x.Cap == nil, "a cap if it has cap_of")
 	case ast.DeleteContact:
 		return needsIf(x.Suppress != nil && !x.Now, "now if it has suppress")
+	case ast.DeleteContacts:
+		return needsIf(x.Suppress != nil && !x.Now || x.Now && (x.Using != nil || x.Returning != nil), "now if it has suppress, and with now neither using nor returning")
+	case ast.Drop:
+		return needsIf(x.Now && x.Kind != ast.KindBase, "the kind base if it has now")
 	case ast.CreateSource:
 		if x.Where != nil && x.Into == nil {
 			return needsIf(true, "into if it has where")
