@@ -99,15 +99,15 @@ const (
 	Scalar         FunctionClass = iota // of single values; the binder checks its arguments by Takes, Min and Max
 	EventAggregate                      // over the events of a contact
 	OwnBinding                          // written as a call, and bound by code of its own
-	OwnSyntax                           // has keywords between its brackets; the manual has it among the operators
-	Unlisted                            // has a name in plans, and is neither offered nor in the manual
-	Formula                             // computed from other functions; see package formula. The manual names it among SQL's spellings
+	OwnSyntax                           // has keywords between its brackets
+	Unlisted                            // has a name in plans, and is not offered
+	Formula                             // computed from other functions; see package formula
 )
 
-// Listed says whether the manual's table of functions has those of the class, and errors suggest their names.
+// Listed says whether errors suggest the names of the functions of the class.
 func (c FunctionClass) Listed() bool { return c != OwnSyntax && c != Unlisted && c != Formula }
 
-// Function is all that is said of a function outside of the engine.
+// Function describes a function outside of the engine. Package manual adds its topic and a longer description.
 type Function struct {
 	Name  string // in lower case
 	Class FunctionClass
@@ -124,7 +124,7 @@ type Function struct {
 	Usage  string // what an error advises to write, if not Syntax
 	Help   string // a few words for completion
 
-	// The manual's cells. Example is an expression over the manual's sample base, and a test holds it to Answer.
+	// For help and the manual. Example is an expression over the manual's sample base, and a test holds it to Answer.
 	Types, Nulls, Example, Answer string
 }
 
@@ -210,37 +210,37 @@ var Functions = append([]Function{
 	{
 		Name: "p95", Class: OwnBinding,
 		Syntax: "p1(x) to p99(x)", Short: "p95(x)", Help: "p1 to p99: 95 of 100 rows have at most that",
-		Types: "x's, nearest rank; over the rows of a statement, as sum and median are", Nulls: "null over no rows", Example: "p95(ltv)", Answer: "1234.50",
+		Types: "x's, nearest rank; over the rows of a statement, as sum and median are", Nulls: "null over no rows", Example: "p95(age)", Answer: "50",
 	},
 	{
 		Name: "stddev", Class: OwnBinding, Result: schema.KindFloat,
 		Syntax: "stddev(x)", Help: "standard deviation over rows",
-		Types: "FLOAT, of the whole population; over the rows of a statement", Nulls: "null over no rows", Example: "stddev(ltv)", Answer: "0",
+		Types: "FLOAT, of the whole population; over the rows of a statement", Nulls: "null over no rows", Example: "round(stddev(age), 1)", Answer: "12.3",
 	},
 	{
 		Name: "stddev_samp", Class: OwnBinding, Result: schema.KindFloat,
 		Syntax: "stddev_samp(x)", Help: "standard deviation of a sample",
-		Types: "FLOAT, of a sample; over the rows of a statement", Nulls: "null over fewer than two values", Example: "stddev_samp(ltv)", Answer: "NULL",
+		Types: "FLOAT, of a sample; over the rows of a statement", Nulls: "null over fewer than two values", Example: "round(stddev_samp(age), 2)", Answer: "15.01",
 	},
 	{
 		Name: "variance", Class: OwnBinding, Result: schema.KindFloat,
 		Syntax: "variance(x)", Help: "variance of a sample",
-		Types: "FLOAT, of a sample; over the rows of a statement", Nulls: "null over fewer than two values", Example: "variance(ltv)", Answer: "NULL",
+		Types: "FLOAT, of a sample; over the rows of a statement", Nulls: "null over fewer than two values", Example: "round(variance(age), 1)", Answer: "225.3",
 	},
 	{
 		Name: "stderr", Class: OwnBinding, Result: schema.KindFloat,
 		Syntax: "stderr(x)", Help: "standard error of the average",
-		Types: "FLOAT; a condition counts as 0 or 1", Nulls: "null over fewer than two values", Example: "stderr(age > 30)", Answer: "NULL",
+		Types: "FLOAT; a condition counts as 0 or 1", Nulls: "null over fewer than two values", Example: "round(stderr(age), 2)", Answer: "8.67",
 	},
 	{
 		Name: "corr", Class: OwnBinding, Result: schema.KindFloat,
 		Syntax: "corr(x, y)", Help: "correlation over rows, −1 to 1",
-		Types: "FLOAT, Pearson's, over the rows that have both", Nulls: "null if one of them does not vary", Example: "corr(age, ltv)", Answer: "NULL",
+		Types: "FLOAT, Pearson's, over the rows that have both", Nulls: "null if one of them does not vary", Example: "round(corr(age, ltv), 2)", Answer: "0.36",
 	},
 	{
 		Name: "zscore", Class: OwnBinding, Result: schema.KindFloat,
 		Syntax: "zscore(x, treated, control)", Help: "how many standard errors two averages are apart",
-		Types: "FLOAT, Welch's z between the rows of two conditions", Nulls: "null if one has fewer than two values", Example: "zscore(ltv, age > 30, age <= 30)", Answer: "NULL",
+		Types: "FLOAT, Welch's z between the rows of two conditions", Nulls: "null if one has fewer than two values", Example: "round(zscore(age, age > 30, age < 40), 2)", Answer: "1.41",
 	},
 	{
 		Name: "largest", Class: EventAggregate,
@@ -315,7 +315,7 @@ var Functions = append([]Function{
 	{
 		Name: "sha256", Fn: FnSHA256, Takes: AText, Min: 1, Max: 1, Result: schema.KindText,
 		Syntax: "sha256(text)", Usage: "sha256(lower(email))", Help: "its SHA-256, as 64 hexadecimal digits",
-		Types: "TEXT", Nulls: anyNull, Example: "sha256('abc')", Answer: "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad",
+		Types: "TEXT", Nulls: anyNull, Example: "left(sha256('abc'), 8)", Answer: "ba7816bf",
 	},
 	{
 		Name: "md5", Fn: FnMD5, Takes: AText, Min: 1, Max: 1, Result: schema.KindText,
@@ -365,7 +365,7 @@ var Functions = append([]Function{
 	{
 		Name: "split_part", Fn: FnSplitPart, Takes: ATextToMend, Min: 3, Max: 3, Result: schema.KindText,
 		Syntax: "split_part(text, ',', n)", Help: "the n-th part, as it stands",
-		Types: "TEXT, empty if there is no n-th; from the end if n < 0", Nulls: anyNull, Example: "split_part(email, '@', 2) = split_part(email, '@', -1)", Answer: "true",
+		Types: "TEXT, empty if there is no n-th; from the end if n < 0", Nulls: anyNull, Example: "split_part(email, '@', 1)", Answer: "Anna",
 	},
 	{
 		Name: "regexp_replace", Fn: FnRegexpReplace, Takes: ATextToMend, Min: 3, Max: 3, Result: schema.KindText,
@@ -375,7 +375,7 @@ var Functions = append([]Function{
 	{
 		Name: "parse_date", Fn: FnParseDate, Takes: ATextToMend, Min: 2, Max: 2, Result: schema.KindDate,
 		Syntax: "parse_date(text, 'DD.MM.YYYY')", Usage: "parse_date(born, 'DD.MM.YYYY')", Help: "null where it does not fit",
-		Types: "DATE, or TIMESTAMP if the pattern has an hour or is 'seconds', 'milliseconds' or 'microseconds' since 1970", Nulls: "null if it does not fit", Example: "parse_date('05.04.1991', 'DD.MM.YYYY') = birthday", Answer: "true",
+		Types: "DATE, or TIMESTAMP if the pattern has an hour or is 'seconds', 'milliseconds' or 'microseconds' since 1970", Nulls: "null if it does not fit", Example: "parse_date('05.04.1991', 'DD.MM.YYYY')", Answer: "1991-04-05",
 	},
 	{
 		Name: "to_timestamp", Fn: FnToTimestamp, Takes: ANumber, Min: 1, Max: 1, Result: schema.KindTimestamp,
@@ -420,7 +420,7 @@ var Functions = append([]Function{
 	{
 		Name: "mod", Fn: FnMod, Takes: ANumber, Min: 2, Max: 2, Result: schema.KindDecimal,
 		Syntax: "mod(x, y)", Help: "the remainder, also written x % y",
-		Types: "a number with the sign of x", Nulls: "null if y is 0", Example: "age % 10", Answer: "4",
+		Types: "a number with the sign of x", Nulls: "null if y is 0", Example: "mod(age, 10)", Answer: "4",
 	},
 	{
 		Name: "sqrt", Fn: FnSqrt, Takes: ANumber, Min: 1, Max: 1, Result: schema.KindFloat,

@@ -10,6 +10,10 @@ type Named string
 const (
 	// NamedFail (reason, x, …) fails the statement with a constant reason.
 	NamedFail Named = "fail"
+	// NamedAddressKey (text) is the INT under which a channel knows an address, or null if the text is blank.
+	NamedAddressKey Named = "address_key"
+	// NamedTry (x) is x, or null where x fails or does not fit into a column.
+	NamedTry Named = "try"
 	// NamedISOText (t) is the TEXT of an instant by RFC 3339, with the offset of the base's zone.
 	NamedISOText Named = "iso_text"
 	// NamedInstantText (t, withOffset) and NamedFloatText (x) are the TEXT that PostgreSQL makes of a value.

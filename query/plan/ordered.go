@@ -17,6 +17,8 @@ const (
 	NthValue
 	// ArrayAgg writes texts as an SQLArray. It takes the same rows as NthValue.
 	ArrayAgg
+	// OrderedSum adds numbers. Unlike a Total it can be Distinct.
+	OrderedSum
 )
 
 // KeepsNulls says whether an aggregate takes the rows in which its value is null.

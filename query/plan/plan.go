@@ -402,6 +402,14 @@ type Query struct {
 	Offset int64
 	// MaxBytes lowers the bounds of the memory for groups and ordered rows; 0 leaves them.
 	MaxBytes int64
+	// Input, if it is not nil, makes the rows or the groups. Items, Group and Totals then only give their types.
+	Input Input
+}
+
+// Input is a tree of operators that the shards run (relational.Subtree).
+type Input interface {
+	// Tables returns the plans by which it reads contacts and events.
+	Tables() []*Query
 }
 
 // Type returns BOOL.

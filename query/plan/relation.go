@@ -1,6 +1,9 @@
 package plan
 
 import (
+	"strconv"
+	"strings"
+
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -75,6 +78,16 @@ type LookupRows interface {
 	Value(key string, column int) schema.Value
 	// ValueByHash is Value by the key's xxh3_64 hash, the form in which KEY columns hold it.
 	ValueByHash(hash uint64, column int) schema.Value
+}
+
+// IntegerKey returns the INT that points to the row of a look-up with a key. An INT stands for its digits, so none points to 007.
+func IntegerKey(key string) (int64, bool) {
+	digits := strings.TrimPrefix(key, "-")
+	if digits == "" || digits[0] < '1' || digits[0] > '9' {
+		return 0, key == "0"
+	}
+	n, err := strconv.ParseInt(key, 10, 64)
+	return n, err == nil
 }
 
 // Relative is what has to be known of many contacts before a statement can be asked of one: *Top, *Ntile,

@@ -2,8 +2,10 @@ package relational
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 )
@@ -13,7 +15,7 @@ import (
 type Builder struct{ p *planner }
 
 // NewBuilder begins a plan.
-func NewBuilder(ctx context.Context) Builder { return Builder{&planner{Plan: &Plan{}, ctx: ctx}} }
+func NewBuilder(ctx context.Context) Builder { return Builder{newPlanner(ctx, nil, bind.Options{})} }
 
 // Count notes one more table or SELECT. It fails if the statement has too many, or has been cancelled.
 func (b Builder) Count() error { return b.p.count() }
@@ -33,6 +35,13 @@ func (b Builder) Call(t plan.Type, call *ExternalCall) plan.Expr {
 
 // Subquery returns an expression for the value of a subquery, of which Outer need not be set.
 func (b Builder) Subquery(sub *Subquery) plan.Expr { return b.p.subqueryColumn(sub) }
+
+// ReadsOnlyOuter says whether some expressions read columns of outer rows, and none of an input.
+func (b Builder) ReadsOnlyOuter(input Operator, exprs ...plan.Expr) bool {
+	read := b.p.reads(exprs...)
+	isOfRows := func(id ColumnID) bool { return b.p.Columns[id].Call == nil && b.p.Columns[id].Subquery == nil }
+	return !read.overlaps(written(input)) && slices.ContainsFunc(read.sorted(), isOfRows)
+}
 
 // Join finishes a join of which on is the condition, or nil. Its right side may read the row of its left side.
 func (b Builder) Join(j *Join, on plan.Expr, at diag.Span) (Operator, error) {

@@ -100,8 +100,8 @@ func written(op Operator) columnSet {
 	return found
 }
 
-// outerColumns returns the columns of outer rows that an operator and those below it read.
-func (p *Plan) outerColumns(op Operator) []ColumnID {
+// OuterColumns returns the columns of outer rows that an operator and those below it read.
+func (p *Plan) OuterColumns(op Operator) []ColumnID {
 	var all []plan.Expr
 	walk(op, func(op Operator) {
 		_, exprs, _ := op.parts()
@@ -117,4 +117,16 @@ func Constant(v schema.Value, t plan.Type) plan.Expr {
 		return &plan.Cast{X: &plan.Const{}, T: t}
 	}
 	return &plan.Const{Value: v, T: t}
+}
+
+// Reads returns, in order, the columns that some expressions read, directly or in their subqueries and calls.
+func (p *Plan) Reads(exprs ...plan.Expr) []ColumnID { return p.reads(exprs...).sorted() }
+
+// Written returns the columns that an operator and those below it write.
+func Written(op Operator) map[ColumnID]bool { return written(op) }
+
+// IsParameter says whether a column is a subquery that has one value for the whole statement.
+func (p *Plan) IsParameter(id ColumnID) bool {
+	sub := p.Columns[id].Subquery
+	return sub != nil && sub.Kind != InSubquery && len(sub.Outer) == 0
 }

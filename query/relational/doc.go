@@ -1,5 +1,5 @@
-// Package relational plans a SELECT that the shards cannot answer as one plan. It cuts the statement into pieces, each an ordinary
-// plan.Query, and returns a tree of operators that joins, groups and sorts the rows of these pieces on the node that was asked.
+// Package relational is the entry that plans a query (statement.go). A SELECT that the shards cannot answer as one plan is cut into
+// pieces, each an ordinary plan.Query, under a tree of operators that joins, groups and sorts their rows.
 // Package engine/exec/operator runs that tree. Every expression is bound by package bind, and so means what it means in a shard.
 //
 // Planning takes these steps:
@@ -10,6 +10,8 @@
 //     piece (pushdown.go, scan.go). Joins are put in order, and their smaller side gets a hash index (join.go).
 //  4. What a correlated subquery reads again and again is kept in a hash index too (subquery.go).
 //  5. Columns and orders that nobody needs are dropped (prune.go).
+//  6. After the caller has applied its rules of access, correlated subqueries become joins (decorrelate.go), and the subtrees that are
+//     partitioned by contact are shipped to the shards (distribute.go). All else runs on the node that was asked.
 //
 // PostgreSQL's catalog has its own names, types and functions. It takes steps 1 and 2 by itself, through a Builder (builder.go).
 //

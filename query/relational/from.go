@@ -130,24 +130,32 @@ func (p *planner) table(s *ast.Source, env environment) (relation, error) {
 	}
 	r := p.piece(bound.Query)
 	for i, f := range r.fields {
-		r.fields[i].isKey = all.From.Name == bind.ContactsTable && f.name == "id"
+		if all.From.Name == bind.ContactsTable && f.name == "id" {
+			r.fields[i].keyOf = bind.ContactsTable
+		}
 	}
 	r.tables = []*baseTable{{name: nameOf(s), bound: bound, scan: r.op.(*Scan), added: map[string]ColumnID{}}}
 	return r, nil
 }
 
 func (p *planner) lookupOrList(t *schema.Table) relation {
-	scan := &TableScan{Table: t}
+	scan := &TableScan{Table: t, IntegerKey: p.integerKeys && bind.HasIntegerKey(t, p.sch, p.opt.Tables)}
 	key := schema.Column{Name: t.Key, Type: schema.Type{Kind: schema.KindText}}
+	if scan.IntegerKey {
+		key.Type.Kind = schema.KindInt
+	}
 	if t.List() {
 		key.Name = listColumn
+	} else if p.opt.Tables != nil {
+		scan.Rows = p.opt.Tables.Lookup(t.ID)
 	}
 	r := relation{op: scan}
 	for _, c := range append([]schema.Column{key}, t.Columns...) {
 		id := p.newColumn(c.Name, plan.Type{Type: c.Type})
 		scan.Columns = append(scan.Columns, id)
-		r.fields = append(r.fields, field{name: c.Name, column: id, isKey: len(r.fields) == 0})
+		r.fields = append(r.fields, field{name: c.Name, column: id})
 	}
+	r.fields[0].keyOf = t.Name
 	return r
 }
 
@@ -178,7 +186,7 @@ func (p *planner) join(j *ast.Join, env environment) (relation, error) {
 
 // lateralIfCorrelated returns a join as a lateral one if its right side reads the row of its left side.
 func (p *planner) lateralIfCorrelated(j *Join, at diag.Span) (Operator, error) {
-	if !setOf(p.outerColumns(j.Right)...).overlaps(written(j.Left)) {
+	if !setOf(p.OuterColumns(j.Right)...).overlaps(written(j.Left)) {
 		return j, nil
 	}
 	if j.KeepRight {

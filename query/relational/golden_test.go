@@ -43,7 +43,7 @@ func TestGoldenPlans(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", lines[1], err)
 		}
-		p, err := newPlan(t.Context(), stmt.(*ast.Select), shopSchema(), bind.Options{Dialect: dialect})
+		p, err := PlanSelect(t.Context(), stmt.(*ast.Select), shopSchema(), bind.Options{Dialect: dialect})
 		if err != nil {
 			t.Fatalf("%s: %v", lines[1], err)
 		}

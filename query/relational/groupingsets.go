@@ -86,20 +86,20 @@ func (b *selectBuilder) groupsOfSet(again *selectBuilder, set []int) Operator {
 // withDependentTerms returns a SELECT whose GROUP BY, if it has the key of a table, also has the columns of that table which the
 // groups show. That makes no other groups, and is how PostgreSQL takes a primary key.
 func (sc *scope) withDependentTerms(s *ast.Select) *ast.Select {
-	keyed := map[string]bool{}
+	keys := map[string]field{}
 	for _, term := range s.Group {
-		if f, ok := sc.fieldOf(termOrItem(s, term)); ok && f.isKey {
-			keyed[f.table] = true
+		if f, ok := sc.fieldOf(termOrItem(s, term)); ok && f.keyOf != "" {
+			keys[f.table] = f
 		}
 	}
-	if len(keyed) == 0 || sc.p.opt.Dialect != ast.PostgreSQL {
+	if len(keys) == 0 || sc.p.opt.Dialect != ast.PostgreSQL {
 		return s
 	}
 	out := *s
 	out.Group = slices.Clone(s.Group)
 	added := columnSet{}
 	addTerms := func(x ast.Expr) bool {
-		if f, ok := sc.fieldOf(x); ok && keyed[f.table] && !added[f.column] {
+		if f, ok := sc.fieldOf(x); ok && keys[f.table].keyOf != "" && !added[f.column] {
 			added[f.column] = true
 			out.Group = append(out.Group, x)
 		}
@@ -109,14 +109,58 @@ func (sc *scope) withDependentTerms(s *ast.Select) *ast.Select {
 	for _, item := range s.Items {
 		items := []ast.Item{item}
 		if item.Star {
-			items, _ = sc.Star(item) // the binder tells what is wrong with it
+			columns, err := sc.Star(item)
+			if err != nil { // the binder tells what is wrong with it
+				return s
+			}
+			items = columns
 		}
 		shown.Items = append(shown.Items, items...)
+	}
+	if sc.readSetsByKey(shown, keys) {
+		out.Items, out.Having, out.Qualify, out.Order = shown.Items, shown.Having, shown.Qualify, shown.Order
 	}
 	for _, x := range shown.Clauses() {
 		ast.WalkOwn(x, addTerms)
 	}
 	return &out
+}
+
+// readSetsByKey replaces the SETs of keyed tables, which cannot be terms, by subqueries that find them by the key. It says whether there
+// were any.
+func (sc *scope) readSetsByKey(shown *ast.Select, keys map[string]field) (replaced bool) {
+	written := shown.Items
+	*shown = *ast.RewriteOwn(shown, func(x ast.Expr) ast.Expr {
+		f, isField := sc.fieldOf(x)
+		key, isKeyed := keys[f.table]
+		switch _, isName := x.(*ast.Name); {
+		case isField && isKeyed && sc.p.ref(f.column).Type().Kind == schema.KindSet:
+			replaced = true
+			return columnByKey(f, key, x.Span())
+		case isName, isAggregate(x): // the names of a star must not be copied
+			return x
+		}
+		return nil
+	})
+	for i, item := range written {
+		if f, ok := sc.fieldOf(item.X); ok && item.Alias == nil {
+			shown.Items[i].Alias = &ast.Ident{Name: f.name, At: item.At}
+		}
+	}
+	return replaced
+}
+
+func columnByKey(column, key field, at ast.Span) ast.Expr {
+	const again = "same row"
+	ident := func(name string) *ast.Ident { return &ast.Ident{Name: name, Quoted: true, At: at} }
+	name := func(table, column string) ast.Expr {
+		return &ast.Name{Parts: []ast.Ident{*ident(table), *ident(column)}}
+	}
+	return &ast.Subquery{At: at, Query: &ast.Select{
+		Items:  []ast.Item{{X: name(again, column.name), At: at}},
+		Source: &ast.Source{Schema: ident("public"), Table: ident(key.keyOf), Alias: ident(again), At: at},
+		Where:  &ast.Binary{Op: ast.OpEq, X: name(again, key.name), Y: name(key.table, key.name), OpAt: at},
+	}}
 }
 
 // termOrItem returns the expression of the column that a term of GROUP BY names by its number, and any other term as it is.

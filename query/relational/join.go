@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // planJoin is pushDown for a join. It also decides which side is streamed, and which is kept in an Index.
@@ -12,24 +13,31 @@ func (p *planner) planJoin(j *Join, conditions []plan.Expr) Operator {
 	if !j.KeepLeft && !j.KeepRight {
 		return p.planInnerJoins(j, conditions)
 	}
+	if !j.KeepLeft {
+		j = &Join{Left: j.Right, Right: j.Left, Conditions: j.Conditions, KeepLeft: true}
+	}
 	leftColumns, rightColumns := written(j.Left), written(j.Right)
+	if !j.KeepRight && slices.ContainsFunc(conditions, func(x plan.Expr) bool { return rejectsNulls(x, rightColumns) }) {
+		return p.planInnerJoins(&Join{Left: j.Left, Right: j.Right, Conditions: j.Conditions}, conditions)
+	}
+	if !j.KeepRight && len(j.Conditions) == 1 {
+		if joined := p.joinByLookup(j.Left, j.Right, j.Conditions[0], true); joined != nil {
+			return p.pushDown(joined, conditions)
+		}
+	}
 	var toLeft, toRight, on, above []plan.Expr
 	// A condition above the join can move only to a side that is never filled up with nulls.
 	for _, x := range conditions {
 		switch read := p.reads(x); {
 		case !j.KeepRight && !read.overlaps(rightColumns):
 			toLeft = append(toLeft, x)
-		case !j.KeepLeft && !read.overlaps(leftColumns):
-			toRight = append(toRight, x)
 		default:
 			above = append(above, x)
 		}
 	}
 	// One of ON can move only to a side whose rows without a partner are dropped anyway.
-	for _, x := range j.Conditions {
+	for _, x := range p.factored(j.Conditions) {
 		switch read := p.reads(x); {
-		case !j.KeepLeft && !read.overlaps(rightColumns):
-			toLeft = append(toLeft, x)
 		case !j.KeepRight && !read.overlaps(leftColumns):
 			toRight = append(toRight, x)
 		default:
@@ -46,7 +54,7 @@ func (p *planner) planJoin(j *Join, conditions []plan.Expr) Operator {
 // withIndex finishes a join whose sides are planned.
 func (p *planner) withIndex(j *Join) Operator {
 	// A lateral join multiplies the rows of its left side. If these have the keys, only they are kept, and only partners are multiplied.
-	if multiplied, ok := j.Right.(*LateralJoin); ok && !j.KeepRight && len(p.outerColumns(multiplied)) == 0 {
+	if multiplied, ok := j.Right.(*LateralJoin); ok && !j.KeepRight && len(p.OuterColumns(multiplied)) == 0 {
 		if index := p.index(multiplied.Left, j.Conditions); len(index.Keys) > 0 {
 			multiplied.Left = index
 			return &LateralJoin{Left: j.Left, Right: filter(multiplied, j.Conditions), KeepLeft: j.KeepLeft}
@@ -58,6 +66,10 @@ func (p *planner) withIndex(j *Join) Operator {
 
 // planLateralJoin is pushDown for a lateral join. Its right side is planned as a correlated subquery is.
 func (p *planner) planLateralJoin(j *LateralJoin, conditions []plan.Expr) Operator {
+	j.Conditions = slices.DeleteFunc(j.Conditions, func(x plan.Expr) bool { // ON TRUE
+		c, ok := x.(*plan.Const)
+		return ok && c.Value.Kind == schema.KindBool && c.Value.I == 1
+	})
 	var toLeft, toRight, above []plan.Expr
 	if j.KeepLeft {
 		toRight = j.Conditions
@@ -95,10 +107,11 @@ type joinCondition struct {
 	waiting []int // the inputs that it reads and that are not joined yet
 }
 
-// planInnerJoins puts adjacent inner joins in order. The largest input is streamed. Then follows, again and again, the smallest one
-// that an equality connects with those before it, so that a cross product arises only where the statement asks for one.
+// planInnerJoins puts adjacent inner joins in order. The largest input is streamed. Then follows, again and again, the one that
+// multiplies the rows least, and of these the smallest. So a cross product arises only where the statement asks for one.
 func (p *planner) planInnerJoins(j *Join, conditions []plan.Expr) Operator {
 	inputs, conditions := flattenInnerJoins(j, nil, slices.Clone(conditions))
+	inputs, conditions = p.absorbLookups(inputs, withImpliedConstants(p.factored(conditions)))
 	inputOf := map[ColumnID]int{}
 	for i, input := range inputs {
 		for id := range written(input.op) {
@@ -130,8 +143,9 @@ func (p *planner) planInnerJoins(j *Join, conditions []plan.Expr) Operator {
 			next = i
 		}
 	}
+	p.noteForeignKeys(inputs, pending)
 	var out Operator
-	for ; next >= 0; next = nextInput(inputs, pending) {
+	for ; next >= 0; next = p.nextInput(inputs, pending) {
 		inputs[next].joined = true
 		var ready []plan.Expr
 		for i := range pending {
@@ -161,19 +175,40 @@ func flattenInnerJoins(op Operator, inputs []*joinInput, conditions []plan.Expr)
 	return inputs, append(conditions, j.Conditions...)
 }
 
+// noteForeignKeys notes that a column which must equal the key of an input has no more values than that has rows.
+func (p *planner) noteForeignKeys(inputs []*joinInput, conditions []joinCondition) {
+	for _, c := range conditions {
+		if !isEquality(c.x) {
+			continue
+		}
+		x, y := c.x.(*plan.Cmp).X, c.x.(*plan.Cmp).Y
+		for _, i := range c.waiting {
+			// Joins on the contact are left as they are, since the shards run them.
+			if scan, ok := inputs[i].op.(*Scan); ok && (scan.Query.From == 0 || slices.ContainsFunc(scan.Query.Group, plan.IsContact)) {
+				continue
+			}
+			if isUniqueIn(inputs[i].op, x) || isUniqueIn(inputs[i].op, y) {
+				p.noteDistinct(x, inputs[i].cost)
+				p.noteDistinct(y, inputs[i].cost)
+			}
+		}
+	}
+}
+
 // nextInput returns the input that is to be joined next, or −1 if all are.
-func nextInput(inputs []*joinInput, pending []joinCondition) int {
-	connected := make([]bool, len(inputs))
+func (p *planner) nextInput(inputs []*joinInput, pending []joinCondition) int {
+	partners := slices.Repeat([]float64{math.Inf(1)}, len(inputs))
 	for _, c := range pending {
 		if len(c.waiting) == 1 && isEquality(c.x) {
-			connected[c.waiting[0]] = true
+			i := c.waiting[0]
+			partners[i] = min(partners[i], p.estimatePartners(inputs[i], c.x.(*plan.Cmp)))
 		}
 	}
 	best := -1
 	for i, input := range inputs {
 		switch {
 		case input.joined:
-		case best < 0, connected[i] && !connected[best], connected[i] == connected[best] && input.cost < inputs[best].cost:
+		case best < 0, partners[i] < partners[best], partners[i] == partners[best] && input.cost < inputs[best].cost:
 			best = i
 		}
 	}
@@ -186,8 +221,8 @@ func isEquality(x plan.Expr) bool {
 }
 
 // index returns an Index of some rows. Its keys are the sides of those equalities that compare them with other rows.
-func (p *planner) index(input Operator, conditions []plan.Expr) *Index {
-	index := &Index{Input: input, Correlated: len(p.outerColumns(input)) > 0}
+func (p *Plan) index(input Operator, conditions []plan.Expr) *Index {
+	index := &Index{Input: input, Correlated: len(p.OuterColumns(input)) > 0}
 	own := written(input)
 	isKey := func(x plan.Expr) bool {
 		read := p.reads(x)
@@ -211,59 +246,8 @@ func (p *planner) index(input Operator, conditions []plan.Expr) *Index {
 
 // costToKeep ranks the inputs of a join by what an Index of them would cost. One that reads outer rows would be built anew for each.
 func (p *planner) costToKeep(op Operator) float64 {
-	if len(p.outerColumns(op)) > 0 {
+	if len(p.OuterColumns(op)) > 0 {
 		return math.Inf(1)
 	}
-	return guessRows(op)
-}
-
-// The planner has no statistics. It only needs to know that events outnumber contacts, and these groups and the rows of look-ups.
-const (
-	guessedEvents   = 1e8
-	guessedContacts = 1e6
-	guessedGroups   = 1e4
-	guessedLookup   = 1e4
-	guessedShare    = 0.2 // of the rows that satisfy a condition
-)
-
-func guessRows(op Operator) float64 {
-	switch op := op.(type) {
-	case *Scan:
-		return guessRowsOfPiece(op.Query)
-	case *TableScan, *FunctionScan:
-		return guessedLookup
-	case *Aggregate:
-		if len(op.Terms) == 0 {
-			return 1
-		}
-		return min(guessedGroups, guessRows(op.Input))
-	case *Limit:
-		if op.Count >= 0 {
-			return min(float64(op.Count), guessRows(op.Input))
-		}
-	}
-	rows := 1.0
-	for _, input := range Inputs(op) {
-		rows = max(rows, guessRows(input))
-	}
-	return rows
-}
-
-func guessRowsOfPiece(q *plan.Query) float64 {
-	rows := guessedContacts
-	switch {
-	case q.Count, q.Grouped && len(q.Group) == 0:
-		return 1
-	case q.Grouped && !slices.ContainsFunc(q.Group, plan.IsContact):
-		rows = guessedGroups
-	case !q.Grouped && q.From != 0:
-		rows = guessedEvents
-	}
-	if q.Where != nil {
-		rows *= guessedShare
-	}
-	if q.Limit >= 0 {
-		rows = min(rows, float64(q.Limit))
-	}
-	return rows
+	return p.estimateRows(op)
 }

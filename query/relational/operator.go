@@ -17,6 +17,11 @@ type Plan struct {
 	// Pieces and Tables are all that the plan reads, also in its subqueries.
 	Pieces []*Scan
 	Tables []*TableScan
+
+	// Broadcasts has the input of each Broadcast, by its number.
+	Broadcasts []Operator
+
+	planner *planner // that has made it, and goes on in Distribute
 }
 
 // ColumnID is the number of a column in its statement.
@@ -75,7 +80,7 @@ type Subquery struct {
 
 func (s *Subquery) results() []ColumnID { return append([]ColumnID{s.Result}, s.MoreResults...) }
 
-// Operator produces rows. It is one of the pointer types of this file.
+// Operator produces rows. It is one of the pointer types of this file, cte.go and shipped.go.
 type Operator interface {
 	// parts returns the places of its inputs, the expressions that it evaluates, and the columns that it writes.
 	parts() (inputs []*Operator, exprs []plan.Expr, writes []ColumnID)
@@ -95,6 +100,21 @@ type Scan struct {
 type TableScan struct {
 	Table   *schema.Table
 	Columns []ColumnID // the key, then those of Table.Columns
+
+	IntegerKey bool            // the key is an INT, and else a TEXT
+	Rows       plan.LookupRows // of a look-up, as the statement was planned; may be nil
+	IsLimited  bool            // only its first rows are read
+}
+
+// TypeKey gives the first of a stored row's values the type of the key. It returns false for a row that has no such key, which was
+// written after the statement was planned, and is left out.
+func (o *TableScan) TypeKey(values []schema.Value) bool {
+	if !o.IntegerKey {
+		return true
+	}
+	key, ok := plan.IntegerKey(values[0].S)
+	values[0] = schema.Value{Kind: schema.KindInt, I: key}
+	return ok
 }
 
 // FunctionScan is the rows that a function returns for some values.
@@ -144,6 +164,29 @@ type Join struct {
 	// With KeepLeft a row of Left without a partner is kept, with null in the columns of Right. KeepRight is the reverse.
 	KeepLeft, KeepRight bool
 	LeftColumns         []ColumnID // those that are read above the join
+	// MaxPartners, unless it is 0, pairs each row of Left only with so many first partners. With 1 that is a semi join.
+	MaxPartners int64
+	// Anti has only the rows of Left without a partner, and no columns of Right.
+	Anti bool
+	// KeepsOrder says that the order of both sides may be seen, because the join stands for a subquery. It goes with the two above.
+	KeepsOrder bool
+}
+
+// Mirrored returns a finished join without KeepsOrder that has its Index on the other side.
+func (o *Join) Mirrored() *Join {
+	index := o.Right.(*Index)
+	right := &Index{Input: o.Left, Keys: index.Probes, Probes: index.Keys}
+	return &Join{Left: index.Input, Right: right, Conditions: o.Conditions, KeepLeft: o.KeepRight, KeepRight: o.KeepLeft}
+}
+
+// Enumerate gives each row a number of its own.
+type Enumerate struct {
+	Input  Operator
+	Column ColumnID
+}
+
+func (o *Enumerate) parts() ([]*Operator, []plan.Expr, []ColumnID) {
+	return []*Operator{&o.Input}, nil, []ColumnID{o.Column}
 }
 
 // LateralJoin runs Right anew for each row of Left, whose columns it may read.
@@ -154,12 +197,14 @@ type LateralJoin struct {
 	RightColumns []ColumnID  // those that are read above the join
 }
 
-// Index keeps the rows of its input in memory, and hands out those whose Keys may equal the Probes, in their order. It only compares
-// hashes, so whoever reads it tests the equalities again. Without keys it hands out all rows.
+// Index keeps the rows of its input in memory, and hands out those whose Keys may equal the Probes, in their order. Of two
+// different types it only compares hashes, so whoever reads it has the equalities too. Without keys it hands out all rows.
 type Index struct {
 	Input        Operator
-	Keys, Probes []plan.Expr // Keys are of its rows, Probes of the row for which it is asked
-	Columns      []ColumnID  // those that are kept
+	Keys, Probes []plan.Expr      // Keys are of its rows, Probes of the row for which it is asked
+	Columns      []ColumnID       // those that are kept
+	Order        []plan.OverOrder // of the rows of one key, by kept columns
+	IsOrdered    bool             // the order of the input may be seen, at least in the ties of Order
 	// WithUnknown adds rows, so that one for which the equalities are unknown is among them if there is one, as IN needs.
 	WithUnknown bool
 	// Correlated says that the input reads outer rows, so that it must be read anew whenever the join above it begins.
@@ -177,6 +222,11 @@ type Aggregate struct {
 	// With KeepsFirstRow a group also has all columns of its first row. Kept are those of them that are read.
 	KeepsFirstRow bool
 	Kept          []ColumnID
+
+	// Partial says that it is the top of a Shipped, and that a group may have rows in many ranges of contacts.
+	Partial bool
+	// ContactCounts lists the totals of a Partial one that count different contacts. The counts of the ranges add up.
+	ContactCounts []int
 }
 
 // OrderedResult gives a column of groups the value of an ordered aggregate.
@@ -192,6 +242,8 @@ type Window struct {
 	Ranges    map[int]*plan.RangeFrame // by the index of the function
 	Results   []ColumnID               // one for each function
 	Columns   []ColumnID               // those that are kept meanwhile
+	// Ties breaks ties before the order of the rows does. It stands for a Sort of the input that was left out.
+	Ties []plan.OverOrder
 }
 
 // Sort puts rows in order. Those that tie stay in theirs.
@@ -292,6 +344,9 @@ func (o *Window) parts() ([]*Operator, []plan.Expr, []ColumnID) {
 	for i := range o.Functions {
 		exprs = append(exprs, o.Functions[i].Exprs()...)
 		exprs = append(exprs, o.Ranges[i].Exprs()...)
+	}
+	for _, key := range o.Ties {
+		exprs = append(exprs, key.X)
 	}
 	return []*Operator{&o.Input}, exprs, o.Results
 }

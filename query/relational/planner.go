@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// maxRelations bounds the tables and SELECTs of a statement. A name of WITH counts as often as it is used, so a short text may
-	// stand for very many.
+	// maxRelations bounds the tables and SELECTs of a statement. A name of WITH that is no CTE of the plan counts as often as it is
+	// used, so a short text may stand for very many.
 	maxRelations = 250
 	// maxColumns bounds the columns of all of them together.
 	maxColumns = 100_000
@@ -37,6 +37,12 @@ type planner struct {
 	relations  int            // planned so far
 	boundNodes int            // see maxBoundNodes
 	countsRows bool           // the statement has a count(t.*)
+
+	integerKeys bool // see PlanSelect
+
+	tableNames     map[string]int       // see countTableNames
+	shared         []*sharedSelect      // each after those that it reads
+	distinctValues map[ColumnID]float64 // at most so many, where that is known
 }
 
 // relation is the rows of a table, a join or a SELECT, with the names of their columns.
@@ -60,23 +66,7 @@ type namedSelect struct {
 	sees environment
 	// lastRound is what the name means within its own recursive SELECT, and nil elsewhere.
 	lastRound func() (relation, error)
-}
-
-// Refused is a SELECT that bind.Query has refused, and that may be legal all the same.
-type Refused struct {
-	Select  *ast.Select
-	refusal error
-}
-
-// MayPlan says whether a statement is worth planning after bind.Query has returned an error for it, which may be nil.
-func MayPlan(stmt ast.Stmt, refusal error) (Refused, bool) {
-	s, ok := stmt.(*ast.Select)
-	if !ok || refusal == nil {
-		return Refused{}, false
-	}
-	// The binder rewrites subselects and joins before it looks at names and types, so a mistake may be one of the rewriting.
-	rewritten := len(ast.Selects(s)) > 1 || s.Source != nil && s.Source.Join != nil
-	return Refused{s, refusal}, bind.NeedsGeneralLayer(refusal) || rewritten && isMistake(refusal)
+	shared    *sharedSelect // once its first use has made a CTE of it
 }
 
 func isMistake(err error) bool {
@@ -87,22 +77,22 @@ func isMistake(err error) bool {
 // betterError chooses between the binder's refusal of a SELECT and the planner's error. If both have found a mistake, the binder knows
 // better what was meant.
 func betterError(refusal, err error) error {
+	if missing, ok := errors.AsType[*diag.Error](err); ok && missing.Reason == diag.NoTable { // the binder may have taken it for an event
+		return err
+	}
 	if isMistake(err) && isMistake(refusal) && !bind.NeedsGeneralLayer(refusal) {
 		return refusal
 	}
 	return err
 }
 
-// New plans a SELECT. Errors are *diag.Error without the statement's text, unless ctx has ended.
-func New(ctx context.Context, r Refused, sch *schema.Schema, opt bind.Options) (*Plan, error) {
-	p, err := newPlan(ctx, r.Select, sch, opt)
-	if err != nil {
-		return nil, betterError(r.refusal, err)
-	}
-	return p, nil
+func newPlanner(ctx context.Context, sch *schema.Schema, opt bind.Options) *planner {
+	p := &planner{ctx: ctx, sch: sch, opt: opt, distinctValues: map[ColumnID]float64{}}
+	p.Plan = &Plan{planner: p}
+	return p
 }
 
-func newPlan(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind.Options) (*Plan, error) {
+func newPlan(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind.Options, integerKeys bool) (*Plan, error) {
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
@@ -110,7 +100,10 @@ func newPlan(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind.Op
 	if err != nil {
 		return nil, err
 	}
-	p := &planner{Plan: &Plan{}, ctx: ctx, sch: sch, opt: opt.SharingTypes(), asOf: s.AsOf}
+	p := newPlanner(ctx, sch, opt.SharingTypes())
+	p.asOf = s.AsOf
+	p.integerKeys = integerKeys
+	p.tableNames = countTableNames(s)
 	for _, x := range ast.Expressions(s) {
 		ast.Walk(x, func(x ast.Expr) bool {
 			p.countsRows = p.countsRows || ast.CountsWholeRows(x)
@@ -145,6 +138,7 @@ func (p *planner) finish(root Operator) (*Plan, error) {
 		answered[id] = true
 	}
 	p.Root = p.prune(p.pushDown(root, nil), answered, true)
+	p.pruneCTEs()
 	return p.Plan, p.listInputs()
 }
 
@@ -186,7 +180,7 @@ func (p *planner) count() error {
 	p.relations++
 	if p.relations > maxRelations || len(p.Columns) > maxColumns {
 		return diag.New(diag.Limit, diag.Span{}, "the statement has more than %d tables and subselects, or these have more than %d columns", maxRelations, maxColumns).
-			WithHint("a name of WITH counts as often as it is used; ask in several statements")
+			WithHint("a name of WITH that only filters tables counts as often as it is used; ask in several statements")
 	}
 	return context.Cause(p.ctx)
 }
@@ -206,7 +200,7 @@ func (p *planner) countNodes(s *ast.Select) error {
 // listInputs fills in Pieces and Tables, and says of each piece which items the operators compute with.
 func (p *planner) listInputs() error {
 	inspected := columnSet{}
-	visited := map[*Subquery]bool{}
+	visited := map[any]bool{} // subqueries and CTEs
 	var visit func(op Operator)
 	visit = func(op Operator) {
 		switch op := op.(type) {
@@ -214,6 +208,11 @@ func (p *planner) listInputs() error {
 			p.Pieces = append(p.Pieces, op)
 		case *TableScan:
 			p.Tables = append(p.Tables, op)
+		case *CTEScan:
+			if !visited[op.CTE] {
+				visited[op.CTE] = true
+				walk(op.CTE.Input, visit)
+			}
 		case *Recursion: // later rounds compute with them under other numbers
 			maps.Copy(inspected, setOf(op.Columns...))
 		}
@@ -228,6 +227,7 @@ func (p *planner) listInputs() error {
 		}
 	}
 	walk(p.Root, visit)
+	p.addCTEColumns(inspected)
 	for _, piece := range p.Pieces {
 		// A table is opened with all its columns, and a named value among them may rank all contacts.
 		if len(p.sch.Values) > 0 {

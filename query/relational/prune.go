@@ -15,6 +15,8 @@ func (p *planner) prune(op Operator, needed columnSet, ordered bool) Operator {
 	case *Scan:
 		p.pruneScan(op, needed, ordered)
 		return op
+	case *CTEScan:
+		p.pruneCTEScan(op, needed, ordered)
 	case *FunctionScan:
 		for i, id := range op.Columns {
 			if !needed[id] {
@@ -30,10 +32,12 @@ func (p *planner) prune(op Operator, needed columnSet, ordered bool) Operator {
 		if !ordered {
 			return p.prune(op.Input, needed, false)
 		}
+		op.absorbSort()
 		op.Columns = needed.among(written(op))
 	case *Limit:
 		ordered = true
 	case *Index:
+		op.IsOrdered = ordered
 		op.Columns = needed.among(written(op))
 	case *Join:
 		op.LeftColumns = needed.among(written(op.Left))
@@ -47,8 +51,11 @@ func (p *planner) prune(op Operator, needed columnSet, ordered bool) Operator {
 			op.Kept = needed.among(written(op.Input))
 		}
 		needed = setOf(op.Kept...)
+		if op.KeepsFirstRow && !ordered {
+			op.dropOrderOfTerms()
+		}
 		// The order of the input decides which row is the first, and breaks the ties of string_agg and array_agg.
-		ordered = op.KeepsFirstRow || slices.ContainsFunc(op.Ordered, func(o OrderedResult) bool { return o.Fn.Joins() || o.Fn == plan.NthValue })
+		ordered = seesOrder(op, ordered)
 	case *Window:
 		ordered = true
 	}
@@ -64,10 +71,41 @@ func (p *planner) prune(op Operator, needed columnSet, ordered bool) Operator {
 	return op
 }
 
+// absorbSort makes the keys of an earlier Sort the last ones of this one. They are then read only for the rows that tie.
+func (o *Sort) absorbSort() {
+	for input := &o.Input; ; {
+		switch op := (*input).(type) {
+		case *Project:
+			input = &op.Input
+		case *Filter:
+			input = &op.Input
+		case *Sort:
+			o.Keys = slices.Concat(o.Keys, op.Keys)
+			*input = op.Input
+		default:
+			return
+		}
+	}
+}
+
+// dropOrderOfTerms keeps the input of DISTINCT ON from being sorted by the terms, which do not decide which row of a group is the first.
+func (o *Aggregate) dropOrderOfTerms() {
+	terms, columns := split(o.Terms)
+	switch input := o.Input.(type) {
+	case *Sort:
+		input.Keys = slices.DeleteFunc(input.Keys, func(key plan.OverOrder) bool { return slices.Contains(terms, key.X) })
+	case *Scan:
+		others := slices.DeleteFunc(slices.Clone(input.Query.Order), func(o plan.Order) bool { return slices.Contains(columns, input.Columns[o.Item]) })
+		if input.extensible() && len(others) > 0 { // a piece without an order would break ties in another way
+			input.Query.Order = others
+		}
+	}
+}
+
 func (p *planner) pruneLateralJoin(j *LateralJoin, needed columnSet, ordered bool) Operator {
 	j.RightColumns = needed.among(written(j.Right))
 	j.Right = p.prune(j.Right, needed, ordered)
-	ofLeft := setOf(p.outerColumns(j.Right)...)
+	ofLeft := setOf(p.OuterColumns(j.Right)...)
 	maps.Copy(ofLeft, needed)
 	j.Left = p.prune(j.Left, ofLeft, ordered)
 	return j

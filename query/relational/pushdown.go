@@ -50,15 +50,32 @@ func (p *planner) pushDown(op Operator, conditions []plan.Expr) Operator {
 		return op
 	case *Limit:
 		op.Input = p.pushDown(op.Input, nil)
+		if table, ok := op.Input.(*TableScan); ok {
+			table.IsLimited = op.Count >= 0
+		}
 		if scan, ok := op.Input.(*Scan); ok && scan.extensible() {
 			scan.Query.Limit = op.Count
 			scan.Query.Offset = op.Offset
 			return filter(scan, conditions)
 		}
 	case *Window:
-		op.Input = p.pushDown(op.Input, nil)
+		below, above := p.divide(conditions, nil, op.varyingColumns())
+		op.Input = p.pushDown(op.Input, below)
+		return filter(op, above)
 	}
 	return filter(op, conditions)
+}
+
+// varyingColumns returns the columns that may differ within a partition. A condition that reads none chooses whole partitions.
+func (o *Window) varyingColumns() columnSet {
+	varying := written(o)
+	for _, term := range o.Functions[0].Partition {
+		lacksIt := func(f plan.Over) bool { return !slices.Contains(f.Partition, term) }
+		if id, ok := ColumnOf(term); ok && !slices.ContainsFunc(o.Functions, lacksIt) {
+			delete(varying, id)
+		}
+	}
+	return varying
 }
 
 func (p *planner) pushDownAggregate(op *Aggregate, conditions []plan.Expr) Operator {

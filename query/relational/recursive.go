@@ -11,21 +11,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// namedTable translates a name of WITH, as it is done for each use.
-func (p *planner) namedTable(named *namedSelect) (relation, error) {
-	switch {
-	case named.lastRound != nil:
-		return named.lastRound()
-	case named.Recursive:
-		return p.recursive(named)
-	}
-	r, err := p.subselect(named.Query, named.sees)
-	if err != nil {
-		return r, err
-	}
-	return r, rename(r.fields, named.Columns)
-}
-
 // recursive translates name AS (first UNION [ALL] next), where next reads the rows that the round before has added.
 func (p *planner) recursive(named *namedSelect) (relation, error) {
 	misshapen := diag.New(diag.Invalid, named.Name.At, "%s reads itself, which it can do only after its last UNION, and without WITH, ORDER BY or LIMIT of its own", phrase.Name(named.Name.Name)).

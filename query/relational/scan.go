@@ -25,9 +25,7 @@ func itemsOf(scan *Scan) map[ColumnID]plan.Expr {
 // have one value for the whole statement.
 func (p *planner) forShards(x plan.Expr, items map[ColumnID]plan.Expr) plan.Expr {
 	for id := range p.reads(x) {
-		sub := p.Columns[id].Subquery
-		isParameter := sub != nil && sub.Kind != InSubquery && len(sub.Outer) == 0
-		if items[id] == nil && !isParameter {
+		if items[id] == nil && !p.IsParameter(id) {
 			return nil
 		}
 	}
@@ -68,13 +66,7 @@ func (p *planner) filterInShards(scan *Scan, conditions []plan.Expr) (left []pla
 // overTerms returns a condition on groups as one on their rows, or nil if it asks for more than the terms.
 func (p *planner) overTerms(q *plan.Query, x plan.Expr) plan.Expr {
 	// Without terms, or with segments as the only one, there are groups even if there are no rows.
-	possible := len(q.Group) > 0
-	for _, term := range q.Group {
-		switch term.(type) {
-		case *plan.Unnest, *plan.InSets:
-			possible = false
-		}
-	}
+	possible := len(q.Group) > 0 && !slices.ContainsFunc(q.Group, makesSeveralGroups)
 	ofRows := p.replace(x, func(x plan.Expr) plan.Expr {
 		switch x := x.(type) {
 		case *plan.GroupRef:
@@ -151,7 +143,12 @@ func (p *planner) projectInShards(scan *Scan, project *Project) bool {
 		if x == nil || column.T.Quotient { // the shards would round it
 			return false
 		}
-		added = append(added, plan.Item{Name: column.Name, X: x})
+		item := plan.Item{Name: column.Name, X: x}
+		// A named value under another name is still that value.
+		if same := slices.IndexFunc(scan.Query.Items, func(other plan.Item) bool { return other.X == x }); same >= 0 {
+			item.Value = scan.Query.Items[same].Value
+		}
+		added = append(added, item)
 	}
 	_, columns := split(project.Assignments)
 	scan.Columns = append(scan.Columns, columns...)

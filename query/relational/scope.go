@@ -23,8 +23,8 @@ type field struct {
 	merged bool
 	// constant is the value, if the select list has a constant there. In a UNION, NULL and '2026-01-01' take the type of the other side.
 	constant *plan.Const
-	// isKey marks the column that tells the rows of its table apart.
-	isKey bool
+	// keyOf is, for the column that tells the rows of a table apart, the name that the table has in the base.
+	keyOf string
 }
 
 // baseTable is a table of the base in a FROM.

@@ -239,7 +239,7 @@ func (b *selectBuilder) group() error {
 	}
 	for _, exprs := range arguments {
 		// In SQL such an aggregate belongs to the outer SELECT.
-		if !b.reads(exprs...).overlaps(b.gone) && len(b.outerColumns(&Filter{Input: &SingleRow{}, Conditions: exprs})) > 0 {
+		if !b.reads(exprs...).overlaps(b.gone) && len(b.OuterColumns(&Filter{Input: &SingleRow{}, Conditions: exprs})) > 0 {
 			return diag.New(diag.NotYet, diag.Span{}, "an aggregate in a subquery reads only columns of the outer SELECT").
 				WithHint("compute it in the outer SELECT")
 		}

@@ -105,7 +105,7 @@ func (p *planner) subqueryColumn(sub *Subquery) plan.Expr {
 // optimise finishes the operators of a subquery. It may be evaluated for each outer row, but reads each piece only once.
 func (p *planner) optimise(sub *Subquery) {
 	sub.Input = p.pushDown(sub.Input, nil)
-	sub.Outer = p.outerColumns(sub.Input)
+	sub.Outer = p.OuterColumns(sub.Input)
 	hashed := &Index{Input: sub.Input, WithUnknown: true}
 	tests := conjuncts(sub.Test)
 	for _, test := range tests {
@@ -129,10 +129,10 @@ func (p *planner) keepUncorrelated(op Operator) Operator {
 	if index, ok := op.(*Index); ok && !index.Correlated {
 		return op
 	}
-	if len(p.outerColumns(op)) == 0 {
+	if len(p.OuterColumns(op)) == 0 {
 		return &Index{Input: op}
 	}
-	if f, ok := op.(*Filter); ok && len(p.outerColumns(f.Input)) == 0 {
+	if f, ok := op.(*Filter); ok && len(p.OuterColumns(f.Input)) == 0 {
 		f.Input = p.index(f.Input, f.Conditions)
 		return f
 	}

@@ -88,6 +88,7 @@ func (f *flattener) ownClauses(s *ast.Select, rows *outerRows) (*ast.Select, err
 		q.Order = append([]ast.OrderItem{{X: s.DistinctOn[0]}}, q.Order...)
 	}
 	f.rows = rows
+	q.Where = f.withoutLookupTests(s)
 	return f.withoutSubqueries(&q)
 }
 

@@ -1,0 +1,269 @@
+package relational
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// All rows of a contact are in one chunk. An operator is partitioned by contact if running it for each range of contacts by itself gives
+// the same rows as running it once. A scan is. So are a filter, a projection and UNION ALL over partitioned inputs; a join of two of them
+// on the contact; a join of one with a few other rows, which every range gets; and groups and windows that have the contact among their
+// terms. DISTINCT and the other set operators are groups.
+
+// partitioned is an operator in the form in which the shards run it.
+type partitioned struct {
+	op Operator
+	// contacts has the columns whose values are contacts of the range, or null. It says of each whether it is never null. Nulls equal
+	// nothing, so they do not matter to a join. But they are one group, which all ranges would share.
+	contacts map[ColumnID]bool
+	// either has pairs of these columns of which at least one is not null, as after a FULL JOIN.
+	either [][2]ColumnID
+	// order is that of the original operator. op has left the sorting to whoever needs it.
+	order []plan.OverOrder
+	// pays says that op does more than the shards would do anyway.
+	pays bool
+}
+
+// with returns a copy with another operator.
+func (part *partitioned) with(op Operator) *partitioned {
+	copied := *part
+	copied.op = op
+	copied.contacts = maps.Clone(part.contacts)
+	return &copied
+}
+
+// contactOf says whether an expression is a contact of the range or null, and whether it is never null.
+func (part *partitioned) contactOf(x plan.Expr) (isContact, neverNull bool) {
+	if id, ok := ColumnOf(x); ok {
+		neverNull, isContact = part.contacts[id]
+		return isContact, neverNull
+	}
+	if c, ok := x.(*plan.Case); ok && len(c.Whens) == 1 && (c.Else == nil || plan.Nothing(c.Else)) { // as FILTER makes it
+		return part.isContact(c.Whens[0].Then), false
+	}
+	call, ok := x.(*plan.Call)
+	if !ok || call.Fn != plan.FnCoalesce {
+		return false, false
+	}
+	columns := columnSet{}
+	for _, arg := range call.Args {
+		isContact, isKnown := part.contactOf(arg)
+		if !isContact {
+			return false, false
+		}
+		neverNull = neverNull || isKnown
+		if id, ok := ColumnOf(arg); ok {
+			columns[id] = true
+		}
+	}
+	return true, neverNull || slices.ContainsFunc(part.either, func(pair [2]ColumnID) bool { return columns[pair[0]] && columns[pair[1]] })
+}
+
+func (part *partitioned) isContact(x plan.Expr) bool {
+	isContact, _ := part.contactOf(x)
+	return isContact
+}
+
+// separates says whether rows of different ranges always differ in an expression.
+func (part *partitioned) separates(x plan.Expr) bool {
+	_, neverNull := part.contactOf(x)
+	return neverNull
+}
+
+// assign notes that a column gets a value, of which from knows what it is.
+func (part *partitioned) assign(a Assignment, from *partitioned) {
+	isContact, neverNull := from.contactOf(a.X)
+	delete(part.contacts, a.Column)
+	if isContact {
+		part.contacts[a.Column] = neverNull
+	}
+	part.either = slices.DeleteFunc(slices.Clone(part.either), func(pair [2]ColumnID) bool { return slices.Contains(pair[:], a.Column) })
+}
+
+// partition returns nil for an operator that is not partitioned by contact.
+func (d *distributor) partition(op Operator, ordered bool) *partitioned {
+	key := request{op, ordered}
+	part, known := d.partitions[key]
+	if !known && d.readsOnlyInput(op) {
+		part = d.partitionOnce(op, ordered)
+	}
+	d.partitions[key] = part
+	return part
+}
+
+func (d *distributor) partitionOnce(op Operator, ordered bool) *partitioned {
+	if scan, ok := op.(*Scan); ok {
+		return d.partitionScan(scan, ordered)
+	}
+	if scan, ok := op.(*CTEScan); ok {
+		return d.partitionCTE(scan, ordered)
+	}
+	inputs := Inputs(op)
+	if len(inputs) == 0 {
+		return nil
+	}
+	input := d.partition(inputs[0], seesOrder(op, ordered))
+	if input == nil {
+		return nil
+	}
+	out := input.with(withInputs(op, func(Operator) Operator { return input.op }))
+	switch op := out.op.(type) {
+	case *Filter:
+		out.pays = true
+	case *Project:
+		for _, a := range op.Assignments {
+			out.assign(a, out)
+		}
+	case *Enumerate: // rows with the same number are of one range, as those of a contact are
+		out.contacts[op.Column] = true
+	case *Sort: // if it has a limit, so has the operator above it
+		out.op = input.op
+		out.order = slices.Concat(op.Keys, input.order)
+	case *Window:
+		for i := range op.Functions {
+			if !slices.ContainsFunc(op.Functions[i].Partition, input.separates) {
+				return nil
+			}
+		}
+		op.Ties = input.order
+		out.pays = true
+	case *Aggregate:
+		return partitionGroups(op, input)
+	case *Append:
+		return partitionAppend(input, d.partition(inputs[1], ordered), ordered)
+	case *Join:
+		return d.partitionJoin(op, input, inputs[1].(*Index))
+	default:
+		return nil
+	}
+	return out
+}
+
+func (d *distributor) partitionScan(scan *Scan, ordered bool) *partitioned {
+	q := scan.Query
+	if !scan.extensible() || !canUnfold(q) || slices.ContainsFunc(q.Items, d.isUnnamedValue) {
+		return nil
+	}
+	if q.Grouped && !slices.ContainsFunc(q.Group, plan.IsContact) {
+		return nil
+	}
+	if q.Grouped || len(q.Order) > 0 {
+		unfolded := d.unfold(scan, ordered)
+		if d.partition(unfolded, ordered) == nil {
+			return nil
+		}
+		part := *d.partition(unfolded, ordered)
+		// As a piece, the groups of all contacts would be merged and sorted. Those by the contact alone need no table there.
+		part.pays = len(q.Overs) > 0 || len(q.Group) > 1 && !ordered
+		return &part
+	}
+	part := &partitioned{op: scan, contacts: map[ColumnID]bool{}}
+	for i, id := range scan.Columns {
+		if plan.IsContact(q.Items[i].X) {
+			part.contacts[id] = true
+		}
+	}
+	return part
+}
+
+// isUnnamedValue says whether only a * has brought in an item that is a named value. It is null where it fails, which takes a piece of its own.
+func (d *distributor) isUnnamedValue(item plan.Item) bool {
+	return item.Value != 0 && d.opt.Unnamed != nil && d.sch != nil &&
+		slices.ContainsFunc(d.sch.Values, func(v schema.Segment) bool { return v.ID == item.Value && d.opt.Unnamed(v.Name) })
+}
+
+// isOnContact says whether an index finds only rows of the probing row's contact. right may be nil.
+func isOnContact(index *Index, left, right *partitioned) bool {
+	for i := 0; i < len(index.Keys) && right != nil; i++ {
+		// In NOT IN the null of one range would count for all.
+		hasNulls := !right.separates(index.Keys[i]) || !left.separates(index.Probes[i])
+		if right.isContact(index.Keys[i]) && left.isContact(index.Probes[i]) && (!index.WithUnknown || !hasNulls) {
+			return true
+		}
+	}
+	return false
+}
+
+// partitionGroups changes op, which is a copy.
+func partitionGroups(op *Aggregate, input *partitioned) *partitioned {
+	terms, _ := split(op.Terms)
+	// The texts that string_agg joins are counted on the node that was asked, against what the caller may export.
+	if !slices.ContainsFunc(terms, input.separates) || op.joinsInOrder() {
+		return nil
+	}
+	out := &partitioned{op: op, contacts: map[ColumnID]bool{}}
+	if op.KeepsFirstRow {
+		out = input.with(op)
+		// The rows of a group have one contact, so sorting by its id would not change which of them is the first.
+		keys := slices.DeleteFunc(slices.Clone(input.order), func(key plan.OverOrder) bool { return slices.Contains(terms, key.X) })
+		if len(keys) > 0 {
+			op.Input = &Sort{Input: op.Input, Keys: keys, Limit: -1}
+		}
+	}
+	for _, term := range op.Terms {
+		out.assign(term, input)
+	}
+	out.pays = true
+	return out
+}
+
+func partitionAppend(left, right *partitioned, ordered bool) *partitioned {
+	// No order of columns could put the sorted rows of the left side before those of the right.
+	if right == nil || ordered && len(left.order)+len(right.order) > 0 {
+		return nil
+	}
+	out := &partitioned{op: &Append{left.op, right.op}, contacts: map[ColumnID]bool{}, pays: left.pays || right.pays}
+	for id, neverNull := range left.contacts {
+		if neverNullToo, isContact := right.contacts[id]; isContact {
+			out.contacts[id] = neverNull && neverNullToo
+		}
+	}
+	return out
+}
+
+// maxBroadcastRows bounds the estimated rows of a Broadcast.
+const maxBroadcastRows = 200_000
+
+// partitionJoin changes op, which is a copy.
+func (d *distributor) partitionJoin(op *Join, left *partitioned, original *Index) *partitioned {
+	index := *original
+	op.Right = &index
+	out := left.with(op)
+	out.pays = true
+	if !op.KeepsOrder {
+		out.order = nil
+	}
+	right := d.partition(index.Input, index.IsOrdered)
+	if !isOnContact(&index, left, right) {
+		// No range could tell that a broadcast row has no partner in any other.
+		if op.KeepRight || index.Correlated || d.estimateRows(index.Input) > maxBroadcastRows {
+			return nil
+		}
+		rows := d.place(index.Input, index.IsOrdered)
+		index.Input = &Broadcast{Number: len(d.Broadcasts), Columns: index.Columns}
+		d.Broadcasts = append(d.Broadcasts, rows)
+		return out
+	}
+	index.Input = right.op
+	if index.IsOrdered {
+		index.Order = slices.Concat(index.Order, right.order)
+	}
+	if op.KeepRight {
+		out.either = nil
+	}
+	for id, neverNull := range right.contacts {
+		out.contacts[id] = neverNull && !op.KeepLeft
+	}
+	for id, neverNull := range left.contacts {
+		out.contacts[id] = neverNull && !op.KeepRight
+		for other, neverNullToo := range right.contacts {
+			if neverNull && neverNullToo && op.KeepLeft && op.KeepRight {
+				out.either = append(out.either, [2]ColumnID{id, other})
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,79 @@
+package relational
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Statement is a planned query. If it has a Tree, that runs it, and else the shards answer its Query.
+type Statement struct {
+	Query *plan.Query // nil unless the statement is one plan of the shards
+	Tree  *Plan
+}
+
+// PlanStatement plans any query. flat is what bind.Flatten has made of it, or the query itself. Errors are those of PlanSelect.
+func PlanStatement(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, opt bind.Options) (Statement, error) {
+	q, refusal := bind.Query(flat, sch, opt)
+	refused, ok := MayPlan(stmt, refusal)
+	if !ok {
+		return Statement{Query: q}, refusal
+	}
+	tree, err := New(ctx, refused, sch, opt)
+	return Statement{Tree: tree}, err
+}
+
+// Refused is a SELECT that bind.Query has refused, and that may be legal all the same.
+type Refused struct {
+	Select  *ast.Select
+	refusal error
+}
+
+// MayPlan says whether a statement is worth planning after bind.Query has returned an error for it, which may be nil.
+//
+// Deprecated: PlanStatement takes all these steps.
+func MayPlan(stmt ast.Stmt, refusal error) (Refused, bool) {
+	s, ok := stmt.(*ast.Select)
+	if !ok || refusal == nil {
+		return Refused{}, false
+	}
+	// The binder rewrites subselects and joins before it looks at names and types, so a mistake may be one of the rewriting.
+	rewritten := len(ast.Selects(s)) > 1 || s.Source != nil && s.Source.Join != nil
+	return Refused{s, refusal}, bind.NeedsGeneralLayer(refusal) || rewritten && isMistake(refusal)
+}
+
+// New is PlanSelect that fails with the binder's refusal where that is the better error.
+//
+// Deprecated: Use PlanStatement or PlanSelect.
+func New(ctx context.Context, r Refused, sch *schema.Schema, opt bind.Options) (*Plan, error) {
+	p, err := PlanSelect(ctx, r.Select, sch, opt)
+	if err != nil {
+		return nil, betterError(r.refusal, err)
+	}
+	return p, nil
+}
+
+// Distribute is Plan.Distribute. It also gives a Tree to a Query whose window functions may see many groups.
+func (s *Statement) Distribute(opt bind.Options) {
+	if s.Tree == nil && hasLargeWindows(s.Query) {
+		p := newPlanner(context.Background(), nil, opt)
+		p.Clock = s.Query.Clock
+		p.Zone = s.Query.Zone
+		piece := &Scan{Query: s.Query}
+		for _, item := range s.Query.Items[:s.Query.Visible] {
+			id := p.newColumn(item.Name, plan.Type{Type: item.X.Type().Type})
+			item.X = p.ref(id)
+			piece.Columns = append(piece.Columns, id)
+			p.Answer = append(p.Answer, item)
+		}
+		p.Root = piece
+		p.Pieces = []*Scan{piece}
+		s.Tree = p.Plan
+	}
+	if s.Tree != nil {
+		s.Tree.Distribute()
+	}
+}

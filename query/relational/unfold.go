@@ -1,0 +1,138 @@
+package relational
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A piece that groups or sorts is complete only when the answers of all shards are merged. Within a shipped subtree its rows are needed
+// range by range, so it is taken apart again into a scan of single rows and operators.
+
+// unfolder builds these for one piece.
+type unfolder struct {
+	selectBuilder
+	rows *Scan
+}
+
+// canUnfold says whether operators can do all that a piece does after its condition.
+func canUnfold(q *plan.Query) bool {
+	return len(q.Relatives) == 0 && q.Affinity == nil && q.Stacked == 0 && !slices.ContainsFunc(q.Group, makesSeveralGroups)
+}
+
+// hasLargeWindows says whether the window functions of a piece may see many groups. A piece computes them value by value, which will do
+// for days or classes, but not for contacts or products.
+func hasLargeWindows(q *plan.Query) bool {
+	return len(q.Overs) > 0 && canUnfold(q) && slices.ContainsFunc(q.Group, func(term plan.Expr) bool {
+		switch term.(type) {
+		case *plan.Prop, *plan.Look:
+			return true
+		}
+		return plan.IsContact(term)
+	})
+}
+
+// liftWindows returns a piece as operators over one that only makes its groups.
+func (p *planner) liftWindows(piece *Scan, ordered bool) Operator {
+	op := p.unfold(piece, true)
+	if q := piece.Query; !piece.extensible() {
+		op = &Limit{Input: op, Count: q.Limit, Offset: q.Offset}
+	}
+	return p.prune(p.pushDown(op, nil), setOf(piece.Columns...), ordered)
+}
+
+// unfold returns operators that have the rows of a piece before its limit, and its order if anybody sees that.
+func (p *planner) unfold(piece *Scan, ordered bool) Operator {
+	q := piece.Query
+	u := &unfolder{selectBuilder: selectBuilder{planner: p, computed: map[string]ColumnID{}}}
+	u.rows = &Scan{Query: &plan.Query{
+		Base: q.Base, Schema: q.Schema, Clock: q.Clock, Zone: q.Zone, From: q.From, KeepFrom: q.KeepFrom, Where: q.Where, Limit: -1, MaxBytes: q.MaxBytes,
+	}}
+	u.op = u.rows
+	valueOf := u.read
+	if q.Grouped {
+		u.addGroups(q, ordered)
+		valueOf = u.resolve
+	} else if ordered { // rows that tie are in the order of their contacts
+		u.op = &Sort{Input: u.op, Keys: []plan.OverOrder{{X: u.read(contactOf(q))}}, Limit: -1}
+	}
+	project := &Project{Input: u.op}
+	columns := slices.Clone(piece.Columns)
+	for i, item := range q.Items {
+		if i == len(columns) {
+			columns = append(columns, p.newColumn(item.Name, plan.Type{Type: item.X.Type().Type}))
+		}
+		project.Assignments = append(project.Assignments, Assignment{columns[i], valueOf(item.X)})
+	}
+	u.rows.noteParameters(p.Plan)
+	if len(q.Order) == 0 || !ordered {
+		return project
+	}
+	sort := &Sort{Input: project, Limit: -1}
+	for _, o := range q.Order {
+		sort.Keys = append(sort.Keys, plan.OverOrder{X: p.ref(columns[o.Item]), Desc: o.Desc})
+	}
+	return sort
+}
+
+// makesSeveralGroups says whether a term puts one row into several groups.
+func makesSeveralGroups(term plan.Expr) bool {
+	switch term.(type) {
+	case *plan.Unnest, *plan.InSets:
+		return true
+	}
+	return false
+}
+
+func contactOf(q *plan.Query) plan.Expr {
+	text := plan.Of(schema.KindText)
+	if q.From == 0 {
+		return &plan.Attr{ID: schema.AttrIDOf, T: text}
+	}
+	return &plan.Prop{Name: "contact", ByEvent: map[schema.EventID]schema.PropID{q.From: schema.PropContact}, T: text}
+}
+
+// read adds an expression of a row to the scan, with its exact value, and returns its column.
+func (u *unfolder) read(x plan.Expr) plan.Expr {
+	q := u.rows.Query
+	if i := slices.IndexFunc(q.Items, func(item plan.Item) bool { return plan.SameColumn(item.X, x) }); i >= 0 {
+		return u.ref(u.rows.Columns[i])
+	}
+	name := ""
+	if prop, ok := x.(*plan.Prop); ok {
+		name = prop.Name
+	}
+	id := u.newColumn(name, x.Type())
+	u.rows.Columns = append(u.rows.Columns, id)
+	q.Items = append(q.Items, plan.Item{Name: name, X: x})
+	q.Visible = len(q.Items)
+	return u.ref(id)
+}
+
+// addGroups adds GROUP BY, HAVING, the window functions and QUALIFY.
+func (u *unfolder) addGroups(q *plan.Query, ordered bool) {
+	u.groups = &Aggregate{Input: u.op, Totals: slices.Clone(q.Totals)}
+	for _, term := range q.Group {
+		u.groups.Terms = append(u.groups.Terms, Assignment{u.newColumn("", term.Type()), u.read(term)})
+	}
+	for i, total := range q.Totals {
+		if total.X != nil {
+			u.groups.Totals[i].X = u.read(total.X)
+		}
+	}
+	u.op = u.groups
+	if ordered || len(q.Overs) > 0 {
+		u.op = u.inOrderOfTerms(u.groups)
+	}
+	u.op = filter(u.op, conjuncts(u.resolve(q.Having)))
+	u.Selection = bind.Selection{Query: &plan.Query{}}
+	for _, over := range q.Overs {
+		over.Partition = slices.Clone(over.Partition)
+		over.Order = slices.Clone(over.Order)
+		u.Overs = append(u.Overs, over)
+	}
+	u.addWindows()
+	u.op = filter(u.op, conjuncts(u.resolve(q.Qualify)))
+}
