@@ -12,67 +12,80 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// How many partners AFFINITY lists for a value. A look-up has a column for each.
+// The default and the maximum number of partners that AFFINITY lists for a value. The result must fit the columns of a
+// look-up.
 const (
-	usualPartners = 3
-	maxPartners   = schema.MaxProps
+	defaultPartners = 3
+	maxPartners     = schema.MaxProps
 )
 
 // affinity binds AFFINITY. The items of its plan only name and type the columns.
 func (b *binder) affinity(q *plan.Query, s *ast.Affinity) (err error) {
 	if s.Window != nil && s.Window.Kind == ast.WinEachOf {
-		return noEachOf(s.Window, "AFFINITY has one window").WithHint("write one AFFINITY for each window")
+		return eachOfError(s.Window, "AFFINITY has one window").WithHint("write one AFFINITY for each window")
 	}
 	if s.Sel != nil && s.Sel.Per != nil {
 		return diag.New(diag.Invalid, s.Sel.Per.At, "the PER of AFFINITY stands behind the property").WithHint("write AFFINITY line.sku PER invoice")
 	}
-	if err := b.head(q, s.Among, s.AsOf); err != nil {
+	if err := b.asOfAndWhere(q, s.Among, s.AsOf); err != nil {
 		return err
 	}
 	a := &plan.Affinity{}
 	var events []*schema.EventType
-	if a.Sel, events, err = b.selector(s.Sel); err != nil {
+	a.Sel, events, err = b.selector(s.Sel)
+	if err != nil {
 		return err
 	}
-	if a.Window, err = b.eventWindow(s.Window, events); err != nil {
+	a.Window, err = b.eventWindow(s.Window, events)
+	if err != nil {
 		return err
 	}
-	if a.Item, err = b.affinityItem(&s.Item, events); err != nil {
+	a.Item, err = b.affinityItem(&s.Item, events)
+	if err != nil {
 		return err
 	}
-	if a.Per, err = b.affinityUnit(s.Per, events); err != nil {
+	a.Per, err = b.affinityUnit(s.Per, events)
+	if err != nil {
 		return err
 	}
-	if a.Partners, err = b.partners(s.Limit); err != nil {
+	a.Partners, err = b.partners(s.Limit)
+	if err != nil {
 		return err
 	}
-	if a.Per != nil && decides(a.Per, a.Item) {
+	if a.Per != nil && determines(a.Per, a.Item) {
 		return diag.New(diag.Invalid, s.Per.Span(), "events with the same %s have the same %s, so there are no pairs", phrase.Expr(s.Per), phrase.Expr(&s.Item)).
 			WithHint("name what different values have in common, such as the number of an order, or leave PER out: a unit is a contact then")
 	}
-	item, whole, share := a.Item.Type(), plan.Of(schema.KindInt), typing.Quotient(typing.QuotientDecimals)
+
+	// The executor fills the columns itself, so the items are typed placeholders.
+	item := a.Item.Type()
+	whole := plan.Of(schema.KindInt)
+	share := typing.Quotient(typing.QuotientDecimals)
 	column := func(name string, t plan.Type) plan.Item { return plan.Item{Name: name, X: &plan.Const{T: t}} }
 	q.Items = []plan.Item{
 		plan.AffinityItem: column("item", item), plan.AffinityRank: column("rank", whole), plan.AffinityPartner: column("partner", item),
 		plan.AffinityTogether: column("together", whole), plan.AffinityConfidence: column("confidence", share), plan.AffinityLift: column("lift", share),
 	}
-	q.Affinity, q.Visible = a, len(q.Items)
+	q.Affinity = a
+	q.Visible = len(q.Items)
 	return nil
 }
 
-// decides says whether an item is the property of the unit, or is looked up by it.
-func decides(unit, item plan.Expr) bool {
+// determines reports whether item is functionally dependent on unit: the same property, or a look-up by it.
+func determines(unit, item plan.Expr) bool {
 	look, ok := item.(*plan.Look)
-	return plan.String(unit) == plan.String(item) || ok && decides(unit, look.Key)
+	return plan.String(unit) == plan.String(item) || ok && determines(unit, look.Key)
 }
 
-// ofEachEvent binds a property or a column of a look-up. What is the same in all events of a contact is refused with a hint.
-func (b *binder) ofEachEvent(x *ast.Name, events []*schema.EventType, hint string) (plan.Expr, error) {
+// eventColumn binds a property or a look-up column. It rejects, with hint, a value that is the same for all events of a
+// contact.
+func (b *binder) eventColumn(x *ast.Name, events []*schema.EventType, hint string) (plan.Expr, error) {
 	if len(x.Parts) == 0 {
 		return nil, diag.New(diag.Invalid, diag.Span{}, "AFFINITY takes a property").WithHint("write AFFINITY line.sku")
 	}
-	e, err := b.ofEvents(events, false).Name(x)
-	if _, isAttr := e.(*plan.Attr); isAttr || err == nil && ast.Dotted(x.Parts) == names.Contact {
+	e, err := b.eventScope(events, false).Name(x)
+	_, isAttr := e.(*plan.Attr)
+	if isAttr || err == nil && ast.Dotted(x.Parts) == names.Contact {
 		return nil, diag.New(diag.Invalid, x.Span(), "%s is the same in all events of a contact", phrase.Expr(x)).WithHint("%s", hint)
 	}
 	return e, err
@@ -80,7 +93,7 @@ func (b *binder) ofEachEvent(x *ast.Name, events []*schema.EventType, hint strin
 
 func (b *binder) affinityItem(x *ast.Name, events []*schema.EventType) (plan.Expr, error) {
 	const hint = "name a property such as a product or a category"
-	e, err := b.ofEachEvent(x, events, hint)
+	e, err := b.eventColumn(x, events, hint)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +108,7 @@ func (b *binder) affinityUnit(x *ast.Name, events []*schema.EventType) (plan.Exp
 	if x == nil {
 		return nil, nil
 	}
-	e, err := b.ofEachEvent(x, events, "leave PER out: a unit is a contact then")
+	e, err := b.eventColumn(x, events, "leave PER out: a unit is a contact then")
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +122,7 @@ func (b *binder) affinityUnit(x *ast.Name, events []*schema.EventType) (plan.Exp
 func (b *binder) partners(limit *ast.Literal) (int, error) {
 	l, err := Limit(limit, b.params)
 	if l == nil {
-		return usualPartners, err
+		return defaultPartners, err
 	}
 	n, err := strconv.Atoi(l.Text)
 	if l.Kind != ast.LitInt || err != nil || n < 1 || n > maxPartners {

@@ -22,27 +22,28 @@ var aggFns = map[string]plan.AggFn{
 	"values": plan.AggValues,
 }
 
-// ofProperty says whether an aggregate is of a property: sum(x.p).
-func ofProperty(fn plan.AggFn) bool {
+// takesProperty reports whether an aggregate takes a property, as in sum(x.p).
+func takesProperty(fn plan.AggFn) bool {
 	return fn >= plan.AggSum && fn <= plan.AggDistinct || fn >= plan.AggMedian && fn <= plan.AggSmallest || fn == plan.AggValues
 }
 
-// needsTime says whether an aggregate looks at when things happened, which objects do not.
+// needsTime reports whether an aggregate reads event times, which objects do not have.
 func needsTime(fn plan.AggFn) bool {
 	return fn >= plan.AggDays && fn <= plan.AggRecency || fn == plan.AggGap
 }
 
-// aggregate binds an aggregate over one contact's events.
+// aggregate binds a per-contact aggregate, such as sum(purchase.amount WITHIN 30d). Aggregates over rows are bound by
+// rowAggregate.
 func (b *binder) aggregate(x *ast.Aggregate) (plan.Expr, error) {
 	fn, ok := aggFns[x.Fn.Name]
 	switch {
 	case !ok:
 		return nil, diag.New(diag.Internal, x.Fn.At, "the binder does not know %s(…)", x.Fn.Name)
 	case x.Star, x.Sel == nil:
-		if mentions := b.mentions(x.Arg); len(mentions) > 0 {
+		if mentions := b.eventPropsIn(x.Arg); len(mentions) > 0 {
 			return b.computedAggregate(x, fn, mentions)
 		}
-		return nil, b.noTotalHere(x)
+		return nil, b.misplacedAggregateError(x)
 	}
 	if x.Distinct {
 		if fn != plan.AggCount || len(x.Prop) == 0 {
@@ -50,7 +51,7 @@ func (b *binder) aggregate(x *ast.Aggregate) (plan.Expr, error) {
 		}
 		fn = plan.AggDistinct
 	}
-	if err := b.aggregateShape(x, fn); err != nil {
+	if err := b.checkAggregateSyntax(x, fn); err != nil {
 		return nil, err
 	}
 	e, err := b.aggregateOf(x, fn, x.Sel)
@@ -83,16 +84,18 @@ func withLastOrderHint(x *ast.Aggregate, err error) error {
 	return err
 }
 
-// aggregateShape checks what stands in the brackets and after them.
-func (b *binder) aggregateShape(x *ast.Aggregate, fn plan.AggFn) error {
+// checkAggregateSyntax checks that a property is present, and inside or after the parentheses, as the function requires.
+func (b *binder) checkAggregateSyntax(x *ast.Aggregate, fn plan.AggFn) error {
 	sel := print.Selector(x.Sel)
 	name := x.Fn.Name
 	if b.meansAttribute(x, fn) {
-		return b.noTotalHere(x)
+		return b.misplacedAggregateError(x)
 	}
-	if err := b.twoMeanings(x, fn); err != nil {
+	if err := b.checkAmbiguous(x, fn); err != nil {
 		return err
 	}
+
+	// Only first and last take their property after the parentheses: last(purchase).amount.
 	pick := fn == plan.AggFirst || fn == plan.AggLast
 	switch {
 	case pick && len(x.Pick) == 0 && len(x.Prop) > 0:
@@ -102,15 +105,15 @@ func (b *binder) aggregateShape(x *ast.Aggregate, fn plan.AggFn) error {
 		return diag.New(diag.Invalid, x.At, "%s(…) is an event, not a value", name).
 			WithHint("write %s(%s).time, or another of its properties", name, phrase.Short(sel))
 	case pick || len(x.Pick) == 0:
-	case ofProperty(fn):
+	case takesProperty(fn):
 		return diag.New(diag.Invalid, x.At, "the property of %s(…) stands inside the brackets", name).
 			WithHint("write %s(%s.%s)", name, phrase.Short(sel), ast.Dotted(x.Pick))
 	default:
 		return diag.New(diag.Invalid, x.At, "%s(…) is a number and has no properties", name)
 	}
 	switch {
-	case ofProperty(fn) && len(x.Prop) == 0:
-		return b.needsProperty(x)
+	case takesProperty(fn) && len(x.Prop) == 0:
+		return b.missingPropertyError(x)
 	case fn == plan.AggShare && len(x.Prop) > 0:
 		return diag.New(diag.Invalid, x.At, "share(…) takes events and the condition that a part of them fits").
 			WithHint("write share(%s[%s = …])", phrase.Short(sel), ast.Dotted(x.Prop))
@@ -119,13 +122,13 @@ func (b *binder) aggregateShape(x *ast.Aggregate, fn plan.AggFn) error {
 	case fn == plan.AggCount && len(x.Prop) > 0:
 		return diag.New(diag.Invalid, x.At, "count(…) counts events, not values").
 			WithHint("write distinct(%s.%s) for different values, or count(%[1]s[%[2]s IS NOT NULL])", phrase.Short(sel), ast.Dotted(x.Prop))
-	case !ofProperty(fn) && len(x.Prop) > 0:
+	case !takesProperty(fn) && len(x.Prop) > 0:
 		return diag.New(diag.Invalid, x.At, "%s(…) takes events, not a property", name).WithHint("write %s(%s)", name, phrase.Short(sel))
 	}
 	return nil
 }
 
-// attributeName returns the attribute's name that an aggregate's argument could be.
+// attributeName returns an aggregate's argument as a dotted name, if it could also be read as an attribute.
 func attributeName(x *ast.Aggregate) (string, bool) {
 	if x.Sel.Any || len(x.Sel.Events) != 1 || x.Sel.Filter != nil || x.Sel.Per != nil || x.Window != nil {
 		return "", false
@@ -133,10 +136,10 @@ func attributeName(x *ast.Aggregate) (string, bool) {
 	return ast.Dotted(append([]ast.Ident{x.Sel.Events[0]}, x.Prop...)), true
 }
 
-// meansAttribute says whether sum(a) or sum(a.b) is of an attribute.
+// meansAttribute reports whether the argument of sum(a) or sum(a.b) is an attribute rather than an event.
 func (b *binder) meansAttribute(x *ast.Aggregate, fn plan.AggFn) bool {
 	name, ok := attributeName(x)
-	if !ok || !ofProperty(fn) {
+	if !ok || !takesProperty(fn) {
 		return false
 	}
 	if !b.sch.Readable(name) {
@@ -145,7 +148,7 @@ func (b *binder) meansAttribute(x *ast.Aggregate, fn plan.AggFn) bool {
 	return len(x.Prop) == 0 || !b.eventHas(x)
 }
 
-// eventHas says whether a.b is an event's property.
+// eventHas reports whether the argument a.b is a property of an event type.
 func (b *binder) eventHas(x *ast.Aggregate) bool {
 	ev, ok := b.sch.Event(x.Sel.Events[0].Name)
 	if ok {
@@ -154,10 +157,10 @@ func (b *binder) eventHas(x *ast.Aggregate) bool {
 	return ok
 }
 
-// twoMeanings refuses a.b where the event a has a property b and there is an attribute a.b.
-func (b *binder) twoMeanings(x *ast.Aggregate, fn plan.AggFn) error {
+// checkAmbiguous rejects a.b if it is both an attribute and a property of the event a.
+func (b *binder) checkAmbiguous(x *ast.Aggregate, fn plan.AggFn) error {
 	name, ok := attributeName(x)
-	if !ok || !ofProperty(fn) || len(x.Prop) == 0 || !b.eventHas(x) {
+	if !ok || !takesProperty(fn) || len(x.Prop) == 0 || !b.eventHas(x) {
 		return nil
 	}
 	if !b.sch.Readable(name) {
@@ -169,13 +172,13 @@ func (b *binder) twoMeanings(x *ast.Aggregate, fn plan.AggFn) error {
 			x.Fn.Name, name, phrase.Name(x.Sel.Events[0].Name), ast.Dotted(x.Prop))
 }
 
-// noTotalHere is the error of a total where one contact or one event is asked.
-func (b *binder) noTotalHere(x *ast.Aggregate) error {
+// misplacedAggregateError reports an aggregate over rows where a value of one contact or event is expected.
+func (b *binder) misplacedAggregateError(x *ast.Aggregate) error {
 	what := phrase.Expr(x)
-	if err := totalShape(x); err != nil {
+	if err := checkRowAggregateSyntax(x); err != nil {
 		return err
 	}
-	if b.scope.total != nil {
+	if b.scope.aggregate != nil {
 		return diag.New(diag.Invalid, x.At, "%s is an aggregate over rows, and such aggregates cannot be nested", what).
 			WithHint("%s", b.insteadOfNested(what))
 	}
@@ -183,37 +186,38 @@ func (b *binder) noTotalHere(x *ast.Aggregate) error {
 	if x.Star {
 		return e.WithHint("to count contacts write COUNT condition; how many events a contact has is count(event)")
 	}
-	value := phrase.Expr(totalArgument(x))
+	value := phrase.Expr(rowAggregateArgument(x))
 	if _, ranked := typing.Percentile(x.Fn.Name); ranked && !b.scope.Table {
 		return e.WithHint("the value of one row is %s; the %s of all contacts is POPULATION(%[2]s, %[1]s)", value, x.Fn.Name)
 	}
 	return e.WithHint("the value of one row is %s", value)
 }
 
-func (b *binder) needsProperty(x *ast.Aggregate) error {
+func (b *binder) missingPropertyError(x *ast.Aggregate) error {
 	name := x.Fn.Name
 	events, err := b.scope.Things(x.Sel)
 	if err != nil {
 		return err
 	}
-	what, most := "the event", ""
+	what := "the event"
+	rankArgument := ""
 	if names.OfObjects(events) {
 		what = "the objects"
 	}
 	if name == "largest" || name == "smallest" {
-		most = ", 3"
+		rankArgument = ", 3"
 	}
 	e := diag.New(diag.Invalid, x.At, "%s(…) takes a property of %s", name, what)
 	for _, p := range names.Props(events) {
 		ev := events[0]
 		if got, ok := names.FindProp(ev, p); ok && suggests(name, got.Type) {
-			return e.WithHint("write %s(%s.%s%s)", name, phrase.Short(print.Selector(x.Sel)), phrase.Name(p), most)
+			return e.WithHint("write %s(%s.%s%s)", name, phrase.Short(print.Selector(x.Sel)), phrase.Name(p), rankArgument)
 		}
 	}
 	return e.WithHint("write count(%s) for how many there are", phrase.Short(print.Selector(x.Sel)))
 }
 
-// suggests says whether a hint may name a property of a type for an aggregate.
+// suggests reports whether a property of type t is a sensible example for fn in a hint.
 func suggests(fn string, t schema.Type) bool {
 	if fn == "values" {
 		return t.Kind == schema.KindText
@@ -221,49 +225,53 @@ func suggests(fn string, t schema.Type) bool {
 	return t.Numeric() || fn == "distinct" || fn == "mode"
 }
 
+// aggregateOf binds the selector, window, argument and type of a per-contact aggregate whose syntax has been checked.
 func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn, sel *ast.Selector) (plan.Expr, error) {
 	types, err := b.scope.Things(sel)
 	if err != nil {
 		return nil, err
 	}
 	out := &plan.Agg{Fn: fn}
-	if err := b.options(x, out); err != nil {
+	if err := b.aggregateOptions(x, out); err != nil {
 		return nil, err
 	}
-	if out.Sel, err = b.selected(sel, types, nil); err != nil {
+	out.Sel, err = b.selectorOfTypes(sel, types, nil)
+	if err != nil {
 		return nil, err
 	}
-	if out.Window, err = b.aggregateWindow(x, sel, out, types); err != nil {
+	out.Window, err = b.aggregateWindow(x, sel, out, types)
+	if err != nil {
 		return nil, err
 	}
-	if err := b.aggregated(x, sel, types, out); err != nil {
+	if err := b.aggregateArgument(x, sel, types, out); err != nil {
 		return nil, err
 	}
-	if look, ok := out.Arg.(*plan.Look); ok && x.Arg == nil && passesKeys(fn, look) {
-		return lookedUp(x, out, look)
+	if look, ok := out.Arg.(*plan.Look); ok && x.Arg == nil && commutesWithLookup(fn, look) {
+		return lookupOfAggregate(x, out, look)
 	}
-	if out.T, err = aggType(x, out); err != nil {
+	out.T, err = aggType(x, out)
+	if err != nil {
 		return nil, err
 	}
 	switch {
 	case fn == plan.AggRecency:
-		return b.recencyThen(out), nil
+		return b.recencyAsOf(out), nil
 	case fn == plan.AggMode:
-		return out, b.rank(x, sel, types, out)
+		return out, b.modeRank(x, sel, types, out)
 	case fn == plan.AggShare && sel.Per != nil:
-		return shareOfPer(out), b.again(x.At, 1, out)
-	case fn == plan.AggShare && out.Sel.Filter == nil: // of [TRUE]; a share always has its condition
+		return shareOfPer(out), b.countCopies(x.At, 1, out)
+	case fn == plan.AggShare && out.Sel.Filter == nil: // the filter was [TRUE], but a share must have one
 		out.Sel.Filter = plan.IntConst(schema.KindBool, 1)
 	case out.Arg != nil:
-		return b.totalOf(out, x.Fn.Name, x.Distinct, out.Arg), nil
+		return b.typedAggregate(out, x.Fn.Name, x.Distinct, out.Arg), nil
 	case out.Prop != nil:
-		return b.totalOf(out, x.Fn.Name, x.Distinct, out.Prop), nil
+		return b.typedAggregate(out, x.Fn.Name, x.Distinct, out.Prop), nil
 	}
 	return out, nil
 }
 
-// aggregated binds what an aggregate takes of each event, if it takes something.
-func (b *binder) aggregated(x *ast.Aggregate, sel *ast.Selector, types []*schema.EventType, out *plan.Agg) error {
+// aggregateArgument binds the value that an aggregate reads from each event, if it has one.
+func (b *binder) aggregateArgument(x *ast.Aggregate, sel *ast.Selector, types []*schema.EventType, out *plan.Agg) error {
 	if x.Arg != nil {
 		return b.eventValue(x, sel, types, out)
 	}
@@ -272,7 +280,8 @@ func (b *binder) aggregated(x *ast.Aggregate, sel *ast.Selector, types []*schema
 		return nil
 	}
 	value, err := b.valueOfEvents(sel, types, &ast.Name{Parts: parts})
-	if out.Prop, _ = value.(*plan.Prop); out.Prop == nil {
+	out.Prop, _ = value.(*plan.Prop)
+	if out.Prop == nil {
 		out.Arg = value
 	}
 	return err
@@ -282,22 +291,24 @@ func (b *binder) aggregated(x *ast.Aggregate, sel *ast.Selector, types []*schema
 func (b *binder) aggregateWindow(x *ast.Aggregate, sel *ast.Selector, out *plan.Agg, types []*schema.EventType) (w plan.Window, err error) {
 	switch {
 	case names.OfObjects(types) && needsTime(out.Fn):
-		return w, timeless(x)
+		return w, objectTimeError(x)
 	case names.OfObjects(types) && x.Window != nil:
-		return w, windowOfObjects(x, sel, types[0])
+		return w, objectWindowError(x, sel, types[0])
 	case names.OfObjects(types):
-		return b.wholeOf(), nil
+		return b.objectWindow(), nil
 	case x.Window != nil && x.Window.Kind == ast.WinEachOf:
-		return w, eachOfAggregate(x, out.Fn)
+		return w, eachOfAggregateError(x, out.Fn)
 	case out.Fn == plan.AggDays:
-		if out.Zone, err = b.daysIn(x.Window); err != nil {
+		out.Zone, err = b.daysIn(x.Window)
+		if err != nil {
 			return w, err
 		}
 	}
 	return b.eventWindow(x.Window, types)
 }
 
-func windowOfObjects(x *ast.Aggregate, of *ast.Selector, ev *schema.EventType) error {
+// objectWindowError reports a window on objects, and suggests a test of one of their dates instead.
+func objectWindowError(x *ast.Aggregate, of *ast.Selector, ev *schema.EventType) error {
 	e := diag.New(diag.Invalid, x.Window.At, "%s are objects, which have no time and lie in no window", phrase.Name(ev.Name))
 	value := *x
 	value.Window = nil
@@ -324,8 +335,8 @@ func dateOf(ev *schema.EventType) (string, bool) {
 	return "", false
 }
 
-// timeless is the error of asking when objects happened.
-func timeless(x *ast.Aggregate) error {
+// objectTimeError reports an aggregate that needs the time of objects.
+func objectTimeError(x *ast.Aggregate) error {
 	sel := phrase.Selector(x.Sel)
 	e := diag.New(diag.Invalid, x.At, "%s are objects, which have no time, so there is no %s of them", phrase.Name(x.Sel.Events[0].Name), x.Fn.Name)
 	if len(x.Pick) == 1 && x.Pick[0].Name != "time" {
@@ -334,20 +345,20 @@ func timeless(x *ast.Aggregate) error {
 	return e.WithHint("write count(%s) for how many there are", sel)
 }
 
-// eachOfAggregate is the error of an aggregate over each of several windows.
-func eachOfAggregate(x *ast.Aggregate, fn plan.AggFn) error {
+// eachOfAggregateError reports an aggregate with IN EACH OF.
+func eachOfAggregateError(x *ast.Aggregate, fn plan.AggFn) error {
 	why := x.Fn.Name + "(…) is one value of one window"
 	if fn == plan.AggCount || fn == plan.AggDays {
 		did := &ast.Did{Sel: x.Sel, Window: x.Window, Freq: &ast.Frequency{N: 3, Days: fn == plan.AggDays}}
-		return noEachOf(x.Window, why).WithHint("the number stands behind DID, as in %s", phrase.Expr(did))
+		return eachOfError(x.Window, why).WithHint("the number stands behind DID, as in %s", phrase.Expr(did))
 	}
-	return noEachOf(x.Window, why).WithHint("join one comparison for each window with AND")
+	return eachOfError(x.Window, why).WithHint("join one comparison for each window with AND")
 }
 
-// options binds what follows a comma: the number of largest, smallest and mode, STRICT of mode.
-func (b *binder) options(x *ast.Aggregate, out *plan.Agg) error {
+// aggregateOptions binds the arguments after the first: the rank for largest, smallest and mode, or STRICT for mode.
+func (b *binder) aggregateOptions(x *ast.Aggregate, out *plan.Agg) error {
 	name := x.Fn.Name
-	if x.By != nil && (out.Fn != plan.AggMode || len(x.Options) == 0) { // a tree in JSON may have it
+	if x.By != nil && (out.Fn != plan.AggMode || len(x.Options) == 0) { // the parser rejects this, but a JSON tree can contain it
 		return diag.New(diag.Invalid, x.By.Span(), "BY orders the values of mode(…), behind the number of the one that is wanted")
 	}
 	usage := name + "(" + phrase.Short(argumentText(x)) + ", "
@@ -356,14 +367,14 @@ func (b *binder) options(x *ast.Aggregate, out *plan.Agg) error {
 		if len(x.Options) != 1 {
 			return diag.New(diag.Invalid, x.At, "%s takes a property and which of its values", name).WithHint("write %s3) for the third %s", usage, name)
 		}
-		return b.whichValue(x, out, usage)
+		return b.rankOption(x, out, usage)
 	case plan.AggMode:
 		if len(x.Options) == 0 {
 			return nil
 		}
 		n, named := x.Options[0].(*ast.Name)
 		if !named && len(x.Options) == 1 {
-			return b.whichValue(x, out, usage)
+			return b.rankOption(x, out, usage)
 		}
 		if len(x.Options) > 1 || x.By != nil || !strings.EqualFold(ast.Dotted(n.Parts), "STRICT") {
 			return diag.New(diag.Invalid, x.Options[0].Span(), "after the property mode takes a number or STRICT").
@@ -382,7 +393,7 @@ func (b *binder) options(x *ast.Aggregate, out *plan.Agg) error {
 	return e.WithHint("several events stand in brackets: %s((open, click))", name)
 }
 
-// argumentText is what an aggregate is of, without its window.
+// argumentText prints an aggregate's argument without its window.
 func argumentText(x *ast.Aggregate) string {
 	if x.Sel == nil {
 		return print.Expr(x.Arg)
@@ -390,7 +401,8 @@ func argumentText(x *ast.Aggregate) string {
 	return strings.TrimSuffix(print.Selector(x.Sel)+"."+ast.Dotted(slices.Concat(x.Prop, x.Pick)), ".")
 }
 
-func (b *binder) whichValue(x *ast.Aggregate, out *plan.Agg, usage string) error {
+// rankOption binds the n of "the n-th largest value" and the like.
+func (b *binder) rankOption(x *ast.Aggregate, out *plan.Agg, usage string) error {
 	o, err := b.operand(x.Options[0])
 	if err != nil {
 		return err
@@ -403,8 +415,8 @@ func (b *binder) whichValue(x *ast.Aggregate, out *plan.Agg, usage string) error
 	return nil
 }
 
-// aggType returns an aggregate's type: a sum has the property's, an average is a quotient with six more
-// decimals, a gap is one of milliseconds, distinct, count and days are INT.
+// aggType returns an aggregate's result type. A sum keeps its argument's type, an average is an exact quotient with six more
+// decimals, a gap is a fractional duration, and counts are INT.
 func aggType(x *ast.Aggregate, a *plan.Agg) (plan.Type, error) {
 	switch a.Fn {
 	case plan.AggCount, plan.AggDays:
@@ -426,7 +438,7 @@ func aggType(x *ast.Aggregate, a *plan.Agg) (plan.Type, error) {
 	case plan.AggMode:
 		ok = t.Kind != schema.KindSet
 	case plan.AggValues:
-		return setOf(x, t)
+		return valuesType(x, t)
 	case plan.AggDistinct:
 		if t.Kind != schema.KindSet {
 			return plan.Of(schema.KindInt), nil
@@ -434,21 +446,23 @@ func aggType(x *ast.Aggregate, a *plan.Agg) (plan.Type, error) {
 		ok = false
 	}
 	if !ok {
-		return t, noAggregate(x, a)
+		return t, aggregateTypeError(x, a)
 	}
-	if t.Quotient = a.Fn == plan.AggAvg && t.Kind != schema.KindFloat; t.Quotient && t.Numeric() {
+	t.Quotient = a.Fn == plan.AggAvg && t.Kind != schema.KindFloat
+	if t.Quotient && t.Numeric() {
 		return typing.Quotient(int(t.Scale) + typing.QuotientDecimals), nil
 	}
 	return t, nil
 }
 
-func noAggregate(x *ast.Aggregate, a *plan.Agg) error {
+func aggregateTypeError(x *ast.Aggregate, a *plan.Agg) error {
 	t := a.Value().Type()
 	if a.Prop == nil || x.Sel == nil {
 		return diag.New(diag.Type, x.At, "there is no %s of %s, which is %s", x.Fn.Name, phrase.Short(argumentText(x)), t).
 			WithHint("sum and avg take numbers and durations; events that fit a condition are counted by count(x[…]) and share(x[…])")
 	}
-	sel, prop := phrase.Selector(x.Sel), phrase.Name(a.Prop.Name)
+	sel := phrase.Selector(x.Sel)
+	prop := phrase.Name(a.Prop.Name)
 	e := diag.New(diag.Type, x.At, "there is no %s of %s, which is %s", x.Fn.Name, prop, t)
 	if t.Kind == schema.KindText || t.Kind == schema.KindKey {
 		e = e.WithHint("write distinct(%s.%s) for how many different ones there are", sel, prop)

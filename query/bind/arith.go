@@ -15,26 +15,28 @@ func arithOp(op ast.Op) plan.ArithOp { return plan.Add + plan.ArithOp(op-ast.OpA
 
 // arith binds + - * /.
 func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
-	if e, ok, err := b.months(x); ok {
+	if e, ok, err := b.monthArith(x); ok {
 		return e, err
 	}
 	l, r, err := b.sides(x)
 	if err != nil {
 		return nil, err
 	}
+
+	// In a subtraction, a quoted literal opposite a time is read as a time.
 	if typing.IsTime(l.E) && typing.IsText(r.E) && x.Op == ast.OpSub {
-		err = b.adapt(&r, l.E.Type())
+		err = b.coerce(&r, l.E.Type())
 	} else if typing.IsTime(r.E) && typing.IsText(l.E) && x.Op == ast.OpSub {
-		err = b.adapt(&l, r.E.Type())
+		err = b.coerce(&l, r.E.Type())
 	}
 	if err != nil {
 		return nil, err
 	}
 	b.unquote(&l, &r)
 	b.warnOfArith(x, l, r)
-	b.daysBeside(x.Op, l, &r)
-	b.number(&l)
-	b.number(&r)
+	b.coerceDays(x.Op, l, &r)
+	b.coerceFileNumber(&l)
+	b.coerceFileNumber(&r)
 	t, ok := typing.Arith(arithOp(x.Op), l.E, r.E)
 	if !ok {
 		return nil, typing.NoArith(x, l, r)
@@ -43,9 +45,10 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	return b.fold(out), nil
 }
 
-// months binds a date ± months. ok is false if the expression is something else.
-func (b *binder) months(x *ast.Binary) (e plan.Expr, ok bool, err error) {
-	when, length := x.X, x.Y
+// monthArith binds a date ± months. ok is false if the expression is something else.
+func (b *binder) monthArith(x *ast.Binary) (e plan.Expr, ok bool, err error) {
+	when := x.X
+	length := x.Y
 	d, ok := typing.Months(length)
 	if !ok && x.Op == ast.OpAdd {
 		when = x.Y
@@ -62,7 +65,7 @@ func (b *binder) months(x *ast.Binary) (e plan.Expr, ok bool, err error) {
 		return nil, true, err
 	}
 	if typing.IsText(o.E) {
-		err = b.adapt(&o, plan.Of(schema.KindTimestamp))
+		err = b.coerce(&o, plan.Of(schema.KindTimestamp))
 	}
 	if err != nil || !typing.IsTime(o.E) {
 		if err == nil {
@@ -100,7 +103,8 @@ func (b *binder) fold(x *plan.Arith) plan.Expr {
 
 // foldTime computes a date or instant ± a duration, and durations ± each other.
 func (b *binder) foldTime(x *plan.Arith, l, r *plan.Const) plan.Expr {
-	at, by := l.Value.I, r.Value.I
+	at := l.Value.I
+	by := r.Value.I
 	switch {
 	case x.Op > plan.Sub || r.T.Kind != schema.KindDuration:
 		return x
@@ -115,6 +119,8 @@ func (b *binder) foldTime(x *plan.Arith, l, r *plan.Const) plan.Expr {
 	if x.Op == plan.Sub {
 		by = -by
 	}
+
+	// On overflow the expression stays unfolded, and is left to run time.
 	sum := at + by
 	if (sum > at) != (by > 0) && by != 0 {
 		return x

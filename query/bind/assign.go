@@ -8,14 +8,15 @@ import (
 
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// assigned binds the value of an assignment to a type: a constant of it, a plan.Cast that must fit, or a
-// null constant.
+// assigned coerces the value of an assignment to the column's type. The result is a constant, a null, or an expression with
+// a cast that fails if a value does not fit.
 func (b *binder) assigned(name string, t schema.Type, o operand) (plan.Expr, error) {
 	c, ok := plan.AsConst(o.E)
 	switch {
@@ -24,14 +25,14 @@ func (b *binder) assigned(name string, t schema.Type, o operand) (plan.Expr, err
 	case ok:
 		return b.assignedConst(name, t, o, c)
 	case !assignable(b, o.E, t):
-		return nil, b.noAssign(name, t, o)
+		return nil, b.assignmentTypeError(name, t, o)
 	case o.E.Type().Type == t && !isFileText(b, o.E):
 		return o.E, nil
 	}
 	return &plan.Cast{X: o.E, T: plan.Type{Type: t}, Must: true}, nil
 }
 
-// assignable says whether values of an expression's type may be stored as a type, row by row.
+// assignable reports whether values of an expression's type may be stored as a type, row by row.
 func assignable(b *binder, e plan.Expr, t schema.Type) bool {
 	from := e.Type()
 	switch {
@@ -43,12 +44,12 @@ func assignable(b *binder, e plan.Expr, t schema.Type) bool {
 		return true // a text column of a typed file may well hold dates and numbers
 	case from.Numeric() && (t.Kind == schema.KindTimestamp || t.Kind == schema.KindDate):
 		_, isColumn := e.(*plan.Prop)
-		return isColumn && b.scope.Kind == names.OfFile // it counts from 1970
+		return isColumn && b.scope.Kind == names.OfFile // a Unix timestamp
 	}
 	return from.Kind == schema.KindDate && t.Kind == schema.KindTimestamp
 }
 
-func (b *binder) noAssign(name string, t schema.Type, o operand) error {
+func (b *binder) assignmentTypeError(name string, t schema.Type, o operand) error {
 	e := diag.New(diag.Type, o.X.Span(), "%s is %s; %s", phrase.Name(name), t, o.Describe())
 	if typing.IsText(o.E) || phrase.IsLiteral(o.X) {
 		if c, ok := plan.AsConst(o.E); ok && t.Numeric() && typing.IsNumber(c.Value.S) {
@@ -67,12 +68,12 @@ func (b *binder) assignedConst(name string, t schema.Type, o operand, c *plan.Co
 	case c.T.Numeric() && t.Numeric():
 		return b.assignedNumber(name, t, o, c)
 	case v.Kind == schema.KindText && typing.Rank(t.Kind) > 0, v.Kind == schema.KindDate && t.Kind == schema.KindTimestamp:
-		err := b.adapt(&o, plan.Type{Type: t})
+		err := b.coerce(&o, plan.Type{Type: t})
 		return o.E, err
 	case v.Kind == schema.KindText && t.Kind == schema.KindSet:
-		return b.setOfOne(name, o, v.S)
+		return b.setFromText(name, o, v.S)
 	case v.Kind != t.Kind:
-		return nil, b.noAssign(name, t, o)
+		return nil, b.assignmentTypeError(name, t, o)
 	case v.Kind == schema.KindSet:
 		return o.E, checkSet(name, o, v.Set)
 	case v.Kind == schema.KindText:
@@ -103,8 +104,14 @@ func checkText(name string, at diag.Span, s string) error {
 	return nil
 }
 
-// setOfOne makes a set of a text: of one value, or of those of a JSON array, as a file has them.
-func (b *binder) setOfOne(name string, o operand, s string) (plan.Expr, error) {
+// setFromText converts a text to a SET. A JSON array gives its elements, as in files, and any other text gives one element.
+func (b *binder) setFromText(name string, o operand, s string) (plan.Expr, error) {
+	if strings.HasPrefix(strings.TrimSpace(s), "{") {
+		if b.postgres() || b.arrayTexts {
+			return setOfArray(name, o, s)
+		}
+		b.warn(o.X.Span(), bracesInSet)
+	}
 	var values []string
 	if strings.HasPrefix(strings.TrimSpace(s), "[") && json.Unmarshal([]byte(s), &values) == nil {
 		c := setConst(values)
@@ -116,7 +123,16 @@ func (b *binder) setOfOne(name string, o operand, s string) (plan.Expr, error) {
 	return &plan.Const{Value: schema.Value{Kind: schema.KindSet, Set: []string{s}}, T: plan.Of(schema.KindSet)}, nil
 }
 
-// assignedNumber brings a constant number to a type without rounding.
+func setOfArray(name string, o operand, s string) (plan.Expr, error) {
+	values, ok := parse.TextArray(s)
+	if !ok {
+		return nil, diag.New(diag.Type, o.X.Span(), "%s is SET, and takes an array of one dimension without nulls", phrase.Name(name)).WithHint(`write '{a,"b c"}'`)
+	}
+	c := setConst(values)
+	return c, checkSet(name, o, c.Value.Set)
+}
+
+// assignedNumber converts a numeric constant to a column's type. It rejects a value that would need rounding.
 func (b *binder) assignedNumber(name string, t schema.Type, o operand, c *plan.Const) (plan.Expr, error) {
 	switch {
 	case c.T.Type == t:
@@ -131,7 +147,8 @@ func (b *binder) assignedNumber(name string, t schema.Type, o operand, c *plan.C
 	if v.Scale > t.Scale {
 		v = typing.ShortValue(v)
 	}
-	i, scale := v.I, v.Scale
+	i := v.I
+	scale := v.Scale
 	for ; scale > t.Scale && i%10 == 0; scale-- {
 		i /= 10
 	}
@@ -147,7 +164,7 @@ func (b *binder) assignedNumber(name string, t schema.Type, o operand, c *plan.C
 	return &plan.Const{Value: schema.Value{Kind: t.Kind, Scale: t.Scale, I: i}, T: plan.Type{Type: t}}, nil
 }
 
-// decimalText returns an INT or DECIMAL as digits.
+// decimalText formats an INT or DECIMAL in exponent notation, for strconv.ParseFloat.
 func decimalText(v schema.Value) string {
 	return strconv.FormatInt(v.I, 10) + "e-" + strconv.Itoa(int(v.Scale))
 }

@@ -1,8 +1,3 @@
-// Package bind owns the meaning of statements: it takes a syntax tree, a schema and a clock and returns a
-// plan in which names are ids, literals have types and windows are instants, or the one error that says
-// what is wrong and what to write instead. What names mean is package names', what windows mean package
-// period's, which types there are package typing's. It binds the values of writes for package write, which knows
-// what they are assigned to. It does not read rows, clocks or zone files, and does not make plans fast.
 package bind
 
 import (
@@ -18,34 +13,43 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Options are what a statement means besides its text and schema.
+// Options holds the context of a statement, apart from its text and schema.
 type Options struct {
 	Clock  int64                   // ms; the statement's clock
 	Params map[string]schema.Value // by name, without $
-	// Sources, if it is not nil, gets what each bound expression was written as: the outermost of brackets, and
-	// for a plain segment's condition that of its text.
+	// Sources is optional. It receives the syntax of each bound expression, including its outermost parentheses. For an
+	// inlined segment that is the syntax of the segment's own text.
 	Sources map[plan.Expr]ast.Expr
-	// Types, if it is not nil, gets the type of each expression of the statement that was bound, by its place.
+	// Types is optional. It receives the type of each expression of the statement, by source span.
 	Types  map[ast.Span]plan.Type
-	Tables Tables // nil: there are none, whatever the schema says
-	// PastRetention lets a window reach back further than events are kept. Time brings a live segment with a fixed window there.
+	Tables Tables // nil means no look-ups or lists, whatever the schema says
+	// PastRetention allows a window that starts before the oldest retained events. A live segment with a fixed window
+	// eventually needs that.
 	PastRetention bool
 	// Dialect is the one that parse.StatementIn has returned with the statement.
 	Dialect ast.Dialect
-	// Zone is the time zone in which the statement is asked; nil: the base's. The conditions of segments always have the base's.
+	// ArrayTexts reads '{a,b}' as two values where it is assigned to a SET, as the dialect postgresql always does.
+	ArrayTexts bool
+	// Zone is the statement's time zone, or nil for the base's. Conditions of segments always use the base's.
 	Zone *calendar.Zone
-	// Differs, if it is not nil, is told where PostgreSQL would compute another result than Muster's dialect, maybe several times of one.
+	// Differs is optional. It is called where PostgreSQL would compute a different result than Muster's dialect. It may be
+	// called repeatedly for one place.
 	Differs func(diag.Warning)
 	// Segment is the stored segment whose condition is bound from its own text, if there is one.
 	Segment *schema.Segment
-	// StoredKeysOnly refuses to ask a look-up or a list with a value that the statement itself chooses.
+	// StoredKeysOnly rejects probing a look-up or list with a value that the statement chooses.
 	StoredKeysOnly bool
-	// Budget, if it is not nil, is told as the plan grows.
+	// Unnamed is optional. It reports whether a named value was included by * rather than by name. If such a value has
+	// become invalid, it fails only when it is computed.
+	Unnamed func(value string) bool
+	// Rows, if it is not nil, estimates the rows of an event type, or with 0 the contacts. It only decides the order of joins.
+	Rows func(schema.EventID) (rows int64, known bool)
+	// Budget is optional. It is charged as the plan grows.
 	Budget Budget
 
-	calls map[*ast.Name]*ast.Call // if it is not nil, it gets the names that stand for a call
-	// ofContact, if it is not nil, lets the names of a statement over events mean the contact's where they mean nothing of the event.
-	// It gets these names, each with its full form.
+	calls map[*ast.Name]*ast.Call // if not nil, receives the bare names that were bound as calls
+	// ofContact is optional. It lets a name in a statement over events fall back to the contact. It receives these names
+	// with their qualified forms.
 	ofContact map[*ast.Name]*ast.Name
 	sqlTypes  map[plan.Expr]plan.SQLType // see SharingTypes
 }
@@ -68,9 +72,9 @@ type ListRows interface {
 	// Version differs from that of every other state of the same list.
 	Version() uint64
 	Len() int
-	// Values returns the values that the list's texts have when they are read as a type, which is TEXT, KEY, INT,
-	// DECIMAL, FLOAT, DATE or TIMESTAMP (of the base's zone): as TRY_CAST reads them, but rounding none. What does
-	// not fit the type is left out. They are the same slice each time, which is not to be changed.
+	// Values returns the list's texts converted to TEXT, KEY, INT, DECIMAL, FLOAT, DATE or TIMESTAMP (in the base's zone).
+	// It converts as TRY_CAST does, but omits values that do not fit or would need rounding. The slice is shared and must
+	// not be changed.
 	Values(t schema.Type) []schema.Value
 }
 
@@ -79,31 +83,32 @@ const maxDepth = 12_000
 
 // binder binds one statement.
 type binder struct {
-	sch    *schema.Schema
-	zone   *calendar.Zone // of what is being bound: that of the statement, or in a segment baseZone
-	now    int64          // the clock that the statement was given: retention counts from it
-	asked  int64          // the clock under which the statement is asked: now, or its AS OF
-	clock  int64          // the clock under which what is being bound is asked: asked, or AS OF of a segment
-	params map[string]schema.Value
-	scope  scope
+	sch            *schema.Schema
+	zone           *calendar.Zone // the statement's zone, or baseZone inside a segment
+	now            int64          // the real clock, from which retention counts
+	statementClock int64          // now, or the statement's AS OF
+	clock          int64          // the clock of the current expression: statementClock, or a segment's AS OF
+	params         map[string]schema.Value
+	scope          scope
 
-	storedKeysOnly bool   // see Options
-	budget         Budget // see Options
+	unnamed        func(string) bool // see Options
+	storedKeysOnly bool              // see Options
+	budget         Budget            // see Options
 
-	relation Resolver // the columns of rows that come of joins and subselects; nil for those of a table
+	relation Resolver // resolves the columns of joins and subqueries; nil for a single table
 
 	sources map[plan.Expr]ast.Expr // see Options
 	types   map[ast.Span]plan.Type
 	calls   map[*ast.Name]*ast.Call
 	depth   int
-	steps   int // expressions bound so far, each as often as it was
+	steps   int // calls of expr so far
 
 	ofContact map[*ast.Name]*ast.Name // see Options
 
-	explained *diag.Error // the last error that is about what was written of a formula; see byFormula
+	explained *diag.Error // the last error that byFormula has already reworded
 
-	selecting bool      // the columns are being bound as those of rows, for hints
-	unnesting *ast.Call // that may be unnest(…), since it is a whole term of GROUP BY
+	selecting bool      // an ungrouped select list is being bound; used for hints
+	unnesting *ast.Call // the call that is a whole GROUP BY term, and so may be unnest(…)
 
 	tables        Tables
 	pastRetention bool
@@ -112,21 +117,22 @@ type binder struct {
 	baseZone     *calendar.Zone
 	segmentZones segmentZones
 
-	dialect  ast.Dialect
-	sqlTypes map[plan.Expr]plan.SQLType // see sqlType
-	differs  func(diag.Warning)
-	floored  ast.Expr // the argument of the last floor, whose division is no difference
+	dialect    ast.Dialect
+	sqlTypes   map[plan.Expr]plan.SQLType // see sqlType
+	arrayTexts bool                       // see Options
+	differs    func(diag.Warning)
+	floored    ast.Expr // the argument of the last floor; an integer division there needs no warning
 
 	refs         references
 	rels         relatives
-	selectors    int // and relatives, bound so far
-	windows      int // of IN EACH OF, bound so far
-	repeated     int // nodes that stand in the plan once more, see again
+	selectors    int // the selectors and relatives bound so far
+	windows      int // the windows of IN EACH OF so far
+	repeated     int // duplicated plan nodes; see countCopies
 	formulaNodes int // see maxFormulaNodes
-	listValues   int // that list parameters have given so far
-	paramBytes   int // of the values of parameters, each as often as it was named
+	listValues   int // the values that list parameters have expanded to
+	paramBytes   int // the size of parameter values, counting each use
 
-	wholeColumn ast.Expr // the item of a select list that is being bound; nil: none
+	wholeColumn ast.Expr // the select list item that is being bound, or nil
 }
 
 func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error) {
@@ -135,13 +141,34 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		return nil, err
 	}
 	sc.Schema = sch
-	return &binder{sch: sch, zone: cmp.Or(opt.Zone, zone), baseZone: zone, now: opt.Clock, asked: opt.Clock, clock: opt.Clock, params: opt.Params, scope: scope{Scope: sc},
-		sources: opt.Sources, types: opt.Types, calls: opt.calls, ofContact: opt.ofContact, tables: opt.Tables, pastRetention: opt.PastRetention, segment: opt.Segment,
-		dialect: opt.Dialect, sqlTypes: opt.sqlTypes, differs: opt.Differs, storedKeysOnly: opt.StoredKeysOnly, budget: opt.Budget}, nil
+	return &binder{
+		sch:            sch,
+		zone:           cmp.Or(opt.Zone, zone),
+		baseZone:       zone,
+		now:            opt.Clock,
+		statementClock: opt.Clock,
+		clock:          opt.Clock,
+		params:         opt.Params,
+		scope:          scope{Scope: sc},
+		sources:        opt.Sources,
+		types:          opt.Types,
+		calls:          opt.calls,
+		ofContact:      opt.ofContact,
+		tables:         opt.Tables,
+		pastRetention:  opt.PastRetention,
+		segment:        opt.Segment,
+		dialect:        opt.Dialect,
+		arrayTexts:     opt.ArrayTexts,
+		sqlTypes:       opt.sqlTypes,
+		differs:        opt.Differs,
+		storedKeysOnly: opt.StoredKeysOnly,
+		unnamed:        opt.Unnamed,
+		budget:         opt.Budget,
+	}, nil
 }
 
-// within binds under another scope.
-func (b *binder) within(sc scope, f func() error) error {
+// withScope calls f with sc as the current scope.
+func (b *binder) withScope(sc scope, f func() error) error {
 	outer := b.scope
 	b.scope = sc
 	defer func() { b.scope = outer }()
@@ -156,24 +183,29 @@ func Query(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, error) 
 	return bindQuery(stmt, sch, opt)
 }
 
-// bindQuery is Query of a statement that may be a part of another, which has the parameters.
+// bindQuery is Query without the check of parameters, for a statement that may be nested in another.
 func bindQuery(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, error) {
 	b, err := newBinder(sch, opt, names.Scope{})
 	if err != nil {
 		return nil, err
 	}
-	if stmt, err = Flatten(stmt, sch); err != nil {
+
+	// Rewrite the syntax first, so that the steps below meet fewer forms.
+	stmt, err = Flatten(stmt, sch)
+	if err != nil {
 		return nil, err
 	}
-	if stmt, err = queryDurations(stmt, opt.Params); err != nil {
+	stmt, err = queryDurations(stmt, opt.Params)
+	if err != nil {
 		return nil, err
 	}
 	q := b.newQuery()
 	b.segmentZones.deferred = true
 	switch s := stmt.(type) {
 	case *ast.Count:
-		q.Count, b.rels.asWritten = true, true
-		err = b.head(q, s.Where, s.AsOf)
+		q.Count = true
+		b.rels.asWritten = true
+		err = b.asOfAndWhere(q, s.Where, s.AsOf)
 	case *ast.Select:
 		err = b.selectQuery(q, s)
 	case *ast.Overlap:
@@ -188,25 +220,29 @@ func bindQuery(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, err
 	if err != nil {
 		return nil, err
 	}
+
+	// The relatives, the size and the zones in use are known only when all definitions are inlined.
 	q.Relatives = b.rels.list
-	if err := tooLarge(q.Size(maxNodes), diag.Span{}); err != nil {
+	if err := checkPlanSize(q.Size(maxNodes), diag.Span{}); err != nil {
 		return q, err
 	}
-	return q, b.settleZone(q)
+	return q, b.resolveZone(q)
 }
 
 func (b *binder) newQuery() *plan.Query {
 	return &plan.Query{Base: b.sch.Base, Schema: b.sch.Version, Zone: b.zone.Name(), Limit: -1}
 }
 
-// head binds AS OF and WHERE.
-func (b *binder) head(q *plan.Query, where, asOf ast.Expr) (err error) {
+// asOfAndWhere binds AS OF, which sets the clock, and then WHERE.
+func (b *binder) asOfAndWhere(q *plan.Query, where, asOf ast.Expr) (err error) {
 	if asOf != nil {
-		if b.clock, err = b.asOf(asOf); err != nil {
+		b.clock, err = b.asOf(asOf)
+		if err != nil {
 			return err
 		}
 	}
-	b.asked, q.Clock = b.clock, b.clock
+	b.statementClock = b.clock
+	q.Clock = b.clock
 	if where != nil {
 		q.Where, err = b.condition(where)
 	}
@@ -229,12 +265,12 @@ func (b *binder) condition(x ast.Expr) (plan.Expr, error) {
 		return typing.Unknown(), nil
 	}
 	if e.Type().Kind != schema.KindBool {
-		return nil, b.noCondition(x, e)
+		return nil, b.notAConditionError(x, e)
 	}
 	return e, nil
 }
 
-// boolean returns the negation where not is set.
+// negated returns NOT e if not is set, and otherwise e.
 func negated(not bool, e plan.Expr) plan.Expr {
 	if not {
 		return &plan.Not{X: e}

@@ -15,13 +15,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// call binds a function of single values.
+// call binds a function call. Ordered aggregates and PostgreSQL's functions take precedence over Muster's scalar functions.
 func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	if ast.IsOrderedFunction(x.Fn.Name) {
-		return b.orderedTotal(x)
+		return b.orderedAggregate(x)
 	}
 	if x.Fn.Name == "array_to_string" && b.postgres() {
 		return b.arrayToString(x)
+	}
+	if sum := madeInterval(x); sum != x && b.postgres() {
+		return b.expr(sum)
 	}
 	if x.Fn.Name == ast.Grouping && b.postgres() {
 		return b.groupingCall(x)
@@ -32,21 +35,24 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	if f, ok := postgresFunctions[x.Fn.Name]; ok && b.postgres() {
 		return b.postgresCall(x, f)
 	}
+
+	// Muster's own functions. A name that is not among them may be an aggregate or a special form.
 	f, ok := typing.Functions[x.Fn.Name]
 	if x.Fn.Name == "row_number" {
-		f, ok = typing.RowNumber, true
+		f = typing.RowNumber
+		ok = true
 	}
 	if !ok {
-		if a, total := rowsTotal(x); total {
+		if a, ok := callAsAggregate(x); ok {
 			if b.scope.group != nil {
-				return b.total(a)
+				return b.rowAggregate(a)
 			}
-			return nil, b.noTotalHere(a)
+			return nil, b.misplacedAggregateError(a)
 		}
-		if e, own, err := b.ownCall(x); own {
+		if e, ok, err := b.specialCall(x); ok {
 			return e, err
 		}
-		return nil, b.noFunction(x)
+		return nil, b.unknownFunctionError(x)
 	}
 	if n := len(x.Args); n < f.Min || n > f.Max {
 		return nil, diag.New(diag.Invalid, x.At, "%s takes %s, not %d", x.Fn.Name, f.Arity(), n).WithHint("write %s", f.Usage)
@@ -54,6 +60,8 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	if f.Fn == plan.FnRowNumber {
 		return b.rowNumber(x)
 	}
+
+	// now() and today() are constants, because the clock is fixed for the statement.
 	if f.Takes == typing.NoArgument {
 		if x.Fn.Name == "now" {
 			return plan.IntConst(schema.KindTimestamp, b.clock), nil
@@ -74,7 +82,7 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 // musterCall binds a call of one of typing.Functions, which has the right number of arguments.
 func (b *binder) musterCall(x *ast.Call, args []operand) (plan.Expr, error) {
 	f := typing.Functions[x.Fn.Name]
-	// extract(day FROM x) is read as day(x), and only now is it known that a column of a subselect is a duration.
+	// extract(day FROM x) is parsed as day(x), and only now is a subquery's column known to be a duration.
 	if f.Fn == plan.FnDay && b.relation != nil && args[0].E.Type().Kind == schema.KindDuration {
 		return b.wholeDaysOf(args[0].E), nil
 	}
@@ -100,12 +108,12 @@ func (b *binder) musterCall(x *ast.Call, args []operand) (plan.Expr, error) {
 		}
 	}
 	if f.Fn == plan.FnParseDate || f.Fn == plan.FnParseNumber {
-		b.parsed(out)
+		b.addParseDefaults(out)
 	}
 	if f.Fn == plan.FnLocalHour {
 		return b.localHour(out, x.Args[0].Span())
 	}
-	return b.yearsThen(out, x.At)
+	return b.yearsSinceAsOf(out, x.At)
 }
 
 // wholeDaysOf returns the whole days of a duration, towards zero.
@@ -123,7 +131,7 @@ func (b *binder) rowNumber(x *ast.Call) (plan.Expr, error) {
 	return &plan.Call{Fn: plan.FnRowNumber, T: plan.Of(schema.KindInt)}, nil
 }
 
-// truncated computes date_trunc of a constant, so that it may end a window.
+// truncated folds date_trunc of a constant, so that it can be the bound of a window.
 func (b *binder) truncated(unit string, c *plan.Const) plan.Expr {
 	u, _ := calendar.ParseUnit(unit)
 	if c.T.Kind == schema.KindDate {
@@ -132,16 +140,17 @@ func (b *binder) truncated(unit string, c *plan.Const) plan.Expr {
 	return plan.IntConst(schema.KindTimestamp, b.zone.Trunc(u, c.Value.I))
 }
 
-func (b *binder) noFunction(x *ast.Call) error {
+// unknownFunctionError reports a call that cannot be bound, with the most specific hint available.
+func (b *binder) unknownFunctionError(x *ast.Call) error {
 	if x.Fn.Name == "version" {
 		return diag.New(diag.Invalid, x.At, "version(…) stands in a comparison").WithHint("write version(app) < version('2.10.1')")
 	}
 	if x.Fn.Name == anniversary {
-		return noReturn(x, x.At)
+		return misplacedAnniversaryError(x, x.At)
 	}
 	e := diag.New(diag.Name, x.Fn.At, "there is no function %s", phrase.Name(x.Fn.Name))
 	f, hasFormula := typing.Formulas[x.Fn.Name]
-	hasFormula = hasFormula && formula.Of(x) == nil // else it is the dialect that lacks it
+	hasFormula = hasFormula && formula.Of(x) == nil // if the formula applies, the dialect lacks the function
 	if hasFormula {
 		e.Msg = "these are not the arguments of " + x.Fn.Name
 	}
@@ -171,7 +180,7 @@ func firstText(x *ast.Call) (*ast.Literal, bool) {
 	return l, ok && l.Kind == ast.LitText
 }
 
-// arguments checks and adapts a function's arguments and returns the function's type.
+// arguments checks and coerces a function's arguments, and returns its result type.
 func (b *binder) arguments(x *ast.Call, f typing.Function, args []operand) (plan.Type, error) {
 	switch f.Takes {
 	case typing.AnyValues:
@@ -181,17 +190,17 @@ func (b *binder) arguments(x *ast.Call, f typing.Function, args []operand) (plan
 		}
 		return t, err
 	case typing.ANumber:
-		return b.numbers(x, f, args)
+		return b.numericArguments(x, f, args)
 	case typing.ATextToMend:
-		return b.textsToMend(x, f, args)
+		return b.textFunctionArguments(x, f, args)
 	case typing.AUnit:
-		return b.unitAndTime(args)
+		return b.dateTruncArguments(args)
 	case typing.ASalt:
 		if !typing.IsText(args[0].E) {
 			return plan.Type{}, diag.New(diag.Type, args[0].X.Span(), "bucket takes a fixed text").WithHint("write %s", f.Usage)
 		}
 		if b.scope.group != nil {
-			return plan.Type{}, b.notGrouped(x, plan.Of(schema.KindInt))
+			return plan.Type{}, b.notGroupedError(x, plan.Of(schema.KindInt))
 		}
 		if b.scope.Kind == names.OfFile || b.scope.Kind == names.OfConstant {
 			return plan.Type{}, diag.New(diag.Invalid, x.At, "bucket(…) is asked of a contact, which is not known here")
@@ -202,11 +211,12 @@ func (b *binder) arguments(x *ast.Call, f typing.Function, args []operand) (plan
 }
 
 func (b *binder) oneArgument(x *ast.Call, f typing.Function, o *operand) (plan.Type, error) {
-	want, result := schema.KindText, plan.Of(schema.KindInt)
+	want := schema.KindText
+	result := plan.Of(schema.KindInt)
 	switch f.Takes {
 	case typing.ATime, typing.AnInstant:
 		if (typing.IsText(o.E) || isFileText(b, o.E)) && !typing.IsTime(o.E) {
-			if err := b.adapt(o, plan.Of(schema.KindTimestamp)); err != nil {
+			if err := b.coerce(o, plan.Of(schema.KindTimestamp)); err != nil {
 				return result, err
 			}
 		}
@@ -222,12 +232,12 @@ func (b *binder) oneArgument(x *ast.Call, f typing.Function, o *operand) (plan.T
 		}
 	}
 	if k := o.E.Type().Kind; k != want && k != schema.KindNull {
-		return result, b.wrongArgument(x, f, *o, want)
+		return result, b.argumentTypeError(x, f, *o, want)
 	}
 	return result, nil
 }
 
-func (b *binder) wrongArgument(x *ast.Call, f typing.Function, o operand, want schema.Kind) error {
+func (b *binder) argumentTypeError(x *ast.Call, f typing.Function, o operand, want schema.Kind) error {
 	what := want.String()
 	if f.Takes == typing.ATime {
 		what = "DATE or TIMESTAMP"
@@ -246,9 +256,11 @@ func (b *binder) wrongArgument(x *ast.Call, f typing.Function, o operand, want s
 	return e
 }
 
-func (b *binder) numbers(x *ast.Call, f typing.Function, args []operand) (plan.Type, error) {
+// numericArguments checks the arguments of a numeric function, and returns its result type.
+func (b *binder) numericArguments(x *ast.Call, f typing.Function, args []operand) (plan.Type, error) {
 	for i := range args {
-		if b.number(&args[i]); f.Fn == plan.FnRound || f.Fn == plan.FnFloor || f.Fn == plan.FnCeil {
+		b.coerceFileNumber(&args[i])
+		if f.Fn == plan.FnRound || f.Fn == plan.FnFloor || f.Fn == plan.FnCeil {
 			b.inDays(&args[i])
 		}
 		t := args[i].E.Type()
@@ -267,15 +279,15 @@ func (b *binder) numbers(x *ast.Call, f typing.Function, args []operand) (plan.T
 		t, _ := typing.Arith(plan.Sub, args[0].E, args[1].E)
 		return t, nil
 	case plan.FnFloor, plan.FnCeil:
-		return rounded(x, args)
+		return roundType(x, args)
 	case plan.FnRound:
-		return rounded(x, args)
+		return roundType(x, args)
 	}
 	return args[0].E.Type(), nil
 }
 
-// rounded is the type of round(x, n): a DECIMAL with n decimals, an INT without.
-func rounded(x *ast.Call, args []operand) (plan.Type, error) {
+// roundType returns the type of round(x, n): a DECIMAL with n decimals, or an INT if there are none.
+func roundType(x *ast.Call, args []operand) (plan.Type, error) {
 	n := int64(0)
 	if len(args) == 2 {
 		c, ok := plan.AsConst(args[1].E)
@@ -295,7 +307,7 @@ func rounded(x *ast.Call, args []operand) (plan.Type, error) {
 	return plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: uint8(n)}}, nil
 }
 
-func (b *binder) unitAndTime(args []operand) (plan.Type, error) {
+func (b *binder) dateTruncArguments(args []operand) (plan.Type, error) {
 	none := plan.Type{}
 	c, ok := plan.AsConst(args[0].E)
 	if !ok || c.Value.Kind != schema.KindText {
@@ -310,7 +322,7 @@ func (b *binder) unitAndTime(args []operand) (plan.Type, error) {
 		return none, e.WithHint("the units are %s", phrase.List(calendar.UnitNames()))
 	}
 	if typing.IsText(args[1].E) || isFileText(b, args[1].E) {
-		if err := b.adapt(&args[1], plan.Of(schema.KindTimestamp)); err != nil {
+		if err := b.coerce(&args[1], plan.Of(schema.KindTimestamp)); err != nil {
 			return none, err
 		}
 	}
@@ -326,7 +338,7 @@ func (b *binder) unitAndTime(args []operand) (plan.Type, error) {
 
 func isVersion(x ast.Expr) bool { return calls(x, "version") }
 
-// versionSide binds version(x), or a text opposite to one.
+// versionSide binds one side of a version comparison: version(x) or a text literal.
 func (b *binder) versionSide(x ast.Expr) (plan.Expr, error) {
 	arg := x
 	c, called := ast.Bare(x).(*ast.Call)
@@ -376,20 +388,20 @@ func (b *binder) betweenVersions(x *ast.Between) (plan.Expr, error) {
 	}
 	of := ge.(*plan.Cmp).X
 	le := &plan.Cmp{Op: plan.Le, X: of, Y: hi, Version: true}
-	return negated(x.Not, &plan.And{Terms: []plan.Expr{ge, le}}), b.again(x.At, 1, of)
+	return negated(x.Not, &plan.And{Terms: []plan.Expr{ge, le}}), b.countCopies(x.At, 1, of)
 }
 
 // maxPattern bounds a regular expression, in bytes.
 const maxPattern = 1024
 
-// match binds LIKE and its kind.
+// match binds LIKE and the other pattern operators.
 func (b *binder) match(x *ast.Binary) (plan.Expr, error) {
 	l, r, err := b.sides(x)
 	if err != nil {
 		return nil, err
 	}
 	if k := l.E.Type().Kind; k != schema.KindText {
-		return nil, noMatch(x, l)
+		return nil, matchTypeError(x, l)
 	}
 	c, ok := plan.AsConst(r.E)
 	switch isLike := x.Op == ast.OpLike || x.Op == ast.OpILike; {
@@ -421,7 +433,7 @@ func checkPattern(at diag.Span, pattern string) error {
 	return nil
 }
 
-func noMatch(x *ast.Binary, l operand) error {
+func matchTypeError(x *ast.Binary, l operand) error {
 	e := diag.New(diag.Type, x.X.Span(), "%s tests a text; %s", x.Op, l.Describe())
 	switch l.E.Type().Kind {
 	case schema.KindSet:
@@ -443,17 +455,18 @@ var hasModes = [...]plan.SetMode{plan.SetAny, plan.SetAny, plan.SetAll, plan.Set
 
 // has binds HAS.
 func (b *binder) has(x *ast.Has) (plan.Expr, error) {
-	of, err := b.operand(x.X)
+	set, err := b.operand(x.X)
 	if err != nil {
 		return nil, err
 	}
-	if of.E.Type().Kind != schema.KindSet {
-		return nil, noHas(of, x)
+	if set.E.Type().Kind != schema.KindSet {
+		return nil, hasTypeError(set, x)
 	}
-	l := orEmpty(of.E)
+	l := orEmpty(set.E)
 	list := x.Values
 	if x.Bracketed {
-		if list, err = b.listed(list, plan.Of(schema.KindText)); err != nil {
+		list, err = b.expandListParams(list, plan.Of(schema.KindText))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -462,6 +475,8 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 		return nil, err
 	}
 	mode := hasModes[x.Mode]
+
+	// The right side is either one set, or a list of single values.
 	if len(values) == 1 && !x.Bracketed && values[0].E.Type().Kind == schema.KindSet {
 		if x.Mode == ast.HasOne {
 			return nil, diag.New(diag.Type, x.At, "HAS takes one value; %s", values[0].Describe()).
@@ -476,6 +491,9 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 	hasNull := false
 	var computed []plan.Expr
 	for _, v := range values {
+		if isValues(set.E) {
+			v.E = b.asElement(v.E)
+		}
 		c, ok := plan.AsConst(v.E)
 		switch {
 		case plan.Nothing(v.E):
@@ -489,12 +507,12 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 		}
 		out.Values = append(out.Values, c.Value.S)
 	}
-	return b.holding(x, out, hasNull, computed)
+	return b.combineHas(x, out, hasNull, computed)
 }
 
-// noHas is the error of HAS behind what is no set; for a text it says how to compare it with the values that stand there.
-func noHas(of operand, x *ast.Has) error {
-	d := noSet(of)
+// hasTypeError reports HAS on a value that is not a set. For a text it suggests the equivalent comparison.
+func hasTypeError(of operand, x *ast.Has) error {
+	d := notASetError(of)
 	if of.E.Type().Kind != schema.KindText || x.Mode == ast.HasAll {
 		return d
 	}
@@ -505,7 +523,7 @@ func noHas(of operand, x *ast.Has) error {
 	return d.WithHint("write %s = %s, or %[1]s CONTAINS %[2]s for a part of the text", phrase.Expr(x.X), phrase.Expr(x.Values[0]))
 }
 
-// withNull adds an unknown value to those of a HAS: it leaves unknown what the others do not decide.
+// withNull accounts for a NULL in the list of HAS: the result is unknown unless the other values decide it.
 func withNull(x *plan.SetHas, hasNull bool) plan.Expr {
 	switch {
 	case !hasNull:
@@ -524,12 +542,12 @@ func (b *binder) set(x ast.Expr) (plan.Expr, error) {
 		return nil, err
 	}
 	if o.E.Type().Kind != schema.KindSet {
-		return nil, noSet(o)
+		return nil, notASetError(o)
 	}
 	return o.E, nil
 }
 
-func noSet(o operand) *diag.Error {
+func notASetError(o operand) *diag.Error {
 	e := diag.New(diag.Type, o.X.Span(), "a SET is needed here; %s", o.Describe())
 	if o.E.Type().Kind == schema.KindText {
 		return e.WithHint("a text is compared, as in %s = 'a'", phrase.Expr(o.X))

@@ -23,8 +23,8 @@ func (b *binder) compare(x *ast.Binary) (plan.Expr, error) {
 	if isVersion(x.X) || isVersion(x.Y) {
 		return b.compareVersions(x.Op, x.X, x.Y)
 	}
-	if isReturn(x.X) || isReturn(x.Y) {
-		return b.compareReturn(x)
+	if isAnniversary(x.X) || isAnniversary(x.Y) {
+		return b.compareAnniversary(x)
 	}
 	if e, ok, err := b.recencyInMonths(x); ok {
 		return e, err
@@ -34,12 +34,12 @@ func (b *binder) compare(x *ast.Binary) (plan.Expr, error) {
 		return nil, err
 	}
 	e, err := b.compareOperands(x.Op, l, r)
-	return ofAccount(e, x.X, x.Y), err
+	return falseWithoutAccount(e, x.X, x.Y), err
 }
 
 func (b *binder) compareOperands(op ast.Op, l, r operand) (plan.Expr, error) {
 	both := []operand{l, r}
-	t, err := b.unifyFor(both, op)
+	t, err := b.unifyComparison(both, op)
 	if err != nil {
 		return nil, err
 	}
@@ -53,27 +53,28 @@ func (b *binder) compareOperands(op ast.Op, l, r operand) (plan.Expr, error) {
 	return &plan.Cmp{Op: cmpOp(op), X: both[0].E, Y: both[1].E}, nil
 }
 
+// isFileText reports whether e is an untyped text column of a file that is being loaded.
 func isFileText(b *binder, e plan.Expr) bool {
 	p, ok := e.(*plan.Prop)
 	return ok && b.scope.Kind == names.OfFile && b.scope.Columns[p.ByEvent[0]].Text
 }
 
-// number turns a column of text into a number.
-func (b *binder) number(o *operand) {
+// coerceFileNumber casts a file's text column to a number, and leaves other operands unchanged.
+func (b *binder) coerceFileNumber(o *operand) {
 	if isFileText(b, o.E) {
 		o.E = &plan.Cast{X: o.E, T: typing.AnyNumber, Must: true}
 	}
 }
 
-// unify brings operands to one type and returns it; in says where they stand.
-func (b *binder) unify(os []operand, in string) (plan.Type, error) {
-	b.amongReals(os)
-	b.amongLocalTimes(os)
-	t := b.common(os)
-	for i := range os {
-		if err := b.adapt(&os[i], t); err != nil {
+// unify coerces operands to a common type, and returns it. in describes their position, for errors.
+func (b *binder) unify(operands []operand, in string) (plan.Type, error) {
+	b.coerceToReal(operands)
+	b.coerceToLocalTime(operands)
+	t := b.supertype(operands)
+	for i := range operands {
+		if err := b.coerce(&operands[i], t); err != nil {
 			if d, ok := errors.AsType[*diag.Error](err); ok && d.Code == diag.Type && d.Hint == "" {
-				d.Msg = in + " are of different types: " + os[i].Describe() + ", another is " + phrase.Type(t)
+				d.Msg = in + " are of different types: " + operands[i].Describe() + ", another is " + phrase.Type(t)
 			}
 			return t, err
 		}
@@ -81,21 +82,21 @@ func (b *binder) unify(os []operand, in string) (plan.Type, error) {
 	return t, nil
 }
 
-// unifyFor brings the two sides of a comparison to one type.
-func (b *binder) unifyFor(os []operand, op ast.Op) (plan.Type, error) {
-	b.unquote(&os[0], &os[1])
+// unifyComparison coerces the two sides of a comparison to a common type.
+func (b *binder) unifyComparison(operands []operand, op ast.Op) (plan.Type, error) {
+	b.unquote(&operands[0], &operands[1])
 	for i := range 2 {
-		if os[1-i].E.Type().Numeric() {
-			b.inDays(&os[i])
+		if operands[1-i].E.Type().Numeric() {
+			b.inDays(&operands[i])
 		}
 	}
-	b.roundBesideFloat(os)
-	b.amongLocalTimes(os)
-	t := b.common(os)
-	for i := range os {
-		if err := b.adapt(&os[i], t); err != nil {
+	b.roundBesideFloat(operands)
+	b.coerceToLocalTime(operands)
+	t := b.supertype(operands)
+	for i := range operands {
+		if err := b.coerce(&operands[i], t); err != nil {
 			if d, ok := errors.AsType[*diag.Error](err); ok && d.Hint == "" {
-				return t, typing.Mismatch(op, os[0], os[1])
+				return t, typing.Mismatch(op, operands[0], operands[1])
 			}
 			return t, err
 		}
@@ -103,11 +104,11 @@ func (b *binder) unifyFor(os []operand, op ast.Op) (plan.Type, error) {
 	return t, nil
 }
 
-// common returns the type that the others turn into: KEY and dates win over text, TIMESTAMP over DATE,
-// FLOAT over DECIMAL over INT; otherwise the first.
-func (b *binder) common(os []operand) plan.Type {
+// supertype returns the type that all operands are coerced to. KEY and dates win over text, TIMESTAMP over DATE, and FLOAT
+// over DECIMAL over INT. Otherwise the first type wins.
+func (b *binder) supertype(operands []operand) plan.Type {
 	var out plan.Type
-	for _, o := range os {
+	for _, o := range operands {
 		t := o.E.Type()
 		switch {
 		case t.Kind == schema.KindNull:
@@ -119,16 +120,16 @@ func (b *binder) common(os []operand) plan.Type {
 			out.Quotient = out.Quotient || t.Quotient
 		case typing.Rank(t.Kind) > typing.Rank(out.Kind):
 			out = t
-		case out.Kind == schema.KindText && t.Kind != schema.KindText && b.bends(os, o):
+		case out.Kind == schema.KindText && t.Kind != schema.KindText && b.onlyFileTextsBefore(operands, o):
 			out = t
 		}
 	}
 	return out
 }
 
-// bends says whether every text before o is a column of a file, which may become anything.
-func (b *binder) bends(os []operand, o operand) bool {
-	for _, other := range os {
+// onlyFileTextsBefore reports whether every text operand before o is a file column, which can be cast to any type.
+func (b *binder) onlyFileTextsBefore(operands []operand, o operand) bool {
+	for _, other := range operands {
 		if other.X == o.X {
 			return true
 		}
@@ -139,16 +140,16 @@ func (b *binder) bends(os []operand, o operand) bool {
 	return true
 }
 
-// adapt turns an operand into one that compares with a type, or returns an error. Numbers keep their
-// types: they compare by value.
-func (b *binder) adapt(o *operand, to plan.Type) error {
+// coerce converts an operand so that it can be compared with a type, or returns an error. Numbers keep their types, because
+// they compare by value.
+func (b *binder) coerce(o *operand, to plan.Type) error {
 	from := o.E.Type()
 	c, isC := plan.AsConst(o.E)
 	switch {
 	case from.Kind == schema.KindNull, from.Kind == to.Kind, from.Numeric() && to.Numeric():
 		return nil
 	case isC && from.Kind == schema.KindText && typing.Rank(to.Kind) > 0:
-		return b.adaptText(o, c.Value.S, to.Kind)
+		return b.coerceText(o, c.Value.S, to.Kind)
 	case isFileText(b, o.E) && to.Kind != schema.KindSet && to.Kind != schema.KindNull:
 		o.E = &plan.Cast{X: o.E, T: typing.Loose(to), Must: true}
 		return nil
@@ -163,8 +164,8 @@ func (b *binder) adapt(o *operand, to plan.Type) error {
 	return diag.New(diag.Type, o.X.Span(), "%s, but %s is needed", o.Describe(), phrase.Type(to))
 }
 
-// adaptText turns a constant text into a day, an instant or a key.
-func (b *binder) adaptText(o *operand, s string, kind schema.Kind) error {
+// coerceText converts a text constant to a DATE, TIMESTAMP or KEY.
+func (b *binder) coerceText(o *operand, s string, kind schema.Kind) error {
 	var v int64
 	var err error
 	switch kind {
@@ -172,6 +173,11 @@ func (b *binder) adaptText(o *operand, s string, kind schema.Kind) error {
 		v = int64(xxh3.HashString(s))
 	case schema.KindDate:
 		v, _, err = calendar.ParseDate(s)
+		// PostgreSQL cuts the time off, whatever its zone is.
+		day := len("2026-04-01")
+		if err != nil && b.postgres() && len(s) > day && b.isInstant(s) {
+			v, _, err = calendar.ParseDate(s[:day])
+		}
 	default:
 		v, err = b.readInstant(s)
 	}
@@ -183,41 +189,46 @@ func (b *binder) adaptText(o *operand, s string, kind schema.Kind) error {
 	return nil
 }
 
+func (b *binder) isInstant(text string) bool {
+	_, err := b.readInstant(text)
+	return err == nil
+}
+
 // betweenValues binds x BETWEEN lo AND hi as x >= lo AND x <= hi.
 func (b *binder) betweenValues(x *ast.Between) (plan.Expr, error) {
 	if isVersion(x.X) {
 		return b.betweenVersions(x)
 	}
-	os, err := b.operands([]ast.Expr{x.X, x.Lo, x.Hi})
+	operands, err := b.operands([]ast.Expr{x.X, x.Lo, x.Hi})
 	if err != nil {
 		return nil, err
 	}
-	again := func(left ast.Expr, ends []ast.Expr) ast.Expr {
+	rebuild := func(left ast.Expr, ends []ast.Expr) ast.Expr {
 		return &ast.Between{X: left, Lo: ends[0], Hi: ends[1], Not: x.Not}
 	}
-	ge, err := b.compareOperands(ast.OpGe, os[0], os[1])
+	ge, err := b.compareOperands(ast.OpGe, operands[0], operands[1])
 	if err != nil {
-		return nil, recast(err, os[0], os[1:], again)
+		return nil, withCorrectedHint(err, operands[0], operands[1:], rebuild)
 	}
-	le, err := b.compareOperands(ast.OpLe, os[0], os[2])
+	le, err := b.compareOperands(ast.OpLe, operands[0], operands[2])
 	if err != nil {
-		return nil, recast(err, os[0], os[1:], again)
+		return nil, withCorrectedHint(err, operands[0], operands[1:], rebuild)
 	}
-	if err := b.again(x.At, 1, os[0].E); err != nil {
+	if err := b.countCopies(x.At, 1, operands[0].E); err != nil {
 		return nil, err
 	}
-	return ofAccount(negated(x.Not, &plan.And{Terms: []plan.Expr{ge, le}}), x.X), nil
+	return falseWithoutAccount(negated(x.Not, &plan.And{Terms: []plan.Expr{ge, le}}), x.X), nil
 }
 
 func (b *binder) isDistinct(x *ast.IsDistinct) (plan.Expr, error) {
-	os, err := b.operands([]ast.Expr{x.X, x.Y})
+	operands, err := b.operands([]ast.Expr{x.X, x.Y})
 	if err != nil {
 		return nil, err
 	}
-	if _, err := b.unifyFor(os, ast.OpEq); err != nil {
+	if _, err := b.unifyComparison(operands, ast.OpEq); err != nil {
 		return nil, err
 	}
-	return negated(x.Not, &plan.IsDistinct{X: os[0].E, Y: os[1].E}), nil
+	return negated(x.Not, &plan.IsDistinct{X: operands[0].E, Y: operands[1].E}), nil
 }
 
 // in binds x IN (…). Values that are not constant are compared one by one.
@@ -235,33 +246,34 @@ func (b *binder) in(x *ast.In) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if b.isReal(left.E) && len(x.Values) > 1 { // PostgreSQL rounds those of the values that are constants, if there are several
+	if b.isReal(left.E) && len(x.Values) > 1 { // with several values, PostgreSQL rounds the constants
 		return nil, notInDialect(x.At, "a real before IN").WithHint("cast it to numeric or to double precision")
 	}
 	e, err := b.inValuesOr(left, x.Values)
 	if err != nil {
-		return nil, b.noIn(err, x, left)
+		return nil, b.inTypeError(err, x, left)
 	}
-	return ofAccount(negated(x.Not, e), x.X), nil
+	return falseWithoutAccount(negated(x.Not, e), x.X), nil
 }
 
-// noIn is the error of x IN (…) with values that do not compare with x, with the whole list as it was meant.
-func (b *binder) noIn(err error, x *ast.In, left operand) error {
-	const most = 20
-	if len(x.Values) < 2 || len(x.Values) > most {
+// inTypeError adds the corrected IN list as a hint to a type error.
+func (b *binder) inTypeError(err error, x *ast.In, left operand) error {
+	const limit = 20
+	if len(x.Values) < 2 || len(x.Values) > limit {
 		return err
 	}
 	values, other := b.operands(x.Values)
 	if other != nil {
 		return err
 	}
-	return recast(err, left, values, func(left ast.Expr, values []ast.Expr) ast.Expr {
+	return withCorrectedHint(err, left, values, func(left ast.Expr, values []ast.Expr) ast.Expr {
 		return &ast.In{X: left, Values: values, Not: x.Not}
 	})
 }
 
-// recast puts into the error of a comparison with several values the whole of it as it was meant.
-func recast(err error, left operand, values []operand, again func(ast.Expr, []ast.Expr) ast.Expr) error {
+// withCorrectedHint adds a hint to a type error of a comparison with several values. rebuild assembles the comparison from
+// the corrected operands.
+func withCorrectedHint(err error, left operand, values []operand, rebuild func(ast.Expr, []ast.Expr) ast.Expr) error {
 	d, ok := errors.AsType[*diag.Error](err)
 	if !ok || d.Code != diag.Type {
 		return err
@@ -270,16 +282,16 @@ func recast(err error, left operand, values []operand, again func(ast.Expr, []as
 	if !ok {
 		return err
 	}
-	d.Hint = "write " + phrase.Expr(again(l, r))
+	d.Hint = "write " + phrase.Expr(rebuild(l, r))
 	if left.E.Type().Kind == schema.KindText {
 		d.Hint = "if " + phrase.Expr(left.X) + " holds numbers, " + d.Hint
 	}
 	return d
 }
 
-// inValuesOr is x = any of the values.
+// inValuesOr binds "left equals any of the values".
 func (b *binder) inValuesOr(left operand, values []ast.Expr) (plan.Expr, error) {
-	values, err := b.listed(values, left.E.Type())
+	values, err := b.expandListParams(values, left.E.Type())
 	if err != nil {
 		return nil, err
 	}
@@ -296,12 +308,13 @@ func (b *binder) inValuesOr(left operand, values []ast.Expr) (plan.Expr, error) 
 	return &plan.Or{Terms: others}, nil
 }
 
+// inValues collects the constants of a list in a plan.In, and returns separate comparisons for the other values.
 func (b *binder) inValues(left operand, values []ast.Expr) (*plan.In, []plan.Expr, error) {
 	out := &plan.In{X: left.E, Values: make([]schema.Value, 0, len(values))}
 	var others []plan.Expr
 	var floats *plan.In // the FLOATs among the values, for which a DECIMAL on the left is rounded
 	for _, v := range values {
-		if c, ok := asWritten(left.E, v); ok {
+		if c, ok := plainTextLiteral(left.E, v); ok {
 			out.Values = append(out.Values, c)
 			continue
 		}
@@ -323,7 +336,8 @@ func (b *binder) inValues(left operand, values []ast.Expr) (*plan.In, []plan.Exp
 			continue
 		}
 		if c, ok := plan.AsConst(cmp.Y); ok && (cmp.X == left.E || len(values) == 1) {
-			out.X, out.Values = cmp.X, append(out.Values, c.Value)
+			out.X = cmp.X
+			out.Values = append(out.Values, c.Value)
 			continue
 		}
 		c, constant := plan.AsConst(cmp.Y)
@@ -337,16 +351,15 @@ func (b *binder) inValues(left operand, values []ast.Expr) (*plan.In, []plan.Exp
 			floats.Values = append(floats.Values, c.Value)
 			continue
 		}
-		if err := b.again(v.Span(), 1, left.E); err != nil {
+		if err := b.countCopies(v.Span(), 1, left.E); err != nil {
 			return nil, nil, err
 		}
 	}
 	return out, others, nil
 }
 
-// asWritten returns the value of a literal text opposite to a text that is no column of a file, which there are up to
-// 100,000 of: such a text compares as it is.
-func asWritten(left plan.Expr, x ast.Expr) (schema.Value, bool) {
+// plainTextLiteral is the fast path for long lists: a text literal that is compared with a text needs no coercion.
+func plainTextLiteral(left plan.Expr, x ast.Expr) (schema.Value, bool) {
 	l, ok := x.(*ast.Literal)
 	if !ok || l.Kind != ast.LitText || left.Type().Kind != schema.KindText {
 		return schema.Value{}, false
@@ -354,11 +367,15 @@ func asWritten(left plan.Expr, x ast.Expr) (schema.Value, bool) {
 	return schema.Value{Kind: schema.KindText, S: l.Text}, true
 }
 
-// recencyInMonths binds recency(x) > 2mo: the length that two months have, back from the clock.
+// recencyInMonths binds recency(x) > 2mo, measuring the months back from the clock.
 func (b *binder) recencyInMonths(x *ast.Binary) (plan.Expr, bool, error) {
-	agg, length, op := x.X, x.Y, x.Op
+	agg := x.X
+	length := x.Y
+	op := x.Op
 	if _, ok := typing.Months(agg); ok {
-		agg, length, op = x.Y, x.X, typing.Mirrored(x.Op)
+		agg = x.Y
+		length = x.X
+		op = typing.Mirrored(x.Op)
 	}
 	d, ok := typing.Months(length)
 	a, isAgg := ast.Bare(agg).(*ast.Aggregate)

@@ -12,28 +12,28 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The dialect postgresql gives an expression PostgreSQL's value and type, or refuses it. This file has the types, the dialect_ files the
-// values, and differences.go the warnings of Muster's own dialect at the same places.
+// The postgresql dialect gives an expression PostgreSQL's value and type, or rejects it. This file tracks the types, the
+// dialect_* files compute the values, and differences.go warns at the same places in Muster's own dialect.
 //
-// PostgreSQL has more types than plans have kinds: 7 / 2 and sum(x) / 2 both divide INTs, and only the first drops its fraction. So the
-// binder keeps beside the plan which type a node has.
+// PostgreSQL has more types than plans have kinds: 7 / 2 and sum(x) / 2 both divide INTs, but only the first truncates. So
+// the binder keeps each node's PostgreSQL type in a side table.
 
-// postgres says whether what is being bound has PostgreSQL's meaning. The condition of a segment never has.
+// postgres reports whether the current expression has PostgreSQL's semantics. A segment's condition never does.
 func (b *binder) postgres() bool { return b.dialect == ast.PostgreSQL && len(b.refs.path) == 0 }
 
 // These types matter only while a statement is bound.
 const (
-	// plainType is the type that a kind has anyway: int8, numeric, float8, text or timestamptz.
+	// plainType is the default type of a kind: int8, numeric, float8, text or timestamptz.
 	plainType plan.SQLType = ""
-	// anyType is that of a constant in quotes, or of a DATE among instants. It takes the type of its neighbours.
+	// anyType is the type of a quoted literal, or of a DATE among timestamps. It adopts the type of the other operands.
 	anyType plan.SQLType = "unknown"
-	// wholeDays is an interval that has each 24 hours as a day, as the difference of two times does.
+	// wholeDays is an interval in which every 24 hours count as a day, like the difference of two times.
 	wholeDays plan.SQLType = "justified"
 	// mixedScale is a numeric whose values PostgreSQL writes with different numbers of decimals.
 	mixedScale plan.SQLType = "mixed"
 )
 
-// typed returns an expression as one of a type. It is a copy, since the node may stand elsewhere under another type.
+// typed returns e with the SQL type t. It copies the node, which may be used elsewhere with another type.
 func (b *binder) typed(e plan.Expr, t plan.SQLType) plan.Expr {
 	if !b.postgres() || b.sqlType(e) == t {
 		return e
@@ -45,7 +45,7 @@ func (b *binder) typed(e plan.Expr, t plan.SQLType) plan.Expr {
 	return e
 }
 
-// noteType notes the type of a node that has just been made.
+// noteType records the SQL type of a new, unshared node.
 func (b *binder) noteType(e plan.Expr, t plan.SQLType) {
 	if !b.postgres() {
 		return
@@ -56,7 +56,7 @@ func (b *binder) noteType(e plan.Expr, t plan.SQLType) {
 	b.sqlTypes[e] = t
 }
 
-// sqlType returns the type that was noted for an expression, or else the one that follows from its parts.
+// sqlType returns the recorded SQL type of an expression, or infers it from the operands.
 func (b *binder) sqlType(e plan.Expr) plan.SQLType {
 	if !b.postgres() {
 		return plainType
@@ -94,7 +94,7 @@ func (b *binder) sqlType(e plan.Expr) plan.SQLType {
 	return plainType
 }
 
-// commonType returns the type of a value that is one of several, whose kinds have been unified to t.
+// commonType returns the SQL type of a choice among values, as in CASE, whose kinds have been unified to t.
 func (b *binder) commonType(t plan.Type, values ...plan.Expr) plan.SQLType {
 	var types []plan.SQLType
 	for _, e := range values {
@@ -126,22 +126,23 @@ func (b *binder) commonType(t plan.Type, values ...plan.Expr) plan.SQLType {
 	return types[0]
 }
 
-// isNumeric says whether a number is of PostgreSQL's type numeric.
+// isNumeric reports whether a number is of PostgreSQL's type numeric.
 func (b *binder) isNumeric(e plan.Expr) bool {
 	return e.Type().Kind == schema.KindDecimal || b.sqlType(e) == plan.SQLNumeric
 }
 
-// isInteger says whether a number is of one of PostgreSQL's integer types.
+// isInteger reports whether a number is of one of PostgreSQL's integer types.
 func (b *binder) isInteger(e plan.Expr) bool {
 	return e.Type().Kind == schema.KindInt && !b.isNumeric(e)
 }
 
-// column returns a column of an answer.
+// column returns a result column with its SQL type.
 func (b *binder) column(name string, e plan.Expr) plan.Item {
 	t := b.sqlType(e)
 	switch {
 	case b.postgres() && e.Type().Kind == schema.KindDecimal && e.Type().Quotient:
-		// PostgreSQL divides to 16 digits at least. A DECIMAL would have six decimals, since its digits before the point are not known.
+		// PostgreSQL divides to at least 16 digits. A DECIMAL result would keep only six decimals, so a FLOAT carries the
+		// value.
 		return plan.Item{Name: name, X: asFloat(e), SQLType: plan.SQLNumeric}
 	case t == anyType, t == wholeDays, t == mixedScale:
 		t = plainType
@@ -173,7 +174,7 @@ func postgresLiteral(x *ast.Literal, sign string) (plan.Expr, error) {
 	if err != nil || x.Kind != ast.LitFloat {
 		return e, err
 	}
-	if size := math.Abs(e.(*plan.Const).Value.F); size > 1e18 || size != 0 && size < 1e-18 { // no exact number has a place for it
+	if size := math.Abs(e.(*plan.Const).Value.F); size > 1e18 || size != 0 && size < 1e-18 { // outside the range of exact numbers
 		return e, nil
 	}
 	return asNumeric(e), nil
@@ -187,8 +188,8 @@ func (b *binder) literal(x *ast.Literal, sign string) (plan.Expr, error) {
 	return typing.Literal(x, sign)
 }
 
-// addend returns what a sum, an average or a deviation takes of a value. Muster adds quotients as they are shown. PostgreSQL's have 16
-// digits at least, and so has a FLOAT.
+// addend returns the input of a sum, average or deviation. Muster rounds quotients to their displayed decimals first.
+// PostgreSQL keeps at least 16 digits, as a FLOAT does.
 func (b *binder) addend(t plan.Total, at ast.Span) plan.Expr {
 	if t.X.Type().Kind != schema.KindDecimal || typing.Totalled(t) == t.X || !b.likePostgres(at, roundedQuotients) {
 		return t.X
@@ -196,8 +197,8 @@ func (b *binder) addend(t plan.Total, at ast.Span) plan.Expr {
 	return asFloat(t.X)
 }
 
-// typeRule returns the name of the aggregate whose type an aggregate has. Where one that was written has been split into a sum over the
-// contacts of a sum or a count of each, both have its span, and the outer one keeps the type of the inner, as max does.
+// typeRule returns the aggregate whose typing rule applies. Unnesting can split an aggregate into an outer sum over an inner
+// one for each contact, both with the same span. The outer sum must then keep the inner type, as max does.
 func typeRule(name string, at ast.Span, arg ast.Expr) string {
 	if name == "sum" && ast.Bare(arg).Span() == at {
 		return "max"
@@ -205,9 +206,11 @@ func typeRule(name string, at ast.Span, arg ast.Expr) string {
 	return name
 }
 
-// totalOf returns the result of an aggregate, which has just been made, with PostgreSQL's type. arg is its argument before addend.
-func (b *binder) totalOf(result plan.Expr, name string, distinct bool, arg plan.Expr) plan.Expr {
-	switch own, kind := b.sqlType(arg), arg.Type().Kind; {
+// typedAggregate gives a new aggregate node PostgreSQL's result type. arg is its argument before addend.
+func (b *binder) typedAggregate(result plan.Expr, name string, distinct bool, arg plan.Expr) plan.Expr {
+	own := b.sqlType(arg)
+	kind := arg.Type().Kind
+	switch {
 	case !b.postgres(), distinct, name == "count", name == "distinct":
 	case result.Type().Kind == schema.KindFloat && (kind != schema.KindFloat || own == plan.SQLNumeric):
 		return asNumeric(result)
@@ -224,7 +227,7 @@ func (b *binder) totalOf(result plan.Expr, name string, distinct bool, arg plan.
 	return result
 }
 
-// nullsFirst says whether a term of an order needs a key that puts its nulls first.
+// nullsFirst reports whether an ORDER BY term needs an extra sort key to put nulls first.
 func (b *binder) nullsFirst(term ast.OrderItem, e plan.Expr) bool {
 	if term.Desc && !term.NullsFirst && term.NullsAt == (ast.Span{}) && b.warns() && !b.neverNull(e) {
 		b.warn(term.X.Span(), nullsLast)
@@ -232,7 +235,7 @@ func (b *binder) nullsFirst(term ast.OrderItem, e plan.Expr) bool {
 	return term.NullsFirst && (!b.postgres() || !b.neverNull(e))
 }
 
-// neverNull says whether it is plain that an expression has a value in every row.
+// neverNull reports whether an expression is provably non-null. It is conservative.
 func (b *binder) neverNull(e plan.Expr) bool {
 	switch e := e.(type) {
 	case *plan.Const:
@@ -258,7 +261,7 @@ func (b *binder) neverNull(e plan.Expr) bool {
 	return false
 }
 
-// notInDialect is the error of what Muster cannot compute as PostgreSQL does.
+// notInDialect returns the error for something that Muster cannot compute as PostgreSQL does.
 func notInDialect(at ast.Span, format string, args ...any) *diag.Error {
 	return diag.New(diag.Invalid, at, "the dialect postgresql does not have "+format, args...)
 }

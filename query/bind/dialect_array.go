@@ -10,10 +10,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Plans have no arrays. The result of array_agg is a TEXT of the type plan.SQLArray, which is only good to be shown: it may be a whole
-// column of a select list, through any number of subselects, and nothing may compute with it or order by it.
+// Plans have no arrays. The result of array_agg is a TEXT with the type plan.SQLArray, which can only be output. It may be a
+// whole column of a select list, through any number of subqueries, but cannot be computed with or sorted.
 
-// elementTypes are the names of the types that the kinds have anyway.
+// elementTypes has PostgreSQL's default type name for each kind.
 var elementTypes = map[schema.Kind]string{
 	schema.KindBool: "bool", schema.KindInt: "int8", schema.KindDecimal: "numeric", schema.KindFloat: "float8", schema.KindText: "text",
 	schema.KindDate: "date", schema.KindTimestamp: "timestamptz",
@@ -39,7 +39,7 @@ func (b *binder) arrayAgg(x *ast.Call) (t plan.OrderedTotal, _ error) {
 	if kind == schema.KindBool { // t and f
 		text = callOf(plan.FnSubstring, textType, text, intConst(1), intConst(1))
 	}
-	t, err = b.inWrittenOrder(x, plan.OrderedTotal{Fn: plan.ArrayAgg, X: value.E, Argument: intConst(0), Distinct: x.Distinct})
+	t, err = b.withAggregateOrder(x, plan.OrderedTotal{Fn: plan.ArrayAgg, X: value.E, Argument: intConst(0), Distinct: x.Distinct})
 	element := cmp.Or(string(b.column("", value.E).SQLType), elementTypes[kind])
 	t.X = b.typed(text, plan.SQLArray(element))
 	return t, err
@@ -70,7 +70,7 @@ func (b *binder) arrayToString(x *ast.Call) (plan.Expr, error) {
 	return b.expr(&ast.Call{Fn: ast.Ident{Name: "coalesce", At: x.At}, Args: []ast.Expr{withFilter(joined), empty}, At: x.At})
 }
 
-// isWholeColumn says whether an expression is all of the item that is being bound, but for brackets and FILTER.
+// isWholeColumn reports whether an expression is all of the item that is being bound, except for parentheses and FILTER.
 func (b *binder) isWholeColumn(x ast.Expr) bool {
 	whole := ast.Bare(b.wholeColumn)
 	if filtered, ok := whole.(*ast.Filtered); ok {
@@ -84,7 +84,7 @@ func (b *binder) isArray(e plan.Expr) bool {
 	return isArray
 }
 
-// refuseArrays fails if one of some values is an array.
+// refuseArrays fails if one of the given values is an array.
 func (b *binder) refuseArrays(values ...typing.Operand) error {
 	for _, o := range values {
 		if b.isArray(o.E) {

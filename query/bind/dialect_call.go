@@ -10,14 +10,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// postgresFunction is a function of PostgreSQL's that Muster lacks, or has with another meaning or type. The others are Muster's.
+// postgresFunction describes a PostgreSQL function that Muster lacks, or defines with other semantics or types.
 type postgresFunction struct {
 	min, max int // arguments
-	repeats  int // how often an argument may stand in the plan once more
+	repeats  int // the extra copies of an argument that its plan may contain
 	bind     func(*binder, *ast.Call, []operand) (plan.Expr, error)
 }
 
-// postgresFunctions is filled by init, as the functions lead back to it.
+// postgresFunctions is filled by init, to avoid an initialisation cycle.
 var postgresFunctions map[string]postgresFunction
 
 func init() {
@@ -25,9 +25,9 @@ func init() {
 	blank := plan.TextConst(" ")
 	postgresFunctions = map[string]postgresFunction{
 		"mod":   {2, 2, 2, (*binder).postgresMod},
-		"round": {1, 2, 0, (*binder).postgresWhole},
-		"floor": {1, 1, 0, (*binder).postgresWhole},
-		"ceil":  {1, 1, 0, (*binder).postgresWhole},
+		"round": {1, 2, 0, (*binder).postgresRound},
+		"floor": {1, 1, 0, (*binder).postgresRound},
+		"ceil":  {1, 1, 0, (*binder).postgresRound},
 		"trunc": {1, 2, 2, (*binder).postgresTrunc},
 		"sign":  {1, 1, 2, (*binder).postgresSign},
 		"sqrt":  {1, 1, 1, (*binder).postgresMath},
@@ -50,12 +50,14 @@ func init() {
 		"date_trunc": {2, 3, 0, (*binder).postgresDateTrunc},
 		"timezone":   {2, 2, 0, (*binder).postgresZone},
 		"to_char":    {2, 2, 0, (*binder).postgresToChar},
-		"to_date":    {2, 2, 0, (*binder).postgresToDate},
+		"to_date":    {2, 2, 1, (*binder).postgresToDate},
+		"date_bin":   {3, 3, 1, (*binder).postgresDateBin},
 		"make_date":  namedFunction(plan.NamedMakeDate, schema.KindDate, nil, number, number, number),
 
 		"json_build_object": {0, plan.ManyArguments, 0, (*binder).jsonBuildObject},
 
 		"concat":         {1, plan.ManyArguments, 0, (*binder).postgresConcat},
+		"format":         {1, plan.ManyArguments, 0, (*binder).postgresFormat},
 		"textcat":        {2, plan.ManyArguments, 1, (*binder).postgresConcat},
 		"regexp_replace": {3, 4, 0, (*binder).postgresRegexpReplace},
 		"trim":           {1, 2, 0, (*binder).postgresTrim},
@@ -78,21 +80,22 @@ func init() {
 	}
 }
 
-// namedFunction is one that a plan has as it is. otherwise, unless it is nil, stands for a last argument that is left out.
-func namedFunction(name plan.Named, result schema.Kind, otherwise plan.Expr, takes ...schema.Kind) postgresFunction {
+// namedFunction describes a function that maps directly to a plan.Named. defaultLast, if not nil, replaces an omitted last
+// argument.
+func namedFunction(name plan.Named, result schema.Kind, defaultLast plan.Expr, takes ...schema.Kind) postgresFunction {
 	f := postgresFunction{min: len(takes), max: len(takes)}
-	if otherwise != nil {
+	if defaultLast != nil {
 		f.min--
 	}
 	f.bind = func(b *binder, x *ast.Call, args []operand) (plan.Expr, error) {
 		for i := range args {
-			if err := b.mendArgument(x, &args[i], takes[i] == schema.KindInt); err != nil {
+			if err := b.textOrIntArgument(x, &args[i], takes[i] == schema.KindInt); err != nil {
 				return nil, err
 			}
 		}
 		values := expressionsOf(args)
-		if len(values) < len(takes) && otherwise != nil {
-			values = append(values, otherwise)
+		if len(values) < len(takes) && defaultLast != nil {
+			values = append(values, defaultLast)
 		}
 		if e := sameInMuster(name, values); e != nil {
 			return e, nil
@@ -130,7 +133,7 @@ func (b *binder) postgresCall(x *ast.Call, f postgresFunction) (plan.Expr, error
 	}
 	args, err := b.operands(x.Args)
 	if err == nil {
-		err = b.again(x.At, f.repeats, expressionsOf(args)...)
+		err = b.countCopies(x.At, f.repeats, expressionsOf(args)...)
 	}
 	if err != nil {
 		return nil, err
@@ -138,7 +141,7 @@ func (b *binder) postgresCall(x *ast.Call, f postgresFunction) (plan.Expr, error
 	return f.bind(b, x, args)
 }
 
-// postgresExtreme binds least and greatest, which pass over nulls: a null stands for the first argument that is none.
+// postgresExtreme binds least and greatest, which ignore nulls. Each nullable argument is coalesced with a non-null one.
 func (b *binder) postgresExtreme(x *ast.Call, args []operand) (plan.Expr, error) {
 	e, err := b.musterCall(x, args)
 	if err != nil {
@@ -146,16 +149,16 @@ func (b *binder) postgresExtreme(x *ast.Call, args []operand) (plan.Expr, error)
 	}
 	out := e.(*plan.Call)
 	own := b.sqlType(out)
-	var some plan.Expr = callOf(plan.FnCoalesce, out.T, slices.Clone(out.Args)...)
+	var nonNull plan.Expr = callOf(plan.FnCoalesce, out.T, slices.Clone(out.Args)...)
 	if i := slices.IndexFunc(out.Args, b.neverNull); i >= 0 {
-		some = out.Args[i]
+		nonNull = out.Args[i]
 	}
-	if err := b.again(x.At, len(args), some); err != nil {
+	if err := b.countCopies(x.At, len(args), nonNull); err != nil {
 		return nil, err
 	}
 	for i, arg := range out.Args {
 		if !b.neverNull(arg) {
-			out.Args[i] = callOf(plan.FnCoalesce, out.T, arg, some)
+			out.Args[i] = callOf(plan.FnCoalesce, out.T, arg, nonNull)
 		}
 	}
 	b.noteType(out, own)
@@ -164,7 +167,9 @@ func (b *binder) postgresExtreme(x *ast.Call, args []operand) (plan.Expr, error)
 
 // postgresNullIf binds nullif, whose result has the type in which its arguments are compared.
 func (b *binder) postgresNullIf(x *ast.Call, args []operand) (plan.Expr, error) {
-	switch first, second := args[0].E, args[1].E; {
+	first := args[0].E
+	second := args[1].E
+	switch {
 	case first.Type().Numeric() && second.Type().Kind == schema.KindFloat:
 		args[0].E = asFloat(first)
 	case b.isInteger(first) && b.isNumeric(second):
@@ -183,7 +188,7 @@ func (b *binder) postgresTrim(x *ast.Call, args []operand) (plan.Expr, error) {
 	return b.musterCall(x, args)
 }
 
-// castAs returns a cast like x to one of Muster's types.
+// castAs returns a copy of the cast x with another target type.
 func castAs(x *ast.TryCast, name string) *ast.TryCast {
 	out := *x
 	out.Type = ast.TypeName{Name: name, At: x.Type.At}
@@ -225,8 +230,8 @@ func (b *binder) postgresCast(x *ast.TryCast, o operand) (e plan.Expr, err error
 		}
 		e, err = b.strictCast(x, o)
 	default:
-		if x.Type.Name == "DATE" && b.isShown(o.E) {
-			return b.dayOfClock(b.clockOf(o.E)), nil
+		if x.Type.Name == "DATE" && b.isRezoned(o.E) {
+			return b.dayOfClock(b.wallClock(o.E)), nil
 		}
 		e, err = b.strictCast(x, o)
 	}

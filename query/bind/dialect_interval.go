@@ -14,8 +14,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// interval is PostgreSQL's interval: months and days, which step by the calendar, and a fixed time in ms. All are INTs. A DURATION has
-// only their sum, so the parts are known where an interval is written out, and where it is the difference of two times.
+// interval is PostgreSQL's interval: calendar months, calendar days and fixed ms, each an INT expression. A DURATION keeps
+// only their sum, so the parts are known only for interval literals and for the difference of two times.
 type interval struct{ months, days, ms plan.Expr }
 
 func isZero(e plan.Expr) bool {
@@ -23,7 +23,7 @@ func isZero(e plan.Expr) bool {
 	return ok && c.Value.Kind == schema.KindInt && c.Value.I == 0
 }
 
-// intervalUnit is so many of one part of an interval.
+// intervalUnit is the length of a unit, in the parts of an interval.
 type intervalUnit struct{ months, days, ms int64 }
 
 var intervalUnits = func() map[string]intervalUnit {
@@ -71,7 +71,8 @@ func readInterval(text string, at ast.Span) (interval, error) {
 	return interval{intConst(sum.months), intConst(sum.days), intConst(sum.ms)}, nil
 }
 
-// add adds a number of a unit. What is left of a day becomes time. It is false for an unknown unit, and for a part of a month or a ms.
+// add adds number × unit. A fraction of a day becomes ms. It returns false for an unknown unit, or a fraction of a month or
+// ms.
 func (sum *intervalUnit) add(number string, unit intervalUnit) bool {
 	n, _ := new(big.Rat).SetString(number) // intervalAmount has matched it
 	months := new(big.Rat).Mul(n, big.NewRat(unit.months, 1))
@@ -89,12 +90,12 @@ func (sum *intervalUnit) add(number string, unit intervalUnit) bool {
 	return true
 }
 
-// isInterval says whether an expression is made of written intervals, by signs, sums and factors, within some levels.
+// isInterval reports whether x consists of interval literals with signs, sums and factors, nested at most levels deep.
 func isInterval(x ast.Expr, levels int) bool {
 	if levels == 0 {
 		return false
 	}
-	switch x := ast.Bare(x).(type) {
+	switch x := madeInterval(ast.Bare(x)).(type) {
 	case *ast.TryCast:
 		_, written := ast.Bare(x.X).(*ast.Literal)
 		return written && x.Type.Name == ast.TypeInterval || asMultiple(x) != nil
@@ -127,7 +128,8 @@ func asMultiple(x *ast.TryCast) *ast.Binary {
 
 // writtenInterval binds an expression that isInterval.
 func (b *binder) writtenInterval(x ast.Expr) (interval, error) {
-	switch x := ast.Bare(x).(type) {
+	x = madeInterval(ast.Bare(x))
+	switch x := x.(type) {
 	case *ast.TryCast:
 		if multiple := asMultiple(x); multiple != nil {
 			return b.multipleOfInterval(multiple)
@@ -157,7 +159,8 @@ func (b *binder) writtenInterval(x ast.Expr) (interval, error) {
 }
 
 func (b *binder) multipleOfInterval(x *ast.Binary) (interval, error) {
-	written, number := x.Y, x.X
+	written := x.Y
+	number := x.X
 	if !isInterval(written, intervalLevels) {
 		written, number = number, written
 	}
@@ -170,11 +173,12 @@ func (b *binder) multipleOfInterval(x *ast.Binary) (interval, error) {
 		return length, err
 	}
 	n := factor.E
-	if cast, ok := n.(*plan.Cast); ok && cast.T.Kind == schema.KindFloat && cast.X.Type().Kind == schema.KindInt { // as date_part and floor give
+	cast, ok := n.(*plan.Cast)
+	if ok && cast.T.Kind == schema.KindFloat && cast.X.Type().Kind == schema.KindInt { // as date_part and floor give
 		n = cast.X
 	}
 	const uses = 6 // at most
-	if err := b.again(x.OpAt, uses, n, length.days); err != nil {
+	if err := b.countCopies(x.OpAt, uses, n, length.days); err != nil {
 		return length, err
 	}
 	switch kind := n.Type().Kind; {
@@ -185,7 +189,7 @@ func (b *binder) multipleOfInterval(x *ast.Binary) (interval, error) {
 	case kind == schema.KindFloat:
 		n = asNumeric(n)
 	}
-	// What is left of a day becomes time.
+	// A fraction of a day becomes ms.
 	days := b.calculate(length.days, plan.Mul, n)
 	ms := b.calculate(b.calculate(remainder(days, intConst(1)), plan.Mul, intConst(calendar.Day)), plan.Add, b.calculate(length.ms, plan.Mul, n))
 	return interval{length.months, b.wholeQuotient(days, intConst(1)), &plan.Cast{X: ms, T: intType, Strict: true}}, nil
@@ -199,21 +203,22 @@ func (b *binder) intervalTimes(length interval, n plan.Expr) interval {
 		}
 		return b.calculate(part, plan.Mul, n)
 	}
-	if isZero(length.months) && isZero(length.days) { // a null factor must stay, also beside an interval of nothing
+	if isZero(length.months) && isZero(length.days) { // a null factor must give null even for a zero interval
 		return interval{length.months, length.days, b.calculate(length.ms, plan.Mul, n)}
 	}
 	return interval{times(length.months), times(length.days), times(length.ms)}
 }
 
-// durationOf returns an INT of some unit as a DURATION.
+// durationOf returns n units as a DURATION.
 func (b *binder) durationOf(n plan.Expr, unitMS int64) plan.Expr {
-	if ms, ok := plan.AsConst(b.calculate(n, plan.Mul, intConst(unitMS))); ok && !ms.Value.Null() {
+	ms, ok := plan.AsConst(b.calculate(n, plan.Mul, intConst(unitMS)))
+	if ok && !ms.Value.Null() {
 		return plan.IntConst(schema.KindDuration, ms.Value.I)
 	}
 	return b.calculate(n, plan.Mul, plan.IntConst(schema.KindDuration, unitMS))
 }
 
-// unitsOf returns how many of some unit a DURATION has, exactly.
+// unitsOf divides a DURATION by a unit, exactly.
 func (b *binder) unitsOf(duration plan.Expr, unitMS int64) plan.Expr {
 	return b.calculate(duration, plan.Div, plan.IntConst(schema.KindDuration, unitMS))
 }
@@ -236,15 +241,17 @@ func (b *binder) intervalAsDuration(text string, at ast.Span) (plan.Expr, error)
 		return nil, notInDialect(at, "an interval of months or years, except where it is added to a time").WithHint("write x + INTERVAL '1 month' < y")
 	}
 	out := b.calculate(b.durationOf(length.days, calendar.Day), plan.Add, b.durationOf(length.ms, 1))
-	if c, ok := plan.AsConst(out); ok && c.Value.I/calendar.Day == length.days.(*plan.Const).Value.I {
+	c, ok := plan.AsConst(out)
+	if ok && c.Value.I/calendar.Day == length.days.(*plan.Const).Value.I {
 		b.noteType(out, wholeDays)
 	}
 	return out, nil
 }
 
-// plusInterval binds a time ± a written interval. ok is false if the expression has no such interval beside something else.
+// plusInterval binds a time ± an interval literal. ok is false unless exactly one side is such a literal.
 func (b *binder) plusInterval(x *ast.Binary) (e plan.Expr, ok bool, err error) {
-	when, written := x.X, x.Y
+	when := x.X
+	written := x.Y
 	if x.Op == ast.OpAdd && isInterval(when, intervalLevels) {
 		when, written = written, when
 	}

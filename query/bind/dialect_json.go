@@ -35,7 +35,7 @@ func (b *binder) jsonBuildObject(x *ast.Call, args []operand) (plan.Expr, error)
 	return out, nil
 }
 
-// jsonOf returns a value as a text of JSON, which is never null.
+// jsonOf returns the JSON text of a value. It is never SQL NULL.
 func (b *binder) jsonOf(o operand) (plan.Expr, error) {
 	null := plan.TextConst("null")
 	if plan.Nothing(o.E) {

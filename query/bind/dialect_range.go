@@ -7,7 +7,7 @@ import (
 	"github.com/musterdb/muster/query/typing"
 )
 
-// rangeFrame binds the frame by RANGE of a window function; it is nil if there is none.
+// rangeFrame binds the RANGE frame of a window function, or returns nil if it has none.
 func (b *binder) rangeFrame(x *ast.Over) (*plan.RangeFrame, error) {
 	if x.Range == nil {
 		return nil, nil
@@ -32,7 +32,7 @@ func (b *binder) rangeFrame(x *ast.Over) (*plan.RangeFrame, error) {
 	return frame, err
 }
 
-// rangeEnd returns the value of the order at which a frame ends: its key plus or minus an offset, by the rules of these operators.
+// rangeEnd returns a frame bound: the sort key plus or minus an offset, bound as ordinary arithmetic.
 func (b *binder) rangeEnd(order ast.OrderItem, key plan.Expr, end *ast.RangeEnd) (plan.Expr, error) {
 	switch {
 	case end == nil:
@@ -40,8 +40,10 @@ func (b *binder) rangeEnd(order ast.OrderItem, key plan.Expr, end *ast.RangeEnd)
 	case end.Offset == nil:
 		return b.rangeValue(key), nil
 	}
-	offset, at := end.Offset, end.Offset.Span()
-	if text, ok := ast.Bare(offset).(*ast.Literal); ok && text.Kind == ast.LitText && !key.Type().Numeric() {
+	offset := end.Offset
+	at := end.Offset.Span()
+	text, ok := ast.Bare(offset).(*ast.Literal)
+	if ok && text.Kind == ast.LitText && !key.Type().Numeric() {
 		offset = &ast.TryCast{Strict: true, X: text, Type: ast.TypeName{Name: ast.TypeInterval, At: at}, At: at}
 	}
 	op := ast.OpSub
@@ -58,15 +60,16 @@ func (b *binder) rangeEnd(order ast.OrderItem, key plan.Expr, end *ast.RangeEnd)
 	return b.rangeValue(bound), nil
 }
 
-// rangeValue returns a key or an end of a frame in a form in which all compare. A day minus an interval is a timestamp without time zone.
+// rangeValue makes sort keys and frame bounds comparable. That is needed because a date minus an interval is a timestamp
+// without time zone.
 func (b *binder) rangeValue(e plan.Expr) plan.Expr {
 	if typing.IsTime(e) && b.isLocal(e) {
-		return b.clockOf(e)
+		return b.wallClock(e)
 	}
 	return e
 }
 
-// rangeText tells frames apart, which may be nil.
+// rangeText returns a text that identifies a frame, which may be nil.
 func rangeText(frame *plan.RangeFrame) (text string) {
 	if frame == nil {
 		return ""

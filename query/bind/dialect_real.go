@@ -25,8 +25,8 @@ func (b *binder) castToReal(x *ast.TryCast, o operand) (plan.Expr, error) {
 	return b.asReal(e), nil
 }
 
-// amongReals makes reals of the integers and numerics among some values that are to have one type, if that is real.
-func (b *binder) amongReals(values []operand) {
+// coerceToReal converts integers and numerics to real, if that is the common type of the values.
+func (b *binder) coerceToReal(values []operand) {
 	hasReal := false
 	for _, o := range values {
 		if o.E.Type().Kind == schema.KindFloat && !b.isReal(o.E) && !b.isNumeric(o.E) {

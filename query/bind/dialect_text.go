@@ -12,7 +12,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// PostgreSQL's texts: what other values are as texts, patterns, and the functions that need more than a row of postgresFunctions.
+// This file binds PostgreSQL's casts to text, its patterns, and the text functions that need more than an entry in
+// postgresFunctions.
 
 var textType = plan.Of(schema.KindText)
 
@@ -65,12 +66,12 @@ func (b *binder) postgresConcat(x *ast.Call, args []operand) (plan.Expr, error) 
 	case len(known) == 0:
 		return out, nil
 	case len(known) == 1:
-		return where(known[0], out), nil
+		return nullUnless(known[0], out), nil
 	}
-	return where(&plan.And{Terms: known}, out), nil
+	return nullUnless(&plan.And{Terms: known}, out), nil
 }
 
-// postgresMatch gives the pattern of a test PostgreSQL's meaning, or warns that it has another.
+// postgresMatch translates a pattern to PostgreSQL's semantics. In Muster's dialect it warns where these differ.
 func (b *binder) postgresMatch(test *plan.Match, at ast.Span) (err error) {
 	switch {
 	case test.Op == plan.Matches && b.postgres():
@@ -80,7 +81,8 @@ func (b *binder) postgresMatch(test *plan.Match, at ast.Span) (err error) {
 		if !ok {
 			return diag.New(diag.Invalid, at, "the pattern ends with its escape character").WithHint(`write \\ for a backslash`)
 		}
-		test.Op, test.Pattern = plan.Matches, expression
+		test.Op = plan.Matches
+		test.Pattern = expression
 	}
 	return err
 }
@@ -91,13 +93,13 @@ var unicodeClasses = map[string]string{`\w`: `\pL\p{Nd}_`, "[:alpha:]": `\pL`, "
 // regexpToken is an escape, a named class, the opening of brackets, or any other character.
 var regexpToken = regexp.MustCompile(`(?s)\\.|\[:[a-z]+:\]|\[\^?\]?|.`)
 
-// postgresRegexp returns one of PostgreSQL's regular expressions as one of RE2.
+// postgresRegexp translates a PostgreSQL regular expression to RE2.
 func postgresRegexp(pattern string, at ast.Span) (string, error) {
 	if len(pattern) > maxPattern {
 		return "", checkPattern(at, pattern)
 	}
 	var out strings.Builder
-	out.WriteString("(?s)") // a point matches the end of a line too
+	out.WriteString("(?s)") // a dot matches a newline too
 	inBrackets := false
 	for _, token := range regexpToken.FindAllString(pattern, -1) {
 		class := unicodeClasses[token]
@@ -138,7 +140,8 @@ func (b *binder) postgresRegexpReplace(x *ast.Call, args []operand) (_ plan.Expr
 	if err != nil {
 		return nil, err
 	}
-	written, replacement := args[1].E.(*plan.Const).Value.S, args[2].E.(*plan.Const).Value.S
+	written := args[1].E.(*plan.Const).Value.S
+	replacement := args[2].E.(*plan.Const).Value.S
 	expression, err := postgresRegexp(written, args[1].X.Span())
 	if strings.Contains(flags, "i") {
 		expression = "(?i)" + expression
@@ -166,10 +169,11 @@ func (b *binder) postgresSubstring(x *ast.Call, args []operand) (plan.Expr, erro
 	if len(args) != 2 || !typing.IsText(args[1].E) || isSubstr {
 		return namedFunction(plan.NamedSubstring, text, nil, text, number, number).bind(b, x, args)
 	}
-	if err := b.mendArgument(x, &args[0], false); err != nil {
+	if err := b.textOrIntArgument(x, &args[0], false); err != nil {
 		return nil, err
 	}
-	written, at := args[1].E.(*plan.Const).Value.S, args[1].X.Span()
+	written := args[1].E.(*plan.Const).Value.S
+	at := args[1].X.Span()
 	if notGreedy.MatchString(written) {
 		return nil, notInDialect(at, "substring with a quantifier that is not greedy").WithHint("write a class such as [^@]* in its place")
 	}
@@ -180,7 +184,8 @@ func (b *binder) postgresSubstring(x *ast.Call, args []operand) (plan.Expr, erro
 	return plan.NamedRegexpSubstring.Call(textType, args[0].E, plan.TextConst(expression)), err
 }
 
-// sameInMuster returns Muster's own function, which runs on vectors, if constant arguments make it the same as a named one; else nil.
+// sameInMuster returns Muster's own vectorised function if constant arguments make it equivalent to the named one, and
+// otherwise nil.
 func sameInMuster(name plan.Named, args []plan.Expr) plan.Expr {
 	atLeast := func(i int, least int64) bool {
 		c, ok := plan.AsConst(args[i])

@@ -15,15 +15,18 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// PostgreSQL's times. A timestamp without time zone is held as the instant at which the base's clocks show it, the later of two. So it
-// compares with instants, and has its day and hour, as they do. Arithmetic takes it as a clock: the TIMESTAMP that shows the same in UTC.
+// This file binds PostgreSQL's date and time operations.
+//
+// A timestamp without time zone is represented as the instant with that local time in the base's zone, the later one if
+// there are two. It then compares with instants, and yields its day and hour, as they do. Arithmetic uses its wall clock
+// form instead: the TIMESTAMP that reads the same in UTC.
 
 var (
 	dateType      = plan.Of(schema.KindDate)
 	timestampType = plan.Of(schema.KindTimestamp)
 )
 
-// isLocal says whether a time is a DATE, or a timestamp without time zone.
+// isLocal reports whether a time is a DATE, or a timestamp without time zone.
 func (b *binder) isLocal(e plan.Expr) bool {
 	return e.Type().Kind == schema.KindDate || b.sqlType(e) == plan.SQLTimestamp
 }
@@ -48,7 +51,8 @@ func (b *binder) instantOf(e plan.Expr) plan.Expr {
 	return &plan.Cast{X: e, T: timestampType}
 }
 
-// rezoned returns plan.NamedRezone, computed as far as that can be done here.
+// rezoned returns the instant whose local time in the zone to equals that of t in from. It folds constants and fixed
+// offsets.
 func (b *binder) rezoned(t plan.Expr, from, to *calendar.Zone, mustExist bool) plan.Expr {
 	if ms, ok := knownTime(t); ok {
 		if out, exists := to.LaterInstant(from.Local(ms)); exists || !mustExist {
@@ -68,7 +72,7 @@ func boolConst(truth bool) *plan.Const {
 	return plan.IntConst(schema.KindBool, 0)
 }
 
-// later returns an instant so many fixed units later.
+// later returns t plus n units of fixed length.
 func (b *binder) later(t, n plan.Expr, unitMS int64) plan.Expr {
 	if isZero(n) {
 		return t
@@ -76,8 +80,8 @@ func (b *binder) later(t, n plan.Expr, unitMS int64) plan.Expr {
 	return b.calculate(t, plan.Add, b.durationOf(n, unitMS))
 }
 
-// clockOf returns what the base's clocks show at a time.
-func (b *binder) clockOf(t plan.Expr) plan.Expr {
+// wallClock returns a time's wall clock form in the base's zone.
+func (b *binder) wallClock(t plan.Expr) plan.Expr {
 	if t.Type().Kind == schema.KindDate {
 		sinceEpoch := b.calculate(t, plan.Sub, plan.IntConst(schema.KindDate, 0))
 		if day, ok := knownTime(t); ok {
@@ -91,8 +95,8 @@ func (b *binder) clockOf(t plan.Expr) plan.Expr {
 	return b.rezoned(t, b.zone, calendar.UTC, false)
 }
 
-// shownAt returns the arguments of a result of localTimestamp, or nil. What is computed from these needs no instant at which the base's
-// clocks show that time, and so does not fail in an hour that they skip.
+// shownAt unwraps a result of localTimestamp into its instant and zone, or returns nil. Computing from these avoids failing
+// on a local time that the base's zone skips.
 func (b *binder) shownAt(t plan.Expr) (instant plan.Expr, zone *calendar.Zone) {
 	call, ok := t.(*plan.Call)
 	if !ok || b.sqlType(t) != plan.SQLTimestamp {
@@ -109,20 +113,20 @@ func (b *binder) shownAt(t plan.Expr) (instant plan.Expr, zone *calendar.Zone) {
 	return args[0], zone
 }
 
-// isShown says whether shownAt knows a time.
-func (b *binder) isShown(t plan.Expr) bool {
+// isRezoned reports whether shownAt can unwrap t.
+func (b *binder) isRezoned(t plan.Expr) bool {
 	instant, _ := b.shownAt(t)
 	return instant != nil
 }
 
-// dayOfClock returns the DATE of a clock.
+// dayOfClock returns the DATE of a wall clock form.
 func (b *binder) dayOfClock(clock plan.Expr) plan.Expr {
 	sinceEpoch := b.calculate(clock, plan.Sub, plan.IntConst(schema.KindTimestamp, 0))
 	days := b.durationOf(callOf(plan.FnFloor, intType, b.unitsOf(sinceEpoch, calendar.Day)), calendar.Day)
 	return &plan.Arith{Op: plan.Add, X: plan.IntConst(schema.KindDate, 0), Y: days, T: dateType}
 }
 
-// isDayOrLonger says whether the periods of a unit of date_trunc begin at a midnight.
+// isDayOrLonger reports whether the periods of a unit of date_trunc begin at a midnight.
 func isDayOrLonger(unit string) bool {
 	return slices.Contains([]string{"day", "week", "month", "quarter", "year"}, strings.ToLower(unit))
 }
@@ -132,8 +136,8 @@ func (b *binder) localTimestamp(t plan.Expr, zone *calendar.Zone) plan.Expr {
 	return b.typed(b.rezoned(t, zone, b.zone, true), plan.SQLTimestamp)
 }
 
-// stepped returns an instant an interval later, by the calendar of a zone.
-func (b *binder) stepped(t plan.Expr, zone *calendar.Zone, length interval) plan.Expr {
+// addInterval adds an interval to an instant, using the calendar of a zone.
+func (b *binder) addInterval(t plan.Expr, zone *calendar.Zone, length interval) plan.Expr {
 	ms, known := knownTime(t)
 	months, monthsKnown := knownTime(length.months)
 	days, daysKnown := knownTime(length.days)
@@ -149,15 +153,15 @@ func (b *binder) stepped(t plan.Expr, zone *calendar.Zone, length interval) plan
 	return b.later(t, length.ms, 1)
 }
 
-// byInterval returns x, which is a time ± an interval.
+// byInterval binds x, which is the time when plus or minus the interval length.
 func (b *binder) byInterval(x *ast.Binary, when plan.Expr, length interval) (plan.Expr, error) {
 	if x.Op == ast.OpSub {
 		length = b.intervalTimes(length, intConst(-1))
 	}
 	if b.isLocal(when) {
-		return b.localTimestamp(b.stepped(b.clockOf(when), calendar.UTC, length), calendar.UTC), nil
+		return b.localTimestamp(b.addInterval(b.wallClock(when), calendar.UTC, length), calendar.UTC), nil
 	}
-	return b.stepped(when, b.zone, length), nil
+	return b.addInterval(when, b.zone, length), nil
 }
 
 // timeArith binds + and − beside a time, unless the other side is a written interval.
@@ -167,19 +171,20 @@ func (b *binder) timeArith(x *ast.Binary, l, r operand) (plan.Expr, error) {
 	}
 	if x.Op == ast.OpSub {
 		sides := []operand{l, r}
-		b.amongLocalTimes(sides)
+		b.coerceToLocalTime(sides)
 		l, r = sides[0], sides[1]
 	}
 	if x.Op == ast.OpSub && typing.IsText(l.E) {
-		if err := b.adapt(&l, r.E.Type()); err != nil {
+		if err := b.coerce(&l, r.E.Type()); err != nil {
 			return nil, err
 		}
 	} else if x.Op == ast.OpSub && typing.IsText(r.E) {
-		if err := b.adapt(&r, l.E.Type()); err != nil {
+		if err := b.coerce(&r, l.E.Type()); err != nil {
 			return nil, err
 		}
 	}
-	switch left, right := l.E.Type().Kind, r.E.Type().Kind; {
+	left, right := l.E.Type().Kind, r.E.Type().Kind
+	switch {
 	case !typing.IsTime(l.E):
 	case left == schema.KindDate && b.isInteger(r.E):
 		return b.fold(&plan.Arith{Op: arithOp(x.Op), X: l.E, Y: b.durationOf(r.E, calendar.Day), T: dateType}), nil
@@ -192,34 +197,34 @@ func (b *binder) timeArith(x *ast.Binary, l, r operand) (plan.Expr, error) {
 	case right == schema.KindDuration:
 		return b.plusDuration(x, l, r)
 	case x.Op == ast.OpSub && typing.IsTime(r.E):
-		return b.between(l.E, r.E), nil
+		return b.timeDifference(l.E, r.E), nil
 	}
 	return nil, typing.NoArith(x, l, r)
 }
 
-// between returns one time minus another: the days between DATEs, else an interval.
-func (b *binder) between(x, y plan.Expr) plan.Expr {
+// timeDifference returns x - y: a number of days for DATEs, and otherwise an interval.
+func (b *binder) timeDifference(x, y plan.Expr) plan.Expr {
 	if x.Type().Kind == schema.KindDate && y.Type().Kind == schema.KindDate {
 		return b.typed(&plan.Cast{X: b.unitsOf(b.calculate(x, plan.Sub, y), calendar.Day), T: intType}, plan.SQLInt4)
 	}
 	if (b.isLocal(x) || b.sqlType(x) == anyType) && (b.isLocal(y) || b.sqlType(y) == anyType) {
-		x, y = b.clockOf(x), b.clockOf(y)
+		x, y = b.wallClock(x), b.wallClock(y)
 	}
 	return b.typed(b.calculate(x, plan.Sub, y), wholeDays)
 }
 
-// plusDuration binds a time ± a DURATION, which does not tell its days from its hours.
+// plusDuration binds a time ± a DURATION. A DURATION does not distinguish a day from 24 hours.
 func (b *binder) plusDuration(x *ast.Binary, when, duration operand) (plan.Expr, error) {
 	ms := b.millisecondsOf(duration.E)
 	length := interval{intConst(0), intConst(0), ms}
 	switch {
-	case hasDurationLiteral(duration.X): // 30d is Muster's own word, and keeps its meaning
+	case hasDurationLiteral(duration.X): // 30d is Muster's syntax, and keeps its meaning
 		return b.typed(b.calculate(when.E, arithOp(x.Op), duration.E), b.sqlType(when.E)), nil
 	case b.isLocal(when.E) || b.zone.Fixed(): // every day has 24 hours
 	case b.sqlType(duration.E) == wholeDays:
 		length.days = b.wholeQuotient(ms, intConst(calendar.Day))
 		length.ms = b.calculate(ms, plan.Sub, b.calculate(length.days, plan.Mul, intConst(calendar.Day)))
-		if err := b.again(x.OpAt, 4, ms); err != nil {
+		if err := b.countCopies(x.OpAt, 4, ms); err != nil {
 			return nil, err
 		}
 	default:
@@ -241,8 +246,8 @@ func hasDurationLiteral(x ast.Expr) (found bool) {
 // writtenOffset finds the zone after the time of day in the text of an instant.
 var writtenOffset = regexp.MustCompile(`(:\d\d(?:\.\d+)?) ?(?:[Zz]|[+-][\d:]+)$`)
 
-// amongLocalTimes reads the constant texts among some values as timestamps without time zone, if all values become such.
-func (b *binder) amongLocalTimes(values []operand) {
+// coerceToLocalTime reads text literals as timestamps without time zone, if that is the common type of the values.
+func (b *binder) coerceToLocalTime(values []operand) {
 	hasLocal := false
 	for _, o := range values {
 		own := b.sqlType(o.E)
@@ -255,14 +260,14 @@ func (b *binder) amongLocalTimes(values []operand) {
 		if !hasLocal || !typing.IsText(o.E) {
 			continue
 		}
-		// A text that is no time stays, and gets its error where it is converted.
+		// An invalid text is left alone, and reported when it is coerced.
 		if local, err := b.localTimestampOfText(o); err == nil {
 			values[i].E = local
 		}
 	}
 }
 
-// readInstant reads the text of a TIMESTAMP. Of an hour that comes twice, PostgreSQL means the second.
+// readInstant parses a TIMESTAMP. For an ambiguous local time, PostgreSQL takes the later instant.
 func (b *binder) readInstant(text string) (ms int64, err error) {
 	ms, _, err = b.zone.ParseInstant(text)
 	if err == nil && b.postgres() && !writtenOffset.MatchString(text) {
@@ -337,8 +342,8 @@ func (b *binder) postgresZone(x *ast.Call, args []operand) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if b.isShown(args[1].E) {
-		return b.typed(b.rezoned(b.clockOf(args[1].E), calendar.UTC, zone, false), plainType), nil
+	if b.isRezoned(args[1].E) {
+		return b.typed(b.rezoned(b.wallClock(args[1].E), calendar.UTC, zone, false), plainType), nil
 	}
 	if b.sqlType(args[1].E) == plan.SQLTimestamp {
 		return b.typed(b.rezoned(args[1].E, b.zone, zone, false), plainType), nil
@@ -356,8 +361,8 @@ func (b *binder) postgresDateTrunc(x *ast.Call, args []operand) (plan.Expr, erro
 	} else if typing.IsTime(args[1].E) {
 		args[1].E = b.instantOf(args[1].E)
 	}
-	if unit, err := fixedText(x, args[0]); err == nil && isDayOrLonger(unit) && b.isShown(args[1].E) {
-		args[1].E = b.instantOf(b.dayOfClock(b.clockOf(args[1].E)))
+	if unit, err := fixedText(x, args[0]); err == nil && isDayOrLonger(unit) && b.isRezoned(args[1].E) {
+		args[1].E = b.instantOf(b.dayOfClock(b.wallClock(args[1].E)))
 	}
 	e, err := b.musterCall(x, args)
 	if err != nil {
@@ -384,7 +389,7 @@ func (b *binder) truncatedInZone(x *ast.Call, args []operand) (plan.Expr, error)
 	}
 	day := b.dayOfClock(b.rezoned(b.instantOf(args[1].E), zone, calendar.UTC, false))
 	first := callOf(plan.FnDateTrunc, dateType, plan.TextConst(strings.ToLower(unit)), day)
-	return b.rezoned(b.clockOf(first), calendar.UTC, zone, false), nil
+	return b.rezoned(b.wallClock(first), calendar.UTC, zone, false), nil
 }
 
 // isoDay is the one form of a text that to_date takes.
@@ -395,7 +400,7 @@ func (b *binder) postgresToDate(x *ast.Call, args []operand) (plan.Expr, error) 
 	text, textErr := fixedText(x, args[0])
 	format, formatErr := fixedText(x, args[1])
 	if textErr != nil || formatErr != nil || !strings.EqualFold(format, "YYYY-MM-DD") || !isoDay.MatchString(text) {
-		return nil, notInDialect(x.At, "to_date, except of a fixed text in the format 'YYYY-MM-DD'").WithHint("write x::date, or parse_date(x, 'dd.MM.yyyy')")
+		return b.parsedDay(x, args[0], format)
 	}
 	return b.constantTime(args[0], text, schema.KindDate)
 }
@@ -417,10 +422,10 @@ func (b *binder) postgresToChar(x *ast.Call, args []operand) (plan.Expr, error) 
 			WithHint("the fields are YYYY, YY, IYYY, Q, MM, Month, Mon, IW, WW, W, DDD, DD, D, ID, Day, Dy, HH24, HH12, AM, MI, SS, MS and US; other letters stand in double quotes")
 	}
 	t := args[0].E
-	if fields.OfDay() && t.Type().Kind == schema.KindTimestamp && !b.isShown(t) { // by date_trunc, GROUP BY knows to write each day only once
+	if fields.OfDay() && t.Type().Kind == schema.KindTimestamp && !b.isRezoned(t) { // date_trunc lets GROUP BY format each day only once
 		t = &plan.Cast{X: callOf(plan.FnDateTrunc, timestampType, plan.TextConst("day"), t), T: dateType}
 	}
-	return plan.NamedToChar.Call(textType, b.clockOf(t), args[1].E), nil
+	return plan.NamedToChar.Call(textType, b.wallClock(t), args[1].E), nil
 }
 
 // postgresExtract binds extract, which gives a numeric, and date_part, which gives a float8.
@@ -462,14 +467,14 @@ func (b *binder) fieldOf(field string, x *ast.Call) (plan.Expr, error) {
 	var e plan.Expr
 	if o.E.Type().Kind == schema.KindDuration {
 		e = b.fieldOfInterval(field, o.E)
-	} else if err = timeArgument(x, o); err == nil {
+	} else {
+		if err := timeArgument(x, o); err != nil {
+			return nil, err
+		}
 		e = b.fieldOfTime(field, o.E)
 	}
-	if err != nil {
-		return nil, err
-	}
 	const uses = 3 // at most
-	return e, b.again(x.At, uses, o.E)
+	return e, b.countCopies(x.At, uses, o.E)
 }
 
 func (b *binder) fieldOfAge(field string, age *ast.Call) (plan.Expr, error) {
@@ -480,12 +485,12 @@ func (b *binder) fieldOfAge(field string, age *ast.Call) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	clocks := []plan.Expr{b.clockOf(plan.IntConst(schema.KindDate, b.time().Today()))}
+	clocks := []plan.Expr{b.wallClock(plan.IntConst(schema.KindDate, b.time().Today()))}
 	for _, o := range args {
 		if err := timeArgument(age, o); err != nil {
 			return nil, err
 		}
-		clocks = append(clocks, b.clockOf(o.E))
+		clocks = append(clocks, b.wallClock(o.E))
 	}
 	clocks = clocks[len(clocks)-2:]
 	return plan.NamedAge.Call(intType, clocks[0], clocks[1], plan.TextConst(field)), nil
@@ -520,11 +525,11 @@ func (b *binder) fieldOfTime(field string, t plan.Expr) plan.Expr {
 		return b.unitsOf(b.calculate(t, plan.Sub, beginOf(unit, t)), unitMS)
 	}
 	floor := func(e plan.Expr) plan.Expr { return callOf(plan.FnFloor, intType, e) }
-	if b.isShown(t) && field != "epoch" {
-		clock := b.clockOf(t)
+	if b.isRezoned(t) && field != "epoch" {
+		clock := b.wallClock(t)
 		t = b.dayOfClock(clock)
 		if field == "hour" || field == "minute" || field == "second" {
-			return b.fieldOfInterval(field, b.typed(b.calculate(clock, plan.Sub, b.clockOf(t)), wholeDays))
+			return b.fieldOfInterval(field, b.typed(b.calculate(clock, plan.Sub, b.wallClock(t)), wholeDays))
 		}
 	}
 	day := plan.Expr(&plan.Cast{X: t, T: dateType})
@@ -553,7 +558,7 @@ func (b *binder) fieldOfTime(field string, t plan.Expr) plan.Expr {
 		return since("minute", b.instantOf(t), calendar.Second)
 	case "epoch":
 		if b.isLocal(t) {
-			t = b.clockOf(t)
+			t = b.wallClock(t)
 		}
 		return b.unitsOf(b.calculate(t, plan.Sub, plan.IntConst(schema.KindTimestamp, 0)), calendar.Second)
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// behaviour binds what asks for a contact's events.
+// behaviour binds a behavioural expression: one that reads a contact's events, such as DID or an aggregate. The scope
+// decides whether that is allowed.
 func (b *binder) behaviour(x ast.Expr) (plan.Expr, error) {
 	if b.scope.group != nil {
 		return b.behaviourInGroup(x)
@@ -23,7 +24,7 @@ func (b *binder) behaviour(x ast.Expr) (plan.Expr, error) {
 			return b.behaviourInTable(x)
 		}
 		if b.scope.argument != nil {
-			return nil, b.behaviourInArgument(x)
+			return nil, b.nestedBehaviourError(x)
 		}
 		return nil, diag.New(diag.Invalid, x.Span(), "inside […] a condition is about one event").
 			WithHint("put what the contact did outside the brackets and join it with AND")
@@ -33,7 +34,7 @@ func (b *binder) behaviour(x ast.Expr) (plan.Expr, error) {
 	return b.ofContactEvents(x)
 }
 
-// ofContactEvents binds what asks for events where that may be done.
+// ofContactEvents dispatches a behavioural expression in a scope that allows it.
 func (b *binder) ofContactEvents(x ast.Expr) (plan.Expr, error) {
 	switch x := x.(type) {
 	case *ast.Did:
@@ -54,19 +55,18 @@ func (b *binder) ofContactEvents(x ast.Expr) (plan.Expr, error) {
 	return nil, diag.New(diag.Internal, x.Span(), "the binder does not know %T", x)
 }
 
-// selector binds events and their condition.
+// selector binds event types with their filter.
 func (b *binder) selector(s *ast.Selector) (*plan.Selector, []*schema.EventType, error) {
 	events, err := b.scope.Select(s)
 	if err != nil {
 		return nil, nil, err
 	}
-	sel, err := b.selected(s, events, nil)
+	sel, err := b.selectorOfTypes(s, events, nil)
 	return sel, events, err
 }
 
-// selected binds a selector of types that are known, whose condition sees the steps of a sequence; unknown does not
-// match.
-func (b *binder) selected(s *ast.Selector, events []*schema.EventType, steps []names.Step) (*plan.Selector, error) {
+// selectorOfTypes binds a selector whose event types are resolved. Its filter can refer to the given earlier steps.
+func (b *binder) selectorOfTypes(s *ast.Selector, events []*schema.EventType, steps []names.Step) (*plan.Selector, error) {
 	b.selectors++
 	out := &plan.Selector{}
 	for _, ev := range events {
@@ -78,11 +78,12 @@ func (b *binder) selected(s *ast.Selector, events []*schema.EventType, steps []n
 			out.Keep[ev.ID] = from
 		}
 	}
-	sc := b.ofOthers(events)
+	sc := b.innerEventScope(events)
 	sc.Steps = steps
-	err := b.within(sc, func() (err error) {
-		// The rewriting of subselects writes [TRUE] to mark a contact's events, and that must cost nothing.
-		if l, ok := s.Filter.(*ast.Literal); s.Filter != nil && (!ok || l.Kind != ast.LitBool || l.Text != "TRUE") {
+	err := b.withScope(sc, func() (err error) {
+		// Unnesting adds [TRUE] to mark a contact's events, which must not cost a filter.
+		l, ok := s.Filter.(*ast.Literal)
+		if s.Filter != nil && (!ok || l.Kind != ast.LitBool || l.Text != "TRUE") {
 			out.Filter, err = b.condition(s.Filter)
 		}
 		return err
@@ -93,6 +94,7 @@ func (b *binder) selected(s *ast.Selector, events []*schema.EventType, steps []n
 	return b.per(s.Per, out, events)
 }
 
+// did binds DID as a range for the number of matching events.
 func (b *binder) did(x *ast.Did) (plan.Expr, error) {
 	sel, events, err := b.selector(x.Sel)
 	if err != nil {
@@ -104,15 +106,18 @@ func (b *binder) did(x *ast.Did) (plan.Expr, error) {
 		out.Min, out.Max = 0, 0
 	case x.Freq != nil:
 		out.Days = x.Freq.Days
-		if out.Min, out.Max, err = times(x.Freq); err != nil {
+		out.Min, out.Max, err = frequencyBounds(x.Freq)
+		if err != nil {
 			return nil, err
 		}
 	}
-	if out.Without, err = b.without(x, events); err != nil {
+	out.Without, err = b.without(x, events)
+	if err != nil {
 		return nil, err
 	}
 	if out.Days {
-		if out.Zone, err = b.daysIn(x.Window); err != nil {
+		out.Zone, err = b.daysIn(x.Window)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -123,7 +128,7 @@ func (b *binder) did(x *ast.Did) (plan.Expr, error) {
 	return out, err
 }
 
-// inEachOf is the same in each of several windows.
+// inEachOf expands IN EACH OF into a conjunction with one copy of the DID for each window.
 func (b *binder) inEachOf(one *plan.Did, w *ast.Window, events []*schema.EventType) (plan.Expr, error) {
 	windows, err := b.time().EachOf(w)
 	if err != nil {
@@ -132,13 +137,14 @@ func (b *binder) inEachOf(one *plan.Did, w *ast.Window, events []*schema.EventTy
 	if err := b.addWindows(len(windows), w.At); err != nil {
 		return nil, err
 	}
-	if err := b.again(w.At, len(windows)-1, one); err != nil {
+	if err := b.countCopies(w.At, len(windows)-1, one); err != nil {
 		return nil, err
 	}
 	terms := make([]plan.Expr, len(windows))
 	for i, r := range windows {
 		did := *one
-		if did.Window, err = b.reached(w, r, events); err != nil {
+		did.Window, err = b.checkedWindow(w, r, events)
+		if err != nil {
 			return nil, err
 		}
 		terms[i] = &did
@@ -163,7 +169,8 @@ func (b *binder) without(x *ast.Did, events []*schema.EventType) (*plan.Without,
 		return nil, err
 	}
 	out := &plan.Without{}
-	if out.Sel, err = b.selected(x.Without.Sel, others, []names.Step{step}); err != nil {
+	out.Sel, err = b.selectorOfTypes(x.Without.Sel, others, []names.Step{step})
+	if err != nil {
 		return nil, err
 	}
 	out.Window, err = b.eventWindow(x.Without.Window, others)
@@ -176,16 +183,16 @@ func (b *binder) hasObject(x *ast.HasObject) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	sel, err := b.selected(x.Sel, types, nil)
-	out := &plan.Did{Sel: sel, Window: b.wholeOf(), Min: 1, Max: unbounded}
+	sel, err := b.selectorOfTypes(x.Sel, types, nil)
+	out := &plan.Did{Sel: sel, Window: b.objectWindow(), Min: 1, Max: unbounded}
 	if x.No {
 		out.Min, out.Max = 0, 0
 	}
 	return out, err
 }
 
-// times returns the bounds of a frequency.
-func times(f *ast.Frequency) (least, most uint64, err error) {
+// frequencyBounds returns the inclusive range of counts that a frequency allows.
+func frequencyBounds(f *ast.Frequency) (lo, hi uint64, err error) {
 	n := f.N
 	switch f.Bound {
 	case ast.BoundAtLeast:
@@ -217,14 +224,14 @@ func (b *binder) nth(x *ast.Nth) (plan.Expr, error) {
 		return nil, err
 	}
 	if x.Window != nil && x.Window.Kind == ast.WinEachOf {
-		return nil, noEachOf(x.Window, "one event lies in one window").
+		return nil, eachOfError(x.Window, "one event lies in one window").
 			WithHint("for some event in each of them write %s", phrase.Expr(&ast.Did{Sel: x.Sel, Window: x.Window}))
 	}
 	w, err := b.eventWindow(x.Window, events)
 	if err != nil {
 		return nil, err
 	}
-	return b.nthThen(&plan.Nth{Sel: sel, N: x.N, Window: w}, x.At)
+	return b.nthAsOf(&plan.Nth{Sel: sel, N: x.N, Window: w}, x.At)
 }
 
 // knownFor binds KNOWN FOR d: created_at <= now - d.

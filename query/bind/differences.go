@@ -10,7 +10,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// difference is a kind of expression for which PostgreSQL computes another result than Muster's own dialect.
+// difference describes an expression whose result differs between PostgreSQL and Muster's dialect, and what to write
+// instead.
 type difference struct{ what, instead string }
 
 var (
@@ -25,10 +26,11 @@ var (
 	halvesAway       = difference{"a FLOAT is rounded half away from zero, not to the even number", "write round(x, 0) if that is meant"}
 	roundedQuotients = difference{"quotients are rounded to their decimals before they are added", "write CAST(x AS FLOAT) of them for more digits"}
 	fromTheEnd       = difference{"substring counts a negative position from the end", "write right(x, n) if that is meant"}
+	bracesInSet      = difference{"a text in braces is one value of the SET, not an array", "write ARRAY['a', 'b']"}
 	isoText          = difference{"a TIMESTAMP becomes a text as 2026-04-01T10:00:00+02:00", "write to_char(x, 'YYYY-MM-DD HH24:MI') for another form"}
 )
 
-// warns says whether the caller wants to know of differences where the binder is.
+// warns reports whether differences should be reported for the current expression.
 func (b *binder) warns() bool {
 	return b.differs != nil && b.dialect == ast.Muster && len(b.refs.path) == 0
 }
@@ -39,7 +41,7 @@ func (b *binder) warn(at ast.Span, d difference) {
 	}
 }
 
-// likePostgres says whether a difference is to be decided as PostgreSQL does, and else warns of it.
+// likePostgres reports whether to use PostgreSQL's semantics. If not, it warns of the difference.
 func (b *binder) likePostgres(at ast.Span, d difference) bool {
 	b.warn(at, d)
 	return b.postgres()
@@ -47,12 +49,14 @@ func (b *binder) likePostgres(at ast.Span, d difference) bool {
 
 func width(at ast.Span) int { return at.End - at.Start }
 
-// warnOfArith warns of x, whose sides are l and r. What the parser has written in the place of a function has the span of the whole call.
+// warnOfArith warns of differences in x, whose operands are l and r. It skips generated operators, which have the span of a
+// whole call.
 func (b *binder) warnOfArith(x *ast.Binary, l, r operand) {
 	if !b.warns() || width(x.OpAt) != 1 {
 		return
 	}
-	switch left, right := l.E.Type().Kind, r.E.Type().Kind; {
+	left, right := l.E.Type().Kind, r.E.Type().Kind
+	switch {
 	case x.Op == ast.OpDiv && left == schema.KindInt && right == schema.KindInt && x != b.floored:
 		b.warn(x.Span(), wholeDivision)
 	case x.Op == ast.OpSub && left == schema.KindDate && right == schema.KindDate:
@@ -63,10 +67,12 @@ func (b *binder) warnOfArith(x *ast.Binary, l, r operand) {
 	}
 }
 
-// hasIntervalOfDays says whether a duration has days or weeks that were written with the word INTERVAL, and so at greater length.
+// hasIntervalOfDays reports whether x has an INTERVAL literal of days or weeks. The tree stores it like 30d, so only its
+// longer span identifies it.
 func hasIntervalOfDays(x ast.Expr) (found bool) {
 	ast.Walk(x, func(x ast.Expr) bool {
-		if l, ok := x.(*ast.Literal); ok && l.Kind == ast.LitDuration && width(l.At) > len("INTERVAL")+len(l.Text) {
+		l, ok := x.(*ast.Literal)
+		if ok && l.Kind == ast.LitDuration && width(l.At) > len("INTERVAL")+len(l.Text) {
 			d, err := calendar.ParseDuration(l.Text)
 			found = found || err == nil && d.MS >= calendar.Day && l.Text[len(l.Text)-1] != 'h'
 		}
@@ -75,7 +81,7 @@ func hasIntervalOfDays(x ast.Expr) (found bool) {
 	return found
 }
 
-// warnOfCall warns of a function of Muster's with its arguments.
+// warnOfCall warns of differences in a call of one of Muster's functions.
 func (b *binder) warnOfCall(x *ast.Call, fn plan.Fn, args []operand) {
 	if !b.warns() || x.Fn.At == x.At {
 		return
@@ -103,7 +109,7 @@ func (b *binder) warnOfCall(x *ast.Call, fn plan.Fn, args []operand) {
 	}
 }
 
-// warnOfCast warns of a CAST that someone has written.
+// warnOfCast warns of differences in an explicit CAST.
 func (b *binder) warnOfCast(x *ast.TryCast, from schema.Kind) {
 	switch {
 	case x.Type.At == x.At:

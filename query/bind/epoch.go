@@ -12,11 +12,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// toTimestamp binds to_timestamp(seconds). That of a constant is computed here, so that it may end a window or be a clock.
+// toTimestamp binds to_timestamp(seconds). A constant is folded, so that it can be a window bound or the time of AS OF.
 func (b *binder) toTimestamp(o *operand) (plan.Expr, error) {
-	b.number(o)
+	b.coerceFileNumber(o)
 	if t := o.E.Type(); !t.Numeric() && t.Kind != schema.KindNull {
-		return nil, noSeconds(o)
+		return nil, secondsTypeError(o)
 	}
 	if c, ok := plan.AsConst(o.E); ok {
 		if ms, ok := instantOfSeconds(c.Value); ok {
@@ -34,7 +34,7 @@ func (b *binder) toTimestamp(o *operand) (plan.Expr, error) {
 	return out, nil
 }
 
-func noSeconds(o *operand) error {
+func secondsTypeError(o *operand) error {
 	e := diag.New(diag.Type, o.X.Span(), "to_timestamp takes a number of seconds since 1970; %s", o.Describe())
 	switch {
 	case typing.IsText(o.E) && !typing.IsNumber(o.E.(*plan.Const).Value.S):

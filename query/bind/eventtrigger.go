@@ -15,10 +15,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The delay, the condition and the fields of a trigger on events are expressions of SELECT … FROM the event type. CREATE TRIGGER also
-// takes an attribute by its name alone, and stores it as contact.name: a property that the type gets later cannot take its place then.
+// The delay, condition and fields of an event trigger are bound as expressions of SELECT … FROM the event type. CREATE
+// TRIGGER accepts an unqualified attribute, but stores it as contact.name, so that a property added later cannot shadow it.
 
-// EventTrigger is what a trigger on events says between ON EVENT and its receiver, as canonical texts. The catalog stores it.
+// EventTrigger holds the clauses of an event trigger from ON EVENT up to its receiver, as canonical texts. The catalog
+// stores it.
 type EventTrigger struct {
 	Event string `json:"event"`
 	As    string `json:"as,omitempty"`
@@ -26,7 +27,7 @@ type EventTrigger struct {
 	Where string `json:"where,omitempty"`
 }
 
-// String returns the words as CREATE TRIGGER writes them, from ON EVENT on.
+// String returns the clauses in the syntax of CREATE TRIGGER.
 func (t *EventTrigger) String() string {
 	text := "ON EVENT " + print.Expr(nameOf(t.Event))
 	if t.As != "" {
@@ -41,7 +42,7 @@ func (t *EventTrigger) String() string {
 	return text
 }
 
-// Tree returns the words as a part of a statement.
+// Tree parses the clauses.
 func (t *EventTrigger) Tree() (*ast.TriggerEvent, error) {
 	stmt, err := parse.Statement("CREATE TRIGGER t " + t.String() + "\nPOST ''")
 	if err != nil {
@@ -63,7 +64,7 @@ func selectOver(on *ast.TriggerEvent, items ...ast.Item) *ast.Select {
 	return &ast.Select{Items: items, From: on.Name, As: on.As}
 }
 
-// FixedDelay returns for how many ms after its time each event is due, and false if that must be computed.
+// FixedDelay returns the trigger's delay in ms, or false if it must be computed for each event.
 func (t *EventTrigger) FixedDelay() (ms int64, fixed bool) {
 	if t.After == "" {
 		return 0, true
@@ -97,7 +98,7 @@ func bindDue(on *ast.TriggerEvent, sch *schema.Schema, opt Options) (*plan.Query
 				WithHint("write AFTER 2d, AFTER hours * 1h, or AFTER date_trunc('day', time) + 1d + hour * 1h")
 		}
 	}
-	// Months have no length of their own, so they bind only in the sum.
+	// A duration is added to the event's time. Months bind only in such a sum, so this is tried after an error too.
 	q, sumErr := bindQuery(selectOver(on, delayedTime(on)), sch, opt)
 	if sumErr != nil {
 		return nil, cmp.Or(err, sumErr)
@@ -134,15 +135,43 @@ func (t *EventTrigger) Fields(text string, sch *schema.Schema, opt Options) (*pl
 	if err != nil {
 		return nil, err
 	}
+	on.Where = nil
+	return bindEventFields(on, text, sch, opt)
+}
+
+// FieldsAndCondition binds the select list of Fields, and after it that of Condition.
+func (t *EventTrigger) FieldsAndCondition(text string, sch *schema.Schema, opt Options) (*plan.Query, error) {
+	on, err := t.Tree()
+	if err != nil {
+		return nil, err
+	}
+	q, err := bindEventFields(on, text, sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	if q.Where == nil {
+		q.Where = plan.IntConst(schema.KindBool, 1)
+	}
+	q.Items = append(q.Items, plan.Item{X: q.Where})
+	q.Visible = len(q.Items)
+	q.Where = nil
+	return q, nil
+}
+
+// bindEventFields binds a statement that has the fields and the WHERE of a trigger.
+func bindEventFields(on *ast.TriggerEvent, text string, sch *schema.Schema, opt Options) (*plan.Query, error) {
 	opt.PastRetention = true
+	s := selectOver(on, ast.Item{Star: true})
+	s.Where = on.Where
 	if text != "" {
 		items, err := ParseFields(text)
 		if err != nil {
 			return nil, err
 		}
-		return bindQuery(selectOver(on, items...), sch, opt)
+		s.Items = items
+		return bindQuery(s, sch, opt)
 	}
-	q, err := bindQuery(selectOver(on, ast.Item{Star: true}), sch, opt)
+	q, err := bindQuery(s, sch, opt)
 	if err == nil {
 		ev, _ := sch.EventByID(q.From)
 		q.Items = q.Items[len(q.Items)-len(ev.Props):]
@@ -151,7 +180,7 @@ func (t *EventTrigger) Fields(text string, sch *schema.Schema, opt Options) (*pl
 	return q, err
 }
 
-// Check says why the trigger's expressions, with some fields, do not bind under a schema.
+// Check returns an error if the trigger's expressions or the fields do not bind under sch.
 func (t *EventTrigger) Check(fields string, sch *schema.Schema, opt Options) error {
 	_, condErr := t.Condition(sch, opt)
 	_, fieldsErr := t.Fields(fields, sch, opt)
@@ -165,13 +194,13 @@ func (t *EventTrigger) Check(fields string, sch *schema.Schema, opt Options) err
 // StoredEventTrigger is a trigger on events as it is stored.
 type StoredEventTrigger struct {
 	EventTrigger
-	Needs *names.Needs // what its delay and its condition name, and its event type
+	Needs *names.Needs // the dependencies of its delay and condition, and its event type
 
 	Fields      string // canonical; empty if it has none
 	FieldsNeeds *names.Needs
 }
 
-// StoreEventTrigger checks the expressions of CREATE TRIGGER … ON EVENT, and returns them with values in the place of parameters.
+// StoreEventTrigger checks the expressions of CREATE TRIGGER … ON EVENT, and returns them with values instead of parameters.
 func StoreEventTrigger(on *ast.TriggerEvent, fields []ast.Item, sch *schema.Schema, opt Options) (*StoredEventTrigger, error) {
 	out := &StoredEventTrigger{EventTrigger: EventTrigger{Event: on.Name.Name}, Needs: &names.Needs{}, FieldsNeeds: &names.Needs{}}
 	types, err := names.Scope{Schema: sch, Needs: out.Needs}.Select(&ast.Selector{Events: []ast.Ident{on.Name}, At: on.Name.At})
@@ -184,7 +213,9 @@ func StoreEventTrigger(on *ast.TriggerEvent, fields []ast.Item, sch *schema.Sche
 			return nil, err
 		}
 	}
-	s := eventStore{on: on, sch: sch, opt: opt}
+
+	// Each expression is checked by binding it in a SELECT over the event type, and is stored as text.
+	s := triggerNormaliser{on: on, sch: sch, opt: opt}
 	if on.After != nil {
 		out.After, err = s.delay(out.Needs)
 		if err != nil {
@@ -208,27 +239,31 @@ func StoreEventTrigger(on *ast.TriggerEvent, fields []ast.Item, sch *schema.Sche
 	}
 	out.Needs.Sort()
 	out.FieldsNeeds.Sort()
-	if size := len(out.After) + len(out.Where) + len(out.Fields); size > schema.MaxSegmentText {
+
+	// The limits apply to the stored form, in which parameters have become values.
+	size := len(out.After) + len(out.Where) + len(out.Fields)
+	if size > schema.MaxSegmentText {
 		return nil, diag.New(diag.Limit, on.Name.At, "the expressions of a trigger are at most %d bytes long, not %d", schema.MaxSegmentText, size).
 			WithHint("keep many values in a list or a look-up")
 	}
-	if delay, fixed := out.FixedDelay(); fixed && types[0].Keep > 0 && delay >= types[0].Keep.Milliseconds() {
+	delay, fixed := out.FixedDelay()
+	if fixed && types[0].Keep > 0 && delay >= types[0].Keep.Milliseconds() {
 		return nil, diag.New(diag.Invalid, on.After.Span(), "the events %s are kept for %s, so none would be left when it is due",
 			phrase.Name(out.Event), calendar.FormatDuration(types[0].Keep.Milliseconds())).WithHint("write a shorter delay")
 	}
 	return out, nil
 }
 
-// eventStore brings the expressions of one CREATE TRIGGER … ON EVENT into the form in which they are stored.
-type eventStore struct {
+// triggerNormaliser converts the expressions of CREATE TRIGGER … ON EVENT to their stored form.
+type triggerNormaliser struct {
 	on  *ast.TriggerEvent
 	sch *schema.Schema
 	opt Options
 }
 
-func (s eventStore) delay(needs *names.Needs) (string, error) {
+func (s triggerNormaliser) delay(needs *names.Needs) (string, error) {
 	on := *s.on
-	// A duration travels as a text, and only here does the parser not know that a parameter is one.
+	// A duration parameter arrives as text, and in this position the parser cannot tell that it is one.
 	if p, ok := ast.Bare(on.After).(*ast.Param); ok && s.opt.Params[p.Name].Kind == schema.KindText {
 		on.After = &ast.Literal{Kind: ast.LitParam, Text: "$" + p.Name, At: p.At}
 	}
@@ -252,12 +287,12 @@ func (s eventStore) delay(needs *names.Needs) (string, error) {
 	return print.Expr(after), nil
 }
 
-func (s eventStore) asItem(x ast.Expr) *ast.Select {
+func (s triggerNormaliser) asItem(x ast.Expr) *ast.Select {
 	return selectOver(s.on, ast.Item{X: x, At: x.Span()})
 }
 
-// fields returns the canonical text of the fields. One that is a name of the event or the contact is called by its last part.
-func (s eventStore) fields(items []ast.Item, needs *names.Needs) (string, error) {
+// fields returns the canonical text of the fields. A field that is a qualified name is named without its qualifier.
+func (s triggerNormaliser) fields(items []ast.Item, needs *names.Needs) (string, error) {
 	if len(items) == 0 {
 		return "", nil
 	}
@@ -281,7 +316,7 @@ func (s eventStore) fields(items []ast.Item, needs *names.Needs) (string, error)
 			item.Alias = &ast.Ident{Name: name}
 		}
 	}
-	_, err := bindQuery(selectOver(s.on, items...), s.sch, s.opt) // two may have one name
+	_, err := bindQuery(selectOver(s.on, items...), s.sch, s.opt) // rejects duplicate names
 	return print.Items(items), err
 }
 
@@ -311,9 +346,9 @@ func eventFieldName(on *ast.TriggerEvent, item ast.Item) string {
 	return itemName(item)
 }
 
-// stored returns an expression without parameters and with every name in full, and notes what it names. in returns the statement in
-// which it is bound.
-func (s eventStore) stored(x ast.Expr, needs *names.Needs, in func(ast.Expr) *ast.Select) (ast.Expr, error) {
+// stored inlines the parameters of x, qualifies its names, and records its dependencies in needs. in builds the statement to
+// bind it in.
+func (s triggerNormaliser) stored(x ast.Expr, needs *names.Needs, in func(ast.Expr) *ast.Select) (ast.Expr, error) {
 	x, err := Durations(x, s.opt.Params)
 	if err != nil {
 		return nil, err
@@ -351,6 +386,8 @@ func (s eventStore) stored(x ast.Expr, needs *names.Needs, in func(ast.Expr) *as
 	if inline.err != nil {
 		return nil, inline.err
 	}
+
+	// Bind the final form once more, to collect its dependencies.
 	flat, err := Flatten(in(x), s.sch)
 	if err != nil {
 		return nil, err
@@ -373,20 +410,20 @@ func refuseSubselects(x ast.Expr) (err error) {
 	return err
 }
 
-// checkOfOneEvent refuses an expression that needs more than an event and its contact.
+// checkOfOneEvent rejects an expression that needs more than an event and its contact.
 func checkOfOneEvent(q *plan.Query, x ast.Expr) error {
 	switch {
 	case q.Grouped:
 		return diag.New(diag.Invalid, x.Span(), "%s is an aggregate over all events, and a trigger computes with one", phrase.Expr(x)).
 			WithHint("write a property alone, or an aggregate of the contact's events, such as count(purchase WITHIN 30d)")
-	case slices.ContainsFunc(q.Relatives, isOfOthers):
+	case slices.ContainsFunc(q.Relatives, dependsOnOthers):
 		return diag.New(diag.Invalid, x.Span(), "%s compares with other contacts, so the whole base would be read for each event", phrase.Expr(x)).
 			WithHint("store it with UPDATE contacts SET name = … WHERE TRUE, and use that attribute")
 	}
 	return nil
 }
 
-// nameOfEventOrContact binds a name of a statement over events. One that means nothing there is tried as the contact's.
+// nameOfEventOrContact binds a name in a statement over events, and falls back to the contact if the event lacks it.
 func (b *binder) nameOfEventOrContact(x *ast.Name) (plan.Expr, error) {
 	e, err := b.nameOfRow(x)
 	if err == nil {

@@ -12,15 +12,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// argument is the calculation inside an aggregate of a contact's events, while it is bound: sum(line.quantity * line.price).
+// argument is the context for binding the computed argument of a per-contact aggregate, as in sum(line.quantity *
+// line.price).
 type argument struct {
-	of    *ast.Aggregate
-	sel   *ast.Selector
-	outer scope // in which the aggregate stands
+	aggregate *ast.Aggregate
+	sel       *ast.Selector
+	outer     scope // the scope around the aggregate
 }
 
-// mentions returns the properties of events that a calculation names outside of other aggregates.
-func (b *binder) mentions(x ast.Expr) (found []*ast.EventProp) {
+// eventPropsIn returns the event properties that x refers to, outside nested aggregates.
+func (b *binder) eventPropsIn(x ast.Expr) (found []*ast.EventProp) {
 	ast.Walk(x, func(x ast.Expr) bool {
 		switch x := x.(type) {
 		case *ast.EventProp:
@@ -45,10 +46,12 @@ func isContact(x ast.Expr) bool {
 	return ok && ast.Dotted(n.Parts) == names.Contact
 }
 
-// asEventProp returns event.property for a name that begins with an event and means nothing else in a scope; else nil.
+// asEventProp interprets a name as event.property if it starts with an event type and has no other meaning in sc. Otherwise
+// it returns nil.
 func (b *binder) asEventProp(x *ast.Name, sc scope) *ast.EventProp {
 	first := x.Parts[0]
-	if _, ok := b.sch.Event(first.Name); !ok || len(x.Parts) == 1 || sc.Row != nil && sc.Table && sc.Row.Name == first.Name {
+	_, ok := b.sch.Event(first.Name)
+	if !ok || len(x.Parts) == 1 || sc.Row != nil && sc.Table && sc.Row.Name == first.Name {
 		return nil
 	}
 	sc.Needs = nil
@@ -58,16 +61,16 @@ func (b *binder) asEventProp(x *ast.Name, sc scope) *ast.EventProp {
 	return &ast.EventProp{Sel: &ast.Selector{Events: x.Parts[:1], At: first.At}, Prop: x.Parts[1:], At: x.Span()}
 }
 
-// selectorOf returns the events that the mentions of a calculation are of. One of them may choose among these events for all.
+// selectorOf returns the selector that all properties of an argument share. A filter on one of them applies to all.
 func selectorOf(x *ast.Aggregate, mentions []*ast.EventProp) (*ast.Selector, error) {
 	bare := func(s *ast.Selector) string { return print.Selector(&ast.Selector{Events: s.Events, Any: s.Any}) }
 	sel := mentions[0].Sel
 	for _, m := range mentions[1:] {
-		switch chooses := m.Sel.Filter != nil || m.Sel.Per != nil; {
+		switch hasFilter := m.Sel.Filter != nil || m.Sel.Per != nil; {
 		case bare(m.Sel) != bare(sel):
 			return nil, diag.New(diag.Invalid, m.At, "%s(…) calculates with one event at a time, and names both %s and %s", x.Fn.Name, phrase.Short(bare(sel)), phrase.Short(bare(m.Sel))).
 				WithHint("write an aggregate for each, and calculate with these")
-		case !chooses:
+		case !hasFilter:
 		case sel.Filter == nil && sel.Per == nil:
 			sel = m.Sel
 		case print.Selector(m.Sel) != print.Selector(sel):
@@ -78,13 +81,15 @@ func selectorOf(x *ast.Aggregate, mentions []*ast.EventProp) (*ast.Selector, err
 	return sel, nil
 }
 
-// computedAggregate binds an aggregate of a calculation with the properties of one event.
+// computedAggregate binds an aggregate whose argument is an expression of one event's properties.
 func (b *binder) computedAggregate(x *ast.Aggregate, fn plan.AggFn, mentions []*ast.EventProp) (plan.Expr, error) {
 	sel, err := selectorOf(x, mentions)
 	if err != nil {
 		return nil, err
 	}
-	switch name, events := x.Fn.Name, phrase.Selector(sel); {
+	name := x.Fn.Name
+	events := phrase.Selector(sel)
+	switch {
 	case x.Distinct && fn != plan.AggCount:
 		return nil, diag.New(diag.Invalid, x.At, "DISTINCT counts different values; there is no %s(DISTINCT …)", name).WithHint("write distinct(%s)", phrase.Expr(x.Arg))
 	case x.Distinct:
@@ -92,7 +97,7 @@ func (b *binder) computedAggregate(x *ast.Aggregate, fn plan.AggFn, mentions []*
 	case fn == plan.AggFirst || fn == plan.AggLast:
 		return nil, diag.New(diag.Invalid, x.At, "%s(…) takes events, and their property stands after the brackets", name).
 			WithHint("calculate with %s(%s).%s", name, events, ast.Dotted(mentions[0].Prop))
-	case !ofProperty(fn):
+	case !takesProperty(fn):
 		return nil, diag.New(diag.Invalid, x.At, "%s(…) takes events, not a calculation", name).
 			WithHint("a condition on the events stands in square brackets, %s(%s[…]); how many different values there are is distinct(%s)", name, events, phrase.Expr(x.Arg))
 	}
@@ -102,11 +107,11 @@ func (b *binder) computedAggregate(x *ast.Aggregate, fn plan.AggFn, mentions []*
 	return b.aggregateOf(x, fn, sel)
 }
 
-// eventValue binds the calculation of an aggregate.
+// eventValue binds such an argument.
 func (b *binder) eventValue(x *ast.Aggregate, sel *ast.Selector, types []*schema.EventType, out *plan.Agg) error {
-	sc := b.ofOthers(types)
-	sc.argument = &argument{of: x, sel: sel, outer: b.scope}
-	return b.within(sc, func() error {
+	sc := b.innerEventScope(types)
+	sc.argument = &argument{aggregate: x, sel: sel, outer: b.scope}
+	return b.withScope(sc, func() error {
 		e, err := b.expr(x.Arg)
 		if err != nil {
 			return err
@@ -117,24 +122,26 @@ func (b *binder) eventValue(x *ast.Aggregate, sel *ast.Selector, types []*schema
 		if t := e.Type(); b.postgres() && t.Kind == schema.KindDecimal && t.Quotient { // see addend
 			e = b.typed(asFloat(e), plan.SQLNumeric)
 		}
-		if out.Prop, _ = e.(*plan.Prop); out.Prop == nil {
-			out.Arg = asHeld(e)
+		out.Prop, _ = e.(*plan.Prop)
+		if out.Prop == nil {
+			out.Arg = roundedToStorable(e)
 		}
 		return nil
 	})
 }
 
-// asHeld returns a value of an event as a property would hold it: a quotient is rounded to the decimals that it is shown with.
-func asHeld(x plan.Expr) plan.Expr {
+// roundedToStorable rounds a quotient to its displayed decimals, as if it were stored in a property.
+func roundedToStorable(x plan.Expr) plan.Expr {
 	t := x.Type()
 	if !t.Quotient && t.Scale <= schema.MaxScale {
 		return x
 	}
-	t.Quotient, t.Scale = false, min(t.Scale, schema.MaxScale)
+	t.Quotient = false
+	t.Scale = min(t.Scale, schema.MaxScale)
 	return &plan.Call{Fn: plan.FnRound, Args: []plan.Expr{x, plan.IntConst(schema.KindInt, int64(t.Scale))}, T: t}
 }
 
-// nameInArgument binds a name in such a calculation: a property behind its event, or what the name means round the aggregate.
+// nameInArgument binds a name in a computed argument: a property qualified by its event, or a name of the outer scope.
 func (b *binder) nameInArgument(x *ast.Name) (plan.Expr, error) {
 	arg := b.scope.argument
 	if p := b.asEventProp(x, arg.outer); p != nil {
@@ -152,12 +159,12 @@ func (b *binder) nameInArgument(x *ast.Name) (plan.Expr, error) {
 	_, isAttr := b.sch.Attr(name)
 	switch {
 	case !arg.outer.Table && (isAttr || err != nil):
-		err = b.within(arg.outer, func() (err error) {
+		err = b.withScope(arg.outer, func() (err error) {
 			e, err = b.name(x)
 			return err
 		})
 	case ofEvent:
-		d := diag.New(diag.Invalid, x.Span(), "inside %s(…) a property stands behind its event", arg.of.Fn.Name)
+		d := diag.New(diag.Invalid, x.Span(), "inside %s(…) a property stands behind its event", arg.aggregate.Fn.Name)
 		own := phrase.Selector(&ast.Selector{Events: arg.sel.Events, Any: arg.sel.Any}) + "." + phrase.Expr(x)
 		if arg.outer.Table {
 			return nil, d.WithHint("write %s, or %s.%s for the row's", own, phrase.Name(arg.outer.Row.Name), phrase.Expr(x))
@@ -167,7 +174,7 @@ func (b *binder) nameInArgument(x *ast.Name) (plan.Expr, error) {
 	return e, err
 }
 
-// eventProp binds a property, or a column of a look-up, behind the events of a calculation.
+// eventProp binds event.property, or a look-up column, in a computed argument.
 func (b *binder) eventProp(x *ast.EventProp) (plan.Expr, error) {
 	arg := b.scope.argument
 	if arg == nil {
@@ -186,24 +193,24 @@ func (b *binder) valueOfEvents(sel *ast.Selector, types []*schema.EventType, x *
 	case prop != nil:
 		return prop, names.PerHas(sel.Per, prop, x.Span())
 	}
-	look, err := b.ofEvents(types, false).Column(x)
+	look, err := b.eventScope(types, false).Column(x)
 	switch {
 	case err != nil:
 		return nil, err
 	case look == nil:
-		return nil, b.ofEvents(types, false).NoValue(x)
+		return nil, b.eventScope(types, false).NoValue(x)
 	}
 	return look, names.PerHas(sel.Per, look.Key.(*plan.Prop), x.Span())
 }
 
-// behaviourInArgument is the error of asking for events inside such a calculation.
-func (b *binder) behaviourInArgument(x ast.Expr) error {
-	return diag.New(diag.Invalid, x.Span(), "inside %s(…) a calculation is about one event, and %s is about all of them", b.scope.argument.of.Fn.Name, phrase.Expr(x)).
+// nestedBehaviourError reports a behavioural expression inside a computed argument.
+func (b *binder) nestedBehaviourError(x ast.Expr) error {
+	return diag.New(diag.Invalid, x.Span(), "inside %s(…) a calculation is about one event, and %s is about all of them", b.scope.argument.aggregate.Fn.Name, phrase.Expr(x)).
 		WithHint("calculate with it outside of the brackets")
 }
 
-// holding joins the tests of HAS for fixed texts and for those that differ from row to row.
-func (b *binder) holding(x *ast.Has, fixed *plan.SetHas, hasNull bool, texts []plan.Expr) (plan.Expr, error) {
+// combineHas combines the HAS test for constants with one test for each computed text.
+func (b *binder) combineHas(x *ast.Has, fixed *plan.SetHas, hasNull bool, texts []plan.Expr) (plan.Expr, error) {
 	var terms []plan.Expr
 	if len(fixed.Values) > 0 || hasNull || len(texts) == 0 {
 		terms = append(terms, withNull(fixed, hasNull))
@@ -211,8 +218,8 @@ func (b *binder) holding(x *ast.Has, fixed *plan.SetHas, hasNull bool, texts []p
 	for _, text := range texts {
 		terms = append(terms, negated(fixed.Mode == plan.SetNone, &plan.SetHolds{Set: fixed.X, Value: text}))
 	}
-	if err := b.again(x.At, len(terms)-1, fixed.X); err != nil || fixed.Mode != plan.SetAny || len(terms) == 1 {
-		return all(terms), err
+	if err := b.countCopies(x.At, len(terms)-1, fixed.X); err != nil || fixed.Mode != plan.SetAny || len(terms) == 1 {
+		return conjunction(terms), err
 	}
 	return &plan.Or{Terms: terms}, nil
 }

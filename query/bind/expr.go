@@ -9,7 +9,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// operand is a bound expression with what was written, for messages.
+// operand is a bound expression with its syntax, for error messages.
 type operand = typing.Operand
 
 func (b *binder) operand(x ast.Expr) (operand, error) {
@@ -21,16 +21,18 @@ func (b *binder) operands(xs []ast.Expr) ([]operand, error) {
 	out := make([]operand, len(xs))
 	for i, x := range xs {
 		var err error
-		if out[i], err = b.operand(x); err != nil {
+		out[i], err = b.operand(x)
+		if err != nil {
 			return nil, err
 		}
 	}
 	return out, nil
 }
 
-// sides binds what stands on both sides of an operator.
+// sides binds both operands of a binary operator.
 func (b *binder) sides(x *ast.Binary) (l, r operand, err error) {
-	if l, err = b.operand(x.X); err != nil {
+	l, err = b.operand(x.X)
+	if err != nil {
 		return l, r, err
 	}
 	r, err = b.operand(x.Y)
@@ -43,27 +45,31 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 	if err := b.grow(1); err != nil {
 		return nil, err
 	}
-	if b.depth++; b.depth > maxDepth {
+	b.depth++
+	if b.depth > maxDepth {
 		return nil, diag.New(diag.Limit, x.Span(), "the statement is nested too deeply")
 	}
 	defer func() {
-		if b.depth--; b.sources != nil && err == nil {
+		b.depth--
+		if b.sources != nil && err == nil {
 			b.sources[e] = x
 		}
 		if b.types != nil && err == nil && len(b.refs.path) == 0 {
 			b.types[x.Span()] = e.Type()
 		}
 	}()
+
+	// GROUP BY terms, functions defined by a formula, and columns of a join take precedence over the node's own kind.
 	if b.scope.group != nil {
-		if e, ok, err := b.groupTerm(x); ok || err != nil {
+		if e, ok, err := b.matchGroupTerm(x); ok || err != nil {
 			return e, err
 		}
 	}
-	if meant := b.formulaOf(x); meant != nil {
-		return b.byFormula(x, meant)
+	if expansion := b.formulaOf(x); expansion != nil {
+		return b.byFormula(x, expansion)
 	}
 	if b.relation != nil {
-		if e, ok, err := b.ofRelation(x); ok {
+		if e, ok, err := b.viaResolver(x); ok {
 			if err == nil && b.isArray(e) && !b.isWholeColumn(x) {
 				return nil, misplacedArray(x.Span())
 			}
@@ -76,7 +82,8 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 	case *ast.Param:
 		return b.param(x)
 	case *ast.Name:
-		if e, err = b.name(x); err != nil && ast.ClockFunction(x) != "" {
+		e, err = b.name(x)
+		if err != nil && ast.ClockFunction(x) != "" {
 			return b.clockName(x, err)
 		}
 		return e, err
@@ -103,19 +110,21 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 		return b.caseOf(x)
 	case *ast.TryCast:
 		return b.tryCast(x)
+	case *ast.Reachable:
+		return b.reachable(x)
 	case *ast.InSegment:
 		return b.inSegment(x)
 	case *ast.Aggregate, *ast.Did, *ast.Nth, *ast.KnownFor, *ast.Sequence, *ast.LastOf, *ast.HasObject:
 		return b.behaviour(x)
 	}
-	if e, ok, err := b.ofMany(x); ok {
+	if e, ok, err := b.relativeExpr(x); ok {
 		return e, err
 	}
-	return b.test(x)
+	return b.predicate(x)
 }
 
-// ofMany binds what needs other contacts to be known; ok is false for all else.
-func (b *binder) ofMany(x ast.Expr) (e plan.Expr, ok bool, err error) {
+// relativeExpr binds an expression that depends on other contacts or on segments. ok is false for any other.
+func (b *binder) relativeExpr(x ast.Expr) (e plan.Expr, ok bool, err error) {
 	switch x := x.(type) {
 	case *ast.InTop:
 		e, err = b.inTop(x)
@@ -135,8 +144,8 @@ func (b *binder) ofMany(x ast.Expr) (e plan.Expr, ok bool, err error) {
 	return e, true, err
 }
 
-// test binds the comparisons that are no Binary.
-func (b *binder) test(x ast.Expr) (plan.Expr, error) {
+// predicate binds the predicates that are not an ast.Binary.
+func (b *binder) predicate(x ast.Expr) (plan.Expr, error) {
 	switch x := x.(type) {
 	case *ast.Between:
 		return b.betweenValues(x)
@@ -147,7 +156,7 @@ func (b *binder) test(x ast.Expr) (plan.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		return negated(x.Not, &plan.IsNull{X: e}), nil
+		return negated(x.Not, &plan.IsNull{X: nullLike(e)}), nil
 	case *ast.IsDistinct:
 		return b.isDistinct(x)
 	case *ast.Has:
@@ -171,7 +180,7 @@ func (b *binder) param(x *ast.Param) (plan.Expr, error) {
 	if !ok {
 		return nil, phrase.NoValue(x.At, x.Name)
 	}
-	if err := b.useValue(v, x.At); err != nil {
+	if err := b.countParamBytes(v, x.At); err != nil {
 		return nil, err
 	}
 	out := &plan.Const{Value: v, T: plan.Type{Type: v.Type()}}
@@ -199,7 +208,7 @@ func (b *binder) unary(x *ast.Unary) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.number(&o)
+	b.coerceFileNumber(&o)
 	t := o.E.Type()
 	if !t.Numeric() && t.Kind != schema.KindDuration && t.Kind != schema.KindNull {
 		return nil, diag.New(diag.Type, x.Span(), "- takes a number; %s", o.Describe())
@@ -217,6 +226,10 @@ func (b *binder) binary(x *ast.Binary) (plan.Expr, error) {
 	case x.Op <= ast.OpGe:
 		return b.compare(x)
 	case x.Op <= ast.OpContains:
+		quantifier := ast.CallOf(x.Y, "any", "some", "all")
+		if quantifier != nil && b.postgres() {
+			return b.quantifiedMatch(x, quantifier)
+		}
 		return b.match(x)
 	case b.postgres():
 		return b.postgresArith(x)
@@ -224,14 +237,15 @@ func (b *binder) binary(x *ast.Binary) (plan.Expr, error) {
 	return b.arith(x)
 }
 
-// chain binds a AND b AND …, which leans to the left, as one node.
+// chain flattens a left-deep chain of AND or OR into one node.
 func (b *binder) chain(x *ast.Binary) (plan.Expr, error) {
-	var few [16]ast.Expr
-	terms := chained(x, few[:0])
+	var buf [16]ast.Expr
+	terms := chained(x, buf[:0])
 	out := make([]plan.Expr, len(terms))
 	for i := range out {
 		var err error
-		if out[i], err = b.condition(terms[len(terms)-1-i]); err != nil {
+		out[i], err = b.condition(terms[len(terms)-1-i])
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -266,7 +280,8 @@ func (b *binder) caseOf(x *ast.Case) (plan.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		out.Whens, values = append(out.Whens, plan.When{Cond: cond}), append(values, v)
+		out.Whens = append(out.Whens, plan.When{Cond: cond})
+		values = append(values, v)
 	}
 	if x.Else != nil {
 		v, err := b.operand(x.Else)
@@ -276,7 +291,8 @@ func (b *binder) caseOf(x *ast.Case) (plan.Expr, error) {
 		values = append(values, v)
 	}
 	var err error
-	if out.T, err = b.unify(values, "the values of a CASE"); err != nil {
+	out.T, err = b.unify(values, "the values of a CASE")
+	if err != nil {
 		return nil, err
 	}
 	for i := range out.Whens {

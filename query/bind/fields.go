@@ -15,16 +15,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The fields of a trigger or a watch are a select list over contacts, unless all of them are attributes.
+// Fields are expressions that are computed for single contacts, for triggers, watches, campaigns and merges. They are bound as a
+// select list over contacts. A trigger or a watch whose fields are all plain attributes reads them without a plan.
 
 const (
 	// MaxFields bounds such a list.
 	MaxFields = 100
-	// FieldErrors is the name under which fields in JSON say which of them could not be computed.
+	// FieldErrors is the JSON key that lists the fields that could not be computed.
 	FieldErrors = "@errors"
 )
 
-// FieldNames returns what fields are called: as the columns of a SELECT.
+// FieldNames returns the names of fields, by the rules for the columns of a SELECT.
 func FieldNames(items []ast.Item) []string {
 	all := make([]string, len(items))
 	for i, item := range items {
@@ -35,8 +36,8 @@ func FieldNames(items []ast.Item) []string {
 	return all
 }
 
-// Fields binds fields for one batch of contacts, which the caller makes the plan's condition. It refuses less than NewFields: what time
-// or a replaced segment has made of them is still evaluated.
+// Fields binds stored fields; the caller sets the plan's condition to a batch of contacts. It is more lenient than
+// NewFields, because fields must keep working as time passes and segments are replaced.
 func Fields(items []ast.Item, sch *schema.Schema, opt Options) (*plan.Query, error) {
 	opt.PastRetention = true
 	return bindQuery(selectOf(items), sch, opt)
@@ -46,7 +47,7 @@ func selectOf(items []ast.Item) *ast.Select {
 	return &ast.Select{Items: items, From: ast.Ident{Name: ContactsTable}}
 }
 
-// NewFields binds the fields that a statement gives, and refuses those that are not of one contact.
+// NewFields binds the fields of a statement, and rejects those that are not a value of one contact.
 func NewFields(items []ast.Item, sch *schema.Schema, opt Options) (*plan.Query, error) {
 	if len(items) > MaxFields {
 		return nil, diag.New(diag.Limit, items[MaxFields].At, "there are at most %d fields", MaxFields).WithHint("ask for the others by the contact's id")
@@ -66,8 +67,8 @@ func checkFieldName(item ast.Item) error {
 	return nil
 }
 
-// isOfOthers says whether a relative depends on other contacts.
-func isOfOthers(r plan.Relative) bool {
+// dependsOnOthers reports whether a relative depends on other contacts.
+func dependsOnOthers(r plan.Relative) bool {
 	_, own := r.(*plan.History)
 	return !own
 }
@@ -84,15 +85,15 @@ func checkField(item ast.Item, sch *schema.Schema, opt Options) error {
 	case q.Count || q.Grouped:
 		return diag.New(diag.Invalid, item.At, "%s is an aggregate over contacts, and a field is a value of one contact", what).
 			WithHint("write an attribute alone, or an aggregate of the contact's events, such as count(purchase) or sum(purchase.amount WITHIN 30d)")
-	case slices.ContainsFunc(q.Relatives, isOfOthers):
+	case slices.ContainsFunc(q.Relatives, dependsOnOthers):
 		return diag.New(diag.Invalid, item.At, "%s compares with other contacts, so the whole base would be read for each transition", what).
 			WithHint("store it with UPDATE contacts SET name = … WHERE TRUE, and send that attribute")
 	}
 	return nil
 }
 
-// StoredFields binds fields that are to be stored and evaluated later. It returns their canonical text, with values in the place of
-// parameters, and what they name.
+// StoredFields binds fields that will be stored. It returns their canonical text, with parameters inlined, and their
+// dependencies.
 func StoredFields(items []ast.Item, sch *schema.Schema, opt Options) (string, *names.Needs, error) {
 	if _, err := NewFields(items, sch, opt); err != nil {
 		return "", nil, err
@@ -105,7 +106,8 @@ func StoredFields(items []ast.Item, sch *schema.Schema, opt Options) (string, *n
 		}
 		written := items[i]
 		items[i].X = inlined.(*ast.IsNull).X
-		if _, isName := ast.Bare(written.X).(*ast.Name); isName && itemName(items[i]) != itemName(written) { // of a waterfall
+		_, isName := ast.Bare(written.X).(*ast.Name)
+		if isName && itemName(items[i]) != itemName(written) { // a waterfall's name became a call
 			items[i].Alias = &ast.Ident{Name: itemName(written)}
 		}
 	}
@@ -123,7 +125,7 @@ func StoredFields(items []ast.Item, sch *schema.Schema, opt Options) (string, *n
 	return text, needs, err
 }
 
-// ParseFields reads fields without their brackets, as StoredFields writes them.
+// ParseFields reads fields without their parentheses, as StoredFields writes them.
 func ParseFields(text string) ([]ast.Item, error) {
 	stmt, err := parse.Statement("WATCH SEGMENT s WITH (fields = (" + text + "\n))")
 	if err != nil {
@@ -132,13 +134,13 @@ func ParseFields(text string) ([]ast.Item, error) {
 	return stmt.(*ast.Watch).Columns(), nil
 }
 
-// TriggerFields is what Tables know besides, if they come from the catalog of a server.
+// TriggerFields is an optional interface of Tables that come from a server's catalog.
 type TriggerFields interface {
 	// TriggerFields returns the texts of StoredFields by the names of the base's triggers.
 	TriggerFields() map[string]string
 }
 
-// EventTriggers is what such Tables know of the triggers on events.
+// EventTriggers is an optional interface of Tables, for triggers on events.
 type EventTriggers interface {
 	// EventTriggers returns them by their names. Each has an entry in TriggerFields.
 	EventTriggers() map[string]*EventTrigger

@@ -13,9 +13,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A function with a formula is bound as that formula. Nobody has written it, so no error may speak of it.
+// Some functions are defined by a formula (package formula), and are bound by expanding it like a macro. The user did not
+// write the expansion, so errors must not mention it.
 
-// formulaOf returns the formula of an expression in the dialect at hand, or nil.
+// formulaOf returns the formula of an expression in the current dialect, or nil.
 func (b *binder) formulaOf(x ast.Expr) ast.Expr {
 	if b.postgres() {
 		return formula.OfPostgreSQL(x)
@@ -23,34 +24,35 @@ func (b *binder) formulaOf(x ast.Expr) ast.Expr {
 	return formula.Of(x)
 }
 
-// byFormula binds an expression that has a formula.
-func (b *binder) byFormula(x, meant ast.Expr) (plan.Expr, error) {
-	if err := b.countRepeats(x, meant); err != nil {
+// byFormula binds the expansion of x, and rewords its errors in terms of x.
+func (b *binder) byFormula(x, expansion ast.Expr) (plan.Expr, error) {
+	if err := b.countRepeats(x, expansion); err != nil {
 		return nil, err
 	}
-	e, err := b.expr(meant)
-	mistake, ok := errors.AsType[*diag.Error](err)
-	if !ok || mistake == b.explained || mistake.Code == diag.Limit || mistake.Code == diag.Name {
+	e, err := b.expr(expansion)
+	bindErr, ok := errors.AsType[*diag.Error](err)
+	if !ok || bindErr == b.explained || bindErr.Code == diag.Limit || bindErr.Code == diag.Name {
 		return e, err
 	}
-	if c, isCall := x.(*ast.Call); isCall && mistake.Code == diag.Type && strings.HasSuffix(c.Fn.Name, "_cont") { // the formula takes numbers only
-		return b.orderedTotal(c)
+	c, isCall := x.(*ast.Call)
+	if isCall && bindErr.Code == diag.Type && strings.HasSuffix(c.Fn.Name, "_cont") { // the formula takes numbers only
+		return b.orderedAggregate(c)
 	}
-	err = b.explain(x, mistake)
+	err = b.rewordFormulaError(x, bindErr)
 	b.explained, _ = errors.AsType[*diag.Error](err)
 	return nil, err
 }
 
-// maxFormulaNodes bounds the nodes of arguments that formulas repeat. Calls within calls could else double with each level.
+// maxFormulaNodes limits the argument nodes that formulas duplicate. Nested calls could otherwise grow exponentially.
 const maxFormulaNodes = 200_000
 
-// countRepeats notes the arguments that a formula has more than once.
-func (b *binder) countRepeats(x, meant ast.Expr) error {
+// countRepeats charges the arguments that occur more than once in an expansion.
+func (b *binder) countRepeats(x, expansion ast.Expr) error {
 	uses := map[ast.Expr]int{}
 	for _, arg := range operandsOf(x) {
 		uses[arg] = 0
 	}
-	ast.Walk(meant, func(part ast.Expr) bool {
+	ast.Walk(expansion, func(part ast.Expr) bool {
 		before, isArgument := uses[part]
 		if isArgument {
 			uses[part]++
@@ -67,10 +69,10 @@ func (b *binder) countRepeats(x, meant ast.Expr) error {
 	return nil
 }
 
-// operandsOf returns what stands directly in an expression that has a formula.
+// operandsOf returns the direct operands of an expression that has a formula.
 func operandsOf(x ast.Expr) (operands []ast.Expr) {
 	ast.Walk(x, func(part ast.Expr) bool {
-		if age, ok := part.(*ast.Call); part == x || ok && age.Fn.Name == "age" { // a formula has the arguments of age
+		if age, ok := part.(*ast.Call); part == x || ok && age.Fn.Name == "age" { // the expansion uses the arguments of age directly
 			return true
 		}
 		if _, ok := part.(*ast.Paren); ok {
@@ -82,36 +84,39 @@ func operandsOf(x ast.Expr) (operands []ast.Expr) {
 	return operands
 }
 
-// explain returns the error of a formula in terms of what was written.
-func (b *binder) explain(x ast.Expr, mistake *diag.Error) error {
+// rewordFormulaError finds the argument that made an expansion fail, and reports it in terms of the original call.
+func (b *binder) rewordFormulaError(x ast.Expr, bindErr *diag.Error) error {
 	var name string
 	var args []ast.Expr
 	bindArgument := b.expr
 	switch x := x.(type) {
 	case *ast.Over:
 		if b.scope.group == nil {
-			return b.overRows(x)
+			return b.misplacedWindowError(x)
 		}
-		name, args = x.Fn.Name, x.Args
+		name = x.Fn.Name
+		args = x.Args
 	case *ast.Call:
-		name, args = x.Fn.Name, x.Operands()
+		name = x.Fn.Name
+		args = x.Operands()
 		switch {
 		case !ast.IsRowsFunction(name):
 		case b.scope.group != nil:
 			bindArgument = b.inRow
-		case b.hasTotal(x):
-			return noRowsFunctionHere(x)
+		case b.hasRowAggregate(x):
+			return misplacedAggregateCallError(x)
 		}
 	default:
-		return mistake
+		return bindErr
 	}
 	f := typing.Formulas[name]
 	var described []string
 	for i, arg := range args {
-		if age, ok := ast.Bare(arg).(*ast.Call); ok && age.Fn.Name == "age" && mistake.Code == diag.Type {
+		age, ok := ast.Bare(arg).(*ast.Call)
+		if ok && age.Fn.Name == "age" && bindErr.Code == diag.Type {
 			return diag.New(diag.Type, age.At, "age takes a DATE or a TIMESTAMP").WithHint("write extract(year FROM age(birthday))")
 		}
-		if isDuration(arg) && f.Takes(i) == plan.ADuration { // months are no value by themselves
+		if isDuration(arg) && f.Takes(i) == plan.ADuration { // months do not bind on their own
 			continue
 		}
 		e, err := bindArgument(arg)
@@ -122,19 +127,19 @@ func (b *binder) explain(x ast.Expr, mistake *diag.Error) error {
 		if want, fits := argumentFits(f.Takes(i), o); !fits {
 			return diag.New(diag.Type, arg.Span(), "%s takes %s; %s", name, want, o.Describe()).WithHint("write %s", f.Usage)
 		}
-		// A text that is no pattern or no time is refused as it is anywhere.
-		if typing.IsText(e) && mistake.Span == arg.Span() && f.Takes(i) != plan.AnyValues {
-			return mistake
+		// An invalid pattern or time keeps its usual error.
+		if typing.IsText(e) && bindErr.Span == arg.Span() && f.Takes(i) != plan.AnyValues {
+			return bindErr
 		}
 		described = append(described, o.Describe())
 	}
 	if len(described) == 0 {
-		return mistake
+		return bindErr
 	}
 	return diag.New(diag.Type, x.Span(), "%s cannot be computed of these: %s", name, strings.Join(described, ", ")).WithHint("write %s", f.Usage)
 }
 
-// isDuration says whether a duration is written, with a sign or without.
+// isDuration reports whether x is a duration literal, with an optional sign.
 func isDuration(x ast.Expr) bool {
 	if minus, ok := ast.Bare(x).(*ast.Unary); ok {
 		x = minus.X
@@ -143,35 +148,44 @@ func isDuration(x ast.Expr) bool {
 	return ok && l.Kind == ast.LitDuration
 }
 
-// argumentFits says whether a value is what a function takes, and what that is.
+// argumentFits reports whether an operand has the expected kind, and describes that kind for an error.
 func argumentFits(takes plan.Argument, o operand) (want string, fits bool) {
-	t, isText := o.E.Type(), typing.IsText(o.E)
+	t := o.E.Type()
+	isText := typing.IsText(o.E)
 	switch takes {
 	case plan.AText:
-		want, fits = "TEXT", t.Kind == schema.KindText
+		want = "TEXT"
+		fits = t.Kind == schema.KindText
 	case plan.AFixedText:
 		return "a fixed text here", isText
 	case plan.ANumber:
-		want, fits = "numbers", t.Numeric()
+		want = "numbers"
+		fits = t.Numeric()
 	case plan.AWholeNumber:
-		want, fits = "a whole number here", t.Kind == schema.KindInt
+		want = "a whole number here"
+		fits = t.Kind == schema.KindInt
 	case plan.ATime:
-		want, fits = "DATE or TIMESTAMP", typing.IsTime(o.E) || isText
+		want = "DATE or TIMESTAMP"
+		fits = typing.IsTime(o.E) || isText
 	case plan.AnInstant:
-		want, fits = "TIMESTAMP", t.Kind == schema.KindTimestamp || isText
+		want = "TIMESTAMP"
+		fits = t.Kind == schema.KindTimestamp || isText
 	case plan.ADuration:
-		want, fits = "a duration here", t.Kind == schema.KindDuration
+		want = "a duration here"
+		fits = t.Kind == schema.KindDuration
 	case plan.ASet:
-		want, fits = "SET", t.Kind == schema.KindSet
+		want = "SET"
+		fits = t.Kind == schema.KindSet
 	case plan.ACondition:
-		want, fits = "a condition", t.Kind == schema.KindBool
+		want = "a condition"
+		fits = t.Kind == schema.KindBool
 	default:
 		return "", true
 	}
 	return want, fits || plan.Nothing(o.E)
 }
 
-func noRowsFunctionHere(x *ast.Call) error {
+func misplacedAggregateCallError(x *ast.Call) error {
 	return diag.New(diag.Invalid, x.At, "%s is an aggregate over rows; it stands in a select list, after HAVING or in ORDER BY, and in no other aggregate", phrase.Expr(x)).
 		WithHint("compute it in a subselect")
 }

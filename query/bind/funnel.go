@@ -14,12 +14,12 @@ import (
 // funnelColumns follow the terms of GROUP BY in the answer to FUNNEL.
 var funnelColumns = []string{"step", "contacts", "median_time", "share_of_first", "share_of_previous"}
 
-// funnel binds FUNNEL as groups of contacts, each of which is answered as one row for each positive step.
+// funnel binds FUNNEL as a grouped statement over contacts. Each group yields one result row for each positive step.
 func (b *binder) funnel(q *plan.Query, s *ast.Funnel) error {
 	if err := checkFunnel(s.Sequence); err != nil {
 		return err
 	}
-	if err := b.head(q, s.Among, s.AsOf); err != nil {
+	if err := b.asOfAndWhere(q, s.Among, s.AsOf); err != nil {
 		return err
 	}
 	bound, err := b.expr(s.Sequence)
@@ -31,17 +31,19 @@ func (b *binder) funnel(q *plan.Query, s *ast.Funnel) error {
 	if err != nil {
 		return err
 	}
-	q.Grouped, q.Visible = true, len(terms)+len(funnelColumns)
+	q.Grouped = true
+	q.Visible = len(terms) + len(funnelColumns)
 	var counts []plan.Expr
 	for i, step := range sequence.Steps {
 		if step.Not {
 			continue
 		}
-		took := &plan.FunnelStep{Of: sequence, Step: i, Furthest: s.Furthest}
-		counts = append(counts, addTotal(q, plan.Total{Fn: plan.TotalCount, X: took, T: plan.Of(schema.KindInt)}))
-		q.Items = append(append(q.Items, terms...), funnelRow(q, took, counts)...)
+		elapsed := &plan.FunnelStep{Of: sequence, Step: i, Furthest: s.Furthest}
+		counts = append(counts, appendAggregate(q, plan.Total{Fn: plan.TotalCount, X: elapsed, T: plan.Of(schema.KindInt)}))
+		q.Items = append(append(q.Items, terms...), funnelRow(q, elapsed, counts)...)
 	}
-	if q.Stacked = len(counts); len(terms) > 0 {
+	q.Stacked = len(counts)
+	if len(terms) > 0 {
 		q.Having = &plan.Cmp{Op: plan.Gt, X: counts[0], Y: plan.IntConst(schema.KindInt, 0)}
 	}
 	return nil
@@ -55,23 +57,24 @@ func checkFunnel(x *ast.Sequence) error {
 		return diag.New(diag.Invalid, x.Steps[len(x.Steps)-1].At, "a funnel ends with an event that happened").
 			WithHint("leave NOT out: those who stopped are the difference between two rows; or write COUNT DID SEQUENCE (…)")
 	case x.Window != nil && x.Window.Kind == ast.WinEachOf:
-		return noEachOf(x.Window, "a funnel has one window").WithHint("write one FUNNEL for each window")
+		return eachOfError(x.Window, "a funnel has one window").WithHint("write one FUNNEL for each window")
 	}
 	return nil
 }
 
-func addTotal(q *plan.Query, t plan.Total) plan.Expr {
+func appendAggregate(q *plan.Query, t plan.Total) plan.Expr {
 	q.Totals = append(q.Totals, t)
 	return &plan.TotalRef{Index: len(q.Totals) - 1, T: t.T}
 }
 
-// funnelRow returns the funnelColumns of a step. counts are the contacts of the steps so far, its own last.
-func funnelRow(q *plan.Query, took *plan.FunnelStep, counts []plan.Expr) []plan.Item {
-	n, share := len(counts), typing.Quotient(typing.QuotientDecimals)
+// funnelRow returns the funnelColumns of a step. counts has the contact counts of all steps up to this one.
+func funnelRow(q *plan.Query, elapsed *plan.FunnelStep, counts []plan.Expr) []plan.Item {
+	n := len(counts)
+	share := typing.Quotient(typing.QuotientDecimals)
 	shareOf := func(all plan.Expr) plan.Expr { return &plan.Arith{Op: plan.Div, X: counts[n-1], Y: all, T: share} }
-	var median, ofPrevious plan.Expr = &plan.Const{T: took.Type()}, &plan.Const{T: share}
+	var median, ofPrevious plan.Expr = &plan.Const{T: elapsed.Type()}, &plan.Const{T: share}
 	if n > 1 {
-		median = addTotal(q, plan.Total{Fn: plan.TotalMedian, X: took, T: took.Type(), Percent: 50})
+		median = appendAggregate(q, plan.Total{Fn: plan.TotalMedian, X: elapsed, T: elapsed.Type(), Percent: 50})
 		ofPrevious = shareOf(counts[n-2])
 	}
 	row := make([]plan.Item, len(funnelColumns))
@@ -81,7 +84,8 @@ func funnelRow(q *plan.Query, took *plan.FunnelStep, counts []plan.Expr) []plan.
 	return row
 }
 
-// funnelTerms binds GROUP BY, and returns a column for each term. A term sees the contact, and the events that its steps have taken.
+// funnelTerms binds GROUP BY, and returns a column for each term. A term can read the contact and the events matched by the
+// steps.
 func (b *binder) funnelTerms(q *plan.Query, s *ast.Funnel, sequence *plan.Sequence) (columns []plan.Item, err error) {
 	steps, _, err := b.stepNames(s.Sequence)
 	if err != nil {
@@ -98,7 +102,7 @@ func (b *binder) funnelTerms(q *plan.Query, s *ast.Funnel, sequence *plan.Sequen
 
 	g := newGrouping(q, b.scope, nil)
 	for i, x := range s.Group {
-		if err := tooWide(i+1, "GROUP BY", x.Span()); err != nil {
+		if err := checkWidth(i+1, "GROUP BY", x.Span()); err != nil {
 			return nil, err
 		}
 		if l, ok := ast.Bare(x).(*ast.Literal); ok && l.Kind == ast.LitInt {
@@ -107,7 +111,7 @@ func (b *binder) funnelTerms(q *plan.Query, s *ast.Funnel, sequence *plan.Sequen
 		if err := b.addGroupTerm(g, &ast.Select{}, x); err != nil {
 			return nil, err
 		}
-		if len(q.Group) == len(columns) { // it was named before
+		if len(q.Group) == len(columns) { // a duplicate term
 			continue
 		}
 		column := b.funnelTerm(g, x)
@@ -122,7 +126,7 @@ func (b *binder) funnelTerms(q *plan.Query, s *ast.Funnel, sequence *plan.Sequen
 // funnelTerm returns the column of the term that was added last.
 func (b *binder) funnelTerm(g *grouping, x ast.Expr) plan.Item {
 	if _, ok := x.(*ast.GroupSets); ok {
-		return plan.Item{Name: g.sets.called[len(g.sets.called)-1], X: g.sets.name}
+		return plan.Item{Name: g.sets.aliases[len(g.sets.aliases)-1], X: g.sets.name}
 	}
 	last := len(g.q.Group) - 1
 	return plan.Item{Name: itemName(ast.Item{X: x}), X: b.asDay(x, &plan.GroupRef{Index: last, T: g.q.Group[last].Type()})}

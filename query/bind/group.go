@@ -15,33 +15,40 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// grouping is what a grouped statement knows while its list, HAVING and ORDER BY are bound: there a name
-// means a term of GROUP BY, an aggregate a total over the rows of the group.
+// grouping is the state for binding the select list, HAVING and ORDER BY of a grouped statement. There an expression must
+// match a GROUP BY term or be an aggregate over the group's rows.
 type grouping struct {
-	q       *plan.Query
-	row     scope                // of the rows that are grouped
-	terms   map[string]groupTerm // by plan text
-	shapes  map[shape]bool       // of the terms
-	named   map[string]bool      // the terms that are names
-	bound   map[ast.Expr]bool    // what was bound as a term: a column may be named again and again
-	listed  map[string]int       // the aliases of the list, the index in its items
-	totals  map[string]int       // by plan text, the index in q.Totals
-	aliases map[string]int       // of the list, the index in q.Items; nil while the list itself is bound
-	sets    *setsTerm            // SEGMENT (…) or WATERFALL; nil: neither
-	overs   []string             // the plan texts of q.Overs
-	bundle  *bundle              // nil: the groups are those of the statement
-	ofRows  bool                 // there are no groups: window functions are over the rows of a Relation
-	// ranges has the frames by RANGE, by the index in q.Overs. With partial, a group may lack some terms, or have no rows.
+	q          *plan.Query
+	row        scope                // of the rows that are grouped
+	terms      map[string]groupTerm // by plan text
+	shapes     map[shape]bool       // of the terms
+	named      map[string]bool      // the terms that are names
+	bound      map[ast.Expr]bool    // expressions already bound as terms; a column may be listed repeatedly
+	listed     map[string]int       // by alias: the index in the select list
+	aggregates map[string]int       // by plan text, the index in q.Totals
+	aliases    map[string]int       // by alias: the index in q.Items; nil while the select list is bound
+	sets       *setsTerm            // SEGMENT (…) or WATERFALL, or nil
+	overs      []string             // the plan texts of q.Overs
+	eventGroup *eventGroup          // set inside PER or the BY of mode
+	ungrouped  bool                 // only window functions, over the rows of a Relation
+	// ranges has the RANGE frames by index in q.Overs. partial is set for grouping sets, where a group may lack terms or
+	// rows.
 	ranges   map[int]*plan.RangeFrame
 	partial  bool
-	compared int // the work of finding terms: nodes bound and bytes of plans
+	compared int // the work spent on matching terms; see maxCompared
 }
 
 func newGrouping(q *plan.Query, row scope, items []ast.Item) *grouping {
 	return &grouping{
-		q: q, row: row, totals: map[string]int{}, listed: aliases(items),
-		terms: map[string]groupTerm{}, shapes: map[shape]bool{}, named: map[string]bool{}, bound: map[ast.Expr]bool{},
-		ranges: map[int]*plan.RangeFrame{},
+		q:          q,
+		row:        row,
+		aggregates: map[string]int{},
+		listed:     aliases(items),
+		terms:      map[string]groupTerm{},
+		shapes:     map[shape]bool{},
+		named:      map[string]bool{},
+		bound:      map[ast.Expr]bool{},
+		ranges:     map[int]*plan.RangeFrame{},
 	}
 }
 
@@ -51,7 +58,7 @@ type groupTerm struct {
 	ref   *plan.GroupRef
 }
 
-// add notes a term that is written x, without brackets, and whose plan has a text.
+// add registers a term with the syntax x and the given plan text.
 func (g *grouping) add(x ast.Expr, text string, ref *plan.GroupRef) {
 	g.terms[text], g.shapes[shapeOf(x)] = groupTerm{shapeOf(x), ref}, true
 	if n, ok := x.(*ast.Name); ok {
@@ -59,44 +66,45 @@ func (g *grouping) add(x ast.Expr, text string, ref *plan.GroupRef) {
 	}
 }
 
-// maxCompared bounds the work of comparing expressions, and what stands in them, with the terms of GROUP BY.
+// maxCompared limits the work of matching subexpressions against GROUP BY terms, counted in nodes bound and bytes of plan
+// text.
 const maxCompared = schema.MaxStatementBytes
 
-// grouped says whether a statement answers groups instead of rows.
+// grouped reports whether a statement returns groups instead of rows.
 func (b *binder) grouped(s *ast.Select) bool {
 	if len(s.Group) > 0 || s.Having != nil {
 		return true
 	}
 	for _, i := range s.Items {
-		if !i.Star && b.hasTotal(i.X) {
+		if !i.Star && b.hasRowAggregate(i.X) {
 			return true
 		}
 	}
 	for _, o := range s.Order {
-		if b.hasTotal(o.X) {
+		if b.hasRowAggregate(o.X) {
 			return true
 		}
 	}
 	return false
 }
 
-// hasTotal says whether a total stands in an expression.
-func (b *binder) hasTotal(x ast.Expr) bool {
+// hasRowAggregate reports whether x contains an aggregate over rows.
+func (b *binder) hasRowAggregate(x ast.Expr) bool {
 	found := false
 	ast.WalkOwn(x, func(x ast.Expr) bool {
 		switch x := x.(type) {
 		case *ast.Aggregate:
-			found = found || b.isTotal(x)
+			found = found || b.isRowAggregate(x)
 			return false
 		case *ast.Call:
-			if meant := formula.PlainAggregate(x); meant != nil { // it may be over a contact's events
-				found = found || b.hasTotal(meant)
+			if expansion := formula.PlainAggregate(x); expansion != nil { // it may be over a contact's events
+				found = found || b.hasRowAggregate(expansion)
 				return false
 			}
 			found = found || ast.IsRowsFunction(x.Fn.Name)
-		case *ast.In: // the aggregates of contact IN (condition) are a contact's
+		case *ast.In: // aggregates inside contact IN (condition) are per contact
 			return !found && (!b.scope.Table || len(x.Values) != 1 || !isContact(x.X))
-		case *ast.Did, *ast.Nth, *ast.InSegment, *ast.Sequence, *ast.LastOf, *ast.HasObject,
+		case *ast.Did, *ast.Nth, *ast.InSegment, *ast.Reachable, *ast.Sequence, *ast.LastOf, *ast.HasObject,
 			*ast.InTop, *ast.Ntile, *ast.Population, *ast.Same:
 			return false
 		}
@@ -110,20 +118,20 @@ func (b *binder) groups(q *plan.Query, s *ast.Select) error {
 	q.Grouped = true
 	g := newGrouping(q, b.scope, s.Items)
 	for i, x := range s.Group {
-		if err := tooWide(i+1, "GROUP BY", x.Span()); err != nil {
+		if err := checkWidth(i+1, "GROUP BY", x.Span()); err != nil {
 			return err
 		}
 		if err := b.addGroupTerm(g, s, x); err != nil {
 			return err
 		}
 	}
-	if s.Having != nil && len(s.Group) == 0 && !b.anyTotal(s) {
+	if s.Having != nil && len(s.Group) == 0 && !b.anyRowAggregate(s) {
 		return diag.New(diag.Invalid, s.Having.Span(), "HAVING tests the aggregates of groups, and there are neither groups nor aggregates").
 			WithHint("write WHERE %s", phrase.Expr(s.Having))
 	}
 	sc := b.scope
 	sc.group = g
-	return b.within(sc, func() error {
+	return b.withScope(sc, func() error {
 		if err := b.items(q, s.Items); err != nil {
 			return err
 		}
@@ -133,10 +141,10 @@ func (b *binder) groups(q *plan.Query, s *ast.Select) error {
 	})
 }
 
-func (b *binder) anyTotal(s *ast.Select) bool {
+func (b *binder) anyRowAggregate(s *ast.Select) bool {
 	without := *s
 	without.Having = nil
-	return b.grouped(&without) || b.hasTotal(s.Having)
+	return b.grouped(&without) || b.hasRowAggregate(s.Having)
 }
 
 func aliases(items []ast.Item) map[string]int {
@@ -151,18 +159,18 @@ func aliases(items []ast.Item) map[string]int {
 
 func (b *binder) havingAndOrder(q *plan.Query, s *ast.Select) (err error) {
 	if s.Having != nil {
-		if q.Having, err = b.condition(s.Having); err != nil {
+		q.Having, err = b.condition(s.Having)
+		if err != nil {
 			return err
 		}
 	}
 	if err := b.qualify(q, s); err != nil {
 		return err
 	}
-	return b.orders(q, b.withQualifiedOrder(s))
+	return b.orderBy(q, b.withQualifiedOrder(s))
 }
 
-// addGroupTerm binds one term of GROUP BY: a column's number, an expression over rows, or an alias that is
-// no name of a row.
+// addGroupTerm binds one GROUP BY term: a column number, an expression, or an alias that no column shadows.
 func (b *binder) addGroupTerm(g *grouping, s *ast.Select, x ast.Expr) error {
 	if sets, ok := x.(*ast.GroupSets); ok {
 		return b.setsTerm(g, sets)
@@ -182,7 +190,7 @@ func (b *binder) addGroupTerm(g *grouping, s *ast.Select, x ast.Expr) error {
 	return b.addTerm(g, x, x)
 }
 
-// knownName says whether a name is an attribute or a property of a row. An alias comes before a waterfall.
+// knownName reports whether n is an attribute or property of the row. Waterfalls do not count, because aliases shadow them.
 func (b *binder) knownName(n *ast.Name) bool {
 	if b.relation != nil {
 		return b.relation.Has(n)
@@ -203,13 +211,13 @@ func groupColumn(s *ast.Select, l *ast.Literal) (ast.Expr, error) {
 	return s.Items[n].X, nil
 }
 
-// addTerm adds x, which was written as written, unless it is there already.
+// addTerm adds the term x unless it is a duplicate. written is the number or alias that referred to it, for errors.
 func (b *binder) addTerm(g *grouping, written, x ast.Expr) error {
-	if g.bound[x] {
+	if g.bound[ast.Bare(x)] {
 		return nil
 	}
-	g.bound[x] = true
-	if b.hasTotal(x) {
+	g.bound[ast.Bare(x)] = true
+	if b.hasRowAggregate(x) {
 		e := diag.New(diag.Invalid, written.Span(), "%s is an aggregate over the rows of a group, so rows cannot be grouped by it", phrase.Expr(x))
 		return e.WithHint("group by what it is to be counted for, and test the aggregate after HAVING")
 	}
@@ -217,7 +225,7 @@ func (b *binder) addTerm(g *grouping, written, x ast.Expr) error {
 	if err != nil {
 		return err
 	}
-	if err := groupable(written, x, e); err != nil {
+	if err := checkGroupable(written, x, e); err != nil {
 		return err
 	}
 	if text := plan.String(e); g.terms[text].ref == nil {
@@ -228,8 +236,8 @@ func (b *binder) addTerm(g *grouping, written, x ast.Expr) error {
 	return nil
 }
 
-// groupable refuses what has no value of its own in each row, and sets.
-func groupable(written, x ast.Expr, e plan.Expr) error {
+// checkGroupable rejects constants and SETs as GROUP BY terms.
+func checkGroupable(written, x ast.Expr, e plan.Expr) error {
 	l, isLiteral := ast.Bare(written).(*ast.Literal)
 	_, isParam := ast.Bare(written).(*ast.Param)
 	if isLiteral && l.Kind == ast.LitText && lex.IsPlain(l.Text) {
@@ -247,12 +255,14 @@ func groupable(written, x ast.Expr, e plan.Expr) error {
 	return nil
 }
 
-// groupTerm returns the reference to the term of GROUP BY that an expression is: one with the same plan, so
-// that brackets, quotes round names and the like make no difference.
-func (b *binder) groupTerm(x ast.Expr) (plan.Expr, bool, error) {
+// matchGroupTerm returns a reference to the GROUP BY term that x equals, if any. It compares plans, so parentheses and
+// quoting do not matter.
+func (b *binder) matchGroupTerm(x ast.Expr) (plan.Expr, bool, error) {
 	g := b.scope.group
+	// A constant column that is a term is null in the grouping sets that lack it.
+	mayBeLacking := g.partial && g.bound[ast.Bare(x)]
 	x = ast.Bare(x)
-	if phrase.IsLiteral(x) || !g.shapes[shapeOf(x)] {
+	if phrase.IsLiteral(x) && !mayBeLacking || !g.shapes[shapeOf(x)] {
 		return nil, false, nil
 	}
 	before := b.steps
@@ -261,7 +271,8 @@ func (b *binder) groupTerm(x ast.Expr) (plan.Expr, bool, error) {
 	if err == nil {
 		text = plan.String(e)
 	}
-	if g.compared += b.steps - before + len(text); g.compared > maxCompared {
+	g.compared += b.steps - before + len(text)
+	if g.compared > maxCompared {
 		return nil, false, diag.New(diag.Limit, x.Span(), "the statement is too long to be compared with the terms of GROUP BY")
 	}
 	if t, ok := g.terms[text]; ok && t.shape == shapeOf(x) {
@@ -270,7 +281,7 @@ func (b *binder) groupTerm(x ast.Expr) (plan.Expr, bool, error) {
 	return nil, false, nil
 }
 
-// shape is what an expression is at first sight. Only those of the same shape are compared.
+// shape summarises the root of an expression. Only expressions of equal shape are bound and compared.
 type shape struct {
 	kind reflect.Type
 	op   ast.Op
@@ -278,8 +289,8 @@ type shape struct {
 }
 
 func shapeOf(x ast.Expr) shape {
-	if meant := formula.Of(x); meant != nil { // date(x) is CAST(x AS DATE)
-		x = meant
+	if expansion := formula.Of(x); expansion != nil { // date(x) is CAST(x AS DATE)
+		x = expansion
 	}
 	s := shape{kind: reflect.TypeOf(x)}
 	switch x := x.(type) {
@@ -293,10 +304,10 @@ func shapeOf(x ast.Expr) shape {
 	return s
 }
 
-// nameInGroup binds a name that is no term of GROUP BY: an alias of the list, or an error.
+// nameInGroup binds a name that is not a term of GROUP BY: an alias of the list, or an error.
 func (b *binder) nameInGroup(x *ast.Name) (plan.Expr, error) {
-	if b.scope.group.bundle != nil {
-		return b.nameInBundle(x)
+	if b.scope.group.eventGroup != nil {
+		return b.nameInEventGroup(x)
 	}
 	if e, ok, err := b.nameOfSets(x); ok {
 		return e, err
@@ -309,19 +320,19 @@ func (b *binder) nameInGroup(x *ast.Name) (plan.Expr, error) {
 	if err != nil {
 		return nil, b.groupHint(x, err)
 	}
-	return nil, b.notGrouped(x, e.Type())
+	return nil, b.notGroupedError(x, e.Type())
 }
 
-// inRow binds an expression as one over a row of the group.
+// inRow binds x in the scope of a single row of the group.
 func (b *binder) inRow(x ast.Expr) (e plan.Expr, err error) {
-	err = b.within(b.scope.group.row, func() error {
+	err = b.withScope(b.scope.group.row, func() error {
 		e, err = b.expr(x)
 		return err
 	})
 	return e, err
 }
 
-// groupHint adds the aliases to what an unknown name may have been meant to be.
+// groupHint suggests a similar alias in the error for an unknown name.
 func (b *binder) groupHint(x *ast.Name, err error) error {
 	d, ok := errors.AsType[*diag.Error](err)
 	if !ok || d.Code != diag.Name {
@@ -334,31 +345,31 @@ func (b *binder) groupHint(x *ast.Name, err error) error {
 	return d
 }
 
-// notGrouped is the error of what differs from row to row where a group is asked.
-func (b *binder) notGrouped(x ast.Expr, t plan.Type) error {
+// notGroupedError reports an expression that is neither in GROUP BY nor inside an aggregate.
+func (b *binder) notGroupedError(x ast.Expr, t plan.Type) error {
 	what := phrase.Expr(x)
 	e := diag.New(diag.Invalid, x.Span(), "%s is neither in GROUP BY nor inside an aggregate", what)
-	if b.postgres() && b.scope.group.named["id"] { // the general layer knows that the id decides the other columns
+	if b.postgres() && b.scope.group.named["id"] { // package relational knows that id determines the other columns
 		e = e.Because(diag.NotOnePlan)
 	}
-	total := "max(" + what + ")"
+	suggestion := "max(" + what + ")"
 	switch {
 	case t.Numeric():
-		total = "avg(" + what + ")"
+		suggestion = "avg(" + what + ")"
 	case t.Kind == schema.KindBool:
 		return e.WithHint("add it to GROUP BY, or write count(*) FILTER (WHERE %s) for how many there are", what)
 	case t.Kind == schema.KindText || t.Kind == schema.KindKey:
-		total = "count(DISTINCT " + what + ")"
+		suggestion = "count(DISTINCT " + what + ")"
 	case t.Kind == schema.KindSet:
 		return e.WithHint("write count(%s), or group by each of its values: GROUP BY unnest(%[1]s)", what)
 	}
 	if len(b.scope.group.terms) == 0 {
-		return e.WithHint("write GROUP BY %s, or %s", what, total)
+		return e.WithHint("write GROUP BY %s, or %s", what, suggestion)
 	}
-	return e.WithHint("add it to GROUP BY, or write %s", total)
+	return e.WithHint("add it to GROUP BY, or write %s", suggestion)
 }
 
-func starInGroups(i ast.Item) error {
+func starInGroups(i ast.Item) *diag.Error {
 	return diag.New(diag.Invalid, i.At, "* is every column of a row, but the statement answers groups of rows").
 		WithHint("name the columns: the terms of GROUP BY and aggregates such as count(*)")
 }

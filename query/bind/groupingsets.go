@@ -7,14 +7,16 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/print"
 )
 
-// ROLLUP, CUBE and GROUPING SETS. The statement is bound as if it had one GROUP BY with all their terms, and each set names some of them.
+// This file binds ROLLUP, CUBE and GROUPING SETS. The statement is bound with one GROUP BY of all their terms, and each set
+// is a list of term indexes.
 
-// maxGroupingSets bounds the sets of a SELECT, each of which reads its tables anew.
+// maxGroupingSets bounds the sets of a SELECT, each of which reads its tables again.
 const maxGroupingSets = 64
 
-// GroupingResolver is a Resolver whose groups can be of several sets.
+// GroupingResolver is a Resolver that supports grouping sets.
 type GroupingResolver interface {
 	Resolver
 	// Grouping returns the column that has a bit for each of some terms, the first one highest. It is 1 if a group's set lacks the term.
@@ -31,7 +33,7 @@ func (b *binder) groupingSets(g *grouping, s *ast.Select) ([][]int, error) {
 	return b.setsOf(g, s, &ast.Call{Fn: ast.Ident{Name: ast.RowConstructor}, Args: s.Group, At: s.Group[0].Span()})
 }
 
-// setsOf returns the sets that a part of GROUP BY stands for.
+// setsOf expands one element of GROUP BY to its grouping sets.
 func (b *binder) setsOf(g *grouping, s *ast.Select, x ast.Expr) ([][]int, error) {
 	if !isGroupingSets(x) {
 		term, err := b.indexOfTerm(g, s, x)
@@ -64,7 +66,7 @@ func (b *binder) setsOf(g *grouping, s *ast.Select, x ast.Expr) ([][]int, error)
 	return sets, nil
 }
 
-// setProduct returns the union of each of some sets with each of others.
+// setProduct returns the unions of all pairs of a left and a right set.
 func setProduct(left, right [][]int) (product [][]int) {
 	for _, l := range left {
 		for _, r := range right {
@@ -81,7 +83,7 @@ func (b *binder) indexOfTerm(g *grouping, s *ast.Select, x ast.Expr) (int, error
 	if sets, ok := x.(*ast.GroupSets); ok {
 		return 0, diag.New(diag.Invalid, sets.At, "segments cannot stand beside grouping sets").WithHint("group by them in a subselect")
 	}
-	// Bound by itself, it tells the text of its plan, also if it is the number or the alias of a column.
+	// Binding the term alone gives its plan text, even if it is a column number or alias.
 	alone := newGrouping(b.newQuery(), g.row, nil)
 	alone.listed = g.listed
 	if err := b.addGroupTerm(alone, s, x); err != nil {
@@ -90,8 +92,17 @@ func (b *binder) indexOfTerm(g *grouping, s *ast.Select, x ast.Expr) (int, error
 	if err := b.addGroupTerm(g, s, x); err != nil {
 		return 0, err
 	}
+	// PostgreSQL treats two equal columns as separate terms, but here they would be one.
+	var equal []ast.Item
+	for written := range alone.bound {
+		text := print.Expr(written)
+		equal = slices.DeleteFunc(slices.Clone(s.Items), func(i ast.Item) bool { return i.Star || print.Expr(ast.Bare(i.X)) != text })
+	}
+	if len(equal) > 1 && slices.ContainsFunc(equal[1:], func(i ast.Item) bool { return alone.bound[ast.Bare(i.X)] }) {
+		return 0, notInDialect(x.Span(), "grouping sets of a column that the select list has twice").WithHint("select it once")
+	}
 	term := g.terms[plan.String(alone.q.Group[0])]
-	return term.ref.Index, tooWide(len(g.q.Group), "GROUP BY", x.Span())
+	return term.ref.Index, checkWidth(len(g.q.Group), "GROUP BY", x.Span())
 }
 
 // groupingCall binds grouping(term, …).

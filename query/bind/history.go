@@ -9,7 +9,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// transition binds ENTERED and LEFT SEGMENT, which are asked of the event's contact where the row is an event.
+// transition binds ENTERED and LEFT SEGMENT. In a statement over events they apply to the event's contact.
 func (b *binder) transition(x *ast.Transition) (plan.Expr, error) {
 	if b.scope.Kind == names.OfFile || b.scope.Kind == names.OfConstant {
 		return nil, diag.New(diag.Invalid, x.At, "a contact's segments cannot be asked for here")
@@ -21,9 +21,9 @@ func (b *binder) transition(x *ast.Transition) (plan.Expr, error) {
 	case x.Window == nil:
 		return nil, diag.New(diag.Invalid, x.At, "ENTERED and LEFT need a window").WithHint("write WITHIN 7d")
 	case !of.seg.Live():
-		return nil, unrecorded(spanOf(x.Segment), of, twoInstants(x, of))
+		return nil, notLiveError(spanOf(x.Segment), of, historyAlternative(x, of))
 	case b.scope.group != nil:
-		return nil, b.notGrouped(x, plan.Of(schema.KindBool))
+		return nil, b.notGroupedError(x, plan.Of(schema.KindBool))
 	case x.Window.Kind == ast.WinWithinNext:
 		return nil, diag.New(diag.Invalid, x.Window.At, "who entered and left is known of the past only").WithHint("write WITHIN %s", x.Window.D.Text)
 	}
@@ -42,9 +42,9 @@ func (b *binder) transition(x *ast.Transition) (plan.Expr, error) {
 	return b.history(x, out)
 }
 
-// stayed binds IN SEGMENT … FOR of a live segment. Under a clock in the past the history alone decides. Else the condition must
-// hold too, so that FOR implies IN SEGMENT also where the history lags behind a boundary.
-func (b *binder) stayed(x *ast.InSegment, of stored) (plan.Expr, error) {
+// stayed binds IN SEGMENT … FOR on a live segment. For a past clock the history decides alone. Otherwise the condition
+// must hold too, so that FOR implies IN SEGMENT even if the history lags.
+func (b *binder) stayed(x *ast.InSegment, of definition) (plan.Expr, error) {
 	d, err := typing.Positive(x.For)
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (b *binder) stayed(x *ast.InSegment, of stored) (plan.Expr, error) {
 	if err != nil || b.clock < b.now {
 		return recorded, err
 	}
-	member, err := b.condOf(of, x.At, b.clock)
+	member, err := b.inlineSegment(of, x.At, b.clock)
 	return &plan.And{Terms: []plan.Expr{recorded, member}}, err
 }
 
@@ -66,13 +66,13 @@ func (b *binder) history(x ast.Expr, h *plan.History) (plan.Expr, error) {
 	b.selectors++
 	e, err := b.relative(x, h, plan.Of(schema.KindBool))
 	if err == nil && len(b.refs.path) == 0 {
-		b.rels.list[e.(*plan.RelRef).Index].(*plan.History).Direct = true // a segment may have asked the same before
+		b.rels.list[e.(*plan.RelRef).Index].(*plan.History).Direct = true // set afterwards, because a segment may have registered the same relative
 	}
 	return e, err
 }
 
-// unrecorded is the error of asking for the history of what is no live segment. instead is what can be asked of it, or "".
-func unrecorded(at diag.Span, of stored, instead string) error {
+// notLiveError reports a history condition on a segment that is not live. instead suggests an alternative, or is empty.
+func notLiveError(at diag.Span, of definition, instead string) error {
 	way := "CREATE LIVE SEGMENT … AS IN SEGMENT " + of.name()
 	if !of.seg.Static() && !of.seg.Waterfall() {
 		way = "CREATE OR REPLACE LIVE SEGMENT " + of.name() + " AS …"
@@ -84,8 +84,8 @@ func unrecorded(at diag.Span, of stored, instead string) error {
 		WithHint("%s records it from now on%s", way, instead)
 }
 
-// twoInstants says what comes nearest to ENTERED and LEFT without a history.
-func twoInstants(x *ast.Transition, of stored) string {
+// historyAlternative suggests the closest equivalent of ENTERED or LEFT that needs no history.
+func historyAlternative(x *ast.Transition, of definition) string {
 	w := x.Window
 	switch {
 	case w.Kind != ast.WinWithin || w.X != nil || w.D == nil || of.seg.Static() && x.Left:
@@ -112,7 +112,7 @@ func ShowHistory(s *ast.ShowHistory, sch *schema.Schema) (*schema.Segment, error
 	case err != nil || seg.Live():
 		return seg, err
 	case seg.Waterfall():
-		return nil, unrecorded(s.Segment.At, stored{seg, 0}, "")
+		return nil, notLiveError(s.Segment.At, definition{seg, 0}, "")
 	}
-	return nil, unrecorded(s.Segment.At, stored{seg, whole}, "")
+	return nil, notLiveError(s.Segment.At, definition{seg, wholeSegment}, "")
 }

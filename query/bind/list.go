@@ -24,7 +24,7 @@ func (b *binder) inList(x *ast.In) (plan.Expr, error) {
 	}
 	kind := left.E.Type().Type
 	if !listable(kind.Kind) {
-		return nil, notInList(x, left)
+		return nil, listTypeError(x, left)
 	}
 	if err := b.checkStoredKey(left.E, listValueFunctions, x.At); err != nil {
 		return nil, err
@@ -35,10 +35,10 @@ func (b *binder) inList(x *ast.In) (plan.Expr, error) {
 	}
 	rows := b.tables.List(t.ID)
 	out := &plan.In{X: left.E, Values: rows.Values(kind), List: t.ID, Version: rows.Version()}
-	return ofAccount(negated(x.Not, out), x.X), nil
+	return falseWithoutAccount(negated(x.Not, out), x.X), nil
 }
 
-// listable says whether the texts of a list can be read as values of a kind.
+// listable reports whether the texts of a list can be read as values of a kind.
 func listable(k schema.Kind) bool {
 	switch k {
 	case schema.KindBool, schema.KindSet, schema.KindDuration:
@@ -47,7 +47,7 @@ func listable(k schema.Kind) bool {
 	return true
 }
 
-func notInList(x *ast.In, left operand) error {
+func listTypeError(x *ast.In, left operand) error {
 	e := diag.New(diag.Type, x.X.Span(), "a list holds texts, numbers and dates; %s", left.Describe())
 	switch left.E.Type().Kind {
 	case schema.KindSet:

@@ -1,8 +1,6 @@
 package bind
 
 import (
-	"strconv"
-
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/query/ast"
@@ -13,18 +11,39 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// lookupGaps is what the rows of a look-up have besides plan.LookupRows if statements are to ask whether a row is there.
+// lookupGaps is an optional interface of plan.LookupRows, needed to test whether a row exists.
 type lookupGaps interface {
-	// Gaps returns the column that is null in the fewest rows, and the keys of those rows, which are the same each time and
-	// not to be changed. Of a look-up without columns it returns -1 and all keys.
+	// Gaps returns the column with the fewest nulls, and the keys of the rows in which it is null. The slice is shared and
+	// must not be changed. Without columns it returns -1 and all keys.
 	Gaps() (column int, keys []string)
 }
 
-// lookupKey binds products.sku, the key of a look-up: the event's property if there is a row with that key, and else null. It returns
-// nil for any other name.
+// HasIntegerKey reports whether a look-up's key is an INT when it is read as a table. That requires all properties of that
+// name, and all its keys, to be integers. Otherwise the key is a TEXT.
+func HasIntegerKey(t *schema.Table, sch *schema.Schema, tables Tables) bool {
+	if t.List() || t.Refusals {
+		return false
+	}
+	found := false
+	for i := range sch.Events {
+		p, ok := sch.Events[i].Prop(t.Key)
+		if ok && p.Type.Kind != schema.KindInt {
+			return false
+		}
+		found = found || ok
+	}
+	if !found || tables == nil {
+		return found
+	}
+	rows, ok := tables.Lookup(t.ID).(interface{ AllKeysAreIntegers() bool })
+	return ok && rows.AllKeysAreIntegers()
+}
+
+// lookupKey binds the key column of a look-up, such as products.sku: the event's property if that row exists, and otherwise
+// null. It returns nil for any other name.
 //
-// A plan reads only the columns of a look-up. So a row is there if its fullest column has a value, or its key is among the few without
-// one. Those are known only for the moment of a statement, so a stored condition cannot ask this.
+// A plan can read only a look-up's value columns. So a row exists if its fullest column is not null, or its key is among the
+// listed exceptions. These change over time, so a stored condition cannot use this.
 func (b *binder) lookupKey(x *ast.Name) (plan.Expr, error) {
 	t, ok := b.sch.Table(x.Parts[0].Name, false)
 	if !ok || ast.Dotted(x.Parts[1:]) != t.Key || b.scope.Kind != names.OfEvent {
@@ -41,7 +60,7 @@ func (b *binder) lookupKey(x *ast.Name) (plan.Expr, error) {
 		return nil, diag.New(diag.Name, x.Span(), "a stored condition cannot ask whether the look-up %s has a row", phrase.Name(t.Name)).
 			WithHint("compare one of its other columns; the event's own property is %s", phrase.Name(t.Key))
 	}
-	if b.tables == nil { // such a plan is only checked
+	if b.tables == nil { // the plan is only being validated
 		return key, nil
 	}
 	rows := b.tables.Lookup(t.ID)
@@ -49,26 +68,57 @@ func (b *binder) lookupKey(x *ast.Name) (plan.Expr, error) {
 	if !ok {
 		return nil, diag.New(diag.Unavailable, x.Span(), "this node does not hold the keys of the look-up %s", phrase.Name(t.Name)).WithHint("try again in a moment")
 	}
-	column, keys := gaps.Gaps()
+	_, keys := gaps.Gaps()
 	b.listValues += len(keys)
 	if b.listValues > maxListedValues {
 		return nil, diag.New(diag.Limit, x.Span(), "too many rows of the look-up %s lack values to tell them from missing rows", phrase.Name(t.Name)).
 			WithHint("give it a column that every row has").Because(diag.NotOnePlan)
 	}
-	var there plan.Expr = &plan.In{X: key, Values: asKeys(keys, key.T.Kind)}
-	if column >= 0 {
-		look := &plan.Look{Key: key, Lookup: t.ID, Column: column, Rows: rows, T: plan.Type{Type: t.Columns[column].Type}}
-		hasValue := &plan.Not{X: &plan.IsNull{X: look}}
-		if len(keys) == 0 {
-			there = hasValue
-		} else {
-			there = &plan.Or{Terms: []plan.Expr{hasValue, there}}
-		}
-	}
-	return where(there, key), nil
+	return nullUnless(HasLookupRow(t, rows, key), key), nil
 }
 
-// asKeys returns the values of a property that point to the rows with some keys.
+// HasLookupRow returns the condition that a look-up has a row with a key. It is nil if too many rows lack values to tell.
+func HasLookupRow(t *schema.Table, rows plan.LookupRows, key plan.Expr) plan.Expr {
+	gaps, ok := rows.(lookupGaps)
+	if !ok {
+		return nil
+	}
+	column, keys := gaps.Gaps()
+	if len(keys) > maxListedValues {
+		return nil
+	}
+	isListed := &plan.In{X: key, Values: asKeys(keys, key.Type().Kind)}
+	if column < 0 {
+		return isListed
+	}
+	look := &plan.Look{Key: key, Lookup: t.ID, Column: column, Rows: rows, T: plan.Type{Type: t.Columns[column].Type}}
+	hasValue := &plan.Not{X: &plan.IsNull{X: look}}
+	if len(keys) == 0 {
+		return hasValue
+	}
+	return &plan.Or{Terms: []plan.Expr{hasValue, isListed}}
+}
+
+// nullLike returns an expression that is null exactly when x is. For a look-up key that is a column without nulls, so that a
+// join's test depends only on the look-up row.
+func nullLike(x plan.Expr) plan.Expr {
+	key, ok := x.(*plan.Case)
+	if !ok || len(key.Whens) != 1 || key.Else == nil || !plan.Nothing(key.Else) {
+		return x
+	}
+	hasValue, ok := key.Whens[0].Cond.(*plan.Not)
+	if !ok {
+		return x
+	}
+	if isNull, ok := hasValue.X.(*plan.IsNull); ok {
+		if look, ok := isNull.X.(*plan.Look); ok && look.Key == key.Whens[0].Then {
+			return look
+		}
+	}
+	return x
+}
+
+// asKeys converts look-up keys to values of a property's kind.
 func asKeys(keys []string, kind schema.Kind) []schema.Value {
 	values := make([]schema.Value, 0, len(keys))
 	for _, key := range keys {
@@ -77,8 +127,8 @@ func asKeys(keys []string, kind schema.Kind) []schema.Value {
 			values = append(values, schema.Value{Kind: kind, S: key})
 		case schema.KindKey:
 			values = append(values, schema.Value{Kind: kind, I: int64(xxh3.HashString(key))})
-		default: // an INT stands for its digits, so 007 is no key of one
-			if n, err := strconv.ParseInt(key, 10, 64); err == nil && strconv.FormatInt(n, 10) == key {
+		default:
+			if n, ok := plan.IntegerKey(key); ok {
 				values = append(values, schema.Value{Kind: kind, I: n})
 			}
 		}

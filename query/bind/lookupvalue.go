@@ -9,9 +9,20 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// FileLookups holds the look-ups that a client has fetched for a file's column mapping. With other Tables a mapping cannot
+// use look-ups.
+type FileLookups map[schema.TableID]plan.LookupRows
+
+// Lookup implements Tables.
+func (f FileLookups) Lookup(id schema.TableID) plan.LookupRows { return f[id] }
+
+// List implements Tables.
+func (FileLookups) List(schema.TableID) ListRows { return nil }
+
 // lookupValue binds product[key].name: a column of the look-up's row whose key is a value. A SET of keys gives the SET of their values.
 func (b *binder) lookupValue(x *ast.LookupValue) (plan.Expr, error) {
-	if b.scope.Kind == names.OfFile || b.scope.Kind == names.OfConstant && b.relation == nil {
+	_, ofFile := b.tables.(FileLookups)
+	if b.scope.Kind == names.OfFile && !ofFile || b.scope.Kind == names.OfConstant && b.relation == nil {
 		return nil, diag.New(diag.Invalid, x.At, "a look-up cannot be asked here").WithHint("store the key, and write %s[key].%s where it is read",
 			phrase.Name(x.Lookup.Name), phrase.Name(ast.Dotted(x.Column)))
 	}

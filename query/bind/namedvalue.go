@@ -11,9 +11,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A named value is bound anew wherever it is named, under the clock of that place, and its plan takes the place of the name. So it is as
-// fast as its expression, and nothing below the binder knows of it. It goes on the path of references as a segment does, which bounds the
-// depth and the size of what a statement can become.
+// A named value (a computed attribute) is inlined at each use, under the clock that applies there. So it is as fast as its
+// expression, and nothing below the binder knows about it. Like a segment it is pushed on the reference path, which limits
+// the depth and size of the expansion.
 
 // nameOfRow binds a name of a row: a column, a named value or a waterfall.
 func (b *binder) nameOfRow(x *ast.Name) (plan.Expr, error) {
@@ -22,12 +22,30 @@ func (b *binder) nameOfRow(x *ast.Name) (plan.Expr, error) {
 		return b.nameOrWaterfall(x)
 	}
 	if b.scope.Kind == names.OfEvent {
-		if prop, _ := b.scope.Property(b.scope.Events, ast.Dotted(x.Parts), x.Span()); prop != nil {
+		prop, _ := b.scope.Property(b.scope.Events, ast.Dotted(x.Parts), x.Span())
+		if prop != nil {
 			return nil, diag.New(diag.Invalid, x.Span(), "%s could be a property or the contact's named value %s", phrase.Expr(x), phrase.Name(v.Name)).
 				WithHint("rename one of them: RENAME ATTRIBUTE %s TO …", phrase.Name(v.Name))
 		}
 	}
-	return b.namedValue(v, x.Span())
+	e, err := b.namedValue(v, x.Span())
+	if err != nil && b.unnamed != nil && len(b.refs.path) == 0 && b.unnamed(v.Name) {
+		return b.failingValue(v, err)
+	}
+	return e, err
+}
+
+// failingValue replaces an invalid named value by an expression that raises the same error when it is computed. A statement
+// that includes it only through * can then still run.
+func (b *binder) failingValue(v *schema.Segment, err error) (plan.Expr, error) {
+	known, ok := errors.AsType[*diag.Error](err)
+	if !ok || known.Code != diag.Invalid && known.Code != diag.Type && known.Code != diag.Name && known.Code != diag.Overflow {
+		return nil, err
+	}
+	b.refs.failed = false
+	// The id prevents constant folding.
+	id := &plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)}
+	return plan.NamedFail.Call(plan.Type{Type: valueType(v, b.sch)}, plan.TextConst(known.Msg), id), nil
 }
 
 // namedValue binds a reference to a named value.
@@ -35,32 +53,32 @@ func (b *binder) namedValue(v *schema.Segment, at diag.Span) (plan.Expr, error) 
 	if needs := b.scope.Needs; needs != nil {
 		needs.Uses = append(needs.Uses, v.ID)
 	}
-	asked := b.selectors
-	e, err := b.valueOnPath(v, at)
+	selectorsBefore := b.selectors
+	e, err := b.inlineValue(v, at)
 	if err != nil {
-		return nil, b.valueFailed(v, at, err)
+		return nil, b.wrapValueError(v, at, err)
 	}
-	if b.selectors > asked && b.scope.Kind == names.OfEvent && !b.scope.Table {
-		return nil, asksForOthers(v, at)
+	if b.selectors > selectorsBefore && b.scope.Kind == names.OfEvent && !b.scope.Table {
+		return nil, valueInFilterError(v, at)
 	}
 	return e, nil
 }
 
-// asksForOthers is the error of a named value that asks for events or other contacts, where one event is asked.
-func asksForOthers(v *schema.Segment, at diag.Span) error {
+// valueInFilterError reports a named value that reads events or other contacts, inside an event filter.
+func valueInFilterError(v *schema.Segment, at diag.Span) error {
 	return diag.New(diag.Invalid, at, "this place is about one event, and the named value %s asks for others", phrase.Name(v.Name)).
 		WithHint("use it outside the brackets, or store it first: UPDATE contacts SET other_name = %s WHERE TRUE", phrase.Name(v.Name))
 }
 
-// valueOnPath binds the expression of a named value while it is on the path of references.
-func (b *binder) valueOnPath(v *schema.Segment, at diag.Span) (e plan.Expr, err error) {
-	of := stored{v, whole}
+// inlineValue binds a named value's expression, with the value on the reference path.
+func (b *binder) inlineValue(v *schema.Segment, at diag.Span) (e plan.Expr, err error) {
+	of := definition{v, wholeSegment}
 	if err := b.enterSegment(of, at); err != nil {
 		return nil, err
 	}
-	sc := b.contact()
-	sc.Needs = nil // what a named value needs is noted with the value
-	err = b.within(sc, func() error {
+	sc := b.contactScope()
+	sc.Needs = nil // these dependencies are recorded with the value
+	err = b.withScope(sc, func() error {
 		x, err := b.tree(of)
 		if err == nil {
 			e, err = b.expr(x)
@@ -71,8 +89,8 @@ func (b *binder) valueOnPath(v *schema.Segment, at diag.Span) (e plan.Expr, err 
 	return e, err
 }
 
-// valueFailed returns the error of a named value's expression as one of the reference.
-func (b *binder) valueFailed(v *schema.Segment, at diag.Span, err error) error {
+// wrapValueError moves an error inside a named value to the place of its use.
+func (b *binder) wrapValueError(v *schema.Segment, at diag.Span, err error) error {
 	d, ok := errors.AsType[*diag.Error](err)
 	if !ok {
 		return err
@@ -94,7 +112,7 @@ func (b *binder) valueFailed(v *schema.Segment, at diag.Span, err error) error {
 	return &out
 }
 
-// markValue notes in the last item of a query which named value it is, if it was written as one.
+// markValue records in the query's last item which named value it is, if any.
 func (b *binder) markValue(q *plan.Query, written ast.Expr) {
 	n, isName := ast.Bare(written).(*ast.Name)
 	if !isName || b.scope.group != nil || b.relation != nil {
@@ -111,6 +129,9 @@ func (b *binder) starOfValues(q *plan.Query, at diag.Span) error {
 		v := &b.sch.Values[i]
 		e, err := b.namedValue(v, at)
 		if err != nil {
+			e, err = b.failingValue(v, err)
+		}
+		if err != nil {
 			return err
 		}
 		q.Items = append(q.Items, plan.Item{Name: v.Name, X: e, Value: v.ID})
@@ -118,7 +139,7 @@ func (b *binder) starOfValues(q *plan.Query, at diag.Span) error {
 	return nil
 }
 
-// NamesValue says whether one of the plain fields of a trigger or a watch is a named value, so that they are a select list.
+// NamesValue reports whether one of the plain fields of a trigger or a watch is a named value, so that they are a select list.
 func NamesValue(fields []ast.Name, sch *schema.Schema) bool {
 	for i := range fields {
 		if _, ok := sch.Value(ast.Dotted(fields[i].Parts)); ok {
@@ -128,7 +149,7 @@ func NamesValue(fields []ast.Name, sch *schema.Schema) bool {
 	return false
 }
 
-// StoredValue binds the expression of a new named value, and returns what it needs. It has no parameters.
+// StoredValue binds the expression of a new named value, and returns its dependencies. It cannot have parameters.
 func StoredValue(x ast.Expr, sch *schema.Schema, opt Options) (*names.Needs, error) {
 	opt.Params = nil
 	opt.Dialect = ast.Muster
@@ -146,7 +167,7 @@ func StoredValue(x ast.Expr, sch *schema.Schema, opt Options) (*names.Needs, err
 		return nil, diag.New(diag.Type, x.Span(), "NULL has no type, and an attribute needs one").WithHint("write CAST(NULL AS TEXT), or another type")
 	}
 	needs.Sort()
-	return needs, tooLarge(plan.Size(e, maxNodes), x.Span())
+	return needs, checkPlanSize(plan.Size(e, maxNodes), x.Span())
 }
 
 // GuardValue binds a select list of one named value, which is the zone or the cap of a trigger. A guard sees one contact, so the value must
@@ -207,7 +228,7 @@ func valueType(v *schema.Segment, sch *schema.Schema) schema.Type {
 	if err != nil {
 		return unknown
 	}
-	e, err := b.valueOnPath(v, diag.Span{})
+	e, err := b.inlineValue(v, diag.Span{})
 	if err != nil {
 		return unknown
 	}

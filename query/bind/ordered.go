@@ -18,11 +18,12 @@ type OrderedResolver interface {
 	OrderedTotal(t plan.OrderedTotal) plan.Expr
 }
 
-// orderedTotal binds an aggregate that sorts its rows and has no formula. The shards cannot compute these, so only a Relation has them.
-func (b *binder) orderedTotal(x *ast.Call) (plan.Expr, error) {
+// orderedAggregate binds an aggregate that sorts its input, such as string_agg. Shards cannot compute these, so it needs a
+// Relation.
+func (b *binder) orderedAggregate(x *ast.Call) (plan.Expr, error) {
 	g := b.scope.group
-	if g == nil || g.bundle != nil || g.ofRows {
-		return nil, noRowsFunctionHere(x)
+	if g == nil || g.eventGroup != nil || g.ungrouped {
+		return nil, misplacedAggregateCallError(x)
 	}
 	bindRows := b.percentile
 	switch x.Fn.Name {
@@ -38,8 +39,10 @@ func (b *binder) orderedTotal(x *ast.Call) (plan.Expr, error) {
 		}
 		bindRows = b.arrayAgg
 	}
+
+	// The arguments refer to the rows of the group, not to the group.
 	var t plan.OrderedTotal
-	err := b.within(g.row, func() (err error) {
+	err := b.withScope(g.row, func() (err error) {
 		t, err = bindRows(x)
 		return err
 	})
@@ -51,14 +54,18 @@ func (b *binder) orderedTotal(x *ast.Call) (plan.Expr, error) {
 		return nil, diag.New(diag.NotYet, x.At, "%s is computed from all rows on one node, which only a SELECT can do", x.Fn.Name).
 			WithHint("ask it in a SELECT; the shards compute p1 to p99").Because(diag.NotOnePlan)
 	}
+
+	// A result that is one of the inputs keeps their SQL type.
 	own := plainType
 	if t.Fn != plan.PercentileCont && t.Fn != plan.StringAgg && b.sqlType(t.X) != anyType {
 		own = b.sqlType(t.X)
 	}
+
+	// FILTER is lowered to nulls in the rows that it excludes.
 	if t.Fn.KeepsNulls() {
-		t.Argument = where(b.scope.only, t.Argument)
+		t.Argument = nullUnless(b.scope.filter, t.Argument)
 	}
-	t.X = where(b.scope.only, t.X)
+	t.X = nullUnless(b.scope.filter, t.X)
 	return b.typed(rows.OrderedTotal(t), own), nil
 }
 
@@ -82,11 +89,11 @@ func (b *binder) stringAgg(x *ast.Call) (t plan.OrderedTotal, _ error) {
 		}
 	}
 	t = plan.OrderedTotal{Fn: plan.StringAgg, X: args[0].E, Argument: args[1].E, Distinct: x.Distinct}
-	return b.inWrittenOrder(x, t)
+	return b.withAggregateOrder(x, t)
 }
 
-// inWrittenOrder gives an aggregate the order that stands in the brackets of its call.
-func (b *binder) inWrittenOrder(x *ast.Call, t plan.OrderedTotal) (plan.OrderedTotal, error) {
+// withAggregateOrder adds the call's own ORDER BY to an aggregate.
+func (b *binder) withAggregateOrder(x *ast.Call, t plan.OrderedTotal) (plan.OrderedTotal, error) {
 	for _, term := range x.Order {
 		key, err := b.sortKey(x, term.X)
 		if err != nil {
@@ -101,7 +108,7 @@ func (b *binder) inWrittenOrder(x *ast.Call, t plan.OrderedTotal) (plan.OrderedT
 		}
 		t.Order = append(t.Order, plan.OverOrder{X: unrounded(key.E), Desc: term.Desc})
 	}
-	if x.Distinct && len(t.Order) == 0 { // as PostgreSQL has them
+	if x.Distinct && len(t.Order) == 0 { // PostgreSQL sorts the distinct values
 		t.Order = []plan.OverOrder{{X: t.X}}
 	}
 	return t, nil
@@ -132,11 +139,11 @@ func (b *binder) arrayElement(x *ast.Call) (t plan.OrderedTotal, _ error) {
 	if plan.Nothing(args[0].E) || args[0].E.Type().Kind == schema.KindSet {
 		return t, diag.New(diag.Type, x.At, "array_agg takes single values; %s", args[0].Describe())
 	}
-	place, err := rowsOf(args[1], 1)
+	place, err := constantCount(args[1], 1)
 	if err != nil {
 		return t, err
 	}
-	return b.inWrittenOrder(x, plan.OrderedTotal{Fn: plan.NthValue, X: args[0].E, Argument: intConst(place), Distinct: x.Distinct})
+	return b.withAggregateOrder(x, plan.OrderedTotal{Fn: plan.NthValue, X: args[0].E, Argument: intConst(place), Distinct: x.Distinct})
 }
 
 func (b *binder) percentile(x *ast.Call) (t plan.OrderedTotal, _ error) {
@@ -182,7 +189,7 @@ func (b *binder) sortKey(x *ast.Call, key ast.Expr) (operand, error) {
 	return o, err
 }
 
-// unrounded returns a key of an order that tells quotients apart, which a sort would round to their decimals.
+// unrounded converts a quotient to a FLOAT sort key, because sorting would around it to its displayed decimals.
 func unrounded(key plan.Expr) plan.Expr {
 	if key.Type().Quotient && key.Type().Numeric() {
 		return asFloat(key)

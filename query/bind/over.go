@@ -17,7 +17,7 @@ import (
 // maxOvers bounds the window functions of a statement, each of which sorts all groups.
 const maxOvers = 64
 
-// overForm is how a window function is written.
+// overForm is the signature of a window function.
 type overForm struct {
 	fn       plan.OverFn
 	min, max int // arguments
@@ -39,7 +39,7 @@ var postgresOverForms = map[string]overForm{
 	"variance": {plan.OverVariance, 1, 1, "variance(x)"},
 }
 
-// picksRow says whether a window function has the value of one row.
+// picksRow reports whether a window function returns the value of one row.
 func picksRow(fn plan.OverFn) bool {
 	return fn == plan.OverShift || fn == plan.OverFirst || fn == plan.OverLast || fn == plan.OverNth
 }
@@ -53,7 +53,7 @@ func hasOver(x ast.Expr) (found bool) {
 	return found
 }
 
-// usesOver says whether a plan has the value of a window function, as it may through an alias.
+// usesOver reports whether a plan refers to a window function, possibly through an alias.
 func usesOver(e plan.Expr) (found bool) {
 	plan.Walk(e, func(e plan.Expr) {
 		_, over := e.(*plan.OverRef)
@@ -70,7 +70,7 @@ func (b *binder) over(x *ast.Over) (plan.Expr, error) {
 	}
 	switch {
 	case b.scope.group == nil:
-		return nil, b.overRows(x)
+		return nil, b.misplacedWindowError(x)
 	case !ok:
 		return nil, diag.New(diag.Name, x.Fn.At, "%s is no window function", phrase.Name(x.Fn.Name)).
 			WithHint("they are row_number, rank, dense_rank, ntile, lag, lead, first_value, count, sum, avg, min and max")
@@ -97,13 +97,18 @@ func (b *binder) over(x *ast.Over) (plan.Expr, error) {
 	if slices.ContainsFunc(append(o.Exprs(), frame.Exprs()...), usesOver) {
 		return nil, diag.New(diag.Invalid, x.At, "a window function cannot stand in another").WithHint("show both as columns")
 	}
-	g, text := b.scope.group, o.String()+rangeText(frame)
+
+	// Equal window functions are computed once.
+	g := b.scope.group
+	text := o.String() + rangeText(frame)
 	i := slices.Index(g.overs, text)
 	if i < 0 {
-		if i = len(g.overs); i == maxOvers {
+		i = len(g.overs)
+		if i == maxOvers {
 			return nil, diag.New(diag.Limit, x.At, "a statement has at most %d window functions", i).WithHint("ask in several statements")
 		}
-		g.overs, g.q.Overs = append(g.overs, text), append(g.q.Overs, *o)
+		g.overs = append(g.overs, text)
+		g.q.Overs = append(g.q.Overs, *o)
 		g.ranges[i] = frame
 	}
 	ref := &plan.OverRef{Index: i, T: o.T}
@@ -113,7 +118,7 @@ func (b *binder) over(x *ast.Over) (plan.Expr, error) {
 	case picksRow(o.Fn):
 		b.noteType(ref, b.commonType(o.T, o.X, o.Else))
 	case len(args) > 0:
-		return b.totalOf(ref, x.Fn.Name, false, args[0].E), nil
+		return b.typedAggregate(ref, x.Fn.Name, false, args[0].E), nil
 	}
 	return ref, nil
 }
@@ -123,49 +128,54 @@ func (b *binder) overArguments(x *ast.Over, o *plan.Over, args []operand) (err e
 	case len(args) == 0:
 		return nil
 	case o.Fn == plan.OverNtile:
-		o.N, err = rowsOf(args[0], 1)
+		o.N, err = constantCount(args[0], 1)
 		return err
 	case plan.Nothing(args[0].E):
 		return diag.New(diag.Type, args[0].X.Span(), "NULL has no type, so there is no %s of it", x.Fn.Name).WithHint("leave it out")
 	case o.Fn == plan.OverShift:
-		return b.shift(x, o, args)
+		return b.lagArguments(x, o, args)
 	case picksRow(o.Fn):
-		o.X, o.T = args[0].E, args[0].E.Type()
+		o.X = args[0].E
+		o.T = args[0].E.Type()
 		if o.Fn == plan.OverNth {
-			o.N, err = rowsOf(args[1], 1)
+			o.N, err = constantCount(args[1], 1)
 		}
 		return err
 	case o.Fn == plan.OverVariance || o.Fn == plan.OverDeviation:
-		return spread(x, o, args[0])
+		return varianceArgument(x, o, args[0])
 	}
-	t := plan.Total{Fn: totalFns[x.Fn.Name]}
+	t := plan.Total{Fn: rowAggregateFns[x.Fn.Name]}
 	t.X = countable(t.Fn, args[0].E)
 	t.X = b.addend(t, x.At)
-	if o.T, err = typing.Total(&ast.Aggregate{Fn: x.Fn, At: x.At}, args[0].X, t); err == nil {
+	o.T, err = typing.Total(&ast.Aggregate{Fn: x.Fn, At: x.At}, args[0].X, t)
+	if err == nil {
 		o.X = typing.Totalled(t)
 	}
 	return err
 }
 
-// spread binds the argument of a variance or a deviation.
-func spread(x *ast.Over, o *plan.Over, arg operand) error {
+// varianceArgument binds the argument of a variance or a deviation.
+func varianceArgument(x *ast.Over, o *plan.Over, arg operand) error {
 	if !arg.E.Type().Numeric() {
 		return diag.New(diag.Type, arg.X.Span(), "a variance or a deviation is that of numbers; %s", arg.Describe())
 	}
-	o.X, o.T = arg.E, floatType
+	o.X = arg.E
+	o.T = floatType
 	if arg.E.Type().Quotient {
 		o.X = asFloat(arg.E)
 	}
-	if x.Fn.Name != "stddev" { // which in the tree is that of the population
+	if x.Fn.Name != "stddev" { // in the tree, stddev is the population form
 		o.N = 1
 	}
 	return nil
 }
 
-// shift binds the arguments of lag(x [, rows [, otherwise]]) and lead.
-func (b *binder) shift(x *ast.Over, o *plan.Over, args []operand) (err error) {
-	if o.N = 1; len(args) > 1 {
-		if o.N, err = rowsOf(args[1], 0); err != nil {
+// lagArguments binds the arguments of lag(x [, rows [, otherwise]]) and lead.
+func (b *binder) lagArguments(x *ast.Over, o *plan.Over, args []operand) (err error) {
+	o.N = 1
+	if len(args) > 1 {
+		o.N, err = constantCount(args[1], 0)
+		if err != nil {
 			return err
 		}
 		args = slices.Delete(args, 1, 2)
@@ -174,14 +184,15 @@ func (b *binder) shift(x *ast.Over, o *plan.Over, args []operand) (err error) {
 		o.N = -o.N
 	}
 	o.T, err = b.unify(args, "the value and the default of "+x.Fn.Name)
-	if o.X = args[0].E; len(args) > 1 {
+	o.X = args[0].E
+	if len(args) > 1 {
 		o.Else = args[1].E
 	}
 	return err
 }
 
-// rowsOf reads a number of rows or parts. No table has more groups than 31 bits count.
-func rowsOf(o operand, least int64) (int64, error) {
+// constantCount reads a constant number of rows or tiles. It is capped at MaxInt32, which no table exceeds.
+func constantCount(o operand, least int64) (int64, error) {
 	c, ok := plan.AsConst(o.E)
 	if !ok || c.Value.Kind != schema.KindInt || c.Value.I < least {
 		return 0, diag.New(diag.Invalid, o.X.Span(), "a fixed whole number from %d on stands here", least).WithHint("write a number such as 4")
@@ -190,7 +201,7 @@ func rowsOf(o operand, least int64) (int64, error) {
 }
 
 func (b *binder) overOrder(x *ast.Over, o *plan.Over) error {
-	if err := tooWide(len(x.Partition)+len(x.Order), "OVER (…)", x.At); err != nil {
+	if err := checkWidth(len(x.Partition)+len(x.Order), "OVER (…)", x.At); err != nil {
 		return err
 	}
 	for _, term := range x.Partition {
@@ -222,8 +233,11 @@ func (b *binder) overOrder(x *ast.Over, o *plan.Over) error {
 	return nil
 }
 
+// overFrame converts a ROWS frame to distances around an anchor row.
 func overFrame(x *ast.Over, o *plan.Over) error {
-	o.Preceding, o.Following, o.Peers = plan.Unbounded, plan.Unbounded, x.Rows == nil
+	o.Preceding = plan.Unbounded
+	o.Following = plan.Unbounded
+	o.Peers = x.Rows == nil
 	if x.Rows == nil {
 		return nil
 	}
@@ -250,7 +264,7 @@ func overFrame(x *ast.Over, o *plan.Over) error {
 	return nil
 }
 
-// frameRows returns how many rows an end of a frame is away. UNBOUNDED is as far as any table reaches.
+// frameRows returns the offset of a frame bound in rows. UNBOUNDED is MaxInt32.
 func frameRows(x *ast.Over, end *ast.Literal) (int64, error) {
 	if end == nil {
 		return math.MaxInt32, nil
@@ -267,8 +281,8 @@ func frameRows(x *ast.Over, end *ast.Literal) (int64, error) {
 	return rows, nil
 }
 
-// overRows is the error of a window function where one row is asked.
-func (b *binder) overRows(x *ast.Over) error {
+// misplacedWindowError reports a window function where a value of one row is expected.
+func (b *binder) misplacedWindowError(x *ast.Over) error {
 	e := diag.New(diag.Invalid, x.At, "a window function is over the groups of a statement, and stands in its select list, after QUALIFY or in ORDER BY")
 	if !b.selecting {
 		return e.WithHint("a condition on groups stands after QUALIFY; contacts are ranked by IN TOP 10 BY x and ntile(10, x), and compared with POPULATION(avg, x)")
@@ -294,7 +308,7 @@ func (b *binder) qualify(q *plan.Query, s *ast.Select) (err error) {
 	return err
 }
 
-// withQualifiedOrder returns a statement with the order that QUALIFY gives it, as far as the terms have one.
+// withQualifiedOrder returns the statement with the default order that QUALIFY implies, without terms that cannot be sorted.
 func (b *binder) withQualifiedOrder(s *ast.Select) *ast.Select {
 	order := s.QualifiedOrder()
 	if order == nil {
@@ -308,8 +322,8 @@ func (b *binder) withQualifiedOrder(s *ast.Select) *ast.Select {
 	return &out
 }
 
-// noQualify is the error of QUALIFY in a statement that answers rows.
-func (b *binder) noQualify(x ast.Expr) error {
+// misplacedQualifyError reports QUALIFY in an ungrouped statement.
+func (b *binder) misplacedQualifyError(x ast.Expr) error {
 	if _, err := b.expr(x); err != nil {
 		return err
 	}

@@ -8,28 +8,29 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// overlap binds OVERLAP: how many contacts are in exactly which of the segments, one row for each combination that
-// somebody has, the largest first. Who is in none of them is left out.
+// overlap binds OVERLAP as a GROUP BY on the membership of each segment. It counts the contacts of each combination, largest
+// first, and omits those in no segment.
 func (b *binder) overlap(q *plan.Query, s *ast.Overlap) error {
 	if err := b.overlapNames(s); err != nil {
 		return err
 	}
-	if err := b.head(q, nil, s.AsOf); err != nil {
+	if err := b.asOfAndWhere(q, nil, s.AsOf); err != nil {
 		return err
 	}
 	q.Grouped = true
 	q.Totals = []plan.Total{{Fn: plan.TotalRows, T: plan.Of(schema.KindInt)}}
-	some := &plan.Or{}
+	inAny := &plan.Or{}
 	for i, n := range s.Names {
-		set, err := b.setOf(n)
+		set, err := b.membership(n)
 		if err != nil {
 			return err
 		}
 		ref := &plan.GroupRef{Index: i, T: plan.Of(schema.KindBool)}
-		q.Group, some.Terms = append(q.Group, set), append(some.Terms, ref)
+		q.Group = append(q.Group, set)
+		inAny.Terms = append(inAny.Terms, ref)
 		q.Items = append(q.Items, plan.Item{Name: setName(n), X: ref})
 	}
-	q.Having = some
+	q.Having = inAny
 	q.Items = append(q.Items, plan.Item{Name: countName(q.Items), X: &plan.TotalRef{T: plan.Of(schema.KindInt)}})
 	q.Visible = len(q.Items)
 	q.Order = []plan.Order{{Item: len(s.Names), Desc: true}}
@@ -39,7 +40,7 @@ func (b *binder) overlap(q *plan.Query, s *ast.Overlap) error {
 	return nil
 }
 
-// countName is what the column of how many there are is called.
+// countName returns a name for the count column that no segment column has.
 func countName(items []plan.Item) string {
 	for _, i := range items {
 		if i.Name == ContactsTable {
@@ -63,7 +64,7 @@ func (b *binder) overlapNames(s *ast.Overlap) error {
 	return namedOnce(s.Names)
 }
 
-// namedOnce refuses a segment that is named twice.
+// namedOnce rejects a segment that is named twice.
 func namedOnce(ns []ast.SegmentName) error {
 	seen := make(map[string]bool, len(ns))
 	for _, n := range ns {

@@ -27,8 +27,7 @@ func Parameters(stmt ast.Stmt) []string {
 	return out
 }
 
-// UsedParameters returns those values that a statement uses, for a statement that is a part of the one they were
-// given for.
+// UsedParameters returns the subset of values that stmt uses, for a statement nested in another.
 func UsedParameters(stmt ast.Stmt, values map[string]schema.Value) map[string]schema.Value {
 	out := map[string]schema.Value{}
 	for _, name := range Parameters(stmt) {
@@ -39,7 +38,7 @@ func UsedParameters(stmt ast.Stmt, values map[string]schema.Value) map[string]sc
 	return out
 }
 
-// CheckParameters refuses values for parameters that a statement does not have: a mistyped name would
+// CheckParameters rejects values for parameters that a statement does not have: a mistyped name would
 // otherwise go unseen.
 func CheckParameters(stmt ast.Stmt, values map[string]schema.Value) error {
 	if len(values) == 0 {
@@ -51,12 +50,12 @@ func CheckParameters(stmt ast.Stmt, values map[string]schema.Value) error {
 		delete(unused, name)
 	}
 	if len(unused) > 0 {
-		return surplus(slices.Min(slices.Collect(maps.Keys(unused))), names, values)
+		return unusedParameterError(slices.Min(slices.Collect(maps.Keys(unused))), names, values)
 	}
 	return nil
 }
 
-func surplus(name string, names []string, values map[string]schema.Value) error {
+func unusedParameterError(name string, names []string, values map[string]schema.Value) error {
 	e := diag.New(diag.Invalid, diag.Span{}, "a value is given for $%s, which the statement does not have", phrase.Short(name))
 	var missing []string
 	for _, n := range names {

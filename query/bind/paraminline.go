@@ -14,8 +14,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Inline returns a condition with literals in the place of its parameters, without subqueries, and with no name that an attribute could
-// take over, so that its text can be stored.
+// Inline prepares a condition for being stored as text. It replaces parameters by literals, unnests subqueries, and rewrites
+// names that a future attribute could shadow.
 func Inline(cond ast.Expr, sch *schema.Schema, opt Options) (ast.Expr, error) {
 	cond, err := unnest.Condition(ContactsTable, cond, sch)
 	if err != nil {
@@ -33,14 +33,15 @@ func Inline(cond ast.Expr, sch *schema.Schema, opt Options) (ast.Expr, error) {
 		return nil, err
 	}
 	in := &inliner{params: opt.Params, types: opt.Types}
-	if cond = ast.Rewrite(cond, in.replace); in.err != nil {
+	cond = ast.Rewrite(cond, in.replace)
+	if in.err != nil {
 		return cond, in.err
 	}
 	return explicitCalls(cond, sch, opt), nil
 }
 
-// explicitCalls returns a condition without parameters, with waterfall(w) and today() in the place of the names w and current_date,
-// which mean those only while no column is so called.
+// explicitCalls replaces the bare names w and current_date by waterfall(w) and today(), because a column added later could
+// shadow them.
 func explicitCalls(cond ast.Expr, sch *schema.Schema, opt Options) ast.Expr {
 	possible := slices.ContainsFunc(sch.Segments, func(s schema.Segment) bool { return s.Waterfall() })
 	ast.Walk(cond, func(x ast.Expr) bool {
@@ -51,9 +52,12 @@ func explicitCalls(cond ast.Expr, sch *schema.Schema, opt Options) ast.Expr {
 	if !possible {
 		return cond
 	}
-	opt.Params, opt.Types, opt.Sources, opt.calls = nil, nil, nil, map[*ast.Name]*ast.Call{}
+	opt.Params = nil
+	opt.Types = nil
+	opt.Sources = nil
+	opt.calls = map[*ast.Name]*ast.Call{}
 	if _, err := bindQuery(&ast.Count{Where: cond}, sch, opt); err != nil || len(opt.calls) == 0 {
-		return cond // the error is told when the condition is bound for storing
+		return cond // the error is reported when the condition is bound for storing
 	}
 	return ast.Rewrite(cond, func(x ast.Expr) ast.Expr {
 		if n, ok := x.(*ast.Name); ok && opt.calls[n] != nil {
@@ -63,13 +67,14 @@ func explicitCalls(cond ast.Expr, sch *schema.Schema, opt Options) ast.Expr {
 	})
 }
 
-// meansCall notes what a name stands for, if explicitCalls asks.
-func (b *binder) meansCall(n *ast.Name, call *ast.Call) {
+// recordImplicitCall records, for explicitCalls, that a name was bound as a call.
+func (b *binder) recordImplicitCall(n *ast.Name, call *ast.Call) {
 	if b.calls != nil {
 		b.calls[n] = call
 	}
 }
 
+// inliner replaces parameters by literals.
 type inliner struct {
 	params map[string]schema.Value
 	types  map[ast.Span]plan.Type
@@ -83,7 +88,8 @@ func (in *inliner) replace(x ast.Expr) ast.Expr {
 	}
 	switch x := x.(type) {
 	case *ast.Literal:
-		if in.bytes += len(x.Text) + 1; in.bytes > schema.MaxSegmentText {
+		in.bytes += len(x.Text) + 1
+		if in.bytes > schema.MaxSegmentText {
 			in.err = diag.New(diag.Limit, x.At, "with its values the condition of a segment is at most %d bytes long", schema.MaxSegmentText).
 				WithHint("keep many values in a list, CREATE LIST name ($values), and write IN LIST name")
 		}
@@ -95,7 +101,13 @@ func (in *inliner) replace(x ast.Expr) ast.Expr {
 		}
 	case *ast.Has:
 		if _, param := x.Values[0].(*ast.Param); x.Bracketed || param && x.Mode != ast.HasOne {
-			return &ast.Has{X: ast.Rewrite(x.X, in.replace), Mode: x.Mode, Values: in.list(x.Values, plan.Type{}), Bracketed: true, At: x.At}
+			return &ast.Has{
+				X:         ast.Rewrite(x.X, in.replace),
+				Mode:      x.Mode,
+				Values:    in.list(x.Values, plan.Type{}),
+				Bracketed: true,
+				At:        x.At,
+			}
 		}
 	}
 	return nil
@@ -113,7 +125,7 @@ func (in *inliner) list(values []ast.Expr, of plan.Type) []ast.Expr {
 	return ast.Rewrite(all, in.replace)
 }
 
-// literalOf writes a value. A day and an instant become texts, which are read as dates where one is needed.
+// literalOf returns the syntax for a value. Dates and timestamps become texts, which are coerced back where needed.
 func literalOf(v schema.Value, at ast.Span) ast.Expr {
 	literal := func(kind ast.LitKind, text string) ast.Expr {
 		return signed(&ast.Literal{Kind: kind, Text: text, At: at})

@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Limit returns the number after LIMIT, which may be nil, with the value in the place of a parameter.
+// Limit resolves a parameter in LIMIT to a number literal. l may be nil.
 func Limit(l *ast.Literal, params map[string]schema.Value) (*ast.Literal, error) {
 	if l == nil || l.Kind != ast.LitParam {
 		return l, nil
@@ -32,7 +32,7 @@ func Limit(l *ast.Literal, params map[string]schema.Value) (*ast.Literal, error)
 	return &ast.Literal{Kind: ast.LitInt, Text: text, At: l.At}, nil
 }
 
-// Durations returns an expression with values in the place of the parameters that stand for durations, as in WITHIN $period.
+// Durations returns an expression with values instead of the parameters that stand for durations, as in WITHIN $period.
 // It is x itself if there are none.
 func Durations(x ast.Expr, params map[string]schema.Value) (ast.Expr, error) {
 	if !hasLiteralParams(x) {
@@ -69,7 +69,7 @@ func hasLiteralParams(xs ...ast.Expr) (found bool) {
 	return found
 }
 
-// withDurations takes every LitParam but the limits for a duration.
+// withDurations replaces every LitParam, except those in limits, by a duration literal.
 func withDurations[T any](tree T, limits []*ast.Literal, params map[string]schema.Value) (_ T, err error) {
 	tree = ast.Rewrite(tree, func(x ast.Expr) ast.Expr {
 		l, ok := x.(*ast.Literal)

@@ -10,8 +10,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Samples returns values under which a statement is likely to bind before the real ones are known: a number for LIMIT, durations
-// and instants for windows, and null for the others.
+// Samples returns placeholder values with which a prepared statement is likely to bind: a number for LIMIT, durations and
+// instants for windows, and null otherwise.
 func Samples(stmt ast.Stmt, clock int64) map[string]schema.Value {
 	out := map[string]schema.Value{}
 	set := func(x ast.Expr, v schema.Value) {
@@ -75,6 +75,8 @@ func limitAndClock(stmt ast.Stmt) (*ast.Literal, ast.Expr) {
 		return nil, s.AsOf
 	case *ast.Track:
 		return nil, s.Time
+	case *ast.Subscription:
+		return nil, s.Time
 	case *ast.ControlTrigger:
 		return nil, s.SkipBefore
 	case *ast.ShowContact:
@@ -108,11 +110,11 @@ var kindsOfArguments = map[plan.Argument]schema.Kind{
 	plan.ANumber: schema.KindDecimal, plan.AWholeNumber: schema.KindInt, plan.ACondition: schema.KindBool, plan.ASet: schema.KindSet,
 }
 
-// ParameterTypes returns the types of the parameters that are compared with something, calculated with a number, or assigned to
-// a name. bound is Options.Types after the statement was bound with its Samples.
+// ParameterTypes infers the types of parameters from what they are compared with, computed with or assigned to. bound is
+// Options.Types after binding the statement with its Samples.
 func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.Type) map[string]schema.Type {
 	out := map[string]schema.Type{}
-	like := func(t schema.Type, params ...ast.Expr) {
+	infer := func(t schema.Type, params ...ast.Expr) {
 		for _, x := range params {
 			if name, ok := ast.ParamName(ast.Bare(x)); ok && t.Kind != schema.KindNull {
 				out[name] = t
@@ -125,52 +127,86 @@ func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.T
 			switch x := x.(type) {
 			case *ast.Binary:
 				for _, pair := range [][2]ast.Expr{{x.X, x.Y}, {x.Y, x.X}} {
-					if _, ok := ast.Bare(pair[1]).(*ast.Param); ok && (x.Op < ast.OpAdd || bound[pair[0].Span()].Numeric()) {
-						like(typeOf(pair[0]), pair[1])
+					_, ok := ast.Bare(pair[1]).(*ast.Param)
+					if ok && (x.Op < ast.OpAdd || bound[pair[0].Span()].Numeric()) {
+						infer(typeOf(pair[0]), pair[1])
 					}
 				}
 			case *ast.Call:
 				if x.Fn.Name == "to_timestamp" && len(x.Args) == 1 {
-					like(schema.Type{Kind: schema.KindFloat}, x.Args...)
+					infer(schema.Type{Kind: schema.KindFloat}, x.Args...)
 				}
 				for i, arg := range x.Args {
-					like(schema.Type{Kind: kindsOfArguments[typing.Formulas[x.Fn.Name].Takes(i)]}, arg)
+					infer(schema.Type{Kind: kindsOfArguments[typing.Formulas[x.Fn.Name].Takes(i)]}, arg)
 				}
 			case *ast.Between:
-				like(typeOf(x.X), x.Lo, x.Hi)
+				infer(typeOf(x.X), x.Lo, x.Hi)
 			case *ast.IsDistinct:
-				like(typeOf(x.X), x.Y)
+				infer(typeOf(x.X), x.Y)
 			case *ast.In:
-				if len(x.Values) == 1 && x.Values[0].Span().End == x.At.End { // no bracket follows
-					like(schema.Type{Kind: schema.KindSet}, x.Values...)
+				if len(x.Values) == 1 && x.Values[0].Span().End == x.At.End { // IN $list, without parentheses
+					infer(schema.Type{Kind: schema.KindSet}, x.Values...)
 				} else {
-					like(typeOf(x.X), x.Values...)
+					infer(typeOf(x.X), x.Values...)
 				}
 			case *ast.Has:
 				if !x.Bracketed && x.Mode != ast.HasOne {
-					like(schema.Type{Kind: schema.KindSet}, x.Values...)
+					infer(schema.Type{Kind: schema.KindSet}, x.Values...)
 				}
 			}
 			return true
 		})
 	}
+	if s, ok := stmt.(*ast.Insert); ok {
+		types := map[string]schema.Type{}
+		for _, column := range s.Columns {
+			types[column.Name] = columnType(sch, s.Table.Name, column.Name)
+		}
+		for _, item := range StoredColumns(s.Table.Name, sch) {
+			types[item.Name] = item.X.Type().Type
+		}
+		for _, row := range s.Rows {
+			for i, x := range row.Values[:min(len(row.Values), len(s.Columns))] {
+				infer(types[s.Columns[i].Name], x)
+			}
+		}
+	}
 	target, assigns := assignments(stmt)
 	for _, a := range assigns {
-		t, _ := sch.TypeOf(target, ast.Dotted(a.Name.Parts))
-		like(t, a.X)
+		t := columnType(sch, target, ast.Dotted(a.Name.Parts))
+		infer(t, a.X)
 		if sum, ok := a.X.(*ast.Binary); ok && (plan.Type{Type: t}).Numeric() {
-			like(t, sum.X, sum.Y)
+			infer(t, sum.X, sum.Y)
 		}
 	}
 	return out
 }
 
+// columnType is Schema.TypeOf for a table that may be a look-up.
+func columnType(sch *schema.Schema, table, name string) schema.Type {
+	_, isEvent := sch.Event(table)
+	if lookup, ok := sch.Table(table, false); ok && !isEvent && table != ContactsTable {
+		for _, column := range lookup.Columns {
+			if column.Name == name {
+				return column.Type
+			}
+		}
+		return schema.Type{}
+	}
+	t, _ := sch.TypeOf(table, name)
+	return t
+}
+
 func assignments(stmt ast.Stmt) (target string, _ []ast.Assign) {
 	switch s := stmt.(type) {
+	case *ast.Insert:
+		if s.OnConflict != nil {
+			return s.Table.Name, s.OnConflict.Set
+		}
 	case *ast.Upsert:
 		return ContactsTable, s.Set
 	case *ast.Update:
-		return ContactsTable, s.Set
+		return s.Table.Name, s.Set
 	case *ast.Track:
 		return s.Event.Name, s.Props
 	case *ast.TrackContacts:

@@ -13,7 +13,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// nameRow gives the row of a statement over an event type the name after AS, if there is one.
+// nameRow sets the alias of the row in a statement over events.
 func (b *binder) nameRow(as *ast.Ident) error {
 	if as == nil || b.scope.Row == nil {
 		return nil
@@ -22,18 +22,18 @@ func (b *binder) nameRow(as *ast.Ident) error {
 	return checkAlias(as, nil)
 }
 
-// behaviourInTable binds what asks for the events of the row's contact. What names the row becomes a plan.Related. All else is
-// asked once of each contact.
+// behaviourInTable binds a behavioural expression in a statement over events. Parts that are correlated with the row become
+// a plan.Related, and the rest is evaluated once for each contact.
 func (b *binder) behaviourInTable(x ast.Expr) (plan.Expr, error) {
-	if a, ok := x.(*ast.Aggregate); ok && b.isTotal(a) {
-		return nil, b.noTotalHere(a)
+	if a, ok := x.(*ast.Aggregate); ok && b.isRowAggregate(a) {
+		return nil, b.misplacedAggregateError(a)
 	}
 	e, err := b.ofContactEvents(x)
 	if err != nil {
 		return nil, err
 	}
 	e = plan.Replace(e, func(part plan.Expr) (out plan.Expr) {
-		if err == nil && differsByRow(part) {
+		if err == nil && isCorrelated(part) {
 			out, err = b.related(part, x)
 		}
 		return out
@@ -41,47 +41,47 @@ func (b *binder) behaviourInTable(x ast.Expr) (plan.Expr, error) {
 	return e, err
 }
 
-// differsByRow says whether an expression asks for events itself, and names the row in doing so.
-func differsByRow(x plan.Expr) (differs bool) {
+// isCorrelated reports whether x itself selects events, using the current row.
+func isCorrelated(x plan.Expr) (differs bool) {
 	plan.Selections(x, func(_ *plan.Selector, w *plan.Window) {
-		differs = differs || w.Own != nil && (looksAtRow(w.Own.From) || looksAtRow(w.Own.To)) || selectsByRow(x)
+		differs = differs || w.Own != nil && (readsRow(w.Own.From) || readsRow(w.Own.To)) || selectsByRow(x)
 	})
 	return differs
 }
 
-// selectsByRow says whether the row is named in the filters or the values of an expression that asks for events.
+// selectsByRow reports whether the filters or the argument of x refer to the current row.
 func selectsByRow(x plan.Expr) (names bool) {
 	plan.Selections(x, func(s *plan.Selector, _ *plan.Window) { names = names || plan.NamesRow(s.Filter) })
 	a, ok := x.(*plan.Agg)
 	return names || ok && plan.NamesRow(a.Arg)
 }
 
-// looksAtRow says whether an expression of the row, which may be nil, needs more than its contact.
-func looksAtRow(x plan.Expr) bool {
+// readsRow reports whether x, which may be nil, depends on the event row and not only on its contact.
+func readsRow(x plan.Expr) bool {
 	switch x.(type) {
 	case *plan.Prop, *plan.Related:
 		return true
 	}
-	return slices.ContainsFunc(plan.Operands(x), looksAtRow)
+	return slices.ContainsFunc(plan.Operands(x), readsRow)
 }
 
-// related returns what differsByRow in the forms that a plan.Related takes.
+// related rewrites a correlated expression into the forms that plan.Related supports.
 func (b *binder) related(x plan.Expr, written ast.Expr) (plan.Expr, error) {
-	const most = 2 // times that it stands once more in what becomes of it
+	const extraCopies = 2
 	switch x := x.(type) {
 	case *plan.Did:
 		if x.Without == nil {
 			return &plan.Related{X: x}, nil
 		}
 	case *plan.Nth:
-		return b.relatedNth(x), b.again(written.Span(), most+1, x)
+		return b.relatedNth(x), b.countCopies(written.Span(), extraCopies+1, x)
 	case *plan.Agg:
 		if x.Rank != nil {
 			return nil, diag.New(diag.Invalid, written.Span(), "mode(…, n) orders the values of a contact once, and cannot name the row").
 				WithHint("mode(…) without a number can")
 		}
 		if derived := b.derived(x); derived != nil {
-			return derived, b.again(written.Span(), most, x)
+			return derived, b.countCopies(written.Span(), extraCopies, x)
 		}
 		return &plan.Related{X: x}, nil
 	}
@@ -89,9 +89,9 @@ func (b *binder) related(x plan.Expr, written ast.Expr) (plan.Expr, error) {
 		WithHint("the row can be the first step: DID click WITHIN 1h AFTER %s.time AND DID NOT purchase WITHIN 1d AFTER %[1]s.time", phrase.Name(b.scope.Row.Name))
 }
 
-// relate returns an aggregate, as a plan.Related if it must be one.
+// relate wraps an aggregate in a plan.Related if it is correlated.
 func relate(x *plan.Agg) plan.Expr {
-	if differsByRow(x) {
+	if isCorrelated(x) {
 		return &plan.Related{X: x}
 	}
 	return x
@@ -99,7 +99,8 @@ func relate(x *plan.Agg) plan.Expr {
 
 // derived returns recency, gap and share as arithmetic over simpler aggregates; nil for the others.
 func (b *binder) derived(x *plan.Agg) plan.Expr {
-	duration, whole := plan.Of(schema.KindDuration), plan.Of(schema.KindInt)
+	duration := plan.Of(schema.KindDuration)
+	whole := plan.Of(schema.KindInt)
 	switch x.Fn {
 	case plan.AggRecency:
 		return &plan.Arith{Op: plan.Sub, X: plan.IntConst(schema.KindTimestamp, b.clock), Y: relate(x.LastTime()), T: duration}
@@ -118,24 +119,26 @@ func countOf(sel *plan.Selector, w plan.Window) *plan.Agg {
 	return &plan.Agg{Fn: plan.AggCount, Sel: sel, Window: w, T: plan.Of(schema.KindInt)}
 }
 
-// shareOf returns a share as the number of its events over that of some others. as gets each count.
-func shareOf(x *plan.Agg, all *plan.Selector, as func(*plan.Agg) plan.Expr) plan.Expr {
-	return &plan.Arith{Op: plan.Div, X: as(countOf(x.Sel, x.Window)), Y: as(countOf(all, x.Window)), T: typing.Quotient(typing.QuotientDecimals)}
+// shareOf returns a share as the count of its events divided by the count of all. wrap is applied to each count.
+func shareOf(x *plan.Agg, all *plan.Selector, wrap func(*plan.Agg) plan.Expr) plan.Expr {
+	return &plan.Arith{Op: plan.Div, X: wrap(countOf(x.Sel, x.Window)), Y: wrap(countOf(all, x.Window)), T: typing.Quotient(typing.QuotientDecimals)}
 }
 
 // relatedNth compares the time of the n-th event with the ends of the window.
 func (b *binder) relatedNth(x *plan.Nth) plan.Expr {
 	nth := (&plan.Agg{Sel: x.Sel, Window: plan.Window{From: plan.MinTime, To: b.clock}}).LastTime()
 	if x.N > 0 {
-		nth.Fn, nth.N = plan.AggSmallest, x.N
+		nth.Fn = plan.AggSmallest
+		nth.N = x.N
 	}
-	at, own := relate(nth), cmp.Or(x.Window.Own, &plan.Ends{})
-	terms := ranged(at, schema.KindTimestamp, x.Window.From, x.Window.To)
+	at := relate(nth)
+	own := cmp.Or(x.Window.Own, &plan.Ends{})
+	terms := rangeTerms(at, schema.KindTimestamp, x.Window.From, x.Window.To)
 	if own.From != nil {
 		terms = append(terms, &plan.Cmp{Op: plan.Ge, X: at, Y: own.From})
 	}
 	if own.To != nil {
 		terms = append(terms, &plan.Cmp{Op: plan.Le, X: at, Y: own.To})
 	}
-	return &plan.Call{Fn: plan.FnCoalesce, Args: []plan.Expr{all(terms), plan.IntConst(schema.KindBool, 0)}, T: x.Type()}
+	return &plan.Call{Fn: plan.FnCoalesce, Args: []plan.Expr{conjunction(terms), plan.IntConst(schema.KindBool, 0)}, T: x.Type()}
 }

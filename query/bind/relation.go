@@ -12,12 +12,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// This file binds the expressions of a SELECT whose rows are not those of a shard, but come of joins and subselects. Package relational
-// knows where the columns come from. What is computed of them means the same as in any other statement.
+// This file binds the expressions of a SELECT over joins and subqueries. Package relational resolves the columns, and
+// expressions mean the same as in any other statement.
 
 // Resolver knows the columns of such rows.
 type Resolver interface {
-	// Has says whether a name is a column, of these rows or of an outer SELECT.
+	// Has reports whether a name is a column, of these rows or of an outer SELECT.
 	Has(n *ast.Name) bool
 	// Column binds a name. outer says that it is a column of an outer SELECT, and so the same for all rows and groups of this one.
 	Column(n *ast.Name) (e plan.Expr, outer bool, err error)
@@ -38,7 +38,7 @@ func OverRelation(columns Resolver, asOf ast.Expr, sch *schema.Schema, opt Optio
 	if err != nil {
 		return nil, err
 	}
-	err = b.head(b.newQuery(), nil, asOf)
+	err = b.asOfAndWhere(b.newQuery(), nil, asOf)
 	b.relation = columns
 	return &Relation{b}, err
 }
@@ -49,7 +49,7 @@ func (r *Relation) Clock() int64 { return r.b.clock }
 // Condition binds a condition on a row.
 func (r *Relation) Condition(x ast.Expr) (plan.Expr, error) { return r.b.condition(x) }
 
-// Operand binds a value. Called by the Resolver, it binds it in the place of the subquery, which may be among groups.
+// Operand binds a value. When the Resolver calls it, the scope is that of the subquery's position, which may be grouped.
 func (r *Relation) Operand(x ast.Expr) (typing.Operand, error) { return r.b.operand(x) }
 
 // Equal binds x = y.
@@ -70,7 +70,7 @@ func (r *Relation) Compare(x typing.Operand, operator string, y typing.Operand) 
 	return nil, diag.New(diag.Invalid, x.X.Span(), "%q is no comparison", operator).WithHint("write =, <>, <, <=, > or >=")
 }
 
-// Unify brings values to one type, as those of a CASE, and returns it. in says where they stand, for the error.
+// Unify coerces values to a common type, as CASE does, and returns it. in describes their position, for errors.
 func (r *Relation) Unify(values []typing.Operand, in string) (plan.Type, error) {
 	if err := r.b.refuseArrays(values...); err != nil {
 		return plan.Type{}, err
@@ -78,13 +78,13 @@ func (r *Relation) Unify(values []typing.Operand, in string) (plan.Type, error) 
 	return r.b.unify(values, in)
 }
 
-// SharingTypes returns options under which all SELECTs of one statement know which types of the dialect the others have found.
+// SharingTypes returns options with which all SELECTs of one statement share their table of PostgreSQL types.
 func (o Options) SharingTypes() Options {
 	o.sqlTypes = map[plan.Expr]plan.SQLType{}
 	return o
 }
 
-// TypeLike gives a new column the type of the dialect that an item has.
+// TypeLike gives a new column the PostgreSQL type of an item.
 func (r *Relation) TypeLike(column plan.Expr, item plan.Item) {
 	t := item.SQLType
 	if t == plainType && r.b.sqlType(item.X) != anyType {
@@ -93,7 +93,7 @@ func (r *Relation) TypeLike(column plan.Expr, item plan.Item) {
 	r.b.noteType(column, t)
 }
 
-// TypeLikeAll is TypeLike for a column that takes each of some values that were unified.
+// TypeLikeAll is TypeLike for a column that takes each of the given values that were unified.
 func (r *Relation) TypeLikeAll(column plan.Expr, values []typing.Operand) {
 	var exprs []plan.Expr
 	onlyQuotients := column.Type().Kind == schema.KindFloat
@@ -121,7 +121,8 @@ func (r *Relation) Value(column plan.Expr) plan.Expr {
 	return column
 }
 
-// Selection is a SELECT without its FROM. Window functions may stand in it though it has no groups, and DISTINCT makes none.
+// Selection is a bound SELECT without its FROM. It may have window functions without groups, and DISTINCT is not turned into
+// groups.
 type Selection struct {
 	*plan.Query
 	Distinct   bool
@@ -134,7 +135,7 @@ type Selection struct {
 // Select binds all clauses of a SELECT but WITH and FROM.
 func (r *Relation) Select(s *ast.Select) (Selection, error) {
 	b := r.b
-	s, err := b.spelledOutOfRelation(s)
+	s, err := b.desugarForRelation(s)
 	if err != nil {
 		return Selection{}, err
 	}
@@ -146,9 +147,11 @@ func (r *Relation) Select(s *ast.Select) (Selection, error) {
 			return out, err
 		}
 	}
+
+	// GROUP BY comes first, because the select list is matched against its terms.
 	g := newGrouping(q, b.scope, s.Items)
 	q.Grouped = b.grouped(s)
-	g.ofRows = !q.Grouped
+	g.ungrouped = !q.Grouped
 	out.Ranges = g.ranges
 	terms := s.Group
 	if slices.ContainsFunc(s.Group, isGroupingSets) {
@@ -159,7 +162,7 @@ func (r *Relation) Select(s *ast.Select) (Selection, error) {
 		}
 	}
 	for i, x := range terms {
-		if err := tooWide(i+1, "GROUP BY", x.Span()); err != nil {
+		if err := checkWidth(i+1, "GROUP BY", x.Span()); err != nil {
 			return out, err
 		}
 		if sets, ok := x.(*ast.GroupSets); ok {
@@ -172,11 +175,11 @@ func (r *Relation) Select(s *ast.Select) (Selection, error) {
 	}
 	sc := b.scope
 	sc.group = g
-	if err := b.within(sc, func() error { return b.selection(&out, s) }); err != nil {
+	if err := b.withScope(sc, func() error { return b.selection(&out, s) }); err != nil {
 		return out, err
 	}
 	if !q.Grouped && len(q.Totals) > 0 {
-		return out, misplacedTotal(diag.Span{})
+		return out, misplacedRelationAggregateError(diag.Span{})
 	}
 	if err := b.limit(&q.Limit, s.Limit); err != nil {
 		return out, err
@@ -184,17 +187,19 @@ func (r *Relation) Select(s *ast.Select) (Selection, error) {
 	if err := b.limit(&q.Offset, s.Offset); err != nil {
 		return out, err
 	}
+
+	// The plan's limit includes the rows that OFFSET skips. The sum saturates.
 	if q.Limit > 0 {
 		q.Limit += min(q.Offset, math.MaxInt64-q.Limit)
 	}
-	return out, tooLarge(q.Size(maxNodes), diag.Span{})
+	return out, checkPlanSize(q.Size(maxNodes), diag.Span{})
 }
 
-// spelledOutOfRelation is spelledOut for the rows of a Resolver. It also writes out the stars, and leaves DISTINCT to the caller.
-func (b *binder) spelledOutOfRelation(s *ast.Select) (*ast.Select, error) {
+// desugarForRelation is like desugar for the rows of a Resolver. It also expands stars, and leaves DISTINCT to the caller.
+func (b *binder) desugarForRelation(s *ast.Select) (*ast.Select, error) {
 	out := *s
-	if b.abbreviates(s) {
-		w := speller{binder: b, from: s, aliases: map[string]ast.Expr{}, known: map[string]bool{}, keepsTable: true}
+	if b.usesShorthand(s) {
+		w := nameExpander{binder: b, from: s, aliases: map[string]ast.Expr{}, known: map[string]bool{}, keepsTable: true}
 		out = *w.statement()
 		if w.err != nil {
 			return nil, w.err
@@ -212,11 +217,11 @@ func (b *binder) spelledOutOfRelation(s *ast.Select) (*ast.Select, error) {
 			return nil, err
 		}
 		out.Items = append(out.Items, columns...)
-		if err := tooWide(len(out.Items), "the answer", i.At); err != nil {
+		if err := checkWidth(len(out.Items), "the answer", i.At); err != nil {
 			return nil, err
 		}
 	}
-	if other := b.distinctInBrackets(&out); other != nil {
+	if other := b.distinctInParentheses(&out); other != nil {
 		out = *other
 	}
 	if len(out.Group) == 1 && b.meansAll(out.Group[0], &out) {
@@ -226,14 +231,14 @@ func (b *binder) spelledOutOfRelation(s *ast.Select) (*ast.Select, error) {
 	return &out, nil
 }
 
-// selection binds the clauses that are about groups, or about rows beside their window functions.
+// selection binds the select list, HAVING, QUALIFY, ORDER BY and DISTINCT ON.
 func (b *binder) selection(out *Selection, s *ast.Select) error {
 	q := out.Query
 	for _, i := range s.Items {
 		if err := b.item(q, i); err != nil {
 			return err
 		}
-		if err := tooWide(len(q.Items), "the answer", i.At); err != nil {
+		if err := checkWidth(len(q.Items), "the answer", i.At); err != nil {
 			return err
 		}
 	}
@@ -258,8 +263,8 @@ func (b *binder) selection(out *Selection, s *ast.Select) error {
 	return nil
 }
 
-// ofRelation binds what the Resolver knows; ok is false for all else.
-func (b *binder) ofRelation(x ast.Expr) (e plan.Expr, ok bool, err error) {
+// viaResolver binds the expressions that the Resolver handles. ok is false for any other.
+func (b *binder) viaResolver(x ast.Expr) (e plan.Expr, ok bool, err error) {
 	switch x := x.(type) {
 	case *ast.Name:
 		return b.columnOfRelation(x)
@@ -267,19 +272,19 @@ func (b *binder) ofRelation(x ast.Expr) (e plan.Expr, ok bool, err error) {
 		e, err = b.relation.Subquery(x)
 	case *ast.Aggregate:
 		switch {
-		case !b.isTotal(x):
+		case !b.isRowAggregate(x):
 			e, err = b.relation.OfContact(x)
-		case b.scope.group == nil || b.scope.group.ofRows:
-			err = misplacedTotal(x.At)
+		case b.scope.group == nil || b.scope.group.ungrouped:
+			err = misplacedRelationAggregateError(x.At)
 		default:
-			e, err = b.total(x)
+			e, err = b.rowAggregate(x)
 		}
 	case *ast.Call:
 		if x.Fn.Name != ast.WaterfallFn && typing.Functions[x.Fn.Name].Takes != typing.ASalt {
 			return nil, false, nil
 		}
 		e, err = b.relation.OfContact(x)
-	case *ast.Did, *ast.Nth, *ast.KnownFor, *ast.Sequence, *ast.LastOf, *ast.HasObject, *ast.InSegment,
+	case *ast.Did, *ast.Nth, *ast.KnownFor, *ast.Sequence, *ast.LastOf, *ast.HasObject, *ast.InSegment, *ast.Reachable,
 		*ast.InTop, *ast.Ntile, *ast.Population, *ast.Same, *ast.Transition:
 		e, err = b.relation.OfContact(x)
 	default:
@@ -288,7 +293,7 @@ func (b *binder) ofRelation(x ast.Expr) (e plan.Expr, ok bool, err error) {
 	return e, true, err
 }
 
-func misplacedTotal(at diag.Span) error {
+func misplacedRelationAggregateError(at diag.Span) error {
 	return diag.New(diag.Invalid, at, "an aggregate over rows stands in a select list, after HAVING or in ORDER BY, and in no other aggregate").
 		WithHint("compute it in a subselect")
 }
@@ -304,12 +309,12 @@ func (b *binder) columnOfRelation(n *ast.Name) (_ plan.Expr, ok bool, err error)
 		e, err = b.clockName(n, err)
 		return e, true, err
 	}
-	isUngrouped := err == nil && !outer && g != nil && !g.ofRows
+	isUngrouped := err == nil && !outer && g != nil && !g.ungrouped
 	return e, !isUngrouped, err
 }
 
-// isTotalOfRelation is isTotal for the rows of a Resolver, whose columns come before the names of events.
-func (b *binder) isTotalOfRelation(x *ast.Aggregate) bool {
+// isRelationAggregate is isRowAggregate for the rows of a Resolver, whose columns shadow event types.
+func (b *binder) isRelationAggregate(x *ast.Aggregate) bool {
 	if x.Star || x.Sel == nil {
 		return x.Window == nil
 	}
@@ -337,9 +342,9 @@ func OpenTable(s *ast.Select, sch *schema.Schema, opt Options) (*Table, error) {
 	if err := b.from(q, s.From); err != nil {
 		return nil, err
 	}
-	// The alias matters here only to conditions over other events. One that cannot name a row there is still good for a join.
+	// Only correlated conditions use the alias here. One that is invalid for them still works in a join.
 	_ = b.nameRow(s.As)
-	if err := b.head(q, s.Where, s.AsOf); err != nil {
+	if err := b.asOfAndWhere(q, s.Where, s.AsOf); err != nil {
 		return nil, err
 	}
 	if err := b.star(q, s.From.At); err != nil {

@@ -15,20 +15,22 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// relatives are what a statement asks of many contacts before it asks one, each once however often it is written.
+// relatives collects the values that depend on many contacts, such as ranks and population averages. They are computed
+// before the statement, each once.
 type relatives struct {
-	list   []plan.Relative // each after those that it holds
+	list   []plan.Relative // in dependency order
 	byText map[string]int  // by plan text and clock, the index in list
-	inside ast.Expr        // the TOP, BOTTOM, ntile or POPULATION whose contacts are being bound
-	depth  int             // of the path of segments where inside was entered
+	inside ast.Expr        // the enclosing TOP, BOTTOM, ntile or POPULATION
+	depth  int             // the length of the reference path when inside was entered
 
-	// asWritten keeps apart what is the same under some clocks only, such as WITHIN 1mo and WITHIN 31d. A COUNT has the same
-	// relatives under every clock, because the boundaries of a live segment are found under one and used under others.
+	// asWritten also distinguishes relatives by their text, since WITHIN 1mo and WITHIN 31d are equal only at some clocks. A
+	// COUNT must have the same list at every clock, because a live segment's boundaries are computed at one and used at
+	// others.
 	asWritten bool
-	asOf      string // of the references that are being bound
+	asOf      string // the AS OF clauses of the enclosing segment references
 }
 
-// relative returns the reference to what has to be known of many contacts.
+// relative registers r unless an equal relative exists, and returns a reference to it.
 func (b *binder) relative(x ast.Expr, r plan.Relative, t plan.Type) (plan.Expr, error) {
 	key := plan.RelativeString(r) + strconv.FormatInt(b.clock, 36)
 	if b.rels.asWritten {
@@ -39,34 +41,38 @@ func (b *binder) relative(x ast.Expr, r plan.Relative, t plan.Type) (plan.Expr, 
 		if b.rels.byText == nil {
 			b.rels.byText = map[string]int{}
 		}
-		if i = len(b.rels.list); i == schema.MaxRelatives {
+		i = len(b.rels.list)
+		if i == schema.MaxRelatives {
 			return nil, diag.New(diag.Limit, x.Span(), "a statement ranks or compares all contacts in at most %d ways", i).WithHint("ask in several statements")
 		}
-		b.rels.list, b.rels.byText[key] = append(b.rels.list, r), i
+		b.rels.list = append(b.rels.list, r)
+		b.rels.byText[key] = i
 	}
 	return &plan.RelRef{Index: i, T: t}, nil
 }
 
 // inTop binds IN TOP and IN BOTTOM.
 func (b *binder) inTop(x *ast.InTop) (plan.Expr, error) {
-	if err := b.relativeHere(x); err != nil {
+	if err := b.checkRelativeAllowed(x); err != nil {
 		return nil, err
 	}
 	out := &plan.Top{Bottom: x.Bottom, Percent: x.Percent || x.N.Kind == ast.LitPercent}
 	var err error
-	if out.N, err = topCount(x, out.Percent); err != nil {
+	out.N, err = topCount(x, out.Percent)
+	if err != nil {
 		return nil, err
 	}
-	if out.Ranked, err = b.ranked(x, x.By, x.Among); err != nil {
+	out.Ranked, err = b.ranked(x, x.By, x.Among)
+	if err != nil {
 		return nil, err
 	}
-	if err := ranks(x.By, out.By); err != nil {
+	if err := checkRankable(x.By, out.By); err != nil {
 		return nil, err
 	}
 	return b.relative(x, out, plan.Of(schema.KindBool))
 }
 
-// topCount reads how many contacts, or how many hundredths of them, are in the top.
+// topCount reads the number or percentage of IN TOP.
 func topCount(x *ast.InTop, percent bool) (schema.Value, error) {
 	word := "TOP"
 	if x.Bottom {
@@ -96,18 +102,20 @@ func topCount(x *ast.InTop, percent bool) (schema.Value, error) {
 	return v, nil
 }
 
-// above says whether an INT or DECIMAL that is not negative is more than n.
+// above reports whether an INT or DECIMAL that is not negative is more than n.
 func above(v schema.Value, n int64) bool {
-	whole, rest := v.I, false
+	whole := v.I
+	rest := false
 	for range v.Scale {
-		whole, rest = whole/10, rest || whole%10 != 0
+		rest = rest || whole%10 != 0
+		whole /= 10
 	}
 	return whole > n || whole == n && rest
 }
 
 // ntile binds ntile(n, x AMONG …).
 func (b *binder) ntile(x *ast.Ntile) (plan.Expr, error) {
-	if err := b.relativeHere(x); err != nil {
+	if err := b.checkRelativeAllowed(x); err != nil {
 		return nil, err
 	}
 	if x.N == 0 {
@@ -122,7 +130,7 @@ func (b *binder) ntile(x *ast.Ntile) (plan.Expr, error) {
 		return nil, err
 	}
 	out := &plan.Ntile{Ranked: r, N: x.N, Desc: x.Desc}
-	if err := ranks(x.X, out.By); err != nil {
+	if err := checkRankable(x.X, out.By); err != nil {
 		return nil, err
 	}
 	e, err := b.relative(x, out, plan.Of(schema.KindInt))
@@ -132,14 +140,20 @@ func (b *binder) ntile(x *ast.Ntile) (plan.Expr, error) {
 	return b.typed(e, plan.SQLInt4), nil
 }
 
-// ranked binds the expression and the AMONG of a population, which are asked of a contact.
+// ranked binds the value and the AMONG condition of a population, in the scope of a contact.
 func (b *binder) ranked(x, by, among ast.Expr) (r plan.Ranked, err error) {
 	b.selectors++
-	outer, depth := b.rels.inside, b.rels.depth
-	b.rels.inside, b.rels.depth = x, len(b.refs.path)
-	defer func() { b.rels.inside, b.rels.depth = outer, depth }()
-	err = b.within(b.contact(), func() error {
-		if r.By, err = b.expr(by); err != nil || among == nil {
+	outer := b.rels.inside
+	depth := b.rels.depth
+	b.rels.inside = x
+	b.rels.depth = len(b.refs.path)
+	defer func() {
+		b.rels.inside = outer
+		b.rels.depth = depth
+	}()
+	err = b.withScope(b.contactScope(), func() error {
+		r.By, err = b.expr(by)
+		if err != nil || among == nil {
 			return err
 		}
 		r.Among, err = b.condition(among)
@@ -148,12 +162,13 @@ func (b *binder) ranked(x, by, among ast.Expr) (r plan.Ranked, err error) {
 	return r, err
 }
 
-// ranks refuses to rank by what has no order, or is the same for everybody.
-func ranks(x ast.Expr, e plan.Expr) error {
+// checkRankable rejects a ranking by a constant or an unordered type.
+func checkRankable(x ast.Expr, e plan.Expr) error {
 	t := e.Type()
 	if _, ok := plan.AsConst(e); ok {
 		d := diag.New(diag.Invalid, x.Span(), "%s is the same for every contact", phrase.Expr(x))
-		if l, ok := ast.Bare(x).(*ast.Literal); ok && l.Kind == ast.LitText && lex.IsPlain(l.Text) {
+		l, ok := ast.Bare(x).(*ast.Literal)
+		if ok && l.Kind == ast.LitText && lex.IsPlain(l.Text) {
 			return d.WithHint("a name stands without quotes: %s", phrase.Name(l.Text))
 		}
 		return d.WithHint("rank by an attribute, or by what a contact did, as in sum(purchase.amount)")
@@ -168,8 +183,8 @@ func ranks(x ast.Expr, e plan.Expr) error {
 	return d
 }
 
-// relativeHere says whether something may be asked here that needs all contacts to be known.
-func (b *binder) relativeHere(x ast.Expr) error {
+// checkRelativeAllowed returns an error if the current scope cannot compare contacts.
+func (b *binder) checkRelativeAllowed(x ast.Expr) error {
 	if b.scope.group != nil {
 		return b.relativeInGroup(x)
 	}
@@ -185,12 +200,12 @@ func (b *binder) relativeHere(x ast.Expr) error {
 		return diag.New(diag.Invalid, x.Span(), "other contacts cannot be asked for here")
 	}
 	if _, ok := x.(*ast.Same); !ok && b.rels.inside != nil {
-		return b.nestedRelative(x)
+		return b.nestedRelativeError(x)
 	}
 	return nil
 }
 
-// asCondition is how a relative is written as a condition.
+// asCondition prints a relative as part of a condition, for hints.
 func (b *binder) asCondition(x ast.Expr) string {
 	switch x := x.(type) {
 	case *ast.Ntile:
@@ -205,8 +220,8 @@ func (b *binder) asCondition(x ast.Expr) string {
 	return phrase.Expr(x)
 }
 
-// nestedRelative is the error of a population that is told by another population.
-func (b *binder) nestedRelative(x ast.Expr) error {
+// nestedRelativeError reports a ranking or population inside another.
+func (b *binder) nestedRelativeError(x ast.Expr) error {
 	r := &b.refs
 	if len(r.path) == b.rels.depth {
 		return diag.New(diag.Invalid, x.Span(), "%s stands inside %s: TOP, BOTTOM, ntile and POPULATION do not nest", relativeName(x), relativeName(b.rels.inside)).
@@ -222,7 +237,7 @@ func (b *binder) nestedRelative(x ast.Expr) error {
 		WithHint("make a static segment of it: CREATE STATIC SEGMENT … AS IN SEGMENT %s", seg)
 }
 
-// relativeName names a relative by its word.
+// relativeName returns the keyword of a relative, for errors.
 func relativeName(x ast.Expr) string {
 	switch x := x.(type) {
 	case *ast.InTop:
@@ -238,7 +253,7 @@ func relativeName(x ast.Expr) string {
 	return "OF SAME"
 }
 
-// relativeInGroup is the error of what is asked of a contact where a group is asked.
+// relativeInGroup returns the error for a relative that is neither grouped nor aggregated.
 func (b *binder) relativeInGroup(x ast.Expr) error {
 	e, err := b.inRow(x)
 	if err != nil {
@@ -263,14 +278,14 @@ var overallFns = map[string]plan.OverallFn{
 	"median": plan.OverallPercentile, "stddev": plan.OverallStddev,
 }
 
-// foreignOverall are other names for them.
+// foreignOverall maps other systems' names to these, for hints.
 var foreignOverall = map[string]string{
 	"mean": "avg", "average": "avg", "std": "stddev", "stdev": "stddev", "stddev_pop": "stddev", "total": "sum", "quantile": "p75", "percentile": "p75", "p50th": "median",
 }
 
 // population binds POPULATION(fn, x AMONG …).
 func (b *binder) population(x *ast.Population) (plan.Expr, error) {
-	if err := b.relativeHere(x); err != nil {
+	if err := b.checkRelativeAllowed(x); err != nil {
 		return nil, err
 	}
 	out := &plan.Overall{}
@@ -278,10 +293,12 @@ func (b *binder) population(x *ast.Population) (plan.Expr, error) {
 		return nil, err
 	}
 	var err error
-	if out.Ranked, err = b.ranked(x, x.X, x.Among); err != nil {
+	out.Ranked, err = b.ranked(x, x.X, x.Among)
+	if err != nil {
 		return nil, err
 	}
-	written, name := out.By, strings.ToLower(x.Fn.Name)
+	written := out.By
+	name := strings.ToLower(x.Fn.Name)
 	if name == "sum" || name == "avg" || name == "stddev" {
 		out.By = b.addend(plan.Total{Fn: plan.TotalSum, X: written}, x.At)
 	}
@@ -292,13 +309,14 @@ func (b *binder) population(x *ast.Population) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return b.totalOf(e, typeRule(name, x.At, x.X), false, written), nil
+	return b.typedAggregate(e, typeRule(name, x.At, x.X), false, written), nil
 }
 
 func overallFn(out *plan.Overall, n ast.Ident) error {
 	name := strings.ToLower(n.Name)
 	if fn, ok := overallFns[name]; ok {
-		if out.Fn = fn; fn == plan.OverallPercentile {
+		out.Fn = fn
+		if fn == plan.OverallPercentile {
 			out.P = 50
 		}
 		return nil
@@ -308,7 +326,8 @@ func overallFn(out *plan.Overall, n ast.Ident) error {
 		if err != nil || p < 1 || p > 99 {
 			return diag.New(diag.Invalid, n.At, "there is no %s; the percentiles are p1 to p99", phrase.Short(name)).WithHint("the least is min, the largest max")
 		}
-		out.Fn, out.P = plan.OverallPercentile, uint8(p)
+		out.Fn = plan.OverallPercentile
+		out.P = uint8(p)
 		return nil
 	}
 	e := diag.New(diag.Name, n.At, "POPULATION has no %s", phrase.Name(name))
@@ -332,17 +351,18 @@ func overallType(out *plan.Overall, x *ast.Population) error {
 	sums := t.Numeric() || t.Kind == schema.KindDuration && out.Fn != plan.OverallStddev
 	switch out.Fn {
 	case plan.OverallCount:
-		out.By, out.T = counted(out.By), plan.Of(schema.KindInt)
+		out.By = counted(out.By)
+		out.T = plan.Of(schema.KindInt)
 		return nil
 	case plan.OverallMin, plan.OverallMax, plan.OverallPercentile:
 		out.T = t
 		if !typing.Ordered(t.Kind) {
-			return noOverall(x, t)
+			return populationTypeError(x, t)
 		}
 		return nil
 	}
 	if !sums {
-		return noOverall(x, t)
+		return populationTypeError(x, t)
 	}
 	out.T = t
 	out.T.Quotient = false
@@ -358,7 +378,7 @@ func overallType(out *plan.Overall, x *ast.Population) error {
 	return nil
 }
 
-// counted makes what is counted a value that has an order.
+// counted replaces a value of an unordered type by 1, keeping its nulls, so that it can be counted.
 func counted(e plan.Expr) plan.Expr {
 	if typing.Ordered(e.Type().Kind) {
 		return e
@@ -367,7 +387,7 @@ func counted(e plan.Expr) plan.Expr {
 	return &plan.Case{Whens: []plan.When{one}, Else: &plan.Const{}, T: plan.Of(schema.KindInt)}
 }
 
-func noOverall(x *ast.Population, t plan.Type) error {
+func populationTypeError(x *ast.Population, t plan.Type) error {
 	what := phrase.Expr(x.X)
 	e := diag.New(diag.Type, x.X.Span(), "there is no %s of %s, which is %s", x.Fn.Name, what, phrase.Type(t))
 	switch t.Kind {

@@ -13,13 +13,14 @@ var sameFns = [...]plan.SameFn{ast.SameAny: plan.SameAny, ast.SameNone: plan.Sam
 
 // same binds ANY, NONE, ALL and COUNT OF SAME.
 func (b *binder) same(x *ast.Same) (plan.Expr, error) {
-	if err := b.relativeHere(x); err != nil {
+	if err := b.checkRelativeAllowed(x); err != nil {
 		return nil, err
 	}
 	b.selectors++
 	out := &plan.Same{Fn: sameFns[x.Mode]}
-	err := b.within(b.contact(), func() (err error) {
-		if out.Attr, err = b.sameAttr(&x.Attr); err == nil {
+	err := b.withScope(b.contactScope(), func() (err error) {
+		out.Attr, err = b.sameAttr(&x.Attr)
+		if err == nil {
 			out.Cond, err = b.condition(x.Cond)
 		}
 		return err
@@ -34,7 +35,7 @@ func (b *binder) same(x *ast.Same) (plan.Expr, error) {
 	return b.relative(x, out, t)
 }
 
-// sameAttr binds the attribute whose equal values make contacts the same.
+// sameAttr binds the attribute of OF SAME, which groups contacts into accounts.
 func (b *binder) sameAttr(n *ast.Name) (*plan.Attr, error) {
 	e, err := b.name(n)
 	if err != nil {
@@ -54,8 +55,9 @@ func (b *binder) sameAttr(n *ast.Name) (*plan.Attr, error) {
 	return a, nil
 }
 
-// ofAccount makes a comparison with COUNT OF SAME false where the account is null, as it is of the other OF SAME.
-func ofAccount(e plan.Expr, sides ...ast.Expr) plan.Expr {
+// falseWithoutAccount makes a comparison with COUNT OF SAME false, rather than unknown, if the attribute is null. The other
+// OF SAME forms behave that way too.
+func falseWithoutAccount(e plan.Expr, sides ...ast.Expr) plan.Expr {
 	for _, x := range sides {
 		if s, ok := ast.Bare(x).(*ast.Same); ok && s.Mode == ast.SameCount {
 			return &plan.IsTrue{X: e}

@@ -10,31 +10,38 @@ import (
 // Column is a column of a file.
 type Column = names.Column
 
-// scope says what stands where the binder is: names, and in a grouped statement totals.
+// scope determines what names and aggregates mean at the binder's current position.
 type scope struct {
 	names.Scope
-	group   *grouping      // what is asked is a group of rows; nil: one row
-	total   *ast.Aggregate // the total in whose brackets the row is asked
-	totalOf *grouping      // whose total that is
-	only    plan.Expr      // the FILTER of the total that is being bound
+	group          *grouping      // nil unless the expression is evaluated for a group
+	aggregate      *ast.Aggregate // the enclosing aggregate over rows
+	aggregateGroup *grouping      // the grouping that it belongs to
+	filter         plan.Expr      // the FILTER of the aggregate being bound
 
-	argument *argument // the calculation of an aggregate of events, in which one of them is asked
-	bundled  string    // the event whose name may stand before a property in the totals of a bundle
+	argument     *argument // set inside the computed argument of a per-contact aggregate
+	groupedEvent string    // inside an eventGroup: the event type that may qualify a property
 }
 
-// contact is the scope of one contact, whatever stands round it.
-func (b *binder) contact() scope {
+// contactScope returns the scope of one contact, independent of the current scope.
+func (b *binder) contactScope() scope {
 	return scope{Scope: names.Scope{Schema: b.sch, Kind: names.OfContact, Lookups: b.tables, Needs: b.scope.Needs}}
 }
 
-// ofEvents is the scope of one of some events: inside […], or as the row of a table.
-func (b *binder) ofEvents(events []*schema.EventType, table bool) scope {
-	return scope{Scope: names.Scope{Schema: b.sch, Kind: names.OfEvent, Events: events, Table: table, Lookups: b.tables, Needs: b.scope.Needs}}
+// eventScope returns the scope of one event: inside […], or as the row of a table.
+func (b *binder) eventScope(events []*schema.EventType, table bool) scope {
+	return scope{Scope: names.Scope{
+		Schema:  b.sch,
+		Kind:    names.OfEvent,
+		Events:  events,
+		Table:   table,
+		Lookups: b.tables,
+		Needs:   b.scope.Needs,
+	}}
 }
 
-// ofOthers is the scope of one of the events that are asked for where the binder is. It sees the statement's row.
-func (b *binder) ofOthers(events []*schema.EventType) scope {
-	sc := b.ofEvents(events, false)
+// innerEventScope is like eventScope, but keeps the statement's row visible, for correlation.
+func (b *binder) innerEventScope(events []*schema.EventType) scope {
+	sc := b.eventScope(events, false)
 	sc.Row = b.scope.Row
 	return sc
 }
@@ -46,7 +53,7 @@ func (b *binder) name(x *ast.Name) (plan.Expr, error) {
 		return b.nameInGroup(x)
 	case sc.argument != nil:
 		return b.nameInArgument(x)
-	case len(x.Parts) > 1 && x.Parts[0].Name == sc.bundled && (sc.Row == nil || sc.Row.Name != sc.bundled):
+	case len(x.Parts) > 1 && x.Parts[0].Name == sc.groupedEvent && (sc.Row == nil || sc.Row.Name != sc.groupedEvent):
 		x = &ast.Name{Parts: x.Parts[1:]}
 	case b.ofContact != nil && sc.Table:
 		return b.nameOfEventOrContact(x)

@@ -17,53 +17,52 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The work that references may cause in one statement: each is bound anew, under its own clock, so that a
-// few segments that name each other twice could be millions of conditions.
+// Limits on inlining segments. Each reference is bound separately, under its own clock, so a few segments that each use
+// another twice could expand to millions of conditions.
 const (
 	maxReferenced = schema.MaxStatementBytes // bytes of conditions
 	referenceCost = 64                       // what a reference costs beside its bytes
 )
 
-// references is what a binder knows of the stored conditions that it is in.
+// references tracks the stored definitions that are being inlined.
 type references struct {
-	path   []stored // from the statement's own reference inwards
-	bytes  int      // of the conditions bound so far
-	inner  int      // 1 if what is bound is itself to be referred to
+	path   []definition // from the statement's own reference inwards
+	bytes  int          // of the conditions bound so far
+	inner  int          // 1 if the text being bound will itself be referenced
 	trees  map[treeKey]ast.Expr
-	failed bool // an error has the name of its segment already
+	failed bool // the error already names its segment
 }
 
-// stored is a stored condition: that of a plain segment, or of a part of a waterfall.
-type stored struct {
+// definition identifies a stored text: a segment, a named value, a channel's consent, or a part of a waterfall.
+type definition struct {
 	seg  *schema.Segment
-	part int // whole: the segment itself
+	part int // or wholeSegment
 }
 
-// whole is the part that is no part.
-const whole = -1
+// wholeSegment is the part of a definition that is not a waterfall.
+const wholeSegment = -1
 
 type treeKey struct {
 	id   schema.SegmentID
 	part int
 }
 
-func (s stored) text() string {
-	if s.part == whole {
+func (s definition) text() string {
+	if s.part == wholeSegment {
 		return s.seg.Text
 	}
 	return s.seg.Parts[s.part].Text
 }
 
-// name is what the condition is called, as it is written.
-func (s stored) name() string {
-	if s.part == whole {
+// name returns the definition's name, quoted as in a statement.
+func (s definition) name() string {
+	if s.part == wholeSegment {
 		return phrase.Name(s.seg.Name)
 	}
 	return phrase.Name(s.seg.Name) + "." + phrase.Name(s.seg.Parts[s.part].Name)
 }
 
-// inSegment binds IN SEGMENT and IN ANY SEGMENT: sets of contacts, asked of the event's contact where the
-// row is an event.
+// inSegment binds IN SEGMENT and IN ANY SEGMENT. In a statement over events they apply to the event's contact.
 func (b *binder) inSegment(x *ast.InSegment) (plan.Expr, error) {
 	if b.scope.Kind == names.OfFile || b.scope.Kind == names.OfConstant {
 		return nil, diag.New(diag.Invalid, x.At, "a contact's segments cannot be asked for here")
@@ -81,7 +80,7 @@ func (b *binder) inSegment(x *ast.InSegment) (plan.Expr, error) {
 		e = &plan.Or{Terms: terms}
 	}
 	if b.scope.group != nil {
-		return nil, b.notGrouped(x, e.Type())
+		return nil, b.notGroupedError(x, e.Type())
 	}
 	return e, nil
 }
@@ -91,21 +90,22 @@ func (b *binder) oneSegment(x *ast.InSegment, n ast.SegmentName) (plan.Expr, err
 	if err != nil {
 		return nil, err
 	}
-	asked := b.selectors
+	selectorsBefore := b.selectors
 	e, err := b.reference(x, n, of)
-	if err == nil && b.selectors > asked && b.scope.Kind == names.OfEvent && !b.scope.Table {
+	if err == nil && b.selectors > selectorsBefore && b.scope.Kind == names.OfEvent && !b.scope.Table {
 		return nil, diag.New(diag.Invalid, spanOf(n), "inside […] a condition is about one event, and the segment %s asks for others", of.name()).
 			WithHint("put IN SEGMENT %s outside the brackets and join it with AND", of.name())
 	}
 	return e, err
 }
 
-// reference binds a reference to what its name means.
-func (b *binder) reference(x *ast.InSegment, n ast.SegmentName, of stored) (plan.Expr, error) {
+// reference binds one segment reference, according to the kind of segment and any AS OF or FOR.
+func (b *binder) reference(x *ast.InSegment, n ast.SegmentName, of definition) (plan.Expr, error) {
 	var err error
 	clock := b.clock
 	if x.AsOf != nil {
-		if clock, err = b.asOf(x.AsOf); err != nil {
+		clock, err = b.asOf(x.AsOf)
+		if err != nil {
 			return nil, err
 		}
 		outer := b.rels.asOf
@@ -118,15 +118,15 @@ func (b *binder) reference(x *ast.InSegment, n ast.SegmentName, of stored) (plan
 	case x.For != nil && of.seg.Live():
 		return b.stayed(x, of)
 	case x.For != nil:
-		return nil, unrecorded(x.For.At, of, "who fitted its condition then is IN SEGMENT "+of.name()+" AS OF now() - "+x.For.Text)
-	case of.part == whole:
-		return b.condOf(of, n.Name.At, clock)
+		return nil, notLiveError(x.For.At, of, "who fitted its condition then is IN SEGMENT "+of.name()+" AS OF now() - "+x.For.Text)
+	case of.part == wholeSegment:
+		return b.inlineSegment(of, n.Name.At, clock)
 	}
 	return b.partOf(of, spanOf(n), clock)
 }
 
-// member binds a reference to a static segment: the list of now, whatever the clock, or those who have been
-// in it for some time.
+// member binds membership of a static segment: its current members regardless of the clock, or with FOR those added long
+// enough ago.
 func (b *binder) member(seg *schema.Segment, since *ast.Literal) (plan.Expr, error) {
 	if since == nil {
 		return &plan.Member{Attr: seg.Attr}, nil
@@ -137,21 +137,22 @@ func (b *binder) member(seg *schema.Segment, since *ast.Literal) (plan.Expr, err
 	}
 	ms, _ := b.time().Ago(d)
 	if ms == 0 {
-		ms = -1 // nobody was added in 1970 either
+		ms = -1 // 0 would mean no limit
 	}
 	return &plan.Member{Attr: seg.Attr, Until: ms}, nil
 }
 
-// condOf binds a stored condition under a clock, as a set.
-func (b *binder) condOf(of stored, at diag.Span, clock int64) (plan.Expr, error) {
-	asked, selectors := b.zone, b.selectors
+// inlineSegment binds a stored condition at a clock, in the base's zone. Unknown counts as false.
+func (b *binder) inlineSegment(of definition, at diag.Span, clock int64) (plan.Expr, error) {
+	outerZone := b.zone
+	selectors := b.selectors
 	b.zone = b.baseZone
-	e, err := b.condOnPath(of, at, clock)
-	b.zone = asked
+	e, err := b.bindDefinition(of, at, clock)
+	b.zone = outerZone
 	if err != nil {
-		return nil, b.segmentFailed(of, at, err)
+		return nil, b.wrapSegmentError(of, at, err)
 	}
-	if asked.Name() != b.baseZone.Name() {
+	if outerZone.Name() != b.baseZone.Name() {
 		if err := b.noteZoneOf(of, at, e, b.selectors > selectors); err != nil {
 			return nil, err
 		}
@@ -159,32 +160,34 @@ func (b *binder) condOf(of stored, at diag.Span, clock int64) (plan.Expr, error)
 	return &plan.IsTrue{X: e}, nil
 }
 
-// condOnPath binds a stored condition while it is on the path of references.
-func (b *binder) condOnPath(of stored, at diag.Span, clock int64) (e plan.Expr, err error) {
+// bindDefinition binds a stored condition, with its definition on the reference path.
+func (b *binder) bindDefinition(of definition, at diag.Span, clock int64) (e plan.Expr, err error) {
 	if err := b.enterSegment(of, at); err != nil {
 		return nil, err
 	}
 	outer := b.clock
 	b.clock = clock
-	sc := b.contact()
-	sc.Needs = nil // what a segment needs is noted with the segment
-	err = b.within(sc, func() error {
+	sc := b.contactScope()
+	sc.Needs = nil // these dependencies are recorded with the segment
+	err = b.withScope(sc, func() error {
 		x, err := b.tree(of)
 		if err == nil {
 			e, err = b.condition(x)
 		}
 		return err
 	})
-	b.clock, b.refs.path = outer, b.refs.path[:len(b.refs.path)-1]
+	b.clock = outer
+	b.refs.path = b.refs.path[:len(b.refs.path)-1]
 	return e, err
 }
 
-// enterSegment puts a stored condition on the path, unless its segment is there already or the path is too long.
-func (b *binder) enterSegment(of stored, at diag.Span) error {
+// enterSegment pushes a definition on the reference path. It rejects cycles and excessive expansion.
+func (b *binder) enterSegment(of definition, at diag.Span) error {
 	r := &b.refs
-	if i := slices.IndexFunc(r.path, func(s stored) bool { return s.seg == of.seg }); i >= 0 {
+	i := slices.IndexFunc(r.path, func(s definition) bool { return s.seg == of.seg })
+	if i >= 0 {
 		r.failed = true
-		return circle(at, append(r.path[i:len(r.path):len(r.path)], of))
+		return cycleError(at, append(r.path[i:len(r.path):len(r.path)], of))
 	}
 	r.bytes += len(of.text()) + referenceCost
 	if len(r.path)+r.inner >= schema.MaxNesting || r.bytes > maxReferenced {
@@ -200,8 +203,8 @@ func (b *binder) enterSegment(of stored, at diag.Span) error {
 	return nil
 }
 
-// circle is the error of segments that refer to each other.
-func circle(at diag.Span, path []stored) *diag.Error {
+// cycleError returns the error for segments that refer to each other.
+func cycleError(at diag.Span, path []definition) *diag.Error {
 	names := make([]string, len(path))
 	for i, s := range path {
 		names[i] = s.name()
@@ -211,7 +214,7 @@ func circle(at diag.Span, path []stored) *diag.Error {
 }
 
 // tree returns the parsed form of a stored condition.
-func (b *binder) tree(of stored) (ast.Expr, error) {
+func (b *binder) tree(of definition) (ast.Expr, error) {
 	key := treeKey{of.seg.ID, of.part}
 	if x, ok := b.refs.trees[key]; ok {
 		return x, nil
@@ -228,20 +231,26 @@ func (b *binder) tree(of stored) (ast.Expr, error) {
 	return x, nil
 }
 
-// segmentFailed returns the error of a stored condition as one of the reference, with the segment's name.
-func (b *binder) segmentFailed(of stored, at diag.Span, err error) error {
+// wrapSegmentError moves an error inside a stored condition to the place of the reference, and names the segment.
+func (b *binder) wrapSegmentError(of definition, at diag.Span, err error) error {
 	d, ok := errors.AsType[*diag.Error](err)
 	if !ok {
 		return err
 	}
 	out := *d
-	out.Span, out.Text = at, ""
+	out.Span = at
+	out.Text = ""
 	if b.refs.failed {
 		return &out
 	}
 	b.refs.failed = true
+	if of.seg.IsChannel() {
+		out.Msg = "the consent of the channel " + of.name() + " is not valid any more: " + d.Msg
+		out.Hint = phrase.JoinHints(d.Hint, "change it with ALTER CHANNEL "+of.name()+" CONSENT (…)")
+		return &out
+	}
 	word := "SEGMENT "
-	if of.part != whole {
+	if of.part != wholeSegment {
 		word = "WATERFALL "
 	}
 	out.Msg = "the condition of the segment " + of.name() + " is not valid any more: " + d.Msg
@@ -249,13 +258,13 @@ func (b *binder) segmentFailed(of stored, at diag.Span, err error) error {
 	return &out
 }
 
-// reserve leaves room for the reference to what is bound, so that nobody makes a segment that cannot be asked.
+// reserve lowers the limits by the cost of one reference, so that every stored segment can also be used.
 func (r *references) reserve() {
-	r.inner, r.bytes = 1, schema.MaxSegmentText+schema.MaxSets*referenceCost
+	r.inner = 1
+	r.bytes = schema.MaxSegmentText + schema.MaxSets*referenceCost
 }
 
-// Stored binds a condition that is to be stored and evaluated later, and returns what it needs. It has no
-// parameters.
+// Stored binds a condition that will be stored, and returns its dependencies. It cannot have parameters.
 func Stored(x ast.Expr, sch *schema.Schema, opt Options) (*names.Needs, error) {
 	opt.Params, opt.Zone = nil, nil
 	opt.Dialect = ast.Muster
@@ -267,7 +276,7 @@ func Stored(x ast.Expr, sch *schema.Schema, opt Options) (*names.Needs, error) {
 	b.refs.reserve()
 	e, err := b.condition(x)
 	if err == nil {
-		err = tooLarge(plan.Size(e, maxNodes), x.Span())
+		err = checkPlanSize(plan.Size(e, maxNodes), x.Span())
 	}
 	needs.Sort()
 	return needs, err

@@ -42,17 +42,17 @@ func (b *binder) sequence(x *ast.Sequence) (plan.Expr, error) {
 		out.Spanning = &d
 	}
 	if x.Window != nil && x.Window.Kind == ast.WinEachOf {
-		return nil, noEachOf(x.Window, "a sequence has one window").
+		return nil, eachOfError(x.Window, "a sequence has one window").
 			WithHint("join one DID SEQUENCE (…) for each window with AND")
 	}
-	if out.Window, err = b.eventWindow(x.Window, all); err != nil {
+	out.Window, err = b.eventWindow(x.Window, all)
+	if err != nil {
 		return nil, err
 	}
 	return negated(x.Not || x.Never, out), nil
 }
 
-// stepNames returns what the steps are called, all of them later ones as yet, and the types that they name, in
-// creation order.
+// stepNames returns the steps, all still marked as not yet visible, and their event types in creation order.
 func (b *binder) stepNames(x *ast.Sequence) (steps []names.Step, all []*schema.EventType, err error) {
 	for i := range x.Steps {
 		s := &x.Steps[i]
@@ -65,25 +65,27 @@ func (b *binder) stepNames(x *ast.Sequence) (steps []names.Step, all []*schema.E
 		}
 		step := stepOf(i, s.Sel, s.As, events)
 		step.Kind = names.StepLater
-		steps, all = append(steps, step), append(all, events...)
+		steps = append(steps, step)
+		all = append(all, events...)
 	}
 	slices.SortFunc(all, func(a, c *schema.EventType) int { return int(a.ID) - int(c.ID) })
 	return steps, slices.Compact(all), nil
 }
 
-// stepOf is a step as the conditions of later ones see it: under the name after AS, or as the one event that it is over.
+// stepOf describes a step for the filters of later steps. Its name is its alias, or its only event type.
 func stepOf(i int, sel *ast.Selector, as *ast.Ident, events []*schema.EventType) names.Step {
 	out := names.Step{Index: i, Events: events, Per: sel.Per}
 	switch {
 	case as != nil:
-		out.Name, out.As = as.Name, true
+		out.Name = as.Name
+		out.As = true
 	case len(sel.Events) == 1:
 		out.Name = sel.Events[0].Name
 	}
 	return out
 }
 
-// checkStep checks what a step says beside its events; earlier are the steps before it.
+// checkStep validates a step's NOT, NEXT, window and alias.
 func checkStep(s *ast.Step, i int, earlier []names.Step) error {
 	switch {
 	case i == 0 && (s.Not || s.Next):
@@ -118,11 +120,13 @@ func checkAlias(as *ast.Ident, earlier []names.Step) error {
 	return nil
 }
 
-// step binds one step, whose condition sees the steps before it, and makes it one that can be seen.
+// step binds step i, whose filter sees the earlier steps, and then makes it visible to later ones.
 func (b *binder) step(x *ast.Sequence, i int, steps []names.Step) (out plan.Step, err error) {
 	s := &x.Steps[i]
-	out.Not, out.Next = s.Not, s.Next
-	if out.Sel, err = b.selected(s.Sel, steps[i].Events, steps); err != nil {
+	out.Not = s.Not
+	out.Next = s.Next
+	out.Sel, err = b.selectorOfTypes(s.Sel, steps[i].Events, steps)
+	if err != nil {
 		return out, err
 	}
 	steps[i].Kind = names.StepChosen
@@ -131,7 +135,8 @@ func (b *binder) step(x *ast.Sequence, i int, steps []names.Step) (out plan.Step
 	}
 	if s.Window != nil {
 		var d calendar.Duration
-		if d, err = typing.Duration(s.Window.D); err == nil {
+		d, err = typing.Duration(s.Window.D)
+		if err == nil {
 			out.Within = &d
 		}
 	}
@@ -146,22 +151,28 @@ func (b *binder) lastOf(x *ast.LastOf) (plan.Expr, error) {
 	}
 	var events, of []*schema.EventType
 	var err error
-	if out.Sel, events, err = b.selector(x.Sel); err != nil {
+	out.Sel, events, err = b.selector(x.Sel)
+	if err != nil {
 		return nil, err
 	}
-	if out.Of, of, err = b.selector(x.Of); err != nil {
+	out.Of, of, err = b.selector(x.Of)
+	if err != nil {
 		return nil, err
 	}
-	if out.SelOn, err = b.propertyOn(x.On, events); err != nil {
+	out.SelOn, err = b.propertyOn(x.On, events)
+	if err != nil {
 		return nil, err
 	}
-	if out.OfOn, err = b.propertyOn(x.On, of); err != nil {
+	out.OfOn, err = b.propertyOn(x.On, of)
+	if err != nil {
 		return nil, err
 	}
 	if err := cmp.Or(names.PerHas(x.Sel.Per, out.SelOn, x.On.At), names.PerHas(x.Of.Per, out.OfOn, x.On.At)); err != nil {
 		return nil, err
 	}
-	if a, c := out.SelOn.T, out.OfOn.T; a != c {
+	a := out.SelOn.T
+	c := out.OfOn.T
+	if a != c {
 		return nil, diag.New(diag.Type, x.On.At, "%s is %s in %s but %s in %s", phrase.Name(x.On.Name), a, phrase.Selector(x.Sel), c, phrase.Selector(x.Of)).
 			WithHint("ON takes a property that has one type in both")
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// segmentColumn is the name that stands for the segment or part by which a statement groups.
+// segmentColumn is the name that represents the segment or part by which a statement groups.
 const segmentColumn = "segment"
 
-// groupSets is the error of SEGMENT (…) and WATERFALL w anywhere but in GROUP BY, where setsTerm binds them.
+// groupSets returns the error for SEGMENT (…) and WATERFALL w anywhere but in GROUP BY, where setsTerm binds them.
 func (b *binder) groupSets(x *ast.GroupSets) (plan.Expr, error) {
 	return nil, diag.New(diag.Invalid, x.At, "SEGMENT (…) and WATERFALL … stand by themselves after GROUP BY").
 		WithHint("the name of the group is segment: SELECT segment, count(*) FROM contacts GROUP BY SEGMENT (a, b)")
@@ -32,19 +32,19 @@ func (b *binder) setsTerm(g *grouping, x *ast.GroupSets) error {
 	ref := &plan.GroupRef{Index: len(g.q.Group), T: sets.Type()}
 	g.q.Group = append(g.q.Group, sets)
 	g.add(x, plan.String(sets), ref)
-	g.sets = &setsTerm{name: nameOfSet(ref, texts), called: []string{segmentColumn}}
+	g.sets = &setsTerm{name: nameOfSet(ref, texts), aliases: []string{segmentColumn}}
 	if x.Alias != nil {
-		g.sets.called = []string{x.Alias.Name}
+		g.sets.aliases = []string{x.Alias.Name}
 	} else if x.Waterfall != nil {
-		g.sets.called = append(g.sets.called, x.Waterfall.Name)
+		g.sets.aliases = append(g.sets.aliases, x.Waterfall.Name)
 	}
 	return nil
 }
 
-// setsTerm is what a grouped statement knows of its SEGMENT (…) or WATERFALL.
+// setsTerm is the SEGMENT (…) or WATERFALL term of a grouped statement.
 type setsTerm struct {
-	name   plan.Expr // TEXT: the group's name
-	called []string  // the words that stand for it
+	name    plan.Expr // TEXT: the group's name
+	aliases []string  // the names that refer to it
 }
 
 // sets binds the conditions, and returns the names of the groups.
@@ -70,21 +70,22 @@ func (b *binder) sets(x *ast.GroupSets) (*plan.InSets, []string, error) {
 	out := &plan.InSets{}
 	var texts []string
 	for _, n := range x.Segments {
-		e, err := b.setOf(n)
+		e, err := b.membership(n)
 		if err != nil {
 			return nil, nil, err
 		}
-		out.Conds, texts = append(out.Conds, e), append(texts, setName(n))
+		out.Conds = append(out.Conds, e)
+		texts = append(texts, setName(n))
 	}
 	return out, texts, nil
 }
 
-// setOf binds a segment, or a part, as the set that it is.
-func (b *binder) setOf(n ast.SegmentName) (plan.Expr, error) {
+// membership binds membership of a segment or a waterfall part.
+func (b *binder) membership(n ast.SegmentName) (plan.Expr, error) {
 	return b.oneSegment(&ast.InSegment{Names: []ast.SegmentName{n}, At: spanOf(n)}, n)
 }
 
-// nameOfSet is the name of a group by its number.
+// nameOfSet returns an expression that maps a set's number to its name.
 func nameOfSet(ref *plan.GroupRef, names []string) plan.Expr {
 	out := &plan.Case{Else: &plan.Const{}, T: plan.Of(schema.KindText)}
 	for i, n := range names {
@@ -94,15 +95,14 @@ func nameOfSet(ref *plan.GroupRef, names []string) plan.Expr {
 	return out
 }
 
-// setName binds a name that stands for the segment or part by which the statement groups. ok is false where it
-// means something else.
+// nameOfSets binds a name that refers to the segment or part of the current group. ok is false for any other name.
 func (b *binder) nameOfSets(x *ast.Name) (e plan.Expr, ok bool, err error) {
 	g := b.scope.group
 	if g.sets == nil || len(x.Parts) != 1 {
 		return nil, false, nil
 	}
 	name := x.Parts[0].Name
-	if !slices.Contains(g.sets.called, name) {
+	if !slices.Contains(g.sets.aliases, name) {
 		return nil, false, nil
 	}
 	if g.named[name] {

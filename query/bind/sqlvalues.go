@@ -14,10 +14,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The values of SQL that have no function of plans: nullif, epoch, unnest, CAST, and constants that take the type of their place.
+// This file binds SQL forms that have no function in plans: nullif, epoch, unnest, CAST, and literals that take their type
+// from the context.
 
-// ownCall binds a function that is not in typing.Functions; ok is false if there is none of that name.
-func (b *binder) ownCall(x *ast.Call) (e plan.Expr, ok bool, err error) {
+// specialCall binds a function that is not in typing.Functions; ok is false if there is none of that name.
+func (b *binder) specialCall(x *ast.Call) (e plan.Expr, ok bool, err error) {
 	if form, ok := statisticForms[x.Fn.Name]; ok {
 		e, err = b.statistic(x, form)
 		return e, true, err
@@ -50,7 +51,7 @@ func (b *binder) nullIf(x *ast.Call, args []operand) (plan.Expr, error) {
 		return nil, err
 	}
 	out := &plan.Case{Whens: []plan.When{{Cond: equal, Then: &plan.Const{}}}, Else: args[0].E, T: args[0].E.Type()}
-	return out, b.again(x.At, 1, args[0].E)
+	return out, b.countCopies(x.At, 1, args[0].E)
 }
 
 // epoch binds the seconds of a duration, or those from 1970 to a time.
@@ -68,7 +69,7 @@ func (b *binder) epoch(o operand) (plan.Expr, error) {
 	return &plan.Arith{Op: plan.Div, X: length, Y: plan.IntConst(schema.KindDuration, calendar.Second), T: typing.Quotient(typing.QuotientDecimals)}, nil
 }
 
-// unnest binds unnest(set), which is a term of GROUP BY and nothing else.
+// unnest binds unnest(set), which is allowed only as a whole GROUP BY term.
 func (b *binder) unnest(x *ast.Call) (plan.Expr, error) {
 	if b.unnesting != x {
 		set := phrase.Expr(x.Args[0])
@@ -79,14 +80,14 @@ func (b *binder) unnest(x *ast.Call) (plan.Expr, error) {
 	return &plan.Unnest{X: set}, err
 }
 
-// asTerm binds an expression of a row that may be a term of GROUP BY.
+// asTerm calls bind with unnest allowed at the root of x.
 func (b *binder) asTerm(x ast.Expr, bind func(ast.Expr) (plan.Expr, error)) (plan.Expr, error) {
 	b.unnesting, _ = ast.Bare(x).(*ast.Call)
 	defer func() { b.unnesting = nil }()
 	return bind(x)
 }
 
-// oneUnnest refuses a second unnest among the terms.
+// oneUnnest rejects a second unnest among the terms.
 func oneUnnest(terms []plan.Expr, at diag.Span) error {
 	is := func(e plan.Expr) bool { _, ok := e.(*plan.Unnest); return ok }
 	if last := len(terms) - 1; is(terms[last]) && slices.ContainsFunc(terms[:last], is) {
@@ -100,8 +101,9 @@ func (b *binder) strictCast(x *ast.TryCast, o operand) (plan.Expr, error) {
 	if name := x.Type.Name; name == "INT" || name == "DECIMAL" || name == "FLOAT" {
 		b.inDays(&o)
 	}
-	from, written := o.E.Type(), x.Type
-	if written.Name == "DECIMAL" && len(written.Args) == 0 { // as many decimals as there are
+	from := o.E.Type()
+	written := x.Type
+	if written.Name == "DECIMAL" && len(written.Args) == 0 { // DECIMAL without a scale keeps all decimals
 		if c, ok := plan.AsConst(o.E); ok && from.Kind == schema.KindText {
 			return constantAs(o, c.Value.S, typing.AnyNumber)
 		} else if from.Numeric() {
@@ -120,13 +122,13 @@ func (b *binder) strictCast(x *ast.TryCast, o operand) (plan.Expr, error) {
 	case from == to && !isFileText(b, o.E):
 		return o.E, nil
 	case !typing.Castable(from.Kind, t.Kind) && (from.Kind != schema.KindBool || !to.Numeric()):
-		return nil, noCast(x, o, to)
+		return nil, castTypeError(x, o, to)
 	case constant && from.Kind == schema.KindText && typing.Rank(t.Kind) > 0:
 		return b.constantTime(o, c.Value.S, t.Kind)
 	case constant && !c.Value.Null() && from.Kind == schema.KindTimestamp && t.Kind == schema.KindDate:
 		return plan.IntConst(schema.KindDate, b.zone.DayOf(c.Value.I)), nil
 	case from.Kind == schema.KindDate && t.Kind == schema.KindTimestamp:
-		err = b.adapt(&o, to)
+		err = b.coerce(&o, to)
 		return o.E, err
 	case b.scope.Kind == names.OfFile && from.Kind == schema.KindText:
 		return &plan.Cast{X: o.E, T: to, Must: true}, nil
@@ -137,18 +139,21 @@ func (b *binder) strictCast(x *ast.TryCast, o operand) (plan.Expr, error) {
 	return &plan.Cast{X: o.E, T: to, Strict: mayFail}, nil
 }
 
-// constantTime reads a text as a day or an instant. Of an instant a day is the one that it lies in.
+// constantTime parses a text as a DATE or TIMESTAMP. For a DATE, a time of day is dropped.
 func (b *binder) constantTime(o operand, text string, kind schema.Kind) (plan.Expr, error) {
-	err := b.adaptText(&o, text, kind)
-	if day := len("2026-04-01"); err != nil && kind == schema.KindDate && b.adaptText(&o, text, schema.KindTimestamp) == nil && len(text) > day {
-		err = b.adaptText(&o, text[:day], kind)
+	err := b.coerceText(&o, text, kind)
+	day := len("2026-04-01")
+	if err != nil && kind == schema.KindDate && b.coerceText(&o, text, schema.KindTimestamp) == nil && len(text) > day {
+		err = b.coerceText(&o, text[:day], kind)
 	}
 	return o.E, err
 }
 
-func noCast(x *ast.TryCast, o operand, to plan.Type) error {
+func castTypeError(x *ast.TryCast, o operand, to plan.Type) error {
 	e := diag.New(diag.Type, x.At, "CAST cannot make %s of %s", to, phrase.Type(o.E.Type()))
-	switch what, from := phrase.Expr(ast.Bare(o.X)), o.E.Type(); {
+	what := phrase.Expr(ast.Bare(o.X))
+	from := o.E.Type()
+	switch {
 	case from.Kind == schema.KindDuration && to.Numeric():
 		return e.WithHint("write floor((%s) / 1d) for whole days", what)
 	case typing.IsTime(o.E) && to.Numeric():
@@ -161,9 +166,10 @@ func noCast(x *ast.TryCast, o operand, to plan.Type) error {
 	return e
 }
 
-// constantAs returns the number or the truth that a text spells.
+// constantAs parses a text as a number or a boolean.
 func constantAs(o operand, text string, t plan.Type) (plan.Expr, error) {
-	if truth := slices.Index([]string{"false", "true", "f", "t"}, strings.ToLower(text)); t.Kind == schema.KindBool && truth >= 0 {
+	truth := slices.Index([]string{"false", "true", "f", "t"}, strings.ToLower(text))
+	if t.Kind == schema.KindBool && truth >= 0 {
 		return plan.IntConst(schema.KindBool, int64(truth%2)), nil
 	}
 	if !t.Numeric() || !typing.IsNumber(text) {
@@ -173,16 +179,17 @@ func constantAs(o operand, text string, t plan.Type) (plan.Expr, error) {
 	return typing.Literal(&ast.Literal{Kind: numberKind(digits), Text: digits, At: o.X.Span()}, map[bool]string{true: "-"}[minus])
 }
 
-// loosely says whether a constant may take the type of its place. A stored condition has its constants as they are meant, because
-// nothing in its text would show the nodes of an older release that they cannot read it.
-func (b *binder) loosely() bool {
+// allowsImplicitCasts reports whether literals may take their type from the context. Stored conditions may not, because
+// nodes of an older release could not tell from the text that they cannot bind it.
+func (b *binder) allowsImplicitCasts() bool {
 	return b.scope.Needs == nil && len(b.refs.path) == 0 && b.scope.Kind != names.OfFile
 }
 
-// unquote makes a number or a truth of a quoted constant that stands opposite to one.
+// unquote converts a quoted literal to a number or boolean if the other operand is one.
 func (b *binder) unquote(x, y *operand) {
 	for _, o := range [...][2]*operand{{x, y}, {y, x}} {
-		if t := o[1].E.Type(); typing.IsText(o[0].E) && (t.Numeric() || t.Kind == schema.KindBool) && b.loosely() {
+		t := o[1].E.Type()
+		if typing.IsText(o[0].E) && (t.Numeric() || t.Kind == schema.KindBool) && b.allowsImplicitCasts() {
 			if _, constant := plan.AsConst(o[1].E); !constant || b.postgres() {
 				if e, err := constantAs(*o[0], o[0].E.(*plan.Const).Value.S, t); err == nil {
 					o[0].E = e
@@ -192,23 +199,23 @@ func (b *binder) unquote(x, y *operand) {
 	}
 }
 
-// daysBeside makes days of a whole number that is added to a DATE or taken from it.
-func (b *binder) daysBeside(op ast.Op, date operand, n *operand) {
-	const most = 10_000 * 366
+// coerceDays converts an integer constant that is added to or subtracted from a DATE into days.
+func (b *binder) coerceDays(op ast.Op, date operand, n *operand) {
+	const limit = 10_000 * 366
 	c, ok := plan.AsConst(n.E)
-	if ok && op <= ast.OpSub && date.E.Type().Kind == schema.KindDate && c.Value.Kind == schema.KindInt && -most < c.Value.I && c.Value.I < most && b.loosely() {
+	if ok && op <= ast.OpSub && date.E.Type().Kind == schema.KindDate && c.Value.Kind == schema.KindInt && -limit < c.Value.I && c.Value.I < limit && b.allowsImplicitCasts() {
 		n.E = plan.IntConst(schema.KindDuration, c.Value.I*calendar.Day)
 	}
 }
 
-// inDays makes a number of the time between two DATEs, where a DURATION could not stand.
+// inDays converts the difference of two DATEs to a number of days, where a number is required.
 func (b *binder) inDays(o *operand) {
-	if o.E.Type().Kind == schema.KindDuration && b.loosely() && b.isDays(o.E) {
+	if o.E.Type().Kind == schema.KindDuration && b.allowsImplicitCasts() && b.isDays(o.E) {
 		o.E = &plan.Arith{Op: plan.Div, X: o.E, Y: plan.IntConst(schema.KindDuration, calendar.Day), T: typing.Quotient(typing.QuotientDecimals)}
 	}
 }
 
-// isDays says whether a duration is one DATE minus another, a part of that, or its avg, min or max over rows.
+// isDays reports whether a duration is one DATE minus another, a part of that, or its avg, min or max over rows.
 func (b *binder) isDays(e plan.Expr) bool {
 	switch e := e.(type) {
 	case *plan.Arith:

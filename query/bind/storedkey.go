@@ -7,11 +7,11 @@ import (
 	"github.com/musterdb/muster/query/plan"
 )
 
-// Whoever may choose the keys can read a whole look-up or list, row by row. Under Options.StoredKeysOnly a statement reaches only the
-// rows that contacts and events point to.
+// A caller that can choose keys can read a whole look-up or list, row by row. With Options.StoredKeysOnly a statement
+// reaches only the rows that contacts and events refer to.
 
-// The functions that a stored value may pass through. Parts of values, such as a first digit, would reach many rows that nobody points
-// to. So they may only be looked for in a list, which has nothing more to tell.
+// The functions that may be applied to a stored key. A part of a value, such as its first digit, could reach unrelated rows,
+// so it is allowed only for lists, which reveal nothing but membership.
 var (
 	keyFunctions       = []plan.Fn{plan.FnLower, plan.FnUpper, plan.FnTrim, plan.FnDomain}
 	listValueFunctions = slices.Concat(keyFunctions, []plan.Fn{plan.FnSubstring, plan.FnSplitPart, plan.FnDateTrunc, plan.FnSHA256, plan.FnMD5})
@@ -31,7 +31,7 @@ func (b *binder) checkStoredKey(key plan.Expr, through []plan.Fn, at diag.Span) 
 		WithHint("ask with an attribute or a property, or use a segment or a named value that somebody with the role has defined")
 }
 
-// isStored says whether an expression is a value of a contact or an event, at most passed through some functions.
+// isStored reports whether an expression is a value of a contact or an event, at most passed through some functions.
 func (b *binder) isStored(x plan.Expr, through []plan.Fn) bool {
 	switch x := x.(type) {
 	case *plan.Attr, *plan.Prop, *plan.StepProp:

@@ -10,8 +10,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Rows binds a question for the rows of a table that satisfy a condition, whose items are the contact's id,
-// and for an event or an object its contact and time.
+// Rows binds a query for the rows of a table that satisfy a condition. It selects the contact's id, or for events and
+// objects their contact and time.
 func Rows(table string, where ast.Expr, sch *schema.Schema, opt Options) (*plan.Query, error) {
 	where, err := unnest.Condition(table, where, sch)
 	if err == nil {
@@ -28,15 +28,16 @@ func Rows(table string, where ast.Expr, sch *schema.Schema, opt Options) (*plan.
 	if err := b.from(q, ast.Ident{Name: table}); err != nil {
 		return nil, err
 	}
-	if err := b.head(q, where, nil); err != nil {
+	if err := b.asOfAndWhere(q, where, nil); err != nil {
 		return nil, err
 	}
 	b.identify(q)
-	q.Visible, q.Relatives = len(q.Items), b.rels.list
-	return q, tooLarge(q.Size(maxNodes), diag.Span{})
+	q.Visible = len(q.Items)
+	q.Relatives = b.rels.list
+	return q, checkPlanSize(q.Size(maxNodes), diag.Span{})
 }
 
-// identify adds the items that say which row it is.
+// identify adds the columns that identify a row.
 func (b *binder) identify(q *plan.Query) {
 	if !b.scope.Table {
 		id, _ := b.sch.AttrByID(schema.AttrIDOf)
@@ -60,18 +61,19 @@ func propExpr(ev *schema.EventType, p schema.Property) *plan.Prop {
 	return &plan.Prop{Name: p.Name, ByEvent: map[schema.EventID]schema.PropID{ev.ID: p.ID}, T: plan.Type{Type: p.Type}}
 }
 
-// contactIn binds contact IN (condition) of a statement over an event. ok is false where the brackets hold
-// values: what stands first in them decides by its type.
+// contactIn binds contact IN (condition) in a statement over events. ok is false for a list of values; the type of the first
+// element decides.
 func (b *binder) contactIn(x *ast.In) (e plan.Expr, ok bool, err error) {
 	if !isContact(x.X) || b.scope.Kind != names.OfEvent || len(x.Values) == 0 {
 		return nil, false, nil
 	}
 	first := ast.Bare(x.Values[0])
-	if _, isParam := first.(*ast.Param); isParam || phrase.IsLiteral(first) && !isTruth(first) {
+	_, isParam := first.(*ast.Param)
+	if isParam || phrase.IsLiteral(first) && !isBoolLiteral(first) {
 		return nil, false, nil
 	}
 	sc := b.scope
-	err = b.within(b.contact(), func() error {
+	err = b.withScope(b.contactScope(), func() error {
 		e, err = b.expr(x.Values[0])
 		return err
 	})
@@ -84,7 +86,7 @@ func (b *binder) contactIn(x *ast.In) (e plan.Expr, ok bool, err error) {
 	return b.contactCondition(x, sc, e, err)
 }
 
-func isTruth(x ast.Expr) bool { return x.(*ast.Literal).Kind == ast.LitBool }
+func isBoolLiteral(x ast.Expr) bool { return x.(*ast.Literal).Kind == ast.LitBool }
 
 func (b *binder) contactCondition(x *ast.In, sc scope, e plan.Expr, err error) (plan.Expr, bool, error) {
 	switch {

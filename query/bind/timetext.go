@@ -1,16 +1,20 @@
 package bind
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Up to data format 11, an instant became a text in UTC, and epoch of a DATE counted to midnight in the base's zone. Two places keep that.
-// A segment that was stored then keeps it, because its transitions are derived again from the log, by nodes of both releases. The
-// mapping of a file or a source keeps it, because its results are compared with what it has stored before.
+// Up to data format 11, a TIMESTAMP was converted to text in UTC, and epoch of a DATE counted to midnight in the base's
+// zone. The old rules still apply in two places:
+//   - Segments stored then, because nodes of both releases derive their transitions from the log.
+//   - Mappings of files and sources, because their results are compared with what they stored earlier.
 
-// localTimes says whether a time has its present meaning where the binder is, and notes that a condition to be stored relies on it.
+// localTimes reports whether the current rules apply here. If so, it records that a condition being stored relies on them.
 func (b *binder) localTimes() bool {
 	segment := b.segment
 	if path := b.refs.path; len(path) > 0 {
@@ -34,4 +38,23 @@ func (b *binder) asText(e plan.Expr) plan.Expr {
 		return plan.NamedISOText.Call(text, e)
 	}
 	return &plan.Cast{X: e, T: text}
+}
+
+// OlderTimes explains to the user how a definition differs if HasOlderTimes is true.
+const OlderTimes = "an earlier release stored it, so it writes a time as a text in UTC and counts epoch of a DATE to midnight in the base's zone"
+
+// HasOlderTimes reports whether the text of a segment or a waterfall would mean something else if it were written today.
+func HasOlderTimes(seg *schema.Segment, sch *schema.Schema) bool {
+	if seg.LocalTimes || seg.Static() {
+		return false
+	}
+	reliesOnLocalTimes := func(text string) bool {
+		cond, err := parse.Condition(text)
+		if err != nil { // a waterfall and its last part have no text
+			return false
+		}
+		needs, err := Stored(cond, sch, Options{Clock: seg.Created, Tables: emptyTables{}, PastRetention: true})
+		return err == nil && needs.LocalTimes
+	}
+	return reliesOnLocalTimes(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return reliesOnLocalTimes(p.Text) })
 }

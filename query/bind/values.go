@@ -8,8 +8,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Values binds the expressions of a statement that writes: they are constants, or stand over the columns of
-// a file.
+// Values binds the expressions of a write: constants, or expressions of a file's columns or the changed contact.
 type Values struct{ b *binder }
 
 // Constants returns a binder of values in which names have no meaning.
@@ -30,11 +29,10 @@ func OverContact(sch *schema.Schema, opt Options) (*Values, error) {
 	return &Values{b}, err
 }
 
-// After makes the values that are bound from now on a part of a question: what they ask of many contacts comes behind
-// what it asks. Relatives returns all of it.
+// After makes the values that are bound next extend the relatives of q, such as its ranks.
 func (v *Values) After(q *plan.Query) { v.b.rels.list = q.Relatives }
 
-// Relatives returns what the question of After and the values bound since ask of many contacts.
+// Relatives returns the relatives of the query passed to After, and of the values bound since.
 func (v *Values) Relatives() []plan.Relative { return v.b.rels.list }
 
 // Operand binds a value.
@@ -42,6 +40,10 @@ func (v *Values) Operand(x ast.Expr) (typing.Operand, error) {
 	x, err := Durations(x, v.b.params)
 	if err != nil {
 		return typing.Operand{}, err
+	}
+	// An array can be stored only as a SET.
+	if array := ast.CallOf(ast.Bare(x), "array"); array != nil && v.b.postgres() {
+		x = &ast.Call{Fn: ast.Ident{Name: "set", At: array.Fn.At}, Args: array.Args, At: array.At}
 	}
 	return v.b.operand(x)
 }
@@ -55,23 +57,25 @@ func (v *Values) Condition(x ast.Expr) (plan.Expr, error) {
 	return v.b.condition(x)
 }
 
-// Assigned binds a value to the type of the name it is assigned to: a constant of it, a plan.Cast that must
-// fit, or a null constant.
+// Assigned coerces a value to the type of the column that it is assigned to. A non-constant value gets a cast that fails if
+// it does not fit.
 func (v *Values) Assigned(name string, t schema.Type, o typing.Operand) (plan.Expr, error) {
 	return v.b.assigned(name, t, o)
 }
 
-// Instant binds a constant that names an instant, in ms, or a day, whose first it is; after is the word
-// that it follows, for errors.
+// Instant binds a constant instant, or the start of a constant day, in ms. after is the preceding keyword, for errors.
 func (v *Values) Instant(x ast.Expr, after string) (int64, error) {
 	m, err := v.b.moment(x, after)
 	return m.MS, err
 }
 
-// TextColumn returns the column of texts of any type that an expression is.
+// TextColumn returns the file column that e is, if that column is untyped text.
 func (v *Values) TextColumn(e plan.Expr) (Column, bool) {
 	if !isFileText(v.b, e) {
 		return Column{}, false
 	}
 	return v.b.scope.Columns[e.(*plan.Prop).ByEvent[0]], true
 }
+
+// OnlyWhere returns a value that is null unless a condition holds.
+func OnlyWhere(cond, value plan.Expr) plan.Expr { return nullUnless(cond, value) }

@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Watched is what a WATCH names, each once and in the statement's order.
+// Watched holds the segments and fields of a WATCH, in the statement's order.
 type Watched struct {
 	Segments []*schema.Segment // all live
 	// Fields are attributes. If there are Items, they are the names and the types of these, without ids.
@@ -60,7 +60,8 @@ func (w *Watched) compute(s *ast.Watch, sch *schema.Schema, opt Options) (err er
 		return err
 	}
 	w.Items = s.Columns()
-	if w.Plan, err = NewFields(w.Items, sch, opt); err != nil {
+	w.Plan, err = NewFields(w.Items, sch, opt)
+	if err != nil {
 		return err
 	}
 	for _, item := range w.Plan.Items {
@@ -78,9 +79,9 @@ func (w *Watched) FieldNames() []string {
 	return all
 }
 
-func unwatchable(of stored, at diag.Span) error {
+func unwatchable(of definition, at diag.Span) error {
 	err := diag.New(diag.Invalid, at, "%s is not a live segment, so who enters and leaves it is not recorded", of.name())
-	if of.seg.Static() || of.part != whole {
+	if of.seg.Static() || of.part != wholeSegment {
 		return err.WithHint("watch a live segment over it: CREATE LIVE SEGMENT name AS IN SEGMENT %s", of.name())
 	}
 	const longestShown = 200

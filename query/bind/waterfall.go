@@ -9,25 +9,25 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// segmentNamed finds the segment or the part of a waterfall that is a set of contacts.
-func (b *binder) segmentNamed(n ast.SegmentName) (stored, error) {
+// segmentNamed resolves the name of a segment, or of a part of a waterfall.
+func (b *binder) segmentNamed(n ast.SegmentName) (definition, error) {
 	seg, err := b.scope.Segment(n.Name)
 	if err != nil {
-		return stored{}, err
+		return definition{}, err
 	}
 	switch {
 	case n.Part == nil && seg.Waterfall():
-		return stored{}, diag.New(diag.Invalid, n.Name.At, "%s is a waterfall, of which each part is a segment", phrase.Name(seg.Name)).
+		return definition{}, diag.New(diag.Invalid, n.Name.At, "%s is a waterfall, of which each part is a segment", phrase.Name(seg.Name)).
 			WithHint("write %s.%s; the parts are %s", phrase.Name(seg.Name), phrase.Name(seg.Parts[0].Name), phrase.List(partNames(seg)))
 	case n.Part == nil:
-		return stored{seg, whole}, nil
+		return definition{seg, wholeSegment}, nil
 	case !seg.Waterfall():
-		return stored{}, diag.New(diag.Invalid, spanOf(n), "%s is a segment, which has no parts", phrase.Name(seg.Name)).
+		return definition{}, diag.New(diag.Invalid, spanOf(n), "%s is a segment, which has no parts", phrase.Name(seg.Name)).
 			WithHint("write IN SEGMENT %s; only waterfalls have parts", phrase.Name(seg.Name))
 	}
 	for i, p := range seg.Parts {
 		if p.Name == n.Part.Name {
-			return stored{seg, i}, nil
+			return definition{seg, i}, nil
 		}
 	}
 	e := phrase.Unknown(n.Part.At, "part", n.Part.Name, partNames(seg))
@@ -35,7 +35,7 @@ func (b *binder) segmentNamed(n ast.SegmentName) (stored, error) {
 	if e.Hint == "" {
 		e = e.WithHint("its parts are %s", phrase.List(partNames(seg)))
 	}
-	return stored{}, e
+	return definition{}, e
 }
 
 func partNames(seg *schema.Segment) []string {
@@ -46,11 +46,11 @@ func partNames(seg *schema.Segment) []string {
 	return out
 }
 
-// partOf binds a part of a waterfall: its condition holds, and that of no part before it.
-func (b *binder) partOf(of stored, at diag.Span, clock int64) (plan.Expr, error) {
+// partOf binds a part of a waterfall: its condition is true, and no earlier part's is.
+func (b *binder) partOf(of definition, at diag.Span, clock int64) (plan.Expr, error) {
 	var terms []plan.Expr
 	for i := 0; i < of.part; i++ {
-		e, err := b.condOf(stored{of.seg, i}, at, clock)
+		e, err := b.inlineSegment(definition{of.seg, i}, at, clock)
 		if err != nil {
 			return nil, err
 		}
@@ -69,30 +69,31 @@ func (b *binder) partOf(of stored, at diag.Span, clock int64) (plan.Expr, error)
 	return &plan.IsTrue{X: &plan.And{Terms: terms}}, nil
 }
 
-// ownCondition is the condition of a part by itself; nil of the rest.
-func (b *binder) ownCondition(of stored, at diag.Span, clock int64) (plan.Expr, error) {
+// ownCondition binds only the part's own condition. It returns nil for the final catch-all part.
+func (b *binder) ownCondition(of definition, at diag.Span, clock int64) (plan.Expr, error) {
 	if of.text() == "" {
 		return nil, nil
 	}
-	return b.condOf(of, at, clock)
+	return b.inlineSegment(of, at, clock)
 }
 
 // parts binds the conditions of a waterfall, each by itself.
 func (b *binder) parts(seg *schema.Segment, at diag.Span) ([]plan.Expr, error) {
 	out := make([]plan.Expr, len(seg.Parts))
 	for i := range seg.Parts {
-		e, err := b.ownCondition(stored{seg, i}, at, b.clock)
+		e, err := b.ownCondition(definition{seg, i}, at, b.clock)
 		if err != nil {
 			return nil, err
 		}
-		if out[i] = e; e == nil {
+		out[i] = e
+		if e == nil {
 			out[i] = plan.IntConst(schema.KindBool, 1)
 		}
 	}
 	return out, nil
 }
 
-// spanOf is where the name of a segment or a part stands.
+// spanOf returns the source span of a segment or part name.
 func spanOf(n ast.SegmentName) diag.Span {
 	if n.Part == nil {
 		return n.Name.At
@@ -116,7 +117,7 @@ func segmentText(n ast.SegmentName) string {
 	return phrase.Name(n.Name.Name) + "." + phrase.Name(n.Part.Name)
 }
 
-// StoredParts is Stored of the parts of a waterfall, whose needs are those of all.
+// StoredParts is like Stored for the parts of a waterfall, and returns their combined dependencies.
 func StoredParts(parts []ast.WaterfallPart, sch *schema.Schema, opt Options) (*names.Needs, error) {
 	opt.Params, opt.Zone = nil, nil
 	needs := &names.Needs{}
@@ -135,7 +136,7 @@ func StoredParts(parts []ast.WaterfallPart, sch *schema.Schema, opt Options) (*n
 			return nil, err
 		}
 		size += plan.Size(e, maxNodes)
-		if err := tooLarge(size, p.Where.Span()); err != nil {
+		if err := checkPlanSize(size, p.Where.Span()); err != nil {
 			return nil, err
 		}
 	}
@@ -143,8 +144,8 @@ func StoredParts(parts []ast.WaterfallPart, sch *schema.Schema, opt Options) (*n
 	return needs, nil
 }
 
-// Valid says whether the stored conditions of a segment still mean something. The error is that of the condition, as
-// if it had been written anew.
+// Valid returns an error if a segment's stored conditions no longer bind. It is the error that the condition would get if it
+// were written now.
 func Valid(seg *schema.Segment, sch *schema.Schema, opt Options) error {
 	if seg.Static() {
 		return nil
@@ -154,23 +155,26 @@ func Valid(seg *schema.Segment, sch *schema.Schema, opt Options) error {
 	if err != nil {
 		return err
 	}
+	if seg.IsChannel() {
+		return validChannel(seg, sch, opt)
+	}
 	if seg.ForGuards {
 		_, err = GuardValue(seg.Name, sch, opt)
 		return err
 	}
 	if seg.Value {
-		_, err = b.valueOnPath(seg, diag.Span{})
+		_, err = b.inlineValue(seg, diag.Span{})
 		return err
 	}
 	if !seg.Waterfall() {
-		_, err = b.condOnPath(stored{seg, whole}, diag.Span{}, b.clock)
+		_, err = b.bindDefinition(definition{seg, wholeSegment}, diag.Span{}, b.clock)
 		return err
 	}
 	for i, p := range seg.Parts {
 		if p.Text == "" {
 			continue
 		}
-		if _, err := b.condOnPath(stored{seg, i}, diag.Span{}, b.clock); err != nil {
+		if _, err := b.bindDefinition(definition{seg, i}, diag.Span{}, b.clock); err != nil {
 			return err
 		}
 	}

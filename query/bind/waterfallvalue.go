@@ -31,7 +31,7 @@ func (b *binder) nameOrWaterfall(x *ast.Name) (plan.Expr, error) {
 	if !ofContact && !ofEvent || !b.isWaterfall(n.Name) {
 		return nil, err
 	}
-	b.meansCall(x, &ast.Call{Fn: ast.Ident{Name: ast.WaterfallFn}, Args: []ast.Expr{&ast.Name{Parts: []ast.Ident{n}}}, At: x.Span()})
+	b.recordImplicitCall(x, &ast.Call{Fn: ast.Ident{Name: ast.WaterfallFn}, Args: []ast.Expr{&ast.Name{Parts: []ast.Ident{n}}}, At: x.Span()})
 	return b.waterfallValue(n)
 }
 
@@ -40,8 +40,8 @@ func (b *binder) isWaterfall(name string) bool {
 	return ok && seg.Waterfall()
 }
 
-// noCondition is the error of a value where a condition must stand.
-func (b *binder) noCondition(x ast.Expr, e plan.Expr) error {
+// notAConditionError reports a value where a condition is expected.
+func (b *binder) notAConditionError(x ast.Expr, e plan.Expr) error {
 	n, isName := ast.Bare(x).(*ast.Name)
 	if _, isCase := e.(*plan.Case); isName && isCase {
 		if seg, ok := b.sch.Segment(ast.Dotted(n.Parts)); ok && seg.Waterfall() {
@@ -61,7 +61,7 @@ func (b *binder) waterfallCall(x *ast.Call) (plan.Expr, error) {
 	case b.scope.Kind == names.OfFile || b.scope.Kind == names.OfConstant:
 		return nil, diag.New(diag.Invalid, x.At, "a contact's segments cannot be asked for here")
 	case b.scope.group != nil:
-		return nil, b.notGrouped(x, plan.Of(schema.KindText))
+		return nil, b.notGroupedError(x, plan.Of(schema.KindText))
 	}
 	return b.waterfallValue(n)
 }
@@ -76,7 +76,7 @@ func (b *binder) waterfallValue(n ast.Ident) (plan.Expr, error) {
 	if !seg.Waterfall() {
 		return nil, diag.New(diag.Invalid, n.At, "%s is a segment, not a waterfall", name).WithHint("write IN SEGMENT %s", name)
 	}
-	asked := b.selectors
+	selectorsBefore := b.selectors
 	conds, err := b.parts(seg, n.At)
 	switch {
 	case err != nil && slices.ContainsFunc(b.sch.Attrs, func(a schema.Attribute) bool { return a.Personal }):
@@ -85,7 +85,7 @@ func (b *binder) waterfallValue(n ast.Ident) (plan.Expr, error) {
 			WithHint("IN SEGMENT %s.%s in its place says why", name, phrase.Name(seg.Parts[len(seg.Parts)-1].Name))
 	case err != nil:
 		return nil, err
-	case b.selectors > asked && b.scope.Kind == names.OfEvent && !b.scope.Table:
+	case b.selectors > selectorsBefore && b.scope.Kind == names.OfEvent && !b.scope.Table:
 		return nil, diag.New(diag.Invalid, n.At, "inside […] a condition is about one event, and the waterfall %s asks for others", name).
 			WithHint("compare %s outside the brackets and join that with AND", name)
 	}

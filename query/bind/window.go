@@ -14,8 +14,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// eventWindow resolves a window over events, which ends at the clock, and holds it against the events'
-// retention.
+// eventWindow resolves a window over events, ends it at the clock, and checks it against their retention.
 func (b *binder) eventWindow(w *ast.Window, events []*schema.EventType) (plan.Window, error) {
 	if w == nil {
 		return plan.Window{From: plan.MinTime, To: b.clock}, nil
@@ -28,25 +27,26 @@ func (b *binder) eventWindow(w *ast.Window, events []*schema.EventType) (plan.Wi
 	if err != nil {
 		return plan.Window{}, err
 	}
-	return b.reached(w, r, events)
+	return b.checkedWindow(w, r, events)
 }
 
-// reached is the window over events that a resolved one is.
-func (b *binder) reached(w *ast.Window, r period.Reach, events []*schema.EventType) (plan.Window, error) {
+// checkedWindow converts a resolved range to a plan.Window, and checks it against retention.
+func (b *binder) checkedWindow(w *ast.Window, r period.Reach, events []*schema.EventType) (plan.Window, error) {
 	for _, ev := range events {
-		if from := b.keptFrom(ev); from != 0 && r.From < from && r.OwnFrom == nil && !b.pastRetention {
+		from := b.keptFrom(ev)
+		if from != 0 && r.From < from && r.OwnFrom == nil && !b.pastRetention {
 			return plan.Window{}, beyondRetention(w, ev)
 		}
 	}
-	return plan.Window{From: r.From, To: min(r.To, b.clock), Own: r.Ends()}, b.again(w.At, 1, r.Twice()...)
+	return plan.Window{From: r.From, To: min(r.To, b.clock), Own: r.Ends()}, b.countCopies(w.At, 1, r.Twice()...)
 }
 
-// wholeOf is the window of objects, which a clock does not change.
-func (b *binder) wholeOf() plan.Window {
+// objectWindow returns the window that contains all objects, at any clock.
+func (b *binder) objectWindow() plan.Window {
 	return plan.Window{From: plan.MinTime, To: max(b.clock, 0)}
 }
 
-// daysIn returns the zone in which days are counted by a clause with a window: "" is the base's.
+// daysIn returns the zone in which a window counts days, or "" for the current one.
 func (b *binder) daysIn(w *ast.Window) (string, error) {
 	c, err := b.time().In(w)
 	if err != nil || c.Zone.Name() == b.zone.Name() {
@@ -55,12 +55,12 @@ func (b *binder) daysIn(w *ast.Window) (string, error) {
 	return c.Zone.Name(), nil
 }
 
-// noEachOf is the error of IN EACH OF where no DID is asked.
-func noEachOf(w *ast.Window, why string) *diag.Error {
+// eachOfError reports IN EACH OF outside a DID.
+func eachOfError(w *ast.Window, why string) *diag.Error {
 	return diag.New(diag.Invalid, w.At, "IN EACH OF LAST … asks a DID clause of each of several windows; %s", why)
 }
 
-// time is the clock under which the statement is asked.
+// time returns the current clock with its zone.
 func (b *binder) time() period.Clock { return period.Clock{Zone: b.zone, MS: b.clock} }
 
 // moment binds a constant that names an instant or a day.
@@ -72,8 +72,7 @@ func (b *binder) moment(x ast.Expr, after string) (period.Moment, error) {
 	return m, err
 }
 
-// momentAt binds what names an instant or a day, in the zone of a clock: a constant, or what differs from contact
-// to contact.
+// momentAt binds an instant or day in the zone of c. It may be constant or depend on the contact.
 func (b *binder) momentAt(c period.Clock, x ast.Expr, after string) (period.Moment, error) {
 	e, err := b.expr(x)
 	if err != nil {
@@ -85,8 +84,7 @@ func (b *binder) momentAt(c period.Clock, x ast.Expr, after string) (period.Mome
 	return period.Varying(x, e, after)
 }
 
-// keptFrom is the earliest instant whose events are within their retention, counted from now whatever AS OF
-// says; 0 without one.
+// keptFrom returns the retention cutoff of an event type, or 0 if it has none. AS OF does not move it.
 func (b *binder) keptFrom(ev *schema.EventType) int64 {
 	if ev.Keep == 0 {
 		return 0
@@ -105,8 +103,8 @@ func beyondRetention(w *ast.Window, ev *schema.EventType) error {
 
 // inWindow binds x WITHIN … of a date or an instant as comparisons with the window's ends.
 func (b *binder) inWindow(x *ast.InWindow) (plan.Expr, error) {
-	if isReturn(x.X) {
-		return b.returnsIn(x)
+	if isAnniversary(x.X) {
+		return b.anniversaryInWindow(x)
 	}
 	e, err := b.expr(x.X)
 	if err != nil {
@@ -114,32 +112,32 @@ func (b *binder) inWindow(x *ast.InWindow) (plan.Expr, error) {
 	}
 	if typing.IsText(e) || isFileText(b, e) {
 		o := operand{X: x.X, E: e}
-		if err := b.adapt(&o, plan.Of(schema.KindTimestamp)); err != nil {
+		if err := b.coerce(&o, plan.Of(schema.KindTimestamp)); err != nil {
 			return nil, err
 		}
 		e = o.E
 	}
 	kind := e.Type().Kind
 	if kind != schema.KindDate && kind != schema.KindTimestamp {
-		return nil, b.noWindow(x, e.Type())
+		return nil, b.windowTypeError(x, e.Type())
 	}
 	if x.Window.Kind == ast.WinEachOf {
-		return nil, noEachOf(x.Window, "a date lies in one of them at most").WithHint("one window is enough, as in %s DURING LAST 3 MONTHS", phrase.Expr(x.X))
+		return nil, eachOfError(x.Window, "a date lies in one of them at most").WithHint("one window is enough, as in %s DURING LAST 3 MONTHS", phrase.Expr(x.X))
 	}
 	r, err := b.time().Reach(x.Window, b.momentAt)
 	if err != nil {
 		return nil, err
 	}
-	if err := b.again(x.Window.At, 1, append([]plan.Expr{e}, r.Twice()...)...); err != nil {
+	if err := b.countCopies(x.Window.At, 1, append([]plan.Expr{e}, r.Twice()...)...); err != nil {
 		return nil, err
 	}
 	if kind == schema.KindDate {
-		return all(append(ranged(e, kind, r.First, r.Last), r.Test(e)...)), b.daysInBaseZone(x.Window, r)
+		return conjunction(append(rangeTerms(e, kind, r.First, r.Last), r.Test(e)...)), b.daysInBaseZone(x.Window, r)
 	}
-	return all(append(ranged(e, kind, r.From, r.To), r.Test(e)...)), nil
+	return conjunction(append(rangeTerms(e, kind, r.From, r.To), r.Test(e)...)), nil
 }
 
-// daysInBaseZone refuses to test a DATE, in another zone than the base's, by a date of the contact.
+// daysInBaseZone rejects a window on a DATE that has both its own zone and bounds that depend on the contact.
 func (b *binder) daysInBaseZone(w *ast.Window, r period.Reach) error {
 	zone, err := b.daysIn(w)
 	if err != nil || zone == "" || r.OwnFrom == nil && r.OwnTo == nil {
@@ -148,7 +146,7 @@ func (b *binder) daysInBaseZone(w *ast.Window, r period.Reach) error {
 	return diag.New(diag.Invalid, w.Zone.At, "a DATE is compared by days of the base's zone with a date of the contact").WithHint("leave IN TIME ZONE out")
 }
 
-func (b *binder) noWindow(x *ast.InWindow, t plan.Type) error {
+func (b *binder) windowTypeError(x *ast.InWindow, t plan.Type) error {
 	e := diag.New(diag.Type, x.X.Span(), "a window tests a DATE or a TIMESTAMP; %s", phrase.Typed(x.X, t))
 	if n, ok := ast.Bare(x.X).(*ast.Name); ok && t.Kind == schema.KindText {
 		return e.WithHint("if it holds dates, write TRY_CAST(%s AS DATE)", phrase.Expr(n))
@@ -156,8 +154,8 @@ func (b *binder) noWindow(x *ast.InWindow, t plan.Type) error {
 	return e
 }
 
-// ranged is from <= e, e <= to, without open ends.
-func ranged(e plan.Expr, kind schema.Kind, from, to int64) (out []plan.Expr) {
+// rangeTerms returns from <= e and e <= to, omitting open ends.
+func rangeTerms(e plan.Expr, kind schema.Kind, from, to int64) (out []plan.Expr) {
 	if from != plan.MinTime {
 		out = append(out, &plan.Cmp{Op: plan.Ge, X: e, Y: plan.IntConst(kind, from)})
 	}
@@ -167,8 +165,8 @@ func ranged(e plan.Expr, kind schema.Kind, from, to int64) (out []plan.Expr) {
 	return out
 }
 
-// all is the conjunction of one term or more.
-func all(terms []plan.Expr) plan.Expr {
+// conjunction returns the AND of one or more terms.
+func conjunction(terms []plan.Expr) plan.Expr {
 	if len(terms) == 1 {
 		return terms[0]
 	}

@@ -5,24 +5,23 @@ import (
 	"github.com/musterdb/muster/query/plan"
 )
 
-// A statement may be asked in another time zone than the base's (Options.Zone). A segment keeps the base's, because it has one meaning.
-//
-// Windows and constants are settled by the binder, so they can have either zone. What the shards compute has one, plan.Query.Zone. So a
-// statement is refused if both a segment and the rest of it need that zone, as hour(time) does.
+// A statement may have its own time zone (Options.Zone), but a segment always uses the base's. The binder resolves windows
+// and constants, so these can mix zones. Shards evaluate functions such as hour(time) in a single zone, Query.Zone. So a
+// statement is rejected if both a segment and the rest of it need that.
 
-// segmentZones is what a binder knows of the segments that need the base's zone in the shards.
+// segmentZones tracks the inlined segments that need the base's zone at run time.
 type segmentZones struct {
-	// deferred says that settleZone will see the whole plan. Otherwise the first such segment is refused.
+	// deferred says that resolveZone will see the whole plan. Otherwise the first such segment is refused.
 	deferred bool
 	nodes    map[plan.Expr]bool // of these segments, those that use the zone
 	conflict error              // if the rest uses the zone too; nil while there is no such segment
 }
 
-// noteZoneOf looks at the bound condition of a segment, in a statement that is asked in another zone than the base's. withRelatives says
-// that it may refer to relatives.
-func (b *binder) noteZoneOf(of stored, at diag.Span, cond plan.Expr, withRelatives bool) error {
+// noteZoneOf records the zone-dependent nodes of an inlined segment, in a statement with its own zone. withRelatives is set
+// if the segment may use relatives.
+func (b *binder) noteZoneOf(of definition, at diag.Span, cond plan.Expr, withRelatives bool) error {
 	// A plan may share its nodes, so that a walk takes far longer than binding did.
-	if err := tooLarge(plan.Size(cond, maxNodes), at); err != nil {
+	if err := checkPlanSize(plan.Size(cond, maxNodes), at); err != nil {
 		return err
 	}
 	z := &b.segmentZones
@@ -52,8 +51,8 @@ func (b *binder) noteZoneOf(of stored, at diag.Span, cond plan.Expr, withRelativ
 	return z.conflict
 }
 
-// settleZone gives a plan the base's zone if a segment in it needs that.
-func (b *binder) settleZone(q *plan.Query) error {
+// resolveZone gives a plan the base's zone if a segment in it needs that.
+func (b *binder) resolveZone(q *plan.Query) error {
 	z := &b.segmentZones
 	if z.conflict == nil {
 		return nil

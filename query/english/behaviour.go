@@ -14,6 +14,8 @@ func (w *writer) behaviour(x ast.Expr) (string, bool) {
 		return w.did(x), true
 	case *ast.Nth:
 		return fmt.Sprintf("their %s was %s", w.nth(x), w.window(x.Window)), true
+	case *ast.Reachable:
+		return "they can be reached by the channel " + x.Channel.Name, true
 	case *ast.KnownFor:
 		return "they have been known for " + duration(x.Duration), true
 	case *ast.Sequence:

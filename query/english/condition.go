@@ -78,6 +78,8 @@ func (w *writer) not(x ast.Expr) string {
 		return w.inWindow(x, true)
 	case *ast.InTop:
 		return "they are not " + w.inTop(x)
+	case *ast.Reachable:
+		return "they cannot be reached by the channel " + x.Channel.Name
 	case *ast.InSegment:
 		if x.For == nil {
 			return w.inSegment(x, true)

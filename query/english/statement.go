@@ -11,6 +11,9 @@ import (
 // Stmt returns what a statement does, as sentences. A statement that asks nothing of contacts is shown as its
 // canonical text.
 func Stmt(s ast.Stmt) string {
+	if update, ok := s.(*ast.Update); ast.JoinedTo(s) != nil || ok && update.Table.Name != "contacts" {
+		return print.Stmt(s) + "."
+	}
 	switch s := s.(type) {
 	case *ast.Count:
 		return sentence("Counts" + asOf(s.AsOf) + " " + contacts(s.Where))

@@ -17,6 +17,9 @@ func trigger(s *ast.CreateTrigger) string {
 		what = fmt.Sprintf("each new event %s", s.Event.Name.Name)
 	}
 	text := fmt.Sprintf("the trigger %s posts %s to its URL", s.Name.Name, what)
+	if s.URL == nil {
+		text = fmt.Sprintf("the trigger %s sends %s by its channel", s.Name.Name, what)
+	}
 	if s.Produce {
 		text = fmt.Sprintf("the trigger %s produces %s to its topic", s.Name.Name, what)
 	}
@@ -26,6 +29,9 @@ func trigger(s *ast.CreateTrigger) string {
 	}
 	if s.Guards != nil && s.Guards.Record != nil {
 		text += ", and records each mail as an event " + s.Guards.Record.Name
+	}
+	for _, step := range s.Steps {
+		text += "; then it sends again" + whenDue(&ast.TriggerEvent{After: step.After, Where: step.Where})
 	}
 	return sentence(text)
 }
@@ -46,6 +52,9 @@ func alterTrigger(s *ast.AlterTrigger) string {
 	var changed []string
 	if s.On != nil {
 		changed = append(changed, "what fires it")
+	}
+	if len(s.Steps) > 0 || slices.ContainsFunc(s.Unset, func(u ast.UnsetOption) bool { return u.Option.Name == ast.UnsetSteps }) {
+		changed = append(changed, "steps")
 	}
 	if s.URL != nil {
 		changed = append(changed, "receiver")

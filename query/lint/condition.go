@@ -114,7 +114,7 @@ func knowsContact(x ast.Expr) bool {
 	found := false
 	ast.Walk(x, func(x ast.Expr) bool {
 		switch x := x.(type) {
-		case *ast.KnownFor, *ast.Nth, *ast.InSegment, *ast.InWindow, *ast.Aggregate:
+		case *ast.KnownFor, *ast.Nth, *ast.InSegment, *ast.Reachable, *ast.InWindow, *ast.Aggregate:
 			found = true
 		case *ast.Did:
 			found = found || !x.Not && !x.Never

@@ -94,7 +94,7 @@ func (c *checker) stmt(s ast.Stmt) {
 		c.copied(s.Query)
 		c.query(s.Query)
 	case *ast.Update:
-		c.where(ofContacts, s.Where)
+		c.where(c.scopeOf(s.Table.Name), s.Where)
 	case *ast.TrackContacts:
 		c.where(ofContacts, s.Where)
 	case *ast.DeleteContacts:

@@ -43,14 +43,19 @@ func (u *unit) quotedName(x *ast.Binary) {
 	}
 }
 
+// needsAnniversary lets an editor offer the correction.
+const needsAnniversary diag.Reason = "NEEDS_ANNIVERSARY"
+
 // birthday warns of birthday WITHIN NEXT 7d: a day of birth lies behind.
 func (u *unit) birthday(x *ast.InWindow) {
 	t, ok := u.typeOf(x.X)
 	if !ok || t.Kind != schema.KindDate || x.Window.Kind != ast.WinWithinNext || !strings.Contains(strings.ToLower(key(x.X)), "birth") {
 		return
 	}
-	u.warn(x.X.Span(), fmt.Sprintf("%s is the day of birth, which does not come again", key(x.X)),
-		fmt.Sprintf("its return every year is ANNIVERSARY(%s) WITHIN NEXT %s", key(x.X), x.Window.D.Text))
+	u.found = append(u.found, diag.Warning{
+		Span: x.X.Span(), Reason: needsAnniversary, Msg: key(x.X) + " is the day of birth, which does not come again",
+		Hint: fmt.Sprintf("its return every year is ANNIVERSARY(%s) WITHIN NEXT %s", key(x.X), x.Window.D.Text),
+	})
 }
 
 // unknownParts warns of texts that a waterfall is compared with, and that name none of its parts.

@@ -5,17 +5,22 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Column is an attribute or a property that holds texts.
+// Column is an attribute, a property or a column of a look-up that holds texts.
 type Column struct {
 	Event    schema.EventID // 0 for an attribute
 	Attr     schema.AttrID
 	Prop     schema.PropID
 	Name     string // as it is written
-	Of       string // "contact" or the event's name
+	Of       string // "contact", the event's name, or "row of" a look-up
 	Personal bool
+
+	Lookup       *schema.Table // nil unless it is a column of one
+	LookupColumn int
 }
 
 // Equal is a place in a statement that asks for texts by their whole value: country = 'de', tags HAS ANY ('a', 'b').
@@ -126,7 +131,7 @@ func (u *unit) order(x ast.Expr) {
 	if x == nil || len(u.ordered) > maxEqual {
 		return
 	}
-	if c, ok := u.textColumn(x, schema.KindText); ok {
+	if c, ok := u.textColumn(x, schema.KindText); ok && c.Lookup == nil {
 		u.ordered = append(u.ordered, Ordered{c, x.Span(), short(x)})
 	}
 }
@@ -142,7 +147,9 @@ func (u *unit) textColumn(x ast.Expr, kind schema.Kind) (Column, bool) {
 		if !u.scope.behaviour {
 			return u.attrColumn(ast.Dotted(x.Parts), kind)
 		}
-		return propColumn(u.scope.event, ast.Dotted(x.Parts), kind)
+		return u.eventColumn(u.scope.event, x.Parts, kind)
+	case *ast.LookupValue:
+		return u.lookupColumn(append([]ast.Ident{x.Lookup}, x.Column...), kind)
 	case *ast.Aggregate:
 		prop := x.Pick
 		if len(prop) == 0 {
@@ -152,7 +159,7 @@ func (u *unit) textColumn(x ast.Expr, kind schema.Kind) (Column, bool) {
 			return Column{}, false
 		}
 		ev, _ := u.sch.Event(x.Sel.Events[0].Name)
-		return propColumn(ev, ast.Dotted(prop), kind)
+		return u.eventColumn(ev, prop, kind)
 	}
 	return Column{}, false
 }
@@ -166,6 +173,22 @@ func (u *unit) attrColumn(name string, kind schema.Kind) (Column, bool) {
 		return Column{}, false
 	}
 	return Column{Attr: a.ID, Name: name, Of: "contact", Personal: a.Personal}, true
+}
+
+// eventColumn returns a property of an event, or else a column of a look-up that it points to.
+func (u *unit) eventColumn(ev *schema.EventType, name []ast.Ident, kind schema.Kind) (Column, bool) {
+	if c, ok := propColumn(ev, ast.Dotted(name), kind); ok {
+		return c, true
+	}
+	return u.lookupColumn(name, kind)
+}
+
+func (u *unit) lookupColumn(name []ast.Ident, kind schema.Kind) (Column, bool) {
+	t, i, ok := names.LookupColumn(u.sch, name)
+	if !ok || t.Columns[i].Type.Kind != kind {
+		return Column{}, false
+	}
+	return Column{Lookup: t, LookupColumn: i, Name: t.Columns[i].Name, Of: "row of " + phrase.Name(t.Name)}, true
 }
 
 func propColumn(ev *schema.EventType, name string, kind schema.Kind) (Column, bool) {

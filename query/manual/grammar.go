@@ -32,8 +32,8 @@ var narrowed = map[string]string{
 	"createSourceStatement": `"CREATE" ("OR" "REPLACE" "SOURCE" | "SOURCE" ifNotExists) name` +
 		` ("TRACKING" | ("WEBHOOK" | "FROM" value) "INTO" (name ("(" mapping ")")? | "contacts" "(" contactsMapping ")") ("WHERE" condition)?)` +
 		` ("WITH" "(" settings ")")?`,
-	"updateStatement":       `"UPDATE" "contacts" "SET" assigns "WHERE" condition`,
-	"deleteEventsStatement": `"DELETE" "FROM" name "WHERE" condition`,
+	"updateStatement":       `"UPDATE" name "SET" assigns ("FROM" from)? "WHERE" condition ("RETURNING" items)?`,
+	"deleteEventsStatement": `"DELETE" "FROM" name ("USING" from)? "WHERE" condition ("RETURNING" items)?`,
 }
 
 var (
@@ -41,11 +41,11 @@ var (
 	clause     = regexp.MustCompile(`\b([A-Z][A-Za-z]*?)Clause\b`)
 	hook       = regexp.MustCompile(`\b([a-zA-Z]+?)Hook\b`)
 	replacing  = regexp.MustCompile(`\("OR" "REPLACE"\)\? ("[A-Z]+") ifNotExists`) // the two exclude each other
-	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|object|lookup|list|table|trigger|row|source|principal)Name\b`)
+	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|object|lookup|list|table|trigger|channel|campaign|row|source|principal)Name\b`)
 )
 
-// Grammar returns the language's grammar as EBNF: X? may be left out, X* repeats. The statements are the parser's own
-// productions, the rest is a table that the tests hold against the parser.
+// Grammar returns the language's grammar as EBNF: X? may be left out, X* repeats. Statements and conditions are the parser's own
+// productions. Values, lists and options, which hooks read, are written by hand, and tests check them against the parser.
 func Grammar() string {
 	text := strings.Replace(parse.EBNF(), "Grammar = ", "statement = ", 1)
 	text = production.ReplaceAllStringFunc(text, func(s string) string {
@@ -67,5 +67,5 @@ func Grammar() string {
 	for name, exact := range narrowed {
 		text = regexp.MustCompile(`(?m)^`+name+` = .*$`).ReplaceAllLiteralString(text, name+" = "+exact+" .")
 	}
-	return text + "\n" + conditions
+	return text + "\n" + parse.ConditionEBNF() + conditions
 }

@@ -7,20 +7,41 @@ import (
 	"github.com/musterdb/muster/query/parse"
 )
 
-const head = `# The language, item by item
+const generatedNote = "<!-- Generated from query/manual: go test ./query/manual -run TestPublished -rewrite -->\n\n"
 
-This page lists every statement, operator and function, with an example that the tests run. The examples are about the contact anna of a small base
-(` + "`query/manual/functions.go`" + `), on 1 April 2026 at noon. A result is null if an operand is, unless the column "null" says otherwise.
+const languageHead = `# Language syntax
 
-[Semantics](semantics.md) has the exact rules, [grammar.ebnf](grammar.ebnf) the whole grammar, and [tree.schema.json](tree.schema.json) conditions as JSON.
+` + generatedNote + `This page gives the syntax of every statement and operator, with an example. [Functions](functions.md) have their own page.
+Operator examples are evaluated for the contact Anna of [the sample base](functions.md#the-sample-base).
 
-This page and the grammar are generated from the parser and its tables: ` + "`go test ./query/manual -run TestPublished -rewrite`" + `
+[Statements](statements.md) explains the statements by task, and [semantics](semantics.md) has the exact rules.
+The full grammar is in [grammar.ebnf](grammar.ebnf), and the JSON form of conditions in [tree.schema.json](tree.schema.json).
+The parser checks a few rules beyond the grammar. DID takes at most one window, one frequency and one alias; a frequency cannot follow DID NOT or NEVER DID, and an alias needs WITHOUT. The window of a step is WITHIN and a duration, and the first step has none. An aggregate has at most one window, and a calculation with counts has none. HAS does not take ANY EVENT.
 `
+
+const functionsHead = `# Functions
+
+` + generatedNote + `This page lists every function by topic. For operators such as LIKE, DID and WITHIN, see [language syntax](language.md).
+
+Function names are case-insensitive. Unless stated otherwise, a scalar function returns NULL if an argument is NULL,
+and the examples are evaluated for the contact Anna of [the sample base](#the-sample-base).
+`
+
+// FunctionsPage returns docs/reference/functions.md.
+func FunctionsPage() string {
+	var b strings.Builder
+	b.WriteString(functionsHead)
+	writeSections(&b, FunctionSections)
+	b.WriteString("\n## The sample base\n\nTo try the examples, run these statements in an empty base. The last one shows how to evaluate an example.\n\n")
+	example := Section{}.Query(Entry{Example: "years_since(birthday)"})
+	fmt.Fprintf(&b, "```sql\n%s;\n\n%s;\n```\n", strings.Join(Sample, ";\n"), example)
+	return b.String()
+}
 
 // Page returns docs/reference/language.md. An error names a form of statement without an example.
 func Page() (string, error) {
 	var b strings.Builder
-	b.WriteString(head + "\n## Statements\n\n| form | example |\n|---|---|\n")
+	b.WriteString(languageHead + "\n## Statements\n\n| syntax | example |\n|---|---|\n")
 	for _, s := range statementShapes() {
 		examples, elsewhere := Examples[s.Words], NotRun[s.Words]
 		if len(examples) == 0 && elsewhere == "" {
@@ -32,10 +53,7 @@ func Page() (string, error) {
 		}
 		fmt.Fprintf(&b, "| `%s` | %s |\n", cell(s.Text), cell(shown))
 	}
-	b.WriteString("\n## Operators and clauses\n\n")
-	table(&b, Operators)
-	b.WriteString("\n## Functions and aggregates\n\nAn aggregate is computed over the events of one contact. An aggregate over contacts stands around it: `sum(count(purchase))`.\n\n")
-	table(&b, Functions)
+	writeSections(&b, OperatorSections)
 	return b.String(), nil
 }
 
@@ -44,14 +62,12 @@ func statementShapes() []parse.Shape {
 	return append(parse.Shapes(), parse.Shape{Words: "EXPLAIN", Text: "EXPLAIN [ANALYZE | ENGLISH | FORMAT JSON] statement"})
 }
 
-func table(b *strings.Builder, entries []Entry) {
-	b.WriteString("| name | form | types | null | example | is |\n|---|---|---|---|---|---|\n")
-	for _, e := range entries {
-		nulls := e.Nulls
-		if nulls == anyNull { // the head of the page says it for all
-			nulls = ""
+func writeSections(b *strings.Builder, sections []Section) {
+	for _, s := range sections {
+		fmt.Fprintf(b, "\n## %s\n\n%s\n\n| syntax | description | example | result |\n|---|---|---|---|\n", s.Title, s.Intro)
+		for _, e := range s.Entries {
+			fmt.Fprintf(b, "| `%s` | %s | `%s` | %s |\n", cell(e.Syntax), cell(e.fullDescription()), cell(e.Example), e.Answer)
 		}
-		fmt.Fprintf(b, "| %s | `%s` | %s | %s | `%s` | %s |\n", e.Name, cell(e.Syntax), e.Types, nulls, cell(e.Example), e.Answer)
 	}
 }
 

@@ -42,11 +42,19 @@ var Examples = map[string][]string{
 	"ALTER ATTRIBUTE":         {"ALTER ATTRIBUTE age TYPE DECIMAL(1)"},
 	"DROP":                    {"DROP OBJECT car", "DROP BASE store", "DROP SEGMENT IF EXISTS winter"},
 	"RENAME":                  {"RENAME ATTRIBUTE phone TO mobile"},
+	"INSERT":                  {"INSERT INTO contacts (id, age) VALUES ('dan', 30), ('eve', 41) ON CONFLICT (id) DO UPDATE SET age = excluded.age"},
 	"UPSERT CONTACT":          {"UPSERT CONTACT 'anna' SET age = age + 1, tags = tags - 'sale'"},
 	"TRACK":                   {"TRACK purchase FOR 'anna' AT '2026-03-31 10:00' (amount = 12.50, category = 'books')"},
 	"TRACK FOR contacts":      {"TRACK planned FOR contacts WHERE age > 30 ID 'w51' (held = bucket('w51') < 900, hour = best_hour)"},
 	"DELETE CONTACT":          {"DELETE CONTACT 'cleo'"},
 	"UNSUPPRESS":              {"UNSUPPRESS (id = 'cleo')"},
+	"CREATE CHANNEL":          {"CREATE CHANNEL letters ADDRESS email CONSENT (age >= 18) WITH (cap = 3 PER 7d)"},
+	"ALTER CHANNEL":           {"ALTER CHANNEL letters SET (hours = '09:00-20:00')"},
+	"UNSUBSCRIBE":             {"UNSUBSCRIBE CONTACT 'anna' FROM letters", "UNSUBSCRIBE ADDRESS 'ben@example.com' FROM letters REASON 'complained'"},
+	"SUBSCRIBE":               {"SUBSCRIBE CONTACT 'anna' TO letters"},
+	"SHOW CHANNELS":           {"SHOW CHANNELS", "SHOW CHANNELS OF CONTACT 'anna'"},
+	"SHOW REFUSALS":           {"SHOW REFUSALS OF CHANNEL letters"},
+	"DROP CHANNEL":            {"DROP CHANNEL letters"},
 	"CREATE SOURCE":           {"CREATE SOURCE web TRACKING WITH (origins = ('https://shop.example'))", "CREATE SOURCE mails WEBHOOK INTO mail (contact = contact_id, time = to_timestamp(timestamp), event_id = sg_event_id)"},
 	"PAUSE SOURCE":            {"PAUSE SOURCE web"},
 	"RESUME SOURCE":           {"RESUME SOURCE web"},
@@ -68,11 +76,19 @@ var Examples = map[string][]string{
 
 const needsReceiver = "needs a receiver: [triggers](triggers.md)"
 
+const (
+	needsChannel = "see [campaigns](campaigns.md)"
+	needsMails   = "see [reports](reports.md)"
+)
+
 // NotRun says of forms without an example here where they are shown.
 var NotRun = map[string]string{
 	"CREATE TRIGGER": needsReceiver, "PAUSE TRIGGER": needsReceiver, "RESUME TRIGGER": needsReceiver, "DROP TRIGGER": needsReceiver,
 	"ALTER TRIGGER": needsReceiver, "TEST TRIGGER": needsReceiver,
 	"SHOW HELD": needsReceiver, "SHOW PARKED": needsReceiver, "RESEND PARKED": needsReceiver, "DROP PARKED": needsReceiver, "ROTATE SECRET": needsReceiver,
+	"CREATE CAMPAIGN": needsChannel, "ALTER CAMPAIGN": needsChannel, "SEND CAMPAIGN": needsChannel, "PAUSE CAMPAIGN": needsChannel,
+	"RESUME CAMPAIGN": needsChannel, "CANCEL CAMPAIGN": needsChannel, "DROP CAMPAIGN": needsChannel, "SHOW CAMPAIGN": needsChannel, "SHOW CAMPAIGNS": needsChannel,
+	"REPORT": needsMails, "REPORT LIFT": needsMails, "SHOW EVENT ROLES": needsMails,
 	"COPY": "the client runs it: [load files](../how-to/load-files.md)", "COPY (": "the client runs it: [export](../how-to/export-for-a-campaign.md)",
 	"USE": "the client runs it", "KILL": "needs a running statement: [inspect](statements.md#inspect)", "WATCH SEGMENT": "runs until it is ended: [watch](watch.md)",
 }

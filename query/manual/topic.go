@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 )
 
@@ -26,9 +27,11 @@ func Topic(topic string) string {
 			parts = append(parts, describeStatement(s))
 		}
 	}
-	for _, e := range slices.Concat(Operators, Functions) {
-		if matches(e.Name) {
-			parts = append(parts, fmt.Sprintf("%s\n  types:   %s\n  null:    %s\n  example: %s\n", e.Syntax, e.Types, e.Nulls, e.Example))
+	for _, section := range slices.Concat(OperatorSections, FunctionSections) {
+		for _, e := range section.Entries {
+			if slices.ContainsFunc(e.Names(), matches) {
+				parts = append(parts, describeEntry(e, section.Dialect))
+			}
 		}
 	}
 	if len(parts) == 0 {
@@ -47,7 +50,7 @@ func TopicWords() (words []string) {
 		words = append(words, nameWords(s.Words+" "+keywordsOf(s))...)
 	}
 	for _, e := range slices.Concat(Operators, Functions) {
-		words = append(words, nameWords(e.Name)...)
+		words = append(words, nameWords(strings.Join(e.Names(), " "))...)
 	}
 	slices.Sort(words)
 	return slices.Compact(words)
@@ -62,6 +65,17 @@ func keywordsOf(s parse.Shape) string {
 
 func nameWords(name string) []string {
 	return strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return strings.ContainsRune(" ,;()", r) })
+}
+
+func describeEntry(e Entry, dialect ast.Dialect) string {
+	description := e.fullDescription()
+	if dialect == ast.PostgreSQL {
+		description += " Requires the postgresql dialect."
+	}
+	if e.Types != "" {
+		description += fmt.Sprintf("\n  types:   %s\n  null:    %s", e.Types, e.Nulls)
+	}
+	return fmt.Sprintf("%s\n  %s\n  example: %s\n", e.Syntax, description, e.Example)
 }
 
 func describeStatement(s parse.Shape) string {

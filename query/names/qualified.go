@@ -166,7 +166,7 @@ func (s Scope) ofLookup(x *ast.Name) (meaning, error) {
 		return meaning{}, nil
 	}
 	column := ast.Dotted(x.Parts[1:])
-	i := slices.IndexFunc(t.Columns, func(c schema.Column) bool { return c.Name == column })
+	i := columnAt(t, column)
 	if i < 0 {
 		return meaning{}, nil
 	}
@@ -207,7 +207,7 @@ func (s Scope) AnyRow(x *ast.LookupValue) (*plan.Look, error) {
 		return nil, UnknownTable(s.Schema, x.Lookup, false)
 	}
 	column := ast.Dotted(x.Column)
-	i := slices.IndexFunc(t.Columns, func(c schema.Column) bool { return c.Name == column })
+	i := columnAt(t, column)
 	if i < 0 {
 		return nil, noColumn(x.At, t, column, "its key is what stands in the brackets: write "+phrase.Expr(x.Key))
 	}
@@ -222,13 +222,58 @@ func (s Scope) NoValue(x *ast.Name) error {
 	if t, ok := s.Schema.Table(x.Parts[0].Name, false); ok && len(x.Parts) > 1 {
 		return s.noLook(x, t)
 	}
+	if column, ok := s.asLookupColumn(ast.Dotted(x.Parts)); ok {
+		return noProperty(x.Span(), s.Events, ast.Dotted(x.Parts)).WithHint("did you mean %s?", column)
+	}
 	return NoProperty(x.Span(), s.Events, ast.Dotted(x.Parts))
+}
+
+// asLookupColumn returns how a name is written that is a column of a look-up to which the events point.
+func (s Scope) asLookupColumn(name string) (string, bool) {
+	for _, t := range LookupsOf(s.Schema, s.Events) {
+		if columnAt(t, name) >= 0 {
+			return phrase.Name(t.Name) + "." + phrase.Name(name), true
+		}
+	}
+	return "", false
+}
+
+// LookupsOf returns the look-ups whose key is a property of one of some events.
+func LookupsOf(sch *schema.Schema, events []*schema.EventType) (found []*schema.Table) {
+	for i := range sch.Tables {
+		t := &sch.Tables[i]
+		hasKey := func(ev *schema.EventType) bool {
+			_, ok := ev.Prop(t.Key)
+			return ok
+		}
+		if !t.List() && t.Nameable() && slices.ContainsFunc(events, hasKey) {
+			found = append(found, t)
+		}
+	}
+	return found
+}
+
+// LookupColumn returns the look-up and the number of the column that lookup.column names.
+func LookupColumn(sch *schema.Schema, name []ast.Ident) (t *schema.Table, column int, ok bool) {
+	t, ok = sch.Table(name[0].Name, false)
+	if !ok || len(name) == 1 {
+		return nil, 0, false
+	}
+	column = columnAt(t, ast.Dotted(name[1:]))
+	return t, column, column >= 0
+}
+
+func columnAt(t *schema.Table, name string) int {
+	return slices.IndexFunc(t.Columns, func(c schema.Column) bool { return c.Name == name })
 }
 
 // unknownProperty is the error of a bare name that no event of the scope has.
 func (s Scope) unknownProperty(x *ast.Name) error {
 	name, events := x.Parts[0].Name, s.Events
 	e := noProperty(x.Span(), events, name)
+	if column, ok := s.asLookupColumn(name); ok && !s.Schema.Readable(name) {
+		return e.WithHint("did you mean %s?", column)
+	}
 	if e.Hint != "" {
 		e.Hint += phrase.TextInstead(x)
 		return e

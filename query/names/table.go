@@ -11,7 +11,7 @@ import (
 func Tables(sch *schema.Schema, list bool) []string {
 	var out []string
 	for i := range sch.Tables {
-		if t := &sch.Tables[i]; t.List() == list && !t.Building {
+		if t := &sch.Tables[i]; t.List() == list && t.Nameable() {
 			out = append(out, t.Name)
 		}
 	}

@@ -123,6 +123,18 @@ func AsText(x ast.Expr) string {
 	if p, ok := ast.Bare(x).(*ast.Param); ok {
 		return "send $" + Short(p.Name) + " as a text"
 	}
+	isConstant := true
+	ast.Walk(x, func(x ast.Expr) bool {
+		switch x.(type) {
+		case *ast.Literal, *ast.Unary, *ast.Paren, *ast.Binary:
+		default:
+			isConstant = false
+		}
+		return isConstant
+	})
+	if !isConstant { // in quotes it would be legal, and mean something else
+		return "write CAST(" + Expr(x) + " AS TEXT)"
+	}
 	return "write " + Text(Expr(x))
 }
 

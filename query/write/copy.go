@@ -53,6 +53,15 @@ func (m *mapper) assignColumn(n ast.Name, o typing.Operand) (err error) {
 		m.out.Key, err = m.Assigned(name, schema.Type{Kind: schema.KindText}, o)
 		return err
 	}
+	if m.out.NewTable {
+		typ, known, err := m.inferMapped(n, o)
+		if err != nil || !known {
+			return err
+		}
+		if err := addTypedColumn(t, ast.Ident{Name: ast.Dotted(n.Parts), At: n.Span()}, typ); err != nil {
+			return err
+		}
+	}
 	i, err := lookupColumn(t, n, "")
 	var unknown *diag.Error
 	if errors.As(err, &unknown) && m.out.Whole && m.stmt.File != nil {

@@ -3,6 +3,7 @@ package write
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -47,7 +48,7 @@ func AlterBase(s *ast.AlterBase, sch *schema.Schema) (*schema.Schema, error) {
 		key := strings.ToLower(o.Key.Name)
 		if why, fixed := fixedOptions[key]; fixed {
 			return nil, diag.New(diag.Invalid, o.Key.At, "the option %s of a base cannot be changed: %s", key, why).
-				WithHint("ALTER BASE sets widen_to_text; for another %s create a base and copy the data into it", key)
+				WithHint("ALTER BASE sets widen_to_text and quota; for another %s create a base and copy the data into it", key)
 		}
 	}
 	out := edit(sch)
@@ -73,7 +74,7 @@ func setBaseOptions(opt *schema.BaseOptions, given []ast.Option) error {
 	return nil
 }
 
-var baseOptions = []string{"timezone", "schema", "spread", "widen_to_text"}
+var baseOptions = []string{"timezone", "schema", "spread", "widen_to_text", "quota"}
 
 func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 	switch key {
@@ -86,6 +87,8 @@ func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 		return nil
 	case "schema":
 		return schemaOption(opt, o)
+	case "quota":
+		return quotaOption(opt, o)
 	case "spread":
 		n := map[string]int{"1": 1, "4": 4, "16": 16}[o.Value]
 		if !schema.ValidSpread(n) {
@@ -101,9 +104,27 @@ func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 	}
 	e := phrase.Unknown(o.Key.At, "option", o.Key.Name, baseOptions)
 	if e.Hint == "" {
-		e = e.WithHint("the options are timezone, schema, spread and widen_to_text")
+		e = e.WithHint("the options are timezone, schema, spread, widen_to_text and quota")
 	}
 	return e
+}
+
+// maxQuota is a PiB.
+const maxQuota = 1 << 50
+
+func quotaOption(opt *schema.BaseOptions, o ast.Option) error {
+	if strings.EqualFold(o.Value, "none") {
+		opt.Quota = 0
+		return nil
+	}
+	suffix := strings.TrimLeft(o.Value, "0123456789")
+	unit := map[string]int64{"MB": 1 << 20, "MiB": 1 << 20, "GB": 1 << 30, "GiB": 1 << 30}[suffix]
+	n, err := strconv.ParseInt(strings.TrimSuffix(o.Value, suffix), 10, 64)
+	if err != nil || unit == 0 || n == 0 || n > maxQuota/unit {
+		return diag.New(diag.Invalid, o.At, "quota takes a size such as 500MB or 2GB, not %s", phrase.Text(o.Value)).WithHint("quota = none sets no limit")
+	}
+	opt.Quota = n * unit
+	return nil
 }
 
 func schemaOption(opt *schema.BaseOptions, o ast.Option) error {
@@ -454,6 +475,9 @@ func dropProperty(s *ast.AlterEvent, out *schema.Schema, ev *schema.EventType, s
 		return nil, diag.New(diag.Invalid, s.Drop.At, "every event has %s; it cannot be dropped", s.Drop.Name)
 	case i < 0:
 		return nil, noField(s.Drop.At, ev, s.Drop.Name)
+	case ev.Meaning.Names(s.Drop.Name):
+		return nil, diag.New(diag.Conflict, s.Drop.At, "the role of %s reads %s", phrase.Name(ev.Name), phrase.Name(s.Drop.Name)).
+			WithHint("take the option away first, as in ALTER EVENT %s WITH (amount_by = '')", phrase.Name(ev.Name))
 	case slices.Contains(ev.Copy.Key, s.Drop.Name):
 		return nil, keyInTheWay(s.Drop.At, ev)
 	case ev.IDProp == ev.Props[i].ID:

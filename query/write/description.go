@@ -129,7 +129,11 @@ func describeEvent(ev *schema.EventType, options []ast.Option) error {
 	if err := rememberCopyDefaults(ev, options); err != nil {
 		return err
 	}
-	return setFieldOptions(&ev.DisplayName, new(bool), "", slices.DeleteFunc(slices.Clone(options), DeclaresRows))
+	if err := declareMeaning(ev, options); err != nil {
+		return err
+	}
+	others := slices.DeleteFunc(slices.Clone(options), func(o ast.Option) bool { return DeclaresRows(o) || declaresMeaning(o) })
+	return setFieldOptions(&ev.DisplayName, new(bool), "", others)
 }
 
 func describeValue(v *schema.Segment, options []ast.Option) error {

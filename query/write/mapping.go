@@ -26,6 +26,8 @@ type MappingPlan struct {
 	NewEvent bool
 	Beside   string        // of a new event type: another whose name is much like it
 	Table    *schema.Table // a look-up
+	// NewTable says that the schema has the look-up as DraftLookup made it. Table then has the columns that the rows ask for.
+	NewTable bool
 
 	Contact plan.Expr // TEXT: the contact's id; null rejects the row; nil of a look-up
 	// Time is a TIMESTAMP: of an event never nil, null rejects the row; of a contact created_at, or nil; else nil.
@@ -99,7 +101,7 @@ func mapping(m *mapper, sch *schema.Schema) (*MappingPlan, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.binder, m.out = &binder{v, sch, opt.Clock}, &MappingPlan{Whole: len(s.Map) == 0}
+	m.binder, m.out = &binder{v, sch, opt.Clock, opt.Dialect}, &MappingPlan{Whole: len(s.Map) == 0}
 	if err := checkColumns(s, columns); err != nil {
 		return nil, err
 	}
@@ -178,6 +180,9 @@ func (m *mapper) table() error {
 		return nil
 	case isTable:
 		m.out.Table = table
+		if len(table.Columns) == 0 {
+			m.out.Table, m.out.NewTable = new(*table), true
+		}
 		return nil
 	}
 	return m.unknownTable(n)
@@ -360,6 +365,9 @@ func (m *mapper) inferMapped(n ast.Name, o typing.Operand) (t schema.Type, known
 				create = "CREATE EVENT " + phrase.Name(ev.Name) + " (" + name + " DECIMAL(2), …)"
 			}
 		}
+		if table := m.out.Table; table != nil {
+			create = "CREATE LOOKUP " + phrase.Name(table.Name) + " (" + name + " DECIMAL(2), …) KEY " + phrase.Name(table.Key)
+		}
 		return t, false, diag.New(diag.Type, o.X.Span(), "%s is not declared, and %s could be of any type", name, phrase.Expr(o.X)).WithHint("write %s first", create)
 	}
 	if t := o.E.Type(); t.Storable() && !t.Quotient {
@@ -409,6 +417,9 @@ func (m *mapper) required() error {
 		if by[name] == nil || plan.Nothing(by[name]) {
 			return m.missing(name)
 		}
+	}
+	if m.out.NewTable && len(m.out.Columns) == 0 && !m.outline {
+		return diag.New(diag.Invalid, fileSpan(m.stmt), "the file has no values but the keys, and a look-up needs a column").WithHint("for a list of values there is CREATE LIST")
 	}
 	return m.checkConstants()
 }

@@ -16,13 +16,14 @@ import (
 // binder binds one statement.
 type binder struct {
 	*bind.Values
-	sch   *schema.Schema
-	clock int64
+	sch     *schema.Schema
+	clock   int64
+	dialect ast.Dialect
 }
 
 func constants(sch *schema.Schema, opt bind.Options) (*binder, error) {
 	v, err := bind.Constants(sch, opt)
-	return &binder{v, sch, opt.Clock}, err
+	return &binder{v, sch, opt.Clock, opt.Dialect}, err
 }
 
 // target finds the attribute that an assignment names. isNew is set for one that open schema will make,

@@ -170,6 +170,9 @@ func (m *mapper) needs() []string {
 // takes them all.
 func (m *mapper) missing(what string) error {
 	e := diag.New(diag.Invalid, fileSpan(m.stmt), "nothing is mapped to %s, which every row of %s needs", what, phrase.Name(m.stmt.Target.Name))
+	if what == "time" {
+		e.Reason = diag.NoTime
+	}
 	var columns []string
 	for _, c := range m.columns {
 		columns = append(columns, c.Name)
@@ -186,5 +189,9 @@ func (m *mapper) missing(what string) error {
 	if near, ok := diag.Suggest(what, columns); ok {
 		return e.WithHint("did you mean (*, %s = %s)? The file's columns are %s", what, phrase.Name(near), phrase.List(columns))
 	}
-	return e.WithHint("write (*, %s = …) behind the file's name, with one of its columns %s; * takes the others too", what, phrase.List(columns))
+	e = e.WithHint("write (*, %s = …) behind the file's name, with one of its columns %s; * takes the others too", what, phrase.List(columns))
+	if m.out.NewEvent && m.out.Contact == nil && m.out.Time == nil {
+		e.Hint += ". If the rows are a look-up, such as a catalogue, write WITH (lookup_key = …)"
+	}
+	return e
 }

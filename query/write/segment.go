@@ -256,6 +256,9 @@ func ownWord(d *schema.Segment) string {
 	if d.Value {
 		return "named value"
 	}
+	if d.IsChannel() {
+		return "channel"
+	}
 	return "segment"
 }
 
@@ -424,7 +427,7 @@ func unused(n ast.Ident, what, done string, by []*schema.Segment) error {
 	// The message is about one kind of users: the segments, or if there are none the named values.
 	var names []string
 	for _, g := range by {
-		if g.Value == by[0].Value {
+		if ownWord(g) == ownWord(by[0]) {
 			names = append(names, g.Name)
 		}
 	}
@@ -436,6 +439,9 @@ func unused(n ast.Ident, what, done string, by []*schema.Segment) error {
 	if by[0].Value {
 		keyword = "ATTRIBUTE"
 	}
-	return diag.New(diag.Conflict, n.At, "the %s %s cannot be %s: it is used by %s%s", what, phrase.Name(n.Name), done, segments, phrase.List(names)).
-		WithHint("drop %s first, or write %[1]s without %s: CREATE OR REPLACE %s %s AS …", them, phrase.Name(n.Name), keyword, phrase.Name(names[0]))
+	err := diag.New(diag.Conflict, n.At, "the %s %s cannot be %s: it is used by %s%s", what, phrase.Name(n.Name), done, segments, phrase.List(names))
+	if by[0].IsChannel() {
+		return err.WithHint("change the address or the consent first, with ALTER CHANNEL %s", phrase.Name(names[0]))
+	}
+	return err.WithHint("drop %s first, or write %[1]s without %s: CREATE OR REPLACE %s %s AS …", them, phrase.Name(n.Name), keyword, phrase.Name(names[0]))
 }

@@ -21,6 +21,10 @@ func Suppress(s *ast.DeleteContact, sch *schema.Schema, _ bind.Options) ([]schem
 		if err != nil {
 			return nil, err
 		}
+		if a.Type.Kind != schema.KindText && a.Type.Kind != schema.KindSet {
+			return nil, diag.New(diag.Type, name.At, "%s is %s, and only texts can be suppressed", phrase.Name(a.Name), a.Type).
+				WithHint("name id, or a TEXT attribute that tells who somebody is, such as an address")
+		}
 		if slices.ContainsFunc(attrs, func(other schema.Attribute) bool { return other.ID == a.ID }) {
 			return nil, diag.New(diag.Invalid, name.At, "%s is named twice", phrase.Name(name.Name)).WithHint("leave one out")
 		}
@@ -71,9 +75,33 @@ func suppressible(name ast.Ident, sch *schema.Schema) (schema.Attribute, error) 
 		}
 		return a, phrase.Unknown(name.At, "attribute", name.Name, known)
 	}
-	if a.Type.Kind != schema.KindText {
-		return a, diag.New(diag.Type, name.At, "%s is %s, and only texts can be suppressed", phrase.Name(a.Name), a.Type).
-			WithHint("name id, or a TEXT attribute that tells who somebody is, such as an address")
-	}
 	return a, nil
+}
+
+// MaxDeletedIDs is how many contacts one DELETE CONTACT may name.
+const MaxDeletedIDs = 10_000
+
+// DeletedIDs binds the ids of DELETE CONTACT, and returns each once.
+func DeletedIDs(s *ast.DeleteContact, opt bind.Options) ([]string, error) {
+	given := s.IDs()
+	if len(given) > MaxDeletedIDs {
+		return nil, diag.New(diag.Limit, given[MaxDeletedIDs].Span(), "DELETE CONTACT takes at most %d ids", MaxDeletedIDs).
+			WithHint("load the ids into a list, and write DELETE FROM contacts WHERE id IN LIST name NOW")
+	}
+	if err := bind.CheckParameters(s, opt.Params); err != nil {
+		return nil, err
+	}
+	b, err := constants(&schema.Schema{}, opt)
+	if err != nil {
+		return nil, err
+	}
+	ids := make([]string, len(given))
+	for i, x := range given {
+		ids[i], err = b.contactID(x)
+		if err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids), nil
 }

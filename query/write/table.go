@@ -81,19 +81,30 @@ func addColumn(t *schema.Table, f ast.Field) error {
 	if err != nil {
 		return err
 	}
-	if err := checkName(f.Name.At, "a column", f.Name.Name, nil); err != nil {
+	return addTypedColumn(t, f.Name, typ)
+}
+
+func addTypedColumn(t *schema.Table, n ast.Ident, typ schema.Type) error {
+	if err := checkName(n.At, "a column", n.Name, nil); err != nil {
 		return err
 	}
 	switch {
-	case f.Name.Name == t.Key:
-		return diag.New(diag.Invalid, f.Name.At, "%s is the key, which every row has", phrase.Name(t.Key)).WithHint("leave it out of the brackets; it is TEXT")
-	case columnAt(t, f.Name.Name) >= 0:
-		return diag.New(diag.Exists, f.Name.At, "there are two columns called %s", phrase.Name(f.Name.Name)).WithHint("give one of them another name")
+	case n.Name == t.Key:
+		return diag.New(diag.Invalid, n.At, "%s is the key, which every row has", phrase.Name(t.Key)).WithHint("leave it out of the brackets; it is TEXT")
+	case columnAt(t, n.Name) >= 0:
+		return diag.New(diag.Exists, n.At, "there are two columns called %s", phrase.Name(n.Name)).WithHint("give one of them another name")
 	case len(t.Columns) >= schema.MaxProps:
-		return diag.New(diag.Limit, f.Name.At, "a look-up has at most %d columns", schema.MaxProps)
+		return diag.New(diag.Limit, n.At, "a look-up has at most %d columns", schema.MaxProps)
 	}
-	t.Columns = append(t.Columns, schema.Column{Name: f.Name.Name, Type: typ})
+	t.Columns = append(t.Columns, schema.Column{Name: n.Name, Type: typ})
 	return nil
+}
+
+// DraftLookup returns a copy of a schema that has a look-up as it is given. While that has no columns, Mapping finds them in the file.
+func DraftLookup(sch *schema.Schema, t schema.Table) *schema.Schema {
+	draft := sch.Clone()
+	draft.Tables = append(slices.DeleteFunc(draft.Tables, func(old schema.Table) bool { return old.ID == t.ID }), t)
+	return draft
 }
 
 func columnAt(t *schema.Table, name string) int {

@@ -48,10 +48,8 @@ func CreateTrigger(s *ast.CreateTrigger, sch *schema.Schema, opt bind.Options) (
 	if err != nil {
 		return nil, err
 	}
-	if t.URL, err = textOf(s, s.URL, "the URL", opt); err != nil {
-		return nil, err
-	}
-	if t.Secret, err = textOf(s, s.Secret, "the secret", opt); err != nil {
+	t.URL, t.Secret, err = Receiver(s, opt)
+	if err != nil {
 		return nil, err
 	}
 	switch {

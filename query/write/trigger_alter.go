@@ -14,7 +14,7 @@ import (
 // AlteredTrigger returns the statement that defines a trigger after an ALTER TRIGGER, given the one that defines it before. The
 // result shares its parts with both, and has yet to be bound.
 func AlteredTrigger(before *ast.CreateTrigger, alter *ast.AlterTrigger, sch *schema.Schema) (*ast.CreateTrigger, error) {
-	if alter.On == nil && alter.URL == nil && len(alter.Unset) == 0 && alter.Set == nil && alter.Add == nil {
+	if alter.On == nil && alter.URL == nil && len(alter.Unset) == 0 && alter.Set == nil && alter.Add == nil && len(alter.Steps) == 0 {
 		return nil, diag.New(diag.Invalid, alter.Name.At, "the statement changes nothing").WithHint("write POST 'url', UNSET (option), SET (option = value) or ADD (fields = (…))")
 	}
 	s := *before
@@ -36,9 +36,12 @@ func AlteredTrigger(before *ast.CreateTrigger, alter *ast.AlterTrigger, sch *sch
 			return nil, err
 		}
 	}
+	if len(alter.Steps) > 0 {
+		s.Steps = alter.Steps
+	}
 	set := alter.Set.Trigger()
 	add := alter.Add.Trigger()
-	for _, option := range ast.TriggerOptions {
+	for _, option := range slices.Concat(ast.TriggerOptions, ast.TriggerStatementOptions) {
 		if set.HasOption(option) {
 			s.CopyOption(option, set)
 		}
@@ -76,6 +79,8 @@ func everyProperty(string) bool { return true }
 func unsetOption(s *ast.CreateTrigger, u ast.UnsetOption) error {
 	option := u.Option.Name
 	switch {
+	case option == ast.UnsetSteps:
+		s.Steps = nil
 	case !slices.Contains(ast.TriggerOptions, option):
 		return diag.New(diag.Name, u.Option.At, "a trigger has no option %s", phrase.Name(option)).WithHint("the options are %s", phrase.List(ast.TriggerOptions))
 	case option == "secret":

@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
@@ -30,11 +31,13 @@ type UpdatePlan struct {
 type RowSet struct {
 	Attr schema.Attribute // ID 0: it is among NewAttrs
 	Item int
+	// Adds says that the item is added to the attribute, which a null leaves as it is.
+	Adds bool
 }
 
 // Update binds UPDATE contacts SET … WHERE ….
 func Update(s *ast.Update, sch *schema.Schema, opt bind.Options) (*UpdatePlan, error) {
-	if err := updatable(s, sch); err != nil {
+	if err := updatable(s, sch, opt.Dialect); err != nil {
 		return nil, err
 	}
 	if err := twice(s.Set); err != nil {
@@ -48,7 +51,7 @@ func Update(s *ast.Update, sch *schema.Schema, opt bind.Options) (*UpdatePlan, e
 		return nil, err
 	}
 	s = flat.(*ast.Update)
-	u := &updater{binder: binder{sch: sch, clock: opt.Clock}}
+	u := &updater{binder: binder{sch: sch, clock: opt.Clock, dialect: opt.Dialect}}
 	if u.Values, err = bind.OverContact(sch, opt); err != nil {
 		return nil, err
 	}
@@ -66,7 +69,7 @@ func Update(s *ast.Update, sch *schema.Schema, opt bind.Options) (*UpdatePlan, e
 }
 
 // updatable checks the table and that there is a WHERE.
-func updatable(s *ast.Update, sch *schema.Schema) error {
+func updatable(s *ast.Update, sch *schema.Schema, dialect ast.Dialect) error {
 	n := s.Table
 	if n.Name != bind.ContactsTable {
 		ev, ok := sch.Event(n.Name)
@@ -82,7 +85,7 @@ func updatable(s *ast.Update, sch *schema.Schema) error {
 		if e.Hint == "" {
 			e = e.WithHint("write UPDATE contacts SET …")
 		}
-		return e
+		return bind.AsMissingTable(e, dialect)
 	}
 	if s.Where == nil {
 		return diag.New(diag.Invalid, n.At, "UPDATE without WHERE would change every contact").
@@ -102,12 +105,15 @@ func (u *updater) assign(a ast.Assign) error {
 	if err != nil {
 		return err
 	}
+	if isNew && u.dialect == ast.PostgreSQL {
+		return unknownColumn(u.sch, a.Name)
+	}
 	if x, op, ok := selfReference(a); ok {
 		if done, err := u.change(attr, isNew, op, x); done || err != nil {
 			return err
 		}
 	}
-	o, err := u.Operand(a.X)
+	o, err := u.operandFor(attr.Type, attr.ID == schema.AttrCreatedAt, a.X)
 	if err != nil {
 		return err
 	}
@@ -133,7 +139,38 @@ func (u *updater) change(attr schema.Attribute, isNew bool, op ast.Op, x ast.Exp
 	if _, ok := plan.AsConst(o.E); !ok || attr.ID == schema.AttrCreatedAt || !isNew && !attr.Type.Numeric() && attr.Type.Kind != schema.KindSet {
 		return false, nil
 	}
+	if u.dialect == ast.PostgreSQL && attr.Type.Numeric() {
+		if plan.Nothing(o.E) || needsCast(o.E, attr.Type) {
+			return false, nil
+		}
+		return true, u.addUnlessNull(attr, op, x)
+	}
 	return true, u.constant(func(up *UpsertPlan) error { return u.upsertChange(up, attr, isNew, op, x) })
+}
+
+// addUnlessNull is change as SQL means it: a null stays null. The shard still does the adding, so concurrent statements lose nothing.
+func (u *updater) addUnlessNull(attr schema.Attribute, op ast.Op, x ast.Expr) error {
+	var up UpsertPlan
+	if err := u.upsertChange(&up, attr, false, op, x); err != nil {
+		return err
+	}
+	addend := bind.OnlyWhere(&plan.Not{X: &plan.IsNull{X: names.Attr(attr)}}, up.Sets[0].Value)
+	u.out.RowSets = append(u.out.RowSets, RowSet{Attr: attr, Item: len(u.out.Rows.Items), Adds: true})
+	u.out.Rows.Items = append(u.out.Rows.Items, plan.Item{Name: attr.Name, X: addend})
+	return nil
+}
+
+// unknownColumn is the error of the dialect postgresql, in which no write creates an attribute: it folds names, so SET optIn = FALSE would
+// create optin and leave optIn as it is.
+func unknownColumn(sch *schema.Schema, n ast.Name) error {
+	name := ast.Dotted(n.Parts)
+	e := names.UnknownAttribute(sch, &n)
+	for _, a := range sch.Attrs {
+		if strings.EqualFold(a.Name, name) {
+			return e.WithHint("names without quotes are read in lower case; write %s", lex.Quote(a.Name, '"'))
+		}
+	}
+	return e.WithHint("%s", phrase.JoinHints(e.Hint, "create it with CREATE ATTRIBUTE "+phrase.Name(name)+" …"))
 }
 
 // constant takes over what an assignment of UPSERT would be.
@@ -154,7 +191,7 @@ func (u *updater) row(attr schema.Attribute, o typing.Operand) error {
 	if err != nil {
 		return err
 	}
-	u.out.RowSets = append(u.out.RowSets, RowSet{attr, len(u.out.Rows.Items)})
+	u.out.RowSets = append(u.out.RowSets, RowSet{Attr: attr, Item: len(u.out.Rows.Items)})
 	u.out.Rows.Items = append(u.out.Rows.Items, plan.Item{Name: attr.Name, X: x})
 	return nil
 }
@@ -207,7 +244,7 @@ func DeleteEvents(s *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*p
 			return nil, diag.New(diag.Invalid, n.At, "%s is a look-up, whose rows are deleted one by one", phrase.Name(n.Name)).
 				WithHint("write DELETE LOOKUP %s 'key'", phrase.Name(n.Name))
 		}
-		return nil, names.UnknownEvent(sch, n)
+		return nil, bind.AsMissingTable(names.UnknownEvent(sch, n), opt.Dialect)
 	}
 	if s.Where == nil {
 		return nil, diag.New(diag.Invalid, n.At, "DELETE FROM %s without WHERE would remove every %s", phrase.Name(n.Name), eventWord(ev)).
@@ -216,7 +253,11 @@ func DeleteEvents(s *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*p
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
-	return bind.Rows(n.Name, s.Where, sch, opt)
+	flat, err := bind.Flatten(s, sch)
+	if err != nil {
+		return nil, err
+	}
+	return bind.Rows(n.Name, flat.(*ast.DeleteEvents).Where, sch, opt)
 }
 
 // DeleteContacts binds DELETE FROM contacts WHERE condition: a query for the ids of the contacts.
@@ -228,5 +269,9 @@ func DeleteContacts(s *ast.DeleteContacts, sch *schema.Schema, opt bind.Options)
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
-	return bind.Rows(bind.ContactsTable, s.Where, sch, opt)
+	flat, err := bind.Flatten(s, sch)
+	if err != nil {
+		return nil, err
+	}
+	return bind.Rows(bind.ContactsTable, flat.(*ast.DeleteContacts).Where, sch, opt)
 }

@@ -13,18 +13,25 @@ import (
 	"github.com/musterdb/muster/query/print"
 )
 
-// What SQL lets a SELECT abbreviate is written out before it is bound. A name that means something of the row keeps that meaning.
+// This file expands SQL's shorthands in a SELECT before it is bound. A column of the row always shadows an alias.
 
-// spelledOut returns a SELECT without the table's name before columns, without aliases that stand for columns, and with GROUP BY in
-// the place of DISTINCT and ALL. s is not changed.
-func (b *binder) spelledOut(s *ast.Select) (*ast.Select, error) {
-	if b.abbreviates(s) {
-		w := speller{binder: b, from: s, aliases: map[string]ast.Expr{}, known: map[string]bool{}, keepsTable: b.keepsTable(s)}
-		if s = w.statement(); w.err != nil {
+// desugar returns a SELECT without table qualifiers or references to aliases, and with DISTINCT and GROUP BY ALL turned into
+// GROUP BY. It does not change s.
+func (b *binder) desugar(s *ast.Select) (*ast.Select, error) {
+	if b.usesShorthand(s) {
+		w := nameExpander{
+			binder:     b,
+			from:       s,
+			aliases:    map[string]ast.Expr{},
+			known:      map[string]bool{},
+			keepsTable: b.keepsTable(s),
+		}
+		s = w.statement()
+		if w.err != nil {
 			return nil, w.err
 		}
 	}
-	if other := b.distinctInBrackets(s); other != nil {
+	if other := b.distinctInParentheses(s); other != nil {
 		s = other
 	}
 	if len(s.Group) == 1 && b.meansAll(s.Group[0], s) {
@@ -36,9 +43,9 @@ func (b *binder) spelledOut(s *ast.Select) (*ast.Select, error) {
 	return s, nil
 }
 
-// abbreviates says whether a name of a statement begins with that of its table or of one of its columns. Most have none, and
-// are not copied.
-func (b *binder) abbreviates(s *ast.Select) (found bool) {
+// usesShorthand reports whether any name starts with the table's name or an alias. Most statements have none, and need no
+// copy.
+func (b *binder) usesShorthand(s *ast.Select) (found bool) {
 	listed := aliases(s.Items)
 	for _, x := range ast.Expressions(s) {
 		ast.Walk(x, func(x ast.Expr) bool {
@@ -56,80 +63,85 @@ func (b *binder) abbreviates(s *ast.Select) (found bool) {
 	return found
 }
 
-// keepsTable says whether the table's name before a point may say more than that a column is of the row.
+// keepsTable reports whether the table qualifier may carry meaning, and so must stay.
 func (b *binder) keepsTable(s *ast.Select) bool {
 	_, lookup := b.sch.Table(s.From.Name, false)
 	return s.As != nil || lookup || s.From.Name == names.Contact || b.scope.Table && s.MixesEvents(s.From.Name)
 }
 
-// speller writes out the names of one statement.
-type speller struct {
+// nameExpander removes the qualifiers and expands the aliases of one statement.
+type nameExpander struct {
 	*binder
 	from       *ast.Select
 	aliases    map[string]ast.Expr // of the columns so far
-	known      map[string]bool     // whether a name is of the row; finding that it is not takes long
+	known      map[string]bool     // memoises knownName, whose failures are slow
 	keepsTable bool
 	err        error
 }
 
-func (w *speller) statement() *ast.Select {
+func (w *nameExpander) statement() *ast.Select {
 	s := *w.from
-	s.Items, s.Group, s.Order = slices.Clone(s.Items), slices.Clone(s.Group), slices.Clone(s.Order)
+	s.Items = slices.Clone(s.Items)
+	s.Group = slices.Clone(s.Group)
+	s.Order = slices.Clone(s.Order)
 	for n, i := range s.Items {
 		if i.Star {
 			continue
 		}
-		if s.Items[n].X = w.in(i.X, true); i.Alias != nil {
+		s.Items[n].X = w.expand(i.X, true)
+		if i.Alias != nil {
 			w.aliases[i.Alias.Name] = s.Items[n].X
 		} else if name, ok := i.X.(*ast.Name); !ok || w.unqualified(name) == nil {
 			s.Items[n].Alias = w.nameAsWritten(i, s.Items[n])
 		}
 	}
-	s.Where = w.in(s.Where, true)
+	s.Where = w.expand(s.Where, true)
 	for n, x := range s.Group {
 		_, bare := ast.Bare(x).(*ast.Name)
-		s.Group[n] = w.in(x, !bare)
+		s.Group[n] = w.expand(x, !bare)
 	}
-	groups := w.grouped(&s) // whose later clauses know the aliases
-	s.Having, s.Qualify = w.in(s.Having, false), w.in(s.Qualify, false)
+	groups := w.grouped(&s) // a grouped statement resolves aliases in these clauses itself
+	s.Having = w.expand(s.Having, false)
+	s.Qualify = w.expand(s.Qualify, false)
 	for n, o := range s.Order {
 		name, bare := o.X.(*ast.Name)
-		if s.Order[n].X = w.in(o.X, !bare && !groups); bare && w.unqualified(name) != nil {
-			s.Order[n].X = &ast.Paren{X: s.Order[n].X, At: name.Span()} // it is the row's, whatever the answer has
+		s.Order[n].X = w.expand(o.X, !bare && !groups)
+		if bare && w.unqualified(name) != nil {
+			s.Order[n].X = &ast.Paren{X: s.Order[n].X, At: name.Span()} // refers to the row, even if a result column has the name
 		}
 	}
 	return &s
 }
 
-// nameAsWritten returns the alias that keeps the name of a column whose text has changed; nil if it has not.
-func (w *speller) nameAsWritten(before, after ast.Item) *ast.Ident {
+// nameAsWritten returns the alias that keeps the name of a column whose text has changed, or nil if it has not.
+func (w *nameExpander) nameAsWritten(before, after ast.Item) *ast.Ident {
 	if w.err != nil || itemName(before) == itemName(after) {
 		return nil
 	}
 	return &ast.Ident{Name: itemName(before), At: before.At}
 }
 
-func (w *speller) in(x ast.Expr, withAliases bool) ast.Expr {
+func (w *nameExpander) expand(x ast.Expr, withAliases bool) ast.Expr {
 	return ast.ReplaceColumns(x, func(n *ast.Name, inAggregate bool) ast.Expr {
 		if column := w.unqualified(n); column != nil {
 			return column
 		}
 		name := n.Parts[0].Name
 		_, event := w.sch.Event(name)
-		meant := w.aliases[name]
-		if !withAliases || meant == nil || len(n.Parts) > 1 || inAggregate && event || w.ofRow(n) || namesSets(w.from, name) || w.err != nil {
+		expansion := w.aliases[name]
+		if !withAliases || expansion == nil || len(n.Parts) > 1 || inAggregate && event || w.ofRow(n) || namesSets(w.from, name) || w.err != nil {
 			return nil
 		}
-		w.repeated += ast.Size(meant, maxNodes)
-		w.err = tooLarge(w.repeated, n.Span())
-		return &ast.Paren{X: meant, At: n.Span()}
+		w.repeated += ast.Size(expansion, maxNodes)
+		w.err = checkPlanSize(w.repeated, n.Span())
+		return &ast.Paren{X: expansion, At: n.Span()}
 	})
 }
 
-func (w *speller) ofRow(n *ast.Name) bool {
+func (w *nameExpander) ofRow(n *ast.Name) bool {
 	name := ast.Dotted(n.Parts)
-	known, asked := w.known[name]
-	if !asked {
+	known, cached := w.known[name]
+	if !cached {
 		known = w.knownName(n)
 		w.known[name] = known
 	}
@@ -137,7 +149,7 @@ func (w *speller) ofRow(n *ast.Name) bool {
 }
 
 // unqualified returns x of table.x, or nil.
-func (w *speller) unqualified(n *ast.Name) *ast.Name {
+func (w *nameExpander) unqualified(n *ast.Name) *ast.Name {
 	if len(n.Parts) < 2 || n.Parts[0].Name != w.from.From.Name || w.keepsTable || w.isColumn(ast.Dotted(n.Parts)) {
 		return nil
 	}
@@ -156,7 +168,7 @@ func (b *binder) isColumn(name string) (ok bool) {
 	return ok
 }
 
-// namesSets says whether a word is one for the segment or part by which a statement groups.
+// namesSets reports whether name refers to the statement's SEGMENT (…) or WATERFALL term.
 func namesSets(s *ast.Select, name string) bool {
 	return slices.ContainsFunc(s.Group, func(x ast.Expr) bool {
 		sets, ok := x.(*ast.GroupSets)
@@ -164,31 +176,33 @@ func namesSets(s *ast.Select, name string) bool {
 	})
 }
 
-// distinctInBrackets returns SELECT DISTINCT a, b for SELECT DISTINCT(a), b, which as a total beside a value of rows would mean nothing.
-func (b *binder) distinctInBrackets(s *ast.Select) *ast.Select {
+// distinctInParentheses rereads SELECT DISTINCT(a), b as SELECT DISTINCT a, b, since an aggregate would be invalid there. It
+// returns nil for other statements.
+func (b *binder) distinctInParentheses(s *ast.Select) *ast.Select {
 	if len(s.Items) < 2 || len(s.Group) > 0 {
 		return nil
 	}
 	a, ok := s.Items[0].X.(*ast.Aggregate)
-	if !ok || a.Fn.Name != "distinct" || a.Argument() == nil || len(a.Options)+len(a.Pick) > 0 || !b.isTotal(a) || !b.isValueOfRow(s.Items[1].X) {
+	if !ok || a.Fn.Name != "distinct" || a.Argument() == nil || len(a.Options)+len(a.Pick) > 0 || !b.isRowAggregate(a) || !b.isValueOfRow(s.Items[1].X) {
 		return nil
 	}
 	out := *s
-	out.Distinct, out.Items = true, slices.Clone(s.Items)
+	out.Distinct = true
+	out.Items = slices.Clone(s.Items)
 	out.Items[0].X = a.Argument()
 	return &out
 }
 
-// isValueOfRow says whether an expression reads a column, and has no total.
+// isValueOfRow reports whether an expression reads a column, and has no aggregate.
 func (b *binder) isValueOfRow(x ast.Expr) (reads bool) {
 	ast.ReplaceColumns(x, func(n *ast.Name, inAggregate bool) ast.Expr {
 		reads = reads || !inAggregate && b.knownName(n)
 		return nil
 	})
-	return reads && !b.hasTotal(x)
+	return reads && !b.hasRowAggregate(x)
 }
 
-// meansAll says whether a term of GROUP BY is the word ALL.
+// meansAll reports whether a term of GROUP BY is the word ALL.
 func (b *binder) meansAll(x ast.Expr, s *ast.Select) bool {
 	n, ok := x.(*ast.Name)
 	if !ok || len(n.Parts) > 1 || n.Parts[0].Quoted || !strings.EqualFold(n.Parts[0].Name, "all") {
@@ -198,7 +212,7 @@ func (b *binder) meansAll(x ast.Expr, s *ast.Select) bool {
 	return !alias && !b.knownName(n)
 }
 
-// groupedByColumns returns a statement that groups by all its columns that are no totals.
+// groupedByColumns returns a statement that groups by all its columns that are no aggregates.
 func (b *binder) groupedByColumns(s *ast.Select, distinct bool) (*ast.Select, error) {
 	if distinct && b.grouped(s) {
 		if len(s.Group) == 0 {
@@ -209,10 +223,13 @@ func (b *binder) groupedByColumns(s *ast.Select, distinct bool) (*ast.Select, er
 	out := *s
 	out.Group = nil
 	for _, i := range s.Items {
+		if i.Star && distinct {
+			return nil, starInGroups(i).Because(diag.NotOnePlan)
+		}
 		if i.Star {
 			return nil, starInGroups(i)
 		}
-		if !b.hasTotal(i.X) && !hasOver(i.X) && !phrase.IsLiteral(ast.Bare(i.X)) {
+		if !b.hasRowAggregate(i.X) && !hasOver(i.X) && !phrase.IsLiteral(ast.Bare(i.X)) {
 			out.Group = append(out.Group, i.X)
 		}
 	}
@@ -222,10 +239,11 @@ func (b *binder) groupedByColumns(s *ast.Select, distinct bool) (*ast.Select, er
 	return &out, nil
 }
 
-// insteadOfDistinct says how a statement with GROUP BY answers different rows.
+// insteadOfDistinct returns the hint for SELECT DISTINCT combined with GROUP BY.
 func insteadOfDistinct(s *ast.Select) string {
 	var plain []string
-	shown, windows := map[string]bool{}, false
+	shown := map[string]bool{}
+	windows := false
 	for n, i := range s.Items {
 		if i.Star {
 			continue
@@ -254,12 +272,12 @@ func insteadOfDistinct(s *ast.Select) string {
 	return hint
 }
 
-// clockName binds current_date and current_timestamp, unless a column is so called. Then it returns what was wrong with that.
+// clockName binds current_date and current_timestamp. If a column has that name, it returns the column's error asColumn.
 func (b *binder) clockName(x *ast.Name, asColumn error) (plan.Expr, error) {
 	if b.isColumn(x.Parts[0].Name) {
 		return nil, asColumn
 	}
 	call := &ast.Call{Fn: ast.Ident{Name: ast.ClockFunction(x), At: x.Span()}, At: x.Span()}
-	b.meansCall(x, call)
+	b.recordImplicitCall(x, call)
 	return b.call(call)
 }

@@ -16,9 +16,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// ContactsTable is the one table.
+// ContactsTable is the name of the table of contacts.
 const ContactsTable = "contacts"
 
+// selectQuery binds a SELECT over one table as a plain count, a grouped statement or a list of rows.
 func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 	if err := b.from(q, s.From); err != nil {
 		return err
@@ -26,11 +27,11 @@ func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 	if err := b.nameRow(s.As); err != nil {
 		return err
 	}
-	s, err := b.spelledOut(s)
+	s, err := b.desugar(b.countingRows(s))
 	if err != nil {
 		return err
 	}
-	if err := b.head(q, s.Where, s.AsOf); err != nil {
+	if err := b.asOfAndWhere(q, s.Where, s.AsOf); err != nil {
 		return err
 	}
 	switch {
@@ -39,6 +40,7 @@ func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 	case b.grouped(s):
 		err = b.groups(q, s)
 	case !b.scope.Table && s.RanksContacts():
+		// Window functions run over groups, so each contact becomes a group.
 		each := *s
 		each.Group = s.ContactTerms(b.knownName)
 		err = b.groups(q, &each)
@@ -58,26 +60,28 @@ func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 	return err
 }
 
-// rows binds the list and ORDER BY of a statement that answers rows.
+// rows binds the select list and ORDER BY of an ungrouped statement.
 func (b *binder) rows(q *plan.Query, s *ast.Select) error {
 	b.selecting = true
 	if err := b.items(q, s.Items); err != nil {
 		return err
 	}
 	if s.Qualify != nil {
-		return b.noQualify(s.Qualify)
+		return b.misplacedQualifyError(s.Qualify)
 	}
 	q.Visible = len(q.Items)
-	return b.orders(q, s)
+	return b.orderBy(q, s)
 }
 
-func (b *binder) orders(q *plan.Query, s *ast.Select) error {
+// orderBy binds ORDER BY. NULLS FIRST becomes an extra, hidden sort key.
+func (b *binder) orderBy(q *plan.Query, s *ast.Select) error {
 	if len(s.Order) == 0 {
 		return nil
 	}
-	columns, ordered := columnsOf(q, s), map[int]bool{}
+	columns := columnsOf(q, s)
+	ordered := map[int]bool{}
 	for i, o := range s.Order {
-		if err := tooWide(i+1, "ORDER BY", o.X.Span()); err != nil {
+		if err := checkWidth(i+1, "ORDER BY", o.X.Span()); err != nil {
 			return err
 		}
 		n, err := b.orderItem(q, columns, o.X)
@@ -91,8 +95,9 @@ func (b *binder) orders(q *plan.Query, s *ast.Select) error {
 			q.Order = append(q.Order, plan.Order{Item: len(q.Items), Desc: true})
 			q.Items = append(q.Items, plan.Item{Name: q.Items[n].Name + " IS NULL", X: &plan.IsNull{X: q.Items[n].X}})
 		}
-		if !ordered[n] { // a second time it decides nothing, and would make each key longer
-			ordered[n], q.Order = true, append(q.Order, plan.Order{Item: n, Desc: o.Desc})
+		if !ordered[n] { // a repeated column cannot change the order
+			ordered[n] = true
+			q.Order = append(q.Order, plan.Order{Item: n, Desc: o.Desc})
 		}
 	}
 	return nil
@@ -110,7 +115,7 @@ func columnsOf(q *plan.Query, s *ast.Select) columnIndex {
 		c.byName[item.Name] = i
 	}
 	if len(s.Items) == q.Visible {
-		for i, item := range slices.Backward(s.Items) { // of equal ones the first counts
+		for i, item := range slices.Backward(s.Items) { // backwards, so that the first duplicate wins
 			if !item.Star {
 				c.byText[print.Expr(item.X)] = i
 			}
@@ -125,17 +130,18 @@ func (b *binder) from(q *plan.Query, n ast.Ident) error {
 		return nil
 	}
 	if ev, ok := b.sch.Event(n.Name); ok {
-		q.From, q.KeepFrom = ev.ID, b.keptFrom(ev)
-		b.scope = b.ofEvents([]*schema.EventType{ev}, true)
+		q.From = ev.ID
+		q.KeepFrom = b.keptFrom(ev)
+		b.scope = b.eventScope([]*schema.EventType{ev}, true)
 		b.scope.Row = &names.Row{Name: ev.Name, Event: ev}
 		return nil
 	}
-	return b.noTable(n)
+	return b.unknownTableError(n)
 }
 
-// noTable is the error of a table that does not exist, with what else has that name.
-func (b *binder) noTable(n ast.Ident) error {
-	e := phrase.Unknown(n.At, "table", n.Name, append(names.Events(b.sch), ContactsTable))
+// unknownTableError reports a missing table, with a hint if another kind of object has the name.
+func (b *binder) unknownTableError(n ast.Ident) error {
+	e := AsMissingTable(phrase.Unknown(n.At, "table", n.Name, append(names.Events(b.sch), ContactsTable)), b.dialect)
 	_, isLookup := b.sch.Table(n.Name, false)
 	_, isList := b.sch.Table(n.Name, true)
 	if isLookup || isList { // package relational selects from these
@@ -165,7 +171,7 @@ func (b *binder) noTable(n ast.Ident) error {
 	return e.WithHint("write FROM contacts, or FROM one of the events: %s", phrase.List(names.Events(b.sch)))
 }
 
-// countOnly says whether a statement is SELECT count(*) FROM contacts [WHERE …] and nothing else, which
+// countOnly reports whether a statement is SELECT count(*) FROM contacts [WHERE …] and nothing else, which
 // needs no groups.
 func (b *binder) countOnly(s *ast.Select) bool {
 	if s.From.Name != ContactsTable || len(s.Items) != 1 || len(s.Group) > 0 || s.Having != nil || len(s.Order) > 0 || s.Limit != nil || s.Offset != nil || s.Qualify != nil {
@@ -190,7 +196,7 @@ func (b *binder) items(q *plan.Query, items []ast.Item) error {
 			}
 			seen[added.Name] = true
 		}
-		if err := tooWide(len(q.Items), "the answer", i.At); err != nil {
+		if err := checkWidth(len(q.Items), "the answer", i.At); err != nil {
 			return err
 		}
 	}
@@ -221,10 +227,10 @@ func (b *binder) item(q *plan.Query, i ast.Item) error {
 	return nil
 }
 
-// asDay makes a column of days of date_trunc by a day or longer: what it shows has no time of day, and an instant would
-// be written in UTC, where the first of March begins in February.
+// asDay makes a result column of date_trunc to a day or longer a DATE. As a TIMESTAMP it would be printed in UTC, where 1
+// March can start in February.
 func (b *binder) asDay(x ast.Expr, e plan.Expr) plan.Expr {
-	if e.Type().Kind != schema.KindTimestamp || plan.Nothing(e) || !cutToDays(x) || b.postgres() {
+	if e.Type().Kind != schema.KindTimestamp || plan.Nothing(e) || !truncatesToDays(x) || b.postgres() {
 		return e
 	}
 	day := plan.Of(schema.KindDate)
@@ -237,15 +243,15 @@ func (b *binder) asDay(x ast.Expr, e plan.Expr) plan.Expr {
 	return &plan.Cast{X: e, T: day}
 }
 
-// cutToDays says whether an expression is date_trunc by a day or longer, or the least or greatest of these.
-func cutToDays(x ast.Expr) bool {
+// truncatesToDays reports whether an expression is date_trunc by a day or longer, or the least or greatest of these.
+func truncatesToDays(x ast.Expr) bool {
 	switch x := ast.Bare(x).(type) {
 	case *ast.Aggregate:
-		return x.Arg != nil && (x.Fn.Name == "min" || x.Fn.Name == "max") && cutToDays(x.Arg)
+		return x.Arg != nil && (x.Fn.Name == "min" || x.Fn.Name == "max") && truncatesToDays(x.Arg)
 	case *ast.Over:
-		return x.Picks() && cutToDays(x.Args[0])
+		return x.Picks() && truncatesToDays(x.Args[0])
 	case *ast.Filtered:
-		return cutToDays(x.X)
+		return truncatesToDays(x.X)
 	case *ast.Call:
 		if x.Fn.Name != "date_trunc" || len(x.Args) == 0 {
 			return false
@@ -260,8 +266,8 @@ func cutToDays(x ast.Expr) bool {
 	return false
 }
 
-// star is id, created_at, every attribute and every named value; of events contact, time, event_id if the type has ids, and
-// every property.
+// star expands *. For contacts that is id, created_at, the attributes and the named values. For events it is contact, time,
+// event_id if the type has ids, and the properties.
 func (b *binder) star(q *plan.Query, at diag.Span) error {
 	if b.scope.Table {
 		b.starOfEvents(q)
@@ -312,7 +318,8 @@ func (b *binder) orderItem(q *plan.Query, columns columnIndex, x ast.Expr) (int,
 // orderHint adds the columns' names to the error of an unknown name.
 func (b *binder) orderHint(q *plan.Query, x ast.Expr, err error) error {
 	d, ok := errors.AsType[*diag.Error](err)
-	if _, call := ast.Bare(x).(*ast.Call); !ok || d.Code != diag.Name || call && d.Hint != "" {
+	_, call := ast.Bare(x).(*ast.Call)
+	if !ok || d.Code != diag.Name || call && d.Hint != "" {
 		return err
 	}
 	var columns []string
@@ -320,7 +327,8 @@ func (b *binder) orderHint(q *plan.Query, x ast.Expr, err error) error {
 		columns = append(columns, i.Name)
 	}
 	if n, ok := ast.Bare(x).(*ast.Name); ok {
-		if near, ok := diag.Suggest(ast.Dotted(n.Parts), append(columns, names.Attributes(b.sch)...)); ok {
+		near, ok := diag.Suggest(ast.Dotted(n.Parts), append(columns, names.Attributes(b.sch)...))
+		if ok {
 			return d.WithHint("did you mean %s?", phrase.Name(near))
 		}
 	}

@@ -15,12 +15,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// textsToMend checks and adapts the arguments of the functions that mend texts and returns their type.
-func (b *binder) textsToMend(x *ast.Call, f typing.Function, args []operand) (plan.Type, error) {
+// textFunctionArguments checks and coerces the arguments of a text function, and returns its result type.
+func (b *binder) textFunctionArguments(x *ast.Call, f typing.Function, args []operand) (plan.Type, error) {
 	text := plan.Of(schema.KindText)
 	if f.Fn == plan.FnConcat {
 		for i := range args {
-			if err := b.joined(x, &args[i]); err != nil {
+			if err := b.concatArgument(x, &args[i]); err != nil {
 				return text, err
 			}
 		}
@@ -31,27 +31,27 @@ func (b *binder) textsToMend(x *ast.Call, f typing.Function, args []operand) (pl
 	}
 	for i := range args {
 		number := i > 0 && f.Fn == plan.FnSubstring || i == 2 && (f.Fn == plan.FnSplit || f.Fn == plan.FnSplitPart)
-		if err := b.mendArgument(x, &args[i], number); err != nil {
+		if err := b.textOrIntArgument(x, &args[i], number); err != nil {
 			return text, err
 		}
 	}
 	switch f.Fn {
 	case plan.FnRegexpReplace:
-		return text, fixedPattern(x, f, args)
+		return text, checkRegexpReplace(x, f, args)
 	case plan.FnSplit:
 		if len(args) == 2 {
 			return plan.Of(schema.KindSet), nil
 		}
 	case plan.FnParseDate:
-		return datePattern(f, args[1])
+		return parseDateType(f, args[1])
 	case plan.FnParseNumber:
-		return b.readNumber(f, args)
+		return b.parseNumberType(f, args)
 	}
 	return text, nil
 }
 
-// joined turns an argument of concat into a text.
-func (b *binder) joined(x *ast.Call, o *operand) error {
+// concatArgument turns an argument of concat into a text.
+func (b *binder) concatArgument(x *ast.Call, o *operand) error {
 	switch t := o.E.Type(); {
 	case t.Kind == schema.KindText, t.Kind == schema.KindNull:
 		return nil
@@ -62,13 +62,15 @@ func (b *binder) joined(x *ast.Call, o *operand) error {
 	return nil
 }
 
-func (b *binder) mendArgument(x *ast.Call, o *operand, number bool) error {
+// textOrIntArgument checks that an argument is an INT if number is set, and otherwise a TEXT.
+func (b *binder) textOrIntArgument(x *ast.Call, o *operand, number bool) error {
 	want := schema.KindText
 	if number {
-		b.number(o)
+		b.coerceFileNumber(o)
 		want = schema.KindInt
 	}
-	if t := o.E.Type(); t.Kind == want || t.Kind == schema.KindNull || number && t == typing.AnyNumber {
+	t := o.E.Type()
+	if t.Kind == want || t.Kind == schema.KindNull || number && t == typing.AnyNumber {
 		return nil
 	}
 	e := diag.New(diag.Type, o.X.Span(), "%s takes %s here; %s", x.Fn.Name, want, o.Describe())
@@ -78,13 +80,15 @@ func (b *binder) mendArgument(x *ast.Call, o *operand, number bool) error {
 	return e
 }
 
-func fixedPattern(x *ast.Call, f typing.Function, args []operand) error {
+// checkRegexpReplace requires a constant pattern and replacement, whose back-references name existing groups.
+func checkRegexpReplace(x *ast.Call, f typing.Function, args []operand) error {
 	for _, o := range args[1:] {
 		if !typing.IsText(o.E) {
 			return diag.New(diag.Type, o.X.Span(), "%s takes a fixed text here", x.Fn.Name).WithHint("write %s", f.Usage)
 		}
 	}
-	pattern, with := args[1].E.(*plan.Const).Value.S, args[2].E.(*plan.Const).Value.S
+	pattern := args[1].E.(*plan.Const).Value.S
+	with := args[2].E.(*plan.Const).Value.S
 	if err := checkPattern(args[1].X.Span(), pattern); err != nil {
 		return err
 	}
@@ -93,15 +97,16 @@ func fixedPattern(x *ast.Call, f typing.Function, args []operand) error {
 		if with[i] != '\\' {
 			continue
 		}
-		if i++; with[i] >= '0' && with[i] <= '9' && int(with[i]-'0') > groups {
+		i++
+		if with[i] >= '0' && with[i] <= '9' && int(with[i]-'0') > groups {
 			return diag.New(diag.Invalid, args[2].X.Span(), "the expression has %d groups in brackets, and the text names number %c", groups, with[i])
 		}
 	}
 	return nil
 }
 
-// datePattern returns what parse_date makes: a DATE by a pattern without a time of day, else a TIMESTAMP.
-func datePattern(f typing.Function, o operand) (plan.Type, error) {
+// parseDateType returns the type of parse_date: TIMESTAMP if the pattern has a time of day, and otherwise DATE.
+func parseDateType(f typing.Function, o operand) (plan.Type, error) {
 	if !typing.IsText(o.E) {
 		return plan.Type{}, diag.New(diag.Type, o.X.Span(), "parse_date takes a fixed pattern").WithHint("write %s", f.Usage)
 	}
@@ -115,9 +120,9 @@ func datePattern(f typing.Function, o operand) (plan.Type, error) {
 	return plan.Of(schema.KindDate), nil
 }
 
-// readNumber returns what parse_number makes: a number that compares exactly and shows six decimals; out of a column of
-// a file it takes the attribute's type.
-func (b *binder) readNumber(f typing.Function, args []operand) (plan.Type, error) {
+// parseNumberType returns the type of parse_number: an exact number shown with six decimals, or in a file's mapping the
+// target's type.
+func (b *binder) parseNumberType(f typing.Function, args []operand) (plan.Type, error) {
 	if len(args) == 2 {
 		c, ok := plan.AsConst(args[1].E)
 		if !ok || c.Value.S != "." && c.Value.S != "," {
@@ -130,8 +135,8 @@ func (b *binder) readNumber(f typing.Function, args []operand) (plan.Type, error
 	return typing.Quotient(typing.QuotientDecimals), nil
 }
 
-// parsed completes parse_date and parse_number: in COPY a text that does not fit is an error of its row.
-func (b *binder) parsed(x *plan.Call) {
+// addParseDefaults appends the implicit arguments of parse_date and parse_number. In COPY an invalid text rejects its row.
+func (b *binder) addParseDefaults(x *plan.Call) {
 	if x.Fn == plan.FnParseNumber && len(x.Args) == 1 {
 		x.Args = append(x.Args, plan.TextConst("."))
 	}
@@ -150,7 +155,7 @@ func (b *binder) setValues(args []operand) error {
 	return nil
 }
 
-// constantSet computes a set whose values are all fixed, nil where one is not.
+// constantSet folds a set of constants. It returns nil if an element is not constant.
 func constantSet(x *plan.Call) (*plan.Const, error) {
 	set := make([]string, 0, len(x.Args))
 	for _, a := range x.Args {
@@ -170,29 +175,30 @@ func setConst(set []string) *plan.Const {
 	return &plan.Const{Value: schema.Value{Kind: schema.KindSet, Set: slices.Compact(set)}, T: plan.Of(schema.KindSet)}
 }
 
-// listed returns the values of IN and HAS where a parameter that holds a list stands among them: each value by itself.
-func (b *binder) listed(values []ast.Expr, of plan.Type) ([]ast.Expr, error) {
+// expandListParams replaces each list parameter among the values of IN or HAS by its elements.
+func (b *binder) expandListParams(values []ast.Expr, of plan.Type) ([]ast.Expr, error) {
 	if len(b.params) == 0 || of.Kind == schema.KindSet || b.scope.Needs != nil || len(b.refs.path) > 0 {
 		return values, nil
 	}
 	for _, x := range values {
 		if p, ok := ast.Bare(x).(*ast.Param); ok && b.params[p.Name].Kind == schema.KindSet {
-			if err := b.useValue(b.params[p.Name], p.At); err != nil {
+			if err := b.countParamBytes(b.params[p.Name], p.At); err != nil {
 				return nil, err
 			}
 		}
 	}
 	all, err := Listed(values, of, b.params)
-	if b.listValues += len(all) - len(values); b.listValues > maxListedValues {
+	b.listValues += len(all) - len(values)
+	if b.listValues > maxListedValues {
 		return nil, diag.New(diag.Limit, values[0].Span(), "the lists of a statement have at most %d values together", maxListedValues)
 	}
 	return all, err
 }
 
-// maxListedValues bounds what a statement becomes that names a long list again and again.
+// maxListedValues limits the expansion of a statement that uses a long list repeatedly.
 const maxListedValues = 10 * schema.MaxListValues
 
-// Listed returns values with literals in the place of each parameter that is a list: numbers if the values are compared with
+// Listed returns values with literals instead of each parameter that is a list: numbers if the values are compared with
 // a number, texts otherwise.
 func Listed(values []ast.Expr, of plan.Type, params map[string]schema.Value) ([]ast.Expr, error) {
 	out := make([]ast.Expr, 0, len(values))
@@ -226,7 +232,7 @@ func numberKind(s string) ast.LitKind {
 	return ast.LitInt
 }
 
-// signed puts the minus of a number in front of it, where the parser has it.
+// signed turns a negative number literal into a unary minus, as the parser does.
 func signed(l *ast.Literal) ast.Expr {
 	digits, minus := strings.CutPrefix(l.Text, "-")
 	if l.Kind == ast.LitText || !minus {

@@ -8,32 +8,32 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A reference to a segment may have a clock of its own (AS OF), while a plan has one for the whole statement.
-// What asks for the clock, instead of having it in its window, is therefore written in other terms there.
+// A segment reference may have its own AS OF, but a plan has one clock. Nodes that read the plan's clock directly are
+// therefore rewritten, inside such a reference, into nodes that do not.
 
-// moved says whether the clock is another than the statement's.
-func (b *binder) moved() bool { return b.clock != b.asked }
+// hasOwnClock reports whether the current clock differs from the statement's.
+func (b *binder) hasOwnClock() bool { return b.clock != b.statementClock }
 
-// recencyThen is recency as seen from the clock, given that as seen from the statement's.
-func (b *binder) recencyThen(e plan.Expr) plan.Expr {
-	if !b.moved() {
+// recencyAsOf shifts a recency from the statement's clock to the current one.
+func (b *binder) recencyAsOf(e plan.Expr) plan.Expr {
+	if !b.hasOwnClock() {
 		return e
 	}
-	return &plan.Arith{Op: plan.Sub, X: e, Y: plan.IntConst(schema.KindDuration, b.asked-b.clock), T: e.Type()}
+	return &plan.Arith{Op: plan.Sub, X: e, Y: plan.IntConst(schema.KindDuration, b.statementClock-b.clock), T: e.Type()}
 }
 
-// nthThen is the n-th event in the history up to the clock: LAST is some event in the window and none after
-// it, the n-th at least n up to the window's end and fewer before it.
-func (b *binder) nthThen(x *plan.Nth, at diag.Span) (plan.Expr, error) {
-	if !b.moved() {
+// nthAsOf rewrites a test of the n-th event as counts: at least n events up to the window's end, and fewer than n before its
+// start.
+func (b *binder) nthAsOf(x *plan.Nth, at diag.Span) (plan.Expr, error) {
+	if !b.hasOwnClock() {
 		return x, nil
 	}
-	const more = 2 // each that is written below stands at most three times in what becomes of it
-	if err := b.again(at, more, x); err != nil {
+	const extraCopies = 2 // the rewrite uses each part at most three times
+	if err := b.countCopies(at, extraCopies, x); err != nil {
 		return nil, err
 	}
 	if x.N == 0 {
-		return b.lastThen(x), nil
+		return b.lastAsOf(x), nil
 	}
 	w := x.Window
 	upTo := plan.Window{From: plan.MinTime, To: w.To}
@@ -45,32 +45,31 @@ func (b *binder) nthThen(x *plan.Nth, at diag.Span) (plan.Expr, error) {
 		before := plan.Window{From: plan.MinTime, To: w.From - 1}
 		terms = append(terms, &plan.Did{Sel: x.Sel, Window: before, Max: x.N - 1})
 	}
-	if w.Own != nil && w.Own.From != nil { // before a null there is nothing, but in such a window neither
+	if w.Own != nil && w.Own.From != nil { // a null bound would count no earlier events, so it is excluded explicitly
 		before := plan.Window{From: plan.MinTime, To: b.clock, Own: &plan.Ends{To: period.Shift(w.Own.From, calendar.Duration{MS: -1})}}
 		terms = append(terms, &plan.Not{X: &plan.IsNull{X: w.Own.From}}, &plan.Did{Sel: x.Sel, Window: before, Max: x.N - 1})
 	}
-	return all(terms), nil
+	return conjunction(terms), nil
 }
 
-// lastThen is nthThen of LAST.
-func (b *binder) lastThen(x *plan.Nth) plan.Expr {
+// lastAsOf rewrites a test of the last event: one is in the window, and none is after it.
+func (b *binder) lastAsOf(x *plan.Nth) plan.Expr {
 	w := x.Window
 	terms := []plan.Expr{&plan.Did{Sel: x.Sel, Window: w, Min: 1, Max: unbounded}, &plan.Did{Sel: x.Sel, Window: plan.Window{From: w.To + 1, To: b.clock}}}
 	if w.Own != nil && w.Own.To != nil {
 		after := plan.Window{From: plan.MinTime, To: b.clock, Own: &plan.Ends{From: period.Shift(w.Own.To, calendar.Duration{MS: 1})}}
 		terms = append(terms, &plan.Did{Sel: x.Sel, Window: after})
 	}
-	return all(terms)
+	return conjunction(terms)
 }
 
-// yearsThen is years_since(x) as seen from the clock: the difference of the years, less one where the day has
-// not yet returned.
-func (b *binder) yearsThen(x *plan.Call, at diag.Span) (plan.Expr, error) {
-	if x.Fn != plan.FnYearsSince || !b.moved() {
+// yearsSinceAsOf rewrites years_since(x) as the difference of the years, minus one if the anniversary is still to come.
+func (b *binder) yearsSinceAsOf(x *plan.Call, at diag.Span) (plan.Expr, error) {
+	if x.Fn != plan.FnYearsSince || !b.hasOwnClock() {
 		return x, nil
 	}
-	const more = 3 // the year once, the month twice, the day once
-	if err := b.again(at, more, x.Args...); err != nil {
+	const extraCopies = 3 // the year once, the month twice, the day once
+	if err := b.countCopies(at, extraCopies, x.Args...); err != nil {
 		return nil, err
 	}
 	year, month, day := calendar.DateOfDay(b.time().Today())

@@ -13,34 +13,35 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// bundle is what is known behind PER and behind the BY of a mode, where those events of a contact that have one value are asked
-// together. Their totals are bound as those of a group are.
-type bundle struct {
-	key  plan.Expr
-	word string // PER or BY
+// eventGroup is the context of PER and of the BY of mode, which group one contact's events by a key. Their aggregates are
+// bound like those of GROUP BY.
+type eventGroup struct {
+	key     plan.Expr
+	keyword string // PER or BY
 }
 
-// summary binds an expression over the totals of a bundle.
-func (b *binder) summary(x ast.Expr, of bundle, types []*schema.EventType, bind func(ast.Expr) (plan.Expr, error)) (out plan.Summary, err error) {
-	row := b.ofOthers(types)
+// summary binds an expression over the aggregates of an eventGroup.
+func (b *binder) summary(x ast.Expr, of eventGroup, types []*schema.EventType, bind func(ast.Expr) (plan.Expr, error)) (out plan.Summary, err error) {
+	row := b.innerEventScope(types)
 	if len(types) == 1 { // sum(line.amount) is sum(amount)
-		row.bundled = types[0].Name
+		row.groupedEvent = types[0].Name
 	}
-	sc, q := row, &plan.Query{}
+	sc := row
+	q := &plan.Query{}
 	sc.group = newGrouping(q, row, nil)
-	sc.group.bundle = &of
-	err = b.within(sc, func() (err error) {
+	sc.group.eventGroup = &of
+	err = b.withScope(sc, func() (err error) {
 		out.X, err = bind(x)
 		return err
 	})
 	out.Totals = q.Totals
 	if err == nil && (overGroups(x) || slices.ContainsFunc(out.Totals, func(t plan.Total) bool { return t.AsAgg() == nil })) {
-		err = diag.New(diag.Invalid, x.Span(), "behind %s the totals are count, count(DISTINCT …), sum, avg, median, min and max", of.word)
+		err = diag.New(diag.Invalid, x.Span(), "behind %s the totals are count, count(DISTINCT …), sum, avg, median, min and max", of.keyword)
 	}
 	return out, err
 }
 
-// overGroups says whether an expression has a window function or a statistic, which only the groups of a statement have.
+// overGroups reports whether an expression has a window function or a statistic, which only the groups of a statement have.
 func overGroups(x ast.Expr) (found bool) {
 	ast.Walk(x, func(x ast.Expr) bool {
 		call, ok := x.(*ast.Call)
@@ -50,33 +51,35 @@ func overGroups(x ast.Expr) (found bool) {
 	return found || hasOver(x)
 }
 
-// totalInBundle binds what asks for events where a bundle is asked, which can only be one of its totals.
-func (b *binder) totalInBundle(x ast.Expr) (plan.Expr, error) {
+// aggregateInEventGroup binds a behavioural expression inside an eventGroup, where only the group's own aggregates are
+// allowed.
+func (b *binder) aggregateInEventGroup(x ast.Expr) (plan.Expr, error) {
 	a, ok := x.(*ast.Aggregate)
 	if ok && a.Sel != nil && a.Sel.Filter == nil && a.Sel.Per == nil && len(a.Sel.Events) == 1 && len(a.Pick) == 0 {
-		if name := a.Sel.Events[0].Name; name == b.scope.bundled && len(a.Prop) == 0 && a.Fn.Name == "count" && !a.Distinct && a.Window == nil {
+		name := a.Sel.Events[0].Name
+		if name == b.scope.groupedEvent && len(a.Prop) == 0 && a.Fn.Name == "count" && !a.Distinct && a.Window == nil {
 			if _, isProp := b.scope.Events[0].Prop(name); !isProp {
-				return b.total(&ast.Aggregate{Fn: a.Fn, Star: true, At: a.At})
+				return b.rowAggregate(&ast.Aggregate{Fn: a.Fn, Star: true, At: a.At})
 			}
 		}
-		return b.total(a)
+		return b.rowAggregate(a)
 	}
 	if ok && a.Sel == nil {
-		return b.total(a)
+		return b.rowAggregate(a)
 	}
-	return nil, diag.New(diag.Invalid, x.Span(), "behind %s stand totals of the events that have one value, and %s asks for others", b.scope.group.bundle.word, phrase.Expr(x)).
+	return nil, diag.New(diag.Invalid, x.Span(), "behind %s stand totals of the events that have one value, and %s asks for others", b.scope.group.eventGroup.keyword, phrase.Expr(x)).
 		WithHint("write count(*), sum(amount), min(time) and the like; some of them are counted by count(*) FILTER (WHERE …)")
 }
 
-// bundleTotal makes a total one that is computed as an aggregate of a contact is.
-func bundleTotal(t plan.Total) plan.Total {
+// asContactAggregate gives an aggregate the result type of its per-contact form.
+func asContactAggregate(t plan.Total) plan.Total {
 	t.T.Quotient = t.T.Quotient || t.Fn == plan.TotalAvg && t.T.Kind == schema.KindDuration
 	return t
 }
 
-// nameInBundle binds a name outside of totals: the key, a column of its look-up, the time, or an attribute of the contact.
-func (b *binder) nameInBundle(x *ast.Name) (plan.Expr, error) {
-	of := b.scope.group.bundle
+// nameInEventGroup binds a name outside of aggregates: the key, a column of its look-up, the time, or an attribute of the contact.
+func (b *binder) nameInEventGroup(x *ast.Name) (plan.Expr, error) {
+	of := b.scope.group.eventGroup
 	e, err := b.inRow(x)
 	if err != nil {
 		return nil, err
@@ -85,26 +88,27 @@ func (b *binder) nameInBundle(x *ast.Name) (plan.Expr, error) {
 		switch {
 		case plan.SameColumn(x, of.key):
 			return &plan.GroupRef{T: x.Type()}
-		case plan.IsPseudo(x, schema.PropTime) && of.word == "PER":
-			return b.addTotal(plan.Total{Fn: plan.TotalMin, X: x, T: x.Type()})
+		case plan.IsPseudo(x, schema.PropTime) && of.keyword == "PER":
+			return b.addAggregate(plan.Total{Fn: plan.TotalMin, X: x, T: x.Type()})
 		}
 		return nil
 	})
-	if !looksAtRow(e) {
+	if !readsRow(e) {
 		return e, nil
 	}
-	what, total := phrase.Expr(x), "max"
+	what := phrase.Expr(x)
+	total := "max"
 	if e.Type().Numeric() {
 		total = "sum"
 	}
-	d := diag.New(diag.Invalid, x.Span(), "behind %s several events are asked together, and each has its own %s", of.word, what)
-	if of.word == "PER" {
+	d := diag.New(diag.Invalid, x.Span(), "behind %s several events are asked together, and each has its own %s", of.keyword, what)
+	if of.keyword == "PER" {
 		return nil, d.WithHint("write %s(%s); a condition on each event stands in brackets before PER", total, what)
 	}
 	return nil, d.WithHint("write %s(%s)", total, what)
 }
 
-// per returns the selector that takes the first event of each value of PER, of those that another takes.
+// per binds PER. It returns a selector for the first event of each key among the events of sel.
 func (b *binder) per(x *ast.Per, sel *plan.Selector, types []*schema.EventType) (*plan.Selector, error) {
 	key, err := b.propertyOn(x.Key, types)
 	if err != nil {
@@ -115,10 +119,11 @@ func (b *binder) per(x *ast.Per, sel *plan.Selector, types []*schema.EventType) 
 	}
 	leads := &plan.Leads{Sel: sel, Key: key, Window: plan.Window{From: plan.MinTime, To: b.clock}}
 	if names.OfObjects(types) {
-		leads.Window = b.wholeOf()
+		leads.Window = b.objectWindow()
 	}
 	if x.Filter != nil {
-		if leads.Having, err = b.summary(x.Filter, bundle{key, "PER"}, types, b.condition); err != nil {
+		leads.Having, err = b.summary(x.Filter, eventGroup{key, "PER"}, types, b.condition)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -137,17 +142,19 @@ func namesOthers(x plan.Expr) (found bool) {
 	return found
 }
 
-// shareOfPer binds share(x[…] PER p […]): the part of the events of PER that the last brackets take.
+// shareOfPer binds share(x[…] PER p […]): the fraction of PER's groups that pass the last filter.
 func shareOfPer(x *plan.Agg) plan.Expr {
 	all := *x.Sel.Filter.(*plan.Leads)
 	all.Having = plan.Summary{}
 	return shareOf(x, &plan.Selector{Events: x.Sel.Events, Filter: &all}, func(count *plan.Agg) plan.Expr { return count })
 }
 
-// rank binds n [BY total] of a mode, whose number is in out.N.
-func (b *binder) rank(x *ast.Aggregate, sel *ast.Selector, types []*schema.EventType, out *plan.Agg) (err error) {
-	n, whole := out.N, plan.Of(schema.KindInt)
-	if out.N = 0; x.By == nil && n <= 1 {
+// modeRank binds the "n [BY aggregate]" of mode. n arrives in out.N.
+func (b *binder) modeRank(x *ast.Aggregate, sel *ast.Selector, types []*schema.EventType, out *plan.Agg) (err error) {
+	n := out.N
+	whole := plan.Of(schema.KindInt)
+	out.N = 0
+	if x.By == nil && n <= 1 {
 		return nil
 	}
 	out.Rank = &plan.Rank{N: n, By: plan.Summary{Totals: []plan.Total{{Fn: plan.TotalRows, T: whole}}, X: &plan.TotalRef{T: whole}}}
@@ -157,7 +164,8 @@ func (b *binder) rank(x *ast.Aggregate, sel *ast.Selector, types []*schema.Event
 	if sel.Per != nil {
 		return diag.New(diag.Invalid, x.By.Span(), "BY takes totals of single events, and PER has made one of several").WithHint("leave PER out; count(DISTINCT %s) counts them", phrase.Name(sel.Per.Key.Name))
 	}
-	if out.Rank.By, err = b.summary(x.By, bundle{out.Value(), "BY"}, types, b.expr); err != nil {
+	out.Rank.By, err = b.summary(x.By, eventGroup{out.Value(), "BY"}, types, b.expr)
+	if err != nil {
 		return err
 	}
 	by := out.Rank.By

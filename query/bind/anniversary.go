@@ -10,33 +10,33 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// anniversary is the function that stands for every yearly return of a day, and so only in tests that some return
-// may fit.
+// anniversary represents all yearly recurrences of a date. It is not a single value, so it is allowed only in = and window
+// tests.
 const anniversary = "anniversary"
 
-func isReturn(x ast.Expr) bool { return calls(x, anniversary) }
+func isAnniversary(x ast.Expr) bool { return calls(x, anniversary) }
 
-// calls says whether an expression is a call of a function.
+// calls reports whether an expression is a call of a function.
 func calls(x ast.Expr, fn string) bool {
 	c, ok := ast.Bare(x).(*ast.Call)
 	return ok && c.Fn.Name == fn
 }
 
-// The first and the last day between which returns are looked for: those that can be written.
+// The range in which anniversaries are searched: all dates that can be written.
 var (
 	firstDay = calendar.DayOfDate(1, 1, 1)
 	lastDay  = calendar.DayOfDate(9999, 12, 31)
 )
 
-// returns binds that some yearly return of the day of ANNIVERSARY(d) lies from one day to another.
-func (b *binder) returns(call ast.Expr, first, last int64) (plan.Expr, error) {
+// anniversaryBetween binds the test that an anniversary falls in the days [first, last].
+func (b *binder) anniversaryBetween(call ast.Expr, first, last int64) (plan.Expr, error) {
 	x := ast.Bare(call).(*ast.Call)
 	if len(x.Args) != 1 {
 		return nil, diag.New(diag.Invalid, x.At, "ANNIVERSARY takes one argument, not %d", len(x.Args)).WithHint("write ANNIVERSARY(birthday) = today()")
 	}
 	o, err := b.operand(x.Args[0])
 	if err == nil && (typing.IsText(o.E) || isFileText(b, o.E)) {
-		err = b.adapt(&o, plan.Of(schema.KindDate))
+		err = b.coerce(&o, plan.Of(schema.KindDate))
 	}
 	if err != nil {
 		return nil, err
@@ -50,24 +50,26 @@ func (b *binder) returns(call ast.Expr, first, last int64) (plan.Expr, error) {
 		day = &plan.Cast{X: o.E, T: plan.Of(schema.KindDate)}
 	default:
 		f := typing.Function{Takes: typing.ATime}
-		return nil, b.wrongArgument(&ast.Call{Fn: ast.Ident{Name: "ANNIVERSARY"}}, f, o, schema.KindDate)
+		return nil, b.argumentTypeError(&ast.Call{Fn: ast.Ident{Name: "ANNIVERSARY"}}, f, o, schema.KindDate)
 	}
 	args := []plan.Expr{day, plan.IntConst(schema.KindDate, max(first, firstDay)), plan.IntConst(schema.KindDate, min(last, lastDay))}
 	return &plan.Call{Fn: plan.FnReturns, Args: args, T: plan.Of(schema.KindBool)}, nil
 }
 
-// compareReturn binds ANNIVERSARY(d) = day, either way round.
-func (b *binder) compareReturn(x *ast.Binary) (plan.Expr, error) {
-	of, day := x.X, x.Y
-	if !isReturn(of) {
-		of, day = x.Y, x.X
+// compareAnniversary binds ANNIVERSARY(d) = day, with the operands in either order.
+func (b *binder) compareAnniversary(x *ast.Binary) (plan.Expr, error) {
+	of := x.X
+	day := x.Y
+	if !isAnniversary(of) {
+		of = x.Y
+		day = x.X
 	}
-	if x.Op != ast.OpEq || isReturn(day) {
-		return nil, noReturn(of, x.Span())
+	if x.Op != ast.OpEq || isAnniversary(day) {
+		return nil, misplacedAnniversaryError(of, x.Span())
 	}
 	o, err := b.operand(day)
 	if err == nil && typing.IsText(o.E) {
-		err = b.adapt(&o, plan.Of(schema.KindDate))
+		err = b.coerce(&o, plan.Of(schema.KindDate))
 	}
 	if err != nil {
 		return nil, err
@@ -84,13 +86,13 @@ func (b *binder) compareReturn(x *ast.Binary) (plan.Expr, error) {
 		return nil, diag.New(diag.Invalid, day.Span(), "an anniversary is compared with one day, the same for every contact").
 			WithHint("write %s = today(), or compare month(x) and day(x) of both", phrase.Expr(of))
 	}
-	return b.returns(of, c.Value.I, c.Value.I)
+	return b.anniversaryBetween(of, c.Value.I, c.Value.I)
 }
 
-// returnsIn binds ANNIVERSARY(d) WITHIN … and the other windows.
-func (b *binder) returnsIn(x *ast.InWindow) (plan.Expr, error) {
+// anniversaryInWindow binds ANNIVERSARY(d) WITHIN … and the other windows.
+func (b *binder) anniversaryInWindow(x *ast.InWindow) (plan.Expr, error) {
 	if x.Window.Kind == ast.WinEachOf {
-		return nil, noEachOf(x.Window, "an anniversary has one window").WithHint("write %s WITHIN NEXT 7d", phrase.Expr(x.X))
+		return nil, eachOfError(x.Window, "an anniversary has one window").WithHint("write %s WITHIN NEXT 7d", phrase.Expr(x.X))
 	}
 	r, err := b.time().Reach(x.Window, b.momentAt)
 	if err != nil {
@@ -100,25 +102,24 @@ func (b *binder) returnsIn(x *ast.InWindow) (plan.Expr, error) {
 		return nil, diag.New(diag.Invalid, x.Window.At, "the window of an anniversary is the same for every contact").
 			WithHint("write %s WITHIN NEXT 7d, or DURING '2026-04'", phrase.Expr(x.X))
 	}
-	return b.returns(x.X, r.First, r.Last)
+	return b.anniversaryBetween(x.X, r.First, r.Last)
 }
 
-// noReturn is the error of ANNIVERSARY where it stands for no single day.
-func noReturn(x ast.Expr, at diag.Span) error {
+// misplacedAnniversaryError reports ANNIVERSARY outside = and window tests.
+func misplacedAnniversaryError(x ast.Expr, at diag.Span) error {
 	c := phrase.Expr(x)
 	return diag.New(diag.Invalid, at, "ANNIVERSARY(…) stands for every yearly return of a day, and is tested by = and windows only").
 		WithHint("write %s = today(), %[1]s WITHIN NEXT 7d or %[1]s DURING '2026-04-01' TO '2026-04-07'", c)
 }
 
-// localHour checks the zone of local_hour where it is written, and gives the call the clock if that is not the
-// statement's.
+// localHour validates a constant zone of local_hour, and passes the clock explicitly if it is not the statement's.
 func (b *binder) localHour(x *plan.Call, at diag.Span) (plan.Expr, error) {
 	if c, ok := plan.AsConst(x.Args[0]); ok && c.Value.Kind == schema.KindText {
 		if _, err := calendar.Load(c.Value.S); err != nil {
 			return nil, diag.New(diag.Invalid, at, "%v", err)
 		}
 	}
-	if b.moved() {
+	if b.hasOwnClock() {
 		x.Args = append(x.Args, plan.IntConst(schema.KindTimestamp, b.clock))
 	}
 	return x, nil

@@ -1,0 +1,88 @@
+package bind
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// commutesWithLookup reports whether an aggregate of a look-up column can aggregate the keys first, and look up only the
+// result.
+func commutesWithLookup(fn plan.AggFn, look *plan.Look) bool {
+	return fn == plan.AggFirst || fn == plan.AggLast || fn == plan.AggValues && look.Key.Type().Kind != schema.KindKey
+}
+
+// lookupOfAggregate binds such an aggregate, as in last(buy).product.name.
+func lookupOfAggregate(x *ast.Aggregate, keys *plan.Agg, look *plan.Look) (_ plan.Expr, err error) {
+	keys.Prop = look.Key.(*plan.Prop)
+	keys.Arg = nil
+	keys.T, err = aggType(x, keys)
+	if err != nil {
+		return nil, err
+	}
+	look.Key = keys
+	if keys.Fn == plan.AggValues {
+		look.T, err = valuesType(x, look.T)
+	}
+	return look, err
+}
+
+// valuesType returns the type of values(x) for an x of type t.
+func valuesType(x *ast.Aggregate, t plan.Type) (plan.Type, error) {
+	if t.Kind == schema.KindText || t.Kind == schema.KindInt {
+		return plan.Of(schema.KindSet), nil
+	}
+	name := phrase.Name(ast.Dotted(slices.Concat(x.Prop, x.Pick)))
+	if x.Arg != nil {
+		name = phrase.Expr(x.Arg)
+	}
+	return t, diag.New(diag.Type, x.At, "values(…) makes a SET of texts or whole numbers; %s is %s", name, t).
+		WithHint("first(…) and last(…) give one value of any type")
+}
+
+// orEmpty turns a null values(…) into the empty set for HAS and SUBSET OF, because having no events is not unknown.
+func orEmpty(set plan.Expr) plan.Expr {
+	if !isValues(set) {
+		return set
+	}
+	empty := &plan.Const{Value: schema.Value{Kind: schema.KindSet}, T: set.Type()}
+	return &plan.Call{Fn: plan.FnCoalesce, Args: []plan.Expr{set, empty}, T: set.Type()}
+}
+
+// textElements is implemented by Tables that may be those of a cluster whose upgrade is not final.
+type textElements interface {
+	// OnlyTextElements says that some nodes cannot bind HAS with an INT, so that no definition may have it yet.
+	OnlyTextElements() bool
+}
+
+// asElement converts an INT to text, as values(…) stores it. Other types are unchanged.
+func (b *binder) asElement(x plan.Expr) plan.Expr {
+	if x.Type().Kind != schema.KindInt || plan.Nothing(x) {
+		return x
+	}
+	if rules, ok := b.tables.(textElements); ok && rules.OnlyTextElements() {
+		return x
+	}
+	text := plan.Of(schema.KindText)
+	if c, ok := plan.AsConst(x); ok {
+		return &plan.Const{Value: schema.Value{Kind: schema.KindText, S: strconv.FormatInt(c.Value.I, 10)}, T: text}
+	}
+	return &plan.Cast{X: x, T: text}
+}
+
+func isValues(e plan.Expr) bool {
+	switch e := e.(type) {
+	case *plan.Related:
+		return isValues(e.X)
+	case *plan.Look:
+		return isValues(e.Key)
+	case *plan.Agg:
+		return e.Fn == plan.AggValues
+	}
+	return false
+}

@@ -1,0 +1,183 @@
+package write
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Limits in bytes.
+const (
+	maxChannelName = 64
+	maxReason      = 200
+)
+
+// WithRefusals returns a schema that has the table for the refusals of a channel, sch itself if it is one.
+func WithRefusals(channel ast.Ident, sch *schema.Schema, clock int64) *schema.Schema {
+	name := strings.ToLower(channel.Name)
+	if sch.Refusals(name) != 0 {
+		return sch
+	}
+	next := sch.Clone()
+	id := max(1, sch.NextTable)
+	next.Tables = append(next.Tables, schema.NewRefusals(id, name, clock))
+	next.NextTable = id + 1
+	return next
+}
+
+// CreateChannel checks the name, the address and the consent of CREATE CHANNEL, and returns the definition. It keeps the id of the one that
+// it replaces.
+func CreateChannel(s *ast.CreateChannel, sch *schema.Schema, opt bind.Options) (*schema.Segment, error) {
+	if err := cmp.Or(channelCreatable(s, sch), bind.CheckParameters(s, opt.Params)); err != nil {
+		return nil, err
+	}
+	out := &schema.Segment{ID: nextSegment(sch), Name: strings.ToLower(s.Name.Name), Address: ast.Dotted(s.Address.Parts), Created: opt.Clock}
+	if !sch.Readable(out.Address) {
+		return nil, names.UnknownAttribute(sch, &s.Address)
+	}
+	consent, err := bind.Inline(s.Consent, sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	out.Text = print.Expr(consent)
+	needs, err := bind.Stored(&ast.Binary{Op: ast.OpAnd, X: &ast.IsNull{X: &s.Address}, Y: consent}, sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	after := WithRefusals(s.Name, sch, opt.Clock).Clone()
+	needs.Tables = append(needs.Tables, after.Refusals(out.Name))
+	needs.Sort()
+	setNeeds(out, needs)
+	if old, replaces := sch.Channel(out.Name); replaces {
+		out.ID = old.ID
+		if err := replaceable(s.Name, s.Consent.Span(), sch, old, out, opt); err != nil {
+			return nil, err
+		}
+	}
+	after.PutDefinition(out)
+	return out, bind.Valid(out, after, opt)
+}
+
+func channelCreatable(s *ast.CreateChannel, sch *schema.Schema) error {
+	_, exists := sch.Channel(s.Name.Name)
+	switch {
+	case len(s.Name.Name) > maxChannelName:
+		return diag.New(diag.Limit, s.Name.At, "the name of a channel has at most %d bytes", maxChannelName).WithHint("choose a shorter one")
+	case exists && !s.Replace:
+		return diag.New(diag.Exists, s.Name.At, "there is a channel %s already", phrase.Name(s.Name.Name)).WithHint("ALTER CHANNEL changes it")
+	case !exists && len(sch.Channels) >= schema.MaxChannels:
+		return diag.New(diag.Limit, s.Name.At, "a base has at most %d channels", schema.MaxChannels).WithHint("drop one; SHOW CHANNELS lists them")
+	}
+	options := s.Trigger()
+	for _, option := range slices.Concat(ast.TriggerOptions, ast.TriggerStatementOptions) {
+		if options.HasOption(option) && !slices.Contains(ast.ChannelOptions, option) {
+			return diag.New(diag.Invalid, s.Name.At, "a channel has no option %s", option).
+				WithHint("give it to the trigger or the campaign; a channel has %s", strings.Join(ast.ChannelOptions, ", "))
+		}
+	}
+	if options.Guards != nil && options.Guards.CapOf != nil {
+		return diag.New(diag.Invalid, options.Guards.CapOf.At, "the cap of a channel counts the channel's own mails").WithHint("leave OF out, or give this cap to the triggers")
+	}
+	return checkName(s.Name.At, "a channel", s.Name.Name, nil)
+}
+
+// Receiver binds the URL and the secret of a trigger or a channel. Each is empty if it is not given.
+func Receiver(s *ast.CreateTrigger, opt bind.Options) (url, secret string, err error) {
+	url, err = textOf(s, s.URL, "the URL", opt)
+	if err != nil {
+		return "", "", err
+	}
+	secret, err = textOf(s, s.Secret, "the secret", opt)
+	return url, secret, err
+}
+
+// AlteredChannel is AlteredTrigger for a channel.
+func AlteredChannel(before *ast.CreateChannel, alter *ast.AlterChannel, sch *schema.Schema) (*ast.CreateChannel, error) {
+	s := *before
+	s.Address = *cmp.Or(alter.Address, &before.Address)
+	s.Consent = cmp.Or(alter.Consent, before.Consent)
+	s.DryRun = alter.DryRun
+	if alter.URL == nil && len(alter.Unset) == 0 && alter.Set == nil {
+		if alter.Address == nil && alter.Consent == nil {
+			return nil, diag.New(diag.Invalid, alter.Name.At, "the statement changes nothing").
+				WithHint("write ADDRESS attribute, CONSENT (condition), POST 'url', UNSET (option) or SET (option = value)")
+		}
+		return &s, nil
+	}
+	delivery, err := AlteredTrigger(before.Trigger(), alter.Trigger(), sch)
+	if err != nil {
+		return nil, err
+	}
+	s.URL = delivery.URL
+	s.Produce = delivery.Produce
+	s.Options = delivery.Options()
+	return &s, nil
+}
+
+// DropChannel returns the schema without a channel, unless other definitions use it.
+func DropChannel(s *ast.DropChannel, sch *schema.Schema) (*schema.Schema, error) {
+	ch, err := bind.Channel(s.Name, sch)
+	if err != nil {
+		return nil, err
+	}
+	out := edit(sch)
+	out.DropDefinition(ch.ID)
+	return edited(out, unused(s.Name, "channel", "dropped", segmentUsers(sch, ch.ID)))
+}
+
+// BoundSubscription is UNSUBSCRIBE or SUBSCRIBE, bound but for its condition.
+type BoundSubscription struct {
+	Channel   *schema.Segment
+	Contact   string
+	Addresses []string
+	Reason    string
+	Time      int64 // ms
+}
+
+// Subscription binds UNSUBSCRIBE and SUBSCRIBE.
+func Subscription(s *ast.Subscription, sch *schema.Schema, opt bind.Options) (*BoundSubscription, error) {
+	ch, err := bind.Channel(s.Channel, sch)
+	if err != nil {
+		return nil, err
+	}
+	reason, err := textOf(s, s.Reason, "the reason", opt)
+	if err != nil {
+		return nil, err
+	}
+	if len(reason) > maxReason {
+		return nil, diag.New(diag.Limit, s.Reason.Span(), "a reason has at most %d bytes", maxReason).WithHint("write a word or two, such as 'complained'")
+	}
+	verb, _ := s.Words()
+	out := &BoundSubscription{Channel: ch, Reason: cmp.Or(reason, strings.ToLower(verb)+"d")}
+	if s.Contact != nil {
+		out.Contact, err = ContactID(s.Contact, opt)
+	} else {
+		out.Addresses, err = ListValues(s.Addresses, opt)
+	}
+	if err != nil {
+		return nil, err
+	}
+	out.Time, err = subscriptionTime(s.Time, sch, opt)
+	return out, err
+}
+
+func subscriptionTime(at ast.Expr, sch *schema.Schema, opt bind.Options) (int64, error) {
+	if at == nil {
+		return opt.Clock, nil
+	}
+	b, err := constants(sch, opt)
+	if err != nil {
+		return 0, err
+	}
+	instant, err := b.Instant(at, "AT")
+	// A word from the future would outlast those that really come later.
+	return min(instant, opt.Clock), err
+}

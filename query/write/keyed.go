@@ -1,0 +1,122 @@
+package write
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// KeyedUpdate is an UPDATE that the shards cannot run as one scan. Any query finds its rows, which are then written by their keys.
+type KeyedUpdate struct {
+	Rows *ast.Select // begins with the Key of the Target
+	Sets []KeyedSet
+}
+
+// KeyedSet stores a constant, or a value of a row that was selected or is inserted.
+type KeyedSet struct {
+	Column   TargetColumn
+	Constant plan.Expr
+	Item     int // if Constant is nil
+	// Adds marks n = n + x. The next item has the old n, and the shard adds the difference, so concurrent statements lose nothing.
+	Adds bool
+}
+
+// Update binds the clauses of an UPDATE. joined may be nil.
+func (t *Target) Update(set []ast.Assign, joined *ast.Source, where ast.Expr) (*KeyedUpdate, error) {
+	if t.HasEvents() {
+		return nil, updatable(&ast.Update{Table: t.name}, t.Schema, t.binder.dialect)
+	}
+	out := &KeyedUpdate{Rows: t.SelectKeys(joined, where, nil)}
+	for _, a := range set {
+		column, err := t.updatedColumn(a.Name)
+		if err != nil {
+			return nil, err
+		}
+		s := KeyedSet{Column: column}
+		switch {
+		case t.isConstant(a.X):
+			s.Constant, err = t.constant(column, a.X)
+		case t.isIncrement(column, a.X):
+			sum := *ast.Bare(a.X).(*ast.Binary)
+			if t.binder.dialect == ast.Muster && t.isConstant(sum.Y) { // which counts from 0
+				zero := &ast.Literal{Kind: ast.LitInt, Text: "0", At: sum.OpAt}
+				sum.X = &ast.Call{Fn: ast.Ident{Name: "coalesce", At: sum.OpAt}, Args: []ast.Expr{sum.X, zero}, At: sum.X.Span()}
+			}
+			s.Adds = column.Type.Kind != schema.KindFloat // whose differences are not exact
+			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, &sum))
+			addItem(out.Rows, sum.X)
+		default:
+			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, a.X))
+		}
+		if err != nil {
+			return nil, err
+		}
+		out.Sets = append(out.Sets, s)
+	}
+	return out, twice(set)
+}
+
+func (t *Target) updatedColumn(n ast.Name) (TargetColumn, error) {
+	column, err := t.column(n)
+	if err == nil && slices.Contains(t.Key(), column.Name) {
+		err = diag.New(diag.Invalid, n.Span(), "%s identifies the row, and does not change", phrase.Name(column.Name)).WithHint("leave it out")
+	}
+	return column, err
+}
+
+func (t *Target) isConstant(x ast.Expr) bool {
+	return !readsRows(x) && (t.binder.dialect == ast.PostgreSQL || !isDefault(x))
+}
+
+// readsRows says whether an expression may depend on stored data.
+func readsRows(x ast.Expr) (reads bool) {
+	ast.Walk(x, func(x ast.Expr) bool {
+		switch x := x.(type) {
+		case *ast.Name:
+			reads = reads || ast.ClockFunction(x) == "" && !isDefault(x)
+		case *ast.Literal, *ast.Param, *ast.Paren, *ast.Unary, *ast.Binary, *ast.Call, *ast.Case, *ast.TryCast:
+		default:
+			reads = true
+		}
+		return !reads
+	})
+	return reads
+}
+
+// isIncrement says whether an expression adds to a number of the contact, or takes from it.
+func (t *Target) isIncrement(column TargetColumn, x ast.Expr) bool {
+	_, _, plain := selfReference(ast.Assign{Name: *nameAt(column.At, column.Name), X: x})
+	_, _, qualified := selfReference(ast.Assign{Name: *nameAt(column.At, t.rowName(), column.Name), X: x})
+	return t.IsContacts() && column.Type.Numeric() && (plain || qualified)
+}
+
+// WithCondition returns an UPDATE or a DELETE FROM with another WHERE, and without joined tables and RETURNING.
+func WithCondition(stmt ast.Stmt, where ast.Expr) ast.Stmt {
+	switch s := stmt.(type) {
+	case *ast.Update:
+		return &ast.Update{Table: s.Table, As: s.As, Set: s.Set, Where: where}
+	case *ast.DeleteEvents:
+		return &ast.DeleteEvents{From: s.From, As: s.As, Where: where}
+	case *ast.DeleteContacts:
+		out := *s
+		out.Where = where
+		out.Using = nil
+		out.Returning = nil
+		return &out
+	}
+	return stmt
+}
+
+// SemiJoin returns the condition of a DELETE FROM as one on its own table.
+func SemiJoin(s *ast.DeleteEvents) ast.Expr {
+	if s.Using == nil {
+		return s.Where
+	}
+	partners := &ast.Select{Items: []ast.Item{{Star: true, At: s.Using.At}}, Where: s.Where}
+	partners.SetInput(s.Using)
+	return &ast.Exists{Query: partners, At: s.Using.At}
+}

@@ -1,0 +1,160 @@
+package write
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// excludedTable is what DO UPDATE calls the row that was to be inserted.
+const excludedTable = "excluded"
+
+// excludedColumn returns the column that excluded.column names, and nil for any other expression.
+func excludedColumn(x ast.Expr) *ast.Name {
+	n, ok := ast.Bare(x).(*ast.Name)
+	if !ok || len(n.Parts) < 2 || !strings.EqualFold(n.Parts[0].Name, excludedTable) {
+		return nil
+	}
+	return &ast.Name{Parts: n.Parts[1:]}
+}
+
+// ComputesUpdates says whether a DO UPDATE does more than store constants and the inserted values of the same columns. c may be nil.
+func ComputesUpdates(c *ast.OnConflict) bool {
+	computes := func(a ast.Assign) bool { return !storesInserted(a) && readsRows(a.X) }
+	return c != nil && (c.Where != nil || slices.ContainsFunc(c.Set, computes))
+}
+
+// storesInserted says whether an assignment is x = excluded.x.
+func storesInserted(a ast.Assign) bool {
+	n := excludedColumn(a.X)
+	return n != nil && ast.Dotted(n.Parts) == ast.Dotted(a.Name.Parts)
+}
+
+// conflictSets returns the assignments of DO UPDATE without id = excluded.id, which changes nothing.
+func (p *InsertPlan) conflictSets() []ast.Assign {
+	return slices.DeleteFunc(slices.Clone(p.stmt.OnConflict.Set), func(a ast.Assign) bool {
+		return storesInserted(a) && slices.Contains(p.Key(), ast.Dotted(a.Name.Parts))
+	})
+}
+
+func (p *InsertPlan) bindOnConflict() error {
+	c := p.stmt.OnConflict
+	if c == nil {
+		return nil
+	}
+	if err := p.checkConflictKey(c); err != nil {
+		return err
+	}
+	if p.HasEvents() && len(c.Set) > 0 {
+		return diag.New(diag.Invalid, c.Set[0].Name.Span(), "events are not updated").WithHint("write DO NOTHING, or correct them with COPY and replace_by_id")
+	}
+	if ComputesUpdates(c) {
+		return nil
+	}
+	for _, a := range p.conflictSets() {
+		column, err := p.updatedColumn(a.Name)
+		set := KeyedSet{Column: column, Item: p.Position(column.Name)}
+		switch {
+		case err != nil:
+		case !storesInserted(a):
+			set.Constant, err = p.constant(column, a.X)
+		case set.Item < 0:
+			set.Constant = &plan.Const{}
+		}
+		if err != nil {
+			return err
+		}
+		p.Overwrites = append(p.Overwrites, set)
+	}
+	return twice(c.Set)
+}
+
+func (p *InsertPlan) checkConflictKey(c *ast.OnConflict) error {
+	unique := p.UniqueKey()
+	hint := "write ON CONFLICT (" + strings.Join(unique, ", ") + ")"
+	if unique == nil {
+		hint = "events have a unique key only if their type has an ID"
+	}
+	if n := c.Constraint; n != nil && (p.HasEvents() || n.Name != p.name.Name+"_pkey") {
+		return diag.New(diag.Name, n.At, "%s is no unique key of %s", phrase.Name(n.Name), phrase.Name(p.name.Name)).WithHint("%s", hint)
+	}
+	var named []string
+	for _, n := range c.Key {
+		named = append(named, n.Name)
+	}
+	slices.Sort(named)
+	slices.Sort(unique)
+	if named != nil && !slices.Equal(named, unique) {
+		return diag.New(diag.Invalid, c.Key[0].At, "these columns are no unique key of %s", phrase.Name(p.name.Name)).WithHint("%s", hint)
+	}
+	return nil
+}
+
+// ConflictUpdate returns DO UPDATE for at least one inserted row, as UPDATE … FROM (VALUES …) excluded. It adds the values to params.
+func (p *InsertPlan) ConflictUpdate(rows [][]schema.Value, params map[string]schema.Value) (*KeyedUpdate, error) {
+	at := p.name.At
+	used := p.Key()
+	clause := ast.Rewrite(ast.OnConflict{Set: p.conflictSets(), Where: p.stmt.OnConflict.Where}, func(x ast.Expr) ast.Expr {
+		n := excludedColumn(x)
+		if n == nil {
+			return nil
+		}
+		used = append(used, ast.Dotted(n.Parts))
+		return nameAt(x.Span(), excludedTable, ast.Dotted(n.Parts))
+	})
+	slices.Sort(used)
+	excluded, err := p.excludedRows(slices.Compact(used), rows, params)
+	if err != nil {
+		return nil, err
+	}
+	// The list lets the shards find the rows by their keys, before the join.
+	var keys []string
+	first := p.Position(p.Key()[0])
+	for _, row := range rows {
+		keys = append(keys, row[first].S)
+	}
+	where := p.Among(keys)
+	for _, column := range p.Key() {
+		same := &ast.Binary{Op: ast.OpEq, X: p.keyText(column), Y: nameAt(at, excludedTable, column), OpAt: at}
+		where = &ast.Binary{Op: ast.OpAnd, X: where, Y: same, OpAt: at}
+	}
+	if clause.Where != nil {
+		where = &ast.Binary{Op: ast.OpAnd, X: where, Y: &ast.Paren{X: clause.Where, At: clause.Where.Span()}, OpAt: at}
+	}
+	return p.Update(clause.Set, excluded, where)
+}
+
+// excludedRows returns some columns of the inserted rows as a table of parameters.
+func (p *InsertPlan) excludedRows(columns []string, rows [][]schema.Value, params map[string]schema.Value) (*ast.Source, error) {
+	at := p.name.At
+	table := &ast.Source{Values: make([]ast.ValuesRow, len(rows)), Alias: &ast.Ident{Name: excludedTable, At: at}, At: at}
+	for _, name := range columns {
+		n := nameAt(at, name)
+		column, err := p.column(*n)
+		if err != nil {
+			return nil, err
+		}
+		table.Columns = append(table.Columns, n.Parts[0])
+		position := p.Position(name)
+		for i, row := range rows {
+			var value ast.Expr = &ast.Literal{Kind: ast.LitNull, At: at}
+			switch {
+			case position >= 0 && !row[position].Null():
+				param := fmt.Sprint(name, " of row ", i+1)
+				params[param] = row[position]
+				value = &ast.Param{Name: param, At: at}
+			case column.Type.Kind == schema.KindSet: // no cast gives a null this type
+				never := ast.When{Cond: p.Among(nil), Then: &ast.Call{Fn: ast.Ident{Name: "set", At: at}, At: at}}
+				value = &ast.Case{Whens: []ast.When{never}, At: at}
+			}
+			table.Values[i].Values = append(table.Values[i].Values, castTo(column.Type, value))
+		}
+	}
+	return table, nil
+}
