@@ -2,183 +2,376 @@ package operator
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
+	"github.com/musterdb/muster/storage/schema"
 )
 
-// grouper runs an Aggregate.
+// grouper runs an Aggregate. A keyTable numbers the groups, and an aggregate.Table has the states of their totals.
+//
+// The table of a partial Aggregate outlasts the ranges and the shards, and is merged with those of other workers. It therefore knows the
+// groups by their values, which are read once for each group of a range. Any other table has a slot for each number of the keyTable.
 type grouper struct {
 	*relational.Aggregate
-	e       *execution
-	query   *plan.Query // the terms and totals, as aggregate.Table takes them
-	input   producer
-	terms   []evaluator // of an unnest: its set
-	unnest  int         // the term that is one; −1: none
-	totals  []evaluator // nil for count(*)
-	results []*scalar.Expr
-	ordered []*orderedTotal
+	e      *execution
+	input  producer // the terms, the kept columns, and then what the totals read
+	query  *plan.Query
+	unnest int // the term that is one; −1: none
 
-	values []scalar.Value // of the terms of the current row
-	key    []byte
-	group  answer.GroupRow
-	// firstRows has the first row of each group, by slot, if the Aggregate keeps them.
-	firstRows *rowStore
+	keys      *keyTable
+	firstRows *rowStore // of each group: the terms and the kept columns that are wanted
+	stored    []int     // the places of these in the input
+	totals    []total
+	ordered   []*orderedTotal
+	results   *groupResults
+	columns   []values
+
+	table  *aggregate.Table
+	held   *holding
+	slotOf []int32 // of a partial Aggregate: by the number of a key
+
+	// Scratch for a partial Aggregate.
+	slots       []int32
+	termNumbers [][]int32
+	texts       aggregate.TextBatch
 }
 
-func (e *execution) aggregate(op *relational.Aggregate) producer {
-	g := &grouper{Aggregate: op, e: e, query: &plan.Query{Grouped: true, Totals: op.Totals}, input: e.compile(op.Input), unnest: -1}
+// total says how the values of a total reach its state.
+type total struct {
+	place int       // in the input; −1 for count(*)
+	seen  *keyTable // the groups and values so far, if only different ones are added; else nil
+}
+
+var intType = plan.Of(schema.KindInt)
+
+// tableQuery returns the terms and the totals of the aggregate.Table of an Aggregate. A distinct count becomes a plain one where no value
+// can reach the table twice.
+func tableQuery(op *relational.Aggregate) *plan.Query {
+	q := &plan.Query{Grouped: true, Totals: slices.Clone(op.Totals), Limit: -1}
+	for i, t := range q.Totals {
+		if t.Fn == plan.TotalDistinct && !t.X.Type().Quotient && (!op.Partial || slices.Contains(op.ContactCounts, i)) {
+			q.Totals[i].Fn = plan.TotalCount
+		}
+	}
+	for i := 0; i < len(op.Terms) && op.Partial; i++ {
+		q.Group = append(q.Group, op.Terms[i].X)
+	}
+	return q
+}
+
+func (e *execution) newGrouper(op *relational.Aggregate, wanted []relational.ColumnID) (*grouper, layout) {
+	g := &grouper{Aggregate: op, e: e, query: tableQuery(op), unnest: -1, held: e.newHolding(), results: e.newGroupResults(op.Results)}
+	var exprs []plan.Expr
+	out := layoutOf()
 	for i, term := range op.Terms {
-		x := term.X
-		g.query.Group = append(g.query.Group, x)
+		exprs = append(exprs, term.X)
+		if slices.Contains(wanted, term.Column) {
+			out.add(term.Column)
+			g.stored = append(g.stored, i)
+		}
+	}
+	g.termNumbers = make([][]int32, len(op.Terms))
+	g.keys = e.newKeyTable(typesOf(exprs))
+	for i, x := range exprs {
 		if unnest, ok := x.(*plan.Unnest); ok {
 			g.unnest = i
-			x = unnest.X
-		}
-		g.terms = append(g.terms, e.evaluator(x))
-	}
-	g.values = make([]scalar.Value, len(op.Terms))
-	g.totals = make([]evaluator, len(op.Totals))
-	for i, total := range op.Totals {
-		if total.X != nil {
-			g.totals[i] = e.evaluator(total.X)
+			exprs[i] = unnest.X
 		}
 	}
-	for _, result := range op.Results {
-		compiled, err := scalar.Compile(result.X, e.env)
-		e.failed = cmp.Or(e.failed, err)
-		g.results = append(g.results, compiled)
-	}
-	for i := range op.Ordered {
-		g.ordered = append(g.ordered, e.newOrderedTotal(&op.Ordered[i]))
-	}
-	return g.produce
-}
-
-func (g *grouper) produce(next func() error) error {
-	table := aggregate.New(g.query, g.e.Budget)
-	table.ReserveFrom(g.e.memory)
-	defer table.Release()
-	g.group = answer.GroupRow{Table: table}
-	defer func() { g.group.Table = nil }()
-	if err := table.Seed(); err != nil {
-		return answer.Failure(err)
-	}
-	g.firstRows = &rowStore{e: g.e, columns: g.Kept, held: g.e.newHolding()}
-	defer g.firstRows.held.release()
-	for _, total := range g.ordered {
-		total.begin()
-		defer total.release()
-	}
-	if err := g.input(g.addRow); err != nil {
-		return err
-	}
-	for _, total := range g.ordered {
-		if err := total.reduce(table.Len()); err != nil {
-			return err
-		}
-	}
-	for slot := range int32(table.Len()) {
-		if err := g.e.ctx.Err(); err != nil {
-			return err
-		}
-		if err := g.finish(slot); err != nil {
-			return answer.Failure(err)
-		}
-		if err := next(); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (g *grouper) addRow() (err error) {
-	for i, term := range g.terms {
-		g.values[i], err = term()
-		if err != nil {
-			return err
-		}
-	}
-	if g.unnest < 0 {
-		return g.addToGroup()
-	}
-	for _, element := range g.values[g.unnest].Set {
-		g.values[g.unnest] = scalar.Text(element)
-		if err := g.addToGroup(); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// addToGroup adds the current row to the group of g.values.
-func (g *grouper) addToGroup() (err error) {
-	table := g.group.Table
-	var slot int32
-	if len(g.values) > 0 {
-		g.key = g.key[:0]
-		for i, v := range g.values {
-			g.key = aggregate.AppendValue(g.key, v, g.query.Group[i].Type())
-		}
-		slot, err = table.Slot(g.key)
-		if err != nil {
-			return answer.Failure(err)
-		}
-	}
-	if len(g.Kept) > 0 && slot == g.firstRows.len() {
-		if err := g.firstRows.add(); err != nil {
-			return err
-		}
-	}
-	for _, total := range g.ordered {
-		if err := total.addRow(slot); err != nil {
-			return err
-		}
-	}
-	for i, total := range g.totals {
-		if table.Follows(i) {
-			continue
-		}
-		var v scalar.Value
-		if total != nil {
-			v, err = total()
-			if err != nil {
-				return err
+	if op.KeepsFirstRow {
+		for _, id := range e.inputLayout(op.Input, wanted).ids {
+			if !out.has(id) {
+				out.add(id)
+				g.stored = append(g.stored, len(exprs))
+				exprs = append(exprs, e.plan.Columns[id].Ref)
 			}
 		}
-		if err := table.Add(i, slot, v); err != nil {
+	}
+	g.firstRows = e.newStore(typesOf(e.refs(out.ids)))
+	for i, t := range op.Totals {
+		g.totals = append(g.totals, total{place: -1})
+		if t.X != nil {
+			g.totals[i].place = len(exprs)
+			exprs = append(exprs, t.X)
+		}
+		// Where the table must have the values, texts are still told apart by their codes first.
+		if t.Fn == plan.TotalDistinct && (g.query.Totals[i].Fn == plan.TotalCount || t.X.Type().Kind == schema.KindText) {
+			g.totals[i].seen = e.newKeyTable([]plan.Type{t.X.Type(), intType}[:1+min(len(op.Terms), 1)])
+		}
+	}
+	for i := range op.Ordered {
+		g.ordered = append(g.ordered, e.newOrderedTotal(&op.Ordered[i], &exprs))
+		out.add(op.Ordered[i].Column)
+	}
+	for _, result := range op.Results {
+		out.add(result.Column)
+	}
+	g.input = e.evaluated(op.Input, exprs)
+	return g, out
+}
+
+func (g *grouper) produce(next consumer) error {
+	e := g.e
+	table := aggregate.New(g.query, e.Budget)
+	table.ReserveFrom(e.memory)
+	defer table.Release()
+	defer g.reset()
+	if err := g.addTo(table); err != nil {
+		return err
+	}
+	groups := g.keys.len
+	if len(g.Terms) == 0 { // that group exists without rows too
+		groups = 1
+	}
+	if err := cmp.Or(table.Extend(groups), table.Complete()); err != nil {
+		return answer.Failure(err)
+	}
+	for _, total := range g.ordered {
+		if err := total.reduce(groups); err != nil {
+			return err
+		}
+	}
+	return e.inBatches(groups, maxBatchRows, func(from, rows int) error {
+		slots := e.rowsFrom(from, rows)
+		if g.firstRows.rows == 0 {
+			slots[0] = noRow
+		}
+		g.columns = append(g.columns[:0], g.firstRows.take(slots, len(g.stored)).columns...)
+		for _, total := range g.ordered {
+			g.columns = append(g.columns, e.ofBoxed(e.plan.Columns[total.Column].Ref.T, total.results[from:from+rows]))
+		}
+		return g.results.produce(table, from, batch{rows, g.columns}, next)
+	})
+}
+
+// addTo reads the input into a table. reset must follow.
+func (g *grouper) addTo(table *aggregate.Table) error {
+	g.table = table
+	if g.unnest >= 0 {
+		return g.input(g.addElements)
+	}
+	return g.input(g.add)
+}
+
+func (g *grouper) reset() {
+	g.table = nil
+	g.keys.reset()
+	g.firstRows.reset()
+	g.slotOf = g.slotOf[:0]
+	for _, t := range g.totals {
+		if t.seen != nil {
+			t.seen.reset()
+		}
+	}
+	for _, t := range g.ordered {
+		t.reset()
+	}
+}
+
+// addElements adds each row once for each element of the set that a term unnests.
+func (g *grouper) addElements(b batch) error {
+	e := g.e
+	for row := range b.rows {
+		set := e.valueAt(b.columns[g.unnest], row).Set
+		err := e.inBatches(len(set), maxBatchRows, func(from, rows int) error {
+			elements := make([]scalar.Value, rows)
+			for i := range elements {
+				elements[i] = scalar.Text(set[from+i])
+			}
+			columns := e.takeAll(nil, b.columns, vector.Fill(e.rowList(rows)[:rows], uint32(row)))
+			columns[g.unnest] = values{boxed: elements}
+			return g.add(batch{rows, columns})
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (g *grouper) add(b batch) error {
+	e := g.e
+	defer e.release(e.mark())
+	slots, newRows, err := g.keys.number(b)
+	if err != nil {
+		return err
+	}
+	if g.Partial {
+		slots, err = g.slotsByValues(b, slots, newRows)
+	} else {
+		err = g.addGroups(b, newRows)
+	}
+	if err != nil {
+		return answer.Failure(err)
+	}
+	for _, total := range g.ordered {
+		if err := total.add(b, slots); err != nil {
+			return err
+		}
+	}
+	for i := range g.totals {
+		if err := g.addTotal(i, b, slots); err != nil {
 			return answer.Failure(err)
 		}
 	}
 	return nil
 }
 
-// finish makes a group the current row.
-func (g *grouper) finish(slot int32) (err error) {
-	g.group.Slot = slot
-	g.e.setNull(g.Kept) // the one group without terms may have no row
-	if slot < g.firstRows.len() {
-		if err := g.firstRows.restore(slot); err != nil {
-			return err
+func (g *grouper) addGroups(b batch, firstRows []uint32) error {
+	if len(firstRows) == 0 {
+		return nil
+	}
+	g.columns = g.columns[:0]
+	for _, place := range g.stored {
+		g.columns = append(g.columns, g.e.take(b.columns[place], firstRows))
+	}
+	return cmp.Or(g.firstRows.add(batch{len(firstRows), g.columns}), g.table.Extend(g.keys.len))
+}
+
+// slotsByValues turns the numbers of keys into the slots of a partial table.
+func (g *grouper) slotsByValues(b batch, numbers []int32, newRows []uint32) ([]int32, error) {
+	e := g.e
+	if err := makeRoom(g.held, &g.slotOf, len(newRows)); err != nil {
+		return nil, err
+	}
+	for rows := range slices.Chunk(newRows, aggregate.ProbeBatch) {
+		for i := range g.Terms {
+			if err := g.numberTerm(i, e.take(b.columns[i], rows), len(rows)); err != nil {
+				return nil, err
+			}
 		}
-	}
-	for _, total := range g.ordered {
-		g.e.row[total.Column] = total.results[slot]
-	}
-	for i, term := range g.Terms {
-		g.e.row[term.Column], err = g.group.Table.Value(i, slot)
+		g.slots = slices.Grow(g.slots[:0], len(rows))
+		slots, err := g.table.Slots(g.slots[:len(rows)], g.termNumbers, allRows[:len(rows)])
 		if err != nil {
-			return err
+			return nil, err
+		}
+		g.slotOf = append(g.slotOf, slots[:len(rows)]...)
+	}
+	if len(g.Terms) > 0 {
+		slotOf := g.slotOf
+		for row, number := range numbers {
+			numbers[row] = slotOf[number]
 		}
 	}
-	for i, result := range g.Results {
-		g.e.row[result.Column], err = g.results[i].Value(&g.group)
-		if err != nil {
-			return err
+	return numbers, nil
+}
+
+// numberTerm sets termNumbers to what the table calls the values of a term.
+func (g *grouper) numberTerm(term int, v values, rows int) (err error) {
+	e, t := g.e, g.Terms[term].X.Type()
+	numbers := slices.Grow(g.termNumbers[term][:0], rows)[:rows]
+	g.termNumbers[term] = numbers
+	isVector := v.isWords(t) && (t.Kind == schema.KindText || hasOrderedWords(t))
+	for row := 0; row < rows && err == nil; row++ {
+		if !isVector || v.isNull(row) {
+			e.key = aggregate.AppendValue(e.key[:0], e.valueAt(v, row), t)
+			numbers[row], err = g.table.Intern(term, e.key)
 		}
 	}
-	return g.group.Err
+	switch {
+	case err != nil || !isVector:
+		return err
+	case t.Kind == schema.KindText:
+		return g.numberTexts(v.vector, e.knownRows(v, rows), numbers, term, g.table.InternTexts)
+	}
+	return g.table.InternWords(term, numbers, e.scratch.Ints(v.vector), e.knownRows(v, rows))
+}
+
+// numberTexts has a term or a total of the table set the numbers of the texts of some rows.
+func (g *grouper) numberTexts(v *vector.Vector, rows []uint32, numbers []int32, of int, number func(int, []int32, *aggregate.TextBatch) error) error {
+	e := g.e
+	codes := e.rowList(len(rows))
+	for _, row := range rows {
+		codes = append(codes, uint32(v.Int(int(row))))
+	}
+	e.codes = slices.Grow(e.codes[:0], aggregate.ProbeBatch)[:aggregate.ProbeBatch]
+	for from := 0; from < len(rows); from += g.texts.Len() {
+		g.texts.Reset()
+		for _, text := range e.texts.read(v.Dict, codes[from:]) {
+			if !g.texts.Full() {
+				g.texts.Add(text)
+			}
+		}
+		if err := number(of, e.codes, &g.texts); err != nil {
+			return err
+		}
+		for i, row := range rows[from:][:g.texts.Len()] {
+			numbers[row] = e.codes[i]
+		}
+	}
+	return nil
+}
+
+// ofSlots returns slots as a column.
+func (e *execution) ofSlots(slots []int32) values {
+	words := vector.Buffer[int64](&e.scratch, len(slots))
+	for i, slot := range slots {
+		words[i] = int64(slot)
+	}
+	return e.ofWords(intType, words, nil)
+}
+
+// countedRows lists the rows whose values a total takes.
+func (g *grouper) countedRows(t total, b batch, slots []int32) ([]uint32, error) {
+	if t.place < 0 {
+		return allRows[:b.rows], nil
+	}
+	v := b.columns[t.place]
+	if t.seen == nil {
+		return g.e.knownRows(v, b.rows), nil
+	}
+	keys := []values{v, {}}
+	if len(g.Terms) > 0 {
+		keys[1] = g.e.ofSlots(slots)
+	}
+	_, newRows, err := t.seen.number(batch{b.rows, keys})
+	return slices.DeleteFunc(newRows, func(row uint32) bool { return v.isNull(int(row)) }), err
+}
+
+func (g *grouper) addTotal(i int, b batch, slots []int32) error {
+	e, table, total := g.e, g.table, &g.query.Totals[i]
+	rows, err := g.countedRows(g.totals[i], b, slots)
+	if err != nil || len(rows) == 0 || table.SharesInput(i) {
+		return err
+	}
+	if total.Fn == plan.TotalRows || total.Fn == plan.TotalCount {
+		if len(g.Terms) == 0 {
+			table.AddCount(i, 0, uint64(len(rows)))
+		} else {
+			table.AddRows(i, slots, rows)
+		}
+		return nil
+	}
+	v, t := b.columns[g.totals[i].place], total.X.Type()
+	switch {
+	case t.Quotient || !v.isWords(t):
+		for k := 0; k < len(rows) && err == nil; k++ {
+			err = table.Add(i, slots[rows[k]], e.valueAt(v, int(rows[k])))
+		}
+	case table.CountsTexts(i):
+		numbers := g.totals[i].seen.numbers // that table has no more use for them
+		err = g.numberTexts(v.vector, rows, numbers, i, table.InternDistinct)
+		if err == nil {
+			err = table.AddDistinct(i, slots, numbers, rows)
+		}
+	case t.Kind == schema.KindText:
+		for k := 0; k < len(rows) && err == nil; k++ {
+			err = table.AddText(i, slots[rows[k]], v.vector.Text(int(rows[k]), &e.textBuffer))
+		}
+	case t.Kind == schema.KindFloat:
+		floats := vector.Buffer[float64](&e.scratch, b.rows)
+		for _, row := range rows {
+			floats[row] = v.vector.Float(int(row))
+		}
+		err = table.AddFloats(i, slots, floats, rows, vector.Buffer[int64](&e.scratch, b.rows))
+	default:
+		err = table.AddWords(i, slots, e.scratch.Ints(v.vector), rows)
+	}
+	return err
 }

@@ -3,152 +3,243 @@ package operator
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// evaluator returns the value of an expression for the current row.
-type evaluator func() (scalar.Value, error)
+// expression is compiled for batches of one layout.
+type expression struct {
+	e      *execution
+	x      plan.Expr
+	places map[relational.ColumnID]int // of the columns that it reads in a batch; all others are of outer rows
+	steps  int                         // see Config.Spend
+	// runsPlans says that it has a subquery or a call which is evaluated for each row.
+	runsPlans bool
 
-// operandRow is the current row as one compiled expression sees it.
-type operandRow struct {
-	scalar.NoRow
-	e        *execution
-	columns  []relational.ColumnID // by operand
-	computed []evaluator           // by operand: its subquery or call; nil for a column of the row
-	err      error                 // the first of these, whose value was null then
+	byRow  evaluator
+	reads  []columnPlace
+	vector *vector.Expr // nil if it has no vector path
+	// compiledFor is execution.generation at the time when vector was compiled, and 0 before.
+	compiledFor int
+	inputs      []*vector.Vector
 }
 
-// Operand returns the value of a column. A subquery or a call runs only now, and so not in a branch of CASE that is not taken.
-func (r *operandRow) Operand(i int) scalar.Value {
-	if r.computed[i] == nil {
-		return r.e.row[r.columns[i]]
-	}
-	v, err := r.computed[i]()
-	r.err = cmp.Or(r.err, err)
-	return v
+type columnPlace struct {
+	id    relational.ColumnID
+	place int
 }
 
-// Stopped returns the error with which the statement has ended, or nil.
-func (r *operandRow) Stopped() error { return cmp.Or(r.err, r.e.ctx.Err()) }
-
-// evaluator compiles an expression.
-func (e *execution) evaluator(x plan.Expr) evaluator {
-	evaluate := e.compileExpr(x)
-	if e.Spend == nil {
-		return evaluate
+func (e *execution) newExpression(x plan.Expr, in layout) *expression {
+	c := &expression{e: e, x: x, places: map[relational.ColumnID]int{}, byRow: e.compileExpr(x)}
+	if e.Spend != nil {
+		c.steps = plan.Size(x, math.MaxInt32)
 	}
-	steps := plan.Size(x, math.MaxInt32)
-	return func() (scalar.Value, error) {
-		if err := e.Spend(steps); err != nil {
-			return scalar.Value{}, err
+	for _, id := range e.plan.Reads(x) {
+		if place, ok := in.places[id]; ok {
+			c.places[id] = place
+			c.reads = append(c.reads, columnPlace{id, place})
 		}
-		return evaluate()
 	}
-}
-
-func (e *execution) compileExpr(x plan.Expr) evaluator {
-	if id, ok := relational.ColumnOf(x); ok {
-		if computed := e.computed(id); computed != nil {
-			return computed
-		}
-		return func() (scalar.Value, error) { return e.row[id], nil }
-	}
-	r := &operandRow{e: e}
-	var operands []plan.Expr
-	seen := map[plan.Expr]bool{} // by node, as the compiler finds operands: the binder may have copied a reference
 	plan.Walk(x, func(x plan.Expr) {
-		if id, ok := relational.ColumnOf(x); ok && !seen[x] {
-			seen[x] = true
-			operands = append(operands, x)
-			r.columns = append(r.columns, id)
-			r.computed = append(r.computed, e.computed(id))
+		if id, ok := relational.ColumnOf(x); ok && e.computed(id) != nil {
+			c.runsPlans = c.runsPlans || !e.plan.IsParameter(id)
 		}
 	})
-	compiled, err := scalar.CompileOver(x, operands, e.env)
-	e.failed = cmp.Or(e.failed, err)
-	return func() (scalar.Value, error) {
-		r.err = nil
-		v, err := compiled.Value(r)
-		if r.err != nil {
-			return scalar.Value{}, r.err
-		}
-		if err != nil {
-			return scalar.Value{}, cmp.Or(e.ctx.Err(), answer.Failure(err))
-		}
-		return v, nil
-	}
+	return c
 }
 
-// computed returns the evaluator of a column that is a subquery or a call, and nil for any other.
-func (e *execution) computed(id relational.ColumnID) evaluator {
-	evaluate, known := e.computedColumns[id]
-	if known {
-		return evaluate
-	}
-	switch column := e.plan.Columns[id]; {
-	case column.Subquery != nil:
-		evaluate = e.subquery(column.Subquery)
-	case column.Call != nil:
-		evaluate = e.call(column.Call)
-	}
-	e.computedColumns[id] = evaluate
-	return evaluate
-}
-
-func (e *execution) call(call *relational.ExternalCall) evaluator {
-	arguments := e.arguments(call.Args)
-	return func() (scalar.Value, error) {
-		args, err := arguments()
-		if err != nil {
-			return scalar.Value{}, err
-		}
-		v, err := call.Func(args)
-		return scalar.Of(v), err
-	}
-}
-
-// arguments compiles expressions whose values leave the operators. The slice of these is valid until the next call.
-func (e *execution) arguments(exprs []plan.Expr) func() ([]schema.Value, error) {
-	evaluators := e.evaluators(exprs)
-	values := make([]schema.Value, len(exprs))
-	return func() ([]schema.Value, error) {
-		for i, evaluate := range evaluators {
-			v, err := evaluate()
-			if err != nil {
-				return nil, err
-			}
-			values[i], err = scalar.Output(v, exprs[i].Type())
-			if err != nil {
-				return nil, answer.Failure(err)
-			}
-		}
-		return values, nil
-	}
-}
-
-func (e *execution) evaluators(exprs []plan.Expr) []evaluator {
-	all := make([]evaluator, len(exprs))
+func (e *execution) newExpressions(exprs []plan.Expr, in layout) []*expression {
+	all := make([]*expression, len(exprs))
 	for i, x := range exprs {
-		all[i] = e.evaluator(x)
+		all[i] = e.newExpression(x, in)
 	}
 	return all
 }
 
-// conjunction compiles a test whether all of some conditions are true.
-func (e *execution) conjunction(conditions []plan.Expr) func() (bool, error) {
-	all := e.evaluators(conditions)
-	return func() (bool, error) {
-		for _, condition := range all {
-			v, err := condition()
-			if err != nil || v.Tri() != scalar.True {
-				return false, err
-			}
-		}
-		return true, nil
+// firstBatchRows returns for how many rows some expressions are evaluated before their consumer is asked whether it needs more.
+func firstBatchRows(exprs []*expression) int {
+	if slices.ContainsFunc(exprs, func(x *expression) bool { return x.runsPlans }) {
+		return 1
 	}
+	return maxBatchRows
+}
+
+// valueOf evaluates one row.
+func (x *expression) valueOf(b batch, row int) (scalar.Value, error) {
+	e := x.e
+	if err := cmp.Or(e.ctx.Err(), e.spend(x.steps)); err != nil {
+		return scalar.Value{}, err
+	}
+	e.setRow(x.reads, b, row)
+	return x.byRow()
+}
+
+// setRow makes some columns of a row of a batch the current row.
+func (e *execution) setRow(columns []columnPlace, b batch, row int) {
+	for _, c := range columns {
+		e.row[c.id] = e.valueAt(b.columns[c.place], row)
+	}
+}
+
+// readInputs sets inputs for a batch. It is false if the batch must be evaluated row by row.
+func (x *expression) readInputs(b batch) bool {
+	e := x.e
+	// A caller who counts steps has small tables, and types that only package scalar takes.
+	if b.rows < minVectorRows || x.runsPlans || e.Spend != nil {
+		return false
+	}
+	if x.compiledFor != e.generation {
+		x.vector = vector.Compile(x.x, e.env)
+		x.compiledFor = e.generation
+	}
+	if x.vector == nil {
+		return false
+	}
+	x.inputs = x.inputs[:0]
+	for _, input := range x.vector.Inputs {
+		v := x.input(input, b)
+		if v == nil {
+			return false
+		}
+		x.inputs = append(x.inputs, v)
+	}
+	return true
+}
+
+func (x *expression) input(input plan.Expr, b batch) *vector.Vector {
+	id, isColumn := relational.ColumnOf(input)
+	if !isColumn {
+		return nil
+	}
+	if place, ok := x.places[id]; ok {
+		return b.columns[place].vector
+	}
+	constant := x.e.row[id]
+	if parameter := x.e.computed(id); parameter != nil {
+		var err error
+		constant, err = parameter()
+		if err != nil { // it counts only if a row asks for the value
+			return nil
+		}
+	}
+	return x.e.repeated(input.Type(), constant, b.rows).vector
+}
+
+// maxBatchTexts bounds the texts that are computed for the batches under way, unless each has only one row.
+const maxBatchTexts = 1 << 20
+
+// evaluate returns the values of the first rows of a batch, and how many these are. They are fewer than all after an error, which is that
+// of the next row, or if their texts are long. rounded is the type of a column to which they are rounded, or nil.
+func (x *expression) evaluate(b batch, rounded *plan.Type) (_ values, rows int, _ error) {
+	e := x.e
+	if v, ok := x.evaluateAtOnce(b, rounded); ok {
+		return v, b.rows, nil
+	}
+	t := x.x.Type()
+	if rounded != nil {
+		t = *rounded
+	}
+	return e.collect(t, b.rows, func(row int) (scalar.Value, error) {
+		v, err := x.valueOf(b, row)
+		if err != nil || rounded == nil {
+			return v, err
+		}
+		v, err = answer.CellOf(v, t)
+		return v, answer.Failure(err)
+	})
+}
+
+// collect is evaluate for values that come one by one.
+func (e *execution) collect(t plan.Type, rows int, valueOf func(row int) (scalar.Value, error)) (_ values, collected int, err error) {
+	boxed := make([]scalar.Value, 0, rows)
+	before := e.batchTexts.bytes
+	for row := range rows {
+		var v scalar.Value
+		v, err = valueOf(row)
+		if err == nil {
+			err = e.batchTexts.add(textBytes(&v))
+		}
+		if err != nil {
+			break
+		}
+		boxed = append(boxed, v)
+		if e.batchTexts.bytes > max(maxBatchTexts, before+maxBatchTexts/16) {
+			break
+		}
+	}
+	return e.ofBoxed(t, boxed), len(boxed), err
+}
+
+func (x *expression) evaluateAtOnce(b batch, rounded *plan.Type) (v values, ok bool) {
+	e := x.e
+	if _, isColumn := relational.ColumnOf(x.x); isColumn && !x.runsPlans && len(x.reads) == 1 {
+		v = b.columns[x.reads[0].place]
+		if rounded == nil || !rounded.Numeric() && !x.x.Type().Quotient {
+			return v, true
+		}
+	} else if x.readInputs(b) {
+		v.vector = x.vector.Eval(e.ctx, &e.scratch, x.inputs, b.rows, e.allBits(b.rows))
+	}
+	if v.vector == nil || rounded == nil || v.vector.Kind == schema.KindNull {
+		return v, v.vector != nil
+	}
+	if v.vector.Den != nil && rounded.Kind != schema.KindFloat {
+		v.vector = e.scratch.Round(v.vector, int(answer.ScaleOf(*rounded)))
+	}
+	return v, v.isWords(*rounded)
+}
+
+// passing lists the rows of a batch for which all of some conditions are true. After an error it has those before the row that failed.
+func (e *execution) passing(conditions []*expression, b batch) (rows []uint32, failed error) {
+	alive := e.allBits(b.rows)
+	passed := e.allBits(b.rows)
+	for _, x := range conditions {
+		mark := e.mark()
+		if !x.readInputs(b) || !x.vector.Test(e.ctx, &e.scratch, x.inputs, b.rows, alive, true, passed) {
+			// A later condition sees only rows before the one that failed, so its error comes first.
+			failed = cmp.Or(x.testByRow(b, alive, passed), failed)
+		}
+		e.release(mark)
+		alive, passed = passed, alive
+	}
+	return kernel.AppendRowsFrom(e.rowList(b.rows), alive, 0), failed
+}
+
+func (x *expression) testByRow(b batch, rows, passed []uint64) error {
+	clear(passed)
+	for row := range scan.RowsOf(rows) {
+		v, err := x.valueOf(b, row)
+		if err != nil {
+			return err
+		}
+		if v.Tri() == scalar.True {
+			passed[row>>6] |= 1 << (row & 63)
+		}
+	}
+	return nil
+}
+
+func typesOf(exprs []plan.Expr) []plan.Type {
+	types := make([]plan.Type, len(exprs))
+	for i, x := range exprs {
+		types[i] = x.Type()
+	}
+	return types
+}
+
+// refs returns the expressions that stand for some columns.
+func (e *execution) refs(columns []relational.ColumnID) []plan.Expr {
+	refs := make([]plan.Expr, len(columns))
+	for i, id := range columns {
+		refs[i] = e.plan.Columns[id].Ref
+	}
+	return refs
 }

@@ -1,256 +1,299 @@
 package operator
 
 import (
-	"math/bits"
+	"cmp"
+	"math"
+	"slices"
 
-	"github.com/zeebo/xxh3"
-
-	"github.com/musterdb/muster/engine/exec/aggregate"
-	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
-	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
-// noRow ends a chain of rows.
-const noRow = -1
+// joiner runs a Join. For a batch of the left side it finds each row's range in the index, lists the pairs of these ranges a batch at a
+// time, and tests the conditions that the index has not decided. Its pairs come in the order of the left side.
+type joiner struct {
+	*relational.Join
+	e     *execution
+	left  producer // the columns of leftLayout, and then the probes
+	right *index
 
-// index is a hash table of rows. The rows of one bucket are a chain, in the order in which they came.
-type index struct {
-	*relational.Index
-	e            *execution
-	input        producer
-	keys, probes []evaluator
+	// The layout of each side begins with the columns that are passed on.
+	leftLayout              layout
+	leftWanted, rightWanted int
+	conditions              []*expression // over both layouts, without the equalities that the index decides
 
-	held    *holding
-	rows    rowStore
-	hashes  []uint64 // by row
-	next    []int32  // by row: the next one of its chain
-	buckets []int32  // the first row of each chain; their number is a power of two. It is nil until the index is built
-	// nullRows is the first of the rows with a null among their keys, which are a chain of their own.
-	nullRows int32
-	scratch  []byte
+	maxPartners uint32 // that count for a row of the left side
+
+	next        consumer
+	rightPaired []bool // with KeepRight, by row
+	columns     []values
+
+	// These are about the batch of the left side that is at hand.
+	batch    batch
+	tested   []*expression
+	matches  []match
+	unlisted []match  // the end of matches whose pairs are still to be listed
+	partners []uint32 // by row: how many it has so far; nil in a plain inner join
+	settled  uint32   // the rows before this one have been passed on
 }
 
-func (e *execution) newIndex(op *relational.Index) *index {
-	ix := &index{Index: op, e: e, input: e.counted(op, e.compile(op.Input)), held: e.newHolding()}
-	ix.keys = e.evaluators(op.Keys)
-	ix.probes = e.evaluators(op.Probes)
-	if !op.Correlated {
-		e.preparations = append(e.preparations, ix.build)
+func (e *execution) join(op *relational.Join, wanted []relational.ColumnID) (producer, layout) {
+	planned, has := e.newJoiner(op, wanted)
+	left, isLeftScan := op.Left.(*relational.Scan)
+	right, isRightScan := op.Right.(*relational.Index).Input.(*relational.Scan)
+	if e.shard == nil || !isLeftScan || !isRightScan || op.KeepsOrder {
+		return planned, has
 	}
-	return ix
+	// The planner has guessed how many rows satisfy the conditions of two scans. A chunk has counted them.
+	mirrored, mirroredHas := e.newJoiner(op.Mirrored(), wanted)
+	mirrored = e.arranged(mirrored, mirroredHas, has.ids)
+	return func(next consumer) error {
+		if rows := e.shard.contacts.chunk.rows; rows[left] < rows[right] {
+			return mirrored(next)
+		}
+		return planned(next)
+	}, has
 }
 
-// hash returns the hash of the keys or of the probes; known is false if one is null. Values that = takes for equal have the same.
-func (ix *index) hash(values []evaluator, own, other []plan.Expr) (hash uint64, known bool, err error) {
-	for i, value := range values {
-		v, err := value()
-		if err != nil || v.Null() {
-			return 0, false, err
+func (e *execution) newJoiner(op *relational.Join, wanted []relational.ColumnID) (producer, layout) {
+	right := op.Right.(*relational.Index)
+	conditions := slices.DeleteFunc(slices.Clone(op.Conditions), (&index{Index: right}).decides)
+	leftOut, rightOut := e.inputLayout(op.Left, wanted), e.inputLayout(right, wanted)
+	j := &joiner{Join: op, e: e, leftWanted: len(leftOut.ids), rightWanted: len(rightOut.ids)}
+	j.maxPartners = uint32(min(cmp.Or(op.MaxPartners, math.MaxInt32), math.MaxInt32))
+	j.leftLayout = e.inputLayout(op.Left, wanted, conditions...)
+	j.left = e.evaluated(op.Left, append(e.refs(j.leftLayout.ids), right.Probes...))
+	j.right = e.newIndex(right, e.inputLayout(right, wanted, conditions...))
+	j.conditions = e.newExpressions(conditions, layoutOf(j.leftLayout.ids, j.right.kept.ids))
+	for _, condition := range j.conditions {
+		if b := e.boundOf(condition, j.leftLayout, j.right.kept); b != nil && e.Spend == nil {
+			j.right.bounds = append(j.right.bounds, b)
 		}
-		mine, theirs := own[i].Type(), other[i].Type()
-		v = scalar.Comparable(v, theirs.Kind, ix.e.env.Zone)
-		common := plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: max(mine.Scale, theirs.Scale)}}
-		if mine.Kind == schema.KindFloat || theirs.Kind == schema.KindFloat {
-			common = plan.Of(schema.KindFloat)
-		}
-		ix.scratch = aggregate.AppendValue(ix.scratch[:0], v, common)
-		hash = xxh3.HashSeed(ix.scratch, hash)
 	}
-	return hash, true, nil
+	return j.produce, layoutOf(leftOut.ids, rightOut.ids)
 }
 
-// build reads the input.
-func (ix *index) build() error {
-	// A row's hash and link while their slices double, two buckets, and its mark in an outer join.
-	const rowBytes = 2*(8+4) + 2*4 + 1
-	const unlinked = -2
-	ix.held.release()
-	ix.rows = rowStore{e: ix.e, columns: ix.Columns, held: ix.held}
-	ix.hashes = nil
-	ix.buckets = nil
-	ix.next = nil
-	ix.nullRows = noRow
-	err := ix.input(func() error {
-		hash, known, err := ix.hash(ix.keys, ix.Keys, ix.Probes)
-		if err != nil {
-			return err
+// decides says whether a condition holds for all rows that the index finds.
+func (ix *index) decides(condition plan.Expr) bool {
+	c, ok := condition.(*plan.Cmp)
+	if !ok || c.Op != plan.Eq || c.Version {
+		return false
+	}
+	for i, key := range ix.Keys {
+		if probe := ix.Probes[i]; ix.isExact(i) && (c.X == key && c.Y == probe || c.X == probe && c.Y == key) {
+			return true
 		}
-		if err := ix.held.add(rowBytes); err != nil {
-			return err
-		}
-		link := int32(unlinked)
-		if !known {
-			link = ix.nullRows
-			ix.nullRows = ix.rows.len()
-		}
-		ix.hashes = append(ix.hashes, hash)
-		ix.next = append(ix.next, link)
-		return ix.rows.add()
+	}
+	return false
+}
+
+func (j *joiner) produce(next consumer) error {
+	j.next = next
+	j.right.isBuilt = j.right.isBuilt && !j.right.isPerRun
+	if !j.KeepRight {
+		return j.left(j.probe)
+	}
+	if err := j.right.build(); err != nil {
+		return err
+	}
+	if err := zeroed(j.right.held, &j.rightPaired, j.right.rows.rows); err != nil {
+		return err
+	}
+	if err := j.left(j.probe); err != nil {
+		return err
+	}
+	return j.e.inBatches(len(j.rightPaired), maxBatchRows, func(from, rows int) error {
+		unpaired := slices.DeleteFunc(j.e.rowsFrom(from, rows), func(row uint32) bool { return j.rightPaired[row] })
+		return j.emit(nil, unpaired)
 	})
+}
+
+// probe joins one batch of the left side.
+func (j *joiner) probe(left batch) (err error) {
+	e := j.e
+	defer e.release(e.mark())
+	if err := j.right.build(); err != nil {
+		return err
+	}
+	probes := batch{left.rows, left.columns[len(j.leftLayout.ids):]}
+	j.matches, err = j.right.find(probes, j.matches)
 	if err != nil {
 		return err
 	}
-	ix.buckets = make([]int32, 1<<bits.Len(uint(len(ix.hashes))))
-	for i := range ix.buckets {
-		ix.buckets[i] = noRow
+	j.batch = left
+	j.settled = 0
+	if j.KeepLeft || j.MaxPartners > 0 {
+		j.partners = vector.Fill(e.rowList(left.rows)[:left.rows], 0)
 	}
-	// Each row becomes the first of its chain, so the last ones go first.
-	for row := ix.rows.len() - 1; row >= 0 && ix.e.ctx.Err() == nil; row-- {
-		if ix.next[row] == unlinked {
-			first := ix.bucket(ix.hashes[row])
-			ix.next[row] = *first
-			*first = row
+	if j.right.WithUnknown && j.right.rows.rows > 0 {
+		// In NOT IN a null may equal anything.
+		for row := range j.partners {
+			j.partners[row] = uint32(kernel.Bit(len(j.right.nullRows) > 0 || probes.columns[0].isNull(row)))
 		}
 	}
-	return ix.e.ctx.Err()
+	j.tested = append(j.tested[:0], j.conditions...)
+	j.unlisted = j.matches
+	for _, b := range j.right.bounds {
+		if narrowed, ok := b.narrow(left, j.unlisted); ok {
+			j.unlisted = narrowed
+			j.tested = slices.DeleteFunc(j.tested, func(x *expression) bool { return x == b.condition })
+		}
+	}
+	for size := firstBatchRows(j.tested); err == nil && int(j.settled) < left.rows; size *= 2 {
+		size = min(size, e.batchRows)
+		mark := e.mark()
+		err = cmp.Or(j.joinPairs(j.listPairs(size)), e.ctx.Err())
+		e.release(mark)
+	}
+	return err
 }
 
-// buildOnce builds an index that was no preparation, when it is first needed.
-func (ix *index) buildOnce() error {
-	if ix.buckets != nil {
-		return nil
+// listPairs takes at most so many pairs out of the matches that are not listed yet.
+func (j *joiner) listPairs(most int) (leftRows, rightRows []uint32) {
+	leftRows, rightRows = j.e.rowList(most)[:most], j.e.rowList(most)[:most]
+	indexed, matches := j.right.clusters.rows, j.unlisted
+	longest := uint32(math.MaxInt32)
+	if len(j.tested) == 0 {
+		longest = j.maxPartners
 	}
-	return ix.build()
+	count := 0
+	for i, m := range matches {
+		at, end := m.from, min(m.to, m.from+longest)
+		for ; at < end && count < most; at++ {
+			leftRows[count] = m.row
+			rightRows[count] = indexed[at]
+			count++
+		}
+		if at < end {
+			matches[i].from = at
+			j.unlisted = matches[i:]
+			return leftRows, rightRows
+		}
+	}
+	j.unlisted = nil
+	return leftRows[:count], rightRows[:count]
 }
 
-func (ix *index) bucket(hash uint64) *int32 { return &ix.buckets[hash&uint64(len(ix.buckets)-1)] }
+// joinPairs tests some pairs, and passes on what follows from them.
+func (j *joiner) joinPairs(leftRows, rightRows []uint32) (err error) {
+	leftRows, rightRows, failed := j.test(leftRows, rightRows)
+	if j.KeepRight {
+		for _, row := range rightRows {
+			j.rightPaired[row] = true
+		}
+	}
+	if j.partners != nil {
+		leftRows, rightRows = j.countPartners(leftRows, rightRows)
+	}
 
-// probe makes each row that may belong to the current one a part of it, and calls use with its number.
-func (ix *index) probe(use func(row int32) error) error {
-	if err := ix.buildOnce(); err != nil {
-		return err
+	// The rows from settled up to complete are now known to have no further pairs.
+	complete := uint32(j.batch.rows)
+	switch {
+	case failed != nil && len(leftRows) > 0:
+		complete = leftRows[len(leftRows)-1] + 1
+	case failed != nil:
+		complete = j.settled
+	case len(j.unlisted) > 0:
+		complete = j.unlisted[0].row
 	}
-	hash, known, err := ix.hash(ix.probes, ix.Probes, ix.Keys)
-	if err != nil {
-		return err
+	switch {
+	case j.Anti:
+		leftRows = j.unpaired(complete)
+		rightRows = leftRows // no column of that side is read
+	case j.KeepLeft:
+		leftRows, rightRows = j.withUnpaired(leftRows, rightRows, j.unpaired(complete))
 	}
-	row := *ix.bucket(hash)
-	if !known {
-		row = noRow
-	}
-	for ; row != noRow; row = ix.next[row] {
-		if ix.hashes[row] != hash {
-			continue
-		}
-		if err := ix.rows.restore(row); err != nil {
-			return err
-		}
-		if err := use(row); err != nil {
-			return err
-		}
-	}
-	if !ix.WithUnknown {
-		return nil
-	}
-	return ix.eachUnknown(known, use)
+	j.settled = complete
+	err = j.e.inBatches(len(leftRows), maxBatchRows, func(from, rows int) error { return j.emit(leftRows[from:from+rows], rightRows[from:from+rows]) })
+	return cmp.Or(err, failed)
 }
 
-// eachUnknown is probe for the rows whose equality may be unknown: those with a null key, or all if a probe is null. With one key any
-// of them will do. With more, another key may still differ.
-func (ix *index) eachUnknown(probesKnown bool, use func(row int32) error) error {
-	row := ix.nullRows
-	if !probesKnown {
-		row = ix.rows.len() - 1
+// countPartners adds some pairs to partners, and returns them without those beyond maxPartners.
+func (j *joiner) countPartners(leftRows, rightRows []uint32) (_, _ []uint32) {
+	count := uint64(0)
+	for i, row := range leftRows {
+		leftRows[count] = row
+		rightRows[count] = rightRows[i]
+		count += kernel.Bit(j.partners[row] < j.maxPartners)
+		j.partners[row]++
 	}
-	for row != noRow {
-		if err := ix.rows.restore(row); err != nil {
-			return err
+	if len(j.unlisted) > 0 && j.partners[j.unlisted[0].row] >= j.maxPartners {
+		j.unlisted = j.unlisted[1:]
+	}
+	return leftRows[:count], rightRows[:count]
+}
+
+// test keeps the pairs that satisfy the conditions.
+func (j *joiner) test(leftRows, rightRows []uint32) (_, _ []uint32, _ error) {
+	if len(j.tested) == 0 || len(leftRows) == 0 {
+		return leftRows, rightRows, nil
+	}
+	// Only the columns that the conditions read are taken.
+	firstRight := len(j.leftLayout.ids)
+	pairs := batch{len(leftRows), make([]values, firstRight+len(j.right.kept.ids))}
+	for _, x := range j.tested {
+		for _, read := range x.reads {
+			switch v := &pairs.columns[read.place]; {
+			case v.vector != nil || v.boxed != nil:
+			case read.place < firstRight:
+				*v = j.e.take(j.batch.columns[read.place], leftRows)
+			default:
+				*v = j.e.takeStored(&j.right.rows.columns[read.place-firstRight], rightRows)
+			}
 		}
-		if err := use(row); err != nil || len(ix.Keys) == 1 {
-			return err
-		}
-		if probesKnown {
-			row = ix.next[row]
+	}
+	passed, err := j.e.passing(j.tested, pairs)
+	for i, pair := range passed {
+		leftRows[i] = leftRows[pair]
+		rightRows[i] = rightRows[pair]
+	}
+	return leftRows[:len(passed)], rightRows[:len(passed)], err
+}
+
+// unpaired lists the rows from settled up to another that have no partner.
+func (j *joiner) unpaired(before uint32) []uint32 {
+	rows := j.e.allBits(int(before - j.settled))
+	kernel.Range32(rows, j.partners[j.settled:before], 0, 0)
+	return kernel.AppendRowsFrom(j.e.rowList(int(before-j.settled)), rows, j.settled)
+}
+
+// withUnpaired adds a pair with noRow for each of some left rows.
+func (j *joiner) withUnpaired(leftRows, rightRows, unpaired []uint32) (lefts, rights []uint32) {
+	pairs := len(leftRows) + len(unpaired)
+	lefts, rights = j.e.rowList(pairs), j.e.rowList(pairs)
+	// The two lists are merged only where their order can be seen.
+	for (j.e.shard == nil || j.KeepsOrder) && len(leftRows) > 0 && len(unpaired) > 0 {
+		if unpaired[0] < leftRows[0] {
+			lefts = append(lefts, unpaired[0])
+			rights = append(rights, noRow)
+			unpaired = unpaired[1:]
 		} else {
-			row--
+			lefts = append(lefts, leftRows[0])
+			rights = append(rights, rightRows[0])
+			leftRows = leftRows[1:]
+			rightRows = rightRows[1:]
 		}
 	}
-	return nil
+	rights = append(rights, rightRows...)
+	vector.Fill(rights[len(rights):pairs], noRow)
+	return append(append(lefts, leftRows...), unpaired...), rights[:pairs]
 }
 
-// produce is the producer of an index that is not the side of a join.
-func (ix *index) produce(next func() error) error {
-	return ix.probe(func(int32) error { return next() })
-}
-
-func (e *execution) join(op *relational.Join) producer {
-	left := e.compile(op.Left)
-	right := e.newIndex(op.Right.(*relational.Index))
-	holds := e.conjunction(op.Conditions)
-	return func(next func() error) error {
-		if right.Correlated {
-			right.buckets = nil
-		}
-		var rightPaired []bool
-		if op.KeepRight {
-			if err := right.buildOnce(); err != nil {
-				return err
-			}
-			rightPaired = make([]bool, right.rows.len())
-		}
-		leftPaired := false
-		pair := func(row int32) error {
-			ok, err := holds()
-			if !ok {
-				return err
-			}
-			leftPaired = true
-			if op.KeepRight {
-				rightPaired[row] = true
-			}
-			return next()
-		}
-		err := left(func() error {
-			leftPaired = false
-			if err := right.probe(pair); err != nil || leftPaired || !op.KeepLeft {
-				return err
-			}
-			e.setNull(right.Columns)
-			return next()
-		})
-		if err != nil {
-			return err
-		}
-		e.setNull(op.LeftColumns)
-		for row, paired := range rightPaired {
-			if paired {
-				continue
-			}
-			if err := right.rows.restore(int32(row)); err != nil {
-				return err
-			}
-			if err := next(); err != nil {
-				return err
-			}
-		}
+// emit passes some pairs on. Without leftRows that side is null.
+func (j *joiner) emit(leftRows, rightRows []uint32) error {
+	if len(rightRows) == 0 {
 		return nil
 	}
-}
-
-func (e *execution) lateralJoin(op *relational.LateralJoin) producer {
-	left := e.compile(op.Left)
-	right := e.compile(op.Right)
-	return func(next func() error) error {
-		paired := false
-		pair := func() error {
-			paired = true
-			return next()
+	j.columns = j.columns[:0]
+	for i := range j.leftWanted {
+		if leftRows == nil {
+			j.columns = append(j.columns, j.e.nulls(len(rightRows)))
+		} else {
+			j.columns = append(j.columns, j.e.take(j.batch.columns[i], leftRows))
 		}
-		return left(func() error {
-			paired = false
-			if err := right(pair); err != nil || paired || !op.KeepLeft {
-				return err
-			}
-			e.setNull(op.RightColumns)
-			return next()
-		})
 	}
-}
-
-func (e *execution) setNull(columns []relational.ColumnID) {
-	for _, id := range columns {
-		e.row[id] = scalar.Value{}
-	}
+	j.columns = append(j.columns, j.right.rows.take(rightRows, j.rightWanted).columns...)
+	return j.next(batch{len(rightRows), j.columns})
 }

@@ -2,83 +2,145 @@ package operator
 
 import (
 	"fmt"
-	"math"
+	"sync/atomic"
+	"unsafe"
 
-	"github.com/musterdb/muster/engine/exec/aggregate"
-	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/query/relational"
 )
 
-// unbounded is the bound of a batch whose size is held against the budget instead.
-const unbounded = math.MaxInt32
-
-// memory is the account of all operators of a statement.
+// memory is the account of all operators of a statement on one node. Many goroutines may use it at once.
 type memory struct {
-	budget, used int64
-	account      reserve.Account // nil: the node sets no limit
+	budget  int64
+	used    atomic.Int64
+	account reserve.Account // nil: the node sets no limit
 }
 
 // TooLarge returns the error of a statement whose operators need more than some memory. It names the form that scales.
 func TooLarge(memory string) error {
 	return diag.New(diag.Limit, diag.Span{}, "the rows that one node must join, group or sort need more than %s", memory).
-		WithHint("the shards compute a join on the contact or to a look-up, and GROUP BY over one table, at any size: " +
+		WithHint("the shards compute joins and windows by contact, joins to a look-up, and GROUP BY over one table, at any size: " +
 			"group or filter each table in a subselect before it is joined; EXPLAIN shows what runs where")
 }
 
+func (m *memory) tooLarge() error {
+	return TooLarge(fmt.Sprintf("the statement's %d MiB of memory", m.budget>>20))
+}
+
 // Reserve takes bytes of the budget, and of the node's memory.
-func (m *memory) Reserve(bytes int64) error {
-	if m.used+bytes > m.budget {
-		return TooLarge(fmt.Sprintf("the statement's %d MiB of memory", m.budget>>20))
+func (m *memory) Reserve(bytes int64) (err error) {
+	if m.used.Add(bytes) > m.budget {
+		err = m.tooLarge()
+	} else if m.account != nil {
+		err = m.account.Reserve(bytes)
 	}
-	if m.account != nil {
-		if err := m.account.Reserve(bytes); err != nil {
-			return err
-		}
+	if err != nil {
+		m.used.Add(-bytes)
 	}
-	m.used += bytes
-	return nil
+	return err
 }
 
 // Release gives bytes back.
 func (m *memory) Release(bytes int64) {
-	m.used -= bytes
+	m.used.Add(-bytes)
 	if m.account != nil && bytes > 0 {
 		m.account.Release(bytes)
 	}
 }
 
-func (m *memory) releaseAll() { m.Release(m.used) }
+func (m *memory) releaseAll() { m.Release(m.used.Load()) }
 
-// holding is the memory of one operator.
+// holding is the memory of one structure. All holdings of an execution share one lease, so that many small ones count too.
 type holding struct {
-	lease reserve.Lease
+	e     *execution
 	bytes int64
 }
 
-func (e *execution) newHolding() *holding { return &holding{lease: reserve.Lease{Account: e.memory}} }
+func (e *execution) newHolding() *holding { return &holding{e: e} }
 
 // add reserves bytes that are about to be allocated.
 func (h *holding) add(bytes int64) error {
-	h.bytes += bytes
-	return h.lease.Cover(h.bytes)
-}
-
-func (h *holding) release() {
-	h.bytes = 0
-	h.lease.Release()
-}
-
-// textBytes returns the length of the texts in some columns of the current row.
-func (e *execution) textBytes(columns []relational.ColumnID) (bytes int64) {
-	for _, id := range columns {
-		bytes += textBytes(&e.row[id])
+	if err := h.e.lease.Cover(h.e.heldBytes + bytes); err != nil {
+		return err
 	}
-	return bytes
+	h.bytes += bytes
+	h.e.heldBytes += bytes
+	return nil
 }
+
+// shrinkTo gives back what is held beyond so many bytes.
+func (h *holding) shrinkTo(bytes int64) {
+	if bytes < h.bytes {
+		h.e.heldBytes -= h.bytes - bytes
+		h.bytes = bytes
+		h.e.lease.Shrink(h.e.heldBytes)
+	}
+}
+
+func (h *holding) release() { h.shrinkTo(0) }
+
+// keptBytes is how much memory a structure keeps from one outer row to the next.
+const keptBytes = 64 << 10
+
+// isWorthKeeping says whether an emptied structure should keep its arrays. In a shard, the next range of contacts needs as much.
+func (h *holding) isWorthKeeping() bool { return h.e.shard != nil || h.bytes <= keptBytes }
+
+// makeRoom gives a slice the capacity for more elements.
+func makeRoom[T any](held *holding, s *[]T, more int) error {
+	if len(*s)+more <= cap(*s) {
+		return nil
+	}
+	var element T
+	size := int(unsafe.Sizeof(element))
+	// Small arrays double, since copying them is what costs. Large ones grow by less, since their memory does.
+	capacity := 2 * cap(*s)
+	if cap(*s)*size > 4<<20 {
+		capacity = cap(*s) + cap(*s)/2
+	}
+	capacity = max(capacity, len(*s)+more)
+	if err := held.add(int64((capacity - cap(*s)) * size)); err != nil {
+		return err
+	}
+	*s = append(make([]T, 0, capacity), *s...)
+	return nil
+}
+
+// extend appends zeros to a slice until it has at least a length.
+func extend[T any](held *holding, s *[]T, length int) error {
+	before := len(*s)
+	if length <= before {
+		return nil
+	}
+	if err := makeRoom(held, s, length-before); err != nil {
+		return err
+	}
+	*s = (*s)[:length]
+	clear((*s)[before:])
+	return nil
+}
+
+// zeroed makes a slice so many zeros.
+func zeroed[T any](held *holding, s *[]T, length int) error {
+	*s = (*s)[:0]
+	return extend(held, s, length)
+}
+
+// stackMark is where the memory of batches stands.
+type stackMark struct {
+	scratch int
+	texts   int64
+}
+
+func (e *execution) mark() stackMark { return stackMark{e.scratch.Mark(), e.batchTexts.bytes} }
+
+// release frees all that was computed since a mark.
+func (e *execution) release(mark stackMark) {
+	e.scratch.Release(mark.scratch)
+	e.batchTexts.shrinkTo(mark.texts)
+}
+
+const valueBytes = int64(unsafe.Sizeof(scalar.Value{}))
 
 func textBytes(v *scalar.Value) int64 {
 	const stringHeader = 16
@@ -88,92 +150,3 @@ func textBytes(v *scalar.Value) int64 {
 	}
 	return int64(bytes)
 }
-
-// encode appends some columns of the current row, exactly and in a tenth of the memory of their values.
-func (e *execution) encode(dst []byte, columns []relational.ColumnID) []byte {
-	for _, id := range columns {
-		dst = aggregate.AppendValue(dst, e.row[id], e.plan.Columns[id].Ref.T)
-	}
-	return dst
-}
-
-// decode puts what encode has written back into the current row.
-func (e *execution) decode(encoded []byte, columns []relational.ColumnID) (err error) {
-	for _, id := range columns {
-		e.row[id], encoded, err = aggregate.ReadValue(encoded, e.plan.Columns[id].Ref.T)
-		if err != nil {
-			return err
-		}
-	}
-	return e.ctx.Err()
-}
-
-// rowStore keeps some columns of rows, which are numbered from 0.
-type rowStore struct {
-	e       *execution
-	columns []relational.ColumnID
-	held    *holding
-	pages   [][]byte
-	starts  []rowStart
-	scratch []byte
-}
-
-type rowStart struct{ page, offset uint32 }
-
-// Pages double in size, so that a store of few rows is small.
-const (
-	firstPageBytes = 256
-	maxPageBytes   = 256 << 10
-)
-
-// add keeps the current row.
-func (s *rowStore) add() error {
-	const startBytes = 2 * 8 // while the slice doubles
-	s.scratch = s.e.encode(s.scratch[:0], s.columns)
-	last := len(s.pages) - 1
-	if last < 0 || len(s.pages[last])+len(s.scratch) > cap(s.pages[last]) {
-		size := firstPageBytes
-		if last >= 0 {
-			size = min(2*cap(s.pages[last]), maxPageBytes)
-		}
-		size = max(size, len(s.scratch))
-		if err := s.held.add(int64(size)); err != nil {
-			return err
-		}
-		s.pages = append(s.pages, make([]byte, 0, size))
-		last++
-	}
-	s.starts = append(s.starts, rowStart{uint32(last), uint32(len(s.pages[last]))})
-	s.pages[last] = append(s.pages[last], s.scratch...)
-	return s.held.add(startBytes)
-}
-
-func (s *rowStore) len() int32 { return int32(len(s.starts)) }
-
-// restore makes a kept row the current one.
-func (s *rowStore) restore(row int32) error { return s.restoreAs(row, s.columns) }
-
-// restoreAs is restore into other columns of the same types.
-func (s *rowStore) restoreAs(row int32, columns []relational.ColumnID) error {
-	start := s.starts[row]
-	return s.e.decode(s.pages[start.page][start.offset:], columns)
-}
-
-// keySet remembers combinations of values.
-type keySet struct{ table *aggregate.Table }
-
-// newKeySet returns an empty set for keys that aggregate.AppendValue makes of some expressions. It must be released.
-func (e *execution) newKeySet(of []plan.Expr) keySet {
-	table := aggregate.New(&plan.Query{Grouped: true, Group: of}, e.Budget)
-	table.ReserveFrom(e.memory)
-	return keySet{table}
-}
-
-// add adds a key, and says whether it is new.
-func (s keySet) add(key []byte) (bool, error) {
-	before := s.table.Len()
-	_, err := s.table.Slot(key)
-	return s.table.Len() > before, answer.Failure(err)
-}
-
-func (s keySet) release() { s.table.Release() }

@@ -71,7 +71,7 @@ func planOverTables(t *testing.T, statement string) *relational.Plan {
 	if err != nil {
 		t.Fatalf("%s: %v", statement, err)
 	}
-	p, err := relational.New(t.Context(), relational.Refused{Select: stmt.(*ast.Select)}, evaltest.Schema(), bind.Options{Dialect: dialect})
+	p, err := relational.PlanSelect(t.Context(), stmt.(*ast.Select), evaltest.Schema(), bind.Options{Dialect: dialect})
 	if err != nil {
 		t.Fatalf("%s: %v", statement, err)
 	}

@@ -1,11 +1,10 @@
 package operator
 
 import (
-	"encoding/binary"
+	"cmp"
 	"math"
+	"slices"
 
-	"github.com/musterdb/muster/engine/exec/aggregate"
-	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
@@ -14,75 +13,71 @@ import (
 )
 
 // orderedTotal computes an ordered aggregate for all groups. It sorts their values together, by the slot of the group first, and then
-// goes through them once. A sorted row is the slot, the value and the argument.
+// goes through them once.
 type orderedTotal struct {
 	*relational.OrderedResult
-	e           *execution
-	x, argument evaluator
-	sorter      *sorter
+	e     *execution
+	first int // the place of the value in the input, which the other columns follow
+	rows  *rowStore
+	order *ordering
+	seen  *keyTable // with Distinct: slots and values
 
-	slot    int32 // of the row that is being added
-	encoded []byte
-	seen    keySet // with Distinct: slots and values
 	held    *holding
 	counts  []int64        // by slot: how many values it has
 	results []scalar.Value // by slot, after reduce
 }
 
-// slotKey stands for the slot where an expression is needed for its type.
-var slotKey = plan.IntConst(schema.KindInt, 0)
+// The first columns of orderedTotal.rows. The keys of the order follow.
+const (
+	slotColumn = iota
+	valueColumn
+	argumentColumn
+)
 
-func (e *execution) newOrderedTotal(op *relational.OrderedResult) *orderedTotal {
-	t := &orderedTotal{OrderedResult: op, e: e, x: e.evaluator(op.X), argument: e.evaluator(op.Argument), held: e.newHolding()}
-	slot := func() (scalar.Value, error) { return scalar.Number(exact.FromInt(int64(t.slot))), nil }
-	keys := append([]plan.OverOrder{{X: slotKey}}, op.Order...)
-	t.sorter = e.newSorter(keys, append([]evaluator{slot}, e.evaluators(keyExprs(op.Order))...))
+// newOrderedTotal adds what the aggregate reads to the columns of an input.
+func (e *execution) newOrderedTotal(op *relational.OrderedResult, input *[]plan.Expr) *orderedTotal {
+	columns := []plan.Expr{plan.IntConst(schema.KindInt, 0), op.X, op.Argument}
+	t := &orderedTotal{OrderedResult: op, e: e, first: len(*input), held: e.newHolding(), order: e.newOrdering(op.Order, &columns)}
+	t.order.keys = slices.Insert(t.order.keys, 0, sortKey{column: slotColumn})
+	t.rows = e.newStore(typesOf(columns))
+	t.seen = e.newKeyTable(typesOf(columns[:argumentColumn]))
+	*input = append(*input, columns[valueColumn:]...)
 	return t
 }
 
-func (t *orderedTotal) begin() {
-	t.sorter.begin(-1)
-	t.seen = t.e.newKeySet([]plan.Expr{slotKey, t.X})
-}
-
-func (t *orderedTotal) release() {
-	t.sorter.release()
-	t.seen.release()
+func (t *orderedTotal) reset() {
+	t.rows.reset()
+	t.order.release()
+	t.seen.reset()
 	t.held.release()
 	t.counts = nil
 	t.results = nil
 }
 
-// addRow adds the current row to a group.
-func (t *orderedTotal) addRow(slot int32) error {
-	if int(slot) == len(t.counts) {
-		const countBytes = 2 * 8 // while the slice doubles
-		if err := t.held.add(countBytes + valueBytes); err != nil {
-			return err
-		}
-		t.counts = append(t.counts, 0)
+// add adds the rows of a batch to the groups with some slots.
+func (t *orderedTotal) add(b batch, slots []int32) (err error) {
+	e := t.e
+	columns := append([]values{e.ofSlots(slots)}, b.columns[t.first:][:len(t.rows.columns)-1]...)
+	required := valueColumn
+	if t.Fn.KeepsNulls() {
+		required = argumentColumn
 	}
-	v, err := t.x()
-	if err != nil || v.Null() && !t.Fn.KeepsNulls() {
+	rows := e.knownRows(columns[required], b.rows)
+	if t.Distinct && len(rows) > 0 {
+		columns = e.takeAll(nil, columns, rows)
+		_, rows, err = t.seen.number(batch{len(rows), columns})
+	}
+	if err != nil || len(rows) == 0 {
 		return err
 	}
-	argument, err := t.argument()
-	if err != nil || argument.Null() && t.Fn.KeepsNulls() {
-		return err
-	}
-	if t.Distinct {
-		t.encoded = aggregate.AppendValue(aggregate.AppendWord(t.encoded[:0], int64(slot)), v, t.X.Type())
-		isNew, err := t.seen.add(t.encoded)
-		if !isNew || err != nil {
+	columns = e.takeAll(nil, columns, rows)
+	for _, slot := range columns[slotColumn].vector.I64() {
+		if err := extend(t.held, &t.counts, int(slot)+1); err != nil {
 			return err
 		}
+		t.counts[slot]++
 	}
-	t.counts[slot]++
-	t.slot = slot
-	t.encoded = binary.AppendUvarint(t.encoded[:0], uint64(slot))
-	t.encoded = aggregate.AppendValue(t.encoded, v, t.X.Type())
-	t.encoded = aggregate.AppendValue(t.encoded, argument, t.Argument.Type())
-	return t.sorter.add(t.encoded)
+	return t.rows.add(batch{len(rows), columns})
 }
 
 // reduce computes the results of so many groups.
@@ -95,86 +90,117 @@ func (t *orderedTotal) reduce(groups int) error {
 			return err
 		}
 	}
-	t.results = make([]scalar.Value, groups)
-	var place int64 // of the value in its group, from 0
-	var joined []byte
-	var previous scalar.Value
-	var run, longestRun int64 // of equal values
-	return t.sorter.each(func(encoded []byte) error {
-		slot, used := binary.Uvarint(encoded)
-		v, rest, err := aggregate.ReadValue(encoded[used:], t.X.Type())
-		if err != nil {
-			return answer.Failure(err)
-		}
-		argument, _, err := aggregate.ReadValue(rest, t.Argument.Type())
-		if err != nil {
-			return answer.Failure(err)
-		}
-		result, count := &t.results[slot], t.counts[slot]
-		switch t.Fn {
-		case plan.StringAgg:
-			if place == 0 {
-				joined = joined[:0]
-				argument.S = ""
-			}
-			// The text is there twice for a moment, and the buffer has room to spare.
-			err = t.held.add(3 * int64(len(argument.S)+len(v.S)))
-			joined = append(append(joined, argument.S...), v.S...)
-			if place == count-1 {
-				*result = scalar.Text(string(joined))
-			}
-		case plan.ArrayAgg:
-			if place == 0 {
-				joined = append(joined[:0], '{')
-			}
-			before := len(joined)
-			if v.Null() {
-				joined = append(joined, "NULL,"...)
-			} else {
-				joined = append(scalar.AppendSQLElement(joined, []byte(v.S)), ',')
-			}
-			err = t.held.add(3 * int64(len(joined)-before))
-			if place == count-1 {
-				joined[len(joined)-1] = '}'
-				*result = scalar.Text(string(joined))
-			}
-		case plan.Mode:
-			if place == 0 {
-				longestRun = 0
-			}
-			if place == 0 || scalar.Compare(previous, v) != 0 {
-				run = 0
-			}
-			previous = v
-			run++
-			if run > longestRun {
-				longestRun = run
-				*result = v
-			}
-			if place == count-1 {
-				err = t.held.add(textBytes(result))
-			}
-		case plan.NthValue:
-			if scalar.Compare(argument, scalar.Number(exact.FromInt(place+1))) == 0 {
-				*result = v
-				err = t.held.add(textBytes(&v))
-			}
-		case plan.PercentileDisc:
-			if place+1 == max(1, int64(math.Ceil(argument.Num.Float64()*float64(count)))) {
-				*result = v
-				err = t.held.add(textBytes(&v))
-			}
-		case plan.PercentileCont:
-			wanted := argument.Num.Float64() * float64(count-1)
-			if before := math.Floor(wanted); place == int64(before) {
-				*result = v
-			} else if place == int64(math.Ceil(wanted)) {
-				*result = interpolate(*result, v, wanted-before)
-			}
-		}
-		place = (place + 1) % count
+	if err := extend(t.held, &t.results, groups); err != nil {
 		return err
-	})
+	}
+	sorted, err := t.order.sortAll(t.rows, -1)
+	for slot := 0; slot < len(t.counts) && err == nil; slot++ {
+		rows := sorted[:t.counts[slot]]
+		sorted = sorted[len(rows):]
+		if len(rows) > 0 {
+			t.results[slot], err = t.reduceGroup(rows)
+			err = cmp.Or(err, t.held.add(textBytes(&t.results[slot])), t.e.ctx.Err())
+		}
+	}
+	return err
+}
+
+func (t *orderedTotal) value(row uint32) scalar.Value {
+	return t.e.storedValue(&t.rows.columns[valueColumn], row)
+}
+
+func (t *orderedTotal) argument(row uint32) scalar.Value {
+	return t.e.storedValue(&t.rows.columns[argumentColumn], row)
+}
+
+// reduceGroup returns the result of the sorted rows of one group.
+func (t *orderedTotal) reduceGroup(rows []uint32) (result scalar.Value, _ error) {
+	switch t.Fn {
+	case plan.StringAgg, plan.ArrayAgg:
+		return t.join(rows)
+	case plan.Mode:
+		return t.mode(rows), nil
+	case plan.OrderedSum:
+		return t.sum(rows)
+	case plan.NthValue:
+		for place, row := range rows {
+			if scalar.Compare(t.argument(row), scalar.Number(exact.FromInt(int64(place+1)))) == 0 {
+				result = t.value(row)
+			}
+		}
+		return result, nil
+	}
+	fraction := t.argument(rows[0]).Num.Float64()
+	if t.Fn == plan.PercentileDisc {
+		return t.value(rowAt(rows, max(1, int64(math.Ceil(fraction*float64(len(rows)))))-1)), nil
+	}
+	place, part := math.Modf(fraction * float64(len(rows)-1))
+	result = t.value(rowAt(rows, int64(place)))
+	if part > 0 {
+		result = interpolate(result, t.value(rowAt(rows, int64(place)+1)), part)
+	}
+	return result, nil
+}
+
+// join is string_agg or array_agg.
+func (t *orderedTotal) join(rows []uint32) (scalar.Value, error) {
+	held := t.e.newHolding()
+	defer held.release()
+	var joined []byte
+	for place, row := range rows {
+		before := len(joined)
+		switch v := t.value(row); {
+		case t.Fn == plan.StringAgg && place == 0:
+			joined = append(joined, v.S...)
+		case t.Fn == plan.StringAgg:
+			joined = append(append(joined, t.argument(row).S...), v.S...)
+		case v.Null():
+			joined = append(joined, ",NULL"...)
+		default:
+			joined = scalar.AppendSQLElement(append(joined, ','), []byte(v.S))
+		}
+		// The text is there twice for a moment, and the buffer has room to spare.
+		if err := cmp.Or(held.add(3*int64(len(joined)-before)), t.e.ctx.Err()); err != nil {
+			return scalar.Value{}, err
+		}
+	}
+	if t.Fn == plan.ArrayAgg {
+		joined[0] = '{'
+		joined = append(joined, '}')
+	}
+	return scalar.Text(string(joined)), nil
+}
+
+func (t *orderedTotal) sum(rows []uint32) (total scalar.Value, err error) {
+	total = t.value(rows[0])
+	for _, row := range rows[1:] {
+		total.Num, err = exact.Add(total.Num, t.value(row).Num)
+		if err != nil {
+			return total, err
+		}
+	}
+	return scalar.Number(total.Num), nil
+}
+
+func (t *orderedTotal) mode(rows []uint32) scalar.Value {
+	c := &t.rows.columns[valueColumn]
+	equal := func(a, b uint32) bool {
+		// Boxed values, and the two zeros of FLOAT, are equal under different words.
+		return c.words[a] == c.words[b] || (c.isBoxed || c.typ.Kind == schema.KindFloat) && scalar.Compare(t.value(a), t.value(b)) == 0
+	}
+	best := rows[0]
+	run, longestRun := 0, 0
+	for place, row := range rows {
+		if place > 0 && !equal(rows[place-1], row) {
+			run = 0
+		}
+		run++
+		if run > longestRun {
+			longestRun = run
+			best = row
+		}
+	}
+	return t.value(best)
 }
 
 // interpolate returns the FLOAT or the DURATION that lies a part of the way from one to another.

@@ -1,9 +1,10 @@
 package operator
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
 )
 
@@ -16,50 +17,41 @@ type recursion struct {
 	rounds int64
 	// last has the rows that the round before has added, and added those of this round.
 	last, added *rowStore
+	seen        *keyTable // with Distinct
 }
 
 func (e *execution) recursion(op *relational.Recursion) producer {
-	r := &recursion{Recursion: op, e: e}
+	types := typesOf(e.refs(op.Columns))
+	r := &recursion{Recursion: op, e: e, last: e.newStore(types), added: e.newStore(types), seen: e.newKeyTable(types)}
 	e.recursions[op.Round] = r
-	r.first = e.compile(op.First)
-	r.next = e.compile(op.Next)
+	r.first = e.compile(op.First, op.Columns)
+	r.next = e.compile(op.Next, op.Columns)
 	return r.produce
 }
 
-func (r *recursion) produce(next func() error) error {
+func (r *recursion) produce(next consumer) error {
 	e := r.e
-	var columns []plan.Expr
-	for _, id := range r.Columns {
-		columns = append(columns, e.plan.Columns[id].Ref)
-	}
-	seen := e.newKeySet(columns)
-	defer seen.release()
-	r.last = r.newRound()
-	r.added = r.newRound()
-	defer func() {
-		r.last.held.release()
-		r.added.held.release()
-	}()
-
-	var key []byte
-	add := func() error {
+	defer r.seen.reset()
+	defer r.last.reset()
+	defer r.added.reset()
+	add := func(b batch) error {
+		defer e.release(e.mark())
 		if r.Distinct {
-			key = e.encode(key[:0], r.Columns)
-			isNew, err := seen.add(key)
-			if !isNew || err != nil {
+			_, newRows, err := r.seen.number(b)
+			if err != nil || len(newRows) == 0 {
 				return err
 			}
+			b = batch{len(newRows), e.takeAll(nil, b.columns, newRows)}
 		}
-		if err := r.added.add(); err != nil {
+		if err := r.added.add(b); err != nil {
 			return err
 		}
-		return next()
+		return next(b)
 	}
 	err := r.first(add)
-	for err == nil && r.added.len() > 0 {
-		r.last.held.release()
-		r.last = r.added
-		r.added = r.newRound()
+	for err == nil && r.added.rows > 0 {
+		r.last, r.added = r.added, r.last
+		r.added.reset()
 		r.rounds++
 		e.row[r.Round] = scalar.Number(exact.FromInt(r.rounds))
 		err = r.next(add)
@@ -67,22 +59,11 @@ func (r *recursion) produce(next func() error) error {
 	return err
 }
 
-func (r *recursion) newRound() *rowStore {
-	return &rowStore{e: r.e, columns: r.Columns, held: r.e.newHolding()}
-}
-
 func (e *execution) lastRound(op *relational.LastRound) producer {
 	round, _ := relational.ColumnOf(op.Round)
-	return func(next func() error) error {
-		rows := e.recursions[round].last
-		for row := range rows.len() {
-			if err := rows.restoreAs(row, op.Columns); err != nil {
-				return err
-			}
-			if err := next(); err != nil {
-				return err
-			}
-		}
-		return nil
+	r := e.recursions[round]
+	return func(next consumer) error {
+		// The columns are copied, since a SELECT may read the round in several places at once.
+		return r.last.produce(func(b batch) error { return next(batch{b.rows, slices.Clone(b.columns)}) })
 	}
 }

@@ -6,13 +6,15 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
-	"github.com/musterdb/muster/engine/exec/gather"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -20,6 +22,8 @@ import (
 type Source interface {
 	// Piece hands the answer of the shards to emit, from the calling goroutine. That of a count is one row with one column.
 	Piece(ctx context.Context, q *plan.Query, emit func(arrow.Record) error) error
+	// Groups calls use with the merged groups of a grouped plan, again if the shards must begin again. use must not keep the table.
+	Groups(ctx context.Context, q *plan.Query, use func(*aggregate.Table) error) error
 	// Table calls use with the key and the columns of each row of a look-up or a list, until it returns false.
 	Table(t *schema.Table, use func([]schema.Value) bool)
 }
@@ -47,92 +51,146 @@ func AnswerSchema(p *relational.Plan) *arrow.Schema {
 
 // Run hands the answer of a plan to emit. A record is valid during the call. The errors of the Source and of emit come back as they are.
 func Run(ctx context.Context, p *relational.Plan, cfg Config, emit func(arrow.Record) error) error {
-	zone, err := calendar.OfBase(p.Zone)
+	e, err := newExecution(ctx, p, cfg, &memory{budget: cfg.Budget, account: cfg.Account})
 	if err != nil {
 		return err
 	}
-	e := &execution{
-		Config: cfg, ctx: ctx, plan: p, env: scalar.Env{Clock: p.Clock, Zone: zone},
-		row: make([]scalar.Value, len(p.Columns)), computedColumns: map[relational.ColumnID]evaluator{},
-		recursions: map[relational.ColumnID]*recursion{}, memory: &memory{budget: cfg.Budget, account: cfg.Account},
-	}
 	defer e.memory.releaseAll()
-	root := e.compile(p.Root)
-	if e.failed != nil {
-		return answer.Failure(e.failed)
+	columns := make([]relational.ColumnID, len(p.Answer))
+	for k, item := range p.Answer {
+		columns[k], _ = relational.ColumnOf(item.X)
 	}
-	// Without pieces nothing is computed before it is needed, which it may never be.
-	if len(p.Pieces) == 0 {
-		e.preparations = nil
+	distinct := e.inputLayout(p.Root, columns)
+	root := e.arranged(e.compile(p.Root, distinct.ids), distinct, columns)
+	if err := e.prepare(); err != nil {
+		return err
 	}
-	for _, prepare := range e.preparations {
-		if err := prepare(); err != nil {
-			return err
-		}
-	}
-	return e.answer(root, emit)
+	return e.writeRecords(root, typesOf(e.refs(columns)), AnswerSchema(p), emit)
 }
 
-// execution is one run of a plan.
+// execution is one run of a plan on the node that was asked, or one worker's run of a shipped subtree.
 type execution struct {
 	Config
-	ctx    context.Context
-	plan   *relational.Plan
-	env    scalar.Env
-	memory *memory
-	row    []scalar.Value // the current row, by column
+	ctx   context.Context
+	plan  *relational.Plan
+	env   scalar.Env
+	shard *shardRun // nil on the node that was asked
+
+	memory     *memory
+	lease      reserve.Lease // of all holdings
+	heldBytes  int64
+	scratch    vector.Scratch // the stack of batches
+	batchTexts *holding       // the texts of boxed values on that stack
+	width      int            // the columns of all operators together
+	batchRows  int            // the most rows that an operator puts into a batch
+	// generation changes with the shard. What expressions have cached about dictionaries is dropped then.
+	generation int
+
+	row        []scalar.Value // the current row, by column
+	key        []byte         // scratch for one encoded value or key
+	textBuffer column.TextBuffer
+	texts      textReader
+	codes      []int32 // scratch for the numbers of some texts
 
 	computedColumns map[relational.ColumnID]evaluator
+	ctes            map[*relational.CTE]*materialised
 	recursions      map[relational.ColumnID]*recursion // by their Round
 	// preparations compute what is needed only once. Each comes after those that it depends on.
 	preparations []func() error
 	joined       int64 // see Config.Joined
+	recomputed   int   // see maxRecomputed
 	failed       error // the first error of compiling
 }
 
-// producer makes each of its rows the current one and calls next, until that returns an error. It may be run again, but not from next.
-type producer func(next func() error) error
+func newExecution(ctx context.Context, p *relational.Plan, cfg Config, m *memory) (*execution, error) {
+	zone, err := calendar.OfBase(p.Zone)
+	e := &execution{
+		Config: cfg, ctx: ctx, plan: p, env: scalar.Env{Clock: p.Clock, Zone: zone}, memory: m, lease: reserve.Lease{Account: m}, generation: 1,
+		row: make([]scalar.Value, len(p.Columns)), computedColumns: map[relational.ColumnID]evaluator{}, recursions: map[relational.ColumnID]*recursion{},
+	}
+	e.ctes = map[*relational.CTE]*materialised{}
+	e.batchTexts = e.newHolding()
+	return e, err
+}
 
-// compile makes a producer of an operator.
-func (e *execution) compile(op relational.Operator) producer {
+// maxBatchCells bounds the batches that are under way at once, whose memory is not counted.
+const maxBatchCells = 1 << 18
+
+// prepare ends compiling, and runs the preparations that this has added.
+func (e *execution) prepare() error {
+	if e.failed != nil {
+		return answer.Failure(e.failed)
+	}
+	e.batchRows = max(1, min(maxBatchRows, maxBatchCells/(e.width+1)))
+	preparations := e.preparations
+	e.preparations = nil
+	// Without pieces nothing is computed before it is needed, which it may never be.
+	for i := 0; i < len(preparations) && len(e.plan.Pieces) > 0; i++ {
+		if err := preparations[i](); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// consumer takes a batch.
+type consumer func(batch) error
+
+// producer calls next with each of its batches, until that returns an error. It may be run again, but not from next.
+type producer func(next consumer) error
+
+// compile makes a producer of some different columns of an operator.
+func (e *execution) compile(op relational.Operator, wanted []relational.ColumnID) producer {
+	var produce producer
+	has := layoutOf(wanted)
 	switch op := op.(type) {
 	case *relational.Scan:
-		return e.counted(op, e.scan(op))
+		produce, has = e.scan(op), layoutOf(op.Columns)
+	case *relational.Shipped:
+		produce = e.shipped(op, wanted)
+	case *relational.Broadcast:
+		produce, has = e.broadcast(op), layoutOf(op.Columns)
+	case *relational.CTEScan:
+		produce = e.cteScan(op, wanted)
+	case *relational.Enumerate:
+		produce, has = e.enumerate(op, wanted)
 	case *relational.TableScan:
-		return e.counted(op, e.tableScan(op))
+		produce = e.tableScan(op, wanted)
 	case *relational.FunctionScan:
-		return e.counted(op, e.functionScan(op))
+		produce = e.functionScan(op, wanted)
 	case *relational.Values:
-		return e.counted(op, e.values(op))
+		produce = e.values(op, wanted)
 	case *relational.SingleRow:
-		return e.counted(op, func(next func() error) error { return next() })
+		produce, has = func(next consumer) error { return next(batch{rows: 1}) }, layoutOf()
 	case *relational.Filter:
-		return e.counted(op, e.filter(op))
+		produce, has = e.filter(op, wanted)
 	case *relational.Project:
-		return e.counted(op, e.project(op))
+		produce, has = e.project(op, wanted)
 	case *relational.Join:
-		return e.counted(op, e.join(op))
+		produce, has = e.join(op, wanted)
 	case *relational.LateralJoin:
-		return e.counted(op, e.lateralJoin(op))
+		produce, has = e.lateralJoin(op, wanted)
 	case *relational.Index:
-		return e.spending(e.newIndex(op).produce)
+		return e.spending(e.lookUp(op, wanted))
 	case *relational.Recursion:
-		return e.counted(op, e.recursion(op))
+		produce, has = e.recursion(op), layoutOf(op.Columns)
 	case *relational.LastRound:
-		return e.counted(op, e.lastRound(op))
+		produce, has = e.lastRound(op), layoutOf(op.Columns)
 	case *relational.Aggregate:
-		return e.counted(op, e.aggregate(op))
+		g, columns := e.newGrouper(op, wanted)
+		produce, has = g.produce, columns
 	case *relational.Window:
-		return e.counted(op, e.window(op))
+		produce, has = e.window(op, wanted)
 	case *relational.Sort:
-		return e.counted(op, e.sort(op))
+		produce = e.sort(op, wanted)
 	case *relational.Limit:
-		return e.counted(op, e.limit(op))
+		produce = e.limit(op, wanted)
 	case *relational.Append:
-		return e.counted(op, e.append(op))
+		produce = e.append(op, wanted)
+	default:
+		e.failed = fmt.Errorf("there is no operator %T", op)
 	}
-	e.failed = fmt.Errorf("there is no operator %T", op)
-	return nil
+	return e.counted(op, e.arranged(produce, has, wanted))
 }
 
 // counted returns a producer that notes its rows for EXPLAIN ANALYZE, if that asks.
@@ -143,10 +201,10 @@ func (e *execution) counted(op relational.Operator, produce producer) producer {
 	}
 	rows := new(int64)
 	e.Rows[op] = rows
-	return func(next func() error) error {
-		return produce(func() error {
-			*rows++
-			return next()
+	return func(next consumer) error {
+		return produce(func(b batch) error {
+			*rows += int64(b.rows)
+			return next(b)
 		})
 	}
 }
@@ -156,48 +214,19 @@ func (e *execution) spending(produce producer) producer {
 	if e.Spend == nil {
 		return produce
 	}
-	return func(next func() error) error {
-		return produce(func() error {
-			if err := e.Spend(1); err != nil {
+	return func(next consumer) error {
+		return produce(func(b batch) error {
+			if err := e.Spend(b.rows); err != nil {
 				return err
 			}
-			return next()
+			return next(b)
 		})
 	}
 }
 
-// answer makes records of the rows of the topmost operator.
-func (e *execution) answer(root producer, emit func(arrow.Record) error) error {
-	// A row is added to the batch whatever its size, and the bounds are looked at afterwards.
-	batch := gather.New(AnswerSchema(e.plan), answer.MaxBatchRows, unbounded)
-	lease := reserve.Lease{Account: e.memory}
-	flush := func() error {
-		rec := batch.Take()
-		defer rec.Release()
-		return emit(rec)
-	}
-	columns := make([]relational.ColumnID, len(e.plan.Answer))
-	for k, item := range e.plan.Answer {
-		columns[k], _ = relational.ColumnOf(item.X)
-	}
-	err := root(func() error {
-		// Thousands of columns may each have the same long text.
-		if err := lease.Cover(e.textBytes(columns)); err != nil {
-			return err
-		}
-		for k, id := range columns {
-			if _, err := batch.Cell(k, &e.row[id]); err != nil {
-				return answer.Failure(err)
-			}
-		}
-		batch.End(1)
-		if batch.Room() == 0 || batch.Bytes() >= answer.MaxBatchBytes {
-			return flush()
-		}
+func (e *execution) spend(steps int) error {
+	if e.Spend == nil {
 		return nil
-	})
-	if err != nil || batch.Rows() == 0 {
-		return err
 	}
-	return flush()
+	return e.Spend(steps)
 }

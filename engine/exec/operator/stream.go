@@ -3,190 +3,129 @@ package operator
 import (
 	"cmp"
 	"errors"
-	"strings"
+	"slices"
 
-	"github.com/apache/arrow/go/v17/arrow"
-
-	"github.com/musterdb/muster/engine/exec/answer"
-	"github.com/musterdb/muster/engine/reserve"
-	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
-	"github.com/musterdb/muster/storage/schema"
 )
 
-// This file has the operators that keep no rows.
+// This file has the operators that pass rows on, and keep none.
 
-func (e *execution) scan(op *relational.Scan) producer {
-	parameters := e.arguments(op.Parameters)
-	return func(next func() error) error {
-		constants, err := parameters()
-		if err != nil {
-			return err
-		}
-		values := map[relational.ColumnID]plan.Expr{}
-		for i, parameter := range op.Parameters {
-			id, _ := relational.ColumnOf(parameter)
-			values[id] = relational.Constant(constants[i], parameter.Type())
-		}
-		// The source may wrap the error of an operator above, and a Limit must know its own.
-		var above error
-		err = e.Source.Piece(e.ctx, op.WithValues(values), func(rec arrow.Record) error {
-			above = e.eachRow(rec, op.Columns, next)
-			return above
+func (e *execution) filter(op *relational.Filter, wanted []relational.ColumnID) (producer, layout) {
+	in := e.inputLayout(op.Input, wanted, op.Conditions...)
+	out := e.inputLayout(op.Input, wanted)
+	input := e.compile(op.Input, in.ids)
+	conditions := e.newExpressions(op.Conditions, in)
+	first := firstBatchRows(conditions)
+	var columns []values
+	return func(next consumer) error {
+		return input(func(all batch) error {
+			return e.inBatches(all.rows, first, func(from, rows int) (err error) {
+				b := e.slice(all, from, rows)
+				passed, failed := e.passing(conditions, b)
+				b.columns = b.columns[:len(out.ids)]
+				if len(passed) == b.rows {
+					err = next(b)
+				} else if len(passed) > 0 {
+					columns = e.takeAll(columns[:0], b.columns, passed)
+					err = next(batch{len(passed), columns})
+				}
+				return cmp.Or(err, failed)
+			})
 		})
-		return cmp.Or(above, err)
-	}
+	}, out
 }
 
-func (e *execution) eachRow(rec arrow.Record, columns []relational.ColumnID, next func() error) error {
-	arrays := rec.Columns()
-	for row := range int(rec.NumRows()) {
-		for k, id := range columns {
-			// The texts lie in the record, whose memory is used again. A minimum or a subquery may keep them longer.
-			v := answer.CellAt(arrays[k], row)
-			v.S = strings.Clone(v.S)
-			for i, s := range v.Set {
-				v.Set[i] = strings.Clone(s)
-			}
-			e.row[id] = v
-		}
-		if err := e.ctx.Err(); err != nil {
-			return err
-		}
-		if err := next(); err != nil {
-			return err
-		}
+func (e *execution) project(op *relational.Project, wanted []relational.ColumnID) (producer, layout) {
+	exprs := make([]plan.Expr, len(op.Assignments))
+	for i, a := range op.Assignments {
+		exprs[i] = a.X
+	}
+	out := e.inputLayout(op.Input, wanted, exprs...)
+	p := &projection{e: e, input: e.compile(op.Input, slices.Clone(out.ids))}
+	for _, a := range op.Assignments {
+		p.exprs = append(p.exprs, e.newExpression(a.X, out))
+		p.rounded = append(p.rounded, e.roundingOf(a.Column))
+		out.add(a.Column)
+	}
+	return p.produce, out
+}
+
+// roundingOf returns the type to which the values of a column are rounded, or nil for a quotient, which stays exact.
+func (e *execution) roundingOf(id relational.ColumnID) *plan.Type {
+	if t := &e.plan.Columns[id].Ref.T; !t.Quotient {
+		return t
 	}
 	return nil
 }
 
-func (e *execution) tableScan(op *relational.TableScan) producer {
-	return func(next func() error) (err error) {
-		e.Source.Table(op.Table, func(values []schema.Value) bool {
-			for k, v := range values {
-				e.row[op.Columns[k]] = scalar.Of(v)
-			}
-			err = e.ctx.Err()
-			if err == nil {
-				err = next()
-			}
-			return err == nil
-		})
-		return err
-	}
+// evaluated returns a producer whose columns are the exact values of some expressions for the rows of an operator.
+func (e *execution) evaluated(input relational.Operator, exprs []plan.Expr) producer {
+	in := e.inputLayout(input, nil, exprs...)
+	return e.projected(e.compile(input, in.ids), in, exprs)
 }
 
-func (e *execution) functionScan(op *relational.FunctionScan) producer {
-	arguments := e.arguments(op.Args)
-	return func(next func() error) error {
-		args, err := arguments()
-		if err != nil {
-			return err
-		}
-		rows, err := op.Open(args)
-		if err != nil {
-			return err
-		}
-		for row := range rows.Count {
-			for k, id := range op.Columns {
-				if id == relational.NoColumn {
-					continue
-				}
-				v, err := rows.Cell(row, k)
-				if err != nil {
-					return err
-				}
-				e.row[id] = scalar.Of(v)
-			}
-			if err := e.ctx.Err(); err != nil {
-				return err
-			}
-			if err := next(); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
+// projected is evaluated for a producer with a layout.
+func (e *execution) projected(input producer, in layout, exprs []plan.Expr) producer {
+	p := &projection{e: e, input: input, dropped: len(in.ids)}
+	p.exprs = e.newExpressions(exprs, in)
+	p.rounded = make([]*plan.Type, len(exprs))
+	e.width += len(exprs)
+	return p.produce
 }
 
-func (e *execution) values(op *relational.Values) producer {
-	rows := make([]func() error, len(op.Rows))
-	for i, row := range op.Rows {
-		assignments := make([]relational.Assignment, len(row))
-		for k, x := range row {
-			assignments[k] = relational.Assignment{Column: op.Columns[k], X: x}
-		}
-		rows[i] = e.assigner(assignments)
-	}
-	return func(next func() error) error {
-		for _, assign := range rows {
-			if err := assign(); err != nil {
-				return err
-			}
-			if err := next(); err != nil {
-				return err
-			}
-		}
-		return e.ctx.Err()
-	}
+// projection appends computed columns to those of its input.
+type projection struct {
+	e       *execution
+	input   producer
+	exprs   []*expression
+	rounded []*plan.Type // as expression.evaluate takes it
+	dropped int          // how many first columns are not passed on
+	columns []values
 }
 
-func (e *execution) filter(op *relational.Filter) producer {
-	input := e.compile(op.Input)
-	holds := e.conjunction(op.Conditions)
-	return func(next func() error) error {
-		return input(func() error {
-			ok, err := holds()
-			if !ok {
-				return err
+func (p *projection) produce(next consumer) error {
+	e := p.e
+	size := firstBatchRows(p.exprs)
+	return p.input(func(all batch) error {
+		for from := 0; from < all.rows; {
+			mark := e.mark()
+			asked := min(size, all.rows-from)
+			b, err := p.compute(e.slice(all, from, asked))
+			if b.rows > 0 {
+				err = cmp.Or(next(batch{b.rows, b.columns[p.dropped:]}), err)
 			}
-			return next()
-		})
-	}
-}
-
-func (e *execution) project(op *relational.Project) producer {
-	input := e.compile(op.Input)
-	assign := e.assigner(op.Assignments)
-	return func(next func() error) error {
-		return input(func() error {
-			if err := assign(); err != nil {
-				return err
-			}
-			return next()
-		})
-	}
-}
-
-// assigner compiles a function that writes columns of the current row.
-func (e *execution) assigner(assignments []relational.Assignment) func() error {
-	values := make([]evaluator, len(assignments))
-	for i, a := range assignments {
-		values[i] = e.evaluator(a.X)
-	}
-	lease := reserve.Lease{Account: e.memory}
-	return func() error {
-		var texts int64
-		for i, a := range assignments {
-			v, err := values[i]()
+			e.release(mark)
 			if err != nil {
 				return err
 			}
-			if t := e.plan.Columns[a.Column].Ref.T; !t.Quotient {
-				v, err = answer.CellOf(v, t)
-				if err != nil {
-					return answer.Failure(err)
-				}
-			}
-			e.row[a.Column] = v
-			texts += textBytes(&v)
-			if err := lease.Cover(texts); err != nil {
-				return err
+			from += b.rows
+			size = min(2*size, maxBatchRows)
+			if b.rows < asked { // the columns before the long texts were computed in vain
+				size = b.rows
 			}
 		}
 		return nil
+	})
+}
+
+// compute returns as many first rows of a batch as all expressions have been evaluated for.
+func (p *projection) compute(b batch) (_ batch, failed error) {
+	b.columns = append(p.columns[:0], b.columns...)
+	for i, x := range p.exprs {
+		v, rows, err := x.evaluate(b, p.rounded[i])
+		if rows == 0 {
+			return batch{}, err
+		}
+		if rows < b.rows {
+			b = p.e.slice(b, 0, rows)
+			failed = err
+		}
+		b.columns = append(b.columns, v)
 	}
+	p.columns = b.columns
+	return b, failed
 }
 
 // newEnough returns an error with which one consumer stops its producer, and which no other takes for its own.
@@ -200,18 +139,23 @@ func unlessEnough(err, enough error) error {
 	return err
 }
 
-func (e *execution) limit(op *relational.Limit) producer {
-	input := e.compile(op.Input)
+func (e *execution) limit(op *relational.Limit, wanted []relational.ColumnID) producer {
+	input := e.compile(op.Input, wanted)
 	enough := newEnough()
-	return func(next func() error) error {
+	return func(next consumer) error {
 		if op.Count == 0 {
 			return nil
 		}
 		var seen int64
-		err := input(func() error {
-			seen++
-			if seen > op.Offset {
-				if err := next(); err != nil {
+		err := input(func(b batch) error {
+			defer e.release(e.mark())
+			from, to := max(op.Offset-seen, 0), int64(b.rows)
+			if op.Count >= 0 {
+				to = min(to, op.Count-seen)
+			}
+			seen += to
+			if from < to {
+				if err := next(e.slice(b, int(from), int(to-from))); err != nil {
 					return err
 				}
 			}
@@ -224,13 +168,32 @@ func (e *execution) limit(op *relational.Limit) producer {
 	}
 }
 
-func (e *execution) append(op *relational.Append) producer {
-	left := e.compile(op.Left)
-	right := e.compile(op.Right)
-	return func(next func() error) error {
+func (e *execution) append(op *relational.Append, wanted []relational.ColumnID) producer {
+	left := e.compile(op.Left, wanted)
+	right := e.compile(op.Right, wanted)
+	return func(next consumer) error {
 		if err := left(next); err != nil {
 			return err
 		}
 		return right(next)
 	}
+}
+
+func (e *execution) enumerate(op *relational.Enumerate, wanted []relational.ColumnID) (producer, layout) {
+	in := e.inputLayout(op.Input, wanted)
+	input := e.compile(op.Input, in.ids)
+	var columns []values
+	return func(next consumer) error {
+		seen := 0
+		return input(func(b batch) error {
+			defer e.release(e.mark())
+			numbers := vector.Buffer[int64](&e.scratch, b.rows)
+			for row := range numbers {
+				numbers[row] = int64(seen + row)
+			}
+			seen += b.rows
+			columns = append(append(columns[:0], b.columns...), e.ofWords(intType, numbers, nil))
+			return next(batch{b.rows, columns})
+		})
+	}, layoutOf(in.ids, []relational.ColumnID{op.Column})
 }

@@ -3,31 +3,28 @@ package operator
 import (
 	"errors"
 	"sync"
-	"unsafe"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
 )
 
-const valueBytes = int64(unsafe.Sizeof(scalar.Value{}))
-
 func (e *execution) subquery(sub *relational.Subquery) evaluator {
-	input := e.compile(sub.Input)
 	switch sub.Kind {
 	case relational.InSubquery:
-		return e.in(sub, input)
+		return e.in(sub)
 	case relational.ExistsSubquery:
-		return e.cached(exists(input), sub.Outer)
+		return e.cached(exists(e.compile(sub.Input, nil)), sub.Outer)
 	}
-	return e.cached(e.onlyValue(sub, input), sub.Outer)
+	return e.cached(e.onlyValue(e.compile(sub.Input, []relational.ColumnID{sub.Result})), sub.Outer)
 }
 
 // exists runs an input that has at most one row.
 func exists(input producer) evaluator {
 	return func() (scalar.Value, error) {
 		found := false
-		err := input(func() error {
+		err := input(func(batch) error {
 			found = true
 			return nil
 		})
@@ -35,35 +32,35 @@ func exists(input producer) evaluator {
 	}
 }
 
-func (e *execution) onlyValue(sub *relational.Subquery, input producer) evaluator {
+func (e *execution) onlyValue(input producer) evaluator {
 	return func() (only scalar.Value, err error) {
 		found := false
-		err = input(func() error {
-			if found {
+		err = input(func(b batch) error {
+			if found || b.rows > 1 {
 				return diag.New(diag.Invalid, diag.Span{}, "a subselect stands for one value, and has more than one row").
 					WithHint("select an aggregate such as max(…), or add ORDER BY and LIMIT 1")
 			}
 			found = true
-			only = e.row[sub.Result]
+			only = e.valueAt(b.columns[0], 0)
 			return nil
 		})
 		return only, err
 	}
 }
 
-func (e *execution) in(sub *relational.Subquery, input producer) evaluator {
-	test := e.evaluator(sub.Test)
+func (e *execution) in(sub *relational.Subquery) evaluator {
+	tests := e.evaluated(sub.Input, []plan.Expr{sub.Test})
 	enough := newEnough()
 	return func() (scalar.Value, error) {
 		found := scalar.False
-		err := input(func() error {
-			v, err := test()
-			if err != nil || v.Tri() == scalar.False {
-				return err
-			}
-			found = v.Tri()
-			if found == scalar.True {
-				return enough
+		err := tests(func(b batch) error {
+			for row := range b.rows {
+				if truth := e.valueAt(b.columns[0], row).Tri(); truth != scalar.False {
+					found = truth
+				}
+				if found == scalar.True {
+					return enough
+				}
 			}
 			return nil
 		})

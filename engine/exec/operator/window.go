@@ -1,121 +1,146 @@
 package operator
 
 import (
-	"cmp"
+	"reflect"
 	"slices"
 
-	"github.com/musterdb/muster/engine/exec/answer"
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
 )
 
-// windowFunction is a window function with its compiled expressions.
-type windowFunction struct {
-	*plan.Over
-	of, otherwise evaluator // nil where it has no such argument
-	keys          []evaluator
-	bounds        [3]evaluator // Key, First and Last of a frame by RANGE; nil where there is none
+// windower runs a Window. It keeps all rows, clusters them by partition, sorts each partition, and computes the functions over it
+// (frame.go). The rows are then passed on in their own order.
+type windower struct {
+	e         *execution
+	input     producer // the wanted columns, what the functions read, and last the terms of the partitions, which are not kept
+	wanted    int
+	rows      *rowStore
+	windows   []*window
+	functions []*windowFunction
+	held      *holding
+	columns   []values
 }
 
-func (e *execution) window(op *relational.Window) producer {
-	input := e.compile(op.Input)
-	functions := make([]windowFunction, len(op.Functions))
-	for i := range functions {
-		f := &functions[i]
-		f.Over = &op.Functions[i]
-		f.keys = e.evaluators(answer.WindowKeys(f.Over))
-		if f.X != nil {
-			f.of = e.evaluator(f.X)
+// window is a partitioning with an order, and the functions that share it.
+type window struct {
+	over      *plan.Over
+	firstTerm int // its place in the input
+	keys      *keyTable
+	clusters  clusters
+	order     *ordering
+	functions []*windowFunction
+}
+
+func (e *execution) window(op *relational.Window, wanted []relational.ColumnID) (producer, layout) {
+	out := e.inputLayout(op.Input, wanted)
+	w := &windower{e: e, wanted: len(out.ids), held: e.newHolding()}
+	exprs := e.refs(out.ids)
+	for i := range op.Functions {
+		over := &op.Functions[i]
+		at := slices.IndexFunc(w.windows, func(other *window) bool {
+			return reflect.DeepEqual(other.over.Partition, over.Partition) && reflect.DeepEqual(other.over.Order, over.Order)
+		})
+		if at < 0 {
+			at = len(w.windows)
+			order := e.newOrdering(slices.Concat(over.Order, op.Ties), &exprs)
+			order.peerKeys = len(over.Order)
+			w.windows = append(w.windows, &window{over: over, order: order, keys: e.newKeyTable(typesOf(over.Partition))})
 		}
-		if f.Else != nil {
-			f.otherwise = e.evaluator(f.Else)
-		}
-		if frame := op.Ranges[i]; frame != nil {
-			for k, x := range []plan.Expr{frame.Key, frame.First, frame.Last} {
-				if x != nil {
-					f.bounds[k] = e.evaluator(x)
-				}
-			}
+		f := w.newFunction(over, op.Ranges[i], w.windows[at].order, &exprs)
+		w.functions = append(w.functions, f)
+		w.windows[at].functions = append(w.windows[at].functions, f)
+		out.add(op.Results[i])
+	}
+	w.rows = e.newStore(typesOf(exprs))
+	for _, window := range w.windows {
+		window.firstTerm = len(exprs)
+		exprs = append(exprs, window.over.Partition...)
+	}
+	w.input = e.evaluated(op.Input, exprs)
+	return w.produce, out
+}
+
+func (w *windower) produce(next consumer) error {
+	defer w.reset()
+	if err := w.input(w.add); err != nil {
+		return err
+	}
+	for _, window := range w.windows {
+		if err := w.compute(window); err != nil {
+			return err
 		}
 	}
-	return func(next func() error) error {
-		rows := &rowStore{e: e, columns: op.Columns, held: e.newHolding()}
-		defer rows.held.release()
-		err := input(rows.add)
+	return w.e.inBatches(w.rows.rows, maxBatchRows, func(from, rows int) error {
+		w.columns = append(w.columns[:0], w.rows.take(w.e.rowsFrom(from, rows), w.wanted).columns...)
+		for _, f := range w.functions {
+			w.columns = append(w.columns, f.resultsOf(from, rows))
+		}
+		return next(batch{rows, w.columns})
+	})
+}
+
+func (w *windower) add(b batch) error {
+	defer w.e.release(w.e.mark())
+	for _, window := range w.windows {
+		numbers, _, err := window.keys.number(batch{b.rows, b.columns[window.firstTerm:]})
 		if err != nil {
 			return err
 		}
-		results := make([][]scalar.Value, len(functions))
-		for i := range functions {
-			results[i], err = e.computeWindow(&functions[i], rows)
-			if err != nil {
-				return err
-			}
+		if err := window.clusters.add(w.held, numbers); err != nil {
+			return err
 		}
-		for row := range rows.len() {
-			if err := rows.restore(row); err != nil {
-				return err
-			}
-			for i, id := range op.Results {
-				e.row[id] = results[i][row]
-			}
-			if err := next(); err != nil {
-				return err
-			}
-		}
-		return nil
 	}
+	return w.rows.add(b)
 }
 
-// computeWindow returns the value of a window function for each row. That memory is counted with the rows.
-func (e *execution) computeWindow(f *windowFunction, rows *rowStore) ([]scalar.Value, error) {
-	n := int64(rows.len())
-	evaluators := slices.Concat([]evaluator{f.of, f.otherwise}, f.bounds[:], f.keys)
-	const firstBound, firstKey = 2, 5
-	temporary := e.newHolding()
-	defer temporary.release()
-	vectors := make([][]scalar.Value, len(evaluators))
-	for i, evaluate := range evaluators {
-		if evaluate == nil {
-			continue
-		}
-		if err := temporary.add(n * valueBytes); err != nil {
-			return nil, err
-		}
-		vectors[i] = make([]scalar.Value, n)
+func (w *windower) compute(window *window) error {
+	if err := window.clusters.build(w.held, window.keys.len); err != nil {
+		return err
 	}
-	if err := cmp.Or(rows.held.add(n*valueBytes), temporary.add(n*4)); err != nil {
-		return nil, err
-	}
-	numbers := make([]int32, n)
-	for row := range rows.len() {
-		numbers[row] = row
-		if err := rows.restore(row); err != nil {
-			return nil, err
+	for _, f := range window.functions {
+		if err := f.begin(); err != nil {
+			return err
 		}
-		for i, evaluate := range evaluators {
-			if evaluate == nil {
-				continue
+	}
+	unchecked := 0 // rows since the context was looked at
+	for key := range window.keys.len {
+		rows := window.clusters.rowsOf(key)
+		if err := window.order.sort(w.rows, rows, len(rows)); err != nil {
+			return err
+		}
+		for _, f := range window.functions {
+			err := f.compute(rows)
+			unchecked += len(rows)
+			if err == nil && unchecked > maxBatchRows {
+				unchecked = 0
+				err = w.e.ctx.Err()
 			}
-			v, err := evaluate()
 			if err != nil {
-				return nil, err
-			}
-			vectors[i][row] = v
-			held := temporary
-			if i < firstBound {
-				held = rows.held // the result may share the texts of the arguments
-			}
-			if err := held.add(textBytes(&v)); err != nil {
-				return nil, err
+				return err
 			}
 		}
 	}
-	w := answer.WindowValues{Of: vectors[0], Else: vectors[1], Keys: vectors[firstKey:], Out: make([]scalar.Value, n)}
-	w.Range = answer.RangeValues{Key: vectors[firstBound], First: vectors[firstBound+1], Last: vectors[firstBound+2]}
-	if err := answer.ComputeWindow(e.ctx, f.Over, numbers, w); err != nil {
-		return nil, cmp.Or(e.ctx.Err(), answer.Failure(err))
+	return nil
+}
+
+func (w *windower) reset() {
+	w.rows.reset()
+	keeps := w.held.isWorthKeeping()
+	for _, window := range w.windows {
+		window.keys.reset()
+		window.order.release()
+		window.clusters.keyOf = window.clusters.keyOf[:0]
+		if !keeps {
+			window.clusters = clusters{}
+		}
 	}
-	return w.Out, nil
+	for _, f := range w.functions {
+		f.boxedResults.reset()
+		if !keeps {
+			f.windowArrays = windowArrays{}
+		}
+	}
+	if !keeps {
+		w.held.release()
+	}
 }

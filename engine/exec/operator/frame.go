@@ -1,0 +1,344 @@
+package operator
+
+import (
+	"cmp"
+	"math"
+
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// windowFunction computes one function for one sorted partition after another. What it can compute on words, it does here. The rest is
+// left to answer.ComputeWindow, which defines them all.
+type windowFunction struct {
+	*plan.Over
+	w     *windower
+	order *ordering
+	// These are places in the store, or −1. The last three are of a frame by RANGE.
+	of, otherwise, key, first, last int
+
+	isBoxed      bool // in this run
+	boxedResults *rowStore
+	windowArrays
+}
+
+// windowArrays has the results of a function by row, and its scratch for one partition.
+type windowArrays struct {
+	picked []uint32 // of a function that returns the value of another row: that row, or noRow. If it is boxed: the row in boxedResults
+	counts []int64  // ranks, or how many values a frame has
+	sums   []int64
+	best   []uint32 // the positions that no later one beats; the first within the frame has its least or greatest value
+}
+
+func (w *windower) newFunction(over *plan.Over, frame *plan.RangeFrame, order *ordering, columns *[]plan.Expr) *windowFunction {
+	place := func(x plan.Expr) int {
+		if x == nil {
+			return -1
+		}
+		return placeOf(x, columns)
+	}
+	frame = cmp.Or(frame, &plan.RangeFrame{})
+	return &windowFunction{
+		Over: over, w: w, order: order, boxedResults: w.e.newStore([]plan.Type{over.T}),
+		of: place(over.X), otherwise: place(over.Else), key: place(frame.Key), first: place(frame.First), last: place(frame.Last),
+	}
+}
+
+func (f *windowFunction) column(place int) *storedColumn { return &f.w.rows.columns[place] }
+
+// picksRows says whether each result is the value of some row.
+func (f *windowFunction) picksRows() bool {
+	switch f.Fn {
+	case plan.OverShift, plan.OverFirst, plan.OverLast, plan.OverNth, plan.OverMin, plan.OverMax:
+		return true
+	}
+	return false
+}
+
+// fitsWords says whether the function can be computed on the words of the rows at hand.
+func (f *windowFunction) fitsWords() bool {
+	for _, place := range []int{f.key, f.first, f.last} {
+		if place < 0 {
+			continue
+		}
+		if c := f.column(place); !c.isOrdered() || len(c.nulls) > 0 || c.typ != f.column(f.key).typ || f.Order[len(f.Order)-1].Desc {
+			return false
+		}
+	}
+	switch f.Fn {
+	case plan.OverVariance, plan.OverDeviation:
+		return false
+	case plan.OverSum, plan.OverAvg:
+		c := f.column(f.of)
+		lo, hi := kernel.Bounds(c.words)
+		limit := math.MaxInt64 / int64(len(c.words)+1)
+		hasItsType := f.Fn == plan.OverSum && f.T.Scale == c.typ.Scale && hasOrderedWords(f.T) ||
+			f.Fn == plan.OverAvg && f.T.Quotient && f.T.Kind == schema.KindDecimal
+		return c.isOrdered() && hasItsType && -limit <= lo && hi <= limit
+	case plan.OverMin, plan.OverMax:
+		return f.column(f.of).isOrdered() && f.X.Type() == f.T
+	}
+	return !f.picksRows() || f.X.Type() == f.T && (f.Else == nil || f.Else.Type() == f.T)
+}
+
+// begin makes room for the results of all rows.
+func (f *windowFunction) begin() error {
+	held, rows := f.w.held, f.w.rows.rows
+	f.isBoxed = !f.fitsWords()
+	switch {
+	case f.isBoxed || f.picksRows():
+		return extend(held, &f.picked, rows)
+	case f.Fn == plan.OverSum || f.Fn == plan.OverAvg:
+		return cmp.Or(extend(held, &f.sums, rows), extend(held, &f.counts, rows))
+	}
+	return extend(held, &f.counts, rows)
+}
+
+// compute sets the results of the rows of a partition, which the ordering has just sorted.
+func (f *windowFunction) compute(rows []uint32) error {
+	if f.isBoxed {
+		return f.computeBoxed(rows)
+	}
+	switch f.Fn {
+	case plan.OverRowNumber, plan.OverRank, plan.OverDenseRank:
+		f.rank(rows)
+	case plan.OverNtile:
+		for i, row := range rows {
+			f.counts[row] = int64(answer.TileOf(i, len(rows), int(f.N)))
+		}
+	case plan.OverShift:
+		for i, row := range rows {
+			f.picked[row] = rowAt(rows, int64(i)+f.N)
+		}
+	case plan.OverMin, plan.OverMax:
+		return f.pickExtremes(rows)
+	case plan.OverFirst, plan.OverLast, plan.OverNth:
+		f.pickInFrames(rows)
+	default:
+		f.addUp(rows)
+	}
+	return nil
+}
+
+func rowAt(rows []uint32, position int64) uint32 {
+	if uint64(position) < uint64(len(rows)) {
+		return rows[position]
+	}
+	return noRow
+}
+
+func (f *windowFunction) rank(rows []uint32) {
+	var rank int64
+	for i, row := range rows {
+		switch {
+		case f.Fn != plan.OverRowNumber && f.order.isPeer[i]:
+		case f.Fn == plan.OverDenseRank:
+			rank++
+		default:
+			rank = int64(i + 1)
+		}
+		f.counts[row] = rank
+	}
+}
+
+// frame is the positions of a partition that one row sees. Both its ends only move forward.
+type frame struct{ from, to, afterPeers int }
+
+// moveFrame moves a frame from the row before a position to the row there.
+func (f *windowFunction) moveFrame(fr *frame, rows []uint32, position int) {
+	if f.key >= 0 {
+		keys, row := f.column(f.key).words, rows[position]
+		for fr.to < len(rows) && (f.last < 0 || keys[rows[fr.to]] <= f.column(f.last).words[row]) {
+			fr.to++
+		}
+		for fr.from < fr.to && f.first >= 0 && keys[rows[fr.from]] < f.column(f.first).words[row] {
+			fr.from++
+		}
+		return
+	}
+	for fr.afterPeers <= position || fr.afterPeers < len(rows) && f.order.isPeer[fr.afterPeers] {
+		fr.afterPeers++
+	}
+	fr.from, fr.to = answer.FrameOf(f.Over, position, fr.afterPeers, len(rows))
+}
+
+func (f *windowFunction) pickInFrames(rows []uint32) {
+	var fr frame
+	for i, row := range rows {
+		f.moveFrame(&fr, rows, i)
+		seen := rows[min(fr.from, fr.to):fr.to]
+		switch f.Fn {
+		case plan.OverFirst:
+			f.picked[row] = rowAt(seen, 0)
+		case plan.OverLast:
+			f.picked[row] = rowAt(seen, int64(len(seen)-1))
+		default:
+			f.picked[row] = rowAt(seen, f.N-1)
+		}
+	}
+}
+
+func (f *windowFunction) pickExtremes(rows []uint32) error {
+	if err := extend(f.w.held, &f.best, len(rows)); err != nil {
+		return err
+	}
+	c := f.column(f.of)
+	best := f.best[:0]
+	var fr frame
+	offered := 0
+	for i, row := range rows {
+		f.moveFrame(&fr, rows, i)
+		for ; offered < fr.to; offered++ {
+			if c.isNull(rows[offered]) {
+				continue
+			}
+			for len(best) > 0 && c.words[rows[offered]] > c.words[rows[best[len(best)-1]]] == (f.Fn == plan.OverMax) {
+				best = best[:len(best)-1]
+			}
+			best = append(best, uint32(offered))
+		}
+		for len(best) > 0 && int(best[0]) < fr.from {
+			best = best[1:]
+		}
+		f.picked[row] = noRow
+		if len(best) > 0 {
+			f.picked[row] = rows[best[0]]
+		}
+	}
+	return nil
+}
+
+// addUp computes counts and sums. Each row enters the frame once, and leaves it once.
+func (f *windowFunction) addUp(rows []uint32) {
+	c := &storedColumn{}
+	if f.of >= 0 {
+		c = f.column(f.of)
+	}
+	hasSums := f.Fn != plan.OverCount
+	var count, sum int64
+	add := func(row uint32, times int64) {
+		if !c.isNull(row) {
+			count += times
+		}
+		if hasSums {
+			sum += times * c.words[row] // that of a null is 0
+		}
+	}
+	var fr frame
+	from, to := 0, 0
+	for i, row := range rows {
+		f.moveFrame(&fr, rows, i)
+		for ; to < fr.to; to++ {
+			add(rows[to], 1)
+		}
+		for ; from < fr.from; from++ {
+			add(rows[from], -1)
+		}
+		f.counts[row] = count
+		if hasSums {
+			f.sums[row] = sum
+		}
+	}
+}
+
+// computeBoxed boxes the values of one partition for answer.ComputeWindow.
+func (f *windowFunction) computeBoxed(rows []uint32) (err error) {
+	e := f.w.e
+	held := e.newHolding()
+	defer held.release()
+	box := func(place int) (boxed []scalar.Value) {
+		if place < 0 || err != nil {
+			return nil
+		}
+		err = extend(held, &boxed, len(rows))
+		for i := 0; i < len(rows) && err == nil; i++ {
+			boxed[i] = e.storedValue(f.column(place), rows[i])
+			err = held.add(textBytes(&boxed[i]))
+		}
+		return boxed
+	}
+	in := answer.WindowValues{Of: box(f.of), Else: box(f.otherwise), Range: answer.RangeValues{Key: box(f.key), First: box(f.first), Last: box(f.last)}}
+	for _, key := range f.order.keys[:len(f.Order)] {
+		in.Keys = append(in.Keys, box(key.column))
+	}
+	var positions []int32
+	if err := cmp.Or(err, extend(held, &in.Out, len(rows)), extend(held, &positions, len(rows))); err != nil {
+		return err
+	}
+	for i, row := range rows {
+		positions[i] = int32(i)
+		f.picked[row] = uint32(f.boxedResults.rows + i)
+	}
+	over := *f.Over
+	over.Partition = nil
+	if err := answer.ComputeWindow(e.ctx, &over, positions, in); err != nil {
+		return cmp.Or(e.ctx.Err(), answer.Failure(err))
+	}
+	return e.inBatches(len(rows), maxBatchRows, func(from, count int) error {
+		return f.boxedResults.add(batch{count, []values{{boxed: in.Out[from : from+count]}}})
+	})
+}
+
+// resultsOf returns the results of so many rows from one on.
+func (f *windowFunction) resultsOf(from, rows int) values {
+	e := f.w.e
+	switch {
+	case f.isBoxed:
+		return e.takeStored(&f.boxedResults.columns[0], f.picked[from:from+rows])
+	case f.otherwise >= 0:
+		return f.pickedOrElse(from, rows)
+	case f.picksRows():
+		return e.takeStored(f.column(f.of), f.picked[from:from+rows])
+	case f.Fn != plan.OverSum && f.Fn != plan.OverAvg:
+		return e.ofWords(f.T, f.counts[from:from+rows], nil)
+	}
+	counts := f.counts[from : from+rows]
+	valid := e.allBits(rows)
+	for i, count := range counts {
+		if count == 0 {
+			clearBit(valid, i)
+			counts[i] = 1 // a denominator must be positive
+		}
+	}
+	v := e.ofWords(f.T, f.sums[from:from+rows], valid)
+	if f.Fn == plan.OverAvg {
+		v.vector.Scale = f.X.Type().Scale
+		v.vector.Den = e.ofWords(intType, counts, nil).vector
+	}
+	return v
+}
+
+// pickedOrElse is resultsOf for lag and lead with a default.
+func (f *windowFunction) pickedOrElse(from, rows int) values {
+	e := f.w.e
+	of, otherwise := f.column(f.of), f.column(f.otherwise)
+	if of.isOrdered() && otherwise.isOrdered() {
+		words := vector.Buffer[int64](&e.scratch, rows)
+		valid := e.allBits(rows)
+		for i, row := range f.picked[from : from+rows] {
+			c := of
+			if row == noRow {
+				c = otherwise
+				row = uint32(from + i)
+			}
+			words[i] = c.words[row]
+			if c.isNull(row) {
+				clearBit(valid, i)
+			}
+		}
+		return e.ofWords(f.T, words, valid)
+	}
+	boxed := make([]scalar.Value, rows)
+	for i, picked := range f.picked[from : from+rows] {
+		if picked == noRow {
+			boxed[i] = e.storedValue(otherwise, uint32(from+i))
+		} else {
+			boxed[i] = e.storedValue(of, picked)
+		}
+	}
+	return e.ofBoxed(f.T, boxed)
+}

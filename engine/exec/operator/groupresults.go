@@ -1,0 +1,107 @@
+package operator
+
+import (
+	"cmp"
+
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/relational"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// groupResults reads expressions of the groups of a table.
+type groupResults struct {
+	e        *execution
+	results  []relational.Assignment
+	compiled []*scalar.Expr
+	slots    []int32
+	words    aggregate.Column
+}
+
+func (e *execution) newGroupResults(results []relational.Assignment) *groupResults {
+	r := &groupResults{e: e, results: results}
+	for _, result := range results {
+		compiled, err := scalar.Compile(result.X, e.env)
+		e.failed = cmp.Or(e.failed, err)
+		r.compiled = append(r.compiled, compiled)
+	}
+	return r
+}
+
+// produce appends the results to a batch of the groups from a slot on, and passes it on.
+func (r *groupResults) produce(table *aggregate.Table, from int, b batch, next consumer) error {
+	r.slots = r.slots[:0]
+	for i := range b.rows {
+		r.slots = append(r.slots, int32(from+i))
+	}
+	for i, result := range r.results {
+		t := result.X.Type()
+		if v, ok := r.readAtOnce(table, result.X); ok {
+			b.columns = append(b.columns, v)
+			continue
+		}
+		boxed := make([]scalar.Value, b.rows)
+		group := answer.GroupRow{Table: table}
+		for row, slot := range r.slots {
+			group.Slot = slot
+			v, err := r.compiled[i].Value(&group)
+			if err := cmp.Or(err, group.Err, r.e.ctx.Err()); err != nil {
+				return answer.Failure(err)
+			}
+			boxed[row] = v
+		}
+		b.columns = append(b.columns, r.e.ofBoxed(t, boxed))
+	}
+	return next(b)
+}
+
+// readAtOnce returns a term or a total of the slots at hand, if the table has it as words or texts.
+func (r *groupResults) readAtOnce(table *aggregate.Table, x plan.Expr) (values, bool) {
+	t := x.Type()
+	switch x := x.(type) {
+	case *plan.TotalRef:
+		if table.ResultWords(x.Index, r.slots, &r.words) && r.words.Scale <= schema.MaxScale {
+			t.Scale = r.words.Scale
+			return r.ofWords(t), true
+		}
+	case *plan.GroupRef:
+		if t.Kind == schema.KindText {
+			texts := &listedTexts{make([][]byte, len(r.slots))}
+			table.ValueTexts(x.Index, r.slots, texts.texts)
+			valid := r.e.allBits(len(r.slots))
+			for row, text := range texts.texts {
+				if text == nil {
+					clearBit(valid, row)
+				}
+			}
+			return r.e.ofTexts(texts, allRows[:len(r.slots)], valid), true
+		}
+		if hasOrderedWords(t) && t.Scale <= schema.MaxScale && table.ValueWords(x.Index, r.slots, &r.words) {
+			return r.ofWords(t), true
+		}
+	}
+	return values{}, false
+}
+
+// ofWords returns a copy of the words at hand.
+func (r *groupResults) ofWords(t plan.Type) values {
+	e := r.e
+	copyOf := func(words []int64) []int64 { return append(vector.Buffer[int64](&e.scratch, len(words))[:0], words...) }
+	words := copyOf(r.words.Words)
+	var valid []uint64
+	if len(r.words.Nulls) > 0 {
+		valid = e.allBits(len(words))
+	}
+	for _, row := range r.words.Nulls {
+		clearBit(valid, int(row))
+		words[row] = 0
+	}
+	v := e.ofWords(t, words, valid)
+	if len(r.words.Dens) > 0 {
+		v.vector.Den = e.ofWords(intType, copyOf(r.words.Dens), nil).vector
+	}
+	return v
+}

@@ -1,0 +1,237 @@
+package operator
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/relational"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// index keeps the rows of its input, clustered by their keys. Those of a key are a range of positions.
+type index struct {
+	*relational.Index
+	e     *execution
+	input producer // the kept columns, those of the order, and then the keys
+	kept  layout
+
+	held     *holding
+	rows     *rowStore
+	keys     *keyTable
+	clusters clusters
+	nullRows []uint32  // with WithUnknown: the rows with a null among their keys
+	order    *ordering // of the rows of each key
+	bounds   []*bound
+	isBuilt  bool
+	// isPerRun says that the input changes from one run of the join above to the next: with the outer row, or the range of contacts.
+	isPerRun bool
+}
+
+func (e *execution) newIndex(op *relational.Index, kept layout) *index {
+	stored := e.refs(kept.ids)
+	ix := &index{Index: op, e: e, kept: kept, held: e.newHolding(), order: e.newOrdering(op.Order, &stored)}
+	ix.rows = e.newStore(typesOf(stored))
+	ix.input = e.counted(op, e.evaluated(op.Input, append(stored, op.Keys...)))
+	types := typesOf(op.Keys)
+	for i := range types {
+		if !ix.isExact(i) {
+			types[i] = plan.Of(schema.KindInt)
+		}
+	}
+	ix.keys = e.newKeyTable(types)
+	_, isBroadcast := op.Input.(*relational.Broadcast)
+	ix.isPerRun = op.Correlated || e.shard != nil && !isBroadcast
+	if !ix.isPerRun {
+		e.preparations = append(e.preparations, ix.build)
+	}
+	return ix
+}
+
+// isExact says whether a key and its probe are equal exactly if they have the same word. Otherwise the index has only their hashes.
+func (ix *index) isExact(key int) bool {
+	t := ix.Keys[key].Type()
+	return t == ix.Probes[key].Type() && !t.Quotient
+}
+
+// hashInexact returns the keys or the probes of some rows as the table takes them. Values that = takes for equal have the same hash.
+func (ix *index) hashInexact(keys batch, own, other []plan.Expr) batch {
+	e := ix.e
+	for i, v := range keys.columns {
+		if ix.isExact(i) {
+			continue
+		}
+		mine, theirs := own[i].Type(), other[i].Type()
+		common := plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: max(mine.Scale, theirs.Scale)}}
+		if mine.Kind == schema.KindFloat || theirs.Kind == schema.KindFloat {
+			common = plan.Of(schema.KindFloat)
+		}
+		hashes := vector.Fill(vector.Buffer[int64](&e.scratch, keys.rows), 0)
+		valid := e.allBits(keys.rows)
+		for row := range hashes {
+			if v.isNull(row) {
+				clearBit(valid, row)
+				continue
+			}
+			e.key = aggregate.AppendValue(e.key[:0], scalar.Comparable(e.valueAt(v, row), theirs.Kind, e.env.Zone), common)
+			hashes[row] = int64(xxh3.Hash(e.key) >> 1)
+		}
+		keys.columns = slices.Clone(keys.columns)
+		keys.columns[i] = e.ofWords(plan.Of(schema.KindInt), hashes, valid)
+	}
+	return keys
+}
+
+// build reads the input, unless the index has it already.
+func (ix *index) build() error {
+	if ix.isBuilt {
+		return nil
+	}
+	e := ix.e
+	ix.rows.reset()
+	ix.keys.reset()
+	ix.clusters.keyOf = ix.clusters.keyOf[:0]
+	ix.nullRows = ix.nullRows[:0]
+	err := ix.input(func(b batch) error {
+		defer e.release(e.mark())
+		numbers, _, err := ix.keys.number(ix.hashInexact(batch{b.rows, b.columns[len(ix.rows.columns):]}, ix.Keys, ix.Probes))
+		if err != nil {
+			return err
+		}
+		return cmp.Or(ix.clusters.add(ix.held, numbers), ix.rows.add(b))
+	})
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(ix.leaveOutNulls(), ix.clusters.build(ix.held, ix.keys.len)); err != nil {
+		return err
+	}
+	if err := ix.readBounds(); err != nil {
+		return err
+	}
+	ix.isBuilt = true
+	return ix.sortByBounds()
+}
+
+// sortClusters sorts the rows of each key.
+func (ix *index) sortClusters(order *ordering, store *rowStore) (err error) {
+	defer order.release()
+	for key := 0; key < ix.keys.len && err == nil; key++ {
+		if rows := ix.clusters.rowsOf(key); len(rows) > 1 {
+			err = order.sort(store, rows, len(rows))
+		}
+	}
+	return err
+}
+
+// leaveOutNulls keeps the rows with a null key from being found, since null equals nothing.
+func (ix *index) leaveOutNulls() error {
+	if !ix.keys.mayHaveNulls {
+		return nil
+	}
+	for row, key := range ix.clusters.keyOf {
+		if !ix.keys.hasNull(int(key)) {
+			continue
+		}
+		ix.clusters.keyOf[row] = notFound
+		if ix.WithUnknown {
+			if err := makeRoom(ix.held, &ix.nullRows, 1); err != nil {
+				return err
+			}
+			ix.nullRows = append(ix.nullRows, uint32(row))
+		}
+	}
+	return nil
+}
+
+// match is a probing row, and the positions in clusters.rows that may be its partners.
+type match struct{ row, from, to uint32 }
+
+// find returns the matches of those rows of some probes whose keys the index has. It uses the memory of room.
+func (ix *index) find(probes batch, room []match) ([]match, error) {
+	numbers, err := ix.keys.find(ix.hashInexact(probes, ix.Probes, ix.Keys))
+	matches, count := slices.Grow(room[:0], len(numbers))[:len(numbers)], uint64(0)
+	for row, key := range numbers {
+		matches[count].row = uint32(row)
+		count += kernel.Bit(key != notFound)
+	}
+	matches = matches[:count]
+	starts := ix.clusters.starts
+	for i := range matches {
+		m := &matches[i]
+		key := numbers[m.row]
+		m.from = starts[key]
+		m.to = starts[key+1]
+	}
+	return matches, err
+}
+
+// lookUp is the producer of an index that is not the side of a join. Its probes are of the outer row.
+func (e *execution) lookUp(op *relational.Index, wanted []relational.ColumnID) producer {
+	ix := e.newIndex(op, layoutOf(wanted))
+	evaluators := e.evaluators(op.Probes)
+	boxed := make([]scalar.Value, len(evaluators))
+	probes := batch{rows: 1}
+	for i := range boxed {
+		probes.columns = append(probes.columns, values{boxed: boxed[i : i+1]})
+	}
+	var matches []match
+	return func(next consumer) (err error) {
+		defer e.release(e.mark())
+		if err := ix.build(); err != nil {
+			return err
+		}
+		for i, evaluate := range evaluators {
+			boxed[i], err = evaluate()
+			if err != nil {
+				return err
+			}
+			if boxed[i].Null() {
+				return ix.produceUnknown(false, next)
+			}
+		}
+		matches, err = ix.find(probes, matches)
+		if err == nil && len(matches) > 0 {
+			err = ix.produce(ix.clusters.rows[matches[0].from:matches[0].to], next)
+		}
+		if err != nil {
+			return err
+		}
+		return ix.produceUnknown(true, next)
+	}
+}
+
+func (ix *index) produce(rows []uint32, next consumer) error {
+	first := 4 * minVectorRows
+	if ix.WithUnknown || ix.e.Spend != nil { // the first row decides an IN, and each further one would be a step
+		first = 1
+	}
+	return ix.e.inBatches(len(rows), first, func(from, count int) error { return next(ix.rows.take(rows[from:from+count], len(ix.kept.ids))) })
+}
+
+// produceUnknown hands out the rows whose equality may be unknown: those with a null key, or all if a probe is null. With one key any of
+// them will do. With more, another key may still differ.
+func (ix *index) produceUnknown(probesKnown bool, next consumer) error {
+	if !ix.WithUnknown {
+		return nil
+	}
+	lists := [][]uint32{ix.nullRows, nil}
+	if !probesKnown {
+		lists[1] = ix.clusters.rows
+	}
+	for _, rows := range lists {
+		if len(ix.Keys) == 1 {
+			rows = rows[:min(len(rows), 1)]
+		}
+		if err := ix.produce(rows, next); err != nil {
+			return err
+		}
+	}
+	return nil
+}

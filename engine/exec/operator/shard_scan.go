@@ -1,0 +1,309 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/cache"
+	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/relational"
+	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// ShardScans is the scans of a Fragment, compiled for one shard's view and valid as long as that.
+type ShardScans struct {
+	fragment *Fragment
+	view     *storage.View
+	programs map[*relational.Scan]*scanProgram
+}
+
+type scanProgram struct {
+	*eval.Program
+	items   []eval.Expr
+	vectors []*eval.Values // by item; nil where it has no vector path
+}
+
+// Open compiles the scans for a shard. Arguments and errors are those of eval.CompileWithCache.
+func (f *Fragment) Open(sch *schema.Schema, view *storage.View, leaves *cache.Set) (*ShardScans, error) {
+	s := &ShardScans{fragment: f, view: view, programs: map[*relational.Scan]*scanProgram{}}
+	for scan, q := range f.scans {
+		builder, err := eval.NewBuilder(q, sch, view, nil, leaves)
+		if err != nil {
+			return nil, err
+		}
+		p := &scanProgram{items: make([]eval.Expr, len(scan.Columns)), vectors: make([]*eval.Values, len(scan.Columns))}
+		computed := 0
+		for i := range p.items {
+			p.items[i], err = builder.Expr(q.Items[i].X)
+			if p.items[i].Stored == nil {
+				computed++
+			}
+			if err == nil && !p.items[i].IsID && (p.items[i].Stored != nil || computed <= maxComputedVectors) {
+				p.vectors[i], err = builder.Values(q.Items[i].X)
+			}
+			if err != nil {
+				return nil, answer.Failure(err)
+			}
+		}
+		p.Program = builder.Finish()
+		s.programs[scan] = p
+	}
+	return s, nil
+}
+
+// maxComputedVectors bounds the items of a scan that are computed for a whole chunk at once, which takes up to a megabyte for each.
+const maxComputedVectors = 32
+
+// Chunks returns the number of the shard's chunks.
+func (s *ShardScans) Chunks() int { return s.view.Chunks() }
+
+// chunkScans has the rows of one chunk that satisfy the condition of each scan.
+type chunkScans struct {
+	shard    *ShardScans
+	number   int
+	ids      *contactIDs
+	matching map[*relational.Scan][][]uint64 // by source; nil where there are none
+	rows     map[*relational.Scan]int        // how many these are
+}
+
+// Range is some neighbouring contacts of a chunk, from first to last.
+type Range struct {
+	chunk       *chunkScans
+	first, last uint16
+}
+
+// Ranges evaluates the conditions of the scans over a chunk, and cuts it into ranges of about equally many rows.
+func (s *ShardScans) Ranges(ctx context.Context, number int) ([]Range, error) {
+	chunk := &chunkScans{shard: s, number: number, matching: map[*relational.Scan][][]uint64{}, rows: map[*relational.Scan]int{}}
+	total := 0
+	for scan, p := range s.programs {
+		err := p.eachSource(ctx, number, func(_ *eval.Worker, c *eval.SourceCursor, _ int) error {
+			rows, err := c.Matching()
+			count := kernel.Count(rows)
+			if count == 0 {
+				rows = nil
+			}
+			total += count
+			chunk.rows[scan] += count
+			chunk.matching[scan] = append(chunk.matching[scan], slices.Clone(rows))
+			return err
+		})
+		if err != nil {
+			return nil, answer.Failure(err)
+		}
+	}
+	if total == 0 {
+		return nil, nil
+	}
+	chunk.ids = &contactIDs{new(vector.Scratch).OfIDs(s.view.IDColumn(number), s.view.ChunkLen(number)).Dict}
+	ranges := []Range{{chunk, 0, math.MaxUint16}}
+	if total <= s.fragment.rangeRows {
+		return ranges, nil
+	}
+	counts, err := chunk.rowsByContact(ctx)
+	rows := 0
+	for contact, count := range counts {
+		if rows > 0 && count > 0 && rows+count > s.fragment.rangeRows {
+			ranges[len(ranges)-1].last = uint16(contact - 1)
+			ranges = append(ranges, Range{chunk, uint16(contact), math.MaxUint16})
+			rows = 0
+		}
+		rows += count
+	}
+	return ranges, err
+}
+
+func (c *chunkScans) rowsByContact(ctx context.Context) ([]int, error) {
+	counts := make([]int, c.shard.view.ChunkLen(c.number))
+	for op, p := range c.shard.programs {
+		err := p.eachSource(ctx, c.number, func(_ *eval.Worker, cursor *eval.SourceCursor, i int) error {
+			contacts := contactsOf(cursor.Source())
+			for row := range scan.RowsOf(c.matching[op][i]) {
+				counts[contacts[row]]++
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return counts, nil
+}
+
+// eachSource calls use for the contacts of a chunk, or for each of its blocks of events, which are numbered from 0.
+func (p *scanProgram) eachSource(ctx context.Context, chunk int, use func(w *eval.Worker, c *eval.SourceCursor, i int) error) error {
+	if chunk >= p.Chunks() {
+		return nil
+	}
+	w := p.Worker()
+	defer w.Close()
+	if err := w.Begin(ctx); err != nil {
+		return err
+	}
+	for c, i := w.Sources(chunk), 0; c.Next(); i++ {
+		mark := w.Mark()
+		err := use(w, c, i)
+		w.Release(mark)
+		if err := cmp.Or(err, w.Check()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var chunkRows = func() (rows [kernel.Rows]uint16) {
+	for i := range rows {
+		rows[i] = uint16(i)
+	}
+	return rows
+}()
+
+// contactsOf returns the contact of each row of a source.
+func contactsOf(s *eval.Source) []uint16 {
+	if s.IsBlock() {
+		return s.Block().Rows()
+	}
+	return chunkRows[:s.Len()]
+}
+
+// scanRange is the producer of a Scan in a shard.
+func (e *execution) scanRange(op *relational.Scan) producer {
+	r := &sourceReader{e: e, types: typesOf(e.refs(op.Columns)), whole: make([]*vector.Vector, len(op.Columns))}
+	return func(next consumer) error {
+		contacts := e.shard.contacts
+		matching := contacts.chunk.matching[op]
+		r.scanProgram = contacts.chunk.shard.programs[op]
+		return r.eachSource(e.ctx, contacts.chunk.number, func(w *eval.Worker, c *eval.SourceCursor, i int) error {
+			if matching[i] == nil {
+				return nil
+			}
+			r.worker = w
+			r.source = c.Source()
+			rows := w.Words(r.source.Len())
+			kernel.Range16(rows, contactsOf(r.source), contacts.first, contacts.last)
+			kernel.And(rows, matching[i])
+			return r.produce(rows, next)
+		})
+	}
+}
+
+// sourceReader makes batches of the rows of a source. Stored values are not copied unless some rows are left out.
+type sourceReader struct {
+	*scanProgram
+	e       *execution
+	types   []plan.Type
+	worker  *eval.Worker
+	source  *eval.Source
+	whole   []*vector.Vector // by item: its values for the source; nil if they are read for each batch
+	lines   eval.Timelines
+	columns []values
+}
+
+func (r *sourceReader) produce(rows []uint64, next consumer) error {
+	e := r.e
+	count := kernel.Count(rows)
+	if count == 0 {
+		return nil
+	}
+	defer e.release(e.mark())
+	r.lines = nil
+	defer func() { r.worker.Free(r.lines) }()
+	for i := range r.items {
+		if err := r.readWhole(i, rows, count); err != nil {
+			return answer.Failure(err)
+		}
+	}
+	for list := kernel.AppendRowsFrom(e.rowList(count), rows, 0); len(list) > 0; {
+		mark := e.mark()
+		b, err := r.batchOf(list[:min(len(list), e.batchRows)])
+		if b.rows > 0 {
+			err = cmp.Or(next(b), err, e.ctx.Err())
+		}
+		e.release(mark)
+		if err != nil {
+			return err
+		}
+		list = list[b.rows:]
+	}
+	return nil
+}
+
+// readWhole sets whole[i] for so many rows, or gathers what the item needs to be evaluated row by row.
+func (r *sourceReader) readWhole(i int, rows []uint64, count int) (err error) {
+	w, item, t := r.worker, &r.items[i], r.types[i]
+	var v *vector.Vector
+	switch {
+	case item.IsID:
+		ids := r.e.shard.contacts.chunk.ids
+		v = vector.OfCounts(&w.Scratch, contactsOf(r.source), uint64(ids.Len()-1))
+		v.Kind = schema.KindText
+		v.Dict = ids
+	case item.IsTime && 4*count < r.source.Len(): // decoding all times would cost more than decoding these one by one
+	case r.vectors[i] != nil:
+		v, err = r.vectors[i].Read(w, r.source, rows)
+	}
+	if v != nil && v.Den != nil && !t.Quotient {
+		v = w.Round(w.Restrict(v, rows), int(answer.ScaleOf(t)))
+	}
+	r.whole[i] = v
+	if v == nil && err == nil {
+		r.lines, err = w.AppendTimelines(r.lines, item, r.source, rows)
+	}
+	return err
+}
+
+// batchOf returns the first of some rows, as many as expression.evaluate would.
+func (r *sourceReader) batchOf(rows []uint32) (_ batch, failed error) {
+	e := r.e
+	b := batch{len(rows), r.columns[:0]}
+	for i, whole := range r.whole {
+		var v values
+		switch isContiguous := int(rows[b.rows-1]-rows[0]) == b.rows-1; {
+		case whole != nil && isContiguous:
+			v.vector = e.scratch.Slice(whole, int(rows[0]), b.rows)
+		case whole != nil:
+			v.vector = vector.Take(&e.scratch, whole, rows[:b.rows])
+		case r.items[i].IsTime:
+			v = e.ofWords(r.types[i], r.source.Block().TimesAt(vector.Buffer[int64](&e.scratch, b.rows), rows[:b.rows]), nil)
+		default:
+			collected, count, err := e.collect(r.types[i], b.rows, func(k int) (scalar.Value, error) { return r.valueOf(i, rows[k]) })
+			if count == 0 {
+				return batch{}, err
+			}
+			if count < b.rows {
+				b = e.slice(b, 0, count)
+				failed = err
+			}
+			v = collected
+		}
+		b.columns = append(b.columns, v)
+	}
+	r.columns = b.columns
+	return b, failed
+}
+
+func (r *sourceReader) valueOf(item int, number uint32) (scalar.Value, error) {
+	row := r.worker.Row(r.lines)
+	row.MoveTo(r.source, int(number))
+	v, err := r.items[item].Scalar.Value(&row)
+	if err == nil && !r.types[item].Quotient {
+		v, err = answer.CellOf(v, r.types[item])
+	}
+	// The texts may lie in the view or in the worker, and a total may keep them longer.
+	v.S = strings.Clone(v.S)
+	v.Set = slices.Clone(v.Set)
+	for i, element := range v.Set {
+		v.Set[i] = strings.Clone(element)
+	}
+	return v, cmp.Or(answer.Failure(err), r.worker.Check())
+}

@@ -1,0 +1,313 @@
+package operator
+
+import (
+	"cmp"
+	"math"
+	"math/bits"
+
+	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// rowStore keeps rows, which are numbered from 0, column by column.
+type rowStore struct {
+	e       *execution
+	rows    int
+	columns []storedColumn
+	held    *holding // of the arrays of words
+	taken   []values
+}
+
+// storedColumn has a word for each row, as a vector of its type does, until a value comes that has none. From then on all its values are
+// encoded by aggregate.AppendValue, and the word of a row is where its value begins.
+type storedColumn struct {
+	typ     plan.Type
+	words   []int64  // of a null: −1 in a column of texts, else 0
+	nulls   []uint64 // a bit for each row that is null; it is empty while there is none
+	texts   textCoder
+	encoded []byte
+	isBoxed bool
+}
+
+func (e *execution) newStore(types []plan.Type) *rowStore {
+	s := &rowStore{e: e, held: e.newHolding(), columns: make([]storedColumn, len(types))}
+	for i, t := range types {
+		s.columns[i] = storedColumn{typ: t, texts: textCoder{held: e.newHolding()}}
+	}
+	return s
+}
+
+// reset forgets all rows.
+func (s *rowStore) reset() {
+	keeps := s.held.isWorthKeeping()
+	for i := range s.columns {
+		c := &s.columns[i]
+		c.texts.reset()
+		empty := storedColumn{typ: c.typ, texts: c.texts}
+		if keeps {
+			empty.words = c.words[:0]
+			empty.nulls = c.nulls[:0]
+			empty.encoded = c.encoded[:0]
+		}
+		*c = empty
+	}
+	if !keeps {
+		s.held.release()
+	}
+	s.rows = 0
+}
+
+// add keeps the rows of a batch, as far as the store has columns.
+func (s *rowStore) add(b batch) error {
+	defer s.e.release(s.e.mark())
+	if s.rows+b.rows > math.MaxInt32 {
+		return TooLarge("2,147,483,647 rows")
+	}
+	for i := range s.columns {
+		if err := s.addColumn(&s.columns[i], b.columns[i], b.rows); err != nil {
+			return err
+		}
+	}
+	s.rows += b.rows
+	return nil
+}
+
+func (s *rowStore) addColumn(c *storedColumn, v values, rows int) error {
+	if err := cmp.Or(makeRoom(s.held, &c.words, rows), s.addNulls(c, v, rows)); err != nil {
+		return err
+	}
+	if v.boxed != nil && c.typ.Kind == schema.KindText {
+		v = s.e.ofBoxedTexts(v.boxed)
+	}
+	if c.isBoxed || c.typ.Quotient || !v.isWords(c.typ) {
+		for row := range rows {
+			if err := s.addValue(c, s.e.valueAt(v, row)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	c.words = append(c.words, s.e.scratch.Ints(v.vector)...)
+	added := c.words[s.rows:]
+	setNulls(added, v.vector.Valid, c.nullWord())
+	if c.typ.Kind != schema.KindText {
+		return nil
+	}
+	asTheyAre, err := c.texts.takesCodesOf(v.vector.Dict)
+	if asTheyAre || err != nil {
+		return err
+	}
+	if c.texts.interned == nil {
+		if err := c.texts.ownCodes(s.e, c.words[:s.rows]); err != nil {
+			return err
+		}
+	}
+	return c.texts.translate(s.e, v.vector.Dict, added, true)
+}
+
+func (c *storedColumn) nullWord() int64 {
+	if c.typ.Kind == schema.KindText {
+		return -1
+	}
+	return 0
+}
+
+// setNulls gives the rows that are not valid a word.
+func setNulls(words []int64, valid []uint64, null int64) {
+	for first := 0; first < len(words) && valid != nil; first += 64 {
+		for nulls := ^valid[first>>6]; nulls != 0; nulls &= nulls - 1 {
+			if row := first + bits.TrailingZeros64(nulls); row < len(words) {
+				words[row] = null
+			}
+		}
+	}
+}
+
+func (s *rowStore) addNulls(c *storedColumn, v values, rows int) error {
+	nulls := s.e.nullBits(v, rows)
+	if !kernel.Any(nulls) && len(c.nulls) == 0 {
+		return nil
+	}
+	if err := extend(s.held, &c.nulls, kernel.Words(s.rows+rows)+1); err != nil {
+		return err
+	}
+	first, shift := s.rows>>6, s.rows&63
+	for w, word := range nulls {
+		c.nulls[first+w] |= word << shift
+		c.nulls[first+w+1] |= word >> (64 - shift)
+	}
+	return nil
+}
+
+// addValue appends one value, for whose word there is room.
+func (s *rowStore) addValue(c *storedColumn, v scalar.Value) error {
+	if v.Null() {
+		c.words = append(c.words, c.nullWord())
+		return nil
+	}
+	if !c.isBoxed {
+		word, fits := wordOf(&v, c.typ)
+		if fits && !c.typ.Quotient && v.Kind != schema.KindText {
+			c.words = append(c.words, word)
+			return nil
+		}
+		if err := s.box(c); err != nil {
+			return err
+		}
+	}
+	c.words = append(c.words, int64(len(c.encoded)))
+	return s.encode(c, v)
+}
+
+// box encodes the values that a column has as words.
+func (s *rowStore) box(c *storedColumn) error {
+	for row := range c.words {
+		if c.isNull(uint32(row)) {
+			continue
+		}
+		v := s.e.storedValue(c, uint32(row))
+		c.words[row] = int64(len(c.encoded))
+		if err := s.encode(c, v); err != nil {
+			return err
+		}
+	}
+	c.isBoxed = true
+	return nil
+}
+
+func (s *rowStore) encode(c *storedColumn, v scalar.Value) error {
+	s.e.key = aggregate.AppendValue(s.e.key[:0], v, c.typ)
+	if err := makeRoom(s.held, &c.encoded, len(s.e.key)); err != nil {
+		return err
+	}
+	c.encoded = append(c.encoded, s.e.key...)
+	return nil
+}
+
+func (c *storedColumn) isNull(row uint32) bool { return len(c.nulls) > 0 && hasBit(c.nulls, row) }
+
+// isOrdered says whether the words of a column are in the order of its values.
+func (c *storedColumn) isOrdered() bool { return !c.isBoxed && hasOrderedWords(c.typ) }
+
+func hasOrderedWords(t plan.Type) bool {
+	switch t.Kind {
+	case schema.KindBool, schema.KindInt, schema.KindDecimal, schema.KindDate, schema.KindTimestamp, schema.KindDuration:
+		return !t.Quotient
+	}
+	return false
+}
+
+// storedValue returns the value of a row, in memory of its own.
+func (e *execution) storedValue(c *storedColumn, row uint32) scalar.Value {
+	var room [9]byte
+	var encoded []byte
+	switch {
+	case row == noRow || c.isNull(row):
+		return scalar.Value{}
+	case c.isBoxed:
+		encoded = c.encoded[c.words[row]:]
+	case c.typ.Kind == schema.KindText:
+		return scalar.Text(string(c.texts.dictionary().Text(int(c.words[row]), &e.textBuffer)))
+	case c.typ.Kind == schema.KindFloat:
+		encoded = aggregate.AppendFloat(room[:0], math.Float64frombits(uint64(c.words[row])))
+	default:
+		encoded = aggregate.AppendWord(room[:0], c.words[row])
+	}
+	v, _, _ := aggregate.ReadValue(encoded, c.typ) // it reads what was written here
+	return v
+}
+
+// takeStored returns some rows of a column, of which some may be noRow.
+func (e *execution) takeStored(c *storedColumn, rows []uint32) values {
+	if c.isBoxed {
+		boxed := make([]scalar.Value, len(rows))
+		first := map[uint32]int{} // a join may repeat a large set in every row
+		for i, row := range rows {
+			if earlier, repeated := first[row]; repeated {
+				boxed[i] = boxed[earlier]
+				continue
+			}
+			boxed[i] = e.storedValue(c, row)
+			if boxed[i].Set != nil {
+				first[row] = i
+			}
+		}
+		return e.ofBoxed(c.typ, boxed)
+	}
+	stored := c.words
+	if len(stored) == 0 {
+		return e.nulls(len(rows))
+	}
+	// Which rows are null cannot be predicted, so these loops have no branch on it. Only noRow has the highest bit, and it reads row 0.
+	words := vector.Buffer[int64](&e.scratch, len(rows))
+	var anyRow uint32
+	for i, row := range rows {
+		words[i] = stored[row&(row>>31-1)]
+		anyRow |= row
+	}
+	var valid []uint64
+	if anyRow == noRow || len(c.nulls) > 0 {
+		valid = e.allBits(len(rows))
+		for w := range valid {
+			valid[w] = c.validBits(rows[w<<6 : min((w+1)<<6, len(rows))])
+		}
+		if !kernel.Any(valid) {
+			return e.nulls(len(rows))
+		}
+		if c.typ.Kind == schema.KindText && len(c.nulls) > 0 {
+			setNulls(words, valid, 0)
+		}
+	}
+	v := e.ofWords(c.typ, words, valid)
+	v.vector.Dict = c.texts.dictionary()
+	return v
+}
+
+// validBits returns a bit for each of at most 64 rows that is neither noRow nor null.
+func (c *storedColumn) validBits(rows []uint32) (valid uint64) {
+	for i, row := range rows {
+		isNull := uint64(row >> 31)
+		if len(c.nulls) > 0 {
+			row &= row>>31 - 1
+			isNull |= c.nulls[row>>6] >> (row & 63)
+		}
+		valid |= ^isNull & 1 << (i & 63)
+	}
+	return valid
+}
+
+// bytes returns the memory of a store.
+func (s *rowStore) bytes() int64 {
+	bytes := s.held.bytes
+	for i := range s.columns {
+		bytes += s.columns[i].texts.held.bytes
+	}
+	return bytes
+}
+
+// take returns some rows of the first so many columns, until the next call.
+func (s *rowStore) take(rows []uint32, columns int) batch {
+	s.taken = s.taken[:0]
+	for i := range s.columns[:columns] {
+		s.taken = append(s.taken, s.e.takeStored(&s.columns[i], rows))
+	}
+	return batch{len(rows), s.taken}
+}
+
+// rowsFrom lists so many rows from one on.
+func (e *execution) rowsFrom(from, rows int) []uint32 {
+	list := e.rowList(rows)[:rows]
+	for i := range list {
+		list[i] = uint32(from + i)
+	}
+	return list
+}
+
+// produce hands out all rows.
+func (s *rowStore) produce(next consumer) error {
+	return s.e.inBatches(s.rows, maxBatchRows, func(from, rows int) error { return next(s.take(s.e.rowsFrom(from, rows), len(s.columns))) })
+}

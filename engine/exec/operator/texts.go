@@ -1,0 +1,182 @@
+package operator
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/text"
+	"github.com/musterdb/muster/storage/column"
+)
+
+// The dictionaries that operators make. None is Lasting, since package vector would keep tables of them for the whole statement.
+
+// hasStableCodes says whether equal texts of a dictionary have equal codes, which stay valid beyond the batch.
+func hasStableCodes(dict vector.Dictionary) bool {
+	switch dict.(type) {
+	case *internedTexts, *contactIDs:
+		return true
+	}
+	return dict.Lasting()
+}
+
+// boxedTexts has the text of each row of a batch.
+type boxedTexts struct{ values []scalar.Value }
+
+func (d *boxedTexts) Len() int      { return len(d.values) }
+func (d *boxedTexts) Lasting() bool { return false }
+
+func (d *boxedTexts) Text(row int, _ *column.TextBuffer) []byte { return text.Bytes(d.values[row].S) }
+
+// arrowTexts is the same for some rows of an answer.
+type arrowTexts struct {
+	array      *array.String
+	from, rows int
+}
+
+func (d *arrowTexts) Len() int      { return d.rows }
+func (d *arrowTexts) Lasting() bool { return false }
+
+func (d *arrowTexts) Text(row int, _ *column.TextBuffer) []byte {
+	return text.Bytes(d.array.Value(d.from + row))
+}
+
+// listedTexts is the same for some groups of a table.
+type listedTexts struct{ texts [][]byte }
+
+func (d *listedTexts) Len() int      { return len(d.texts) }
+func (d *listedTexts) Lasting() bool { return false }
+
+func (d *listedTexts) Text(row int, _ *column.TextBuffer) []byte { return d.texts[row] }
+
+// contactIDs is the ids of a chunk. The code of a contact is its row, in all tables.
+type contactIDs struct{ vector.Dictionary }
+
+// internedTexts numbers different texts from 0.
+type internedTexts struct {
+	bytes []byte
+	ends  []uint32  // by code
+	index hashIndex // that of a broadcast is empty until it is searched
+}
+
+func (d *internedTexts) Len() int      { return len(d.ends) }
+func (d *internedTexts) Lasting() bool { return false }
+
+func (d *internedTexts) Text(code int, _ *column.TextBuffer) []byte {
+	from := uint32(0)
+	if code > 0 {
+		from = d.ends[code-1]
+	}
+	return d.bytes[from:d.ends[code]]
+}
+
+func (d *internedTexts) size() int64 { return int64(cap(d.bytes)+4*cap(d.ends)) + d.index.bytes() }
+
+// probe returns the entry of a text, which is free if the text is new.
+func (d *internedTexts) probe(text []byte, hash uint64) *uint64 {
+	mask := uint64(len(d.index.entries) - 1)
+	for at := hash >> 32 & mask; ; at = (at + 1) & mask {
+		entry := &d.index.entries[at]
+		if *entry == 0 || *entry>>32 == hash>>32 && bytes.Equal(d.Text(int(uint32(*entry))-1, nil), text) {
+			return entry
+		}
+	}
+}
+
+// number sets the codes of some texts. A new one is added, or else gets notFound.
+func (d *internedTexts) number(held *holding, texts [][]byte, codes []int32, adds bool) error {
+	e := held.e
+	defer e.release(e.mark())
+	hashes := vector.Buffer[uint64](&e.scratch, len(texts))
+	for i, text := range texts {
+		hashes[i] = xxh3.Hash(text)
+		codes[i] = notFound
+	}
+	if adds {
+		return d.insert(held, texts, hashes, codes)
+	}
+	if err := d.completeIndex(held); err != nil {
+		return err
+	}
+	candidates, err := d.index.candidates(held, hashes, allRows[:len(texts)])
+	for _, i := range candidates {
+		codes[i] = numberOf(*d.probe(texts[i], hashes[i]))
+	}
+	return err
+}
+
+func (d *internedTexts) insert(held *holding, texts [][]byte, hashes []uint64, codes []int32) error {
+	if err := cmp.Or(d.index.makeRoom(held, len(texts)), makeRoom(held, &d.ends, len(texts))); err != nil {
+		return err
+	}
+	d.index.prefetch(hashes, allRows[:len(texts)])
+	for i, text := range texts {
+		entry := d.probe(text, hashes[i])
+		if *entry == 0 {
+			if err := makeRoom(held, &d.bytes, len(text)); err != nil {
+				return err
+			}
+			d.index.set(entry, hashes[i], len(d.ends))
+			d.bytes = append(d.bytes, text...)
+			d.ends = append(d.ends, uint32(len(d.bytes)))
+		}
+		codes[i] = numberOf(*entry)
+	}
+	return nil
+}
+
+func (d *internedTexts) completeIndex(held *holding) error {
+	if d.index.len == len(d.ends) {
+		return nil
+	}
+	if err := d.index.makeRoom(held, len(d.ends)); err != nil {
+		return err
+	}
+	for code := range d.ends {
+		text := d.Text(code, nil)
+		hash := xxh3.Hash(text)
+		d.index.set(d.probe(text, hash), hash, code)
+	}
+	return nil
+}
+
+// textReader reads many texts of a dictionary at once, which for packed ones costs far less than one by one.
+type textReader struct {
+	buffer column.TextBuffer
+	bytes  []byte
+	ends   []int32
+	texts  [][]byte
+}
+
+// read returns the texts of the first of some codes, at least one, until the next call.
+func (r *textReader) read(dict vector.Dictionary, codes []uint32) [][]byte {
+	const maxTexts, maxBytes = 256, 32 << 10
+	codes = codes[:min(len(codes), maxTexts)]
+	r.texts = r.texts[:0]
+	switch dict.(type) {
+	case *internedTexts, *arrowTexts, *boxedTexts, *listedTexts: // these need no buffer
+		for _, code := range codes {
+			r.texts = append(r.texts, dict.Text(int(code), nil))
+		}
+		return r.texts
+	}
+	r.bytes = r.bytes[:0]
+	r.ends = r.ends[:0]
+	if stored := (&vector.Vector{Dict: dict}).Stored(); stored != nil {
+		r.bytes, r.ends = stored.AppendTexts(r.bytes, r.ends, codes, maxBytes)
+	}
+	for len(r.ends) < len(codes) && len(r.bytes) < maxBytes {
+		r.bytes = vector.AppendText(r.bytes, dict, int(codes[len(r.ends)]), &r.buffer)
+		r.ends = append(r.ends, int32(len(r.bytes)))
+	}
+	from := int32(0)
+	for _, end := range r.ends {
+		r.texts = append(r.texts, r.bytes[from:end])
+		from = end
+	}
+	return r.texts
+}
