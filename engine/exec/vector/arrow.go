@@ -28,43 +28,51 @@ func (s *Scratch) OfColumn(c *column.Chunk, n int) *Vector {
 	if t.Kind == schema.KindText {
 		v.Dict = (*storedTexts)(c.Dict())
 	}
-	if data, ok := c.ArrayInto(&s.holder); ok && c.Unit() == 1 && v.adopt(data, c.Base()) {
-		return v
-	}
+	data := c.Data()
 	switch {
+	case data != nil:
+		s.readArray(v, c, data)
 	case t.Kind == schema.KindBool:
 		v.data = bytesOf(s.sameBits(n, c.Int(0) != 0))
-	case c.Enc() == column.Const:
-		v.base = c.Base()
-	case t.Kind == schema.KindFloat:
-		v.width, v.data = 8, bytesOf(Buffer[float64](s, n))
-		c.ReadFloats(v.f64(), 0)
 	default:
-		v.width, v.data = 8, bytesOf(Buffer[int64](s, n))
-		c.ReadInts(v.I64(), 0)
+		v.base = c.Base() // a constant
 	}
 	return v
 }
 
-// adopt takes the values of an Arrow array without copying, or returns false if a vector has no such layout.
-func (v *Vector) adopt(data arrow.ArrayData, base int64) bool {
-	switch id := data.DataType().ID(); {
-	case id == arrow.BOOL:
-	case id == arrow.FLOAT64:
-		v.width = 8
-	case v.Kind == schema.KindFloat:
-		return false
-	case id == arrow.UINT8:
-		v.width, v.base = 1, base
-	case id == arrow.UINT16:
-		v.width, v.base = 2, base
-	case id == arrow.UINT32:
-		v.width, v.base = 4, base
-	default:
-		return false
+// readArray gives v the values of data, which is the array of c. It copies only those that a vector has no layout for.
+func (s *Scratch) readArray(v *Vector, c *column.Chunk, data *array.Data) {
+	switch t := data.DataType().(type) {
+	case *column.ScaledType:
+		v.width, v.data = 8, bytesOf(Buffer[float64](s, v.n))
+		kernel.Unscale(v.f64(), column.Values[uint32](data)[:v.n], t.Divisor())
+		return
+	case *column.OffsetType:
+		// A vector has no unit, and its 64-bit integers have no base.
+		if t.Unit != 1 || t.Storage.ID() == arrow.UINT64 {
+			v.width, v.data = 8, bytesOf(Buffer[int64](s, v.n))
+			c.ReadInts(v.I64(), 0)
+			return
+		}
+		v.base = t.Base
 	}
-	v.data = data.Buffers()[1].Bytes()
-	return true
+	v.adoptValues(data)
+}
+
+// adoptValues makes v refer to the stored values of an Arrow array, without copying.
+func (v *Vector) adoptValues(data *array.Data) {
+	switch column.StorageID(data) {
+	case arrow.BOOL:
+		v.data = bytesOf(column.Booleans(data))
+	case arrow.UINT8:
+		v.width, v.data = 1, column.Values[uint8](data)
+	case arrow.UINT16:
+		v.width, v.data = 2, bytesOf(column.Values[uint16](data))
+	case arrow.UINT32:
+		v.width, v.data = 4, bytesOf(column.Values[uint32](data))
+	default:
+		v.width, v.data = 8, bytesOf(column.Values[uint64](data))
+	}
 }
 
 // sameBits returns n bits that are all alike.
@@ -133,5 +141,5 @@ func (s *Scratch) OfTimes(b tile.Block) *Vector {
 }
 
 // Array returns the integers of a vector, or the bits of its FLOATs, as an Arrow array of int64. Values of that width are not
-// copied. The array lasts as long as the vector, and until the scratch reads a column or makes another array.
+// copied. The array lasts as long as the vector, and until the scratch makes another array.
 func (s *Scratch) Array(v *Vector) arrow.ArrayData { return s.holder.Int64s(s.Ints(v), v.Valid) }

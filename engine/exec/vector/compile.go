@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
@@ -14,7 +15,7 @@ import (
 const maxNodes = 2048
 
 // IsInput says whether a part of an expression is read from the rows, and not computed from other parts: a column, an
-// aggregate of a contact, a condition over events or segments, and a function that looks into a stored SET or at the id.
+// aggregate of a contact, a condition over events or segments, and a function that looks into a stored SET, into values(…) or at the id.
 func IsInput(x plan.Expr) bool {
 	switch x := x.(type) {
 	case *plan.Attr, *plan.Prop, *plan.StepProp, *plan.RelRef, *plan.Agg, *plan.GroupRef, *plan.TotalRef, *plan.InSets,
@@ -22,15 +23,49 @@ func IsInput(x plan.Expr) bool {
 		return true
 	case *plan.SetHolds:
 		_, ofEvents := x.Set.(*plan.Agg)
-		return ofEvents || isStoredSet(x.Set)
+		return ofEvents || isStoredSet(x.Set) || hasElements(x.Set)
 	case *plan.SetHas:
-		return isStoredSet(x.X)
+		return isStoredSet(x.X) || hasElements(x.X)
 	case *plan.IsNull:
 		return isStoredSet(x.X)
 	case *plan.Call:
 		return x.Fn == plan.FnBucket || x.Fn == plan.FnSize && isStoredSet(x.Args[0])
 	}
 	return false
+}
+
+// ElementsOf takes coalesce(values(…), set()) apart, which is what HAS asks of values(…). It returns the aggregate, and the value that
+// one event adds to the set. Both are nil for another set.
+func ElementsOf(set plan.Expr) (*plan.Agg, plan.Expr) {
+	call, ok := set.(*plan.Call)
+	if !ok || call.Fn != plan.FnCoalesce || len(call.Args) != 2 {
+		return nil, nil
+	}
+	other, fixed := plan.AsConst(call.Args[1])
+	if !fixed || other.Value.Kind != schema.KindSet || len(other.Value.Set) > 0 {
+		return nil, nil
+	}
+	return elementsOfValues(call.Args[0])
+}
+
+func elementsOfValues(set plan.Expr) (*plan.Agg, plan.Expr) {
+	switch x := set.(type) {
+	case *plan.Agg:
+		if x.Fn == plan.AggValues {
+			return x, x.Value()
+		}
+	case *plan.Look: // of a SET of keys
+		values, key := elementsOfValues(x.Key)
+		if table := lookup.Of(x.Rows); values != nil && table != nil {
+			return values, &plan.Look{Key: key, Lookup: x.Lookup, Column: x.Column, Rows: x.Rows, T: plan.Type{Type: table.Type(x.Column)}}
+		}
+	}
+	return nil, nil
+}
+
+func hasElements(set plan.Expr) bool {
+	values, _ := ElementsOf(set)
+	return values != nil
 }
 
 func isStoredSet(x plan.Expr) bool {
@@ -43,13 +78,21 @@ func isStoredSet(x plan.Expr) bool {
 
 // Compile prepares an expression; nil if it has no vector path. That is so for a SET, for a very large expression, and for
 // one that engine/scalar refuses.
-func Compile(x plan.Expr, env scalar.Env) *Expr {
-	c := &compiler{env: env, expr: &Expr{typ: x.Type()}, reads: map[plan.Expr]int{}, derived: map[plan.Expr]plan.Expr{}}
+func Compile(x plan.Expr, env scalar.Env) *Expr { return newCompiler(x.Type(), env).whole(x) }
+
+func newCompiler(t plan.Type, env scalar.Env) *compiler {
+	c := &compiler{env: env, expr: &Expr{typ: t}, reads: map[plan.Expr]int{}, derived: map[plan.Expr]plan.Expr{}}
 	c.constants.others.lasting = true
-	if c.findInputs(x); c.failed || x.Type().Kind == schema.KindSet {
+	return c
+}
+
+func (c *compiler) whole(x plan.Expr) *Expr {
+	c.findInputs(x)
+	if c.failed || x.Type().Kind == schema.KindSet {
 		return nil
 	}
-	if c.expr.root = c.compile(x); c.failed {
+	c.expr.root = c.compile(x)
+	if c.failed {
 		return nil
 	}
 	return c.expr
@@ -64,6 +107,16 @@ type compiler struct {
 	nodes     int
 	table     *tabulated // that the part at hand lies in
 	failed    bool
+
+	lookups map[plan.Expr][]*plan.Look // of each part that depends on one row of a look-up alone: what it reads of that row
+	columns []*plan.Look               // the inputs, if the rows are those of a look-up
+}
+
+func (c *compiler) isInput(x plan.Expr) bool {
+	if look, ok := x.(*plan.Look); ok {
+		return slices.Contains(c.columns, look)
+	}
+	return IsInput(x)
 }
 
 const (
@@ -88,9 +141,9 @@ func (c *compiler) findInputs(x plan.Expr) int {
 	switch {
 	case c.derived[x] != nil:
 		read = c.findInputs(c.derived[x])
-	case IsInput(x):
+	case c.isInput(x):
 		c.failed = c.failed || x.Type().Kind == schema.KindSet
-		if read = slices.IndexFunc(c.expr.Inputs, func(y plan.Expr) bool { return x == y || plan.SameColumn(x, y) }); read < 0 {
+		if read = slices.IndexFunc(c.expr.Inputs, func(y plan.Expr) bool { return sameInput(x, y) }); read < 0 {
 			read, c.expr.Inputs = len(c.expr.Inputs), append(c.expr.Inputs, x)
 		}
 	default:
@@ -101,6 +154,7 @@ func (c *compiler) findInputs(x plan.Expr) int {
 				read = manyInputs
 			}
 		})
+		c.noteLookup(x)
 	}
 	c.reads[x] = read
 	return read
@@ -133,12 +187,12 @@ func (c *compiler) compile(x plan.Expr) operation {
 		return c.constant(c.value(x))
 	case c.derived[x] != nil:
 		return c.compile(c.derived[x])
-	case IsInput(x):
+	case c.isInput(x):
 		if c.table != nil {
 			c.table.needsText = true
 		}
 		return input(read)
-	case read == manyInputs || c.table != nil:
+	case read == manyInputs || c.table != nil || c.lookups != nil && ReadsLargeLookup(x):
 		return c.operation(x)
 	}
 	kind := c.expr.Inputs[read].Type().Kind
@@ -210,6 +264,9 @@ func (c *compiler) all(xs []plan.Expr) []operation {
 
 // operation compiles an expression that is neither constant nor an input.
 func (c *compiler) operation(x plan.Expr) operation {
+	if reads := c.lookups[x]; reads != nil {
+		return c.lookedUp(x, reads)
+	}
 	overSets := false
 	plan.Parts(x, func(part *plan.Expr) { overSets = overSets || (*part).Type().Kind == schema.KindSet })
 	if !overSets {
@@ -234,11 +291,12 @@ func (c *compiler) noteCostly() {
 	}
 }
 
-// eachOperand calls f with the inputs in x as they are written.
+// eachOperand calls f with the inputs and the columns of look-ups in x as they are written.
 func (c *compiler) eachOperand(x plan.Expr, f func(plan.Expr)) {
+	_, isLook := x.(*plan.Look)
 	switch {
 	case c.reads[x] == noInput:
-	case IsInput(x):
+	case c.isInput(x), isLook && c.lookups[x] != nil && x.Type().Kind != schema.KindSet:
 		f(x)
 	default:
 		plan.Parts(x, func(part *plan.Expr) { c.eachOperand(*part, f) })

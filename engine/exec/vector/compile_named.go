@@ -12,6 +12,9 @@ import (
 // namedCall compiles the named functions that move an instant by constants, as BI tools do before they group by weeks or in a zone.
 func (c *compiler) namedCall(x *plan.Call) operation {
 	name, args := x.Named()
+	if name == plan.NamedAddressKey {
+		return &unary{c.compile(args[0]), addressKeys}
+	}
 	if name != plan.NamedStep && name != plan.NamedRezone || len(args) != 4 {
 		return nil
 	}

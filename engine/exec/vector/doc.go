@@ -18,6 +18,9 @@
 // (table.go). A function without a loop of its own is evaluated by engine/scalar (boxed.go), through such a table where
 // that is possible. So a new function needs no code here to be right.
 //
+// A part that depends on one row of a look-up alone is evaluated once over the look-up's columns, for all shards. Rows take their
+// result by the row number of their key (lookup.go).
+//
 // # Exactness
 //
 // Exact numbers are 64-bit integers with a scale, and a quotient keeps its denominator. Each operation derives the bounds

@@ -20,6 +20,8 @@ type Expr struct {
 	ByRow bool
 	// ByText lists the inputs for which the same holds if their texts are not in a dictionary.
 	ByText []int
+	// LargeLookup says that an evaluation may have to read all rows of a large look-up.
+	LargeLookup bool
 
 	root operation
 	typ  plan.Type
@@ -140,13 +142,27 @@ func (e *Expr) Test(ctx context.Context, s *Scratch, inputs []*Vector, n int, ro
 	}
 	b, mark := s.begin(ctx, inputs, rows), s.Mark()
 	for ; b.next(n); s.Release(mark) {
-		v := e.root.eval(b)
-		if v == nil {
+		passed := b.test(e.root, want)
+		if passed == nil {
 			return false
 		}
-		copy(out[b.from>>6:], b.rowsWhere(v, want))
+		copy(out[b.from>>6:], passed)
 	}
 	return b.from >= n
+}
+
+// test returns the wanted rows for which a condition has a truth value; nil if it gives up.
+func (b *batch) test(op operation, want bool) []uint64 {
+	if ofLookup, ok := op.(*lookedUp); ok {
+		if rows := ofLookup.rowsWhere(b, want); rows != nil {
+			return rows
+		}
+	}
+	v := op.eval(b)
+	if v == nil {
+		return nil
+	}
+	return b.rowsWhere(v, want)
 }
 
 // sparse is how many rows there must be for each wanted one, for it to pay that the wanted ones are brought together first.

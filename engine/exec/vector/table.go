@@ -116,7 +116,7 @@ const maxTables = 64
 // fill evaluates the results, into memory of their own.
 func (made *table) fill(b *batch, t *tabulated, kind schema.Kind, size int) {
 	defer b.Release(b.Mark())
-	values, rows := Buffer[int64](b.Scratch, size+1), b.copyOfRows(size+1, nil)
+	values := Buffer[int64](b.Scratch, size+1)
 	for i := range values {
 		values[i] = made.lo + int64(i)
 	}
@@ -126,12 +126,7 @@ func (made *table) fill(b *batch, t *tabulated, kind schema.Kind, size int) {
 		domain.Dict, domain.Valid[size>>6] = made.dict, domain.Valid[size>>6]&^(1<<(size&63))
 		inputs[t.input] = domain
 	}
-	outer := *b
-	results := b.evalAll(b.ctx, t.inner, t.typ, inputs, size+1, rows)
-	*b = outer
-	if results != nil && results.Kind == schema.KindText {
-		results = b.distinctTexts(results)
-	}
+	results := b.evalDomain(t.inner, t.typ, inputs, size+1)
 	if results == nil {
 		return
 	}
@@ -140,6 +135,20 @@ func (made *table) fill(b *batch, t *tabulated, kind schema.Kind, size int) {
 	if results.Kind == schema.KindBool && size <= 256 {
 		made.trueCodes, made.validCodes = table8(results.Bits()), table8(results.Valid)
 	}
+}
+
+// evalDomain evaluates an operation for n rows of other inputs, in the middle of a batch. A TEXT gets a lasting dictionary.
+func (b *batch) evalDomain(op operation, t plan.Type, inputs []*Vector, n int) *Vector {
+	outer := *b
+	results := b.evalAll(b.ctx, op, t, inputs, n, b.copyOfRows(n, nil))
+	*b = outer
+	if results == nil || results.Kind != schema.KindText {
+		return results
+	}
+	if _, ofLookup := results.Dict.(lookupTexts); ofLookup {
+		return results
+	}
+	return b.distinctTexts(results)
 }
 
 // distinctTexts returns a TEXT with a lasting dictionary of its own.

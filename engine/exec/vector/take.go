@@ -104,6 +104,10 @@ func takeValues[T element, I index](s *Scratch, values []T, rows []I, offset int
 
 func takeBits[I index](s *Scratch, bits []uint64, rows []I, offset int64) []uint64 {
 	out := Buffer[uint64](s, kernel.Words(len(rows)))
+	if wide, ok := any(rows).([]uint32); ok && offset == 0 {
+		kernel.In32(out, wide, bits)
+		return out
+	}
 	if len(bits) <= kernel.RowWords && (cap(bits) >= kernel.RowWords || len(rows) >= len(bits)/4) {
 		if cap(bits) < kernel.RowWords { // the kernel may read a word for any row
 			bits = append(Buffer[uint64](s, kernel.RowWords)[:0], bits...)
