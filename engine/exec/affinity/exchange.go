@@ -48,7 +48,7 @@ func (r *run) joinItems() error {
 		return nil
 	}
 	t := &r.items
-	units, own := t.units, append([]tally(nil), t.tallies...) // the table takes those of others while these are sent
+	units, own := t.units, append([]itemCount(nil), t.itemCounts...) // the table takes those of others while these are sent
 	err := r.exchange(1, func(e *section.Encoder, _ int) { e.Uint(units) }, func(d *section.Decoder) error {
 		t.units += d.Uint()
 		return nil
@@ -62,7 +62,7 @@ func (r *run) joinItems() error {
 		e.Uint(own[n].partners)
 	}, func(d *section.Decoder) error {
 		value := d.Bytes(schema.MaxTextBytes)
-		return t.add(value, tally{units: d.Uint(), partners: d.Uint()})
+		return t.add(value, itemCount{units: d.Uint(), partners: d.Uint()})
 	})
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// tally is what the first pass finds of one value.
-type tally struct {
+// itemCount is what the first pass finds of one value.
+type itemCount struct {
 	units    uint64 // that have it
 	partners uint64 // the other values of these units, added up
 }
@@ -19,24 +19,24 @@ type tally struct {
 // items are the values of all units. Once they are sorted, their numbers are in their order.
 type items struct {
 	values
-	tallies []tally
-	units   uint64 // all that have a value
-	memory  allowance
+	itemCounts []itemCount
+	units      uint64 // all that have a value
+	memory     allowance
 }
 
-const tallyBytes = 16
+const itemCountBytes = 16
 
-func (t *items) add(value []byte, of tally) error {
+func (t *items) add(value []byte, of itemCount) error {
 	n := t.number(value)
-	if int(n) == len(t.tallies) {
-		t.tallies = append(t.tallies, tally{})
+	if int(n) == len(t.itemCounts) {
+		t.itemCounts = append(t.itemCounts, itemCount{})
 	}
-	sum := &t.tallies[n]
+	sum := &t.itemCounts[n]
 	sum.units, sum.partners = sum.units+of.units, sum.partners+of.partners
 	if sum.units > math.MaxUint32 {
 		return diag.New(diag.Limit, diag.Span{}, "AFFINITY counts at most %d units with one value", uint32(math.MaxUint32)).WithHint("shorten the window")
 	}
-	return t.memory.cover(t.size() + tallyBytes*int64(cap(t.tallies)))
+	return t.memory.cover(t.size() + itemCountBytes*int64(cap(t.itemCounts)))
 }
 
 // sort numbers the values anew, in their order.
@@ -50,11 +50,11 @@ func (t *items) sort(ctx context.Context) error {
 	}
 	sorted := values{bytes: make([]byte, 0, len(t.bytes)), ends: make([]int, 0, t.len()), slots: t.slots}
 	clear(sorted.slots)
-	tallies := make([]tally, t.len())
+	itemCounts := make([]itemCount, t.len())
 	for _, n := range order {
-		tallies[sorted.number(t.at(n))] = t.tallies[n]
+		itemCounts[sorted.number(t.at(n))] = t.itemCounts[n]
 	}
-	t.values, t.tallies = sorted, tallies
+	t.values, t.itemCounts = sorted, itemCounts
 	return nil
 }
 
@@ -62,12 +62,12 @@ func (t *items) sort(ctx context.Context) error {
 func (r *run) countItems() error {
 	var mu sync.Mutex
 	err := r.eachShard(func(u *reader) error {
-		tallies, units, err := u.tally()
+		itemCounts, units, err := u.countItems()
 		mu.Lock()
 		defer mu.Unlock()
 		r.items.units += units
-		for n := 0; n < len(tallies) && err == nil; n++ {
-			err = r.items.add(u.items.at(uint32(n)), tallies[n])
+		for n := 0; n < len(itemCounts) && err == nil; n++ {
+			err = r.items.add(u.items.at(uint32(n)), itemCounts[n])
 		}
 		return err
 	})
@@ -80,18 +80,18 @@ func (r *run) countItems() error {
 	return err
 }
 
-// tally returns the tallies of a shard, by the reader's numbers, and how many units it has.
-func (u *reader) tally() (tallies []tally, units uint64, err error) {
+// countItems returns the itemCounts of a shard, by the reader's numbers, and how many units it has.
+func (u *reader) countItems() (itemCounts []itemCount, units uint64, err error) {
 	err = u.each(func(items int) error {
-		tallies = append(tallies, make([]tally, items-len(tallies))...)
+		itemCounts = append(itemCounts, make([]itemCount, items-len(itemCounts))...)
 		return nil
 	}, func(unit []uint32) error {
 		units++
 		for _, item := range unit {
-			tallies[item].units++
-			tallies[item].partners += uint64(len(unit) - 1)
+			itemCounts[item].units++
+			itemCounts[item].partners += uint64(len(unit) - 1)
 		}
 		return nil
 	})
-	return tallies, units, err
+	return itemCounts, units, err
 }

@@ -49,7 +49,7 @@ func newPairs(all *items, from int, memory *allowance) (*pairs, error) {
 }
 
 // width returns the cells of an item's row.
-func (t *items) width(item int) int { return int(min(uint64(t.len()), t.tallies[item].partners)) }
+func (t *items) width(item int) int { return int(min(uint64(t.len()), t.itemCounts[item].partners)) }
 
 func (t *items) emptyPairs(from, to int) *pairs {
 	p := &pairs{from: uint32(from), items: t.len(), rows: make([]pairRow, to-from)}

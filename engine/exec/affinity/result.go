@@ -91,10 +91,10 @@ func (r *Result) cell(p pair, column int, t plan.Type) (scalar.Value, error) {
 	case plan.AffinityTogether:
 		return scalar.Number(exact.FromInt(int64(p.together))), nil
 	}
-	over, under := exact.FromInt(int64(p.together)), r.items.tallies[p.item].units
+	over, under := exact.FromInt(int64(p.together)), r.items.itemCounts[p.item].units
 	if column == plan.AffinityLift {
 		over, _ = exact.Mul(over, exact.FromUint(r.items.units)) // 128 bits suffice
-		under *= r.items.tallies[p.partner].units                // each has 32 bits
+		under *= r.items.itemCounts[p.partner].units             // each has 32 bits
 	}
 	share, err := exact.Div(over, exact.FromUint(under))
 	if err != nil {

@@ -45,7 +45,7 @@ type reader struct {
 	ctx       context.Context
 	w         *eval.Worker
 	chunks    int
-	events    *eval.Selection
+	events    *eval.EventScan
 	item, per *eval.EventValue // per is nil where a unit is a contact
 	memory    allowance
 
@@ -79,7 +79,7 @@ func (r *run) newReader(ctx context.Context, shard int) (*reader, error) {
 		return nil, err
 	}
 	a, u := r.query.Affinity, &reader{ctx: ctx, chunks: b.Chunks(), memory: r.allowance(1)}
-	if u.events, err = b.Selection(a.Sel, a.Window); err != nil {
+	if u.events, err = b.EventScan(a.Sel, a.Window); err != nil {
 		return nil, err
 	}
 	if u.item, err = b.EventValue(a.Item); err != nil {

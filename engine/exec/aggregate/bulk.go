@@ -7,12 +7,13 @@ import (
 	"github.com/musterdb/muster/engine/scalar/exact"
 )
 
-// The totals of many rows at once. Slots and values have a place for each row of a source, and rows are those that count, each once.
+// This file updates an aggregate for a whole batch. slots and the value slices are indexed by row. rows is the selection
+// vector: it lists the rows to add, each once.
 
-// Counts returns total i of all slots, which must be a count, to be added to.
-func (t *Table) Counts(i int) []uint64 { return t.tallies[i].(*count).n }
+// Counts returns the counters of aggregate i, which must be a count, indexed by slot. The caller may update them.
+func (t *Table) Counts(i int) []uint64 { return t.aggregators[i].(*count).n }
 
-// AddRows adds each row to total i of its slot, which must be a count.
+// AddRows counts each row in its slot. Aggregate i must be a count.
 func (t *Table) AddRows(i int, slots []int32, rows []uint32) {
 	n := t.Counts(i)
 	if len(rows) == len(slots) {
@@ -26,76 +27,64 @@ func (t *Table) AddRows(i int, slots []int32, rows []uint32) {
 	}
 }
 
-// AddWords adds the word of each row to total i of its slot. A word is a value of the total's expression, which is no quotient: an
-// INT or DECIMAL at the scale of its type, a BOOL, DATE, TIMESTAMP, DURATION or KEY.
+// AddWords adds words[row] to aggregate i of slots[row]. A word is the 64-bit form of a BOOL, DATE, TIMESTAMP, DURATION or
+// KEY, or of an INT or DECIMAL at the scale of its type. Quotients have no such form.
 func (t *Table) AddWords(i int, slots []int32, words []int64, rows []uint32) error {
-	grew := int64(0)
-	switch y := t.tallies[i].(type) {
+	growth := int64(0)
+	switch y := t.aggregators[i].(type) {
 	case *count:
 		t.AddRows(i, slots, rows)
 	case *sum:
 		y.addWords(slots, words, rows)
-	case *wordExtreme:
+	case *wordMinMax:
 		y.addWords(slots, words, rows)
-	case *wordSets:
-		grew = y.addWords(slots, words, rows)
-	case *distinct:
-		var key [9]byte
-		for _, row := range rows {
-			grew += y.addKey(slots[row], AppendWord(key[:0], words[row]))
-		}
+	case *wordDistinct, *computedDistinct:
+		growth = wordLogOf(y).addWords(slots, words, rows)
 	default:
-		if m, ok := y.(*median); ok && m.words && !m.follows {
-			return t.added(i, m.addWords(slots, words, rows))
+		if m, ok := y.(*percentile); ok && m.isWordType && !m.sharesInput {
+			return t.chargeAggregate(i, m.addWords(slots, words, rows))
 		}
 		for _, row := range rows {
-			grew += y.add(slots[row], wordValue(words[row], t.query.Totals[i].X.Type()))
+			growth += y.add(slots[row], wordValue(words[row], t.query.Totals[i].X.Type()))
 		}
 	}
-	return t.added(i, grew)
+	return t.chargeAggregate(i, growth)
 }
 
-func (d *wordSets) addWords(slots []int32, words []int64, rows []uint32) (grew int64) {
-	for _, row := range rows {
-		if w := uint64(words[row]); !d.sets[slots[row]].has(w) {
-			grew += d.addWord(slots[row], w)
-		}
-	}
-	return grew
-}
-
-// AddFloats is AddWords of FLOATs, none of which is NaN. scratch has a place for each row.
+// AddFloats is like AddWords for FLOATs, which must not be NaN. scratch needs one element per row.
 func (t *Table) AddFloats(i int, slots []int32, floats []float64, rows []uint32, scratch []int64) error {
-	grew := int64(0)
-	switch y := t.tallies[i].(type) {
+	growth := int64(0)
+	switch y := t.aggregators[i].(type) {
 	case *count:
 		t.AddRows(i, slots, rows)
 	case *floatSum:
 		for _, row := range rows {
-			grew += y.addFloat(slots[row], floats[row])
+			growth += y.addFloat(slots[row], floats[row])
 		}
-	case *median:
+	case *percentile:
 		for _, row := range rows {
 			scratch[row] = exact.RankFloat(floats[row])
 		}
-		if !y.follows {
-			grew = y.addWords(slots, scratch, rows)
+		if !y.sharesInput {
+			growth = y.addWords(slots, scratch, rows)
 		}
-	case *wordSets:
+	case *wordDistinct, *computedDistinct:
 		for _, row := range rows {
-			scratch[row] = int64(math.Float64bits(floats[row] + 0)) // −0 + 0 is 0
+			scratch[row] = int64(math.Float64bits(floats[row] + 0)) // -0 + 0 is 0
 		}
-		grew = y.addWords(slots, scratch, rows)
-	case *extreme:
+		growth = wordLogOf(y).addWords(slots, scratch, rows)
+	case *minMax:
 		for _, row := range rows {
-			if best, f := &y.best[slots[row]], floats[row]; best.Null() || (f-best.Num.Float64())*float64(y.sign) > 0 {
+			best := &y.best[slots[row]]
+			f := floats[row]
+			if best.Null() || (f-best.Num.Float64())*float64(y.sign) > 0 {
 				*best = scalar.Number(exact.FromFloat(f))
 			}
 		}
 	default:
 		for _, row := range rows {
-			grew += y.add(slots[row], scalar.Number(exact.FromFloat(floats[row])))
+			growth += y.add(slots[row], scalar.Number(exact.FromFloat(floats[row])))
 		}
 	}
-	return t.added(i, grew)
+	return t.chargeAggregate(i, growth)
 }

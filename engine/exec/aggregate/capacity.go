@@ -18,7 +18,7 @@ func capacityFor(n int) int {
 	return capacity
 }
 
-// withCapacity returns s with room for n elements in all.
+// withCapacity returns s with a capacity of at least n.
 func withCapacity[T any](s []T, n int) []T {
 	if n <= cap(s) {
 		return s
@@ -28,18 +28,18 @@ func withCapacity[T any](s []T, n int) []T {
 	return out
 }
 
-// grown returns s with n elements, of which the new ones are zero.
-func grown[T any](s []T, n int) []T { return withCapacity(s, n)[:n] }
+// extended returns s with length n. New elements are zero.
+func extended[T any](s []T, n int) []T { return withCapacity(s, n)[:n] }
 
 // ProbeBatch is the most keys that a hash table looks up at once. Their cache misses overlap, and what they load is still in the
 // first-level cache when it is used.
 const ProbeBatch = 256
 
-// cachedEntries is the length up to which an index is expected to stay in the processor's cache.
+// cachedEntries is the length up to which an index is expected to stay in the CPU cache.
 const cachedEntries = 1 << 14
 
-// indexLength returns the length of a hash index that has so many keys and must take so many more. It is a power of two.
-// A small index is kept sparse, since there a second probe costs more than the memory does.
+// indexLength returns the size, a power of two, of a hash index for keys existing entries and more new ones. A small index
+// is kept sparse, because there a second probe costs more than the memory does.
 func indexLength(keys, more int) int {
 	sparse := min(8*keys, cachedEntries)
 	threeQuartersFull := (keys+more)*4/3 + 1

@@ -7,8 +7,8 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// The loops over codes: small numbers that stand for the values of a group. Slices are indexed by code; mask
-// has a bit for each row that counts, and nil means that all do.
+// This file has the aggregation kernels for dense grouping, where a small integer code identifies each row's group. Result
+// slices are indexed by code. mask is a bitmap of the rows to add; nil selects all.
 
 // Code is a stored code. Word is a stored integer.
 type (
@@ -20,7 +20,7 @@ type (
 
 // CountCodes counts the rows of each code.
 func CountCodes[C Code](n []uint64, codes []C, mask []uint64) {
-	if lanesPay(codes, len(n), mask) {
+	if shouldUseLanes(codes, len(n), mask) {
 		countInLanes(n, codes, mask)
 		return
 	}
@@ -46,7 +46,10 @@ func CountCodes[C Code](n []uint64, codes []C, mask []uint64) {
 // countAll reads four codes before it counts one, since a load may have to wait for the addresses of all stores before it.
 func countAll[C Code](n []uint64, codes []C) {
 	for i := 0; i < len(codes)-3; i += 4 {
-		c0, c1, c2, c3 := codes[i], codes[i+1], codes[i+2], codes[i+3]
+		c0 := codes[i]
+		c1 := codes[i+1]
+		c2 := codes[i+2]
+		c3 := codes[i+3]
 		n[c0]++
 		n[c1]++
 		n[c2]++
@@ -57,17 +60,17 @@ func countAll[C Code](n []uint64, codes []C) {
 	}
 }
 
-// Summed is the number of some values and their sum, side by side so that adding one touches one line of the cache.
-type Summed struct {
+// CountSum keeps a count and a sum together, so that an update touches one cache line.
+type CountSum struct {
 	N   uint64
 	Sum int64
 }
 
-// SumCodes counts the rows of each code and adds up base + their values, none of which then has a greater magnitude than most.
-// The caller knows that no sum passes 64 bits.
-func SumCodes[C Code, V Word](sums []Summed, codes []C, values []V, base int64, mask []uint64, most uint64) {
+// SumCodes counts the rows of each code and sums base + value. maxAbs bounds the magnitude of base + value. The caller
+// guarantees that no sum overflows 64 bits.
+func SumCodes[C Code, V Word](sums []CountSum, codes []C, values []V, base int64, mask []uint64, maxAbs uint64) {
 	values = values[:len(codes)]
-	if lanesPay(codes, len(sums), mask) && sumInLanes(sums, codes, values, base, mask, most) {
+	if shouldUseLanes(codes, len(sums), mask) && sumInLanes(sums, codes, values, base, mask, maxAbs) {
 		return
 	}
 	if mask == nil {
@@ -88,11 +91,15 @@ func SumCodes[C Code, V Word](sums []Summed, codes []C, values []V, base int64, 
 	}
 }
 
-// Sum returns the number of rows and the sum of base + their values. The caller knows that it does not pass 64
-// bits.
+// Sum returns the count and the sum of base + value over the selected rows. The caller guarantees that it does not overflow.
 func Sum[V Word](values []V, base int64, mask []uint64) (n uint64, sum int64) {
 	if mask == nil {
-		for _, v := range values {
+		rest := values
+		for ; len(rest) >= 8; rest = rest[8:] {
+			sum += int64(rest[0]) + int64(rest[1]) + int64(rest[2]) + int64(rest[3])
+			sum += int64(rest[4]) + int64(rest[5]) + int64(rest[6]) + int64(rest[7])
+		}
+		for _, v := range rest {
 			sum += int64(v)
 		}
 		return uint64(len(values)), sum + base*int64(len(values))
@@ -101,11 +108,12 @@ func Sum[V Word](values []V, base int64, mask []uint64) (n uint64, sum int64) {
 	return n, kernel.SumSelected(values, mask) + base*int64(n)
 }
 
-// ExtremeCodes counts the rows of each code and keeps the greatest of best and base + their values if sign is
-// 1, the smallest if it is −1. What best holds of a code without rows does not matter.
+// ExtremeCodes counts the rows of each code, and updates best with the maximum (sign 1) or minimum (sign -1) of base +
+// value. best[code] is ignored while n[code] is 0.
 func ExtremeCodes[C Code, V Word](n []uint64, best []int64, sign int, codes []C, values []V, base int64, mask []uint64) {
 	add := func(i int) {
-		c, v := codes[i], base+int64(values[i])
+		c := codes[i]
+		v := base + int64(values[i])
 		if n[c] == 0 || sign > 0 && v > best[c] || sign < 0 && v < best[c] {
 			best[c] = v
 		}
@@ -169,19 +177,19 @@ func transposed(x uint64) uint64 {
 	return x ^ t ^ t<<28
 }
 
-// MarkCodes sets bit values[i] of the words of each code: seen from codes[i] · words on.
+// MarkCodes sets bit values[i] in the bitmap of codes[i]. seen holds the bitmaps consecutively, each words long.
 func MarkCodes[C Code](seen []uint64, words int, codes []C, values []uint16, mask []uint64) {
 	values = values[:len(codes)]
 	if mask == nil {
 		for i, c := range codes {
-			set(seen, int(c)*words, values[i])
+			setBit(seen, int(c)*words, values[i])
 		}
 		return
 	}
 	for w, word := range mask {
 		for ; word != 0; word &= word - 1 {
 			i := w<<6 + bits.TrailingZeros64(word)
-			set(seen, int(codes[i])*words, values[i])
+			setBit(seen, int(codes[i])*words, values[i])
 		}
 	}
 }
@@ -190,26 +198,26 @@ func MarkCodes[C Code](seen []uint64, words int, codes []C, values []uint16, mas
 func Mark(seen []uint64, values []uint16, mask []uint64) {
 	if mask == nil {
 		for _, v := range values {
-			set(seen, 0, v)
+			setBit(seen, 0, v)
 		}
 		return
 	}
 	for w, word := range mask {
 		for ; word != 0; word &= word - 1 {
-			set(seen, 0, values[w<<6+bits.TrailingZeros64(word)])
+			setBit(seen, 0, values[w<<6+bits.TrailingZeros64(word)])
 		}
 	}
 }
 
-// set writes only bits that are new: they are few, and rows that follow need not wait for the write.
-func set(seen []uint64, from int, v uint16) {
+// setBit skips the store if the bit is set. Most are, and later rows then need not wait for a store.
+func setBit(seen []uint64, from int, v uint16) {
 	at := from + int(v>>6)
 	if bit := uint64(1) << (v & 63); seen[at]&bit == 0 {
 		seen[at] |= bit
 	}
 }
 
-// CountPairs counts how often each of span values is there with each code: n[codes[i] · span + values[i]].
+// CountPairs increments n[codes[i]*span+values[i]] for each selected row.
 func CountPairs[C Code](n []uint64, span int, codes []C, values []uint16, mask []uint64) {
 	values = values[:len(codes)]
 	if mask == nil {

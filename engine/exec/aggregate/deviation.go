@@ -10,50 +10,53 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// deviation returns the standard deviation of a slot's values as of a whole population, exact until it is rounded to a
-// FLOAT once. With an infinite value there is none.
-func (m *median) deviation(b, wide *bag) (scalar.Value, error) {
-	sum, squares := new(big.Rat), new(big.Rat)
-	n := timesOf(b.all)
+// stddev returns the population standard deviation of a group. The sums are exact and only the result is rounded. It is null
+// if a value is infinite.
+func (m *percentile) stddev(b, wide *multiset) (scalar.Value, error) {
+	sum := new(big.Rat)
+	squares := new(big.Rat)
+	n := sumCounts(b.entries)
 	switch {
-	case !m.words:
-		m.addNumbers(b, sum, squares)
-	case m.of.Kind == schema.KindFloat:
+	case !m.isWordType:
+		m.addEncodedMoments(b, sum, squares)
+	case m.inputType.Kind == schema.KindFloat:
 		if !addFloats(b, sum, squares) {
 			return scalar.Value{}, nil
 		}
 	default:
 		var w moments
-		for _, x := range b.all {
-			w.add(x.w, x.n)
+		for _, x := range b.entries {
+			w.add(x.value, x.count)
 		}
-		unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(m.of.Scale)), nil)
+		unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(m.inputType.Scale)), nil)
 		w.addTo(sum, squares, new(big.Rat).SetFrac(big.NewInt(1), unit))
 	}
 	if wide != nil {
-		n += timesOf(wide.all)
-		m.addNumbers(wide, sum, squares)
+		n += sumCounts(wide.entries)
+		m.addEncodedMoments(wide, sum, squares)
 	}
 	return scalar.Number(exact.FromFloat(exact.Spread(sum, squares, n, big.NewRat(1, 1)))), nil
 }
 
-// addNumbers adds values that are kept by their keys.
-func (m *median) addNumbers(b *bag, sum, squares *big.Rat) {
-	for _, x := range b.all {
-		num, den := m.valueOf(held{x, false}).Num.Fraction()
-		v, times := new(big.Rat).SetFrac(num.Big(), den.Big()), new(big.Rat).SetInt(new(big.Int).SetUint64(x.n))
+// addEncodedMoments adds the values of a multiset that holds ordinals of encoded values.
+func (m *percentile) addEncodedMoments(b *multiset, sum, squares *big.Rat) {
+	for _, x := range b.entries {
+		num, den := m.valueOf(countedValue{x, false}).Num.Fraction()
+		v := new(big.Rat).SetFrac(num.Big(), den.Big())
+		times := new(big.Rat).SetInt(new(big.Int).SetUint64(x.count))
 		times.Mul(times, v)
 		sum.Add(sum, times)
 		squares.Add(squares, times.Mul(times, v))
 	}
 }
 
-// addFloats adds mantissas by their exponents, and tells whether all values are finite.
-func addFloats(b *bag, sum, squares *big.Rat) bool {
+// addFloats sums floats exactly, by summing the mantissas of each exponent as integers. It reports whether all values are
+// finite.
+func addFloats(b *multiset, sum, squares *big.Rat) bool {
 	const mantissa = 53 // bits
 	byExponent := map[int]*moments{}
-	for _, x := range b.all {
-		f := exact.FloatOfRank(x.w)
+	for _, x := range b.entries {
+		f := exact.FloatOfRank(x.value)
 		if math.IsInf(f, 0) || math.IsNaN(f) {
 			return false
 		}
@@ -63,7 +66,7 @@ func addFloats(b *bag, sum, squares *big.Rat) bool {
 			m = &moments{}
 			byExponent[exp] = m
 		}
-		m.add(int64(fraction*(1<<mantissa)), x.n)
+		m.add(int64(fraction*(1<<mantissa)), x.count)
 	}
 	for exp, m := range byExponent {
 		m.addTo(sum, squares, exact.Shifted(big.NewInt(1), exp-mantissa))
@@ -71,29 +74,30 @@ func addFloats(b *bag, sum, squares *big.Rat) bool {
 	return true
 }
 
-// moments are sums of whole numbers, each added so many times, and of their squares, lowest words first. They hold
-// 2^63 numbers of 64 bits.
+// moments holds the sum and the sum of squares of up to 2^63 64-bit integers, as little-endian multiword numbers.
 type moments struct {
 	plus, minus [3]uint64
 	squares     [4]uint64
 }
 
 func (m *moments) add(w int64, n uint64) {
-	to, size := &m.plus, uint64(w)
+	to := &m.plus
+	size := uint64(w)
 	if w < 0 {
-		to, size = &m.minus, -uint64(w)
+		to = &m.minus
+		size = -uint64(w)
 	}
 	hi, lo := bits.Mul64(size, n)
-	addWords(to[:], lo, hi)
+	add128(to[:], lo, hi)
 	hi, lo = bits.Mul64(size, size)
 	high, low := bits.Mul64(lo, n)
-	addWords(m.squares[:], low, high)
+	add128(m.squares[:], low, high)
 	high, low = bits.Mul64(hi, n)
-	addWords(m.squares[1:], low, high)
+	add128(m.squares[1:], low, high)
 }
 
-// addWords adds a number of two words.
-func addWords(to []uint64, lo, hi uint64) {
+// add128 adds a 128-bit number to a multiword number.
+func add128(to []uint64, lo, hi uint64) {
 	var carry uint64
 	to[0], carry = bits.Add64(to[0], lo, 0)
 	to[1], carry = bits.Add64(to[1], hi, carry)
@@ -102,7 +106,7 @@ func addWords(to []uint64, lo, hi uint64) {
 	}
 }
 
-// addTo adds the moments of the numbers times a unit.
+// addTo adds the moments to sum and squares, with each value scaled by unit.
 func (m *moments) addTo(sum, squares, unit *big.Rat) {
 	total := bigOf(m.plus[:])
 	total.Sub(total, bigOf(m.minus[:]))

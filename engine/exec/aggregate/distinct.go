@@ -12,63 +12,74 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// distinct is count(DISTINCT x) of what is computed: all values of all slots in one table, each behind its slot.
-type distinct struct {
-	of     plan.Type
-	n      []uint64
-	values textTable
-	buf    []byte
+// computedDistinct is count(DISTINCT x) for a computed x that is not TEXT. Most values fit 64 bits and go to words. The
+// others are encoded, prefixed with their slot, and interned in one table. Partial results carry all values encoded.
+type computedDistinct struct {
+	inputType plan.Type
+	words     wordLog
+	buffer    []uint64 // scratch of appendState
+	n         []uint64 // by slot: its number of entries in values
+	values    textTable
+	buf       []byte
 
-	order []int32 // the values by slot, made by begin
-	start []int   // of each slot in order; one more than slots
+	order []int32 // the ordinals of values, sorted by slot; set by beginRecord
+	start []int   // where each slot starts in order, with a final end offset
 }
 
-func (d *distinct) width() int64   { return 8 + 8 }
-func (d *distinct) grow(slots int) { d.n = grown(d.n, slots) }
+func (d *computedDistinct) bytesPerSlot() int64 { return logSlotBytes + 8 + 8 }
 
-// slotBytes is the length of the slot before a value.
+func (d *computedDistinct) grow(slots int) {
+	d.words.grow(slots)
+	d.n = extended(d.n, slots)
+}
+
+// slotBytes is the length of the slot prefix.
 const slotBytes = 4
 
-func (d *distinct) add(slot int32, v scalar.Value) int64 {
-	of := d.of
+func (d *computedDistinct) add(slot int32, v scalar.Value) int64 {
+	inputType := d.inputType
 	// The key of a DURATION has whole milliseconds, but a quotient such as gap(…) compares exactly.
 	if v.Kind == schema.KindDuration && v.Num.Quotient() && exact.Cmp(v.Num, exact.FromInt(v.I)) != 0 {
 		v = scalar.Number(v.Num)
-		of.Type = schema.Type{Kind: schema.KindDecimal}
+		inputType.Type = schema.Type{Kind: schema.KindDecimal}
 	}
-	d.buf = AppendValue(binary.LittleEndian.AppendUint32(d.buf[:0], uint32(slot)), v, of)
+	d.buf = AppendValue(binary.LittleEndian.AppendUint32(d.buf[:0], uint32(slot)), v, inputType)
 	return d.put(slot)
 }
 
-// addKey adds a value by its key.
-func (d *distinct) addKey(slot int32, key []byte) int64 {
+// addKey adds an encoded value.
+func (d *computedDistinct) addKey(slot int32, key []byte) int64 {
 	d.buf = append(binary.LittleEndian.AppendUint32(d.buf[:0], uint32(slot)), key...)
 	return d.put(slot)
 }
 
 // put adds the value in buf.
-func (d *distinct) put(slot int32) int64 {
+func (d *computedDistinct) put(slot int32) int64 {
+	key := d.buf[slotBytes:]
+	if len(key) == wordKeyBytes && key[0] == wordTagOf(d.inputType) {
+		return d.words.addTo(slot, uint64(wordOfKey(key)))
+	}
 	const orderBytes = 4
 	before := d.values.bytes()
-	if _, fresh := d.values.numberOf(d.buf); !fresh {
+	if _, isNew := d.values.internOne(d.buf); !isNew {
 		return d.values.bytes() - before
 	}
 	d.n[slot]++
 	return d.values.bytes() - before + orderBytes
 }
 
-func (d *distinct) value(slot int32) (scalar.Value, error) {
-	return scalar.Number(exact.FromUint(d.n[slot])), nil
+func (d *computedDistinct) result(slot int32) (scalar.Value, error) {
+	return scalar.Number(exact.FromUint(d.words.counts()[slot] + d.n[slot])), nil
 }
 
-func (d *distinct) field() arrow.DataType {
+func (d *computedDistinct) stateType() arrow.DataType {
 	return arrow.ListOfNonNullable(arrow.BinaryTypes.Binary)
 }
 
-func (d *distinct) left(slot int32) bool { return d.n[slot] > 0 }
+func (d *computedDistinct) hasUnsent(slot int32) bool { return d.words.counts()[slot]+d.n[slot] > 0 }
 
-// begin sorts the values by slot before the first record.
-func (d *distinct) begin() {
+// beginRecord sorts the values by slot before the first record.
+func (d *computedDistinct) beginRecord() {
 	if d.start != nil {
 		return
 	}
@@ -85,16 +96,22 @@ func (d *distinct) begin() {
 	}
 }
 
-// pieceValues is the number of values that one row of a record holds at most.
-const pieceValues = 4096
+// maxValuesPerRow limits the values in one row of a partial result. A larger state is split over several rows.
+const maxValuesPerRow = 4096
 
-// appendState appends the values of a slot from begin's order, up to a piece of them, and forgets them.
-func (d *distinct) appendState(b array.Builder, slot int32) int {
+// appendState moves up to maxValuesPerRow values of a slot into the builder.
+func (d *computedDistinct) appendState(b array.Builder, slot int32) int {
 	list := b.(*array.ListBuilder)
 	list.Append(true)
 	values := list.ValueBuilder().(*array.BinaryBuilder)
-	bytes := 8
-	for range pieceValues {
+	d.buffer = extended(d.buffer, maxValuesPerRow)
+	words := d.words.take(slot, d.buffer)
+	for _, word := range words {
+		d.buf = binary.LittleEndian.AppendUint64(append(d.buf[:0], wordTagOf(d.inputType)), word)
+		values.Append(d.buf)
+	}
+	bytes := 8 + (wordKeyBytes+4)*len(words)
+	for range maxValuesPerRow - len(words) {
 		if d.n[slot] == 0 || bytes > maxBytes/4 {
 			break
 		}
@@ -106,31 +123,32 @@ func (d *distinct) appendState(b array.Builder, slot int32) int {
 	return bytes
 }
 
-func (d *distinct) merge(slot int32, col arrow.Array, i int) (int64, error) {
+func (d *computedDistinct) mergeState(slot int32, col arrow.Array, i int) (int64, error) {
 	list, ok := col.(*array.List)
 	if !ok {
-		return 0, errValue
+		return 0, errCorruptValue
 	}
 	values, ok := list.ListValues().(*array.Binary)
 	if !ok {
-		return 0, errValue
+		return 0, errCorruptValue
 	}
-	grew := int64(0)
+	growth := int64(0)
 	from, to := list.ValueOffsets(i)
 	for j := int(from); j < int(to); j++ {
-		grew += d.addKey(slot, values.Value(j))
+		growth += d.addKey(slot, values.Value(j))
 	}
-	return grew, nil
+	return growth, nil
 }
 
-func (d *distinct) join(slots []int32, other tally, from []int32) int64 {
-	return joinEach(slots, other, from, d.joinSlot)
+func (d *computedDistinct) mergeFrom(slots []int32, other aggregator, from []int32) int64 {
+	growth := d.words.mergeLog(slots, wordLogOf(other), from)
+	return growth + mergeEach(slots, other, from, d.mergeSlot)
 }
 
-func (d *distinct) joinSlot(slot int32, o *distinct, from int32) (grew int64) {
-	o.begin()
+func (d *computedDistinct) mergeSlot(slot int32, o *computedDistinct, from int32) (growth int64) {
+	o.beginRecord()
 	for _, i := range o.order[o.start[from]:o.start[from+1]] {
-		grew += d.addKey(slot, o.values.text(i)[slotBytes:])
+		growth += d.addKey(slot, o.values.text(i)[slotBytes:])
 	}
-	return grew
+	return growth
 }

@@ -1,18 +1,31 @@
-// Package aggregate owns the groups of grouped statements: which rows are of one group, the states of the
-// totals of each, the Arrow records in which states travel from shard to coordinator, and their exact
-// merging. It does not know where rows come from (package eval feeds it) nor how an answer is ordered.
+// Package aggregate owns the hash table of GROUP BY: it maps keys to groups, keeps each group's aggregate states, and
+// serialises and merges them. It does not read rows (package groupby does) or order the result (package answer does).
 //
-// A Table gives each combination of values a slot. Values group as = compares: DECIMAL 1.0 and 1.00 are one
-// group, and so are the FLOATs −0 and 0; null is a value of its own. A slot's totals are states that can be
-// added to one at a time, by slices, or by merging a state of another table, and that are the same
-// whatever the order: sums have room to spare and are asked whether they fit at the end only.
+// # Terms
 //
-// A key is never made of bytes while rows are added. Each term numbers its values in a hash table of its own, of
-// words or of texts, and a chain of tables of packed pairs combines the numbers. All of these are probed in
-// batches, and hold no pointers but those to pages of text. Words that lie close together are found in an array instead.
-// Keys of bytes exist only in records.
+//   - A term is one expression of GROUP BY.
+//   - An ordinal is a dense number, from 0, for a distinct value. Interning a value finds or assigns its ordinal.
+//   - A slot is the index of a group. Aggregate states are arrays indexed by slot.
+//   - A word is a value in its 64-bit form, such as a DECIMAL at the scale of its type.
+//   - Aggregate i is plan.Query.Totals[i].
 //
-// Counts, sums and extremes by several terms may wait in a Direct, which has a cell for each combination of the terms' numbers.
+// # Steps
 //
-// What a table holds is counted against a budget, beyond which adding fails with a diag.Limit.
+//  1. The caller interns each term's values for a batch of rows (term.go). Each term has its own table, of words or of
+//     texts.
+//  2. [Table.Slots] combines the ordinals pairwise into slots (slots.go). No byte key is built for a row.
+//  3. The caller adds each aggregate's input to these slots (bulk.go). An aggregator holds the states of one aggregate.
+//  4. Tables of one process are combined by [Table.MergeTable]. Between nodes they travel as Arrow records: see [Table.Send]
+//     and [Table.Merge].
+//  5. The results are read by slot (result.go).
+//
+// # Invariants
+//
+//   - Values group as = compares them: DECIMAL 1.0 and 1.00 are one group, and so are the FLOATs -0 and 0. Null is a group
+//     too.
+//   - A result does not depend on the order of adding or merging. Sums have spare bits, and overflow is checked only at the
+//     end.
+//   - Memory is charged to a budget, beyond which adding fails with a diag.Limit. Methods of aggregators return their growth
+//     in bytes for that purpose.
+//   - Hash tables are probed in batches, so that cache misses overlap. They hold no pointers except to pages of text.
 package aggregate

@@ -70,7 +70,7 @@ func TestFind(t *testing.T) {
 	var k textTable
 	for round := range 2 {
 		for i := range 10_000 {
-			n, fresh := k.numberOf([]byte(strconv.Itoa(i)))
+			n, fresh := k.internOne([]byte(strconv.Itoa(i)))
 			if int(n) != i || fresh != (round == 0) {
 				t.Fatalf("key %d is %d, new: %v", i, n, fresh)
 			}
@@ -97,7 +97,7 @@ func fill(t testing.TB, table *Table, rng *rand.Rand, rows, groups int) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		table.Rows(0, slot, 1)
+		table.AddCount(0, slot, 1)
 		cents := scalar.Number(exact.Decimal(exact.Int(rng.Int64N(1000)-500), 2))
 		float := scalar.Number(exact.FromFloat(rng.NormFloat64()))
 		text := scalar.Text(strconv.Itoa(rng.IntN(9000)))
@@ -114,8 +114,8 @@ func rowsOf(t testing.TB, table *Table) map[string]string {
 	out := map[string]string{}
 	for slot := range int32(table.Len()) {
 		text := ""
-		for i := range table.tallies {
-			v, err := table.Total(i, slot)
+		for i := range table.aggregators {
+			v, err := table.Result(i, slot)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -137,7 +137,7 @@ func TestMerge(t *testing.T) {
 		fill(t, all, rand.New(rand.NewPCG(1, uint64(part))), 30_000, 3)
 		one := New(q, budget)
 		fill(t, one, rand.New(rand.NewPCG(1, uint64(part))), 30_000, 3)
-		if err := joined.Join(one); err != nil {
+		if err := joined.MergeTable(one); err != nil {
 			t.Fatal(err)
 		}
 		one = New(q, budget)
@@ -198,7 +198,7 @@ func FuzzMerge(f *testing.F) {
 			table.Value(0, slot)
 			table.ValueText(0, slot)
 			for i := range q.Totals {
-				table.Total(i, slot)
+				table.Result(i, slot)
 			}
 		}
 	})
@@ -250,9 +250,9 @@ func TestSumCodesAtTheirBound(t *testing.T) {
 			for i := 0; i < n; i += 64 { // rows that do not count may hold anything
 				codes[i], values[i] = 200, math.MaxInt64
 			}
-			var sums [1]Summed
+			var sums [1]CountSum
 			SumCodes(sums[:], codes, values, 0, mask, 1<<size-1)
-			if want := (Summed{n - n/64, (n - n/64) * value}); sums[0] != want {
+			if want := (CountSum{n - n/64, (n - n/64) * value}); sums[0] != want {
 				t.Errorf("of %d: %v, want %v", value, sums[0], want)
 			}
 		}
@@ -279,7 +279,7 @@ func checkCodes[C Code](t *testing.T, codes []C, values []uint16, mask []uint64)
 		rows++
 	}
 	CountCodes(count[:], codes, mask)
-	var sums [256]Summed
+	var sums [256]CountSum
 	SumCodes(sums[:], codes, values, base, mask, 1<<16)
 	for c, s := range sums {
 		counted[c], sum[c] = s.N, s.Sum

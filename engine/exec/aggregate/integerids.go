@@ -6,25 +6,26 @@ import (
 	"github.com/musterdb/muster/engine/internal/digits"
 )
 
-// Most bases have integers for ids. Groups by contact keep them so, for as long as all ids are integers and nobody asks for their
-// texts: they are then joined and sorted as words, and printed once, into the answer.
+// Most bases use integers as contact ids. GROUP BY contact keeps them as integers while all ids are integers and no caller
+// needs their text. They are then merged and sorted as integers, and formatted only once, for the result.
 
-// spelledIDBytes is what is reserved for an integer id. It is about what its text takes, so that spelling it out cannot fail.
-const spelledIDBytes = 20
+// formattedIDBytes is reserved for each integer id. It covers the id's text, so that formatting it later cannot exceed the
+// budget.
+const formattedIDBytes = 20
 
-// NumberIntegerIDs is NumberTexts of at most ProbeBatch contacts whose ids are integers, none of them negative.
-func (t *Table) NumberIntegerIDs(term int, numbers []int32, ids []int64) error {
+// InternIntegerIDs is like InternTexts for at most ProbeBatch non-negative integer contact ids.
+func (t *Table) InternIntegerIDs(term int, ordinals []int32, ids []int64) error {
 	v := &t.terms[term]
-	if term != t.contact || t.byKeys || v.spelled.len() > 0 {
-		batch := TextBatch{Bytes: make([]byte, 0, len(ids)*spelledIDBytes)}
+	if term != t.contact || t.byKeys || v.textValues.len() > 0 {
+		batch := TextBatch{Bytes: make([]byte, 0, len(ids)*formattedIDBytes)}
 		batch.addIntegers(ids)
-		return t.NumberTexts(term, numbers, &batch)
+		return t.InternTexts(term, ordinals, &batch)
 	}
-	if err := t.take(spelledIDBytes * int64(len(ids))); err != nil {
+	if err := t.charge(formattedIDBytes * int64(len(ids))); err != nil {
 		return err
 	}
 	for i := range ids {
-		numbers[i] = int32(len(v.integers) + i)
+		ordinals[i] = int32(len(v.integers) + i)
 	}
 	v.appendIntegers(ids)
 	return t.growSlots()
@@ -42,31 +43,31 @@ func (t *Table) IntegerIDs(dst []int64, term int, slots []int32) []int64 {
 		return nil
 	}
 	dst = slices.Grow(dst, len(slots))
-	var numbers [ProbeBatch]int32
+	var ordinals [ProbeBatch]int32
 	for batch := range slices.Chunk(slots, ProbeBatch) {
-		t.numbersAt(term, batch, numbers[:])
-		for _, number := range numbers[:len(batch)] {
-			dst = append(dst, integers[number])
+		t.ordinalsAt(term, batch, ordinals[:])
+		for _, ordinal := range ordinals[:len(batch)] {
+			dst = append(dst, integers[ordinal])
 		}
 	}
 	return dst
 }
 
-// texts returns the texts of the term. Ids that are kept as integers become texts for good.
+// texts returns the term's texts. It converts integer ids to texts permanently.
 func (v *termValues) texts() *textTable {
 	if v.integers != nil {
-		v.spellOut()
+		v.formatIDs()
 	}
-	return &v.spelled
+	return &v.textValues
 }
 
-func (v *termValues) spellOut() {
-	var numbers [ProbeBatch]int32
+func (v *termValues) formatIDs() {
+	var ordinals [ProbeBatch]int32
 	batch := new(TextBatch)
 	for ids := range slices.Chunk(v.integers, ProbeBatch) {
 		batch.Reset()
 		batch.addIntegers(ids)
-		v.spelled.storeAll(numbers[:], batch)
+		v.textValues.storeAll(ordinals[:], batch)
 	}
 	v.integers = nil
 }

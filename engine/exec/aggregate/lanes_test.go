@@ -12,7 +12,7 @@ import (
 // TestTotalsByCodes holds counts and sums against one row at a time, with and without lanes. Rows outside the mask have any code.
 func TestTotalsByCodes(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
-	for _, rows := range []int{3, laneRows - 1, laneRows + 3, 9001} {
+	for _, rows := range []int{3, minLaneRows - 1, minLaneRows + 3, 9001} {
 		for _, percent := range []int{30, 90, 100} {
 			for _, most := range []int64{100, 1 << 39, 1 << 45} {
 				checkTotalsByCodes[uint8](t, rng, rows, percent, 7, most)
@@ -27,7 +27,7 @@ func TestTotalsByCodes(t *testing.T) {
 func checkTotalsByCodes[C Code](t *testing.T, rng *rand.Rand, rows, percent, bound int, most int64) {
 	t.Helper()
 	codes, values, mask := make([]C, rows), make([]int64, rows), make([]uint64, kernel.Words(rows))
-	want, wantCounts := make([]Summed, bound), make([]uint64, bound)
+	want, wantCounts := make([]CountSum, bound), make([]uint64, bound)
 	for i := range rows {
 		codes[i], values[i] = C(rng.Uint32()), int64(rng.Uint64())
 		if rng.IntN(100) < percent {
@@ -41,7 +41,7 @@ func checkTotalsByCodes[C Code](t *testing.T, rng *rand.Rand, rows, percent, bou
 	if percent == 100 {
 		mask = nil
 	}
-	got, counts := make([]Summed, bound), make([]uint64, bound)
+	got, counts := make([]CountSum, bound), make([]uint64, bound)
 	SumCodes(got, codes, values, -most, mask, uint64(most))
 	CountCodes(counts, codes, mask)
 	if !slices.Equal(got, want) || !slices.Equal(counts, wantCounts) {

@@ -9,18 +9,18 @@ import (
 func TestPairLog(t *testing.T) {
 	rng := seeded(t)
 	const slots = 300
-	log, counts := pairLog{sets: make([]*numbers, slots)}, make([]uint64, slots)
+	log, counts := pairLog{sets: make([]*intSet, slots)}, make([]uint64, slots)
 	want := make([]map[uint64]bool, slots)
 	for slot := range want {
 		want[slot] = map[uint64]bool{}
 	}
 	for most := 500; most <= 5000; most += 500 {
 		for range 4000 {
-			p := slotNumber{rng.Int32N(1 + rng.Int32N(1+rng.Int32N(slots))), rng.Int32N(1 + rng.Int32N(int32(most)))}
+			p := slotOrdinal{rng.Int32N(1 + rng.Int32N(1+rng.Int32N(slots))), rng.Int32N(1 + rng.Int32N(int32(most)))}
 			log.pairs = append(log.pairs, p)
-			want[p.slot][uint64(p.number)] = true
+			want[p.slot][uint64(p.ordinal)] = true
 		}
-		log.settle(counts, most)
+		log.compact(counts, most)
 	}
 	if log.sets[0] == nil || len(log.pairs) == 0 {
 		t.Fatalf("the test does not reach both forms: %d pairs are in the log", len(log.pairs))

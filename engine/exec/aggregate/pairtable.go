@@ -4,128 +4,202 @@ import (
 	"math/bits"
 
 	"github.com/musterdb/muster/engine/internal/recycle"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
-// pairTable numbers packed pairs. Where both halves have few values and many of their combinations occur, as with country and city,
-// a direct-addressed array replaces the hash index. The zero value is empty.
+// pairTable interns packed pairs of ordinals. A direct-addressed array, the grid, sits in front of the hash index. The first
+// pair that maps to a cell owns it, and only colliding pairs are hashed. The zero value is empty.
+//
+// If many combinations occur, as with country and city, each has its own cell. If one half nearly determines the other, as
+// an order determines its store, that half alone selects the cell. Otherwise there is no grid.
 type pairTable struct {
 	WordTable
 
-	grid       []int32 // at first<<secondBits | second: the pair's number plus 1, or 0. nil while the hash index is in use
-	secondBits uint
-	expected   int // there will be at least so many pairs
+	grid   []int32 // by cell: the ordinal of its pair plus 1, or 0
+	layout gridLayout
+
+	seen     int64 // the OR of all pairs
+	reviewAt int   // the number of pairs at which the layout is chosen again
+	expected int   // about how many pairs there will be; 0 if that is not known
 }
 
-// A grid has at most maxGridCells, and at most cellsPerPair for each pair that has occurred.
+// gridLayout is the number of low bits of each half of a pair that address a cell. The zero value means no grid.
+type gridLayout struct{ firstBits, secondBits uint8 }
+
+// A grid may have cellsPerPair cells for each pair, or minGridLimit if that is more.
 const (
-	maxGridCells = 1 << 20
+	minGridLimit = 1 << 12
 	cellsPerPair = 32
 )
 
+// layoutOf returns the smallest collision-free layout for pairs whose halves are no wider than those of pair.
+func layoutOf(pair int64) gridLayout {
+	return gridLayout{uint8(bits.Len32(uint32(pair>>32) | 1)), uint8(bits.Len32(uint32(pair) | 1))}
+}
+
+func (l gridLayout) cells() int64 {
+	if l == (gridLayout{}) {
+		return 0
+	}
+	return 1 << (l.firstBits + l.secondBits)
+}
+
+// mask returns the bits of a pair that make its cell.
+func (l gridLayout) mask() int64 { return (1<<l.firstBits-1)<<32 | (1<<l.secondBits - 1) }
+
+// cellOf returns the cell of a pair that has no bits outside the mask.
+func (l gridLayout) cellOf(masked int64) uint32 {
+	return uint32(masked>>32)<<(l.secondBits&31) | uint32(masked)
+}
+
+// cellsUsed returns the number of distinct cells that the pairs map to.
+func (l gridLayout) cellsUsed(pairs []int64) int {
+	used := recycle.Make[uint64](kernel.Words(int(l.cells())))
+	mask := l.mask()
+	defer recycle.Free(&used)
+	for _, pair := range pairs {
+		cell := l.cellOf(pair & mask)
+		used[cell>>6] |= 1 << (cell & 63)
+	}
+	return kernel.Count(used)
+}
+
 func (p *pairTable) allBytes() int64 { return p.Bytes() + 4*int64(len(p.grid)) }
 
-// fit chooses between the grid and the hash index, for halves below two bounds. A grid may take so many bytes. The bounds only grow, so
-// the choice changes a few times for each doubling at most.
-func (p *pairTable) fit(firsts, seconds int, maxBytes int64) {
-	if p.grid != nil && seconds <= 1<<p.secondBits && firsts <= len(p.grid)>>p.secondBits {
+// adaptLayout chooses a grid of at most maxBytes before more pairs are interned. It reconsiders only when the number of
+// pairs or the range of a half has doubled.
+func (p *pairTable) adaptLayout(more []int64, maxBytes int64) {
+	before := layoutOf(p.seen)
+	seen := p.seen
+	for _, pair := range more {
+		seen |= pair
+	}
+	p.seen = seen
+	if layoutOf(seen) == before && p.Len() < p.reviewAt {
 		return
 	}
-	secondBits := uint(bits.Len(uint(seconds - 1)))
-	cells := int64(1) << bits.Len(uint(firsts-1)) << secondBits
-	pairs := max(p.Len(), p.expected)
-	indexIsCached := indexLength(pairs, 0) <= cachedEntries
-	switch {
-	case !indexIsCached && cells <= min(maxGridCells, cellsPerPair*int64(pairs), maxBytes/4):
-		recycle.Free(&p.index)
-		p.indexed = 0
-		recycle.Free(&p.grid)
-		p.grid, p.secondBits = recycle.Make[int32](int(cells)), secondBits
-		for number, pair := range p.words {
-			p.grid[p.cellOf(pair)] = int32(number) + 1
+	p.reviewAt = max(2*p.Len(), ProbeBatch)
+	if best := p.bestLayout(maxBytes / 4); best != p.layout {
+		p.rebuild(best)
+	}
+}
+
+// bestLayout returns a collision-free layout if it fits, or else the half that separates more than two thirds of the pairs,
+// or else no grid.
+func (p *pairTable) bestLayout(maxCells int64) (best gridLayout) {
+	maxCells = min(maxCells, max(minGridLimit, cellsPerPair*int64(max(p.Len(), p.expected))))
+	full := layoutOf(p.seen)
+	if full.cells() <= maxCells {
+		return full
+	}
+	mostUsed := p.Len() * 2 / 3
+	for _, half := range []gridLayout{{firstBits: full.firstBits}, {secondBits: full.secondBits}} {
+		if half.cells() > maxCells || half.cells() <= int64(mostUsed) {
+			continue
 		}
-	case p.grid != nil:
-		recycle.Free(&p.grid)
-		p.rebuildIndex()
+		if used := half.cellsUsed(p.words); used > mostUsed {
+			best = half
+			mostUsed = used
+		}
+	}
+	return best
+}
+
+// rebuild puts all pairs into a new grid and a new index. Each keeps its ordinal.
+func (p *pairTable) rebuild(layout gridLayout) {
+	recycle.Free(&p.grid)
+	recycle.Free(&p.index)
+	p.indexed = 0
+	p.layout = layout
+	p.grid = recycle.Make[int32](int(layout.cells()))
+	if len(p.grid) == 0 {
+		p.rehash(indexLength(max(p.Len(), p.expected), 0))
+	}
+	grid := p.grid
+	mask := layout.mask()
+	for ordinal, pair := range p.words {
+		if cell := layout.cellOf(pair & mask); len(grid) > 0 && grid[cell] == 0 {
+			grid[cell] = int32(ordinal) + 1
+		} else {
+			p.addToIndex(int32(ordinal))
+		}
 	}
 }
 
-func (p *pairTable) cellOf(pair int64) uint32 {
-	return uint32(pair>>32)<<(p.secondBits&31) | uint32(pair)
-}
-
-// rebuildIndex indexes all pairs. Numbering them again in their order gives each the number that it had.
-func (p *pairTable) rebuildIndex() {
-	pairs := p.words
-	p.words = pairs[:0] // which never needs more room than it has, so pairs is not recycled
-	var numbers [ProbeBatch]int32
-	for from := 0; from < len(pairs); from += ProbeBatch {
-		batch := pairs[from:min(from+ProbeBatch, len(pairs))]
-		p.Number(numbers[:], batch, firstRows[:len(batch)])
+// internByGrid interns at most ProbeBatch pairs, for which there must be capacity. It returns, in buf, the indexes of the
+// pairs that collided and must be hashed.
+func (p *pairTable) internByGrid(ordinals []int32, pairs []int64, buf *[ProbeBatch]uint32) []uint32 {
+	grid := p.grid
+	layout := p.layout
+	mask := p.layout.mask()
+	ordinals = ordinals[:len(pairs)]
+	if !p.readCells(ordinals, pairs) {
+		for _, i := range UnresolvedRows(buf[:], ordinals, firstRows[:len(pairs)]) {
+			cell := &grid[layout.cellOf(pairs[i]&mask)]
+			if *cell == 0 {
+				p.words = append(p.words, pairs[i])
+				*cell = int32(len(p.words))
+			}
+			ordinals[i] = *cell - 1
+		}
 	}
-}
 
-// numberByGrid sets numbers[i] to the number of pairs[i], of which there are at most ProbeBatch.
-func (p *pairTable) numberByGrid(numbers []int32, pairs []int64) {
-	// The first loop takes no branch on what it loads, so its cache misses overlap. It lists the pairs that may be new.
-	var unknown [ProbeBatch]uint8
-	grid, n := p.grid, uint32(0)
-	numbers = numbers[:len(pairs)]
+	// A layout that covers all bits has no collisions.
+	if p.seen&^mask == 0 {
+		return nil
+	}
+	others := buf[:0]
+	words := p.words
 	for i, pair := range pairs {
-		numbers[i] = grid[p.cellOf(pair)] - 1
-	}
-	for i, number := range numbers {
-		unknown[n%ProbeBatch] = uint8(i)
-		n += uint32(number) >> 31
-	}
-	enlarge(&p.words, len(p.words)+int(n))
-	for _, i := range unknown[:n] {
-		cell := &grid[p.cellOf(pairs[i])]
-		if *cell == 0 {
-			p.words = append(p.words, pairs[i])
-			*cell = int32(len(p.words))
+		if words[ordinals[i]] != pair {
+			others = append(others, uint32(i))
 		}
-		numbers[i] = *cell - 1
 	}
+	return others
 }
 
-// numberPairs sets numbers[k] to the number that Table.pairs[i] has for pairs[k], of which there are at most ProbeBatch.
-func (t *Table) numberPairs(i int, numbers []int32, pairs []int64) error {
+// readCells reads the ordinal in each pair's cell, or -1 if it is empty, and reports whether all were found. It does not branch on
+// what it loads, so its cache misses overlap.
+//
+//go:noinline
+func (p *pairTable) readCells(ordinals []int32, pairs []int64) bool {
+	grid := p.grid
+	layout := p.layout
+	mask := p.layout.mask()
+	all := int32(0)
+	for i, pair := range pairs[:len(ordinals)] {
+		ordinal := grid[layout.cellOf(pair&mask)] - 1
+		ordinals[i] = ordinal
+		all |= ordinal
+	}
+	return all >= 0
+}
+
+// internPairs interns at most ProbeBatch pairs in t.pairs[i].
+func (t *Table) internPairs(i int, ordinals []int32, pairs []int64) error {
 	p := &t.pairs[i]
-	firsts := t.terms[0].len()
-	if i > 0 {
-		firsts = t.pairs[i-1].Len()
+	if t.contact < 0 || t.coded != nil { // otherwise newSlots may have added pairs that must stay unindexed
+		before := p.allBytes()
+		// Where memory is short, a grid takes no more than the index that it replaces.
+		p.adaptLayout(pairs, max(t.budget/4-t.used, wordEntryBytes*int64(p.Len())))
+		if err := t.charge(p.allBytes() - before); err != nil {
+			return err
+		}
 	}
-	before := p.allBytes()
-	if t.contact < 0 { // else the halves are codes without a known bound, or pairs are missing in the index
-		// Where memory is short, it is left to the groups.
-		p.fit(firsts, t.terms[i+1].len(), t.budget/4-t.used)
+	if len(p.grid) == 0 {
+		return t.internAll(&p.WordTable, ordinals, pairs, firstRows[:len(pairs)])
 	}
-	if p.grid != nil {
-		p.numberByGrid(numbers, pairs)
-	}
-	if err := t.take(p.allBytes() - before); err != nil {
+	if err := t.reservePairs(i, p.Len()+len(pairs)); err != nil {
 		return err
 	}
-	if p.grid != nil {
-		return t.growSlots()
-	}
-	return t.numberAll(&p.WordTable, numbers, pairs, firstRows[:len(pairs)])
+	var buf [ProbeBatch]uint32
+	return t.internAll(&p.WordTable, ordinals, pairs, p.internByGrid(ordinals, pairs, &buf))
 }
 
-// expectGroups makes room in a table of two or more terms that will have at least so many groups.
-func (t *Table) expectGroups(groups int) error {
-	last := len(t.pairs) - 1
-	t.pairs[last].expected = groups
-	if err := t.reservePairs(last, groups); err != nil {
-		return err
-	}
-	return t.reserveSlots(groups)
-}
-
-// reservePairs gives Table.pairs[i] the capacity for so many pairs in all. Its index stays as it is.
+// reservePairs grows the capacity of Table.pairs[i], without rebuilding its index.
 func (t *Table) reservePairs(i, pairs int) error {
 	p := &t.pairs[i]
-	if err := t.take(p.wordsGrowth(pairs - p.Len())); err != nil {
+	if err := t.charge(p.wordsGrowth(pairs - p.Len())); err != nil {
 		return err
 	}
 	enlarge(&p.words, pairs)

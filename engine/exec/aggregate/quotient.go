@@ -10,7 +10,7 @@ import (
 // Quotients adds quotients to one sum or avg of a table. It adds up the numerators of each slot and denominator, so that a fraction is
 // made once for each of these and not for each row. The zero value is ready.
 type Quotients struct {
-	places WordTable // of parts, by slot and denominator
+	places WordTable // maps (slot, denominator) to an index in parts
 	parts  []quotientPart
 	scale  uint8
 }
@@ -22,10 +22,10 @@ type quotientPart struct {
 	slot int32
 }
 
-// maxQuotientParts is the number of parts at which they are handed to the table: 4 MiB with their places.
+// maxQuotientParts is the number of parts that triggers a flush: 4 MiB with their index.
 const maxQuotientParts = 1 << 16
 
-// Add adds nums[row] / dens[row] / 10^scale to total i of slots[row] for each of the rows, by the next Flush at the latest. The
+// Add adds nums[row] / dens[row] / 10^scale to aggregate i of slots[row] for each of the rows, by the next Flush at the latest. The
 // denominators are positive.
 func (q *Quotients) Add(t *Table, i int, slots []int32, nums, dens []int64, scale uint8, rows []uint32) error {
 	if scale != q.scale {
@@ -40,22 +40,22 @@ func (q *Quotients) Add(t *Table, i int, slots []int32, nums, dens []int64, scal
 				return err
 			}
 		}
-		var place int32
-		if dens[row] > math.MaxUint32 { // it has no room beside the slot, and gets a part of its own
-			place = q.places.appendUnindexed(0)
+		var position int32
+		if dens[row] > math.MaxUint32 { // too large to pack with the slot, so it gets its own part
+			position = q.places.appendUnindexed(0)
 		} else {
-			place = q.places.numberOf(int64(slots[row])<<32 | dens[row])
+			position = q.places.internOne(int64(slots[row])<<32 | dens[row])
 		}
-		if int(place) == len(q.parts) {
+		if int(position) == len(q.parts) {
 			q.parts = append(q.parts, quotientPart{slot: slots[row], den: dens[row]})
 		}
-		q.parts[place].n++
-		q.parts[place].sum.AddInt64(nums[row])
+		q.parts[position].n++
+		q.parts[position].sum.AddInt64(nums[row])
 	}
 	return nil
 }
 
-// Flush hands what was added to total i of the table.
+// Flush adds the buffered sums to aggregate i of the table.
 func (q *Quotients) Flush(t *Table, i int) error {
 	for _, p := range q.parts {
 		x, err := exact.Ratio(p.sum, exact.Int(p.den), q.scale)
@@ -67,6 +67,7 @@ func (q *Quotients) Flush(t *Table, i int) error {
 			return err
 		}
 	}
-	q.places, q.parts = WordTable{}, q.parts[:0]
+	q.places = WordTable{}
+	q.parts = q.parts[:0]
 	return nil
 }

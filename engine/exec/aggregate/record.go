@@ -17,13 +17,13 @@ const (
 	maxBytes = 2 << 20
 )
 
-// Schema returns the schema of partial answers: the values of Query.Group, one after the other, in the
-// column "key", then the state of each total. A row adds to its group: a group may have several.
+// Schema returns the schema of partial results: a column "key" with the concatenated encoded values of Query.Group, then one
+// column of states for each aggregate. A group may span several rows, which the receiver merges.
 func Schema(q *plan.Query) *arrow.Schema {
 	fields := []arrow.Field{{Name: "key", Type: arrow.BinaryTypes.Binary}}
 	for i := range q.Totals {
 		fields = append(fields, arrow.Field{
-			Name: strconv.Itoa(i), Type: newTally(&q.Totals[i]).field(), Nullable: true,
+			Name: strconv.Itoa(i), Type: newAggregator(&q.Totals[i]).stateType(), Nullable: true,
 		})
 	}
 	return arrow.NewSchema(fields, nil)
@@ -33,78 +33,82 @@ func Schema(q *plan.Query) *arrow.Schema {
 // used afterwards.
 func (t *Table) Send(emit func(arrow.Record) error) error {
 	defer t.lease.Release()
+	if err := t.Complete(); err != nil {
+		return err
+	}
 	s := sender{table: t, build: array.NewRecordBuilder(memory.DefaultAllocator, Schema(t.query)), emit: emit}
 	s.numbers = make([]int32, len(t.terms))
 	defer s.build.Release()
-	for _, y := range t.tallies {
-		if d, ok := y.(lists); ok {
-			d.begin()
-			s.lists = append(s.lists, d)
+	for _, agg := range t.aggregators {
+		if d, ok := agg.(splittableAggregator); ok {
+			d.beginRecord()
+			s.splittable = append(s.splittable, d)
 		}
 	}
 	for slot := range int32(t.Len()) {
-		if err := s.slot(slot); err != nil {
+		if err := s.appendGroup(slot); err != nil {
 			return err
 		}
 	}
 	return s.flush()
 }
 
+// sender serialises a table into records of bounded size.
 type sender struct {
-	table *Table
-	lists []lists
-	build *array.RecordBuilder
-	emit  func(arrow.Record) error
-	rows  int
-	bytes int
+	table      *Table
+	splittable []splittableAggregator
+	build      *array.RecordBuilder
+	emit       func(arrow.Record) error
+	rows       int
+	bytes      int
 
-	key     []byte  // of the slot at hand
-	numbers []int32 // of its terms
+	key     []byte  // of the current slot
+	numbers []int32 // the ordinals of its terms
 }
 
-// slot appends the rows of a slot: one, and more while a list is not at its end.
-func (s *sender) slot(slot int32) error {
+// appendGroup appends one row for a slot, and continuation rows until its large states are exhausted.
+func (s *sender) appendGroup(slot int32) error {
 	s.table.unpack(s.numbers, slot)
 	s.key = s.key[:0]
-	for term, number := range s.numbers {
-		s.key = s.table.terms[term].appendKey(s.key, number)
+	for term, ordinal := range s.numbers {
+		s.key = s.table.terms[term].appendKey(s.key, ordinal)
 	}
-	s.row(slot, false)
-	for s.unsent(slot) {
-		if err := s.room(); err != nil {
+	s.appendRow(slot, false)
+	for s.hasUnsent(slot) {
+		if err := s.flushIfFull(); err != nil {
 			return err
 		}
-		s.row(slot, true)
+		s.appendRow(slot, true)
 	}
-	return s.room()
+	return s.flushIfFull()
 }
 
-func (s *sender) unsent(slot int32) bool {
-	for _, d := range s.lists {
-		if d.left(slot) {
+func (s *sender) hasUnsent(slot int32) bool {
+	for _, d := range s.splittable {
+		if d.hasUnsent(slot) {
 			return true
 		}
 	}
 	return false
 }
 
-// row appends the state of a slot, or what is left of its lists.
-func (s *sender) row(slot int32, rest bool) {
+// appendRow appends the states of a slot. In a continuation row all but the splittable states are empty.
+func (s *sender) appendRow(slot int32, isContinuation bool) {
 	s.build.Field(0).(*array.BinaryBuilder).Append(s.key)
 	s.bytes += len(s.key) + 4
-	for i, y := range s.table.tallies {
+	for i, agg := range s.table.aggregators {
 		b := s.build.Field(i + 1)
-		if _, list := y.(lists); rest && !list {
-			appendNothing(b)
+		if _, isSplittable := agg.(splittableAggregator); isContinuation && !isSplittable {
+			appendEmptyState(b)
 			continue
 		}
-		s.bytes += y.appendState(b, slot)
+		s.bytes += agg.appendState(b, slot)
 	}
 	s.rows++
 }
 
-// appendNothing appends the state of no value.
-func appendNothing(b array.Builder) {
+// appendEmptyState appends a state whose merge changes nothing.
+func appendEmptyState(b array.Builder) {
 	if n, ok := b.(*array.Uint64Builder); ok {
 		n.Append(0)
 		return
@@ -112,7 +116,7 @@ func appendNothing(b array.Builder) {
 	b.AppendNull()
 }
 
-func (s *sender) room() error {
+func (s *sender) flushIfFull() error {
 	if s.rows < maxRows && s.bytes < maxBytes {
 		return nil
 	}
@@ -124,8 +128,8 @@ func (s *sender) flush() error {
 		return nil
 	}
 	s.rows, s.bytes = 0, 0
-	for _, d := range s.lists {
-		d.begin()
+	for _, d := range s.splittable {
+		d.beginRecord()
 	}
 	rec := s.build.NewRecord()
 	defer rec.Release()
@@ -135,7 +139,7 @@ func (s *sender) flush() error {
 // Merge adds a record of Schema.
 func (t *Table) Merge(rec arrow.Record) error {
 	key, ok := rec.Column(0).(*array.Binary)
-	if !ok || int(rec.NumCols()) != len(t.tallies)+1 {
+	if !ok || int(rec.NumCols()) != len(t.aggregators)+1 {
 		return diag.New(diag.Internal, diag.Span{}, "a partial answer has another form than its query")
 	}
 	t.byKeys = true
@@ -153,7 +157,7 @@ func (t *Table) Merge(rec arrow.Record) error {
 		}
 		slots = append(slots, found...)
 	}
-	for k := range t.tallies {
+	for k := range t.aggregators {
 		if err := t.mergeColumn(k, slots, rec.Column(k+1)); err != nil {
 			return err
 		}
@@ -161,26 +165,27 @@ func (t *Table) Merge(rec arrow.Record) error {
 	return nil
 }
 
-// mergeColumn adds the states of total k to slots.
+// mergeColumn adds the states of aggregate k to slots.
 func (t *Table) mergeColumn(k int, slots []int32, col arrow.Array) error {
-	if t.Follows(k) { // its states repeat those of another column
+	if t.SharesInput(k) { // its states repeat those of another column
 		return nil
 	}
-	if y, ok := t.tallies[k].(columns); ok {
-		grew, err := y.mergeAll(slots, col)
+	if agg, ok := t.aggregators[k].(columnMerger); ok {
+		growth, err := agg.mergeAll(slots, col)
 		if err != nil {
 			return err
 		}
-		t.used += grew
-		return t.checkTotal(k)
+		t.used += growth
+		return t.checkAggregateBudget(k)
 	}
 	for i, slot := range slots {
-		grew, err := t.tallies[k].merge(slot, col, i)
+		growth, err := t.aggregators[k].mergeState(slot, col, i)
 		if err != nil {
 			return err
 		}
-		if t.used += grew; grew > 0 {
-			if err := t.checkTotal(k); err != nil {
+		t.used += growth
+		if growth > 0 {
+			if err := t.checkAggregateBudget(k); err != nil {
 				return err
 			}
 		}

@@ -2,8 +2,8 @@ package aggregate
 
 import "github.com/musterdb/muster/engine/internal/recycle"
 
-// enlarge is withCapacity in place, for elements without pointers. Nothing else may refer to the array, which may be recycled.
-// The new capacity holds anything.
+// enlarge gives *s capacity for n elements, and recycles the old array. T must have no pointers, and nothing else may refer
+// to the array. The new capacity is not zeroed.
 func enlarge[T any](s *[]T, n int) {
 	if n <= cap(*s) {
 		return
@@ -14,7 +14,8 @@ func enlarge[T any](s *[]T, n int) {
 	*s = larger
 }
 
-// resize is grown in place, as enlarge is. New elements are cleared only now, so that they are in the cache when they are added to.
+// resize sets the length of *s to n, under the rules of enlarge. New elements are zeroed only now, so that they are in the
+// CPU cache when they are updated.
 func resize[T any](s *[]T, n int) {
 	enlarge(s, n)
 	before := min(len(*s), n)
@@ -24,8 +25,11 @@ func resize[T any](s *[]T, n int) {
 
 // Recycle hands the table's arrays to later tables. Neither the table nor what it has returned of them may be used afterwards.
 func (t *Table) Recycle() {
-	for _, y := range t.tallies {
-		switch y := y.(type) {
+	for _, agg := range t.aggregators {
+		if log := wordLogOf(agg); log != nil {
+			log.recycle()
+		}
+		switch y := agg.(type) {
 		case *count:
 			recycle.Free(&y.n)
 		case *sum:

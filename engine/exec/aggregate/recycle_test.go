@@ -22,13 +22,13 @@ func TestRecycledArraysHoldNothing(t *testing.T) {
 			for i := range words {
 				words[i] = int64(table.Len() + i)
 			}
-			err := table.NumberWords(0, slots, words, rows)
+			err := table.InternWords(0, slots, words, rows)
 			if err = cmp.Or(err, table.AddWords(0, slots, words, rows), table.AddWords(1, slots, words, rows)); err != nil {
 				t.Fatal(err)
 			}
 			var counts, sums Column
-			table.TotalWords(0, slots, &counts)
-			table.TotalWords(1, slots, &sums)
+			table.ResultWords(0, slots, &counts)
+			table.ResultWords(1, slots, &sums)
 			if !slices.Equal(counts.Words, ones) || !slices.Equal(sums.Words, words) {
 				t.Fatalf("the groups from %d on have the counts %d and the sums %d", words[0], counts.Words, sums.Words)
 			}

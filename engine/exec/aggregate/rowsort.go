@@ -1,7 +1,7 @@
 package aggregate
 
-// SortByRow sorts entries by their lowest 16 bits, a contact's row, and leaves those of one row in their order. spare is as long as
-// they are. It goes by one byte and then by the other, since 256 counters stay in the nearest cache and 65,536 do not.
+// SortByRow is a stable radix sort by the low 16 bits, which hold a contact's row. spare must be as long as entries. It
+// makes two passes of one byte, because 256 counters fit the L1 cache and 65,536 do not.
 func SortByRow(entries, spare []uint64) {
 	var byLow, byHigh [256]uint32 // where the next entry with each byte goes
 	for _, e := range entries {

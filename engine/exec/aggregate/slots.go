@@ -2,52 +2,73 @@ package aggregate
 
 import "slices"
 
-// The key of a group is a chain of packed pairs. Table.pairs[0] numbers the pairs of the numbers of the first two terms, and
-// Table.pairs[i] those of a number of pairs[i-1] and the number of term i+1. The numbers of the last table are the slots. A pair is
-// one word, however many values its halves have.
+// A multi-column key is interned as a chain of pairs, each packed into 64 bits. Table.pairs[0] interns the ordinals of the
+// first two terms. Table.pairs[i] interns an ordinal of pairs[i-1] with the ordinal of term i+1. The ordinals of the last
+// table are the slots.
 
 func packPair(first, second int32) int64 { return int64(first)<<32 | int64(second) }
 
-// Slots returns the slot of each of the rows, whose value of term i has the number numbers[i][row]. The result is slots, or one of
-// numbers.
-func (t *Table) Slots(slots []int32, numbers [][]int32, rows []uint32) ([]int32, error) {
-	switch len(numbers) {
+// Slots finds or creates the group of each row, given ordinals[term][row]. It returns the slots by row, in slots or in one
+// of the input slices.
+func (t *Table) Slots(slots []int32, ordinals [][]int32, rows []uint32) ([]int32, error) {
+	switch len(ordinals) {
 	case 0:
 		clear(slots)
 		t.seeded = true
 		return slots, t.growSlots()
 	case 1:
-		return numbers[0], nil
+		return ordinals[0], nil
 	}
-	var packed [ProbeBatch]int64
-	var prefixes [ProbeBatch]int32
+	var buf [ProbeBatch]uint32
 	for batch := range slices.Chunk(rows, ProbeBatch) {
-		for i, second := range numbers[1:] {
-			if first := numbers[0]; i == 0 {
-				for k, row := range batch {
-					packed[k] = packPair(first[row], second[row])
-				}
-			} else {
-				for k, row := range batch {
-					packed[k] = packPair(prefixes[k], second[row])
-				}
+		var starts runStarts
+		heads := batch
+		// If every term comes in runs, only the first row of each run is looked up.
+		if !slices.ContainsFunc(ordinals, func(ofTerm []int32) bool { return !hasRuns(ofTerm, batch) }) {
+			for _, ofTerm := range ordinals {
+				markChanges(&starts, ofTerm, batch)
 			}
-			if err := t.numberPairs(i, prefixes[:], packed[:len(batch)]); err != nil {
-				return nil, err
-			}
+			heads = starts.heads(&buf, batch)
 		}
-		for k, row := range batch {
-			slots[row] = prefixes[k]
+		if err := t.combine(slots, ordinals, heads); err != nil {
+			return nil, err
+		}
+		if len(heads) < len(batch) {
+			starts.broadcast(slots, heads, batch)
 		}
 	}
 	return slots, nil
 }
 
+// combine is Slots of at most ProbeBatch rows, in a table of two or more terms.
+func (t *Table) combine(slots []int32, ordinals [][]int32, rows []uint32) error {
+	var packed [ProbeBatch]int64
+	var prefixes [ProbeBatch]int32
+	for i, second := range ordinals[1:] {
+		if first := ordinals[0]; i == 0 {
+			for k, row := range rows {
+				packed[k] = packPair(first[row], second[row])
+			}
+		} else {
+			for k, row := range rows {
+				packed[k] = packPair(prefixes[k], second[row])
+			}
+		}
+		if err := t.internPairs(i, prefixes[:], packed[:len(rows)]); err != nil {
+			return err
+		}
+	}
+	for k, row := range rows {
+		slots[row] = prefixes[k]
+	}
+	return nil
+}
+
 // newSlots is Slots of at most ProbeBatch rows that are known to be new groups, in a table of two or more terms. Their keys go into
 // no index, so they are not found again.
-func (t *Table) newSlots(slots []int32, numbers [][]int32, rows []uint32) ([]int32, error) {
-	prefixes := numbers[0]
-	for i, second := range numbers[1:] {
+func (t *Table) newSlots(slots []int32, ordinals [][]int32, rows []uint32) ([]int32, error) {
+	prefixes := ordinals[0]
+	for i, second := range ordinals[1:] {
 		pairs := &t.pairs[i].WordTable
 		first := pairs.Len()
 		if err := t.reservePairs(i, first+len(rows)); err != nil {
@@ -84,7 +105,7 @@ var firstRows = func() (rows [ProbeBatch]uint32) {
 // FirstRows lists the rows from 0 to n-1, for n up to ProbeBatch. It is read only.
 func FirstRows(n int) []uint32 { return firstRows[:n] }
 
-// keyScratch is the memory to find the slots of one batch of groups in, which come from a record or from another table.
+// keyScratch holds the buffers for looking up a batch of groups from a record or another table.
 type keyScratch struct {
 	numbers [][]int32 // by term
 	slots   []int32
@@ -107,7 +128,8 @@ func (t *Table) scratchFor(n int) *keyScratch {
 	return s
 }
 
-// slotsOfKeys returns the slots of at most ProbeBatch keys, until the next call. It uses the keys up.
+// slotsOfKeys returns the slots of at most ProbeBatch encoded keys. It consumes keys, and the result is valid until the next
+// call.
 func (t *Table) slotsOfKeys(keys [][]byte) ([]int32, error) {
 	s := t.scratchFor(len(keys))
 	for term := range t.terms {
@@ -127,12 +149,12 @@ func (t *Table) slotsOfKeys(keys [][]byte) ([]int32, error) {
 		}
 	}
 	if slices.ContainsFunc(keys, func(rest []byte) bool { return len(rest) > 0 }) {
-		return nil, errValue
+		return nil, errCorruptValue
 	}
 	return t.Slots(s.slots, s.numbers, firstRows[:len(keys)])
 }
 
-// termBatch collects the values of one term in the table's keyScratch, and numbers them together.
+// termBatch collects the values of one term in the table's keyScratch, and interns them together.
 type termBatch struct {
 	table   *Table
 	term    int
@@ -148,7 +170,7 @@ func (b *termBatch) addKey(row int, key []byte) (err error) {
 		b.addWord(row, wordOfKey(key))
 		return nil
 	}
-	b.numbers[row], err = b.table.Number(b.term, key)
+	b.numbers[row], err = b.table.Intern(b.term, key)
 	return err
 }
 
@@ -169,63 +191,64 @@ func (b *termBatch) addText(row int, text []byte) error {
 }
 
 func (b *termBatch) flush() error {
-	t, s := b.table, b.table.scratch
+	t := b.table
+	s := b.table.scratch
 	rows := s.rows
 	s.rows = s.rows[:0]
 	if !t.terms[b.term].isText() {
-		return t.NumberWords(b.term, b.numbers, s.words, rows)
+		return t.InternWords(b.term, b.numbers, s.words, rows)
 	}
-	var numbers [ProbeBatch]int32
-	err := t.NumberTexts(b.term, numbers[:], &s.texts)
+	var ordinals [ProbeBatch]int32
+	err := t.InternTexts(b.term, ordinals[:], &s.texts)
 	s.texts.Reset()
 	for i, row := range rows {
-		b.numbers[row] = numbers[i]
+		b.numbers[row] = ordinals[i]
 	}
 	return err
 }
 
-// numberAt returns the number of the value that a term has in a slot.
-func (t *Table) numberAt(term int, slot int32) int32 {
-	number := slot
+// ordinalAt returns the ordinal of a term's value in a slot, by walking the chain of pairs backwards.
+func (t *Table) ordinalAt(term int, slot int32) int32 {
+	ordinal := slot
 	for i := len(t.pairs) - 1; i >= term; i-- {
-		number = int32(t.pairs[i].words[number] >> 32)
+		ordinal = int32(t.pairs[i].words[ordinal] >> 32)
 	}
 	if term > 0 {
-		number = int32(t.pairs[term-1].words[number])
+		ordinal = int32(t.pairs[term-1].words[ordinal])
 	}
-	return number
+	return ordinal
 }
 
-// numbersAt sets numbers[i] to numberAt of slots[i].
-func (t *Table) numbersAt(term int, slots, numbers []int32) {
-	numbers = numbers[:len(slots)]
+// ordinalsAt is ordinalAt for many slots.
+func (t *Table) ordinalsAt(term int, slots, ordinals []int32) {
+	ordinals = ordinals[:len(slots)]
 	from := slots
 	for level := len(t.pairs) - 1; level >= term; level-- {
 		pairs := t.pairs[level].words
-		for i, number := range from {
-			numbers[i] = int32(pairs[number] >> 32)
+		for i, ordinal := range from {
+			ordinals[i] = int32(pairs[ordinal] >> 32)
 		}
-		from = numbers
+		from = ordinals
 	}
 	if term == 0 {
-		copy(numbers, from)
+		copy(ordinals, from)
 		return
 	}
 	pairs := t.pairs[term-1].words
-	for i, number := range from {
-		numbers[i] = int32(pairs[number])
+	for i, ordinal := range from {
+		ordinals[i] = int32(pairs[ordinal])
 	}
 }
 
-// unpack sets numbers[term] to the number of the value that each term has in a slot.
-func (t *Table) unpack(numbers []int32, slot int32) {
-	number := slot
+// unpack sets ordinals[term] to the ordinal of the value that each term has in a slot.
+func (t *Table) unpack(ordinals []int32, slot int32) {
+	ordinal := slot
 	for i := len(t.pairs) - 1; i >= 0; i-- {
-		pair := t.pairs[i].words[number]
-		numbers[i+1] = int32(pair)
-		number = int32(pair >> 32)
+		pair := t.pairs[i].words[ordinal]
+		ordinals[i+1] = int32(pair)
+		ordinal = int32(pair >> 32)
 	}
-	if len(numbers) > 0 {
-		numbers[0] = number
+	if len(ordinals) > 0 {
+		ordinals[0] = ordinal
 	}
 }

@@ -31,7 +31,7 @@ func TestWordTable(t *testing.T) {
 			words[i] = []int64{0, math.MinInt64, rng.Int64N(cachedEntries), rng.Int64N(cachedEntries) << 32}[rng.IntN(4)]
 		}
 		promised := table.Bytes() + table.Growth(len(words))
-		table.Number(numbers, words, firstRows[:len(words)])
+		table.Intern(numbers, words, firstRows[:len(words)])
 		if table.Bytes() != promised {
 			t.Fatalf("the table has %d bytes, and %d were reserved", table.Bytes(), promised)
 		}
@@ -64,7 +64,7 @@ func TestTextTable(t *testing.T) {
 			}
 		}
 		numbers := make([]int32, batch.Len())
-		table.number(numbers, &batch)
+		table.intern(numbers, &batch)
 		for i, number := range numbers {
 			text := string(batch.text(i))
 			if _, ok := want[text]; !ok {
@@ -91,8 +91,8 @@ func TestTextsWithOneHash(t *testing.T) {
 			continue
 		}
 		var table textTable
-		table.numberOf(other)
-		if _, fresh := table.numberOf(text); !fresh {
+		table.internOne(other)
+		if _, fresh := table.internOne(text); !fresh {
 			t.Errorf("%s is taken for %s", text, other)
 		}
 		return
@@ -160,13 +160,13 @@ func TestKeysOfRecords(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				table.Rows(0, slot, 1)
+				table.AddCount(0, slot, 1)
 				want[string(key)]++
 			}
 			return table
 		}
 		all := filled()
-		if err := errors.Join(all.Join(filled()), filled().Send(all.Merge), all.Join(filled())); err != nil {
+		if err := errors.Join(all.MergeTable(filled()), filled().Send(all.Merge), all.MergeTable(filled())); err != nil {
 			t.Fatal(err)
 		}
 		var slots []int32
@@ -204,7 +204,7 @@ func TestContactsOfRecordsStayOpen(t *testing.T) {
 		return table
 	}
 	all := New(q, 1<<20)
-	if err := errors.Join(of("a").Send(all.Merge), all.Join(of("b")), of("a").Send(all.Merge)); err != nil || all.Len() != 2 {
+	if err := errors.Join(of("a").Send(all.Merge), all.MergeTable(of("b")), of("a").Send(all.Merge)); err != nil || all.Len() != 2 {
 		t.Errorf("two contacts have %d groups (%v)", all.Len(), err)
 	}
 }
@@ -222,12 +222,12 @@ func TestBytesOfAGroup(t *testing.T) {
 		for i := range words {
 			words[i] = int64(table.Len() + i)
 		}
-		err = table.NumberWords(0, numbers, words, firstRows[:])
+		err = table.InternWords(0, numbers, words, firstRows[:])
 	}
 	if limit, ok := errors.AsType[*diag.Error](err); !ok || limit.Code != diag.Limit || table.Len() < groups {
 		t.Fatalf("%d groups: %v", table.Len(), err)
 	}
-	held := table.terms[0].bytes() + 8*int64(cap(table.Counts(0))) + 16*int64(cap(table.tallies[1].(*sum).states))
+	held := table.terms[0].bytes() + 8*int64(cap(table.Counts(0))) + 16*int64(cap(table.aggregators[1].(*sum).states))
 	if held > table.budget {
 		t.Errorf("%d bytes are allocated under a budget of %d", held, table.budget)
 	}

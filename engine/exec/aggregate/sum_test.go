@@ -26,23 +26,23 @@ func TestSumsThatWrapRound(t *testing.T) {
 			words[i] = []int64{math.MinInt64, math.MaxInt64, -1, 1, int64(rng.Uint64())}[rng.IntN(5)]
 			want[keys[i]].Add(&want[keys[i]], big.NewInt(words[i]))
 		}
-		if err := cmp.Or(table.NumberWords(0, slots, keys, FirstRows(rows)), table.AddWords(0, slots, words, FirstRows(rows))); err != nil {
+		if err := cmp.Or(table.InternWords(0, slots, keys, FirstRows(rows)), table.AddWords(0, slots, words, FirstRows(rows))); err != nil {
 			t.Fatal(err)
 		}
 		return table
 	}
 	all := filled()
-	if err := cmp.Or(all.Join(filled()), filled().Send(all.Merge), all.Join(filled())); err != nil {
+	if err := cmp.Or(all.MergeTable(filled()), filled().Send(all.Merge), all.MergeTable(filled())); err != nil {
 		t.Fatal(err)
 	}
 	for slot := range int32(all.Len()) {
 		var key, total Column
 		all.ValueWords(0, []int32{slot}, &key)
 		sum := &want[key.Words[0]]
-		if got := all.ExactTotal(0, slot); got.Cmp(new(big.Rat).SetInt(sum)) != 0 {
+		if got := all.ExactResult(0, slot); got.Cmp(new(big.Rat).SetInt(sum)) != 0 {
 			t.Errorf("group %d has the sum %s, want %s", key.Words[0], got.RatString(), sum)
 		}
-		isWord := all.TotalWords(0, []int32{slot}, &total)
+		isWord := all.ResultWords(0, []int32{slot}, &total)
 		if isWord != sum.IsInt64() || isWord && total.Words[0] != sum.Int64() {
 			t.Errorf("group %d has the word %d (%t) for the sum %s", key.Words[0], total.Words, isWord, sum)
 		}

@@ -11,30 +11,27 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Table is the groups of some rows and the states of their totals. Slots are numbered from 0. It is used
-// by one goroutine at a time.
+// Table maps GROUP BY keys to slots, numbered from 0, and holds the aggregate states of each slot. It is not safe for
+// concurrent use.
 type Table struct {
 	query   *plan.Query
 	terms   []termValues
-	pairs   []pairTable // combine the numbers of the terms; see Slots
-	seeded  bool        // of a query without terms: its one group exists
-	contact int         // the first term that is the contact; −1: none
-	coded   []bool      // of a chunk table: the terms whose numbers are the caller's; else nil
-	byKeys  bool        // groups have come by their keys, as in records, so that a contact may come again
+	pairs   []pairTable // combine the ordinals of the terms; see Slots
+	seeded  bool        // without GROUP BY: the single group exists
+	unkeyed int         // how many groups there are if the caller assigns the slots; see Extend
+	contact int         // the first term that is the contact; -1: none
+	coded   []bool      // in a chunk table, the terms for which the caller supplies codes; otherwise nil
+	byKeys  bool        // groups were added by encoded keys, so a contact may occur again
 
 	// Pruned is how many groups there were after the last attempt to drop some. It is kept for whoever calls Keep.
 	Pruned int
 
-	chunkGroups int // that the next chunk table expects
+	chunkGroups int // the size estimate for the next chunk table
 
-	defers   bool    // see Defer
-	direct   *Direct // what it holds is missing in the slots; may be nil
-	rowsSeen int64   // that DirectFor was told of
-
-	tallies  []tally
-	slots    int   // that the tallies have
-	capacity int   // of the tallies, in slots
-	width    int64 // bytes of a slot in all tallies
+	aggregators  []aggregator
+	slots        int   // the current length of the aggregators
+	capacity     int   // of the aggregators, in slots
+	bytesPerSlot int64 // summed over all aggregators
 
 	budget int64
 	used   int64
@@ -43,10 +40,10 @@ type Table struct {
 	scratch *keyScratch
 }
 
-// maxBudget keeps the numbers of a table, and the places of its texts, within 32 bits.
+// maxBudget keeps a table's ordinals and text offsets within 32 bits.
 const maxBudget = 2 << 30
 
-// New returns an empty table for a grouped query that may hold so many bytes.
+// New returns an empty table for a grouped query, with a memory budget in bytes.
 func New(q *plan.Query, budget int64) *Table {
 	t := &Table{
 		query:   q,
@@ -60,36 +57,40 @@ func New(q *plan.Query, budget int64) *Table {
 		t.terms[i].null = -1
 	}
 	for i := range q.Totals {
-		y := newTally(&q.Totals[i])
-		if m, ok := y.(*median); ok {
-			t.share(m, q.Totals[i].X)
+		agg := newAggregator(&q.Totals[i])
+		if m, ok := agg.(*percentile); ok {
+			t.shareDistributions(m, q.Totals[i].X)
 		}
-		if sets, ok := y.(*textSets); ok {
-			sets.others.patience = patienceFor(budget / int64(len(q.Totals)))
+		if sets, ok := agg.(*textDistinct); ok {
+			sets.others.compactAfter = compactionThreshold(budget / int64(len(q.Totals)))
 		}
-		t.tallies = append(t.tallies, y)
-		t.width += y.width()
+		if log := wordLogOf(agg); log != nil {
+			log.compactAfter = compactionThreshold(budget / int64(len(q.Totals)))
+		}
+		t.aggregators = append(t.aggregators, agg)
+		t.bytesPerSlot += agg.bytesPerSlot()
 	}
 	return t
 }
 
-// share has a median read the values that an earlier one keeps of the same expression, if there is one.
-func (t *Table) share(m *median, x plan.Expr) {
-	for i, y := range t.tallies {
-		if first, ok := y.(*median); ok && reflect.DeepEqual(t.query.Totals[i].X, x) {
-			m.multisets, m.follows = first.multisets, true
+// shareDistributions makes m reuse the values of an earlier percentile of the same expression, if there is one.
+func (t *Table) shareDistributions(m *percentile, x plan.Expr) {
+	for i, agg := range t.aggregators {
+		if first, ok := agg.(*percentile); ok && reflect.DeepEqual(t.query.Totals[i].X, x) {
+			m.distributions = first.distributions
+			m.sharesInput = true
 			return
 		}
 	}
 }
 
-// Follows says whether total i is found from what is added to another, so that nothing need be added to it.
-func (t *Table) Follows(i int) bool {
-	m, ok := t.tallies[i].(*median)
-	return ok && m.follows
+// SharesInput reports whether aggregate i is computed from another aggregate's state, and so needs no input.
+func (t *Table) SharesInput(i int) bool {
+	m, ok := t.aggregators[i].(*percentile)
+	return ok && m.sharesInput
 }
 
-// ReserveFrom has the table reserve from an account as it grows.
+// ReserveFrom sets the account from which the table reserves memory as it grows.
 func (t *Table) ReserveFrom(a reserve.Account) { t.lease.Account = a }
 
 // Budget returns the bytes that the table may hold.
@@ -105,10 +106,17 @@ func (t *Table) Len() int {
 	case t.seeded:
 		return 1
 	}
-	return 0
+	return t.unkeyed
 }
 
-// growSlots gives the groups that are new their states.
+// Extend sets the number of groups of a table without terms, for a caller that assigns slots itself. Such a table cannot be
+// merged or sent.
+func (t *Table) Extend(groups int) error {
+	t.unkeyed = groups
+	return t.growSlots()
+}
+
+// growSlots creates the states of new groups.
 func (t *Table) growSlots() error {
 	slots := t.Len()
 	if slots == t.slots {
@@ -117,30 +125,31 @@ func (t *Table) growSlots() error {
 	if err := t.reserveSlots(slots); err != nil {
 		return err
 	}
-	for _, y := range t.tallies {
-		y.grow(slots)
+	for _, agg := range t.aggregators {
+		agg.grow(slots)
 	}
 	t.slots = slots
 	return nil
 }
 
-// reserveSlots gives the tallies the capacity for so many slots.
+// reserveSlots gives the aggregators the capacity for the given number of slots.
 func (t *Table) reserveSlots(slots int) error {
 	if slots <= t.capacity {
 		return nil
 	}
 	capacity := capacityFor(slots)
-	if err := t.take(t.width * int64(capacity-t.capacity)); err != nil {
+	if err := t.charge(t.bytesPerSlot * int64(capacity-t.capacity)); err != nil {
 		return err
 	}
 	t.capacity = capacity
-	for _, y := range t.tallies {
-		switch y := y.(type) {
+	for _, agg := range t.aggregators {
+		switch y := agg.(type) {
 		case *count:
 			enlarge(&y.n, slots)
 		case *sum:
 			enlarge(&y.states, slots)
 		default:
+			// The first call allocates the capacity, and the second restores the length.
 			y.grow(slots)
 			y.grow(t.slots)
 		}
@@ -148,27 +157,28 @@ func (t *Table) reserveSlots(slots int) error {
 	return nil
 }
 
-// settle has the medians give up piles that take much of the budget, or what is missing of it.
-func (t *Table) settle() {
-	for _, y := range t.tallies {
-		if m, ok := y.(*median); ok && (m.pileBytes > t.budget/4 || m.pileBytes > 0 && t.used > t.budget) {
-			t.used += m.settleAll()
+// shrinkHistograms flushes histograms that take over a quarter of the budget, or all of them if the budget is exceeded.
+func (t *Table) shrinkHistograms() {
+	for _, agg := range t.aggregators {
+		m, ok := agg.(*percentile)
+		if ok && (m.histogramBytes > t.budget/4 || m.histogramBytes > 0 && t.used > t.budget) {
+			t.used += m.flushHistograms()
 		}
 	}
 }
 
-// take counts bytes that the groups need, and reserves them.
-func (t *Table) take(bytes int64) error {
+// charge adds bytes to the table's memory use, and reserves them.
+func (t *Table) charge(bytes int64) error {
 	if bytes == 0 {
 		return nil
 	}
 	t.used += bytes
-	return t.check()
+	return t.checkBudget()
 }
 
-func (t *Table) check() error {
+func (t *Table) checkBudget() error {
 	if t.used > t.budget {
-		t.settle()
+		t.shrinkHistograms()
 	}
 	if t.used > t.budget {
 		return diag.New(diag.Limit, diag.Span{}, "too many groups: %d of them need more than the statement's %d MiB of memory", t.Len(), t.budget>>20).
@@ -178,118 +188,115 @@ func (t *Table) check() error {
 }
 
 // Release gives back the memory that the table has reserved. It must not be used afterwards.
-func (t *Table) Release() {
-	t.dropDirect()
-	t.lease.Release()
+func (t *Table) Release() { t.lease.Release() }
+
+// AddCount adds n to aggregate i of a slot, which must be a count or satisfy IsDistinctContacts.
+func (t *Table) AddCount(i int, slot int32, n uint64) { t.aggregators[i].(*count).n[slot] += n }
+
+// AddSum adds n values with the given sum to aggregate i of a slot, which must be a sum or avg that is not FLOAT.
+func (t *Table) AddSum(i int, slot int32, n uint64, partialSum int64) {
+	t.aggregators[i].(*sum).addWord(slot, n, partialSum)
 }
 
-// Rows adds n rows to total i of a slot, which must be a count, or of contacts as ByContact says.
-func (t *Table) Rows(i int, slot int32, n uint64) { t.tallies[i].(*count).n[slot] += n }
-
-// AddSum adds n words that come to a sum to total i of a slot, a sum or avg that is no FLOAT.
-func (t *Table) AddSum(i int, slot int32, n uint64, words int64) {
-	t.tallies[i].(*sum).addWord(slot, n, words)
-}
-
-// AddWord adds a word to total i of a slot, as AddWords does.
+// AddWord adds a word to aggregate i of a slot, as AddWords does.
 func (t *Table) AddWord(i int, slot int32, w int64) error {
-	if m, ok := t.tallies[i].(*median); ok {
-		return t.added(i, m.addWord(slot, w, 1))
+	if m, ok := t.aggregators[i].(*percentile); ok {
+		return t.chargeAggregate(i, m.addWord(slot, w, 1))
 	}
 	return t.AddWords(i, []int32{slot}, []int64{w}, []uint32{0})
 }
 
-// AddValues adds a value n times, more than none, to total i of a slot, a median; null counts for nothing.
+// AddValues adds a value n > 0 times to aggregate i of a slot, which must be a percentile. Null is ignored.
 func (t *Table) AddValues(i int, slot int32, v scalar.Value, n uint64) error {
 	if v.Null() {
 		return nil
 	}
-	return t.added(i, t.tallies[i].(*median).addTimes(slot, v, n))
+	return t.chargeAggregate(i, t.aggregators[i].(*percentile).addRepeated(slot, v, n))
 }
 
-// Words says whether a total is a count, a sum, an avg, a min, a max or a median whose values are words: INT or DECIMAL at
-// the scale of the expression's type, BOOL, DATE, TIMESTAMP or DURATION.
-func Words(t *plan.Total) bool {
+// AcceptsWords reports whether an aggregate is a count, sum, avg, min, max or percentile whose input has a 64-bit form; see
+// AddWords.
+func AcceptsWords(t *plan.Total) bool {
 	if t.X == nil || t.Fn == plan.TotalDistinct || t.X.Type().Kind == schema.KindText || t.X.Type().Kind == schema.KindFloat {
 		return false
 	}
-	switch y := newTally(t).(type) {
-	case *count, *sum, *wordExtreme:
+	switch y := newAggregator(t).(type) {
+	case *count, *sum, *wordMinMax:
 		return true
-	case *median:
-		return y.words
+	case *percentile:
+		return y.isWordType
 	}
 	return false
 }
 
-// CountsTexts says whether total i is a count of different TEXTs, which takes them by NumberDistinct and AddDistinct too.
+// CountsTexts reports whether aggregate i is count(DISTINCT x) of TEXT, and so supports InternDistinct and AddDistinct.
 func (t *Table) CountsTexts(i int) bool {
-	_, ok := t.tallies[i].(*textSets)
+	_, ok := t.aggregators[i].(*textDistinct)
 	return ok
 }
 
-// DistinctCounts returns total i of all slots, a count of different TEXTs. It is read only.
-func (t *Table) DistinctCounts(i int) []uint64 { return t.tallies[i].(*textSets).Counts() }
+// DistinctCounts returns aggregate i of all slots, a count of different TEXTs. It is read only.
+func (t *Table) DistinctCounts(i int) []uint64 { return t.aggregators[i].(*textDistinct).Counts() }
 
-// AddText adds a text to total i of a slot, which is of TEXTs.
+// AddText adds a text to aggregate i of a slot. The aggregate's argument must be a TEXT.
 func (t *Table) AddText(i int, slot int32, text []byte) error {
-	grew := int64(0)
-	switch y := t.tallies[i].(type) {
+	growth := int64(0)
+	switch y := t.aggregators[i].(type) {
 	case *count:
 		y.n[slot]++
-	case *textSets:
-		grew = y.addText(slot, text)
-	case *extreme:
-		grew = y.addText(slot, text)
-	case *median:
-		grew = y.addText(slot, text)
+	case *textDistinct:
+		growth = y.addText(slot, text)
+	case *minMax:
+		growth = y.addText(slot, text)
+	case *percentile:
+		growth = y.addText(slot, text)
 	}
-	return t.added(i, grew)
+	return t.chargeAggregate(i, growth)
 }
 
-// BestText returns what a slot has so far for total i, a min or a max of TEXTs; false if it has nothing. The text is read only.
+// BestText returns what a slot has so far for aggregate i, a min or a max of TEXTs. It returns false if it has nothing. The text is read only.
 func (t *Table) BestText(i int, slot int32) (string, bool) {
-	best := &t.tallies[i].(*extreme).best[slot]
+	best := &t.aggregators[i].(*minMax).best[slot]
 	return best.S, !best.Null()
 }
 
-// NumberDistinct sets numbers[k] to the number that total i, a count of different TEXTs, gives text k of a batch.
-func (t *Table) NumberDistinct(i int, numbers []int32, batch *TextBatch) error {
-	sets := t.tallies[i].(*textSets)
+// InternDistinct interns a batch of texts for aggregate i, which must satisfy CountsTexts.
+func (t *Table) InternDistinct(i int, ordinals []int32, batch *TextBatch) error {
+	sets := t.aggregators[i].(*textDistinct)
 	// A large index is reserved before it is allocated.
 	growth := sets.texts.growth(batch.Len())
-	if err := t.added(i, growth); err != nil {
+	if err := t.chargeAggregate(i, growth); err != nil {
 		return err
 	}
-	return t.added(i, sets.number(numbers, batch)-growth)
+	return t.chargeAggregate(i, sets.intern(ordinals, batch)-growth)
 }
 
-// AddDistinct adds the text of each row to total i of its slot, by the number that NumberDistinct gave it.
-func (t *Table) AddDistinct(i int, slots, numbers []int32, rows []uint32) error {
-	return t.added(i, t.tallies[i].(*textSets).Add(slots, numbers, rows))
+// AddDistinct adds the text of each row to aggregate i of its slot, by the number that InternDistinct gave it.
+func (t *Table) AddDistinct(i int, slots, ordinals []int32, rows []uint32) error {
+	return t.chargeAggregate(i, t.aggregators[i].(*textDistinct).Add(slots, ordinals, rows))
 }
 
-// added counts the bytes by which total i grew.
-func (t *Table) added(i int, grew int64) error {
-	if grew == 0 {
+// chargeAggregate charges the growth of aggregate i, in bytes, to the budget.
+func (t *Table) chargeAggregate(i int, growth int64) error {
+	if growth == 0 {
 		return nil
 	}
-	t.used += grew
-	return t.checkTotal(i)
+	t.used += growth
+	return t.checkAggregateBudget(i)
 }
 
-// Add adds a value to total i of a slot; null counts for nothing, except to count(*), which needs none.
+// Add adds a value to aggregate i of a slot. Only count(*) counts a null.
 func (t *Table) Add(i int, slot int32, v scalar.Value) error {
-	y := t.tallies[i]
+	agg := t.aggregators[i]
 	if v.Null() && t.query.Totals[i].Fn != plan.TotalRows {
 		return nil
 	}
-	return t.added(i, y.add(slot, v))
+	return t.chargeAggregate(i, agg.add(slot, v))
 }
 
-// checkTotal is check after total i has grown.
-func (t *Table) checkTotal(i int) error {
-	t.settle()
+// checkAggregateBudget is like checkBudget, but its error names aggregate i as the cause.
+func (t *Table) checkAggregateBudget(i int) error {
+	t.shrinkHistograms()
 	if t.used <= t.budget {
 		return t.lease.Cover(t.used)
 	}
@@ -302,11 +309,11 @@ func (t *Table) checkTotal(i int) error {
 		return diag.New(diag.Limit, diag.Span{}, message, "median(…)", t.budget>>20).
 			WithHint("narrow the condition, or round the values, as in median(round(ltv)); POPULATION(median, ltv) of all contacts needs no such memory")
 	}
-	return t.check()
+	return t.checkBudget()
 }
 
-// Seed makes the groups that exist also over nothing: the one of a query without GROUP BY, and each of one that
-// groups by sets alone.
+// Seed creates the groups that exist even without input: the single group of a query without GROUP BY, or one for each set
+// if the only term is a plan.InSets.
 func (t *Table) Seed() error {
 	if len(t.query.Group) == 0 {
 		_, err := t.Slot(nil)

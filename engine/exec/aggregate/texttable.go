@@ -8,7 +8,7 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// TextBatch is texts that are looked up together. The zero value is empty.
+// TextBatch holds texts that are interned together. The zero value is empty.
 type TextBatch struct {
 	// Bytes has the texts one after the other. A text may be appended to it directly, and is complete with End.
 	Bytes []byte
@@ -25,7 +25,7 @@ func (b *TextBatch) Add(text []byte) {
 	b.End()
 }
 
-// End makes a text of what was appended to Bytes since the last one.
+// End completes the text that was appended to Bytes.
 func (b *TextBatch) End() {
 	b.n++
 	b.ends[b.n] = len(b.Bytes)
@@ -34,7 +34,7 @@ func (b *TextBatch) End() {
 // Len returns the number of texts.
 func (b *TextBatch) Len() int { return b.n }
 
-// Full says whether the batch takes no more texts.
+// Full reports whether the batch takes no more texts.
 func (b *TextBatch) Full() bool { return b.n == ProbeBatch || len(b.Bytes) >= batchBytes }
 
 // Reset makes the batch empty.
@@ -45,22 +45,22 @@ func (b *TextBatch) Reset() {
 
 func (b *TextBatch) text(i int) []byte { return b.Bytes[b.ends[i]:b.ends[i+1]] }
 
-// textTable numbers byte strings from 0, in the order in which they are first seen. It is a hash table with linear probing.
-// The zero value is empty.
+// textTable interns byte strings: it assigns ordinals from 0 in order of first appearance. It is a hash table with linear
+// probing. The zero value is empty.
 type textTable struct {
-	pages     [][]byte // each text after its length, a uvarint; pages never move
+	pages     [][]byte // texts with uvarint length prefixes; pages never move
 	pageBytes int64    // the capacity of all pages
-	places    []uint32 // by number: page<<pageBits | offset
+	positions []uint32 // by ordinal: page<<pageBits | offset
 
-	// An entry of the index is hash<<32 | number+1, or 0 if it is free. Its home follows from the highest bits of the hash, so
-	// the index grows without reading a text. The length is a power of two.
-	index   []uint64
-	indexed int    // how many texts the index has
-	loaded  uint64 // takes the loads of prefetch, which the compiler would drop otherwise
+	// An entry is hash<<32 | ordinal+1, or 0 if free. The hash's top bits select the bucket, so rehashing reads no text. The
+	// length is a power of two.
+	index        []uint64
+	indexed      int    // how many texts the index has
+	prefetchSink uint64 // keeps the compiler from removing the prefetching loads
 }
 
-// Pages double from firstPage bytes to 2^pageBits. A longer text has a page of its own. Places have room for 4,096 pages, which
-// is more than maxBudget allows.
+// Page sizes double from firstPage to 2^pageBits bytes, and a longer text gets its own page. A position can address 4,096
+// pages, which is more than maxBudget allows.
 const (
 	firstPage = 256
 	pageBits  = 20
@@ -68,42 +68,42 @@ const (
 
 func hashText(text []byte) uint32 { return uint32(xxh3.Hash(text) >> 32) }
 
-func (t *textTable) len() int { return len(t.places) }
+func (t *textTable) len() int { return len(t.positions) }
 
 func (t *textTable) shift() uint { return uint(bits.LeadingZeros32(uint32(len(t.index)))+1) & 31 }
 
 func (t *textTable) bytes() int64 {
-	return t.pageBytes + 4*int64(cap(t.places)) + 8*int64(len(t.index))
+	return t.pageBytes + 4*int64(cap(t.positions)) + 8*int64(len(t.index))
 }
 
-// text returns the bytes of a number. They are read only.
-func (t *textTable) text(number int32) []byte { return t.textAt(t.places[number]) }
+// text returns the bytes of an ordinal. They are read only.
+func (t *textTable) text(ordinal int32) []byte { return t.textAt(t.positions[ordinal]) }
 
-// textsOf sets texts[i] to the bytes of numbers[i], of which there are at most ProbeBatch. It goes step by step for all of them, so
+// textsOf sets texts[i] to the bytes of ordinals[i], of which there are at most ProbeBatch. It goes step by step for all of them, so
 // that their cache misses overlap. No text is nil.
-func (t *textTable) textsOf(texts [][]byte, numbers []int32) {
-	var room [ProbeBatch]uint32
-	places := room[:len(numbers)]
-	for i, number := range numbers {
-		places[i] = t.places[number]
+func (t *textTable) textsOf(texts [][]byte, ordinals []int32) {
+	var buf [ProbeBatch]uint32
+	positions := buf[:len(ordinals)]
+	for i, ordinal := range ordinals {
+		positions[i] = t.positions[ordinal]
 	}
 	if t.len() > cachedEntries {
-		t.prefetchTexts(places)
+		t.prefetchTexts(positions)
 	}
 	pages := t.pages
-	for i, place := range places {
+	for i, position := range positions {
 		// This is the first case of textAt, which the compiler does not inline.
-		stored := pages[place>>pageBits][place&(1<<pageBits-1):]
+		stored := pages[position>>pageBits][position&(1<<pageBits-1):]
 		if length := int(stored[0]); length < 0x80 {
 			texts[i] = stored[1 : 1+length]
 		} else {
-			texts[i] = t.textAt(place)
+			texts[i] = t.textAt(position)
 		}
 	}
 }
 
-func (t *textTable) textAt(place uint32) []byte {
-	stored := t.pages[place>>pageBits][place&(1<<pageBits-1):]
+func (t *textTable) textAt(position uint32) []byte {
+	stored := t.pages[position>>pageBits][position&(1<<pageBits-1):]
 	if length := int(stored[0]); length < 0x80 {
 		return stored[1 : 1+length]
 	}
@@ -111,26 +111,28 @@ func (t *textTable) textAt(place uint32) []byte {
 	return stored[used:][:length]
 }
 
-// growth returns how many bytes the table allocates when it is asked for n texts, without those of a new page.
+// growth returns the bytes that interning n texts may allocate, excluding a new page.
 func (t *textTable) growth(n int) int64 {
 	growth := 8 * int64(max(0, indexLength(t.indexed, n)-len(t.index)))
-	if need := len(t.places) + n; need > cap(t.places) {
-		growth += 4 * int64(capacityFor(need)-cap(t.places))
+	if need := len(t.positions) + n; need > cap(t.positions) {
+		growth += 4 * int64(capacityFor(need)-cap(t.positions))
 	}
 	return growth
 }
 
 // grow makes room for n more texts.
 func (t *textTable) grow(n int) {
-	t.places = withCapacity(t.places, len(t.places)+n)
+	t.positions = withCapacity(t.positions, len(t.positions)+n)
 	length := indexLength(t.indexed, n)
 	if length <= len(t.index) {
 		return
 	}
 	old := t.index
 	t.index = make([]uint64, length)
-	index, shift, mask := t.index, t.shift(), uint32(length-1)
-	// Which entries are free cannot be predicted, so the others are first moved together without a branch.
+	index := t.index
+	shift := t.shift()
+	mask := uint32(length - 1)
+	// Which entries are free is unpredictable, so the others are first moved together without a branch.
 	used := 0
 	for _, entry := range old {
 		old[used] = entry
@@ -145,11 +147,11 @@ func (t *textTable) grow(n int) {
 	}
 }
 
-// number sets numbers[i] to the number of text i of a batch.
-func (t *textTable) number(numbers []int32, batch *TextBatch) {
+// intern sets ordinals[i] to the ordinal of text i of a batch.
+func (t *textTable) intern(ordinals []int32, batch *TextBatch) {
 	t.grow(batch.Len())
-	var room [ProbeBatch]uint32
-	hashes := room[:batch.Len()]
+	var buf [ProbeBatch]uint32
+	hashes := buf[:batch.Len()]
 	for i := range hashes {
 		hashes[i] = hashText(batch.text(i))
 	}
@@ -157,30 +159,31 @@ func (t *textTable) number(numbers []int32, batch *TextBatch) {
 		t.prefetch(hashes)
 	}
 	for i, hash := range hashes {
-		numbers[i] = t.probe(hash, batch.text(i))
+		ordinals[i] = t.probe(hash, batch.text(i))
 	}
 }
 
-// storeAll is number of texts that the table has not, and that will not be looked for.
-func (t *textTable) storeAll(numbers []int32, batch *TextBatch) {
+// storeAll assigns ordinals without indexing. The texts must be new, and cannot be looked up later.
+func (t *textTable) storeAll(ordinals []int32, batch *TextBatch) {
 	t.grow(batch.Len())
-	// Where the page has room for all and each length takes one byte, as with ids, nothing is decided for each text.
+	// Fast path for short texts such as ids: if all fit the current page, each is a fixed-size copy without branches.
 	last := len(t.pages) - 1
 	need := len(batch.Bytes) + batch.Len() + shortText
 	if last < 0 || cap(t.pages[last])-len(t.pages[last]) < need || !batch.allShort() {
 		for i := range batch.Len() {
-			numbers[i] = t.store(batch.text(i))
+			ordinals[i] = t.store(batch.text(i))
 		}
 		return
 	}
-	page, used := t.pages[last][:cap(t.pages[last])], len(t.pages[last])
+	page := t.pages[last][:cap(t.pages[last])]
+	used := len(t.pages[last])
 	texts := batch.Bytes[:len(batch.Bytes)+shortText]
-	first := len(t.places)
-	t.places = t.places[:first+batch.Len()]
+	first := len(t.positions)
+	t.positions = t.positions[:first+batch.Len()]
 	for i := range batch.Len() {
 		length := batch.ends[i+1] - batch.ends[i]
-		numbers[i] = int32(first + i)
-		t.places[first+i] = uint32(last<<pageBits | used)
+		ordinals[i] = int32(first + i)
+		t.positions[first+i] = uint32(last<<pageBits | used)
 		page[used] = byte(length)
 		*(*[shortText]byte)(page[used+1:]) = [shortText]byte(texts[batch.ends[i]:])
 		used += 1 + length
@@ -197,19 +200,19 @@ func (t *textTable) adopt(other *textTable) (first int32, ok bool) {
 	}
 	first = int32(t.len())
 	moved := uint32(len(t.pages)) << pageBits
-	t.places = grown(t.places, t.len()+other.len())
-	for number, place := range other.places {
-		t.places[int(first)+number] = place + moved
+	t.positions = extended(t.positions, t.len()+other.len())
+	for ordinal, position := range other.positions {
+		t.positions[int(first)+ordinal] = position + moved
 	}
 	t.pages = append(t.pages, other.pages...)
 	t.pageBytes += other.pageBytes
 	return first, true
 }
 
-// shortText is the length up to which a text is copied as one fixed piece, with whatever follows it.
+// shortText is the length up to which a text is copied by one fixed-size move, including the bytes after it.
 const shortText = 16
 
-// allShort says whether each text can be read as such a piece, which then has all of it.
+// allShort reports whether a fixed copy of shortText bytes covers each text and stays within the buffer.
 func (b *TextBatch) allShort() bool {
 	longest := 0
 	for i := range b.n {
@@ -218,70 +221,73 @@ func (b *TextBatch) allShort() bool {
 	return longest <= shortText && cap(b.Bytes)-len(b.Bytes) >= shortText
 }
 
-// prefetch loads what the lookups of some hashes will need: their entries, then the places of the texts that probably match, then
+// prefetch loads what the lookups of some hashes will need: their entries, then the offsets of the likely matches, then
 // these texts. Within each step no branch depends on a load, so the processor waits for many at once.
 func (t *textTable) prefetch(hashes []uint32) {
-	var room [ProbeBatch]uint32
-	index, shift, mask := t.index, t.shift(), uint32(len(t.index)-1)
+	var buf [ProbeBatch]uint32
+	index := t.index
+	shift := t.shift()
+	mask := uint32(len(t.index) - 1)
 	n := 0
 	for _, hash := range hashes {
-		// Many texts lie one entry after their home.
+		// Many texts are one entry past their home bucket.
 		entry := index[hash>>shift]
 		if next := index[(hash>>shift+1)&mask]; uint32(entry>>32) != hash {
 			entry = next
 		}
-		room[n%ProbeBatch] = uint32(entry)
+		buf[n%ProbeBatch] = uint32(entry)
 		matches := 0
-		if (entry-1)>>32 == uint64(hash) && hash != 1<<32-1 { // a free entry wraps round to that hash
+		if (entry-1)>>32 == uint64(hash) && hash != 1<<32-1 { // a free entry wraps around to that hash
 			matches = 1
 		}
 		n += matches
 	}
-	found := room[:n]
-	for i, number := range found {
-		found[i] = t.places[number-1]
+	found := buf[:n]
+	for i, ordinal := range found {
+		found[i] = t.positions[ordinal-1]
 	}
 	t.prefetchTexts(found)
 }
 
 // prefetchTexts loads the beginnings of some texts.
-func (t *textTable) prefetchTexts(places []uint32) {
-	loaded := uint64(0)
-	for _, place := range places {
-		page := t.pages[place>>pageBits]
-		offset := int(place & (1<<pageBits - 1))
+func (t *textTable) prefetchTexts(positions []uint32) {
+	prefetchSink := uint64(0)
+	for _, position := range positions {
+		page := t.pages[position>>pageBits]
+		offset := int(position & (1<<pageBits - 1))
 		const cacheLine = 64
-		loaded += uint64(page[offset]) + uint64(page[min(offset+cacheLine, len(page)-1)])
+		prefetchSink += uint64(page[offset]) + uint64(page[min(offset+cacheLine, len(page)-1)])
 	}
-	t.loaded = loaded
+	t.prefetchSink = prefetchSink
 }
 
-// numberOf returns the number of one text, and whether it is new.
-func (t *textTable) numberOf(text []byte) (number int32, fresh bool) {
+// internOne returns the ordinal of one text, and whether it is new.
+func (t *textTable) internOne(text []byte) (ordinal int32, isNew bool) {
 	t.grow(1)
 	before := t.len()
-	number = t.probe(hashText(text), text)
-	return number, t.len() > before
+	ordinal = t.probe(hashText(text), text)
+	return ordinal, t.len() > before
 }
 
 // probe finds or adds a text, for which there is room.
 func (t *textTable) probe(hash uint32, text []byte) int32 {
-	index, mask := t.index, uint32(len(t.index)-1)
+	index := t.index
+	mask := uint32(len(t.index) - 1)
 	for at := hash >> t.shift(); ; at = (at + 1) & mask {
 		entry := index[at]
 		if entry == 0 {
-			number := t.store(text)
-			index[at] = uint64(hash)<<32 | uint64(number+1)
+			ordinal := t.store(text)
+			index[at] = uint64(hash)<<32 | uint64(ordinal+1)
 			t.indexed++
-			return number
+			return ordinal
 		}
-		if number := int32(entry) - 1; uint32(entry>>32) == hash && bytes.Equal(t.text(number), text) {
-			return number
+		if ordinal := int32(entry) - 1; uint32(entry>>32) == hash && bytes.Equal(t.text(ordinal), text) {
+			return ordinal
 		}
 	}
 }
 
-// store gives out the next number for a text, and leaves the index as it is.
+// store appends a text and returns its ordinal, without indexing it.
 func (t *textTable) store(text []byte) int32 {
 	need := binary.MaxVarintLen32 + len(text)
 	last := len(t.pages) - 1
@@ -292,10 +298,10 @@ func (t *textTable) store(text []byte) int32 {
 		t.pageBytes += int64(size)
 	}
 	page := &t.pages[last]
-	t.places = append(t.places, uint32(last<<pageBits|len(*page)))
+	t.positions = append(t.positions, uint32(last<<pageBits|len(*page)))
 	free := (*page)[len(*page):cap(*page)]
 	used := binary.PutUvarint(free, uint64(len(text)))
 	used += copy(free[used:], text)
 	*page = (*page)[:len(*page)+used]
-	return int32(len(t.places) - 1)
+	return int32(len(t.positions) - 1)
 }

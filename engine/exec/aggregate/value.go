@@ -11,9 +11,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A value in a key or a state is a tag and what follows. Under one type, equal values have equal bytes and
-// others differ: integers and decimals that 64 bits hold at the type's scale stand for themselves, other
-// numbers have the canonical form of package exact.
+// Values in group keys and states are encoded as a tag and a payload; the encoding of a value is called its key. Within one
+// type, keys are equal exactly if the values are. Numbers that fit 64 bits at the type's scale are stored directly, and
+// others in the canonical form of package exact.
 const (
 	tagNull   = 0
 	tagWord   = 1 // 8 bytes: BOOL, INT and DECIMAL at the type's scale, DATE, TIMESTAMP, KEY, DURATION
@@ -23,19 +23,30 @@ const (
 	tagSet    = 5 // number of texts, each as length, bytes
 )
 
-var errValue = errors.New("a value of a group is damaged")
+// wordKeyBytes is the length of a key with tagWord or tagFloat.
+const wordKeyBytes = 1 + 8
+
+// wordTagOf returns the tag of those values of a type that fit 64 bits.
+func wordTagOf(t plan.Type) byte {
+	if t.Kind == schema.KindFloat {
+		return tagFloat
+	}
+	return tagWord
+}
+
+var errCorruptValue = errors.New("a value of a group is damaged")
 
 // AppendNull appends the key of null.
 func AppendNull(dst []byte) []byte { return append(dst, tagNull) }
 
-// AppendWord appends the key of a value that lives in 64 bits, an INT or DECIMAL at its type's scale among them.
+// AppendWord appends the key of a value that fits 64 bits, an INT or DECIMAL at its type's scale among them.
 func AppendWord(dst []byte, v int64) []byte {
 	return binary.LittleEndian.AppendUint64(append(dst, tagWord), uint64(v))
 }
 
 // AppendFloat appends the key of a FLOAT.
 func AppendFloat(dst []byte, f float64) []byte {
-	return binary.LittleEndian.AppendUint64(append(dst, tagFloat), math.Float64bits(f+0)) // −0 + 0 is 0
+	return binary.LittleEndian.AppendUint64(append(dst, tagFloat), math.Float64bits(f+0)) // -0 + 0 is 0
 }
 
 // AppendText appends the key of a TEXT.
@@ -84,15 +95,16 @@ func wordOf(x exact.Number, t plan.Type) (int64, bool) {
 // ReadValue reads a value that AppendValue has written under the type t, and returns the bytes after it.
 func ReadValue(b []byte, t plan.Type) (scalar.Value, []byte, error) {
 	if len(b) == 0 {
-		return scalar.Value{}, nil, errValue
+		return scalar.Value{}, nil, errCorruptValue
 	}
-	tag, b := b[0], b[1:]
+	tag := b[0]
+	b = b[1:]
 	switch tag {
 	case tagNull:
 		return scalar.Value{}, b, nil
 	case tagWord, tagFloat:
 		if len(b) < 8 {
-			return scalar.Value{}, nil, errValue
+			return scalar.Value{}, nil, errCorruptValue
 		}
 		w := binary.LittleEndian.Uint64(b)
 		if tag == tagFloat {
@@ -108,10 +120,10 @@ func ReadValue(b []byte, t plan.Type) (scalar.Value, []byte, error) {
 	case tagSet:
 		return readSet(b)
 	}
-	return scalar.Value{}, nil, errValue
+	return scalar.Value{}, nil, errCorruptValue
 }
 
-// wordValue returns a value of type t that lives in 64 bits.
+// wordValue returns a value of type t that fits 64 bits.
 func wordValue(w int64, t plan.Type) scalar.Value {
 	if t.Numeric() {
 		return numberValue(exact.Decimal(exact.Int(w), t.Scale), t)
@@ -154,7 +166,7 @@ func wordOfKey(key []byte) int64 { return int64(binary.LittleEndian.Uint64(key[1
 func readText(b []byte) (string, []byte, error) {
 	n, used := binary.Uvarint(b)
 	if used <= 0 || n > uint64(len(b)-used) {
-		return "", nil, errValue
+		return "", nil, errCorruptValue
 	}
 	b = b[used:]
 	return string(b[:n]), b[n:], nil
@@ -163,13 +175,14 @@ func readText(b []byte) (string, []byte, error) {
 func readSet(b []byte) (scalar.Value, []byte, error) {
 	n, used := binary.Uvarint(b)
 	if used <= 0 || n > uint64(len(b)) {
-		return scalar.Value{}, nil, errValue
+		return scalar.Value{}, nil, errCorruptValue
 	}
 	b = b[used:]
 	texts := make([]string, n)
 	var err error
 	for i := range texts {
-		if texts[i], b, err = readText(b); err != nil {
+		texts[i], b, err = readText(b)
+		if err != nil {
 			return scalar.Value{}, nil, err
 		}
 	}

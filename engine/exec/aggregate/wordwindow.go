@@ -14,14 +14,14 @@ import (
 const (
 	maxWindow = 1 << 19
 
-	// A window that has only the low end of a wider range still takes most amounts. Beyond this it would take few of anything.
+	// Amounts are skewed, so a window over the low end of a wider range still catches most. Beyond this span it would not.
 	maxSpanForWindow = 16 * maxWindow
 
 	// Entries cost time whether or not rows have them.
 	entriesPerRow = 16
 )
 
-// ExpectWords says that about so many rows will bring a term words from lo to hi. It is a hint: any words may come.
+// ExpectWords hints that about rows values from lo to hi will be interned for a term. Values outside the range remain valid.
 func (t *Table) ExpectWords(term int, lo, hi int64, rows int) error {
 	v := &t.terms[term]
 	span := uint64(hi - lo)
@@ -36,16 +36,17 @@ func (t *Table) ExpectWords(term int, lo, hi int64, rows int) error {
 	}
 	before := v.words.Bytes()
 	v.words.openWindow(lo-slack, int(length))
-	return t.take(v.words.Bytes() - before)
+	return t.charge(v.words.Bytes() - before)
 }
 
-// openWindow gives the table a window of so many words from first on. Those of them that the index has stay there unused.
+// openWindow creates a window for [first, first+length). Indexed words in that range are copied, and their index entries
+// become unused.
 func (t *WordTable) openWindow(first int64, length int) {
 	t.window = recycle.Make[int32](length + 1)
 	t.first = first
 	for i := range t.index {
-		if e := &t.index[i]; e.number != 0 && t.inWindow(e.word()) {
-			t.window[e.word()-first] = e.number
+		if e := &t.index[i]; e.ordinal != 0 && t.inWindow(e.word()) {
+			t.window[e.word()-first] = e.ordinal
 		}
 	}
 }
@@ -54,23 +55,25 @@ func (t *WordTable) inWindow(w int64) bool {
 	return len(t.window) > 0 && uint64(w-t.first) < uint64(len(t.window)-1)
 }
 
-// numberByWindow is Number of the rows whose words lie in the window. It returns the others, in room.
-func (t *WordTable) numberByWindow(numbers []int32, words []int64, rows []uint32, room *[ProbeBatch]uint32) []uint32 {
+// internByWindow interns the words inside the window, and returns the other rows in buf.
+func (t *WordTable) internByWindow(ordinals []int32, words []int64, rows []uint32, buf *[ProbeBatch]uint32) []uint32 {
 	// The first loop takes no branch on what it loads, so its cache misses overlap.
-	window, first, outside := t.window, t.first, uint64(len(t.window)-1)
+	window := t.window
+	first := t.first
+	outside := uint64(len(t.window) - 1)
 	all := int32(0)
 	for _, row := range rows {
 		at := uint64(words[row] - first)
-		number := window[at^(at^outside)&-kernel.Bit(at > outside)] - 1
-		numbers[row] = number
-		all |= number
+		ordinal := window[at^(at^outside)&-kernel.Bit(at > outside)] - 1
+		ordinals[row] = ordinal
+		all |= ordinal
 	}
 	if all >= 0 {
 		return nil
 	}
 
-	others := room[:0]
-	for _, row := range Unnumbered(room[:], numbers, rows) {
+	others := buf[:0]
+	for _, row := range UnresolvedRows(buf[:], ordinals, rows) {
 		if !t.inWindow(words[row]) {
 			others = append(others, row)
 			continue
@@ -80,17 +83,17 @@ func (t *WordTable) numberByWindow(numbers []int32, words []int64, rows []uint32
 			t.words = append(t.words, words[row])
 			*entry = int32(len(t.words))
 		}
-		numbers[row] = *entry - 1
+		ordinals[row] = *entry - 1
 	}
 	return others
 }
 
-// Unnumbered returns those of some rows whose numbers are negative. room has a place for all rows.
-func Unnumbered(room []uint32, numbers []int32, rows []uint32) []uint32 {
+// UnresolvedRows returns the rows whose ordinal is negative. buf must be as long as rows.
+func UnresolvedRows(buf []uint32, ordinals []int32, rows []uint32) []uint32 {
 	n := uint32(0)
 	for _, row := range rows {
-		room[n] = row
-		n += uint32(numbers[row]) >> 31
+		buf[n] = row
+		n += uint32(ordinals[row]) >> 31
 	}
-	return room[:n]
+	return buf[:n]
 }

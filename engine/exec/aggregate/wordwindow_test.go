@@ -19,7 +19,7 @@ func TestWordWindow(t *testing.T) {
 	for _, lo := range []int64{-500, 0, math.MinInt64 + 200, math.MaxInt64 - 1000} {
 		table := tableOfOneInteger(64 << 20)
 		want := map[int64]int32{}
-		if _, err := table.Number(0, AppendNull(nil)); err != nil {
+		if _, err := table.Intern(0, AppendNull(nil)); err != nil {
 			t.Fatal(err)
 		}
 		for round := range 40 {
@@ -32,11 +32,11 @@ func TestWordWindow(t *testing.T) {
 			for i := range words {
 				words[i] = []int64{0, int64(rng.Uint64()), lo - 200 + rng.Int64N(1400), lo + rng.Int64N(20)}[rng.IntN(4)]
 			}
-			if err := table.NumberWords(0, numbers, words, firstRows[1:]); err != nil {
+			if err := table.InternWords(0, numbers, words, firstRows[1:]); err != nil {
 				t.Fatal(err)
 			}
 			var err error
-			if numbers[0], err = table.Number(0, AppendWord(nil, words[0])); err != nil {
+			if numbers[0], err = table.Intern(0, AppendWord(nil, words[0])); err != nil {
 				t.Fatal(err)
 			}
 			for i, w := range words {

@@ -3,6 +3,7 @@ package answer
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/musterdb/muster/engine/exec/gather"
 	"github.com/musterdb/muster/engine/scalar"
@@ -71,5 +72,20 @@ func Failure(err error) error {
 	case errors.Is(err, exact.ErrOverflow):
 		return diag.New(diag.Overflow, diag.Span{}, "%v", err)
 	}
+	// A panic is no fault of the statement, and must keep its stack for the log.
+	if _, ok := errors.AsType[*PanicError](err); ok {
+		return err
+	}
 	return diag.New(diag.Invalid, diag.Span{}, "%v", err)
+}
+
+// PanicError is a panic of evaluation, which is always a bug of Muster.
+type PanicError struct {
+	Cause any
+	Stack string
+}
+
+// Error returns the cause without the stack.
+func (e *PanicError) Error() string {
+	return fmt.Sprintf("the statement hit a bug in Muster: %v; nothing was changed; please report the statement", e.Cause)
 }

@@ -27,10 +27,10 @@ var _ scalar.FinishedRow = (*GroupRow)(nil)
 func (r *GroupRow) Group(i int) scalar.Value { return r.note(r.Table.Value(i, r.Slot)) }
 
 // Total returns a total.
-func (r *GroupRow) Total(i int) scalar.Value { return r.note(r.Table.Total(i, r.Slot)) }
+func (r *GroupRow) Total(i int) scalar.Value { return r.note(r.Table.Result(i, r.Slot)) }
 
 // ExactTotal returns a total before it is rounded.
-func (r *GroupRow) ExactTotal(i int) *big.Rat { return r.Table.ExactTotal(i, r.Slot) }
+func (r *GroupRow) ExactTotal(i int) *big.Rat { return r.Table.ExactResult(i, r.Slot) }
 
 // Over returns the value of a window function.
 func (r *GroupRow) Over(i int) scalar.Value { return r.overs[i][r.Slot] }
@@ -81,7 +81,7 @@ func (c *groupColumn) cell(r *GroupRow) (scalar.Value, error) {
 	case c.term >= 0:
 		return r.Table.Value(c.term, r.Slot)
 	case c.total >= 0:
-		return r.Table.Total(c.total, r.Slot)
+		return r.Table.Result(c.total, r.Slot)
 	}
 	v, err := c.expr.Value(r)
 	if err != nil || r.Err != nil {

@@ -67,7 +67,7 @@ func (m *GroupMerger) Join(t *aggregate.Table) error {
 		m.table = t
 		return nil
 	}
-	return Failure(m.table.Join(t))
+	return Failure(m.table.MergeTable(t))
 }
 
 // Done says that a part is complete; the last call sends off the answer: groups that satisfy HAVING, in
@@ -99,6 +99,9 @@ func (m *GroupMerger) Sort(ctx context.Context) error {
 		return nil
 	}
 	if err := m.table.Seed(); err != nil {
+		return Failure(err)
+	}
+	if err := m.table.Complete(); err != nil {
 		return Failure(err)
 	}
 	zone, err := calendar.OfBase(m.query.Zone)

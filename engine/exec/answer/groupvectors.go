@@ -82,7 +82,7 @@ func (g *groupVectors) words(c *groupColumn, slots []int32) *aggregate.Column {
 	case c.term >= 0:
 		ok = g.table.ValueWords(c.term, slots, out)
 	case c.total >= 0:
-		ok = g.table.TotalWords(c.total, slots, out)
+		ok = g.table.ResultWords(c.total, slots, out)
 	case c.ranks != nil:
 		out.Words, out.Nulls = out.Words[:0], out.Nulls[:0]
 		for _, slot := range slots {
@@ -166,7 +166,7 @@ func (g *groupVectors) input(x plan.Expr, slots []int32) *vector.Vector {
 			return g.ofColumn(t.Kind, t.Scale)
 		}
 	case *plan.TotalRef:
-		if g.table.TotalWords(x.Index, slots, &g.column) {
+		if g.table.ResultWords(x.Index, slots, &g.column) {
 			return g.ofColumn(t.Kind, g.column.Scale)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"unsafe"
 
-	"github.com/musterdb/muster/engine/internal/stoppable"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
@@ -52,10 +51,10 @@ func (f *finisher) slotsByTerms() (slots []int32, err error) {
 			return nil, err
 		}
 	}
-	if !stoppable.Sort(f.ctx.Done(), slots, comparer(keys)) {
-		return nil, f.ctx.Err()
+	if err := f.hold(sortRowBytes * int64(len(slots))); err != nil {
+		return nil, err
 	}
-	return slots, nil
+	return slots, sortRows(f.ctx, slots, keys)
 }
 
 // evaluate returns the values of an expression by slot, and counts them as held. Those of no expression are nil.
@@ -125,6 +124,9 @@ func (f *finisher) over(o *plan.Over, slots []int32, env scalar.Env) (_ []scalar
 		}
 		w.Keys = append(w.Keys, values)
 	}
+	if err := f.hold(sortRowBytes * int64(len(slots))); err != nil {
+		return nil, err
+	}
 	return w.Out, ComputeWindow(f.ctx, o, slots, w)
 }
 
@@ -156,8 +158,8 @@ func ComputeWindow(ctx context.Context, o *plan.Over, rows []int32, w WindowValu
 		keys[i] = sortKey{values: values, desc: term >= 0 && o.Order[term].Desc}
 	}
 	p := partition{Over: o, compare: comparer(keys), of: w.Of, otherwise: w.Else, out: w.Out, bounds: w.Range}
-	if !stoppable.SortStable(ctx.Done(), rows, p.compare) {
-		return ctx.Err()
+	if err := sortRows(ctx, rows, keys); err != nil {
+		return err
 	}
 	for apart := comparer(keys[:len(o.Partition)]); len(rows) > 0 && err == nil; rows = rows[len(p.slots):] {
 		p.slots = rows[:runOf(rows, apart)]
@@ -200,11 +202,11 @@ func (p *partition) compute(ctx context.Context) (err error) {
 		case plan.OverDenseRank:
 			*out = wholeNumber(ranks)
 		case plan.OverNtile:
-			*out = wholeNumber(tileOf(i, n, int(p.N)))
+			*out = wholeNumber(TileOf(i, n, int(p.N)))
 		case plan.OverShift:
 			*out = p.shifted(i)
 		default:
-			from, to := p.frameOf(i, afterPeers)
+			from, to := FrameOf(p.Over, i, afterPeers, n)
 			if p.bounds.Key != nil {
 				from, to = frame.rangeOf(i)
 			}
@@ -220,8 +222,8 @@ func (p *partition) compute(ctx context.Context) (err error) {
 
 func wholeNumber(n int) scalar.Value { return scalar.Number(exact.FromInt(int64(n))) }
 
-// tileOf returns in which of so many parts, from 1, row i of n lies.
-func tileOf(i, n, parts int) int {
+// TileOf returns in which of so many parts, from 1, row i of n lies.
+func TileOf(i, n, parts int) int {
 	size, larger := n/parts, n%parts
 	if i < larger*(size+1) {
 		return i/(size+1) + 1
@@ -241,20 +243,20 @@ func (p *partition) shifted(i int) (v scalar.Value) {
 	return v
 }
 
-// frameOf returns the first row of the frame of row i, and the one after its last.
-func (p *partition) frameOf(i, afterPeers int) (from, to int) {
-	i += int(p.Anchor)
-	within := func(row int) int { return min(max(row, 0), len(p.slots)) }
-	if p.Preceding != plan.Unbounded {
-		from = within(i - int(p.Preceding))
+// FrameOf returns the first row of the frame of row i of n, and the one after its last.
+func FrameOf(o *plan.Over, i, afterPeers, n int) (from, to int) {
+	i += int(o.Anchor)
+	within := func(row int) int { return min(max(row, 0), n) }
+	if o.Preceding != plan.Unbounded {
+		from = within(i - int(o.Preceding))
 	}
 	switch {
-	case p.Peers:
+	case o.Peers:
 		return from, afterPeers
-	case p.Following == plan.Unbounded:
-		return from, len(p.slots)
+	case o.Following == plan.Unbounded:
+		return from, n
 	}
-	return from, within(i + 1 + int(p.Following))
+	return from, within(i + 1 + int(o.Following))
 }
 
 // frame is some rows of a partition. Both its ends only move forward, so each row is added and taken away once.
@@ -270,7 +272,7 @@ type frame struct {
 
 func (f *frame) at(row int) *scalar.Value { return &f.of[f.slots[row]] }
 
-// rangeOf is frameOf for a frame by RANGE. As in PostgreSQL an end never moves back, not even where a month before a later time is earlier.
+// rangeOf is FrameOf for a frame by RANGE. As in PostgreSQL an end never moves back, not even where a month before a later time is earlier.
 func (f *frame) rangeOf(i int) (from, to int) {
 	slot := f.slots[i]
 	from, to = f.from, f.to

@@ -11,16 +11,15 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Builder is a program whose condition is compiled, and to which engine/exec/rows and engine/exec/groupby add what they ask of the
-// matching rows. All of it is compiled together because it shares slots of the workers' memory: no Worker may be made
-// before Finish.
+// Builder holds a program whose WHERE condition is compiled. Packages rows and groupby add the expressions that they
+// evaluate on the matching rows. All of these share the workers' memo slots, so no Worker may be created before Finish.
 type Builder struct {
 	*Program
 	c compiler
 }
 
-// NewBuilder compiles the condition of a statement. Arguments and errors are those of CompileKeeping.
-func NewBuilder(q *plan.Query, sch *schema.Schema, v *storage.View, known Known, leaves *cache.Set) (*Builder, error) {
+// NewBuilder compiles the condition of a statement. Arguments and errors are those of CompileWithCache.
+func NewBuilder(q *plan.Query, sch *schema.Schema, v *storage.View, known Known, resultCache *cache.Set) (*Builder, error) {
 	zone, err := calendar.OfBase(q.Zone)
 	if err != nil {
 		return nil, diag.New(diag.Invalid, diag.Span{}, "%v", err)
@@ -29,26 +28,38 @@ func NewBuilder(q *plan.Query, sch *schema.Schema, v *storage.View, known Known,
 		return nil, err
 	}
 	p := &Program{
-		query: q, schema: sch, view: v, budget: answer.BudgetOf(q),
-		from:   [1]schema.EventID{q.From},
-		env:    scalar.Env{Clock: q.Clock, Zone: zone, Overall: known.Overall()},
-		known:  known,
-		leaves: leaves,
+		query:       q,
+		schema:      sch,
+		view:        v,
+		budget:      answer.BudgetOf(q),
+		from:        [1]schema.EventID{q.From},
+		env:         scalar.Env{Clock: q.Clock, Zone: zone, Overall: known.Overall()},
+		known:       known,
+		resultCache: resultCache,
 	}
-	b := &Builder{Program: p, c: compiler{view: v, env: p.env, known: known, keep: newKeeper(leaves, p), again: newSharing(p)}}
+	b := &Builder{Program: p, c: compiler{
+		view:   v,
+		env:    p.env,
+		known:  known,
+		cache:  newCacheFinder(resultCache, p),
+		shared: findCommonSubexprs(p),
+	}}
 	if err := p.compileWhere(&b.c); err != nil {
 		return nil, answer.Failure(err)
 	}
 	return b, nil
 }
 
-// Finish returns the program. The builder must not be used then.
+// Finish returns the program. The builder must not be used afterwards.
 func (b *Builder) Finish() *Program {
-	b.memos, b.slow, b.own, b.relations = b.c.memos, b.c.slow, b.c.own, b.c.relations
+	b.memos = b.c.memos
+	b.slow = b.c.slow
+	b.viewSpecific = b.c.viewSpecific
+	b.relations = b.c.relations
 	return b.Program
 }
 
-// Condition is a condition beside the statement's own, such as a term of GROUP BY.
+// Condition is a compiled condition other than WHERE, such as a term of GROUP BY.
 type Condition struct{ root node }
 
 // Eval sets out to the rows of alive of which the condition is true. Both have kernel.Words(s.Len()) words and do not overlap.
@@ -56,9 +67,9 @@ func (c *Condition) Eval(w *Worker, s *Source, alive, out []uint64) error {
 	return c.root.eval(w, s, alive, out)
 }
 
-// Condition compiles x, or NOT x if neg, for the statement's rows.
-func (b *Builder) Condition(x plan.Expr, neg bool) (*Condition, error) {
-	n, err := b.c.condition(x, b.scope(), neg)
+// Condition compiles x, or NOT x if negated, for the statement's rows.
+func (b *Builder) Condition(x plan.Expr, negated bool) (*Condition, error) {
+	n, err := b.c.condition(x, b.scope(), negated)
 	if err != nil {
 		return nil, err
 	}

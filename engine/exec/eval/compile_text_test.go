@@ -169,7 +169,7 @@ func checkTextCondition(t *testing.T, v *storage.View, x plan.Expr, rows map[str
 	if err != nil || p.slow {
 		t.Fatalf("%s is evaluated row by row, or fails: %v", evaltest.Show(x), err)
 	}
-	slow, holds, fails := compiled(t, x), evaluate(t, v, x), evaluate(t, v, &plan.Not{X: x})
+	slow, holds, fails := compiled(t, x), matchingIDs(t, v, x), matchingIDs(t, v, &plan.Not{X: x})
 	for id, r := range rows {
 		want, err := slow.Test(r)
 		if err != nil || holds[id] != (want == scalar.True) || fails[id] != (want == scalar.False) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
@@ -12,18 +13,18 @@ import (
 
 // Contact is all that a view holds of one contact up to an instant.
 type Contact struct {
-	Attrs   []ContactAttr  // that are not null, in the schema's order, the system's first
+	Attrs   []ContactAttr  // the non-null ones in schema order, system attributes first
 	Lists   []ContactAttr  // the hidden attributes of the static segments that the contact is in
-	Objects []ContactEvent // whatever the clock: by type, then by id; the first property is the id
+	Objects []ContactEvent // sorted by type and id, regardless of the clock; the first property is the id
 	Events  []ContactEvent // the newest first
 	More    int            // older events that were left out
 
-	Written    map[schema.AttrID]int64 // when attributes were written or cleared, ms, as far as the shard has noted it
-	Positions  map[schema.AttrID]int64 // of the messages that did so, if they had any
+	Written    map[schema.AttrID]int64 // when each attribute was last written or cleared, in ms, where the shard tracks that
+	Positions  map[schema.AttrID]int64 // the source positions of those writes, if they had any
 	MessageIDs []uint64                // of its last messages, the oldest first
 
-	Hash          uint64 // of all that the shard has of the contact, for change.Delete
-	SchemaVersion uint64 // of the shard; under an older one, something may have been left out
+	Hash          uint64 // covers everything that the shard stores for the contact; for change.Delete
+	SchemaVersion uint64 // the shard's version; reading with an older schema may omit data
 }
 
 // ContactAttr is an attribute's value.
@@ -36,8 +37,10 @@ type ContactAttr struct {
 type ContactEvent struct {
 	Event schema.EventID
 	Time  int64         // ms
-	ID    uint64        // the hash of its id; 0 is none
-	Props []ContactProp // that are not null, in the schema's order
+	ID    uint64        // the hash of its id, or 0
+	Props []ContactProp // the non-null ones in schema order
+
+	Serial uint64 // see schema.PropSerial; 0 if unset
 }
 
 // ContactProp is a property's value.
@@ -46,8 +49,8 @@ type ContactProp struct {
 	Value schema.Value
 }
 
-// ReadContact reads a contact with its newest events, at most a number of them, none later than the clock. ok
-// is false if the view does not hold it. An error is a CONFLICT, as that of Compile.
+// ReadContact reads a contact with its newest limit events up to the clock. ok is false if the view lacks the contact. It
+// fails with a CONFLICT if columns of sch have been dropped since.
 func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, limit int) (c Contact, ok bool, err error) {
 	row, ok := v.Lookup(id)
 	if !ok {
@@ -56,8 +59,12 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 	if err := CheckShown(sch, v.Schema()); err != nil {
 		return c, false, err
 	}
-	c.Hash, c.SchemaVersion = v.ContactHash(row), v.Schema().Version
-	chunk, at := int(row>>16), int(row&(schema.ChunkRows-1))
+	c.Hash = v.ContactHash(row)
+	c.SchemaVersion = v.Schema().Version
+	chunk := int(row >> 16)
+	at := int(row & (schema.ChunkRows - 1))
+
+	// Attributes, each with the time and position of its last write where those are recorded.
 	for _, a := range append(schema.SystemAttributes(), sch.Attrs...) {
 		if val := attrAt(v, a.ID, chunk, at); !val.Null() {
 			c.Attrs = append(c.Attrs, ContactAttr{a.ID, val})
@@ -76,6 +83,8 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 		}
 	}
 	c.MessageIDs = v.MessageIDs(row)
+
+	// Membership of a static segment is stored as an attribute.
 	for i := range sch.Segments {
 		if seg := &sch.Segments[i]; seg.Static() && !seg.Building {
 			if val := attrAt(v, seg.Attr, chunk, at); !val.Null() {
@@ -83,12 +92,12 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 			}
 		}
 	}
-	c.timeline(c.objects(v.Events.Timeline(nil, row), sch), sch, clock, limit)
+	c.addNewestEvents(c.extractObjects(v.Events.Timeline(nil, row), sch), sch, clock, limit)
 	return c, true, nil
 }
 
-// objects takes the objects out of what a contact has and returns the rest.
-func (c *Contact) objects(refs []tile.Ref, sch *schema.Schema) []tile.Ref {
+// extractObjects moves the objects among refs to c.Objects, and returns the events.
+func (c *Contact) extractObjects(refs []tile.Ref, sch *schema.Schema) []tile.Ref {
 	rest := refs[:0]
 	for _, r := range refs {
 		ev, ok := sch.EventByID(r.Event)
@@ -104,8 +113,8 @@ func (c *Contact) objects(refs []tile.Ref, sch *schema.Schema) []tile.Ref {
 	return rest
 }
 
-// timeline keeps the newest of the events, which are in order.
-func (c *Contact) timeline(refs []tile.Ref, sch *schema.Schema, clock int64, limit int) {
+// addNewestEvents adds the newest limit events up to the clock. refs must be in time order.
+func (c *Contact) addNewestEvents(refs []tile.Ref, sch *schema.Schema, clock int64, limit int) {
 	for len(refs) > 0 && refs[len(refs)-1].Time > clock {
 		refs = refs[:len(refs)-1]
 	}
@@ -119,7 +128,7 @@ func (c *Contact) timeline(refs []tile.Ref, sch *schema.Schema, clock int64, lim
 }
 
 func contactEvent(r tile.Ref, ev *schema.EventType) ContactEvent {
-	out := ContactEvent{Event: r.Event, Time: r.Time}
+	out := ContactEvent{Event: r.Event, Time: r.Time, Serial: r.Block.Serial(r.Index)}
 	if ids := r.Block.IDs(); ids != nil {
 		out.ID = ids[r.Index]
 	}
@@ -129,4 +138,39 @@ func contactEvent(r tile.Ref, ev *schema.EventType) ContactEvent {
 		}
 	}
 	return out
+}
+
+// IdentifiedEvents is some events of one contact and type, the oldest first.
+type IdentifiedEvents struct {
+	Events []ContactEvent
+	Hashes []uint64 // of the content of each, for change.DeleteEvents
+}
+
+// ReadEvents reads the events of a contact that have one of some ids. An error is a CONFLICT: the schema lacks some of their values.
+func ReadEvents(v *storage.View, sch *schema.Schema, contact []byte, event schema.EventID, ids []uint64) (found IdentifiedEvents, _ error) {
+	row, exists := v.Lookup(contact)
+	ev, known := sch.EventByID(event)
+	if !exists || !known {
+		return found, nil
+	}
+	var refs []tile.Ref
+	for r := range v.Events.EventsOf(event, row, 0, tile.MaxTime) {
+		var id uint64
+		if all := r.Block.IDs(); all != nil {
+			id = all[r.Index]
+		}
+		if slices.Contains(ids, id) {
+			refs = append(refs, r)
+		}
+	}
+	slices.SortStableFunc(refs, func(a, b tile.Ref) int { return cmp.Compare(a.Time, b.Time) })
+	for _, r := range refs {
+		now, _ := v.Schema().EventByID(event)
+		if sch.Version < v.Schema().Version && !slices.EqualFunc(ev.Props, now.Props, func(a, b schema.Property) bool { return a.ID == b.ID }) {
+			return found, diag.New(diag.Conflict, diag.Span{}, "the event type was changed just now").WithHint("try again")
+		}
+		found.Events = append(found.Events, contactEvent(r, ev))
+		found.Hashes = v.Events.ContentHashesOf(found.Hashes, r.Block, []uint32{uint32(r.Index)})
+	}
+	return found, nil
 }

@@ -3,6 +3,7 @@ package eval
 import (
 	"context"
 	"maps"
+	"math"
 	"os"
 	"strconv"
 	"testing"
@@ -14,8 +15,8 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// evaluate returns the ids for which a program's bits are set, and holds its count against them.
-func evaluate(t testing.TB, v *storage.View, x plan.Expr) map[string]bool {
+// matchingIDs returns the ids for which a program's bits are set, and holds its count against them.
+func matchingIDs(t testing.TB, v *storage.View, x plan.Expr) map[string]bool {
 	t.Helper()
 	p, err := Compile(evaltest.CountOf(x), v.Schema(), v)
 	if err != nil {
@@ -44,7 +45,7 @@ func evaluate(t testing.TB, v *storage.View, x plan.Expr) map[string]bool {
 
 func compareAnswers(t testing.TB, m *evaltest.Model, v *storage.View, x plan.Expr) {
 	t.Helper()
-	want, got := m.Answer(t, x), evaluate(t, v, x)
+	want, got := m.Answer(t, x), matchingIDs(t, v, x)
 	if !maps.Equal(want, got) { // some part of it may fail already
 		for _, y := range partsOf(x) {
 			compareAnswers(t, m, v, y)
@@ -96,3 +97,12 @@ func TestRandomPlans(t *testing.T) {
 		})
 	}
 }
+
+// exists returns the condition "an event of sel is in the window".
+func exists(sel *plan.Selector, win plan.Window) plan.Expr {
+	return &plan.Did{Sel: sel, Window: win, Min: 1, Max: math.MaxUint64}
+}
+
+func not(x plan.Expr) plan.Expr { return &plan.Not{X: x} }
+
+func both(x, y plan.Expr) plan.Expr { return &plan.And{Terms: []plan.Expr{x, y}} }

@@ -13,74 +13,73 @@ import (
 // StepKind says what a step of a condition does.
 type StepKind uint8
 
-// The kinds of steps. All, Any, Contact and Not have steps of their own.
+// The kinds of steps. All but StepTest combine their child steps.
 const (
-	StepAll     StepKind = iota // all steps hold, in their order
-	StepAny                     // some step holds, in their order
-	StepContact                 // asked of the contacts of events
+	StepAll     StepKind = iota // AND, in evaluation order
+	StepAny                     // OR, in evaluation order
+	StepContact                 // a condition on the contacts of events
 	StepNot                     // the complement
-	StepTest                    // a test; Filter holds the condition on the events that it looks at, if there is one
+	StepTest                    // a leaf; its child, if any, is the filter of the events that it reads
 )
 
-// Path is how a test gets at its answer.
+// Path is the access path of a test.
 type Path uint8
 
 // The paths.
 const (
-	PathColumn   Path = iota // a column of numbers or instants, its bounds first
+	PathColumn   Path = iota // a numeric or time column, after its zone map
 	PathCodes                // a dictionary's codes: Passed of the Values texts that were tested pass
 	PathTexts                // texts that are not in a dictionary, one by one
-	PathPresence             // the bits of who has a value
-	PathPostings             // the rows kept for each value of a set
+	PathPresence             // the validity bitmap
+	PathPostings             // the posting lists of a set
 	PathIDs                  // the index of contact ids: Passed were found
 	PathEvents               // blocks of events in a window, a bit or a number for each contact
 	PathTimes                // times or ids of the events themselves
 	PathRows                 // row by row
-	PathOrder                // the events of each contact against each other
-	PathKnown                // what was found for all contacts before
+	PathOrder                // a comparison of each contact's events with each other
+	PathKnown                // a precomputed relative, such as a rank
 	PathVectors              // an expression over vectors of values
 	PathMembers              // the members of a static segment
 )
 
-// Step is a part of a compiled condition, and what is expected of it or was measured.
+// Step is a node of the plan that EXPLAIN shows, with estimated or measured statistics.
 type Step struct {
 	Kind   StepKind
-	Parts  []Part // of the statement; none for a step of the program's own
+	Parts  []Part // where it comes from in the statement; empty for a step that the compiler added
 	Path   Path   // of a test
-	Sums   bool   // PathEvents: adds up a property, else counts or notes
-	Counts bool   // PathEvents: counts events, else notes that there is one
+	Sums   bool   // for PathEvents: it sums a property
+	Counts bool   // for PathEvents: it counts events, rather than testing existence
 	Steps  []*Step
-	Tally
+	StepStats
 
-	listing bool // its rows were listed, and it is about to be asked of them
+	listing bool // it has produced a selection vector, and is evaluated on that next
 }
 
-// Part is a part of the statement: X, or NOT X. If X is none of the statement's own expressions, because it was
-// rewritten, it is a piece of Of.
+// Part is a part of the statement: X, or NOT X. If X results from a rewrite, Of is the original expression.
 type Part struct {
 	X   plan.Expr
 	Not bool
 	Of  plan.Expr
 }
 
-// Tally is numbers of a step. Chunks are those of contacts, or blocks of a statement over an event type.
-type Tally struct {
-	In, Out        uint64 // rows handed to the step, and those of which it is true
+// StepStats holds the counters of a step. In a statement over events, "chunks" are blocks.
+type StepStats struct {
+	In, Out        uint64 // input rows, and rows that passed
 	Nanos          int64
-	None, All      uint64 // chunks that bounds answer for all their rows
+	None, All      uint64 // chunks that the zone map rejected or accepted entirely
 	Scanned        uint64 // chunks whose values are looked at
 	Life           uint64 // chunks answered by the time of each contact's last event
-	Listed         uint64 // chunks of which the few rows that may pass are listed, and the other steps asked of them alone
-	Few            uint64 // chunks of which only those rows are looked at
+	Listed         uint64 // chunks for which the step produced a selection vector
+	Few            uint64 // chunks evaluated through a selection vector
 	Blocks, Passed uint64 // blocks of events read; values of the largest dictionary, or ids, that pass
-	Skipped        uint64 // blocks of the event types that lie outside of the window
+	Skipped        uint64 // blocks of the event types that are outside of the window
 	Values         uint64 // of the largest dictionary
 	Bytes          uint64 // of the values looked at
-	Kept, Updated  uint64 // chunks answered by what was kept; the same after asking a few rows again
+	Kept, Updated  uint64 // chunks served from the result cache: unchanged, or after re-evaluating some rows
 }
 
-// add sums, but for the dictionary, which is the largest one's.
-func (t *Tally) add(o *Tally) {
+// add sums the counters. Values and Passed describe the largest dictionary instead.
+func (t *StepStats) add(o *StepStats) {
 	t.In += o.In
 	t.Out += o.Out
 	t.Nanos += o.Nanos
@@ -97,18 +96,19 @@ func (t *Tally) add(o *Tally) {
 	t.Updated += o.Updated
 	switch {
 	case o.Values > t.Values:
-		t.Values, t.Passed = o.Values, o.Passed
+		t.Values = o.Values
+		t.Passed = o.Passed
 	case o.Values == 0:
 		t.Passed += o.Passed
 	}
 }
 
-// Merge adds what another shard says of the same step. Steps that the shards do not have in common, which
-// constants may leave out, are kept.
+// Merge adds another shard's statistics for the same step. Constant folding can differ between shards, so unmatched children
+// are appended.
 func (s *Step) Merge(o *Step) {
-	s.add(&o.Tally)
+	s.add(&o.StepStats)
 	for _, theirs := range o.Steps {
-		if mine := s.like(theirs); mine != nil {
+		if mine := s.matchingChild(theirs); mine != nil {
 			mine.Merge(theirs)
 		} else {
 			s.Steps = append(s.Steps, theirs)
@@ -125,8 +125,8 @@ func (s *Step) TotalBytes() uint64 {
 	return n
 }
 
-// like returns the step of s that came from the same part of the statement.
-func (s *Step) like(o *Step) *Step {
+// matchingChild returns the step of s that came from the same part of the statement.
+func (s *Step) matchingChild(o *Step) *Step {
 	for _, mine := range s.Steps {
 		if mine.Kind == o.Kind && len(mine.Parts) == len(o.Parts) && (len(o.Parts) == 0 || mine.Parts[0] == o.Parts[0]) {
 			return mine
@@ -135,53 +135,65 @@ func (s *Step) like(o *Step) *Step {
 	return nil
 }
 
-// Explained is a program that tells its steps. It is used by one goroutine at a time.
+// Explained is a program instrumented for EXPLAIN. It is not safe for concurrent use.
 type Explained struct {
 	*Program
-	Where *Step // nil: all rows
+	Where *Step // nil means all rows
 	tests []*traced
 	byRow bool // a term is evaluated row by row
 	clock func() int64
 }
 
-// Explain compiles the condition of a program anew, in place, for EXPLAIN: every step notes what it is
-// handed and what it finds, which makes it slower. The steps take their times, in ns, from clock.
-// The program must have been compiled without leaves: their answers are used here, but to be explained is not to be asked.
-func Explain(p *Program, leaves *cache.Set, clock func() int64) (*Explained, error) {
-	c := &compiler{view: p.view, env: p.env, known: p.known, memos: p.memos, notes: notes{}, keep: newKeeper(leaves, p)}
-	if c.keep != nil {
-		c.keep.within++
+// Explain recompiles a program's condition in place, with nodes that record their rows and times. clock returns nanoseconds.
+//
+// The program must have been compiled without a result cache. Existing entries of resultCache are used, but EXPLAIN does not
+// count as a request that could create one.
+func Explain(p *Program, resultCache *cache.Set, clock func() int64) (*Explained, error) {
+	c := &compiler{
+		view:  p.view,
+		env:   p.env,
+		known: p.known,
+		memos: p.memos,
+		notes: nodeOrigins{},
+		cache: newCacheFinder(resultCache, p),
+	}
+	if c.cache != nil {
+		c.cache.depth++
 	}
 	if err := p.compileWhere(c); err != nil {
 		return nil, answer.Failure(err)
 	}
 	p.memos = c.memos
-	e := &Explained{Program: p, byRow: c.byRows > 0, clock: clock}
+	e := &Explained{Program: p, byRow: c.rowByRowTerms > 0, clock: clock}
 	if all, ok := p.where.(constNode); !ok || !bool(all) {
 		e.Where, p.where = e.trace(p.where, c.notes)
 	}
 	return e, nil
 }
 
-// trace returns the step of a node and the node that reports to it.
-func (e *Explained) trace(n node, said notes) (*Step, node) {
-	if k, ok := n.(*keptNode); ok {
-		return e.traceKept(k, said)
+// trace instruments a tree. It returns the step for n, and the node that records into it.
+func (e *Explained) trace(n node, origins nodeOrigins) (*Step, node) {
+	if k, ok := n.(*cachedNode); ok {
+		return e.traceCached(k, origins)
 	}
-	s := &Step{Kind: StepTest, Parts: said[n]}
+	s := &Step{Kind: StepTest, Parts: origins[n]}
 	t := &traced{wrapper: wrapper{n}, step: s, clock: e.clock}
 	switch x := n.(type) {
 	case *andNode:
-		s.Kind, t.node = StepAll, &andNode{terms: e.traceAll(s, x.terms, said), rare: x.rare}
+		s.Kind = StepAll
+		t.node = &andNode{terms: e.traceAll(s, x.terms, origins), selective: x.selective}
 	case *orNode:
-		s.Kind, t.node = StepAny, &orNode{e.traceAll(s, x.terms, said)}
+		s.Kind = StepAny
+		t.node = &orNode{e.traceAll(s, x.terms, origins)}
 	case *gatherNode:
-		s.Kind, t.node = StepContact, &gatherNode{e.traceAll(s, []node{x.inner}, said)[0], x.memo}
+		s.Kind = StepContact
+		t.node = &gatherNode{e.traceAll(s, []node{x.inner}, origins)[0], x.memo}
 	case *complementNode:
-		s.Kind, t.node = StepNot, &complementNode{e.traceAll(s, []node{x.of}, said)[0]}
+		s.Kind = StepNot
+		t.node = &complementNode{e.traceAll(s, []node{x.inner}, origins)[0]}
 	case *didNode:
 		d := *x
-		d.sel = e.traceFilter(s, x.sel, said)
+		d.sel = e.traceFilter(s, x.sel, origins)
 		d.each = nil
 		for i := range d.sel.events {
 			d.each = append(d.each, d.sel.only(i))
@@ -189,7 +201,7 @@ func (e *Explained) trace(n node, said notes) (*Step, node) {
 		t.node = &d
 	case *sumNode:
 		d := *x
-		d.sel = e.traceFilter(s, x.sel, said)
+		d.sel = e.traceFilter(s, x.sel, origins)
 		t.node = &d
 	}
 	describe(s, n)
@@ -197,82 +209,84 @@ func (e *Explained) trace(n node, said notes) (*Step, node) {
 	return s, t
 }
 
-// traceKept notes on a condition's own step how its leaf helped.
-func (e *Explained) traceKept(k *keptNode, said notes) (*Step, node) {
-	s, inner := e.trace(k.node, said)
+// traceCached instruments a cached condition. Cache hits are recorded on the condition's own step.
+func (e *Explained) traceCached(k *cachedNode, origins nodeOrigins) (*Step, node) {
+	s, inner := e.trace(k.node, origins)
 	if len(s.Parts) == 0 {
-		s.Parts = said[k]
+		s.Parts = origins[k]
 	}
-	return s, &tracedKept{keptNode{wrapper{inner}, k.entry, k.edges}, s, e.clock}
+	return s, &tracedCached{cachedNode{wrapper{inner}, k.entry, k.edges}, s, e.clock}
 }
 
-// tracedKept is a kept condition that notes its work. Its step is that of the condition.
-type tracedKept struct {
-	keptNode
+// tracedCached is a cachedNode that records statistics.
+type tracedCached struct {
+	cachedNode
 	step  *Step
 	clock func() int64
 }
 
-func (t *tracedKept) eval(w *Worker, s *Source, alive, out []uint64) error {
-	st, was, found := t.step, t.step.Tally, w.found
-	in := st.handed(alive)
+func (t *tracedCached) eval(w *Worker, s *Source, alive, out []uint64) error {
+	st := t.step
+	was := t.step.StepStats
+	found := w.cacheStats
+	in := st.inputRows(alive)
 	began := t.clock()
-	err := t.keptNode.eval(w, s, alive, out)
+	err := t.cachedNode.eval(w, s, alive, out)
 	st.Nanos = was.Nanos + t.clock() - began
 	st.In = was.In + in
 	st.Out = was.Out + uint64(kernel.Count(out))
-	st.Kept += uint64(w.found[cache.Kept] - found[cache.Kept])
-	st.Updated += uint64(w.found[cache.Updated] - found[cache.Updated])
+	st.Kept += uint64(w.cacheStats[cache.Kept] - found[cache.Kept])
+	st.Updated += uint64(w.cacheStats[cache.Updated] - found[cache.Updated])
 	return err
 }
 
-func (e *Explained) traceAll(s *Step, terms []node, said notes) []node {
+func (e *Explained) traceAll(s *Step, terms []node, origins nodeOrigins) []node {
 	out := make([]node, len(terms))
 	for i, n := range terms {
 		var sub *Step
-		sub, out[i] = e.trace(n, said)
+		sub, out[i] = e.trace(n, origins)
 		s.Steps = append(s.Steps, sub)
 	}
 	return out
 }
 
-func (e *Explained) traceFilter(s *Step, sel *selector, said notes) *selector {
+func (e *Explained) traceFilter(s *Step, sel *selector, origins nodeOrigins) *selector {
 	out := *sel
 	if sel.filter != nil {
-		out.filter = e.traceAll(s, []node{sel.filter}, said)[0]
+		out.filter = e.traceAll(s, []node{sel.filter}, origins)[0]
 	}
 	return &out
 }
 
-// traced is a node that notes its work. It takes part in no fusing of terms.
+// traced wraps a node and records its statistics. It hides unmaskedNode, so its counts are exact.
 type traced struct {
 	wrapper
-	step  *Step
-	clock func() int64
-	idle  bool // looks were counted by Expect
+	step       *Step
+	clock      func() int64
+	estimating bool // Expect has already accounted for the reads
 }
 
 func (t *traced) eval(w *Worker, s *Source, alive, out []uint64) error {
 	st := t.step
 	listed := st.listing
-	in := st.handed(alive)
+	in := st.inputRows(alive)
 	began := t.clock()
 	err := t.node.eval(w, s, alive, out)
 	st.Nanos += t.clock() - began
 	st.In += in
 	st.Out += uint64(kernel.Count(out))
 	switch {
-	case err != nil || t.idle || listed:
+	case err != nil || t.estimating || listed:
 	case s.rows != nil:
 		st.Few++
 	default:
-		err = t.look(w, s)
+		err = t.recordReads(w, s)
 	}
 	return err
 }
 
-// handed returns how many rows a step is handed that were not counted when it listed them.
-func (s *Step) handed(alive []uint64) uint64 {
+// inputRows counts the alive rows, unless they were counted when the step produced its selection vector.
+func (s *Step) inputRows(alive []uint64) uint64 {
 	if s.listing {
 		s.listing = false
 		return 0
@@ -280,7 +294,7 @@ func (s *Step) handed(alive []uint64) uint64 {
 	return uint64(kernel.Count(alive))
 }
 
-// Blocks returns how many blocks of a statement over an event type are read, and how many lie outside of the
+// Blocks returns how many blocks of a statement over an event type are read, and how many are outside of the
 // time or the contacts that it asks for.
 func (e *Explained) Blocks() (read, skipped uint64) {
 	if e.query.From == 0 {
@@ -299,11 +313,11 @@ func (e *Explained) Blocks() (read, skipped uint64) {
 	return read, skipped - read
 }
 
-// sampleRows is how many rows Expect looks at where rows are looked at one by one.
+// sampleRows is the sample size of Expect for a condition that is evaluated row by row.
 const sampleRows = 1024
 
-// Expect fills the steps in without running the statement: the chunks and blocks that it would read, from
-// bounds, and of a sample, if it is asked for, the rows that each step lets pass.
+// Expect estimates the statistics without running the statement. Reads come from zone maps and block bounds. If sample is
+// set, selectivities come from evaluating the first rows.
 func (e *Explained) Expect(ctx context.Context, sample bool) error {
 	w := e.Worker()
 	defer w.Close()
@@ -311,7 +325,7 @@ func (e *Explained) Expect(ctx context.Context, sample bool) error {
 		return answer.Failure(err)
 	}
 	for _, t := range e.tests {
-		t.idle = true
+		t.estimating = true
 	}
 	for chunk := range e.Chunks() {
 		for c := w.Sources(chunk); c.Next(); {
@@ -326,21 +340,21 @@ func (e *Explained) Expect(ctx context.Context, sample bool) error {
 	return answer.Failure(e.sample(ctx, w))
 }
 
-// expect has every test that is asked of this source, and no filter of events, look at it.
+// expect records the reads of every test that applies to this source.
 func (e *Explained) expect(w *Worker, s *Source) error {
 	defer w.Release(w.Mark())
-	ways := e.ways(w, s)
+	modes := e.inputModes(w, s)
 	for _, t := range e.tests {
-		if !e.asks(e.Where, t.step, s.isBlock) {
+		if !e.appliesToSource(e.Where, t.step, s.isBlock) {
 			continue
 		}
-		switch way := ways[t.step]; {
-		case way == lists:
-			t.lookListed(w, s)
-		case way == ofThem && t.few(w, s):
+		switch mode := modes[t.step]; {
+		case mode == producesSelection:
+			t.recordListing(w, s)
+		case mode == readsSelection && t.supportsSelection(w, s):
 			t.step.Few++
 		default:
-			if err := t.look(w, s); err != nil {
+			if err := t.recordReads(w, s); err != nil {
 				return err
 			}
 		}
@@ -348,8 +362,9 @@ func (e *Explained) expect(w *Worker, s *Source) error {
 	return nil
 }
 
-// asks says whether a step below from is asked of a source: of a chunk's contacts, or of a block's events.
-func (e *Explained) asks(from, step *Step, events bool) bool {
+// appliesToSource reports whether step, a descendant of from, is evaluated on the statement's own source. Event filters and
+// conditions on an event's contact are not.
+func (e *Explained) appliesToSource(from, step *Step, events bool) bool {
 	if from == step {
 		return true
 	}
@@ -357,7 +372,7 @@ func (e *Explained) asks(from, step *Step, events bool) bool {
 		return false
 	}
 	for _, s := range from.Steps {
-		if e.asks(s, step, events) {
+		if e.appliesToSource(s, step, events) {
 			return true
 		}
 	}
@@ -385,21 +400,22 @@ func (e *Explained) sample(ctx context.Context, w *Worker) error {
 	return nil
 }
 
-func (e *Explained) sampleOf(w *Worker, c *SourceCursor, most int) (int, error) {
+func (e *Explained) sampleOf(w *Worker, c *SourceCursor, limit int) (int, error) {
 	defer w.Release(w.Mark())
 	alive, err := c.alive()
 	if err != nil {
 		return 0, err
 	}
-	some, out := w.Words(c.src.n), w.Words(c.src.n)
-	clear(some)
+	subset := w.Words(c.src.n)
+	out := w.Words(c.src.n)
+	clear(subset)
 	n := 0
 	for i := range scan.RowsOf(alive) {
-		if n == most {
+		if n == limit {
 			break
 		}
-		some[i>>6] |= 1 << (i & 63)
+		subset[i>>6] |= 1 << (i & 63)
 		n++
 	}
-	return n, e.where.eval(w, c.src, some, out)
+	return n, e.where.eval(w, c.src, subset, out)
 }

@@ -7,18 +7,18 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Expr is a value of each of the statement's rows. Scalar always computes it; the other fields say where it can be read
-// instead.
+// Expr is a compiled expression of the statement's rows. Scalar can always compute it; the other fields offer cheaper ways
+// to read it.
 type Expr struct {
 	Type   plan.Type
-	Scalar *scalar.Expr // to be asked with a Row that has the expression's Timelines
-	Stored *Column      // the column that it is, if it is one of the rows themselves
+	Scalar *scalar.Expr // needs a Row that has the expression's Timelines
+	Stored *Column      // set if it is a stored column of the rows
 	IsID   bool         // it is the contact's id
 	IsTime bool         // it is the event's time
 
-	OfContact *Column // the attribute that it is, if the rows are events
+	OfContact *Column // set if the rows are events and it is an attribute of their contact
 
-	events []eventsOf
+	events []timelineSpec
 }
 
 // Expr compiles a value of the statement's rows.
@@ -37,32 +37,33 @@ func (b *Builder) Expr(x plan.Expr) (e Expr, err error) {
 			e.OfContact = &col
 		}
 	}
-	if e.Scalar, err = scalar.Compile(x, b.env); err != nil {
+	e.Scalar, err = scalar.Compile(x, b.env)
+	if err != nil {
 		return e, err
 	}
-	e.events, err = b.c.eventsOf(usesOf(x).events)
+	e.events, err = b.c.timelineSpecs(dependenciesOf(x).events)
 	return e, err
 }
 
-// NeedsTimelines says whether the expression looks at the events of the row's contact.
+// NeedsTimelines reports whether the expression reads the events of the row's contact.
 func (e *Expr) NeedsTimelines() bool { return len(e.events) > 0 }
 
 // Timelines are events that were gathered by contact. They count against the budget until Worker.Free.
 type Timelines []*timeline
 
-// AppendTimelines gathers the events that an expression needs of some rows of a source.
+// AppendTimelines gathers the events that an expression needs of the given rows of a source.
 func (w *Worker) AppendTimelines(dst Timelines, e *Expr, s *Source, rows []uint64) (Timelines, error) {
-	lines, err := w.gatherAll(e.events, s, rows)
+	timelines, err := w.gatherAll(e.events, s, rows)
 	if dst == nil {
-		return lines, err
+		return timelines, err
 	}
-	return append(dst, lines...), err
+	return append(dst, timelines...), err
 }
 
-// Row returns a row that finds its contact's events in lines. It is nowhere until MoveTo.
-func (w *Worker) Row(lines Timelines) Row { return Row{w: w, lines: lines} }
+// Row returns a row that reads events from the timelines. Position it with MoveTo before use.
+func (w *Worker) Row(timelines Timelines) Row { return Row{w: w, timelines: timelines} }
 
-// Index returns the row's place in its source.
+// Index returns the row's position in its source.
 func (r *Row) Index() int { return r.i }
 
 // Contact returns where the row's contact is.
@@ -71,7 +72,7 @@ func (r *Row) Contact() (chunk, row int) { return r.chunk, r.row }
 // AppendID appends the id of the row's contact.
 func (r *Row) AppendID(dst []byte) []byte { return r.w.view.AppendID(dst, rowNumber(r.chunk, r.row)) }
 
-// Column returns the chunk that has the row's own value at Index; nil if all are null. It lasts until another property
+// Column returns the chunk that has the row's own value at Index; nil if all are null. It is valid until another property
 // is asked for.
 func (r *Row) Column(col *Column) *column.Chunk {
 	if col.Props == nil {

@@ -13,65 +13,70 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// eventWords is an expression of an event that is read as the words of an eventindex.Coder.
-type eventWords struct {
+// eventExpr is an expression of an event whose values an eventindex.Coder encodes as 64-bit words.
+type eventExpr struct {
 	typ    schema.Type
 	values *Values // nil if it has no vector
 	scalar *scalar.EventValue
-	events []eventsOf
+	events []timelineSpec
 }
 
-func (c *compiler) eventWords(x plan.Expr, env scalar.Env) (out *eventWords, err error) {
-	out = &eventWords{typ: x.Type().Type}
-	if out.values, err = c.values(x, ofEvent, env); err != nil {
+func (c *compiler) eventExpr(x plan.Expr, env scalar.Env) (out *eventExpr, err error) {
+	out = &eventExpr{typ: x.Type().Type}
+	out.values, err = c.values(x, eventScope, env)
+	if err != nil {
 		return nil, err
 	}
-	if out.scalar, err = scalar.CompileEventValue(x, env); err != nil {
+	out.scalar, err = scalar.CompileEventValue(x, env)
+	if err != nil {
 		return nil, err
 	}
-	out.events, err = c.eventsOf(usesOf(x).events)
+	out.events, err = c.timelineSpecs(dependenciesOf(x).events)
 	return out, err
 }
 
-// words are those of the events of a block, and which of them are not null. They lie on the worker's stack.
-type words struct {
-	of    []int64
-	valid []uint64
+// wordColumn holds encoded values for the events of a block, with a validity bitmap. Both are on the worker's stack.
+type wordColumn struct {
+	values []int64
+	valid  []uint64
 }
 
-func (x *words) known(i int) bool { return x.valid[i>>6]>>(i&63)&1 != 0 }
+func (x *wordColumn) isValid(i int) bool { return x.valid[i>>6]>>(i&63)&1 != 0 }
 
-// read returns the words of some events of a block. The others are null.
-func (x *eventWords) read(w *Worker, s *Source, rows []uint64, coder *eventindex.Coder) (words, error) {
+// read returns the words of the given events of a block. The others are null.
+func (x *eventExpr) read(w *Worker, s *Source, rows []uint64, coder *eventindex.Coder) (wordColumn, error) {
 	var v *vector.Vector
 	var err error
 	if x.values != nil {
-		if v, err = x.values.Read(w, s, rows); err != nil {
-			return words{}, err
+		v, err = x.values.Read(w, s, rows)
+		if err != nil {
+			return wordColumn{}, err
 		}
 	}
 	if v == nil {
 		return x.rowByRow(w, s, rows, coder)
 	}
-	out := words{valid: w.Both(s.n, rows, v.Valid)}
+	out := wordColumn{valid: w.Both(s.n, rows, v.Valid)}
 	if v.Kind == schema.KindNull {
-		out.of = vector.Buffer[int64](&w.Scratch, s.n)
+		out.values = vector.Buffer[int64](&w.Scratch, s.n)
 		return out, nil
 	}
 	var ok bool
-	if out.of, ok = coder.Words(&w.Scratch, v, out.valid); !ok {
+	out.values, ok = coder.Words(&w.Scratch, v, out.valid)
+	if !ok {
 		return x.rowByRow(w, s, rows, coder)
 	}
 	return out, nil
 }
 
-func (x *eventWords) rowByRow(w *Worker, s *Source, rows []uint64, coder *eventindex.Coder) (words, error) {
-	lines, err := w.gatherAll(x.events, s, rows)
+func (x *eventExpr) rowByRow(w *Worker, s *Source, rows []uint64, coder *eventindex.Coder) (wordColumn, error) {
+	timelines, err := w.gatherAll(x.events, s, rows)
 	if err != nil {
-		return words{}, err
+		return wordColumn{}, err
 	}
-	defer w.Free(lines)
-	r, out := w.Row(lines), words{vector.Buffer[int64](&w.Scratch, s.n), w.Words(s.n)}
+	defer w.Free(timelines)
+	r := w.Row(timelines)
+	out := wordColumn{vector.Buffer[int64](&w.Scratch, s.n), w.Words(s.n)}
 	clear(out.valid)
 	for i := range scan.RowsOf(rows) {
 		r.MoveTo(s, i)
@@ -82,13 +87,13 @@ func (x *eventWords) rowByRow(w *Worker, s *Source, rows []uint64, coder *eventi
 		if err != nil {
 			return out, err
 		}
-		out.of[i], out.valid[i>>6] = word, out.valid[i>>6]|kernel.Bit(known)<<(i&63)
+		out.values[i], out.valid[i>>6] = word, out.valid[i>>6]|kernel.Bit(known)<<(i&63)
 	}
 	return out, nil
 }
 
-// at returns the word of one event; false if it is null.
-func (x *eventWords) at(r scalar.Row, coder *eventindex.Coder) (int64, bool, error) {
+// at returns the word of one event. It returns false if it is null.
+func (x *eventExpr) at(r scalar.Row, coder *eventindex.Coder) (int64, bool, error) {
 	v, err := x.scalar.Of(r)
 	if err != nil || v.Null() {
 		return 0, false, err
@@ -96,41 +101,42 @@ func (x *eventWords) at(r scalar.Row, coder *eventindex.Coder) (int64, bool, err
 	return coder.Word(v), true, nil
 }
 
-// indexed says which events go into an index, and what of them. Those with a key that is null stay out.
-type indexed struct {
-	sel     *selector
-	win     plan.Window
-	keys    []*eventWords
-	columns []*eventWords
-	least   int // the events of a contact and a key are of no use if they are fewer
+// indexSpec defines an event index: its events, keys and payload columns. Events with a null key are left out.
+type indexSpec struct {
+	sel       *selector
+	win       plan.Window
+	keys      []*eventExpr
+	columns   []*eventExpr
+	minEvents int // a contact's key with fewer events can be dropped
 }
 
-// chunkIndex is what a worker holds of an indexed for the chunk at hand.
+// chunkIndex is a worker's instance of an indexSpec for the current chunk. Events are identified by consecutive numbers
+// across blocks.
 type chunkIndex struct {
 	*eventindex.Index
-	of     *indexed
-	chunk  int    // −1: nothing
-	demand demand // the rows that may ask
+	spec   *indexSpec
+	chunk  int    // -1 if empty
+	demand demand // the rows that may probe it
 	held   int64  // bytes that count against the budget
 
-	blocks  []numberedBlock
-	numbers map[tile.Block]uint32 // the first of each block
-	taken   []uint64              // by the number of an event
-	pieces  []piece               // of the events that are taken
-	entries int64                 // bytes
+	blocks       []numberedBlock
+	firstNumbers map[tile.Block]uint32 // the first of each block
+	taken        []uint64              // a bitmap of the selected events, by number
+	partitions   []partition           // of the events that are taken
+	entryBytes   int64
 
 	keys, columns []*eventindex.Coder
-	pairs         map[[2]int64]int64 // the one word of a key and the next
-	read          []words            // scratch
-	some          []int64
+	pairs         map[[2]int64]int64 // interns pairs of keys, to combine several keys into one word
+	read          []wordColumn       // scratch
+	matchValues   []int64
 	probes        []eventindex.Probe
 	found         []eventindex.Range
 }
 
-// piece is the contacts of a chunk from one row up to another, whose events are sorted together.
-type piece struct {
+// partition is a range of contact rows whose events are sorted together.
+type partition struct {
 	from, to int
-	events   int // at most
+	events   int // an upper bound
 }
 
 // numberedBlock is a block whose events have the numbers from first on, a multiple of 64.
@@ -139,23 +145,23 @@ type numberedBlock struct {
 	first uint32
 }
 
-// indexOf returns what the worker has of an indexed.
-func (w *Worker) indexOf(of *indexed) *chunkIndex {
-	x := w.indexes[of]
+// indexOf finds or creates the worker's index for a spec.
+func (w *Worker) indexOf(spec *indexSpec) *chunkIndex {
+	x := w.indexes[spec]
 	if x == nil {
 		if w.indexes == nil {
-			w.indexes = map[*indexed]*chunkIndex{}
+			w.indexes = map[*indexSpec]*chunkIndex{}
 		}
-		x = &chunkIndex{of: of, chunk: -1, numbers: map[tile.Block]uint32{}, pairs: map[[2]int64]int64{}}
-		w.indexes[of] = x
+		x = &chunkIndex{spec: spec, chunk: -1, firstNumbers: map[tile.Block]uint32{}, pairs: map[[2]int64]int64{}}
+		w.indexes[spec] = x
 	}
 	return x
 }
 
-// account brings the budget up to date with what the index has taken.
-func (x *chunkIndex) account(w *Worker) error {
+// chargeMemory updates the worker's budget with the index's current size.
+func (x *chunkIndex) chargeMemory(w *Worker) error {
 	const pairBytes = 48
-	bytes := x.entries + int64(8*len(x.taken)+pairBytes*len(x.pairs))
+	bytes := x.entryBytes + int64(8*len(x.taken)+pairBytes*len(x.pairs))
 	for _, c := range x.keys {
 		bytes += c.Bytes()
 	}
@@ -165,32 +171,41 @@ func (x *chunkIndex) account(w *Worker) error {
 	for i := 0; x.Index != nil && i < len(x.Columns); i++ {
 		bytes += x.Columns[i].LongBytes()
 	}
-	w.held, x.held = w.held+bytes-x.held, bytes
+	w.indexBytes = w.indexBytes + bytes - x.held
+	x.held = bytes
 	return w.Reserve(0)
 }
 
-// drop gives the entries back, and keeps the numbers of the events.
+// drop frees the entries, but keeps the numbering and selection of events.
 func (x *chunkIndex) drop(w *Worker) {
 	if x.Index != nil {
 		x.Close()
 	}
 	kept := int64(8 * len(x.taken))
-	x.Index, x.keys, x.columns, x.entries = nil, nil, nil, 0
-	w.held, x.held = w.held+kept-x.held, kept
+	x.Index = nil
+	x.keys = nil
+	x.columns = nil
+	x.entryBytes = 0
+	w.indexBytes = w.indexBytes + kept - x.held
+	x.held = kept
 }
 
-// choose finds and numbers the events of some contacts of a chunk. sel and win are those of x.of, or narrower.
-func (x *chunkIndex) choose(w *Worker, sel *selector, win plan.Window, chunk int, contacts []uint64) error {
+// selectEvents finds and numbers the events of the given contacts. sel and win are those of the spec, or narrower.
+func (x *chunkIndex) selectEvents(w *Worker, sel *selector, win plan.Window, chunk int, contacts []uint64) error {
 	defer w.Release(w.Mark())
-	var mask *[kernel.RowWords]uint64 // nil: all rows
+	var mask *[kernel.RowWords]uint64 // nil means all rows
 	if kernel.Count(contacts) < w.view.ChunkLen(chunk) {
 		mask = w.RowBits()
 		copy(mask[:], contacts)
 	}
 	x.drop(w)
-	x.chunk, x.blocks, x.taken, x.keys, x.columns = -1, x.blocks[:0], x.taken[:0], codersOf(x.of.keys), codersOf(x.of.columns)
+	x.chunk = -1
+	x.blocks = x.blocks[:0]
+	x.taken = x.taken[:0]
+	x.keys = codersOf(x.spec.keys)
+	x.columns = codersOf(x.spec.columns)
 	x.Index = eventindex.New()
-	clear(x.numbers)
+	clear(x.firstNumbers)
 	clear(x.pairs)
 	c := w.cursorFor(sel, win, chunk, mask)
 	for mark := w.Mark(); c.advance(); w.Release(mark) {
@@ -203,11 +218,12 @@ func (x *chunkIndex) choose(w *Worker, sel *selector, win plan.Window, chunk int
 		}
 		if kernel.Any(taken) {
 			first := uint32(64 * len(x.taken))
-			x.blocks, x.taken = append(x.blocks, numberedBlock{eventBlock{c.event, c.block}, first}), append(x.taken, taken...)
-			x.numbers[c.block] = first
+			x.blocks = append(x.blocks, numberedBlock{eventBlock{c.event, c.block}, first})
+			x.taken = append(x.taken, taken...)
+			x.firstNumbers[c.block] = first
 		}
 	}
-	x.cutPieces(w, chunk)
+	x.cutPartitions(w, chunk)
 	return nil
 }
 
@@ -219,21 +235,23 @@ func (c *cursor) eventsOfAny(contacts *[kernel.RowWords]uint64) ([]uint64, error
 	return c.eventsOf(contacts)
 }
 
-// indexPiece is the most events that are sorted at once, unless one contact has more. Tests change it.
-var indexPiece = 1 << 20
+// indexPartition is the most events that are sorted at once, unless one contact has more. Tests change it.
+var indexPartition = 1 << 20
 
-// cutPieces divides all contacts of a chunk into pieces.
-func (x *chunkIndex) cutPieces(w *Worker, chunk int) {
+// cutPartitions splits the chunk's contacts into ranges with a bounded number of events.
+func (x *chunkIndex) cutPartitions(w *Worker, chunk int) {
 	contacts := w.view.ChunkLen(chunk)
-	x.pieces = append(x.pieces[:0], piece{to: contacts, events: kernel.Count(x.taken)})
-	// The scratch of a sort takes as much as its entries, so a small budget gets small pieces.
-	const budgetPerEvent, shortestPiece = 256, 4096
-	most := int(min(int64(indexPiece), max(w.prog.Budget()/budgetPerEvent, shortestPiece)))
-	if x.pieces[0].events <= most {
+	x.partitions = append(x.partitions[:0], partition{to: contacts, events: kernel.Count(x.taken)})
+	// The scratch of a sort takes as much as its entries, so a small budget gets small partitions.
+	const budgetPerEvent, shortestPartition = 256, 4096
+	limit := int(min(int64(indexPartition), max(w.prog.Budget()/budgetPerEvent, shortestPartition)))
+	if x.partitions[0].events <= limit {
 		return
 	}
-	acc := w.acc()
-	defer w.endAcc()
+
+	// Count each contact's events, and cut wherever a partition would exceed the limit.
+	acc := w.pushAccumulators()
+	defer w.popAccumulators()
 	if acc.u32 == nil {
 		acc.u32 = new([kernel.Rows]uint32)
 	}
@@ -242,24 +260,24 @@ func (x *chunkIndex) cutPieces(w *Worker, chunk int) {
 	for _, b := range x.blocks {
 		kernel.Count32Sel(acc.u32, b.block.Rows(), x.takenOf(b))
 	}
-	x.pieces = x.pieces[:0]
-	var p piece
+	x.partitions = x.partitions[:0]
+	var p partition
 	for _, n := range counts {
-		if p.events > 0 && p.events+int(n) > most {
-			x.pieces = append(x.pieces, p)
-			p = piece{from: p.to, to: p.to}
+		if p.events > 0 && p.events+int(n) > limit {
+			x.partitions = append(x.partitions, p)
+			p = partition{from: p.to, to: p.to}
 		}
 		p.to++
 		p.events += int(n)
 	}
-	x.pieces = append(x.pieces, p)
+	x.partitions = append(x.partitions, p)
 }
 
 func (x *chunkIndex) takenOf(b numberedBlock) []uint64 {
 	return x.taken[b.first>>6:][:kernel.Words(b.block.Len())]
 }
 
-func codersOf(xs []*eventWords) []*eventindex.Coder {
+func codersOf(xs []*eventExpr) []*eventindex.Coder {
 	coders := make([]*eventindex.Coder, len(xs))
 	for i, x := range xs {
 		coders[i] = eventindex.NewCoder(x.typ)
@@ -267,34 +285,34 @@ func codersOf(xs []*eventWords) []*eventindex.Coder {
 	return coders
 }
 
-// fill makes the index that of the chosen events of some pieces.
-func (x *chunkIndex) fill(w *Worker, chunk int, pieces []piece) error {
+// fill rebuilds the index from the selected events of the given partitions.
+func (x *chunkIndex) fill(w *Worker, chunk int, partitions []partition) error {
 	events, largest := 0, 0
-	for _, p := range pieces {
+	for _, p := range partitions {
 		events += p.events
 		largest = max(largest, p.events)
 	}
 	keyed := len(x.keys) > 0
-	x.entries = eventindex.Bytes(events, largest, len(x.columns), w.view.ChunkLen(chunk), keyed)
-	if err := x.account(w); err != nil {
+	x.entryBytes = eventindex.Bytes(events, largest, len(x.columns), w.view.ChunkLen(chunk), keyed)
+	if err := x.chargeMemory(w); err != nil {
 		return err
 	}
 	x.Reset(events, keyed, x.columns)
-	s := w.source()
-	defer w.endSource()
-	for _, p := range pieces {
+	s := w.pushSource()
+	defer w.popSource()
+	for _, p := range partitions {
 		for i, b := range x.blocks {
 			*s = x.sourceAt(chunk, i)
 			if err := x.add(w, s, b, p); err != nil {
 				return err
 			}
 		}
-		x.Sort(p.from, p.to, x.of.least)
+		x.Sort(p.from, p.to, x.spec.minEvents)
 	}
 	return nil
 }
 
-// sourceAt returns block i as a source, and has the next one brought from memory.
+// sourceAt returns block i as a source, and prefetches the next block.
 func (x *chunkIndex) sourceAt(chunk, i int) Source {
 	b := &x.blocks[i]
 	s := Source{n: b.block.Len(), chunk: chunk, isBlock: true, event: b.event, block: b.block}
@@ -306,61 +324,67 @@ func (x *chunkIndex) sourceAt(chunk, i int) Source {
 	return s
 }
 
-// add adds the events of a block that belong to a piece.
-func (x *chunkIndex) add(w *Worker, s *Source, b numberedBlock, p piece) error {
+// add adds the events of a block that belong to a partition.
+func (x *chunkIndex) add(w *Worker, s *Source, b numberedBlock, p partition) error {
 	defer w.Release(w.Mark())
-	rows, contacts := x.takenOf(b), s.block.Rows()
-	if len(x.pieces) > 1 {
-		some := w.Words(s.n)
-		kernel.Range16(some, contacts, uint16(p.from), uint16(p.to-1))
-		rows = w.Both(s.n, rows, some)
+	rows := x.takenOf(b)
+	contacts := s.block.Rows()
+	if len(x.partitions) > 1 {
+		subset := w.Words(s.n)
+		kernel.Range16(subset, contacts, uint16(p.from), uint16(p.to-1))
+		rows = w.Both(s.n, rows, subset)
 	}
-	keys, err := x.readKeys(w, s, rows, x.of.keys)
+	keys, err := x.readKeys(w, s, rows, x.spec.keys)
 	if err != nil {
 		return err
 	}
 	batch := w.batchOf(b, keys)
 	x.Add(&batch)
-	for k, value := range x.of.columns {
+	for k, value := range x.spec.columns {
 		read, err := value.read(w, s, keys.valid, x.columns[k])
 		if err != nil {
 			return err
 		}
-		x.Columns[k].Add(batch.Events, read.of, read.valid)
+		x.Columns[k].Add(batch.Events, read.values, read.valid)
 	}
 	if err := w.Err(); err != nil {
 		return err
 	}
-	return x.account(w)
+	return x.chargeMemory(w)
 }
 
 // batchOf returns the events of a block that have keys, on the stack.
-func (w *Worker) batchOf(b numberedBlock, keys words) eventindex.Batch {
+func (w *Worker) batchOf(b numberedBlock, keys wordColumn) eventindex.Batch {
 	return eventindex.Batch{
-		Events: w.list(keys.valid), FirstRef: b.first, Contacts: b.block.Rows(), Keys: keys.of, Times: w.Ints(w.OfTimes(b.block)),
+		Events:   w.list(keys.valid),
+		FirstRef: b.first,
+		Contacts: b.block.Rows(),
+		Keys:     keys.values,
+		Times:    w.Ints(w.OfTimes(b.block)),
 	}
 }
 
-// list returns the numbers of some rows, on the stack.
+// list converts a bitmap to a selection vector on the worker's stack.
 func (w *Worker) list(rows []uint64) []uint32 {
 	const spare = 64 // the kernel writes beyond the last row
 	return kernel.AppendRowsFrom(vector.Buffer[uint32](&w.Scratch, kernel.Count(rows)+spare)[:0], rows, 0)
 }
 
-// readKeys returns one word for all keys of some events. It is null where one of them is, and 0 if there are none.
-func (x *chunkIndex) readKeys(w *Worker, s *Source, rows []uint64, keys []*eventWords) (all words, err error) {
+// readKeys combines all keys of each event into one word. It is null if any key is null, and 0 if there are no keys.
+func (x *chunkIndex) readKeys(w *Worker, s *Source, rows []uint64, keys []*eventExpr) (all wordColumn, err error) {
 	if len(keys) == 0 {
-		all = words{vector.Buffer[int64](&w.Scratch, s.n), rows}
-		clear(all.of)
+		all = wordColumn{vector.Buffer[int64](&w.Scratch, s.n), rows}
+		clear(all.values)
 		return all, nil
 	}
 	all, err = keys[0].read(w, s, rows, x.keys[0])
 	for k := 1; k < len(keys) && err == nil; k++ {
-		before := all.of
-		if all, err = keys[k].read(w, s, all.valid, x.keys[k]); err == nil {
-			all.of = append(vector.Buffer[int64](&w.Scratch, s.n)[:0], all.of...)
+		before := all.values
+		all, err = keys[k].read(w, s, all.valid, x.keys[k])
+		if err == nil {
+			all.values = append(vector.Buffer[int64](&w.Scratch, s.n)[:0], all.values...)
 			for i := range scan.RowsOf(all.valid) {
-				all.of[i] = x.pair(before[i], all.of[i])
+				all.values[i] = x.pair(before[i], all.values[i])
 			}
 		}
 	}
@@ -368,7 +392,7 @@ func (x *chunkIndex) readKeys(w *Worker, s *Source, rows []uint64, keys []*event
 }
 
 // keyAt is readKeys of one event.
-func (x *chunkIndex) keyAt(r *Row, keys []*eventWords) (all int64, known bool, err error) {
+func (x *chunkIndex) keyAt(r *Row, keys []*eventExpr) (all int64, known bool, err error) {
 	for k, key := range keys {
 		word, known, err := key.at(r, x.keys[k])
 		if !known {
@@ -391,8 +415,11 @@ func (x *chunkIndex) pair(a, b int64) int64 {
 	return word
 }
 
-// moveTo moves a row of the same contact to the event with a number.
+// moveTo positions r, which must be at the right contact, on the event with the given number.
 func (x *chunkIndex) moveTo(r *Row, number uint32) {
 	b := &x.blocks[sort.Search(len(x.blocks), func(i int) bool { return x.blocks[i].first > number })-1]
-	r.isEvent, r.event, r.block, r.i = true, b.event, b.block, int(number-b.first)
+	r.isEvent = true
+	r.event = b.event
+	r.block = b.block
+	r.i = int(number - b.first)
 }

@@ -9,20 +9,20 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// An index is asked block by block, but built once for a chunk. The first block tells which walk over the blocks it belongs to,
-// and so which rows will ask. Only the events that these rows can relate to are indexed. If other rows ask after all, the index
-// is built a second time, for all rows.
+// An event index is probed block by block, but built once for a chunk. The first probing block identifies the scan that it
+// belongs to, and so predicts the rows that will probe. Only events that these rows can match are indexed. If the prediction
+// fails, the index is rebuilt for all rows.
 
-// blockWalk is what a cursor goes through. It is a hint: whoever relies on it checks each block with demand.covers.
-type blockWalk struct {
-	sel    *selector // nil: nothing is known
+// blockScan describes the scan of a cursor. It is only a hint: verify each block with demand.covers.
+type blockScan struct {
+	sel    *selector // nil means nothing is known
 	win    plan.Window
 	wanted *[kernel.RowWords]uint64 // as cursor.wanted
 }
 
-// demand is the rows that an index serves.
+// demand is the set of probing rows that an index was built for.
 type demand struct {
-	all bool // any row of the chunk. Else:
+	all bool // any row of the chunk; otherwise the fields below apply
 
 	events   []schema.EventID
 	win      plan.Window
@@ -35,8 +35,8 @@ func (d *demand) setAll(w *Worker, chunk int) {
 	clear(d.contacts[copy(d.contacts[:], w.alive(chunk)):])
 }
 
-// setWalk makes d the demand of the rows of a block's walk.
-func (d *demand) setWalk(w *Worker, s *Source) {
+// setScan sets d to the rows of the scan that the block belongs to.
+func (d *demand) setScan(w *Worker, s *Source) {
 	walk := s.walk
 	if walk.sel == nil {
 		d.setAll(w, s.chunk)
@@ -56,7 +56,7 @@ func (d *demand) setWalk(w *Worker, s *Source) {
 	}
 }
 
-// covers says whether some events of a block are among the rows. Those of deleted contacts need not be.
+// covers reports whether the demand includes the given events of a block, ignoring those of deleted contacts.
 func (d *demand) covers(w *Worker, s *Source, rows []uint64) bool {
 	if d.all {
 		return true
@@ -70,7 +70,8 @@ func (d *demand) covers(w *Worker, s *Source, rows []uint64) bool {
 	kernel.GatherBits(missing, &d.contacts, s.block.Rows())
 	kernel.NotOf(missing, missing, s.n)
 	kernel.And(missing, rows)
-	alive, contacts := w.alive(s.chunk), s.block.Rows()
+	alive := w.alive(s.chunk)
+	contacts := s.block.Rows()
 	for i := range scan.RowsOf(missing) {
 		if row := contacts[i]; alive[row>>6]>>(row&63)&1 != 0 {
 			return false
@@ -79,15 +80,15 @@ func (d *demand) covers(w *Worker, s *Source, rows []uint64) bool {
 	return true
 }
 
-// prepare says whether an index is there for some events of a block. If not, it sets the demand that it must be built for, which
-// with forAll is that of all rows at once.
+// prepare reports whether the current index can serve the given events. If not, it sets the demand to build it for. forAll
+// skips the prediction and demands all rows.
 func (x *chunkIndex) prepare(w *Worker, s *Source, rows []uint64, forAll bool) (ready bool) {
 	switch {
 	case x.chunk == s.chunk:
 	case forAll:
 		x.demand.setAll(w, s.chunk)
 	default:
-		x.demand.setWalk(w, s)
+		x.demand.setScan(w, s)
 	}
 	if x.demand.covers(w, s, rows) {
 		return x.chunk == s.chunk

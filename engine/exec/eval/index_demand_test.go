@@ -76,8 +76,8 @@ func TestRelatedWithinWindows(t *testing.T) {
 	rng := evaltest.Rand(t)
 	s, views, buys := keyedShard(t, rng)
 	const week = 7 * evaltest.Day
-	defer func(n int) { indexPiece = n }(indexPiece)
-	pieces := []int{indexPiece, 1 + rng.IntN(200)}
+	defer func(n int) { indexPartition = n }(indexPartition)
+	pieces := []int{indexPartition, 1 + rng.IntN(200)}
 	sameID := func(row, other keyedEvent) bool { return row.id == other.id }
 	for _, c := range []struct {
 		did     string
@@ -91,7 +91,7 @@ func TestRelatedWithinWindows(t *testing.T) {
 		{"buy[cat = b.cat AND time < b.time]", buys, func(row, other keyedEvent) bool { return row.id == other.id && other.age > row.age }},
 	} {
 		for round := range 8 {
-			indexPiece = pieces[round%2]
+			indexPartition = pieces[round%2]
 			newest := rng.Int64N(90)
 			oldest := newest + 1 + rng.Int64N(10)
 			want := 0

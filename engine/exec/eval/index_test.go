@@ -13,18 +13,18 @@ func TestIndexInPieces(t *testing.T) {
 	rng := evaltest.Rand(t)
 	m, s := evaltest.NewModel(t, rng, 300)
 	m.Track(t, rng, s, evaltest.EventBuy, 900, nil) // a model may have none
-	defer func(n int) { indexPiece = n }(indexPiece)
-	whole := indexPiece
+	defer func(n int) { indexPartition = n }(indexPartition)
+	whole := indexPartition
 	for _, cond := range []string{"DID buy PER qty [count(*) > 1]", "count(buy PER qty) > 1", "mode(buy.qty, 2 BY max(time)) > 3"} {
 		q, err := bound("COUNT " + cond)
 		if err != nil {
 			t.Fatal(err)
 		}
-		indexPiece = whole
-		want := evaluate(t, &s.View, q.Where)
-		for _, indexPiece = range []int{1, 50} {
-			if got := evaluate(t, &s.View, q.Where); len(want) == 0 || !maps.Equal(got, want) {
-				t.Errorf("%s in pieces of %d: %d contacts, want %d", cond, indexPiece, len(got), len(want))
+		indexPartition = whole
+		want := matchingIDs(t, &s.View, q.Where)
+		for _, indexPartition = range []int{1, 50} {
+			if got := matchingIDs(t, &s.View, q.Where); len(want) == 0 || !maps.Equal(got, want) {
+				t.Errorf("%s in pieces of %d: %d contacts, want %d", cond, indexPartition, len(got), len(want))
 			}
 		}
 	}
@@ -39,7 +39,7 @@ func TestLeastEvents(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return evaluate(t, &s.View, q.Where)
+		return matchingIDs(t, &s.View, q.Where)
 	}
 	for _, total := range []string{"count(*)", "count(DISTINCT time)", "sum(qty)"} {
 		for _, form := range []string{"%s > 1", "%s >= 2", "%s = 2", "%s < 3", "%s <> 2", "1.5 < %s", "3 >= %s", "%s > 1 OR count(*) = 1"} {

@@ -14,18 +14,18 @@ import (
 
 // input reads one of the inputs of a vector.Expr.
 type input interface {
-	// read returns the values of a source, which must be right for some of its rows; nil if it has no vector.
+	// read returns a vector that is valid at least for the given rows, or nil if the source needs the row-by-row path.
 	read(w *Worker, s *Source, rows []uint64) (*vector.Vector, error)
-	// cost is that of a node.
+	// cost is on the scale of node.cost.
 	cost() int
 }
 
-// fewInput is an input that may be read for few rows.
-type fewInput interface {
-	few(w *Worker, s *Source) bool
+// selectionInput is an input that may support sources with a selection vector.
+type selectionInput interface {
+	supportsSelection(w *Worker, s *Source) bool
 }
 
-// input compiles what vector.IsInput; nil if it cannot be read as a vector.
+// input compiles an expression for which vector.IsInput is true. It returns nil if there is no vector form.
 func (c *compiler) input(x plan.Expr, in scope) (input, error) {
 	switch x := x.(type) {
 	case *plan.Prop:
@@ -66,7 +66,7 @@ func (c *compiler) input(x plan.Expr, in scope) (input, error) {
 	return c.conditionInput(x, in)
 }
 
-// isPlainText says whether an input has a text of its own for each row, as far as the first chunk shows.
+// isPlainText reports whether an input is text without a dictionary, judging by the first chunk.
 func (c *compiler) isPlainText(x plan.Expr) bool {
 	if plan.IsContact(x) {
 		return true
@@ -81,7 +81,7 @@ func (c *compiler) isPlainText(x plan.Expr) bool {
 
 func (c *compiler) property(x *plan.Prop, in scope) input {
 	switch col, stored := c.column(x); {
-	case in != ofEvent:
+	case in != eventScope:
 	case stored:
 		return &columnInput{col}
 	case plan.IsPseudo(x, schema.PropTime):
@@ -101,7 +101,7 @@ func (*columnInput) cost() int { return 30 }
 
 func (in *columnInput) read(w *Worker, s *Source, _ []uint64) (*vector.Vector, error) {
 	v := w.OfColumn(w.Column(s, &in.Column), s.n)
-	if s.rows != nil { // the values of few rows last until the next column is looked at
+	if s.rows != nil { // gathered values are overwritten when the next column is read
 		v = w.Clone(v)
 	}
 	return v, nil
@@ -135,7 +135,8 @@ func (eventIDInput) read(w *Worker, s *Source, _ []uint64) (*vector.Vector, erro
 	if ids == nil {
 		return w.Nulls(s.n), nil
 	}
-	hashes, valid := vector.Buffer[int64](&w.Scratch, s.n), w.Words(s.n)
+	hashes := vector.Buffer[int64](&w.Scratch, s.n)
+	valid := w.Words(s.n)
 	for i, id := range ids {
 		hashes[i] = int64(id)
 	}
@@ -172,7 +173,8 @@ func (in *sizeInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector, 
 	if c == nil || c.Enc() == column.AllNull {
 		return w.Nulls(s.n), nil
 	}
-	sizes, valid := vector.Buffer[uint32](&w.Scratch, s.n), w.Both(s.n, rows, c.Valid())
+	sizes := vector.Buffer[uint32](&w.Scratch, s.n)
+	valid := w.Both(s.n, rows, c.Valid())
 	for i := range scan.RowsOf(valid) {
 		sizes[i] = uint32(c.SetLen(i))
 	}
@@ -185,7 +187,8 @@ type bucketInput struct{ salt string }
 func (*bucketInput) cost() int { return 2500 }
 
 func (in *bucketInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector, error) {
-	buckets, ids := vector.Buffer[uint16](&w.Scratch, s.n), w.view.IDColumn(s.chunk)
+	buckets := vector.Buffer[uint16](&w.Scratch, s.n)
+	ids := w.view.IDColumn(s.chunk)
 	var id []byte
 	for i := range scan.RowsOf(rows) {
 		id = ids.Append(id[:0], i)
@@ -194,7 +197,7 @@ func (in *bucketInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	return w.Restrict(vector.OfCounts(&w.Scratch, buckets, math.MaxUint16), rows), nil
 }
 
-// codesInput is a relative that is a number.
+// codesInput is a precomputed integer for each contact, such as a rank.
 type codesInput struct{ codes []scan.Codes }
 
 func (*codesInput) cost() int { return 30 }
@@ -217,7 +220,7 @@ func (in *codesInput) read(w *Worker, s *Source, _ []uint64) (*vector.Vector, er
 	return w.Restrict(w.Plus(v, -c.Less), valid), nil
 }
 
-// conditionInput is a condition that has a node.
+// conditionInput turns the result of a node into a BOOL vector.
 type conditionInput struct {
 	isTrue  node
 	isFalse node // nil if the condition is never unknown
@@ -226,7 +229,8 @@ type conditionInput struct {
 func (c *compiler) conditionInput(x plan.Expr, in scope) (input, error) {
 	var err error
 	out := &conditionInput{}
-	if out.isTrue, err = c.condition(x, in, false); err == nil && !c.neverUnknown(x) {
+	out.isTrue, err = c.condition(x, in, false)
+	if err == nil && !c.neverUnknown(x) {
 		out.isFalse, err = c.condition(x, in, true)
 	}
 	return out, err

@@ -11,36 +11,40 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// aggregate is an aggregate of each contact's events. It finds the events, and vector.Scratch.Aggregate folds them.
+// aggregate is an aggregate over each contact's events. It supplies the event blocks, and vector.Scratch.Aggregate does the
+// arithmetic.
 type aggregate struct {
-	written *plan.Agg
-	fold    plan.Agg // the same as Aggregate takes it
-	sel     *selector
-	arg     *Values // of an event; nil for count
-	reads   *Column // that arg is
-	known   node    // the contacts whose own window is known; nil if the window is the same for all
-	uses    int     // in the statement
-	byRows  int     // terms in it that are evaluated row by row
+	original      *plan.Agg
+	normalised    plan.Agg // in the form that Aggregate takes
+	sel           *selector
+	arg           *Values // of an event; nil for count
+	reads         *Column // set if arg is a stored column
+	known         node    // the contacts whose window bounds are not null; nil if all share the window
+	uses          int     // its occurrences in the statement
+	rowByRowTerms int     // terms in it that are evaluated row by row
 }
 
-// maxShared is the number of a statement's aggregates that are computed once however often they stand in it.
-const maxShared = freeKept
+// maxShared limits the aggregates that repeated occurrences can share.
+const maxShared = freeMemoVectors
 
-// aggregate compiles an aggregate that vector.Compile leaves as an input; nil if it has no vector path.
+// aggregate compiles an aggregate that vector.Compile leaves as an input, or returns nil if it has no vector path.
 func (c *compiler) aggregate(x *plan.Agg) (*aggregate, error) {
 	for _, a := range c.aggregates {
-		if a.written == x || a.written.Fn == x.Fn && a.written.Window.From == x.Window.From && reflect.DeepEqual(a.written, x) {
+		if a.original == x || a.original.Fn == x.Fn && a.original.Window.From == x.Window.From && reflect.DeepEqual(a.original, x) {
 			a.uses++
-			c.byRows += a.byRows
+			c.rowByRowTerms += a.rowByRowTerms
 			return a, nil
 		}
 	}
-	a, byRows := &aggregate{written: x, fold: *x, uses: 1}, c.byRows
+	a := &aggregate{original: x, normalised: *x, uses: 1}
+	byRows := c.rowByRowTerms
 	var err error
-	if a.sel, err = c.selectorWithin(x.Sel, x.Window); err != nil {
+	a.sel, err = c.selectorWithin(x.Sel, x.Window)
+	if err != nil {
 		return nil, err
 	}
-	if a.known, err = c.windowKnown(x.Window, false); err != nil {
+	a.known, err = c.windowKnown(x.Window, false)
+	if err != nil {
 		return nil, err
 	}
 	if x.Fn != plan.AggCount {
@@ -49,19 +53,20 @@ func (c *compiler) aggregate(x *plan.Agg) (*aggregate, error) {
 		}
 	}
 	c.slow = c.slow || x.Fn != plan.AggCount && x.Fn != plan.AggSum && !a.isLastTime() && !c.countsFewTexts(a)
-	if a.byRows = c.byRows - byRows; len(c.aggregates) < maxShared {
+	a.rowByRowTerms = c.rowByRowTerms - byRows
+	if len(c.aggregates) < maxShared {
 		c.aggregates = append(c.aggregates, a)
 	}
 	return a, nil
 }
 
-// fewForLatch is the number of events of a shard whose different values are counted in about a millisecond at worst.
-const fewForLatch = 1 << 15
+// maxEventsUnderLatch is the number of events whose distinct values can be counted in about a millisecond.
+const maxEventsUnderLatch = 1 << 15
 
-// countsFewTexts says whether an aggregate is distinct of a stored TEXT in so few events that it needs no pin, which would take a
-// large part of the time.
+// countsFewTexts reports whether a is a distinct count of a stored TEXT over so few events that it can run under the latch.
+// Taking a pin would dominate its time.
 func (c *compiler) countsFewTexts(a *aggregate) bool {
-	if a.fold.Fn != plan.AggDistinct || a.reads == nil || a.reads.Type.Kind != schema.KindText || c.view == nil {
+	if a.normalised.Fn != plan.AggDistinct || a.reads == nil || a.reads.Type.Kind != schema.KindText || c.view == nil {
 		return false
 	}
 	events := 0
@@ -71,38 +76,42 @@ func (c *compiler) countsFewTexts(a *aggregate) bool {
 			if t == nil {
 				continue
 			}
-			if t.About(a.written.Window.From, a.written.Window.To) > fewForLatch { // which spares looking at the blocks
+			if t.About(a.original.Window.From, a.original.Window.To) > maxEventsUnderLatch { // the estimate avoids visiting the blocks
 				return false
 			}
-			events += inBlocks(t, a.written.Window)
-			if events > fewForLatch {
+			events += inBlocks(t, a.original.Window)
+			if events > maxEventsUnderLatch {
 				return false
 			}
 		}
 	}
-	c.own = true
+	c.viewSpecific = true
 	return true
 }
 
-// argument compiles what an aggregate takes of each event.
+// argument compiles the aggregate's argument, and normalises the function.
 func (c *compiler) argument(a *aggregate) (err error) {
-	x, env := a.written, c.env
+	x := a.original
+	env := c.env
 	arg := x.Value()
 	switch {
 	case x.Fn == plan.AggDays:
 		if x.Zone != "" {
-			if env.Zone, err = calendar.Load(x.Zone); err != nil {
+			env.Zone, err = calendar.Load(x.Zone)
+			if err != nil {
 				return err
 			}
 		}
 		arg = &plan.Cast{X: x.LastTime().Prop, T: plan.Of(schema.KindDate)}
-		a.fold.Fn, a.fold.Prop = plan.AggDistinct, &plan.Prop{T: arg.Type()}
-	case timed(x, plan.AggFirst, plan.AggMin):
-		a.fold.Fn = plan.AggMin
-	case timed(x, plan.AggLast, plan.AggMax):
-		a.fold.Fn = plan.AggMax
+		a.normalised.Fn = plan.AggDistinct
+		a.normalised.Prop = &plan.Prop{T: arg.Type()}
+	case isTimeAggregate(x, plan.AggFirst, plan.AggMin):
+		a.normalised.Fn = plan.AggMin
+	case isTimeAggregate(x, plan.AggLast, plan.AggMax):
+		a.normalised.Fn = plan.AggMax
 	}
-	if a.arg, err = c.values(arg, ofEvent, env); a.arg != nil {
+	a.arg, err = c.values(arg, eventScope, env)
+	if a.arg != nil {
 		if col, ok := a.arg.Column(); ok {
 			a.reads = &col
 		}
@@ -110,36 +119,43 @@ func (c *compiler) argument(a *aggregate) (err error) {
 	return err
 }
 
-func (a *aggregate) isLastTime() bool { return timed(a.written, plan.AggLast, plan.AggMax) }
+func (a *aggregate) isLastTime() bool { return isTimeAggregate(a.original, plan.AggLast, plan.AggMax) }
 
 func (a *aggregate) cost() int {
-	if a.fold.Fn >= plan.AggMedian {
+	if a.normalised.Fn >= plan.AggMedian {
 		return 2000 + a.sel.cost()
 	}
 	return 400*len(a.sel.events) + a.sel.cost()
 }
 
-func (a *aggregate) few(w *Worker, s *Source) bool { return a.lastByLife(w, s) }
+func (a *aggregate) supportsSelection(w *Worker, s *Source) bool { return a.lastByLifetime(w, s) }
 
 func (a *aggregate) read(w *Worker, s *Source, rows []uint64) (*vector.Vector, error) {
 	if a.uses > 1 && s.rows == nil {
-		return w.keptVector(a, s.chunk)
+		return w.memoVector(a, s.chunk)
 	}
 	return a.compute(w, s, rows)
 }
 
+// compute evaluates the aggregate, from the lifetime columns if possible. A nil vector requests the row-by-row path.
 func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector, error) {
-	if a.lastByLife(w, s) {
+	if a.lastByLifetime(w, s) {
 		return a.lastTimes(w, s), nil
 	}
-	if counts := a.countByLife(w, s); counts != nil {
+	if counts := a.countByLifetime(w, s); counts != nil {
 		return counts, nil
 	}
-	reserved, wanted := int64(0), w.wantedOf(a.sel, rows)
+	reserved := int64(0)
+	wanted := w.wantedOf(a.sel, rows)
 	defer func() { w.Unreserve(reserved) }()
-	v, err := w.Aggregate(&a.fold, &vector.Events{
-		Contacts: s.n, Most: mostEvents(w, a.sel, a.written.Window, s.chunk), OneType: len(a.sel.events) == 1, Wanted: rows, Done: w.done,
-		About: a.sel.about(w, a.written.Window, s.chunk), Texts: a.storedTexts(w),
+	v, err := w.Aggregate(&a.normalised, &vector.Events{
+		Contacts:     s.n,
+		Most:         maxEventsPerRow(w, a.sel, a.original.Window, s.chunk),
+		OneType:      len(a.sel.events) == 1,
+		Wanted:       rows,
+		Done:         w.done,
+		About:        a.sel.estimateEvents(w, a.original.Window, s.chunk),
+		Texts:        a.storedTexts(w),
 		Each:         func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, wanted, false, f) },
 		EachBackward: func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, wanted, true, f) },
 		Reserve: func(bytes int64) error {
@@ -153,6 +169,8 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 	case err != nil || a.known == nil:
 		return v, err
 	}
+
+	// The aggregate is null where a bound of the contact's window is null.
 	known := w.Words(s.n)
 	if err := a.known.eval(w, s, rows, known); err != nil {
 		return nil, err
@@ -173,20 +191,22 @@ func (a *aggregate) storedTexts(w *Worker) (n int) {
 	return n
 }
 
-// eachBlock implements vector.Events.Each and EachBackward. What f takes of the worker's stack is released after each block.
+// eachBlock implements vector.Events.Each and EachBackward. It releases the worker's stack after each block.
 func (a *aggregate) eachBlock(w *Worker, chunk int, wanted *[kernel.RowWords]uint64, backward bool, f func(*vector.Block) error) error {
-	s, block := w.source(), new(vector.Block)
-	defer w.endSource()
-	c := w.cursorFor(a.sel, a.written.Window, chunk, wanted)
+	s := w.pushSource()
+	block := new(vector.Block)
+	defer w.popSource()
+	c := w.cursorFor(a.sel, a.original.Window, chunk, wanted)
 	for mark := w.Mark(); backward && c.retreat() || !backward && c.advance(); w.Release(mark) {
 		*s = c.source()
 		*block = vector.Block{Rows: c.block.Rows(), Times: c.block}
-		if !c.whole() {
+		if !c.selectsWholeBlock() {
 			taken, err := c.events()
 			if err != nil {
 				return err
 			}
-			if block.Taken = taken; !kernel.Any(taken) {
+			block.Taken = taken
+			if !kernel.Any(taken) {
 				continue
 			}
 		}
@@ -212,7 +232,8 @@ func (a *aggregate) readArgument(w *Worker, s *Source, block *vector.Block) (err
 		rows = w.Words(s.n)
 		kernel.Fill(rows, s.n)
 	}
-	if block.Values, err = a.arg.Read(w, s, rows); block.Values == nil && err == nil {
+	block.Values, err = a.arg.Read(w, s, rows)
+	if block.Values == nil && err == nil {
 		return vector.ErrGaveUp
 	}
 	return err

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/eval/internal/eventlist"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/internal/sequence"
@@ -18,27 +19,27 @@ type funnelInput struct {
 	step int
 }
 
-// funnelRun is how far the contacts of one chunk came.
+// funnelRun caches the funnel's progress for the contacts of one chunk.
 type funnelRun struct {
-	of    *funnel // nil: nothing is known
-	chunk int
-	rows  rowBits // that were asked
-	steps [sequence.MaxSteps]*funnelReach
+	funnel *funnel // nil if the cache is empty
+	chunk  int
+	rows   eventlist.RowSet // the contacts that it covers
+	steps  [sequence.MaxSteps]*funnelReach
 
-	// Of the step at hand: the rows that a later block may have an earlier event for, and those for which none has.
-	asked, settled rowBits
+	// For the current step: the rows for which a later block may have an earlier event, and those for which none can.
+	pending, settled eventlist.RowSet
 }
 
-// funnelReach is the contacts that came to one step.
+// funnelReach holds the contacts that reached one step.
 type funnelReach struct {
-	rows   rowBits
-	times  [kernel.Rows]int64   // of the step's event, or noEvent. Only their distances from those of the step before are read
-	chosen *[kernel.Rows]uint64 // the event, as eventRef names it; nil until a funnel has steps that may take the same event
+	rows   eventlist.RowSet
+	times  [kernel.Rows]int64   // the time of the step's event, or noEvent; only differences between steps are meaningful
+	chosen *[kernel.Rows]uint64 // the eventRef of that event; allocated only if steps share an event type
 }
 
 const noEvent = math.MaxInt64
 
-// eventRef names the events of one chunk and window: by their type, and their number in the blocks that a cursor gives of it.
+// eventRef identifies an event within a chunk and window, by its type and its position in the cursor's blocks.
 func eventRef(event schema.EventID, n int) uint64 { return uint64(event)<<32 | uint64(n) }
 
 func (in *funnelInput) cost() int { return 2000 }
@@ -48,51 +49,56 @@ func (in *funnelInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector
 		w.funnel = &funnelRun{}
 	}
 	run := w.funnel
-	if run.of != in.funnel || run.chunk != s.chunk || kernel.AndNotCount(rows, run.rows[:len(rows)]) > 0 {
+	if run.funnel != in.funnel || run.chunk != s.chunk || kernel.AndNotCount(rows, run.rows[:len(rows)]) > 0 {
 		run.begin(in.funnel, rows)
 		if err := in.findSteps(w, s, run); err != nil {
 			return nil, err
 		}
-		run.of, run.chunk = in.funnel, s.chunk
+		run.funnel = in.funnel
+		run.chunk = s.chunk
 	}
-	reach, valid := run.steps[in.step], w.Words(s.n)
+	reach := run.steps[in.step]
+	valid := w.Words(s.n)
 	copy(valid, reach.rows[:])
-	took, longest := run.took(w, in.step, s.n), int64(0)
+	took := run.elapsed(w, in.step, s.n)
+	longest := int64(0)
 	if in.step > 0 && kernel.Any(valid) {
 		_, longest = vector.Bounds(took, valid)
 	}
 	return w.OfInts(schema.KindDuration, took, valid, 0, longest), nil
 }
 
-// took returns the ms from the step before to one, on the worker's stack; 0 for the first. Those of rows that lack the step mean nothing.
-func (r *funnelRun) took(w *Worker, step, rows int) []int64 {
+// elapsed returns the ms since the previous step, or 0 for the first, on the worker's stack. Rows that did not reach the
+// step hold garbage.
+func (r *funnelRun) elapsed(w *Worker, step, rows int) []int64 {
 	took := vector.Buffer[int64](&w.Scratch, rows)
 	kernel.Sub(took, r.steps[step].times[:], r.steps[max(step-1, 0)].times[:])
 	return took
 }
 
 func (r *funnelRun) begin(f *funnel, rows []uint64) {
-	r.of = nil
+	r.funnel = nil
 	clear(r.rows[copy(r.rows[:], rows):])
 	for i := range f.x.Steps {
 		if r.steps[i] == nil {
 			r.steps[i] = &funnelReach{}
 		}
-		r.steps[i].rows = rowBits{}
+		r.steps[i].rows = eventlist.RowSet{}
 		if f.sharesEvents && r.steps[i].chosen == nil {
 			r.steps[i].chosen = new([kernel.Rows]uint64)
 		}
 	}
 }
 
-// forget makes the run of no use to the next statement or chunk.
-func (r *funnelRun) forget() {
+// invalidate empties the cache. r may be nil.
+func (r *funnelRun) invalidate() {
 	if r != nil {
-		r.of = nil
+		r.funnel = nil
 	}
 }
 
-// findSteps finds how far the rows of a run came.
+// findSteps computes how far each row of the run gets. A plain funnel is evaluated block by block, and only the rows that
+// could get further by backtracking are searched individually.
 func (f *funnel) findSteps(w *Worker, s *Source, run *funnelRun) error {
 	defer w.Release(w.Mark())
 	rows := run.rows[:kernel.Words(s.n)]
@@ -101,7 +107,7 @@ func (f *funnel) findSteps(w *Worker, s *Source, run *funnelRun) error {
 			return err
 		}
 		var err error
-		rows, err = f.comeFurther(w, s, run)
+		rows, err = f.rowsThatGetFurther(w, s, run)
 		if err != nil {
 			return err
 		}
@@ -109,15 +115,16 @@ func (f *funnel) findSteps(w *Worker, s *Source, run *funnelRun) error {
 	return f.walkEach(w, s, rows, func(row int, walk *funnelWalk) {
 		sinceFirst := int64(0)
 		for step, reach := range run.steps[:walk.reached] {
-			sinceFirst += walk.took[step]
+			sinceFirst += walk.elapsed[step]
 			reach.times[row] = sinceFirst
-			reach.rows.set(uint16(row))
+			reach.rows.Add(uint16(row))
 		}
 	})
 }
 
-// comeFurther returns the rows that have a further attempt than their earliest. A sequence finds them much faster than a walk does.
-func (f *funnel) comeFurther(w *Worker, s *Source, run *funnelRun) ([]uint64, error) {
+// rowsThatGetFurther returns the rows for which some attempt gets further than the earliest one. Matching a sequence finds
+// them much faster than searching.
+func (f *funnel) rowsThatGetFurther(w *Worker, s *Source, run *funnelRun) ([]uint64, error) {
 	all := w.Words(s.n)
 	stopped := w.Words(s.n)
 	further := w.Words(s.n)
@@ -133,13 +140,13 @@ func (f *funnel) comeFurther(w *Worker, s *Source, run *funnelRun) ([]uint64, er
 	return all, nil
 }
 
-// byBlocks finds the earliest attempts of a plain funnel, with one pass over the blocks for each.
+// byBlocks finds the earliest attempts of a plain funnel, with one pass over the blocks for each step.
 func (f *funnel) byBlocks(w *Worker, s *Source, run *funnelRun) error {
-	run.asked = run.rows
+	run.pending = run.rows
 	for step := range f.x.Steps {
 		reach := run.steps[step]
 		vector.Fill(reach.times[:s.n], noEvent)
-		run.settled = rowBits{}
+		run.settled = eventlist.RowSet{}
 		if err := f.earliest(w, s.chunk, step, run); err != nil {
 			return err
 		}
@@ -147,7 +154,7 @@ func (f *funnel) byBlocks(w *Worker, s *Source, run *funnelRun) error {
 		if step > 0 {
 			f.dropLate(w, run, step, s.n)
 		}
-		run.asked = reach.rows
+		run.pending = reach.rows
 	}
 	return nil
 }
@@ -156,42 +163,47 @@ func (f *funnel) byBlocks(w *Worker, s *Source, run *funnelRun) error {
 func (f *funnel) dropLate(w *Worker, run *funnelRun, step, rows int) {
 	defer w.Release(w.Mark())
 	reach := run.steps[step]
-	reached, inTime := reach.rows[:kernel.Words(rows)], w.Words(rows)
+	reached := reach.rows[:kernel.Words(rows)]
+	inTime := w.Words(rows)
 	if longest, isFixed := f.within[step].Fixed(); isFixed && !f.spanning.Bounded() {
-		kernel.RangeI64(inTime, run.took(w, step, rows), 0, longest)
+		kernel.RangeI64(inTime, run.elapsed(w, step, rows), 0, longest)
 		kernel.And(reached, inTime)
 		return
 	}
-	first, previous := &run.steps[0].times, &run.steps[step-1].times
+	first := &run.steps[0].times
+	previous := &run.steps[step-1].times
 	for row := range scan.RowsOf(reached) {
 		if reach.times[row] > f.deadline(step, first[row], previous[row]) {
-			reach.rows.clear(uint16(row))
+			reach.rows.Remove(uint16(row))
 		}
 	}
 }
 
-// earliest finds for the rows that are asked the first event of a step that is not before the previous step.
+// earliest finds each pending row's first event for a step that is not before its previous step.
 func (f *funnel) earliest(w *Worker, chunk, step int, run *funnelRun) error {
 	part := &f.eventMerge.parts[step]
-	event, passed := schema.EventID(0), 0
+	event := schema.EventID(0)
+	passed := 0
 	sel := *part.sel
 	sel.times = nil // all steps must count the same blocks for eventRef
 	for c := w.cursor(&sel, part.win, chunk); c.advance(); passed += c.block.Len() {
 		if c.event != event {
-			event, passed = c.event, 0
+			event = c.event
+			passed = 0
 		}
-		if err := f.offer(w, run, &c, step, eventRef(event, passed)); err != nil {
+		if err := f.scanBlock(w, run, &c, step, eventRef(event, passed)); err != nil {
 			return err
 		}
 	}
 	return w.ctx.Err()
 }
 
-// offer lets the events of a block replace later ones of their rows. first is the eventRef of the block's first event.
-func (f *funnel) offer(w *Worker, run *funnelRun, c *cursor, step int, first uint64) error {
+// scanBlock updates the step's earliest times from one block. first is the eventRef of the block's first event.
+func (f *funnel) scanBlock(w *Worker, run *funnelRun, c *cursor, step int, first uint64) error {
 	defer w.Release(w.Mark())
-	b, reach := c.block, run.steps[step]
-	wanted, err := c.eventsOf((*[kernel.RowWords]uint64)(&run.asked))
+	b := c.block
+	reach := run.steps[step]
+	wanted, err := c.eventsOf((*[kernel.RowWords]uint64)(&run.pending))
 	if err != nil {
 		return err
 	}
@@ -203,24 +215,24 @@ func (f *funnel) offer(w *Worker, run *funnelRun, c *cursor, step int, first uin
 	times := b.TimesAt(vector.Buffer[int64](&w.Scratch, len(events)), events)
 	switch {
 	case f.sharesEvents:
-		rows = run.offerNamed(step, rows, times, events, first)
+		rows = run.keepEarliestUnused(step, rows, times, events, first)
 	case step == 0:
-		reach.lower(rows, times)
+		reach.keepEarliest(rows, times)
 	default:
 		rows = run.steps[step-1].keepNotBefore(rows, times)
-		reach.lower(rows, times)
+		reach.keepEarliest(rows, times)
 	}
 
 	// The blocks of a type follow one another in time, so no later block of the last type has an earlier event for a row.
 	if c.next == len(c.sel.events) {
 		kernel.SetRows((*[kernel.RowWords]uint64)(&run.settled), rows)
-		kernel.AndNot(run.asked[:], run.settled[:])
+		kernel.AndNot(run.pending[:], run.settled[:])
 	}
 	return w.Check()
 }
 
-// lower gives rows the times that are earlier than theirs.
-func (r *funnelReach) lower(rows []uint16, times []int64) {
+// keepEarliest sets each row's time to the minimum, without branches.
+func (r *funnelReach) keepEarliest(rows []uint16, times []int64) {
 	for k, at := range times[:len(rows)] {
 		earliest := &r.times[rows[k]]
 		*earliest ^= (*earliest ^ at) & -int64(kernel.Bit(at < *earliest))
@@ -228,17 +240,17 @@ func (r *funnelReach) lower(rows []uint16, times []int64) {
 }
 
 // keepNotBefore moves the events that are not before the step of their row to the front of both lists, and returns their rows. Which
-// they are cannot be predicted, so it takes no branch.
+// they are is unpredictable, so it takes no branch.
 func (r *funnelReach) keepNotBefore(rows []uint16, times []int64) []uint16 {
 	var fits [256]uint8
 	kept := 0
 	for from := 0; from < len(rows); from += len(fits) {
-		some := rows[from:min(from+len(fits), len(rows))]
-		// This loop stores at places that are known ahead, so that its misses of the cache overlap.
-		for k, at := range times[from:][:len(some)] {
-			fits[uint8(k)] = uint8(kernel.Bit(at >= r.times[some[k]]))
+		subset := rows[from:min(from+len(fits), len(rows))]
+		// This loop stores at positions that are known ahead, so that its misses of the cache overlap.
+		for k, at := range times[from:][:len(subset)] {
+			fits[uint8(k)] = uint8(kernel.Bit(at >= r.times[subset[k]]))
 		}
-		for k, row := range some {
+		for k, row := range subset {
 			rows[kept], times[kept] = row, times[from+k]
 			kept += int(fits[uint8(k)])
 		}
@@ -246,55 +258,66 @@ func (r *funnelReach) keepNotBefore(rows []uint16, times []int64) []uint16 {
 	return rows[:kept]
 }
 
-// offerNamed is keepNotBefore and lower for steps that may take the same event, which only the first of them does.
-func (r *funnelRun) offerNamed(step int, rows []uint16, times []int64, events []uint32, first uint64) []uint16 {
-	reach, kept := r.steps[step], rows[:0]
+// keepEarliestUnused combines keepNotBefore and keepEarliest for steps that share event types. It skips an event that an
+// earlier step has used.
+func (r *funnelRun) keepEarliestUnused(step int, rows []uint16, times []int64, events []uint32, first uint64) []uint16 {
+	reach := r.steps[step]
+	kept := rows[:0]
 	for k, row := range rows {
-		at, ref := times[k], first+uint64(events[k])
+		at := times[k]
+		ref := first + uint64(events[k])
 		if step > 0 {
-			if previous := r.steps[step-1].times[row]; at < previous || at == previous && r.taken(step, row, ref) {
+			previous := r.steps[step-1].times[row]
+			if at < previous || at == previous && r.isUsed(step, row, ref) {
 				continue
 			}
 		}
 		if at < reach.times[row] {
-			reach.times[row], reach.chosen[row] = at, ref
+			reach.times[row] = at
+			reach.chosen[row] = ref
 		}
 		kept = append(kept, row)
 	}
 	return kept
 }
 
-// taken says whether a step before another has chosen an event.
-func (r *funnelRun) taken(before int, row uint16, ref uint64) bool {
+// isUsed reports whether an earlier step has chosen the event.
+func (r *funnelRun) isUsed(before int, row uint16, ref uint64) bool {
 	return slices.ContainsFunc(r.steps[:before], func(s *funnelReach) bool { return s.chosen[row] == ref })
 }
 
-// walkEach takes those of some rows that have the first step through any funnel, by their gathered events, and calls use for each.
+// walkEach is the general path: it gathers the events of the rows that have the first step, searches each contact's funnel,
+// and calls use with the result.
 func (f *funnel) walkEach(w *Worker, s *Source, rows []uint64, use func(row int, walk *funnelWalk)) error {
 	defer w.Release(w.Mark())
-	some := w.Words(s.n)
-	if err := f.eventMerge.parts[0].exists().raw(w, s, rows, some); err != nil {
+
+	// Only contacts with an event of the first step enter the funnel.
+	subset := w.Words(s.n)
+	if err := f.eventMerge.parts[0].exists().evalUnmasked(w, s, rows, subset); err != nil {
 		return err
 	}
-	kernel.And(some, rows)
-	lines, err := w.gatherAll(f.events, s, some)
+	kernel.And(subset, rows)
+	timelines, err := w.gatherAll(f.events, s, subset)
 	if err != nil {
 		return err
 	}
-	defer w.Free(lines)
-	j := w.eventMerge()
-	defer w.endMerge()
-	mask, walk := w.RowBits(), new(funnelWalk)
-	pieces := 1 + f.eventMerge.size(w.view, s.chunk)/mergePiece
-	for piece := range pieces {
-		clear(mask[copy(mask[:], some):])
-		keepRows(mask[:], s.n*piece/pieces, s.n*(piece+1)/pieces)
-		if err := f.eventMerge.gatherInto(&j.rows, w, s.chunk, mask); err != nil {
+	defer w.Free(timelines)
+	merge := w.pushMerge()
+	defer w.popMerge()
+	mask := w.RowBits()
+	walk := new(funnelWalk)
+
+	// Merge the events of a range of rows at a time, which bounds the memory of the merge.
+	partitions := 1 + f.eventMerge.size(w.view, s.chunk)/mergePartition
+	for partition := range partitions {
+		clear(mask[copy(mask[:], subset):])
+		keepRows(mask[:], s.n*partition/partitions, s.n*(partition+1)/partitions)
+		if err := f.eventMerge.gatherInto(&merge.rows, w, s.chunk, mask); err != nil {
 			return err
 		}
-		r := &j.row
-		*r = mergedRow{Row: Row{w: w, lines: lines, some: r.some}, of: &j.rows, keys: r.keys, last: r.last}
-		for row := range scan.RowsOf(mask[:len(some)]) {
+		r := &merge.row
+		*r = mergedRow{Row: Row{w: w, timelines: timelines, inWindow: r.inWindow}, merged: &merge.rows, keys: r.keys, last: r.last}
+		for row := range scan.RowsOf(mask[:len(subset)]) {
 			r.MoveTo(s, row)
 			if err := walk.run(f, r); err != nil {
 				return err

@@ -11,27 +11,27 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// keyRange is a min/max filter for an equality of two stored properties. An event whose key lies outside the bounds of the keys
-// that ask for it cannot match. Ids of messages, sessions and orders rise with time, as do their dictionary codes, so a short
-// window on one side leaves out most events of the other.
+// keyRange is a min/max join filter for an equality of two stored properties. An inner event whose key is outside the range
+// of the probing keys cannot match. Ids of messages, sessions and orders grow with time, as do their dictionary codes, so a
+// short window on one side excludes most events of the other.
 type keyRange struct {
-	asking, asked map[schema.EventID]schema.PropID
+	probing, inner map[schema.EventID]schema.PropID
 }
 
-// narrow returns a selector that leaves out events whose keys cannot be those of the asking events: those of some types in a
-// window. It returns sel itself if that would not pay, or the stored integers of the two properties cannot be compared.
+// narrow adds a filter to sel for the key range of the probing events, which have the given types and window. It returns sel
+// unchanged if that is not worthwhile, or the stored keys are not comparable.
 func (k keyRange) narrow(w *Worker, sel *selector, chunk int, events []schema.EventID, win plan.Window) *selector {
-	asking := &selector{events: events}
+	probing := &selector{events: events}
 	always := plan.Window{From: plan.MinTime, To: math.MaxInt64}
-	if asking.about(w, win, chunk) > sel.about(w, always, chunk) || !k.comparable(w, sel.events, events) {
+	if probing.estimateEvents(w, win, chunk) > sel.estimateEvents(w, always, chunk) || !k.comparable(w, sel.events, events) {
 		return sel
 	}
 	span := scan.Span{Lo: math.MaxInt64, Hi: math.MinInt64}
-	for c := w.cursor(asking, win, chunk); c.advance(); {
+	for c := w.cursor(probing, win, chunk); c.advance(); {
 		span = k.widen(span, &c)
 	}
 	narrowed := *sel
-	narrowed.filter = &spanLeaf{Column: Column{Props: k.asked}, Span: span}
+	narrowed.filter = &spanLeaf{Column: Column{Props: k.inner}, Span: span}
 	if sel.filter != nil {
 		narrowed.filter = &andNode{terms: []node{narrowed.filter, sel.filter}}
 	}
@@ -41,17 +41,18 @@ func (k keyRange) narrow(w *Worker, sel *selector, chunk int, events []schema.Ev
 // widen returns a span that also holds the keys of a block's events in the window. The bounds that the block keeps are too wide
 // for this: those of texts begin at code 0.
 func (k keyRange) widen(span scan.Span, c *cursor) scan.Span {
-	w, n := c.w, c.block.Len()
+	w := c.w
+	n := c.block.Len()
 	defer w.Release(w.Mark())
-	keys := w.OfColumn(w.prop(c, &Column{Props: k.asking}), n)
+	keys := w.OfColumn(w.prop(c, &Column{Props: k.probing}), n)
 	within := w.Words(n)
 	EventsWithin(w, within, c.block, c.win)
 	lo, hi := vector.Bounds(w.Ints(keys), w.Both(n, within, keys.Valid))
 	return scan.Span{Lo: min(span.Lo, lo), Hi: max(span.Hi, hi)}
 }
 
-// comparable says whether all events store the key alike: as integers of one type, or as codes of one dictionary.
-func (k keyRange) comparable(w *Worker, asked, asking []schema.EventID) bool {
+// comparable reports whether all events store the key alike: as integers of one type, or as codes of one dictionary.
+func (k keyRange) comparable(w *Worker, inner, probing []schema.EventID) bool {
 	type storedAs struct {
 		typ  schema.Type
 		dict *column.Dict
@@ -70,8 +71,8 @@ func (k keyRange) comparable(w *Worker, asked, asking []schema.EventID) bool {
 			}
 		}
 	}
-	add(asked, k.asked)
-	add(asking, k.asking)
+	add(inner, k.inner)
+	add(probing, k.probing)
 	if len(slices.Compact(forms)) != 1 {
 		return false
 	}

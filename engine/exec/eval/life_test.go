@@ -38,7 +38,7 @@ func TestSetByDenseLife(t *testing.T) {
 			}
 			for _, from := range froms {
 				var got [kernel.RowWords]uint64
-				setByLife(w, life, from, alive, n, &got)
+				setByLifetime(w, life, from, alive, n, &got)
 				for row := range n {
 					if ms, some := last[row]; got[row>>6]>>(row&63)&1 != 0 != (some && ms >= from) {
 						t.Fatalf("row %d, whose last event is at %d (%v), is judged wrongly since %d", row, ms, some, from)

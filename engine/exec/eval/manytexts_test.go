@@ -90,11 +90,11 @@ func TestIDsAreTallied(t *testing.T) {
 			t.Fatal(err, len(w.indexes))
 		}
 		for of, x := range w.indexes {
-			m := &summary{indexed: *of}
-			if err := x.choose(w, m.sel, m.win, 0, w.alive(0)); err != nil {
+			m := &summary{indexSpec: *of}
+			if err := x.selectEvents(w, m.sel, m.win, 0, w.alive(0)); err != nil {
 				t.Fatal(err)
 			}
-			if err := m.leadingByTally(w, x, 0, make([]uint64, len(x.taken))); (err == nil) != tallied {
+			if err := m.leadingDirectly(w, x, 0, make([]uint64, len(x.taken))); (err == nil) != tallied {
 				t.Errorf("PER %s: %v", key, err)
 			}
 		}

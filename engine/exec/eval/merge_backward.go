@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/eval/internal/eventlist"
 	"github.com/musterdb/muster/engine/internal/sequence"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
@@ -11,47 +12,49 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// backward answers a sequence with one pass for each step, from the last to the first. A pass lists those events of its step from
-// which the rest of the sequence can be completed; a row matches if the first step has one.
+// backwardMatcher matches a sequence with one pass for each step, from last to first. A pass lists the step's events from
+// which the rest of the sequence can be completed. A row matches if the first step has such an event.
 //
-// A pass sees only a step's neighbour. What reaches further is left out, so that too many rows may match but never too few, and
-// those are asked again on their own: NEXT, and filters on earlier steps other than one key shared by
-// neighbours. So are rows with two events at one instant, where one event might have to serve for two steps.
-type backward struct {
+// A pass sees only adjacent steps. It ignores NEXT, and correlations other than one key shared by neighbours, so it can have
+// false positives but no false negatives. Such matches are rechecked row by row. So are rows with simultaneous events, where
+// one event might be used for two steps.
+type backwardMatcher struct {
 	eventMerge *eventMerge
-	steps      []backwardStep // the positive ones
+	steps      []backwardStep // the steps without NOT
 	spanning   sequence.Span
 	clock      int64
-	inexact    bool // something is left out
+	inexact    bool // a constraint is ignored, so matches need a recheck
 }
 
 type backwardStep struct {
 	part   int
 	keyed  bool          // its events have the key of the sequence
 	within sequence.Span // from its event to that of the next positive step
-	absent []absentStep  // between the two
+	absent []absentStep  // the NOT steps between the two
 
 	sameKey    bool // the next positive step's event must have its key
-	onlyLatest bool // the step before it can take the latest of a row's events wherever it can take any
+	onlyLatest bool // only each row's latest event matters to the previous step
 }
 
 // absentStep is a step with NOT.
 type absentStep struct {
-	part    int
-	keyed   bool
-	within  sequence.Span
-	choices bool // its events may be chosen for positive steps, and do not count then
+	part        int
+	keyed       bool
+	within      sequence.Span
+	sharesTypes bool // its events may be chosen for positive steps, and do not count then
 }
 
-// newBackward returns nil where the passes would leave most rows: something is left out, and no bound or key narrows the rest.
-func newBackward(j *eventMerge, x *plan.Sequence, links *sequence.Links, zone *calendar.Zone) shortcut {
-	b := &backward{eventMerge: j, spanning: sequence.NewSpan(x.Spanning, zone), clock: x.Clock}
+// newBackwardMatcher returns nil if most rows would need a recheck: a constraint is ignored, and no time bound or key is
+// selective.
+func newBackwardMatcher(merge *eventMerge, x *plan.Sequence, links *sequence.Links, zone *calendar.Zone) mergeFastPath {
+	b := &backwardMatcher{eventMerge: merge, spanning: sequence.NewSpan(x.Spanning, zone), clock: x.Clock}
 	keyed := links.ByKey
-	if !j.inline {
+	if !merge.hasKeys {
 		keyed = 0
 	}
 	for i, s := range x.Steps {
-		isKeyed, within := keyed>>i&1 != 0, sequence.NewSpan(s.Within, zone)
+		isKeyed := keyed>>i&1 != 0
+		within := sequence.NewSpan(s.Within, zone)
 		if i == 0 {
 			b.steps = append(b.steps, backwardStep{keyed: isKeyed})
 			continue
@@ -62,7 +65,8 @@ func newBackward(j *eventMerge, x *plan.Sequence, links *sequence.Links, zone *c
 		b.inexact = b.inexact || s.Next || linked && !checked
 		switch {
 		case !s.Not:
-			before.within, before.sameKey = within, checked
+			before.within = within
+			before.sameKey = checked
 			onlyLatest := s.Within == nil && x.Spanning == nil && !checked && before.absent == nil
 			b.steps = append(b.steps, backwardStep{part: i, keyed: isKeyed, onlyLatest: onlyLatest})
 		case checked || !linked:
@@ -75,57 +79,60 @@ func newBackward(j *eventMerge, x *plan.Sequence, links *sequence.Links, zone *c
 	return b
 }
 
-// mayBeChosen says whether a selector has a type of a positive step.
+// mayBeChosen reports whether a selector has a type of a positive step.
 func mayBeChosen(x *plan.Sequence, sel *plan.Selector) bool {
 	return slices.ContainsFunc(x.Steps, func(s plan.Step) bool {
 		return !s.Not && slices.ContainsFunc(s.Sel.Events, func(e schema.EventID) bool { return slices.Contains(sel.Events, e) })
 	})
 }
 
-// answer takes the rows in so many pieces that the events of one fit the lists.
-func (b *backward) answer(w *Worker, s *Source, some, out []uint64, neg bool) error {
+// decide partitions the rows, so that the events of each partition fit the lists.
+func (b *backwardMatcher) decide(w *Worker, s *Source, undecided, out []uint64, negated bool) error {
 	defer w.Release(w.Mark())
-	piece, pieces := w.Words(s.n), 1+b.eventMerge.size(w.view, s.chunk)/mergePiece
-	for i := range pieces {
-		copy(piece, some)
-		keepRows(piece, s.n*i/pieces, s.n*(i+1)/pieces)
-		kernel.AndNot(some, piece)
-		if err := b.answerPiece(w, s, piece, out, neg); err != nil {
+	partition := w.Words(s.n)
+	partitions := 1 + b.eventMerge.size(w.view, s.chunk)/mergePartition
+	for i := range partitions {
+		copy(partition, undecided)
+		keepRows(partition, s.n*i/partitions, s.n*(i+1)/partitions)
+		kernel.AndNot(undecided, partition)
+		if err := b.decidePartition(w, s, partition, out, negated); err != nil {
 			return err
 		}
-		kernel.Or(some, piece)
+		kernel.Or(undecided, partition)
 	}
 	return nil
 }
 
-func (b *backward) answerPiece(w *Worker, s *Source, some, out []uint64, neg bool) error {
-	p := backwardPass{passes: b.eventMerge.begin(w, s, some), of: b}
-	defer w.endMerge()
-	for i := len(b.steps) - 1; i >= 0 && kernel.Any(p.asked[:]); i-- {
+func (b *backwardMatcher) decidePartition(w *Worker, s *Source, undecided, out []uint64, negated bool) error {
+	p := backwardPass{passes: b.eventMerge.beginPasses(w, s, undecided), of: b}
+	defer w.popMerge()
+	for i := len(b.steps) - 1; i >= 0 && kernel.Any(p.pending[:]); i-- {
 		if err := p.run(i); err != nil {
 			return err
 		}
 	}
 	if b.inexact {
-		copy(p.unsure[:], some)
+		copy(p.unsure[:], undecided)
 	}
-	p.settle(some, out, neg)
+	p.finish(undecided, out, negated)
 	return nil
 }
 
 // backwardPass is the pass of one step.
 type backwardPass struct {
 	passes
-	of     *backward
+	of     *backwardMatcher
 	step   *backwardStep
-	later  *eventList // of the next positive step; nil in the last
-	absent [sequence.MaxSteps]*eventList
+	later  *eventlist.List // of the next positive step; nil in the last
+	absent [sequence.MaxSteps]*eventlist.List
 }
 
-// run makes the pass of positive step i, and leaves those rows asked that have an event in its list.
+// run performs the pass for positive step i. Afterwards only rows with a listed event are pending.
 func (p *backwardPass) run(i int) error {
 	step := &p.of.steps[i]
 	p.step = step
+
+	// List the forbidden events first, because this step's events are checked against them.
 	for k, a := range step.absent {
 		p.absent[k] = p.list(2 + k)
 		onlyLatest := p.later == nil && !a.keyed && !a.within.Bounded()
@@ -133,30 +140,33 @@ func (p *backwardPass) run(i int) error {
 			return err
 		}
 	}
-	how := pass{part: step.part, keyed: step.keyed, onlyLatest: step.onlyLatest, within: step.within}
-	if !how.within.Bounded() {
-		how.within = p.of.spanning
+	spec := pass{part: step.part, keyed: step.keyed, onlyLatest: step.onlyLatest, within: step.within}
+	if !spec.within.Bounded() {
+		spec.within = p.of.spanning
 	}
-	if how.within.Bounded() {
-		how.followedBy = p.later
+	if spec.within.Bounded() {
+		spec.followedBy = p.later
 	}
-	if step.sameKey && !p.eventMerge.classesDiffer { // of few keys most rows have most
-		how.keyIn = p.later
+	if step.sameKey && !p.eventMerge.classesDiffer { // with few distinct keys the filter would reject little
+		spec.keyIn = p.later
 	}
 	if i == 0 {
-		return p.each(how, p.findFirst)
+		return p.each(spec, p.findFirst)
 	}
-	list, needsKey := p.list(i%2), p.of.steps[i-1].sameKey
-	how.fills = list
-	err := p.each(how, func(rows []uint16, events []sequence.Event) { p.fill(list, needsKey, rows, events) })
-	list.finish()
+
+	// Two lists alternate: one is filled while the next step's is read.
+	list := p.list(i % 2)
+	needsKey := p.of.steps[i-1].sameKey
+	spec.fills = list
+	err := p.each(spec, func(rows []uint16, events []sequence.Event) { p.fill(list, needsKey, rows, events) })
+	list.Finish()
 	p.later = list
-	p.ask(list.rows[:])
+	p.setPending(list.Rows[:])
 	return err
 }
 
 // fill lists the events from which the sequence can be completed.
-func (p *backwardPass) fill(list *eventList, needsKey bool, rows []uint16, events []sequence.Event) {
+func (p *backwardPass) fill(list *eventlist.List, needsKey bool, rows []uint16, events []sequence.Event) {
 	last := p.later == nil && p.step.absent == nil
 	for k, row := range rows {
 		e := &events[k]
@@ -164,9 +174,9 @@ func (p *backwardPass) fill(list *eventList, needsKey bool, rows []uint16, event
 			continue
 		}
 		if last {
-			list.add(row, e, e.Time)
+			list.Add(row, e, e.Time)
 		} else if end := p.completion(row, e); end != never {
-			list.add(row, e, end)
+			list.Add(row, e, end)
 		}
 	}
 }
@@ -174,31 +184,34 @@ func (p *backwardPass) fill(list *eventList, needsKey bool, rows []uint16, event
 // findFirst finds the rows with an event of the first step from which the sequence can be completed in time.
 func (p *backwardPass) findFirst(rows []uint16, events []sequence.Event) {
 	for k, row := range rows {
-		if !p.asked.has(row) {
+		if !p.pending.Has(row) {
 			continue
 		}
-		if end := p.completion(row, &events[k]); end != never && end <= p.of.spanning.End(events[k].Time) {
-			p.found.set(row)
-			p.asked.clear(row)
+		end := p.completion(row, &events[k])
+		if end != never && end <= p.of.spanning.End(events[k].Time) {
+			p.found.Add(row)
+			p.pending.Remove(row)
 		}
 	}
 }
 
-// never is the completion of an event from which the sequence cannot be completed.
+// never is the completion time of a sequence that cannot be completed.
 const never = math.MaxInt64
 
-// completion returns the time of the last positive step's event where an event is chosen for the step at hand: the earliest if the
-// whole sequence is bounded, else any.
+// completion returns when the sequence can be completed if e is chosen for the current step. With SPANNING it is the
+// earliest such time, and otherwise any.
 func (p *backwardPass) completion(row uint16, e *sequence.Event) int64 {
-	until, tie := p.step.within.End(e.Time), int64(never)
+	until := p.step.within.End(e.Time)
+	tie := int64(never)
 	for k := range p.step.absent {
 		a := &p.step.absent[k]
 		forbidden := p.firstForbidden(a, p.absent[k], row, e)
 		switch {
 		case p.later == nil && (forbidden != never || a.within.Bounded() && a.within.End(e.Time) > p.of.clock):
 			return never
-		case a.choices: // the next step's event may be that very one
-			until, tie = min(until, forbidden), min(tie, forbidden)
+		case a.sharesTypes: // the next step's event may be that very one
+			until = min(until, forbidden)
+			tie = min(tie, forbidden)
 		default:
 			until = min(until, forbidden-1)
 		}
@@ -209,34 +222,37 @@ func (p *backwardPass) completion(row uint16, e *sequence.Event) int64 {
 	return p.completionBy(row, e, until, tie)
 }
 
-// completionBy is completion where the next positive step's event must not be later than until. tie is the time of an event that
-// is forbidden unless it is chosen.
+// completionBy searches the next step's events up to until. tie is the time of an event that is forbidden unless it is the
+// one chosen.
 func (p *backwardPass) completionBy(row uint16, e *sequence.Event, until, tie int64) int64 {
-	sameKey, end := p.step.sameKey, int64(never)
+	sameKey := p.step.sameKey
+	end := int64(never)
 	if sameKey && e.Fits&sequence.HasKey == 0 || until < e.Time {
 		return never
 	}
-	var events []listedEvent
+	var events []eventlist.Event
 	near := p.isNear
 	if near {
-		events, near = p.near.within(row, e.Time, until)
+		events, near = p.near.Within(row, e.Time, until, maxProbeLength)
 	}
 	if !near {
-		events = p.later.since(row, e.Time)
+		events = p.later.Since(row, e.Time)
 	}
-	for i := 0; i < len(events) && (near || events[i].time <= min(until, end)); i++ {
+	for i := 0; i < len(events) && (near || events[i].Time <= min(until, end)); i++ {
 		next := &events[i]
-		if i == longestWalk {
-			p.leave(row)
+		if i == maxProbeLength {
+			p.deferRow(row)
 			break
 		}
-		if sameKey && next.key != e.Key || next.ref == e.Ref {
+		if sameKey && next.Key != e.Key || next.Ref == e.Ref {
 			continue
 		}
-		if p.repeats && (next.time == e.Time || next.time == tie) || sameKey && !p.eventMerge.trusts() {
-			p.unsure.set(row)
+		// Simultaneous events and hash collisions need the exact matcher.
+		if p.repeats && (next.Time == e.Time || next.Time == tie) || sameKey && !p.eventMerge.keysAreExact() {
+			p.unsure.Add(row)
 		}
-		if end = min(end, next.end); !p.of.spanning.Bounded() {
+		end = min(end, next.End)
+		if !p.of.spanning.Bounded() {
 			break
 		}
 	}
@@ -245,21 +261,22 @@ func (p *backwardPass) completionBy(row uint16, e *sequence.Event, until, tie in
 
 // firstForbidden returns the time of the first event of a step with NOT from a chosen event on, within the step's bound; never
 // if there is none.
-func (p *backwardPass) firstForbidden(a *absentStep, list *eventList, row uint16, e *sequence.Event) int64 {
+func (p *backwardPass) firstForbidden(a *absentStep, list *eventlist.List, row uint16, e *sequence.Event) int64 {
 	if a.keyed && e.Fits&sequence.HasKey == 0 {
 		return never
 	}
-	events, until := list.since(row, e.Time), a.within.End(e.Time)
-	for i := 0; i < len(events) && events[i].time <= until; i++ {
+	events := list.Since(row, e.Time)
+	until := a.within.End(e.Time)
+	for i := 0; i < len(events) && events[i].Time <= until; i++ {
 		switch other := &events[i]; {
-		case i == longestWalk:
-			p.leave(row)
+		case i == maxProbeLength:
+			p.deferRow(row)
 			return never
-		case a.keyed && other.key != e.Key || other.ref == e.Ref:
-		case a.choices && other.time == e.Time, a.keyed && !p.eventMerge.trusts():
-			p.unsure.set(row)
+		case a.keyed && other.Key != e.Key || other.Ref == e.Ref:
+		case a.sharesTypes && other.Time == e.Time, a.keyed && !p.eventMerge.keysAreExact():
+			p.unsure.Add(row)
 		default:
-			return other.time
+			return other.Time
 		}
 	}
 	return never

@@ -8,16 +8,17 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// Where an event merge's key is a TEXT of few values, the values of a row's events are one word, with a bit for each class: the key
-// modulo maxClasses. With more values, those of different classes still differ.
+// If the join key is a TEXT with few distinct values, the keys of a row's events fit one 64-bit mask. The bit of a key is
+// called its class, and is the key modulo maxClasses. With more values, different classes still imply different keys.
 
-// noteClasses sets, for all rows, a bit for the class of each value that an event of part 1 has; false if texts have no classes.
-func (j *eventMerge) noteClasses(w *Worker, s *Source, values *[kernel.Rows]uint64) (bool, error) {
+// collectClasses sets each row's mask of the key classes among its events of part 1. It returns false if the texts have no
+// classes.
+func (merge *eventMerge) collectClasses(w *Worker, s *Source, values *[kernel.Rows]uint64) (bool, error) {
 	clear(values[:s.n])
-	p := &j.parts[1]
+	p := &merge.parts[1]
 	for c := w.cursor(p.sel, p.win, s.chunk); c.advance(); {
 		mark := w.Mark()
-		l, taken, ok, err := j.classesIn(w, &c)
+		l, taken, ok, err := merge.classesIn(w, &c)
 		if !ok || err != nil {
 			return false, err
 		}
@@ -37,19 +38,20 @@ func (j *eventMerge) noteClasses(w *Worker, s *Source, values *[kernel.Rows]uint
 	return true, nil
 }
 
-// classesIn returns the classes of the values of a block and its events that are taken, nil for all; false if texts have
-// no classes.
-func (j *eventMerge) classesIn(w *Worker, c *cursor) (l classLane, taken []uint64, ok bool, err error) {
-	if !c.whole() {
-		if taken, err = c.events(); err != nil {
+// classesIn returns the key classes of a block and its selected events (nil for all). ok is false if the texts have no
+// classes.
+func (merge *eventMerge) classesIn(w *Worker, c *cursor) (l blockClasses, taken []uint64, ok bool, err error) {
+	if !c.selectsWholeBlock() {
+		taken, err = c.events()
+		if err != nil {
 			return l, nil, false, err
 		}
 	}
-	l, ok = j.lane(w, c)
+	l, ok = merge.blockClasses(w, c)
 	return l, taken, ok, w.ctx.Err()
 }
 
-// eventsOfBlock yields the events that are taken of n; nil takes all.
+// eventsOfBlock yields the set bits of taken, or 0 to n-1 if it is nil.
 func eventsOfBlock(taken []uint64, n int) iter.Seq[int] {
 	if taken != nil {
 		return scan.RowsOf(taken)
@@ -63,20 +65,20 @@ func eventsOfBlock(taken []uint64, n int) iter.Seq[int] {
 	}
 }
 
-// classLane is the classes of the values of a block.
-type classLane struct {
-	classes []uint8 // by code; nil: the code is the key
+// blockClasses maps the events of a block to the classes of their keys.
+type blockClasses struct {
+	classes []uint8 // by code; nil if the code is the key
 	u8      []uint8 // codes, where there are no nulls
 	values  *column.Chunk
 }
 
-// lane returns the classes of a block's values; false if each text would have to be hashed for them.
-func (j *eventMerge) lane(w *Worker, c *cursor) (classLane, bool) {
-	t := j.typeOf(c.event)
-	if !c.block.PropInto(t.key, &w.term) || w.term.Enc() == column.AllNull {
-		return classLane{}, true
+// blockClasses returns the classes of a block's values. It returns false if each text would have to be hashed for them.
+func (merge *eventMerge) blockClasses(w *Worker, c *cursor) (blockClasses, bool) {
+	t := merge.typeOf(c.event)
+	if !c.block.PropInto(t.key, &w.summed) || w.summed.Enc() == column.AllNull {
+		return blockClasses{}, true
 	}
-	l := classLane{values: &w.term, classes: t.texts.classes}
+	l := blockClasses{values: &w.summed, classes: t.texts.classes}
 	if l.classes != nil && l.values.Width() == 1 && l.values.Valid() == nil {
 		l.u8 = l.values.U8()
 	}
@@ -84,14 +86,14 @@ func (j *eventMerge) lane(w *Worker, c *cursor) (classLane, bool) {
 }
 
 // bit returns the bit of the value of event i, 0 for null.
-func (l *classLane) bit(i int) uint64 {
+func (l *blockClasses) bit(i int) uint64 {
 	if i < len(l.u8) {
 		return 1 << l.classes[l.u8[i]]
 	}
 	return l.slowBit(i)
 }
 
-func (l *classLane) slowBit(i int) uint64 {
+func (l *blockClasses) slowBit(i int) uint64 {
 	if l.values == nil || i >= l.values.Len() || l.values.Null(i) {
 		return 0
 	}

@@ -17,31 +17,32 @@ import (
 // order: sequences, funnels and anti-joins (WITHOUT). A selector is a set of event types with a filter. Each event is gathered once, with a
 // bit for every selector that matches it.
 type eventMerge struct {
-	parts []mergeInput
-	types []mergeType // in creation order
-	all   bool        // events that no selector matches are gathered too, up to the clock
-	ask   asker       // evaluates the condition on the merged events of one row
-	loose bool        // the condition does not need the events sorted
-	extra []plan.Expr // whose events the ends of windows and the filters look at
-	own   *ends       // see needKnown
-	need  []need      // checked first, on bitmaps
-	quick shortcut    // tried next; may be nil
+	parts      []mergeInput
+	types      []mergeType   // in creation order
+	gathersAll bool          // events that no selector matches are gathered too, up to the clock
+	evaluator  rowEvaluator  // evaluates the condition on the merged events of one row
+	unordered  bool          // the condition does not need the events sorted
+	extra      []plan.Expr   // subexpressions of window bounds and filters that need timelines
+	bounds     *windowBounds // see compileBounds
+	prefilters []prefilter   // checked first, on bitmaps
+	fastPath   mergeFastPath // tried next; may be nil
 
-	inline         bool // every event is gathered with its key (merge_keys.go)
+	hasKeys        bool // every event is gathered with its key (merge_keys.go)
 	keysMayCollide bool // two texts may have one key
 	classesDiffer  bool // different texts have different classes (merge_classes.go)
 }
 
-// shortcut evaluates the condition for most rows of a chunk without gathering their events.
-type shortcut interface {
-	// answer decides as many of the rows in some as it can, and clears them there. It sets in out those that match, or that do not if neg.
-	answer(w *Worker, s *Source, some, out []uint64, neg bool) error
+// mergeFastPath evaluates the condition for most rows of a chunk without gathering their events.
+type mergeFastPath interface {
+	// decide resolves as many of the undecided rows as it can, and clears their bits. It sets in out those that match, or
+	// those that do not if negated.
+	decide(w *Worker, s *Source, undecided, out []uint64, negated bool) error
 }
 
-// need is a prefilter: for a row that lacks the event did, the condition reduces to the simpler one other.
-type need struct {
-	did   *didNode
-	other node
+// prefilter says that the condition reduces to otherwise for rows that fail the existence test did.
+type prefilter struct {
+	did       *didNode
+	otherwise node
 }
 
 // mergeInput is one selector, with a window that is the same for all contacts. Bounds that differ by contact are part of its filter.
@@ -55,54 +56,56 @@ type mergeType struct {
 	event schema.EventID
 	parts []int
 	win   plan.Window
-	keep  int64         // the earliest event of the type that counts
+	keep  int64         // the retention cutoff: earlier events do not count
 	key   schema.PropID // whose key is gathered; 0: none
-	keyed bool          // key is settled
+	keyed bool          // key has been chosen
 	texts textKeys      // if the key is a TEXT
 }
 
-// asker evaluates a condition on the merged events of one row.
-type asker interface {
-	answer(r *mergedRow) (bool, error)
+// rowEvaluator evaluates a condition on the merged events of one row.
+type rowEvaluator interface {
+	evaluate(r *mergedRow) (bool, error)
 }
 
-func (j *eventMerge) needs() []plan.Expr {
-	if j == nil {
+func (merge *eventMerge) needs() []plan.Expr {
+	if merge == nil {
 		return nil
 	}
-	return j.extra
+	return merge.extra
 }
 
 // add adds a selector.
-func (j *eventMerge) add(c *compiler, sel *plan.Selector, filter plan.Expr, win plan.Window) error {
+func (merge *eventMerge) add(c *compiler, sel *plan.Selector, filter plan.Expr, win plan.Window) error {
 	s, err := c.selectorWithin(&plan.Selector{Events: sel.Events, Filter: filter, Keep: sel.Keep}, win)
 	if err != nil {
 		return err
 	}
-	j.parts = append(j.parts, mergeInput{s, win})
+	merge.parts = append(merge.parts, mergeInput{s, win})
 	return nil
 }
 
-// needKnown prepares mergedRow.known, for an event merge whose answer depends on whether a contact's own window is known.
-func (j *eventMerge) needKnown(c *compiler, win plan.Window) error {
-	own, needs, err := c.ends(win)
-	j.own = own
-	j.extra = append(j.extra, needs...)
+// compileBounds prepares mergedRow.windowKnown, for a condition whose result depends on whether a per-contact window is
+// null.
+func (merge *eventMerge) compileBounds(c *compiler, win plan.Window) error {
+	own, needs, err := c.windowBounds(win)
+	merge.bounds = own
+	merge.extra = append(merge.extra, needs...)
 	return err
 }
 
-// index lists the types; events names them if all of their events up to the clock are gathered.
-func (j *eventMerge) index(events []schema.EventID, clock int64) {
-	j.all = events != nil
-	for _, p := range j.parts {
+// collectTypes fills types from the parts. If events is not nil, all events of those types up to the clock are gathered, as
+// NEXT requires.
+func (merge *eventMerge) collectTypes(events []schema.EventID, clock int64) {
+	merge.gathersAll = events != nil
+	for _, p := range merge.parts {
 		events = append(events[:len(events):len(events)], p.sel.events...)
 	}
 	events = slices.Clone(events)
 	slices.Sort(events)
 	for _, e := range slices.Compact(events) {
 		t := mergeType{event: e, keep: math.MaxInt64, win: plan.Window{From: math.MaxInt64, To: math.MinInt64}}
-		for i, p := range j.parts {
-			if j.all {
+		for i, p := range merge.parts {
+			if merge.gathersAll {
 				t.win.From, t.win.To = min(t.win.From, p.win.From), clock
 			}
 			if slices.Contains(p.sel.events, e) {
@@ -112,14 +115,14 @@ func (j *eventMerge) index(events []schema.EventID, clock int64) {
 			}
 		}
 		t.win.From = max(t.win.From, t.keep)
-		j.types = append(j.types, t)
+		merge.types = append(merge.types, t)
 	}
 }
 
-// size returns about how many events of a chunk lie in the windows.
-func (j *eventMerge) size(view *storage.View, chunk int) (n int) {
-	for i := range j.types {
-		n += j.types[i].size(view, chunk)
+// size returns about how many events of a chunk are in the windows.
+func (merge *eventMerge) size(view *storage.View, chunk int) (n int) {
+	for i := range merge.types {
+		n += merge.types[i].size(view, chunk)
 	}
 	return n
 }
@@ -135,14 +138,14 @@ func (t *mergeType) size(view *storage.View, chunk int) int {
 
 // mergedEvents holds the gathered events of one chunk, grouped by row.
 type mergedEvents struct {
-	of     *eventMerge
+	merge  *eventMerge
 	blocks []mergeBlock
-	start  []uint32 // of each row's events; one more than rows
-	at     []sequence.Event
+	start  []uint32 // where each row's events start, with a final end offset
+	events []sequence.Event
 
-	rows    []uint16 // scratch: of the events as they were found
-	raw     []sequence.Event
-	windows []plan.Window // scratch: of each part, as far as the rows' own windows reach
+	rows     []uint16 // scratch: the row of each unsorted event
+	unsorted []sequence.Event
+	windows  []plan.Window // scratch: each part's window, pruned by the per-contact bounds
 
 	matcher sequence.Matcher
 }
@@ -155,12 +158,12 @@ type mergeBlock struct {
 
 const mergeBytes = 2 + 2*24
 
-func (l *mergedEvents) bytes() int64 { return int64(len(l.at)) * mergeBytes }
+func (l *mergedEvents) bytes() int64 { return int64(len(l.events)) * mergeBytes }
 
 // row returns the events of a row, in no order.
-func (l *mergedEvents) row(i int) []sequence.Event { return l.at[l.start[i]:l.start[i+1]] }
+func (l *mergedEvents) row(i int) []sequence.Event { return l.events[l.start[i]:l.start[i+1]] }
 
-// find returns the block and place of an event.
+// find returns the block and position of an event.
 func (l *mergedEvents) find(ref uint32) (*eventBlock, int) {
 	lo, hi := 0, len(l.blocks)
 	for hi-lo > 1 {
@@ -173,29 +176,36 @@ func (l *mergedEvents) find(ref uint32) (*eventBlock, int) {
 	return &l.blocks[lo].eventBlock, int(ref - l.blocks[lo].first)
 }
 
-// gather collects the events of the rows alive, and counts their memory.
-func (j *eventMerge) gather(w *Worker, chunk int, alive []uint64) (*mergedEvents, error) {
+// gather collects the events of the alive rows, and counts their memory.
+func (merge *eventMerge) gather(w *Worker, chunk int, alive []uint64) (*mergedEvents, error) {
 	l := &mergedEvents{}
 	mask := new([kernel.RowWords]uint64)
 	copy(mask[:], alive)
-	if err := j.gatherInto(l, w, chunk, mask); err != nil {
+	if err := merge.gatherInto(l, w, chunk, mask); err != nil {
 		return nil, err
 	}
 	return l, w.Reserve(l.bytes())
 }
 
 // gatherInto is gather into a reused buffer, which does not count against the memory budget.
-func (j *eventMerge) gatherInto(l *mergedEvents, w *Worker, chunk int, mask *[kernel.RowWords]uint64) error {
-	l.of, l.blocks, l.rows, l.raw = j, l.blocks[:0], l.rows[:0], l.raw[:0]
+func (merge *eventMerge) gatherInto(l *mergedEvents, w *Worker, chunk int, mask *[kernel.RowWords]uint64) error {
+	l.merge = merge
+	l.blocks = l.blocks[:0]
+	l.rows = l.rows[:0]
+	l.unsorted = l.unsorted[:0]
 	n := w.view.ChunkLen(chunk)
 	l.start = append(l.start[:0], make([]uint32, n+1)...)
+
+	// Narrow each window to what the rows in the mask need, so that fewer events are read.
 	l.windows = l.windows[:0]
-	for _, p := range j.parts {
+	for _, p := range merge.parts {
 		l.windows = append(l.windows, p.sel.narrow(w, p.win, chunk, mask))
 	}
+
+	// Events are numbered across blocks. first is the number of the next block's first event.
 	first := uint32(0)
-	for i := range j.types {
-		t := &j.types[i]
+	for i := range merge.types {
+		t := &merge.types[i]
 		tl := w.view.Tile(t.event, chunk)
 		if tl == nil {
 			continue
@@ -208,7 +218,7 @@ func (j *eventMerge) gatherInto(l *mergedEvents, w *Worker, chunk int, mask *[ke
 				continue
 			}
 			l.blocks = append(l.blocks, mergeBlock{first, eventBlock{t.event, b}})
-			if err := l.block(w, t, b, chunk, first, mask); err != nil {
+			if err := l.gatherBlock(w, t, b, chunk, first, mask); err != nil {
 				return err
 			}
 			first += uint32(b.Len())
@@ -221,45 +231,61 @@ func (j *eventMerge) gatherInto(l *mergedEvents, w *Worker, chunk int, mask *[ke
 	return nil
 }
 
-// block collects the events of a block.
-func (l *mergedEvents) block(w *Worker, t *mergeType, b tile.Block, chunk int, first uint32, mask *[kernel.RowWords]uint64) error {
+// gatherBlock collects the events of a block.
+func (l *mergedEvents) gatherBlock(w *Worker, t *mergeType, b tile.Block, chunk int, first uint32, mask *[kernel.RowWords]uint64) error {
 	defer w.Release(w.Mark())
 	n := b.Len()
-	taken, wanted := w.Words(n), w.Words(n)
+	taken := w.Words(n)
+	wanted := w.Words(n)
 	clear(taken)
-	if l.of.all {
+	if l.merge.gathersAll {
 		EventsWithin(w, taken, b, t.win)
 	}
-	var of [sequence.MaxSteps][]uint64
+
+	// Evaluate each selector on the block. An event is gathered if any matches, and its contact is wanted.
+	var byPart [sequence.MaxSteps][]uint64
 	for k, p := range t.parts {
-		part := &l.of.parts[p]
-		c := cursor{w: w, sel: part.sel, asked: l.windows[p], win: l.windows[p], chunk: chunk, event: t.event, block: b, wanted: mask}
+		part := &l.merge.parts[p]
+		c := cursor{
+			w:         w,
+			sel:       part.sel,
+			requested: l.windows[p],
+			win:       l.windows[p],
+			chunk:     chunk,
+			event:     t.event,
+			block:     b,
+			wanted:    mask,
+		}
 		c.win.From = part.sel.from(t.event, c.win)
 		if c.win.From > b.MaxTime() || c.win.To < b.MinTime() {
 			continue
 		}
 		var err error
-		if of[k], err = c.events(); err != nil {
+		byPart[k], err = c.events()
+		if err != nil {
 			return err
 		}
-		kernel.Or(taken, of[k])
+		kernel.Or(taken, byPart[k])
 	}
 	if !kernel.Any(taken) {
 		return nil
 	}
 	kernel.GatherBits(wanted, mask, b.Rows())
 	kernel.And(taken, wanted)
-	from := len(l.raw)
-	l.take(t, b, first, taken, &of)
+	from := len(l.unsorted)
+	l.appendEvents(t, b, first, taken, &byPart)
 	if t.key != 0 {
-		t.setKeys(w, b, first, l.raw[from:])
+		t.setKeys(w, b, first, l.unsorted[from:])
 	}
 	return nil
 }
 
-// take appends events with the bits of the parts that they are of.
-func (l *mergedEvents) take(t *mergeType, b tile.Block, first uint32, taken []uint64, words *[sequence.MaxSteps][]uint64) {
-	rows, at, start, unit := b.Rows(), b.T(), b.Start(), b.Unit()
+// appendEvents appends the selected events, each with a bit for every part that it matches.
+func (l *mergedEvents) appendEvents(t *mergeType, b tile.Block, first uint32, taken []uint64, words *[sequence.MaxSteps][]uint64) {
+	rows := b.Rows()
+	at := b.T()
+	start := b.Start()
+	unit := b.Unit()
 	r16, r32 := b.Res()
 	for k, word := range taken {
 		for ; word != 0; word &= word - 1 {
@@ -278,7 +304,7 @@ func (l *mergedEvents) take(t *mergeType, b tile.Block, first uint32, taken []ui
 			}
 			l.start[rows[i]]++
 			l.rows = append(l.rows, rows[i])
-			l.raw = append(l.raw, e)
+			l.unsorted = append(l.unsorted, e)
 		}
 	}
 }
@@ -290,12 +316,12 @@ func (l *mergedEvents) sort() {
 		l.start[i] = total
 		total += n
 	}
-	if cap(l.at) < len(l.raw) {
-		l.at = make([]sequence.Event, len(l.raw)+len(l.raw)/4)
+	if cap(l.events) < len(l.unsorted) {
+		l.events = make([]sequence.Event, len(l.unsorted)+len(l.unsorted)/4)
 	}
-	l.at = l.at[:len(l.raw)]
+	l.events = l.events[:len(l.unsorted)]
 	for i, r := range l.rows {
-		l.at[l.start[r]] = l.raw[i]
+		l.events[l.start[r]] = l.unsorted[i]
 		l.start[r]++
 	}
 	// Each start is now its row's end, which is the next one's start.
@@ -304,12 +330,12 @@ func (l *mergedEvents) sort() {
 }
 
 // forget drops the pointers into the view's memory.
-func (j *mergeScratch) forget() {
-	l := &j.rows
+func (merge *mergeScratch) forget() {
+	l := &merge.rows
 	clear(l.blocks[:cap(l.blocks)])
-	l.of = nil
-	if j.passes != nil {
-		clear(j.passes.firstRefs)
+	l.merge = nil
+	if merge.passes != nil {
+		clear(merge.passes.firstRefs)
 	}
-	j.row = mergedRow{Row: Row{some: j.row.some}, keys: j.row.keys, last: j.row.last}
+	merge.row = mergedRow{Row: Row{inWindow: merge.row.inWindow}, keys: merge.row.keys, last: merge.row.last}
 }

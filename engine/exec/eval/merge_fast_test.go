@@ -27,7 +27,7 @@ func oneByOne(x plan.Expr) plan.Expr {
 // TestEventMergesAgree holds conditions over the order of events, asked a chunk at a time and in pieces, against the same
 // asked row by row.
 func TestEventMergesAgree(t *testing.T) {
-	defer func(n int) { mergePiece = n }(mergePiece)
+	defer func(n int) { mergePartition = n }(mergePartition)
 	sizes := []int{0, 1, 63, 64, 65, 1023, 1024, 1025, 65537}
 	if testing.Short() {
 		sizes = sizes[:8]
@@ -43,14 +43,14 @@ func TestEventMergesAgree(t *testing.T) {
 			}
 			for range plans {
 				x := p.Newer(2)
-				mergePiece = 1 << 20
-				want, got := evaluate(t, &s.View, oneByOne(x)), evaluate(t, &s.View, x)
+				mergePartition = 1 << 20
+				want, got := matchingIDs(t, &s.View, oneByOne(x)), matchingIDs(t, &s.View, x)
 				if !maps.Equal(want, got) {
 					t.Fatalf("%d rows, row by row %d: %s", len(got), len(want), evaltest.Show(x))
 				}
-				mergePiece = 1 + rng.IntN(500) + n/2000*250 // each piece is a pass over its chunk: tiny ones of a full chunk take many minutes
-				if got = evaluate(t, &s.View, x); !maps.Equal(want, got) {
-					t.Fatalf("in pieces of %d: %d rows, want %d: %s", mergePiece, len(got), len(want), evaltest.Show(x))
+				mergePartition = 1 + rng.IntN(500) + n/2000*250 // each piece is a pass over its chunk: tiny ones of a full chunk take many minutes
+				if got = matchingIDs(t, &s.View, x); !maps.Equal(want, got) {
+					t.Fatalf("in pieces of %d: %d rows, want %d: %s", mergePartition, len(got), len(want), evaltest.Show(x))
 				}
 			}
 		})
@@ -85,8 +85,8 @@ func classShard(t *testing.T, rng *rand.Rand, contacts, categories int) *storage
 	return s
 }
 
-// TestLastQuick holds FOR … OF LAST n by bits against the events put in order, with fewer and with more values than
-// there are bits.
+// TestLastQuick holds FOR … OF LAST n by bits against the events put in order, and sees that more values than
+// there are bits do not take that way.
 func TestLastQuick(t *testing.T) {
 	rng := evaltest.Rand(t)
 	for _, categories := range []int{1, 5, 63, 64, 65, 300} {
@@ -97,7 +97,7 @@ func TestLastQuick(t *testing.T) {
 				SelOn: evaltest.Prop("cat"), OfOn: evaltest.Prop("cat"), N: n + 1, Min: n % 4, Max: math.MaxUint64, All: n%5 == 4, Not: n%3 == 2,
 				Window: plan.Window{From: plan.MinTime, To: evaltest.Clock - rng.Int64N(10)*evaltest.Day},
 			}
-			quick, slow := lastBits(t, s, x, true), lastBits(t, s, x, false)
+			quick, slow := lastBits(t, s, x, categories, true), lastBits(t, s, x, categories, false)
 			if !maps.Equal(quick, slow) {
 				t.Fatalf("%d categories: %d rows by bits, %d in order: %s", categories, len(quick), len(slow), evaltest.Show(x))
 			}
@@ -105,18 +105,18 @@ func TestLastQuick(t *testing.T) {
 	}
 }
 
-func lastBits(t *testing.T, s *storage.Shard, x *plan.LastOf, quick bool) map[int]bool {
+func lastBits(t *testing.T, s *storage.Shard, x *plan.LastOf, categories int, quick bool) map[int]bool {
 	t.Helper()
 	p, err := Compile(evaltest.CountOf(x), s.Schema(), &s.View)
 	if err != nil {
 		t.Fatal(err)
 	}
 	n := p.where.(*mergeNode)
-	if n.quick == nil {
-		t.Fatal("no way by bits")
+	if (n.fastPath != nil) != (categories <= maxClasses) {
+		t.Fatalf("%d categories: there is a way by bits: %t", categories, n.fastPath != nil)
 	}
 	if !quick {
-		n.quick = nil
+		n.fastPath = nil
 	}
 	out := map[int]bool{}
 	words := make([]uint64, (s.ChunkLen(0)+63)/64)

@@ -9,23 +9,24 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// funnel is a sequence through which each contact comes some steps far. Part i of its event merge is step i.
+// funnel is a sequence for which each contact's progress is measured. Part i of its event merge is step i.
 type funnel struct {
-	*sequenceOf
+	*sequenceEvaluator
 	x          *plan.Sequence
 	eventMerge *eventMerge
-	events     []eventsOf // that its filters and its window look at
+	events     []timelineSpec // the timelines that its filters and window need
 	within     []sequence.Span
 	spanning   sequence.Span
-	// plain says that a step depends on nothing but the times of those before it, and that the window is the same for all.
+	// plain is set if a step depends only on the times of earlier steps, and all contacts share the window.
 	plain bool
 	// sharesEvents says that an event type is in several steps.
 	sharesEvents bool
-	// furthest has every choice of events tried. Otherwise each step takes the earliest event that fits.
+	// furthest tries every choice of events. Otherwise each step takes the earliest event that matches.
 	furthest bool
 	// lastLinked is the last step whose filter refers to an earlier one; 0 if none does.
 	lastLinked int
-	// prefixes has for each step but the first the condition that the sequence holds up to it. Only a plain funnel with furthest has them.
+	// prefixes tests, for each step after the first, whether the sequence matches up to it. It is set only if plain and
+	// furthest are.
 	prefixes []node
 }
 
@@ -35,12 +36,20 @@ func (c *compiler) funnelOf(step *plan.FunnelStep) (*funnel, error) {
 	if c.funnel != nil && c.funnel.x == x {
 		return c.funnel, nil
 	}
-	j, err := c.sequence(x)
+	merge, err := c.sequence(x)
 	if err != nil {
 		return nil, err
 	}
-	f := &funnel{sequenceOf: j.ask.(*sequenceOf), x: x, eventMerge: j, spanning: sequence.NewSpan(x.Spanning, c.zone()), plain: x.Window.Own == nil}
+	f := &funnel{
+		sequenceEvaluator: merge.evaluator.(*sequenceEvaluator),
+		x:                 x,
+		eventMerge:        merge,
+		spanning:          sequence.NewSpan(x.Spanning, c.zone()),
+		plain:             x.Window.Own == nil,
+	}
 	f.furthest = step.Furthest
+
+	// Find out which features the steps use, since that decides how the funnel is evaluated.
 	var earlier []schema.EventID
 	for i, s := range x.Steps {
 		for _, event := range s.Sel.Events {
@@ -53,7 +62,12 @@ func (c *compiler) funnelOf(step *plan.FunnelStep) (*funnel, error) {
 		f.within = append(f.within, sequence.NewSpan(s.Within, c.zone()))
 		f.plain = f.plain && !s.Not && !s.Next && f.links[i].Cond == nil
 	}
-	j.ask, c.funnel, c.slow, c.own = f, f, true, true
+	merge.evaluator = f
+	c.funnel = f
+	c.slow = true
+	c.viewSpecific = true
+
+	// In a plain funnel, a contact reaches a step if the sequence up to that step matches.
 	for steps := 2; f.plain && f.furthest && steps <= len(x.Steps); steps++ {
 		prefix := *x
 		prefix.Steps = x.Steps[:steps]
@@ -63,7 +77,7 @@ func (c *compiler) funnelOf(step *plan.FunnelStep) (*funnel, error) {
 		}
 		f.prefixes = append(f.prefixes, holds)
 	}
-	f.events, err = c.eventsOf(j.extra)
+	f.events, err = c.timelineSpecs(merge.extra)
 	return f, err
 }
 
@@ -72,14 +86,14 @@ func (f *funnel) deadline(step int, first, previous int64) int64 {
 	return min(f.within[step].End(previous), f.spanning.End(first))
 }
 
-// FunnelStep answers from the gathered events.
+// FunnelStep is evaluated on the gathered events.
 func (r *Row) FunnelStep(x *plan.FunnelStep) (scalar.Value, error) {
-	j, err := r.mergedRow(x)
+	merge, err := r.mergedRow(x)
 	if err != nil {
 		return scalar.Value{}, err
 	}
 	var walk funnelWalk
-	if err := walk.run(j.of.of.ask.(*funnel), j); err != nil {
+	if err := walk.run(merge.merged.merge.evaluator.(*funnel), merge); err != nil {
 		return scalar.Value{}, err
 	}
 	return walk.value(x), nil

@@ -10,41 +10,41 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// funnelWalk finds the way of one contact through a funnel. It is a depth-first search over the contact's events, earliest first, so the
-// first attempt that comes so far is the one that counts. Unless the funnel wants the furthest attempt, it never backtracks.
+// funnelWalk searches one contact's path through a funnel. The search is depth first and tries earlier events first, so
+// among attempts of equal length the earliest wins. It backtracks only if the funnel wants the furthest attempt.
 //
-// An event is closed for a step once it is known that trying it again cannot lead further. That makes the search linear in the
-// events, unless filters refer to earlier steps or the funnel has SPANNING.
+// An event is closed for a step once retrying it cannot get further. That makes the search linear in the events, unless
+// filters refer to earlier steps or the funnel has SPANNING.
 type funnelWalk struct {
 	funnel *funnel
 	row    *mergedRow
 
-	// The attempt that counts. A step with NOT has no entry.
+	// The best attempt so far. A step with NOT has no entry.
 	reached int // steps, those with NOT included
-	took    [sequence.MaxSteps]int64
+	elapsed [sequence.MaxSteps]int64
 	taken   [sequence.MaxSteps]sequence.Event
 
-	// The attempt at hand.
-	chosen [sequence.MaxSteps]sequence.Event
-	places []int // of the chosen events among the contact's, in the order of the positive steps
+	// The current attempt.
+	chosen    [sequence.MaxSteps]sequence.Event
+	positions []int // of the chosen events among the contact's, in the order of the positive steps
 
-	reachable int // the steps up to the first positive one that none of the contact's events fits
-	// skips has for each step and place 0 if the event is open, or else a later place before which all events are closed.
+	reachable int // an upper bound of reached: the steps before the first one that no event matches
+	// skips has for each step and position 0 if the event is open, or else a later position before which all events are closed.
 	skips     [sequence.MaxSteps][]int32
-	closedEnd int // no event from this place on is closed
+	closedEnd int // no event from this position on is closed
 	work      int // events that were looked at
 }
 
 // funnelBudget bounds the events that are looked at for one contact, beyond one pass for each step. It takes about a second.
 const funnelBudget = 100_000_000
 
-// run walks with the events of the row at hand.
+// run walks with the events of the current row.
 func (k *funnelWalk) run(f *funnel, r *mergedRow) error {
-	r.load(r.of)
+	r.load(r.merged)
 	k.funnel = f
 	k.row = r
 	k.reached = 0
-	k.places = k.places[:0]
+	k.positions = k.positions[:0]
 	k.work = -len(f.x.Steps) * len(r.events)
 	if f.furthest {
 		k.beginBacktracking()
@@ -55,15 +55,15 @@ func (k *funnelWalk) run(f *funnel, r *mergedRow) error {
 	return r.w.Check()
 }
 
-// value returns what a step of the attempt that counts is worth.
+// value returns a step's elapsed time or property in the best attempt, or null if the step was not reached.
 func (k *funnelWalk) value(x *plan.FunnelStep) scalar.Value {
 	switch {
 	case k.reached <= x.Step:
 		return scalar.Value{}
 	case x.Prop == nil:
-		return scalar.Value{Value: schema.Value{Kind: schema.KindDuration, I: k.took[x.Step]}}
+		return scalar.Value{Value: schema.Value{Kind: schema.KindDuration, I: k.elapsed[x.Step]}}
 	}
-	b, i := k.row.of.find(k.taken[x.Step].Ref)
+	b, i := k.row.merged.find(k.taken[x.Step].Ref)
 	return scalar.Of(k.row.w.propAt(x.Prop, b.event, b.block, k.row.chunk, i))
 }
 
@@ -88,8 +88,8 @@ func (k *funnelWalk) beginBacktracking() {
 	}
 }
 
-// extend tries events for the next positive step, after the attempt at hand has passed so many steps. Its recursion is as deep as the
-// funnel is long.
+// extend tries events for the next positive step, given the number of steps passed. The recursion depth is the funnel's
+// length.
 func (k *funnelWalk) extend(passed int) error {
 	f := k.funnel
 	step := passed
@@ -115,14 +115,14 @@ func (k *funnelWalk) extend(passed int) error {
 	}
 }
 
-// candidates returns the range of places in which the event of a positive step can be, and its last instant.
+// candidates returns the range of positions in which the event of a positive step can be, and its last instant.
 func (k *funnelWalk) candidates(step int) (from, to int, until int64) {
 	f := k.funnel
 	events := k.row.events
 	if step == 0 {
 		return 0, len(events), f.x.Window.To
 	}
-	previous := k.places[len(k.places)-1]
+	previous := k.positions[len(k.positions)-1]
 	until = f.deadline(step, k.chosen[0].Time, events[previous].Time)
 	if f.x.Steps[step].Next {
 		return previous + 1, min(len(events), previous+2), until
@@ -130,12 +130,12 @@ func (k *funnelWalk) candidates(step int) (from, to int, until int64) {
 	return k.sameTimeFrom(previous), len(events), until
 }
 
-// try takes the event at a place for a positive step, and goes on from there. It returns the place of an event of a step with NOT that
-// forbids this, or −1.
+// try matches a positive step to the event at a position, and continues. It returns the position of a NOT step's event that
+// forbids this, or -1.
 func (k *funnelWalk) try(passed, step, at int) (barrier int, err error) {
 	k.chosen[step] = k.row.events[at]
-	k.places = append(k.places, at)
-	defer func() { k.places = k.places[:len(k.places)-1] }()
+	k.positions = append(k.positions, at)
+	defer func() { k.positions = k.positions[:len(k.positions)-1] }()
 	barrier, err = k.barrier(passed, step)
 	if barrier >= 0 || err != nil {
 		return barrier, err
@@ -155,7 +155,7 @@ func (k *funnelWalk) try(passed, step, at int) (barrier int, err error) {
 	return -1, k.extend(step + 1)
 }
 
-// keepAttempt makes the attempt at hand, which has just come to a step, the one that counts.
+// keepAttempt records the current attempt, which has just reached step, as the best.
 func (k *funnelWalk) keepAttempt(step int) {
 	k.reached = step + 1
 	previous := k.chosen[0].Time
@@ -164,16 +164,16 @@ func (k *funnelWalk) keepAttempt(step int) {
 			continue
 		}
 		k.taken[i] = k.chosen[i]
-		k.took[i] = k.chosen[i].Time - previous
+		k.elapsed[i] = k.chosen[i].Time - previous
 		previous = k.chosen[i].Time
 	}
 }
 
-// barrier returns the place of an event of a step with NOT, between the last two positive steps of the attempt at hand; or −1.
+// barrier returns the position of an event of a step with NOT, between the last two positive steps of the current attempt; or -1.
 func (k *funnelWalk) barrier(passed, step int) (int, error) {
 	events := k.row.events
 	for not := passed; not < step; not++ {
-		previous := k.places[len(k.places)-2]
+		previous := k.positions[len(k.positions)-2]
 		until := min(k.chosen[step].Time, k.funnel.within[not].End(events[previous].Time))
 		at, err := k.find(not, k.sameTimeFrom(previous), len(events), until)
 		if at >= 0 || err != nil {
@@ -183,7 +183,7 @@ func (k *funnelWalk) barrier(passed, step int) (int, error) {
 	return -1, nil
 }
 
-// find returns the first place in a range whose event is open, fits a step, is not chosen yet and is no later than an instant; or −1.
+// find returns the first position in a range with an open, unused event that matches the step by the deadline, or -1.
 func (k *funnelWalk) find(step, from, to int, until int64) (int, error) {
 	f := k.funnel
 	r := k.row
@@ -205,7 +205,7 @@ func (k *funnelWalk) find(step, from, to int, until int64) (int, error) {
 			if closes {
 				k.close(step, at)
 			}
-		case slices.Contains(k.places, at):
+		case slices.Contains(k.positions, at):
 		case f.links[step].Cond == nil:
 			return at, nil
 		default:
@@ -217,7 +217,7 @@ func (k *funnelWalk) find(step, from, to int, until int64) (int, error) {
 	}
 }
 
-// countWork notes that an event was looked at. Now and then it asks whether the statement has ended, or the budget is spent.
+// countWork counts one examined event, and periodically checks for cancellation and the budget.
 func (k *funnelWalk) countWork() error {
 	k.work++
 	switch {
@@ -229,7 +229,7 @@ func (k *funnelWalk) countWork() error {
 	return k.row.w.Check()
 }
 
-// sameTimeFrom returns the first place whose event has the time of that at a place.
+// sameTimeFrom returns the first position with the same time as position at.
 func (k *funnelWalk) sameTimeFrom(at int) int {
 	events := k.row.events
 	if at == 0 || events[at-1].Time < events[at].Time {
@@ -239,7 +239,7 @@ func (k *funnelWalk) sameTimeFrom(at int) int {
 	return first
 }
 
-// isIndependent says whether the rest of the attempt at hand depends on nothing but the event that was just chosen for a step, and on
+// isIndependent reports whether the rest of the current attempt depends on nothing but the event that was just chosen for a step, and on
 // the time of the first step.
 func (k *funnelWalk) isIndependent(step int) bool {
 	if k.funnel.lastLinked > step {
@@ -247,8 +247,8 @@ func (k *funnelWalk) isIndependent(step int) bool {
 	}
 	// An earlier step may have taken an event of the same instant, which a later step could take in another attempt.
 	laterSteps := (uint32(1)<<len(k.funnel.x.Steps) - 1) >> (step + 1) << (step + 1)
-	for _, place := range k.places[:len(k.places)-1] {
-		e := &k.row.events[place]
+	for _, position := range k.positions[:len(k.positions)-1] {
+		e := &k.row.events[position]
 		if e.Time == k.chosen[step].Time && e.Fits&laterSteps != 0 {
 			return false
 		}
@@ -261,8 +261,8 @@ func (k *funnelWalk) close(step, at int) {
 	k.closedEnd = max(k.closedEnd, at+1)
 }
 
-// firstOpen returns the first place from one on whose event is open for a step, or the number of events. It shortens the way there for
-// the next call, as a union-find structure does.
+// firstOpen returns the first open position at or after from, or the number of events. It compresses the path, as union-find
+// does.
 func (k *funnelWalk) firstOpen(step, from int) int {
 	skips := k.skips[step]
 	open := from
@@ -277,7 +277,7 @@ func (k *funnelWalk) firstOpen(step, from int) int {
 	return open
 }
 
-// reopen opens the events of all later steps for an attempt that begins at a place, since SPANNING gives it more time than those before.
+// reopen opens the events of all later steps for an attempt that begins at a position, since SPANNING gives it more time than those before.
 func (k *funnelWalk) reopen(first int) {
 	from := k.sameTimeFrom(first)
 	if from >= k.closedEnd {

@@ -22,22 +22,23 @@ import (
 // only read:
 //
 //   - Properties that share one dictionary have their codes as keys. No text is read.
-//   - Dictionaries that are small beside the events in question get a table from their codes to common numbers.
-//   - Otherwise the key is the hash of the text, computed for the events that are looked at. Texts are compared where hashes meet.
+//   - Dictionaries that are small relative to the number of events get a table from their codes to shared ordinals.
+//   - Otherwise the key is the hash of the text, computed on demand. Texts are compared where hashes are equal.
 //
 // A text that is compared with a KEY always has its hash as its key, since that is what the KEY holds.
 
-// keyBy has the events of an event merge gathered with their keys, where filters compare one property of each type.
-func (j *eventMerge) keyBy(view *storage.View, links []link) {
-	inline := false
+// chooseKeys enables gathering keys with the events, if all correlations are equalities on one property of each event type.
+func (merge *eventMerge) chooseKeys(view *storage.View, links []link) {
+	hasKeys := false
 	add := func(part int, p *plan.Prop) bool {
-		for _, e := range j.parts[part].sel.events {
-			t := j.typeOf(e)
+		for _, e := range merge.parts[part].sel.events {
+			t := merge.typeOf(e)
 			id, ok := p.ByEvent[e]
 			if ok && id < schema.FirstPropID || t.keyed && t.key != id {
 				return false
 			}
-			t.key, t.keyed = id, true
+			t.key = id
+			t.keyed = true
 		}
 		return true
 	}
@@ -45,40 +46,42 @@ func (j *eventMerge) keyBy(view *storage.View, links []link) {
 		if l.Steps == 0 {
 			continue
 		}
-		if inline = l.Same != nil && add(i, l.Same.Prop) && add(l.Same.Step, l.Same.Other); !inline {
+		hasKeys = l.Same != nil && add(i, l.Same.Prop) && add(l.Same.Step, l.Same.Other)
+		if !hasKeys {
 			break
 		}
 	}
-	if j.inline = inline; !inline {
-		for i := range j.types {
-			j.types[i].key = 0
+	merge.hasKeys = hasKeys
+	if !hasKeys {
+		for i := range merge.types {
+			merge.types[i].key = 0
 		}
 		return
 	}
-	j.chooseTextKeys(view, links)
+	merge.chooseTextKeys(view, links)
 }
 
-func (j *eventMerge) typeOf(e schema.EventID) *mergeType {
-	for i := range j.types {
-		if j.types[i].event == e {
-			return &j.types[i]
+func (merge *eventMerge) typeOf(e schema.EventID) *mergeType {
+	for i := range merge.types {
+		if merge.types[i].event == e {
+			return &merge.types[i]
 		}
 	}
 	return nil
 }
 
-// trusts says whether events with one key have one value.
-func (j *eventMerge) trusts() bool { return j.inline && !j.keysMayCollide }
+// keysAreExact reports whether equal keys imply equal values.
+func (merge *eventMerge) keysAreExact() bool { return merge.hasKeys && !merge.keysMayCollide }
 
 // textKeys says how the codes of one event type's dictionary become keys.
 type textKeys struct {
-	hashed  bool     // the key is the hash of the text. Else it is the code, or what table has for it
+	hashed  bool     // the key is the hash of the text. Otherwise it is the code, or what table has for it
 	table   []uint64 // by code; may be nil
-	classes []uint8  // by code: the key modulo maxClasses. It is there where table is
+	classes []uint8  // by code: the key modulo maxClasses; nil if table is
 }
 
 const (
-	// maxClasses is the number of values that the bits of a word tell apart.
+	// maxClasses is the number of values that can each have their own bit in a word.
 	maxClasses = 64
 	// smallDict is the size of a dictionary whose codes have one byte. It always gets a table.
 	smallDict = 256
@@ -87,19 +90,20 @@ const (
 // maxKeyTable is the size of the largest dictionary that gets a table. Tests change it.
 var maxKeyTable = 1 << 16
 
-// chooseTextKeys decides what the keys of texts are.
-func (j *eventMerge) chooseTextKeys(view *storage.View, links []link) {
+// chooseTextKeys chooses between codes, translation tables and hashes as the keys of texts.
+func (merge *eventMerge) chooseTextKeys(view *storage.View, links []link) {
 	var textWithText, textWithKey bool
 	for _, l := range links {
 		if l.Same == nil {
 			continue
 		}
-		own, other := l.Same.Prop.T.Kind, l.Same.Other.T.Kind
+		own := l.Same.Prop.T.Kind
+		other := l.Same.Other.T.Kind
 		textWithText = textWithText || own == schema.KindText && other == schema.KindText
 		textWithKey = textWithKey || own != other
 	}
 
-	dicts := j.keyDicts(view)
+	dicts := merge.keyDicts(view)
 	texts, largest := 0, 0
 	for d := range dicts {
 		texts += d.Len()
@@ -107,7 +111,7 @@ func (j *eventMerge) chooseTextKeys(view *storage.View, links []link) {
 	}
 	areCodes := len(dicts) <= 1 && !textWithKey
 	// An entry of a table costs about as much as hashing two events.
-	tabulate := largest <= maxKeyTable && (largest <= smallDict || !areCodes && 2*texts <= j.sizeIn(view))
+	tabulate := largest <= maxKeyTable && (largest <= smallDict || !areCodes && 2*texts <= merge.sizeIn(view))
 	hashed := textWithKey || !areCodes && !tabulate
 
 	numbers := keyNumbers{coder: eventindex.NewCoder(schema.Type{Kind: schema.KindText})}
@@ -120,11 +124,11 @@ func (j *eventMerge) chooseTextKeys(view *storage.View, links []link) {
 			t.texts = keys
 		}
 	}
-	j.keysMayCollide = hashed && textWithText
-	j.classesDiffer = tabulate && !hashed && numbers.count <= maxClasses
+	merge.keysMayCollide = hashed && textWithText
+	merge.classesDiffer = tabulate && !hashed && numbers.count <= maxClasses
 }
 
-// worthHashingAll says whether a dictionary is small beside the events of the types that use it.
+// worthHashingAll reports whether a dictionary is small beside the events of the types that use it.
 func worthHashingAll(view *storage.View, d *column.Dict, types []*mergeType) bool {
 	events := 0
 	for _, t := range types {
@@ -136,10 +140,10 @@ func worthHashingAll(view *storage.View, d *column.Dict, types []*mergeType) boo
 }
 
 // keyDicts returns the dictionaries of the keys that are texts, each with the types that use it.
-func (j *eventMerge) keyDicts(view *storage.View) map[*column.Dict][]*mergeType {
+func (merge *eventMerge) keyDicts(view *storage.View) map[*column.Dict][]*mergeType {
 	dicts := map[*column.Dict][]*mergeType{}
-	for i := range j.types {
-		t := &j.types[i]
+	for i := range merge.types {
+		t := &merge.types[i]
 		if d := view.Events.Texts(t.event, t.key); d != nil {
 			dicts[d] = append(dicts[d], t)
 		}
@@ -147,21 +151,21 @@ func (j *eventMerge) keyDicts(view *storage.View) map[*column.Dict][]*mergeType 
 	return dicts
 }
 
-// sizeIn returns about how many events of a shard lie in the windows.
-func (j *eventMerge) sizeIn(view *storage.View) (n int) {
+// sizeIn returns about how many events of a shard are in the windows.
+func (merge *eventMerge) sizeIn(view *storage.View) (n int) {
 	for chunk := range view.Chunks() {
-		n += j.size(view, chunk)
+		n += merge.size(view, chunk)
 	}
 	return n
 }
 
-// keyNumbers numbers different texts from 0 on.
+// keyNumbers interns the texts of several dictionaries as consecutive keys.
 type keyNumbers struct {
 	coder *eventindex.Coder
 	count uint64
 }
 
-func (n *keyNumbers) of(s []byte) uint64 {
+func (n *keyNumbers) intern(s []byte) uint64 {
 	number := uint64(n.coder.Word(schema.Value{Kind: schema.KindText, S: text.String(s)}))
 	n.count = max(n.count, number+1)
 	return number
@@ -177,34 +181,34 @@ func (k *textKeys) fill(d *column.Dict, numbers *keyNumbers) {
 		if k.hashed {
 			k.table[code] = scalar.HashKey(s)
 		} else {
-			k.table[code] = numbers.of(s)
+			k.table[code] = numbers.intern(s)
 		}
 		k.classes[code] = uint8(k.table[code] % maxClasses)
 	}
 }
 
-// setKeys sets the keys of events of a block, which are named from first on.
+// setKeys sets the keys of events of a block. first is the Ref of the block's first event.
 func (t *mergeType) setKeys(w *Worker, b tile.Block, first uint32, events []sequence.Event) {
 	var c column.Chunk
 	if len(events) == 0 || !b.PropInto(t.key, &c) || c.Enc() == column.AllNull {
 		return
 	}
 	hasAllValues := c.Valid() == nil && c.Len() >= b.Len()
-	var room [64]uint32
+	var buf [64]uint32
 	var keys [64]uint64
-	for some := range slices.Chunk(events, len(room)) {
-		places := room[:len(some)]
-		for k := range some {
-			places[k] = some[k].Ref - first
+	for subset := range slices.Chunk(events, len(buf)) {
+		positions := buf[:len(subset)]
+		for k := range subset {
+			positions[k] = subset[k].Ref - first
 		}
-		haveValue := ^uint64(0) >> (64 - len(some))
+		haveValue := ^uint64(0) >> (64 - len(subset))
 		if !hasAllValues {
-			haveValue = withValues(&c, places)
-			places = scan.AppendChosen(places[:0], places, haveValue)
+			haveValue = withValues(&c, positions)
+			positions = scan.AppendChosen(positions[:0], positions, haveValue)
 		}
-		t.readKeys(w, keys[:len(places)], &c, places)
-		for _, key := range keys[:len(places)] {
-			e := &some[bits.TrailingZeros64(haveValue)]
+		t.readKeys(w, keys[:len(positions)], &c, positions)
+		for _, key := range keys[:len(positions)] {
+			e := &subset[bits.TrailingZeros64(haveValue)]
 			e.Fits |= sequence.HasKey
 			e.Key = key
 			haveValue &= haveValue - 1
@@ -212,31 +216,31 @@ func (t *mergeType) setKeys(w *Worker, b tile.Block, first uint32, events []sequ
 	}
 }
 
-// withValues returns a bit for each of at most 64 places at which a property is not null.
-func withValues(c *column.Chunk, places []uint32) (have uint64) {
-	for k, place := range places {
-		have |= kernel.Bit(int(place) < c.Len() && !c.Null(int(place))) << (k & 63)
+// withValues returns a bit for each of at most 64 positions at which a property is not null.
+func withValues(c *column.Chunk, positions []uint32) (have uint64) {
+	for k, position := range positions {
+		have |= kernel.Bit(int(position) < c.Len() && !c.Null(int(position))) << (k & 63)
 	}
 	return have
 }
 
-// readKeys sets keys[k] to the key of the value at places[k], which is not null.
-func (t *mergeType) readKeys(w *Worker, keys []uint64, c *column.Chunk, places []uint32) {
+// readKeys sets keys[k] to the key of the value at positions[k], which is not null.
+func (t *mergeType) readKeys(w *Worker, keys []uint64, c *column.Chunk, positions []uint32) {
 	switch {
 	case c.Type().Kind != schema.KindText:
-		for k, place := range places {
-			keys[k] = uint64(c.Int(int(place)))
+		for k, position := range positions {
+			keys[k] = uint64(c.Int(int(position)))
 		}
 		return
 	case c.Enc() == column.Codes && c.Width() == 1:
-		takeCodes(keys, c.U8(), places)
+		takeCodes(keys, c.U8(), positions)
 	case c.Enc() == column.Codes && c.Width() == 2:
-		takeCodes(keys, c.U16(), places)
+		takeCodes(keys, c.U16(), positions)
 	case c.Enc() == column.Codes && c.Width() == 4:
-		takeCodes(keys, c.U32(), places)
+		takeCodes(keys, c.U32(), positions)
 	default:
-		for k, place := range places {
-			keys[k] = uint64(c.Code(int(place)))
+		for k, position := range positions {
+			keys[k] = uint64(c.Code(int(position)))
 		}
 	}
 	if table := t.texts.table; table != nil {
@@ -250,8 +254,8 @@ func (t *mergeType) readKeys(w *Worker, keys []uint64, c *column.Chunk, places [
 	}
 }
 
-func takeCodes[T uint8 | uint16 | uint32](keys []uint64, codes []T, places []uint32) {
-	for k, place := range places {
-		keys[k] = uint64(codes[place])
+func takeCodes[T uint8 | uint16 | uint32](keys []uint64, codes []T, positions []uint32) {
+	for k, position := range positions {
+		keys[k] = uint64(codes[position])
 	}
 }

@@ -12,9 +12,9 @@ import (
 
 // mergeOf compiles a condition or an aggregate that needs the events of several selectors together. It returns nil for any other.
 func (c *compiler) mergeOf(x plan.Expr) (*eventMerge, error) {
-	j, err := c.eventMerge(x)
-	c.own = c.own || j != nil // the keys of its texts are those of this shard
-	return j, err
+	merge, err := c.eventMerge(x)
+	c.viewSpecific = c.viewSpecific || merge != nil // the keys of its texts are those of this shard
+	return merge, err
 }
 
 func (c *compiler) eventMerge(x plan.Expr) (*eventMerge, error) {
@@ -45,74 +45,75 @@ func (c *compiler) eventMerge(x plan.Expr) (*eventMerge, error) {
 // the rest, and the events of the remaining rows are gathered and evaluated row by row.
 type mergeNode struct {
 	*eventMerge
-	events []eventsOf
-	neg    bool
+	events  []timelineSpec
+	negated bool
 }
 
-func (c *compiler) mergeNode(x plan.Expr, neg bool) (node, error) {
-	j, err := c.mergeOf(x)
+func (c *compiler) mergeNode(x plan.Expr, negated bool) (node, error) {
+	merge, err := c.mergeOf(x)
 	if err != nil {
 		return nil, err
 	}
-	n := &mergeNode{eventMerge: j, neg: neg}
-	n.events, err = c.eventsOf(j.extra)
+	n := &mergeNode{eventMerge: merge, negated: negated}
+	n.events, err = c.timelineSpecs(merge.extra)
 	return n, err
 }
 
 func (n *mergeNode) cost() int { return 2000 * (1 + len(n.events)) * len(n.parts) }
 
-// mergePiece is the number of events that are gathered at once: more are gathered in several passes. Tests change it.
-var mergePiece = 1 << 20
+// mergePartition is the number of events that are gathered at once: more are gathered in several passes. Tests change it.
+var mergePartition = 1 << 20
 
 func (n *mergeNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
-	some := w.Words(s.n)
-	copy(some, alive)
+	undecided := w.Words(s.n)
+	copy(undecided, alive)
 	clear(out)
-	if err := n.narrow(w, s, some, out); err != nil {
+	if err := n.applyPrefilters(w, s, undecided, out); err != nil {
 		return err
 	}
-	if n.quick != nil && kernel.Any(some) {
-		if err := n.quick.answer(w, s, some, out, n.neg); err != nil {
+	if n.fastPath != nil && kernel.Any(undecided) {
+		if err := n.fastPath.decide(w, s, undecided, out, n.negated); err != nil {
 			return err
 		}
 	}
-	if !kernel.Any(some) {
+	if !kernel.Any(undecided) {
 		return nil
 	}
-	lines, err := w.gatherAll(n.events, s, some)
+	timelines, err := w.gatherAll(n.events, s, undecided)
 	if err != nil {
 		return err
 	}
-	defer w.Free(lines)
-	size := 1 + n.size(w.view, s.chunk)/mergePiece
-	for piece := range size {
-		if err := n.piece(w, s, some, out, lines, s.n*piece/size, s.n*(piece+1)/size); err != nil {
+	defer w.Free(timelines)
+	partitions := 1 + n.size(w.view, s.chunk)/mergePartition
+	for partition := range partitions {
+		if err := n.evalPartition(w, s, undecided, out, timelines, s.n*partition/partitions, s.n*(partition+1)/partitions); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// narrow clears the rows that lack an event which is needed, and sets those of them that are an answer anyway.
-func (n *mergeNode) narrow(w *Worker, s *Source, some, out []uint64) error {
+// applyPrefilters decides the rows that lack a required event, and removes them from undecided.
+func (n *mergeNode) applyPrefilters(w *Worker, s *Source, undecided, out []uint64) error {
 	defer w.Release(w.Mark())
-	have, answer := w.Words(s.n), w.Words(s.n)
-	for _, d := range n.need {
-		if !kernel.Any(some) {
+	have := w.Words(s.n)
+	answer := w.Words(s.n)
+	for _, d := range n.prefilters {
+		if !kernel.Any(undecided) {
 			return nil
 		}
-		if err := d.did.raw(w, s, some, have); err != nil {
+		if err := d.did.evalUnmasked(w, s, undecided, have); err != nil {
 			return err
 		}
 		lack := w.Words(s.n)
-		copy(lack, some)
+		copy(lack, undecided)
 		kernel.AndNot(lack, have)
-		kernel.And(some, have)
-		if err := d.other.eval(w, s, lack, answer); err != nil {
+		kernel.And(undecided, have)
+		if err := d.otherwise.eval(w, s, lack, answer); err != nil {
 			return err
 		}
-		if n.neg {
+		if n.negated {
 			kernel.AndNot(lack, answer)
 			answer = lack
 		}
@@ -121,29 +122,30 @@ func (n *mergeNode) narrow(w *Worker, s *Source, some, out []uint64) error {
 	return nil
 }
 
-// piece asks the rows from a number to a number.
-func (n *mergeNode) piece(w *Worker, s *Source, some, out []uint64, lines []*timeline, from, to int) error {
+// evalPartition gathers the events of the undecided rows in [from, to), and evaluates each row.
+func (n *mergeNode) evalPartition(w *Worker, s *Source, undecided, out []uint64, timelines []*timeline, from, to int) error {
 	defer w.Release(w.Mark())
 	mask := w.RowBits()
-	copy(mask[:], some)
+	copy(mask[:], undecided)
 	keepRows(mask[:], from, to)
 	if !kernel.Any(mask[:]) {
 		return nil
 	}
-	j := w.eventMerge()
-	defer w.endMerge()
-	l, r := &j.rows, &j.row
+	merge := w.pushMerge()
+	defer w.popMerge()
+	l := &merge.rows
+	r := &merge.row
 	if err := n.gatherInto(l, w, s.chunk, mask); err != nil {
 		return err
 	}
-	*r = mergedRow{Row: Row{w: w, lines: lines, some: r.some}, of: l, keys: r.keys, last: r.last}
-	for i := range scan.RowsOf(mask[:len(some)]) {
+	*r = mergedRow{Row: Row{w: w, timelines: timelines, inWindow: r.inWindow}, merged: l, keys: r.keys, last: r.last}
+	for i := range scan.RowsOf(mask[:len(undecided)]) {
 		r.MoveTo(s, i)
-		ok, err := r.ask(l)
+		ok, err := r.evaluate(l)
 		if err != nil {
 			return err
 		}
-		if ok != n.neg {
+		if ok != n.negated {
 			out[i>>6] |= 1 << (i & 63)
 		}
 		if err := w.Check(); err != nil {
@@ -153,7 +155,7 @@ func (n *mergeNode) piece(w *Worker, s *Source, some, out []uint64, lines []*tim
 	return nil
 }
 
-// keepRows clears all bits but those from a number to a number.
+// keepRows clears all bits outside [from, to).
 func keepRows(bits []uint64, from, to int) {
 	clear(bits[:from>>6])
 	if from&63 != 0 {
@@ -165,21 +167,21 @@ func keepRows(bits []uint64, from, to int) {
 	}
 }
 
-// eventMerge answers a condition from the gathered events.
-func (r *Row) eventMerge(x plan.Expr) (bool, error) {
-	j, err := r.mergedRow(x)
+// evalMerged answers a condition from the gathered events.
+func (r *Row) evalMerged(x plan.Expr) (bool, error) {
+	merge, err := r.mergedRow(x)
 	if err != nil {
 		return false, err
 	}
-	return j.ask(j.of)
+	return merge.evaluate(merge.merged)
 }
 
 func (r *Row) mergedRow(x plan.Expr) (*mergedRow, error) {
-	for _, l := range r.lines {
-		if l.of == x {
+	for _, l := range r.timelines {
+		if l.expr == x {
 			of := *r
 			of.isEvent = false
-			return &mergedRow{Row: of, of: l.eventMerge}, nil
+			return &mergedRow{Row: of, merged: l.eventMerge}, nil
 		}
 	}
 	return nil, diag.New(diag.Internal, diag.Span{}, "events of a condition were not gathered")
@@ -188,19 +190,19 @@ func (r *Row) mergedRow(x plan.Expr) (*mergedRow, error) {
 // mergedRow is a contact with the events of an event merge.
 type mergedRow struct {
 	Row
-	of     *mergedEvents
-	events []sequence.Event // of the row, in total order unless the event merge is loose
-	keys   []pairKey        // scratch of pairs
-	last   []int32          // scratch of newest
-	chosen [1]sequence.Event
-	step   stepRow // scratch of fits
-	judge  judge   // likewise
+	merged  *mergedEvents
+	events  []sequence.Event // the row's events, sorted unless the merge is unordered
+	keys    []pairKey        // scratch of pairs
+	last    []int32          // scratch of newest
+	chosen  [1]sequence.Event
+	step    stepRow     // scratch of fits
+	checker linkChecker // likewise
 }
 
-// ask answers for the row at hand.
-func (r *mergedRow) ask(l *mergedEvents) (bool, error) {
+// evaluate evaluates the condition for the current row.
+func (r *mergedRow) evaluate(l *mergedEvents) (bool, error) {
 	r.load(l)
-	ok, err := l.of.ask.answer(r)
+	ok, err := l.merge.evaluator.evaluate(r)
 	if errors.Is(err, sequence.ErrBudget) {
 		return false, r.tooManyCombinations()
 	}
@@ -214,14 +216,15 @@ func (r *mergedRow) tooManyCombinations() error {
 
 // load sets r.events.
 func (r *mergedRow) load(l *mergedEvents) {
-	r.of, r.events = l, l.row(r.row)
-	if !l.of.loose {
-		order(r.events)
+	r.merged = l
+	r.events = l.row(r.row)
+	if !l.merge.unordered {
+		sortEvents(r.events)
 	}
 }
 
-// known says whether the ends of the window of eventMerge.needKnown are: true where they are not the contact's own.
-func (r *mergedRow) known() (bool, error) {
-	_, ok, err := r.of.of.own.of(&r.Row, plan.Window{})
+// windowKnown reports whether the contact's window bounds are non-null. A fixed window is always known.
+func (r *mergedRow) windowKnown() (bool, error) {
+	_, ok, err := r.merged.merge.bounds.narrow(&r.Row, plan.Window{})
 	return ok, err
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/musterdb/muster/engine/internal/sequence"
 )
 
-// few is the number of events up to which inserting one after the other beats sorting.
-const few = 32
+// maxInsertionSort is the length up to which insertion sort is fastest.
+const maxInsertionSort = 32
 
 func compareEvents(a, b *sequence.Event) int {
 	if a.Time != b.Time {
@@ -17,9 +17,9 @@ func compareEvents(a, b *sequence.Event) int {
 	return cmp.Compare(a.Ref, b.Ref)
 }
 
-// order puts events in total order.
-func order(events []sequence.Event) {
-	if len(events) > few {
+// sortEvents sorts by time, and then by Ref.
+func sortEvents(events []sequence.Event) {
+	if len(events) > maxInsertionSort {
 		slices.SortFunc(events, func(a, b sequence.Event) int { return compareEvents(&a, &b) })
 		return
 	}

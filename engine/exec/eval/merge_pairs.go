@@ -11,14 +11,14 @@ import (
 	"github.com/musterdb/muster/query/plan"
 )
 
-// Two selectors: part 0 is what is counted, part 1 what it is held against.
+// WITHOUT, LAST n and share() have two selectors. Events of part 0 are counted, and are matched against those of part 1.
 const (
 	countedBit = 1 << iota
 	againstBit
 )
 
-// withoutOf asks for a plan.Did with WITHOUT.
-type withoutOf struct {
+// withoutEvaluator evaluates a plan.Did with WITHOUT, an anti-join, for one contact.
+type withoutEvaluator struct {
 	did  *plan.Did
 	link link
 	zone *calendar.Zone
@@ -28,76 +28,84 @@ func (c *compiler) without(x *plan.Did) (*eventMerge, error) {
 	zone := c.zone()
 	if x.Zone != "" {
 		var err error
-		if zone, err = calendar.Load(x.Zone); err != nil {
+		zone, err = calendar.Load(x.Zone)
+		if err != nil {
 			return nil, err
 		}
 	}
-	j := &eventMerge{}
-	alone, linked := sequence.Split(x.Without.Sel.Filter)
+	merge := &eventMerge{}
+	uncorrelated, linked := sequence.Split(x.Without.Sel.Filter)
 	l, needs, err := c.link(linked)
 	if err != nil {
 		return nil, err
 	}
-	j.ask, j.extra, j.loose = &withoutOf{x, l, zone}, needs, !x.Days
-	if err := j.add(c, x.Sel, x.Sel.Filter, x.Window); err != nil {
+	merge.evaluator = &withoutEvaluator{x, l, zone}
+	merge.extra = needs
+	merge.unordered = !x.Days
+	if err := merge.add(c, x.Sel, x.Sel.Filter, x.Window); err != nil {
 		return nil, err
 	}
-	if err := j.add(c, x.Without.Sel, alone, x.Without.Window); err != nil {
+	if err := merge.add(c, x.Without.Sel, uncorrelated, x.Without.Window); err != nil {
 		return nil, err
 	}
-	if err := j.needKnown(c, x.Window); err != nil {
+	if err := merge.compileBounds(c, x.Window); err != nil {
 		return nil, err
 	}
-	j.index(nil, 0)
-	j.keyBy(c.view, []link{{}, l})
-	if j.quick = newUnmet(j, x, &l); j.quick != nil {
-		return j, nil
+	merge.collectTypes(nil, 0)
+	merge.chooseKeys(c.view, []link{{}, l})
+	merge.fastPath = newAntiJoin(merge, x, &l)
+	if merge.fastPath != nil {
+		return merge, nil
 	}
+
+	// Without a fast path, bitmaps still decide the rows that have no event on one side.
 	if x.Window.Own == nil || x.Min > 0 {
-		j.need = append(j.need, need{j.parts[0].exists(), constNode(x.Min == 0)})
+		merge.prefilters = append(merge.prefilters, prefilter{merge.parts[0].exists(), constNode(x.Min == 0)})
 	}
 	if x.Window.Own == nil && !x.Days {
-		plain := newDidNode(j.parts[0].sel, x, false)
-		j.need = append(j.need, need{j.parts[1].exists(), plain})
+		plain := newDidNode(merge.parts[0].sel, x, false)
+		merge.prefilters = append(merge.prefilters, prefilter{merge.parts[1].exists(), plain})
 	}
-	return j, nil
+	return merge, nil
 }
 
-func (a *withoutOf) answer(r *mergedRow) (bool, error) {
-	if known, err := r.known(); !known || err != nil {
+func (a *withoutEvaluator) evaluate(r *mergedRow) (bool, error) {
+	if known, err := r.windowKnown(); !known || err != nil {
 		return a.did.Max == 0, err
 	}
 	p := r.pairsOf(&a.link)
-	days := int64(math.MinInt64)
+	lastDay := int64(math.MinInt64)
 	n := uint64(0)
 	for i := range r.events {
 		e := &r.events[i]
 		if e.Fits&countedBit == 0 {
 			continue
 		}
-		met, err := p.met(e, true)
+		matched, err := p.hasMatch(e, true)
 		if err != nil {
 			return false, err
 		}
-		if met {
+		if matched {
 			continue
 		}
 		if !a.did.Days {
 			n++
-		} else if day := a.zone.DayOf(e.Time); n == 0 || day != days {
-			n, days = n+1, day // in order of time, but for a local day that comes back
+		} else if day := a.zone.DayOf(e.Time); n == 0 || day != lastDay {
+			// Events are in time order, so a day recurs only if clocks go back over midnight.
+			n = n + 1
+			lastDay = day
 		}
 	}
 	return a.did.Min <= n && n <= a.did.Max, nil
 }
 
-// pairs holds the events of part 1 against one of part 0 at a time.
-type pairs struct {
+// pairMatcher searches a contact's events of part 1 for a match of an event of part 0.
+type pairMatcher struct {
 	r       *mergedRow
 	link    *link
 	against int // events of part 1
 	byKey   bool
-	left    int // how many more pairs are tried
+	left    int // the remaining budget of comparisons
 }
 
 // pairKey is an event of part 1 with its key.
@@ -106,20 +114,21 @@ type pairKey struct {
 	at  int32
 }
 
-// manyPairs is the number of events of part 1 from which they are looked up by key.
-const manyPairs = 16
+// minPairsForIndex is the number of events of part 1 at which they are sorted by key.
+const minPairsForIndex = 16
 
 // pairBudget bounds the pairs of one contact that are tried: it takes some seconds.
 const pairBudget = 50_000_000
 
-func (r *mergedRow) pairsOf(l *link) pairs {
-	p := pairs{r: r, link: l, left: pairBudget}
+func (r *mergedRow) pairsOf(l *link) pairMatcher {
+	p := pairMatcher{r: r, link: l, left: pairBudget}
 	for i := range r.events {
 		if r.events[i].Fits&againstBit != 0 {
 			p.against++
 		}
 	}
-	if p.byKey = l.Same != nil && p.against >= manyPairs; p.byKey {
+	p.byKey = l.Same != nil && p.against >= minPairsForIndex
+	if p.byKey {
 		r.keys = r.keys[:0]
 		for i := range r.events {
 			if r.events[i].Fits&againstBit == 0 {
@@ -134,10 +143,10 @@ func (r *mergedRow) pairsOf(l *link) pairs {
 	return p
 }
 
-// met says whether an event of part 1, another one if other, fits an event of part 0.
-func (p *pairs) met(e *sequence.Event, other bool) (bool, error) {
+// hasMatch reports whether an event of part 1 matches e. With excludeSelf, e cannot match itself.
+func (p *pairMatcher) hasMatch(e *sequence.Event, excludeSelf bool) (bool, error) {
 	self := 0
-	if other && e.Fits&againstBit != 0 {
+	if excludeSelf && e.Fits&againstBit != 0 {
 		self = 1
 	}
 	if p.against == self || p.link.Steps == 0 {
@@ -145,14 +154,15 @@ func (p *pairs) met(e *sequence.Event, other bool) (bool, error) {
 	}
 	p.r.chosen[0] = *e
 	if p.byKey {
-		return p.metByKey(e, other)
+		return p.hasMatchByKey(e, excludeSelf)
 	}
 	for i := range p.r.events {
 		d := &p.r.events[i]
-		if d.Fits&againstBit == 0 || other && d == e {
+		if d.Fits&againstBit == 0 || excludeSelf && d == e {
 			continue
 		}
-		if p.left--; p.left < 0 {
+		p.left--
+		if p.left < 0 {
 			return false, sequence.ErrBudget
 		}
 		if ok, err := p.r.fits(p.link, d, p.r.chosen[:]); ok || err != nil {
@@ -162,7 +172,7 @@ func (p *pairs) met(e *sequence.Event, other bool) (bool, error) {
 	return false, nil
 }
 
-func (p *pairs) metByKey(e *sequence.Event, other bool) (bool, error) {
+func (p *pairMatcher) hasMatchByKey(e *sequence.Event, excludeSelf bool) (bool, error) {
 	key, ok := p.r.key(p.link.Same.Other, e)
 	if !ok {
 		return false, nil
@@ -171,7 +181,7 @@ func (p *pairs) metByKey(e *sequence.Event, other bool) (bool, error) {
 	from, _ := slices.BinarySearchFunc(keys, key, func(k pairKey, key uint64) int { return cmp.Compare(k.key, key) })
 	for ; from < len(keys) && keys[from].key == key; from++ {
 		d := &p.r.events[keys[from].at]
-		if other && d == e {
+		if excludeSelf && d == e {
 			continue
 		}
 		if ok, err := p.r.fits(p.link, d, p.r.chosen[:]); ok || err != nil {
@@ -181,8 +191,8 @@ func (p *pairs) metByKey(e *sequence.Event, other bool) (bool, error) {
 	return false, nil
 }
 
-// lastOf asks for a plan.LastOf.
-type lastOf struct {
+// lastNEvaluator evaluates a plan.LastOf for one contact.
+type lastNEvaluator struct {
 	x    *plan.LastOf
 	link link
 }
@@ -192,36 +202,37 @@ func (c *compiler) lastOf(x *plan.LastOf) (*eventMerge, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &lastOf{x, l}
-	j := &eventMerge{ask: a, loose: true}
-	if err := j.add(c, x.Of, x.Of.Filter, x.Window); err != nil {
+	a := &lastNEvaluator{x, l}
+	merge := &eventMerge{evaluator: a, unordered: true}
+	if err := merge.add(c, x.Of, x.Of.Filter, x.Window); err != nil {
 		return nil, err
 	}
-	if err := j.add(c, x.Sel, x.Sel.Filter, x.Window); err != nil {
+	if err := merge.add(c, x.Sel, x.Sel.Filter, x.Window); err != nil {
 		return nil, err
 	}
-	j.index(nil, 0)
-	none := !x.All && x.Min == 0 // of those that exist has a match
-	j.need = []need{{j.parts[0].exists(), constNode(false)}, {j.parts[1].exists(), constNode(none != x.Not)}}
-	j.keyBy(c.view, []link{{}, l})
-	j.quick = a.quick(j)
-	return j, nil
+	merge.collectTypes(nil, 0)
+	none := !x.All && x.Min == 0 // the result if no event has a match
+	merge.prefilters = []prefilter{{merge.parts[0].exists(), constNode(false)}, {merge.parts[1].exists(), constNode(none != x.Not)}}
+	merge.chooseKeys(c.view, []link{{}, l})
+	merge.fastPath = a.fastPath(merge)
+	return merge, nil
 }
 
-func (a *lastOf) answer(r *mergedRow) (bool, error) {
+func (a *lastNEvaluator) evaluate(r *mergedRow) (bool, error) {
 	p := r.pairsOf(&a.link)
 	last := r.newest(countedBit, a.x.N)
-	n, met := uint64(len(last)), uint64(0)
+	n := uint64(len(last))
+	matched := uint64(0)
 	for _, i := range last {
-		ok, err := p.met(&r.events[i], false)
+		ok, err := p.hasMatch(&r.events[i], false)
 		if err != nil {
 			return false, err
 		}
 		if ok {
-			met++
+			matched++
 		}
 	}
-	return sequence.LastHolds(a.x, n, met), nil
+	return sequence.LastHolds(a.x, n, matched), nil
 }
 
 // newest returns the last n events of a part, in no order; the events need not be in order.
@@ -237,10 +248,12 @@ func (r *mergedRow) newest(part uint32, n uint64) []int32 {
 		return last
 	}
 	newer := func(a, b int32) int { return compareEvents(&r.events[b], &r.events[a]) }
-	if n > few {
+	if n > maxInsertionSort {
 		slices.SortFunc(last, newer)
 		return last[:n]
 	}
+
+	// For a small n, keep the newest by insertion.
 	top := last[:1]
 	for _, i := range last[1:] {
 		if uint64(len(top)) == n {
@@ -259,35 +272,36 @@ func (r *mergedRow) newest(part uint32, n uint64) []int32 {
 	return top
 }
 
-// shareOf gathers for share(): it is answered by Row.share, as it is a value.
-type shareOf struct{}
+// shareEvaluator is a placeholder: share() is a value, which Row.share computes.
+type shareEvaluator struct{}
 
-func (shareOf) answer(*mergedRow) (bool, error) { return false, nil }
+func (shareEvaluator) evaluate(*mergedRow) (bool, error) { return false, nil }
 
 func (c *compiler) share(x *plan.Agg) (*eventMerge, error) {
-	j := &eventMerge{ask: shareOf{}, loose: true}
-	if err := j.add(c, x.Sel, nil, x.Window); err != nil {
+	merge := &eventMerge{evaluator: shareEvaluator{}, unordered: true}
+	if err := merge.add(c, x.Sel, nil, x.Window); err != nil {
 		return nil, err
 	}
-	if err := j.add(c, x.Sel, x.Sel.Filter, x.Window); err != nil {
+	if err := merge.add(c, x.Sel, x.Sel.Filter, x.Window); err != nil {
 		return nil, err
 	}
-	j.index(nil, 0)
-	return j, j.needKnown(c, x.Window)
+	merge.collectTypes(nil, 0)
+	return merge, merge.compileBounds(c, x.Window)
 }
 
-// share returns the part of a contact's events that match.
+// share returns the fraction of a contact's events that pass the filter.
 func (r *Row) share(a *plan.Agg) (scalar.Value, error) {
-	j, err := r.mergedRow(a)
+	merge, err := r.mergedRow(a)
 	if err != nil {
 		return scalar.Value{}, err
 	}
-	j.load(j.of)
-	if known, err := j.known(); !known || err != nil {
+	merge.load(merge.merged)
+	if known, err := merge.windowKnown(); !known || err != nil {
 		return scalar.Value{}, err
 	}
-	all, match := uint64(0), uint64(0)
-	for _, e := range j.events {
+	all := uint64(0)
+	match := uint64(0)
+	for _, e := range merge.events {
 		if e.Fits&countedBit != 0 {
 			all++
 		}

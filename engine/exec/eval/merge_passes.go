@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/eval/internal/eventlist"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/internal/sequence"
 	"github.com/musterdb/muster/storage/column"
@@ -12,29 +13,30 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// Sequences and WITHOUT are mostly answered without gathering all events of a contact. The events of one selector are listed by their rows,
-// and those of another are held against the list as the blocks give them. Only rows with a listed event take part, so each pass
-// looks at fewer events than the one before. A row for which the passes cannot be sure is left to be asked on its own.
+// Sequences and WITHOUT are mostly evaluated as a series of semi-joins, without gathering all events of a contact. One pass
+// lists a selector's events by row, and the next streams another selector's blocks against that list. Only rows with a
+// listed event stay pending, so each pass reads fewer events. Rows that the passes cannot decide are deferred to the
+// row-by-row path.
 
-// longestWalk is the number of a row's listed events that one event is held against. Beyond it, asking the row on its own
-// costs less. Tests change it.
-var longestWalk = 256
+// maxProbeLength limits the listed events that one event is compared with. Beyond it, deferring the row is cheaper. Tests
+// change it.
+var maxProbeLength = 256
 
 // passScratch is the memory of the passes over one chunk.
 type passScratch struct {
-	lists  []*eventList
-	asked  rowBits // rows whose events the pass at hand looks at
-	unsure rowBits // rows that may pass wrongly
-	left   rowBits // rows that may pass or fail wrongly
-	found  rowBits
-	near   nearEvents
-	counts []uint32 // by row
+	lists    []*eventlist.List
+	pending  eventlist.RowSet // rows whose events the current pass reads
+	unsure   eventlist.RowSet // rows whose match may be a false positive
+	deferred eventlist.RowSet // rows whose result is not known at all
+	found    eventlist.RowSet
+	near     eventlist.Window
+	counts   []uint32 // by row
 
-	blocks []cursor // of the pass at hand
-	places []uint32 // of the events of a block that a pass looks at
-	rows   []uint16
-	times  []int64
-	events []sequence.Event
+	blocks    []cursor // of the current pass
+	positions []uint32 // of the events of a block that a pass reads
+	rows      []uint16
+	times     []int64
+	events    []sequence.Event
 
 	firstRefs map[*uint16]uint32 // of blocks, by the address of their rows
 }
@@ -45,185 +47,192 @@ type passes struct {
 	w          *Worker
 	eventMerge *eventMerge
 	chunk      int
-	repeats    bool // of the event merge
+	repeats    bool // two parts share an event type
 	nextRef    uint32
-	listed     int  // events, by the passes that have ended
-	isNear     bool // near has the events round the block at hand
+	listed     int  // the events that finished passes have listed
+	isNear     bool // near has the events around the current block
 }
 
-// begin starts passes over the rows of some. The caller calls w.endMerge afterwards.
-func (j *eventMerge) begin(w *Worker, s *Source, some []uint64) passes {
-	memory := w.eventMerge()
+// beginPasses starts passes over the given rows. The caller must call w.popMerge afterwards.
+func (merge *eventMerge) beginPasses(w *Worker, s *Source, subset []uint64) passes {
+	memory := w.pushMerge()
 	if memory.passes == nil {
 		memory.passes = &passScratch{firstRefs: map[*uint16]uint32{}}
 	}
-	p := passes{passScratch: memory.passes, w: w, eventMerge: j, chunk: s.chunk, repeats: j.repeats()}
+	p := passes{passScratch: memory.passes, w: w, eventMerge: merge, chunk: s.chunk, repeats: merge.repeats()}
 	clear(p.unsure[:])
-	clear(p.left[:])
+	clear(p.deferred[:])
 	clear(p.found[:])
 	clear(p.firstRefs)
-	p.ask(some)
+	p.setPending(subset)
 	return p
 }
 
-// repeats says whether two parts have a type in common, so that an event may be in two lists.
-func (j *eventMerge) repeats() bool {
-	return slices.ContainsFunc(j.types, func(t mergeType) bool { return len(t.parts) > 1 })
+// repeats reports whether two parts have a type in common, so that an event may be in two lists.
+func (merge *eventMerge) repeats() bool {
+	return slices.ContainsFunc(merge.types, func(t mergeType) bool { return len(t.parts) > 1 })
 }
 
-// ask sets the rows that the next pass looks at.
-func (p *passes) ask(rows []uint64) {
-	clear(p.asked[copy(p.asked[:], rows):])
-	kernel.AndNot(p.asked[:], p.left[:])
+// setPending sets the rows that the next pass reads.
+func (p *passes) setPending(rows []uint64) {
+	clear(p.pending[copy(p.pending[:], rows):])
+	kernel.AndNot(p.pending[:], p.deferred[:])
 }
 
-// leave gives up on a row.
-func (p *passes) leave(row uint16) {
-	p.left.set(row)
-	p.asked.clear(row)
+// deferRow leaves a row to the row-by-row path.
+func (p *passes) deferRow(row uint16) {
+	p.deferred.Add(row)
+	p.pending.Remove(row)
 }
 
 // list returns the i-th list, empty.
-func (p *passes) list(i int) *eventList {
+func (p *passes) list(i int) *eventlist.List {
 	for len(p.lists) <= i {
-		p.lists = append(p.lists, new(eventList))
+		p.lists = append(p.lists, new(eventlist.List))
 	}
-	p.lists[i].reset()
+	p.lists[i].Reset()
 	return p.lists[i]
 }
 
-// pass says how the events of a part are gone through.
+// pass describes one pass over the events of a part.
 type pass struct {
 	part  int
-	sel   *selector // narrower than the part's; nil: the part's
+	sel   *selector // a narrower replacement for the part's, or nil
 	keyed bool      // events come with their keys
 
-	// fills is the list to which the pass adds events, or nil. When all lists have more than mergePiece events, the rows still
-	// asked are left.
-	fills *eventList
-	// onlyLatest says that of each row the latest event in that list is enough. Blocks then come from the newest on.
+	// fills is the list that receives the events, or nil. If all lists together exceed mergePartition events, the pending
+	// rows are deferred.
+	fills *eventlist.List
+	// onlyLatest is set if each row's latest event is enough. Blocks are then read newest first.
 	onlyLatest bool
 
-	// followedBy is a list one of whose events must follow an event within a span, else that may be passed over; or nil.
-	followedBy *eventList
+	// followedBy lets the pass skip events that no event of this list follows within the span. It may be nil.
+	followedBy *eventlist.List
 	within     sequence.Span
-	// keyIn is a list that must have an event of the same row and key, else an event may be passed over; or nil.
-	keyIn *eventList
+	// keyIn lets the pass skip events whose row and key are not in this list. It may be nil.
+	keyIn *eventlist.List
 }
 
-// each calls f with the events of a pass whose rows are asked, block by block. f may clear rows that are asked.
-func (p *passes) each(how pass, f func(rows []uint16, events []sequence.Event)) error {
-	blocks := p.blocksOf(how)
+// each calls f with the events of pending rows, block by block. f may clear pending rows.
+func (p *passes) each(spec pass, f func(rows []uint16, events []sequence.Event)) error {
+	blocks := p.blocksOf(spec)
 	defer clear(blocks) // they alias the view's memory
-	if how.followedBy != nil {
-		p.near.begin(how.followedBy)
+	if spec.followedBy != nil {
+		p.near.Begin(spec.followedBy)
 	}
 	satisfied := 0
 	for i := range blocks {
-		c, key := &blocks[i], schema.PropID(0)
-		if how.keyed {
+		c := &blocks[i]
+		key := schema.PropID(0)
+		if spec.keyed {
 			key = p.eventMerge.typeOf(c.event).key
 		}
 		if i+1 < len(blocks) {
 			blocks[i+1].block.Fetch(key)
 		}
-		if err := p.pick(c, p.askedIn(c.block, how)); err != nil {
+		// Filter by row and by key first, so that times are decoded only for the survivors.
+		if err := p.pick(c, p.candidateRows(c.block, spec)); err != nil {
 			return err
 		}
-		if how.keyIn != nil {
-			p.keepKeysIn(how.keyIn, c)
+		if spec.keyIn != nil {
+			p.keepKeysIn(spec.keyIn, c)
 		}
-		if len(p.places) == 0 {
+		if len(p.positions) == 0 {
 			continue
 		}
 		if first := p.read(c); key != 0 {
 			p.eventMerge.typeOf(c.event).setKeys(p.w, c.block, first, p.events)
 		}
-		l := how.fills
+		l := spec.fills
 		if l != nil {
-			l.periods = append(l.periods, period{c.block.MinTime(), c.block.MaxTime(), len(l.added)})
+			l.BeginBlock(c.block.MinTime(), c.block.MaxTime())
 		}
-		if f(p.rows, p.events); l != nil && p.listed+len(l.added) > mergePiece {
-			kernel.Or(p.left[:], p.asked[:])
-			clear(p.asked[:])
+		f(p.rows, p.events)
+		if l != nil && p.listed+l.Len() > mergePartition {
+			kernel.Or(p.deferred[:], p.pending[:])
+			clear(p.pending[:])
 			break
 		}
-		if how.onlyLatest && i+1 < len(blocks) {
+		if spec.onlyLatest && i+1 < len(blocks) {
 			satisfied = p.dropLaterThan(blocks[i+1].block.MaxTime(), l, satisfied)
 		}
 	}
-	if how.fills != nil {
-		p.listed += len(how.fills.added)
+	if spec.fills != nil {
+		p.listed += spec.fills.Len()
 	}
 	return p.w.ctx.Err()
 }
 
-// keepKeysIn drops most of the events that were picked whose row and key a list does not have.
-func (p *passes) keepKeysIn(l *eventList, c *cursor) {
+// keepKeysIn drops the picked events that the list's Bloom filter rejects.
+func (p *passes) keepKeysIn(l *eventlist.List, c *cursor) {
 	t := p.eventMerge.typeOf(c.event)
 	var values column.Chunk
-	if len(p.places) == 0 || t.key == 0 || !c.block.PropInto(t.key, &values) || values.Enc() == column.AllNull {
-		p.places = p.places[:0]
+	if len(p.positions) == 0 || t.key == 0 || !c.block.PropInto(t.key, &values) || values.Enc() == column.AllNull {
+		p.positions = p.positions[:0]
 		return
 	}
 	hasAllValues := values.Valid() == nil && values.Len() >= c.block.Len()
-	kept := p.places[:0]
+	kept := p.positions[:0]
 	var keys [64]uint64
-	for some := range slices.Chunk(p.places, len(keys)) {
+	for subset := range slices.Chunk(p.positions, len(keys)) {
 		if !hasAllValues {
-			some = scan.AppendChosen(some[:0], some, withValues(&values, some))
+			subset = scan.AppendChosen(subset[:0], subset, withValues(&values, subset))
 		}
-		t.readKeys(p.w, keys[:len(some)], &values, some)
-		kept = scan.AppendChosen(kept, some, l.mayHave(c.block.Rows(), some, keys[:]))
+		t.readKeys(p.w, keys[:len(subset)], &values, subset)
+		kept = scan.AppendChosen(kept, subset, l.MayHave(c.block.Rows(), subset, keys[:]))
 	}
-	p.places = kept
+	p.positions = kept
 }
 
-// dropLaterThan stops asking the rows of a list's events from a place on, while those are later than an instant. It returns the
-// place that it came to.
-func (p *passes) dropLaterThan(time int64, l *eventList, place int) int {
-	for ; place < len(l.added) && l.added[place].time > time; place++ {
-		p.asked.clear(l.addedRows[place])
+// dropLaterThan clears the pending bit for listed events, starting at position, while they are later than time. It returns
+// the position reached.
+func (p *passes) dropLaterThan(time int64, l *eventlist.List, position int) int {
+	for ; position < l.Len(); position++ {
+		row, at := l.At(position)
+		if at <= time {
+			break
+		}
+		p.pending.Remove(row)
 	}
-	return place
+	return position
 }
 
 // blocksOf returns a cursor at each block of a pass, in the order of time, or against it for onlyLatest.
-func (p *passes) blocksOf(how pass) []cursor {
-	of := &p.eventMerge.parts[how.part]
+func (p *passes) blocksOf(spec pass) []cursor {
+	of := &p.eventMerge.parts[spec.part]
 	p.blocks = p.blocks[:0]
-	for c := p.w.cursorFor(cmp.Or(how.sel, of.sel), of.win, p.chunk, (*[kernel.RowWords]uint64)(&p.asked)); c.advance(); {
+	for c := p.w.cursorFor(cmp.Or(spec.sel, of.sel), of.win, p.chunk, (*[kernel.RowWords]uint64)(&p.pending)); c.advance(); {
 		p.blocks = append(p.blocks, c)
 	}
 	switch {
-	case len(of.sel.events) > 1 && how.onlyLatest:
+	case len(of.sel.events) > 1 && spec.onlyLatest:
 		slices.SortFunc(p.blocks, func(a, b cursor) int { return cmp.Compare(b.block.MaxTime(), a.block.MaxTime()) })
 	case len(of.sel.events) > 1:
 		slices.SortFunc(p.blocks, func(a, b cursor) int { return cmp.Compare(a.block.MinTime(), b.block.MinTime()) })
-	case how.onlyLatest:
+	case spec.onlyLatest:
 		slices.Reverse(p.blocks)
 	}
 	return p.blocks
 }
 
-// askedIn returns the rows that a pass looks at in a block: where few events that might follow lie round it, only the rows of those.
-func (p *passes) askedIn(b tile.Block, how pass) *rowBits {
-	p.isNear = how.followedBy != nil && !how.onlyLatest && p.near.moveTo(b.MinTime(), how.within.Horizon(b.MaxTime()), 8*b.Len())
+// candidateRows returns the rows to read in a block. If few events could follow the block, these are only their rows.
+func (p *passes) candidateRows(b tile.Block, spec pass) *eventlist.RowSet {
+	p.isNear = spec.followedBy != nil && !spec.onlyLatest && p.near.MoveTo(b.MinTime(), spec.within.Horizon(b.MaxTime()), 8*b.Len())
 	if p.isNear {
-		return &p.near.rows
+		return &p.near.Rows
 	}
-	return &p.asked
+	return &p.pending
 }
 
-// pick finds the places of a block's events that are taken and of rows that are asked.
-func (p *passes) pick(c *cursor, asked *rowBits) error {
+// pick sets p.positions to the block's events that match the selector and belong to pending rows.
+func (p *passes) pick(c *cursor, pending *eventlist.RowSet) error {
 	w := p.w
 	defer w.Release(w.Mark())
-	wanted, err := c.eventsOf((*[kernel.RowWords]uint64)(asked))
+	wanted, err := c.eventsOf((*[kernel.RowWords]uint64)(pending))
 	if err != nil {
 		return err
 	}
-	p.places = kernel.AppendRowsFrom(p.places[:0], wanted, 0)
+	p.positions = kernel.AppendRowsFrom(p.positions[:0], wanted, 0)
 	return scan.Ended(w.ctx)
 }
 
@@ -231,48 +240,54 @@ func (p *passes) pick(c *cursor, asked *rowBits) error {
 func (p *passes) read(c *cursor) (first uint32) {
 	b := c.block
 	rows := b.Rows()
-	first, known := p.nextRef, false
+	first = p.nextRef
+	known := false
 	if p.repeats {
-		if first, known = p.firstRefs[&rows[0]]; !known {
-			first, p.firstRefs[&rows[0]] = p.nextRef, p.nextRef
+		first, known = p.firstRefs[&rows[0]]
+		if !known {
+			first = p.nextRef
+			p.firstRefs[&rows[0]] = p.nextRef
 		}
 	}
 	if !known {
 		p.nextRef += uint32(len(rows))
 	}
-	n := len(p.places)
-	p.rows, p.events = slices.Grow(p.rows[:0], n)[:n], slices.Grow(p.events[:0], n)[:n]
-	picked, events := p.rows, p.events
-	times := b.TimesAt(scan.Sized(&p.times, n), p.places)
-	for k, i := range p.places {
-		picked[k], events[k] = rows[i], sequence.Event{Time: times[k], Ref: first + i}
+	n := len(p.positions)
+	p.rows = slices.Grow(p.rows[:0], n)[:n]
+	p.events = slices.Grow(p.events[:0], n)[:n]
+	picked := p.rows
+	events := p.events
+	times := b.TimesAt(scan.Sized(&p.times, n), p.positions)
+	for k, i := range p.positions {
+		picked[k] = rows[i]
+		events[k] = sequence.Event{Time: times[k], Ref: first + i}
 	}
 	return first
 }
 
 // listAll fills a pass's list with all of its events; if keyed, with those that have a key.
-func (p *passes) listAll(how pass) error {
-	asked := p.asked
-	defer p.ask(asked[:]) // a row whose latest event is listed is asked no more in this pass only
-	err := p.each(how, func(rows []uint16, events []sequence.Event) {
+func (p *passes) listAll(spec pass) error {
+	pending := p.pending
+	defer p.setPending(pending[:]) // restore the rows that onlyLatest clears
+	err := p.each(spec, func(rows []uint16, events []sequence.Event) {
 		for k, row := range rows {
-			if e := &events[k]; !how.keyed || e.Fits&sequence.HasKey != 0 {
-				how.fills.add(row, e, e.Time)
+			if e := &events[k]; !spec.keyed || e.Fits&sequence.HasKey != 0 {
+				spec.fills.Add(row, e, e.Time)
 			}
 		}
 	})
-	how.fills.finish()
+	spec.fills.Finish()
 	return err
 }
 
-// settle sets in out the rows of some that the passes have decided and that match, and clears those that they have decided in some.
-func (p *passes) settle(some, out []uint64, neg bool) {
-	for i, rows := range some {
-		some[i] = rows & (p.left[i] | p.found[i]&p.unsure[i])
+// finish moves the decided rows out of undecided, and sets the matching ones in out.
+func (p *passes) finish(undecided, out []uint64, negated bool) {
+	for i, rows := range undecided {
+		undecided[i] = rows & (p.deferred[i] | p.found[i]&p.unsure[i])
 		matching := p.found[i]
-		if neg {
+		if negated {
 			matching = ^matching
 		}
-		out[i] |= rows &^ some[i] & matching
+		out[i] |= rows &^ undecided[i] & matching
 	}
 }

@@ -100,7 +100,7 @@ func randomPasses(rng *rand.Rand) plan.Expr {
 // TestPasses holds sequences and WITHOUT that are answered in passes against the same with each contact's events put in order:
 // also with walks and lists that are cut short, and with keys that are not trusted.
 func TestPasses(t *testing.T) {
-	defer func(walk, piece int) { longestWalk, mergePiece = walk, piece }(longestWalk, mergePiece)
+	defer func(walk, piece int) { maxProbeLength, mergePartition = walk, piece }(maxProbeLength, mergePartition)
 	rng := evaltest.Rand(t)
 	asked, left := 0, 0
 	for _, contacts := range []int{60, 60, 60, 60, 60, 60, 60, 60, 1500} { // the last has many blocks
@@ -108,11 +108,11 @@ func TestPasses(t *testing.T) {
 		for range 250 - contacts/12 {
 			x := randomPasses(rng)
 			where := oneOf[plan.Expr](rng, x, &plan.Not{X: x})
-			longestWalk, mergePiece = 256, 1<<20
-			want, _ := passedBits(t, s, where, func(j *eventMerge) { j.quick = nil })
+			maxProbeLength, mergePartition = 256, 1<<20
+			want, _ := passedBits(t, s, where, func(j *eventMerge) { j.fastPath = nil })
 			got, open := passedBits(t, s, where, func(*eventMerge) {})
 			asked, left = asked+s.ChunkLen(0), left+open
-			longestWalk, mergePiece = oneOf(rng, 1, 2, 256), oneOf(rng, contacts, 3*contacts, 1<<20, 1<<20)
+			maxProbeLength, mergePartition = oneOf(rng, 1, 2, 256), oneOf(rng, contacts, 3*contacts, 1<<20, 1<<20)
 			cut, _ := passedBits(t, s, where, func(j *eventMerge) { j.keysMayCollide = j.keysMayCollide || rng.IntN(2) == 0 })
 			if !slices.Equal(got, want) || !slices.Equal(cut, want) {
 				t.Fatalf("%d rows by passes, %d by short ones, %d in order: %s", kernel.Count(got), kernel.Count(cut), kernel.Count(want), evaltest.Show(where))
@@ -158,7 +158,7 @@ func TestWithoutByClasses(t *testing.T) {
 			Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventView}}, Window: all, Min: 5, Max: 6,
 			Without: &plan.Without{Sel: &plan.Selector{Events: []schema.EventID{evaltest.EventBuy}, Filter: same}, Window: all},
 		}
-		want, _ := passedBits(t, s, x, func(j *eventMerge) { j.quick = nil })
+		want, _ := passedBits(t, s, x, func(j *eventMerge) { j.fastPath = nil })
 		if got, left := passedBits(t, s, x, func(*eventMerge) {}); !slices.Equal(got, want) || left > 0 {
 			t.Fatalf("%d categories: %d rows by passes, which leave %d; %d in order", categories, kernel.Count(got), left, kernel.Count(want))
 		}
@@ -181,8 +181,8 @@ func passedBits(t *testing.T, s *storage.Shard, x plan.Expr, change func(*eventM
 		t.Fatal(err)
 	}
 	some := slices.Clone(w.alive(0))
-	if n.quick != nil {
-		if err := n.quick.answer(w, &Source{n: s.ChunkLen(0)}, some, make([]uint64, len(rows)), false); err != nil {
+	if n.fastPath != nil {
+		if err := n.fastPath.decide(w, &Source{n: s.ChunkLen(0)}, some, make([]uint64, len(rows)), false); err != nil {
 			t.Fatal(err)
 		}
 	}

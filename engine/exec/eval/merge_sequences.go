@@ -9,50 +9,56 @@ import (
 	"github.com/musterdb/muster/query/plan"
 )
 
-// sequenceOf asks for a plan.Sequence. Part i is step i.
-type sequenceOf struct {
+// sequenceEvaluator matches a plan.Sequence for one contact. Part i is step i.
+type sequenceEvaluator struct {
 	pattern *sequence.Pattern
 	links   []link
 	keys    [sequence.MaxSteps]*plan.Prop // of the steps that are matched key by key
 }
 
+// sequence compiles a sequence. The uncorrelated part of each step's filter runs on blocks, and the part that refers to
+// earlier steps runs during matching.
 func (c *compiler) sequence(x *plan.Sequence) (*eventMerge, error) {
-	j := &eventMerge{}
-	a := &sequenceOf{}
-	j.ask = a
+	merge := &eventMerge{}
+	a := &sequenceEvaluator{}
+	merge.evaluator = a
 	var links []sequence.Link
 	for _, s := range x.Steps {
-		alone, linked := sequence.Split(s.Sel.Filter)
+		uncorrelated, linked := sequence.Split(s.Sel.Filter)
 		l, needs, err := c.link(linked)
 		if err != nil {
 			return nil, err
 		}
-		a.links, links = append(a.links, l), append(links, linked)
-		j.extra = append(j.extra, needs...)
+		a.links = append(a.links, l)
+		links = append(links, linked)
+		merge.extra = append(merge.extra, needs...)
 		win := x.Window
 		if s.Not {
 			win = plan.Window{From: x.Window.From, To: x.Clock}
 		}
-		if err := j.add(c, s.Sel, alone, win); err != nil {
+		if err := merge.add(c, s.Sel, uncorrelated, win); err != nil {
 			return nil, err
 		}
 	}
 	chain, keys := sequence.Chain(links)
-	a.pattern, a.keys = sequence.New(x, chain, c.zone()), keys
+	a.pattern = sequence.New(x, chain, c.zone())
+	a.keys = keys
 	if a.pattern.All() {
-		j.index(x.Events, x.Clock)
+		merge.collectTypes(x.Events, x.Clock)
 	} else {
-		j.index(nil, x.Clock)
+		merge.collectTypes(nil, x.Clock)
 	}
+
+	// Every positive step needs an event, which bitmaps can test cheaply.
 	for i, s := range x.Steps {
 		if !s.Not {
-			j.need = append(j.need, need{j.parts[i].exists(), constNode(false)})
+			merge.prefilters = append(merge.prefilters, prefilter{merge.parts[i].exists(), constNode(false)})
 		}
 	}
-	slices.SortStableFunc(j.need, func(a, b need) int { return a.did.cost() - b.did.cost() })
-	j.keyBy(c.view, a.links)
-	j.quick = newBackward(j, x, chain, c.zone())
-	return j, nil
+	slices.SortStableFunc(merge.prefilters, func(a, b prefilter) int { return a.did.cost() - b.did.cost() })
+	merge.chooseKeys(c.view, a.links)
+	merge.fastPath = newBackwardMatcher(merge, x, chain, c.zone())
+	return merge, nil
 }
 
 func (c *compiler) zone() *calendar.Zone {
@@ -62,31 +68,33 @@ func (c *compiler) zone() *calendar.Zone {
 	return c.env.Zone
 }
 
-// exists asks for an event of a part.
+// exists returns a node that tests whether a contact has an event of this part.
 func (p *mergeInput) exists() *didNode {
 	return newDidNode(p.sel, &plan.Did{Window: p.win, Min: 1, Max: math.MaxUint64}, false)
 }
 
-func (a *sequenceOf) answer(r *mergedRow) (bool, error) {
-	r.judge = judge{r, a}
-	return r.of.matcher.Match(a.pattern, r.events, &r.judge)
+func (a *sequenceEvaluator) evaluate(r *mergedRow) (bool, error) {
+	r.checker = linkChecker{r, a}
+	return r.merged.matcher.Match(a.pattern, r.events, &r.checker)
 }
 
-// judge answers for the linked parts of the filters of a sequence.
-type judge struct {
-	r *mergedRow
-	a *sequenceOf
+// linkChecker evaluates, for the sequence matcher, the filters that refer to earlier steps.
+type linkChecker struct {
+	row      *mergedRow
+	sequence *sequenceEvaluator
 }
 
-// Fits says whether an event fits a step after those chosen.
-func (j *judge) Fits(step int, e *sequence.Event, chosen []sequence.Event) (bool, error) {
-	return j.r.fits(&j.a.links[step], e, chosen)
+// Fits reports whether an event fits a step after those chosen.
+func (merge *linkChecker) Fits(step int, e *sequence.Event, chosen []sequence.Event) (bool, error) {
+	return merge.row.fits(&merge.sequence.links[step], e, chosen)
 }
 
-// Key returns what a chain compares of an event.
-func (j *judge) Key(step int, e *sequence.Event) (uint64, bool) { return j.r.key(j.a.keys[step], e) }
+// Key returns an event's join key, or false if it is null.
+func (merge *linkChecker) Key(step int, e *sequence.Event) (uint64, bool) {
+	return merge.row.key(merge.sequence.keys[step], e)
+}
 
-// SameKey says whether two events with one key have one value.
-func (j *judge) SameKey(step int, e *sequence.Event, other int, f *sequence.Event) bool {
-	return j.r.sameKey(j.a.keys[step], e, j.a.keys[other], f)
+// SameKey reports whether two events with equal keys have equal values.
+func (merge *linkChecker) SameKey(step int, e *sequence.Event, other int, f *sequence.Event) bool {
+	return merge.row.sameKey(merge.sequence.keys[step], e, merge.sequence.keys[other], f)
 }

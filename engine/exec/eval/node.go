@@ -10,25 +10,25 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// node is a condition in the form that is evaluated.
+// node is a compiled condition.
 type node interface {
 	// eval sets out to the rows of alive of which the condition is true. alive and out hold
 	// kernel.Words(s.n) words and do not overlap; bits beyond s.n are zero in both.
 	eval(w *Worker, s *Source, alive, out []uint64) error
-	// cost guesses nanoseconds per 64 rows, to order terms; it need only be roughly in proportion.
+	// cost estimates nanoseconds for 64 rows. It only orders terms, so rough proportions are enough.
 	cost() int
 }
 
-// raw is a node whose answer does not need the rows alive: what is not alive may be set in out as well,
-// so that the last AND can be fused with counting.
-type raw interface {
+// unmaskedNode can skip the final AND with alive: evalUnmasked may set bits of other rows too. count fuses that AND with its
+// population count.
+type unmaskedNode interface {
 	node
-	raw(w *Worker, s *Source, alive, out []uint64) error
+	evalUnmasked(w *Worker, s *Source, alive, out []uint64) error
 }
 
-// evalRaw is eval of a raw node.
-func evalRaw(r raw, w *Worker, s *Source, alive, out []uint64) error {
-	if err := r.raw(w, s, alive, out); err != nil {
+// evalMasked implements eval for an unmaskedNode.
+func evalMasked(r unmaskedNode, w *Worker, s *Source, alive, out []uint64) error {
+	if err := r.evalUnmasked(w, s, alive, out); err != nil {
 		return err
 	}
 	kernel.And(out, alive)
@@ -40,7 +40,7 @@ type constNode bool
 
 func (c constNode) cost() int { return 0 }
 
-func (c constNode) few(*Worker, *Source) bool { return true }
+func (c constNode) supportsSelection(*Worker, *Source) bool { return true }
 
 func (c constNode) eval(_ *Worker, _ *Source, alive, out []uint64) error {
 	if c {
@@ -53,17 +53,17 @@ func (c constNode) eval(_ *Worker, _ *Source, alive, out []uint64) error {
 
 // andNode holds its terms cheapest first.
 type andNode struct {
-	terms []node
-	rare  []int // the terms that are rareNodes
+	terms     []node
+	selective []int // the indexes of the terms that can produce a selection vector
 }
 
-// newAnd puts terms in order.
+// newAnd sorts the terms by cost.
 func newAnd(terms []node) *andNode {
 	byCost(terms)
 	a := &andNode{terms: terms}
 	for i, t := range terms {
-		if r, ok := t.(rareNode); ok && r.positive() {
-			a.rare = append(a.rare, i)
+		if r, ok := t.(selectionProducer); ok && r.canList() {
+			a.selective = append(a.selective, i)
 		}
 	}
 	return a
@@ -83,33 +83,34 @@ func byCost(terms []node) {
 	slices.SortStableFunc(terms, func(a, b node) int { return a.cost() - b.cost() })
 }
 
-func (a *andNode) few(*Worker, *Source) bool { return true }
+func (a *andNode) supportsSelection(*Worker, *Source) bool { return true }
 
 func (a *andNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
-	if term := a.rarest(w, s); term >= 0 {
-		f := w.few()
-		defer w.endFew()
-		if few, err := a.askFew(w, s, alive, f, term); few || err != nil {
-			f.spread(out)
+	if term := a.mostSelective(w, s); term >= 0 {
+		f := w.pushSelection()
+		defer w.popSelection()
+		if isSelective, err := a.evalWithSelection(w, s, alive, f, term); isSelective || err != nil {
+			f.scatter(out)
 			return err
 		}
 	}
 	last := len(a.terms) - 1
-	cur, err := a.most(w, s, alive)
+	cur, err := a.evalAllButLast(w, s, alive)
 	if err != nil || cur == nil {
 		clear(out)
 		return err
 	}
-	return ask(a.terms[last], w, s, cur, out)
+	return evaluate(a.terms[last], w, s, cur, out)
 }
 
-// most evaluates all terms but the last into scratch; nil if no row is left.
-func (a *andNode) most(w *Worker, s *Source, alive []uint64) ([]uint64, error) {
-	cur, next := alive, w.Words(s.n)
+// evalAllButLast returns the rows that pass all terms but the last, on the worker's stack, or nil if none does.
+func (a *andNode) evalAllButLast(w *Worker, s *Source, alive []uint64) ([]uint64, error) {
+	cur := alive
+	next := w.Words(s.n)
 	spare := w.Words(s.n)
 	for _, t := range a.terms[:len(a.terms)-1] {
-		if err := ask(t, w, s, cur, next); err != nil {
+		if err := evaluate(t, w, s, cur, next); err != nil {
 			return nil, err
 		}
 		if !kernel.Any(next) {
@@ -120,24 +121,28 @@ func (a *andNode) most(w *Worker, s *Source, alive []uint64) ([]uint64, error) {
 	return cur, nil
 }
 
-// count returns how many rows of alive make the condition true.
+// count returns the number of alive rows that pass, without building the final bitmap where possible.
 func count(t node, w *Worker, s *Source, alive []uint64) (int, error) {
 	defer w.Release(w.Mark())
+
+	// A conjunction needs bitmaps for all terms but the last, which is only counted.
 	if a, ok := t.(*andNode); ok {
-		if term := a.rarest(w, s); term >= 0 {
-			f := w.few()
-			defer w.endFew()
-			if few, err := a.askFew(w, s, alive, f, term); few || err != nil {
+		if term := a.mostSelective(w, s); term >= 0 {
+			f := w.pushSelection()
+			defer w.popSelection()
+			if isSelective, err := a.evalWithSelection(w, s, alive, f, term); isSelective || err != nil {
 				return kernel.Count(f.out[:kernel.Words(f.n)]), err
 			}
 		}
-		cur, err := a.most(w, s, alive)
+		cur, err := a.evalAllButLast(w, s, alive)
 		if err != nil || cur == nil {
 			return 0, err
 		}
 		return count(a.terms[len(a.terms)-1], w, s, cur)
 	}
-	if k, ok := t.(*keptNode); ok {
+
+	// Cached results and segments may know their count already.
+	if k, ok := t.(*cachedNode); ok {
 		return k.count(w, s, alive)
 	}
 	if l, ok := t.(*segmentLeaf); ok {
@@ -146,8 +151,8 @@ func count(t node, w *Worker, s *Source, alive []uint64) (int, error) {
 		}
 	}
 	out := w.Words(s.n)
-	if r, ok := t.(raw); ok {
-		if err := r.raw(w, s, alive, out); err != nil {
+	if r, ok := t.(unmaskedNode); ok {
+		if err := r.evalUnmasked(w, s, alive, out); err != nil {
 			return 0, err
 		}
 		return kernel.AndCount(out, alive), nil
@@ -163,15 +168,16 @@ type orNode struct{ terms []node }
 
 func (o *orNode) cost() int { return sumCost(o.terms) }
 
-func (o *orNode) few(*Worker, *Source) bool { return true }
+func (o *orNode) supportsSelection(*Worker, *Source) bool { return true }
 
 func (o *orNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
-	left, one := w.Words(s.n), w.Words(s.n)
+	left := w.Words(s.n)
+	one := w.Words(s.n)
 	copy(left, alive)
 	clear(out)
 	for _, t := range o.terms {
-		if err := ask(t, w, s, left, one); err != nil {
+		if err := evaluate(t, w, s, left, one); err != nil {
 			return err
 		}
 		kernel.Or(out, one)
@@ -191,15 +197,15 @@ type Column struct {
 	width int // of a value of an attribute, in bytes; 0 if it is not known, or bits
 }
 
-// Column returns the values of r at s, or nil if all are null. Those of a property, and of few rows, last until the
-// next call. Those of an attribute last until it is read in another chunk.
+// Column returns a column's values in a source, or nil if all are null. Properties and gathered values are valid until the
+// next call. A whole attribute chunk is valid until the attribute is read in another chunk.
 func (w *Worker) Column(s *Source, r *Column) *column.Chunk {
 	switch {
 	case s.cells != nil:
 		return s.cells
 	case r.Props == nil && s.rows != nil:
 		c := w.view.AttrChunk(r.Attr, s.chunk)
-		return w.gathered.gather(c.Values(), column.Places(c, w.gathered.places[:], s.rows))
+		return w.gathered.gather(c.Values(), column.Places(c, w.gathered.positions[:], s.rows))
 	case r.Props == nil:
 		return w.denseChunk(r.Attr, s.chunk)
 	}
@@ -207,26 +213,26 @@ func (w *Worker) Column(s *Source, r *Column) *column.Chunk {
 	if !ok || !s.block.PropInto(p, &w.leaf) {
 		return nil
 	}
-	if s.ahead != (tile.Block{}) { // what is read of one block is mostly read of the next
+	if s.ahead != (tile.Block{}) { // the next block will probably need the same column
 		s.ahead.FetchValues(p)
 	}
 	return &w.leaf
 }
 
-// spanLeaf tests an integer column for a range, or for lying outside of it if neg.
+// spanLeaf tests an integer column for a range, or for lying outside of it if negated.
 type spanLeaf struct {
 	Column
 	scan.Span
-	neg bool
+	negated bool
 }
 
 func (l *spanLeaf) cost() int { return 8 + 2*l.width }
 
 func (l *spanLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
-	return evalRaw(l, w, s, alive, out)
+	return evalMasked(l, w, s, alive, out)
 }
 
-func (l *spanLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+func (l *spanLeaf) evalUnmasked(w *Worker, s *Source, alive, out []uint64) error {
 	if sparse, ok := w.sparseChunk(s, &l.Column); ok {
 		return w.testCells(l, sparse, s, alive, out)
 	}
@@ -235,7 +241,7 @@ func (l *spanLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
 		clear(out)
 		return nil
 	}
-	scan.Settle(out, s.n, c, scan.TestSpan(&w.Stack, out, c, l.Span, alive), l.neg)
+	scan.Settle(out, s.n, c, scan.TestSpan(&w.Stack, out, c, l.Span, alive), l.negated)
 	return nil
 }
 
@@ -243,16 +249,16 @@ func (l *spanLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
 type floatLeaf struct {
 	Column
 	scan.FloatSpan
-	neg bool
+	negated bool
 }
 
 func (l *floatLeaf) cost() int { return 60 }
 
 func (l *floatLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
-	return evalRaw(l, w, s, alive, out)
+	return evalMasked(l, w, s, alive, out)
 }
 
-func (l *floatLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+func (l *floatLeaf) evalUnmasked(w *Worker, s *Source, alive, out []uint64) error {
 	if sparse, ok := w.sparseChunk(s, &l.Column); ok {
 		return w.testCells(l, sparse, s, alive, out)
 	}
@@ -261,23 +267,23 @@ func (l *floatLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
 		clear(out)
 		return nil
 	}
-	scan.Settle(out, s.n, c, scan.TestFloats(out, c, l.FloatSpan), l.neg)
+	scan.Settle(out, s.n, c, scan.TestFloats(out, c, l.FloatSpan), l.negated)
 	return nil
 }
 
-// nullLeaf is IS NULL, or IS NOT NULL if neg.
+// nullLeaf is IS NULL, or IS NOT NULL if negated.
 type nullLeaf struct {
 	Column
-	neg bool
+	negated bool
 }
 
 func (l *nullLeaf) cost() int { return 1 }
 
 func (l *nullLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
-	return evalRaw(l, w, s, alive, out)
+	return evalMasked(l, w, s, alive, out)
 }
 
-func (l *nullLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+func (l *nullLeaf) evalUnmasked(w *Worker, s *Source, alive, out []uint64) error {
 	if sparse, ok := w.sparseChunk(s, &l.Column); ok {
 		return w.testCells(l, sparse, s, alive, out)
 	}
@@ -287,14 +293,14 @@ func (l *nullLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
 	} else {
 		scan.Settle(out, s.n, c, scan.AllRow, false)
 	}
-	if !l.neg {
+	if !l.negated {
 		kernel.NotOf(out, out, s.n)
 	}
 	return nil
 }
 
-// gatherNode asks a condition over the contact of each event of a block: the contacts of the chunk are
-// asked once and the events take their contact's bit.
+// gatherNode evaluates a condition on contacts for a block of events. The chunk's contacts are evaluated once, and each
+// event gathers its contact's bit.
 type gatherNode struct {
 	inner node
 	memo  int // slot of the worker's memo
@@ -303,11 +309,11 @@ type gatherNode struct {
 func (g *gatherNode) cost() int { return 20 + g.inner.cost()/4 }
 
 func (g *gatherNode) eval(w *Worker, s *Source, alive, out []uint64) error {
-	return evalRaw(g, w, s, alive, out)
+	return evalMasked(g, w, s, alive, out)
 }
 
-func (g *gatherNode) raw(w *Worker, s *Source, _, out []uint64) error {
-	bits, err := w.remember(g.inner, g.memo, s.chunk)
+func (g *gatherNode) evalUnmasked(w *Worker, s *Source, _, out []uint64) error {
+	bits, err := w.memoised(g.inner, g.memo, s.chunk)
 	if err != nil {
 		return err
 	}

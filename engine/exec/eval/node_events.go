@@ -11,15 +11,15 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// selector is a plan's selector with its filter compiled.
+// selector is a set of event types with a compiled filter.
 type selector struct {
 	events []schema.EventID
-	filter node                     // nil: all events
-	keep   map[schema.EventID]int64 // plan.Selector.Keep
-	times  *scan.Span               // outside of which filter is true of no event; may be nil
-	reach  *windowReach             // of a window of the contact's own, which is a part of filter; else nil
+	filter node                     // nil means all events
+	keep   map[schema.EventID]int64 // the retention cutoff of each type; see plan.Selector.Keep
+	times  *scan.Span               // a time range that filter implies; may be nil
+	pruner *windowPruner            // set if filter includes a per-contact window
 
-	onlyWindowCosts bool // but for that window the filter is not costly. Testing it on vectors is not much dearer than leaving out events
+	onlyWindowCosts bool // only that window makes the filter costly, so skipping contacts saves little
 }
 
 // from returns the first instant of a window at which an event of a type counts.
@@ -37,8 +37,8 @@ func (s *selector) only(i int) *selector {
 	return &one
 }
 
-// all says whether every event in the window is taken.
-func (s *selector) all() bool { return s.filter == nil }
+// isUnfiltered reports whether every event in the window is taken.
+func (s *selector) isUnfiltered() bool { return s.filter == nil }
 
 func (s *selector) cost() int {
 	if s.filter == nil {
@@ -47,25 +47,25 @@ func (s *selector) cost() int {
 	return s.filter.cost()
 }
 
-// costly says whether the filter costs more for an event than finding out whether the event's contact is wanted.
-func (s *selector) costly() bool { return s.reach != nil || s.cost() >= 100 }
+// costly reports whether the filter costs more for an event than finding out whether the event's contact is wanted.
+func (s *selector) costly() bool { return s.pruner != nil || s.cost() >= 100 }
 
-// cursor walks the blocks of one chunk that may hold events of a selector in a window: type after type,
-// and in time order within a type.
+// cursor iterates over the blocks of one chunk that may hold events of a selector in a window: type by type, and in time
+// order within a type.
 type cursor struct {
-	w     *Worker
-	sel   *selector
-	asked plan.Window
-	win   plan.Window // of the type at hand: what it keeps of the window asked for
-	chunk int
-	next  int // index of the next type
-	rest  []tile.Block
-	ahead tile.Block // the next of them; the zero Block if there is none
-	event schema.EventID
-	block tile.Block
-	reads *Column // a property that is read of each block, or nil
+	w         *Worker
+	sel       *selector
+	requested plan.Window
+	win       plan.Window // requested, cut to the current type's retention
+	chunk     int
+	next      int // index of the next type
+	rest      []tile.Block
+	ahead     tile.Block // the next block, or the zero Block
+	event     schema.EventID
+	block     tile.Block
+	reads     *Column // a property to prefetch, or nil
 
-	// wanted is the contacts whose events matter, or nil for all. The events of others may be taken or not.
+	// wanted is a hint: the contacts whose events matter, or nil for all. Other contacts' events may still be returned.
 	wanted *[kernel.RowWords]uint64
 }
 
@@ -74,17 +74,17 @@ func (w *Worker) cursor(sel *selector, win plan.Window, chunk int) cursor {
 	return w.cursorFor(sel, win, chunk, nil)
 }
 
-// cursorFor returns a cursor for a caller that needs the events of some contacts only, or with nil of all. The caller may
-// clear contacts while it walks.
+// cursorFor returns a cursor that may skip contacts outside wanted (nil wants all). The caller may clear bits of wanted
+// while iterating.
 func (w *Worker) cursorFor(sel *selector, win plan.Window, chunk int, wanted *[kernel.RowWords]uint64) cursor {
 	win = sel.narrow(w, win, chunk, wanted)
-	c := cursor{w: w, sel: sel, asked: win, win: win, chunk: chunk, wanted: wanted}
+	c := cursor{w: w, sel: sel, requested: win, win: win, chunk: chunk, wanted: wanted}
 	c.nextType()
 	return c
 }
 
-// wantedOf returns some contacts of a chunk in the form that cursorFor takes, on the stack. It returns nil if a selector has
-// no use for them, or if they are so many that leaving out the others would cost more than it saves.
+// wantedOf copies contacts to the worker's stack as a hint for cursorFor. It returns nil if the filter is cheap or nearly
+// all contacts are wanted.
 func (w *Worker) wantedOf(sel *selector, contacts []uint64) *[kernel.RowWords]uint64 {
 	if !sel.costly() || nearlyAll(contacts) {
 		return nil
@@ -92,15 +92,16 @@ func (w *Worker) wantedOf(sel *selector, contacts []uint64) *[kernel.RowWords]ui
 	return w.pendingOf(sel, contacts)
 }
 
-// nearlyAll says whether at least 15 of 16 rows are set, up to the last word, which may be short.
+// nearlyAll reports whether at least 15 of 16 rows are set, up to the last word, which may be short.
 func nearlyAll(rows []uint64) bool { return kernel.Count(rows) > 60*(len(rows)-1) && len(rows) > 1 }
 
-// pendingOf is wantedOf for a caller that clears contacts while it walks, so that many become few.
+// pendingOf is like wantedOf, for a caller that clears contacts as it goes, so that even a full set becomes selective.
 func (w *Worker) pendingOf(sel *selector, contacts []uint64) *[kernel.RowWords]uint64 {
 	if !sel.costly() {
 		return nil
 	}
-	if mostContacts := 2*kernel.Count(contacts) > 64*len(contacts); mostContacts && sel.onlyWindowCosts {
+	mostContacts := 2*kernel.Count(contacts) > 64*len(contacts)
+	if mostContacts && sel.onlyWindowCosts {
 		return nil
 	}
 	wanted := w.RowBits()
@@ -108,19 +109,20 @@ func (w *Worker) pendingOf(sel *selector, contacts []uint64) *[kernel.RowWords]u
 	return wanted
 }
 
-// nextType goes to the blocks of the next type, or returns false if there is none.
+// nextType advances to the blocks of the next event type. It returns false at the end.
 func (c *cursor) nextType() bool {
 	if c.next == len(c.sel.events) {
 		return false
 	}
 	c.event = c.sel.events[c.next]
-	c.win.From = c.sel.from(c.event, c.asked)
+	c.win.From = c.sel.from(c.event, c.requested)
 	c.next++
 	c.rest = nil
-	if t := c.w.view.Tile(c.event, c.chunk); t != nil && !ruledOut(c.sel.filter, c.w.view, c.event) {
+	t := c.w.view.Tile(c.event, c.chunk)
+	if t != nil && !ruledOut(c.sel.filter, c.w.view, c.event) {
 		c.rest = t.Blocks()[t.From(c.win.From):]
 	}
-	c.fetch(0)
+	c.prefetch(0)
 	return true
 }
 
@@ -128,9 +130,10 @@ func (c *cursor) nextType() bool {
 func (c *cursor) advance() bool {
 	for {
 		if len(c.rest) > 0 && c.rest[0].MinTime() <= c.win.To {
-			c.block, c.rest = c.rest[0], c.rest[1:]
+			c.block = c.rest[0]
+			c.rest = c.rest[1:]
 			if c.block.MaxTime() >= c.win.From {
-				c.fetch(0)
+				c.prefetch(0)
 				return true
 			}
 			continue
@@ -145,18 +148,18 @@ func (c *cursor) advance() bool {
 func (c *cursor) retreat() bool {
 	for len(c.rest) > 0 {
 		last := len(c.rest) - 1
-		c.block, c.rest = c.rest[last], c.rest[:last]
+		c.block = c.rest[last]
+		c.rest = c.rest[:last]
 		if c.block.MinTime() <= c.win.To && c.block.MaxTime() >= c.win.From {
-			c.fetch(last - 1)
+			c.prefetch(last - 1)
 			return true
 		}
 	}
 	return false
 }
 
-// fetch has the next block, which is at a place of rest, brought from memory while this one is read: blocks are too small for the CPU
-// to do so.
-func (c *cursor) fetch(next int) {
+// prefetch starts loading c.rest[next]. Blocks are too small for the hardware prefetcher.
+func (c *cursor) prefetch(next int) {
 	if len(c.rest) == 0 {
 		c.ahead = tile.Block{}
 		return
@@ -172,20 +175,25 @@ func (c *cursor) fetch(next int) {
 // source returns the block as a source.
 func (c *cursor) source() Source {
 	return Source{
-		n: c.block.Len(), chunk: c.chunk, isBlock: true, event: c.event, block: c.block, ahead: c.ahead,
-		walk: blockWalk{c.sel, c.asked, c.wanted},
+		n:       c.block.Len(),
+		chunk:   c.chunk,
+		isBlock: true,
+		event:   c.event,
+		block:   c.block,
+		ahead:   c.ahead,
+		walk:    blockScan{c.sel, c.requested, c.wanted},
 	}
 }
 
-// whole says whether all events of the block are taken.
-func (c *cursor) whole() bool { return c.sel.all() && c.withinWindow() }
+// selectsWholeBlock reports whether all events of the block are taken.
+func (c *cursor) selectsWholeBlock() bool { return c.sel.isUnfiltered() && c.withinWindow() }
 
-// withinWindow says whether all events of the block lie in the window.
+// withinWindow reports whether all events of the block are in the window.
 func (c *cursor) withinWindow() bool {
 	return c.win.From <= c.block.MinTime() && c.block.MaxTime() <= c.win.To
 }
 
-// events returns a bit for each event of the block that is taken. It is scratch of the worker.
+// events returns a bitmap of the block's matching events, on the worker's stack.
 func (c *cursor) events() ([]uint64, error) {
 	if c.wanted != nil && c.sel.costly() {
 		return c.eventsOf(c.wanted)
@@ -199,11 +207,11 @@ func (c *cursor) events() ([]uint64, error) {
 	return c.filter(alive)
 }
 
-// eventsOf is events, of exactly some contacts. The filter is not asked of the events of others.
+// eventsOf is like events, but returns only events of the given contacts, and runs the filter only on those.
 func (c *cursor) eventsOf(contacts *[kernel.RowWords]uint64) ([]uint64, error) {
 	alive := c.w.Words(c.block.Len())
 	kernel.GatherBits(alive, contacts, c.block.Rows())
-	if c.whole() || !kernel.Any(alive) {
+	if c.selectsWholeBlock() || !kernel.Any(alive) {
 		return alive, nil
 	}
 	if !c.withinWindow() {
@@ -214,23 +222,25 @@ func (c *cursor) eventsOf(contacts *[kernel.RowWords]uint64) ([]uint64, error) {
 	return c.filter(alive)
 }
 
-// filter returns those of some events of the block that pass the selector's filter.
+// filter returns those of the given events of the block that pass the selector's filter.
 func (c *cursor) filter(alive []uint64) ([]uint64, error) {
 	if c.sel.filter == nil {
 		return alive, nil
 	}
-	w, n := c.w, c.block.Len()
-	s := w.source()
-	defer w.endSource()
+	w := c.w
+	n := c.block.Len()
+	s := w.pushSource()
+	defer w.popSource()
 	*s = c.source()
 	out := w.Words(n)
 	return out, c.sel.filter.eval(w, s, alive, out)
 }
 
-// EventsWithin finds the events of a block in a window, exactly: those in the very units of its ends look at
-// their residual.
+// EventsWithin sets out to the events of a block that are in a window. Times are stored as 16-bit units with an optional
+// residual, which is read only for events in the two boundary units.
 func EventsWithin(w *Worker, out []uint64, b tile.Block, win plan.Window) {
-	start, unit := b.Start(), b.Unit()
+	start := b.Start()
+	unit := b.Unit()
 	r16, r32 := b.Res()
 	exact := r16 == nil && r32 == nil
 	lo, hi := int64(0), int64(math.MaxUint16)
@@ -262,17 +272,17 @@ func EventsWithin(w *Worker, out []uint64, b tile.Block, win plan.Window) {
 	}
 }
 
-// didNode is a number of matching events within bounds: existence where the bounds ask for no more.
+// didNode tests whether a contact's number of matching events is within [min, max].
 type didNode struct {
 	sel      *selector
-	each     []*selector // the same, type by type
+	each     []*selector // sel, split by event type
 	win      plan.Window
 	min, max uint64
-	neg      bool
+	negated  bool
 }
 
-func newDidNode(sel *selector, x *plan.Did, neg bool) *didNode {
-	d := &didNode{sel: sel, win: x.Window, min: x.Min, max: x.Max, neg: neg}
+func newDidNode(sel *selector, x *plan.Did, negated bool) *didNode {
+	d := &didNode{sel: sel, win: x.Window, min: x.Min, max: x.Max, negated: negated}
 	for i := range sel.events {
 		d.each = append(d.each, sel.only(i))
 	}
@@ -282,11 +292,11 @@ func newDidNode(sel *selector, x *plan.Did, neg bool) *didNode {
 func (d *didNode) cost() int { return 60*len(d.sel.events) + d.sel.cost() }
 
 func (d *didNode) eval(w *Worker, s *Source, alive, out []uint64) error {
-	return evalRaw(d, w, s, alive, out)
+	return evalMasked(d, w, s, alive, out)
 }
 
-func (d *didNode) raw(w *Worker, s *Source, alive, out []uint64) error {
-	neg := d.neg
+func (d *didNode) evalUnmasked(w *Worker, s *Source, alive, out []uint64) error {
+	negated := d.negated
 	var err error
 	switch {
 	case d.min > d.max:
@@ -297,29 +307,29 @@ func (d *didNode) raw(w *Worker, s *Source, alive, out []uint64) error {
 		err = d.exists(w, s, alive, out)
 	case d.min == 0 && d.max == 0:
 		err = d.exists(w, s, alive, out)
-		neg = !neg
+		negated = !negated
 	default:
 		err = d.counts(w, s, alive, out)
 	}
-	if neg {
+	if negated {
 		kernel.NotOf(out, out, s.n)
 	}
 	return err
 }
 
-// exists finds the rows with at least one event; those not alive may be in out or not.
+// exists finds the rows with at least one event. It may set rows that are not alive.
 func (d *didNode) exists(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
 	if s.rows != nil {
-		d.existsFew(w, s, out)
+		d.existsInSelection(w, s, out)
 		return nil
 	}
 	bits := w.RowBits()
 	for _, sel := range d.each {
-		if d.byLife(w, s, sel.events[0], alive, bits) {
+		if d.byLifetime(w, s, sel.events[0], alive, bits) {
 			continue
 		}
-		if err := d.byBlocks(w, s, sel, alive, bits); err != nil {
+		if err := d.existsInBlocks(w, s, sel, alive, bits); err != nil {
 			return err
 		}
 	}
@@ -328,7 +338,8 @@ func (d *didNode) exists(w *Worker, s *Source, alive, out []uint64) error {
 	return nil
 }
 
-func (d *didNode) byBlocks(w *Worker, s *Source, sel *selector, alive []uint64, bits *[kernel.RowWords]uint64) error {
+// existsInBlocks scans the blocks of one event type, and adds the rows with a matching event to bits.
+func (d *didNode) existsInBlocks(w *Worker, s *Source, sel *selector, alive []uint64, bits *[kernel.RowWords]uint64) error {
 	defer w.Release(w.Mark())
 	pending := w.pendingOf(sel, alive)
 	left := 0 // contacts in pending
@@ -337,7 +348,7 @@ func (d *didNode) byBlocks(w *Worker, s *Source, sel *selector, alive []uint64, 
 		left = kernel.Count(pending[:len(alive)])
 	}
 	for c := w.cursorFor(sel, d.win, s.chunk, pending); (pending == nil || left > 0) && c.advance(); {
-		if c.whole() {
+		if c.selectsWholeBlock() {
 			kernel.SetRows(bits, c.block.Rows())
 			continue
 		}
@@ -355,19 +366,20 @@ func (d *didNode) byBlocks(w *Worker, s *Source, sel *selector, alive []uint64, 
 	return nil
 }
 
-// clearRows clears the contacts of some events, and returns how many of them were set.
+// clearRows clears the contacts of the given events, and returns how many of them were set.
 func clearRows(contacts *[kernel.RowWords]uint64, rows []uint16, events []uint64) (cleared int) {
 	for i := range scan.RowsOf(events) {
-		word, bit := &contacts[rows[i]>>6], rows[i]&63
+		word := &contacts[rows[i]>>6]
+		bit := rows[i] & 63
 		cleared += int(*word >> bit & 1)
 		*word &^= 1 << bit
 	}
 	return cleared
 }
 
-// mostEvents returns a number that no row's count of a selector's events in a window exceeds.
-func mostEvents(w *Worker, sel *selector, win plan.Window, chunk int) uint64 {
-	most := uint64(0)
+// maxEventsPerRow returns an upper bound for any row's number of matching events.
+func maxEventsPerRow(w *Worker, sel *selector, win plan.Window, chunk int) uint64 {
+	limit := uint64(0)
 	for _, e := range sel.events {
 		t := w.view.Tile(e, chunk)
 		if t == nil {
@@ -377,9 +389,9 @@ func mostEvents(w *Worker, sel *selector, win plan.Window, chunk int) uint64 {
 		if l := t.Life(); l != nil {
 			n = min(n, uint64(l.MaxCount()))
 		}
-		most += n
+		limit += n
 	}
-	return most
+	return limit
 }
 
 // inBlocks returns the number of events of the blocks that a window touches.
@@ -393,28 +405,28 @@ func inBlocks(t *tile.Tile, win plan.Window) (n int) {
 	return n
 }
 
-// counts finds the rows whose number of events lies in [min, max]. The counters are as wide as the
+// counts finds the rows whose number of events is in [min, max]. The counters are as wide as the
 // greatest possible count demands, so they never wrap.
 func (d *didNode) counts(w *Worker, s *Source, alive, out []uint64) error {
-	most := mostEvents(w, d.sel, d.win, s.chunk)
-	if most < d.min {
+	limit := maxEventsPerRow(w, d.sel, d.win, s.chunk)
+	if limit < d.min {
 		clear(out)
 		return nil
 	}
-	if life := lifeCounts(w, d.sel, d.win, s.chunk); life != nil {
-		d.countsByLife(w, s, life, out)
+	if lifetime := lifetimeCounts(w, d.sel, d.win, s.chunk); lifetime != nil {
+		d.countsByLifetime(w, s, lifetime, out)
 		return nil
 	}
-	acc := w.acc()
-	defer w.endAcc()
+	acc := w.pushAccumulators()
+	defer w.popAccumulators()
 	defer w.Release(w.Mark())
 	c := w.cursorFor(d.sel, d.win, s.chunk, w.wantedOf(d.sel, alive))
-	switch hi := min(d.max, most); {
-	case most <= math.MaxUint8:
+	switch hi := min(d.max, limit); {
+	case limit <= math.MaxUint8:
 		return countInto(&c, s, &acc.u8, kernel.Count8, kernel.Count8Sel, func(x []uint8) {
 			kernel.Range8(out, x, uint8(d.min), uint8(hi))
 		})
-	case most <= math.MaxUint16:
+	case limit <= math.MaxUint16:
 		return countInto(&c, s, &acc.u16, kernel.Count16, kernel.Count16Sel, func(x []uint16) {
 			kernel.Range16(out, x, uint16(d.min), uint16(hi))
 		})
@@ -425,16 +437,18 @@ func (d *didNode) counts(w *Worker, s *Source, alive, out []uint64) error {
 	}
 }
 
+// countInto counts each row's events with the kernels for one counter width, and passes the counts to test.
 func countInto[T uint8 | uint16 | uint32](c *cursor, s *Source, acc **[kernel.Rows]T,
-	all func(*[kernel.Rows]T, []uint16), some func(*[kernel.Rows]T, []uint16, []uint64), test func([]T)) error {
+	countAll func(*[kernel.Rows]T, []uint16), countSelected func(*[kernel.Rows]T, []uint16, []uint64), test func([]T)) error {
 	if *acc == nil {
 		*acc = new([kernel.Rows]T)
 	}
-	x, w := *acc, c.w
+	x := *acc
+	w := c.w
 	clear(x[:s.n]) // while the first block comes from memory
 	for c.advance() {
-		if c.whole() {
-			all(x, c.block.Rows())
+		if c.selectsWholeBlock() {
+			countAll(x, c.block.Rows())
 			continue
 		}
 		mark := w.Mark()
@@ -442,7 +456,7 @@ func countInto[T uint8 | uint16 | uint32](c *cursor, s *Source, acc **[kernel.Ro
 		if err != nil {
 			return err
 		}
-		some(x, c.block.Rows(), taken)
+		countSelected(x, c.block.Rows(), taken)
 		w.Release(mark)
 	}
 	test(x[:s.n])

@@ -1,6 +1,8 @@
 package eval
 
 import (
+	"github.com/musterdb/muster/engine/exec/eval/internal/rewrite"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
@@ -8,10 +10,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// setHolds compiles HAS with a computed text; nil if it has no node.
-func (c *compiler) setHolds(x *plan.SetHolds, in scope, neg bool) (node, error) {
-	if a := valuesOrEmpty(x.Set); a != nil && a.Value().Type().Kind == schema.KindText && !usesOf(x.Value).prop {
-		return c.condition(holdsAsDid(a, x.Value, neg), in, false)
+// setHolds compiles HAS with a computed text, or returns nil if it has no node.
+func (c *compiler) setHolds(x *plan.SetHolds, in scope, negated bool) (node, error) {
+	if a, element := vector.ElementsOf(x.Set); a != nil && !dependenciesOf(x.Value).prop {
+		value := x.Value
+		kind := element.Type().Kind
+		if digits, ok := value.(*plan.Cast); ok && kind == schema.KindInt { // integers are equal where their digits are
+			value = digits.X
+		}
+		if value.Type().Kind == kind {
+			return c.condition(rewrite.HoldsAsDid(a, element, value, negated), in, false)
+		}
 	}
 	set, ok := c.column(x.Set)
 	if !ok {
@@ -21,57 +30,38 @@ func (c *compiler) setHolds(x *plan.SetHolds, in scope, neg bool) (node, error) 
 	if value == nil || err != nil {
 		return nil, err
 	}
-	exact, err := c.rowByRow(x, neg)
+	exact, err := c.rowByRow(x, negated)
 	c.slow = true
-	return &holdsNode{set, value, neg, exact}, err
-}
-
-// valuesOrEmpty returns the aggregate of coalesce(values(…), set()), which is what HAS asks of values(…); nil for another set.
-func valuesOrEmpty(set plan.Expr) *plan.Agg {
-	call, ok := set.(*plan.Call)
-	if !ok || call.Fn != plan.FnCoalesce || len(call.Args) != 2 {
-		return nil
-	}
-	values, ok := call.Args[0].(*plan.Agg)
-	other, fixed := plan.AsConst(call.Args[1])
-	if !ok || !fixed || values.Fn != plan.AggValues || other.Value.Kind != schema.KindSet || len(other.Value.Set) > 0 {
-		return nil
-	}
-	return values
-}
-
-// holdsAsDid is true where values(…) has a text of the contact, or if neg where it is known not to. It makes no SET.
-func holdsAsDid(values *plan.Agg, text plan.Expr, neg bool) plan.Expr {
-	holds := exists(narrowed(values.Sel, &plan.Cmp{Op: plan.Eq, X: values.Value(), Y: text}), values.Window)
-	if !neg {
-		return holds
-	}
-	return both(not(&plan.IsNull{X: text}), not(holds))
+	return &holdsNode{set, value, negated, exact}, err
 }
 
 // holdsNode tests a stored SET for a text that differs from row to row.
 type holdsNode struct {
-	set   Column
-	value *Values
-	neg   bool
-	exact node // for a source whose texts have no vector
+	set      Column
+	value    *Values
+	negated  bool
+	fallback node // for a source whose texts have no vector
 }
 
-func (n *holdsNode) cost() int { return (&vectorNode{values: n.value, exact: n.exact}).cost() + 1000 }
+func (n *holdsNode) cost() int {
+	return (&vectorNode{values: n.value, fallback: n.fallback}).cost() + 1000
+}
 
 func (n *holdsNode) eval(w *Worker, s *Source, alive, out []uint64) error {
-	if clear(out); !kernel.Any(alive) {
+	clear(out)
+	if !kernel.Any(alive) {
 		return nil
 	}
 	defer w.Release(w.Mark())
 	texts, err := n.value.Read(w, s, alive)
 	if texts == nil && err == nil {
-		return n.exact.eval(w, s, alive, out)
+		return n.fallback.eval(w, s, alive, out)
 	}
 	if err != nil {
 		return err
 	}
-	sets, buf := w.Column(s, &n.set), new(column.TextBuffer)
+	sets := w.Column(s, &n.set)
+	buf := new(column.TextBuffer)
 	if sets == nil || sets.Enc() == column.AllNull {
 		return nil
 	}
@@ -80,7 +70,7 @@ func (n *holdsNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 		if s.isBlock && n.set.Props == nil {
 			row = int(s.block.Rows()[i])
 		}
-		if row < sets.Len() && !sets.Null(row) && setHasText(sets, row, texts.Text(i, buf)) != n.neg {
+		if row < sets.Len() && !sets.Null(row) && setHasText(sets, row, texts.Text(i, buf)) != n.negated {
 			out[i>>6] |= 1 << (i & 63)
 		}
 	}
@@ -88,8 +78,8 @@ func (n *holdsNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 }
 
 func setHasText(sets *column.Chunk, row int, text []byte) bool {
-	for j := range sets.SetLen(row) {
-		if sets.Dict().Text(sets.SetCode(row, j)) == string(text) {
+	for element := range sets.SetLen(row) {
+		if sets.Dict().Text(sets.SetCode(row, element)) == string(text) {
 			return true
 		}
 	}

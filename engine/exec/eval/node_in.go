@@ -12,20 +12,20 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// intsLeaf is membership of an integer column in a list of more than one span.
+// intsLeaf is IN on an integer column, for a list that is not one contiguous range.
 type intsLeaf struct {
 	Column
-	values []int64 // ascending, without repetition
-	neg    bool
+	values  []int64 // ascending, without repetition
+	negated bool
 }
 
 func (l *intsLeaf) cost() int { return 40 }
 
 func (l *intsLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
-	return evalRaw(l, w, s, alive, out)
+	return evalMasked(l, w, s, alive, out)
 }
 
-func (l *intsLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+func (l *intsLeaf) evalUnmasked(w *Worker, s *Source, alive, out []uint64) error {
 	if sparse, ok := w.sparseChunk(s, &l.Column); ok {
 		return w.testCells(l, sparse, s, alive, out)
 	}
@@ -34,10 +34,11 @@ func (l *intsLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
 		clear(out)
 		return nil
 	}
-	scan.Settle(out, s.n, c, l.test(w, out, c, alive), l.neg)
+	scan.Settle(out, s.n, c, l.test(w, out, c, alive), l.negated)
 	return nil
 }
 
+// test clips the list to the chunk's zone map, and picks a kernel by the stored width and the list's length.
 func (l *intsLeaf) test(w *Worker, out []uint64, c *column.Chunk, alive []uint64) scan.Verdict {
 	values := l.values
 	if lo, hi, ok := c.MinMax(); ok {
@@ -70,38 +71,40 @@ func (l *intsLeaf) test(w *Worker, out []uint64, c *column.Chunk, alive []uint64
 	return scan.AnyRow
 }
 
-// idNode is a contact with one of a list of ids, looked up when the program was compiled.
+// idNode matches the contacts with given ids, which were looked up at compile time.
 type idNode struct {
-	rows []uint32 // ascending
-	neg  bool
+	rows    []uint32 // ascending
+	negated bool
 }
 
-// idLists keeps long lists of ids as they are dealt to the shards, each of which compiles the statement.
+// idLists caches long id lists partitioned by shard, because every shard compiles the same statement.
 var idLists text.PerList[*storage.IDList]
 
-// inIDs compiles id IN (constants); nil if they are no texts.
-func (c *compiler) inIDs(x *plan.In, neg bool) node {
+// inIDs compiles id IN (constants), or returns nil if they are no texts.
+func (c *compiler) inIDs(x *plan.In, negated bool) node {
 	switch {
 	case x.Values[0].Kind != schema.KindText:
 		return nil
-	case neg && x.HasNull:
+	case negated && x.HasNull:
 		return constNode(false)
 	}
 	list := idLists.Of(x.Values, func() *storage.IDList {
 		return storage.NewIDListAt(len(x.Values), func(i int) string { return x.Values[i].S }, x.Rows)
 	})
-	return c.contactsAt(c.view.LookupList(list), neg)
+	return c.contactsAt(c.view.LookupList(list), negated)
 }
 
-func (c *compiler) ids(ids []string, neg bool) node { return c.contactsAt(c.view.LookupAll(ids), neg) }
-
-func (c *compiler) contactsAt(rows []uint32, neg bool) node {
-	c.own = true
-	return &idNode{rows: inOrder(rows, c.view.Chunks()), neg: neg}
+func (c *compiler) ids(ids []string, negated bool) node {
+	return c.contactsAt(c.view.LookupAll(ids), negated)
 }
 
-// inOrder sorts the rows of a view. Where they are many, bits are faster than comparisons.
-func inOrder(rows []uint32, chunks int) []uint32 {
+func (c *compiler) contactsAt(rows []uint32, negated bool) node {
+	c.viewSpecific = true
+	return &idNode{rows: sortRows(rows, c.view.Chunks()), negated: negated}
+}
+
+// sortRows sorts row numbers, through a bitmap if there are many.
+func sortRows(rows []uint32, chunks int) []uint32 {
 	if len(rows) < 64*chunks {
 		slices.Sort(rows)
 		return rows
@@ -125,7 +128,7 @@ func (l *idNode) eval(_ *Worker, s *Source, alive, out []uint64) error {
 		r := row % kernel.Rows
 		out[r>>6] |= 1 << (r & 63)
 	}
-	if l.neg {
+	if l.negated {
 		kernel.NotOf(out, out, s.n)
 	}
 	kernel.And(out, alive)
@@ -135,18 +138,18 @@ func (l *idNode) eval(_ *Worker, s *Source, alive, out []uint64) error {
 // timeLeaf is a range of the pseudo-property time of an event.
 type timeLeaf struct {
 	scan.Span
-	neg bool
+	negated bool
 }
 
 func (l *timeLeaf) cost() int { return 20 }
 
 func (l *timeLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
-	return evalRaw(l, w, s, alive, out)
+	return evalMasked(l, w, s, alive, out)
 }
 
-func (l *timeLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
+func (l *timeLeaf) evalUnmasked(w *Worker, s *Source, _, out []uint64) error {
 	EventsWithin(w, out, s.block, plan.Window{From: l.Lo, To: l.Hi})
-	if l.neg {
+	if l.negated {
 		kernel.NotOf(out, out, s.n)
 	}
 	return nil
@@ -154,24 +157,24 @@ func (l *timeLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
 
 // eventIDLeaf is equality of the pseudo-property event_id with a hash; 0 is no id, which is null.
 type eventIDLeaf struct {
-	id  uint64
-	neg bool
+	id      uint64
+	negated bool
 }
 
 func (l *eventIDLeaf) cost() int { return 40 }
 
 func (l *eventIDLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
-	return evalRaw(l, w, s, alive, out)
+	return evalMasked(l, w, s, alive, out)
 }
 
-func (l *eventIDLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
+func (l *eventIDLeaf) evalUnmasked(w *Worker, s *Source, _, out []uint64) error {
 	ids := s.block.IDs()
 	if ids == nil || l.id == 0 {
 		clear(out)
 		return nil
 	}
 	kernel.Range64(out, ids, l.id, l.id)
-	if l.neg {
+	if l.negated {
 		defer w.Release(w.Mark())
 		null := w.Words(s.n)
 		kernel.Range64(null, ids, 0, 0)

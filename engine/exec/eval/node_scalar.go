@@ -11,17 +11,17 @@ import (
 // where there is no vector path, or that gives up.
 type scalarNode struct {
 	expr   *scalar.Expr
-	events []eventsOf
+	events []timelineSpec
 	want   scalar.Tri
 }
 
-func (c *compiler) rowByRow(x plan.Expr, neg bool) (node, error) {
+func (c *compiler) rowByRow(x plan.Expr, negated bool) (node, error) {
 	e, err := scalar.Compile(x, c.env)
 	if err != nil {
 		return nil, err
 	}
-	n := &scalarNode{expr: e, want: scalar.Truth(!neg)}
-	n.events, err = c.eventsOf(usesOf(x).events)
+	n := &scalarNode{expr: e, want: scalar.Truth(!negated)}
+	n.events, err = c.timelineSpecs(dependenciesOf(x).events)
 	return n, err
 }
 
@@ -33,12 +33,12 @@ func (n *scalarNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 		return nil
 	}
 	r := Row{w: w}
-	lines, err := w.gatherAll(n.events, s, alive)
+	timelines, err := w.gatherAll(n.events, s, alive)
 	if err != nil {
 		return err
 	}
-	defer w.Free(lines)
-	r.lines = lines
+	defer w.Free(timelines)
+	r.timelines = timelines
 	for i := range scan.RowsOf(alive) {
 		r.MoveTo(s, i)
 		t, err := n.expr.Test(&r)
@@ -55,8 +55,8 @@ func (n *scalarNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return nil
 }
 
-// gatherAll collects the events that expressions need of the contacts of the rows alive.
-func (w *Worker) gatherAll(events []eventsOf, s *Source, alive []uint64) ([]*timeline, error) {
+// gatherAll gathers the timelines for the contacts of the alive rows.
+func (w *Worker) gatherAll(events []timelineSpec, s *Source, alive []uint64) ([]*timeline, error) {
 	if len(events) == 0 {
 		return nil, nil
 	}
@@ -67,13 +67,13 @@ func (w *Worker) gatherAll(events []eventsOf, s *Source, alive []uint64) ([]*tim
 		kernel.SetRowsSel(bits, s.block.Rows(), alive)
 		contacts = bits[:kernel.Words(w.view.ChunkLen(s.chunk))]
 	}
-	lines := make([]*timeline, 0, len(events))
+	timelines := make([]*timeline, 0, len(events))
 	for i := range events {
 		l, err := w.gather(&events[i], s.chunk, contacts)
 		if err != nil {
 			return nil, err
 		}
-		lines = append(lines, l)
+		timelines = append(timelines, l)
 	}
-	return lines, nil
+	return timelines, nil
 }

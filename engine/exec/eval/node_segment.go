@@ -12,36 +12,37 @@ import (
 )
 
 // member compiles membership of a static segment.
-func (c *compiler) member(x *plan.Member, in scope, neg bool) node {
-	return c.ofContact(&segmentLeaf{attr: x.Attr, until: x.Until, neg: neg}, in)
+func (c *compiler) member(x *plan.Member, in scope, negated bool) node {
+	return c.inScope(&segmentLeaf{attr: x.Attr, until: x.Until, negated: negated}, in)
 }
 
-// segmentLeaf is true of the members of a static segment, or of the others if neg. It is never unknown.
+// segmentLeaf is true of the members of a static segment, or of the others if negated. It is never unknown.
 type segmentLeaf struct {
-	attr  schema.AttrID
-	until int64 // ms: those added later are none; 0: there are no such
-	neg   bool
+	attr    schema.AttrID
+	until   int64 // in ms: members added later do not count; 0 means no limit
+	negated bool
 }
 
-// members returns the members in a chunk; nil if there are none.
+// members returns the members in a chunk, or nil if there are none.
 func (l *segmentLeaf) members(w *Worker, chunk int) *member.Chunk {
 	return w.view.Members(l.attr, chunk)
 }
 
 func (l *segmentLeaf) cost() int { return 3 }
 
-// scattered says whether members have to be put into words one by one, and are too many to be asked alone: where such a
-// segment is asked again and again its words are kept.
+// scattered reports whether a chunk stores its members as an array too long for a selection vector. Building the bitmap is
+// then slow enough to be worth caching.
 func (l *segmentLeaf) scattered(v *storage.View) bool {
 	for c := range v.Chunks() {
-		if m := v.Members(l.attr, c); m != nil && m.Len() > fewRows && m.Rows().Form == bitmap.Array {
+		m := v.Members(l.attr, c)
+		if m != nil && m.Len() > maxSelection && m.Rows().Form == bitmap.Array {
 			return true
 		}
 	}
 	return false
 }
 
-// put sets out to the members in a chunk, which there are.
+// put sets out to the members of m, which must not be nil.
 func (l *segmentLeaf) put(m *member.Chunk, out []uint64) {
 	if l.until == 0 {
 		m.Put(out)
@@ -51,10 +52,10 @@ func (l *segmentLeaf) put(m *member.Chunk, out []uint64) {
 }
 
 func (l *segmentLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
-	return evalRaw(l, w, s, alive, out)
+	return evalMasked(l, w, s, alive, out)
 }
 
-func (l *segmentLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
+func (l *segmentLeaf) evalUnmasked(w *Worker, s *Source, _, out []uint64) error {
 	switch m := l.members(w, s.chunk); {
 	case m == nil:
 		clear(out)
@@ -66,25 +67,25 @@ func (l *segmentLeaf) raw(w *Worker, s *Source, _, out []uint64) error {
 		l.put(m, all[:kernel.Words(w.view.ChunkLen(s.chunk))])
 		kernel.GatherBits(out, all, s.rows)
 	}
-	if l.neg {
+	if l.negated {
 		kernel.NotOf(out, out, s.n)
 	}
 	return nil
 }
 
-func (l *segmentLeaf) few(*Worker, *Source) bool { return true }
+func (l *segmentLeaf) supportsSelection(*Worker, *Source) bool { return true }
 
-func (l *segmentLeaf) positive() bool { return !l.neg }
+func (l *segmentLeaf) canList() bool { return !l.negated }
 
-func (l *segmentLeaf) listed() bool { return l.until == 0 }
+func (l *segmentLeaf) listIsExact() bool { return l.until == 0 }
 
-// atMost is exact but for those who were added later. More than are few are given as too many to be listed.
-func (l *segmentLeaf) atMost(w *Worker, s *Source) int {
+// estimateRows ignores until. Members have no duplicates, so more than maxSelection can never fit a selection vector.
+func (l *segmentLeaf) estimateRows(w *Worker, s *Source) int {
 	m := l.members(w, s.chunk)
 	switch {
 	case m == nil:
 		return 0
-	case m.Len() > fewRows:
+	case m.Len() > maxSelection:
 		return math.MaxInt
 	}
 	return m.Len()
@@ -105,7 +106,8 @@ func (l *segmentLeaf) list(w *Worker, s *Source, alive []uint64, buf []uint16) (
 	return rows, nil
 }
 
-// count returns how many rows of alive the leaf is true of; false if it has to look at them. All members are alive.
+// count answers from the member count if alive is the whole chunk, and otherwise returns false. Members are always live
+// contacts.
 func (l *segmentLeaf) count(w *Worker, s *Source, alive []uint64) (int, bool) {
 	if l.until != 0 || s.rows != nil || s.isBlock {
 		return 0, false
@@ -117,7 +119,7 @@ func (l *segmentLeaf) count(w *Worker, s *Source, alive []uint64) (int, bool) {
 	if m := l.members(w, s.chunk); m != nil {
 		n = m.Len()
 	}
-	if l.neg {
+	if l.negated {
 		n = w.view.ChunkLive(s.chunk) - n
 	}
 	return n, true

@@ -12,24 +12,24 @@ import (
 // setLeaf is HAS ANY, ALL or NONE of constant texts. It is never true of a null set, negated or not.
 type setLeaf struct {
 	Column
-	mode   plan.SetMode
-	values [][]byte // without repetition
-	neg    bool
+	mode    plan.SetMode
+	values  [][]byte // without repetition
+	negated bool
 }
 
 func (l *setLeaf) cost() int { return 5 + 3*len(l.values) }
 
 func (l *setLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
-	return evalRaw(l, w, s, alive, out)
+	return evalMasked(l, w, s, alive, out)
 }
 
-func (l *setLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+func (l *setLeaf) evalUnmasked(w *Worker, s *Source, alive, out []uint64) error {
 	c := w.Column(s, &l.Column)
 	if c == nil {
 		clear(out)
 		return nil
 	}
-	neg := l.neg != (l.mode == plan.SetNone)
+	negated := l.negated != (l.mode == plan.SetNone)
 	var v scan.Verdict
 	switch {
 	case c.Enc() == column.AllNull:
@@ -37,13 +37,13 @@ func (l *setLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
 	case c.Indexed():
 		v = l.testPostings(w, out, c)
 	default:
-		v = l.testLists(out, c, alive)
+		v = l.testRowByRow(out, c, alive)
 	}
-	scan.Settle(out, s.n, c, v, neg)
+	scan.Settle(out, s.n, c, v, negated)
 	return nil
 }
 
-// testPostings combines the rows kept for each value.
+// testPostings intersects or unites the posting lists of the values.
 func (l *setLeaf) testPostings(w *Worker, out []uint64, c *column.Chunk) scan.Verdict {
 	if len(l.values) == 0 {
 		return emptyHas(l.mode)
@@ -55,7 +55,7 @@ func (l *setLeaf) testPostings(w *Worker, out []uint64, c *column.Chunk) scan.Ve
 	one := w.Words(c.Len())
 	for i, p := range w.postings {
 		if i+1 < len(w.postings) {
-			w.postings[i+1].fetch()
+			w.postings[i+1].prefetch()
 		}
 		switch {
 		case i == 0:
@@ -70,8 +70,8 @@ func (l *setLeaf) testPostings(w *Worker, out []uint64, c *column.Chunk) scan.Ve
 	return scan.AnyRow
 }
 
-// find sets the worker's postings to those of the values; false if there is no row. All are looked up before any is
-// read, so that they wait for memory together.
+// find loads the values' posting lists into w.postings. It returns false if no row can match. All are looked up before any
+// is read, so that the cache misses overlap.
 func (l *setLeaf) find(w *Worker, c *column.Chunk) bool {
 	w.postings = w.postings[:0]
 	for _, text := range l.values {
@@ -85,7 +85,7 @@ func (l *setLeaf) find(w *Worker, c *column.Chunk) bool {
 	return len(w.postings) > 0
 }
 
-// emptyHas answers HAS … (): ALL holds, ANY and NONE's complement do not.
+// emptyHas returns the verdict for an empty list: true for ALL, and false for ANY. The caller negates ANY to get NONE.
 func emptyHas(mode plan.SetMode) scan.Verdict {
 	if mode == plan.SetAll {
 		return scan.AllRow
@@ -93,14 +93,14 @@ func emptyHas(mode plan.SetMode) scan.Verdict {
 	return scan.NoRow
 }
 
-// posting is the rows that have a value: as bits, as numbers, or none.
+// posting lists the rows that contain a value, as a bitmap or as row numbers. Both are nil if there are none.
 type posting struct {
 	words []uint64
 	rows  []uint16
 }
 
-// fetch has the rows brought from memory while the caller reads others.
-func (p posting) fetch() {
+// prefetch starts loading the list into the CPU cache.
+func (p posting) prefetch() {
 	kernel.Fetch(p.words)
 	kernel.Fetch(p.rows)
 }
@@ -127,8 +127,8 @@ func (p posting) setRows(out []uint64) {
 	}
 }
 
-// testLists looks at the sets of the rows alive of a chunk without postings.
-func (l *setLeaf) testLists(out []uint64, c *column.Chunk, alive []uint64) scan.Verdict {
+// testRowByRow tests the set of each alive row, in a chunk without posting lists.
+func (l *setLeaf) testRowByRow(out []uint64, c *column.Chunk, alive []uint64) scan.Verdict {
 	codes := make([]uint32, 0, len(l.values))
 	for _, text := range l.values {
 		if code, ok := c.Dict().Code(text); ok {
@@ -155,8 +155,8 @@ func (l *setLeaf) testLists(out []uint64, c *column.Chunk, alive []uint64) scan.
 
 func (l *setLeaf) has(c *column.Chunk, row int, codes []uint32) bool {
 	found := 0
-	for j := range c.SetLen(row) {
-		if slices.Contains(codes, c.SetCode(row, j)) {
+	for element := range c.SetLen(row) {
+		if slices.Contains(codes, c.SetCode(row, element)) {
 			found++
 		}
 	}

@@ -53,12 +53,12 @@ func sharedIn(t *testing.T, q *plan.Query, v *storage.View) (nodes, sums int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again := newSharing(p)
+	again := findCommonSubexprs(p)
 	if again == nil {
 		return 0, 0
 	}
-	c := &compiler{view: v, env: scalar.Env{Clock: evaltest.Clock, Zone: calendar.UTC}, again: again}
-	if _, err := c.condition(q.Where, ofContact, false); err != nil {
+	c := &compiler{view: v, env: scalar.Env{Clock: evaltest.Clock, Zone: calendar.UTC}, shared: again}
+	if _, err := c.condition(q.Where, contactScope, false); err != nil {
 		t.Fatal(err)
 	}
 	return len(again.nodes), len(again.sums)

@@ -10,17 +10,16 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// sumNode compares sum(selector.property) of INT or DECIMAL with a constant. It sums in 64 bits where the
-// chunk's bounds show that no sum can pass them, and hands other chunks to exact, which is the same
-// condition evaluated row by row.
+// sumNode compares the sum of an INT or DECIMAL property with a constant. It uses machine integers if the blocks' bounds
+// rule out overflow, and otherwise evaluates fallback row by row.
 type sumNode struct {
-	sel   *selector
-	prop  Column
-	win   plan.Window
-	span  scan.Span
-	neg   bool
-	exact node
-	slot  int // of the worker's sums, if other comparisons look at the same; else 0
+	sel      *selector
+	prop     Column
+	win      plan.Window
+	span     scan.Span
+	negated  bool
+	fallback node
+	slot     int // index in the worker's shared sums, or 0 if no other comparison reads this sum
 }
 
 func (d *sumNode) cost() int { return 150*len(d.sel.events) + d.sel.cost() }
@@ -28,20 +27,21 @@ func (d *sumNode) cost() int { return 150*len(d.sel.events) + d.sel.cost() }
 func (d *sumNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	b := d.bound(w, s)
 	if !b.fits {
-		return d.exact.eval(w, s, alive, out)
+		return d.fallback.eval(w, s, alive, out)
 	}
 	var err error
-	acc, kept := w.acc(), (*keptSums)(nil)
+	acc := w.pushAccumulators()
+	shared := (*sharedSums)(nil)
 	if d.slot > 0 {
-		kept = w.keptSums(d.slot)
-		acc = &kept.acc
+		shared = w.sharedSums(d.slot)
+		acc = &shared.acc
 	}
 	if b.narrow {
-		err = sumInto(w, d, s, alive, out, &acc.u32, kept, func(sums []uint32) { testNarrow(out, sums, d.span) })
+		err = sumInto(w, d, s, alive, out, &acc.u32, shared, func(sums []uint32) { testNarrow(out, sums, d.span) })
 	} else {
-		err = sumInto(w, d, s, alive, out, &acc.i64, kept, func(sums []int64) { kernel.RangeI64(out, sums, d.span.Lo, d.span.Hi) })
+		err = sumInto(w, d, s, alive, out, &acc.i64, shared, func(sums []int64) { kernel.RangeI64(out, sums, d.span.Lo, d.span.Hi) })
 	}
-	w.endAcc()
+	w.popAccumulators()
 	if err != nil {
 		return err
 	}
@@ -49,30 +49,34 @@ func (d *sumNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return nil
 }
 
-// sumBound is what the bounds of blocks tell of the sums of a chunk's rows.
+// sumBound bounds the sums of a chunk's rows, from block statistics alone.
 type sumBound struct {
-	most   uint64 // no sum exceeds it in magnitude, whichever events a row has
-	fits   bool   // that leaves 63 bits
-	narrow bool   // no sum is negative or passes 32 bits, since no row has so many events
+	maxAbs uint64 // bounds the magnitude of any row's sum
+	fits   bool   // every sum fits int64
+	narrow bool   // every sum fits uint32
 }
 
 func (d *sumNode) bound(w *Worker, s *Source) sumBound {
-	total, peak, least := uint64(0), uint64(0), int64(0)
+	total := uint64(0)
+	peak := uint64(0)
+	least := int64(0)
 	for c := w.cursor(d.sel, d.win, s.chunk); c.advance(); {
 		lo, hi, ok := c.block.PropBounds(d.prop.Props[c.event])
 		if !ok {
 			continue
 		}
 		one := max(magnitude(lo), magnitude(hi))
-		peak, least = max(peak, one), min(least, lo)
+		peak = max(peak, one)
+		least = min(least, lo)
 		high, add := bits.Mul64(one, uint64(c.block.Len()))
 		sum, carry := bits.Add64(total, add, 0)
-		if total = sum; high != 0 || carry != 0 || total > math.MaxInt64 {
+		total = sum
+		if high != 0 || carry != 0 || total > math.MaxInt64 {
 			return sumBound{}
 		}
 	}
-	high, most := bits.Mul64(peak, mostEvents(w, d.sel, d.win, s.chunk))
-	return sumBound{most: total, fits: true, narrow: least >= 0 && high == 0 && most <= math.MaxUint32}
+	high, limit := bits.Mul64(peak, maxEventsPerRow(w, d.sel, d.win, s.chunk))
+	return sumBound{maxAbs: total, fits: true, narrow: least >= 0 && high == 0 && limit <= math.MaxUint32}
 }
 
 func magnitude(v int64) uint64 {
@@ -82,13 +86,13 @@ func magnitude(v int64) uint64 {
 	return uint64(v)
 }
 
-// prop returns the property's values in the cursor's block, or nil. They last until the next call.
+// prop returns the property's values in the cursor's block, or nil. They are valid until the next call.
 func (w *Worker) prop(c *cursor, r *Column) *column.Chunk {
 	p, ok := r.Props[c.event]
-	if !ok || !c.block.PropInto(p, &w.term) {
+	if !ok || !c.block.PropInto(p, &w.summed) {
 		return nil
 	}
-	return &w.term
+	return &w.summed
 }
 
 // testNarrow is RangeI64 over sums that are never negative.
@@ -100,36 +104,36 @@ func testNarrow(out []uint64, sums []uint32, s scan.Span) {
 	kernel.Range32(out, sums, uint32(max(s.Lo, 0)), uint32(min(s.Hi, math.MaxUint32)))
 }
 
-// sumInto adds up, unless kept has the chunk's sums, and has test compare. Rows without a value have a sum of null; they
-// need a bit of their own only where a sum of 0 would pass.
-func sumInto[T kernel.Total](w *Worker, d *sumNode, s *Source, alive, out []uint64, acc **[kernel.Rows]T, kept *keptSums, test func([]T)) error {
+// sumInto computes the sums, unless shared has them, and passes them to test. A row without values has a null sum, which
+// must be tracked only if a sum of 0 would pass.
+func sumInto[T kernel.Total](w *Worker, d *sumNode, s *Source, alive, out []uint64, acc **[kernel.Rows]T, shared *sharedSums, test func([]T)) error {
 	defer w.Release(w.Mark())
 	if *acc == nil {
 		*acc = new([kernel.Rows]T)
 	}
 	sums := *acc
 	var seen *[kernel.RowWords]uint64
-	nulls := d.neg || d.span.Lo <= 0 && 0 <= d.span.Hi
+	nulls := d.negated || d.span.Lo <= 0 && 0 <= d.span.Hi
 	switch {
-	case kept != nil:
-		seen = &kept.seen
+	case shared != nil:
+		seen = &shared.seen
 	case nulls:
 		seen = w.RowBits()
 	}
-	if kept == nil || kept.chunk != s.chunk {
+	if shared == nil || shared.chunk != s.chunk {
 		var wanted *[kernel.RowWords]uint64
-		if kept == nil { // another comparison may be asked of other contacts
+		if shared == nil { // shared sums must cover all contacts
 			wanted = w.wantedOf(d.sel, alive)
 		}
 		if err := addAll(w, d, s, wanted, sums, seen); err != nil {
 			return err
 		}
 	}
-	if kept != nil {
-		kept.chunk = s.chunk
+	if shared != nil {
+		shared.chunk = s.chunk
 	}
 	test(sums[:s.n])
-	if d.neg {
+	if d.negated {
 		kernel.NotOf(out, out, s.n)
 	}
 	if nulls {
@@ -138,7 +142,7 @@ func sumInto[T kernel.Total](w *Worker, d *sumNode, s *Source, alive, out []uint
 	return nil
 }
 
-// addAll adds up the values of each row's events, and notes in seen, if it is not nil, who has any.
+// addAll sums the values of each row's events. If seen is not nil, it marks the rows that have a value.
 func addAll[T kernel.Total](w *Worker, d *sumNode, s *Source, wanted *[kernel.RowWords]uint64, sums *[kernel.Rows]T, seen *[kernel.RowWords]uint64) error {
 	c := w.cursorFor(d.sel, d.win, s.chunk, wanted)
 	c.reads = &d.prop
@@ -161,8 +165,9 @@ func addBlock[T kernel.Total](w *Worker, d *sumNode, c *cursor, acc *[kernel.Row
 	if col == nil || col.Enc() == column.AllNull {
 		return nil
 	}
-	rows, valid := c.block.Rows(), col.Valid()
-	if c.whole() && valid == nil && col.Enc() == column.Narrow {
+	rows := c.block.Rows()
+	valid := col.Valid()
+	if c.selectsWholeBlock() && valid == nil && col.Enc() == column.Narrow {
 		sumAll(acc, rows, col)
 		if seen != nil {
 			kernel.SetRows(seen, rows)
@@ -173,11 +178,11 @@ func addBlock[T kernel.Total](w *Worker, d *sumNode, c *cursor, acc *[kernel.Row
 	if err != nil {
 		return err
 	}
-	col = w.prop(c, &d.prop) // again: the filter may have asked for a sum itself
+	col = w.prop(c, &d.prop) // read again, because a sum in the filter may have reused the buffer
 	if valid != nil {
 		kernel.And(taken, valid)
 	}
-	sumSome(acc, rows, col, taken)
+	sumSelected(acc, rows, col, taken)
 	if seen != nil {
 		kernel.SetRowsSel(seen, rows, taken)
 	}
@@ -197,7 +202,7 @@ func sumAll[T kernel.Total](acc *[kernel.Rows]T, rows []uint16, c *column.Chunk)
 	}
 }
 
-func sumSome[T kernel.Total](acc *[kernel.Rows]T, rows []uint16, c *column.Chunk, sel []uint64) {
+func sumSelected[T kernel.Total](acc *[kernel.Rows]T, rows []uint16, c *column.Chunk, sel []uint64) {
 	if c.Enc() == column.Const {
 		kernel.SumConst(acc, rows, T(c.Base()), sel)
 		return

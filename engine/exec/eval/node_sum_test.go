@@ -28,7 +28,7 @@ func TestSumWidths(t *testing.T) {
 		for _, c := range []int64{math.MinInt64, -1, 0, 1, 5, half, math.MaxUint32 - 1, math.MaxUint32, math.MaxUint32 + 1, math.MaxInt64} {
 			for _, op := range []plan.CmpOp{plan.Lt, plan.Le, plan.Eq, plan.Ne, plan.Ge, plan.Gt} {
 				x := &plan.Cmp{Op: op, X: sumOfAmounts(), Y: evaltest.Const(evaltest.DecValue(c))}
-				got := evaluate(t, &s.View, x)
+				got := matchingIDs(t, &s.View, x)
 				for i, amounts := range rows {
 					if want := sumHolds(amounts, op, c); got[strconv.Itoa(i)] != want {
 						t.Errorf("sum of %d, op %d, %d: %v", amounts, op, c, !want)

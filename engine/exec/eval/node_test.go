@@ -72,7 +72,7 @@ func TestVectorPaths(t *testing.T) {
 		exists(&plan.Selector{Events: buy.Events, Filter: cmp(evaltest.Attr(evaltest.AttrSmall), one)}, evaltest.Within(3)),
 	} {
 		for _, neg := range []bool{false, true} {
-			n, err := c.condition(x, ofContact, neg)
+			n, err := c.condition(x, contactScope, neg)
 			if err != nil || fallsBack(n) {
 				t.Errorf("%s has no vector path (%v)", evaltest.Show(x), err)
 			}
@@ -123,7 +123,7 @@ func TestCountersNeverWrap(t *testing.T) {
 			if n == 1 {
 				continue
 			}
-			got := evaluate(t, &s.View, did(evaltest.EventRare, evaltest.Within(3650), c.least, c.most))
+			got := matchingIDs(t, &s.View, did(evaltest.EventRare, evaltest.Within(3650), c.least, c.most))
 			if uint64(len(got)) != c.want {
 				t.Errorf("%d events: between %d and %d gives %d contacts, want %d", n, c.least, c.most, len(got), c.want)
 			}
@@ -151,7 +151,7 @@ func TestSumEscapes(t *testing.T) {
 		v    int64
 		want string
 	}{{plan.Gt, math.MaxInt64, "high"}, {plan.Lt, math.MinInt64, "low"}, {plan.Eq, 11, "small"}} {
-		got := evaluate(t, &s.View, &plan.Cmp{Op: c.op, X: sum, Y: evaltest.Const(evaltest.IntValue(schema.KindInt, c.v))})
+		got := matchingIDs(t, &s.View, &plan.Cmp{Op: c.op, X: sum, Y: evaltest.Const(evaltest.IntValue(schema.KindInt, c.v))})
 		if len(got) != 1 || !got[c.want] {
 			t.Errorf("sum op%d %d gives %v, want %s", c.op, c.v, got, c.want)
 		}

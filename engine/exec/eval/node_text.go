@@ -15,11 +15,11 @@ import (
 // textLeaf tests a TEXT column.
 type textLeaf struct {
 	Column
-	test *text.Test
-	neg  bool
-	// manyValues says that the column is a property with so many values that they are tested as events show them.
+	test    *text.Test
+	negated bool
+	// manyValues is set for a property whose dictionary is so large that texts are tested lazily, as their codes occur.
 	manyValues bool
-	filters    atomic.Pointer[dictFilters] // one for each dictionary met: shards and event types may have their own
+	filters    atomic.Pointer[dictFilters] // one for each dictionary seen, since shards and event types may have their own
 }
 
 // dictFilters is a list that grows at its head, so that workers add to it without a lock.
@@ -28,8 +28,8 @@ type dictFilters struct {
 	next   *dictFilters
 }
 
-func (c *compiler) textLeaf(col Column, test *text.Test, neg bool) *textLeaf {
-	l := &textLeaf{Column: col, test: test, neg: neg}
+func (c *compiler) textLeaf(col Column, test *text.Test, negated bool) *textLeaf {
+	l := &textLeaf{Column: col, test: test, negated: negated}
 	for event, prop := range col.Props {
 		if d := c.view.Events.Texts(event, prop); d != nil && d.Len() > scan.ManyTexts {
 			l.manyValues = true
@@ -51,15 +51,15 @@ func (l *textLeaf) cost() int {
 // maxLookedUp is the length up to which a list is looked up in a dictionary before any block is read.
 const maxLookedUp = 64
 
-// ruledOut says that a condition is true of no event of a type, since it asks for some of very many texts, and the view has none of
-// them. The id of an order or a request is in one shard, and the others then read no block.
+// ruledOut reports whether no event of a type can match, because the condition requires texts that the shard's large
+// dictionary lacks. An order id, for example, is in one shard, and the others then read no block.
 func ruledOut(condition node, v *storage.View, event schema.EventID) bool {
 	switch n := condition.(type) {
 	case *andNode:
 		return slices.ContainsFunc(n.terms, func(term node) bool { return ruledOut(term, v, event) })
 	case *textLeaf:
 		list := n.test.List()
-		if !n.manyValues || n.neg || list == nil || len(list.Texts()) > maxLookedUp {
+		if !n.manyValues || n.negated || list == nil || len(list.Texts()) > maxLookedUp {
 			return false
 		}
 		d := v.Events.Texts(event, n.Props[event])
@@ -109,12 +109,12 @@ func (l *textLeaf) testCodes(w *Worker, s *Source, c *column.Chunk, alive, out [
 	if err != nil {
 		return scan.NoRow, err
 	}
-	if f.Set() == nil && l.paysToComplete(w, s, f, kernel.Count(alive)) {
+	if f.Set() == nil && l.shouldTestWholeDictionary(w, s, f, kernel.Count(alive)) {
 		if _, err := f.Complete(w.ctx, &w.Stack); err != nil {
 			return scan.NoRow, err
 		}
 	}
-	if f.Set() == nil && paysToTestAhead(w, s, f, alive) {
+	if f.Set() == nil && shouldTestAhead(w, s, f, alive) {
 		if err := l.testAhead(w, s, f); err != nil {
 			return scan.NoRow, err
 		}
@@ -122,10 +122,11 @@ func (l *textLeaf) testCodes(w *Worker, s *Source, c *column.Chunk, alive, out [
 	return f.Test(w.ctx, &w.Stack, out, c, alive)
 }
 
-// paysToTestAhead says, once a chunk at most, that the texts of a block's whole walk will be needed: most of the block's events, and
-// more than a few, are asked, and no LIMIT may end the walk.
-func paysToTestAhead(w *Worker, s *Source, f *scan.DictFilter, alive []uint64) bool {
-	q, walk := w.prog.Query(), &s.walk
+// shouldTestAhead reports whether to test the texts of the whole scan in one batch. That is likely to pay if most of this
+// block's events are alive and no LIMIT can end the scan. It is true at most once for each chunk.
+func shouldTestAhead(w *Worker, s *Source, f *scan.DictFilter, alive []uint64) bool {
+	q := w.prog.Query()
+	walk := &s.walk
 	mayEndEarly := q != nil && q.From != 0 && !q.Grouped && q.Limit >= 0
 	if walk.sel == nil || mayEndEarly || w.testedAhead[f] == s.chunk+1 {
 		return false
@@ -133,17 +134,17 @@ func paysToTestAhead(w *Worker, s *Source, f *scan.DictFilter, alive []uint64) b
 	defer w.Release(w.Mark())
 	within := w.Words(s.n)
 	EventsWithin(w, within, s.block, walk.win)
-	if asked := kernel.Count(alive); asked < 16 || 4*asked < 3*kernel.Count(within) {
+	if pending := kernel.Count(alive); pending < 16 || 4*pending < 3*kernel.Count(within) {
 		return false
 	}
 	if w.testedAhead == nil {
 		w.testedAhead = map[*scan.DictFilter]int{}
 	}
 	w.testedAhead[f] = s.chunk + 1
-	return f.PaysToTestAhead(walk.sel.about(w, walk.win, s.chunk))
+	return f.PaysToTestAhead(walk.sel.estimateEvents(w, walk.win, s.chunk))
 }
 
-// testAhead tests the texts of all events of a block's walk.
+// testAhead tests the texts of all events in the scan that the block belongs to.
 func (l *textLeaf) testAhead(w *Worker, s *Source, f *scan.DictFilter) error {
 	walk := s.walk
 	return f.TestAhead(w.ctx, &w.Stack, func(yield func(*column.Chunk, []uint64) bool) {
@@ -167,9 +168,9 @@ func (l *textLeaf) testAhead(w *Worker, s *Source, f *scan.DictFilter) error {
 	})
 }
 
-// paysToComplete says whether testing all texts costs less than testing those that rows will show, if the other sources are asked
-// of as many rows as this one.
-func (l *textLeaf) paysToComplete(w *Worker, s *Source, f *scan.DictFilter, rows int) bool {
+// shouldTestWholeDictionary reports whether that is cheaper than testing lazily, assuming that other sources have as many
+// alive rows as this one.
+func (l *textLeaf) shouldTestWholeDictionary(w *Worker, s *Source, f *scan.DictFilter, rows int) bool {
 	texts := f.Dict().Len()
 	if l.Props == nil { // an attribute has no window, so most of its texts will come
 		return 2*rows*w.view.Chunks() >= texts
@@ -177,15 +178,15 @@ func (l *textLeaf) paysToComplete(w *Worker, s *Source, f *scan.DictFilter, rows
 	if s.walk.sel == nil || !f.ComparesPacked() {
 		return false
 	}
-	events := s.walk.sel.about(w, s.walk.win, s.chunk) / len(s.walk.sel.events) * w.view.Chunks()
+	events := s.walk.sel.estimateEvents(w, s.walk.win, s.chunk) / len(s.walk.sel.events) * w.view.Chunks()
 	return float64(events)*float64(rows)/float64(s.n) >= 1.25*float64(texts)
 }
 
 func (l *textLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
-	return evalRaw(l, w, s, alive, out)
+	return evalMasked(l, w, s, alive, out)
 }
 
-func (l *textLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
+func (l *textLeaf) evalUnmasked(w *Worker, s *Source, alive, out []uint64) error {
 	if sparse, ok := w.sparseChunk(s, &l.Column); ok {
 		return w.testCells(l, sparse, s, alive, out)
 	}
@@ -210,14 +211,14 @@ func (l *textLeaf) raw(w *Worker, s *Source, alive, out []uint64) error {
 			return err
 		}
 	}
-	scan.Settle(out, s.n, c, v, l.neg)
+	scan.Settle(out, s.n, c, v, l.negated)
 	return nil
 }
 
 // idTextLeaf tests the contact's id as a text.
 type idTextLeaf struct {
-	test *text.Test
-	neg  bool
+	test    *text.Test
+	negated bool
 }
 
 func (l *idTextLeaf) cost() int { return 400 }
@@ -229,7 +230,7 @@ func (l *idTextLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	} else {
 		err = l.testNumbers(w, ids, alive, out)
 	}
-	if l.neg {
+	if l.negated {
 		kernel.NotOf(out, out, s.n)
 	}
 	kernel.And(out, alive)
@@ -242,7 +243,8 @@ func (l *idTextLeaf) testNumbers(w *Worker, ids *storage.IDs, alive, out []uint6
 	var id []byte
 	buffers := w.Texts()
 	for row := range scan.RowsOf(alive) {
-		if id = ids.Append(id[:0], row); l.test.Passes(buffers, id) {
+		id = ids.Append(id[:0], row)
+		if l.test.Passes(buffers, id) {
 			out[row>>6] |= 1 << (row & 63)
 		}
 	}

@@ -5,41 +5,40 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// isTrue compiles a set of contacts given by a condition, whose complement takes in the rows of which the
-// condition is unknown.
-func (c *compiler) isTrue(x *plan.IsTrue, in scope, neg bool) (node, error) {
-	n, err := c.whole(x.X, false)
+// isTrue compiles x IS TRUE, as used for a segment. Its negation includes the rows for which x is unknown.
+func (c *compiler) isTrue(x *plan.IsTrue, in scope, negated bool) (node, error) {
+	n, err := c.cachedCondition(x.X, false)
 	if err != nil {
 		return nil, err
 	}
 	switch k, isConst := n.(constNode); {
 	case isConst:
-		n = constNode(bool(k) != neg)
-	case neg:
+		n = constNode(bool(k) != negated)
+	case negated:
 		n = &complementNode{n}
 	}
-	return c.ofContact(n, in), nil
+	return c.inScope(n, in), nil
 }
 
-// ofContact asks a condition over contacts of what the scope holds.
-func (c *compiler) ofContact(n node, in scope) node {
-	if _, isConst := n.(constNode); in == ofContact || isConst {
+// inScope adapts a condition on contacts to the scope.
+func (c *compiler) inScope(n node, in scope) node {
+	if _, isConst := n.(constNode); in == contactScope || isConst {
 		return n
 	}
 	return c.gather(n)
 }
 
-// complementNode is true of the rows alive of which another condition is not.
-type complementNode struct{ of node }
+// complementNode matches the alive rows that inner does not match.
+type complementNode struct{ inner node }
 
-func (n *complementNode) cost() int { return n.of.cost() }
+func (n *complementNode) cost() int { return n.inner.cost() }
 
-func (n *complementNode) few(*Worker, *Source) bool { return true }
+func (n *complementNode) supportsSelection(*Worker, *Source) bool { return true }
 
 func (n *complementNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
 	is := w.Words(s.n)
-	if err := ask(n.of, w, s, alive, is); err != nil {
+	if err := evaluate(n.inner, w, s, alive, is); err != nil {
 		return err
 	}
 	copy(out, alive)
@@ -47,7 +46,7 @@ func (n *complementNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return nil
 }
 
-// NeverUnknown says of some conditions that they are never unknown.
+// NeverUnknown reports whether x is certain to be true or false. It is conservative.
 func (b *Builder) NeverUnknown(x plan.Expr) bool { return b.c.neverUnknown(x) }
 
 func (c *compiler) neverUnknown(x plan.Expr) bool {

@@ -8,32 +8,33 @@ import (
 
 // vectorNode evaluates any condition on vectors. It is used where no node reads the stored form directly.
 type vectorNode struct {
-	values *Values
-	want   bool
-	exact  node // the same row by row, for a source that has no vector
+	values   *Values
+	want     bool
+	fallback node // the same row by row, for a source that has no vector
 }
 
-// general compiles a condition for which there is no node of its own.
-func (c *compiler) general(x plan.Expr, in scope, neg bool) (node, error) {
+// general compiles a condition without a specialised node: on vectors if possible, with a row-by-row fallback.
+func (c *compiler) general(x plan.Expr, in scope, negated bool) (node, error) {
 	var values *Values
 	if isAggregate(x) || !vector.IsInput(x) { // other inputs are read through a node
 		var err error
-		if values, err = c.values(x, in, c.env); err != nil {
+		values, err = c.values(x, in, c.env)
+		if err != nil {
 			return nil, err
 		}
 	}
-	exact, err := c.rowByRow(x, neg)
+	fallback, err := c.rowByRow(x, negated)
 	if values == nil || values.byRow {
-		c.byRows++
+		c.rowByRowTerms++
 		c.slow = true
 	}
 	if values == nil || err != nil {
-		return exact, err
+		return fallback, err
 	}
-	return &vectorNode{values: values, want: !neg, exact: exact}, nil
+	return &vectorNode{values: values, want: !negated, fallback: fallback}, nil
 }
 
-// isAggregate says whether an expression is an aggregate of a contact's events, which may name the row.
+// isAggregate reports whether an expression is an aggregate of a contact's events, which may name the row.
 func isAggregate(x plan.Expr) bool {
 	if r, ok := x.(*plan.Related); ok {
 		x = r.X
@@ -48,12 +49,14 @@ func (n *vectorNode) cost() int {
 		cost += in.cost()
 	}
 	if n.values.byRow {
-		cost += n.exact.cost()
+		cost += n.fallback.cost()
 	}
 	return cost
 }
 
-func (n *vectorNode) few(w *Worker, s *Source) bool { return n.values.few(w, s) }
+func (n *vectorNode) supportsSelection(w *Worker, s *Source) bool {
+	return n.values.supportsSelection(w, s)
+}
 
 func (n *vectorNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	if !kernel.Any(alive) {
@@ -63,5 +66,5 @@ func (n *vectorNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	if done, err := n.values.test(w, s, alive, n.want, out); done || err != nil {
 		return err
 	}
-	return ask(n.exact, w, s, alive, out)
+	return evaluate(n.fallback, w, s, alive, out)
 }

@@ -12,27 +12,34 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// By is a condition over contacts and an expression of those for which it is true, compiled for one shard's view:
-// what ranks a population there. It is immutable; goroutines that use it at once have a ByWorker each.
+// By is the population and the sort expression of a ranking (AMONG … BY …), compiled for one shard's view. It is
+// immutable, and each goroutine needs its own ByWorker.
 type By struct {
 	prog   *Program
 	expr   Expr
-	values *Values // nil: row by row
+	values *Values // nil means row by row
 }
 
-// CompileBy compiles a condition, nil for all contacts, and an expression of a statement whose relatives before
-// those at hand came to known.
+// CompileBy compiles the population among (nil for all contacts) and the expression by. known holds the statement's earlier
+// relatives.
 func CompileBy(q *plan.Query, among, by plan.Expr, sch *schema.Schema, v *storage.View, known Known) (*By, error) {
 	inner := &plan.Query{
-		Base: q.Base, Schema: q.Schema, Clock: q.Clock, Zone: q.Zone, Where: among,
-		Items: []plan.Item{{X: by}}, Visible: 1, Limit: -1,
+		Base:    q.Base,
+		Schema:  q.Schema,
+		Clock:   q.Clock,
+		Zone:    q.Zone,
+		Where:   among,
+		Items:   []plan.Item{{X: by}},
+		Visible: 1,
+		Limit:   -1,
 	}
 	build, err := NewBuilder(inner, sch, v, known, nil)
 	if err != nil {
 		return nil, err
 	}
 	b := &By{}
-	if b.expr, err = build.Expr(by); err != nil {
+	b.expr, err = build.Expr(by)
+	if err != nil {
 		return nil, answer.Failure(err)
 	}
 	b.values, err = build.Values(by)
@@ -49,16 +56,17 @@ type ByWorker struct {
 // Worker returns a worker, to be closed.
 func (b *By) Worker() *ByWorker { return &ByWorker{Worker: b.prog.Worker(), by: b} }
 
-// Stored says whether the expression is a column. Narrow integers of its vectors then last as long as the view.
-func (b *By) Stored() bool {
-	if b.values == nil {
+// Stored reports whether the narrow integers of a chunk's vector last as long as the view. They do if the expression is a column, unless the
+// chunk is sparse: that is expanded in the worker's memory.
+func (w *ByWorker) Stored(chunk int) bool {
+	if w.by.values == nil {
 		return false
 	}
-	_, ok := b.values.Column()
-	return ok
+	stored, ok := w.by.values.Column()
+	return ok && !w.view.AttrChunk(stored.Attr, chunk).Sparse()
 }
 
-// Vector returns the values of some rows of a chunk, which last until the worker's next run. nil means that they must be
+// Vector returns the values of the given rows of a chunk, which are valid until the worker's next run. nil means that they must be
 // evaluated row by row: Each.
 func (w *ByWorker) Vector(ctx context.Context, chunk int, rows []uint64) (*vector.Vector, error) {
 	if err := w.Begin(ctx); err != nil || w.by.values == nil {
@@ -69,7 +77,7 @@ func (w *ByWorker) Vector(ctx context.Context, chunk int, rows []uint64) (*vecto
 	return v, answer.Failure(err)
 }
 
-// Each calls f with the values of some rows of a chunk that are not null, one after the other. f's error ends it
+// Each calls f with the values of the given rows of a chunk that are not null, one after the other. f's error ends it
 // and is returned as it is.
 func (w *ByWorker) Each(ctx context.Context, chunk int, rows []uint64, f func(row int, v scalar.Value) error) error {
 	values, err := w.Vector(ctx, chunk, rows)
@@ -100,12 +108,12 @@ func (w *ByWorker) Each(ctx context.Context, chunk int, rows []uint64, f func(ro
 
 func (w *ByWorker) each(chunk int, rows []uint64, f func(row int, v scalar.Value) error) error {
 	s := Source{n: w.view.ChunkLen(chunk), chunk: chunk}
-	lines, err := w.AppendTimelines(nil, &w.by.expr, &s, rows)
+	timelines, err := w.AppendTimelines(nil, &w.by.expr, &s, rows)
 	if err != nil {
 		return err
 	}
-	defer w.Free(lines)
-	r := Row{w: w.Worker, lines: lines}
+	defer w.Free(timelines)
+	r := Row{w: w.Worker, timelines: timelines}
 	for i := range scan.RowsOf(rows) {
 		r.MoveTo(&s, i)
 		v, err := w.by.expr.Scalar.Value(&r)

@@ -17,38 +17,38 @@ import (
 // Program is the condition of a statement, compiled for one shard's view, and valid as long as that. It is immutable once
 // its budget is set; goroutines that evaluate it at once have a Worker each.
 type Program struct {
-	query  *plan.Query
-	schema *schema.Schema
-	view   *storage.View
-	env    scalar.Env
-	known  Known
-	leaves *cache.Set
-	where  node
-	from   [1]schema.EventID // the statement's event type, 0 for contacts
-	reach  reach             // of a statement over an event type
-	memos  int
-	budget int64
-	slow   bool // evaluation may take long
-	own    bool // it is of no use to other shards
+	query        *plan.Query
+	schema       *schema.Schema
+	view         *storage.View
+	env          scalar.Env
+	known        Known
+	resultCache  *cache.Set
+	where        node
+	from         [1]schema.EventID // the statement's event type, 0 for contacts
+	scanRange    scanRange         // of a statement over an event type
+	memos        int
+	budget       int64
+	slow         bool // evaluation may take long
+	viewSpecific bool // other shards cannot reuse it
 
 	relations map[*plan.Related]*related
 }
 
 // Compile prepares a bound statement's condition for a shard. Errors are *diag.Error: a plan that this version cannot
-// evaluate, a pattern that is too long, or a CONFLICT where the schema has changed since the plan was bound. A
-// plan with relatives needs what they came to: CompileKnowing.
+// evaluate, a pattern that is too long, or a CONFLICT if the schema has changed since binding. For a plan with relatives,
+// use CompileWithRelatives.
 func Compile(q *plan.Query, sch *schema.Schema, v *storage.View) (*Program, error) {
-	return CompileKnowing(q, sch, v, nil)
+	return CompileWithRelatives(q, sch, v, nil)
 }
 
-// CompileKnowing is Compile of a plan whose relatives came to known, for this very view.
-func CompileKnowing(q *plan.Query, sch *schema.Schema, v *storage.View, known Known) (*Program, error) {
-	return CompileKeeping(q, sch, v, known, nil)
+// CompileWithRelatives is like Compile, with the relatives that were computed for the same view.
+func CompileWithRelatives(q *plan.Query, sch *schema.Schema, v *storage.View, known Known) (*Program, error) {
+	return CompileWithCache(q, sch, v, known, nil)
 }
 
-// CompileKeeping is CompileKnowing of a program that keeps, and uses, answers in the shard's leaves.
-func CompileKeeping(q *plan.Query, sch *schema.Schema, v *storage.View, known Known, leaves *cache.Set) (*Program, error) {
-	b, err := NewBuilder(q, sch, v, known, leaves)
+// CompileWithCache is like CompileWithRelatives, and also reads and fills the shard's result cache.
+func CompileWithCache(q *plan.Query, sch *schema.Schema, v *storage.View, known Known, resultCache *cache.Set) (*Program, error) {
+	b, err := NewBuilder(q, sch, v, known, resultCache)
 	if err != nil {
 		return nil, err
 	}
@@ -59,14 +59,14 @@ func (p *Program) compileWhere(c *compiler) error {
 	where := p.query.Where
 	var terms []node
 	if p.query.From != 0 {
-		where, terms, p.reach = c.narrow(p.query)
+		where, terms, p.scanRange = c.pushDown(p.query)
 	}
 	if where != nil {
-		ask := c.condition
-		if c.keep != nil && p.query.From == 0 && worthKeeping(p.query) {
-			ask = func(x plan.Expr, _ scope, neg bool) (node, error) { return c.whole(x, neg) }
+		compile := c.condition
+		if c.cache != nil && p.query.From == 0 && worthCaching(p.query) {
+			compile = func(x plan.Expr, _ scope, negated bool) (node, error) { return c.cachedCondition(x, negated) }
 		}
-		n, err := ask(where, p.scope(), false)
+		n, err := compile(where, p.scope(), false)
 		if err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (p *Program) compileWhere(c *compiler) error {
 	}
 	p.where = andOf(terms)
 	if p.query.From != 0 && ruledOut(p.where, p.view, p.query.From) {
-		p.reach.keep(nil)
+		p.scanRange.restrictTo(nil)
 	}
 	return nil
 }
@@ -96,12 +96,12 @@ func (p *Program) Env() scalar.Env { return p.env }
 
 func (p *Program) scope() scope {
 	if p.query.From != 0 {
-		return ofEvent
+		return eventScope
 	}
-	return ofContact
+	return contactScope
 }
 
-// MayTakeLong says whether a chunk may take more than a fraction of a millisecond: a term is evaluated row by row, reads
+// MayTakeLong reports whether a chunk may take more than a fraction of a millisecond: a term is evaluated row by row, reads
 // plain texts, or is an aggregate other than a count, a sum or the time of the last event.
 func (p *Program) MayTakeLong() bool { return p.slow }
 
@@ -132,7 +132,7 @@ func (w *Worker) Count(ctx context.Context, chunk int) (uint64, error) {
 	}
 	total := uint64(0)
 	for c := w.Sources(chunk); c.Next(); {
-		known, ok, err := w.tally(c.src)
+		known, ok, err := w.countFromHistogram(c.src)
 		if err != nil {
 			return 0, answer.Failure(err)
 		}
@@ -171,39 +171,42 @@ func (w *Worker) Bits(ctx context.Context, chunk int, out []uint64) error {
 	if err := w.Begin(ctx); err != nil {
 		return err
 	}
-	s := w.source()
-	defer w.endSource()
+	s := w.pushSource()
+	defer w.popSource()
 	*s = Source{n: w.view.ChunkLen(chunk), chunk: chunk}
 	return answer.Failure(w.prog.where.eval(w, s, w.alive(chunk), out[:kernel.Words(s.n)]))
 }
 
 // Reserve counts bytes against the budget, and reserves them from the statement's account.
 func (w *Worker) Reserve(bytes int64) error {
-	if w.used += bytes; w.used+w.held > w.prog.budget {
+	w.usedBytes += bytes
+	if w.usedBytes+w.indexBytes > w.prog.budget {
 		return diag.New(diag.Limit, diag.Span{}, "the statement needs more than its %d MiB of memory", w.prog.budget>>20).
 			WithHint("narrow the condition, or shorten the windows")
 	}
-	if w.lease.Covers(w.used + w.held) {
+	if w.lease.Covers(w.usedBytes + w.indexBytes) {
 		return nil
 	}
 	w.lease.Account = reserve.From(w.ctx)
-	return w.lease.Cover(w.used + w.held)
+	return w.lease.Cover(w.usedBytes + w.indexBytes)
 }
 
-// hasRoomFor says whether so many bytes, which only save time, leave half of the budget.
-func (w *Worker) hasRoomFor(bytes int64) bool { return w.used+w.held+bytes <= w.prog.budget/2 }
+// hasRoomFor reports whether an optional allocation would leave at least half of the budget free.
+func (w *Worker) hasRoomFor(bytes int64) bool {
+	return w.usedBytes+w.indexBytes+bytes <= w.prog.budget/2
+}
 
-// Unreserve takes back what Reserve counted.
-func (w *Worker) Unreserve(bytes int64) { w.used -= bytes }
+// Unreserve undoes Reserve.
+func (w *Worker) Unreserve(bytes int64) { w.usedBytes -= bytes }
 
 // Err returns the error of the context of the worker's run.
 func (w *Worker) Err() error { return w.ctx.Err() }
 
-// yieldEvery is the number of checks between two calls of the context's Err, which may let other statements go first.
+// yieldEvery is the number of checks between calls of the context's Err, which may yield to other statements.
 const yieldEvery = 64
 
-// Check returns the error of the context once that has ended. It takes a few nanoseconds, so callers ask after each row that is
-// evaluated by itself and after each block, whatever these cost.
+// Check returns the context's error if it is cancelled. It takes a few nanoseconds, so callers use it after every block, and
+// every row of the row-by-row path.
 func (w *Worker) Check() error {
 	w.steps++
 	if w.steps%yieldEvery == 0 {
@@ -212,7 +215,7 @@ func (w *Worker) Check() error {
 	return w.stopped()
 }
 
-// stopped is Check for a place at which no other statement may go first.
+// stopped is like Check, but never yields.
 func (w *Worker) stopped() error {
 	select {
 	case <-w.done:

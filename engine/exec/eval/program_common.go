@@ -8,36 +8,36 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Common is a COUNT over contacts that is asked of many shards. Most conditions look the same in each of them: what
-// differs, as the codes of texts do, is found when a chunk is asked. Such a condition is compiled for the shard that
-// comes first, and taken over for the others. It is safe for concurrent use.
+// Common compiles a COUNT over contacts once for many shards. Most programs do not depend on the shard, because details such
+// as dictionary codes are resolved during evaluation. It is safe for concurrent use.
 type Common struct {
-	query  *plan.Query
-	schema *schema.Schema
-	keeps  bool
+	query     *plan.Query
+	schema    *schema.Schema
+	cacheable bool
 
 	mu      sync.Mutex
 	program *Program // of the shard that came first
 }
 
-// NewCommon returns a plan that is yet to be compiled, nil if it is another kind of question.
+// NewCommon returns nil unless q is a COUNT over contacts without relatives.
 func NewCommon(q *plan.Query, sch *schema.Schema) *Common {
 	if !q.Count || q.From != 0 || len(q.Relatives) > 0 {
 		return nil
 	}
-	return &Common{query: q, schema: sch, keeps: q.Where != nil && worthKeeping(q)}
+	return &Common{query: q, schema: sch, cacheable: q.Where != nil && worthCaching(q)}
 }
 
-// Keeps says whether shards may keep the answer, and so need programs of their own where they do.
-func (c *Common) Keeps() bool { return c.keeps }
+// Cacheable reports whether the result may be cached. A shard that caches it needs its own program.
+func (c *Common) Cacheable() bool { return c.cacheable }
 
 // Compile returns the program for a shard's view, as the function Compile does.
 func (c *Common) Compile(v *storage.View) (*Program, error) {
+	// Compiling again is faster than waiting for another shard.
 	if !c.mu.TryLock() {
 		return Compile(c.query, c.schema, v)
 	}
 	defer c.mu.Unlock()
-	if c.program == nil || c.program.own {
+	if c.program == nil || c.program.viewSpecific {
 		p, err := Compile(c.query, c.schema, v)
 		c.program = p
 		return p, err

@@ -6,9 +6,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// CheckSchema refuses a plan that was bound before a change of the schema took away what it asks for: the
-// blocks may still hold values of a dropped property, but not its dictionary. A shard that is behind the
-// plan's schema has nothing of what it lacks, which is null.
+// CheckSchema returns a CONFLICT if a plan uses a column that was dropped after it was bound. Blocks may still hold a
+// dropped property's values, but not its dictionary. If the shard's schema is older than the plan's, missing columns just
+// read as null.
 func CheckSchema(q *plan.Query, now *schema.Schema) error {
 	if q.Schema >= now.Version {
 		return nil
@@ -18,8 +18,8 @@ func CheckSchema(q *plan.Query, now *schema.Schema) error {
 	return c.err
 }
 
-// CheckShown refuses to show a contact under a schema of before, where attributes or properties are gone since: their
-// values may be there under another id.
+// CheckShown returns a CONFLICT if any attribute or property of sch has been dropped since. Its values may now be stored
+// under another id.
 func CheckShown(sch, now *schema.Schema) error {
 	if sch.Version >= now.Version {
 		return nil

@@ -37,13 +37,14 @@ func valueAt(c *column.Chunk, i int) schema.Value {
 // setAt returns the texts of row i, sorted bytewise.
 func setAt(c *column.Chunk, i int) []string {
 	texts := make([]string, c.SetLen(i))
-	for j := range texts {
-		texts[j] = c.Dict().Text(c.SetCode(i, j))
+	for element := range texts {
+		texts[element] = c.Dict().Text(c.SetCode(i, element))
 	}
 	return scalar.NewSet(texts).Set
 }
 
-// attrAt returns an attribute of a contact; of the hidden one of a static segment the instant of adding.
+// attrAt returns an attribute of a contact. The hidden attribute of a static segment is the time at which the contact was
+// added.
 func attrAt(v *storage.View, id schema.AttrID, chunk, row int) schema.Value {
 	if id == schema.AttrIDOf {
 		return schema.Value{Kind: schema.KindText, S: string(v.ID(rowNumber(chunk, row)))}
@@ -56,17 +57,18 @@ func attrAt(v *storage.View, id schema.AttrID, chunk, row int) schema.Value {
 
 func rowNumber(chunk, row int) uint32 { return uint32(chunk)*kernel.Rows + uint32(row) }
 
-// propCell keeps the property column that was asked for last: rows are asked one after the other.
-type propCell struct {
+// propCache holds the most recently read property column, because consecutive rows usually need the same one.
+type propCache struct {
 	block tile.Block
 	id    schema.PropID
 	ok    bool
 	chunk column.Chunk
 }
 
-func (c *propCell) at(b tile.Block, id schema.PropID) *column.Chunk {
+func (c *propCache) at(b tile.Block, id schema.PropID) *column.Chunk {
 	if c.block != b || c.id != id {
-		c.block, c.id = b, id
+		c.block = b
+		c.id = id
 		c.ok = b.PropInto(id, &c.chunk)
 	}
 	if !c.ok {
@@ -96,11 +98,11 @@ func (w *Worker) propAt(p *plan.Prop, event schema.EventID, b tile.Block, chunk,
 
 // Row is the scalar.Row of a contact, or of an event with its contact.
 type Row struct {
-	w     *Worker
-	chunk int
-	row   int // of the contact in the chunk
-	lines []*timeline
-	some  []moment // scratch of within
+	w         *Worker
+	chunk     int
+	row       int // of the contact in the chunk
+	timelines []*timeline
+	inWindow  []timedEvent // scratch of within
 
 	aggregator scalar.Aggregator
 
@@ -114,8 +116,12 @@ var _ scalar.HistoryRow = (*Row)(nil)
 
 // MoveTo moves to row or event i of a source.
 func (r *Row) MoveTo(s *Source, i int) {
-	r.chunk, r.row, r.i = s.chunk, i, i
-	r.isEvent, r.event, r.block = s.isBlock, s.event, s.block
+	r.chunk = s.chunk
+	r.row = i
+	r.i = i
+	r.isEvent = s.isBlock
+	r.event = s.event
+	r.block = s.block
 	if s.isBlock {
 		r.row = int(s.block.Rows()[i])
 	}
@@ -138,20 +144,20 @@ func (r *Row) Prop(p *plan.Prop) schema.Value {
 // ID returns the contact's id.
 func (r *Row) ID() []byte { return r.w.view.ID(rowNumber(r.chunk, r.row)) }
 
-// line returns the gathered events of an expression.
-func (r *Row) line(x plan.Expr) (*timeline, []moment) {
-	for _, l := range r.lines {
-		if l.of == x {
+// timelineOf returns the gathered events of an expression.
+func (r *Row) timelineOf(x plan.Expr) (*timeline, []timedEvent) {
+	for _, l := range r.timelines {
+		if l.expr == x {
 			return l, l.row(r.row)
 		}
 	}
 	panic("eval: an aggregate whose events were not gathered")
 }
 
-// Did answers from the gathered events.
+// Did is evaluated on the gathered events.
 func (r *Row) Did(d *plan.Did) (bool, error) {
 	if d.Without != nil {
-		return r.eventMerge(d)
+		return r.evalMerged(d)
 	}
 	l, events, known, err := r.within(d)
 	if !known || err != nil {
@@ -164,27 +170,27 @@ func (r *Row) Did(d *plan.Did) (bool, error) {
 	return d.Min <= n && n <= d.Max, nil
 }
 
-// Sequence answers from the gathered events.
-func (r *Row) Sequence(x *plan.Sequence) (bool, error) { return r.eventMerge(x) }
+// Sequence is evaluated on the gathered events.
+func (r *Row) Sequence(x *plan.Sequence) (bool, error) { return r.evalMerged(x) }
 
-// LastOf answers from the gathered events.
-func (r *Row) LastOf(x *plan.LastOf) (bool, error) { return r.eventMerge(x) }
+// LastOf is evaluated on the gathered events.
+func (r *Row) LastOf(x *plan.LastOf) (bool, error) { return r.evalMerged(x) }
 
-// Nth answers from the gathered events, which are all up to the clock.
+// Nth is evaluated on the gathered events, which are all up to the clock.
 func (r *Row) Nth(x *plan.Nth) (bool, error) {
 	if err := r.w.stopped(); err != nil {
 		return false, err
 	}
-	l, events := r.line(x)
+	l, events := r.timelineOf(x)
 	n := uint64(len(events))
 	if n == 0 || x.N > n {
 		return false, nil
 	}
-	win, ok, err := l.own.of(r, x.Window)
+	win, ok, err := l.bounds.narrow(r, x.Window)
 	if !ok || err != nil {
 		return false, err
 	}
-	sortMoments(events)
+	sortTimedEvents(events)
 	at := events[n-1].time
 	if x.N > 0 {
 		at = events[x.N-1].time
@@ -218,11 +224,11 @@ func (r *Row) Agg(a *plan.Agg) (scalar.Value, error) {
 	case plan.AggRecency:
 		return recency(r.w.prog.env.Clock, events), nil
 	case plan.AggFirst:
-		return scalar.Of(r.value(l, a, extremeMoment(events, -1))), nil
+		return scalar.Of(r.value(l, a, extremeTimedEvent(events, -1))), nil
 	case plan.AggLast:
-		return scalar.Of(r.value(l, a, extremeMoment(events, 1))), nil
+		return scalar.Of(r.value(l, a, extremeTimedEvent(events, 1))), nil
 	case plan.AggGap:
-		return scalar.Gap(extremeMoment(events, -1).time, extremeMoment(events, 1).time, len(events))
+		return scalar.Gap(extremeTimedEvent(events, -1).time, extremeTimedEvent(events, 1).time, len(events))
 	}
 	return r.aggregator.Of(a, len(events), func(i int) schema.Value { return r.value(l, a, events[i]) })
 }
@@ -233,31 +239,33 @@ type statement Worker
 // Stopped is part of scalar.Stoppable.
 func (s *statement) Stopped() error { return (*Worker)(s).stopped() }
 
-// gatheredEvents are the scalar.Events of a contact's part of a timeline.
+// gatheredEvents implements scalar.Events for one contact's part of a timeline.
 type gatheredEvents struct {
-	at      Row
-	line    *timeline
-	moments []moment
+	at          Row
+	line        *timeline
+	timedEvents []timedEvent
 }
 
 // Len returns the number of events.
-func (e *gatheredEvents) Len() int { return len(e.moments) }
+func (e *gatheredEvents) Len() int { return len(e.timedEvents) }
 
 // Row moves to an event.
 func (e *gatheredEvents) Row(i int) scalar.Row {
-	b := &e.line.blocks[e.moments[i].block]
-	e.at.event, e.at.block, e.at.i = b.event, b.block, int(e.moments[i].i)
+	b := &e.line.blocks[e.timedEvents[i].block]
+	e.at.event = b.event
+	e.at.block = b.block
+	e.at.i = int(e.timedEvents[i].i)
 	return &e.at
 }
 
 // value returns the aggregate's property of one event.
-func (r *Row) value(l *timeline, a *plan.Agg, m moment) schema.Value {
+func (r *Row) value(l *timeline, a *plan.Agg, m timedEvent) schema.Value {
 	b := &l.blocks[m.block]
 	return r.w.propAt(a.Prop, b.event, b.block, r.chunk, int(m.i))
 }
 
-func recency(clock int64, events []moment) scalar.Value {
-	d, ok := subtract(clock, extremeMoment(events, 1).time)
+func recency(clock int64, events []timedEvent) scalar.Value {
+	d, ok := subtract(clock, extremeTimedEvent(events, 1).time)
 	if !ok {
 		d = math.MaxInt64
 	}

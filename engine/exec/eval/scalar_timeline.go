@@ -13,19 +13,18 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// timeline is the events of one aggregate or condition, gathered by contact: one pass over the blocks of
-// a chunk and a counting sort by row, whatever the number of contacts that are asked.
+// timeline holds the events of one aggregate or condition for a chunk, grouped by contact with a counting sort.
 type timeline struct {
-	of         plan.Expr
+	expr       plan.Expr
 	sel        *selector
 	win        plan.Window
-	own        *ends            // of the contacts' own, nil if there are none
+	bounds     *windowBounds    // nil unless the window is per contact
 	zone       *calendar.Zone   // in which days are counted
 	value      *scalar.Computed // of an aggregate that takes more than a property
-	eventMerge *mergedEvents    // events of several selectors, instead of what follows
+	eventMerge *mergedEvents    // replaces the fields below for a condition with several selectors
 	blocks     []eventBlock
-	start      []uint32 // of each row's moments; one more than rows
-	at         []moment
+	start      []uint32 // where each row's events start, with a final end offset
+	events     []timedEvent
 }
 
 type eventBlock struct {
@@ -33,27 +32,28 @@ type eventBlock struct {
 	block tile.Block
 }
 
-// moment is one event. At equal times the order of types, then of arrival, decides: blocks are numbered
-// type after type in creation order, and all events of a type and time are in one block in arrival order.
-type moment struct {
+// timedEvent locates one event. Ties in time are broken by event type and then arrival. Comparing block and i does that,
+// because blocks are numbered by type in creation order, and simultaneous events of a type are in one block in arrival
+// order.
+type timedEvent struct {
 	time  int64
 	block uint32
 	i     uint32
 }
 
-const momentBytes = 16
+const timedEventBytes = 16
 
-func compareMoments(a, b moment) int {
+func compareTimedEvents(a, b timedEvent) int {
 	return cmp.Or(cmp.Compare(a.time, b.time), cmp.Compare(a.block, b.block), cmp.Compare(a.i, b.i))
 }
 
-func sortMoments(events []moment) { slices.SortFunc(events, compareMoments) }
+func sortTimedEvents(events []timedEvent) { slices.SortFunc(events, compareTimedEvents) }
 
-// extremeMoment returns the last event in total order if sign is 1, the first if it is −1.
-func extremeMoment(events []moment, sign int) moment {
+// extremeTimedEvent returns the last event in total order if sign is 1, the first if it is -1.
+func extremeTimedEvent(events []timedEvent, sign int) timedEvent {
 	best := events[0]
 	for _, m := range events[1:] {
-		if compareMoments(m, best)*sign > 0 {
+		if compareTimedEvents(m, best)*sign > 0 {
 			best = m
 		}
 	}
@@ -61,10 +61,10 @@ func extremeMoment(events []moment, sign int) moment {
 }
 
 // row returns the events of a row, in no order.
-func (l *timeline) row(i int) []moment { return l.at[l.start[i]:l.start[i+1]] }
+func (l *timeline) row(i int) []timedEvent { return l.events[l.start[i]:l.start[i+1]] }
 
 // days counts the distinct days of the zone.
-func (l *timeline) days(events []moment) int {
+func (l *timeline) days(events []timedEvent) int {
 	days := make([]int64, 0, 16)
 	for _, m := range events {
 		days = append(days, l.zone.DayOf(m.time))
@@ -73,30 +73,30 @@ func (l *timeline) days(events []moment) int {
 	return len(slices.Compact(days))
 }
 
-// eventsOf is what a timeline of an expression gathers.
-type eventsOf struct {
-	of         plan.Expr
+// timelineSpec says which events to gather for an expression.
+type timelineSpec struct {
+	expr       plan.Expr
 	sel        *selector
 	win        plan.Window
-	own        *ends
+	bounds     *windowBounds
 	zone       *calendar.Zone
 	value      *scalar.Computed
-	eventMerge *eventMerge // if it is not nil, sel, win and own are not used
+	eventMerge *eventMerge // if set, sel, win and bounds are unused
 }
 
-// eventsOf compiles the selectors of the aggregates and event conditions in expressions, and of those in the ends of
-// their windows.
-func (c *compiler) eventsOf(xs []plan.Expr) ([]eventsOf, error) {
-	out := make([]eventsOf, 0, len(xs))
+// timelineSpecs compiles the specs for aggregates and event conditions, including those nested in their window bounds.
+func (c *compiler) timelineSpecs(xs []plan.Expr) ([]timelineSpec, error) {
+	out := make([]timelineSpec, 0, len(xs))
 	for _, x := range xs {
 		if r, ok := x.(*plan.Related); ok {
-			more, err := c.eventsOfRelated(r)
-			if out = append(out, more...); err != nil {
+			more, err := c.relatedTimelineSpecs(r)
+			out = append(out, more...)
+			if err != nil {
 				return nil, err
 			}
 			continue
 		}
-		e, needs, err := c.eventsOfOne(x)
+		e, needs, err := c.timelineSpec(x)
 		if err != nil {
 			return nil, err
 		}
@@ -104,7 +104,7 @@ func (c *compiler) eventsOf(xs []plan.Expr) ([]eventsOf, error) {
 		if len(needs) == 0 {
 			continue
 		}
-		more, err := c.eventsOf(needs)
+		more, err := c.timelineSpecs(needs)
 		if err != nil {
 			return nil, err
 		}
@@ -113,58 +113,76 @@ func (c *compiler) eventsOf(xs []plan.Expr) ([]eventsOf, error) {
 	return out, nil
 }
 
-// eventsOfRelated compiles a question that has an index in the place of a timeline. Only the ends of its window may need some.
-func (c *compiler) eventsOfRelated(x *plan.Related) ([]eventsOf, error) {
+// relatedTimelineSpecs compiles a correlated subquery. It uses an index, so only its time bounds can need timelines.
+func (c *compiler) relatedTimelineSpecs(x *plan.Related) ([]timelineSpec, error) {
 	n, err := c.related(x)
 	if err != nil {
 		return nil, err
 	}
-	var out []eventsOf
+	var out []timelineSpec
 	for _, b := range n.bounds {
 		out = append(out, b.at.events...)
 	}
 	return out, nil
 }
 
-func (c *compiler) eventsOfOne(x plan.Expr) (e eventsOf, needs []plan.Expr, err error) {
-	e = eventsOf{of: x, zone: c.env.Zone}
-	if j, err := c.mergeOf(x); j != nil || err != nil {
-		e.eventMerge = j
-		return e, j.needs(), err
+func (c *compiler) timelineSpec(x plan.Expr) (e timelineSpec, needs []plan.Expr, err error) {
+	e = timelineSpec{expr: x, zone: c.env.Zone}
+	if merge, err := c.mergeOf(x); merge != nil || err != nil {
+		e.eventMerge = merge
+		return e, merge.needs(), err
 	}
+
+	// Everything else reads one selector in one window.
 	var sel *plan.Selector
 	zone := ""
 	switch x := x.(type) {
 	case *plan.Agg:
-		sel, e.win, zone = x.Sel, x.Window, x.Zone
-		if e.value, err = scalar.CompileComputed(x, c.env); err != nil {
+		sel = x.Sel
+		e.win = x.Window
+		zone = x.Zone
+		e.value, err = scalar.CompileComputed(x, c.env)
+		if err != nil {
 			return e, nil, err
 		}
 	case *plan.Did:
-		sel, e.win, zone = x.Sel, x.Window, x.Zone
+		sel = x.Sel
+		e.win = x.Window
+		zone = x.Zone
 	case *plan.Nth:
-		sel, e.win = x.Sel, plan.Window{From: plan.MinTime, To: c.env.Clock, Own: x.Window.Own}
+		sel = x.Sel
+
+		// The position of an event counts from the start of history, not of the window.
+		e.win = plan.Window{From: plan.MinTime, To: c.env.Clock, Own: x.Window.Own}
 	}
 	if zone != "" {
-		if e.zone, err = calendar.Load(zone); err != nil {
+		e.zone, err = calendar.Load(zone)
+		if err != nil {
 			return e, nil, err
 		}
 	}
-	if e.own, needs, err = c.ends(e.win); err != nil {
+	e.bounds, needs, err = c.windowBounds(e.win)
+	if err != nil {
 		return e, nil, err
 	}
 	e.sel, err = c.selector(sel)
 	return e, needs, err
 }
 
-// gather collects the events of the rows alive.
-func (w *Worker) gather(e *eventsOf, chunk int, alive []uint64) (*timeline, error) {
+// gather collects the events of the alive rows.
+func (w *Worker) gather(e *timelineSpec, chunk int, alive []uint64) (*timeline, error) {
 	if e.eventMerge != nil {
 		rows, err := e.eventMerge.gather(w, chunk, alive)
-		return &timeline{of: e.of, zone: e.zone, eventMerge: rows}, err
+		return &timeline{expr: e.expr, zone: e.zone, eventMerge: rows}, err
 	}
 	l := &timeline{
-		of: e.of, sel: e.sel, win: e.win, own: e.own, zone: e.zone, value: e.value, start: make([]uint32, w.view.ChunkLen(chunk)+1),
+		expr:   e.expr,
+		sel:    e.sel,
+		win:    e.win,
+		bounds: e.bounds,
+		zone:   e.zone,
+		value:  e.value,
+		start:  make([]uint32, w.view.ChunkLen(chunk)+1),
 	}
 	mask := new([kernel.RowWords]uint64)
 	copy(mask[:], alive)
@@ -176,24 +194,24 @@ func (w *Worker) gather(e *eventsOf, chunk int, alive []uint64) (*timeline, erro
 		l.start[i] = total
 		total += n
 	}
-	if err := w.Reserve(int64(total) * momentBytes); err != nil {
+	if err := w.Reserve(int64(total) * timedEventBytes); err != nil {
 		return nil, err
 	}
-	l.at = make([]moment, total)
+	l.events = make([]timedEvent, total)
 	return l, l.fill(w, chunk, mask)
 }
 
 // Free returns the memory of timelines to the budget.
-func (w *Worker) Free(lines Timelines) {
-	for _, l := range lines {
-		w.used -= int64(len(l.at)) * momentBytes
+func (w *Worker) Free(timelines Timelines) {
+	for _, l := range timelines {
+		w.usedBytes -= int64(len(l.events)) * timedEventBytes
 		if l.eventMerge != nil {
-			w.used -= l.eventMerge.bytes()
+			w.usedBytes -= l.eventMerge.bytes()
 		}
 	}
 }
 
-// count notes the blocks and counts each row's events in start.
+// count records the blocks and counts each row's events in start.
 func (l *timeline) count(w *Worker, chunk int, mask *[kernel.RowWords]uint64) error {
 	for c := w.cursorFor(l.sel, l.win, chunk, mask); c.advance(); {
 		mark := w.Mark()
@@ -214,7 +232,7 @@ func (l *timeline) count(w *Worker, chunk int, mask *[kernel.RowWords]uint64) er
 	return nil
 }
 
-// fill places the events: start[r] moves to the end of row r, which is the start of the next, and back.
+// fill is the second pass of the counting sort: it stores each event in its row's range.
 func (l *timeline) fill(w *Worker, chunk int, mask *[kernel.RowWords]uint64) error {
 	next := slices.Clone(l.start)
 	n := uint32(0)
@@ -227,7 +245,7 @@ func (l *timeline) fill(w *Worker, chunk int, mask *[kernel.RowWords]uint64) err
 		rows := c.block.Rows()
 		for i := range scan.RowsOf(taken) {
 			r := rows[i]
-			l.at[next[r]] = moment{c.block.Time(i), n, uint32(i)}
+			l.events[next[r]] = timedEvent{c.block.Time(i), n, uint32(i)}
 			next[r]++
 		}
 		w.Release(mark)

@@ -11,18 +11,18 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// Source is where a condition is asked: the rows of a chunk of contacts, or few of them, or the events of a block of
-// one.
+// Source is a batch of rows to evaluate: a chunk of contacts, a selection vector over a chunk, or a block of a chunk's
+// events.
 type Source struct {
 	n       int // rows or events
 	chunk   int
-	rows    []uint16 // few rows of the chunk, n of them; nil: all
+	rows    []uint16 // the selection vector, of length n; nil for all rows
 	isBlock bool
 	event   schema.EventID // of the block
 	block   tile.Block
-	ahead   tile.Block    // that will be read next; may be the zero Block
-	walk    blockWalk     // that the block is a part of
-	cells   *column.Chunk // of a sparse chunk, if the rows are its places: see testCells
+	ahead   tile.Block    // the next block, for prefetching; may be zero
+	walk    blockScan     // the scan that the block belongs to
+	cells   *column.Chunk // set if the rows are the cells of a sparse chunk; see testCells
 }
 
 // Len returns the number of rows or events.
@@ -31,7 +31,7 @@ func (s *Source) Len() int { return s.n }
 // Chunk returns the chunk of the contacts.
 func (s *Source) Chunk() int { return s.chunk }
 
-// IsBlock says whether the rows are events.
+// IsBlock reports whether the rows are events.
 func (s *Source) IsBlock() bool { return s.isBlock }
 
 // Block returns the events of a source that IsBlock.
@@ -40,8 +40,7 @@ func (s *Source) Block() tile.Block { return s.block }
 // Contacts returns all rows of a chunk as a source.
 func (w *Worker) Contacts(chunk int) Source { return Source{n: w.view.ChunkLen(chunk), chunk: chunk} }
 
-// SourceCursor walks what the statement is asked of in one chunk: the chunk itself, or its blocks of
-// events of one type, up to the clock.
+// SourceCursor iterates over a statement's sources in one chunk: the chunk itself, or its event blocks up to the clock.
 type SourceCursor struct {
 	w      *Worker
 	src    *Source
@@ -52,19 +51,19 @@ type SourceCursor struct {
 
 // Sources returns a cursor before the first source of a chunk. A worker has only one.
 func (w *Worker) Sources(chunk int) *SourceCursor {
-	c := &w.over
+	c := &w.sourceCursor
 	*c = SourceCursor{w: w, src: &w.root}
 	w.root = Source{n: w.view.ChunkLen(chunk), chunk: chunk}
 	if w.prog.query.From != 0 {
-		if w.prog.reach.visits(chunk) {
+		if w.prog.scanRange.visits(chunk) {
 			c.every = selector{events: w.prog.from[:]}
 		}
-		c.events = w.cursor(&c.every, w.prog.reach.win, chunk)
+		c.events = w.cursor(&c.every, w.prog.scanRange.win, chunk)
 	}
 	return c
 }
 
-// Next moves to the next source; false if there is none.
+// Next moves to the next source. It returns false if there is none.
 func (c *SourceCursor) Next() bool {
 	if c.w.prog.query.From == 0 {
 		first := !c.done
@@ -98,10 +97,10 @@ func (c *SourceCursor) alive() ([]uint64, error) {
 	return taken, nil
 }
 
-// Source returns the source at hand, which Next overwrites.
+// Source returns the current source, which Next overwrites.
 func (c *SourceCursor) Source() *Source { return c.src }
 
-// Matching returns the rows of the source at hand that satisfy the condition. They lie on the worker's stack, which the
+// Matching returns the rows of the current source that satisfy the condition. They are on the worker's stack, which the
 // caller marks and releases.
 func (c *SourceCursor) Matching() ([]uint64, error) {
 	alive, err := c.alive()
@@ -137,7 +136,7 @@ func (w *Worker) oneSource(c *SourceCursor, f func(*Source, []uint64) (bool, err
 	return f(c.src, rows)
 }
 
-// Matches is the events of one block that satisfy a statement's condition.
+// Matches holds the events of one block that satisfy a statement's condition.
 type Matches struct {
 	Chunk int
 	Block tile.Block

@@ -19,52 +19,53 @@ func (w *Worker) sparseChunk(s *Source, r *Column) (column.AttrChunk, bool) {
 	return c, c.Sparse()
 }
 
-// testCells is raw of a leaf that reads one attribute and nothing else. It asks the leaf of the cells of a sparse chunk, and gives each
-// row the answer of its place.
-func (w *Worker) testCells(leaf raw, c column.AttrChunk, s *Source, alive, out []uint64) error {
+// testCells implements evalUnmasked for a leaf on a sparse attribute. It evaluates the leaf on the stored cells, and maps
+// the results to rows.
+func (w *Worker) testCells(leaf unmaskedNode, c column.AttrChunk, s *Source, alive, out []uint64) error {
 	defer w.Release(w.Mark())
 	rows := c.Rows()
-	places := w.source()
-	defer w.endSource()
-	*places = Source{n: len(rows), chunk: s.chunk, cells: c.Values()}
+	positions := w.pushSource()
+	defer w.popSource()
+	*positions = Source{n: len(rows), chunk: s.chunk, cells: c.Values()}
 
-	// Finding the places that are alive pays only if it spares many of them a test, which for texts may be slow.
-	asked, passed := w.Words(len(rows)), w.Words(len(rows))
+	// Mapping alive to cells pays only if it saves many tests, which can be slow for texts.
+	pending := w.Words(len(rows))
+	passed := w.Words(len(rows))
 	if 2*kernel.Count(alive) < s.n {
-		gatherBits(asked, alive, rows)
-		asked[0] |= 1
+		gatherBits(pending, alive, rows)
+		pending[0] |= 1
 	} else {
-		kernel.Fill(asked, len(rows))
+		kernel.Fill(pending, len(rows))
 	}
-	if err := leaf.raw(w, places, asked, passed); err != nil {
+	if err := leaf.evalUnmasked(w, positions, pending, passed); err != nil {
 		return err
 	}
 
-	// Place 0 answers for all rows without a cell. Only the rows that differ from it are visited.
+	// Cell 0 is null, and represents all rows without a cell. Only rows with a different result are visited.
 	if passed[0]&1 == 0 {
 		clear(out)
 	} else {
 		kernel.Fill(out, s.n)
 		kernel.NotOf(passed, passed, len(rows))
 	}
-	for place := range scan.RowsOf(passed) {
-		row := rows[place]
+	for position := range scan.RowsOf(passed) {
+		row := rows[position]
 		out[row>>6] ^= 1 << (row & 63)
 	}
 	return nil
 }
 
-// Cells returns a chunk with the values of r for some rows of s, and the place of each row in it: rows itself, or a prefix of buf,
-// which must be as long. The chunk is nil if all are null, and lasts as that of Column does.
-func (w *Worker) Cells(s *Source, r *Column, rows, buf []uint32) (values *column.Chunk, places []uint32) {
+// Cells returns a chunk with the values of r for the given rows of s, and the position of each row in it: rows itself, or a prefix of buf,
+// which must be as long. The chunk is nil if all are null. It is valid as long as a result of Column.
+func (w *Worker) Cells(s *Source, r *Column, rows, buf []uint32) (values *column.Chunk, positions []uint32) {
 	if c, ok := w.sparseChunk(s, r); ok {
 		return c.Values(), column.Places(c, buf, rows)
 	}
 	return w.Column(s, r), rows
 }
 
-// denseChunk returns the values of an attribute with a cell for each contact of a chunk, or nil if all are null. They last until the
-// attribute is read in another chunk, or the worker begins anew.
+// denseChunk returns the values of an attribute with a cell for each contact of a chunk, or nil if all are null. They are valid until the
+// attribute is read in another chunk, or the worker begins again.
 func (w *Worker) denseChunk(attr schema.AttrID, chunk int) *column.Chunk {
 	c := w.view.AttrChunk(attr, chunk)
 	if !c.Sparse() {
@@ -86,7 +87,7 @@ type expandedChunks struct {
 
 type expandedChunk struct {
 	chunk  int
-	dense  *column.Chunk // nil: none
+	dense  *column.Chunk // nil means none
 	memory column.Expansion
 }
 

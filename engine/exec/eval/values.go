@@ -13,13 +13,13 @@ import (
 type Values struct {
 	expr   *vector.Expr
 	inputs []input
-	byRow  bool // a part of it is evaluated row by row all the same
+	byRow  bool // part of it still runs row by row
 }
 
 // maxAggregates is the most aggregates of one expression. Each holds up to a megabyte while that is evaluated.
 const maxAggregates = 32
 
-// Values compiles an expression of the statement's rows; nil if it has no vector path, as a SET has not.
+// Values compiles an expression of the statement's rows. It returns nil if there is no vector path, as for a SET.
 func (b *Builder) Values(x plan.Expr) (*Values, error) { return b.c.values(x, b.scope(), b.env) }
 
 func (c *compiler) values(x plan.Expr, in scope, env scalar.Env) (*Values, error) {
@@ -27,7 +27,9 @@ func (c *compiler) values(x plan.Expr, in scope, env scalar.Env) (*Values, error
 	if e == nil {
 		return nil, nil
 	}
-	v, aggregates, byRows := &Values{expr: e}, 0, c.byRows
+	v := &Values{expr: e}
+	aggregates := 0
+	byRows := c.rowByRowTerms
 	for _, x := range e.Inputs {
 		if isAggregate(x) {
 			aggregates++
@@ -38,15 +40,14 @@ func (c *compiler) values(x plan.Expr, in scope, env scalar.Env) (*Values, error
 		}
 		v.inputs = append(v.inputs, read)
 	}
-	v.byRow = e.ByRow || c.byRows > byRows || slices.ContainsFunc(e.ByText, func(i int) bool { return c.isPlainText(e.Inputs[i]) })
-	c.slow = c.slow || v.byRow || slices.ContainsFunc(e.Inputs, c.isPlainText)
+	v.byRow = e.ByRow || c.rowByRowTerms > byRows || slices.ContainsFunc(e.ByText, func(i int) bool { return c.isPlainText(e.Inputs[i]) })
+	c.slow = c.slow || v.byRow || e.LargeLookup || slices.ContainsFunc(e.Inputs, c.isPlainText)
 	return v, nil
 }
 
-// Read returns the values of a source, of which only those of some rows mean something. They lie on the worker's stack,
-// which the caller marks and releases, or in the view.
-//
-// A nil vector says that these rows must be evaluated by engine/scalar: 64 bits may not suffice, or a row may be an error.
+// Read evaluates the expression. The vector is valid only for the given rows, and aliases the view or the worker's stack,
+// which the caller marks and releases. A nil vector means that the caller must use package scalar, because a value may
+// overflow 64 bits or a row may fail.
 func (v *Values) Read(w *Worker, s *Source, rows []uint64) (*vector.Vector, error) {
 	inputs, err := v.readInputs(w, s, rows)
 	defer w.endInputs(inputs)
@@ -59,12 +60,13 @@ func (v *Values) Read(w *Worker, s *Source, rows []uint64) (*vector.Vector, erro
 	return nil, w.ctx.Err()
 }
 
-// PaysToTake says whether ReadTaken is faster than Read for so many rows of a source.
+// PaysToTake reports whether ReadTaken is faster than Read for the given number of rows of a source.
 func (v *Values) PaysToTake(s *Source, rows int) bool {
 	return !v.expr.IsInput() && 2*rows*len(v.inputs) <= s.n
 }
 
-// ReadTaken is Read, but computes nothing for the other rows: the vector has a place for each of the rows, which list has in order.
+// ReadTaken is like Read, but first compacts the inputs to the selection vector list. Element i of the result belongs to
+// list[i].
 func (v *Values) ReadTaken(w *Worker, s *Source, rows []uint64, list []uint32) (*vector.Vector, error) {
 	inputs, err := v.readInputs(w, s, rows)
 	defer w.endInputs(inputs)
@@ -82,7 +84,7 @@ func (v *Values) ReadTaken(w *Worker, s *Source, rows []uint64, list []uint32) (
 	return nil, w.ctx.Err()
 }
 
-// test sets out to those of rows for which the values have a truth value. It returns false where Read returns nil.
+// test sets out to the rows whose value equals want. It returns false where Read would return nil.
 func (v *Values) test(w *Worker, s *Source, rows []uint64, want bool, out []uint64) (bool, error) {
 	defer w.Release(w.Mark())
 	inputs, err := v.readInputs(w, s, rows)
@@ -96,14 +98,17 @@ func (v *Values) test(w *Worker, s *Source, rows []uint64, want bool, out []uint
 	return false, w.ctx.Err()
 }
 
-// readInputs returns the inputs up to the first that has no vector; endInputs gives their list back. Inputs are read for
-// rows whose CASE or AND would not ask for them, so an error is not the statement's: the way row by row meets it if it is.
+// readInputs reads the inputs until one has no vector. The caller must pass the result to endInputs.
+//
+// Inputs are read eagerly, even for rows that CASE or AND would skip. So an input's error is dropped here: the row-by-row
+// path reports it if it is real.
 func (v *Values) readInputs(w *Worker, s *Source, rows []uint64) ([]*vector.Vector, error) {
-	first, used := len(w.inputs), w.used
+	first := len(w.inputs)
+	used := w.usedBytes
 	for _, in := range v.inputs {
 		read, err := in.read(w, s, rows)
 		if read == nil || err != nil {
-			w.used = used
+			w.usedBytes = used
 			return w.inputs[first:], w.ctx.Err()
 		}
 		w.inputs = append(w.inputs, read)
@@ -113,10 +118,10 @@ func (v *Values) readInputs(w *Worker, s *Source, rows []uint64) ([]*vector.Vect
 
 func (w *Worker) endInputs(inputs []*vector.Vector) { w.inputs = w.inputs[:len(w.inputs)-len(inputs)] }
 
-// few says whether the values can be read for a source of few rows.
-func (v *Values) few(w *Worker, s *Source) bool {
+// supportsSelection reports whether all inputs accept the source's selection vector.
+func (v *Values) supportsSelection(w *Worker, s *Source) bool {
 	for _, in := range v.inputs {
-		if f, ok := in.(fewInput); !ok || !f.few(w, s) {
+		if f, ok := in.(selectionInput); !ok || !f.supportsSelection(w, s) {
 			return false
 		}
 	}

@@ -23,76 +23,76 @@ type Worker struct {
 	ctx  context.Context
 	done <-chan struct{} // of ctx
 
-	memo  []memo
-	steps uint
-	used  int64         // bytes that timelines and the like hold now
-	held  int64         // bytes of indexes, which outlast the terms that have made them
-	lease reserve.Lease // for the most that they have held
+	memo       []memo
+	steps      uint
+	usedBytes  int64         // bytes that timelines and the like hold now
+	indexBytes int64         // indexes outlive the terms that built them, so they are counted separately
+	lease      reserve.Lease // covers the peak of both
 
-	indexes map[*indexed]*chunkIndex
+	indexes map[*indexSpec]*chunkIndex
 
 	testedAhead map[*scan.DictFilter]int // the last chunk, plus 1
 
-	found [4]int64 // chunks by cache.Source
+	cacheStats [4]int64 // chunks by cache.Source
 }
 
 // scratch is the memory of a worker that depends on no program.
 type scratch struct {
 	vector.Scratch
-	over SourceCursor
-	root Source
+	sourceCursor SourceCursor
+	root         Source
 
-	accs  []*accumulators // used as a stack
-	deep  int
-	srcs  []*Source // likewise
-	srcAt int
-	leaf  column.Chunk // the property that a leaf looks at
-	term  column.Chunk // the property that a sum adds
-	props propCell
-	texts column.TextReader
+	accs   []*accumulators // used as a stack
+	accAt  int
+	srcs   []*Source // likewise
+	srcAt  int
+	leaf   column.Chunk // the property that a leaf reads
+	summed column.Chunk // the property that a sum adds
+	props  propCache
+	texts  column.TextReader
 
 	merges  []*mergeScratch // used as a stack
 	mergeAt int
 
-	fews     []*fewSource // likewise
-	fewAt    int
-	gathered fewValues               // the column that a leaf looks at for few rows
-	met      [kernel.RowWords]uint64 // of unique; all zero between its calls
+	selections  []*selectionSource // likewise
+	selectionAt int
+	gathered    gatheredColumn          // the column that a leaf reads through a selection vector
+	seenRows    [kernel.RowWords]uint64 // of unique; all zero between its calls
 
-	sums []*keptSums // by slot
+	sums []*sharedSums // by slot
 
 	expanded expandedChunks
 
-	funnel *funnelRun // nil until a funnel is asked
+	funnel *funnelRun // allocated by the first funnel
 
-	postings []posting // of the values that a setLeaf asks for
+	postings []posting // of the values that a setLeaf searches for
 
-	lasts   [fewRows + 64]int64 // of existsFew
-	counted *[kernel.Rows]int64 // of lastCounted
+	lasts     [maxSelection + 64]int64 // of existsInSelection
+	lastTimes *[kernel.Rows]int64      // of lastInWindow
 
 	inputs  []*vector.Vector // of the expressions that are being read, used as a stack
-	vectors []*keptVector
+	vectors []*memoVector
 
-	askers  []*cacheEvaluator // likewise
-	askerAt int
+	evaluators  []*cacheEvaluator // likewise
+	evaluatorAt int
 
 	stacked bool // a source, event merge or cache evaluator was used since the last Close
 }
 
-// mergeScratch is the memory of an event merge that is being asked.
+// mergeScratch is the memory of one running event merge.
 type mergeScratch struct {
-	rows   mergedEvents
-	row    mergedRow
-	quick  *quickRows
-	passes *passScratch
+	rows     mergedEvents
+	row      mergedRow
+	fastPath *lastNState
+	passes   *passScratch
 }
 
 // scratches keeps the scratch of closed workers.
 var scratches = sync.Pool{New: func() any { return &scratch{} }}
 
-// memo is what is remembered of one chunk.
+// memo is a condition's memoised result for one chunk.
 type memo struct {
-	chunk int // −1: nothing
+	chunk int // -1 if empty
 	bits  *[kernel.RowWords]uint64
 }
 
@@ -107,7 +107,11 @@ type accumulators struct {
 // Worker returns a worker for the program. Close it when the program is done with.
 func (p *Program) Worker() *Worker {
 	w := &Worker{
-		scratch: scratches.Get().(*scratch), prog: p, view: p.view, ctx: context.Background(), memo: make([]memo, p.memos),
+		scratch: scratches.Get().(*scratch),
+		prog:    p,
+		view:    p.view,
+		ctx:     context.Background(),
+		memo:    make([]memo, p.memos),
 	}
 	for i := range w.memo {
 		w.memo[i].chunk = -1
@@ -126,14 +130,23 @@ func (w *Worker) Close() {
 		x.drop(w)
 	}
 	w.lease.Release()
-	w.prog.leaves.Count(w.found)
+	w.prog.resultCache.Count(w.cacheStats)
 	s.Reset()
-	s.funnel.forget()
+	s.funnel.invalidate()
 	s.expanded.release()
-	s.deep, s.srcAt, s.mergeAt, s.fewAt, s.askerAt = 0, 0, 0, 0, 0
-	s.over, s.root, s.gathered.chunk = SourceCursor{}, Source{}, column.Chunk{}
+	s.accAt = 0
+	s.srcAt = 0
+	s.mergeAt = 0
+	s.selectionAt = 0
+	s.evaluatorAt = 0
+	s.sourceCursor = SourceCursor{}
+	s.root = Source{}
+	s.gathered.chunk = column.Chunk{}
 	clear(s.postings)
-	s.leaf, s.term, s.props = column.Chunk{}, column.Chunk{}, propCell{} // they alias the view's memory
+	// They alias the view's memory.
+	s.leaf = column.Chunk{}
+	s.summed = column.Chunk{}
+	s.props = propCache{}
 	if s.stacked {
 		s.clearStacks()
 	}
@@ -143,35 +156,37 @@ func (w *Worker) Close() {
 // clearStacks drops what the stacks hold of a view's memory.
 func (s *scratch) clearStacks() {
 	s.stacked = false
-	for _, a := range s.askers {
+	for _, a := range s.evaluators {
 		*a = cacheEvaluator{}
 	}
-	for _, j := range s.merges {
-		j.forget()
+	for _, merge := range s.merges {
+		merge.forget()
 	}
 	for _, x := range s.srcs {
 		*x = Source{}
 	}
-	s.vectors = slices.Delete(s.vectors, min(len(s.vectors), freeKept), len(s.vectors))
+	s.vectors = slices.Delete(s.vectors, min(len(s.vectors), freeMemoVectors), len(s.vectors))
 	for _, k := range s.vectors {
-		k.of, k.chunk, k.values = nil, -1, nil
+		k.input = nil
+		k.chunk = -1
+		k.values = nil
 		k.memory.Reset()
 	}
 }
 
-// acc returns the accumulators of the next depth; endAcc gives them back.
-func (w *Worker) acc() *accumulators {
-	if w.deep == len(w.accs) {
+// pushAccumulators returns counters from a stack, because nodes nest. popAccumulators releases them.
+func (w *Worker) pushAccumulators() *accumulators {
+	if w.accAt == len(w.accs) {
 		w.accs = append(w.accs, &accumulators{})
 	}
-	w.deep++
-	return w.accs[w.deep-1]
+	w.accAt++
+	return w.accs[w.accAt-1]
 }
 
-func (w *Worker) endAcc() { w.deep-- }
+func (w *Worker) popAccumulators() { w.accAt-- }
 
-// source returns a source to fill; endSource gives it back.
-func (w *Worker) source() *Source {
+// pushSource returns a Source for the caller to fill. popSource releases it.
+func (w *Worker) pushSource() *Source {
 	if w.srcAt == len(w.srcs) {
 		w.srcs = append(w.srcs, &Source{})
 	}
@@ -180,10 +195,10 @@ func (w *Worker) source() *Source {
 	return w.srcs[w.srcAt-1]
 }
 
-func (w *Worker) endSource() { w.srcAt-- }
+func (w *Worker) popSource() { w.srcAt-- }
 
-// eventMerge returns the memory of the next event merge; endMerge gives it back.
-func (w *Worker) eventMerge() *mergeScratch {
+// pushMerge returns scratch for an event merge. popMerge releases it.
+func (w *Worker) pushMerge() *mergeScratch {
 	if w.mergeAt == len(w.merges) {
 		w.merges = append(w.merges, &mergeScratch{})
 	}
@@ -192,27 +207,33 @@ func (w *Worker) eventMerge() *mergeScratch {
 	return w.merges[w.mergeAt-1]
 }
 
-func (w *Worker) endMerge() { w.mergeAt-- }
+func (w *Worker) popMerge() { w.mergeAt-- }
 
-// asker returns an asker to fill; endAsker gives it back.
-func (w *Worker) asker() *cacheEvaluator {
-	if w.askerAt == len(w.askers) {
-		w.askers = append(w.askers, &cacheEvaluator{})
+// pushEvaluator returns a cacheEvaluator for the caller to fill. popEvaluator releases it.
+func (w *Worker) pushEvaluator() *cacheEvaluator {
+	if w.evaluatorAt == len(w.evaluators) {
+		w.evaluators = append(w.evaluators, &cacheEvaluator{})
 	}
-	w.askerAt++
+	w.evaluatorAt++
 	w.stacked = true
-	return w.askers[w.askerAt-1]
+	return w.evaluators[w.evaluatorAt-1]
 }
 
-func (w *Worker) endAsker() { w.askerAt-- }
+func (w *Worker) popEvaluator() { w.evaluatorAt-- }
 
 // Begin makes the worker ready for another run.
 func (w *Worker) Begin(ctx context.Context) error {
 	w.Release(0)
-	w.ctx, w.deep, w.srcAt, w.mergeAt, w.fewAt, w.askerAt, w.used = ctx, 0, 0, 0, 0, 0, 0
+	w.ctx = ctx
+	w.accAt = 0
+	w.srcAt = 0
+	w.mergeAt = 0
+	w.selectionAt = 0
+	w.evaluatorAt = 0
+	w.usedBytes = 0
 	w.done = ctx.Done()
 	w.props.id = 0
-	w.funnel.forget()
+	w.funnel.invalidate()
 	w.expanded.forget()
 	for i := range w.memo {
 		w.memo[i].chunk = -1
@@ -232,8 +253,8 @@ func (w *Worker) Begin(ctx context.Context) error {
 	return nil
 }
 
-// remember returns the contacts of a chunk for which a condition is true. They are found once, and kept in a slot.
-func (w *Worker) remember(n node, slot, chunk int) (*[kernel.RowWords]uint64, error) {
+// memoised evaluates a condition for all live contacts of a chunk, or returns the result that its slot already holds.
+func (w *Worker) memoised(n node, slot, chunk int) (*[kernel.RowWords]uint64, error) {
 	m := &w.memo[slot]
 	if m.chunk == chunk {
 		return m.bits, nil
@@ -241,8 +262,8 @@ func (w *Worker) remember(n node, slot, chunk int) (*[kernel.RowWords]uint64, er
 	if m.bits == nil {
 		m.bits = new([kernel.RowWords]uint64)
 	}
-	s := w.source()
-	defer w.endSource()
+	s := w.pushSource()
+	defer w.popSource()
 	*s = Source{n: w.view.ChunkLen(chunk), chunk: chunk}
 	clear(m.bits[:])
 	if err := n.eval(w, s, w.alive(chunk), m.bits[:kernel.Words(s.n)]); err != nil {
@@ -252,8 +273,8 @@ func (w *Worker) remember(n node, slot, chunk int) (*[kernel.RowWords]uint64, er
 	return m.bits, nil
 }
 
-// everyRow is the live rows of all chunks that are full and had none deleted, which are most: these words stay in the
-// cores' caches, where those of each chunk would come from memory.
+// everyRow is the shared live bitmap of all full chunks without deletions. It stays in the CPU cache, unlike a bitmap for
+// each chunk.
 var everyRow = func() (all [kernel.RowWords]uint64) {
 	kernel.Fill(all[:], kernel.Rows)
 	return all

@@ -21,6 +21,7 @@ type Column struct {
 
 	some      []int64             // scratch
 	long      map[uint32]*longRun // by the beginning of the run
+	scanned   map[uint32]int      // likewise: the entries of the long ranges that were read one by one
 	longBytes int64
 }
 

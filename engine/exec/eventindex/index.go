@@ -5,7 +5,7 @@
 // Events are appended as their blocks give them, into one array for each field. Counting passes then find their order, and each
 // array is gathered once. No event is written to a random place, and a field that nobody needs costs nothing.
 //
-// Keys that mostly belong to one contact, as the ids of orders do, need no search (keytable.go), and their sums no order ([Tally]).
+// Keys that mostly belong to one contact, as the ids of orders do, need no search (keytable.go), and their sums no order ([DirectGroups]).
 package eventindex
 
 import (
@@ -53,6 +53,7 @@ func (x *Index) Close() {
 	for i := range x.Columns {
 		x.Columns[i].Coder = nil // it may point into a view
 		x.Columns[i].long = nil
+		x.Columns[i].scanned = nil
 	}
 	if cap(x.Times) <= keptEntries {
 		indexes.Put(x)

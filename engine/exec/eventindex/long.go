@@ -44,6 +44,12 @@ func (c *Column) Within(a *plan.Agg, run, r Range) (Result, error) {
 	if l == nil {
 		if c.long == nil {
 			c.long = map[uint32]*longRun{}
+			c.scanned = map[uint32]int{}
+		}
+		// Preparing a run costs more than reading it, so it waits until its ranges have come to more than that.
+		c.scanned[run.Lo] += r.Len()
+		if c.scanned[run.Lo] <= run.Len() {
+			return c.Of(a, r)
 		}
 		l = c.newLongRun(a, run)
 		c.long[run.Lo], c.longBytes = l, c.longBytes+int64(run.Len())*longBytes

@@ -13,323 +13,347 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// accumulator is one total of dense groups.
+// accumulator computes one aggregate in dense grouping, usually in an array indexed by group code.
 type accumulator interface {
-	// begin is called with each source and all its rows (nil: all), before its strips.
+	// begin reads the input for the selected rows of a source (nil selects all).
 	begin(s *eval.Source, rows []uint64) error
-	// add adds the n rows of a strip.
-	add(s *eval.Source, st *strip, n int) error
-	// end is called after the strips of a source, and after an error.
+	// add adds one part of these rows, which has n rows.
+	add(s *eval.Source, part *codedRows, n int) error
+	// end releases the input. It is called even after an error.
 	end()
-	// flush hands over what is held of a code.
+	// flush moves the state of a code to its slot in the table.
 	flush(code int, slot int32) error
 }
 
-// newAccumulator returns the accumulator of a total.
-func (d *dense) newAccumulator(f *feed) accumulator {
-	t, at := &d.g.prog.Query().Totals[f.total], accumulatorAt{d: d, total: f.total}
+// newAccumulator picks the most specialised accumulator for an aggregate. The fallback adds rows straight to the table.
+func (d *denseGrouper) newAccumulator(f *aggregateInput) accumulator {
+	t := &d.g.prog.Query().Totals[f.aggIndex]
+	base := baseAccumulator{d: d, aggIndex: f.aggIndex}
 	switch {
-	case f.pairs != nil && d.codes <= maxSeen:
-		return &contactAccumulator{accumulatorAt: at, byCode: make([]*rowBits, d.codes), bySlot: map[int32]*rowBits{}, chunk: -1}
+	case f.pairs != nil && d.codes <= d.g.accumulatorLimit(maxContactBitmaps):
+		return &contactAccumulator{baseAccumulator: base, byCode: make([]*rowBits, d.codes), bySlot: map[int32]*rowBits{}, chunk: -1}
 	case f.pairs == nil && f.Scalar == nil:
-		return &rowsAccumulator{at}
-	case f.idle:
-		return &at
+		return &rowsAccumulator{base}
+	case f.isShared:
+		return &base
 	case f.counted != nil:
-		return &filteredAccumulator{accumulatorAt: at, condition: f.counted, n: make([]uint64, d.codes)}
-	case f.coder != nil && f.local == nil:
-		if l := d.newCodedAccumulator(at, f.rowExpr, t.Fn); l != nil {
-			return l
+		return &filteredAccumulator{baseAccumulator: base, condition: f.counted, n: make([]uint64, d.codes)}
+	case f.encoder != nil && f.local == nil && d.g.bufsUsed < len(d.axes)+maxAccumulators: // limited, because each needs buffers as long as a source
+		if acc := d.newCodedAccumulator(base, f.rowExpr, t.Fn); acc != nil {
+			return acc
 		}
 	}
-	fed := fedAccumulator{at, f}
+	fallback := tableAccumulator{base, f}
 	if t.Fn == plan.TotalCount {
-		return &countAccumulator{fed, make([]uint64, d.codes)}
+		return &countAccumulator{fallback, make([]uint64, d.codes)}
 	}
-	if f.values == nil || !aggregate.Words(t) {
-		return &fed
+	if f.values == nil || !aggregate.AcceptsWords(t) {
+		return &fallback
 	}
-	switch l := (wordAccumulator{fedAccumulator: fed}); t.Fn {
+	switch acc := (wordAccumulator{tableAccumulator: fallback}); t.Fn {
 	case plan.TotalSum, plan.TotalAvg:
-		sums := &sumAccumulator{wordAccumulator: l, sums: make([]aggregate.Summed, d.codes)}
+		sums := &sumAccumulator{wordAccumulator: acc, sums: make([]aggregate.CountSum, d.codes)}
 		if d.counter == nil {
 			d.counter = sums
 		}
 		return sums
 	case plan.TotalMin:
-		return &extremeAccumulator{wordAccumulator: l, sign: -1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
+		return &minMaxAccumulator{wordAccumulator: acc, sign: -1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
 	case plan.TotalMax:
-		return &extremeAccumulator{wordAccumulator: l, sign: 1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
+		return &minMaxAccumulator{wordAccumulator: acc, sign: 1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
 	case plan.TotalMedian:
-		return &medianAccumulator{wordAccumulator: l, n: make([]uint64, d.codes)}
+		return &percentileAccumulator{wordAccumulator: acc, n: make([]uint64, d.codes)}
 	}
-	return &fed
+	return &fallback
 }
 
-// accumulatorAt is what all accumulators know, and an accumulator that does nothing.
-type accumulatorAt struct {
-	d     *dense
-	total int
+// baseAccumulator has the fields that all accumulators share. Its methods do nothing.
+type baseAccumulator struct {
+	d        *denseGrouper
+	aggIndex int
 }
 
-func (accumulatorAt) begin(*eval.Source, []uint64) error  { return nil }
-func (accumulatorAt) add(*eval.Source, *strip, int) error { return nil }
-func (accumulatorAt) end()                                {}
-func (accumulatorAt) flush(int, int32) error              { return nil }
+func (baseAccumulator) begin(*eval.Source, []uint64) error      { return nil }
+func (baseAccumulator) add(*eval.Source, *codedRows, int) error { return nil }
+func (baseAccumulator) end()                                    {}
+func (baseAccumulator) flush(int, int32) error                  { return nil }
 
-// rowsAccumulator is count(*): the rows that are counted anyway.
-type rowsAccumulator struct{ accumulatorAt }
+// rowsAccumulator is count(*). It reuses the row counts that dense grouping keeps anyway.
+type rowsAccumulator struct{ baseAccumulator }
 
-func (l *rowsAccumulator) flush(code int, slot int32) error {
-	l.d.g.table.Rows(l.total, slot, l.d.rows[code])
+func (acc *rowsAccumulator) flush(code int, slot int32) error {
+	acc.d.g.table.AddCount(acc.aggIndex, slot, acc.d.rows[code])
 	return nil
 }
 
-// fedAccumulator holds nothing: its rows go to the table, by the slots of their codes.
-type fedAccumulator struct {
-	accumulatorAt
-	feed *feed
+// tableAccumulator has no state of its own: it maps codes to slots and adds the rows to the table.
+type tableAccumulator struct {
+	baseAccumulator
+	input *aggregateInput
 }
 
-func (l *fedAccumulator) begin(s *eval.Source, rows []uint64) error {
-	return l.feed.begin(l.d.g, s, rows)
+func (acc *tableAccumulator) begin(s *eval.Source, rows []uint64) error {
+	return acc.input.begin(acc.d.g, s, rows)
 }
-func (l *fedAccumulator) end() { l.feed.end(l.d.g) }
+func (acc *tableAccumulator) end() { acc.input.end(acc.d.g) }
 
-func (l *fedAccumulator) add(s *eval.Source, st *strip, _ int) error {
-	rows, slots, err := l.d.slotsOf(s, st)
+func (acc *tableAccumulator) add(s *eval.Source, part *codedRows, _ int) error {
+	rows, slots, err := acc.d.slotsOf(s, part)
 	if err != nil {
 		return err
 	}
-	return l.feed.add(l.d.g, s, rows, slots)
+	return acc.input.add(acc.d.g, s, rows, slots)
 }
 
-// wordAccumulator is a total of words that has a place for each code. A source whose values have no vector, or are too large to be added in
-// 64 bits, is fed to the table.
+// wordAccumulator is the base of the accumulators over 64-bit values. It falls back to tableAccumulator for a source that
+// has no vector, or whose sum could overflow.
 type wordAccumulator struct {
-	fedAccumulator
-	v     *vector.Vector // nil: the source is fed
-	most  uint64         // no value is greater in magnitude
-	words []int64        // unless the vector is narrow
+	tableAccumulator
+	v      *vector.Vector // nil if the current source uses the fallback
+	maxAbs uint64         // bounds the magnitude of the values
+	words  []int64        // the widened values; nil if the vector is read in its narrow form
 }
 
-func (l *wordAccumulator) begin(s *eval.Source, rows []uint64) error {
-	if err := l.fedAccumulator.begin(s, rows); err != nil {
+func (acc *wordAccumulator) begin(s *eval.Source, rows []uint64) error {
+	if err := acc.tableAccumulator.begin(s, rows); err != nil {
 		return err
 	}
-	v := l.feed.vector
-	if l.v = nil; v == nil || v.Den != nil || v.Kind == schema.KindNull {
+	v := acc.input.vector
+	acc.v = nil
+	if v == nil || v.Den != nil || v.Kind == schema.KindNull {
 		return nil
 	}
-	l.most = max(uint64(max(v.Lo, -v.Lo)), uint64(max(v.Hi, -v.Hi))) // −2^63 is its own negation, and 2^63 as a uint64
-	if high, all := bits.Mul64(l.most, uint64(s.Len())); high == 0 && all <= math.MaxInt64 {
-		l.v = v
+	acc.maxAbs = max(uint64(max(v.Lo, -v.Lo)), uint64(max(v.Hi, -v.Hi))) // -2^63 is its own negation, and 2^63 as a uint64
+	high, all := bits.Mul64(acc.maxAbs, uint64(s.Len()))
+	if high == 0 && all <= math.MaxInt64 {
+		acc.v = v
 	}
-	if l.words = nil; v.Width() == 0 || v.Width() == 8 {
-		l.words = l.d.g.w.Ints(v)
+	acc.words = nil
+	if v.Width() == 0 || v.Width() == 8 {
+		acc.words = acc.d.g.w.Ints(v)
 	}
 	return nil
 }
 
-// known returns the rows of a strip that have a value: nil for all.
-func (l *wordAccumulator) known(s *eval.Source, st *strip) []uint64 {
-	return l.d.g.w.Both(s.Len(), st.mask, l.v.Valid)
+// nonNullRows returns the rows of a part that have a value, or nil for all.
+func (acc *wordAccumulator) nonNullRows(s *eval.Source, part *codedRows) []uint64 {
+	return acc.d.g.w.Both(s.Len(), part.mask, acc.v.Valid)
 }
 
 // countAccumulator is count(x).
 type countAccumulator struct {
-	fedAccumulator
+	tableAccumulator
 	n []uint64
 }
 
-func (l *countAccumulator) add(s *eval.Source, st *strip, n int) error {
-	v := l.feed.vector
+func (acc *countAccumulator) add(s *eval.Source, part *codedRows, n int) error {
+	v := acc.input.vector
 	if v == nil {
-		return l.fedAccumulator.add(s, st, n)
+		return acc.tableAccumulator.add(s, part, n)
 	}
-	known := *st
+	nonNull := *part
 	if v.Valid != nil {
-		known.mask, known.hist = l.d.g.w.Both(s.Len(), st.mask, v.Valid), nil
+		nonNull.mask = acc.d.g.w.Both(s.Len(), part.mask, v.Valid)
+		nonNull.histogram = nil
 	}
-	countStrip(l.n, &known, rowsIn(s, &known))
+	countByCode(acc.n, &nonNull, rowsIn(s, &nonNull))
 	return nil
 }
 
-func (l *countAccumulator) flush(code int, slot int32) error {
-	l.d.g.table.Rows(l.total, slot, l.n[code])
+func (acc *countAccumulator) flush(code int, slot int32) error {
+	acc.d.g.table.AddCount(acc.aggIndex, slot, acc.n[code])
 	return nil
 }
 
-// sumAccumulator is sum(x) and avg(x). Sums are of 64 bits as long as bound shows that none can pass them; then they
-// are handed over, and begin anew.
+// sumAccumulator is sum(x) and avg(x) in 64 bits. bound is the largest magnitude that any sum can have reached. Before it
+// overflows, the sums move to the table and restart at zero.
 type sumAccumulator struct {
 	wordAccumulator
-	sums  []aggregate.Summed
+	sums  []aggregate.CountSum
 	bound uint64
 }
 
-func (l *sumAccumulator) add(s *eval.Source, st *strip, n int) error {
-	if l.v == nil {
-		if l.d.counter == l {
-			countStrip(l.d.rows, st, n)
+func (acc *sumAccumulator) add(s *eval.Source, part *codedRows, n int) error {
+	if acc.v == nil {
+		if acc.d.counter == acc {
+			countByCode(acc.d.rows, part, n)
 		}
-		return l.fedAccumulator.add(s, st, n)
+		return acc.tableAccumulator.add(s, part, n)
 	}
-	if err := l.admit(n); err != nil {
+	if err := acc.flushBeforeOverflow(n); err != nil {
 		return err
 	}
-	mask := l.known(s, st)
-	switch v := l.v; v.Width() {
+	mask := acc.nonNullRows(s, part)
+	switch v := acc.v; v.Width() {
 	case 1:
-		sumStrip(l, st, v.U8(), v.Base(), mask)
+		sumByCode(acc, part, v.U8(), v.Base(), mask)
 	case 2:
-		sumStrip(l, st, v.U16(), v.Base(), mask)
+		sumByCode(acc, part, v.U16(), v.Base(), mask)
 	case 4:
-		sumStrip(l, st, v.U32(), v.Base(), mask)
+		sumByCode(acc, part, v.U32(), v.Base(), mask)
 	default:
-		sumStrip(l, st, l.words, 0, mask)
+		sumByCode(acc, part, acc.words, 0, mask)
 	}
-	if l.d.counter == l && l.v.Valid != nil {
-		null := *st
-		null.mask, null.hist = l.d.g.w.Words(s.Len()), nil
-		copy(null.mask, rowsOr(l.d.g.w, s, st.mask))
+
+	// The sums count only non-null rows, so the group sizes need the null rows too.
+	if acc.d.counter == acc && acc.v.Valid != nil {
+		null := *part
+		null.mask = acc.d.g.w.Words(s.Len())
+		null.histogram = nil
+		copy(null.mask, rowsOrAll(acc.d.g.w, s, part.mask))
 		kernel.AndNot(null.mask, mask)
-		countStrip(l.d.rows, &null, rowsIn(s, &null))
+		countByCode(acc.d.rows, &null, rowsIn(s, &null))
 	}
 	return nil
 }
 
-// admit makes sure that n more values fit.
-func (l *sumAccumulator) admit(n int) error {
-	more := l.most * uint64(n) // begin has seen that it fits
-	if l.bound+more <= math.MaxInt64 {
-		l.bound += more
+// flushBeforeOverflow moves the sums to the table if n more values could overflow them.
+func (acc *sumAccumulator) flushBeforeOverflow(n int) error {
+	more := acc.maxAbs * uint64(n) // begin checked that this cannot overflow
+	if acc.bound+more <= math.MaxInt64 {
+		acc.bound += more
 		return nil
 	}
-	l.bound = more
-	for code, s := range l.sums {
+	acc.bound = more
+	for code, s := range acc.sums {
 		if s.N == 0 {
 			continue
 		}
-		slot, err := l.d.slot(code)
+		slot, err := acc.d.slot(code)
 		if err != nil {
 			return err
 		}
-		l.d.g.table.AddSum(l.total, slot, 0, s.Sum)
-		l.sums[code].Sum = 0
+		acc.d.g.table.AddSum(acc.aggIndex, slot, 0, s.Sum)
+		acc.sums[code].Sum = 0
 	}
 	return nil
 }
 
-func sumStrip[V aggregate.Word](l *sumAccumulator, st *strip, values []V, base int64, mask []uint64) {
-	sums := l.sums
+func sumByCode[V aggregate.Word](acc *sumAccumulator, part *codedRows, values []V, base int64, mask []uint64) {
+	sums := acc.sums
 	switch {
-	case st.u8 != nil:
-		aggregate.SumCodes(sums[st.off:], st.u8, values, base, mask, l.most)
-	case st.u16 != nil:
-		aggregate.SumCodes(sums[st.off:], st.u16, values, base, mask, l.most)
+	case part.u8 != nil:
+		aggregate.SumCodes(sums[part.offset:], part.u8, values, base, mask, acc.maxAbs)
+	case part.u16 != nil:
+		aggregate.SumCodes(sums[part.offset:], part.u16, values, base, mask, acc.maxAbs)
 	default:
 		n, sum := aggregate.Sum(values, base, mask)
-		sums[st.off].N += n
-		sums[st.off].Sum += sum
+		sums[part.offset].N += n
+		sums[part.offset].Sum += sum
 	}
 }
 
-func (l *sumAccumulator) flush(code int, slot int32) error {
-	l.d.g.table.AddSum(l.total, slot, l.sums[code].N, l.sums[code].Sum)
+func (acc *sumAccumulator) flush(code int, slot int32) error {
+	acc.d.g.table.AddSum(acc.aggIndex, slot, acc.sums[code].N, acc.sums[code].Sum)
 	return nil
 }
 
-// extremeAccumulator is min(x) and max(x).
-type extremeAccumulator struct {
+// minMaxAccumulator is min(x) and max(x).
+type minMaxAccumulator struct {
 	wordAccumulator
 	sign int
-	n    []uint64 // rows of each code that have a value
+	n    []uint64 // by code: 0 until a row has a value
 	best []int64
-	zero []uint8
 }
 
-func (l *extremeAccumulator) add(s *eval.Source, st *strip, n int) error {
-	if l.v == nil {
-		return l.fedAccumulator.add(s, st, n)
+func (acc *minMaxAccumulator) add(s *eval.Source, part *codedRows, n int) error {
+	if acc.v == nil {
+		return acc.tableAccumulator.add(s, part, n)
 	}
-	mask := l.known(s, st)
-	one := *st
-	if one.constant() {
-		one.u8 = scan.Sized(&l.zero, s.Len())
+	mask := acc.nonNullRows(s, part)
+	if part.isConstant() {
+		acc.addToCode(part.offset, acc.d.g.w.Ints(acc.v), mask)
+		return nil
 	}
-	switch v := l.v; v.Width() {
+	switch v := acc.v; v.Width() {
 	case 1:
-		extremeStrip(l, &one, v.U8(), v.Base(), mask)
+		minMaxByCode(acc, part, v.U8(), v.Base(), mask)
 	case 2:
-		extremeStrip(l, &one, v.U16(), v.Base(), mask)
+		minMaxByCode(acc, part, v.U16(), v.Base(), mask)
 	case 4:
-		extremeStrip(l, &one, v.U32(), v.Base(), mask)
+		minMaxByCode(acc, part, v.U32(), v.Base(), mask)
 	default:
-		extremeStrip(l, &one, l.words, 0, mask)
+		minMaxByCode(acc, part, acc.words, 0, mask)
 	}
 	return nil
 }
 
-func extremeStrip[V aggregate.Word](l *extremeAccumulator, st *strip, values []V, base int64, mask []uint64) {
-	if st.u8 != nil {
-		aggregate.ExtremeCodes(l.n[st.off:], l.best[st.off:], l.sign, st.u8, values, base, mask)
+// addToCode adds the words of the given rows (nil selects all) that have one code.
+func (acc *minMaxAccumulator) addToCode(code int, words []int64, mask []uint64) {
+	if mask != nil && !kernel.Any(mask) {
+		return
+	}
+	var lo, hi int64
+	if mask == nil {
+		lo, hi = kernel.Bounds(words)
 	} else {
-		aggregate.ExtremeCodes(l.n[st.off:], l.best[st.off:], l.sign, st.u16, values, base, mask)
+		lo, hi = vector.Bounds(words, mask)
+	}
+	aggregate.ExtremeCodes(acc.n[code:], acc.best[code:], acc.sign, []uint8{0, 0}, []int64{lo, hi}, 0, nil)
+}
+
+func minMaxByCode[V aggregate.Word](acc *minMaxAccumulator, part *codedRows, values []V, base int64, mask []uint64) {
+	if part.u8 != nil {
+		aggregate.ExtremeCodes(acc.n[part.offset:], acc.best[part.offset:], acc.sign, part.u8, values, base, mask)
+	} else {
+		aggregate.ExtremeCodes(acc.n[part.offset:], acc.best[part.offset:], acc.sign, part.u16, values, base, mask)
 	}
 }
 
-func (l *extremeAccumulator) flush(code int, slot int32) error {
-	if l.n[code] == 0 {
+func (acc *minMaxAccumulator) flush(code int, slot int32) error {
+	if acc.n[code] == 0 {
 		return nil
 	}
-	return l.d.g.table.AddWord(l.total, slot, l.best[code])
+	return acc.d.g.table.AddWord(acc.aggIndex, slot, acc.best[code])
 }
 
-// medianAccumulator is median(x) and the other percentiles. It holds no value: it hands them to the table by their codes.
-type medianAccumulator struct {
+// percentileAccumulator passes values to the table's histograms by code, without computing a slot for each row.
+type percentileAccumulator struct {
 	wordAccumulator
-	n    []uint64 // rows of each code that have a value
-	zero []uint8
+	n []uint64 // rows of each code that have a value
 }
 
-func (l *medianAccumulator) add(s *eval.Source, st *strip, n int) error {
-	if l.v == nil || st.u16 != nil {
-		return l.fedAccumulator.add(s, st, n)
+func (acc *percentileAccumulator) add(s *eval.Source, part *codedRows, n int) error {
+	if acc.v == nil || part.u16 != nil {
+		return acc.tableAccumulator.add(s, part, n)
 	}
-	known := *st
-	if l.v.Valid != nil {
-		known.mask, known.hist = l.known(s, st), nil
+	known := *part
+	if acc.v.Valid != nil {
+		known.mask = acc.nonNullRows(s, part)
+		known.histogram = nil
 	}
-	slots, err := l.slotsByCode(s, &known)
+	slots, err := acc.slotsByCode(s, &known)
 	if err != nil {
 		return err
 	}
 	codes := known.u8
-	if known.constant() {
-		codes = scan.Sized(&l.zero, s.Len())
+	if known.isConstant() {
+		codes = scan.Sized(&acc.d.zeros, s.Len())
 	}
-	switch v, table := l.v, l.d.g.table; v.Width() {
+	v := acc.v
+	table := acc.d.g.table
+	switch v.Width() {
 	case 1:
-		return aggregate.PileCodes(table, l.total, slots, codes, v.U8(), v.Base(), known.mask)
+		return aggregate.AddPercentileByCode(table, acc.aggIndex, slots, codes, v.U8(), v.Base(), known.mask)
 	case 2:
-		return aggregate.PileCodes(table, l.total, slots, codes, v.U16(), v.Base(), known.mask)
+		return aggregate.AddPercentileByCode(table, acc.aggIndex, slots, codes, v.U16(), v.Base(), known.mask)
 	case 4:
-		return aggregate.PileCodes(table, l.total, slots, codes, v.U32(), v.Base(), known.mask)
+		return aggregate.AddPercentileByCode(table, acc.aggIndex, slots, codes, v.U32(), v.Base(), known.mask)
 	default:
-		return aggregate.PileCodes(table, l.total, slots, codes, l.words, 0, known.mask)
+		return aggregate.AddPercentileByCode(table, acc.aggIndex, slots, codes, acc.words, 0, known.mask)
 	}
 }
 
-// slotsByCode returns the slots of a strip's codes of one byte. A code that no row has had may lack one, since it must not become a group.
-func (l *medianAccumulator) slotsByCode(s *eval.Source, st *strip) ([]int32, error) {
-	d := l.d
-	countStrip(l.n, st, rowsIn(s, st))
+// slotsByCode returns the slots for a part with one-byte codes. Codes without rows get no slot, because that would create an
+// empty group.
+func (acc *percentileAccumulator) slotsByCode(s *eval.Source, part *codedRows) ([]int32, error) {
+	d := acc.d
+	countByCode(acc.n, part, rowsIn(s, part))
 	d.missing = d.missing[:0]
-	for code := st.off; code < min(st.off+256, d.codes); code++ {
-		if l.n[code] > 0 && d.slots[code] < 0 {
+	for code := part.offset; code < min(part.offset+256, d.codes); code++ {
+		if acc.n[code] > 0 && d.slots[code] < 0 {
 			d.missing = append(d.missing, code)
 		}
 	}
-	return d.slots[st.off:], d.findAll(d.missing)
+	return d.slots[part.offset:], d.findAll(d.missing)
 }

@@ -13,17 +13,18 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// pieces cuts a span of time so that no date function of a statement changes within a piece: at the borders
-// of a calendar unit in the base's zone. The calendar is asked once for each piece, not for each row.
-type pieces struct {
-	start []int64 // of each piece, ascending; the first holds the span's first instant
+// timeBuckets divides a time range at calendar boundaries in the base's time zone, so that the statement's date functions
+// are constant within a bucket. They are then evaluated once for each bucket instead of each row.
+type timeBuckets struct {
+	start []int64 // the first instant of each bucket, ascending
 	end   int64   // the span's last instant
-	shift uint    // instants are looked up by (ms − start[0]) >> shift
+	shift uint    // first[(ms-start[0])>>shift] is the bucket at which the search for ms starts
 	first []uint32
 }
 
-// cutsInto says whether an expression of one column can have a coder: of an instant, it may look only at its parts.
-func cutsInto(x, col plan.Expr) bool {
+// canEncode reports whether an expression of one column can have an encoder. A timestamp may be used only through date
+// functions.
+func canEncode(x, col plan.Expr) bool {
 	if col.Type().Kind != schema.KindTimestamp {
 		return true
 	}
@@ -31,33 +32,35 @@ func cutsInto(x, col plan.Expr) bool {
 	return ok
 }
 
-// cutTime makes the pieces of expressions over instants; false if they look at them otherwise than by date functions,
-// or there are more than most.
-func (k *coder) cutTime(xs []plan.Expr, col plan.Expr, p *eval.Program, most int) bool {
+// initTimeBuckets builds the buckets for expressions of a timestamp. It returns false if they use it outside date functions,
+// or need more than limit buckets.
+func (k *encoder) initTimeBuckets(xs []plan.Expr, col plan.Expr, p *eval.Program, limit int) bool {
 	unit, ok := finestUnit(xs, col)
 	if !ok {
 		return false
 	}
-	lo, hi, any, ok := k.timeSpan(p)
+	lo, hi, found, ok := k.timeSpan(p)
 	if !ok {
 		return false
 	}
-	k.pieces = &pieces{}
-	if any {
-		ok = k.pieces.cut(p.Env().Zone, unit, lo, hi, min(most, maxCodes-1))
+	k.buckets = &timeBuckets{}
+	if found {
+		ok = k.buckets.build(p.Env().Zone, unit, lo, hi, min(limit, maxCodes-1))
 	}
-	return ok && k.of(len(k.pieces.start))
+	return ok && k.setCardinality(len(k.buckets.start))
 }
 
 // finestUnit returns a unit within which expressions over an instant do not change.
 func finestUnit(xs []plan.Expr, col plan.Expr) (unit calendar.Unit, ok bool) {
-	unit, ok = calendar.UnitYear, true
+	unit = calendar.UnitYear
+	ok = true
 	coarsest := calendar.UnitSecond
 	var walk func(plan.Expr)
 	walk = func(x plan.Expr) {
 		if call, is := x.(*plan.Call); is {
 			if u, is := unitOf(call); is && plan.SameColumn(call.Args[len(call.Args)-1], col) {
-				unit, coarsest = min(unit, u), max(coarsest, u)
+				unit = min(unit, u)
+				coarsest = max(coarsest, u)
 				return
 			}
 		}
@@ -100,79 +103,87 @@ func unitOf(x *plan.Call) (calendar.Unit, bool) {
 }
 
 // timeSpan returns bounds of the instants that the program reads.
-func (k *coder) timeSpan(p *eval.Program) (lo, hi int64, any, ok bool) {
+func (k *encoder) timeSpan(p *eval.Program) (lo, hi int64, found, ok bool) {
 	lo, hi = math.MaxInt64, math.MinInt64
 	if k.time {
 		p.EachTile(func(blocks []tile.Block) bool {
 			for _, b := range blocks {
-				lo, hi, any = min(lo, b.MinTime()), max(hi, b.MaxTime()), true
+				lo = min(lo, b.MinTime())
+				hi = max(hi, b.MaxTime())
+				found = true
 			}
 			return true
 		})
-		return max(lo, p.Window().From), min(hi, p.Window().To), any, true
+		return max(lo, p.Window().From), min(hi, p.Window().To), found, true
 	}
 	ok = k.eachChunk(p, func(c *column.Chunk) bool {
 		from, to, ok := c.MinMax()
 		if !ok {
 			return c.Enc() == column.AllNull
 		}
-		lo, hi, any = min(lo, from), max(hi, to), true
+		lo = min(lo, from)
+		hi = max(hi, to)
+		found = true
 		return true
 	})
-	return lo, hi, any, ok
+	return lo, hi, found, ok
 }
 
-// shortUnits are the lengths of the units that a span may have very many of.
+// shortUnits has the lengths of the small units, for rejecting a range with too many buckets before building them.
 var shortUnits = map[calendar.Unit]int64{
 	calendar.UnitSecond: calendar.Second, calendar.UnitMinute: calendar.Minute, calendar.UnitHour: calendar.Hour,
 }
 
-// cut makes the pieces from lo to hi; false if there are more than most.
-func (s *pieces) cut(zone *calendar.Zone, unit calendar.Unit, lo, hi int64, most int) bool {
+// build creates the buckets from lo to hi. It returns false if there are more than limit.
+func (s *timeBuckets) build(zone *calendar.Zone, unit calendar.Unit, lo, hi int64, limit int) bool {
 	if lo > hi {
 		return true
 	}
-	if length, fixed := shortUnits[unit]; fixed && uint64(hi-lo)/uint64(length) > uint64(most) {
+	length, fixed := shortUnits[unit]
+	if fixed && uint64(hi-lo)/uint64(length) > uint64(limit) {
 		return false
 	}
 	s.end = hi
 	var offset int64   // from UTC
-	offsetChange := lo // the first instant that may have another
+	offsetChange := lo // the next instant at which the offset may change
 	for at := lo; ; {
 		if at > math.MaxInt64/4 || at < math.MinInt64/4 {
 			return false
 		}
 		if at == offsetChange {
-			offset, offsetChange = zone.Offset(at), zone.NextOffset(at)
+			offset = zone.Offset(at)
+			offsetChange = zone.NextOffset(at)
 		}
 		s.start = append(s.start, at)
 
-		// A piece also ends where the offset changes. Within one, local days follow each other, which they need not where clocks are
-		// set back over a midnight.
-		next := min(nextBorder(unit, at+offset)-offset, offsetChange)
+		// A bucket also ends where the UTC offset changes, because local time can jump backwards there, even across
+		// midnight.
+		next := min(nextBoundary(unit, at+offset)-offset, offsetChange)
 		if next > hi {
 			break
 		}
-		if len(s.start) >= most {
+		if len(s.start) >= limit {
 			return false
 		}
 		at = next
 	}
+
+	// Build a coarse lookup table with a few entries for each bucket.
 	for s.shift = 10; uint64(hi-lo)>>s.shift > 4*uint64(len(s.start))+1024; s.shift++ {
 	}
 	s.first = make([]uint32, uint64(hi-lo)>>s.shift+1)
-	piece := 0
+	bucket := 0
 	for i := range s.first {
-		for piece+1 < len(s.start) && s.start[piece+1] <= lo+int64(i)<<s.shift {
-			piece++
+		for bucket+1 < len(s.start) && s.start[bucket+1] <= lo+int64(i)<<s.shift {
+			bucket++
 		}
-		s.first[i] = uint32(piece)
+		s.first[i] = uint32(bucket)
 	}
 	return true
 }
 
-// nextBorder returns the first local time after one that lies in another unit.
-func nextBorder(unit calendar.Unit, local int64) int64 {
+// nextBoundary returns the local time at which the next unit starts.
+func nextBoundary(unit calendar.Unit, local int64) int64 {
 	switch unit {
 	case calendar.UnitSecond:
 		return (calendar.FloorDiv(local, calendar.Second) + 1) * calendar.Second
@@ -184,65 +195,72 @@ func nextBorder(unit calendar.Unit, local int64) int64 {
 	return calendar.StepDay(unit, calendar.FloorDiv(local, calendar.Day), 1) * calendar.Day
 }
 
-// of returns the piece of an instant within the span.
-func (s *pieces) of(ms int64) int {
-	piece := int(s.first[uint64(ms-s.start[0])>>s.shift])
-	for piece+1 < len(s.start) && s.start[piece+1] <= ms {
-		piece++
+// bucketOf returns the bucket of an instant within the span.
+func (s *timeBuckets) bucketOf(ms int64) int {
+	bucket := int(s.first[uint64(ms-s.start[0])>>s.shift])
+	for bucket+1 < len(s.start) && s.start[bucket+1] <= ms {
+		bucket++
 	}
-	return piece
+	return bucket
 }
 
-// codes sets codes to the pieces of instants. Those outside the span get the nearest.
-func (s *pieces) codes(codes []uint16, times []int64) {
+// codes sets codes to the buckets of instants. Those outside the span get the nearest.
+func (s *timeBuckets) codes(codes []uint16, times []int64) {
 	codes = codes[:len(times)]
-	start, first, shift, end := s.start, s.first, s.shift&63, s.end
+	start := s.start
+	first := s.first
+	shift := s.shift & 63
+	end := s.end
 	for i, ms := range times {
 		ms = min(max(ms, start[0]), end)
-		piece := int(first[uint64(ms-start[0])>>shift])
-		for piece+1 < len(start) && start[piece+1] <= ms {
-			piece++
+		bucket := int(first[uint64(ms-start[0])>>shift])
+		for bucket+1 < len(start) && start[bucket+1] <= ms {
+			bucket++
 		}
-		codes[i] = uint16(piece)
+		codes[i] = uint16(bucket)
 	}
 }
 
-// fewPieces is the number of pieces in a block up to which comparing its events with each piece beats giving each event a code.
-const fewPieces = 3
+// maxMaskedBuckets is the number of buckets in a block up to which a bitmap for each bucket is faster than a code for each
+// event.
+const maxMaskedBuckets = 3
 
-// blockStrips appends the pieces of the events of a block, which mostly is one.
-func (s *pieces) blockStrips(w *eval.Worker, block tile.Block, rows []uint64, b *codeBufs, out []strip) []strip {
-	first, last := s.of(max(block.MinTime(), s.start[0])), s.of(min(block.MaxTime(), s.end))
+// encodeBlock appends the bucket codes of a block's events. Most blocks fall into a single bucket.
+func (s *timeBuckets) encodeBlock(w *eval.Worker, block tile.Block, rows []uint64, b *codeBufs, out []codedRows) []codedRows {
+	first := s.bucketOf(max(block.MinTime(), s.start[0]))
+	last := s.bucketOf(min(block.MaxTime(), s.end))
 	if first == last {
-		return append(out, strip{mask: rows, off: first})
+		return append(out, codedRows{mask: rows, offset: first})
 	}
-	if last-first >= fewPieces {
+	if last-first >= maxMaskedBuckets {
 		codes := scan.Sized(&b.codes, block.Len())
-		if s.divide(codes, block, first, last) {
-			return append(out, strip{mask: rows, u16: codes, off: first})
+		if s.encodeByDivision(codes, block, first, last) {
+			return append(out, codedRows{mask: rows, u16: codes, offset: first})
 		}
 		s.codes(codes, w.Ints(w.OfTimes(block)))
-		return append(out, strip{mask: rows, u16: codes})
+		return append(out, codedRows{mask: rows, u16: codes})
 	}
-	for piece := first; piece <= last; piece++ {
-		win := plan.Window{From: s.start[piece], To: math.MaxInt64}
-		if piece < last {
-			win.To = s.start[piece+1] - 1
+	for bucket := first; bucket <= last; bucket++ {
+		win := plan.Window{From: s.start[bucket], To: math.MaxInt64}
+		if bucket < last {
+			win.To = s.start[bucket+1] - 1
 		}
 		mask := w.Words(block.Len())
 		eval.EventsWithin(w, mask, block, win)
 		if rows != nil {
 			kernel.And(mask, rows)
 		}
-		out = append(out, strip{mask: mask, off: piece})
+		out = append(out, codedRows{mask: mask, offset: bucket})
 	}
 	return out
 }
 
-// divide sets codes to the pieces of a block's events, counted from the first, by one division each. That needs pieces of
-// one length, in whole units of the block; false if they are not. There are at least three. Events outside of the span get any code.
-func (s *pieces) divide(codes []uint16, block tile.Block, first, last int) bool {
-	start, unit := s.start[first:last+1], block.Unit()
+// encodeByDivision computes each event's bucket, relative to first, with one division. It returns false unless the buckets
+// have equal lengths in whole time units of the block. There must be at least three. Events outside the range get arbitrary
+// codes.
+func (s *timeBuckets) encodeByDivision(codes []uint16, block tile.Block, first, last int) bool {
+	start := s.start[first : last+1]
+	unit := block.Unit()
 	length := start[2] - start[1]
 	for i := 3; i < len(start); i++ {
 		if start[i]-start[i-1] != length {

@@ -57,7 +57,7 @@ func TestTermsOfOneTime(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			g := p.grouper(t.Context(), aggregate.New(q, p.Budget()))
+			g := p.newGrouper(t.Context(), aggregate.New(q, p.Budget()))
 			if d := g.newDense(); d == nil || d.codes > c.codes {
 				t.Errorf("%s in %s is not dense with at most %d codes for %d rows", name, zone, c.codes, p.rows)
 			}

@@ -13,38 +13,38 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// codeCache remembers the number that the table has for each code of a dictionary, so that a text is decoded and hashed, or a
-// function of it computed, once for each code that occurs. The zero value is empty.
+// codeCache maps dictionary codes to the table's ordinals. A text is thus decoded and hashed, or a function of it computed,
+// once for each distinct code. The zero value is empty.
 type codeCache struct {
 	dict  vector.Dictionary
-	known []int32 // by code: the number plus 1, or 0 if the code has not occurred
+	known []int32 // by code: the ordinal plus 1, or 0 if the code has not occurred
 
-	// A dictionary may serve many event types and years, and have far more codes than a statement reads rows. The codes that occur
-	// are then numbered in a hash table first, and known goes by these numbers.
+	// A dictionary may have far more codes than the statement reads rows. The codes that occur are then interned here first,
+	// and known is indexed by the result.
 	sparse *aggregate.WordTable
 }
 
 // codesPerRow is how many codes a dictionary may have for each row that is read, for an array by code to be cheaper than hashing.
 const codesPerRow = 8
 
-// numberer sets numbers[row] for some rows, where numbers is what its caller was given.
-type numberer func(rows []uint32) error
+// internFunc interns the values of the given rows, and writes their ordinals to the slice that the cache's caller passed.
+type internFunc func(rows []uint32) error
 
-// number sets numbers[row] for some rows of a TEXT, none of which is null. It asks fresh for one row of each code that it does not know.
-func (c *codeCache) number(g *grouper, numbers []int32, v *vector.Vector, rows []uint32, fresh numberer) error {
-	if !v.Dict.Lasting() && v.Dict.Len() >= len(rows) { // its codes will not come again
-		return fresh(rows)
+// intern sets ordinals[row] for non-null rows of a TEXT vector. It calls onMiss with one row for each uncached code.
+func (c *codeCache) intern(g *grouper, ordinals []int32, v *vector.Vector, rows []uint32, onMiss internFunc) error {
+	if !v.Dict.Lasting() && v.Dict.Len() >= len(rows) { // a temporary dictionary without repeats is not worth caching
+		return onMiss(rows)
 	}
 	defer g.w.Release(g.w.Mark())
 	if v.Dict != c.dict || !v.Dict.Lasting() {
-		c.begin(g, v.Dict)
+		c.reset(g, v.Dict)
 	}
 	if c.sparse != nil {
 		codes, err := c.sparseCodes(g, v, rows)
 		if err != nil {
 			return err
 		}
-		return numberByCode(g, c.known, numbers, codes, rows, fresh)
+		return internByCode(g, c.known, ordinals, codes, rows, onMiss)
 	}
 	if err := c.extend(g, v.Dict.Len()); err != nil {
 		return err
@@ -52,34 +52,34 @@ func (c *codeCache) number(g *grouper, numbers []int32, v *vector.Vector, rows [
 	if base := v.Base(); base >= 0 && base < int64(len(c.known)) {
 		switch v.Width() {
 		case 1:
-			return numberByCode(g, c.known[base:], numbers, v.U8(), rows, fresh)
+			return internByCode(g, c.known[base:], ordinals, v.U8(), rows, onMiss)
 		case 2:
-			return numberByCode(g, c.known[base:], numbers, v.U16(), rows, fresh)
+			return internByCode(g, c.known[base:], ordinals, v.U16(), rows, onMiss)
 		case 4:
-			return numberByCode(g, c.known[base:], numbers, v.U32(), rows, fresh)
+			return internByCode(g, c.known[base:], ordinals, v.U32(), rows, onMiss)
 		}
 	}
-	return numberByCode(g, c.known, numbers, g.w.Ints(v), rows, fresh)
+	return internByCode(g, c.known, ordinals, g.w.Ints(v), rows, onMiss)
 }
 
-// begin forgets all codes, and chooses the form for those of a dictionary.
-func (c *codeCache) begin(g *grouper, dict vector.Dictionary) {
+// reset empties the cache, and chooses the array or the sparse form for dict.
+func (c *codeCache) reset(g *grouper, dict vector.Dictionary) {
 	c.dict = dict
 	c.known = c.known[:0]
 	c.sparse = nil
 	size := dict.Len()
-	if size > max(fewCodes, codesPerRow*g.prog.rows) || 4*int64(size) > g.cacheBudget()/2 {
+	if size > max(cheapCodes, codesPerRow*g.prog.rows) || 4*int64(size) > g.cacheBudget()/2 {
 		c.sparse = &aggregate.WordTable{}
 	}
 }
 
-// forget empties the cache, and hands its array to another.
-func (c *codeCache) forget() {
+// release empties the cache and recycles its array.
+func (c *codeCache) release() {
 	recycle.Free(&c.known)
 	*c = codeCache{}
 }
 
-// extend makes room for so many codes.
+// extend makes room for the given number of codes.
 func (c *codeCache) extend(g *grouper, codes int) error {
 	had := len(c.known)
 	if codes <= had {
@@ -87,7 +87,7 @@ func (c *codeCache) extend(g *grouper, codes int) error {
 	}
 	if codes > cap(c.known) {
 		capacity := max(codes, cap(c.known)+cap(c.known)/2)
-		if err := g.cache(4 * int64(capacity-cap(c.known))); err != nil {
+		if err := g.chargeCache(4 * int64(capacity-cap(c.known))); err != nil {
 			return err
 		}
 		c.known = append(recycle.Make[int32](capacity)[:0], c.known...)[:codes]
@@ -98,37 +98,38 @@ func (c *codeCache) extend(g *grouper, codes int) error {
 	return nil
 }
 
-// sparseCodes returns the numbers that the hash table has for the codes of some rows.
+// sparseCodes maps the codes of the rows to dense indexes into known.
 func (c *codeCache) sparseCodes(g *grouper, v *vector.Vector, rows []uint32) ([]uint32, error) {
-	words, numbers := g.w.Ints(v), scan.Sized(&g.sparse, v.Len())
+	words := g.w.Ints(v)
+	ordinals := scan.Sized(&g.sparse, v.Len())
 	for batch := range slices.Chunk(rows, aggregate.ProbeBatch) {
-		if err := g.cache(c.sparse.Growth(len(batch))); err != nil {
+		if err := g.chargeCache(c.sparse.Growth(len(batch))); err != nil {
 			return nil, err
 		}
-		c.sparse.Number(numbers, words, batch)
+		c.sparse.Intern(ordinals, words, batch)
 	}
 	// The grouper's array is needed again if a function of these texts has a cache too.
 	codes := vector.Buffer[uint32](&g.w.Scratch, v.Len())
 	for _, row := range rows {
-		codes[row] = uint32(numbers[row])
+		codes[row] = uint32(ordinals[row])
 	}
 	return codes, c.extend(g, c.sparse.Len())
 }
 
-// contactCache is a codeCache for contacts. A code is the contact's row in the chunk at hand. The zero value is empty.
+// contactCache is a codeCache for contacts. A code is the contact's row in the current chunk. The zero value is empty.
 type contactCache struct {
 	known []int32
 	chunk int
 }
 
-// number is codeCache.number for some rows, whose contacts are in one chunk. It asks fresh once for each contact of the chunk.
-func (c *contactCache) number(g *grouper, chunk int, numbers []int32, contacts []uint16, rows []uint32, fresh numberer) error {
+// intern is like codeCache.intern for contacts of one chunk. It passes each contact to onMiss once.
+func (c *contactCache) intern(g *grouper, chunk int, ordinals []int32, contacts []uint16, rows []uint32, onMiss internFunc) error {
 	defer g.w.Release(g.w.Mark())
 	if len(c.known) == 0 || c.chunk != chunk {
 		c.chunk = chunk
 		c.known = append(c.known[:0], make([]int32, g.prog.View().ChunkLen(chunk))...)
 	}
-	return numberByCode(g, c.known, numbers, contacts, rows, fresh)
+	return internByCode(g, c.known, ordinals, contacts, rows, onMiss)
 }
 
 // contactsOf returns for each row of a source the row of its contact in the chunk.
@@ -148,74 +149,76 @@ var chunkRows = sync.OnceValue(func() []uint16 {
 	return rows
 })
 
-// codeStride is how many rows are searched for new codes before these are numbered. Their part of the cache is then still near when
-// it is read again.
-const codeStride = 4096
+// codeBatch is the number of rows that are checked for misses at once. Their entries are then still in the CPU cache for the
+// second pass.
+const codeBatch = 4096
 
-// numberByCode sets numbers[row] to known[codes[row]] - 1 for some rows. Codes that are not known are asked of fresh, many at once,
-// and noted.
-func numberByCode[C aggregate.Word](g *grouper, known, numbers []int32, codes []C, rows []uint32, fresh numberer) error {
-	unknownRoom := vector.Buffer[uint32](&g.w.Scratch, min(len(rows), codeStride))
-	firstsRoom := vector.Buffer[uint32](&g.w.Scratch, len(unknownRoom))
-	for stride := range slices.Chunk(rows, codeStride) {
-		if numberKnown(known, numbers, codes, stride) {
+// internByCode sets ordinals[row] to known[codes[row]] - 1. It resolves missing codes in batches through onMiss, and caches
+// them.
+func internByCode[C aggregate.Word](g *grouper, known, ordinals []int32, codes []C, rows []uint32, onMiss internFunc) error {
+	missBuf := vector.Buffer[uint32](&g.w.Scratch, min(len(rows), codeBatch))
+	firstRowBuf := vector.Buffer[uint32](&g.w.Scratch, len(missBuf))
+	for batch := range slices.Chunk(rows, codeBatch) {
+		if lookUpCached(known, ordinals, codes, batch) {
 			continue
 		}
-		unknown := aggregate.Unnumbered(unknownRoom, numbers, stride)
-		firsts := firstsOfCodes(firstsRoom, known, codes, unknown)
-		if err := fresh(firsts); err != nil {
+		unknown := aggregate.UnresolvedRows(missBuf, ordinals, batch)
+		firstRows := firstRowOfEachMiss(firstRowBuf, known, codes, unknown)
+		if err := onMiss(firstRows); err != nil {
 			return err
 		}
-		for _, row := range firsts {
-			known[codes[row]] = numbers[row] + 1
+		for _, row := range firstRows {
+			known[codes[row]] = ordinals[row] + 1
 		}
-		if len(firsts) < len(unknown) {
-			numberKnown(known, numbers, codes, unknown)
+		// Rows that repeat a new code can be resolved now.
+		if len(firstRows) < len(unknown) {
+			lookUpCached(known, ordinals, codes, unknown)
 		}
 	}
 	return nil
 }
 
-// numberKnown sets numbers[row] to known[codes[row]] - 1 for some ascending rows, and says whether none of these is negative.
-func numberKnown[C aggregate.Word](known, numbers []int32, codes []C, rows []uint32) bool {
+// lookUpCached sets ordinals[row] to known[codes[row]] - 1 for ascending rows, and reports whether all were cached.
+func lookUpCached[C aggregate.Word](known, ordinals []int32, codes []C, rows []uint32) bool {
 	all := int32(0)
-	if first, last := rows[0], rows[len(rows)-1]; int(last-first) == len(rows)-1 {
-		numbers = numbers[first : last+1]
-		for i, code := range codes[first:][:len(numbers)] {
-			number := known[code] - 1
-			numbers[i] = number
-			all |= number
+	first, last := rows[0], rows[len(rows)-1]
+	if int(last-first) == len(rows)-1 {
+		ordinals = ordinals[first : last+1]
+		for i, code := range codes[first:][:len(ordinals)] {
+			ordinal := known[code] - 1
+			ordinals[i] = ordinal
+			all |= ordinal
 		}
 		return all >= 0
 	}
 	for _, row := range rows {
-		number := known[codes[row]] - 1
-		numbers[row] = number
-		all |= number
+		ordinal := known[codes[row]] - 1
+		ordinals[row] = ordinal
+		all |= ordinal
 	}
 	return all >= 0
 }
 
-// firstsOfCodes returns the first row of each code that is not known. firsts has room for all rows.
-func firstsOfCodes[C aggregate.Word](firsts []uint32, known []int32, codes []C, rows []uint32) []uint32 {
-	// Which codes are new cannot be predicted, so this loop has no branch. A code that waits for its number is marked by -1.
+// firstRowOfEachMiss returns the first row of each uncached code. firstRows must be as long as rows.
+func firstRowOfEachMiss[C aggregate.Word](firstRows []uint32, known []int32, codes []C, rows []uint32) []uint32 {
+	// Which codes are new is unpredictable, so this loop has no branch. A code that waits for its ordinal is marked by -1.
 	n := 0
 	for _, row := range rows {
 		entry := &known[codes[row]]
 		isNew := int32((uint64(uint32(*entry)) - 1) >> 63)
 		*entry -= isNew
-		firsts[n] = row
+		firstRows[n] = row
 		n += int(isNew)
 	}
-	return firsts[:n]
+	return firstRows[:n]
 }
 
-// numberTexts sets numbers[row] to what a table makes of the text of each of some rows, none of which is null.
-func (g *grouper) numberTexts(numbers []int32, v *vector.Vector, rows []uint32, table func([]int32, *aggregate.TextBatch) error) error {
+// internTexts decodes the texts of non-null rows, and sets ordinals[row] with intern.
+func (g *grouper) internTexts(ordinals []int32, v *vector.Vector, rows []uint32, intern func([]int32, *aggregate.TextBatch) error) error {
 	var buf [column.FetchCodes]uint32
 	var codes []uint32 // of the next rows
 	read := 0
-	return g.inBatches(numbers, rows, table, func(dst []byte, _ uint32) []byte {
+	return g.internInBatches(ordinals, rows, intern, func(dst []byte, _ uint32) []byte {
 		if read%len(buf) == 0 {
 			codes = v.TextCodes(&buf, rows[read:])
 		}
@@ -225,8 +228,8 @@ func (g *grouper) numberTexts(numbers []int32, v *vector.Vector, rows []uint32, 
 	})
 }
 
-// inBatches has a table number the texts of some rows, a batch at a time.
-func (g *grouper) inBatches(numbers []int32, rows []uint32, table func([]int32, *aggregate.TextBatch) error, appendText func([]byte, uint32) []byte) error {
+// internInBatches collects the rows' texts with appendText, and interns them a batch at a time.
+func (g *grouper) internInBatches(ordinals []int32, rows []uint32, intern func([]int32, *aggregate.TextBatch) error, appendText func([]byte, uint32) []byte) error {
 	batch := &g.batch
 	for len(rows) > 0 {
 		batch.Reset()
@@ -234,11 +237,11 @@ func (g *grouper) inBatches(numbers []int32, rows []uint32, table func([]int32, 
 			batch.Bytes = appendText(batch.Bytes, rows[batch.Len()])
 			batch.End()
 		}
-		if err := table(g.batchNumbers[:], batch); err != nil {
+		if err := intern(g.batchOrdinals[:], batch); err != nil {
 			return err
 		}
 		for i, row := range rows[:batch.Len()] {
-			numbers[row] = g.batchNumbers[i]
+			ordinals[row] = g.batchOrdinals[i]
 		}
 		rows = rows[batch.Len():]
 	}

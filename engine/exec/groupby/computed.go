@@ -8,19 +8,20 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The terms of a coder with many integers, such as the hours of a year, are computed as vectors, for a batch of codes at once.
+// If an encoder has many integer codes, such as the hours of a year, its terms are evaluated as vectors over batches of
+// codes.
 
-// manyCodes is the number of codes from which on that saves more than it costs to compile.
-const manyCodes = 256
+// minVectorCodes is the number of codes at which that repays the compilation.
+const minVectorCodes = 256
 
-// compileOfCodes sets rowExpr.ofCodes of the terms of a column's coder.
-func (c compiler) compileOfCodes(k *coder, col plan.Expr) {
-	if k.dict != nil || k.codes < manyCodes {
+// compileOfCodes sets rowExpr.ofCodes of the terms of a column's encoder.
+func (c compiler) compileOfCodes(k *encoder, col plan.Expr) {
+	if k.dict != nil || k.codes < minVectorCodes {
 		return
 	}
 	for _, i := range k.terms {
 		t := &c.prog.terms[i]
-		if !k.evaluates(t) || t.Type.Kind == schema.KindText || t.Type.Quotient {
+		if !k.needsEvaluation(t) || t.Type.Kind == schema.KindText || t.Type.Quotient {
 			continue
 		}
 		e := vector.Compile(c.Query().Group[i], c.Env())
@@ -30,24 +31,27 @@ func (c compiler) compileOfCodes(k *coder, col plan.Expr) {
 	}
 }
 
-// numberComputed notes the numbers of at most slotStride codes. It may leave any of them to ofCode.
-func (t *term) numberComputed(g *grouper, codes []int) error {
+// internComputed evaluates and caches the term for at most slotBatch codes. It is only an optimisation: internCode handles
+// any code that it skips.
+func (t *term) internComputed(g *grouper, codes []int) error {
 	if t.ofCodes == nil {
 		return nil
 	}
-	k, s := t.coder, &g.w.Scratch
+	k := t.encoder
+	s := &g.w.Scratch
 	defer s.Release(s.Mark())
 	if t.known == nil {
 		t.known = make([]int32, k.codes)
 	}
-	fresh, values := vector.Buffer[uint32](s, len(codes))[:0], vector.Buffer[int64](s, len(codes))[:0]
+	uncached := vector.Buffer[uint32](s, len(codes))[:0]
+	values := vector.Buffer[int64](s, len(codes))[:0]
 	for _, code := range codes {
-		if t.known[code] <= 0 && code != k.null() {
-			fresh = append(fresh, uint32(code))
+		if t.known[code] <= 0 && code != k.nullCode() {
+			uncached = append(uncached, uint32(code))
 			values = append(values, k.integer(code))
 		}
 	}
-	if len(fresh) == 0 {
+	if len(uncached) == 0 {
 		return nil
 	}
 
@@ -55,33 +59,35 @@ func (t *term) numberComputed(g *grouper, codes []int) error {
 	typ := t.ofCodes.Inputs[0].Type()
 	input := s.OfInts(typ.Kind, values, nil, lo, hi)
 	input.Scale = typ.Scale
-	all := s.Words(len(fresh))
-	kernel.Fill(all, len(fresh))
-	v := t.ofCodes.Eval(g.ctx, s, []*vector.Vector{input}, len(fresh), all)
+	all := s.Words(len(uncached))
+	kernel.Fill(all, len(uncached))
+	v := t.ofCodes.Eval(g.ctx, s, []*vector.Vector{input}, len(uncached), all)
+
+	// Failures, quotients and nulls are left to the scalar path.
 	if v == nil || v.Den != nil || v.Valid != nil && kernel.AndNotCount(all, v.Valid) > 0 {
 		return nil
 	}
 
-	numbers := g.batchNumbers[:]
-	if err := g.table.NumberWords(t.index, numbers, s.Ints(v), aggregate.FirstRows(len(fresh))); err != nil {
+	ordinals := g.batchOrdinals[:]
+	if err := g.table.InternWords(t.index, ordinals, s.Ints(v), aggregate.FirstRows(len(uncached))); err != nil {
 		return err
 	}
-	for i, code := range fresh {
-		t.known[code] = numbers[i] + 1
+	for i, code := range uncached {
+		t.known[code] = ordinals[i] + 1
 	}
 	return nil
 }
 
-// numberAllComputed is numberComputed of all codes and terms of an axis.
-func (a *axis) numberAllComputed(g *grouper) error {
-	codes := make([]int, 0, slotStride)
-	for first := 0; first < a.codes; first += slotStride {
+// internAllComputed calls internComputed for all codes and terms of an axis.
+func (a *axis) internAllComputed(g *grouper) error {
+	codes := make([]int, 0, slotBatch)
+	for first := 0; first < a.codes; first += slotBatch {
 		codes = codes[:0]
-		for code := first; code < min(first+slotStride, a.codes); code++ {
+		for code := first; code < min(first+slotBatch, a.codes); code++ {
 			codes = append(codes, code)
 		}
 		for _, i := range a.terms {
-			if err := g.terms[i].numberComputed(g, codes); err != nil {
+			if err := g.terms[i].internComputed(g, codes); err != nil {
 				return err
 			}
 		}

@@ -55,8 +55,8 @@ func (g *grouper) beginChunkTable() (err error) {
 	coded := make([]bool, len(g.terms))
 	for i := range g.terms {
 		t := &g.terms[i]
-		// A property has one dictionary in a shard, which an attribute need not have. A term with a coder has few texts anyway.
-		isLargeProperty := q.From != 0 && t.Stored != nil && t.Type.Kind == schema.KindText && t.coder == nil
+		// A property has one dictionary in a shard, which an attribute need not have. A term with an encoder has few texts anyway.
+		isLargeProperty := q.From != 0 && t.Stored != nil && t.Type.Kind == schema.KindText && t.encoder == nil
 		t.isCoded = i == contact && t.IsID || isLargeProperty
 		coded[i] = t.isCoded
 	}
@@ -72,12 +72,12 @@ func (g *grouper) releaseChunkTable() {
 	}
 }
 
-// endChunk closes the groups of a chunk (−1: none), and drops those that HAVING or LIMIT would.
+// endChunk finishes the groups of a chunk, and drops those that HAVING or LIMIT excludes. A chunk of -1 is ignored.
 func (g *grouper) endChunk(chunk int) error {
 	if chunk < 0 {
 		return nil
 	}
-	if err := g.flushFeeds(); err != nil {
+	if err := g.flushInputs(); err != nil {
 		return err
 	}
 	hasChunkTable := g.table != g.result
@@ -91,9 +91,11 @@ func (g *grouper) endChunk(chunk int) error {
 	if err := answer.Prune(g.ctx, g.prog.Query(), g.result, g.prog.Env(), g.lease.Account); err != nil {
 		return err
 	}
+
+	// A new or pruned table invalidates all cached ordinals.
 	if hasChunkTable || g.result.Len() != slots {
-		g.forgetNumbers()
-		g.newFeeds()
+		g.dropOrdinalCaches()
+		g.resetAggregateInputs()
 	}
 	return nil
 }
@@ -101,103 +103,109 @@ func (g *grouper) endChunk(chunk int) error {
 // moveToResult adds the groups of the chunk table that may be in the answer to the result, and releases it.
 func (g *grouper) moveToResult(chunk int) error {
 	defer g.releaseChunkTable()
+	if err := g.table.Complete(); err != nil {
+		return err
+	}
 	slots, err := answer.Candidates(g.ctx, g.prog.Query(), g.table, g.prog.Env(), g.lease.Account)
 	if err != nil {
 		return err
 	}
-	if err := g.table.InContactOrder(slots); err != nil {
+	if err := g.table.SortByContact(slots); err != nil {
 		return err
 	}
 	contacts := contactDecoder{g: g, ids: g.prog.View().IDColumn(chunk), row: -1}
-	decode := func(term int, numbers, codes []int32) error {
+	decode := func(term int, ordinals, codes []int32) error {
 		if err := g.ctx.Err(); err != nil {
 			return err
 		}
 		t := &g.terms[term]
 		if t.IsID {
-			return contacts.decode(term, numbers, codes)
+			return contacts.decode(term, ordinals, codes)
 		}
-		return t.decodeTexts(g, numbers, codes)
+		return t.decodeTexts(g, ordinals, codes)
 	}
-	return g.result.JoinSlots(g.table, slots, decode)
+	return g.result.MergeSlots(g.table, slots, decode)
 }
 
-// nullCode is what a chunk table has for null in a term of stored texts. A text has its code plus 1.
+// nullCode represents null in a chunk table's TEXT term. A text is its dictionary code plus 1.
 const nullCode = 0
 
-// byCode numbers rows for a chunk table, without reading an id or a text.
-func (t *term) byCode(g *grouper, s *eval.Source, rows selection, numbers []int32) {
+// useStoredCodes uses contact rows or dictionary codes as the ordinals of a chunk table, without reading an id or a text.
+func (t *term) useStoredCodes(g *grouper, s *eval.Source, rows selection, ordinals []int32) {
 	if t.IsID {
 		contacts := contactsOf(s)
 		for _, row := range rows.list {
-			numbers[row] = int32(contacts[row])
+			ordinals[row] = int32(contacts[row])
 		}
 		return
 	}
 	v := g.w.OfColumn(g.w.Column(s, t.Stored), s.Len())
-	rows, null := g.split(s.Len(), rows, v.Valid)
+	rows, null := g.splitNulls(s.Len(), rows, v.Valid)
 	if len(rows.list) > 0 {
 		t.dict = v.Dict
-		g.widenCodes(numbers, v, nullCode+1)
+		g.widenCodes(ordinals, v, nullCode+1)
 	}
-	fill(numbers, null, nullCode)
+	fill(ordinals, null, nullCode)
 }
 
-// contactDecoder gives the contacts of a chunk their numbers in the result. It must get their rows in ascending order.
+// contactDecoder interns a chunk's contacts in the result table. Rows must arrive in ascending order, so that each id is
+// interned once.
 type contactDecoder struct {
-	g      *grouper
-	ids    *storage.IDs
-	row    int32 // the last one that it got; −1 at first
-	number int32 // of that row
+	g       *grouper
+	ids     *storage.IDs
+	row     int32 // the most recent row, or -1
+	ordinal int32 // of that row
 }
 
-// decode sets numbers[i] to the number of the contact in rows[i].
-func (d *contactDecoder) decode(term int, numbers, rows []int32) error {
-	// Until the end, numbers has places in found, of which the first is that of the last call's last contact.
+// decode sets ordinals[i] to the ordinal of the contact in rows[i].
+func (d *contactDecoder) decode(term int, ordinals, rows []int32) error {
+	// ordinals first holds indexes into found. found[0] is the previous call's last contact, whose run may continue.
 	var fresh [aggregate.ProbeBatch + 1]uint32
 	var found [aggregate.ProbeBatch + 1]int32
-	n, last := int32(0), d.row
+	n := int32(0)
+	last := d.row
 	for i, row := range rows {
 		fresh[n] = uint32(row)
 		n += int32(kernel.Bit(row != last))
-		numbers[i] = n
+		ordinals[i] = n
 		last = row
 	}
-	found[0] = d.number
-	if err := d.g.numberIDs(d.g.result, term, found[1:], d.ids, fresh[:n]); err != nil {
+	found[0] = d.ordinal
+	if err := d.g.internIDs(d.g.result, term, found[1:], d.ids, fresh[:n]); err != nil {
 		return err
 	}
-	for i, place := range numbers[:len(rows)] {
-		numbers[i] = found[place]
+	for i, position := range ordinals[:len(rows)] {
+		ordinals[i] = found[position]
 	}
-	d.row, d.number = last, found[n]
+	d.row = last
+	d.ordinal = found[n]
 	return nil
 }
 
-// numberIDs sets numbers[i] to the number that a table gives the contact in rows[i] of a chunk, for at most ProbeBatch rows.
-func (g *grouper) numberIDs(table *aggregate.Table, term int, numbers []int32, ids *storage.IDs, rows []uint32) error {
+// internIDs interns the contact ids in at most ProbeBatch rows of a chunk.
+func (g *grouper) internIDs(table *aggregate.Table, term int, ordinals []int32, ids *storage.IDs, rows []uint32) error {
 	if len(rows) == 0 {
 		return nil
 	}
 	if ids.Chunk().Type().Kind != schema.KindText {
 		var values [aggregate.ProbeBatch]int64
-		return table.NumberIntegerIDs(term, numbers, gather.LoadInts(values[:], ids.Chunk(), rows))
+		return table.InternIntegerIDs(term, ordinals, gather.LoadInts(values[:], ids.Chunk(), rows))
 	}
-	for batch := &g.batch; len(rows) > 0; rows, numbers = rows[batch.Len():], numbers[batch.Len():] {
+	for batch := &g.batch; len(rows) > 0; rows, ordinals = rows[batch.Len():], ordinals[batch.Len():] {
 		batch.Reset()
 		for batch.Len() < len(rows) && !batch.Full() {
 			batch.Bytes = ids.Append(batch.Bytes, int(rows[batch.Len()]))
 			batch.End()
 		}
-		if err := table.NumberTexts(term, numbers, batch); err != nil {
+		if err := table.InternTexts(term, ordinals, batch); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// decodeTexts sets numbers[i] to the result's number for the value that byCode has given codes[i].
-func (t *term) decodeTexts(g *grouper, numbers, codes []int32) (err error) {
+// decodeTexts translates codes from useStoredCodes into ordinals of the result table.
+func (t *term) decodeTexts(g *grouper, ordinals, codes []int32) (err error) {
 	defer g.w.Release(g.w.Mark())
 	stored := vector.Buffer[int64](&g.w.Scratch, len(codes))
 	known := vector.Buffer[uint32](&g.w.Scratch, len(codes))[:0]
@@ -207,7 +215,7 @@ func (t *term) decodeTexts(g *grouper, numbers, codes []int32) (err error) {
 			known = append(known, uint32(i))
 			continue
 		}
-		numbers[i], err = g.result.Number(t.index, aggregate.AppendNull(g.key[:0]))
+		ordinals[i], err = g.result.Intern(t.index, aggregate.AppendNull(g.key[:0]))
 		if err != nil {
 			return err
 		}
@@ -217,7 +225,7 @@ func (t *term) decodeTexts(g *grouper, numbers, codes []int32) (err error) {
 	}
 	v := g.w.OfInts(schema.KindText, stored, nil, 0, int64(t.dict.Len()-1))
 	v.Dict = t.dict
-	return t.texts.number(g, numbers, v, known, func(firsts []uint32) error {
-		return g.numberTexts(numbers, v, firsts, t.numberBatch(g))
+	return t.texts.intern(g, ordinals, v, known, func(firstRows []uint32) error {
+		return g.internTexts(ordinals, v, firstRows, t.textInterner(g))
 	})
 }

@@ -10,125 +10,143 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// dense counts groups by codes: every term of GROUP BY has a coder, and the combinations are so few that a
-// total is a table with a place for each. Rows of a source come as strips.
-type dense struct {
+// denseGrouper aggregates in arrays instead of a hash table. Every term has an encoder, and their codes combine into one
+// group code, like the indexes of a multidimensional array.
+type denseGrouper struct {
 	g            *grouper
 	axes         []axis
-	codes        int           // combinations
-	slots        []int32       // of each code in the aggregate.Table, −1 before its first use
-	rows         []uint64      // of each code, but for those that counter has
-	accumulators []accumulator // of each total
+	codes        int           // the number of group codes
+	slots        []int32       // by code: the slot in the table, or -1 before its first use
+	rows         []uint64      // by code: the row count, without the rows that counter has counted
+	accumulators []accumulator // of each aggregate
 	// counter is an accumulator that counts the rows of each code anyway, if there is one.
 	counter *sumAccumulator
 
-	missing []int // scratch: codes whose slots are to be found
-	one     [1]strip
-	slotted *strip // the strip whose rows are listed, with their slots in the grouper's
+	missing []int   // scratch: codes whose slots are to be found
+	zeros   []uint8 // the codes of a constant part
+	one     [1]codedRows
+	slotted *codedRows // the part for which listed and grouper.slots are valid
 	listed  []uint32
 }
 
-// axis is a coder's part in the combined code.
+// axis is one dimension of the group code. It contributes stride times a position below size.
 type axis struct {
-	*coder
+	*encoder
 	bufs   *codeBufs
 	size   int
 	stride int
-	// A coder is folded if it has far more codes than its terms have values, as the hours of a year have for hour(time). The
-	// codes with the same values are then one class, and the axis has a place for each class.
+	// An axis is folded if many codes give the same term values, as the hours of a year do for hour(time). Such codes form
+	// one class, and the axis has one position for each class.
 	class []uint16 // by code; nil if it is not folded
-	first []int    // by class: a code
+	first []int    // by class: a representative code
 }
 
-// maxAccumulators bounds the memory of the tables: each takes about a megabyte.
+// maxAccumulators bounds memory: this many accumulators may have the full size of a few megabytes. With more, each must be
+// smaller.
 const maxAccumulators = 16
 
-// newDense returns the dense way of a run; nil if a term has no coder, or there are too many combinations.
-func (g *grouper) newDense() *dense {
-	if !g.prog.coded() || len(g.feeds) > maxAccumulators {
+// newDense returns a denseGrouper, or nil if a term has no encoder or there are too many group codes.
+func (g *grouper) newDense() *denseGrouper {
+	if !g.prog.allTermsEncoded() || g.prog.sets != nil && len(g.aggInputs) > maxAccumulators { // with sets, the values of all aggregates are held at once
 		return nil
 	}
-	d := &dense{g: g}
-	for _, k := range g.prog.coders {
-		d.axes = append(d.axes, axis{coder: k, bufs: g.terms[k.terms[0]].bufs, size: k.codes})
+	d := &denseGrouper{g: g}
+	for _, k := range g.prog.encoders {
+		d.axes = append(d.axes, axis{encoder: k, bufs: g.terms[k.terms[0]].bufs, size: k.codes})
 	}
-	most := min(maxCodes, max(fewCodes, g.prog.rows/rowsForCode))
-	for i := 0; !d.layOut(most); i++ {
+	limit := min(maxCodes, max(cheapCodes, g.prog.rows/rowsPerCode))
+	limit = g.accumulatorLimit(limit)
+
+	// Fold one axis after another until the group codes fit.
+	for i := 0; !d.layOut(limit); i++ {
 		if i == len(d.axes) || len(d.axes) == 1 {
 			return nil
 		}
 		d.axes[i].fold(g)
 	}
-	d.slots, d.rows = slices.Repeat([]int32{-1}, d.codes), make([]uint64, d.codes)
-	for i := range g.feeds {
-		d.accumulators = append(d.accumulators, d.newAccumulator(&g.feeds[i]))
+	d.slots = slices.Repeat([]int32{-1}, d.codes)
+	d.rows = make([]uint64, d.codes)
+	for i := range g.aggInputs {
+		d.accumulators = append(d.accumulators, d.newAccumulator(&g.aggInputs[i]))
 	}
 	return d
 }
 
-// layOut gives the axes their strides; false if there are more than most combinations.
-func (d *dense) layOut(most int) bool {
+// accumulatorLimit scales a size limit down if there are more than maxAccumulators aggregates.
+func (g *grouper) accumulatorLimit(size int) int {
+	return size * maxAccumulators / max(len(g.aggInputs), maxAccumulators)
+}
+
+// layOut sets the strides of the axes. It returns false if there are more than limit group codes.
+func (d *denseGrouper) layOut(limit int) bool {
 	d.codes = 1
 	for i := range d.axes {
 		d.axes[i].stride = d.codes
-		if d.codes *= d.axes[i].size; d.codes > most {
+		d.codes *= d.axes[i].size
+		if d.codes > limit {
 			return false
 		}
 	}
 	return true
 }
 
-// fold finds the classes of an axis whose terms are all computed, if there are rows enough to pay for that. The statement must have
-// several terms: values are numbered that no row may have. For the same reason an error only leaves the axis as it is.
+// fold computes the classes of an axis whose terms are all computed, if there are enough rows to repay that.
+//
+// It interns values that may occur in no row. So the statement must have several terms, or that would create groups, and an
+// evaluation error just leaves the axis unfolded.
 func (a *axis) fold(g *grouper) {
-	if a.cond != nil || a.codes > g.prog.rows || slices.ContainsFunc(a.terms, func(i int) bool { return !a.evaluates(g.terms[i].rowExpr) }) {
+	if a.cond != nil || a.codes > g.prog.rows || slices.ContainsFunc(a.terms, func(i int) bool { return !a.needsEvaluation(g.terms[i].rowExpr) }) {
 		return
 	}
-	if a.numberAllComputed(g) != nil {
+	if a.internAllComputed(g) != nil {
 		return
 	}
-	class, classes := make([]uint16, a.codes), map[string]uint16{}
+	class := make([]uint16, a.codes)
+	classes := map[string]uint16{}
 	var first []int
-	var numbers []byte
+	var ordinals []byte
 	for code := range class {
-		numbers = numbers[:0]
+		ordinals = ordinals[:0]
 		for _, i := range a.terms {
-			n, err := g.terms[i].ofCode(g, code)
+			n, err := g.terms[i].internCode(g, code)
 			if err != nil {
 				return
 			}
-			numbers = binary.LittleEndian.AppendUint32(numbers, uint32(n))
+			ordinals = binary.LittleEndian.AppendUint32(ordinals, uint32(n))
 		}
-		c, ok := classes[string(numbers)]
+		c, ok := classes[string(ordinals)]
 		if !ok {
-			c, first = uint16(len(first)), append(first, code)
-			classes[string(numbers)] = c
+			c = uint16(len(first))
+			first = append(first, code)
+			classes[string(ordinals)] = c
 		}
 		class[code] = c
 	}
-	a.class, a.first, a.size = class, first, len(first)
+	a.class = class
+	a.first = first
+	a.size = len(first)
 }
 
-// places returns the places on the axis of rows (nil: all) of a source.
-func (a *axis) places(w *eval.Worker, s *eval.Source, rows []uint64) ([]strip, error) {
-	strips, err := a.strips(w, s, rows, a.bufs)
+// positions returns the positions on the axis for the selected rows (nil selects all).
+func (a *axis) positions(w *eval.Worker, s *eval.Source, rows []uint64) ([]codedRows, error) {
+	parts, err := a.encode(w, s, rows, a.bufs)
 	if a.class == nil || err != nil {
-		return strips, err
+		return parts, err
 	}
-	for i := range strips {
-		switch st := &strips[i]; {
-		case st.u8 != nil:
-			*st = strip{mask: st.mask, u16: classesOf(&a.bufs.flat, a.class[st.off:], st.u8)}
-		case st.u16 != nil:
-			*st = strip{mask: st.mask, u16: classesOf(&a.bufs.flat, a.class[st.off:], st.u16)}
-		case rowsIn(s, st) > 0:
-			st.off = int(a.class[st.off])
+	for i := range parts {
+		switch part := &parts[i]; {
+		case part.u8 != nil:
+			*part = codedRows{mask: part.mask, u16: classesOf(&a.bufs.flat, a.class[part.offset:], part.u8)}
+		case part.u16 != nil:
+			*part = codedRows{mask: part.mask, u16: classesOf(&a.bufs.flat, a.class[part.offset:], part.u16)}
+		case rowsIn(s, part) > 0:
+			part.offset = int(a.class[part.offset])
 		}
 	}
-	return strips, nil
+	return parts, nil
 }
 
-// classesOf returns the classes of codes. What stands in the place of a row that has no code gets any.
+// classesOf maps codes to classes. Unselected rows may have garbage codes, and get an arbitrary class.
 func classesOf[C aggregate.Code](buf *[]uint16, class []uint16, codes []C) []uint16 {
 	out := scan.Sized(buf, len(codes))
 	for i, c := range codes {
@@ -140,120 +158,125 @@ func classesOf[C aggregate.Code](buf *[]uint16, class []uint16, codes []C) []uin
 }
 
 // add groups the rows of a source.
-func (d *dense) add(s *eval.Source, rows []uint64) error {
+func (d *denseGrouper) add(s *eval.Source, rows []uint64) error {
 	w := d.g.w
 	if kernel.Count(rows) == s.Len() {
 		rows = nil
 	}
-	if d.onlyRegions() {
-		return d.transpose(s, rows, 0, len(d.axes), func(masks [][]uint64) {
+	if d.countsOnlyRegions() {
+		return d.withConditionMasks(s, rows, 0, len(d.axes), func(masks [][]uint64) {
 			countRegions(&w.Stack, d.rows, masks, rows, s.Len())
 		})
 	}
 	if d.g.prog.sets != nil {
 		return d.addSets(s, rows)
 	}
-	strips, err := d.stripsOf(s, rows)
+	parts, err := d.encode(s, rows)
 	if err != nil {
 		return err
 	}
-	d.begin(s, strips)
-	for _, l := range d.accumulators { // one after the other, so that the values of each are still in the processor's cache
+	d.begin(s, parts)
+	for _, acc := range d.accumulators { // one after the other, so that the values of each are still in the CPU cache
 		mark := w.Mark()
-		if err = l.begin(s, rows); err == nil {
-			err = d.addStrips(l, s, strips)
+		err = acc.begin(s, rows)
+		if err == nil {
+			err = d.addParts(acc, s, parts)
 		}
-		l.end()
-		if w.Release(mark); err != nil {
+		acc.end()
+		w.Release(mark)
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// addSets groups the rows of a source by the sets that they are in. The values of the totals are read once for all sets.
-func (d *dense) addSets(s *eval.Source, rows []uint64) (err error) {
-	for _, l := range d.accumulators {
-		defer l.end()
-		if err := l.begin(s, rows); err != nil {
+// addSets groups the rows of a source by the sets that they are in. The values of the aggregates are read once for all sets.
+func (d *denseGrouper) addSets(s *eval.Source, rows []uint64) (err error) {
+	for _, acc := range d.accumulators {
+		defer acc.end()
+		if err := acc.begin(s, rows); err != nil {
 			return err
 		}
 	}
 	var others []uint16
 	if len(d.axes) > 1 {
-		if others, err = d.combine(s, rows); err != nil {
+		others, err = d.combine(s, rows)
+		if err != nil {
 			return err
 		}
 	}
 	stride := d.axes[slices.IndexFunc(d.axes, func(a axis) bool { return a.sets != nil })].stride
 	return d.g.prog.sets.each(d.g.w, s, rows, func(set int, rows []uint64) (err error) {
-		d.one[0] = strip{mask: rows, u16: others, off: set * stride}
+		d.one[0] = codedRows{mask: rows, u16: others, offset: set * stride}
 		d.begin(s, d.one[:])
 		for i := 0; i < len(d.accumulators) && err == nil; i++ {
-			err = d.addStrips(d.accumulators[i], s, d.one[:])
+			err = d.addParts(d.accumulators[i], s, d.one[:])
 		}
 		return err
 	})
 }
 
-// onlyRegions says whether rows are counted by few conditions, and nothing else is asked of them.
-func (d *dense) onlyRegions() bool {
+// countsOnlyRegions reports whether the statement only counts rows by a few two-valued conditions; see countRegions.
+func (d *denseGrouper) countsOnlyRegions() bool {
 	if n := len(d.axes); n == 0 || n > maxRegions || n != d.bitAxes(0) {
 		return false
 	}
-	for _, l := range d.accumulators {
-		if _, ok := l.(*rowsAccumulator); !ok {
+	for _, acc := range d.accumulators {
+		if _, ok := acc.(*rowsAccumulator); !ok {
 			return false
 		}
 	}
 	return true
 }
 
-// begin takes up new strips, and counts their rows unless an accumulator does.
-func (d *dense) begin(s *eval.Source, strips []strip) {
+// begin counts the rows of new parts, unless an accumulator does.
+func (d *denseGrouper) begin(s *eval.Source, parts []codedRows) {
 	d.slotted = nil
-	for i := 0; i < len(strips) && d.counter == nil; i++ {
-		if n := rowsIn(s, &strips[i]); n > 0 {
-			countStrip(d.rows, &strips[i], n)
+	for i := 0; i < len(parts) && d.counter == nil; i++ {
+		if n := rowsIn(s, &parts[i]); n > 0 {
+			countByCode(d.rows, &parts[i], n)
 		}
 	}
 }
 
-func (d *dense) addStrips(l accumulator, s *eval.Source, strips []strip) (err error) {
+func (d *denseGrouper) addParts(acc accumulator, s *eval.Source, parts []codedRows) (err error) {
 	defer d.g.w.Release(d.g.w.Mark())
-	for i := 0; i < len(strips) && err == nil; i++ {
-		if n := rowsIn(s, &strips[i]); n > 0 {
-			err = l.add(s, &strips[i], n)
+	for i := 0; i < len(parts) && err == nil; i++ {
+		if n := rowsIn(s, &parts[i]); n > 0 {
+			err = acc.add(s, &parts[i], n)
 		}
 	}
 	return err
 }
 
-// stripsOf returns the combined codes of the rows of a source.
-func (d *dense) stripsOf(s *eval.Source, rows []uint64) (_ []strip, err error) {
-	st := &d.one[0]
-	switch *st = (strip{mask: rows}); {
+// encode returns the group codes of the selected rows.
+func (d *denseGrouper) encode(s *eval.Source, rows []uint64) (_ []codedRows, err error) {
+	part := &d.one[0]
+	*part = (codedRows{mask: rows})
+	switch {
 	case len(d.axes) == 0:
 	case len(d.axes) == 1:
-		return d.axes[0].places(d.g.w, s, rows)
+		return d.axes[0].positions(d.g.w, s, rows)
 	case len(d.axes) == d.bitAxes(0) && len(d.axes) <= 8:
-		st.u8 = scan.Sized(&d.g.bytes, s.Len())
-		err = d.transpose(s, rows, 0, len(d.axes), func(masks [][]uint64) { aggregate.CodesOfBits(st.u8, masks) })
+		part.u8 = scan.Sized(&d.g.bytes, s.Len())
+		err = d.withConditionMasks(s, rows, 0, len(d.axes), func(masks [][]uint64) { aggregate.CodesOfBits(part.u8, masks) })
 	default:
-		st.u16, err = d.combine(s, rows)
+		part.u16, err = d.combine(s, rows)
 	}
 	return d.one[:], err
 }
 
-// combine returns one code for each row of a source: that of all terms, but for sets.
-func (d *dense) combine(s *eval.Source, rows []uint64) ([]uint16, error) {
+// combine returns the group code of each row, without the axis of a plan.InSets.
+func (d *denseGrouper) combine(s *eval.Source, rows []uint64) ([]uint16, error) {
 	combined := scan.Sized(&d.g.combined, s.Len())
 	clear(combined)
 	for i := 0; i < len(d.axes); {
 		a := &d.axes[i]
+		// Up to eight adjacent conditions are transposed from bitmaps into one byte for each row.
 		if n := min(d.bitAxes(i), 8); n > 0 {
 			codes := scan.Sized(&d.g.bytes, s.Len())
-			if err := d.transpose(s, rows, i, n, func(masks [][]uint64) { aggregate.CodesOfBits(codes, masks) }); err != nil {
+			if err := d.withConditionMasks(s, rows, i, n, func(masks [][]uint64) { aggregate.CodesOfBits(codes, masks) }); err != nil {
 				return nil, err
 			}
 			kernel.AddCodes8(combined, codes, uint16(a.stride), 0)
@@ -261,35 +284,35 @@ func (d *dense) combine(s *eval.Source, rows []uint64) ([]uint16, error) {
 			continue
 		}
 		if a.sets == nil {
-			strips, err := a.places(d.g.w, s, rows)
+			parts, err := a.positions(d.g.w, s, rows)
 			if err != nil {
 				return nil, err
 			}
-			combine(combined, strips, a.stride)
+			combine(combined, parts, a.stride)
 		}
 		i++
 	}
 	return combined, nil
 }
 
-// bitAxes returns how many axes, from one on, are conditions that are never unknown.
-func (d *dense) bitAxes(from int) int {
+// bitAxes returns the number of consecutive two-valued conditions, starting at axis from.
+func (d *denseGrouper) bitAxes(from int) int {
 	n := 0
-	for from+n < len(d.axes) && d.axes[from+n].cond != nil && d.axes[from+n].cond.no == nil {
+	for from+n < len(d.axes) && d.axes[from+n].cond != nil && d.axes[from+n].cond.whenFalse == nil {
 		n++
 	}
 	return n
 }
 
-// transpose evaluates n conditions over the rows of a source.
-func (d *dense) transpose(s *eval.Source, rows []uint64, from, n int, f func(masks [][]uint64)) error {
+// withConditionMasks evaluates the conditions of n axes and calls f with their bitmaps.
+func (d *denseGrouper) withConditionMasks(s *eval.Source, rows []uint64, from, n int, f func(masks [][]uint64)) error {
 	w := d.g.w
 	defer w.Release(w.Mark())
-	rows = rowsOr(w, s, rows)
+	rows = rowsOrAll(w, s, rows)
 	var masks [8][]uint64
 	for i := range n {
 		masks[i] = w.Words(s.Len())
-		if err := d.axes[from+i].cond.yes.Eval(w, s, rows, masks[i]); err != nil {
+		if err := d.axes[from+i].cond.whenTrue.Eval(w, s, rows, masks[i]); err != nil {
 			return err
 		}
 	}
@@ -298,7 +321,7 @@ func (d *dense) transpose(s *eval.Source, rows []uint64, from, n int, f func(mas
 }
 
 // slot returns the slot of a code's group.
-func (d *dense) slot(code int) (int32, error) {
+func (d *denseGrouper) slot(code int) (int32, error) {
 	if d.slots[code] >= 0 {
 		return d.slots[code], nil
 	}
@@ -306,64 +329,67 @@ func (d *dense) slot(code int) (int32, error) {
 	return d.slots[code], err
 }
 
-// findSlots finds the slots of at most slotStride codes that rows have.
-func (d *dense) findSlots(codes []int) error {
+// findSlots finds or creates the groups of at most slotBatch codes, each of which must occur in a row.
+func (d *denseGrouper) findSlots(codes []int) error {
 	g := d.g
-	numbers, err := g.termNumbers(len(codes))
+	ordinals, err := g.ordinalBuffers(len(codes))
 	if err != nil {
 		return err
 	}
-	var room [slotStride]int
-	own := room[:len(codes)]
+	var buf [slotBatch]int
+	axisCodes := buf[:len(codes)]
+
+	// Split each group code into its axes, and intern the term values that these stand for.
 	for i := range d.axes {
 		a := &d.axes[i]
 		for k, code := range codes {
-			own[k] = int(uint32(code) / uint32(a.stride) % uint32(a.size))
+			axisCodes[k] = int(uint32(code) / uint32(a.stride) % uint32(a.size))
 			if a.class != nil {
-				own[k] = a.first[own[k]]
+				axisCodes[k] = a.first[axisCodes[k]]
 			}
 		}
 		for _, term := range a.terms {
-			if err := g.terms[term].numberCodes(g, numbers[term], own); err != nil {
+			if err := g.terms[term].internCodes(g, ordinals[term], axisCodes); err != nil {
 				return err
 			}
 		}
 	}
-	slots, err := g.table.Slots(g.found[:len(codes)], numbers, places[:len(codes)])
+	slots, err := g.table.Slots(g.found[:len(codes)], ordinals, batchRows[:len(codes)])
 	for k := 0; k < len(codes) && err == nil; k++ {
 		d.slots[codes[k]] = slots[k]
 	}
 	return err
 }
 
-// slotStride is how many slots are looked for at once.
-const slotStride = 256
+// slotBatch is the number of slots that are looked up at once.
+const slotBatch = 256
 
-// places lists the places of a stride.
-var places = func() (all [slotStride]uint32) {
+// batchRows is the selection vector of a full batch: 0, 1, 2 and so on.
+var batchRows = func() (all [slotBatch]uint32) {
 	for i := range all {
 		all[i] = uint32(i)
 	}
 	return all
 }()
 
-// slotsOf returns the rows of a strip and their slots, which last until the next strip.
-func (d *dense) slotsOf(s *eval.Source, st *strip) (_ selection, slots []int32, err error) {
+// slotsOf returns the rows of a part and their slots, which are valid until the next part.
+func (d *denseGrouper) slotsOf(s *eval.Source, part *codedRows) (_ selection, slots []int32, err error) {
 	g := d.g
 	slots = scan.Sized(&g.slots, s.Len())
-	if d.slotted == st {
-		return selection{rowsOr(g.w, s, st.mask), d.listed}, slots, nil
+	if d.slotted == part {
+		return selection{rowsOrAll(g.w, s, part.mask), d.listed}, slots, nil
 	}
-	rows := g.selected(s, st.mask, &g.list)
-	d.slotted, d.listed = st, rows.list
+	rows := g.selected(s, part.mask, &g.list)
+	d.slotted = part
+	d.listed = rows.list
 	switch {
-	case st.u8 != nil:
-		err = gatherSlots(d, slots, st.u8, st.off, rows.list)
-	case st.u16 != nil:
-		err = gatherSlots(d, slots, st.u16, st.off, rows.list)
+	case part.u8 != nil:
+		err = gatherSlots(d, slots, part.u8, part.offset, rows.list)
+	case part.u16 != nil:
+		err = gatherSlots(d, slots, part.u16, part.offset, rows.list)
 	default:
 		var slot int32
-		slot, err = d.slot(st.off)
+		slot, err = d.slot(part.offset)
 		for _, row := range rows.list {
 			slots[row] = slot
 		}
@@ -371,36 +397,36 @@ func (d *dense) slotsOf(s *eval.Source, st *strip) (_ selection, slots []int32, 
 	return rows, slots, err
 }
 
-// gatherSlots sets the slots of rows by their codes. Those of a stride of rows that are not known yet are found together, and the
-// stride is then gone over again.
-func gatherSlots[C aggregate.Code](d *dense, slots []int32, codes []C, off int, rows []uint32) error {
-	const sought = -2
-	known := d.slots[off:]
-	if d.counter == nil && len(d.slots) <= len(rows) { // each block has days of its own, which would cost two more passes
+// gatherSlots maps the rows' codes to slots. For each batch it resolves the missing codes together, and then repeats the
+// lookup.
+func gatherSlots[C aggregate.Code](d *denseGrouper, slots []int32, codes []C, offset int, rows []uint32) error {
+	const pending = -2
+	known := d.slots[offset:]
+	if d.counter == nil && len(d.slots) <= len(rows) { // each block brings new days, so resolving them first saves two passes
 		if err := d.findCounted(); err != nil {
 			return err
 		}
 	}
-	for stride := range slices.Chunk(rows, codeStride) {
-		if lookUpSlots(slots, known, codes, stride) {
+	for batch := range slices.Chunk(rows, codeBatch) {
+		if lookUpSlots(slots, known, codes, batch) {
 			continue
 		}
 		d.missing = d.missing[:0]
-		for _, row := range stride {
+		for _, row := range batch {
 			if known[codes[row]] == -1 {
-				known[codes[row]] = sought
-				d.missing = append(d.missing, off+int(codes[row]))
+				known[codes[row]] = pending
+				d.missing = append(d.missing, offset+int(codes[row]))
 			}
 		}
 		if err := d.findAll(d.missing); err != nil {
 			return err
 		}
-		lookUpSlots(slots, known, codes, stride)
+		lookUpSlots(slots, known, codes, batch)
 	}
 	return nil
 }
 
-// lookUpSlots sets the slots of rows to those of their codes, and says whether all of these are known.
+// lookUpSlots sets the slots of rows to those of their codes, and reports whether all of these are known.
 func lookUpSlots[C aggregate.Code](slots, known []int32, codes []C, rows []uint32) bool {
 	all := int32(0)
 	for _, row := range rows {
@@ -412,9 +438,9 @@ func lookUpSlots[C aggregate.Code](slots, known []int32, codes []C, rows []uint3
 }
 
 // findAll is findSlots of any number of codes.
-func (d *dense) findAll(codes []int) error {
-	for some := range slices.Chunk(codes, slotStride) {
-		if err := d.findSlots(some); err != nil {
+func (d *denseGrouper) findAll(codes []int) error {
+	for subset := range slices.Chunk(codes, slotBatch) {
+		if err := d.findSlots(subset); err != nil {
 			return err
 		}
 	}
@@ -422,7 +448,7 @@ func (d *dense) findAll(codes []int) error {
 }
 
 // findCounted finds the slots of all codes that have rows.
-func (d *dense) findCounted() error {
+func (d *denseGrouper) findCounted() error {
 	d.missing = d.missing[:0]
 	for code, n := range d.rows {
 		if n > 0 && d.slots[code] < 0 {
@@ -433,19 +459,19 @@ func (d *dense) findCounted() error {
 }
 
 // flush hands the accumulators to the table.
-func (d *dense) flush() error {
+func (d *denseGrouper) flush() error {
 	for code := 0; code < len(d.rows) && d.counter != nil; code++ {
 		d.rows[code] += d.counter.sums[code].N
 	}
 	if err := d.findCounted(); err != nil {
 		return err
 	}
-	for _, l := range d.accumulators {
+	for _, acc := range d.accumulators {
 		for code, n := range d.rows {
 			if n == 0 {
 				continue
 			}
-			if err := l.flush(code, d.slots[code]); err != nil {
+			if err := acc.flush(code, d.slots[code]); err != nil {
 				return err
 			}
 		}

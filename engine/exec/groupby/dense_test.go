@@ -35,8 +35,8 @@ func groupedBy(t testing.TB, q *plan.Query, v *storage.View, slow bool) []string
 		t.Fatal(err)
 	}
 	if slow {
-		p.coders = slices.DeleteFunc(p.coders, func(k *coder) bool { return k.sets == nil })
-		for _, xs := range [][]rowExpr{p.terms, p.totals} {
+		p.encoders = slices.DeleteFunc(p.encoders, func(k *encoder) bool { return k.sets == nil })
+		for _, xs := range [][]rowExpr{p.terms, p.aggregates} {
 			for i := range xs {
 				if x := &xs[i]; x.Scalar != nil {
 					*x = rowExpr{Expr: x.Expr}
@@ -138,8 +138,8 @@ func TestPieces(t *testing.T) {
 			for _, unit := range units {
 				lo := from - rng.Int64N(1e7)
 				hi := lo + 20*evaltest.Day*int64(1+unit*unit)
-				s := &pieces{}
-				if !s.cut(zone, unit, lo, hi, maxCodes) {
+				s := &timeBuckets{}
+				if !s.build(zone, unit, lo, hi, maxCodes) {
 					t.Fatalf("%s: no pieces", name)
 				}
 				for range 2000 {
@@ -147,7 +147,7 @@ func TestPieces(t *testing.T) {
 					if k := rng.IntN(len(s.start)); rng.IntN(2) == 0 {
 						at = max(lo, s.start[k]-rng.Int64N(2))
 					}
-					piece := s.start[s.of(at)]
+					piece := s.start[s.bucketOf(at)]
 					if zone.Trunc(unit, piece) != zone.Trunc(unit, at) || piece > at {
 						t.Fatalf("%s: %s of %d is that of %d", name, unit, at, piece)
 					}
@@ -207,7 +207,7 @@ func TestSumsAreHandedOver(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := p.grouper(t.Context(), aggregate.New(q, p.Budget()))
+	g := p.newGrouper(t.Context(), aggregate.New(q, p.Budget()))
 	defer g.close()
 	d := g.newDense()
 	l := d.accumulators[0].(*sumAccumulator)

@@ -9,89 +9,90 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// count(DISTINCT contact) over events. All events of a contact are in one chunk, so the contacts of a group are counted whenever the
-// next chunk comes.
+// This file computes count(DISTINCT contact) over events. All events of a contact are in one chunk, so contacts are
+// deduplicated within a chunk and counted when it ends.
 
-// contactAccumulator is that count for few codes: a bit for each contact of the chunk and group. Codes that stand for one group share
-// their bits.
+// contactAccumulator keeps a bitmap of the chunk's contacts for each group, and so suits few groups. Codes of the same group
+// share a bitmap.
 type contactAccumulator struct {
-	accumulatorAt
-	byCode []*rowBits         // nil: none of the chunk
-	bySlot map[int32]*rowBits // the same
+	baseAccumulator
+	byCode []*rowBits         // nil if the code has not occurred in the chunk
+	bySlot map[int32]*rowBits // the same bitmaps by slot
 	chunk  int
 }
 
 type rowBits = [kernel.RowWords]uint64
 
-// emptyRowBits keeps the bits of a chunk's groups for the next chunk, which is mostly another shard's.
+// emptyRowBits pools cleared bitmaps.
 var emptyRowBits = sync.Pool{New: func() any { return new(rowBits) }}
 
-// maxSeen is the number of codes up to which contacts are noted in bits: 2 MiB of them.
-const maxSeen = 256
+// maxContactBitmaps limits a contactAccumulator to 2 MiB.
+const maxContactBitmaps = 256
 
-func (l *contactAccumulator) begin(s *eval.Source, _ []uint64) error {
-	if s.Chunk() != l.chunk {
-		l.count()
-		l.chunk = s.Chunk()
+func (acc *contactAccumulator) begin(s *eval.Source, _ []uint64) error {
+	if s.Chunk() != acc.chunk {
+		acc.count()
+		acc.chunk = s.Chunk()
 	}
 	return nil
 }
 
 // count adds the contacts of a chunk to the table.
-func (l *contactAccumulator) count() {
-	if len(l.bySlot) == 0 {
+func (acc *contactAccumulator) count() {
+	if len(acc.bySlot) == 0 {
 		return
 	}
-	for slot, b := range l.bySlot {
-		l.d.g.table.Rows(l.total, slot, uint64(kernel.Count(b[:])))
+	for slot, b := range acc.bySlot {
+		acc.d.g.table.AddCount(acc.aggIndex, slot, uint64(kernel.Count(b[:])))
 		clear(b[:])
 		emptyRowBits.Put(b)
 	}
-	clear(l.bySlot)
-	clear(l.byCode)
+	clear(acc.bySlot)
+	clear(acc.byCode)
 }
 
-// bits returns the bits of the group that a code stands for.
-func (l *contactAccumulator) bits(code int) (*rowBits, error) {
-	if b := l.byCode[code]; b != nil {
+// bits returns the bits of the group that a code represents.
+func (acc *contactAccumulator) bits(code int) (*rowBits, error) {
+	if b := acc.byCode[code]; b != nil {
 		return b, nil
 	}
-	slot, err := l.d.slot(code)
+	slot, err := acc.d.slot(code)
 	if err != nil {
 		return nil, err
 	}
-	if l.bySlot[slot] == nil {
-		l.bySlot[slot] = emptyRowBits.Get().(*rowBits)
+	if acc.bySlot[slot] == nil {
+		acc.bySlot[slot] = emptyRowBits.Get().(*rowBits)
 	}
-	l.byCode[code] = l.bySlot[slot]
-	return l.byCode[code], nil
+	acc.byCode[code] = acc.bySlot[slot]
+	return acc.byCode[code], nil
 }
 
-func (l *contactAccumulator) add(s *eval.Source, st *strip, _ int) error {
+func (acc *contactAccumulator) add(s *eval.Source, part *codedRows, _ int) error {
 	contacts := s.Block().Rows()
-	switch g := l.d.g; {
-	case st.u8 != nil:
-		return markContacts(l, st.u8, st.off, contacts, g.selected(s, st.mask, &g.list).list)
-	case st.u16 != nil:
-		return markContacts(l, st.u16, st.off, contacts, g.selected(s, st.mask, &g.list).list)
+	switch g := acc.d.g; {
+	case part.u8 != nil:
+		return markContacts(acc, part.u8, part.offset, contacts, g.selected(s, part.mask, &g.list).list)
+	case part.u16 != nil:
+		return markContacts(acc, part.u16, part.offset, contacts, g.selected(s, part.mask, &g.list).list)
 	}
-	b, err := l.bits(st.off)
+	b, err := acc.bits(part.offset)
 	switch {
 	case err != nil:
-	case st.mask == nil:
+	case part.mask == nil:
 		kernel.SetRows(b, contacts)
 	default:
-		kernel.SetRowsSel(b, contacts, st.mask)
+		kernel.SetRowsSel(b, contacts, part.mask)
 	}
 	return err
 }
 
-func markContacts[C aggregate.Code](l *contactAccumulator, codes []C, off int, contacts []uint16, events []uint32) (err error) {
-	byCode := l.byCode[off:]
+func markContacts[C aggregate.Code](acc *contactAccumulator, codes []C, offset int, contacts []uint16, events []uint32) (err error) {
+	byCode := acc.byCode[offset:]
 	for _, i := range events {
 		b := byCode[codes[i]]
 		if b == nil {
-			if b, err = l.bits(off + int(codes[i])); err != nil {
+			b, err = acc.bits(offset + int(codes[i]))
+			if err != nil {
 				return err
 			}
 		}
@@ -100,13 +101,13 @@ func markContacts[C aggregate.Code](l *contactAccumulator, codes []C, off int, c
 	return nil
 }
 
-func (l *contactAccumulator) flush(int, int32) error {
-	l.count()
+func (acc *contactAccumulator) flush(int, int32) error {
+	acc.count()
 	return nil
 }
 
-// contactPairs is that count for any number of groups. It lists the contact and the slot of each event of the chunk, and sorts the
-// list by contact. A pair is then new unless its contact is the last one that its slot has seen.
+// contactPairs counts distinct contacts for any number of groups. It lists a (slot, contact) pair for each event of the
+// chunk, and sorts them by contact. A pair is then a duplicate if its slot saw the same contact last.
 type contactPairs struct {
 	*pairScratch
 	chunk  int
@@ -115,72 +116,80 @@ type contactPairs struct {
 }
 
 type pairScratch struct {
-	pairs, spare []uint64 // the slot, and below it 16 bits of the contact's row
-	last         []uint32 // by slot: one more than the row
+	pairs, spare []uint64 // slot<<16 | the contact's row
+	last         []uint32 // by slot: the last contact's row plus 1
 }
 
-// pairScratches keeps the memory of counts that have ended, up to fewPairs each.
+// pairScratches keeps the memory of counts that have ended, up to minPairsToDeduplicate each.
 var pairScratches = sync.Pool{New: func() any { return &pairScratch{} }}
 
-// fewPairs is the number of pairs up to which repeats are left until the chunk ends.
-const fewPairs = 1 << 20
+// minPairsToDeduplicate is the length below which duplicates stay until the chunk ends.
+const minPairsToDeduplicate = 1 << 20
 
-// add notes events of a block.
-func (c *contactPairs) add(g *grouper, total int, s *eval.Source, events []uint32, slots []int32) error {
+// add records events of a block.
+func (c *contactPairs) add(g *grouper, aggIndex int, s *eval.Source, events []uint32, slots []int32) error {
 	if s.Chunk() != c.chunk {
-		c.count(g.table, total)
+		c.count(g.table, aggIndex)
 		c.chunk = s.Chunk()
 	}
 	if c.pairScratch == nil {
 		c.pairScratch = pairScratches.Get().(*pairScratch)
 	}
-	if len(c.pairs) > max(fewPairs, 2*c.unique) {
-		c.dropRepeats(g.table.Len())
+	if len(c.pairs) > max(minPairsToDeduplicate, 2*c.unique) {
+		c.deduplicate(g.table.Len())
 	}
 	from := len(c.pairs)
 	if need := 2*8*(from+len(events)) + 4*g.table.Len(); need > c.held {
-		if err := g.hold(need - c.held); err != nil {
+		if err := g.charge(need - c.held); err != nil {
 			return err
 		}
 		c.held = need
 	}
-	c.pairs = slices.Grow(c.pairs, len(events))[:from+len(events)]
-	pairs, contacts := c.pairs[from:], s.Block().Rows()
-	for k, i := range events {
-		pairs[k] = uint64(slots[i])<<16 | uint64(contacts[i])
+	pairs := slices.Grow(c.pairs, len(events))
+	contacts := s.Block().Rows()
+	var buf [aggregate.ProbeBatch]uint32
+	for batch := range slices.Chunk(events, len(buf)) {
+		for _, i := range aggregate.DropRepeats(&buf, slots, contacts, batch) {
+			pairs = append(pairs, uint64(slots[i])<<16|uint64(contacts[i]))
+		}
 	}
+	c.pairs = pairs
 	return nil
 }
 
-// dropRepeats leaves each pair once.
-func (c *contactPairs) dropRepeats(slots int) {
+// deduplicate removes duplicate pairs.
+func (c *contactPairs) deduplicate(slots int) {
 	pairs := c.pairs
 	c.spare = slices.Grow(c.spare[:0], len(pairs))[:len(pairs)]
 	aggregate.SortByRow(pairs, c.spare)
 
 	c.last = append(c.last[:0], make([]uint32, slots)...)
-	last, n := c.last, 0
-	for _, p := range pairs { // writes each and keeps some, since which repeat cannot be predicted
+	last := c.last
+	n := 0
+	for _, p := range pairs { // branch-free, because duplicates are unpredictable
 		row := uint32(uint16(p)) + 1
 		pairs[n] = p
 		n += int(min(last[p>>16]^row, 1))
 		last[p>>16] = row
 	}
-	c.pairs, c.unique = pairs[:n], n
+	c.pairs = pairs[:n]
+	c.unique = n
 }
 
 // count adds the contacts of the chunk to the table.
-func (c *contactPairs) count(t *aggregate.Table, total int) {
+func (c *contactPairs) count(t *aggregate.Table, aggIndex int) {
 	if c.pairScratch == nil {
 		return
 	}
-	c.dropRepeats(t.Len())
-	n := t.Counts(total)
+	c.deduplicate(t.Len())
+	n := t.Counts(aggIndex)
 	for _, p := range c.pairs {
 		n[p>>16]++
 	}
-	if c.pairs = c.pairs[:0]; cap(c.pairs) <= fewPairs {
+	c.pairs = c.pairs[:0]
+	if cap(c.pairs) <= minPairsToDeduplicate {
 		pairScratches.Put(c.pairScratch)
 	}
-	c.pairScratch, c.unique = nil, 0
+	c.pairScratch = nil
+	c.unique = 0
 }

@@ -1,37 +1,34 @@
-// Package groupby owns the answer of one shard to GROUP BY and to totals. Package eval finds the rows and evaluates expressions
-// as vectors, package aggregate keeps the table of groups with their totals, and package answer joins the tables of many shards and
-// applies HAVING and ORDER BY.
+// Package groupby owns the execution of GROUP BY and aggregates on one shard. Package eval finds the rows and evaluates
+// expressions. Package aggregate keeps the groups, and defines term, ordinal and slot. Package answer merges the shards'
+// tables and applies HAVING and ORDER BY.
 //
-// # The hashed way
+// # Steps
 //
-// It works for any statement. Each term gives the rows of a source the numbers that the table has for its values, and the table turns
-// the numbers into slots. A feed then adds each total's values to these slots. A source for which an expression has no vector is
-// evaluated row by row, for that expression alone.
+//  1. [Compile] compiles the terms and the aggregates' inputs. Where possible it gives a term an encoder, which maps rows to
+//     small codes: dictionary codes, offsets from the minimum, time buckets or truth values.
+//  2. grouper.run chooses a strategy, and passes it the matching rows of each source (a chunk of contacts or a block of
+//     events).
+//  3. Buffered states are flushed into the aggregate.Table.
 //
-// If all totals are counts, sums and extremes, and the terms have at most a few million combinations, the rows need no slots. They go to the
-// cells of an [aggregate.Direct], which a worker keeps from shard to shard.
+// # Strategies
 //
-// A text is decoded and hashed once for each code that the rows have, and a function of it is computed as often: see codeCache.
+// Hash grouping works for any statement. Each term interns its values, the table maps the ordinals to slots, and an
+// aggregateInput adds each aggregate's values to them. An expression that has no vector for a source is evaluated row by
+// row. A codeCache ensures that a text is decoded and hashed only once for each dictionary code.
 //
-// # The dense way
+// Dense grouping needs an encoder for every term, at most 65,536 combinations of codes, and far more rows than combinations.
+// Accumulators then aggregate in arrays indexed by code. A term is evaluated once for each code that occurs.
 //
-// It needs a coder for every term. A coder gives each row a small number without evaluating a term: a code of a dictionary, the
-// distance from the smallest value, a stretch of time, or the truth of a condition. Terms of one column share their coder. If the
-// codes have at most 65,536 combinations, and far fewer than there are rows, a total is an array with a place for each: an accumulator. The rows of a source reach the accumulators as
-// strips, each a mask with codes. A term is evaluated once for each code that occurs, when its slot is needed. Two codes may then
-// turn out to be one group. Totals that have no fixed size, such as medians, go through their feed.
+// Groups that include the contact are complete when their chunk ends, so HAVING and LIMIT prune them before ids and texts
+// are read (contacts.go). If the other terms are attributes, [PerContact] rewrites the statement to need no table at all.
 //
-// Both ways fill the same table, so each shard chooses for itself, and an accumulator whose sums could overflow hands them to the table
-// and begins again.
+// For large dictionaries, a [Speculation] avoids interning texts that cannot be among the top groups, or that are only
+// counted. It needs all shards in one process.
 //
-// # Large dictionaries
+// # Invariants
 //
-// Finding the texts of all shards in one table costs far more than counting their codes. If all shards are in one process, a
-// [Speculation] spares most texts that: those of groups that cannot be among the first, and those that are only counted.
-//
-// # Groups by contact
-//
-// Events that are grouped by their contact alone, or with its attributes, need no table: [PerContact] makes a plan over contacts of
-// them. Other groups that include the contact are complete when their chunk ends. They are made of codes in a table of that chunk,
-// and ids and texts are read only for those that HAVING and LIMIT may leave. Ids that are integers stay so until they are printed.
+//   - All strategies fill the same kind of table, so each shard chooses independently.
+//   - Only a code that occurs in a row may create a group. Two codes may map to one group.
+//   - Cached ordinals are dropped whenever the table is pruned or replaced.
+//   - A speculative result is used only after it has been verified.
 package groupby

@@ -6,9 +6,9 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// countedRows compiles the condition of count(*) FILTER (WHERE …), if that looks at one stored column; else it returns nil. The
-// column is then tested in its stored form, which costs far less for each block than vectors do.
-func (c compiler) countedRows(t *plan.Total) (*eval.Condition, error) {
+// compileCountFilter compiles the condition of count(*) FILTER (WHERE …) if it reads one stored column, and otherwise
+// returns nil. Scanning the stored form is much cheaper than building vectors.
+func (c compiler) compileCountFilter(t *plan.Total) (*eval.Condition, error) {
 	filtered, ok := t.X.(*plan.Case)
 	if t.Fn != plan.TotalCount || !ok || len(filtered.Whens) != 1 {
 		return nil, nil
@@ -32,28 +32,29 @@ func (c compiler) countedRows(t *plan.Total) (*eval.Condition, error) {
 
 // filteredAccumulator counts the rows that satisfy a condition.
 type filteredAccumulator struct {
-	accumulatorAt
+	baseAccumulator
 	condition *eval.Condition
-	passed    []uint64 // of the source at hand
+	passed    []uint64 // of the current source
 	n         []uint64
 }
 
-func (l *filteredAccumulator) begin(s *eval.Source, rows []uint64) error {
-	w := l.d.g.w
-	l.passed = w.Words(s.Len())
-	return l.condition.Eval(w, s, rowsOr(w, s, rows), l.passed)
+func (acc *filteredAccumulator) begin(s *eval.Source, rows []uint64) error {
+	w := acc.d.g.w
+	acc.passed = w.Words(s.Len())
+	return acc.condition.Eval(w, s, rowsOrAll(w, s, rows), acc.passed)
 }
 
-func (l *filteredAccumulator) add(s *eval.Source, st *strip, _ int) error {
-	passed := *st
-	passed.mask, passed.hist = l.d.g.w.Both(s.Len(), st.mask, l.passed), nil
+func (acc *filteredAccumulator) add(s *eval.Source, part *codedRows, _ int) error {
+	passed := *part
+	passed.mask = acc.d.g.w.Both(s.Len(), part.mask, acc.passed)
+	passed.histogram = nil
 	if n := kernel.Count(passed.mask); n > 0 {
-		countStrip(l.n, &passed, n)
+		countByCode(acc.n, &passed, n)
 	}
 	return nil
 }
 
-func (l *filteredAccumulator) flush(code int, slot int32) error {
-	l.d.g.table.Rows(l.total, slot, l.n[code])
+func (acc *filteredAccumulator) flush(code int, slot int32) error {
+	acc.d.g.table.AddCount(acc.aggIndex, slot, acc.n[code])
 	return nil
 }

@@ -409,11 +409,6 @@ func grouped(t testing.TB, rng *rand.Rand, q *plan.Query, shards []*storage.Shar
 	m := answer.NewGroupMerger(q, len(shards), out.Take)
 	defer m.Close()
 	tables := []*aggregate.Table{aggregate.New(q, budget), aggregate.New(q, budget)}
-	for _, table := range tables {
-		if rng.IntN(4) > 0 {
-			table.Defer()
-		}
-	}
 	for _, i := range rng.Perm(len(shards)) {
 		v := &shards[i].View
 		p, err := Compile(q, v.Schema(), v, nil, nil)
@@ -434,7 +429,7 @@ func grouped(t testing.TB, rng *rand.Rand, q *plan.Query, shards []*storage.Shar
 		}
 	}
 	if rng.IntN(2) == 0 {
-		if err := tables[0].Join(tables[1]); err != nil {
+		if err := tables[0].MergeTable(tables[1]); err != nil {
 			return nil, err
 		}
 		tables = tables[:1]

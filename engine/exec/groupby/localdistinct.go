@@ -9,53 +9,54 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// localDistinct is one shard's count(DISTINCT x) of a property whose texts are mostly in one shard each, as the ids of sessions and
-// orders are: they belong to one contact. The shard counts its codes, and the counts of all shards add up. No text goes into the
-// table but those whose hash another shard has too.
+// localDistinct is one shard's count(DISTINCT x) for a property whose values mostly occur in one shard, such as session or
+// order ids. Each shard counts its distinct codes, and the counts are summed. Only texts whose hash occurs in several shards
+// are interned in the table.
 type localDistinct struct {
-	table       *aggregate.Table
-	total       int // a count
-	sharedTotal int // a count of different texts
+	table           *aggregate.Table
+	aggIndex        int // the plain count that receives the distinct codes
+	sharedAggregate int // the count(DISTINCT x) that receives texts of several shards
 
-	numbers codeNumbers
-	sets    aggregate.NumberSets
-	bytes   int64     // of sets
-	hashes  *hashList // with the numbers; nil if nothing was counted, or there is one shard
+	ordinals codeOrdinals
+	sets     aggregate.OrdinalSets
+	bytes    int64     // of sets
+	hashes   *hashList // with the ordinals; nil if nothing was counted, or there is one shard
 }
 
 // add adds some rows, none of which is null.
 func (d *localDistinct) add(g *grouper, v *vector.Vector, rows []uint32, slots []int32) error {
-	numbers, err := d.numbers.number(g, v, rows)
+	ordinals, err := d.ordinals.intern(g, v, rows)
 	if err != nil {
 		return err
 	}
-	grew := d.sets.Grow(d.table, d.numbers.len())
-	grew += d.sets.Add(slots, numbers, rows)
-	d.bytes += grew
-	return g.reserve(grew)
+	growth := d.sets.Grow(d.table, d.ordinals.len())
+	growth += d.sets.Add(slots, ordinals, rows)
+	d.bytes += growth
+	return g.chargeStep(growth)
 }
 
 // flush adds the shard's counts to the table, and lists the hashes of the texts.
 func (d *localDistinct) flush(g *grouper) error {
-	counts := d.table.Counts(d.total)
+	counts := d.table.Counts(d.aggIndex)
 	for slot, n := range d.sets.Counts() {
 		counts[slot] += n
 	}
-	if len(g.speculation.shards) == 1 || d.numbers.dict == nil {
+	if len(g.speculation.shards) == 1 || d.ordinals.dict == nil {
 		return nil
 	}
 	g.list = d.sets.AppendMembers(g.list[:0])
-	if err := g.speculation.keep(g, d.bytes+d.numbers.bytes()); err != nil {
+	if err := g.speculation.chargeRetained(g, d.bytes+d.ordinals.bytes()); err != nil {
 		return err
 	}
 	var err error
-	if d.hashes, err = g.newHashList(g.list); err != nil {
+	d.hashes, err = g.newHashList(g.list)
+	if err != nil {
 		return err
 	}
-	return g.hashTexts(d.hashes.entries, d.numbers.dict, d.numbers.codes(g.list))
+	return g.hashTexts(d.hashes.entries, d.ordinals.dict, d.ordinals.codes(g.list))
 }
 
-// reconcile has each text that may be in several of the shards counted by its text, and not by its code.
+// reconcile finds the hashes that occur in several shards, and recounts those values by text so that none is counted twice.
 func reconcile(ctx context.Context, shards []*localDistinct) error {
 	var lists []*hashList
 	for _, d := range shards {
@@ -81,19 +82,19 @@ func reconcile(ctx context.Context, shards []*localDistinct) error {
 	return nil
 }
 
-// countByText moves the texts whose hashes pass a filter from the count of codes to that of texts.
+// countByText switches the texts whose hashes pass a filter from counting by code to counting by text.
 func (d *localDistinct) countByText(ctx context.Context, repeated *hashFilter) (err error) {
 	if d.hashes == nil {
 		return nil
 	}
-	marked := make([]uint64, kernel.Words(d.numbers.len()))
-	d.hashes.eachPassing(repeated, func(number uint32) { marked[number>>6] |= 1 << (number & 63) })
-	counts := d.table.Counts(d.total)
+	marked := make([]uint64, kernel.Words(d.ordinals.len()))
+	d.hashes.eachPassing(repeated, func(ordinal uint32) { marked[ordinal>>6] |= 1 << (ordinal & 63) })
+	counts := d.table.Counts(d.aggIndex)
 	var reader column.TextReader
-	d.sets.TakeMarked(marked, func(slot, number int32) {
+	d.sets.TakeMarked(marked, func(slot, ordinal int32) {
 		if err == nil {
 			counts[slot]--
-			err = d.table.AddText(d.sharedTotal, slot, reader.Text(d.numbers.dict, d.numbers.code(int(number))))
+			err = d.table.AddText(d.sharedAggregate, slot, reader.Text(d.ordinals.dict, d.ordinals.code(int(ordinal))))
 		}
 	})
 	if err != nil {

@@ -32,7 +32,7 @@ func urlShards(t *testing.T, rng *rand.Rand, contacts ...int) (models []*evaltes
 	for k, n := range contacts {
 		m, s := evaltest.NewModelOf(t, rng, 0, []string{"1", "B"}[k])
 		m.Upsert(t, rng, s, n)
-		m.Track(t, rng, s, evaltest.EventBuy, 2*fewCodes, url)
+		m.Track(t, rng, s, evaltest.EventBuy, 2*cheapCodes, url)
 		models, shards = append(models, m), append(shards, s)
 	}
 	return models, shards
@@ -58,6 +58,10 @@ func TestManyGroups(t *testing.T) {
 	if p, err := Compile(bound(t, "SELECT cat FROM buy GROUP BY 1"), shards[1].Schema(), &shards[1].View, nil, nil); err != nil || p.Dense() {
 		t.Fatalf("the dictionary is too small for this test (%v)", err)
 	}
+	manyTotals := ""
+	for i := range maxAccumulators + 1 {
+		manyTotals += fmt.Sprintf(", sum(qty + %d), count(DISTINCT qty - %[1]d)", i)
+	}
 	for _, statement := range []string{
 		"SELECT cat, count(*) FROM buy GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 700",
 		"SELECT cat, min(qty), max(amount) FROM buy GROUP BY 1 ORDER BY 1 DESC LIMIT 9",
@@ -71,6 +75,10 @@ func TestManyGroups(t *testing.T) {
 		"SELECT split_part(cat, '?', 1), count(*), count(DISTINCT cat), min(cat), max(contact) FROM buy GROUP BY 1",
 		"SELECT length(cat), coalesce(cat, 'none') > 'https://shop.example/2', count(DISTINCT contact) FROM buy GROUP BY 1, 2",
 		"SELECT coalesce(split_part(cat, '=', 2), 'none'), count(DISTINCT upper(cat)) FROM buy GROUP BY 1",
+		"SELECT min(qty), max(amount), min(time), max(ok), max(qty) FILTER (WHERE qty < -99)" + manyTotals + " FROM buy",
+		"SELECT ok, min(time)" + manyTotals + " FROM buy WHERE qty <> 2 GROUP BY 1",
+		"SELECT qty, count(DISTINCT time), count(DISTINCT price * 2), count(DISTINCT qty * 4000000000000000000), count(DISTINCT amount / 3) FROM buy GROUP BY 1",
+		"SELECT contact, ok, count(DISTINCT amount), count(DISTINCT qty + 1) FROM buy GROUP BY 1, 2 HAVING count(DISTINCT time) > 1",
 		"SELECT qty, count(DISTINCT cat), max(cat) FROM buy GROUP BY 1",
 		"SELECT qty, price, ok, count(DISTINCT cat) FROM buy GROUP BY 1, 2, 3",
 		"SELECT price, ref, count(*) FROM buy GROUP BY 1, 2 ORDER BY 1 DESC LIMIT 30",
@@ -159,7 +167,7 @@ func TestContactsFinishInTheirChunk(t *testing.T) {
 		t.Fatal(err)
 	}
 	table := aggregate.New(q, answer.DefaultBudget)
-	if err := p.GroupInto(t.Context(), table); err != nil || table.Len() < fewCodes {
+	if err := p.GroupInto(t.Context(), table); err != nil || table.Len() < cheapCodes {
 		t.Errorf("%d groups are left for a window function (%v)", table.Len(), err)
 	}
 }

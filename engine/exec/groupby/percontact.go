@@ -10,18 +10,18 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// maxPerContact bounds the size of a plan of PerContact, in which the condition stands once for each total that is used.
+// maxPerContact limits the size of a rewritten plan, which repeats the condition for each use of an aggregate.
 const maxPerContact = 10_000
 
-// PerContact returns an ordered SELECT over contacts that has the answer of a statement which groups events by their contact; nil if
-// there is none. A group is then a row, and a total an aggregate of the contact. No table of groups is needed, and with a limit
-// only the first rows are ever held.
+// PerContact rewrites a statement that groups events by contact into an ordered SELECT over contacts, or returns nil if it
+// cannot. Each group becomes a row, and each aggregate a per-contact aggregate. That needs no hash table, and with LIMIT
+// only the top rows are kept.
 func PerContact(q *plan.Query, sch *schema.Schema) *plan.Query {
 	contact := slices.IndexFunc(q.Group, plan.IsContact)
 	if !q.Grouped || q.From == 0 || contact < 0 || len(q.Relatives) > 0 || q.NeedsGroups() {
 		return nil
 	}
-	if _, few := q.Asks(); few { // only their shards are asked as it is
+	if _, namesContacts := q.Asks(); namesContacts { // the original plan already reads only those contacts' shards
 		return nil
 	}
 	if ev, ok := sch.EventByID(q.From); !ok || ev.Object {
@@ -29,15 +29,22 @@ func PerContact(q *plan.Query, sch *schema.Schema) *plan.Query {
 	}
 	r := perContact{query: q}
 	where, ok := r.splitCondition()
-	if !ok || !r.mapTerms(contact) || !r.mapTotals() {
+	if !ok || !r.mapTerms(contact) || !r.mapAggregates() {
 		return nil
 	}
 	out := *q
-	out.From, out.KeepFrom, out.Grouped, out.Group, out.Totals, out.Having = 0, 0, false, nil, nil, nil
+	out.From = 0
+	out.KeepFrom = 0
+	out.Grouped = false
+	out.Group = nil
+	out.Totals = nil
+	out.Having = nil
 	if q.Having != nil {
 		where = append(where, plan.Terms(r.replace(q.Having))...)
 	}
-	out.Where, out.Items, out.Order = plan.Conjunction(where), nil, slices.Clone(q.Order)
+	out.Where = plan.Conjunction(where)
+	out.Items = nil
+	out.Order = slices.Clone(q.Order)
 	for _, it := range q.Items {
 		out.Items = append(out.Items, plan.Item{Name: it.Name, X: r.replace(it.X)})
 	}
@@ -47,7 +54,8 @@ func PerContact(q *plan.Query, sch *schema.Schema) *plan.Query {
 		ties = r.terms[:1]
 	}
 	for _, x := range ties {
-		out.Order, out.Items = append(out.Order, plan.Order{Item: len(out.Items)}), append(out.Items, plan.Item{X: x})
+		out.Order = append(out.Order, plan.Order{Item: len(out.Items)})
+		out.Items = append(out.Items, plan.Item{X: x})
 	}
 	if out.Size(maxPerContact) >= maxPerContact {
 		return nil
@@ -55,37 +63,37 @@ func PerContact(q *plan.Query, sch *schema.Schema) *plan.Query {
 	return &out
 }
 
-// perContact is the parts of a grouped statement as expressions of a contact.
+// perContact holds the parts of a grouped statement, rewritten as expressions of a contact.
 type perContact struct {
-	query  *plan.Query
-	filter []plan.Expr // of the events
-	window plan.Window
-	terms  []plan.Expr
-	totals []plan.Expr
+	query      *plan.Query
+	filter     []plan.Expr // of the events
+	window     plan.Window
+	terms      []plan.Expr
+	aggregates []plan.Expr
 }
 
-// splitCondition deals the terms of the condition to the window and the filter, and returns those of the contact. The first of
-// these is that it has such an event.
+// splitCondition sorts the conjuncts of WHERE into the time window, the event filter and the conditions on the contact. It
+// returns the last, preceded by the condition that the contact has a matching event.
 func (r *perContact) splitCondition() (ofContact []plan.Expr, ok bool) {
 	r.window = plan.Window{From: plan.MinTime, To: r.query.Clock}
 	if r.query.KeepFrom != 0 {
 		r.window.From = r.query.KeepFrom
 	}
 	for _, x := range plan.Terms(r.query.Where) {
-		switch event, aggregates := looksAt(x); {
+		switch event, aggregates := eventDependencies(x); {
 		case !event:
 			ofContact = append(ofContact, x)
 		case aggregates:
 			return nil, false
-		case !r.narrow(x):
+		case !r.narrowWindow(x):
 			r.filter = append(r.filter, x)
 		}
 	}
 	return slices.Insert(ofContact, 0, plan.Expr(&plan.Did{Sel: r.selector(), Window: r.window, Min: 1, Max: 1<<64 - 1})), true
 }
 
-// narrow takes a comparison of the event's time with an instant into the window.
-func (r *perContact) narrow(x plan.Expr) bool {
+// narrowWindow moves a comparison of the event's time with a constant into the window, and reports whether x was one.
+func (r *perContact) narrowWindow(x plan.Expr) bool {
 	cmp, ok := x.(*plan.Cmp)
 	if !ok || cmp.Op == plan.Ne || !plan.IsPseudo(cmp.X, schema.PropTime) {
 		return false
@@ -95,12 +103,13 @@ func (r *perContact) narrow(x plan.Expr) bool {
 		return false
 	}
 	span := scan.IntSpan(cmp.Op, exact.FromInt(c.Value.I), 0)
-	r.window.From, r.window.To = max(r.window.From, span.Lo), min(r.window.To, span.Hi)
+	r.window.From = max(r.window.From, span.Lo)
+	r.window.To = min(r.window.To, span.Hi)
 	return true
 }
 
-// looksAt says whether an expression looks at the event at hand, and whether at other events of its contact.
-func looksAt(x plan.Expr) (event, others bool) {
+// eventDependencies reports whether x reads the current event, and whether it reads other events of the contact.
+func eventDependencies(x plan.Expr) (event, others bool) {
 	switch x.(type) {
 	case *plan.Prop:
 		return true, false
@@ -110,8 +119,9 @@ func looksAt(x plan.Expr) (event, others bool) {
 		return false, true
 	}
 	for _, y := range plan.Operands(x) {
-		e, o := looksAt(y)
-		event, others = event || e, others || o
+		e, o := eventDependencies(y)
+		event = event || e
+		others = others || o
 	}
 	return event, others
 }
@@ -121,11 +131,11 @@ func (r *perContact) selector(more ...plan.Expr) *plan.Selector {
 	return &plan.Selector{Events: []schema.EventID{r.query.From}, Filter: plan.Conjunction(slices.Concat(r.filter, more))}
 }
 
-// mapTerms accepts terms that have one value for each contact.
+// mapTerms rewrites the GROUP BY terms. It returns false unless each has a single value for a contact.
 func (r *perContact) mapTerms(contact int) bool {
 	for i, x := range r.query.Group {
 		_, sets := x.(*plan.InSets)
-		switch event, _ := looksAt(x); {
+		switch event, _ := eventDependencies(x); {
 		case plan.IsContact(x):
 			x = &plan.Attr{ID: schema.AttrIDOf, T: x.Type()}
 		case event || sets || i < contact && x.Type().Quotient: // groups are ordered by quotients, rows by their rounded cells
@@ -141,16 +151,16 @@ var aggregateOf = map[plan.TotalFn]plan.AggFn{
 	plan.TotalMin: plan.AggMin, plan.TotalMax: plan.AggMax, plan.TotalMedian: plan.AggMedian,
 }
 
-// mapTotals accepts totals that a contact has as aggregates.
-func (r *perContact) mapTotals() bool {
+// mapAggregates rewrites the aggregates. It returns false if one has no per-contact equivalent.
+func (r *perContact) mapAggregates() bool {
 	for i := range r.query.Totals {
 		t := &r.query.Totals[i]
 		agg := &plan.Agg{Fn: plan.AggCount, Sel: r.selector(), Window: r.window, T: t.T}
 		prop, _ := t.X.(*plan.Prop)
 		switch {
 		case t.Fn == plan.TotalRows:
-		case aggregate.ByContact(t):
-			r.totals = append(r.totals, plan.IntConst(schema.KindInt, 1))
+		case aggregate.IsDistinctContacts(t):
+			r.aggregates = append(r.aggregates, plan.IntConst(schema.KindInt, 1))
 			continue
 		case prop == nil || plan.IsContact(prop):
 			return false
@@ -159,21 +169,22 @@ func (r *perContact) mapTotals() bool {
 		case t.Fn == plan.TotalMedian && t.Percent != 50, t.Fn == plan.TotalSum && t.T != prop.T:
 			return false
 		default:
-			agg.Fn, agg.Prop = aggregateOf[t.Fn], prop
+			agg.Fn = aggregateOf[t.Fn]
+			agg.Prop = prop
 		}
-		r.totals = append(r.totals, agg)
+		r.aggregates = append(r.aggregates, agg)
 	}
 	return true
 }
 
-// replace returns a copy of an expression of a group as one of a contact.
+// replace returns a copy of x with references to terms and aggregates replaced by their rewritten forms.
 func (r *perContact) replace(x plan.Expr) plan.Expr {
 	return plan.Replace(x, func(x plan.Expr) plan.Expr {
 		switch x := x.(type) {
 		case *plan.GroupRef:
 			return r.terms[x.Index]
 		case *plan.TotalRef:
-			return r.totals[x.Index]
+			return r.aggregates[x.Index]
 		}
 		return nil
 	})

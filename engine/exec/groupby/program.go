@@ -15,41 +15,43 @@ import (
 // Program is a grouped statement, compiled for one shard's view and valid as long as that. Many goroutines may use it at once.
 type Program struct {
 	*eval.Program
-	terms  []rowExpr
-	totals []rowExpr // of count(*) the zero rowExpr
-	coders []*coder  // of the terms that have one
-	sets   *setCoder // of the term that is sets, if there is one
-	unnest int       // the term that is a plan.Unnest, whose expression is the SET; −1 without
-	rows   int       // about how many the statement reads
+	terms      []rowExpr
+	aggregates []rowExpr   // the arguments; the zero rowExpr for count(*)
+	encoders   []*encoder  // of the terms that have one
+	sets       *setEncoder // for a plan.InSets term, or nil
+	unnest     int         // the term that is a plan.Unnest, whose expression is the SET; -1 without
+	rows       int         // an estimate of the rows that the statement reads
 }
 
-// rowExpr is one expression of a row.
+// rowExpr is a compiled GROUP BY term or aggregate argument, with the fast paths that apply to it.
 type rowExpr struct {
 	eval.Expr
 	values *eval.Values // nil if it has no vector, or needs none
-	// coder gives the rows codes on which the value depends alone. A total has one only if it asks which values there are, or how often.
-	coder    *coder
-	function *textFunction   // of a term without a coder that is computed from one stored TEXT
-	ofCodes  *vector.Expr    // of a term with a coder of many integers: its value for what they stand for. May be nil
-	counted  *eval.Condition // of a total that counts the rows which satisfy it. May be nil
+	// encoder maps rows to codes that determine the value. An aggregate has one only if it depends just on the distinct
+	// values or their frequencies.
+	encoder  *encoder
+	function *textFunction   // of a term without an encoder that is computed from one stored TEXT
+	ofCodes  *vector.Expr    // evaluates the term over a batch of integer codes; may be nil
+	counted  *eval.Condition // the condition of count(*) FILTER; may be nil
 }
 
-// compiler compiles the terms and the totals.
+// compiler compiles the terms and the aggregates.
 type compiler struct {
 	*eval.Builder
 	prog *Program
 }
 
-// Compile prepares a bound statement for a shard. Arguments and errors are those of [eval.CompileKeeping].
+// Compile prepares a bound statement for a shard. Arguments and errors are those of [eval.CompileWithCache].
 func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *cache.Set) (*Program, error) {
 	b, err := eval.NewBuilder(q, sch, v, known, leaves)
 	if err != nil {
 		return nil, err
 	}
-	p := &Program{terms: make([]rowExpr, len(q.Group)), totals: make([]rowExpr, len(q.Totals)), unnest: -1, rows: rowsRead(b.Program)}
+	p := &Program{terms: make([]rowExpr, len(q.Group)), aggregates: make([]rowExpr, len(q.Totals)), unnest: -1, rows: rowsRead(b.Program)}
 	c := compiler{b, p}
-	if err = c.terms(); err == nil {
-		err = c.totals()
+	err = c.compileTerms()
+	if err == nil {
+		err = c.compileAggregates()
 	}
 	if err != nil {
 		return nil, answer.Failure(err)
@@ -72,82 +74,97 @@ func rowsRead(p *eval.Program) (n int) {
 	return n
 }
 
-func (c compiler) terms() (err error) {
-	p, q := c.prog, c.Query()
-	if p.sets, err = c.setCoder(q); err != nil {
+func (c compiler) compileTerms() (err error) {
+	p := c.prog
+	q := c.Query()
+	p.sets, err = c.setEncoder(q)
+	if err != nil {
 		return err
 	}
 	for i, x := range q.Group {
 		if each, ok := x.(*plan.Unnest); ok {
-			p.unnest, x = i, each.X
+			p.unnest = i
+			x = each.X
 		}
 		if p.sets != nil && p.sets.key == i {
 			p.terms[i].Type = x.Type()
-		} else if p.terms[i].Expr, err = c.Expr(x); err != nil {
-			return err
-		}
-	}
-	if err := c.termCoders(); err != nil {
-		return err
-	}
-	for i, x := range q.Group {
-		if t := &p.terms[i]; t.coder == nil && i != p.unnest && !t.IsID {
-			if t.values, err = c.Values(x); err != nil {
-				return err
-			}
-			if t.function, err = c.textFunction(x); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-func (c compiler) totals() (err error) {
-	for i := range c.Query().Totals {
-		t, x := &c.Query().Totals[i], &c.prog.totals[i]
-		if t.Fn == plan.TotalRows || aggregate.ByContact(t) {
 			continue
 		}
-		if x.Expr, err = c.Expr(t.X); err != nil {
+		p.terms[i].Expr, err = c.Expr(x)
+		if err != nil {
 			return err
 		}
-		if x.values, err = c.Values(t.X); err != nil {
-			return err
+	}
+	if err := c.assignTermEncoders(); err != nil {
+		return err
+	}
+
+	// Terms without an encoder are evaluated as vectors where possible.
+	for i, x := range q.Group {
+		if t := &p.terms[i]; t.encoder == nil && i != p.unnest && !t.IsID {
+			t.values, err = c.Values(x)
+			if err != nil {
+				return err
+			}
+			t.function, err = c.textFunction(x)
+			if err != nil {
+				return err
+			}
 		}
-		if x.counted, err = c.countedRows(t); err != nil {
-			return err
-		}
-		x.coder = c.totalCoder(t)
 	}
 	return nil
 }
 
-// Dense says whether groups are counted by small codes, not by hashing.
+func (c compiler) compileAggregates() (err error) {
+	for i := range c.Query().Totals {
+		t := &c.Query().Totals[i]
+		x := &c.prog.aggregates[i]
+		if t.Fn == plan.TotalRows || aggregate.IsDistinctContacts(t) {
+			continue
+		}
+		x.Expr, err = c.Expr(t.X)
+		if err != nil {
+			return err
+		}
+		x.values, err = c.Values(t.X)
+		if err != nil {
+			return err
+		}
+		x.counted, err = c.compileCountFilter(t)
+		if err != nil {
+			return err
+		}
+		x.encoder = c.aggregateEncoder(t)
+	}
+	return nil
+}
+
+// Dense reports whether groups are counted by small codes, not by hashing.
 func (p *Program) Dense() bool {
 	codes := 1
-	for _, k := range p.coders {
-		if codes *= k.codes; codes > maxCodes {
+	for _, k := range p.encoders {
+		codes *= k.codes
+		if codes > maxCodes {
 			return false
 		}
 	}
-	return p.coded()
+	return p.allTermsEncoded()
 }
 
-// coded says whether every term has a coder.
-func (p *Program) coded() bool {
+// allTermsEncoded reports whether every term has an encoder.
+func (p *Program) allTermsEncoded() bool {
 	for i := range p.terms {
-		if p.terms[i].coder == nil {
+		if p.terms[i].encoder == nil {
 			return false
 		}
 	}
 	return true
 }
 
-// MayTakeLong says whether the condition may, or a term or a total has no fast path.
+// MayTakeLong reports whether the condition may be slow, or a term or aggregate has no fast path.
 func (p *Program) MayTakeLong() bool {
-	for _, x := range p.totals {
-		if x.Scalar != nil && x.values == nil && x.coder == nil {
+	for _, x := range p.aggregates {
+		if x.Scalar != nil && x.values == nil && x.encoder == nil {
 			return true
 		}
 	}

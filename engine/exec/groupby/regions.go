@@ -5,15 +5,15 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// maxRegions is the number of conditions up to which counting sets costs less than giving each row a code.
+// maxRegions is the number of conditions up to which intersecting bitmaps is cheaper than a code for each row.
 const maxRegions = 6
 
-// regions counts the rows of each combination of conditions without looking at single rows: how many rows satisfy all
-// conditions of a set, for every set, tells how many satisfy these and no others.
+// regions counts the regions of a Venn diagram of conditions. It counts the intersection of every subset of their bitmaps,
+// and derives the regions by inclusion-exclusion.
 type regions struct {
 	w     *scan.Stack
 	masks [][]uint64
-	all   [1 << maxRegions]uint64 // by the bits of a set
+	all   [1 << maxRegions]uint64 // the size of each intersection, indexed by the subset's bit mask
 }
 
 // countRegions adds to counts[code] the rows whose bit in masks[k] is bit k of the code. rows nil is all n rows.
@@ -21,10 +21,13 @@ func countRegions(w *scan.Stack, counts []uint64, masks [][]uint64, rows []uint6
 	defer w.Release(w.Mark())
 	r := regions{w: w, masks: masks}
 	all := r.all[:1<<len(masks)]
-	if r.all[0] = uint64(n); rows != nil {
+	r.all[0] = uint64(n)
+	if rows != nil {
 		r.all[0] = uint64(kernel.Count(rows))
 	}
-	r.within(rows, 0, 0)
+	r.countIntersections(rows, 0, 0)
+
+	// Turn "at least these conditions" into "exactly these", one condition at a time.
 	for k := range masks {
 		for code := range all {
 			if code>>k&1 == 0 {
@@ -37,8 +40,8 @@ func countRegions(w *scan.Stack, counts []uint64, masks [][]uint64, rows []uint6
 	}
 }
 
-// within counts, among the rows that satisfy a set, those that satisfy a condition from one on too.
-func (r *regions) within(rows []uint64, set, from int) {
+// countIntersections recursively extends the subset set, whose intersection is rows, by each condition starting at from.
+func (r *regions) countIntersections(rows []uint64, set, from int) {
 	defer r.w.Release(r.w.Mark())
 	var both []uint64
 	for k := from; k < len(r.masks); k++ {
@@ -48,11 +51,12 @@ func (r *regions) within(rows []uint64, set, from int) {
 		} else {
 			n = kernel.AndCount(rows, r.masks[k])
 		}
-		if r.all[set|1<<k] = uint64(n); n == 0 || k == len(r.masks)-1 {
+		r.all[set|1<<k] = uint64(n)
+		if n == 0 || k == len(r.masks)-1 {
 			continue
 		}
 		if rows == nil {
-			r.within(r.masks[k], 1<<k, k+1)
+			r.countIntersections(r.masks[k], 1<<k, k+1)
 			continue
 		}
 		if both == nil {
@@ -60,6 +64,6 @@ func (r *regions) within(rows []uint64, set, from int) {
 		}
 		copy(both, rows)
 		kernel.And(both, r.masks[k])
-		r.within(both, set|1<<k, k+1)
+		r.countIntersections(both, set|1<<k, k+1)
 	}
 }

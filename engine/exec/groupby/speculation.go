@@ -28,12 +28,12 @@ import (
 type Speculation struct {
 	query  *plan.Query
 	shards []speculatingShard
-	top    *topGroups // nil: all groups are made
-	local  []int      // the totals that are a localDistinct
+	top    *topGroups // nil if no groups are pruned
+	local  []int      // the aggregates that are a localDistinct
 
-	abandoned atomic.Bool // it will not hold, or not pay
+	abandoned atomic.Bool // set when it cannot succeed or would be slower
 
-	mu    sync.Mutex // of the rest, and of the evidence in top
+	mu    sync.Mutex // guards the fields below, and the candidates in top
 	bytes int64      // that the shards keep from step to step
 	lease reserve.Lease
 }
@@ -41,17 +41,17 @@ type Speculation struct {
 // speculatingShard is what a shard keeps from step to step.
 type speculatingShard struct {
 	prog     *Program
-	narrowed *narrowedRows    // of top
+	narrowed *candidateRows   // of top
 	distinct []*localDistinct // one for each of local
 }
 
-// TextSample is what some texts of a property's dictionary in one shard tell. The zero value is that of a small dictionary.
+// TextSample describes a sample of one shard's dictionary for a property. It is zero for a small dictionary.
 type TextSample struct {
-	Texts  int // that were taken
-	Shared int // of those, how many another shard has too
+	Texts  int // the sample size
+	Shared int // how many sampled texts another shard has too
 }
 
-// Speculate returns the speculation for a grouped statement over so many shards; nil if there is none that is likely to pay.
+// Speculate chooses a speculation for a grouped statement. It returns nil if none is likely to save time.
 func Speculate(q *plan.Query, shards int, sample func(schema.PropID) TextSample) *Speculation {
 	if q.From == 0 || hasContactTerm(q) { // groups of contacts finish in their chunk anyway
 		return nil
@@ -82,7 +82,7 @@ func newSpeculation(q *plan.Query, shards int, top *topGroups, local []int) *Spe
 	return &Speculation{query: q, shards: make([]speculatingShard, shards), top: top, local: local}
 }
 
-// Abandoned says whether the speculation has failed already, so that further steps are of no use.
+// Abandoned reports whether the speculation has failed already, so that further steps are of no use.
 func (sp *Speculation) Abandoned() bool { return sp.abandoned.Load() }
 
 // Next returns what to try if the speculation has failed: one that speculates on less, or nil.
@@ -110,8 +110,8 @@ func (sp *Speculation) Release() {
 // errAbandoned ends a shard's step when the speculation will not pay, or needs more memory than a table of groups may have.
 var errAbandoned = errors.New("the speculation is abandoned")
 
-// outcome returns the error of a step for its caller.
-func (sp *Speculation) outcome(err error) error {
+// recordOutcome turns errAbandoned into the abandoned flag, and returns other errors.
+func (sp *Speculation) recordOutcome(err error) error {
 	if errors.Is(err, errAbandoned) {
 		sp.abandoned.Store(true)
 		return nil
@@ -126,24 +126,24 @@ func (sp *Speculation) Prepare(ctx context.Context, shard int, p *Program) (err 
 	if sp.top == nil {
 		return nil
 	}
-	g := p.grouper(ctx, sp.NewTable())
+	g := p.newGrouper(ctx, sp.NewTable())
 	defer g.close()
 	g.speculation = sp
 	s.narrowed, err = sp.top.weighShard(g)
-	return sp.outcome(err)
+	return sp.recordOutcome(err)
 }
 
-// Choose decides which groups are made.
+// Choose selects the candidate groups.
 func (sp *Speculation) Choose(ctx context.Context) error {
 	if sp.top == nil {
 		return nil
 	}
-	return sp.outcome(sp.top.choose(ctx, sp.shards))
+	return sp.recordOutcome(sp.top.choose(ctx, sp.shards))
 }
 
 // NewTable returns an empty table for the shards to add to. It can be joined with others of the speculation, but not be sent.
 //
-// A localDistinct is a plain count in it. The texts that several shards have are counted by one more total after the statement's.
+// A localDistinct is a plain count in it. The texts that several shards have are counted by one more aggregate after the statement's.
 func (sp *Speculation) NewTable() *aggregate.Table {
 	q := *sp.query
 	q.Totals = slices.Clone(q.Totals)
@@ -157,21 +157,21 @@ func (sp *Speculation) NewTable() *aggregate.Table {
 // GroupInto adds the groups of a shard to a table.
 func (sp *Speculation) GroupInto(ctx context.Context, shard int, t *aggregate.Table) error {
 	s := &sp.shards[shard]
-	g := s.prog.grouper(ctx, t)
+	g := s.prog.newGrouper(ctx, t)
 	defer g.close()
 	g.speculation = sp
-	g.narrowed = s.narrowed
+	g.candidates = s.narrowed
 	if sp.top != nil && sp.top.byHash {
 		if err := s.narrowed.keepHashes(g, &g.terms[sp.top.term], sp.top.chosen); err != nil {
-			return sp.outcome(err)
+			return sp.recordOutcome(err)
 		}
 	}
 	for k, i := range sp.local {
-		d := &localDistinct{table: t, total: i, sharedTotal: len(sp.query.Totals) + k}
+		d := &localDistinct{table: t, aggIndex: i, sharedAggregate: len(sp.query.Totals) + k}
 		s.distinct = append(s.distinct, d)
-		g.feeds[i].local = d
+		g.aggInputs[i].local = d
 	}
-	return sp.outcome(g.run())
+	return sp.recordOutcome(g.run())
 }
 
 // Reconcile finds the texts that several shards have counted, and has the tables count these by their texts instead.
@@ -188,7 +188,7 @@ func (sp *Speculation) Reconcile(ctx context.Context) error {
 	return nil
 }
 
-// Verify completes the totals of the joined table, and says whether it gives the exact answer.
+// Verify completes the aggregates of the joined table, and reports whether it gives the exact answer.
 func (sp *Speculation) Verify(t *aggregate.Table) bool {
 	for k, i := range sp.local {
 		counts := t.Counts(i)
@@ -199,17 +199,17 @@ func (sp *Speculation) Verify(t *aggregate.Table) bool {
 	return sp.top == nil || sp.top.verify(t)
 }
 
-// reserve reserves so many more bytes for one step of a shard.
-func (g *grouper) reserve(bytes int64) error {
+// chargeStep reserves memory for the current step of a speculation.
+func (g *grouper) chargeStep(bytes int64) error {
 	g.speculative += bytes
 	if g.speculative > g.table.Budget() {
 		return errAbandoned
 	}
-	return g.coverAll()
+	return g.updateLease()
 }
 
-// keep reserves so many bytes that a shard keeps for later steps.
-func (sp *Speculation) keep(g *grouper, bytes int64) error {
+// chargeRetained reserves memory that a shard keeps for later steps.
+func (sp *Speculation) chargeRetained(g *grouper, bytes int64) error {
 	sp.mu.Lock()
 	defer sp.mu.Unlock()
 	sp.bytes += bytes

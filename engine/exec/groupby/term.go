@@ -12,22 +12,22 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// term is a term of GROUP BY in one run. It gives rows the numbers that the table has for their values.
+// term is the run-time state of one GROUP BY term. It maps rows to the table's ordinals for their values.
 type term struct {
 	*rowExpr
 	index int
-	bufs  *codeBufs // of its coder
+	bufs  *codeBufs // of its encoder
 
 	texts  codeCache // of its values
 	inputs codeCache // of the text that it is a function of
 
 	contacts contactCache // if it is the contact
 
-	isCoded bool              // the chunk table has its codes in place of numbers
+	isCoded bool              // the chunk table stores its codes instead of ordinals
 	dict    vector.Dictionary // of these codes, once a row has had a text
 
-	known []int32          // by the code of the coder: the number plus 1, or 0 until it is needed
-	sets  map[string]int32 // of a stored SET: the numbers by the codes of the texts, so that each combination is put in order once
+	known []int32          // by the code of the encoder: the ordinal plus 1, or 0 until it is needed
+	sets  map[string]int32 // for a stored SET: ordinals by the list of codes, so that each distinct set is sorted once
 	elems []string         // scratch
 }
 
@@ -39,7 +39,7 @@ func (g *grouper) newTerms() {
 	if g.prog.unnest >= 0 {
 		g.unnested = &unnested{}
 	}
-	for _, k := range g.prog.coders {
+	for _, k := range g.prog.encoders {
 		b := g.codeBufs()
 		for _, i := range k.terms {
 			g.terms[i].bufs = b
@@ -47,9 +47,9 @@ func (g *grouper) newTerms() {
 	}
 }
 
-// forgetNumbers drops what is cached of the numbers of the table. Those of contacts stay: they end with their chunk, and the table
-// must not be asked for one twice.
-func (g *grouper) forgetNumbers() {
+// dropOrdinalCaches drops the cached ordinals. Those of contacts stay until their chunk ends, because a contact must not be
+// interned twice.
+func (g *grouper) dropOrdinalCaches() {
 	if g.unnested != nil {
 		clear(g.unnested.known)
 	}
@@ -58,27 +58,27 @@ func (g *grouper) forgetNumbers() {
 		clear(t.known)
 		clear(t.sets)
 	}
-	for i := range g.feeds {
-		g.feeds[i].lastSlots = vector.CodeTables{}
+	for i := range g.aggInputs {
+		g.aggInputs[i].lastSlots = vector.CodeTables{}
 	}
-	g.forgetCodes()
+	g.releaseCodeCaches()
 	g.cached = 0
 }
 
-// forgetCodes empties each codeCache.
-func (g *grouper) forgetCodes() {
+// releaseCodeCaches empties each codeCache.
+func (g *grouper) releaseCodeCaches() {
 	for i := range g.terms {
-		g.terms[i].texts.forget()
-		g.terms[i].inputs.forget()
+		g.terms[i].texts.release()
+		g.terms[i].inputs.release()
 	}
-	for i := range g.feeds {
-		g.feeds[i].texts.forget()
+	for i := range g.aggInputs {
+		g.aggInputs[i].texts.release()
 	}
 }
 
-// ofCode returns the number of the term's value for a code of its coder.
-func (t *term) ofCode(g *grouper, code int) (n int32, err error) {
-	k := t.coder
+// internCode returns the ordinal of the term's value for a code of its encoder.
+func (t *term) internCode(g *grouper, code int) (n int32, err error) {
+	k := t.encoder
 	if t.known == nil {
 		t.known = make([]int32, k.codes)
 	}
@@ -89,10 +89,13 @@ func (t *term) ofCode(g *grouper, code int) (n int32, err error) {
 		g.key, err = k.appendKey(g.key[:0], t.rowExpr, code)
 		return g.key, err
 	}
-	if k.dict == nil && k.cond == nil && k.sets == nil && code != k.null() && k.evaluates(t.rowExpr) {
-		n, err = g.table.NumberBy(t.index, k.value(code).I, key)
-	} else if _, err = key(); err == nil {
-		n, err = g.table.Number(t.index, g.key)
+	if k.dict == nil && k.cond == nil && k.sets == nil && code != k.nullCode() && k.needsEvaluation(t.rowExpr) {
+		n, err = g.table.InternMemoised(t.index, k.value(code).I, key)
+	} else {
+		if _, err := key(); err != nil {
+			return 0, err
+		}
+		n, err = g.table.Intern(t.index, g.key)
 	}
 	if err == nil {
 		t.known[code] = n + 1
@@ -100,188 +103,197 @@ func (t *term) ofCode(g *grouper, code int) (n int32, err error) {
 	return n, err
 }
 
-// numberCodes sets numbers[i] to ofCode of codes[i], of which there are at most slotStride.
-func (t *term) numberCodes(g *grouper, numbers []int32, codes []int) (err error) {
-	if err := t.numberComputed(g, codes); err != nil {
+// internCodes calls internCode for at most slotBatch codes.
+func (t *term) internCodes(g *grouper, ordinals []int32, codes []int) (err error) {
+	if err := t.internComputed(g, codes); err != nil {
 		return err
 	}
 	for i, code := range codes {
 		if code < len(t.known) && t.known[code] > 0 {
-			numbers[i] = t.known[code] - 1
-		} else if numbers[i], err = t.ofCode(g, code); err != nil {
+			ordinals[i] = t.known[code] - 1
+			continue
+		}
+		ordinals[i], err = t.internCode(g, code)
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// number sets numbers[row] for the rows of a source. set is the one that they are in, if the term is sets.
-func (t *term) number(g *grouper, s *eval.Source, rows selection, set int, numbers []int32) error {
+// intern sets ordinals[row] for the selected rows, by the fastest path that the term has. set is the rows' current set if
+// the term is a plan.InSets.
+func (t *term) intern(g *grouper, s *eval.Source, rows selection, set int, ordinals []int32) error {
 	defer g.w.Release(g.w.Mark())
 	switch {
 	case t.index == g.prog.unnest:
-		g.unnested.take(numbers, rows.list)
+		g.unnested.take(ordinals, rows.list)
 		return nil
 	case t.isCoded:
-		t.byCode(g, s, rows, numbers)
+		t.useStoredCodes(g, s, rows, ordinals)
 		return nil
-	case t.coder != nil && t.coder.sets != nil:
-		n, err := t.ofCode(g, set)
-		fill(numbers, rows.mask, n)
+	case t.encoder != nil && t.encoder.sets != nil:
+		n, err := t.internCode(g, set)
+		fill(ordinals, rows.mask, n)
 		return err
-	case t.coder != nil:
+	case t.encoder != nil:
 		codes := t.bufs.flat
-		if t.coder.terms[0] == t.index { // the others of the coder come later, and find the codes there
+		if t.encoder.terms[0] == t.index { // later terms of the same encoder reuse these codes
 			var err error
-			if codes, err = t.coder.flatten(g.w, s, rows.mask, t.bufs); err != nil {
+			codes, err = t.encoder.flatten(g.w, s, rows.mask, t.bufs)
+			if err != nil {
 				return err
 			}
 		}
-		return t.byCoder(g, codes[:s.Len()], rows.list, numbers)
+		return t.internEncoded(g, codes[:s.Len()], rows.list, ordinals)
 	case t.IsID:
-		return t.numberContacts(g, s.Chunk(), contactsOf(s), rows.list, numbers)
+		return t.internContacts(g, s.Chunk(), contactsOf(s), rows.list, ordinals)
 	case t.function != nil:
-		return t.byFunction(g, s, rows, numbers)
+		return t.internFunction(g, s, rows, ordinals)
 	}
-	return t.evaluate(g, s, rows, numbers)
+	return t.evaluate(g, s, rows, ordinals)
 }
 
-// evaluate numbers rows by computing the term for each.
-func (t *term) evaluate(g *grouper, s *eval.Source, rows selection, numbers []int32) error {
+// evaluate computes the term for each row and interns the results.
+func (t *term) evaluate(g *grouper, s *eval.Source, rows selection, ordinals []int32) error {
 	if t.values != nil {
 		v, err := t.values.Read(g.w, s, rows.mask)
 		if err != nil {
 			return err
 		}
 		if v != nil {
-			return t.byVector(g, v, rows, numbers)
+			return t.internVector(g, v, rows, ordinals)
 		}
 	}
-	return t.rowByRow(g, s, rows, numbers)
+	return t.internRowByRow(g, s, rows, ordinals)
 }
 
-func fill(numbers []int32, mask []uint64, n int32) {
+func fill(ordinals []int32, mask []uint64, n int32) {
 	for i := range scan.RowsOf(mask) {
-		numbers[i] = n
+		ordinals[i] = n
 	}
 }
 
-// byCoder numbers rows by the codes of the term's coder.
-func (t *term) byCoder(g *grouper, codes []uint16, rows []uint32, numbers []int32) error {
+// internEncoded interns the term once for each code of its encoder.
+func (t *term) internEncoded(g *grouper, codes []uint16, rows []uint32, ordinals []int32) error {
 	if t.known == nil {
-		t.known = make([]int32, t.coder.codes)
+		t.known = make([]int32, t.encoder.codes)
 	}
-	return numberByCode(g, t.known, numbers, codes, rows, func(firsts []uint32) error {
-		var fresh [slotStride]int
-		for some := range slices.Chunk(firsts, slotStride) {
-			for i, row := range some {
+	return internByCode(g, t.known, ordinals, codes, rows, func(firstRows []uint32) error {
+		var fresh [slotBatch]int
+		for subset := range slices.Chunk(firstRows, slotBatch) {
+			for i, row := range subset {
 				fresh[i] = int(codes[row])
 			}
-			if err := t.numberCodes(g, g.found[:], fresh[:len(some)]); err != nil {
+			if err := t.internCodes(g, g.found[:], fresh[:len(subset)]); err != nil {
 				return err
 			}
-			for i, row := range some {
-				numbers[row] = g.found[i]
+			for i, row := range subset {
+				ordinals[row] = g.found[i]
 			}
 		}
 		return nil
 	})
 }
 
-// numberContacts numbers rows by their contacts' ids, each of which is looked at once. contacts has for each row its contact's row in
-// the chunk.
-func (t *term) numberContacts(g *grouper, chunk int, contacts []uint16, rows []uint32, numbers []int32) error {
+// internContacts interns each contact's id once. contacts maps a source row to the contact's row in the chunk.
+func (t *term) internContacts(g *grouper, chunk int, contacts []uint16, rows []uint32, ordinals []int32) error {
 	ids := g.prog.View().IDColumn(chunk)
-	return t.contacts.number(g, chunk, numbers, contacts, rows, func(firsts []uint32) error {
+	return t.contacts.intern(g, chunk, ordinals, contacts, rows, func(firstRows []uint32) error {
 		var theirRows [aggregate.ProbeBatch]uint32
-		for some := range slices.Chunk(firsts, len(theirRows)) {
-			for i, row := range some {
+		for subset := range slices.Chunk(firstRows, len(theirRows)) {
+			for i, row := range subset {
 				theirRows[i] = uint32(contacts[row])
 			}
-			if err := g.numberIDs(g.table, t.index, g.batchNumbers[:], ids, theirRows[:len(some)]); err != nil {
+			if err := g.internIDs(g.table, t.index, g.batchOrdinals[:], ids, theirRows[:len(subset)]); err != nil {
 				return err
 			}
-			for i, row := range some {
-				numbers[row] = g.batchNumbers[i]
+			for i, row := range subset {
+				ordinals[row] = g.batchOrdinals[i]
 			}
 		}
 		return nil
 	})
 }
 
-// numberBatch returns a function that numbers texts as values of the term, in the table that has these values.
-func (t *term) numberBatch(g *grouper) func([]int32, *aggregate.TextBatch) error {
+// textInterner returns a function that interns texts in the table that stores the term's values.
+func (t *term) textInterner(g *grouper) func([]int32, *aggregate.TextBatch) error {
 	table := g.table
 	if t.isCoded {
 		table = g.result
 	}
-	return func(numbers []int32, batch *aggregate.TextBatch) error {
-		return table.NumberTexts(t.index, numbers, batch)
+	return func(ordinals []int32, batch *aggregate.TextBatch) error {
+		return table.InternTexts(t.index, ordinals, batch)
 	}
 }
 
-// byVector numbers rows by their values.
-func (t *term) byVector(g *grouper, v *vector.Vector, rows selection, numbers []int32) error {
-	rows, null := g.split(v.Len(), rows, v.Valid)
+// internVector interns the selected values of a vector.
+func (t *term) internVector(g *grouper, v *vector.Vector, rows selection, ordinals []int32) error {
+	rows, null := g.splitNulls(v.Len(), rows, v.Valid)
 	if null != nil {
-		n, err := g.table.Number(t.index, aggregate.AppendNull(g.key[:0]))
+		n, err := g.table.Intern(t.index, aggregate.AppendNull(g.key[:0]))
 		if err != nil {
 			return err
 		}
-		fill(numbers, null, n)
+		fill(ordinals, null, n)
 	}
 	switch {
 	case len(rows.list) == 0:
 		return nil
 	case v.Kind == schema.KindText:
-		return t.texts.number(g, numbers, v, rows.list, func(rows []uint32) error {
-			return g.numberTexts(numbers, v, rows, t.numberBatch(g))
+		return t.texts.intern(g, ordinals, v, rows.list, func(rows []uint32) error {
+			return g.internTexts(ordinals, v, rows, t.textInterner(g))
 		})
 	case v.Den == nil && v.Width() == 1:
-		return t.byByte(g, v, rows.list, numbers)
+		return t.internBytes(g, v, rows.list, ordinals)
 	case v.Den == nil:
 		if err := g.table.ExpectWords(t.index, v.Lo, v.Hi, g.prog.rows); err != nil {
 			return err
 		}
-		return g.table.NumberWords(t.index, numbers, g.w.Ints(v), rows.list)
+		return g.table.InternWords(t.index, ordinals, g.w.Ints(v), rows.list)
 	}
+
+	// Quotients have no 64-bit form, so they are encoded one by one.
 	for _, row := range rows.list {
 		var err error
 		g.key = aggregate.AppendValue(g.key[:0], v.Value(int(row)), t.Type)
-		if numbers[row], err = g.table.Number(t.index, g.key); err != nil {
+		ordinals[row], err = g.table.Intern(t.index, g.key)
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// byByte numbers rows whose values take a byte, as most counts do. The table is asked once for each value.
-func (t *term) byByte(g *grouper, v *vector.Vector, rows []uint32, numbers []int32) error {
+// internBytes interns one-byte values, such as most counts, with one table lookup for each distinct value.
+func (t *term) internBytes(g *grouper, v *vector.Vector, rows []uint32, ordinals []int32) error {
 	var known [256]int32
-	bytes, words := v.U8(), vector.Buffer[int64](&g.w.Scratch, v.Len())
-	return numberByCode(g, known[:], numbers, bytes, rows, func(firsts []uint32) error {
-		for _, row := range firsts {
+	bytes := v.U8()
+	words := vector.Buffer[int64](&g.w.Scratch, v.Len())
+	return internByCode(g, known[:], ordinals, bytes, rows, func(firstRows []uint32) error {
+		for _, row := range firstRows {
 			words[row] = v.Base() + int64(bytes[row])
 		}
-		return g.table.NumberWords(t.index, numbers, words, firsts)
+		return g.table.InternWords(t.index, ordinals, words, firstRows)
 	})
 }
 
-// rowByRow numbers rows by what package scalar makes of each.
-func (t *term) rowByRow(g *grouper, s *eval.Source, rows selection, numbers []int32) error {
-	lines, err := g.w.AppendTimelines(nil, &t.Expr, s, rows.mask)
+// internRowByRow is the fallback that evaluates the term with package scalar.
+func (t *term) internRowByRow(g *grouper, s *eval.Source, rows selection, ordinals []int32) error {
+	timelines, err := g.w.AppendTimelines(nil, &t.Expr, s, rows.mask)
 	if err != nil {
 		return err
 	}
-	defer g.w.Free(lines)
-	r := g.w.Row(lines)
-	number := t.ofRow
+	defer g.w.Free(timelines)
+	r := g.w.Row(timelines)
+	intern := t.internRow
 	if t.Stored != nil && t.Type.Kind == schema.KindSet {
-		number = t.ofSet
+		intern = t.internSet
 	}
 	for _, row := range rows.list {
 		r.MoveTo(s, int(row))
-		if numbers[row], err = number(g, &r); err != nil {
+		ordinals[row], err = intern(g, &r)
+		if err != nil {
 			return err
 		}
 		if err := g.w.Check(); err != nil {
@@ -291,13 +303,13 @@ func (t *term) rowByRow(g *grouper, s *eval.Source, rows selection, numbers []in
 	return nil
 }
 
-func (t *term) ofRow(g *grouper, r *eval.Row) (int32, error) {
+func (t *term) internRow(g *grouper, r *eval.Row) (int32, error) {
 	v, err := t.Scalar.Value(r)
 	if err != nil {
 		return 0, err
 	}
 	g.key = aggregate.AppendValue(g.key[:0], v, t.Type)
-	return g.table.Number(t.index, g.key)
+	return g.table.Intern(t.index, g.key)
 }
 
 // maxKnownSets is the number of different sets that a term remembers, and maxKnownSet the length of their codes in bytes.
@@ -306,11 +318,12 @@ const (
 	maxKnownSet  = 256
 )
 
-// ofSet is ofRow of a stored SET. All its chunks in a shard have one dictionary.
-func (t *term) ofSet(g *grouper, r *eval.Row) (int32, error) {
-	c, i := r.Column(t.Stored), r.Index()
+// internSet is internRow for a stored SET. It can cache by codes, because all chunks of a shard share the dictionary.
+func (t *term) internSet(g *grouper, r *eval.Row) (int32, error) {
+	c := r.Column(t.Stored)
+	i := r.Index()
 	if c == nil || i >= c.Len() || c.Null(i) || 4*c.SetLen(i) > maxKnownSet {
-		return t.ofRow(g, r)
+		return t.internRow(g, r)
 	}
 	codes := make([]byte, 0, maxKnownSet)
 	for j := range c.SetLen(i) {
@@ -324,7 +337,7 @@ func (t *term) ofSet(g *grouper, r *eval.Row) (int32, error) {
 		t.elems = append(t.elems, c.Dict().Text(binary.LittleEndian.Uint32(codes[at:])))
 	}
 	g.key = aggregate.AppendValue(g.key[:0], scalar.NewSet(t.elems), t.Type)
-	n, err := g.table.Number(t.index, g.key)
+	n, err := g.table.Intern(t.index, g.key)
 	if t.sets == nil {
 		t.sets = map[string]int32{}
 	}

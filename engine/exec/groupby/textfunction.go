@@ -19,7 +19,7 @@ type textFunction struct {
 	expr  *vector.Expr // of that one input; nil if it has no vector path
 }
 
-// textFunction compiles an expression as one; nil if it looks at anything but one stored TEXT, or computes nothing.
+// textFunction compiles x as a textFunction. It returns nil if x is a bare column, or reads anything except one stored TEXT.
 func (c compiler) textFunction(x plan.Expr) (*textFunction, error) {
 	col, ok := eval.OnlyColumn(x)
 	if !ok || col == x || col.Type().Kind != schema.KindText {
@@ -33,76 +33,79 @@ func (c compiler) textFunction(x plan.Expr) (*textFunction, error) {
 		return nil, err
 	}
 	f := &textFunction{input: input}
-	if e := vector.Compile(x, c.Env()); e != nil && len(e.Inputs) == 1 && plan.SameColumn(e.Inputs[0], col) {
+	e := vector.Compile(x, c.Env())
+	if e != nil && len(e.Inputs) == 1 && plan.SameColumn(e.Inputs[0], col) {
 		f.expr = e
 	}
 	return f, nil
 }
 
-// byFunction numbers rows by the term's textFunction.
-func (t *term) byFunction(g *grouper, s *eval.Source, rows selection, numbers []int32) error {
+// internFunction interns the results of the term's textFunction.
+func (t *term) internFunction(g *grouper, s *eval.Source, rows selection, ordinals []int32) error {
 	input, err := t.function.input.Read(g.w, s, rows.mask)
 	if err != nil {
 		return err
 	}
 	if input == nil || input.Kind != schema.KindText || !input.Dict.Lasting() {
-		return t.evaluate(g, s, rows, numbers)
+		return t.evaluate(g, s, rows, ordinals)
 	}
-	rows, null := g.split(s.Len(), rows, input.Valid)
+	rows, null := g.splitNulls(s.Len(), rows, input.Valid)
+
+	// All null inputs have the same result, so one of them is evaluated.
 	for first := range scan.RowsOf(null) {
-		if err := t.evaluateListed(g, s, []uint32{uint32(first)}, numbers); err != nil {
+		if err := t.evaluateListed(g, s, []uint32{uint32(first)}, ordinals); err != nil {
 			return err
 		}
-		fill(numbers, null, numbers[first])
+		fill(ordinals, null, ordinals[first])
 		break
 	}
-	return t.inputs.number(g, numbers, input, rows.list, func(firsts []uint32) error {
-		return t.compute(g, s, input, firsts, numbers)
+	return t.inputs.intern(g, ordinals, input, rows.list, func(firstRows []uint32) error {
+		return t.compute(g, s, input, firstRows, ordinals)
 	})
 }
 
-// compute numbers some rows by the function of their inputs, none of which is null.
-func (t *term) compute(g *grouper, s *eval.Source, input *vector.Vector, rows []uint32, numbers []int32) error {
+// compute evaluates the function for rows with non-null inputs, and interns the results.
+func (t *term) compute(g *grouper, s *eval.Source, input *vector.Vector, rows []uint32, ordinals []int32) error {
 	defer g.w.Release(g.w.Mark())
 	results := t.function.evaluate(g, input, rows)
 	if results == nil {
-		return t.evaluateListed(g, s, rows, numbers)
+		return t.evaluateListed(g, s, rows, ordinals)
 	}
-	return t.numberResults(g, results, rows, numbers)
+	return t.internResults(g, results, rows, ordinals)
 }
 
-// numberResults numbers some rows by their results, which are in their order.
-func (t *term) numberResults(g *grouper, results *vector.Vector, rows []uint32, numbers []int32) error {
+// internResults interns results, whose element i belongs to rows[i].
+func (t *term) internResults(g *grouper, results *vector.Vector, rows []uint32, ordinals []int32) error {
 	n := len(rows)
 	all := g.w.Words(n)
 	kernel.Fill(all, n)
 	found := scan.Sized(&g.results, n)
 	places := kernel.AppendRowsFrom(vector.Buffer[uint32](&g.w.Scratch, n+64)[:0], all, 0)
-	if err := t.byVector(g, results, selection{all, places}, found); err != nil {
+	if err := t.internVector(g, results, selection{all, places}, found); err != nil {
 		return err
 	}
 	for i, row := range rows {
-		numbers[row] = found[i]
+		ordinals[row] = found[i]
 	}
 	return nil
 }
 
-// computeAhead numbers the results for some codes that rows will have, so that these find them in the cache. In ascending order
-// texts are decoded in a fraction of the time.
-func (t *term) computeAhead(g *grouper, texts vector.Dictionary, codes []uint32) error {
-	var numbers [len(places)]int32
-	for some := range slices.Chunk(codes, len(places)) {
+// precompute fills the cache for codes that are known to occur. Decoding texts in ascending code order is several times
+// faster.
+func (t *term) precompute(g *grouper, texts vector.Dictionary, codes []uint32) error {
+	var ordinals [len(batchRows)]int32
+	for subset := range slices.Chunk(codes, len(batchRows)) {
 		if err := g.ctx.Err(); err != nil {
 			return err
 		}
 		mark := g.w.Mark()
-		input := g.w.OfCodes(texts, some)
-		err := t.inputs.number(g, numbers[:], input, places[:len(some)], func(rows []uint32) error {
+		input := g.w.OfCodes(texts, subset)
+		err := t.inputs.intern(g, ordinals[:], input, batchRows[:len(subset)], func(rows []uint32) error {
 			results := t.function.evaluate(g, input, rows)
 			if results == nil {
 				return cmp.Or(g.ctx.Err(), errAbandoned)
 			}
-			return t.numberResults(g, results, rows, numbers[:])
+			return t.internResults(g, results, rows, ordinals[:])
 		})
 		g.w.Release(mark)
 		if err != nil || g.cached > g.cacheBudget() { // the cache would be forgotten
@@ -112,7 +115,7 @@ func (t *term) computeAhead(g *grouper, texts vector.Dictionary, codes []uint32)
 	return nil
 }
 
-// evaluate returns the results for some rows of the input, none of which is null, in their order; nil if they have no vector.
+// evaluate returns the results for the given rows of the input, none of which is null, in their order, or nil if they have no vector.
 func (f *textFunction) evaluate(g *grouper, input *vector.Vector, rows []uint32) *vector.Vector {
 	if f.expr == nil {
 		return nil
@@ -127,11 +130,11 @@ func (f *textFunction) evaluate(g *grouper, input *vector.Vector, rows []uint32)
 }
 
 // evaluateListed is evaluate of a list of rows.
-func (t *term) evaluateListed(g *grouper, s *eval.Source, rows []uint32, numbers []int32) error {
+func (t *term) evaluateListed(g *grouper, s *eval.Source, rows []uint32, ordinals []int32) error {
 	mask := g.w.Words(s.Len())
 	clear(mask)
 	for _, row := range rows {
 		mask[row>>6] |= 1 << (row & 63)
 	}
-	return t.evaluate(g, s, selection{mask, rows}, numbers)
+	return t.evaluate(g, s, selection{mask, rows}, ordinals)
 }

@@ -15,25 +15,24 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// topGroups makes only those groups of a property with many texts that can have a large total: the first ones of ORDER BY total
-// DESC LIMIT k, or those of HAVING total > n. It follows the threshold algorithms of Fagin, Lotem and Naor (2001).
+// topGroups prunes the groups of a high-cardinality TEXT property for ORDER BY aggregate DESC LIMIT k, or HAVING aggregate >
+// n. It follows the threshold algorithms of Fagin, Lotem and Naor (2001).
 //
-// Each shard first adds up a weight for each code (weights.go), which no total of a group with that text can exceed in the shard.
-// All shards then group the rows of the same heaviest texts, and drop the others. The answer is exact if no text that is dropped
-// weighs as much, in all shards together, as a group needs to be in the answer. There are two ways to choose the texts:
+// Each shard first computes a weight for each code (weights.go): an upper bound of the aggregate for groups with that text.
+// All shards then group only the rows of the same heaviest texts. The result is exact if no dropped text has enough combined
+// weight to be in it.
 //
-//   - By name. Each shard names its heaviest texts, and the greatest weight of the others. That bounds the weight of every text,
-//     and those with the greatest bounds are kept. The other texts are never read. It works where the first groups stand out in
-//     every shard, as those of URLs do.
-//   - By hash (tophashes.go). Each shard lists the hash and the weight of every text, and these are added up. It works also for ids
-//     of sessions, for HAVING, and where the term is a function of the text. Where the first groups stand far out, hashes are added up
-//     by their highest bits alone (topbuckets.go).
+// There are two ways to choose the texts:
+//   - By name. Each shard reports its heaviest texts, and the largest weight among the rest. That bounds every text's weight
+//     without reading the rest. It works if the top groups stand out in every shard, as URLs do.
+//   - By hash (tophashes.go). Each shard lists the hash and weight of every text, and the weights are summed. This also
+//     works for session ids, for HAVING, and for a function of the text.
 type topGroups struct {
-	term, total int
-	limit       int   // how many groups are answered; 0 if floor decides
-	floor       int64 // the least total that HAVING lets pass
-	isTight     bool  // the weight of a text is about the total of its one group
-	byHash      bool
+	term, aggIndex int
+	limit          int   // the LIMIT, or 0 if floor decides
+	floor          int64 // the smallest aggregate that passes HAVING
+	isTight        bool  // a text has one group, and its weight is close to the aggregate
+	byHash         bool
 
 	bound int64 // after choose: the greatest weight that a dropped text may have; 0 if there is none
 
@@ -46,29 +45,30 @@ type topGroups struct {
 	chosen *hashFilter
 }
 
-// namedText is what the shards that named a text know of it.
+// namedText is a candidate text, with its weight summed over the shards that reported it.
 type namedText struct {
 	text    string
 	weight  int64
-	unnamed int64 // their part of topGroups.unnamed, which cannot be of this text
+	unnamed int64 // those shards' share of topGroups.unnamed, which cannot belong to this text
 }
 
 // maxTopLimit is the largest LIMIT for which groups are dropped.
 const maxTopLimit = 5000
 
-// findTopGroups returns the topGroups of a statement; nil if it needs all groups, or has no term with many texts.
+// findTopGroups returns the topGroups of a statement, or nil if it needs all groups, or has no term with many texts.
 func findTopGroups(q *plan.Query, sample func(plan.Expr) TextSample) *topGroups {
 	top := &topGroups{named: map[string]*namedText{}}
-	if !mayDropGroups(q) || !top.findTotal(q) {
+	if !mayDropGroups(q) || !top.findRankingAggregate(q) {
 		return nil
 	}
-	t := &q.Totals[top.total]
-	isSumOfWords := t.Fn == plan.TotalSum && staysInRange(t) && t.T.Scale == t.X.Type().Scale
+	t := &q.Totals[top.aggIndex]
+	isSumOfWords := t.Fn == plan.TotalSum && cannotOverflow(t) && t.T.Scale == t.X.Type().Scale
 	if !isCount(t) && !isSumOfWords {
 		return nil
 	}
 	for i, x := range q.Group {
-		column, isFunction := x, !isColumn(x)
+		column := x
+		isFunction := !isColumn(x)
 		if isFunction {
 			column, _ = eval.OnlyColumn(x)
 		}
@@ -77,7 +77,7 @@ func findTopGroups(q *plan.Query, sample func(plan.Expr) TextSample) *topGroups 
 			continue
 		}
 		if s := sample(column); s.Texts > 0 {
-			fn := q.Totals[top.total].Fn
+			fn := q.Totals[top.aggIndex].Fn
 			top.term = i
 			top.byHash = isFunction || top.limit == 0 || 4*s.Shared <= s.Texts
 			top.isTight = len(q.Group) == 1 && fn != plan.TotalDistinct && fn != plan.TotalCount
@@ -92,7 +92,7 @@ func (top *topGroups) next() *topGroups {
 	if top.byHash {
 		return nil
 	}
-	return &topGroups{term: top.term, total: top.total, limit: top.limit, isTight: top.isTight, byHash: true}
+	return &topGroups{term: top.term, aggIndex: top.aggIndex, limit: top.limit, isTight: top.isTight, byHash: true}
 }
 
 func isColumn(x plan.Expr) bool {
@@ -107,8 +107,8 @@ func isCount(t *plan.Total) bool {
 	return t.Fn == plan.TotalRows || t.Fn == plan.TotalCount || t.Fn == plan.TotalDistinct
 }
 
-// mayDropGroups says whether groups outside the answer have no effect on it. What fails for any group fails the statement, so
-// nothing may be computed of terms or totals. Whether a row fails is seen when it is weighed.
+// mayDropGroups reports whether groups outside the result can be skipped unnoticed. An error in any group must fail the
+// statement, so the select list may not compute on terms or aggregates. Errors in rows are detected while weighing.
 func mayDropGroups(q *plan.Query) bool {
 	if len(q.Overs) > 0 || q.Qualify != nil || q.Stacked > 0 {
 		return false
@@ -117,7 +117,7 @@ func mayDropGroups(q *plan.Query) bool {
 		switch x := item.X.(type) {
 		case *plan.GroupRef:
 		case *plan.TotalRef:
-			if t := &q.Totals[x.Index]; !isCount(t) && !staysInRange(t) {
+			if t := &q.Totals[x.Index]; !isCount(t) && !cannotOverflow(t) {
 				return false
 			}
 		default:
@@ -127,8 +127,8 @@ func mayDropGroups(q *plan.Query) bool {
 	return true
 }
 
-// staysInRange says whether a total that is no count has a cell whatever values of 64 bits it is made of.
-func staysInRange(t *plan.Total) bool {
+// cannotOverflow reports whether an aggregate other than a count has a valid result for any 64-bit inputs.
+func cannotOverflow(t *plan.Total) bool {
 	switch of := t.X.Type(); t.Fn {
 	case plan.TotalMin, plan.TotalMax:
 		return !of.Quotient && of.Kind != schema.KindDuration
@@ -138,8 +138,8 @@ func staysInRange(t *plan.Total) bool {
 	return false
 }
 
-// findTotal finds the total that decides which groups are answered; false if there is none.
-func (top *topGroups) findTotal(q *plan.Query) bool {
+// findRankingAggregate finds the aggregate that selects the result's groups, and reports whether there is one.
+func (top *topGroups) findRankingAggregate(q *plan.Query) bool {
 	if q.Having != nil {
 		return top.findFloor(q.Having)
 	}
@@ -148,34 +148,34 @@ func (top *topGroups) findTotal(q *plan.Query) bool {
 	}
 	ref, ok := q.Items[q.Order[0].Item].X.(*plan.TotalRef)
 	if ok {
-		top.total = ref.Index
+		top.aggIndex = ref.Index
 		top.limit = int(q.Limit)
 	}
 	return ok
 }
 
-// findFloor accepts a HAVING that compares a total with a number, and is false for small totals.
+// findFloor accepts a HAVING that compares an aggregate with a number, and is false for small aggregates.
 func (top *topGroups) findFloor(having plan.Expr) bool {
 	compared, ok := having.(*plan.Cmp)
 	if !ok || compared.Op != plan.Gt && compared.Op != plan.Ge {
 		return false
 	}
-	ref, isTotal := compared.X.(*plan.TotalRef)
+	ref, isAggregate := compared.X.(*plan.TotalRef)
 	c, isConst := plan.AsConst(compared.Y)
-	if !isTotal || !isConst || c.Value.Kind != schema.KindInt && c.Value.Kind != schema.KindDecimal {
+	if !isAggregate || !isConst || c.Value.Kind != schema.KindInt && c.Value.Kind != schema.KindDecimal {
 		return false
 	}
-	top.total = ref.Index
+	top.aggIndex = ref.Index
 	top.floor = scan.IntSpan(compared.Op, scalar.Of(c.Value).Num, ref.T.Scale).Lo
 	return top.floor > 1 && top.floor < maxWeight
 }
 
-// candidates returns how many texts a shard names for a limit. They are many more, since the order differs from shard to
-// shard, and that of the weights from that of the totals.
+// candidates returns how many texts a shard reports. It is well above the limit, because ranks differ between shards, and
+// between weights and aggregates.
 func (top *topGroups) candidates() int { return 4*top.limit + 256 }
 
-// groupsKept returns of how many texts the rows are grouped at least. Tight weights need a few more than the limit, for the
-// negative terms of a sum.
+// groupsKept returns the minimum number of texts to group. Even tight weights need a margin, because a sum may have negative
+// values.
 func (top *topGroups) groupsKept() int {
 	if top.isTight {
 		return top.limit + top.limit/2 + 8
@@ -195,7 +195,8 @@ func (top *topGroups) choose(ctx context.Context, shards []speculatingShard) (er
 	for _, s := range shards {
 		lists = append(lists, s.narrowed.hashes)
 	}
-	// Rows in which the column is null have no weight, and are always grouped. So must be the texts that give the same result.
+	// Null rows have no weight and are always grouped. Texts for which the function gives the same result must be too, or
+	// that group would be incomplete.
 	var forced []uint64
 	if term := &shards[0].prog.terms[top.term]; term.Stored == nil {
 		ofNull, err := term.Scalar.Value(eval.OneValue{})
@@ -215,10 +216,11 @@ func (top *topGroups) choose(ctx context.Context, shards []speculatingShard) (er
 	return nil
 }
 
-// chooseNames has all shards keep the named texts that may be heaviest. It returns false if these do not stand out enough.
+// chooseNames makes all shards keep the reported texts that may be heaviest. It returns false if these do not stand out
+// enough.
 func (top *topGroups) chooseNames(shards []speculatingShard) bool {
 	named := slices.Collect(maps.Values(top.named))
-	weights := greatest{n: top.limit}
+	weights := topN{n: top.limit}
 	for _, t := range named {
 		weights.add([]int64{t.weight})
 	}
@@ -227,6 +229,7 @@ func (top *topGroups) chooseNames(shards []speculatingShard) bool {
 		return false
 	}
 
+	// A shard that did not report a text may still hold it, with up to its largest unreported weight.
 	boundOf := func(t *namedText) int64 { return t.weight + top.unnamed - t.unnamed }
 	slices.SortFunc(named, func(a, b *namedText) int { return cmp.Compare(boundOf(b), boundOf(a)) })
 	kept := min(top.groupsKept(), len(named))
@@ -245,25 +248,25 @@ func (top *topGroups) chooseNames(shards []speculatingShard) bool {
 	return true
 }
 
-// verify says whether the groups that were dropped are all outside the answer. With a floor they were chosen so.
+// verify reports whether all dropped groups are outside the result. With HAVING that holds by construction.
 func (top *topGroups) verify(t *aggregate.Table) bool {
-	return top.limit == 0 || top.bound == 0 || top.bound < min(top.lastTotal(t), maxWeight)
+	return top.limit == 0 || top.bound == 0 || top.bound < min(top.lastAggregate(t), maxWeight)
 }
 
-// lastTotal returns the total of the last group within the limit; 0 if there are fewer groups that have one.
-func (top *topGroups) lastTotal(t *aggregate.Table) int64 {
-	totals := greatest{n: top.limit}
+// lastAggregate returns the aggregate of the last group within the limit; 0 if there are fewer groups that have one.
+func (top *topGroups) lastAggregate(t *aggregate.Table) int64 {
+	aggregates := topN{n: top.limit}
 	var column aggregate.Column
-	var slots [slotStride]int32
-	for first := 0; first < t.Len(); first += slotStride {
-		n := min(slotStride, t.Len()-first)
+	var slots [slotBatch]int32
+	for first := 0; first < t.Len(); first += slotBatch {
+		n := min(slotBatch, t.Len()-first)
 		for i := range n {
 			slots[i] = int32(first + i)
 		}
-		if !t.TotalWords(top.total, slots[:n], &column) {
+		if !t.ResultWords(top.aggIndex, slots[:n], &column) {
 			return 0
 		}
-		totals.add(column.Words) // null is 0
+		aggregates.add(column.Words) // null is 0
 	}
-	return totals.nth(top.limit)
+	return aggregates.nth(top.limit)
 }

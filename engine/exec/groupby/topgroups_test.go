@@ -51,7 +51,7 @@ func TestDroppedGroupThatTiesFailsTheSpeculation(t *testing.T) {
 		for i := range frequent {
 			categories = append(categories, viewedCategory{fmt.Sprint("frequent", i), 4 * keptTotal, keptTotal})
 		}
-		for i := range 2 * fewCodes {
+		for i := range 2 * cheapCodes {
 			categories = append(categories, viewedCategory{fmt.Sprint("rare", i), droppedTotal, 1})
 		}
 		s := shardOfViews(t, categories)

@@ -10,15 +10,15 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// The way of topGroups that adds weights up by hash. An entry of its hashList has a weight in its lowest bits, rounded up to a
-// mantissa and an exponent.
+// When topGroups chooses by hash, the low bits of a hashList entry hold the weight, rounded up to a small mantissa and
+// exponent.
 const (
 	mantissaBits = 14
 	weightBits   = mantissaBits + 6
 	weightedHash = ^uint64(1<<weightBits - 1)
 )
 
-// nullHash stands for a result that is null.
+// nullHash represents a result that is null.
 const nullHash = 0
 
 func packWeight(weight int64) uint64 {
@@ -33,17 +33,17 @@ func unpackWeight(entry uint64) int64 {
 	return int64(entry&(1<<mantissaBits-1)) << (entry >> mantissaBits & 63)
 }
 
-// lessRounding returns a weight less what rounding it up in each shard and in each addition may have added.
-func lessRounding(weight int64) int64 { return weight - weight>>7 }
+// minusRoundingError returns a lower bound of a weight that was rounded up in each shard and each addition.
+func minusRoundingError(weight int64) int64 { return weight - weight>>7 }
 
 // listHashes returns the hash of the term's value and the weight of each code that the shard's rows have.
 func (w *weigher) listHashes() (*hashList, error) {
-	numbers, weights := w.takeWeights()
+	ordinals, weights := w.takeWeights()
 	function := w.g.prog.terms[w.top.term].function
-	if len(weights) > fewCodes && function == nil && w.top.limit > 0 && !slices.ContainsFunc(weights, func(weight int64) bool { return weight > 1 }) {
+	if len(weights) > cheapCodes && function == nil && w.top.limit > 0 && !slices.ContainsFunc(weights, func(weight int64) bool { return weight > 1 }) {
 		return nil, errAbandoned // texts that never repeat all tie
 	}
-	list, err := w.g.newHashList(w.numbers.codes(numbers))
+	list, err := w.g.newHashList(w.ordinals.codes(ordinals))
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,8 @@ func (w *weigher) listHashes() (*hashList, error) {
 	for i, weight := range weights {
 		entries[i] = entries[i]&weightedHash | packWeight(weight)
 	}
-	// A function may have so few results that the first ones have most of the codes. One shard tells that.
+	// If a function has few distinct results, the top ones cover most codes and pruning gains nothing. Testing one shard is
+	// enough.
 	if function != nil && !w.top.tried.Swap(true) {
 		if chosen, _, err := w.top.chooseHashes(w.g.ctx, []*hashList{list}, nil); chosen == nil {
 			return nil, cmp.Or(err, errAbandoned)
@@ -63,18 +64,18 @@ func (w *weigher) listHashes() (*hashList, error) {
 	return list, nil
 }
 
-// hashValues sets the hashes of the term's values for some codes. function is nil if the term is the text itself.
+// hashValues sets the hashes of the term's values for the given codes. function is nil if the term is the text itself.
 func (w *weigher) hashValues(hashes []uint64, function *textFunction, codes []uint32) error {
 	switch {
 	case function != nil:
-		for from := 0; from < len(codes); from += len(places) {
-			if err := w.hashResults(hashes[from:], function, codes[from:min(from+len(places), len(codes))]); err != nil {
+		for from := 0; from < len(codes); from += len(batchRows) {
+			if err := w.hashResults(hashes[from:], function, codes[from:min(from+len(batchRows), len(codes))]); err != nil {
 				return err
 			}
 		}
 	case len(w.g.speculation.shards) > 1:
-		return w.g.hashTexts(hashes, w.numbers.dict, codes)
-	default: // in one shard a code stands for its text
+		return w.g.hashTexts(hashes, w.ordinals.dict, codes)
+	default: // in one shard a code represents its text
 		for i, code := range codes {
 			hashes[i] = kernel.Mix(uint64(code))
 		}
@@ -82,12 +83,12 @@ func (w *weigher) hashValues(hashes []uint64, function *textFunction, codes []ui
 	return nil
 }
 
-// hashResults sets the hashes of a function's results for some codes. That the function has a vector for them shows that none of
+// hashResults sets the hashes of a function's results for the given codes. That the function has a vector for them shows that none of
 // their rows fails.
 func (w *weigher) hashResults(hashes []uint64, function *textFunction, codes []uint32) error {
 	g := w.g
 	defer g.w.Release(g.w.Mark())
-	results := function.evaluate(g, g.w.OfCodes(w.numbers.texts, codes), places[:len(codes)])
+	results := function.evaluate(g, g.w.OfCodes(w.ordinals.texts, codes), batchRows[:len(codes)])
 	if results == nil {
 		return cmp.Or(g.ctx.Err(), errAbandoned)
 	}
@@ -100,14 +101,12 @@ func (w *weigher) hashResults(hashes []uint64, function *textFunction, codes []u
 	return g.w.Check()
 }
 
-// chooseHashes adds up the weights of some lists by hash. It returns the hashes to keep, the forced ones among them, and the
-// greatest weight that another one may have. The filter is nil if so many codes pass it that little is gained.
+// chooseHashes sums the lists' weights by hash. It returns a filter of the hashes to keep, including forced, and an upper
+// bound for the weight of any other. The filter is nil if it would prune too little.
 func (top *topGroups) chooseHashes(ctx context.Context, lists []*hashList, forced []uint64) (chosen *hashFilter, bound int64, err error) {
-	chosen, bound = top.chooseBuckets(lists, forced)
-	if chosen == nil {
-		if chosen, bound, err = top.chooseMerged(ctx, lists, forced); err != nil {
-			return nil, 0, err
-		}
+	chosen, bound, err = top.chooseMerged(ctx, lists, forced)
+	if err != nil {
+		return nil, 0, err
 	}
 
 	// One shard is a fair sample.
@@ -121,9 +120,9 @@ func (top *topGroups) chooseHashes(ctx context.Context, lists []*hashList, force
 	return chosen, bound, nil
 }
 
-// chooseMerged is chooseHashes that finds the weight of each hash.
+// chooseMerged does the work of chooseHashes, without checking that the filter is selective.
 func (top *topGroups) chooseMerged(ctx context.Context, lists []*hashList, forced []uint64) (chosen *hashFilter, bound int64, err error) {
-	heaviest := greatest{n: top.groupsKept()}
+	heaviest := topN{n: top.groupsKept()}
 	var heavy []uint64 // all entries that are kept, and some more
 	hashes := 0
 	add := func(earlier, entry uint64) uint64 {
@@ -131,7 +130,7 @@ func (top *topGroups) chooseMerged(ctx context.Context, lists []*hashList, force
 	}
 	err = mergeEqual(ctx, lists, weightedHash, add, func(merged []uint64) {
 		hashes += len(merged)
-		least := max(top.floor, lessRounding(heaviest.bound))
+		least := max(top.floor, minusRoundingError(heaviest.bound))
 		for _, entry := range merged {
 			weight := unpackWeight(entry)
 			if weight < least {
@@ -140,7 +139,7 @@ func (top *topGroups) chooseMerged(ctx context.Context, lists []*hashList, force
 			heavy = append(heavy, entry)
 			if top.limit > 0 {
 				heaviest.add([]int64{weight})
-				least = max(top.floor, lessRounding(heaviest.bound))
+				least = max(top.floor, minusRoundingError(heaviest.bound))
 			}
 		}
 	})
@@ -150,8 +149,8 @@ func (top *topGroups) chooseMerged(ctx context.Context, lists []*hashList, force
 
 	least := top.floor
 	if top.limit > 0 {
-		// Those that tie with the last one within the limit may all be in the answer, also if their weights were rounded apart.
-		least = min(heaviest.nth(heaviest.n)+1, lessRounding(heaviest.nth(top.limit)))
+		// Those that tie with the last one within the limit may all be in the answer, even if their weights were rounded apart.
+		least = min(heaviest.nth(heaviest.n)+1, minusRoundingError(heaviest.nth(top.limit)))
 	}
 	heavy = slices.DeleteFunc(heavy, func(entry uint64) bool { return unpackWeight(entry) < least })
 	chosen = newHashFilter(slices.Concat(heavy, forced))

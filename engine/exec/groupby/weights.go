@@ -14,20 +14,21 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// One shard's part of topGroups. A row weighs 1, or for a sum its value if that is greater. So a code has a weight if and only if
-// it has rows.
+// This file is one shard's part of topGroups. A row weighs 1, or max(1, value) for a sum. So a code has a positive weight
+// exactly if it occurs.
 
-// maxWeight is where weights stop growing, so that those of all shards add up in 64 bits. Such a weight is no bound any more.
+// maxWeight is where weights saturate, so that their sum over all shards fits 64 bits. A saturated weight is not an upper
+// bound.
 const maxWeight = 1 << 57
 
 // weigher is the first pass over a shard.
 type weigher struct {
-	top     *topGroups
-	g       *grouper
-	column  *eval.Column
-	numbers codeNumbers
-	weights []int64        // by number
-	matches []matchingRows // by source
+	top      *topGroups
+	g        *grouper
+	column   *eval.Column
+	ordinals codeOrdinals
+	weights  []int64        // by ordinal
+	matches  []matchingRows // by source
 
 	matchBytes int64
 }
@@ -35,14 +36,14 @@ type weigher struct {
 // matchingRows is the rows of a source that satisfy the condition.
 type matchingRows struct {
 	rows []uint64 // nil if there are none
-	// If bounded, none is null, and their codes are from least on. The ids of a block are mostly new, so these lie close together.
+	// If bounded, no row is null and no code is below least. A block mostly has new ids, so its codes have a narrow range.
 	least   uint32
 	bounded bool
 }
 
-// weighShard weighs the rows of the grouper's shard, and leaves the evidence. It returns the rows to be grouped, whose codes are
-// chosen later.
-func (top *topGroups) weighShard(g *grouper) (*narrowedRows, error) {
+// weighShard weighs the shard's codes and reports its heaviest texts or its hashes. It returns the matching rows; the codes
+// to keep are added later.
+func (top *topGroups) weighShard(g *grouper) (*candidateRows, error) {
 	term := &g.prog.terms[top.term]
 	w := &weigher{top: top, g: g, column: term.Stored, weights: g.weights[:0]}
 	defer func() { g.weights = w.weights }()
@@ -51,36 +52,42 @@ func (top *topGroups) weighShard(g *grouper) (*narrowedRows, error) {
 			w.column = &input
 		}
 	}
-	hasFewTexts := term.coder != nil && g.prog.Dense() && term.coder.codes*rowsForValue <= g.prog.rows
+	hasFewTexts := term.encoder != nil && g.prog.Dense() && term.encoder.codes*rowsPerValue <= g.prog.rows
 	if w.column == nil || hasFewTexts {
 		return nil, errAbandoned
 	}
 	if err := w.weighAll(); err != nil {
 		return nil, err
 	}
-	rows := &narrowedRows{matches: w.matches, column: w.column, dict: w.numbers.dict, texts: w.numbers.texts, size: w.numbers.size}
+	rows := &candidateRows{
+		matches: w.matches,
+		column:  w.column,
+		dict:    w.ordinals.dict,
+		texts:   w.ordinals.texts,
+		size:    w.ordinals.size,
+	}
 	rows.codes = scan.NewCodeSet(rows.size)
-	if err := g.speculation.keep(g, w.matchBytes+int64(rows.size/8)); err != nil {
+	if err := g.speculation.chargeRetained(g, w.matchBytes+int64(rows.size/8)); err != nil {
 		return nil, err
 	}
 	if !top.byHash {
-		return rows, w.nameHeaviest()
+		return rows, w.reportHeaviest()
 	}
 	var err error
 	rows.hashes, err = w.listHashes()
 	return rows, err
 }
 
-// eachSource calls f with a cursor at each source of the shard, and with its place among them.
-func (g *grouper) eachSource(f func(c *eval.SourceCursor, place int) error) error {
-	place := 0
+// eachSource calls f with a cursor at each source of the shard, and with its position among them.
+func (g *grouper) eachSource(f func(c *eval.SourceCursor, position int) error) error {
+	position := 0
 	for chunk := range g.prog.Chunks() {
 		if err := g.w.Begin(g.ctx); err != nil {
 			return err
 		}
-		for c := g.w.Sources(chunk); c.Next(); place++ {
+		for c := g.w.Sources(chunk); c.Next(); position++ {
 			mark := g.w.Mark()
-			err := f(c, place)
+			err := f(c, position)
 			g.w.Release(mark)
 			if err != nil {
 				return err
@@ -90,7 +97,7 @@ func (g *grouper) eachSource(f func(c *eval.SourceCursor, place int) error) erro
 	return nil
 }
 
-// weighAll notes the rows that satisfy the condition, so that it is evaluated once, and weighs them.
+// weighAll records the rows that satisfy the condition, so that it is evaluated once, and weighs them.
 func (w *weigher) weighAll() error {
 	return w.g.eachSource(func(c *eval.SourceCursor, _ int) error {
 		rows, err := c.Matching()
@@ -99,7 +106,7 @@ func (w *weigher) weighAll() error {
 			return err
 		}
 		w.matchBytes += 8 * int64(len(rows))
-		if err := w.g.reserve(8 * int64(len(rows))); err != nil {
+		if err := w.g.chargeStep(8 * int64(len(rows))); err != nil {
 			return err
 		}
 		w.matches = append(w.matches, matchingRows{rows: slices.Clone(rows)})
@@ -107,10 +114,10 @@ func (w *weigher) weighAll() error {
 	})
 }
 
-// weigh adds the weights of some rows of a source. The group of null needs none, since it is always kept.
+// weigh adds the weights of the given rows of a source. The group of null needs none, since it is always kept.
 func (w *weigher) weigh(s *eval.Source, mask []uint64) error {
 	g := w.g
-	summed, err := w.readTotals(s, mask)
+	summed, err := w.readAggregates(s, mask)
 	if err != nil {
 		return err
 	}
@@ -119,12 +126,14 @@ func (w *weigher) weigh(s *eval.Source, mask []uint64) error {
 	if !kernel.Any(mask) {
 		return nil
 	}
-	w.numbers.begin(g, texts)
-	if (summed == nil || summed.Valid == nil) && w.numbers.sparse == nil && texts.Width() >= 2 && kernel.Count(mask) == s.Len() {
-		return w.weighEvery(texts, summed)
+	w.ordinals.begin(g, texts)
+
+	// If every row counts and nothing is null, no selection vector is needed.
+	if (summed == nil || summed.Valid == nil) && w.ordinals.sparse == nil && texts.Width() >= 2 && kernel.Count(mask) == s.Len() {
+		return w.weighAllRows(texts, summed)
 	}
 	rows := g.selected(s, mask, &g.list).list
-	numbers, err := w.numbers.number(g, texts, rows)
+	ordinals, err := w.ordinals.intern(g, texts, rows)
 	if err != nil {
 		return err
 	}
@@ -134,23 +143,25 @@ func (w *weigher) weigh(s *eval.Source, mask []uint64) error {
 	weights := w.weights
 	if summed == nil {
 		for _, row := range rows {
-			weights[numbers[row]]++
+			weights[ordinals[row]]++
 		}
 		return nil
 	}
+
+	// A weight is an upper bound, so a null or negative value still weighs 1.
 	values := g.w.Ints(summed)
 	for _, row := range rows {
 		weight := int64(1)
 		if !summed.Null(int(row)) {
 			weight = min(max(values[row], 1), maxWeight)
 		}
-		weights[numbers[row]] = min(weights[numbers[row]]+weight, maxWeight)
+		weights[ordinals[row]] = min(weights[ordinals[row]]+weight, maxWeight)
 	}
 	return nil
 }
 
-// weighEvery is weigh of all rows of a source, whose codes are their numbers and none of whose values is null.
-func (w *weigher) weighEvery(texts, summed *vector.Vector) error {
+// weighAllRows is the fast path of weigh: all rows are selected, none is null, and codes index the weights directly.
+func (w *weigher) weighAllRows(texts, summed *vector.Vector) error {
 	if err := w.grow(); err != nil {
 		return err
 	}
@@ -173,7 +184,7 @@ func (w *weigher) weighEvery(texts, summed *vector.Vector) error {
 	return nil
 }
 
-// weighWords adds the weights of rows, which are 1 if values is nil. It returns the least of the codes, of which there is one at least.
+// weighWords adds the rows' weights, which are 1 if values is nil. It returns the smallest code. codes must not be empty.
 //
 //go:noinline
 func weighWords[C aggregate.Word](weights []int64, codes []C, values []int64) int64 {
@@ -193,23 +204,25 @@ func weighWords[C aggregate.Word](weights []int64, codes []C, values []int64) in
 	return least
 }
 
-// grow gives each number a weight.
+// grow gives each ordinal a weight.
 func (w *weigher) grow() error {
-	more := w.numbers.len() - len(w.weights)
-	if err := w.g.reserve(2 * 8 * int64(more)); err != nil {
+	more := w.ordinals.len() - len(w.weights)
+	if err := w.g.chargeStep(2 * 8 * int64(more)); err != nil {
 		return err
 	}
 	w.weights = append(w.weights, make([]int64, more)...)
 	return nil
 }
 
-// readTotals returns the values of the sum that rows are weighed by; nil if each weighs 1. It reads all totals that compute
-// something, since a row that fails must fail the statement also if it is dropped. Their vectors show that none does.
-func (w *weigher) readTotals(s *eval.Source, mask []uint64) (summed *vector.Vector, err error) {
+// readAggregates returns the values that rows are weighed by, or nil if each weighs 1.
+//
+// It evaluates every computed argument, because an error in a dropped row must still fail the statement. Getting a vector
+// proves that no row fails.
+func (w *weigher) readAggregates(s *eval.Source, mask []uint64) (summed *vector.Vector, err error) {
 	g := w.g
-	for i := range g.prog.totals {
-		x := &g.prog.totals[i]
-		isSummed := i == w.top.total && !isCount(&g.prog.Query().Totals[i])
+	for i := range g.prog.aggregates {
+		x := &g.prog.aggregates[i]
+		isSummed := i == w.top.aggIndex && !isCount(&g.prog.Query().Totals[i])
 		if x.Scalar == nil || x.Stored != nil && !isSummed {
 			continue
 		}
@@ -227,35 +240,36 @@ func (w *weigher) readTotals(s *eval.Source, mask []uint64) (summed *vector.Vect
 	return summed, nil
 }
 
-// takeWeights returns the numbers that have a weight, in ascending order, and these weights, until the grouper ends. Often they are
-// few of the dictionary's codes.
-func (w *weigher) takeWeights() (numbers []uint32, weights []int64) {
+// takeWeights compacts the weights in place. It returns the ascending ordinals that occur and their weights, valid until the
+// grouper closes.
+func (w *weigher) takeWeights() (ordinals []uint32, weights []int64) {
 	g := w.g
 	defer g.w.Release(g.w.Mark())
 	used := g.w.Words(len(w.weights))
 	kernel.RangeI64(used, w.weights, 1, maxWeight)
 	g.list = kernel.AppendRowsFrom(g.list[:0], used, 0)
-	for i, number := range g.list {
-		w.weights[i] = w.weights[number]
+	for i, ordinal := range g.list {
+		w.weights[i] = w.weights[ordinal]
 	}
 	return g.list, w.weights[:len(g.list)]
 }
 
-// nameHeaviest leaves the shard's heaviest texts as evidence.
-func (w *weigher) nameHeaviest() error {
+// reportHeaviest adds the shard's heaviest texts to the shared candidates.
+func (w *weigher) reportHeaviest() error {
 	const namedBytes = 96 // of a text in the map, without its bytes
-	top, sp := w.top, w.g.speculation
-	numbers, weights := w.takeWeights()
-	first := greatest{n: top.limit}
+	top := w.top
+	sp := w.g.speculation
+	ordinals, weights := w.takeWeights()
+	first := topN{n: top.limit}
 	first.add(weights)
 	atLimit := first.nth(top.limit)
-	heaviest := greatest{n: top.candidates()}
-	if top.isTight { // the order of the weights is that of the totals, so far lighter texts need no names
+	heaviest := topN{n: top.candidates()}
+	if top.isTight { // weights rank like the aggregates, so much lighter texts need not be reported
 		heaviest.bound = atLimit / 4
 	}
 	heaviest.add(weights)
 	others := max(heaviest.nth(heaviest.n), heaviest.bound)
-	// Contacts are spread evenly, so what does not stand out in this shard will not in all together.
+	// Contacts are spread evenly, so a text that does not stand out in this shard will not stand out overall.
 	if others >= maxWeight || atLimit < others+(others+1)/2 {
 		return errAbandoned
 	}
@@ -265,14 +279,14 @@ func (w *weigher) nameHeaviest() error {
 		if weight <= others {
 			continue
 		}
-		w.g.key = w.numbers.dict.AppendText(w.g.key[:0], w.numbers.code(int(numbers[i])))
-		if err := w.g.reserve(namedBytes + int64(len(w.g.key))); err != nil {
+		w.g.key = w.ordinals.dict.AppendText(w.g.key[:0], w.ordinals.code(int(ordinals[i])))
+		if err := w.g.chargeStep(namedBytes + int64(len(w.g.key))); err != nil {
 			return err
 		}
 		heavy = append(heavy, namedText{text: string(w.g.key), weight: weight, unnamed: others})
 		bytes += namedBytes + int64(len(w.g.key))
 	}
-	if err := sp.keep(w.g, bytes); err != nil {
+	if err := sp.chargeRetained(w.g, bytes); err != nil {
 		return err
 	}
 
@@ -292,19 +306,19 @@ func (w *weigher) nameHeaviest() error {
 	return nil
 }
 
-// narrowedRows is the rows of a shard that satisfy the condition, and in which a column is null or has one of some codes.
-type narrowedRows struct {
+// candidateRows selects the matching rows of a shard in which a column is null or has one of the chosen codes.
+type candidateRows struct {
 	matches []matchingRows // as in weigher
 	column  *eval.Column
 	dict    *column.Dict      // of the column; nil if none of the rows has a text
-	texts   vector.Dictionary // the same
+	texts   vector.Dictionary // dict as a vector.Dictionary
 	size    int               // the rows have codes below it
 	codes   *scan.CodeSet
 	hashes  *hashList // of a choice by hash
 }
 
-// keepTexts adds the codes of some different texts; false if one may have been missed.
-func (n *narrowedRows) keepTexts(texts []*namedText) bool {
+// keepTexts adds the codes of some different texts. It returns false if one may have been missed.
+func (n *candidateRows) keepTexts(texts []*namedText) bool {
 	if n.dict == nil {
 		return true
 	}
@@ -317,29 +331,31 @@ func (n *narrowedRows) keepTexts(texts []*namedText) bool {
 	return !n.dict.HasForgotten()
 }
 
-// keepHashes adds the codes whose hashes pass a filter, and has the term computed for them if it is a function.
-func (n *narrowedRows) keepHashes(g *grouper, t *term, chosen *hashFilter) error {
+// keepHashes adds the codes whose hashes pass the filter. If the term is a function, it precomputes it for them.
+func (n *candidateRows) keepHashes(g *grouper, t *term, chosen *hashFilter) error {
 	n.hashes.eachPassing(chosen, n.codes.Add)
 	if t.function == nil || n.dict == nil {
 		return nil
 	}
-	if err := g.reserve(4 * int64(n.codes.Passed)); err != nil {
+	if err := g.chargeStep(4 * int64(n.codes.Passed)); err != nil {
 		return err
 	}
 	g.list = n.codes.AppendTo(g.list[:0])
-	return t.computeAhead(g, n.texts, g.list)
+	return t.precompute(g, n.texts, g.list)
 }
 
 // each calls f with the rows of each source that has some.
-func (n *narrowedRows) each(g *grouper, f func(s *eval.Source, rows []uint64) error) error {
-	return g.eachSource(func(c *eval.SourceCursor, place int) error {
-		s, matching := c.Source(), &n.matches[place]
+func (n *candidateRows) each(g *grouper, f func(s *eval.Source, rows []uint64) error) error {
+	return g.eachSource(func(c *eval.SourceCursor, position int) error {
+		s := c.Source()
+		matching := &n.matches[position]
 		rows := matching.rows
 		if rows == nil {
 			return nil
 		}
 		if texts := g.w.Column(s, n.column); texts != nil && texts.Enc() != column.AllNull {
-			if _, most, ok := texts.MinMax(); ok && matching.bounded && n.codes.LacksAll(matching.least, uint32(most)) {
+			_, limit, ok := texts.MinMax()
+			if ok && matching.bounded && n.codes.LacksAll(matching.least, uint32(limit)) {
 				return nil
 			}
 			dropped := g.w.Words(s.Len())

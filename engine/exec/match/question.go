@@ -12,7 +12,7 @@ type Kind string
 
 // The kinds of questions, with the fields of the Answer that each fills.
 const (
-	AskExtent  Kind = "extent"  // Extent: between which instants the type has events
+	AskExtent  Kind = "extent"  // Extent: between which instants the type has events. StoredIDs: which of EventIDs they have
 	AskCount   Kind = "count"   // Count and Unlabelled: how many of its events lie in Span and in the scope
 	AskList    Kind = "list"    // Page, Next and More: its events in Span and in the scope, from Cursor on
 	AskEvents  Kind = "events"  // Candidates: which stored events the rows of Events may be. Count: the rows that only the scope leaves none
@@ -29,6 +29,8 @@ type Question struct {
 	Scope []schema.Value
 	// Show asks for the values of the event that is most similar to the first row.
 	Show bool
+	// EventIDs are hashes of ids that are looked for under any contact.
+	EventIDs []uint64
 
 	Events   []*change.Track
 	Contacts *change.Upsert
@@ -52,6 +54,7 @@ type Answer struct {
 	Details    Details
 	Unlabelled int64          // events that are out of the scope only because they have no value
 	Shown      []schema.Value // by column
+	StoredIDs  []uint64       // since data format 14
 }
 
 // Add adds the rows of a part to a question.
@@ -86,6 +89,7 @@ func (s Shard) Answer(q *Question, contacts []uint32) (a Answer, err error) {
 	switch {
 	case q.Kind == AskExtent:
 		a.Extent = s.extent(event)
+		a.StoredIDs = s.storedIDs(event, q.EventIDs)
 	case q.Kind == AskCount:
 		a.Count, a.Unlabelled = s.count(q)
 	case q.Kind == AskList:

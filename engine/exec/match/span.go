@@ -77,6 +77,28 @@ func (s Shard) count(q *Question) (count, unlabelled int64) {
 	return count, unlabelled
 }
 
+// storedIDs returns those of some ids that an event has, each once.
+func (s Shard) storedIDs(event schema.EventID, ids []uint64) (stored []uint64) {
+	if len(ids) == 0 {
+		return nil
+	}
+	wanted := make(map[uint64]bool, len(ids))
+	for _, id := range ids {
+		wanted[id] = true
+	}
+	s.eachIn(event, Always, Cursor{}, func(_ int, block tile.Block, indexes []uint32) bool {
+		ofBlock := block.IDs()
+		for _, i := range indexes {
+			if ofBlock != nil && wanted[ofBlock[i]] {
+				stored = append(stored, ofBlock[i])
+				delete(wanted, ofBlock[i])
+			}
+		}
+		return len(wanted) > 0
+	})
+	return stored
+}
+
 // inScope filters some events of a block in place. It keeps those that have each value of the scope, or with orNull none.
 func (s Shard) inScope(q *Question, block tile.Block, indexes []uint32, orNull bool) []uint32 {
 	var memory column.Chunk

@@ -34,7 +34,7 @@
 // # OF SAME
 //
 // The first pass counts, by their value, the contacts that decide: those that satisfy the condition, or for ALL those that
-// do not. The second looks up each contact's value. All shards fill one table (tally.go), which grows with the number of
+// do not. The second looks up each contact's value. All shards fill one table (counttable.go), which grows with the number of
 // values. On one node, contacts whose value no other has are found by a filter first, and stay out of that table (singles.go).
 //
 // # Several nodes

@@ -55,7 +55,7 @@ const (
 	topicContacts
 	topicMoments
 	topicSum
-	topicTally
+	topicCounts
 	topicIDs
 )
 
@@ -241,9 +241,9 @@ func joinSum[S exactSum[S]](r *run, sum S, read func([]byte) (S, error)) error {
 	})
 }
 
-// joinTally adds the other shares' values with their numbers of rows.
-func (r *run) joinTally(t *tally) error {
-	return r.allGather(topicTally, func(e *section.Encoder) {
+// joinCounts adds the other shares' values with their numbers of rows.
+func (r *run) joinCounts(t *countTable) error {
+	return r.allGather(topicCounts, func(e *section.Encoder) {
 		for i := range t.stripes {
 			s := &t.stripes[i]
 			for k, word := range s.word {
@@ -256,7 +256,7 @@ func (r *run) joinTally(t *tally) error {
 			}
 		}
 	}, func(d *section.Decoder) (err error) {
-		f := &filler{tally: t}
+		f := &filler{countTable: t}
 		for err = r.ctx.Err(); more(d) && err == nil; {
 			if t.texts {
 				err = f.add(0, d.Bytes(d.Left()), d.Uint32())

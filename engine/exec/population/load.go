@@ -177,7 +177,7 @@ func (l *loader) load(ctx context.Context, s *shard, k int) error {
 			return err
 		}
 	}
-	return l.take(int64(8*len(members)) + c.setNumbers(&l.w.Scratch, numbers, numbers == values && s.by.Stored()))
+	return l.take(int64(8*len(members)) + c.setNumbers(&l.w.Scratch, numbers, numbers == values && l.w.Stored(k)))
 }
 
 // numbersOf returns what number does of some rows of a vector; nil if there is no vector, or 64 bits may not suffice.

@@ -30,7 +30,7 @@ func (r *run) same(x *plan.Same) (int64, error) {
 	if err := g.fillAll(); err != nil {
 		return 0, err
 	}
-	g.tally.seal()
+	g.countTable.seal()
 	out := make([]eval.Relative, len(r.views))
 	err = r.each(func(ctx context.Context, i int) (err error) {
 		out[i], err = g.answer(ctx, i)
@@ -42,17 +42,17 @@ func (r *run) same(x *plan.Same) (int64, error) {
 // same is one plan.Same.
 type same struct {
 	*run
-	of     *plan.Same
-	kind   schema.Kind
-	tally  tally
-	chunks [][]sameChunk // by shard
+	of         *plan.Same
+	kind       schema.Kind
+	countTable countTable
+	chunks     [][]sameChunk // by shard
 }
 
 // sameChunk is the rows of one chunk.
 type sameChunk struct {
 	valued   []uint64 // the live ones that have a value
 	deciding []uint64 // those of them that are counted
-	singles  []uint64 // some of valued whose value no other contact has, and which stay out of the tally; may be nil
+	singles  []uint64 // some of valued whose value no other contact has, and which stay out of the count table; may be nil
 }
 
 // newSame finds the contacts that decide.
@@ -60,11 +60,11 @@ func (r *run) newSame(x *plan.Same) (*same, error) {
 	g := &same{run: r, of: x, kind: x.Attr.T.Kind}
 	switch g.kind {
 	case schema.KindText:
-		g.tally.texts = true
+		g.countTable.texts = true
 	case schema.KindSet, schema.KindNull:
 		return nil, diag.New(diag.Internal, diag.Span{}, "OF SAME was asked of a %v", x.Attr.T)
 	}
-	g.tally.take = r.take
+	g.countTable.take = r.take
 	g.chunks = make([][]sameChunk, len(r.views))
 	return g, r.each(g.findDeciding)
 }
@@ -162,13 +162,13 @@ func (g *same) fillAll() error {
 	if err := g.each(g.fill); err != nil {
 		return err
 	}
-	return g.joinTally(&g.tally)
+	return g.joinCounts(&g.countTable)
 }
 
 // findDeciding sets the rows of the chunks of a shard.
 func (g *same) findDeciding(ctx context.Context, i int) error {
 	v := g.views[i]
-	prog, err := eval.CompileKnowing(&plan.Query{
+	prog, err := eval.CompileWithRelatives(&plan.Query{
 		Base: g.query.Base, Schema: g.query.Schema, Clock: g.query.Clock, Zone: g.query.Zone, Where: g.of.Cond,
 		Items: []plan.Item{{X: g.of.Attr}}, Visible: 1, Limit: -1,
 	}, g.schema, v, g.known[i])
@@ -200,7 +200,7 @@ func (g *same) findDeciding(ctx context.Context, i int) error {
 
 // fill counts the contacts of a shard that decide, but for the singles.
 func (g *same) fill(ctx context.Context, i int) error {
-	f := &filler{tally: &g.tally}
+	f := &filler{countTable: &g.countTable}
 	var dict *column.Dict
 	var codes []uint32 // rows of each code of dict
 	var r reader
@@ -295,11 +295,11 @@ type answerer struct {
 	integers []int64  // of numbers
 
 	dict    *column.Dict  // the shard's, once it was looked up
-	counted *scan.CodeSet // its codes that have rows in the tally
+	counted *scan.CodeSet // its codes that have rows in the count table
 	codes   []uint32      // how many
 }
 
-// lookUp finds the rows of each text of a dictionary. It goes through the dictionary or the tally, whichever has fewer.
+// lookUp finds the rows of each text of a dictionary. It goes through the dictionary or the count table, whichever has fewer.
 func (a *answerer) lookUp(d *column.Dict) {
 	if a.dict == d {
 		return
@@ -307,7 +307,7 @@ func (a *answerer) lookUp(d *column.Dict) {
 	a.dict = d
 	a.codes = make([]uint32, d.Len())
 	a.counted = scan.NewCodeSet(len(a.codes))
-	if a.tally.size() >= len(a.codes) || !a.lookUpTally(d) {
+	if a.countTable.size() >= len(a.codes) || !a.lookUpCounts(d) {
 		a.lookUpDict(d)
 	}
 	for code, n := range a.codes {
@@ -317,11 +317,11 @@ func (a *answerer) lookUp(d *column.Dict) {
 	}
 }
 
-// lookUpTally looks the tally's texts up in a dictionary. It returns false if that may have missed some: a snapshot can
+// lookUpCounts looks the count table's texts up in a dictionary. It returns false if that may have missed some: a snapshot can
 // still have rows with a text that the dictionary has forgotten since.
-func (a *answerer) lookUpTally(d *column.Dict) bool {
-	for i := range a.tally.stripes {
-		s := &a.tally.stripes[i]
+func (a *answerer) lookUpCounts(d *column.Dict) bool {
+	for i := range a.countTable.stripes {
+		s := &a.countTable.stripes[i]
 		for k, n := range s.n {
 			if code, ok := d.Code(s.at(uint32(k))); ok && int(code) < len(a.codes) {
 				a.codes[code] = n
@@ -331,23 +331,23 @@ func (a *answerer) lookUpTally(d *column.Dict) bool {
 	return !d.HasForgotten()
 }
 
-// lookUpDict looks a dictionary's texts up in the tally.
+// lookUpDict looks a dictionary's texts up in the count table.
 func (a *answerer) lookUpDict(d *column.Dict) {
 	for b, from := &a.reader.batch, 0; from < len(a.codes); from += b.n {
 		for b.n, b.texts = 0, b.texts[:0]; b.n < min(together, len(a.codes)-from) && len(b.texts) < bytesAtOnce; b.n++ {
 			b.texts = append(b.texts, d.Text(uint32(from+b.n))...)
 			b.ends[b.n+1] = int32(len(b.texts))
 		}
-		a.tally.rowsOf(b, &a.found)
+		a.countTable.rowsOf(b, &a.found)
 		copy(a.codes[from:], a.found[:b.n])
 	}
 }
 
-// numbers returns the values of a tally of integers.
+// numbers returns the values of a count table of integers.
 func (a *answerer) numbers() []int64 {
 	if a.integers == nil {
-		for i := range a.tally.stripes {
-			for _, word := range a.tally.stripes[i].word {
+		for i := range a.countTable.stripes {
+			for _, word := range a.countTable.stripes[i].word {
 				a.integers = append(a.integers, int64(word))
 			}
 		}
@@ -365,11 +365,11 @@ func (a *answerer) bits(ctx context.Context, x *values, chunk *sameChunk) ([]uin
 	case x.coded():
 		a.lookUp(c.Dict())
 		scan.Settle(counted, c.Len(), c, scan.TestCodes(&a.stack, counted, c, a.counted), false)
-	case c != nil && c.Enc() == column.Narrow && c.Width() <= 2 && c.Unit() == 1 && a.tally.size() <= c.Len():
+	case c != nil && c.Enc() == column.Narrow && c.Width() <= 2 && c.Unit() == 1 && a.countTable.size() <= c.Len():
 		scan.Settle(counted, c.Len(), c, scan.TestTable(&a.stack, counted, c, a.numbers()), false)
 	default:
 		err = a.reader.each(ctx, x, chunk.shared(rows), func(b *batch, rows []uint32) error {
-			a.tally.rowsOf(b, &a.found)
+			a.countTable.rowsOf(b, &a.found)
 			for i, row := range rows {
 				counted[row>>6] |= uint64(min(a.found[i], 1)) << (row & 63)
 			}
@@ -398,7 +398,7 @@ func (a *answerer) counts(ctx context.Context, x *values, chunk *sameChunk, n in
 		}
 	} else {
 		err = a.reader.each(ctx, x, chunk.shared(rows), func(b *batch, rows []uint32) error {
-			a.tally.rowsOf(b, &a.found)
+			a.countTable.rowsOf(b, &a.found)
 			for i, row := range rows {
 				a.n[row] = a.found[i] + 1
 			}

@@ -75,7 +75,7 @@ func TestSameOfRareKeys(t *testing.T) {
 	for _, id := range []schema.AttrID{aAccount, aWide, aSmall} {
 		checkSame(t, w, l, attr(id), notNull)
 	}
-	// A tally of all values would take more than valueBytes for each.
+	// A count table of all values would take more than valueBytes for each.
 	all := &plan.Same{Fn: plan.SameCount, Attr: attr(aAccount), Cond: plan.IntConst(schema.KindBool, 1)}
 	if _, err := w.resolve(l, int64(len(w.contacts))*valueBytes*2/3, all); err != nil {
 		t.Error(err)

@@ -11,9 +11,9 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// A key such as a telephone number hardly repeats, and a tally of all its values would be large and slow. A contact whose value
-// no other contact has needs no tally: it is the only one that counts for itself. Such singles are found by a filter of hashes
-// first. The filter may take a single for a shared value, which then goes through the tally, but never the other way round.
+// A key such as a telephone number hardly repeats, and a count table of all its values would be large and slow. A contact whose value
+// no other contact has needs no count table: it is the only one that counts for itself. Such singles are found by a filter of hashes
+// first. The filter may take a single for a shared value, which then goes through the count table, but never the other way round.
 
 // repeatFilter is a blocked Bloom filter that counts to two. A hash has three bits in the low half of one word, which say that it
 // was added, and the same three in the high half, which say that it was added again. Goroutines add to it at once.
@@ -54,7 +54,7 @@ func (f repeatFilter) repeats(hash uint64) bool {
 }
 
 // findSingles sets the singles of each chunk where that pays. Nodes of a cluster do not look for them: a value must be single
-// in the whole base, and they exchange only their tallies.
+// in the whole base, and they exchange only their count tables.
 func (g *same) findSingles() error {
 	var valued, deciding int
 	var sample values
@@ -73,7 +73,7 @@ func (g *same) findSingles() error {
 			}
 		}
 	}
-	// If few contacts decide, the tally is small anyway.
+	// If few contacts decide, the count table is small anyway.
 	if g.exchange != nil || uint64(valued) <= g.few || 3*deciding < valued {
 		return nil
 	}
@@ -126,7 +126,7 @@ func (g *same) hashes(ctx context.Context, r *reader, x *values, rows []uint64, 
 	hashes := make([]uint64, 0, kernel.Count(rows))
 	err := r.each(ctx, x, rows, func(b *batch, _ []uint32) error {
 		for i := range b.n {
-			hashes = append(hashes, g.tally.hash(b.words[i], b.text(i)))
+			hashes = append(hashes, g.countTable.hash(b.words[i], b.text(i)))
 		}
 		if filter != nil {
 			filter.add(hashes[len(hashes)-b.n:])
@@ -149,7 +149,7 @@ func (g *same) addHashes(ctx context.Context, filter repeatFilter, shard int) (h
 		case !dictAdded:
 			dict := x.col.Dict()
 			for code := range uint32(dict.Len()) {
-				filter.add([]uint64{g.tally.hash(0, text.Bytes(dict.Text(code)))})
+				filter.add([]uint64{g.countTable.hash(0, text.Bytes(dict.Text(code)))})
 			}
 			dictAdded = true
 		}

@@ -134,8 +134,8 @@ func (r *run) decisiveValues(x *plan.Same, maxValues int) (Summary, error) {
 		return Summary{}, err
 	}
 	var out []Count
-	for i := range g.tally.stripes {
-		s := &g.tally.stripes[i]
+	for i := range g.countTable.stripes {
+		s := &g.countTable.stripes[i]
 		if len(out)+len(s.word) > maxValues {
 			return Summary{}, ErrTooManyValues
 		}

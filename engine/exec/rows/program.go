@@ -63,7 +63,7 @@ func (it item) computed() bool {
 // fewContacts is the number of contacts, named by their ids, up to which evaluating each beats evaluating their chunks.
 const fewContacts = 4
 
-// Compile prepares a bound statement for a shard. Arguments and errors are those of [eval.CompileKeeping].
+// Compile prepares a bound statement for a shard. Arguments and errors are those of [eval.CompileWithCache].
 func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *cache.Set) (*Program, error) {
 	b, err := eval.NewBuilder(q, sch, v, known, leaves)
 	if err != nil {

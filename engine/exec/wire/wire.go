@@ -14,6 +14,7 @@ import (
 	"reflect"
 
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -51,13 +52,16 @@ var nodeTypes = byName(
 	&plan.Related{}, &plan.Leads{}, &plan.SetHolds{},
 	&plan.Top{}, &plan.Ntile{}, &plan.Overall{}, &plan.Same{}, &plan.History{},
 	&plan.OverRef{}, &plan.Statistic{}, &plan.Unnest{}, &plan.FunnelStep{},
+	&relational.Subtree{}, &relational.Scan{}, &relational.Broadcast{}, &relational.Filter{}, &relational.Project{}, &relational.Join{},
+	&relational.Index{}, &relational.Aggregate{}, &relational.Window{}, &relational.Sort{}, &relational.Limit{}, &relational.Append{},
+	&relational.Enumerate{}, &relational.CTEScan{},
 )
 
 // lastConstants has the last constant of each enumeration. An evaluator might take a later one for its default case.
 var lastConstants = byType(
 	plan.Div, plan.FnMD5, plan.Ge, plan.Contains, plan.SetNone, plan.AggValues, plan.TotalMedian, plan.OverallStddev, plan.SameCount,
 	plan.Stayed, schema.KindDuration,
-	plan.OverDeviation, plan.WelchZ,
+	plan.OverDeviation, plan.WelchZ, plan.OrderedSum,
 )
 
 func byName(nodes ...any) map[string]reflect.Type {

@@ -1,0 +1,125 @@
+package aggregate
+
+import "math/bits"
+
+// This file manages the histograms of a percentile. Bulk input goes to one histogram for each slot, which is flushed into
+// the slot's multiset when sorted values are needed or memory is short.
+
+// histogram returns the histogram of a slot, nil if it has no words.
+func (m *distributions) histogram(slot int32) *histogram {
+	if int(slot) >= len(m.histograms) || m.histograms[slot].counts == nil && len(m.histograms[slot].outliers) == 0 {
+		return nil
+	}
+	return &m.histograms[slot]
+}
+
+// growHistograms gives every slot a histogram, and returns the growth in bytes.
+func (m *distributions) growHistograms() int64 {
+	growth := histogramHeaderBytes * int64(len(m.multisets)-len(m.histograms))
+	m.histograms = extended(m.histograms, len(m.multisets))
+	m.histogramBytes += growth
+	return growth
+}
+
+// addWords adds words[row] to slots[row] for each of the rows, and returns the growth in bytes.
+func (m *distributions) addWords(slots []int32, words []int64, rows []uint32) int64 {
+	growth := m.growHistograms()
+	histograms := m.histograms
+	more := int64(0)
+	for _, row := range rows {
+		p := &histograms[slots[row]]
+		w := words[row]
+		if !p.increment(w) {
+			more += p.add(w)
+		}
+	}
+	m.histogramBytes += more
+	return growth + more
+}
+
+// AddPercentileByCode adds base + values[row] to the percentile aggregate i of slots[codes[row]], for each row in mask (nil
+// selects all). Unlike AddWords it needs no arrays of rows, slots and words, which would evict the counters from the CPU
+// cache.
+func AddPercentileByCode[V Word](t *Table, i int, slots []int32, codes []uint8, values []V, base int64, mask []uint64) error {
+	m := t.aggregators[i].(*percentile)
+	growth := m.growHistograms()
+	var histograms [256]*histogram
+	for code, slot := range slots[:min(len(slots), len(histograms))] {
+		if slot >= 0 {
+			histograms[code] = &m.histograms[slot]
+		}
+	}
+	values = values[:len(codes)]
+	more := int64(0)
+	if mask == nil {
+		for row, code := range codes {
+			p := histograms[code]
+			w := base + int64(values[row])
+			if !p.increment(w) {
+				more += p.add(w)
+			}
+		}
+	}
+	for at, word := range mask {
+		for ; word != 0; word &= word - 1 {
+			row := at<<6 + bits.TrailingZeros64(word)
+			p := histograms[codes[row]]
+			w := base + int64(values[row])
+			if !p.increment(w) {
+				more += p.add(w)
+			}
+		}
+	}
+	m.histogramBytes += more
+	return t.chargeAggregate(i, growth+more)
+}
+
+// mergeHistogram merges the histogram of slot from in other. If the windows are too far apart, it flushes that histogram
+// into other's multiset, which the caller merges next. It returns the growth in bytes.
+func (m *distributions) mergeHistogram(slot int32, other *distributions, from int32) int64 {
+	o := other.histogram(from)
+	if o == nil {
+		return 0
+	}
+	growth := m.growHistograms()
+	p := &m.histograms[slot]
+	before := p.bytes()
+	if !p.merge(o) {
+		other.flushHistogram(from)
+	}
+	m.histogramBytes += p.bytes() - before
+	return growth + p.bytes() - before
+}
+
+// flushHistogram moves a slot's histogram into its multiset, and returns the growth in bytes.
+func (m *distributions) flushHistogram(slot int32) (growth int64) {
+	p := m.histogram(slot)
+	if p == nil {
+		return 0
+	}
+	b := &m.multisets[slot]
+	before := cap(m.multisets[slot].entries) + cap(m.scratch)
+	words := p.sorted(&m.scratch)
+	if len(b.entries) == 0 {
+		*b = multiset{entries: words, sorted: len(words)}
+	} else {
+		b.entries = append(b.entries, words...)
+		b.sort(&m.scratch)
+	}
+	freed := p.bytes()
+	*p = histogram{}
+	m.histogramBytes = m.histogramBytes - freed
+	return valueCountBytes*int64(cap(b.entries)+cap(m.scratch)-before) - freed
+}
+
+// flushHistograms flushes and frees all histograms.
+func (m *distributions) flushHistograms() (growth int64) {
+	for slot := range int32(len(m.histograms)) {
+		growth += m.flushHistogram(slot)
+	}
+	growth -= m.histogramBytes + valueCountBytes*int64(cap(m.scratch))
+	m.histograms = nil
+	m.histogramBytes = 0
+	m.scratch = nil
+	return growth
+}
