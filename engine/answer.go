@@ -19,11 +19,11 @@ import (
 // Count returns how many rows of the shards satisfy a plan's condition, which the pool's workers find out. What the
 // shards have in common is compiled once.
 func Count(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (total uint64, err error) {
-	a := asked[*eval.Program]{q, sch, eval.CompileKeeping}
+	a := asked[*eval.Program]{q, sch, eval.CompileWithCache}
 	if common := eval.NewCommon(q, sch); common != nil {
 		a.compile = func(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *cache.Set) (*eval.Program, error) {
-			if leaves != nil && common.Keeps() {
-				return eval.CompileKeeping(q, sch, v, known, leaves)
+			if leaves != nil && common.Cacheable() {
+				return eval.CompileWithCache(q, sch, v, known, leaves)
 			}
 			return common.Compile(v)
 		}
@@ -39,7 +39,7 @@ func Count(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch 
 
 // Count returns how many rows of the shard satisfy the plan's condition.
 func (s *Shard) Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (n uint64, err error) {
-	return s.count(ctx, asked[*eval.Program]{q, sch, eval.CompileKeeping})
+	return s.count(ctx, asked[*eval.Program]{q, sch, eval.CompileWithCache})
 }
 
 func (s *Shard) count(ctx context.Context, a asked[*eval.Program]) (n uint64, err error) {

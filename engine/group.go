@@ -20,11 +20,10 @@ import (
 // A worker adds shard after shard to one table, so that a group that is in all shards is made once for each
 // worker and not once for each shard; the tables are joined pairwise by the workers as well.
 func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (*aggregate.Table, error) {
-	t := groupTables{newTable: func() *aggregate.Table {
-		table := aggregate.New(q, answer.GroupBudgetOf(q))
-		table.Defer()
-		return table
-	}}
+	if q.Input != nil {
+		return groupSubtree(ctx, pool, shards, q, sch)
+	}
+	t := groupTables{newTable: func() *aggregate.Table { return aggregate.New(q, answer.GroupBudgetOf(q)) }}
 	err := t.fill(ctx, pool, len(shards), func(ctx context.Context, i int, table *aggregate.Table) error {
 		return shards[i].GroupInto(ctx, q, sch, table)
 	})
@@ -217,7 +216,7 @@ func (g *groupTables) join(ctx context.Context, pool *Pool) (*aggregate.Table, e
 		g.free[0], g.free[at] = g.free[at], g.free[0]
 	}
 	for n := len(g.free); n > 1; n = len(g.free) {
-		err := pool.Each(ctx, n/2, func(_ context.Context, i int) error { return g.free[i].Join(g.free[n-1-i]) })
+		err := pool.Each(ctx, n/2, func(_ context.Context, i int) error { return g.free[i].MergeTable(g.free[n-1-i]) })
 		if err != nil {
 			return nil, err
 		}

@@ -3,13 +3,14 @@ package engine
 import (
 	"context"
 	"errors"
-	"fmt"
 	"runtime"
 	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -95,7 +96,9 @@ func (p *Pool) Each(ctx context.Context, tasks int, run func(ctx context.Context
 	if tasks == 0 {
 		return ctx.Err()
 	}
-	jctx, cancel := context.WithCancel(ctx)
+	shared := &vector.SharedLookups{Context: ctx}
+	defer shared.Release()
+	jctx, cancel := context.WithCancel(shared)
 	defer cancel()
 	b := &batch{left: tasks, end: make(chan struct{})}
 	b.job = job{ctx: jctx, cancel: cancel, after: b.after, round: tasks}
@@ -278,15 +281,7 @@ func Guarded(f func() error) (err error) {
 }
 
 // PanicError is a panic of evaluation, which is always a bug of Muster.
-type PanicError struct {
-	Cause any
-	Stack string
-}
-
-// Error returns the cause without the stack.
-func (e *PanicError) Error() string {
-	return fmt.Sprintf("the statement hit a bug in Muster: %v; nothing was changed; please report the statement", e.Cause)
-}
+type PanicError = answer.PanicError
 
 // after counts a task that ended. The first error stays: later ones are its consequence.
 func (b *batch) after(_ int, err error) (last bool) {

@@ -25,7 +25,7 @@ func (s *Shard) MatchEvents(ctx context.Context, q *plan.Query, sch *schema.Sche
 	defer pin.Release()
 	r := removal{view: pin.View(), event: q.From, emit: emit}
 	r.begin()
-	a := asked[*eval.Program]{q, sch, eval.CompileKeeping}
+	a := asked[*eval.Program]{q, sch, eval.CompileWithCache}
 	err = a.compiled(r.view, pin.known, pin.leaves, func(p *eval.Program) error { return p.Matches(ctx, r.add) })
 	if err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/tile"
 )
 
 // Shard is one base's part in one group. Apply is called by one goroutine at a time; everything else may
@@ -32,6 +33,7 @@ type Shard struct {
 	indexes valueIndexes
 
 	observer Observer // of the goroutine that applies
+	changes  uint64   // see Changes
 
 	snapshot *Pin          // of a shard of a Snapshot: it is read as the pin has it, and nothing else is used
 	known    eval.Known    // what a Snapshot's statement has to know of all contacts
@@ -48,6 +50,9 @@ func NewShard(alloc *slab.Allocator) *Shard {
 	st.CastWith(caster)
 	return &Shard{st: st}
 }
+
+// Changes counts the attempts to change the shard. While it stays, so does the shard's image. It is for the goroutine that applies.
+func (s *Shard) Changes() uint64 { return s.changes }
 
 // caster says how values change their types.
 func caster(sch *schema.Schema, c schema.Conversion) column.Cast {
@@ -137,10 +142,21 @@ func (s *Shard) Observe(o Observer) {
 	s.st.RecordEffects(o != nil)
 }
 
+// DrawSerials is storage.Shard.DrawSerials. It is for the goroutine that applies.
+func (s *Shard) DrawSerials(seeds storage.SerialSeeds) { s.st.DrawSerials(seeds) }
+
+// SetSerials gives stored events serials. It is for the goroutine that applies.
+func (s *Shard) SetSerials(serials []tile.NewSerial) {
+	if len(serials) > 0 && !s.isClosed() {
+		s.commit(s.st.PrepareSerials(serials))
+	}
+}
+
 // OwnView returns the view that changes with the shard. It is for who knows that no change is committed while it is read.
 func (s *Shard) OwnView() *storage.View { return &s.st.View }
 
 func (s *Shard) commit(prepared *storage.Prepared) change.Result {
+	s.changes++
 	if s.observer == nil {
 		return s.commitLatched(prepared)
 	}
@@ -160,6 +176,7 @@ func (s *Shard) commitLatched(prepared *storage.Prepared) change.Result {
 
 // settle ends a change that was refused.
 func (s *Shard) settle() {
+	s.changes++
 	s.latch.Lock()
 	defer s.latch.Unlock()
 	s.st.Settle()

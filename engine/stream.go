@@ -77,6 +77,9 @@ func Stream[T any](ctx context.Context, pool *Pool, shards []*Shard, q *plan.Que
 
 // Records is Stream of records. Each is valid during the call of use, and longer if it is retained.
 func Records(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, use func(arrow.Record) error) error {
+	if q.Input != nil {
+		return streamSubtree(ctx, pool, shards, q, sch, use)
+	}
 	s := newStream(ctx, pool, shards, q, sch, func(b *gather.Batch) (arrow.Record, error) { return b.Take(), nil })
 	return s.run(func(rec arrow.Record) error {
 		defer rec.Release()

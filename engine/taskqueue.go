@@ -3,6 +3,8 @@ package engine
 import (
 	"context"
 	"sync"
+
+	"github.com/musterdb/muster/engine/exec/vector"
 )
 
 // A task queue hands tasks of one statement to the pool's workers one by one, as its owner finds them, where Each
@@ -11,6 +13,7 @@ import (
 type taskQueue struct {
 	pool    *Pool
 	job     *job
+	lookups *vector.SharedLookups
 	running sync.WaitGroup
 
 	mu    sync.Mutex
@@ -24,8 +27,8 @@ type queuedTask struct {
 
 // taskQueue returns a task queue whose tasks run under a context that ends with ctx or the task queue.
 func (p *Pool) taskQueue(ctx context.Context) *taskQueue {
-	l := &taskQueue{pool: p}
-	ctx, cancel := context.WithCancel(ctx)
+	l := &taskQueue{pool: p, lookups: &vector.SharedLookups{Context: ctx}}
+	ctx, cancel := context.WithCancel(l.lookups)
 	l.job = &job{ctx: ctx, cancel: cancel, run: l.attempt, after: l.after}
 	return l
 }
@@ -69,4 +72,5 @@ func (l *taskQueue) end() {
 		l.running.Done()
 	}
 	l.running.Wait()
+	l.lookups.Release()
 }

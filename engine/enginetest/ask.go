@@ -335,7 +335,7 @@ type pinned struct {
 
 // Count counts.
 func (p pinned) Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (uint64, error) {
-	prog, err := eval.CompileKnowing(q, sch, p.pin.View(), p.known)
+	prog, err := eval.CompileWithRelatives(q, sch, p.pin.View(), p.known)
 	if err != nil {
 		return 0, err
 	}

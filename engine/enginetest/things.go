@@ -6,6 +6,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -109,8 +110,23 @@ func (t tables) List(id schema.TableID) bind.ListRows {
 
 // lookupRows are the rows of a look-up, by key and number of the column.
 type lookupRows struct {
-	version uint64
-	rows    map[string]map[int]schema.Value
+	version  uint64
+	rows     map[string]map[int]schema.Value
+	columnar *lookup.Table
+}
+
+// Columnar returns the rows as vectors read them.
+func (l *lookupRows) Columnar() *lookup.Table { return l.columnar }
+
+// Scan implements lookup.Source.
+func (l *lookupRows) Scan(column int, use func(schema.Value)) {
+	for _, key := range slices.Sorted(maps.Keys(l.rows)) {
+		if column == lookup.KeyColumn {
+			use(schema.Value{Kind: schema.KindText, S: key})
+		} else {
+			use(l.rows[key][column])
+		}
+	}
 }
 
 // Version rises with every change of any table.
@@ -227,7 +243,14 @@ func (b *Base) editRows(id schema.TableID, nowMS int64, edit func(map[string]map
 		rows = maps.Clone(old.rows)
 	}
 	edit(rows)
-	t.lookups[id] = &lookupRows{version: t.version, rows: rows}
+	var types []schema.Type
+	at := slices.IndexFunc(b.schema.Tables, func(t schema.Table) bool { return t.ID == id })
+	for _, c := range b.schema.Tables[at].Columns {
+		types = append(types, c.Type)
+	}
+	next := &lookupRows{version: t.version, rows: rows}
+	next.columnar = lookup.New(next, types)
+	t.lookups[id] = next
 }
 
 // SetList adds values to a list or removes them.

@@ -10,42 +10,43 @@ type mask = uint64
 
 const (
 	batchRows = 64
-	// batchBytes ends a batch early, for its contacts' cached events are all decoded at once. Those of one command come on top.
+	// batchBytes ends a batch early, because all its contacts' cached events are decoded at once. The current command's
+	// events are extra.
 	batchBytes = 256 << 10
 )
 
-// batch evaluates a network for up to batchRows contacts of a shard, one term after the other. It reads what it is asked for, once.
-// A term's value for all of them is a mask, and so a clause of a segment costs the same for one contact as for all.
+// batch evaluates a network for up to batchRows contacts of a shard. Terms are evaluated lazily and memoised. A term's
+// result for all contacts is one bit mask, so combining terms costs the same for 64 contacts as for one.
 type batch struct {
-	site
+	shardContext
 
 	rows  []uint32 // ascending
-	all   mask     // of those that are evaluated
+	all   mask     // the contacts to evaluate
 	clock int64
-	// What was remembered under another number is out of date.
-	round  uint64 // counts moveTo
-	visits uint64 // counts that and forgetEvents
+	// Memoised results are valid only for the epoch in which they were computed.
+	epoch      uint64 // advances when the contacts or the clock change
+	eventEpoch uint64 // advances with epoch, and when events are added
 
-	verdicts []verdict    // by term
-	vectorOf []usedVector // by measure
-	vectors  []*vector    // of which the first are used
-	used     int
-	texts    []readTexts // by place of the attribute
-	holders  []mask      // by number of a text
-	held     []int32     // the numbers that have holders
+	verdicts    []verdict    // by term
+	vectorOf    []usedVector // by measure
+	vectors     []*vector    // a pool; the first used are in use
+	used        int
+	texts       []readTexts // by attribute index
+	holders     []mask      // by text id: the contacts that have the text
+	usedHolders []int32     // the entries of holders to clear
 
 	histories [batchRows]eventcache.History
 	decoded   mask
-	erred     bool // some term or filter has met an error since this was reset
+	sawError  bool // a term or filter has failed since this was reset
 
-	failing mask // some term has failed for them
-	doubted mask // some filter has
-	doubts  int  // counts the events for which one has
-	hopeful bool // such events pass
+	failing      mask // contacts for which a term has failed
+	filterFailed mask // contacts for which an event filter has failed
+	filterErrors int  // the number of such events
+	optimistic   bool // events whose filter fails count as matching
 
-	one     contact
-	finder  finder
-	fetched int64 // the clock of the last step that read most tables
+	current      contact
+	finder       finder
+	prefetchedAt int64 // the clock of the last call of prefetchTables
 
 	// Scratch.
 	codes    []uint32
@@ -60,31 +61,34 @@ func oneIf(b bool) int {
 	return 0
 }
 
-// batch returns a batch of the site, to be released.
-func (s *site) batch() *batch {
+// batch takes a batch from the network's pool. The caller must release it.
+func (s *shardContext) batch() *batch {
 	b, ok := s.net.batches.Get().(*batch)
 	if net := s.net; !ok {
 		b = &batch{
-			verdicts: make([]verdict, len(net.terms)), vectorOf: make([]usedVector, len(net.measures)),
-			texts: make([]readTexts, len(net.attrs)), holders: make([]mask, firstNumber+len(net.numberByText)),
-			finder: newFinder(net),
+			verdicts: make([]verdict, len(net.terms)),
+			vectorOf: make([]usedVector, len(net.measures)),
+			texts:    make([]readTexts, len(net.attrs)),
+			holders:  make([]mask, firstTextID+len(net.textIDByText)),
+			finder:   newFinder(net),
 		}
-		b.one = contact{batch: b, lists: make([]selected, len(net.termsBySelector)), joint: &jointScratch{}}
+		b.current = contact{batch: b, lists: make([]selected, len(net.termsBySelector)), joint: &jointScratch{}}
 	}
-	b.site = *s
+	b.shardContext = *s
 	return b
 }
 
-// release forgets the site, because the runtime holds a pool for two collections, and with it the network of every change since.
+// release returns the batch to its pool. It drops the shard context, because a pool survives two garbage collections and
+// would keep obsolete networks alive.
 func (b *batch) release() {
 	pool := b.net.batches
 	b.moveTo(nil, 0)
-	b.site = site{}
+	b.shardContext = shardContext{}
 	pool.Put(b)
 }
 
-// take goes to as many as it can of some rows, under a clock. The cache must have their events.
-func (b *batch) take(rows []uint32, clock int64) {
+// load moves to the longest prefix of rows that fits a batch. Their events must be in the cache.
+func (b *batch) load(rows []uint32, clock int64) {
 	rows = rows[:min(len(rows), batchRows)]
 	b.moveTo(rows[:b.index.Fetch(rows, batchBytes)], clock)
 }
@@ -93,33 +97,40 @@ func (b *batch) moveTo(rows []uint32, clock int64) {
 	for i := range scan.BitsOf(b.decoded) {
 		b.histories[i].Shrink()
 	}
-	b.rows, b.all, b.decoded, b.failing, b.doubted = rows, 1<<len(rows)-1, 0, 0, 0
+	b.rows = rows
+	b.all = 1<<len(rows) - 1
+	b.decoded = 0
+	b.failing = 0
+	b.filterFailed = 0
 	b.setClock(clock)
 }
 
-// setClock forgets all but the contacts and their histories.
+// setClock invalidates all memoised results. Decoded histories stay.
 func (b *batch) setClock(clock int64) {
 	b.clock = clock
-	for _, number := range b.held {
+	for _, number := range b.usedHolders {
 		b.holders[number] = 0
 	}
-	b.round, b.visits, b.used, b.held = b.round+1, b.visits+1, 0, b.held[:0]
+	b.epoch = b.epoch + 1
+	b.eventEpoch = b.eventEpoch + 1
+	b.used = 0
+	b.usedHolders = b.usedHolders[:0]
 }
 
-// forgetEvents forgets what was found in the histories: the terms that were read, and the measures of events.
-func (b *batch) forgetEvents(read []reading) {
+// invalidateEvents invalidates the given terms and all measures of events, after events were added.
+func (b *batch) invalidateEvents(read []reading) {
 	for i := range read {
-		b.verdicts[read[i].term].round = 0
+		b.verdicts[read[i].term].epoch = 0
 	}
 	for _, v := range b.vectors[:b.used] {
 		if v.ofEvents {
 			v.vectorState = vectorState{ofEvents: true}
 		}
 	}
-	b.visits++
+	b.eventEpoch++
 }
 
-// decode has the histories of some contacts read.
+// decode decodes the contacts' events from the cache, unless that is done.
 func (b *batch) decode(contacts mask) {
 	for i := range scan.BitsOf(contacts &^ b.decoded) {
 		b.index.Read(b.rows[i], &b.histories[i])

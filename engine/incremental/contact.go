@@ -10,45 +10,50 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// contact is one contact of a batch, for the terms that go one by one. It is the scalar.Row of the contact, and of one of its events
-// while a filter is evaluated.
+// contact is a cursor on one contact of a batch, for terms that are evaluated row by row. It implements scalar.Row for the
+// contact, and for one of its events while a filter runs.
 type contact struct {
 	*batch
 
-	at      int // its place in the batch
+	pos     int // its index in the batch
 	history *eventcache.History
-	visit   uint64     // differs from that of every other contact, and of the same with other events
+	visit   uint64     // identifies this contact and state of its events, for memoising
 	lists   []selected // by selector
-	failed  bool       // the term at hand met an error
+	failed  bool       // the current term failed
 	id      []byte
 
-	event      eventcache.Event // that a filter is asked of
+	event      eventcache.Event // the event that a filter is being evaluated on
 	joint      *jointScratch
 	aggregator scalar.Aggregator
-	wholes     []int64
+	ints       []int64
 }
 
-// contact goes to contact i, whose history is decoded, for a new term.
+// contact moves the cursor to contact i, whose history must be decoded, and clears its failure.
 func (b *batch) contact(i int) *contact {
-	c := &b.one
-	c.at, c.history, c.visit, c.failed = i, &b.histories[i&63], b.visits*batchRows+uint64(i), false
+	c := &b.current
+	c.pos = i
+	c.history = &b.histories[i&63]
+	c.visit = b.eventEpoch*batchRows + uint64(i)
+	c.failed = false
 	return c
 }
 
-func (c *contact) row() uint32 { return c.rows[c.at] }
+func (c *contact) row() uint32 { return c.rows[c.pos] }
 
-// check notes an error, which makes the term at hand unknown.
-func (c *contact) check(err error) {
+// recordError marks the current term as failed if err is not nil.
+func (c *contact) recordError(err error) {
 	if err != nil {
-		c.failed, c.erred = true, true
+		c.failed = true
+		c.sawError = true
 	}
 }
 
-// property says for each slot where a property is among the cells of an event, or what it is instead.
+// property maps each event type's slot in the layout to the property's cell index, or to one of the negative constants
+// below.
 type property []int
 
 const (
-	lacking = -1 - iota
+	absent = -1 - iota
 	eventTime
 	eventContact
 )
@@ -71,7 +76,7 @@ func (l *linker) property(p *plan.Prop) property {
 // valueOf returns a property of one of the contact's events.
 func (c *contact) valueOf(p property, e eventcache.Event) schema.Value {
 	switch i := p[e.Slot]; i {
-	case lacking:
+	case absent:
 	case eventTime:
 		return schema.Value{Kind: schema.KindTimestamp, I: e.Time}
 	case eventContact:
@@ -84,7 +89,8 @@ func (c *contact) valueOf(p property, e eventcache.Event) schema.Value {
 	return schema.Value{}
 }
 
-// attrOf returns a stored attribute of a contact; of the hidden one of a static segment the instant of adding.
+// attrOf returns a stored attribute of a contact. The hidden attribute of a static segment is the time at which the contact
+// was added.
 func attrOf(v *storage.View, id schema.AttrID, row uint32) schema.Value {
 	if chunk, i := v.Cell(id, row); chunk != nil {
 		return chunk.Value(i)
@@ -95,7 +101,7 @@ func attrOf(v *storage.View, id schema.AttrID, row uint32) schema.Value {
 	return schema.Value{}
 }
 
-// The rest makes a contact a row of engine/scalar.
+// The methods below implement the row interfaces of package scalar.
 
 var (
 	_ scalar.HistoryRow = (*contact)(nil)

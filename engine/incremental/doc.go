@@ -1,42 +1,41 @@
-// Package incremental derives who enters and who leaves the live segments of a shard. It keeps no membership: the members are a
-// function of the shard's state, the Rules and the clock, and a transition is a difference of that function across one step. It
-// does not keep transitions (cluster/live/feed), and does not decide when the clock moves or what the rules are (cluster/node).
+// Package incremental owns the incremental maintenance of live segments: it derives which contacts of a shard enter and
+// leave them. It does not store transitions (cluster/live/feed does), or decide when the clock moves and what the rules are
+// (cluster/node does).
 //
-// # From a condition to a network
+// Membership is not materialised. It is a function of the shard's state, the [Rules] and the clock, and a transition is a
+// difference in that function across one step.
 //
-// A plan has its clock compiled in. A template (template.go) is a plan in which each instant that follows the clock is an offset
-// instead. It holds until the calendar changes the plan, as midnight does to DURING TODAY. The templates of all segments make a
-// network (network.go): each distinct term and selector stands there once, with the segments that use it, and each attribute, type
-// of event and edge lists the terms that it can change. An edge is a time after a stored instant at which a term may change
-// without a write, such as 30 days after an event.
+// # Terms
+//
+//   - A template is a segment's plan with clock-relative instants stored as offsets (template.go). It is valid until the
+//     calendar changes the plan, as midnight does for DURING TODAY.
+//   - A term is a condition without AND, OR or NOT around it. A selector is a set of event types with a filter.
+//   - The network holds all templates, with each distinct term and selector compiled once (network.go). It maps each
+//     attribute, event type and edge to the terms that depend on it.
+//   - An edge is a delay after a stored instant at which a term can change without a write, such as 30 days after an event.
+//     A crossing is one contact reaching one edge.
+//   - Boundaries are the population-wide values in a condition, such as the cutoff of the top 10 %. They are refreshed in
+//     rounds.
 //
 // # Steps
 //
-// A Tracker takes three kinds of step: the clock moves, a change is committed, the rules are replaced. It has two ways to find the
-// difference:
+// A [Tracker] takes a step when a change is committed, the clock moves, or the rules are replaced.
+//  1. It finds the contacts that the write touches (touch.go) or that cross an edge (due.go).
+//  2. In batches of 64 contacts, it evaluates the affected terms before and after (step.go). Events come from package
+//     eventcache.
+//  3. It tests only the segments in which a term changed (finder.go), attribute terms first (formula.go).
+//  4. The recorder adds causes and due times (record.go, duetime.go). It holds back transitions of contacts that a load or
+//     merge is still writing, and those that depend on stale boundaries.
+//  5. If segments depend on another segment's history, its transitions go to a membership log and may cause more in the same
+//     step (term_history.go, seed.go).
 //
-//   - By rows (step.go). The contacts that a write touches (touch.go) or that pass an edge (due.go, passing.go) go in batches of
-//     up to 64 (batch.go). The terms that may change are evaluated before and after, each for the whole batch. Only segments
-//     with a term that did change are tested (finder.go), their attributes first (formula.go). Events come from
-//     engine/incremental/internal/eventcache.
-//   - By a sweep (sweep.go). engine/exec/eval evaluates a segment over whole chunks before and after. That is the way where a template
-//     changes, or where the clock leaps.
+// If a template changes or too many contacts cross edges, a sweep replaces steps 1 to 3: package eval evaluates whole chunks
+// before and after (sweep.go). A [Lookup] evaluates the network for one contact, outside any step.
 //
-// # From a step to the record
+// # Invariants
 //
-// What a step derives passes a recorder (record.go), which gives it its cause. Transitions of a contact that a load or a merge is
-// still writing, and those that rest on old boundaries, wait in engine/incremental/internal/held. Those that time has brought get the
-// instant at which they came true (date.go). Where segments ask for the history of a segment (term_history.go), its transitions go
-// into a membership log and lead to more in the same step; seed.go brings the history from before that log.
-//
-// # One contact
-//
-// A Lookup (lookup.go) asks a network for the segments of one contact, outside of any step. Its templates follow the clock to the
-// millisecond, and it reads the contact's events from the tiles.
-//
-// # Replicas agree
-//
-// Both ways give transitions in the order of rows, and of segments within a row. Everything that a Tracker holds beside its clock
-// and its State is a cache. A replica that began from an image therefore derives what one did that has run all along.
-// A step cannot fail: a contact for whom a term does (failure.go) stays what it was (undecided.go).
+//   - Batches and sweeps both emit transitions ordered by row, and then by segment.
+//   - Everything in a Tracker except its clock and [State] is a cache. So a replica that was restored from an image derives
+//     the same transitions as one that never stopped.
+//   - A step cannot fail. If a term fails for a contact (failure.go), the contact keeps its membership (undecided.go).
 package incremental

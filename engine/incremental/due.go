@@ -12,28 +12,28 @@ import (
 )
 
 const (
-	// horizon is how far ahead a chunk is searched for contacts that pass an edge, ms.
+	// horizon is how far ahead a chunk is searched for contacts that cross an edge, ms.
 	horizon = 300_000
-	// shifts is in how many turns the chunks of a shard are searched, so that no write waits for all of them.
-	shifts = 8
-	// maxDue bounds how many pass an edge in one chunk and step. Where they are more, a sweep is quicker than they would be one by one.
+	// searchPhases staggers the searches of a shard's chunks, so that no write waits for all of them.
+	searchPhases = 8
+	// maxDue limits the crossings in one chunk and step. Above it a sweep is faster.
 	maxDue = 2 * schema.ChunkRows
 )
 
-// passing is a contact that passes an edge.
-type passing struct {
+// crossing records that a contact reaches an edge at a given clock.
+type crossing struct {
 	at   int64
 	row  uint32
 	edge int32
 }
 
-// queue has all that are about to pass an edge in one chunk.
+// queue holds the upcoming crossings of one chunk.
 type queue struct {
-	lanes []lane // by band
-	due   int64  // the earliest of theirs, which every write asks for
+	timerLists []timerList // by band
+	due        int64       // the earliest due time of the lists; cached because every write reads it
 }
 
-// schedule knows when the contacts of a shard pass edges.
+// schedule is the timer queue of a shard: it knows when contacts cross edges.
 type schedule struct {
 	view   *storage.View
 	logs   membership.Logs
@@ -44,23 +44,25 @@ type schedule struct {
 	stack  scan.Stack
 }
 
-// use goes over to other edges at a clock. Only the bands that differ are searched for: a write would wait for a search of all.
-func (s *schedule) use(edges []edge, clock int64) {
+// setEdges switches to other edges. It keeps the lists of unchanged bands, because searching for all would stall writes.
+func (s *schedule) setEdges(edges []edge, clock int64) {
 	if slices.Equal(s.edges, edges) {
 		return
 	}
 	old := s.bands
-	s.edges, s.bands = edges, bandsOf(edges)
-	places := make([]int, len(s.bands))
+	s.edges = edges
+	s.bands = bandsOf(edges)
+	oldIndexes := make([]int, len(s.bands))
 	for i := range s.bands {
-		places[i] = slices.IndexFunc(old, s.bands[i].equal)
+		oldIndexes[i] = slices.IndexFunc(old, s.bands[i].equal)
 	}
 	for chunk := range s.queues {
-		q, known := &s.queues[chunk], s.queues[chunk].lanes
-		*q = queue{lanes: make([]lane, len(s.bands))}
-		for i, place := range places {
-			if place >= 0 {
-				q.lanes[i] = known[place]
+		q := &s.queues[chunk]
+		known := s.queues[chunk].timerLists
+		*q = queue{timerLists: make([]timerList, len(s.bands))}
+		for i, pos := range oldIndexes {
+			if pos >= 0 {
+				q.timerLists[i] = known[pos]
 			}
 		}
 		s.extend(chunk, clock, clock)
@@ -69,7 +71,7 @@ func (s *schedule) use(edges []edge, clock int64) {
 
 func (s *schedule) queue(chunk int) *queue {
 	for chunk >= len(s.queues) {
-		s.queues = append(s.queues, queue{lanes: make([]lane, len(s.bands))})
+		s.queues = append(s.queues, queue{timerLists: make([]timerList, len(s.bands))})
 	}
 	return &s.queues[chunk]
 }
@@ -83,25 +85,29 @@ func (s *schedule) next() int64 {
 	return next
 }
 
-// take calls f with those of a chunk who pass an edge as the clock moves, forward or back, in no order. Some may have passed it only
-// with an instant that they no longer have. It returns false instead if, without these, they are too many.
-func (s *schedule) take(chunk int, from, to int64, f func(passing)) bool {
+// take calls f, in no order, for the crossings in a chunk as the clock moves forward or back. Some may stem from values that
+// were overwritten since. If the real ones exceed maxDue, it returns false without calling f.
+func (s *schedule) take(chunk int, from, to int64, f func(crossing)) bool {
 	q := s.queue(chunk)
 	if from < to && (to < q.due || to-from <= 2*horizon && s.takeListed(chunk, from, to, f)) {
 		return true
 	}
-	clear(q.lanes)
+
+	// The lists cannot serve a long, backward or crowded step. Rebuild them, and search the stored data.
+	clear(q.timerLists)
 	s.extend(chunk, to, to)
 	return s.takeSearched(chunk, min(from, to), max(from, to), f)
 }
 
-// takeListed is take for a short step forward.
-func (s *schedule) takeListed(chunk int, from, to int64, f func(passing)) bool {
+// takeListed serves a short forward step from the timer lists.
+func (s *schedule) takeListed(chunk int, from, to int64, f func(crossing)) bool {
 	s.extend(chunk, from, to)
-	q, runs, n := s.queue(chunk), s.runs[:0], 0
+	q := s.queue(chunk)
+	runs := s.runs[:0]
+	n := 0
 	q.due = never
-	for i := range q.lanes {
-		l := &q.lanes[i]
+	for i := range q.timerLists {
+		l := &q.timerLists[i]
 		if l.first <= to {
 			runs = l.take(runs, &s.bands[i], from, to)
 		}
@@ -112,7 +118,7 @@ func (s *schedule) takeListed(chunk int, from, to int64, f func(passing)) bool {
 	}
 	for i := 0; i < len(runs) && n <= maxDue; i++ {
 		for _, e := range runs[i].entries {
-			f(passing{e.at() + runs[i].later, uint32(chunk<<16) | uint32(uint16(e)), runs[i].edge})
+			f(crossing{e.at() + runs[i].delay, uint32(chunk<<16) | uint32(uint16(e)), runs[i].edge})
 		}
 	}
 	clear(runs)
@@ -120,10 +126,10 @@ func (s *schedule) takeListed(chunk int, from, to int64, f func(passing)) bool {
 	return n <= maxDue
 }
 
-// takeSearched is take without the lanes, for a span of any length.
-func (s *schedule) takeSearched(chunk int, after, until int64, f func(passing)) bool {
-	var all []passing
-	s.each(chunk, after, until, func(p passing) bool {
+// takeSearched serves a step of any length by searching the stored data.
+func (s *schedule) takeSearched(chunk int, after, until int64, f func(crossing)) bool {
+	var all []crossing
+	s.each(chunk, after, until, func(p crossing) bool {
 		if len(all) <= maxDue {
 			all = append(all, p)
 		}
@@ -138,28 +144,31 @@ func (s *schedule) takeSearched(chunk int, after, until int64, f func(passing)) 
 	return true
 }
 
-// each calls f with those of a chunk who pass an edge after one instant and up to another. It goes to no other edge once f is false.
-func (s *schedule) each(chunk int, after, until int64, f func(passing) bool) {
+// each calls f for the crossings of a chunk in (after, until]. Once f returns false, it stops after the current edge.
+func (s *schedule) each(chunk int, after, until int64, f func(crossing) bool) {
 	for i, more := 0, true; i < len(s.edges) && more; i++ {
 		e := s.edges[i]
 		s.search(chunk, e.source, scan.Span{Lo: after + 1 - e.after, Hi: until - e.after}, func(row int, instant int64) {
-			more = f(passing{instant + e.after, uint32(chunk<<16 | row), int32(i)})
+			more = f(crossing{instant + e.after, uint32(chunk<<16 | row), int32(i)})
 		})
 	}
 }
 
-// extend has the lanes of a chunk, at one clock, reach beyond another. It searches only for what they do not list yet.
+// extend fills a chunk's timer lists to cover the time up to at least to. It searches only the range that they do not cover
+// yet.
 func (s *schedule) extend(chunk int, clock, to int64) {
 	q := s.queue(chunk)
 	q.due = never
-	for i := range q.lanes {
-		l, b := &q.lanes[i], &s.bands[i]
+	for i := range q.timerLists {
+		l := &q.timerLists[i]
+		b := &s.bands[i]
 		if l.until < to {
 			listed := l.until
 			if listed == 0 {
-				listed, l.first = clock-b.width(), never
+				listed = clock - b.width()
+				l.first = never
 			}
-			l.until = to + horizon - (to+int64(chunk%shifts*horizon/shifts))%horizon
+			l.until = to + horizon - (to+int64(chunk%searchPhases*horizon/searchPhases))%horizon
 			s.search(chunk, b.source, scan.Span{Lo: listed + 1 - b.after, Hi: l.until - b.after}, func(row int, instant int64) {
 				l.add(b, row, instant, clock)
 			})
@@ -168,7 +177,7 @@ func (s *schedule) extend(chunk int, clock, to int64) {
 	}
 }
 
-// search calls found with the instants of a source that lie in a span.
+// search calls found with the instants of a source that are in a span.
 func (s *schedule) search(chunk int, src source, span scan.Span, found func(row int, instant int64)) {
 	inside := func(row int, instant int64) {
 		if span.Lo <= instant && instant <= span.Hi {
@@ -180,8 +189,8 @@ func (s *schedule) search(chunk int, src source, span scan.Span, found func(row 
 	} else if t := s.view.Tile(src.event, chunk); t != nil {
 		s.searchTile(t, src.prop, span, inside)
 	} else if c := s.view.AttrChunk(src.attr, chunk); c.Sparse() {
-		for row, place := range c.Each() {
-			inside(row, c.Values().Int(place))
+		for row, pos := range c.Each() {
+			inside(row, c.Values().Int(pos))
 		}
 	} else if c.Values() != nil {
 		s.searchColumn(c.Values(), span, inside)
@@ -203,7 +212,7 @@ func (s *schedule) searchColumn(c *column.Chunk, span scan.Span, found func(i in
 	}
 }
 
-// searchTile calls found with the values of a property in a span, and with some beside it.
+// searchTile calls found with the values of a property in a span, and possibly a few just outside it.
 func (s *schedule) searchTile(t *tile.Tile, prop schema.PropID, span scan.Span, found func(row int, instant int64)) {
 	if prop != schema.PropTime {
 		for _, b := range t.Blocks() {
@@ -227,24 +236,27 @@ func (s *schedule) searchTile(t *tile.Tile, prop schema.PropID, span scan.Span, 
 	}
 }
 
-// follow adds what a committed change brings.
+// follow schedules the crossings that result from a committed change.
 func (s *schedule) follow(e *storage.Effects, clock int64) {
 	for from := 0; from < len(s.bands); {
-		src, to := s.bands[from].source, from+1
+		// Bands are sorted by source, so each source's new values are read once.
+		src := s.bands[from].source
+		to := from + 1
 		for to < len(s.bands) && s.bands[to].source == src {
 			to++
 		}
 		forget := func(row uint32) {
 			q := s.queue(int(row >> 16))
-			clear(q.lanes[from:to])
+			clear(q.timerLists[from:to])
 			q.due = 0
 		}
 		add := func(row uint32, instant int64) {
 			q := s.queue(int(row >> 16))
 			for i := from; i < to; i++ {
-				l := &q.lanes[i]
+				l := &q.timerLists[i]
 				l.add(&s.bands[i], int(row&0xffff), instant, clock)
-				if q.due = min(q.due, l.due()); src.event == 0 && len(l.entries)+len(l.fresh) > maxDue { // most were overwritten
+				q.due = min(q.due, l.due())
+				if src.event == 0 && len(l.entries)+len(l.unsorted) > maxDue { // most entries are stale, so rebuild the list
 					forget(row)
 				}
 			}
@@ -286,7 +298,7 @@ func (s *schedule) followEvents(e *storage.Effects, src source, add func(row uin
 		}
 	}
 	for _, edited := range e.Edited {
-		if edited.Event != src.event || src.prop == schema.PropTime { // an edit brings no time that was not there
+		if edited.Event != src.event || src.prop == schema.PropTime { // an edit cannot change an event's time
 			continue
 		}
 		for _, row := range edited.Rows {
@@ -295,13 +307,13 @@ func (s *schedule) followEvents(e *storage.Effects, src source, add func(row uin
 	}
 }
 
-// followHistory adds what a transition brings that is in a segment's log now.
+// followHistory schedules the crossings that result from a new entry in a segment's membership log.
 func (s *schedule) followHistory(id schema.SegmentID, row uint32, stamp, clock int64) {
 	q := s.queue(int(row >> 16))
 	for i := range s.bands {
 		if segmentOfEvent(s.bands[i].event) == id {
-			q.lanes[i].add(&s.bands[i], int(row&0xffff), stamp, clock)
-			q.due = min(q.due, q.lanes[i].due())
+			q.timerLists[i].add(&s.bands[i], int(row&0xffff), stamp, clock)
+			q.due = min(q.due, q.timerLists[i].due())
 		}
 	}
 }

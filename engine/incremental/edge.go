@@ -11,14 +11,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// source is where values are stored: an attribute, or a property of a type of events, which may be their time.
+// source identifies a stored column: an attribute, or an event type's property or time.
 type source struct {
 	attr  schema.AttrID
 	event schema.EventID
 	prop  schema.PropID
 }
 
-// edge says that a term may change for a contact when the clock reaches one of its instants plus after, ms.
+// edge is a point at which a term may change: when the clock reaches a contact's value of source, plus after ms.
 type edge struct {
 	source
 	after int64
@@ -37,14 +37,14 @@ func edgesOf(term plan.Expr, add func(edge)) {
 	}
 	plan.Walk(term, func(x plan.Expr) {
 		plan.Selections(x, func(s *plan.Selector, w *plan.Window) {
-			if moving(w.From) {
+			if followsClock(w.From) {
 				ofEvents(s, origin-w.From+1)
 			}
-			if moving(w.To) {
+			if followsClock(w.To) {
 				ofEvents(s, origin-w.To)
 			}
 			for e, from := range s.Keep {
-				if moving(from) {
+				if followsClock(from) {
 					add(edge{source{event: e, prop: schema.PropTime}, origin - from + 1})
 				}
 			}
@@ -55,7 +55,7 @@ func edgesOf(term plan.Expr, add func(edge)) {
 		case *plan.Sequence:
 			sequenceEdges(x, ofEvents)
 		case *plan.Cmp:
-			edges, _ := crossings(x)
+			edges, _ := comparisonEdges(x)
 			for _, e := range edges {
 				add(e)
 			}
@@ -63,14 +63,16 @@ func edgesOf(term plan.Expr, add func(edge)) {
 	})
 }
 
-// sequenceEdges adds where events begin to count, and where the time of a last THEN NOT runs out.
+// sequenceEdges adds the edges at which events start to count, and at which a trailing THEN NOT times out.
 func sequenceEdges(x *plan.Sequence, add func(*plan.Selector, int64)) {
-	if !moving(x.Clock) {
+	if !followsClock(x.Clock) {
 		return
 	}
-	lag, last := origin-x.Clock, 0
+	lag := origin - x.Clock
+	last := 0
 	for i, s := range x.Steps {
-		if add(s.Sel, lag); !s.Not {
+		add(s.Sel, lag)
+		if !s.Not {
 			last = i
 		}
 	}
@@ -84,7 +86,8 @@ func sequenceEdges(x *plan.Sequence, add func(*plan.Selector, int64)) {
 	}
 }
 
-// lengthsOf returns the lengths that some months may have, ms: four days around the mean, and what summer times shift.
+// lengthsOf returns the possible lengths of a number of months in ms: within four days of the mean, with any daylight saving
+// shift.
 func lengthsOf(months int) (all []int64) {
 	if months == 0 {
 		return []int64{0}
@@ -99,19 +102,19 @@ func lengthsOf(months int) (all []int64) {
 	return all
 }
 
-// line is a value that an instant or a duration may have: clock · the clock + stored · an instant of the source + fixed.
-type line struct {
+// linearForm is one possible value of a time expression: clock × the current clock + stored × a value of source + fixed.
+type linearForm struct {
 	source
 	clock, stored, fixed int64
 }
 
-// maxLines bounds the values that one comparison may have, and so its edges.
-const maxLines = 512
+// maxForms limits the linear forms of one comparison, and so its edges.
+const maxForms = 512
 
-// crossings returns the edges of a comparison. ok is false if it has none that could be told, as recency(x) > 2 * gap(x).
-func crossings(x *plan.Cmp) (edges []edge, ok bool) {
-	lines, ok := sumOf(x.X, x.Y, -1)
-	for _, l := range lines {
+// comparisonEdges solves a comparison for the clock. ok is false if it cannot, as for recency(x) > 2 * gap(x).
+func comparisonEdges(x *plan.Cmp) (edges []edge, ok bool) {
+	forms, ok := sumOf(x.X, x.Y, -1)
+	for _, l := range forms {
 		if l.clock == 0 {
 			continue
 		}
@@ -121,68 +124,68 @@ func crossings(x *plan.Cmp) (edges []edge, ok bool) {
 		// The sides are equal at this edge. The comparison changes there, a ms later, or at both.
 		equal := edge{l.source, -l.fixed * l.clock}
 		both := x.Op == plan.Eq || x.Op == plan.Ne
-		there := (x.Op == plan.Ge || x.Op == plan.Lt) == (l.clock > 0)
-		if both || there {
+		changesAtEquality := (x.Op == plan.Ge || x.Op == plan.Lt) == (l.clock > 0)
+		if both || changesAtEquality {
 			edges = append(edges, equal)
 		}
-		if both || !there {
+		if both || !changesAtEquality {
 			edges = append(edges, edge{l.source, equal.after + 1})
 		}
 	}
 	return edges, ok
 }
 
-// sumOf returns the lines of x + sign · y.
-func sumOf(x, y plan.Expr, sign int64) ([]line, bool) {
-	xs, ok := linesOf(x)
-	ys, ok2 := linesOf(y)
+// sumOf returns the linear forms of x + sign × y.
+func sumOf(x, y plan.Expr, sign int64) ([]linearForm, bool) {
+	xs, ok := linearForms(x)
+	ys, ok2 := linearForms(y)
 	if !ok || !ok2 {
 		return nil, false
 	}
 	return combine(xs, ys, sign)
 }
 
-func combine(xs, ys []line, sign int64) (out []line, ok bool) {
+func combine(xs, ys []linearForm, sign int64) (out []linearForm, ok bool) {
 	for _, a := range xs {
 		for _, b := range ys {
-			if a.stored != 0 && b.stored != 0 || len(out) == maxLines {
+			if a.stored != 0 && b.stored != 0 || len(out) == maxForms {
 				return nil, false
 			}
-			out = append(out, line{cmp.Or(a.source, b.source), a.clock + sign*b.clock, a.stored + sign*b.stored, a.fixed + sign*b.fixed})
+			out = append(out, linearForm{cmp.Or(a.source, b.source), a.clock + sign*b.clock, a.stored + sign*b.stored, a.fixed + sign*b.fixed})
 		}
 	}
 	return out, true
 }
 
-// linesOf returns the values that an expression may have, if it is a sum of the clock, one stored instant and constants.
-func linesOf(x plan.Expr) ([]line, bool) {
-	if lines := constantLines(x); lines != nil {
-		return lines, true
+// linearForms returns the values that an expression may have, if it is a sum of the clock, one stored instant and constants.
+func linearForms(x plan.Expr) ([]linearForm, bool) {
+	if forms := constantForms(x); forms != nil {
+		return forms, true
 	}
 	if t := x.Type(); !isTime(t.Kind) || t.Quotient {
 		return nil, false
 	}
 	switch x := x.(type) {
 	case *plan.Const:
-		if moving(x.Value.I) {
-			return []line{{clock: 1, fixed: x.Value.I - origin}}, true
+		if followsClock(x.Value.I) {
+			return []linearForm{{clock: 1, fixed: x.Value.I - origin}}, true
 		}
-		return []line{{fixed: x.Value.I}}, moving(origin + x.Value.I)
+		return []linearForm{{fixed: x.Value.I}}, followsClock(origin + x.Value.I)
 	case *plan.Attr:
 		if x.ID == clockAttr {
-			return []line{{clock: 1}}, true
+			return []linearForm{{clock: 1}}, true
 		}
-		return []line{{source: source{attr: x.ID}, stored: 1}}, true
+		return []linearForm{{source: source{attr: x.ID}, stored: 1}}, true
 	case *plan.Prop:
-		return propLines(x), true
+		return propertyForms(x), true
 	case *plan.StepProp:
-		return propLines(x.Prop), true
+		return propertyForms(x.Prop), true
 	case *plan.Agg:
 		if x.Fn == plan.AggRecency {
-			return combine([]line{{clock: 1}}, propLines(x.LastTime().Prop), -1)
+			return combine([]linearForm{{clock: 1}}, propertyForms(x.LastTime().Prop), -1)
 		}
 		if x.Prop != nil && x.Fn != plan.AggSum && x.Fn != plan.AggAvg { // the others choose one of the values
-			return propLines(x.Prop), true
+			return propertyForms(x.Prop), true
 		}
 	case *plan.Arith:
 		if x.Op == plan.Add {
@@ -192,35 +195,35 @@ func linesOf(x plan.Expr) ([]line, bool) {
 			return sumOf(x.X, x.Y, -1)
 		}
 	case *plan.AddCalendar:
-		return monthLines(x)
+		return monthForms(x)
 	case *plan.Case:
 		values := []plan.Expr{x.Else}
 		for _, when := range x.Whens {
 			values = append(values, when.Then)
 		}
-		return anyLines(values)
+		return unionOfForms(values)
 	case *plan.Call:
 		if x.Fn == plan.FnCoalesce || x.Fn == plan.FnLeast || x.Fn == plan.FnGreatest {
-			return anyLines(x.Args)
+			return unionOfForms(x.Args)
 		}
 	}
 	return nil, false
 }
 
-// constantLines returns the lines of a duration that is calculated from fixed constants, such as twice the median of a population;
-// nil of anything else. It may be a quotient, which lies between whole ms.
-func constantLines(x plan.Expr) []line {
+// constantForms returns the forms of a duration computed from fixed constants, such as twice a population's median, or nil
+// for other expressions. The value may be fractional, so the neighbouring milliseconds are included.
+func constantForms(x plan.Expr) []linearForm {
 	if _, ok := x.(*plan.Arith); !ok || x.Type().Kind != schema.KindDuration || !isFixed(x) {
 		return nil
 	}
 	v, ok := valueOf(x, scalar.Env{})
-	if !ok || !moving(origin+v.I) {
+	if !ok || !followsClock(origin+v.I) {
 		return nil
 	}
-	return []line{{fixed: v.I - 1}, {fixed: v.I}, {fixed: v.I + 1}}
+	return []linearForm{{fixed: v.I - 1}, {fixed: v.I}, {fixed: v.I + 1}}
 }
 
-// isFixed says whether an expression is arithmetic on constants that need neither clock nor zone.
+// isFixed reports whether an expression is arithmetic on constants that need neither clock nor zone.
 func isFixed(x plan.Expr) bool {
 	if a, ok := x.(*plan.Arith); ok {
 		return isFixed(a.X) && isFixed(a.Y)
@@ -229,67 +232,68 @@ func isFixed(x plan.Expr) bool {
 	return c != nil && !moves && c.Value.Kind != schema.KindDate
 }
 
-func propLines(p *plan.Prop) (out []line) {
+func propertyForms(p *plan.Prop) (out []linearForm) {
 	for _, e := range slices.Sorted(maps.Keys(p.ByEvent)) {
-		out = append(out, line{source: source{event: e, prop: p.ByEvent[e]}, stored: 1})
+		out = append(out, linearForm{source: source{event: e, prop: p.ByEvent[e]}, stored: 1})
 	}
 	return out
 }
 
-func monthLines(x *plan.AddCalendar) ([]line, bool) {
-	from, ok := linesOf(x.X)
-	if !ok || slices.ContainsFunc(from, func(l line) bool { return l.clock != 0 }) {
+func monthForms(x *plan.AddCalendar) ([]linearForm, bool) {
+	from, ok := linearForms(x.X)
+	if !ok || slices.ContainsFunc(from, func(l linearForm) bool { return l.clock != 0 }) {
 		return nil, false
 	}
-	var lengths []line
+	var lengths []linearForm
 	for _, ms := range lengthsOf(x.Months) {
-		lengths = append(lengths, line{fixed: ms})
+		lengths = append(lengths, linearForm{fixed: ms})
 	}
 	return combine(from, lengths, 1)
 }
 
-func anyLines(xs []plan.Expr) (out []line, ok bool) {
+func unionOfForms(xs []plan.Expr) (out []linearForm, ok bool) {
 	for _, x := range xs {
-		more, ok := linesOf(x)
-		if out = append(out, more...); !ok || len(out) > maxLines {
+		more, ok := linearForms(x)
+		out = append(out, more...)
+		if !ok || len(out) > maxForms {
 			return nil, false
 		}
 	}
 	return out, true
 }
 
-// freezer stops the clock wherever no edge could say when a term changes. It is the instant at which the clock stands there: that
-// of the segment's last refresh. Each refresh is a new template then.
+// freezer replaces the clock by a fixed instant, the segment's last refresh, wherever no edge can predict a term's changes.
+// Each refresh then gives a new template.
 type freezer int64
 
-// visit freezes an expression; told says that it is a part of a comparison that has its edges.
-func (f freezer) visit(x *plan.Expr, told bool) {
-	told = told && isTime((*x).Type().Kind) // the condition of a CASE is no part of the sum
-	if c, ok := movingConst(*x); ok && !told {
-		*x = plan.IntConst(c.Value.Kind, at(c.Value.I, int64(f)))
+// visit freezes an expression. hasEdges is set inside a comparison that has edges, where the clock can keep moving.
+func (f freezer) visit(x *plan.Expr, hasEdges bool) {
+	hasEdges = hasEdges && isTime((*x).Type().Kind) // the condition of a CASE is no part of the sum
+	if c, ok := movingConst(*x); ok && !hasEdges {
+		*x = plan.IntConst(c.Value.Kind, resolve(c.Value.I, int64(f)))
 	}
 	switch e := (*x).(type) {
 	case *plan.Cmp:
-		_, told = crossings(e)
-		// A side may stand in another comparison too, as that of BETWEEN does, which is frozen or not for itself.
-		e.X, e.Y = ownSum(e.X), ownSum(e.Y)
+		_, hasEdges = comparisonEdges(e)
+		// An operand may be shared with another comparison, as in BETWEEN, which is frozen independently.
+		e.X, e.Y = cloneSum(e.X), cloneSum(e.Y)
 	case *plan.In:
 		for i := 0; e.List == 0 && i < len(e.Values); i++ {
 			if v := &e.Values[i]; isTime(v.Kind) {
-				v.I = at(v.I, int64(f))
+				v.I = resolve(v.I, int64(f))
 			}
 		}
 	case *plan.Agg:
-		if e.Fn == plan.AggRecency && !told {
+		if e.Fn == plan.AggRecency && !hasEdges {
 			*x = f.recency(e)
 		}
-		told = false
+		hasEdges = false
 	}
-	plan.Parts(*x, func(part *plan.Expr) { f.visit(part, told) })
+	plan.Parts(*x, func(part *plan.Expr) { f.visit(part, hasEdges) })
 }
 
-// ownSum copies the nodes of an expression through which linesOf goes.
-func ownSum(x plan.Expr) plan.Expr {
+// cloneSum copies the nodes of an expression that linearForms traverses.
+func cloneSum(x plan.Expr) plan.Expr {
 	switch e := x.(type) {
 	case *plan.Arith:
 		x = new(*e)
@@ -300,14 +304,14 @@ func ownSum(x plan.Expr) plan.Expr {
 	default:
 		return x
 	}
-	plan.Parts(x, func(part *plan.Expr) { *part = ownSum(*part) })
+	plan.Parts(x, func(part *plan.Expr) { *part = cloneSum(*part) })
 	return x
 }
 
-// recency is counted up to the frozen clock, and is 0 of events since. Under AS OF a later instant, the binder adds the
-// time up to there, so the least value is that much below 0.
+// recency rewrites recency() to count up to the frozen clock, and to be 0 for later events. Under a future AS OF the binder
+// adds the remaining time, so the minimum is that much below 0.
 func (f freezer) recency(a *plan.Agg) plan.Expr {
-	least := min(0, int64(f)-at(a.Window.To, int64(f)))
+	least := min(0, int64(f)-resolve(a.Window.To, int64(f)))
 	since := &plan.Arith{Op: plan.Sub, X: plan.IntConst(schema.KindTimestamp, int64(f)), Y: a.LastTime(), T: a.T}
 	return &plan.Call{Fn: plan.FnGreatest, Args: []plan.Expr{since, plan.IntConst(schema.KindDuration, least)}, T: a.T}
 }

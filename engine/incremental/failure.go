@@ -9,10 +9,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A term fails for a contact where it would end a statement with an error, or costs too much. In the first derivation it is unknown
-// then. From DerivationOfCauses on it has no value at all, and undecided.go says what follows for the segments that have it.
+// A term fails for a contact if it would raise an error in a statement, or exceeds its budget. In derivation version 1 it is
+// then unknown. Since DerivationOfCauses it has no value at all; undecided.go describes the effect on segments.
 
-// mayFail says whether some term of a condition may fail.
+// mayFail reports whether some term of a condition may fail.
 func mayFail(cond plan.Expr) (may bool) {
 	plan.Walk(cond, func(x plan.Expr) {
 		switch x := x.(type) {
@@ -28,70 +28,75 @@ func mayFail(cond plan.Expr) (may bool) {
 	return may
 }
 
-// fail says that a term has failed for some contacts.
+// fail records that a term has failed for the given contacts.
 func (b *batch) fail(v *verdict, contacts mask) {
-	if contacts != 0 && b.net.keeps {
+	if contacts != 0 && b.net.holdsOnError {
 		v.is[0], v.is[1] = v.is[0]&^contacts, v.is[1]&^contacts
-		v.failed, b.failing = v.failed|contacts, b.failing|contacts
+		v.failed = v.failed | contacts
+		b.failing = b.failing | contacts
 	}
 }
 
-// filter compiles a test of an event. Where it fails, and what else it says of the event does not settle the matter, the contact is
-// in doubt, and the event passes only in a batch that is hopeful.
+// filter compiles an event filter. If part of it fails and the rest does not decide the result, the contact is marked in
+// filterFailed, and the event matches only in an optimistic batch.
 func (l *linker) filter(x plan.Expr) test {
-	whole, env := l.scalar(x), l.env
-	if !l.keeps {
+	whole := l.scalar(x)
+	env := l.env
+	if !l.holdsOnError {
 		return whole
 	}
-	byParts := sync.OnceValue(func() guess { return (&linker{env: env}).guess(x, scalar.True) })
+	byParts := sync.OnceValue(func() boundedTest { return (&linker{env: env}).boundedTest(x, scalar.True) })
 	return func(c *contact) scalar.Tri {
 		t := whole(c)
 		if !c.failed {
 			return t
 		}
-		passes := byParts()(c, c.hopeful)
-		if passes != byParts()(c, !c.hopeful) {
-			c.doubted, c.doubts = c.doubted|1<<c.at, c.doubts+1
+		passes := byParts()(c, c.optimistic)
+		if passes != byParts()(c, !c.optimistic) {
+			c.filterFailed = c.filterFailed | 1<<c.pos
+			c.filterErrors = c.filterErrors + 1
 		}
 		c.failed = false
 		return scalar.Truth(passes)
 	}
 }
 
-// guess says whether a condition has a value for sure, or if hopeful, whether it may have it.
-type guess func(c *contact, hopeful bool) bool
+// boundedTest evaluates a condition whose parts may fail. It reports whether the condition certainly has the wanted value
+// or, if optimistic, possibly has it.
+type boundedTest func(c *contact, optimistic bool) bool
 
-func (l *linker) guess(x plan.Expr, want scalar.Tri) guess {
+func (l *linker) boundedTest(x plan.Expr, want scalar.Tri) boundedTest {
 	switch x := x.(type) {
 	case *plan.Not:
-		return l.guess(x.X, want.Not())
+		return l.boundedTest(x.X, want.Not())
 	case *plan.IsTrue:
-		isTrue, turned := l.guess(x.X, scalar.True), want != scalar.True
-		return func(c *contact, hopeful bool) bool { return isTrue(c, hopeful != turned) != turned }
+		isTrue := l.boundedTest(x.X, scalar.True)
+		negated := want != scalar.True
+		return func(c *contact, optimistic bool) bool { return isTrue(c, optimistic != negated) != negated }
 	case *plan.And:
-		return l.guessAmong(x.Terms, want, want == scalar.True)
+		return l.boundedJunction(x.Terms, want, want == scalar.True)
 	case *plan.Or:
-		return l.guessAmong(x.Terms, want, want == scalar.False)
+		return l.boundedJunction(x.Terms, want, want == scalar.False)
 	}
 	t := l.scalar(x)
-	return func(c *contact, hopeful bool) bool {
+	return func(c *contact, optimistic bool) bool {
 		c.failed = false
 		if value := t(c); !c.failed {
 			return value == want
 		}
-		return hopeful
+		return optimistic
 	}
 }
 
-// guessAmong is guess where all terms must have the value, or else one of them.
-func (l *linker) guessAmong(terms []plan.Expr, want scalar.Tri, all bool) guess {
-	var guesses []guess
+// boundedJunction combines the tests of terms: all must have the wanted value, or else any one.
+func (l *linker) boundedJunction(terms []plan.Expr, want scalar.Tri, all bool) boundedTest {
+	var tests []boundedTest
 	for _, x := range terms {
-		guesses = append(guesses, l.guess(x, want))
+		tests = append(tests, l.boundedTest(x, want))
 	}
-	return func(c *contact, hopeful bool) bool {
-		for _, g := range guesses {
-			if g(c, hopeful) != all {
+	return func(c *contact, optimistic bool) bool {
+		for _, g := range tests {
+			if g(c, optimistic) != all {
 				return !all
 			}
 		}
@@ -99,12 +104,14 @@ func (l *linker) guessAmong(terms []plan.Expr, want scalar.Tri, all bool) guess 
 	}
 }
 
-// reconsider evaluates a term again for contacts in doubt, with the events whose filters fail. It fails where that makes a difference.
-// So such an event does not count while it lies outside of the window, or others have decided the term.
+// reconsider evaluates a term again optimistically, and fails it for the contacts whose result differs. So an event whose
+// filter fails is harmless if it is outside the window, or other events decide the term.
 func (b *batch) reconsider(term int32, contacts mask, v *verdict) {
 	other := b.batch()
 	defer other.release()
 	other.moveTo(b.rows, b.clock)
+
+	// Lend the decoded histories to the second batch, instead of decoding them again.
 	swap := func() {
 		for i := range scan.BitsOf(contacts) {
 			b.histories[i], other.histories[i] = other.histories[i], b.histories[i]
@@ -112,9 +119,10 @@ func (b *batch) reconsider(term int32, contacts mask, v *verdict) {
 	}
 	b.decode(contacts)
 	swap()
-	other.hopeful, other.decoded = true, contacts
+	other.optimistic = true
+	other.decoded = contacts
 	w := other.verdict(term, contacts)
 	b.fail(v, contacts&(w.failed|(w.is[0]^v.is[0])|(w.is[1]^v.is[1])))
 	swap()
-	other.hopeful = false
+	other.optimistic = false
 }

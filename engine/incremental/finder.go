@@ -9,25 +9,26 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// finder leads from the inputs that were touched for the contacts of a batch to their moves. Between uses its masks are zero.
+// finder propagates changes through the network for one batch: from touched inputs to terms, to segments, to transitions.
+// Its masks are zero between uses.
 type finder struct {
-	touched   []mask   // by input
-	inputs    []int32  // that were touched
-	crossed   []mask   // by term: for whom it is touched by itself
-	terms     []int32  // that are
-	suspected []mask   // by place of a segment: for whom one of its terms has changed
-	suspects  []uint64 // bits of the places that have somebody
-	moves     [batchRows][]transition.Move
+	touched       []mask   // by input
+	inputs        []int32  // the non-zero entries of touched
+	crossed       []mask   // by term: the contacts that crossed one of its edges
+	terms         []int32  // the non-zero entries of crossed
+	dirty         []mask   // by segment index: the contacts for which a term changed
+	dirtySegments []uint64 // a bitmap of the non-zero entries of dirty
+	moves         [batchRows][]transition.Move
 }
 
 func newFinder(n *network) finder {
 	return finder{
 		touched: make([]mask, len(n.readers)), crossed: make([]mask, len(n.terms)),
-		suspected: make([]mask, len(n.formulas)), suspects: make([]uint64, kernel.Words(len(n.formulas))),
+		dirty: make([]mask, len(n.formulas)), dirtySegments: make([]uint64, kernel.Words(len(n.formulas))),
 	}
 }
 
-// touch says that inputs may change for contact i.
+// touch marks inputs as possibly changing for contact i.
 func (f *finder) touch(inputs []int32, i int) {
 	for _, input := range inputs {
 		if f.touched[input] == 0 {
@@ -37,7 +38,7 @@ func (f *finder) touch(inputs []int32, i int) {
 	}
 }
 
-// touchTerms says that terms may change for contact i.
+// touchTerms marks terms as possibly changing for contact i.
 func (f *finder) touchTerms(terms []int32, i int) {
 	for _, term := range terms {
 		if f.crossed[term] == 0 {
@@ -47,7 +48,7 @@ func (f *finder) touchTerms(terms []int32, i int) {
 	}
 }
 
-// reading is the value of a term for some contacts before a step.
+// reading is the value of a term for the given contacts before a step.
 type reading struct {
 	term     int32
 	contacts mask
@@ -55,15 +56,15 @@ type reading struct {
 	failed   mask
 }
 
-// read appends the readings of the terms that were touched. If the attributes stay as they are, a term with few segments is
-// not read for a contact who fails the quick clauses of them all.
+// read evaluates the touched terms before the step, and appends the results. If attributes do not change, a term that few
+// segments use is skipped for contacts that fail the attribute clauses of all of them.
 func (b *batch) read(to []reading, attrsStay bool) []reading {
 	f := &b.finder
 	for _, input := range f.inputs {
 		for _, term := range b.net.readers[input] {
 			contacts := f.touched[input]
-			if users := b.net.usersOf(term); attrsStay && len(users) <= fewUsers {
-				contacts = b.passQuick(users, contacts)
+			if users := b.net.usersOf(term); attrsStay && len(users) <= maxUsersToPrefilter {
+				contacts = b.passCheapClauses(users, contacts)
 			}
 			if contacts != 0 {
 				to = append(to, b.reading(term, contacts))
@@ -72,9 +73,11 @@ func (b *batch) read(to []reading, attrsStay bool) []reading {
 		f.touched[input] = 0
 	}
 	for _, term := range f.terms {
-		to, f.crossed[term] = append(to, b.reading(term, f.crossed[term])), 0
+		to = append(to, b.reading(term, f.crossed[term]))
+		f.crossed[term] = 0
 	}
-	f.inputs, f.terms = f.inputs[:0], f.terms[:0]
+	f.inputs = f.inputs[:0]
+	f.terms = f.terms[:0]
 	return to
 }
 
@@ -83,60 +86,63 @@ func (b *batch) reading(term int32, contacts mask) reading {
 	return reading{term, contacts, [2]mask(v.is[:2]), v.failed}
 }
 
-// fewUsers are likely to rule a contact out together.
-const fewUsers = 3
+// maxUsersToPrefilter is the number of segments up to which all are likely to reject a contact.
+const maxUsersToPrefilter = 3
 
-// passQuick returns those of some contacts who pass the quick clauses of one of some segments.
-func (b *batch) passQuick(places []int32, contacts mask) (passed mask) {
-	for _, place := range places {
-		f := &b.net.formulas[place]
+// passCheapClauses returns the contacts that pass the attribute clauses of at least one of the segments.
+func (b *batch) passCheapClauses(segmentIndexes []int32, contacts mask) (passed mask) {
+	for _, pos := range segmentIndexes {
+		f := &b.net.formulas[pos]
 		passed |= b.pass(b.net.clauses[f.from:f.slow], masks{is: contacts &^ passed}, 0).is
 	}
 	return passed
 }
 
-// compare evaluates terms again, and suspects the segments of those that have changed.
+// compare evaluates the terms after the step, and marks the segments of the changed ones as dirty.
 func (b *batch) compare(readings []reading) {
 	f := &b.finder
 	for i := range readings {
-		was, contacts := &readings[i], readings[i].contacts&b.all
+		was := &readings[i]
+		contacts := readings[i].contacts & b.all
 		v := b.verdict(was.term, contacts)
 		v.flipped[0] |= (v.is[0] ^ was.is[0]) & contacts
 		v.flipped[1] |= (v.is[1] ^ was.is[1]) & contacts
-		v.flippedFailed, b.failing = v.flippedFailed|(v.failed^was.failed)&contacts, b.failing|was.failed&contacts
+		v.flippedFailed = v.flippedFailed | (v.failed^was.failed)&contacts
+		b.failing = b.failing | was.failed&contacts
 		if changed := v.flipped[0] | v.flipped[1] | v.flippedFailed; changed != 0 {
-			for _, place := range b.net.usersOf(was.term) {
-				f.suspected[place] |= changed
-				f.suspects[place>>6] |= 1 << (place & 63)
+			for _, pos := range b.net.usersOf(was.term) {
+				f.dirty[pos] |= changed
+				f.dirtySegments[pos>>6] |= 1 << (pos & 63)
 			}
 		}
 	}
 }
 
-// testSuspects finds the moves of the segments that are suspected, but for those of some.
-func (b *batch) testSuspects(but []schema.SegmentID) {
+// testDirty finds the transitions of the dirty segments, other than those in except.
+func (b *batch) testDirty(except []schema.SegmentID) {
 	f := &b.finder
-	for place := range scan.RowsOf(f.suspects) {
-		formula := &b.net.formulas[place]
-		if !slices.Contains(but, formula.id) {
-			in := b.members(formula, f.suspected[place])
+	for pos := range scan.RowsOf(f.dirtySegments) {
+		formula := &b.net.formulas[pos]
+		if !slices.Contains(except, formula.id) {
+			in := b.members(formula, f.dirty[pos])
 			if b.failing != 0 {
-				in = b.settle(formula.id, in, b.open(formula, f.suspected[place], in))
+				in = b.resolveUndecided(formula.id, in, b.findUndecided(formula, f.dirty[pos], in))
 			}
 			f.move(formula.id, in.is^in.was, in.is)
 		}
-		f.suspected[place] = 0
+		f.dirty[pos] = 0
 	}
-	clear(f.suspects)
+	clear(f.dirtySegments)
 }
 
-// testAll has the contacts enter all their segments, or leave them.
+// testAll makes the contacts enter, or leave, every segment that they match.
 func (b *batch) testAll(enter bool) {
-	for place := range b.net.formulas {
-		formula := &b.net.formulas[place]
+	for pos := range b.net.formulas {
+		formula := &b.net.formulas[pos]
 		sure := b.members(formula, b.all)
-		open, entered := b.open(formula, b.all, sure).is, -mask(oneIf(enter))
-		in := b.settle(formula.id, masks{sure.is & entered, sure.is &^ entered}, masks{open & entered, open &^ entered})
+		open := b.findUndecided(formula, b.all, sure).is
+		entered := -mask(oneIf(enter))
+		in := b.resolveUndecided(formula.id, masks{sure.is & entered, sure.is &^ entered}, masks{open & entered, open &^ entered})
 		b.finder.move(formula.id, in.is^in.was, entered)
 	}
 }
@@ -147,14 +153,20 @@ func (f *finder) move(id schema.SegmentID, moved, entered mask) {
 	}
 }
 
-// give passes the moves of the contacts on.
-func (b *batch) give(sink transition.Sink, moved *transition.Contact, deleted bool) {
-	for _, row := range b.rows { // the ids come from memory together
+// emit sends the batch's transitions to the sink.
+func (b *batch) emit(sink transition.Sink, moved *transition.Contact, deleted bool) {
+	for _, row := range b.rows { // prefetch the ids, so that the cache misses overlap
 		b.view.IDColumn(int(row >> 16)).Chunk().Fetch(int(row & 0xffff))
 	}
 	for i, row := range b.rows {
 		if moves := &b.finder.moves[i]; len(*moves) > 0 || deleted {
-			*moved = transition.Contact{Stamp: b.clock, Row: row, ID: b.view.AppendID(moved.ID[:0], row), Deleted: deleted, Moves: *moves}
+			*moved = transition.Contact{
+				Stamp:   b.clock,
+				Row:     row,
+				ID:      b.view.AppendID(moved.ID[:0], row),
+				Deleted: deleted,
+				Moves:   *moves,
+			}
 			sink.Add(moved)
 			*moves = (*moves)[:0]
 		}

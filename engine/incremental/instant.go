@@ -12,12 +12,12 @@ const (
 	maxOffset = 1 << 52
 )
 
-// moving says whether an instant of a template follows the clock.
-func moving(v int64) bool { return uint64(v-(origin-maxOffset)) <= 2*maxOffset }
+// followsClock reports whether an instant of a template is relative to the clock.
+func followsClock(v int64) bool { return uint64(v-(origin-maxOffset)) <= 2*maxOffset }
 
-// at returns an instant of a template under a clock.
-func at(v, clock int64) int64 {
-	if moving(v) {
+// resolve returns the value of a template's instant at a given clock.
+func resolve(v, clock int64) int64 {
+	if followsClock(v) {
 		return v - origin + clock
 	}
 	return v
@@ -27,10 +27,10 @@ func isTime(k schema.Kind) bool { return k == schema.KindTimestamp || k == schem
 
 func movingConst(x plan.Expr) (*plan.Const, bool) {
 	c, ok := x.(*plan.Const)
-	return c, ok && isTime(c.Value.Kind) && moving(c.Value.I)
+	return c, ok && isTime(c.Value.Kind) && followsClock(c.Value.I)
 }
 
-// mapInstants replaces each instant and duration that the clock may have had a part in, always in the same order.
+// mapInstants applies f to every instant and duration that may depend on the clock, in a deterministic order.
 func mapInstants(x plan.Expr, f func(int64) int64) {
 	value := func(v *schema.Value) {
 		if isTime(v.Kind) {

@@ -9,10 +9,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// layoutOf returns what conditions read of events, beside what an older layout has.
+// layoutOf extends an older layout by the event types, properties and time ranges that the conditions read. The event cache
+// stores only those.
 func layoutOf(sch *schema.Schema, conds []plan.Expr, older eventcache.Layout) eventcache.Layout {
 	layout := slices.Clone(older)
-	of := func(event schema.EventID) *eventcache.Type {
+	typeOf := func(event schema.EventID) *eventcache.Type {
 		slot, ok := layout.Slot(event)
 		if !ok {
 			layout = slices.Insert(layout, slot, eventcache.Type{Event: event, From: math.MaxInt64})
@@ -22,17 +23,19 @@ func layoutOf(sch *schema.Schema, conds []plan.Expr, older eventcache.Layout) ev
 		}
 		return &layout[slot]
 	}
+
+	// read extends the layout by the time ranges and properties that one expression needs.
 	read := func(x plan.Expr) {
 		if isHistory(x) {
 			return
 		}
-		_, whole := x.(*plan.Nth)
+		_, needsAllHistory := x.(*plan.Nth)
 		plan.Selections(x, func(s *plan.Selector, w *plan.Window) {
 			for _, e := range s.Events {
-				switch t := of(e); {
-				case whole:
+				switch t := typeOf(e); {
+				case needsAllHistory:
 					t.From = 0
-				case moving(w.From):
+				case followsClock(w.From):
 					t.Reach = max(t.Reach, origin-w.From)
 				default:
 					t.From = min(t.From, w.From)
@@ -41,8 +44,9 @@ func layoutOf(sch *schema.Schema, conds []plan.Expr, older eventcache.Layout) ev
 		})
 		if p, ok := x.(*plan.Prop); ok {
 			for e, id := range p.ByEvent {
-				t := of(e)
-				if i, ok := slices.BinarySearch(t.Props, id); !ok && id != schema.PropTime && id != schema.PropContact {
+				t := typeOf(e)
+				i, ok := slices.BinarySearch(t.Props, id)
+				if !ok && id != schema.PropTime && id != schema.PropContact {
 					t.Props = slices.Insert(slices.Clip(t.Props), i, id)
 				}
 			}

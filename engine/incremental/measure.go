@@ -13,14 +13,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// measure is a whole number of a contact: an attribute, an aggregate, or the time of an event. It is computed once, however many
-// thresholds it has.
+// measure is an integer computed for a contact: an attribute, an aggregate or an event time. All thresholds on it share one
+// computation.
 type measure struct {
 	number int32
-	attr   int // its place, where sel is nil
+	attr   int // the attribute's index, if sel is nil
 	sel    *selector
 	win    window
-	newest int // above 0: it is the time of the nth newest event up to the window's end. Else fn says what it is
+	newest int // if n > 0, the time of the nth newest event up to the window's end; otherwise fn applies
 	fn     plan.AggFn
 	prop   property
 	zone   *calendar.Zone
@@ -40,7 +40,7 @@ const (
 	tooLarge // a sum beyond 64 bits
 )
 
-// measure returns the shared form of an aggregate, nil if it is no measure.
+// measure returns the shared measure for an aggregate, or nil if it has no integer form.
 func (l *linker) measure(x *plan.Agg) *measure {
 	if x.Arg != nil {
 		return nil
@@ -51,31 +51,37 @@ func (l *linker) measure(x *plan.Agg) *measure {
 	case plan.AggSum, plan.AggDistinct:
 		m.prop = l.property(x.Prop)
 		// Each type has dictionaries of its own, so the cells of two cannot be compared.
-		if x.Prop.T.Kind == schema.KindFloat || slices.Min(m.prop) < lacking || x.Fn == plan.AggDistinct && len(x.Sel.Events) > 1 {
+		if x.Prop.T.Kind == schema.KindFloat || slices.Min(m.prop) < absent || x.Fn == plan.AggDistinct && len(x.Sel.Events) > 1 {
 			return nil
 		}
 	case plan.AggMin, plan.AggMax:
 		kind := x.Prop.T.Kind
-		if m.prop = l.property(x.Prop); kind != schema.KindInt && kind != schema.KindDecimal || len(x.Sel.Events) > 1 {
+		m.prop = l.property(x.Prop)
+		if kind != schema.KindInt && kind != schema.KindDecimal || len(x.Sel.Events) > 1 {
 			return nil
 		}
 	default:
 		return nil
 	}
-	m.sel, m.win, m.zone = l.selector(x.Sel, x.Sel.Filter), l.window(x.Window), l.zone(x.Zone)
+	m.sel = l.selector(x.Sel, x.Sel.Filter)
+	m.win = l.window(x.Window)
+	m.zone = l.zone(x.Zone)
 	return l.share(plan.String(x), m)
 }
 
-// newest returns the measure that is the time of the nth newest event of another measure, whatever its window's length.
+// newest returns the measure for the time of the nth newest event of another measure. It does not depend on the window's
+// start.
 func (l *linker) newest(of *measure, n int) *measure {
 	key := fmt.Sprintf("\x00newest %d of %d up to %d", n, of.sel.number, of.win.to)
 	return l.share(key, &measure{sel: of.sel, win: window{to: of.win.to}, newest: n})
 }
 
-// share returns the measure that the network has under a key, which is m if it had none.
+// share returns the network's measure for key, and registers m if there is none.
 func (l *linker) share(key string, m *measure) *measure {
 	if l.measureByKey[key] == nil {
-		m.number, l.measureByKey[key], l.measures = int32(len(l.measures)), m, append(l.measures, m)
+		m.number = int32(len(l.measures))
+		l.measureByKey[key] = m
+		l.measures = append(l.measures, m)
 	}
 	return l.measureByKey[key]
 }
@@ -89,7 +95,7 @@ func (l *linker) zone(name string) *calendar.Zone {
 	return l.env.Zone
 }
 
-// vector is the values of a measure for some contacts of a batch.
+// vector holds a measure's values for the contacts of a batch.
 type vector struct {
 	vectorState
 	values [batchRows]int64
@@ -97,34 +103,36 @@ type vector struct {
 
 type vectorState struct {
 	known, null, tooLarge mask
-	failed                mask // they met an error
+	failed                mask // their evaluation failed
 	ofEvents              bool
 }
 
 type usedVector struct {
-	round uint64
+	epoch uint64
 	*vector
 }
 
-// vector returns that of a measure, in which at least the wanted contacts are known.
+// vector returns a measure's values, computed at least for the wanted contacts.
 func (b *batch) vector(number int32, wanted mask) *vector {
 	u := &b.vectorOf[number]
-	if u.round != b.round || wanted&^u.known != 0 {
+	if u.epoch != b.epoch || wanted&^u.known != 0 {
 		b.measure(b.net.measures[number], wanted, u)
 	}
 	return u.vector
 }
 
 func (b *batch) measure(m *measure, wanted mask, u *usedVector) {
-	if u.round != b.round {
+	if u.epoch != b.epoch {
 		if b.used == len(b.vectors) {
 			b.vectors = append(b.vectors, new(vector))
 		}
-		*u, b.used = usedVector{b.round, b.vectors[b.used]}, b.used+1
+		*u = usedVector{b.epoch, b.vectors[b.used]}
+		b.used = b.used + 1
 		u.vectorState = vectorState{ofEvents: m.sel != nil}
 	}
 	v := u.vector
-	switch wanted &^= v.known; {
+	wanted &^= v.known
+	switch {
 	case m.sel == nil:
 		null, _ := column.GatherInts(b.view.AttrChunks(b.net.attrs[m.attr]), b.rows, wanted, &v.values)
 		v.null |= null
@@ -136,14 +144,18 @@ func (b *batch) measure(m *measure, wanted mask, u *usedVector) {
 	v.known |= wanted
 }
 
-// These two may be called for the contact at hand in the middle of one of its terms.
+// findNewest and aggregate can run in the middle of another term of the current contact, so they restore its failed flag.
 
 func (b *batch) findNewest(m *measure, contacts mask, v *vector) {
-	to, whole, newest, outer, some := at(m.win.to, b.clock), m.sel.whole, m.newest, b.one.failed, mask(0)
+	to := resolve(m.win.to, b.clock)
+	whole := m.sel.unfilteredSlot
+	newest := m.newest
+	outerFailed := b.current.failed
+	found := mask(0)
 	b.decode(contacts)
 	for i := range scan.BitsOf(contacts) {
 		var events []eventcache.Event
-		if whole != lacking {
+		if whole != absent {
 			events = b.histories[i&63].Of(whole)
 		} else {
 			events = b.contact(i).filtered(m.sel)
@@ -153,14 +165,15 @@ func (b *batch) findNewest(m *measure, contacts mask, v *vector) {
 		}
 		if len(events) >= newest {
 			v.values[i&63] = events[len(events)-newest].Time
-			some |= 1 << (i & 63)
+			found |= 1 << (i & 63)
 		}
 	}
-	v.null, b.one.failed = v.null|contacts&^some, outer
+	v.null = v.null | contacts&^found
+	b.current.failed = outerFailed
 }
 
 func (b *batch) aggregate(m *measure, contacts mask, v *vector) {
-	outer := b.one.failed
+	outerFailed := b.current.failed
 	b.decode(contacts)
 	for i := range scan.BitsOf(contacts) {
 		c := b.contact(i)
@@ -172,14 +185,14 @@ func (b *batch) aggregate(m *measure, contacts mask, v *vector) {
 			v.failed |= mask(oneIf(c.failed)) << i
 		}
 	}
-	b.one.failed = outer
+	b.current.failed = outerFailed
 }
 
-// measure returns a measure of the contact at hand.
+// measure returns a measure of the current contact.
 func (c *contact) measure(number int32) measured {
-	v := c.vector(number, 1<<c.at)
-	c.failed = c.failed || v.failed>>c.at&1 != 0
-	return measured{v.values[c.at], measuredState(v.null>>c.at&1)*null | measuredState(v.tooLarge>>c.at&1)*tooLarge}
+	v := c.vector(number, 1<<c.pos)
+	c.failed = c.failed || v.failed>>c.pos&1 != 0
+	return measured{v.values[c.pos], measuredState(v.null>>c.pos&1)*null | measuredState(v.tooLarge>>c.pos&1)*tooLarge}
 }
 
 func (c *contact) aggregate(m *measure) measured {
@@ -210,24 +223,24 @@ func (c *contact) aggregate(m *measure) measured {
 
 // cellsOf returns the cells of a property that are not null, in scratch.
 func (c *contact) cellsOf(p property, events []eventcache.Event) []int64 {
-	c.wholes = c.wholes[:0]
+	c.ints = c.ints[:0]
 	for _, e := range events {
-		if i := p[e.Slot]; i != lacking && c.history.Cell(e, i).Valid {
-			c.wholes = append(c.wholes, c.history.Cell(e, i).Bits)
+		if i := p[e.Slot]; i != absent && c.history.Cell(e, i).Valid {
+			c.ints = append(c.ints, c.history.Cell(e, i).Bits)
 		}
 	}
-	return c.wholes
+	return c.ints
 }
 
 func (c *contact) days(events []eventcache.Event, zone *calendar.Zone) int64 {
 	if len(events) < 2 {
 		return int64(len(events))
 	}
-	c.wholes = c.wholes[:0]
+	c.ints = c.ints[:0]
 	for _, e := range events {
-		c.wholes = append(c.wholes, zone.DayOf(e.Time))
+		c.ints = append(c.ints, zone.DayOf(e.Time))
 	}
-	return countDistinct(c.wholes)
+	return countDistinct(c.ints)
 }
 
 func countDistinct(values []int64) int64 {

@@ -10,58 +10,63 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// network is the conditions of all segments, with what they share standing once. It is immutable and knows no shard.
+// network holds the compiled conditions of all segments, with shared terms stored once. It is immutable and independent of
+// any shard.
 type network struct {
 	vocabulary
-	formulas          []formula // by place of the segment in the rules
+	formulas          []formula // by segment index in the rules
 	clauses           []clause
-	users, userStarts []int32    // see usersOf
-	edges             []edge     // ascending
-	crossings         []crossing // by edge
-	keeps             bool       // a contact for whom a term fails stays what it was
-	batches           *sync.Pool // of *batch: shards take turns with the few that are in the processor's cache
+	users, userStarts []int32          // see usersOf
+	edges             []edge           // ascending
+	edgeDeps          []edgeDependents // by edge
+	holdsOnError      bool             // a contact keeps its membership if a term fails
+	batches           *sync.Pool       // of *batch; shards share the few that are in the CPU cache
 
-	// An input is what can change terms: an attribute or a selector. They are numbered in this order.
+	// An input is something that terms read: an attribute or a selector. Attributes are numbered first.
 	inputs  []int32   // 0, 1, 2 …
-	readers [][]int32 // the terms of each
+	readers [][]int32 // by input: the terms that read it
 }
 
-func (n *network) attrInput(place int) int32         { return int32(place) }
+func (n *network) attrInput(pos int) int32           { return int32(pos) }
 func (n *network) selectorInput(sel *selector) int32 { return int32(len(n.attrs) + sel.number) }
 
 // term is a condition without AND, OR and NOT around it.
 type term struct {
 	threshold
 	textTest
-	decide   decide // where it is neither of them, or the measure does not fit
-	attr     int32  // the place of the one that its threshold or text test reads, or noAttr
-	frequent bool   // that attribute is: the term is then evaluated for the whole batch
+	decide   decide // the general path, also for a measure that overflows
+	attr     int32  // the index of the attribute that its threshold or text test reads, or noAttr
+	frequent bool   // many segments read that attribute, so the term is evaluated for the whole batch
 }
 
-// decide evaluates a term for some contacts of a batch.
+// decide evaluates a term for the given contacts of a batch.
 type decide func(b *batch, contacts mask, v *verdict)
 
 const noAttr = -1
 
+// test evaluates a condition for one contact.
 type test func(*contact) scalar.Tri
 
-// linker makes a network.
+// linker compiles templates into a network.
 type linker struct {
 	*network
 	schema *schema.Schema
 	env    scalar.Env
-	exact  bool // the segment at hand has no edges
+	exact  bool // the current segment has no edges
 
-	term      int32 // that is being linked
+	term      int32 // the term being compiled
 	conjuncts []plan.Expr
 }
 
+// link builds the network for the rules' conditions, and its dependency indexes.
 func link(r *Rules, conds []plan.Expr, clock int64) *network {
-	n := &network{vocabulary: vocabularyFor(r.schema, conds, r.inherited), batches: new(sync.Pool), keeps: r.derivation >= DerivationOfCauses}
-	n.formulas, n.clauses = make([]formula, 0, len(conds)), make([]clause, 0, len(n.termByNode)+spareTerms)
+	n := &network{vocabulary: vocabularyFor(r.schema, conds, r.inherited), batches: new(sync.Pool), holdsOnError: r.derivation >= DerivationOfCauses}
+	n.formulas = make([]formula, 0, len(conds))
+	n.clauses = make([]clause, 0, len(n.termByNode)+spareTerms)
 	l := &linker{network: n, schema: r.schema}
 	for i, s := range r.segments {
-		l.env, l.exact = scalar.Env{Clock: clock, Zone: s.Zone}, s.Refresh == Exact
+		l.env = scalar.Env{Clock: clock, Zone: s.Zone}
+		l.exact = s.Refresh == Exact
 		n.formulas = append(n.formulas, l.formula(s.ID, conds[i]))
 	}
 	n.edges = slices.SortedFunc(maps.Keys(l.termsByEdge), compareEdges)
@@ -71,12 +76,12 @@ func link(r *Rules, conds []plan.Expr, clock int64) *network {
 	}
 	n.findUsers()
 	n.findFrequent()
-	n.findCrossings()
+	n.findEdgeDependents()
 	return n
 }
 
-// leastFrequent is how many segments make an attribute frequent. A write has a few in a hundred segments tested, so from here on a
-// batch is likely to need it for most of its contacts.
+// leastFrequent is the number of uses that makes an attribute frequent. A write tests a few percent of the segments, so a
+// batch then probably needs the attribute for most contacts.
 const leastFrequent = 16
 
 func (n *network) findFrequent() {
@@ -92,7 +97,7 @@ func (n *network) findFrequent() {
 	}
 }
 
-// appendNew appends a number to ascending ones, unless it is the last of them.
+// appendNew appends v to an ascending list, unless it is already the last element.
 func appendNew(list []int32, v int32) []int32 {
 	if len(list) > 0 && list[len(list)-1] == v {
 		return list
@@ -100,7 +105,7 @@ func appendNew(list []int32, v int32) []int32 {
 	return append(list, v)
 }
 
-// termOf returns the number of a term, which is compiled and listed under all that it depends on if it is new.
+// termOf returns the index of a term. A new term is compiled, and registered with the inputs and edges that it depends on.
 func (l *linker) termOf(x plan.Expr) int32 {
 	if t, ok := l.termByNode[x]; ok {
 		return t
@@ -114,7 +119,8 @@ func (l *linker) termOf(x plan.Expr) int32 {
 		return t
 	}
 	l.term = int32(len(l.terms))
-	l.termByKey[key], l.termByNode[x] = l.term, l.term
+	l.termByKey[key] = l.term
+	l.termByNode[x] = l.term
 	plan.Walk(x, l.prepare)
 	if !l.exact {
 		edgesOf(x, func(e edge) { l.termsByEdge[e] = appendNew(l.termsByEdge[e], l.term) })
@@ -123,7 +129,7 @@ func (l *linker) termOf(x plan.Expr) int32 {
 	return l.term
 }
 
-// prepare compiles what engine/scalar will ask a contact for at a node.
+// prepare compiles the callback that package scalar will need for a node.
 func (l *linker) prepare(x plan.Expr) {
 	switch x := x.(type) {
 	case *plan.Attr:
@@ -147,11 +153,13 @@ func (l *linker) prepare(x plan.Expr) {
 	}
 }
 
-// attr notes that the term reads an attribute, and returns its place.
+// attr registers the current term as a reader of an attribute, and returns the attribute's index.
 func (l *linker) attr(id schema.AttrID) int {
 	i := slices.Index(l.attrs, id)
 	if i < 0 {
-		i, l.attrs, l.termsByAttr = len(l.attrs), append(l.attrs, id), append(l.termsByAttr, nil)
+		i = len(l.attrs)
+		l.attrs = append(l.attrs, id)
+		l.termsByAttr = append(l.termsByAttr, nil)
 	}
 	l.termsByAttr[i] = appendNew(l.termsByAttr[i], l.term)
 	return i

@@ -8,10 +8,12 @@ import (
 	"github.com/musterdb/muster/storage/section"
 )
 
-// Under says why the steps to come are taken, but for those of the clock.
+// Under sets the operation that causes the following steps. It does not apply to clock steps.
 func (t *Tracker) Under(op transition.Operation) {
 	r := &t.recorder
-	if r.origin, r.rows = op.Origin(), nil; op.ID != 0 && t.program.rules.derivation >= DerivationOfCauses {
+	r.origin = op.Origin()
+	r.rows = nil
+	if op.ID != 0 && t.program.rules.derivation >= DerivationOfCauses {
 		r.rows = t.held.Open(op, t.clock)
 	}
 }
@@ -22,11 +24,14 @@ type Count struct{ Entered, Left uint64 }
 // End records what an operation has held back. It returns how many of these transitions the operation itself caused.
 func (t *Tracker) End(id uint64) map[schema.SegmentID]Count {
 	rows, own := t.held.End(id)
-	counts, r := map[schema.SegmentID]Count{}, &t.recorder
-	r.rows, r.counted = nil, func(m transition.Move, origin transition.Origin) {
+	counts := map[schema.SegmentID]Count{}
+	r := &t.recorder
+	r.rows = nil
+	r.counted = func(m transition.Move, origin transition.Origin) {
 		if origin == own {
 			c := counts[m.Segment()]
-			c.Entered, c.Left = c.Entered+uint64(oneIf(m.Entered())), c.Left+uint64(oneIf(!m.Entered()))
+			c.Entered = c.Entered + uint64(oneIf(m.Entered()))
+			c.Left = c.Left + uint64(oneIf(!m.Entered()))
 			counts[m.Segment()] = c
 		}
 	}
@@ -41,7 +46,7 @@ func (t *Tracker) Operations() map[uint64]int64 { return t.held.Stamps() }
 // Waiting returns how many transitions of a segment are held back.
 func (t *Tracker) Waiting(id schema.SegmentID) int64 { return t.held.Count(id) }
 
-// Unsettled says that the recorded transitions of a contact may not tell whether it is in a segment.
+// Unsettled reports whether a contact's recorded transitions may lag behind its membership of a segment.
 func (t *Tracker) Unsettled(row uint32, id schema.SegmentID) bool {
 	_, touched := t.held.Holder(row)
 	return touched || t.held.Has(row, id)
@@ -50,16 +55,16 @@ func (t *Tracker) Unsettled(row uint32, id schema.SegmentID) bool {
 // Unconfirmed returns the segments with transitions that wait for new boundaries, in no order.
 func (t *Tracker) Unconfirmed() []schema.SegmentID { return t.held.Unconfirmed() }
 
-// BeginRound says that boundaries are about to be found. round is not 0.
+// BeginRound marks the start of a refresh of boundaries. round must not be 0.
 func (t *Tracker) BeginRound(round uint64) { t.held.BeginRound(round) }
 
-// EndRound says which segments have got the boundaries of a round. For the contacts that were not written to since it began, the
-// derived members are now those of a statement, so their transitions are recorded.
+// EndRound confirms that segments have received a round's boundaries. Contacts that were not written during the round now
+// match what a statement would find, so their held transitions are recorded.
 func (t *Tracker) EndRound(round uint64, segments []schema.SegmentID) {
 	t.release(t.held.EndRound(round, segments))
 }
 
-// State is what a Tracker has beside its clock and its caches.
+// State is the persistent state of a Tracker, apart from its clock.
 type State struct {
 	held *held.Moves
 	logs membership.Logs

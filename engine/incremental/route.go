@@ -6,17 +6,17 @@ import (
 	"github.com/musterdb/muster/engine/incremental/internal/eventcache"
 )
 
-// route leads from an event to the inputs that it can change, through the selectors of its type that filter by one text, or through
-// all the others. It belongs to one shard, whose codes it has.
+// route maps a new event to the selectors that it can affect. An event type has one route for each filtered text property,
+// and one for all other selectors. A route caches dictionary codes, so it belongs to one shard.
 type route struct {
-	slot, text int   // as selectedType has them
-	delay      int64 // as the selectors have it
+	slot, text int   // see selectedType
+	delay      int64 // see selector
 	selectors  []*selector
 	all        []int32   // their inputs
-	byCode     [][]int32 // the inputs of those that take a text; nil until it is learnt
+	byCode     [][]int32 // by code: the inputs whose filter matches; nil until learn has run
 }
 
-// maxRouted bounds the inputs that a route keeps for one text. It leads to all of them then.
+// maxRouted limits the inputs that are listed for one code. Above it the code maps to all.
 const maxRouted = 64
 
 func (n *network) routesOf(slot int) (routes []*route) {
@@ -24,24 +24,26 @@ func (n *network) routesOf(slot int) (routes []*route) {
 		text := sel.typeAt(slot).text
 		i := slices.IndexFunc(routes, func(r *route) bool { return r.text == text && r.delay == sel.delay })
 		if i < 0 {
-			i, routes = len(routes), append(routes, &route{slot: slot, text: text, delay: sel.delay})
+			i = len(routes)
+			routes = append(routes, &route{slot: slot, text: text, delay: sel.delay})
 		}
 		r := routes[i]
-		r.selectors, r.all = append(r.selectors, sel), append(r.all, n.selectorInput(sel))
+		r.selectors = append(r.selectors, sel)
+		r.all = append(r.all, n.selectorInput(sel))
 	}
 	return routes
 }
 
 func (r *route) codeOf(n *network, e eventcache.Arrival) uint32 {
-	if r.text == lacking {
+	if r.text == absent {
 		return maxCodes
 	}
 	bits, valid := e.Events.Cell(n.layout[r.slot].Props[r.text], e.Place)
 	return codeOf(eventcache.Cell{Bits: bits, Valid: valid})
 }
 
-// inputs returns those that an event can change. They are too many if its text is yet to be learnt.
-func (r *route) inputs(n *network, e eventcache.Arrival) (inputs []int32, unlearnt bool) {
+// inputs returns the inputs that an event can change. For a code that is not cached it returns all of them.
+func (r *route) inputs(n *network, e eventcache.Arrival) (inputs []int32, uncached bool) {
 	code := r.codeOf(n, e)
 	if int(code) < len(r.byCode) && r.byCode[code] != nil {
 		return r.byCode[code], false
@@ -49,9 +51,9 @@ func (r *route) inputs(n *network, e eventcache.Arrival) (inputs []int32, unlear
 	return r.all, code < maxCodes
 }
 
-// learn asks all selectors whether they take the text of an event, which is committed.
+// learn evaluates all filters on the text of a committed event, and caches the matching inputs.
 func (r *route) learn(b *batch, e eventcache.Arrival) {
-	if _, unlearnt := r.inputs(b.net, e); !unlearnt {
+	if _, uncached := r.inputs(b.net, e); !uncached {
 		return
 	}
 	history := &b.histories[0]
@@ -59,7 +61,7 @@ func (r *route) learn(b *batch, e eventcache.Arrival) {
 	b.index.ReadMore([]eventcache.Arrival{e}, history)
 	found := []int32{}
 	for _, sel := range r.selectors {
-		if b.contact(0).mayTake(sel, sel.typeAt(r.slot), history.Of(r.slot)[0]) {
+		if b.contact(0).mayMatch(sel, sel.typeAt(r.slot), history.Of(r.slot)[0]) {
 			found = append(found, b.net.selectorInput(sel))
 		}
 	}

@@ -13,14 +13,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Segment is the definition of one live segment. It must not be changed once Rules have it. Later Rules may have it too, and
-// need not bind it again then.
+// Segment defines one live segment. It must not be changed once it is in Rules. Later Rules can share it, and so reuse its
+// template.
 type Segment struct {
 	ID      schema.SegmentID
 	Zone    *calendar.Zone
-	Refresh int64 // ms: the steps in which the clock moves where a term has no edges, or Exact
-	// Bind returns the condition under a clock, without relatives, in nodes of its own. It depends on nothing but the clock, and
-	// is called by several goroutines.
+	Refresh int64 // the interval in ms at which terms without edges see the clock move, or Exact
+	// Bind returns a new plan of the condition at a clock, without relatives. It must depend only on the clock, and be safe
+	// for concurrent use.
 	Bind func(clock int64) (plan.Expr, error)
 
 	// Derivation is the version of how transitions are derived, the same for all segments of Rules. 0 counts as the first.
@@ -31,17 +31,17 @@ type Segment struct {
 	newest atomic.Pointer[template]
 }
 
-// DerivationOfCauses is the first derivation in which transitions have causes and are held back, and the history of segments lies
-// in the shard. Replaying an older log must give the transitions that it gave.
+// DerivationOfCauses is the first derivation in which transitions have causes and are held back, and the history of segments is
+// stored in the shard. Replaying an older log must reproduce its original transitions.
 const DerivationOfCauses = 2
 
 // Exact is the Refresh of a segment whose clock does not move in steps. It has no edges, so it serves a Lookup and no Tracker.
 const Exact = 0
 
-// maxNodes bounds a condition, which is bound dozens of times for each template, and nobody can cancel that.
+// maxNodes limits the size of a condition, because each template binds it dozens of times and cannot be cancelled.
 const maxNodes = 20_000
 
-// Check says why the condition cannot be evaluated, or nil.
+// Check returns an error if the condition cannot be evaluated.
 func (s *Segment) Check(clock int64) error {
 	cond, err := s.Bind(clock)
 	if err != nil {
@@ -54,8 +54,8 @@ func (s *Segment) Check(clock int64) error {
 	return err
 }
 
-// template returns the template of a clock. One that is about to end is renewed with the others, so that a thousand segments
-// do not each make a program of their own.
+// template returns the template for a clock. It renews one that is past half its lifetime, so that segments expire together
+// instead of each forcing a new program.
 func (s *Segment) template(clock int64) *template {
 	t := s.newest.Load()
 	if t == nil || clock < t.from || clock > t.to || clock > t.from+lookAhead/2 {
@@ -69,37 +69,38 @@ func (s *Segment) template(clock int64) *template {
 type Rules struct {
 	schema   *schema.Schema
 	segments []*Segment         // ascending by id
-	ids      []schema.SegmentID // theirs, among which each transition is looked up
+	ids      []schema.SegmentID // the segments' ids, for fast lookup
 
 	derivation int
 	relative   []schema.SegmentID // ascending
 
 	compiling sync.Mutex
-	inherited *network                   // of the rules before, until a program is compiled
+	inherited *network                   // the previous rules' network, until a program is compiled
 	programs  atomic.Pointer[[]*program] // the newest first: shards are at different clocks
 }
 
 // keptPrograms is how many programs Rules remember.
 const keptPrograms = 4
 
-// program is the rules for a span of clocks.
+// program is the compiled form of the rules for a range of clocks.
 type program struct {
 	*network
 	histories
 	rules    *Rules
 	keys     []string  // of each segment's template
-	open     []formula // of the segments whose templates say nothing
+	unbound  []formula // the segments whose condition is always unknown
 	from, to int64     // ms, both included
 }
 
-// NewRules returns the rules of segments that are bound to a schema. If they only add segments to older rules, which may be nil,
-// what those have compiled is used again.
+// NewRules returns the rules for segments that are bound to sch. If they only add segments to older, which may be nil, its
+// compiled terms are reused.
 func NewRules(sch *schema.Schema, segments []*Segment, older *Rules) *Rules {
 	r := &Rules{schema: sch, segments: slices.Clone(segments)}
 	slices.SortFunc(r.segments, func(a, b *Segment) int { return int(a.ID) - int(b.ID) })
 	for _, s := range r.segments {
 		r.ids = append(r.ids, s.ID)
-		if r.derivation = s.Derivation; s.Relative {
+		r.derivation = s.Derivation
+		if s.Relative {
 			r.relative = append(r.relative, s.ID)
 		}
 	}
@@ -112,9 +113,9 @@ func NewRules(sch *schema.Schema, segments []*Segment, older *Rules) *Rules {
 	return r
 }
 
-// Has says whether a segment is among the rules.
+// Has reports whether a segment is among the rules.
 func (r *Rules) Has(id schema.SegmentID) bool {
-	_, ok := r.place(id)
+	_, ok := r.indexOf(id)
 	return ok
 }
 
@@ -127,14 +128,15 @@ func (r *Rules) isRelative(id schema.SegmentID) bool {
 func (r *Rules) MissingIn(other *Rules) (ids []schema.SegmentID) {
 	for i := 0; r != nil && i < len(r.segments); i++ {
 		s := r.segments[i]
-		if kept := other != nil && (i < len(other.segments) && other.segments[i] == s || other.Has(s.ID)); !kept {
+		kept := other != nil && (i < len(other.segments) && other.segments[i] == s || other.Has(s.ID))
+		if !kept {
 			ids = append(ids, s.ID)
 		}
 	}
 	return ids
 }
 
-func (r *Rules) place(id schema.SegmentID) (int, bool) {
+func (r *Rules) indexOf(id schema.SegmentID) (int, bool) {
 	return slices.BinarySearch(r.ids, id)
 }
 
@@ -154,7 +156,7 @@ func (r *Rules) compiled(clock int64) *program {
 	return nil
 }
 
-// at returns the program of a clock.
+// at returns the program for a clock, and compiles it if necessary.
 func (r *Rules) at(clock int64) *program {
 	if p := r.compiled(clock); p != nil {
 		return p
@@ -165,21 +167,27 @@ func (r *Rules) at(clock int64) *program {
 		return p
 	}
 	p := &program{rules: r, keys: make([]string, 0, len(r.segments)), from: math.MinInt64, to: math.MaxInt64 - 1}
-	conds, templates := make([]plan.Expr, len(r.segments)), make([]*template, len(r.segments))
+	conds := make([]plan.Expr, len(r.segments))
+	templates := make([]*template, len(r.segments))
 	for i, s := range r.segments {
 		t := s.template(clock)
-		conds[i], templates[i], p.keys = t.cond, t, append(p.keys, t.key)
+		conds[i] = t.cond
+		templates[i] = t
+		p.keys = append(p.keys, t.key)
 		if isUnbound(t.cond) {
-			p.open = append(p.open, formula{id: s.ID})
+			p.unbound = append(p.unbound, formula{id: s.ID})
 		}
 		p.from, p.to = max(p.from, t.from), min(p.to, t.to)
 	}
 	p.histories = historiesOf(r.segments, templates)
+
+	// Renewed templates usually have the same keys, so the network need not be linked again.
 	older := *r.programs.Load()
 	if i := slices.IndexFunc(older, func(o *program) bool { return slices.Equal(o.keys, p.keys) }); i >= 0 {
 		p.network = older[i].network
 	} else {
-		p.network, r.inherited = link(r, conds, clock), nil
+		p.network = link(r, conds, clock)
+		r.inherited = nil
 	}
 	r.programs.Store(new(append([]*program{p}, older[:min(len(older), keptPrograms-1)]...)))
 	return p
@@ -187,7 +195,8 @@ func (r *Rules) at(clock int64) *program {
 
 // differing returns the segments that two programs have with different templates.
 func differing(a, b *program) (ids []schema.SegmentID) {
-	old, k := a.formulas, 0
+	old := a.formulas
+	k := 0
 	for i, f := range b.formulas {
 		for k < len(old) && old[k].id < f.id {
 			k++

@@ -14,17 +14,19 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// When a segment begins to ask for the history of another, that history is in the feeds alone. They are no input of the derivation,
-// since replicas may keep different parts of them. So it comes through the log: AwaitHistory begins a membership log, the leader
-// reads its feed after that, and Seed brings what it has found. Then Redefine brings the segment that asks.
+// When a segment starts to depend on another's history, that history exists only in the feeds. Replicas may retain different
+// parts of a feed, so the derivation cannot read it directly. It arrives through the Raft log instead:
+//  1. AwaitHistory starts a membership log.
+//  2. The leader reads its feed, and Seed applies what it found.
+//  3. Redefine adds the dependent segment.
 
-// Lacks says whether a live segment's history has to be seeded for a reach.
+// Lacks reports whether a live segment's history must be seeded to cover r.
 func (t *Tracker) Lacks(r Reach) bool {
 	log := t.logs[r.Segment]
 	return t.program.rules.Has(r.Segment) && (log == nil || r.From < log.Since || r.WholeFrom < log.WholeSince)
 }
 
-// Recorded returns a bit for each row, set where a question about history is true. The tracker must not lack its reach.
+// Recorded returns a bitmap of the rows that satisfy a history condition. Lacks must be false for its reach.
 func (t *Tracker) Recorded(x *plan.History) []uint64 {
 	rows := make([]uint64, kernel.Words(t.view.Rows()))
 	for chunk := range t.view.Chunks() {
@@ -55,8 +57,8 @@ type Past struct {
 // PastTransition is one of Past.
 type PastTransition = membership.Transition
 
-// Seed adds to the history of a segment what a feed had of some contacts at any moment since AwaitHistory. If whole is not nil,
-// these are the last ones, and the history has that reach now.
+// Seed adds to a segment's history what a feed held for the given contacts at any time since AwaitHistory. The last call passes
+// whole, the reach that the history now covers.
 func (t *Tracker) Seed(id schema.SegmentID, contacts []Past, whole *Reach) {
 	log := t.logs[id]
 	if log == nil || log.Deleted == nil {
@@ -76,11 +78,12 @@ func (t *Tracker) Seed(id schema.SegmentID, contacts []Past, whole *Reach) {
 	})
 	t.record()
 	if whole != nil {
-		log.Since, log.WholeSince = min(log.Since, whole.From), min(log.WholeSince, whole.WholeFrom)
+		log.Since = min(log.Since, whole.From)
+		log.WholeSince = min(log.WholeSince, whole.WholeFrom)
 	}
 }
 
-// beginLog begins that of a segment with the members that a snapshot has recorded.
+// beginLog starts a segment's membership log with the recorded members of a snapshot.
 func (t *Tracker) beginLog(id schema.SegmentID, s *Snapshot, since int64) {
 	log := membership.New(since)
 	for chunk := range s.view.Chunks() {
@@ -89,11 +92,11 @@ func (t *Tracker) beginLog(id schema.SegmentID, s *Snapshot, since int64) {
 	t.logs[id] = log
 }
 
-// beginLogs begins those that the rules need and the shard lacks. was is the shard under the rules before, or nil. The members of a
-// new segment may depend on the logs of shallower ones.
+// beginLogs starts the missing logs that the rules need. was is the shard under the previous rules, or nil. It goes by
+// depth, because a new segment's members may depend on shallower logs.
 func (t *Tracker) beginLogs(was *Snapshot) {
 	p := t.program
-	for _, id := range slices.SortedFunc(maps.Keys(p.questions), func(a, b schema.SegmentID) int { return cmp.Compare(p.depths[a], p.depths[b]) }) {
+	for _, id := range slices.SortedFunc(maps.Keys(p.conditions), func(a, b schema.SegmentID) int { return cmp.Compare(p.depths[a], p.depths[b]) }) {
 		switch {
 		case t.logs[id] != nil || !p.rules.Has(id):
 		case was != nil && was.Has(id):
@@ -104,10 +107,11 @@ func (t *Tracker) beginLogs(was *Snapshot) {
 	}
 }
 
-// endLogs drops those that the rules do not need, and ends the wait for seeds.
+// endLogs drops the logs that the rules do not need, and stops waiting for seeds.
 func (t *Tracker) endLogs() {
 	for id, log := range t.logs {
-		if log.Deleted = nil; t.program.questions[id] == nil || !t.program.rules.Has(id) {
+		log.Deleted = nil
+		if t.program.conditions[id] == nil || !t.program.rules.Has(id) {
 			delete(t.logs, id)
 		}
 	}

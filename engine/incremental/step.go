@@ -7,33 +7,34 @@ import (
 	"github.com/musterdb/muster/engine/incremental/transition"
 )
 
-// step finds transitions by rows: touch names the inputs that may change, before evaluates their terms, and after evaluates them
-// again. Where a change only adds events, added does both for one batch after the other.
+// step derives transitions for individual rows. touch marks the inputs that may change, before evaluates their terms, and
+// after evaluates them again. For a change that only adds events, added does both, a batch at a time.
 type step struct {
-	site
+	shardContext
 	sink transition.Sink
 
 	routes   [][]*route // by slot; nil before its first event
-	unlearnt bool       // a route has met a new text
+	uncached bool       // a route has seen a new text
 	causes   []cause
-	touches  []uint64 // a row in the high half, and a place in causes
-	rows     []uint32 // that are touched, ascending
+	touches  []uint64 // row<<32 | an index into causes
+	rows     []uint32 // the touched rows, ascending
 	clock    int64    // before the step
 	readings []reading
 	ends     []batchEnd
 	arrivals []eventcache.Arrival
-	passed   []passing
+	passed   []crossing
 	moved    transition.Contact
 }
 
 // batchEnd says how many of the rows and readings a batch has.
 type batchEnd struct{ rows, readings int }
 
-func (s *step) use(here site) {
-	s.site, s.routes = here, make([][]*route, len(here.net.layout))
+func (s *step) use(here shardContext) {
+	s.shardContext = here
+	s.routes = make([][]*route, len(here.net.layout))
 }
 
-// read appends the readings of a batch, whose touches come first, and returns the other touches.
+// read appends the readings of a batch. It consumes the batch's touches from the front, and returns the rest.
 func (s *step) read(b *batch, touches []uint64, attrsStay bool) []uint64 {
 	for i, row := range b.rows {
 		for ; len(touches) > 0 && uint32(touches[0]>>32) == row; touches = touches[1:] {
@@ -56,25 +57,28 @@ func (s *step) before() {
 	if len(s.rows) == 0 {
 		return
 	}
-	b, touches := s.batch(), s.touches
+	b := s.batch()
+	touches := s.touches
 	defer b.release()
-	b.fetchTables(len(s.rows), s.clock)
+	b.prefetchTables(len(s.rows), s.clock)
 	for rows := s.rows; len(rows) > 0; rows = rows[len(b.rows):] {
 		from := len(s.readings)
-		b.take(rows, s.clock)
+		b.load(rows, s.clock)
 		touches = s.read(b, touches, false)
 		s.ends = append(s.ends, batchEnd{len(b.rows), len(s.readings) - from})
 	}
-	s.forgetTouches()
+	s.clearTouches()
 }
 
-// after evaluates them again and gives the transitions.
+// after evaluates the same terms again, and emits the transitions.
 func (s *step) after() {
 	if len(s.rows) == 0 {
 		return
 	}
 	s.index.Load(s.rows)
-	b, rows, readings := s.batch(), s.rows, s.readings
+	b := s.batch()
+	rows := s.rows
+	readings := s.readings
 	defer b.release()
 	for _, end := range s.ends {
 		b.moveTo(rows[:end.rows], s.clock)
@@ -82,34 +86,37 @@ func (s *step) after() {
 			b.all &^= mask(oneIf(!s.alive(row))) << i
 		}
 		b.compare(readings[:end.readings])
-		b.testSuspects(nil)
-		b.give(s.sink, &s.moved, false)
-		rows, readings = rows[end.rows:], readings[end.readings:]
+		b.testDirty(nil)
+		b.emit(s.sink, &s.moved, false)
+		rows = rows[end.rows:]
+		readings = readings[end.readings:]
 	}
 }
 
-// added gives the transitions of a change that has only added events, before the cache follows it. It decodes each history once.
+// added emits the transitions of a change that only added events. It must run before the event cache is updated, and decodes
+// each history once.
 func (s *step) added() {
 	if len(s.rows) == 0 {
 		return
 	}
-	b, touches := s.batch(), s.touches
+	b := s.batch()
+	touches := s.touches
 	defer b.release()
-	b.fetchTables(len(s.rows), s.clock)
+	b.prefetchTables(len(s.rows), s.clock)
 	for rows := s.rows; len(rows) > 0; rows = rows[len(b.rows):] {
-		b.take(rows, s.clock)
+		b.load(rows, s.clock)
 		s.readings = s.readings[:0]
 		s.read(b, touches, true)
 		touches = s.receive(b, touches)
 		b.compare(s.readings)
-		b.testSuspects(nil)
-		b.give(s.sink, &s.moved, false)
+		b.testDirty(nil)
+		b.emit(s.sink, &s.moved, false)
 	}
-	s.forgetTouches()
+	s.clearTouches()
 }
 
-// receive adds the new events to the histories of a batch, whose touches come first, and returns the other touches. It lacks those
-// that no route leads on, which no term looks at.
+// receive adds the new events to the batch's decoded histories, and returns the remaining touches. Events that no selector
+// matches are left out.
 func (s *step) receive(b *batch, touches []uint64) []uint64 {
 	b.decode(b.all)
 	for i, row := range b.rows {
@@ -119,12 +126,12 @@ func (s *step) receive(b *batch, touches []uint64) []uint64 {
 		s.index.ReadMore(s.arrivals, &b.histories[i])
 		clear(s.arrivals) // they alias the change
 	}
-	b.forgetEvents(s.readings)
+	b.invalidateEvents(s.readings)
 	return touches
 }
 
-// whole has contacts that were created enter all their segments, or those that are about to be deleted leave them.
-func (s *step) whole(rows []uint32, clock int64, created bool) {
+// enterOrLeaveAll makes new contacts enter their segments, or contacts that are about to be deleted leave them.
+func (s *step) enterOrLeaveAll(rows []uint32, clock int64, created bool) {
 	if len(rows) == 0 {
 		return
 	}
@@ -133,8 +140,8 @@ func (s *step) whole(rows []uint32, clock int64, created bool) {
 	b := s.batch()
 	defer b.release()
 	for ; len(rows) > 0; rows = rows[len(b.rows):] {
-		b.take(rows, clock)
+		b.load(rows, clock)
 		b.testAll(created)
-		b.give(s.sink, &s.moved, !created)
+		b.emit(s.sink, &s.moved, !created)
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/musterdb/muster/storage/slab"
 )
 
-// Snapshot is the members of a shard's live segments at one moment: what the transitions up to then add up to. It is used by one
-// goroutine at a time.
+// Snapshot gives the members of a shard's live segments at one moment, consistent with the transitions up to then. It is not
+// safe for concurrent use.
 type Snapshot struct {
 	alloc    *slab.Allocator
 	rules    *Rules
@@ -40,10 +40,10 @@ func (s *Snapshot) View() *storage.View { return s.view }
 // Clock returns the shard's clock as it was, ms.
 func (s *Snapshot) Clock() int64 { return s.clock }
 
-// Release lets the shard's state go.
+// Release releases the pinned view.
 func (s *Snapshot) Release() { s.release() }
 
-// Has says whether a segment was live in the shard.
+// Has reports whether a segment was live in the shard.
 func (s *Snapshot) Has(id schema.SegmentID) bool { return s.rules.Has(id) }
 
 // Members returns the bits of the rows of a chunk that are in a segment.
@@ -55,7 +55,7 @@ func (s *Snapshot) Members(ctx context.Context, id schema.SegmentID, chunk int) 
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	s.count(id, chunk, found.open)
+	s.count(id, chunk, found.undecided)
 	return s.recordedOf(found, id, chunk), nil
 }
 
@@ -64,44 +64,54 @@ func (s *Snapshot) recorded(ctx context.Context, id schema.SegmentID, chunk int)
 	return s.recordedOf(s.evaluate(ctx, id, chunk), id, chunk)
 }
 
-func (s *Snapshot) recordedOf(found evaluated, id schema.SegmentID, chunk int) []uint64 {
-	rows := found.sure
+func (s *Snapshot) recordedOf(found chunkMembers, id schema.SegmentID, chunk int) []uint64 {
+	rows := found.certain
 	s.undecided.kept.addTo(rows, id, chunk)
 	s.held.Flip(id, chunk, rows)
 	return rows
 }
 
-// evaluated has the bits of the rows of a chunk that are in a segment for sure, and of those that are undecided, if any may be.
-type evaluated struct{ sure, open []uint64 }
+// chunkMembers has bitmaps of a chunk's certain members and its undecided contacts. The latter may be nil.
+type chunkMembers struct{ certain, undecided []uint64 }
 
-func (s *Snapshot) evaluate(ctx context.Context, id schema.SegmentID, chunk int) evaluated {
-	place, _ := s.rules.place(id)
-	seg, out := s.rules.segments[place], evaluated{sure: make([]uint64, kernel.Words(s.view.ChunkLen(chunk)))}
+func (s *Snapshot) evaluate(ctx context.Context, id schema.SegmentID, chunk int) chunkMembers {
+	pos, _ := s.rules.indexOf(id)
+	seg := s.rules.segments[pos]
+	out := chunkMembers{certain: make([]uint64, kernel.Words(s.view.ChunkLen(chunk)))}
 	switch p := s.program(seg); {
 	case p.unbindable:
-		out.open = slices.Clone(s.view.Live(chunk)[:len(out.sure)])
-	case (p.Program == nil || p.Bits(ctx, chunk, out.sure) != nil) && ctx.Err() == nil:
-		return s.evaluateByRows(place, chunk)
+		out.undecided = slices.Clone(s.view.Live(chunk)[:len(out.certain)])
+	case (p.Program == nil || p.Bits(ctx, chunk, out.certain) != nil) && ctx.Err() == nil:
+		return s.evaluateByRows(pos, chunk)
 	}
 	return out
 }
 
 // compiled is how a snapshot evaluates a segment.
 type compiled struct {
-	*eval.Program      // nil where it goes by rows
-	unbindable    bool // and all are undecided
+	*eval.Program      // nil if the network must evaluate it
+	unbindable    bool // all contacts are undecided
 }
 
 func (s *Snapshot) program(seg *Segment) compiled {
 	p, ok := s.compiled[seg.ID]
 	if !ok {
 		sch := s.rules.schema
-		q := &plan.Query{Base: sch.Base, Schema: s.view.Schema().Version, Clock: s.clock, Zone: seg.Zone.Name(), Where: seg.planAt(s.clock), Count: true, Limit: -1}
-		budgeted := false // engine/exec/eval would answer for contacts for which steps give up
+		q := &plan.Query{
+			Base:   sch.Base,
+			Schema: s.view.Schema().Version,
+			Clock:  s.clock,
+			Zone:   seg.Zone.Name(),
+			Where:  seg.planAt(s.clock),
+			Count:  true,
+			Limit:  -1,
+		}
+		budgeted := false // eval has a larger budget, and would disagree with steps that give up
 		plan.Walk(q.Where, func(x plan.Expr) { budgeted = budgeted || triesPairs(x) })
-		if p.unbindable = q.Where == unbindable && seg.Derivation >= DerivationOfCauses; !budgeted {
-			known := s.answerHistory(q)
-			p.Program, _ = eval.CompileKnowing(q, sch, s.view, known)
+		p.unbindable = q.Where == unbindable && seg.Derivation >= DerivationOfCauses
+		if !budgeted {
+			known := s.precomputeHistory(q)
+			p.Program, _ = eval.CompileWithRelatives(q, sch, s.view, known)
 		}
 		if s.compiled == nil {
 			s.compiled = map[schema.SegmentID]compiled{}
@@ -111,31 +121,33 @@ func (s *Snapshot) program(seg *Segment) compiled {
 	return p
 }
 
-// evaluateByRows answers where a statement would end with an error because of some contact.
-func (s *Snapshot) evaluateByRows(place, chunk int) evaluated {
+// evaluateByRows evaluates a chunk with the network. Unlike package eval, it confines an error to the contact that causes
+// it.
+func (s *Snapshot) evaluateByRows(pos, chunk int) chunkMembers {
 	words := kernel.Words(s.view.ChunkLen(chunk))
-	out := evaluated{make([]uint64, words), make([]uint64, words)}
-	net, index := s.rules.at(s.clock).network, eventcache.New(s.alloc, s.view)
+	out := chunkMembers{make([]uint64, words), make([]uint64, words)}
+	net := s.rules.at(s.clock).network
+	index := eventcache.New(s.alloc, s.view)
 	defer index.Free()
 	index.Use(net.layout, s.clock)
 	rows := kernel.AppendRowsFrom(nil, s.view.Live(chunk)[:words], uint32(chunk)<<16)
 	index.Load(rows)
-	here := newSite(net, s.view, index, s.logs)
+	here := newShardContext(net, s.view, index, s.logs)
 	b := here.batch()
 	defer b.release()
 	for ; len(rows) > 0; rows = rows[len(b.rows):] {
-		b.take(rows, s.clock)
-		sure := b.members(&net.formulas[place], b.all)
-		open := b.open(&net.formulas[place], b.all, sure)
+		b.load(rows, s.clock)
+		sure := b.members(&net.formulas[pos], b.all)
+		open := b.findUndecided(&net.formulas[pos], b.all, sure)
 		for i := range scan.BitsOf(sure.is | open.is) {
-			out.sure[rows[i]&0xffff>>6] |= sure.is >> i & 1 << (rows[i] & 63)
-			out.open[rows[i]&0xffff>>6] |= open.is >> i & 1 << (rows[i] & 63)
+			out.certain[rows[i]&0xffff>>6] |= sure.is >> i & 1 << (rows[i] & 63)
+			out.undecided[rows[i]&0xffff>>6] |= open.is >> i & 1 << (rows[i] & 63)
 		}
 	}
 	return out
 }
 
-// sweep gives the differences of segments, which ascend, in one chunk of two snapshots that have the same contacts.
+// sweep emits the differences between two snapshots of the same contacts, for one chunk. segments must be ascending.
 func sweep(chunk int, segments []schema.SegmentID, before, after *Snapshot, sink transition.Sink) {
 	type difference struct {
 		id      schema.SegmentID
@@ -143,13 +155,16 @@ func sweep(chunk int, segments []schema.SegmentID, before, after *Snapshot, sink
 	}
 	var all []difference
 	for _, id := range segments {
-		was, is := before.evaluate(context.Background(), id, chunk), after.evaluate(context.Background(), id, chunk)
-		after.undecided.kept.addTo(was.sure, id, chunk)
-		d := difference{id, was.sure, after.undecided.settleChunk(id, chunk, was.sure, was, is)}
+		was := before.evaluate(context.Background(), id, chunk)
+		is := after.evaluate(context.Background(), id, chunk)
+		after.undecided.kept.addTo(was.certain, id, chunk)
+		d := difference{id, was.certain, after.undecided.resolveChunk(id, chunk, was.certain, was, is)}
 		if !slices.Equal(d.was, d.is) {
 			all = append(all, d)
 		}
 	}
+
+	// Transpose 64 rows at a time, so that transitions are ordered by row and then by segment.
 	var moves [64][]transition.Move
 	moved := transition.Contact{Stamp: after.clock}
 	for w := 0; len(all) > 0 && w < len(all[0].is); w++ {
@@ -161,7 +176,9 @@ func sweep(chunk int, segments []schema.SegmentID, before, after *Snapshot, sink
 			}
 		}
 		for i := range scan.BitsOf(rows) {
-			moved.Row, moved.Moves, moves[i] = uint32(chunk<<16|w<<6|i), moves[i], moves[i][:0]
+			moved.Row = uint32(chunk<<16 | w<<6 | i)
+			moved.Moves = moves[i]
+			moves[i] = moves[i][:0]
 			moved.ID = after.view.AppendID(moved.ID[:0], moved.Row)
 			sink.Add(&moved)
 		}

@@ -12,17 +12,17 @@ import (
 )
 
 const (
-	// lookAhead is how far a template is checked to hold, ms. The calendar changes no plan and changes it back within less
-	// than the half hour that the shortest summer time shifts.
+	// lookAhead is how far ahead a template is verified, in ms. It is below the smallest daylight saving shift, 30 minutes,
+	// so the calendar cannot change a plan and change it back within it.
 	lookAhead = 29 * 60_000
-	// quarterHour is what all offsets of zones are multiples of, so that local hours change at these instants only.
+	// quarterHour divides all time zone offsets, so local hours change only at its multiples.
 	quarterHour = 15 * 60_000
 )
 
 // template is the condition of a segment for a span of clocks. It is immutable.
 type template struct {
-	cond     plan.Expr // as engine/scalar takes it: see readClock
-	key      string    // two templates with the same key mean the same
+	cond     plan.Expr // in the form for package scalar; see readClock
+	key      string    // equal keys imply equal meaning
 	from, to int64     // ms, both included
 	history  []plan.History
 }
@@ -35,7 +35,7 @@ func (s *Segment) templateAt(clock int64) *template {
 	return s.search(clock)
 }
 
-// search binds the condition, and finds for how long the plan keeps its form.
+// search builds the template at a clock, and bisects for the time at which it stops being valid.
 func (s *Segment) search(clock int64) *template {
 	cond, key := s.abstract(clock)
 	plan.Rewrite(&cond, readClock)
@@ -47,35 +47,36 @@ func (s *Segment) search(clock int64) *template {
 	if differs(holds - 1) {
 		holds = sort.Search(holds-1, differs)
 	}
-	return &template{cond, key, clock, clock + int64(holds), questionsIn(cond)}
+	return &template{cond, key, clock, clock + int64(holds), historyConditions(cond)}
 }
 
 // planAt returns what the template of a clock is under that clock, as a plan for engine/exec/eval.
 func (s *Segment) planAt(clock int64) plan.Expr {
 	cond, _ := s.abstract(clock)
-	mapInstants(cond, func(v int64) int64 { return at(v, clock) })
+	mapInstants(cond, func(v int64) int64 { return resolve(v, clock) })
 	return cond
 }
 
-// abstract binds the condition and marks the instants that follow the clock. Which these are is seen from binding it a ms later:
-// the binder alone knows what windows mean. The result depends on nothing but the segment and the clock.
+// abstract binds the condition and marks the instants that follow the clock. Only the binder knows what windows mean, so it
+// binds again 1 ms later and sees which instants moved. The result depends only on the segment and the clock.
 func (s *Segment) abstract(clock int64) (cond plan.Expr, key string) {
 	cond, sides := s.bound(clock)
 	later, laterSides := s.bound(clock + 1)
-	now, next := instantsOf(cond), instantsOf(later)
+	now := instantsOf(cond)
+	next := instantsOf(later)
 	var last []int64
 	i := -1
 	mapInstants(cond, func(int64) int64 {
 		i++
 		speed := difference(now, next, i)
-		if speed != 0 && speed != 1 { // it leaps just now
+		if speed != 0 && speed != 1 { // it jumps at this very instant, so compare with the previous ms
 			if last == nil {
 				earlier, _ := s.bound(clock - 1)
 				last = instantsOf(earlier)
 			}
 			speed = difference(last, now, i)
 		}
-		if speed == 1 && moving(origin+now[i]-clock) {
+		if speed == 1 && followsClock(origin+now[i]-clock) {
 			return origin + now[i] - clock
 		}
 		return now[i]
@@ -86,8 +87,8 @@ func (s *Segment) abstract(clock int64) (cond plan.Expr, key string) {
 	return cond, s.keyOf(cond, clock) + keyOfSides(sides, laterSides, clock)
 }
 
-// keyOfSides keeps a key from coming back within lookAhead where a truth value does, as that of now() < today() + 5m. It has the
-// order of each pair of sides, and the straight lines on which they move.
+// keyOfSides keeps a key from recurring within lookAhead when a folded comparison does, as in now() < today() + 5m. It
+// encodes the order of each pair of operands, and each operand as a linear function of the clock.
 func keyOfSides(now, next []int64, clock int64) string {
 	var key []byte
 	for i, side := range now {
@@ -96,7 +97,7 @@ func keyOfSides(now, next []int64, clock int64) string {
 	return string(key)
 }
 
-// difference returns how far instant i moves from one plan to the next, −1 if the plans have different forms.
+// difference returns how far instant i moves from one plan to the next, -1 if the plans have different forms.
 func difference(from, to []int64, i int) int64 {
 	if len(from) != len(to) {
 		return -1
@@ -104,7 +105,7 @@ func difference(from, to []int64, i int) int64 {
 	return to[i] - from[i]
 }
 
-// keyOf adds to the text of a plan what else its meaning depends on.
+// keyOf returns the text of a plan, plus everything else that its meaning depends on.
 func (s *Segment) keyOf(cond plan.Expr, clock int64) string {
 	key := []byte(plan.String(cond))
 	if s.Derivation >= DerivationOfCauses && mayFail(cond) {
@@ -121,8 +122,8 @@ func (s *Segment) keyOf(cond plan.Expr, clock int64) string {
 	return string(key)
 }
 
-// bound returns the plan under a clock, with constants for what asks the calendar about the clock. sides has the
-// two values of each comparison of times that became a constant.
+// bound binds the condition at a clock, and folds calendar functions of the clock into constants. sides has both operands of
+// each folded time comparison.
 func (s *Segment) bound(clock int64) (cond plan.Expr, sides []int64) {
 	cond, err := s.Bind(clock)
 	if err != nil {
@@ -138,7 +139,7 @@ func (s *Segment) bound(clock int64) (cond plan.Expr, sides []int64) {
 	return cond, sides
 }
 
-// unbindable stands for a condition that cannot be bound: a term that fails for everybody.
+// unbindable represents a condition that cannot be bound: a term that fails for everybody.
 var unbindable plan.Expr = &plan.Const{T: plan.Of(schema.KindBool)}
 
 func isUnbound(cond plan.Expr) bool {
@@ -195,12 +196,12 @@ func valueOf(x plan.Expr, env scalar.Env) (scalar.Value, bool) {
 	return v, err == nil
 }
 
-// clockAttr is the attribute under which a contact gives the clock, as a DURATION since 1970. No stored one has its id.
+// clockAttr is a pseudo-attribute that yields the clock, as a DURATION since 1970. No stored attribute has its id.
 const clockAttr schema.AttrID = 0
 
 // readClock replaces a constant that follows the clock by an expression that reads it.
 func readClock(x plan.Expr) plan.Expr {
-	if m, ok := x.(*plan.Member); ok && moving(m.Until) {
+	if m, ok := x.(*plan.Member); ok && followsClock(m.Until) {
 		added := &plan.Attr{ID: m.Attr, T: plan.Type{Type: schema.MemberType}}
 		return &plan.IsTrue{X: &plan.Cmp{Op: plan.Le, X: added, Y: readClock(plan.IntConst(schema.KindTimestamp, m.Until))}}
 	}

@@ -9,10 +9,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// compile returns a term. engine/scalar can evaluate every term; the frequent forms have shorter ways.
+// compile builds the evaluator of one leaf condition of a live segment.
+// Thresholds, text tests and ratios have fast paths, and package scalar evaluates the rest.
 func (l *linker) compile(x plan.Expr) term {
 	t := term{threshold: l.threshold(x)}
-	switch t.textTest, t.attr = l.textTest(x); {
+	t.textTest, t.attr = l.textTest(x)
+	switch {
 	case x == unbindable:
 		t.decide = func(b *batch, contacts mask, v *verdict) { b.fail(v, contacts) }
 	case t.attr != noAttr:
@@ -36,86 +38,96 @@ func (l *linker) test(x plan.Expr) test {
 }
 
 func (l *linker) scalar(x plan.Expr) test {
-	e, refused := scalar.Compile(x, l.env)
+	e, compileErr := scalar.Compile(x, l.env)
 	return func(c *contact) scalar.Tri {
-		t, err := scalar.Unknown, refused
+		t := scalar.Unknown
+		err := compileErr
 		if err == nil {
 			t, err = e.Test(c)
 		}
-		c.check(err)
+		c.recordError(err)
 		return t
 	}
 }
 
-// soleText returns the TEXT attribute or property on which alone an expression depends, or nil.
+// soleText returns the single TEXT attribute or property that an expression depends on, or nil.
 func soleText(x plan.Expr) (text plan.Expr) {
-	alone := true
+	isSole := true
 	plan.Walk(x, func(x plan.Expr) {
 		switch x := x.(type) {
 		case *plan.Attr, *plan.Prop:
-			alone = alone && x.Type().Kind == schema.KindText && (text == nil || plan.String(text) == plan.String(x))
+			isSole = isSole && x.Type().Kind == schema.KindText && (text == nil || plan.String(text) == plan.String(x))
 			text = x
 		case *plan.Call:
-			alone = alone && x.Fn != plan.FnBucket
+			isSole = isSole && x.Fn != plan.FnBucket
 		case *plan.Member, *plan.StepProp:
-			alone = false
+			isSole = false
 		}
-		plan.Selections(x, func(*plan.Selector, *plan.Window) { alone = false })
+		plan.Selections(x, func(*plan.Selector, *plan.Window) { isSole = false })
 	})
-	if !alone {
+	if !isSole {
 		return nil
 	}
 	return text
 }
 
-// maxCodes bounds a table of truth values. Dictionaries give codes in order of first use, so the frequent texts have low ones.
+// maxCodes limits the codes whose results are memoised. Dictionaries assign codes in order of first use, so frequent texts
+// have low ones.
 const maxCodes = 4096
 
-// truth is a scalar.Tri in a table, where 0 is none.
+// truth is a memoised scalar.Tri plus 1. Zero means not computed.
 type truth uint8
 
 func truthOf(t scalar.Tri) truth { return truth(t) + 1 }
 
 func (t truth) tri() scalar.Tri { return scalar.Tri(t - 1) }
 
-// table is where the truth values of one test of a text are remembered. All tests of one text share a sheet, with a line for each
-// code, so that those of a contact come from memory together.
-type table struct{ sheet, column int32 }
+// truthColumn locates the memoised results of one test on a text column. All tests of the column share a table with a row
+// for each code, so that one contact's results are adjacent in memory.
+type truthColumn struct{ table, column int32 }
 
-func (l *linker) table(text source) table {
-	sheet := slices.Index(l.texts, text)
-	if sheet < 0 {
-		sheet, l.texts, l.widths = len(l.texts), append(l.texts, text), append(l.widths, 0)
+func (l *linker) newTruthColumn(text source) truthColumn {
+	table := slices.Index(l.texts, text)
+	if table < 0 {
+		table = len(l.texts)
+		l.texts = append(l.texts, text)
+		l.widths = append(l.widths, 0)
 	}
-	l.widths[sheet]++
-	return table{int32(sheet), int32(l.widths[sheet] - 1)}
+	l.widths[table]++
+	return truthColumn{int32(table), int32(l.widths[table] - 1)}
 }
 
-func (s *site) recall(t table, code uint32) truth {
-	if sheet, i := s.sheets[t.sheet], int(code)*s.net.widths[t.sheet]+int(t.column); i < len(sheet) {
-		return sheet[i]
+// recall returns the memoised result for a code, or 0.
+func (s *shardContext) recall(t truthColumn, code uint32) truth {
+	table := s.truthTables[t.table]
+	i := int(code)*s.net.widths[t.table] + int(t.column)
+	if i < len(table) {
+		return table[i]
 	}
 	return 0
 }
 
-func (c *contact) remember(t table, code uint32, v scalar.Tri) scalar.Tri {
-	if sheet, i := &c.sheets[t.sheet], int(code)*c.net.widths[t.sheet]+int(t.column); code < maxCodes && !c.failed {
-		*sheet = append(*sheet, make([]truth, max(0, i+1-len(*sheet)))...)
-		(*sheet)[i] = truthOf(v)
+// remember memoises v, unless the code is too large or the test failed. It returns v.
+func (c *contact) remember(t truthColumn, code uint32, v scalar.Tri) scalar.Tri {
+	table := &c.truthTables[t.table]
+	i := int(code)*c.net.widths[t.table] + int(t.column)
+	if code < maxCodes && !c.failed {
+		*table = append(*table, make([]truth, max(0, i+1-len(*table)))...)
+		(*table)[i] = truthOf(v)
 	}
 	return v
 }
 
-// byCode makes a test of one text attribute once for each text.
+// byCode memoises a test of one text attribute by dictionary code.
 func (l *linker) byCode(x *plan.Attr, slow test) test {
-	table := l.table(source{attr: x.ID})
+	table := l.newTruthColumn(source{attr: x.ID})
 	return func(c *contact) scalar.Tri {
 		code := uint32(0) // of null
-		if chunk, place := c.view.Cell(x.ID, c.row()); chunk != nil {
+		if chunk, pos := c.view.Cell(x.ID, c.row()); chunk != nil {
 			if chunk.Enc() == column.Plain {
 				return slow(c)
 			}
-			code = chunk.Code(place) + 1
+			code = chunk.Code(pos) + 1
 		}
 		if t := c.recall(table, code); t != 0 {
 			return t.tri()

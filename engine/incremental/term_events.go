@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// did compiles DID: a history test, an anti-join, or a threshold on a count.
 func (l *linker) did(x *plan.Did) test {
 	if h, ok := asHistory(x); ok {
 		return l.history(h)
@@ -14,11 +15,13 @@ func (l *linker) did(x *plan.Did) test {
 		return l.without(x)
 	}
 	t := l.frequency(x)
-	return func(c *contact) scalar.Tri { return t.of(c.measure(t.measure), c.clock) }
+	return func(c *contact) scalar.Tri { return t.test(c.measure(t.measure), c.clock) }
 }
 
+// nth compiles the test that the N-th event, or the last if N is 0, is in a window.
 func (l *linker) nth(x *plan.Nth) test {
-	sel, win := l.selector(x.Sel, x.Sel.Filter), l.window(x.Window)
+	sel := l.selector(x.Sel, x.Sel.Filter)
+	win := l.window(x.Window)
 	return func(c *contact) scalar.Tri {
 		events := between(c.selected(sel), 0, c.clock)
 		if len(events) == 0 || x.N > uint64(len(events)) {
@@ -28,7 +31,7 @@ func (l *linker) nth(x *plan.Nth) test {
 		if x.N > 0 {
 			e = events[x.N-1]
 		}
-		from, to, _ := win.ends(c)
+		from, to, _ := win.bounds(c)
 		return scalar.Truth(from <= e.Time && e.Time <= to)
 	}
 }
@@ -37,6 +40,7 @@ func (l *linker) nth(x *plan.Nth) test {
 type aggregate func(*contact) (scalar.Value, error)
 
 func (l *linker) aggregate(x *plan.Agg) aggregate {
+	// These functions are measures, which are computed once and shared between terms.
 	if x.Fn == plan.AggCount || x.Fn == plan.AggDays || x.Fn == plan.AggRecency {
 		m := l.measure(x)
 		return func(c *contact) (scalar.Value, error) {
@@ -46,7 +50,8 @@ func (l *linker) aggregate(x *plan.Agg) aggregate {
 			return scalar.Value{}, nil
 		}
 	}
-	sel, win := l.selector(x.Sel, x.Sel.Filter), l.window(x.Window)
+	sel := l.selector(x.Sel, x.Sel.Filter)
+	win := l.window(x.Window)
 	if x.Fn == plan.AggShare {
 		every := l.selector(x.Sel, nil)
 		return func(c *contact) (scalar.Value, error) {
@@ -58,6 +63,8 @@ func (l *linker) aggregate(x *plan.Agg) aggregate {
 	if x.Arg != nil || x.Rank != nil {
 		return l.computed(x, sel, &win)
 	}
+
+	// What remains is an aggregate of one stored property, or of the events' times.
 	var prop property
 	if x.Prop != nil {
 		prop = l.property(x.Prop)

@@ -11,11 +11,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// ENTERED, LEFT and FOR are a DID of a type of events that no schema has, whose id names the question and the segment. So their
-// windows follow the clock and have edges as all others do. They are answered from the shard's membership logs.
+// ENTERED, LEFT and FOR are represented as a DID of a synthetic event type, whose id encodes the function and the segment.
+// Their windows therefore follow the clock and get edges like any other. They are evaluated on the shard's membership logs.
 const historyBit = 1 << 31
 
-// History returns the term by which a Tracker answers a question about a segment that has been live since an instant.
+// History returns the term that a Tracker uses for a history condition on a segment that has been live since liveSince.
 func History(x *plan.History, liveSince int64) plan.Expr {
 	event := schema.EventID(historyBit | uint32(x.Segment)<<2 | uint32(x.Fn))
 	did := &plan.Did{Sel: &plan.Selector{Events: []schema.EventID{event}}, Window: plan.Window{From: x.From, To: x.To}, Min: 1, Max: math.MaxUint64}
@@ -26,7 +26,7 @@ func History(x *plan.History, liveSince int64) plan.Expr {
 	return &plan.And{Terms: []plan.Expr{oldEnough, did}}
 }
 
-// segmentOfEvent returns the segment whose history a type of events stands for, or 0.
+// segmentOfEvent returns the segment whose history a type of events represents, or 0.
 func segmentOfEvent(event schema.EventID) schema.SegmentID {
 	if event&historyBit == 0 {
 		return 0
@@ -49,36 +49,37 @@ func isHistory(x plan.Expr) bool {
 	return ok
 }
 
-// historyAttr is the attribute that a segment's history counts as among the inputs of a network.
+// historyAttr returns the pseudo-attribute that represents a segment's history among the network's inputs.
 func historyAttr(id schema.SegmentID) schema.AttrID { return schema.AttrID(historyBit | id) }
 
 func (l *linker) history(x plan.History) test {
 	l.attr(historyAttr(x.Segment))
 	return func(c *contact) scalar.Tri {
-		return scalar.Truth(c.logs[x.Segment].Holds(c.row(), x.Fn, at(x.From, c.clock), at(x.To, c.clock)))
+		return scalar.Truth(c.logs[x.Segment].Holds(c.row(), x.Fn, resolve(x.From, c.clock), resolve(x.To, c.clock)))
 	}
 }
 
-// histories is what the segments of a network ask of each other's history.
+// histories describes how segments depend on each other's history.
 type histories struct {
-	questions map[schema.SegmentID][]plan.History // by the segment that is asked about, with the instants of templates
-	// depths say in which order the transitions of a step become final: those of a segment can change only deeper ones. Most have 0.
+	conditions map[schema.SegmentID][]plan.History // by the segment that they read, with template instants
+	// depths is a topological order: a segment's transitions can affect only deeper segments. Most have depth 0.
 	depths map[schema.SegmentID]int
 }
 
 func historiesOf(segments []*Segment, templates []*template) histories {
 	h := histories{map[schema.SegmentID][]plan.History{}, map[schema.SegmentID]int{}}
-	asks := map[schema.SegmentID][]plan.History{}
+	reads := map[schema.SegmentID][]plan.History{}
 	for i, t := range templates {
 		for _, x := range t.history {
-			h.questions[x.Segment], asks[segments[i].ID] = append(h.questions[x.Segment], x), t.history
+			h.conditions[x.Segment] = append(h.conditions[x.Segment], x)
+			reads[segments[i].ID] = t.history
 		}
 	}
 	var depth func(schema.SegmentID) int
 	depth = func(id schema.SegmentID) int {
-		if _, known := h.depths[id]; !known && asks[id] != nil {
-			h.depths[id] = 0 // the catalog refuses circles
-			for _, x := range asks[id] {
+		if _, known := h.depths[id]; !known && reads[id] != nil {
+			h.depths[id] = 0 // the catalog rejects cycles
+			for _, x := range reads[id] {
 				h.depths[id] = max(h.depths[id], depth(x.Segment)+1)
 			}
 		}
@@ -90,7 +91,7 @@ func historiesOf(segments []*Segment, templates []*template) histories {
 	return h
 }
 
-func questionsIn(cond plan.Expr) (all []plan.History) {
+func historyConditions(cond plan.Expr) (all []plan.History) {
 	plan.Walk(cond, func(x plan.Expr) {
 		if h, ok := asHistory(x); ok && !slices.Contains(all, h) {
 			all = append(all, h)
@@ -99,42 +100,43 @@ func questionsIn(cond plan.Expr) (all []plan.History) {
 	return all
 }
 
-// Reach is how much of a segment's history is asked for.
+// Reach is how much of a segment's history is needed.
 type Reach struct {
 	Segment schema.SegmentID
-	// From is the instant from which on each contact's last entry and last exit count, and WholeFrom that from which on all do,
-	// because a window ends in the past, ms.
+	// Each contact's last entry and exit are needed since From. All transitions are needed since WholeFrom, because some
+	// window ends in the past. Both are in ms.
 	From, WholeFrom int64
-	Fn              plan.HistoryFn // of the question that reaches furthest
+	Fn              plan.HistoryFn // the function that reaches back furthest
 }
 
 func (h *histories) reach(id schema.SegmentID, clock int64) Reach {
 	r := Reach{Segment: id, From: clock, WholeFrom: math.MaxInt64}
-	for _, x := range h.questions[id] {
-		from := at(x.From, clock)
+	for _, x := range h.conditions[id] {
+		from := resolve(x.From, clock)
 		if from < r.From {
-			r.From, r.Fn = from, x.Fn
+			r.From = from
+			r.Fn = x.Fn
 		}
-		if at(x.To, clock) < clock {
+		if resolve(x.To, clock) < clock {
 			r.WholeFrom = min(r.WholeFrom, from)
 		}
 	}
 	return r
 }
 
-// Reaches returns what the rules ask of the history of segments at a clock, ascending by segment.
+// Reaches returns the history that the rules need at a clock, in ascending order of segments.
 func (r *Rules) Reaches(clock int64) (all []Reach) {
 	p := r.at(clock)
 	for _, s := range r.segments {
-		if p.questions[s.ID] != nil {
+		if p.conditions[s.ID] != nil {
 			all = append(all, p.reach(s.ID, clock))
 		}
 	}
 	return all
 }
 
-// answerHistory puts relatives in the place of a plan's history terms, and returns their values.
-func (s *Snapshot) answerHistory(q *plan.Query) (known eval.Known) {
+// precomputeHistory replaces a plan's history terms by relatives, and returns their bitmaps for package eval.
+func (s *Snapshot) precomputeHistory(q *plan.Query) (known eval.Known) {
 	plan.Rewrite(&q.Where, func(x plan.Expr) plan.Expr {
 		h, ok := asHistory(x)
 		if !ok {
@@ -145,7 +147,8 @@ func (s *Snapshot) answerHistory(q *plan.Query) (known eval.Known) {
 			rows[chunk] = make([]uint64, kernel.Words(s.view.ChunkLen(chunk)))
 			s.logs[h.Segment].Rows(chunk, h.Fn, h.From, h.To, rows[chunk])
 		}
-		known, q.Relatives = append(known, eval.Relative{Bits: rows}), append(q.Relatives, &h)
+		known = append(known, eval.Relative{Bits: rows})
+		q.Relatives = append(q.Relatives, &h)
 		return &plan.RelRef{Index: len(known) - 1, T: x.Type()}
 	})
 	return known

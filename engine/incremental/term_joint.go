@@ -11,39 +11,40 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Sequences, WITHOUT and the last n hold events of several selectors against each other.
+// This file has the terms that join a contact's events with each other: sequences, WITHOUT and LAST n.
 
-// jointScratch is the memory of one such term. Each selects all its events before it touches that: the ends of a window may be
-// another such term, while a link may not.
+// jointScratch is shared by all such terms. Each must select its events before using it, because a window bound may contain
+// another such term. A link cannot.
 type jointScratch struct {
 	chosen  [sequence.MaxSteps]eventcache.Event
 	events  []eventcache.Event
-	steps   []sequence.Event // Ref is the place in events
+	steps   []sequence.Event // Ref is the position in events
 	keyed   []keyedEvent
 	matcher sequence.Matcher
-	judge   judge
+	checker linkChecker
 }
 
 const (
-	// pairBudget bounds the pairs of one contact's events that a term tries where no key leads from one to the other: beyond it the
-	// term fails. It is far below that of a statement, because the writes of the whole group wait, at each write of that contact.
+	// pairBudget limits the event pairs that a term without a join key tries for one contact; beyond it the term fails. It
+	// is far below a statement's limit, because every write to that contact blocks its whole Raft group.
 	pairBudget = 250_000
-	// sequencePairs is the same for a sequence. The first derivation gave it pairBudget in a matcher's units.
+	// sequencePairs is the limit for a sequence. Derivation version 1 used pairBudget, in the matcher's units.
 	sequencePairs = 50_000
-	// pairsPerEvent more are tried for each event, which pays for looking it up in an index.
+	// pairsPerEvent is an extra allowance for each event, which covers its index lookup.
 	pairsPerEvent = 8
 )
 
-// budgetFor returns a budget of pairs for so many events, in a matcher's units.
+// budgetFor returns a budget of pairs for the given number of events, in a matcher's units.
 func budgetFor(pairs, events int) int { return (pairs + pairsPerEvent*events) * sequence.PairCost }
 
-// triesPairs says whether a node is subject to pairBudget.
+// triesPairs reports whether a node is subject to pairBudget.
 func triesPairs(x plan.Expr) bool {
 	var links []sequence.Link
 	linked := false
 	plan.Selections(x, func(s *plan.Selector, _ *plan.Window) {
 		_, link := sequence.Split(s.Filter)
-		links, linked = append(links, link), linked || link.Steps != 0
+		links = append(links, link)
+		linked = linked || link.Steps != 0
 	})
 	if last, ok := x.(*plan.LastOf); ok {
 		return sequence.LinkOn(last).Same == nil
@@ -55,12 +56,12 @@ func triesPairs(x plan.Expr) bool {
 	return chain.ByKey == 0
 }
 
-// stepLink is a compiled sequence.Link.
+// stepLink is the compiled part of a step's filter that refers to earlier steps.
 type stepLink struct {
 	cond        test     // nil if every event fits
 	prop, other property // of a sequence.Same
 	step        int
-	narrowing   *narrowing // or nil
+	indexable   *indexableLink // or nil
 }
 
 func (l *linker) stepLink(x sequence.Link) (out stepLink) {
@@ -74,8 +75,8 @@ func (l *linker) stepLink(x sequence.Link) (out stepLink) {
 		plan.Walk(x.Cond, l.prepare)
 		out.cond = l.filter(x.Cond)
 	}
-	if x.Cond != nil && l.keeps {
-		out.narrowing = l.narrowing(x.Cond)
+	if x.Cond != nil && l.holdsOnError {
+		out.indexable = l.indexableLink(x.Cond)
 	}
 	return out
 }
@@ -101,15 +102,15 @@ type sequenceTerm struct {
 	x       *plan.Sequence
 	pattern *sequence.Pattern
 	win     window
-	sels    []*selector // of each step; then, where a step is NEXT, of each once more without its filter
+	sels    []*selector // one for each step; with NEXT, followed by the same without filters
 	links   []stepLink
 	keys    [sequence.MaxSteps]property
 	limited bool  // by pairBudget
 	wait    int64 // ms: a younger event cannot be chosen
 }
 
-// waitOf returns for how many ms after its event a sequence such as an abandoned cart cannot be true. It is 0 of those with several
-// events or with links: they can run out of budget, and younger events count towards that.
+// waitOf returns the minimum age, in ms, at which an event can complete a sequence such as an abandoned cart. It is 0 with
+// several positive steps or with links, because younger events then count towards the budget.
 func waitOf(x *plan.Sequence) (wait int64) {
 	for _, s := range x.Steps[1:] {
 		if _, link := sequence.Split(s.Sel.Filter); !s.Not || link.Steps != 0 {
@@ -126,12 +127,14 @@ func (l *linker) sequence(x *plan.Sequence) test {
 	t := &sequenceTerm{x: x, win: l.window(x.Window), wait: waitOf(x), limited: triesPairs(x)}
 	var links []sequence.Link
 	for _, s := range x.Steps {
-		alone, link := sequence.Split(s.Sel.Filter)
+		uncorrelated, link := sequence.Split(s.Sel.Filter)
 		delay := int64(0) // a new cart changes nothing until it can count as abandoned
-		if !s.Not && moving(x.Clock) {
+		if !s.Not && followsClock(x.Clock) {
 			delay = max(0, origin-x.Clock+t.wait)
 		}
-		t.sels, t.links, links = append(t.sels, l.delayedSelector(s.Sel, alone, delay)), append(t.links, l.stepLink(link)), append(links, link)
+		t.sels = append(t.sels, l.delayedSelector(s.Sel, uncorrelated, delay))
+		t.links = append(t.links, l.stepLink(link))
+		links = append(links, link)
 	}
 	chain, keys := sequence.Chain(links)
 	t.pattern = sequence.New(x, chain, l.env.Zone)
@@ -147,39 +150,44 @@ func (l *linker) sequence(x *plan.Sequence) test {
 }
 
 func (t *sequenceTerm) test(c *contact) scalar.Tri {
-	from, to, _ := t.win.ends(c)
-	clock := at(t.x.Clock, c.clock)
+	from, to, _ := t.win.bounds(c)
+	clock := resolve(t.x.Clock, c.clock)
 	lists := make([][]eventcache.Event, 0, 4)
 	for i, sel := range t.sels {
 		if i >= len(t.x.Steps) || t.x.Steps[i].Not {
 			lists = append(lists, between(c.selected(sel), from, clock))
-		} else if lists = append(lists, between(c.selected(sel), from, min(to, clock-t.wait))); len(lists[i]) == 0 {
-			return scalar.False
+			continue
+		}
+		lists = append(lists, between(c.selected(sel), from, min(to, clock-t.wait)))
+		if len(lists[i]) == 0 {
+			return scalar.False // a required step has no event
 		}
 	}
 	j := c.joint
 	j.merge(lists, len(t.x.Steps))
-	j.judge, j.matcher.Budget = judge{c: c, term: t, pattern: t.pattern.At(clock)}, t.budget(c.net, len(j.events))
-	ok, err := j.matcher.Match(&j.judge.pattern, j.steps, &j.judge)
-	j.judge.indexes = nil
-	c.check(err)
+	j.checker = linkChecker{c: c, term: t, pattern: t.pattern.At(clock)}
+	j.matcher.Budget = t.budget(c.net, len(j.events))
+	ok, err := j.matcher.Match(&j.checker.pattern, j.steps, &j.checker)
+	j.checker.indexes = nil
+	c.recordError(err)
 	return scalar.Truth(ok)
 }
 
-// budget returns that of the matcher for so many events; 0 is a statement's.
+// budget returns the matcher's budget for a number of events. 0 selects a statement's budget.
 func (t *sequenceTerm) budget(n *network, events int) int {
 	switch {
 	case !t.limited:
 		return 0
-	case n.keeps:
+	case n.holdsOnError:
 		return budgetFor(sequencePairs, events)
 	}
 	return pairBudget
 }
 
-// merge puts the events of lists in total order, each once, with the bits of the first steps lists that have it.
+// merge merges sorted lists without duplicates. Each event gets a bit for every list below steps that contains it.
 func (j *jointScratch) merge(lists [][]eventcache.Event, steps int) {
-	j.events, j.steps = j.events[:0], j.steps[:0]
+	j.events = j.events[:0]
+	j.steps = j.steps[:0]
 	for {
 		first := -1
 		for i, list := range lists {
@@ -193,7 +201,8 @@ func (j *jointScratch) merge(lists [][]eventcache.Event, steps int) {
 		e := lists[first][0]
 		lists[first] = lists[first][1:]
 		if n := len(j.events); n == 0 || j.events[n-1] != e {
-			j.events, j.steps = append(j.events, e), append(j.steps, sequence.Event{Time: e.Time, Ref: uint32(n)})
+			j.events = append(j.events, e)
+			j.steps = append(j.steps, sequence.Event{Time: e.Time, Ref: uint32(n)})
 		}
 		if first < steps {
 			j.steps[len(j.steps)-1].Fits |= 1 << first
@@ -201,16 +210,16 @@ func (j *jointScratch) merge(lists [][]eventcache.Event, steps int) {
 	}
 }
 
-// judge is the sequence.Judge of a term for the contact at hand.
-type judge struct {
+// linkChecker is the sequence.Judge of a term for the current contact.
+type linkChecker struct {
 	c       *contact
 	term    *sequenceTerm
 	pattern sequence.Pattern
 	indexes []*pairIndex // by step, as they are needed
 }
 
-// choose makes the events of the steps before one those that links read.
-func (j *judge) choose(step int, chosen []sequence.Event) {
+// choose exposes the events of the earlier steps to the links.
+func (j *linkChecker) choose(step int, chosen []sequence.Event) {
 	events := j.c.joint.events
 	for i, s := range j.term.x.Steps[:step] {
 		if !s.Not && int(chosen[i].Ref) < len(events) { // a step that no filter reads may hold an event of another contact
@@ -219,14 +228,15 @@ func (j *judge) choose(step int, chosen []sequence.Event) {
 	}
 }
 
-func (j *judge) Fits(step int, e *sequence.Event, chosen []sequence.Event) (bool, error) {
+func (j *linkChecker) Fits(step int, e *sequence.Event, chosen []sequence.Event) (bool, error) {
 	j.choose(step, chosen)
 	return j.c.passes(j.term.links[step].cond, j.c.joint.events[e.Ref]), nil
 }
 
 // Next implements sequence.Narrower.
-func (j *judge) Next(step, from int, chosen []sequence.Event) (place, looked int) {
-	n, all := j.term.links[step].narrowing, j.c.joint
+func (j *linkChecker) Next(step, from int, chosen []sequence.Event) (pos, looked int) {
+	n := j.term.links[step].indexable
+	all := j.c.joint
 	if n == nil {
 		return from, 0
 	}
@@ -234,26 +244,30 @@ func (j *judge) Next(step, from int, chosen []sequence.Event) (place, looked int
 		j.indexes = make([]*pairIndex, len(j.term.links))
 	}
 	if j.indexes[step] == nil {
-		j.indexes[step] = j.c.newPairIndex(n, all.events, func(place int) bool { return all.steps[place].Fits>>step&1 != 0 })
+		j.indexes[step] = j.c.newPairIndex(n, all.events, func(pos int) bool { return all.steps[pos].Fits>>step&1 != 0 })
 	}
 	j.choose(step, chosen)
 	return j.indexes[step].next(j.c, from)
 }
 
-func (j *judge) value(step int, e *sequence.Event) schema.Value {
+func (j *linkChecker) value(step int, e *sequence.Event) schema.Value {
 	return j.c.valueOf(j.term.keys[step], j.c.joint.events[e.Ref])
 }
 
-func (j *judge) Key(step int, e *sequence.Event) (uint64, bool) { return keyOf(j.value(step, e)) }
+func (j *linkChecker) Key(step int, e *sequence.Event) (uint64, bool) { return keyOf(j.value(step, e)) }
 
-func (j *judge) SameKey(step int, e *sequence.Event, other int, f *sequence.Event) bool {
+func (j *linkChecker) SameKey(step int, e *sequence.Event, other int, f *sequence.Event) bool {
 	return sameValue(j.value(step, e), j.value(other, f))
 }
 
 func (l *linker) without(x *plan.Did) test {
-	alone, linked := sequence.Split(x.Without.Sel.Filter)
-	sel, win, zone := l.selector(x.Sel, x.Sel.Filter), l.window(x.Window), l.zone(x.Zone)
-	otherSel, otherWin, link := l.selector(x.Without.Sel, alone), l.window(x.Without.Window), l.stepLink(linked)
+	uncorrelated, linked := sequence.Split(x.Without.Sel.Filter)
+	sel := l.selector(x.Sel, x.Sel.Filter)
+	win := l.window(x.Window)
+	zone := l.zone(x.Zone)
+	otherSel := l.selector(x.Without.Sel, uncorrelated)
+	otherWin := l.window(x.Without.Window)
+	link := l.stepLink(linked)
 	return func(c *contact) scalar.Tri {
 		events, known := c.within(sel, &win)
 		if !known {
@@ -270,8 +284,10 @@ func (l *linker) without(x *plan.Did) test {
 }
 
 func (l *linker) lastOf(x *plan.LastOf) test {
-	of, sel := l.selector(x.Of, x.Of.Filter), l.selector(x.Sel, x.Sel.Filter)
-	win, link := l.window(x.Window), l.stepLink(sequence.LinkOn(x))
+	of := l.selector(x.Of, x.Of.Filter)
+	sel := l.selector(x.Sel, x.Sel.Filter)
+	win := l.window(x.Window)
+	link := l.stepLink(sequence.LinkOn(x))
 	return func(c *contact) scalar.Tri {
 		events, _ := c.within(of, &win)
 		others, _ := c.within(sel, &win)
@@ -286,25 +302,30 @@ type keyedEvent struct {
 	eventcache.Event
 }
 
-// manyPairs is from how many pairs on events are looked up by their keys.
+// manyPairs is the number of pairs at which events are sorted by key.
 const manyPairs = 256
 
-// unmatched returns the events that none of the others fits, valid until the next call. self says whether an event may fit itself.
+// unmatched is an anti-join: it returns the events that match none of others, valid until the next call. self lets an event
+// match itself.
 func (c *contact) unmatched(events, others []eventcache.Event, link *stepLink, self bool) []eventcache.Event {
 	if len(events) == 0 || len(others) == 0 {
 		return events
 	}
-	if c.net.keeps && link.prop == nil && link.cond != nil {
+	if c.net.holdsOnError && link.prop == nil && link.cond != nil {
 		return c.unmatchedInPairs(events, others, link, self)
 	}
-	j, byKey := c.joint, link.prop != nil && len(events)*len(others) >= manyPairs
+	j := c.joint
+	byKey := link.prop != nil && len(events)*len(others) >= manyPairs
+
+	// Without keys all events get key 0, and the search below is a nested loop.
 	key := func(p property, e eventcache.Event) (uint64, bool) {
 		if !byKey {
 			return 0, true
 		}
 		return keyOf(c.valueOf(p, e))
 	}
-	j.events, j.keyed = j.events[:0], j.keyed[:0]
+	j.events = j.events[:0]
+	j.keyed = j.keyed[:0]
 	for _, e := range others {
 		if k, ok := key(link.prop, e); ok {
 			j.keyed = append(j.keyed, keyedEvent{k, e})
@@ -319,15 +340,15 @@ func (c *contact) unmatched(events, others []eventcache.Event, link *stepLink, s
 		j.chosen[0] = e
 		k, _ := key(link.other, e)
 		i, _ := slices.BinarySearchFunc(j.keyed, keyedEvent{key: k}, byKeys)
-		met := false
-		for ; !met && i < len(j.keyed) && j.keyed[i].key == k; i, tried = i+1, tried+1 {
-			met = (self || j.keyed[i].Event != e) && (link.cond == nil || c.passes(link.cond, j.keyed[i].Event))
+		matched := false
+		for ; !matched && i < len(j.keyed) && j.keyed[i].key == k; i, tried = i+1, tried+1 {
+			matched = (self || j.keyed[i].Event != e) && (link.cond == nil || c.passes(link.cond, j.keyed[i].Event))
 		}
 		if tried > pairBudget && link.prop == nil && link.cond != nil {
-			c.check(sequence.ErrBudget)
+			c.recordError(sequence.ErrBudget)
 			break
 		}
-		if !met {
+		if !matched {
 			j.events = append(j.events, e)
 		}
 	}
@@ -336,14 +357,15 @@ func (c *contact) unmatched(events, others []eventcache.Event, link *stepLink, s
 
 // unmatchedInPairs is unmatched for a link that is more than one equality.
 func (c *contact) unmatchedInPairs(events, others []eventcache.Event, link *stepLink, self bool) []eventcache.Event {
-	j, left := c.joint, budgetFor(pairBudget, len(events)+len(others))
+	j := c.joint
+	left := budgetFor(pairBudget, len(events)+len(others))
 	next := func(from int) int { return from }
-	if link.narrowing != nil && len(events)*len(others) >= manyPairs {
-		index := c.newPairIndex(link.narrowing, others, func(int) bool { return true })
+	if link.indexable != nil && len(events)*len(others) >= manyPairs {
+		index := c.newPairIndex(link.indexable, others, func(int) bool { return true })
 		next = func(from int) int {
-			place, looked := index.next(c, from)
+			pos, looked := index.next(c, from)
 			left -= looked * sequence.LookCost
-			return place
+			return pos
 		}
 	}
 	j.events = j.events[:0]
@@ -355,7 +377,7 @@ func (c *contact) unmatchedInPairs(events, others []eventcache.Event, link *step
 			i = next(i + 1)
 		}
 		if left < 0 {
-			c.check(sequence.ErrBudget)
+			c.recordError(sequence.ErrBudget)
 			break
 		}
 		if i >= len(others) {

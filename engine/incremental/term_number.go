@@ -11,22 +11,22 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Most terms hold a whole number of the contact, a measure, against constants. An event meets a hundred of them, so they are data
-// and no functions.
+// Most terms compare a measure with constants. One event can affect a hundred of them, so they are plain data rather than
+// closures.
 
-// threshold tests whether a measure lies in a span.
+// threshold tests whether a measure is in a span.
 type threshold struct {
 	span    scan.Span
 	measure int32 // noMeasure if the term is no threshold
-	moving  bool  // the span is counted from the clock
+	moving  bool  // the span is relative to the clock
 
-	inside, ifNull scalar.Tri // inside is true or false, and inside^1 the other
+	inside, ifNull scalar.Tri // the results; inside is true or false, and inside^1 applies outside the span
 }
 
 const noMeasure = -1
 
-// newThreshold does not count where it need not: a window has n events or more if it has the nth newest. Thresholds of all lengths of
-// windows share that measure, and so do those of recency.
+// newThreshold avoids counting where it can: a window has at least n events if it contains the nth newest. That measure is
+// shared by all window lengths, and by recency.
 func (l *linker) newThreshold(m *measure, span scan.Span, inside, ifNull scalar.Tri) threshold {
 	if m.fn == plan.AggRecency && m.sel != nil && m.win.own == nil && m.win.from <= 0 { // clock − the time of the newest event
 		times := scan.Span{Lo: -max(span.Hi, -math.MaxInt64), Hi: -max(span.Lo, -math.MaxInt64)}
@@ -35,25 +35,31 @@ func (l *linker) newThreshold(m *measure, span scan.Span, inside, ifNull scalar.
 	if m.sel == nil || m.fn != plan.AggCount || m.win.own != nil || span.Hi < 0 || (span.Lo > 0) != (span.Hi == math.MaxInt64) {
 		return threshold{span: span, measure: m.number, inside: inside, ifNull: ifNull}
 	}
+
+	// "At most k" is the negation of "at least k + 1".
 	n := span.Lo
 	if n <= 0 {
-		n, inside = span.Hi+1, inside.Not()
+		n = span.Hi + 1
+		inside = inside.Not()
 	}
 	return threshold{
-		span: scan.Span{Lo: at(m.win.from, 0), Hi: math.MaxInt64}, moving: moving(m.win.from),
-		measure: l.newest(m, int(min(n, math.MaxInt32))).number, inside: inside, ifNull: inside.Not(),
+		span:    scan.Span{Lo: resolve(m.win.from, 0), Hi: math.MaxInt64},
+		moving:  followsClock(m.win.from),
+		measure: l.newest(m, int(min(n, math.MaxInt32))).number,
+		inside:  inside,
+		ifNull:  inside.Not(),
 	}
 }
 
-// ends returns those of the span under a clock.
-func (t *threshold) ends(clock int64) (lo, hi int64) {
+// bounds returns the span at a clock, saturating on overflow.
+func (t *threshold) bounds(clock int64) (lo, hi int64) {
 	clock &= -int64(oneIf(t.moving))
 	return min(t.span.Lo, math.MaxInt64-clock) + clock, min(t.span.Hi, math.MaxInt64-clock) + clock
 }
 
-// of tests a value that is not too large.
-func (t *threshold) of(v measured, clock int64) scalar.Tri {
-	switch lo, hi := t.ends(clock); {
+// test evaluates the threshold on a value that has not overflowed.
+func (t *threshold) test(v measured, clock int64) scalar.Tri {
+	switch lo, hi := t.bounds(clock); {
 	case v.state == null:
 		return t.ifNull
 	case lo <= v.value && v.value <= hi:
@@ -62,10 +68,11 @@ func (t *threshold) of(v measured, clock int64) scalar.Tri {
 	return t.inside.Not()
 }
 
-// testThreshold gives a verdict on the wanted contacts, but for those whose values are too large, which it returns.
+// testThreshold evaluates a threshold for the wanted contacts. It returns those whose measure overflowed, which it leaves
+// undecided.
 func (b *batch) testThreshold(t *threshold, wanted mask, v *verdict) mask {
 	x := b.vector(t.measure, wanted)
-	lo, hi := t.ends(b.clock)
+	lo, hi := t.bounds(b.clock)
 	kernel.RangeI64(b.inside[:], x.values[:], lo, hi)
 	b.fail(v, wanted&x.failed&^x.tooLarge)
 	decided := wanted &^ (x.tooLarge | x.failed)
@@ -75,7 +82,7 @@ func (b *batch) testThreshold(t *threshold, wanted mask, v *verdict) mask {
 	return wanted & x.tooLarge
 }
 
-// threshold returns the threshold that a term is.
+// threshold converts a term to a threshold. The measure is noMeasure if that is impossible.
 func (l *linker) threshold(x plan.Expr) threshold {
 	switch x := x.(type) {
 	case *plan.Attr:
@@ -100,14 +107,17 @@ func (l *linker) frequency(x *plan.Did) threshold {
 }
 
 func (l *linker) comparison(x *plan.Cmp) threshold {
-	right, fromClock := x.Y, false
+	right := x.Y
+	fromClock := false
 	if sum, ok := right.(*plan.Arith); ok {
 		if a, ok := sum.Y.(*plan.Attr); ok && a.ID == clockAttr {
-			right, fromClock = sum.X, true
+			right = sum.X
+			fromClock = true
 		}
 	}
 	c, ok := right.(*plan.Const)
-	m, left := l.measureOf(x.X), x.X.Type()
+	m := l.measureOf(x.X)
+	left := x.X.Type()
 	if !ok || m == nil {
 		return threshold{measure: noMeasure}
 	}
@@ -140,7 +150,8 @@ func (l *linker) measureOf(x plan.Expr) *measure {
 	return nil
 }
 
-// ratio decides the comparison of a quotient of two measures with a constant as one of two products. It leaves the rest to slow.
+// ratio compiles "measure / measure op constant" by cross-multiplying. Other terms, and large or negative values, go to
+// slow.
 func (l *linker) ratio(cond plan.Expr, slow decide) decide {
 	x, ok := cond.(*plan.Cmp)
 	if !ok {
@@ -151,27 +162,35 @@ func (l *linker) ratio(cond plan.Expr, slow decide) decide {
 	if !ok || !fixed || q.Op != plan.Div || k.Value.Kind != schema.KindInt && k.Value.Kind != schema.KindDecimal {
 		return slow
 	}
-	above, below := l.measureOf(q.X), l.measureOf(q.Y)
-	if above == nil || below == nil || !q.X.Type().Numeric() || !q.Y.Type().Numeric() {
+	numerator := l.measureOf(q.X)
+	denominator := l.measureOf(q.Y)
+	if numerator == nil || denominator == nil || !q.X.Type().Numeric() || !q.Y.Type().Numeric() {
 		return slow
 	}
-	// a / 10^i : b / 10^j against k / 10^n is a · 10^(j+n) against b · k · 10^i. Factors below small keep the products in 63 bits.
+	// Comparing (a / 10^i) / (b / 10^j) with k / 10^n is comparing a × 10^(j+n) with b × k × 10^i. Factors below small
+	// keep the products within 63 bits.
 	const small = 1 << 31
-	left, right := math.Pow10(int(q.Y.Type().Scale+k.Value.Scale)), float64(k.Value.I)*math.Pow10(int(q.X.Type().Scale))
+	left := math.Pow10(int(q.Y.Type().Scale + k.Value.Scale))
+	right := float64(k.Value.I) * math.Pow10(int(q.X.Type().Scale))
 	if left >= small || math.Abs(right) >= small {
 		return slow
 	}
-	signs, inside := scan.IntSpan(x.Op, exact.FromInt(0), 0), scalar.Truth(x.Op != plan.Ne)
+	signs := scan.IntSpan(x.Op, exact.FromInt(0), 0)
+	inside := scalar.Truth(x.Op != plan.Ne)
 	return func(b *batch, contacts mask, v *verdict) {
-		over, under := b.vector(above.number, contacts), b.vector(below.number, contacts)
-		large := contacts & (over.tooLarge | under.tooLarge | over.failed | under.failed)
+		nums := b.vector(numerator.number, contacts)
+		dens := b.vector(denominator.number, contacts)
+		large := contacts & (nums.tooLarge | dens.tooLarge | nums.failed | dens.failed)
 		var in, out mask
-		for i := range scan.BitsOf(contacts &^ (large | over.null | under.null)) {
-			a, d := over.values[i], under.values[i]
+		for i := range scan.BitsOf(contacts &^ (large | nums.null | dens.null)) {
+			a := nums.values[i]
+			d := dens.values[i]
 			difference := a*int64(left) - d*int64(right)
-			within, divides := oneIf(signs.Lo <= difference)&oneIf(difference <= signs.Hi), oneIf(d != 0)
+			within := oneIf(signs.Lo <= difference) & oneIf(difference <= signs.Hi)
+			divides := oneIf(d != 0)
 			large |= mask(oneIf(uint64(a|d) >= small)) << i
-			in, out = in|mask(divides&within)<<i, out|mask(divides&^within)<<i
+			in = in | mask(divides&within)<<i
+			out = out | mask(divides&^within)<<i
 		}
 		v.set(inside, in&^large)
 		v.set(inside^1, out&^large)

@@ -12,17 +12,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A link such as [sku = view.sku AND price < view.price] would be asked of every pair of a contact's events. An index of the events
-// of the later step passes over those that cannot fit: they have another key, or none of a range has a price that is low enough.
+// A link such as [sku = view.sku AND price < view.price] would be evaluated for every pair of a contact's events. An index
+// on the later step's events skips those that cannot match: it is sorted by key, with a min/max tree for each inequality.
 
-// narrowing is the conjuncts of a link that an index can use.
-type narrowing struct {
+// indexableLink holds the conjuncts of a link that an index can use.
+type indexableLink struct {
 	key, otherKey property // of an equality with keys, or nil
 	keyStep       int
 	comparisons   []comparison
 }
 
-// comparison holds a value of the event at hand against one of the events that were chosen before.
+// comparison compares a value of the candidate event (own) with one of the events chosen earlier (other).
 type comparison struct {
 	own, other *scalar.Expr
 	op         plan.CmpOp
@@ -31,12 +31,14 @@ type comparison struct {
 // maxComparisons bounds the memory of an index.
 const maxComparisons = 3
 
-// narrowing returns that of a link's condition, or nil if nothing narrows it.
-func (l *linker) narrowing(cond plan.Expr) *narrowing {
-	n := &narrowing{}
+// indexableLink extracts the indexable conjuncts of a link, or returns nil if there are none.
+func (l *linker) indexableLink(cond plan.Expr) *indexableLink {
+	n := &indexableLink{}
 	for _, x := range conjuncts(nil, cond) {
 		if _, link := sequence.Split(x); link.Same != nil && n.key == nil {
-			n.key, n.otherKey, n.keyStep = l.property(link.Same.Prop), l.property(link.Same.Other), link.Same.Step
+			n.key = l.property(link.Same.Prop)
+			n.otherKey = l.property(link.Same.Other)
+			n.keyStep = link.Same.Step
 		} else if c, ok := l.comparisonOfSteps(x); ok && len(n.comparisons) < maxComparisons {
 			n.comparisons = append(n.comparisons, c)
 		}
@@ -52,7 +54,9 @@ func (l *linker) comparisonOfSteps(x plan.Expr) (comparison, bool) {
 	if !ok || c.Version {
 		return comparison{}, false
 	}
-	own, other, op := c.X, c.Y, c.Op
+	own := c.X
+	other := c.Y
+	op := c.Op
 	if has[*plan.StepProp](own) {
 		own, other, op = other, own, op.Flipped()
 	}
@@ -65,7 +69,7 @@ func (l *linker) comparisonOfSteps(x plan.Expr) (comparison, bool) {
 	return comparison{ownValue, otherValue, op}, err == nil && err2 == nil
 }
 
-// has says whether an expression has a node of a type.
+// has reports whether an expression has a node of a type.
 func has[T plan.Expr](x plan.Expr) (found bool) {
 	plan.Walk(x, func(x plan.Expr) {
 		_, is := x.(T)
@@ -74,43 +78,45 @@ func has[T plan.Expr](x plan.Expr) (found bool) {
 	return found
 }
 
-// pairIndex lists the events of one step by key and place.
+// pairIndex lists the events of one step by key and position.
 type pairIndex struct {
-	*narrowing
-	listed []listedEvent
-	trees  []valueTree // by comparison
-	leaves int         // of each tree: a power of two
-	looked int         // nodes, since it was reset
+	*indexableLink
+	listed  []listedEvent
+	trees   []valueTree // by comparison
+	leaves  int         // of each tree: a power of two
+	visited int         // the tree nodes that the current search has visited
 }
 
 type listedEvent struct {
-	key   uint64
-	place int
+	key uint64
+	pos int
 }
 
 func compareListed(a, b listedEvent) int {
-	return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.place, b.place))
+	return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.pos, b.pos))
 }
 
-// valueTree has the extreme values of ranges of the listed events. Node 1 is the root, and node i has the children 2i and 2i+1.
+// valueTree is a segment tree of the minimum and maximum over the listed events. Node 1 is the root, and node i has the
+// children 2i and 2i+1.
 type valueTree struct {
 	values      []scalar.Value // by listed event
-	least, most []int32        // by node: a place in values, or −1 if all are null
-	against     scalar.Value   // of the events that are chosen
-	blind       bool           // some value has met an error, so that the tree rules nothing out
-	skipped     bool           // that, or against has
+	least, most []int32        // by node: a position in values, or -1 if all are null
+	probe       scalar.Value   // the value to compare with, from the chosen events
+	hasError    bool           // a value failed, so the tree cannot prune
+	skipped     bool           // hasError is set, or probe failed
 }
 
 // newPairIndex lists some of a contact's events.
-func (c *contact) newPairIndex(n *narrowing, events []eventcache.Event, wanted func(place int) bool) *pairIndex {
-	x := &pairIndex{narrowing: n, trees: make([]valueTree, len(n.comparisons))}
-	for place, e := range events {
-		key, ok := uint64(0), wanted(place)
+func (c *contact) newPairIndex(n *indexableLink, events []eventcache.Event, wanted func(pos int) bool) *pairIndex {
+	x := &pairIndex{indexableLink: n, trees: make([]valueTree, len(n.comparisons))}
+	for pos, e := range events {
+		key := uint64(0)
+		ok := wanted(pos)
 		if ok && n.key != nil {
 			key, ok = keyOf(c.valueOf(n.key, e))
 		}
 		if ok {
-			x.listed = append(x.listed, listedEvent{key, place})
+			x.listed = append(x.listed, listedEvent{key, pos})
 		}
 	}
 	slices.SortFunc(x.listed, compareListed)
@@ -120,9 +126,10 @@ func (c *contact) newPairIndex(n *narrowing, events []eventcache.Event, wanted f
 		t := &x.trees[i]
 		t.values = make([]scalar.Value, len(x.listed))
 		for k, e := range x.listed {
-			c.event = events[e.place]
+			c.event = events[e.pos]
 			v, ok := c.try(n.comparisons[i].own)
-			t.values[k], t.blind = v, t.blind || !ok
+			t.values[k] = v
+			t.hasError = t.hasError || !ok
 		}
 		t.least, t.most = t.extremes(x.leaves, -1), t.extremes(x.leaves, 1)
 	}
@@ -130,16 +137,17 @@ func (c *contact) newPairIndex(n *narrowing, events []eventcache.Event, wanted f
 	return x
 }
 
-// try computes a value, and leaves an error to whoever asks the link itself.
+// try evaluates x without failing the term. The link itself reports the error if it matters.
 func (c *contact) try(x *scalar.Expr) (v scalar.Value, ok bool) {
 	outer := c.failed
 	c.failed = false
 	v, err := x.Value(c)
-	ok, c.failed = err == nil && !c.failed, outer
+	ok = err == nil && !c.failed
+	c.failed = outer
 	return v, ok
 }
 
-// extremes returns the place of the greatest value below each node, or with sign −1 of the least.
+// extremes returns the position of the greatest value below each node, or with sign -1 of the least.
 func (t *valueTree) extremes(leaves, sign int) []int32 {
 	nodes := slices.Repeat([]int32{-1}, 2*leaves)
 	for k := range t.values {
@@ -149,22 +157,23 @@ func (t *valueTree) extremes(leaves, sign int) []int32 {
 	}
 	for i := leaves - 1; i > 0; i-- {
 		a, b := nodes[2*i], nodes[2*i+1]
-		if nodes[i] = a; a < 0 || b >= 0 && scalar.Compare(t.values[b], t.values[a])*sign > 0 {
+		nodes[i] = a
+		if a < 0 || b >= 0 && scalar.Compare(t.values[b], t.values[a])*sign > 0 {
 			nodes[i] = b
 		}
 	}
 	return nodes
 }
 
-// mayHold says whether a comparison may be true of some event below a node.
+// mayHold reports whether a comparison may be true of some event below a node.
 func (t *valueTree) mayHold(op plan.CmpOp, node int) bool {
 	if t.skipped {
 		return true
 	}
-	if t.least[node] < 0 || t.against.Null() {
+	if t.least[node] < 0 || t.probe.Null() {
 		return false
 	}
-	order := func(of []int32) int { return scalar.Compare(t.values[of[node]], t.against) }
+	order := func(of []int32) int { return scalar.Compare(t.values[of[node]], t.probe) }
 	switch op {
 	case plan.Lt, plan.Le:
 		return op.Holds(order(t.least))
@@ -176,9 +185,10 @@ func (t *valueTree) mayHold(op plan.CmpOp, node int) bool {
 	return order(t.least) != 0 || order(t.most) != 0
 }
 
-// next returns the first place from one on whose event may fit those that are chosen, and how many nodes it has looked at.
-func (x *pairIndex) next(c *contact, from int) (place, looked int) {
-	key, ok := uint64(0), true
+// next returns the first position at or after from whose event may match the chosen ones, and the number of nodes visited.
+func (x *pairIndex) next(c *contact, from int) (pos, looked int) {
+	key := uint64(0)
+	ok := true
 	if x.key != nil {
 		key, ok = keyOf(c.valueOf(x.otherKey, c.joint.chosen[x.keyStep]))
 	}
@@ -188,23 +198,24 @@ func (x *pairIndex) next(c *contact, from int) (place, looked int) {
 	}
 	for i := range x.trees {
 		t := &x.trees[i]
-		t.against, ok = c.try(x.comparisons[i].other)
-		t.skipped = t.blind || !ok
+		t.probe, ok = c.try(x.comparisons[i].other)
+		t.skipped = t.hasError || !ok
 	}
 	hi, _ := slices.BinarySearchFunc(x.listed, listedEvent{key, sequence.None}, compareListed)
-	x.looked = 0
+	x.visited = 0
 	if k := x.first(1, 0, x.leaves, lo, hi); k >= 0 {
-		return x.listed[k].place, x.looked
+		return x.listed[k].pos, x.visited
 	}
-	return sequence.None, x.looked
+	return sequence.None, x.visited
 }
 
-// first returns the first listed event from lo up to hi that may fit, or −1. It looks below a node, which has size of them from begin on.
+// first returns the first listed event in [lo, hi) that may match, or -1. It searches the subtree of node, which covers
+// [begin, begin+size).
 func (x *pairIndex) first(node, begin, size, lo, hi int) int {
 	if begin >= hi || begin+size <= lo {
 		return -1
 	}
-	x.looked++
+	x.visited++
 	for i := range x.trees {
 		if !x.trees[i].mayHold(x.comparisons[i].op, node) {
 			return -1

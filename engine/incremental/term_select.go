@@ -11,38 +11,39 @@ import (
 
 // selector is a plan.Selector that terms share, whatever their windows.
 type selector struct {
-	number int
-	types  []selectedType
-	filter test  // nil takes all
-	whole  int   // the slot of its one type if it takes all events of that, else lacking
-	delay  int64 // ms: its terms look at no event that is younger
-	per    *per  // nil without PER. With it, the other fields are of the events before they are made one
+	number         int
+	types          []selectedType
+	filter         test  // nil takes all
+	unfilteredSlot int   // the slot of its only type if it selects all those events; otherwise absent
+	delay          int64 // in ms: its terms ignore younger events
+	per            *per  // nil without PER; with it, the other fields describe the events before grouping
 }
 
 // selectedType is one type of a selector's events.
 type selectedType struct {
 	slot int
 	keep int64 // the first instant within retention
-	// text is the place among an event's cells of the one text that the filter reads, and table has the filter's values by its
-	// code; lacking if the filter is not of that form.
+	// text is the cell index of the only text that the filter reads, or absent. table memoises the filter by that text's
+	// code.
 	text  int
-	table table
+	table truthColumn
 }
 
-// selected is the events that a selector takes of the contact at hand.
+// selected memoises the current contact's events that match a selector.
 type selected struct {
 	visit  uint64
 	events []eventcache.Event
 }
 
-// selector returns the shared form of a selector with another filter, and notes that the term uses it.
+// selector returns the shared selector for the types of x and the given filter, and registers the current term as its
+// reader.
 func (l *linker) selector(x *plan.Selector, filter plan.Expr) *selector {
 	return l.delayedSelector(x, filter, 0)
 }
 
 func (l *linker) delayedSelector(x *plan.Selector, filter plan.Expr, delay int64) *selector {
 	leads, isPer := filter.(*plan.Leads)
-	if isPer { // a new event changes the totals of an old one
+	if isPer { // a new event changes the aggregates of an old one
 		delay = 0
 	}
 	key := fmt.Sprint(delay, " ", plan.String(&plan.Did{Sel: &plan.Selector{Events: x.Events, Filter: filter, Keep: x.Keep}}))
@@ -53,7 +54,8 @@ func (l *linker) delayedSelector(x *plan.Selector, filter plan.Expr, delay int64
 		} else {
 			s = l.newSelector(x, filter)
 		}
-		s.delay, l.selectorByKey[key] = delay, s
+		s.delay = delay
+		l.selectorByKey[key] = s
 	}
 	l.termsBySelector[s.number] = appendNew(l.termsBySelector[s.number], l.term)
 	return s
@@ -71,23 +73,25 @@ func (l *linker) newSelector(x *plan.Selector, filter plan.Expr) *selector {
 	}
 	for _, e := range x.Events {
 		slot, _ := l.layout.Slot(e)
-		t := selectedType{slot: slot, keep: x.Keep[e], text: lacking}
+		t := selectedType{slot: slot, keep: x.Keep[e], text: absent}
 		if text != nil && text[slot] >= 0 {
-			t.text, t.table = text[slot], l.table(source{event: e, prop: l.layout[slot].Props[text[slot]]})
+			t.text = text[slot]
+			t.table = l.newTruthColumn(source{event: e, prop: l.layout[slot].Props[text[slot]]})
 		}
 		s.types = append(s.types, t)
 		l.byType[slot] = append(l.byType[slot], s)
 	}
-	if s.whole = lacking; filter == nil && len(s.types) == 1 && s.types[0].keep == 0 {
-		s.whole = s.types[0].slot
+	s.unfilteredSlot = absent
+	if filter == nil && len(s.types) == 1 && s.types[0].keep == 0 {
+		s.unfilteredSlot = s.types[0].slot
 	}
 	return s
 }
 
-// selected returns the contact's events that a selector takes, in total order.
+// selected returns the contact's events that match a selector, in total order.
 func (c *contact) selected(s *selector) []eventcache.Event {
-	if s.whole != lacking {
-		return c.history.Of(s.whole)
+	if s.unfilteredSlot != absent {
+		return c.history.Of(s.unfilteredSlot)
 	}
 	return c.filtered(s)
 }
@@ -100,17 +104,17 @@ func (c *contact) filtered(s *selector) []eventcache.Event {
 	case s.per != nil:
 		return c.leading(s, list)
 	}
-	return c.taken(s, list)
+	return c.applyFilter(s, list)
 }
 
-// taken returns the events of a selector's types that pass its filter. It notes them in the list unless they are all.
-func (c *contact) taken(s *selector, list *selected) []eventcache.Event {
+// applyFilter returns the events of a selector's types that pass its filter. It memoises them in list if it had to copy.
+func (c *contact) applyFilter(s *selector, list *selected) []eventcache.Event {
 	taken := list.events[:0]
 	for i := range s.types {
 		t := &s.types[i]
 		events := c.history.Of(t.slot)
 		if t.keep != 0 {
-			events = events[firstFrom(events, at(t.keep, c.clock)):]
+			events = events[firstFrom(events, resolve(t.keep, c.clock)):]
 		}
 		if s.filter == nil && len(s.types) == 1 {
 			return events
@@ -121,10 +125,10 @@ func (c *contact) taken(s *selector, list *selected) []eventcache.Event {
 		}
 		for _, e := range events {
 			var known truth
-			if t.text != lacking {
+			if t.text != absent {
 				known = c.recall(t.table, codeOf(c.history.Cell(e, t.text)))
 			}
-			if known == truthOf(scalar.True) || known == 0 && c.takes(s, t, e) {
+			if known == truthOf(scalar.True) || known == 0 && c.matches(s, t, e) {
 				taken = append(taken, e)
 			}
 		}
@@ -132,34 +136,35 @@ func (c *contact) taken(s *selector, list *selected) []eventcache.Event {
 	if len(s.types) > 1 {
 		eventcache.Sort(taken)
 	}
-	list.visit, list.events = c.visit, taken
+	list.visit = c.visit
+	list.events = taken
 	return taken
 }
 
-// takes says whether an event passes a selector's filter.
-func (c *contact) takes(s *selector, t *selectedType, e eventcache.Event) bool {
-	if t.text == lacking {
+// matches reports whether an event passes a selector's filter.
+func (c *contact) matches(s *selector, t *selectedType, e eventcache.Event) bool {
+	if t.text == absent {
 		return c.passes(s.filter, e)
 	}
 	code := codeOf(c.history.Cell(e, t.text))
 	if known := c.recall(t.table, code); known != 0 {
 		return known == truthOf(scalar.True)
 	}
-	doubts := c.doubts
+	filterErrors := c.filterErrors
 	passes := c.passes(s.filter, e)
-	if c.doubts == doubts {
+	if c.filterErrors == filterErrors {
 		c.remember(t.table, code, scalar.Truth(passes))
 	}
 	return passes
 }
 
-// mayTake says whether an event passes a selector's filter, or leaves that in doubt.
-func (c *contact) mayTake(s *selector, t *selectedType, e eventcache.Event) bool {
-	doubts := c.doubts
-	return c.takes(s, t, e) || c.doubts != doubts
+// mayMatch reports whether an event passes a selector's filter, or the filter fails.
+func (c *contact) mayMatch(s *selector, t *selectedType, e eventcache.Event) bool {
+	filterErrors := c.filterErrors
+	return c.matches(s, t, e) || c.filterErrors != filterErrors
 }
 
-// codeOf returns the place of a text in a filter's table, where null has the first.
+// codeOf returns a text's row in a truth table: its code plus 1, or 0 for null.
 func codeOf(cell eventcache.Cell) uint32 {
 	if !cell.Valid {
 		return 0
@@ -167,22 +172,25 @@ func codeOf(cell eventcache.Cell) uint32 {
 	return uint32(cell.Bits) + 1
 }
 
-// passes asks a filter of an event. The term does not fail with it: the event may lie outside of the term's window.
+// passes evaluates a filter on an event. An error does not fail the term, because the event may be outside its window.
 func (c *contact) passes(filter test, e eventcache.Event) bool {
-	outer, failed := c.event, c.failed
-	c.event, c.failed = e, false
+	outer := c.event
+	failed := c.failed
+	c.event = e
+	c.failed = false
 	ok := filter(c) == scalar.True && !c.failed
-	c.event, c.failed = outer, failed
+	c.event = outer
+	c.failed = failed
 	return ok
 }
 
-// fewEvents are quicker to count than to search.
-const fewEvents = 8
+// maxLinearSearch is the number of events up to which scanning is faster than bisecting.
+const maxLinearSearch = 8
 
-// firstFrom returns the place of the first event at or after an instant.
+// firstFrom returns the position of the first event at or after an instant.
 func firstFrom(events []eventcache.Event, from int64) int {
 	lo, hi := 0, len(events)
-	for hi-lo > fewEvents {
+	for hi-lo > maxLinearSearch {
 		if mid := int(uint(lo+hi) >> 1); events[mid].Time < from {
 			lo = mid + 1
 		} else {
@@ -204,7 +212,7 @@ func between(events []eventcache.Event, from, to int64) []eventcache.Event {
 	return events[firstFrom(events, from):]
 }
 
-// endsAfter says whether some events lie after an instant, which is rare.
+// endsAfter reports whether some events lie after an instant, which is rare.
 func endsAfter(events []eventcache.Event, to int64) bool {
 	return len(events) > 0 && events[len(events)-1].Time > to
 }
@@ -212,13 +220,13 @@ func endsAfter(events []eventcache.Event, to int64) bool {
 // window is a plan.Window of a template.
 type window struct {
 	from, to int64
-	own      []ownEnd
+	own      []contactBound
 }
 
-// ownEnd is an end that differs from contact to contact.
-type ownEnd struct {
+// contactBound is a window bound that depends on the contact.
+type contactBound struct {
 	instant *scalar.Expr // nil if it could not be compiled
-	last    bool
+	isUpper bool
 }
 
 func (l *linker) window(w plan.Window) window {
@@ -229,24 +237,25 @@ func (l *linker) window(w plan.Window) window {
 	for i, x := range []plan.Expr{w.Own.From, w.Own.To} {
 		if x != nil {
 			e, _ := scalar.Compile(x, l.env)
-			out.own = append(out.own, ownEnd{e, i == 1})
+			out.own = append(out.own, contactBound{e, i == 1})
 		}
 	}
 	return out
 }
 
-// ends returns the first and the last instant of the window for the contact; known is false where one of them is null.
-func (w *window) ends(c *contact) (from, to int64, known bool) {
-	from, to = at(w.from, c.clock), at(w.to, c.clock)
+// bounds returns the first and the last instant of the window for the contact; known is false where one of them is null.
+func (w *window) bounds(c *contact) (from, to int64, known bool) {
+	from, to = resolve(w.from, c.clock), resolve(w.to, c.clock)
 	for _, end := range w.own {
 		if end.instant == nil {
 			return 0, -1, false
 		}
 		v, err := end.instant.Value(c)
-		if c.check(err); v.Null() {
+		c.recordError(err)
+		if v.Null() {
 			return 0, -1, false
 		}
-		if end.last {
+		if end.isUpper {
 			to = min(to, v.I)
 		} else {
 			from = max(from, v.I)
@@ -257,9 +266,11 @@ func (w *window) ends(c *contact) (from, to int64, known bool) {
 
 // within returns the events that a selector takes in a window.
 func (c *contact) within(s *selector, w *window) (events []eventcache.Event, known bool) {
-	from, to, known := at(w.from, c.clock), at(w.to, c.clock), true
+	from := resolve(w.from, c.clock)
+	to := resolve(w.to, c.clock)
+	known = true
 	if w.own != nil {
-		from, to, known = w.ends(c)
+		from, to, known = w.bounds(c)
 	}
 	return between(c.selected(s), from, to), known
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/musterdb/muster/query/plan"
 )
 
-// contactEvents are the scalar.Events of the contact at hand. They move its event.
+// contactEvents implements scalar.Events by moving the contact's current event.
 type contactEvents struct {
 	c      *contact
 	events []eventcache.Event
@@ -21,54 +21,58 @@ func (e *contactEvents) Row(i int) scalar.Row {
 	return e.c
 }
 
-// computed is an aggregate that takes more of each event than a property.
+// computed compiles an aggregate whose argument is more than a property.
 func (l *linker) computed(x *plan.Agg, sel *selector, win *window) aggregate {
 	if x.Prop != nil {
 		l.prepare(x.Prop)
 	}
-	computed, refused := scalar.CompileComputed(x, l.env)
+	computed, compileErr := scalar.CompileComputed(x, l.env)
 	return func(c *contact) (scalar.Value, error) {
 		events, known := c.within(sel, win)
-		if !known || refused != nil {
-			return scalar.Value{}, refused
+		if !known || compileErr != nil {
+			return scalar.Value{}, compileErr
 		}
 		return computed.Of(&c.aggregator, &contactEvents{c, events})
 	}
 }
 
-// per is a compiled plan.Leads.
+// per is a compiled PER clause (plan.Leads).
 type per struct {
-	win     window
-	summary *scalar.Summary
-	refused error
+	win        window
+	summary    *scalar.Summary
+	compileErr error
 }
 
 func (l *linker) perSelector(x *plan.Leads) *selector {
 	l.prepare(x.Key)
 	s := l.newSelector(x.Sel, x.Sel.Filter)
-	s.whole, s.per = lacking, &per{win: l.window(x.Window)}
-	s.per.summary, s.per.refused = scalar.CompileSummary(x.Key, x.Having, l.env)
+	s.unfilteredSlot = absent
+	s.per = &per{win: l.window(x.Window)}
+	s.per.summary, s.per.compileErr = scalar.CompileSummary(x.Key, x.Having, l.env)
 	return s
 }
 
-// leading returns the events that stand for all with their key, in total order. It notes them in the list unless that fails, since
-// each term that asks has to fail.
+// leading returns the first event of each PER group that passes HAVING, in order. A failure is not memoised, because every
+// term that uses the selector must fail.
 func (c *contact) leading(s *selector, list *selected) []eventcache.Event {
-	events, err := between(c.taken(s, list), 0, at(s.per.win.to, c.clock)), s.per.refused
-	var bundles []scalar.Bundle
+	events := between(c.applyFilter(s, list), 0, resolve(s.per.win.to, c.clock))
+	err := s.per.compileErr
+	var groups []scalar.Bundle
 	if err == nil {
-		bundles, err = s.per.summary.Of(&c.aggregator, &contactEvents{c, events})
+		groups, err = s.per.summary.Of(&c.aggregator, &contactEvents{c, events})
 	}
 	var leading []eventcache.Event
-	for _, b := range bundles {
+	for _, b := range groups {
 		if b.Value.Tri() == scalar.True {
 			leading = append(leading, events[b.First])
 		}
 	}
 	eventcache.Sort(leading)
-	if list.visit, list.events = c.visit, leading; err != nil {
+	list.visit = c.visit
+	list.events = leading
+	if err != nil {
 		list.visit = ^c.visit
-		c.check(err)
+		c.recordError(err)
 	}
 	return leading
 }

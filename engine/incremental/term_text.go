@@ -8,23 +8,23 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// textTest is a term that asks whether a TEXT or SET attribute has one of some texts, or all of them. The network numbers the texts
-// that such terms name, and a batch finds the holders of each number in one pass over the attribute.
+// textTest is a term that tests whether a TEXT or SET attribute has any, or all, of some constant texts. The network gives
+// each such constant an id, and a batch finds the contacts for all ids in one pass over the attribute.
 type textTest struct {
-	from, to int32 // its texts among those that the network has listed
+	from, to int32 // its range of text ids in vocabulary.listed
 	all      bool
-	found    scalar.Tri // its value for who has them
+	found    scalar.Tri // the result for a contact that has them
 }
 
 const (
-	// unnamed is the number of all texts that no text test names.
-	unnamed     = 1
-	firstNumber = 2
+	// otherTextID is the id of all texts that no text test mentions.
+	otherTextID = 1
+	firstTextID = 2
 	// maxListed bounds the texts of a text test with IN. A longer list is quicker to test once for each code.
 	maxListed = 64
 )
 
-// textTest returns the text test that a term is and the place of its attribute, or noAttr.
+// textTest converts a term to a text test, and returns its attribute's index. That is noAttr if the term has another form.
 func (l *linker) textTest(x plan.Expr) (textTest, int32) {
 	switch x := x.(type) {
 	case *plan.SetHas:
@@ -44,7 +44,8 @@ func (l *linker) textTest(x plan.Expr) (textTest, int32) {
 func (l *linker) textTestAmong(x plan.Expr, values []schema.Value, found scalar.Tri) (textTest, int32) {
 	var texts []string
 	for _, v := range values {
-		if texts = append(texts, v.S); v.Kind != schema.KindText || x.Type().Kind != schema.KindText {
+		texts = append(texts, v.S)
+		if v.Kind != schema.KindText || x.Type().Kind != schema.KindText {
 			return textTest{}, noAttr
 		}
 	}
@@ -56,40 +57,44 @@ func (l *linker) newTextTest(x plan.Expr, texts []string, all bool, found scalar
 	if !ok || a.ID == schema.AttrIDOf {
 		return textTest{}, noAttr
 	}
-	from, attr := int32(len(l.listed)), l.attr(a.ID)
+	from := int32(len(l.listed))
+	attr := l.attr(a.ID)
 	for _, text := range texts {
 		key := namedText{attr, text}
-		if l.numberByText[key] == 0 {
-			l.numberByText[key] = int32(firstNumber + len(l.numberByText))
+		if l.textIDByText[key] == 0 {
+			l.textIDByText[key] = int32(firstTextID + len(l.textIDByText))
 		}
-		l.listed = append(l.listed, l.numberByText[key])
+		l.listed = append(l.listed, l.textIDByText[key])
 	}
 	return textTest{from, int32(len(l.listed)), all, found}, int32(attr)
 }
 
-// namedText is a text of the attribute at a place.
+// namedText is a constant text for the attribute with index attr.
 type namedText struct {
 	attr int
 	text string
 }
 
-// readTexts says for whom a batch has found the texts of an attribute.
+// readTexts records the contacts for which a batch has read an attribute's texts.
 type readTexts struct {
-	round       uint64
+	epoch       uint64
 	known, null mask
 }
 
 func (b *batch) testTexts(t *term, wanted mask, v *verdict) {
 	read := &b.texts[t.attr]
-	if read.round != b.round {
-		*read = readTexts{round: b.round}
+	if read.epoch != b.epoch {
+		*read = readTexts{epoch: b.epoch}
 	}
 	if missing := wanted &^ read.known; missing != 0 {
-		read.known, read.null = read.known|missing, read.null|b.findHolders(int(t.attr), missing)
+		read.known = read.known | missing
+		read.null = read.null | b.findHolders(int(t.attr), missing)
 	}
-	ofAny, ofAll := mask(0), ^mask(0)
+	ofAny := mask(0)
+	ofAll := ^mask(0)
 	for _, number := range b.net.listed[t.from:t.to] {
-		ofAny, ofAll = ofAny|b.holders[number], ofAll&b.holders[number]
+		ofAny = ofAny | b.holders[number]
+		ofAll = ofAll & b.holders[number]
 	}
 	if t.all {
 		ofAny = ofAll
@@ -103,18 +108,18 @@ func (b *batch) findHolders(attr int, contacts mask) (null mask) {
 	chunks := b.view.AttrChunks(b.net.attrs[attr])
 	null, entries := column.GatherInts(chunks, b.rows, contacts, &b.gathered)
 	for i := range scan.BitsOf(contacts &^ (null | entries)) {
-		b.hold(b.numberOf(attr, uint32(b.gathered[i&63])), i)
+		b.hold(b.textID(attr, uint32(b.gathered[i&63])), i)
 	}
 	for i := range scan.BitsOf(entries) {
-		chunk, place := column.CellAt(chunks, b.rows[i])
+		chunk, pos := column.CellAt(chunks, b.rows[i])
 		if chunk.Enc() == column.Plain {
 			var buf column.TextBuffer
-			b.hold(max(unnamed, b.net.numberByText[namedText{attr, string(chunk.TextIn(&buf, place))}]), i)
+			b.hold(max(otherTextID, b.net.textIDByText[namedText{attr, string(chunk.TextIn(&buf, pos))}]), i)
 			continue
 		}
-		b.codes = chunk.AppendSet(b.codes[:0], place)
+		b.codes = chunk.AppendSet(b.codes[:0], pos)
 		for _, code := range b.codes {
-			b.hold(b.numberOf(attr, code), i)
+			b.hold(b.textID(attr, code), i)
 		}
 	}
 	return null
@@ -122,20 +127,20 @@ func (b *batch) findHolders(attr int, contacts mask) (null mask) {
 
 func (b *batch) hold(number int32, i int) {
 	b.holders[number] |= 1 << i
-	b.held = append(b.held, number)
+	b.usedHolders = append(b.usedHolders, number)
 }
 
-// numberOf returns the number of a code of an attribute.
-func (s *site) numberOf(attr int, code uint32) int32 {
-	if known := s.numbers[attr]; int(code) < len(known) && known[code] != 0 {
+// textID returns the text id for a dictionary code of an attribute.
+func (s *shardContext) textID(attr int, code uint32) int32 {
+	if known := s.textIDs[attr]; int(code) < len(known) && known[code] != 0 {
 		return known[code]
 	}
-	return s.findNumber(attr, code)
+	return s.findTextID(attr, code)
 }
 
-func (s *site) findNumber(attr int, code uint32) int32 {
-	number := max(unnamed, s.net.numberByText[namedText{attr, s.view.Dict(s.net.attrs[attr]).Text(code)}])
-	if known := &s.numbers[attr]; code < maxCodes {
+func (s *shardContext) findTextID(attr int, code uint32) int32 {
+	number := max(otherTextID, s.net.textIDByText[namedText{attr, s.view.Dict(s.net.attrs[attr]).Text(code)}])
+	if known := &s.textIDs[attr]; code < maxCodes {
 		*known = append(*known, make([]int32, max(0, int(code)+1-len(*known)))...)
 		(*known)[code] = number
 	}

@@ -9,13 +9,13 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// cause is inputs that may change, or else a new event.
+// cause is why a row is touched: some inputs may change, or it gets a new event.
 type cause struct {
 	inputs []int32
 	event  eventcache.Arrival
 }
 
-// touch says that inputs may change for a row. A row without a contact has no value before.
+// touch marks a row for evaluation. It ignores a row without a contact, which has no previous state.
 func (s *step) touch(row uint32, by cause) {
 	if s.alive(row) {
 		s.touches = append(s.touches, uint64(row)<<32|uint64(len(s.causes)))
@@ -23,21 +23,22 @@ func (s *step) touch(row uint32, by cause) {
 	}
 }
 
-// alive is View.Alive without a read from memory where nobody of the chunk was deleted.
+// alive is like View.Alive, but avoids reading the bitmap of a chunk without deletions.
 func (s *step) alive(row uint32) bool {
-	v, chunk := s.view, int(row>>16)
+	v := s.view
+	chunk := int(row >> 16)
 	return int(row) < v.Rows() && v.ChunkLive(chunk) == v.ChunkLen(chunk) || v.Alive(row)
 }
 
 // touchAll touches what a change is about to write, and calls begin.
 func (s *step) touchAll(e *storage.Effects, clock int64) {
 	s.clock = clock
-	s.index.Use(s.net.layout, clock) // the step of the clock before it has left the cache at its beginning
+	s.index.Use(s.net.layout, clock) // the preceding clock step left the cache at its start time
 	for _, w := range e.Written {
 		var inputs []int32
 		for _, attr := range w.Attrs {
-			if place := slices.Index(s.net.attrs, attr); place >= 0 {
-				inputs = append(inputs, s.net.attrInput(place))
+			if pos := slices.Index(s.net.attrs, attr); pos >= 0 {
+				inputs = append(inputs, s.net.attrInput(pos))
 			}
 		}
 		s.touchEach(w.Rows, inputs)
@@ -74,8 +75,8 @@ func addTouched(to rowset.Set, e *storage.Effects) {
 		add(edited.Rows)
 	}
 	for i := range e.Appended {
-		for place := range e.Appended[i].Len() {
-			to.Add(e.Appended[i].Row(place))
+		for pos := range e.Appended[i].Len() {
+			to.Add(e.Appended[i].Row(pos))
 		}
 	}
 }
@@ -86,7 +87,7 @@ func (s *step) touchEach(rows []uint32, inputs []int32) {
 	}
 }
 
-// eachArrival calls f with the events of the types that are read, which have their routes then.
+// eachArrival calls f with each new event of a type that the network reads, after creating the type's routes.
 func (s *step) eachArrival(appended []tile.Appended, f func(eventcache.Arrival)) {
 	for i := range appended {
 		slot, ok := s.net.layout.Slot(appended[i].Event())
@@ -96,25 +97,25 @@ func (s *step) eachArrival(appended []tile.Appended, f func(eventcache.Arrival))
 		if s.routes[slot] == nil {
 			s.routes[slot] = s.net.routesOf(slot)
 		}
-		for place := range appended[i].Len() {
-			f(eventcache.Arrival{Events: &appended[i], Place: place, Slot: slot})
+		for pos := range appended[i].Len() {
+			f(eventcache.Arrival{Events: &appended[i], Place: pos, Slot: slot})
 		}
 	}
 }
 
-// follow returns the inputs to which a route leads an event.
+// follow returns the inputs that an event can affect through a route.
 func (s *step) follow(r *route, event eventcache.Arrival) []int32 {
 	if r.delay > 0 && event.Events.Time(event.Place) > s.clock-r.delay {
 		return nil
 	}
-	inputs, unlearnt := r.inputs(s.net, event)
-	s.unlearnt = s.unlearnt || unlearnt
+	inputs, uncached := r.inputs(s.net, event)
+	s.uncached = s.uncached || uncached
 	return inputs
 }
 
-// learn has the routes learn the new texts of events that are committed.
+// learn caches the routes for the new texts of committed events.
 func (s *step) learn(appended []tile.Appended) {
-	if !s.unlearnt {
+	if !s.uncached {
 		return
 	}
 	b := s.batch()
@@ -124,12 +125,15 @@ func (s *step) learn(appended []tile.Appended) {
 			r.learn(b, event)
 		}
 	})
-	s.unlearnt = false
+	s.uncached = false
 }
 
-// begin lists the rows that were touched, and has the cache hold their events as they are now.
+// begin sorts the touched rows, and loads their current events into the cache.
 func (s *step) begin(clock int64) {
-	s.clock, s.rows, s.ends, s.readings = clock, s.rows[:0], s.ends[:0], s.readings[:0]
+	s.clock = clock
+	s.rows = s.rows[:0]
+	s.ends = s.ends[:0]
+	s.readings = s.readings[:0]
 	slices.Sort(s.touches)
 	for _, touch := range s.touches {
 		s.rows = append(s.rows, uint32(touch>>32))
@@ -138,8 +142,9 @@ func (s *step) begin(clock int64) {
 	s.index.Load(s.rows)
 }
 
-// forgetTouches also lets go of the change, which causes alias.
-func (s *step) forgetTouches() {
+// clearTouches also drops the references to the change.
+func (s *step) clearTouches() {
 	clear(s.causes)
-	s.touches, s.causes = s.touches[:0], s.causes[:0]
+	s.touches = s.touches[:0]
+	s.causes = s.causes[:0]
 }

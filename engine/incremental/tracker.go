@@ -27,27 +27,37 @@ type Tracker struct {
 
 	recorder recorder
 	held     *held.Moves
-	logs     membership.Logs // is changed, never replaced
-	passed   []passing       // scratch
+	logs     membership.Logs // shared, so it is modified in place
+	passed   []crossing      // scratch
 
 	undecided *undecided
 }
 
-// NewTracker begins with the members that a shard's own view has at a clock.
+// NewTracker returns a tracker that starts from the members of the shard's own view at a clock.
 func NewTracker(alloc *slab.Allocator, view *storage.View, rules *Rules, clock int64, sink transition.Sink) *Tracker {
 	t := ResumeTracker(alloc, view, rules, clock, sink, nil)
 	t.beginLogs(nil)
 	return t
 }
 
-// ResumeTracker goes on from the state that a tracker had with the same view, rules and clock. nil is that of the first derivation.
+// ResumeTracker continues from the state of a tracker with the same view, rules and clock. state is nil for derivation
+// version 1.
 func ResumeTracker(alloc *slab.Allocator, view *storage.View, rules *Rules, clock int64, sink transition.Sink, state *State) *Tracker {
 	if state == nil {
 		state = &State{&held.Moves{}, membership.Logs{}, keptMembers{}}
 	}
-	t := &Tracker{alloc: alloc, view: view, clock: clock, index: eventcache.New(alloc, view), held: state.held, logs: state.logs}
-	t.due, t.recorder = schedule{view: view, logs: t.logs}, recorder{sink: sink, origin: transition.OriginOf(transition.Write, false)}
-	t.step.sink, t.undecided = (*derived)(t), newUndecided(state.kept)
+	t := &Tracker{
+		alloc: alloc,
+		view:  view,
+		clock: clock,
+		index: eventcache.New(alloc, view),
+		held:  state.held,
+		logs:  state.logs,
+	}
+	t.due = schedule{view: view, logs: t.logs}
+	t.recorder = recorder{sink: sink, origin: transition.OriginOf(transition.Write, false)}
+	t.step.sink = (*stepSink)(t)
+	t.undecided = newUndecided(state.kept)
 	t.use(rules.at(clock))
 	return t
 }
@@ -55,17 +65,17 @@ func ResumeTracker(alloc *slab.Allocator, view *storage.View, rules *Rules, cloc
 func (t *Tracker) use(p *program) {
 	t.program = p
 	t.index.Use(p.layout, t.clock)
-	t.due.use(p.edges, t.clock)
-	t.renewSite()
+	t.due.setEdges(p.edges, t.clock)
+	t.resetShardContext()
 }
 
-// renewSite forgets the shard's dictionaries, and all that was learnt about their codes.
-func (t *Tracker) renewSite() {
-	t.step.use(newSite(t.program.network, t.view, t.index, t.logs))
+// resetShardContext drops the shard's dictionaries and all caches by code.
+func (t *Tracker) resetShardContext() {
+	t.step.use(newShardContext(t.program.network, t.view, t.index, t.logs))
 	t.step.undecided = t.undecided
 }
 
-// followDicts forgets what a committed change has made void by replacing dictionaries.
+// followDicts invalidates the caches for dictionaries that a committed change has replaced.
 func (t *Tracker) followDicts(e *storage.Effects) {
 	for _, event := range e.Recoded {
 		if _, cached := t.program.layout.Slot(event); cached {
@@ -73,13 +83,13 @@ func (t *Tracker) followDicts(e *storage.Effects) {
 		}
 	}
 	if len(e.Recoded) > 0 {
-		t.renewSite()
+		t.resetShardContext()
 	} else if e.NewDicts {
 		t.step.findCells() // the codes stay, and with them the routes of this step
 	}
 }
 
-// Clock returns the clock at which the transitions so far add up to the members.
+// Clock returns the clock up to which transitions have been derived.
 func (t *Tracker) Clock() int64 { return t.clock }
 
 // NextDue returns the first clock at which somebody may enter or leave without a write.
@@ -91,14 +101,14 @@ func (t *Tracker) Warm(proceed func() bool) bool {
 	return t.index.Warm(proceed)
 }
 
-// Replaying says that nobody waits for the steps until Warm is called.
+// Replaying tells the tracker that latency does not matter until Warm is called.
 func (t *Tracker) Replaying() { t.index.Replaying() }
 
-// Prefetch caches the events of some rows, and of those that pass an edge up to a clock, in one pass over each chunk. A replay
+// Prefetch caches the events of the given rows, and of those that cross an edge up to a clock, in one pass over each chunk. A replay
 // touches a few contacts in a hundred, and would otherwise load all. It reorders rows.
 func (t *Tracker) Prefetch(rows []uint32, until int64) {
 	for chunk := 0; chunk < t.view.Chunks() && until > t.clock; chunk++ {
-		t.due.takeSearched(chunk, t.clock, until, func(p passing) { rows = append(rows, p.row) })
+		t.due.takeSearched(chunk, t.clock, until, func(p crossing) { rows = append(rows, p.row) })
 	}
 	rows = slices.DeleteFunc(rows, func(row uint32) bool { return !t.view.Alive(row) })
 	slices.Sort(rows)
@@ -111,35 +121,48 @@ func (t *Tracker) Bytes() int64 { return t.index.Bytes() }
 // Close gives the memory back.
 func (t *Tracker) Close() { t.index.Free() }
 
-// Snapshot returns the members of now, given a pin of now. Its Release calls release.
+// Snapshot returns the current members, given a pin of the current state. Its Release calls release.
 func (t *Tracker) Snapshot(pinned *storage.View, release func()) *Snapshot {
 	s := t.snapshot(pinned, t.clock)
-	s.release, s.held, s.logs, s.undecided = release, t.held.Clone(), t.logs.Clone(), t.undecided.clone()
+	s.release = release
+	s.held = t.held.Clone()
+	s.logs = t.logs.Clone()
+	s.undecided = t.undecided.clone()
 	return s
 }
 
 func (t *Tracker) snapshot(view *storage.View, clock int64) *Snapshot {
-	return &Snapshot{alloc: t.alloc, rules: t.program.rules, view: view, clock: clock, held: t.held, logs: t.logs, undecided: t.undecided}
+	return &Snapshot{
+		alloc:     t.alloc,
+		rules:     t.program.rules,
+		view:      view,
+		clock:     clock,
+		held:      t.held,
+		logs:      t.logs,
+		undecided: t.undecided,
+	}
 }
 
-// Redefine goes over to other rules. before is a pin of the shard from before it got the schema that they are bound to. A segment
-// that is new begins with the members that it has, and one that is gone just ends: neither has transitions.
+// Redefine switches to other rules. before is a pin of the shard from before it got their schema. New and dropped segments
+// have no transitions.
 func (t *Tracker) Redefine(rules *Rules, before *storage.View) {
-	old, was := t.program, t.snapshot(before, t.clock)
+	old := t.program
+	was := t.snapshot(before, t.clock)
 	t.use(rules.at(t.clock))
 	for _, id := range old.rules.MissingIn(rules) {
 		t.held.Forget(id)
 		t.undecided.forget(id)
 	}
-	t.beginLogs(was) // with the members that were recorded, which the sweep then moves
+	t.beginLogs(was) // starts from the recorded members, which the sweep then updates
 	changed := differing(old, t.program)
 	r := &t.recorder
-	r.before, r.sweeps = old.rules, true
+	r.before = old.rules
+	r.sweeps = true
 	t.sweepAll(changed, was, t.snapshot(t.view, t.clock))
 	t.record()
 	r.sweeps = false
 	confirmed := slices.DeleteFunc(t.held.Unconfirmed(), rules.isRelative)
-	if r.origin.Cause() == transition.Definition { // the boundaries of another condition were found just now
+	if r.origin.Cause() == transition.Definition { // a redefined condition comes with fresh boundaries
 		confirmed = append(confirmed, changed...)
 	}
 	t.release(t.held.Confirm(confirmed, nil))
@@ -153,7 +176,7 @@ func (t *Tracker) sweepAll(segments []schema.SegmentID, before, after *Snapshot)
 	}
 }
 
-// Advance moves the clock, forward or back. Who enters and leaves again between the two instants has no transitions.
+// Advance moves the clock forward or back. A contact that enters and leaves within the step has no transitions.
 func (t *Tracker) Advance(to int64) {
 	from := t.clock
 	if to == from {
@@ -164,24 +187,34 @@ func (t *Tracker) Advance(to int64) {
 		t.clock = to
 		return
 	}
+
+	// These transitions are caused by time, not by the current operation. They are buffered to get their due times.
 	r := &t.recorder
-	origin, rows := r.origin, r.rows
-	r.origin, r.rows, r.gathers = transition.OriginOf(transition.Time, false), nil, true
-	swept, crowded := t.pass(from, to)
-	if t.clock = to; from < to && len(r.moves) > 0 {
-		t.dateAll(from, t.passedBy(t.passed, crowded, from), swept)
+	origin := r.origin
+	rows := r.rows
+	r.origin = transition.OriginOf(transition.Time, false)
+	r.rows = nil
+	r.buffering = true
+	swept, crowded := t.deriveClockStep(from, to)
+	t.clock = to
+	if from < to && len(r.moves) > 0 {
+		t.assignDueTimes(from, t.appendCrossings(t.passed, crowded, from), swept)
 	}
 	t.record()
-	if t.passed = t.passed[:0]; cap(t.passed) > releaseAtOnce {
+	t.passed = t.passed[:0]
+	if cap(t.passed) > releaseAtOnce {
 		t.passed = nil
 	}
-	r.origin, r.rows, r.gathers = origin, rows, false
+	r.origin = origin
+	r.rows = rows
+	r.buffering = false
 }
 
-// pass derives what a move of the clock brings. It returns the segments whose templates have changed, and the chunks in which too
-// many have passed an edge to be noted in t.passed.
-func (t *Tracker) pass(from, to int64) (swept []schema.SegmentID, crowded []int) {
-	before, after := t.snapshot(t.view, from), t.snapshot(t.view, to)
+// deriveClockStep derives the transitions of a clock step. It returns the segments whose templates changed, and the chunks
+// that were swept because they had too many crossings.
+func (t *Tracker) deriveClockStep(from, to int64) (swept []schema.SegmentID, crowded []int) {
+	before := t.snapshot(t.view, from)
+	after := t.snapshot(t.view, to)
 	if to < t.program.from || to > t.program.to {
 		old := t.program
 		t.use(old.rules.at(to))
@@ -192,22 +225,22 @@ func (t *Tracker) pass(from, to int64) (swept []schema.SegmentID, crowded []int)
 		t.index.Free()
 	}
 	t.index.Use(t.program.layout, min(from, to))
-	done := 0 // of t.passed. Small chunks share their batches
+	done := 0 // the processed prefix of t.passed; small chunks share batches
 	for chunk := range t.view.Chunks() {
-		listed := t.due.take(chunk, from, to, func(p passing) { t.passed = append(t.passed, p) })
-		if !listed || len(t.passed)-done >= manyPassings || chunk == t.view.Chunks()-1 {
+		listed := t.due.take(chunk, from, to, func(p crossing) { t.passed = append(t.passed, p) })
+		if !listed || len(t.passed)-done >= manyCrossings || chunk == t.view.Chunks()-1 {
 			t.step.elapse(t.passed[done:], from, to, swept)
 			done = len(t.passed)
 		}
 		if !listed {
-			sweep(chunk, t.segmentsBut(swept), before, after, t.step.sink)
+			sweep(chunk, t.segmentsExcept(swept), before, after, t.step.sink)
 			crowded = append(crowded, chunk)
 		}
 	}
 	return swept, crowded
 }
 
-func (t *Tracker) segmentsBut(these []schema.SegmentID) (others []schema.SegmentID) {
+func (t *Tracker) segmentsExcept(these []schema.SegmentID) (others []schema.SegmentID) {
 	for _, f := range t.program.formulas {
 		if _, ok := slices.BinarySearch(these, f.id); !ok {
 			others = append(others, f.id)
@@ -216,30 +249,32 @@ func (t *Tracker) segmentsBut(these []schema.SegmentID) (others []schema.Segment
 	return others
 }
 
-// Before looks at the contacts that a change is about to touch. Those that it deletes leave their segments here.
+// Before evaluates the contacts that a change is about to touch. Deleted contacts leave their segments here.
 func (t *Tracker) Before(e *storage.Effects) {
 	t.effects = e
-	t.hold(func(rows rowset.Set) { addTouched(rows, e) })
-	t.step.whole(e.Deleted, t.clock, false)
-	if t.step.touchAll(e, t.clock); !onlyAdds(e) {
+	t.markTouched(func(rows rowset.Set) { addTouched(rows, e) })
+	t.step.enterOrLeaveAll(e.Deleted, t.clock, false)
+	t.step.touchAll(e, t.clock)
+	if !onlyAdds(e) {
 		t.step.before()
 	}
 }
 
 func onlyAdds(e *storage.Effects) bool { return len(e.Written)+len(e.Edited)+len(e.Deleted) == 0 }
 
-// After gives the transitions of the change that was committed.
+// After emits the transitions of the committed change.
 func (t *Tracker) After() {
 	e := t.effects
 	t.followDicts(e)
-	if t.effects = nil; onlyAdds(e) {
+	t.effects = nil
+	if onlyAdds(e) {
 		t.step.added()
 		t.index.Follow(e)
 	} else {
 		t.index.Follow(e)
 		t.step.after()
 	}
-	t.step.whole(e.Created, t.clock, true)
+	t.step.enterOrLeaveAll(e.Created, t.clock, true)
 	t.step.learn(e.Appended)
 	t.due.follow(e, t.clock)
 	t.record()

@@ -13,8 +13,8 @@ import (
 	"github.com/musterdb/muster/storage/section"
 )
 
-// A contact is undecided in a segment while a term has failed on which its membership depends. No statement says then that it has
-// entered or left, so it stays what it was. That is no function of the shard's data, and those who stay members are noted.
+// A contact is undecided in a segment while its membership depends on a failed term. It then keeps its previous membership.
+// That cannot be recomputed from the shard's data, so the undecided members are stored.
 
 // keptMembers has the members of each segment who are undecided. No set is empty.
 type keptMembers map[schema.SegmentID]rowset.Set
@@ -44,7 +44,7 @@ func decodeKeptMembers(d *section.Decoder) keptMembers {
 	return k
 }
 
-// put says which of some rows of one word are kept.
+// put replaces the bits in among, within one word of a segment's set, by rows.
 func (k keptMembers) put(id schema.SegmentID, word uint32, among, rows uint64) {
 	k[id].Take(word, among&^rows)
 	switch {
@@ -57,7 +57,7 @@ func (k keptMembers) put(id schema.SegmentID, word uint32, among, rows uint64) {
 	}
 }
 
-// addTo adds those of a chunk to its members.
+// addTo adds a chunk's kept members to a bitmap.
 func (k keptMembers) addTo(members []uint64, id schema.SegmentID, chunk int) {
 	for w := 0; w < len(members) && k[id] != nil; w++ {
 		members[w] |= k[id][uint32(chunk*kernel.RowWords+w)]
@@ -67,10 +67,10 @@ func (k keptMembers) addTo(members []uint64, id schema.SegmentID, chunk int) {
 // undecided is what a shard knows of its undecided contacts.
 type undecided struct {
 	kept keptMembers
-	// A segment begins without being evaluated. So steps count only by how many its undecided contacts have grown, and the first
-	// snapshot that evaluates all of it tells how many there were before.
-	grown map[schema.SegmentID]int64
-	first *sync.Map // int64 by segment; shared with snapshots
+	// A new segment is not evaluated, so its initial number of undecided contacts is not known. Steps track the change, and
+	// the first snapshot that evaluates all chunks supplies the initial number.
+	delta   map[schema.SegmentID]int64
+	initial *sync.Map // int64 by segment; shared with snapshots
 }
 
 func newUndecided(kept keptMembers) *undecided {
@@ -78,26 +78,26 @@ func newUndecided(kept keptMembers) *undecided {
 }
 
 func (u *undecided) clone() *undecided {
-	return &undecided{u.kept.clone(), maps.Clone(u.grown), u.first}
+	return &undecided{u.kept.clone(), maps.Clone(u.delta), u.initial}
 }
 
 func (u *undecided) forget(id schema.SegmentID) {
 	delete(u.kept, id)
-	delete(u.grown, id)
-	u.first.Delete(id)
+	delete(u.delta, id)
+	u.initial.Delete(id)
 }
 
 func (u *undecided) grow(id schema.SegmentID, by int) {
 	if by != 0 {
-		u.grown[id] += int64(by)
+		u.delta[id] += int64(by)
 	}
 }
 
-// Undecided returns for how many contacts a segment cannot be evaluated. It may be too few until a snapshot has given the segment's
-// members in all chunks.
+// Undecided returns the number of contacts for which a segment cannot be evaluated. It may be too low until a snapshot has
+// evaluated the segment in all chunks.
 func (t *Tracker) Undecided(id schema.SegmentID) int64 {
-	n := t.undecided.grown[id]
-	if first, ok := t.undecided.first.Load(id); ok {
+	n := t.undecided.delta[id]
+	if first, ok := t.undecided.initial.Load(id); ok {
 		n += first.(int64)
 	}
 	return max(0, n)
@@ -115,50 +115,54 @@ func (s *Snapshot) count(id schema.SegmentID, chunk int, open []uint64) {
 	}
 	if c := s.censuses[id]; c.chunks == chunk {
 		c = census{chunk + 1, c.contacts + int64(kernel.Count(open))}
-		if s.censuses[id] = c; c.chunks == s.view.Chunks() {
-			s.undecided.first.Store(id, c.contacts-s.undecided.grown[id])
+		s.censuses[id] = c
+		if c.chunks == s.view.Chunks() {
+			s.undecided.initial.Store(id, c.contacts-s.undecided.delta[id])
 		}
 	}
 }
 
-// settleChunk returns the members of a chunk after a step, given those before, and notes who is kept.
-func (u *undecided) settleChunk(id schema.SegmentID, chunk int, was []uint64, before, after evaluated) (is []uint64) {
-	u.grow(id, kernel.Count(after.open)-kernel.Count(before.open))
-	if after.open == nil && u.kept[id] == nil {
-		return after.sure
+// resolveChunk returns a chunk's members after a step, including the undecided ones that were members, and stores those.
+func (u *undecided) resolveChunk(id schema.SegmentID, chunk int, was []uint64, before, after chunkMembers) (is []uint64) {
+	u.grow(id, kernel.Count(after.undecided)-kernel.Count(before.undecided))
+	if after.undecided == nil && u.kept[id] == nil {
+		return after.certain
 	}
-	for w := range after.sure {
+	for w := range after.certain {
 		kept := uint64(0)
-		if after.open != nil {
-			kept = was[w] & after.open[w]
+		if after.undecided != nil {
+			kept = was[w] & after.undecided[w]
 		}
-		after.sure[w] |= kept
+		after.certain[w] |= kept
 		u.kept.put(id, uint32(chunk*kernel.RowWords+w), ^uint64(0), kept)
 	}
-	return after.sure
+	return after.certain
 }
 
-// open returns which of some contacts are and were undecided in a segment, given who is and was a member for sure.
-func (b *batch) open(f *formula, contacts mask, sure masks) masks {
-	if contacts &= b.failing; contacts == 0 {
+// findUndecided returns the contacts that are, and were, undecided: members if failed terms count in their favour, but not
+// certain members.
+func (b *batch) findUndecided(f *formula, contacts mask, sure masks) masks {
+	contacts &= b.failing
+	if contacts == 0 {
 		return masks{}
 	}
 	may := b.pass(b.net.clauses[f.from:f.to], masks{contacts, contacts}, ^mask(0))
 	return masks{may.is &^ sure.is, may.was &^ sure.was}
 }
 
-// settle returns who is and was a member, given who for sure and who is undecided, and notes who is kept.
-func (b *batch) settle(id schema.SegmentID, sure, open masks) masks {
+// resolveUndecided adds the undecided contacts that keep their membership to the certain members, and stores them.
+func (b *batch) resolveUndecided(id schema.SegmentID, certain, undecided masks) masks {
 	u := b.undecided
-	for i := range scan.BitsOf(open.is | open.was) {
-		row, bit := b.rows[i], mask(1)<<i
+	for i := range scan.BitsOf(undecided.is | undecided.was) {
+		row := b.rows[i]
+		bit := mask(1) << i
 		if u.kept[id].Has(row) {
-			sure.was |= bit
+			certain.was |= bit
 		}
-		kept := sure.was & open.is & bit
-		sure.is |= kept
+		kept := certain.was & undecided.is & bit
+		certain.is |= kept
 		u.kept.put(id, row>>6, 1<<(row&63), kept>>i<<(row&63))
 	}
-	u.grow(id, bits.OnesCount64(open.is)-bits.OnesCount64(open.was))
-	return sure
+	u.grow(id, bits.OnesCount64(undecided.is)-bits.OnesCount64(undecided.was))
+	return certain
 }

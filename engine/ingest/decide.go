@@ -34,7 +34,7 @@ func (im *Import) decide() (*decision, error) {
 		return nil, err
 	}
 	im.expect()
-	d := &decision{columns: im.columns, draft: im.sch, plan: im.outline, made: im.outline.NewEvent, causes: map[string]string{}}
+	d := &decision{columns: im.columns, draft: im.sch, plan: im.outline, made: im.outline.NewEvent || im.outline.NewTable, causes: map[string]string{}}
 	if err := im.draftNames(d); err != nil {
 		return nil, err
 	}
@@ -87,6 +87,10 @@ func (im *Import) draftNames(d *decision) (err error) {
 		return err
 	}
 	d.fields = newFields(d.plan)
+	if d.plan.NewTable {
+		d.draft = write.DraftLookup(d.draft, *d.plan.Table)
+		return im.bind(d)
+	}
 	if d.draft, err = write.Fit(d.draft, im.cfg.Stmt.Target.Name, d.fields); err != nil {
 		return err
 	}
@@ -96,6 +100,11 @@ func (im *Import) draftNames(d *decision) (err error) {
 func newFields(p *write.MappingPlan) (out []write.Field) {
 	for _, a := range p.NewAttrs {
 		out = append(out, write.Field{Name: a.Name, Type: a.Type})
+	}
+	if p.NewTable {
+		for _, c := range p.Table.Columns {
+			out = append(out, write.Field{Name: c.Name, Type: c.Type})
+		}
 	}
 	for _, f := range p.NewProps {
 		out = append(out, write.Field{Name: f.Name, Type: f.Type})
@@ -113,7 +122,10 @@ func (im *Import) isNew(p *write.MappingPlan, name string) bool {
 
 // lacks says whether a mapping sets a name that the base does not have yet.
 func (im *Import) lacks(p *write.MappingPlan, name string) bool {
-	if p.Table != nil || name == "" || name == "time" && p.Event != nil {
+	if p.Table != nil {
+		return im.outline.NewTable && name != "" && name != p.Table.Key
+	}
+	if name == "" || name == "time" && p.Event != nil {
 		return false
 	}
 	_, has := im.sch.TypeOf(im.cfg.Stmt.Target.Name, name)

@@ -140,7 +140,7 @@ type Result struct {
 	Rounded  int                // numbers that were rounded, under Config.Rounds
 
 	misfits   []misfit // the numbers and times which did not fit, one for each type that would hold some
-	mended    tallies
+	mended    repairCounts
 	nullWords nullWords
 }
 
@@ -203,7 +203,7 @@ type table struct {
 	ids, keys, times, eventIDs *change.Column // nil where the mapping has none
 
 	misfits       []misfit
-	mended        tallies
+	mended        repairCounts
 	nullWords     nullWords
 	roundedValues int
 	filtered      []int64 // see Result

@@ -32,7 +32,7 @@ type Report struct {
 type told struct {
 	made, widened []Typed
 	beside        string // an event type whose name is like that of the one that was made
-	mended        tallies
+	mended        repairCounts
 	nullWords     nullWords
 	countedTo     int64 // the last row of the batches that were counted
 }
@@ -107,34 +107,34 @@ const (
 	respeltTexts
 )
 
-var tallyNotes = [...]struct{ noun, says string }{
+var repairNotes = [...]struct{ noun, says string }{
 	blankIDs:     {"id", "the blanks round %s such as %s were left out; ids = 'exact' takes them as they are written"},
 	decimalIDs:   {"id", "the decimals of %s such as %s were left out; ids = 'exact' takes them as they are written"},
 	groupedIDs:   {"id", "the marks in %s such as %s were kept; if they stand between thousands, these are other contacts than those without them"},
 	respeltTexts: {"text", "the spelling of %s such as %s became that of the values from before the column was a TEXT; ALTER … TYPE TEXT ends that"},
 }
 
-type tallies [len(tallyNotes)]tally
+type repairCounts [len(repairNotes)]repairCount
 
-type tally struct {
+type repairCount struct {
 	n       uint64
 	example string
 }
 
-func (t *tally) add(cell []byte) {
+func (t *repairCount) add(cell []byte) {
 	if t.n++; t.example == "" {
 		t.example = scalar.Quote(string(cell))
 	}
 }
 
-func (t *tallies) add(more tallies) {
+func (t *repairCounts) add(more repairCounts) {
 	for i := range t {
-		t[i] = tally{t[i].n + more[i].n, cmp.Or(t[i].example, more[i].example)}
+		t[i] = repairCount{t[i].n + more[i].n, cmp.Or(t[i].example, more[i].example)}
 	}
 }
 
-func (t *tallies) notes() (out []string) {
-	for i, note := range tallyNotes {
+func (t *repairCounts) notes() (out []string) {
+	for i, note := range repairNotes {
 		if t[i].n > 0 {
 			out = append(out, fmt.Sprintf(note.says, phrase.Counted(t[i].n, note.noun), t[i].example))
 		}

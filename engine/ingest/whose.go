@@ -50,6 +50,11 @@ func (m *Mapper) sought(b *tabular.Batch) []string {
 	return values
 }
 
+const noContactHas = "no contact has "
+
+// FoundNoContact reports whether reason is that of a row whose value of BY no contact has.
+func FoundNoContact(reason string) bool { return strings.Contains(reason, noContactHas) }
+
 // takeMatches puts the ids of the contacts in the place of the values that name them, and rejects the rows without one.
 func (t *table) takeMatches() {
 	var ids change.Strings
@@ -58,7 +63,7 @@ func (t *table) takeMatches() {
 		if _, bad := t.bad[i]; bad || m.ID != "" {
 			continue
 		}
-		who := "no contact has "
+		who := noContactHas
 		if m.Several {
 			who = "several contacts have "
 		}

@@ -6,9 +6,10 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/zeebo/xxh3"
 )
 
 // adapt turns a text literal into what it stands opposite to: a day, an instant or a key.
@@ -274,7 +275,14 @@ func (c *compiler) has(e *ast.Has, sc scope) (node, error) {
 	if whole {
 		want = kSet
 	}
-	for _, n := range ns {
+	for i, n := range ns {
+		if a, ok := ast.Bare(e.X).(*ast.Aggregate); ok && a.Fn.Name == "values" && !whole && n.t.kind == kInt {
+			ns[i], err = c.wants(&ast.TryCast{X: e.Values[i], Type: ast.TypeName{Name: "TEXT"}}, sc, kText)
+			if err != nil {
+				return node{}, err
+			}
+			continue
+		}
 		if n.t.kind != want && n.t.kind != kNull {
 			return node{}, diag.New(diag.Type, n.at, "HAS compares with %s, not %s", want, n.t)
 		}

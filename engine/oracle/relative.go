@@ -220,8 +220,8 @@ func percentileOf(fn string) (int, bool) {
 	return p, err == nil && fn == "p"+strconv.Itoa(p) && p >= 1 && p <= 99
 }
 
-// tally counts the contacts with one value of an attribute, and those of them for which a condition is true.
-type tally struct{ all, held int64 }
+// accountCount counts the contacts with one value of an attribute, and those of them for which a condition is true.
+type accountCount struct{ all, held int64 }
 
 // same is ANY, NONE and ALL OF SAME, which a null account makes false, and COUNT OF SAME, which it makes null.
 func (c *compiler) same(s *ast.Same, sc scope) (node, error) {
@@ -239,7 +239,7 @@ func (c *compiler) same(s *ast.Same, sc scope) (node, error) {
 	if err != nil {
 		return node{}, err
 	}
-	groups := map[string]tally{}
+	groups := map[string]accountCount{}
 	for _, en := range c.contacts().rows(c.clock) {
 		v := attr.ev(en)
 		if !v.ok {
@@ -253,10 +253,10 @@ func (c *compiler) same(s *ast.Same, sc scope) (node, error) {
 			return node{}, en.err
 		}
 	}
-	of := func(en *env) (tally, bool) {
+	of := func(en *env) (accountCount, bool) {
 		v := attr.ev(en)
 		if !v.ok {
-			return tally{}, false
+			return accountCount{}, false
 		}
 		return groups[cellText(attr.t, v)], true
 	}
@@ -274,7 +274,7 @@ func (c *compiler) same(s *ast.Same, sc scope) (node, error) {
 	}}, nil
 }
 
-func sameHolds(mode ast.SameMode, t tally) bool {
+func sameHolds(mode ast.SameMode, t accountCount) bool {
 	switch mode {
 	case ast.SameAny:
 		return t.held > 0

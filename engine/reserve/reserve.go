@@ -61,6 +61,18 @@ func (l *Lease) grow(bytes int64) error {
 	return nil
 }
 
+// Shrink gives back what a structure of so many bytes does not need, if that is much.
+func (l *Lease) Shrink(bytes int64) {
+	kept := bytes + bytes/8 + 2*leastStep
+	if l.held-kept < leastStep {
+		return
+	}
+	if l.Account != nil {
+		l.Account.Release(l.held - kept)
+	}
+	l.held = kept
+}
+
 // Release gives everything back, for a structure that ends before its statement.
 func (l *Lease) Release() {
 	if l.Account != nil && l.held > 0 {

@@ -1,6 +1,7 @@
 package scalar
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -27,12 +28,34 @@ var errYears = &UndefinedError{"a time is outside the years 1 to 9999"}
 // named compiles a call of plan.FnNamed.
 func (c *compiler) named(x *plan.Call) (eval, error) {
 	name, args := x.Named()
+	if name == plan.NamedTry && len(args) == 1 {
+		return c.try(args[0])
+	}
 	f, err := c.namedFunction(name, &plan.Call{Args: args})
 	if err != nil {
 		return nil, err
 	}
 	values, err := c.values(args)
 	return strict(f, values), err
+}
+
+// try compiles plan.NamedTry.
+func (c *compiler) try(x plan.Expr) (eval, error) {
+	value, err := c.value(x)
+	isInt := x.Type() == plan.Of(schema.KindInt)
+	return func(r Row) (Value, error) {
+		v, err := value(r)
+		if errors.Is(err, exact.ErrOverflow) || err == nil && isInt && !v.Null() && !fitsInt(v.Num) {
+			return Value{}, nil
+		}
+		return v, err
+	}, err
+}
+
+func fitsInt(n exact.Number) bool {
+	whole, err := n.Unscaled128(0)
+	_, fits := whole.Int64()
+	return err == nil && fits
 }
 
 // namedFunction prepares a function. Of x it reads the arguments that are constants.
@@ -75,6 +98,7 @@ func constTruth(x *plan.Call, i int) bool {
 var namedFunctions = map[plan.Named]function{
 	plan.NamedFail:        func(a []Value) (Value, error) { return Value{}, &UndefinedError{a[0].S} },
 	plan.NamedFloatText:   func(a []Value) (Value, error) { return Text(string(AppendSQLFloat(nil, a[0].Num.Float64()))), nil },
+	plan.NamedAddressKey:  addressKey,
 	plan.NamedAge:         age,
 	plan.NamedNumeric:     numeric(15), // the digits that a FLOAT always has right
 	plan.NamedReal:        nearestReal,

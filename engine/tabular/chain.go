@@ -20,6 +20,7 @@ import (
 // A batch has rows of one file only. It is not for concurrent use, except for FileOf.
 type Chain struct {
 	paths []string
+	open  func(path string, opt Options) (*Reader, error)
 	opt   Options
 	size  int64 // bytes of all files
 
@@ -50,8 +51,11 @@ func (e *FileError) Error() string { return e.Path + ": " + e.Err.Error() }
 func (e *FileError) Unwrap() error { return e.Err }
 
 // OpenChain reads the first rows of each file, so that a file of another table is refused before any row is returned.
-func OpenChain(paths []string, opt Options) (*Chain, error) {
-	c := &Chain{paths: paths, opt: opt, batch: Batch{names: map[string]int{}}}
+func OpenChain(paths []string, opt Options) (*Chain, error) { return OpenChainWith(Open, paths, opt) }
+
+// OpenChainWith is OpenChain for files that another function opens.
+func OpenChainWith(open func(string, Options) (*Reader, error), paths []string, opt Options) (*Chain, error) {
+	c := &Chain{paths: paths, open: open, opt: opt, batch: Batch{names: map[string]int{}}}
 	for _, path := range paths {
 		if err := c.peek(path); err != nil {
 			return nil, &FileError{path, err}
@@ -63,7 +67,7 @@ func OpenChain(paths []string, opt Options) (*Chain, error) {
 func (c *Chain) peek(path string) error {
 	opt := c.opt
 	opt.Unhashed = true
-	r, err := Open(path, opt)
+	r, err := c.open(path, opt)
 	if err != nil {
 		return err
 	}
@@ -147,7 +151,7 @@ func (c *Chain) nextOfFile() (b *Batch, err error) {
 		c.mu.Lock()
 		c.firstRows = append(c.firstRows, c.rows+1)
 		c.mu.Unlock()
-		if c.current, err = Open(path, c.opt); err != nil {
+		if c.current, err = c.open(path, c.opt); err != nil {
 			return nil, damagedIfEOF(err)
 		}
 	}

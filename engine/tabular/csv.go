@@ -42,9 +42,9 @@ type csvReader struct {
 	unnamed  int      // the first of them that has no name and had a value, from 1; 0: none
 	left     leftOut
 	joined   joinedLines
-	hidden   tally  // rows that a workbook does not show
-	merged   tally  // cells of a workbook
-	note     string // of the file as a whole
+	hidden   occurrences // rows that a workbook does not show
+	merged   occurrences // cells of a workbook
+	note     string      // of the file as a whole
 
 	fields []field
 	spare  []byte    // unescaped quoted fields of the row

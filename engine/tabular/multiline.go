@@ -25,8 +25,8 @@ const leastWeight = 3
 type joinedLines struct {
 	rejectTo     int64 // the last of the lines that are being rejected one by one
 	rejectReason string
-	rereadTo     int64 // the last of the lines that are being read a second time
-	doubtful     tally // rows with a cell whose lines may have been rows
+	rereadTo     int64       // the last of the lines that are being read a second time
+	doubtful     occurrences // rows with a cell whose lines may have been rows
 }
 
 // lineEvidence is what the lines of a record are if each is read by itself.

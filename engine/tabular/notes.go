@@ -30,7 +30,7 @@ func (c *csvReader) notes() (notes []string) {
 		empty = `read as null: %s of ""%s; if that is the empty text say empty = 'text'`
 	}
 	for _, told := range []struct {
-		tally
+		occurrences
 		thing, sentence string
 	}{
 		{c.left.totals, "line", "left out: %s of totals%s" + asRow},
@@ -51,19 +51,19 @@ func (c *csvReader) notes() (notes []string) {
 	return notes
 }
 
-// tally counts the places in a file that one note tells of.
-type tally struct {
+// occurrences counts the places in a file that one note tells of.
+type occurrences struct {
 	n     int
 	first int64 // line
 }
 
-func (t *tally) add(line int64) {
+func (t *occurrences) add(line int64) {
 	if t.n++; t.n == 1 {
 		t.first = line
 	}
 }
 
-func (t tally) where() string {
+func (t occurrences) where() string {
 	if t.n == 1 {
 		return fmt.Sprintf(" (line %d)", t.first)
 	}

@@ -16,9 +16,9 @@ import (
 
 // leftOut counts those lines.
 type leftOut struct {
-	totals, headers, footer, comments tally
-	ends                              tally // comments behind a value
-	keptTotals                        tally // rows that look like totals
+	totals, headers, footer, comments occurrences
+	ends                              occurrences // comments behind a value
+	keptTotals                        occurrences // rows that look like totals
 }
 
 // row reads the next record that is a row.
@@ -206,7 +206,7 @@ const mostFooter = 16
 // passFooter reads on from a field that stands alone below a blank line. If only such lines follow, up to the end or to the header of
 // another file, and they are prose, they are notes, as Salesforce writes them below a report. Otherwise they are read again, as rows.
 func (c *csvReader) passFooter(row csvRow) error {
-	var lines tally
+	var lines occurrences
 	prose, value := false, false
 	for ended := false; !ended; {
 		switch {
@@ -235,7 +235,7 @@ func (c *csvReader) passFooter(row csvRow) error {
 	}
 	if prose && !value {
 		c.ahead = nil
-		c.left.footer = tally{c.left.footer.n + lines.n, cmp.Or(c.left.footer.first, lines.first)}
+		c.left.footer = occurrences{c.left.footer.n + lines.n, cmp.Or(c.left.footer.first, lines.first)}
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ type quoting struct {
 	// again reads the file, or the beginning of a stream, once more, to look for needless quotes before their meaning matters. It
 	// is nil once that is done.
 	again func() (*Reader, error)
-	empty tally // cells of "" whose meaning was told by the file and may be another
+	empty occurrences // cells of "" whose meaning was told by the file and may be another
 }
 
 // newQuoting looks at the beginning of a CSV.
@@ -98,7 +98,7 @@ func (c *csvReader) watchQuotes(line int64) error {
 				"say which it is: empty = 'null' or empty = 'text'",
 			}
 		}
-		c.empty = tally{} // there is no doubt any more
+		c.empty = occurrences{} // there is no doubt any more
 		break
 	}
 	return nil

@@ -192,11 +192,11 @@ func (f *DictFilter) Test(ctx context.Context, w *Stack, out []uint64, c *column
 	case c.Enc() == column.Const || c.Width() == 0:
 		return t.testConstant(w, c), nil
 	case c.Width() == 1:
-		return AnyRow, testRows(ctx, t, w, out, c.U8(), rows)
+		return AnyRow, testRows(ctx, t, w, out, column.Values[uint8](c.Data()), rows)
 	case c.Width() == 2:
-		return AnyRow, testRows(ctx, t, w, out, c.U16(), rows)
+		return AnyRow, testRows(ctx, t, w, out, column.Values[uint16](c.Data()), rows)
 	}
-	return AnyRow, testRows(ctx, t, w, out, c.U32(), rows)
+	return AnyRow, testRows(ctx, t, w, out, column.Values[uint32](c.Data()), rows)
 }
 
 // PaysToTestAhead says whether TestAhead saves time for so many rows. They must pay for clearing the results, and with many more the
@@ -218,9 +218,9 @@ func (f *DictFilter) TestAhead(ctx context.Context, w *Stack, chunks iter.Seq2[*
 		mark := w.Mark()
 		switch rows := presentRows(w, c, alive); c.Width() {
 		case 2:
-			want(t.wanted, c.U16(), rows)
+			want(t.wanted, column.Values[uint16](c.Data()), rows)
 		case 4:
-			want(t.wanted, c.U32(), rows)
+			want(t.wanted, column.Values[uint32](c.Data()), rows)
 		}
 		w.Release(mark)
 	}

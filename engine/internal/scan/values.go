@@ -44,7 +44,7 @@ func testFew(w *Stack, out []uint64, c *column.Chunk, values []int64) {
 				t.Add(uint16(d))
 			}
 		}
-		kernel.Few16(one, c.U16(), &t)
+		kernel.Few16(one, column.Values[uint16](c.Data()), &t)
 		kernel.Or(out[:len(one)], one)
 	}
 }
@@ -59,7 +59,7 @@ func TestTable(w *Stack, out []uint64, c *column.Chunk, values []int64) Verdict 
 				w.table.Add(uint8(d))
 			}
 		}
-		kernel.In8(out, c.U8(), &w.table)
+		kernel.In8(out, column.Values[uint8](c.Data()), &w.table)
 		return AnyRow
 	}
 	if len(values) <= FewCodes {
@@ -73,7 +73,7 @@ func TestTable(w *Stack, out []uint64, c *column.Chunk, values []int64) Verdict 
 			set[d>>6] |= 1 << (d & 63)
 		}
 	}
-	kernel.In16(out, c.U16(), set)
+	kernel.In16(out, column.Values[uint16](c.Data()), set)
 	return AnyRow
 }
 
@@ -151,20 +151,20 @@ func TestCodes(w *Stack, out []uint64, c *column.Chunk, s *CodeSet) Verdict {
 	}
 	switch {
 	case c.Width() == 1:
-		kernel.In8(out, c.U8(), &s.table)
+		kernel.In8(out, column.Values[uint8](c.Data()), &s.table)
 	case c.Width() == 2 && s.Passed <= FewCodes:
 		testFew(w, out, c, s.few)
 	case s.Passed <= FewCodes:
 		return TestEach(w, out, c, s.few)
 	case c.Width() == 2 && len(s.bits) >= kernel.RowWords:
-		kernel.In16(out, c.U16(), (*[kernel.RowWords]uint64)(s.bits))
+		kernel.In16(out, column.Values[uint16](c.Data()), (*[kernel.RowWords]uint64)(s.bits))
 	case c.Width() == 2:
 		defer w.Release(w.Mark())
 		set := w.RowBits()
 		copy(set[:], s.bits)
-		kernel.In16(out, c.U16(), set)
+		kernel.In16(out, column.Values[uint16](c.Data()), set)
 	default:
-		kernel.In32(out, c.U32(), s.bits)
+		kernel.In32(out, column.Values[uint32](c.Data()), s.bits)
 	}
 	return AnyRow
 }

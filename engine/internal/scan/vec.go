@@ -3,6 +3,9 @@ package scan
 import (
 	"math"
 
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
@@ -57,7 +60,7 @@ func ZoneOf(c *column.Chunk, s Span) Verdict {
 		return NoRow
 	case ok && s.Lo <= lo && hi <= s.Hi:
 		return AllRow
-	case c.Enc() != column.Const:
+	case c.Enc() != column.Const && (c.Enc() != column.Codes || c.Width() > 0): // codes of no width all equal the base
 		return AnyRow
 	}
 	if v := c.Base(); s.Lo <= v && v <= s.Hi {
@@ -75,13 +78,17 @@ func TestSpan(w *Stack, out []uint64, c *column.Chunk, s Span, alive []uint64) V
 	if testSketch(w, out, c, s, alive) {
 		return AnyRow
 	}
-	if c.Enc() == column.Bits {
-		return testBits(out, c, s)
+	data := c.Data()
+	switch t := data.DataType().(type) {
+	case *arrow.BooleanType:
+		return testBits(out, data, s)
+	case *column.OffsetType:
+		if t.Unit != 1 {
+			return testSeconds(w, out, c, s)
+		}
+		return testOffsets(out, data, t.Base, s)
 	}
-	if c.Unit() != 1 {
-		return testSeconds(w, out, c, s)
-	}
-	return testRaw(out, c, s)
+	return testOffsets(out, data, 0, s) // dictionary codes
 }
 
 // testSketch is TestSpan by the chunk's sketch: only rows whose byte is that of an end of s look at their values. It
@@ -153,24 +160,23 @@ func (w *Stack) ListRows(set []uint64) []uint16 {
 	return w.edge
 }
 
-func testBits(out []uint64, c *column.Chunk, s Span) Verdict {
+func testBits(out []uint64, data *array.Data, s Span) Verdict {
 	f, t := s.Lo <= 0 && 0 <= s.Hi, s.Lo <= 1 && 1 <= s.Hi
 	switch {
 	case f && t:
 		return AllRow
 	case t:
-		copy(out, c.Bits())
+		copy(out, column.Booleans(data))
 	case f:
-		kernel.NotOf(out, c.Bits(), c.Len())
+		kernel.NotOf(out, column.Booleans(data), data.Len())
 	default:
 		return NoRow
 	}
 	return AnyRow
 }
 
-// testRaw compares base + raw, in the chunk's units, with s.
-func testRaw(out []uint64, c *column.Chunk, s Span) Verdict {
-	base := c.Base()
+// testOffsets compares base + stored, in the chunk's units, with s.
+func testOffsets(out []uint64, data *array.Data, base int64, s Span) Verdict {
 	if s.Hi < base || s.Empty() {
 		return NoRow
 	}
@@ -178,29 +184,32 @@ func testRaw(out []uint64, c *column.Chunk, s Span) Verdict {
 	if s.Lo > base {
 		lo = uint64(s.Lo) - uint64(base)
 	}
-	return testStored(out, c, lo, uint64(s.Hi)-uint64(base))
+	return testStored(out, data, lo, uint64(s.Hi)-uint64(base))
 }
 
-// testStored compares the stored values with lo and hi.
-func testStored(out []uint64, c *column.Chunk, lo, hi uint64) Verdict {
-	most := ^uint64(0) >> (64 - 8*c.Width())
-	if lo > most {
+// testStored finds the stored integers from lo to hi.
+func testStored(out []uint64, data *array.Data, lo, hi uint64) Verdict {
+	switch column.StorageID(data) {
+	case arrow.UINT8:
+		return testRange(out, data, lo, hi, kernel.Range8)
+	case arrow.UINT16:
+		return testRange(out, data, lo, hi, kernel.Range16)
+	case arrow.UINT32:
+		return testRange(out, data, lo, hi, kernel.Range32)
+	}
+	return testRange(out, data, lo, hi, kernel.Range64)
+}
+
+// testRange clips the range to what T can hold, and runs the kernel unless that decides all rows.
+func testRange[T uint8 | uint16 | uint32 | uint64](out []uint64, data *array.Data, lo, hi uint64, inRange func([]uint64, []T, T, T)) Verdict {
+	largest := uint64(^T(0))
+	if lo > largest {
 		return NoRow
 	}
-	hi = min(hi, most)
-	if lo == 0 && hi == most {
+	if lo == 0 && hi >= largest {
 		return AllRow
 	}
-	switch c.Width() {
-	case 1:
-		kernel.Range8(out, c.U8(), uint8(lo), uint8(hi))
-	case 2:
-		kernel.Range16(out, c.U16(), uint16(lo), uint16(hi))
-	case 4:
-		kernel.Range32(out, c.U32(), uint32(lo), uint32(hi))
-	default:
-		kernel.Range64(out, c.U64(), lo, hi)
-	}
+	inRange(out, column.Values[T](data), T(lo), T(min(hi, largest)))
 	return AnyRow
 }
 
@@ -209,7 +218,7 @@ func testStored(out []uint64, c *column.Chunk, lo, hi uint64) Verdict {
 func testSeconds(w *Stack, out []uint64, c *column.Chunk, s Span) Verdict {
 	ms := c.MS()
 	if ms == nil {
-		return testRaw(out, c, Span{CeilDiv(s.Lo, 1000), calendar.FloorDiv(s.Hi, 1000)})
+		return testOffsets(out, c.Data(), c.Base(), Span{CeilDiv(s.Lo, 1000), calendar.FloorDiv(s.Hi, 1000)})
 	}
 	base := c.Base()
 	lo, hi := max(calendar.FloorDiv(s.Lo, 1000)-base, 0), min(calendar.FloorDiv(s.Hi, 1000)-base, math.MaxUint32)
@@ -218,7 +227,7 @@ func testSeconds(w *Stack, out []uint64, c *column.Chunk, s Span) Verdict {
 	}
 	defer w.Release(w.Mark())
 	at := w.Words(c.Len())
-	kernel.Edges32(out, at, c.U32(), uint32(lo), uint32(hi))
+	kernel.Edges32(out, at, column.Values[uint32](c.Data()), uint32(lo), uint32(hi))
 	if valid := c.Valid(); valid != nil {
 		kernel.And(at, valid)
 	}
@@ -257,8 +266,8 @@ func TestFloats(out []uint64, c *column.Chunk, s FloatSpan) Verdict {
 		if !some {
 			return NoRow
 		}
-		return testStored(out, c, uint64(first), uint64(last))
+		return testStored(out, c.Data(), uint64(first), uint64(last))
 	}
-	kernel.RangeF64(out, c.F64(), s.Lo, s.Hi)
+	kernel.RangeF64(out, column.Values[float64](c.Data()), s.Lo, s.Hi)
 	return AnyRow
 }

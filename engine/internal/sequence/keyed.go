@@ -18,6 +18,7 @@ type keyed struct {
 	keys   []keyOf
 	free   []uint32 // the events of other steps
 	events []Event
+	steps  []uint32 // scratch of dropIncomplete
 }
 
 // matchByKey matches the events of each key on their own, with those of the steps that have none. It is done unless
@@ -69,8 +70,24 @@ func (k *keyed) collect(p *Pattern, events []Event, judge Judge) (nulls bool) {
 			}
 		}
 	}
+	k.dropIncomplete(p.byKey & p.need)
 	slices.SortFunc(k.keys, func(a, b keyOf) int { return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.event, b.event)) })
 	return nulls
+}
+
+// dropIncomplete spares sorting most keys that lack one of the needed steps. Keys with one hash pool their steps, so a key keeps all
+// its events or none, and none that has all steps is dropped.
+func (k *keyed) dropIncomplete(need uint32) {
+	if bits.OnesCount32(need) < 2 {
+		return
+	}
+	hashBits := min(bits.Len(uint(len(k.keys)))+1, 16)
+	hash := func(key uint64) uint64 { return key * 0x9E3779B97F4A7C15 >> (64 - hashBits) }
+	k.steps = append(k.steps[:0], make([]uint32, 1<<hashBits)...)
+	for _, x := range k.keys {
+		k.steps[hash(x.key)] |= x.bit
+	}
+	k.keys = slices.DeleteFunc(k.keys, func(x keyOf) bool { return k.steps[hash(x.key)]&need != need })
 }
 
 // nullRun lists the events of positive steps without a key.

@@ -21,27 +21,27 @@ const (
 var chapters = map[string]string{
 	"S01": "Attributes, sets, places and lists",
 	"S13": "Dates and time zones",
-	"S25": "What they did and did not",
-	"S49": "One event against another",
+	"S25": "Behaviour: what contacts did or did not do",
+	"S49": "Matching related events",
 	"S52": "Windows and anchors",
 	"S58": "Aggregates",
 	"S73": "Sequences",
 	"S82": "Populations, scores and hold-outs",
-	"S94": "Segments of segments, and objects",
+	"S94": "Nested segments and objects",
 }
 
-const cookbookHead = `# Cookbook: real segments as statements
+const cookbookHead = `# Cookbook: example segments
 
 This page shows segments that marketing platforms offer, each as one statement. The names are made up.
 
-Each recipe has a base of its own, with a few contacts for which the most likely mistake would give a wrong answer.
-[cookbook.muster](cookbook.muster) makes these bases. Start ~./muster serve --ephemeral~, and run in another terminal:
+Each recipe has its own small base, with contacts chosen to expose the most likely mistake.
+[cookbook.muster](cookbook.muster) creates these bases. Start ~./muster serve --ephemeral~, and run in another terminal:
 
 ~~~sh run
 ./muster query -f docs/reference/cookbook.muster
 ~~~
 
-Then paste a recipe into ~./muster shell~. The comment after it is its answer. ~AS OF~ sets the clock to the day of the sample data; leave it out over your own data.
+Then paste a recipe into ~./muster shell~. The comment after it shows its result. ~AS OF~ sets the clock to the day of the sample data; omit it for your own data.
 
 The page and the file are generated from ~engine/testdata/corpus.seg~: ~go test ./engine/oracle/script -run TestCookbook -rewrite~.
 `
