@@ -9,7 +9,7 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Blobs end where the content says, by a rolling hash of 64 bytes. So the bases of an image that have not changed give the same
+// Within a part, blobs end where the content says, by a rolling hash of 64 bytes. So the ranges that have not changed give the same
 // blobs again, even if what stands before them has grown.
 const (
 	blobPrefix   = "blobs/"

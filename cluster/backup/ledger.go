@@ -44,7 +44,7 @@ func (s Salt) NewErasure(base uint32, id []byte) (e Erasure) {
 }
 
 // Base returns the id of the contact's base.
-func (e Erasure) Base() uint32 { return binary.LittleEndian.Uint32(e[:]) & (1<<kindShift - 1) }
+func (e Erasure) Base() uint32 { return binary.LittleEndian.Uint32(e[:]) & (1<<baseBits - 1) }
 
 // Contact returns the hash of the contact.
 func (e Erasure) Contact() ContactHash { return ContactHash(e[4:]) }

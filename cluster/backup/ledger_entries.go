@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 )
 
-// EntryKind says what an entry of the ledger records. It stands in the two highest bits of the entry's base, so programs that know
+// EntryKind says what an entry of the ledger records. It stands in the three highest bits of the entry's base, so programs that know
 // only ErasedContact take the others for erasures in a base that is not there.
 type EntryKind uint8
 
@@ -15,16 +15,19 @@ const (
 	Tombstone               // the hash is the key of an erased contact's tombstone, masked by the salt
 	Suppressed              // the hash is that of a value which the base refuses from then on
 	Unsuppressed            // and no longer
+	ErasedEarlier           // as ErasedContact, but only in the backups up to its time: later, somebody else had the id
+	ErasedBase              // the whole base; its time is when the base was created
 )
 
 const (
-	kindShift = 30
+	kindShift = 30 // of the two low bits of a kind
+	baseBits  = 29 // the third bit of a kind stands directly above these
 	timeBits  = 48
 )
 
 // NewEntry returns an entry of a kind that has a time.
 func NewEntry(kind EntryKind, base uint32, hash [16]byte, ms int64) (e Erasure) {
-	binary.LittleEndian.PutUint32(e[:], base|uint32(kind)<<kindShift)
+	binary.LittleEndian.PutUint32(e[:], base|uint32(kind)<<kindShift|uint32(kind>>2)<<baseBits)
 	copy(e[4:], hash[:])
 	binary.LittleEndian.PutUint64(e[20:], uint64(ms))
 	_, _ = rand.Read(e[20+timeBits/8:]) // never fails
@@ -32,7 +35,31 @@ func NewEntry(kind EntryKind, base uint32, hash [16]byte, ms int64) (e Erasure) 
 }
 
 // Kind returns what the entry records.
-func (e Erasure) Kind() EntryKind { return EntryKind(binary.LittleEndian.Uint32(e[:]) >> kindShift) }
+func (e Erasure) Kind() EntryKind {
+	head := binary.LittleEndian.Uint32(e[:])
+	return EntryKind(head>>kindShift | (head>>baseBits&1)<<2)
+}
+
+// For returns the entries that apply to a backup.
+func (l Ledger) For(m *Manifest) Ledger {
+	applying := Ledger{}
+	for e := range l.All() {
+		if e.Kind() != ErasedEarlier || m.Time.UnixMilli() <= e.Time() {
+			applying = append(applying, e[:]...)
+		}
+	}
+	return applying
+}
+
+// ErasesBase says whether the ledger has the erasure of a base that was created at a time, in ms.
+func (l Ledger) ErasesBase(base uint32, created int64) bool {
+	for e := range l.All() {
+		if e.Kind() == ErasedBase && e.Base() == base && e.Time() == created {
+			return true
+		}
+	}
+	return false
+}
 
 // Time returns when an entry of NewEntry was made, in ms.
 func (e Erasure) Time() int64 { return int64(binary.LittleEndian.Uint64(e[20:]) & (1<<timeBits - 1)) }

@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
+
+	"github.com/musterdb/muster/cluster/replica"
 )
 
 // uploads is how many blobs are on their way to the store at once.
@@ -27,6 +29,8 @@ type Writer struct {
 	pending  []byte // of the last file, in no blob yet
 	slots    chan struct{}
 	running  sync.WaitGroup
+
+	earlier, parts *Parts
 }
 
 // Options say how a backup is written.
@@ -36,6 +40,7 @@ type Options struct {
 	// An encrypted store needs recipients, and the salt that Commit will get.
 	Recipients Recipients
 	Salt       Salt
+	Earlier    *Parts // of an earlier backup to the store; may be nil
 }
 
 // Begin begins a backup that is not encrypted. A full one also writes the blobs that the store has, which replaces damaged ones.
@@ -53,6 +58,8 @@ func (s *Store) BeginWith(ctx context.Context, opt Options) (_ *Writer, err erro
 		w.naming = namingOf(opt.Salt, w.to.texts)
 	}
 	w.gear, w.manifest.Scheduled, w.manifest.Salt = gearOf(w.naming), opt.Scheduled, opt.Salt
+	w.earlier = opt.Earlier
+	w.parts = &Parts{naming: w.naming.sum(nil), stored: map[replica.Part]storedPart{}}
 	if ctx, w.unlock, err = s.lock(ctx, lockBackup, lockPrune); err != nil {
 		return nil, err
 	}
@@ -81,10 +88,14 @@ func (w *Writer) Add(f File, write func(io.Writer) error) error {
 	if err := write(blobWriter{w}); err != nil {
 		w.fail(err)
 	}
+	w.cutPending()
+	return context.Cause(w.ctx)
+}
+
+func (w *Writer) cutPending() {
 	for len(w.pending) > 0 && w.ctx.Err() == nil {
 		w.cutBlob()
 	}
-	return context.Cause(w.ctx)
 }
 
 type blobWriter struct{ *Writer }

@@ -36,13 +36,28 @@ func (g *Group) Pin() (*Pin, error) {
 // Index returns the last log index that the pinned state has seen.
 func (p *Pin) Index() uint64 { return p.state.index }
 
-// Encode writes the bytes that Seed takes. It may be called once.
+// Encode writes the bytes that Seed takes. It may be called once. w may be a PartWriter.
 func (p *Pin) Encode(w io.Writer) error {
 	if _, err := w.Write(p.state.head); err != nil {
 		return err
 	}
-	_, err := p.state.image.WriteTo(w)
+	_, err := p.state.image.WriteTo(pinWriter{w, p.state})
 	return err
+}
+
+// pinWriter gives the parts of a pinned state their origin.
+type pinWriter struct {
+	io.Writer
+	state *pinned
+}
+
+// WritePart implements PartWriter.
+func (w pinWriter) WritePart(p Part, write func(io.Writer) error) error {
+	if !w.state.inParts { // the node that writes the backup may not know parts
+		return write(w.Writer)
+	}
+	p.Origin = w.state.origin
+	return WritePart(w.Writer, p, write)
 }
 
 // Release lets the state go.

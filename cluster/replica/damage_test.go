@@ -331,7 +331,7 @@ func TestNewerManifestIsNotDamage(t *testing.T) {
 	dir := imaged(t)
 	path := imageFiles(t, dir, manifestName)[1]
 	b := readFile(t, path)
-	b[8]++
+	b[8] = manifestVersion + 1
 	writeFile(t, path, binary.LittleEndian.AppendUint32(b[:len(b)-4], crc32.Checksum(b[:len(b)-4], castagnoli)))
 	if _, err := recoverDir(t, dir); !errors.Is(err, command.ErrVersion) {
 		t.Errorf("got %v, want a refusal to start", err)

@@ -6,7 +6,7 @@
 //
 // The words are those of the Raft paper, and these:
 //
-//   - An image is a snapshot on disk: a state file and a manifest.
+//   - An image is a snapshot on disk: a manifest, a state file, and a file for each part, such as a shard.
 //   - A mark is a command that the group writes for itself, such as the no-op that begins a leader's term.
 //   - A stamp is the time that the leader gives to a command.
 //   - A producer is a client session with serial numbers (section 8 of the paper), by which a retried command takes effect once.
@@ -45,7 +45,8 @@
 // An image is written from a pin while writes go on: when replaying the log would take too long, when the log is large, or
 // when the group is quiet (policy.go). It exists once its manifest does. Two are kept, with the log from the older one on, so a
 // damaged image loses nothing. [Group.CutLog] gives up that reserve to get erased data off the disks of all members (purge.go).
-// A follower that needs compacted entries receives an image (install.go).
+// Images share the files of unchanged parts, which then have two copies (part_files.go). A follower that needs compacted entries
+// receives an image, without the parts that it has (install.go).
 //
 // # The steps of recovery
 //

@@ -52,6 +52,7 @@ func newFrameWriter(w io.Writer) (*frameWriter, error) {
 // Write implements io.Writer.
 func (f *frameWriter) Write(p []byte) (int, error) {
 	n := len(p)
+	_, _ = f.root.Write(p) // a hash never fails
 	for len(p) > 0 {
 		k := min(len(p), cap(f.buf)-len(f.buf))
 		f.buf = append(f.buf, p[:k]...)
@@ -75,11 +76,20 @@ func (f *frameWriter) flush() error {
 	if _, err := f.w.Write(f.buf); err != nil {
 		return err
 	}
-	_, _ = f.root.Write(payload) // a hash never fails
 	f.sum.bytes += uint64(len(payload))
 	f.sum.frames++
 	f.buf = f.buf[:frameHeaderSize]
 	return nil
+}
+
+// written returns the bytes of payload so far.
+func (f *frameWriter) written() uint64 { return f.sum.bytes + uint64(len(f.buf)-frameHeaderSize) }
+
+// reset begins another stream, and drops what was not flushed.
+func (f *frameWriter) reset() {
+	f.buf = f.buf[:frameHeaderSize]
+	f.root.Reset()
+	f.sum = stateSummary{}
 }
 
 // finish writes the last frame and returns what the manifest must say.
@@ -112,7 +122,7 @@ type frameReader struct {
 }
 
 func newFrameReader(r io.Reader, want stateSummary) *frameReader {
-	return &frameReader{r: bufio.NewReaderSize(r, 256<<10), want: want, root: xxh3.New()}
+	return &frameReader{r: bufio.NewReader(r), want: want, root: xxh3.New()}
 }
 
 // Read implements io.Reader.

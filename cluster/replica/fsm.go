@@ -38,6 +38,7 @@ type machine struct {
 	owners     Owners // nil while all producers are in one share
 	behaviours []Behaviour
 	version    atomic.Uint64 // of the cluster, whose behaviour it is
+	origin     uint64        // see Part.Origin; it changes with the version and at each restore
 	applied    uint64
 	term       uint64 // of the entry at applied
 	config     uint64 // index of the newest raft configuration
@@ -357,7 +358,11 @@ func (m *machine) pinLocked() (*pinned, error) {
 	if versioned, ok := image.(VersionedImage); ok {
 		versioned.UseVersion(m.version.Load())
 	}
-	return &pinned{image: image, index: m.applied, stamp: m.stamp, head: m.appendHead(nil), term: m.term, config: m.configData, configIndex: m.config}, nil
+	version := m.version.Load()
+	return &pinned{
+		image: image, index: m.applied, stamp: m.stamp, head: m.appendHead(nil), term: m.term, config: m.configData, configIndex: m.config,
+		version: version, origin: m.origin, inParts: m.behaviours[version-1].ImageParts,
+	}, nil
 }
 
 // The group's own part stands before the state machine's bytes in an image.
@@ -397,6 +402,10 @@ type pinned struct {
 	term        uint64
 	config      []byte
 	configIndex uint64
+
+	version uint64 // of the cluster
+	origin  uint64
+	inParts bool
 }
 
 // Persist implements raft.FSMSnapshot; raft closes or cancels the sink.

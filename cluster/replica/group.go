@@ -60,6 +60,7 @@ type Group struct {
 	lastImage    atomic.Int64  // monotonic ms of the last image
 	imageVersion atomic.Uint64 // of the cluster, under which the newest image was written; 0 without one
 	imageBytes   atomic.Uint64 // of the newest image that was written since Open
+	logMeasured  int64         // monotonic ms; of the policy's loop
 	imagedBytes  atomic.Int64  // machine.bytes covered by the newest image
 	imagedSpent  atomic.Int64  // machine.spent, likewise
 }
@@ -120,6 +121,9 @@ func (g *Group) open() (err error) {
 	if err := errors.Join(r.setAside(), g.resolveNotes()); err != nil {
 		return err
 	}
+	if err := g.images.sweepParts(); err != nil {
+		g.cfg.Logger.Warn("the files of an unfinished snapshot could not be removed", "err", err)
+	}
 	// The configuration is written after the replay and before raft starts: its entry follows the recovered log, and nothing else
 	// appends yet.
 	if err := g.bootstrapIfNeeded(r, empty); err != nil {
@@ -179,6 +183,7 @@ func (g *Group) openFiles() (err error) {
 		return fmt.Errorf("group %s: opening the snapshots: %w", g.cfg.Name, err)
 	}
 	g.images = newImageStore(g.cfg.Name, disk, g.cfg.Limits.SnapshotRate)
+	g.images.parts = newPartFiles(g.cfg.Dir, g.cfg.Logger)
 	if g.cfg.wrapImages != nil {
 		g.images.fs = g.cfg.wrapImages(disk)
 	}

@@ -163,7 +163,7 @@ func (g *Group) stateHashInterval() time.Duration {
 	cost := time.Duration(g.hashes.cost.Load())
 	if cost == 0 {
 		if m := g.images.newest(); m != nil {
-			cost = time.Duration(float64(m.bytes) / assumedHashRate * float64(time.Second))
+			cost = time.Duration(float64(m.size()) / assumedHashRate * float64(time.Second))
 		}
 	}
 	return max(g.cfg.Limits.HashInterval, hashPause*cost)

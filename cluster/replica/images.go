@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,8 +30,26 @@ type imageStore struct {
 	paced atomic.Bool // whether Create paces
 	stop  chan struct{}
 
+	parts *partFiles // nil if images are stored as one file
+	// current is the image that the state was restored from or last written to; nil if there is none.
+	current atomic.Pointer[currentImage]
+
 	mu      sync.Mutex
 	restart *raft.SnapshotMeta // what List says while raft starts, see asRestored
+}
+
+// currentImage is an image with the version of the cluster that it was encoded under.
+type currentImage struct {
+	*manifest
+	version uint64
+	alone   bool // see imageOptions
+}
+
+// imageOptions say how an image is written.
+type imageOptions struct {
+	paced  bool
+	alone  bool // all older images are about to be removed
+	afresh bool // a file is damaged, so none is shared
 }
 
 func newImageStore(group string, fsys imageFS, rate int64) *imageStore {
@@ -67,20 +86,39 @@ func (s *imageStore) Create(version raft.SnapshotVersion, index, term uint64, co
 }
 
 // write makes an image of the machine's present state.
-func (s *imageStore) write(m *machine, paced bool) error {
+func (s *imageStore) write(m *machine, opt imageOptions) error {
 	state, err := m.capture()
 	if err != nil {
 		return err
 	}
 	defer state.Release()
-	sink, err := s.begin(state.index, state.term, state.config, state.configIndex, paced)
+	sink, err := s.begin(state.index, state.term, state.config, state.configIndex, opt.paced)
 	if err != nil {
 		return err
 	}
-	if err := state.Persist(sink); err != nil {
+	if state.inParts {
+		err = sink.storeParts(s.sharingFor(state, opt))
+	}
+	if err == nil {
+		err = state.Persist(sink)
+	}
+	if err != nil {
 		return errors.Join(err, sink.Cancel())
 	}
-	return sink.Close()
+	if err := sink.Close(); err != nil {
+		return err
+	}
+	s.current.Store(&currentImage{manifest: new(sink.meta), version: state.version, alone: opt.alone})
+	return nil
+}
+
+// restore replaces a machine's state by an image.
+func (s *imageStore) restore(m *machine, r io.Reader, image manifest) error {
+	if err := m.restoreAt(r, &image); err != nil {
+		return err
+	}
+	s.current.Store(&currentImage{manifest: &image, version: m.capturedVersion.Load()})
+	return nil
 }
 
 func (s *imageStore) begin(index, term uint64, config []byte, configIndex uint64, paced bool) (*imageSink, error) {
@@ -153,18 +191,29 @@ func (s *imageStore) load(id string) (*manifest, error) {
 	return m, nil
 }
 
-// verifiedState closes the file under a frameReader.
-type verifiedState struct {
-	*frameReader
-	io.Closer
-}
-
-func (s *imageStore) read(id string, m *manifest) (verifiedState, error) {
-	f, err := s.fs.state(id)
-	if err != nil {
-		return verifiedState{}, err
+// sweepParts deletes the files of parts that no image has.
+func (s *imageStore) sweepParts() error {
+	if s.parts == nil {
+		return nil
 	}
-	return verifiedState{newFrameReader(f, m.stateSummary), f}, nil
+	ids, err := s.fs.list()
+	if err != nil {
+		return err
+	}
+	var kept []*manifest
+	if current := s.current.Load(); current != nil {
+		kept = append(kept, current.manifest)
+	}
+	for _, id := range ids {
+		m, err := s.load(id)
+		// An image with a damaged manifest is of no use. Any other failure may pass, and its files would then be missed.
+		if err == nil {
+			kept = append(kept, m)
+		} else if !errors.Is(err, errManifest) && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return s.parts.sweep(kept)
 }
 
 // prune removes all but the newest keep images and returns the index of the
@@ -183,6 +232,9 @@ func (s *imageStore) prune(keep int) (oldest uint64, err error) {
 		ids = ids[1:]
 	}
 	if err := s.fs.removeAside(); err != nil {
+		return 0, err
+	}
+	if err := s.sweepParts(); err != nil {
 		return 0, err
 	}
 	if len(ids) < keep {
@@ -223,7 +275,7 @@ func (m *manifest) raftMeta(id string) *raft.SnapshotMeta {
 	return &raft.SnapshotMeta{
 		Version: raft.SnapshotVersionMax, ID: id, Index: m.index, Term: m.term,
 		Configuration: raft.DecodeConfiguration(m.config), ConfigurationIndex: m.configIndex,
-		Size: int64(m.bytes),
+		Size: int64(m.size()),
 	}
 }
 
@@ -234,6 +286,7 @@ type imageSink struct {
 	meta   manifest
 	out    *pacedFile
 	frames *frameWriter
+	parts  *partSink // nil if all goes into the state file
 	paced  bool
 	done   bool
 }
@@ -252,6 +305,9 @@ func (k *imageSink) Cancel() error {
 	k.done = true
 	err := k.out.file.Close()
 	k.store.fs.discard(k.id)
+	if k.parts != nil {
+		err = errors.Join(err, k.parts.cancel(), k.store.sweepParts())
+	}
 	return err
 }
 
@@ -278,6 +334,11 @@ func (k *imageSink) finish() (err error) {
 	}
 	if err := k.out.file.Close(); err != nil {
 		return err
+	}
+	if k.parts != nil {
+		if err := k.parts.finish(); err != nil {
+			return err
+		}
 	}
 	return k.store.fs.publish(k.id, k.meta.encode())
 }

@@ -11,7 +11,7 @@ type EntryID struct{ Term, Index uint64 }
 
 // LastEntry verifies the image and the log of a replica that is not open, and returns where they end, committed or not. It applies nothing.
 func LastEntry(dir, name string) (last EntryID, err error) {
-	cfg, err := Config{Dir: dir, Name: name, StateMachine: imageReader{}}.withDefaults()
+	cfg, err := Config{Dir: dir, Name: name, StateMachine: imageVerifier{}}.withDefaults()
 	if err != nil {
 		return last, err
 	}
@@ -45,11 +45,11 @@ func LastEntry(dir, name string) (last EntryID, err error) {
 	return last, nil
 }
 
-// imageReader is a state machine that can only be restored, and keeps nothing.
-type imageReader struct{ StateMachine }
+// imageVerifier is a state machine that can only be restored, and keeps nothing.
+type imageVerifier struct{ StateMachine }
 
 // Restore reads an image to its end, which verifies it.
-func (imageReader) Restore(r io.Reader) error {
+func (imageVerifier) Restore(r io.Reader) error {
 	_, err := io.Copy(io.Discard, r)
 	return err
 }

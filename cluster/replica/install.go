@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 
 	"github.com/hashicorp/raft"
 
@@ -13,7 +14,8 @@ import (
 
 // InstallSnapshot: a follower that needs entries which the leader has compacted gets an image. The leader sends an offer, and the
 // follower replies. Unless it has the entries after all, or knows a newer term, the bytes and a second reply follow. The follower
-// writes them to its disk outside raft's main loop, which only publishes and restores the image.
+// writes them to its disk outside raft's main loop, which only publishes and restores the image. Before the bytes it says which parts it
+// has, and these are left out.
 
 // imageChunk is the number of bytes of an image in one message.
 const imageChunk = 256 << 10
@@ -47,6 +49,10 @@ func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, req 
 func (o imageOffer) needlessAfter(a reply) bool { return a.Accepted || a.Term > o.Envelope.Term }
 
 func (t *transport) sendImage(offer imageOffer, data io.Reader) (reply, error) {
+	image, _ := data.(*imageReader)
+	if image != nil {
+		offer.Parts = image.manifest.parts
+	}
 	data, offer.Size = t.g.withAttachment(data, offer.Size)
 	s, err := t.g.cfg.Peers.network.Open(t.ctx, NodeOf(offer.Envelope.To.ID), callImage)
 	if err != nil {
@@ -59,6 +65,13 @@ func (t *transport) sendImage(offer imageOffer, data io.Reader) (reply, error) {
 	var first, second reply
 	if err := s.Recv(&first); err != nil || offer.needlessAfter(first) {
 		return first, err
+	}
+	if len(offer.Parts) > 0 {
+		var held heldParts
+		if err := s.Recv(&held); err != nil {
+			return reply{}, err
+		}
+		offer.Size -= image.omit(held.Has)
 	}
 	buffer := make([]byte, min(imageChunk, offer.Size))
 	for left := offer.Size; left > 0; left -= imageChunk {
@@ -124,17 +137,72 @@ func (g *Group) receiveImage(ctx context.Context, offer imageOffer, s *peer.Stre
 	if err != nil {
 		return reply{}, err
 	}
-	for left := offer.Size; left > 0; {
-		chunk, err := g.receiveChunk(s)
-		if err == nil {
-			_, err = sink.Write(chunk)
-		}
-		if err != nil {
-			return reply{}, errors.Join(err, sink.Cancel())
-		}
-		left -= int64(len(chunk))
+	if err := g.receiveBytes(offer, s, sink); err != nil {
+		return reply{}, errors.Join(err, sink.Cancel())
 	}
 	return g.install(ctx, offer, sink)
+}
+
+// receiveBytes fills a sink with the parts that this replica has, and with all else from the leader.
+func (g *Group) receiveBytes(offer imageOffer, s *peer.Stream, sink *imageSink) error {
+	has, err := g.announceHeldParts(offer, s, sink)
+	if err != nil {
+		return err
+	}
+	in := &chunkStream{next: func() ([]byte, error) { return g.receiveChunk(s) }}
+	stateBytes := uint64(offer.Size)
+	offset := uint64(0) // in the state file
+	for i, p := range offer.Parts {
+		if err := in.copyTo(sink, p.Offset-offset); err != nil {
+			return err
+		}
+		offset = p.Offset
+		stateBytes -= p.Bytes
+		if has[i] {
+			sink.listPart(p)
+			continue
+		}
+		err := sink.WritePart(Part{Name: p.Name, Changed: math.MaxUint64}, func(w io.Writer) error { return in.copyTo(w, p.Bytes) })
+		if err != nil {
+			return err
+		}
+	}
+	return in.copyTo(sink, stateBytes-offset)
+}
+
+// announceHeldParts tells the leader which parts of its image this replica has, and has verified.
+func (g *Group) announceHeldParts(offer imageOffer, s *peer.Stream, sink *imageSink) ([]bool, error) {
+	if len(offer.Parts) == 0 {
+		return nil, nil
+	}
+	if err := sink.storeParts(sharing{with: g.images.newest()}); err != nil {
+		return nil, err
+	}
+	has := make([]bool, len(offer.Parts))
+	for i, p := range offer.Parts {
+		has[i] = sink.parts != nil && sink.parts.has(p)
+	}
+	return has, s.Send(heldParts{has})
+}
+
+// chunkStream is the bytes of an image as they arrive.
+type chunkStream struct {
+	next   func() ([]byte, error)
+	unread []byte
+}
+
+func (c *chunkStream) copyTo(w io.Writer, bytes uint64) (err error) {
+	for bytes > 0 && err == nil {
+		if len(c.unread) == 0 {
+			c.unread, err = c.next()
+			continue
+		}
+		n := min(bytes, uint64(len(c.unread)))
+		_, err = w.Write(c.unread[:n])
+		c.unread = c.unread[n:]
+		bytes -= n
+	}
+	return err
 }
 
 // receiveChunk gives up on a leader that has gone silent, and when the group closes.
@@ -239,7 +307,7 @@ func (m raftMachine) Restore(r io.ReadCloser) error {
 	members := decodeMembership(image.configIndex, image.config)
 	m.g.raftLog.previous.Store(members)
 	m.g.raftLog.latest.Store(members)
-	err := m.restoreAt(r, image)
+	err := m.g.images.restore(m.machine, r, *image)
 	if err != nil { // the image is on disk, and the log no longer fits it
 		m.g.halt(fmt.Errorf("group %s has stopped on this node: restoring the leader's snapshot: %w", m.group, err))
 	}

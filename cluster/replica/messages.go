@@ -50,7 +50,13 @@ type imageOffer struct {
 	Index, Term uint64
 	Config      []byte
 	ConfigIndex uint64
-	Size        int64
+	Size        int64 // with all parts
+	Parts       []storedPart
+}
+
+// heldParts answers an offer that has parts.
+type heldParts struct {
+	Has []bool // for each part, whether the leader can leave it out
 }
 
 // reply answers all of the above.

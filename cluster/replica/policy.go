@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 const (
@@ -24,6 +26,7 @@ func (g *Group) policy() {
 	defer tick.Stop()
 	reached := g.Reached()
 	lastWrite := int64(0)
+	imagesAtRest := 0
 	for {
 		select {
 		case <-g.closing:
@@ -36,10 +39,17 @@ func (g *Group) policy() {
 		if now := g.Reached(); now != reached { // what is applied counts, for a follower proposes nothing
 			reached = now
 			lastWrite = g.monotonic()
+			imagesAtRest = 0
 		}
 		// A purge comes first: it writes an image, which may be the one that is wanted.
 		err := g.purgeAsRequested()
+		if current := g.images.current.Load(); current != nil && current.alone {
+			imagesAtRest = 0
+		}
 		if err == nil && g.wantsImage(lastWrite) {
+			err = g.snapshot(g.ctx, true)
+		} else if err == nil && imagesAtRest < retainedImages && g.wantsImageAtRest(lastWrite) && g.passNewestImage() {
+			imagesAtRest++
 			err = g.snapshot(g.ctx, true)
 		}
 		if err != nil && g.usable() == nil {
@@ -78,6 +88,32 @@ func (g *Group) wantsImage(lastWrite int64) bool {
 	return quiet && replay > l.QuietReplay && now-g.lastImage.Load() > l.SnapshotInterval.Milliseconds()
 }
 
+// wantsImageAtRest says whether a quiet group should write an image to free its log. That is kept from the older image on, so after a load
+// it may be several times as large as the data. After a purge it also wants one, which gives the parts their second copies.
+func (g *Group) wantsImageAtRest(lastWrite int64) bool {
+	rest := g.cfg.Limits.SnapshotInterval.Milliseconds()
+	if g.log.files == nil || g.monotonic()-max(lastWrite, g.lastImage.Load(), g.logMeasured) < rest {
+		return false
+	}
+	g.logMeasured = g.monotonic()
+	if current := g.images.current.Load(); current != nil && current.alone && len(current.parts) > 0 {
+		return true
+	}
+	return g.log.diskBytes() > 2*int64(g.log.files.size.Load())+g.Stats().ImageBytes/8
+}
+
+// passNewestImage says whether another image can be written, which needs a later log index. The leader writes a mark for that.
+func (g *Group) passNewestImage() bool {
+	if g.Applied() > g.Stats().ImageIndex {
+		return true
+	}
+	if !g.Leads() {
+		return false
+	}
+	_, err := g.mark(g.ctx, command.MarkPlain)
+	return err == nil
+}
+
 // HasOldImage says whether the newest image is from before the last raise of the cluster's version. Each start would have to
 // convert it again.
 func (g *Group) HasOldImage() bool {
@@ -106,7 +142,7 @@ func (g *Group) snapshot(ctx context.Context, paced bool) error {
 	if err := g.checkSpaceForImage(); err != nil {
 		return err
 	}
-	if err := g.writeImage(paced); err != nil {
+	if err := g.writeImage(imageOptions{paced: paced}); err != nil {
 		return err
 	}
 	// The log is compacted only after the image is durable: at every moment an image and the log after it hold the whole state.
@@ -121,7 +157,7 @@ func (g *Group) checkSpaceForImage() error {
 	}
 	expected := uint64(maxFrame)
 	if m := g.images.newest(); m != nil {
-		expected += m.bytes / 4 * 5
+		expected += m.size() / 4 * 5
 	}
 	return g.cfg.Disk.Room(expected)
 }
@@ -158,14 +194,15 @@ func (g *Group) leaveSnapshot() {
 
 // writeImage writes an image, unless the newest one is up to date. Raft has no part in it: it would refuse on a follower that has
 // applied nothing since its start.
-func (g *Group) writeImage(paced bool) error {
+func (g *Group) writeImage(opt imageOptions) error {
 	// Loaded before the image is written, so that only an image that was found unreadable earlier is set aside for the new one.
 	unreadable := g.unreadable.Load()
 	if m := g.images.newest(); g.Applied() == 0 || unreadable == nil && m != nil && m.fsmIndex >= g.Applied() {
 		return nil
 	}
 	began := time.Now()
-	if err := g.images.write(g.fsm, paced); err != nil {
+	opt.afresh = unreadable != nil
+	if err := g.images.write(g.fsm, opt); err != nil {
 		return fmt.Errorf("group %s: %w", g.cfg.Name, err)
 	}
 	if unreadable != nil {
@@ -186,7 +223,7 @@ func (g *Group) noteImage() {
 	g.imageVersion.Store(g.fsm.capturedVersion.Load())
 	g.lastImage.Store(g.monotonic())
 	if m := g.images.newest(); m != nil {
-		g.imageBytes.Store(m.bytes)
+		g.imageBytes.Store(m.size())
 	}
 	g.chooseSegmentSize()
 }
@@ -214,7 +251,7 @@ func (g *Group) chooseSegmentSize() {
 		return
 	}
 	size := g.cfg.Limits.SegmentSize
-	if m := g.images.newest(); m != nil && int64(m.bytes) >= g.cfg.Limits.LargeDataSize {
+	if m := g.images.newest(); m != nil && int64(m.size()) >= g.cfg.Limits.LargeDataSize {
 		size = g.cfg.Limits.LargeSegmentSize
 	}
 	g.log.files.size.Store(uint32(size))
@@ -243,9 +280,9 @@ func (g *Group) Stats() Stats {
 	}
 	s.FirstLog, _ = g.log.FirstIndex()
 	s.LastLog, _ = g.log.LastIndex()
-	if m := g.images.newest(); m != nil {
+	if m := g.images.current.Load(); m != nil {
 		s.ImageIndex = m.index
-		s.ImageBytes = int64(m.bytes)
+		s.ImageBytes = int64(m.size())
 	}
 	return s
 }

@@ -86,7 +86,7 @@ func (g *Group) tryPurge(ctx context.Context, index uint64) (done bool, err erro
 	}
 	defer g.leaveSnapshot()
 	if g.isPurged(index) {
-		return true, nil
+		return true, g.images.sweepParts() // an earlier attempt may have ended before this step
 	}
 	// The log is deleted in whole segments. So the segment is ended first, and the image must cover its last entry, not only index.
 	end := g.log.endSegmentOf(index)
@@ -94,7 +94,7 @@ func (g *Group) tryPurge(ctx context.Context, index uint64) (done bool, err erro
 		return false, nil
 	}
 	if m := g.images.newest(); m == nil || m.index < end {
-		if err := g.writeImage(false); err != nil {
+		if err := g.writeImage(imageOptions{alone: true}); err != nil {
 			return false, err
 		}
 	}

@@ -131,8 +131,8 @@ func (r *recovery) tryImage(id string) error {
 	if err != nil {
 		return r.imageDamage(id, stateName, -1, err)
 	}
-	defer state.Close()
-	if err := r.fsm.restoreAt(state, m); err != nil {
+	defer func() { _ = state.Close() }() // it was only read
+	if err := r.images.restore(r.fsm, state, *m); err != nil {
 		if errors.Is(err, command.ErrVersion) {
 			return r.newerImage(id, err)
 		}
@@ -140,11 +140,14 @@ func (r *recovery) tryImage(id string) error {
 		if errors.Is(err, errUnread) || state.err == nil {
 			return fmt.Errorf("group %s: restoring snapshot %s: %w", r.cfg.Name, id, err)
 		}
-		var fe *frameError
-		if errors.As(state.err, &fe) {
-			return r.imageDamage(id, stateName, fe.offset, errors.New(fe.what))
+		damage := r.imageDamage(id, stateName, -1, err)
+		if frame, ok := errors.AsType[*frameError](state.err); ok {
+			damage = r.imageDamage(id, stateName, frame.offset, errors.New(frame.what))
 		}
-		return r.imageDamage(id, stateName, -1, err)
+		if part, ok := errors.AsType[*partError](state.err); ok {
+			damage.File = part.path
+		}
+		return damage
 	}
 	r.index = m.index
 	r.term = m.term
@@ -158,7 +161,7 @@ func (r *recovery) newerImage(id string, err error) error {
 	return fmt.Errorf("group %s does not start on this node, nothing was changed: the snapshot %s: %w; %s", r.cfg.Name, r.images.fs.path(id, ""), err, remedyNewer)
 }
 
-func (r *recovery) imageDamage(id, file string, offset int64, err error) error {
+func (r *recovery) imageDamage(id, file string, offset int64, err error) *DamageError {
 	index, _ := parseImageID(id)
 	return &DamageError{Group: r.cfg.Name, File: r.images.fs.path(id, file), Offset: offset, Index: index,
 		What: "the snapshot cannot be read", Err: err, Remedy: "no older snapshot and log make up for it: " + remedyRestore}

@@ -7,9 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,6 +22,9 @@ import (
 // journal is a state machine that remembers every payload in order. Kind 2
 // refuses, kind 3 panics.
 type journal struct {
+	changed map[int]uint64 // by run
+	encoded atomic.Int64   // parts
+
 	mu          sync.Mutex
 	entries     []string
 	applies     int
@@ -51,6 +57,10 @@ func (j *journal) Apply(index uint64, cmd *command.Command) any {
 		panic("kind 3")
 	}
 	j.applies++
+	if j.changed == nil {
+		j.changed = map[int]uint64{}
+	}
+	j.changed[len(j.entries)/journalRun] = index
 	j.versions = append(j.versions, cmd.Cluster)
 	j.entries = append(j.entries, string(cmd.Payload))
 	return len(j.entries)
@@ -59,26 +69,48 @@ func (j *journal) Apply(index uint64, cmd *command.Command) any {
 func (j *journal) Snapshot() (Image, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return &journalImage{j.entries[:len(j.entries):len(j.entries)], j.wait}, nil
+	return &journalImage{j.entries[:len(j.entries):len(j.entries)], j.wait, maps.Clone(j.changed), &j.encoded}, nil
 }
 
 type journalImage struct {
 	entries []string
 	wait    chan struct{}
+	changed map[int]uint64
+	encoded *atomic.Int64
 }
+
+// journalRun is how many entries make a run. Of the first six runs, all but the third are parts.
+const journalRun = 4
 
 func (i *journalImage) Release() {}
 func (i *journalImage) WriteTo(w io.Writer) (n int64, err error) {
 	if i.wait != nil {
 		<-i.wait
 	}
-	for _, e := range i.entries {
-		k, err := w.Write(append(binary.LittleEndian.AppendUint32(nil, uint32(len(e))), e...))
-		if n += int64(k); err != nil {
-			return n, err
+	out := &CountingWriter{To: w}
+	for run, entries := range slices.Collect(slices.Chunk(i.entries, journalRun)) {
+		if run == 2 || run >= 6 {
+			err = writeEntries(out, entries)
+		} else {
+			err = WritePart(out, Part{Name: fmt.Sprint("run-", run), Changed: i.changed[run]}, func(w io.Writer) error {
+				i.encoded.Add(1)
+				return writeEntries(w, entries)
+			})
+		}
+		if err != nil {
+			break
 		}
 	}
-	return n, nil
+	return out.Written, err
+}
+
+func writeEntries(w io.Writer, entries []string) error {
+	for _, e := range entries {
+		if _, err := w.Write(append(binary.LittleEndian.AppendUint32(nil, uint32(len(e))), e...)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (j *journal) Restore(r io.Reader) error {
@@ -102,6 +134,7 @@ func (j *journal) Restore(r io.Reader) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.entries = entries
+	j.changed = nil
 	return nil
 }
 

@@ -116,7 +116,7 @@ func (g *Group) preservedLogDir() string {
 func (g *Group) startNewLog(r *recovery) error {
 	// The image is durable before the log is moved: until then the log is the only copy of what was replayed.
 	if r.index > r.imaged {
-		if err := r.images.write(r.fsm, false); err != nil {
+		if err := r.images.write(r.fsm, imageOptions{}); err != nil {
 			return fmt.Errorf("group %s: writing a snapshot of what could be read: %w", g.cfg.Name, err)
 		}
 		r.imaged = r.index

@@ -138,6 +138,7 @@ func (s *sim) open(n *simNode, edits ...func(*Config)) error {
 		Fatal: func(error) { n.fatal.Store(true) }, Limits: Limits{SegmentSize: 16 << 10},
 		Logger: slog.New(slog.NewTextHandler(s.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})).With("replica", n.id),
 	}
+	cfg.Behaviours = withParts()
 	if s.configure != nil {
 		s.configure(&cfg)
 	}

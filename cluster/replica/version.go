@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ type Behaviour struct {
 	ProducerTTL    time.Duration // for which a session is remembered, by command stamps
 	Shares         bool          // MaxProducers holds for each owner and purpose, not for the whole group
 	MixesProducers bool          // the commands of a list may be applied together though they are of several producers, or of none
+	ImageParts     bool          // images are stored and sent in parts
 }
 
 // behaviours are those of the versions that this program knows, from version 1 on. What was released is never changed: a
@@ -35,6 +37,8 @@ var behaviours = []Behaviour{
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
 	// The order of the records of one key, and numbers beside a FLOAT in stored definitions.
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
+	// The identities of persons and of events, and a file for each shard.
+	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.
@@ -71,6 +75,7 @@ func (m *machine) checkVersion(version uint64) error {
 func (m *machine) useVersion(version uint64) {
 	b := m.behaviours[version-1]
 	m.version.Store(version)
+	m.origin = rand.Uint64()
 	m.owners = nil
 	if b.Shares {
 		m.owners, _ = m.sm.(Owners)

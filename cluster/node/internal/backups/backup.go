@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -27,6 +28,7 @@ type Keeper struct {
 	succeeded, failed, prunesFailed, running atomic.Int64
 
 	marked sync.Map // by location: the cluster whose id this node has left there
+	parts  sync.Map // by location: the *backup.Parts of this node's last backup
 
 	mu       sync.Mutex                       // guards the fields below
 	states   map[[2]string]catalog.StoreState // by node and location, while the cluster's version keeps them out of the catalog
@@ -164,7 +166,11 @@ func (k *Keeper) writeToStore(ctx context.Context, store *backup.Store, job Stor
 }
 
 func (k *Keeper) writeOnce(ctx context.Context, store *backup.Store, job StoreBackup) (backup.Summary, error) {
-	w, err := store.BeginWith(ctx, backup.Options{Full: job.Full, Scheduled: job.scheduled, Recipients: job.to, Salt: backup.Salt(k.cat.Backups().Salt)})
+	opt := backup.Options{Full: job.Full, Scheduled: job.scheduled, Recipients: job.to, Salt: backup.Salt(k.cat.Backups().Salt)}
+	if earlier, ok := k.parts.Load(job.Location); ok {
+		opt.Earlier = earlier.(*backup.Parts)
+	}
+	w, err := store.BeginWith(ctx, opt)
 	if err != nil {
 		return backup.Summary{}, err
 	}
@@ -173,9 +179,21 @@ func (k *Keeper) writeOnce(ctx context.Context, store *backup.Store, job StoreBa
 	if err != nil {
 		return backup.Summary{}, err
 	}
+	k.rememberParts(job.Location, w.Parts())
 	// The ledger is read after the copy, so that it has the erasures that happened during it.
 	known := k.cat.Backups()
 	return w.Commit(at, format, backup.Salt(known.Salt), known.Ledger)
+}
+
+// rememberParts keeps the parts of a backup for the next one, for as long as the catalog remembers its store.
+func (k *Keeper) rememberParts(location string, parts *backup.Parts) {
+	k.parts.Store(location, parts)
+	stores := k.cat.Backups().Stores
+	for known := range k.parts.Range {
+		if !slices.ContainsFunc(stores, func(s catalog.BackupStore) bool { return s.Location == known }) {
+			k.parts.Delete(known)
+		}
+	}
 }
 
 // copyPoint takes a backup point and gives its files to a sink. It returns when the backup point was, and the format of the data.

@@ -51,6 +51,8 @@ type Host interface {
 	Write(ctx context.Context, sch *schema.Schema, part change.Part) error
 	// EraseAgain removes deleted contacts from all disks, and adds nothing to the ledger. It runs on the catalog's leader.
 	EraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error
+	// PurgeDropped removes the dropped bases from all disks. It runs on the catalog's leader.
+	PurgeDropped(ctx context.Context) error
 	// FinishCatalogWork finishes or takes back all that was under way when the backup was made, and brings the groups to the
 	// catalog's version of the cluster. It runs on the catalog's leader.
 	FinishCatalogWork(ctx context.Context) error

@@ -2,6 +2,7 @@ package backups
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
@@ -42,6 +43,31 @@ func (k *Keeper) RecordErasure(ctx context.Context, sch *schema.Schema, ids [][]
 	})
 }
 
+// RecordReused is RecordErasure for ids that were an erased person's only until some times, in ms.
+func (k *Keeper) RecordReused(ctx context.Context, sch *schema.Schema, heldUntil map[string]int64) error {
+	base := uint32(sch.Base)
+	return k.Record(ctx, func(salt backup.Salt) (entries backup.Ledger) {
+		for id, until := range heldUntil {
+			erasure := backup.NewEntry(backup.ErasedEarlier, base, salt.Hash(base, []byte(id)), until)
+			tombstone := salt.NewTombstone(base, change.TombstoneKey([]byte(id)), until)
+			entries = append(entries, erasure[:]...)
+			entries = append(entries, tombstone[:]...)
+		}
+		return entries
+	})
+}
+
+// DropErased drops a base in the catalog and enters it into the ledger, in one step: a repetition could not name the base after the drop,
+// and an entry without the drop would erase a living base from its backups. dropped is false if nothing is known to have changed.
+func (k *Keeper) DropErased(ctx context.Context, sch *schema.Schema) (dropped bool, _ error) {
+	entry := backup.NewEntry(backup.ErasedBase, uint32(sch.Base), backup.ContactHash{}, k.cat.CreatedAt(sch.Base))
+	cmd := &catalog.Command{Op: catalog.OpDropBase, Name: sch.Name, Base: sch.Base, Backups: catalog.Backups{Ledger: entry[:]}}
+	if err := k.host.ProposeCatalog(ctx, cmd); err != nil {
+		return false, err
+	}
+	return true, k.sendErasures(ctx, ledgerTimeout, func(catalog.BackupStore) bool { return true })
+}
+
 // Record adds entries to the ledger, if there is one, and has it written to the stores. A store that cannot be reached is no failure.
 func (k *Keeper) Record(ctx context.Context, entries func(backup.Salt) backup.Ledger) error {
 	// A catalog that lags might not know of the first backup yet, and the erasure would never reach its store.
@@ -53,8 +79,10 @@ func (k *Keeper) Record(ctx context.Context, entries func(backup.Salt) backup.Le
 		return nil
 	}
 	// The catalog comes first: what it has is sent again until every store has it.
-	if err := k.addToBackups(ctx, catalog.Backups{Ledger: entries(salt)}); err != nil {
-		return err
+	for some := range slices.Chunk(entries(salt), tombstonesAtOnce*len(backup.Erasure{})) {
+		if err := k.addToBackups(ctx, catalog.Backups{Ledger: some}); err != nil {
+			return err
+		}
 	}
 	return k.sendErasures(ctx, ledgerTimeout, func(catalog.BackupStore) bool { return true })
 }

@@ -15,14 +15,16 @@ import (
 
 // On pointStream the node that writes a backup sends a HoldRequest, then an empty pointMessage to have the groups pinned, and another to
 // have them copied. The first two are answered with an empty pointMessage. A file comes as its name, its bytes, and an empty
-// pointMessage. Holds and pins end with the stream.
+// pointMessage. A part within it is offered first, and comes in the same way if it is Wanted. Holds and pins end with the stream.
 const pointStream = "cut"
 
 const pointMessageBytes = 256 << 10
 
 type pointMessage struct {
-	File  backup.File
-	Bytes []byte
+	File   backup.File
+	Bytes  []byte
+	Part   *replica.Part
+	Wanted bool
 }
 
 // remoteFragment is another node's Fragment.
@@ -75,13 +77,36 @@ func (c *remoteFragment) Copy(_ context.Context, to FileSink) error {
 func (c *remoteFragment) receiveFile(w io.Writer) error {
 	for {
 		var m pointMessage
-		if err := c.stream.Recv(&m); err != nil || len(m.Bytes) == 0 {
+		err := c.stream.Recv(&m)
+		switch {
+		case err != nil:
 			return c.named(err)
+		case m.Part != nil:
+			err = c.receivePart(w, *m.Part)
+		case len(m.Bytes) == 0:
+			return nil
+		default:
+			_, err = w.Write(m.Bytes)
 		}
-		if _, err := w.Write(m.Bytes); err != nil {
+		if err != nil {
 			return err
 		}
 	}
+}
+
+func (c *remoteFragment) receivePart(w io.Writer, p replica.Part) error {
+	wanted := false
+	err := replica.WritePart(w, p, func(w io.Writer) error {
+		wanted = true
+		if err := c.stream.Send(pointMessage{Wanted: true}); err != nil {
+			return c.named(err)
+		}
+		return c.receiveFile(w)
+	})
+	if err != nil || wanted {
+		return err
+	}
+	return c.named(c.stream.Send(pointMessage{}))
 }
 
 func (c *remoteFragment) named(err error) error {
@@ -120,13 +145,39 @@ func (k *Keeper) servePoint(ctx context.Context, stream *peer.Stream) error {
 	if err := exchange(stream, pointMessage{}); err != nil {
 		return err
 	}
-	w := bufio.NewWriterSize(pointWriter{stream}, pointMessageBytes)
+	w := fileSender{bufio.NewWriterSize(pointWriter{stream}, pointMessageBytes), stream}
 	return c.Copy(ctx, func(f backup.File, write func(io.Writer) error) error {
-		if err := errors.Join(stream.Send(pointMessage{File: f}), write(w), w.Flush()); err != nil {
+		if err := stream.Send(pointMessage{File: f}); err != nil {
 			return err
 		}
-		return stream.Send(pointMessage{})
+		return w.send(write)
 	})
+}
+
+// fileSender sends files and their parts to the node that writes the backup.
+type fileSender struct {
+	*bufio.Writer
+	stream *peer.Stream
+}
+
+// send sends what write writes, and the empty message that ends it.
+func (w fileSender) send(write func(io.Writer) error) error {
+	if err := errors.Join(write(w), w.Flush()); err != nil {
+		return err
+	}
+	return w.stream.Send(pointMessage{})
+}
+
+// WritePart implements replica.PartWriter.
+func (w fileSender) WritePart(p replica.Part, write func(io.Writer) error) error {
+	if err := errors.Join(w.Flush(), w.stream.Send(pointMessage{Part: &p})); err != nil {
+		return err
+	}
+	var answer pointMessage
+	if err := w.stream.Recv(&answer); err != nil || !answer.Wanted {
+		return err
+	}
+	return w.send(write)
 }
 
 type pointWriter struct{ stream *peer.Stream }

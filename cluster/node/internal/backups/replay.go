@@ -40,14 +40,17 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 	if salt == "" && len(later) > 0 {
 		return fmt.Errorf("the contacts that were erased after the backup cannot be found, because the file %s is gone; restore it again", ledgerSaltName)
 	}
+	if err := rs.replayErasedBases(ctx, later); err != nil {
+		return err
+	}
 	// Sort the entries by base and kind.
 	hashes := map[schema.BaseID][]backup.ContactHash{}
 	tombstones := map[schema.BaseID][]backup.Erasure{}
 	for e := range later.All() {
 		base := schema.BaseID(e.Base())
-		if e.Kind() == backup.ErasedContact {
+		if e.Kind() == backup.ErasedContact || e.Kind() == backup.ErasedEarlier {
 			hashes[base] = append(hashes[base], e.Contact())
-		} else {
+		} else if e.Kind() != backup.ErasedBase {
 			tombstones[base] = append(tombstones[base], e)
 		}
 	}
@@ -73,6 +76,26 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 		}
 	}
 	return nil
+}
+
+// replayErasedBases drops the bases that were erased as a whole, and purges them.
+func (rs *Restorer) replayErasedBases(ctx context.Context, later backup.Ledger) error {
+	for e := range later.All() {
+		sch := rs.cat.BaseByID(schema.BaseID(e.Base()))
+		if e.Kind() != backup.ErasedBase || sch == nil || rs.cat.CreatedAt(sch.Base) != e.Time() {
+			continue
+		}
+		if rs.cat.ClusterVersion() < catalog.VersionOfTenants { // the database had finished its upgrade since the backup
+			if err := rs.member.Finalize(ctx); err != nil {
+				return err
+			}
+		}
+		if err := rs.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpDropBase, Name: sch.Name, Base: sch.Base}); err != nil {
+			return fmt.Errorf("drop the base %s, which was erased after the backup: %w", sch.Name, err)
+		}
+		rs.cfg.Logger.Info("a base that was erased after the backup is erased again", "base", sch.Name)
+	}
+	return rs.host.PurgeDropped(ctx)
 }
 
 // replayTombstones repeats the tombstones and the changes of suppressions among the entries of one base, in the order of their times.
@@ -217,6 +240,9 @@ func (rs *Restorer) findErased(ctx context.Context, sch *schema.Schema, q erased
 		for _, id := range found {
 			visit(id)
 		}
+		for _, id := range rs.cat.Erasing(sch.Base) {
+			visit([]byte(id))
+		}
 		for _, t := range rs.cat.Triggers(sch.Base) {
 			for _, tr := range slices.Concat(t.Parked, t.Outbox) {
 				visit([]byte(tr.Contact))
@@ -232,6 +258,9 @@ func findErasedHere(ctx context.Context, g fsm.Replica, q erasedQuery) ([][]byte
 	}
 	return q.matches(func(visit func(id []byte)) error { return visitIDs(g.State, q.Base, visit) })
 }
+
+// attrsWithIDs are the attributes of a system base whose values are ids of contacts.
+var attrsWithIDs = []schema.AttrID{catalog.AnnexOwner, catalog.AnnexHeir, catalog.AnnexFormer, catalog.AnnexAlias}
 
 // findAliasesHere returns the aliases in the group's shard of a system base that name one of the wanted contacts.
 func findAliasesHere(ctx context.Context, g fsm.Replica, q erasedQuery) (aliases [][]byte, _ error) {
@@ -250,7 +279,7 @@ func findAliasesHere(ctx context.Context, g fsm.Replica, q erasedQuery) (aliases
 				col, i := v.Cell(attr, row)
 				return col != nil && wanted[q.Salt.Hash(uint32(q.Base), col.TextIn(&buf, i))]
 			}
-			if v.Alive(row) && (namesErased(catalog.AnnexOwner) || namesErased(catalog.AnnexHeir) || namesErased(catalog.AnnexFormer)) {
+			if v.Alive(row) && slices.ContainsFunc(attrsWithIDs, namesErased) {
 				aliases = append(aliases, v.ID(row))
 			}
 		}

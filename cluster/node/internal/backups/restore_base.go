@@ -47,6 +47,9 @@ func (r *restoration) keepOnly(ctx context.Context, base string) (err error) {
 	if err != nil {
 		return err
 	}
+	if backup.Ledger(r.extra[ledgerName]).ErasesBase(uint32(r.base.Base), r.cat.CreatedAt(r.base.Base)) {
+		return fmt.Errorf("the base %q was erased with DROP BASE … NOW after the backup %s, so it is not restored", base, r.from.ID)
+	}
 	r.files = slices.DeleteFunc(r.files, func(f backup.StoredFile) bool { return f.Feed != "" && schema.BaseID(f.Base) != r.base.Base })
 	return nil
 }

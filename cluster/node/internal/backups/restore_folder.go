@@ -73,7 +73,7 @@ func newRestoration(ctx context.Context, store *backup.Store, m *backup.Manifest
 	if err != nil {
 		return nil, err
 	}
-	return &restoration{store: store, from: m, files: slices.Clone(m.Files), extra: map[string][]byte{ledgerName: ledger}, format: m.Format}, nil
+	return &restoration{store: store, from: m, files: slices.Clone(m.Files), extra: map[string][]byte{ledgerName: ledger.For(m)}, format: m.Format}, nil
 }
 
 // openCatalog reads the catalog of the backup, so that it can be changed.

@@ -21,6 +21,7 @@ import (
 // number of shards (u32), then for each shard, in order of their bases, its base (u32) and its image in
 // pieces, each preceded by its length (u32), ended by length 0. From version 2 on the shards that have had live segments follow
 // in the same way, each with its live.Image. An image from another replica ends with an attachment (feeds.go).
+// Each entry of the two lists is a replica.Part.
 const (
 	imageName     = "MUSTGRP"
 	imageVersion  = 2
@@ -34,6 +35,7 @@ type groupImage struct {
 	bases   []schema.BaseID
 	pins    []*engine.Pin
 	lives   map[schema.BaseID]*live.Image
+	changed map[schema.BaseID]lastChange
 	logger  *slog.Logger
 	version uint64 // of the cluster: all nodes read the images of that version
 }
@@ -52,6 +54,7 @@ func (m *Machine) Snapshot() (replica.Image, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	img := &groupImage{dropped: slices.Sorted(maps.Keys(m.dropped)), lives: map[schema.BaseID]*live.Image{}, logger: m.cfg.Live.Feed.Logger}
+	img.changed = maps.Clone(m.changed)
 	for base, l := range m.lives {
 		img.lives[base] = l.Image()
 	}
@@ -76,14 +79,14 @@ func (img *groupImage) Release() {
 
 // WriteTo writes the image.
 func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
-	out := &countingWriter{w: w}
+	out := &replica.CountingWriter{To: w}
 	head := binary.LittleEndian.AppendUint32(append([]byte(imageName), '0'+imageVersion), uint32(len(img.dropped)))
 	for _, base := range img.dropped {
 		head = binary.LittleEndian.AppendUint32(head, uint32(base))
 	}
 	head = binary.LittleEndian.AppendUint32(head, uint32(len(img.bases)))
 	if _, err := out.Write(head); err != nil {
-		return out.n, err
+		return out.Written, err
 	}
 	for i, base := range img.bases {
 		// An image may be sent to any node, so it has the newest encoding that the cluster's version guarantees.
@@ -94,12 +97,13 @@ func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
 		case img.version >= packedTextsVersion:
 			write = img.pins[i].WriteDenseImage
 		}
-		if err := writeShard(out, base, write); err != nil {
-			return out.n, err
+		part := replica.Part{Name: fmt.Sprint("shard-", base), Changed: img.changed[base].data}
+		if err := replica.WritePart(out, part, func(w io.Writer) error { return writeShard(w, base, write) }); err != nil {
+			return out.Written, err
 		}
 	}
 	err := img.writeLives(out)
-	return out.n, err
+	return out.Written, err
 }
 
 func (img *groupImage) writeLives(w io.Writer) error {
@@ -111,10 +115,12 @@ func (img *groupImage) writeLives(w io.Writer) error {
 		if err := img.lives[base].Sync(); err != nil { // failing would keep the log from ever being truncated
 			img.logger.Warn("the files of a feed could not be synced; what they lack after a crash is expired", "err", err)
 		}
-		err := writeShard(w, base, func(w io.Writer) error {
+		encode := func(w io.Writer) error {
 			_, err := w.Write(img.lives[base].Encode())
 			return err
-		})
+		}
+		part := replica.Part{Name: fmt.Sprint("live-", base), Changed: img.changed[base].live}
+		err := replica.WritePart(w, part, func(w io.Writer) error { return writeShard(w, base, encode) })
 		if err != nil {
 			return err
 		}
@@ -144,18 +150,6 @@ func writeShard(w io.Writer, base schema.BaseID, write func(io.Writer) error) er
 	}
 	_, err := w.Write(make([]byte, 4))
 	return err
-}
-
-// countingWriter counts what it passes on.
-type countingWriter struct {
-	w io.Writer
-	n int64
-}
-
-func (c *countingWriter) Write(p []byte) (int, error) {
-	n, err := c.w.Write(p)
-	c.n += int64(n)
-	return n, err
 }
 
 // pieceWriter writes each call as pieces of at most maxPiece bytes, with their lengths.
@@ -245,7 +239,11 @@ func (m *Machine) Restore(r io.Reader) error {
 	m.shards = fresh.shards
 	m.dropped = fresh.dropped
 	m.lives = fresh.lives
+	m.changed = fresh.changed
 	m.mu.Unlock()
+	for base := range fresh.lives {
+		m.announce(base)
+	}
 	for _, s := range old {
 		s.Close()
 	}

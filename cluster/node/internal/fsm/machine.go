@@ -96,6 +96,8 @@ type Config struct {
 	Unsent    func(schema.BaseID) (_ feed.Unsent, known bool)
 	BulkCores BulkCores      // shared by all groups of the node
 	Recent    *RecentResults // nil on a node without peers
+	// Changed is called after each change of a shard. It must not block, and may be nil.
+	Changed func(base schema.BaseID, hasLive bool)
 }
 
 // Machine is the state machine of one data group: the shards of all bases that the group holds.
@@ -108,11 +110,13 @@ type Machine struct {
 	dropped map[schema.BaseID]bool
 	// lives are the shards that have had live segments, through which their changes go. The map is replaced, never changed.
 	lives map[schema.BaseID]*live.Shard
+
+	changed map[schema.BaseID]lastChange // for Apply, Snapshot and Restore, which never overlap
 }
 
 // New returns a machine without shards.
 func New(cfg Config) *Machine {
-	return &Machine{cfg: cfg, shards: map[schema.BaseID]*engine.Shard{}, dropped: map[schema.BaseID]bool{}}
+	return &Machine{cfg: cfg, shards: map[schema.BaseID]*engine.Shard{}, dropped: map[schema.BaseID]bool{}, changed: map[schema.BaseID]lastChange{}}
 }
 
 // ResultOf returns what a recent command of a producer gave, or nil if that is not known.
@@ -154,7 +158,7 @@ func (m *Machine) DroppedBases() []schema.BaseID {
 
 // Apply applies one change to the shard of its base. It answers a change.Result, a live.Moved at the end of an operation, or an
 // error if the change was refused and nothing was changed.
-func (m *Machine) Apply(_ uint64, cmd *command.Command) any {
+func (m *Machine) Apply(index uint64, cmd *command.Command) any {
 	var res any
 	var err error
 	switch cmd.Kind {
@@ -165,6 +169,7 @@ func (m *Machine) Apply(_ uint64, cmd *command.Command) any {
 	default:
 		err = fmt.Errorf("%w: a command of kind %d", command.ErrVersion, cmd.Kind)
 	}
+	m.noteChange(index, cmd)
 	// Newer replicas apply a command that this one does not understand. Refusing it would make the states differ, so stop instead.
 	switch {
 	case errors.Is(err, command.ErrVersion):
@@ -252,7 +257,7 @@ func OnlyEvents(kind uint8, payload []byte) bool {
 
 // ApplyTogether applies several commands in one commit, if all only add events of one type to one base. Otherwise it changes nothing
 // and returns nil, and the caller applies them one by one.
-func (m *Machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
+func (m *Machine) ApplyTogether(index uint64, cmds []command.Command) []any {
 	if m.areOwnSteps(cmds) {
 		return nil
 	}
@@ -284,6 +289,7 @@ func (m *Machine) ApplyTogether(_ uint64, cmds []command.Command) []any {
 		apply = l.ApplyEvents
 	}
 	done := apply(list, cmds[0].Stamp)
+	m.noteChange(index, &cmds[0])
 	if done == nil {
 		return nil
 	}

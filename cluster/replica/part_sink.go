@@ -1,0 +1,213 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"sync"
+	"sync/atomic"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/cluster/internal/durable"
+)
+
+// partSyncs is how many files of parts are synced at once, so that the file system can commit them together.
+const partSyncs = 16
+
+// sharing says how a new image may share the files of an earlier one.
+type sharing struct {
+	with *manifest // nil for none
+	// unchangedBelow is a log index. A part that last changed before it need not be encoded.
+	unchangedBelow uint64
+	mirrors        bool // the earlier image will be kept, so a shared part needs two copies
+	verifies       bool // the log that could make up for a damaged file is about to go, so an only copy is read first
+}
+
+func (s *imageStore) sharingFor(state *pinned, opt imageOptions) sharing {
+	current := s.current.Load()
+	if current == nil || opt.afresh {
+		return sharing{}
+	}
+	how := sharing{with: current.manifest, mirrors: !opt.alone, verifies: opt.alone && !current.alone}
+	// After an upgrade every part is encoded again, which spares later starts the conversion.
+	if current.version == state.version {
+		how.unchangedBelow = current.fsmIndex + 1
+	}
+	return how
+}
+
+// partSink stores the parts of one image.
+type partSink struct {
+	files *partFiles
+	out   *pacedFile   // its file is that of the part at hand, and nil until the first frame is written
+	frame *frameWriter // is reused for all parts
+
+	sharing
+	previous map[string]storedPart // of the earlier image, by name
+	present  map[string]bool       // names of files
+
+	temporary int // counts the files
+	slots     chan struct{}
+	syncing   sync.WaitGroup
+	failure   atomic.Pointer[error]
+}
+
+// storeParts has the sink keep parts in files of their own.
+func (k *imageSink) storeParts(how sharing) (err error) {
+	files := k.store.parts
+	if files == nil {
+		return nil
+	}
+	if err := MakeDir(files.dir); err != nil {
+		return err
+	}
+	s := &partSink{files: files, sharing: how, previous: map[string]storedPart{}, slots: make(chan struct{}, partSyncs)}
+	s.out = &pacedFile{rate: k.out.rate, stop: k.out.stop}
+	s.frame = &frameWriter{w: s, root: xxh3.New(), buf: make([]byte, frameHeaderSize, frameHeaderSize+maxFrame)}
+	if how.with != nil {
+		for _, p := range how.with.parts {
+			s.previous[p.Name] = p
+		}
+	}
+	s.present, err = files.list()
+	k.parts = s
+	return err
+}
+
+// WritePart implements PartWriter.
+func (k *imageSink) WritePart(p Part, write func(io.Writer) error) error {
+	if k.parts == nil {
+		return write(k.frames)
+	}
+	if !partName.MatchString(p.Name) {
+		return fmt.Errorf("%q is no name of a part", p.Name)
+	}
+	stored, err := k.parts.store(p, write)
+	k.listPart(stored)
+	return err
+}
+
+func (k *imageSink) listPart(p storedPart) {
+	p.Offset = k.frames.written()
+	k.meta.parts = append(k.meta.parts, p)
+}
+
+func (s *partSink) store(p Part, write func(io.Writer) error) (storedPart, error) {
+	old, known := s.previous[p.Name]
+	if copies := old.copies(); known && s.verifies && s.present[copies[0]] != s.present[copies[1]] {
+		known = s.has(old)
+	}
+	if known && p.Changed < s.unchangedBelow && len(s.missingCopies(old)) == 0 {
+		return old, nil
+	}
+	// The part has changed, or lacks a copy. Either way it is encoded from memory, which no damage on disk can have reached.
+	s.frame.reset()
+	if err := write(s.frame); err != nil {
+		return storedPart{}, err
+	}
+	stored := storedPart{Name: p.Name, Bytes: s.frame.written(), Root: s.frame.root.Sum64(), Sum: s.frame.root.Sum128()}
+	name := stored.copies()[0]
+	if known && stored.sameContent(old) {
+		missing := s.missingCopies(old)
+		if len(missing) == 0 { // a part of less than a frame has not touched the disk
+			return old, s.discardFile()
+		}
+		name = missing[0]
+	}
+	return stored, s.commitFile(name)
+}
+
+// missingCopies returns the files that a part of the previous image lacks, or none if it has enough to be shared.
+func (s *partSink) missingCopies(p storedPart) (missing []string) {
+	for _, name := range p.copies() {
+		if !s.present[name] {
+			missing = append(missing, name)
+		}
+	}
+	if len(missing) == 1 && !s.mirrors {
+		return nil
+	}
+	return missing
+}
+
+// has says whether the previous image has a part, and its file is whole.
+func (s *partSink) has(p storedPart) bool {
+	if !s.previous[p.Name].sameContent(p) {
+		return false
+	}
+	if s.files.copyTo(io.Discard, p) != nil {
+		delete(s.previous, p.Name)
+		return false
+	}
+	return true
+}
+
+func (s *partSink) temporaryPath() string { return s.files.path(strconv.Itoa(s.temporary) + tmpSuffix) }
+
+// Write takes the frames of the part at hand, and creates its file for the first.
+func (s *partSink) Write(frames []byte) (int, error) {
+	if s.out.file == nil {
+		s.temporary++
+		file, err := os.OpenFile(s.temporaryPath(), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+		if err != nil {
+			return 0, err
+		}
+		s.out.file = diskFile{file}
+		if _, err := io.WriteString(s.out, stateMagic); err != nil {
+			return 0, err
+		}
+		s.files.step()
+	}
+	return s.out.Write(frames)
+}
+
+// commitFile ends the part at hand. In the background its file is synced, and then gets its name.
+func (s *partSink) commitFile(name string) error {
+	if _, err := s.Write(nil); err != nil { // an empty part needs a file too
+		return err
+	}
+	if err := s.frame.flush(); err != nil {
+		return err
+	}
+	file, path := s.out.file, s.temporaryPath()
+	s.out.file = nil
+	s.slots <- struct{}{}
+	s.syncing.Go(func() {
+		defer func() { <-s.slots }()
+		err := errors.Join(file.Sync(), file.Close())
+		if err == nil {
+			err = os.Rename(path, s.files.path(name))
+		}
+		if err != nil {
+			s.failure.CompareAndSwap(nil, &err)
+		}
+	})
+	return nil
+}
+
+func (s *partSink) discardFile() error {
+	file := s.out.file
+	if file == nil {
+		return nil
+	}
+	s.out.file = nil
+	return errors.Join(file.Close(), os.Remove(s.temporaryPath()))
+}
+
+// finish returns when all files are durable under their names.
+func (s *partSink) finish() error {
+	s.syncing.Wait()
+	if failure := s.failure.Load(); failure != nil {
+		return *failure
+	}
+	s.files.step()
+	return durable.Sync(s.files.dir)
+}
+
+func (s *partSink) cancel() error {
+	s.syncing.Wait()
+	return s.discardFile()
+}
