@@ -8,9 +8,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -27,6 +29,9 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 	defer memory.Close()
 	c := &comparison{node: w.node, sch: sch, question: q, allow: blockBudget(memory)}
 	defer c.close()
+	if q.Kind == diff.AskPasts || q.Kind == diff.AskFilter {
+		return c.identities(ctx)
+	}
 	if err := c.prepare(); err != nil {
 		return nil, err
 	}
@@ -134,8 +139,7 @@ func (c *comparison) storedID(name string) uint32 {
 	return uint32(attr.ID)
 }
 
-// decode returns the rows of a block with the columns that are compared.
-func (c *comparison) decode(block diff.Block) (change.Part, error) {
+func (c *comparison) decodePart(block diff.Block) (change.Part, error) {
 	ch, _, err := change.DecodeParts(c.newMemory(), block.Change, c.allow)
 	if errors.Is(err, change.ErrBytes) {
 		return nil, badQuestion("%v", err)
@@ -146,9 +150,18 @@ func (c *comparison) decode(block diff.Block) (change.Part, error) {
 	if len(ch.Parts) != 1 {
 		return nil, badQuestion("a block has %d parts", len(ch.Parts))
 	}
+	return ch.Parts[0], nil
+}
+
+// decode returns the rows of a block with the columns that are compared.
+func (c *comparison) decode(block diff.Block) (change.Part, error) {
+	rows, err := c.decodePart(block)
+	if err != nil {
+		return nil, err
+	}
 	var columns *[]change.Column
 	kind := match.AskEffects
-	switch part := ch.Parts[0].(type) {
+	switch part := rows.(type) {
 	case *change.Track:
 		columns, kind = &part.Props, match.AskEvents
 	case *change.Upsert:
@@ -165,7 +178,7 @@ func (c *comparison) decode(block diff.Block) (change.Part, error) {
 		}
 	}
 	*columns = block.Compared(*columns)
-	return ch.Parts[0], nil
+	return rows, nil
 }
 
 // askShards asks the shards side by side, as many at once as keep the cores busy. question returns nil for a shard that is not asked.
@@ -223,16 +236,45 @@ func allDetailed(answers []match.Answer) bool {
 
 // totals answers with the extent or the count.
 func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
-	q := &match.Question{Kind: c.question.Kind, Spec: c.spec, Span: c.question.Span, Scope: c.question.Scope}
+	q := &match.Question{Kind: c.question.Kind, Spec: c.spec, Span: c.question.Span, Scope: c.question.Scope, EventIDs: c.question.EventIDs}
 	answers, err := c.askShards(ctx, func(int) *match.Question { return q })
 	all := &diff.Answer{CutOff: c.node.Catalog().NewestLoadIsCutOff(loadKey(c.sch, diff.KeyPrefix(c.question.Target)))}
 	all.Detailed = allDetailed(answers)
 	for i := range answers {
+		all.StoredIDs = append(all.StoredIDs, answers[i].StoredIDs...)
 		all.Unlabelled += answers[i].Unlabelled
 		all.Extent = all.Extent.Union(answers[i].Extent)
 		all.Count += answers[i].Count
 	}
 	return all, err
+}
+
+// identities answers from the record of identities.
+func (c *comparison) identities(ctx context.Context) (*diff.Answer, error) {
+	registry := identity.Of(c.node, c.sch)
+	if !registry.Complete() {
+		return &diff.Answer{Withheld: true}, nil
+	}
+	if c.question.Kind == diff.AskFilter {
+		filter, err := registry.Filter(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return &diff.Answer{Filter: *filter}, nil
+	}
+	if len(c.question.Blocks) != 1 {
+		return nil, badQuestion("it has %d blocks, not one", len(c.question.Blocks))
+	}
+	part, err := c.decodePart(c.question.Blocks[0])
+	if err != nil {
+		return nil, err
+	}
+	ids, ok := part.(*change.Delete)
+	if !ok || ids.IDs.Len() > tabular.BatchRows {
+		return nil, badQuestion("its block is no list of at most %d ids", tabular.BatchRows)
+	}
+	pasts, err := registry.Pasts(ctx, identity.ListOf(&ids.IDs))
+	return &diff.Answer{Pasts: pasts}, err
 }
 
 // page lists one shard after the other.

@@ -36,6 +36,7 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 		return nil, err
 	}
 	options, err := diff.OptionsOf(in.stmt, sch, in.dialect.Zone, in.options(sch))
+	in.oldIDs = diff.NewOldIDs(in.stmt, &options, c.Ask)
 	// Later parts must know the rows of one that is not compared.
 	isRemembered := c.Parts != nil && req.Event
 	in.storesAll = c.Again || options.AllNew()
@@ -68,6 +69,7 @@ func (in *upload) compare(ctx context.Context, b *tabular.Batch, res *ingest.Res
 
 // finishCopy writes what the comparison has held back, once all other rows are written.
 func (in *upload) finishCopy(ctx context.Context) error {
+	in.total.Notes = append(in.total.Notes, in.oldIDs.Notes()...)
 	if in.compared == nil || in.storesAll {
 		return nil
 	}

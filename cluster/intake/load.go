@@ -314,6 +314,9 @@ func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change, replaces bool
 				return errors.New("a block holds rows, and removes events only in a load that replaces some")
 			}
 		case *change.Track:
+			if p.NeedsSerials() {
+				return errors.New("a block has no hidden properties, and names each event that it replaces")
+			}
 			for _, t := range p.Times {
 				if t < 0 || t > latest {
 					return fmt.Errorf("an event is at %d ms, outside of what may have happened", t)

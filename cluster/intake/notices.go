@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -25,6 +26,9 @@ func (r *Result) Notices() []string {
 		notices = append(notices, "the column "+phrase.Name(column)+" went to "+phrase.Name(r.Renamed[column]))
 	}
 	notices = append(notices, r.Notes...) // they name the columns that were left out
+	if r.Erased > 0 {
+		notices = append(notices, phrase.Counted(uint64(r.Erased), "row")+" left out: "+diff.ReasonErased)
+	}
 	if r.Filtered > 0 {
 		notices = append(notices, phrase.Counted(uint64(r.Filtered), "row")+" left out by WHERE")
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/zeebo/xxh3"
@@ -79,6 +80,7 @@ type Result struct {
 	Skipped    uint64     `json:"skipped,omitempty"`  // rows of contacts that exist and were only to be created
 	Removed    uint64     `json:"removed,omitempty"`  // events that a COPY has replaced or removed
 	Filtered   int64      `json:"filtered,omitempty"` // rows that the WHERE of a COPY has left out
+	Erased     int64      `json:"-"`                  // rows of erased contacts that a COPY has left out
 	Rejected   int64      `json:"rejected"`
 	Errors     []RowError `json:"errors,omitempty"` // of the first rejected rows
 
@@ -268,8 +270,9 @@ type upload struct {
 	ownKey bool     // Request.KeyOfBody
 	hashes []uint64 // room for those of a batch's rows
 
-	compared  *diff.Load // nil unless the rows are compared with the stored ones
-	storesAll bool       // compared only remembers them for later parts
+	oldIDs    *diff.OldIDs // nil unless the rows are those of a COPY
+	compared  *diff.Load   // nil unless the rows are compared with the stored ones
+	storesAll bool         // compared only remembers them for later parts
 
 	backlog *backlog // of a bulk upload; until it is settled, total counts the queued rows too
 
@@ -288,12 +291,19 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 	if err := in.rejectSuppressed(ctx, b, &res); err != nil {
 		return err
 	}
+	erased, err := in.oldIDs.Follow(ctx, b, &res, diff.Now)
+	if err != nil {
+		return err
+	}
 	if err := in.compare(ctx, b, &res); err != nil {
 		return err
 	}
 	if err := in.write(ctx, b, &res, number); err != nil {
 		return err
 	}
+	// A rejected row fails a COPY of PostgreSQL's protocol, and an erasure must not make every later night fail.
+	res.Rejected = slices.DeleteFunc(res.Rejected, func(row tabular.RowError) bool { return row.Reason == diff.ReasonErased })
+	in.total.Erased += int64(erased)
 	in.count(int64(b.Source), res.Rejected)
 	in.total.Filtered += int64(len(res.Filtered))
 	return nil

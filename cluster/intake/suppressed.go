@@ -41,24 +41,38 @@ func (w *Writer) FindSuppressed(ctx context.Context, base string, q protocol.Sup
 	suppressions := w.node.Catalog().Suppressions(sch.Base)
 	part := &change.Upsert{IDs: stringsOf(q.Contacts)}
 	for _, attr := range sch.Attrs {
-		if attr.Type.Kind != schema.KindText || !suppressions.Covers(attr.Name) {
+		if !suppressions.Covers(attr.Name) {
 			continue
 		}
 		a.Attributes = append(a.Attributes, attr.Name)
-		values, asked := q.Values[attr.Name]
-		if !asked {
+		lists := q.Lists[attr.Name]
+		for _, value := range q.Values[attr.Name] {
+			lists = append(lists, []string{value})
+		}
+		if lists == nil {
 			continue
 		}
-		if len(values) != len(q.Contacts) {
-			return a, diag.New(diag.Invalid, diag.Span{}, "there are %d values of %s for %d rows", len(values), attr.Name, len(q.Contacts))
+		if len(lists) != len(q.Contacts) {
+			return a, diag.New(diag.Invalid, diag.Span{}, "there are %d values of %s for %d rows", len(lists), attr.Name, len(q.Contacts))
 		}
-		part.Cols = append(part.Cols, change.Column{ID: uint32(attr.ID), Type: attr.Type, Texts: stringsOf(values)})
+		part.Cols = append(part.Cols, setColumn(attr.ID, lists))
 	}
 	rows, err := w.node.SuppressedRows(ctx, sch, part)
 	for _, row := range slices.Sorted(maps.Keys(rows)) {
 		a.Rows = append(a.Rows, protocol.SuppressedRow{Index: row, Reason: node.SuppressedReason(rows[row])})
 	}
 	return a, err
+}
+
+func setColumn(attr schema.AttrID, lists [][]string) change.Column {
+	c := change.Column{ID: uint32(attr), Type: schema.Type{Kind: schema.KindSet}, SetOff: []uint32{0}}
+	for _, list := range lists {
+		for _, text := range list {
+			c.Texts.AppendString(text)
+		}
+		c.SetOff = append(c.SetOff, uint32(c.Texts.Len()))
+	}
+	return c
 }
 
 func stringsOf(texts []string) (s change.Strings) {

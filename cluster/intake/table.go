@@ -41,5 +41,5 @@ func (r *Result) Taken(req *Request) int64 {
 	if req.Event {
 		return int64(r.Events)
 	}
-	return r.Rows - r.Rejected - r.Filtered - int64(r.Skipped+r.Missing)
+	return r.Rows - r.Rejected - r.Filtered - r.Erased - int64(r.Skipped+r.Missing)
 }

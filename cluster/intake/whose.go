@@ -54,7 +54,7 @@ func (w *Writer) FindContacts(ctx context.Context, base string, s Sought, permit
 	if len(s.Values) > tabular.BatchRows {
 		return nil, diag.New(diag.Limit, diag.Span{}, "a block has at most %d rows, not %d", tabular.BatchRows, len(s.Values))
 	}
-	q := finder.Question{Base: base, By: s.By, Values: s.Values, Creates: s.Creates, Permit: permit}
+	q := finder.Question{Base: base, By: s.By, Values: s.Values, Creates: s.Creates, DryRun: s.Load == 0, Permit: permit}
 	if s.Load == 0 {
 		return finder.New(w.node).Find(ctx, q)
 	}

@@ -3,17 +3,16 @@ package source
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -41,28 +40,6 @@ func checkAddress(d *catalog.SourceDefinition, sch *schema.Schema) error {
 		WithHint("name another one, or ALTER ATTRIBUTE %s TYPE TEXT", phrase.Name(a.Name))
 }
 
-// The id of a lead is leadPrefix and 32 hexadecimal digits. They are derived from its address, so two devices that leave the same address
-// at the same moment create one contact. They are a hash, because ids are not masked as PERSONAL attributes are.
-const (
-	leadPrefix = "lead:"
-	leadDigits = 32
-)
-
-func isLead(id string) bool {
-	digits, ok := strings.CutPrefix(id, leadPrefix)
-	return ok && len(digits) == leadDigits && strings.Trim(digits, "0123456789abcdef") == ""
-}
-
-// leadID returns one of the candidate ids for the lead of an address. freeLeadID says why there are several.
-func leadID(base schema.BaseID, address string, attempt int) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d/%d/%s", base, attempt, address))
-	return fmt.Sprintf("%s%x", leadPrefix, sum[:leadDigits/2])
-}
-
-// addressTombstone returns the id whose tombstone records when a contact with this address was deleted. No contact has that id. The address
-// must be folded, which is the normal form of finder.Folded.
-func addressTombstone(base schema.BaseID, address string) string { return leadID(base, address, -1) }
-
 // addressAttributes returns the attributes that the sources of a base name in the option address, or make contacts of.
 func (w *Writer) addressAttributes(base schema.BaseID) (names []string) {
 	for _, src := range w.node.Catalog().Sources(base) {
@@ -77,9 +54,17 @@ func (w *Writer) addressAttributes(base schema.BaseID) (names []string) {
 	return names
 }
 
-// addressTombstones returns the addressTombstone of each address of the given contacts. It ignores visitors, since anybody can give any
-// address to one.
-func (w *Writer) addressTombstones(ctx context.Context, sch *schema.Schema, ids []string) (tombstones []string, _ error) {
+// Forget is identity.Registry.Forget, with the addresses by which sources would bring the contacts back under other ids.
+func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, tombstone change.Tombstone) (identity.Forgotten, error) {
+	addresses, err := w.addressesOf(ctx, sch, ids)
+	if err != nil {
+		return identity.Forgotten{}, err
+	}
+	return identity.Of(w.node, sch).Forget(ctx, ids, addresses, tombstone)
+}
+
+// addressesOf returns the keys of the addresses of some contacts. It ignores visitors, since anybody can give any address to one.
+func (w *Writer) addressesOf(ctx context.Context, sch *schema.Schema, ids []string) (map[string][]identity.Key, error) {
 	var attrs []schema.AttrID
 	for _, name := range w.addressAttributes(sch.Base) {
 		if a, _ := sch.Attr(name); a.Type == textType {
@@ -89,14 +74,15 @@ func (w *Writer) addressTombstones(ctx context.Context, sch *schema.Schema, ids 
 	if len(attrs) == 0 {
 		return nil, nil
 	}
+	keys := map[string][]identity.Key{}
 	err := w.node.Scalars(ctx, sch, ids, attrs, func(i int, values []node.Scalar) {
 		for _, v := range values {
 			if address := finder.Folded(v.S); finder.IsAddress(address) && !catalog.IsVisitor(ids[i]) {
-				tombstones = append(tombstones, addressTombstone(sch.Base, address))
+				keys[ids[i]] = append(keys[ids[i]], identity.Address(sch.Base, address))
 			}
 		}
 	})
-	return slices.Compact(slices.Sorted(slices.Values(tombstones))), err
+	return keys, err
 }
 
 // holders are the users and the leads that have one address. Visitors do not count.
@@ -110,7 +96,7 @@ type holders struct {
 func (h *holders) add(id string, wanted bool) {
 	switch {
 	case catalog.IsVisitor(id) || h.has(id):
-	case isLead(id):
+	case identity.IsLead(id):
 		h.leads = append(h.leads, id)
 	case len(h.users) < 2 || wanted:
 		h.users = append(h.users, id)
@@ -133,7 +119,7 @@ type addressLinks struct {
 }
 
 // readHolders fills holdersOf with the contacts that have the senders' addresses, and the users that get them from this batch.
-func (l *addressLinks) readHolders(ctx context.Context, states []visitorState) error {
+func (l *addressLinks) readHolders(ctx context.Context, visitors []string, states []visitorState) error {
 	owners := map[string]bool{}
 	for i := range states {
 		owners[states[i].owner] = true
@@ -152,7 +138,11 @@ func (l *addressLinks) readHolders(ctx context.Context, states []visitorState) e
 			l.holdersOf[address].add(s.User, owners[s.User])
 		}
 	}
-	return l.eachHolder(ctx, slices.Collect(maps.Keys(l.holdersOf)), func(address, id string) { l.holdersOf[address].add(id, owners[id]) })
+	err := l.eachHolder(ctx, slices.Collect(maps.Keys(l.holdersOf)), func(address, id string) { l.holdersOf[address].add(id, owners[id]) })
+	if err != nil {
+		return err
+	}
+	return l.claimLeads(ctx, visitors, states)
 }
 
 func (l *addressLinks) isSuppressed(address string) bool {
@@ -180,7 +170,7 @@ func (l *addressLinks) contactOf(ctx context.Context, v *visitorState, s Sender,
 	switch {
 	case unowned && (v.firstOwner != "" || h == nil): // the device logs in within this batch, or the text is not a usable address
 		return deviceContact, "", nil
-	case v.loggedIn() && (deviceContact == v.owner || isLead(deviceContact)): // a user may change their address, and this lead is about to be merged into the user
+	case v.loggedIn() && (deviceContact == v.owner || identity.IsLead(deviceContact)): // a user may change their address, and this lead is about to be merged into the user
 		return deviceContact, "", nil
 	case !unowned && (address == "" || h.has(deviceContact)): // the message agrees with the device's contact
 		return deviceContact, "", nil
@@ -197,13 +187,17 @@ func (l *addressLinks) contactOf(ctx context.Context, v *visitorState, s Sender,
 	}
 	// Check the tombstones before linking: a message from before the deletion of its device, its address or its contact would bring the
 	// person back. It is routed to the id that has the tombstone, where the shard drops it.
-	refs := []contactRef{{s.Visitor, s.Earliest}, {addressTombstone(l.base.Base, address), s.Earliest}, {contact, s.Earliest}}
-	erased, err := l.wereErased(ctx, l.base, refs)
+	refs := []identity.Ref{
+		{ID: s.Visitor, Earliest: s.Earliest},
+		{ID: identity.Address(l.base.Base, address).Tombstone(), Earliest: s.Earliest},
+		{ID: contact, Earliest: s.Earliest},
+	}
+	erased, err := identity.Of(l.node, l.base).WereErased(ctx, refs)
 	if err != nil {
 		return "", "", err
 	}
 	if i := slices.Index(erased, true); i >= 0 {
-		return refs[i].contact, "", nil
+		return refs[i].ID, "", nil
 	}
 	switch {
 	case contact == "" && unowned: // the address is ambiguous, so the visitor stays unlinked
@@ -237,7 +231,7 @@ func (l *addressLinks) contactOfAddress(ctx context.Context, address string) (st
 func (l *addressLinks) leadLinksOfUsers(holdersOf map[string]*holders) (links []Sender) {
 	for _, s := range l.senders {
 		h := holdersOf[finder.Folded(s.Address)]
-		if h == nil || s.User == "" || isLead(s.User) {
+		if h == nil || s.User == "" || identity.IsLead(s.User) {
 			continue
 		}
 		for _, lead := range h.leads {
@@ -286,7 +280,7 @@ const leadAttempts = 8
 func (l *addressLinks) freeLeadID(ctx context.Context, address string) (string, error) {
 	ids := make([]string, leadAttempts)
 	for i := range ids {
-		ids[i] = leadID(l.base.Base, address, i)
+		ids[i] = identity.LeadID(l.base.Base, address, i)
 	}
 	taken := make([]bool, len(ids))
 	err := l.node.Scalars(ctx, l.systemBase, ids, []schema.AttrID{attrOwner}, func(i int, v []node.Scalar) { taken[i] = v[0].S != "" })

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -115,7 +116,7 @@ func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Se
 	who := Identified{Contacts: make([]string, len(senders)), Reasons: map[int]string{}}
 	if attribute := src.Options[OptionAddress]; attribute != "" {
 		who.addresses = &addressLinks{Writer: w, src: src, base: base, systemBase: systemBase, attribute: attribute, senders: senders}
-		if err := who.addresses.readHolders(ctx, states); err != nil {
+		if err := who.addresses.readHolders(ctx, visitors, states); err != nil {
 			return Identified{}, err
 		}
 	}
@@ -143,7 +144,7 @@ func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Se
 	}
 	for _, id := range who.Contacts {
 		// Another request may link and merge the lead before this one has written to it. The write would then create it again.
-		if isLead(id) {
+		if identity.IsLead(id) {
 			who.Unsure = append(who.Unsure, id)
 		}
 	}
@@ -152,7 +153,7 @@ func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Se
 
 // linkLeads links leads to users, as a login links a visitor, and adds them to the merge candidates of who.
 func (w *Writer) linkLeads(ctx context.Context, src *catalog.Source, links []Sender, who *Identified) error {
-	links = slices.DeleteFunc(links, func(s Sender) bool { return isLead(s.User) })
+	links = slices.DeleteFunc(links, func(s Sender) bool { return identity.IsLead(s.User) })
 	if len(links) == 0 {
 		return nil
 	}
@@ -189,7 +190,7 @@ func (w *Writer) route(ctx context.Context, src *catalog.Source, base *schema.Sc
 			continue
 		}
 		v := stateOf(i)
-		if s.User != "" && isLead(v.owner) && !isLead(s.Visitor) {
+		if s.User != "" && identity.IsLead(v.owner) && !identity.IsLead(s.Visitor) {
 			leadLinks = append(leadLinks, Sender{User: s.User, Visitor: v.owner, Time: s.Time, Earliest: s.Earliest})
 		}
 		if s.User != "" || s.Address == "" || who.addresses == nil {
@@ -269,8 +270,8 @@ func (w *Writer) rereadAliases(ctx context.Context, systemBase *schema.Schema, v
 		if states[i].byAddress && (!a.byAddress || a.owner != states[i].owner) {
 			return nil, errConcurrentLink
 		}
-		// Once a lead is merged, Merged replaces its id in all aliases. So a lead that is still named here is not merged yet.
-		if before := cmp.Or(a.former, a.mergeTarget); a.loggedIn() && isLead(before) && !isLead(visitors[i]) {
+		// The merge of a lead replaces its id in all aliases. So a lead that is still named here is not merged yet.
+		if before := cmp.Or(a.former, a.mergeTarget); a.loggedIn() && identity.IsLead(before) && !identity.IsLead(visitors[i]) {
 			leadLinks = append(leadLinks, Sender{User: a.owner, Visitor: before, Time: a.linked, Earliest: Untimed})
 		}
 	}
@@ -281,18 +282,18 @@ func (w *Writer) rereadAliases(ctx context.Context, systemBase *schema.Schema, v
 // stored: its alias would name the user again, and its merge would bring the contact back.
 func (w *Writer) findErasedLinks(ctx context.Context, base *schema.Schema, senders []Sender, stateOf func(sender int) *visitorState) (map[int]bool, error) {
 	var links []int
-	var users []contactRef
+	var users []identity.Ref
 	for i, s := range senders {
 		// A deletion removes the user's aliases, so a user who still owns the device needs no check.
 		if s.User != "" && s.Visitor != "" && s.User != stateOf(i).owner {
 			links = append(links, i)
-			users = append(users, contactRef{s.User, s.Earliest})
+			users = append(users, identity.Ref{ID: s.User, Earliest: s.Earliest})
 		}
 	}
 	if len(links) == 0 {
 		return nil, nil
 	}
-	erased, err := w.wereErased(ctx, base, users)
+	erased, err := identity.Of(w.node, base).WereErased(ctx, users)
 	erasedLinks := map[int]bool{}
 	for k := range erased {
 		if erased[k] {
@@ -359,7 +360,7 @@ func (v *visitorState) logIn(user string, at int64) {
 	case user != v.owner:
 		v.former = v.owner
 		v.linked = at
-	case isLead(v.former):
+	case identity.IsLead(v.former):
 		// The login confirms a link by an address. The lead of an earlier address is another person, and rereadAliases must not link it.
 		v.former = user
 	}
@@ -443,7 +444,7 @@ func (w *Writer) mergeLinked(ctx context.Context, base, systemBase *schema.Schem
 	for _, leads := range []bool{false, true} {
 		w.mergeConcurrently(ctx, base, visitors, targets, failed, func(i int) bool {
 			id := visitors[i]
-			return isLead(id) == leads && targets[i] != "" && (leads || exist[i] || w.cfg.Merging(base, id))
+			return identity.IsLead(id) == leads && targets[i] != "" && (leads || exist[i] || w.cfg.Merging(base, id))
 		})
 	}
 	return failed, nil
@@ -461,10 +462,6 @@ func (w *Writer) mergeConcurrently(ctx context.Context, base *schema.Schema, vis
 		wg.Go(func() {
 			defer func() { <-slots }()
 			failed[i] = w.cfg.Merge(ctx, base, id, targets[i])
-			// The aliases of a lead's devices still name the lead. Point them at the user.
-			if failed[i] == nil && isLead(id) {
-				failed[i] = w.Merged(ctx, base, id, targets[i])
-			}
 		})
 	}
 	wg.Wait()

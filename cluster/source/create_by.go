@@ -3,12 +3,12 @@ package source
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/finder"
-	"github.com/musterdb/muster/cluster/source/preset"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/change"
@@ -17,12 +17,15 @@ import (
 // Under unmatched = create, an address that nobody has becomes a contact. The contact is made by a part of the same change that stands
 // before the rows, so live segments never see it without them.
 //
-// Its id is the provider's id of the customer if the record has one. So a customer who changes their address in the shop stays one contact.
+// Its id is the provider's id of the customer if the record has one. Of concurrent requests with one address, the first names it.
 
 // stranger is a row whose value of BY no contact has.
 type stranger struct {
 	at      int // its index among the rows
 	address string
+	id      string // that it should get; nameStrangers sets the one that it gets, which is empty if its value is no address
+	time    int64  // of its message, ms
+	erased  bool   // its message is older than the deletion of whoever had the address
 }
 
 // createContacts gives the strangers among some rows their new contacts, and returns the rows that are to be mapped.
@@ -30,35 +33,29 @@ func (m *mapping) createContacts(ctx context.Context, rows []row, strangers []st
 	if len(strangers) == 0 {
 		return rows, nil
 	}
-	ids, err := m.newContactIDs(ctx, rows, strangers)
-	if err != nil {
-		return nil, err
-	}
 	times, err := m.timesOf(ctx, rows, strangers)
 	if err != nil {
 		return nil, err
 	}
-	// A message from before the deletion of whoever had the address would bring the person back under another id.
-	refs := make([]contactRef, len(strangers))
-	for i, s := range strangers {
-		refs[i] = contactRef{addressTombstone(m.sch.Base, finder.Folded(s.address)), cmp.Or(times[i], Untimed)}
+	for i := range strangers {
+		strangers[i].time = cmp.Or(times[i], Untimed)
 	}
-	erased, err := m.wereErased(ctx, m.sch, refs)
-	if err != nil {
+	if err := m.nameStrangers(ctx, strangers); err != nil {
 		return nil, err
 	}
 	dropped := map[int]bool{}
-	for i, s := range strangers {
+	for _, s := range strangers {
 		switch {
-		case erased[i]:
+		case s.erased:
 			m.counts.Erased++
 			dropped[s.at] = true
-		case ids[i] == "":
+		case s.id == "":
 			m.counts.Unmatched++
-			m.reject(rows[s.at], fmt.Sprintf("no contact has the %s of the record, and none can be made of it", phrase.Name(m.src.FindsBy)))
+			m.reject(rows[s.at], m.reasonUnmatched())
 			dropped[s.at] = true
 		default:
-			rows[s.at].contact = m.created.add(ids[i], s.address, times[i])
+			rows[s.at].contact = s.id
+			m.created.add(s, false)
 		}
 	}
 	kept := rows[:0]
@@ -70,46 +67,55 @@ func (m *mapping) createContacts(ctx context.Context, rows []row, strangers []st
 	return kept, nil
 }
 
-// newContactIDs returns the id for each stranger, or "" if its value is no address.
-func (m *mapping) newContactIDs(ctx context.Context, rows []row, strangers []stranger) ([]string, error) {
-	var addresses []string
-	for _, s := range strangers {
-		if address := finder.Folded(s.address); finder.IsAddress(address) {
-			addresses = append(addresses, address)
-		}
+// nameStrangers sets the ids of strangers, unless they were erased.
+func (m *mapping) nameStrangers(ctx context.Context, strangers []stranger) error {
+	if len(strangers) == 0 {
+		return nil
 	}
 	attr, _ := m.sch.Attr(m.src.FindsBy)
 	if attr.Type != textType {
-		return nil, noLongerFits(phrase.Name(attr.Name) + " is no TEXT, so no contact can be made of an address")
+		return noLongerFits(phrase.Name(attr.Name) + " is no TEXT, so no contact can be made of an address")
 	}
-	derived, err := finder.NewIDs(ctx, m.node, m.sch, attr.ID, addresses)
+	// A message from before the deletion of whoever had the address would bring the person back under another id.
+	registry := identity.Of(m.node, m.sch)
+	refs := make([]identity.Ref, len(strangers))
+	for i, s := range strangers {
+		refs[i] = identity.Ref{ID: identity.Address(m.sch.Base, finder.Folded(s.address)).Tombstone(), Earliest: s.time}
+	}
+	erased, err := registry.WereErased(ctx, refs)
 	if err != nil {
-		return nil, err
+		return err
+	}
+	wished := map[string]string{}
+	for i := range strangers {
+		s := &strangers[i]
+		s.erased = erased[i]
+		if !ValidID(s.id) {
+			s.id = ""
+		}
+		if address := finder.Folded(s.address); finder.IsAddress(address) && !s.erased {
+			wished[address] = cmp.Or(wished[address], s.id)
+		}
+	}
+	named, err := finder.NewIDs(ctx, m.node, m.sch, attr.ID, slices.Collect(maps.Keys(wished)))
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(wished, func(_, id string) bool { return id == "" })
+	maps.Copy(named, wished)
+	if err := finder.Claim(ctx, m.node, m.sch, attr.ID, named); err != nil {
+		return err
 	}
 	ids := make([]string, len(strangers))
 	for i, s := range strangers {
-		ids[i] = cmp.Or(m.providersID(rows[s.at]), derived[finder.Folded(s.address)])
+		ids[i] = cmp.Or(named[finder.Folded(s.address)], s.id)
 	}
 	// An id that was merged away stands for the contact that it went into.
-	absent, err := m.absentIDs(ctx, m.sch, slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == "" }))
-	if err != nil {
-		return nil, err
-	}
-	merges, err := m.pastMergesOf(ctx, m.src, absent)
+	ids, err = registry.Current(ctx, ids)
 	for i, id := range ids {
-		ids[i] = cmp.Or(merges[id].into, id)
+		strangers[i].id = id
 	}
-	return ids, err
-}
-
-// providersID returns the id that the provider of a preset has for the contact of a row, or "".
-func (m *mapping) providersID(r row) (id string) {
-	record := m.block.Records[r.record]
-	at, found := memberAt(record, preset.KeyContact)
-	if m.src.Options[optionPreset] == "" || !found || json.Unmarshal(at.of(record), &id) != nil || !ValidID(id) {
-		return ""
-	}
-	return id
+	return err
 }
 
 // timesOf returns when the message of each stranger was made, or 0. One without a time of its own has that of its event.
@@ -133,24 +139,26 @@ func (m *mapping) timesOf(ctx context.Context, rows []row, strangers []stranger)
 
 // newContacts are those that a block makes.
 type newContacts struct {
-	byAddress map[string]int // the index in rows, by the folded address
+	byID      map[string]int // the index in rows
 	rows      []row          // each with its contact, and the latest time of its messages
 	addresses []string       // as they are written
 }
 
-// add notes a contact, and returns its id. That is an earlier row's, if one had the address.
-func (c *newContacts) add(id, address string, at int64) string {
-	if i, ok := c.byAddress[finder.Folded(address)]; ok {
-		c.rows[i].time = max(c.rows[i].time, at)
-		return c.rows[i].contact
+// add notes the contact of a stranger. isGuess says that the address need not be the person's own.
+func (c *newContacts) add(s stranger, isGuess bool) {
+	if s.time == Untimed {
+		s.time = 0
 	}
-	if c.byAddress == nil {
-		c.byAddress = map[string]int{}
+	if i, ok := c.byID[s.id]; ok {
+		c.rows[i].time = max(c.rows[i].time, s.time)
+		return
 	}
-	c.byAddress[finder.Folded(address)] = len(c.rows)
-	c.rows = append(c.rows, row{record: len(c.rows), time: at, contact: id})
-	c.addresses = append(c.addresses, address)
-	return id
+	if c.byID == nil {
+		c.byID = map[string]int{}
+	}
+	c.byID[s.id] = len(c.rows)
+	c.rows = append(c.rows, row{record: len(c.rows), time: s.time, contact: s.id, isGuess: isGuess})
+	c.addresses = append(c.addresses, s.address)
 }
 
 // prependNewContacts puts the part that makes the block's new contacts before all others. One that exists keeps its address.

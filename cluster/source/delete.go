@@ -224,9 +224,6 @@ func (w *Writer) MergeRecords(ctx context.Context, src *catalog.Source, b Block)
 		reason = "the mapping finds no contact in its old key or in its new one"
 	case from != into:
 		err = w.cfg.Merge(ctx, m.sch, from, into)
-		if err == nil {
-			err = w.Merged(ctx, m.sch, from, into)
-		}
 		reason = dataErrorReason(err)
 	}
 	if reason != "" {

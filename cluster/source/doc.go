@@ -14,7 +14,7 @@
 //
 // There are two write paths. [Writer.WriteRows] takes rows whose columns a protocol has already named, and serves tracking.
 // [Writer.WriteRecords] takes JSON records through the source's mapping, which is the column list of a COPY, and serves webhooks and Kafka.
-// A write does this:
+// With a preset it finds the contact once for each message, and corrects orders and charges (preset_write.go). A write does this:
 //
 //  1. Find the contact of each message: by an alias, by an attribute (BY), or by its id, which may since have been merged into another.
 //  2. Evolve the schema: add columns and widen types, within the source's budget of new names.
@@ -33,7 +33,7 @@
 //     places, but not in neither. It is lost only if the quota of parked messages is full, or a shard rejects its row, in which case only
 //     the reason is parked.
 //   - A message that is older than the deletion of a contact does not bring it back: not as a row, not as an alias, and not as a parked
-//     message. The shards enforce this for rows. For the system base this package checks the tombstones itself (erasure.go,
-//     Writer.wereErased). A message without a time looks new, and is stopped only by its id or by a suppression.
+//     message. The shards enforce this for rows. For the system base this package checks the tombstones itself (see
+//     cluster/identity). A message without a time looks new, and is stopped only by its id or by a suppression.
 //   - A write key may be public, so tracking merges only visitors and leads, and never two users.
 package source

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+
+	"github.com/musterdb/muster/cluster/identity"
 )
 
 // Limits of the option each, which makes a row of each element of an array in a record, like UNNEST. Every such row repeats the rest of the
@@ -20,8 +22,10 @@ type row struct {
 	time     int64 // of its message, ms; 0 if that has none
 	position int64 // of its message (change.Position); 0 if that has none, or only its time counts
 	// contact is set if BY has looked it up, or the row was redirected to a merge target.
-	contact    string
-	redirected bool // it is older than the merge of its own contact, and goes to the merge target
+	contact  string
+	merge    *identity.Merge // of its own contact, if the row follows that to the merge target
+	provided *providedRow    // nil without a preset
+	isGuess  bool            // any other write of its attributes wins
 	// Under the option each: the index of the element, and where the array and the element lie in the record. Else they are zero.
 	element      int
 	array, value span

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
@@ -40,7 +41,7 @@ func matchRank(id string) int {
 		return 0
 	case catalog.IsVisitor(id):
 		return 1
-	case isLead(id):
+	case identity.IsLead(id):
 		return 2
 	}
 	return 3
@@ -135,32 +136,50 @@ func (m *mapping) findContacts(ctx context.Context, rows []row) (kept []row, _ e
 	if err != nil {
 		return nil, err
 	}
-	suppressions := m.node.Catalog().Suppressions(m.sch.Base)
-	attribute := phrase.Name(m.src.FindsBy)
 	var strangers []stranger
 	for i, r := range rows {
 		o := outcomes[i]
 		r.contact = o.text
 		switch {
 		case o.several:
-			m.reject(r, fmt.Sprintf("several contacts have the %s of the record; MERGE CONTACT joins them", attribute))
+			m.reject(r, m.reasonSeveral())
 		case o.text != "" || o.lookupValue == "":
 			kept = append(kept, r)
-		case suppressions.Has(m.src.FindsBy, []byte(finder.Folded(o.lookupValue))):
+		case m.isSuppressed(o.lookupValue):
 			// This comes before unmatched = park, which would store the address of an erased person.
 			m.counts.Suppressed++
 		case m.src.Options[optionUnmatched] == unmatchedCreate:
-			strangers = append(strangers, stranger{len(kept), strings.TrimSpace(o.lookupValue)})
+			strangers = append(strangers, stranger{at: len(kept), address: strings.TrimSpace(o.lookupValue)})
 			kept = append(kept, r)
 		case m.src.Options[optionUnmatched] == unmatchedPark:
 			m.counts.Unmatched++
-			m.reject(r, fmt.Sprintf("no contact has the %s of the record", attribute))
+			m.reject(r, m.reasonUnmatched())
 		default:
 			m.counts.Unmatched++
 			m.unmatched = append(m.unmatched, r)
 		}
 	}
 	return m.createContacts(ctx, kept, strangers)
+}
+
+func (m *mapping) isSuppressed(value string) bool {
+	return value != "" && m.node.Catalog().Suppressions(m.sch.Base).Has(m.src.FindsBy, []byte(finder.Folded(value)))
+}
+
+func (m *mapping) reasonSeveral() string {
+	return fmt.Sprintf("several contacts have the %s of the record; MERGE CONTACT joins them", phrase.Name(m.src.FindsBy))
+}
+
+// reasonUnmatched is empty if such records are dropped.
+func (m *mapping) reasonUnmatched() string {
+	reason := fmt.Sprintf("no contact has the %s of the record", phrase.Name(m.src.FindsBy))
+	switch m.src.Options[optionUnmatched] {
+	case unmatchedPark:
+		return reason
+	case unmatchedCreate:
+		return reason + ", and none can be made of it"
+	}
+	return ""
 }
 
 // foundContacts lists the rows whose contact was looked up or redirected, each with that contact, for cutsDigest.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/systembase"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -70,7 +71,7 @@ func (m *mapping) storedObjects(ctx context.Context, ev *schema.EventType, ids [
 		for i, id := range page {
 			values[i] = textValue(id)
 		}
-		rows, err := m.query(ctx, m.sch, "SELECT contact, id FROM "+lex.Quote(ev.Name, '"')+" WHERE id IN "+placeholders(0, len(page)), values...)
+		rows, err := m.queryBase(ctx, m.sch, "SELECT contact, id FROM "+lex.Quote(ev.Name, '"')+" WHERE id IN "+systembase.Placeholders(0, len(page)), values...)
 		if err != nil {
 			return nil, err
 		}

@@ -50,6 +50,7 @@ const (
 	optionOnKeyChange = "on_key_change"
 	optionPreset      = "preset"
 	optionContactKey  = "contact_key"
+	optionChannel     = "channel"
 	optionSignature   = "signature"
 	optionSecret      = "secret"
 
@@ -83,7 +84,7 @@ var secretOptions = []string{optionPassword, optionSecret, broker.OptionRegistry
 // optionsOf has the names of the options of each kind.
 var optionsOf = map[catalog.SourceKind][]string{
 	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties, optionParked, optionOrder, OptionAddress, optionIDs},
-	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate, optionPreset, optionContactKey, optionSignature, optionSecret}),
+	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate, optionPreset, optionContactKey, optionChannel, optionSignature, optionSecret}),
 	catalog.Kafka:    slices.Concat(recordOptions, []string{OptionBegin, OptionPaused, optionOnDelete, optionOnKeyChange}, ast.BrokerOptions, registryOptions),
 }
 
@@ -128,7 +129,7 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 	if err != nil || stmt.Into == nil {
 		return d, cmp.Or(err, checkAddress(d, sch))
 	}
-	if err := checkProvider(stmt, d); err != nil {
+	if err := cmp.Or(checkProvider(stmt, d), checkChannel(stmt, d, sch)); err != nil {
 		return nil, err
 	}
 	spec, err := newSpec(stmt, d)

@@ -58,14 +58,16 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 			// A tombstone wins a tie. But in a topic, a row that follows a deletion must count even if both have the same time.
 			messages.Earliest[i]++
 		}
-		// Attributes that were redirected to a merge target must not overwrite the target's own.
-		if _, isContacts := p.Part.(*change.Upsert); isContacts && r.redirected {
+		if r.isGuess {
 			messages.Times[i] = oldestWriteTime
 		}
 	}
 	messages.IDs = m.recordIDs(p)
 	messages.Positions = positionsOf(p.rows)
 	messages.Resent = messages.Positions != nil && m.block.Resending != nil
+	if _, isContacts := p.Part.(*change.Upsert); isContacts && m.spec.provider != nil && m.node.NeedVersion(catalog.VersionOfIdentity) == nil {
+		messages.Positions = m.authorships(messages.Times)
+	}
 	// A write time for each object costs memory, so it is kept only with the option time or a preset. A topic delivers objects in order
 	// anyway.
 	if _, isObjects := p.Part.(*change.Objects); isObjects && m.spec.time == nil && m.spec.provider == nil {
@@ -74,10 +76,21 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 	return messages
 }
 
-// positionsOf returns the positions of some rows, or nil if none has one. A redirected row loses its own, as it does its time.
+// authorships marks messages as those of the preset's provider, whose null says only that it knows no value.
+func (m *mapping) authorships(times []int64) []int64 {
+	author := xxh3.HashString(m.src.Options[optionPreset])
+	now := m.Now()
+	positions := make([]int64, len(times))
+	for i, time := range times {
+		positions[i] = change.Authorship(author, min(time, now))
+	}
+	return positions
+}
+
+// positionsOf returns the positions of some rows, or nil if none has one. A redirected row loses its own, which is that of another key.
 func positionsOf(rows []row) (positions []int64) {
 	for i, r := range rows {
-		if r.position == 0 || r.redirected {
+		if r.position == 0 || r.merge != nil {
 			continue
 		}
 		if positions == nil {
@@ -139,38 +152,4 @@ func (w *Writer) keepOrderOfAll(ctx context.Context, sch *schema.Schema) error {
 		}
 	}
 	return nil
-}
-
-// contactRef is a reference to a contact in a message, with the time that a tombstone is compared with.
-type contactRef struct {
-	contact  string
-	earliest int64 // as change.Messages.Earliest; 0 if it is not known
-}
-
-// wereErased says for each reference whether its contact is suppressed, or was deleted after the message was made. Shards do this check for
-// rows. It must be done here for whatever goes into the system base.
-func (w *Writer) wereErased(ctx context.Context, sch *schema.Schema, refs []contactRef) ([]bool, error) {
-	ids := make([]string, len(refs))
-	for i, c := range refs {
-		ids[i] = c.contact
-	}
-	deletions, err := w.node.Deletions(ctx, sch, slices.DeleteFunc(ids, func(id string) bool { return !ValidID(id) }))
-	if err != nil {
-		return nil, err
-	}
-	suppressions := w.node.Catalog().Suppressions(sch.Base)
-	erased := make([]bool, len(refs))
-	for i, c := range refs {
-		deletion, deleted := deletions[c.contact]
-		switch {
-		case suppressions.Has("id", []byte(c.contact)):
-			erased[i] = true
-		case c.earliest == 0:
-			// The time is unknown, so the message is taken to be old, unless the contact has been created again.
-			erased[i] = deleted && !deletion.Returned
-		default:
-			erased[i] = deleted && c.earliest <= deletion.At
-		}
-	}
-	return erased, nil
 }

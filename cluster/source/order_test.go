@@ -49,12 +49,19 @@ func TestNothingOldBringsADeletedContactBack(t *testing.T) {
 	f.want("SHOW PARKED OF SOURCE s")
 }
 
-func TestALateRecordFollowsAMergeAndOverwritesNothing(t *testing.T) {
+func TestALateValueFollowsAMergeIfItIsTheNewest(t *testing.T) {
 	f := start(t, intoContacts)
-	f.write(early, `{"id":"old"}`, `{"id":"new","n":1}`)
+	f.write(early, `{"id":"new","n":1,"m":1}`)
+	f.write(late+1, `{"id":"old","n":3}`)
 	f.ask("MERGE CONTACT 'old' INTO 'new'")
-	f.write(late, `{"id":"old","n":2,"m":2}`)
-	f.want("SELECT id, n, m FROM contacts", "new 1 2")
+	f.write(late, `{"id":"old","n":2,"m":2}`) // the old contact had a newer n, which lost in the merge
+	f.want("SELECT id, n FROM contacts", "new 1")
+
+	f.ask("MERGE CONTACT 'new' INTO 'newest'")
+	f.write(late+1, `{"id":"old","n":3}`)
+	f.want("SELECT id, n, m FROM contacts", "newest 1 2")
+	f.write(late+2, `{"id":"old","n":4}`)
+	f.want("SELECT id, n FROM contacts", "newest 4")
 }
 
 func TestAResentRecordDoesNotUndoItsSuccessor(t *testing.T) {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/systembase"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
@@ -32,6 +34,7 @@ type Parked struct {
 	// not parked.
 	Earliest int64
 
+	awaits    bool   // its reason names another record that it waits for
 	rowID     uint64 // the deduplication id of one of its rows, which a tombstone may remember; 0 if there is none
 	position  int64  // as row.position
 	hasTraits bool   // it is also written as a row of attributes, which the shard counts if it is suppressed
@@ -118,12 +121,12 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 
 // dropErased removes the messages that would bring back data of an erased contact.
 func (w *Writer) dropErased(ctx context.Context, base *schema.Schema, parked []Parked) (kept []Parked, _ error) {
-	refs := make([]contactRef, len(parked))
+	refs := make([]identity.Ref, len(parked))
 	var identified []node.Message
 	for i, p := range parked {
-		refs[i] = contactRef{p.Contact, p.Earliest}
+		refs[i] = identity.Ref{ID: p.Contact, Earliest: p.Earliest}
 		if p.position != 0 {
-			refs[i].earliest = Untimed // its time is compared together with its position
+			refs[i].Earliest = Untimed // its time is compared together with its position
 		}
 		if p.rowID != 0 || p.position != 0 && ValidID(p.Contact) {
 			identified = append(identified, p.row())
@@ -135,7 +138,7 @@ func (w *Writer) dropErased(ctx context.Context, base *schema.Schema, parked []P
 		return nil, err
 	}
 	// Then by its time.
-	erased, err := w.wereErased(ctx, base, refs)
+	erased, err := identity.Of(w.node, base).WereErased(ctx, refs)
 	for i := range erased {
 		if !erased[i] && !repeated[parked[i].row()] {
 			kept = append(kept, parked[i])
@@ -180,7 +183,7 @@ func (w *Writer) dropAlreadyParked(ctx context.Context, src *catalog.Source, sys
 			values[i] = textValue(keys[i].contact)
 			values[len(page)+i] = schema.Value{Kind: schema.KindKey, I: int64(keys[i].id)}
 		}
-		text := "SELECT contact, event_id FROM parked WHERE contact IN " + placeholders(0, len(page)) + " AND event_id IN " + placeholders(len(page), len(page))
+		text := "SELECT contact, event_id FROM parked WHERE contact IN " + systembase.Placeholders(0, len(page)) + " AND event_id IN " + systembase.Placeholders(len(page), len(page))
 		rows, err := w.query(ctx, systemBase, text, values...)
 		if err != nil {
 			return nil, err
@@ -252,7 +255,7 @@ func (w *Writer) ShowParked(ctx context.Context, src *catalog.Source, each func(
 		return err
 	}
 	const text = "SELECT time, contact, reason, message FROM parked WHERE source = $1 ORDER BY time DESC"
-	return w.queryEach(ctx, systemBase, text, []schema.Value{intValue(src.ID)}, func(r []schema.Value) error {
+	return systembase.QueryEach(ctx, w.node, systemBase, text, []schema.Value{intValue(src.ID)}, func(r []schema.Value) error {
 		return each(Parked{At: r[0].I, Contact: strings.TrimPrefix(r[1].S, noContact), Reason: r[2].S, Message: r[3].S})
 	})
 }
@@ -286,7 +289,7 @@ func (w *Writer) dropParked(ctx context.Context, src *catalog.Source, systemBase
 	if err != nil {
 		return 0, err
 	}
-	q, err := write.DeleteEvents(stmt.(*ast.DeleteEvents), systemBase, w.systemBindOptions(systemBase, values...))
+	q, err := write.DeleteEvents(stmt.(*ast.DeleteEvents), systemBase, systembase.BindOptions(w.node, systemBase, values...))
 	if err != nil {
 		return 0, err
 	}

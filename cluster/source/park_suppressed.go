@@ -41,7 +41,7 @@ func (w *Writer) dropSuppressed(ctx context.Context, src *catalog.Source, base *
 	}
 	withValue := make([]bool, len(parked))
 	for _, attr := range base.Attrs {
-		if attr.ID == schema.AttrIDOf || attr.Type.Kind != schema.KindText || !suppressions.Covers(attr.Name) {
+		if attr.ID == schema.AttrIDOf || !suppressions.Covers(attr.Name) {
 			continue
 		}
 		// Collect each suppressed value in each message, as three parallel slices.

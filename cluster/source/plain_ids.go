@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/engine/tabular"
 )
 
@@ -26,12 +27,12 @@ func (w *Writer) MendUsers(ctx context.Context, src *catalog.Source, senders []S
 	// These three are parallel, and empty for nearly every batch.
 	var places []int
 	var written []string
-	var refs []contactRef
+	var refs []identity.Ref
 	for i, s := range senders {
 		if plainUser(s.User) != s.User {
 			places = append(places, i)
 			written = append(written, s.User)
-			refs = append(refs, contactRef{contact: s.User, earliest: s.Earliest})
+			refs = append(refs, identity.Ref{ID: s.User, Earliest: s.Earliest})
 		}
 	}
 	if len(places) == 0 {
@@ -46,7 +47,7 @@ func (w *Writer) MendUsers(ctx context.Context, src *catalog.Source, senders []S
 	if err != nil {
 		return false, err
 	}
-	erased, err := w.wereErased(ctx, base, refs)
+	erased, err := identity.Of(w.node, base).WereErased(ctx, refs)
 	if err != nil {
 		return false, err
 	}
@@ -65,7 +66,7 @@ func plainUser(written string) string {
 		return written
 	}
 	plain, _, err := tabular.PlainID([]byte(written))
-	if id := string(plain); err == nil && id != "" && !catalog.IsVisitor(id) && !isLead(id) {
+	if id := string(plain); err == nil && id != "" && !catalog.IsVisitor(id) && !identity.IsLead(id) {
 		return id
 	}
 	return written

@@ -2,8 +2,8 @@ package source
 
 import (
 	"context"
-	"errors"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/source/preset"
@@ -18,22 +18,25 @@ import (
 
 // A preset (package preset) translates the webhooks of one provider, such as Stripe, into flat records for several targets. This file
 // generates a mapping for each target, which assigns the keys of those records to columns of the same names. The source's own mapping
-// overrides assignments of the first target. Its expression for the contact applies to all targets.
+// overrides assignments of the first target. The contacts are found before, once for each message (preset_contact.go).
 
 // provider is a preset with the mappings that were generated for it.
 type provider struct {
 	*preset.Preset
 	options preset.Options
-	specs   []*Spec // by target
-	// byID are the specs without their BY, for the rows that go by their contact's id. It is nil unless BY looks up the e-mail address.
-	byID []*Spec
+	names   []string // by target
+	specs   []*Spec  // by target
+
+	contactKeys []string // that the source's expression for the contact reads
+	hasFallback bool     // that expression provides for missing keys itself, as coalesce(contact, 'guest') does
 }
 
 // applyPreset generates the mappings of a preset from a spec that has only the source's own.
 func (s *Spec) applyPreset(p *preset.Preset, contactKey string) {
 	own, contact := s.stmt, s.contact()
 	s.dialect.Decimal = '.'
-	s.provider = &provider{Preset: p, options: preset.Options{ContactKey: contactKey, ByEmail: slices.Contains(keysIn(contact), preset.KeyEmail)}}
+	s.provider = &provider{Preset: p, contactKeys: keysIn(contact), hasFallback: isFallback(contact)}
+	s.provider.options = preset.Options{ContactKey: contactKey, ByEmail: slices.Contains(keysIn(contact), preset.KeyEmail)}
 	for i, target := range p.Targets {
 		stmt := &ast.CopyFrom{Target: ast.Ident{Name: target.NameBeside(own.Target.Name)}, By: own.By}
 		if i == 0 {
@@ -48,19 +51,48 @@ func (s *Spec) applyPreset(p *preset.Preset, contactKey string) {
 		for _, name := range keysOfTarget(&target) {
 			assign(name, new(nameOf(name)))
 		}
+		s.provider.names = append(s.provider.names, stmt.Target.Name)
 		s.provider.specs = append(s.provider.specs, &Spec{stmt: stmt, where: s.where, dialect: s.dialect})
 	}
 	s.stmt = s.provider.specs[0].stmt
-	if own.By != nil && s.provider.options.ByEmail {
-		for _, spec := range s.provider.specs {
-			stmt := &ast.CopyFrom{Target: spec.stmt.Target, Map: slices.Clone(spec.stmt.Map)}
-			stmt.Map[stmt.ContactAt()].X = new(nameOf(preset.KeyContact))
-			s.provider.byID = append(s.provider.byID, &Spec{stmt: stmt, where: s.where, dialect: s.dialect})
-		}
-	}
 	for _, header := range p.Headers {
 		s.origin = append(s.origin, originHeaders+header)
 	}
+}
+
+// isFallback is hasFallback for an expression that is not bound.
+func isFallback(x ast.Expr) bool {
+	switch x := x.(type) {
+	case *ast.Case:
+		return true
+	case *ast.Call:
+		return strings.EqualFold(x.Fn.Name, "coalesce")
+	}
+	return false
+}
+
+// specOf returns the mapping for the rows of a target. Its contact is a placeholder.
+func (p *provider) specOf(target int, sch *schema.Schema, mayAdd bool) *Spec {
+	whole := p.specs[target]
+	stmt := &ast.CopyFrom{Target: whole.stmt.Target, Map: slices.Clone(whole.stmt.Map)}
+	stmt.Map[stmt.ContactAt()].X = textLiteral("any")
+	for _, f := range p.Targets[target].Fields {
+		if !takesField(sch, p.names[target], f, mayAdd) {
+			stmt.Map = slices.DeleteFunc(stmt.Map, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == f.Name })
+		}
+	}
+	return &Spec{stmt: stmt, dialect: whole.dialect}
+}
+
+// takesField is false for an optional field that a target cannot get, or has with another meaning.
+func takesField(sch *schema.Schema, target string, f preset.Field, mayAdd bool) bool {
+	if ev, exists := sch.Event(target); exists && f.Optional {
+		if prop, has := ev.Prop(f.Name); has {
+			return prop.Type == f.Type
+		}
+		return mayAdd && sch.Options.Mode != schema.Strict
+	}
+	return true
 }
 
 // keysOfTarget returns the keys of a target's records, except those that name the contact.
@@ -124,13 +156,16 @@ func checkListOfPreset(stmt *ast.CreateSource, p *preset.Preset) error {
 		return diag.New(diag.Invalid, list.Target.At, "the target of a preset is an event type").WithHint("write INTO mail, INTO purchase or another name")
 	}
 	known := []string{preset.KeyContact, preset.KeyEmail}
+	filtersRows := slices.ContainsFunc(keysIn(stmt.Where), func(key string) bool { return key != preset.KeyTest })
+	keys := keysOf(list)
 	if len(p.Targets) == 1 {
+		keys = append(keys, keysIn(stmt.Where)...)
 		known = append(known, keysOfTarget(&p.Targets[0])...)
-	} else if stmt.Where != nil || len(list.Map) > 1 || len(list.Map) == 1 && list.ContactAt() < 0 {
-		return diag.New(diag.Invalid, list.Target.At, "this preset writes into several targets, so it has no WHERE, and its list has only the contact").
-			WithHint("leave them out, or write a source without a preset")
+	} else if filtersRows || len(list.Map) > 1 || len(list.Map) == 1 && list.ContactAt() < 0 {
+		return diag.New(diag.Invalid, list.Target.At, "this preset writes into several targets, so it has no WHERE except on test, and its list has only the contact").
+			WithHint("write WHERE test = FALSE, or a source without a preset")
 	}
-	for _, key := range slices.Concat(keysOf(list), keysIn(stmt.Where)) {
+	for _, key := range keys {
 		if !slices.Contains(known, key) {
 			return diag.New(diag.Name, list.Target.At, "the records of this preset have no key %s", phrase.Name(key)).WithHint("they have %s", phrase.List(known))
 		}
@@ -141,6 +176,12 @@ func checkListOfPreset(stmt *ast.CreateSource, p *preset.Preset) error {
 func presetWritesAttributes(d *catalog.SourceDefinition) bool {
 	p := preset.Named(d.Options[optionPreset])
 	return p != nil && slices.ContainsFunc(p.Targets, func(t preset.Target) bool { return t.Kind == preset.Contacts })
+}
+
+// TakesForms says whether the provider of a source posts forms.
+func TakesForms(src *catalog.Source) bool {
+	p := preset.Named(src.Options[optionPreset])
+	return p != nil && p.PostsForms
 }
 
 // SignatureOf returns how the requests to a source must be signed, or nil.
@@ -173,7 +214,7 @@ func (p *provider) withTargets(sch *schema.Schema) (_ *schema.Schema, err error)
 		var fields []write.Field
 		for _, f := range target.Fields {
 			// Skip a column that the source's own mapping computes, since its value may have another type.
-			if key, direct := spec.assigned(f.Name).(*ast.Name); direct && ast.Dotted(key.Parts) == f.Name {
+			if key, direct := spec.assigned(f.Name).(*ast.Name); direct && ast.Dotted(key.Parts) == f.Name && takesField(sch, name, f, true) {
 				fields = append(fields, write.Field{Name: f.Name, Type: f.Type})
 			}
 		}
@@ -192,9 +233,12 @@ func (p *provider) withTargets(sch *schema.Schema) (_ *schema.Schema, err error)
 // check fails if the generated mappings would not fit the base once the targets are created.
 func (p *provider) check(sch *schema.Schema, opt bind.Options) error {
 	sch, err := p.withTargets(sch)
-	for i := 0; err == nil && i < len(p.specs); i++ {
+	if err == nil {
+		err = p.specs[0].check(sch, opt) // with the source's contact and WHERE
+	}
+	for i := 1; err == nil && i < len(p.specs); i++ {
 		if !p.leavesOut(i, sch) {
-			err = p.specs[i].check(sch, opt)
+			err = p.specOf(i, sch, true).check(sch, opt)
 		}
 	}
 	return err
@@ -222,8 +266,12 @@ func (w *Writer) prepareTargets(ctx context.Context, stmt *ast.CreateSource, d *
 	if err != nil {
 		return "", err
 	}
+	tooOld := w.node.NeedVersion(catalog.VersionOfIdentity)
+	if stmt.Where != nil && spec.provider.HasCustomers() && tooOld != nil {
+		return "", tooOld
+	}
 	sch, err = w.node.ChangeSchema(ctx, sch.Name, spec.provider.withTargets)
-	if err != nil {
+	if err != nil || spec.provider.HasCustomers() && tooOld == nil { // package entity finds repetitions in any type
 		return "", err
 	}
 	for _, name := range append([]string{d.Target}, d.Others...) {
@@ -232,62 +280,4 @@ func (w *Writer) prepareTargets(ctx context.Context, stmt *ast.CreateSource, d *
 		}
 	}
 	return "", nil
-}
-
-// mapPresetBlock is mapBlock for a source with a preset. The parts of all targets end up in m.parts, and are written as one change.
-func (m *mapping) mapPresetBlock(ctx context.Context) error {
-	p := m.spec.provider
-	// Translate each record, and sort the resulting rows into one block for each mapping. Those of byID come last.
-	specs := slices.Concat(p.specs, p.byID)
-	creates := m.src.Options[optionUnmatched] == unmatchedCreate
-	blocks := make([]Block, len(specs))
-	for i, record := range m.block.Records {
-		sent := m.block.asSent(i)
-		rows, err := p.Translate(record, p.options)
-		rows = slices.DeleteFunc(rows, func(r preset.Row) bool {
-			return p.Targets[r.Target].Optional && !slices.Contains(m.src.Others, p.specs[r.Target].stmt.Target.Name)
-		})
-		if err != nil {
-			parked := Parked{Reason: err.Error(), Message: string(sent)}
-			if refusal, ok := errors.AsType[*preset.Refusal](err); ok {
-				parked.Contact = refusal.Contact
-			}
-			m.parked = append(m.parked, parked)
-		} else if len(rows) == 0 {
-			m.counts.Skipped++
-		}
-		for _, r := range rows {
-			b := &blocks[r.Target]
-			if p.byID != nil && (r.HasSendersID || creates && r.HasNoEmail) {
-				b = &blocks[len(p.specs)+r.Target]
-			}
-			b.Records = append(b.Records, r.JSON)
-			b.Sent = append(b.Sent, sent)
-			b.Times = append(b.Times, r.Time)
-		}
-	}
-	// Map each block with its own mapping.
-	for i := range blocks {
-		if len(blocks[i].Records) == 0 {
-			continue
-		}
-		blocks[i].Clock = m.block.Clock
-		// Continue on a copy of m, not on a new mapping, so that a schema change for this target marks the parts of earlier targets as
-		// stale.
-		target := *m
-		target.spec = specs[i]
-		target.block = &blocks[i]
-		target.rejected = nil
-		target.checked = false
-		err := target.mapRows(ctx)
-		// Copy back even after an error: m.release must close the readers that were opened.
-		target.spec = m.spec
-		target.block = m.block
-		target.rejected = nil
-		*m = target
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

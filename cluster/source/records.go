@@ -11,6 +11,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/ingest"
@@ -59,25 +60,30 @@ func (b *Block) asSent(record int) []byte {
 // WriteRecords applies the source's mapping to records, as COPY would, and writes the rows. Records that do not fit are parked. All are
 // durable when it returns nil. After an error some may be stored or parked.
 func (w *Writer) WriteRecords(ctx context.Context, src *catalog.Source, b Block) error {
+	m, err := w.writeBlock(ctx, src, &b)
+	if err == nil {
+		err = w.resendAwaiting(ctx, src, m.awaited)
+	}
+	if err == nil {
+		m.reportCounts()
+	}
+	return err
+}
+
+// writeBlock returns the mapping with which it has written a block.
+func (w *Writer) writeBlock(ctx context.Context, src *catalog.Source, b *Block) (*mapping, error) {
 	for {
-		m, err := w.newMapping(src, &b)
+		m, err := w.newMapping(src, b)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		// Mapping may change the schema, which makes the parts built before stale. No row is written until the whole block is mapped,
 		// so it is safe to start again under the new schema.
-		err = m.mapBlock(ctx)
-		if err == nil && !m.stale {
-			err = m.write(ctx)
-		}
+		err = m.mapAndWrite(ctx)
 		// The parts point into the readers' buffers, so those are released only after the write.
 		m.release()
-		if err != nil {
-			return err
-		}
-		if !m.stale {
-			m.reportCounts()
-			return nil
+		if err != nil || !m.stale {
+			return m, err
 		}
 	}
 }
@@ -99,6 +105,9 @@ type mapping struct {
 	parked    []Parked
 	counts    Counts   // reported to the meter once the block is written, so that a retry does not count twice
 	releases  []func() // close the readers whose memory the parts use
+
+	corrections []change.Part // of orders and charges; they are written after parts, as they are
+	awaited     []string      // the reasons of the parked records that may now be stored
 }
 
 // mappedPart is a part of a change with the origin of its rows: row i of the part was made from rows[i].
@@ -145,6 +154,10 @@ func (m *mapping) reportCounts() {
 // write stores the mapped parts, and parks the rejected rows.
 func (m *mapping) write(ctx context.Context) error {
 	m.prependNewContacts()
+	needsContacts, err := m.requireContacts(ctx)
+	if err != nil {
+		return err
+	}
 	// Redirect first: the following steps depend on the final contact of each row.
 	if err := m.followMerges(ctx); err != nil {
 		return err
@@ -153,8 +166,10 @@ func (m *mapping) write(ctx context.Context) error {
 	for _, p := range m.parts {
 		m.keepTimes(p)
 		m.attachMessageInfo(m.src, p.Part, m.messagesOf(p))
+		keepMergedValues(m.sch, p.Part, func(i int) *identity.Merge { return p.rows[i].merge })
 		parts = append(parts, p.Part)
 	}
+	parts = append(parts, m.corrections...)
 	moved, err := m.leaveFormerOwners(ctx)
 	if err != nil {
 		return err
@@ -173,7 +188,9 @@ func (m *mapping) write(ctx context.Context) error {
 			return err
 		}
 	}
-	return m.deliver(ctx, m.src, delivery{m.sch, parts, m.parked, m.block.As, m.block.Resending})
+	return m.deliver(ctx, m.src, delivery{
+		sch: m.sch, parts: parts, parked: m.parked, batch: m.block.As, resending: m.block.Resending, needsContacts: needsContacts,
+	})
 }
 
 // cutsDigest computes the argument of Block.Ready. Raft groups deduplicate a retry command by command, which is correct only if each
@@ -230,16 +247,19 @@ func (m *mapping) wholeRows() []row {
 	return rows
 }
 
-// mapBlock fills m.parts and m.parked. It may change the schema, but writes no rows.
-func (m *mapping) mapBlock(ctx context.Context) error {
+// mapAndWrite writes the block, unless mapping it has made m stale.
+func (m *mapping) mapAndWrite(ctx context.Context) error {
 	// A parked message needs its contact, or an erasure would not find it.
 	if err := m.findParkedContacts(ctx, m.parked); err != nil {
 		return err
 	}
 	if m.spec.provider != nil {
-		return m.mapPresetBlock(ctx)
+		return m.writePreset(ctx)
 	}
-	return m.mapRows(ctx)
+	if err := m.mapRows(ctx); err != nil || m.stale {
+		return err
+	}
+	return m.write(ctx)
 }
 
 // mapRows applies the mapping m.spec to the block.
@@ -515,7 +535,7 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 	return nil
 }
 
-// sameMessage says whether two rows come from the same received message. A preset makes several rows of one, which is parked once.
+// sameMessage says whether two rows come from the same received message. The option each makes several rows of one, which is parked once.
 func (m *mapping) sameMessage(a, b row) bool {
 	return m.block.Sent != nil && &m.block.Sent[a.record][0] == &m.block.Sent[b.record][0]
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/incremental/transition"
@@ -26,6 +27,7 @@ type Request struct {
 	step            *node.Step
 	holds           bool     // transitions are being held back
 	mergeCandidates []string // visitors that may have to be merged
+	unmerged        []string // those among them that are linked, and may exist
 	began           int64    // ms
 	// addresses belongs to the batch that was identified last. It is nil without the option address.
 	addresses *addressLinks
@@ -63,9 +65,10 @@ func (r *Request) Identify(ctx context.Context, senders []Sender) (Identified, e
 		return who, err
 	}
 	for i, visitor := range who.linked {
-		if exist[i] || isLead(visitor) { // a lead may be created by this very request
+		if exist[i] || identity.IsLead(visitor) { // a lead may be created by this very request
 			r.Hold()
 			r.mergeCandidates = append(r.mergeCandidates, visitor) // the request that linked it may have failed before its merge
+			r.unmerged = append(r.unmerged, visitor)
 		}
 	}
 	return who, nil
@@ -73,6 +76,7 @@ func (r *Request) Identify(ctx context.Context, senders []Sender) (Identified, e
 
 // WriteRows is Writer.WriteRows for the batch that a request has identified last.
 func (r *Request) WriteRows(ctx context.Context, m Messages) error {
+	m.unmerged = r.unmerged
 	err := r.w.WriteRows(r.step.Context(ctx), r.src, m)
 	if err != nil || r.addresses == nil {
 		return err

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/systembase"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -31,6 +33,7 @@ type Resending struct {
 	positionOf map[string]int64 // the position of a record of a topic
 	// contactOf has the contact with which each text was parked.
 	contactOf map[string]string
+	parkedAs  map[parkedKey]bool
 }
 
 // Resender decodes parked messages in the protocol of their source, and writes them. It must pass the Resending on to the write.
@@ -49,7 +52,12 @@ type parkedMessage struct {
 
 // Resend writes the parked messages of a source again, the oldest first, and removes those that now fit. Each is removed only after it is
 // stored, so an interrupted call loses none.
-func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender) (done Resent, _ error) {
+func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender) (Resent, error) {
+	return w.resendWhere(ctx, src, send, "TRUE", nil)
+}
+
+// resendWhere is Resend for the messages that match a condition, whose parameters begin with $2.
+func (w *Writer) resendWhere(ctx context.Context, src *catalog.Source, send Resender, where string, values []schema.Value) (done Resent, _ error) {
 	base, systemBase, err := w.schemasOf(src)
 	if err != nil {
 		return done, err
@@ -63,8 +71,8 @@ func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender)
 			WithHint("write the rows to the topic again, or DROP PARKED and RESUME SOURCE … FROM START")
 	}
 	var page []parkedMessage
-	const text = "SELECT contact, event_id, message, reason, time FROM parked WHERE source = $1 ORDER BY time"
-	err = w.queryEach(ctx, systemBase, text, []schema.Value{intValue(src.ID)}, func(r []schema.Value) error {
+	text := "SELECT contact, event_id, message, reason, time FROM parked WHERE source = $1 AND " + where + " ORDER BY time"
+	err = systembase.QueryEach(ctx, w.node, systemBase, text, append([]schema.Value{intValue(src.ID)}, values...), func(r []schema.Value) error {
 		m := parkedMessage{key: parkedKey{r[0].S, uint64(r[1].I)}, text: r[2].S, madeAt: r[4].I}
 		if src.Kind == catalog.Kafka {
 			m.madeAt = timeOfRow(r[3].S)
@@ -93,7 +101,9 @@ func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender)
 func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, send Resender, page []parkedMessage, done *Resent) error {
 	texts := make([]string, len(page))
 	as := &Resending{failed: map[string]bool{}, madeAt: map[string]int64{}, positionOf: map[string]int64{}, contactOf: map[string]string{}}
+	as.parkedAs = map[parkedKey]bool{}
 	for i, m := range page {
+		as.parkedAs[m.key] = true
 		texts[i] = m.text
 		as.madeAt[m.text] = m.madeAt
 		as.positionOf[m.text] = max(as.positionOf[m.text], m.position)
@@ -147,7 +157,7 @@ func (w *Writer) FollowParked(ctx context.Context, src *catalog.Source, as *Rese
 	// Visitors and leads may have been merged since. Merged users are left to FollowMerges.
 	targets := slices.Clone(contacts)
 	err = w.node.Scalars(ctx, systemBase, contacts, []schema.AttrID{attrMergeTarget}, func(k int, v []node.Scalar) {
-		if v[0].S != "" && (catalog.IsVisitor(contacts[k]) || isLead(contacts[k])) {
+		if v[0].S != "" && (catalog.IsVisitor(contacts[k]) || identity.IsLead(contacts[k])) {
 			targets[k] = v[0].S
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
@@ -28,6 +29,7 @@ import (
 // stored, whereas a mapped record is stored whole or not at all.
 type Row struct {
 	Contact  string
+	Origin   string // the visitor of an anonymous message, if a link sends it to another contact
 	Target   string // the event type, or bind.ContactsTable
 	Time     int64  // of its message, ms; from 1970 to its arrival
 	Earliest int64  // the earliest time at which the message can have been made, given a wrong clock, ms; or Untimed
@@ -37,6 +39,8 @@ type Row struct {
 	Element int
 	Cells   []Cell // if two have the same name, the later wins
 	Message int    // the index of its message
+
+	merge *identity.Merge // of its user, if the row follows that to the merge target
 }
 
 // Messages is a batch of decoded messages from a source without a mapping. A message is identified by its index in the batch.
@@ -47,6 +51,8 @@ type Messages struct {
 	Parked func(message int) Parked
 	// Resending is nil unless parked messages are sent again. Their events then replace those that were stored with a value missing.
 	Resending *Resending
+
+	unmerged []string // linked visitors and leads that may still have their events
 }
 
 // WriteRows stores rows, and parks the messages that did not fit. Both are durable when it returns nil. After an error some may be stored,
@@ -86,6 +92,9 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 	}
 	// Event ids may come from a property, so they need the resolved columns, and the parts need the ids.
 	p.identifyEvents(m.Rows)
+	if err := p.dropRepeatsOfUnmerged(ctx, m.unmerged); err != nil {
+		return err
+	}
 	for _, t := range p.tables {
 		d.parts = append(d.parts, p.parts(t)...)
 	}
@@ -400,11 +409,13 @@ func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 		}
 		earliest[i] = r.Earliest
 		hashes[i] = p.putValues(&values, r)
+		p.putOrigin(&values, ev, r)
 		p.noteWritten(r, hashes[i])
 	}
 	if ev == nil {
 		part := &change.Upsert{IDs: ids, Cols: values.Columns()}
 		p.attachMessageInfo(p.src, part, change.Messages{Times: times, Earliest: earliest, IDs: hashes})
+		keepMergedValues(p.sch, part, func(i int) *identity.Merge { return rows[i].merge })
 		return part
 	}
 	part := &change.Track{Event: ev.ID, IDs: ids, Props: values.Columns(), Times: times, EventIDs: hashes}

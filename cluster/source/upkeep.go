@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
+	"github.com/musterdb/muster/cluster/internal/deadline"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -28,19 +28,21 @@ const (
 )
 
 // Upkeep is the background work of sources, and runs until ctx ends. On every node it retries the merges of that node's unfinished
-// requests. While the node leads the catalog, it also runs Tend. It is idle as long as no base has a system base.
+// requests. While the node leads the catalog, it also tends the bases that are due.
 func (w *Writer) Upkeep(ctx context.Context) {
 	var finishing sync.WaitGroup
 	defer finishing.Wait()
 	finishing.Go(func() {
-		for w.awaitSystemBase(ctx); wait.For(ctx, upkeepEvery) == nil; w.awaitSystemBase(ctx) {
+		for wait.For(ctx, upkeepEvery) == nil {
 			_ = w.finishRequests(ctx) // the catalog's leader logs merges that fail
 		}
 	})
 	w.node.WhileLeadingCatalog(ctx, func(ctx context.Context) {
 		var last string
-		for w.awaitSystemBase(ctx); wait.For(ctx, upkeepEvery) == nil; w.awaitSystemBase(ctx) {
-			err := w.Tend(ctx)
+		var erasures map[schema.BaseID]erasureRetry
+		for wait.For(ctx, upkeepEvery) == nil {
+			erasures = w.finishAbandonedErasures(ctx, erasures)
+			err := w.tendDue(ctx)
 			if err != nil && ctx.Err() == nil && err.Error() != last {
 				w.cfg.Logger.Warn("visitors could not be merged or removed, and are tried again", "err", err)
 			}
@@ -53,20 +55,31 @@ func (w *Writer) Upkeep(ctx context.Context) {
 	})
 }
 
-// awaitSystemBase blocks until some base has a system base, or ctx ends. It does not wait for a source: a base whose sources were dropped
-// may still have merges to finish.
-func (w *Writer) awaitSystemBase(ctx context.Context) {
-	for cat := w.node.Catalog(); ctx.Err() == nil; {
-		// Subscribe before checking, so that no change falls between the two.
-		revised := cat.SourcesRevised()
-		if slices.ContainsFunc(cat.Bases(), isSystemBase) {
-			return
+// tendDue is Tend for the bases that have changed or have a deadline. The purge of texts concerns all.
+func (w *Writer) tendDue(ctx context.Context) (err error) {
+	if w.lastPurgePeriod.Load() != w.Now()/purgeTextsEvery.Milliseconds() {
+		return w.Tend(ctx)
+	}
+	w.node.VisitDueSources(func(base *schema.Schema) int64 {
+		pending, failed := w.tendBase(ctx, base, false)
+		err = errors.Join(err, failed)
+		if pending || failed != nil {
+			return deadline.Now
 		}
-		select {
-		case <-revised:
-		case <-ctx.Done():
+		return w.nextExpiry(base)
+	})
+	return errors.Join(err, w.finishRequests(ctx))
+}
+
+// nextExpiry returns when to look for silent visitors again, in ms. They stay at most a hundredth longer than they should.
+func (w *Writer) nextExpiry(base *schema.Schema) int64 {
+	next := int64(deadline.Never)
+	for _, src := range w.node.Catalog().Sources(base.Base) {
+		if kept := visitorRetention(src); kept > 0 && !src.Paused {
+			next = min(next, w.Now()+kept/100)
 		}
 	}
+	return next
 }
 
 // Tend does one round of maintenance for all bases: it finishes the merges of pending aliases, and deletes expired visitors. Several nodes
@@ -75,28 +88,38 @@ func (w *Writer) Tend(ctx context.Context) (err error) {
 	cat := w.node.Catalog()
 	period := w.Now() / purgeTextsEvery.Milliseconds()
 	purgeTexts := w.lastPurgePeriod.Swap(period) != period
-	for _, systemBase := range cat.Bases() {
-		if !isSystemBase(systemBase) {
-			continue
-		}
-		if base := cat.BaseByID(userBaseID(systemBase)); base != nil {
-			ctx, cancel := context.WithTimeout(ctx, upkeepTimeout)
-			failed := errors.Join(w.keepOrderOfAll(ctx, base), w.finishMerges(ctx, base, systemBase), w.expire(ctx, base, systemBase))
-			if purgeTexts {
-				failed = errors.Join(failed, w.node.ForgetTexts(ctx, systemBase))
-			}
-			if failed != nil {
-				err = errors.Join(err, fmt.Errorf("base %s: %w", base.Name, failed))
-			}
-			cancel()
+	for _, base := range cat.Bases() {
+		if cat.HadSource(base.Base) {
+			_, failed := w.tendBase(ctx, base, purgeTexts)
+			err = errors.Join(err, failed)
 		}
 	}
 	return errors.Join(err, w.finishRequests(ctx))
 }
 
+// tendBase says whether the base has had pending aliases, which need another round.
+func (w *Writer) tendBase(ctx context.Context, base *schema.Schema, purgeTexts bool) (pending bool, _ error) {
+	systemBase := w.node.Catalog().Annex(base.Base)
+	if systemBase == nil { // dropped meanwhile
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, upkeepTimeout)
+	defer cancel()
+	unordered := w.keepOrderOfAll(ctx, base)
+	pending, unmerged := w.finishMerges(ctx, base, systemBase)
+	failed := errors.Join(unordered, unmerged, w.expire(ctx, base, systemBase))
+	if purgeTexts {
+		failed = errors.Join(failed, w.node.ForgetTexts(ctx, systemBase))
+	}
+	if failed != nil {
+		return pending, fmt.Errorf("base %s: %w", base.Name, failed)
+	}
+	return pending, nil
+}
+
 // finishMerges merges the visitors of all pending aliases, and clears the pending mark once it is older than pendingFor (rule 3 in
-// alias.go).
-func (w *Writer) finishMerges(ctx context.Context, base, systemBase *schema.Schema) error {
+// alias.go). It says whether there were any.
+func (w *Writer) finishMerges(ctx context.Context, base, systemBase *schema.Schema) (found bool, _ error) {
 	// Read the clock before merging. The mark may be cleared only by a merge that began after pendingFor was over, since until then a
 	// racing request may still write to the visitor.
 	pendingCutoff := w.Now() - pendingFor.Milliseconds()
@@ -105,11 +128,12 @@ func (w *Writer) finishMerges(ctx context.Context, base, systemBase *schema.Sche
 		text := fmt.Sprintf("SELECT id, pending FROM contacts WHERE pending IS NOT NULL AND id > $1 ORDER BY id LIMIT %d", upkeepPageSize)
 		rows, err := w.query(ctx, systemBase, text, textValue(after))
 		if err != nil || len(rows) == 0 {
-			return errors.Join(mergeErr, err)
+			return found, errors.Join(mergeErr, err)
 		}
+		found = true
 		failed, err := w.mergeLinked(ctx, base, systemBase, firstColumn(rows))
 		if err != nil {
-			return err
+			return found, err
 		}
 		var u upsertBuilder
 		for i, r := range rows {
@@ -127,7 +151,7 @@ func (w *Writer) finishMerges(ctx context.Context, base, systemBase *schema.Sche
 		}
 		// Update only: an alias that was erased since the SELECT must not come back.
 		if err := w.applyUpserts(ctx, systemBase, &u, true); err != nil || len(rows) < upkeepPageSize {
-			return errors.Join(mergeErr, err)
+			return found, errors.Join(mergeErr, err)
 		}
 		after = rows[len(rows)-1][0].S
 	}

@@ -10,11 +10,14 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/internal/systembase"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/source/entity"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -23,7 +26,7 @@ import (
 // Config holds the dependencies of a Writer other than its node.
 type Config struct {
 	Intake *intake.Writer
-	// Bind plans an internal query, without a user's access rules.
+	// Bind plans an internal query of a user's base, without a user's access rules.
 	Bind func(ast.Stmt, *schema.Schema, bind.Options) (*plan.Query, error)
 	// Merge merges one contact into another. It is idempotent, also under concurrent calls.
 	Merge func(ctx context.Context, sch *schema.Schema, from, into string) error
@@ -44,6 +47,7 @@ type Writer struct {
 	unknownKeys     atomic.Uint64
 	lastPurgePeriod atomic.Int64 // the time of the last Tend, divided by purgeTextsEvery
 	keepingOrder    sync.Map     // the ids of the bases for which KeepOrder has succeeded on this node
+	entityLocks     entity.Locks
 	unfinished      unfinishedRequests
 	memory          requestMemory
 }
@@ -72,6 +76,23 @@ func (w *Writer) schemasOf(src *catalog.Source) (base, systemBase *schema.Schema
 	return base, systemBase, nil
 }
 
+// queryBase runs a SELECT on a user's base. Its rows are as those of systembase.Query.
+func (w *Writer) queryBase(ctx context.Context, sch *schema.Schema, text string, values ...schema.Value) (rows [][]schema.Value, _ error) {
+	stmt, err := parse.Statement(text)
+	if err != nil {
+		return nil, err
+	}
+	q, err := w.cfg.Bind(stmt, sch, systembase.BindOptions(w.node, sch, values...))
+	if err != nil {
+		return nil, err
+	}
+	err = systembase.EachRow(ctx, w.node, q, sch, func(row []schema.Value) error {
+		rows = append(rows, row)
+		return nil
+	})
+	return rows, err
+}
+
 // delivery is the result of converting a batch of messages: the rows to write, and the messages to park.
 type delivery struct {
 	sch       *schema.Schema // that the parts were built for
@@ -79,6 +100,8 @@ type delivery struct {
 	parked    []Parked
 	batch     node.Batch // the idempotency key; zero if there is none
 	resending *Resending // nil unless these are parked messages that are sent again
+	// needsContacts has the batch repeated if the contact of a row has gone since it was found.
+	needsContacts bool
 }
 
 // deliver parks and writes a batch. Both write paths end here.
@@ -102,6 +125,9 @@ func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) e
 	if err != nil {
 		return err
 	}
+	if d.needsContacts && done.Missing > 0 {
+		return diag.New(diag.Conflict, diag.Span{}, "a contact of the request was merged or deleted just now").WithHint("send it again")
+	}
 	// Some rows are rejected only by the shard, such as one object too many. It does not say which message they came from, so only the
 	// reason can be parked. A suppressed row is dropped on purpose, and is not parked.
 	var refused []Parked
@@ -118,10 +144,14 @@ func (d *delivery) park(ctx context.Context, w *Writer, src *catalog.Source, par
 	if d.resending == nil {
 		return w.park(ctx, src, parked)
 	}
+	var waiting []Parked
 	for _, p := range parked {
 		d.resending.failed[p.Message] = true
+		if p.awaits && !d.resending.parkedAs[p.storageKey(src)] { // it waits for something else now, and is found only by that reason
+			waiting = append(waiting, p)
+		}
 	}
-	return nil
+	return w.park(ctx, src, waiting)
 }
 
 // Patience is how long a request to a source retries before it fails.
@@ -146,7 +176,7 @@ func Patiently(ctx context.Context, attempt func() error) error {
 			return err
 		}
 		// A request that waited for memory would keep holding its own.
-		if known.Reason == diag.MemoryFull {
+		if known.Reason == diag.MemoryFull || known.Reason == diag.QuotaExceeded {
 			return err
 		}
 		if wait.For(ctx, backOff.After(failures)) != nil {

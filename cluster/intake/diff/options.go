@@ -23,6 +23,7 @@ type Options struct {
 	replaceRange match.Span // empty if no range is replaced
 	allowEmpty   bool       // a file without rows may empty the range
 	allowRemoval bool       // a file that looks incomplete may replace it
+	reuseIDs     bool       // rows create contacts again that were merged away or erased
 
 	scope scope
 	zone  *calendar.Zone // of the base
@@ -58,6 +59,8 @@ func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, 
 		case ast.OptionReplaceByID:
 			ofID = option
 			o.replaceByID, err = switchOf(option)
+		case ast.OptionReuseIDs:
+			o.reuseIDs, err = switchOf(option)
 		case ast.OptionAllowEmpty:
 			ofAllow = option
 			o.allowEmpty, err = switchOf(option)

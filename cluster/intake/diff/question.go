@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -36,6 +37,8 @@ type Question struct {
 	Scope  []schema.Value `json:"scope,omitempty"`
 	Span   match.Span     `json:"span"`
 	Cursor Cursor         `json:"cursor"`
+
+	EventIDs []uint64 `json:"event_ids,omitempty"`
 }
 
 // Column is a match.Column by its name.
@@ -89,7 +92,10 @@ type Answer struct {
 	match.Answer
 	NextShard int  // of Next
 	CutOff    bool // with the extent: the newest load into the type has not finished
-	Withheld  bool // with effects or Show: the caller may not read, so there are none
+	Withheld  bool // with effects or Show: the caller may not read, so there are none. With pasts: the server keeps none
+
+	Pasts  map[string]identity.Past
+	Filter identity.Filter
 }
 
 // Reads says whether the answer shows values or contacts, and not only whether a row is stored.

@@ -1,6 +1,7 @@
 package finder
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -8,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/storage/schema"
@@ -59,6 +62,64 @@ func NewIDs(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.A
 	return free, nil
 }
 
+// Claim makes finding or creating a contact one atomic step. ids has the id that the caller would give to the new contact of each
+// folded address. Where another writer was first, Claim puts that writer's id in its place; the contact may not exist yet.
+func Claim(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.AttrID, ids map[string]string) error {
+	if len(ids) == 0 || !NeedsClaims(n, sch) {
+		return nil
+	}
+	registry := identity.Of(n, sch)
+	addresses := slices.Collect(maps.Keys(ids))
+	keys := make([]identity.Key, len(addresses))
+	wished := make([]string, len(addresses))
+	for i, address := range addresses {
+		keys[i] = identity.Address(sch.Base, address)
+		wished[i] = ids[address]
+	}
+	wished, err := registry.Current(ctx, wished)
+	if err != nil {
+		return err
+	}
+	claims, err := registry.Claim(ctx, keys, wished)
+	if err != nil {
+		return err
+	}
+	// A claim has lapsed if its contact has another address by now.
+	owners := make([]string, len(claims))
+	for i := range claims {
+		owners[i] = claims[i].Owner
+	}
+	lapsed := make([]identity.Key, len(keys))
+	err = n.Scalars(ctx, sch, owners, []schema.AttrID{attr}, func(i int, v []node.Scalar) {
+		if v[0].S != "" && Folded(v[0].S) != addresses[i] {
+			lapsed[i] = keys[i]
+		}
+	})
+	if err != nil {
+		return err
+	}
+	renewed, err := registry.Update(ctx, lapsed, func(i int, stored identity.Entry) identity.Entry {
+		if stored.Owner == "" || stored.Owner == owners[i] {
+			stored.Owner = wished[i]
+		}
+		return stored
+	})
+	for i := range renewed {
+		if winner := cmp.Or(renewed[i].Owner, owners[i]); winner != wished[i] {
+			ids[addresses[i]] = winner
+		}
+	}
+	return err
+}
+
+// NeedsClaims says whether a source makes contacts or leads of addresses in a base. Loads alone need no claims, since all derive the same ids.
+func NeedsClaims(n *node.Node, sch *schema.Schema) bool {
+	creates := slices.ContainsFunc(n.Catalog().Sources(sch.Base), func(src *catalog.Source) bool {
+		return src.CreatesByAddress() || src.Options[catalog.OptionAddress] != ""
+	})
+	return creates && n.NeedVersion(catalog.VersionOfIdentity) == nil
+}
+
 // nameNewContacts gives the rows whose address nobody has the ids of new contacts.
 func (f *Finder) nameNewContacts(ctx context.Context, s *search, found []ingest.Match) error {
 	if s.attr.Type.Kind != schema.KindText {
@@ -71,6 +132,9 @@ func (f *Finder) nameNewContacts(ctx context.Context, s *search, found []ingest.
 		}
 	}
 	ids, err := NewIDs(ctx, f.node, s.sch, s.attr.ID, slices.Collect(maps.Keys(rowsOf)))
+	if err == nil && !s.DryRun {
+		err = Claim(ctx, f.node, s.sch, s.attr.ID, ids)
+	}
 	for address, id := range ids {
 		for _, i := range rowsOf[address] {
 			found[i].ID = id

@@ -1,7 +1,7 @@
 // Package finder owns how rows name contacts by an attribute instead of an id: which values are equal, how the contacts of
 // many rows are found without reading the base for each block, and what a load must remember of it to go on after a cut.
 //
-// It writes no rows and does not know who asks: every plan that it runs passes the Permit of its caller.
+// It writes no rows of the base, and does not know who asks: every plan that it runs passes the Permit of its caller.
 package finder
 
 import (
@@ -66,6 +66,8 @@ type Question struct {
 	Kept bool
 	// Creates has an address that nobody has answered with the id for a new contact.
 	Creates bool
+	// DryRun says that no contact will be created, so no address is claimed.
+	DryRun bool
 }
 
 // Finder finds the contacts of the blocks of one file or request. It is used by one goroutine at a time.

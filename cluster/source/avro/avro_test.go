@@ -47,6 +47,12 @@ var values = []struct{ schema, data, want string }{
 	{`{"type":"map","values":"int"}`, "\x04\x02b\x02\x02a\x04\x00", `{"a":2,"b":1}`},
 	{arrayOf(`["string",` + record("a", `"int"`) + `,` + record("b", `"int"`, `"a"`) + `]`), "\x04\x00\x02x\x04\x02\x04\x00", `["x",{"f0":1,"f1":{"f0":2}}]`},
 	{record("n.outer", record("inner", `"int"`), `"inner"`, `"n.inner"`), "\x02\x04\x06", `{"f0":{"f0":1},"f1":{"f0":2},"f2":{"f0":3}}`},
+	{record("my-shop.public.1st", record("a-b", `"int"`), `"a-b"`), "\x02\x04", `{"f0":{"f0":1},"f1":{"f0":2}}`},
+	{record("r", `"string","default":null`, `["null","int"],"default":"x","order":"up","aliases":"a","doc":1`), "\x02a\x00", `{"f0":"a","f1":null}`},
+	{`{"type":"record","name":"r","fields":[{"name":"e-mail","type":"int"}]}`, "\x02", `{"e-mail":1}`},
+	{`{"type":"enum","name":"e","symbols":["in stock"],"default":"gone"}`, "\x00", `"in stock"`},
+	{`{"type":"string","logicalType":"date"}`, "\x02a", `"a"`},
+	{`{"type":"int","logicalType":"time-millis"}`, "\xcf\x0f", `"-00:00:01"`},
 
 	{`"string"`, "\x02\xff", "not UTF-8"},
 	{`"string"`, "\x08a", "no Avro of its schema"},

@@ -57,7 +57,7 @@ func Parse(texts ...string) (*Schema, error) {
 	r := resolver{named: map[string]*node{}}
 	for _, text := range texts {
 		var err error
-		s.parsed, err = cache.Parse(text)
+		s.parsed, err = cache.Parse(withoutReaderAttributes(text), library.WithLaxNames(nil))
 		if err != nil {
 			return nil, fmt.Errorf("its schema cannot be read: %w", err)
 		}

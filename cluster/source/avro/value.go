@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/musterdb/muster/cluster/source/debezium"
 )
 
 // Limits of a value.
@@ -75,7 +77,7 @@ func (n *node) appendJSON(dst []byte, value any) ([]byte, error) {
 	case time.Time:
 		value = v.UTC().Format(layoutOf(n.LogicalType))
 	case time.Duration:
-		value = time.Time{}.Add(v).Format("15:04:05.999999")
+		value = debezium.TimeText(v)
 	default:
 		value = n.fixedAsText(value)
 	}

@@ -215,17 +215,27 @@ func (c counted) append(dst []byte, value json.RawMessage) ([]byte, error) {
 	n, err := strconv.ParseInt(string(value), 10, 64)
 	var text string
 	switch {
-	case err != nil, c.layout == timeLayout && (n < 0 || n > int64(day/c.unit)), c.unit == day && n != int64(int32(n)):
+	case err != nil, c.layout == timeLayout && (n < -math.MaxInt64/int64(c.unit) || n > math.MaxInt64/int64(c.unit)), c.unit == day && n != int64(int32(n)):
 		return nil, errMistyped
 	case c.unit == day:
 		text = cmp.Or(infiniteDates[n], time.Unix(n*int64(day/time.Second), 0).UTC().Format(c.layout))
-	case c.layout == timeLayout && n == int64(day/c.unit):
-		text = "24:00:00"
+	case c.layout == timeLayout:
+		text = TimeText(time.Duration(n) * c.unit)
 	default:
 		perSecond := int64(time.Second / c.unit)
 		text = cmp.Or(infiniteTimestamps[n], time.Unix(n/perSecond, n%perSecond*int64(c.unit)).UTC().Format(c.layout))
 	}
 	return append(append(append(dst, '"'), text...), '"'), nil
+}
+
+// TimeText returns a value of a TIME column. In MySQL it may be negative, or longer than a day.
+func TimeText(sinceMidnight time.Duration) string {
+	sign := ""
+	if sinceMidnight < 0 {
+		sign = "-"
+	}
+	length := sinceMidnight.Abs()
+	return fmt.Sprintf("%s%02d:%s", sign, int64(length/time.Hour), time.Time{}.Add(length).Format("04:05.999999999"))
 }
 
 // appendDecimal converts a decimal, whose unscaled value is in two's complement and base64. With decimal.format=NUMERIC it is a JSON number

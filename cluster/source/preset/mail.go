@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // The kinds of mail events.
@@ -19,11 +21,16 @@ const (
 	complained   = "complained"
 	unsubscribed = "unsubscribed"
 	resubscribed = "resubscribed"
-	suppressed   = "suppressed" // it will send no more, because of a bounce or a complaint
+	suppressed   = "suppressed" // it sends no more to the address, which is on a list of its own
 	autoReplied  = "auto_replied"
 )
 
-var mailTargets = []Target{{Fields: slices.Concat(
+// mailMeaning counts a delivery as sent, since not every provider reports both.
+var mailMeaning = schema.Meaning{
+	RoleBy: "kind", IgnoreIf: "machine", Role: "sent: sent, delivered; opened: opened; clicked: clicked; unsubscribed: unsubscribed, complained",
+}
+
+var mailTargets = []Target{{Meaning: mailMeaning, Fields: slices.Concat(
 	fields(textType, "kind", "message", "campaign", "url", "topic", "reason"), fields(boolType, "machine", "permanent"),
 )}}
 
@@ -53,14 +60,65 @@ func (t *translation) addMail(e *mailEvent, id ...string) {
 	if e.kind == "" {
 		return
 	}
-	before := len(t.rows)
-	t.addEvent(0, e.time, keys{
+	m := t.begin(Message{Person: Person{Contact: e.contact, Email: e.email}})
+	row := t.addEvent(0, e.time, keys{
 		KeyContact: e.contact, KeyEmail: e.email, "kind": e.kind, "message": e.message, "campaign": e.campaign, "url": e.url,
 		"topic": e.topic, "reason": e.reason, "machine": e.machine, "permanent": e.permanent,
 	}, id...)
-	if len(t.rows) > before {
-		t.rows[before].HasSendersID = e.contact != ""
+	m.IsBounce = e.permanent
+	m.Word = WordOfMail(e.kind, e.reason, e.permanent, milliseconds(e.time))
+	if m.Word.Refuses() {
+		m.Refusal = row
 	}
+}
+
+// KindsWithWords are those for which WordOfMail may say something.
+var KindsWithWords = []string{unsubscribed, complained, suppressed, resubscribed, bounced}
+
+// WordOfMail returns what a mail event with some properties says about its address.
+func WordOfMail(kind, reason string, permanent bool, at int64) Word {
+	switch {
+	case kind == resubscribed:
+		return Word{subscribed, at}
+	case kind == suppressed:
+		return Word{cmp.Or(suppressionCause(reason), suppressed), at}
+	case kind == unsubscribed, kind == complained, kind == bounced && permanent:
+		return Word{kind, at}
+	}
+	return Word{}
+}
+
+// suppressionCause returns the kind of event for which a provider has listed an address, by its own word for that, or "".
+func suppressionCause(reason string) string {
+	switch strings.ToLower(reason) {
+	case "unsubscribed address", "group unsubscribe", "suppress-unsubscribe":
+		return unsubscribed
+	case "spam reporting address", "suppress-complaint", "spamcomplaint":
+		return complained
+	case "bounced address", "invalid", "suppress-bounce", "hardbounce":
+		return bounced
+	}
+	return ""
+}
+
+// blamelessStatuses begin the SMTP statuses that find no fault with the address: temporary ones, a full mailbox, the size or the content of
+// the mail, its age, and the receiver's policy.
+var blamelessStatuses = []string{"4", "552", "5.2.2", "5.2.3", "5.3.", "5.4.7", "5.6.", "5.7."}
+
+// sparesAddress says whether the status of a failure shows that the address is not at fault. The first one that is given counts.
+func sparesAddress(statuses ...value) bool {
+	status := firstText(statuses...)
+	return slices.ContainsFunc(blamelessStatuses, func(prefix string) bool { return strings.HasPrefix(status, prefix) })
+}
+
+// blamelessReasons are the providers' words for a bounce that is about the sender or the one mail.
+var blamelessReasons = []string{
+	"blocked", "expired", "Reputation", "Content", "Frequency or Volume Too High", // SendGrid
+	"old", "espblock", "blacklisted", "greylisted", "soft", // Mailgun
+}
+
+func isBlameless(reasons ...value) bool {
+	return slices.ContainsFunc(reasons, func(v value) bool { return slices.Contains(blamelessReasons, v.text()) })
 }
 
 var sendGridKinds = map[string]string{
@@ -84,8 +142,13 @@ func sendGrid(t *translation, r value) error {
 	case "click":
 		e.url = r.at("url").text()
 	case "bounce":
-		e.permanent = r.at("type").text() != "blocked"
+		e.permanent = !isBlameless(r.at("type"), r.at("bounce_classification")) && !sparesAddress(r.at("status"))
 		e.reason = firstText(r.at("bounce_classification"), r.at("type"))
+	case "dropped":
+		if reason := r.at("reason").text(); suppressionCause(reason) != "" {
+			e.kind = suppressed
+			e.reason = reason
+		}
 	case "group_unsubscribe", "group_resubscribe":
 		e.topic = r.at("asm_group_id").text()
 	}
@@ -121,11 +184,13 @@ func mailgun(t *translation, record value) error {
 		switch {
 		case r.at("severity").text() != "permanent":
 			e.kind = deferred
-		case e.reason == "suppress-unsubscribe", e.reason == "suppress-complaint": // nothing is wrong with the address
-			e.kind = dropped
+		case strings.HasPrefix(e.reason, "suppress-"):
+			e.kind = suppressed
 		default:
 			e.kind = bounced
-			e.permanent = true
+			// To Mailgun, permanent means only that it has given this mail up.
+			status := r.at("delivery-status")
+			e.permanent = !isBlameless(r.at("reason"), status.at("bounce-type")) && !sparesAddress(status.at("enhanced-code"), status.at("code"))
 		}
 	}
 	// Mailgun's id is unique only within a day.
@@ -138,7 +203,7 @@ var postmarkKinds = map[string]string{"Delivery": delivered, "Open": opened, "Cl
 // postmarkNoBounces maps the types that Postmark reports as bounces, though no delivery has failed, to their real kinds.
 var postmarkNoBounces = map[string]string{
 	"AutoResponder": autoReplied, "SpamComplaint": complained, "Unsubscribe": unsubscribed,
-	"ManuallyDeactivated": dropped, "SMTPApiError": dropped, "TemplateRenderingFailed": dropped,
+	"ManuallyDeactivated": suppressed, "SMTPApiError": dropped, "TemplateRenderingFailed": dropped,
 	"Subscribe": "", "AddressChange": "", "OpenRelayTest": "", "InboundError": "",
 }
 
@@ -170,6 +235,8 @@ func postmark(t *translation, r value) error {
 		case !r.at("SuppressSending").isTrue():
 			e.kind = resubscribed
 		case e.reason == "HardBounce", e.reason == "SpamComplaint": // that has a record of its own
+			e.kind = suppressed
+		case r.at("Origin").text() == "Customer", r.at("Origin").text() == "Admin": // the recipient has done nothing
 			e.kind = suppressed
 		default:
 			e.kind = unsubscribed

@@ -2,13 +2,13 @@
 // mapping and writes nothing (cluster/source).
 //
 // A [Preset] declares its targets: the event types, objects and attributes that it writes, with their columns. [Preset.Translate] parses
-// one record of the provider, and returns rows for these targets. There are three outcomes: rows; no rows, for a kind of record that the
-// preset does not store; or an error, with which the record is parked (kept as a dead letter).
+// one record of the provider, and returns messages with rows for these targets. There are three outcomes: messages; none, for a kind
+// of record that the preset does not store; or an error, with which the record is parked (kept as a dead letter).
 //
 // Invariants:
 //
-//   - The id of an event is derived from the provider's own ids. So a retry, or another webhook about the same fact, is a duplicate.
-//   - A value that the provider has left out is left out of the row, and does not clear an attribute. An explicit null does.
+//   - The id of an event is derived from the provider's own ids. So a retry, or another webhook about the same fact, has the same id.
+//   - A value that the provider has left out is left out of the row, and does not clear an attribute. An explicit null is passed on.
 //   - The rows of a record are at most a fixed multiple of its size.
 package preset
 
@@ -35,9 +35,17 @@ type Preset struct {
 	Headers []string
 	// HasMetadata says whether senders can attach values of their own, of which one may be the contact's id.
 	HasMetadata bool
+	// NeedsEarlier says that some records name only a customer or an entity, whose contact an earlier record has named.
+	NeedsEarlier bool
+	// PostsForms says that a request has one record as a form, and no JSON.
+	PostsForms bool
 
-	tellsEmail bool // each of its records has the contact's address, if the provider knows one
-	translate  func(t *translation, record value) error
+	translate func(t *translation, record value) error
+}
+
+// HasCustomers says whether the provider has its own ids of people, as a shop has and a mail provider has not.
+func (p *Preset) HasCustomers() bool {
+	return slices.ContainsFunc(p.Targets, func(t Target) bool { return t.Kind == Contacts })
 }
 
 // TargetKind says what the rows of a target are.
@@ -57,12 +65,38 @@ type Target struct {
 	Fields []Field
 	// Optional says that a strict base need not have it. A source that was made without it skips its rows.
 	Optional bool
+
+	// EntityKey is the field with the id of the entity that an event belongs to. The targets with the same one make up that entity.
+	EntityKey string
+	Coverage  Coverage
+	// LineKey is the field that tells the events of one entity apart, if they were loaded without the provider's ids.
+	LineKey string
+	// KeepsTime says that the time of a row is that of its message, so a correction does not change it.
+	KeepsTime bool
+
+	// Meaning is that of the events, unless their type declares a role.
+	Meaning schema.Meaning
+	// IsPayment says that they may repeat the money of orders.
+	IsPayment bool
 }
+
+// Coverage says how much of an entity's events in a target a message has, if it has any.
+type Coverage uint8
+
+// The coverages.
+const (
+	Some    Coverage = iota
+	SoFar            // all up to now; none is ever taken back
+	Exactly          // all; one that it lacks is gone
+	TheOnly          // the entity has just one
+)
 
 // Field is a property or an attribute.
 type Field struct {
 	Name string
 	Type schema.Type
+	// Optional says that a base need not have it, since sources were made before the preset wrote it.
+	Optional bool
 }
 
 // NameBeside returns the target's full name in a source that was created with INTO own.
@@ -73,11 +107,16 @@ func (t *Target) NameBeside(own string) string {
 	return t.Name
 }
 
-// The keys that a row has in addition to its target's fields. Events also have time and event_id, and objects have id.
+// The keys by which a source's list names the contact. Beside their fields, events have time and event_id, and objects have id.
 const (
 	KeyContact = "contact"
 	KeyEmail   = "email"
 )
+
+// KeyTest is true in the records of test orders and payments.
+const KeyTest = "test"
+
+var optionalTest = []Field{{Name: KeyTest, Type: boolType, Optional: true}}
 
 var (
 	textType    = schema.Type{Kind: schema.KindText}
@@ -89,18 +128,19 @@ var (
 
 func fields(t schema.Type, names ...string) (all []Field) {
 	for _, name := range names {
-		all = append(all, Field{name, t})
+		all = append(all, Field{Name: name, Type: t})
 	}
 	return all
 }
 
 var presets = map[string]*Preset{
-	"sendgrid": {Targets: mailTargets, HasMetadata: true, translate: sendGrid},
-	"mailgun":  {Targets: mailTargets, HasMetadata: true, translate: mailgun},
-	"postmark": {Targets: mailTargets, HasMetadata: true, translate: postmark},
-	"ses":      {Targets: mailTargets, HasMetadata: true, translate: ses, Envelope: "sns"},
-	"shopify":  {Targets: shopifyTargets, translate: shopify, tellsEmail: true, Headers: []string{shopifyTopic, shopifyTriggeredAt}},
-	"stripe":   {Targets: stripeTargets, HasMetadata: true, translate: stripe},
+	"sendgrid":  {Targets: mailTargets, HasMetadata: true, translate: sendGrid},
+	"mailgun":   {Targets: mailTargets, HasMetadata: true, translate: mailgun},
+	"postmark":  {Targets: mailTargets, HasMetadata: true, translate: postmark},
+	"ses":       {Targets: mailTargets, HasMetadata: true, translate: ses, Envelope: "sns"},
+	"mailchimp": {Targets: mailTargets, PostsForms: true, translate: mailchimp},
+	"shopify":   {Targets: shopifyTargets, translate: shopify, Headers: []string{shopifyTopic, shopifyTriggeredAt}},
+	"stripe":    {Targets: stripeTargets, HasMetadata: true, NeedsEarlier: true, translate: stripe},
 }
 
 // Named returns a preset, or nil.
@@ -115,17 +155,6 @@ type Options struct {
 	ByEmail    bool   // the source finds contacts by KeyEmail, so a row needs no id
 }
 
-// Row is one record for a target.
-type Row struct {
-	Target int    // its index
-	JSON   []byte // an object without nesting
-	Time   int64  // when it happened, ms; 0 if the provider does not say
-	// HasSendersID says that KeyContact is an id which the sender of a mail has put into its metadata.
-	HasSendersID bool
-	// HasNoEmail says that the provider knows no address of the contact, so that only its own id can name them.
-	HasNoEmail bool
-}
-
 // Limits of one record of a provider.
 const (
 	MaxRecordBytes = 2 << 20
@@ -134,9 +163,9 @@ const (
 	maxGrowth    = 8
 )
 
-// Translate returns the rows of a provider's record. It returns none for a kind of record that the preset does not store. The
+// Translate returns the messages of a provider's record. It returns none for a kind of record that the preset does not store. The
 // error says why the record is to be parked.
-func (p *Preset) Translate(record []byte, opt Options) ([]Row, error) {
+func (p *Preset) Translate(record []byte, opt Options) ([]*Message, error) {
 	if len(record) > MaxRecordBytes {
 		return nil, fmt.Errorf("the record has %d bytes, and a preset reads at most %d", len(record), MaxRecordBytes)
 	}
@@ -146,31 +175,43 @@ func (p *Preset) Translate(record []byte, opt Options) ([]Row, error) {
 	if dec.Decode(&members) != nil || members == nil {
 		return nil, errors.New("the record is no JSON object")
 	}
-	t := &translation{Options: opt, tellsEmail: p.tellsEmail, bytesLeft: freeRowBytes + maxGrowth*len(record)}
+	t := &translation{Options: opt, bytesLeft: freeRowBytes + maxGrowth*len(record)}
 	if err := p.translate(t, value{members}); err != nil {
 		return nil, err
 	}
 	if t.bytesLeft < 0 {
 		return nil, fmt.Errorf("the rows of the record would be more than %d times as large as it is", maxGrowth)
 	}
-	return t.rows, nil
+	return t.messages, nil
 }
 
-// translation collects the rows of one record.
+// translation collects the messages of one record.
 type translation struct {
 	Options
-	tellsEmail bool
-	rows       []Row
-	bytesLeft  int
+	messages  []*Message
+	bytesLeft int
 }
 
 // keys is a row under construction. add writes nil, an empty text and a zero time as null, and leaves out a value that is absent in the
 // provider's record.
 type keys map[string]any
 
-func (t *translation) add(target int, at time.Time, row keys) {
+// begin starts the message that the following rows belong to.
+func (t *translation) begin(m Message) *Message {
+	t.messages = append(t.messages, &m)
+	return &m
+}
+
+// add adds a row to the last message. The result is valid until the next row is added.
+func (t *translation) add(target int, at time.Time, row keys) *Row {
+	m := t.messages[len(t.messages)-1]
+	m.Rows = append(m.Rows, t.encode(target, at, row))
+	return &m.Rows[len(m.Rows)-1]
+}
+
+func (t *translation) encode(target int, at time.Time, row keys) Row {
 	if t.bytesLeft < 0 {
-		return
+		return Row{}
 	}
 	for key, v := range row {
 		switch v := v.(type) {
@@ -188,18 +229,22 @@ func (t *translation) add(target int, at time.Time, row keys) {
 	}
 	text, _ := json.Marshal(row) // cannot fail for these types
 	t.bytesLeft -= len(text)
-	made := Row{Target: target, JSON: text, HasNoEmail: t.tellsEmail && row[KeyEmail] == nil}
-	if !at.IsZero() {
-		made.Time = at.UnixMilli()
+	return Row{Target: target, JSON: text, Time: milliseconds(at)}
+}
+
+// milliseconds returns 0 for the zero time.
+func milliseconds(at time.Time) int64 {
+	if at.IsZero() {
+		return 0
 	}
-	t.rows = append(t.rows, made)
+	return at.UnixMilli()
 }
 
 // addEvent adds an event. Its deduplication id is the given texts, joined.
-func (t *translation) addEvent(target int, at time.Time, row keys, id ...string) {
+func (t *translation) addEvent(target int, at time.Time, row keys, id ...string) *Row {
 	row["time"] = at
 	row["event_id"] = strings.Join(id, "/")
-	t.add(target, at, row)
+	return t.add(target, at, row)
 }
 
 func nullIfEmpty(text string) any {
@@ -212,4 +257,8 @@ func nullIfEmpty(text string) any {
 // notOf returns the error for a record that lacks a key which the provider always sends. The source may have the wrong preset.
 func notOf(provider, key string) error {
 	return fmt.Errorf("the record has no %s, so it is none of %s", key, provider)
+}
+
+func boughtFor(amount string) schema.Meaning {
+	return schema.Meaning{Role: string(schema.RoleBought), AmountBy: amount, IgnoreIf: KeyTest}
 }

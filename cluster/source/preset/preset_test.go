@@ -3,6 +3,8 @@ package preset
 import (
 	"encoding/json"
 	"fmt"
+	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -10,16 +12,17 @@ import (
 
 // brief returns the rows of a record in one line each: the index of the target, and the values that are neither null nor false.
 func brief(name, record string, opt Options) string {
-	rows, err := Named(name).Translate([]byte(record), opt)
+	messages, err := Named(name).Translate([]byte(record), opt)
 	if err != nil {
 		return err.Error()
 	}
 	var lines []string
-	for _, r := range rows {
+	for m, r := range rowsOf(messages) {
 		dec := json.NewDecoder(strings.NewReader(string(r.JSON)))
 		dec.UseNumber()
 		var members map[string]any
 		_ = dec.Decode(&members) // the fuzz target checks that
+		maps.Copy(members, keys{KeyContact: nullIfEmpty(m.Contact), "void": r.Void})
 		var values []string
 		for key, v := range members {
 			if v != nil && v != false && key != "event_id" && key != "time" {
@@ -29,7 +32,20 @@ func brief(name, record string, opt Options) string {
 		slices.Sort(values)
 		lines = append(lines, fmt.Sprint(r.Target, " ", r.Time, " ", strings.Join(values, " ")))
 	}
+	slices.Sort(lines)
 	return strings.Join(lines, "\n")
+}
+
+func rowsOf(messages []*Message) iter.Seq2[*Message, Row] {
+	return func(yield func(*Message, Row) bool) {
+		for _, m := range messages {
+			for _, r := range m.Rows {
+				if !yield(m, r) {
+					return
+				}
+			}
+		}
+	}
 }
 
 func ofSES(eventType, details string) string {
@@ -60,7 +76,7 @@ var records = []struct{ preset, record, want string }{
 		"0 1500 campaign=t contact=c kind=opened machine=true message=m"},
 	{"mailgun", `{"event-data":{"event":"failed","severity":"temporary","timestamp":1,"user-variables":[]}}`, "0 1000 kind=deferred"},
 	{"mailgun", `{"event-data":{"event":"failed","severity":"permanent","reason":"bounce","timestamp":1}}`, "0 1000 kind=bounced permanent=true reason=bounce"},
-	{"mailgun", `{"event-data":{"event":"failed","severity":"permanent","reason":"suppress-unsubscribe","timestamp":1}}`, "0 1000 kind=dropped reason=suppress-unsubscribe"},
+	{"mailgun", `{"event-data":{"event":"failed","severity":"permanent","reason":"suppress-unsubscribe","timestamp":1}}`, "0 1000 kind=suppressed reason=suppress-unsubscribe"},
 
 	{"postmark", `{"RecordType":"Bounce","Type":"HardBounce","BouncedAt":"1970-01-01T01:00:01+01:00","Email":"a@x","Tag":"t"}`, "0 1000 campaign=t email=a@x kind=bounced permanent=true reason=HardBounce"},
 	{"postmark", `{"RecordType":"Bounce","Type":"SoftBounce"}`, "0 0 kind=bounced reason=SoftBounce"},
@@ -86,6 +102,14 @@ var records = []struct{ preset, record, want string }{
 	{"shopify", ofShopify("customers_email_marketing_consent/update", `"customer_id":9,"email_marketing_consent":{"state":"unsubscribed","consent_updated_at":1}`), "4 1000 contact=9 email_consent=unsubscribed"},
 	{"shopify", ofShopify("checkouts/update", `"token":"t","created_at":1,"customer":{"id":9},"total_price":"1.50","line_items":[{"title":"Hat"}]`), "5 1000 contact=9 title=Hat total=1.50"},
 	{"shopify", ofShopify("checkouts/create", `"token":"t","created_at":1,"email":null`), ""},
+	{"shopify", ofShopify("orders/updated", `"id":1,"currency":"EUR","total_price":"100.00",`+
+		`"total_price_set":{"shop_money":{"amount":"100.00"},"presentment_money":{"amount":"15000","currency_code":"JPY"}},"refunds":[`+
+		strings.Repeat(`{"transactions":[{"kind":"refund","status":"success","amount":"5000","currency":"JPY"}]},`, 3)+`{}]`),
+		"0 0 currency=EUR order_id=1 total=100.00\n" + strings.Repeat("2 0 amount=33.33 currency=EUR order_id=1\n", 2) + "2 0 amount=33.34 currency=EUR order_id=1"},
+	{"shopify", ofShopify("orders/updated", `"id":1,"total_price":"130.00","current_total_price":"90.00","line_items":[{"id":2,"quantity":1},{"id":3,"quantity":2}],`+
+		`"refunds":[{"refund_line_items":[{"line_item_id":2,"quantity":1}]},`+
+		`{"refund_line_items":[{"line_item_id":3,"quantity":1}],"transactions":[{"kind":"refund","status":"success","amount":"10.00"}]}]`),
+		"0 0 order_id=1 total=100.00\n1 0 order_id=1 quantity=0 void=true\n1 0 order_id=1 quantity=2\n2 0 amount=10.00 order_id=1"},
 	{"shopify", ofShopify("products/update", `"id":1`), ""},
 	{"shopify", ofShopify("orders/create", `"id":1,"currency":"`+strings.Repeat("x", 1000)+`","line_items":[`+strings.Repeat("{},", 100)+`{}]`), "the rows of the record would be more than 8 times as large as it is"},
 	{"shopify", `{"id":1}`, "the record has no header X-Shopify-Topic, so it is none of Shopify"},
@@ -97,6 +121,12 @@ var records = []struct{ preset, record, want string }{
 	{"stripe", ofStripe("charge.failed", `"amount":1,"failure_code":"expired_card"`, ""), "2 2000 amount=0.01 charge_id=x contact=c reason=expired_card"},
 	{"stripe", ofStripe("customer.subscription.deleted", `"status":"canceled","items":{"data":[{"current_period_end":1,"price":{"id":"p"}}]}`, ""),
 		"3 2002 contact=c id=x period_end=1970-01-01T00:00:01.000Z price_id=p status=canceled"},
+	{"stripe", ofStripe("charge.refunded", `"amount":100,"amount_captured":60,"amount_refunded":50`, ""),
+		"1 2000 amount=0.10 charge_id=x contact=c\n1 2000 amount=0.40 charge_id=x contact=c void=true"},
+	{"stripe", `{"api_version":"2025-03-31.basil",` + ofStripe("charge.refunded", `"amount":100,"amount_captured":60,"amount_refunded":40`, "")[1:],
+		"1 2000 amount=0.40 charge_id=x contact=c"},
+	{"stripe", ofStripe("refund.failed", `"charge":"ch","status":"failed","amount":5`, ""), "1 2000 amount=-0.05 charge_id=ch reason=failed"},
+	{"stripe", ofStripe("charge.dispute.created", `"charge":"ch","status":"needs_response","amount":5`, ""), ""},
 	{"stripe", ofStripe("invoice.paid", `"amount_paid":1`, ""), ""},
 }
 
@@ -123,8 +153,8 @@ func FuzzTranslate(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, which uint8, record []byte) {
 		p := Named(Names()[int(which)%len(Names())])
-		rows, _ := p.Translate(record, Options{ByEmail: which > 127})
-		for _, r := range rows {
+		messages, _ := p.Translate(record, Options{ByEmail: which > 127})
+		for _, r := range rowsOf(messages) {
 			var members map[string]any
 			if err := json.Unmarshal(r.JSON, &members); err != nil {
 				t.Fatalf("the row %q: %v", r.JSON, err)

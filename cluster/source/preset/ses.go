@@ -35,6 +35,12 @@ func ses(t *translation, r value) error {
 		reason:  firstText(details.at("bounceSubType"), details.at("delayType"), details.at("complaintFeedbackType"), details.at("reason")),
 		machine: details.at("isBotEvent").text() == "Likely", permanent: details.at("bounceType").text() == "Permanent",
 	}
+	// SES reports a mail that it has withheld as a bounce or a complaint.
+	if list := firstText(details.at("bounceSubType"), details.at("complaintSubType")); strings.Contains(list, "Suppress") {
+		e.kind = suppressed
+		e.reason = list
+		e.permanent = false
+	}
 	id := r.at("MessageId").text()
 	if id == "" {
 		return notOf("SNS", "MessageId")

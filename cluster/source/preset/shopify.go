@@ -1,9 +1,12 @@
 package preset
 
 import (
-	"errors"
+	"cmp"
+	"math/big"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 )
 
 // Only the headers of a request say what its body is about, and when that happened.
@@ -23,22 +26,36 @@ const (
 )
 
 var shopifyTargets = []Target{
-	shopifyOrders: {Fields: slices.Concat(
+	shopifyOrders: {EntityKey: "order_id", Coverage: TheOnly, Meaning: boughtFor("total"), Fields: slices.Concat(
 		fields(textType, "order_id", "order_name", "currency", "coupon", "channel"), fields(moneyType, "total", "subtotal", "discount", "tax"), fields(boolType, "test"),
 	)},
-	shopifyItems: {Name: "_items", Fields: slices.Concat(
+	shopifyItems: {Name: "_items", EntityKey: "order_id", Coverage: Exactly, LineKey: "sku", Fields: slices.Concat(
 		fields(textType, "order_id", "currency", "product_id", "variant_id", "sku", "title", "vendor"), fields(intType, "quantity"), fields(moneyType, "price"),
+		optionalTest,
 	)},
-	shopifyRefunds:       {Name: "_refunds", Fields: slices.Concat(fields(textType, "order_id", "currency"), fields(moneyType, "amount"))},
-	shopifyCancellations: {Name: "_cancellations", Fields: fields(textType, "order_id", "reason")},
+	shopifyRefunds: {Name: "_refunds", EntityKey: "order_id", Coverage: SoFar, LineKey: "amount", Fields: slices.Concat(
+		fields(textType, "order_id", "currency"), fields(moneyType, "amount"), optionalTest,
+	)},
+	shopifyCancellations: {Name: "_cancellations", EntityKey: "order_id", Coverage: TheOnly, Fields: slices.Concat(fields(textType, "order_id", "reason"), optionalTest)},
 	shopifyCustomers:     {Kind: Contacts, Name: "contacts", Fields: fields(textType, KeyEmail, "first_name", "last_name", "phone", "country", "email_consent")},
 	shopifyCheckouts:     {Name: "_checkouts", Optional: true, Fields: slices.Concat(fields(textType, "currency", "title"), fields(moneyType, "total"))},
 }
 
+func shopifyHeader(r value, name string) value { return r.at("_record", "headers."+name) }
+
+func shopifyPerson(id value, emails ...value) Person {
+	return Person{Customer: id.text(), Contact: id.text(), Email: firstText(emails...)}
+}
+
+// shopifyBuyer prefers the customer's own address to the one that was given for an order.
+func shopifyBuyer(r value) Person {
+	return shopifyPerson(r.at("customer", "id"), r.at("customer", "email"), r.at("email"))
+}
+
 func shopify(t *translation, r value) error {
-	header := func(name string) value { return r.at("_record", "headers."+name) }
-	triggeredAt := header(shopifyTriggeredAt)
-	switch header(shopifyTopic).text() {
+	triggeredAt := shopifyHeader(r, shopifyTriggeredAt)
+	consent := r.at("email_marketing_consent")
+	switch shopifyHeader(r, shopifyTopic).text() {
 	case "":
 		return notOf("Shopify", "header X-Shopify-Topic")
 	case "orders/create", "orders/paid", "orders/updated", "orders/cancelled", "orders/fulfilled", "orders/partially_fulfilled":
@@ -46,28 +63,73 @@ func shopify(t *translation, r value) error {
 	case "checkouts/create", "checkouts/update":
 		return shopifyCheckout(t, r)
 	case "customers/create", "customers/update":
-		t.add(shopifyCustomers, firstInstant(triggeredAt, r.at("updated_at")), keys{
-			KeyContact: r.at("id"), KeyEmail: r.at("email"), "first_name": r.at("first_name"), "last_name": r.at("last_name"), "phone": r.at("phone"),
-			"country": r.at("default_address", "country_code"), "email_consent": r.at("email_marketing_consent", "state"),
+		shopifyCustomer(t, shopifyPerson(r.at("id"), r.at("email")), firstInstant(triggeredAt, r.at("updated_at")), consent, keys{
+			KeyEmail: r.at("email"), "first_name": r.at("first_name"), "last_name": r.at("last_name"), "phone": r.at("phone"),
+			"country": r.at("default_address", "country_code"),
 		})
 	case "customers_email_marketing_consent/update":
-		consent := r.at("email_marketing_consent")
-		t.add(shopifyCustomers, firstInstant(triggeredAt, consent.at("consent_updated_at")), keys{
-			KeyContact: r.at("customer_id"), KeyEmail: r.at("email_address"), "email_consent": consent.at("state"),
-		})
-	case "customers/delete", "customers/redact":
-		return &Refusal{
-			Contact: firstText(r.at("customer", "id"), r.at("id")),
-			error:   errors.New("the customer was deleted in the shop, and a webhook deletes nobody; DELETE CONTACT … NOW does"),
-		}
+		email := r.at("email_address")
+		shopifyCustomer(t, shopifyPerson(r.at("customer_id"), email), firstInstant(triggeredAt, consent.at("consent_updated_at")), consent, keys{KeyEmail: email})
+	case "customers/delete":
+		shopifyNotice(t, r, NoticeOfDeletion)
+	case "customers/redact":
+		shopifyNotice(t, r, noticeOfErasure)
+	case "customers/data_request":
+		shopifyNotice(t, r, noticeOfAccess)
+	case "customers/merge":
+		return shopifyMerge(t, r)
 	}
 	return nil
 }
 
-// Refusal is an error of Translate for a record whose contact is known. The record is parked under that contact, where an erasure finds it.
-type Refusal struct {
-	Contact string
-	error
+func shopifyCustomer(t *translation, who Person, at time.Time, consent value, row keys) {
+	m := t.begin(Message{Person: who, Version: milliseconds(at)})
+	row[KeyContact] = who.Contact
+	row["email_consent"] = consent.at("state")
+	t.add(shopifyCustomers, at, row)
+	// Every record of a customer repeats the consent, so only its own time makes it a later word than a refusal elsewhere.
+	given := milliseconds(consent.at("consent_updated_at").instant())
+	switch state := consent.at("state").text(); {
+	case state == subscribed && given != 0:
+		m.Word = Word{subscribed, given}
+	case state == unsubscribed:
+		m.Word = Word{unsubscribed, cmp.Or(given, m.Version)}
+		m.Refusal = new(t.encode(shopifyCustomers, at, keys{"email_consent": unsubscribed}))
+	}
+}
+
+func shopifyNotice(t *translation, r value, notice string) {
+	id := value{firstText(r.at("customer", "id"), r.at("id"))}
+	t.begin(Message{Person: shopifyPerson(id, r.at("customer", "email"), r.at("email")), Notice: notice})
+}
+
+func shopifyMerge(t *translation, r value) error {
+	if !strings.EqualFold(r.at("status").text(), "completed") {
+		return nil
+	}
+	for i, key := range []string{"admin_graphql_api_customer_kept_id", "admin_graphql_api_customer_deleted_id"} {
+		id := strings.TrimPrefix(r.at(key).text(), "gid://shopify/Customer/")
+		if id == "" {
+			return notOf("Shopify's merges", key)
+		}
+		t.begin(Message{Person: shopifyPerson(value{id}), MergedIntoPrevious: i > 0})
+	}
+	return nil
+}
+
+// shopifyVersion returns the Message.Version of an order or a checkout. updated_at has whole seconds. Within one, the creation comes
+// first, and the others follow in the order in which their webhooks were triggered.
+func shopifyVersion(r value) int64 {
+	const step, maxSteps = 10 * time.Millisecond, 998
+	updated, triggered := r.at("updated_at"), shopifyHeader(r, shopifyTriggeredAt)
+	switch {
+	case strings.HasSuffix(shopifyHeader(r, shopifyTopic).text(), "/create"):
+		return milliseconds(firstInstant(updated, triggered, r.at("created_at")))
+	case updated.instant().IsZero():
+		return milliseconds(triggered.instant())
+	}
+	delay := max(triggered.instant().Sub(updated.instant()), 0)
+	return milliseconds(updated.instant()) + 1 + min(int64(delay/step), maxSteps)
 }
 
 // shopifyOrder adds all that has happened to an order so far. Each event has the same id whichever topic brings it. Refunds are
@@ -77,33 +139,49 @@ func shopifyOrder(t *translation, r value) error {
 	if order == "" {
 		return notOf("Shopify's orders", "id")
 	}
+	m := t.begin(Message{Person: shopifyBuyer(r), Test: r.at("test").isTrue(), Entity: Entity{shopifyOrders, order}, Version: shopifyVersion(r)})
 	ofOrder := func(row keys) keys {
-		row[KeyContact] = r.at("customer", "id")
-		row[KeyEmail] = firstText(r.at("email"), r.at("customer", "email"))
 		row["order_id"] = order
+		row[KeyTest] = m.Test
 		return row
 	}
-	placed := firstInstant(r.at("processed_at"), r.at("created_at"))
-	t.addEvent(shopifyOrders, placed, ofOrder(keys{
-		"order_name": r.at("name"), "currency": r.at("currency"), "coupon": r.at("discount_codes").first().at("code"), "channel": r.at("source_name"),
-		"total": r.at("total_price"), "subtotal": r.at("subtotal_price"), "discount": r.at("total_discounts"), "tax": r.at("total_tax"),
-		"test": r.at("test").isTrue(),
-	}), order)
-	for i, item := range r.at("line_items").items() {
-		t.addEvent(shopifyItems, placed, ofOrder(keys{
-			"currency": r.at("currency"), "product_id": item.at("product_id"), "variant_id": item.at("variant_id"), "sku": item.at("sku"),
-			"title": item.at("title"), "vendor": item.at("vendor"), "quantity": item.at("quantity"), "price": item.at("price"),
-		}), order, idOr(item, i))
-	}
+	// The refunds come first, since the total and the quantities depend on them.
+	money := orderMoney{order: r, removed: map[string]*big.Rat{}}
 	for i, refund := range r.at("refunds").items() {
-		for k, paid := range refund.at("transactions").items() {
-			if paid.at("kind").text() != "refund" || paid.at("status").text() != "success" {
+		transactions := refund.at("transactions").items()
+		if !slices.ContainsFunc(transactions, paysBack) {
+			money.remove(refund)
+		}
+		for k, paid := range transactions {
+			status := paid.at("status").text()
+			if !paysBack(paid) || !slices.Contains([]string{"success", "failure", "error"}, status) {
 				continue
 			}
-			at := firstInstant(paid.at("processed_at"), paid.at("created_at"), refund.at("created_at"))
-			row := ofOrder(keys{"amount": paid.at("amount"), "currency": firstText(paid.at("currency"), r.at("currency"))})
-			t.addEvent(shopifyRefunds, at, row, order, idOr(refund, i), idOr(paid, k))
+			row := ofOrder(keys{})
+			if status == "success" {
+				row["amount"], row["currency"] = money.refund(paid)
+			}
+			at := firstInstant(paid.at("processed_at"), paid.at("created_at"), refund.at("created_at"), r.at("created_at"))
+			added := t.addEvent(shopifyRefunds, at, row, order, idOr(refund, i), idOr(paid, k))
+			added.Void = status != "success"
 		}
+	}
+	placed := firstInstant(r.at("processed_at"), r.at("created_at"))
+	coupon := r.at("discount_codes")
+	if len(coupon.items()) > 0 {
+		coupon = coupon.first().at("code")
+	}
+	t.addEvent(shopifyOrders, placed, ofOrder(keys{
+		"order_name": r.at("name"), "currency": r.at("currency"), "coupon": coupon, "channel": r.at("source_name"),
+		"total": money.total(), "subtotal": r.at("subtotal_price"), "discount": r.at("total_discounts"), "tax": r.at("total_tax"),
+	}), order)
+	for i, item := range r.at("line_items").items() {
+		quantity := money.quantity(item)
+		added := t.addEvent(shopifyItems, placed, ofOrder(keys{
+			"currency": r.at("currency"), "product_id": item.at("product_id"), "variant_id": item.at("variant_id"), "sku": item.at("sku"),
+			"title": item.at("title"), "vendor": item.at("vendor"), "quantity": quantity, "price": item.at("price"),
+		}), order, idOr(item, i))
+		added.Void = quantity.text() == "0"
 	}
 	if at := r.at("cancelled_at").instant(); !at.IsZero() {
 		t.addEvent(shopifyCancellations, at, ofOrder(keys{"reason": r.at("cancel_reason")}), order)
@@ -111,20 +189,22 @@ func shopifyOrder(t *translation, r value) error {
 	return nil
 }
 
-// shopifyCheckout adds one event for a checkout, with the first of its records that says whose it is. The time is that of its beginning, so
-// that the order comes after it however late the record is.
+func paysBack(transaction value) bool { return transaction.at("kind").text() == "refund" }
+
+// shopifyCheckout adds one event for a checkout, once its records say whose it is. The time is that of its beginning, so that the order
+// comes after it however late the record is.
 func shopifyCheckout(t *translation, r value) error {
 	checkout := firstText(r.at("token"), r.at("id"))
 	if checkout == "" {
 		return notOf("Shopify's checkouts", "token")
 	}
-	customer := r.at("customer", "id").text()
-	email := firstText(r.at("email"), r.at("customer", "email"))
-	if t.ByEmail && email == "" || !t.ByEmail && customer == "" {
+	who := shopifyBuyer(r)
+	if t.ByEmail && who.Email == "" || !t.ByEmail && who.Customer == "" {
 		return nil
 	}
+	t.begin(Message{Person: who, Entity: Entity{shopifyCheckouts, checkout}, Version: shopifyVersion(r)})
 	t.addEvent(shopifyCheckouts, r.at("created_at").instant(), keys{
-		KeyContact: customer, KeyEmail: email, "currency": r.at("currency"), "total": r.at("total_price"), "title": r.at("line_items").first().at("title"),
+		"currency": r.at("currency"), "total": r.at("total_price"), "title": r.at("line_items").first().at("title"),
 	}, checkout)
 	return nil
 }

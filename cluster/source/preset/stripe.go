@@ -3,7 +3,8 @@ package preset
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
+	"maps"
+	"math/big"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,11 +23,14 @@ const (
 var chargeFields = slices.Concat(fields(textType, "charge_id", "currency"), fields(moneyType, "amount"), fields(boolType, "test"))
 
 var stripeTargets = []Target{
-	stripePayments: {Fields: chargeFields},
-	stripeRefunds:  {Name: "_refunds", Fields: chargeFields},
-	stripeFailures: {Name: "_failures", Fields: slices.Concat(chargeFields, fields(textType, "reason"))},
+	stripePayments: {EntityKey: "charge_id", Coverage: TheOnly, KeepsTime: true, Fields: chargeFields, Meaning: boughtFor("amount"), IsPayment: true},
+	stripeRefunds: {Name: "_refunds", EntityKey: "charge_id", KeepsTime: true, Fields: slices.Concat(
+		chargeFields, []Field{{Name: "reason", Type: textType, Optional: true}},
+	)},
+	stripeFailures: {Name: "_failures", EntityKey: "charge_id", Coverage: TheOnly, KeepsTime: true, Fields: slices.Concat(chargeFields, fields(textType, "reason"))},
 	stripeSubscriptions: {Kind: Objects, Name: "subscription", Fields: slices.Concat(
 		fields(textType, "status", "price_id", "product_id"), fields(instantType, "started_at", "period_end", "trial_end", "ended_at"), fields(boolType, "cancels"),
+		optionalTest,
 	)},
 	stripeCustomers: {Kind: Contacts, Name: "contacts", Fields: fields(textType, KeyEmail, "name", "phone", "country")},
 }
@@ -36,12 +40,6 @@ func stripe(t *translation, r value) error {
 	eventType, object := r.at("type").text(), r.at("data", "object")
 	if eventType == "" {
 		return notOf("Stripe", "type")
-	}
-	contact := func(customer value) string {
-		if t.ContactKey != "" {
-			return object.at("metadata", t.ContactKey).text()
-		}
-		return firstText(customer, customer.at("id"))
 	}
 	at := r.at("created").instant()
 	// Stripe's times are whole seconds, and an object is often created and changed within one. Add milliseconds, so that the writes are
@@ -53,71 +51,201 @@ func stripe(t *translation, r value) error {
 	default:
 		at = at.Add(time.Millisecond)
 	}
-	switch {
-	case strings.HasPrefix(eventType, "charge."):
-		return stripeCharge(t, r, contact(object.at("customer")))
-	case strings.HasPrefix(eventType, "customer.subscription."):
+	m := Message{Version: milliseconds(at), Test: r.at("livemode").text() == "false"}
+	switch eventType[:max(0, strings.LastIndexByte(eventType, '.'))] {
+	case "charge":
+		m.Person = stripePayer(t, object)
+		return stripeCharge(t, r, m)
+	case "refund", "charge.refund":
+		return stripeFailedRefund(t, r, m)
+	case "charge.dispute":
+		return stripeDispute(t, r, m)
+	case "customer.subscription":
+		m.Person = stripePayer(t, object)
+		m.Entity = Entity{stripeSubscriptions, object.at("id").text()}
+		t.begin(m)
 		item := object.at("items", "data").first()
 		t.add(stripeSubscriptions, at, keys{
-			KeyContact: contact(object.at("customer")), "id": object.at("id"), "status": object.at("status"),
+			"id": object.at("id"), "status": object.at("status"), KeyTest: m.Test,
 			"price_id": item.at("price", "id"), "product_id": item.at("price", "product"), "started_at": object.at("start_date").instant(),
 			// Newer versions of the API have the period in the items.
 			"period_end": firstInstant(item.at("current_period_end"), object.at("current_period_end")),
 			"trial_end":  object.at("trial_end").instant(), "ended_at": object.at("ended_at").instant(),
 			"cancels": object.at("cancel_at_period_end").isTrue() || !object.at("cancel_at").instant().IsZero(),
 		})
-	case eventType == "customer.created", eventType == "customer.updated":
-		t.add(stripeCustomers, at, keys{
-			KeyContact: contact(object.at("id")), KeyEmail: object.at("email"), "name": object.at("name"), "phone": object.at("phone"),
-			"country": object.at("address", "country"),
-			"event":   r.at("id"), // it is not stored, and tells a repetition from a change back within one second
-		})
+	case "customer":
+		stripeCustomer(t, r, m, at)
 	}
 	return nil
 }
 
-// stripeCharge adds the money that a charge has moved. Invoices, sessions and payment intents report the same money, and are ignored.
-func stripeCharge(t *translation, r value, contact string) error {
-	charge := r.at("data", "object")
-	id := []string{charge.at("id").text()}
-	row := keys{
-		KeyContact: contact, KeyEmail: firstText(charge.at("billing_details", "email"), charge.at("receipt_email")),
-		"charge_id": id[0], "test": r.at("livemode").text() == "false",
+// stripeID returns the id of an object that may be expanded.
+func stripeID(reference value) string { return firstText(reference, reference.at("id")) }
+
+func stripePerson(t *translation, object value, customer string) Person {
+	if t.ContactKey != "" {
+		return Person{Customer: customer, Contact: object.at("metadata", t.ContactKey).text()}
 	}
-	var target int
-	var amount, before string
+	return Person{Customer: customer, Contact: customer}
+}
+
+func stripePayer(t *translation, object value) Person {
+	who := stripePerson(t, object, stripeID(object.at("customer")))
+	who.Email = firstText(object.at("customer", "email"), object.at("billing_details", "email"), object.at("receipt_email"))
+	who.Incidental = true
+	return who
+}
+
+func stripeCustomer(t *translation, r value, m Message, at time.Time) {
+	customer := r.at("data", "object")
+	m.Person = stripePerson(t, customer, customer.at("id").text())
+	m.Email = customer.at("email").text()
+	m.FormerEmail = r.at("data", "previous_attributes", "email").text()
 	switch r.at("type").text() {
-	case "charge.succeeded", "charge.captured":
-		if charge.at("captured").text() == "false" { // the money is only reserved
-			return nil
-		}
-		target, amount = stripePayments, firstText(charge.at("amount_captured"), charge.at("amount"))
-	case "charge.refunded":
-		if charge.at("captured").text() == "false" { // the reservation has ended
-			return nil
-		}
-		// amount_refunded is cumulative. This refund is the difference from the previous sum, and the new sum identifies it.
-		target, amount = stripeRefunds, charge.at("amount_refunded").text()
-		before = r.at("data", "previous_attributes", "amount_refunded").text()
-		id = append(id, amount)
-	case "charge.failed":
-		target, amount = stripeFailures, charge.at("amount").text()
+	case "customer.deleted":
+		m.Notice = NoticeOfDeletion
+		t.begin(m)
+	case "customer.created", "customer.updated":
+		t.begin(m)
+		t.add(stripeCustomers, at, keys{
+			KeyContact: m.Contact, KeyEmail: customer.at("email"), "name": customer.at("name"), "phone": customer.at("phone"),
+			"country": customer.at("address", "country"),
+			"event":   r.at("id"), // it is not stored, and tells a repetition from a change back within one second
+		})
+	}
+}
+
+// The aspects of a charge, beside those of its disputes. They are stored.
+const (
+	aspectCapture      = "capture"
+	aspectFailedRefund = "failed refund"
+)
+
+var errStripeAmount = errors.New("the amount of the charge is no whole number, or less than before")
+
+// units returns an amount in the smallest unit of its currency, or -1.
+func (v value) units() int64 {
+	n, err := strconv.ParseUint(v.text(), 10, 63)
+	if err != nil {
+		return -1
+	}
+	return int64(n)
+}
+
+// beginCharge starts a message about a charge, unless the record lacks the charge's id or an amount.
+func (t *translation) beginCharge(m Message, charge string, units int64) error {
+	switch {
+	case charge == "":
+		return notOf("Stripe's charges", "id of a charge")
+	case units < 0:
+		return errStripeAmount
+	}
+	m.Entity = Entity{stripePayments, charge}
+	t.begin(m)
+	return nil
+}
+
+// addMoney adds an event to the message of a charge. id tells it from the charge's others in the target.
+func (t *translation) addMoney(target int, r value, units int64, row keys, id ...string) *Row {
+	m, object := t.messages[len(t.messages)-1], r.at("data", "object")
+	currency := strings.ToUpper(object.at("currency").text())
+	maps.Copy(row, keys{"charge_id": m.Entity.ID, KeyTest: m.Test, "currency": currency, "amount": inMajorUnits(units, currency)})
+	return t.addEvent(target, firstInstant(r.at("created"), object.at("created")), row, append([]string{m.Entity.ID}, id...)...)
+}
+
+// stripeCharge adds the money that a charge has moved. Invoices, sessions and payment intents report the same money, and are ignored.
+func stripeCharge(t *translation, r value, m Message) error {
+	eventType, charge := r.at("type").text(), r.at("data", "object")
+	id := charge.at("id").text()
+	target, row := stripePayments, keys{}
+	units := value{firstText(charge.at("amount_captured"), charge.at("amount"))}.units()
+	switch {
+	case eventType == "charge.failed":
+		target = stripeFailures
+		units = charge.at("amount").units()
 		row["reason"] = charge.at("failure_code")
-	default:
+	case charge.at("captured").text() == "false": // the money is, or was, only reserved
+		return nil
+	case eventType == "charge.refunded":
+		return stripeRefund(t, r, m)
+	case eventType == "charge.updated": // it may name another owner
+		return t.beginCharge(m, id, 0)
+	case eventType == "charge.captured":
+		m.Aspect = aspectCapture
+	case eventType != "charge.succeeded":
 		return nil
 	}
-	if id[0] == "" {
-		return notOf("Stripe's charges", "data.object.id")
+	if err := t.beginCharge(m, id, units); err != nil {
+		return err
 	}
-	units, err := strconv.ParseUint(amount, 10, 63)
-	earlier, _ := strconv.ParseUint(before, 10, 63) // 0 if there was none
-	if err != nil || earlier > units {
-		return errors.New("the amount of the charge is no whole number, or less than before")
+	t.addMoney(target, r, units, row)
+	return nil
+}
+
+// stripeRefund adds the difference between two sums of refunds. The new sum identifies it, until a failed refund lowers that again.
+func stripeRefund(t *translation, r value, m Message) error {
+	charge := r.at("data", "object")
+	sum := charge.at("amount_refunded").units()
+	before := max(0, r.at("data", "previous_attributes", "amount_refunded").units())
+	if err := t.beginCharge(m, charge.at("id").text(), sum-before); err != nil {
+		return err
 	}
-	currency := strings.ToUpper(charge.at("currency").text())
-	row["currency"] = currency
-	row["amount"] = inMajorUnits(units-earlier, currency)
-	t.addEvent(target, firstInstant(r.at("created"), charge.at("created")), row, id...)
+	released := releasedUnits(r, before, sum)
+	if released > 0 {
+		stored := t.addMoney(stripeRefunds, r, released, keys{}, strconv.FormatInt(released, 10)) // by a program before data format 14
+		stored.Void = true
+	}
+	if sum > released {
+		added := t.addMoney(stripeRefunds, r, sum-max(before, released), keys{}, strconv.FormatInt(sum, 10))
+		added.RecursAfter = aspectFailedRefund
+	}
+	return nil
+}
+
+// releasedUnits returns how much of a sum of refunds was never captured. Stripe counted that as refunded before this version of its API.
+func releasedUnits(r value, before, sum int64) int64 {
+	const firstVersionWithout = "2025-03-31"
+	charge := r.at("data", "object")
+	captured := charge.at("amount_captured").units()
+	released := charge.at("amount").units() - captured
+	isCounted := r.at("api_version").text() < firstVersionWithout || sum > captured
+	if !isCounted || captured <= 0 || released <= 0 || sum < released || before > 0 && before < released {
+		return 0
+	}
+	return released
+}
+
+// stripeFailedRefund adds a negative refund for money that has come back. Nothing says which of a charge's sums had included it.
+func stripeFailedRefund(t *translation, r value, m Message) error {
+	refund := r.at("data", "object")
+	if status := refund.at("status").text(); status != "failed" && status != "canceled" {
+		return nil
+	}
+	m.OnlyOfEntity = true
+	m.Aspect = aspectFailedRefund + " " + refund.at("id").text()
+	units := refund.at("amount").units()
+	if err := t.beginCharge(m, stripeID(refund.at("charge")), units); err != nil {
+		return err
+	}
+	t.addMoney(stripeRefunds, r, -units, keys{"reason": "failed"}, refund.at("id").text())
+	return nil
+}
+
+// stripeDispute adds a lost dispute as a refund. A bank may still decide otherwise later.
+func stripeDispute(t *translation, r value, m Message) error {
+	dispute := r.at("data", "object")
+	status := dispute.at("status").text()
+	if status != "lost" && status != "won" {
+		return nil
+	}
+	m.OnlyOfEntity = true
+	m.Aspect = dispute.at("id").text()
+	units := dispute.at("amount").units()
+	if err := t.beginCharge(m, stripeID(dispute.at("charge")), units); err != nil {
+		return err
+	}
+	added := t.addMoney(stripeRefunds, r, units, keys{"reason": "dispute"}, m.Aspect)
+	added.Void = status == "won"
 	return nil
 }
 
@@ -128,12 +256,12 @@ var (
 )
 
 // inMajorUnits returns 19.99 for 1999 cents.
-func inMajorUnits(units uint64, currency string) json.Number {
+func inMajorUnits(units int64, currency string) json.Number {
 	switch {
 	case slices.Contains(stripeWholeUnits, currency):
-		return json.Number(strconv.FormatUint(units, 10))
+		return json.Number(strconv.FormatInt(units, 10))
 	case slices.Contains(stripeThousandths, currency):
-		return json.Number(fmt.Sprintf("%d.%03d", units/1000, units%1000))
+		return json.Number(big.NewRat(units, 1000).FloatString(3))
 	}
-	return json.Number(fmt.Sprintf("%d.%02d", units/100, units%100))
+	return json.Number(big.NewRat(units, 100).FloatString(2))
 }

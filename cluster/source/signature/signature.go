@@ -143,13 +143,18 @@ func mailgun(secret string, r *Request) error {
 		Signature struct {
 			Timestamp        json.Number
 			Token, Signature string
+			Parent           string `json:"parent-signature"` // of a subaccount's event, under the main account's key
 		}
 	}
 	if json.Unmarshal(r.Body, &body) != nil || body.Signature.Signature == "" {
 		return lacks("member signature")
 	}
 	s := body.Signature
-	return matches(hmacOf(secret, s.Timestamp.String()+s.Token, nil), s.Signature, hex.DecodeString)
+	want := hmacOf(secret, s.Timestamp.String()+s.Token, nil)
+	if matches(want, s.Parent, hex.DecodeString) == nil {
+		return nil
+	}
+	return matches(want, s.Signature, hex.DecodeString)
 }
 
 // sendGrid checks an ECDSA signature of a time and the body. The secret is SendGrid's public key.

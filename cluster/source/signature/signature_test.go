@@ -49,3 +49,13 @@ func TestSignatures(t *testing.T) {
 		}
 	}
 }
+
+func TestSubaccountOfMailgun(t *testing.T) {
+	r := &Request{Body: []byte(strings.Replace(ofMailgun, `"signature":"`, `"signature":"00","parent-signature":"`, 1))}
+	if err := mailgun(secret, r); err != nil {
+		t.Error(err)
+	}
+	if mailgun("other", r) == nil {
+		t.Error("another secret is taken")
+	}
+}

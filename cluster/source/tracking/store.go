@@ -113,7 +113,11 @@ func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Sourc
 		return err
 	}
 	for i := range m.rows {
-		m.rows[i].Contact = who.Contacts[m.rows[i].Message]
+		row := &m.rows[i]
+		row.Contact = who.Contacts[row.Message]
+		if sender := &m.senders[row.Message]; sender.User == "" && sender.Visitor != row.Contact {
+			row.Origin = sender.Visitor
+		}
 	}
 	// This reads the contacts' current groups, so it needs the contacts, and must precede the write.
 	if err := m.keepTraitsOfGroups(ctx, w, src); err != nil {

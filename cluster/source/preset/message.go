@@ -1,0 +1,87 @@
+package preset
+
+import "encoding/json"
+
+// Message is what a record of a provider says about one person.
+type Message struct {
+	Person
+	Test bool // it is about an order or a payment that moves no real money
+	Rows []Row
+
+	// Entity is the order, checkout, charge or subscription that the rows belong to, if any.
+	Entity Entity
+	// Version orders the messages about an entity or a customer. It is about when the message was made, in ms; 0 if that is unknown.
+	Version int64
+	// Aspect names what the message reports of its entity, if later messages do not repeat that. It has a version of its own.
+	Aspect string
+	// OnlyOfEntity says that this kind of record never names a person.
+	OnlyOfEntity bool
+
+	// Refusal is the row for all other contacts with the address, if the message says that it must get no more mail.
+	Refusal *Row
+	// IsBounce says that the refusal is the fate of one mail, and is for the others only if it is not known whose that was.
+	IsBounce bool
+	// Word is what the message says about mailing the address Email, for channels.
+	Word Word
+	// Notice is what an operator must do, since a webhook may not. The record is parked under its contact with this reason.
+	Notice string
+	// MergedIntoPrevious says that the provider has merged this customer into that of the message before.
+	MergedIntoPrevious bool
+}
+
+// Word says that an address refuses mail, or takes it again. The zero value says nothing.
+type Word struct {
+	Reason string
+	Time   int64 // ms; 0 if the provider does not say
+}
+
+const subscribed = "subscribed"
+
+// Refuses says whether the word is a refusal.
+func (w Word) Refuses() bool { return w.Reason != "" && w.Reason != subscribed }
+
+// Subscribes says whether the word lifts a refusal.
+func (w Word) Subscribes() bool { return w.Reason == subscribed }
+
+// Person is how a message names its contact. Each text may be empty.
+type Person struct {
+	Customer    string // the provider's id
+	Contact     string // the value of KeyContact: an id from the metadata, or else Customer
+	Email       string
+	FormerEmail string // what the message has changed Email from
+	// Incidental says that Contact and Email are those of one payment, and need not be the customer's own.
+	Incidental bool
+}
+
+// Entity is something that a provider reports again whenever it changes. It belongs to one contact at a time.
+type Entity struct {
+	Target int    // the index of its main target
+	ID     string // empty if there is none
+}
+
+// Row is one record for a target.
+type Row struct {
+	Target int    // its index
+	JSON   []byte // an object without nesting
+	Time   int64  // when it happened, ms; 0 if the provider does not say
+	// Void says that this event did not happen after all.
+	Void bool
+	// RecursAfter is the beginning of an aspect. Once such a one was reported, a row with this id and another time is another event.
+	RecursAfter string
+}
+
+// Heading returns the record from which a source computes the contact and its WHERE.
+func (p *Preset) Heading(m *Message) []byte {
+	if !p.HasCustomers() {
+		return m.Rows[0].JSON
+	}
+	text, _ := json.Marshal(keys{KeyContact: nullIfEmpty(m.Contact), KeyEmail: nullIfEmpty(m.Email), KeyTest: m.Test}) // cannot fail for these types
+	return text
+}
+
+// The notices.
+const (
+	NoticeOfDeletion = "the customer was deleted at the provider, and a webhook deletes nobody; unless they were merged into another, DELETE CONTACT … NOW does"
+	noticeOfErasure  = "the customer was deleted in the shop and asks to be erased, and a webhook deletes nobody; DELETE CONTACT … NOW does"
+	noticeOfAccess   = "the customer asks for their data; SHOW CONTACT lists it"
+)

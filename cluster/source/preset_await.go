@@ -1,0 +1,89 @@
+package source
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/systembase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Stripe keeps no order, so a charge may come before its customer, and a dispute before its charge. Such a record is parked with a
+// reason that names what it waits for, and is sent again when that comes. Both requests write first and then look for the other, so if
+// they race, one of them finds it. The reasons are stored, and must not change.
+
+func awaitsCustomer(id string) string {
+	return fmt.Sprintf("the contact is empty, and the customer %.100q is not known; the record is stored when they are", id)
+}
+
+func awaitsCharge(id string) string {
+	return fmt.Sprintf("the charge %.100q is not known; the record is stored when it is", id)
+}
+
+func awaitsFailedRefund(charge string) string {
+	return fmt.Sprintf("the refunds of the charge %.100q had this sum at another time; the record is stored if one of them has failed", charge)
+}
+
+func (w *presetWrite) await(msg *providerMessage, reason string) {
+	w.parkMessage(msg, msg.Owner, reason)
+	parked := &w.parked[len(w.parked)-1]
+	parked.Key = reason + parked.Message
+	parked.awaits = true
+	if w.remembers {
+		w.awaited = append(w.awaited, reason)
+	}
+}
+
+// noteArrivals lists the reasons that the stored messages may have removed.
+func (w *presetWrite) noteArrivals() {
+	if !w.NeedsEarlier || !w.remembers {
+		return
+	}
+	for _, msg := range w.messages {
+		if msg.Customer != "" && !msg.isDone {
+			w.awaited = append(w.awaited, awaitsCustomer(msg.Customer))
+		}
+		if msg.Entity.ID != "" && !msg.isDone {
+			w.awaited = append(w.awaited, awaitsCharge(msg.Entity.ID), awaitsFailedRefund(msg.Entity.ID))
+		}
+	}
+}
+
+// resendAwaiting writes the records again that are parked for some reasons, and then those that have waited for these.
+func (w *Writer) resendAwaiting(ctx context.Context, src *catalog.Source, reasons []string) error {
+	send := func(ctx context.Context, w *Writer, src *catalog.Source, messages []string, as *Resending) error {
+		b := Block{Clock: w.Now(), Resending: as}
+		for _, m := range messages {
+			b.Records = append(b.Records, []byte(m))
+		}
+		m, err := w.writeBlock(ctx, src, &b)
+		if err == nil {
+			reasons = append(reasons, m.awaited...)
+		}
+		return err
+	}
+	tried := map[string]bool{}
+	for len(reasons) > 0 {
+		var stored uint64
+		distinct := slices.Compact(slices.Sorted(slices.Values(reasons)))
+		reasons = nil
+		for page := range slices.Chunk(distinct, idsPerScan) {
+			values := make([]schema.Value, len(page))
+			for i, reason := range page {
+				values[i] = textValue(reason)
+				tried[reason] = true
+			}
+			done, err := w.resendWhere(ctx, src, send, "reason IN "+systembase.Placeholders(1, len(page)), values)
+			if err != nil {
+				return err
+			}
+			stored += done.Stored
+		}
+		if stored == 0 {
+			reasons = slices.DeleteFunc(reasons, func(reason string) bool { return tried[reason] })
+		}
+	}
+	return nil
+}
