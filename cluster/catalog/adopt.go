@@ -29,32 +29,17 @@ func (c *Catalog) adoptBase(in *Command) (Result, error) {
 	now := c.baseByID(in.Base)
 	next := adopted(now, in.Schema)
 	if now != nil {
-		delete(c.st.Bases, now.Name)
+		c.removeBase(now.Name)
 	}
 	next.Name = freeName(next.Name, func(name string) bool { return c.st.Bases[name] != nil })
-	c.st.Bases[next.Name] = next
+	c.addBase(next)
 	c.forgetVersions(next)
+	c.forgetLostChannels(next)
 	if all := c.st.Triggers[in.Base]; len(all) > 0 {
 		c.st.Triggers[in.Base] = slices.DeleteFunc(all, func(t *Trigger) bool { return !t.fits(next) })
 		c.signalRevised()
 	}
 	return Result{Schema: next}, nil
-}
-
-// BaseByID returns the schema of a base, nil if it was dropped.
-func (c *Catalog) BaseByID(id schema.BaseID) *schema.Schema {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	return c.baseByID(id)
-}
-
-func (c *Catalog) baseByID(id schema.BaseID) *schema.Schema {
-	for _, s := range c.st.Bases {
-		if s.Base == id {
-			return s
-		}
-	}
-	return nil
 }
 
 // adopted joins what the groups know of a base with what only the catalog does: the names of static segments, the plain
@@ -68,6 +53,7 @@ func adopted(now, seen *schema.Schema) *schema.Schema {
 	next.NextAttr, next.NextEvent, next.NextProp = max(seen.NextAttr, now.NextAttr), max(seen.NextEvent, now.NextEvent), max(seen.NextProp, now.NextProp)
 	next.Tables, next.NextTable, next.NextSegment = now.Tables, now.NextTable, now.NextSegment
 	next.Segments = slices.Clone(now.Segments)
+	next.Channels = slices.Clone(now.Channels)
 	// An attribute that the groups have under the name of a named value was made after that was dropped.
 	next.Values = slices.DeleteFunc(slices.Clone(now.Values), func(v schema.Segment) bool { return seen.Readable(v.Name) })
 	for i := range next.Events {
@@ -89,9 +75,10 @@ func adopted(now, seen *schema.Schema) *schema.Schema {
 		next.Segments = append(next.Segments, g)
 	}
 	// One that goes may take others with it that use it.
-	for before := -1; before != len(next.Segments)+len(next.Values); {
-		before = len(next.Segments) + len(next.Values)
-		next.Values = keptValues(now, next, ids)
+	for before := -1; before != len(next.Segments)+len(next.Values)+len(next.Channels); {
+		before = len(next.Segments) + len(next.Values) + len(next.Channels)
+		next.Values = keptDefinitions(next.Values, now, next, ids)
+		next.Channels = keptDefinitions(next.Channels, now, next, ids)
 		next.Segments = slices.DeleteFunc(next.Segments, func(g schema.Segment) bool { return lost(now, seen, next, ids, &g) })
 	}
 	return next

@@ -8,9 +8,13 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The system base of a base is a second base that no request can name. The exported names here call it the annex. It holds what sources
-// keep about contacts: the aliases of visitors, and parked messages. So these are replicated, backed up, expired and erased like any other
-// data, and no statement about the base sees them. It is created with the first source and dropped with the base. Its schema never changes.
+// The system base of a base is a second base that no request can name. The exported names here call it the annex. It holds the record of
+// identities (cluster/identity) and the parked messages of sources. So these are replicated, backed up, expired and erased like any other
+// data, and no statement about the base sees them. It is created with the first source or merge, and dropped with the base. Its schema
+// only grows: the first source adds AnnexParked, and OpAddIdentities adds AnnexAlias and AnnexDetail.
+
+// OpAddIdentities gives the command's base an annex with all attributes, unless it has one.
+const OpAddIdentities Op = "add_identities"
 
 // annexPrefix begins the name of an annex, which ends with the id of its base. No name of a user's has a control character.
 const annexPrefix = "\x01annex of "
@@ -24,6 +28,8 @@ const (
 	AnnexSeen    = schema.FirstAttrID + 4 // TIMESTAMP: about when a visitor without an owner last sent something
 	AnnexSource  = schema.FirstAttrID + 5 // INT: the id of the source to which it sent that
 	AnnexFormer  = schema.FirstAttrID + 6 // TEXT: the owner before, who gets what it sent before AnnexLinked
+	AnnexAlias   = schema.FirstAttrID + 7 // TEXT: the id that a row is about, if that is not the row's own
+	AnnexDetail  = schema.FirstAttrID + 8 // TEXT: what else is known of a merge or a key
 
 	AnnexParked schema.EventID = 1
 
@@ -56,10 +62,16 @@ func AnnexOf(name string) schema.BaseID {
 
 func annexName(base schema.BaseID) string { return annexPrefix + strconv.FormatUint(uint64(base), 10) }
 
-// Annex returns the schema of a base's annex, or nil if the base never had a source.
+// Annex returns the schema of a base's annex, or nil if the base never had a source or a merge.
 func (c *Catalog) Annex(base schema.BaseID) *schema.Schema {
 	annex, _ := c.Base(annexName(base))
 	return annex
+}
+
+// HadSource says whether a base has a source, or once had one.
+func (c *Catalog) HadSource(base schema.BaseID) bool {
+	annex := c.Annex(base)
+	return annex != nil && len(annex.Events) > 0
 }
 
 // AnnexSuffix follows the name of a base where operators see its annex.
@@ -75,25 +87,63 @@ func (c *Catalog) ShownName(sch *schema.Schema) string {
 	return sch.Name
 }
 
-// addAnnex gives a base its annex, in the same groups, unless it has one.
-func (c *Catalog) addAnnex(of *schema.Schema) {
+var (
+	annexText    = schema.Type{Kind: schema.KindText}
+	annexInstant = schema.Type{Kind: schema.KindTimestamp}
+	annexInteger = schema.Type{Kind: schema.KindInt}
+)
+
+// nextAnnex stores the next version of a base's annex, or a new annex in the same groups, and returns it to be extended.
+func (c *Catalog) nextAnnex(of *schema.Schema) *schema.Schema {
 	name := annexName(of.Base)
-	if c.st.Bases[name] != nil {
+	annex := c.st.Bases[name]
+	if annex != nil {
+		annex = annex.Clone()
+		annex.Version++
+	} else {
+		annex = schema.New(c.st.NextBase, name, schema.BaseOptions{Mode: schema.Strict, Spread: of.Options.Spread, First: of.Options.First})
+		annex.Attrs = []schema.Attribute{
+			{ID: AnnexOwner, Name: "owner", Type: annexText}, {ID: AnnexHeir, Name: "heir", Type: annexText},
+			{ID: AnnexLinked, Name: "linked", Type: annexInstant}, {ID: AnnexPending, Name: "pending", Type: annexInstant},
+			{ID: AnnexSeen, Name: "seen", Type: annexInstant}, {ID: AnnexSource, Name: "source", Type: annexInteger},
+			{ID: AnnexFormer, Name: "former", Type: annexText},
+		}
+		annex.NextAttr = AnnexFormer + 1
+		c.st.NextBase++
+	}
+	c.addBase(annex)
+	return annex
+}
+
+// addParked gives a base an annex with the type of parked messages, unless it has one.
+func (c *Catalog) addParked(of *schema.Schema) {
+	if annex := c.st.Bases[annexName(of.Base)]; annex != nil && len(annex.Events) > 0 {
 		return
 	}
-	text, instant, integer := schema.Type{Kind: schema.KindText}, schema.Type{Kind: schema.KindTimestamp}, schema.Type{Kind: schema.KindInt}
-	annex := schema.New(c.st.NextBase, name, schema.BaseOptions{Mode: schema.Strict, Spread: of.Options.Spread, First: of.Options.First})
-	annex.Attrs = []schema.Attribute{
-		{ID: AnnexOwner, Name: "owner", Type: text}, {ID: AnnexHeir, Name: "heir", Type: text},
-		{ID: AnnexLinked, Name: "linked", Type: instant}, {ID: AnnexPending, Name: "pending", Type: instant},
-		{ID: AnnexSeen, Name: "seen", Type: instant}, {ID: AnnexSource, Name: "source", Type: integer},
-		{ID: AnnexFormer, Name: "former", Type: text},
-	}
+	annex := c.nextAnnex(of)
 	annex.Events = []schema.EventType{{ID: AnnexParked, Name: "parked", HasID: true, Keep: KeepParked, Props: []schema.Property{
-		{ID: ParkedSource, Name: "source", Type: integer}, {ID: ParkedReason, Name: "reason", Type: text}, {ID: ParkedMessage, Name: "message", Type: text},
-		{ID: ParkedBytes, Name: "bytes", Type: integer},
+		{ID: ParkedSource, Name: "source", Type: annexInteger}, {ID: ParkedReason, Name: "reason", Type: annexText},
+		{ID: ParkedMessage, Name: "message", Type: annexText}, {ID: ParkedBytes, Name: "bytes", Type: annexInteger},
 	}}}
-	annex.NextAttr, annex.NextEvent, annex.NextProp = AnnexFormer+1, AnnexParked+1, ParkedBytes+1
-	c.st.NextBase++
-	c.st.Bases[name] = annex
+	annex.NextEvent = AnnexParked + 1
+	annex.NextProp = ParkedBytes + 1
+}
+
+// HasIdentities says whether an annex, which may be nil, has AnnexAlias and AnnexDetail.
+func HasIdentities(annex *schema.Schema) bool { return annex != nil && annex.NextAttr > AnnexDetail }
+
+func (c *Catalog) addIdentities(in *Command) (Result, error) {
+	of := c.baseByID(in.Base)
+	if of == nil {
+		return Result{}, c.noBase(in.Name)
+	}
+	annex := c.st.Bases[annexName(of.Base)]
+	if !HasIdentities(annex) {
+		annex = c.nextAnnex(of)
+		annex.Attrs = append(annex.Attrs,
+			schema.Attribute{ID: AnnexAlias, Name: "alias", Type: annexText},
+			schema.Attribute{ID: AnnexDetail, Name: "detail", Type: annexText})
+		annex.NextAttr = AnnexDetail + 1
+	}
+	return Result{Schema: annex}, nil
 }

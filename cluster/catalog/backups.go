@@ -128,5 +128,6 @@ func (c *Catalog) KeepOnly(name string) (*schema.Schema, error) {
 		}
 	}
 	c.st.Backups = Backups{}
+	c.st.Unpurged = nil // nothing of the others reaches its disk
 	return kept, nil
 }

@@ -78,7 +78,7 @@ const (
 
 var ops = slices.Concat([]Op{
 	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret, OpSetStalls, OpChangeStore,
-	OpChangeSuppressions, OpDropVersions,
+	OpChangeSuppressions, OpDropVersions, OpAddIdentities, OpNoteMergeCopies, OpChangeCampaign, OpNoteErasure,
 }, firstOps, sourceOps)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -102,6 +102,8 @@ type Command struct {
 	Merge  *MergeChange   `json:"merge,omitempty"`
 	// Trigger is about a trigger of the base Name, Base.
 	Trigger *TriggerChange `json:"trigger,omitempty"`
+	// Campaign is for OpChangeCampaign.
+	Campaign *CampaignChange `json:"campaign,omitempty"`
 	// Source is about a source of the base Base.
 	Source *SourceChange `json:"source,omitempty"`
 	// Suppression is for OpChangeSuppressions.
@@ -112,7 +114,7 @@ type Command struct {
 	Stalls []Stall `json:"stalls,omitempty"`
 	// Principal is for OpChangePrincipal.
 	Principal *auth.Change `json:"principal,omitempty"`
-	// Backups is for OpAddToBackups.
+	// Backups is for OpAddToBackups. An OpDropBase that erases has its entry of the ledger there.
 	Backups Backups `json:"backups,omitzero"`
 	// Store is for OpChangeStore.
 	Store *StoreChange `json:"store,omitempty"`
@@ -122,6 +124,10 @@ type Command struct {
 	Cluster uint64 `json:"cluster,omitempty"`
 	// Operation is that of a change of the schema or of rows in the base Base, which has live segments.
 	Operation *Operation `json:"operation,omitempty"`
+	// Erasure is for OpNoteErasure.
+	Erasure *ErasureChange `json:"erasure,omitempty"`
+
+	stamp int64 // of its entry in the log
 }
 
 // Encode returns the command's bytes.
@@ -160,6 +166,10 @@ type state struct {
 	Placement *placement.Table `json:"placement,omitempty"`
 	// Triggers keeps the entry of a base whose triggers were all dropped: see HadTriggers.
 	Triggers map[schema.BaseID][]*Trigger `json:"triggers,omitempty"`
+	// Channels are the declared ones of each base, by their names.
+	Channels map[schema.BaseID]map[string]*Channel `json:"channels,omitempty"`
+	// Campaigns are those of each base, the oldest first. The slices are never changed, only replaced.
+	Campaigns map[schema.BaseID][]*Campaign `json:"campaigns,omitempty"`
 	// Sources are those of each base, the oldest first.
 	Sources map[schema.BaseID][]*Source `json:"sources,omitempty"`
 	// Suppressions are those of each base that has had some.
@@ -168,6 +178,10 @@ type state struct {
 	Versions map[schema.BaseID]*segmentVersions `json:"versions,omitempty"`
 	// Stalls has the bases with live segments that cannot go on.
 	Stalls map[schema.BaseID][]Stall `json:"stalls,omitempty"`
+	// These three are described at their methods in erasure.go.
+	Unpurged []DroppedBase              `json:"unpurged,omitempty"`
+	Erasing  map[schema.BaseID][]string `json:"erasing,omitempty"`
+	Created  map[schema.BaseID]int64    `json:"created,omitempty"`
 	// Principals are the tokens and users.
 	Principals auth.Directory `json:"principals,omitzero"`
 }
@@ -187,6 +201,16 @@ type Catalog struct {
 	newest         uint64
 	revised        chan struct{} // see TriggersRevised
 	sourcesRevised chan struct{} // see SourcesRevised
+
+	campaignsChanged chan struct{} // see OpenCampaigns
+
+	names   map[schema.BaseID]string // of all bases
+	applied uint64                   // the log index of the last command, 0 after a Restore
+
+	observer func(schema.BaseID) // see Observe
+
+	imaging sync.Mutex                   // guards imaged among those who hold mu for reading
+	imaged  map[schema.BaseID]*baseState // as of the last image
 }
 
 // New returns an empty catalog.
@@ -196,7 +220,7 @@ func New() *Catalog { return NewKnowing(replica.NewestVersion()) }
 func NewKnowing(newest uint64) *Catalog {
 	return &Catalog{
 		st: newState(), byProducer: map[uint64]*Load{}, rows: map[schema.BaseID]map[schema.TableID]*tables.Table{}, newest: newest,
-		revised: make(chan struct{}, 1), sourcesRevised: make(chan struct{}),
+		revised: make(chan struct{}, 1), sourcesRevised: make(chan struct{}), campaignsChanged: make(chan struct{}),
 	}
 }
 
@@ -241,7 +265,26 @@ func (c *Catalog) Apply(index uint64, cmd *command.Command) any {
 	if err != nil {
 		return err
 	}
+	if res.Schema != nil {
+		c.notify(res.Schema.Base)
+	} else if in.Base != 0 {
+		c.notify(in.Base)
+	}
 	return res
+}
+
+// Observe has changed called, without the lock, after each change of a base's definitions, rows or triggers. It is called before the
+// catalog is used. changed must not block.
+func (c *Catalog) Observe(changed func(schema.BaseID)) { c.observer = changed }
+
+func (c *Catalog) notify(base schema.BaseID) {
+	if c.observer == nil {
+		return
+	}
+	c.observer(base)
+	if annex := c.Annex(base); annex != nil {
+		c.observer(annex.Base)
+	}
 }
 
 // read returns what a command says. Every error means that another program wrote it.
@@ -249,7 +292,7 @@ func (c *Catalog) read(cmd *command.Command) (*Command, error) {
 	if cmd.Kind != KindCatalog {
 		return nil, fmt.Errorf("a command of kind %d", cmd.Kind)
 	}
-	in := new(Command)
+	in := &Command{stamp: cmd.Stamp}
 	dec := json.NewDecoder(bytes.NewReader(cmd.Payload))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(in); err != nil {
@@ -273,9 +316,12 @@ func (c *Catalog) apply(index uint64, in *Command) (Result, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.revision++
+	c.applied = index
+	before := c.st.Bases[in.Name]
 	res, err := c.applyLocked(index, in)
 	if err == nil {
 		c.noteOperation(in)
+		c.outdateDrafts(index, before)
 	}
 	return res, err
 }
@@ -292,7 +338,7 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return c.setSchema(in)
 	case OpExtend:
 		return c.extendSchema(in)
-	case OpBeginMerge, OpExtendMerge, OpEndMerge:
+	case OpBeginMerge, OpExtendMerge, OpEndMerge, OpNoteMergeCopies:
 		return c.changeMerge(index, in)
 	case OpOpenLoad:
 		return c.openLoad(index, in.Load)
@@ -304,12 +350,18 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return c.changeTable(index, in)
 	case OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpRotateSecret:
 		return Result{}, c.changeTrigger(index, in)
+	case OpChangeCampaign:
+		return Result{}, c.changeCampaign(index, in)
 	case OpAdvanceTrigger:
 		return Result{}, c.advanceTrigger(in)
 	case OpPutSource, OpDropSource, OpPauseSource, OpResumeSource, OpRotateKey, OpClaimNames, OpAdvanceSource, OpNoteNested:
 		return Result{}, c.changeSource(index, in)
 	case OpChangeSuppressions:
 		return Result{}, c.changeSuppressions(in)
+	case OpAddIdentities:
+		return c.addIdentities(in)
+	case OpNoteErasure:
+		return Result{}, c.noteErasure(in)
 	case OpDropVersions:
 		return Result{}, c.dropVersions(in)
 	case OpSetStalls:
@@ -349,26 +401,46 @@ func (c *Catalog) createBase(in *Command) (Result, error) {
 		return Result{}, diag.New(diag.Internal, diag.Span{}, "a base over %d groups cannot begin with group %d", in.Options.Spread, in.Options.First)
 	case c.st.Bases[in.Name] != nil:
 		return Result{}, exists(in.Name)
-	case len(c.st.Bases) >= MaxBases:
+	case c.isFull():
 		return Result{}, diag.New(diag.Limit, diag.Span{}, "there are already %d bases, the most there can be", MaxBases)
 	}
 	s := schema.New(c.st.NextBase, in.Name, *in.Options)
 	c.st.NextBase++
-	c.st.Bases[in.Name] = s
+	c.addBase(s)
+	if c.st.Cluster >= VersionOfTenants {
+		setEntry(&c.st.Created, s.Base, in.stamp)
+	}
 	return Result{Schema: s}, nil
+}
+
+// isFull says whether there are MaxBases bases. From VersionOfTenants on, system bases do not count.
+func (c *Catalog) isFull() bool {
+	bases := len(c.st.Bases)
+	if bases >= MaxBases && c.st.Cluster >= VersionOfTenants {
+		for name := range c.st.Bases {
+			if IsAnnex(name) {
+				bases--
+			}
+		}
+	}
+	return bases >= MaxBases
 }
 
 func (c *Catalog) dropBase(in *Command) (Result, error) {
 	s := c.st.Bases[in.Name]
-	if s == nil || IsAnnex(in.Name) {
+	if s == nil || IsAnnex(in.Name) || in.Base != 0 && in.Base != s.Base {
 		return Result{}, c.noBase(in.Name)
 	}
-	delete(c.st.Bases, in.Name)
+	c.noteDropped(s)
+	c.st.Backups.Ledger = append(c.st.Backups.Ledger, in.Backups.Ledger...)
+	c.removeBase(in.Name)
 	delete(c.rows, s.Base)
 	maps.DeleteFunc(c.st.Merges, func(_ string, m Merge) bool { return m.Base == s.Base })
 	delete(c.st.Triggers, s.Base)
+	delete(c.st.Campaigns, s.Base)
+	delete(c.st.Channels, s.Base)
 	delete(c.st.Sources, s.Base)
-	delete(c.st.Bases, annexName(s.Base))
+	c.removeBase(annexName(s.Base))
 	c.indexKeys()
 	delete(c.st.Suppressions, s.Base)
 	delete(c.st.Stalls, s.Base)
@@ -395,8 +467,8 @@ func (c *Catalog) renameBase(in *Command) (Result, error) {
 	renamed := s.Clone()
 	renamed.Name = in.NewName
 	renamed.Version++
-	delete(c.st.Bases, in.Name)
-	c.st.Bases[in.NewName] = renamed
+	c.removeBase(in.Name)
+	c.addBase(renamed)
 	return Result{Schema: renamed}, nil
 }
 

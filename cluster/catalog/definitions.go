@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/musterdb/muster/storage/schema"
@@ -8,10 +9,12 @@ import (
 
 // Definitions are all that is defined in a base at one moment. They are read only.
 type Definitions struct {
-	Schema   *schema.Schema
-	Tables   Tables
-	Triggers []*Trigger // the oldest first
-	Sources  []*Source  // the oldest first
+	Schema    *schema.Schema
+	Tables    Tables
+	Triggers  []*Trigger // the oldest first
+	Channels  map[string]*Channel
+	Campaigns []*Campaign // the oldest first
+	Sources   []*Source   // the oldest first
 }
 
 // Definitions returns those of a base; false if it was dropped. Its triggers and sources name only what its schema has.
@@ -20,9 +23,11 @@ func (c *Catalog) Definitions(base schema.BaseID) (Definitions, bool) {
 	defer c.mu.RUnlock()
 	sch := c.baseByID(base)
 	return Definitions{
-		Schema:   sch,
-		Tables:   TablesOf(sch, c.rows[base]),
-		Triggers: slices.Clone(c.st.Triggers[base]),
-		Sources:  slices.Clone(c.st.Sources[base]),
+		Schema:    sch,
+		Tables:    TablesOf(sch, c.rows[base]),
+		Triggers:  slices.Clone(c.st.Triggers[base]),
+		Channels:  maps.Clone(c.st.Channels[base]),
+		Campaigns: c.st.Campaigns[base],
+		Sources:   slices.Clone(c.st.Sources[base]),
 	}, sch != nil
 }

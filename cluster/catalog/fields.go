@@ -17,6 +17,7 @@ type SelectList struct {
 	Segments []string    `json:"segments,omitempty"`
 	Lookups  []string    `json:"lookups,omitempty"`
 	Lists    []string    `json:"lists,omitempty"`
+	Channels []string    `json:"channels,omitempty"`
 
 	AnyKeys bool `json:"any_keys,omitempty"` // see schema.Segment
 }
@@ -35,6 +36,8 @@ func NewSelectList(text string, needs *names.Needs, s *schema.Schema) *SelectLis
 	for _, id := range needs.Uses {
 		if used, _ := s.Definition(id); used.Value {
 			l.Attrs = append(l.Attrs, used.Name)
+		} else if used.IsChannel() {
+			l.Channels = append(l.Channels, used.Name)
 		} else {
 			l.Segments = append(l.Segments, used.Name)
 		}
@@ -73,6 +76,7 @@ func (l *SelectList) missing(s *schema.Schema) string {
 		{"attribute", l.Attrs, s.Readable},
 		{"event or object", l.Events, func(name string) bool { _, ok := s.Event(name); return ok }},
 		{"segment", l.Segments, func(name string) bool { _, ok := s.Segment(name); return ok }},
+		{"channel", l.Channels, func(name string) bool { _, ok := s.Channel(name); return ok }},
 		{"look-up", l.Lookups, func(name string) bool { _, ok := s.Table(name, false); return ok }},
 		{"list", l.Lists, func(name string) bool { _, ok := s.Table(name, true); return ok }},
 	} {
@@ -99,6 +103,9 @@ func (t Tables) TriggerFields() map[string]string {
 	}
 	texts := map[string]string{}
 	for _, trigger := range t.catalog.Triggers(t.sch.Base) {
+		for name, condition := range trigger.namedStepConditions {
+			texts[name] = "(" + condition + ")"
+		}
 		if trigger.Select != nil {
 			texts[trigger.Name] = trigger.Select.Text
 		} else if trigger.OnEvent != nil {

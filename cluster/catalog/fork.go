@@ -20,10 +20,8 @@ func (c *Catalog) Fork(base schema.BaseID) *Fork {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	f := &Fork{NewKnowing(c.newest), firstOfForks}
-	for name, sch := range c.st.Bases {
-		if sch.Base == base {
-			f.st.Bases[name] = sch
-		}
+	if sch := c.baseByID(base); sch != nil {
+		f.addBase(sch)
 	}
 	f.st.Triggers[base], f.rows[base] = slices.Clone(c.st.Triggers[base]), c.rows[base]
 	return f

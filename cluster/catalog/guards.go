@@ -65,7 +65,7 @@ func (c *Catalog) ChannelKeep(base schema.BaseID, channel string) (keep int64) {
 	defer c.mu.RUnlock()
 	for _, t := range c.st.Triggers[base] {
 		if t.Guards != nil && t.Guards.Channel == channel {
-			keep = max(keep, t.Guards.Cap.Per)
+			keep = max(keep, t.Guards.Cap.Per, t.Guards.ChannelCap.Per)
 		}
 	}
 	return keep

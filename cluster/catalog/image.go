@@ -21,17 +21,23 @@ import (
 // An image is the state as a line of JSON, made at once because it is small (a few hundred bytes for a base, eight
 // for 8,192 loaded rows), and behind it the rows of look-ups and lists: the magic, the number of tables (u32, little
 // endian), then for each, by base and id, its base (u32), its id (u32) and the image of its rows. An image of before
-// there were tables is the JSON alone.
+// there were tables is the JSON alone. From version 2 of the magic on, the principals and the share of each base are not in
+// the first line, but follow the magic (image_base.go).
 //
 // A field of the JSON that this program does not know, or a newer version of the rows, is one of a newer program.
 const (
 	rowsName    = "MUSTROW"
-	rowsVersion = 1
+	rowsVersion = 2
 )
 
 type image struct {
 	state bytes.Buffer
 	rows  []imageRows
+
+	// From VersionOfParts on:
+	bases      map[schema.BaseID]*baseState
+	principals bytes.Buffer
+	applied    uint64
 }
 
 type imageRows struct {
@@ -47,8 +53,16 @@ func (*image) Release() {}
 func (c *Catalog) Snapshot() (replica.Image, error) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	img := &image{}
-	if err := json.NewEncoder(&img.state).Encode(&c.st); err != nil {
+	img := &image{applied: c.applied}
+	first := c.st
+	if c.st.Cluster >= VersionOfParts {
+		img.bases, first = c.st.split()
+		c.noteChanged(img.bases)
+		if err := json.NewEncoder(&img.principals).Encode(&principalsRecord{c.st.Principals}); err != nil {
+			return nil, fmt.Errorf("encode the tokens and users: %w", err)
+		}
+	}
+	if err := json.NewEncoder(&img.state).Encode(&first); err != nil {
 		return nil, fmt.Errorf("encode the catalog: %w", err)
 	}
 	for _, base := range slices.Sorted(maps.Keys(c.rows)) {
@@ -61,25 +75,55 @@ func (c *Catalog) Snapshot() (replica.Image, error) {
 
 // WriteTo writes the image.
 func (img *image) WriteTo(w io.Writer) (int64, error) {
-	total, err := img.state.WriteTo(w)
-	if err != nil {
-		return total, err
+	out := &replica.CountingWriter{To: w}
+	err := img.write(out)
+	return out.Written, err
+}
+
+func (img *image) write(w io.Writer) error {
+	version := byte(1)
+	if img.bases != nil {
+		version = rowsVersion
 	}
-	head := binary.LittleEndian.AppendUint32(append([]byte(rowsName), '0'+rowsVersion), uint32(len(img.rows)))
-	n, err := w.Write(head)
-	total += int64(n)
-	for i := 0; i < len(img.rows) && err == nil; i++ {
-		t := &img.rows[i]
-		head = binary.LittleEndian.AppendUint32(head[:0], uint32(t.base))
-		n, err = w.Write(binary.LittleEndian.AppendUint32(head, uint32(t.id)))
-		total += int64(n)
-		if err == nil {
-			var more int64
-			more, err = t.WriteTo(w)
-			total += more
+	img.state.WriteString(rowsName)
+	img.state.WriteByte('0' + version)
+	if _, err := img.state.WriteTo(w); err != nil {
+		return err
+	}
+	if img.bases != nil {
+		if err := img.writeRecords(w); err != nil {
+			return err
 		}
 	}
-	return total, err
+	if err := binary.Write(w, binary.LittleEndian, uint32(len(img.rows))); err != nil {
+		return err
+	}
+	for _, t := range img.rows {
+		// The version of a table is the log index of its last change.
+		part := replica.Part{Name: fmt.Sprintf("table-%d-%d", t.base, t.id), Changed: t.Version()}
+		if err := replica.WritePart(w, part, t.write); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t imageRows) write(w io.Writer) error {
+	if err := binary.Write(w, binary.LittleEndian, []uint32{uint32(t.base), uint32(t.id)}); err != nil {
+		return err
+	}
+	_, err := t.WriteTo(w)
+	return err
+}
+
+// decodeKnown takes a field that it does not know for the work of a newer program.
+func decodeKnown(dec *json.Decoder, into any) error {
+	dec.DisallowUnknownFields()
+	err := dec.Decode(into)
+	if err != nil && strings.HasPrefix(err.Error(), "json: unknown field") { // encoding/json has no type for it
+		return fmt.Errorf("%w: %w", command.ErrVersion, err)
+	}
+	return err
 }
 
 // Restore replaces the state by an image's.
@@ -87,11 +131,7 @@ func (c *Catalog) Restore(r io.Reader) error {
 	fresh := NewKnowing(c.newest)
 	fresh.st = newState()
 	dec := json.NewDecoder(r)
-	dec.DisallowUnknownFields()
-	if err := dec.Decode(&fresh.st); err != nil {
-		if strings.HasPrefix(err.Error(), "json: unknown field") { // encoding/json has no type for it
-			err = fmt.Errorf("%w: %w", command.ErrVersion, err)
-		}
+	if err := decodeKnown(dec, &fresh.st); err != nil {
 		return fmt.Errorf("decode the catalog: %w", err)
 	}
 	if fresh.st.Cluster > c.newest {
@@ -108,14 +148,25 @@ func (c *Catalog) Restore(r io.Reader) error {
 		fresh.byProducer[l.Producer] = l
 		fresh.traceBytes += len(l.Trace)
 	}
+	before := c.Bases()
+	c.replaceBy(fresh)
+	for _, sch := range slices.Concat(before, c.Bases()) {
+		c.notify(sch.Base)
+	}
+	return nil
+}
+
+func (c *Catalog) replaceBy(fresh *Catalog) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	fresh.st.Principals.Succeed(&c.st.Principals)
 	c.st, c.byProducer, c.traceBytes, c.rows = fresh.st, fresh.byProducer, fresh.traceBytes, fresh.rows
+	c.imaged, _ = c.st.split()
+	c.applied = 0
+	c.indexNames()
 	c.indexKeys()
 	c.signalSourcesRevised()
 	c.revision++
-	return nil
 }
 
 // readRows reads what stands behind the JSON.
@@ -123,7 +174,7 @@ func (c *Catalog) readRows(r *bufio.Reader) error {
 	if _, err := r.ReadByte(); err != nil { // the end of the line
 		return c.allThere(err)
 	}
-	head := make([]byte, len(rowsName)+1+4)
+	head := make([]byte, len(rowsName)+1)
 	n, err := io.ReadFull(r, head)
 	if n == 0 {
 		return c.allThere(err)
@@ -131,10 +182,19 @@ func (c *Catalog) readRows(r *bufio.Reader) error {
 	if err != nil {
 		return err
 	}
-	if _, err := replica.HeadVersion(head[:len(rowsName)+1], rowsName, rowsVersion); err != nil {
+	version, err := replica.HeadVersion(head, rowsName, rowsVersion)
+	if err == nil && version >= 2 {
+		err = c.readRecords(r)
+	}
+	if err != nil {
 		return err
 	}
-	for n := binary.LittleEndian.Uint32(head[len(rowsName)+1:]); n > 0; n-- {
+	c.indexNames()
+	var count uint32
+	if err := binary.Read(r, binary.LittleEndian, &count); err != nil {
+		return err
+	}
+	for range count {
 		if err := c.readTable(r); err != nil {
 			return err
 		}
@@ -148,22 +208,19 @@ func (c *Catalog) readTable(r *bufio.Reader) error {
 		return err
 	}
 	base, id := schema.BaseID(binary.LittleEndian.Uint32(head[:])), schema.TableID(binary.LittleEndian.Uint32(head[4:]))
-	for _, s := range c.st.Bases {
-		i := tableAt(s, id)
-		if s.Base != base || i < 0 {
-			continue
-		}
-		t, err := tables.Read(r, s.Tables[i].Columns)
-		if err != nil {
-			return fmt.Errorf("base %d, table %d: %w", base, id, err)
-		}
-		if c.rows[base] == nil {
-			c.rows[base] = map[schema.TableID]*tables.Table{}
-		}
-		c.rows[base][id] = t
-		return nil
+	s := c.baseByID(base)
+	if s == nil || tableAt(s, id) < 0 {
+		return fmt.Errorf("base %d has no table %d", base, id)
 	}
-	return fmt.Errorf("base %d has no table %d", base, id)
+	t, err := tables.Read(r, s.Tables[tableAt(s, id)].Columns)
+	if err != nil {
+		return fmt.Errorf("base %d, table %d: %w", base, id, err)
+	}
+	if c.rows[base] == nil {
+		c.rows[base] = map[schema.TableID]*tables.Table{}
+	}
+	c.rows[base][id] = t
+	return nil
 }
 
 // allThere holds at the end of an image that each table has its rows.

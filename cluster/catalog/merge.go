@@ -14,6 +14,8 @@ const (
 	OpBeginMerge  Op = "begin_merge" // returns the journal that the source has, or a new one
 	OpExtendMerge Op = "extend_merge"
 	OpEndMerge    Op = "end_merge"
+	// OpNoteMergeCopies adds to Merge.Copies. It needs VersionOfIdentity.
+	OpNoteMergeCopies Op = "note_merge_copies"
 )
 
 // maxMerges is how many unfinished merges are remembered; the oldest goes first.
@@ -27,6 +29,8 @@ type Merge struct {
 	Target string        `json:"target"`
 	// Rounds are the events that were copied together. The last round may not have arrived.
 	Rounds [][]uint64 `json:"rounds,omitempty"`
+	// Copies are the values and objects that the target has from the source, or is about to get.
+	Copies []uint64 `json:"copies,omitempty"`
 }
 
 // MergeChange changes the journal of a source. To extend or end it, ID and Rounds must be those that it has.
@@ -35,7 +39,7 @@ type MergeChange struct {
 	Target string   `json:"target,omitempty"`
 	ID     uint64   `json:"id,omitempty"` // OpBeginMerge: that of a new journal
 	Rounds int      `json:"rounds,omitempty"`
-	Events []uint64 `json:"events,omitempty"` // OpExtendMerge: of the next round
+	Events []uint64 `json:"events,omitempty"` // OpExtendMerge: of the next round. OpNoteMergeCopies: the copies
 }
 
 // Merging says whether a source has a journal.
@@ -61,6 +65,9 @@ func (c *Catalog) changeMerge(index uint64, in *Command) (Result, error) {
 		return Result{}, diag.New(diag.Conflict, diag.Span{}, "another request merges the contact at the same time")
 	case in.Op == OpEndMerge:
 		delete(c.st.Merges, ch.Source)
+	case in.Op == OpNoteMergeCopies:
+		m.Copies = slices.Concat(m.Copies, ch.Events)
+		c.st.Merges[ch.Source] = m
 	default:
 		m.Rounds = append(slices.Clip(m.Rounds), ch.Events)
 		c.st.Merges[ch.Source] = m

@@ -13,6 +13,7 @@ type SegmentChange struct {
 	Version uint64           `json:"version"`           // of the schema that it was made from
 	Segment *schema.Segment  `json:"segment,omitempty"` // OpPutSegment: as it is to be
 	ID      schema.SegmentID `json:"id,omitempty"`      // OpDropSegment, OpPublishSegment
+	Channel *Channel         `json:"channel,omitempty"` // beside a Segment that is a channel
 }
 
 // segmentBase returns a copy of the base that a change of its segments is about, one version on.
@@ -53,6 +54,9 @@ func (c *Catalog) changeSegment(in *Command) (Result, error) {
 	if err == nil {
 		err = c.keepTriggers(c.st.Bases[in.Name], next)
 	}
+	if err == nil {
+		err = c.changeChannel(c.st.Bases[in.Name], in.Change)
+	}
 	if err != nil {
 		return Result{}, err
 	}
@@ -72,6 +76,9 @@ func putSegment(s *schema.Schema, seg *schema.Segment) error {
 	}
 	if size := textSize(seg); size > schema.MaxSegmentText {
 		return diag.New(diag.Limit, diag.Span{}, "the condition of segment %s takes %d bytes; at most %d are allowed", seg.Name, size, schema.MaxSegmentText)
+	}
+	if seg.IsChannel() {
+		return putChannelDefinition(s, seg)
 	}
 	if seg.Value {
 		return putValue(s, seg)
@@ -225,6 +232,7 @@ func missing(seg *schema.Segment, what string) error {
 func keepSegments(now, next *schema.Schema) error {
 	next.Segments, next.NextSegment = now.Segments, now.NextSegment
 	next.Values = now.Values
+	next.Channels = now.Channels
 	next.NextAttr = max(next.NextAttr, now.NextAttr)
 	var ids newIDs
 	if now.Converting() {
@@ -240,6 +248,7 @@ func keepSegments(now, next *schema.Schema) error {
 	if len(ids) > 0 {
 		next.Segments = slices.Clone(now.Segments)
 		next.Values = slices.Clone(now.Values)
+		next.Channels = slices.Clone(now.Channels)
 		for seg := range next.Definitions() {
 			ids.rename(seg)
 		}

@@ -244,7 +244,7 @@ func (c *Catalog) addSource(index uint64, sch *schema.Schema, ch *SourceChange) 
 	if c.st.Sources == nil {
 		c.st.Sources = map[schema.BaseID][]*Source{}
 	}
-	c.addAnnex(sch)
+	c.addParked(sch)
 	s := &Source{ID: index, Base: sch.Base, Name: ch.Name, SourceDefinition: *ch.Definition, Key: ch.Key, Paused: ch.Paused}
 	c.st.Sources[sch.Base] = append(c.st.Sources[sch.Base], s)
 	c.signalSourcesRevised()
@@ -362,3 +362,6 @@ func (s *Source) keepLookupAttribute(now, next *schema.Schema) error {
 	}
 	return nil
 }
+
+// CreatesByAddress says whether a source makes a contact of a value of FindsBy that nobody has.
+func (s *Source) CreatesByAddress() bool { return s.Options["unmatched"] == "create" }

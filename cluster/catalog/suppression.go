@@ -2,8 +2,10 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"iter"
 	"maps"
 	"slices"
 	"sort"
@@ -30,7 +32,10 @@ const tagBytes = 4
 type Suppressions struct {
 	Key    string `json:"key"`              // of the hashes; it is set once
 	Hashes []byte `json:"hashes,omitempty"` // each SuppressedHash, ascending
-	// Tags has the tags of attributes that were renamed while they had suppressed values. Those of the others follow from their names.
+	// Inherited has, by the name of an attribute, the tags of the names that it had before. A value is suppressed under all of them, so
+	// that it stays so in a backup from before a rename.
+	Inherited map[string][]uint32 `json:"inherited,omitempty"`
+	// Tags is Inherited before VersionOfIdentity, with one tag for each attribute that was renamed while it had suppressed values.
 	Tags map[string]uint32 `json:"tags,omitempty"`
 }
 
@@ -45,7 +50,10 @@ type SuppressionChange struct {
 func (c *Catalog) Suppressions(base schema.BaseID) *Suppressions {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	return c.st.Suppressions[base]
+	if s := c.st.Suppressions[base]; s != nil && s.Key != "" { // without a key it has only recorded renames
+		return s
+	}
+	return nil
 }
 
 // Len returns how many values are suppressed.
@@ -63,13 +71,42 @@ func (s *Suppressions) tagOf(attribute string) uint32 {
 	return uint32(xxh3.HashString(attribute))
 }
 
+// tagsOf yields the tags under which the values of an attribute may be suppressed.
+func (s *Suppressions) tagsOf(attribute string) iter.Seq[uint32] {
+	return func(yield func(uint32) bool) {
+		if !yield(uint32(xxh3.HashString(attribute))) {
+			return
+		}
+		if tag, renamed := s.Tags[attribute]; renamed && !yield(tag) {
+			return
+		}
+		for _, tag := range s.Inherited[attribute] {
+			if !yield(tag) {
+				return
+			}
+		}
+	}
+}
+
+// AllHashes returns the Hash of a value under each name that its attribute has had.
+func (s *Suppressions) AllHashes(attribute string, value []byte) (hashes []SuppressedHash) {
+	for tag := range s.tagsOf(attribute) {
+		hashes = append(hashes, s.hashUnder(tag, attribute, value))
+	}
+	return hashes
+}
+
 // Hash returns the hash of a value of an attribute, or of an id. Ids count as they are. Other values count without the blanks
 // around them and in lower case, as addresses do.
-func (s *Suppressions) Hash(attribute string, value []byte) (h SuppressedHash) {
+func (s *Suppressions) Hash(attribute string, value []byte) SuppressedHash {
+	return s.hashUnder(s.tagOf(attribute), attribute, value)
+}
+
+func (s *Suppressions) hashUnder(tag uint32, attribute string, value []byte) (h SuppressedHash) {
 	if attribute != "id" {
 		value = bytes.ToLower(bytes.Trim(value, " \t\r\n\u00a0\u200b\ufeff"))
 	}
-	binary.BigEndian.PutUint32(h[:], s.tagOf(attribute))
+	binary.BigEndian.PutUint32(h[:], tag)
 	var buf [128]byte
 	text := append(buf[:0], s.Key...)
 	text = append(text, h[:tagBytes]...)
@@ -90,7 +127,16 @@ func (s *Suppressions) Covers(attribute string) bool {
 	if s.Len() == 0 {
 		return false
 	}
-	_, found := s.search(binary.BigEndian.AppendUint32(nil, s.tagOf(attribute)))
+	for tag := range s.tagsOf(attribute) {
+		if s.hasTag(tag) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Suppressions) hasTag(tag uint32) bool {
+	_, found := s.search(binary.BigEndian.AppendUint32(nil, tag))
 	return found
 }
 
@@ -99,9 +145,13 @@ func (s *Suppressions) Has(attribute string, value []byte) bool {
 	if s.Len() == 0 {
 		return false
 	}
-	hash := s.Hash(attribute, value)
-	_, found := s.search(hash[:])
-	return found
+	for tag := range s.tagsOf(attribute) {
+		hash := s.hashUnder(tag, attribute, value)
+		if _, found := s.search(hash[:]); found {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *Catalog) changeSuppressions(in *Command) error {
@@ -116,6 +166,7 @@ func (c *Catalog) changeSuppressions(in *Command) error {
 	next := Suppressions{Key: ch.Key}
 	if now := c.st.Suppressions[in.Base]; now != nil {
 		next = *now
+		next.Key = cmp.Or(now.Key, ch.Key)
 		next.Hashes = slices.Clone(now.Hashes)
 	}
 	for hash := range slices.Chunk(ch.Add, size) {
@@ -137,20 +188,31 @@ func (c *Catalog) changeSuppressions(in *Command) error {
 
 // keepSuppressions lets suppressed values follow an attribute that a new schema renames.
 func (c *Catalog) keepSuppressions(now, next *schema.Schema) {
-	s := c.st.Suppressions[now.Base]
-	if s.Len() == 0 {
-		return
-	}
 	for _, before := range now.Attrs {
 		after, stays := next.AttrByID(before.ID)
-		if !stays || after.Name == before.Name || !s.Covers(before.Name) {
+		if !stays || after.Name == before.Name {
 			continue
 		}
-		renamed := *s
-		renamed.Tags = map[string]uint32{}
-		maps.Copy(renamed.Tags, s.Tags)
-		renamed.Tags[after.Name] = s.tagOf(before.Name)
-		s = &renamed
+		s := *cmp.Or(c.st.Suppressions[now.Base], &Suppressions{})
+		switch {
+		case c.st.Cluster >= VersionOfIdentity:
+			// The new name keeps its own tags too: a dropped attribute may have left suppressions under it.
+			tags := slices.AppendSeq(slices.Clone(s.Inherited[after.Name]), s.tagsOf(before.Name))
+			slices.Sort(tags)
+			s.Inherited = withEntry(s.Inherited, after.Name, slices.Compact(tags))
+		case s.hasTag(s.tagOf(before.Name)):
+			s.Tags = withEntry(s.Tags, after.Name, s.tagOf(before.Name))
+		default:
+			continue
+		}
+		c.st.Suppressions = withEntry(c.st.Suppressions, now.Base, &s)
 	}
-	c.st.Suppressions[now.Base] = s
+}
+
+// withEntry returns a copy of a map, which may be nil, with one entry set.
+func withEntry[K comparable, V any](m map[K]V, key K, value V) map[K]V {
+	copied := make(map[K]V, len(m)+1)
+	maps.Copy(copied, m)
+	copied[key] = value
+	return copied
 }

@@ -27,14 +27,18 @@ type Tables struct {
 	// catalog is nil for tables that somebody keeps apart.
 	catalog          *Catalog
 	exactBesideFloat bool
+	onlyTextElements bool
 }
 
 // Tables returns the rows of a base's look-ups and lists as they are now.
 func (c *Catalog) Tables(sch *schema.Schema) Tables {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	return Tables{c.rows[sch.Base], sch, c, c.st.Cluster < VersionOfRounding}
+	return Tables{c.rows[sch.Base], sch, c, c.st.Cluster < VersionOfRounding, c.st.Cluster < VersionOfIdentity}
 }
+
+// OnlyTextElements says that the tables are of a moment before VersionOfIdentity, from which on HAS takes an INT.
+func (t Tables) OnlyTextElements() bool { return t.onlyTextElements }
 
 // ExactBesideFloat says that the tables are of a moment before VersionOfRounding (bind.OlderRules).
 func (t Tables) ExactBesideFloat() bool { return t.exactBesideFloat }
@@ -112,7 +116,7 @@ func putTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema
 	if t == nil || t.Name == "" {
 		return diag.New(diag.Internal, diag.Span{}, "a look-up or a list needs a name")
 	}
-	if old, ok := s.Table(t.Name, t.List()); ok && old.ID != t.ID && !t.Building {
+	if old, ok := s.Table(t.Name, t.List()); ok && old.ID != t.ID && t.Nameable() {
 		return diag.New(diag.Exists, diag.Span{}, "there is a %s %q already", tableKind(t), t.Name)
 	}
 	i := tableAt(s, t.ID)
@@ -221,12 +225,17 @@ func (c *Catalog) changeRows(index uint64, in *Command) (Result, error) {
 	}
 	c.mu.RLock()
 	all := c.rows[in.Base]
+	sch := c.baseByID(in.Base)
 	c.mu.RUnlock()
 	t := all[in.Table.ID]
 	if t == nil {
 		return Result{}, NoTable()
 	}
-	next, done, err := t.Apply(ch, index)
+	apply := t.Apply
+	if i := tableAt(sch, in.Table.ID); i >= 0 && sch.Tables[i].Refusals {
+		apply = t.ApplyWords
+	}
+	next, done, err := apply(ch, index)
 	if err != nil {
 		return Result{}, misfit(err)
 	}
@@ -235,6 +244,7 @@ func (c *Catalog) changeRows(index uint64, in *Command) (Result, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.rows[in.Base] = all
+	c.applied = index
 	c.noteOperation(in)
 	return Result{Rows: done}, nil
 }

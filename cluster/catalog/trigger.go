@@ -34,8 +34,16 @@ type TriggerDefinition struct {
 	Select  *SelectList       `json:"select,omitempty"`  // instead of Fields
 	Request map[string]string `json:"request,omitempty"` // the texts of ast.RequestOptions, by their names
 
+	// ParkErrors parks a transition with a field that cannot be computed. Otherwise that field is sent as null.
+	ParkErrors bool `json:"park_errors,omitempty"`
+
 	// OnEvent makes it a trigger on events. Segment is then their schema.EventID.FeedID, and each event counts as Entered.
 	OnEvent *OnEvent `json:"on_event,omitempty"`
+	// Campaign is given if a campaign owns the trigger.
+	Campaign *OfCampaign `json:"campaign,omitempty"`
+
+	// StepConditions has the WHERE of each of Guards.Steps, or nil for a step without one.
+	StepConditions []*SelectList `json:"step_conditions,omitempty"`
 
 	// Options and Secrets say how the brokers of a kafka:// URL are reached. The values of Secrets are never shown.
 	Options map[string]string `json:"options,omitempty"`
@@ -65,11 +73,19 @@ type Trigger struct {
 	Resend    bool         `json:"resend,omitempty"` // Parked is to be tried once more
 	Delivered uint64       `json:"delivered,omitempty"`
 	Skipped   uint64       `json:"skipped,omitempty"` // transitions that were erased before they were delivered
+	Dropped   uint64       `json:"dropped,omitempty"` // parked ones that a statement has given up, since VersionOfIdentity
 	Guarding  *Guarding    `json:"guarding,omitempty"`
 	// Skip holds until a RESUME sets another one, or a position. The transitions that it covers may not even be derived yet.
 	Skip guardrules.Skip `json:"skip,omitzero"`
 	// SkipEnds has one for each shard, or none if Skip was set before VersionOfAlterTrigger.
 	SkipEnds []guardrules.SkipEnd `json:"skip_ends,omitempty"`
+
+	// Replacements counts the changes of its definition, since VersionOfChannels.
+	Replacements uint64 `json:"replacements,omitempty"`
+
+	// OwnGuards are Guards as they were written, if the trigger's channel is declared. SharesReceiver says that its receiver is the channel's.
+	OwnGuards      *guardrules.Rules `json:"own_guards,omitempty"`
+	SharesReceiver bool              `json:"shares_receiver,omitempty"`
 
 	// OldSecrets sign beside Secret, each until its instant in ms.
 	OldSecrets map[string]int64 `json:"old_secrets,omitempty"`
@@ -89,6 +105,7 @@ type Transition struct {
 	Guarded bool             `json:"guarded,omitempty"` // a ledger says whether it may be sent
 	Arrival Arrival          `json:"arrival,omitzero"`
 	Event   EventRef         `json:"event,omitempty"` // see guardrules.Transition.Event
+	Step    uint8            `json:"step,omitempty"`  // see guardrules.Transition.Step
 	Row     uint32           `json:"-"`               // see eventref.Owned.Row
 }
 
@@ -122,6 +139,7 @@ type TriggerChange struct {
 	SkipBefore int64              `json:"skip_before,omitempty"` // OpResumeTrigger: see guardrules.Skip, ms
 
 	SkipEnds []guardrules.SkipEnd `json:"skip_ends,omitempty"` // beside SkipBefore
+	Paused   bool                 `json:"paused,omitempty"`    // OpPutTrigger pauses the trigger too
 	// Expected makes OpPutTrigger a compare-and-swap: it fails with ErrRevised unless the trigger is still at that revision.
 	Expected *TriggerRevision `json:"expected,omitempty"`
 }
@@ -205,6 +223,11 @@ func (c *Catalog) changeTrigger(index uint64, in *Command) error {
 	}
 	defer c.signalRevised()
 	all, i := c.st.Triggers[s.Base], c.triggerAt(s.Base, ch.Name)
+	if i >= 0 {
+		if err := c.keepOwned(all[i], in.Op, ch); err != nil {
+			return err
+		}
+	}
 	switch {
 	case in.Op == OpEraseTransitions:
 		eraseTransitions(all, ch.Contacts)
@@ -219,9 +242,18 @@ func (c *Catalog) changeTrigger(index uint64, in *Command) error {
 		c.st.Triggers[s.Base] = slices.Delete(all, i, i+1)
 		return nil
 	}
-	next := *all[i]
+	next := *all[i].Written()
 	if err := next.revise(in.Op, ch, s); err != nil {
 		return err
+	}
+	if err := c.followChannel(&next); err != nil {
+		return err
+	}
+	if c.st.Cluster >= VersionOfIdentity {
+		next.Dropped += uint64(len(all[i].Parked) - len(next.Parked))
+	}
+	if c.st.Cluster >= VersionOfChannels && in.Op == OpPutTrigger {
+		next.Replacements++
 	}
 	all[i] = &next
 	return nil
@@ -234,7 +266,10 @@ func (c *Catalog) addTrigger(index uint64, s *schema.Schema, ch *TriggerChange) 
 	if !ch.Definition.fits(s) {
 		return ErrStale
 	}
-	t := &Trigger{ID: index, Base: s.Base, Name: ch.Name, TriggerDefinition: *ch.Definition, Position: ch.Position}
+	t := &Trigger{ID: index, Base: s.Base, Name: ch.Name, TriggerDefinition: *ch.Definition, Position: ch.Position, Paused: ch.Paused}
+	if err := c.followChannel(t); err != nil {
+		return err
+	}
 	t.defineGuards()
 	c.st.Triggers[s.Base] = append(c.st.Triggers[s.Base], t)
 	return nil
@@ -253,6 +288,7 @@ func (t *Trigger) revise(op Op, ch *TriggerChange, s *schema.Schema) error {
 		if t.TriggerDefinition = *ch.Definition; !t.fits(s) {
 			return ErrStale
 		}
+		t.Paused = t.Paused || ch.Paused
 		t.defineGuards()
 	case OpPauseTrigger:
 		t.Paused, t.Resend, t.Reason = true, false, cmp.Or(ch.Reason, t.Reason)
@@ -349,6 +385,12 @@ func (d *TriggerDefinition) SegmentName(s *schema.Schema) string {
 // keepTriggers refuses a schema that lacks what a trigger of its base uses, or begins to build a static segment in the
 // place of a trigger's.
 func (c *Catalog) keepTriggers(now, next *schema.Schema) error {
+	if err := c.keepCampaigns(now, next); err != nil {
+		return err
+	}
+	if err := c.keepChannels(next); err != nil {
+		return err
+	}
 	for _, t := range c.st.Triggers[now.Base] {
 		if err := t.keepEvents(next); err != nil {
 			return err

@@ -39,11 +39,16 @@ func (d *TriggerDefinition) widen(feed schema.EventFeed) schema.EventFeed {
 	return feed
 }
 
-// missingOfEvents returns the kind and the name of something that ON EVENT, record or a cap names and a schema lacks, or "".
+// missingOfEvents returns the kind and the name of something that ON EVENT, a step, record or a cap names and a schema lacks, or "".
 func (d *TriggerDefinition) missingOfEvents(s *schema.Schema) string {
-	for _, name := range []string{d.Rules().Record, d.Rules().CapOf} {
+	for _, name := range []string{d.Rules().Record, d.Rules().RecordHoldout, d.Rules().CapOf} {
 		if _, ok := s.Event(name); name != "" && !ok {
 			return "event " + name
+		}
+	}
+	for _, condition := range d.StepConditions {
+		if what := condition.missing(s); what != "" {
+			return what
 		}
 	}
 	if d.OnEvent == nil {
@@ -118,6 +123,9 @@ func (t Tables) EventTriggers() map[string]*bind.EventTrigger {
 	for _, trigger := range t.catalog.Triggers(t.sch.Base) {
 		if trigger.OnEvent != nil {
 			all[trigger.Name] = &trigger.OnEvent.EventTrigger
+			for name, condition := range trigger.namedStepConditions {
+				all[name] = trigger.OnEvent.WithCondition(condition)
+			}
 		}
 	}
 	return all

@@ -23,7 +23,8 @@ func (c *Catalog) CheckLoop(s *schema.Schema, ch *TriggerChange) error {
 func refuseLoop(triggers []*Trigger, s *schema.Schema) error {
 	f := loopFinder{sch: s, done: map[string]bool{}, readers: map[string]map[schema.SegmentID]bool{}}
 	for _, t := range triggers {
-		if t.Rules().Record != "" {
+		// Those of a campaign send at most once to each of its contacts.
+		if t.Rules().Record != "" && t.Campaign == nil {
 			f.recording = append(f.recording, t)
 		}
 	}
@@ -56,7 +57,7 @@ func (f *loopFinder) search(t *Trigger) []*Trigger {
 	f.path = append(f.path, t)
 	fired := f.readersOf(t.Guards.Record)
 	for _, next := range f.recording {
-		if !fired[next.Segment] {
+		if !fired[next.Segment] && !f.readersOf(t.Guards.RecordHoldout)[next.Segment] {
 			continue
 		}
 		if loop := f.search(next); loop != nil {
@@ -119,7 +120,11 @@ func (f *loopFinder) describe(loop []*Trigger) string {
 	steps := make([]string, len(loop))
 	for i, t := range loop {
 		next := loop[(i+1)%len(loop)]
-		steps[i] = phrase.Name(t.Name) + " records " + phrase.Name(t.Guards.Record)
+		recorded := t.Guards.Record
+		if !f.readersOf(recorded)[next.Segment] {
+			recorded = t.Guards.RecordHoldout
+		}
+		steps[i] = phrase.Name(t.Name) + " records " + phrase.Name(recorded)
 		if next.OnEvent == nil {
 			steps[i] += ", which moves the live segment " + phrase.Name(next.SegmentName(f.sch))
 		}

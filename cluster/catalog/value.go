@@ -25,9 +25,9 @@ func putValue(s *schema.Schema, v *schema.Segment) error {
 	return nil
 }
 
-// keptValues returns the named values of a schema that still have a meaning in the next one, which has their ids of today.
-func keptValues(now, next *schema.Schema, ids newIDs) []schema.Segment {
-	return slices.DeleteFunc(slices.Clone(next.Values), func(v schema.Segment) bool {
+// keptDefinitions returns those named values or channels of a schema that still have a meaning in the next one, which has their ids of today.
+func keptDefinitions(all []schema.Segment, now, next *schema.Schema, ids newIDs) []schema.Segment {
+	return slices.DeleteFunc(slices.Clone(all), func(v schema.Segment) bool {
 		old, _ := now.Definition(v.ID)
 		return needs(next, &v) != nil || ids.keeps(now, next, old) != nil
 	})

@@ -58,6 +58,24 @@ const VersionOfRounding = 9
 // VersionOfPositions is the first version of the cluster whose shards know change.Messages.Positions.
 const VersionOfPositions = 9
 
+// VersionOfIdentity is the first version of the cluster under which persons and events keep their identity.
+const VersionOfIdentity = 10
+
+// VersionOfCampaigns is the first version of the cluster with campaigns, and with roles of event types.
+const VersionOfCampaigns = 10
+
+// VersionOfSubtrees is the first version of the cluster whose nodes know plan.Query.Input.
+const VersionOfSubtrees = 10
+
+// VersionOfParts is the first version of the cluster whose images have a part for each base.
+const VersionOfParts = 10
+
+// VersionOfWakeUps is the first version of the cluster whose groups tell the catalog's leader which bases have work for it.
+const VersionOfWakeUps = 10
+
+// VersionOfTenants is the first version of the cluster with quotas, erasures in bulk, and the purge of dropped bases.
+const VersionOfTenants = 10
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 
@@ -118,6 +136,14 @@ const VersionOfCopyDefaults = 9
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Op == OpAddIdentities, c.Op == OpNoteMergeCopies, c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.ParkErrors:
+		return VersionOfIdentity
+	case c.Op == OpChangeCampaign, c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasMeaning):
+		return VersionOfCampaigns
+	case c.Op == OpNoteErasure, c.Schema != nil && c.Schema.Options.Quota != 0, c.Options != nil && c.Options.Quota != 0:
+		return VersionOfTenants
+	case c.needsChannels():
+		return VersionOfChannels
 	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasCopyDefaults):
 		return VersionOfCopyDefaults
 	case c.Trigger != nil && c.Trigger.Definition.usesEvents(), c.Schema != nil && c.Schema.HasEventFeeds():
@@ -171,6 +197,8 @@ func (c *Command) NeedsVersion() uint64 {
 	}
 	return 2
 }
+
+func hasMeaning(ev schema.EventType) bool { return ev.Meaning != schema.Meaning{} }
 
 func hasCopyDefaults(ev schema.EventType) bool { return !ev.Copy.IsZero() }
 

@@ -5,6 +5,7 @@
 package guardrules
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -35,6 +36,34 @@ type Rules struct {
 	CapOf   string `json:"cap_of,omitempty"`   // the event type that Cap counts instead of the channel's mails
 	Record  string `json:"record,omitempty"`   // the event type as which each mail is stored
 	OnEvent bool   `json:"on_event,omitempty"` // the trigger is on events, and so has rules even without options
+
+	Steps         []int64 `json:"steps,omitempty"`          // the wait before each later step of a flow
+	Holdout       int     `json:"holdout,omitempty"`        // how many of the 10,000 buckets of contacts get nothing
+	RecordHoldout string  `json:"record_holdout,omitempty"` // the event type as which those are stored
+
+	// The hours and the cap of a declared channel, where the trigger has its own too. A mail must keep to both.
+	ChannelHours Hours  `json:"channel_hours,omitzero"`
+	ChannelZone  string `json:"channel_zone,omitempty"`
+	ChannelCap   Quota  `json:"channel_cap,omitzero"`
+}
+
+// OnChannel returns the rules together with the hours, the cap and the rate of a channel.
+func (r *Rules) OnChannel(channel Rules) *Rules {
+	both := *r
+	both.Rate = cmp.Or(r.Rate, channel.Rate)
+	if r.Hours.Given() {
+		both.ChannelHours = channel.Hours
+		both.ChannelZone = channel.Zone
+	} else {
+		both.Hours = channel.Hours
+		both.Zone = channel.Zone
+	}
+	if r.Cap.Given() {
+		both.ChannelCap = channel.Cap
+	} else {
+		both.Cap = channel.Cap
+	}
+	return &both
 }
 
 // Quota is a limit of Count events in any period of Per ms.
@@ -73,11 +102,27 @@ func (r *Rules) Chooses(cause transition.Cause) bool {
 
 // Checks says whether the trigger checks at sending: a transition is sent only while it is the latest of its contact. Events do
 // not supersede each other; their trigger has a condition instead.
-func (r *Rules) Checks() bool { return !r.OnEvent && (r.Delayed || r.Hours.Given()) }
+func (r *Rules) Checks() bool {
+	return !r.OnEvent && (r.Delayed || r.Hours.Given() || len(r.Steps) > 0)
+}
 
 // Counts says whether the mails of each contact are remembered. r may be nil.
 func (r *Rules) Counts() bool {
-	return r != nil && (r.Once || r.Every > 0 || r.Channel != "" || r.CapOf != "" || r.Record != "")
+	return r != nil && (r.Once || r.Every > 0 || r.Channel != "" || r.CapOf != "" || r.Record != "" || r.IsFlow())
+}
+
+// IsFlow says whether the trigger has later steps or a hold-out. r may be nil.
+func (r *Rules) IsFlow() bool { return r != nil && (len(r.Steps) > 0 || r.Holdout > 0) }
+
+// DelayOf returns how long after its Due a transition may be sent.
+func (r *Rules) DelayOf(t *Transition) int64 {
+	switch {
+	case t.Step == 0:
+		return r.After
+	case int(t.Step) > len(r.Steps): // the step was taken away
+		return 0
+	}
+	return r.Steps[t.Step-1]
 }
 
 // Retention returns for how many ms a mail of the trigger blocks the next one to the same contact.
@@ -94,8 +139,8 @@ const brakeHold = 2 * calendar.Second
 // ReadyAt returns the first instant at which a transition may be sent.
 func (r *Rules) ReadyAt(t *Transition) int64 {
 	ready := t.At + min(r.Brake.Per, brakeHold)
-	if r.Delayed || r.OnEvent {
-		return max(ready, t.Due+r.After)
+	if r.Delayed || r.OnEvent || t.Step > 0 {
+		return max(ready, t.Due+r.DelayOf(t))
 	}
 	return ready
 }
@@ -104,6 +149,9 @@ func (r *Rules) ReadyAt(t *Transition) int64 {
 func (r *Rules) ExpiresAt(t *Transition) int64 {
 	if r.Expires == 0 {
 		return math.MaxInt64
+	}
+	if t.Step > 0 {
+		return t.Due + r.DelayOf(t) + r.Expires
 	}
 	return t.Due + r.Expires
 }
@@ -157,6 +205,8 @@ func (r *Rules) options() (options []string) {
 	add(r.Cap.Given(), "cap", r.Cap.String()+r.counted())
 	add(r.Channel != "", "channel", print.Name(ast.Ident{Name: r.Channel}))
 	add(r.Record != "", "record", print.Name(ast.Ident{Name: r.Record}))
+	add(r.Holdout > 0, "holdout", float64(r.Holdout)/100)
+	add(r.RecordHoldout != "", "record_holdout", print.Name(ast.Ident{Name: r.RecordHoldout}))
 	return options
 }
 

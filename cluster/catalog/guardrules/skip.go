@@ -12,11 +12,15 @@ type Skip struct {
 
 // Covers says whether a transition that was due at an instant is skipped. zone is the contact's; with nil the hours are ignored.
 func (s Skip) Covers(due int64, zone *calendar.Zone) bool {
-	sendable := due + s.After
-	if s.Before == 0 || sendable >= s.Before {
-		return false
+	return s.Before != 0 && due+s.After < s.Before && s.SendableAt(due, zone) < s.Before
+}
+
+// SendableAt returns when a running trigger would have sent a transition. The arguments are those of Covers.
+func (s Skip) SendableAt(due int64, zone *calendar.Zone) int64 {
+	if zone == nil || !s.Hours.Given() {
+		return due + s.After
 	}
-	return zone == nil || !s.Hours.Given() || s.Hours.Next(sendable, zone) < s.Before
+	return s.Hours.Next(due+s.After, zone)
 }
 
 // SkipEnd is 1 more than the number that a shard's feed was to give its next transition when a Skip was set. 0 if that is not known.

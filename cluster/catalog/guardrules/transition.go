@@ -19,6 +19,8 @@ type Transition struct {
 	Cause   transition.Cause
 	Entered bool
 	Initial bool // a member listed by FROM START
+	// Step counts the steps of a flow before this one. A later step is Due when the one before it has ended.
+	Step uint8
 	// Event is an eventref.Ref, if this stands for a new event. It then counts as Entered, and is Due at the end of the trigger's AFTER.
 	Event string
 }
@@ -40,4 +42,5 @@ const (
 	Wanted     ArrivalKind = iota
 	Unwanted               // it has the other direction, or is silent
 	OtherCause             // its cause is not among those of the rules
+	NoDue                  // it is an event whose AFTER cannot be computed; it needs catalog.VersionOfIdentity
 )

@@ -74,13 +74,17 @@ func (r row) cell(column int, t schema.Type) schema.Value {
 	return v
 }
 
-// cells returns all values.
-func (r row) cells(types []schema.Type) []schema.Value {
-	out := make([]schema.Value, len(types))
+// readCells sets the value of each column.
+func (r row) readCells(values []schema.Value, types []schema.Type) {
+	rd := reader{b: string(r)}
+	rd.text()
+	rd.uvarint() // a row has a cell for each column
 	for i, t := range types {
-		out[i] = r.cell(i, t)
+		values[i] = rd.cell()
+		if !values[i].Null() {
+			values[i].Scale = t.Scale
+		}
 	}
-	return out
 }
 
 func (r row) uvarint(at int) (v uint64, next int) {

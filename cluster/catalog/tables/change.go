@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -129,14 +130,41 @@ func (e TooLongError) Error() string {
 // Apply returns the state after a change, whose version is given, and what the change did. After an error, which is
 // a TooManyError, a TooLongError or says that the change does not fit the table, nothing is done.
 func (t *Table) Apply(c *Change, version uint64) (*Table, Done, error) {
+	return t.applyUpTo(schema.MaxTableRows, c, version)
+}
+
+func (t *Table) applyUpTo(maxRows int, c *Change, version uint64) (*Table, Done, error) {
 	e := t.rows.Edit()
 	var done Done
 	for i := range c.Rows {
 		if err := t.apply(e, c, &c.Rows[i], &done); err != nil {
 			return nil, Done{}, err
 		}
+		if e.rows.n > maxRows {
+			return nil, Done{}, TooManyError{}
+		}
 	}
-	return &Table{rows: e.Done(), types: t.types, version: version}, done, nil
+	next := &Table{rows: e.Done(), types: t.types, version: version}
+	if done.Created+done.Deleted == 0 {
+		next.columnar = t.columnar.Updated(next, c.writes(len(t.types)))
+	} else {
+		next.columnar = lookup.New(next, t.types)
+	}
+	return next, done, nil
+}
+
+// writes says of each of so many columns whether the change stores a value in it.
+func (c *Change) writes(columns int) []bool {
+	written := make([]bool, columns)
+	if c.Delete {
+		return written
+	}
+	for _, r := range c.Rows {
+		for _, cell := range r.Cells {
+			written[cell.Column] = true
+		}
+	}
+	return written
 }
 
 func (t *Table) apply(e *Edit, c *Change, r *Row, done *Done) error {
@@ -160,9 +188,6 @@ func (t *Table) apply(e *Edit, c *Change, r *Row, done *Done) error {
 		return nil
 	}
 	done.Created++
-	if e.rows.n > schema.MaxTableRows {
-		return TooManyError{}
-	}
 	return nil
 }
 
@@ -171,7 +196,7 @@ func (t *Table) merged(now Rows, r *Row) (row, error) {
 	cells := make([]schema.Value, len(t.types))
 	if len(r.Cells) < len(t.types) {
 		if old, ok := now.get(r.Key); ok {
-			cells = old.cells(t.types)
+			old.readCells(cells, t.types)
 		}
 	}
 	for i := range r.Cells {

@@ -49,7 +49,7 @@ func Read(r *bufio.Reader, columns []schema.Column) (*Table, error) {
 	if err != nil {
 		return nil, early(err)
 	}
-	if n > schema.MaxTableRows {
+	if n > schema.MaxRefusalRows {
 		return nil, fmt.Errorf("%w: %d rows", errBytes, n)
 	}
 	e := t.rows.Edit()

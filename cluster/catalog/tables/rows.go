@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/query/plan"
 )
 
 // Rows is one state of a table's rows. It never changes. The zero Rows holds none.
@@ -12,8 +14,9 @@ import (
 // It is a trie over the xxh3_64 hashes of the keys, four bits a level from the top, whose leaves hold up to leafRows
 // rows as one text. Changing a row copies one leaf and the way to it: about a kilobyte, however many rows there are.
 type Rows struct {
-	root *node
-	n    int
+	root     *node
+	n        int
+	integers int // rows whose key is a plan.IntegerKey
 }
 
 const (
@@ -44,6 +47,14 @@ func Hash(key string) uint64 { return xxh3.HashString(key) }
 
 // Len returns the number of rows.
 func (r Rows) Len() int { return r.n }
+
+// count notes that the row with a key has come or gone.
+func (r *Rows) count(key string, change int) {
+	r.n += change
+	if _, ok := plan.IntegerKey(key); ok {
+		r.integers += change
+	}
+}
 
 // get returns the row with a key.
 func (r Rows) get(key string) (row, bool) {
@@ -147,7 +158,7 @@ func (e *Edit) put(r row) (fresh bool) {
 	hash := Hash(r.key())
 	e.rows.root, fresh = e.putIn(e.rows.root, 64-fanBits, hash, r)
 	if fresh {
-		e.rows.n++
+		e.rows.count(r.key(), 1)
 	}
 	return fresh
 }
@@ -251,7 +262,7 @@ func (l *leaf) replace(i, to int, hash uint64, r row) leaf {
 func (e *Edit) remove(key string) (found bool) {
 	e.rows.root, found = e.removeIn(e.rows.root, 64-fanBits, Hash(key), key)
 	if found {
-		e.rows.n--
+		e.rows.count(key, -1)
 	}
 	return found
 }

@@ -3,7 +3,9 @@ package tables
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 
+	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
@@ -11,9 +13,12 @@ import (
 
 // Table is one state of a look-up or a list. It never changes.
 type Table struct {
-	rows    Rows
-	types   []schema.Type // of the columns; none of a list
-	version uint64
+	rows     Rows
+	types    []schema.Type // of the columns; none of a list
+	version  uint64
+	rowBytes atomic.Int64 // see RowBytes; 0 until it is known
+
+	columnar *lookup.Table
 
 	mu    sync.Mutex
 	reads map[schema.Type][]schema.Value // of a list: its texts as values
@@ -30,6 +35,7 @@ func New(columns []schema.Column, version uint64) *Table {
 	for _, c := range columns {
 		t.types = append(t.types, c.Type)
 	}
+	t.columnar = lookup.New(t, t.types)
 	return t
 }
 
@@ -56,6 +62,24 @@ func (t *Table) cell(r row, ok bool, column int) schema.Value {
 		return schema.Value{}
 	}
 	return r.cell(column, t.types[column])
+}
+
+// AllKeysAreIntegers says whether an INT can point to each row (bind.HasIntegerKey).
+func (t *Table) AllKeysAreIntegers() bool { return t.rows.integers == t.rows.n }
+
+// Columnar returns the rows as vectors read them (lookup.Of).
+func (t *Table) Columnar() *lookup.Table { return t.columnar }
+
+// Scan implements lookup.Source.
+func (t *Table) Scan(column int, use func(schema.Value)) {
+	t.rows.each(func(r row) bool {
+		if column == lookup.KeyColumn {
+			use(schema.Value{Kind: schema.KindText, S: r.key()})
+		} else {
+			use(r.cell(column, t.types[column]))
+		}
+		return true
+	})
 }
 
 // Has says whether there is a row with a key.
@@ -114,21 +138,26 @@ func (t *Table) EachRow(use func(values []schema.Value) bool) {
 	values := make([]schema.Value, 1+len(t.types))
 	t.rows.each(func(r row) bool {
 		values[0] = schema.Value{Kind: schema.KindText, S: r.key()}
-		for i, typ := range t.types {
-			values[1+i] = r.cell(i, typ)
-		}
+		r.readCells(values[1:], t.types)
 		return use(values)
 	})
 }
 
-// Bytes returns about how much memory the rows take.
-func (t *Table) Bytes() int64 {
+// Bytes returns about how much memory the rows take, with the columns and indexes that statements have built.
+func (t *Table) Bytes() int64 { return t.RowBytes() + t.columnar.Bytes() }
+
+// RowBytes is Bytes without what statements have built. Only its first call reads the rows.
+func (t *Table) RowBytes() int64 {
 	const perRow = 8 + 4 + 8 // hash, end and a share of the leaf and the nodes above it
-	total := int64(0)
+	total := t.rowBytes.Load()
+	if total != 0 {
+		return total
+	}
 	t.rows.each(func(r row) bool {
 		total += int64(len(r)) + perRow
 		return true
 	})
+	t.rowBytes.Store(total)
 	return total
 }
 

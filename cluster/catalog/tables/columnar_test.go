@@ -1,0 +1,76 @@
+package tables
+
+import (
+	"fmt"
+	"runtime"
+	"testing"
+
+	"github.com/musterdb/muster/engine/exec/lookup"
+	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/slab"
+)
+
+var manyKeys = lookup.Demand{Keys: 1 << 20}
+
+func changed(t *testing.T, tab *Table, c Change) *Table {
+	next, _, err := tab.Apply(&c, tab.Version()+1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return next
+}
+
+func TestChangeKeepsOnlyWhatItLeavesRight(t *testing.T) {
+	integer := schema.Column{Type: schema.Type{Kind: schema.KindInt}}
+	set := func(key string, n int64) Change {
+		return Change{Rows: []Row{{Key: key, Cells: []Cell{{1, schema.Value{Kind: schema.KindInt, I: n}}}}}}
+	}
+	tab := changed(t, New([]schema.Column{integer, integer}, 1), set("7", 10))
+	index, untouched := tab.Columnar().Index(manyKeys), tab.Columnar().Column(0, manyKeys)
+	tab.Columnar().Column(1, manyKeys)
+
+	updated := changed(t, tab, set("7", 11)).Columnar()
+	if updated.Index(manyKeys) != index || updated.Column(0, manyKeys) != untouched {
+		t.Error("an update of one column has built the index or another column again")
+	}
+	if before, after := tab.Columnar().Column(1, manyKeys).Hi, updated.Column(1, manyKeys).Hi; before != 10 || after != 11 {
+		t.Errorf("the states have %d and %d, want 10 and 11", before, after)
+	}
+	if changed(t, tab, set("8", 1)).Columnar().Index(manyKeys).FindText([]byte("8")) == 0 {
+		t.Error("a new row is not found")
+	}
+	if changed(t, tab, Change{Delete: true, Rows: []Row{{Key: "7"}}}).Columnar().Index(manyKeys).FindText([]byte("7")) != 0 {
+		t.Error("a deleted row is found")
+	}
+}
+
+func TestMappingsAreBoundedAndCounted(t *testing.T) {
+	tab := changed(t, New(nil, 1), Change{Rows: []Row{{Key: "7"}}})
+	index := tab.Columnar().Index(manyKeys)
+	before := tab.Bytes()
+	var dicts []*column.Dict
+	for range 12 {
+		d := column.NewDict(slab.NewArena(slab.New()))
+		d.Add([]byte("7"))
+		index.Mapping(t.Context(), d).Set(0, 1)
+		for i := range 10_000 {
+			d.Add(fmt.Append(nil, i))
+		}
+		row := []uint32{0}
+		if !lookup.FindCodes(index.Mapping(t.Context(), d), row, []uint8{0}, 0) || row[0] != 1 {
+			t.Fatalf("after the dictionary has grown, its first code has the row %d", row[0])
+		}
+		dicts = append(dicts, d)
+	}
+	if grown := tab.Bytes() - before; grown < 200<<10 || grown > 257<<10 {
+		t.Errorf("the mappings count as %d bytes", grown)
+	}
+	for _, d := range dicts {
+		d.Free()
+	}
+	runtime.GC()
+	if left := tab.Bytes() - before; left != 0 {
+		t.Errorf("%d bytes have outlived their dictionaries", left)
+	}
+}
