@@ -1,6 +1,10 @@
 package live
 
-import "github.com/musterdb/muster/storage/schema"
+import (
+	"math"
+
+	"github.com/musterdb/muster/storage/schema"
+)
 
 // Segment returns a live segment as the definitions have it, or nil.
 func (d *Definitions) Segment(id schema.SegmentID) *schema.Segment {
@@ -28,4 +32,12 @@ func (d *Definitions) Check(seg *schema.Segment, clock int64) error {
 		return failure(seg, err)
 	}
 	return nil
+}
+
+// NextBinding returns the first clock after one at which Unbound may say something else, ms.
+func (d *Definitions) NextBinding(clock int64) int64 {
+	if d == nil {
+		return math.MaxInt64
+	}
+	return d.rules.ValidUntil(clock) + 1
 }

@@ -113,15 +113,17 @@ func (all items) fingerprint(seg *schema.Segment) uint64 {
 func (all items) schema() (*schema.Schema, catalog.Tables) {
 	sch := *all[key{kind: namesKind}].names
 	rows := map[schema.TableID]*tables.Table{}
-	sch.Segments = make([]schema.Segment, 0, len(all)-1)
+	segments := 0
+	for k := range all {
+		if k.kind == segmentKind {
+			segments++
+		}
+	}
+	sch.Segments = make([]schema.Segment, 0, segments)
 	for _, k := range all.keys() {
 		switch it := all[k]; k.kind {
 		case segmentKind:
-			if it.segment.Value {
-				sch.Values = append(sch.Values, *it.segment)
-			} else {
-				sch.Segments = append(sch.Segments, *it.segment)
-			}
+			sch.AppendDefinition(it.segment)
 		case tableKind:
 			sch.Tables = append(sch.Tables, *it.table)
 			rows[it.table.ID] = it.rows
@@ -201,8 +203,9 @@ func (d *Definitions) Prepare(clock int64) {
 // Cache interns Definitions by their hash, for as long as somebody holds them. So the shards of a base share what is compiled, and a
 // leader compiles before it proposes. Two Definitions of one Cache are equal exactly if their pointers are.
 type Cache struct {
-	mu  sync.Mutex
-	all map[uint64]weak.Pointer[Definitions]
+	mu    sync.Mutex
+	all   map[uint64]weak.Pointer[Definitions]
+	swept int // how many entries were left when those that nobody holds were last removed
 }
 
 // get returns the definitions with a hash. If it has none, read gives their items; what older ones have compiled is used again.
@@ -244,7 +247,11 @@ func (c *Cache) get(hash uint64, older *Definitions, read func() (items, error))
 	if c.all == nil {
 		c.all = map[uint64]weak.Pointer[Definitions]{}
 	}
-	maps.DeleteFunc(c.all, func(_ uint64, p weak.Pointer[Definitions]) bool { return p.Value() == nil })
+	// The cache has all bases, so it is swept only when it has doubled.
+	if len(c.all) > 2*c.swept {
+		maps.DeleteFunc(c.all, func(_ uint64, p weak.Pointer[Definitions]) bool { return p.Value() == nil })
+		c.swept = len(c.all)
+	}
 	c.all[hash] = weak.Make(d)
 	return d, nil
 }

@@ -152,7 +152,7 @@ func collect(src *Source, older items, derivation int) (all items, err error) {
 // usedSegments returns the live segments, the named values that guards read, and all that these refer to.
 func usedSegments(sch *schema.Schema) (used []*schema.Segment) {
 	others := map[schema.SegmentID]*schema.Segment{}
-	segments := slices.Concat(sch.SegmentsAndEventFeeds(), sch.Values)
+	segments := slices.Concat(sch.SegmentsAndEventFeeds(), sch.Values, sch.Channels)
 	for i := range segments {
 		if seg := &segments[i]; seg.Live() || seg.ForGuards {
 			used = append(used, seg)

@@ -1,11 +1,14 @@
 package live
 
 import (
+	"encoding/binary"
+
+	"github.com/zeebo/xxh3"
+
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage"
-	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -15,6 +18,9 @@ import (
 //
 // For the tracker such a type is a live segment that nobody is in. So a shard has a tracker even if its base has no live segment, and
 // with it the records of deletions, which an erasure needs, and the operations, for whose end a trigger waits.
+
+// derivationOfSerials is the first derivation under which recorded events have serials, and corrections are not recorded.
+const derivationOfSerials = 5
 
 // eventRecorder is what a Shard needs to record events. None of it is a part of the replicated state.
 type eventRecorder struct {
@@ -69,40 +75,74 @@ func (s *Shard) recordsEvents(event schema.EventID) bool {
 	return true
 }
 
+// serialSeed implements storage.SerialSeeds. Each event that gets a serial moves the feed on, so no seed serves twice.
+func (s *Shard) serialSeed(event schema.EventID) (seed uint64, wanted bool) {
+	if s.tracker == nil || s.events.op.Silent || !s.recordsEvents(event) || s.Definitions().Derivation() < derivationOfSerials {
+		return 0, false
+	}
+	var position [16]byte
+	binary.LittleEndian.PutUint64(position[:], uint64(s.tracker.Clock()))
+	binary.LittleEndian.PutUint64(position[8:], guardedShard{Shard: s}.NextNumber())
+	return xxh3.Hash(position[:]), true
+}
+
 func (s *Shard) recordEvents(events *tile.Appended) {
 	view, op := s.data.OwnView(), s.events.op
 	ev, ok := view.Schema().EventByID(events.Event())
 	if !ok {
 		return
 	}
-	s.countEvents(op.ID, ev.ID, events.Len())
-	if op.Silent {
-		return
-	}
-	cells := make([]column.Cells, len(ev.Props))
-	for k, p := range ev.Props {
-		cells[k] = view.Events.Cells(ev.ID, p.ID)
-	}
-	event := eventref.Event{Unique: ev.HasID || s.events.ofMails, Values: make([]schema.Value, len(ev.Props))}
+	hasSerials := s.Definitions().Derivation() >= derivationOfSerials
+	event := eventref.Event{Unique: ev.HasID || s.events.ofMails}
 	record := transition.Contact{Stamp: s.tracker.Clock(), Cause: op.Cause, Moves: []transition.Move{transition.MoveOf(ev.ID.FeedID(), true)}}
+	fired := 0
 	for i := range events.Len() {
+		lineage := events.Lineage(i)
+		if hasSerials && lineage.Corrects {
+			continue
+		}
+		fired++
 		record.Row = events.Row(i)
-		if !view.Alive(record.Row) { // a later part of the change has deleted the contact
+		if op.Silent || !view.Alive(record.Row) { // a later part of the change may have deleted the contact
 			continue
 		}
 		id, _ := events.Cell(schema.PropEventID, i)
+		serial, _ := events.Cell(schema.PropSerial, i)
 		event.ID = uint64(id)
+		event.Serial = uint64(serial)
 		event.Time = events.Time(i)
-		for k, p := range ev.Props {
-			event.Values[k] = schema.Value{}
-			if cell, known := events.Cell(p.ID, i); known {
-				event.Values[k] = cells[k].Value(cell)
-			}
+		event.Origin = lineage.Origin
+		if hasSerials {
+			record.Event = event.Append(record.Event[:0])
+		} else {
+			event.Values = appendValues(event.Values[:0], view, ev, events, i)
+			record.Event = event.AppendHashed(record.Event[:0], ev.Props)
 		}
 		record.ID = view.AppendID(record.ID[:0], record.Row)
-		record.Event = event.Append(record.Event[:0], ev.Props)
 		s.Feed().Add(&record)
 	}
+	s.countEvents(op.ID, ev.ID, fired)
+}
+
+// HasEvent implements guard.Shard.
+func (s guardedShard) HasEvent(row uint32, feed schema.SegmentID, ref string) bool {
+	event, _ := feed.Event()
+	_, found := findEvent(s.data.OwnView(), event, row, eventref.Ref(ref))
+	return found
+}
+
+// findEvent returns the event of a row that has the serial of a reference.
+func findEvent(view *storage.View, event schema.EventID, row uint32, ref eventref.Ref) (tile.Ref, bool) {
+	serial := ref.Serial()
+	// Few corrections change the time, so most searches read one block.
+	for _, times := range [][2]int64{{ref.Time(), ref.Time()}, {0, tile.MaxTime}} {
+		for found := range view.Events.EventsOf(event, row, times[0], times[1]) {
+			if serial != 0 && found.Block.Serial(found.Index) == serial {
+				return found, true
+			}
+		}
+	}
+	return tile.Ref{}, false
 }
 
 // Repeats implements guard.Shard.
@@ -127,7 +167,7 @@ func (s guardedShard) WakeSender(feed schema.SegmentID, t guard.Transition) {
 
 // countEvents notes events for the report of an operation.
 func (s *Shard) countEvents(operation uint64, event schema.EventID, n int) {
-	if operation == 0 {
+	if operation == 0 || n == 0 {
 		return
 	}
 	if s.events.counts == nil {

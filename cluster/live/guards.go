@@ -110,6 +110,21 @@ func (s guardedShard) Number(row uint32, attribute string) (int64, bool) {
 	return int64(min(max(number, math.MinInt32), math.MaxInt32)), true
 }
 
+func (s guardedShard) Failure(row uint32, attribute string) error {
+	v := s.data.OwnView()
+	if attribute == "" || v.Schema() == nil || int64(row) >= int64(v.Rows()) {
+		return nil
+	}
+	return s.values.of(v, row, attribute).err
+}
+
+func (s guardedShard) RestoredBy() int64 {
+	if s.Feed() == nil {
+		return 0
+	}
+	return s.Feed().RestoredBy(s.values.clock)
+}
+
 // value returns an attribute or a named value of a row, null if there is no such row or attribute.
 func (s guardedShard) value(row uint32, attribute string) schema.Value {
 	v := s.data.OwnView()
@@ -118,7 +133,7 @@ func (s guardedShard) value(row uint32, attribute string) schema.Value {
 	}
 	a, ok := v.Schema().Attr(attribute)
 	if !ok {
-		return s.values.of(v, row, attribute)
+		return s.values.of(v, row, attribute).value
 	}
 	column, place := v.Cell(a.ID, row)
 	if column == nil {

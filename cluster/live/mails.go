@@ -26,6 +26,9 @@ const (
 	keyProperty     = "key"
 )
 
+// stepProperty gets the number of a flow's step, if it is an INT.
+const stepProperty = "step"
+
 // Record implements guard.Shard. The event is stored when the ledger has finished its command.
 func (s guardedShard) Record(mail guard.Mail) {
 	// A write would create a contact who is gone.
@@ -66,6 +69,7 @@ func (s *Shard) storeMails(stamp int64) {
 			n++
 		}
 		if track := trackOf(s.data.OwnView(), rest[:n]); track != nil {
+			track.Urgent = s.Definitions().Derivation() >= derivationOfSerials
 			ch.Parts = append(ch.Parts, track)
 		}
 		rest = rest[n:]
@@ -110,6 +114,8 @@ func trackOf(view *storage.View, mails []guard.Mail) *change.Track {
 			switch {
 			case p.ID == ev.IDProp, p.Name == keyProperty:
 				value = textAs(key, p.Type)
+			case p.Name == stepProperty && mail.IsOfFlow:
+				value = schema.Value{Kind: schema.KindInt, I: int64(mail.Step) + 1}
 			case p.Name == triggerProperty:
 				value = textAs(mail.Trigger, p.Type)
 			}
@@ -146,37 +152,33 @@ func textAs(text string, t schema.Type) schema.Value {
 	return schema.Value{}
 }
 
-// inheritedValues returns the properties of the event that has caused a mail, by their names. It is nil if the trigger is on a
-// segment, or the event is gone.
+// inheritedValues returns the properties of the event that has caused a mail, by their names. It is nil if the trigger is on a segment.
 func inheritedValues(view *storage.View, mail *guard.Mail) map[string]schema.Value {
+	if mail.Values != "" {
+		return eventref.DecodeValues(mail.Values)
+	}
+	// An attempt from before catalog.VersionOfIdentity has no values.
 	event, _ := mail.Segment.Event()
 	ev, ok := view.Schema().EventByID(event)
 	if !ok {
 		return nil
 	}
 	ref := eventref.Ref(mail.Event)
-	var best []schema.Value
-	for found := range view.Events.EventsOf(event, mail.Row, ref.Time(), ref.Time()) {
-		stored := storedEvent(found, ev)
-		now := eventref.Ref(stored.Append(nil, ev.Props))
-		if now.Content() == ref.Content() {
-			best = stored.Values
-			break
-		}
-		// Events of one time come in the order of their arrival, so all replicas choose the same.
-		if best == nil && ref.Resembles(now, ev) {
-			best = stored.Values
-		}
+	var stored []schema.Value
+	if ref.HasHashes() {
+		stored = valuesByHashes(view, ev, mail.Row, ref)
+	} else if at, found := findEvent(view, event, mail.Row, ref); found {
+		stored = storedEvent(at, ev).Values
 	}
-	values := make(map[string]schema.Value, len(best))
-	for i, v := range best {
+	values := make(map[string]schema.Value, len(stored))
+	for i, v := range stored {
 		values[ev.Props[i].Name] = v
 	}
 	return values
 }
 
 func storedEvent(at tile.Ref, ev *schema.EventType) eventref.Event {
-	stored := eventref.Event{Time: at.Time, Values: make([]schema.Value, len(ev.Props))}
+	stored := eventref.Event{Time: at.Time, Serial: at.Block.Serial(at.Index), Values: make([]schema.Value, len(ev.Props))}
 	if ids := at.Block.IDs(); ids != nil {
 		stored.ID = ids[at.Index]
 	}

@@ -47,7 +47,8 @@ type Shard struct {
 	setBacks uint32               // how often the tracker's clock was set back, under derivationOfEpochs
 	epoch    uint32               // what the transitions get that are being derived; see advance
 	events   eventRecorder
-	mails    []guard.Mail // that the command at hand has yet to store as events
+	mails    []guard.Mail  // that the command at hand has yet to store as events
+	migrated []migratedRef // whose events the command at hand has yet to give their serials
 
 	warming   sync.Mutex // held by Warm, which lets mu go in its pauses
 	abandoned int        // how many slices in a row Warm has abandoned
@@ -63,6 +64,7 @@ type Shard struct {
 // NewShard returns a shard that has no live segments yet.
 func NewShard(cfg Config, data *engine.Shard) *Shard {
 	s := &Shard{cfg: cfg, data: data}
+	data.DrawSerials(s.serialSeed)
 	s.publish()
 	return s
 }
@@ -192,6 +194,7 @@ func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err err
 	case opBranch:
 		if f := s.Feed(); f != nil {
 			f.Branch(stamp) // before the clock moves
+			s.guards.Restored(stamp)
 		}
 	case opErase:
 		s.step(stamp, under, func() { err = s.erase(d) })
@@ -211,6 +214,7 @@ func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err err
 	case opGuard:
 		s.step(stamp, under, func() {
 			err = s.guards.Apply(d.Rest(), stamp, s.guarded(stamp))
+			s.migrateEvents()
 			s.storeMails(stamp)
 		})
 	default:

@@ -79,6 +79,7 @@ type Answer struct {
 type StatusError struct {
 	Status     int
 	RetryAfter time.Duration // 0 if the answer does not say
+	Body       string        // its beginning, which may repeat secrets and personal data
 }
 
 // Error names the status, and nothing else that the receiver wrote.
@@ -126,7 +127,7 @@ func (c *Client) Exchange(ctx context.Context, m Message) (Answer, error) {
 	if res.StatusCode/100 == 2 {
 		return answer, nil
 	}
-	return answer, &StatusError{res.StatusCode, retryAfter(res.Header.Get("Retry-After"), time.Now())}
+	return answer, &StatusError{res.StatusCode, retryAfter(res.Header.Get("Retry-After"), time.Now()), string(answer.Body)}
 }
 
 func withoutURL(err error) error {

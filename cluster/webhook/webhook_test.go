@@ -165,7 +165,7 @@ func TestRetryAfter(t *testing.T) {
 		w.WriteHeader(http.StatusTooManyRequests)
 	}).post("http://public.test/")
 	var got *StatusError
-	if !errors.As(err, &got) || *got != (StatusError{429, 7 * time.Second}) {
+	if !errors.As(err, &got) || *got != (StatusError{Status: 429, RetryAfter: 7 * time.Second}) {
 		t.Errorf("the answer is %#v", err)
 	}
 }

@@ -24,6 +24,17 @@ func (f *Feed) Branch(stamp int64) {
 	f.branches = append(slices.Clip(kept), branch{f.end.number, max(1, uint32(stamp))}) // readers and checkpoints hold the old ones
 }
 
+// RestoredBy returns an instant that is not before the feed's last restore, ms, or 0 if it was never restored. A mark has only 32 bits
+// of the instant, so it is exact if that was less than 49 days before now.
+func (f *Feed) RestoredBy(now int64) int64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if len(f.branches) == 0 {
+		return 0
+	}
+	return now - int64(uint32(now)-f.branches[len(f.branches)-1].mark)
+}
+
 // Branch returns a mark of the last restore before the record that Hash is of, 0 if there was none.
 func (r *Reader) Branch() uint32 {
 	for _, b := range slices.Backward(r.branches) {

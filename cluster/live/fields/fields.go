@@ -36,6 +36,7 @@ type Values struct {
 	Errors []string
 	// Missing says that the values were asked of an event that is not stored.
 	Missing bool
+	Time    int64 // of the event, ms
 }
 
 // Select runs a plan. A record is valid during the call of emit.
@@ -88,7 +89,7 @@ func (b *batch) fill(ctx context.Context, ids []string, from, to int) error {
 		return ErrTooLarge
 	}
 	why, ok := dataError(err)
-	if !ok || ctx.Err() != nil {
+	if !ok || from == to || ctx.Err() != nil {
 		return err
 	}
 	// The halves compute these values again. The fields are halved first, so that the good ones take one statement for all contacts.

@@ -19,6 +19,7 @@ func (c applier) step(s *Step) {
 		return
 	}
 	q.step = s.Number
+	q.failure = ""
 	if q.Rules.Channel != "" && s.ChannelKeep > 0 {
 		c.retain(q, c.channel(q.Rules.Channel), s.ChannelKeep)
 	}
@@ -40,6 +41,9 @@ func (c applier) step(s *Step) {
 	q.markOvertaken(s.Overtaken)
 	c.reject(q, s.Unmet, Condition)
 	c.reject(q, s.Missing, Deleted)
+	for _, b := range s.Barred {
+		c.reject(q, []Key{b.Key}, b.Reason)
+	}
 	c.offer(q, s)
 }
 
@@ -62,12 +66,16 @@ func (c applier) open(s *Step) {
 
 	// Nobody will report the outcome of the former sender's requests. They may have arrived, so their mails stay counted.
 	for _, it := range q.takenWhere((*item).offered) {
-		it.attempt = &attempt{uncertain: true, at: it.attempt.at, channel: it.attempt.channel}
+		it.attempt = new(it.attempt.unanswered(it.attempt.at))
 	}
 	// The rewind precedes the new settings: it compares with the old epoch, and leaves fewer items to revise.
 	if s.Open.Epoch != q.Epoch {
 		c.rewind(q)
 	}
+	if s.Open.Identity && !q.Identity {
+		c.upgrade(q)
+	}
+	s.Open.Identity = q.Identity
 	revised := !reflect.DeepEqual(s.Open.Settings, q.Settings)
 	q.Settings = s.Open.Settings
 	// Without once and every the old retention stays, and with it the mails, in case the option comes back.
@@ -76,6 +84,18 @@ func (c applier) open(s *Step) {
 	}
 	if revised {
 		c.revise(q)
+	}
+}
+
+// upgrade brings a queue under Settings.Identity.
+func (c applier) upgrade(q *queue) {
+	q.Identity = true
+	q.fired = q.accountedFor()
+	q.restoredAt = c.shard.RestoredBy()
+	for _, it := range slices.SortedFunc(q.all, byArrival) {
+		q.idBytes -= int64(len(it.Event))
+		c.migrate(q, &it.Transition)
+		q.idBytes += int64(len(it.Event))
 	}
 }
 
@@ -94,7 +114,7 @@ func (c applier) revise(q *queue) {
 		switch {
 		case it.parked: // the new settings judge it when it is retried
 		case q.omits(it):
-			c.discard(q, it)
+			c.dropOmitted(q, it)
 		case q.omitsCause(it):
 			c.holdBack(q, it, Cause, 0)
 		}
@@ -132,7 +152,7 @@ func (c applier) setParked(q *queue, keys []Key) {
 	}
 	for _, it := range q.takenWhere(func(it *item) bool { return it.parked != parked[it.Key] }) {
 		if it.parked { // the catalog no longer has it: the user has dropped it
-			c.discard(q, it)
+			c.leaveToCatalog(q, it)
 			continue
 		}
 		// An item that is still unsettled was never posted: it was parked because an earlier one of its contact is.
@@ -178,17 +198,23 @@ func (c applier) admit(q *queue, a *Arrival, early bool) {
 	}
 	switch replayed := q.taken[a.Key]; {
 	case a.Kind == Unwanted:
-	case replayed != nil && q.Rules.OnEvent:
+	case replayed != nil && q.Rules.OnEvent && q.isReplay(replayed, a):
 		replayed.overtaken = false
-	case replayed != nil:
+	case replayed != nil && !q.Rules.OnEvent:
 		// A rewind has brought a parked transition again. It keeps its item, which is the contact's latest once more.
 		replayed.overtaken = false
 		q.latest[a.Contact] = replayed
 	case a.Kind == OtherCause:
+		q.fired++
 		q.recordHeld(Held{Transition: a.Transition, Reason: Cause, Since: c.now})
+	case a.Kind == NoDue:
+		q.fired++
+		q.recordHeld(Held{Transition: a.Transition, Reason: Failed, Since: c.now})
 	default:
+		q.fired++
 		q.arrived++
 		it := &item{Transition: c.locate(a.Transition), order: q.arrived, ready: q.Rules.ReadyAt(&a.Transition), waitsFor: Delay, early: early}
+		c.migrate(q, &it.Transition)
 		q.add(it)
 		if q.needsContact(it) && c.contactDeleted(&it.Transition) && !c.awaitsMerge(q, it) {
 			c.holdBack(q, it, Deleted, 0)

@@ -27,13 +27,11 @@ const (
 
 // Bind checks the guards of CREATE TRIGGER. It returns nil if they hold nothing back.
 func Bind(stmt *ast.CreateTrigger, sch *schema.Schema) (*Rules, error) {
+	if stmt.Guards == nil {
+		stmt = new(*stmt)
+		stmt.Guards = &ast.Guards{}
+	}
 	g := stmt.Guards
-	if g == nil && stmt.Event != nil {
-		return &Rules{OnEvent: true}, nil
-	}
-	if g == nil {
-		return nil, nil
-	}
 	var b binder
 	r := &Rules{
 		Causes: b.causes(g.Causes), Delayed: g.After != nil, After: b.duration("after", g.After, 0), Expires: b.duration("expires", g.Expires, 1),
@@ -41,7 +39,8 @@ func Bind(stmt *ast.CreateTrigger, sch *schema.Schema) (*Rules, error) {
 		Rate: b.quota("rate", g.Rate, maxQuota), Brake: b.quota("brake", g.Brake, maxQuota), Cap: b.cap(g.Cap, sch), Channel: b.channel(g),
 	}
 	b.events(stmt, r, sch)
-	if err := cmp.Or(b.err, contradiction(stmt, r)); err != nil || r.String() == "" && !r.OnEvent {
+	b.flow(stmt, r, sch)
+	if err := cmp.Or(b.err, contradiction(stmt, r)); err != nil || r.String() == "" && !r.OnEvent && !r.IsFlow() {
 		return nil, err
 	}
 	return r, nil
@@ -57,6 +56,8 @@ func contradiction(stmt *ast.CreateTrigger, r *Rules) error {
 	case r.Expires > 0 && r.Expires <= r.ReadyAt(&Transition{}):
 		return diag.New(diag.Invalid, g.Expires.At, "every transition would expire while it waits for %s", calendar.FormatDuration(r.ReadyAt(&Transition{}))).
 			WithHint("expires counts from the instant at which the transition was due, not from the end of the wait; make it longer")
+	case r.IsFlow() && stmt.Direction == ast.BothDirections && !r.OnEvent:
+		return diag.New(diag.Invalid, stmt.Segment.At, "steps and a hold-out follow one kind of transition, and the trigger sends both").WithHint("write ENTERED or LEFT after the segment")
 	case r.Counts() && stmt.Direction == ast.BothDirections && !r.OnEvent:
 		return diag.New(diag.Invalid, stmt.Segment.At, "once, every, cap, channel and record count one kind of transition, and the trigger sends both").
 			WithHint("write ENTERED or LEFT after the segment")

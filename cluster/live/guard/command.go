@@ -21,6 +21,7 @@ const (
 	kindInherit = 5
 
 	kindInheritEvents = 6
+	kindLeave         = 7
 )
 
 // What a transition stands for, as its last byte says.
@@ -28,6 +29,7 @@ const (
 	sortPlain  = 0
 	sortListed = 1
 	sortEvent  = 2 // the reference follows
+	sorts      = 3 // the byte also has the step of a flow, times this
 )
 
 func begin(kind byte) *section.Encoder { return &section.Encoder{B: []byte{kind}} }
@@ -75,6 +77,21 @@ func InheritEvents(id string, trigger uint64, events []Transition) []byte {
 	return e.B
 }
 
+// Encode returns the departure as a command.
+func (d *Departure) Encode() []byte {
+	e := begin(kindLeave)
+	e.Uint(d.Trigger)
+	e.Bytes([]byte(d.Contact))
+	e.Bool(d.All)
+	encodeList(e, d.Serials, e.Fixed64)
+	encodeArrivals(e, d.Unread)
+	return e.B
+}
+
+func decodeDeparture(d *section.Decoder) *Departure {
+	return &Departure{Trigger: d.Uint(), Contact: decodeText(d), All: d.Bool(), Serials: decodeNumbers(d), Unread: decodeArrivals(d)}
+}
+
 func decodePast(d *section.Decoder) Past {
 	return decodeList(d, func() PastMails { return PastMails{d.Uint(), decodeText(d), d.Int(), decodeNumbers(d)} })
 }
@@ -94,15 +111,13 @@ func (s *Step) Encode() []byte {
 	e.Byte(byte(s.Outcome))
 	e.Bool(s.SetsParked)
 	encodeKeys(e, s.Parked)
-	encodeList(e, s.Arrivals, func(a Arrival) {
-		encodeTransition(e, &a.Transition)
-		e.Byte(byte(a.Kind))
-	})
+	encodeArrivals(e, s.Arrivals)
 	e.Uint(s.Page)
 	encodeKeys(e, s.Retry)
 	e.Uint(uint64(s.Take))
-	// Without the last two parts, the bytes are those that older programs read.
-	ofEvents := s.Early || len(s.Unmet)+len(s.Missing) > 0
+	// Without the last five parts, the bytes are those that older programs read.
+	barred := len(s.Barred) + len(s.BarredIfSkipped)
+	ofEvents := s.Early || len(s.Unmet)+len(s.Missing)+len(s.Values)+barred > 0
 	if len(s.Overtaken) > 0 || ofEvents {
 		encodeKeys(e, s.Overtaken)
 	}
@@ -110,6 +125,15 @@ func (s *Step) Encode() []byte {
 		e.Bool(s.Early)
 		encodeKeys(e, s.Unmet)
 		encodeKeys(e, s.Missing)
+	}
+	if len(s.Values)+barred > 0 {
+		encodeList(e, s.Values, func(values string) { e.Bytes([]byte(values)) })
+	}
+	if barred > 0 {
+		encodeBarred(e, s.Barred)
+	}
+	if len(s.BarredIfSkipped) > 0 {
+		encodeBarred(e, s.BarredIfSkipped)
 	}
 	return e.B
 }
@@ -125,7 +149,7 @@ func decodeStep(d *section.Decoder) (*Step, error) {
 	s.Outcome = Outcome(d.Byte())
 	s.SetsParked = d.Bool()
 	s.Parked = decodeKeys(d)
-	s.Arrivals = decodeList(d, func() Arrival { return Arrival{Transition: decodeTransition(d), Kind: ArrivalKind(d.Byte())} })
+	s.Arrivals = decodeArrivals(d)
 	s.Page = d.Uint()
 	s.Retry = decodeKeys(d)
 	s.Take = d.Count(math.MaxInt32)
@@ -137,7 +161,38 @@ func decodeStep(d *section.Decoder) (*Step, error) {
 		s.Unmet = decodeKeys(d)
 		s.Missing = decodeKeys(d)
 	}
+	if d.Left() > 0 {
+		s.Values = decodeList(d, func() string { return decodeText(d) })
+	}
+	if d.Left() > 0 {
+		s.Barred = decodeBarred(d)
+	}
+	if d.Left() > 0 {
+		s.BarredIfSkipped = decodeBarred(d)
+	}
 	return s, d.Err()
+}
+
+func encodeBarred(e *section.Encoder, all []Barred) {
+	encodeList(e, all, func(b Barred) {
+		e.B = append(e.B, b.Key[:]...)
+		e.Byte(byte(b.Reason))
+	})
+}
+
+func decodeBarred(d *section.Decoder) []Barred {
+	return decodeList(d, func() Barred { return Barred{decodeKey(d), decodeReason(d)} })
+}
+
+func encodeArrivals(e *section.Encoder, arrivals []Arrival) {
+	encodeList(e, arrivals, func(a Arrival) {
+		encodeTransition(e, &a.Transition)
+		e.Byte(byte(a.Kind))
+	})
+}
+
+func decodeArrivals(d *section.Decoder) []Arrival {
+	return decodeList(d, func() Arrival { return Arrival{Transition: decodeTransition(d), Kind: ArrivalKind(d.Byte())} })
 }
 
 func encodeTransition(e *section.Encoder, t *Transition) {
@@ -151,12 +206,12 @@ func encodeTransition(e *section.Encoder, t *Transition) {
 	e.Bool(t.Entered)
 	switch {
 	case t.Event != "":
-		e.Byte(sortEvent)
+		e.Byte(sortEvent + sorts*t.Step)
 		e.Bytes([]byte(t.Event))
 	case t.Initial:
-		e.Byte(sortListed)
+		e.Byte(sortListed + sorts*t.Step)
 	default:
-		e.Byte(sortPlain)
+		e.Byte(sortPlain + sorts*t.Step)
 	}
 }
 
@@ -165,7 +220,9 @@ func decodeTransition(d *section.Decoder) Transition {
 	t.Due = t.At - d.Int()
 	t.Cause = transition.Cause(d.Byte())
 	t.Entered = d.Bool()
-	switch d.Count(sortEvent) {
+	last := d.Count(sortEvent + sorts*maxLaterSteps)
+	t.Step = uint8(last / sorts)
+	switch last % sorts {
 	case sortEvent:
 		t.Event = decodeText(d)
 	case sortListed:

@@ -1,7 +1,9 @@
 package guard
 
 import (
+	"cmp"
 	"container/heap"
+	"fmt"
 
 	"github.com/musterdb/muster/query/calendar"
 )
@@ -23,12 +25,20 @@ type offerRound struct {
 	rows     map[uint32]bool // the rows of the contacts that this step has offered
 	deferred []*item         // they return to the heap when the step ends
 	open     map[uint32]bool // caches openOnChannel; nil until it is needed
+	values   string          // of Step.Values, those of the item at hand
+	barred   map[Key]Reason  // Step.BarredIfSkipped
 }
 
 // offer carries out the Retry and the Take of a step.
 func (c applier) offer(q *queue, s *Step) {
-	o := &offerRound{applier: c, rows: map[uint32]bool{}}
-	for _, key := range s.Retry {
+	o := &offerRound{applier: c, rows: map[uint32]bool{}, barred: map[Key]Reason{}}
+	for _, b := range s.BarredIfSkipped {
+		o.barred[b.Key] = b.Reason
+	}
+	for i, key := range s.Retry {
+		if i < len(s.Values) {
+			o.values = s.Values[i]
+		}
 		if it := q.taken[key]; it != nil {
 			o.examine(q, it)
 		}
@@ -45,7 +55,7 @@ func (c applier) offer(q *queue, s *Step) {
 // take offers up to n items. Items that were offered before are offered alone, so that the rate has counted them before any new one.
 func (o *offerRound) take(q *queue, n int) {
 	if again := q.takenWhere(func(it *item) bool { return !it.parked }); len(again) > 0 {
-		if q.Rules.OnEvent { // the report nominates them again
+		if q.nominates() { // the report nominates them again
 			return
 		}
 		for _, it := range again[:min(n, len(again))] {
@@ -54,7 +64,7 @@ func (o *offerRound) take(q *queue, n int) {
 		return
 	}
 	pass := o.examine
-	if q.Rules.OnEvent {
+	if q.nominates() {
 		pass = o.nominate
 	}
 	for range maxExamined {
@@ -70,7 +80,7 @@ func (o *offerRound) take(q *queue, n int) {
 // examine offers an item, defers it or holds it back, and says whether it was offered.
 func (o *offerRound) examine(q *queue, it *item) bool {
 	if q.omits(it) {
-		o.discard(q, it)
+		o.dropOmitted(q, it)
 		return false
 	}
 	// The item's own earlier attempt is uncounted for the decision, or once would block its retry.
@@ -95,12 +105,18 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 		q.detach(it)
 		q.taken[it.Key] = it
 		o.rows[it.Row] = true
-		o.count(q, it, attempt{step: q.step, uncertain: uncertain, at: o.now, channel: q.Rules.Channel})
+		o.count(q, it, attempt{step: q.step, uncertain: uncertain, at: o.now, channel: q.Rules.Channel, values: o.values})
 		return true
 	}
 	// The item is not offered. An earlier attempt that may have arrived counts again, with its old time.
 	if uncertain {
-		o.count(q, it, attempt{uncertain: true, at: earlier.at, channel: earlier.channel})
+		o.count(q, it, earlier.unanswered(earlier.at))
+	} else if reason == Resumed {
+		o.presumeSent(q, it, o.values, o.barred[it.Key])
+	}
+	if reason == Failed {
+		r := &q.Rules
+		q.failure = cmp.Or(o.failureOf(q, it, r.Zone), o.failureOf(q, it, r.Cap.Attribute), o.failureOf(q, it, r.ChannelZone), o.failureOf(q, it, r.ChannelCap.Attribute))
 	}
 	if !reason.Waits() {
 		o.holdBack(q, it, reason, until)
@@ -119,7 +135,7 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 // capAwaitsOutcome says that a cap counts a mail of a row whose request is in flight.
 func (o *offerRound) capAwaitsOutcome(q *queue, row uint32) bool {
 	if q.Rules.CapOf != "" {
-		return o.awaitsRecord(row, q.Rules.CapOf)
+		return o.awaitsRecord(row, q.Rules.CapOf) || q.Rules.ChannelCap.Given() && o.openOnChannel(q.Rules.Channel)[row]
 	}
 	return o.openOnChannel(q.Rules.Channel)[row]
 }
@@ -154,8 +170,11 @@ func (c applier) decide(q *queue, it *item) (why Reason, until int64) {
 	if why, until := c.decideByState(q, it); why != none {
 		return why, until
 	}
+	if c.failureOf(q, it, q.Rules.Cap.Attribute) != "" || c.failureOf(q, it, q.Rules.ChannelCap.Attribute) != "" {
+		return Failed, 0
+	}
 	// The mails come last: every and cap judge the moment of sending, and a mail may have expired by the time that the hours begin.
-	return c.decideByMails(q, it.Row)
+	return c.decideByMails(q, it)
 }
 
 // decideByState is the part of decide that does not depend on the contact's mails.
@@ -163,34 +182,60 @@ func (c applier) decideByState(q *queue, it *item) (why Reason, until int64) {
 	r := &q.Rules
 	gone := c.contactDeleted(&it.Transition)
 	switch {
-	case c.awaitsMerge(q, it) && c.now < r.ExpiresAt(&it.Transition):
+	case it.leaving, c.awaitsMerge(q, it) && c.now < r.ExpiresAt(&it.Transition):
 		return Operation, c.now + unsettledWait
 	// Otherwise the final reasons come before those that only defer, so that no item waits in vain.
 	case gone && q.needsContact(it):
 		return Deleted, 0
 	case q.omitsCause(it):
 		return Cause, 0
-	case q.Skip.Before != 0 && !it.Initial && q.Skip.Covers(it.Due, c.zoneOf(q, it)) && !q.SkipEnd.Spares(q.Skip, it.Number, it.At):
+	case c.skips(q, it):
 		return Resumed, 0
 	case it.overtaken && (r.Checks() || q.awaitsOutcome(it)):
 		return Overtaken, 0
 	case c.now >= r.ExpiresAt(&it.Transition):
 		return Expired, 0
-	case r.Delayed && c.now < it.Due+r.After: // the delay was made longer after a first attempt
-		return Delay, it.Due + r.After
+	case (r.Delayed || it.Step > 0) && c.now < it.Due+r.DelayOf(&it.Transition): // the delay was made longer after a first attempt
+		return Delay, it.Due + r.DelayOf(&it.Transition)
 	case (r.Checks() || r.OnEvent || r.CapOf != "") && !gone && c.shard.Unsettled(it.Row, q.Segment):
 		return Operation, c.now + unsettledWait
 	}
-	if r.Hours.Given() {
-		if opens := r.Hours.Next(c.now, c.zoneOf(q, it)); opens > c.now {
-			return OutsideHours, opens
-		}
+	if why, until := c.decideByHours(q, it, r.Hours, r.Zone); why != none {
+		return why, until
+	}
+	return c.decideByHours(q, it, r.ChannelHours, r.ChannelZone)
+}
+
+func (c applier) decideByHours(q *queue, it *item, hours Hours, zone string) (why Reason, until int64) {
+	if !hours.Given() {
+		return none, 0
+	}
+	if c.failureOf(q, it, zone) != "" {
+		return Failed, 0
+	}
+	if opens := hours.Next(c.now, c.zoneBy(q, it, zone)); opens > c.now {
+		return OutsideHours, opens
 	}
 	return none, 0
 }
 
+// failureOf returns why a named value cannot be computed for the contact of an item, or "".
+func (c applier) failureOf(q *queue, it *item, name string) string {
+	if !q.Identity || c.contactDeleted(&it.Transition) {
+		return ""
+	}
+	if err := c.shard.Failure(it.Row, name); err != nil {
+		return fmt.Sprintf("%s could not be computed for it: %v", name, err)
+	}
+	return ""
+}
+
 // zoneOf returns the time zone in which the hours count for an item.
 func (c applier) zoneOf(q *queue, it *item) *calendar.Zone {
+	return c.zoneBy(q, it, q.Rules.Zone)
+}
+
+func (c applier) zoneBy(q *queue, it *item, attribute string) *calendar.Zone {
 	row := it.Row
 	if c.contactDeleted(&it.Transition) { // the row may be another contact's by now, so the base's zone counts
 		row = noRow
@@ -199,41 +244,51 @@ func (c applier) zoneOf(q *queue, it *item) *calendar.Zone {
 	if q.SpelledZones {
 		find = calendar.FindSpelled
 	}
-	return c.shard.Zone(row, q.Rules.Zone, find)
+	return c.shard.Zone(row, attribute, find)
 }
 
 // decideByMails is the part of decide that applies once, every and cap to the mails of a row.
-func (c applier) decideByMails(q *queue, row uint32) (why Reason, until int64) {
+func (c applier) decideByMails(q *queue, it *item) (why Reason, until int64) {
+	row := it.Row
 	r := &q.Rules
 	switch last, had := q.mails.oldestOfLast(row, 1); {
+	case it.Step > 0: // once and every are about entering a flow
 	case had && r.Once:
 		return Once, 0
 	case had && r.Every > 0 && c.now < last+r.Every:
 		return Every, last + r.Every
 	}
-	allowed := c.capOf(r, row)
-	if r.Cap.Given() && allowed == 0 {
+	if why, until := c.decideByCap(row, r.Cap, r.CapOf, r.Channel); why != none {
+		return why, until
+	}
+	return c.decideByCap(row, r.ChannelCap, "", r.Channel)
+}
+
+// decideByCap applies one cap, which counts the events of a type, or without one the mails on a channel.
+func (c applier) decideByCap(row uint32, limit Quota, event, channelName string) (why Reason, until int64) {
+	allowed := c.capOf(limit, row)
+	if limit.Given() && allowed == 0 {
 		return Cap, 0
 	}
-	if r.CapOf != "" {
-		return c.decideByEvents(row, r.CapOf, Quota{Count: allowed, Per: r.Cap.Per})
+	if event != "" {
+		return c.decideByEvents(row, event, Quota{Count: allowed, Per: limit.Per})
 	}
-	if channel := c.channels[r.Channel]; channel != nil && r.Cap.Given() {
-		if oldest, had := channel.oldestOfLast(row, allowed); had && c.now < oldest+r.Cap.Per {
-			return Cap, oldest + r.Cap.Per
+	if channel := c.channels[channelName]; channel != nil && limit.Given() {
+		if oldest, had := channel.oldestOfLast(row, allowed); had && c.now < oldest+limit.Per {
+			return Cap, oldest + limit.Per
 		}
 	}
 	return none, 0
 }
 
 // capOf returns how many mails the cap allows the contact in a row.
-func (c applier) capOf(r *Rules, row uint32) int {
-	if r.Cap.Attribute == "" {
-		return r.Cap.Count
+func (c applier) capOf(limit Quota, row uint32) int {
+	if limit.Attribute == "" {
+		return limit.Count
 	}
-	own, ok := c.shard.Number(row, r.Cap.Attribute)
+	own, ok := c.shard.Number(row, limit.Attribute)
 	if !ok {
-		return r.Cap.Count
+		return limit.Count
 	}
 	return int(min(max(own, 0), maxCap))
 }
@@ -255,12 +310,13 @@ func (c applier) settle(q *queue, it *item, outcome Outcome) {
 	was := c.uncount(q, it, outcome == Refused)
 	// A refusal says nothing about an earlier attempt that got no answer.
 	if outcome != Refused || was.uncertain {
-		c.count(q, it, attempt{uncertain: true, at: c.now, channel: was.channel})
+		c.count(q, it, was.unanswered(c.now))
 	}
 	if outcome == Accepted {
 		q.sent++
 		it.parked = false
 		c.discard(q, it)
+		q.advance(it, c.now)
 	}
 }
 
@@ -268,7 +324,7 @@ func (c applier) settle(q *queue, it *item, outcome Outcome) {
 func (c applier) withdraw(q *queue, it *item) {
 	c.settle(q, it, Refused)
 	it.parked = false
-	c.discard(q, it)
+	c.leaveToCatalog(q, it)
 }
 
 // count records an attempt as a mail of its contact, for the trigger and on its channel.
@@ -278,7 +334,7 @@ func (c applier) count(q *queue, it *item, a attempt) {
 	if c.contactDeleted(&it.Transition) {
 		return
 	}
-	if q.Rules.Retention() > 0 {
+	if q.Rules.Retention() > 0 && it.Step == 0 {
 		q.mails.add(it.Row, c.now, packMail(a.at, it.Key))
 	}
 	if channel := c.channels[a.channel]; channel != nil {
@@ -320,8 +376,26 @@ func (c applier) discard(q *queue, it *item) {
 	q.remove(it)
 }
 
+// leaveToCatalog discards an item that the catalog counts as skipped or dropped, and so as fired.
+func (c applier) leaveToCatalog(q *queue, it *item) {
+	q.fired-- // the item may have fired in another shard, so this may wrap around; the sum does not
+	c.discard(q, it)
+}
+
+// dropOmitted ends an item of a direction that the trigger no longer sends.
+func (c applier) dropOmitted(q *queue, it *item) {
+	if q.Identity {
+		c.holdBack(q, it, Dropped, 0)
+	} else {
+		c.discard(q, it)
+	}
+}
+
 // holdBack discards an item, and records the reason for SHOW HELD.
 func (c applier) holdBack(q *queue, it *item, why Reason, until int64) {
 	c.discard(q, it)
 	q.recordHeld(Held{Transition: it.Transition, Reason: why, Since: c.now, Until: until})
+	if it.Step > 0 && skipsOnlyItsStep(why) {
+		q.advance(it, c.now)
+	}
 }

@@ -19,6 +19,8 @@
 //     A change to how it decides therefore needs a new version of the cluster.
 //   - A mail is counted before it can arrive, and uncounted only when it certainly has not. A crash can cost a contact a mail, but
 //     cannot give them one too many.
+//   - Each transition that has fired is in one count: sent, pending, held back or erased. An event that moves to another contact has
+//     fired in one ledger and may end in another, so the sum holds for all shards together.
 //   - Steps are fenced and idempotent. Only the sender that opened the trigger last is heard, and only with rising step numbers.
 //     Transitions that arrive a second time are recognised by their number in the feed.
 //   - Mails are stored by row, without the contact's id. Rows are reused, so a deletion drops the row's mails and records the feed's

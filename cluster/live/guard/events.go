@@ -1,6 +1,10 @@
 package guard
 
-import "maps"
+import (
+	"maps"
+
+	"github.com/musterdb/muster/cluster/live/eventref"
+)
 
 // A trigger on events differs from one on a segment in three things:
 //
@@ -12,22 +16,70 @@ import "maps"
 
 // nominate takes a waiting item if only the condition and its contact's mails could still keep it, and says whether it did.
 func (o *offerRound) nominate(q *queue, it *item) bool {
-	// Keys are made of the events' ids. An id comes twice if its first event was deleted, and both are then one mail.
-	if q.taken[it.Key] != nil {
+	holder := q.taken[it.Key]
+	if holder != nil && !q.Identity || o.hasLeft(q, it) {
 		o.discard(q, it)
 		return false
 	}
-	if reason, _ := o.decideByState(q, it); reason != none {
-		return o.examine(q, it) // which defers it or holds it back for that reason
+	if !o.awaitsCondition(q, it) {
+		return o.examine(q, it) // which defers it or holds it back
 	}
 	q.detach(it)
+	// Keys are made of the events' ids, and an id comes again after its event was deleted. Only one item with a key can be taken.
+	switch {
+	case holder == nil:
+	case !holder.parked: // the sender judges that one first
+		o.deferred = append(o.deferred, it)
+		return false
+	case !q.Rules.OnEvent || o.isStored(q, holder):
+		it.ready = o.now + outcomeWait
+		it.waitsFor = Turn
+		o.deferred = append(o.deferred, it)
+		return false
+	default:
+		o.holdBack(q, holder, Deleted, 0)
+	}
 	q.taken[it.Key] = it
 	return true
 }
 
+// awaitsCondition says whether the fate of a waiting item depends on the trigger's condition now.
+func (c applier) awaitsCondition(q *queue, it *item) bool {
+	reason, _ := c.decideByState(q, it)
+	if reason == Resumed {
+		_, mayCount := c.lostMailAt(q, it)
+		return mayCount
+	}
+	return reason == none
+}
+
+// isStored says whether the contact of an item has its event.
+func (c applier) isStored(q *queue, it *item) bool {
+	row, exists := c.shard.Row(it.Contact)
+	return exists && c.shard.HasEvent(row, q.Segment, it.Event)
+}
+
+// isReplay says whether an event that arrives with the key of a taken item is that item's, and not a later one with its id.
+func (q *queue) isReplay(it *item, a *Arrival) bool {
+	return !q.Identity || it.Event == a.Event || it.Number == a.Number && it.At == a.At
+}
+
+// migrate gives a serial to a reference from before Settings.Identity, and to its event.
+func (c applier) migrate(q *queue, t *Transition) {
+	if !q.Identity || t.Event == "" || serialOf(t) != 0 {
+		return
+	}
+	t.Event = string(eventref.Ref(t.Event).Migrated(t.Contact))
+	if row, exists := c.shard.Row(t.Contact); exists && row == t.Row {
+		c.shard.Migrated(q.Segment, t)
+	}
+}
+
+func serialOf(t *Transition) uint64 { return eventref.Ref(t.Event).Serial() }
+
 // nominated returns the items whose condition the sender must evaluate before they can be offered.
 func (q *queue) nominated() (all []Transition) {
-	if !q.Rules.OnEvent {
+	if !q.nominates() {
 		return nil
 	}
 	for _, it := range q.takenWhere(func(it *item) bool { return !it.parked }) {
@@ -39,8 +91,23 @@ func (q *queue) nominated() (all []Transition) {
 // reject holds back taken items that the sender has found unfit.
 func (c applier) reject(q *queue, keys []Key, why Reason) {
 	for _, key := range keys {
-		if it := q.taken[key]; it != nil {
-			c.settle(q, it, Refused) // an offer that is still open was never posted
+		it := q.taken[key]
+		if it == nil {
+			continue
+		}
+		if why == HeldOut && it.attempt != nil && !it.attempt.uncertain {
+			c.recordHeldOut(q, it, it.attempt.values)
+		}
+		c.settle(q, it, Refused) // an offer that is still open was never posted
+		switch {
+		case !q.Identity:
+			c.holdBack(q, it, why, 0)
+		case it.parked && why == Deleted && c.isStored(q, it):
+			// The sender has the catalog's reference, which is older than the item's.
+			q.requeue(it)
+		case c.skips(q, it):
+			c.holdBack(q, it, Resumed, 0)
+		default:
 			c.holdBack(q, it, why, 0)
 		}
 	}

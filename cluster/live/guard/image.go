@@ -67,7 +67,7 @@ func (img *Image) Encode(e *section.Encoder) {
 		}
 		// The order of the heap and of the map may differ between replicas; that of arrival does not.
 		slices.SortFunc(items, byArrival)
-		encodeList(e, items, func(it *item) { encodeItem(e, it) })
+		encodeList(e, items, func(it *item) { encodeItem(e, it, q.state.Identity) })
 	})
 }
 
@@ -88,7 +88,7 @@ func (l *Ledger) Read(d *section.Decoder) error {
 			return err
 		}
 		// The heap and the indexes are not stored. They follow from the items.
-		for _, it := range decodeList(d, func() *item { return decodeItem(d) }) {
+		for _, it := range decodeList(d, func() *item { return decodeItem(d, q.Identity) }) {
 			q.add(it)
 		}
 	}
@@ -101,6 +101,12 @@ func (q *queue) counters() []*uint64 {
 	for reason := Cause; reason <= Resumed; reason++ {
 		all = append(all, &q.held[reason])
 	}
+	if q.Identity {
+		all = append(all, &q.held[Failed], &q.held[Dropped], &q.fired)
+		for reason := NoAddress; reason <= lastReason; reason++ {
+			all = append(all, &q.held[reason])
+		}
+	}
 	return all
 }
 
@@ -108,6 +114,9 @@ func encodeQueue(e *section.Encoder, q *queue) {
 	encodeJSON(e, &q.Settings)
 	for _, n := range q.counters() {
 		e.Uint(*n)
+	}
+	if q.Identity {
+		e.Int(q.restoredAt)
 	}
 	encodeMails(e, q.mails)
 	encodeList(e, q.rate, func(b Bucket) {
@@ -137,6 +146,9 @@ func decodeQueue(d *section.Decoder, q *queue) error {
 	for _, n := range q.counters() {
 		*n = d.Uint()
 	}
+	if q.Identity {
+		q.restoredAt = d.Int()
+	}
 	q.mails = decodeMails(d)
 	q.rate = decodeList(d, func() Bucket { return Bucket{First: d.Int(), Last: d.Int(), Count: int(d.Int())} })
 	q.recentHeld = decodeList(d, func() Held { return Held{decodeTransition(d), decodeReason(d), d.Int(), d.Int()} })
@@ -151,9 +163,9 @@ func decodeQueue(d *section.Decoder, q *queue) error {
 	return d.Err()
 }
 
-func decodeReason(d *section.Decoder) Reason { return Reason(d.Count(int(Condition))) }
+func decodeReason(d *section.Decoder) Reason { return Reason(d.Count(int(lastReason))) }
 
-func encodeItem(e *section.Encoder, it *item) {
+func encodeItem(e *section.Encoder, it *item, identity bool) {
 	encodeTransition(e, &it.Transition)
 	e.Uint(it.order)
 	e.Int(it.ready - it.At)
@@ -171,19 +183,31 @@ func encodeItem(e *section.Encoder, it *item) {
 	if it.Event != "" {
 		e.Bool(it.early)
 	}
+	if it.Event != "" && identity {
+		e.Bool(it.leaving)
+		if it.attempt != nil {
+			e.Bytes([]byte(it.attempt.values))
+		}
+	}
 }
 
-func decodeItem(d *section.Decoder) *item {
+func decodeItem(d *section.Decoder, identity bool) *item {
 	it := &item{Transition: decodeTransition(d), order: d.Uint(), ready: d.Int(), waitsFor: decodeReason(d), overtaken: d.Bool(), parked: d.Bool()}
 	it.ready += it.At
 	if d.Bool() {
 		it.heapIndex = notWaiting
 	}
 	if d.Bool() {
-		it.attempt = &attempt{d.Uint(), d.Bool(), d.Int(), decodeText(d)}
+		it.attempt = &attempt{step: d.Uint(), uncertain: d.Bool(), at: d.Int(), channel: decodeText(d)}
 	}
 	if it.Event != "" {
 		it.early = d.Bool()
+	}
+	if it.Event != "" && identity {
+		it.leaving = d.Bool()
+		if it.attempt != nil {
+			it.attempt.values = decodeText(d)
+		}
 	}
 	return it
 }

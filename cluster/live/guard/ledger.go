@@ -21,6 +21,10 @@ type Shard interface {
 	Zone(row uint32, attribute string, find func(string) *calendar.Zone) *calendar.Zone
 	// Number returns the whole part of the number in a contact's attribute, and false if it has none. The row need not exist.
 	Number(row uint32, attribute string) (int64, bool)
+	// Failure returns why a named value cannot be computed for a contact. It is nil for an attribute, and for no name.
+	Failure(row uint32, attribute string) error
+	// RestoredBy returns an instant that is not before the shard's last restore, or 0 if there was none.
+	RestoredBy() int64
 	// Unsettled says that the feed may be out of date for a contact, because an open operation is holding its transitions back.
 	Unsettled(row uint32, segment schema.SegmentID) bool
 	// NextNumber returns the number that the next transition in the feed will get.
@@ -29,7 +33,7 @@ type Shard interface {
 	Record(Mail)
 	// EventTimes appends the times of a row's events of a type from an instant on, with those that Record has been given.
 	EventTimes(dst []int64, row uint32, event string, from int64) []int64
-	mergeShard
+	eventShard
 }
 
 // Ledger is the state of the guards of all triggers in one shard. The zero value is empty. One goroutine changes it; any may read it.
@@ -82,6 +86,9 @@ func (l *Ledger) Apply(cmd []byte, now int64, shard Shard) error {
 		trigger := d.Uint()
 		events := decodeList(d, func() Transition { return decodeTransition(d) })
 		do = func() { c.inheritEvents(id, trigger, events) }
+	case kindLeave:
+		departure := decodeDeparture(d)
+		do = func() { c.leave(departure) }
 	default:
 		return fmt.Errorf("%w: command %d of the guards of triggers", command.ErrVersion, kind)
 	}
@@ -177,9 +184,11 @@ func (c applier) erase(idHashes []uint64) {
 		}
 		for _, it := range found {
 			// The catalog counts the parked transitions that it erases.
-			if !it.parked {
-				q.erased++
+			if it.parked {
+				c.leaveToCatalog(q, it)
+				continue
 			}
+			q.erased++
 			c.discard(q, it)
 		}
 		q.recentHeld = slices.DeleteFunc(q.recentHeld, func(h Held) bool { return erased(h.Contact) })

@@ -7,14 +7,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A merge copies the source's events, and those that still wait for a trigger must then wait for the target: a visitor's cart is not
-// forgotten at the login. They keep their keys and their due instants.
+// Events go to another contact in a merge, or one by one. Those that still wait for a trigger must then wait for that contact: a
+// visitor's cart is not forgotten at the login. They keep their keys and their due instants. Each step may be repeated.
 //
-//  1. Retire marks the source's row. From then on its events are neither sent nor held back, so a merge that is repeated finds them again.
-//  2. WaitingOf lists them. The merge adds those that the trigger has not read yet.
-//  3. InheritEvents gives them to the target. That comes before the events themselves are copied, and the merge's operation keeps
-//     them waiting until then.
-//  4. The deletion of the source discards its own.
+//  1. A merge retires the source. From then on its events are neither sent nor held back.
+//  2. WaitingOf says which events the trigger has read. A Departure brings the others, and marks all as leaving.
+//  3. InheritEvents gives them to the target. That comes before the events themselves are copied, and an operation keeps them
+//     waiting until then.
+//  4. The source discards its own once it has lost the events.
+//
+// Without Settings.Identity there is no Departure, and the target inherits what WaitingOf lists.
 
 // retiredMark follows the number in Ledger.deleted while a row's contact is the source of a merge, and is not deleted yet.
 const retiredMark = valueMask
@@ -22,7 +24,9 @@ const retiredMark = valueMask
 // Waiting is what one trigger has of a contact's events in a ledger.
 type Waiting struct {
 	// Events are in the order of their arrival. Those that are parked or may have reached the receiver are left out.
-	Events []Transition
+	Events   []Transition
+	Pending  int  // with those that are left out
+	Identity bool // see Settings
 
 	nextNumber uint64
 	early      numberSet
@@ -39,7 +43,9 @@ func (l *Ledger) WaitingOf(trigger uint64, id string, row uint32) (w Waiting) {
 	if q == nil {
 		return w
 	}
+	w.Identity = q.Identity
 	for _, it := range q.itemsOf(id, row) {
+		w.Pending++
 		if it.attempt == nil && !it.parked {
 			w.Events = append(w.Events, it.Transition)
 		}
@@ -52,12 +58,79 @@ func (l *Ledger) WaitingOf(trigger uint64, id string, row uint32) (w Waiting) {
 // itemsOf returns the items of a contact, in the order of their arrival.
 func (q *queue) itemsOf(id string, row uint32) (found []*item) {
 	for it := range q.all {
-		if it.Row == row && it.Contact == id {
+		// An attempt that was recorded for a merge is disowned, and its item still has to be sent.
+		if (it.Row == row || q.Identity && it.Row == noRow) && it.Contact == id {
 			found = append(found, it)
 		}
 	}
 	slices.SortFunc(found, byArrival)
 	return found
+}
+
+// Departure says that events of a contact are about to go to another. It needs Settings.Identity. Its fields travel between nodes.
+type Departure struct {
+	Trigger uint64
+	Contact string
+	All     bool      // all events go, as in a merge
+	Serials []uint64  // or else these
+	Unread  []Arrival // those among them that the trigger has not read yet
+}
+
+// Includes says whether an event of the contact goes.
+func (d *Departure) Includes(t *Transition) bool {
+	return d.All || slices.Contains(d.Serials, serialOf(t))
+}
+
+// leave marks the items of a departure as leaving, except those that are in a request. It discards the contact's items that have left.
+func (c applier) leave(d *Departure) {
+	q := c.queues[d.Trigger]
+	row, exists := c.shard.Row(d.Contact)
+	if q == nil || !q.Identity || !exists {
+		return
+	}
+	c.admitAll(q, &Step{Arrivals: d.Unread, Early: true})
+	for _, it := range q.itemsOf(d.Contact, row) {
+		if c.hasLeft(q, it) {
+			c.discard(q, it)
+			continue
+		}
+		if !d.Includes(&it.Transition) || it.offered() {
+			continue
+		}
+		it.leaving = true
+		if it.parked { // the sender takes it out of the catalog
+			c.shard.WakeSender(q.Segment, Transition{Contact: d.Contact, Row: row, Event: it.Event})
+		}
+		if it.taken() {
+			c.countTowardsRate(q, it)
+			q.requeue(it)
+		}
+	}
+}
+
+// hasLeft says that the event of an item has gone to another contact by itself. Those of a merge go when their contact is deleted.
+func (c applier) hasLeft(q *queue, it *item) bool {
+	return it.leaving && !c.awaitsMerge(q, it) && !c.isStored(q, it)
+}
+
+// Leaving returns the events that a departure has marked, in the order of their arrival, and whether it has had to leave some out.
+func (l *Ledger) Leaving(d *Departure, row uint32) (events []Transition, incomplete bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	q := l.queues[d.Trigger]
+	if q == nil {
+		return nil, false
+	}
+	for _, it := range q.itemsOf(d.Contact, row) {
+		switch {
+		case !d.Includes(&it.Transition):
+		case it.leaving:
+			events = append(events, it.Transition)
+		default:
+			incomplete = true
+		}
+	}
+	return events, incomplete
 }
 
 // markRetired keeps the events of a merge's source waiting. Without a trigger on events it changes nothing, as in older programs.
@@ -77,32 +150,50 @@ func (l *Ledger) isRetired(row uint32) bool {
 
 // awaitsMerge says that an item is an event of a contact who is being merged into another.
 func (c applier) awaitsMerge(q *queue, it *item) bool {
+	if q.Identity && q.Rules.OnEvent && it.Row == noRow { // see itemsOf
+		row, exists := c.shard.Row(it.Contact)
+		return exists && c.isRetired(row)
+	}
 	return q.Rules.OnEvent && it.Row != noRow && c.isRetired(it.Row) && c.contactDeleted(&it.Transition)
 }
 
-// inheritEvents has events that waited for the source of a merge wait for its target.
+// inheritEvents has events that waited for another contact wait for the one with an id.
 func (c applier) inheritEvents(id string, trigger uint64, events []Transition) {
 	q := c.queues[trigger]
 	row, exists := c.shard.Row(id)
 	if q == nil || !exists {
 		return
 	}
+	type mail struct {
+		key    Key
+		serial uint64
+	}
 	// The command may be applied twice.
-	has := map[Key]bool{}
+	has := map[mail]bool{}
 	for _, it := range q.itemsOf(id, row) {
-		has[it.Key] = !c.contactDeleted(&it.Transition)
+		if c.hasLeft(q, it) { // its event may be coming back
+			c.discard(q, it)
+			continue
+		}
+		has[mail{it.Key, serialOf(&it.Transition)}] = !c.contactDeleted(&it.Transition) || q.Identity && c.awaitsMerge(q, it)
 	}
 	var last *item
 	for _, t := range events {
-		// The merge drops an event whose id the target has, and a repeat fires nothing.
-		if has[t.Key] || c.shard.Repeats(row, q.Segment, t.Event) {
+		if has[mail{t.Key, serialOf(&t)}] || c.hasTakenOver(q, row, &t) {
 			continue
 		}
-		has[t.Key] = true
+		has[mail{t.Key, serialOf(&t)}] = true
 		t.Contact = id
 		t.Row = AnyRow
+		t = c.locate(t)
+		q.forgetMissing(&t)
+		// The target keeps its own event with that id, and a repeat fires nothing.
+		if c.shard.Repeats(row, q.Segment, t.Event) {
+			q.recordHeld(Held{Transition: t, Reason: Deleted, Since: c.now})
+			continue
+		}
 		q.arrived++
-		last = &item{Transition: c.locate(t), order: q.arrived, ready: q.Rules.ReadyAt(&t), waitsFor: Delay}
+		last = &item{Transition: t, order: q.arrived, ready: q.Rules.ReadyAt(&t), waitsFor: Delay}
 		q.add(last)
 	}
 	if last != nil {
@@ -110,7 +201,27 @@ func (c applier) inheritEvents(id string, trigger uint64, events []Transition) {
 	}
 }
 
-// discardInherited removes the waiting events of a merge's source that is being deleted. They do not count as held back.
+// hasTakenOver says that a row has an event already, and so has had its item.
+func (c applier) hasTakenOver(q *queue, row uint32, t *Transition) bool {
+	if serialOf(t) == 0 {
+		return c.shard.Repeats(row, q.Segment, t.Event)
+	}
+	return c.shard.HasEvent(row, q.Segment, t.Event)
+}
+
+// forgetMissing takes back that an inherited event was held back as deleted, so that a merge which is repeated counts it once. The
+// event may only have been missing because the merge had stopped for longer than its operation lasts.
+func (q *queue) forgetMissing(t *Transition) {
+	missing := q.asHeld(*t)
+	i := slices.IndexFunc(q.recentHeld, func(h Held) bool { return h.Reason == Deleted && h.Transition == missing })
+	if q.Identity && i >= 0 {
+		q.recentHeld = slices.Delete(q.recentHeld, i, i+1)
+		q.held[Deleted]--
+	}
+}
+
+// discardInherited removes the waiting events of a merge's source that is being deleted. Those that the target has inherited
+// do not count as held back.
 func (c applier) discardInherited(id string, row uint32) {
 	if !c.isRetired(row) {
 		return
@@ -120,15 +231,23 @@ func (c applier) discardInherited(id string, row uint32) {
 			continue
 		}
 		for _, it := range q.itemsOf(id, row) {
-			if !it.taken() {
+			switch {
+			case it.taken():
+			case it.leaving || !q.Identity:
 				c.discard(q, it)
+			default:
+				c.holdBack(q, it, Deleted, 0)
 			}
 		}
 	}
 }
 
-// mergeShard is the part of Shard that inheritEvents needs. feed is a schema.EventID.FeedID.
-type mergeShard interface {
+// eventShard is the part of Shard that triggers on events need. feed is a schema.EventID.FeedID.
+type eventShard interface {
+	// HasEvent says whether a row has the event with the serial of a reference.
+	HasEvent(row uint32, feed schema.SegmentID, ref string) bool
+	// Migrated gives the serial of a reference that was just migrated to its event, before the command ends.
+	Migrated(feed schema.SegmentID, t *Transition)
 	// Repeats says that a row has an event with the id of a reference, and that no second one would be stored.
 	Repeats(row uint32, feed schema.SegmentID, ref string) bool
 	// WakeSender adds an event to the feed that no trigger sends. A sender reads a ledger again only when it has news for it.

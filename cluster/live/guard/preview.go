@@ -57,7 +57,7 @@ func (l *Ledger) Preview(trigger uint64, next Settings, now int64, shard Shard) 
 		}
 		verdict := after.verdict(&revised, it)
 		// Of several transitions of a contact, once and every let only the first go.
-		if verdict == none && next.Rules.Retention() > 0 {
+		if verdict == none && next.Rules.Retention() > 0 && it.Step == 0 {
 			if mailed[it.Row] {
 				verdict = Once
 			}

@@ -24,12 +24,16 @@ type queue struct {
 	early      numberSet          // of the events from nextNumber on that have arrived ahead of their turn
 	earlyItems int                // how many of those are pending
 
-	mails      mails                 // for once and every
-	rate       Window                // for rate
-	sent       uint64                // transitions that the receiver has accepted
-	erased     uint64                // transitions that were erased while they were pending
-	held       [Condition + 1]uint64 // transitions that were held back, by reason
-	recentHeld []Held                // the last of those, the oldest first
+	mails      mails                  // for once and every
+	rate       Window                 // for rate
+	fired      uint64                 // transitions that have arrived for the trigger, but for those whose end the catalog counts
+	sent       uint64                 // transitions that the receiver has accepted
+	erased     uint64                 // transitions that were erased while they were pending
+	held       [lastReason + 1]uint64 // transitions that were held back, by reason
+	recentHeld []Held                 // the last of those, the oldest first
+
+	restoredAt int64  // when the shard was last restored from a backup, ms; 0 if it never was
+	failure    string // see Report.Failure. It is no part of the state
 }
 
 func newQueue() *queue {
@@ -46,6 +50,7 @@ type item struct {
 	overtaken bool     // its contact has had another transition since
 	parked    bool     // its delivery has failed, and the catalog lists it for a later retry
 	early     bool     // it has arrived ahead of its turn
+	leaving   bool     // it is an event that another contact is taking over
 	attempt   *attempt // set while it counts as a mail. It is replaced, never changed, since images share it
 }
 
@@ -59,6 +64,12 @@ type attempt struct {
 	uncertain bool   // the receiver may have accepted this attempt or an earlier one
 	at        int64  // the time of its mail, ms
 	channel   string // on which its mail is counted
+	values    string // see Step.Values
+}
+
+// unanswered returns the attempt as one that is settled at an instant, and may have arrived.
+func (a *attempt) unanswered(at int64) attempt {
+	return attempt{uncertain: true, at: at, channel: a.channel, values: a.values}
 }
 
 // all yields the items in no order.
@@ -95,6 +106,13 @@ func (q *queue) detach(it *item) {
 	} else {
 		heap.Remove(&q.waiting, int(it.heapIndex))
 	}
+}
+
+// requeue has a taken item wait for its turn again.
+func (q *queue) requeue(it *item) {
+	q.detach(it)
+	it.parked = false
+	heap.Push(&q.waiting, it)
 }
 
 // add takes in a new item, or one of an image.
@@ -134,9 +152,9 @@ func (q *queue) remove(it *item) {
 	}
 }
 
-// omits says that the trigger no longer sends the direction of an item.
+// omits says that the trigger no longer sends the direction or the step of an item.
 func (q *queue) omits(it *item) bool {
-	return it.Entered && q.OmitsEntered || !it.Entered && q.OmitsLeft
+	return it.Entered && q.OmitsEntered || !it.Entered && q.OmitsLeft || int(it.Step) > len(q.Rules.Steps)
 }
 
 // omitsCause says that the option causes excludes an item. Listed members have no cause, and always pass.

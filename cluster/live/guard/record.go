@@ -17,6 +17,8 @@ type Mail struct {
 	RecordAs string // the event type
 	Trigger  string // its name
 	Segment  schema.SegmentID
+	Values   string // see Step.Values
+	IsOfFlow bool   // its trigger has later steps or a hold-out
 }
 
 // setAttempt replaces the attempt of an item, and keeps queue.attempted up to date. a may be nil.
@@ -36,7 +38,7 @@ func (q *queue) setAttempt(it *item, a *attempt) {
 // record has the shard store the mail of an item that ends, if it has one.
 func (c applier) record(q *queue, it *item) {
 	if q.Rules.Record != "" && it.attempt != nil {
-		c.shard.Record(Mail{Transition: it.Transition, SentAt: it.attempt.at, RecordAs: q.Rules.Record, Trigger: q.Name, Segment: q.Segment})
+		c.shard.Record(Mail{Transition: it.Transition, SentAt: it.attempt.at, RecordAs: q.Rules.Record, Trigger: q.Name, Segment: q.Segment, Values: it.attempt.values, IsOfFlow: q.Rules.IsFlow()})
 	}
 }
 
@@ -98,7 +100,7 @@ func (c applier) holdsPlace(q *queue, it *item, earlier *attempt) bool {
 	if earlier == nil || !earlier.uncertain || r.CapOf == "" || r.Record != r.CapOf {
 		return false
 	}
-	return earlier.at > c.now-r.Cap.Per && c.capOf(r, it.Row) > 0
+	return earlier.at > c.now-r.Cap.Per && c.capOf(r.Cap, it.Row) > 0
 }
 
 // decideByEvents applies a cap that counts an event type.

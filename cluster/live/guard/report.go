@@ -29,12 +29,26 @@ const (
 
 	// Reasons is the length of Summary.ByReason, which older nodes decode, so it cannot grow. Summary.All has the later reasons too.
 	Reasons
-	Condition = Reasons // that of a trigger on events does not hold
+	Condition = Reasons     // that of a trigger on events does not hold
+	Failed    = Reasons + 1 // its delay, its zone or its cap cannot be computed
+	Dropped   = Reasons + 2 // a statement has given it up while it was parked, or has taken its direction from the trigger
+
+	// The sender finds the following reasons when it is about to hand a mail over.
+	NoAddress     = Reasons + 3 // the contact has none on the trigger's channel
+	NoConsent     = Reasons + 4
+	Refusal       = Reasons + 5 // the address has refused
+	HeldOut       = Reasons + 6
+	StepCondition = Reasons + 7 // that of a later step of a flow does not hold
+
+	lastReason = StepCondition
 )
 
 // String returns the word that SHOW has.
 func (r Reason) String() string {
-	return [...]string{"", "after", "hours", "operation", "turn", "causes", "overtaken", "deleted", "expires", "once", "every", "cap", "resumed", "condition"}[r]
+	return [...]string{
+		"", "after", "hours", "operation", "turn", "causes", "overtaken", "deleted", "expires", "once", "every", "cap", "resumed", "condition", "error", "dropped",
+		"address", "consent", "refusal", "holdout", "step",
+	}[r]
 }
 
 // Waits says that the transition may yet be sent.
@@ -58,7 +72,7 @@ const (
 // recordHeld counts a transition that was held back, and keeps it for SHOW HELD.
 func (q *queue) recordHeld(h Held) {
 	q.held[h.Reason]++
-	h.Event = "" // nobody looks for the event again
+	h.Transition = q.asHeld(h.Transition)
 	// Trimming by halves keeps the cost of an entry constant.
 	if len(q.recentHeld) == 2*maxRecentHeld {
 		q.recentHeld = slices.Delete(q.recentHeld, 0, maxRecentHeld)
@@ -94,6 +108,7 @@ func (l *Ledger) Report(trigger uint64, now int64) Report {
 	r.WaitingBytes = q.waitingBytes()
 	r.Nominated = q.nominated()
 	r.Early = q.earlyItems
+	r.Failure = q.failure
 	// Only the offers of the last step are reported: the sender has had the earlier ones.
 	for _, it := range q.takenWhere(func(it *item) bool { return it.offered() && it.attempt.step == q.step }) {
 		r.Offered = append(r.Offered, it.Transition)
@@ -104,16 +119,42 @@ func (l *Ledger) Report(trigger uint64, now int64) Report {
 	return r
 }
 
+// ParkedKeys returns those of a trigger's parked transitions.
+func (l *Ledger) ParkedKeys(trigger uint64) (keys []Key) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if q := l.queues[trigger]; q != nil {
+		for _, it := range q.takenWhere(func(it *item) bool { return it.parked }) {
+			keys = append(keys, it.Key)
+		}
+	}
+	return keys
+}
+
+// accountedFor returns how many transitions are pending or have ended. It stands in for fired where that was not counted yet.
+func (q *queue) accountedFor() uint64 {
+	n := q.sent + q.erased + uint64(len(q.waiting)+len(q.taken))
+	for _, held := range q.held {
+		n += held
+	}
+	return n
+}
+
 // Summary counts the transitions of a trigger.
 type Summary struct {
 	ByReason [Reasons]uint64 // those that wait now, and all that were ever held back
 	Erased   uint64          // while they waited
 	Unmet    uint64          // held back for the reason Condition
+	Failed   uint64          // likewise
+	Dropped  uint64          // likewise
+	Fired    uint64          // all that have arrived for the trigger, but for those that the catalog counts as skipped or dropped
+
+	Barred [lastReason - Dropped]uint64 // held back for the reasons from NoAddress on
 }
 
 // All yields each reason with its count.
 func (s Summary) All(yield func(Reason, uint64) bool) {
-	for reason, n := range append(s.ByReason[:], s.Unmet) {
+	for reason, n := range slices.Concat(s.ByReason[:], []uint64{s.Unmet, s.Failed, s.Dropped}, s.Barred[:]) {
 		if !yield(Reason(reason), n) {
 			return
 		}
@@ -125,8 +166,14 @@ func (s *Summary) Add(more Summary) {
 	for reason, n := range more.ByReason {
 		s.ByReason[reason] += n
 	}
+	for i, n := range more.Barred {
+		s.Barred[i] += n
+	}
 	s.Erased += more.Erased
 	s.Unmet += more.Unmet
+	s.Failed += more.Failed
+	s.Dropped += more.Dropped
+	s.Fired += more.Fired
 }
 
 // held describes a pending item for SHOW HELD.
@@ -143,7 +190,11 @@ func (l *Ledger) Summaries(now int64) map[uint64]Summary {
 	defer l.mu.Unlock()
 	all := map[uint64]Summary{}
 	for id, q := range l.queues {
-		s := Summary{ByReason: [Reasons]uint64(q.held[:]), Erased: q.erased, Unmet: q.held[Condition]}
+		s := Summary{ByReason: [Reasons]uint64(q.held[:]), Erased: q.erased, Unmet: q.held[Condition], Failed: q.held[Failed], Dropped: q.held[Dropped], Fired: q.fired}
+		copy(s.Barred[:], q.held[NoAddress:])
+		if !q.Identity {
+			s.Fired = q.accountedFor()
+		}
 		for it := range q.all {
 			if !it.parked {
 				s.ByReason[it.held(now).Reason]++
@@ -218,4 +269,14 @@ func (l *Ledger) VisitIDs(visit func(id []byte)) {
 			visit([]byte(q.recentHeld[i].Contact))
 		}
 	}
+}
+
+// asHeld returns a transition as recentHeld keeps it. Nobody looks for its event again, so the reference goes. The serial takes the place
+// of the number, because two events may agree in all else: one that was deleted, and one that got its id in the same millisecond.
+func (q *queue) asHeld(t Transition) Transition {
+	if q.Identity && t.Event != "" {
+		t.Number = cmp.Or(serialOf(&t), t.Number)
+	}
+	t.Event = ""
+	return t
 }

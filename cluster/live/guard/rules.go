@@ -25,6 +25,7 @@ const (
 	Wanted     = guardrules.Wanted
 	Unwanted   = guardrules.Unwanted
 	OtherCause = guardrules.OtherCause
+	NoDue      = guardrules.NoDue
 )
 
 // Values of Transition.Row that are no rows.

@@ -48,10 +48,24 @@ type Step struct {
 
 	// Unmet and Missing are nominated events for which the condition does not hold, and which are no longer stored.
 	Unmet, Missing []Key
+	// Barred are offers that the last check before their request has stopped. It needs catalog.VersionOfChannels.
+	Barred []Barred
 
 	// Retry are offered again if the rules still let them go. Take asks for up to so many others.
 	Retry []Key
 	Take  int
+	// Values is nil, or has for each of Retry the properties that its mail is recorded with (eventref.EncodeValues). It needs
+	// Settings.Identity.
+	Values []string
+	// BarredIfSkipped are those of Retry that the check of their recipients would stop. Only what SKIP BEFORE gives up is judged by it,
+	// since that is never offered. It needs Settings.ChecksSkipped.
+	BarredIfSkipped []Barred
+}
+
+// Barred is an offer that must not be handed over.
+type Barred struct {
+	Key    Key
+	Reason Reason
 }
 
 // Opening is how a sender takes a trigger over.
@@ -79,7 +93,14 @@ type Settings struct {
 	EvenExpiry bool `json:"even_expiry,omitempty"`
 	// Name is the trigger's, if it records its mails.
 	Name string `json:"name,omitempty"`
+	// Identity has the ledger follow the rules of catalog.VersionOfIdentity. It is never taken back.
+	Identity bool `json:"identity,omitempty"`
+	// ChecksSkipped says that the sender checks recipients, and that there is a Skip. It needs catalog.VersionOfChannels.
+	ChecksSkipped bool `json:"checks_skipped,omitempty"`
 }
+
+// nominates says whether the sender must judge an item before the ledger does.
+func (s *Settings) nominates() bool { return s.Rules.OnEvent || s.ChecksSkipped }
 
 // Report is what a sender needs to know of a ledger after a step.
 type Report struct {
@@ -96,6 +117,9 @@ type Report struct {
 
 	WaitingBytes int64 // about the memory of all pending transitions
 
-	Nominated []Transition // the Taken of a trigger on events, whose condition the sender evaluates
+	Nominated []Transition // the Taken, if the sender must judge them first
 	Early     int          // pending events that have arrived ahead of their turn
+
+	Failure    string // why the last step has held a transition back with the reason Failed
+	ParkedKeys []Key  // only in the answer to a read
 }

@@ -2,12 +2,14 @@ package trigger
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/deadline"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -21,8 +23,11 @@ type Dispatcher struct {
 
 	minWaiting int // see defaultMinWaiting
 
+	failing deadline.Queue[schema.BaseID] // the bases in which a trigger may be failing
+
 	mu      sync.Mutex
 	workers map[uint64]*worker // by the trigger's id
+	claims  map[campaignChannel]*claims
 }
 
 // New returns a dispatcher that does nothing until Run.
@@ -38,6 +43,10 @@ type worker struct {
 	status   *status // the worker of the next revision inherits it
 	timers   *timers // inherited only if nothing but erasures has revised the trigger
 	erasures uint64  // catalog.Trigger.Erasures at this revision
+
+	// requests is the context of the attempts, which cutOff ends. Both are inherited as timers is.
+	requests context.Context
+	cutOff   context.CancelFunc
 }
 
 // Run delivers until ctx ends, and returns when the positions are saved. Calls must not overlap.
@@ -59,6 +68,7 @@ func (d *Dispatcher) Run(ctx context.Context) {
 func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, running *sync.WaitGroup) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.followCampaigns(triggers)
 	before := d.workers
 	d.workers = make(map[uint64]*worker, len(triggers))
 	for _, t := range triggers {
@@ -68,17 +78,22 @@ func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, ru
 			delete(before, t.ID)
 			continue
 		}
-		ctx, cancel := context.WithCancel(ctx)
+		working, cancel := context.WithCancel(ctx)
 		w := &worker{revision: t.Revision, cancel: cancel, done: make(chan struct{}), status: &status{}}
 		if old != nil {
 			w.status = old.status
 		}
 		w.erasures = t.Erasures
-		w.timers = &timers{parkedTried: time.Now()}
+		w.timers = &timers{parkedTried: time.Now(), accepted: map[string]bool{}}
 		// An erasure revises every trigger of its base. Frequent erasures must not restart the retry period for ever.
 		revisedOnlyByErasures := old != nil && w.revision-old.revision == w.erasures-old.erasures
 		if revisedOnlyByErasures {
 			w.timers = old.timers
+			w.requests, w.cutOff = old.requests, old.cutOff
+			old.cancel()
+			delete(before, t.ID)
+		} else {
+			w.requests, w.cutOff = context.WithCancel(ctx)
 		}
 		d.workers[t.ID] = w
 		running.Go(func() {
@@ -88,12 +103,13 @@ func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, ru
 				<-old.done
 			}
 			w.status.update(func(st *Status) { st.revision = t.Revision })
-			d.work(ctx, t, w)
+			d.work(working, t, w)
 		})
 	}
 	// What is left are the workers of dropped triggers and of old revisions.
 	for _, w := range before {
 		w.cancel()
+		w.cutOff()
 	}
 }
 
@@ -104,11 +120,14 @@ func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 		if t == nil {
 			return
 		}
-		s := &sender{Dispatcher: d, trigger: t, status: w.status, timers: w.timers}
+		s := &sender{Dispatcher: d, trigger: asSent(t), status: w.status, timers: w.timers, requests: w.requests}
 		begin := time.Now()
 		err := s.run(ctx)
 		if err == nil || ctx.Err() != nil || d.current(t) == nil {
 			return
+		}
+		if errors.Is(err, errUpgraded) {
+			continue
 		}
 		s.noteFailure(err)
 		// A sender that has run for long resets the back-off, so that outages on different days do not add up.
@@ -135,6 +154,7 @@ type Status struct {
 	Failures  uint64 // attempts that failed
 	Failing   bool   // the last attempt failed and will be repeated
 	Error     string // of the last failure
+	Reason    string // what the receiver's answer said of it; not for logs or health checks
 	ErrorAt   time.Time
 	// ShortOfMemory says that the trigger leaves new transitions in the feeds, until it has memory for them.
 	ShortOfMemory bool
@@ -143,6 +163,7 @@ type Status struct {
 
 	revision uint64    // the senders of earlier ones have ended
 	caughtUp time.Time // all that the feeds had by then is delivered or parked
+	flight   *flight   // nil between requests
 	braked   bool      // Error says that the brake has paused the trigger
 }
 
@@ -181,19 +202,24 @@ func (d *Dispatcher) Status(t *catalog.Trigger) (st Status) {
 	return st
 }
 
+// Failing returns the triggers that are not paused, and whose last attempt has failed. Calls must not overlap.
+func (d *Dispatcher) Failing() (failing []*catalog.Trigger) {
+	for _, base := range d.failing.Take(deadline.Now) {
+		for _, t := range d.catalog.Triggers(base) {
+			if !t.Paused && d.Status(t).Failing {
+				failing = append(failing, t)
+				d.failing.Wake(base)
+			}
+		}
+	}
+	return failing
+}
+
 // Drain returns when the triggers of a base have sent the transitions that there are now, or ctx has ended. It does not wait for
 // those that are paused or failing. An erasure calls it.
 func (d *Dispatcher) Drain(ctx context.Context, base schema.BaseID) {
 	begin := time.Now()
 	d.await(ctx, base, func(t *catalog.Trigger, st Status) bool { return t.Paused || st.Failing || st.caughtUp.After(begin) })
-}
-
-// AwaitRevisions returns when no sender of a base's triggers works under an earlier revision than that of now, ctx has ended, or
-// saveTimeout has passed. An erasure calls it.
-func (d *Dispatcher) AwaitRevisions(ctx context.Context, base schema.BaseID) {
-	ctx, cancel := context.WithTimeout(ctx, saveTimeout) // the trigger may be dropped meanwhile
-	defer cancel()
-	d.await(ctx, base, func(t *catalog.Trigger, st Status) bool { return st.revision >= t.Revision })
 }
 
 func (d *Dispatcher) await(ctx context.Context, base schema.BaseID, done func(*catalog.Trigger, Status) bool) {

@@ -7,7 +7,8 @@
 //  1. Read a batch of transitions from the feeds, beginning at the position that the catalog has saved.
 //  2. Build the request. Each transition has an idempotency key, which is the same whenever it is sent again.
 //  3. Post it, with retries and back-off. A rejected batch is halved until the transitions at fault are found.
-//  4. Park what cannot be delivered: store it in the catalog, as in a dead-letter queue, to be retried later.
+//  4. Park what cannot be delivered: store it in the catalog, as in a dead-letter queue, to be retried later. blame.go tells a bad member
+//     from a bad receiver.
 //  5. Save the position: at once if something was parked, else about once a second.
 //
 // A trigger with guards has a gate between steps 1 and 2 (gate*.go). The gate copies all transitions into the ledgers of their shards

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -82,7 +83,7 @@ func (s *sender) applyForm(m *message, b *body) error {
 		values[i] = v
 		// A value that could not be computed is null too, but the contact has one.
 		if name := firstUsed(template, failed); name != "" {
-			unfit.invalid[tr.Key] = fmt.Sprintf("the field %s cannot be computed: %s", name, failed[name])
+			unfit.invalid[tr.Key] = fieldFailure(name, failed[name])
 		} else if name := template.Lacking(v); name != "" {
 			unfit.lacking[tr.Key] = fmt.Sprintf("the request needs %s, which is null or empty", name)
 		}
@@ -130,6 +131,28 @@ func (b *body) valuesOf(tr bodyTransition) (values requestform.Values, failed ma
 	return values, failed, err
 }
 
+// checkFields returns an *unfitError if some transitions have a field that could not be computed.
+func (b *body) checkFields() error {
+	unfit := &unfitError{invalid: map[string]string{}}
+	for _, tr := range b.Data.Transitions {
+		_, failed, err := b.valuesOf(tr)
+		if err != nil {
+			return err
+		}
+		if names := slices.Sorted(maps.Keys(failed)); len(names) > 0 {
+			unfit.invalid[tr.Key] = fieldFailure(names[0], failed[names[0]])
+		}
+	}
+	if len(unfit.invalid) > 0 {
+		return unfit
+	}
+	return nil
+}
+
+func fieldFailure(name, why string) string {
+	return fmt.Sprintf("the field %s cannot be computed: %s", name, why)
+}
+
 func firstUsed(template *requestform.Template, fields map[string]string) string {
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		if template.Uses(name) {
@@ -155,6 +178,7 @@ func (s *sender) setAside(ctx context.Context, b *batch, part []catalog.Transiti
 	}
 	s.status.update(func(st *Status) {
 		st.Error = errorText(fmt.Errorf("a transition was not sent: %w", unfit))
+		st.Reason = ""
 		st.ErrorAt = time.Now()
 	})
 	s.unsaved.Skipped += uint64(len(skipped))
@@ -172,11 +196,33 @@ func (g *gate) withdraw(ctx context.Context, part []catalog.Transition) error {
 			step := steps.of(g.ledgers.ShardOf(tr.Contact))
 			step.Settled = append(step.Settled, ledgerKey(tr))
 			step.Outcome = guard.Withdrawn
-			delete(g.offered, ledgerKey(tr))
+			delete(g.offered, offerOf(tr))
 		}
 	}
 	_, err := g.exchange(ctx, steps)
 	return err
+}
+
+// dropSuperseded skips what is parked of a member who is about to be deleted at the receiver. The result there is the same, and a member
+// whom the receiver will not add must still be removed.
+func (s *sender) dropSuperseded(ctx context.Context, b *batch, part []catalog.Transition) error {
+	deletesMembers := s.form != nil && s.form.For(false).AddressesContacts() && strings.EqualFold(s.trigger.Request["left_method"], http.MethodDelete)
+	if !deletesMembers || b.resent || len(b.parked) > 0 || len(part) != 1 || part[0].Entered || !s.parkedContacts[part[0].Contact] {
+		return nil
+	}
+	parked, err := s.parkedOf(part[0].Contact)
+	if err != nil {
+		return err
+	}
+	p := catalog.Progress{Skipped: uint64(len(parked))}
+	for _, tr := range parked {
+		p.Unpark = append(p.Unpark, tr.Key)
+	}
+	if err := s.save(ctx, p, s.position); err != nil {
+		return err
+	}
+	delete(s.parkedContacts, part[0].Contact)
+	return s.gate.followParked(ctx)
 }
 
 // contactRefusedError is an answer which says that the receiver has no place for the contact that the URL names.
@@ -193,7 +239,7 @@ func (m *message) outcome(failure error) error {
 	case m.template.Accepts(status):
 		return nil
 	case !m.template.AddressesContacts():
-	case status == http.StatusNotFound, status == http.StatusMethodNotAllowed, status == http.StatusConflict:
+	case status == http.StatusNotFound, status == http.StatusMethodNotAllowed, status == http.StatusConflict, status == http.StatusGone:
 		// Retrying would keep all other contacts waiting for this one.
 		return contactRefusedError{failure}
 	}

@@ -18,6 +18,7 @@ const stepGrace = 2 * time.Second
 var (
 	errOtherSender = errors.New("another sender has taken the trigger over")
 	errUpgraded    = errors.New("the trigger has begun anew after an upgrade")
+	errNotPosted   = errors.New("no request was made")
 )
 
 // gate stands between the stream and the receiver of a trigger with guards. Transitions go into the ledgers of their shards as soon as
@@ -32,11 +33,12 @@ type gate struct {
 	burst   guard.Burst    // the state of the brake at the sender's position
 
 	spelledZones  bool // guard.Settings.SpelledZones, as the ledgers were told
+	identity      bool // likewise
 	loggedBacklog bool // see noteBacklog
 
 	scan *scan // of a trigger on events, while memory is short
 
-	offered map[guard.Key]offer // those that are not yet settled
+	offered map[offerID]offer // those that are not yet settled
 	// fresh has the contacts whose offer can be posted without asking the ledger again: they are in the last offer, which was made at
 	// freshAt, and have had no transition since.
 	fresh   map[string]bool
@@ -50,11 +52,20 @@ type offer struct {
 	shard int
 }
 
+// offerID identifies an offer. A key is unique only within one ledger.
+type offerID struct {
+	key     guard.Key
+	contact string
+}
+
+func offerOf(tr *catalog.Transition) offerID { return offerID{ledgerKey(tr), tr.Contact} }
+
 // openGate takes the trigger over from the previous sender, in the ledgers of all shards.
 func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	t := s.trigger
-	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[guard.Key]offer{}, deleted: map[guard.Key]bool{}}
+	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[offerID]offer{}, deleted: map[guard.Key]bool{}}
 	g.spelledZones = g.maySpellZones()
+	g.identity = g.mayKeepIdentity()
 	g.ledgers, err = s.host.Ledgers(t)
 	if err != nil {
 		return nil, err
@@ -83,7 +94,8 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 			Previous: g.reports[shard].Sender,
 			Settings: guard.Settings{
 				Rules: g.rules, Segment: t.Segment, OmitsEntered: !t.Entered, OmitsLeft: !t.Left, SpelledZones: g.spelledZones, Epoch: t.Rewound,
-				Skip: t.Skip, SkipEnd: t.SkipEnd(shard), EvenExpiry: g.catalog.ClusterVersion() >= catalog.VersionOfAlterTrigger,
+				Skip: t.Skip, SkipEnd: t.SkipEnd(shard), EvenExpiry: g.catalog.ClusterVersion() >= catalog.VersionOfAlterTrigger, Identity: g.identity,
+				ChecksSkipped: g.checksSkipped(),
 			},
 		}
 		if g.rules.Record != "" {
@@ -102,16 +114,18 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 }
 
 func (g *gate) maySpellZones() bool {
-	return g.rules.Zone != "" && g.catalog.ClusterVersion() >= catalog.VersionOfSpelledZones
+	return (g.rules.Zone != "" || g.rules.ChannelZone != "") && g.catalog.ClusterVersion() >= catalog.VersionOfSpelledZones
 }
+
+func (g *gate) mayKeepIdentity() bool { return g.catalog.ClusterVersion() >= catalog.VersionOfIdentity }
 
 // close tells the ledgers that their unsettled offers were never posted.
 func (g *gate) close(ctx context.Context) {
 	g.endScan()
 	steps := shardSteps{}
-	for key, o := range g.offered {
+	for _, o := range g.offered {
 		step := steps.of(o.shard)
-		step.Settled = append(step.Settled, key)
+		step.Settled = append(step.Settled, o.Key)
 		step.Outcome = guard.Refused
 	}
 	_, _ = g.exchange(ctx, steps) // else they count as mails, which errs on the safe side
@@ -174,11 +188,15 @@ func (g *gate) exchange(ctx context.Context, steps shardSteps) (offers []guard.T
 	for shard := range g.reports {
 		for _, t := range g.reports[shard].Offered {
 			offers = append(offers, t)
-			g.offered[t.Key] = offer{t, shard}
+			g.offered[offerID{t.Key, t.Contact}] = offer{t, shard}
 		}
 		for _, key := range g.reports[shard].Gone {
 			g.deleted[key] = true
 		}
+		if why := g.reports[shard].Failure; why != "" {
+			g.noteHeldBack("a transition", why)
+		}
+		g.reports[shard].Failure = ""
 		g.reports[shard].Offered = nil
 		g.reports[shard].Gone = nil
 	}
@@ -224,14 +242,44 @@ func (g *gate) followParked(ctx context.Context) error {
 	}
 	steps := g.parkedSteps(t.Parked, false)
 	// Parking settles an offer, so close must not settle it again.
-	for _, step := range steps {
-		for _, key := range step.Parked {
-			delete(g.offered, key)
-		}
+	for i := range t.Parked {
+		delete(g.offered, offerOf(&t.Parked[i]))
 	}
 	g.fresh = nil
 	_, err := g.exchange(ctx, steps)
 	return err
+}
+
+// unparkGone takes out of the catalog the parked events that their ledgers have handed to another contact, or have held back.
+func (g *gate) unparkGone(ctx context.Context) error {
+	t := g.current(g.trigger)
+	inLedgers := 0
+	for i := range g.reports {
+		inLedgers += g.reports[i].Parked
+	}
+	if t == nil || !g.identity || !g.rules.OnEvent || inLedgers >= len(t.Parked) {
+		return nil
+	}
+	kept := map[guard.Key]bool{}
+	for shard := range g.reports {
+		report, err := g.ledgers.Report(ctx, shard)
+		if err != nil {
+			return err
+		}
+		for _, key := range report.ParkedKeys {
+			kept[key] = true
+		}
+	}
+	var gone []string
+	g.parkedContacts = map[string]bool{}
+	for _, tr := range t.Parked {
+		if kept[ledgerKey(&tr)] {
+			g.parkedContacts[tr.Contact] = true
+		} else {
+			gone = append(gone, tr.Key)
+		}
+	}
+	return g.save(ctx, catalog.Progress{Unpark: gone}, g.position)
 }
 
 // ledgerKey returns a transition's key in the binary form that ledgers use.
@@ -245,6 +293,6 @@ func ledgerKey(tr *catalog.Transition) (key guard.Key) {
 func fromLedger(t *guard.Transition) catalog.Transition {
 	return catalog.Transition{
 		Key: hex.EncodeToString(t.Key[:]), Contact: t.Contact, Entered: t.Entered, Initial: t.Initial, At: t.At, Due: t.Due, Cause: t.Cause, Guarded: true,
-		Event: catalog.EventRef(t.Event), Row: t.Row,
+		Event: catalog.EventRef(t.Event), Row: t.Row, Step: t.Step,
 	}
 }

@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,15 +15,18 @@ import (
 // expressions evaluated over the stored ones, a batch in one statement:
 //
 //   - the delay, when it reads an event from the feed;
-//   - the condition, before each offer. The ledgers nominate the events that are due, and offer them only when they are named in a
-//     retry. So an event whose condition fails never counts as a mail, also not after a crash;
-//   - the fields, when it builds a request.
+//   - the condition, the fields and what is to be recorded, together before each offer. The ledgers nominate the events that are due,
+//     and offer them only when they are named in a retry. So an event whose condition fails never counts as a mail.
 
 // eventKey returns the idempotency key of an event. If its id identifies it, the key is made of that id alone. The event then has the
-// same key when it is written once more to a restored backup, at another time and under another number.
+// same key when it is written once more to a restored backup, at another time and under another number. What a visitor
+// has done has the same key whether it arrives before the login or after it.
 func eventKey(t *catalog.Trigger, tr *Transition) string {
+	if t.Campaign != nil {
+		return campaignKey(t, tr.Contact)
+	}
 	if id, unique := tr.Event.UniqueID(); unique {
-		return digest(fmt.Appendf(nil, "event %d %q %x %s", t.ID, t.Name, id, tr.Contact))
+		return digest(fmt.Appendf(nil, "event %d %q %x %s", t.ID, t.Name, id, cmp.Or(tr.Event.Origin(), tr.Contact)))
 	}
 	return digest(fmt.Appendf(nil, "%d %d %d  %s", t.ID, tr.Number, tr.At, tr.Contact))
 }
@@ -44,18 +48,36 @@ func (g *gate) setDues(ctx context.Context, page []Transition) error {
 	}
 	dues, err := g.host.Events(g.trigger).Dues(ctx, events)
 	for i, due := range dues {
-		page[i].Due = due
+		page[i].Due = due.At
+		page[i].Foreign = due.Foreign
+		page[i].NoDue = due.Error != ""
+		if page[i].NoDue && g.wants(&page[i]) {
+			g.noteHeldBack("an event", "AFTER could not be computed for it: "+due.Error)
+		}
 	}
 	return err
 }
 
-// ownedEvents returns the events of some transitions, given the contact whom each counts for.
-func ownedEvents(transitions []catalog.Transition, contacts []string) []eventref.Owned {
+// mailID tells the events of a batch apart. Their keys do not: the shards of a visitor and a user may each have one with the same.
+type mailID struct {
+	contact string
+	event   catalog.EventRef
+}
+
+func mailIDOf(tr *catalog.Transition) mailID { return mailID{tr.Contact, tr.Event} }
+
+// readMails replaces the sender's mails by those of some events. owners has the contact that each is looked for at.
+func (s *sender) readMails(ctx context.Context, transitions []catalog.Transition, owners []string) error {
 	events := make([]eventref.Owned, len(transitions))
 	for i := range transitions {
-		events[i] = eventref.Owned{Contact: contacts[i], Ref: eventref.Ref(transitions[i].Event), Row: transitions[i].Row}
+		events[i] = eventref.Owned{Contact: owners[i], Ref: eventref.Ref(transitions[i].Event), Row: transitions[i].Row}
 	}
-	return events
+	mails, err := s.host.Events(s.trigger).Read(ctx, events)
+	s.mails = make(map[mailID]*Mail, len(mails))
+	for i := range mails {
+		s.mails[mailIDOf(&transitions[i])] = &mails[i]
+	}
+	return err
 }
 
 // offerNominated evaluates the condition for the events that the ledgers have nominated for some steps, and returns those that the
@@ -74,20 +96,21 @@ func (g *gate) offerNominated(ctx context.Context, took shardSteps) (offers []ca
 		return nil, false, nil
 	}
 	offers, err = g.renewOffers(ctx, &batch{}, nominated)
+	for errors.Is(err, ErrTooLarge) && len(nominated) > 1 { // the ledgers nominate the others again
+		nominated = nominated[:len(nominated)/2]
+		offers, err = g.renewOffers(ctx, &batch{}, nominated)
+	}
 	return offers, true, err
 }
 
 // retrySteps returns the steps that have some transitions examined again. Events whose condition does not hold are held back instead.
 func (g *gate) retrySteps(ctx context.Context, part []catalog.Transition) (shardSteps, error) {
-	var verdicts []Verdict
 	if g.rules.OnEvent {
 		contacts := make([]string, len(part))
 		for i := range part {
 			contacts[i] = part[i].Contact
 		}
-		var err error
-		verdicts, err = g.host.Events(g.trigger).Verdicts(ctx, ownedEvents(part, contacts))
-		if err != nil {
+		if err := g.readMails(ctx, part, contacts); err != nil {
 			return nil, err
 		}
 	}
@@ -97,26 +120,30 @@ func (g *gate) retrySteps(ctx context.Context, part []catalog.Transition) (shard
 			continue
 		}
 		step, key := steps.of(g.ledgers.ShardOf(part[i].Contact)), ledgerKey(&part[i])
-		delete(g.offered, key)
-		switch {
-		case verdicts == nil || verdicts[i].Holds:
+		delete(g.offered, offerOf(&part[i]))
+		switch mail := g.mails[mailIDOf(&part[i])]; {
+		case mail == nil:
 			step.Retry = append(step.Retry, key)
-		case verdicts[i].Missing:
+		case mail.Missing:
 			step.Missing = append(step.Missing, key)
+		case mail.Holds:
+			step.Retry = append(step.Retry, key)
+			if g.identity && g.rules.Record != "" {
+				step.Values = append(step.Values, mail.Values)
+			}
 		default:
 			step.Unmet = append(step.Unmet, key)
-			g.noteUndecided(verdicts[i].Error)
+			if mail.Error != "" {
+				g.noteHeldBack("an event", "the condition could not be computed for it: "+mail.Error)
+			}
 		}
 	}
-	return steps, nil
+	return steps, g.checkSkipped(ctx, steps, part)
 }
 
-// noteUndecided shows in the status why a condition could not be computed, if it could not. The trigger is not failing for that.
-func (g *gate) noteUndecided(why string) {
-	if why == "" {
-		return
-	}
-	g.noteFailure(errors.New("an event was held back, since the condition could not be computed for it: " + why))
+// noteHeldBack shows in the status that a value could not be computed. The trigger is not failing for that.
+func (g *gate) noteHeldBack(what, why string) {
+	g.noteFailure(errors.New(what + " was held back, since " + why))
 	g.status.update(func(st *Status) { st.Failing = false })
 }
 

@@ -2,6 +2,7 @@ package trigger
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
@@ -96,8 +97,10 @@ func (g *gate) markOvertaken(ctx context.Context) error {
 		if len(step.Overtaken) == 0 {
 			delete(steps, shard)
 		}
-		for _, key := range step.Overtaken {
-			delete(g.fresh, g.offered[key].Contact)
+		for _, o := range offers[shard] {
+			if slices.Contains(step.Overtaken, o.Key) {
+				delete(g.fresh, o.Contact)
+			}
 		}
 	}
 	_, err = g.exchange(ctx, steps)

@@ -46,6 +46,10 @@ func (g *gate) waiting() (n int) {
 
 // full says that nothing more should be read for now.
 func (g *gate) full() bool {
+	// Reading a plan while it is written would only delay its end.
+	if of := g.trigger.Campaign; of != nil && of.Planning {
+		return true
+	}
 	if g.trigger.Paused || !g.rules.Checks() && !g.rules.OnEvent {
 		return g.waiting() >= readAhead+g.rules.Brake.Count || g.memoryIsShort()
 	}
@@ -129,10 +133,15 @@ func (g *gate) admit(ctx context.Context, page []Transition) error {
 func (g *gate) arrivals(page []Transition) (arrivals []guard.Arrival, skipped int) {
 	for i := range page {
 		tr, kind := &page[i], guard.Wanted
-		if !g.wants(tr) {
+		switch {
+		case !g.wants(tr):
 			kind = guard.Unwanted
-		} else if !tr.Initial && !g.rules.Chooses(tr.Cause) {
+		case tr.Foreign:
+			continue
+		case !tr.Initial && !g.rules.Chooses(tr.Cause), tr.NoDue && !g.identity: // older ledgers have no other way to hold an arrival back
 			kind = guard.OtherCause
+		case tr.NoDue:
+			kind = guard.NoDue
 		}
 		if tr.Contact != "" {
 			saved := g.toBeSent(tr)

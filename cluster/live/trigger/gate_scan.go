@@ -70,6 +70,9 @@ func (g *gate) scanAhead(ctx context.Context, caughtUp bool) (more bool, err err
 
 // admitDue lets those events of a scanned page arrive that are due by an instant.
 func (g *gate) admitDue(ctx context.Context, page []Transition, now int64) error {
+	if g.current(g.trigger) == nil { // the page may have ids that were erased since
+		return catalog.ErrRevised
+	}
 	if err := g.setDues(ctx, page); err != nil {
 		return err
 	}

@@ -22,6 +22,8 @@ const (
 	// A sender that finds nothing to send waits for at least shortestWait, since the clocks of the groups may lag its own.
 	shortestWait = 20 * time.Millisecond
 	longestWait  = 250 * time.Millisecond
+	// wakeEarly is by how many ms a sleep ends before the next transition is ready, since it may end late.
+	wakeEarly = 1000
 )
 
 // deliverGuarded is deliver for a trigger with a gate. While it is paused it goes on reading, so that SHOW can tell what waits.
@@ -46,7 +48,7 @@ func (s *sender) deliverGuarded(ctx context.Context) error {
 
 // round is one turn of a guarded sender's loop: it reads what is new, and then sends one batch or waits.
 func (g *gate) round(ctx context.Context) error {
-	if g.spelledZones != g.maySpellZones() { // the next sender tells the ledgers
+	if g.spelledZones != g.maySpellZones() || g.identity != g.mayKeepIdentity() { // the next sender tells the ledgers
 		return errUpgraded
 	}
 	begin := time.Now()
@@ -56,6 +58,9 @@ func (g *gate) round(ctx context.Context) error {
 		return err
 	}
 	g.noteBacklog(caughtUp)
+	if err := g.unparkGone(ctx); err != nil {
+		return err
+	}
 	scanning, err := g.scanAhead(ctx, caughtUp)
 	if err != nil || g.tripped(g.burst) && !g.trigger.Paused {
 		return err
@@ -139,6 +144,14 @@ func (g *gate) wait(ctx context.Context) error {
 	if g.full() {
 		return wait.For(ctx, d)
 	}
+	if g.isIdle() && g.scan == nil {
+		switch next := g.next(); {
+		case next > now+wakeEarly:
+			return g.stream.Sleep(ctx, next-wakeEarly)
+		case next < now-wakeEarly && g.trigger.Paused:
+			return g.stream.Sleep(ctx, math.MaxInt64)
+		}
+	}
 	limited, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	_ = g.stream.Wait(limited) // it fails only with the context
@@ -175,7 +188,11 @@ func (g *gate) take(ctx context.Context, now int64) (offers []catalog.Transition
 		steps[shards[i%len(shards)]].Take++
 	}
 	offers, err = g.requestOffers(ctx, steps)
-	if err == nil && g.rules.OnEvent {
+	if err == nil && (g.rules.OnEvent || g.checksSkipped()) {
+		// A parked event that the step has held back must not block its successor.
+		if err := g.unparkGone(ctx); err != nil {
+			return nil, false, err
+		}
 		return g.offerNominated(ctx, steps)
 	}
 	return offers, len(offers) > 0, err
@@ -216,7 +233,9 @@ func (g *gate) recheck(ctx context.Context, b *batch, part []catalog.Transition)
 	if g == nil {
 		return part, nil
 	}
-	stale := func(tr catalog.Transition) bool { return tr.Guarded && !g.fresh[tr.Contact] }
+	stale := func(tr catalog.Transition) bool {
+		return tr.Guarded && !g.fresh[tr.Contact] || g.rules.OnEvent && g.mails[mailIDOf(&tr)] == nil
+	}
 	// Parked transitions do not come through take, so the rate is applied to them here.
 	if b.resent {
 		err = g.awaitAllowance(ctx, len(part))
@@ -273,7 +292,7 @@ func (g *gate) renewOffers(ctx context.Context, b *batch, part []catalog.Transit
 	}
 	var allowed []catalog.Transition
 	for _, tr := range part {
-		if _, offered := g.offered[ledgerKey(&tr)]; tr.Guarded && !offered {
+		if _, offered := g.offered[offerOf(&tr)]; tr.Guarded && !offered {
 			b.withdrawn = append(b.withdrawn, tr.Key)
 		} else {
 			allowed = append(allowed, tr)
@@ -290,10 +309,10 @@ func (g *gate) settle(ctx context.Context, part []catalog.Transition, failure er
 	steps := shardSteps{}
 	for i := range part {
 		if key := ledgerKey(&part[i]); part[i].Guarded {
-			step := steps.of(g.offered[key].shard)
+			step := steps.of(g.ledgers.ShardOf(part[i].Contact))
 			step.Settled = append(step.Settled, key)
 			step.Outcome = outcomeOf(failure)
-			delete(g.offered, key)
+			delete(g.offered, offerOf(&part[i]))
 		}
 	}
 	// An offer is good for one attempt. A retry needs a new one.
@@ -322,7 +341,7 @@ func outcomeOf(failure error) guard.Outcome {
 	refusedByReceiver := status != 0 && status != http.StatusBadGateway && status != http.StatusGatewayTimeout
 	network, isNetwork := errors.AsType[*net.OpError](failure)
 	_, unresolved := errors.AsType[*net.DNSError](failure)
-	if refusedByReceiver || isNetwork && network.Op == "dial" || unresolved {
+	if refusedByReceiver || isNetwork && network.Op == "dial" || unresolved || errors.Is(failure, errNotPosted) {
 		return guard.Refused
 	}
 	return guard.Uncertain

@@ -37,7 +37,7 @@ func (h *history) ticks(most int) int64 { return int64(1+h.rng.IntN(most)) * tic
 
 func (h *history) definition() catalog.TriggerDefinition {
 	r := &guard.Rules{}
-	d := catalog.TriggerDefinition{Segment: 1, Entered: !h.one(4), Batch: 1 + h.rng.IntN(5), Retry: calendar.Day, Guards: r}
+	d := catalog.TriggerDefinition{URL: "http://receiver.example", Segment: 1, Entered: !h.one(4), Batch: 1 + h.rng.IntN(5), Retry: calendar.Day, Guards: r}
 	if d.Left = !d.Entered || h.one(4); h.one(4) {
 		r.Causes = []string{"write", "time"}
 	}
@@ -180,6 +180,7 @@ func (h *history) turns() {
 			h.Fatalf("at %d, trigger %s (entered %t, left %t, retry %d, %s): %v", h.now, m.name, m.Entered, m.Left, m.Retry, m.Guards, err)
 		}
 		h.locked(h.compareEvents)
+		h.locked(func() { h.checkSum(m) })
 		if t := h.catalog.Trigger(1, m.name); t.Paused != m.paused && h.outage == 0 {
 			h.Fatalf("at %d, trigger %s (%s): paused is %t, for %q", h.now, m.name, m.Guards, t.Paused, t.Reason)
 		}
@@ -191,6 +192,21 @@ func (h *history) compareEvents() {
 	for _, p := range h.people {
 		if !slices.Equal(p.storedEvents, p.events) {
 			h.Fatalf("at %d, %s has events at %d, want %d", h.now, p.id, p.storedEvents, p.events)
+		}
+	}
+}
+
+// checkSum holds that each transition that has fired is in exactly one count.
+func (h *history) checkSum(m *modelTrigger) {
+	id := h.catalog.Trigger(1, m.name).ID
+	for _, l := range h.ledgers {
+		report, summary := l.Report(id, h.now), l.Summaries(h.now)[id]
+		sum := report.Sent + uint64(report.Parked) + summary.Erased
+		for _, n := range summary.All {
+			sum += n
+		}
+		if sum != summary.Fired {
+			h.Fatalf("at %d, trigger %s (%s) accounts for %d of %+v", h.now, m.name, m.Guards, sum, summary)
 		}
 	}
 }

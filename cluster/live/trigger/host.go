@@ -26,6 +26,11 @@ type Host interface {
 	// Fields returns a trigger's attributes of some contacts as JSON objects, nil for each if it sends none. It may answer
 	// ErrTooLarge for several contacts that have more than MaxFieldBytes. The empty id has null for each.
 	Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error)
+	// Recipients says for each of some transitions whether a trigger may hand it over now, but for the refusals of addresses. It sees
+	// all writes that were acknowledged before the call.
+	Recipients(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]Recipient, error)
+	// MailedAddresses calls use with the scalar.AddressKey of each contact who has a trigger's campaign on its channel, perhaps twice.
+	MailedAddresses(ctx context.Context, t *catalog.Trigger, use func(address int64)) error
 	// Events returns what evaluates the expressions of a trigger on events.
 	Events(t *catalog.Trigger) Events
 	// Producer returns a producer for the topic of a trigger that writes to Kafka.
@@ -52,21 +57,38 @@ type Ledgers interface {
 // Events evaluates the expressions of one trigger on events. Each method answers for every event that it is given, and sees all writes
 // that were acknowledged before the call.
 type Events interface {
-	// Dues returns when the events are due, ms. That is never before their time.
-	Dues(ctx context.Context, events []eventref.Owned) ([]int64, error)
-	// Verdicts evaluates the condition.
-	Verdicts(ctx context.Context, events []eventref.Owned) ([]Verdict, error)
-	// Fields is Host.Fields.
-	Fields(ctx context.Context, events []eventref.Owned) ([]json.RawMessage, error)
+	// Dues returns when the events are due.
+	Dues(ctx context.Context, events []eventref.Owned) ([]Due, error)
+	// Read returns the mails of the events. It may answer ErrTooLarge for several.
+	Read(ctx context.Context, events []eventref.Owned) ([]Mail, error)
 	// Latest returns the latest of a contact's events, or the empty Ref.
 	Latest(ctx context.Context, contact string) (eventref.Ref, error)
 }
 
-// Verdict is what the condition of a trigger says of an event.
-type Verdict struct {
+// Due is when an event is due.
+type Due struct {
+	At    int64  // ms; never before the event's time
+	Error string // why it could not be computed
+
+	Foreign bool // it is not for this trigger of a campaign
+}
+
+// Mail is all that one attempt needs of an event, from one snapshot.
+type Mail struct {
 	Missing bool   // the event is no longer stored
-	Holds   bool   // it is true, not false or null
-	Error   string // why it could not be computed
+	Holds   bool   // the condition is true, not false or null
+	Error   string // why the condition could not be computed
+
+	Time   int64           // of the event, ms
+	Fields json.RawMessage // nil if the trigger sends none
+	Values string          // see guard.Step.Values; empty if the trigger records nothing
+}
+
+// Recipient is a contact at the moment of handing over.
+type Recipient struct {
+	Address string       // on the trigger's channel
+	Barred  guard.Reason // 0 if the mail may go
+	Error   string       // why, if that is guard.Failed
 }
 
 // Poster makes one attempt to deliver a message.
@@ -86,6 +108,8 @@ type Stream interface {
 	Poll(ctx context.Context, limit int) (_ []Transition, caughtUp bool, _ error)
 	// Wait returns when Poll may have more, and several times a second anyway.
 	Wait(ctx context.Context) error
+	// Sleep is Wait that need not return while nothing changes in the base, until shortly after an instant (ms).
+	Sleep(ctx context.Context, until int64) error
 	// Position is the place after all that Poll has returned.
 	Position() Position
 	Close()
@@ -112,4 +136,6 @@ type Transition struct {
 	Row     uint32 // of the contact in its shard
 	After   Position
 	Event   eventref.Ref // if it stands for a new event
+	NoDue   bool         // the AFTER of that event cannot be computed
+	Foreign bool         // see Due
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/requestform"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine/incremental/transition"
@@ -32,6 +31,7 @@ type body struct {
 		Trigger     string           `json:"trigger"`
 		Segment     string           `json:"segment,omitempty"`
 		Event       string           `json:"event,omitempty"`
+		Channel     string           `json:"channel,omitempty"`
 		From        string           `json:"from,omitempty"`
 		Transitions []bodyTransition `json:"transitions"`
 	} `json:"data"`
@@ -40,7 +40,9 @@ type body struct {
 type bodyTransition struct {
 	Key        string          `json:"key"`
 	Contact    string          `json:"contact"`
+	Address    string          `json:"address,omitempty"`
 	Transition string          `json:"transition"`
+	Step       int             `json:"step,omitempty"` // of a flow, from 1 on
 	Initial    bool            `json:"initial,omitempty"`
 	Test       bool            `json:"test,omitempty"`
 	At         string          `json:"at"`
@@ -68,8 +70,9 @@ func KindOf(t *catalog.Trigger, entered bool) string {
 
 // message is what one request sends: to a URL, or as records to a topic.
 type message struct {
-	post    webhook.Message
-	records []broker.Record
+	post        webhook.Message
+	records     []broker.Record
+	transitions []bodyTransition // of post
 
 	template *requestform.Template // nil for a request of the usual form
 	path     string                // what it has added to the trigger's URL
@@ -84,8 +87,18 @@ type record struct {
 	bodyTransition
 }
 
-// message builds the request for some transitions, with the fields of their fieldOwners as they are now.
+// message builds the request for some transitions, with the fields of their fieldOwners as they are now. Events have those of
+// their mails, which must have been read.
 func (s *sender) message(ctx context.Context, from string, transitions []catalog.Transition, owners []string) (*message, error) {
+	objects, err := s.fields(ctx, transitions, owners)
+	if err != nil {
+		return nil, err
+	}
+	return s.messageWith(from, transitions, objects)
+}
+
+// messageWith is message with fields that were read before.
+func (s *sender) messageWith(from string, transitions []catalog.Transition, objects []json.RawMessage) (*message, error) {
 	b := body{Type: "segment.transitions", Timestamp: calendar.FormatTimestamp(transitions[0].At)}
 	b.Data.Trigger = s.trigger.Name
 	b.Data.From = from
@@ -94,9 +107,8 @@ func (s *sender) message(ctx context.Context, from string, transitions []catalog
 		b.Type = "event.transitions"
 		b.Data.Event = on.Event
 	}
-	objects, err := s.fields(ctx, transitions, owners)
-	if err != nil {
-		return nil, err
+	if s.trigger.SharesReceiver {
+		b.Data.Channel = s.trigger.Guards.Channel
 	}
 	size := 0
 	for i, tr := range transitions {
@@ -107,7 +119,13 @@ func (s *sender) message(ctx context.Context, from string, transitions []catalog
 		}
 		out := bodyTransition{Key: tr.Key, Contact: tr.Contact, Transition: KindOf(s.trigger, tr.Entered), Initial: tr.Initial, At: calendar.FormatTimestamp(tr.At), Fields: fields}
 		if len(tr.Event) > 0 {
-			out.Time = calendar.FormatTimestamp(eventref.Ref(tr.Event).Time())
+			out.Time = calendar.FormatTimestamp(s.mails[mailIDOf(&tr)].Time)
+		}
+		if s.trigger.SharesReceiver { // another receiver gets only the fields that its trigger names
+			out.Address = s.addresses[tr.Contact]
+		}
+		if len(s.trigger.Rules().Steps) > 0 {
+			out.Step = int(tr.Step) + 1
 		}
 		out.Test = s.testing
 		out.Cause = tr.Cause.String()
@@ -115,6 +133,11 @@ func (s *sender) message(ctx context.Context, from string, transitions []catalog
 			out.Due = calendar.FormatTimestamp(tr.Due)
 		}
 		b.Data.Transitions = append(b.Data.Transitions, out)
+	}
+	if s.trigger.ParkErrors {
+		if err := b.checkFields(); err != nil {
+			return nil, err
+		}
 	}
 	if s.trigger.Produces() {
 		return b.asRecords()
@@ -128,10 +151,14 @@ func (s *sender) message(ctx context.Context, from string, transitions []catalog
 
 // fields returns those of each of some transitions.
 func (s *sender) fields(ctx context.Context, transitions []catalog.Transition, contacts []string) ([]json.RawMessage, error) {
-	if s.trigger.OnEvent != nil {
-		return s.host.Events(s.trigger).Fields(ctx, ownedEvents(transitions, contacts))
+	if s.trigger.OnEvent == nil {
+		return s.host.Fields(ctx, s.trigger, contacts)
 	}
-	return s.host.Fields(ctx, s.trigger, contacts)
+	objects := make([]json.RawMessage, len(transitions))
+	for i := range transitions {
+		objects[i] = s.mails[mailIDOf(&transitions[i])].Fields
+	}
+	return objects, nil
 }
 
 // asPost returns a message whose id depends on the keys of the transitions alone.
@@ -141,7 +168,7 @@ func (b *body) asPost(t *catalog.Trigger) (*message, error) {
 		keys = append(keys, tr.Key...)
 	}
 	text, err := json.Marshal(b)
-	return &message{post: webhook.Message{URL: t.URL, Secret: t.Secret, OldSecrets: t.OverlapEnds(), Headers: t.Headers, ID: "msg_" + digest(keys), Body: text}}, err
+	return &message{transitions: b.Data.Transitions, post: webhook.Message{URL: t.URL, Secret: t.Secret, OldSecrets: t.OverlapEnds(), Headers: t.Headers, ID: "msg_" + digest(keys), Body: text}}, err
 }
 
 // asRecords keys each record by its contact, whose transitions so stay in one partition and in order.
@@ -155,14 +182,6 @@ func (b *body) asRecords() (*message, error) {
 		m.records = append(m.records, broker.Record{Key: []byte(tr.Contact), Value: value})
 	}
 	return m, nil
-}
-
-// attempt sends a message once.
-func (s *sender) attempt(ctx context.Context, m *message) error {
-	if s.producer != nil {
-		return s.producer.Produce(ctx, m.records)
-	}
-	return m.outcome(s.poster.Post(ctx, m.post))
 }
 
 // fieldOwners returns for each transition the contact whose fields go with it. That is nobody ("") where the contact is known to be

@@ -33,6 +33,10 @@ type timers struct {
 	retryUntil  time.Time // when the request under way is given up; zero if there is none
 	retryAfter  time.Time // before which the receiver has asked for no request
 	parkedTried time.Time
+
+	accepted map[string]bool // the keys of the delivered transitions of batches whose outcome is not saved
+
+	blame
 }
 
 // batch is a set of transitions whose outcome is saved together. It is one request, unless the receiver rejects that.
@@ -43,6 +47,8 @@ type batch struct {
 	inOutbox    bool     // the catalog's outbox has its transitions
 	resent      bool     // it is parked already, and gets one attempt
 	probe       bool     // it is resent without a sign that the receiver is back
+	ofSuspect   bool     // it is a probe of one contact; see blame
+	divided     bool     // a request of it was too much for a receiver that may accept its parts
 	skipped     int      // transitions of erased contacts; such a batch has no others
 
 	// The outcome:
@@ -61,13 +67,13 @@ func statusOf(err error) int {
 	return 0
 }
 
-// rejected says whether the request's content is to blame for a failure. A 500 is mostly transient, so it counts only for a batch
+// rejected says whether the request's content is to blame for a failure. A 500 or a 403 is mostly about the receiver, so it counts only for a batch
 // that has been retried and parked before, and not for a probe.
 func (b *batch) rejected(failure error) bool {
 	switch statusOf(failure) {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
 		return true
-	case http.StatusInternalServerError:
+	case http.StatusInternalServerError, http.StatusForbidden:
 		return b.resent && !b.probe
 	}
 	produced, ok := errors.AsType[*broker.ProduceError](failure)
@@ -77,8 +83,11 @@ func (b *batch) rejected(failure error) bool {
 
 // send delivers or parks a part of a batch. It halves what is rejected, so that only the transitions at fault are parked.
 func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) error {
+	if err := s.dropSuperseded(ctx, b, part); err != nil {
+		return err
+	}
 	// This comes before every request, also between two halves: the first half may have parked a contact of the second.
-	part = s.parkBlocked(b, part)
+	part = s.parkBlocked(b, s.skipAccepted(b, part))
 	if len(part) == 0 {
 		return nil
 	}
@@ -88,11 +97,20 @@ func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) 
 		}
 		return s.send(ctx, b, rest)
 	}
-	part, failure, err := s.post(ctx, b, part)
+	last, err := s.post(ctx, b, part)
 	if err != nil {
 		return err
 	}
 	s.timers.retryUntil = time.Time{}
+	if err := s.conclude(ctx, b, last.sent, last.failure); err != nil || len(last.untried) == 0 {
+		return err
+	}
+	b.divided = b.divided || s.timers.justAccepted
+	return s.send(ctx, b, last.untried)
+}
+
+// conclude acts on the last answer to a request.
+func (s *sender) conclude(ctx context.Context, b *batch, part []catalog.Transition, failure error) error {
 	if unfit, ok := errors.AsType[*unfitError](failure); ok {
 		rest, err := s.setAside(ctx, b, part, unfit)
 		if err != nil {
@@ -101,32 +119,40 @@ func (s *sender) send(ctx context.Context, b *batch, part []catalog.Transition) 
 		s.status.update(func(st *Status) { st.Failing = false })
 		return s.send(ctx, b, rest)
 	}
+	_, passedOver := errors.AsType[passedOverError](failure)
 	switch {
 	case len(part) == 0: // the guards have withdrawn all
 	case failure == nil:
-		for _, tr := range part {
-			b.delivered = append(b.delivered, tr.Key)
-		}
-		s.status.update(func(st *Status) { st.Delivered += uint64(len(part)) })
-	case b.rejected(failure) && len(part) > 1:
+		s.noteDelivered(b, part...)
+	case b.rejected(failure) && len(part) > 1, passedOver && len(contactsOf(part)) > 1:
+		b.divided = true
 		if err := s.send(ctx, b, part[:len(part)/2]); err != nil {
 			return err
 		}
 		return s.send(ctx, b, part[len(part)/2:])
 	default:
-		s.park(b, errorText(failure), part...)
-		if !b.probe {
-			s.logger().Warn("a trigger parks transitions", "transitions", len(part), "err", errorText(failure))
-		}
-		// After an outage the parked transitions are retried without a statement. Rejected ones would only be rejected again.
-		if !b.rejected(failure) {
-			b.gaveUp = true
-			s.retryParked = true
-			s.timers.parkedTried = time.Now()
-		}
+		s.parkFailed(b, part, failure)
 	}
 	s.status.update(func(st *Status) { st.Failing = false })
 	return nil
+}
+
+// parkFailed parks the transitions of a request, and notes when they are to be retried without a statement.
+func (s *sender) parkFailed(b *batch, part []catalog.Transition, failure error) {
+	s.park(b, explainedText(failure), part...)
+	if !b.probe {
+		s.logger().Warn("a trigger parks transitions", "transitions", len(part), "err", errorText(failure))
+	}
+	switch _, passedOver := errors.AsType[passedOverError](failure); {
+	case b.ofSuspect:
+		b.gaveUp = !b.rejected(failure)
+	case passedOver, b.rejected(failure):
+		s.noteFailedAlone(b, part[0].Contact, failure)
+	default:
+		b.gaveUp = true
+		s.retryParked = true
+		s.timers.parkedTried = time.Now()
+	}
 }
 
 // parkBlocked parks the transitions whose contacts have an earlier one parked, and returns the others.
@@ -153,10 +179,17 @@ func (s *sender) park(b *batch, why string, transitions ...catalog.Transition) {
 	}
 }
 
-// post retries one request until it is accepted or given up. sent is what the guards have left in it, and failure is the outcome of
-// the last attempt, nil if it was accepted. err ends the sender.
-func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) (sent []catalog.Transition, failure, err error) {
+// lastAttempt is how a request has ended.
+type lastAttempt struct {
+	sent    []catalog.Transition // what the guards have left in it
+	failure error                // nil if it was accepted
+	untried []catalog.Transition // the rest of the request, if the attempt had only a sample
+}
+
+// post retries one request until it is given up, or until it or a sample of it is accepted. An error ends the sender.
+func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) (lastAttempt, error) {
 	r := &request{transitions: part}
+	var untried []catalog.Transition
 	if s.timers.retryUntil.IsZero() && !b.resent {
 		s.timers.retryUntil = time.Now().Add(time.Duration(s.trigger.Retry) * time.Millisecond)
 	}
@@ -165,34 +198,75 @@ func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) 
 		err := s.prepare(ctx, b, r)
 		part = r.transitions
 		if _, unfit := errors.AsType[*unfitError](err); unfit || errors.Is(err, ErrTooLarge) {
-			return part, err, nil
+			return lastAttempt{part, err, untried}, nil
 		}
 		if err != nil || len(part) == 0 {
-			return nil, nil, err
+			return lastAttempt{untried: untried}, err
 		}
-		failure = s.attempt(ctx, r.message)
+		failure := s.attempt(r)
+		s.timers.noteAnswer(failure)
 		// The ledgers hear of every attempt before anything else happens, even if the sender is ending: a refusal takes a mail back.
 		if err := s.gate.settle(ctx, part, failure); err != nil || failure == nil {
-			return part, nil, err
+			return lastAttempt{sent: part, untried: untried}, err
 		}
-		if ctx.Err() != nil || statusOf(failure) == http.StatusGone {
-			return nil, nil, failure
+		if s.isReceiverGone(b, failure) {
+			return lastAttempt{}, failure
+		}
+		if ctx.Err() != nil {
+			return lastAttempt{}, ctx.Err()
 		}
 		s.noteFailure(failure)
-		var answer *webhook.StatusError
-		if errors.As(failure, &answer) {
-			s.notBefore = time.Now().Add(answer.RetryAfter)
-			s.timers.retryAfter = s.notBefore
+		s.delayAfter(b, failure)
+		// A sample that has failed goes to the end, so the next one is of another contact.
+		part = slices.Concat(untried, part)
+		if b.resent || time.Until(deadline) <= 0 {
+			return lastAttempt{sent: part, failure: failure}, nil
 		}
-		// A rejected request of several transitions is not repeated, since the caller halves it.
-		rejectedForGood := b.rejected(failure) && (len(part) > 1 || attempt >= rejectedAttempts)
-		if b.resent || time.Until(deadline) <= 0 || rejectedForGood {
-			return part, failure, nil
+		if final, err := s.giveUpEarly(ctx, b, part, failure, attempt); final != nil || err != nil {
+			return lastAttempt{sent: part, failure: final}, err
+		}
+		if len(untried) > 0 || attempt >= rejectedAttempts && mayBeOfMember(statusOf(failure)) && len(contactsOf(part)) > 1 {
+			r = &request{}
+			r.transitions, untried = sampleOf(part)
 		}
 		// The back-off ends at the deadline, for one last attempt. A longer Retry-After is obeyed all the same.
 		delay := min(backOff.After(attempt-1), time.Until(deadline))
 		s.notBefore = time.Now().Add(max(time.Until(s.notBefore), delay))
 	}
+}
+
+// delayAfter sets the earliest time of the request after one that the receiver has refused.
+func (s *sender) delayAfter(b *batch, failure error) {
+	answer, answered := errors.AsType[*webhook.StatusError](failure)
+	if !answered {
+		return
+	}
+	s.timers.retryAfter = time.Now().Add(answer.RetryAfter)
+	s.notBefore = s.timers.retryAfter
+	if !b.resent {
+		s.notBefore = time.Now().Add(max(answer.RetryAfter, s.timers.pause()))
+	}
+}
+
+// giveUpEarly returns the failure with which a request ends after so many attempts, or nil if it is to be repeated.
+func (s *sender) giveUpEarly(ctx context.Context, b *batch, part []catalog.Transition, failure error, attempts int) (final, _ error) {
+	enough := attempts >= s.timers.attemptsPerContact()
+	// A rejected request of several transitions is not repeated, since the caller halves it.
+	if b.rejected(failure) && (len(part) > 1 || enough) {
+		return failure, nil
+	}
+	switch several := len(contactsOf(part)) > 1; {
+	case !mayBeOfMember(statusOf(failure)):
+		return nil, nil
+	case several && b.divided && !s.timers.isOutage(), !several && b.divided && enough:
+		return passedOverError{failure}, nil
+	case several, !enough:
+		return nil, nil
+	}
+	if waiting, err := s.othersWait(ctx, part[0].Contact); !waiting {
+		return nil, err
+	}
+	return passedOverError{failure}, nil
 }
 
 // request is transitions with their message, whose fields stay the same from one attempt to the next.
@@ -204,6 +278,9 @@ type request struct {
 
 // prepare builds a request's message, and returns when an attempt may begin.
 func (s *sender) prepare(ctx context.Context, b *batch, r *request) (err error) {
+	if s.trigger.OnEvent != nil || s.checksRecipients() {
+		return s.gate.prepareAfresh(ctx, b, r)
+	}
 	for len(r.transitions) > 0 {
 		if r.message == nil {
 			r.fieldOwners = s.fieldOwners(r.transitions)
@@ -229,6 +306,7 @@ func (s *sender) prepare(ctx context.Context, b *batch, r *request) (err error) 
 // awaitTurn returns nil when the next request may begin.
 func (s *sender) awaitTurn(ctx context.Context) error {
 	if time.Now().Before(s.notBefore) {
+		s.status.update(func(st *Status) { st.Failing = st.Failing || s.timers.isOutage() })
 		// The wait may be long, so the progress so far is saved first.
 		if err := s.flush(ctx); err != nil {
 			return err
@@ -245,6 +323,9 @@ func (s *sender) awaitTurn(ctx context.Context) error {
 
 // probeIfDue resends what is parked to find out whether an outage is over, for when no new batch shows that.
 func (s *sender) probeIfDue(ctx context.Context) error {
+	if err := s.retrySuspects(ctx); err != nil {
+		return err
+	}
 	since := time.Since(s.timers.parkedTried)
 	due := since >= probeEvery || s.newlyBlocked && since >= probeHeldEvery
 	if !due || !s.retryParked || s.trigger.Paused || time.Now().Before(s.notBefore) {
@@ -271,7 +352,7 @@ func (s *sender) resend(ctx context.Context, probe bool) error {
 		if err := s.send(ctx, b, rest[:n]); err != nil {
 			return err
 		}
-		p := catalog.Progress{Unpark: slices.Concat(b.delivered, b.withdrawn), Delivered: b.deliveredWithoutGuards(rest[:n]), Park: b.parked}
+		p := b.progressOfResend(rest[:n])
 		rest = rest[n:]
 		done = len(rest) == 0 || b.gaveUp
 		if done {
@@ -282,8 +363,13 @@ func (s *sender) resend(ctx context.Context, probe bool) error {
 		if err := s.save(ctx, p, s.position); err != nil {
 			return err
 		}
+		s.forgetAccepted(b)
 	}
 	return s.gate.followParked(ctx)
+}
+
+func (b *batch) progressOfResend(tried []catalog.Transition) catalog.Progress {
+	return catalog.Progress{Unpark: slices.Concat(b.delivered, b.withdrawn), Delivered: b.deliveredWithoutGuards(tried), Park: b.parked}
 }
 
 // deliveredWithoutGuards counts the delivered transitions of a batch that no ledger has counted.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net/http"
 	"strings"
 	"time"
@@ -30,15 +31,19 @@ const (
 // sender delivers one revision of a trigger, from the position that the catalog has saved. One goroutine uses it.
 type sender struct {
 	*Dispatcher
-	trigger  *catalog.Trigger // as it was when the sender began
-	status   *status
-	timers   *timers
-	stream   Stream
-	producer Producer          // nil for a trigger that posts
-	gate     *gate             // nil for a trigger that never had guards
-	form     *requestform.Form // nil for a trigger whose requests have the usual form
-	testing  bool              // it only builds the request of TEST TRIGGER
-	queue    []Transition      // read and not yet in a batch
+	trigger   *catalog.Trigger // as it was when the sender began
+	status    *status
+	timers    *timers
+	requests  context.Context // see worker
+	stream    Stream
+	producer  Producer          // nil for a trigger that posts
+	gate      *gate             // nil for a trigger that never had guards
+	form      *requestform.Form // nil for a trigger whose requests have the usual form
+	testing   bool              // it only builds the request of TEST TRIGGER
+	queue     []Transition      // read and not yet in a batch
+	mails     map[mailID]*Mail  // of the events that were read last
+	claimed   *claims           // of a campaign, from its first mail on
+	addresses map[string]string // of the recipients that were read last, by contact
 
 	position Position         // all before it is delivered, parked, in the outbox or in a ledger
 	unsaved  catalog.Progress // progress since the last save; only the parts that the catalog accepts from an old revision too
@@ -182,7 +187,7 @@ func (s *sender) skips(tr *Transition) bool {
 
 // toBeSent gives a transition its key, and returns it in the form that requests and the catalog use.
 func (s *sender) toBeSent(tr *Transition) catalog.Transition {
-	out := catalog.Transition{Key: keyOf(s.trigger, tr), Contact: tr.Contact, Entered: tr.Entered, Initial: tr.Initial, At: tr.At, Event: catalog.EventRef(tr.Event)}
+	out := catalog.Transition{Key: keyOf(s.trigger, tr), Contact: tr.Contact, Entered: tr.Entered, Initial: tr.Initial, At: tr.At, Event: catalog.EventRef(tr.Event.WithoutOrigin())}
 	// A transition without a cause may be from a cluster whose catalog knows neither field.
 	if tr.Cause != transition.Unknown {
 		out.Cause = tr.Cause
@@ -220,7 +225,11 @@ func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 					st.caughtUp = begin
 				})
 			}
-			return &batch{after: s.stream.Position()}, s.stream.Wait(ctx)
+			empty := &batch{after: s.stream.Position()}
+			if s.isIdle() {
+				return empty, s.stream.Sleep(ctx, math.MaxInt64)
+			}
+			return empty, s.stream.Wait(ctx)
 		}
 	}
 	b := &batch{from: s.position.String()}
@@ -242,6 +251,17 @@ func (s *sender) nextBatch(ctx context.Context) (_ *batch, err error) {
 		}
 	}
 	return b, ctx.Err()
+}
+
+// isIdle says that the sender has nothing to save and nothing to retry, so that none of its own timers runs.
+func (s *sender) isIdle() bool {
+	saved := s.stream.Position() == s.saved && !s.hasUnsavedCounts()
+	retries := s.retryParked || len(s.timers.suspects) > 0 || time.Now().Before(s.notBefore)
+	return saved && (s.trigger.Paused || !retries)
+}
+
+func (s *sender) hasUnsavedCounts() bool {
+	return s.unsaved.Delivered+s.unsaved.Skipped+s.unsaved.Guards.Sent > 0
 }
 
 // deliverBatch returns when every transition of a batch is delivered or parked.
@@ -268,6 +288,7 @@ func (s *sender) deliverBatch(ctx context.Context, b *batch) error {
 		s.unsaved.Delivered += uint64(len(b.delivered))
 		s.unsaved.OutboxDone = s.unsaved.OutboxDone || b.inOutbox
 	}
+	s.forgetAccepted(b)
 	// The receiver has accepted something, so its outage is over.
 	if s.retryParked && len(b.delivered) > 0 && !b.gaveUp {
 		return s.resend(ctx, false)
@@ -278,8 +299,10 @@ func (s *sender) deliverBatch(ctx context.Context, b *batch) error {
 // saveIfDue saves every second while transitions are delivered, and more rarely while only the position moves.
 func (s *sender) saveIfDue(ctx context.Context) error {
 	since := time.Since(s.savedAt)
-	progressed := s.unsaved.Delivered+s.unsaved.Skipped+s.unsaved.Guards.Sent > 0
-	if since >= saveIdleEvery || since >= saveEvery && progressed {
+	progressed := s.hasUnsavedCounts()
+	// A campaign ends when its saved position has passed its plan.
+	mayEnd := s.trigger.Campaign != nil && s.gate.waiting() == 0
+	if since >= saveIdleEvery || since >= saveEvery && (progressed || mayEnd) {
 		return s.flush(ctx)
 	}
 	return nil
@@ -287,7 +310,7 @@ func (s *sender) saveIfDue(ctx context.Context) error {
 
 // flush saves if anything has moved.
 func (s *sender) flush(ctx context.Context) error {
-	if s.position == s.saved && s.unsaved.Delivered+s.unsaved.Skipped+s.unsaved.Guards.Sent == 0 {
+	if s.position == s.saved && !s.hasUnsavedCounts() {
 		return nil
 	}
 	return s.save(ctx, catalog.Progress{}, s.position)
@@ -296,6 +319,10 @@ func (s *sender) flush(ctx context.Context) error {
 // save writes p, the unsaved progress and a position to the catalog in one command; a nil position keeps the catalog's. It goes on
 // after ctx has ended, so that an orderly stop repeats no delivery.
 func (s *sender) save(ctx context.Context, p catalog.Progress, at Position) error {
+	// The catalog would refuse these transitions, but its log would have their ids, which may just have been erased.
+	if len(p.Outbox)+len(p.Park) > 0 && s.current(s.trigger) == nil {
+		return catalog.ErrRevised
+	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
 	defer cancel()
 	p.ID = s.trigger.ID
@@ -338,9 +365,11 @@ func (s *sender) noteFailure(err error) {
 		st.Failures++
 		st.Failing = true
 		st.Error = errorText(err)
+		st.Reason = explanationOf(err).reason
 		st.ErrorAt = time.Now()
 		st.braked = false
 	})
+	s.failing.Wake(s.trigger.Base)
 	if first {
 		s.logger().Warn("a trigger cannot deliver", "err", errorText(err))
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/eventref"
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/phrase"
@@ -44,6 +45,12 @@ func (d *Dispatcher) TestMessage(ctx context.Context, t *catalog.Trigger, contac
 			return nil, err
 		}
 		tr.Event = catalog.EventRef(event)
+		if err := s.readMails(ctx, []catalog.Transition{tr}, []string{contact}); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.checkTested(ctx, contact); err != nil {
+		return nil, err
 	}
 	m, err := s.message(ctx, "", []catalog.Transition{tr}, []string{contact})
 	if _, unfit := errors.AsType[*unfitError](err); unfit || errors.Is(err, ErrTooLarge) {
@@ -56,11 +63,26 @@ func (d *Dispatcher) TestMessage(ctx context.Context, t *catalog.Trigger, contac
 	return &TestMessage{Post: m.post, Path: m.path, Records: m.records, message: m}, nil
 }
 
+// checkTested refuses a contact whom the trigger's channel must not reach. The receiver may take a test for a real mail.
+func (s *sender) checkTested(ctx context.Context, contact string) error {
+	if contact == "" || !s.trigger.OnDeclaredChannel() {
+		return nil
+	}
+	found, err := s.readRecipients(ctx, []catalog.Transition{{Contact: contact}})
+	if err != nil {
+		return err
+	}
+	if why := s.whyBarred(found[0]); why != 0 && why != guard.HeldOut {
+		return UnfitError{errors.New("its channel holds this contact back, for the reason " + why.String())}
+	}
+	return nil
+}
+
 // testedEvent returns the latest event of a contact, or a made-up one if there is no contact.
 func (s *sender) testedEvent(ctx context.Context, contact string, now int64) (eventref.Ref, error) {
 	if contact == "" {
 		madeUp := eventref.Event{Time: now}
-		return eventref.Ref(madeUp.Append(nil, nil)), nil
+		return eventref.Ref(madeUp.Append(nil)), nil
 	}
 	event, err := s.host.Events(s.trigger).Latest(ctx, contact)
 	if err == nil && event == "" {

@@ -123,6 +123,10 @@ func (f *fixture) refuse(text string, status int, retryAfter time.Duration) {
 
 func (*fixture) Events(*catalog.Trigger) Events { return nil }
 
+func (*fixture) Recipients(context.Context, *catalog.Trigger, []catalog.Transition) ([]Recipient, error) {
+	return nil, errors.ErrUnsupported
+}
+
 func (*fixture) Memory() (limit int64, low bool) { return 0, false }
 
 func (f *fixture) trigger() *catalog.Trigger { return f.catalog.Trigger(1, "t") }
@@ -316,9 +320,10 @@ func TestRejectedContactKeepsItsOrder(t *testing.T) {
 
 func TestResendFindsWhatFailsTheReceiver(t *testing.T) {
 	withFixture(t, func(f *fixture) {
-		f.refuse(`"x"`, 500, 0)
+		f.refuse("", 503, 0)
 		f.add("+a +x +b")
 		f.expect(61*time.Minute, "", "+a +x +b")
+		f.refuse(`"x"`, 500, 0)
 		f.add("+c")
 		f.expect(time.Second, "+c +a +b", "+x")
 	})
@@ -437,3 +442,7 @@ func TestSkippedIsCountedAndLogged(t *testing.T) {
 		}
 	})
 }
+
+func (*fixture) MailedAddresses(context.Context, *catalog.Trigger, func(int64)) error { return nil }
+
+func (s *sliceStream) Sleep(ctx context.Context, _ int64) error { return s.Wait(ctx) }

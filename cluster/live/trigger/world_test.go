@@ -71,7 +71,7 @@ func newWorld(t *testing.T, seed uint64, now int64, lowMemory bool) *world {
 		w.ledgers[i] = &guard.Ledger{}
 	}
 	w.must(w.apply(catalog.Command{Op: catalog.OpCreateBase, Options: &schema.BaseOptions{Spread: 1}}))
-	w.must(w.apply(catalog.Command{Op: catalog.OpRaiseCluster, Cluster: catalog.VersionOfEventTriggers}))
+	w.must(w.apply(catalog.Command{Op: catalog.OpRaiseCluster, Cluster: catalog.VersionOfIdentity}))
 	sch, _ := w.catalog.Base("shop")
 	sch = sch.Clone()
 	sch.Events = append(sch.Events, schema.EventType{ID: sch.NextEvent, Name: mailEvent})
@@ -234,6 +234,10 @@ func (w *world) Memory() (limit int64, low bool) { return 0, w.lowMemory }
 
 func (*world) Events(*catalog.Trigger) Events { return nil }
 
+func (*world) Recipients(context.Context, *catalog.Trigger, []catalog.Transition) ([]Recipient, error) {
+	return nil, errors.ErrUnsupported
+}
+
 func (*world) Names(*catalog.Trigger) (base, segment string) { return "shop", "s" }
 
 func (*world) Fields(_ context.Context, _ *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
@@ -344,7 +348,11 @@ func (s worldShard) Record(m guard.Mail) {
 	}
 }
 
-func (worldShard) Repeats(uint32, schema.SegmentID, string) bool { return false }
+func (worldShard) Failure(uint32, string) error                   { return nil }
+func (worldShard) RestoredBy() int64                              { return 0 }
+func (worldShard) HasEvent(uint32, schema.SegmentID, string) bool { return false }
+func (worldShard) Migrated(schema.SegmentID, *guard.Transition)   {}
+func (worldShard) Repeats(uint32, schema.SegmentID, string) bool  { return false }
 
 func (worldShard) WakeSender(schema.SegmentID, guard.Transition) {}
 
@@ -426,3 +434,7 @@ func (w *world) merge(source, target *person) {
 	}
 	w.remove(source)
 }
+
+func (*world) MailedAddresses(context.Context, *catalog.Trigger, func(int64)) error { return nil }
+
+func (w *worldOf) Sleep(ctx context.Context, _ int64) error { return w.Wait(ctx) }

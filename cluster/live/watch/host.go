@@ -24,6 +24,7 @@ type Host interface {
 	Network() *peer.Network
 
 	Catalog() *catalog.Catalog
+	Sleepers() *Sleepers
 	// RefreshCatalog tries once to bring the node's catalog up to date.
 	RefreshCatalog(context.Context)
 

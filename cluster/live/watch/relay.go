@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica"
@@ -114,8 +113,9 @@ func relayFeeds(ctx context.Context, host Host, stream *peer.Stream) error {
 
 // run answers requests, and notifies the subscription of news, until the stream ends or this node loses one of the groups.
 func (r *relay) run(ctx context.Context, stream *peer.Stream, requests <-chan *relayRequest) (err error) {
-	idle := time.NewTicker(idlePoll)
-	defer idle.Stop()
+	sleepers := r.local.host.Sleepers()
+	changed := sleepers.add(r.local.base)
+	defer sleepers.remove(r.local.base, changed)
 	wake := r.local.wake // nil from a notification until the next request, so that there is at most one in between
 	for err == nil {
 		var a *relayAnswer
@@ -131,9 +131,13 @@ func (r *relay) run(ctx context.Context, stream *peer.Stream, requests <-chan *r
 				wake = nil
 				a = &relayAnswer{Wake: true}
 			}
-		case <-idle.C:
+		case <-changed:
+			// The subscription's position must also pass the transitions of other segments.
+			if wake != nil {
+				wake = nil
+				a = &relayAnswer{Wake: true}
+			}
 		}
-		// This is checked on every tick too, since the loss of a group wakes nobody.
 		if err == nil {
 			err = r.local.stillLed()
 		}

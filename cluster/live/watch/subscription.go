@@ -60,9 +60,10 @@ type Subscription struct {
 	at       Position // after all that was returned
 	clock    int64    // see CaughtUp
 	caughtUp bool
-	waited   bool  // Wait was called since the last Poll
-	ending   error // a segment or the base is gone; it becomes err once the feeds are drained
-	err      error // final
+	waited   bool    // Wait was called since the last Poll
+	ending   error   // a segment or the base is gone; it becomes err once the feeds are drained
+	err      error   // final
+	sleeper  sleeper // nil before the first Sleep
 
 	// While it is attached:
 	sources     []*feedSource // as many as at.groups
@@ -239,7 +240,10 @@ func (s *Subscription) Position() Position { return s.at }
 func (s *Subscription) Schema() *schema.Schema { return s.sch }
 
 // Close ends the subscription.
-func (s *Subscription) Close() { s.detach() }
+func (s *Subscription) Close() {
+	s.detach()
+	s.host.Sleepers().remove(s.sch.Base, s.sleeper)
+}
 
 // followSchema moves on to the base's newest schema. If a segment is gone it sets ending: what the feeds have by now is still given.
 func (s *Subscription) followSchema() {

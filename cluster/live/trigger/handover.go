@@ -1,0 +1,160 @@
+package trigger
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
+)
+
+// A flow or a trigger on a declared channel checks each recipient directly before each attempt, after the ledger's offer. An offer that fails the
+// check is taken back, so it counts as no mail. The refusals are read last of all, from the catalog in memory. Its leader runs the
+// senders, so it has every refusal that was acknowledged.
+
+func (s *sender) checksRecipients() bool {
+	return s.trigger.OnDeclaredChannel() || s.trigger.Guards.IsFlow()
+}
+
+func (s *sender) checksSkipped() bool { return s.checksRecipients() && s.trigger.Skip.Before != 0 }
+
+// checkSkipped adds to some steps which recipients are barred, among those whose mails SKIP BEFORE may count as sent.
+func (g *gate) checkSkipped(ctx context.Context, steps shardSteps, part []catalog.Transition) error {
+	if !g.checksSkipped() {
+		return nil
+	}
+	part = slices.DeleteFunc(slices.Clone(part), func(tr catalog.Transition) bool { return !tr.Guarded || tr.Due >= g.trigger.Skip.Before })
+	if len(part) == 0 {
+		return nil
+	}
+	recipients, err := g.host.Recipients(ctx, g.trigger, part)
+	for i, r := range recipients {
+		if why := g.whyBarred(r); why != 0 {
+			step := steps.of(g.ledgers.ShardOf(part[i].Contact))
+			step.BarredIfSkipped = append(step.BarredIfSkipped, guard.Barred{Key: ledgerKey(&part[i]), Reason: why})
+		}
+	}
+	return err
+}
+
+// prepareAfresh is prepare for a trigger whose attempts each have a message of their own. A retry must not go to an address of an hour ago.
+func (g *gate) prepareAfresh(ctx context.Context, b *batch, r *request) error {
+	if err := g.awaitTurn(ctx); err != nil {
+		return err
+	}
+	if err := g.loadClaims(ctx); err != nil {
+		return err
+	}
+	// The fields of contacts take time, so they are read before the guards decide. Those of events come with their offers.
+	fieldsOf, err := g.fieldsByContact(ctx, r.transitions)
+	if err != nil {
+		return err
+	}
+	cleared, err := g.recheck(ctx, b, r.transitions)
+	if err != nil {
+		return err
+	}
+	cleared, err = g.checkRecipients(ctx, b, cleared)
+	*r = request{transitions: cleared}
+	if err == nil && len(cleared) > 0 {
+		objects := make([]json.RawMessage, len(cleared))
+		for i := range cleared {
+			objects[i] = fieldsOf[cleared[i].Contact]
+			if g.rules.OnEvent {
+				objects[i] = g.mails[mailIDOf(&cleared[i])].Fields
+			}
+		}
+		r.message, err = g.messageWith(b.from, cleared, objects)
+	}
+	if err != nil && b.resent { // parking settles an offer, but these are parked already
+		return cmp.Or(g.settle(ctx, cleared, errNotPosted), err)
+	}
+	return err
+}
+
+// fieldsByContact returns the fields of a trigger on a segment, and none of one on events.
+func (g *gate) fieldsByContact(ctx context.Context, part []catalog.Transition) (map[string]json.RawMessage, error) {
+	if g.rules.OnEvent {
+		return nil, nil
+	}
+	objects, err := g.host.Fields(ctx, g.trigger, contactsInOrder(part))
+	byContact := make(map[string]json.RawMessage, len(objects))
+	for i, object := range objects {
+		byContact[part[i].Contact] = object
+	}
+	return byContact, err
+}
+
+func contactsInOrder(part []catalog.Transition) []string {
+	contacts := make([]string, len(part))
+	for i := range part {
+		contacts[i] = part[i].Contact
+	}
+	return contacts
+}
+
+// checkRecipients holds back the transitions that must not be handed over, and returns the others, also beside an error.
+func (g *gate) checkRecipients(ctx context.Context, b *batch, part []catalog.Transition) ([]catalog.Transition, error) {
+	if !g.checksRecipients() || len(part) == 0 {
+		return part, nil
+	}
+	recipients, err := g.readRecipients(ctx, part)
+	// Holding back takes a write to the log, during which another address may refuse.
+	for before := -1; err == nil && len(part) != before; {
+		before = len(part)
+		part, recipients, err = g.holdBarred(ctx, b, part, recipients)
+	}
+	if err == nil && g.current(g.trigger) == nil { // PAUSE has answered meanwhile
+		err = catalog.ErrRevised
+	}
+	return part, err
+}
+
+// readRecipients returns the recipient of each transition, and notes their addresses.
+func (s *sender) readRecipients(ctx context.Context, part []catalog.Transition) ([]Recipient, error) {
+	recipients, err := s.host.Recipients(ctx, s.trigger, part)
+	s.addresses = make(map[string]string, len(recipients))
+	for i := range recipients {
+		s.addresses[part[i].Contact] = recipients[i].Address
+	}
+	return recipients, err
+}
+
+// whyBarred returns why a recipient must not get a mail now, or 0.
+func (s *sender) whyBarred(r Recipient) guard.Reason {
+	if r.Address != "" && s.catalog.Refuses(s.trigger.Base, s.trigger.Guards.Channel, r.Address) {
+		return guard.Refusal
+	}
+	return r.Barred
+}
+
+// holdBarred has the ledgers hold back the transitions whose recipients are barred, and returns the others with their recipients.
+func (g *gate) holdBarred(ctx context.Context, b *batch, part []catalog.Transition, recipients []Recipient) (free []catalog.Transition, theirs []Recipient, err error) {
+	steps := shardSteps{}
+	for i, tr := range part {
+		why := g.whyBarred(recipients[i])
+		if why == 0 && !g.claimAddress(&tr, recipients[i].Address) {
+			why = guard.Once
+		}
+		if why == 0 {
+			free = append(free, tr)
+			theirs = append(theirs, recipients[i])
+			continue
+		}
+		if why == guard.Failed {
+			g.noteHeldBack("a mail", "its recipient could not be checked: "+recipients[i].Error)
+		}
+		b.withdrawn = append(b.withdrawn, tr.Key)
+		if !tr.Guarded { // it was parked before the trigger had guards
+			g.unsaved.Skipped++
+			continue
+		}
+		step := steps.of(g.ledgers.ShardOf(tr.Contact))
+		step.Barred = append(step.Barred, guard.Barred{Key: ledgerKey(&tr), Reason: why})
+		delete(g.offered, offerOf(&tr))
+	}
+	_, err = g.exchange(ctx, steps)
+	return free, theirs, err
+}
