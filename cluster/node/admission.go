@@ -107,6 +107,9 @@ func (t *task) reserving(ctx context.Context) context.Context {
 
 // streaming returns the context for a step that hands out rows. It takes only memory that is spare.
 func (t *task) streaming(ctx context.Context) context.Context {
+	if t.query.Input != nil { // joins and windows cannot do with less
+		return t.reserving(ctx)
+	}
 	ctx = engine.WithTenant(ctx, t.schema.Base)
 	if t.memory == nil {
 		return ctx

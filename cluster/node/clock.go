@@ -18,10 +18,12 @@ func (n *Node) Wall() int64 { return n.cfg.Clock() }
 // Clock returns the clock for a statement over a base, in ms. It is the wall clock, or the newest stamp of the base's groups if that
 // is a little later (replica.Now), so that a window which ends now has all earlier writes. Of the groups that this node does not hold
 // it knows only the stamps that reads have returned: see clock_skew.go.
-func (n *Node) Clock(sch *schema.Schema) int64 {
+func (n *Node) Clock(sch *schema.Schema) int64 { return n.clockOf(groupsOfBase(sch)) }
+
+func (n *Node) clockOf(groups []groupID) int64 {
 	wall := n.cfg.Clock()
 	now := wall
-	for _, id := range groupsOfBase(sch) {
+	for _, id := range groups {
 		now = max(now, replica.Now(wall, n.stamps[id].Load()))
 		if g := n.local(id); g != nil {
 			now = max(now, replica.Now(wall, g.LastStamp()))

@@ -21,20 +21,14 @@ const kindCatalog = catalog.KindCatalog
 
 // CreateBase makes a base, in the groups that have the fewest.
 func (n *Node) CreateBase(ctx context.Context, name string, opt schema.BaseOptions) (*schema.Schema, error) {
-	opt.First = leastLoadedGroups(n.cat.Bases(), opt.Spread)
+	opt.First = leastLoadedGroups(n.cat.GroupShares(), opt.Spread)
 	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpCreateBase, Name: name, Options: &opt})
 	return res.Schema, err
 }
 
 // leastLoadedGroups returns where the run of spread groups begins that holds the smallest share of all bases. Of equal runs it takes
 // the first.
-func leastLoadedGroups(bases []*schema.Schema, spread int) int {
-	var shares [schema.Groups]int // in sixteenths: each group of a base has its part of it
-	for _, s := range bases {
-		for i := range s.Options.Spread {
-			shares[s.Options.First+i] += schema.Groups / s.Options.Spread
-		}
-	}
+func leastLoadedGroups(shares [schema.Groups]int, spread int) int {
 	best, least := 0, -1
 	for first := 0; first < schema.Groups; first += max(1, spread) {
 		sum := 0
@@ -90,12 +84,20 @@ func (n *Node) dropShards(ctx context.Context, sch *schema.Schema) error {
 // read the old ones and writes wait. Then the names move to the new ids. If a value does not fit, and its conversion is not Lossy,
 // nothing changes and the error is a *MisfitError.
 func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
-	n.schemas.editing.Lock()
-	defer n.schemas.editing.Unlock()
+	return n.changeSchemaWith(ctx, name, edit, schemaCommand)
+}
+
+func (n *Node) changeSchemaWith(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error), commandOf commandFunc) (*schema.Schema, error) {
+	first, err := n.Schema(name)
+	if err != nil {
+		return nil, err
+	}
+	n.schemas.editing.Lock(first.Base)
+	defer n.schemas.editing.Unlock(first.Base)
 	for {
-		now, ok := n.cat.Base(name)
-		if !ok || catalog.IsAnnex(name) {
-			return nil, n.noBase(name)
+		now, err := n.Schema(name)
+		if err != nil {
+			return nil, err
 		}
 		// A schema in the middle of a conversion is not edited. The empty request waits for the leader's lock, and returns ErrStale.
 		req := schemaChange{From: refOf(now)}
@@ -109,7 +111,7 @@ func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.
 					return nil, err
 				}
 			}
-			req, err = n.schemas.changeTo(ctx, now, next)
+			req, err = n.schemas.changeWith(ctx, now, next, commandOf)
 			if err != nil {
 				return nil, err
 			}
@@ -211,7 +213,14 @@ func (n *Node) OpenLoad(ctx context.Context, base schema.BaseID, key string, aga
 // newProducer returns a producer id that no load has had. An index of the catalog's log would not do: after the log was rolled back,
 // its indexes are given out again, and the groups would drop the blocks of a new load as duplicates. The id stays below 2⁵³, so that
 // every JSON reader gets it exactly.
-func (n *Node) newProducer() uint64 { return uint64(n.cfg.Clock())<<10 | rand.Uint64N(1<<10) }
+func (n *Node) newProducer() uint64 {
+	return uint64(n.cfg.Clock())<<producerRandomBits | rand.Uint64N(1<<producerRandomBits)
+}
+
+const producerRandomBits = 10
+
+// ProducerTime returns when the run of a load with some producer id began, in ms.
+func ProducerTime(producer uint64) int64 { return int64(producer >> producerRandomBits) }
 
 // AdvanceLoad records which blocks of a load will come next and how many are in. After the last block the groups write images, so that
 // a restart need not replay the load, unless another load begins at once.

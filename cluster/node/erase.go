@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -22,9 +23,11 @@ import (
 //
 //  1. Let triggers send, for a short while, that the contacts have left their segments.
 //  2. Renew the boundaries of live segments. A boundary, such as the last contact of a TOP n, names contacts, and all groups have it.
-//  3. Remove the contacts' events, texts and transitions from their shards, and their ids from the guards of triggers.
+//  3. Remove the contacts' events, texts and transitions from their shards, and their ids from the guards of triggers. Make the
+//     hashes in tombstones keyed ones.
 //  4. Enter the contacts into the erasure ledger, so that the restore of an older backup erases them again.
-//  5. Write new images and purge the logs: those of the data groups, and then the catalog's.
+//  5. Remove them from the system base. Until here its rows tell a repetition of the statement which ids the person had.
+//  6. Write new images and purge the logs: those of the data groups, and then the catalog's.
 //
 // All state is cleaned before its log is purged, since the new image would otherwise bring the contacts along. Every step can be
 // repeated. Success is reported only if no node is down and none keeps a diverged replica of these groups.
@@ -37,6 +40,7 @@ const (
 
 func (n *Node) serveErasures() {
 	eraseCall.Handle(n.router, func(ctx context.Context, e erasure) (none, error) { return none{}, n.eraseHere(ctx, e) })
+	purgeDroppedCall.Handle(n.router, func(ctx context.Context, _ none) (none, error) { return none{}, n.purgeDropped(ctx) })
 	handleGroup(n, eraseShardCall, func(ctx context.Context, g *dataGroup, e erasure) (none, error) {
 		return none{}, n.eraseShard(ctx, g, e)
 	})
@@ -47,6 +51,10 @@ func (n *Node) serveErasures() {
 type erasure struct {
 	Schema schemaRef
 	IDs    [][]byte
+	// These three are those of Person.
+	Reused       map[string]int64
+	InSystemBase bool
+	SystemRows   []string
 	// replayed marks an erasure that a restore repeats. IDs then lacks the contacts that were already deleted in the backup, so
 	// any group may have bytes of theirs.
 	replayed bool
@@ -56,7 +64,23 @@ type erasure struct {
 // texts and feeds of their ids, writes new images and purges the logs, in every group that held one of them. Boundaries of live segments
 // name contacts, and every group has them. If a node is away the error names it; it erases them when it is back.
 func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
-	if _, err := eraseCall.Call(ctx, n.router, erasure{Schema: refOf(sch), IDs: ids}); err != nil {
+	return n.ErasePerson(ctx, sch, Person{IDs: ids})
+}
+
+// Person is all that an erasure must reach. The fields after IDs need catalog.VersionOfIdentity.
+type Person struct {
+	IDs [][]byte // of deleted contacts
+	// Reused has the ids that are somebody else's by now, each with until when it was this person's, in ms. Their contacts stay, except in
+	// older backups.
+	Reused       map[string]int64
+	InSystemBase bool     // the system base may have had some of the ids
+	SystemRows   []string // the ids of its rows that still do
+}
+
+// ErasePerson is EraseNow for a person who has had several ids.
+func (n *Node) ErasePerson(ctx context.Context, sch *schema.Schema, p Person) error {
+	e := erasure{Schema: refOf(sch), IDs: p.IDs, Reused: p.Reused, InSystemBase: p.InSystemBase, SystemRows: p.SystemRows}
+	if _, err := eraseCall.Call(ctx, n.router, e); err != nil {
 		return refusal(err)
 	}
 	return nil
@@ -71,13 +95,17 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	// Once the ids are out of the feeds, no receiver can be told that these contacts have left.
 	n.delivery.DrainTriggers(ctx, sch)
 	held := groupsOfContacts(e.IDs, sch)
-	if e.replayed || catalog.IsAnnex(sch.Name) { // in a system base, any row may have the id as a value
+	if e.replayed || e.InSystemBase || catalog.IsAnnex(sch.Name) { // in a system base, any row may have the id as a value
 		held = groupsOfBase(sch)
 	}
 	purged := held
-	inBoundaries, stale := n.hadBoundaries(ctx, sch) // if a group does not answer, the rest is erased all the same
-	if inBoundaries {
+	inGroups, stale := n.liveStateOfBase(ctx, sch) // if a group does not answer, the rest is erased all the same
+	// All groups have had the conditions of live segments, and one that is gone by now may have quoted the person.
+	lastPurged, _ := n.live.purgedVersions.Load(sch.Base)
+	if inGroups.HadBoundaries || inGroups.Version != 0 && lastPurged != inGroups.Version {
 		purged = groupsOfBase(sch)
+	}
+	if inGroups.HadBoundaries {
 		stale = n.eraseFromBoundaries(ctx, sch, e.IDs)
 	}
 	if stale != nil && e.replayed { // a restore goes on, or its node could never start
@@ -92,23 +120,71 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 		}
 	}
 	// From here on a step that fails does not keep the others from erasing what they can.
-	unrecorded := n.delivery.EraseFromGuards(ctx, sch, e.IDs, held)
+	unrecorded := cmp.Or(n.delivery.EraseFromGuards(ctx, sch, e.IDs, held), n.keyTombstones(ctx, sch))
 	if !e.replayed {
-		unrecorded = cmp.Or(unrecorded, n.backups.RecordErasure(ctx, sch, e.IDs))
+		unrecorded = cmp.Or(unrecorded, n.backups.RecordErasure(ctx, sch, e.IDs), n.eraseReused(ctx, sch, e.Reused))
+	}
+	// The catalog comes after the feeds: until they are clean, a sender could save the ids there again.
+	inCatalog := cmp.Or(n.eraseFromVersions(ctx, sch, e.IDs), n.delivery.EraseFromTriggers(ctx, sch, e.IDs))
+	if e.InSystemBase && cmp.Or(unrecorded, inCatalog) == nil {
+		unrecorded = n.eraseFromSystemBase(ctx, sch, e)
 	}
 	// The data groups' state is clean now, so their images and logs can be replaced.
 	unpurged := forGroups(purged, func(_ int, id groupID) error {
 		_, err := purgeLogCall.Call(ctx, n.router, id, none{})
 		return err
 	})
-	// The catalog goes last: until the feeds are clean, a sender could save the ids there again.
-	inVersions := n.eraseFromVersions(ctx, sch, e.IDs)
-	inCatalog := n.delivery.EraseFromTriggers(ctx, sch, e.IDs)
+	if unpurged == nil && stale == nil && inGroups.Version != 0 {
+		n.live.purgedVersions.Store(sch.Base, inGroups.Version)
+	}
+	if cmp.Or(unrecorded, inCatalog, stale, unpurged) == nil {
+		inCatalog = n.endErasure(ctx, sch, e.IDs)
+	}
+	// Any definition, list or look-up that is gone by now may have had the person too.
+	inCatalog = cmp.Or(inCatalog, n.purgeLog(ctx, n.meta))
 	// No purge reaches the disk of a node that is down, or a diverged replica that was moved aside.
 	onDownNodes := n.notErasedFrom(n.member.NodesDown())
 	inDiverged := n.member.NotErasedAside(ctx, purged)
-	return cmp.Or(inCatalog, inVersions, unrecorded, stale, unpurged, onDownNodes, inDiverged)
+	return cmp.Or(unrecorded, inCatalog, stale, unpurged, onDownNodes, inDiverged)
 }
+
+// eraseReused keeps the old messages, rows and backups of an erased person from coming back under ids that others have taken.
+func (n *Node) eraseReused(ctx context.Context, sch *schema.Schema, heldUntil map[string]int64) error {
+	if len(heldUntil) == 0 {
+		return nil
+	}
+	tombstones := &change.Tombstones{}
+	for id, until := range heldUntil {
+		tombstones.Keys = append(tombstones.Keys, change.TombstoneKey([]byte(id)))
+		tombstones.Times = append(tombstones.Times, until)
+	}
+	_, err := n.Write(ctx, sch, &change.Change{Parts: []change.Part{tombstones}}, Batch{})
+	return cmp.Or(err, n.backups.RecordReused(ctx, sch, heldUntil))
+}
+
+// eraseFromSystemBase deletes the last rows that name a person, and cleans the shards of the system base.
+func (n *Node) eraseFromSystemBase(ctx context.Context, sch *schema.Schema, e erasure) error {
+	system := n.cat.Annex(sch.Base)
+	if system == nil {
+		return fsm.ErrBaseDropped
+	}
+	if err := n.backups.RecordErasure(ctx, system, e.IDs); err != nil {
+		return err
+	}
+	for page := range slices.Chunk(e.SystemRows, erasedIDsPerCommand) {
+		rows := &change.Delete{}
+		for _, id := range page {
+			rows.IDs.AppendString(id)
+		}
+		if _, err := n.Write(ctx, system, &change.Change{Parts: []change.Part{rows}}, Batch{}); err != nil {
+			return err
+		}
+	}
+	return n.ForgetTexts(ctx, system)
+}
+
+// erasedIDsPerCommand keeps a command small.
+const erasedIDsPerCommand = 4096
 
 // eraseFromBoundaries renews the boundaries of all live segments of a base. One that cannot be renewed only loses the ids of the
 // contacts. Its segment is stalled then, which does not fail the erasure.
@@ -123,8 +199,8 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 		return nil
 	}
 	// Some refresh has failed. The lock keeps boundaries that were found before the deletion from arriving after the clean ones.
-	n.live.renewing.Lock()
-	defer n.live.renewing.Unlock()
+	n.live.renewing.Lock(sch.Base)
+	defer n.live.renewing.Unlock(sch.Base)
 	sch = n.newest(sch)
 	d, err := n.live.definitionsOf(ctx, sch)
 	if err != nil {
@@ -156,20 +232,24 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 	return nil
 }
 
-// hadBoundaries says whether the groups of a base may hold boundaries. It waits for a CREATE that is finding some.
-func (n *Node) hadBoundaries(ctx context.Context, sch *schema.Schema) (bool, error) {
-	n.schemas.ddl.Lock()
-	defer n.schemas.ddl.Unlock()
+// liveStateOfBase returns the newest Version among the groups of a base, and whether any HadBoundaries. It waits for a CREATE that is
+// finding some.
+func (n *Node) liveStateOfBase(ctx context.Context, sch *schema.Schema) (all liveState, _ error) {
+	n.schemas.ddl.Lock(sch.Base)
+	defer n.schemas.ddl.Unlock(sch.Base)
 	known, err := n.live.definitionsOf(ctx, sch)
 	if err != nil {
-		return false, err
+		return all, err
 	}
 	for _, id := range groupsOfBase(sch) {
-		if st, err := n.live.liveStateOf(ctx, id, sch.Base, known); err != nil || st.HadBoundaries {
-			return st.HadBoundaries, err
+		st, err := n.live.liveStateOf(ctx, id, sch.Base, known)
+		all.Version = max(all.Version, st.Version)
+		all.HadBoundaries = st.HadBoundaries
+		if err != nil || st.HadBoundaries {
+			return all, err
 		}
 	}
-	return false, nil
+	return all, nil
 }
 
 func (n *Node) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {

@@ -3,6 +3,8 @@ package node
 import (
 	"time"
 
+	"github.com/musterdb/muster/cluster/internal/deadline"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -37,17 +39,22 @@ func (ls *liveSegments) unsent(id groupID, base schema.BaseID) (_ feed.Unsent, k
 	return all, true
 }
 
-// tidyFeeds has all feeds of this node drop what they no longer need to keep.
+// tidyFeeds has the feeds that have changed, or whose triggers have moved, drop what they no longer need to keep.
 func (u *maintenance) tidyFeeds() {
 	// A catalog that has never caught up may lack a whole trigger, and the feeds would drop what that one needs.
 	if !u.n.live.caughtUpOnce.Load() && u.n.meta.ReadIndex(u.ctx) == nil {
 		u.n.live.caughtUpOnce.Store(true)
 	}
+	triggersUnknown := !u.n.live.caughtUpOnce.Load()
 	for _, g := range u.n.locals() {
-		for _, s := range g.sm.AllLive() {
-			if f := s.Feed(); f != nil && u.ctx.Err() == nil {
-				f.Tidy()
+		g.visitShards(&g.due.feeds, deadline.Now, func(base schema.BaseID, s *live.Shard) int64 {
+			f := s.Feed()
+			if f == nil || u.ctx.Err() != nil {
+				return deadline.Never
 			}
-		}
+			f.Tidy()
+			g.due.failingFeeds.Wake(base)
+			return dueIf(triggersUnknown || f.Failing())
+		})
 	}
 }

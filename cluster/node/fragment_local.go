@@ -69,6 +69,13 @@ func (p *localFragment) shardsOf(among []groupID) ([]*dataGroup, []*engine.Shard
 }
 
 func (p *localFragment) resolve(ctx context.Context, exchange population.Exchange) (err error) {
+	// One fragment may take seconds longer to confirm than another. An empty round makes all pin at the same time, since a whole merge
+	// between two pins could hide a contact from a send.
+	if p.op.sends() && exchange != nil {
+		if _, err := exchange(ctx, nil); err != nil {
+			return err
+		}
+	}
 	groups, shards := p.shardsOf(p.of)
 	// The engine rewords errors for the user. Those of the history are kept as they are, so that a routing error is still retried.
 	var unrecorded error
@@ -104,6 +111,8 @@ func (p *localFragment) evaluate(ctx context.Context, add func(groupID, arrow.Re
 	switch p.op {
 	case opCount:
 		out.rows, err = p.count(ctx, shards)
+	case opNumberedSend:
+		out.groupRows, err = p.countEach(ctx, groups, shards)
 	case opGroups:
 		// A fragment that has all shards may leave out groups that cannot be in the answer.
 		group := engine.GroupTable
@@ -134,6 +143,19 @@ func (p *localFragment) count(ctx context.Context, shards []*engine.Shard) (tota
 	return total, err
 }
 
+// countEach returns how many rows the plan has in each group.
+func (p *localFragment) countEach(ctx context.Context, groups []*dataGroup, shards []*engine.Shard) (rows map[groupID]uint64, err error) {
+	count := *p.query
+	count.Count = true
+	count.Items = nil
+	count.Visible = 0
+	rows = map[groupID]uint64{}
+	for i := 0; i < len(groups) && err == nil; i++ {
+		rows[groups[i].id], err = engine.Count(ctx, p.n.pool, shards[i:i+1], &count, p.schema)
+	}
+	return rows, err
+}
+
 func (p *localFragment) scanGroup(ctx context.Context, id groupID, limit int64, use func(output) error) error {
 	s := p.shards[id]
 	if s == nil {
@@ -144,7 +166,7 @@ func (p *localFragment) scanGroup(ctx context.Context, id groupID, limit int64, 
 	switch p.op {
 	case opRemovals:
 		return s.MatchEvents(ctx, p.query, p.schema, func(d *change.DeleteEvents) error { return use(output{removal: d}) })
-	case opRewrite:
+	case opRewrite, opSend, opNumberedSend:
 		if p.integerIDs {
 			return s.SelectIntegerIDs(ctx, p.query, p.schema, emit)
 		}

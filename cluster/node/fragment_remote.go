@@ -118,7 +118,7 @@ func (p *remoteFragment) evaluate(ctx context.Context, add func(groupID, arrow.R
 	last, err := p.step(ctx, func(m *readMessage) error {
 		return m.decodeOutput(func(got output) error { return add(m.Group, got.record) })
 	})
-	out := partial{rows: last.Rows, boundaries: last.Boundaries}
+	out := partial{rows: last.Rows, groupRows: last.GroupRows, boundaries: last.Boundaries}
 	if err == nil {
 		out.overall, err = population.DecodeOverall(last.Overall)
 	}

@@ -21,6 +21,7 @@ import (
 func (n *Node) serveReads() {
 	stampInspection.serve(n)
 	contactInspection.serve(n)
+	eventsInspection.serve(n)
 	contactSetsInspection.serve(n)
 	fewValuesInspection.serve(n)
 	textsInspection.serve(n)
@@ -28,11 +29,13 @@ func (n *Node) serveReads() {
 	scalarsInspection.serve(n)
 	hashesInspection.serve(n)
 	deletionsInspection.serve(n)
+	erasedKeysInspection.serve(n)
 	erasedInspection.serve(n)
 	recentIDsInspection.serve(n)
 	holdersInspection.serve(n)
 	stayingInspection.serve(n)
 	statsInspection.serve(n)
+	usageInspection.serve(n)
 	sinceInspection.serve(n)
 	segmentSinceInspection.serve(n)
 	keptInspection.serve(n)
@@ -96,6 +99,9 @@ func (p *servedFragment) serve(ctx context.Context) (err error) {
 	}
 	if err == nil && p.relative() {
 		err = p.sendRounds(ctx)
+	}
+	if err == nil && p.op == opNumberedSend {
+		err = p.sendPartial(ctx)
 	}
 	switch {
 	case err != nil:
@@ -175,7 +181,7 @@ func (p *servedFragment) sendPartial(ctx context.Context) error {
 	if err == nil && out.table != nil {
 		err = out.table.Send(func(rec arrow.Record) error { return p.sendOutput(0, output{record: rec}) })
 	}
-	last := &readMessage{Done: true, Rows: out.rows, Overall: population.EncodeOverall(out.overall), Boundaries: out.boundaries}
+	last := &readMessage{Done: true, Rows: out.rows, GroupRows: out.groupRows, Overall: population.EncodeOverall(out.overall), Boundaries: out.boundaries}
 	if err == nil && out.explanation != nil {
 		last.Explanation, err = wire.EncodeAnswer(out.explanation, p.nodes)
 	}

@@ -46,6 +46,7 @@ type readMessage struct {
 	Done                             bool // ends a step
 	Progress                         progress
 	Rows                             uint64
+	GroupRows                        map[groupID]uint64
 	Overall, Explanation, Boundaries []byte
 }
 

@@ -50,6 +50,9 @@ type dataGroup struct {
 	sm     *fsm.Machine
 	gates  gates
 	claims openClaims
+
+	due             *shardQueues
+	latestLiveClock int64 // of its shards, as the loop of ticks has seen them
 }
 
 // local returns this node's replica of a data group, nil if it has none. A move may close it at any time.
@@ -114,10 +117,12 @@ func (n *Node) openData(id groupID) error {
 	if n.network != nil {
 		cfg.Recent = fsm.NewRecentResults(recentDataResults)
 	}
+	due := new(shardQueues)
+	cfg.Changed = func(base schema.BaseID, hasLive bool) { n.shardChanged(due, base, hasLive) }
 	sm := fsm.New(cfg)
 	g, err := replica.Open(n.groupConfig(id, sm))
 	if err == nil {
-		n.data[id].Store(&dataGroup{Group: g, id: id, sm: sm})
+		n.data[id].Store(&dataGroup{Group: g, id: id, sm: sm, due: due})
 		return nil
 	}
 	sm.Close()

@@ -100,6 +100,8 @@ func (h host) EraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) 
 	return h.n.eraseHere(ctx, erasure{Schema: refOf(sch), IDs: ids, replayed: true})
 }
 
+func (h host) PurgeDropped(ctx context.Context) error { return h.n.purgeDropped(ctx) }
+
 // FinishCatalogWork drops every segment and list that is being built, however new: after a restore nobody goes on with it.
 func (h host) FinishCatalogWork(ctx context.Context) error {
 	return h.n.finishPendingWork(ctx, math.MaxInt64)
@@ -107,7 +109,6 @@ func (h host) FinishCatalogWork(ctx context.Context) error {
 
 func (h host) AfterRestore(f func())                          { h.n.restorer.Afterwards(f) }
 func (h host) NewestSchema(sch *schema.Schema) *schema.Schema { return h.n.newest(sch) }
-func (h host) PurgeCatalogLog(ctx context.Context) error      { return h.n.purgeLog(ctx, h.n.meta) }
 
 func (h host) Subscribe(ctx context.Context, sch *schema.Schema, opt SubscribeOptions) (*Subscription, error) {
 	return h.n.Subscribe(ctx, sch, opt)

@@ -66,6 +66,7 @@ func (n *Node) leadCatalog(ctx context.Context) {
 	var loops sync.WaitGroup
 	defer loops.Wait()
 	loops.Go(func() { n.delivery.Lead(ctx) })
+	loops.Go(func() { n.purgeAfterDrops(ctx) })
 	if n.network != nil {
 		loops.Go(func() { n.member.Reconcile(ctx) })
 	}
@@ -170,8 +171,8 @@ func (n *Node) repairGroup(ctx context.Context, id groupID) error {
 
 // repairBase takes back a failed change of types in a base, and brings its newest schema to some groups.
 func (n *Node) repairBase(ctx context.Context, groups []groupID, base schema.BaseID) error {
-	n.schemas.ddl.Lock()
-	defer n.schemas.ddl.Unlock()
+	n.schemas.ddl.Lock(base)
+	defer n.schemas.ddl.Unlock(base)
 	sch, err := n.schemas.settledSchema(ctx, base)
 	if err == nil {
 		_, err = n.schemas.propagateSchema(ctx, groups, sch, false)

@@ -2,12 +2,12 @@ package node
 
 import (
 	"context"
+	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/musterdb/muster/cluster/admission/yield"
-	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/deadline"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
@@ -24,6 +24,8 @@ const (
 	tickEvery = 200 * time.Millisecond
 	// tickGrace leaves it to the next write to move the clock, ms: a shard that is written to all the time needs no ticks.
 	tickGrace = 50
+	// prepareAhead is how long before a tick its conditions are compiled, ms.
+	prepareAhead = 1000
 	// refreshEvery is how often it looks for boundaries that are due and for tables that have changed.
 	refreshEvery = 500 * time.Millisecond
 )
@@ -89,17 +91,17 @@ func (u *maintenance) every(interval time.Duration, f func()) {
 // startLiveLoops starts what live segments need beside writes. Each has a goroutine, so that a slow one holds no tick back.
 func (u *maintenance) startLiveLoops() {
 	var ticks map[*live.Shard]*replica.Future
-	var renewed map[liveSegment]renewal
+	renewed := map[schema.BaseID]renewals{}
 	var idle map[openOperation]time.Duration
 	var failing map[uint64]time.Time
 	u.every(tickEvery, func() { ticks = u.tick(ticks) })
-	u.every(refreshEvery, func() { renewed = u.refresh(renewed) })
-	u.every(refreshEvery, u.followTables)
-	u.every(refreshEvery, func() { idle = u.endIdleOperations(idle) })
+	u.every(refreshEvery, func() { u.refresh(renewed) })
+	u.every(refreshEvery, u.followDefinitions)
+	u.every(tickEvery, func() { idle = u.followPending(idle) })
 	u.every(tickEvery, func() { u.n.live.stalls.Publish(u.ctx) })
 	u.every(refreshEvery, func() { u.n.live.stalls.NoteOverdue(u.ctx) })
 	u.every(refreshEvery, func() { failing = u.findLocalAlarms(failing) })
-	u.every(tickEvery, func() { u.n.WarmLive(u.ctx) })
+	u.every(tickEvery, u.warmChanged)
 }
 
 // tick proposes a tick to each shard that needs one, and returns the ticks in flight. A shard whose tick in before has not ended gets
@@ -107,7 +109,16 @@ func (u *maintenance) startLiveLoops() {
 func (u *maintenance) tick(before map[*live.Shard]*replica.Future) map[*live.Shard]*replica.Future {
 	pending := map[*live.Shard]*replica.Future{}
 	for _, g := range u.n.locals() {
-		for base, s := range g.sm.AllLive() {
+		now := replica.Now(u.n.cfg.Clock(), g.LastStamp())
+		// When the clock has gone back, any shard's may be ahead of it.
+		if g.latestLiveClock > now {
+			g.latestLiveClock = 0
+			for base := range g.sm.AllLive() {
+				g.due.ticks.Wake(base)
+			}
+		}
+		g.visitShards(&g.due.ticks, now, func(base schema.BaseID, s *live.Shard) int64 {
+			g.latestLiveClock = max(g.latestLiveClock, s.Clock())
 			// Followers prepare too, so that the command that moves the clock need not compile under the write latch.
 			s.Definitions().Prepare(replica.Now(u.n.cfg.Clock(), g.LastStamp()))
 			if f := before[s]; f != nil && !isDone(f) {
@@ -115,7 +126,8 @@ func (u *maintenance) tick(before map[*live.Shard]*replica.Future) map[*live.Sha
 			} else if g.Leads() && u.n.live.needsTick(g, s, tickGrace) {
 				pending[s], _ = g.ProposeAsync(u.ctx, fsm.LiveProposal(base, live.Tick()))
 			}
-		}
+			return s.Due() - prepareAhead
+		})
 	}
 	return pending
 }
@@ -129,52 +141,46 @@ func isDone(f *replica.Future) bool {
 	}
 }
 
-// liveBases remembers which bases have live segments, so that the others cost nothing until the catalog changes.
-type liveBases struct {
-	mu       sync.Mutex
-	revision uint64
-	bases    []*schema.Schema
-}
-
-// of returns the bases of a catalog that have live segments. The slice is read only.
-func (l *liveBases) of(cat *catalog.Catalog) []*schema.Schema {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if revision := cat.Revision(); revision != l.revision { // read before the bases, so that no change is missed
-		l.revision = revision
-		l.bases = slices.DeleteFunc(cat.Bases(), func(sch *schema.Schema) bool { return !live.Any(sch) })
-	}
-	return l.bases
-}
-
-// maintainsLive says whether this node should bring a base's live segments up to date now. It does not while a group has no leader,
-// since waiting for one would hold the lock that all schema changes need.
-func (ls *liveSegments) maintainsLive(sch *schema.Schema) bool {
-	return ls.node.meta.Leads() && live.Any(sch) && !slices.ContainsFunc(groupsOfBase(sch), func(id groupID) bool { return ls.node.leaderOf(id) == "" })
-}
-
-// followTables propagates changed look-ups and lists to the groups, and whatever else those have missed. A failure is recorded as a
+// followDefinitions propagates changed look-ups and lists to the groups, and whatever else those have missed. A failure is recorded as a
 // stall, and tried again by the next call.
-func (u *maintenance) followTables() {
-	for _, sch := range u.live.of(u.n.cat) {
-		if u.n.live.maintainsLive(sch) {
-			u.n.live.checkLive(u.ctx, sch)
-		}
-	}
+func (u *maintenance) followDefinitions() {
+	u.n.visitLiveBases(&u.n.due.definitions, func(sch *schema.Schema) int64 { return u.n.live.checkLive(u.ctx, sch) })
 }
 
 // WarmLive returns when the caches of events are full. It takes the shards in turn, and gives way to writes.
 func (n *Node) WarmLive(ctx context.Context) {
+	var shards []*live.Shard
+	for _, g := range n.locals() {
+		shards = slices.AppendSeq(shards, maps.Values(g.sm.AllLive()))
+	}
 	var pacer yield.Pacer
-	for more := true; more && ctx.Err() == nil; {
+	for len(shards) > 0 && ctx.Err() == nil {
+		shards = slices.DeleteFunc(shards, func(s *live.Shard) bool { return !n.warmSlice(s, &pacer) })
+	}
+}
+
+// warmChanged is WarmLive for the shards that have changed.
+func (u *maintenance) warmChanged() {
+	var pacer yield.Pacer
+	for more := true; more && u.ctx.Err() == nil; {
 		more = false
-		for _, g := range n.locals() {
-			for _, s := range g.sm.AllLive() {
-				if s.Warm(pacer.Yield) {
-					more = true
-					n.alloc.Prefault(pacer.Yield)
+		for _, g := range u.n.locals() {
+			g.visitShards(&g.due.caches, deadline.Now, func(_ schema.BaseID, s *live.Shard) int64 {
+				if !u.n.warmSlice(s, &pacer) {
+					return deadline.Never
 				}
-			}
+				more = true
+				return deadline.Now
+			})
 		}
 	}
+}
+
+// warmSlice fills a slice of a shard's cache, and says whether there was one to fill.
+func (n *Node) warmSlice(s *live.Shard, pacer *yield.Pacer) bool {
+	warmed := s.Warm(pacer.Yield)
+	if warmed {
+		n.alloc.Prefault(pacer.Yield)
+	}
+	return warmed
 }

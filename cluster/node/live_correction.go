@@ -18,8 +18,8 @@ func (ls *liveSegments) correct(ctx context.Context, sch *schema.Schema) error {
 	}
 	// The correction is silent, so what has moved ranks since their last refresh is recorded first. A failure is noted as a stall.
 	_ = ls.renewBoundaries(ctx, sch, func(*schema.Segment) bool { return true })
-	ls.renewing.Lock()
-	defer ls.renewing.Unlock()
+	ls.renewing.Lock(sch.Base)
+	defer ls.renewing.Unlock(sch.Base)
 	// For the same reason, every group must have all earlier changes.
 	if err := ls.syncLive(ctx, sch, nil); err != nil {
 		return err
@@ -40,7 +40,11 @@ func (ls *liveSegments) correct(ctx context.Context, sch *schema.Schema) error {
 // boundaries makes up for what fails here.
 func (ls *liveSegments) correctAll(ctx context.Context) {
 	for _, sch := range ls.node.cat.Bases() {
-		if err := ls.correct(ctx, sch); err != nil {
+		err := ls.correct(ctx, sch)
+		if err == nil && sch.HasEventFeeds() { // their events get serials only under the newest derivation
+			err = ls.syncLive(ctx, sch, nil)
+		}
+		if err != nil {
 			ls.node.cfg.Logger.Warn("live segments still have the rules from before the upgrade; it is tried again", "base", sch.Name, "err", err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/cluster/live/history"
+	"github.com/musterdb/muster/cluster/live/watch"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/stall"
 	"github.com/musterdb/muster/cluster/replica"
@@ -47,9 +48,11 @@ type liveSegments struct {
 	node            *Node
 	cache           live.Cache
 	bases           sync.Map // of *liveBase, by schema.BaseID
+	purgedVersions  sync.Map // by schema.BaseID: the liveState.Version at which an erasure on this node last purged all groups
+	sleepers        watch.Sleepers
 	timelines       history.Cache
 	conditions      contactsets.Cache
-	renewing        sync.Mutex // held while boundaries are renewed: older ones must not overtake those of an erasure
+	renewing        baseLocks // held while boundaries are renewed: older ones must not overtake those of an erasure
 	stalls          *stall.Tracker
 	lastLocalAlarms atomic.Pointer[[]string] // see findLocalAlarms
 	caughtUpOnce    atomic.Bool              // the catalog has been up to date since the start
@@ -74,6 +77,7 @@ func (ls *liveSegments) serve() {
 		waiting := ls.unconfirmed(ctx, sch)
 		return ls.renewBoundaries(ctx, sch, func(seg *schema.Segment) bool { return waiting(seg.ID) })
 	}))
+	wakeCall.Handle(n.router, n.wakeHere)
 	handleGroup(n, unconfirmedCall, unconfirmedHere)
 	handleGroup(n, endOperationCall, endOperationHere)
 	handleGroup(n, keepOperationCall, keepOperationHere)
@@ -221,6 +225,9 @@ func (ls *liveSegments) prepareLive(ctx context.Context, next *schema.Schema) (d
 // boundaries if there are any. The caller holds schemaChanger.ddl.
 func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch *schema.Schema, req writeRequest, renewed *live.Renewal) (change.Result, error) {
 	ctx = context.WithoutCancel(ctx) // the next update is a difference from this one, so its outcome must be known
+	// The background loop makes up for a failure, and learns until when the new definitions hold.
+	defer ls.node.due.definitions.Wake(sch.Base)
+	defer ls.node.due.refreshes.Wake(sch.Base)
 	b, err := ls.lockLive(ctx, sch)
 	if err != nil {
 		return change.Result{}, err
@@ -357,8 +364,8 @@ func (ls *liveSegments) syncLive(ctx context.Context, sch *schema.Schema, renewe
 	if !live.Any(sch) || renewed == nil && ls.isPropagated(ctx, sch) {
 		return nil
 	}
-	n.schemas.ddl.Lock()
-	defer n.schemas.ddl.Unlock()
+	n.schemas.ddl.Lock(sch.Base)
+	defer n.schemas.ddl.Unlock(sch.Base)
 	sch, err := n.schemas.settledSchema(ctx, sch.Base)
 	if err == nil && live.Any(sch) {
 		_, err = ls.propagateLive(ctx, groupsOfBase(sch), sch, writeRequest{Base: sch.Base}, renewed)

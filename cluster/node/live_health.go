@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/deadline"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node/internal/stall"
 	"github.com/musterdb/muster/query/calendar"
@@ -70,21 +72,23 @@ func (u *maintenance) findLocalAlarms(before map[uint64]time.Time) map[uint64]ti
 	n := u.n
 	failing := map[uint64]time.Time{}
 	var alarms []string
-	for _, sch := range u.live.of(n.cat) {
-		for _, t := range n.cat.Triggers(sch.Base) {
-			st := n.delivery.LocalStatus(t)
-			if !st.Failing || t.Paused {
-				continue
-			}
-			failing[t.ID] = cmp.Or(before[t.ID], time.Now())
-			if time.Since(failing[t.ID]) >= failingAlarmAfter {
-				alarms = append(alarms, fmt.Sprintf("%s cannot deliver: %s", triggerOfBase(t, sch), st.Error))
-			}
-		}
-		if slices.ContainsFunc(n.locals(), func(g *dataGroup) bool { f := g.sm.Feed(sch.Base); return f != nil && f.Failing() }) {
-			alarms = append(alarms, fmt.Sprintf("the transitions of the base %s cannot be written to the disk of %s; its log says why", phrase.Name(sch.Name), n.member.NameOf(n.id)))
+	for _, t := range n.delivery.Failing() {
+		failing[t.ID] = cmp.Or(before[t.ID], time.Now())
+		if sch := n.cat.BaseByID(t.Base); sch != nil && time.Since(failing[t.ID]) >= failingAlarmAfter {
+			alarms = append(alarms, fmt.Sprintf("%s cannot deliver: %s", triggerOfBase(t, sch), n.delivery.LocalStatus(t).Error))
 		}
 	}
+	for _, g := range n.locals() {
+		g.visitShards(&g.due.failingFeeds, deadline.Now, func(base schema.BaseID, s *live.Shard) int64 {
+			fails := s.Feed() != nil && s.Feed().Failing()
+			if sch := n.cat.BaseByID(base); fails && sch != nil {
+				alarms = append(alarms, fmt.Sprintf("the transitions of the base %s cannot be written to the disk of %s; its log says why", phrase.Name(sch.Name), n.member.NameOf(n.id)))
+			}
+			return dueIf(fails)
+		})
+	}
+	slices.Sort(alarms)
+	alarms = slices.Compact(alarms)
 	n.live.lastLocalAlarms.Store(new(truncateAlarms(alarms)))
 	return failing
 }
@@ -106,7 +110,7 @@ func (ls *liveSegments) alarms() (alarms []string) {
 	if !n.isOpen() {
 		return nil
 	}
-	for _, sch := range n.maintenance.live.of(n.cat) {
+	for _, sch := range ls.basesWithAlarms() {
 		stalls := n.Stalls(sch)
 		for i := 0; i < len(sch.Segments) && len(stalls) > 0; i++ {
 			if s, stalled := stalls[sch.Segments[i].ID]; stalled {
@@ -122,6 +126,25 @@ func (ls *liveSegments) alarms() (alarms []string) {
 	}
 	alarms = append(truncateAlarms(alarms), ls.localAlarms()...)
 	return append(alarms, n.member.RemoteLiveAlarms()...)
+}
+
+// basesWithAlarms returns the bases that have a stall, or a trigger that has paused itself, by name.
+func (ls *liveSegments) basesWithAlarms() (bases []*schema.Schema) {
+	cat := ls.node.cat
+	ids := ls.stalls.StalledBases()
+	for _, t := range cat.AllTriggers() {
+		if t.Paused && t.Reason != "" {
+			ids = append(ids, t.Base)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		if sch := cat.BaseByID(id); sch != nil {
+			bases = append(bases, sch)
+		}
+	}
+	slices.SortFunc(bases, func(a, b *schema.Schema) int { return cmp.Compare(a.Name, b.Name) })
+	return bases
 }
 
 const maxLiveAlarms = 20
@@ -158,20 +181,20 @@ func (n *Node) KeptFor(sch *schema.Schema) (oldest, complete time.Duration) {
 	return oldest, -1
 }
 
-// checkLive propagates a base's definitions, and records the stalls of all kinds but failed refreshes.
-func (ls *liveSegments) checkLive(ctx context.Context, sch *schema.Schema) {
+// checkLive propagates a base's definitions, and records the stalls of all kinds but failed refreshes. It returns when it is due again.
+func (ls *liveSegments) checkLive(ctx context.Context, sch *schema.Schema) (next int64) {
 	err := ls.syncLive(ctx, sch, nil)
 	if err != nil {
 		err = fmt.Errorf("the live segments have not reached all groups as they are now: %s", stall.Text(err))
 	}
 	ls.stalls.Note(ctx, sch, catalog.StalledDefinitions, nil, err)
 	if err != nil {
-		return
+		return deadline.Now
 	}
 	sch = ls.node.newest(sch)
 	d, err := ls.definitionsOf(ctx, sch)
 	if err != nil {
-		return
+		return deadline.Now
 	}
 	// A condition that could be bound yesterday may fail under today's clock.
 	now := ls.node.Clock(sch)
@@ -189,4 +212,5 @@ func (ls *liveSegments) checkLive(ctx context.Context, sch *schema.Schema) {
 			ls.stalls.Note(ctx, sch, s.Kind, seg, d.Check(seg, now))
 		}
 	}
+	return min(d.NextBinding(now), dueIf(len(ls.stalls.Recorded(sch)) > 0))
 }

@@ -3,12 +3,12 @@ package node
 import (
 	"context"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/deadline"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
@@ -47,6 +47,8 @@ func (ls *liveSegments) derivation() int {
 		return incremental.DerivationOfCauses
 	case version < catalog.VersionOfRounding:
 		return live.DerivationOfRounding - 1
+	case version < catalog.VersionOfIdentity:
+		return live.DerivationOfRounding
 	}
 	return live.NewestDerivation
 }
@@ -150,16 +152,24 @@ type openOperation struct {
 	stamp int64
 }
 
-// endIdleOperations ends the operations that have had no command for operationIdle. before has since when each has been idle, and the
-// result is the same for the next call. Idle time counts only while this node leads, not by stamps, so that a load has time to resume
-// after a restart.
-func (u *maintenance) endIdleOperations(before map[openOperation]time.Duration) map[openOperation]time.Duration {
+// followPending sees to the transitions that shards hold back. It asks for a refresh where they wait for one, and ends the operations that
+// have had no command for operationIdle. before has since when each has been idle, and the result is the same for the next call. Idle
+// time counts only while this node leads, not by stamps, so that a load has time to resume after a restart.
+func (u *maintenance) followPending(before map[openOperation]time.Duration) map[openOperation]time.Duration {
 	idle := map[openOperation]time.Duration{}
 	now := u.n.cfg.Elapsed()
-	for _, g := range slices.DeleteFunc(slices.Clone(u.n.locals()), func(g *dataGroup) bool { return !g.Leads() }) {
-		for base, s := range g.sm.AllLive() {
-			for id, stamp := range s.Pending().Operations {
-				// The stamp is part of the key, so each new command starts the idle time anew.
+	var unconfirmed []schema.BaseID
+	for _, g := range u.n.locals() {
+		if !g.Leads() {
+			continue
+		}
+		g.visitShards(&g.due.pending, deadline.Now, func(base schema.BaseID, s *live.Shard) int64 {
+			pending := s.Pending()
+			if len(pending.Unconfirmed) > 0 {
+				unconfirmed = append(unconfirmed, base)
+			}
+			for id, stamp := range pending.Operations {
+				// The stamp is part of the key, so each new command starts the idle time again.
 				open := openOperation{s, id, stamp}
 				switch since, known := before[open]; {
 				case !known:
@@ -170,7 +180,9 @@ func (u *maintenance) endIdleOperations(before map[openOperation]time.Duration) 
 					_, _ = g.ProposeAsync(u.ctx, fsm.LiveProposal(base, live.End(id))) // if it fails, the operation is found again
 				}
 			}
-		}
+			return dueIf(len(pending.Operations)+len(pending.Unconfirmed) > 0)
+		})
 	}
+	_ = u.wakeLeader(wakeRequest{Refreshes: unconfirmed}) // the next pass asks again
 	return idle
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/deadline"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/engine/incremental"
@@ -22,8 +23,8 @@ import (
 // renewBoundaries refreshes the segments for which due is true. A segment whose refresh fails keeps its old boundaries. Each segment
 // is an update of its own, because a group's writes wait while all segments of one update are evaluated.
 func (ls *liveSegments) renewBoundaries(ctx context.Context, sch *schema.Schema, due func(*schema.Segment) bool) error {
-	ls.renewing.Lock()
-	defer ls.renewing.Unlock()
+	ls.renewing.Lock(sch.Base)
+	defer ls.renewing.Unlock(sch.Base)
 	// Boundaries belong to definitions, so the groups must have the current ones.
 	if err := ls.syncLive(ctx, sch, nil); err != nil {
 		return err
@@ -104,44 +105,62 @@ type renewal struct {
 // restPerRefresh keeps early renewals to a twentieth of the time.
 const restPerRefresh = 19
 
-type liveSegment struct {
-	base schema.BaseID
-	id   schema.SegmentID
+// renewals are those of the segments of one base.
+type renewals struct {
+	term uint64 // of the catalog's group: in between, another node has refreshed them
+	of   map[schema.SegmentID]renewal
 }
 
-// refresh renews the boundaries that are due, given when each was renewed last, and returns when each is now. They are due at
-// multiples of REFRESH, and earlier if transitions wait for them.
-func (u *maintenance) refresh(before map[liveSegment]renewal) map[liveSegment]renewal {
-	renewed := map[liveSegment]renewal{}
-	for _, sch := range u.live.of(u.n.cat) {
-		if !u.n.live.maintainsLive(sch) {
-			continue
+// refresh renews the boundaries that are due, and notes in renewed when it did.
+func (u *maintenance) refresh(renewed map[schema.BaseID]renewals) {
+	u.n.visitLiveBases(&u.n.due.refreshes, func(sch *schema.Schema) int64 {
+		term := u.n.meta.Term()
+		if renewed[sch.Base].term != term {
+			delete(renewed, sch.Base)
 		}
-		_ = u.n.live.correct(u.ctx, sch) // the next round tries again
-		now := u.n.Clock(sch)
-		began := u.n.cfg.Elapsed()
-		waiting := u.n.live.unconfirmed(u.ctx, sch)
-		var tried []liveSegment
-		var relative []*schema.Segment
-		err := u.n.live.renewBoundaries(u.ctx, sch, func(seg *schema.Segment) bool {
-			relative = append(relative, seg)
-			key := liveSegment{sch.Base, seg.ID}
-			last := cmp.Or(before[key], renewal{at: seg.Created})
-			intervalPassed := now/seg.Refresh != last.at/seg.Refresh
-			mayRenewEarly := !last.failed && began >= last.rested
-			due := intervalPassed || u.n.live.stalls.RetriesRefresh(sch, seg.ID, now) || mayRenewEarly && waiting(seg.ID)
-			renewed[key] = last
-			if due {
-				tried = append(tried, key)
-			}
-			return due
-		})
-		// The longer this refresh took, the longer the rest before an early one.
-		ended := u.n.cfg.Elapsed()
-		for _, key := range tried {
-			renewed[key] = renewal{now, err != nil, ended + restPerRefresh*(ended-began)}
+		after, next := u.refreshBase(sch, renewed[sch.Base].of)
+		delete(renewed, sch.Base)
+		if len(after) > 0 {
+			renewed[sch.Base] = renewals{term, after}
 		}
-		u.n.live.stalls.NoteRefreshed(sch.Base, now, relative)
+		return next
+	})
+}
+
+// refreshBase renews the boundaries of a base that are due: at multiples of REFRESH, and earlier if transitions wait for them. It returns
+// when each was last renewed, and when the base is due next.
+func (u *maintenance) refreshBase(sch *schema.Schema, before map[schema.SegmentID]renewal) (after map[schema.SegmentID]renewal, next int64) {
+	ls := &u.n.live
+	uncorrected := ls.correct(u.ctx, sch)
+	now := u.n.Clock(sch)
+	began := u.n.cfg.Elapsed()
+	waiting := ls.unconfirmed(u.ctx, sch)
+	after = map[schema.SegmentID]renewal{}
+	next = deadline.Never
+	var tried []schema.SegmentID
+	var relative []*schema.Segment
+	err := ls.renewBoundaries(u.ctx, sch, func(seg *schema.Segment) bool {
+		relative = append(relative, seg)
+		next = min(next, (now/seg.Refresh+1)*seg.Refresh)
+		last := cmp.Or(before[seg.ID], renewal{at: seg.Created})
+		intervalPassed := now/seg.Refresh != last.at/seg.Refresh
+		mayRenewEarly := !last.failed && began >= last.rested
+		due := intervalPassed || ls.stalls.RetriesRefresh(sch, seg.ID, now) || mayRenewEarly && waiting(seg.ID)
+		after[seg.ID] = last
+		if due {
+			tried = append(tried, seg.ID)
+		}
+		return due
+	})
+	// The longer this refresh took, the longer the rest before an early one.
+	ended := u.n.cfg.Elapsed()
+	for _, id := range tried {
+		after[id] = renewal{now, err != nil, ended + restPerRefresh*(ended-began)}
 	}
-	return renewed
+	ls.stalls.NoteRefreshed(sch.Base, now, next, relative)
+	mustPoll := len(relative) > 0 && u.n.cat.ClusterVersion() < catalog.VersionOfWakeUps
+	if err != nil || uncorrected != nil || mustPoll || len(ls.stalls.Recorded(sch)) > 0 {
+		next = deadline.Now
+	}
+	return after, next
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/musterdb/muster/cluster/internal/deadline"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -30,7 +31,6 @@ type maintenance struct {
 
 	afterLoad *time.Timer // fires when they are to be written
 
-	live liveBases
 }
 
 // shardRef is one shard.
@@ -157,16 +157,18 @@ func (u *maintenance) housekeep() {
 
 // scheduleRetention schedules the shards of all bases that have KEEP.
 func (u *maintenance) scheduleRetention() {
-	for _, s := range u.n.cat.Bases() {
-		if !hasRetention(s) {
-			continue
+	u.n.due.retention.Visit(deadline.Now, func(base schema.BaseID) int64 {
+		s := u.n.cat.BaseByID(base)
+		if s == nil || !hasRetention(s) {
+			return deadline.Never
 		}
 		for _, g := range u.n.locals() {
 			if g.sm.Shard(s.Base) != nil {
 				u.scheduleNow(g, s.Base)
 			}
 		}
-	}
+		return deadline.Now
+	})
 }
 
 func hasRetention(s *schema.Schema) bool {

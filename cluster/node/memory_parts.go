@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // The hint of an out-of-memory refusal, which says what the node's memory holds.
@@ -22,6 +23,7 @@ const memoryPartsFor = time.Second
 type memoryParts struct {
 	mu       sync.Mutex
 	text     string
+	largest  schema.BaseID // the base with the most data; 0 if none has any
 	measured time.Time
 }
 
@@ -29,26 +31,37 @@ type memoryParts struct {
 // any holder of a public key may get it.
 func (n *Node) memoryFullError(server string) error {
 	err := admission.FullError(server)
-	p := &n.memoryParts
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if time.Since(p.measured) >= memoryPartsFor {
-		p.text = n.describeMemory()
-		p.measured = time.Now()
-	}
-	if known, ok := errors.AsType[*diag.Error](err); ok && p.text != "" {
-		return known.WithHint("%s; SHOW STORAGE has the parts of a base; %s", p.text, known.Hint)
+	text, _ := n.measureMemory()
+	if known, ok := errors.AsType[*diag.Error](err); ok && text != "" {
+		return known.WithHint("%s; SHOW STORAGE has the parts of a base; %s", text, known.Hint)
 	}
 	return err
 }
 
+func (n *Node) measureMemory() (text string, largest schema.BaseID) {
+	p := &n.memoryParts
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if time.Since(p.measured) >= memoryPartsFor {
+		p.text, p.largest = n.describeMemory()
+		p.measured = time.Now()
+	}
+	return p.text, p.largest
+}
+
 // describeMemory lists the kinds of state that take a MiB or more in this node's replicas, the largest first.
-func (n *Node) describeMemory() string {
+func (n *Node) describeMemory() (text string, largest schema.BaseID) {
+	byBase := map[schema.BaseID]int64{}
 	var data, cached, waiting, mails int64
 	for _, g := range n.locals() {
 		for _, base := range g.sm.Bases() {
 			if s := g.sm.Shard(base); s != nil {
-				data += s.Totals().Bytes
+				bytes := s.Totals().Bytes
+				data += bytes
+				byBase[base] += bytes
+				if byBase[base] > byBase[largest] {
+					largest = base
+				}
 			}
 		}
 		for _, s := range g.sm.AllLive() {
@@ -72,9 +85,9 @@ func (n *Node) describeMemory() string {
 		}
 	}
 	if len(named) == 0 {
-		return ""
+		return "", largest
 	}
-	return "it holds " + strings.Join(named, ", ")
+	return "it holds " + strings.Join(named, ", "), largest
 }
 
 func sumOfValues[K comparable](all map[K]int64) (sum int64) {

@@ -117,12 +117,13 @@ type Node struct {
 	peers   *replica.Peers
 
 	// Memory and cores, which all shards share.
-	alloc       *slab.Allocator
-	results     *cache.Store
-	pool        *engine.Pool
-	bulkCores   fsm.BulkCores
-	limiters    limiters
-	memoryParts memoryParts
+	alloc        *slab.Allocator
+	results      *cache.Store
+	pool         *engine.Pool
+	bulkCores    fsm.BulkCores
+	limiters     limiters
+	memoryParts  memoryParts
+	writeReserve writeReserve
 
 	// Writes.
 	sessions     [placement.Groups]producerSessions
@@ -147,6 +148,7 @@ type Node struct {
 	schemas     schemaChanger
 	live        liveSegments
 	maintenance *maintenance
+	due         baseQueues
 	delivery    *delivery.Manager
 	backups     *backups.Keeper
 	restorer    *backups.Restorer
@@ -185,6 +187,7 @@ func Open(cfg Config) (*Node, error) {
 		n.backups.Start()
 	}
 	n.member.WatchCertificates()
+	n.maintenance.startWakeUps()
 	n.maintenance.every(sweepConditionsEvery, n.live.conditions.Sweep)
 	n.maintenance.loops.Go(n.maintenance.tidyFeeds) // the replay has kept more, for it did not know the triggers
 	n.maintenance.every(tidyFeedsEvery, n.maintenance.tidyFeeds)
@@ -214,6 +217,7 @@ func newNode(cfg Config) *Node {
 	}
 	n.running, n.stop = context.WithCancel(context.Background())
 	n.catalog.Catalog = n.cat
+	n.cat.Observe(n.baseChanged)
 	n.results = cache.NewStore(n.alloc, cfg.Leaves)
 	n.schemas.node = n
 	n.live.node = n

@@ -157,7 +157,7 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 			return a, err
 		}
 	}
-	if err := n.member.CheckCapacity(g.id, g.Group, req.Commands); err != nil {
+	if err := n.admitWrite(g, &req); err != nil {
 		return a, err
 	}
 	// The gate is held until the commands are applied, so that rows and a change of types never overlap in the log.
@@ -186,7 +186,7 @@ func (n *Node) tryWriteHere(id groupID, req *writeRequest, then func(writeAnswer
 	if g == nil || !n.leads(g.Group) || len(req.Commands) > 1 && !req.OneEntry {
 		return false
 	}
-	if n.member.CheckCapacity(g.id, g.Group, req.Commands) != nil {
+	if n.member.CheckCapacity(g.id, g.Group, req.Commands) != nil || n.checkQuota(req) != nil {
 		return false
 	}
 	gate := n.tryEnterRows(g, req.Rows)

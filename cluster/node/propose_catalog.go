@@ -98,7 +98,7 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 	if cmd.Op == catalog.OpAddToBackups || cmd.Op == catalog.OpChangeStore || cmd.Op == catalog.OpSetStalls { // a full disk must stop neither a backup, nor an erasure, nor the news of what it stalls
 		return true
 	}
-	if cmd.Op == catalog.OpDropVersions { // it is a step of an erasure
+	if cmd.Op == catalog.OpDropVersions || cmd.Op == catalog.OpAddIdentities || cmd.Op == catalog.OpNoteErasure { // each is a step of an erasure
 		return true
 	}
 	if cmd.Schema != nil && cmd.Op != catalog.OpExtend {

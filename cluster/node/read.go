@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -33,6 +34,13 @@ func explainClosed(err error) error {
 
 // targetGroups returns the groups that a plan must read, in order: those of the contacts that it names, or else all of the base.
 func targetGroups(q *plan.Query, sch *schema.Schema) []groupID {
+	if q.Input != nil {
+		var read []groupID
+		for _, table := range q.Input.Tables() {
+			read = append(read, targetGroups(table, sch)...)
+		}
+		return slices.DeleteFunc(slices.Clone(groupsOfBase(sch)), func(id groupID) bool { return !slices.Contains(read, id) })
+	}
 	ids, ok := q.Asks()
 	if !ok {
 		return groupsOfBase(sch)

@@ -37,21 +37,27 @@ import (
 type readOp uint8
 
 const (
-	opCount      readOp = iota + 1
-	opGroups            // of a grouped plan
-	opRanked            // each group's rows in the plan's order
-	opExplain           // EXPLAIN
-	opAnalyze           // EXPLAIN ANALYZE
-	opBoundaries        // of a live segment
-	opRows              // each group's rows as they are stored
-	opRewrite           // the same for a statement that changes them
-	opRemovals          // changes that remove each group's matching events
-	opAffinity          // all groups count together, and the first fragment answers
+	opCount        readOp = iota + 1
+	opGroups              // of a grouped plan
+	opRanked              // each group's rows in the plan's order
+	opExplain             // EXPLAIN
+	opAnalyze             // EXPLAIN ANALYZE
+	opBoundaries          // of a live segment
+	opRows                // each group's rows as they are stored
+	opRewrite             // the same for a statement that changes them
+	opRemovals            // changes that remove each group's matching events
+	opAffinity            // all groups count together, and the first fragment answers
+	opSend                // opRewrite on shards that are pinned together
+	opNumberedSend        // opSend, which first counts the rows of each group
 	opEnd
 )
 
 // sequential says whether the groups are scanned one after the other.
-func (op readOp) sequential() bool { return op == opRows || op == opRewrite || op == opRemovals }
+func (op readOp) sequential() bool {
+	return op == opRows || op == opRewrite || op == opRemovals || op.sends()
+}
+
+func (op readOp) sends() bool { return op == opSend || op == opNumberedSend }
 
 // task is a plan with what is to be done with it.
 type task struct {
@@ -72,7 +78,7 @@ type task struct {
 // only the leaders can bring up to date.
 func newTask(ctx context.Context, op readOp, q *plan.Query, sch *schema.Schema) *task {
 	t := &task{op: op, query: q, schema: sch, targets: targetGroups(q, sch)}
-	answerIsWritten := op == opRewrite || op == opRemovals || op == opBoundaries
+	answerIsWritten := op == opRewrite || op == opRemovals || op == opBoundaries || op.sends()
 	if !answerIsWritten && !slices.ContainsFunc(q.Relatives, isHistory) {
 		t.demand = consistency.Of(ctx).Demand()
 	}
@@ -81,11 +87,11 @@ func newTask(ctx context.Context, op readOp, q *plan.Query, sch *schema.Schema) 
 
 // relative says whether all groups of the base must work together before any can answer.
 func (t *task) relative() bool {
-	return len(t.query.Relatives) > 0 || t.op == opBoundaries || t.op == opAffinity
+	return len(t.query.Relatives) > 0 || t.op == opBoundaries || t.op == opAffinity || t.op.sends()
 }
 
 // openFragment is a fragment that is open. Its methods are called in the order in which they stand; of evaluate and scanGroup the task's readOp
-// selects one.
+// selects one, and opNumberedSend both.
 type openFragment interface {
 	// confirm returns once the replicas are as fresh as the task demands.
 	confirm(ctx context.Context) (progress, error)
@@ -101,9 +107,10 @@ type openFragment interface {
 
 // partial is what a fragment answers beside records.
 type partial struct {
-	rows        uint64           // that were counted
-	table       *aggregate.Table // of a local fragment; those of others come as records
-	overall     []*scalar.Value  // nil if the fragment has no shard
+	rows        uint64             // that were counted
+	groupRows   map[groupID]uint64 // of opNumberedSend
+	table       *aggregate.Table   // of a local fragment; those of others come as records
+	overall     []*scalar.Value    // nil if the fragment has no shard
 	explanation *engine.Explanation
 	boundaries  []byte
 }

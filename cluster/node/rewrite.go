@@ -61,13 +61,27 @@ func upsertMaker(part func(arrow.Record) (*change.Upsert, error)) partMaker {
 }
 
 func (n *Node) rewrite(ctx context.Context, t *task, part partMaker) (Written, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	r, err := n.begin(ctx, t)
 	if err != nil {
 		return Written{}, err
 	}
 	defer r.close()
+	return r.writeBatches(ctx, func(ctx context.Context, id groupID, rec arrow.Record) (Written, error) {
+		p, err := part(rec)
+		if err != nil || p == nil {
+			return Written{}, err
+		}
+		return n.writeGroup(ctx, id, t.schema, &change.Change{Parts: []change.Part{p}}, Batch{})
+	})
+}
+
+// batchWriter writes what follows from a batch of a group's rows. The batches of one group come one after the other.
+type batchWriter func(context.Context, groupID, arrow.Record) (Written, error)
+
+// writeBatches hands the rows of all groups to write.
+func (r *openRead) writeBatches(ctx context.Context, write batchWriter) (Written, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	results := make([]Written, schema.Groups)
 	errs := make([]error, schema.Groups)
 	var wg sync.WaitGroup
@@ -81,14 +95,14 @@ func (n *Node) rewrite(ctx context.Context, t *task, part partMaker) (Written, e
 		}
 		close(queue)
 		atOnce := rewriteAtOnce
-		if s.node != n.id { // its groups come over one stream
+		if s.node != r.n.id { // its groups come over one stream
 			atOnce = 1
 		}
 		for range atOnce {
 			wg.Go(func() {
 				for id := range queue {
 					errs[id] = engine.Guarded(func() (err error) {
-						results[id], err = n.rewriteGroup(ctx, r, id, part)
+						results[id], err = r.rewriteGroup(ctx, id, write)
 						return err
 					})
 					if errs[id] != nil {
@@ -125,7 +139,7 @@ func isCanceled(err error) bool {
 
 // rewriteGroup changes the contacts of one group. It runs on its own goroutine, not on a worker of the pool,
 // because it waits for the log.
-func (n *Node) rewriteGroup(ctx context.Context, r *openRead, id groupID, part partMaker) (total Written, err error) {
+func (r *openRead) rewriteGroup(ctx context.Context, id groupID, write batchWriter) (total Written, err error) {
 	// A write that was begun is waited for, so that what is said to be changed is changed, and nothing else.
 	writing := context.WithoutCancel(ctx)
 	err = r.scanGroup(ctx, id, -1, func(p output) error {
@@ -135,7 +149,10 @@ func (n *Node) rewriteGroup(ctx context.Context, r *openRead, id groupID, part p
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			w, err := n.rewriteBatch(writing, id, r.schema, rec.NewSlice(at, min(at+most, rec.NumRows())), part)
+			batch := rec.NewSlice(at, min(at+most, rec.NumRows()))
+			w, err := write(writing, id, batch)
+			batch.Release()
+			w.countRejected()
 			total = sum([]Written{total, w})
 			if err != nil {
 				return err
@@ -157,19 +174,12 @@ func batchRowsOf(rec arrow.Record) int64 {
 	return 4 * rewriteRows
 }
 
-func (n *Node) rewriteBatch(ctx context.Context, id groupID, sch *schema.Schema, rec arrow.Record, part partMaker) (Written, error) {
-	defer rec.Release()
-	p, err := part(rec)
-	if err != nil || p == nil {
-		return Written{}, err
-	}
-	w, err := n.writeGroup(ctx, id, sch, &change.Change{Parts: []change.Part{p}}, Batch{})
-	// A statement may reject millions of rows, so each batch keeps one as an example.
+// countRejected keeps one rejected row of a batch as an example, since a statement may reject millions.
+func (w *Written) countRejected() {
 	if n := len(w.Rejected); n > 0 {
 		w.Refused = uint64(n)
 		w.Rejected = w.Rejected[:1]
 	}
-	return w, err
 }
 
 // WriteMembers adds contacts to a static segment, whose members have a value in attr, or takes them from it.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -19,7 +18,7 @@ import (
 // A schema change takes these steps:
 //
 //  1. Any node edits its copy of the newest schema, and sends the resulting command to the catalog's leader (Node.ChangeSchema).
-//  2. The leader takes one change at a time. It refuses one that was made from an older version, and the node then edits again.
+//  2. The leader takes one change of a base at a time. It refuses one that was made from an older version, and the node then edits again.
 //  3. It prepares the live segments under the new schema, which may refuse the change (live_define.go).
 //  4. It commits the command in the catalog. From here on the change stands.
 //  5. It propagates the schema to the groups, if data must be dropped or the base has live segments. Other changes reach a group with
@@ -36,8 +35,8 @@ const (
 // schemaChanger is the part of a Node that commits changes of schemas and brings them to the groups.
 type schemaChanger struct {
 	node    *Node
-	editing sync.Mutex  // one edit of a schema at a time through this node
-	ddl     sync.Mutex  // on the catalog's leader: one change of a schema at a time in the cluster
+	editing baseLocks   // one edit of a schema at a time through this node
+	ddl     baseLocks   // on the catalog's leader: one change of a schema at a time in the cluster
 	lagging atomic.Bool // a change of a schema has not reached all groups
 }
 
@@ -67,12 +66,19 @@ type schemaChanged struct {
 
 // changeTo returns the change that puts an edited schema in the place of the one that it was made from.
 func (sc *schemaChanger) changeTo(ctx context.Context, now, next *schema.Schema) (schemaChange, error) {
+	return sc.changeWith(ctx, now, next, schemaCommand)
+}
+
+// commandFunc returns the command that makes one schema of another.
+type commandFunc func(now, next *schema.Schema) (*catalogCommand, error)
+
+func (sc *schemaChanger) changeWith(ctx context.Context, now, next *schema.Schema, commandOf commandFunc) (schemaChange, error) {
 	next.Version = now.Version + 1
 	req := schemaChange{From: refOf(now), Converts: next.Converting()}
 	if live.Any(next) {
 		req.Live.value = next
 	}
-	cmd, err := schemaCommand(now, next)
+	cmd, err := commandOf(now, next)
 	if err == nil {
 		req.Operation = sc.node.live.noteOperation(ctx, now, cmd)
 		req.Command, err = sc.node.catalogProposal(cmd)
@@ -107,8 +113,8 @@ func (sc *schemaChanger) requestChange(ctx context.Context, req schemaChange) (*
 }
 
 func (sc *schemaChanger) changeSchemaHere(ctx context.Context, req schemaChange) (a schemaChanged, err error) {
-	sc.ddl.Lock()
-	defer sc.ddl.Unlock()
+	sc.ddl.Lock(req.From.Base)
+	defer sc.ddl.Unlock(req.From.Base)
 	now, err := sc.settledSchema(ctx, req.From.Base)
 	if err != nil {
 		return a, err

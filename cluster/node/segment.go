@@ -30,6 +30,7 @@ func schemaCommand(now, next *schema.Schema) (*catalogCommand, error) {
 		lean := *next
 		lean.Segments = nil
 		lean.Values = nil
+		lean.Channels = nil
 		lean.Tables = nil
 		lean.NextTable = 0
 		return &catalogCommand{Op: catalog.OpSetSchema, Base: now.Base, Schema: &lean}, nil
@@ -74,8 +75,8 @@ func (n *Node) PublishSegment(ctx context.Context, base schema.BaseID, id schema
 
 // PublishSegmentIf is PublishSegment that fails with the error of check, which sees exactly the schema that is changed.
 func (n *Node) PublishSegmentIf(ctx context.Context, base schema.BaseID, id schema.SegmentID, replace bool, check func(*schema.Schema) error) (*schema.Schema, error) {
-	n.schemas.editing.Lock()
-	defer n.schemas.editing.Unlock()
+	n.schemas.editing.Lock(base)
+	defer n.schemas.editing.Unlock(base)
 	for {
 		now, seg, err := n.buildingSegment(base, id)
 		if err != nil {
@@ -100,25 +101,23 @@ func segmentCommandOf(now *schema.Schema, op catalog.Op, id schema.SegmentID) *c
 
 // buildingSegment returns a segment that is being built and its base's newest schema.
 func (n *Node) buildingSegment(base schema.BaseID, id schema.SegmentID) (*schema.Schema, *schema.Segment, error) {
-	for _, s := range n.cat.Bases() {
-		if s.Base != base {
-			continue
-		}
-		for i := range s.Segments {
-			if s.Segments[i].ID == id && s.Segments[i].Building {
-				return s, &s.Segments[i], nil
-			}
-		}
-		return nil, nil, diag.New(diag.Conflict, diag.Span{}, "the segment was begun again by somebody else while it was built").
-			WithHint("run the statement once more")
+	s := n.cat.BaseByID(base)
+	if s == nil {
+		return nil, nil, fsm.ErrBaseDropped
 	}
-	return nil, nil, fsm.ErrBaseDropped
+	for i := range s.Segments {
+		if s.Segments[i].ID == id && s.Segments[i].Building {
+			return s, &s.Segments[i], nil
+		}
+	}
+	return nil, nil, diag.New(diag.Conflict, diag.Span{}, "the segment was begun again by somebody else while it was built").
+		WithHint("run the statement once more")
 }
 
 // DropBuilding drops a segment that is being built, with the members that it has so far. It is no error if it is gone already.
 func (n *Node) DropBuilding(ctx context.Context, base schema.BaseID, id schema.SegmentID) error {
-	n.schemas.editing.Lock()
-	defer n.schemas.editing.Unlock()
+	n.schemas.editing.Lock(base)
+	defer n.schemas.editing.Unlock(base)
 	for {
 		now, _, err := n.buildingSegment(base, id)
 		if err != nil {

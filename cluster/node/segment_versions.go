@@ -51,12 +51,5 @@ func (n *Node) eraseFromVersions(ctx context.Context, sch *schema.Schema, ids []
 	for i, id := range ids {
 		contacts[i] = string(id)
 	}
-	if err := n.DropVersionsQuoting(ctx, sch.Base, contacts); err != nil {
-		return err
-	}
-	// In a base with triggers their erasure, which follows, purges the catalog's log.
-	if !n.cat.DroppedVersions(sch.Base) || n.cat.HadTriggers(sch.Base) {
-		return nil
-	}
-	return n.purgeLog(ctx, n.meta)
+	return n.DropVersionsQuoting(ctx, sch.Base, contacts)
 }

@@ -6,19 +6,18 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // A send, TRACK … FOR contacts, gives each contact one event because shards drop an event whose id the contact has. That alone would let
 // every repeat add newcomers, under another clock. So the catalog remembers a send as a load of one block: the block's hash is that of the
-// statement, and the trace is the clock.
+// statement, and the trace is the clock. Its count of rows is begunAgain if the statement had AGAIN.
+
+const begunAgain = 1
 
 // Send is what the catalog knows of a send.
 type Send struct {
@@ -36,7 +35,7 @@ type SendRequest struct {
 	ID        string
 	Statement uint64
 	Clock     int64
-	Again     bool // begin it anew, whatever the catalog knows
+	Again     bool // begin it again, unless the same request has done that and is not finished
 }
 
 // BeginSend returns the send of a request, which it begins unless an earlier run has.
@@ -45,21 +44,39 @@ func (n *Node) BeginSend(ctx context.Context, base schema.BaseID, req SendReques
 		return Send{}, err
 	}
 	key := fmt.Sprintf("send %d %d %x", base, req.Event, xxh3.HashString(req.ID))
-	for again := req.Again; ; again = false {
-		load, err := n.changeLoad(ctx, catalog.OpOpenLoad, &catalog.LoadChange{Key: key, Base: base, Again: again, Producer: n.newProducer()})
+	// Of two runs that begin at once, the catalog refuses the second, which then finds what the first has announced.
+	for {
+		send, err := n.tryBeginSend(ctx, base, key, req)
+		if !isConflict(err) {
+			return send, err
+		}
+	}
+}
+
+func (n *Node) tryBeginSend(ctx context.Context, base schema.BaseID, key string, req SendRequest) (Send, error) {
+	load, err := n.changeLoad(ctx, catalog.OpOpenLoad, &catalog.LoadChange{Key: key, Base: base, Producer: n.newProducer()})
+	if err != nil {
+		return Send{}, err
+	}
+	if load.Done || len(load.Hashes) > 0 {
+		earlier := sendOf(load, true)
+		repeatsAgain := !load.Done && load.Rows == begunAgain && earlier.Statement == req.Statement
+		if !req.Again || repeatsAgain {
+			return earlier, nil
+		}
+		replace := &catalog.LoadChange{Key: key, Base: base, Producer: load.Producer, From: uint64(len(load.Hashes)), In: load.In, Done: load.Done, Next: n.newProducer()}
+		load, err = n.changeLoad(ctx, catalog.OpAdvanceLoad, replace)
 		if err != nil {
 			return Send{}, err
 		}
-		if !load.Blank() {
-			return sendOf(load, true), nil
-		}
-		clock := binary.LittleEndian.AppendUint64(nil, uint64(req.Clock))
-		load, err = n.changeLoad(ctx, catalog.OpAdvanceLoad, &catalog.LoadChange{Key: key, Base: base, Producer: load.Producer, Hashes: []uint64{req.Statement}, Trace: clock})
-		// Of two runs that begin at once, the catalog refuses the second, which then finds what the first has announced.
-		if !isConflict(err) {
-			return sendOf(load, false), err
-		}
 	}
+	clock := binary.LittleEndian.AppendUint64(nil, uint64(req.Clock))
+	announce := &catalog.LoadChange{Key: key, Base: base, Producer: load.Producer, Hashes: []uint64{req.Statement}, Trace: clock}
+	if req.Again {
+		announce.Rows = begunAgain
+	}
+	load, err = n.changeLoad(ctx, catalog.OpAdvanceLoad, announce)
+	return sendOf(load, false), err
 }
 
 func sendOf(load catalog.Load, resumed bool) Send {
@@ -77,7 +94,7 @@ func sendOf(load catalog.Load, resumed bool) Send {
 func (n *Node) FinishSend(ctx context.Context, s Send) error {
 	done := &catalog.LoadChange{Key: s.load.Key, Base: s.load.Base, Producer: s.load.Producer, From: 1, In: 1, Done: true, Content: s.Statement}
 	_, err := n.changeLoad(ctx, catalog.OpAdvanceLoad, done)
-	if isConflict(err) { // another run has finished it, or begun it anew
+	if isConflict(err) { // another run has finished it, or begun it again
 		return nil
 	}
 	return err
@@ -91,15 +108,4 @@ func (n *Node) changeLoad(ctx context.Context, op catalog.Op, ch *catalog.LoadCh
 func isConflict(err error) bool {
 	known, ok := errors.AsType[*diag.Error](err)
 	return ok && known.Code == diag.Conflict
-}
-
-// TrackContacts is Rewrite for changes that give the contacts events. The send must have begun.
-func (n *Node) TrackContacts(ctx context.Context, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Track, error)) (Written, error) {
-	return n.rewrite(ctx, newTask(ctx, opRewrite, q, sch), func(rec arrow.Record) (change.Part, error) {
-		p, err := part(rec)
-		if p == nil {
-			return nil, err
-		}
-		return p, err
-	})
 }

@@ -4,9 +4,14 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -23,7 +28,12 @@ type AttributeValue struct {
 
 // Suppress has every write to a base refuse rows with one of some values, also after the restore of an older backup.
 func (n *Node) Suppress(ctx context.Context, sch *schema.Schema, values []AttributeValue) error {
-	return n.changeSuppressions(ctx, sch, values, backup.Suppressed)
+	for page := range slices.Chunk(values, erasedIDsPerCommand) {
+		if err := n.changeSuppressions(ctx, sch, page, backup.Suppressed); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Unsuppress ends Suppress.
@@ -45,10 +55,11 @@ func (n *Node) changeSuppressions(ctx context.Context, sch *schema.Schema, value
 	var hashes []byte
 	var entries backup.Ledger
 	for _, v := range values {
-		hash := known.Hash(v.Attribute, []byte(v.Value))
-		entry := backup.NewEntry(kind, uint32(sch.Base), hash, n.Clock(sch))
-		hashes = append(hashes, hash[:]...)
-		entries = append(entries, entry[:]...)
+		for _, hash := range known.AllHashes(v.Attribute, []byte(v.Value)) {
+			entry := backup.NewEntry(kind, uint32(sch.Base), hash, n.Clock(sch))
+			hashes = append(hashes, hash[:]...)
+			entries = append(entries, entry[:]...)
+		}
 	}
 	if err := n.proposeSuppressions(ctx, sch, suppressionChange(kind, hashes)); err != nil {
 		return err
@@ -134,18 +145,20 @@ func (n *Node) SuppressedRows(ctx context.Context, sch *schema.Schema, part chan
 	}
 	for i := range upsert.Cols {
 		c := &upsert.Cols[i]
-		attr, _ := sch.AttrByID(schema.AttrID(c.ID))
-		if c.Type.Kind != schema.KindText || !known.Covers(attr.Name) {
+		attr := attributeOfColumn(sch, c.ID)
+		if !known.Covers(attr.Name) {
 			continue
 		}
 		var rows []int
 		var contacts, values []string
 		ids := change.ContactIDs(upsert)
 		for row := range ids.Len() {
-			if suppressed[row] == "" && c.Op(row).Sets() && known.Has(attr.Name, c.Text(row)) {
-				rows = append(rows, row)
-				contacts = append(contacts, string(ids.At(row)))
-				values = append(values, string(c.Text(row)))
+			for text := range WrittenTexts(c, row) {
+				if suppressed[row] == "" && known.Has(attr.Name, text) {
+					rows = append(rows, row)
+					contacts = append(contacts, string(ids.At(row)))
+					values = append(values, string(text))
+				}
 			}
 		}
 		// Only rows with a suppressed value cost a read of what their contacts have.
@@ -160,6 +173,51 @@ func (n *Node) SuppressedRows(ctx context.Context, sch *schema.Schema, part chan
 		}
 	}
 	return suppressed, nil
+}
+
+// attributeOfColumn returns the attribute that a column writes, even if the column was made before a change of its type.
+func attributeOfColumn(sch *schema.Schema, id uint32) schema.Attribute {
+	if conversion, converted := sch.Conversion(0, id); converted {
+		id = conversion.To
+	}
+	attr, _ := sch.AttrByID(schema.AttrID(id))
+	return attr
+}
+
+// WrittenTexts yields what a column gives a row, as TextsOf has it.
+func WrittenTexts(c *change.Column, row int) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		switch op := c.Op(row); {
+		case c.Type.Kind == schema.KindSet && (op.Sets() || op == change.OpAdd):
+			for i := range c.SetLen(row) {
+				if !yield(c.SetElem(row, i)) {
+					return
+				}
+			}
+		case c.Type.Kind == schema.KindText && op.Sets():
+			yield(c.Text(row))
+		case op.Sets():
+			setting := *c
+			setting.Ops = nil
+			yield([]byte(TextsOf(setting.Stored(row))[0]))
+		}
+	}
+}
+
+// TextsOf returns a value as suppressions know it. An attribute can get another type after one of its texts was suppressed, so each
+// element of a set counts, and a number by its digits.
+func TextsOf(v schema.Value) []string {
+	switch v.Kind {
+	case schema.KindSet:
+		return v.Set
+	case schema.KindFloat:
+		return []string{strconv.FormatFloat(v.F, 'f', -1, 64)}
+	}
+	text := string(scalar.AppendText(nil, v))
+	if v.Kind == schema.KindDecimal && strings.Contains(text, ".") {
+		text = strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
+	}
+	return []string{text}
 }
 
 // rowsOfSuppressedIDs is SuppressedRows for the ids of the contacts alone.
@@ -194,8 +252,23 @@ func (n *Node) HaveSuppressed(ctx context.Context, sch *schema.Schema, attr sche
 		return has, nil
 	}
 	known := n.cat.Suppressions(sch.Base)
-	err := n.Scalars(ctx, sch, contacts, []schema.AttrID{attr.ID}, func(i int, stored []Scalar) {
-		has[i] = known.Hash(attr.Name, []byte(stored[0].S)) == known.Hash(attr.Name, []byte(values[i]))
-	})
-	return has, err
+	isValue := func(i int, stored string) bool {
+		return known.Hash(attr.Name, []byte(stored)) == known.Hash(attr.Name, []byte(values[i]))
+	}
+	if attr.Type.Kind == schema.KindText {
+		err := n.Scalars(ctx, sch, contacts, []schema.AttrID{attr.ID}, func(i int, stored []Scalar) { has[i] = isValue(i, stored[0].S) })
+		return has, err
+	}
+	for i, id := range contacts {
+		contact, _, err := n.Contact(ctx, sch, id, n.Clock(sch), 0)
+		if err != nil {
+			return nil, err
+		}
+		for _, a := range contact.Attrs {
+			if a.ID == attr.ID {
+				has[i] = slices.ContainsFunc(TextsOf(a.Value), func(stored string) bool { return isValue(i, stored) })
+			}
+		}
+	}
+	return has, nil
 }

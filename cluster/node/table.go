@@ -61,8 +61,8 @@ func (n *Node) Tables(sch *schema.Schema) catalog.Tables { return n.cat.Tables(s
 
 // PublishTable ends the building of a list. Without replace it fails if a list of its name was made meanwhile.
 func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.TableID, replace bool) (*schema.Schema, error) {
-	n.schemas.editing.Lock()
-	defer n.schemas.editing.Unlock()
+	n.schemas.editing.Lock(base)
+	defer n.schemas.editing.Unlock(base)
 	for {
 		now, t, err := n.buildingTable(base, id)
 		if err != nil {
@@ -80,8 +80,8 @@ func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.T
 
 // DropBuildingTable drops a list that is being built, with the values that it has so far. It is no error if it is gone already.
 func (n *Node) DropBuildingTable(ctx context.Context, base schema.BaseID, id schema.TableID) error {
-	n.schemas.editing.Lock()
-	defer n.schemas.editing.Unlock()
+	n.schemas.editing.Lock(base)
+	defer n.schemas.editing.Unlock(base)
 	for {
 		now, _, err := n.buildingTable(base, id)
 		if err != nil {
@@ -100,15 +100,13 @@ func tableCommandOf(now *schema.Schema, op catalog.Op, id schema.TableID) *catal
 
 // buildingTable returns a list that is being built and its base's newest schema.
 func (n *Node) buildingTable(base schema.BaseID, id schema.TableID) (*schema.Schema, *schema.Table, error) {
-	for _, s := range n.cat.Bases() {
-		if s.Base != base {
-			continue
-		}
-		if t := tableByID(s, id); t != nil && t.Building {
-			return s, t, nil
-		}
-		return nil, nil, diag.New(diag.Conflict, diag.Span{}, "the list was begun again by somebody else while it was built").
-			WithHint("run the statement once more")
+	s := n.cat.BaseByID(base)
+	if s == nil {
+		return nil, nil, fsm.ErrBaseDropped
 	}
-	return nil, nil, fsm.ErrBaseDropped
+	if t := tableByID(s, id); t != nil && t.Building {
+		return s, t, nil
+	}
+	return nil, nil, diag.New(diag.Conflict, diag.Span{}, "the list was begun again by somebody else while it was built").
+		WithHint("run the statement once more")
 }

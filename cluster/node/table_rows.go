@@ -34,6 +34,9 @@ type liveRows struct {
 func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
 	pieces := splitRows(ch)
 	sch := n.cat.BaseByID(base)
+	if err := n.checkQuotaOfRows(ctx, sch, id, ch); err != nil {
+		return tables.Done{}, err
+	}
 	if sch == nil || !live.Reads(sch, id) || !n.HoldsTransitions(sch) {
 		return n.changeAndPropagate(ctx, base, id, pieces, n.proposeCatalog)
 	}
@@ -112,8 +115,8 @@ func (n *Node) proposeLiveRows(ctx context.Context, cmd *catalogCommand) (_ cata
 
 func (n *Node) liveRowsHere(ctx context.Context, req liveRows) (asJSON[catalogResult], error) {
 	// The lock keeps another operation's change from coming between the propagation and the commit.
-	n.schemas.ddl.Lock()
-	defer n.schemas.ddl.Unlock()
+	n.schemas.ddl.Lock(req.Base)
+	defer n.schemas.ddl.Unlock(req.Base)
 	n.live.propagateEarlier(ctx, req.Base, req.Operation)
 	return n.writeCatalogHere(ctx, req.Command)
 }

@@ -2,6 +2,9 @@ package node
 
 import (
 	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/storage"
@@ -23,7 +26,7 @@ func (n *Node) TombstoneOf(sch *schema.Schema, erasure bool) change.Tombstone {
 		return change.NoTombstone
 	case erasure:
 		return change.LastingTombstone
-	case n.cat.Annex(sch.Base) != nil:
+	case n.cat.HadSource(sch.Base):
 		return change.ExpiringTombstone
 	}
 	return change.NoTombstone
@@ -33,6 +36,7 @@ func (n *Node) TombstoneOf(sch *schema.Schema, erasure bool) change.Tombstone {
 type Deletion struct {
 	At       int64 // ms
 	Returned bool  // a contact has the id again
+	Lasting  bool  // the id was erased, by this deletion or an earlier one
 }
 
 var deletionsInspection = inspection[[]string, map[string]Deletion]{"deletions", readDeletions}
@@ -42,7 +46,7 @@ func readDeletions(_ context.Context, in inspected, ids []string) (map[string]De
 	return found, in.eachID(ids, func(i int, view *storage.View) {
 		if at, deleted := view.DeletedAt([]byte(ids[i])); deleted {
 			_, returned := view.Lookup([]byte(ids[i]))
-			found[ids[i]] = Deletion{at, returned}
+			found[ids[i]] = Deletion{At: at, Returned: returned, Lasting: view.WasErased([]byte(ids[i]))}
 		}
 	})
 }
@@ -60,4 +64,47 @@ func (n *Node) Deletions(ctx context.Context, sch *schema.Schema, ids []string) 
 		}
 	}
 	return all, err
+}
+
+// keyTombstones gives the shards of a base a key for their tombstones. Those that have one keep it.
+func (n *Node) keyTombstones(ctx context.Context, sch *schema.Schema) error {
+	if n.cat.ClusterVersion() < catalog.VersionOfIdentity || catalog.IsAnnex(sch.Name) {
+		return nil
+	}
+	var random [16]byte
+	_, _ = rand.Read(random[:]) // never fails
+	key := change.HashKey{binary.LittleEndian.Uint64(random[:8]), binary.LittleEndian.Uint64(random[8:])}
+	_, err := n.Write(ctx, sch, &change.Change{Parts: []change.Part{&change.SetHashKey{Key: key}}}, Batch{Critical: true})
+	return err
+}
+
+// ErasedKeys has the change.TombstoneKey of each erased id of one shard, under that shard's HashKey.
+type ErasedKeys struct {
+	HashKey change.HashKey
+	Keys    []uint64
+}
+
+var erasedKeysInspection = inspection[none, []ErasedKeys]{"erased keys", readErasedKeys}
+
+func readErasedKeys(_ context.Context, in inspected, _ none) (keys []ErasedKeys, _ error) {
+	for _, g := range in.groups {
+		shard := g.sm.Shard(in.schema.Base)
+		if shard == nil {
+			continue
+		}
+		err := shard.Read(func(view *storage.View) error {
+			keys = append(keys, ErasedKeys{view.HashKey(), view.AppendErasedKeys(nil)})
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return keys, nil
+}
+
+// ErasedKeys returns those of each shard of a base. It needs catalog.VersionOfIdentity.
+func (n *Node) ErasedKeys(ctx context.Context, sch *schema.Schema) ([]ErasedKeys, error) {
+	fragments, err := erasedKeysInspection.read(ctx, n, groupsOfBase(sch), sch, none{})
+	return slices.Concat(fragments...), err
 }

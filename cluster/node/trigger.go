@@ -18,6 +18,7 @@ func (n *Node) openDelivery() {
 		Marker:        &n.marker,
 		Catalog:       n.cat,
 		Logger:        n.cfg.Logger,
+		Sleepers:      &n.live.sleepers,
 		Running:       n.running,
 		AddressGuard:  n.cfg.TriggerGuard,
 		PauseTriggers: n.cfg.PauseTriggers,

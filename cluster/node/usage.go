@@ -144,6 +144,8 @@ func (n *Node) usage(sch *schema.Schema, all fragmentStats) []Usage {
 		part := "look-up"
 		if t.List() {
 			part = "list"
+		} else if t.Refusals {
+			part = "refusals"
 		}
 		out = append(out, Usage{part, t.Name, held.Table(t.ID).Bytes()})
 	}

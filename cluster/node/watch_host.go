@@ -51,6 +51,7 @@ func (h watchHost) InCluster() bool                { return h.n.marker.InCluster
 func (h watchHost) Clock() int64                   { return h.n.cfg.Clock() }
 func (h watchHost) Network() *peer.Network         { return h.n.network }
 func (h watchHost) Catalog() *catalog.Catalog      { return h.n.cat }
+func (h watchHost) Sleepers() *watch.Sleepers      { return &h.n.live.sleepers }
 func (h watchHost) Leads(g *replica.Group) bool    { return h.n.leads(g) }
 func (h watchHost) LeaderOf(group int) string      { return h.n.leaderOf(groupID(group)) }
 func (watchHost) Misrouted(err error) bool         { return misrouted(err) }

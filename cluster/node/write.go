@@ -31,6 +31,10 @@ type Batch struct {
 	// Whole makes one command of a group's part if that fits, though it takes longer to commit. The group then has all of the part or
 	// nothing, so the batch can be sent again under a schema that lets other rows in.
 	Whole bool
+	// Critical lets the batch pass when the disk is nearly full, because a deletion depends on it.
+	Critical bool
+
+	notBefore int64 // the earliest stamp of its commands, ms
 }
 
 // Write applies a change to a base and returns when it is durable and applied in all groups that it
@@ -70,6 +74,10 @@ func versionOfPart(part change.Part) uint64 {
 	u, isUpsert := part.(*change.Upsert)
 	t, isTrack := part.(*change.Track)
 	switch {
+	case change.HasAuthorships(part):
+		return catalog.VersionOfIdentity
+	case isTrack && t.NeedsSerials():
+		return catalog.VersionOfIdentity
 	case change.HasPositions(part):
 		return catalog.VersionOfPositions
 	case isTrack && t.Existing:
@@ -155,9 +163,9 @@ func (n *Node) encodeParts(ctx context.Context, w *encodedWrite, groups []groupI
 		batch.Purpose = command.ForAnything
 	}
 	// This node's clock may have dated the events, so the leaders' stamps must not be earlier.
-	notBefore := int64(0)
+	notBefore := batch.notBefore
 	if n.network != nil {
-		notBefore = n.Clock(sch)
+		notBefore = max(notBefore, n.Clock(sch))
 	}
 	erased, err := n.erasedAmong(ctx, groups, sch, parts)
 	if err != nil {
@@ -192,6 +200,7 @@ func (n *Node) encodeParts(ctx context.Context, w *encodedWrite, groups []groupI
 			*buf = fsm.EncodeData((*buf)[:0], sch.Base, piece)
 			cmd := n.proposal(sch, piece, w.keep(*buf), batch.part(k))
 			cmd.NotBefore = notBefore
+			cmd.Critical = cmd.Critical || batch.Critical
 			w.addCommand(cmd, change.RowCount(piece))
 		}
 		n.live.asOneStep(op, sch, w.commands[first:], batch)

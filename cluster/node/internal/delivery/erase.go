@@ -24,20 +24,18 @@ func (d *Manager) DrainTriggers(ctx context.Context, sch *schema.Schema) {
 	}
 	d.draining.Add(1)
 	defer d.draining.Add(-1)
+	d.cfg.Sleepers.Wake(sch.Base)
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	d.senders.Drain(ctx, sch.Base)
 }
 
-// EraseFromTriggers takes ids out of the catalog, its log and its images. The feeds must be rid of them before.
+// EraseFromTriggers takes ids out of the catalog. The feeds must be rid of them before, and the caller purges the log afterwards.
 func (d *Manager) EraseFromTriggers(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	if !d.cat.HadTriggers(sch.Base) {
 		return nil
 	}
-	if err := d.reviseTriggers(ctx, sch, ids); err != nil {
-		return err
-	}
-	return d.host.PurgeCatalogLog(ctx)
+	return d.reviseTriggers(ctx, sch, ids)
 }
 
 // erasuresAtOnce keeps the commands that erase contacts from the catalog small, also with the longest ids.
@@ -62,7 +60,7 @@ func (d *Manager) reviseTriggers(ctx context.Context, sch *schema.Schema, ids []
 		}
 	}
 	if d.isServing() {
-		d.senders.AwaitRevisions(ctx, sch.Base) // a save that the catalog refuses is in its log all the same
+		d.senders.AwaitErasure(ctx, sch.Base, contacts) // a save that the catalog refuses is in its log all the same
 	}
 	return nil
 }

@@ -1,8 +1,8 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -30,29 +30,24 @@ func (h senderHost) Events(t *catalog.Trigger) trigger.Events { return triggerEv
 
 // compute evaluates a select list for some events.
 func (e triggerEvents) compute(ctx context.Context, events []eventref.Owned, list func(*schema.Schema, bind.Options) (*plan.Query, error)) ([]fields.Values, error) {
-	// A statement sees no event after its clock, and an event's time may lie ahead of the base's.
-	var latest int64
-	for _, event := range events {
-		latest = max(latest, event.Ref.Time())
-	}
 	return e.d.host.ComputeEventFields(ctx, e.trigger.Base, events, func(sch *schema.Schema) (*plan.Query, error) {
 		q, err := list(sch, bind.Options{Clock: e.d.host.Clock(sch), Tables: e.d.cat.Tables(sch)})
 		if known, ok := errors.AsType[*diag.Error](err); ok && known.Code != diag.Unavailable {
 			return nil, errors.New("the trigger's expressions no longer fit the base, and CREATE OR REPLACE TRIGGER can give others: " + known.Msg)
 		}
-		if err == nil {
-			q.Clock = max(q.Clock, latest)
-		}
 		return q, err
 	})
 }
 
-// Dues implements trigger.Events. A delay that is null, or cannot be computed, is none.
-func (e triggerEvents) Dues(ctx context.Context, events []eventref.Owned) ([]int64, error) {
-	dues := make([]int64, len(events))
+// Dues implements trigger.Events. A delay that is null is none.
+func (e triggerEvents) Dues(ctx context.Context, events []eventref.Owned) ([]trigger.Due, error) {
+	if e.trigger.Campaign != nil {
+		return e.campaignDues(ctx, events)
+	}
+	dues := make([]trigger.Due, len(events))
 	if delay, fixed := e.trigger.OnEvent.FixedDelay(); fixed {
 		for i, event := range events {
-			dues[i] = event.Ref.Time() + min(delay, maxDelay)
+			dues[i].At = event.Ref.Time() + min(delay, maxDelay)
 		}
 		return dues, nil
 	}
@@ -60,49 +55,92 @@ func (e triggerEvents) Dues(ctx context.Context, events []eventref.Owned) ([]int
 	if err != nil {
 		return nil, err
 	}
-	for i, event := range events {
-		time := event.Ref.Time()
-		dues[i] = min(max(all[i].Values[0].I, time), time+maxDelay)
+	for i, v := range all {
+		dues[i] = dueOf(v)
 	}
 	return dues, nil
 }
 
-// Verdicts implements trigger.Events.
-func (e triggerEvents) Verdicts(ctx context.Context, events []eventref.Owned) ([]trigger.Verdict, error) {
-	all, err := e.compute(ctx, events, e.trigger.OnEvent.Condition)
-	verdicts := make([]trigger.Verdict, len(all))
-	for i, v := range all {
-		verdicts[i] = trigger.Verdict{Missing: v.Missing, Holds: v.Values[0].I != 0}
-		if v.Errors != nil {
-			verdicts[i].Error = v.Errors[0]
-		}
-	}
-	return verdicts, err
+func dueOf(v fields.Values) trigger.Due {
+	return trigger.Due{At: min(max(v.Values[0].I, v.Time), v.Time+maxDelay), Error: cmp.Or(v.Errors...)}
 }
 
-// Fields implements trigger.Events.
-func (e triggerEvents) Fields(ctx context.Context, events []eventref.Owned) ([]json.RawMessage, error) {
-	var text string
-	if e.trigger.Select != nil {
-		text = e.trigger.Select.Text
-	}
-	var names []string
-	all, err := e.compute(ctx, events, func(sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
-		q, err := e.trigger.OnEvent.Fields(text, sch, opt)
-		names = names[:0]
-		for i := 0; err == nil && i < len(q.Items); i++ {
-			names = append(names, q.Items[i].Name)
-		}
-		return q, err
-	})
+// maxRecordedBytes bounds the values that several mails are recorded with, so that they fit into one command.
+const maxRecordedBytes = 512 << 10
+
+// Read implements trigger.Events.
+func (e triggerEvents) Read(ctx context.Context, events []eventref.Owned) ([]trigger.Mail, error) {
+	list := mailList{trigger: e.trigger}
+	all, err := e.compute(ctx, events, list.bind)
 	if errors.Is(err, fields.ErrTooLarge) {
 		return nil, trigger.ErrTooLarge
 	}
-	objects := make([]json.RawMessage, len(all))
-	for i := 0; i < len(all) && len(names) > 0; i++ {
-		objects[i] = all[i].AppendJSON(nil, names)
+	if err != nil {
+		return nil, err
 	}
-	return objects, err
+	mails := make([]trigger.Mail, len(all))
+	recordedBytes := 0
+	for i := range all {
+		mails[i] = list.mailOf(all[i])
+		recordedBytes += len(mails[i].Values)
+	}
+	if recordedBytes > maxRecordedBytes && len(mails) > 1 {
+		return nil, trigger.ErrTooLarge
+	}
+	return mails, nil
+}
+
+// mailList is the select list of a trigger's mails: the fields, the condition, and the properties that the recorded event has too.
+type mailList struct {
+	trigger  *catalog.Trigger
+	names    []string // of the fields
+	recorded []schema.Property
+}
+
+func (l *mailList) bind(sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
+	var text string
+	if l.trigger.Select != nil {
+		text = l.trigger.Select.Text
+	}
+	q, err := l.trigger.OnEvent.FieldsAndCondition(text, sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	*l = mailList{trigger: l.trigger}
+	for _, item := range q.Items[:len(q.Items)-1] {
+		l.names = append(l.names, item.Name)
+	}
+	record, records := sch.Event(l.trigger.Rules().Record)
+	if !records {
+		return q, nil
+	}
+	fired, _ := sch.EventByID(q.From)
+	for _, p := range fired.Props {
+		if _, shared := record.Prop(p.Name); shared {
+			l.recorded = append(l.recorded, p)
+			q.Items = append(q.Items, fields.Property(fired, p.ID))
+		}
+	}
+	return q, nil
+}
+
+func (l *mailList) mailOf(v fields.Values) trigger.Mail {
+	condition := len(l.names)
+	mail := trigger.Mail{Missing: v.Missing, Holds: v.Values[condition].I != 0, Time: v.Time}
+	if l.trigger.Rules().Record != "" {
+		mail.Values = eventref.EncodeValues(l.recorded, v.Values[condition+1:])
+	}
+	sent := fields.Values{Values: v.Values[:condition]}
+	if v.Errors != nil {
+		mail.Error = v.Errors[condition]
+		if cmp.Or(v.Errors[:condition]...) != "" {
+			sent.Errors = v.Errors[:condition]
+		}
+	}
+	if len(l.names) > 0 {
+		mail.Fields = sent.AppendJSON(nil, l.names)
+	}
+	return mail
 }
 
 // Latest implements trigger.Events.

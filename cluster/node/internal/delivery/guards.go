@@ -42,7 +42,11 @@ type ledgerRequest struct {
 func (d *Manager) serveGuards() {
 	rpc.HandleGroup(d.router, guardStepCall, d.host.DataReplica, func(ctx context.Context, g fsm.Replica, q ledgerRequest) (guard.Report, error) {
 		l, err := changeLedger(ctx, g, q)
-		return l.Report(q.Trigger, d.cfg.Member.Clock()), err
+		report := l.Report(q.Trigger, d.cfg.Member.Clock())
+		if q.Command == nil {
+			report.ParkedKeys = l.ParkedKeys(q.Trigger)
+		}
+		return report, err
 	})
 	rpc.HandleGroup(d.router, guardSummaryCall, d.host.DataReplica, func(ctx context.Context, g fsm.Replica, base schema.BaseID) (map[uint64]guard.Summary, error) {
 		l, err := changeLedger(ctx, g, ledgerRequest{Base: base})
@@ -55,6 +59,7 @@ func (d *Manager) serveGuards() {
 	rpc.HandleGroup(d.router, guardRetireCall, d.host.DataReplica, d.retireHere)
 	rpc.HandleGroup(d.router, guardPreviewCall, d.host.DataReplica, d.previewHere)
 	rpc.HandleGroup(d.router, waitingEventsCall, d.host.DataReplica, waitingEventsHere)
+	rpc.HandleGroup(d.router, leaveCall, d.host.DataReplica, leaveHere)
 	rpc.HandleGroup(d.router, lookAheadCall, d.host.DataReplica, lookAheadHere)
 	rpc.HandleGroup(d.router, guardSweepCall, d.host.DataReplica, func(ctx context.Context, g fsm.Replica, base schema.BaseID) (none, error) {
 		return none{}, d.sweepLedger(ctx, g, base)
@@ -119,6 +124,9 @@ func (d *Manager) mayHaveLedgers(base schema.BaseID) bool {
 // GuardSummaries counts what waits and what was held back, by the ids of a base's triggers.
 func (d *Manager) GuardSummaries(ctx context.Context, sch *schema.Schema) (map[uint64]guard.Summary, error) {
 	all := map[uint64]guard.Summary{}
+	for _, t := range d.cat.Triggers(sch.Base) {
+		all[t.ID] = guard.Summary{Dropped: t.Dropped}
+	}
 	if !d.hasGuards(sch.Base) {
 		return all, nil
 	}
@@ -158,6 +166,7 @@ func (d *Manager) CarryMails(ctx context.Context, sch *schema.Schema, source, ta
 	if !d.mayHaveLedgers(sch.Base) { // mails outlast the option that counted them, and those on a channel their trigger
 		return nil
 	}
+	move := newEventMove(d, sch, target, guard.Departure{Contact: source, All: true})
 	// The source is retired first, so that it gets no further mail after its past was copied.
 	past, err := d.retire(ctx, sch, source)
 	if err == nil && len(past) > 0 {
@@ -165,7 +174,7 @@ func (d *Manager) CarryMails(ctx context.Context, sch *schema.Schema, source, ta
 		_, err = guardStepCall.Call(ctx, d.router, rpc.GroupOfContact([]byte(target), sch), inherit)
 	}
 	if err == nil {
-		err = d.carryEvents(ctx, sch, source, target, stored)
+		err = move.carry(ctx, stored)
 	}
 	if err != nil {
 		return rpc.WriteRefusal(err)
@@ -208,21 +217,26 @@ func (d *Manager) retire(ctx context.Context, sch *schema.Schema, source string)
 
 func (d *Manager) retireHere(ctx context.Context, g fsm.Replica, q ledgerRequest) (r retired, _ error) {
 	l, err := changeLedger(ctx, g, q)
-	shard := g.State.Shard(q.Base)
-	if err != nil || shard == nil {
+	if err != nil {
 		return r, err
 	}
-	var row uint32
-	var exists bool
-	err = shard.Read(func(v *storage.View) error {
-		row, exists = v.Lookup([]byte(q.Contact))
-		return nil
-	})
+	row, exists, err := rowOf(g, q.Base, q.Contact)
 	if exists {
 		r.Open = l.AwaitsOutcome(row, d.cfg.Member.Clock()) // first, or a refusal between the two would be missed
 		r.Past = l.PastOf(row)
 	}
 	return r, err
+}
+
+// rowOf returns the row of a contact in a replica.
+func rowOf(g fsm.Replica, base schema.BaseID, contact string) (row uint32, exists bool, err error) {
+	if shard := g.State.Shard(base); shard != nil {
+		err = shard.Read(func(v *storage.View) error {
+			row, exists = v.Lookup([]byte(contact))
+			return nil
+		})
+	}
+	return row, exists, err
 }
 
 // SweepGuards has the ledgers of a base forget the triggers that were dropped.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/apache/arrow/go/v17/arrow"
+
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/fields"
@@ -43,8 +45,6 @@ type Host interface {
 	ProposeCatalog(ctx context.Context, cmd *catalog.Command) error
 	// ProposeCatalogAsLeader fails instead of forwarding, so that a deposed leader cannot overwrite the work of its successor.
 	ProposeCatalogAsLeader(ctx context.Context, cmd *catalog.Command) error
-	// PurgeCatalogLog has all replicas of the catalog drop their logs and older images. It runs on the catalog's leader.
-	PurgeCatalogLog(ctx context.Context) error
 
 	// Subscribe begins a subscription to live segments, which must be closed.
 	Subscribe(ctx context.Context, sch *schema.Schema, opt watch.Options) (*watch.Subscription, error)
@@ -53,16 +53,19 @@ type Host interface {
 	ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error)
 	// ComputeEventFields is ComputeFields for some events of the type that the select list is over.
 	ComputeEventFields(ctx context.Context, base schema.BaseID, events []eventref.Owned, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error)
+	// SelectFresh is ComputeFields for all rows of a query. emit may get some of them twice.
+	SelectFresh(ctx context.Context, base schema.BaseID, query func(*schema.Schema) (*plan.Query, error), emit func(arrow.Record) error) error
 	// LatestEvent returns the latest event of a contact, among those of the type that a select list is over, or the empty Ref.
 	LatestEvent(ctx context.Context, base schema.BaseID, contact string, list func(*schema.Schema) (*plan.Query, error)) (eventref.Ref, error)
 }
 
 // Config describes the node of a Manager.
 type Config struct {
-	Member  *membership.Member
-	Marker  *datadir.MarkerFile
-	Catalog *catalog.Catalog
-	Logger  *slog.Logger
+	Member   *membership.Member
+	Marker   *datadir.MarkerFile
+	Catalog  *catalog.Catalog
+	Sleepers *watch.Sleepers
+	Logger   *slog.Logger
 	// Running ends when the node stops.
 	Running context.Context
 

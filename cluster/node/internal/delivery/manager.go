@@ -49,6 +49,7 @@ func New(cfg Config, host Host) *Manager {
 	d.open, d.close = context.WithCancel(context.Background())
 	d.serveGuards()
 	d.serveStatus()
+	awaitSendersCall.Handle(d.router, d.awaitSendersHere)
 	rpc.HandleGroup(d.router, fieldsCall, host.DataReplica, d.fieldsHere)
 	return d
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/live/guard"
@@ -14,7 +16,6 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/engine/incremental/transition"
-	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -38,24 +39,73 @@ type waitingEventsRequest struct {
 type waitingEvents struct {
 	Read   []guard.Transition
 	Unread []guard.Transition // without keys and due instants
+
+	Pending  int // as in guard.Waiting
+	Identity bool
 }
 
-// carryEvents has the events that wait for the retired source of a merge wait for its target. stored are the types of which the source
-// has events.
-func (d *Manager) carryEvents(ctx context.Context, sch *schema.Schema, source, target string, stored map[schema.EventID]bool) error {
-	for _, t := range d.cat.Triggers(sch.Base) {
+// leaveCall applies a departure. It needs catalog.VersionOfIdentity.
+const leaveCall rpc.GroupCall[leaveRequest, leavingEvents] = "guard-leave"
+
+type leaveRequest struct {
+	Base      schema.BaseID
+	Departure guard.Departure
+}
+
+// leavingEvents is the result of guard.Ledger.Leaving.
+type leavingEvents struct {
+	Events     []guard.Transition
+	Incomplete bool
+}
+
+// eventMove takes the mails of some events to another contact. Package guard has the steps.
+type eventMove struct {
+	*Manager
+	sch       *schema.Schema
+	target    string
+	departure guard.Departure // without a trigger
+	deadline  time.Time       // until which it waits for the answer to a request
+}
+
+func newEventMove(d *Manager, sch *schema.Schema, target string, departure guard.Departure) *eventMove {
+	return &eventMove{Manager: d, sch: sch, target: target, departure: departure, deadline: time.Now().Add(guard.LongestMergeWait)}
+}
+
+// MoveMails has the mails of some events wait for another contact, who must exist and be in an operation. It calls moveEvents to
+// move the events themselves, and may be repeated.
+func (d *Manager) MoveMails(ctx context.Context, sch *schema.Schema, from, to string, event schema.EventID, serials []uint64, moveEvents func() error) error {
+	move := newEventMove(d, sch, to, guard.Departure{Contact: from, Serials: serials})
+	types := map[schema.EventID]bool{event: len(serials) > 0}
+	if err := move.carry(ctx, types); err != nil {
+		return rpc.WriteRefusal(err)
+	}
+	if err := moveEvents(); err != nil {
+		return err
+	}
+	for _, t := range move.triggers(types) {
+		_, _ = move.leave(ctx, guard.Departure{Trigger: t.ID, Contact: from}) // or else the ledger discards them when they are due
+	}
+	return nil
+}
+
+// triggers returns those on some types whose mails follow their events. With the cause merge, each copy fires by itself instead.
+func (m *eventMove) triggers(types map[schema.EventID]bool) []*catalog.Trigger {
+	return slices.DeleteFunc(m.cat.Triggers(m.sch.Base), func(t *catalog.Trigger) bool {
 		event, _ := t.Segment.Event()
-		// With the cause merge, each copy fires by itself.
-		if t.OnEvent == nil || !stored[event] || t.Guards.Chooses(transition.Merge) {
-			continue
-		}
-		waiting, err := d.eventsWaitingFor(ctx, sch, t, source)
+		return t.OnEvent == nil || !types[event] || t.Guards.Chooses(transition.Merge)
+	})
+}
+
+// carry gives the target what waits for the triggers on some types.
+func (m *eventMove) carry(ctx context.Context, types map[schema.EventID]bool) error {
+	for _, t := range m.triggers(types) {
+		waiting, err := m.depart(ctx, t)
 		if err != nil {
 			return err
 		}
 		for some := range slices.Chunk(waiting, inheritedAtOnce) {
-			inherit := ledgerRequest{Base: sch.Base, Command: guard.InheritEvents(target, t.ID, some)}
-			if _, err := guardStepCall.Call(ctx, d.router, rpc.GroupOfContact([]byte(target), sch), inherit); err != nil {
+			inherit := ledgerRequest{Base: m.sch.Base, Command: guard.InheritEvents(m.target, t.ID, some)}
+			if _, err := guardStepCall.Call(ctx, m.router, rpc.GroupOfContact([]byte(m.target), m.sch), inherit); err != nil {
 				return err
 			}
 		}
@@ -63,50 +113,115 @@ func (d *Manager) carryEvents(ctx context.Context, sch *schema.Schema, source, t
 	return nil
 }
 
-// eventsWaitingFor returns the events of a contact that a trigger has yet to send, also those that it has not read.
-func (d *Manager) eventsWaitingFor(ctx context.Context, sch *schema.Schema, t *catalog.Trigger, contact string) ([]guard.Transition, error) {
-	position, err := watch.ParsePosition(t.Position)
+// depart stops a trigger's mails of the events at their old contact, and returns them.
+func (m *eventMove) depart(ctx context.Context, t *catalog.Trigger) ([]guard.Transition, error) {
+	found, err := m.waitingFor(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	q := waitingEventsRequest{Base: sch.Base, Trigger: t.ID, Feed: t.Segment, Contact: contact}
-	q.From, _ = position.NumberIn(change.GroupOf([]byte(contact), sch.Options.Spread))
-	found, err := waitingEventsCall.Call(ctx, d.router, rpc.GroupOfContact([]byte(contact), sch), q)
-	unread := slices.DeleteFunc(found.Unread, func(e guard.Transition) bool { return !t.Guards.Chooses(e.Cause) })
-	if err != nil || len(unread) == 0 {
-		return found.Read, err
+	unread, err := m.arrivalsOf(ctx, t, found.Unread)
+	if err != nil {
+		return nil, err
+	}
+	if !found.Identity {
+		for _, a := range unread {
+			if a.Kind == guard.Wanted {
+				found.Read = append(found.Read, a.Transition)
+			}
+		}
+		return found.Read, nil
+	}
+	if found.Pending+len(unread) == 0 {
+		return nil, nil
+	}
+	departure := m.departure
+	departure.Trigger = t.ID
+	for {
+		departure.Unread = unread[:min(len(unread), inheritedAtOnce)]
+		unread = unread[len(departure.Unread):]
+		leaving, err := m.leave(ctx, departure)
+		if err != nil || len(unread) == 0 && (!leaving.Incomplete || time.Now().After(m.deadline)) {
+			return leaving.Events, err
+		}
+		if err := wait.For(ctx, outcomePoll); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func (m *eventMove) leave(ctx context.Context, departure guard.Departure) (leavingEvents, error) {
+	return leaveCall.Call(ctx, m.router, rpc.GroupOfContact([]byte(departure.Contact), m.sch), leaveRequest{m.sch.Base, departure})
+}
+
+// waitingFor returns those of the events that a trigger has yet to send.
+func (m *eventMove) waitingFor(ctx context.Context, t *catalog.Trigger) (waitingEvents, error) {
+	position, err := watch.ParsePosition(t.Position)
+	if err != nil {
+		return waitingEvents{}, err
+	}
+	q := waitingEventsRequest{Base: m.sch.Base, Trigger: t.ID, Feed: t.Segment, Contact: m.departure.Contact}
+	q.From, _ = position.NumberIn(change.GroupOf([]byte(q.Contact), m.sch.Options.Spread))
+	found, err := waitingEventsCall.Call(ctx, m.router, rpc.GroupOfContact([]byte(q.Contact), m.sch), q)
+	found.Read = slices.DeleteFunc(found.Read, func(e guard.Transition) bool { return !m.departure.Includes(&e) })
+	found.Unread = slices.DeleteFunc(found.Unread, func(e guard.Transition) bool { return !m.departure.Includes(&e) || !t.Guards.Chooses(e.Cause) })
+	return found, err
+}
+
+// arrivalsOf returns unread events as the sender of a trigger would give them to their ledger.
+func (m *eventMove) arrivalsOf(ctx context.Context, t *catalog.Trigger, unread []guard.Transition) ([]guard.Arrival, error) {
+	if len(unread) == 0 {
+		return nil, nil
 	}
 	events := make([]eventref.Owned, len(unread))
-	for i := range unread {
-		events[i] = eventref.Owned{Contact: contact, Ref: eventref.Ref(unread[i].Event)}
+	for i, e := range unread {
+		events[i] = eventref.Owned{Contact: e.Contact, Ref: eventref.Ref(e.Event), Row: e.Row}
 	}
-	dues, err := triggerEvents{d, t}.Dues(ctx, events)
+	dues, err := triggerEvents{m.Manager, t}.Dues(ctx, events)
+	var arrivals []guard.Arrival
 	for i, due := range dues {
-		unread[i].Due = due
-		unread[i].Key = trigger.LedgerKeyOfEvent(t, &unread[i])
+		if due.Foreign {
+			continue
+		}
+		a := guard.Arrival{Transition: unread[i]}
+		a.Due = due.At
+		a.Key = trigger.LedgerKeyOfEvent(t, &unread[i])
+		a.Event = string(events[i].Ref.WithoutOrigin())
+		if due.Error != "" {
+			a.Kind = guard.NoDue
+		}
+		arrivals = append(arrivals, a)
 	}
-	return append(found.Read, unread...), err
+	return arrivals, err
+}
+
+func leaveHere(ctx context.Context, g fsm.Replica, q leaveRequest) (leaving leavingEvents, _ error) {
+	l, err := changeLedger(ctx, g, ledgerRequest{Base: q.Base, Trigger: q.Departure.Trigger, Command: q.Departure.Encode()})
+	if err != nil {
+		return leaving, err
+	}
+	row, exists, err := rowOf(g, q.Base, q.Departure.Contact)
+	if exists {
+		leaving.Events, leaving.Incomplete = l.Leaving(&q.Departure, row)
+	}
+	return leaving, err
 }
 
 func waitingEventsHere(ctx context.Context, g fsm.Replica, q waitingEventsRequest) (found waitingEvents, _ error) {
 	if err := g.ReadIndex(ctx); err != nil {
 		return found, err
 	}
-	shard, s := g.State.Shard(q.Base), g.State.Live(q.Base)
-	if shard == nil || s == nil || s.Feed() == nil {
+	s := g.State.Live(q.Base)
+	if s == nil || s.Feed() == nil {
 		return found, nil
 	}
-	var row uint32
-	var exists bool
-	err := shard.Read(func(v *storage.View) error {
-		row, exists = v.Lookup([]byte(q.Contact))
-		return nil
-	})
+	row, exists, err := rowOf(g, q.Base, q.Contact)
 	if err != nil || !exists {
 		return found, err
 	}
 	waiting := s.Guards().WaitingOf(q.Trigger, q.Contact, row)
 	found.Read = waiting.Events
+	found.Pending = waiting.Pending
+	found.Identity = waiting.Identity
 	err = s.Feed().MovesOf(ctx, []byte(q.Contact), q.Feed, q.From, func(r *feed.Record, number uint64) {
 		// A search that begins again repeats records.
 		isNew := len(found.Unread) == 0 || number > found.Unread[len(found.Unread)-1].Number

@@ -69,6 +69,14 @@ type triggerStream struct {
 // Position returns the place after all that Poll has returned.
 func (s triggerStream) Position() trigger.Position { return s.Subscription.Position() }
 
+// Sleep keeps polling while an erasure waits for triggers to say that they have caught up.
+func (s triggerStream) Sleep(ctx context.Context, until int64) error {
+	if s.delivery.draining.Load() > 0 {
+		return s.Wait(ctx)
+	}
+	return s.Subscription.Sleep(ctx, until)
+}
+
 // Poll returns the next transitions, without fields: those are read when a request is made, as for parked ones.
 func (s triggerStream) Poll(ctx context.Context, limit int) ([]trigger.Transition, bool, error) {
 	// An erasure waits for the trigger to catch up. That must be confirmed by the leaders, whose wake-ups may still be on their way.

@@ -44,3 +44,6 @@ func (d *Manager) StatusOfBase(ctx context.Context, base schema.BaseID) (map[uin
 func (d *Manager) StatusOfAll(ctx context.Context) (map[uint64]trigger.Status, error) {
 	return allTriggerStatusCall.CallOnce(ctx, d.router, none{})
 }
+
+// Failing returns the triggers that this node fails to deliver. Calls must not overlap.
+func (d *Manager) Failing() []*catalog.Trigger { return d.senders.Failing() }

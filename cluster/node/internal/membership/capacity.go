@@ -268,6 +268,16 @@ func (n *Member) CheckCapacity(id groupID, g *replica.Group, commands []replica.
 	return cm.othersShortage(t, id, g)
 }
 
+// MemoryExhausted says whether some node has no memory left even for the smallest write.
+func (n *Member) MemoryExhausted() bool {
+	for node := range n.members() {
+		if n.capacity.capacityOf(node).Exhausted.Memory {
+			return true
+		}
+	}
+	return n.cfg.Memory.Level().Exhausted
+}
+
 // ownShortage is the error of a leader that is short. If the others can go on without it, the write waits for one of them.
 func (cm *capacityMonitor) ownShortage(id groupID, g *replica.Group, s shortage) error {
 	if others := cm.otherVoters(id, g); others.withCapacity+others.returning >= others.majority {

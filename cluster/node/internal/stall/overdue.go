@@ -3,6 +3,7 @@ package stall
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -16,29 +17,36 @@ var errOverdue = errors.New("its refresh has waited for over a minute: one takes
 
 // refreshPass is the last time that the refreshes of a base which were due have all ended.
 type refreshPass struct {
-	ended    time.Time
 	clock    int64 // when it began, ms
 	segments []*schema.Segment
 }
 
 // NoteRefreshed records that all refreshes of a base which were due at an instant (ms) have ended, whether they succeeded or failed.
-// segments are all that have boundaries.
-func (t *Tracker) NoteRefreshed(base schema.BaseID, clock int64, segments []*schema.Segment) {
-	t.passes.Store(base, refreshPass{ended: time.Now(), clock: clock, segments: segments})
+// segments are all that have boundaries, and next is when the first of them is due again.
+func (t *Tracker) NoteRefreshed(base schema.BaseID, clock, next int64, segments []*schema.Segment) {
+	t.overdue.Remove(base)
+	if len(segments) == 0 {
+		t.passes.Delete(base)
+		return
+	}
+	t.passes.Store(base, refreshPass{clock: clock, segments: segments})
+	t.overdue.WakeAt(base, time.Now().Add(overdueAfter).UnixMilli()+next-clock)
 }
 
 // NoteOverdue finds the segments whose refreshes neither succeed nor fail.
 func (t *Tracker) NoteOverdue(ctx context.Context) {
-	for base, value := range t.passes.Range {
-		pass := value.(refreshPass)
-		sch := t.cat.BaseByID(base.(schema.BaseID))
-		if sch == nil || !t.meta().Leads() {
+	for _, base := range t.overdue.Take(time.Now().UnixMilli()) {
+		value, known := t.passes.Load(base)
+		sch := t.cat.BaseByID(base)
+		if !known || sch == nil || !t.meta().Leads() {
 			t.passes.Delete(base)
 			continue
 		}
-		if time.Since(pass.ended) < overdueAfter {
+		pass := value.(refreshPass)
+		if !slices.ContainsFunc(sch.Segments, func(seg schema.Segment) bool { return seg.Live() }) {
 			continue
 		}
+		t.overdue.Wake(base) // until a pass ends
 		// No pass has ended for a long time. Every segment whose interval has elapsed since the last one is overdue.
 		now := t.host.Clock(sch)
 		stalls := t.Stalls(sch)

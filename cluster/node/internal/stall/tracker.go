@@ -13,6 +13,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/deadline"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/diag"
@@ -31,14 +32,16 @@ type Host interface {
 
 // Tracker is what one node knows of the live segments that cannot go on.
 type Tracker struct {
-	cat    *catalog.Catalog
-	host   Host
-	logger *slog.Logger
-	passes sync.Map // of refreshPass, by schema.BaseID
+	cat     *catalog.Catalog
+	host    Host
+	logger  *slog.Logger
+	passes  sync.Map                      // of refreshPass, by schema.BaseID
+	overdue deadline.Queue[schema.BaseID] // when the next pass should long have ended, in ms of the host's clock
 
-	mu   sync.Mutex // guards the fields below
-	term uint64     // of the catalog's group, in which they were begun
-	of   map[schema.BaseID]baseStalls
+	mu      sync.Mutex // guards the fields below
+	term    uint64     // of the catalog's group, in which they were begun
+	of      map[schema.BaseID]baseStalls
+	stalled map[schema.BaseID]bool // the bases whose entry is not empty
 }
 
 // NewTracker returns a tracker that knows what the catalog does.
@@ -72,6 +75,7 @@ func (t *Tracker) withStalls(base schema.BaseID, use func(baseStalls)) {
 	// Another leader may have begun or ended stalls since, so each term starts from the catalog.
 	if term := t.meta().Term(); t.of == nil || t.term != term {
 		t.term = term
+		t.stalled = map[schema.BaseID]bool{}
 		t.of = map[schema.BaseID]baseStalls{}
 	}
 	if t.of[base] == nil {
@@ -81,6 +85,10 @@ func (t *Tracker) withStalls(base schema.BaseID, use func(baseStalls)) {
 		}
 	}
 	use(t.of[base])
+	delete(t.stalled, base)
+	if len(t.of[base]) > 0 {
+		t.stalled[base] = true
+	}
 }
 
 // Note records the outcome of one kind of work for a live segment, or with nil for all of a base. Work that was cancelled says nothing,
@@ -188,7 +196,7 @@ func (t *Tracker) Publish(ctx context.Context) {
 	if !t.meta().Leads() {
 		return
 	}
-	for _, base := range t.stalledBases() {
+	for _, base := range t.StalledBases() {
 		sch := t.cat.BaseByID(base)
 		t.forgetStalls(base, sch)
 		if sch == nil || t.cat.ClusterVersion() < catalog.VersionOfStalls {
@@ -204,13 +212,13 @@ func (t *Tracker) Publish(ctx context.Context) {
 	}
 }
 
-// stalledBases returns the bases with stalls in the tracker or in the catalog.
-func (t *Tracker) stalledBases() []schema.BaseID {
+// StalledBases returns the bases with stalls in the tracker or in the catalog.
+func (t *Tracker) StalledBases() []schema.BaseID {
 	bases := t.cat.StalledBases()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for base, stalls := range t.of {
-		if len(stalls) > 0 && !slices.Contains(bases, base) {
+	for base := range t.stalled {
+		if !slices.Contains(bases, base) {
 			bases = append(bases, base)
 		}
 	}

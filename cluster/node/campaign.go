@@ -1,0 +1,36 @@
+package node
+
+import (
+	"context"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/fields"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// ChangeCampaign changes a campaign and its triggers, and returns when this node's catalog has the change.
+func (n *Node) ChangeCampaign(ctx context.Context, sch *schema.Schema, ch *catalog.CampaignChange) error {
+	_, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpChangeCampaign, Name: sch.Name, Base: sch.Base, Campaign: ch})
+	return err
+}
+
+// GoWhileLeadingCatalog is WhileLeadingCatalog in the background, until the node stops. The stop waits for run.
+func (n *Node) GoWhileLeadingCatalog(run func(context.Context)) {
+	n.maintenance.loops.Go(func() { n.WhileLeadingCatalog(n.running, run) })
+}
+
+// AwaitSenders returns when no request of a campaign can begin that its present state forbids.
+func (n *Node) AwaitSenders(ctx context.Context, c *catalog.Campaign) error {
+	return n.delivery.AwaitSenders(ctx, c)
+}
+
+// SelectFresh implements delivery.Host.
+func (h host) SelectFresh(ctx context.Context, base schema.BaseID, query func(*schema.Schema) (*plan.Query, error), emit func(arrow.Record) error) error {
+	_, err := h.n.computeList(ctx, base, query, func(ctx context.Context, _ *schema.Schema, q *plan.Query, run fields.Select) ([]fields.Values, error) {
+		return nil, run(ctx, q, emit)
+	})
+	return err
+}

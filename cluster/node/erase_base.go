@@ -1,0 +1,100 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A dropped base stays in the logs and images of its groups and of the catalog. The catalog lists it until its leader has purged those,
+// so a purge that a crash has cut off is made later.
+
+// purgeDroppedAfter is how long the catalog's leader waits after a plain drop, so that many drops share one purge.
+const purgeDroppedAfter = 30 * time.Second
+
+// longestPurgePause bounds the back-off while a purge fails, as it does while a node is away.
+const longestPurgePause = 10 * time.Minute
+
+const purgeDroppedCall catalogCall[none, none] = "purge-dropped"
+
+// EraseBase is DropBase that returns when the base is gone from the disks of all nodes. A restore drops it again.
+func (n *Node) EraseBase(ctx context.Context, name string) error {
+	if err := cmp.Or(n.SyncCatalog(ctx), n.needVersion(catalog.VersionOfTenants)); err != nil {
+		return err
+	}
+	sch, err := n.Schema(name)
+	if err != nil {
+		return err
+	}
+	ctx = context.WithoutCancel(ctx)
+	dropped, unrecorded := n.backups.DropErased(ctx, sch)
+	if !dropped {
+		return unrecorded
+	}
+	_, err = purgeDroppedCall.Call(ctx, n.router, none{})
+	err = cmp.Or(err, unrecorded, n.notErasedFrom(n.member.NodesDown()), n.member.NotErasedAside(ctx, groupsOfBase(sch)))
+	if err != nil {
+		return diag.New(diag.Unavailable, diag.Span{}, "the base is dropped, but not yet erased from every disk (%s)", refusal(err).Msg).
+			WithHint("do not repeat it: the purge goes on by itself; wipe the disk of a node that will not come back").Because(diag.OutcomeUnknown)
+	}
+	return nil
+}
+
+// purgeDropped removes all dropped bases from the logs and images. It runs on the catalog's leader.
+func (n *Node) purgeDropped(ctx context.Context) error {
+	var purged []schema.BaseID
+	var groups []groupID
+	for _, d := range n.cat.Unpurged() {
+		of := rpc.AllGroups[d.First:][:d.Spread]
+		// The node that dropped the base may have failed before it had told the groups.
+		for _, base := range []schema.BaseID{d.Base, d.System} {
+			if base == 0 {
+				continue
+			}
+			if _, err := n.everyGroup(ctx, of, writeRequest{Base: base}, &change.DropBase{}); err != nil {
+				return err
+			}
+		}
+		n.live.bases.Delete(d.Base)
+		purged = append(purged, d.Base)
+		groups = append(groups, of...)
+	}
+	if len(purged) == 0 {
+		return nil
+	}
+	slices.Sort(groups)
+	unpurged := forGroups(slices.Compact(groups), func(_ int, id groupID) error {
+		_, err := purgeLogCall.Call(ctx, n.router, id, none{})
+		return err
+	})
+	if err := cmp.Or(unpurged, n.purgeLog(ctx, n.meta)); err != nil {
+		return err
+	}
+	_, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpNoteErasure, Erasure: &catalog.ErasureChange{Purged: purged}})
+	return err
+}
+
+// purgeAfterDrops runs while this node leads the catalog.
+func (n *Node) purgeAfterDrops(ctx context.Context) {
+	since := n.cfg.Elapsed()
+	pause := purgeDroppedAfter
+	for n.sleep(ctx, time.Second) == nil {
+		if len(n.cat.Unpurged()) == 0 {
+			since = n.cfg.Elapsed()
+			pause = purgeDroppedAfter
+		} else if n.cfg.Elapsed()-since >= pause {
+			if err := n.purgeDropped(ctx); err != nil && ctx.Err() == nil {
+				n.cfg.Logger.Warn("dropped bases are not yet purged from every disk; it is tried again", "err", err)
+				pause = min(2*pause, longestPurgePause)
+			}
+			since = n.cfg.Elapsed()
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package delivery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/eventref"
+	"github.com/musterdb/muster/cluster/live/fields"
+	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Recipients checks some transitions against the trigger's channel, its hold-out and the conditions of their steps. The first of these
+// that bars one is its reason, so only those are held out who could have got the mail.
+func (h senderHost) Recipients(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]trigger.Recipient, error) {
+	recipients := make([]trigger.Recipient, len(part))
+	// Each check overrules those before it. That of the channel comes last, and so is the freshest.
+	for _, check := range []func(context.Context, *catalog.Trigger, []catalog.Transition, []trigger.Recipient) error{h.checkSteps, h.checkHoldout, h.checkChannel} {
+		if err := check(ctx, t, part, recipients); err != nil {
+			return nil, err
+		}
+	}
+	return recipients, nil
+}
+
+// barUnless bars a recipient unless the last of some values is true.
+func barUnless(r *trigger.Recipient, v fields.Values, why guard.Reason) {
+	if failure := cmp.Or(v.Errors...); failure != "" {
+		r.Barred = guard.Failed
+		r.Error = failure
+	} else if v.Values[len(v.Values)-1].I == 0 {
+		r.Barred = why
+	}
+}
+
+// checkChannel evaluates the address and the consent of the channel as it is declared now.
+func (h senderHost) checkChannel(ctx context.Context, t *catalog.Trigger, part []catalog.Transition, recipients []trigger.Recipient) error {
+	if !t.OnDeclaredChannel() {
+		return nil
+	}
+	all, err := h.computeItems(ctx, t, part, func(sch *schema.Schema) ([]ast.Item, error) {
+		ch, declared := sch.Channel(t.Guards.Channel)
+		if !declared {
+			return nil, catalog.ErrRevised
+		}
+		return bind.AddressAndConsent(ch)
+	})
+	for i, v := range all {
+		r := &recipients[i]
+		r.Address = strings.TrimSpace(v.Values[0].S)
+		barUnless(r, v, guard.NoConsent)
+		if r.Address == "" && v.Errors == nil {
+			r.Barred = guard.NoAddress
+		}
+	}
+	return err
+}
+
+// checkHoldout draws with a condition that users can write too.
+func (h senderHost) checkHoldout(ctx context.Context, t *catalog.Trigger, part []catalog.Transition, recipients []trigger.Recipient) error {
+	if t.Rules().Holdout == 0 {
+		return nil
+	}
+	all, err := h.computeCondition(ctx, t, part, fmt.Sprintf("bucket(%s) >= %d", lex.Quote(t.Name, '\''), t.Guards.Holdout))
+	for i, v := range all {
+		barUnless(&recipients[i], v, guard.HeldOut)
+	}
+	return err
+}
+
+// checkSteps evaluates the condition of each step for the transitions that are at it.
+func (h senderHost) checkSteps(ctx context.Context, t *catalog.Trigger, part []catalog.Transition, recipients []trigger.Recipient) error {
+	places := map[string][]int{} // indexes into part, by condition
+	for i := range part {
+		if condition := t.StepCondition(int(part[i].Step)); condition != "" {
+			places[condition] = append(places[condition], i)
+		}
+	}
+	compute := h.computeCondition
+	if t.OnEvent != nil {
+		compute = h.computeEventCondition
+	}
+	for condition, indexes := range places {
+		atStep := make([]catalog.Transition, len(indexes))
+		for k, i := range indexes {
+			atStep[k] = part[i]
+		}
+		all, err := compute(ctx, t, atStep, condition)
+		if err != nil {
+			return err
+		}
+		for k, v := range all {
+			barUnless(&recipients[indexes[k]], v, guard.StepCondition)
+		}
+	}
+	return nil
+}
+
+func (h senderHost) computeCondition(ctx context.Context, t *catalog.Trigger, part []catalog.Transition, condition string) ([]fields.Values, error) {
+	return h.computeItems(ctx, t, part, func(*schema.Schema) ([]ast.Item, error) {
+		x, err := parse.Condition(condition)
+		return []ast.Item{{X: x}}, err
+	})
+}
+
+func (h senderHost) computeEventCondition(ctx context.Context, t *catalog.Trigger, part []catalog.Transition, condition string) ([]fields.Values, error) {
+	events := make([]eventref.Owned, len(part))
+	for i := range part {
+		events[i] = eventref.Owned{Contact: part[i].Contact, Ref: eventref.Ref(part[i].Event), Row: part[i].Row}
+	}
+	return triggerEvents{d: h.d, trigger: t}.compute(ctx, events, t.OnEvent.WithCondition(condition).Condition)
+}
+
+// computeItems evaluates a select list for the contacts of some transitions.
+func (h senderHost) computeItems(ctx context.Context, t *catalog.Trigger, part []catalog.Transition, itemsOf func(*schema.Schema) ([]ast.Item, error)) ([]fields.Values, error) {
+	contacts := make([]string, len(part))
+	for i := range part {
+		contacts[i] = part[i].Contact
+	}
+	all, err := h.d.host.ComputeFields(ctx, t.Base, contacts, func(sch *schema.Schema) (*plan.Query, error) {
+		items, err := itemsOf(sch)
+		if err != nil {
+			return nil, err
+		}
+		return bind.Fields(items, sch, bind.Options{Clock: h.d.host.Clock(sch), Tables: h.d.cat.Tables(sch)})
+	})
+	if errors.Is(err, fields.ErrTooLarge) {
+		return nil, trigger.ErrTooLarge
+	}
+	return all, err
+}
