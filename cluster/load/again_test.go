@@ -1,6 +1,7 @@
 package load
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
@@ -19,8 +20,10 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/storage/change"
 )
@@ -551,7 +554,9 @@ func TestFailedComparisonStoresNoHeldRow(t *testing.T) {
 	s.ask("TRACK buy FOR 'a' AT '2026-01-01'")
 	var questions atomic.Int32
 	s.intercept(func(w http.ResponseWriter, r *http.Request, handler http.Handler) {
-		if filepath.Base(r.URL.Path) == "compare" && questions.Add(1) == 2 {
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		if q, err := diff.DecodeQuestion(body); err == nil && q.Kind == match.AskEvents && questions.Add(1) == 1 {
 			http.NotFound(w, r)
 			return
 		}

@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -213,7 +215,7 @@ func (l *loader) openCompared(ctx context.Context) (*client.Load, error) {
 // beginComparison begins that of the run, against the extent of an earlier one unless that is nil. Contacts that are found by an
 // attribute are compared only to be counted.
 func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent *match.Span) (err error) {
-	if l.Stmt.Again || l.storesAll() {
+	if l.Stmt.Again || l.storesAll() || l.newLookup != nil {
 		return nil
 	}
 	l.comparison, err = diff.Begin(ctx, diff.Config{
@@ -242,7 +244,10 @@ func (l *loader) ask(ctx context.Context, q *diff.Question) (answer *diff.Answer
 		answer, err = diff.DecodeAnswer(body)
 		return err
 	})
+	refusal, _ := errors.AsType[*client.ServerError](err)
 	switch {
+	case q.Kind == diff.AskPasts && (isUnknownRoute(err) || refusal != nil && refusal.Status == http.StatusBadRequest): // an older server
+		return &diff.Answer{Withheld: true}, nil
 	case !isUnknownRoute(err):
 		return answer, err
 	case q.Kind == match.AskEffects: // such rows can be written without a comparison

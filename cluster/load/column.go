@@ -43,6 +43,8 @@ type columnReader struct {
 	// isValue says whether the name of the first column is itself a value: many lists of ids have no header. It is nil
 	// for a list.
 	isValue func(string) (bool, error)
+	// collect, if it is set, gets each value in the place of the CSV.
+	collect func([]byte)
 
 	in      input
 	opt     options
@@ -110,6 +112,12 @@ func (f *columnReader) open() (b *tabular.Batch, err error) {
 	}
 	if o := f.opt.ofEvents; o != nil {
 		return nil, diag.New(diag.Invalid, o.At, "%s is an option for events, and these are rows of a segment or a list", o.Key.Name).WithHint("leave it out; CREATE OR REPLACE replaces those")
+	}
+	if o := f.opt.ofCopy; o != nil {
+		return nil, diag.New(diag.Invalid, o.At, "%s is an option of COPY", o.Key.Name).WithHint("leave it out")
+	}
+	if o := f.opt.lookupKey; o != nil {
+		return nil, diag.New(diag.Invalid, o.At, "lookup_key is an option for a look-up, and these are rows of a segment or a list").WithHint("leave it out")
 	}
 	if f.opt.ofContacts != nil {
 		return nil, write.OnlyForContacts(*f.opt.ofContacts, "a segment or a list")
@@ -331,6 +339,10 @@ func (f *columnReader) batch(b *tabular.Batch) error {
 	for i := range b.Rows {
 		if cells.Op(i) != change.OpSet || len(cells.Text(i)) == 0 {
 			f.skipped++
+			continue
+		}
+		if f.collect != nil {
+			f.collect(cells.Text(i))
 			continue
 		}
 		f.cell = appendLine(f.cell[:0], cells.Text(i))

@@ -78,10 +78,14 @@ func expand(name *ast.Literal, isPattern bool, rejects *ast.Literal) (paths []st
 		return nil, diag.New(diag.Invalid, name.At, "there is no file with rows in %s", name.Text).
 			WithHint("paths are relative to %s, where this client runs; names that begin with . or _ are passed over", absolute("."))
 	}
+	sortParts(paths)
+	return paths, nil
+}
+
+func sortParts(paths []string) {
 	slices.SortFunc(paths, func(a, b string) int {
 		return cmp.Or(cmp.Compare(paddedNumbers(a), paddedNumbers(b)), cmp.Compare(a, b))
 	})
-	return paths, nil
 }
 
 // matching returns the paths that a pattern stands for. Folders that exist are taken as they are written, such as data[prod].

@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 
+	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/intake/valuelist"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -18,6 +19,9 @@ type input struct {
 	parts []string // the paths, if the statement names a list, a folder or a pattern
 	copy  *os.File // has no name, so nothing is left of it however the program ends
 	size  int64    // of copy
+
+	query   string                       // whose result copy has as an Arrow stream
+	objects map[string]backup.Downloaded // where in copy the parts of a bucket are
 
 	uploaded bool            // copy came from a client, and name is no path on this machine
 	limits   tabular.Options // of reading copy
@@ -49,14 +53,26 @@ func (in *input) keep() error {
 	return nil
 }
 
-// spool copies a stream into a temporary file that has no name.
-func spool(from io.Reader) (f *os.File, size int64, err error) {
-	if f, err = os.CreateTemp("", "muster-"); err != nil {
+// temporaryFile returns a file that has no name.
+func temporaryFile() (*os.File, error) {
+	f, err := os.CreateTemp("", "muster-")
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(f.Name()); err != nil {
+		_ = f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+// spool copies a stream into a temporaryFile.
+func spool(from io.Reader) (*os.File, int64, error) {
+	f, err := temporaryFile()
+	if err != nil {
 		return nil, 0, err
 	}
-	if err = os.Remove(f.Name()); err == nil {
-		size, err = io.Copy(f, from)
-	}
+	size, err := io.Copy(f, from)
 	if err != nil {
 		_ = f.Close()
 		return nil, 0, err
@@ -68,6 +84,9 @@ func spool(from io.Reader) (f *os.File, size int64, err error) {
 func (in *input) place() string {
 	if in.uploaded {
 		return "upload:" + in.name.Text
+	}
+	if isRemote(in.name) {
+		return in.name.Text + in.query
 	}
 	return absolute(in.name.Text)
 }
@@ -91,11 +110,20 @@ func (in *input) openAll(opt tabular.Options) (rowReader, error) {
 		}
 		return r, nil
 	}
-	chain, err := tabular.OpenChain(in.parts, opt)
+	chain, err := tabular.OpenChainWith(in.openPart, in.parts, opt)
 	if err != nil {
 		return nil, unreadable(in.name, err)
 	}
 	return chain, nil
+}
+
+func (in *input) openPart(name string, opt tabular.Options) (*tabular.Reader, error) {
+	o, isObject := in.objects[name]
+	if !isObject {
+		return tabular.Open(name, opt)
+	}
+	opt.Size = o.Size
+	return tabular.NewReader(io.NewSectionReader(in.copy, o.Offset, o.Size), opt.Named(name))
 }
 
 // paths returns those of all files.
@@ -120,6 +148,9 @@ func (in *input) open(opt tabular.Options) (*tabular.Reader, error) {
 		return openFile(in.name, opt)
 	}
 	opt.Size = in.size
+	if in.query != "" {
+		opt.Format = tabular.Arrow
+	}
 	opt.MaxBytes, opt.MaxRatio, opt.MaxMemory, opt.Account = in.limits.MaxBytes, in.limits.MaxRatio, in.limits.MaxMemory, in.limits.Account
 	r, err := tabular.NewReader(io.NewSectionReader(in.copy, 0, in.size), opt.Named(in.name.Text))
 	if err != nil {

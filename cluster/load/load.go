@@ -1,4 +1,4 @@
-// Package load owns COPY on the client's side: it reads a file, maps its rows, has cluster/intake/diff leave out those that are
+// Package load owns COPY on the client's side: it reads files or a database, maps its rows, has cluster/intake/diff leave out those that are
 // stored, and sends the others block by block, as a session that can be cut off and gone on with. A server runs it only for a file that
 // was uploaded. It draws no progress itself and knows no command line.
 package load
@@ -49,18 +49,33 @@ type Config struct {
 	Progress Progress
 	// Draw, if not nil, writes the tables in the report of a dry run.
 	Draw func(w io.Writer, names []string, cells [][]string) error
+
+	missing *missingContacts // nil without delete_missing
 }
 
 // Copy carries out COPY … FROM. The report says what is in even if an error ended the load.
 func Copy(ctx context.Context, cfg Config) (*Report, error) {
-	parts, err := filesOf(cfg.Stmt)
+	missing, err := beginMissingContacts(ctx, cfg)
 	if err != nil {
 		return nil, cfg.placed(err)
 	}
-	file, report := &input{name: cfg.Stmt.File, parts: parts}, newReport()
+	defer missing.close()
+	file, err := inputOf(ctx, cfg.Stmt, cfg.Progress)
+	if err != nil {
+		cfg.Progress.Done()
+		return nil, cfg.placed(err)
+	}
 	defer file.close()
-	report.files = len(parts)
+	// From here on nothing knows the password.
+	cfg.Stmt = new(*cfg.Stmt)
+	cfg.Stmt.File = file.name
+	cfg.missing = missing
+	report := newReport()
+	report.files = len(file.parts)
 	err = copyInput(ctx, cfg, file, report)
+	if err == nil && missing != nil {
+		err = cfg.placed(missing.finish(ctx, report))
+	}
 	if err != nil && report.empty() {
 		return nil, err
 	}
@@ -156,6 +171,7 @@ type loader struct {
 	lastContent uint64       // of the file when this statement last loaded it by position; 0 if it has not
 
 	// These belong to the goroutine that reads, until it has ended.
+	oldIDs      *diff.OldIDs
 	comparison  *diff.Load  // nil if the rows are not compared
 	tally       *diff.Tally // once the comparison has handed out its last block
 	allNewNotes []string    // of a comparison that has ended in diff.ErrAllNew
@@ -163,6 +179,9 @@ type loader struct {
 	content     uint64      // a hash of the batches so far
 
 	suppressions *protocol.SuppressionAnswer // says which attributes have any; nil until it is asked
+
+	newLookup *schema.Table // the target without its columns, if the run is to create it
+	repeated  repeatedKeys  // belongs to the goroutine that reads
 
 	room chan struct{} // holds a place for each roomUnit of the blocks between reading and their end
 
@@ -217,10 +236,15 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	sch, err = l.withLookup(sch, opt.lookupKey)
+	if err != nil {
+		return err
+	}
 	l.hasEvents = diff.HasEvents(sch, l.Stmt.Target.Name)
 	if l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.bindOptions()); err != nil {
 		return err
 	}
+	l.oldIDs = diff.NewOldIDs(l.Stmt, &l.replace, l.ask)
 	if err := l.prepareEffects(ctx, opt); err != nil {
 		return err
 	}
@@ -235,8 +259,15 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if l.reader, err = l.file.openAll(opt.Options); err != nil {
 		return err
 	}
-	l.mapping = newMapping(sch, l.Stmt, opt, l.file, l.reader, l.bindOptions)
+	with, err := l.mappingOptions(ctx, sch)
+	if err != nil {
+		return err
+	}
+	l.mapping = newMapping(sch, l.Stmt, opt, l.file, l.reader, with)
 	l.mapping.settled, l.mapping.find, l.mapping.fit = l.settled, l.findContacts, l.fit
+	if l.newLookup != nil {
+		l.mapping.fit = l.createLookup
+	}
 	if l.dryRun && l.trial == nil {
 		return l.beginComparison(ctx, sch, nil)
 	}
@@ -254,7 +285,7 @@ func (l *loader) prepareEffects(ctx context.Context, opt options) error {
 			return err
 		}
 	}
-	if l.dryRun {
+	if l.dryRun && l.newLookup == nil { // no segment reads a new look-up
 		return l.askForCounts(ctx)
 	}
 	return nil
@@ -414,6 +445,7 @@ func (l *loader) run(ctx context.Context) error {
 
 // notice tells what the file may have been meant to say otherwise.
 func (l *loader) notice() {
+	l.repeated.tell(l.report)
 	for _, name := range l.reader.Unfilled(l.mapping.options.Keys) {
 		l.report.notes = append(l.report.notes, "no row of the file has a value for "+phrase.Name(name))
 	}
@@ -425,7 +457,7 @@ func (l *loader) notice() {
 	} else if isOne && file.HeaderIsRow() {
 		l.report.notes = append(l.report.notes, topTaken)
 	}
-	l.report.notes = append(l.report.notes, l.reader.Notes()...)
+	l.report.notes = slices.Concat(l.report.notes, l.oldIDs.Notes(), l.reader.Notes())
 }
 
 // sendAll sends the blocks that are not in yet. Nothing of the load runs when it returns.

@@ -17,6 +17,8 @@ type options struct {
 	allowEmpty bool
 	ofContacts *ast.Option // one of those that only rows of contacts take; nil if there is none
 	ofEvents   *ast.Option // likewise of events
+	ofCopy     *ast.Option // one of those that only Copy takes
+	lookupKey  *ast.Option
 }
 
 // readOptions reads the options of a statement, whose names the parser has checked.
@@ -35,6 +37,12 @@ func readOptions(list []ast.Option) (o options, err error) {
 			o.ofContacts = &x
 		case ast.OptionReplaceByID, ast.OptionReplaceSince, ast.OptionReplaceBefore, ast.OptionAllowRemoval, ast.OptionRows, ast.OptionKey: // the comparison reads them
 			o.ofEvents = &x
+		case ast.OptionLookupKey:
+			o.lookupKey = &x
+		case ast.OptionQuery, ast.OptionDeleteMissing:
+			o.ofCopy = &x
+		case ast.OptionReuseIDs:
+			o.ofContacts = &x
 		default:
 			err = o.Dialect.Set(x.Key.Name, x.Value)
 		}

@@ -99,11 +99,17 @@ func (l *loader) previewNoRows(ctx context.Context) error {
 // draftRest counts what becomes of all rows, from the first batch on.
 func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Result) error {
 	for ctx.Err() == nil {
+		erased, err := l.oldIDs.Follow(ctx, b, &res, diff.Now)
+		if err != nil {
+			return err
+		}
+		l.missing.note(res.Part, len(res.Rejected)-erased)
 		suppressed, err := l.rejectSuppressed(ctx, b, &res)
 		if err != nil {
 			return err
 		}
-		l.report.suppressed += int64(suppressed)
+		l.report.suppressed += int64(erased + suppressed)
+		l.repeated.add(res.Lookup)
 		counts := block{source: int64(b.Source), good: int64(res.Rows), stored: int64(res.Rows), filtered: int64(len(res.Filtered)), rejected: res.Rejected}
 		if l.comparison != nil {
 			heldBefore := l.comparison.Held()

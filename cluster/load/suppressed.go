@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
@@ -44,7 +45,7 @@ func (l *loader) rejectSuppressed(ctx context.Context, batch *tabular.Batch, map
 }
 
 func (l *loader) questionAbout(part change.Part) protocol.SuppressionQuestion {
-	q := protocol.SuppressionQuestion{Contacts: make([]string, change.PartRowCount(part)), Values: map[string][]string{}}
+	q := protocol.SuppressionQuestion{Contacts: make([]string, change.PartRowCount(part)), Values: map[string][]string{}, Lists: map[string][][]string{}}
 	ids, codes := change.ContactIDs(part), change.ContactCodes(part)
 	for row := range q.Contacts {
 		at := row
@@ -59,7 +60,17 @@ func (l *loader) questionAbout(part change.Part) protocol.SuppressionQuestion {
 	}
 	for _, c := range upsert.Cols {
 		attr, _ := l.mapping.rows.Schema().AttrByID(schema.AttrID(c.ID))
-		if c.Type.Kind != schema.KindText || !slices.Contains(l.suppressions.Attributes, attr.Name) {
+		if !slices.Contains(l.suppressions.Attributes, attr.Name) {
+			continue
+		}
+		if c.Type.Kind != schema.KindText {
+			lists := make([][]string, len(q.Contacts))
+			for row := range lists {
+				for text := range node.WrittenTexts(&c, row) {
+					lists[row] = append(lists[row], string(text))
+				}
+			}
+			q.Lists[attr.Name] = lists
 			continue
 		}
 		values := make([]string, len(q.Contacts))

@@ -29,3 +29,24 @@ func TestSuppressedRowsAreNamed(t *testing.T) {
 		wantRejects(`3,,the id was suppressed.*\n`)
 	}
 }
+
+func TestSuppressionOutlastsAChangeOfType(t *testing.T) {
+	s := newShop(t, "UPSERT CONTACT 'u' SET email = 'a@x.de', phone = '4912'", "UPSERT CONTACT 'v' SET email = 'a@x.de'",
+		"DELETE CONTACT 'u' NOW SUPPRESS (email, phone)", "ALTER ATTRIBUTE email TYPE SET", "ALTER ATTRIBUTE phone TYPE INT")
+	s.file("x.jsonl", `{"id":"v","email":["a@x.de","b@x.de"]}
+{"id":"w","email":["c@x.de","A@x.de"]}
+{"id":"x","phone":4912}
+{"id":"y","phone":4913}
+`)
+	s.says("COPY contacts FROM '@/x.jsonl' WITH (dry_run)", "2 rejected")
+	for _, options := range []string{"", " WITH (add_to_sets)"} {
+		s.says("COPY contacts FROM '@/x.jsonl'"+options, "2 rejected")
+	}
+	s.ask("MERGE CONTACT 'v' INTO 'y'")
+	s.is("SELECT id, email HAS 'a@x.de', email HAS 'b@x.de' FROM contacts", "y,false,true")
+
+	s.ask("DELETE CONTACT 'y' NOW SUPPRESS (email)")
+	s.ask("UNSUPPRESS (email = 'a@x.de', phone = '4912')")
+	s.says("COPY contacts FROM '@/x.jsonl' WITH (reuse_ids)", "1 rejected")
+	s.is("SELECT id FROM contacts ORDER BY id", "w\nx\ny")
+}

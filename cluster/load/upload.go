@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -45,6 +46,9 @@ func CheckUpload(stmt *ast.CopyFrom, text string) error {
 	if len(stmt.MoreFiles) > 0 {
 		return diag.New(diag.Invalid, stmt.MoreFiles[0].At, "an upload is one file").
 			WithHint("send each part WITH (rows = 'new'), or run the COPY in muster shell").In(text)
+	}
+	if o := cmp.Or(optionOf(stmt, ast.OptionQuery), optionOf(stmt, ast.OptionDeleteMissing)); o != nil {
+		return diag.New(diag.Invalid, o.At, "an upload does not take the option %s", o.Key.Name).WithHint("run the COPY in muster query").In(text)
 	}
 	if stmt.RejectsTo == nil {
 		return nil
@@ -89,7 +93,9 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 		out.Notes = append(out.Notes, reason+": "+counted(r.refusals[reason], "row"))
 	}
 	for _, reason := range r.sortedReasons() {
-		out.Reasons = append(out.Reasons, protocol.RejectedRows{Reason: reason, Rows: r.reasons[reason], Examples: listed(r.examples[reason])})
+		out.Reasons = append(out.Reasons, protocol.RejectedRows{
+			Reason: reason, Rows: r.reasons[reason], Examples: listed(r.examples[reason]), NoContact: ingest.FoundNoContact(reason),
+		})
 	}
 	return out, err
 }

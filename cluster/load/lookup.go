@@ -1,0 +1,91 @@
+package load
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// withLookup returns the schema under which a statement with lookup_key is mapped. If the base lacks the look-up, that has a draft of it.
+func (l *loader) withLookup(sch *schema.Schema, key *ast.Option) (*schema.Schema, error) {
+	if key == nil {
+		return sch, nil
+	}
+	name := l.Stmt.Target.Name
+	_, isEvent := sch.Event(name)
+	t, exists := sch.Table(name, false)
+	switch {
+	case isEvent || name == bind.ContactsTable:
+		return nil, diag.New(diag.Invalid, key.At, "lookup_key is an option for a look-up, and %s is none", phrase.Name(name)).
+			WithHint("leave it out, or give the look-up another name")
+	case key.Value == "":
+		return nil, diag.New(diag.Invalid, key.At, "lookup_key is empty").WithHint("name the property by which events point to the rows")
+	case exists && t.Key != key.Value:
+		return nil, diag.New(diag.Invalid, key.At, "the key of the look-up %s is %s", phrase.Name(name), phrase.Name(t.Key)).
+			WithHint("write (*, %s = %s) behind the file's name and leave lookup_key out, or drop the look-up first", phrase.Name(t.Key), phrase.Name(key.Value))
+	case exists:
+		return sch, nil
+	}
+	l.newLookup = &schema.Table{ID: write.NextTable(sch), Name: name, Key: key.Value}
+	// The columns of a look-up cannot widen later, so a pipe too is decided from all its rows.
+	return write.DraftLookup(sch, *l.newLookup), l.file.keep()
+}
+
+// createLookup is loader.fit for a look-up that the base lacks.
+func (l *loader) createLookup(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
+	var columns []string
+	for _, f := range fields {
+		columns = append(columns, print.Name(ast.Ident{Name: f.Name})+" "+f.Type.String())
+	}
+	key := print.Name(ast.Ident{Name: l.newLookup.Key})
+	create := fmt.Sprintf("CREATE LOOKUP %s (%s) KEY %s", print.Name(l.Stmt.Target), strings.Join(columns, ", "), key)
+	answer, err := l.Client.Query(ctx, l.Base, create, "csv")
+	if err != nil {
+		return nil, err
+	}
+	_ = answer.Body.Close()
+	return l.Client.Schema(ctx, l.Base)
+}
+
+// repeatedKeys counts the rows of a file that overwrite an earlier one in a look-up. The zero value is ready.
+type repeatedKeys struct {
+	seen    map[uint64]struct{} // hashes of at most as many keys as a look-up can have
+	rows    int64
+	example string
+}
+
+// add takes the rows of a block, which are nil unless they are those of a look-up.
+func (r *repeatedKeys) add(rows *ingest.LookupRows) {
+	if rows == nil {
+		return
+	}
+	if r.seen == nil {
+		r.seen = map[uint64]struct{}{}
+	}
+	for i := range rows.Keys.Len() {
+		key := string(rows.Keys.At(i))
+		hash := tables.Hash(key)
+		if _, repeats := r.seen[hash]; repeats {
+			r.rows++
+			r.example = key
+		} else if len(r.seen) < schema.MaxTableRows {
+			r.seen[hash] = struct{}{}
+		}
+	}
+}
+
+func (r *repeatedKeys) tell(report *Report) {
+	if r.rows > 0 {
+		report.note(fmt.Sprintf("%s had the key of an earlier row, such as %s; a look-up keeps only the last row of each key", counted(r.rows, "row"), phrase.Text(r.example)))
+	}
+}

@@ -1,0 +1,54 @@
+package load
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/musterdb/muster/query/diag"
+)
+
+func TestCopyCreatesLookup(t *testing.T) {
+	s := newShop(t, "TRACK line FOR 'a' (sku = 9000)")
+	var rows strings.Builder
+	for sku := range 9000 {
+		fmt.Fprintf(&rows, "%d,%[1]d,5,2026-01-02,\n", sku)
+	}
+	// Only the second block shows that the id is a text and the price has decimals.
+	s.file("p.csv", "sku,id,Net Price,created_at,empty\n"+rows.String()+"9000,x,1.25,2026-01-03,\n9000,y,1.99,2026-01-03,\n")
+	s.file("keys.csv", "sku\n1\n")
+	refuses := func(text, words string) {
+		t.Helper()
+		_, err := s.copy(t.Context(), text)
+		if known, ok := errors.AsType[*diag.Error](err); !ok || !strings.Contains(known.Msg+known.Hint, words) {
+			t.Errorf("%s: %v, want %q", text, err, words)
+		}
+	}
+	refuses("COPY product FROM '@/p.csv'", "WITH (lookup_key = …)")
+	refuses("COPY product FROM '@/p.csv' WITH (lookup_key = ean)", "nothing is mapped to ean")
+	refuses("COPY product FROM '@/keys.csv' WITH (lookup_key = sku)", "needs a column")
+	refuses("COPY line FROM '@/p.csv' WITH (lookup_key = sku)", "line is none")
+	s.says("COPY product FROM '@/p.csv' WITH (lookup_key = sku, dry_run)", "9,002 to be stored", "1 row had the key of an earlier row")
+	s.is("SHOW LOOKUPS", "")
+
+	const load = "COPY product FROM '@/p.csv' WITH (lookup_key = sku)"
+	s.says(load, "9,001 rows created", "id TEXT", "created_at DATE", "1 row had the key of an earlier row, such as '9000'")
+	s.is(`SELECT product.id, product."Net Price" FROM line`, "y,1.99")
+	s.says(load, "9,002 rows in")
+	refuses("COPY product FROM '@/p.csv' WITH (lookup_key = id)", "the key of the look-up product is sku")
+
+	s.upload("COPY stock FROM 'stock.csv' (sku = article, units = boxes * 6) WITH (lookup_key = sku)", "article,boxes\n9000,2\n")
+	s.is("SELECT stock.units FROM line", "12")
+}
+
+func TestMappingAsksLookup(t *testing.T) {
+	s := newShop(t, "CREATE LOOKUP campaign (starts DATE, kind TEXT, tags SET, code KEY, cost DECIMAL(2)) KEY campaign_id", "CREATE LOOKUP stoplist (why TEXT) KEY n",
+		"UPSERT LOOKUP campaign '7' (starts = '2026-01-05', kind = 'A', tags = set('x'), code = 'k', cost = 1.5)", "UPSERT LOOKUP stoplist '9' (why = 'old')")
+	s.file("m.csv", "contact,c\na,7\nb,8\nc,9\n")
+	const load = "COPY mailed FROM '@/m.csv' (*, campaign_id = c, time = campaign[c].starts, kind = campaign[c].kind, cost = campaign[c].cost) " +
+		"WHERE stoplist[c].why IS NULL ON ERROR SKIP"
+	s.says(load, "1 row in, 1 rejected", "1 left out by WHERE")
+	s.says(load, "0 rows in, 1 rejected") // now the key is an INT
+	s.is("SELECT contact, time::DATE, kind, cost FROM mailed", "a,2026-01-05,A,1.50")
+}

@@ -1,0 +1,69 @@
+package load
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/musterdb/muster/engine/tabular"
+)
+
+func TestTheNextNightKeepsMergesAndErasures(t *testing.T) {
+	for _, options := range []string{"", " WITH (rows = 'overlap')", " WITH (replace_since = '2026-01-01')", " WITH (key = (no))"} {
+		t.Run(options, func(t *testing.T) {
+			s := newShop(t)
+			rows := "contact,time,no\na,2026-01-05,1\nb,2026-01-05,2\nx,2026-01-05,3\nold-x,2026-01-05,4\ngone,2026-01-05,5\n"
+			s.file("o.csv", rows)
+			s.says("COPY e FROM '@/o.csv'", "5 rows in")
+			s.ask("MERGE CONTACT 'a' INTO 'b'")
+			s.ask("MERGE CONTACT 'old-x' INTO 'x'")
+			s.ask("DELETE CONTACT 'x' NOW")
+			s.ask("DELETE CONTACT 'gone'")
+			s.file("o.csv", rows+"c,2026-01-06,6\n")
+			s.says("COPY e FROM '@/o.csv' WITH (dry_run)", "2 new, 2 already in", "2 rejected")
+			s.says("COPY e FROM '@/o.csv'"+options, "2 new, 2 already in", "was erased", "1 row has the id of a merged contact")
+			s.is("SELECT contact, no FROM e ORDER BY no", "b,1\nb,2\ngone,5\nc,6")
+			s.is("COUNT", "3")
+		})
+	}
+}
+
+func TestAFileOfContactsBringsNobodyBackUnasked(t *testing.T) {
+	s := newShop(t, "UPSERT CONTACT 'a' SET opt_in = true", "UPSERT CONTACT 'b' SET opt_in = false", "MERGE CONTACT 'a' INTO 'b'",
+		"DELETE CONTACT 'x' NOW", "DELETE CONTACT 'y' NOW SUPPRESS (id)", "DELETE CONTACT 'z' NOW", "DELETE CONTACT 'w' NOW")
+	s.file("c.csv", "id,opt_in,city\na,true,Bonn\nx,true,\ny,true,\nz,true,\n")
+	s.says("COPY contacts FROM '@/c.csv'", "3 rejected", "only empty attributes")
+	s.is("SELECT id, opt_in, city FROM contacts", "b,false,Bonn")
+
+	s.says("CREATE STATIC SEGMENT listed FROM '@/c.csv'")
+	s.is("SELECT id FROM contacts WHERE IN SEGMENT listed", "b")
+
+	s.ask("UPSERT CONTACT 'x' SET opt_in = false")
+	s.ask("UNSUPPRESS (id = 'y')")
+	s.says("COPY contacts FROM '@/c.csv'", "1 rejected")
+	s.is("SELECT id FROM contacts WHERE opt_in ORDER BY id", "x\ny")
+
+	s.says("COPY contacts FROM '@/c.csv' WITH (reuse_ids)")
+	s.file("new.csv", "id,created_at\nw,"+time.Now().Add(time.Hour).Format(time.RFC3339)+"\n")
+	s.says("COPY contacts FROM '@/new.csv'")
+	s.is("SELECT id FROM contacts ORDER BY id", "a\nb\nw\nx\ny\nz")
+}
+
+func TestLaterBlocksFollowMergesToo(t *testing.T) {
+	s := newShop(t, "UPSERT CONTACT 'a' SET n = 1", "MERGE CONTACT 'a' INTO 'b'", "DELETE CONTACT 'x' NOW",
+		"UPSERT CONTACT 'anon:d' SET n = 1", "MERGE CONTACT 'anon:d' INTO 'b'")
+	s.file("o.csv", "contact,time\n"+strings.Repeat("c,2026-01-01\n", 2*tabular.BatchRows)+"a,2026-01-01\nx,2026-01-01\nanon:d,2026-01-01\n")
+	s.says("COPY e FROM '@/o.csv' AGAIN", "1 rejected")
+	s.is("SELECT id, count(e) FROM contacts WHERE id <> 'c'", "b,2")
+}
+
+func TestIDsOfOtherContactsAreCounted(t *testing.T) {
+	s := newShop(t, "CREATE EVENT e (no INT) ID no")
+	s.file("o.csv", "contact,time,no\na,2026-01-05,1\na,2026-01-05,2\na,2026-01-05,3\n")
+	s.says("COPY e FROM '@/o.csv'")
+	s.file("o.csv", "contact,time,no\na,2026-01-05,1\nb,2026-01-05,2\nc,2026-01-07,3\nb,2026-01-05,4\n")
+	s.says("COPY e FROM '@/o.csv' WITH (dry_run)", "1 new row has an id that another contact has, first line 3")
+	s.says("COPY e FROM '@/o.csv' WITH (replace_by_id)", "2 new rows have ids that another contact has")
+	s.says("COPY e FROM '@/o.csv' WITH (replace_since = '2026-01-01')")
+	s.is("SELECT contact FROM e ORDER BY no", "a\nb\nc\nb")
+}
