@@ -3,7 +3,7 @@ import hooks from 'eslint-plugin-react-hooks';
 import ts from 'typescript-eslint';
 
 // The folders of src from the top down. A folder imports only from its own line and the lines below.
-const layers = [['app', 'element'], ['pages'], ['builder'], ['ui'], ['api']];
+const layers = [['app', 'element'], ['pages'], ['mail'], ['builder'], ['ui'], ['api']];
 
 const importsPointDown = layers.slice(1).map((folders, i) => {
   const above = layers.slice(0, i + 1).flat();

@@ -44,8 +44,7 @@ test('one search finds attributes, events, their totals and segments, and the se
   await add('revenue', ['Total Amount of Placed order']);
   await expect(page.getByRole('textbox', { name: 'Value' })).toBeFocused();
   await page.keyboard.type('300');
-  await add('lifetime', ['Lifetime value', 'lifetime_fans']);
-  await conditions(page).set({ Relation: 'is not in' });
+  await add('lifetime', ['Lifetime value', 'lifetime_fans', 'Not lifetime_fans']);
   await expect(shownCount(page)).toHaveText(countOf(({ ltv }) => ltv >= 300 && ltv <= 900));
   await expect(conditions(page).element).toContainText(/Contacts whose total Amount .* are not in .*lifetime_fans\./);
   await expect(editor(page).or(button(page, 'Statement'))).toHaveCount(0);

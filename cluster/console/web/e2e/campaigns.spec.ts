@@ -4,7 +4,7 @@ import { records, textOf, type Client } from '../src/api';
 import { formatNumber } from '../src/ui/format';
 import { shownCount } from './clicks';
 import { clientOf, createBase, expect, expectAccessible, logInWithNewToken, screenshots } from './harness';
-import { button, expectSoon, field, figure, hoursAgo, region, test } from './mailing';
+import { assign, button, expectSoon, figure, hoursAgo, region, test } from './mailing';
 import { cellsOf, choose, hostileName, hostileNameShown } from './reading';
 import { startServer } from './server';
 
@@ -16,8 +16,9 @@ async function eventsOf(client: Client, type: string, property = 'campaign') {
 }
 
 /** The numbers in the row of a campaign, without the shares under them. */
-function numbersOf(page: Page, campaign: string): Promise<string[]> {
+async function numbersOf(page: Page, campaign: string): Promise<string[]> {
   const row = page.getByRole('row').filter({ has: page.getByRole('link', { name: campaign, exact: true }) });
+  await page.getByRole('columnheader', { name: 'Sent', exact: true }).waitFor();
   return row.evaluate(({ children }) => [...children].slice(1).map((cell) => cell.firstChild?.textContent ?? ''));
 }
 
@@ -43,17 +44,21 @@ test("the demo's campaigns need no assignment, and their numbers equal a count o
     const cents = bought.reduce((sum, { value }) => sum + Math.round(Number(value) * 100), 0);
     const shown = await numbersOf(page, name);
     const revenue = formatNumber((cents / 100).toFixed(2));
-    expect(shown.toSpliced(5, 1)).toEqual([formatNumber(mailedAt.size), opened, clicked, contacts(bought), revenue, left]);
+    expect(shown.slice(0, 6)).toEqual([formatNumber(mailedAt.size), opened, clicked, contacts(bought), left, revenue]);
     // Half a cent may be rounded either way.
-    expect(Math.abs(Number(shown[5]) * 100 - cents / mailedAt.size)).toBeLessThan(0.501);
+    expect(Math.abs(Number(shown[6]) * 100 - cents / mailedAt.size)).toBeLessThan(0.501);
   }
-  await expect(page.getByRole('link', { name: 'New campaign' }).or(button(page, 'Assign events'))).toHaveCount(0);
+  await expect(page.getByRole('link', { name: 'New campaign' }).or(button(page, 'Assign events…'))).toHaveCount(0);
+  await expect(page.getByRole('table', { name: 'Channels' })).not.toContainText('All contacts');
   await expectAccessible(page);
   await screenshots(page, 'campaigns');
   await page.getByRole('link', { name: names[4], exact: true }).click();
   await expect(page.getByRole('table', { name: 'Groups' })).toBeVisible();
   await expectAccessible(page);
   await screenshots(page, 'campaign');
+  await page.goto('/#/home?base=demo');
+  await expect(figure(region(page, 'Mail and revenue'), 'Revenue')).toBeVisible();
+  await screenshots(page, 'home-mail');
 });
 
 test('on the demo, a campaign without an effect is no winner, though its contacts bought more before the mail', async ({ page }) => {
@@ -86,11 +91,11 @@ test('on the demo, a campaign without an effect is no winner, though its contact
     await expectSoon(
       () => groupsOf(page),
       [
-        ['Mailed', ...counts(mailed)],
+        ['Targeted', ...counts(mailed)],
         ['Held out', ...counts(held)],
       ],
     );
-    await expect(region(page, 'Did it work?').getByRole('heading', { level: 3 })).toHaveText('No clear effect');
+    await expect(region(page, 'Did it work?').getByRole('heading', { level: 3 })).toHaveText(/^No (clear effect|verdict)$/);
   } finally {
     await server.stop();
   }
@@ -99,14 +104,9 @@ test('on the demo, a campaign without an effect is no winner, though its contact
 test("events of other names are assigned once, and a purchase counts from each contact's own mail", { tag: '@slow' }, async ({ page }) => {
   const client = await createBase('campaign_roles');
   const post = (type: string, rows: object[]) => client.post(client.basePath('events', type), rows);
-  const mail = (contact: string, hours: number, step: string) => ({ contact, time: hoursAgo(hours), step, issue: hostileName });
-  await post('letter', [
-    mail('a', 300, 'out'),
-    mail('a', 290, 'out'),
-    mail('b', 100, 'out'),
-    mail('c', 100, 'out'),
-    mail('a', 280, 'read'),
-  ]);
+  const mail = (contact: string, hours: number) => ({ contact, time: hoursAgo(hours), issue: hostileName });
+  await post('letter', [mail('a', 300), mail('b', 100), mail('c', 100)]);
+  await post('reading', [mail('a', 280)]);
   // These are in time, too late, before the contact's own mail, and in time.
   const sales = [
     ['a', 250, 10],
@@ -120,22 +120,9 @@ test("events of other names are assigned once, and a purchase counts from each c
   );
   await page.goto('/#/campaigns?base=campaign_roles');
   await expect(page.getByText('There are no campaigns yet')).toBeVisible();
-  await button(page, 'Assign events').click();
-  const assign = async (role: string, choices: Record<string, string>) => {
-    for (const [label, option] of Object.entries(choices)) {
-      await page
-        .getByRole('group', { name: role })
-        .getByRole('button', { name: new RegExp(` ${label}$`) })
-        .click();
-      await page.getByRole('option', { name: option, exact: true }).click();
-    }
-  };
-  await assign('Sent', { 'Add an event': 'Letter', 'Campaign is in': 'Issue', 'Filter by': 'Step', 'Add a value': 'out' });
-  await assign('Opened', { 'Add an event': 'Letter', 'Campaign is in': 'Issue', 'Filter by': 'Step', 'Add a value': 'read' });
-  await assign('Bought', { 'Add an event': 'Sale', 'Revenue is in': 'Gross' });
-  await expectAccessible(page);
-  await screenshots(page, 'campaign-roles');
-  await button(page, 'Save for everybody').click();
+  await assign(page, { Event: 'Letter', 'It means': 'a mail that was sent', 'Campaign is in': 'Issue' });
+  await assign(page, { Event: 'Reading', 'It means': 'an open', 'Campaign is in': 'Issue' });
+  await assign(page, { Event: 'Sale', 'It means': 'a purchase', 'Revenue is in': 'Gross' });
   await expect(page.getByRole('table', { name: 'Campaigns' })).toBeVisible();
 
   await logInWithNewToken(page, 'campaign_colleague', 'read ON campaign_roles');
@@ -143,7 +130,8 @@ test("events of other names are assigned once, and a purchase counts from each c
   expect(await numbersOf(page, hostileNameShown)).toEqual(['3', '1', '2', '15.00', '5.00']);
   await choose(page, 'Count purchases for', '14 days');
   await expectSoon(() => numbersOf(page, hostileNameShown), ['3', '1', '2', '215.00', '71.67']);
-  await page.getByRole('link', { name: '2', exact: true }).click();
+  await page.getByRole('link', { name: hostileNameShown }).click();
+  await figure(page, 'Bought').getByRole('link').click();
   await expect(shownCount(page)).toHaveText('2');
 });
 
@@ -164,27 +152,5 @@ test("the presets' events need no assignment, and opens by machines and test ord
   await client.post(client.basePath('events', 'mail'), mails);
   await client.post(client.basePath('events', 'shopping'), orders);
   await page.goto('/#/campaigns?base=campaign_presets');
-  expect(await numbersOf(page, 'June')).toEqual(['3', '2', '1', '1', '30.00', '10.00', '0']);
-});
-
-test('a campaign for later leaves out who has not agreed, and can be cancelled', async ({ page }) => {
-  const contacts = ['a', 'b', 'c'].map((id) => `UPSERT CONTACT '${id}' SET opt_in = ${id !== 'c'}`);
-  const client = await createBase('campaign_later', ...contacts, 'CREATE SEGMENT everybody AS TRUE');
-  await page.goto('/#/campaigns/new?base=campaign_later');
-  await field(page, 'Name').fill(hostileName);
-  await choose(page, 'Segment', 'everybody');
-  await field(page, 'Hold-out in percent').fill('0');
-  await choose(page, 'Send', 'At a later time');
-  await page.getByLabel('Day and time').fill(hoursAgo(-48).slice(0, 16));
-  await expect(figure(page, 'Left out')).toHaveText('1');
-  await button(page, 'Review').click();
-  await button(page, 'Plan it').click();
-  await expect(region(page, 'Plan')).toContainText('The mail is for 2 contacts');
-  await client.query("UPSERT CONTACT 'b' SET opt_in = FALSE");
-  await page.reload();
-  await expect(region(page, 'Plan')).toContainText(/The mail is for 1 contact\. That leaves out 1 planned contact/);
-  await button(page, 'Cancel the campaign…').click();
-  await button(page, 'Cancel the campaign').click();
-  await expect(page.getByText('There are no campaigns yet')).toBeVisible();
-  expect((await client.query('COUNT DID planned')).rows).toEqual([['0']]);
+  expect(await numbersOf(page, 'June')).toEqual(['3', '2', '1', '1', '0', '30.00', '10.00']);
 });

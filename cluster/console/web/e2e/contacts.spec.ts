@@ -119,8 +119,6 @@ test('an edit writes only what was changed, after it has shown what it meets', a
     'edited',
     "UPSERT CONTACT 'anna' SET email = 'anna@example.com', city = 'Oslo', visits = 1, tags = tags + 'a', email_opt_in = FALSE",
     "UPSERT CONTACT 'ben' SET email = 'ben@example.com'",
-    'CREATE EVENT consent (channel TEXT, given BOOL)',
-    "TRACK consent FOR 'anna' AT '2020-01-01' (channel = 'sms', given = TRUE)",
     'CREATE LIVE SEGMENT reached AS email_opt_in',
     `CREATE TRIGGER hello ON SEGMENT reached POST '${process.env.CONSOLE_URL}/nowhere' WITH (after = 1d)`,
   );
@@ -143,17 +141,15 @@ test('an edit writes only what was changed, after it has shown what it meets', a
   await expect(dialog).toHaveCount(0);
   expect(await stored('city, visits, tags')).toEqual(['Bergen', '9007199254740993', ['b, c', 'd']]);
 
-  await page.getByRole('button', { name: 'Subscribe: Email opt in' }).click();
-  await expect(dialog).toContainText('Subscribe this contact?');
+  await page.getByRole('button', { name: 'Edit', exact: true }).click();
+  await choose(page, 'Email opt in', 'Yes');
+  await inDialog(page, 'Review').click();
   await expect(dialog).toContainText('1 contact will be sent to hello after its wait');
   await expect(inDialog(page, 'Save')).toBeDisabled();
   await screenshots(page, 'contact-review');
   await dialog.getByRole('radio', { name: /^Do not send/ }).check();
   await inDialog(page, 'Save').click();
-  await page.getByRole('button', { name: 'Unsubscribe: sms' }).click();
-  await inDialog(page, 'Save').click();
-  await expect(page.getByRole('group', { name: 'sms' })).toContainText('Not subscribed');
-  expect(await stored('email_opt_in, last(consent).given')).toEqual([true, false]);
+  await expect.poll(() => stored('email_opt_in')).toEqual([true]);
   await shop.query('DROP TRIGGER hello');
 });
 
@@ -183,18 +179,5 @@ test('who is erased and blocked cannot be added until the block is lifted', { ta
   await add();
   await inDialog(page, 'Save').click();
   await expect(page.getByRole('heading', { level: 1 })).toHaveText('anna@example.com');
-  expect((await shop.query('SELECT id FROM contacts')).rows).toEqual([['anna2']]);
-});
-
-test('a contact who unsubscribed by an event is not shown as one who gets mail', async ({ page }) => {
-  await createBase('contacts_refused', "UPSERT CONTACT 'a' SET opt_in = TRUE", 'CREATE EVENT unsubscribe', "TRACK unsubscribe FOR 'a'");
-  await page.goto('/#/contacts?base=contacts_refused');
-  await page.getByRole('table').getByRole('link').click();
-  await expect(page.getByRole('region', { name: 'Consent' })).toContainText('out, as one of those who did “Unsubscribe”.');
-  await screenshots(page, 'refused');
-
-  await page.goto('/#/segments/templates?base=contacts_refused');
-  await page.getByRole('button', { name: /^Welcome/ }).click();
-  await choose(page, 'Who may be in it\\?', 'Only those who agreed to mail, and have not unsubscribed');
-  await expect(page.getByRole('status', { name: 'Matching now' })).toHaveText('0 contacts');
+  await expect.poll(async () => (await shop.query('SELECT id FROM contacts')).rows).toEqual([['anna2']]);
 });

@@ -59,7 +59,7 @@ test('an attribute and a type of event get a display name', { tag: '@slow' }, as
   await screenshots(page, 'attribute-form');
   await button(page, 'Save').click();
   await expect(page.getByRole('main')).toContainText(hostileNameShown);
-  expect((await base.schema()).attributes).toMatchObject([{ display_name: hostileName }]);
+  await expect.poll(async () => (await base.schema()).attributes).toMatchObject([{ display_name: hostileName }]);
 
   await page.getByRole('tab', { name: 'Events' }).click();
   await button(page, 'Edit this type').click();
@@ -92,7 +92,7 @@ test('a computed attribute is made of events, and changed', { tag: '@slow' }, as
   await screenshots(page, 'computed-form');
   await button(page, 'Create').click();
   await button(page, 'Change the calculation').click();
-  expect(await values()).toEqual([['37']]);
+  await expect.poll(values).toEqual([['37']]);
   await choose(page, 'For each contact', 'the highest …');
   await button(page, 'Save').click();
   await expect.poll(values).toEqual([['30']]);

@@ -68,25 +68,25 @@ async function expectOutcome(page: Page, numbers: string, verdict: string | RegE
 
 test("only what follows a contact's own mail counts, and only an effect is a winner", async ({ page }) => {
   await open(page, { by: 'events' });
-  await expectOutcome(page, '20 of 200, 21 of 200', 'There is no clear difference');
+  await expectOutcome(page, '20 of 200, 21 of 200', /No verdict.*differed already/);
   await pick(page, 'Within', 'within 7 days');
-  await expectOutcome(page, '20 of 200, 81 of 200', /There is no winner.*differed already/);
+  await expectOutcome(page, '20 of 200, 81 of 200', /No verdict.*differed already/);
   await pick(page, 'Campaign', 'works');
-  await expectOutcome(page, '20 of 200, 60 of 200', 'The variant is ahead by 200.0 %, and that is unlikely to be chance');
+  await expectOutcome(page, '20 of 200, 60 of 200', 'It is working. The variant is ahead by 200.0 %');
   await expect(page.getByText('Not counted yet: 0 of the control and 7 of the variant')).toBeVisible();
   await expectLinksToCount(page, clientOf('experiment'), 5);
   await screenshots(page, 'campaign');
 
   await open(page, { by: 'sent.campaign', control: "'later'", variant: "'works'" });
-  await expectOutcome(page, '20 of 200, 60 of 200', /There is no winner.*different days/);
+  await expectOutcome(page, '20 of 200, 60 of 200', /No verdict.*different days/);
 });
 
 test('groups of an attribute count after their mail or a day, and static segments after their making', async ({ page }) => {
   await open(page, { by: 'contact.arm' });
-  await expectOutcome(page, '20 of 200, 60 of 200', 'The variant is ahead by 200.0 %, and');
+  await expectOutcome(page, '20 of 200, 60 of 200', 'The variant is ahead by 200.0 %.');
   await pick(page, 'Count after', 'after the start of the day');
   await page.getByLabel('Day', { exact: true }).fill(event(0, 6).time.slice(0, 10));
-  await expectOutcome(page, '0 of 200, 0 of 207', 'It is too early to tell');
+  await expectOutcome(page, '0 of 200, 0 of 207', 'No verdict');
   await open(page, { by: 'segments' });
   await expect(page.getByText('Not counted yet: 200 of the control and 207 of the variant')).toBeVisible();
 });
@@ -95,7 +95,7 @@ test('each group has a filter of its own, and the goal may be a computed value',
   await open(page, { by: 'events', control: 'sent', variant: 'sent' });
   await filterBy(lineOf(page, 'Control'), 'Campaign', 'idle');
   await filterBy(lineOf(page, 'Variant'), 'Campaign', 'works');
-  await expectOutcome(page, '21 of 200, 60 of 200', 'There is no winner');
+  await expectOutcome(page, '21 of 200, 60 of 200', 'No verdict');
   await pick(page, 'Measure', 'Revenue');
   await expect.poll(async () => (await cellsOf(page, 'Groups')).map(([, , mean]) => mean)).toEqual(['2.10', '6.00']);
   await filterBy(lineOf(page, 'Goal'), 'Shop', 'web');

@@ -39,7 +39,7 @@ test('code is behind one switch, which is off at first and is remembered', async
   await page.getByRole('switch', { name: 'Show code' }).check();
   await page.reload();
   await statements.first().click();
-  await expect(page.getByRole('main')).toContainText('count(*) FILTER');
+  await expect(page.getByRole('main')).toContainText('REPORT CAMPAIGNS');
   await expect(menu(page).filter({ hasText: 'Query' })).toBeVisible();
 });
 

@@ -1,5 +1,6 @@
 import type { Page } from '@playwright/test';
 import { createBase, expect, expectAccessible, logInWithNewToken, screenshots, settled, test } from './harness';
+import { figure } from './mailing';
 
 const dayMs = 86_400_000;
 const headline = (page: Page, name: string) => page.getByRole('group', { name, exact: true }).getByRole('link');
@@ -12,7 +13,7 @@ async function baseThatEnds(name: string, end: number) {
   const load = (path: string[], rows: unknown[]) => client.post(client.basePath(...path), rows);
   await load(
     ['contacts'],
-    people.map((i) => ({ id: `c${i}`, created_at: at(2 * i), email_opt_in: i % 3 === 0 })),
+    people.map((i) => ({ id: `c${i}`, created_at: at(2 * i), email: `c${i}@mail.example`, email_opt_in: i % 3 === 0 })),
   );
   await load(
     ['events', 'visit'],
@@ -20,18 +21,25 @@ async function baseThatEnds(name: string, end: number) {
   );
   await load(
     ['events', 'sent'],
-    people.map((i) => ({ contact: `c${i}`, time: at(0) })),
+    people.map((i) => ({ contact: `c${i}`, time: at(0), campaign: 'June' })),
   );
+  await client.query('ALTER EVENT sent WITH (role = sent)');
+  await client.query('CREATE CHANNEL mail ADDRESS email CONSENT (email_opt_in)');
+  return client;
 }
 
 test('the first page says how the audience is doing, and its numbers lead to the contacts', async ({ page }) => {
-  await baseThatEnds('home_now', Date.now());
+  const client = await baseThatEnds('home_now', Date.now());
+  // Being planned for a campaign makes nobody active.
+  await client.query('CREATE CAMPAIGN july FOR TRUE WITH (channel = mail)');
+  await client.query('SEND CAMPAIGN july');
   await page.goto('/#/?base=home_now');
   await expect(page.getByText('30 contacts were active in the last 30 days, 50 % more than in the 30 days before.')).toBeVisible();
-  for (const [name, count] of Object.entries({ Contacts: 50, New: 15, Active: 30, 'Gone quiet': 20, 'Email opt in': 17 })) {
+  for (const [name, count] of Object.entries({ Contacts: 50, New: 15, Active: 30, 'Gone quiet': 20, mail: 17 })) {
     await expect(headline(page, name)).toHaveText(String(count));
   }
   await expect(page.getByRole('row', { name: 'Came by' }).getByRole('cell')).toHaveText(['Came by', '30', '', '50 % more']);
+  await expect(figure(page, 'Sent')).toHaveText('50');
   await expectAccessible(page);
   await headline(page, 'Gone quiet').click();
   await expect(page.getByRole('status', { name: 'Contacts in this segment' })).toHaveText('20');

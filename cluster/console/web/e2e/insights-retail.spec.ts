@@ -60,7 +60,7 @@ test('revenue, orders and their average by month, filtered, downloaded, saved an
   await pick(page, 'Measure', 'Revenue');
   await expect.poll(column).toEqual(inMonths(sales).map(revenueOf));
   expect(numberIn(await page.locator('.legend strong').innerText())).toBe(revenueOf(sales));
-  await expect(page.getByText(/from 1 Dec 2010 to 9 Dec 2011\. It was highest in/)).toBeVisible();
+  await expect(page.getByText(/from 2010-12-01 to 2011-12-09\. It was highest in/)).toBeVisible();
   await screenshots(page, 'retail-revenue');
 
   await filterBy(lineOf(page, 'Event'), 'Country', 'France');
@@ -173,7 +173,7 @@ test('a running total stands beside that of the time before', { tag: '@slow' }, 
   await pick(page, 'Add up', 'as a running total');
   const between = (from: number, to: number) => revenueOf(inMonths(sales).slice(from, to).flat());
   await expect.poll(() => chartOf(page)).toEqual([1, 2, 3].flatMap((length) => [between(7, 7 + length), between(4, 4 + length)]));
-  await expect(page.getByText(/(more|less) than from 1 Apr 2011 to 30 Jun 2011/)).toBeVisible();
+  await expect(page.getByText(/(more|less) than from 2011-04-01 to 2011-06-30/)).toBeVisible();
   await screenshots(page, 'retail-running');
 });
 

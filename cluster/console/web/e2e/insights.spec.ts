@@ -184,7 +184,9 @@ test('a segment of those who dropped off follows the period of its funnel', asyn
   await name.fill('dropped');
   await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
   await expect(page.getByText('Saved ·')).toBeVisible();
-  expect((await client.schema()).segment_conditions.find((saved) => saved.name === 'dropped')?.condition).toBe(moving);
+  await expect
+    .poll(async () => (await client.schema()).segment_conditions.find((saved) => saved.name === 'dropped')?.condition)
+    .toBe(moving);
 });
 
 test('cohorts count nothing from before their start', async ({ page }) => {
@@ -226,12 +228,12 @@ test('experiment', async ({ page }) => {
   const names = ['Control: control', `Variant: ${hostileShown}`];
   await expect.poll(shown).toEqual(arms.map(([, ...numbers], i) => [names[i], ...numbers.map(Number)]));
   await expect(page.getByText(/The variant is ahead by .*\(p < 0\.001\)/)).toBeVisible();
-  await expect(page.getByText('There is no winner yet')).toBeVisible();
+  await expect(page.getByText('No verdict yet')).toBeVisible();
   await expectLinksToCount(page, client, 4);
   await expectAccessible(page);
 
   await page.goto(open('experiment', { ...narrowed, event: 'visit' }));
-  await expect(page.getByText('There is no clear difference')).toBeVisible();
+  await expect(page.getByText('No clear effect')).toBeVisible();
   await page.goto(open('experiment', { control: quoteText(hostile) }));
   await expect(page.getByText('The variant is behind')).toBeVisible();
 });

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { program } from '../scripts/muster.js';
-import { quoteName, quoteText, textOf } from '../src/api';
+import { quoteName, quoteText } from '../src/api';
 import { visible } from '../src/ui/format';
 import { connectionOf, createBase, expect, expectAccessible, hostile, screenshots, settled } from './harness';
 import { test } from './mailing';
@@ -245,11 +245,13 @@ test('a file updates known addresses, adds new ones and tags both, and loses no 
   await screenshots(page, 'fair');
   await button(page, 'Load 3 rows, leave out 2').click();
   await page.getByRole('link', { name: 'The contacts with the tag' }).click();
-  expect((await base.query('SELECT email, name, tags FROM contacts ORDER BY lower(email)')).rows).toEqual([
-    ['anna@mail.example', 'Anna', ["it's fair", 'old', 'vip']],
-    ['ben@mail.example', null, null],
-    ['New@mail.example', 'Nina', ["it's fair"]],
-  ]);
+  await expect
+    .poll(async () => (await base.query('SELECT email, name, tags FROM contacts ORDER BY lower(email)')).rows)
+    .toEqual([
+      ['anna@mail.example', 'Anna', ["it's fair", 'old', 'vip']],
+      ['ben@mail.example', null, null],
+      ['New@mail.example', 'Nina', ["it's fair"]],
+    ]);
 
   await button(page, 'Export').click();
   const [file] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()]);
@@ -293,81 +295,4 @@ test('a file clears and replaces if asked to, and its contacts are kept as a lis
   ]);
   await review('Add a value', 'VIP');
   await expect(page.getByRole('dialog')).toContainText('“VIP” is saved beside “vip”');
-});
-
-test('a suppression list stops mail to known and unknown addresses, also after a later file', async ({ page, receiver }) => {
-  const base = await createBase(
-    'data_suppressed',
-    ...shop,
-    'CREATE EVENT cart',
-    `CREATE TRIGGER cart ON EVENT cart WHERE contact IN (opt_in) POST '${receiver.url}'`,
-  );
-  await page.goto('/#/data/load?base=data_suppressed');
-  await pickFile(page, 'Unsubscribes.csv', 'Email Address,opt_in,Reason\nAnna@mail.example,true,too many\nnew@mail.example,true,\n');
-  await expect(figure(page, 'Contacts created')).toHaveText('1');
-  await button(page, 'Unsubscribe them all').click();
-  await expect(page.getByText('yes under “Unsubscribed” and no under “Opt in”')).toBeVisible();
-  await expect(page.getByRole('checkbox', { name: 'cart' })).toBeChecked();
-  await expectAccessible(page);
-  await screenshots(page, 'suppression');
-  await button(page, 'Load 2 rows').click();
-  await expect(page.getByText('2 rows loaded')).toBeVisible();
-  await settled(page);
-  await expect(page.getByText('still mails')).toBeHidden();
-  await screenshots(page, 'suppressed');
-  expect((await base.query('SELECT email, opt_in, unsubscribed FROM contacts ORDER BY email')).rows).toEqual([
-    ['anna@mail.example', false, true],
-    ['ben@mail.example', true, null],
-    ['new@mail.example', false, true],
-  ]);
-
-  await base.query('UPDATE contacts SET opt_in = TRUE WHERE TRUE');
-  for (const [id] of (await base.query('SELECT id FROM contacts ORDER BY unsubscribed NULLS LAST')).rows) {
-    await base.query(`TRACK cart FOR ${quoteText(textOf(id))}`);
-  }
-  const ben = (await base.query("SELECT id FROM contacts WHERE email = 'ben@mail.example'")).rows.flat();
-  await expect.poll(receiver.contacts).toEqual(ben);
-  await base.query('CREATE SEGMENT everybody AS TRUE');
-  await page.goto('/#/campaigns/new?base=data_suppressed&segment=everybody');
-  await page.reload();
-  await expect(figure(page, 'Left out')).toHaveText('2');
-});
-
-test('a suppression list unsubscribes all contacts who share an address', async ({ page }) => {
-  const base = await createBase(
-    'data_sharers',
-    'CREATE ATTRIBUTE email TEXT PERSONAL',
-    ...shop,
-    "UPSERT CONTACT '17.0' SET email = 'ANNA@mail.example', opt_in = TRUE",
-  );
-  await page.goto('/#/data/load?base=data_sharers&rows=unsubscribed');
-  await pickFile(page, 'list.csv', 'email\nAnna@mail.example\n');
-  await expect(figure(page, 'Contacts updated')).toHaveText('2');
-  await expect(page.getByText('All 2 of them are unsubscribed')).toBeVisible();
-  await screenshots(page, 'sharers');
-  await button(page, 'Load 1 row').click();
-  await expect(page.getByText('1 row loaded.', { exact: true })).toBeVisible();
-  expect((await base.query('SELECT id, opt_in, unsubscribed FROM contacts ORDER BY id')).rows).toEqual([
-    ['1', false, true],
-    ['17.0', false, true],
-    ['2', true, null],
-  ]);
-});
-
-test('unsubscribing those who share an address asks before it sets off a trigger', { tag: '@slow' }, async ({ page, receiver }) => {
-  const base = await createBase(
-    'data_sharers_sent',
-    ...shop,
-    "UPSERT CONTACT '3' SET email = 'anna@mail.example', opt_in = TRUE",
-    'CREATE LIVE SEGMENT agreed AS opt_in',
-    `CREATE TRIGGER bye ON SEGMENT agreed LEFT POST '${receiver.url}'`,
-  );
-  await page.goto('/#/data/load?base=data_sharers_sent&rows=unsubscribed');
-  await pickFile(page, 'list.csv', 'email\nanna@mail.example\nben@mail.example\nn/a\n');
-  await expect(page.getByText('sets off the trigger bye 3 times')).toBeVisible();
-  await page.getByRole('button', { name: 'What triggers do' }).click();
-  await page.getByRole('option', { name: 'Send these now' }).click();
-  await button(page, 'Load 2 rows, leave out 1').click();
-  await expect(page.getByText('was set off 3 times')).toBeVisible();
-  expect((await base.query('SELECT id FROM contacts WHERE opt_in')).rows).toEqual([]);
 });

@@ -1,74 +1,36 @@
 // Triggers that choose between mail and SMS, and those on a schedule.
-import type { Page } from '@playwright/test';
 import { records } from '../src/api';
 import { createBase, createBaseInZone, dropIfThere, expect, expectAccessible, screenshots } from './harness';
-import { button, expectSoon, field, guard, region, start, test, type Receiver } from './mailing';
+import { addCondition, button, expectSoon, field, mailChannel, people, postTo, region, start, test } from './mailing';
 import { choose } from './reading';
 
 test.afterEach(() => dropIfThere('BASE occasions'));
 
-const people = ['both', 'mail', 'sms', 'left', 'none', 'stopped'];
+for (const occasion of ['event=cart', 'segment=shoppers']) {
+  test(`a fall-back on ${occasion} texts only those whom mail cannot reach`, { tag: '@slow' }, async ({ page, receiver }) => {
+    const ids = ['both', 'left', 'none'];
+    const client = await createBase(
+      'occasions',
+      ...people(...ids),
+      "UPDATE contacts SET phone = id, opt_in = id != 'none' WHERE TRUE",
+      'CREATE EVENT cart',
+      'CREATE SEGMENT shoppers AS DID cart',
+      mailChannel(),
+      `CREATE CHANNEL sms ADDRESS phone CONSENT (opt_in) POST '${receiver.url}'`,
+      "UNSUBSCRIBE CONTACT 'left' FROM mail",
+    );
+    await page.goto(`/#/triggers/new?base=occasions&${occasion}`);
+    await field(page, 'Name').fill('Reminder');
+    await choose(page, 'Channel', 'sms');
+    await choose(page, 'Only as the fall-back of', 'mail');
+    await start(page);
+    for (const id of ids) await client.query(`TRACK cart FOR '${id}'`);
+    await expect(region(page, 'Held back')).toContainText('The contact has not agreed');
+    await expectSoon(receiver.contacts, ['left']);
+  });
+}
 
-const baseWithChannels = () =>
-  createBase(
-    'occasions',
-    'CREATE EVENT cart',
-    'CREATE EVENT unsubscribe (campaign TEXT)',
-    "UPSERT CONTACT 'both' SET opt_in = TRUE, sms_opt_in = TRUE, vip = FALSE",
-    "UPSERT CONTACT 'mail' SET opt_in = TRUE",
-    "UPSERT CONTACT 'sms' SET sms_opt_in = TRUE, phone = '+15550100'",
-    "UPSERT CONTACT 'left' SET opt_in = TRUE, sms_opt_in = TRUE",
-    "TRACK unsubscribe FOR 'left'",
-    "UPSERT CONTACT 'none' SET opt_in = FALSE, sms_opt_in = FALSE",
-    "UPSERT CONTACT 'stopped' SET sms_opt_in = TRUE, sms_opt_out = TRUE",
-    'CREATE SEGMENT vips AS vip',
-  );
-
-const versions = (receiver: Receiver) => receiver.accepted.map(({ contact, fields }) => `${contact} ${String(fields?.version)}`).sort();
-const byChannel = ['both A', 'left B', 'mail A', 'sms B'];
-const warning = (page: Page) => page.getByText('still mails contacts');
-
-test('on an event it mails or else texts, and warns only once the split is gone', { tag: '@slow' }, async ({ page, receiver }) => {
-  const client = await baseWithChannels();
-  await client.query(`CREATE TRIGGER careless ON EVENT cart POST '${receiver.url}' WITH (after = 1d)`);
-  await page.goto('/#/triggers/new?base=occasions&event=cart');
-  await field(page, 'Name').fill('Reminder');
-  await guard(page, 'Send an SMS').check();
-  await guard(page, 'Send an SMS').uncheck();
-  await expect(region(page, 'What it will do')).toContainText(
-    /Only for contacts whose Opt in is true, and who did not do Unsubscribe(?!,)/,
-  );
-  await guard(page, 'Send an SMS').check();
-  await expectAccessible(page);
-  await screenshots(page, 'or-sms');
-  await start(page, receiver.url);
-  for (const id of people) await client.query(`TRACK cart FOR '${id}'`);
-  await expectSoon(() => versions(receiver), byChannel);
-  expect(receiver.accepted.find(({ contact }) => contact === 'sms')?.fields?.phone).toBe('+15550100');
-
-  await page.goto('/#/triggers?base=occasions');
-  await expect(warning(page)).toHaveText([/^“careless”/]);
-  await client.query('ALTER TRIGGER Reminder UNSET (fields)');
-  await page.reload();
-  await expect(warning(page)).toHaveCount(2);
-});
-
-test('on a segment too, and another trigger on what it has made asks for consent', { tag: '@slow' }, async ({ page, receiver }) => {
-  const client = await baseWithChannels();
-  await client.query(`CREATE TRIGGER careless ON EVENT cart POST '${receiver.url}'`);
-  await page.goto('/#/triggers/new?base=occasions&segment=vips');
-  await field(page, 'Name').fill('Welcome');
-  await guard(page, 'Send an SMS').check();
-  await start(page, receiver.url);
-  await client.query('UPDATE contacts SET vip = TRUE WHERE TRUE');
-  await expectSoon(() => versions(receiver), byChannel);
-  await page.goto('/#/triggers?base=occasions');
-  await expect(warning(page)).toHaveText([/^“careless”/]);
-  await page.goto(`/#/triggers/new?base=occasions&segment=${encodeURIComponent('vips (agreed)')}`);
-  await expect(guard(page, 'who have agreed')).toBeChecked();
-});
-
-test('a schedule holds those who have agreed in its hour, on its days and until its end', { tag: '@slow' }, async ({ page, receiver }) => {
+test('a schedule holds those who match in its hour, on its days and until its end', { tag: '@slow' }, async ({ page, receiver }) => {
   // The hour must not end while the test runs.
   const [zone, minutesAhead] = new Date().getUTCMinutes() < 50 ? ['UTC', 0] : ['Asia/Kolkata', 330];
   const now = new Date(Date.now() + minutesAhead * 60_000);
@@ -84,8 +46,9 @@ test('a schedule holds those who have agreed in its hour, on its days and until 
   await field(page, 'Name').fill('Weekly');
   if (weekday !== 'Mon') for (const day of [weekday, 'Mon']) await button(page, day).click();
   await choose(page, 'Hour', hour);
+  await addCondition(page, 'Only for contacts who match', 'opt in');
   await field(page, 'Last day (optional)').fill('2020-01-01');
-  await field(page, 'Address (URL)').fill(receiver.url);
+  await postTo(page, receiver.url);
   await button(page, 'Review and start').click();
   await expect(page.getByText('The last day of the schedule is over')).toBeVisible();
   await field(page, 'Last day (optional)').fill(today);

@@ -129,3 +129,15 @@ test('each common question opens an insight that answers it', slow, async ({ pag
   await expectLinksToCount(page, clientOf('demo'), 10);
   await screenshots(page, 'paths');
 });
+
+test('paths ask little and leave out what was done to a contact, and frequency opens without a hint', async ({ page }) => {
+  const lengths: number[] = [];
+  page.on('request', (request) => lengths.push(request.postData()?.length ?? 0));
+  await page.goto(insightLink('demo', 'paths'));
+  await expect(page.getByRole('group', { name: /^3\. After/ })).toBeVisible();
+  await expect(page.locator('.paths')).not.toContainText(/Sent|Held out|Campaign plan/);
+  expect(Math.max(...lengths)).toBeLessThan(5000);
+  await page.goto(insightLink('demo', 'frequency'));
+  await expect(page.getByRole('table', { name: 'Frequency' })).toBeVisible();
+  await expect(page.locator('.insight .notice')).toHaveCount(0);
+});

@@ -28,7 +28,7 @@ async function expectResults(page: Page, url: string, people: Person[]): Promise
   await expect(results.locator('dt + dd')).toHaveText(figures);
   await expect(results).toContainText(perMail(mailed.reduce((sum, { mails }) => sum + mails, 0)));
   await page.goto(`${url}/#/campaigns/report/June?base=shop`);
-  await expect(region(page, 'Plan')).toBeVisible();
+  await expect(page.getByRole('table', { name: 'Groups' })).toBeVisible();
   await expect(results.locator('dt + dd')).toHaveText(figures);
   await expect(results).toContainText(perMail(mailed.length));
   const groups = [false, true].map((isHeld) => people.filter((person) => person.isHeld === isHeld));
@@ -54,7 +54,9 @@ test(
       const client = clientOf('shop', server.url);
       for (const statement of [
         'CREATE EVENT planned (campaign TEXT, held BOOL) ID event_id',
-        'CREATE EVENT sent (campaign TEXT, trigger TEXT)',
+        'CREATE EVENT sent (campaign TEXT, trigger TEXT) WITH (role = sent)',
+        'CREATE EVENT open (campaign TEXT) WITH (role = opened)',
+        'CREATE EVENT purchase (amount INT) WITH (role = bought)',
         'CREATE EVENT cart',
         `CREATE TRIGGER "June" ON EVENT cart POST '${receiver.url}' WITH (record = sent)`,
       ]) {
@@ -91,7 +93,6 @@ test(
       await client.query("DELETE CONTACT 'c18' NOW");
       people = people.filter(({ id }) => id !== 'c18');
       await expectResults(page, server.url, people);
-      await expect(page.getByText('1 held-out contact got the mail all the same')).toBeVisible();
 
       await promisify(execFile)(program, ['backup', '--url', server.url, '--to', info.outputPath('copy')]);
       await page.goto('about:blank');

@@ -48,6 +48,7 @@ test('from an empty server, a file of order lines becomes contacts, orders and r
     await screenshots(page, 'retail-loaded');
     await button('Date them back…').click();
     await button(`Date ${contacts} contacts back`).click();
+    await expect(page.getByRole('dialog')).toHaveCount(0);
     await expect(button('Date them back…')).toBeHidden();
 
     const shop = clientOf('shop', server.url);

@@ -38,7 +38,7 @@ test('a pasted list becomes a segment without its misses, and a file takes membe
   await screenshots(page, 'from-list');
   await button(page, 'Save with 3 contacts').click();
   await expect(shownCount(page)).toHaveText('3');
-  expect(await membersOf(client, 'fair')).toEqual(['c1', 'c2', 'c3']);
+  await expect.poll(() => membersOf(client, 'fair')).toEqual(['c1', 'c2', 'c3']);
   expect((await client.query('COUNT TRUE')).rows).toEqual([[String(people.length)]]);
 
   // The two columns name different contacts.
@@ -52,7 +52,7 @@ test('a pasted list becomes a segment without its misses, and a file takes membe
   await screenshots(page, 'change-members');
   await inDialog(page, 'Remove 1 contact').click();
   await expect(shownCount(page)).toHaveText('2');
-  expect(await membersOf(client, 'fair')).toEqual(['c2', 'c3']);
+  await expect.poll(() => membersOf(client, 'fair')).toEqual(['c2', 'c3']);
 
   await client.query('CREATE LIVE SEGMENT of_fair AS IN SEGMENT fair AND n > 5');
   await client.query(`CREATE TRIGGER hello ON SEGMENT of_fair ENTERED POST ${quoteText(`${process.env.CONSOLE_URL}/nowhere`)}`);
@@ -76,7 +76,7 @@ test('a pasted list becomes a segment without its misses, and a file takes membe
   await page.getByRole('option', { name: 'fair' }).click();
   await inDialog(page, 'Remove 1 contact').click();
   await expect(page.getByText('This contact is in no segment.')).toBeVisible();
-  expect(await membersOf(client, 'fair')).toEqual(['c2', 'c3']);
+  await expect.poll(() => membersOf(client, 'fair')).toEqual(['c2', 'c3']);
 });
 
 test('the members of an unsaved condition are paged and searched, and an overlap leads to its contacts', async ({ page }) => {
@@ -157,6 +157,7 @@ test('a segment is renamed and described, and an earlier version comes back with
     await screenshots(page, 'restore');
     await page.getByRole('radio', { name: /^Do not send/ }).check();
     await inDialog(page, 'Save').click();
+    await expect(page.getByRole('dialog')).toHaveCount(0);
     await expect(shownCount(page)).toHaveText('40');
     // This one comes behind whatever the restoring might have sent.
     await client.query("UPSERT CONTACT 'late' SET n = 99");
@@ -263,7 +264,7 @@ test('each template fits the demo, and asks only for consent', { tag: '@slow' },
   for (const template of all) {
     await template.click();
     await expect(inDialog(page, 'Use this template')).toBeDisabled();
-    await choose(page, 'Who may be in it\\?', 'Only those with Email opt in');
+    await choose(page, 'Who may be in it\\?', 'Only those whom mail may reach');
     await expect(page.getByRole('status', { name: 'Matching now' })).toHaveText(/^\d/);
     if (template === all[5]) await screenshots(page, 'template');
     await inDialog(page, 'Cancel').click();

@@ -56,7 +56,7 @@ test('a segment is built, compared and saved by clicks, with the numbers of the 
   await inDialog(page, 'Save').click();
   await expect(page.getByRole('heading', { name: 'Just looking' })).toBeVisible();
   await expect(page.getByText('Saved · Dynamic')).toBeVisible();
-  expect(await stored(demo(), 'Just looking')).toMatchObject({ kind: 'condition', condition: whole });
+  await expect.poll(() => stored(demo(), 'Just looking')).toMatchObject({ kind: 'condition', condition: whole });
 
   await page.getByRole('main').getByRole('link', { name: 'Segments' }).click();
   await expect(page.getByRole('row', { name: 'Just looking' }).getByRole('cell').nth(2)).toHaveText(counts[2] ?? '');

@@ -1,19 +1,21 @@
 // Triggers as a marketer's flows: tested before they start, in several steps, and with results.
-import { records, textOf } from '../src/api';
+import { textOf } from '../src/api';
 import { shownCount } from './clicks';
 import { createBase, dropIfThere, expect, expectAccessible, screenshots } from './harness';
-import { button, expectSoon, field, figure, guard, hoursAgo, region, start, test } from './mailing';
+import { button, expectSoon, field, figure, guard, hoursAgo, postTo, region, showAllGuards, start, test } from './mailing';
 import { cellsOf, choose } from './reading';
 
 test.afterEach(() => dropIfThere('BASE series'));
 
-test('a welcome is tested before it starts, and its next step has the same receiver', { tag: '@slow' }, async ({ page, receiver }) => {
+test('a welcome is tested before it starts, and both its steps reach the receiver', { tag: '@slow' }, async ({ page, receiver }) => {
   const client = await createBase('series', "UPSERT CONTACT 'old' SET opt_in = TRUE", 'CREATE EVENT purchase');
-  const signUp = (id: string, agrees = true) => client.query(`UPSERT CONTACT '${id}' SET opt_in = ${agrees}`);
+  const signUp = (id: string) => client.query(`UPSERT CONTACT '${id}' SET opt_in = TRUE`);
   await page.goto('/#/triggers/new?base=series');
   await field(page, 'Name').fill("Ann's welcome");
   await choose(page, 'When a contact', 'signs up or is new');
-  await field(page, 'Address (URL)').fill(receiver.url);
+  await postTo(page, receiver.url);
+  await button(page, 'Add a step').click();
+  await choose(page, 'Unit of Wait before step 2', 'seconds');
   await button(page, 'Add a header').click();
   await field(page, 'Header name').fill('X-Key');
   await field(page, 'Header value').fill('made up');
@@ -29,27 +31,18 @@ test('a welcome is tested before it starts, and its next step has the same recei
   await screenshots(page, 'series-test');
   await button(page, 'Start the trigger').click();
 
-  await page.getByRole('link', { name: 'Write again later…' }).click();
-  await expect(field(page, 'Wait')).toHaveValue('1');
-  await expectAccessible(page);
-  await screenshots(page, 'series-next');
-  await choose(page, 'Unit of Wait', 'seconds');
-  await button(page, 'Review and start').click();
-  await button(page, 'Start the trigger').click();
-  await expect(page.getByRole('list', { name: 'Steps' }).getByRole('listitem')).toHaveText([/welcomeat once/, /step 2\)after 1 second/]);
-
-  await signUp('refuses', false);
+  await expect(page.getByRole('dialog')).toHaveCount(0);
   await signUp('new');
   await expectSoon(receiver.contacts, ['new', 'new']);
   expect(receiver.accepted.at(-1)).toMatchObject({ path: '/hook', headers: { 'x-key': 'made up' } });
-  const recorded = async () => (await client.query('SELECT trigger FROM trigger_message ORDER BY time')).rows.flat();
-  await expectSoon(recorded, ["Ann's welcome", "Ann's welcome (step 2)"]);
+  const recorded = async () => (await client.query('SELECT step FROM trigger_message ORDER BY time')).rows.flat();
+  await expectSoon(recorded, ['1', '2']);
 
   await client.query(`CREATE TRIGGER "Ann's welcome (old)" ON EVENT purchase POST '${receiver.url}'`);
   await page.goto('/#/triggers?base=series');
-  await expect(page.getByRole('row').nth(3)).toContainText('(step 2)after 1 second');
+  await expect(page.getByRole('row').nth(1)).toContainText('Flow of 2 steps');
   await screenshots(page, 'series-list');
-  await page.getByRole('link', { name: '(old)' }).click();
+  await page.getByRole('table').getByRole('link', { name: '(old)' }).click();
   await button(page, 'Record them from now on').click();
   await expect(region(page, 'Results')).toContainText('No mail is recorded yet');
 });
@@ -59,7 +52,9 @@ test('a trigger’s results count each purchase once, after any of its mails', a
     'series',
     'CREATE EVENT cart',
     'CREATE EVENT trigger_message (trigger TEXT)',
-    'CREATE EVENT unsubscribe',
+    'CREATE EVENT unsubscribe () WITH (role = unsubscribed)',
+    'CREATE EVENT open (campaign TEXT) WITH (role = opened)',
+    'CREATE EVENT purchase (amount INT) WITH (role = bought)',
     `CREATE TRIGGER "Ann's cart" ON EVENT cart POST '${receiver.url}' WITH (record = trigger_message)`,
   );
   const post = (type: string, property: string, rows: [contact: string, daysAgo: number, value: unknown][]) =>
@@ -109,13 +104,14 @@ for (const [occasion, statement] of Object.entries(occasions)) {
     const client = await createBase(
       'series',
       'CREATE EVENT cart ID event_id',
-      'CREATE EVENT purchase (amount DECIMAL(2))',
+      'CREATE EVENT purchase (amount DECIMAL(2)) WITH (role = bought)',
       'CREATE ATTRIBUTE opt_in BOOL',
     );
     await page.goto('/#/triggers/new?base=series');
     await field(page, 'Name').fill('Flow');
     await choose(page, 'When a contact', occasion);
     if (isEvent) await choose(page, 'Event', 'Cart');
+    await showAllGuards(page);
     await guard(page, 'Hold some contacts out').check();
     await field(page, 'Hold-out in percent').fill('25');
     await screenshots(page, 'series-hold-out');
@@ -127,10 +123,7 @@ for (const [occasion, statement] of Object.entries(occasions)) {
       ids.map((id) => ({ id, opt_in: isEvent })),
     );
     await client.query(statement);
-    const expected = async () =>
-      isEvent
-        ? 600 - Number(records(await client.query('SHOW TRIGGERS'))[0]?.held_back)
-        : Number(records(await client.query('SHOW SEGMENTS'))[0]?.members);
+    const expected = async () => 600 - Number((await client.query('COUNT DID trigger_holdout')).rows[0]?.[0]);
     await expectSoon(async () => (await expected()) - receiver.contacts().length, 0);
     const mailed = receiver.contacts();
     const held = ids.filter((id) => !mailed.includes(id));
@@ -147,7 +140,7 @@ for (const [occasion, statement] of Object.entries(occasions)) {
       purchases.map((purchase) => ({ ...purchase, amount: 20 })),
     );
     await page.reload();
-    await expect(region(page, 'Did it work?').getByRole('heading', { level: 3 })).toHaveText('The trigger is working');
+    await expect(region(page, 'Did it work?').getByRole('heading', { level: 3 })).toHaveText('It is working');
     expect((await cellsOf(page, 'Groups')).map((cells) => cells.slice(1, 3))).toEqual([
       [String(mailed.length), '200'],
       [String(held.length), '10'],
@@ -158,57 +151,18 @@ for (const [occasion, statement] of Object.entries(occasions)) {
   });
 }
 
-test('a birthday’s hold-out counts from each contact’s last birthday', { tag: '@slow' }, async ({ page, receiver }) => {
-  const client = await createBase('series', 'CREATE ATTRIBUTE birthday DATE', 'CREATE ATTRIBUTE tz TEXT');
-  await page.clock.setFixedTime(hoursAgo(24 * 20));
+test('a mail five days before a birthday goes out on that day', { tag: '@slow' }, async ({ page, receiver }) => {
+  const client = await createBase('series', 'CREATE ATTRIBUTE birthday DATE');
   await page.goto('/#/triggers/new?base=series');
   await field(page, 'Name').fill('Birthday');
   await choose(page, 'When a contact', 'has a birthday or anniversary');
-  await guard(page, 'Hold some contacts out').check();
-  await field(page, 'Hold-out in percent').fill('50');
+  await choose(page, 'Going by', '5 days before Birthday');
+  await guard(page, 'Send only at certain hours').uncheck();
+  await screenshots(page, 'series-ahead');
   await start(page, receiver.url);
-  // Everybody bought 12 days ago. That is after the first of these birthdays, and before the second. The third was before the trigger.
-  const contacts = [15, 5, 25].flatMap((days) =>
-    Array.from({ length: 20 }, (_, i) => ({ id: `${days}-${i}`, birthday: `1980${hoursAgo(24 * days).slice(4, 10)}` })),
+  const contacts = [2, 5, 6].flatMap((days) =>
+    Array.from({ length: 30 }, (_, i) => ({ id: `${days}-${i}`, birthday: `1980${hoursAgo(-24 * days).slice(4, 10)}` })),
   );
   await client.post(client.basePath('contacts'), contacts);
-  await client.post(
-    client.basePath('events', 'purchase'),
-    contacts.map(({ id }) => ({ contact: id, time: hoursAgo(24 * 12) })),
-  );
-  await page.reload();
-  const total = async (column: number) => (await cellsOf(page, 'Groups')).reduce((sum, cells) => sum + Number(cells[column]), 0);
-  await expectSoon(async () => [await total(1), await total(2)], [40, 20]);
-  await screenshots(page, 'series-birthday');
+  await expectSoon(() => [...new Set(receiver.contacts().map((id) => id[0]))], ['5']);
 });
-
-test(
-  'a mail five days before a birthday goes out on that day, and its hold-out counts from it',
-  { tag: '@slow' },
-  async ({ page, receiver }) => {
-    const client = await createBase('series', 'CREATE ATTRIBUTE birthday DATE');
-    await page.clock.setFixedTime(hoursAgo(24 * 20));
-    await page.goto('/#/triggers/new?base=series');
-    await field(page, 'Name').fill('Birthday');
-    await choose(page, 'When a contact', 'has a birthday or anniversary');
-    await choose(page, 'Going by', '5 days before Birthday');
-    await guard(page, 'Send only at certain hours').uncheck();
-    await guard(page, 'Hold some contacts out').check();
-    await field(page, 'Hold-out in percent').fill('50');
-    await screenshots(page, 'series-ahead');
-    await start(page, receiver.url);
-    // Everybody bought two days ago. That is after the mail for a birthday in two days. The mail for one in six days is still to come.
-    const contacts = [2, 5, 6].flatMap((days) =>
-      Array.from({ length: 30 }, (_, i) => ({ id: `${days}-${i}`, birthday: `1980${hoursAgo(-24 * days).slice(4, 10)}` })),
-    );
-    await client.post(client.basePath('contacts'), contacts);
-    await client.post(
-      client.basePath('events', 'purchase'),
-      contacts.map(({ id }) => ({ contact: id, time: hoursAgo(48) })),
-    );
-    await expectSoon(() => [...new Set(receiver.contacts().map((id) => id[0]))], ['5']);
-    await page.reload();
-    const total = async (column: number) => (await cellsOf(page, 'Groups')).reduce((sum, cells) => sum + Number(cells[column]), 0);
-    await expectSoon(async () => [await total(1), await total(2)], [60, 30]);
-  },
-);

@@ -39,7 +39,7 @@ test('a save overwrites no newer definition, unless the user has seen it and say
   await inDialog(page, 'Replace it with yours…').click();
   await inDialog(page, 'Save').click();
   await expect(page.getByText('Saved · Live')).toBeVisible();
-  expect(await stored(client)).toEqual([['live', 'ltv > 490']]);
+  await expect.poll(() => stored(client)).toEqual([['live', 'ltv > 490']]);
 });
 
 test('a save brings no deleted segment back, and Delete shows one that was made anew', async ({ page }) => {

@@ -2,7 +2,7 @@ import type { Page } from '@playwright/test';
 import { quoteName, records, type Client } from '../src/api';
 import { builderLink } from './clicks';
 import { createBase, dropIfThere, expect, expectAccessible, logInWithNewToken, screenshots } from './harness';
-import { button, expectSoon, field, figure, guard, region, test } from './mailing';
+import { button, expectSoon, field, figure, guard, postTo, region, showAllGuards, test } from './mailing';
 import { cellsOf, choose, hostileName, hostileNameShown } from './reading';
 
 const stored = async (client: Client) => records(await client.query('SHOW TRIGGERS'))[0] ?? {};
@@ -23,7 +23,9 @@ test('a segment gets a trigger with every guard, which is tested, waits, and say
   await button(page, 'Review and start').click();
   await expect(page.getByText('Give the address of the receiver')).toBeVisible();
   await field(page, 'Name').fill('Welcome');
-  await field(page, 'Address (URL)').fill(receiver.url);
+  await postTo(page, receiver.url);
+  await showAllGuards(page);
+
   await button(page, 'Add a header').click();
   await field(page, 'Header name').fill('X-Key');
   await field(page, 'Header value').fill("it's secret");
@@ -94,8 +96,13 @@ test("a trigger made by statement keeps what is not edited, and a colleague's ch
     await page.getByRole('link', { name: 'Edit' }).click();
     await choose(page, 'Add an event', 'Refund');
   };
+  const reopen = async () => {
+    await button(page, 'Discard').click();
+    await edit();
+    await button(page, 'Review the change').click();
+  };
   await page.goto('/#/triggers?base=triggering');
-  await page.getByRole('link', { name: 'remind' }).click();
+  await page.getByRole('link', { name: 'remind', exact: true }).click();
   await edit();
   await screenshots(page, 'trigger-on-event');
   await client.query('ALTER TRIGGER remind SET (once = TRUE)');
@@ -105,7 +112,7 @@ test("a trigger made by statement keeps what is not edited, and a colleague's ch
 
   await client.query('ALTER TRIGGER remind UNSET (once)');
   await button(page, 'Cancel').click();
-  await button(page, 'Review the change').click();
+  await reopen();
   await expect(button(page, 'Save')).toBeEnabled();
   await client.query('ALTER TRIGGER remind SET (once = TRUE)');
   await button(page, 'Save').click();
@@ -114,14 +121,17 @@ test("a trigger made by statement keeps what is not edited, and a colleague's ch
 
   await client.query('ALTER TRIGGER remind UNSET (once)');
   await button(page, 'Cancel').click();
-  await button(page, 'Review the change').click();
+  await reopen();
   await button(page, 'Save').click();
+  await expect(page.getByRole('dialog')).toHaveCount(0);
   await expect(steps(page).filter({ hasText: 'called off' })).toHaveText('Is called off by a later “Purchase” or “Refund”');
-  expect(await stored(client)).toMatchObject({
-    sends:
-      'ON EVENT cart AS c AFTER 2h WHERE (price > 5 AND contact.opt_in) AND (DID NOT purchase SINCE time) AND (DID NOT refund SINCE time)',
-    options,
-  });
+  await expect
+    .poll(() => stored(client))
+    .toMatchObject({
+      sends:
+        'ON EVENT cart AS c AFTER 2h WHERE (price > 5 AND contact.opt_in) AND (DID NOT purchase SINCE time) AND (DID NOT refund SINCE time)',
+      options,
+    });
 });
 
 test('a trigger shows what has failed and why, and is paused, tried again and resumed', { tag: '@slow' }, async ({ page, receiver }) => {
@@ -136,7 +146,7 @@ test('a trigger shows what has failed and why, and is paused, tried again and re
   await page.goto('/#/triggers?base=triggering');
   await expectAccessible(page);
   await screenshots(page, 'triggers');
-  await page.getByRole('link', { name: hostileNameShown }).click();
+  await page.getByRole('link', { name: hostileNameShown, exact: true }).click();
   await expectSoon(() => contactsIn(page, 'Failed'), ['<b>ann</b>']);
   await expect(region(page, 'Failed')).toContainText('422');
   await expectAccessible(page);

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import { createBase, dropIfThere, expect, expectAccessible, screenshots } from './harness';
-import { button, expectSoon, field, figure, test } from './mailing';
+import { button, expectSoon, field, figure, mailChannel, pickFile, test } from './mailing';
 import { cellsOf } from './reading';
 
 test.afterEach(() => dropIfThere('BASE upkeep'));
@@ -10,10 +10,6 @@ test.afterEach(() => dropIfThere('BASE upkeep'));
 async function downloaded(page: Page, name: string): Promise<string> {
   const [file] = await Promise.all([page.waitForEvent('download'), button(page, name).click()]);
   return readFile(await file.path(), 'utf8');
-}
-
-async function pickFile(page: Page, text: string, name = 'people.csv'): Promise<void> {
-  await page.locator('input[type=file]').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
 }
 
 test('duplicates are found and merged, a no stays, and a person gets their data', { tag: '@slow' }, async ({ page }) => {
@@ -24,6 +20,7 @@ test('duplicates are found and merged, a no stays, and a person gets their data'
     "UPSERT CONTACT 'a3' SET email = 'ann@work.example'",
     "UPSERT CONTACT 'bob' SET email = 'bob@mail.example'",
     "TRACK visit FOR 'a2' (page = 'boots')",
+    mailChannel(),
   );
   await page.goto('/#/contacts?base=upkeep');
   await screenshots(page, 'contacts');
@@ -31,16 +28,16 @@ test('duplicates are found and merged, a no stays, and a person gets their data'
   await expectSoon(() => cellsOf(page, 'Duplicates'), [['ann@mail.example', '2', 'Merge…']]);
   await expectAccessible(page);
   await page.getByRole('link', { name: 'Merge…' }).click();
-  await expect(page.getByRole('checkbox', { name: 'has said no' })).toBeChecked();
+  await expect(page.getByText('has said no')).toBeVisible();
   await expectAccessible(page);
   await screenshots(page, 'merge');
   await button(page, 'Merge').click();
-  const people = async () => (await client.query('SELECT id, opt_in, city, age, count(visit) FROM contacts ORDER BY id')).rows;
+  const people = async () => (await client.query('SELECT id, REACHABLE BY mail, city, age, count(visit) FROM contacts ORDER BY id')).rows;
   await expectSoon(
     async () => (await people()).slice(0, 2),
     [
       ['a1', false, 'Oslo', '30', '1'],
-      ['a3', null, null, null, '0'],
+      ['a3', false, null, null, '0'],
     ],
   );
   await expect(page.getByRole('dialog')).toBeHidden();
@@ -51,10 +48,12 @@ test('duplicates are found and merged, a no stays, and a person gets their data'
   await button(page, 'Keep the other one instead').click();
   await button(page, 'Merge').click();
   await expect(page.getByRole('heading', { level: 1 })).toHaveText('ann@work.example');
-  expect((await people()).map(([id, agrees]) => [id, agrees])).toEqual([
-    ['a3', false],
-    ['bob', null],
-  ]);
+  await expect
+    .poll(async () => (await people()).map(([id, agrees]) => [id, agrees]))
+    .toEqual([
+      ['a3', false],
+      ['bob', false],
+    ]);
   expect(await downloaded(page, 'Download their data')).toMatch(/Oslo.*boots/s);
 });
 
@@ -62,7 +61,10 @@ test('those near a place are tagged, unsubscribed and deleted, and nobody else',
   const places = { paris: '48.857, lon = 2.352', soho: '51.513, lon = -0.136', windsor: '51.483, lon = -0.604' };
   const client = await createBase(
     'upkeep',
-    ...Object.entries(places).map(([id, place]) => `UPSERT CONTACT '${id}' SET opt_in = TRUE, lat = ${place}`),
+    ...Object.entries(places).map(
+      ([id, place]) => `UPSERT CONTACT '${id}' SET email = '${id}@mail.example', opt_in = TRUE, lat = ${place}`,
+    ),
+    mailChannel(),
   );
   await page.goto('/#/segments/templates?base=upkeep');
   await page.getByRole('button', { name: 'Near a place' }).click();
@@ -99,9 +101,9 @@ test('those near a place are tagged, unsubscribed and deleted, and nobody else',
   await save();
   expect(await ids("tags HAS 'london'")).toEqual(['soho', 'windsor']);
   await forAll('Unsubscribe them');
-  await expect(page.getByRole('dialog')).toContainText('Unsubscribe 2 contacts?');
-  await save();
-  expect(await ids('opt_in')).toEqual(['paris']);
+  await expect(page.getByRole('dialog')).toContainText('that is 2 contacts');
+  await button(page, 'Unsubscribe').click();
+  await expectSoon(() => ids('REACHABLE BY mail'), ['paris']);
   await forAll('Delete the contacts');
   await field(page, 'Type their number to confirm').fill('3');
   await expect(button(page, 'Delete for good')).toBeDisabled();
@@ -151,20 +153,14 @@ test('a file of events can create its contacts, and a tag goes beside a file’s
   await page.getByRole('dialog').getByText('Send', { exact: true }).click();
   await button(page, 'Give the tag').click();
   await expectSoon(receiver.contacts, ['ann']);
-
-  await page.goto('/#/segments/from-list?base=upkeep');
-  await page.getByRole('link', { name: 'load a suppression list' }).click();
-  await page.getByText('Drop a file of people who want no mail').waitFor();
-  await pickFile(page, 'email\nnew@mail.example');
-  await button(page, 'Load 1 row').click();
-  await page.getByText('1 row loaded').waitFor();
-  expect(await columnOf('unsubscribed')).toEqual([null, true]);
 });
 
 test('a campaign lists its links, and what each recipient did is downloaded', { tag: '@slow' }, async ({ page }) => {
   const clicks = ["'ann' (url = '/a'", "'ann' (url = '/a'", "'bob' (url = '/a'", "'bob' (url = '/b'"];
   const client = await createBase(
     'upkeep',
+    'CREATE EVENT sent (campaign TEXT) WITH (role = sent)',
+    'CREATE EVENT click (campaign TEXT, url TEXT) WITH (role = clicked)',
     ...['ann', 'bob', 'cy'].flatMap((id) => [
       `UPSERT CONTACT '${id}' SET email = '${id}@mail.example'`,
       `TRACK sent FOR '${id}' (campaign = 'Sale')`,
@@ -188,6 +184,7 @@ test('a campaign lists its links, and what each recipient did is downloaded', { 
   await page.getByRole('row', { name: '/b' }).getByRole('link').click();
   await expect(page.getByRole('table', { name: 'Members' }).locator('tbody tr')).toHaveText([/bob@/]);
 
+  await client.query('CREATE SOURCE grid WEBHOOK INTO mail WITH (preset = sendgrid)');
   await client.query("TRACK mail FOR 'cy' (kind = 'bounced', campaign = 'Sale', machine = FALSE)");
   await client.query("TRACK mail FOR 'ann' (kind = 'bounced', campaign = 'Other', machine = FALSE)");
   await page.goto('/#/campaigns/report/Sale?base=upkeep');
@@ -201,16 +198,16 @@ test('a merge warns of consent for another address, and stops at a no that came 
     'upkeep',
     "UPSERT CONTACT 'home' SET email = 'ann@mail.example', opt_in = TRUE",
     "UPSERT CONTACT 'work' SET email = 'ann@work.example'",
+    mailChannel(),
   );
-  const consents = async () => (await client.query('SELECT opt_in FROM contacts ORDER BY id')).rows.flat();
+  const consents = async () => (await client.query('SELECT REACHABLE BY mail FROM contacts ORDER BY id')).rows.flat();
   const dialog = page.getByRole('dialog');
   await page.goto('/#/contacts/work?base=upkeep&merge=home');
-  await expect(dialog).toContainText('The address that stays would get that consent');
+  await expect(dialog).toContainText('The address that stays may get that consent');
   await client.query("UPDATE contacts SET opt_in = (id = 'work') WHERE TRUE");
   await button(page, 'Merge').click();
   await expect(dialog).toContainText('one of the two has changed');
-  await expect(page.getByRole('checkbox', { name: 'has said no' })).toBeChecked();
-  await expect(dialog).not.toContainText('would get that consent');
+  await expect(dialog).not.toContainText('may get that consent');
   expect(await consents()).toEqual([false, true]);
   await button(page, 'Merge').click();
   await expectSoon(consents, [false]);

@@ -1,6 +1,6 @@
 // Triggers that wait: what calls them off, who waits, and what is said of the time.
 import { createBase, dropIfThere, expect, expectAccessible, logInWithNewToken, screenshots } from './harness';
-import { button, expectSoon, field, figure, guard, hoursAgo, region, test } from './mailing';
+import { button, expectSoon, field, figure, guard, hoursAgo, postTo, region, showAllGuards, test } from './mailing';
 import { cellsOf, choose } from './reading';
 
 const heldOutWords = 'Held out, to measure the effect';
@@ -67,6 +67,7 @@ test('a wait is announced, and who waits is named as far as the roles show it', 
 test('the guards that an occasion sets go with it', async ({ page }) => {
   await createBase('waiting', 'CREATE ATTRIBUTE birthday DATE');
   await page.goto('/#/triggers/new?base=waiting');
+  await showAllGuards(page);
   await choose(page, 'When a contact', 'has a birthday or anniversary');
   await expect(guard(page, 'certain hours')).toBeChecked();
   await choose(page, 'When a contact', 'signs up or is new');
@@ -117,15 +118,13 @@ test('the start repeats the wait, and a trigger names whom it held out', { tag: 
   const client = await createBase('waiting', 'CREATE EVENT cart');
   await page.goto('/#/triggers/new?base=waiting&event=cart');
   await field(page, 'Name').fill('Reminder');
-  await field(page, 'Address (URL)').fill(receiver.url);
+  await postTo(page, receiver.url);
   await guard(page, 'Wait before').check();
   await button(page, 'Review and start').click();
   await expect(page.getByRole('dialog')).toContainText('Each message waits 1 hour.');
   await screenshots(page, 'start-wait');
 
-  await client.query(
-    `CREATE TRIGGER half ON EVENT cart WHERE contact IN (bucket('hold-out since ${hoursAgo(1)}') >= 5000) POST '${receiver.url}'`,
-  );
+  await client.query(`CREATE TRIGGER half ON EVENT cart POST '${receiver.url}' WITH (holdout = 50)`);
   const people = Array.from({ length: 40 }, (_, i) => `c${i}`);
   await client.post(
     client.basePath('events', 'cart'),
@@ -134,71 +133,4 @@ test('the start repeats the wait, and a trigger names whom it held out', { tag: 
   await page.goto('/#/triggers/saved/half?base=waiting');
   const heldOut = async () => (await cellsOf(page, 'Held back')).flatMap(([id = '', why]) => (why === heldOutWords ? id : []));
   await expectSoon(async () => [...(await heldOut()), ...receiver.contacts()].sort(), people.toSorted());
-});
-
-test('a paused campaign sends nothing, and once resumed reaches each contact once', { tag: '@slow' }, async ({ page, receiver }) => {
-  const people = Array.from({ length: 9 }, (_, n) => ({ id: `c${n}`, n }));
-  const plan = (name: string, id: string, due: string) =>
-    `TRACK planned FOR contacts WHERE TRUE ID '${id}' (campaign = '${name}', held = n < 2, due = ${due}, via = 'mails')`;
-  const client = await createBase(
-    'waiting',
-    ...people.map(({ id, n }) => `UPSERT CONTACT '${id}' SET n = ${n}, opt_in = ${n !== 8}`),
-    'CREATE EVENT planned (campaign TEXT, held BOOL, due TIMESTAMP, via TEXT) ID event_id',
-    `CREATE TRIGGER mails ON EVENT planned AFTER due WHERE NOT held AND via = 'mails' AND contact IN (opt_in) POST '${receiver.url}'`,
-    plan('Sale', 'sale', 'now() + 1d'),
-    plan('Soon', 'soon', 'now() + 59s'),
-  );
-  const pause = async (name: string) => {
-    await page.goto(`/#/campaigns/report/${name}?base=waiting`);
-    await button(page, 'Pause…').click();
-    await expectAccessible(page);
-    await button(page, 'Pause the campaign').click();
-  };
-  await pause('Soon');
-  await expect(page.getByRole('dialog')).toContainText('due within a minute');
-  await client.query("DELETE FROM planned WHERE campaign = 'Soon'");
-  await button(page, 'Cancel').click();
-
-  const plans = async () => (await client.query('SELECT contact, campaign, held, via FROM planned ORDER BY contact')).rows;
-  const before = await plans();
-  await pause('Sale');
-  await expect(region(page, 'Plan')).toContainText('This campaign is paused');
-  await screenshots(page, 'campaign-paused');
-  await button(page, 'Resume…').click();
-  const later = hoursAgo(-72).slice(0, 16);
-  await page.getByLabel('Day and time').fill(later);
-  await expectAccessible(page);
-  await screenshots(page, 'campaign-resume');
-  await button(page, 'Resume the campaign').click();
-  await expect(page.getByText(`Due ${later.replace('T', ' ')}`)).toBeVisible();
-  expect(await plans()).toEqual(before);
-
-  await pause('Sale');
-  await expect(region(page, 'Plan')).toContainText('This campaign is paused');
-  expect((await client.query("COUNT DID planned[via = 'mails']")).rows).toEqual([['0']]);
-  await page.goto('/#/campaigns?base=waiting');
-  await expect(page.getByRole('row', { name: 'Sale' })).toContainText('Paused');
-  await screenshots(page, 'campaigns-paused');
-
-  // A colleague has the same dialog open.
-  const colleague = await page.context().newPage();
-  for (const one of [colleague, page]) {
-    await one.goto('/#/campaigns/report/Sale?base=waiting');
-    await button(one, 'Resume…').click();
-    await choose(one, 'Send', 'Now');
-  }
-  expect(receiver.contacts()).toEqual([]);
-  await button(page, 'Send now').click();
-  const mailed = ['c2', 'c3', 'c4', 'c5', 'c6', 'c7'];
-  await expectSoon(receiver.contacts, mailed);
-  await expect(page.getByRole('dialog')).toBeHidden();
-  await button(colleague, 'Send now').click();
-  await expect(colleague.getByRole('dialog')).toContainText('changed by somebody else');
-  expect(await plans()).toEqual(before);
-
-  await page.getByRole('link', { name: 'mails', exact: true }).click();
-  const heldOut = async () => (await cellsOf(page, 'Held back')).flatMap(([id = '', why]) => (why === heldOutWords ? id : [])).sort();
-  await expectSoon(heldOut, ['c0', 'c1']);
-  await screenshots(page, 'held-out');
-  expect(receiver.contacts()).toEqual(mailed);
 });

@@ -1,5 +1,5 @@
 import { parseNumbersAsTexts } from './exact';
-import type { Column, Warning } from './types';
+import type { Column, Schemas, Warning } from './types';
 
 /** A value of an answer. A number is its exact text; the column's type tells it from a TEXT. A SET is an array. */
 export type Cell = string | boolean | null | string[];
@@ -10,6 +10,7 @@ export interface Answer {
   columns: Column[];
   rows: Cell[][];
   message?: string;
+  effects?: Schemas['ProtocolEffects'] | null;
   warnings: Warning[];
   elapsedMs: number;
   /** The now() of a query, in milliseconds since 1970. */
@@ -25,8 +26,10 @@ interface Document {
 
 export function parseAnswer(statement: string, json: string): Answer {
   const { columns = [], rows = [], message, stats } = parseNumbersAsTexts(json) as Document;
+  if (message !== undefined)
+    return { statement, columns, rows, warnings: [], elapsedMs: 0, clock: 0, ...(JSON.parse(json) as Schemas['Message']) };
   const warnings = (stats?.warnings ?? []).map((warning) => ({ ...warning, start: Number(warning.start), end: Number(warning.end) }));
-  return { statement, columns, rows, message, warnings, elapsedMs: Number(stats?.elapsed_ms ?? 0), clock: Number(stats?.clock ?? 0) };
+  return { statement, columns, rows, warnings, elapsedMs: Number(stats?.elapsed_ms ?? 0), clock: Number(stats?.clock ?? 0) };
 }
 
 /** A row by the names of its columns. */

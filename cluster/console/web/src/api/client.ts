@@ -47,13 +47,15 @@ export class Client {
   }
 
   async query(statement: string, { params, signal }: QueryOptions = {}): Promise<Answer> {
-    return parseAnswer(statement, await this.text(this.inBase('/v1/query'), posting({ statement, params }, signal)));
+    const path = this.inBase('/v1/query', { dialect: 'muster' });
+    return parseAnswer(statement, await this.text(path, posting({ statement, params }, signal)));
   }
 
   /** Runs a statement and returns its answer unread, in a format such as csv, or ndjson for a WATCH. */
   stream(statement: string, format: string, { params, signal, excel, decimalComma }: QueryOptions = {}): Promise<Response> {
     const sheet = excel && { excel: 'true', decimal: decimalComma ? ',' : '.', sets: ';' };
-    return this.request(this.inBase('/v1/query', { format, ...sheet }), posting({ statement, params }, signal));
+    const path = this.inBase('/v1/query', { format, dialect: 'muster', ...sheet });
+    return this.request(path, posting({ statement, params }, signal));
   }
 
   /** Returns the whole answer as a file's content. An answer that breaks off is an error. */

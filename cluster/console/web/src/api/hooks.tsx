@@ -7,7 +7,10 @@ import type { Schema } from './types';
 
 /** Something that is asked of the server. */
 export interface Remote<T> {
-  /** The newest answer. While `pending` it belongs to an earlier request, and must not be shown as current. */
+  /**
+   * The newest answer. While `pending` it belongs to an earlier request, and must not be shown as current. It stays beside the error of a
+   * lost connection, so that a page keeps its forms and dialogs.
+   */
   data: T | undefined;
   error: RequestError | undefined;
   pending: boolean;
@@ -81,7 +84,7 @@ export function useRemote<T>(
   const { client, revision } = provided(useContext(ConnectionContext));
   const [attempt, setAttempt] = useState(0);
   const request = useMemo(() => (key === null ? null : { key, client, revision, attempt }), [key, client, revision, attempt]);
-  const [settled, setSettled] = useState<{ request: object; data?: T; error?: RequestError }>();
+  const [settled, setSettled] = useState<{ request: { key: string }; data?: T; error?: RequestError }>();
   const newestLoad = useRef(load);
   useEffect(() => {
     newestLoad.current = load;
@@ -97,7 +100,8 @@ export function useRemote<T>(
         (thrown: unknown) => ({ error: asRequestError(thrown) }),
       );
       if (abort.signal.aborted) return;
-      setSettled({ request, ...outcome });
+      const isCutOff = 'error' in outcome && outcome.error.code === 'UNREACHABLE';
+      setSettled((last) => ({ request, data: isCutOff && last?.request.key === request.key ? last.data : undefined, ...outcome }));
       if (everyMs) timer = setTimeout(() => void ask(), everyMs);
     };
     void ask();

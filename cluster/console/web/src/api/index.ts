@@ -1,5 +1,6 @@
 export * from './access';
 export * from './answer';
+export * from './change';
 export * from './client';
 export * from './error';
 export * from './exact';

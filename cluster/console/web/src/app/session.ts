@@ -36,7 +36,7 @@ export function keepBearer(bearer: string): void {
 
 /** Loads the page anew, so that nothing of what was shown stays. */
 export function logOut(): void {
-  sessionStorage.removeItem(bearerKey);
+  sessionStorage.clear();
   history.replaceState(null, '', location.pathname);
   location.reload();
 }

@@ -9,7 +9,7 @@ import { useAllowed } from './fitting';
 import type * as draft from './model/draft';
 import { write } from './model/write';
 
-type Remark = Pick<Problem, 'message' | 'hint'> & { isError: boolean };
+type Remark = Pick<Problem, 'message' | 'hint' | 'reason'> & { isError: boolean };
 
 const keyOf = (row: draft.Row) => JSON.stringify(write(row).tree ?? null);
 
@@ -22,16 +22,16 @@ export function useRemarks(group: draft.Group, reading: Reading | undefined): (r
     for (const row of group.rows) {
       const { error, warnings } = await checkTree(client, write(row).tree, signal);
       const first = error?.problem ?? warnings[0];
-      if (first) found.set(keyOf(row), { message: first.message, hint: first.hint, isError: error !== undefined });
+      if (first) found.set(keyOf(row), { message: first.message, hint: first.hint, reason: first.reason, isError: error !== undefined });
     }
     return found;
   });
   return (row) => remarks.data?.get(keyOf(row));
 }
 
-/** Returns the row that a hint asks for, where the builder can make it. */
-function mended(row: draft.Row, { hint }: Remark): draft.Row | undefined {
-  if (row.kind !== 'test' || row.subject.kind !== 'field' || !hint?.includes('ANNIVERSARY(')) return undefined;
+/** Returns the row that a remark asks for, where the builder can make it. */
+function mended(row: draft.Row, { reason }: Remark): draft.Row | undefined {
+  if (row.kind !== 'test' || row.subject.kind !== 'field' || reason !== 'NEEDS_ANNIVERSARY') return undefined;
   return { ...row, subject: { ...row.subject, part: 'anniversary' } };
 }
 

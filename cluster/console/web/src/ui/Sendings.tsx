@@ -11,21 +11,6 @@ export type Sending = Schemas['ProtocolTriggered'];
 /** Whether the triggers get what a write causes. */
 export type SendChoice = 'send' | 'silent';
 
-const counted = /; trigger (.+?) would get \d+ transitions? \((?:(\d+) entered)?(?:, )?(?:(\d+) left)?\)(?=; |$)/s;
-const uncounted = /; the transitions of trigger (.+?) cannot be counted beforehand/s;
-const untold = /; and (\d+ more triggers)/;
-const part = new RegExp([counted, uncounted, untold].map(({ source }) => source).join('|'), 'gs');
-
-/** Reads the message of a statement's dry run. */
-export function sendingsIn(message: string): Sending[] {
-  return [...message.matchAll(part)].map(([, name, entered = 0, left = 0, uncountedName, others = '']) => ({
-    trigger: name ?? uncountedName ?? others,
-    entered: Number(entered),
-    left: Number(left),
-    uncounted: name === undefined,
-  }));
-}
-
 /** `stored` is the trigger's row of SHOW TRIGGERS. Without it no time is promised. */
 function Line({ sending: { trigger, entered, left, uncounted }, stored }: { sending: Sending; stored: Row | undefined }) {
   const options =

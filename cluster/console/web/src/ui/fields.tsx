@@ -79,7 +79,7 @@ export function Select<Id extends string>({ options, value, onChange, placeholde
       className={`field ${field.className ?? ''}`}
       selectedKey={value}
       onSelectionChange={(id) => id !== null && onChange(id as Id)}
-      isDisabled={isDisabled}
+      isDisabled={isDisabled ?? options.length === 0}
     >
       <Field {...field}>
         <Aria.Button className="input select">

@@ -68,7 +68,25 @@ export function catalogue(base: Base, scope: Scope, join: draft.Group['join']): 
     label: path.join('.'),
     make: () => blank.membership(path),
   }));
-  return [...fields, ...events, ...segments, ...rare];
+  return [...fields, ...events, ...segments, ...opposites(base, scope), ...rare];
+}
+
+/** The opposites of flags and segments, which only a search finds. */
+function opposites({ schema, names, allowed, segments, t }: Base, scope: Scope): Entry[] {
+  const not = (section: string, Icon: LucideIcon, name: string, make: Entry['make']): Entry => ({
+    section,
+    Icon,
+    label: t('Not {name}', { name }),
+    onlyFound: true,
+    make,
+  });
+  const flags = fieldsOf(schema, scope).filter((field) => allowed.field(field) && field.kind === 'bool');
+  return [
+    ...flags.map((field) =>
+      not(sections.attributes, ToggleLeft, fieldName(names, field), () => blank.test(blank.field(field.path), 'not true')),
+    ),
+    ...segments.map((path) => not(sections.segments, Layers, path.join('.'), () => ({ ...blank.membership(path), relation: 'not in' }))),
+  ];
 }
 
 /** The event itself, and what only a search finds: its opposite, its numbers and its properties. */

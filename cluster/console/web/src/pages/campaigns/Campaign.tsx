@@ -1,61 +1,206 @@
 import { useState } from 'react';
-import { useAccess, useZone } from '../../api';
-import { Card, LinkButton, Loaded, Notice, Page, formatTime, href } from '../../ui';
-import { DaysField, useDays } from './days';
-import { Lift } from './Lift';
+import { quoteName, quoteText, textOf, useAccess, useZone } from '../../api';
+import { isUnderWay, useCampaigns, type Campaign } from '../../mail/campaigns';
+import { ConsentQuestion } from '../../mail/Channels';
+import { Condition } from '../../mail/Condition';
+import { durationWords } from '../../mail/guards';
+import { Report } from '../../mail/Report';
+import { StateBadge } from '../../mail/StateBadge';
+import { unquote } from '../../mail/text';
+import { useRising } from '../../mail/useRising';
+import { Button, Card, ContactsLink, ErrorNote, Figures, LinkButton, Loaded, Notice, Page, Plain } from '../../ui';
+import { formatNumber, formatTime, href, sentence } from '../../ui';
+import { dialogs } from './dialogs';
+import { EarlierPlan } from './EarlierPlan';
 import { Links } from './Links';
-import { Planned } from './Planned';
+import { Outlook, useOutlook } from './Outlook';
 import { DownloadRecipients } from './Recipients';
-import { reportStatement, useCampaigns } from './report';
-import { Results } from './Results';
-import type { Assignment } from './roles';
-import { Versions } from './Versions';
+import { timingWords } from './timing';
+import { sharesOf, variantWords } from './variants';
 
-/** A page that is opened just after a send follows it. */
-const freshMs = 3_600_000;
-const freshEveryMs = 3000;
+const everyMs = 2000;
+/** The results of a campaign that is younger may still lack its last mails. */
+const freshMs = 60_000;
 
-export function CampaignPage({ assignment, name }: { assignment: Assignment; name: string }) {
-  const [days, zone, mayPlan] = [useDays(), useZone(), useAccess().can('ingest')];
-  const [everyMs, setEveryMs] = useState<number>();
-  const campaigns = useCampaigns(assignment, days, [name], everyMs);
-  const campaign = campaigns.data?.[0];
-  if (campaign && !everyMs && Math.abs(Date.now() - Date.parse(campaign.began)) < freshMs) setEveryMs(freshEveryMs);
-  const mailing = { assignment, name, days };
-  const when = campaign && `${campaign.numbers.sent ? 'First sent' : 'Due'} ${formatTime(campaign.began, zone).slice(0, 16)} (${zone})`;
-  const actions = campaign && (
-    <div className="row fields">
-      {!campaign.isScheduled && <DaysField />}
-      {mayPlan && campaign.planned !== undefined && <LinkButton href={href(['campaigns', 'new'], { copy: name })}>Duplicate</LinkButton>}
-    </div>
-  );
+/** The page of a stored campaign, or of one that is known only by its events. */
+export function CampaignPage({ name }: { name: string }) {
+  const campaigns = useCampaigns(everyMs);
+  const campaign = campaigns.data?.find((one) => one.name === name);
   return (
-    <Page
-      title={name || '(no name)'}
-      description={campaign?.paused ? 'Paused' : when}
-      parent={{ label: 'Campaigns', href: href(['campaigns']) }}
-      actions={actions}
-    >
-      <Loaded remote={campaigns}>
-        {() =>
-          campaign ? (
-            <>
-              {campaign.planned !== undefined && <Planned {...{ assignment, campaign, everyMs }} />}
-              <Versions {...{ assignment, name, days, everyMs }} />
-              {campaign.numbers.sent && (
-                <Card title="Results" statement={reportStatement(assignment, days, [name])}>
-                  <Results mailing={mailing} numbers={campaign.numbers} />
-                  <DownloadRecipients mailing={mailing} />
-                </Card>
-              )}
-              {!campaign.isScheduled && <Lift mailing={mailing} everyMs={everyMs} />}
-              {campaign.numbers.sent && <Links mailing={mailing} />}
-            </>
-          ) : (
-            <Notice>No mail of a campaign of this name is planned or recorded.</Notice>
-          )
-        }
-      </Loaded>
+    <Page title={name} parent={{ label: 'Campaigns', href: href(['campaigns']) }} actions={campaign && <Actions campaign={campaign} />}>
+      {campaigns.error && <ErrorNote error={campaigns.error} />}
+      {campaign && (
+        <div className="with-side">
+          {campaign.state === 'draft' ? <Draft campaign={campaign} /> : <Progress campaign={campaign} />}
+          <Definition campaign={campaign} />
+        </div>
+      )}
+      {campaigns.data && !campaign && <EarlierPlan name={name} />}
+      {campaigns.data && (!campaign || campaign.row.sent_at) && <Results name={name} campaign={campaign} />}
     </Page>
+  );
+}
+
+function Actions({ campaign }: { campaign: Campaign }) {
+  const access = useAccess();
+  const [open, setOpen] = useState<keyof typeof dialogs>();
+  const { name, state, options, row } = campaign;
+  const maySend = access.can('define', 'export', 'ingest');
+  const offer = (dialog: keyof typeof dialogs, label: string) => <Button onPress={() => setOpen(dialog)}>{label}</Button>;
+  const Opened = open && dialogs[open];
+  if (!access.can('define')) return <StateBadge state={state} />;
+  return (
+    <>
+      <StateBadge state={state} />
+      <LinkButton href={href(['campaigns', 'new'], { copy: name })}>Duplicate</LinkButton>
+      {state === 'draft' && (
+        <>
+          {offer('Delete', 'Delete…')}
+          <LinkButton href={href(['campaigns', 'edit', name])}>Edit</LinkButton>
+          {maySend && (
+            <Button variant="primary" isDisabled={!options.channel} onPress={() => setOpen('Send')}>
+              Review and send…
+            </Button>
+          )}
+        </>
+      )}
+      {maySend && state !== 'cancelled' && (state === 'paused' || Number(row.failed) > 0) && offer('Resume', 'Resume…')}
+      {isUnderWay(campaign) && (
+        <>
+          {state !== 'paused' && offer('Pause', 'Pause…')}
+          {maySend && offer('Move', 'Change the time…')}
+          {offer('Cancel', 'Cancel the campaign…')}
+        </>
+      )}
+      {Opened && <Opened campaign={campaign} onClose={() => setOpen(undefined)} />}
+    </>
+  );
+}
+
+function Draft({ campaign: { name, version, options } }: { campaign: Campaign }) {
+  return (
+    <Card title="If it were sent now">
+      <ConsentQuestion />
+      {options.channel ? (
+        <DraftOutlook key={version} name={name} />
+      ) : (
+        <p>This draft cannot be sent yet. Edit it, and choose its channel.</p>
+      )}
+    </Card>
+  );
+}
+
+function DraftOutlook({ name }: { name: string }) {
+  return <Loaded remote={useOutlook(name)}>{(answer) => <Outlook answer={answer} />}</Loaded>;
+}
+
+const counters = {
+  recipients: 'Recipients',
+  held_out: 'Held out',
+  waiting: 'Waiting',
+  sent: 'Handed over',
+  held_back: 'Held back',
+  failed: 'Failed',
+};
+
+function Progress({ campaign: { name, options, row } }: { campaign: Campaign }) {
+  const [zone, mayDefine] = [useZone(), useAccess().can('define')];
+  const shown = { ...counters, ...(options.fallback && { fallback_sent: 'Fall-back' }) };
+  const dues = new Set([row.first_due, row.last_due].map((due) => formatTime(textOf(due), zone).slice(0, 16)));
+  const planned = (test: string) => `DID campaign_plan[campaign = ${quoteText(name)} AND ${test}]`;
+  const shares = sharesOf(options);
+  const hasRest = shares.length > 0 && shares.reduce((sum, { percent }) => sum + Number(percent), 0) < 100;
+  return (
+    <Card title="Delivery" statement={`SHOW CAMPAIGN ${quoteName(name)}`}>
+      <Figures figures={Object.entries(shown).map(([column, label]) => ({ label, value: formatNumber(textOf(row[column])) || '–' }))} />
+      {row.first_due && (
+        <p>
+          Due {[...dues].join(' to ')} ({zone}).
+        </p>
+      )}
+      {row.last_error && <Notice tone="warning">Last problem: {sentence(textOf(row.last_error))}</Notice>}
+      {row.sent_at && (
+        <div className="row campaign-follow-up">
+          <span className="label">See or export</span>
+          {[options.channel, options.fallback].map(
+            (channel) =>
+              channel && (
+                <ContactsLink
+                  key={channel}
+                  title={`Recipients: ${name}`}
+                  condition={`${planned(`NOT held AND channel = ${quoteText(unquote(channel))}`)} AND REACHABLE BY ${channel}`}
+                >
+                  <Plain>{`Recipients whom ${unquote(channel)} still reaches`}</Plain>
+                </ContactsLink>
+              ),
+          )}
+          {options.holdout && (
+            <ContactsLink title={`Held out: ${name}`} condition={planned('held')}>
+              The hold-out
+            </ContactsLink>
+          )}
+        </div>
+      )}
+      {hasRest && mayDefine && (
+        <div className="row">
+          {shares
+            .map((share) => unquote(share.name))
+            .map((winner) => (
+              <LinkButton key={winner} href={href(['campaigns', 'new'], { copy: name, winner })}>
+                <Plain>{`Send ${winner} to the rest…`}</Plain>
+              </LinkButton>
+            ))}
+        </div>
+      )}
+    </Card>
+  );
+}
+
+function Definition({ campaign: { audience, options } }: { campaign: Campaign }) {
+  const { holdout, channel = '…', fallback, fallback_after: after } = options;
+  const lines = [
+    variantWords(options),
+    holdout && `Holds out ${holdout} %`,
+    timingWords(options, useZone()),
+    `By ${unquote(channel)}${fallback ? `, or else by ${unquote(fallback)}` : ''}${after ? `, also after ${durationWords(after)} without an open` : ''}`,
+  ];
+  return (
+    <Card title="What it does">
+      <ol className="trigger-steps">
+        <li>
+          <Condition text={audience} />
+        </li>
+        {lines.map(
+          (line) =>
+            line && (
+              <li key={line}>
+                <Plain>{line}</Plain>
+              </li>
+            ),
+        )}
+      </ol>
+    </Card>
+  );
+}
+
+function Results({ name, campaign }: { name: string; campaign: Campaign | undefined }) {
+  const { options = {}, row = {} } = campaign ?? {};
+  const isSending = useRising(
+    Number(row.sent ?? 0) + Number(row.fallback_sent ?? 0),
+    Date.now() - Date.parse(textOf(row.sent_at)) < freshMs,
+  );
+  const splits = [
+    ...(options.variant || options.split ? [{ id: 'VARIANT', label: 'Variant' }] : []),
+    ...(options.fallback ? [{ id: 'CHANNEL', label: 'Channel' }] : []),
+  ];
+  return (
+    <Report subject={`CAMPAIGN ${quoteName(name)}`} {...{ splits, isSending }}>
+      {(results) => (
+        <>
+          <Links name={name} sent={textOf(results.sent_if)} />
+          <DownloadRecipients row={results} />
+        </>
+      )}
+    </Report>
   );
 }

@@ -1,29 +1,33 @@
-import { quoteName, quoteText, textOf, useQuery } from '../../api';
+import { quoteName, quoteText, textOf, useQuery, useSchema } from '../../api';
+import { propertiesOf, useRoles, withRole, type EventRole } from '../../mail/roles';
 import { Card, ContactsLink, Loaded, Plain, Table, formatNumber } from '../../ui';
-import { contactsOf, type Mailing } from './report';
-import { campaignValue, filtersOf, propertiesOf, selector, type Role } from './roles';
 
 const mostLinks = 50;
 
+interface Props {
+  name: string;
+  /** The condition for those who were sent it. */
+  sent: string;
+}
+
 /** The links of a campaign by how many clicked them, for each event that names both. */
-export function Links({ mailing }: { mailing: Mailing }) {
-  const { schema, roles } = mailing.assignment;
-  return roles.clicked.map((role) => {
+export function Links(props: Props) {
+  const schema = useSchema().data;
+  return withRole(useRoles().data, 'clicked').map((role) => {
     const link = propertiesOf(schema, role.event).find(({ name, type }) => type === 'TEXT' && /^(link_?)?url$|^link$/i.test(name));
-    return role.campaign && link && <OfRole key={role.event} mailing={mailing} role={role} link={quoteName(link.name)} />;
+    return role.campaignBy && link && <OfRole key={role.event} {...props} role={role} link={quoteName(link.name)} />;
   });
 }
 
-function OfRole({ mailing, role, link }: { mailing: Mailing; role: Role; link: string }) {
-  const { schema } = mailing.assignment;
-  const [campaign, sent] = [campaignValue(schema, role, mailing.name), contactsOf(mailing).sent];
-  const where = [...filtersOf(schema, role), `${quoteName(role.campaign)} = ${campaign}`, `${link} != ''`, `contact IN (${sent})`];
+function OfRole({ name, sent, role, link }: Props & { role: EventRole; link: string }) {
+  const isOwn = [role.filter, `concat(${quoteName(role.campaignBy)}) = ${quoteText(name)}`].filter(Boolean).join(' AND ');
+  const where = [isOwn, `${link} != ''`, `contact IN (${sent})`];
   const links = useQuery(
     `SELECT ${link}, count(DISTINCT contact), count(*) FROM ${quoteName(role.event)}\n` +
       `WHERE ${where.join(' AND ')} GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT ${mostLinks}`,
   );
   if (!links.error && !links.data?.rows.length) return null;
-  const whoClicked = (url: string) => `${sent} AND DID ${selector(schema, role, campaign, `${link} = ${quoteText(url)}`)}`;
+  const whoClicked = (url: string) => `(${sent}) AND DID ${quoteName(role.event)}[${isOwn} AND ${link} = ${quoteText(url)}]`;
   return (
     <Card title="Links" aside={links.data?.rows.length === mostLinks && `the first ${mostLinks}`} statement={links.data?.statement}>
       <Loaded remote={links}>
@@ -37,7 +41,7 @@ function OfRole({ mailing, role, link }: { mailing: Mailing; role: Role; link: s
                 title: 'Contacts',
                 numeric: true,
                 cell: ([url = '', contacts = '']) => (
-                  <ContactsLink condition={whoClicked(url)} title={`Clicked a link: ${mailing.name}`}>
+                  <ContactsLink condition={whoClicked(url)} title={`Clicked a link: ${name}`}>
                     {formatNumber(contacts)}
                   </ContactsLink>
                 ),

@@ -1,20 +1,21 @@
 import { Download } from 'lucide-react';
-import { quoteName, useAccess, useAction, useClient } from '../../api';
+import { quoteName, useAccess, useAction, useClient, useSchema, textOf, type Row } from '../../api';
+import { countedIn } from '../../mail/numbers';
 import { Button, ErrorNote, download, namesContacts } from '../../ui';
-import { contactsOf, reactionTo, reactionsOf, type Mailing } from './report';
 
 /** Downloads a row for each contact who was sent a campaign, with what they did. */
-export function DownloadRecipients({ mailing }: { mailing: Mailing }) {
+export function DownloadRecipients({ row }: { row: Row }) {
   const [client, access] = [useClient(), useAccess()];
-  const { assignment, name } = mailing;
-  const known = assignment.schema.attributes.filter((one) => namesContacts(one.name) && (access.can('personal') || !one.personal));
+  const attributes = useSchema().data?.attributes ?? [];
+  const reactions = countedIn([row]).filter(([of]) => of !== 'sent' && row[`${of}_if`]);
+  const known = attributes.filter((one) => namesContacts(one.name) && (access.can('personal') || !one.personal));
   const columns = [
     'id',
     ...known.map((attribute) => quoteName(attribute.name)),
-    ...reactionsOf(assignment).map((of) => `CASE WHEN ${reactionTo(mailing, of)} THEN 'yes' ELSE 'no' END AS ${quoteName(`has ${of}`)}`),
+    ...reactions.map(([of]) => `CASE WHEN ${textOf(row[`${of}_if`])} THEN 'yes' ELSE 'no' END AS ${quoteName(`has ${of}`)}`),
   ];
-  const statement = `SELECT ${columns.join(', ')} FROM contacts WHERE ${contactsOf(mailing).sent}`;
-  const save = useAction(async () => download(await client.export(statement, 'csv', { excel: true }), `${name}.csv`));
+  const statement = `SELECT ${columns.join(', ')} FROM contacts WHERE ${textOf(row.sent_if)}`;
+  const save = useAction(async () => download(await client.export(statement, 'csv', { excel: true }), `${textOf(row.name)}.csv`));
   if (!access.can('read')) return null;
   return (
     <>

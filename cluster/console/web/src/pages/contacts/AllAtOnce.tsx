@@ -1,13 +1,12 @@
-// Unsubscribes or deletes all who meet a condition. Each reaches exactly the contacts that were counted for its question.
+// Unsubscribes or deletes all who meet a condition. A deletion reaches exactly the contacts that were counted for its question.
 import { useState } from 'react';
-import { RequestError, asRequestError, textOf, useAccess, useAction, useClient, useRefresh, useRemote, useSchema } from '../../api';
+import { RequestError, asRequestError, textOf, useAccess, useAction, useClient, useQuery, useRefresh, useRemote } from '../../api';
 import type { Client, Remote } from '../../api';
 import { countOf } from '../../builder/counting';
-import { Button, Dialog, FormDialog, Loaded, Notice, Plain, TextField, formatCount, formatNumber, useNames } from '../../ui';
-import { unsubscribing } from '../campaigns/consent';
-import { useTriggers } from '../triggers/stored';
+import { useTriggers } from '../../mail/triggers';
+import { Unsubscribe } from '../../mail/Unsubscribe';
+import { FormDialog, Loaded, Notice, Plain, TextField, formatCount, formatNumber } from '../../ui';
 import { mostContacts } from './EditAll';
-import { ConfirmWrite } from './Write';
 
 const idsInStatement = 1000;
 
@@ -30,30 +29,16 @@ function useIds(where: string): Remote<string[]> {
 }
 
 export function UnsubscribeAll({ where, onClose }: Props) {
-  const [names, ids, schema] = [useNames(), useIds(where), useSchema().data];
-  if (!ids.data || !schema) {
-    return (
-      <Dialog title="Unsubscribe all members" onClose={onClose}>
-        <Loaded remote={ids}>{() => null}</Loaded>
-        <div className="row end">
-          <Button onPress={onClose}>Cancel</Button>
-        </div>
-      </Dialog>
-    );
-  }
-  // Stored triggers do not ask for an attribute that is new, so one is made only if there is no other.
-  const stored = unsubscribing(schema).filter(({ name }) => schema.attributes.some((attribute) => attribute.name === name));
-  const values = stored.length > 0 ? stored : unsubscribing(schema);
-  const marks = Object.fromEntries(values.map(({ name, value }) => [name, value]));
-  const write = { route: ['contacts'], rows: ids.data.map((id) => ({ ...marks, id })), options: { only_existing: 'true' } };
-  const words = values.map(({ name, value }) => `${value ? 'yes' : 'no'} under “${names.attribute(name)}”`);
   return (
-    <ConfirmWrite title={`Unsubscribe ${formatCount(ids.data.length, 'contact')}?`} write={write} onClose={onClose} onDone={onClose}>
-      <p>
-        Each gets <Plain>{words.join(' and ')}</Plain>, so that campaigns leave them out. Their data stay.
-      </p>
-      {stored.length === 0 && <Notice tone="warning">Triggers that exist do not ask for that yet. Open Triggers afterwards.</Notice>}
-    </ConfirmWrite>
+    <Unsubscribe title="Unsubscribe all members?" who={`CONTACTS WHERE (${where})`} onClose={onClose}>
+      <Loaded remote={useQuery(`COUNT ${where}`)}>
+        {({ rows }) => (
+          <p>
+            As of now that is <strong>{formatCount(textOf(rows[0]?.[0]), 'contact')}</strong>. Their data stay.
+          </p>
+        )}
+      </Loaded>
+    </Unsubscribe>
   );
 }
 
@@ -100,7 +85,7 @@ export function DeleteAll({ where, onClose }: Props) {
           <>
             <p>
               This deletes <strong>{formatCount(length, 'contact')}</strong> with all their events, also from the results of campaigns, and
-              cannot be undone. Who has unsubscribed is forgotten too.
+              cannot be undone.
             </p>
             <p className="muted">For a request to be forgotten, use “Erase…” on the contact’s page, which also clears the server’s logs.</p>
             {(onLeaving.length > 0 || !triggers.data) && (

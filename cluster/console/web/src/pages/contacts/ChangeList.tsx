@@ -1,9 +1,8 @@
 import { useState } from 'react';
-import { useQuery } from '../../api';
+import { records, textOf, useQuery } from '../../api';
 import type { Member } from '../../builder/panels/MemberTable';
 import { FixedOffers, Picker } from '../../builder/rows/Picker';
-import { ChangeMember } from '../segments/lists/ChangeMembers';
-import { savedSegments } from '../segments/saved';
+import { ChangeMember } from './ChangeMember';
 
 const placeholders = { ADD: 'Add to a list', REMOVE: 'Remove from a list' };
 
@@ -11,9 +10,9 @@ const placeholders = { ADD: 'Add to a list', REMOVE: 'Remove from a list' };
 export function ChangeList({ verb, member, joined }: { verb: keyof typeof placeholders; member: Member; joined: string[] }) {
   const listed = useQuery('SHOW SEGMENTS').data;
   const [chosen, setChosen] = useState<string>();
-  const lists = (listed ? savedSegments(listed) : []).filter(
-    ({ kind, name }) => kind === 'static' && joined.includes(name) === (verb === 'REMOVE'),
-  );
+  const lists = (listed ? records(listed) : [])
+    .map(({ kind, segment }) => ({ kind, name: textOf(segment) }))
+    .filter(({ kind, name }) => kind === 'static' && joined.includes(name) === (verb === 'REMOVE'));
   const list = lists.find(({ name }) => name === chosen);
   if (lists.length === 0) return null;
   return (

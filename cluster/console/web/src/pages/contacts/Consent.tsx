@@ -1,125 +1,74 @@
 import { useState } from 'react';
-import { quoteName, quoteText, textOf, useAccess, useQuery, useRemote, useSchema, type Cell, type Client, type Row } from '../../api';
-import { Badge, Button, Card, Loaded, Notice, Plain, useNames, visible } from '../../ui';
-import { refusalsOf } from '../campaigns/consent';
-import { useAssignment } from '../campaigns/roles';
-import { agreeingValue, consentEventOf, type ConsentEvent } from './agreement';
-import { Review, useEditableAttributes, type Edits } from './Edit';
-import { ConfirmWrite, type RowWrite } from './Write';
+import { quoteName, quoteText, records, textOf, useAccess, useQuery, useZone, type Client, type Row } from '../../api';
+import { ChangeDialog } from '../../mail/ChangeDialog';
+import { Unsubscribe } from '../../mail/Unsubscribe';
+import { Badge, Button, Card, Loaded, Plain, formatTime, href, visible } from '../../ui';
 
-const maxChannels = 12;
+export const showChannelsOf = (contact: string): string => `SHOW CHANNELS OF CONTACT ${quoteText(contact)}`;
 
-interface LineProps {
-  label: string;
-  /** Undefined if the contact has said nothing. */
-  hasAgreed: boolean | undefined;
-  onChange: (agrees: boolean) => void;
+function standingOf({ reachable, refused, consent }: Row): string {
+  if (reachable === null) return 'Hidden from your roles';
+  if (reachable) return 'Reachable';
+  if (refused) return 'Unsubscribed';
+  return consent ? 'No address' : 'No consent';
 }
 
-function Line({ label, hasAgreed, onChange }: LineProps) {
-  const mayWrite = useAccess().can('ingest');
-  const change = (agrees: boolean, verb: string) =>
-    mayWrite &&
-    hasAgreed !== agrees && (
-      <Button variant="link" aria-label={`${verb}: ${visible(label)}`} onPress={() => onChange(agrees)}>
-        {verb}
-      </Button>
-    );
-  return (
-    <div className="row consent" role="group" aria-label={visible(label)}>
-      <Plain>{label}</Plain>
-      <Badge tone={hasAgreed ? 'good' : 'neutral'}>{hasAgreed ? 'Subscribed' : hasAgreed === false ? 'Not subscribed' : 'Unknown'}</Badge>
-      {change(true, 'Subscribe')}
-      {change(false, 'Unsubscribe')}
-    </div>
-  );
-}
-
-/** The contact's last word on each channel that the base knows. */
-async function lastWords(client: Client, contact: string, { event, given, channel }: ConsentEvent, signal: AbortSignal) {
-  const listing = channel && `SELECT ${quoteName(channel)} FROM ${quoteName(event)} GROUP BY 1 ORDER BY 1 LIMIT ${maxChannels}`;
-  const channels = listing ? (await client.query(listing, { signal })).rows.flatMap(([name]) => (name ? textOf(name) : [])) : [''];
-  const last = (name: string) =>
-    `last(${quoteName(event)}${channel ? `[${quoteName(channel)} = ${quoteText(name)}]` : ''}).${quoteName(given)}`;
-  const { rows } = await client.query(`SELECT ${['id', ...channels.map(last)].join(', ')} FROM contacts WHERE id = ${quoteText(contact)}`, {
-    signal,
-  });
-  return channels.map((name, i): { name: string; word: Cell } => ({ name, word: rows[0]?.[i + 1] ?? null }));
-}
-
-function Recorded({ contact, kept }: { contact: string; kept: ConsentEvent }) {
-  const names = useNames();
-  const words = useRemote(JSON.stringify([contact, kept]), (client, signal) => lastWords(client, contact, kept, signal));
-  const [asked, setAsked] = useState<{ label: string; agrees: boolean; write: RowWrite }>();
+/** On which channels a contact may be reached. */
+export function Consent({ contact }: { contact: string }) {
+  const [channels, zone, mayWrite] = [useQuery(showChannelsOf(contact)), useZone(), useAccess().can('ingest')];
+  const [asked, setAsked] = useState<Row>();
   const close = () => setAsked(undefined);
-  const line = ({ name, word }: { name: string; word: Cell }) => {
-    const label = name || names.event(kept.event);
-    const ask = (agrees: boolean) => {
-      const row = { contact, time: new Date().toISOString(), [kept.given]: agrees, ...(kept.channel && { [kept.channel]: name }) };
-      setAsked({ label, agrees, write: { route: ['events', kept.event], rows: [row] } });
-    };
-    return <Line key={name} label={label} hasAgreed={word === null ? undefined : word === true} onChange={ask} />;
-  };
-  return (
-    <>
-      <Loaded remote={words}>{(all) => all.map(line)}</Loaded>
-      {asked && (
-        <ConfirmWrite title={asked.agrees ? 'Record consent?' : 'Withdraw consent?'} write={asked.write} onClose={close} onDone={close}>
-          <p>
-            The timeline gets an event of now, which says {asked.agrees ? 'yes' : 'no'} to <Plain>{asked.label}</Plain>.
+  const line = (row: Row) => {
+    const [channel, verb] = [visible(textOf(row.channel)), row.refused ? 'Subscribe' : 'Unsubscribe'];
+    return (
+      <div key={channel} role="group" aria-label={channel}>
+        <div className="row consent">
+          <Plain>{channel}</Plain>
+          <Badge tone={row.reachable ? 'good' : 'neutral'}>{standingOf(row)}</Badge>
+          {mayWrite && (
+            <Button variant="link" aria-label={`${verb}: ${channel}`} onPress={() => setAsked(row)}>
+              {verb}
+            </Button>
+          )}
+        </div>
+        {row.since && (
+          <p className="muted small">
+            <Plain>{`${formatTime(textOf(row.since), zone)}: ${textOf(row.reason)}`}</Plain>
           </p>
-        </ConfirmWrite>
-      )}
-    </>
-  );
-}
-
-/** The words for each way in which a contact has said no, also at the mail provider or by an event. */
-function useRefusals(contact: string): string[] {
-  const assignment = useAssignment().data;
-  const refusals = assignment ? refusalsOf(assignment) : [];
-  const terms = refusals.map(({ term }, i) => `(${term}) AS term_${i}`).join(', ');
-  const { data, pending } = useQuery(terms ? `SELECT ${terms} FROM contacts WHERE id = ${quoteText(contact)}` : null);
-  return refusals.filter((_, i) => !pending && data?.rows[0]?.[i] === false).map(({ words }) => words);
-}
-
-/** What a contact has agreed to. `values` are its attributes as texts. Without consent in the base there is no card. */
-export function Consent({ contact, values }: { contact: string; values: Row }) {
-  const schema = useSchema().data;
-  const names = useNames();
-  const attributes = useEditableAttributes().filter((attribute) => agreeingValue(attribute) !== undefined);
-  const kept = schema && consentEventOf(schema);
-  const [asked, setAsked] = useState<{ title: string; edits: Edits }>();
-  const close = () => setAsked(undefined);
-  const refusals = useRefusals(contact);
-  if (attributes.length === 0 && !kept && refusals.length === 0) return null;
+        )}
+      </div>
+    );
+  };
+  const [who, channel] = [`CONTACT ${quoteText(contact)}`, quoteName(textOf(asked?.channel))];
+  const isLifted = async (client: Client) =>
+    records(await client.query(showChannelsOf(contact))).some((row) => row.channel === asked?.channel && !row.refused);
   return (
-    <Card title="Consent">
-      {refusals.length > 0 && (
-        <Notice tone="warning">
-          <Plain>{`Campaigns leave this contact out, as one of those who ${refusals.join(', and who ')}.`}</Plain>
-        </Notice>
+    <Card title="Consent" statement={showChannelsOf(contact)}>
+      <Loaded remote={channels}>
+        {(answer) =>
+          answer.rows.length > 0 ? (
+            records(answer).map(line)
+          ) : (
+            <p className="muted">
+              Say under <a href={href(['campaigns'])}>Campaigns</a> which column is consent.
+            </p>
+          )
+        }
+      </Loaded>
+      {asked && !asked.refused && <Unsubscribe title="Unsubscribe this contact?" who={who} from={channel} onClose={close} />}
+      {asked?.refused && (
+        <ChangeDialog
+          title="Subscribe this contact?"
+          submitLabel="Subscribe"
+          change={{ statement: `SUBSCRIBE ${who} TO ${channel}`, settle: isLifted }}
+          onClose={close}
+        >
+          <p>
+            This lifts the refusal for every contact with this address.{' '}
+            {!asked.consent && 'This contact still gets nothing until their data show consent.'}
+          </p>
+        </ChangeDialog>
       )}
-      {attributes.map((attribute) => {
-        const agreeing = agreeingValue(attribute);
-        const [yes, no] = [String(agreeing), typeof agreeing === 'boolean' ? String(!agreeing) : 'unsubscribed'];
-        const value = textOf(values[attribute.name]);
-        return (
-          <Line
-            key={attribute.name}
-            label={names.attribute(attribute.name)}
-            hasAgreed={value === '' ? undefined : value === yes}
-            onChange={(agrees) =>
-              setAsked({
-                title: agrees ? 'Subscribe this contact?' : 'Unsubscribe this contact?',
-                edits: new Map([[attribute.name, agrees ? yes : no]]),
-              })
-            }
-          />
-        );
-      })}
-      {kept && <Recorded contact={contact} kept={kept} />}
-      {asked && <Review id={contact} {...asked} onClose={close} onSaved={close} />}
     </Card>
   );
 }

@@ -94,7 +94,7 @@ export function Contact({ id, onErased }: { id: string; onErased: (message: stri
                 <Attributes rows={those('attribute')} />
                 {hidesSome && <p className="muted small">Personal attributes are hidden from your roles.</p>}
               </Card>
-              <Consent contact={id} values={values} />
+              <Consent contact={id} />
               {those('object').length > 0 && (
                 <Card title="Records" statement={statement}>
                   <Objects rows={those('object')} />
@@ -113,7 +113,7 @@ export function Contact({ id, onErased }: { id: string; onErased: (message: stri
           </div>
         )}
       </Loaded>
-      {contact.error?.message.startsWith('there is no contact') && (
+      {contact.error?.problem.reason === 'NO_CONTACT' && (
         <p className="muted">
           It may have been merged into another contact, or erased. <a href={href(['contacts'])}>Look for the person by name or address</a>.
         </p>

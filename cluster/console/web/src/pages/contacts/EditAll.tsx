@@ -95,7 +95,7 @@ export function EditAll({ where, isTagging = false, onClose }: { where: string; 
               At most {formatNumber(most)} contacts are edited at once. Narrow the conditions, or load a file under Data.
             </Notice>
           ) : (
-            <p>Give an attribute one value for {formatCount(members, 'contact')}, for example to unsubscribe or to tag them.</p>
+            <p>Give an attribute one value for {formatCount(members, 'contact')}, for example to tag them.</p>
           )
         }
       </Loaded>

@@ -1,10 +1,11 @@
 // Two contacts who are one person: finding them, and making one of them.
 import { useState } from 'react';
-import { RequestError, quoteName, quoteText, records, textOf, useAction, useClient, useQuery, useRefresh, type Row } from '../../api';
+import { RequestError, quoteName, quoteText, records, textOf, useQuery, useRemote, type Change, type Client, type Row } from '../../api';
 import { AttributeValue } from '../../builder/panels/MemberTable';
-import { Button, Checkbox, CodeOnly, Dialog, Empty, FormDialog, Loaded, Notice, Plain, Select, Statement, Table } from '../../ui';
+import { ChangeDialog } from '../../mail/ChangeDialog';
+import { Button, Dialog, Empty, Loaded, Notice, Plain, Select, Table } from '../../ui';
 import { TextField, contactName, href, navigate, useNames } from '../../ui';
-import { agreeingValue } from './agreement';
+import { showChannelsOf } from './Consent';
 import { useEditableAttributes } from './Edit';
 import { identifying, isAddress, searchCondition, type Attribute } from './find';
 
@@ -13,26 +14,22 @@ const mostDuplicates = 100;
 
 const columnsOf = (attributes: Attribute[]) => ['id', ...attributes.map(({ name }) => name)].map(quoteName).join(', ');
 
-/** The assignments that carry a no of the duplicate over, where the contact who stays would keep their yes. */
-function refusalsLost(attributes: Attribute[], kept: Row, gone: Row): string[] {
-  return attributes.flatMap((attribute) => {
-    const { name } = attribute;
-    const yes = agreeingValue(attribute);
-    const no = typeof yes === 'boolean' ? !yes : 'unsubscribed';
-    if (yes === undefined || gone[name] !== no || kept[name] === no || kept[name] === null) return [];
-    return `${quoteName(name)} = ${typeof no === 'boolean' ? String(no).toUpperCase() : quoteText(no)}`;
-  });
-}
-
-/** Says whether the merged contact would have a yes that was given for another address. */
-function borrowsConsent(attributes: Attribute[], kept: Row, gone: Row): boolean {
-  const address = (row: Row, name: string) =>
-    textOf(row[name] ?? '')
-      .trim()
-      .toLowerCase();
-  const isOther = ({ name }: Attribute) => isAddress(name) && kept[name] !== null && address(kept, name) !== address(gone, name);
-  const isGained = (attribute: Attribute) => kept[attribute.name] === null && gone[attribute.name] === agreeingValue(attribute);
-  return attributes.some(isOther) && attributes.some(isGained);
+/** Reads the two contacts, and what a merge does to their consent. */
+async function readPair(client: Client, attributes: Attribute[], ids: string[], signal?: AbortSignal) {
+  const rows = records(await client.query(`SELECT ${columnsOf(attributes)} FROM contacts WHERE id IN $ids`, { params: { ids }, signal }));
+  const [kept, gone] = ids.map((id) => rows.find((row) => row.id === id));
+  if (!kept || !gone) return {};
+  const [ofKept = [], ofGone = []] = await Promise.all(ids.map(async (id) => records(await client.query(showChannelsOf(id), { signal }))));
+  const channels = ofKept.map((stays) => ({ stays, goes: ofGone.find(({ channel }) => channel === stays.channel) ?? {} }));
+  const addressOf = ({ address }: Row) => textOf(address).trim().toLowerCase();
+  return {
+    kept,
+    gone,
+    hasChannels: channels.length > 0,
+    borrowsConsent: channels.some(
+      ({ stays, goes }) => goes.consent && !stays.consent && stays.address && addressOf(stays) !== addressOf(goes),
+    ),
+  };
 }
 
 function Finder({ id, onFound }: { id: string; onFound: (id: string) => void }) {
@@ -68,29 +65,26 @@ function Finder({ id, onFound }: { id: string; onFound: (id: string) => void }) 
 
 /** `other` is the duplicate, if that is known. */
 export function Merge({ id, other, onClose }: { id: string; other: string | undefined; onClose: () => void }) {
-  const [client, refresh, names, attributes] = [useClient(), useRefresh(), useNames(), useEditableAttributes()];
+  const [names, attributes] = [useNames(), useEditableAttributes()];
   const [[keptId, goneId], setPair] = useState<[string, string | undefined]>([id, other]);
-  const [keepsRefusal, setKeepsRefusal] = useState(true);
-  const reading = `SELECT ${columnsOf(attributes)} FROM contacts WHERE id IN $ids ORDER BY id`;
-  const params = { ids: [keptId, goneId ?? ''].sort() };
-  const pair = useQuery(goneId === undefined ? null : reading, { params });
-  const [kept, gone] = [keptId, goneId].map((wanted) => pair.data && records(pair.data).find((row) => row.id === wanted));
-  const refusals = kept && gone ? refusalsLost(attributes, kept, gone) : [];
-  const statements = [
-    ...(keepsRefusal && refusals.length > 0 ? [`UPDATE contacts SET ${refusals.join(', ')} WHERE id = ${quoteText(keptId)}`] : []),
-    `MERGE CONTACT ${quoteText(goneId ?? '')} INTO ${quoteText(keptId)}`,
-  ];
-  const action = useAction(async () => {
-    // A no that has come since would be lost, and a contact who was erased since would be made again.
-    if (JSON.stringify((await client.query(reading, { params })).rows) !== JSON.stringify(pair.data?.rows)) {
-      pair.reload();
+  const ids = [keptId, goneId ?? ''];
+  const pair = useRemote(goneId === undefined ? null : JSON.stringify([ids, attributes]), (client, signal) =>
+    readPair(client, attributes, ids, signal),
+  );
+  const { kept, gone, borrowsConsent, hasChannels } = pair.data ?? {};
+  const change: Change = {
+    statement: `MERGE CONTACT ${quoteText(goneId ?? '')} INTO ${quoteText(keptId)}`,
+    // A contact who was erased since would be made again.
+    check: async (client) => {
+      if (JSON.stringify(await readPair(client, attributes, ids)) === JSON.stringify(pair.data)) return;
       throw new RequestError({ code: 'CONFLICT', message: 'nothing was merged: one of the two has changed', hint: 'look at them again' });
-    }
-    for (const statement of statements) await client.query(statement);
+    },
+    settle: async (client) => (await client.query(`COUNT id = ${quoteText(goneId ?? '')}`)).rows[0]?.[0] === '0',
+  };
+  const showKept = () => {
     onClose();
     navigate(href(['contacts', keptId]), { replace: true });
-    refresh();
-  });
+  };
   const comparison = (stays: Row, goes: Row) => {
     const differing = attributes.filter(({ name }) => JSON.stringify(stays[name]) !== JSON.stringify(goes[name]));
     const rows = [{ name: 'id', type: 'TEXT' }, ...differing];
@@ -118,30 +112,31 @@ export function Merge({ id, other, onClose }: { id: string; other: string | unde
             Keep the other one instead
           </Button>
         </div>
-        {refusals.length > 0 && (
-          <Checkbox isSelected={keepsRefusal} onChange={setKeepsRefusal}>
-            The duplicate has said no to messages. Let that hold for the merged contact
-          </Checkbox>
-        )}
-        {borrowsConsent(attributes, stays, goes) && (
+        {hasChannels && <p>If the duplicate has said no to messages, that holds for the merged contact.</p>}
+        {borrowsConsent && (
           <Notice tone="warning">
-            Only the duplicate has agreed to messages, and their addresses differ. The address that stays would get that consent.
+            Only the duplicate has agreed to messages, and their addresses differ. The address that stays may get that consent.
           </Notice>
         )}
         <Notice>If the merged contact enters or leaves a live segment, its triggers may send.</Notice>
-        <CodeOnly>
-          <Statement text={statements.join(';\n')} />
-        </CodeOnly>
       </>
     );
   };
   return (
-    <FormDialog title="Merge with a duplicate" submitLabel="Merge" danger isDisabled={!kept || !gone} action={action} onClose={onClose}>
+    <ChangeDialog
+      title="Merge with a duplicate"
+      submitLabel="Merge"
+      danger
+      isDisabled={pair.pending || !kept || !gone}
+      change={change}
+      onDone={showKept}
+      onClose={onClose}
+    >
       {goneId === undefined && <Finder id={id} onFound={(found) => setPair([id, found])} />}
       <Loaded remote={pair}>
         {() => (kept && gone ? comparison(kept, gone) : <Notice>One of the two does not exist any more.</Notice>)}
       </Loaded>
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 

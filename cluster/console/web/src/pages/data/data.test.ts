@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Schema } from '../../api';
 import { numberGrouping, roundWidth } from './fields/distribution';
 import { expressionOf, kinds, measureOf, type Measure } from './fields/measure';
-import { proposedOptions, withOption } from './load/options';
+import { withOption } from './load/options';
 import { fieldsOf, type Plan } from './load/plan';
 import { copyStatement } from './load/statement';
 import { definitionOf, originsOf, sourceStatement } from './sources/definition';
@@ -58,11 +58,6 @@ test('a source keeps what the form has no field for, but never its hidden secret
     `CREATE OR REPLACE SOURCE s WEBHOOK INTO mail ${mapping} WHERE x > 1 WITH (preset = mailgun, secret = $secret)`,
   );
   expect(originsOf('shop.example, http://a.example:81/cart')).toEqual(['https://shop.example', 'http://a.example:81']);
-});
-
-test("the options in the server's sentences are found, each once", () => {
-  const said = ["say WITH (decimal = '.') or WITH (decimal = ',')", "say decimal = ','; or header = false; color = 'red'"];
-  expect(proposedOptions(said).map(({ name, value }) => name + value)).toEqual(['decimal.', 'decimal,', 'headerfalse']);
 });
 
 test('an answer replaces an earlier one, unless the option may be repeated', () => {

@@ -1,15 +1,18 @@
 import { Activity, Moon, UserPlus, Users, type LucideIcon } from 'lucide-react';
 import type { ReactNode } from 'react';
-import { useRemote, useZone, type Schema } from '../../api';
+import { useRemote, useZone } from '../../api';
 import { countEach, countEachStatement } from '../../builder/counting';
+import { AssignEvents } from '../../mail/AssignEvents';
+import type { EventRole } from '../../mail/roles';
 import { Card, Loaded, formatCount, formatShare, formatTime, useNames, visible } from '../../ui';
 import { Trend } from '../../ui/charts';
 import { periodLabel } from '../insights/calendar';
-import { activeIn, activeTypes, changeOf, daysBefore, windowOf, wordsOf, type Period } from './audience';
+import { activeIn, changeOf, daysBefore, windowOf, wordsOf, type Period } from './audience';
 import { Change, Contacts } from './numbers';
 
 export interface Asked {
-  schema: Schema;
+  /** The events that are signs of life. */
+  doings: EventRole[];
   period: Period;
 }
 
@@ -45,16 +48,16 @@ function Tile({ Icon, label, value, change, children }: TileProps) {
 }
 
 /** The four numbers at the top, and what they come to. */
-export function Headlines({ schema, period }: Asked) {
+export function Headlines({ doings, period }: Asked) {
   const [now, before] = [windowOf(period), windowOf(period, 1)];
   const recent = { ...period, lastDay: undefined }; // contacts are created when they are loaded, however old their events are
   const counts = useCounts([
     'TRUE',
     `created_at ${windowOf(recent)}`,
     `created_at ${windowOf(recent, 1)}`,
-    activeIn(schema, now),
-    activeIn(schema, before),
-    `${activeIn(schema, before)} AND NOT ${activeIn(schema, now)}`,
+    activeIn(doings, now),
+    activeIn(doings, before),
+    `${activeIn(doings, before)} AND NOT ${activeIn(doings, now)}`,
   ]);
   const earlier = `the ${period.days} days before`;
   return (
@@ -64,7 +67,7 @@ export function Headlines({ schema, period }: Asked) {
         const change = changeOf(active.count ?? null, activeBefore?.count ?? null);
         return (
           <>
-            {activeTypes(schema).length > 0 && typeof active.count === 'number' && (
+            {doings.length > 0 && typeof active.count === 'number' && (
               <p className="conclusion-of-home">
                 {formatCount(active.count, 'contact was', 'contacts were')} active {wordsOf(period)}
                 {change && `, ${change} ${change === 'as many' ? 'as' : 'than'} in ${earlier}`}.
@@ -82,7 +85,7 @@ export function Headlines({ schema, period }: Asked) {
               >
                 added {wordsOf(recent)}
               </Tile>
-              {activeTypes(schema).length > 0 && (
+              {doings.length > 0 && (
                 <>
                   <Tile
                     Icon={Activity}
@@ -107,15 +110,15 @@ export function Headlines({ schema, period }: Asked) {
 
 const weeksBack = Array.from({ length: 12 }, (_, i) => 11 - i);
 
-export function WeekByWeek({ schema, period: { lastDay } }: Asked) {
+export function WeekByWeek({ doings, period: { lastDay } }: Asked) {
   const names = useNames();
   const zone = useZone();
-  const conditions = weeksBack.map((back) => activeIn(schema, windowOf({ days: 7, lastDay }, back)));
+  const conditions = weeksBack.map((back) => activeIn(doings, windowOf({ days: 7, lastDay }, back)));
   const counts = useCounts(conditions);
   const end = lastDay ?? formatTime(new Date().toISOString(), zone).slice(0, 10);
-  const types = activeTypes(schema).map(({ name }) => visible(names.event(name)));
+  const types = [...new Set(doings.map(({ event }) => visible(names.event(event))))];
   return (
-    <Card title="Active contacts, week by week" statement={countEachStatement(conditions)}>
+    <Card title="Active contacts, week by week" aside={<AssignEvents />} statement={countEachStatement(conditions)}>
       <Loaded remote={counts}>
         {(weeks) => (
           <Trend

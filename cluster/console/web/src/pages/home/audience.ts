@@ -2,6 +2,7 @@
 
 import { RequestError, quoteName, textOf, type Client, type Schema } from '../../api';
 import { countOf } from '../../builder/counting';
+import type { EventRole } from '../../mail/roles';
 import { formatShare, formatTime } from '../../ui';
 
 /** So many days, up to now. In a base whose events ended before that, they end with its `lastDay`. */
@@ -23,23 +24,11 @@ export function windowOf({ days, lastDay }: Period, back = 0): string {
 export const wordsOf = ({ days, lastDay }: Period): string =>
   lastDay ? `in the ${days} days up to ${lastDay}` : `in the last ${days} days`;
 
-type EventType = Schema['event_types'][number];
-
-/** What is done to a contact, and leaving, are no signs of life. */
-const passive =
-  /(^|[\W_])(sent|send|delivered|received|deferred|dropped|bounced?|held.?out|unsubscribed?|complained)($|[\W_])|^(sms|push)$/i;
-
-/** The presets write all that happens to a mail into one type. */
-const isMail = ({ properties }: EventType) => ['kind', 'machine'].every((wanted) => properties.some(({ name }) => name === wanted));
-
-export const activeTypes = (schema: Schema): EventType[] => schema.event_types.filter(({ name }) => !passive.test(name));
-
 /** Returns the condition of those who did something themselves in a window. */
-export function activeIn(schema: Schema, window: string): string {
-  const types = activeTypes(schema);
-  const plain = types.filter((type) => !isMail(type)).map(({ name }) => quoteName(name));
-  const mails = types.filter(isMail).map(({ name }) => `${quoteName(name)}[kind IN ('opened', 'clicked') AND NOT machine]`);
-  const selectors = [...(plain.length > 1 ? [`(${plain.join(', ')})`] : plain), ...mails];
+export function activeIn(doings: EventRole[], window: string): string {
+  const plain = doings.flatMap(({ filter, selector }) => (filter ? [] : selector));
+  const filtered = doings.flatMap(({ filter, selector }) => (filter ? selector : []));
+  const selectors = [...(plain.length > 1 ? [`(${plain.join(', ')})`] : plain), ...filtered];
   const terms = selectors.map((selector) => `DID ${selector} ${window}`);
   return terms.length > 1 ? `(${terms.join(' OR ')})` : (terms[0] ?? 'FALSE');
 }

@@ -1,10 +1,12 @@
 import { Plus, Upload } from 'lucide-react';
 import { useRemote, useAccess, useSchema, type Schema } from '../../api';
+import { ownDoings, useRoles } from '../../mail/roles';
 import { LinkButton, Loaded, Notice, Page, Select, href, navigate, useRoute } from '../../ui';
-import { activeTypes, periodWithData } from './audience';
-import { Deeds, Reach, SomeSegments } from './lists';
-import { Headlines, WeekByWeek } from './Overview';
+import { periodWithData } from './audience';
 import './home.css';
+import { Deeds, Reach, SomeSegments } from './lists';
+import { Mail } from './Mail';
+import { Headlines, WeekByWeek } from './Overview';
 
 const lengths = ['7', '30', '90', '365'].map((id) => ({ id, label: `Last ${id} days` }));
 
@@ -27,7 +29,8 @@ export default function HomePage() {
     </>
   );
   return (
-    <Page title="Your audience" actions={actions}>
+    <Page title="Home" actions={actions}>
+      {access.can('read') && <Mail days={days} />}
       <Loaded remote={schema}>{(data) => <Audience schema={data} days={Number(days)} />}</Loaded>
     </Page>
   );
@@ -35,15 +38,19 @@ export default function HomePage() {
 
 function Audience({ schema, days }: { schema: Schema; days: number }) {
   const found = useRemote(String(days), (client, signal) => periodWithData(client, schema, days, signal));
+  const roles = useRoles();
+  if (!roles.data) return <Loaded remote={roles}>{() => null}</Loaded>;
+  // Leaving is a contact's own doing, but no sign of life.
+  const doings = ownDoings(roles.data).filter(({ role }) => role !== 'unsubscribed');
   return (
     <Loaded remote={found}>
       {(period) => (
         <>
           {period.lastDay && <Notice>Nothing has happened since {period.lastDay}, so this page looks back from that day.</Notice>}
-          <Headlines {...{ schema, period }} />
+          <Headlines {...{ doings, period }} />
           <div className="with-side">
             <div className="stack">
-              {activeTypes(schema).length > 0 && <WeekByWeek {...{ schema, period }} />}
+              {doings.length > 0 && <WeekByWeek {...{ doings, period }} />}
               {schema.event_types.length > 0 ? (
                 <Deeds {...{ schema, period }} />
               ) : (
@@ -55,7 +62,7 @@ function Audience({ schema, days }: { schema: Schema; days: number }) {
               )}
             </div>
             <div className="stack">
-              <Reach schema={schema} />
+              <Reach />
               <SomeSegments schema={schema} />
             </div>
           </div>

@@ -1,15 +1,16 @@
-import { quoteName, useAccess, useRemote, type Schema } from '../../api';
+import { quoteName, useRemote, type Schema } from '../../api';
 import { countEach, countOf } from '../../builder/counting';
-import { Bar, Card, Loaded, Plain, Table, formatShare, href, segmentLink, useNames } from '../../ui';
+import { Reachable } from '../../mail/Channels';
+import { useChannels } from '../../mail/channels';
+import { Bar, Card, Loaded, Plain, Table, href, segmentLink, useNames } from '../../ui';
 import { useSegmentOptions } from '../../ui/segments';
-import { windowOf, wordsOf } from './audience';
+import { windowOf, wordsOf, type Period } from './audience';
 import { Change, Contacts } from './numbers';
-import { useCounts, type Asked } from './Overview';
 
 const rowsAtMost = 8;
 
 /** The types of events that most contacts had. */
-export function Deeds({ schema, period }: Asked) {
+export function Deeds({ schema, period }: { schema: Schema; period: Period }) {
   const names = useNames();
   const types = schema.event_types.map(({ name }) => name);
   const did = (name: string, back: number) => `DID ${quoteName(name)} ${windowOf(period, back)}`;
@@ -56,37 +57,17 @@ export function Deeds({ schema, period }: Asked) {
   );
 }
 
-const consent = /opt(ed)?.?in|consent|(?<!un)subscribed|accepts.?marketing/i;
-
-/** How many have agreed to each channel, if the names of attributes tell that. */
-export function Reach({ schema }: { schema: Schema }) {
-  const names = useNames();
-  const mayUsePersonal = useAccess().can('personal');
-  const flags = schema.attributes.filter(
-    ({ name, type, personal }) => type === 'BOOL' && consent.test(name) && (mayUsePersonal || !personal),
-  );
-  const shown = flags.slice(0, rowsAtMost);
-  const counts = useCounts(shown.length > 0 ? ['TRUE', ...shown.map(({ name }) => quoteName(name))] : []);
-  if (shown.length === 0) return null;
+export function Reach() {
+  const channels = useChannels().data ?? [];
+  if (channels.length === 0) return null;
   return (
-    <Card title="Who has agreed to hear from you">
-      <Loaded remote={counts}>
-        {([all, ...agreed]) =>
-          agreed.map(({ count, condition }, i) => {
-            const label = names.attribute(shown[i]?.name ?? '');
-            const share = (count ?? NaN) / (all?.count ?? NaN);
-            return (
-              <div key={condition} className="reach" role="group" aria-label={label}>
-                <Plain>{label}</Plain>
-                <span className="number">
-                  <Contacts {...{ count, condition }} title={label} /> <span className="muted">· {formatShare(share)}</span>
-                </span>
-                <Bar share={share} />
-              </div>
-            );
-          })
-        }
-      </Loaded>
+    <Card title="Who may be reached">
+      {channels.map(({ name }) => (
+        <div key={name} className="reach" role="group" aria-label={name}>
+          <Plain>{name}</Plain>
+          <Reachable channel={name} />
+        </div>
+      ))}
     </Card>
   );
 }

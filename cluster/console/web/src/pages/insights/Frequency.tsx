@@ -17,6 +17,8 @@ interface Question extends Frame {
   events: Picked;
   /** The number of a contact. */
   tally: string;
+  /** The condition that it is at least 1. */
+  once: string;
   unit: string;
   countsDays: boolean;
 }
@@ -28,10 +30,10 @@ interface Row {
   atLeast: { bound: number; count: string | null; condition: string };
 }
 
-async function rowsOf({ tally, among }: Question, ask: Ask): Promise<Row[]> {
+async function rowsOf({ tally, once, among }: Question, ask: Ask): Promise<Row[]> {
   const steps = bounds.map((bound, i) => {
     const next = bounds[i + 1];
-    const atLeast = `${tally} >= ${bound}`;
+    const atLeast = bound === 1 ? once : `${tally} >= ${bound}`;
     if (next === undefined) return { bound, atLeast, within: atLeast, label: `${bound} or more` };
     if (next === bound + 1) return { bound, atLeast, within: `${tally} = ${bound}`, label: String(bound) };
     return { bound, atLeast, within: `${tally} BETWEEN ${bound} AND ${next - 1}`, label: `${bound} to ${next - 1}` };
@@ -123,10 +125,21 @@ export function Frequency({ events: all, segments }: InsightProps) {
   const [{ days, moving, instead }, periodField] = usePeriod(events.types, '365');
   const [among, amongField] = useAmong(segments);
   const tallyIn = (window: string) => (different ? `distinct(${different} ${window})` : `count(${selector} ${window})`);
+  const onceIn = (window: string) => (different ? `${tallyIn(window)} >= 1` : `DID ${selector} ${window}`);
   return (
     <InsightView
       title={`How often contacts did ${events.label}`}
-      question={days && { range: days.range, among, events, unit, countsDays: unitId === 'day', tally: tallyIn(during(days.range)) }}
+      question={
+        days && {
+          range: days.range,
+          among,
+          events,
+          unit,
+          countsDays: unitId === 'day',
+          tally: tallyIn(during(days.range)),
+          once: onceIn(during(days.range)),
+        }
+      }
       draw={drawFrequency}
       moving={moving}
       instead={instead}

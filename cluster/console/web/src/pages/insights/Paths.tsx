@@ -1,5 +1,6 @@
 // What contacts do after an event, or before it, step by step.
 import { quoteName } from '../../api';
+import { ownDoings, useRoles } from '../../mail/roles';
 import { useNames } from '../../ui';
 import { useAmong } from './among';
 import { EventsRow, usePicking } from './events';
@@ -34,21 +35,25 @@ export function Paths({ events: all, segments }: InsightProps) {
         of: { event, property: name },
       })),
   );
-  const [steps, stepsField] = useChoice('steps', 'Steps are', [{ id: '*', label: 'Events of any kind', of: undefined }, ...ofProperties]);
+  const [steps, stepsField] = useChoice('steps', 'Steps are', [{ id: '*', label: 'Anything they did', of: undefined }, ...ofProperties]);
   const [{ days, moving, instead }, periodField] = usePeriod(start.types);
   const [among, amongField] = useAmong(segments);
   const path = params.get('path') ?? undefined;
   const isAfter = direction.id === 'after';
-  const question = days && {
-    range: days.range,
-    among,
-    start,
-    isAfter,
-    gap: gap.id,
-    by: steps.of,
-    kinds: all.map(({ name }) => ({ name, label: names.event(name) })),
-    path: path?.split('\n') ?? [],
-  };
+  const roles = useRoles().data;
+  const question = days &&
+    roles && {
+      range: days.range,
+      among,
+      start,
+      isAfter,
+      gap: gap.id,
+      by: steps.of,
+      kinds: all
+        .filter(({ name }) => ownDoings(roles).some(({ event }) => event === name))
+        .map(({ name }) => ({ name, label: names.event(name) })),
+      path: path?.split('\n') ?? [],
+    };
   return (
     <InsightView
       title={`What contacts did ${direction.id} ${start.label}`}

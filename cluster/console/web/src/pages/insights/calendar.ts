@@ -83,10 +83,10 @@ export function periodLabel(period: string, grain: Grain): string {
   const [year, month] = [date.getUTCFullYear(), date.getUTCMonth()];
   if (grain === 'year') return String(year);
   if (grain === 'quarter') return `Q${month / 3 + 1} ${year}`;
-  return `${grain === 'month' ? '' : `${date.getUTCDate()} `}${monthNames[month]} ${year}`;
+  return grain === 'month' ? `${monthNames[month]} ${year}` : dayOf(date);
 }
 
-/** Names a period inside a sentence: on 3 May 2026, in May 2026. */
+/** Names a period inside a sentence: on 2026-05-03, in May 2026. */
 export function inPeriod(period: string, grain: Grain): string {
   return `${grain === 'day' ? 'on' : grain === 'week' ? 'in the week of' : 'in'} ${periodLabel(period, grain)}`;
 }

@@ -1,16 +1,18 @@
 // The numbers of an experiment.
 import { numberOf, quoteName, quoteText, records, textOf } from '../../api';
 import { Bar, Notice, Plain, Table, formatCount, formatNumber, type TableColumn } from '../../ui';
-import { verdict } from '../../ui/verdict';
 import type { Among } from './among';
 import { selectorOf, type Picked } from './events';
 import type { Group } from './groups';
 import { Contacts, type Drawn } from './InsightView';
 import { amountOf, type Measure } from './measure';
 import { allOf, where, type Ask } from './statement';
+import { judge } from './verdict';
 
 /** So many days before the start show whether the groups were alike. */
 const daysBefore = 30;
+/** Mails of one campaign go out within hours of each other. */
+const maxSecondsApart = 86_400;
 
 /** What is compared. */
 interface Design {
@@ -44,7 +46,11 @@ function sidesOf({ pair, instants, days, window, goal }: Design, clock: string) 
     const groups = {
       contacts: counted,
       converted: `${counted} AND DID ${selectorOf(goal)} ${after}`,
-      ...(start && { waiting: `${member} AND ${start} > ${clock} - ${days}d`, unstarted: `${member} AND ${start} IS NULL` }),
+      ...(start && {
+        earlier: `${counted} AND DID ${selectorOf(goal)} WITHIN ${daysBefore}d BEFORE ${start}`,
+        waiting: `${member} AND ${start} > ${clock} - ${days}d`,
+        unstarted: `${member} AND ${start} IS NULL`,
+      }),
     };
     return { role, label: pair[own].label, start, counted, after, groups };
   };
@@ -55,21 +61,17 @@ type Side = ReturnType<typeof sidesOf>[number];
 
 function statementOf(design: Design): string {
   const [control, variant] = sidesOf(design, 'now()');
-  const columns = [control, variant].flatMap(({ role, start, counted, after, groups }) => [
+  const columns = [control, variant].flatMap(({ role, counted, after, groups }) => [
     ...Object.entries(groups).map(([name, condition]) => `count(*) FILTER (WHERE ${condition}) AS ${role}_${name}`),
     `avg(${valueOf(design, after)}) FILTER (WHERE ${counted}) AS ${role}_mean`,
     `1.96 * stderr(${valueOf(design, after)}) FILTER (WHERE ${counted}) AS ${role}_margin`,
-    ...(start ? [`avg(epoch(${start})) FILTER (WHERE ${counted}) AS ${role}_start`] : []),
   ]);
-  const pValue = (name: string, of: (side: Side) => string) => {
-    const isVariant = design.pair[1].condition;
-    const either = of(variant) === of(control) ? of(control) : `CASE WHEN ${isVariant} THEN ${of(variant)} ELSE ${of(control)} END`;
-    return `p_value(zscore(${either}, ${variant.counted}, ${control.counted})) AS ${name}`;
-  };
-  columns.push(pValue('p', ({ after }) => valueOf(design, after)));
   if (design.instants) {
-    columns.push(pValue('p_before', ({ start }) => valueOf(design, `WITHIN ${daysBefore}d BEFORE ${start}`)));
-    columns.push(pValue('p_start', ({ start }) => `epoch(${start})`));
+    const ofStarts = (fn: string) => [control, variant].map(({ start, counted }) => `${fn}(epoch(${start})) FILTER (WHERE ${counted})`);
+    // Where contacts start all through the year, the means differ by days by chance alone.
+    columns.push(
+      `abs(${ofStarts('avg').join(' - ')}) > greatest(${maxSecondsApart}, 2 * (${ofStarts('stderr').join(' + ')})) AS started_apart`,
+    );
   }
   return `SELECT\n  ${columns.join(',\n  ')}\nFROM contacts${where(design.among.ofContact)}`;
 }
@@ -95,14 +97,12 @@ export async function drawOutcome(design: Design, ask: Ask): Promise<Drawn> {
       converted: textOf(row[`${side.role}_converted`]),
       mean: numberOf(row[`${side.role}_mean`]),
       margin: numberOf(row[`${side.role}_margin`]),
-      start: numberOf(row[`${side.role}_start`]),
     };
   };
   const [control, variant] = [armOf(sides[0], 'Control'), armOf(sides[1], 'Variant')];
-  const pValues = { p: numberOf(row.p), pBefore: numberOf(row.p_before), pStart: numberOf(row.p_start) };
-  const [tone, words] = verdict({ control, variant, hasStarts: design.instants !== undefined, ...pValues });
-
   const isRate = design.measure.kind === 'contacts';
+  const [tone, words] = await judge(row, design.instants !== undefined, ask);
+
   const rounded = (value: number | null) => (value === null ? null : (isRate ? value * 100 : value).toFixed(2));
   const shown = (value: number | null) => (value === null ? '–' : `${formatNumber(rounded(value) ?? '')}${isRate ? ' %' : ''}`);
   const full = Math.max(control.mean ?? 0, variant.mean ?? 0);
@@ -123,7 +123,10 @@ export async function drawOutcome(design: Design, ask: Ask): Promise<Drawn> {
   return {
     picture: (
       <>
-        <Notice tone={tone}>{words}</Notice>
+        <Notice tone={tone}>
+          {words}
+          {!isRate && ' This is about how many reach the goal. The values per contact are estimates without a test.'}
+        </Notice>
         <Table label="Groups" columns={columns} rows={[control, variant]} />
         {leftOut('waiting', 'Not counted yet', `who started less than ${formatCount(design.days, 'day')} ago`)}
         {leftOut('unstarted', 'Not counted', 'who lack what “Count after” names')}

@@ -53,5 +53,5 @@ export const countContacts = (column: Column) => `count(DISTINCT ${column('conta
 
 /** What a group without a row stands for: none, unless the caller has a minimum and the server says that it left small groups out. */
 export function missingValue(answer: Answer): '0' | null {
-  return answer.warnings.some(({ message }) => message.includes('left out')) ? null : '0';
+  return answer.warnings.some(({ reason }) => reason === 'BELOW_MINIMUM') ? null : '0';
 }

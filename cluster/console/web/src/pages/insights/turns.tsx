@@ -4,7 +4,7 @@ import { Bar, Button, Plain, formatCount, formatNumber, formatShare } from '../.
 import { inRange } from './calendar';
 import { selectorOf, type Picked } from './events';
 import { Contacts, nothingFits, type Drawn } from './InsightView';
-import { allOf, countEach, during, where, type Ask } from './statement';
+import { allOf, countEach, during, missingValue, where, type Ask } from './statement';
 import type { Frame } from './totals';
 
 interface Question extends Frame {
@@ -46,44 +46,52 @@ interface Turn {
   followed: Way | undefined;
 }
 
-/** The step after a place: whether a contact has one, its value, and its instant given the value. */
+/** The step after a place: its value, the condition and the instant of a value, and the condition that there is no step. */
 function nextOf({ isAfter, gap, by, kinds }: Question, { time, repeats }: Place) {
   const window = `WITHIN ${gap} ${isAfter ? 'AFTER' : 'BEFORE'} ${time}`;
   const nearest = (events: string) => `${isAfter ? 'first' : 'last'}(${events} ${window})`;
   if (by) {
-    const events = `${quoteName(by.event)}[${quoteName(by.property)} IS NOT NULL]`;
-    return { value: `${nearest(events)}.${quoteName(by.property)}`, timeOf: () => `${nearest(events)}.time` };
+    const event = nearest(`${quoteName(by.event)}[${quoteName(by.property)} IS NOT NULL]`);
+    const value = `${event}.${quoteName(by.property)}`;
+    return { value, is: (text: string) => `${value} = ${quoteText(text)}`, timeOf: () => `${event}.time`, isNone: `${value} IS NULL` };
   }
   const others = kinds.map(({ name }) => name).filter((name) => !repeats.includes(name));
   if (others.length === 0) return undefined;
-  const timeOf = (name: string) => `${nearest(quoteName(name))}.time`;
-  const any = `${nearest(others.length > 1 ? `(${others.map(quoteName).join(', ')})` : quoteName(others.join('')))}.time`;
-  return { value: `CASE ${others.map((name) => `WHEN ${timeOf(name)} = ${any} THEN ${quoteText(name)}`).join(' ')} END`, timeOf };
+  const timeOf = (...names: string[]) =>
+    `${nearest(names.length > 1 ? `(${names.map(quoteName).join(', ')})` : quoteName(names.join('')))}.time`;
+  const any = timeOf(...others);
+  // Each later step repeats this condition, so it avoids the CASE. Of the kinds at one instant, the first in the list counts.
+  const is = (name: string) => {
+    const earlier = others.slice(0, others.indexOf(name));
+    const isFirst = earlier.length > 0 ? [`coalesce(${timeOf(...earlier)} != ${timeOf(name)}, TRUE)`] : [];
+    return allOf([`${timeOf(name)} = ${any}`, ...isFirst]);
+  };
+  const arms = others.map((name) => `WHEN ${timeOf(name)} THEN ${quoteText(name)}`);
+  return { value: `CASE ${any} ${arms.join(' ')} END`, is, timeOf, isNone: `${any} IS NULL` };
 }
 
 async function turnsFrom(question: Question, ask: Ask, from: Place, depth: number): Promise<Turn[]> {
   const next = depth < maxSteps ? nextOf(question, from) : undefined;
   if (!next) return [];
-  const { value } = next;
-  const having = (test: string) => allOf([...from.conditions, `${value} ${test}`]);
-  const { rows } = await ask(
-    `SELECT ${value} AS step, count(*)\nFROM contacts${where([having('IS NOT NULL')])}\nGROUP BY 1 ORDER BY 2 DESC, 1 LIMIT ${maxWays}`,
+  const having = (test: string) => allOf([...from.conditions, test]);
+  const answer = await ask(
+    `SELECT ${next.value} AS step, count(*)\nFROM contacts${where(from.conditions)}\nGROUP BY 1 ORDER BY 2 DESC, 1 LIMIT ${maxWays + 1}`,
   );
-  const commonest = rows.map(([cell, count]) => {
+  const steps = answer.rows.filter(([cell]) => cell !== null);
+  const commonest = steps.slice(0, maxWays).map(([cell, count]) => {
     const text = textOf(cell);
     const label = (question.by ? text : question.kinds.find(({ name }) => name === text)?.label) || '(empty)';
-    return { value: text, label, count: textOf(count), condition: having(`= ${quoteText(text)}`) };
+    return { value: text, label, count: textOf(count), condition: having(next.is(text)) };
   });
+  const isOther = commonest.length > 0 ? `NOT IN (${commonest.map((way) => quoteText(way.value)).join(', ')})` : 'IS NOT NULL';
+  const mayHaveOthers = steps.length >= maxWays || missingValue(answer) === null;
   const rest = [
-    {
-      label: 'All others',
-      test: commonest.length > 0 ? `NOT IN (${commonest.map((way) => quoteText(way.value)).join(', ')})` : 'IS NOT NULL',
-    },
-    { label: question.isAfter ? 'Nothing more' : 'Nothing before', test: 'IS NULL' },
+    ...(mayHaveOthers ? [{ label: 'All others', test: `${next.value} ${isOther}` }] : []),
+    { label: question.isAfter ? 'Nothing more' : 'Nothing before', test: next.isNone },
   ];
   const counts = await countEach(
     ask,
-    rest.map(({ test }) => `${value} ${test}`),
+    rest.map(({ test }) => test),
     from.conditions,
   );
   const remaining = rest.map(({ label, test }, i) => ({ label, count: counts[i] ?? null, condition: having(test) }));

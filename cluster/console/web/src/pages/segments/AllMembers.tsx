@@ -3,7 +3,7 @@ import { useAccess } from '../../api';
 import type { Member } from '../../builder/panels/MemberTable';
 import { Empty } from '../../ui';
 import { Browser, noSearch } from '../contacts/Browser';
-import { ChangeMember } from './lists/ChangeMembers';
+import { ChangeMember } from '../contacts/ChangeMember';
 import type { Saved } from './saved';
 
 interface Props {

@@ -18,7 +18,7 @@ import {
 import { Answers } from '../../ui/Answers';
 import type { MovingDays } from '../../ui/movingDays';
 import { kindWords, type Kind } from '../../ui/segments';
-import { Sendings, maySend, sendingsIn, type SendChoice } from '../../ui/Sendings';
+import { Sendings, maySend, type SendChoice } from '../../ui/Sendings';
 import { DetailFields, detailOptions, noDetails, useNameCheck, type Details } from './Details';
 import { createStatement, inSegment, notMember, type Saved } from './saved';
 import { BothDefinitions, StaleChoice, useStored } from './Stale';
@@ -177,7 +177,7 @@ function Replace({ saved, where, showsBoth, onStale, onClose }: ReplaceProps) {
       moves.map(({ condition }) => condition),
       signal,
     );
-    const sendings = seesTriggers ? sendingsIn((await client.query(trial, { signal })).message ?? '') : undefined;
+    const sendings = seesTriggers ? ((await client.query(trial, { signal })).effects?.triggers ?? []) : undefined;
     return { counts, sendings };
   });
   const statement = createStatement(saved.name, kind, where, saved, choice === 'silent' ? ['triggers = false'] : []);

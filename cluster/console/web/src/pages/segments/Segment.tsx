@@ -112,7 +112,9 @@ export function Segment({ saved, all, unsaved }: Props) {
           Export
         </Button>
       )}
-      {own && access.can('ingest') && <LinkButton href={href(['campaigns', 'new'], { segment: own.name })}>Send a campaign</LinkButton>}
+      {own && access.can('define', 'read') && (
+        <LinkButton href={href(['campaigns', 'new'], { segment: own.name })}>Send a campaign</LinkButton>
+      )}
       {saved && access.can('define') && <MenuButton label="More" items={more} />}
       {access.can('define') && (
         <Button variant={own ? 'plain' : 'primary'} isDisabled={!whole} onPress={open(replaceable ? 'save changes' : 'save new')}>

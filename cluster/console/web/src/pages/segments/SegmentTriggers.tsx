@@ -1,8 +1,8 @@
 import { useAccess } from '../../api';
+import { StateBadge } from '../../mail/StateBadge';
+import { triggerLink, useTriggers } from '../../mail/triggers';
 import { Card, LinkButton, Loaded, Plain, href } from '../../ui';
 import { partsOf, useCandidates } from '../triggers/segments';
-import { triggerLink, useTriggers } from '../triggers/stored';
-import { StateBadge } from '../triggers/StateBadge';
 
 const occasions = { entered: 'on entering', left: 'on leaving', both: 'on entering and leaving' };
 

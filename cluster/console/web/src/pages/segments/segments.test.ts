@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { Client } from '../../api';
-import { sendingsIn } from '../../ui/Sendings';
 import { cellsOf, textOfFile } from './lists/cells';
 import { createStatement, type Saved } from './saved';
 import { segmentsNamedIn } from './uses';
@@ -55,20 +54,4 @@ test('a file is read in the encodings of Excel, and a workbook is no text', () =
 test('the segments of a condition are found, and none in its texts', () => {
   const text = `IN SEGMENT "a ""b"" c" AND note = 'IN SEGMENT no' AND NOT IN ANY SEGMENT (d, e.part) OR LEFT SEGMENT f`;
   expect(segmentsNamedIn(text)).toEqual(['a "b" c', 'd', 'e', 'f']);
-});
-
-test('no trigger that a dry run names is lost', () => {
-  const parts = [
-    'live segment s would be replaced',
-    'the transitions of trigger top cannot be counted beforehand, because its segment compares contacts with each other',
-    'trigger Cart; mail would get 5 transitions (3 entered, 2 left)',
-    'trigger bye would get 1 transition (1 left)',
-    'and 4 more triggers',
-  ];
-  expect(sendingsIn(parts.join('; ')).map(Object.values)).toEqual([
-    ['top', 0, 0, true],
-    ['Cart; mail', 3, 2, false],
-    ['bye', 0, 1, false],
-    ['4 more triggers', 0, 0, true],
-  ]);
 });

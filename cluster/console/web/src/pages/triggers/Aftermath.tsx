@@ -1,29 +1,29 @@
 // A step cannot change a contact. This leads to those who are through a flow, where all of them can be changed at once.
 import { useState } from 'react';
 import { textOf, useAccess, useQuery } from '../../api';
-import { Button, ContactsLink, Dialog, Loaded, Notice, Plain, Select, formatCount, useNames } from '../../ui';
-import { eventsIn } from '../campaigns/report';
-import { didAny, firstTime, selector, useAssignment, type Assignment } from '../campaigns/roles';
-import { isRecorded, mailingOf } from './results';
-import type { Definition } from './stored';
+import { useRoles, withRole, type EventRole } from '../../mail/roles';
+import type { Definition } from '../../mail/triggers';
+import { Button, ContactsLink, Dialog, Loaded, Plain, Select, formatCount, useNames } from '../../ui';
+import { mailsOf } from './record';
 
 interface Props {
-  name: string;
-  steps: Definition[];
+  definition: Definition;
 }
 
 const waits = [1, 3, 7, 14, 30].map((days) => ({ id: `${days}d`, label: formatCount(days, 'day') }));
 
 export function Aftermath(props: Props) {
   const [isOpen, setOpen] = useState(false);
-  const assignment = useAssignment();
+  const roles = useRoles();
   if (!useAccess().can('count', 'read', 'ingest')) return null;
   return (
     <>
-      <Button onPress={() => setOpen(true)}>Tag or unsubscribe…</Button>
+      <div>
+        <Button onPress={() => setOpen(true)}>Tag or unsubscribe…</Button>
+      </div>
       {isOpen && (
         <Dialog title="Tag or unsubscribe at the end" onClose={() => setOpen(false)}>
-          <Loaded remote={assignment}>{(loaded) => <Groups {...props} assignment={loaded} />}</Loaded>
+          <Loaded remote={roles}>{(loaded) => <Groups {...props} roles={loaded} />}</Loaded>
           <div className="row end">
             <Button onPress={() => setOpen(false)}>Close</Button>
           </div>
@@ -33,22 +33,18 @@ export function Aftermath(props: Props) {
   );
 }
 
-function Groups({ name, steps, assignment }: Props & { assignment: Assignment }) {
+function Groups({ definition, roles }: Props & { roles: EventRole[] }) {
   const names = useNames();
   const [wait, setWait] = useState('7d');
-  const [mailing, last] = [mailingOf(name, steps, assignment, 0), steps.at(-1)];
-  if (!mailing || !last || !isRecorded(last, assignment)) {
-    return <Notice tone="warning">The last step does not record its messages, so it is not known who got them. Edit it first.</Notice>;
-  }
-  const { schema, roles } = mailing.assignment;
-  const mails = eventsIn(mailing, roles.sent);
-  const gotLast = didAny(eventsIn({ ...mailing, steps: [last.name] }, roles.sent));
+  const { name, steps } = definition;
+  const mails = mailsOf(definition);
+  const gotLast = `DID ${steps.length > 0 ? mailsOf(definition, `step = ${steps.length + 1}`) : mails}`;
   // A reaction to any other mail is a sign of life too.
-  const signs = [...roles.opened, ...roles.clicked, ...roles.bought];
+  const signs = withRole(roles, 'opened', 'clicked', 'bought');
   const silent = [
     gotLast,
-    `NOT (${didAny(mails, `WITHIN ${wait}`)})`,
-    ...signs.map((role) => `DID NOT ${selector(schema, role)} SINCE ${firstTime(mails)}`),
+    `DID NOT ${mails} WITHIN ${wait}`,
+    ...signs.map(({ selector }) => `DID NOT ${selector} SINCE first(${mails}).time`),
   ].join(' AND ');
   const signWords = [...new Set(signs.map(({ event }) => `“${names.event(event)}”`))].join(', ');
   return (

@@ -1,41 +1,40 @@
 import { useState } from 'react';
-import { quoteTree, useAccess, useRemote, useSchema, useZone } from '../../api';
+import { useAccess, useRemote, useSchema, useZone } from '../../api';
 import { checkText } from '../../builder/check';
-import { write } from '../../builder/model/write';
-import { Button, Card, LinkButton, Loaded, Notice, Page, TextField, formatTime, href, useRoute } from '../../ui';
-import { useConsent, type Consent } from '../campaigns/consent';
-import { useAssignment, usualRecord, type Assignment } from '../campaigns/roles';
-import { allOf, firstConditions, whereOf } from './conditions';
+import { channelNamed, onlyChannel, useChannels } from '../../mail/channels';
+import { millisecondsOf, units } from '../../mail/guards';
+import { HoldOutField } from '../../mail/HoldOutField';
+import { withOptions, type Options } from '../../mail/options';
+import { Problems } from '../../mail/Problems';
+import { useRoles, withRole, type EventRole } from '../../mail/roles';
+import { conditionOf } from '../../mail/rows';
+import { followsChannel, triggerLink, type Definition } from '../../mail/triggers';
+import { useUnsaved } from '../../mail/unsaved';
+import { Button, Card, Loaded, Page, TextField, formatTime, href, navigate, useRoute } from '../../ui';
+import { ChannelField } from './ChannelField';
+import { firstConditions, whereOf } from './conditions';
 import { alteration, fieldsOf, newDraft, onEvent, problemsOf, type Draft } from './draft';
 import { useFieldOffers } from './fields';
 import { Frequency, Safety, Timing } from './GuardFields';
-import { millisecondsOf, units, usualChannel } from './guards';
-import { holdOutTerm, newHoldOut } from './holdOut';
-import { heeding, missedWith } from './lacking';
-import { LackingConsent } from './LackingConsent';
 import { isAnniversary, useMadeSegments } from './occasions';
-import { openDraft } from './opening';
-import { Problems } from './Problems';
+import { copyOf, openDraft } from './opening';
 import { Receiver } from './Receiver';
+import { usualHoldOutRecord, usualRecord } from './record';
 import { ReviewChange } from './ReviewChange';
 import { ReviewNew } from './ReviewNew';
 import { isSchedule, onSchedule, problemsOfSchedule, scheduleGuards, usualSchedule } from './schedule';
-import { preparationOf, useCandidates, type Candidate } from './segments';
-import { copyOf, nextStep, stepOf, withNewVersions } from './series';
+import { preparationOf, useCandidates } from './segments';
 import { Source } from './Source';
 import { SplitField } from './SplitField';
-import { triggerLink, type Definition, type Options } from './stored';
+import { StepFields } from './StepFields';
 import { Summary } from './Summary';
-import { terms } from './text';
 
-const purchasesOf = (assignment: Assignment | undefined) => assignment?.roles.bought.map(({ event }) => event) ?? [];
+const purchasesOf = (roles?: EventRole[]) => withRole(roles, 'bought').map(({ event }) => event);
 
 /** The address may name the segment or the event to start from, or ask for a schedule. */
 export function NewTrigger() {
   const { params } = useRoute();
-  const [offers, schema, segments] = [useFieldOffers(), useSchema(), useCandidates()];
-  const assignment = useAssignment();
-  const consent = useConsent(assignment.data);
+  const [offers, schema, roles] = [useFieldOffers(), useSchema(), useRoles()];
   const mayRecord = useAccess().can('ingest');
   const event = params.get('event');
   const repeats = params.has('repeats');
@@ -43,23 +42,17 @@ export function NewTrigger() {
   const on = repeats ? onSchedule(usualSchedule) : event === null ? onSegment : onEvent(event);
   // Without a record there are no results.
   const options: Options = {
-    channel: usualChannel,
     ...(mayRecord && event !== usualRecord && { record: usualRecord }),
     ...(repeats && scheduleGuards),
   };
-  const purchases = purchasesOf(assignment.data);
+  const purchases = purchasesOf(roles.data);
+  const conditions = firstConditions(on, purchases);
   return (
     <Page title="New trigger" parent={{ label: 'Triggers', href: href(['triggers']) }}>
-      <Loaded remote={{ ...segments, error: segments.error ?? assignment.error ?? consent.error }}>
-        {(all) =>
-          schema.data &&
-          consent.data && (
-            <Form
-              initial={{ ...newDraft(on, offers(on).usual), options, conditions: firstConditions(on, consent.data, purchases) }}
-              purchases={purchases}
-              segments={all}
-              consent={consent.data}
-            />
+      <Loaded remote={roles}>
+        {() =>
+          schema.data && (
+            <Form key={params.toString()} purchases={purchases} initial={{ ...newDraft(on, offers(on).usual), options, conditions }} />
           )
         }
       </Loaded>
@@ -71,109 +64,71 @@ export function EditTrigger({ definition }: { definition: Definition }) {
   // The list of triggers is renewed while the form is open, but a change is measured against what the form began with.
   const [stored] = useState(definition);
   const opened = useRemote(stored.name, (client, signal) => openDraft(client, stored, signal));
-  const segments = useCandidates().data;
   return (
     <Page title={`Edit ${stored.name}`} parent={{ label: 'Triggers', href: href(['triggers']) }}>
-      <Loaded remote={opened}>{(draft) => <Form initial={draft} stored={stored} segments={segments ?? []} />}</Loaded>
-    </Page>
-  );
-}
-
-/** Opens a stored trigger for a new one like it. On an event that also heeds the refusals which the stored one misses. */
-function useCopy(original: Definition, copy: (draft: Draft) => Draft) {
-  const [assignment, segments] = [useAssignment(), useCandidates()];
-  const consent = useConsent(assignment.data);
-  const opened = useRemote(consent.data && segments.data ? original.name : null, async (client, signal) => {
-    const on =
-      original.on.kind === 'event' && consent.data ? heeding(original.on, original.fields, consent.data, segments.data ?? []) : original.on;
-    return copy(await openDraft(client, { ...original, on }, signal));
-  });
-  return {
-    opened: { ...opened, error: opened.error ?? segments.error ?? assignment.error ?? consent.error },
-    segments: segments.data ?? [],
-    consent: consent.data,
-    purchases: purchasesOf(assignment.data),
-  };
-}
-
-/** A new trigger that begins as the `last` step of a flow. */
-export function NextStep({ last }: { last: Definition }) {
-  const { opened, segments } = useCopy(last, (draft) => nextStep(draft, last));
-  return (
-    <Page title="Next step" parent={{ label: last.name, href: triggerLink(last.name) }}>
-      <Notice>
-        It is like the step before, but waits a day longer. Each wait counts from the same start. The receiver tells the steps apart by
-        their names.
-      </Notice>
-      {last.on.kind === 'segment' && <LackingConsent only={last.name} />}
-      <Loaded remote={opened}>{(draft) => <Form initial={draft} previous={last} isStep segments={segments} />}</Loaded>
+      <Loaded remote={opened}>{(draft) => <Form initial={draft} stored={stored} />}</Loaded>
     </Page>
   );
 }
 
 export function Duplicate({ original }: { original: Definition }) {
-  const { opened, ...known } = useCopy(original, (draft) => {
-    const { holdOut } = draft.conditions;
-    // With the original's draw, the copy would be judged by what the original has brought.
-    const conditions = { ...draft.conditions, holdOut: holdOut && newHoldOut(holdOut.percent) };
-    return copyOf(withNewVersions({ ...draft, conditions }, new Date().toISOString()), original, `Copy of ${stepOf(original.name).series}`);
-  });
+  const purchases = purchasesOf(useRoles().data);
+  const opened = useRemote(original.name, async (client, signal) => copyOf(await openDraft(client, original, signal), original));
   return (
     <Page title="New trigger" parent={{ label: original.name, href: triggerLink(original.name) }}>
-      <Loaded remote={opened}>{(draft) => <Form initial={draft} previous={original} {...known} />}</Loaded>
+      <Loaded remote={opened}>{(draft) => <Form initial={draft} previous={original} purchases={purchases} />}</Loaded>
     </Page>
   );
 }
 
-/** A segment can name the consent to mail without requiring it, as one does that was made for "mail, or else SMS". */
-const asksFor = (consent: Consent, { condition }: Candidate, fields: string[]) =>
-  condition.includes(consent.text) && missedWith(terms(condition), fields, consent).length === 0;
+const withoutSecrets = (draft: Draft): Draft => ({ ...draft, url: '', headers: draft.headers.map((header) => ({ ...header, value: '' })) });
 
 interface FormProps {
   initial: Draft;
   stored?: Definition;
   /** The trigger that it is a copy of. */
   previous?: Definition;
-  /** It follows that one in a flow. */
-  isStep?: boolean;
   purchases?: string[];
-  segments: Candidate[];
-  consent?: Consent;
 }
 
-function Form({ initial, stored, previous, isStep, purchases = [], segments, consent }: FormProps) {
-  const [draft, setDraft] = useState(initial);
+function Form({ initial, stored, previous, purchases = [] }: FormProps) {
+  const [candidates, channels] = [useCandidates(), useChannels()];
+  const segments = candidates.data ?? [];
+  const { value: typed, onChange: setDraft, forget } = useUnsaved(stored?.version ?? '', initial, withoutSecrets);
+  const isDecided = typed.isUnchecked || channelNamed(channels.data, typed.options.channel) !== undefined || !channels.data;
+  const draft = isDecided ? typed : { ...typed, options: withOptions(typed.options, { channel: onlyChannel(channels.data) }) };
+  const channel = channelNamed(channels.data, draft.options.channel);
+  const ownReceiver = stored && !followsChannel(stored) ? stored.receiver : undefined;
   const [step, setStep] = useState<'editing' | 'refused' | 'reviewing'>('editing');
   const { on } = draft;
   const made = useMadeSegments(draft.options, purchases, on.kind === 'segment' ? on.schedule : undefined);
   const today = formatTime(new Date().toISOString(), useZone()).slice(0, 10);
   const segment = on.kind === 'segment' ? (on.made ? made[on.made] : segments).find(({ name }) => name === on.segment) : undefined;
-  const [wantsConsent, setWantsConsent] = useState(true);
-  // Who withdraws consent would leave such a segment, so it fits only a trigger for entering.
-  const splitFields = draft.split ? (previous?.fields ?? []) : [];
-  const canAsk = consent?.text && on.kind === 'segment' && on.direction === 'entered' && segment && !asksFor(consent, segment, splitFields);
-  const { holdOut, ofContact, orSms } = draft.conditions;
-  const agreed = canAsk && !orSms ? { value: wantsConsent, onChange: setWantsConsent } : undefined;
-  const { tree } = write(ofContact);
-  const narrowing = {
-    consent: orSms?.either ?? (canAsk && wantsConsent ? consent.text : ''),
-    only: tree === undefined ? '' : quoteTree(tree),
-    notHeldOut: holdOut ? holdOutTerm(holdOut) : '',
-  };
-  const preparation = segment && preparationOf(segment, segments, narrowing);
-  const ignoresConsent = Boolean(consent?.text) && on.kind === 'segment' && (on.direction !== 'entered' || agreed?.value === false);
-  const outlastsDay = segment && isAnniversary(segment.condition) && millisecondsOf(draft.options.after ?? '') >= units.d.ms;
+  // Who stops matching would leave the narrower segment, so it fits only a trigger for entering.
+  const canNarrow = !stored && segment !== undefined && on.kind === 'segment' && on.direction === 'entered';
+  const { ofContact, outOfReachOf } = draft.conditions;
+  const only = [conditionOf(ofContact), outOfReachOf && `NOT REACHABLE BY ${outOfReachOf}`].filter(Boolean).join(' AND ');
+  const preparation = segment && preparationOf(segment, segments, only);
+  const lastWaitMs = draft.steps.reduce((sum, { after }) => sum + millisecondsOf(after), millisecondsOf(draft.options.after ?? '0s'));
+  const outlastsDay = segment && isAnniversary(segment.condition) && lastWaitMs >= units.d.ms;
   const problems = [
-    ...problemsOf(draft, !stored),
+    ...problemsOf(draft, !ownReceiver && !channel?.receiver),
+    ...(channel || draft.isUnchecked ? [] : ['Choose the channel, which says who may be reached.']),
     ...(outlastsDay ? ['It is called off when the day is over. Wait less than a day.'] : []),
-    ...(on.kind === 'segment' && segment && isSchedule(segment.condition) ? problemsOfSchedule(on, draft.options, today) : []),
+    ...(on.kind === 'segment' && segment && isSchedule(segment.condition)
+      ? problemsOfSchedule(on, { ...draft.options, after: `${lastWaitMs}ms` }, today)
+      : []),
   ];
   const guards = { value: draft.options, onChange: (options: Options) => setDraft({ ...draft, options }) };
   const offers = useFieldOffers();
   // Beside the version, the server no longer sends by itself what it does without any field.
   const changeSplit = (split: Draft['split']) =>
     setDraft({ ...draft, split, fields: draft.fields.length > 0 ? draft.fields : offers(on).implied });
-  const close = () => setStep('editing');
+  const leave = (to: string) => {
+    forget();
+    navigate(to, { replace: true });
+  };
+  const review = { onSaved: () => leave(triggerLink(draft.name.trim())), onClose: () => setStep('editing') };
   return (
     <div className="with-side trigger-form">
       <div className="stack">
@@ -188,45 +143,47 @@ function Form({ initial, stored, previous, isStep, purchases = [], segments, con
             />
           </Card>
         )}
-        <Source
-          isNew={!stored && !isStep}
-          isStored={stored !== undefined}
-          {...{ purchases, segments, segment, made, preparation, consent, agreed }}
-          value={draft}
-          onChange={setDraft}
-        />
+        <Source isNew={!stored} {...{ purchases, segments, segment, made, preparation, canNarrow }} value={draft} onChange={setDraft} />
         <Timing isOnEvent={on.kind === 'event'} {...guards} />
-        <Frequency name={stored?.name} {...guards} />
-        {!orSms && <SplitField value={draft.split} onChange={changeSplit} />}
-        <Receiver stored={stored?.receiver} previous={previous} value={draft} onChange={setDraft} />
-        <Safety isOnEvent={on.kind === 'event'} {...guards} />
+        <StepFields value={draft.steps} onChange={(steps) => setDraft({ ...draft, steps })} />
+        <Receiver stored={ownReceiver} ofChannel={channel?.receiver} previous={previous} value={draft} onChange={setDraft}>
+          <ChannelField canNarrow={canNarrow || (!stored && on.kind === 'event')} value={draft} onChange={setDraft} />
+        </Receiver>
+        <details className="request" open={stored !== undefined}>
+          <summary>How often, hold-out, A/B test and safety</summary>
+          <div className="stack">
+            <Frequency {...guards} />
+            <Card>
+              <HoldOutField along={{ record_holdout: draft.options.record && usualHoldOutRecord }} {...guards} />
+            </Card>
+            <SplitField value={draft.split} onChange={changeSplit} />
+            <Safety isOnEvent={on.kind === 'event'} {...guards} />
+          </div>
+        </details>
       </div>
       <Card title="What it will do" className="in-view">
-        <DraftSummary
-          draft={draft}
-          only={allOf([narrowing.consent, narrowing.only].filter((term) => term !== ''))}
-          kept={stored ?? (draft.sameReceiverAs === undefined ? undefined : previous)}
-        />
+        <DraftSummary draft={draft} only={only} kept={ownReceiver ?? (draft.sameReceiverAs === undefined ? channel : previous)?.receiver} />
+        <Loaded<unknown> remote={candidates.error ? candidates : channels}>{() => null}</Loaded>
         {step === 'refused' && <Problems problems={problems} />}
         <div className="row end">
-          <LinkButton href={stored ? triggerLink(stored.name) : href(['triggers'])}>Cancel</LinkButton>
+          <Button onPress={() => leave(stored ? triggerLink(stored.name) : href(['triggers']))}>Discard</Button>
           <Button
             variant="primary"
-            isDisabled={stored && problems.length === 0 && !alteration(initial, draft)}
+            isDisabled={!candidates.data || !channels.data || (stored && problems.length === 0 && !alteration(initial, draft))}
             onPress={() => setStep(problems.length > 0 ? 'refused' : 'reviewing')}
           >
             {stored ? 'Review the change' : 'Review and start'}
           </Button>
         </div>
       </Card>
-      {step === 'reviewing' && !stored && <ReviewNew {...{ draft, preparation, ignoresConsent }} onClose={close} />}
-      {step === 'reviewing' && stored && <ReviewChange stored={stored} before={initial} after={draft} onClose={close} />}
+      {step === 'reviewing' && !stored && <ReviewNew {...{ draft, preparation }} ignoresConsent={!channel} {...review} />}
+      {step === 'reviewing' && stored && <ReviewChange stored={stored} before={initial} after={draft} {...review} />}
     </div>
   );
 }
 
-/** `kept` is the trigger whose receiver it has, unless an address is given. */
-function DraftSummary({ draft, only, kept }: { draft: Draft; only: string; kept?: Definition }) {
+/** `kept` is the receiver that it has, unless an address is given. */
+function DraftSummary({ draft, only, kept }: { draft: Draft; only: string; kept?: string }) {
   const { on, conditions, options, url } = draft;
   const written = on.kind === 'event' ? whereOf(on, conditions) : '';
   // The summary reads the canonical text, which the server gives also for names that only an event has.
@@ -238,7 +195,8 @@ function DraftSummary({ draft, only, kept }: { draft: Draft; only: string; kept?
       only={only}
       options={options}
       fields={fieldsOf(draft)}
-      receiver={origin ?? kept?.receiver ?? ''}
+      receiver={origin ?? kept ?? ''}
+      steps={draft.steps}
     />
   );
 }

@@ -1,88 +1,53 @@
-// The steps of a flow in their order, with the results of each and of all.
-import { Copy, Pause, Play, Plus } from 'lucide-react';
-import { useState } from 'react';
-import { quoteName, useAccess, useRefresh } from '../../api';
-import { Button, Card, ErrorNote, LinkButton, Page, Plain, href } from '../../ui';
-import { useAssignment } from '../campaigns/roles';
-import { Aftermath } from './Aftermath';
-import { DeleteFlow, Resume } from './dialogs';
-import { DuplicateFlow } from './DuplicateFlow';
-import { FlowHoldOut } from './FlowHoldOut';
-import { Overview } from './Overview';
-import { Report } from './Report';
-import type { Flow as Steps } from './series';
-import { waitWords } from './Steps';
-import { triggerLink } from './stored';
+// A flow as a picture: its entry, each wait and message, and its exit.
+import { Clock, Flag, Mail, Zap, type LucideIcon } from 'lucide-react';
+import { Fragment, type ReactNode } from 'react';
+import { durationWords } from '../../mail/guards';
+import type { Definition } from '../../mail/triggers';
+import { Card, Plain, Sentence } from '../../ui';
+import { contactConditionOfStep } from './steps';
 import { Occasion } from './Summary';
-import { useStatements } from './useStatements';
 
-export function Flow({ flow }: { flow: Steps }) {
-  const [refresh, assignment] = [useRefresh(), useAssignment()];
-  const mayChange = useAccess().can('define', 'export');
-  const [open, setOpen] = useState<'resume' | 'duplicate' | 'holdOut' | 'delete'>();
-  const { name, steps } = flow;
-  const [paused, running] = [steps.filter(({ state }) => state === 'paused'), steps.filter(({ state }) => state !== 'paused')];
-  const pausing = running.map(({ definition }) => `PAUSE TRIGGER ${quoteName(definition.name)}`);
-  const pause = useStatements(pausing, { onChanged: refresh });
-  const first = steps[0]?.definition;
-  if (!first) return null;
-  const actions = mayChange && (
-    <>
-      {running.length > 0 && (
-        <Button isPending={pause.pending} onPress={() => pause.run()}>
-          <Pause /> Pause all steps
-        </Button>
-      )}
-      {paused.length > 0 && (
-        <Button onPress={() => setOpen('resume')}>
-          <Play /> Resume…
-        </Button>
-      )}
-      {!steps.some(({ definition }) => definition.receiver.startsWith('kafka:')) && (
-        <Button onPress={() => setOpen('duplicate')}>
-          <Copy /> Duplicate…
-        </Button>
-      )}
-      {steps.every(({ definition }) => definition.on.kind === 'event') && <Button onPress={() => setOpen('holdOut')}>Hold-out…</Button>}
-      <Button onPress={() => setOpen('delete')}>Delete…</Button>
-      <LinkButton variant="primary" href={triggerLink(first.name, 'copy')}>
-        <Plus /> Add a step
-      </LinkButton>
-    </>
-  );
-  const lines = steps.map((step, i) => ({
-    name: step.definition.name,
-    triggers: [step],
-    title: (
-      <div className="flow-step">
-        <span className="flow-step-number">{i + 1}</span>
-        <div>
-          <a href={triggerLink(step.definition.name)}>
-            <strong>
-              <Plain>{step.definition.name}</Plain>
-            </strong>
-          </a>
-          <p className="muted small">{waitWords(step.definition)}</p>
-        </div>
-      </div>
-    ),
-  }));
-  const close = () => setOpen(undefined);
+function Box({ Icon, title, children }: { Icon: LucideIcon; title: ReactNode; children?: ReactNode }) {
   return (
-    <Page title={name} description={<Occasion on={first.on} />} parent={{ label: 'Triggers', href: href(['triggers']) }} actions={actions}>
-      {pause.error && <ErrorNote error={pause.error} />}
-      <Card title="Steps" aside={<Aftermath name={name} steps={steps.map(({ definition }) => definition)} />}>
-        <Overview label="Steps" {...{ lines, assignment }} />
-        <p className="muted small">
-          Each wait counts from the start of the flow. “Delivered” counts messages, and the results count contacts. A purchase after two
-          steps counts for each of them here, and once below.
-        </p>
-      </Card>
-      <Report name={name} steps={steps.map(({ definition }) => definition)} />
-      {open === 'resume' && <Resume name={name} triggers={paused} onClose={close} />}
-      {open === 'holdOut' && <FlowHoldOut flow={flow} onClose={close} />}
-      {open === 'delete' && <DeleteFlow flow={flow} onClose={close} />}
-      {open === 'duplicate' && <DuplicateFlow flow={flow} onClose={close} />}
-    </Page>
+    <li className="flow-box">
+      <span className="icon-tile">
+        <Icon />
+      </span>
+      <div>
+        <strong>{title}</strong>
+        <p className="muted small">{children}</p>
+      </div>
+    </li>
+  );
+}
+
+export function Flow({ definition: { on, options, steps } }: { definition: Definition }) {
+  const waits = [on.kind === 'event' && on.due, options.after].flatMap((wait) => (wait ? durationWords(wait) : []));
+  const all = [{ wait: waits.join(' and '), after: '', where: '' }, ...steps.map((step) => ({ ...step, wait: durationWords(step.after) }))];
+  const exit =
+    on.kind === 'segment' ? 'Earlier for a contact who leaves or enters again' : on.where && 'Earlier for a contact who no longer matches';
+  return (
+    <Card title="Flow">
+      <ol className="flow" aria-label="Steps">
+        <Box Icon={Zap} title={<Occasion on={on} />}>
+          {options.holdout && `${options.holdout} % are held out of all steps`}
+        </Box>
+        {all.map((step, i) => (
+          <Fragment key={i}>
+            {step.wait && (
+              <li className="flow-wait">
+                <Clock /> <Plain>{step.wait}</Plain>
+              </li>
+            )}
+            <Box Icon={Mail} title={`Step ${i + 1}`}>
+              {step.where && <Sentence condition={contactConditionOfStep(step, on) ?? step.where} />}
+            </Box>
+          </Fragment>
+        ))}
+        <Box Icon={Flag} title="End">
+          {exit}
+        </Box>
+      </ol>
+    </Card>
   );
 }

@@ -1,10 +1,10 @@
 // The messages of a trigger that wait or were held back.
 import { quoteName, records, textOf, useQuery, useRemote, useSchema, useZone, type Remote, type Row } from '../../api';
-import { Badge, ErrorNote, Loaded, formatCount, formatNumber, type TableColumn } from '../../ui';
-import { reasonWords } from './guards';
+import { reasonWords } from '../../mail/guards';
+import { totalOf, type Definition, type Stored, type Tally } from '../../mail/triggers';
+import { Badge, Loaded, formatCount, formatNumber, type TableColumn } from '../../ui';
 import { everyMs, List, time } from './Messages';
-import { dueOf, hasHoldOut, loadHeldOut, loadOutlooks, type Outlook } from './outlook';
-import { totalOf, type Definition, type Stored, type Tally } from './stored';
+import { dueOf, loadOutlooks, type Outlook } from './outlook';
 
 /** The conditions take more to evaluate than the lists to read. */
 const outlookEveryMs = 10_000;
@@ -41,17 +41,17 @@ interface Props {
 
 const keysOf = (messages: Row[]) => messages.map(({ key }) => textOf(key));
 
-function Waiting({ definition: { on, options }, ...list }: Props) {
+function Waiting({ definition: { on, options, steps }, ...list }: Props) {
   const [zone, schema] = [useZone(), useSchema().data];
   const { rows, tally } = list;
-  const isChecked = on.kind === 'event' && on.where !== '';
+  const isChecked = on.kind === 'event' && on.where !== '' && steps.length === 0;
   const due = isChecked && schema ? dueOf(on, schema) : undefined;
   const outlooks = useRemote(
     due && rows.length > 0 ? JSON.stringify([on, keysOf(rows)]) : null,
     async (client, signal) => (on.kind === 'event' && due ? loadOutlooks(client, on, due, rows, signal) : new Map<string, Outlook>()),
     { everyMs: outlookEveryMs },
   );
-  const isLimited = ['once', 'every', 'cap', 'expires'].some((guard) => guard in options);
+  const isLimited = ['once', 'every', 'cap', 'expires', 'channel', 'holdout'].some((guard) => guard in options);
   const badges = {
     meets: <Badge tone="good">{isLimited ? 'Meets the conditions' : 'Would go out'}</Badge>,
     fails: <Badge>Would not go out</Badge>,
@@ -66,6 +66,7 @@ function Waiting({ definition: { on, options }, ...list }: Props) {
   };
   const columns: TableColumn<Row>[] = [
     { title: 'Why', cell: (row) => reasonWords(textOf(row.reason)) },
+    ...(steps.length > 0 ? [{ title: 'Step', cell: (row: Row) => textOf(row.step) }] : []),
     time(`Until (${zone})`, 'until'),
     ...(due && !outlooks.error ? [outlook] : []),
   ];
@@ -90,7 +91,7 @@ function Forecast({ outlooks, isLimited, isPart }: { outlooks: Remote<Map<string
             {formatCount(found.size, 'message')} {isLimited ? 'would meet the conditions' : 'would go out'}.{' '}
             {unknown > 0 && `For ${formatNumber(unknown)} it is not known: the event was deleted, or cannot be told from another. `}
             The conditions are checked again when each is due.
-            {isLimited && ' Only then is it known whether a limit on how often or how late holds one back.'}
+            {isLimited && ' Only then is it known whether consent, a hold-out or a limit holds one back.'}
           </p>
         );
       }}
@@ -98,27 +99,7 @@ function Forecast({ outlooks, isLimited, isPart }: { outlooks: Remote<Map<string
   );
 }
 
-function HeldBack({ definition, tally, ...list }: Props) {
-  const [zone, schema] = [useZone(), useSchema().data];
-  const unmet = list.rows.filter(({ reason }) => reason === 'condition');
-  const isAsked = hasHoldOut(definition) && unmet.length > 0;
-  const drawn = useRemote(isAsked && schema ? JSON.stringify([definition.on, keysOf(unmet)]) : null, async (client, signal) => {
-    const heldOut = new Set(schema ? await loadHeldOut(client, definition, schema, unmet, signal) : []);
-    return new Map(keysOf(unmet).map((key) => [key, heldOut.has(key) ? 'held out' : 'condition']));
-  });
-  const undecided = hasHoldOut(definition) ? 'held out or condition' : 'condition';
-  const reasonOf = ({ reason, key }: Row) => (reason === 'condition' ? (drawn.data?.get(textOf(key)) ?? undecided) : textOf(reason));
-  // The server counts both as one, so they can be parted only while the list has them all.
-  const parted = tally.flatMap(([why, count]): Tally => {
-    if (why !== 'condition') return [[why, count]];
-    if (unmet.length !== count) return [[undecided, count]];
-    const reasons = unmet.map(reasonOf);
-    return [...new Set(reasons)].sort().map((reason) => [reason, reasons.filter((other) => other === reason).length]);
-  });
-  const columns = [{ title: 'Why', cell: (row: Row) => reasonWords(reasonOf(row)) }, time(`When (${zone})`, 'held_at')];
-  return (
-    <List title="Held back" total={totalOf(tally)} tally={parted} columns={columns} {...list}>
-      {drawn.error && <ErrorNote error={drawn.error} onRetry={drawn.reload} />}
-    </List>
-  );
+function HeldBack({ tally, rows, statement }: Props) {
+  const columns = [{ title: 'Why', cell: (row: Row) => reasonWords(textOf(row.reason)) }, time(`When (${useZone()})`, 'held_at')];
+  return <List title="Held back" total={totalOf(tally)} {...{ tally, rows, statement, columns }} />;
 }

@@ -1,55 +1,81 @@
 import { Plus } from 'lucide-react';
-import type { ReactNode } from 'react';
-import { useAccess } from '../../api';
-import { Card, Empty, LinkButton, Loaded, Page, Plain, formatCount, href } from '../../ui';
-import { useDays } from '../campaigns/days';
-import { useAssignment } from '../campaigns/roles';
-import { useActivity } from './activity';
-import { LackingConsent } from './LackingConsent';
+import { records, useAccess, useQuery, type Row } from '../../api';
+import { Unchecked } from '../../mail/Channels';
+import { useResultColumns } from '../../mail/numbers';
+import { resultsEveryMs } from '../../mail/Report';
+import { StateBadge } from '../../mail/StateBadge';
+import { triggerLink, useTriggers, type Stored } from '../../mail/triggers';
+import { Card, Empty, ErrorNote, LinkButton, Loaded, Page, Plain, Table, href, type TableColumn } from '../../ui';
 import { everyMs } from './Messages';
-import { Overview, type Line } from './Overview';
-import { flowLink, flowsOf, type Flow } from './series';
-import { waitWords } from './Steps';
-import { triggerLink } from './stored';
 import { Occasion } from './Summary';
+import { countText, waitingBound, waitingText } from './waiting';
 
-function Title({ name, link, className, children }: { name: string; link: string; className?: string; children: ReactNode }) {
+const reportDays = 30;
+
+const remark = (count: number | null, words: string) =>
+  Boolean(count) && (
+    <p className="muted small nowrap">
+      {countText(count)} {words}
+    </p>
+  );
+
+const columns: TableColumn<Stored>[] = [
+  {
+    title: 'Name',
+    cell: ({ definition: { name, on, steps } }) => (
+      <>
+        <a href={triggerLink(name)}>
+          <strong>
+            <Plain>{name}</Plain>
+          </strong>
+        </a>
+        <p className="muted small">
+          {steps.length > 0 && `Flow of ${steps.length + 1} steps. `}
+          <Occasion on={on} />
+        </p>
+      </>
+    ),
+  },
+  { title: 'State', cell: ({ state }) => <StateBadge state={state} /> },
+  { title: 'Waiting', numeric: true, cell: (trigger) => waitingText(waitingBound(trigger)) },
+  {
+    title: 'Delivered',
+    numeric: true,
+    cell: ({ delivered, heldBack, failed }) => (
+      <>
+        {countText(delivered)}
+        {remark(heldBack, 'held back')}
+        {remark(failed, 'failed')}
+      </>
+    ),
+  },
+];
+
+function Triggers({ all }: { all: Stored[] }) {
+  const resultColumns = useResultColumns();
+  const report = useQuery(`REPORT CAMPAIGNS WITH (since = now() - ${reportDays}d)`, { everyMs: resultsEveryMs });
+  const flows = (report.data ? records(report.data) : []).filter(({ kind }) => kind === 'flow');
+  const rowOf = ({ definition }: Stored): Row => flows.find(({ name }) => name === definition.name) ?? {};
+  const results = resultColumns(flows).map((column) => ({
+    ...column,
+    cell: (trigger: Stored, i: number) => column.cell(rowOf(trigger), i),
+  }));
+  const rows = all.toSorted((a, b) => a.definition.name.localeCompare(b.definition.name));
   return (
-    <div className={className}>
-      <a href={link}>
-        <strong>
-          <Plain>{name}</Plain>
-        </strong>
-      </a>
-      <p className="muted small">{children}</p>
-    </div>
+    <>
+      <Table label="Triggers" columns={[...columns, ...results]} rows={rows} />
+      {report.error && <ErrorNote error={report.error} />}
+      {flows.length > 0 && (
+        <p className="muted small">
+          “Delivered” counts all messages. The results count the contacts who were mailed in the last {reportDays} days.
+        </p>
+      )}
+    </>
   );
-}
-
-/** A flow has a line for its total, and its steps stand under that. */
-function linesOf({ name, steps }: Flow): Line[] {
-  const isFlow = steps.length > 1;
-  const lines = steps.map((step) => {
-    const { definition } = step;
-    const title = (
-      <Title name={definition.name} link={triggerLink(definition.name)} className={isFlow ? 'trigger-step' : undefined}>
-        {!isFlow && <Occasion on={definition.on} />}
-        {isFlow ? waitWords(definition) : definition.options.after && `, ${waitWords(definition)}`}
-      </Title>
-    );
-    return { name: definition.name, triggers: [step], title };
-  });
-  if (!isFlow || !steps[0]) return lines;
-  const title = (
-    <Title name={name} link={flowLink(name)}>
-      Flow of {steps.length} steps. <Occasion on={steps[0].definition.on} />
-    </Title>
-  );
-  return [{ name, triggers: steps, title }, ...lines];
 }
 
 export function List() {
-  const [triggers, assignment, days] = [useActivity(everyMs), useAssignment(), useDays()];
+  const triggers = useTriggers({ everyMs });
   const add = useAccess().can('define', 'export') && (
     <LinkButton variant="primary" href={href(['triggers', 'new'])}>
       <Plus /> New trigger
@@ -62,17 +88,11 @@ export function List() {
       actions={add}
     >
       <Card statement="SHOW TRIGGERS">
-        <LackingConsent />
+        <Unchecked />
         <Loaded remote={triggers}>
           {(all) =>
             all.length > 0 ? (
-              <>
-                <Overview label="Triggers" lines={flowsOf(all).flatMap(linesOf)} assignment={assignment} />
-                <p className="muted small">
-                  “Delivered” counts messages, and the results count contacts. A purchase counts for {formatCount(days, 'day')} after a
-                  mail, and once in a flow's total.
-                </p>
-              </>
+              <Triggers all={all} />
             ) : (
               <Empty title="There are no triggers yet">
                 A trigger tells your mail tool or another system when a contact enters a segment or does something: for a welcome mail, a

@@ -2,9 +2,9 @@
 import { useState, type ReactNode } from 'react';
 import { quoteName, records, textOf, useQuery, useZone, type Row } from '../../api';
 import { ContactLink, useReadableAttributes } from '../../builder/panels/MemberTable';
+import { reasonWords } from '../../mail/guards';
+import type { Stored, Tally } from '../../mail/triggers';
 import { Card, Loaded, Table, TextField, Value, contactName, formatNumber, namesContacts, sentence, type TableColumn } from '../../ui';
-import { reasonWords } from './guards';
-import type { Stored, Tally } from './stored';
 
 export const everyMs = 2000;
 const rowsAtFirst = 10;

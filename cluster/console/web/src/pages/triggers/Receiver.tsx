@@ -1,30 +1,38 @@
+import type { ReactNode } from 'react';
 import { quoteText } from '../../api';
+import { titles } from '../../mail/guards';
+import { DurationInput, RemoveButton, Several, including, type Editing } from '../../mail/inputs';
+import { withOptions, type Options } from '../../mail/options';
+import { unquote } from '../../mail/text';
+import type { Definition } from '../../mail/triggers';
 import { Button, Card, Checkbox, Plain, Select, TextField, visible } from '../../ui';
 import { readable } from '../../ui/names';
 import type { Draft, Header } from './draft';
 import { useFieldOffers } from './fields';
-import { titles, withOptions } from './guards';
-import { DurationInput, RemoveButton, Several, including, type Editing } from './inputs';
-import type { Definition, Options } from './stored';
-import { unquote } from './text';
+import { canShareReceiver } from './opening';
 
 interface Props extends Editing<Draft> {
   /** What the server shows of the address that the trigger has. */
   stored?: string;
-  /** The step before or the original, whose receiver it can share. */
+  /** The original of a copy, whose receiver it can share. */
   previous?: Definition;
+  /** The receiver of its channel, which serves if it gets none of its own. */
+  ofChannel?: string;
+  children: ReactNode;
 }
 
 /** Where a trigger sends, and what. */
-export function Receiver({ stored, previous, value: draft, onChange }: Props) {
+export function Receiver({ stored, previous, ofChannel, children, value: draft, onChange }: Props) {
   const isShared = draft.sameReceiverAs !== undefined;
   const isTopic = (draft.url.trim() || stored)?.startsWith('kafka:') === true;
+  const usesChannel = Boolean(ofChannel) && !stored && draft.url.trim() === '';
   const advice = stored
     ? 'The whole address is kept secret. Leave this empty to keep it.'
     : 'The webhook address of your mail tool or of another system. It is kept secret.';
   return (
     <Card title="Receiver">
-      {previous && !previous.receiver.startsWith('kafka:') && (
+      {children}
+      {previous && canShareReceiver(previous) && (
         <div className="guard">
           <Checkbox
             isSelected={isShared}
@@ -40,14 +48,14 @@ export function Receiver({ stored, previous, value: draft, onChange }: Props) {
       {!isShared && (
         <TextField
           label="Address (URL)"
-          placeholder={stored ? `${stored} (unchanged)` : 'https://'}
+          placeholder={stored ? `${stored} (unchanged)` : ofChannel ? `${ofChannel} (the channel’s)` : 'https://'}
           description={advice}
           value={draft.url}
           onChange={(url) => onChange({ ...draft, url })}
         />
       )}
       <Fields value={draft} onChange={onChange} />
-      {!isShared && (!isTopic || draft.headers.length > 0) && (
+      {!isShared && ((!isTopic && !usesChannel) || draft.headers.length > 0) && (
         <Headers value={draft.headers} onChange={(headers) => onChange({ ...draft, headers })} />
       )}
       <Request isTopic={isTopic} value={draft.options} onChange={(options) => onChange({ ...draft, options })} />
@@ -109,7 +117,7 @@ function Headers({ value: headers, onChange }: Editing<Header[]>) {
 }
 
 const methods = ['POST', 'PUT', 'PATCH', 'DELETE'].map((id) => ({ id, label: id }));
-const withControls = new Set([...Object.keys(titles), 'zone', 'batch', 'retry', 'method', 'path', 'body']);
+const withControls = new Set([...Object.keys(titles), 'zone', 'channel', 'record_holdout', 'batch', 'retry', 'method', 'path', 'body']);
 
 /** The options that few need. */
 function Request({ isTopic, value: options, onChange }: Editing<Options> & { isTopic: boolean }) {

@@ -1,13 +1,15 @@
 // What a change of a trigger meets, shown before it is saved.
-import { RequestError, useAction, useClient, useRefresh, useSchema, useZone, type Answer } from '../../api';
-import { CodeOnly, Figures, FormDialog, Loaded, Notice, Plain, Statement, formatCount, formatNumber } from '../../ui';
-import { navigate, sentence, useNames } from '../../ui';
+import { useSchema, useZone, type Answer } from '../../api';
+import { ChangeDialog } from '../../mail/ChangeDialog';
+import { guardSentences } from '../../mail/guards';
+import { triggerIs, useTriggers, type Definition } from '../../mail/triggers';
+import { Figures, Loaded, Notice, Plain, formatCount, formatNumber, sentence, useNames } from '../../ui';
 import { Warnings } from '../../ui/Warnings';
 import { whereOf } from './conditions';
-import { alteration, recordDeclaration, type Draft } from './draft';
-import { guardSentences } from './guards';
+import { alteration, type Draft } from './draft';
+import { recordDeclarations } from './record';
 import { splitField } from './split';
-import { storedTriggers, triggerLink, useTriggers, type Definition } from './stored';
+import { stepText } from './steps';
 import { Summary } from './Summary';
 import { recording, useDryRun } from './trial';
 
@@ -15,36 +17,28 @@ interface ChangeProps {
   stored: Definition;
   before: Draft;
   after: Draft;
+  onSaved: () => void;
   onClose: () => void;
 }
 
-export function ReviewChange({ stored, before, after, onClose }: ChangeProps) {
-  const [client, refresh] = [useClient(), useRefresh()];
-  const write = alteration(before, after);
-  const declaration = recordDeclaration(after.options.record === before.options.record ? {} : after.options, useSchema().data);
-  const trial = useDryRun(alteration(before, declaration ? recording(after, before.options.record) : after, { dryRun: true }));
+export function ReviewChange({ stored, before, after, onSaved, onClose }: ChangeProps) {
+  const recorded = ({ options, steps }: Draft) => [options.record, options.record_holdout, steps.length].join();
+  const declarations = recordDeclarations(recorded(after) === recorded(before) ? {} : after.options, useSchema().data);
+  const trial = useDryRun(alteration(before, declarations.length > 0 ? recording(after, before.options) : after, { dryRun: true }));
   const triggers = useTriggers();
   const now = triggers.data?.find(({ definition }) => definition.name === stored.name)?.definition;
-  const isStale = now !== undefined && JSON.stringify(now) !== JSON.stringify(stored);
-  const action = useAction(async () => {
-    // The review may have been open for long.
-    const fresh = storedTriggers(await client.query('SHOW TRIGGERS')).find(({ definition }) => definition.name === stored.name);
-    if (JSON.stringify(fresh?.definition) !== JSON.stringify(stored)) {
-      triggers.reload();
-      throw new RequestError({ code: 'CONFLICT', message: 'nothing was saved, because the trigger was changed or deleted meanwhile' });
-    }
-    if (declaration) await client.query(declaration);
-    if (write) await client.query(write.statement, { params: write.params });
-    refresh();
-    navigate(triggerLink(stored.name), { replace: true });
-  });
-  const released = releaseOf(trial.data?.message ?? '')?.released ?? 0;
+  const isStale = now !== undefined && now.version !== stored.version;
+  const write = alteration(before, after, { version: stored.version });
+  if (!write) return null;
+  const change = { ...write, declarations, settle: triggerIs(stored.name, ({ definition }) => definition.version !== stored.version) };
+  const released = trial.data?.effects?.release?.released ?? 0;
   return (
-    <FormDialog
+    <ChangeDialog
       title={<Plain>{`Change ${stored.name}?`}</Plain>}
       submitLabel={released > 0 ? `Save and release ${formatNumber(released)}` : 'Save'}
       isDisabled={trial.pending || trial.error !== undefined || !now || isStale}
-      action={action}
+      change={change}
+      onDone={onSaved}
       onClose={onClose}
     >
       {isStale ? (
@@ -59,10 +53,9 @@ export function ReviewChange({ stored, before, after, onClose }: ChangeProps) {
         <>
           <Differences before={before} after={after} />
           <Loaded remote={trial}>{(answer) => <Release answer={answer} />}</Loaded>
-          <CodeOnly>{write && <Statement text={declaration ? `${declaration};\n${write.statement}` : write.statement} />}</CodeOnly>
         </>
       )}
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
@@ -75,6 +68,7 @@ function Differences({ before, after }: { before: Draft; after: Draft }) {
     differs(({ on, conditions }) => whereOf(on, conditions)) && 'Its conditions change, also for what waits',
     ...old.filter((words) => !next.includes(words)).map((words) => `No longer: ${words}`),
     ...next.filter((words) => !old.includes(words)).map((words) => `New: ${words}`),
+    differs(({ steps, on }) => steps.map((step) => stepText(step, on))) && 'Its later steps change',
     differs(({ url }) => url.trim()) && 'It sends to another address',
     differs(({ fields }) => fields) && 'It sends other data',
     differs(({ split, on }) => split && splitField(split, on)) && (after.split ? 'It splits into versions anew' : 'It sends one version'),
@@ -92,34 +86,15 @@ function Differences({ before, after }: { before: Draft; after: Draft }) {
   );
 }
 
-const releasePart = /^of [\d,]+ waiting transitions? that would release (\d+), hold back (\d+) and leave (\d+) waiting/;
-
-/** The parts of a dry run's answer, but for the first, which has the trigger's name. */
-const partsOf = (message: string) => message.slice(message.lastIndexOf(' would be changed')).split('; ').slice(1);
-
-function releaseOf(message: string) {
-  const found = partsOf(message).flatMap((part) => releasePart.exec(part)?.slice(1) ?? []);
-  const [released = 0, heldBack = 0, waiting = 0] = found.map(Number);
-  return released + heldBack + waiting > 0 ? { released, heldBack, waiting } : undefined;
-}
-
-function Release({ answer: { message = '', warnings } }: { answer: Answer }) {
-  const release = releaseOf(message);
-  const remarks = partsOf(message)
-    .filter((part) => !releasePart.test(part) && !/no longer (have|send)/.test(part))
-    .map((part) =>
-      part
-        .replace('once and every know no mail', 'its limit for each contact knows no message')
-        .replace('as the earlier AFTER had it', 'as they were')
-        .replace('are unread, and the new guards judge those too', 'wait, and the change applies to them too'),
-    );
+function Release({ answer: { effects, warnings } }: { answer: Answer }) {
+  const release = effects?.release;
   return (
     <>
-      {release ? (
+      {release && release.released + release.held_back + release.waiting > 0 ? (
         <Figures
           figures={[
             { label: 'Released now', value: formatNumber(release.released) },
-            { label: 'Never sent', value: formatNumber(release.heldBack) },
+            { label: 'Never sent', value: formatNumber(release.held_back) },
             { label: 'Keep waiting', value: formatNumber(release.waiting) },
           ]}
         />
@@ -128,12 +103,14 @@ function Release({ answer: { message = '', warnings } }: { answer: Answer }) {
       )}
       {release && release.released > 0 && (
         <Notice tone="warning">
-          {formatCount(release.released, 'waiting message')} will go out when you save
-          {message.includes('since the condition') && ', as far as the conditions hold'}
-          {message.includes('; it stays paused') && ' and resume'}.
+          {formatCount(release.released, 'waiting message')} will go out when you save, unless the trigger is paused or its conditions do
+          not hold.
         </Notice>
       )}
-      {remarks.map((remark) => (
+      {release && release.unread > 0 && (
+        <Notice>Up to {formatNumber(release.unread)} more wait, and the change applies to them too.</Notice>
+      )}
+      {release?.notes?.map((remark) => (
         <Notice key={remark}>{sentence(remark)}</Notice>
       ))}
       <Warnings warnings={warnings} />

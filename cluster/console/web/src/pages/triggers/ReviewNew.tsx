@@ -1,15 +1,16 @@
 // What a new trigger meets, shown before it is saved.
 import { useState } from 'react';
-import { quoteName, textOf, useAction, useClient, useQuery, useRefresh, useSchema, useZone } from '../../api';
-import { Checkbox, CodeOnly, FormDialog, Loaded, Notice, Plain, Statement, formatCount, navigate, useNames } from '../../ui';
+import { quoteName, textOf, useQuery, useSchema, useZone } from '../../api';
+import { ChangeDialog } from '../../mail/ChangeDialog';
+import { SecretDialog, newSecret } from '../../mail/Secret';
+import { triggerIs, useTriggers, type Schedule, type Definition } from '../../mail/triggers';
+import { Checkbox, Loaded, Notice, Plain, formatCount, useNames } from '../../ui';
 import { ContactsLink } from '../../ui/ContactsLink';
 import { Warnings } from '../../ui/Warnings';
-import { create, createPaused } from './create';
-import { creation, recordDeclaration, type Draft } from './draft';
-import { audienceOf, type Schedule } from './schedule';
-import { SecretDialog } from './Secret';
+import { creation, type Draft } from './draft';
+import { recordDeclarations } from './record';
+import { audienceOf } from './schedule';
 import type { Preparation } from './segments';
-import { triggerLink, useTriggers, type Definition } from './stored';
 import { Wait } from './Summary';
 import { TestRequest } from './TestRequest';
 import { recording, useDryRun } from './trial';
@@ -25,52 +26,48 @@ interface NewProps {
   ignoresConsent: boolean;
   draft: Draft;
   preparation: Preparation | undefined;
+  onSaved: () => void;
   onClose: () => void;
 }
 
-export function ReviewNew({ draft, preparation, ignoresConsent, onClose }: NewProps) {
-  const [client, refresh, names] = [useClient(), useRefresh(), useNames()];
-  const [secret, setSecret] = useState<string>();
-  const [isStored, setStored] = useState(false);
+export function ReviewNew({ draft, preparation, ignoresConsent, onSaved, onClose }: NewProps) {
+  const names = useNames();
+  const [secret] = useState(() => (draft.sameReceiverAs === undefined && draft.url.trim().startsWith('http') ? newSecret() : ''));
+  const [step, setStep] = useState<'asking' | 'secret' | 'test'>('asking');
   const [testsFirst, setTestsFirst] = useState(false);
   const { on } = draft;
   const name = draft.name.trim();
   const final = preparation && on.kind === 'segment' ? { ...draft, on: { ...on, segment: preparation.segment } } : draft;
-  const { statement } = creation(final);
-  const declaration = recordDeclaration(draft.options, useSchema().data);
-  const before = [declaration, ...(preparation?.statements ?? [])].filter((one) => one !== undefined);
-  const twins = (useTriggers().data ?? []).map(({ definition }) => definition).filter((other) => coincides(final, other));
+  const ofRecords = recordDeclarations(draft.options, useSchema().data);
+  const triggers = useTriggers();
+  const isTaken = triggers.data?.some(({ definition }) => definition.name === name);
+  const twins = (triggers.data ?? []).map(({ definition }) => definition).filter((other) => coincides(final, other));
   // The server tries a trigger only on a segment that is live already.
   const trial = useDryRun(
-    preparation || isStored ? undefined : creation(declaration ? recording(final, undefined) : final, { dryRun: true }),
+    preparation || step !== 'asking' ? undefined : creation(ofRecords.length > 0 ? recording(final, {}) : final, { dryRun: true }),
   );
-  const leave = () => {
-    refresh();
-    navigate(triggerLink(name), { replace: true });
+  const change = {
+    ...creation(final, { paused: testsFirst, secret }),
+    declarations: [...ofRecords, ...(preparation?.statements ?? [])],
+    settle: triggerIs(name, () => true),
   };
-  const action = useAction(async () => {
-    try {
-      for (const needed of before) await client.query(needed);
-      const shown = await (testsFirst ? createPaused : create)(client, final);
-      setSecret(shown);
-      if (shown || testsFirst) setStored(true);
-      else leave();
-    } catch (error) {
-      if (before.length > 0) refresh(); // what has been made must not be made again
-      throw error;
-    }
-  });
-  if (secret !== undefined) {
-    const title = testsFirst ? 'The trigger is ready for a test' : 'The trigger is running';
-    return <SecretDialog title={title} secret={secret} onClose={testsFirst ? () => setSecret(undefined) : leave} />;
-  }
-  if (isStored) return <TestRequest definition={{ name, on }} isUnstarted onClose={leave} />;
+  const afterSecret = testsFirst ? () => setStep('test') : onSaved;
+  if (step === 'secret')
+    return (
+      <SecretDialog
+        title={testsFirst ? 'The trigger is ready for a test' : 'The trigger is running'}
+        secret={secret}
+        onClose={afterSecret}
+      />
+    );
+  if (step === 'test') return <TestRequest definition={{ name, on }} isUnstarted onClose={onSaved} />;
   return (
-    <FormDialog
+    <ChangeDialog
       title={<Plain>{`Start ${name}?`}</Plain>}
       submitLabel={testsFirst ? 'Save and test' : preparation ? 'Make it live and start' : 'Start the trigger'}
-      isDisabled={trial.pending || trial.error !== undefined}
-      action={action}
+      isDisabled={trial.pending || trial.error !== undefined || triggers.pending || isTaken}
+      change={change}
+      onDone={secret ? () => setStep('secret') : afterSecret}
       onClose={onClose}
     >
       {on.kind === 'segment' && on.schedule && preparation ? (
@@ -89,6 +86,7 @@ export function ReviewNew({ draft, preparation, ignoresConsent, onClose }: NewPr
         </Notice>
       )}
       {ignoresConsent && <Notice tone="warning">It also sends for contacts who have not agreed to mail, or have unsubscribed.</Notice>}
+      {isTaken && preparation && <Notice tone="warning">There is a trigger of this name. Choose another.</Notice>}
       {twins.length > 0 && (
         <Notice tone="warning">
           <Plain>{`A contact may get several messages at once. These triggers send at the same moment: ${twins.map((twin) => twin.name).join(', ')}.`}</Plain>
@@ -103,10 +101,7 @@ export function ReviewNew({ draft, preparation, ignoresConsent, onClose }: NewPr
       <Checkbox isSelected={testsFirst} onChange={setTestsFirst}>
         Let me send a test before it starts
       </Checkbox>
-      <CodeOnly>
-        <Statement text={[...before, statement].join(';\n')} />
-      </CodeOnly>
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 

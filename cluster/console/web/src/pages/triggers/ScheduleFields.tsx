@@ -1,7 +1,8 @@
+import { DaysInput } from '../../mail/HoursInput';
+import type { Editing } from '../../mail/inputs';
+import type { Schedule } from '../../mail/triggers';
 import { Select, TextField } from '../../ui';
-import { DaysInput } from './HoursInput';
-import type { Editing } from './inputs';
-import { hourWords, type Schedule } from './schedule';
+import { hourWords } from './schedule';
 
 const hours = Array.from({ length: 24 }, (_, hour) => ({ id: String(hour), label: hourWords(hour) }));
 

@@ -1,22 +1,19 @@
 import { useState } from 'react';
 import { quoteName, useSchema } from '../../api';
-import { Card, Checkbox, CodeOnly, Notice, Plain, Select, Sentence, TextField, useNames } from '../../ui';
-import type { Consent } from '../campaigns/consent';
-import { usualRecord } from '../campaigns/roles';
-import { ConditionRows } from './ConditionRows';
+import { ConditionRows } from '../../mail/ConditionRows';
+import { readDuration } from '../../mail/guards';
+import { clockOf, daytime } from '../../mail/hours';
+import { DurationInput, RemoveButton, Several, including, type Editing } from '../../mail/inputs';
+import { withOptions, type Options } from '../../mail/options';
+import type { Made, OnEvent } from '../../mail/triggers';
+import { Card, CodeOnly, Notice, Plain, Select, Sentence, TextField, useNames } from '../../ui';
 import { firstConditions, noConditions, type Conditions } from './conditions';
 import { onEvent, type Draft } from './draft';
 import { useFieldOffers } from './fields';
-import { readDuration, usualChannel, withOptions } from './guards';
-import { HoldOutField } from './HoldOutField';
-import { daytime } from './hours';
-import { DurationInput, RemoveButton, Several, including, type Editing } from './inputs';
-import { clockOf } from './occasions';
-import { OrSms } from './OrSms';
+import { usualRecord } from './record';
 import { onSchedule, scheduleGuards, usualSchedule } from './schedule';
 import { ScheduleFields } from './ScheduleFields';
 import type { Candidate, Preparation } from './segments';
-import type { Made, OnEvent, Options } from './stored';
 
 const occasions = [
   { id: 'entered', label: 'enters a segment' },
@@ -31,8 +28,8 @@ const occasions = [
 interface Props extends Editing<Draft> {
   /** A stored trigger stays on its segment or its event type. */
   isNew: boolean;
-  /** A trigger on a segment can get conditions only as long as it is not stored. */
-  isStored: boolean;
+  /** It is on a segment, of which a narrower one can be made. */
+  canNarrow: boolean;
   /** The event types that are a purchase. */
   purchases: string[];
   segments: Candidate[];
@@ -40,14 +37,11 @@ interface Props extends Editing<Draft> {
   segment: Candidate | undefined;
   made: Record<Made, Candidate[]>;
   preparation: Preparation | undefined;
-  consent: Consent | undefined;
-  /** Whether only those who have agreed enter. Undefined where that cannot be chosen. */
-  agreed: Editing<boolean> | undefined;
 }
 
 /** What fires a trigger. */
 export function Source(props: Props) {
-  const { isNew, isStored, purchases, segments, segment, made, preparation, consent, agreed, value: draft, onChange } = props;
+  const { isNew, canNarrow, purchases, segments, segment, made, preparation, value: draft, onChange } = props;
   const [names, offers, schema] = [useNames(), useFieldOffers(), useSchema().data];
   const { on } = draft;
   const [preset, setPreset] = useState<Partial<Options>>({});
@@ -67,15 +61,14 @@ export function Source(props: Props) {
     const options = withOptions(own, { causes: undefined, ...guards });
     setPreset(guards);
     setReplaced(Object.fromEntries(Object.keys(guards).map((name) => [name, own[name]])));
-    change({ ...draft, on: next, options, fields: offers(next).usual, conditions: firstConditions(next, consent, purchases) });
+    change({ ...draft, on: next, options, fields: offers(next).usual, conditions: firstConditions(next, purchases) });
   };
-  // The usual record and channel were not asked for, so they go where the server would refuse them.
+  // The usual record was not asked for, so it goes where the server would refuse it.
   const change = (next: Draft) => {
     const sendsBoth = next.on.kind === 'segment' && next.on.direction === 'both';
     const canRecord = next.on.kind === 'event' ? next.on.event !== usualRecord : !sendsBoth;
     const options = withOptions(next.options, {
       ...(!canRecord && next.options.record === usualRecord && { record: undefined }),
-      ...(sendsBoth && next.options.channel === usualChannel && { channel: undefined }),
     });
     onChange({ ...next, options });
   };
@@ -88,9 +81,6 @@ export function Source(props: Props) {
     else startOver({ kind: 'segment', segment: '', direction: id });
   };
   const occasion = on.kind === 'event' ? 'event' : (on.made ?? on.direction);
-  // Who stops matching would leave the narrower segment, so it fits only a trigger for entering.
-  const canNarrow = !isStored && segment !== undefined && on.kind === 'segment' && on.direction === 'entered';
-  const asksConsent = on.kind === 'event' ? on.event !== '' && !consent?.withdrawals.includes(on.event) : agreed?.value;
   const isOffered = (id: string) =>
     id === 'anniversary' || id === 'signUp' || id === 'schedule'
       ? isNew && made[id].length > 0
@@ -129,16 +119,6 @@ export function Source(props: Props) {
       {segment && segment.kind !== 'static' && (
         <p className="muted">{segment.words ? <Plain>{segment.words}</Plain> : <Sentence condition={segment.condition} />}</p>
       )}
-      {agreed && consent && (
-        <div className="guard">
-          <Checkbox isSelected={agreed.value} onChange={agreed.onChange}>
-            Only contacts who have agreed to mail
-          </Checkbox>
-          <p className="description">
-            <Sentence condition={consent.text} />
-          </p>
-        </div>
-      )}
       {canNarrow && (
         <ConditionRows
           label="Only for contacts who match"
@@ -154,15 +134,6 @@ export function Source(props: Props) {
             <Notice>It goes out at once, so there is no time to call it off. Switch on “Wait before sending” below.</Notice>
           )}
         </>
-      )}
-      {consent?.text && consent.sms && (asksConsent || draft.conditions.orSms) && (
-        <OrSms consent={consent} value={draft} onChange={onChange} />
-      )}
-      {(on.kind === 'event' ? on.event !== '' && on.event !== 'planned' : canNarrow && isNew && !on.schedule) && (
-        <HoldOutField
-          value={draft.conditions.holdOut}
-          onChange={(holdOut) => onChange({ ...draft, conditions: { ...draft.conditions, holdOut } })}
-        />
       )}
       {preparation && (
         <Notice>

@@ -1,7 +1,7 @@
 import * as blank from '../../builder/model/blank';
+import { ConditionRows } from '../../mail/ConditionRows';
+import type { Editing } from '../../mail/inputs';
 import { Card, Select } from '../../ui';
-import { ConditionRows } from './ConditionRows';
-import type { Editing } from './inputs';
 import type { SplitDraft } from './split';
 
 const ways = [

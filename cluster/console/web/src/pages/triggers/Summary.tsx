@@ -1,13 +1,12 @@
 // A trigger in words.
 import { quoteName, useZone } from '../../api';
+import { durationWords, guardSentences, millisecondsOf, readDuration } from '../../mail/guards';
+import { terms, unquote, allOf } from '../../mail/text';
+import type { Definition, OnEvent } from '../../mail/triggers';
 import { Plain, segmentLink, useNames, useSentence } from '../../ui';
 import type { Names } from '../../ui/names';
-import { allOf, contactConditionOf, eventTermsOf, holdOutIn, repeatIn, unlessOf } from './conditions';
-import { durationWords, guardSentences, millisecondsOf, readDuration } from './guards';
-import { holdOutOf } from './holdOut';
+import { contactConditionOf, eventTermsOf, repeatIn, unlessOf } from './conditions';
 import { splitIn } from './split';
-import type { Definition, OnEvent } from './stored';
-import { terms, unquote } from './text';
 
 const verbs = { entered: 'enters', left: 'leaves', both: 'enters or leaves' };
 
@@ -35,17 +34,18 @@ interface SummaryProps extends Pick<Definition, 'on' | 'options' | 'receiver'> {
   fields?: string[];
   /** The condition by which its segment is yet to be narrowed. */
   only?: string;
-  /** Said in place of its event or segment. */
-  occasion?: string;
+  steps: { after: string }[];
 }
 
 /** The steps from the occasion to the receiver. */
-export function Summary({ on, options, receiver, fields = [], only, occasion }: SummaryProps) {
+export function Summary({ on, options, receiver, fields = [], only, steps }: SummaryProps) {
   const split = splitIn(fields);
   const sentences = guardSentences(options, useNames(), useZone());
   return (
     <ol className="trigger-steps" aria-label="What it does">
-      <li>{occasion ?? <Occasion on={on} />}</li>
+      <li>
+        <Occasion on={on} />
+      </li>
       {on.kind === 'event' && <EventSteps on={on} />}
       {on.kind === 'segment' && only && <Only condition={only} />}
       {sentences.map((words) => (
@@ -63,6 +63,11 @@ export function Summary({ on, options, receiver, fields = [], only, occasion }: 
       <li>
         Sends to <Plain>{receiver || '…'}</Plain>
       </li>
+      {steps.map(({ after }, i) => (
+        <li key={i}>
+          Sends step {i + 2} after another {durationWords(after)}
+        </li>
+      ))}
     </ol>
   );
 }
@@ -106,8 +111,8 @@ function EventSteps({ on }: { on: OnEvent }) {
   const names = useNames();
   const all = terms(where);
   const unless = all.flatMap((term) => unlessOf(term) ?? []);
-  const ofContact = all.flatMap((term) => contactConditionOf(term) ?? []).filter((term) => !holdOutOf(term));
-  const [rest, holdOut] = [eventTermsOf(on), holdOutIn(where)];
+  const ofContact = all.flatMap((term) => contactConditionOf(term) ?? []);
+  const rest = eventTermsOf(on);
   return (
     <>
       {due && (
@@ -117,7 +122,6 @@ function EventSteps({ on }: { on: OnEvent }) {
       )}
       {rest.length > 0 && <Only isOfEvent condition={`DID ${quoteName(event)}[${allOf(rest)}]`} />}
       {ofContact.length > 0 && <Only condition={allOf(ofContact)} />}
-      {holdOut && <li>Holds out {holdOut.percent} % of the contacts</li>}
       {repeatIn(on) && <li>Is called off if the contact does the same again</li>}
       {unless.length > 0 && (
         <li>

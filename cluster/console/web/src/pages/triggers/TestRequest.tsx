@@ -1,9 +1,21 @@
 import { useState } from 'react';
-import { quoteName, quoteText, records, RequestError, textOf, useAccess, useAction, useClient, useRemote, useSchema } from '../../api';
+import {
+  quoteName,
+  quoteText,
+  records,
+  RequestError,
+  textOf,
+  useAccess,
+  useAction,
+  useChange,
+  useClient,
+  useRemote,
+  useSchema,
+} from '../../api';
 import type { Client, Row } from '../../api';
+import { triggerIs, type Definition } from '../../mail/triggers';
 import { Button, Dialog, ErrorNote, Loaded, Notice, Plain, Select, TextField, sentence, visibleLines } from '../../ui';
 import { isEmail } from './fields';
-import type { Definition } from './stored';
 
 const directions = [
   { id: ' ENTERED', label: 'entered' },
@@ -59,10 +71,10 @@ export function TestRequest({ definition: { name, on }, isUnstarted, onClose }: 
     setOutcome(undefined);
     setOutcome(records(await client.query(statement))[0]);
   });
-  const start = useAction(async () => {
-    await client.query(`RESUME TRIGGER ${quoteName(name)} FROM NOW`);
-    onClose();
-  });
+  const start = useChange(
+    { statement: `RESUME TRIGGER ${quoteName(name)} FROM NOW`, settle: triggerIs(name, ({ state }) => state !== 'paused') },
+    onClose,
+  );
   return (
     <Dialog wide title={<Plain>{`Test ${name}`}</Plain>} onClose={onClose}>
       <div className="row fields">
@@ -82,6 +94,9 @@ export function TestRequest({ definition: { name, on }, isUnstarted, onClose }: 
         )}
       </Loaded>
       {send.error && <ErrorNote error={send.error} />}
+      {send.error?.code === 'UNREACHABLE' && (
+        <Notice>A test leaves no record here. Only your receiver knows whether it has arrived.</Notice>
+      )}
       {start.error && <ErrorNote error={start.error} />}
       {outcome && <Outcome row={outcome} />}
       <div className="row end">

@@ -1,41 +1,60 @@
 import { Pause, Pencil, Play, Send } from 'lucide-react';
 import { useState } from 'react';
-import { quoteName, useAccess, useAction, useClient, useRefresh, useZone } from '../../api';
+import { quoteName, useAccess, useChange, useZone, type Remote } from '../../api';
+import { Unchecked } from '../../mail/Channels';
+import { StateBadge } from '../../mail/StateBadge';
+import { followsChannel, triggerLink, type Definition, type Stored } from '../../mail/triggers';
 import { Button, Card, ErrorNote, Figures, LinkButton, MenuButton, Notice, Page, Plain } from '../../ui';
 import { formatCount, formatDuration, formatTime, href, navigate, sentence } from '../../ui';
-import { isReceiver } from '../campaigns/plan';
 import { dialogs } from './dialogs';
 import { useFieldOffers } from './fields';
+import { Flow } from './Flow';
 import { Held } from './Held';
-import { LackingConsent } from './LackingConsent';
 import { Failed } from './Messages';
 import { Report } from './Report';
 import { splitLabel, splitOf } from './split';
-import { triggerLink, type Definition, type Stored } from './stored';
-import { StateBadge } from './StateBadge';
-import { Steps } from './Steps';
 import { Summary } from './Summary';
 import { countText, useWaiting, waitingText } from './waiting';
 
 /** A delay that is shorter is the usual time of a request. */
 const notableLagSeconds = 5;
 
-/** The page of a stored trigger. `steps` are those of its flow, itself too. */
-export function Trigger({ trigger, steps }: { trigger: Stored; steps: Definition[] }) {
-  const [client, refresh] = [useClient(), useRefresh()];
+const sendsPlans = ({ on }: Definition) => on.kind === 'event' && on.event === 'planned';
+
+/** Earlier consoles made a flow of separate triggers, which only their names tie together. */
+function EarlierSteps({ name, all }: { name: string; all: Stored[] }) {
+  const flowOf = (step: string) => step.replace(/ \(step \d+\)$/, '');
+  const others = all.filter(({ definition }) => definition.name !== name && flowOf(definition.name) === flowOf(name));
+  if (others.length === 0) return null;
+  return (
+    <Card title="Separate steps">
+      <Notice tone="warning">These are triggers of their own. A pause or a change of this one leaves them as they are.</Notice>
+      {others.map(({ definition, state }) => (
+        <div key={definition.name} className="row">
+          <a href={triggerLink(definition.name)}>
+            <Plain>{definition.name}</Plain>
+          </a>
+          <StateBadge state={state} />
+        </div>
+      ))}
+    </Card>
+  );
+}
+
+/** The page of a stored trigger. */
+export function Trigger({ trigger, all }: { trigger: Stored; all: Remote<Stored[]> }) {
   const mayChange = useAccess().can('define', 'export');
   const [open, setOpen] = useState<keyof typeof dialogs>();
   const { definition, state } = trigger;
   const { name, on } = definition;
-  const change = useAction(async (verb: 'PAUSE' | 'RESEND PARKED OF') => {
-    await client.query(`${verb} TRIGGER ${quoteName(name)}`);
-    refresh();
-  });
+  const pause = useChange({ statement: `PAUSE TRIGGER ${quoteName(name)}`, settle: 'repeat' });
+  const resend = useChange({ statement: `RESEND PARKED OF TRIGGER ${quoteName(name)}`, settle: 'repeat' });
+  const error = pause.error ?? resend.error ?? all.error;
   const entry = (label: string, dialog: keyof typeof dialogs) => ({ label, onAction: () => setOpen(dialog) });
   const more = [
-    ...(isReceiver(definition) ? [] : [{ label: 'Duplicate', onAction: () => navigate(triggerLink(name, 'duplicate')) }]),
+    ...(sendsPlans(definition) ? [] : [{ label: 'Duplicate', onAction: () => navigate(triggerLink(name, 'duplicate')) }]),
     ...(on.kind === 'segment' && on.direction !== 'left' ? [entry('Send to all current members…', 'SendToMembers')] : []),
-    ...(definition.receiver.startsWith('kafka:') ? [] : [entry('New signing secret…', 'NewSecret')]),
+    ...(definition.receiver.startsWith('kafka:') || followsChannel(definition) ? [] : [entry('New signing secret…', 'NewSecret')]),
     entry('Delete…', 'Delete'),
   ];
   const isPaused = state === 'paused';
@@ -44,7 +63,7 @@ export function Trigger({ trigger, steps }: { trigger: Stored; steps: Definition
       <StateBadge state={state} />
       {mayChange && (
         <>
-          <Button isPending={change.pending} onPress={() => (isPaused ? setOpen('Resume') : change.run('PAUSE'))}>
+          <Button isPending={pause.pending} onPress={() => (isPaused ? setOpen('Resume') : pause.run())}>
             {isPaused ? <Play /> : <Pause />}
             {isPaused ? 'Resume…' : 'Pause'}
           </Button>
@@ -62,22 +81,24 @@ export function Trigger({ trigger, steps }: { trigger: Stored; steps: Definition
   const Opened = open && dialogs[open];
   return (
     <Page title={name} parent={{ label: 'Triggers', href: href(['triggers']) }} actions={actions}>
-      {change.error && <ErrorNote error={change.error} />}
-      <LackingConsent only={name} />
+      {error && <ErrorNote error={error} />}
+      <Unchecked only={name} />
       <div className="with-side">
         <div className="stack">
+          <EarlierSteps name={name} all={all.data ?? []} />
           <Activity trigger={trigger} />
+          {definition.steps.length > 0 && <Flow definition={definition} />}
           <Failed trigger={trigger}>
             {mayChange && (
               <div className="row">
-                <Button isPending={change.pending} onPress={() => change.run('RESEND PARKED OF')}>
+                <Button isPending={resend.pending} onPress={() => resend.run()}>
                   Try them again
                 </Button>
                 <Button onPress={() => setOpen('GiveUp')}>Give them up…</Button>
               </div>
             )}
           </Failed>
-          {!isReceiver(definition) && <Report name={name} steps={[definition]} />}
+          {!sendsPlans(definition) && <Report trigger={trigger} />}
           <Held trigger={trigger} />
         </div>
         <div className="stack">
@@ -85,7 +106,6 @@ export function Trigger({ trigger, steps }: { trigger: Stored; steps: Definition
             <Summary {...definition} />
             <SentData definition={definition} />
           </Card>
-          {!isReceiver(definition) && <Steps {...{ name, steps, mayChange }} />}
         </div>
       </div>
       {Opened && <Opened trigger={trigger} onClose={() => setOpen(undefined)} />}
@@ -96,8 +116,8 @@ export function Trigger({ trigger, steps }: { trigger: Stored; steps: Definition
 function Activity({ trigger }: { trigger: Stored }) {
   const zone = useZone();
   const { error, errorAt, lagSeconds, skipped } = trigger;
-  const waiting = useWaiting([trigger]);
-  const hasPlans = isReceiver(trigger.definition);
+  const waiting = useWaiting(trigger);
+  const hasPlans = sendsPlans(trigger.definition);
   const { on } = trigger.definition;
   const isChecked = on.kind === 'event' && on.where !== '';
   const figures = [

@@ -1,70 +1,49 @@
 // The two versions of a trigger's A/B test side by side.
-import { quoteText, records, useRemote, type Row } from '../../api';
-import { Card, Loaded, Table, type TableColumn } from '../../ui';
-import { standing } from '../campaigns/abTest';
-import { Contacts, money, percent, shareOf } from '../campaigns/numbers';
-import { eventsIn, reactionsOf, triggerStatement, withAmounts, type Mailing, type Reaction } from '../campaigns/report';
-import { didAny, roleTitles } from '../campaigns/roles';
-import { resultsEveryMs } from './results';
+import { quoteText, records, textOf, useRemote, type Client, type Row } from '../../api';
+import { countEach } from '../../builder/counting';
+import { countedIn, useResultColumns } from '../../mail/numbers';
+import type { Definition } from '../../mail/triggers';
+import { Card, Loaded, Table } from '../../ui';
+import { mailsOf } from './record';
 import { randomTerm, splitIn } from './split';
-import type { Definition } from './stored';
 
-type Line = 'sent' | Reaction | 'revenue';
-
-export function Versions({ definition, mailing }: { definition: Definition; mailing: Mailing }) {
-  const split = splitIn(definition.fields);
-  return split && 'since' in split && <Compared since={split.since} mailing={mailing} />;
+/** Parts a row of the report by the conditions that it gives for its numbers. */
+async function compare(client: Client, definition: Definition, since: string, row: Row, signal: AbortSignal): Promise<Row[]> {
+  // An open does not tell which of a contact's mails it is of.
+  const isFresh = `DID NOT ${mailsOf(definition)} BEFORE ${quoteText(since)}`;
+  const a: Row = { name: 'Version A' };
+  const b: Row = { name: 'Version B' };
+  for (const [of] of countedIn([row]).filter(([of]) => row[`${of}_if`])) {
+    const conditions = [randomTerm(since), `NOT (${randomTerm(since)})`].map(
+      (term) => `(${textOf(row[`${of}_if`])}) AND ${term} AND ${isFresh}`,
+    );
+    const [inA, inB] = (await countEach(client, conditions, signal)).map(String);
+    Object.assign(a, { [of]: inA, [`${of}_if`]: conditions[0] });
+    Object.assign(b, { [of]: inB, [`${of}_if`]: conditions[1] });
+    if (of === 'sent') continue;
+    const counts = `targeted = ${textOf(b.sent)}, targeted_bought = ${inB}, held_out = ${textOf(a.sent)}, held_out_bought = ${inA}`;
+    b[`p_${of}`] = records(await client.query(`REPORT LIFT WITH (${counts})`, { signal }))[0]?.p_value;
+  }
+  return [a, b];
 }
 
-function Compared({ since, mailing }: { since: string; mailing: Mailing }) {
-  const { assignment } = mailing;
-  // An open does not tell which of a contact's mails it is of.
-  const isFresh = `NOT ${didAny(eventsIn(mailing, assignment.roles.sent), `BEFORE ${quoteText(since)}`)}`;
-  const versionOf = (version: string, term: string): Mailing => ({
-    ...mailing,
-    name: `${mailing.name}, version ${version}`,
-    among: `${term} AND ${isFresh}`,
-  });
-  const [a, b] = [versionOf('A', randomTerm(since)), versionOf('B', `NOT (${randomTerm(since)})`)];
-  const statements = [a, b].map(triggerStatement);
-  const remote = useRemote(
-    JSON.stringify(statements),
-    (client, signal) => Promise.all(statements.map(async (statement) => records(await client.query(statement, { signal }))[0] ?? {})),
-    { everyMs: resultsEveryMs },
+export function Versions({ definition, row }: { definition: Definition; row: Row }) {
+  const resultColumns = useResultColumns();
+  const split = splitIn(definition.fields);
+  const since = split && 'since' in split ? split.since : '';
+  const versions = useRemote(since ? JSON.stringify([since, row]) : null, (client, signal) =>
+    compare(client, definition, since, row, signal),
   );
-  const lines: Line[] = ['sent', ...reactionsOf(assignment)];
-  if (withAmounts(assignment.roles.bought).length > 0) lines.push('revenue');
-  const column = (title: string, version: Mailing, numbers: Row): TableColumn<Line> => ({
-    title,
-    numeric: true,
-    cell: (of) => (
-      <>
-        {of === 'revenue' ? money(numbers.revenue_per_mail) : <Contacts mailing={version} {...{ numbers, of }} />}
-        {of !== 'sent' && (
-          <p className="muted small">{of === 'revenue' ? `${money(numbers.revenue)} in all` : percent(shareOf({ numbers }, of))}</p>
-        )}
-      </>
-    ),
-  });
-  const content = ([ofA = {}, ofB = {}]: Row[]) => {
-    const score = (numbers: Row, of: Reaction) => ({ sent: Number(numbers.sent), reached: Number(numbers[of]) });
-    const verdictOn = (of: Line) => {
-      if (of === 'sent' || of === 'unsubscribed') return '';
-      return of === 'revenue' ? 'Not tested against chance' : standing(score(ofA, of), score(ofB, of), true);
-    };
-    const columns: TableColumn<Line>[] = [
-      { title: 'Result', cell: (of) => (of === 'revenue' ? 'Revenue per mail' : roleTitles[of]) },
-      column('Version A', a, ofA),
-      column('Version B', b, ofB),
-      { title: 'Verdict', cell: verdictOn },
-    ];
-    return <Table label="Versions" columns={columns} rows={lines} />;
-  };
+  if (!since) return null;
   return (
-    <Card title="A/B test" statement={statements.join(';\n\n')}>
-      <Loaded remote={remote}>{content}</Loaded>
+    <Card title="A/B test">
+      <Loaded remote={versions}>
+        {(rows) => (
+          <Table label="Versions" columns={[{ title: 'Version', cell: ({ name }) => textOf(name) }, ...resultColumns(rows)]} rows={rows} />
+        )}
+      </Loaded>
       <p className="muted small">
-        Contacts who had a mail of this trigger before the test are left out. To end the test, edit the trigger and send one version.
+        They differ clearly where p is below 0.01. Contacts who had a mail of this trigger before the test are left out.
       </p>
     </Card>
   );

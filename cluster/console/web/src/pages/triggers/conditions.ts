@@ -3,12 +3,10 @@ import { quoteName, quoteTree, type Client } from '../../api';
 import { checkText } from '../../builder/check';
 import * as blank from '../../builder/model/blank';
 import type { Group } from '../../builder/model/draft';
-import { read } from '../../builder/model/read';
 import { write } from '../../builder/model/write';
-import type { Consent } from '../campaigns/consent';
-import { holdOutOf, holdOutTerm, type HoldOut } from './holdOut';
-import type { Definition, OnEvent } from './stored';
-import { namePattern, outline, terms, unquote } from './text';
+import { rowsOf } from '../../mail/rows';
+import { allOf, namePattern, outline, terms, unquote } from '../../mail/text';
+import type { Definition, OnEvent } from '../../mail/triggers';
 
 export interface Conditions {
   ofEvent: Group;
@@ -17,10 +15,8 @@ export interface Conditions {
   unless: string[];
   /** The terms that no control holds. They are kept as they are. */
   other: string[];
-  /** A new trigger on a segment has this and `ofContact` too, which go into a segment that it makes. */
-  holdOut?: HoldOut;
-  /** In a new trigger: who gets the mail as version A, and who gets `either` that or the SMS. Once stored it is a split like any other. */
-  orSms?: { mail: Group; either: string };
+  /** In a new trigger: the channel whose fall-back it is. On a segment, this and `ofContact` go into a segment that it makes. */
+  outOfReachOf?: string;
 }
 
 export const noConditions = (): Conditions => ({ ofEvent: blank.group(), ofContact: blank.group(), unless: [], other: [] });
@@ -30,11 +26,10 @@ const beforePurchase = /cart|basket|checkout|browse|view|visit/i;
 /** These have such a word in them, and come after it. */
 const afterPurchase = /review|complete/i;
 
-/** A new trigger on an event asks for consent, unless that event withdraws it. A reminder to buy is called off by the `purchases`. */
-export function firstConditions(on: Definition['on'], consent: Consent | undefined, purchases: string[]): Conditions {
-  const asks = consent && on.kind === 'event' && !consent.withdrawals.includes(on.event);
+/** A reminder to buy is called off by the `purchases`. */
+export function firstConditions(on: Definition['on'], purchases: string[]): Conditions {
   const reminds = on.kind === 'event' && beforePurchase.test(on.event) && !afterPurchase.test(on.event) && !purchases.includes(on.event);
-  return { ...noConditions(), unless: reminds ? purchases : [], ...(asks && { ofContact: consent.rows }) };
+  return { ...noConditions(), unless: reminds ? purchases : [] };
 }
 
 const unlessTerm = new RegExp(`^DID NOT (${namePattern}) SINCE time$`, 'u');
@@ -49,9 +44,6 @@ export function contactConditionOf(term: string): string | undefined {
   if (/^contact IN #+$/.test(outline(term)) && !/^contact IN \((SELECT |')/.test(term)) return term.slice('contact IN ('.length, -1);
   return /^(NOT )?IN SEGMENT \S+$/.test(outline(term)) ? term : undefined;
 }
-
-export const holdOutIn = (where: string): HoldOut | undefined =>
-  terms(where).flatMap((term) => holdOutOf(contactConditionOf(term)) ?? [])[0];
 
 const repeatTerm = new RegExp(String.raw`^DID NOT (${namePattern})(?:\[(.*)\])? SINCE time \+ 1ms$`, 'su');
 
@@ -70,15 +62,12 @@ export function repeatIn({ event, where }: OnEvent): string | undefined {
 /** The terms of a WHERE that are about the event itself. */
 export const eventTermsOf = (on: OnEvent): string[] => remainingTerms(on.where).filter((term) => term !== repeatIn(on));
 
-export const allOf = (conditions: string[]): string => conditions.map((condition) => `(${condition})`).join(' AND ');
-
 export async function readConditions(client: Client, on: OnEvent, signal: AbortSignal): Promise<Conditions> {
   const { event, where } = on;
-  const sorted: Record<Exclude<keyof Conditions, 'holdOut' | 'orSms'>, string[]> = { ofEvent: [], ofContact: [], unless: [], other: [] };
+  const sorted: Record<Exclude<keyof Conditions, 'outOfReachOf'>, string[]> = { ofEvent: [], ofContact: [], unless: [], other: [] };
   const holds = async (condition: string) => !(await checkText(client, condition, signal)).error;
   for (const term of terms(where)) {
     const [unless, ofContact] = [term === repeatIn(on) ? event : unlessOf(term), contactConditionOf(term)];
-    if (holdOutOf(ofContact)) continue;
     // Written by hand without the millisecond, the term is not the one that the control writes.
     if (unlessOf(term) === event) sorted.other.push(term);
     else if (unless) sorted.unless.push(unless);
@@ -86,16 +75,11 @@ export async function readConditions(client: Client, on: OnEvent, signal: AbortS
     else if (await holds(`DID ${quoteName(event)}[${term}]`)) sorted.ofEvent.push(term);
     else sorted.other.push(term);
   }
-  const group = async (conditions: string[]) => {
-    const { tree, error } = await checkText(client, allOf(conditions), signal);
-    // Rows without these terms would send to more contacts.
-    if (tree === undefined && error) throw error;
-    return read(tree);
-  };
-  return { ...sorted, holdOut: holdOutIn(where), ofEvent: await group(sorted.ofEvent), ofContact: await group(sorted.ofContact) };
+  const group = (conditions: string[]) => rowsOf(client, allOf(conditions), signal);
+  return { ...sorted, ofEvent: await group(sorted.ofEvent), ofContact: await group(sorted.ofContact) };
 }
 
-export function whereOf(on: Definition['on'], { ofEvent, ofContact, unless, other, holdOut, orSms }: Conditions): string {
+export function whereOf(on: Definition['on'], { ofEvent, ofContact, unless, other, outOfReachOf }: Conditions): string {
   const [eventTree, contactTree] = [write(ofEvent).tree, write(ofContact).tree];
   const filter = eventTree === undefined ? '' : `[${quoteTree(eventTree)}]`;
   // Without the millisecond an event would call off its own message.
@@ -103,10 +87,9 @@ export function whereOf(on: Definition['on'], { ofEvent, ofContact, unless, othe
   return allOf([
     ...(eventTree === undefined ? [] : [quoteTree(eventTree)]),
     ...(contactTree === undefined ? [] : [`contact IN (${quoteTree(contactTree)})`]),
-    ...(orSms ? [`contact IN ${orSms.either}`] : []),
+    ...(outOfReachOf ? [`contact IN (NOT REACHABLE BY ${outOfReachOf})`] : []),
     ...unless.map((event) => `DID NOT ${quoteName(event)}${since(event)}`),
     ...other,
-    ...(holdOut ? [`contact IN (${holdOutTerm(holdOut)})`] : []),
   ]);
 }
 

@@ -1,13 +1,13 @@
 // What can be done to a stored trigger, each after a question.
 import { useState } from 'react';
-import { quoteName, textOf, useAction, useClient, useQuery, useRefresh } from '../../api';
-import { CodeOnly, FormDialog, Loaded, Plain, Select, Statement, formatCount, href, navigate } from '../../ui';
-import { Confirm } from '../../ui/Confirm';
-import { SecretDialog, secretIn } from './Secret';
-import type { Flow } from './series';
-import { sumOf, type Stored } from './stored';
+import { quoteName, textOf, useQuery } from '../../api';
+import { isUnderWay } from '../../mail/campaigns';
+import { ChangeDialog } from '../../mail/ChangeDialog';
+import { useEarlier } from '../../mail/earlier';
+import { SecretDialog, newSecret } from '../../mail/Secret';
+import { triggerIs, type Stored } from '../../mail/triggers';
+import { Loaded, Notice, Plain, Select, formatCount, href, navigate } from '../../ui';
 import { TestRequest } from './TestRequest';
-import { useStatements } from './useStatements';
 import { useWaiting } from './waiting';
 
 interface Props {
@@ -20,40 +20,58 @@ const starts = [
   { id: 'now', label: 'From now on', clause: ' FROM NOW', effect: 'It gives up all that is not sent yet, also what waits or has failed.' },
 ] as const;
 
-/** `triggers` are one, or the paused steps of a flow. */
-export function Resume({ name, triggers, onClose }: { name: string; triggers: Stored[]; onClose: () => void }) {
-  const [refresh, waiting] = [useRefresh(), useWaiting(triggers)];
-  // One that has sent nothing yet may have been paused since its test, and then what has piled up is not meant to go out.
-  const [chosen, setChosen] = useState(sumOf(triggers, 'delivered') === 0 ? null : 'stop');
-  const start = starts.find(({ id }) => id === chosen);
-  const statements = triggers.map(({ definition }) => `RESUME TRIGGER ${quoteName(definition.name)}${start?.clause ?? ''}`);
-  const action = useStatements(statements, { onDone: onClose, onChanged: refresh });
-  const remark = triggers.length > 1 && chosen === 'stop' ? ' A contact may then get several steps at once.' : '';
+/** Names the campaigns of an earlier console whose mails wait in a trigger. */
+function EndedCampaigns({ trigger }: { trigger: string }) {
   return (
-    <FormDialog title={<Plain>{`Resume ${name}`}</Plain>} submitLabel="Resume" isDisabled={!start} action={action} onClose={onClose}>
+    <Loaded remote={useEarlier()}>
+      {(all) => {
+        const names = all.filter((one) => one.trigger === trigger && isUnderWay(one)).map(({ name }) => `“${name}”`);
+        return (
+          names.length > 0 && (
+            <Notice tone="warning">
+              <Plain>{`This ends what is left of the campaigns ${names.join(', ')}.`}</Plain>
+            </Notice>
+          )
+        );
+      }}
+    </Loaded>
+  );
+}
+
+function Resume({ trigger, onClose }: Props) {
+  const { name } = trigger.definition;
+  const waiting = useWaiting(trigger);
+  // One that has sent nothing yet may have been paused since its test, and then what has piled up is not meant to go out.
+  const [chosen, setChosen] = useState(trigger.delivered === 0 ? null : 'stop');
+  const start = starts.find(({ id }) => id === chosen);
+  const change = {
+    statement: `RESUME TRIGGER ${quoteName(name)}${start?.clause ?? ''}`,
+    settle: triggerIs(name, ({ state }) => state !== 'paused'),
+  };
+  return (
+    <ChangeDialog title={<Plain>{`Resume ${name}`}</Plain>} submitLabel="Resume" isDisabled={!start} change={change} onClose={onClose}>
       {Boolean(waiting.count) && (
         <p>
           Waiting now: {waiting.isUpperBound && 'up to '}
           {formatCount(waiting.count ?? 0, 'message')}.
         </p>
       )}
-      <Select label="Go on" options={starts} value={start?.id ?? null} onChange={setChosen} description={start && start.effect + remark} />
-      <CodeOnly>
-        <Statement text={statements.join(';\n')} />
-      </CodeOnly>
-    </FormDialog>
+      <Select label="Go on" options={starts} value={start?.id ?? null} onChange={setChosen} description={start?.effect} />
+      {chosen === 'now' && <EndedCampaigns trigger={name} />}
+    </ChangeDialog>
   );
 }
-
-const ResumeOne = ({ trigger, onClose }: Props) => <Resume name={trigger.definition.name} triggers={[trigger]} onClose={onClose} />;
 
 function SendToMembers({ trigger: { definition }, onClose }: Props) {
   const { name, on } = definition;
   const members = useQuery(on.kind === 'segment' ? `COUNT IN SEGMENT ${quoteName(on.segment)}` : null);
   return (
-    <Confirm
+    <ChangeDialog
       title="Send to all current members?"
-      statement={`RESUME TRIGGER ${quoteName(name)} FROM START`}
+      change={{
+        statement: `RESUME TRIGGER ${quoteName(name)} FROM START`,
+        settle: triggerIs(name, (now) => now.definition.version !== definition.version),
+      }}
       submitLabel="Send"
       onClose={onClose}
     >
@@ -66,57 +84,53 @@ function SendToMembers({ trigger: { definition }, onClose }: Props) {
           </p>
         )}
       </Loaded>
-    </Confirm>
+    </ChangeDialog>
   );
 }
 
 function Delete({ trigger: { definition }, onClose }: Props) {
   return (
-    <Confirm
+    <ChangeDialog
       title={<Plain>{`Delete ${definition.name}?`}</Plain>}
-      statement={`DROP TRIGGER ${quoteName(definition.name)}`}
+      change={{ statement: `DROP TRIGGER IF EXISTS ${quoteName(definition.name)}`, settle: 'repeat' }}
       submitLabel="Delete"
       danger
       onClose={onClose}
       onDone={() => navigate(href(['triggers']))}
     >
       <p>It sends nothing more, and what waits or has failed is given up. It forgets who has had a message.</p>
-    </Confirm>
-  );
-}
-
-export function DeleteFlow({ flow: { name, steps }, onClose }: { flow: Flow; onClose: () => void }) {
-  const refresh = useRefresh();
-  const statements = steps.map(({ definition }) => `DROP TRIGGER ${quoteName(definition.name)}`);
-  const action = useStatements(statements, { onDone: () => navigate(href(['triggers'])), onChanged: refresh });
-  return (
-    <FormDialog title={<Plain>{`Delete ${name}?`}</Plain>} submitLabel="Delete" danger action={action} onClose={onClose}>
-      <p>All {steps.length} steps send nothing more, and what waits or has failed is given up. They forget who has had a message.</p>
-    </FormDialog>
+      <EndedCampaigns trigger={definition.name} />
+    </ChangeDialog>
   );
 }
 
 function GiveUp({ trigger: { definition, failed }, onClose }: Props) {
   const statement = `DROP PARKED OF TRIGGER ${quoteName(definition.name)}`;
   return (
-    <Confirm title="Give up what has failed?" statement={statement} submitLabel="Give up" danger onClose={onClose}>
+    <ChangeDialog title="Give up what has failed?" change={{ statement, settle: 'repeat' }} submitLabel="Give up" danger onClose={onClose}>
       <p>The receiver will never get {formatCount(failed ?? 0, 'message')}.</p>
-    </Confirm>
+    </ChangeDialog>
   );
 }
 
 function NewSecret({ trigger: { definition }, onClose }: Props) {
-  const client = useClient();
-  const [secret, setSecret] = useState<string>();
-  const action = useAction(async () => setSecret(secretIn(await client.query(`ROTATE SECRET OF TRIGGER ${quoteName(definition.name)}`))));
-  if (secret) return <SecretDialog title="The new signing secret" secret={secret} onClose={onClose} />;
+  const [secret] = useState(newSecret);
+  const [isMade, setMade] = useState(false);
+  const statement = `ROTATE SECRET OF TRIGGER ${quoteName(definition.name)} TO $secret`;
+  if (isMade) return <SecretDialog title="The new signing secret" secret={secret} onClose={onClose} />;
   return (
-    <FormDialog title="Make a new signing secret?" submitLabel="Make a new secret" action={action} onClose={onClose}>
+    <ChangeDialog
+      title="Make a new signing secret?"
+      submitLabel="Make a new secret"
+      change={{ statement, params: { secret }, settle: 'repeat' }}
+      onDone={() => setMade(true)}
+      onClose={onClose}
+    >
       <p>For one day, requests are signed with both the old and the new secret. Give the receiver the new one within that time.</p>
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
 const Test = ({ trigger, onClose }: Props) => <TestRequest definition={trigger.definition} onClose={onClose} />;
 
-export const dialogs = { Resume: ResumeOne, SendToMembers, Delete, GiveUp, NewSecret, Test };
+export const dialogs = { Resume, SendToMembers, Delete, GiveUp, NewSecret, Test };

@@ -1,12 +1,13 @@
 // A trigger while it is edited, and the statement that saves it.
-import { quoteName, quoteText, type Params, type Schema } from '../../api';
-import { isPercentage, write } from '../../builder/model/write';
-import { propertiesOf } from '../campaigns/roles';
+import { quoteName, quoteText, type Params } from '../../api';
+import { write } from '../../builder/model/write';
+import { millisecondsOf, problemsOfGuards } from '../../mail/guards';
+import { assignments, changed, clause, removed, type Options } from '../../mail/options';
+import { areFinished } from '../../mail/rows';
+import type { OnEvent, OnSegment } from '../../mail/triggers';
 import { isFinished, noConditions, whereOf, type Conditions } from './conditions';
-import { problemsOfGuards } from './guards';
 import { splitField, type SplitDraft } from './split';
-import type { Definition, OnEvent, OnSegment, Options } from './stored';
-import { unquote } from './text';
+import { stepText, type StepDraft } from './steps';
 
 export interface Header {
   name: string;
@@ -20,7 +21,7 @@ export interface Draft {
   on: OnSegment | OnEvent;
   /** They take the place of an event's `where`. */
   conditions: Conditions;
-  /** Empty for a stored trigger whose address stays. */
+  /** Empty if it keeps its stored address, or uses that of its channel. */
   url: string;
   /** The stored trigger whose address, headers and secret a new one gets, in the place of its own. */
   sameReceiverAs?: string;
@@ -29,6 +30,9 @@ export interface Draft {
   split?: SplitDraft;
   headers: Header[];
   options: Options;
+  steps: StepDraft[];
+  /** The user has said that it needs no consent, or it is stored so. */
+  isUnchecked: boolean;
 }
 
 /** Secrets are parameters, so the text can be shown. */
@@ -40,26 +44,8 @@ export interface Write {
 export const onEvent = (event: string): OnEvent => ({ kind: 'event', event, alias: '', due: '', where: '' });
 
 export function newDraft(on: Draft['on'], fields: string[]): Draft {
-  return { name: '', on, conditions: noConditions(), url: '', fields, headers: [], options: {} };
+  return { name: '', on, conditions: noConditions(), url: '', fields, headers: [], options: {}, steps: [], isUnchecked: false };
 }
-
-export function draftOf({ name, on, fields, headers, options }: Definition, conditions: Conditions): Draft {
-  return { name, on, conditions, url: '', fields, options, headers: headers.map((name) => ({ name, value: '', isStored: true })) };
-}
-
-/** The statement that gives the base the event type as which messages are recorded, with a place for the trigger's name, if it lacks that. */
-export function recordDeclaration({ record }: Options, schema: Schema | undefined): string | undefined {
-  if (!record || !schema) return undefined;
-  if (!schema.event_types?.some(({ name }) => name === unquote(record))) return `CREATE EVENT IF NOT EXISTS ${record} (trigger TEXT)`;
-  return propertiesOf(schema, unquote(record)).some(({ name }) => name === 'trigger')
-    ? undefined
-    : `ALTER EVENT ${record} ADD (trigger TEXT)`;
-}
-
-const mostHeldPercent = 90;
-
-export const problemOfHoldOut = (percent: string): string | false =>
-  !(isPercentage(percent) && Number(percent) <= mostHeldPercent) && `The hold-out is a percentage from 0 to ${mostHeldPercent}.`;
 
 /** The address and the headers as the statement has them. */
 function receiverOf({ url, headers, sameReceiverAs }: Draft): Pick<Draft, 'url' | 'headers'> {
@@ -67,7 +53,7 @@ function receiverOf({ url, headers, sameReceiverAs }: Draft): Pick<Draft, 'url' 
 }
 
 /** Says what keeps a draft from being saved. */
-export function problemsOf(draft: Draft, isNew: boolean): string[] {
+export function problemsOf(draft: Draft, needsUrl: boolean): string[] {
   const { on, conditions, split, options } = draft;
   const { url, headers } = receiverOf(draft);
   const headerNames = new Set(headers.map(({ name }) => name.trim().toLowerCase()));
@@ -76,16 +62,16 @@ export function problemsOf(draft: Draft, isNew: boolean): string[] {
     on.kind === 'segment' && on.segment === '' && 'Choose the segment.',
     on.kind === 'event' && on.event === '' && 'Choose the event.',
     on.kind === 'event' && /^(ms|[smhd])$/.test(on.due) && 'Say how long after the event it is due.',
-    !isFinished(conditions) && 'Finish or remove the unfinished condition.',
+    !(isFinished(conditions) && draft.steps.every(({ rows }) => areFinished(rows))) && 'Finish or remove the unfinished condition.',
     split !== undefined &&
       'rows' in split &&
       (!splitField(split, on) || write(split.rows).unfinished.size > 0) &&
       'Finish the condition for version A, or send one version.',
-    versionsOf(draft) !== undefined &&
+    split !== undefined &&
       options.body?.includes('{version') === false &&
       'Put {version} into your own body, or the receiver cannot tell the versions apart.',
-    conditions.holdOut !== undefined && problemOfHoldOut(conditions.holdOut.percent),
-    (isNew || url !== '') &&
+    !draft.steps.every(({ after }) => millisecondsOf(after) > 0) && 'Say how long each step waits.',
+    (needsUrl || url !== '') &&
       draft.sameReceiverAs === undefined &&
       !/^(https?|kafka):\/\/\S/.test(url) &&
       'Give the address of the receiver, beginning with https://.',
@@ -101,16 +87,12 @@ function sourceOf({ on, conditions }: Draft): string {
   return `ON EVENT ${quoteName(on.event)}${on.alias && ` AS ${on.alias}`}${on.due && ` AFTER ${on.due}`}${where && ` WHERE ${where}`}`;
 }
 
-const versionsOf = ({ conditions: { orSms }, split }: Draft) => (orSms ? { rows: orSms.mail } : split);
+const stepsOf = ({ steps, on }: Draft) => steps.map((step) => stepText(step, on));
 
-export function fieldsOf(draft: Draft): string[] {
-  const [{ fields, on }, split] = [draft, versionsOf(draft)];
+export function fieldsOf({ fields, on, split }: Draft): string[] {
   const version = split && splitField(split, on);
   return version ? [...fields, version] : fields;
 }
-
-const clause = (word: string, items: string[]) => (items.length > 0 ? [`${word} (${items.join(', ')})`] : []);
-const assignments = (options: [string, string][]) => options.map(([name, value]) => `${name} = ${value}`);
 
 /** The parts of a statement that have secrets, and their values. */
 function secretsOf(draft: Draft) {
@@ -124,16 +106,21 @@ function secretsOf(draft: Draft) {
   };
 }
 
-export function creation(draft: Draft, { dryRun = false, replace = false } = {}): Write {
+export function creation(draft: Draft, { dryRun = false, paused = false, secret = '' } = {}): Write {
   const { receiver, headers, params } = secretsOf(draft);
-  const options = [...clause('fields =', fieldsOf(draft)), ...headers, ...assignments(Object.entries(draft.options))];
-  const all = clause('WITH', dryRun ? [...options, 'dry_run'] : options);
-  const head = `CREATE ${replace ? 'OR REPLACE ' : ''}TRIGGER ${quoteName(draft.name.trim())} ${sourceOf(draft)}`;
-  return { statement: [head, ...receiver, ...all].join('\n'), params };
+  const manner = [secret && 'secret = $secret', paused && 'paused = TRUE', dryRun && 'dry_run'].flatMap((option) => option || []);
+  const options = [...clause('fields =', fieldsOf(draft)), ...headers, ...assignments(draft.options), ...manner];
+  const lines = [
+    `CREATE TRIGGER ${quoteName(draft.name.trim())} ${sourceOf(draft)}`,
+    ...receiver,
+    ...clause('WITH', options),
+    ...stepsOf(draft),
+  ];
+  return { statement: lines.join('\n'), params: { ...params, ...(secret && { secret }) } };
 }
 
 /** Names only what differs. So whatever the editor has no control for stays, and so do the secrets. Undefined if nothing differs. */
-export function alteration(before: Draft, after: Draft, { dryRun = false } = {}): Write | undefined {
+export function alteration(before: Draft, after: Draft, { dryRun = false, version = '' } = {}): Write | undefined {
   const { receiver, headers, params } = secretsOf(after);
   const optionsOf = (draft: Draft): Options => ({
     ...draft.options,
@@ -143,12 +130,15 @@ export function alteration(before: Draft, after: Draft, { dryRun = false } = {})
   const removedHeaders = before.headers
     .filter((header) => !after.headers.some(({ name, isStored }) => isStored && name === header.name))
     .map(({ name }) => quoteText(name));
+  const hasOtherSteps = stepsOf(before).join() !== stepsOf(after).join();
+  const removedSteps = hasOtherSteps && after.steps.length === 0 ? ['steps'] : [];
   const changes = [
     ...(sourceOf(before) === sourceOf(after) ? [] : [sourceOf(after)]),
     ...receiver,
-    ...clause('UNSET', [...Object.keys(old).filter((name) => !(name in next)), ...clause('headers =', removedHeaders)]),
-    ...clause('SET', assignments(Object.entries(next).filter(([name, value]) => value !== old[name]))),
+    ...clause('UNSET', [...removed(old, next), ...removedSteps, ...clause('headers =', removedHeaders)]),
+    ...clause('SET', [...changed(old, next), ...(version ? [`if_version = ${quoteText(version)}`] : [])]),
     ...clause('ADD', headers),
+    ...(hasOtherSteps ? stepsOf(after) : []),
   ];
   if (changes.length === 0) return undefined;
   return { statement: [`ALTER TRIGGER ${quoteName(before.name)}`, ...changes, ...(dryRun ? ['WITH (dry_run)'] : [])].join('\n'), params };

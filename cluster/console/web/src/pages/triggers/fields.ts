@@ -1,7 +1,7 @@
 // The data that a trigger can send with each message.
 import { quoteName, useAccess, useSchema } from '../../api';
+import type { Definition } from '../../mail/triggers';
 import { useNames, type Option } from '../../ui';
-import type { Definition } from './stored';
 
 export interface FieldOffers {
   /** An id is the field as a statement has it. */

@@ -1,17 +1,12 @@
 // The occasions that need no stored segment, because the trigger makes its own: a sign-up, an anniversary and a schedule.
-import { quoteName, quoteText, useSchema, useZone, type Schema } from '../../api';
+import { quoteName, quoteText, useSchema, useZone } from '../../api';
+import { clockOf } from '../../mail/hours';
+import type { Options } from '../../mail/options';
+import { namePattern } from '../../mail/text';
+import type { Made } from '../../mail/triggers';
 import { formatCount, formatTime, useNames } from '../../ui';
-import { isZone } from './hours';
 import { scheduleSegment, usualSchedule } from './schedule';
 import type { Candidate } from './segments';
-import type { Made, Options } from './stored';
-import { namePattern } from './text';
-
-/** The attribute that most likely has each contact's time zone, as a statement has it. */
-export function clockOf(schema: Schema | undefined): string | undefined {
-  const clock = schema?.attributes.find((attribute) => isZone(attribute) && /time.?zone|(^|_)tz$/i.test(attribute.name));
-  return clock && quoteName(clock.name);
-}
 
 /** From Hawaii to New Zealand, a contact has the day of this zone if their hour is not later, and else the day before. */
 const farEast = "'+13:00'";
@@ -86,20 +81,6 @@ export function useMadeSegments(options: Options, purchases: string[], schedule 
 }
 
 const anniversaryOf = new RegExp(`^\\(*anniversary\\((first\\((?:${namePattern})\\)\\.time|${namePattern})\\)`, 'u');
-const signUpOf = new RegExp(`^(${namePattern}) SINCE '`, 'u');
 
 /** Its members leave after one day. */
 export const isAnniversary = (condition: string): boolean => anniversaryOf.test(condition);
-
-/** The instant or the day at which a contact last entered a made segment, given its canonical condition. */
-export function entryOf(condition: string): string | undefined {
-  const date = anniversaryOf.exec(condition)?.[1];
-  if (!date) return signUpOf.exec(condition)?.[1];
-  const days = / = today\(\) \+ (\d+d)$/.exec(condition)?.[1];
-  // Who has entered for a day that is still to come is a year further than their age.
-  const isAhead = `anniversary(${date}) WITHIN NEXT ${days} AND NOT anniversary(${date}) = today()`;
-  const years = `years_since(${date})${days ? ` + CASE WHEN ${isAhead} THEN 1 ELSE 0 END` : ''}`;
-  const day = (rest: string) => `parse_date(concat(year(${date}) + ${years}, ${rest}), 'YYYY-MM-DD')`;
-  // 29 February returns on 1 March in common years.
-  return `CASE WHEN ${years} > 0 THEN coalesce(${day(`'-', month(${date}), '-', day(${date})`)}, ${day("'-03-01'")})${days ? ` - ${days}` : ''} END`;
-}

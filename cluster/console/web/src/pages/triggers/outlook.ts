@@ -1,12 +1,9 @@
-// What SHOW HELD does not tell: which waiting messages meet the conditions, and which were held back for a hold-out.
+// What SHOW HELD does not tell: which waiting messages meet the conditions.
 import { numberOf, quoteName, quoteText, textOf, type Client, type Row, type Schema } from '../../api';
-import { isReceiver } from '../campaigns/plan';
-import { typeOf } from '../campaigns/roles';
-import { holdOutIn } from './conditions';
-import { readDuration } from './guards';
-import { holdOutTerm } from './holdOut';
-import type { Definition, OnEvent } from './stored';
-import { unquote } from './text';
+import { readDuration } from '../../mail/guards';
+import { typeOf } from '../../mail/roles';
+import { unquote } from '../../mail/text';
+import type { OnEvent } from '../../mail/triggers';
 
 /** The expression for when an event is due, by which a message finds its event. Undefined if it may have changed since the event came. */
 export function dueOf({ event, due }: OnEvent, schema: Schema): string | undefined {
@@ -58,28 +55,4 @@ export function outlooksOf({ keys, events, matching }: Batch): [key: string, out
 /** Evaluates the trigger's own condition on the events of waiting messages, and gives the outlooks by the messages' keys. */
 export async function loadOutlooks(client: Client, on: OnEvent, due: string, messages: Row[], signal: AbortSignal) {
   return new Map((await batchesOf(client, on, due, on.where, messages, signal)).flatMap(outlooksOf));
-}
-
-export const hasHoldOut = (definition: Definition): boolean =>
-  isReceiver(definition) || (definition.on.kind === 'event' && holdOutIn(definition.on.where) !== undefined);
-
-/** Of messages for which the condition did not hold, gives the keys of those whose contact was held out. */
-export async function loadHeldOut(client: Client, definition: Definition, schema: Schema, messages: Row[], signal: AbortSignal) {
-  const { on } = definition;
-  if (on.kind !== 'event') return [];
-  if (isReceiver(definition)) {
-    const due = dueOf(on, schema);
-    const batches = due ? await batchesOf(client, on, due, 'held', messages, signal) : [];
-    return batches.flatMap(({ keys, matching }) => keys.slice(0, matching));
-  }
-  const holdOut = holdOutIn(on.where);
-  if (!holdOut) return [];
-  const { rows } = await client.query(`SELECT id FROM contacts WHERE id IN $ids AND NOT (${holdOutTerm(holdOut)})`, {
-    params: { ids: contactsOf(messages) },
-    signal,
-  });
-  const ids = new Set(rows.map(([id]) => textOf(id)));
-  return messages
-    .filter(({ contact, held_at }) => ids.has(textOf(contact)) && Date.parse(textOf(held_at)) >= Date.parse(holdOut.since))
-    .map(({ key }) => textOf(key));
 }

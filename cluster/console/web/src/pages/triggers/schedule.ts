@@ -1,16 +1,10 @@
 // A mailing that repeats. Its contacts enter a live segment at the hour, and leave an hour later to enter again the next time.
 import { quoteText } from '../../api';
-import { millisecondsOf, units } from './guards';
-import { runsOf, weekdays } from './hours';
+import { millisecondsOf, units } from '../../mail/guards';
+import { runsOf, weekdays } from '../../mail/hours';
+import type { Options } from '../../mail/options';
+import type { OnSegment, Schedule } from '../../mail/triggers';
 import type { Candidate } from './segments';
-import type { OnSegment, Options } from './stored';
-
-export interface Schedule {
-  days: string[];
-  hour: number;
-  /** Empty if it has no end. */
-  lastDay: string;
-}
 
 export const usualSchedule: Schedule = { days: ['Mon'], hour: 9, lastDay: '' };
 

@@ -1,6 +1,6 @@
 // The segments that a trigger can be on, and how one that is not live gets there.
 import { quoteName, quoteText, records, textOf, useRemote, type Client, type Remote } from '../../api';
-import { terms } from './text';
+import { terms } from '../../mail/text';
 
 export interface Candidate {
   name: string;
@@ -10,20 +10,17 @@ export interface Candidate {
   condition: string;
   /** Of a made one: whom it holds. */
   words?: string;
-  /** It was made for triggers, so nothing else is likely to rest on its members. */
-  isForTriggers?: boolean;
 }
 
 const label = 'for triggers';
 
-export async function loadCandidates(client: Client, signal?: AbortSignal): Promise<Candidate[]> {
+async function loadCandidates(client: Client, signal?: AbortSignal): Promise<Candidate[]> {
   return records(await client.query('SHOW SEGMENTS', { signal }))
     .map((row) => ({
       name: textOf(row.segment),
       kind: textOf(row.kind),
       version: textOf(row.version_id),
       condition: textOf(row.condition),
-      isForTriggers: Array.isArray(row.labels) && row.labels.includes(label),
     }))
     .filter(({ kind, condition }) => kind === 'static' || (condition !== '' && (kind === 'live' || kind === 'condition')));
 }
@@ -49,46 +46,20 @@ function liveSegment(wanted: string, condition: string, all: Candidate[]): Pick<
 }
 
 /** Says whether a canonical term is the membership in a segment. */
-export const isMembership = (term: string, segment: string): boolean =>
+const isMembership = (term: string, segment: string): boolean =>
   [segment, quoteName(segment)].some((written) => term === `IN SEGMENT ${written}`);
 
-/** The segments that hold only members of another, such as those of them who have agreed. */
+/** The segments that hold only members of another, such as those of them who match more. */
 export const partsOf = (segment: string, all: Candidate[]): Candidate[] =>
   all.filter(({ kind, condition }) => kind === 'live' && terms(condition).some((term) => isMembership(term, segment)));
 
-/** What a trigger on a segment cannot ask itself, as conditions or empty. */
-export interface Narrowing {
-  consent: string;
-  /** The user's own conditions. */
-  only: string;
-  notHeldOut: string;
-}
-
-/** Only a live segment knows who enters and leaves. Undefined if the segment can stay as it is. */
-export function preparationOf(segment: Candidate, all: Candidate[], narrowing: Narrowing): Preparation | undefined {
-  const { notHeldOut } = narrowing;
-  if (segment.kind === 'made' || !notHeldOut) return narrowed(segment, all, narrowing);
-  // Who is held out is known only as entering a segment that has both groups.
-  const both = narrowed(segment, all, { ...narrowing, notHeldOut: '' });
-  const name = both?.segment ?? segment.name;
-  const live = liveSegment(`${name} (not held out)`, `IN SEGMENT ${quoteName(name)} AND ${notHeldOut}`, all);
-  return {
-    segment: live.segment,
-    members: `${both?.members ?? `IN SEGMENT ${quoteName(name)}`} AND ${notHeldOut}`,
-    statements: [...(both?.statements ?? []), ...live.statements],
-    words: [...(both ? [both.words] : []), `The live segment “${live.segment}” will have only those who are not held out.`].join(' '),
-  };
-}
-
-function narrowed(segment: Candidate, all: Candidate[], { consent, only, notHeldOut }: Narrowing): Preparation | undefined {
-  const { name, kind, version, condition } = segment;
-  const members = [kind === 'made' ? condition : `IN SEGMENT ${quoteName(name)}`, consent, only, notHeldOut].filter(Boolean).join(' AND ');
-  if (consent || only) {
-    const live = liveSegment(`${name} (${only ? 'matching' : 'agreed'})`, members, all);
-    const who = only
-      ? `${consent ? 'have agreed and ' : ''}match. Who comes to match later enters then, and who stops matching during the wait gets nothing`
-      : 'have agreed. Who agrees later enters then';
-    return { ...live, members, words: `The live segment “${live.segment}” will hold those of them who ${who}.` };
+/** Only a live segment knows who enters and leaves. `only` is a further condition, or empty. Undefined if the segment can stay as it is. */
+export function preparationOf({ name, kind, version, condition }: Candidate, all: Candidate[], only: string): Preparation | undefined {
+  const members = [kind === 'made' ? condition : `IN SEGMENT ${quoteName(name)}`, only].filter(Boolean).join(' AND ');
+  if (only) {
+    const live = liveSegment(`${name} (matching)`, members, all);
+    const effect = 'Who comes to match later enters then, and who stops matching gets nothing more.';
+    return { ...live, members, words: `The live segment “${live.segment}” will hold those of them who match. ${effect}` };
   }
   if (kind === 'live') return undefined;
   if (kind === 'condition') {

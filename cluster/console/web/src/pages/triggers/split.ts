@@ -2,8 +2,8 @@
 import { quoteText, quoteTree } from '../../api';
 import type { Group } from '../../builder/model/draft';
 import { write } from '../../builder/model/write';
+import type { Definition } from '../../mail/triggers';
 import { contactConditionOf } from './conditions';
-import type { Definition } from './stored';
 
 /** At random, with a draw that is named after the instant it began, or by a condition on the contact. */
 export type Split = { since: string } | { condition: string };

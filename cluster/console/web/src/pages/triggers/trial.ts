@@ -1,6 +1,6 @@
 import { useRemote, type Answer, type Remote } from '../../api';
+import { withOptions, type Options } from '../../mail/options';
 import type { Draft, Write } from './draft';
-import { withOptions } from './guards';
 
 export function useDryRun(write: Write | undefined): Remote<Answer> {
   return useRemote(write ? JSON.stringify(write) : null, (client, signal) =>
@@ -9,7 +9,7 @@ export function useDryRun(write: Write | undefined): Remote<Answer> {
 }
 
 /** The server tries no trigger that records as an event type which is not made yet. */
-export const recording = (draft: Draft, record: string | undefined): Draft => ({
+export const recording = (draft: Draft, { record, record_holdout }: Options): Draft => ({
   ...draft,
-  options: withOptions(draft.options, { record }),
+  options: withOptions(draft.options, { record, record_holdout: draft.options.holdout && record_holdout }),
 });

@@ -1,14 +1,11 @@
 import { expect, test } from 'vitest';
+import { hoursText, readHours } from '../../mail/hours';
+import { terms } from '../../mail/text';
+import { readOptions, readSteps } from '../../mail/triggers';
 import { firstConditions } from './conditions';
-import { fieldsOf, newDraft, onEvent } from './draft';
-import { channelOf } from './guards';
-import { hoursText, readHours } from './hours';
+import { onEvent } from './draft';
 import { outlooksOf } from './outlook';
-import { drawOnSegment } from './results';
-import { withNewVersions } from './series';
 import { splitField, splitOf } from './split';
-import { readOptions } from './stored';
-import { terms } from './text';
 
 test('options are read whole, whatever their texts and brackets hold', () => {
   const text =
@@ -17,7 +14,7 @@ test('options are read whole, whatever their texts and brackets hold', () => {
   expect(readOptions(text)).toEqual({
     fields: ['"a, b"', "concat(x, ', ') AS y"],
     headers: ['A', 'X-B'],
-    options: { batch: '5', body: `'{"it''s": 1, "once = TRUE": (}'`, cap: 'coalesce(most, 3) PER 7d' },
+    options: { batch: '5', body: `'{"it''s": 1, "once = TRUE": (}'`, cap: 'coalesce(most, 3) PER 7d', channel: 'default' },
   });
 });
 
@@ -54,12 +51,7 @@ test.each([
   ['checkout_completed', []],
   ['signup', []],
 ])('a new trigger on %s is called off by %j', (event, unless) => {
-  expect(firstConditions(onEvent(event), undefined, ['order_completed']).unless).toEqual(unless);
-});
-
-test('a cap implies the usual channel, unless it counts events', () => {
-  const options: Record<string, string>[] = [{}, { cap: '1 PER 1d' }, { cap: '1 PER 1d OF sent' }, { channel: '"Text Messages"' }];
-  expect(options.map(channelOf)).toEqual([undefined, 'default', undefined, 'text messages']);
+  expect(firstConditions(onEvent(event), ['order_completed']).unless).toEqual(unless);
 });
 
 test('a random split is read as it was written, on an event and on a segment', () => {
@@ -68,20 +60,9 @@ test('a random split is read as it was written, on an event and on a segment', (
   expect(fields.map((field) => splitOf(field ?? ''))).toEqual([split, split]);
 });
 
-test('a step on a part of a segment has the hold-out of that segment', () => {
-  const since = '2027-01-01T00:00:00.000Z';
-  const segments = Object.entries({
-    all: 'points > 5',
-    drawn: `IN SEGMENT all AND bucket('hold-out since ${since}') >= 1000`,
-    part: 'IN SEGMENT drawn AND DID NOT purchase',
-  }).map(([name, condition]) => ({ name, condition, kind: 'live', version: '' }));
-  expect(drawOnSegment('part', '1d', segments)).toMatchObject({ since });
-  expect(drawOnSegment('all', '1d', segments)).toBeNull();
-});
-
-test('a copy draws random versions anew, and keeps those by a condition', () => {
-  const [on, old, since] = [onEvent('cart'), '2027-01-01T00:00:00.000Z', '2027-02-01T00:00:00.000Z'];
-  const splitsOfCopy = (field = '') => fieldsOf(withNewVersions(newDraft(on, ['email', field]), since)).map(splitOf);
-  expect(splitsOfCopy(splitField({ since: old }, on))).toEqual([undefined, { since }]);
-  expect(splitsOfCopy("CASE WHEN vip THEN 'A' ELSE 'B' END AS version")).toEqual([undefined, { condition: 'vip' }]);
+test('steps are cut only at a THEN AFTER that joins them', () => {
+  expect(readSteps("THEN AFTER 1d WHERE (note = ') THEN AFTER ') THEN AFTER 2h")).toEqual([
+    { after: '1d', where: "note = ') THEN AFTER '" },
+    { after: '2h', where: '' },
+  ]);
 });

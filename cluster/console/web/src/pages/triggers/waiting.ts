@@ -1,11 +1,11 @@
 // The server lets every event of a trigger's type wait, also one that the trigger's filter on the event rejects.
 import { quoteName, records, useRemote, useSchema, type Client, type Schema } from '../../api';
 import { checkText } from '../../builder/check';
+import { allOf } from '../../mail/text';
+import type { Stored } from '../../mail/triggers';
 import { formatNumber } from '../../ui';
-import { isReceiver } from '../campaigns/plan';
-import { allOf, eventTermsOf } from './conditions';
+import { eventTermsOf } from './conditions';
 import { dueOf, loadOutlooks } from './outlook';
-import { sumOf, type Stored } from './stored';
 
 /** SHOW HELD lists so many of those that wait. */
 const mostListed = 1000;
@@ -21,7 +21,7 @@ export const countText = (count: number | null): string => (count === null ? 'â€
 export const waitingText = ({ count, isUpperBound }: Waiting): string => `${isUpperBound && count ? 'up to ' : ''}${countText(count)}`;
 
 const filterOf = ({ definition, waiting }: Stored): string[] =>
-  waiting && definition.on.kind === 'event' && !isReceiver(definition) ? eventTermsOf(definition.on) : [];
+  waiting && definition.on.kind === 'event' ? eventTermsOf(definition.on) : [];
 
 async function loadWaiting(client: Client, trigger: Stored, schema: Schema, signal: AbortSignal): Promise<Waiting> {
   const { name, on } = trigger.definition;
@@ -31,7 +31,8 @@ async function loadWaiting(client: Client, trigger: Stored, schema: Schema, sign
   const readings = await Promise.all(all.map((term) => checkText(client, `DID ${quoteName(on.event)}[${term}]`, signal)));
   const own = all.filter((_, i) => !readings[i]?.error);
   const due = dueOf(on, schema);
-  if (own.length === 0 || !due || (trigger.waiting ?? 0) > mostListed) return { count: trigger.waiting, isUpperBound: own.length > 0 };
+  if (own.length === 0 || !due || trigger.definition.steps.length > 0 || (trigger.waiting ?? 0) > mostListed)
+    return { count: trigger.waiting, isUpperBound: own.length > 0 };
   const listed = records(await client.query(`SHOW HELD OF TRIGGER ${quoteName(name)}`, { signal }));
   const messages = listed.filter(({ state }) => state === 'waiting');
   const outlooks =
@@ -39,15 +40,16 @@ async function loadWaiting(client: Client, trigger: Stored, schema: Schema, sign
   return { count: outlooks.filter((outlook) => outlook !== 'fails').length, isUpperBound: outlooks.includes('unknown') };
 }
 
-/** How many messages wait in some triggers, without those for rejected events. Until that is known, it is the server's number as a bound. */
-export function useWaiting(triggers: Stored[], isAsked = true): Waiting {
+export const waitingBound = (trigger: Stored): Waiting => ({ count: trigger.waiting, isUpperBound: filterOf(trigger).length > 0 });
+
+/** How many messages wait, without those for rejected events. Until that is known, it is the server's number as a bound. */
+export function useWaiting(trigger: Stored): Waiting {
   const schema = useSchema().data;
-  const isFiltered = triggers.some((trigger) => filterOf(trigger).length > 0);
-  const key = JSON.stringify(triggers.map(({ definition, waiting, delivered, heldBack }) => [definition, waiting, delivered, heldBack]));
-  const { data } = useRemote(isAsked && isFiltered && schema ? key : null, async (client, signal) => {
-    const each = schema ? await Promise.all(triggers.map((trigger) => loadWaiting(client, trigger, schema, signal))) : [];
-    const count = each.some(({ count }) => count === null) ? null : each.reduce((sum, { count }) => sum + (count ?? 0), 0);
-    return { count, isUpperBound: each.some(({ isUpperBound }) => isUpperBound) };
-  });
-  return data ?? { count: sumOf(triggers, 'waiting'), isUpperBound: isFiltered };
+  const bound = waitingBound(trigger);
+  const key = JSON.stringify([trigger.definition, trigger.waiting, trigger.delivered, trigger.heldBack]);
+  const { data } = useRemote(
+    bound.isUpperBound && schema ? key : null,
+    async (client, signal) => schema && loadWaiting(client, trigger, schema, signal),
+  );
+  return data ?? bound;
 }

@@ -3,7 +3,7 @@ import { Checkbox, Notice, Plain, Select, TextField, useNames } from '../../../u
 import { typeChoices, typeInWords } from '../types';
 import { fieldsOf, isNumber, keyOfComputed, knownFields, reservedNames, rowsTypeOf, withEdit } from './plan';
 import type { Field, Formula, Operand } from './plan';
-import type { Planned } from './PlanForm';
+import type { Planned } from './planned';
 import { ValueDialog } from './ValueDialog';
 import { signChoices } from './words';
 

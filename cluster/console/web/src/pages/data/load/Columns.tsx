@@ -7,7 +7,7 @@ import { ColumnDialog, ComputedDialog } from './ColumnDialogs';
 import { copiedColumn, type Copied } from './copy';
 import { valuesOf } from './guess';
 import { fieldsOf, rowsTypeOf, withEdit, type Field } from './plan';
-import type { Planned } from './PlanForm';
+import type { Planned } from './planned';
 import { formulaInWords, remarkInWords } from './words';
 
 /** Which fields become personal attributes. */

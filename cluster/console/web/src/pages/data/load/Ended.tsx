@@ -1,14 +1,15 @@
 import { useState } from 'react';
 import { quoteName, quoteText } from '../../../api';
+import { AssignEvents } from '../../../mail/AssignEvents';
+import { Channels } from '../../../mail/Channels';
 import { Button, Card, ContactsLink, ErrorNote, Notice, Plain, formatCount } from '../../../ui';
-import { LackingConsent } from '../../triggers/LackingConsent';
 import type { Copied } from './copy';
 import { FurtherLoad } from './FurtherLoad';
 import { NextSteps } from './NextSteps';
 import { taggingOf, type Plan } from './plan';
-import { copyStatement, trial } from './statement';
 import { Notes } from './Questions';
 import { Rejections } from './Rejections';
+import { copyStatement, trial } from './statement';
 import type { Load } from './useLoad';
 
 interface Props {
@@ -75,15 +76,8 @@ export function Ended({ file, load, onGoOn, onBack, onChoose }: Props) {
             </Button>
           </Notice>
         )}
-        {result && (
-          <Rejections
-            result={result}
-            file={file}
-            statement={copyStatement(file.name, job.plan, job.schema, trial)}
-            except={load.shared?.lines}
-          />
-        )}
-        <Notes notes={result?.notes} />
+        {result && <Rejections result={result} file={file} statement={copyStatement(file.name, job.plan, job.schema, trial)} />}
+        <Notes result={result} />
         <div className="row">
           {!isDone && (
             <Button variant="primary" onPress={onGoOn}>
@@ -92,9 +86,11 @@ export function Ended({ file, load, onGoOn, onBack, onChoose }: Props) {
           )}
           {!isDone && <Button onPress={onBack}>Back to the preview</Button>}
           <Button onPress={() => onChoose(undefined)}>Load another file</Button>
+          {isDone && job.plan.event !== null && <AssignEvents event={job.plan.event} />}
         </div>
       </Card>
-      {isDone && !waitingOrders && (job.plan.unsubscribes ? <LackingConsent /> : <NextSteps event={job.plan.event} file={file} />)}
+      {isDone && job.plan.event === null && <Channels />}
+      {isDone && !waitingOrders && <NextSteps event={job.plan.event} file={file} />}
     </>
   );
 }

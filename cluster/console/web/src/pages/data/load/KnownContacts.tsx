@@ -1,6 +1,6 @@
 import { Select, TextField, useNames } from '../../../ui';
 import { addsToLists, canCreate, listsOf, overwrites, ownTagsOf, taggingOf, tagsOf } from './plan';
-import type { Planned } from './PlanForm';
+import type { Planned } from './planned';
 
 const treatments = [
   { id: 'all', label: 'add and update contacts' },

@@ -2,29 +2,32 @@ import { Upload } from 'lucide-react';
 import { useState } from 'react';
 import { DropZone, FileTrigger, ProgressBar, Text, isFileDropItem } from 'react-aria-components';
 import { useAccess, type Schema } from '../../../api';
-import { Bar, Button, Card, FirstSteps, Notice, formatBytes, formatCount } from '../../../ui';
+import { Bar, Button, Card, FirstSteps, Notice, formatBytes, formatCount, useRoute } from '../../../ui';
 import { Columns, type Marks } from './Columns';
 import { copiedColumn, type Progress } from './copy';
 import { Ended } from './Ended';
 import { isPersonalName } from './guess';
 import { fieldsOf, type Field, type Plan } from './plan';
-import { copyStatement, type Manner } from './statement';
 import { PlanForm } from './PlanForm';
 import { Preview } from './Preview';
 import { Obstacle } from './Questions';
 import { ReadingOptions } from './ReadingOptions';
-import { UnsubscribedPreview } from './Unsubscribed';
+import { copyStatement, type Manner } from './statement';
+import { Suppression } from './Suppression';
 import { useLoad } from './useLoad';
-import { useIsOfUnsubscribed, usePreview } from './usePreview';
+import { usePreview } from './usePreview';
 
 /** A file, with its plan if that is known. */
 interface Chosen {
   file: File;
   plan?: Plan;
+  isOfUnsubscribed?: boolean;
 }
 
 export function LoadFile({ schema, isFirst }: { schema: Schema; isFirst: boolean }) {
   const [chosen, setChosen] = useState<Chosen>();
+  const isOfUnsubscribed = useRoute().params.get('rows') === 'unsubscribed';
+  if (chosen?.isOfUnsubscribed) return <Suppression file={chosen.file} onLeave={() => setChosen(undefined)} />;
   const isFilled = schema.attributes.length > 0 || schema.event_types.length > 0;
   return (
     <>
@@ -32,14 +35,13 @@ export function LoadFile({ schema, isFirst }: { schema: Schema; isFirst: boolean
       {chosen ? (
         <ChosenFile key={chosen.plan ? 'orders' : 'file'} {...chosen} schema={schema} onChoose={setChosen} />
       ) : (
-        <FileChooser onChoose={(file) => setChosen(file && { file })} />
+        <FileChooser isOfUnsubscribed={isOfUnsubscribed} onChoose={(file) => setChosen(file && { file, isOfUnsubscribed })} />
       )}
     </>
   );
 }
 
-function FileChooser({ onChoose }: { onChoose: (file?: File) => void }) {
-  const isOfUnsubscribed = useIsOfUnsubscribed();
+function FileChooser({ isOfUnsubscribed, onChoose }: { isOfUnsubscribed: boolean; onChoose: (file?: File) => void }) {
   return (
     <DropZone className="data-drop" onDrop={({ items }) => void items.find(isFileDropItem)?.getFile().then(onChoose)}>
       <div className="empty">
@@ -47,7 +49,10 @@ function FileChooser({ onChoose }: { onChoose: (file?: File) => void }) {
         <Text slot="label" elementType="strong">
           Drop a file of {isOfUnsubscribed ? 'people who want no mail' : 'contacts, orders or other events'} here
         </Text>
-        <p>CSV, Excel, JSON, Parquet or Arrow, also compressed. You see how it is read before anything is written.</p>
+        <p>
+          {isOfUnsubscribed ? 'CSV or plain text' : 'CSV, Excel, JSON, Parquet or Arrow, also compressed'}. You see how it is read before
+          anything is written.
+        </p>
         <FileTrigger onSelect={(files) => onChoose(files?.[0])}>
           <Button variant="primary">Choose a file</Button>
         </FileTrigger>
@@ -90,16 +95,15 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
     return <Ended file={file} load={load} onGoOn={goOn} onBack={forget} onChoose={onChoose} />;
   }
 
-  const begin = (agreed: Plan, manner: Manner, afterwards?: () => Promise<void>) => {
+  const begin = (agreed: Plan, manner: Manner) => {
     const marked = fieldsOf(agreed, schema).filter(marks.isMarked);
     // A column without values has no type, and makes no attribute.
     const personal = marked.flatMap(({ name }) => {
       const type = copiedColumn(previewed?.result, name)?.type;
       return type ? { name, type } : [];
     });
-    start({ plan: agreed, schema, manner, personal, afterwards });
+    start({ plan: agreed, schema, manner, personal });
   };
-  const Outlook = plan?.unsubscribes ? UnsubscribedPreview : Preview;
   const aside = (
     <>
       {formatBytes(file.size)}
@@ -111,7 +115,15 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
   return (
     <>
       <Card title={given ? 'The orders of these lines' : file.name} aside={aside}>
-        {plan && sample && <PlanForm plan={plan} onChange={planning.setPlan} sample={sample} schema={schema} />}
+        {plan && sample && (
+          <PlanForm
+            onSuppress={() => onChoose({ file, isOfUnsubscribed: true })}
+            plan={plan}
+            onChange={planning.setPlan}
+            sample={sample}
+            schema={schema}
+          />
+        )}
         <ReadingOptions options={planning.options} onChange={planning.setOptions} ofEvents={plan !== undefined && plan.event !== null} />
       </Card>
       {pending && (
@@ -128,18 +140,18 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
         </Notice>
       )}
       {previewed && sample && (
-        <Outlook
+        <Preview
           previewed={previewed}
           file={file}
           sample={sample}
           schema={schema}
           statementOf={(manner) => copyStatement(file.name, previewed.plan, schema, manner)}
-          onLoad={(...how) => begin(previewed.plan, ...how)}
+          onLoad={(manner) => begin(previewed.plan, manner)}
           onChange={planning.setPlan}
           onAnswer={planning.answer}
         />
       )}
-      {plan && sample && !plan.unsubscribes && (
+      {plan && sample && (
         <Columns
           plan={plan}
           onChange={planning.setPlan}

@@ -1,28 +1,20 @@
 import { useState } from 'react';
-import type { Schema } from '../../../api';
-import { Checkbox, Plain, Select, TextField, useNames } from '../../../ui';
+import { Button, Checkbox, Notice, Plain, Select, TextField, useNames } from '../../../ui';
 import { isAddress } from '../../contacts/find';
-import { asContacts, asEvents, asUnsubscribed, guessOrders, repeatedOrderColumn, type Sample } from './guess';
+import { asContacts, asEvents, seemsOfUnsubscribed, guessOrders, repeatedOrderColumn } from './guess';
 import { canBeKey } from './key';
 import { KnownContacts } from './KnownContacts';
-import { fieldsOf, linesTypeOf, type Plan } from './plan';
+import { fieldsOf, linesTypeOf } from './plan';
+import type { Planned } from './planned';
 import { useMayFindBy, useSurroundings } from './usePreview';
-import { Unsubscribed } from './Unsubscribed';
 import { ValueDialog } from './ValueDialog';
-
-export interface Planned {
-  plan: Plan;
-  onChange: (plan: Plan) => void;
-  sample: Sample;
-  schema: Schema;
-}
 
 // The ids of choices have a prefix, so that no name can be taken for one of the fixed choices.
 const choice = (name: string, label = name) => ({ id: `:${name}`, label });
 const idOf = (name: string | undefined) => (name === undefined ? null : `:${name}`);
 
 /** Asks what the rows of a file are, and whose. */
-export function PlanForm(props: Planned) {
+export function PlanForm({ onSuppress, ...props }: Planned & { onSuppress: () => void }) {
   const { plan, onChange, sample, schema } = props;
   const names = useNames();
   const surroundings = useSurroundings(schema);
@@ -37,7 +29,7 @@ export function PlanForm(props: Planned) {
   const chooseRows = (id: string) => {
     if (id === 'new') setNewName('');
     else if (id === 'contact') onChange(asContacts(plan));
-    else if (id === 'unsubscribed') onChange(asUnsubscribed(plan));
+    else if (id === 'unsubscribed') onSuppress();
     else setEvent(id.slice(1));
   };
   return (
@@ -52,7 +44,7 @@ export function PlanForm(props: Planned) {
             ...events.map((name) => choice(name, `an event: ${names.event(name)}`)),
             { id: 'new', label: 'an event of a new type…' },
           ]}
-          value={plan.unsubscribes ? 'unsubscribed' : plan.event === null ? 'contact' : idOf(plan.event)}
+          value={plan.event === null ? 'contact' : idOf(plan.event)}
           onChange={chooseRows}
         />
         <Select
@@ -86,8 +78,13 @@ export function PlanForm(props: Planned) {
           />
         )}
       </div>
-      <Unsubscribed {...props} />
-      {plan.event === null && !plan.unsubscribes && <KnownContacts {...props} />}
+      {seemsOfUnsubscribed(sample) && (
+        <Notice tone="warning">
+          <div>By its name, this is a list of people who want no mail. Loaded as it is, it may not stop mail to all of them.</div>
+          <Button onPress={onSuppress}>Unsubscribe them all</Button>
+        </Notice>
+      )}
+      {plan.event === null && <KnownContacts {...props} />}
       {plan.event !== null && surroundings.mayGroup && <Grouping {...props} event={plan.event} />}
       {newName !== undefined && (
         <ValueDialog

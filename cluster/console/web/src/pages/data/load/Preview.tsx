@@ -2,20 +2,18 @@ import { useState } from 'react';
 import { useAccess, type Schema } from '../../../api';
 import { Button, Card, Figures, Notice, Plain, Select, formatCount, formatNumber, useNames } from '../../../ui';
 import { OtherCapitals } from '../../contacts/OtherCapitals';
-import type { Sparing } from '../../triggers/sparing';
 import { copiedColumn, type Copied } from './copy';
 import { asEvents, guessEventName, timeColumn, type Sample } from './guess';
 import type { Previewed } from './key';
 import type { Option } from './options';
 import { addsToLists, canCreate, hasOption, listsOf, overwrites, ownTagsOf, rowsTypeOf, secondPlanOf, taggingOf, type Plan } from './plan';
-import type { Shared } from './sharers';
-import { trial, type Manner } from './statement';
 import { Doubts, Notes, Obstacle } from './Questions';
 import { Rejections } from './Rejections';
+import { trial, type Manner } from './statement';
 import { Strangers } from './Strangers';
 import { useSurroundings } from './usePreview';
 
-export interface PreviewProps {
+interface PreviewProps {
   previewed: Previewed;
   file: File;
   sample: Sample;
@@ -23,17 +21,14 @@ export interface PreviewProps {
   statementOf: (manner: Manner) => string;
   onChange: (plan: Plan) => void;
   onAnswer: (option: Option) => void;
-  onLoad: (manner: Manner, afterwards?: () => Promise<void>) => void;
-  /** The triggers that are changed with the load. */
-  sparing?: Sparing;
-  shared?: Shared;
+  onLoad: (manner: Manner) => void;
 }
 
 type Sending = 'send' | 'silent';
 
 /** What a dry run has found: a question, an error, or what the load meets. */
 export function Preview(props: PreviewProps) {
-  const { previewed, file, statementOf, onAnswer, onLoad, sparing, shared } = props;
+  const { previewed, file, statementOf, onAnswer, onLoad } = props;
   const [sending, setSending] = useState<Sending | null>(null);
   const { plan, result, error } = previewed;
   if (error) return <Obstacle error={error} onAnswer={onAnswer} />;
@@ -44,7 +39,7 @@ export function Preview(props: PreviewProps) {
   // The lines may be in while their orders are not, if a load was stopped between the two.
   const hasWork = stored + (compared?.removed ?? 0) > 0 || (plan.orders !== undefined && areIn > 0);
   const isUndecided = triggers.length > 0 && sending === null;
-  const manner = { skip: rejected > 0 || shared !== undefined, silent: sending === 'silent' };
+  const manner = { skip: rejected > 0, silent: sending === 'silent' };
   return (
     <>
       <Doubts result={result} onAnswer={onAnswer} />
@@ -52,18 +47,11 @@ export function Preview(props: PreviewProps) {
         <Figures figures={plan.event === null ? figuresOfContacts(previewed, props.schema) : figuresOfEvents(previewed)} />
         <Cautions {...props} />
         <Strangers previewed={previewed} file={file} schema={props.schema} />
-        <Rejections result={result} file={file} statement={statementOf(trial)} except={shared?.lines} />
-        {shared && (
-          <Notice>
-            Several contacts have the address in {formatCount(shared.lines.size, 'row')}. All {formatNumber(shared.contacts)} of them are
-            unsubscribed.
-          </Notice>
-        )}
-        <Notes notes={result.notes} onAnswer={onAnswer} />
+        <Rejections result={result} file={file} statement={statementOf(trial)} />
+        <Notes result={result} onAnswer={onAnswer} />
         {triggers.length > 0 && <Triggers triggers={triggers} value={sending} onChange={setSending} />}
-        {sparing?.fields}
         <div className="row">
-          <Button variant="primary" isDisabled={!hasWork || isUndecided || sparing?.pending} onPress={() => onLoad(manner, sparing?.run)}>
+          <Button variant="primary" isDisabled={!hasWork || isUndecided} onPress={() => onLoad(manner)}>
             {stored === 0 && plan.orders ? 'Make orders of the stored lines' : `Load ${formatCount(stored, 'row')}`}
             {stored > 0 && rejected > 0 && `, leave out ${formatNumber(rejected)}`}
           </Button>
@@ -178,8 +166,8 @@ function Cautions({ previewed, sample, schema, onChange, onAnswer }: PreviewProp
       {plan.by && (
         <p className="muted">
           Rows find their contact by its <Plain>{names.attribute(plan.by)}</Plain>.{' '}
-          {creates ? 'An address that nobody has becomes a new contact.' : 'One that finds nobody is left out.'}
-          {!plan.unsubscribes && ' A row that finds several is left out.'}
+          {creates ? 'An address that nobody has becomes a new contact.' : 'One that finds nobody is left out.'} A row that finds several is
+          left out.
         </p>
       )}
     </>

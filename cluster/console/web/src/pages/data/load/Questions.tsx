@@ -1,7 +1,7 @@
 import type { RequestError } from '../../../api';
 import { Button, Card, ErrorNote, Notice, Plain, sentence, useShowCode } from '../../../ui';
-import type { Copied } from './copy';
-import { offeredRows, optionInWords, optionText, proposedOptions, type Option } from './options';
+import { CopyError, choicesAbout, type Copied } from './copy';
+import { optionInWords, optionText, type Option } from './options';
 import { isWorthSaying, withoutAdvice } from './words';
 
 interface Answering {
@@ -10,20 +10,12 @@ interface Answering {
 
 /** Why a file cannot be loaded as planned: a question if the server proposes answers, and otherwise its error. */
 export function Obstacle({ error, onAnswer, onRetry }: Answering & { error: RequestError; onRetry?: () => void }) {
-  if (error.message.startsWith('nothing is mapped to time')) {
+  if (error.problem.reason === 'NO_TIME') {
     return <Notice tone="warning">Which column says when it happened? Choose it above.</Notice>;
   }
-  const rows = offeredRows(error.problem.hint ?? '');
-  if (rows.length > 0) {
-    const [text = '', ...example] = error.message.split('\n');
-    return <Question text={text} example={example} options={rows} onAnswer={onAnswer} />;
-  }
-  const options = proposedOptions([error.message, error.problem.hint ?? '']);
-  return options.length > 0 ? (
-    <Question text={error.message} options={options} onAnswer={onAnswer} />
-  ) : (
-    <ErrorNote error={error} onRetry={onRetry} />
-  );
+  if (!(error instanceof CopyError) || error.choices.length === 0) return <ErrorNote error={error} onRetry={onRetry} />;
+  const [text = '', ...example] = error.message.split('\n');
+  return <Question text={text} example={example} options={error.choices} onAnswer={onAnswer} />;
 }
 
 const mostDoubts = 3;
@@ -31,11 +23,11 @@ const mostDoubts = 3;
 /** Rows in doubt are rejected one by one where their attribute exists already. Each question is asked once. */
 export function Doubts({ result, onAnswer }: Answering & { result: Copied }) {
   const reasons = (result.reasons ?? []).flatMap(({ examples }) => examples?.[0]?.reason ?? []);
-  const doubts = new Map(reasons.map((reason) => [proposedOptions([reason]).map(optionText).join(), reason]));
+  const doubts = new Map(reasons.map((reason) => [choicesAbout(reason, result).map(optionText).join(), reason]));
   doubts.delete('');
   return [...doubts.values()]
     .slice(0, mostDoubts)
-    .map((reason) => <Question key={reason} text={reason} options={proposedOptions([reason])} onAnswer={onAnswer} />);
+    .map((reason) => <Question key={reason} text={reason} options={choicesAbout(reason, result)} onAnswer={onAnswer} />);
 }
 
 function Question({ text, example = [], options, onAnswer }: Answering & { text: string; example?: string[]; options: Option[] }) {
@@ -59,7 +51,8 @@ function Question({ text, example = [], options, onAnswer }: Answering & { text:
 }
 
 /** What else the server says of a file. With `onAnswer`, the other readings that it names can be chosen. */
-export function Notes({ notes = [], onAnswer }: Partial<Answering> & { notes?: string[] }) {
+export function Notes({ result, onAnswer }: Partial<Answering> & { result?: Copied }) {
+  const notes = result?.notes ?? [];
   const showCode = useShowCode();
   const shown = showCode ? notes : notes.filter(isWorthSaying);
   if (shown.length === 0) return null;
@@ -69,7 +62,7 @@ export function Notes({ notes = [], onAnswer }: Partial<Answering> & { notes?: s
         <li key={i} className="wrap">
           {showCode ? sentence(note) : withoutAdvice(note)}
           {onAnswer &&
-            proposedOptions([note]).map((option) => (
+            choicesAbout(note, result).map((option) => (
               <Button key={optionText(option)} variant="link" onPress={() => onAnswer(option)}>
                 <Plain>{optionInWords(option)}</Plain>
               </Button>

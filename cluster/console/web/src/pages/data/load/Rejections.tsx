@@ -10,8 +10,6 @@ interface Props {
   file: File;
   /** The dry run that finds these rows again. */
   statement: string;
-  /** Lines that it finds too, but that a second load takes. */
-  except?: ReadonlySet<number>;
 }
 
 function exampleOf({ line, reason }: Rejection): string {
@@ -20,16 +18,13 @@ function exampleOf({ line, reason }: Rejection): string {
 }
 
 /** The rows that are left out: one line for each reason, and all of them as a file. */
-export function Rejections({ result: { reasons = [] }, file, statement, except }: Props) {
+export function Rejections({ result: { reasons = [] }, file, statement }: Props) {
   const client = useClient();
   const save = useAction(async () => {
     const parts: Rejection[][] = [];
     const { error } = await runCopy(client, statement, file, { onRejected: (rows) => parts.push(rows) });
     if (error) throw error;
-    const rows = parts
-      .flat()
-      .filter(({ line }) => !except?.has(line))
-      .map(({ line, column = '', reason }) => [line, column, reason]);
+    const rows = parts.flat().map(({ line, column = '', reason }) => [line, column, reason]);
     download(
       new Blob([csvOf({ head: ['line', 'column', 'reason'], texts: 3, rows })], { type: 'text/csv' }),
       `${file.name.replace(/\..*/s, '')}-left-out.csv`,

@@ -10,7 +10,7 @@ import { strangersStatement } from './statement';
 export function Strangers({ previewed: { plan, result }, file, schema }: { previewed: Previewed; file: File; schema: Schema }) {
   const [isOpen, setOpen] = useState(false);
   const close = () => setOpen(false);
-  const rows = (result.reasons ?? []).reduce((sum, { reason, rows }) => sum + (reason.includes('no contact has') ? rows : 0), 0);
+  const rows = (result.reasons ?? []).reduce((sum, { no_contact, rows }) => sum + (no_contact ? rows : 0), 0);
   if (plan.event === null || rows === 0 || !canCreate(plan, schema)) return null;
   return (
     <>

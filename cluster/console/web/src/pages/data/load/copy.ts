@@ -1,5 +1,6 @@
-import { RequestError, linesOf, unreachable, type Client, type Schemas } from '../../../api';
+import { RequestError, linesOf, unreachable, type Client, type Problem, type Schemas } from '../../../api';
 import { unquoted } from '../unquoted';
+import type { Option } from './options';
 
 export type Copied = Schemas['ProtocolCopied'];
 export type Progress = Schemas['ProtocolCopyProgress'];
@@ -9,6 +10,21 @@ export type Rejection = Schemas['ProtocolRejection'];
 export interface Outcome {
   result: Copied;
   error?: RequestError;
+}
+
+/** The error of a COPY, with the options that may each mend it. */
+export class CopyError extends RequestError {
+  constructor(
+    problem: Problem,
+    readonly choices: Option[],
+  ) {
+    super(problem);
+  }
+}
+
+/** The options that the server proposes with one of its messages. */
+export function choicesAbout(message: string, result: Copied | undefined): Option[] {
+  return (result?.choices ?? []).filter(({ about }) => about === message).map(({ name, value }) => ({ name, value }));
 }
 
 export interface CopyOptions {
@@ -43,7 +59,7 @@ export async function runCopy(client: Client, statement: string, file: File, opt
   });
   for await (const text of linesOf(response, signal)) {
     const { progress, rejections, result, error } = JSON.parse(text) as Schemas['CopyLine'];
-    if (result) return { result, error: error ? new RequestError(error) : undefined };
+    if (result) return { result, error: error ? new CopyError(error, choicesAbout(error.message, result)) : undefined };
     if (rejections) onRejected?.(rejections);
     if (progress) onProgress?.(progress);
   }

@@ -112,10 +112,8 @@ export interface Surroundings {
 }
 
 export function asContacts(plan: Plan): Plan {
-  return { ...plan, event: null, orders: undefined, computed: [], unsubscribes: false, options: plan.options.filter(isOfReading) };
+  return { ...plan, event: null, orders: undefined, computed: [], options: plan.options.filter(isOfReading) };
 }
-
-export const asUnsubscribed = (plan: Plan): Plan => ({ ...asContacts(plan), unsubscribes: true, tag: undefined, edits: [] });
 
 export const seemsOfUnsubscribed = ({ fileName }: Sample): boolean =>
   /unsub|suppress|opt(ed)?out|donot(e?mail|contact)/.test(lettersOf(fileName));

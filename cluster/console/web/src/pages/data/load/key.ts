@@ -4,7 +4,6 @@ import { countEach } from '../../../builder/counting';
 import type { Copied, Outcome } from './copy';
 import { addressColumn, lettersOf, type Sample } from './guess';
 import type { Plan } from './plan';
-import { hasSharers } from './sharers';
 import { copyStatement, idsStatement, trial } from './statement';
 
 type Attribute = Schema['attributes'][number];
@@ -58,7 +57,6 @@ export async function preview(plan: Plan, setting: Setting): Promise<Previewed |
   // The file has no ids. A column of addresses is taken without asking only if contacts have addresses, as an attribute or as their ids.
   if (address === undefined) return null;
   const guessed = await byAddress(address);
-  if (hasSharers(guessed.result)) return guessed;
   const found = guessed.plan.by ? foundRows(guessed) + (guessed.created ?? 0) : await knownIds(plan, address, setting);
   return found > 0 ? guessed : null;
 }

@@ -26,6 +26,7 @@ export const readingOptions: Record<string, Meaning> = {
   sheet: { label: 'Sheet', hint: 'The name of a sheet of the workbook.', isLayout: true },
   empty: { label: 'Empty quotes', hint: 'Write null if "" means no value, and text if it is an empty text.' },
   ids: { label: 'Ids', hint: 'Write exact to keep the blanks and decimals of ids.' },
+  reuse_ids: { label: 'Bring back merged and erased contacts', hint: 'Write true if their ids are to become contacts again.' },
   json: { label: 'Column with JSON', hint: 'Each of its keys becomes a column.', isLayout: true },
   each: { label: 'Array with the rows', hint: 'An array of JSON, each of whose elements is a row.', isLayout: true },
   format: { label: 'Kind of file', hint: 'csv, xlsx, json, parquet or arrow.', isLayout: true },
@@ -47,7 +48,18 @@ export const replacingOptions: Record<string, Meaning> = {
 
 const meanings = { ...readingOptions, ...comparingOptions, ...replacingOptions };
 
-const switches = ['header', 'only_empty', 'only_existing', 'only_new', 'create_missing', 'skip_empty', 'add_to_sets', 'replace_by_id'];
+const switches = [
+  'header',
+  'only_empty',
+  'only_existing',
+  'only_new',
+  'create_missing',
+  'skip_empty',
+  'add_to_sets',
+  'replace_by_id',
+  'allow_removal',
+  'reuse_ids',
+];
 const repeatable = ['null', 'json'];
 
 export const isOfReading = ({ name }: Option): boolean => name in readingOptions;
@@ -82,19 +94,4 @@ export function optionInWords({ name, value }: Option): string {
 export function withOption(options: Option[], added: Option): Option[] {
   const replaced = ({ name, value }: Option) => name === added.name && (!repeatable.includes(name) || value === added.value);
   return [...options.filter((option) => !replaced(option)), added];
-}
-
-/** Finds the options that the server's sentences propose, as in: say dates = 'DD/MM/YYYY' or dates = 'MM/DD/YYYY'. */
-export function proposedOptions(sentences: string[]): Option[] {
-  const pattern = new RegExp(`\\b(${Object.keys(readingOptions).join('|')}) = (?:'((?:[^']|'')*)'|(true|false))`, 'g');
-  const found = sentences.flatMap((text) =>
-    [...text.matchAll(pattern)].map(([, name = '', quoted, word = '']) => ({ name, value: quoted?.replaceAll("''", "'") ?? word })),
-  );
-  const whole = found.filter(({ value }) => value !== '…');
-  return [...new Map(whole.map((option) => [optionText(option), option])).values()];
-}
-
-/** Finds the answers in the statements that a COPY offers when it asks what its rows are. Those that also need a key are left out. */
-export function offeredRows(hint: string): Option[] {
-  return [...hint.matchAll(/^ +COPY .*\brows = '(\w+)'\)/gm)].map(([, value = '']) => ({ name: 'rows', value }));
 }

@@ -27,8 +27,6 @@ export interface Plan {
   replacesLists?: boolean;
   /** What each contact of the file is tagged with. */
   tag?: string;
-  /** Of contacts: all have unsubscribed, and nothing else of their rows is stored. */
-  unsubscribes?: boolean;
   options: Option[];
 }
 
@@ -125,8 +123,7 @@ export function fieldsOf(plan: Plan, schema: Schema): Field[] {
     // Addresses that serve as ids are stored as an attribute too, which triggers and later files need.
     const isAlsoStored = plan.event === null && !plan.by && isAddressName(column);
     const isUsedUp = (column === plan.contact && !isAlsoStored) || (plan.event !== null && column === plan.time);
-    const isNeedless = plan.unsubscribes === true && column !== plan.contact;
-    const isLeftOut = isUsedUp || isNeedless || (edit?.isLeftOut === true && column !== plan.orders?.number);
+    const isLeftOut = isUsedUp || (edit?.isLeftOut === true && column !== plan.orders?.number);
     const type = knownAs(name) ? undefined : edit?.type;
     const isPlain = name === plain && type === undefined;
     return { key: keyOfColumn(column), column, name, type, isLenient: edit?.isLenient, isLeftOut, known: knownAs(name), isPlain };

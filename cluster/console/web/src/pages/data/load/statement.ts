@@ -1,6 +1,5 @@
 // The COPY that does what a plan says.
 import { quoteName, quoteText, type Schema } from '../../../api';
-import { unsubscribing } from '../../campaigns/consent';
 import { comparingOptions, isOfReading, optionText, type Option } from './options';
 import { addsToLists, canCreate, fieldsOf, hasOption, isNumber, overwrites, rowsTypeOf, taggingOf } from './plan';
 import type { Field, Formula, Operand, Plan } from './plan';
@@ -40,8 +39,6 @@ function optionsOf(plan: Plan, schema: Schema): Option[] {
   return [...plan.options, ...Object.entries(switches).flatMap(([name, isOn]) => (isOn ? { name, value: 'true' } : []))];
 }
 
-const marksOf = (schema: Schema) => unsubscribing(schema).map(({ name, value }) => `${quoteName(name)} = ${value ? 'TRUE' : 'FALSE'}`);
-
 function mappingOf(plan: Plan, schema: Schema): string[] {
   const whose = plan.by ? `contact BY ${quoteName(plan.by)}` : plan.event === null ? 'id' : 'contact';
   const time = plan.event === null ? undefined : plan.time;
@@ -56,8 +53,7 @@ function mappingOf(plan: Plan, schema: Schema): string[] {
   const listed = fields.filter(({ column, isLeftOut, isPlain }) => !isLeftOut && !(hasStar && isPlain && !mentioned.has(column)));
   const tagging = taggingOf(plan, schema);
   const tags = tagging ? [`${quoteName(tagging.attribute)} = set(${quoteText(tagging.tag)})`] : [];
-  const marks = plan.unsubscribes ? marksOf(schema) : [];
-  return [...(hasStar ? ['*'] : []), ...keys, ...listed.map(assignment), ...tags, ...marks];
+  return [...(hasStar ? ['*'] : []), ...keys, ...listed.map(assignment), ...tags];
 }
 
 export interface Manner {
@@ -100,15 +96,6 @@ export function strangersStatement(fileName: string, { by, contact = '', options
   const switches = ['create_missing', 'only_new'].map((name) => ({ name, value: 'true' }));
   const mapping = [`contact BY ${quoteName(by ?? '')} = ${quoteName(contact)}`];
   return statementOf('contacts', fileName, mapping, [...options.filter(isOfReading), ...switches], manner);
-}
-
-/** Unsubscribes the contacts of a file that has nothing but their ids. */
-export function sharersStatement(fileName: string, schema: Schema, manner: Manner): string {
-  const options = [
-    { name: 'only_existing', value: 'true' },
-    { name: 'ids', value: 'exact' },
-  ];
-  return statementOf('contacts', fileName, ['id = id', ...marksOf(schema)], options, manner);
 }
 
 export function sampleStatement(fileName: string, options: Option[]): string {

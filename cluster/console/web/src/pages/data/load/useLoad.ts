@@ -3,7 +3,6 @@ import { asRequestError, quoteName, useAccess, useClient, useRefresh, type Clien
 import { resultOf, runCopy, type Copied, type Progress } from './copy';
 import { ordersOf, type OrdersFile } from './orders';
 import { secondPlanOf, taggingOf, type Plan } from './plan';
-import { unsubscribeSharers, withShared, type Shared } from './sharers';
 import { copyStatement, trial, type Manner } from './statement';
 
 /** What the user has seen in the preview and agreed to. */
@@ -14,8 +13,6 @@ export interface Job {
   manner: Manner;
   /** New attributes that are personal. */
   personal: { name: string; type: string }[];
-  /** What is done once the rows are in. */
-  afterwards?: () => Promise<void>;
 }
 
 /** A load from its start on. */
@@ -25,7 +22,6 @@ export interface Load {
   state: 'loading' | 'grouping' | 'done' | 'cancelled' | 'failed';
   progress?: Progress;
   result?: Copied;
-  shared?: Shared;
   error?: RequestError;
   /** The orders that the lines have made. Without a result they are not stored, because the user has to look at them first. */
   orders?: OrdersFile & { result?: Copied };
@@ -89,15 +85,6 @@ export function useLoad(file: File) {
       const { result, error } = await runCopy(client, statement, file, { signal, onProgress: (progress) => update({ progress }) });
       update({ result });
       if (error) throw error;
-      // A load that goes on after a break may not tell of the rows that it left out before.
-      if (job.plan.unsubscribes) {
-        const shared = await unsubscribeSharers(
-          { client, file, plan: job.plan, schema: job.schema, signal },
-          { silent: job.manner.silent },
-        );
-        update({ shared, result: withShared(result, shared) });
-      }
-      await job.afterwards?.();
       update({ second: await giveTag(client, file, job, signal) });
       if (job.plan.orders) update({ state: 'grouping' });
       const orders = await ordersOf(client, job.plan, job.schema, signal);

@@ -1,8 +1,7 @@
 import { useState } from 'react';
 import { useAccess, useRemote, type RequestError, type Schema } from '../../../api';
-import { useRoute } from '../../../ui';
 import { runCopy, type Outcome, type Progress } from './copy';
-import { asUnsubscribed, guessPlan, type Sample, type Surroundings } from './guess';
+import { guessPlan, type Sample, type Surroundings } from './guess';
 import { preview, type Previewed } from './key';
 import { isOfLayout, withOption, type Option } from './options';
 import type { Plan } from './plan';
@@ -17,9 +16,6 @@ export function useMayFindBy(): (attribute: { personal?: boolean }) => boolean {
 export function useSurroundings(schema: Schema): Surroundings {
   return { schema, mayGroup: useAccess().can('read', 'export') };
 }
-
-/** A link can say that the file is a suppression list. */
-export const useIsOfUnsubscribed = (): boolean => useRoute().params.get('rows') === 'unsubscribed';
 
 export interface Planning {
   /** Undefined until the file's first rows have been read. */
@@ -47,8 +43,6 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
   const [progress, setProgress] = useState<Progress>();
   const mayFindBy = useMayFindBy();
   const surroundings = useSurroundings(schema);
-  const isOfUnsubscribed = useIsOfUnsubscribed();
-  const guess = (sample: Sample) => (isOfUnsubscribed ? asUnsubscribed(guessPlan(sample, surroundings)) : guessPlan(sample, surroundings));
 
   const asked = sampleStatement(file.name, options.filter(isOfLayout));
   const sampled = useRemote(isPaused ? null : asked, async (client, signal): Promise<Sample> => {
@@ -59,7 +53,7 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
   const sample = sampled.pending ? undefined : sampled.data;
   // Another sheet or separator gives other columns, of which the edits say nothing.
   const isOfColumns = JSON.stringify(edited?.columns) === JSON.stringify(sample?.columns);
-  const plan = sample && { ...(edited && isOfColumns ? edited : guess(sample)), options };
+  const plan = sample && { ...(edited && isOfColumns ? edited : guessPlan(sample, surroundings)), options };
 
   const tried = useRemote(plan ? JSON.stringify([plan, schema.attributes, schema.event_types]) : null, async (client, signal) => {
     const runs = new Map<string, Promise<Outcome>>();

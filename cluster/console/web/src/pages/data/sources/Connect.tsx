@@ -2,7 +2,6 @@ import { useState } from 'react';
 import { quoteName, useAccess, useAction, useClient, useRefresh, type Row, type Schema } from '../../../api';
 import { Button, Card, CopyButton, ErrorNote, LinkButton, Notice, Plain, TextField } from '../../../ui';
 import { Confirm } from '../../../ui/Confirm';
-import { LackingConsent } from '../../triggers/LackingConsent';
 import { Arrival } from './Arrival';
 import { sourceStatement, type Definition } from './definition';
 import { addressOf } from './providers';
@@ -24,7 +23,6 @@ export function Connect({ row, definition, sourceKey, onKey, schema }: Props) {
   const [isRotating, setRotating] = useState(false);
   return (
     <>
-      {(provider.family === 'mail' || provider.family === 'shop') && <LackingConsent />}
       <Card
         title={`1. Set up ${provider.family === 'tracking' || provider.family === 'webhook' ? 'the sender' : provider.label}`}
         aside={<Plain>{name}</Plain>}

@@ -92,7 +92,7 @@ export function PresetFields({
   const optionOf = (name: string) => ({
     id: `:${name}`,
     label: `${isMail ? 'its contact_id, or else by ' : ''}the attribute ${names.attribute(name)}`,
-    description: provider.lacksAddresses ? 'Messages without an address, such as those about subscriptions, are set aside.' : undefined,
+    description: provider.lacksAddresses ? 'Messages without an address are set aside until their customer is known.' : undefined,
   });
   const attributes = [...new Set([...addresses.map(({ name }) => name), ...(contact?.by ? [contact.by] : [])])];
   return (

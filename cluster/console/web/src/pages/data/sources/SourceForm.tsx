@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import { quoteName, useAccess, useAction, useClient, useRefresh, type Schema } from '../../../api';
+import { Unchecked } from '../../../mail/Channels';
 import { CodeOnly, FormDialog, Statement, TextField } from '../../../ui';
-import { useSparingOfSource } from '../../triggers/sparing';
 import { sourceStatement, takenFor, type Definition } from './definition';
 import { PresetFields, TrackingFields, WebhookFields, byAddress, useFindable } from './SourceFields';
 
@@ -12,12 +12,6 @@ interface Props {
   /** The answer to a creation has the key. */
   onSaved: (name: string, message: string) => void;
   onClose: () => void;
-}
-
-/** Whom the messages of a provider tell not to mail. */
-function refusersOf({ provider }: Definition): string | undefined {
-  if (provider.family === 'mail') return `unsubscribe, complain or bounce for good at ${provider.label}`;
-  return provider.id === 'shopify' ? 'unsubscribe in the shop' : undefined;
 }
 
 /** Creates or changes a source. */
@@ -37,13 +31,10 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
   const statement = sourceStatement(definition, isNew);
   const isLacking = (wanted: string) => !schema.attributes.some(({ name }) => name === wanted);
   const masked = isNew && mayMask && schema.mode !== 'strict' ? (provider.personal ?? []).filter(isLacking) : [];
-  const sparing = useSparingOfSource(isNew ? refusersOf(initial) : undefined);
   const save = useAction(async () => {
     // They are made first, so that the first message finds their masks.
     for (const name of masked) await client.query(`CREATE ATTRIBUTE IF NOT EXISTS ${quoteName(name)} TEXT PERSONAL`);
     const { message = '' } = await client.query(statement, { params: definition.isSigned ? { secret: secret.trim() } : undefined });
-    // The key is shown only once, so it must be shown whatever fails here. The page with it warns of the triggers that are left.
-    await sparing.run().catch(() => undefined);
     onSaved(definition.name, message);
     refresh();
   });
@@ -55,7 +46,7 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
     <FormDialog
       title={isNew ? `Connect: ${provider.label}` : 'Change the source'}
       submitLabel={isNew ? 'Create the source' : 'Save'}
-      isDisabled={definition.name === '' || lacksTarget || lacksContact || isContactOpen || sparing.pending}
+      isDisabled={definition.name === '' || lacksTarget || lacksContact || isContactOpen}
       action={save}
       onClose={onClose}
     >
@@ -77,7 +68,7 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
         />
       )}
       {masked.length > 0 && <p className="muted small">Each contact’s {masked.join(' and ')} will be kept as personal data.</p>}
-      {sparing.fields}
+      {isNew && provider.family === 'mail' && <Unchecked />}
       <CodeOnly>
         <Statement text={statement} />
       </CodeOnly>

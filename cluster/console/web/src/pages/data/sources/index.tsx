@@ -3,7 +3,6 @@ import { useState } from 'react';
 import { records, textOf, useAccess, useQuery, type Row, type Schema } from '../../../api';
 import { Card, Empty, LinkButton, Loaded, href, navigate } from '../../../ui';
 import { Warnings } from '../../../ui/Warnings';
-import { LackingConsent } from '../../triggers/LackingConsent';
 import { Tile } from '../Tile';
 import { Connect } from './Connect';
 import { blankDefinition, definitionOf } from './definition';
@@ -67,7 +66,6 @@ function List({ rows, schema, mayChange }: { rows: Row[]; schema: Schema; mayCha
           </LinkButton>
         )}
       </div>
-      <LackingConsent />
       {rows.map((row) => (
         <Source key={textOf(row.name)} row={row} schema={schema} />
       ))}

@@ -59,7 +59,10 @@ export const providers: Provider[] = [
     brings: 'Payments, refunds, subscriptions and customers.',
     family: 'shop',
     into: 'payment',
-    steps: ['In Stripe, add a webhook endpoint with this address.', 'Select the events of charges, customers and subscriptions.'],
+    steps: [
+      'In Stripe, add a webhook endpoint with this address.',
+      'Select the events of charges, refunds, disputes, customers and subscriptions.',
+    ],
     secret: 'the endpoint’s signing secret, which begins with whsec_',
     needsSecret: true,
     lacksAddresses: true,

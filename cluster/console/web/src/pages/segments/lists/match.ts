@@ -19,7 +19,7 @@ const valuesAtOnce = 4000;
 /** As in the server's own loads, the capitals of an e-mail address do not count, and those of other values do. */
 const folded = (value: string) => (value.includes('@') ? value.trim().toLowerCase() : value.trim());
 
-export async function find(client: Client, key: Key, values: string[], signal: AbortSignal): Promise<Found> {
+async function find(client: Client, key: Key, values: string[], signal: AbortSignal): Promise<Found> {
   const text = key.type === 'TEXT' ? quoteName(key.name) : `CAST(${quoteName(key.name)} AS TEXT)`;
   const statement = `SELECT id, ${text} AS stored FROM contacts WHERE lower(trim(${text})) IN $values`;
   const lowered = [...new Set(values.map((value) => value.toLowerCase()))];

@@ -1,9 +1,8 @@
 import { useState } from 'react';
 import { useAccess, useAction, useRemote, useSchema, type Schema } from '../../../api';
 import { countOf } from '../../../builder/counting';
+import { useChannels } from '../../../mail/channels';
 import { Button, FormDialog, Loaded, Notice, Page, Select, TextField, formatCount, href, navigate, useNames } from '../../../ui';
-import { refusalsOf } from '../../campaigns/consent';
-import { useAssignment } from '../../campaigns/roles';
 import { Definition } from '../Stale';
 import { templates, type Template } from './catalog';
 import { everybody, fitted, needs, type Fit, type Fitted, type Part, type Setting } from './parts';
@@ -29,9 +28,8 @@ export function Templates() {
 }
 
 function Gallery({ schema }: { schema: Schema }) {
-  const assignment = useAssignment().data;
-  const mailable = assignment && refusalsOf(assignment).map(({ asked }) => asked);
-  const base = { schema, mailable, names: useNames(), mayUsePersonal: useAccess().can('personal') };
+  const channels = useChannels();
+  const base = { schema, channels: channels.data ?? [], names: useNames(), mayUsePersonal: useAccess().can('personal') };
   const [opened, setOpened] = useState<Template>();
   return (
     <div className="templates">
@@ -47,7 +45,7 @@ function Gallery({ schema }: { schema: Schema }) {
           </Button>
         );
       })}
-      {opened && <Fitting template={opened} base={base} onClose={() => setOpened(undefined)} />}
+      {opened && !channels.pending && <Fitting template={opened} base={base} onClose={() => setOpened(undefined)} />}
     </div>
   );
 }

@@ -1,7 +1,7 @@
 // What a template needs of a base, and which of the base's events and attributes could be that.
 import { isNumeric, quoteName, quoteText, type Schema } from '../../../api';
+import { reachableBy, type Channel } from '../../../mail/channels';
 import type { Names, Option } from '../../../ui';
-import { agreeingValue, consentEventOf } from '../../contacts/agreement';
 
 /** Its id is its text in a condition. */
 export interface Candidate extends Option {
@@ -19,8 +19,7 @@ export interface Setting {
   /** What is chosen for the parts before this one. */
   fit: Fit;
   mayUsePersonal: boolean;
-  /** The conditions that a new campaign asks for. */
-  mailable?: string[];
+  channels: Channel[];
 }
 
 const wordsOf = (name: string) =>
@@ -98,26 +97,8 @@ function joined(setting: Setting): Candidate[] {
 export const everybody = 'TRUE';
 
 /** Whether to leave out who has not agreed is never guessed. */
-function consents(setting: Setting): Candidate[] {
-  const ofAttributes = attributesOf(setting).flatMap((attribute) => {
-    const [value, name] = [agreeingValue(attribute), quoteName(attribute.name)];
-    if (value === undefined) return [];
-    const label = setting.names.attribute(attribute.name);
-    if (value === false) return { id: `(${name} IS NULL OR NOT ${name})`, label: `Only those without ${label}` };
-    return { id: value === true ? name : `${name} = ${quoteText(value)}`, label: `Only those with ${label}` };
-  });
-  const kept = consentEventOf(setting.schema);
-  const ofEvent =
-    kept && !kept.channel
-      ? [{ id: `last(${quoteName(kept.event)}).${quoteName(kept.given)}`, label: 'Only those whose last word was yes' }]
-      : [];
-  const ofSegments = setting.schema.segment_conditions
-    .filter((segment) => fits(/mailable|textable|(?<!un)subscribe[dr]|opt(ed)? in|consent/, segment))
-    .map(({ name }) => ({ id: `IN SEGMENT ${quoteName(name)}`, label: `Only those in ${name}` }));
-  const { mailable = [] } = setting;
-  const ofCampaigns =
-    mailable.length > 1 ? [{ id: mailable.join(' AND '), label: 'Only those who agreed to mail, and have not unsubscribed' }] : [];
-  const all = [...ofCampaigns, ...ofAttributes, ...ofEvent, ...ofSegments].map((option) => ({ ...option, isLikely: false }));
+function consents({ channels }: Setting): Candidate[] {
+  const all = channels.map(({ name }) => ({ id: reachableBy(name), label: `Only those whom ${name} may reach`, isLikely: false }));
   return [...all, { id: everybody, label: 'Everybody, with or without consent', isLikely: all.length === 0 }];
 }
 

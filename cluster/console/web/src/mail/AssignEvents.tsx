@@ -1,0 +1,90 @@
+import { useState } from 'react';
+import { isNumeric, quoteName, useAccess, useSchema } from '../api';
+import { Button, Checkbox, Notice, Select, useNames } from '../ui';
+import { Confirm } from '../ui/Confirm';
+import { assignments, type Options } from './options';
+import { propertiesOf, useRoles, type EventRole } from './roles';
+
+const meanings = [
+  { id: 'bought', label: 'a purchase' },
+  { id: 'sent', label: 'a mail that was sent' },
+  { id: 'opened', label: 'an open' },
+  { id: 'clicked', label: 'a click' },
+  { id: 'unsubscribed', label: 'an unsubscribe' },
+  { id: 'held_out', label: 'being held out' },
+  { id: 'none', label: 'something else' },
+];
+
+/** The button that declares what an event type means. */
+export function AssignEvents({ event }: { event?: string }) {
+  const roles = useRoles().data;
+  const [isOpen, setOpen] = useState(false);
+  if (!useAccess().can('define')) return null;
+  return (
+    <>
+      <Button onPress={() => setOpen(true)}>Assign events…</Button>
+      {isOpen && roles && <Assign roles={roles} first={event} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
+
+function Assign({ roles, first = '', onClose }: { roles: EventRole[]; first?: string; onClose: () => void }) {
+  const [names, schema] = [useNames(), useSchema().data];
+  const [event, setEvent] = useState(first);
+  const [changes, setChanges] = useState<Options>({});
+  const [stored, second] = roles.filter((one) => one.event === event);
+  const role = changes.role ?? (stored?.role || 'none');
+  const events = (schema?.event_types ?? []).map(({ name }) => ({
+    id: name,
+    label: names.event(name),
+    description: meanings.flatMap(({ id, label }) => (roles.some((one) => one.event === name && one.role === id) ? label : [])).join(', '),
+  }));
+  const choose = (name: string) => {
+    setEvent(name);
+    setChanges({});
+  };
+  const property = (label: string, option: string, present: string, fits: (type: string) => boolean) => (
+    <Select
+      label={label}
+      options={propertiesOf(schema, event).flatMap(({ name, type }) =>
+        fits(type) ? { id: quoteName(name), label: names.property(event, name) } : [],
+      )}
+      value={changes[option] ?? quoteName(present)}
+      onChange={(id) => setChanges({ ...changes, [option]: id })}
+    />
+  );
+  const isAlwaysPassive = role === 'sent' || role === 'held_out';
+  const isPassive = changes.passive ? changes.passive === 'TRUE' : stored?.isPassive;
+  return (
+    <Confirm
+      title="Assign events"
+      submitLabel="Save"
+      isDisabled={Object.keys(changes).length === 0}
+      statement={`ALTER EVENT ${quoteName(event)} WITH (${assignments(changes).join(', ')})`}
+      onClose={onClose}
+    >
+      <p className="muted">Reports and Home go by what you say here. It changes no data.</p>
+      <Select label="Event" options={events} value={event || null} onChange={choose} />
+      {second && <Notice>A property gives this event several meanings. The statement ALTER EVENT changes them.</Notice>}
+      {stored && !second && (
+        <>
+          <Select label="It means" options={meanings} value={role} onChange={(id) => setChanges({ role: id })} />
+          {role === 'bought' && property('Revenue is in', 'amount_by', stored.amountBy || 'amount', isNumeric)}
+          {role !== 'bought' &&
+            role !== 'none' &&
+            property('Campaign is in', 'campaign_by', stored.campaignBy || 'campaign', (type) => type === 'TEXT' || type === 'INT')}
+          {role === 'unsubscribed' && (
+            <Notice tone="warning">That only counts it. To stop mail after it, add it to the channel’s consent.</Notice>
+          )}
+          <Checkbox
+            isSelected={!isAlwaysPassive && !isPassive}
+            isDisabled={isAlwaysPassive}
+            onChange={(isOwn) => setChanges({ ...changes, passive: isOwn ? 'FALSE' : 'TRUE' })}
+          >
+            It is the contact’s own doing, and counts as activity
+          </Checkbox>
+        </>
+      )}
+    </Confirm>
+  );
+}

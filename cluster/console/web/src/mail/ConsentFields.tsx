@@ -1,0 +1,99 @@
+// Asks who has agreed. Nothing is chosen beforehand, whatever the columns are called.
+import { quoteName, quoteText, textOf, useQuery, useSchema, type Cell } from '../api';
+import * as blank from '../builder/model/blank';
+import type { Group } from '../builder/model/draft';
+import { Checkbox, Loaded, Plain, Select, formatCount, useNames } from '../ui';
+import { ConditionRows } from './ConditionRows';
+import { Several, type Editing } from './inputs';
+import { useRoles, withRole } from './roles';
+import { areFinished, conditionOf } from './rows';
+import { allOf } from './text';
+
+/** `tests` are the conditions for the values that mean yes. `vetoes` leave out those who have said no elsewhere. */
+export type Consent =
+  { kind: 'open' | 'everybody' } | { kind: 'column'; attribute: string; tests: string[]; vetoes: string[] } | { kind: 'rows'; rows: Group };
+
+const mostValues = 12;
+
+/** It is empty while the question is not answered. */
+export function consentText(consent: Consent): string {
+  if (consent.kind === 'column') return consent.tests.length > 0 ? allOf([consent.tests.join(' OR '), ...consent.vetoes]) : '';
+  if (consent.kind === 'rows') return areFinished(consent.rows) ? conditionOf(consent.rows) : '';
+  return consent.kind === 'everybody' ? 'TRUE' : '';
+}
+
+export function ConsentFields({ value: consent, onChange }: Editing<Consent>) {
+  const [names, attributes] = [useNames(), useSchema().data?.attributes ?? []];
+  const columns = attributes.filter(({ type }) => ['BOOL', 'TEXT', 'INT'].includes(type));
+  const options = [
+    ...columns.map(({ name }) => ({ id: `:${name}`, label: names.attribute(name) })),
+    { id: 'rows', label: 'Several columns, or events…' },
+    { id: 'everybody', label: 'None: everybody here has agreed' },
+  ];
+  const vetoes = [
+    ...withRole(useRoles().data, 'unsubscribed').map(({ event, selector }) => ({
+      id: `DID NOT ${selector}`,
+      label: `an unsubscribe in “${names.event(event)}”`,
+    })),
+    ...columns
+      .filter(({ type }) => type === 'BOOL')
+      .map(({ name }) => ({ id: `${quoteName(name)} IS NULL OR NOT ${quoteName(name)}`, label: `yes under “${names.attribute(name)}”` })),
+  ];
+  const choose = (id: string) => {
+    if (id === 'rows') onChange({ kind: id, rows: blank.group() });
+    else if (id === 'everybody') onChange({ kind: id });
+    else onChange({ kind: 'column', attribute: id.slice(1), tests: [], vetoes: [] });
+  };
+  const chosen = consent.kind === 'column' ? `:${consent.attribute}` : consent.kind;
+  return (
+    <>
+      <Select label="Column with the consent" options={options} value={chosen === 'open' ? null : chosen} onChange={choose} />
+      {consent.kind === 'rows' && (
+        <ConditionRows label="These contacts have agreed" value={consent.rows} onChange={(rows) => onChange({ ...consent, rows })} />
+      )}
+      {consent.kind === 'column' && (
+        <Values key={chosen} attribute={consent.attribute} value={consent.tests} onChange={(tests) => onChange({ ...consent, tests })} />
+      )}
+      {consent.kind === 'column' && vetoes.length > 0 && (
+        <div className="field" role="group" aria-label="Earlier refusals">
+          <span className="label">Has anybody said no elsewhere? Leave out those with</span>
+          <Several
+            label="Add a refusal"
+            options={vetoes}
+            value={consent.vetoes}
+            onChange={(chosen) => onChange({ ...consent, vetoes: chosen })}
+          />
+        </div>
+      )}
+    </>
+  );
+}
+
+function choiceOf(column: string, type: string | undefined, cell: Cell): { test: string; label: string } {
+  if (cell === null) return { test: `${column} IS NULL`, label: 'no value' };
+  if (typeof cell === 'boolean') return cell ? { test: column, label: 'yes' } : { test: `NOT ${column}`, label: 'no' };
+  return { test: `${column} = ${type === 'INT' ? textOf(cell) : quoteText(textOf(cell))}`, label: `“${textOf(cell)}”` };
+}
+
+function Values({ attribute, value: tests, onChange }: Editing<string[]> & { attribute: string }) {
+  const column = quoteName(attribute);
+  const values = useQuery(`SELECT ${column}, count(*) FROM contacts GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT ${mostValues}`);
+  return (
+    <Loaded remote={values}>
+      {({ columns, rows }) => (
+        <div className="field" role="group" aria-label="Values that mean consent">
+          <span className="label">Which values mean that a contact has agreed?</span>
+          {rows.map(([cell = null, count]) => {
+            const { test, label } = choiceOf(column, columns[0]?.type, cell);
+            const toggle = (isOn: boolean) => onChange(isOn ? [...tests, test] : tests.filter((other) => other !== test));
+            return (
+              <Checkbox key={test} isSelected={tests.includes(test)} onChange={toggle}>
+                <Plain>{label}</Plain> <span className="muted">({formatCount(textOf(count), 'contact')})</span>
+              </Checkbox>
+            );
+          })}
+        </div>
+      )}
+    </Loaded>
+  );
+}

@@ -1,0 +1,160 @@
+// The REPORT of one campaign or flow.
+import { useState, type ReactNode } from 'react';
+import { quoteName, quoteText, records, textOf, useQuery, useSchema, type Row } from '../api';
+import { Card, ContactsLink, Loaded, Notice, Plain, Select, Table, formatCount, type Option } from '../ui';
+import { AssignEvents } from './AssignEvents';
+import { DaysField, useDays } from './days';
+import { Several } from './inputs';
+import { Lift, verdictOf } from './Lift';
+import './mail.css';
+import { ResultFigures, useResultColumns } from './numbers';
+import { typeOf, useRoles, withRole } from './roles';
+
+/** Results take more to count than a state, so they are renewed less often. */
+export const resultsEveryMs = 30_000;
+const whileBehindMs = 1000;
+
+interface Props {
+  /** What follows REPORT. */
+  subject: string;
+  /** Its own ways to be split, as they stand behind BY. The first is shown at once. */
+  splits: Option[];
+  /** It has handed mails over in the last moments, and they are recorded a little later. */
+  isSending: boolean;
+  /** Further cards about its row. */
+  children?: (row: Row) => ReactNode;
+}
+
+export function Report({ subject, splits, isSending, children }: Props) {
+  const days = useDays();
+  const everyMs = isSending ? whileBehindMs : resultsEveryMs;
+  const statementBy = (split: string) => `REPORT ${subject}${split && ` BY ${split}`} WITH (within = ${days}d, conditions)`;
+  const report = useQuery(statementBy(''), { everyMs });
+  const row = report.data && records(report.data).find(({ sent }) => Number(sent) > 0);
+  return (
+    <>
+      <Card title="Results" aside={row && <DaysField />} statement={statementBy('')}>
+        <Loaded remote={report}>
+          {() => (row ? <Results row={row} days={days} /> : <p className="muted">No mail is recorded yet.</p>)}
+        </Loaded>
+      </Card>
+      {row && (
+        <>
+          <Parts {...{ splits, statementBy, everyMs }} />
+          <Lift row={row} />
+          {children?.(row)}
+        </>
+      )}
+    </>
+  );
+}
+
+function Results({ row, days }: { row: Row; days: number }) {
+  return (
+    <>
+      <ResultFigures row={row} />
+      <FollowUp row={row} />
+      {row.bought === null && (
+        <Notice>
+          <div>To see revenue, say which event is a purchase.</div>
+          <AssignEvents />
+        </Notice>
+      )}
+      <p className="muted small">
+        Each contact counts once. Purchases count for {formatCount(days, 'day')} after the mail. Opens and clicks count if your mail tool
+        reports them for the campaign “<Plain>{textOf(row.name)}</Plain>”.
+      </p>
+    </>
+  );
+}
+
+const followUps = [
+  { label: 'Did not open', did: 'sent_if', didNot: 'opened_if' },
+  { label: 'Opened, but did not click', did: 'opened_if', didNot: 'clicked_if' },
+  { label: 'Clicked, but did not buy', did: 'clicked_if', didNot: 'bought_if' },
+];
+
+/** The kinds of trouble that the presets of mail providers write. */
+const troubles = { bounced: 'Bounced', complained: 'Marked it as spam' };
+
+function FollowUp({ row }: { row: Row }) {
+  const [schema, name] = [useSchema().data, textOf(row.name)];
+  const reports = withRole(useRoles().data, 'sent').filter(({ event }) =>
+    ['kind', 'campaign'].every((property) => typeOf(schema, event, property) === 'TEXT'),
+  );
+  const reported = (kind: string) =>
+    reports.map(({ event }) => `DID ${quoteName(event)}[kind = '${kind}' AND campaign = ${quoteText(name)}]`).join(' OR ');
+  const links = [
+    ...followUps.map(({ label, did, didNot }) => ({
+      label,
+      condition: row[did] && row[didNot] ? `(${textOf(row[did])}) AND NOT (${textOf(row[didNot])})` : '',
+    })),
+    ...Object.entries(troubles).map(([kind, label]) => ({ label, condition: reported(kind) })),
+  ].filter(({ condition }) => condition !== '');
+  return (
+    links.length > 0 && (
+      <div className="row campaign-follow-up">
+        <span className="label">Follow up</span>
+        {links.map(({ label, condition }) => (
+          <ContactsLink key={label} condition={condition} title={`${label}: ${name}`}>
+            {label}
+          </ContactsLink>
+        ))}
+      </div>
+    )
+  );
+}
+
+function Parts({ splits, statementBy, everyMs }: { splits: Option[]; statementBy: (split: string) => string; everyMs: number }) {
+  const resultColumns = useResultColumns();
+  const [schema, listed] = [useSchema().data, useQuery('SHOW WATERFALLS').data];
+  const [split, setSplit] = useState(splits[0]?.id ?? 'SEGMENT');
+  const [chosen, setChosen] = useState<string[]>([]);
+  const waterfalls = [...new Set((listed ? records(listed) : []).map(({ waterfall }) => textOf(waterfall)))];
+  const segments = (schema?.segment_conditions ?? []).flatMap(({ name }) =>
+    waterfalls.includes(name) ? [] : { id: quoteName(name), label: name },
+  );
+  const options = [
+    ...splits,
+    { id: 'SEGMENT', label: 'Segments' },
+    ...waterfalls.map((name) => ({ id: `WATERFALL ${quoteName(name)}`, label: name })),
+  ];
+  const by = split === 'SEGMENT' ? chosen.length > 0 && `SEGMENT ${chosen.join(', ')}` : split;
+  const report = useQuery(by ? statementBy(by) : null, { everyMs });
+  const table = (rows: Row[]) => (
+    <>
+      <Table
+        label="Results by group"
+        rows={rows}
+        columns={[
+          {
+            title: 'Group',
+            cell: (row) => (
+              <>
+                <strong>
+                  <Plain>{textOf(row.part) || '(none)'}</Plain>
+                </strong>
+                <p className="muted small">{verdictOf(row)?.title}</p>
+              </>
+            ),
+          },
+          ...resultColumns(rows),
+        ]}
+      />
+      {rows.some((row) => row.p_opened || row.p_clicked || row.p_bought) && (
+        <p className="muted small">A variant differs clearly from the others where p is below 0.01.</p>
+      )}
+    </>
+  );
+  return (
+    <Card
+      title="By group"
+      aside={<Select hideLabel label="Split by" options={options} value={split} onChange={setSplit} />}
+      statement={report.data?.statement}
+    >
+      {split === 'SEGMENT' && <Several label="Add a segment" options={segments} value={chosen} onChange={setChosen} />}
+      <Loaded remote={report}>{(answer) => table(records(answer))}</Loaded>
+      {!splits.some(({ id }) => id === split) && <p className="muted small">Contacts count where they were when it was sent.</p>}
+    </Card>
+  );
+}

@@ -1,0 +1,35 @@
+// Whom a draft would reach, by the server's dry run.
+import { quoteName, records, textOf, useQuery, useZone, type Answer, type Remote, type Row } from '../../api';
+import { Figures, Plain, Table, Value, formatNumber, type TableColumn } from '../../ui';
+import { Warnings } from '../../ui/Warnings';
+
+export const useOutlook = (name: string): Remote<Answer> => useQuery(`SEND CAMPAIGN ${quoteName(name)} WITH (dry_run)`);
+
+export const totalOf = (answer: Answer, column: string): number => records(answer).reduce((sum, row) => sum + Number(row[column]), 0);
+
+const figures = [
+  { column: 'recipients', label: 'Recipients' },
+  { column: 'held_out', label: 'Held out' },
+  { column: 'unreachable', label: 'Not reachable', remark: 'no consent or no address' },
+  { column: 'duplicates', label: 'Duplicates', remark: 'an address gets it once' },
+];
+
+export function Outlook({ answer }: { answer: Answer }) {
+  const zone = useZone();
+  const rows = records(answer).filter(({ recipients }) => recipients !== '0');
+  const text = (title: string, column: string) => ({ title, cell: (row: Row) => <Plain>{textOf(row[column])}</Plain> });
+  const columns: TableColumn<Row>[] = [
+    ...(rows.some(({ variant }) => variant) ? [text('Variant', 'variant')] : []),
+    text('Channel', 'channel'),
+    { title: 'Recipients', numeric: true, cell: ({ recipients }) => formatNumber(textOf(recipients)) },
+    { title: `First due (${zone})`, cell: (row) => <Value cell={row.first_due} type="TIMESTAMP" /> },
+    { title: 'Last due', cell: (row) => <Value cell={row.last_due} type="TIMESTAMP" /> },
+  ];
+  return (
+    <>
+      <Figures figures={figures.map(({ column, ...words }) => ({ ...words, value: formatNumber(totalOf(answer, column)) }))} />
+      {rows.length > 0 && <Table label="Recipients" columns={columns} rows={rows} />}
+      <Warnings warnings={answer.warnings} />
+    </>
+  );
+}

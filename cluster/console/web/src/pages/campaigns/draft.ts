@@ -1,0 +1,93 @@
+// A campaign while it is edited, and the statement that saves it.
+import { RequestError, quoteName, quoteText, type Change, type Client } from '../../api';
+import * as blank from '../../builder/model/blank';
+import type { Group } from '../../builder/model/draft';
+import { campaignIs, loadCampaigns, type Campaign } from '../../mail/campaigns';
+import { assignments, clause, withOptions, type Options } from '../../mail/options';
+import { areFinished, conditionOf, rowsOf } from '../../mail/rows';
+import { allOf, outline, terms } from '../../mail/text';
+import { noTime, problemsOfTiming, withoutTiming } from './timing';
+
+export const everybody = '*';
+
+export interface Draft {
+  name: string;
+  /** What stands behind IN SEGMENT, `everybody`, or empty while it is not chosen. */
+  segment: string;
+  /** Further segments whose members get it, and segments whose members do not. */
+  alsoTo: string[];
+  notTo: string[];
+  onlyIf: Group;
+  /** The campaigns whose contacts are left out, held out or not. */
+  without: string[];
+  options: Options;
+}
+
+const blankDraft = (): Draft => ({
+  name: '',
+  segment: '',
+  alsoTo: [],
+  notTo: [],
+  onlyIf: blank.group(),
+  without: [],
+  options: { holdout: '10' },
+});
+
+async function draftOf(client: Client, { name, audience, options }: Campaign, signal: AbortSignal): Promise<Draft> {
+  if (audience === '') throw new RequestError({ code: 'FORBIDDEN', message: 'this campaign depends on personal data' });
+  const all = terms(audience).filter((term) => term !== 'TRUE');
+  const membership = all.find((term) => /^IN SEGMENT \S+$/.test(outline(term)));
+  const onlyIf = await rowsOf(client, allOf(all.filter((term) => term !== membership)), signal);
+  return { ...blankDraft(), name, segment: membership?.slice('IN SEGMENT '.length) ?? everybody, onlyIf, options };
+}
+
+/** Opens the draft `name`. For a new one, the address may name a segment, a campaign to `copy`, and the `winner` that goes to its rest. */
+export async function openDraft(
+  client: Client,
+  name: string | undefined,
+  params: URLSearchParams,
+  signal: AbortSignal,
+): Promise<{ draft: Draft; stored?: Campaign }> {
+  const [segment, winner] = [params.get('segment'), params.get('winner')];
+  const original = (await loadCampaigns(client, signal)).find((one) => one.name === (name ?? params.get('copy')));
+  if (!original) return { draft: { ...blankDraft(), name: name ?? '', segment: segment === null ? '' : quoteName(segment) } };
+  const draft = await draftOf(client, original, signal);
+  if (name !== undefined) return { draft, stored: original };
+  if (winner === null)
+    return { draft: { ...draft, name: `${draft.name} (copy)`, options: withOptions(draft.options, { at: draft.options.at && noTime }) } };
+  const options = withOptions(withoutTiming(draft.options), { split: undefined, variant: quoteText(winner) });
+  return { draft: { ...draft, name: `${draft.name} (rest)`, without: [draft.name], options } };
+}
+
+export function audienceOf({ segment, alsoTo, notTo, onlyIf, without }: Draft): string {
+  const required = [
+    segment === everybody ? '' : [segment, ...alsoTo].map((one) => `IN SEGMENT ${one}`).join(' OR '),
+    ...notTo.map((one) => `NOT IN SEGMENT ${one}`),
+    conditionOf(onlyIf),
+    ...without.map((name) => `DID NOT campaign_plan[campaign = ${quoteText(name)}]`),
+  ];
+  return allOf(required.filter((term) => term !== '')) || 'TRUE';
+}
+
+export function problemsOf({ name, segment, onlyIf, options }: Draft): string[] {
+  const problems = [
+    name.trim() === '' && 'Give the campaign a name.',
+    segment === '' && 'Choose the segment.',
+    !areFinished(onlyIf) && 'Finish or remove the unfinished condition.',
+    options.variant === '' && 'Add the segments that get a variant of their own.',
+    options.holdout === '' && 'Say how many are held out.',
+  ];
+  return [...problems.filter((problem) => problem !== false), ...problemsOfTiming(options)];
+}
+
+export function saving(draft: Draft, stored: Campaign | undefined): Change {
+  const name = draft.name.trim();
+  const options = assignments(withOptions(draft.options, { if_version: stored?.version }));
+  return {
+    statement: [
+      `CREATE ${stored ? 'OR REPLACE ' : ''}CAMPAIGN ${quoteName(name)} FOR ${audienceOf(draft)}`,
+      ...clause('WITH', options),
+    ].join('\n'),
+    settle: stored ? campaignIs(name, ({ version }) => version !== stored.version) : 'repeat',
+  };
+}

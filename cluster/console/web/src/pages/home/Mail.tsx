@@ -1,0 +1,46 @@
+import { records, textOf, useQuery, type Row } from '../../api';
+import { isUnderWay, useCampaigns } from '../../mail/campaigns';
+import { ConsentQuestion } from '../../mail/Channels';
+import { campaignLink } from '../../mail/days';
+import { ResultFigures, useResultColumns } from '../../mail/numbers';
+import { StateBadge } from '../../mail/StateBadge';
+import { triggerLink } from '../../mail/triggers';
+import { Card, Loaded, Plain, Table, href } from '../../ui';
+
+const rowsAtMost = 4;
+
+const link = ({ name, kind }: Row) => (
+  <a href={(kind === 'flow' ? triggerLink : campaignLink)(textOf(name))}>
+    <Plain>{textOf(name) || '(no name)'}</Plain>
+  </a>
+);
+
+/** What the campaigns and flows of the last days have brought, and what is still to go out. */
+export function Mail({ days }: { days: string }) {
+  const resultColumns = useResultColumns();
+  const statement = `REPORT CAMPAIGNS WITH (since = now() - ${days}d)`;
+  const report = useQuery(statement);
+  const underWay = useCampaigns().data?.filter(isUnderWay) ?? [];
+  const content = (rows: Row[]) => {
+    const total = rows.find(({ kind, sent }) => kind === 'total' && Number(sent) > 0);
+    if (!total) return <p className="muted">No mail is recorded in the last {days} days.</p>;
+    const newest = rows.filter((row) => row !== total).slice(0, rowsAtMost);
+    return (
+      <>
+        <ResultFigures row={total} />
+        <Table label="Newest campaigns and flows" columns={[{ title: 'Newest', cell: link }, ...resultColumns(newest)]} rows={newest} />
+      </>
+    );
+  };
+  return (
+    <Card title="Mail and revenue" aside={<a href={href(['campaigns'])}>All campaigns</a>} statement={statement}>
+      <ConsentQuestion />
+      <Loaded remote={report}>{(answer) => content(records(answer))}</Loaded>
+      {underWay.map(({ name, state }) => (
+        <div key={name} className="row">
+          <StateBadge state={state} /> {link({ name })}
+        </div>
+      ))}
+    </Card>
+  );
+}
