@@ -22,6 +22,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -171,26 +172,37 @@ func (x *execution) schema() (*schema.Schema, error) {
 	return sch, err
 }
 
-// bind returns the plan of a query, restricted to what the caller may see, and the names of the columns that are masked.
-func (s *Session) bind(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (q *plan.Query, masked []string, err error) {
+// restrict applies the caller's rules of access to the plan of a query, and returns the names of the columns that are masked.
+func (s *Session) restrict(q *plan.Query, stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (masked []string, _ error) {
 	p := s.policy(sch)
-	opt.StoredKeysOnly = p.StoredKeysOnly()
-	q, err = bind.Query(stmt, sch, opt)
-	if err != nil {
-		return nil, nil, err
-	}
 	// Masking comes first. It replaces plain PERSONAL columns by null, so Permit refuses only the other uses of them.
 	masked = p.MaskColumns(q)
 	if err := p.Permit(q); err != nil {
-		return nil, nil, s.blameSegment(err, stmt, sch, opt)
+		return nil, s.blameSegment(err, stmt, sch, opt)
 	}
-	return q, masked, reserveForPrograms(opt.Budget, q, sch)
+	return masked, reserveForPrograms(opt.Budget, q, sch)
 }
 
-// plan is bind for callers that do not need the names of the masked columns.
+// plan returns a query that must be one plan of the shards, restricted to what the caller may see.
 func (s *Session) plan(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
-	q, _, err := s.bind(stmt, sch, opt)
-	return q, err
+	opt.StoredKeysOnly = s.policy(sch).StoredKeysOnly()
+	q, err := bind.Query(stmt, sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := s.restrict(q, stmt, sch, opt); err != nil {
+		return nil, err
+	}
+	return q, nil
+}
+
+// planUniqueKeys returns the plan by which an INSERT finds its conflicts among the objects or events of some contacts. The role ingest
+// suffices, so its rows must not reach the caller, who learns only whether the keys that it has sent exist.
+func (s *Session) planUniqueKeys(t *write.Target, contacts []string) (*plan.Query, error) {
+	if err := s.authorise(policy.Base("INSERT", auth.Ingest), t.Schema.Name); err != nil {
+		return nil, err
+	}
+	return bind.Query(t.SelectUniqueKeys(contacts), t.Schema, bind.Options{Clock: s.node.Clock(t.Schema)})
 }
 
 // checkSingling refuses a condition that could single out one contact for a caller without the role read.

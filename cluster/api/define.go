@@ -36,12 +36,11 @@ func changeSchema[S ast.Stmt](ctx context.Context, x *execution, stmt S, edit fu
 }
 
 func (x *execution) markPersonal(ctx context.Context, stmt *ast.MarkPersonal) error {
-	return editSchema(ctx, x, stmt, write.MarkPersonal, "attribute "+stmt.Name.Name+" changed"+x.hiddenTriggersNote(stmt))
+	return editSchema(ctx, x, stmt, write.MarkPersonal, "attribute "+stmt.Name.Name+" changed"+x.markedTriggersNote(stmt))
 }
 
-// hiddenTriggersNote names the triggers that become hidden when an attribute is marked PERSONAL. They go on sending, and only a caller
-// with the role personal can stop them.
-func (x *execution) hiddenTriggersNote(stmt *ast.MarkPersonal) string {
+// markedTriggersNote is the hiddenTriggersNote of marking an attribute.
+func (x *execution) markedTriggersNote(stmt *ast.MarkPersonal) string {
 	sch, err := x.schema()
 	if err != nil {
 		return ""
@@ -50,9 +49,23 @@ func (x *execution) hiddenTriggersNote(stmt *ast.MarkPersonal) string {
 	if err != nil || marked == nil {
 		return ""
 	}
-	// Compare the triggers that are visible without that role, before and after the change.
-	shown := describe.TriggerNames(x.node.Catalog(), marked, policy.MaskOf(marked))
-	hidden := slices.DeleteFunc(describe.TriggerNames(x.node.Catalog(), sch, policy.MaskOf(sch)), func(name string) bool { return slices.Contains(shown, name) })
+	return x.hiddenTriggersNote(sch, marked)
+}
+
+// personalDefinitionNote is the hiddenTriggersNote of replacing a segment or a named value.
+func (x *execution) personalDefinitionNote(before, after *schema.Schema) string {
+	note := x.hiddenTriggersNote(before, after)
+	if note == "" {
+		return ""
+	}
+	return "; the new definition reads PERSONAL data" + note
+}
+
+// hiddenTriggersNote names the triggers that a change of the schema makes depend on PERSONAL data. They go on sending, and only a caller
+// with the role personal can see and stop them.
+func (x *execution) hiddenTriggersNote(before, after *schema.Schema) string {
+	shown := describe.TriggerNames(x.node.Catalog(), after, policy.MaskOf(after))
+	hidden := slices.DeleteFunc(describe.TriggerNames(x.node.Catalog(), before, policy.MaskOf(before)), func(name string) bool { return slices.Contains(shown, name) })
 	if len(hidden) == 0 {
 		return ""
 	}
@@ -92,6 +105,9 @@ func alteredEvent(stmt *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (*
 func (x *execution) drop(ctx context.Context, stmt *ast.Drop) error {
 	switch stmt.Kind {
 	case ast.KindBase:
+		if stmt.Now {
+			return x.eraseBase(ctx, stmt)
+		}
 		return x.confirm(x.node.DropBase(ctx, stmt.Name.Name), "%s", droppedMessage(stmt))
 	case ast.KindSegment, ast.KindWaterfall:
 		return x.dropSegment(ctx, stmt)
@@ -192,4 +208,8 @@ func summary(r change.Result) string {
 // rejectionError is the error for a single row that a shard has rejected.
 func rejectionError(r change.Rejection) error {
 	return diag.New(diag.Overflow, diag.Span{}, "%s", r.Reason).WithHint("nothing was changed")
+}
+
+func (x *execution) alterBase(ctx context.Context, stmt *ast.AlterBase) error {
+	return editSchema(ctx, x, stmt, write.AlterBase, "base "+stmt.Name.Name+" changed")
 }

@@ -117,11 +117,14 @@ var noDefinitions = strings.Fields(`
 	Segment.Attrs Segment.Events Segment.Props Segment.Uses Segment.Tables
 
 	Trigger.ID Trigger.Base Trigger.Revision Trigger.Rewound Trigger.Erasures Trigger.Reason Trigger.Position Trigger.Outbox Trigger.Parked
-	Trigger.Resend Trigger.Delivered Trigger.Skipped Trigger.Guarding Trigger.Skip Trigger.SkipEnds Trigger.OldSecrets
-	TriggerDefinition.Segment TriggerDefinition.Secret
+	Trigger.Resend Trigger.Delivered Trigger.Skipped Trigger.Dropped Trigger.Guarding Trigger.Skip Trigger.SkipEnds Trigger.OldSecrets
+	TriggerDefinition.Segment TriggerDefinition.Secret Channel.Refusals Trigger.Replacements
 
 	Source.ID Source.Base Source.Revision Source.Reason Source.Key Source.OldKeys Source.Claimed Source.Nested Source.Moves Source.Position Source.From
 	SourceDefinition.Others
+
+	Campaign.Base Campaign.Version Campaign.Revision Campaign.Error Campaign.CreatedAt Campaign.SentAt Campaign.EndedAt Campaign.Plan Campaign.PlanClock
+	Campaign.MostRecipients Campaign.Counts TriggerDefinition.Campaign
 `)
 
 // fieldComparison compares stored definitions field by field, and notes which fields have a value anywhere.
@@ -137,6 +140,10 @@ func (c fieldComparison) compare(path string, a, b reflect.Value) {
 	case a.Kind() == reflect.Slice && a.Len() == b.Len():
 		for i := range a.Len() {
 			c.compare(fmt.Sprintf("%s[%d]", path, i), a.Index(i), b.Index(i))
+		}
+	case a.Kind() == reflect.Map && a.Len() == b.Len() && a.Type().Elem().Kind() == reflect.Pointer:
+		for key, value := range a.Seq2() {
+			c.compare(fmt.Sprintf("%s[%v]", path, key), value, b.MapIndex(key))
 		}
 	case a.Kind() == reflect.Struct:
 		for field, value := range a.Fields() {
@@ -205,7 +212,7 @@ func TestDefinitionsForgetNothing(t *testing.T) {
 		}
 	}
 	state, _ := reflect.TypeFor[catalog.Catalog]().FieldByName("st")
-	known := strings.Fields("Bases Triggers Sources  Cluster NextBase Loads Merges Operations Backups Placement Suppressions Versions Stalls Principals")
+	known := strings.Fields("Bases Triggers Channels Campaigns Sources  Cluster NextBase Loads Merges Operations Backups Placement Suppressions Versions Stalls Principals Unpurged Erasing Created")
 	for field := range state.Type.Fields() {
 		if !slices.Contains(known, field.Name) {
 			t.Errorf("the catalog has %s: if those are definitions, add them to catalog.Definitions; then list the name here", field.Name)
@@ -284,4 +291,31 @@ func TestDropIfExists(t *testing.T) {
 		CREATE SEGMENT if AS TRUE
 		DROP SEGMENT if => segment if dropped`)
 	converse(t, withToken(t, s, "r ROLES read ON shop"), "DROP SEGMENT IF EXISTS x => FORBIDDEN\nDROP BASE IF EXISTS x => FORBIDDEN")
+}
+
+func TestDefinitionsSayWhatWouldChangeItsMeaning(t *testing.T) {
+	t.Parallel()
+	const july = "SEGMENT july AS CAST(ts AS TEXT) STARTS WITH '2026-07'"
+	s := newRecordedShop(t, node.Config{}, "CREATE ATTRIBUTE ts TIMESTAMP", "CREATE ATTRIBUTE born DATE", "CREATE "+july,
+		"CREATE WATERFALL ages AS small: n < 1, late: extract(epoch FROM born) > 0, rest", "CREATE SEGMENT plain AS n > 1")
+	if got := s.warnings("SHOW DEFINITIONS"); got != "[]" {
+		t.Errorf("new definitions warn of %s", got)
+	}
+	for _, name := range []string{"july", "ages"} {
+		_, err := s.node.ChangeSchema(t.Context(), "shop", func(now *schema.Schema) (*schema.Schema, error) {
+			stored, _ := now.Segment(name)
+			old := *stored
+			old.LocalTimes = false
+			return withSegment(now, &old), nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.shows("SHOW DEFINITIONS", "-- Warning: the script changes the meaning of "+name)
+	}
+	for statement, want := range map[string]int{"SHOW DEFINITIONS": 2, "CREATE OR REPLACE " + july + " WITH (dry_run)": 1} {
+		if got := s.warnings(statement); strings.Count(got, "changes the meaning") != want {
+			t.Errorf("%s warns of %s", statement, got)
+		}
+	}
 }

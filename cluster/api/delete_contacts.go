@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
@@ -34,18 +35,17 @@ func (x *execution) deleteContacts(ctx context.Context, stmt *ast.DeleteContacts
 	if err != nil {
 		return err
 	}
+	if stmt.Now {
+		return x.eraseContacts(ctx, stmt, q, sch)
+	}
 	done, err := x.node.DeleteContacts(ctx, q, sch, func(rec arrow.Record) (*change.Delete, error) {
 		x.status.rowsChanged.Add(rec.NumRows())
 		part := &change.Delete{Tombstone: x.node.TombstoneOf(sch, false)}
 		if err := readIDs(&part.IDs, rec); err != nil {
 			return nil, err
 		}
-		ids := make([]string, part.IDs.Len())
-		for i := range ids {
-			ids[i] = string(part.IDs.At(i))
-		}
 		// Aliases and parked messages go before their contacts, as in deleteAndErase.
-		_, err := x.sources.Forget(ctx, sch, ids, part.Tombstone)
+		_, err := x.sources.Forget(ctx, sch, identity.ListOf(&part.IDs), part.Tombstone)
 		return part, err
 	})
 	// The batches before a failure stay deleted, so they are counted before the error is looked at.

@@ -3,26 +3,35 @@ package api
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// deleteContact runs DELETE CONTACT. With NOW it answers only when the contact is gone from the disks too.
+// deleteContact runs DELETE CONTACT. With NOW it answers only when the contacts are gone from the disks too.
 func (x *execution) deleteContact(ctx context.Context, stmt *ast.DeleteContact) error {
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
 	opt := x.bindOptions(sch)
-	id, err := write.ContactID(stmt.ID, opt)
+	ids, err := write.DeletedIDs(stmt, opt)
 	if err != nil {
 		return err
 	}
@@ -30,16 +39,10 @@ func (x *execution) deleteContact(ctx context.Context, stmt *ast.DeleteContact) 
 	if err != nil {
 		return err
 	}
-	// The values are suppressed first: a statement that is cut off and sent again could not read them from a deleted contact.
-	suppressed, err := x.suppress(ctx, sch, id, attrs)
-	if err != nil {
+	if err := x.warnOfFormerIDs(ctx, sch, ids); err != nil {
 		return err
 	}
-	done, err := x.deleteAndErase(ctx, sch, id, stmt.Now, x.idempotentBatch(sch))
-	// A write that had passed its check before the id was suppressed may have created the contact again.
-	if err == nil && slices.Contains(suppressed, "id") {
-		err = x.eraseIfRecreated(ctx, sch, id)
-	}
+	done, suppressed, err := x.suppressAndDelete(ctx, sch, ids, attrs, stmt.Now, x.idempotentBatch(sch))
 	if err != nil {
 		x.countWrite(done, 0)
 		return err
@@ -52,14 +55,151 @@ func (x *execution) deleteContact(ctx context.Context, stmt *ast.DeleteContact) 
 	return x.to.Message(summary(done.Result) + "; suppressed: " + strings.Join(suppressed, ", "))
 }
 
-// deleteAndErase deletes a contact with all that sources keep of it, and with now also erases it from the disks. It returns what was done
-// even if it fails.
-func (x *execution) deleteAndErase(ctx context.Context, sch *schema.Schema, id string, now bool, batch node.Batch) (node.Written, error) {
+// maxErased is how many contacts a condition may erase. Their ids are in memory meanwhile.
+const maxErased = 250_000
+
+// eraseContacts runs DELETE FROM contacts … NOW, given the query for the ids. It also finishes the erasures that such a statement has
+// begun before, whose contacts no condition finds any more.
+func (x *execution) eraseContacts(ctx context.Context, stmt *ast.DeleteContacts, q *plan.Query, sch *schema.Schema) error {
+	attrs, err := write.Suppress(&ast.DeleteContact{Suppress: stmt.Suppress}, sch, bind.Options{})
+	if err != nil {
+		return err
+	}
+	ids, err := x.idsToErase(ctx, q, sch)
+	if err != nil {
+		return err
+	}
+	var total node.Written
+	var suppressed []string
+	var unerased error
+	for round := range slices.Chunk(ids, write.MaxDeletedIDs) {
+		var done node.Written
+		var names []string
+		err := x.node.BeginErasure(ctx, sch, round)
+		if err == nil {
+			done, names, err = x.suppressAndDelete(ctx, sch, round, attrs, true, node.Batch{})
+		}
+		total.Add(&done.Result)
+		suppressed = append(suppressed, slices.DeleteFunc(names, func(name string) bool { return slices.Contains(suppressed, name) })...)
+		if err != nil && done.Deleted+done.Missing < uint64(len(round)) {
+			x.countWrite(total, 0)
+			return partialError(err, total.Deleted, "contact", "deleted")
+		}
+		// A purge that fails, as while a node is away, must not leave the contacts of the later rounds mailable.
+		unerased = cmp.Or(unerased, err)
+	}
+	x.countWrite(total, 0)
+	if unerased == nil {
+		unerased = x.sources.FinishErasures(ctx, sch)
+	}
+	if unerased == nil && len(ids) == 0 { // an earlier attempt may have failed at its very last step, the purge of the catalog
+		unerased = x.node.EraseNow(ctx, sch, nil)
+	}
+	if unerased != nil {
+		return unerased
+	}
+	text := phrase.Counted(total.Deleted, "contact") + " deleted"
+	if len(suppressed) > 0 {
+		text += "; suppressed: " + strings.Join(suppressed, ", ")
+	}
+	return x.to.Message(text)
+}
+
+// idsToErase reads all ids before any contact is deleted, since a deletion may change whom a rank selects.
+func (x *execution) idsToErase(ctx context.Context, q *plan.Query, sch *schema.Schema) (ids []string, _ error) {
+	// It is the scan of a write, which sees all that was acknowledged, but it changes nobody.
+	var mu sync.Mutex
+	_, err := x.rewriteRows(ctx, x.node, q, sch, func(rec arrow.Record) (*change.Upsert, error) {
+		var found change.Delete
+		if err := readIDs(&found.IDs, rec); err != nil {
+			return nil, err
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		ids = append(ids, identity.ListOf(&found.IDs)...)
+		if len(ids) > maxErased {
+			return nil, diag.New(diag.Limit, diag.Span{}, "one statement erases at most %d contacts, and the condition selects more", maxErased).
+				WithHint("nothing was deleted; narrow the condition, or erase the whole base with DROP BASE … NOW")
+		}
+		return nil, nil
+	})
+	return ids, err
+}
+
+// eraseBase runs DROP BASE … NOW.
+func (x *execution) eraseBase(ctx context.Context, stmt *ast.Drop) error {
+	if err := x.node.EraseBase(ctx, stmt.Name.Name); err != nil {
+		return err
+	}
+	x.warnOfStores(ctx, "base")
+	return x.to.Message(droppedMessage(stmt) + " and erased")
+}
+
+// warnOfStores does not name the store, since a caller who may erase need not be an operator.
+func (x *execution) warnOfStores(ctx context.Context, what string) {
+	if len(x.node.StoresWithoutErasures(ctx)) > 0 {
+		x.warnOf("the erasure has not reached every store of backups, and until it does a restore brings the " + what + " back; muster admin status says why")
+	}
+}
+
+// warnOfFormerIDs says where the data of merged ids is. Deleting such an id may be a mere clean-up, so it never deletes the merge target.
+func (x *execution) warnOfFormerIDs(ctx context.Context, sch *schema.Schema, ids []string) error {
+	const mostNamed = 20
+	current, err := identity.Of(x.node, sch).Current(ctx, ids)
+	if err != nil {
+		return err
+	}
+	merged := 0
+	for i, id := range ids {
+		if current[i] == id {
+			continue
+		}
+		merged++
+		if merged > mostNamed {
+			continue
+		}
+		subject := "this id"
+		if len(ids) > 1 {
+			subject = phrase.Text(id)
+		}
+		target := "another contact"
+		if x.policy(sch).Roles.Has(auth.Read) {
+			target = phrase.Text(current[i])
+		}
+		x.warnOf(subject + " was merged into " + target + ", which has its data and stays; to remove the person, delete that contact")
+	}
+	if merged > mostNamed {
+		x.warnOf(fmt.Sprintf("%d more of the ids were merged into contacts that stay", merged-mostNamed))
+	}
+	return nil
+}
+
+// suppressAndDelete is deleteAndErase that first suppresses the contacts' values of some attributes. It returns the names of those that
+// had a value.
+func (x *execution) suppressAndDelete(ctx context.Context, sch *schema.Schema, ids []string, attrs []schema.Attribute, now bool, batch node.Batch) (node.Written, []string, error) {
+	// The values are suppressed first: a statement that is cut off and sent again could not read them from a deleted contact.
+	suppressed, err := x.suppress(ctx, sch, ids, attrs)
+	if err != nil {
+		return node.Written{}, nil, err
+	}
+	done, err := x.deleteAndErase(ctx, sch, ids, now, batch)
+	// A write that had passed its check before the id was suppressed may have created the contact again.
+	if err == nil && slices.Contains(suppressed, "id") {
+		err = x.eraseIfRecreated(ctx, sch, ids)
+	}
+	return done, suppressed, err
+}
+
+// deleteAndErase deletes contacts with their aliases and parked messages, and with now also erases them from the disks, in one purge. It
+// returns what was done even if it fails.
+func (x *execution) deleteAndErase(ctx context.Context, sch *schema.Schema, ids []string, now bool, batch node.Batch) (node.Written, error) {
 	// The tombstone makes the shard drop late messages that would bring the contact back.
 	part := &change.Delete{Tombstone: x.node.TombstoneOf(sch, now)}
-	part.IDs.AppendString(id)
+	for _, id := range ids {
+		part.IDs.AppendString(id)
+	}
 	// Aliases, visitors and parked messages go first. After the deletion, an unfinished merge of a visitor would create the contact again.
-	forgotten, err := x.sources.Forget(ctx, sch, []string{id}, part.Tombstone)
+	forgotten, err := x.sources.Forget(ctx, sch, ids, part.Tombstone)
 	if err != nil {
 		return node.Written{}, err
 	}
@@ -67,70 +207,110 @@ func (x *execution) deleteAndErase(ctx context.Context, sch *schema.Schema, id s
 	if err != nil || !now {
 		return done, err
 	}
-	// Erasing rewrites the files without what is deleted, so it comes last. Both erasures run even if the first fails.
-	return done, cmp.Or(x.erase(ctx, sch, append(forgotten.DeletedIDs, id)), x.sources.EraseNow(ctx, forgotten))
+	// Erasing rewrites the files without what is deleted, so it comes last.
+	err = identity.Of(x.node, sch).Erase(ctx, forgotten, done.Deleted == uint64(len(ids)))
+	if err == nil {
+		x.warnOfStores(ctx, "contact")
+	}
+	return done, err
 }
 
-// eraseIfRecreated deletes and erases a contact once more if it exists.
-func (x *execution) eraseIfRecreated(ctx context.Context, sch *schema.Schema, id string) error {
-	known, err := x.node.Known(ctx, sch, []string{id})
-	if err == nil && known[0] {
+// eraseIfRecreated deletes and erases once more those of some contacts that exist.
+func (x *execution) eraseIfRecreated(ctx context.Context, sch *schema.Schema, ids []string) error {
+	known, err := x.node.Known(ctx, sch, ids)
+	if err != nil {
+		return err
+	}
+	var recreated []string
+	for i, id := range ids {
+		if known[i] {
+			recreated = append(recreated, id)
+		}
+	}
+	if len(recreated) > 0 {
 		// There is no idempotency key here: with the statement's key this write would be dropped as a replay.
-		_, err = x.deleteAndErase(ctx, sch, id, true, node.Batch{})
+		_, err = x.deleteAndErase(ctx, sch, recreated, true, node.Batch{})
 	}
 	return err
 }
 
-// erase removes deleted contacts from the disks of all nodes.
-func (x *execution) erase(ctx context.Context, sch *schema.Schema, contacts []string) error {
-	ids := make([][]byte, len(contacts))
-	for i, id := range contacts {
-		ids[i] = []byte(id)
-	}
-	err := x.node.EraseNow(ctx, sch, ids)
-	// The warning does not name the store, since a caller who may erase need not be an operator.
-	if err == nil && len(x.node.StoresWithoutErasures(ctx)) > 0 {
-		x.warnOf("the erasure has not reached every store of backups, and until it does a restore brings the contact back; muster admin status says why")
-	}
-	return err
-}
-
-// suppress puts the values that a contact has in some attributes on the suppression list, so that later writes of them are refused. It
+// suppress puts the values that contacts have in some attributes on the suppression list, so that later writes of them are refused. It
 // returns the names of the attributes that had a value.
-func (x *execution) suppress(ctx context.Context, sch *schema.Schema, id string, attrs []schema.Attribute) (names []string, _ error) {
+func (x *execution) suppress(ctx context.Context, sch *schema.Schema, ids []string, attrs []schema.Attribute) (names []string, _ error) {
 	if len(attrs) == 0 {
 		return nil, nil
 	}
-	contact, _, err := x.node.Contact(ctx, sch, id, x.clock, 0)
+	had, lacking, err := x.valuesToSuppress(ctx, sch, ids, attrs)
 	if err != nil {
 		return nil, err
 	}
 	var values []node.AttributeValue
-	var texts []string
-	for _, a := range attrs {
-		value := ""
-		// The id is known even if the contact is gone, so it can always be suppressed.
-		if a.ID == schema.AttrIDOf {
-			value = id
-		} else if i := slices.IndexFunc(contact.Attrs, func(has eval.ContactAttr) bool { return has.ID == a.ID }); i >= 0 {
-			value = strings.TrimSpace(contact.Attrs[i].Value.S)
-		}
-		if value == "" {
+	for i, a := range attrs {
+		switch {
+		case lacking[i] == 0:
+		case len(ids) == 1:
 			x.warnOf("no " + phrase.Name(a.Name) + " is suppressed by this statement, because the contact has none or is gone already")
-			continue
+		default:
+			x.warnOf(fmt.Sprintf("no %s is suppressed for %d of the contacts, which have none or are gone already", phrase.Name(a.Name), lacking[i]))
 		}
-		values = append(values, node.AttributeValue{Attribute: a.Name, Value: value})
-		texts = append(texts, value)
-		names = append(names, phrase.Name(a.Name))
+		for _, value := range had[i] {
+			values = append(values, node.AttributeValue{Attribute: a.Name, Value: value})
+		}
+		if len(had[i]) > 0 {
+			names = append(names, phrase.Name(a.Name))
+		}
 	}
 	if len(values) == 0 {
 		return nil, nil
 	}
 	// These values identify the person, so no earlier version of a segment may keep them.
-	if err := x.node.DropVersionsQuoting(ctx, sch.Base, texts); err != nil {
+	if err := x.node.DropVersionsQuoting(ctx, sch.Base, slices.Concat(had...)); err != nil {
 		return nil, err
 	}
 	return names, x.node.Suppress(ctx, sch, values)
+}
+
+// valuesToSuppress returns for each of some attributes the texts that contacts have in it, and how many of them have none.
+func (x *execution) valuesToSuppress(ctx context.Context, sch *schema.Schema, ids []string, attrs []schema.Attribute) (had [][]string, lacking []int, _ error) {
+	had = make([][]string, len(attrs))
+	lacking = make([]int, len(attrs))
+	for _, id := range ids {
+		contact, _, err := x.node.Contact(ctx, sch, id, x.clock, 0)
+		if err != nil {
+			return nil, nil, err
+		}
+		for i, a := range attrs {
+			texts := textsOfContact(contact, a.ID)
+			if len(texts) == 0 {
+				lacking[i]++
+			}
+			had[i] = append(had[i], texts...)
+		}
+	}
+	// The id is known even if the contact is gone, so it can always be suppressed.
+	if i := slices.IndexFunc(attrs, func(a schema.Attribute) bool { return a.ID == schema.AttrIDOf }); i >= 0 {
+		former, err := identity.Of(x.node, sch).IDsToSuppress(ctx, ids)
+		if err != nil {
+			return nil, nil, err
+		}
+		had[i] = slices.Concat(former, ids)
+		lacking[i] = 0
+	}
+	return had, lacking, nil
+}
+
+// textsOfContact returns the texts of an attribute that are not blank.
+func textsOfContact(contact eval.Contact, attr schema.AttrID) (texts []string) {
+	i := slices.IndexFunc(contact.Attrs, func(has eval.ContactAttr) bool { return has.ID == attr })
+	if i < 0 {
+		return nil
+	}
+	for _, text := range node.TextsOf(contact.Attrs[i].Value) {
+		if trimmed := strings.TrimSpace(text); trimmed != "" {
+			texts = append(texts, trimmed)
+		}
+	}
+	return texts
 }
 
 // unsuppress runs UNSUPPRESS.
@@ -154,6 +334,11 @@ func (x *execution) unsuppress(ctx context.Context, stmt *ast.Unsuppress) error 
 		values[i] = node.AttributeValue(v)
 		if known.Has(v.Attribute, []byte(v.Value)) {
 			lifted++
+		}
+		if v.Attribute == "id" {
+			if err := identity.Of(x.node, sch).Readmit(ctx, v.Value); err != nil {
+				return err
+			}
 		}
 	}
 	// Values that are not suppressed are lifted too. An earlier attempt may have changed the catalog, and failed before it reached the

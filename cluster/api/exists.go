@@ -81,6 +81,9 @@ func (x *execution) missing(stmt ast.Stmt) (what string, missing bool) {
 		return kindName(s.Kind) + " " + s.Name.Name, s.IfExists && !nameTaken(sch, s.Kind, s.Name.Name)
 	case *ast.ControlTrigger:
 		return "trigger " + s.Name.Name, s.IfExists && x.node.Catalog().Trigger(sch.Base, s.Name.Name) == nil
+	case *ast.DropChannel:
+		_, ok := sch.Channel(s.Name.Name)
+		return "channel " + s.Name.Name, s.IfExists && !ok
 	case *ast.ControlSource:
 		return "source " + s.Name.Name, s.IfExists && x.node.Catalog().Source(sch.Base, s.Name.Name) == nil
 	}
@@ -139,6 +142,9 @@ func (x *execution) existing(stmt ast.Stmt) (what string, exists bool) {
 		return "list " + s.Name.Name, s.IfNotExists && ok
 	case *ast.CreateTrigger:
 		return "trigger " + s.Name.Name, s.IfNotExists && x.node.Catalog().Trigger(sch.Base, s.Name.Name) != nil
+	case *ast.CreateChannel:
+		_, ok := sch.Channel(s.Name.Name)
+		return "channel " + s.Name.Name, s.IfNotExists && ok
 	case *ast.CreateSource:
 		return "source " + s.Name.Name, s.IfNotExists && x.node.Catalog().Source(sch.Base, s.Name.Name) != nil
 	}

@@ -58,6 +58,24 @@ func TestTriggerComputesFields(t *testing.T) {
 	f.do("CREATE OR REPLACE TRIGGER t" + f.post + "; DROP EVENT cart; DROP LOOKUP product")
 }
 
+func TestParkErrorsSendsOnlyWholeMails(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"entered", "event"} {
+		f := newTriggered(t)
+		f.do("CREATE ATTRIBUTE zip TEXT; CREATE EVENT ping (n INT)")
+		on := f.post
+		if kind == "event" {
+			on = " ON EVENT ping" + on[strings.Index(on, " POST"):]
+		}
+		f.do("CREATE TRIGGER t" + on + " WITH (fields = (CAST(zip AS INT) AS z)); ALTER TRIGGER t SET (park_errors = TRUE); PAUSE TRIGGER t")
+		f.do("UPSERT CONTACT 'a' SET age = 20, zip = 'SW1'; UPSERT CONTACT 'b' SET age = 20, zip = '7'; TRACK ping FOR 'a'; TRACK ping FOR 'b'; RESUME TRIGGER t")
+		f.shows("active | 1 | 1 |")
+		f.shows("the field z cannot be computed")
+		f.do("UPSERT CONTACT 'a' SET zip = '8'; RESEND PARKED OF TRIGGER t")
+		f.receives(2, "b:"+kind+`{"z":7}`, "a:"+kind+`{"z":8}`)
+	}
+}
+
 func TestFieldsThatAreRefused(t *testing.T) {
 	t.Parallel()
 	f := newTriggered(t)

@@ -135,11 +135,6 @@ func writeHandler[S ast.Stmt, Plan any](rule policy.Rule, binder func(S, *schema
 	return handler[S]{rule: rule, check: binds(binder), run: run, checkAtPrepare: true}
 }
 
-// conditionalHandler is writeHandler for a statement that first reads which rows it changes.
-func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, binder func(*execution, S, *schema.Schema, bind.Options) (Plan, error), run runFunc[S]) handler[S] {
-	return handler[S]{rule: rule, check: permits(binder), run: run, checkAtPrepare: true, readsFirst: true}
-}
-
 // editHandler is the handler of a statement that only edits the schema. done returns its message.
 func editHandler[S ast.Stmt](rule policy.Rule, edit func(S, *schema.Schema) (*schema.Schema, error), done func(S) string) handler[S] {
 	return handler[S]{

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/tabular/rowtext"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/manual"
 )
 
@@ -32,8 +33,12 @@ func (c *csvSink) Message(string) error { return nil }
 
 // asCSV answers a statement of one cell as CSV shows it; nothing is NULL.
 func asCSV(s *Session, text string) (string, error) {
+	return asCSVInDialect(s, ast.Muster, text)
+}
+
+func asCSVInDialect(s *Session, dialect ast.Dialect, text string) (string, error) {
 	to := &csvSink{}
-	_, err := s.Query(context.Background(), Request{Base: "shop", Text: text}, to)
+	_, err := s.Query(context.Background(), Request{Base: "shop", Text: text, Dialect: dialect}, to)
 	got := strings.Trim(string(to.text), "\r\n\"")
 	if got == "" {
 		got = "NULL"
@@ -41,26 +46,36 @@ func asCSV(s *Session, text string) (string, error) {
 	return got, err
 }
 
-// TestManual runs every example of docs/reference/language.md.
-func TestManual(t *testing.T) {
-	t.Parallel()
+// openSample returns a session on the base that the examples of the reference query.
+func openSample(t *testing.T) *Session {
+	t.Helper()
 	s := openService(t)
 	for _, text := range manual.Sample {
 		mustDo(t, s, text)
 	}
-	for _, e := range slices.Concat(manual.Operators, manual.Functions) {
-		got, err := asCSV(s, "SELECT ("+e.Example+") AS x FROM contacts WHERE id = 'anna' AS OF '"+manual.SampleClock+"'")
-		if err != nil {
-			t.Errorf("%s: %s: %v", e.Name, e.Example, err)
-		} else if got != e.Answer {
-			t.Errorf("%s: %s is %s, the manual says %s", e.Name, e.Example, got, e.Answer)
+	return s
+}
+
+// TestManual runs every example of docs/reference/language.md and functions.md.
+func TestManual(t *testing.T) {
+	t.Parallel()
+	s := openSample(t)
+	for _, section := range slices.Concat(manual.OperatorSections, manual.FunctionSections) {
+		for _, e := range section.Entries {
+			got, err := asCSVInDialect(s, section.Dialect, section.Query(e))
+			if err != nil {
+				t.Errorf("%s: %s: %v", e.Name, e.Example, err)
+			} else if got != strings.ReplaceAll(e.Answer, `"`, `""`) {
+				t.Errorf("%s: %s is %s, the manual says %s", e.Name, e.Example, got, e.Answer)
+			}
 		}
 	}
 	for _, words := range []string{
 		"COUNT", "SELECT", "WITH", "CREATE SEGMENT", "CREATE WATERFALL", "OVERLAP", "FUNNEL", "AFFINITY", "ALTER SEGMENT", "ALTER WATERFALL", "SHOW VERSIONS", "DROP VERSIONS",
 		"CREATE OBJECT", "CREATE LOOKUP", "CREATE LIST", "ALTER LIST",
 		"ALTER OBJECT", "UPSERT OBJECT", "UPSERT LOOKUP", "EXPLAIN CONTACT", "EXPLAIN", "DESCRIBE", "SHOW CONTACT", "SHOW SEGMENTS", "SHOW HISTORY", "SHOW", "CREATE BASE", "ALTER BASE",
-		"CREATE ATTRIBUTE", "CREATE ATTRIBUTE AS", "ALTER ATTRIBUTE", "CREATE EVENT", "ALTER EVENT", "UPSERT CONTACT", "TRACK", "TRACK FOR contacts", "UPDATE", "DELETE FROM", "DELETE OBJECT", "DELETE LOOKUP", "RENAME",
+		"CREATE ATTRIBUTE", "CREATE ATTRIBUTE AS", "ALTER ATTRIBUTE", "CREATE EVENT", "ALTER EVENT", "INSERT", "UPSERT CONTACT", "TRACK", "TRACK FOR contacts", "UPDATE", "DELETE FROM", "DELETE OBJECT", "DELETE LOOKUP", "RENAME",
+		"CREATE CHANNEL", "ALTER CHANNEL", "UNSUBSCRIBE", "SUBSCRIBE", "SHOW CHANNELS", "SHOW REFUSALS", "DROP CHANNEL",
 		"MERGE CONTACT", "DELETE CONTACT", "UNSUPPRESS", "DROP", "CREATE TOKEN", "CREATE USER", "ALTER TOKEN", "ALTER USER", "GRANT", "REVOKE", "SHOW AUDIT", "DROP TOKEN", "DROP USER",
 		"CREATE SOURCE", "PAUSE SOURCE", "RESUME SOURCE", "ROTATE KEY", "SHOW PARKED OF SOURCE", "RESEND PARKED OF SOURCE", "DROP PARKED OF SOURCE", "DROP SOURCE",
 	} {

@@ -9,8 +9,10 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/merge"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -39,7 +41,7 @@ func (s *Session) Merge(ctx context.Context, base, source, target string) (merge
 		if err := cmp.Or(err, CheckContactID(source), CheckContactID(target)); err != nil {
 			return merge.Result{}, err
 		}
-		res, err := s.mergeContacts(ctx, sch, source, target)
+		res, err := merge.Contacts(ctx, s.node, identity.Of(s.node, sch), sch, source, target)
 		return res, s.userError(ctx, Request{}, err)
 	})
 }
@@ -63,7 +65,7 @@ func (x *execution) mergeContact(ctx context.Context, stmt *ast.MergeContact) er
 			cancel()
 		}
 	})()
-	res, err := x.mergeContacts(lasting, sch, from, into)
+	res, err := merge.Contacts(lasting, x.node, identity.Of(x.node, sch), sch, from, into)
 	x.written.Add(mergeChanges(res))
 	switch {
 	case err != nil:
@@ -71,10 +73,14 @@ func (x *execution) mergeContact(ctx context.Context, stmt *ast.MergeContact) er
 	case !res.Merged:
 		return x.to.Message(summary(change.Result{Missing: 1}))
 	}
-	if res == (merge.Result{Merged: true}) {
-		return x.to.Message("1 contact merged")
+	answer := "1 contact merged"
+	if res.Events+res.Duplicates+res.Objects > 0 {
+		answer += ", " + summary(change.Result{Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects})
 	}
-	return x.to.Message("1 contact merged, " + summary(change.Result{Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects}))
+	if res.Refusals > 0 {
+		answer += "; the target is unsubscribed from " + phrase.Counted(res.Refusals, "channel") + ", because the source had said no"
+	}
+	return x.to.Message(answer)
 }
 
 // mergeChanges converts the result of a merge to that of a write, for the audit log and the statistics.

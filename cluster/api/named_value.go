@@ -25,16 +25,19 @@ func (x *execution) createValue(ctx context.Context, stmt *ast.CreateValue) erro
 		changing = op.countingContext(ctx)
 	}
 	replaced := false
+	note := ""
 	_, err = op.store.ChangeSchema(changing, op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		_, replaced = now.Value(stmt.Name.Name)
 		v, err := x.definedValue(stmt, now, x.bindOptions(now))
 		if err != nil {
 			return nil, err
 		}
-		return withSegment(now, v), nil
+		next := withSegment(now, v)
+		note = x.personalDefinitionNote(now, next)
+		return next, nil
 	})
 	got, err := op.end(ctx, err)
-	return x.confirm(err, "attribute %s %s%s", stmt.Name.Name, protocol.Defined(replaced, op.effects.DryRun), got.Text(op.effects.DryRun))
+	return x.confirm(err, "attribute %s %s%s", stmt.Name.Name, protocol.Defined(replaced, op.effects.DryRun), got.Text(op.effects.DryRun)+note)
 }
 
 // definedValue is definedSegment for CREATE ATTRIBUTE … AS.
@@ -52,7 +55,7 @@ func (x *execution) definedValue(stmt *ast.CreateValue, sch *schema.Schema, opt 
 
 // mayBeKey says whether a definition that reads a look-up or a list uses a named value, be it through other values.
 func mayBeKey(value schema.SegmentID, sch *schema.Schema) bool {
-	definitions := slices.Concat(sch.Segments, sch.Values)
+	definitions := slices.Concat(sch.Segments, sch.Values, sch.Channels)
 	reached := []schema.SegmentID{value}
 	for i := 0; i < len(reached); i++ {
 		for k := range definitions {

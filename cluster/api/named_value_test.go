@@ -254,3 +254,63 @@ func TestASendFiresTriggersOnEvents(t *testing.T) {
 	f.refuses("DROP ATTRIBUTE wanted", `used by the trigger "t"`)
 	f.refuses("CREATE OR REPLACE ATTRIBUTE wanted AS 'yes'", "trigger t")
 }
+
+func TestANamedValueThatFailsIsNullWhereItIsNotNamed(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ value, ofA, why string }{
+		{"CAST(zip AS INT)", "10115", "INT"},
+		{"n * 5000000000000000000", "5000000000000000000", "does not fit"},
+		{"sum(CAST(brief.code AS INT))", "7", "INT"},
+		{"count(brief[CAST(code AS INT) > 0])", "null", "INT"},
+		{"ntile(2, CAST(zip AS INT))", "null", "INT"},
+		{"count(brief SINCE '2026-04-01')", "null", "reaches back"},
+	} {
+		s := newRecordedShop(t, node.Config{}, "CREATE EVENT brief (code TEXT) KEEP 2d", "UPSERT CONTACT 'a' SET n = 1, zip = '10115'",
+			"UPSERT CONTACT 'b' SET n = 2, zip = 'SW1A'", "TRACK buy FOR 'b'", "CREATE ATTRIBUTE v AS "+c.value, "CREATE ATTRIBUTE twice AS n * 2")
+		s.after(72*time.Hour, "TRACK brief FOR 'a' (code = '7')", "TRACK brief FOR 'b' (code = 'x')")
+		s.shows("SELECT * FROM contacts", "10115 | "+c.ofA+" | 2", "DESCRIBE contacts", "twice | INT | 2",
+			"SELECT a.id FROM contacts a JOIN contacts b ON a.n = b.n ORDER BY 1", "a\nb", "SHOW ATTRIBUTES", "twice", "CREATE ATTRIBUTE other AS n", "created",
+			"CREATE OR REPLACE ATTRIBUTE other AS n + 1", "replaced", "ALTER ATTRIBUTE zip PERSONAL", "changed", "ALTER ATTRIBUTE zip NOT PERSONAL", "changed")
+		for _, read := range []string{
+			"SELECT * FROM contacts", "SELECT * FROM contacts WHERE id = 'b'", "SELECT * FROM contacts ORDER BY n DESC LIMIT 1",
+			"SELECT * FROM (SELECT * FROM contacts) c", "SELECT b.* FROM contacts a JOIN contacts b ON a.n = b.n",
+			"SELECT c.* FROM buy b JOIN contacts c ON c.id = b.contact",
+			"SELECT * FROM contacts WHERE n = 1 UNION ALL SELECT * FROM contacts",
+		} {
+			s.shows(read, "SW1A | null | 4")
+			if t.Failed() {
+				t.Fatal("with " + c.value)
+			}
+			if got := s.warnings(read); !strings.Contains(got, "v is null") || !strings.Contains(got, c.why) {
+				t.Errorf("with %s, %s warns of %s", c.value, read, got)
+			}
+		}
+		for _, read := range []string{"SELECT v FROM contacts", "SELECT b.v FROM contacts a JOIN contacts b ON a.n = b.n", "SELECT * FROM contacts WHERE v > 0 ORDER BY v"} {
+			if _, err := do(s.Session, read); err == nil || !strings.Contains(err.Error(), c.why) {
+				t.Errorf("with %s, %s ends with %v", c.value, read, err)
+			}
+		}
+	}
+}
+
+func TestAReplacementNamesTheTriggersThatItMakesPersonal(t *testing.T) {
+	f := newMailing(t)
+	f.do("CREATE ATTRIBUTE secret TEXT PERSONAL; CREATE ATTRIBUTE inner_name AS id; CREATE ATTRIBUTE greeting AS upper(inner_name)")
+	f.do("CREATE SEGMENT plain AS TRUE; CREATE LIVE SEGMENT outer_one AS IN SEGMENT plain; CREATE LIVE SEGMENT everybody AS TRUE; CREATE WATERFALL w AS a: id = 'a', b")
+	f.do("CREATE TRIGGER by_field ON SEGMENT everybody" + f.to + " WITH (fields = (greeting)); CREATE TRIGGER by_where ON EVENT open WHERE greeting > 'A'" + f.to)
+	f.do("CREATE TRIGGER by_segment ON SEGMENT outer_one" + f.to + "; CREATE TRIGGER by_part ON EVENT open" + f.to + " WITH (fields = (contact IN (IN SEGMENT w.a) AS a))")
+	for definition, triggers := range map[string]string{
+		"ATTRIBUTE inner_name AS coalesce(secret, id)": "by_field, by_where",
+		"SEGMENT plain AS secret > 'm'":                "by_segment",
+		"WATERFALL w AS a: secret > 'm', b":            "by_part",
+	} {
+		for _, options := range []string{" WITH (dry_run)", ""} {
+			if got := f.do("CREATE OR REPLACE " + definition + options); !strings.HasSuffix(got, "DROP TRIGGER: "+triggers) {
+				t.Errorf("%s%s answers %s", definition, options, got)
+			}
+		}
+		if got := f.do("CREATE OR REPLACE " + definition); strings.Contains(got, "PERSONAL") {
+			t.Errorf("%s, once more, answers %s", definition, got)
+		}
+	}
+}

@@ -66,8 +66,8 @@ const (
 	maxCachedTextBytes   = 64 << 10 // a longer text is parsed each time
 )
 
-// parseCache caches the syntax trees of queries that come again with the same text, as those of dashboards do. Parsing one takes 10 to 30
-// µs, and linting it as much.
+// parseCache caches the syntax trees of queries that come again with the same text, as those of dashboards do. Copying one from the parser's
+// cache of shapes takes 10 to 30 µs, and linting it as much.
 type parseCache struct {
 	mu       sync.Mutex
 	trees    lruCache[treeKey, *parsed]

@@ -1,8 +1,11 @@
 package api
 
 import (
+	"errors"
 	"slices"
+	"strings"
 
+	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lint"
@@ -24,6 +27,7 @@ func (x *execution) warnOfDifference(w diag.Warning) {
 	if len(x.warnings) >= maxWarnings || slices.ContainsFunc(x.warnings, func(sent diag.Warning) bool { return sent.Msg == w.Msg || sent.Span == w.Span }) {
 		return
 	}
+	x.countDialectWarning()
 	w = x.namingDialect(w)
 	x.warnings = append(slices.Clip(x.warnings), w)
 	x.sendWarnings([]diag.Warning{w})
@@ -32,11 +36,63 @@ func (x *execution) warnOfDifference(w diag.Warning) {
 // namingDialect adds to the warning of a difference how to get PostgreSQL's meaning, or that the statement cannot have it.
 func (x *execution) namingDialect(w diag.Warning) diag.Warning {
 	advice := "this statement has Muster's meaning, whatever muster.dialect is"
-	if takesDialect(x.tree.stmt) {
+	switch {
+	case x.req.DialectIsFixed:
+		advice = "PostgreSQL differs here, and the parameter dialect=muster turns this warning off"
+	case takesDialect(x.tree.stmt):
 		advice = "SET muster.dialect = 'postgresql' gives PostgreSQL's answer"
 	}
 	w.Hint = phrase.JoinHints(w.Hint, advice)
 	return w
+}
+
+// countDialectWarning shows the operator who gets such warnings, since most tools drop them. A statement counts once.
+func (x *execution) countDialectWarning() {
+	const maxCallers = 1000
+	if x.warnedOfDialect {
+		return
+	}
+	x.warnedOfDialect = true
+	x.traffic.DialectWarnings.AddUpTo(maxCallers, telemetry.Caller{Base: strings.Clone(x.req.Base), Name: x.name()})
+}
+
+// namingAcceptingDialect adds a hint to the refusal, which may be nil, of a statement that only the dialect postgresql accepts.
+func (x *execution) namingAcceptingDialect(err error) error {
+	known, ok := errors.AsType[*diag.Error](err)
+	if !ok || !x.req.WarnOfDifferences || x.req.Dialect == ast.PostgreSQL || len(x.req.Text) > maxCachedTextBytes {
+		return err
+	}
+	isOfText := slices.Contains([]diag.Code{diag.Syntax, diag.Name, diag.Type, diag.Invalid}, known.Code)
+	if !isOfText || !x.bindsIn(ast.PostgreSQL) || x.bindsIn(ast.Muster) {
+		return err
+	}
+	advice := DialectAdvice
+	if x.req.DialectIsFixed {
+		advice += " over PostgreSQL's protocol"
+	}
+	return new(*known).WithHint("%s", phrase.JoinHints(known.Hint, advice))
+}
+
+// DialectAdvice ends the hint of a refusal that the dialect postgresql would not give.
+const DialectAdvice = "after SET muster.dialect = 'postgresql' this form is accepted"
+
+// bindsIn says whether the caller could run the statement in a dialect. It runs nothing.
+func (x *execution) bindsIn(dialect ast.Dialect) bool {
+	planning, memory, err := x.reserveForPlan(x.planning, x.req.Base, x.req.Text, parsedTokenBytes)
+	defer memory.close()
+	if err != nil {
+		return false
+	}
+	t, err := x.parseCache.parse(x.req.Text, dialect)
+	if err != nil || !takesDialect(t.stmt) {
+		return false
+	}
+	trial := &execution{Session: x.Session, planning: planning, tree: t, req: Request{Base: x.req.Base, Text: x.req.Text, Params: x.req.Params, Dialect: dialect}}
+	if trial.admit(t.stmt) != nil {
+		return false
+	}
+	sch, err := trial.schema()
+	return err == nil && handlerOf(t.stmt).check(trial, t.stmt, sch, trial.bindOptions(sch)) == nil
 }
 
 // takesDialect says whether a statement has the dialect and the time zone of its request.
@@ -45,7 +101,7 @@ func takesDialect(stmt ast.Stmt) bool {
 		stmt = explain.Stmt
 	}
 	switch stmt.(type) {
-	case *ast.Select, *ast.Count, *ast.Overlap, *ast.Funnel, *ast.Affinity, *ast.Update, *ast.DeleteContacts, *ast.DeleteEvents:
+	case *ast.Select, *ast.Count, *ast.Overlap, *ast.Funnel, *ast.Affinity, *ast.Insert, *ast.Update, *ast.DeleteContacts, *ast.DeleteEvents:
 		return true
 	}
 	return false
@@ -59,9 +115,12 @@ func (x *execution) inDialect(found lint.Found) []diag.Warning {
 	var out []diag.Warning
 	for _, w := range found.Warnings {
 		differs := slices.Contains(found.Differences, w)
+		if differs && x.tree.dialect == ast.Muster && x.req.WarnOfDifferences {
+			x.countDialectWarning()
+		}
 		switch {
 		case differs && x.tree.dialect == ast.PostgreSQL:
-		case differs && x.req.WarnOfDifferences:
+		case differs && x.req.WarnOfDifferences && !x.req.DialectIsFixed:
 			out = append(out, x.namingDialect(w))
 		default:
 			out = append(out, w)

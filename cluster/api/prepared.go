@@ -9,8 +9,10 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/cluster/api/internal/lenient"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/operator"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/complete"
@@ -116,26 +118,22 @@ func (s *Session) tryBind(ctx context.Context, base string, stmt ast.Stmt, param
 		return nil, err
 	}
 	opt := bind.Options{Clock: s.node.Clock(sch), Params: map[string]schema.Value{}, Tables: s.node.Tables(sch), Budget: budgetOf(ctx)}
+	opt.Unnamed = lenient.Unnamed(stmt, sch)
 	for _, name := range params {
 		opt.Params[name] = schema.Value{}
 	}
-	var q *plan.Query
+	var planned relational.Statement
 	if ast.TraitsOf(stmt).Query {
-		q, err = s.plan(stmt, sch, opt)
+		planned, _, err = s.planQuery(ctx, stmt, stmt, sch, opt)
 	} else if h := handlerOf(stmt); h.checkAtPrepare {
 		err = h.check(x, stmt, sch, opt)
 	}
-	if _, ok := relational.MayPlan(stmt, err); ok {
-		var columns *arrow.Schema
-		columns, err = s.columnsOf(ctx, stmt, sch, opt)
-		if err == nil && len(params) == 0 {
-			return columns, nil
-		}
-	}
 	var known *diag.Error
 	switch {
-	case err == nil && q != nil:
-		return answerSchemaOf((&parsed{stmt: stmt}).flat(sch), q, params), nil
+	case err == nil && planned.Query != nil:
+		return answerSchemaOf((&parsed{stmt: stmt}).flat(sch), planned.Query, params), nil
+	case err == nil && planned.Tree != nil && len(params) == 0:
+		return operator.AnswerSchema(planned.Tree), nil
 	// An unknown name and a refusal hold whatever the values are. Other errors may be caused by the nulls, and are left to the execution.
 	case len(params) > 0 && errors.As(err, &known) && known.Code != diag.Name && known.Code != diag.Forbidden:
 		return nil, nil

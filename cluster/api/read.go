@@ -14,7 +14,6 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
-	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/query/write"
 )
 
@@ -24,31 +23,35 @@ func (x *execution) runQuery(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	q, masked, err := x.bind(x.tree.flat(sch), sch, x.bindOptions(sch))
-	if sel, ok := relational.MayPlan(x.tree.stmt, err); ok {
-		return x.answerWithOperators(ctx, sel, sch)
-	}
+	planned, masked, err := x.planQuery(ctx, x.tree.stmt, x.tree.flat(sch), sch, x.bindOptions(sch))
 	if err != nil {
 		return err
 	}
-	x.clock = q.Clock
-	p := x.policy(sch)
+	q, p := planned.Query, x.policy(sch)
 	// Say what the policy has changed in the result, so that a null or a missing group is not taken for data.
 	switch {
 	case len(masked) > 0:
 		x.warnOfMasked(masked)
+	case q == nil:
+		if p.Minimum > 0 && len(planned.Tree.Pieces) > 0 {
+			x.warnOf(fmt.Sprintf("each subselect leaves out its groups of fewer than %d contacts, and a count of fewer is null", p.Minimum))
+		}
 	case p.Minimum > 0 && q.Stacked > 0:
 		x.warnOf(fmt.Sprintf("the times are null, and so are the numbers of a step that fewer than %d contacts came to", p.Minimum))
 	case p.Minimum > 0 && q.Affinity != nil:
-		x.warnOf(fmt.Sprintf("pairs that fewer than %d contacts have are left out", p.Minimum))
+		x.addWarning(diag.Warning{Reason: diag.BelowMinimum, Msg: fmt.Sprintf("pairs that fewer than %d contacts have are left out", p.Minimum)})
 	case p.Minimum > 0 && q.Grouped:
-		x.warnOf(fmt.Sprintf("groups of fewer than %d contacts are left out", p.Minimum))
+		x.addWarning(diag.Warning{Reason: diag.BelowMinimum, Msg: fmt.Sprintf("groups of fewer than %d contacts are left out", p.Minimum)})
 	case !q.Count:
 		// Only a plan that the policy has left as it is may be cached, since other callers will use it.
 		x.cachePointQuery(q, sch)
 	}
+	if planned.Tree != nil {
+		return x.answerWithOperators(ctx, planned.Tree, sch)
+	}
+	x.clock = q.Clock
 	if !q.Count {
-		return x.answerRows(ctx, q, sch)
+		return x.answerLeniently(ctx, q, sch)
 	}
 	n, err := x.node.Count(ctx, q, sch)
 	if err != nil {
@@ -65,7 +68,11 @@ func (x *execution) runQuery(ctx context.Context) error {
 
 // warnOf adds a warning to the statement and sends it, unless a former attempt has.
 func (x *execution) warnOf(msg string) {
-	if w := (diag.Warning{Msg: msg}); !slices.Contains(x.warnings, w) {
+	x.addWarning(diag.Warning{Msg: msg})
+}
+
+func (x *execution) addWarning(w diag.Warning) {
+	if !slices.Contains(x.warnings, w) {
 		x.warnings = append(slices.Clip(x.warnings), w)
 		x.sendWarnings([]diag.Warning{w})
 	}
@@ -122,7 +129,7 @@ func (x *execution) describe(ctx context.Context, stmt ast.Stmt) error {
 		Schema: x.schema, Options: x.bindOptions, Bind: x.plan, Running: x.otherStatements,
 		Who: x.who.Principal, Policy: x.policy, Bases: x.basesWith, Audit: x.readAudit,
 		Sources: x.sources, Missing: x.warnIfMissing, Warn: x.warnOf,
-		Operators: describe.Operators{Plan: x.planOperators, Run: x.runOperators},
+		Operators: describe.Operators{Plan: x.planQuery, Run: x.runOperators},
 	}
 	err := d.Answer(ctx, stmt)
 	x.clock = d.Clock

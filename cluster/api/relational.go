@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -12,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/operator"
 	"github.com/musterdb/muster/engine/reserve"
@@ -22,72 +22,73 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// This file runs a SELECT that the shards cannot answer as one plan. The operators on this node see nothing but answers that the
+// This file runs a SELECT that the shards cannot answer as one plan. The operators, here or there, see nothing but rows that the
 // caller could have had by asking for each piece itself, so they need no rules of access of their own.
 
-// planOperators is Session.bind for such a SELECT.
-func (s *Session) planOperators(ctx context.Context, sel relational.Refused, sch *schema.Schema, opt bind.Options) (_ *relational.Plan, masked []string, _ error) {
+// planQuery plans any query, restricted to what the caller may see, and returns the names of the columns that are masked. flat is as
+// relational.PlanStatement takes it.
+func (s *Session) planQuery(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, opt bind.Options) (_ relational.Statement, masked []string, _ error) {
 	p := s.policy(sch)
 	opt.StoredKeysOnly = p.StoredKeysOnly()
-	tree, err := relational.New(ctx, sel, sch, opt)
-	if err != nil {
-		return nil, nil, err
+	// Under a minimum, the order of a join would tell which of two small tables is larger.
+	if _, isSelect := stmt.(*ast.Select); isSelect && p.Minimum == 0 {
+		opt.Rows = func(table schema.EventID) (int64, bool) { return s.node.EstimateRows(sch, table) }
 	}
+	planned, err := relational.PlanStatement(ctx, stmt, flat, sch, opt)
+	switch {
+	case err != nil:
+	case planned.Query != nil:
+		masked, err = s.restrict(planned.Query, flat, sch, opt)
+	default:
+		masked, err = restrictTree(p, planned.Tree, sch, opt)
+	}
+	if err == nil && s.node.Catalog().ClusterVersion() >= catalog.VersionOfSubtrees {
+		planned.Distribute(opt)
+	}
+	return planned, masked, err
+}
+
+// restrictTree is Session.restrict for all that a tree of operators reads.
+func restrictTree(p policy.Policy, tree *relational.Plan, sch *schema.Schema, opt bind.Options) (masked []string, _ error) {
 	for _, scan := range tree.Tables {
 		if err := p.PermitTable(scan.Table); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
 	for _, piece := range tree.Pieces {
 		// A hidden column may pass through to the answer, as null. To join or group by that null would give a wrong answer silently.
 		if err := p.Mask.CheckPlan(&plan.Query{Items: piece.Inspected}); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		masked = append(masked, p.MaskColumns(piece.Query)...)
 		if err := p.Permit(piece.Query); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		if err := reserveForPrograms(opt.Budget, piece.Query, sch); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
 	slices.Sort(masked)
-	return tree, slices.Compact(masked), nil
+	return slices.Compact(masked), nil
 }
 
 // columnsOf binds a query of either kind, and returns the columns of its answer.
 func (s *Session) columnsOf(ctx context.Context, stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*arrow.Schema, error) {
-	q, err := s.plan(stmt, sch, opt)
-	if err == nil {
-		return answerSchemaOf(stmt, q, nil), nil
-	}
-	sel, ok := relational.MayPlan(stmt, err)
-	if !ok {
-		return nil, err
-	}
-	tree, _, err := s.planOperators(ctx, sel, sch, opt)
+	planned, _, err := s.planQuery(ctx, stmt, stmt, sch, opt)
 	if err != nil {
 		return nil, err
 	}
-	return operator.AnswerSchema(tree), nil
+	if planned.Query != nil {
+		return answerSchemaOf(stmt, planned.Query, nil), nil
+	}
+	return operator.AnswerSchema(planned.Tree), nil
 }
 
-// answerWithOperators plans and runs such a SELECT.
-func (x *execution) answerWithOperators(ctx context.Context, sel relational.Refused, sch *schema.Schema) error {
-	tree, masked, err := x.planOperators(ctx, sel, sch, x.bindOptions(sch))
-	if err != nil {
-		return err
-	}
+// answerWithOperators runs a tree of operators.
+func (x *execution) answerWithOperators(ctx context.Context, tree *relational.Plan, sch *schema.Schema) error {
 	x.clock = tree.Clock
-	p := x.policy(sch)
-	if len(masked) > 0 {
-		x.warnOfMasked(masked)
-	}
-	if p.Minimum > 0 && len(tree.Pieces) > 0 {
-		x.warnOf(fmt.Sprintf("each subselect leaves out its groups of fewer than %d contacts, and a count of fewer is null", p.Minimum))
-	}
 	// The length of the answer is not known beforehand, so the sink buffers it until a refusal can no longer come.
-	if to, ok := x.to.Sink.(Holder); ok && !p.Roles.Has(auth.Export) {
+	if to, ok := x.to.Sink.(Holder); ok && !x.policy(sch).Roles.Has(auth.Export) {
 		to.HoldBack()
 	}
 	// Begin is delayed until there is a result, since a statement can be retried only while the sink has heard nothing.
@@ -97,7 +98,7 @@ func (x *execution) answerWithOperators(ctx context.Context, sel relational.Refu
 		}
 		return x.to.Begin(operator.AnswerSchema(tree))
 	}
-	err = x.runOperators(ctx, tree, sch, nil, func(rec arrow.Record) error {
+	err := x.runOperators(ctx, tree, sch, nil, func(rec arrow.Record) error {
 		if err := begin(); err != nil {
 			return err
 		}
@@ -109,7 +110,7 @@ func (x *execution) answerWithOperators(ctx context.Context, sel relational.Refu
 	return begin()
 }
 
-// runOperators runs a plan of planOperators. rows, unless it is nil, gets how many rows each operator has produced.
+// runOperators runs a tree of planQuery. rows, unless it is nil, gets how many rows each operator has produced.
 func (x *execution) runOperators(ctx context.Context, tree *relational.Plan, sch *schema.Schema, rows map[relational.Operator]*int64, emit func(arrow.Record) error) error {
 	// A later piece must not find that the clock is behind a write, for by then rows may have left.
 	if len(tree.Pieces) > 1 {
@@ -117,7 +118,7 @@ func (x *execution) runOperators(ctx context.Context, tree *relational.Plan, sch
 			return err
 		}
 	}
-	source := pieceSource{node: x.node, sch: sch, policy: x.policy(sch), tables: x.node.Tables(sch)}
+	source := pieceSource{node: x.node, sch: sch, policy: x.policy(sch), tables: x.node.Tables(sch), lenient: x.lenientPlan}
 	budget := answer.GroupBudgetOf(&plan.Query{MaxBytes: source.policy.MaxBytes})
 	var reservation *admission.Reservation
 	err := x.node.WithMemory(ctx, sch, func(ctx context.Context, account reserve.Account) error {
@@ -133,15 +134,20 @@ func (x *execution) runOperators(ctx context.Context, tree *relational.Plan, sch
 
 // pieceSource is the operator.Source of a caller.
 type pieceSource struct {
-	node   *node.Node
-	sch    *schema.Schema
-	policy policy.Policy
-	tables catalog.Tables
+	node    *node.Node
+	sch     *schema.Schema
+	policy  policy.Policy
+	tables  catalog.Tables
+	lenient func(context.Context, *plan.Query, *schema.Schema) (*plan.Query, error)
 }
 
 // Piece has the shards answer a plan.
 func (s pieceSource) Piece(ctx context.Context, q *plan.Query, emit func(arrow.Record) error) error {
 	if !q.Count {
+		q, err := s.lenient(ctx, q, s.sch)
+		if err != nil {
+			return err
+		}
 		return s.node.Select(ctx, q, s.sch, emit)
 	}
 	n, err := s.node.Count(ctx, q, s.sch)
@@ -156,6 +162,11 @@ func (s pieceSource) Piece(ctx context.Context, q *plan.Query, emit func(arrow.R
 	defer row.Release()
 	row.SetInt(0, int64(n))
 	return emit(row)
+}
+
+// Groups has the shards make the groups of a plan.
+func (s pieceSource) Groups(ctx context.Context, q *plan.Query, use func(*aggregate.Table) error) error {
+	return s.node.Groups(ctx, q, s.sch, use)
 }
 
 // Table reads a look-up or a list.

@@ -125,6 +125,9 @@ func TestPiecesPassThePolicy(t *testing.T) {
 		SELECT email FROM contacts UNION SELECT sku FROM buy => FORBIDDEN
 		SELECT count(*) FROM segments.reachable r, buy => FORBIDDEN
 		EXPLAIN ANALYZE SELECT count(*) FROM contacts c JOIN buy b ON b.sku < c.email => FORBIDDEN
+		WITH w AS (SELECT * FROM contacts LIMIT 3) SELECT count(*) FROM w a JOIN w b USING (id) => 3
+		WITH w AS (SELECT * FROM contacts LIMIT 3) SELECT count(*) FROM w a JOIN w b USING (email) => FORBIDDEN
+		SELECT count(*) FROM buy a JOIN buy b USING (contact) JOIN products p ON p.sku = b.sku => FORBIDDEN
 		SELECT count(*) FROM banned => FORBIDDEN`)
 	converse(t, withToken(t, root, "counter ROLES count, personal ON shop WITH (minimum = 2)"), `SELECT sum(n) FROM (SELECT plan, count(*) AS n FROM contacts GROUP BY 1) t => 2
 		SELECT * FROM (SELECT count(*) FROM contacts WHERE age = 36) t, (SELECT 1 AS one) u => null | 1
@@ -143,7 +146,7 @@ func TestOperatorsStayWithinTheirMemory(t *testing.T) {
 	const all = "(SELECT id, n FROM contacts UNION ALL SELECT id, -n FROM contacts) t"
 	for _, text := range []string{
 		"SELECT count(*) FROM contacts a JOIN contacts b ON a.n = b.n + 1 AND a.id <> b.id",
-		"SELECT count(*) FROM (SELECT id, n FROM " + all + " GROUP BY id, n) g",
+		"SELECT count(*) FROM (SELECT upper(id), n FROM " + all + " GROUP BY 1, 2) g",
 		"SELECT * FROM " + all + " ORDER BY id",
 		"SELECT max(r) FROM (SELECT rank() OVER (ORDER BY n) AS r FROM " + all + ") w",
 	} {
@@ -157,6 +160,7 @@ func TestOperatorsStayWithinTheirMemory(t *testing.T) {
 	}
 	// What is streamed, kept up to a limit or left to the shards needs no memory here.
 	converse(t, small, `SELECT sum(n), count(*) FROM `+all+` => 0 | 80000
+		SELECT count(*) FROM (SELECT id, n FROM `+all+` GROUP BY id, n) g => 79999
 		SELECT n FROM `+all+` ORDER BY n LIMIT 1 => -39999
 		SELECT count(*) FROM contacts a JOIN contacts b ON a.n = b.n + 1 WHERE b.n < 100 => 100`)
 	converse(t, withToken(t, root, "reader ROLES read ON shop"), "SELECT count(*) FROM "+all+" => 80000\nSELECT n FROM "+all+" => FORBIDDEN")
@@ -182,7 +186,7 @@ func TestJoinBeyondTheMemoryOfTheNode(t *testing.T) {
 	}
 
 	// One that would fit by itself is worth another attempt.
-	fits := fmt.Sprintf(pairs, " WHERE b.n < 10")
+	fits := fmt.Sprintf(pairs, " WHERE b.n < 60")
 	sch, _ := n.Schema("shop")
 	err = n.WithMemory(t.Context(), sch, func(_ context.Context, other reserve.Account) error {
 		if err := other.Reserve(14 << 20); err != nil {
@@ -192,7 +196,7 @@ func TestJoinBeyondTheMemoryOfTheNode(t *testing.T) {
 		return err
 	})
 	wantCode(t, err, diag.Unavailable)
-	converse(t, s, fits+" => 10000")
+	converse(t, s, fits+" => 60000")
 }
 
 // cancelledLater is a context that ends when it has been asked so often.
@@ -255,22 +259,48 @@ func TestNamesOfWithCannotMultiplyTheWork(t *testing.T) {
 	wantCode(t, err, diag.Limit)
 }
 
+func TestPlansRepeatNoWork(t *testing.T) {
+	t.Parallel()
+	s := shopToJoin(t)
+	chain := "WITH w0 AS (SELECT id, age FROM contacts)"
+	for i := range 30 {
+		chain += fmt.Sprintf(", w%d AS (SELECT a.id, b.age FROM w%d a FULL JOIN w%[2]d b ON a.id = b.id)", i+1, i)
+	}
+	chain += " SELECT sum(age) FROM w30"
+	converse(t, s, chain+" => "+mustDo(t, s, "SELECT sum(age) FROM contacts"))
+	for _, c := range []struct {
+		text, step string
+		times      int
+	}{
+		{chain, "of contacts\n", 3}, // two scans, and the merging of the ranges
+		{"SELECT count(*) FROM buy a JOIN buy b ON (a.contact = b.contact AND a.sku = b.sku) OR (b.contact = a.contact AND a.amount = b.amount)", "in the shards: hash join", 1},
+		{"SELECT count(*) FROM buy a JOIN buy b USING (contact) JOIN products p ON p.sku = b.sku", "join", 1},
+		{"SELECT x.n FROM buy a LEFT JOIN LATERAL (SELECT count(*) AS n FROM buy b WHERE b.contact = a.contact AND b.time < a.time) x ON TRUE", "in the shards: hash join", 1},
+		{"SELECT x.sku FROM contacts c, LATERAL (SELECT sku FROM buy b WHERE b.contact = c.id ORDER BY time LIMIT 2) x", "at most 2 partners", 1},
+	} {
+		if got := mustDo(t, s, "EXPLAIN "+c.text); strings.Count(got, c.step) != c.times {
+			t.Errorf("want %q %d times in\n%s", c.step, c.times, got)
+		}
+	}
+}
+
 func TestExplainSaysWhereEachStepRuns(t *testing.T) {
 	t.Parallel()
 	got := mustDo(t, shopToJoin(t), `EXPLAIN ANALYZE SELECT c.id, b.n FROM contacts c
 		LEFT JOIN (SELECT amount, count(*) AS n FROM buy GROUP BY 1) b ON b.amount = c.age AND b.n > 0
 		WHERE c.age < (SELECT max(price) * 3 FROM products) ORDER BY 1`)
 	want := `
-└─ on this node: sort by 1 column · 2 rows
-   └─ on this node: hash join on b.amount = c.age · keeps all rows of the first · 2 rows
-      ├─ in the shards: 2 columns of contacts · where c.age < (SELECT max(price) * 3 FROM products) · 2 rows
+└─ on this node: sort the rows of all ranges of contacts · 2 rows
+   └─ in the shards: hash join on b.amount = c.age · keeps all rows of the first
+      ├─ in the shards: 2 columns of contacts · where c.age < (SELECT max(price) * 3 FROM products)
       │  └─ subquery, once
       │     └─ on this node: the first 2 rows · 1 row
       │        └─ on this node: compute 1 column · 1 row
       │           └─ on this node: one group of all rows, with 1 total · 1 row
       │              └─ on this node: the rows of the look-up products · 2 rows
-      └─ on this node: keep in memory, hashed by b.amount · 4 rows
-         └─ in the shards: 2 columns of buy · group by amount, with 1 total · having b.n > 0 · 4 rows
+      └─ in the shards: keep in memory, hashed by b.amount
+         └─ in the shards: rows that are broadcast to all shards
+            └─ in the shards: 2 columns of buy · group by amount, with 1 total · having b.n > 0 · 4 rows
 total: 2 rows`
 	if !strings.Contains(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

@@ -98,6 +98,7 @@ func (x *execution) putSegment(ctx context.Context, name string, options []ast.O
 		return "", "", err
 	}
 	replaced := false
+	note := ""
 	// The definition is bound inside the change, so that it is checked against exactly the schema that it goes into.
 	_, err = op.store.ChangeSchema(op.definitionContext(ctx, name), op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		_, replaced = now.Segment(name)
@@ -106,10 +107,21 @@ func (x *execution) putSegment(ctx context.Context, name string, options []ast.O
 			return nil, err
 		}
 		seg.Author = x.author()
-		return withSegment(now, seg), nil
+		x.warnOfOlderTimes(seg, now)
+		next := withSegment(now, seg)
+		note = x.personalDefinitionNote(now, next)
+		return next, nil
 	})
 	got, err := op.end(ctx, err)
-	return protocol.Defined(replaced, op.effects.DryRun), got.Text(op.effects.DryRun), err
+	x.told.Triggers = got
+	return protocol.Defined(replaced, op.effects.DryRun), got.Text(op.effects.DryRun) + note, err
+}
+
+// warnOfOlderTimes warns if a replacement gives the times in a segment another meaning, which it does even with the same text.
+func (x *execution) warnOfOlderTimes(next *schema.Segment, sch *schema.Schema) {
+	if old, ok := sch.Segment(next.Name); ok && next.LocalTimes && bind.HasOlderTimes(old, sch) {
+		x.warnOf("this changes the meaning of " + phrase.Name(old.Name) + ": " + bind.OlderTimes + "; its replacement does the opposite")
+	}
 }
 
 // definitionContext returns the context under which a segment is stored or published. Only one that replaces another can move contacts.
@@ -144,6 +156,7 @@ func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) e
 	}
 	res, err := b.finish(ctx)
 	x.status.rowsChanged.Store(max(x.status.rowsChanged.Load(), rowsWritten(res)))
+	x.told.Triggers = res.Triggers
 	return x.confirm(err, "%s", res.String())
 }
 
@@ -354,6 +367,9 @@ func unknownIDsText(n uint64) string {
 func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, where ast.Expr) (node.Written, error) {
 	x.clock = b.clock
 	opt := bind.Options{Clock: b.clock, Params: x.req.Params, Tables: x.node.Tables(b.sch), Budget: budgetOf(x.planning)}
+	if x.req.WarnOfDifferences {
+		opt.Differs = x.warnOfDifference
+	}
 	q, err := bind.Rows(bind.ContactsTable, where, b.sch, opt)
 	if err != nil {
 		return node.Written{}, err
@@ -436,6 +452,7 @@ func (x *execution) alterSegmentWith(ctx context.Context, options []ast.Option, 
 		outcome = "changed" + unknownIDsText(done.Missing)
 	}
 	got, err := op.end(ctx, err)
+	x.told.Triggers = got
 	return x.confirm(err, "segment %s %s%s", p.Segment.Name, outcome, got.Text(effects.DryRun))
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -137,12 +138,30 @@ func (m *memberRows) firstContact(ctx context.Context, ids []string, orLast bool
 // add makes contacts members, and returns how many of the ids no contact has. It keeps a few of those as examples.
 func (m *memberRows) add(ctx context.Context, ids *change.Strings) (unknown uint64, err error) {
 	unknown, err = m.write(ctx, ids)
+	if err == nil && unknown > 0 {
+		unknown, err = m.followMerges(ctx, ids, unknown)
+	}
 	if err == nil && unknown > 0 && len(m.examples) < maxExamples {
 		var more []string
 		more, err = m.examplesOf(ctx, ids, maxExamples-len(m.examples))
 		m.examples = append(m.examples, more...)
 	}
 	return unknown, err
+}
+
+// followMerges replaces the ids that were merged away, of a list with so many unknown ones, and adds their merge targets. It returns how
+// many are still unknown.
+func (m *memberRows) followMerges(ctx context.Context, ids *change.Strings, unknown uint64) (uint64, error) {
+	written := identity.ListOf(ids)
+	current, err := identity.Of(m.node, m.sch).Current(ctx, written)
+	if err != nil || slices.Equal(current, written) {
+		return unknown, err
+	}
+	*ids = change.Strings{}
+	for _, id := range current {
+		ids.AppendString(id)
+	}
+	return m.write(ctx, ids)
 }
 
 func (m *memberRows) write(ctx context.Context, ids *change.Strings) (unknown uint64, err error) {

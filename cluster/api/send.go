@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -69,7 +69,12 @@ func (x *execution) beginSend(ctx context.Context, stmt *ast.TrackContacts, sch 
 		return err
 	}
 	statement := sendHash(stmt, x.req.Params)
-	send, err := x.node.BeginSend(ctx, sch.Base, node.SendRequest{Event: p.Event.ID, ID: p.ID, Statement: statement, Clock: p.Time, Again: stmt.Again})
+	clock := p.Time
+	// Such a send reads only what is before its clock, and an earlier write may have been in this very millisecond.
+	if p.Interdependent() {
+		clock++
+	}
+	send, err := x.node.BeginSend(ctx, sch.Base, node.SendRequest{Event: p.Event.ID, ID: p.ID, Statement: statement, Clock: clock, Again: stmt.Again})
 	if err != nil {
 		return err
 	}
@@ -80,7 +85,7 @@ func (x *execution) beginSend(ctx context.Context, stmt *ast.TrackContacts, sch 
 			WithHint("choose another ID, or add AGAIN to give the event to those who match and do not have it yet")
 	case send.Done:
 		return x.to.Message("nothing changed: " + name + " is complete; AGAIN adds those who match now and do not have it")
-	case send.Resumed:
+	case send.Clock != p.Time:
 		opt := x.bindOptions(sch)
 		opt.Clock = send.Clock
 		x.clock = send.Clock
@@ -89,7 +94,10 @@ func (x *execution) beginSend(ctx context.Context, stmt *ast.TrackContacts, sch 
 		}
 	}
 	x.warnOfPersonalProps(sch, p)
-	done, err := x.trackAudience(ctx, sch, p)
+	if p.Interdependent() {
+		p.HideEffects(x.recordedEvents(sch))
+	}
+	done, err := x.trackAudience(ctx, sch, p, nil)
 	if err == nil {
 		err = x.node.FinishSend(ctx, send)
 	}
@@ -101,6 +109,16 @@ func (x *execution) beginSend(ctx context.Context, stmt *ast.TrackContacts, sch 
 		x.warnOf(fmt.Sprintf("%s had the event already, so %s has grown by %d", phrase.Counted(done.Duplicates, "contact"), name, done.Events))
 	}
 	return x.to.Message(sentText(done, send))
+}
+
+// recordedEvents returns the event types as which triggers record their mails.
+func (x *execution) recordedEvents(sch *schema.Schema) (types []schema.EventID) {
+	for _, t := range x.node.Catalog().Triggers(sch.Base) {
+		if ev, ok := sch.Event(t.Rules().Record); ok {
+			types = append(types, ev.ID)
+		}
+	}
+	return types
 }
 
 // sendHash identifies the statement of a send, with the values of its parameters.
@@ -128,17 +146,22 @@ func (x *execution) warnOfPersonalProps(sch *schema.Schema, p *write.SendPlan) {
 }
 
 // trackAudience gives the contacts that match their events. It is not atomic: each batch is durable by itself.
-func (x *execution) trackAudience(ctx context.Context, sch *schema.Schema, p *write.SendPlan) (node.Written, error) {
+// leftOut, unless it is nil, says who gets none all the same.
+func (x *execution) trackAudience(ctx context.Context, sch *schema.Schema, p *write.SendPlan, leftOut func(id []byte) bool) (node.Written, error) {
 	common, err := x.trackPart(sch, &p.TrackPlan)
 	if err != nil {
 		return node.Written{}, err
 	}
 	var misfits misfits
-	var numbered atomic.Int64 // several groups are written at once
-	done, err := x.node.TrackContacts(ctx, p.Rows, sch, func(rec arrow.Record) (*change.Track, error) {
-		x.status.rowsChanged.Add(rec.NumRows())
-		before := numbered.Add(rec.NumRows()) - rec.NumRows()
-		return sendPart(p, common, rec, before, &misfits)
+	done, err := x.node.TrackAudience(ctx, sch, node.Audience{
+		Rows:     p.Rows,
+		Numbered: len(p.Numbered) > 0,
+		Events: func(rec arrow.Record, before int64) (*change.Track, error) {
+			x.status.rowsChanged.Add(rec.NumRows())
+			part, err := sendPart(p, common, rec, before, &misfits)
+			return withoutContacts(part, leftOut), err
+		},
+		Current: identity.Of(x.node, sch).Current,
 	})
 	if len(done.Rejected) > 0 && misfits.reason == "" {
 		misfits.reason = done.Rejected[0].Reason
@@ -154,7 +177,7 @@ func (x *execution) trackAudience(ctx context.Context, sch *schema.Schema, p *wr
 }
 
 // sendPart returns the events of a batch of contacts, whose first column is the id. common is one event with all that they share, and
-// before is how many rows the earlier batches have. The change may alias the batch, and is valid as long as that is.
+// before is how many rows of the audience precede them. The change may alias the batch, and is valid as long as that is.
 func sendPart(p *write.SendPlan, common *change.Track, rec arrow.Record, before int64, misfits *misfits) (*change.Track, error) {
 	n := int(rec.NumRows())
 	part := change.Pick(common, make([]uint32, n)).(*change.Track)
@@ -177,6 +200,21 @@ func sendPart(p *write.SendPlan, common *change.Track, rec arrow.Record, before 
 	}
 	part, _ = refused.takeFrom(part, n).(*change.Track)
 	return part, nil
+}
+
+// withoutContacts returns the events of those who are not left out, or nil if there are none.
+func withoutContacts(part *change.Track, leftOut func(id []byte) bool) *change.Track {
+	if part == nil || leftOut == nil {
+		return part
+	}
+	omitted := refusedRows{rows: map[int]bool{}}
+	for i := range part.IDs.Len() {
+		if leftOut(part.IDs.At(i)) {
+			omitted.rows[i] = true
+		}
+	}
+	part, _ = omitted.takeFrom(part, part.IDs.Len()).(*change.Track)
+	return part
 }
 
 func sentText(done node.Written, send node.Send) string {

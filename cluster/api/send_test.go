@@ -8,8 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/storage/change"
 )
 
 const weekly = "TRACK planned FOR contacts WHERE IN SEGMENT mailable ID 'w51' (variant = stage, held = bucket('w51') < 900, hour = best_hour)"
@@ -73,6 +79,77 @@ func TestASendGoesOnUnderItsFirstClock(t *testing.T) {
 	s.shows(send, "went on with the send of 2026-04-01", "SELECT count(*), count(DISTINCT time), max(contact) FROM planned", "2 | 1 | b", send, "is complete")
 }
 
+// interrupt lets a send fail at the contact c5, after others have got their events. It must have the value size = big * 0.5.
+func (s *recordedShop) interrupt(send string) {
+	s.t.Helper()
+	s.run("UPSERT CONTACT 'c5' SET big = 9000000000000000000")
+	s.shows(send, "OVERFLOW", "SELECT count(*) > 0 FROM planned WHERE time = now()", "true")
+	s.run("UPSERT CONTACT 'c5' SET big = 1")
+}
+
+// shopOfTwelve has the contacts c1 to c12, with falling n. All have bought in this millisecond, and had a mail planned a month ago.
+func shopOfTwelve(t *testing.T) *recordedShop {
+	s := newRecordedShop(t, node.Config{}, "CREATE ATTRIBUTE big INT", "CREATE EVENT planned (size DECIMAL(1), v INT) ID event_id", "CREATE EVENT visit")
+	for i := 1; i <= 12; i++ {
+		s.run(fmt.Sprintf("UPSERT CONTACT 'c%d' SET n = %d, firm = 'f'", i, 13-i), fmt.Sprintf("TRACK buy FOR 'c%d'", i),
+			fmt.Sprintf("TRACK planned FOR 'c%d' AT '2026-03-01' (v = 0)", i), fmt.Sprintf("TRACK visit FOR 'c%d' AT now() + 12h", i))
+	}
+	return s
+}
+
+func TestAResumedSendDoesNotSeeWhatItHasCaused(t *testing.T) {
+	t.Parallel()
+	s := shopOfTwelve(t)
+	s.run("CREATE SEGMENT rested AS DID NOT planned WITHIN 7d", "CREATE ATTRIBUTE mails AS count(planned WITHIN 7d)",
+		"CREATE SEGMENT expected AS count(ANY EVENT WITHIN 7d) = 2", "CREATE LIVE SEGMENT mailed AS DID planned WITHIN 7d")
+	const top = "IN TOP 5 BY n AMONG "
+	for i, c := range []struct{ audience, value, sum string }{
+		{top + "(DID buy AND NOT ENTERED SEGMENT mailed WITHIN 1d)", "1", "5"},
+		{top + "DID NOT planned WITHIN 7d", "1", "5"},
+		{top + "IN SEGMENT rested", "1", "5"},
+		{top + "(NOT IN SEGMENT mailed)", "1", "5"},
+		{top + "(IN SEGMENT expected AS OF now() + 1d)", "1", "5"},
+		{top + "mails = 0", "1", "5"},
+		{top + "recency(planned) > 7d", "1", "5"},
+		{top + "LAST planned BEFORE '2026-03-15'", "1", "5"},
+		{top + "DID SEQUENCE (buy THEN NOT planned)", "1", "5"},
+		{top + "DID buy WITHOUT planned WITHIN 7d", "1", "5"},
+		{"n > 7 AND POPULATION(max, mails) = 0", "1", "5"},
+		{"n > 7", "POPULATION(sum, mails)", "0"},
+		{"n > 7 AND mails = 0", "row_number()", "15"},
+	} {
+		send := fmt.Sprintf("TRACK planned FOR contacts WHERE %s ID 'w%d' (size = big * 0.5, v = %s)", c.audience, i, c.value)
+		s.interrupt(send)
+		s.shows(send, "1 event stored; 4 contacts had it already", "SELECT count(*), min(contact.n), sum(v) FROM planned WHERE time > now() - 7d", "5 | 8 | "+c.sum)
+		s.after(time.Second, "DELETE FROM planned WHERE time > now() - 7d")
+	}
+}
+
+// TestAResumedSendDoesNotSeeItsMails has a clock that stands still, so the mail is recorded at the very time of the send.
+func TestAResumedSendDoesNotSeeItsMails(t *testing.T) {
+	f := newMailing(t)
+	f.do("CREATE EVENT offer (size DECIMAL(1)) ID event_id; CREATE LIVE SEGMENT offered AS DID offer")
+	f.do("CREATE TRIGGER t ON SEGMENT offered ENTERED" + f.to + " WITH (record = sent)")
+	f.do("UPSERT CONTACT 'a' SET n = 9000000000000000000; UPSERT CONTACT 'b' SET n = 2; UPSERT CONTACT 'c' SET n = 1")
+	const send = "TRACK offer FOR contacts WHERE IN TOP 2 BY n AMONG DID NOT sent ID 'w' (size = n * 0.5)"
+	f.refuses(send, "got no event")
+	f.pass(time.Millisecond)
+	f.gets(1, "b:entered")
+	f.answers("COUNT last(sent).time = last(offer).time", "1")
+	f.do("UPSERT CONTACT 'a' SET n = 3; " + send)
+	f.answers("SELECT contact FROM offer ORDER BY 1", "a", "b")
+}
+
+func TestARepeatedAgainDoesTheRest(t *testing.T) {
+	t.Parallel()
+	s := shopOfTwelve(t)
+	const send = "TRACK planned FOR contacts WHERE IN TOP 3 BY n AMONG DID NOT planned WITHIN 7d ID 'w' (size = big * 0.5)"
+	s.shows(send, "3 events stored")
+	s.interrupt(send + " AGAIN")
+	s.after(time.Hour)
+	s.shows(send+" AGAIN", "1 event stored; 2 contacts had it already; went on", send+" AGAIN", "3 events stored")
+}
+
 func TestSendsAtOnceGiveEachContactOneEvent(t *testing.T) {
 	t.Parallel()
 	s := openService(t)
@@ -87,6 +164,41 @@ func TestSendsAtOnceGiveEachContactOneEvent(t *testing.T) {
 	}
 	runs.Wait()
 	converse(t, s, "SELECT count(*), count(DISTINCT contact), count(DISTINCT time), count(*) FILTER (WHERE m = contact.n) FROM planned => 15000 | 15000 | 1 | 15000")
+	converse(t, s, "SELECT count(DISTINCT place), max(place) FROM planned => 15000 | 15000")
+}
+
+// TestASendFollowsMerges merges all contacts, some twice, when the send has read its first batch and written nothing.
+func TestASendFollowsMerges(t *testing.T) {
+	t.Parallel()
+	s := openService(t)
+	manyContacts(t, s, 40)
+	mustDo(t, s, "CREATE EVENT planned (m INT) ID event_id")
+	sch, _ := s.node.Schema("shop")
+	stmt, _ := parse.Statement("TRACK planned FOR contacts WHERE n < 39 ID 'w' (m = n)")
+	x := &execution{Session: s}
+	p, err := x.boundSend(stmt.(*ast.TrackContacts), sch, x.bindOptions(sch))
+	if err != nil {
+		t.Fatal(err)
+	}
+	common, _ := x.trackPart(sch, &p.TrackPlan)
+	disturb := sync.OnceFunc(func() {
+		for i := range 35 {
+			converse(t, s, fmt.Sprintf("MERGE CONTACT 'c%d' INTO 'new%[1]d'", i))
+		}
+		converse(t, s, `MERGE CONTACT 'new0' INTO 'newer'
+			MERGE CONTACT 'c35' INTO 'c36'
+			DELETE CONTACT 'c37'
+			DELETE CONTACT 'new1' NOW`)
+	})
+	events := func(rec arrow.Record, before int64) (*change.Track, error) {
+		disturb()
+		return sendPart(p, common, rec, before, &misfits{})
+	}
+	done, err := s.node.TrackAudience(t.Context(), sch, node.Audience{Rows: p.Rows, Events: events, Current: identity.Of(s.node, sch).Current})
+	if got := sentText(done, node.Send{}); err != nil || got != "36 events stored; 1 contact had it already; 2 deleted meanwhile" {
+		t.Errorf("the send answers %s, %v", got, err)
+	}
+	converse(t, s, "SELECT id FROM contacts WHERE count(planned) != 1 OR last(planned).m != n => c39")
 }
 
 // TestAPageOfASendReadsOneBlock counts the blocks that a page looks at, in a base with a chunk in each of 16 groups.

@@ -10,12 +10,14 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/api/audit"
+	"github.com/musterdb/muster/cluster/api/internal/campaign"
 	"github.com/musterdb/muster/cluster/api/internal/objects"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/query/ast"
@@ -64,6 +66,7 @@ type Service struct {
 	objects          *objects.Keeper
 	intake           *intake.Writer
 	sources          *source.Writer
+	campaigns        *campaign.Keeper
 	logins           *auth.Authenticator
 	masks            maskCache
 	audit            *audit.Log
@@ -91,6 +94,8 @@ func New(n *node.Node, cfg Config) *Service {
 	}
 	s.sources = s.newSources()
 	s.traffic.ListServerFailures()
+	s.campaigns = &campaign.Keeper{Node: n, Host: campaignHost{s}, Logger: cfg.Logger}
+	n.GoWhileLeadingCatalog(s.campaigns.Run)
 	// This comes last, since calls of other nodes may arrive at once.
 	s.serveOtherNodes()
 	return s
@@ -145,6 +150,8 @@ type Request struct {
 	// WarnOfDifferences is for a caller who may expect what PostgreSQL computes. It turns on a warning wherever Muster's dialect computes
 	// something else.
 	WarnOfDifferences bool
+	// DialectIsFixed says that the caller's protocol cannot choose a dialect, which hints then take into account.
+	DialectIsFixed bool
 }
 
 // Stats describe a statement that has ended.
@@ -159,6 +166,8 @@ type Stats struct {
 	Changed change.Result
 	// Widened has a notice for each type that a write has widened, as its message says it.
 	Widened []string
+	// Effects is what the statement did to triggers, or would do.
+	Effects protocol.Effects
 }
 
 // Query runs one statement and hands its answer to the sink. Errors of the user are *diag.Error with their place in the text.
@@ -191,12 +200,12 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 	if len(x.equals) > 0 && err == nil && x.foundNothing() {
 		x.warnOfUnknownValues(ctx)
 	}
-	stats := Stats{Rows: q.rowsAnswered.Load(), Elapsed: time.Since(q.begin), Clock: x.clock, Warnings: x.warnings, Changed: x.written, Widened: x.widened}
+	stats := Stats{Rows: q.rowsAnswered.Load(), Elapsed: time.Since(q.begin), Clock: x.clock, Warnings: x.warnings, Changed: x.written, Widened: x.widened, Effects: x.told}
 	if x.tree != nil {
 		stats.Kind = Kind(ast.TraitsOf(x.tree.stmt).Kind)
 	}
 	// The error gets its final code before the metrics and the audit log see it.
-	err = x.afterChanges(s.userError(ctx, req, err))
+	err = x.namingAcceptingDialect(x.afterChanges(s.userError(ctx, req, err)))
 	s.metrics.statement(stats, err)
 	x.auditEnd(err)
 	return stats, err
@@ -240,6 +249,9 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 		defer x.cancelOnRevocation(x.status.cancel, x.statementTime())()
 	}
 	// Warnings may name what the schema has, so they come after the access check.
+	if err := x.refuseSecondMeaning(t); err != nil {
+		return err
+	}
 	x.lintAndWarn(ctx, t)
 	if err := x.checkIdempotencyKey(t.stmt); err != nil {
 		return err
@@ -293,6 +305,9 @@ type execution struct {
 	clock       int64          // the statement's now(), ms
 	boundSchema *schema.Schema // the schema under which the statement was last bound
 
+	warnedOfDialect bool
+	onDifference    func(diag.Warning) // if it is not nil, it gets the warnings of bind.Options.Differs in place of the caller
+
 	admitted     ast.Stmt // the statement that admit has checked against rule
 	rule         policy.Rule
 	startAudited bool  // its start is in the audit log
@@ -301,8 +316,9 @@ type execution struct {
 	clockCheck node.ClockCheck
 	timeLimit  *time.Timer // cancels the statement
 
-	written  change.Result // what the statement did to contacts, events and objects
-	widened  []string      // notices about widened column types
+	written  change.Result    // what the statement did to contacts, events and objects
+	widened  []string         // notices about widened column types
+	told     protocol.Effects // the numbers in the message
 	warnings []diag.Warning
 	zero     bool         // the answer is a COUNT of 0
 	equals   []lint.Equal // the texts that the statement compares with, which are looked up if it finds nothing

@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -25,6 +26,8 @@ type Outline struct {
 	Params []string
 	// Rows says that the answer has rows, Secret that it is a message which cannot be had a second time.
 	Rows, Secret bool
+	// Returning says that the rows are those of a write.
+	Returning bool
 }
 
 // Outline parses a statement.
@@ -49,7 +52,8 @@ func (s *Service) OutlineIn(text string, dialect ast.Dialect) (Outline, error) {
 		return math.MaxInt
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(position(a), position(b)) })
-	return Outline{Params: names, Rows: !ast.TraitsOf(t.stmt).Changes(), Secret: answersSecret(t.stmt)}, nil
+	returning := ast.ReturningOf(t.stmt) != nil
+	return Outline{Params: names, Rows: returning || !ast.TraitsOf(t.stmt).Changes(), Returning: returning, Secret: answersSecret(t.stmt)}, nil
 }
 
 func answersSecret(stmt ast.Stmt) bool {
@@ -64,6 +68,14 @@ func answersSecret(stmt ast.Stmt) bool {
 		return s.Action == ast.RotateSecret && s.Secret == nil
 	}
 	return false
+}
+
+// KeyType returns the type that the key of a look-up has in SELECT *.
+func (s *Service) KeyType(sch *schema.Schema, lookup *schema.Table) schema.Type {
+	if bind.HasIntegerKey(lookup, sch, s.node.Tables(sch)) {
+		return schema.Type{Kind: schema.KindInt}
+	}
+	return schema.Type{Kind: schema.KindText}
 }
 
 // Signature is what SQL drivers want to know of a statement before it runs.
@@ -118,6 +130,10 @@ func accessRefused(err error) bool {
 
 // signature binds a query or a WATCH, and returns its columns. It records the types of expressions in types, unless that is nil.
 func (x *execution) signature(stmt ast.Stmt, types map[ast.Span]plan.Type) (sig Signature, err error) {
+	if ast.ReturningOf(stmt) != nil {
+		sig.Columns, err = x.returnedColumns(stmt)
+		return sig, err
+	}
 	watch, watches := stmt.(*ast.Watch)
 	if !watches && !ast.TraitsOf(stmt).Query {
 		return Signature{Columns: describe.Columns(stmt)}, nil
@@ -248,14 +264,17 @@ func queryIn(stmt ast.Stmt) ast.Stmt {
 		return &ast.Count{Where: s.Where}
 	case *ast.CreateSegment:
 		return &ast.Count{Where: s.Where}
-	case *ast.Update:
-		return &ast.Count{Where: s.Where}
 	case *ast.TrackContacts:
 		return &ast.Count{Where: s.Where}
-	case *ast.DeleteContacts:
-		return &ast.Count{Where: s.Where}
-	case *ast.DeleteEvents:
-		return &ast.Select{Items: []ast.Item{{Star: true}}, From: s.From, Where: s.Where}
+	case *ast.Update, *ast.DeleteContacts, *ast.DeleteEvents:
+		rows := write.ChangedRows(stmt)
+		rows.Items = []ast.Item{{X: &ast.Literal{Kind: ast.LitInt, Text: "1"}}}
+		write.Join(rows, ast.JoinedTo(stmt))
+		return rows
+	case *ast.Insert:
+		if s.Query != nil {
+			return s.Query
+		}
 	}
 	return nil
 }

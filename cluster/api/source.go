@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/api/internal/merge"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/source"
@@ -27,7 +28,7 @@ func (s *Service) newSources() *source.Writer {
 		Intake: s.intake, Bind: s.Local().plan, Wrote: s.metrics.wrote, Logger: s.cfg.Logger, Memory: s.node.MemoryLimit(),
 		Merging: func(sch *schema.Schema, from string) bool { return merge.Unfinished(s.node.Catalog(), sch, from) },
 		Merge: func(ctx context.Context, sch *schema.Schema, from, into string) error {
-			_, err := merge.Visitor(ctx, s.node, sch, from, into)
+			_, err := merge.Visitor(ctx, s.node, identity.Of(s.node, sch), sch, from, into)
 			return err
 		},
 	})
@@ -198,19 +199,6 @@ func checkShowSourceParked(x *execution, stmt *ast.ShowSourceParked, sch *schema
 	return err
 }
 
-// mergeContacts is merge.Contacts, followed by the changes to what sources keep of the two contacts.
-func (s *Service) mergeContacts(ctx context.Context, sch *schema.Schema, from, into string) (merge.Result, error) {
-	res, err := merge.Contacts(ctx, s.node, sch, from, into)
-	// The aliases are moved even if the first contact was gone already, so that repeating a merge that failed here finishes it.
-	if err == nil {
-		err = s.sources.Merged(ctx, sch, from, into)
-	}
-	if err == nil {
-		err = s.sources.NoteMerge(ctx, sch, from, into)
-	}
-	return res, err
-}
-
 // SourceTotals is what one source has done on this node.
 type SourceTotals struct {
 	Base, Source string
@@ -219,17 +207,16 @@ type SourceTotals struct {
 	source.Counts
 }
 
-// SourceTotals returns the metrics of at most limit sources, of all bases.
+// SourceTotals returns the metrics of at most limit sources, of all bases. Those that fail or lag come first.
 func (s *Service) SourceTotals(limit int) (out []SourceTotals) {
 	cat := s.node.Catalog()
 	for _, sch := range cat.Bases() {
 		for _, src := range cat.Sources(sch.Base) {
-			if len(out) == limit {
-				return out
-			}
 			counts := s.sources.Meter(src).Counts()
 			out = append(out, SourceTotals{sch.Name, src.Name, src.Kind, source.StateOf(src, counts, s.node.Wall()), counts})
 		}
 	}
-	return out
+	return mostUrgent(out, limit, func(t SourceTotals) urgency {
+		return urgency{unhealthy: t.State == "failing" || t.State == "stopped", lag: t.Behind, size: int64(t.Received)}
+	})
 }

@@ -44,6 +44,7 @@ func statementTable() []tableRow {
 		// Writes. One with a condition needs read, as its answer says exactly how many rows matched.
 		writeHandler(upsert, unlessWidened(write.Upsert, upsertValues), (*execution).upsert),
 		writeHandler(upsert, unlessWidened(write.UpsertObject, objectValues), withBase((*execution).upsertObject)),
+		handler[*ast.Insert]{ruleBy: ruleOfInsert, check: permits((*execution).boundInsert), run: (*execution).insert, checkAtPrepare: true},
 		writeHandler(upsert, write.UpsertLookup, withBase((*execution).upsertLookup)),
 		writeHandler(policy.Base("TRACK", auth.Ingest), unlessWidened(write.Track, trackValues), (*execution).track),
 		handler[*ast.TrackContacts]{rule: policy.Base("TRACK FOR contacts", auth.Ingest|auth.Read), check: permits((*execution).boundSend), run: (*execution).send, checkAtPrepare: true},
@@ -59,7 +60,7 @@ func statementTable() []tableRow {
 
 		// Bases and what their schemas name.
 		handler[*ast.CreateBase]{rule: policy.Server("CREATE BASE"), run: (*execution).createBase},
-		editHandler(policy.Base("ALTER BASE", auth.Define), write.AlterBase, func(s *ast.AlterBase) string { return "base " + s.Name.Name + " changed" }),
+		handler[*ast.AlterBase]{ruleBy: policy.OfAlterBase, check: bindsUnder(write.AlterBase), run: (*execution).alterBase},
 		editHandler(create, write.CreateAttribute, func(s *ast.CreateAttribute) string { return "attribute " + s.Name.Name + " created" }),
 		handler[*ast.CreateValue]{ruleBy: policy.OfCreateValue, check: checksEffects(func(s *ast.CreateValue) []ast.Option { return s.Options }, permits((*execution).definedValue)),
 			run: (*execution).createValue},
@@ -86,6 +87,24 @@ func statementTable() []tableRow {
 		handler[*ast.ControlTrigger]{ruleBy: policy.OfControlTrigger, check: checkControlTrigger, run: (*execution).controlTrigger},
 		handler[*ast.CreateSource]{ruleBy: policy.OfCreateSource, check: checkCreateSource, run: (*execution).createSource},
 		handler[*ast.ControlSource]{ruleBy: policy.OfControlSource, check: permits((*execution).boundSourceControl), run: (*execution).controlSource},
+
+		// Channels.
+		handler[*ast.CreateChannel]{rule: policy.Base("CREATE CHANNEL", auth.Define|auth.Export).AuditedFirst(), check: permits((*execution).boundChannel), run: (*execution).createChannel},
+		handler[*ast.AlterChannel]{rule: policy.Base("ALTER CHANNEL", auth.Define|auth.Export).AuditedFirst(), check: permits((*execution).alteredChannel), run: (*execution).alterChannel},
+		handler[*ast.DropChannel]{rule: policy.Base("DROP CHANNEL", auth.Define|auth.Export), check: bindsUnder(write.DropChannel), run: (*execution).dropChannel},
+		handler[*ast.ShowChannels]{ruleBy: policy.OfShowChannels, run: describes[*ast.ShowChannels]},
+		handler[*ast.ShowRefusals]{rule: policy.Base("SHOW REFUSALS", auth.Export).AuditedFirst(), run: describes[*ast.ShowRefusals]},
+		handler[*ast.Subscription]{ruleBy: policy.OfSubscription, check: binds(write.Subscription), run: (*execution).subscription},
+
+		// Campaigns.
+		handler[*ast.CreateCampaign]{rule: policy.Base("CREATE CAMPAIGN", auth.Define), check: permits((*execution).definedCampaign), run: (*execution).createCampaign},
+		handler[*ast.AlterCampaign]{rule: policy.Base("ALTER CAMPAIGN", auth.Define), run: (*execution).alterCampaign},
+		handler[*ast.SendCampaign]{ruleBy: ruleOfSendCampaign, run: (*execution).sendCampaign},
+		handler[*ast.ControlCampaign]{ruleBy: ruleOfControlCampaign, run: (*execution).controlCampaign},
+		handler[*ast.ShowCampaigns]{rule: policy.Base("SHOW CAMPAIGNS", auth.Read), run: describes[*ast.ShowCampaigns]},
+		handler[*ast.ShowEventRoles]{rule: policy.Base("SHOW EVENT ROLES", policy.AnyRole), run: describes[*ast.ShowEventRoles]},
+		handler[*ast.Report]{rule: policy.Base("REPORT", auth.Read), run: describes[*ast.Report]},
+		handler[*ast.ReportLift]{rule: policy.Base("REPORT LIFT", auth.Count), run: describes[*ast.ReportLift]},
 
 		// Access and operations.
 		handler[*ast.MarkPersonal]{ruleBy: policy.OfMarkPersonal, check: bindsUnder(write.MarkPersonal), run: (*execution).markPersonal},

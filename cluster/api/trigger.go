@@ -25,6 +25,11 @@ import (
 
 // boundTrigger binds CREATE TRIGGER. It returns the change of the catalog, and the trigger that it replaces or nil.
 func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*catalog.TriggerChange, *catalog.Trigger, error) {
+	return x.boundTriggerOf(nil, stmt, sch)
+}
+
+// boundTriggerOf is boundTrigger for a trigger that a campaign owns, unless that is nil.
+func (x *execution) boundTriggerOf(owner *catalog.OfCampaign, stmt *ast.CreateTrigger, sch *schema.Schema) (*catalog.TriggerChange, *catalog.Trigger, error) {
 	stmt = withFieldsOfForm(stmt, sch, x.bindOptions(sch))
 	t, err := write.CreateTrigger(stmt, sch, x.bindOptions(sch))
 	if err != nil {
@@ -33,13 +38,10 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 	ch := &catalog.TriggerChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: &catalog.TriggerDefinition{
 		Segment: t.Segment, Entered: stmt.Direction != ast.OnlyLeft, Left: stmt.Direction != ast.OnlyEntered && stmt.Event == nil,
 		URL: t.URL, Secret: t.Secret, Fields: t.Fields, Batch: t.Batch, Retry: t.Retry,
+		ParkErrors: stmt.ParkErrors != nil && strings.EqualFold(stmt.ParkErrors.Text, "TRUE"),
+		Campaign:   owner,
 	}}
-	if stmt.Produce {
-		err = x.bindTopic(stmt, ch.Definition, x.bindOptions(sch))
-	} else {
-		err = x.bindReceiver(stmt, ch.Definition, sch)
-	}
-	if err != nil {
+	if err := cmp.Or(x.bindReceiver(stmt, ch.Definition, sch), x.checkSharedReceiver(stmt, sch)); err != nil {
 		return nil, nil, err
 	}
 	if err := bindRequest(stmt, ch.Definition, x.bindOptions(sch)); err != nil {
@@ -51,6 +53,9 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 	}
 	if t.Select != "" {
 		ch.Definition.Select = catalog.NewSelectList(t.Select, t.Needs, sch)
+	}
+	if err := x.bindStepConditions(stmt, ch.Definition, sch); err != nil {
+		return nil, nil, err
 	}
 	if err := x.bindEvents(ch, t.OnEvent, sch); err != nil {
 		return nil, nil, err
@@ -64,11 +69,20 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 	if old != nil {
 		err = cmp.Or(x.policy(sch).Mask.CheckTrigger(&old.TriggerDefinition), old.Replaceable(ch))
 	}
-	return ch, old, err
+	return ch, old, cmp.Or(err, x.bindStatementOptions(stmt, ch, old, sch))
 }
 
-// bindReceiver checks where a trigger posts to, and puts the headers into its definition.
+// bindReceiver checks where a trigger or a channel sends to, and puts the headers or the options of the brokers into its definition.
 func (x *execution) bindReceiver(stmt *ast.CreateTrigger, d *catalog.TriggerDefinition, sch *schema.Schema) (err error) {
+	switch {
+	case stmt.URL == nil && (stmt.Secret != nil || len(stmt.Headers)+len(stmt.Settings) > 0):
+		return diag.New(diag.Invalid, stmt.Name.At, "a secret, headers and a login belong to a receiver, and the statement has none").
+			WithHint("write POST 'url'; a trigger without it has those of its channel")
+	case stmt.URL == nil:
+		return nil
+	case stmt.Produce:
+		return x.bindTopic(stmt, d, x.bindOptions(sch))
+	}
 	if len(stmt.Settings) > 0 {
 		option := stmt.Settings[0].Name
 		return diag.New(diag.Invalid, option.At, "the option %s is for a trigger that produces to Kafka", option.Name).
@@ -130,8 +144,10 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 
 // putTrigger stores a bound definition, or answers its dry run. old is the trigger that it replaces or nil, and did the answer's verb.
 func (x *execution) putTrigger(ctx context.Context, stmt *ast.CreateTrigger, sch *schema.Schema, ch *catalog.TriggerChange, old *catalog.Trigger, did string) (err error) {
+	inEffect := x.node.Catalog().Channel(sch.Base, ch.Definition.Rules().Channel).Govern(ch.Definition)
+	x.warnOfUncheckedChannel(sch, old, ch.Definition)
 	if old != nil {
-		did += headersLost(old, ch.Definition)
+		did += headersLost(old.Written(), ch.Definition)
 	}
 	// A dry run asks the groups too, so they need the named values first.
 	sch, err = x.markGuardValues(ctx, sch, ch.Definition)
@@ -139,15 +155,18 @@ func (x *execution) putTrigger(ctx context.Context, stmt *ast.CreateTrigger, sch
 		return err
 	}
 	defer x.unmarkGuardValues(ctx, sch)
+	x.warnOfLostSteps(old, ch.Definition)
 	x.warnOfTwoDelays(ch.Definition)
 	if stmt.DryRun {
 		x.warnOfUnknownZones(ctx, sch, ch.Definition)
-		return x.dryRunOfTrigger(ctx, sch, ch, old, strings.Replace(did, "no longer sends", "would no longer send", 1))
+		previewed := *ch
+		previewed.Definition = inEffect
+		return x.dryRunOfTrigger(ctx, sch, &previewed, old, strings.Replace(did, "no longer sends", "would no longer send", 1))
 	}
 	// A replacement keeps the old secret, so the receiver goes on accepting the signatures. A new secret is shown only in this answer.
 	switch {
-	case stmt.Secret != nil, ch.Definition.Secret != "", stmt.Produce:
-	case old != nil && !old.Produces():
+	case stmt.Secret != nil, ch.Definition.Secret != "", stmt.Produce, stmt.URL == nil:
+	case old != nil && !old.Produces() && !old.SharesReceiver:
 		ch.Definition.Secret = old.Secret
 	default:
 		ch.Definition.Secret = webhook.NewSecret()
@@ -163,7 +182,7 @@ func (x *execution) putTrigger(ctx context.Context, stmt *ast.CreateTrigger, sch
 		return err
 	}
 	// The warnings come before the change, while the ledgers still show what waits under the old guards.
-	x.warnOfGuardChange(ctx, sch, old, ch.Definition)
+	x.warnOfGuardChange(ctx, sch, old, inEffect)
 	x.warnOfUnknownZones(ctx, sch, ch.Definition)
 	x.warnOfUncountedMails(ch.Definition)
 	err = x.node.ChangeTrigger(ctx, sch, catalog.OpPutTrigger, ch)
@@ -193,6 +212,10 @@ func (x *execution) boundControl(stmt *ast.ControlTrigger, sch *schema.Schema) (
 	}
 	if err != nil {
 		return nil, nil, err
+	}
+	if stmt.Action == ast.RotateSecret && t.SharesReceiver {
+		return nil, nil, diag.New(diag.Invalid, stmt.Name.At, "the trigger %s signs with the secret of its channel", phrase.Name(t.Name)).
+			WithHint("write ALTER CHANNEL %s SET (secret = 'whsec_…')", phrase.Name(t.Guards.Channel))
 	}
 	if stmt.Action == ast.RotateSecret && t.Produces() {
 		return nil, nil, diag.New(diag.Invalid, stmt.Name.At, "the trigger %s produces to a topic, so it has no secret", phrase.Name(t.Name)).

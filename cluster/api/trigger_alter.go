@@ -92,14 +92,13 @@ func (x *execution) boundAlteration(stmt *ast.AlterTrigger, sch *schema.Schema) 
 		return nil, err
 	}
 	a.change.Expected = &catalog.TriggerRevision{ID: old.ID, Revision: old.Revision}
-	return a, x.checkKeptCredentials(stmt, sch, a)
+	return a, x.checkKeptCredentials(stmt, sch, old.Written().URL, a.change.Definition)
 }
 
 // checkKeptCredentials refuses to send stored headers or a stored password to another host, unless the caller is an administrator.
 // Whoever may choose the host could read them there.
-func (x *execution) checkKeptCredentials(stmt *ast.AlterTrigger, sch *schema.Schema, a *alteration) error {
-	next := a.change.Definition
-	sameHost := next.URL == a.old.URL || !next.Produces() && strings.EqualFold(webhook.Origin(next.URL), webhook.Origin(a.old.URL))
+func (x *execution) checkKeptCredentials(stmt *ast.AlterTrigger, sch *schema.Schema, oldURL string, next *catalog.TriggerDefinition) error {
+	sameHost := next.URL == oldURL || !next.Produces() && strings.EqualFold(webhook.Origin(next.URL), webhook.Origin(oldURL))
 	if sameHost || x.policy(sch).Roles.Has(auth.Admin) {
 		return nil
 	}

@@ -14,7 +14,7 @@ import (
 func (f *mailing) waitingKeys(trigger string) (keys []string) {
 	for row := range strings.Lines(f.do("SHOW HELD OF TRIGGER " + trigger)) {
 		if cells := strings.Split(strings.TrimSpace(row), " | "); slices.Contains(cells, "waiting") {
-			keys = append(keys, cells[len(cells)-1])
+			keys = append(keys, cells[len(cells)-2]) // the step of a flow comes after the key
 		}
 	}
 	slices.Sort(keys)
@@ -43,10 +43,11 @@ func TestWaitingEventsFollowAMerge(t *testing.T) {
 	for i := 1; i < 8; i++ {
 		f.do(fmt.Sprintf("MERGE CONTACT 'v%d' INTO 'user'", i))
 	}
-	f.shows("| 9 | after 9 | 0 |")
+	f.counts(tally{fired: 11, delivered: 1, waiting: 9, held: 1})
 	f.restart()
 	f.pass(2 * time.Hour)
 	f.gets(10, want...)
+	f.shows("deleted 1") // the user had its id
 	if got := f.takeKeys(); !slices.Equal(got, keys) {
 		t.Errorf("the keys are %q; want those from before the merges, %q", got, keys)
 	}
@@ -61,8 +62,7 @@ func TestEventJustBeforeAMerge(t *testing.T) {
 	for i := range logins {
 		f.do(fmt.Sprintf("TRACK open FOR 'v%d'; MERGE CONTACT 'v%[1]d' INTO 'u%[1]d'", i))
 	}
-	f.awaitWaiting(0)
-	f.shows(fmt.Sprintf("active | %d | 0 |", logins))
+	f.counts(tally{fired: logins, delivered: logins})
 	f.answers("SELECT count(*), count(DISTINCT contact) FROM sent", fmt.Sprintf("%d | %[1]d", logins))
 }
 
@@ -82,4 +82,6 @@ func TestUnreadEventsFollowAMerge(t *testing.T) {
 	f.do("TRACK planned FOR 'visitor' (hour = 1); MERGE CONTACT 'visitor' INTO 'user'")
 	f.pass(time.Hour)
 	f.gets(1, `user:event{"hour":1}`)
+	f.pass(9 * time.Hour)
+	f.counts(tally{fired: events + 1, delivered: events + 1})
 }

@@ -470,7 +470,7 @@ func TestAttemptThatMayHaveArrivedIsRecorded(t *testing.T) {
 	f.busy.Store(nil)
 	f.do("RESUME TRIGGER t")
 	f.gets(1, `retried:event{"hour":1}`)
-	f.shows("| 0 | null | 3 | deleted 2, condition 1")
+	f.shows("| 0 | null | 3 | deleted 1, cap 1, condition 1")
 	f.answers("SELECT contact FROM sent ORDER BY contact", "heir", "retried", "retried", "unmet")
 }
 

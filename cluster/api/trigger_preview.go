@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -85,16 +86,26 @@ func (c *guardChange) keptDues() string {
 	return "the events that wait stay due as the earlier AFTER had it"
 }
 
+// release returns the numbers of a dry run.
+func (c *guardChange) release() *protocol.Release {
+	p := c.preview
+	r := &protocol.Release{Released: c.released(), HeldBack: p.HeldBack, Unread: c.unread, Notes: c.forgotten()}
+	r.Waiting = p.Released + p.Ready + p.Waiting - r.Released
+	if kept := c.keptDues(); kept != "" {
+		r.Notes = append(r.Notes, kept)
+	}
+	return r
+}
+
 // dryRunText returns the parts of a dry run's answer, each after a semicolon.
 func (c *guardChange) dryRunText() (text string) {
 	if lost := c.lost(); lost != "" {
 		text = "; it would no longer have " + lost
 	}
 	if c.old != nil && c.old.Guarding != nil {
-		p := c.preview
-		total := p.Released + p.Ready + p.Waiting + p.HeldBack
+		r := c.release()
 		text += fmt.Sprintf("; of %s that would release %d, hold back %d and leave %d waiting",
-			phrase.Counted(total, "waiting transition"), c.released(), p.HeldBack, total-c.released()-p.HeldBack)
+			phrase.Counted(r.Released+r.HeldBack+r.Waiting, "waiting transition"), r.Released, r.HeldBack, r.Waiting)
 		if on := c.next.OnEvent; on != nil && on.Where != "" {
 			text += ", as far as the guards go, since the condition is evaluated only for sending"
 		}
@@ -120,6 +131,7 @@ func (x *execution) dryRunOfTrigger(ctx context.Context, sch *schema.Schema, ch 
 	if err == nil {
 		c.unread, err = x.unreadTransitions(ctx, sch, old)
 	}
+	x.told.Release = c.release()
 	return x.confirm(err, "trigger %s would be %s%s", ch.Name, did, c.dryRunText())
 }
 

@@ -30,7 +30,7 @@ func withFieldsOfForm(stmt *ast.CreateTrigger, sch *schema.Schema, opt bind.Opti
 		return stmt
 	}
 	// A name such as {key} means the transition's own value, even if the event has such a property.
-	own := slices.Concat(requestform.TransitionNames, requestform.EventNames)
+	own := slices.Concat(requestform.TransitionNames, extraNames(stmt))
 	named := *stmt
 	write.ListDefaultFields(&named, sch, func(name string) bool { return form.Names(name) && !slices.Contains(own, name) })
 	if _, ownBody := options["body"]; ownBody || len(named.Fields) == 0 {
@@ -40,6 +40,20 @@ func withFieldsOfForm(stmt *ast.CreateTrigger, sch *schema.Schema, opt bind.Opti
 	all := *stmt
 	write.ListDefaultFields(&all, sch, func(name string) bool { return !form.Names(name) || !slices.Contains(own, name) })
 	return &all
+}
+
+// extraNames returns what the form of a trigger can name besides its fields and requestform.TransitionNames.
+func extraNames(stmt *ast.CreateTrigger) (names []string) {
+	if stmt.Event != nil {
+		names = append(names, requestform.EventNames...)
+	}
+	if len(stmt.Steps) > 0 {
+		names = append(names, "step")
+	}
+	if stmt.URL == nil {
+		names = append(names, "address")
+	}
+	return names
 }
 
 func requestSettings(stmt *ast.CreateTrigger, opt bind.Options) ([]write.Setting, error) {
@@ -63,12 +77,8 @@ func bindRequest(stmt *ast.CreateTrigger, d *catalog.TriggerDefinition, opt bind
 		d.Request[s.Name] = strings.Join(s.Values, ", ")
 	}
 	form, err := requestform.Parse(d.Request)
-	switch {
-	case err != nil:
-	case stmt.Event != nil:
-		err = form.CheckNames(bind.EventFieldNames(stmt.Event, stmt.Columns()), requestform.EventNames...)
-	default:
-		err = form.CheckNames(bind.FieldNames(stmt.Columns()))
+	if err == nil {
+		err = form.CheckNames(bind.EventFieldNames(stmt.Event, stmt.Columns()), extraNames(stmt)...)
 	}
 	wrong, ok := errors.AsType[*requestform.OptionError](err)
 	if !ok {

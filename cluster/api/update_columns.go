@@ -24,10 +24,25 @@ func updatePart(p *write.UpdatePlan, consts []constantAssignment, rec arrow.Reco
 	}
 	refused := refusedRows{misfits: misfits}
 	for _, set := range p.RowSets {
-		part.Cols = append(part.Cols, storedColumn(uint32(set.Attr.ID), set.Attr.Type, rec.Column(set.Item), refused.add))
+		column := storedColumn(uint32(set.Attr.ID), set.Attr.Type, rec.Column(set.Item), refused.add)
+		if set.Adds {
+			column.Ops = additions(rec.Column(set.Item))
+		}
+		part.Cols = append(part.Cols, column)
 	}
 	part, _ = refused.takeFrom(part, n).(*change.Upsert)
 	return part, nil
+}
+
+// additions returns the operations that add some values, and skip the nulls among them.
+func additions(values arrow.Array) []change.Op {
+	ops := slices.Repeat([]change.Op{change.OpAdd}, values.Len())
+	for i := range ops {
+		if values.IsNull(i) {
+			ops[i] = change.OpSkip
+		}
+	}
+	return ops
 }
 
 // refusedRows are the rows of a batch that have a value which does not fit. Such a contact gets none of the new values.

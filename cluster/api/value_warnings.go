@@ -73,7 +73,28 @@ func (x *execution) warnOfUnknownValues(ctx context.Context) {
 // mayLookAt says whether the caller may learn which values a column has.
 func (x *execution) mayLookAt(c *lint.Column, sch *schema.Schema) bool {
 	p := x.policy(sch)
+	if c.Lookup != nil {
+		return p.PermitTable(c.Lookup) == nil
+	}
 	return p.Roles.Has(auth.Read) && !p.Mask.Attribute(c.Attr)
+}
+
+// eachTexts asks the dictionaries of a column. A SET of a look-up has none.
+func (x *execution) eachTexts(ctx context.Context, sch *schema.Schema, c *lint.Column, q node.TextsQuestion, use func(node.Texts) bool) error {
+	if c.Lookup == nil {
+		q.Event, q.Attr, q.Prop = c.Event, c.Attr, c.Prop
+		return x.node.EachTexts(ctx, sch, q, use)
+	}
+	found := node.Texts{Whole: true}
+	for text := range x.node.Tables(sch).Table(c.Lookup.ID).Columnar().Texts(c.LookupColumn) {
+		found.Len++
+		found.Has = found.Has || text == q.Text
+		if len(found.Sample) < q.Sample {
+			found.Sample = append(found.Sample, text)
+		}
+	}
+	use(found)
+	return nil
 }
 
 // unknownValue returns the warning for a value that no contact or event has. Its hint has the nearest value that exists.
@@ -81,7 +102,7 @@ func (x *execution) unknownValue(ctx context.Context, e *lint.Equal, value strin
 	known := false
 	whole := true
 	texts := 0
-	err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: e.Event, Attr: e.Attr, Prop: e.Prop, Text: value}, func(t node.Texts) bool {
+	err := x.eachTexts(ctx, sch, &e.Column, node.TextsQuestion{Text: value}, func(t node.Texts) bool {
 		known = known || t.Has
 		whole = whole && t.Whole
 		texts += t.Len
@@ -109,7 +130,7 @@ func (x *execution) unknownValue(ctx context.Context, e *lint.Equal, value strin
 // smallest edit distance.
 func (x *execution) nearest(ctx context.Context, e *lint.Equal, value string, sch *schema.Schema) (string, bool) {
 	all := map[string]bool{}
-	err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: e.Event, Attr: e.Attr, Prop: e.Prop, Sample: maxSuggested}, func(t node.Texts) bool {
+	err := x.eachTexts(ctx, sch, &e.Column, node.TextsQuestion{Sample: maxSuggested}, func(t node.Texts) bool {
 		for _, s := range t.Sample {
 			if len(s) <= maxValueBytes && !all[s] {
 				all[strings.Clone(s)] = true
@@ -150,7 +171,7 @@ func (x *execution) warnOfNumbersAsTexts(ctx context.Context, ordered []lint.Ord
 		others := 0
 		shortest := maxValueBytes
 		longest := 0
-		err := x.node.EachTexts(ctx, sch, node.TextsQuestion{Event: o.Event, Attr: o.Attr, Prop: o.Prop, Sample: sampledTexts}, func(t node.Texts) bool {
+		err := x.eachTexts(ctx, sch, &o.Column, node.TextsQuestion{Sample: sampledTexts}, func(t node.Texts) bool {
 			for _, s := range t.Sample {
 				if whole, _, _ := strings.Cut(strings.TrimSpace(s), "."); typing.IsNumber(whole) {
 					numbers++

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/api/internal/lenient"
 	"github.com/musterdb/muster/cluster/api/internal/objects"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/node"
@@ -24,13 +25,16 @@ import (
 func (x *execution) bindOptions(sch *schema.Schema) bind.Options {
 	x.clock = x.node.Clock(sch)
 	opt := bind.Options{Clock: x.clock, Params: x.req.Params, Tables: x.node.Tables(sch), Budget: budgetOf(x.planning)}
+	opt.ArrayTexts = x.req.Dialect == ast.PostgreSQL
 	if x.tree != nil {
 		opt.Dialect = x.tree.dialect
+		opt.Unnamed = lenient.Unnamed(x.tree.stmt, sch)
 	}
 	if x.req.Zone != nil && x.tree != nil && takesDialect(x.tree.stmt) {
 		opt.Zone = x.req.Zone
 	}
-	if x.req.WarnOfDifferences {
+	opt.Differs = x.onDifference
+	if x.req.WarnOfDifferences && opt.Differs == nil {
 		opt.Differs = x.warnOfDifference
 	}
 	return opt

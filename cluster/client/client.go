@@ -107,7 +107,7 @@ func (c *Client) Query(ctx context.Context, base, statement, format string) (*An
 
 // Ask carries out a statement.
 func (c *Client) Ask(ctx context.Context, s Statement, format string) (*Answer, error) {
-	path := "/v1/query?" + url.Values{"base": {s.Base}, "format": {format}}.Encode()
+	path := "/v1/query?" + url.Values{"base": {s.Base}, "format": {format}, "dialect": {"muster"}}.Encode()
 	contentType, body := "text/plain; charset=utf-8", []byte(s.Text)
 	if len(s.Params) > 0 {
 		var err error

@@ -41,6 +41,8 @@ type Cluster struct {
 	mu      sync.Mutex
 	members []*member
 	cuts    map[[2]int]*atomic.Bool // by who dials and who is dialled
+
+	received atomic.Int64 // see Traffic
 }
 
 type member struct {
@@ -169,7 +171,7 @@ func (c *Cluster) dial(ctx context.Context, from int, address string) (net.Conn,
 		return nil, errors.Join(syscall.ENETUNREACH, conn.Close())
 	}
 	a.conns, b.conns = append(a.conns, conn), append(b.conns, conn)
-	return cuttable{conn, c.cutOf(from, to)}, nil
+	return cuttable{conn, c.cutOf(from, to), &c.received}, nil
 }
 
 // numberOf returns -1 for what is no Name.

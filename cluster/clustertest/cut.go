@@ -35,8 +35,12 @@ func (c *Cluster) cutOf(from, to int) *atomic.Bool {
 // cuttable is the dialling end of a connection that may be cut.
 type cuttable struct {
 	net.Conn
-	cut *atomic.Bool
+	cut      *atomic.Bool
+	received *atomic.Int64
 }
+
+// Traffic returns the bytes that nodes have received so far in answer to their requests.
+func (c *Cluster) Traffic() int64 { return c.received.Load() }
 
 // Write loses the bytes while the connection is cut.
 func (c cuttable) Write(p []byte) (int, error) {
@@ -50,6 +54,7 @@ func (c cuttable) Write(p []byte) (int, error) {
 func (c cuttable) Read(p []byte) (int, error) {
 	for {
 		if n, err := c.Conn.Read(p); err != nil || !c.cut.Load() {
+			c.received.Add(int64(n))
 			return n, err
 		}
 	}

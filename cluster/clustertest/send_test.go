@@ -39,7 +39,7 @@ func TestASendThroughAllNodes(t *testing.T) {
 	if got := c.Ask(other, "shop", send); !strings.Contains(got, "is complete") {
 		t.Errorf("the repeat answers %s", got)
 	}
-	for _, count := range []string{"count(*)", "count(*) FILTER (WHERE variant = contact.title)", "8 * count(DISTINCT time)"} {
+	for _, count := range []string{"count(*)", "count(*) FILTER (WHERE variant = contact.title)", "8 * count(DISTINCT time)", "count(DISTINCT place)", "max(place)"} {
 		if got := strings.TrimSpace(c.Ask(other, "shop", "SELECT "+count+" FROM planned")); got != "8" {
 			t.Errorf("%s is %s, want 8", count, got)
 		}

@@ -62,7 +62,7 @@ const (
 
 // writeNoRows are the routes and the statements that put no rows into contacts, events, objects or look-ups.
 var writeNoRows = slices.Concat(
-	named("statement", "delete_contact delete_contacts delete_events delete_object delete_lookup"),
+	named("statement", "delete_contact delete_contacts delete_events delete_object delete_lookup subscription"),
 	named("route", "deleteContact login complete splitScript check prepare unprepare getMemberships setLogLevel operate backup backupToStore forgetStore"),
 	named("route", "fillList fillSegment"), // values of a list, and members that exist
 )
@@ -110,6 +110,15 @@ func waysIn() []wayIn {
 			send: func(c *contract, rows []row) string {
 				c.local(fmt.Sprintf("UPSERT CONTACT '%s' SET known = TRUE", rows[0].contact))
 				return p.run(c, fmt.Sprintf("UPDATE contacts SET %s WHERE id = '%s'", assignments(rows[0]), rows[0].contact))
+			},
+		}, wayIn{
+			name: "INSERT, " + p.name, covers: named("statement", "insert"), tables: []table{contacts, visits}, onlyExisting: true,
+			send: func(c *contract, rows []row) string { return p.run(c, c.insertOf(rows[0])) },
+		}, wayIn{
+			name: "UPDATE FROM, " + p.name, covers: named("statement", "update"), tables: []table{contacts}, onlyExisting: true,
+			send: func(c *contract, rows []row) string {
+				c.local(fmt.Sprintf("UPSERT CONTACT '%s' SET known = TRUE", rows[0].contact))
+				return p.run(c, fmt.Sprintf("UPDATE contacts SET %s FROM (VALUES ('%s')) v (k) WHERE id = k", assignments(rows[0]), rows[0].contact))
 			},
 		}, wayIn{
 			name: "a send, " + p.name, covers: named("statement", "track_contacts"), tables: []table{visits}, onlyExisting: true,
@@ -221,6 +230,21 @@ func (c *contract) statementOf(r row) string {
 		return fmt.Sprintf("UPSERT LOOKUP store '%s' (%s)", r.contact, assignments(r))
 	}
 	return fmt.Sprintf("UPSERT CONTACT '%s' SET %s", r.contact, assignments(r))
+}
+
+func (c *contract) insertOf(r row) string {
+	var values []string
+	for _, column := range r.columns() {
+		values = append(values, strings.ReplaceAll(r.cells[column], `"`, "'"))
+	}
+	rest := fmt.Sprintf("%s) VALUES ('%s', %s) ON CONFLICT", strings.Join(r.columns(), ", "), r.contact, strings.Join(values, ", "))
+	if c.table == contacts {
+		return "INSERT INTO contacts (id, " + rest + " (id) DO UPDATE SET " + assignments(r)
+	}
+	if _, isNew := r.cells["amount"]; isNew {
+		c.local("TRACK visit FOR 'first' (amount = 16)")
+	}
+	return "INSERT INTO visit (contact, " + rest + " DO NOTHING"
 }
 
 // Batches and files.

@@ -50,6 +50,8 @@ CREATE SEGMENT risen AS ENTERED SEGMENT rich WITHIN 1d
 CREATE WATERFALL pay AS high: salary >= 918273645546, rest
 UPSERT CONTACT 'c3' SET salary = 918273645546
 CREATE SOURCE site TRACKING
+CREATE CHANNEL letters ADDRESS country CONSENT (FALSE)
+CREATE CAMPAIGN w51 FOR TRUE WITH (channel = letters)
 CREATE TRIGGER welcome ON SEGMENT idle POST 'https://example.com/hook'
 CREATE TRIGGER mailing ON SEGMENT idle POST 'https://example.com/hook' WITH (fields = (email))`
 

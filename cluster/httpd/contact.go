@@ -101,11 +101,8 @@ func (s *server) getContact(w http.ResponseWriter, r *http.Request, id string) (
 	return json.RawMessage(row.Bytes()), nil
 }
 
-// noContact tells a contact that does not exist from a base that does not.
-const noContact diag.Reason = "NO_CONTACT"
-
 func unknownContact(id string) error {
-	return diag.New(diag.Name, diag.Span{}, "there is no contact %q", id).Because(noContact)
+	return diag.New(diag.Name, diag.Span{}, "there is no contact %q", id).Because(diag.NoContact)
 }
 
 type deletion struct {

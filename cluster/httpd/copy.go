@@ -148,6 +148,7 @@ func (s *server) runCopy(w http.ResponseWriter, r *http.Request, file *load.Uplo
 		last.Error = new(copyProblem(err))
 		outcomeOf(w).failure = last.Error.failure()
 	}
+	result.Choices = copyChoices(&result, last.Error)
 	lines.write(last)
 }
 

@@ -102,7 +102,7 @@ func TestUploadCountsAndListsAllRejectedRows(t *testing.T) {
 		if len(reasons) != 2 || reasons[0].Rows != tabular.BatchRows || len(reasons[0].Examples) != 3 {
 			t.Fatal(reasons)
 		}
-		if got := fmt.Sprint(reasons[1]); got != `{column age: … is not a number 2 [{8194 age "many" is not a number} {8195 age "few" is not a number}]}` {
+		if got := fmt.Sprint(reasons[1]); got != `{column age: … is not a number 2 [{8194 age "many" is not a number} {8195 age "few" is not a number}] false}` {
 			t.Error(got)
 		}
 		listed := 0
@@ -240,4 +240,25 @@ func TestComparisonTellsOnlyWhatTheRolesAllow(t *testing.T) {
 	}
 	block("").wants(t, http.StatusBadRequest, "INVALID", "removes events only")
 	block("&replaces=true").wants(t, http.StatusForbidden, "FORBIDDEN", "lacks erase")
+}
+
+func TestUploadAnswersItsChoices(t *testing.T) {
+	t.Parallel()
+	d := openFrontend(t)
+	d.must("shop", "CREATE ATTRIBUTE age INT")
+	for file, want := range map[string]string{
+		"id,day\na,01/02/2026\n": "dates DD/MM/YYYY;dates MM/DD/YYYY;",
+		"id;sum\na;1,234\n":      "decimal .;decimal ,;",
+		"id,age\n 7 ,1\n":        "ids exact;",
+		"id,age\na,1\n":          "",
+	} {
+		last := d.upload("COPY contacts FROM 'a.csv' WITH (dry_run) ON ERROR SKIP", file).lastLine(t)
+		var got strings.Builder
+		for _, choice := range last.Result.Choices {
+			fmt.Fprintf(&got, "%s %s;", choice.Name, choice.Value)
+		}
+		if got.String() != want {
+			t.Errorf("%q has the choices %q; want %q", file, last.Result.Choices, want)
+		}
+	}
 }

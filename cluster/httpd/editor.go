@@ -40,16 +40,17 @@ func (s *server) complete(w http.ResponseWriter, r *http.Request) {
 
 // Warning is a warning as it leaves by HTTP. Start and End are byte offsets in the statement.
 type Warning struct {
-	Message string `json:"message"`
-	Hint    string `json:"hint,omitempty"`
-	Start   int    `json:"start"`
-	End     int    `json:"end"`
+	Message string      `json:"message"`
+	Hint    string      `json:"hint,omitempty"`
+	Start   int         `json:"start"`
+	End     int         `json:"end"`
+	Reason  diag.Reason `json:"reason,omitempty"`
 }
 
 func warningsOf(found []diag.Warning) []Warning {
 	out := make([]Warning, len(found))
 	for i, w := range found {
-		out[i] = Warning{w.Msg, w.Hint, w.Span.Start, w.Span.End}
+		out[i] = Warning{w.Msg, w.Hint, w.Span.Start, w.Span.End, w.Reason}
 	}
 	return out
 }

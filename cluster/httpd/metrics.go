@@ -91,12 +91,13 @@ const mostBases = 1000
 type bases struct{ svc *api.Service }
 
 var (
-	baseContacts = prometheus.NewDesc("muster_base_contacts", "Contacts of a base.", []string{"base"}, nil)
-	baseEvents   = prometheus.NewDesc("muster_base_events", "Events and objects of a base.", []string{"base"}, nil)
-	baseBytes    = prometheus.NewDesc("muster_base_memory_bytes", "Memory of a base.", []string{"base"}, nil)
-	baseKeyAge   = prometheus.NewDesc("muster_base_oldest_key_age_seconds", "How far back the idempotency keys of a base are remembered.", []string{"base"}, nil)
-	baseKeysFill = prometheus.NewDesc("muster_base_keys_fill_ratio", "How full the room for the idempotency keys of a base is; at 1 new keys push out old ones.", []string{"base"}, nil)
-	baseCount    = prometheus.NewDesc("muster_bases", "Bases.", nil, nil)
+	baseContacts  = prometheus.NewDesc("muster_base_contacts", "Contacts of a base.", []string{"base"}, nil)
+	baseEvents    = prometheus.NewDesc("muster_base_events", "Events and objects of a base.", []string{"base"}, nil)
+	baseBytes     = prometheus.NewDesc("muster_base_memory_bytes", "Memory of a base.", []string{"base"}, nil)
+	baseKeyAge    = prometheus.NewDesc("muster_base_oldest_key_age_seconds", "How far back the idempotency keys of a base are remembered.", []string{"base"}, nil)
+	baseKeysFill  = prometheus.NewDesc("muster_base_keys_fill_ratio", "How full the room for the idempotency keys of a base is; at 1 new keys push out old ones.", []string{"base"}, nil)
+	baseCount     = prometheus.NewDesc("muster_bases", "Bases.", nil, nil)
+	baseQuotaFill = prometheus.NewDesc("muster_base_quota_fill_ratio", "How much of its quota a base uses.", []string{"base"}, nil)
 
 	liveSegments    = prometheus.NewDesc("muster_live_segments", "Live segments of a base.", []string{"base"}, nil)
 	liveTransitions = prometheus.NewDesc("muster_live_transitions_total", "Times that a contact entered or left a live segment.", []string{"base"}, nil)
@@ -110,12 +111,12 @@ var (
 
 // Describe names the metrics.
 func (bases) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{baseContacts, baseEvents, baseBytes, baseKeyAge, baseKeysFill, baseCount, liveSegments, liveTransitions, liveFeedBytes, liveLag, liveStalled, liveWaiting, liveOldest, liveComplete} {
+	for _, d := range []*prometheus.Desc{baseContacts, baseEvents, baseBytes, baseKeyAge, baseKeysFill, baseQuotaFill, baseCount, liveSegments, liveTransitions, liveFeedBytes, liveLag, liveStalled, liveWaiting, liveOldest, liveComplete} {
 		to <- d
 	}
 }
 
-// Collect looks at the first of the bases.
+// Collect publishes the unhealthy and the largest bases.
 func (b bases) Collect(to chan<- prometheus.Metric) {
 	totals, all := b.svc.Totals(mostBases)
 	to <- prometheus.MustNewConstMetric(baseCount, prometheus.GaugeValue, float64(all))
@@ -123,6 +124,9 @@ func (b bases) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(baseContacts, prometheus.GaugeValue, float64(t.Contacts), t.Base)
 		to <- prometheus.MustNewConstMetric(baseEvents, prometheus.GaugeValue, float64(t.Events), t.Base)
 		to <- prometheus.MustNewConstMetric(baseBytes, prometheus.GaugeValue, float64(t.Bytes), t.Base)
+		if t.QuotaFill > 0 {
+			to <- prometheus.MustNewConstMetric(baseQuotaFill, prometheus.GaugeValue, t.QuotaFill, t.Base)
+		}
 		if t.KeysFill > 0 {
 			to <- prometheus.MustNewConstMetric(baseKeyAge, prometheus.GaugeValue, t.OldestKey.Seconds(), t.Base)
 			to <- prometheus.MustNewConstMetric(baseKeysFill, prometheus.GaugeValue, t.KeysFill, t.Base)

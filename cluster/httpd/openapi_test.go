@@ -91,8 +91,8 @@ func TestSchemasKeepTheirNames(t *testing.T) {
 		IntakeRowError IntakeSought IntakeTyped LookupOf Membership Memberships MembershipsRequest MergeRequest MergeResult Message
 		NamedType NodeGroupStatus NodeNodeStatus NodeOperation NodeReplicaStatus NodeStatus OpenLoadRequest PlainError Problem
 		ProblemDetails SchemaForm SchemaInWords SchemaType SchemaWords StoreBackupRequest StoreBackupResult Table ThingsListResult
-		Taken ApiWhoami ApiBaseRoles Ticket CheckRequest CopyLine ProtocolCopyProgress ProtocolCopied ProtocolCompared ProtocolCopiedColumn ProtocolRejection ProtocolRejectedRows
-		Warning WriteField IntakeRunning LoadEnded ProtocolTriggered ProtocolCutLink ProtocolStopAnswer ForgottenStore LogLevel
+		Taken ApiWhoami ApiBaseRoles Ticket CheckRequest CopyLine ProtocolCopyChoice ProtocolCopyProgress ProtocolCopied ProtocolCompared ProtocolCopiedColumn ProtocolRejection ProtocolRejectedRows
+		Warning WriteField IntakeRunning LoadEnded ProtocolEffects ProtocolRelease ProtocolTriggered ProtocolCutLink ProtocolStopAnswer ForgottenStore LogLevel
 		ProtocolSuppressionQuestion ProtocolSuppressionAnswer ProtocolSuppressedRow SplitScript ScriptStatement EnglishPhrase`
 	schemas := openAPIDocument("test")["components"].(object)["schemas"].(components)
 	names := strings.Fields(released)

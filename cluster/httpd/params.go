@@ -24,6 +24,8 @@ type asked struct {
 	interrupt func() // see api.Request
 	resume    string // likewise
 	key       string // of idempotency
+
+	knowsDialect bool
 }
 
 // readAsked reads the body and the parameters of a request, those of the URL included.

@@ -58,7 +58,7 @@ func TestShopifyPresetWithItsSignature(t *testing.T) {
 	d.is("SELECT id, phone, country, count(purchase), sum(purchase.total) = 1.2, sum(purchase_items.price) = 1.2, sum(purchase_refunds.amount) FROM contacts",
 		"115310627314723954,4712345678,NO,1,true,true,0.20")
 
-	send(http.StatusOK, "orders/create", "Hunter2", strings.Replace(order, `{"id":115310627314723954}`, "null", 1)+"}")
+	send(http.StatusOK, "orders/create", "Hunter2", strings.NewReplacer(`{"id":115310627314723954}`, "null", "4508", "4509").Replace(order)+"}")
 	send(http.StatusOK, "customers/delete", "Hunter2", `{"id":115310627314723954}`)
 	d.wantParked("web", 2, "the contact is empty", ",115310627314723954,\"the customer was deleted")
 	d.key("CREATE OR REPLACE SOURCE web WEBHOOK INTO purchase (contact = coalesce(contact, 'guest')) WITH (preset = shopify)")
@@ -77,6 +77,9 @@ func TestStrictBaseNeedsNoCheckouts(t *testing.T) {
 	for _, target := range preset.Named("shopify").Targets {
 		var fields []string
 		for _, f := range target.Fields {
+			if f.Optional {
+				continue
+			}
 			fields = append(fields, fmt.Sprintf("%q %s", f.Name, f.Type))
 			if target.Kind == preset.Contacts {
 				d.must("shop", "CREATE ATTRIBUTE "+fields[len(fields)-1])
@@ -188,7 +191,7 @@ func TestMistakesWithPresets(t *testing.T) {
 	d, _ := openSources(t, "", "TRACKING")
 	d.must("shop", "CREATE EVENT subscription")
 	for rest, want := range map[string]string{
-		"m WITH (preset = mailchimp)":                   "mailgun, postmark, sendgrid, ses, shopify or stripe",
+		"m WITH (preset = brevo)":                       "mailgun, postmark, sendgrid, ses, shopify or stripe",
 		"contacts WITH (preset = ses)":                  "is an event type",
 		"m (n = sg_event_id) WITH (preset = sendgrid)":  "have no key sg_event_id",
 		"m WHERE total > 0 WITH (preset = shopify)":     "it has no WHERE",

@@ -98,7 +98,20 @@ func (s *server) query(w http.ResponseWriter, r *http.Request) {
 
 // request returns what was asked as the service takes it.
 func (in *asked) request() api.Request {
-	return api.Request{Base: in.Base, Text: in.Statement, Params: in.values, IdempotencyKey: in.key, Resume: in.resume, Interrupt: in.interrupt}
+	return api.Request{
+		Base: in.Base, Text: in.Statement, Params: in.values, IdempotencyKey: in.key, Resume: in.resume, Interrupt: in.interrupt,
+		WarnOfDifferences: !in.knowsDialect, DialectIsFixed: true,
+	}
+}
+
+// knowsDialect says whether a request states that it is written for Muster, and so needs no warnings of differences from PostgreSQL.
+func knowsDialect(r *http.Request) (bool, error) {
+	name := r.URL.Query().Get("dialect")
+	if name != "" && name != "muster" {
+		return false, diag.New(diag.Invalid, diag.Span{}, "HTTP has only the dialect muster").
+			WithHint("connect with a driver for PostgreSQL, and SET muster.dialect = 'postgresql'")
+	}
+	return name != "", nil
 }
 
 // answer reads a request and writes what run answers, in the form that the request asks for.
@@ -122,6 +135,11 @@ func (s *server) answer(w http.ResponseWriter, r *http.Request, run func(*asked,
 		return
 	}
 	if a.sheet, err = s.sheetOf(r, f, in.Base); err != nil {
+		fail(w, err)
+		return
+	}
+	in.knowsDialect, err = knowsDialect(r)
+	if err != nil {
 		fail(w, err)
 		return
 	}
@@ -244,6 +262,9 @@ func (a *answer) end(stats api.Stats, err error) {
 		a.close(err)
 	case a.said != nil:
 		a.said.Warnings = warningsOf(stats.Warnings)
+		if stats.Effects != (protocol.Effects{}) {
+			a.said.Effects = &stats.Effects
+		}
 		writeJSON(a.w, http.StatusOK, a.said)
 	case err == nil:
 	case a.out == nil:

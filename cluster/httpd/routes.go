@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/complete"
@@ -44,6 +45,7 @@ var parameters = map[string]string{
 	"format":          "json, ndjson, csv, arrow, parquet or markdown. It takes the place of Accept.",
 	"excel":           "true: CSV is written for spreadsheets, as COPY … TO writes it with this option.",
 	"int64":           "string: JSON has integers that JavaScript would round as texts.",
+	"dialect":         "muster: no warnings of expressions that PostgreSQL evaluates differently.",
 	paramPrefix:       "Values of the statement's parameters as texts, each under the key param.NAME.",
 	"replace":         "true: replace the one of this name.",
 	"allow_empty":     "true: a body without rows may replace one that is not empty.",
@@ -83,7 +85,7 @@ var answerHeaders = map[string]string{
 }
 
 var (
-	statementParams = []string{"base", "format", "int64", "excel", "decimal", "sets", paramPrefix, "consistency", idempotencyHeader, resumeHeader, consistency.LevelHeader, consistency.TokenHeader}
+	statementParams = []string{"base", "format", "dialect", "int64", "excel", "decimal", "sets", paramPrefix, "consistency", idempotencyHeader, resumeHeader, consistency.LevelHeader, consistency.TokenHeader}
 	statementBody   = content{"text/plain": "", jsonMedia: asked{}}
 	rowsBody        = content{
 		jsonMedia: anyOf{[]map[string]any{}, map[string]any{}}, "application/x-ndjson": "", "text/csv": "",
@@ -93,9 +95,10 @@ var (
 
 // message is the answer to a statement without rows.
 type message struct {
-	Message  string    `json:"message"`
-	Secret   string    `json:"secret,omitempty"` // a new token, key or signing secret, which Message ends in too
-	Warnings []Warning `json:"warnings,omitempty"`
+	Message  string            `json:"message"`
+	Secret   string            `json:"secret,omitempty"` // a new token, key or signing secret, which Message ends in too
+	Warnings []Warning         `json:"warnings,omitempty"`
+	Effects  *protocol.Effects `json:"effects,omitempty"`
 }
 
 // table describes what tabular.Document writes.

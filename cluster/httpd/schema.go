@@ -102,7 +102,7 @@ func described(sch *schema.Schema) describedSchema {
 
 func (d *schemaInWords) addTable(t *schema.Table) {
 	switch {
-	case t.Building:
+	case !t.Nameable():
 	case t.List():
 		d.Lists = append(d.Lists, t.Name)
 	default:

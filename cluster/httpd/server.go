@@ -199,6 +199,7 @@ func lean(sch *schema.Schema) *schema.Schema {
 	lean := *sch // conditions may be many megabytes together
 	lean.Segments = slices.Clone(sch.Segments)
 	lean.Values = slices.Clone(sch.Values)
+	lean.Channels = slices.Clone(sch.Channels)
 	for d := range lean.Definitions() {
 		if text := &d.Text; len(*text) > shownCondition {
 			*text = strings.ToValidUTF8((*text)[:shownCondition], "") + "…"

@@ -35,6 +35,10 @@ func init() {
 		pattern: "POST " + webhookPath + "{source}", name: "postWebhook", summary: "Store what a provider posts; the password is the source's key",
 		handle: (*server).webhook, public: true, params: []string{"key"}, body: anyOf{[]map[string]any{}, map[string]any{}}, answer: taken{},
 	})
+	register(route{
+		pattern: "GET " + webhookPath + "{source}", name: "checkWebhook", summary: "Answer a provider that checks the URL; the password is the source's key",
+		handle: (*server).checkWebhook, public: true, answer: taken{},
+	})
 }
 
 // keyOf returns the key in Authorization: the password, else the user, or the token of a Bearer.
@@ -82,6 +86,9 @@ func (s *server) readSourceBody(w http.ResponseWriter, r *http.Request, most int
 // putOff answers a failure of the server. Its words may name bases and nodes, and whoever has a key is a stranger.
 func putOff(w http.ResponseWriter, err error) {
 	w.Header().Set("Retry-After", sourceRetryAfter)
+	if errors.Is(err, context.DeadlineExceeded) { // no internal error, for which an alert would fire
+		err = diag.New(diag.Unavailable, diag.Span{}, "the request took too long").Because(diag.Busy)
+	}
 	outcomeOf(w).failure = ProblemOf(err).failure()
 	p := ProblemOf(diag.New(diag.Unavailable, diag.Span{}, "the source takes nothing now").WithHint("send the request again later; SHOW SOURCES says why"))
 	writeJSON(w, http.StatusServiceUnavailable, plainError{p})
@@ -125,6 +132,12 @@ func (s *server) answerSource(w http.ResponseWriter, src *catalog.Source, err er
 	writeJSON(w, http.StatusOK, taken{true})
 }
 
+func (s *server) checkWebhook(w http.ResponseWriter, r *http.Request) {
+	if s.openSource(w, r, keyOf(r), catalog.Webhook) != nil {
+		writeJSON(w, http.StatusOK, taken{true})
+	}
+}
+
 func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 	src := s.openSource(w, r, cmp.Or(keyOf(r), r.URL.Query().Get("key")), catalog.Webhook)
 	if src == nil {
@@ -138,7 +151,9 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 	defer release()
 	var block source.Block
 	err = s.authenticate(r, src, body)
-	if err == nil {
+	if err == nil && source.TakesForms(src) {
+		block, err = webhook.ReadForm(body)
+	} else if err == nil {
 		block, err = webhook.Read(body, src.Options[source.OptionEnvelope])
 	}
 	if err != nil {

@@ -7,6 +7,10 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/intake/finder"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 func onDevice(id string) string { return `"anonymousId":"` + id + `"` }
@@ -177,4 +181,17 @@ func TestResentMessageOfAVisitorGoesWhereItsEventIs(t *testing.T) {
 	d.must("shop", "ALTER EVENT viewed size TYPE TEXT")
 	d.must("shop", "RESEND PARKED OF SOURCE web")
 	d.is("SELECT contact, size FROM viewed ORDER BY time", "ann,L\nann,XL")
+}
+
+func TestFormDuringALoadMakesNoSecondContact(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING WITH (address = email)")
+	d.must("shop", "UPSERT CONTACT 'ben' SET email = 'ben@x.no'")
+	// The load has named the contact of a new address, and has not written it yet.
+	permit := func(*plan.Query, *schema.Schema) error { return nil }
+	found, err := finder.New(d.node).Find(t.Context(), finder.Question{Base: "shop", By: "email", Values: []string{"ann@x.no"}, Creates: true, Permit: permit})
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.track(key, withAddress(onDevice("phone"), "ann@x.no"))
+	d.is("SELECT id FROM contacts WHERE email = 'ann@x.no'", found[0].ID)
 }

@@ -1,8 +1,10 @@
 package httpd
 
 import (
+	"fmt"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -74,4 +76,22 @@ func TestRestoreKnowsErasedMessagesWithoutATime(t *testing.T) {
 	d = serveSources(t, restoredBase(t, store))
 	d.answers(http.StatusOK, "/v1/batch", key, `{"batch":[`+untimed+","+afterTheErasure+`]}`)
 	d.is("SELECT opt_in, plan FROM contacts", ",pro")
+}
+
+func TestErasureInBulkKnowsTheMessagesOfEachDevice(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	var anonymous, logins []string
+	for i := range 150 {
+		device := fmt.Sprintf(`"anonymousId":"d%d"`, i)
+		anonymous = append(anonymous, identify(device, fmt.Sprint("before ", i), `"opt_in":true`))
+		logins = append(logins, identify(fmt.Sprintf(`%s,"userId":"u%d"`, device, i), fmt.Sprint("login ", i), `"plan":"pro"`))
+	}
+	d.track(key, anonymous...)
+	for some := range slices.Chunk(logins, 10) {
+		d.track(key, some...)
+	}
+	d.must("shop", "DELETE FROM contacts WHERE TRUE NOW")
+	d.ahead.Add(5)
+	d.track(key, anonymous...)
+	d.is("COUNT", "0")
 }

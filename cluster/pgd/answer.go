@@ -95,6 +95,7 @@ func (c *conn) catalogSession(session *api.Session) pgcatalog.Session {
 			}
 			return session.SchemaAsAsked(ctx, c.base)
 		},
+		KeyType: c.service.KeyType,
 		Bases: func(ctx context.Context) ([]string, error) {
 			var names firstColumn
 			_, err := session.Query(ctx, api.Request{Text: "SHOW BASES"}, &names)

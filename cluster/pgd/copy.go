@@ -38,7 +38,7 @@ type copyStatement struct {
 // loadingOptions are the options of Muster's own COPY that COPY FROM STDIN takes too.
 var loadingOptions = []string{
 	ast.OptionRows, ast.OptionKey, ast.OptionReplaceByID, ast.OptionReplaceSince, ast.OptionReplaceBefore, ast.OptionAllowEmpty, ast.OptionAllowRemoval,
-	ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun,
+	ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun, ast.OptionReuseIDs,
 }
 
 // The binary form begins with a signature, flags and the length of an extension, and ends with a row of −1 columns.
@@ -243,7 +243,8 @@ func readCopyOptions(s *pglex.Scanner, text string) (map[string]string, error) {
 		switch s.Take("as"); name {
 		case "csv", "binary":
 			name, value = "format", name
-		case "header", "again", ast.OptionReplaceByID, ast.OptionAllowEmpty, ast.OptionAllowRemoval, ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun:
+		case "header", "again", ast.OptionReplaceByID, ast.OptionAllowEmpty, ast.OptionAllowRemoval, ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun,
+			ast.OptionReuseIDs:
 			if bracketed && s.Token.IsValue() {
 				value = s.Next().Text
 			}

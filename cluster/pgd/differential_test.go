@@ -26,6 +26,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/testseed"
 )
@@ -130,7 +131,14 @@ func TestAgainstPostgreSQL(t *testing.T) {
 	c := newComparison(t, seed)
 	for i, zones := range comparedZones {
 		rows := seed + uint64(i)
-		ours := loadedMuster(t, zones[0], rows)
+		var ours *pgx.Conn
+		if i == 1 { // the groups have different leaders, so plans and rows must travel
+			cluster := clustertest.Start(t, clustertest.Options{Nodes: 3})
+			ours = emptyShopOf(t, Config{}, cluster.Service(0), "spread = 4, timezone = '"+zones[0]+"'").inDialect(t, "")
+			load(t, ours, rows)
+		} else {
+			ours = loadedMuster(t, zones[0], rows)
+		}
 		execAll(t, ours, "SET TIME ZONE '"+zones[1]+"'")
 		c.run(zones[1], ours, loadedPostgres(t, address, zones[1], rows), (*statementCount+len(comparedZones)-1)/len(comparedZones))
 	}
@@ -146,8 +154,7 @@ func TestForeignTablesOfPostgreSQL(t *testing.T) {
 		fmt.Sprintf("CREATE SERVER muster FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '%s', port '%d', dbname 'shop', sslmode 'disable', "+
 			"options '-c muster.dialect=postgresql', fetch_size '25')", muster.Host, muster.Port),
 		"CREATE USER MAPPING FOR ann SERVER muster", "IMPORT FOREIGN SCHEMA public FROM SERVER muster INTO public",
-		"ALTER FOREIGN TABLE contacts DROP COLUMN created_at",
-		"CREATE FOREIGN TABLE products (sku text, category text, cost bigint) SERVER muster")
+		"ALTER FOREIGN TABLE contacts DROP COLUMN created_at")
 	c := newComparison(t, seed)
 	theirs := loadedPostgres(t, address, recordedZone, seed)
 	c.run("foreign tables", foreign, theirs, *statementCount/20)
@@ -344,7 +351,11 @@ func emptyShop(t *testing.T, cfg Config, options string) *testServer {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Close(context.Background()) })
-	s := serve(t, cfg, api.New(n, api.Config{RequireLogin: cfg.Login}))
+	return emptyShopOf(t, cfg, api.New(n, api.Config{RequireLogin: cfg.Login}), options)
+}
+
+func emptyShopOf(t *testing.T, cfg Config, service *api.Service, options string) *testServer {
+	s := serve(t, cfg, service)
 	s.local("CREATE BASE shop WITH (" + options + ")")
 	for _, c := range contactColumns {
 		s.local("CREATE ATTRIBUTE " + c.name + " " + c.muster)

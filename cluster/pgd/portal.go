@@ -58,6 +58,9 @@ func (c *conn) execute(p *portal, limit int64) error {
 	}
 	again := p.begun
 	p.begun, p.sent = true, 0
+	if p.locks && !again {
+		c.warn("", warningOfNoLocks)
+	}
 	switch {
 	case p.command != nil:
 		return c.complete(p.command.run(c))
@@ -166,7 +169,7 @@ func (c *conn) completeAnswer(p *portal, stats api.Stats) error {
 	case p.copy != nil:
 		c.endCopyOut(p)
 		return c.complete("COPY "+strconv.FormatInt(p.sent, 10), nil)
-	case p.hasRows():
+	case p.hasRows() && !p.outline.Returning:
 		return c.complete("SELECT "+strconv.FormatInt(p.sent, 10), nil)
 	}
 	return c.complete(p.tag(stats.ChangedRows()), nil)

@@ -26,6 +26,7 @@ type statement struct {
 	catalog *pgcatalog.Query
 	copy    *copyStatement
 	outline api.Outline
+	locks   bool // it ended with FOR UPDATE, which text lacks
 
 	declares *declaration // the statement is a DECLARE, and the other fields are those of its query
 	moves    *movement
@@ -84,8 +85,15 @@ func (c *conn) read(text string, thorough bool) (_ *statement, err error) {
 		st.dialect = ast.PostgreSQL // which a SELECT without a table always has
 		thorough = true
 	}
+	if st.verb == "select" || st.verb == "with" {
+		st.text, err = withoutLockingClause(text)
+		if err != nil {
+			return nil, err
+		}
+		st.locks = len(st.text) < len(text)
+	}
 	if st.outline.Rows = true; thorough || st.verb != "select" && st.verb != "count" {
-		st.outline, err = c.service.OutlineIn(text, st.dialect)
+		st.outline, err = c.service.OutlineIn(st.text, st.dialect)
 	}
 	return st, err
 }
@@ -129,7 +137,9 @@ func (st *statement) isQuery() bool { return st.hasRows() && !st.changes() && st
 
 func (st *statement) copiesIn() bool { return st.copy != nil && st.copy.in }
 
-func (st *statement) changes() bool { return st.copiesIn() || st.ofService() && !st.outline.Rows }
+func (st *statement) changes() bool {
+	return st.copiesIn() || st.ofService() && (!st.outline.Rows || st.outline.Returning)
+}
 
 // hasRows says whether the client gets rows. A new secret is one, as a notice is easily lost.
 func (st *statement) hasRows() bool {
@@ -153,7 +163,7 @@ func (c *conn) admit(st *statement) (*api.Session, error) {
 func (st *statement) tag(changed int64) string {
 	count := strconv.FormatInt(changed, 10)
 	switch st.verb {
-	case "track":
+	case "insert", "track":
 		return "INSERT 0 " + count
 	case "update", "upsert", "merge":
 		return "UPDATE " + count

@@ -29,7 +29,7 @@ func TestSimpleQueries(t *testing.T) {
 		"SELECT TO_TIMESTAMP('2025-06-05 01:02:03.250000', 'YYYY-MM-DD HH24:MI:SS.US') FROM contacts LIMIT 1", `… ["2025-06-05 01:02:03.25+02"] …`,
 		"CREATE TOKEN app", `<message:25,secret:25> ["…mst_…" "mst_…"] SELECT 1 Z:I`,
 		"SELECT count(*) FROM pg_class WHERE starts_with(relname, 'con')", `WARNING(a catalog query has no function starts_with…["0"] …`,
-		"SELECT pg_get_partkeydef(oid), relacl, (SELECT reverse('a') FROM pg_index) FROM pg_class", "<…",
+		"SELECT pg_get_partkeydef(oid), relacl, (SELECT reverse('a') FROM pg_trigger) FROM pg_class", "<…",
 		"SELECT count(*) FROM pg_stat_activity", "WARNING(pg_stat_activity is always empty here) …",
 		"WATCH SEGMENT old", "ERROR:0A000… Z:I",
 		"SHOW BASES", `… ["shop" …`,
@@ -107,8 +107,8 @@ func TestChoiceOfDialect(t *testing.T) {
 
 func TestWritesAndSegmentsInTheDialect(t *testing.T) {
 	c := newServer(t, Config{}).connect()
-	c.script("SET muster.dialect = postgresql", "SET Z:I",
-		"CREATE SEGMENT fraction AS age / 2 = 15.5", "WARNING(an INT divided by an INT…) NOTICE(…) CREATE Z:I",
+	c.script("CREATE SEGMENT fraction AS age / 2 = 15.5", "WARNING(an INT divided by an INT…) NOTICE(…) CREATE Z:I",
+		"SET muster.dialect = postgresql", "SET Z:I",
 		"COUNT IN SEGMENT fraction AND age / 2 = 15", `<count:20> ["1"] SELECT 1 Z:I`,
 		"UPDATE contacts SET age = age / 2 WHERE age / 10 = 3", "NOTICE(…) UPDATE 1 Z:I",
 		"SELECT age FROM contacts ORDER BY 1", `<age:20> ["15"] ["40"] SELECT 2 Z:I`,

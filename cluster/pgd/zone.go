@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// The setting TimeZone. Queries, UPDATE and DELETE FROM are asked in it, and instants are written in it. All else keeps the base's zone.
+// The setting TimeZone. Queries, INSERT, UPDATE and DELETE FROM are asked in it, and instants are written in it. All else keeps the base's zone.
 
 var namesOfUTC = []string{"UTC", "GMT", "ETC/UTC", "ETC/GMT", "Z", "0", "+00", "+00:00", "GMT+00:00", "GMT-00:00"}
 
@@ -70,7 +70,7 @@ var dayOrParameter = regexp.MustCompile(`'\d{4}-\d\d|\$\w`)
 
 // warnOfZone tells the client if a statement may have times that are not read in the connection's zone.
 func (c *conn) warnOfZone(p *portal) {
-	if c.settings.zone.Name() == c.baseZone.Name() || !p.changes() || p.verb == "update" || p.verb == "delete" {
+	if c.settings.zone.Name() == c.baseZone.Name() || !p.changes() || p.verb == "insert" || p.verb == "update" || p.verb == "delete" {
 		return
 	}
 	if p.copiesIn() || dayOrParameter.MatchString(p.text) {

@@ -23,6 +23,14 @@ type Copied struct {
 	Reasons  []RejectedRows `json:"reasons,omitempty"` // of all rejected rows, the most frequent first
 	Triggers *Triggers      `json:"triggers,omitempty"`
 	Sample   [][]string     `json:"sample,omitempty"` // the first rows as the file has them, if only these were asked for
+	Choices  []CopyChoice   `json:"choices,omitempty"`
+}
+
+// CopyChoice is an option of COPY that a message proposes.
+type CopyChoice struct {
+	About string `json:"about"` // the message: that of the error, a note, or the reason of a rejected row
+	Name  string `json:"name"`
+	Value string `json:"value"` // without quotes
 }
 
 // RejectedRows counts the rows that were rejected for one reason.
@@ -30,6 +38,8 @@ type RejectedRows struct {
 	Reason   string      `json:"reason"` // with its column, and with … in the place of a value
 	Rows     int64       `json:"rows"`
 	Examples []Rejection `json:"examples,omitempty"` // the first ones whose lines are known
+	// NoContact says that no contact has the value by which these rows name theirs.
+	NoContact bool `json:"no_contact,omitempty"`
 }
 
 // Compared counts the rows that fit by how they relate to what was stored.

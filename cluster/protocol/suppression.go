@@ -5,6 +5,8 @@ type SuppressionQuestion struct {
 	Contacts []string `json:"contacts"` // the id of each row
 	// Values has the texts that the rows set, by attribute. An empty one sets nothing.
 	Values map[string][]string `json:"values,omitempty"`
+	// Lists is Values for attributes that are no longer TEXT: the elements of each row's set, or the digits of its number.
+	Lists map[string][][]string `json:"lists,omitempty"`
 }
 
 // SuppressionAnswer names the rows that would be refused.

@@ -77,3 +77,18 @@ func Defined(replaced, dryRun bool) string {
 	}
 	return how
 }
+
+// Effects has, for programs, the numbers that the message of a statement gives in words.
+type Effects struct {
+	Triggers *Triggers `json:"triggers,omitempty"` // what they get from a change of a segment, or would get
+	Release  *Release  `json:"release,omitempty"`  // of a dry run that changes a trigger
+}
+
+// Release is what a change of a trigger would do to the transitions that wait for its guards.
+type Release struct {
+	Released uint64   `json:"released"`
+	HeldBack uint64   `json:"held_back"`
+	Waiting  uint64   `json:"waiting"`
+	Unread   uint64   `json:"unread"`          // at most so many more wait on disk
+	Notes    []string `json:"notes,omitempty"` // what else may surprise, for people
+}

@@ -2,20 +2,20 @@ package main
 
 // adminCmd has the commands of operators.
 type adminCmd struct {
-	Init     adminInitCmd     `cmd:"" help:"Make a server the first node of a cluster, with all its data."`
-	Status   adminStatusCmd   `cmd:"" help:"Show the nodes, what is moving, and alarms."`
-	MayStop  adminMayStopCmd  `cmd:"" help:"Say whether all groups would go on if a node stopped now."`
-	Join     adminNodeCmd     `cmd:"" help:"Take in a node that was started with --standby, or take back one that was drained."`
-	Drain    adminNodeCmd     `cmd:"" help:"Move all data off a node. It goes on answering."`
-	Remove   adminNodeCmd     `cmd:"" help:"Move all data off a node, running or lost, and take it out of the cluster."`
+	Init     adminInitCmd     `cmd:"" help:"Initialise a cluster with this server, and its data, as the first node."`
+	Status   adminStatusCmd   `cmd:"" help:"Show nodes, rebalancing progress and alarms."`
+	MayStop  adminMayStopCmd  `cmd:"" help:"Check whether a node can stop without any group losing its quorum."`
+	Join     adminNodeCmd     `cmd:"" help:"Add a node that was started with --standby, or reactivate a drained one."`
+	Drain    adminNodeCmd     `cmd:"" help:"Move all data off a node. It keeps serving requests."`
+	Remove   adminNodeCmd     `cmd:"" help:"Remove a running or failed node from the cluster, and move its replicas."`
 	Move     adminMoveCmd     `cmd:"" help:"Move one replica to another node."`
-	Transfer adminTransferCmd `cmd:"" help:"Give a group another leader."`
-	Finalize adminFinalizeCmd `cmd:"" help:"Make an upgrade final. The release before cannot be started afterwards."`
-	Clear    adminClearCmd    `cmd:"" help:"End the alarms about a cloned or rolled-back disk, and about replicas that differed."`
+	Transfer adminTransferCmd `cmd:"" help:"Transfer a group's leadership to another node."`
+	Finalize adminFinalizeCmd `cmd:"" help:"Finalize an upgrade. You cannot downgrade afterwards."`
+	Clear    adminClearCmd    `cmd:"" help:"Clear alarms about cloned or rolled-back disks and diverged replicas."`
 	Backup   adminBackupCmd   `cmd:"" help:"Make, verify and restore backups."`
-	Recover  adminRecoverCmd  `cmd:"" help:"Make a node of what is left of a cluster that has lost its quorum."`
-	Audit    adminAuditCmd    `cmd:"" help:"Check that an audit log was not changed."`
-	Certs    adminCertsCmd    `cmd:"" help:"Make or renew the certificates of servers."`
+	Recover  adminRecoverCmd  `cmd:"" help:"Recover a standalone server from a cluster that has lost its quorum."`
+	Audit    adminAuditCmd    `cmd:"" help:"Verify that an audit log has not been tampered with."`
+	Certs    adminCertsCmd    `cmd:"" help:"Create or renew TLS certificates."`
 
 	SkipEntry adminSkipEntryCmd `cmd:"" help:"Skip the log entry at which all replicas of a group panic."`
 }

@@ -12,7 +12,7 @@ const auditFolder = "audit"
 
 // auditFlags are the options of serve that bound the audit log.
 type auditFlags struct {
-	AuditSize uint32 `help:"MiB that the audit log may take before its oldest files are removed; 0 keeps all." default:"1024" placeholder:"MIB" env:"MUSTER_AUDIT_SIZE"`
+	AuditSize uint32 `help:"Maximum size of the audit log in MiB; 0 is unlimited." default:"1024" placeholder:"MIB" env:"MUSTER_AUDIT_SIZE"`
 	AuditDays uint16 `help:"Days after which entries of the audit log are removed; 0 sets no limit." placeholder:"DAYS" env:"MUSTER_AUDIT_DAYS"`
 }
 

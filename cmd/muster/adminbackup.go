@@ -17,14 +17,14 @@ import (
 
 // adminBackupCmd has the commands about a store of backups. Only create and forget need a server.
 type adminBackupCmd struct {
-	Create  backupCreateCmd  `cmd:"" default:"withargs" help:"Have a server back up the whole cluster while it runs (the default)."`
+	Create  backupCreateCmd  `cmd:"" default:"withargs" help:"Take an online backup of the whole cluster (the default)."`
 	List    backupListCmd    `cmd:"" help:"List the backups of a store."`
 	Verify  backupVerifyCmd  `cmd:"" help:"Read a backup and compare it with its checksums."`
 	Plan    backupPlanCmd    `cmd:"" help:"Plan the restore of a backup into several nodes."`
-	Restore backupRestoreCmd `cmd:"" help:"Make a data folder of a backup."`
+	Restore backupRestoreCmd `cmd:"" help:"Restore a backup into a data folder."`
 	Prune   backupPruneCmd   `cmd:"" help:"Drop old backups."`
-	Keygen  backupKeygenCmd  `cmd:"" help:"Make a pair of keys for encrypted backups."`
-	Forget  backupForgetCmd  `cmd:"" help:"Have a server forget a store that is gone."`
+	Keygen  backupKeygenCmd  `cmd:"" help:"Generate a key pair for encrypted backups."`
+	Forget  backupForgetCmd  `cmd:"" help:"Stop tracking a backup store that no longer exists."`
 }
 
 // Help is the example that --help shows.
@@ -36,9 +36,9 @@ func (adminBackupCmd) Help() string {
 
 type backupCreateCmd struct {
 	To        string   `help:"Store: a folder on the server's machine, or s3://BUCKET/PREFIX." required:"" placeholder:"STORE"`
-	Full      bool     `help:"Also write what the store has already, which repairs it."`
+	Full      bool     `help:"Take a full backup instead of an incremental one, which repairs the store."`
 	Shared    bool     `help:"Accept a store that has backups of another database."`
-	Recipient []string `help:"Public keys of age to encrypt the backup to." placeholder:"KEY"`
+	Recipient []string `help:"Encrypt the backup to these age public keys." placeholder:"KEY"`
 
 	Server serverFlags `embed:""`
 }
@@ -165,7 +165,7 @@ type backupRestoreCmd struct {
 	Data string  `help:"Data folder to make, new or empty." required:"" placeholder:"DIR"`
 	Base *string `help:"Restore only this base." placeholder:"NAME"`
 	Plan *string `help:"File of muster admin backup plan: the folder gets only the groups of one node of a cluster." placeholder:"FILE"`
-	Name string  `help:"That node." placeholder:"NODE"`
+	Name string  `help:"Node of the plan to restore." placeholder:"NODE"`
 }
 
 // Run writes the data folder.
@@ -207,10 +207,10 @@ func triggerAdvice(ctx context.Context, store *backup.Store, m *backup.Manifest,
 
 type backupPruneCmd struct {
 	storeFlag
-	Keep       int `help:"How many of the newest backups stay." placeholder:"N"`
-	KeepDays   int `help:"Of how many days the last backup stays." placeholder:"N"`
-	KeepWeeks  int `help:"Of how many weeks the last backup stays." placeholder:"N"`
-	KeepMonths int `help:"Of how many months the last backup stays." placeholder:"N"`
+	Keep       int `help:"Number of recent backups to keep." placeholder:"N"`
+	KeepDays   int `help:"Number of daily backups to keep." placeholder:"N"`
+	KeepWeeks  int `help:"Number of weekly backups to keep." placeholder:"N"`
+	KeepMonths int `help:"Number of monthly backups to keep." placeholder:"N"`
 }
 
 // Run prints the backups that it dropped.

@@ -10,10 +10,10 @@ import (
 
 // adminCertsCmd makes or renews a set of certificates.
 type adminCertsCmd struct {
-	Dir        string   `help:"Folder of the set, made if it does not exist." required:"" placeholder:"DIR"`
+	Dir        string   `help:"Certificate folder, created if it does not exist." required:"" placeholder:"DIR"`
 	Host       []string `help:"Names and addresses by which clients reach the servers. A renewal adds them to the old ones." placeholder:"HOST"`
 	DropHost   []string `help:"Names and addresses that a renewal leaves out." placeholder:"HOST"`
-	ForServers string   `help:"Folder that gets a copy without the keys of the authorities, for the servers." placeholder:"DIR"`
+	ForServers string   `help:"Folder for the servers' copy, without the CA private keys." placeholder:"DIR"`
 	Days       uint16   `help:"How long the certificates are valid." default:"365"`
 }
 

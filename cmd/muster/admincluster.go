@@ -14,7 +14,7 @@ import (
 type operationFlags struct {
 	serverFlags
 	Wait    bool          `help:"Return when nothing is left to move."`
-	Timeout time.Duration `help:"Give up after so long, such as 5m, with an exit code other than 0. The cluster goes on by itself. Default no limit." placeholder:"TIME"`
+	Timeout time.Duration `help:"Fail after this long, such as 5m; default no limit. The operation continues in the cluster." placeholder:"TIME"`
 }
 
 func (f *operationFlags) operate(ctx context.Context, io streams, op node.Operation) error {
@@ -58,8 +58,8 @@ func doneMessage(op node.Operation) string {
 
 type adminInitCmd struct {
 	operationFlags
-	Voters int  `help:"Copies of each group: 3 survive the loss of one node, 5 of two." default:"3"`
-	Force  bool `help:"Do it although a node of --join does not answer, or a cluster has looked for a member here. There may be two clusters afterwards."`
+	Voters int  `help:"Replication factor: 3 tolerates one failed node, and 5 tolerates two." default:"3"`
+	Force  bool `help:"Proceed even if a --join node does not respond, or a cluster expects a member here. This can create two clusters."`
 }
 
 // Run makes the server the first node of a cluster. It gives one that was started just now some time.
@@ -97,8 +97,8 @@ func (c *adminNodeCmd) Run(ctx context.Context, io streams, line *kong.Context) 
 type adminMoveCmd struct {
 	operationFlags
 	Group string `arg:"" help:"meta, or d00 to d15."`
-	From  string `arg:"" help:"Node that has a replica."`
-	To    string `arg:"" help:"Node that has none."`
+	From  string `arg:"" help:"Source node."`
+	To    string `arg:"" help:"Destination node."`
 }
 
 // Run moves one replica.
@@ -109,7 +109,7 @@ func (c *adminMoveCmd) Run(ctx context.Context, io streams) error {
 type adminTransferCmd struct {
 	operationFlags
 	Group string `arg:"" help:"meta, or d00 to d15."`
-	Node  string `arg:"" help:"Voter that is to lead it."`
+	Node  string `arg:"" help:"Voter that becomes the leader."`
 }
 
 // Run gives a group another leader.
@@ -125,9 +125,9 @@ func (c *adminFinalizeCmd) Run(ctx context.Context, io streams) error {
 }
 
 type adminRecoverCmd struct {
-	Data string   `help:"Data folder of a stopped node. It becomes that of a node that is alone." required:"" placeholder:"DIR"`
+	Data string   `help:"Data folder of a stopped node, to convert to a standalone server." required:"" placeholder:"DIR"`
 	From []string `help:"Data folders of other stopped nodes, or copies of them. The most advanced replica of each group is taken." placeholder:"DIR"`
-	Yes  bool     `help:"Do it. Without this the command only says what it would do."`
+	Yes  bool     `help:"Apply the changes. Without this, the command is a dry run."`
 }
 
 // Help is the warning that --help shows.

@@ -30,21 +30,21 @@ type benchCmd struct {
 	Plain    bool   `help:"Only the 12 attributes of the benchmark, instead of 20."`
 	Wide     bool   `help:"The base of muster gen --wide, whose events have URLs and ids, and its queries."`
 	NoEvents bool   `help:"Only contacts, for bases that are larger than their events allow."`
-	Dir      string `help:"Folder for files and data; what is there from before is used again." default:"./bench-data" placeholder:"DIR"`
+	Dir      string `help:"Folder for files and data; existing files are reused." default:"./bench-data" placeholder:"DIR"`
 	Leaves   int    `name:"cache" aliases:"leaves" help:"MiB of result cache for a second round of all queries; the first runs without it. 0 leaves that round out. Also --leaves." default:"${leaves}" placeholder:"MIB"`
-	Repeat   bool   `help:"Ask with the same constants every time, and not with others: only the clock moves on."`
-	Keep     bool   `help:"Do not load: ask the data that an earlier run loaded."`
+	Repeat   bool   `help:"Use the same constants in every run; only the clock advances."`
+	Keep     bool   `help:"Skip the load, and query the data of an earlier run."`
 
 	Only    []string      `help:"Only these queries, such as Q2,Q8. With --living, steady measures only the steady state." placeholder:"NAME"`
 	Runs    int           `help:"Runs of each query by one client; 0 leaves them out." default:"21"`
 	Clients time.Duration `help:"How long each measurement with many clients takes; 0s leaves them out." default:"0s"`
 	Profile string        `help:"File for a CPU profile of the queries by one client, or with --runs 0 by many, for go tool pprof." placeholder:"FILE"`
 	Loading string        `name:"profile-load" help:"File for a CPU profile of the load." placeholder:"FILE"`
-	ByHand  bool          `help:"Ask instead, in turns with Muster, programs written by hand for each of Q1–Q13 over flat arrays: what the machine allows. They need 1 GB of memory for 10 million contacts."`
-	Living  int           `help:"Measure instead what so many live segments cost writes, restarts and a load. The writes take as long as --clients says, or a minute." placeholder:"SEGMENTS"`
-	Contact int           `name:"segments-of" help:"Measure instead what SHOW SEGMENTS OF CONTACT costs with so many segments." placeholder:"SEGMENTS"`
+	ByHand  bool          `help:"Compare Muster with specialised programs for Q1–Q13 over flat arrays, which show the machine's limit. They need 1 GB of memory for 10 million contacts."`
+	Living  int           `help:"Measure the overhead of this many live segments on writes, restarts and a load. The writes run for --clients, or a minute." placeholder:"SEGMENTS"`
+	Contact int           `name:"segments-of" help:"Measure SHOW SEGMENTS OF CONTACT with this many segments." placeholder:"SEGMENTS"`
 	Explain bool          `help:"Show first how each query is run, and how much of the columns and events it reads."`
-	Page    string        `help:"Markdown page into which the figures are put as well, with a picture." placeholder:"FILE"`
+	Page    string        `help:"Also write the results and a chart to this Markdown page." placeholder:"FILE"`
 }
 
 // Help is the example that --help shows.

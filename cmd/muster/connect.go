@@ -16,14 +16,14 @@ const defaultURL = "http://127.0.0.1:7070"
 
 // serverFlags say which server a command asks, and as whom. Every command that is a client embeds them.
 type serverFlags struct {
-	URL          string `help:"Server, or several nodes with commas between; default the profile's, else http://127.0.0.1:7070." env:"MUSTER_URL" placeholder:"URL"`
-	CA           string `help:"Certificate of the authority that signed the server's, if the system does not know it." env:"MUSTER_CA" placeholder:"FILE"`
-	Token        string `help:"Token. Others on this machine can read a command line: prefer the variable or the file." env:"MUSTER_TOKEN"`
+	URL          string `help:"Server URL, or a comma-separated list of nodes; default from the profile, or http://127.0.0.1:7070." env:"MUSTER_URL" placeholder:"URL"`
+	CA           string `help:"CA certificate of the server, if the system does not trust it." env:"MUSTER_CA" placeholder:"FILE"`
+	Token        string `help:"Access token. Command lines are visible to other users, so prefer the environment variable or a file." env:"MUSTER_TOKEN"`
 	TokenFile    string `help:"File with the token." env:"MUSTER_TOKEN_FILE" placeholder:"FILE"`
 	User         string `help:"User, in place of a token. The password is asked for, or taken from MUSTER_PASSWORD." env:"MUSTER_USER" placeholder:"NAME"`
 	PasswordFile string `help:"File with the user's password." env:"MUSTER_PASSWORD_FILE" placeholder:"FILE"`
-	Profile      string `help:"Name under which muster login keeps these options." default:"default" env:"MUSTER_PROFILE" placeholder:"NAME"`
-	Insecure     bool   `help:"Send the login to another machine without TLS."`
+	Profile      string `help:"Connection profile, as saved by muster login." default:"default" env:"MUSTER_PROFILE" placeholder:"NAME"`
+	Insecure     bool   `help:"Allow sending credentials to another machine without TLS."`
 }
 
 // connect returns a client. The command line and the environment count before the profile.
@@ -44,7 +44,7 @@ func (f *serverFlags) connect(ctx context.Context, io streams) (*client.Client, 
 
 // readFlags are those of the commands that send statements.
 type readFlags struct {
-	Consistency string `help:"How fresh reads in a cluster must be: linearizable (default), session, local, or such as 'bounded 5s'." env:"MUSTER_CONSISTENCY" placeholder:"LEVEL"`
+	Consistency string `help:"Read consistency level: linearizable (default), session, local, or a staleness bound such as 'bounded 5s'." env:"MUSTER_CONSISTENCY" placeholder:"LEVEL"`
 }
 
 func (f readFlags) apply(c *client.Client) error {

@@ -25,7 +25,7 @@ type demoCmd struct {
 	HTTP     string `help:"Address of the HTTP listener, loopback only; without it 127.0.0.1:7070, or another port if that is taken." placeholder:"HOST:PORT"`
 	Command  string `short:"c" help:"Run these statements and exit." placeholder:"STMT" xor:"what"`
 	Serve    bool   `help:"Serve until Ctrl-C, without a shell." xor:"what"`
-	Rate     int    `help:"Visits a second that keep arriving; 0 lets the shop stand still." default:"10"`
+	Rate     int    `help:"Simulated visits per second; 0 disables them." default:"10"`
 	Nodes    int    `help:"Nodes of a cluster on this machine, up to 9, each with a port of its own." default:"1"`
 
 	Triggers triggerFlags `embed:""`
@@ -36,6 +36,7 @@ func (demoCmd) Help() string {
 	return `Examples:
   muster demo
   muster demo -c "COUNT country = 'DE' AND DID purchase AT LEAST 2 TIMES WITHIN 90d"
+  muster demo -c "REPORT CAMPAIGNS BY WATERFALL activity WITH (since = now() - 30d)"
   muster demo --nodes 3
   muster demo --serve --http 127.0.0.1:7070
 
@@ -101,7 +102,13 @@ func (c *demoCmd) fill(ctx context.Context, svc *api.Service, cfg shop.Config, i
 	begin := time.Now()
 	progress := render.NewProgress(io.err, io.terminal)
 	err := synthetic.LoadShop(ctx, svc, demoBase, cfg, progress)
+	if err == nil {
+		err = synthetic.AddCatalogue(ctx, svc, demoBase)
+	}
 	progress.Done()
+	if err == nil {
+		err = synthetic.AddCampaigns(ctx, svc, demoBase)
+	}
 	if err == nil {
 		err = synthetic.AddLiveSegments(ctx, svc, demoBase)
 	}

@@ -2,11 +2,13 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -31,28 +33,25 @@ type provider struct {
 func (p *provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var mails []struct{ Key, To, Contact string }
-	var body any = &mails
-	if r.URL.Path != "/mail/batch" {
-		type data struct{ Transitions any }
-		body = &struct{ Data data }{data{&mails}}
+	var body struct {
+		Data struct {
+			Transitions []struct{ Key, Contact string }
+		}
 	}
-	if err := json.NewDecoder(r.Body).Decode(body); err != nil {
+	if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	for _, mail := range mails {
+	for _, mail := range body.Data.Transitions {
 		if p.taken[r.URL.Path][mail.Key] != "" {
 			p.repeated++
 		}
-		p.taken[r.URL.Path][mail.Key] = mail.Contact + strings.TrimSuffix(mail.To, "@example.com")
+		p.taken[r.URL.Path][mail.Key] = mail.Contact
 	}
-	// The second page is taken and its answer is an error, so the sender crashes before it has recorded the page.
-	if r.URL.Path == "/mail/batch" {
-		p.batches++
-		if p.batches == 2 {
-			w.WriteHeader(http.StatusBadGateway)
-		}
+	// The second batch is taken and its answer is an error, so it comes again.
+	p.batches++
+	if p.batches == 2 {
+		w.WriteHeader(http.StatusBadGateway)
 	}
 }
 
@@ -75,7 +74,7 @@ func TestDocsPlatform(t *testing.T) {
 	t.Setenv("PYTHONPATH", library)
 	t.Setenv("PYTHONDONTWRITEBYTECODE", "1")
 	t.Setenv("no_proxy", "*")
-	providers := &provider{taken: map[string]map[string]string{"/mail/batch": {}, "/mail/send": {}, "/sms/send": {}}}
+	providers := &provider{taken: map[string]map[string]string{"/mail/send": {}, "/sms/send": {}}}
 	receiver := httptest.NewServer(providers)
 	defer receiver.Close()
 	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
@@ -103,18 +102,37 @@ func TestDocsPlatform(t *testing.T) {
 			t.Errorf("only %d contacts are to get %s", len(want), path)
 		}
 	}
-	// c1 has never agreed, the hour of c2 has not come, and c5 has unsubscribed.
-	const mailed = "id NOT IN ('c1', 'c2', 'c5') AND bucket('w51') >= 1000"
+	// c1 has agreed to SMS only, c2 opens mail in the evening, and c5 has unsubscribed.
+	const mailed = "id NOT IN ('c1', 'c5') AND bucket('hold-out of w51') >= 1000"
+	const recorded = "DID sent[trigger = 'campaign w51']"
 	before := map[string]func(){
-		"SELECT count(*) AS mails": func() {
-			if got := contacts("id IN ('c2', 'c5') AND DID planned[NOT held]"); len(got) != 2 {
+		"skip the keys": func() {
+			if got := contacts("id IN ('c1', 'c2', 'c5') AND DID campaign_plan[NOT held]"); len(got) != 3 {
 				t.Errorf("only %v are planned and not held, so the others show nothing", got)
 			}
-			await("/mail/batch", mailed, "DID sent")
-			await("/sms/send", mailed+" AND bucket('opens') >= 4000 AND bucket('made up') < 2000", "DID texted")
+			await("/mail/send", mailed+" AND id <> 'c2'", recorded)
 		},
-		"DELETE CONTACT": func() {
-			await("/mail/send", "id NOT IN ('c1', 'c2', 'c5') AND bucket('w52') >= 1000", "DID sent[campaign = 'w52']")
+		"bucket('opens')": func() { await("/mail/send", mailed, recorded) },
+		"REPORT CAMPAIGN": func() {
+			await("/sms/send", "id = 'c1' OR ("+mailed+" AND bucket('opens') >= 4000 AND bucket('made up') < 2000)", "DID sent[trigger <> 'campaign w51']")
+			// A campaign ends a moment after its last message, and its verdict is not final before.
+			for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+				shown := muster(t, exitOK, "query", "--url", p.url, "--base", "acme", "--format", "csv", "-c", "SHOW CAMPAIGNS")
+				if strings.Contains(shown, "w51,done,") {
+					break
+				}
+				if time.Now().After(end) {
+					t.Fatalf("the campaign does not end:\n%s", shown)
+				}
+			}
+			report := muster(t, exitOK, "query", "--url", p.url, "--base", "acme", "--format", "csv", "-c", "REPORT CAMPAIGN w51 BY VARIANT")
+			for variant, past := range map[string]string{"buyer": "< 3000", "browser": "BETWEEN 3000 AND 5999", "dormant": ">= 6000"} {
+				group := "(id = 'c1' OR (" + mailed + ")) AND bucket('past') " + past
+				sent, revenue := len(contacts(group)), 40*len(contacts(group+" AND DID purchase[amount = 40]"))
+				if row := fmt.Sprintf(`,%s,[^,]*,%d,.*,%d.00,%.4f,`, variant, sent, revenue, float64(revenue)/float64(sent)); !regexp.MustCompile(row).MatchString(report) {
+					t.Errorf("the report lacks %s:\n%s", row, report)
+				}
+			}
 		},
 	}
 	toReceiver := strings.NewReplacer("https://mail.example", receiver.URL+"/mail", "https://sms.example", receiver.URL+"/sms")
@@ -143,7 +161,7 @@ func TestDocsPlatform(t *testing.T) {
 	})
 	providers.mu.Lock()
 	defer providers.mu.Unlock()
-	if len(before) > 0 || providers.repeated == 0 || providers.repeated > 1000 {
-		t.Errorf("%d checks have found no place on the page, and the crash has repeated %d mails; want one page", len(before), providers.repeated)
+	if len(before) > 0 || providers.repeated == 0 || providers.repeated > 100 {
+		t.Errorf("%d checks have found no place on the page, and the error has repeated %d mails; want one batch", len(before), providers.repeated)
 	}
 }

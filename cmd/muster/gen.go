@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/bench/gen"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/engine/tabular"
 )
@@ -16,12 +17,12 @@ import (
 type genCmd struct {
 	Contacts int    `help:"Contacts; events come to about ten times as many." default:"100000"`
 	Out      string `help:"Folder for the files, made if it does not exist." default:"." placeholder:"DIR"`
-	Format   string `help:"Form of the files: ${enum}." enum:"parquet,csv,ndjson,arrow" default:"parquet"`
+	Format   string `help:"File format: ${enum}." enum:"parquet,csv,ndjson,arrow" default:"parquet"`
 	Compress string `help:"Compression: ${enum}." enum:"none,gz,zst" default:"none"`
 	Seed     uint64 `help:"The same seed, size and clock give the same rows." default:"1"`
 	Clock    string `help:"The instant at which the base is made, such as 2026-11-22T00:00:00Z." default:"2026-11-22T00:00:00Z"`
 	Plain    bool   `help:"Only the 12 attributes of the benchmark, instead of 20."`
-	Wide     bool   `help:"Events with URLs, titles and the ids of sessions, messages and orders; about twenty times as many as contacts."`
+	Wide     bool   `help:"Events with URLs, titles and the ids of sessions, messages and orders; about twenty times as many as contacts. Adds a catalogue of 100,000 products."`
 }
 
 // Help is the example that --help shows.
@@ -42,6 +43,7 @@ func (c *genCmd) Run(ctx context.Context, io streams) error {
 	if c.Contacts < 1 {
 		return usagef("--contacts must be at least 1")
 	}
+	node.TuneCollector()
 	cfg := gen.Config{Seed: c.Seed, Contacts: c.Contacts, Clock: clock, Plain: c.Plain, Wide: c.Wide}
 	ext := "." + c.Format
 	if c.Compress != "none" {
@@ -71,7 +73,26 @@ func generate(ctx context.Context, cfg gen.Config, dir, ext string, progress *re
 	if rows, err = writeChunks(ctx, cfg, files, progress); err != nil {
 		return 0, err
 	}
+	if cfg.Wide {
+		if err := writeCatalogue(filepath.Join(dir, gen.CatalogueName+ext)); err != nil {
+			return 0, err
+		}
+	}
 	return rows, files.commit(filepath.Join(dir, loadScript), script(cfg, dir, ext))
+}
+
+func writeCatalogue(path string) error {
+	products := gen.Catalogue()
+	defer products.Release()
+	f, err := tabular.Create(path, tabular.Auto, products.Schema())
+	if err != nil {
+		return err
+	}
+	defer f.Abort()
+	if err := f.Write(products); err != nil {
+		return err
+	}
+	return f.Commit()
 }
 
 // script returns the statements that declare and load a base's files.
@@ -80,7 +101,11 @@ func script(cfg gen.Config, dir, ext string) string {
 	for _, s := range cfg.Declarations() {
 		b.WriteString(s + ";\n")
 	}
-	for _, target := range targets(cfg) {
+	loaded := targets(cfg)
+	if cfg.Wide {
+		loaded = append(loaded, gen.CatalogueName)
+	}
+	for _, target := range loaded {
 		fmt.Fprintf(&b, "COPY %s FROM '%s';\n", target, strings.ReplaceAll(filepath.Join(dir, target+ext), "'", "''"))
 	}
 	return b.String()

@@ -37,7 +37,11 @@ type madeChunk struct {
 // writeChunks writes all chunks of a base into its files and returns how many rows they have.
 func writeChunks(ctx context.Context, cfg gen.Config, files outputs, progress *render.Progress) (int64, error) {
 	makers := runtime.GOMAXPROCS(0)
-	w := &chunkWriter{cfg: cfg, files: files, chunks: make([]madeChunk, cfg.Chunks()), room: make(chan struct{}, 2*makers), progress: progress}
+	inFlight := 2 * makers
+	if cfg.Wide { // a chunk of its events takes hundreds of megabytes
+		inFlight = 2
+	}
+	w := &chunkWriter{cfg: cfg, files: files, chunks: make([]madeChunk, cfg.Chunks()), room: make(chan struct{}, inFlight), progress: progress}
 	for i := range w.chunks {
 		w.chunks[i].ready = make(chan struct{})
 		w.chunks[i].left.Store(int32(len(files)))

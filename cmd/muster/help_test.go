@@ -27,6 +27,10 @@ func TestHelpOnTopics(t *testing.T) {
 		"FUNNEL":              {"example: FUNNEL FURTHEST (visit THEN purchase"},
 		"create live segment": {"example: CREATE SEGMENT poles"},
 		"within":              {"x WITHIN 30d", "x WITHIN NEXT 7d"},
+		"join":                {"JOIN b ON condition"},
+		"to_char":             {"example: to_char("},
+		"ifnull":              {"example: coalesce("},
+		"lpad":                {"Requires the postgresql dialect."},
 		"date_trunc":          {"example: date_trunc("},
 	} {
 		mustSay(t, muster(t, exitOK, append([]string{"help"}, strings.Fields(topic)...)...), want...)

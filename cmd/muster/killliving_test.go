@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/csv"
 	"fmt"
 	"io"
 	"log"
@@ -112,9 +113,12 @@ func startKillRun(t *testing.T, r *rand.Rand) *killRun {
 	for i := range 64 {
 		k.must(fmt.Sprintf("UPSERT CONTACT '%01000d' SET filler = 0", i))
 	}
-	const behindPosition = 4 // columns
-	triggers := strings.Split(strings.TrimSpace(k.must("SHOW TRIGGERS")), ",")
-	k.watcher = startWatcher(t, k.url, triggers[len(triggers)-1-behindPosition])
+	triggers, err := csv.NewReader(strings.NewReader(k.must("SHOW TRIGGERS"))).ReadAll()
+	if err != nil {
+		t.Fatal(err)
+	}
+	position := slices.Index(triggers[0], "position")
+	k.watcher = startWatcher(t, k.url, triggers[len(triggers)-1][position])
 	for range 200 {
 		k.must(randomLiveWrite(r))
 	}

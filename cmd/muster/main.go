@@ -35,18 +35,18 @@ type cli struct {
 	Serve   serveCmd   `cmd:"" help:"Run the server."`
 	Shell   shellCmd   `cmd:"" help:"Open an interactive shell on a server."`
 	Query   queryCmd   `cmd:"" help:"Run statements on a server, or load files into it."`
-	Dump    dumpCmd    `cmd:"" help:"Print the definitions of a base as a script that makes them again."`
-	Login   loginCmd   `cmd:"" help:"Keep a server and a token or password for later commands."`
-	Logout  logoutCmd  `cmd:"" help:"Remove what login has kept."`
-	Backup  backupCmd  `cmd:"" help:"Have a running server copy its data into a new folder; admin backup keeps many backups in a store."`
-	Admin   adminCmd   `cmd:"" help:"Set up and look after servers."`
+	Dump    dumpCmd    `cmd:"" help:"Dump the schema and other definitions of a base as a script."`
+	Login   loginCmd   `cmd:"" help:"Save a server's URL and credentials for later commands."`
+	Logout  logoutCmd  `cmd:"" help:"Remove saved credentials."`
+	Backup  backupCmd  `cmd:"" help:"Copy a running server's data into a new folder. For incremental backups, use admin backup."`
+	Admin   adminCmd   `cmd:"" help:"Administer clusters, backups and certificates."`
 	Gen     genCmd     `cmd:"" help:"Write a synthetic base to files."`
-	Demo    demoCmd    `cmd:"" help:"Open a shell on a made-up shop in memory."`
+	Demo    demoCmd    `cmd:"" help:"Open a shell on a sample shop in memory."`
 	Bench   benchCmd   `cmd:"" help:"Measure load, memory, restart and queries."`
 	Version versionCmd `cmd:"" help:"Print the version."`
 	Help    helpCmd    `cmd:"" help:"Explain a command, a statement or a function."`
 
-	Completion completionCmd `cmd:"" help:"Print the script with which bash, zsh or fish completes commands."`
+	Completion completionCmd `cmd:"" help:"Print a completion script for bash, zsh or fish."`
 	Candidates candidatesCmd `cmd:"" hidden:"" help:"List what may complete the last word, for those scripts."`
 }
 
@@ -96,7 +96,7 @@ func newParser(c *cli, more ...kong.Option) (*kong.Kong, error) {
 
 const description = `Muster is a segmentation database: it counts and lists the contacts of a segment exactly, most of them in milliseconds.
 
-Try it on a made-up shop:
+Try it on a sample shop:
 
     muster demo
 

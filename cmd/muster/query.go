@@ -16,12 +16,12 @@ import (
 
 // queryCmd carries out statements: those over files here, all others on the server.
 type queryCmd struct {
-	Base    string            `help:"Base that the statements are about; USE changes it." env:"MUSTER_BASE" placeholder:"NAME"`
-	Format  string            `help:"Form of answers: ${enum}; auto is what the name of the -o file says, else table." enum:"auto,table,csv,json,ndjson,markdown,arrow,parquet" default:"auto" placeholder:"FORM"`
+	Base    string            `help:"Base (database) to use; USE changes it." env:"MUSTER_BASE" placeholder:"NAME"`
+	Format  string            `help:"Output format: ${enum}; auto follows the extension of -o, and otherwise prints a table." enum:"auto,table,csv,json,ndjson,markdown,arrow,parquet" default:"auto" placeholder:"FORM"`
 	Command string            `short:"c" help:"Statements, separated by semicolons." placeholder:"STMT" xor:"what"`
 	File    string            `short:"f" help:"File of statements; - reads standard input." placeholder:"FILE" xor:"what"`
-	Param   map[string]string `help:"Value of a parameter of the statements: $name or $1. A number, TRUE, FALSE, NULL or a 'text' as the language writes it; anything else is a text." placeholder:"NAME=VALUE" mapsep:"none"`
-	Output  string            `short:"o" help:"File for the answers, instead of standard output." placeholder:"FILE"`
+	Param   map[string]string `help:"Bind a parameter, $name or $1. Numbers, TRUE, FALSE, NULL and quoted strings are parsed; anything else is a string." placeholder:"NAME=VALUE" mapsep:"none"`
+	Output  string            `short:"o" help:"Write results to this file instead of standard output." placeholder:"FILE"`
 
 	Server serverFlags `embed:""`
 	Reads  readFlags   `embed:""`

@@ -36,10 +36,12 @@ var everydayBounds = map[string]float64{
 	"funnel with times": 280, "affinity": 550, "waterfall column": 140,
 }
 
-// wideBounds are the same for bench.Wide. They are about three times what was measured.
+// wideBounds are the same for bench.Wide and bench.Joins. They are about three times what was measured.
 var wideBounds = map[string]float64{
 	"url in a week": 40, "url ever": 200, "three sessions": 35, "viewed, then carted": 35, "unopened": 18, "big orders": 40,
 	"top pages": 90, "top urls": 480, "daily sessions": 210, "top products": 300, "long sessions": 360, "describe event": 400,
+	"bought in a category": 40, "sales by category": 140, "sessions by lag": 600, "opens by campaign": 260, "sales after a mail": 380,
+	"views before an order": 380,
 }
 
 // quietly takes the progress of a load and says nothing.
@@ -79,7 +81,7 @@ func TestRatios(t *testing.T) {
 	t.Run("wide", func(t *testing.T) {
 		wide := gen.Config{Seed: 1, Contacts: gen.ChunkContacts / 2, Clock: bench.Clock, Wide: true}
 		_, process := benchService(t, wide)
-		processorRatios(t, base, process, bench.Wide(), wideBounds)
+		processorRatios(t, base, process, append(bench.Wide(), bench.Joins()...), wideBounds)
 	})
 	codes := make([]byte, base.Contacts)
 	for _, q := range bench.Questions() {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime/debug"
 	"syscall"
 	"time"
 
@@ -29,18 +30,18 @@ import (
 // serveCmd runs the server until it is told to stop.
 type serveCmd struct {
 	Data        string          `help:"Data folder, made if it does not exist." placeholder:"DIR" env:"MUSTER_DATA"`
-	Ephemeral   bool            `help:"Keep everything in memory; nothing is left at the end."`
+	Ephemeral   bool            `help:"Run without persistence; all data is lost on exit."`
 	HTTP        string          `help:"Address of the HTTP listener. Beyond loopback it requires TLS and login." default:"127.0.0.1:7070" placeholder:"HOST:PORT" env:"MUSTER_HTTP"`
-	Leaves      int             `name:"cache" aliases:"leaves" help:"MiB for the result cache, which holds who matches frequent conditions; 0 turns it off, ${default} is usual. Also --leaves." default:"${leaves}" placeholder:"MIB" env:"MUSTER_CACHE,MUSTER_LEAVES"`
-	Memory      uint32          `help:"MiB that the process may use; 0 is what the machine or its container has. Writes are refused above 80 % of it. Linux only." placeholder:"MIB" env:"MUSTER_MEMORY"`
-	MinFreeDisk uint32          `help:"MiB of the data folder's volume that writes leave free. A warning begins at four times as much." default:"512" placeholder:"MIB" env:"MUSTER_MIN_FREE_DISK"`
-	Transitions uint32          `help:"MiB of transitions of live segments that a base keeps, for watches to resume from; 0 is 1024, or 128 with --ephemeral." placeholder:"MIB" env:"MUSTER_TRANSITIONS"`
-	Stall       time.Duration   `help:"How long a client may send next to nothing of a body, or read nothing of a WATCH, before the server cancels the request." default:"1m" placeholder:"TIME" env:"MUSTER_STALL"`
-	Recover     bool            `help:"Start with what is there where a part of the data folder is missing or older than the rest; the log says what is gone. For one start after damage."`
-	Slow        time.Duration   `help:"Log statements that take as long; 0 logs none." default:"1s" placeholder:"TIME" env:"MUSTER_SLOW"`
-	Log         string          `help:"How much is logged: ${enum}." enum:"debug,info,warn,error" default:"info" env:"MUSTER_LOG"`
-	Config      kong.ConfigFlag `help:"File with options, one a line: http = 127.0.0.1:7070. The command line and the environment count before it." placeholder:"FILE"`
-	Check       bool            `help:"Check the options and the certificates, and start nothing."`
+	Leaves      int             `name:"cache" aliases:"leaves" help:"Size of the result cache in MiB; default ${default}, and 0 disables it. Also --leaves." default:"${leaves}" placeholder:"MIB" env:"MUSTER_CACHE,MUSTER_LEAVES"`
+	Memory      uint32          `help:"Memory limit in MiB; 0 uses that of the machine or container. Writes are rejected above 80 % of it. Linux only." placeholder:"MIB" env:"MUSTER_MEMORY"`
+	MinFreeDisk uint32          `help:"Free disk space in MiB below which writes are rejected. Warnings start at four times this." default:"512" placeholder:"MIB" env:"MUSTER_MIN_FREE_DISK"`
+	Transitions uint32          `help:"Retention of live segment transitions, in MiB per base; 0 means 1024, or 128 with --ephemeral." placeholder:"MIB" env:"MUSTER_TRANSITIONS"`
+	Stall       time.Duration   `help:"Timeout for a client that stalls while uploading a body or reading a WATCH." default:"1m" placeholder:"TIME" env:"MUSTER_STALL"`
+	Recover     bool            `help:"Start even if part of the data folder is missing or outdated, and log what is lost. Use it once, after damage."`
+	Slow        time.Duration   `help:"Threshold of the slow query log; 0 disables it." default:"1s" placeholder:"TIME" env:"MUSTER_SLOW"`
+	Log         string          `help:"Log level: ${enum}." enum:"debug,info,warn,error" default:"info" env:"MUSTER_LOG"`
+	Config      kong.ConfigFlag `help:"Configuration file with one option per line: http = 127.0.0.1:7070. Flags and environment variables override it." placeholder:"FILE"`
+	Check       bool            `help:"Validate the configuration and certificates, then exit."`
 
 	Security securityFlags `embed:""`
 	Frontend httpFlags     `embed:""`
@@ -152,6 +153,8 @@ func (c *serveCmd) start(ctx context.Context, s *serving) (*server.Server, error
 		cluster.Lobby = s.lobby
 	}
 	s.supervisor.enter(recovering, nil)
+	// Reading the snapshots leaves about as much garbage as there is on the heap, and an idle server would not collect it for minutes.
+	defer func() { go debug.FreeOSMemory() }()
 	return server.Start(s.cfg)
 }
 
@@ -208,7 +211,7 @@ func (c *serveCmd) openSockets(_ context.Context, s *serving) (err error) {
 		if s.cfg.Postgres, err = listenOn("--postgres", address); err != nil {
 			return err
 		}
-		announce(s.io, "PostgreSQL's protocol is at postgresql://%s", s.cfg.Postgres.Addr())
+		announce(s.io, "PostgreSQL's protocol is at postgresql://%s/BASE?options=-cmuster.dialect%%3Dpostgresql", s.cfg.Postgres.Addr())
 	}
 	if c.Sources != "" {
 		if s.cfg.Sources, err = listenOn("--sources", c.Sources); err != nil {

@@ -9,14 +9,14 @@ import (
 
 // backupFlags are the options of serve about backups.
 type backupFlags struct {
-	BackupTo         string        `help:"Make backups by a schedule into a store: a folder, or s3://BUCKET/PREFIX. One node of a cluster makes each." placeholder:"STORE" env:"MUSTER_BACKUP_TO"`
+	BackupTo         string        `help:"Destination of scheduled backups: a folder, or s3://BUCKET/PREFIX. In a cluster, one node takes each backup." placeholder:"STORE" env:"MUSTER_BACKUP_TO"`
 	BackupEvery      time.Duration `help:"Time between scheduled backups, ${default} unless given." default:"24h" placeholder:"TIME" env:"MUSTER_BACKUP_EVERY"`
-	BackupAt         string        `help:"Time of day in UTC from which that is counted, ${default} unless given." default:"00:00" placeholder:"HH:MM" env:"MUSTER_BACKUP_AT"`
-	BackupKeep       uint16        `help:"How many of the newest scheduled backups stay, ${default} unless given." default:"3" placeholder:"N" env:"MUSTER_BACKUP_KEEP"`
-	BackupKeepDays   uint16        `help:"Of how many days the last one stays, ${default} unless given." default:"7" placeholder:"N" env:"MUSTER_BACKUP_KEEP_DAYS"`
-	BackupKeepWeeks  uint16        `help:"Of how many weeks the last one stays, ${default} unless given." default:"4" placeholder:"N" env:"MUSTER_BACKUP_KEEP_WEEKS"`
-	BackupKeepMonths uint16        `help:"Of how many months the last one stays, ${default} unless given." default:"3" placeholder:"N" env:"MUSTER_BACKUP_KEEP_MONTHS"`
-	BackupRecipient  []string      `help:"Public keys of age that all backups into stores are encrypted to." placeholder:"KEY" env:"MUSTER_BACKUP_RECIPIENT"`
+	BackupAt         string        `help:"Time of day in UTC at which the schedule starts; default ${default}." default:"00:00" placeholder:"HH:MM" env:"MUSTER_BACKUP_AT"`
+	BackupKeep       uint16        `help:"Number of recent scheduled backups to keep; default ${default}." default:"3" placeholder:"N" env:"MUSTER_BACKUP_KEEP"`
+	BackupKeepDays   uint16        `help:"Number of daily backups to keep; default ${default}." default:"7" placeholder:"N" env:"MUSTER_BACKUP_KEEP_DAYS"`
+	BackupKeepWeeks  uint16        `help:"Number of weekly backups to keep; default ${default}." default:"4" placeholder:"N" env:"MUSTER_BACKUP_KEEP_WEEKS"`
+	BackupKeepMonths uint16        `help:"Number of monthly backups to keep; default ${default}." default:"3" placeholder:"N" env:"MUSTER_BACKUP_KEEP_MONTHS"`
+	BackupRecipient  []string      `help:"Encrypt all backups in stores to these age public keys." placeholder:"KEY" env:"MUSTER_BACKUP_RECIPIENT"`
 }
 
 func (f backupFlags) configure(cfg *node.Config) (err error) {

@@ -16,13 +16,13 @@ import (
 // clusterFlags connect a server to other nodes.
 type clusterFlags struct {
 	Peer         string        `help:"Address on which the other nodes of a cluster connect. It needs --certs." placeholder:"HOST:PORT" env:"MUSTER_PEER"`
-	Advertise    string        `help:"Address by which they reach it, if that is not --peer." placeholder:"HOST:PORT" env:"MUSTER_ADVERTISE"`
+	Advertise    string        `help:"Peer address advertised to other nodes, if it differs from --peer." placeholder:"HOST:PORT" env:"MUSTER_ADVERTISE"`
 	Name         string        `help:"Name under which the node joins; default n1, n2 and so on." env:"MUSTER_NAME"`
 	Join         []string      `help:"Peer addresses of a cluster to join. They may include the node's own. A member looks there for the others when they have moved." placeholder:"HOST:PORT" env:"MUSTER_JOIN"`
 	Standby      bool          `help:"With an empty data folder, wait for muster admin join." env:"MUSTER_STANDBY"`
 	Replace      bool          `help:"With an empty data folder, take the place of the member that has this --name, if it is down." env:"MUSTER_REPLACE"`
 	ClusterID    string        `help:"Id of the only cluster in which the node may run, as muster admin status --json shows it." placeholder:"ID" env:"MUSTER_CLUSTER_ID"`
-	Zone         string        `help:"Name of the nodes that may fail together with this one. The copies of each group are spread over the zones." placeholder:"NAME" env:"MUSTER_ZONE"`
+	Zone         string        `help:"Failure domain, such as a rack or availability zone. Replicas are spread across zones." placeholder:"NAME" env:"MUSTER_ZONE"`
 	Finalize     string        `help:"When an upgrade becomes final: auto, once all nodes run this release; or manual, by muster admin finalize." enum:"auto,manual" default:"auto" env:"MUSTER_FINALIZE"`
 	ReplaceAfter time.Duration `help:"How long a node may be down before its replicas are rebuilt on others." default:"30m" placeholder:"TIME" env:"MUSTER_REPLACE_AFTER"`
 

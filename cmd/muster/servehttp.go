@@ -11,8 +11,8 @@ import (
 
 // httpFlags describe the HTTP frontend beyond its address.
 type httpFlags struct {
-	MaxConnections uint32         `help:"Open connections of a port, at most; one address may have half of them." default:"4096" placeholder:"N" env:"MUSTER_MAX_CONNECTIONS"`
-	Proxies        []netip.Prefix `help:"Networks of proxies whose X-Forwarded-For names the client, like 127.0.0.1/32." placeholder:"CIDR" env:"MUSTER_PROXIES"`
+	MaxConnections uint32         `help:"Maximum connections per port; one address may use half." default:"4096" placeholder:"N" env:"MUSTER_MAX_CONNECTIONS"`
+	Proxies        []netip.Prefix `help:"Trusted proxy networks for X-Forwarded-For, such as 127.0.0.1/32." placeholder:"CIDR" env:"MUSTER_PROXIES"`
 	Drain          time.Duration  `help:"How long /readyz fails before a stop begins, for a load balancer to notice." placeholder:"TIME" env:"MUSTER_DRAIN"`
 }
 

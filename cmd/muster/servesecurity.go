@@ -15,18 +15,18 @@ import (
 
 // securityFlags say how clients must come.
 type securityFlags struct {
-	Certs    string `help:"Folder that muster admin certs made." placeholder:"DIR" env:"MUSTER_CERTS"`
-	TLS      bool   `help:"Speak TLS to clients on loopback too, with the certificate of --certs." env:"MUSTER_TLS"`
-	TLSCert  string `help:"Speak TLS to clients with this certificate and its chain, in PEM form." placeholder:"FILE" env:"MUSTER_TLS_CERT"`
+	Certs    string `help:"Certificate folder created by muster admin certs." placeholder:"DIR" env:"MUSTER_CERTS"`
+	TLS      bool   `help:"Use TLS even on loopback, with the certificate in --certs." env:"MUSTER_TLS"`
+	TLSCert  string `help:"TLS certificate chain for client connections, in PEM format." placeholder:"FILE" env:"MUSTER_TLS_CERT"`
 	TLSKey   string `help:"Key of --tls-cert." placeholder:"FILE" env:"MUSTER_TLS_KEY"`
 	Login    bool   `help:"Require a token or a password on loopback too." env:"MUSTER_LOGIN"`
 	Insecure bool   `help:"Listen beyond loopback without TLS and login, unless --tls or --login asks for them." env:"MUSTER_INSECURE"`
 
-	Hosts []string `help:"Names under which a proxy passes requests on. They turn --login on." placeholder:"NAME" env:"MUSTER_HOSTS"`
-	CORS  []string `help:"Origins whose pages may use the server from a browser, like https://app.example.com; * allows all and needs login." placeholder:"ORIGIN" env:"MUSTER_CORS"`
+	Hosts []string `help:"Host names that a reverse proxy forwards. Implies --login." placeholder:"NAME" env:"MUSTER_HOSTS"`
+	CORS  []string `help:"Allowed CORS origins, such as https://app.example.com; * allows all and requires login." placeholder:"ORIGIN" env:"MUSTER_CORS"`
 
 	AdminTokenFile string `help:"File with the first administrator's token, used if login is required and there is no administrator. Without it a token is made and shown once." placeholder:"FILE" env:"MUSTER_ADMIN_TOKEN_FILE"`
-	RecoverAdmin   bool   `help:"Make and show a token that administers the server for an hour. For one start after the others were lost."`
+	RecoverAdmin   bool   `help:"Print an administrator token that is valid for an hour. Use it once, if all others are lost."`
 }
 
 // exposure is what every frontend requires of clients.

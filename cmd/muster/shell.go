@@ -10,8 +10,8 @@ import (
 // shellCmd is the interactive shell.
 type shellCmd struct {
 	Base    string   `help:"Base to begin with." env:"MUSTER_BASE" placeholder:"NAME"`
-	Command []string `short:"c" help:"Statements or a backslash command to carry out instead of reading; may be given again." placeholder:"STMT" sep:"none"`
-	File    string   `short:"f" help:"File of statements and commands to carry out; - reads standard input." placeholder:"FILE"`
+	Command []string `short:"c" help:"Run statements or a backslash command, then exit; may be repeated." placeholder:"STMT" sep:"none"`
+	File    string   `short:"f" help:"File of statements and commands to run; - reads standard input." placeholder:"FILE"`
 
 	Server serverFlags `embed:""`
 	Reads  readFlags   `embed:""`

@@ -4,7 +4,7 @@ import "github.com/musterdb/muster/cluster/webhook"
 
 // triggerFlags are the options about triggers that serve and demo share.
 type triggerFlags struct {
-	TriggerHosts []string `help:"Receivers of triggers and brokers of Kafka that may be reached though their addresses are loopback, private or link-local." placeholder:"HOST[:PORT]" env:"MUSTER_TRIGGER_HOSTS"`
+	TriggerHosts []string `help:"Allowlist of loopback, private or link-local hosts for trigger webhooks and Kafka brokers." placeholder:"HOST[:PORT]" env:"MUSTER_TRIGGER_HOSTS"`
 }
 
 func (f triggerFlags) guard() (webhook.Guard, error) {

@@ -1,6 +1,6 @@
 -- One of each kind of definition, and each option. The parameters are named as SHOW DEFINITIONS names them.
 -- The test puts the address of a server of its own in the place of the brokers'.
-CREATE BASE "a shop's ""base""" WITH (timezone = 'Europe/Warsaw', schema = strict, spread = 4, widen_to_text = false);
+CREATE BASE "a shop's ""base""" WITH (timezone = 'Europe/Warsaw', schema = strict, spread = 4, widen_to_text = false, quota = 500MB);
 USE "a shop's ""base""";
 
 CREATE ATTRIBUTE email TEXT PERSONAL WITH (display_name = 'E-mail; it''s -- $x');
@@ -59,7 +59,7 @@ CREATE TRIGGER "1 guarded" ON SEGMENT dormant ENTERED POST $_1_guarded_url WITH 
   causes = (write, time), after = 0s, expires = 2d, every = 7d, hours = 'Mon-Fri 09:00-20:00, Sat 10:00-14:00', 
   zone = zone_nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn,
   rate = 100 PER 1m, brake = 1000 PER 1h, cap = 3 PER 7d, channel = "e.mail");
-CREATE TRIGGER bye ON SEGMENT dormant LEFT POST $bye_url WITH (once = TRUE, after = 1h,
+CREATE TRIGGER bye ON SEGMENT dormant LEFT POST $bye_url WITH (park_errors = TRUE, once = TRUE, after = 1h,
   fields = (ltv * 2 AS twice, last(purchase).product.name AS item, (IN SEGMENT december) AS frozen, (email IN LIST product) AS listed));
 PAUSE TRIGGER bye;
 CREATE TRIGGER audience ON SEGMENT dormant POST $audience_url WITH (fields = (email, sha256(email) AS hash, product["address.city"].name AS near),
@@ -71,7 +71,18 @@ CREATE TRIGGER sms ON EVENT sent AS "in" AFTER coalesce("in"."add", 2) * 1d
   WHERE DID NOT purchase[sku = "in".message] AND IN SEGMENT risen AND email IN LIST product AND item IS NULL POST $sms_url
   WITH (fields = ("in".message, email, twice), causes = (write, load, merge), record = "mail.out", cap = 3 PER 7d OF "mail.out");
 CREATE TRIGGER bare ON EVENT "order placed" POST $bare_url;
+CREATE CHANNEL letters ADDRESS email CONSENT (age > 17) POST $letters_url WITH (hours = '09:00-20:00', zone = email, cap = twice PER 7d, rate = 5 PER 1s);
+CREATE EVENT series_mail (step INT);
+CREATE EVENT series_holdout;
+CREATE TRIGGER series ON SEGMENT dormant ENTERED WITH (channel = letters, holdout = 2.5, record = series_mail, record_holdout = series_holdout)
+  THEN AFTER 1d THEN AFTER 36h WHERE (age > 20);
+CREATE TRIGGER letter ON EVENT "order placed" WHERE REACHABLE BY letters WITH (channel = letters, hours = '10:00-12:00', cap = 1 PER 1d);
 CREATE TRIGGER topic ON SEGMENT top PRODUCE 'kafka://PEER/moves' WITH (tls = true, sasl = plain, user = 'Ann', password = $topic_password);
+
+CREATE EVENT report (kind TEXT, no INT, "sum" INT, robot BOOL)
+  WITH (role_by = kind, role = 'sent: s, d; bought: b', campaign_by = no, amount_by = "sum", ignore_if = robot, passive = TRUE);
+CREATE CAMPAIGN "for" FOR IN SEGMENT dormant AND DID report WITH (channel = letters, split = (a = 10, "b c" = 0.25), holdout = 5,
+  at = '2030-01-01 09:00', zone = email, next_day, fields = (age, twice AS "2"), rate = 5 PER 1m, description = 'it''s');
 
 CREATE SOURCE web TRACKING WITH (origins = ('https://shop.example', 'https://b.example'), anonymous = 30d, rate = 100, context = ('page.referrer'));
 CREATE SOURCE "e s p" WEBHOOK INTO sent (contact BY email = "to", time = to_timestamp(ts), event_id = e, message = upper(m)) WHERE kind = 'it''s'

@@ -30,14 +30,18 @@ var floors = [][]string{
 	{"cluster/server"},
 	{"cluster/httpd", "cluster/flightd", "cluster/pgd"},
 	{"cluster/console", "cluster/load"},
+	{"cluster/load/internal/pgsource"},
 	{"cluster/api", "cluster/client"},
 	{"cluster/api/internal/describe"},
-	{"cluster/api/internal/dump"},
+	{"cluster/api/internal/dump", "cluster/api/internal/lenient", "cluster/api/internal/report"},
+	{"cluster/api/internal/campaign"},
 	{"cluster/source"},
 	{"cluster/intake"},
 	{"cluster/api/internal/explaincontact"},
 	{"cluster/api/internal/policy", "cluster/api/audit"},
 	{"cluster/api/internal/objects", "cluster/api/internal/merge", "cluster/intake/finder"},
+	{"cluster/identity"},
+	{"cluster/internal/systembase"},
 	{"cluster/node"},
 	{"cluster/node/internal/backups", "cluster/node/internal/delivery", "cluster/node/internal/stall"},
 	{"cluster/node/internal/membership"},
@@ -71,7 +75,7 @@ var floors = [][]string{
 	{"engine/exec/eventindex"},
 	{"engine/exec/answer"},
 	{"engine/exec/vector"},
-	{"engine/exec/aggregate", "engine/exec/order", "engine/exec/cache", "engine/internal/scan"},
+	{"engine/exec/aggregate", "engine/exec/order", "engine/exec/cache", "engine/exec/lookup", "engine/internal/scan"},
 	{"engine/exec/gather", "engine/tabular/rowtext"},
 	{"engine/scalar"},
 	{"engine/scalar/exact", "engine/internal/digits", "engine/internal/stoppable", "engine/internal/recycle", "engine/reserve", "engine/internal/sequence", "engine/scalar/text", "engine/incremental/transition"},
@@ -112,7 +116,7 @@ var onlyImporters = map[string]struct {
 	"github.com/reeflective/readline":       {[]string{"cmd/internal/shell"}, "the editor of lines is behind an interface"},
 	"github.com/minio/minio-go":             {[]string{"cluster/backup"}, "where keys and requests to S3 go is decided in one place"},
 	"filippo.io/age":                        {[]string{"cluster/backup"}, "what a store shows and what it hides is decided in one place"},
-	"github.com/johannesboyne/gofakes3":     {[]string{"cluster/backup", "cmd/muster"}, "it is the bucket of the tests of backups"},
+	"github.com/johannesboyne/gofakes3":     {[]string{"cluster/backup", "cluster/load", "cmd/muster"}, "it is the bucket of the tests of backups and loads"},
 	"github.com/twmb/avro":                  {[]string{"cluster/source/avro"}, "cluster/source/avro bounds what a value may allocate"},
 	"github.com/twmb/franz-go":              {[]string{"cluster/broker", "cluster/source/kafka", "cluster/flightd", "bench/chaos", "bench/previous"}, "every connection to a broker passes the guard in cluster/broker; the others have it in tests"},
 	"github.com/anishathalye/porcupine":     {[]string{"bench/chaos"}, "histories are checked in one place"},
@@ -120,7 +124,7 @@ var onlyImporters = map[string]struct {
 	"github.com/pierrec/lz4":                {[]string{"engine/tabular"}, "only the pages of Parquet are unpacked with it"},
 	"github.com/xuri/excelize":              {[]string{"engine/tabular/workbook"}, "what a cell of a workbook shows has one answer"},
 	"google.golang.org/grpc":                {[]string{"cluster/flightd", "bench/frontends", "cmd/muster"}, "Flight SQL is the one use of gRPC; the benchmark and the tests of serve are its clients"},
-	"github.com/jackc/pgx":                  {[]string{"cluster/pgd", "cluster/flightd", "bench/frontends", "bench/previous", "cluster/server"}, "it has the messages of PostgreSQL's protocol; the matrix of roles, the benchmark and the tests of ports are its clients"},
+	"github.com/jackc/pgx":                  {[]string{"cluster/pgd", "cluster/load/internal/pgsource", "cluster/flightd", "bench/frontends", "bench/previous", "cluster/server"}, "it has the messages of PostgreSQL's protocol; COPY, the matrix of roles, the benchmark and the tests of ports are its clients"},
 	"google.golang.org/protobuf":            {[]string{"cluster/flightd"}, "the messages of Flight SQL"},
 	"github.com/mmcloughlin/avo":            {[]string{"storage/kernel/asm"}, "it writes assembly; nothing that runs needs it"},
 	"github.com/prometheus":                 {[]string{"cluster/httpd", "cluster/api"}, "metrics leave by the HTTP frontend"},
@@ -493,6 +497,9 @@ func TestNoPathIsTakenAsAPattern(t *testing.T) {
 func TestQuestionsAreBoundBySessions(t *testing.T) {
 	for _, f := range sources(t) {
 		if f.test || !under(f.dir, "cluster") || floorOf(f.dir) >= floorOf("cluster/node") || f.path == "cluster/api/authorise.go" {
+			continue
+		}
+		if f.dir == "cluster/internal/systembase" { // it refuses every base that a caller can name
 			continue
 		}
 		ast.Inspect(f.syntax, func(n ast.Node) bool {

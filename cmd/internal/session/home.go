@@ -32,6 +32,8 @@ func findFiles(stmt ast.Stmt) {
 		names = []*ast.Literal{s.File}
 	case *ast.CreateSegment:
 		names = []*ast.Literal{s.File, s.RejectsTo}
+	case *ast.Subscription:
+		names = []*ast.Literal{s.File}
 	case *ast.CreateList:
 		names = []*ast.Literal{s.File, s.RejectsTo}
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -105,6 +106,10 @@ func (s *Session) Statement(ctx context.Context, text string, stmt ast.Stmt) err
 		if stmt.File != nil && stmt.Kind == ast.SegmentStatic {
 			return s.fillSegment(ctx, text, stmt)
 		}
+	case *ast.Subscription:
+		if stmt.File != nil {
+			return s.sendAddresses(ctx, text, stmt)
+		}
 	case *ast.CreateList:
 		if stmt.File != nil {
 			return s.fillList(ctx, text, stmt)
@@ -178,6 +183,21 @@ func (s *Session) fillList(ctx context.Context, text string, stmt *ast.CreateLis
 	s.unread(list.Unread)
 	fmt.Fprint(s.Notes, list.Triggers.Text(list.DryRun))
 	s.hint(hint)
+	return nil
+}
+
+// sendAddresses unsubscribes or subscribes the addresses of a file.
+func (s *Session) sendAddresses(ctx context.Context, text string, stmt *ast.Subscription) error {
+	hint, err := load.Addresses(ctx, load.AddressesConfig{
+		Client: s.Client, Base: s.Base, Stmt: stmt, Progress: render.NewProgress(s.Notes, s.Terminal),
+		Run: func(part *ast.Subscription) error { return s.ask(ctx, print.Stmt(part), part) },
+	})
+	if err != nil {
+		return placed(err, text)
+	}
+	if hint != "" {
+		fmt.Fprintln(s.Notes, render.Style{}.Lines("note: "+hint))
+	}
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 )
 
@@ -77,7 +78,7 @@ func (s *Shell) completeStatement(text string, at int) completions {
 	start, end := statementAround(text, at)
 	ctx, cancel := context.WithTimeout(context.Background(), completionTime)
 	defer cancel()
-	found, err := s.cfg.Client.Complete(ctx, s.session.Base, text[start:end], at-start)
+	found, err := s.cfg.Client.Complete(ctx, s.session.Base, diag.MaskPasswords(text[start:end]), at-start)
 	if err != nil {
 		return completions{from: at, to: at}
 	}

@@ -182,6 +182,9 @@ func (s *Shell) overview(sch *schema.Schema, contacts string, counts map[string]
 func (s *Shell) tableSections(b *strings.Builder, sch *schema.Schema) {
 	var lists []string
 	for _, t := range sch.Tables {
+		if t.Refusals {
+			continue
+		}
 		name := print.Name(ast.Ident{Name: t.Name})
 		if t.List() {
 			if !t.Building {

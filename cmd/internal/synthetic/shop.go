@@ -35,9 +35,24 @@ func LoadShop(ctx context.Context, svc *api.Service, base string, cfg shop.Confi
 	return run(ctx, svc, base, shop.Segments)
 }
 
+// AddCatalogue gives a loaded shop the look-up of its articles.
+func AddCatalogue(ctx context.Context, svc *api.Service, base string) error {
+	if err := run(ctx, svc, base, []string{shop.CatalogueDeclaration}); err != nil {
+		return err
+	}
+	rows := shop.Catalogue()
+	defer rows.Release()
+	return ingest(ctx, svc, intake.Request{Base: base, Target: "catalogue", Lookup: true}, rows)
+}
+
 // AddLiveSegments gives a loaded shop its live segments.
 func AddLiveSegments(ctx context.Context, svc *api.Service, base string) error {
 	return run(ctx, svc, base, shop.LiveSegments)
+}
+
+// AddCampaigns gives a loaded shop its channels and a draft.
+func AddCampaigns(ctx context.Context, svc *api.Service, base string) error {
+	return run(ctx, svc, base, shop.Campaigns)
 }
 
 // ahead makes the chunks one after the other until ctx ends.

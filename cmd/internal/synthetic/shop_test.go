@@ -56,6 +56,12 @@ func TestLivePurchasesRaiseTheTotals(t *testing.T) {
 		}
 		return answer.text
 	}
+	if err := AddCatalogue(t.Context(), svc, "demo"); err != nil {
+		t.Fatal(err)
+	}
+	if count("DID order_line") == "0" || count("DID order_line[catalogue.department IS DISTINCT FROM category]") != "0" {
+		t.Error("the order lines do not point to articles of their category")
+	}
 	if count("DID purchase AT LEAST 2 TIMES WITHIN 1h") == "0" {
 		t.Fatal("nobody has bought twice")
 	}

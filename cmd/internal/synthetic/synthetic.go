@@ -59,7 +59,12 @@ func LoadBench(ctx context.Context, svc *api.Service, base string, cfg gen.Confi
 		}
 		progress.Update(rows, int64(chunk+1), int64(cfg.Chunks()))
 	}
-	return nil
+	if !cfg.Wide {
+		return nil
+	}
+	products := gen.Catalogue()
+	defer products.Release()
+	return ingest(ctx, svc, intake.Request{Base: base, Target: gen.CatalogueName, Lookup: true}, products)
 }
 
 // ingest brings a record in by the path for bulk rows. A row that does not fit is an error.

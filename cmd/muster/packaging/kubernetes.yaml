@@ -9,6 +9,17 @@ spec:
   ports:
     - {name: https, port: 7070, targetPort: https}
 ---
+# Only the routes of sources, also over TLS 1.2. This is the service to expose to providers.
+apiVersion: v1
+kind: Service
+metadata:
+  name: muster-sources
+  labels: {app.kubernetes.io/name: muster}
+spec:
+  selector: {app.kubernetes.io/name: muster}
+  ports:
+    - {name: sources, port: 7443, targetPort: sources}
+---
 # The names by which nodes find each other. A node is not ready without a quorum, so its name must exist before that.
 apiVersion: v1
 kind: Service
@@ -80,6 +91,7 @@ spec:
           args:
             - serve
             - --http=0.0.0.0:7070
+            - --sources=0.0.0.0:7443
             - --peer=0.0.0.0:7201
             - --advertise=$(MUSTER_NAME).muster-peers:7201
             - --join=muster-0.muster-peers:7201,muster-1.muster-peers:7201,muster-2.muster-peers:7201
@@ -98,6 +110,7 @@ spec:
             - {name: MUSTER_TOKEN_FILE, value: /etc/muster/token/admin.token}
           ports:
             - {name: https, containerPort: 7070}
+            - {name: sources, containerPort: 7443}
             - {name: peer, containerPort: 7201}
           # /healthz also answers while the node reads its data or waits for others, so it needs no startup probe.
           livenessProbe:

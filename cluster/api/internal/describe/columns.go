@@ -35,12 +35,26 @@ func Columns(stmt ast.Stmt) *arrow.Schema {
 			return schemaOf(batchMembershipColumns)
 		}
 		return schemaOf(membershipColumns)
+	case *ast.ShowChannels:
+		if stmt.Contact != nil {
+			return schemaOf(reachColumns)
+		}
+	case *ast.ShowRefusals:
+		return schemaOf(refusalColumns)
 	case *ast.TestTrigger:
 		return schemaOf(testColumns)
 	case *ast.Show:
 		if stmt.Kind == ast.ShowDefinitions {
 			return schemaOf(definitionColumns)
 		}
+	case *ast.SendCampaign:
+		if stmt.DryRun() {
+			return schemaOf(campaignPreviewColumns)
+		}
+	case *ast.Report:
+		return schemaOf(reportColumns(stmt))
+	case *ast.ReportLift:
+		return schemaOf(liftColumns)
 	case *ast.ShowHistory:
 		return schemaOf(historyColumns)
 	}

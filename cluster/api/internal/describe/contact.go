@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/cluster/live/history"
 	"github.com/musterdb/muster/engine/exec/eval"
@@ -28,8 +29,8 @@ const (
 	maxTimeline     = 100_000
 )
 
-// showContact runs SHOW CONTACT. It lists the attributes that are not null, the segments that the contact is in, its objects, its newest
-// events and transitions, and how many older ones there are.
+// showContact runs SHOW CONTACT. It lists the attributes that are not null, its other ids, the segments that the contact is in, its
+// objects, its newest events and transitions, and how many older ones there are.
 func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) error {
 	sch, err := x.Schema()
 	if err != nil {
@@ -54,8 +55,13 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	if err != nil {
 		return err
 	}
+	identities := identity.Of(x.Node, sch)
 	if !ok {
-		return noContact(stmt.ID, id)
+		return missingContact(ctx, identities, stmt.ID, id)
+	}
+	aliases, err := identities.Aliases(ctx, id)
+	if err != nil {
+		return err
 	}
 	// The contact was read whole. Each of the next three steps leaves out what the mask hides.
 	recorded, err := x.visibleHistory(ctx, sch, id, limit)
@@ -68,6 +74,7 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 		return err
 	}
 	rows := attributeRows(sch, &c, x.Policy(sch).Mask)
+	rows = append(rows, aliasRows(aliases, max(limit, defaultTimeline))...)
 	for _, m := range contacts[0].In {
 		rows = append(rows, []any{since(m), "segment", setName(sets[m.Set]), segmentKind(sets[m.Set].Segment)})
 	}
@@ -94,10 +101,20 @@ func timelineLimit(l *ast.Literal, params map[string]schema.Value) (int, error) 
 	return int(n), nil
 }
 
+// missingContact is noContact, and says where a merged contact has gone.
+func missingContact(ctx context.Context, identities identity.Registry, x ast.Expr, id string) error {
+	current, err := identities.Current(ctx, []string{id})
+	if err != nil || current[0] == id {
+		return noContact(x, id)
+	}
+	return diag.New(diag.Name, x.Span(), "there is no contact %s", phrase.Text(id)).Because(diag.NoContact).
+		WithHint("it was merged into %s", phrase.Text(current[0]))
+}
+
 func noContact(x ast.Expr, id string) error {
 	prefix := []rune(id)
 	prefix = prefix[:max(1, min(3, len(prefix)-1))]
-	return diag.New(diag.Name, x.Span(), "there is no contact %s", phrase.Text(id)).
+	return diag.New(diag.Name, x.Span(), "there is no contact %s", phrase.Text(id)).Because(diag.NoContact).
 		WithHint("ids are compared byte by byte; SELECT id FROM contacts WHERE id STARTS WITH %s LIMIT 10 shows some", phrase.Text(string(prefix)))
 }
 
@@ -123,6 +140,21 @@ func attributeRows(sch *schema.Schema, c *eval.Contact, mask *policy.Mask) [][]a
 		}
 		attr, _ := sch.AttrByID(a.ID)
 		rows = append(rows, []any{nil, "attribute", attr.Name, string(scalar.AppendText(nil, a.Value))})
+	}
+	return rows
+}
+
+// aliasRows lists at most limit ids, and says how many more there are.
+func aliasRows(aliases []identity.Alias, limit int) (rows [][]any) {
+	for i, a := range aliases {
+		if left := len(aliases) - i; i == limit {
+			return append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", phrase.Counted(uint64(left), "more id"), len(aliases))})
+		}
+		var merged any
+		if a.Since != 0 {
+			merged = arrow.Timestamp(a.Since)
+		}
+		rows = append(rows, []any{merged, "id", a.Kind, a.ID})
 	}
 	return rows
 }

@@ -35,7 +35,7 @@ func (x *Statement) showDefinitions(sch *schema.Schema) error {
 	}
 	var rows [][]any
 	size := 0
-	for statement := range dump.Statements(definitions, dump.Options{TriggerText: TriggerText, Bind: x.Bind, Clock: x.Node.Clock(sch), Warn: x.Warn}) {
+	for statement := range dump.Statements(definitions, dump.Options{TriggerText: TriggerText, ChannelText: ChannelText, Bind: x.Bind, Clock: x.Node.Clock(sch), Warn: x.Warn}) {
 		if size > definitionBytesAtOnce {
 			if err := x.record(columns, rows); err != nil {
 				return err

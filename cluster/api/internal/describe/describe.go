@@ -56,6 +56,8 @@ func (x *Statement) describe(ctx context.Context, stmt *ast.Describe) error {
 		return x.describeSegment(ctx, sch, x.Policy(sch).Segment(what.segment))
 	case what.value != nil:
 		return x.describeValue(ctx, sch, what.value, stmt.Name.Span())
+	case what.table != nil && what.column != nil:
+		return x.describeLookupColumn(ctx, sch, what)
 	case what.table != nil:
 		return x.describeTable(sch, what.table)
 	case what.column != nil:
@@ -80,6 +82,7 @@ type described struct {
 	column  *profiled
 	attr    schema.Attribute // of column, unless event is set
 	prop    schema.Property  // of column, if event is set
+	place   int              // of column, if table is set
 }
 
 // describedOf resolves the name of a DESCRIBE. bases are those that the caller may read.
@@ -93,7 +96,9 @@ func describedOf(stmt *ast.Describe, sch *schema.Schema, bases []*schema.Schema)
 		if stmt.Kind != ast.DescribeAny && stmt.Kind != kind {
 			continue
 		}
-		if d, ok := lookUp(kind, stmt.Name, sch, bases); ok {
+		d, ok := lookUp(kind, stmt.Name, sch, bases)
+		isHidden := d.table != nil && d.column != nil && len(found) > 0 // by an attribute or a property
+		if ok && !isHidden {
 			found = append(found, d)
 			kinds = append(kinds, kind.String())
 		}
@@ -130,6 +135,9 @@ func lookUp(kind ast.DescribeKind, n ast.Name, sch *schema.Schema, bases []*sche
 		return described{segment: seg}, ok && seg.Waterfall() == (kind == ast.DescribeWaterfall)
 	case ast.DescribeLookup, ast.DescribeList:
 		t, ok := sch.Table(name, kind == ast.DescribeList)
+		if !ok && kind == ast.DescribeLookup {
+			return lookupColumn(n, sch)
+		}
 		return described{table: t}, ok
 	case ast.DescribeBase:
 		return described{base: true}, slices.ContainsFunc(bases, func(s *schema.Schema) bool { return s.Name == name })
@@ -172,7 +180,9 @@ func notDescribed(stmt *ast.Describe, sch *schema.Schema) error {
 		all = append(all, sch.Segments[i].Name)
 	}
 	for i := range sch.Tables {
-		all = append(all, sch.Tables[i].Name)
+		if !sch.Tables[i].Refusals {
+			all = append(all, sch.Tables[i].Name)
+		}
 	}
 	name := ast.Dotted(stmt.Name.Parts)
 	e := diag.New(diag.Name, stmt.Name.Span(), "there is no attribute, event, segment or base %s", phrase.Name(name))
@@ -413,7 +423,7 @@ func (x *Statement) describeBase(ctx context.Context, n ast.Name) error {
 	}
 	held := x.Node.Tables(sch)
 	for i := range sch.Tables {
-		if t := &sch.Tables[i]; !t.Building {
+		if t := &sch.Tables[i]; t.Nameable() {
 			rows = append(rows, []any{tableKind(t), t.Name, int64(held.Table(t.ID).Len()), nil})
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/musterdb/muster/query/english"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
-	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/query/tree"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -69,13 +68,14 @@ func (x *Statement) explainPlan(ctx context.Context, s *ast.Explain) error {
 	opt := x.options(sch)
 	// The binder records the expression that each node of the plan came from, so the tree can quote the statement.
 	opt.Sources = map[plan.Expr]ast.Expr{}
-	q, err := x.Bind(s.Stmt, sch, opt)
-	if sel, ok := relational.MayPlan(s.Stmt, err); ok {
-		return x.explainOperators(ctx, sel, s.Mode == ast.ExplainAnalyze, sch, opt)
-	}
+	planned, _, err := x.Operators.Plan(ctx, s.Stmt, s.Stmt, sch, opt)
 	if err != nil {
 		return err
 	}
+	if planned.Tree != nil {
+		return x.explainOperators(ctx, s, planned.Tree, sch, opt)
+	}
+	q := planned.Query
 	x.Clock = q.Clock
 	facts, err := x.Node.Explain(ctx, q, sch, s.Mode == ast.ExplainAnalyze)
 	if err != nil {

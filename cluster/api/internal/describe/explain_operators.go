@@ -16,22 +16,18 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Operators plans and runs a SELECT that is more than one plan of the shards, as the caller may.
+// Operators plans any query, and runs a SELECT that is more than one plan of the shards, as the caller may.
 type Operators struct {
-	Plan func(context.Context, relational.Refused, *schema.Schema, bind.Options) (_ *relational.Plan, masked []string, _ error)
+	Plan func(_ context.Context, stmt, flat ast.Stmt, _ *schema.Schema, _ bind.Options) (_ relational.Statement, masked []string, _ error)
 	Run  func(context.Context, *relational.Plan, *schema.Schema, map[relational.Operator]*int64, func(arrow.Record) error) error
 }
 
 // explainOperators is EXPLAIN of such a SELECT. Each line says where its step runs.
-func (x *Statement) explainOperators(ctx context.Context, sel relational.Refused, analyze bool, sch *schema.Schema, opt bind.Options) error {
-	tree, _, err := x.Operators.Plan(ctx, sel, sch, opt)
-	if err != nil {
-		return err
-	}
+func (x *Statement) explainOperators(ctx context.Context, s *ast.Explain, tree *relational.Plan, sch *schema.Schema, opt bind.Options) error {
 	x.Clock = tree.Clock
-	e := operatorExplainer{tree: tree, sch: sch, sources: opt.Sources, shown: map[*relational.Subquery]bool{}}
+	e := operatorExplainer{tree: tree, sch: sch, sources: opt.Sources, shown: map[any]bool{}}
 	last := "EXPLAIN ANALYZE runs the statement and adds the rows of each step."
-	if analyze {
+	if s.Mode == ast.ExplainAnalyze {
 		e.rows = map[relational.Operator]*int64{}
 		begin := time.Now()
 		var answered uint64
@@ -45,8 +41,8 @@ func (x *Statement) explainOperators(ctx context.Context, sel relational.Refused
 		last = join("total: "+rows(answered), took(time.Since(begin))+" by the clock")
 	}
 	top := &branch{}
-	e.add(top, tree.Root)
-	return x.planLines(append(top.lines([]string{print.Stmt(sel.Select)}, ""), last))
+	e.add(top, tree.Root, onThisNode)
+	return x.planLines(append(top.lines([]string{print.Stmt(s.Stmt)}, ""), last))
 }
 
 // operatorExplainer renders a tree of operators.
@@ -55,20 +51,38 @@ type operatorExplainer struct {
 	sch     *schema.Schema
 	sources map[plan.Expr]ast.Expr
 	rows    map[relational.Operator]*int64 // nil without ANALYZE
-	shown   map[*relational.Subquery]bool
+	shown   map[any]bool
 }
 
-func (e *operatorExplainer) add(b *branch, op relational.Operator) {
-	text := "on this node: " + e.step(op)
-	if scan, ok := op.(*relational.Scan); ok {
-		text = "in the shards: " + e.piece(scan.Query)
+// Where a step runs.
+const (
+	onThisNode  = "on this node: "
+	inTheShards = "in the shards: "
+)
+
+func (e *operatorExplainer) add(b *branch, op relational.Operator, where string) {
+	text := where + e.step(op)
+	inputs := relational.Inputs(op)
+	switch op := op.(type) {
+	case *relational.Scan:
+		text = inTheShards + e.piece(op.Query)
+	case *relational.Shipped:
+		where = inTheShards
+	case *relational.Broadcast:
+		where = onThisNode
+		inputs = append(inputs, e.tree.Broadcasts[op.Number])
+	case *relational.CTEScan:
+		if !e.shown[op.CTE] {
+			e.shown[op.CTE] = true
+			inputs = append(inputs, op.CTE.Input)
+		}
 	}
 	if n := e.rows[op]; n != nil {
 		text = join(text, rows(uint64(*n)))
 	}
 	b = b.add(text)
-	for _, input := range relational.Inputs(op) {
-		e.add(b, input)
+	for _, input := range inputs {
+		e.add(b, input, where)
 	}
 	for _, sub := range e.tree.Subqueries(op) {
 		if e.shown[sub] {
@@ -79,13 +93,27 @@ func (e *operatorExplainer) add(b *branch, op relational.Operator) {
 		if len(sub.Outer) == 0 {
 			when = "subquery, once"
 		}
-		e.add(b.add(when), sub.Input)
+		e.add(b.add(when), sub.Input, onThisNode)
 	}
 }
 
 // step says what an operator other than a piece does.
 func (e *operatorExplainer) step(op relational.Operator) string {
 	switch op := op.(type) {
+	case *relational.Shipped:
+		if groups, ok := op.Input.(*relational.Aggregate); ok && groups.Partial {
+			return "merge the groups of all ranges of contacts"
+		}
+		if len(op.Order) > 0 {
+			return "sort the rows of all ranges of contacts"
+		}
+		return "gather the rows of all ranges of contacts"
+	case *relational.Broadcast:
+		return "rows that are broadcast to all shards"
+	case *relational.CTEScan:
+		return "the rows of " + print.Name(ast.Ident{Name: op.CTE.Name}) + ", computed once"
+	case *relational.Enumerate:
+		return "number the rows"
 	case *relational.TableScan:
 		return "the rows of the " + tableKind(op.Table) + " " + print.Name(ast.Ident{Name: op.Table.Name})
 	case *relational.Filter:
@@ -139,7 +167,12 @@ func (e *operatorExplainer) join(op *relational.Join) string {
 	if len(op.Conditions) > 0 {
 		text += " on " + e.list(op.Conditions, " AND ")
 	}
+	if op.MaxPartners > 0 && !op.Anti {
+		text = join(text, "at most "+plural(uint64(op.MaxPartners), "partner")+" for each row of the first")
+	}
 	switch {
+	case op.Anti:
+		return join(text, "keeps the rows of the first that have no partner")
 	case op.KeepLeft && op.KeepRight:
 		return join(text, "keeps all rows of both")
 	case op.KeepLeft:

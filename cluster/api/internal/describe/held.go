@@ -61,12 +61,12 @@ func (x *Statement) showHeld(ctx context.Context, stmt *ast.ShowHeld) error {
 		}
 		rows = append(rows, []any{
 			h.Contact, trigger.KindOf(t, h.Entered), state, h.Reason.String(), instantOrNil(h.Until), instantOrNil(h.Since),
-			arrow.Timestamp(h.Due), orNil(h.Cause.String()), hex.EncodeToString(h.Key[:]),
+			arrow.Timestamp(h.Due), orNil(h.Cause.String()), hex.EncodeToString(h.Key[:]), int64(h.Step) + 1,
 		})
 	}
 	return x.table([]column{
 		{"contact", textColumn}, {"transition", textColumn}, {"state", textColumn}, {"reason", textColumn}, {"until", timeColumn}, {"held_at", timeColumn},
-		{"due", timeColumn}, {"cause", textColumn}, {"key", textColumn},
+		{"due", timeColumn}, {"cause", textColumn}, {"key", textColumn}, {"step", intColumn},
 	}, rows...)
 }
 

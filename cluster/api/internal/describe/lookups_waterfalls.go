@@ -29,7 +29,7 @@ func (x *Statement) showLookups(sch *schema.Schema) error {
 	held := x.Node.Tables(sch)
 	var rows [][]any
 	for i := range sch.Tables {
-		if t := &sch.Tables[i]; !t.List() {
+		if t := &sch.Tables[i]; !t.List() && !t.Refusals {
 			rows = append(rows, []any{t.Name, t.Key, columnsText(t), int64(held.Table(t.ID).Len()), arrow.Timestamp(t.Created)})
 		}
 	}

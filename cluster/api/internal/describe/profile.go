@@ -28,6 +28,7 @@ type profiled struct {
 	id   bool // it is the id of the table of contacts, so all values differ
 
 	value     schema.SegmentID // of a named value, or 0
+	unnamed   bool             // the statement lists that value among all others
 	relatives []plan.Relative  // to which x refers
 
 	rows     int64 // contacts, or events
@@ -112,7 +113,7 @@ func (p *profiler) profileAll(ctx context.Context, cols []*profiled) error {
 		return err
 	}
 	for _, c := range cols {
-		if err := p.profile(ctx, c, rows); err != nil {
+		if err := p.profileLeniently(ctx, c, rows); err != nil {
 			return err
 		}
 		// The queries do not share a snapshot, so rows may have been added in between.

@@ -22,6 +22,8 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 	switch stmt.Kind {
 	case ast.ShowBases:
 		return x.showBases(ctx)
+	case ast.ShowUsage:
+		return x.showUsage(ctx)
 	case ast.ShowStorage:
 		return x.showStorage(ctx)
 	case ast.ShowQueries:
@@ -124,6 +126,29 @@ func (x *Statement) showEvents(ctx context.Context, sch *schema.Schema, objects 
 		what = "object"
 	}
 	return x.namedTable([]column{{what, textColumn}, {"property", textColumn}, {"type", textColumn}, {what + "s", intColumn}}, rows, displayNames)
+}
+
+// showUsage lists what each base holds, for billing.
+func (x *Statement) showUsage(ctx context.Context) error {
+	var rows [][]any
+	for _, s := range x.Node.Catalog().Bases() {
+		if catalog.IsAnnex(s.Name) {
+			continue
+		}
+		used, err := x.Node.UsageOf(ctx, s)
+		if err != nil && x.Node.Catalog().BaseByID(s.Base) == nil {
+			continue // dropped meanwhile
+		}
+		if err != nil {
+			return err
+		}
+		var quota any
+		if s.Options.Quota != 0 {
+			quota = s.Options.Quota
+		}
+		rows = append(rows, []any{s.Name, int64(used.Contacts), int64(used.Events), used.Bytes, quota})
+	}
+	return x.table(append(columnsOf(textColumn, "base"), columnsOf(intColumn, "contacts", "events", "bytes", "quota")...), rows...)
 }
 
 // showStorage lists where the memory is: by base and part, then the process as the system sees it.

@@ -78,7 +78,7 @@ func (x *Statement) showSourceParked(ctx context.Context, stmt *ast.ShowSourcePa
 		return err
 	}
 	columns := schemaOf([]column{{"at", timeColumn}, {"contact", textColumn}, {"reason", textColumn}, {"message", textColumn}})
-	if err := x.To.Begin(columns); err != nil {
+	if err := x.beginBeforeRead(ctx, sch, columns); err != nil {
 		return err
 	}
 	var rows [][]any

@@ -65,10 +65,22 @@ func (x *Statement) Answer(ctx context.Context, stmt ast.Stmt) error {
 		return x.showParked(stmt)
 	case *ast.ShowSourceParked:
 		return x.showSourceParked(ctx, stmt)
+	case *ast.ShowChannels:
+		return x.showChannels(ctx, stmt)
+	case *ast.ShowRefusals:
+		return x.showRefusals(ctx, stmt)
 	case *ast.ShowHeld:
 		return x.showHeld(ctx, stmt)
 	case *ast.TestTrigger:
 		return x.testTrigger(ctx, stmt)
+	case *ast.ShowCampaigns:
+		return x.showCampaigns(ctx, stmt)
+	case *ast.ShowEventRoles:
+		return x.showEventRoles(stmt)
+	case *ast.Report:
+		return x.report(ctx, stmt)
+	case *ast.ReportLift:
+		return x.reportLift(stmt)
 	case *ast.Describe:
 		return x.describe(ctx, stmt)
 	case *ast.ShowContact:

@@ -1,6 +1,8 @@
 package describe
 
 import (
+	"context"
+
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
@@ -13,6 +15,7 @@ import (
 
 var (
 	textColumn  = arrow.BinaryTypes.String
+	boolColumn  = arrow.FixedWidthTypes.Boolean
 	intColumn   = arrow.PrimitiveTypes.Int64
 	floatColumn = arrow.PrimitiveTypes.Float64
 	dateColumn  = answer.ArrowType(plan.Of(schema.KindDate))
@@ -52,6 +55,8 @@ func (x *Statement) record(sch *arrow.Schema, rows [][]any) error {
 
 func appendCell(to array.Builder, cell any) {
 	switch v := cell.(type) {
+	case bool:
+		to.(*array.BooleanBuilder).Append(v)
 	case int64:
 		to.(*array.Int64Builder).Append(v)
 	case decimal128.Num:
@@ -79,4 +84,13 @@ func orNil(s string) any {
 		return nil
 	}
 	return s
+}
+
+// beginBeforeRead begins an answer whose rows are still to be read. A statement whose clock is behind a group's is run again, which is
+// possible only until its answer has begun, so the clocks are compared first.
+func (x *Statement) beginBeforeRead(ctx context.Context, sch *schema.Schema, columns *arrow.Schema) error {
+	if err := x.Node.SyncClock(ctx, sch); err != nil {
+		return err
+	}
+	return x.To.Begin(columns)
 }

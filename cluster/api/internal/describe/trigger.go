@@ -56,26 +56,47 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 	clock := x.Node.Clock(sch)
 	stalls := x.Node.Stalls(sch)
 	for _, t := range x.Node.Catalog().Triggers(sch.Base) {
-		// A trigger that sends hidden data is left out altogether.
-		if x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition) != nil {
+		// A trigger that sends hidden data is left out altogether. SHOW CAMPAIGNS has those of campaigns.
+		if t.Campaign != nil || x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition) != nil {
 			continue
 		}
 		st := status[t.ID]
 		h := node.HealthOf(t, st, liveLag, stalls[t.Segment], clock)
+		if st.Reason != "" && h.Error == st.Error {
+			h.Error += ": " + st.Reason
+		}
 		var errorAt any
 		if !h.ErrorAt.IsZero() {
 			errorAt = arrow.Timestamp(h.ErrorAt.UnixMilli())
 		}
-		rows = append(rows, append([]any{
+		var fired any
+		if guardsErr == nil && x.Node.Catalog().ClusterVersion() >= catalog.VersionOfIdentity {
+			fired = int64(guards[t.ID].Fired + firedOutsideLedgers(t, st.Delivered))
+		}
+		rows = append(rows, slices.Concat([]any{
 			t.Name, orNil(t.SegmentName(sch)), h.State, int64(st.Delivered), int64(len(t.Parked)), float64(h.Lag.Milliseconds()) / 1000,
-			orNil(h.Error), errorAt, int64(t.Skipped + guards[t.ID].Erased), triggerSends(t), triggerReceiver(t), triggerOptions(t) + triggerGuards(t) + triggerSecrets(t) + triggerSkip(t), t.Position,
-		}, guardValues(guards[t.ID], guardsErr == nil)...))
+			orNil(h.Error), errorAt, int64(t.Skipped + guards[t.ID].Erased), triggerSends(t), triggerReceiver(t), triggerOptions(t) + triggerGuards(t.Written()) + triggerSecrets(t.Written()) + triggerSkip(t), t.Position,
+		}, guardValues(guards[t.ID], guardsErr == nil), []any{fired, orNil(t.StepsText()), t.Version()}))
 	}
-	return x.table(append([]column{
+	return x.table(slices.Concat([]column{
 		{"trigger", textColumn}, {"segment", textColumn}, {"state", textColumn}, {"delivered", intColumn}, {"parked", intColumn}, {"lag_seconds", floatColumn},
 		{"last_error", textColumn}, {"error_at", timeColumn}, {"skipped", intColumn},
 		{"sends", textColumn}, {"receiver", textColumn}, {"options", textColumn}, {"position", textColumn},
-	}, guardColumns...), rows...)
+	}, guardColumns, []column{{"fired", intColumn}, {"steps", textColumn}, {"version", textColumn}}), rows...)
+}
+
+// firedOutsideLedgers counts the transitions of a trigger that guard.Summary.Fired lacks. delivered is the sender's count.
+func firedOutsideLedgers(t *catalog.Trigger, delivered uint64) uint64 {
+	if t.Guarding != nil {
+		delivered = t.Delivered - t.Guarding.Sent
+	}
+	fired := delivered + t.Skipped + t.Dropped
+	for i := range t.Parked {
+		if !t.Parked[i].Guarded {
+			fired++
+		}
+	}
+	return fired
 }
 
 func triggerSends(t *catalog.Trigger) string {
@@ -88,9 +109,16 @@ func triggerSends(t *catalog.Trigger) string {
 	return trigger.Direction(t.Entered)
 }
 
-// triggerReceiver returns where a trigger sends. The path of a webhook's URL may be a secret, so only its origin is shown. A topic's URL
-// has none.
 func triggerReceiver(t *catalog.Trigger) string {
+	if t.SharesReceiver {
+		return "channel " + t.Guards.Channel
+	}
+	return shownReceiver(&t.TriggerDefinition)
+}
+
+// shownReceiver returns where mails go. The path of a webhook's URL may be a secret, so only its origin is shown. A topic's URL
+// has none.
+func shownReceiver(t *catalog.TriggerDefinition) string {
 	if t.Produces() {
 		return t.URL
 	}
@@ -100,6 +128,9 @@ func triggerReceiver(t *catalog.Trigger) string {
 // triggerOptions leaves out the secret.
 func triggerOptions(t *catalog.Trigger) string {
 	text := fmt.Sprintf("batch = %d, retry = %s", t.Batch, calendar.FormatDuration(t.Retry)) + triggerRequest(t)
+	if t.ParkErrors {
+		text += ", park_errors = TRUE"
+	}
 	if t.Select != nil {
 		return "fields = (" + t.Select.Text + "), " + text
 	}

@@ -16,13 +16,29 @@ import (
 // TriggerText returns a CREATE OR REPLACE TRIGGER that makes a trigger again, but for its signing secret, which a replacement keeps.
 // secret writes each value that no SHOW has, as a literal or a parameter. Its name is url, password, or header_ and the header's name.
 func TriggerText(t *catalog.Trigger, sch *schema.Schema, secret func(name, value string) string) string {
+	isGoverned := t.OnDeclaredChannel()
+	t = t.Written()
 	options := triggerOptions(t)
-	if guards := t.Guards.Written(); guards != "" {
+	guards := t.Guards.Written()
+	if isGoverned { // it must stay on its channel if the cap that implies it goes
+		guards = t.Guards.String()
+	}
+	if guards != "" {
 		options += ", " + guards
 	}
-	receiver := "PRODUCE " + lex.Quote(t.URL, '\'')
+	receiver, login := receiverText(&t.TriggerDefinition, secret)
+	text := fmt.Sprintf("CREATE OR REPLACE TRIGGER %s ON %s%s WITH (%s)", lex.Quote(t.Name, '"'), triggerSource(t, sch), receiver, options+login)
+	return strings.TrimSpace(text + " " + t.StepsText())
+}
+
+// receiverText returns the clause of a receiver after a space, and its options, each after a comma.
+func receiverText(t *catalog.TriggerDefinition, secret func(name, value string) string) (receiver, options string) {
+	if t.URL == "" {
+		return "", ""
+	}
+	receiver = " PRODUCE " + lex.Quote(t.URL, '\'')
 	if !t.Produces() {
-		receiver = "POST " + secret("url", t.URL)
+		receiver = " POST " + secret("url", t.URL)
 	}
 	if len(t.Options) > 0 {
 		options += ", " + source.ShownOptions(&catalog.Source{SourceDefinition: catalog.SourceDefinition{Options: t.Options}})
@@ -37,7 +53,7 @@ func TriggerText(t *catalog.Trigger, sch *schema.Schema, secret func(name, value
 	if len(headers) > 0 {
 		options += ", headers = (" + strings.Join(headers, ", ") + ")"
 	}
-	return fmt.Sprintf("CREATE OR REPLACE TRIGGER %s ON %s %s WITH (%s)", lex.Quote(t.Name, '"'), triggerSource(t, sch), receiver, options)
+	return receiver, options
 }
 
 // triggerSource returns what follows ON.

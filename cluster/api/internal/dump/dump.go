@@ -26,6 +26,7 @@ import (
 // Options are what Statements needs beside the definitions.
 type Options struct {
 	TriggerText TriggerText
+	ChannelText ChannelText
 	Bind        func(ast.Stmt, *schema.Schema, bind.Options) (*plan.Query, error) // as the caller
 	Clock       int64                                                             // ms; it decides which definitions could not be made again
 	Warn        func(string)                                                      // is told of each of those
@@ -42,6 +43,7 @@ func Statements(d catalog.Definitions, opt Options) iter.Seq[string] {
 		s.tables()
 		s.segments()
 		s.triggers()
+		s.campaigns()
 		// Sources come last. One that reads a topic writes at once, and its rows must find the triggers that are paused.
 		s.sources()
 	}

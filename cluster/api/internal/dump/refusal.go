@@ -22,12 +22,24 @@ func (s *script) noteRefusal(what string, err error) {
 	if !ok || known.Code == diag.Unavailable || known.Code == diag.Forbidden {
 		return
 	}
+	s.warn("the script stops at the " + what + ", until you change that: " + known.Msg)
+}
+
+// noteOlderTimes says before the statement of a segment that it would make one with another meaning, if it would.
+func (s *script) noteOlderTimes(seg *schema.Segment) {
+	if bind.HasOlderTimes(seg, s.Schema) {
+		s.warn("the script changes the meaning of " + name(seg.Name) + ": " + bind.OlderTimes + "; a new one does the opposite, so compare the time itself")
+	}
+}
+
+// warn gives a warning, and writes it before the next statement.
+func (s *script) warn(warning string) {
 	oneLine := strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
 			return ' '
 		}
 		return r
-	}, "the script stops at the "+what+", until you change that: "+known.Msg)
+	}, warning)
 	s.comment("Warning: " + oneLine)
 	s.Warn(oneLine)
 }

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -22,6 +23,9 @@ func (s *script) base() {
 	with.add("schema", base.Mode.String())
 	with.add("spread", strconv.Itoa(base.Spread))
 	with.add("widen_to_text", strconv.FormatBool(!base.KeepKinds))
+	if base.Quota != 0 {
+		with.add("quota", fmt.Sprintf("%dMB", base.Quota>>20))
+	}
 	s.comment("Definitions only: no contacts, events, objects or suppressions, and no tokens or users.")
 	s.statement("CREATE BASE ", name(s.Schema.Name), with.clause())
 	s.statement("USE ", name(s.Schema.Name))
@@ -59,6 +63,7 @@ func (s *script) eventTypes() {
 		if len(ev.Copy.Key) > 0 {
 			with.add(ast.OptionKey, list(ev.Copy.Key, name))
 		}
+		with.addMeaning(ev.Meaning)
 		s.statement("CREATE ", kind.String(), " ", name(ev.Name), when(len(declared) > 0, " "+properties),
 			when(ev.HasID && !ev.Object, " ID "+name(cmp.Or(idProperty.Name, "event_id"))),
 			when(ev.Keep != 0, " KEEP "+calendar.FormatDuration(ev.Keep.Milliseconds())), with.clause())
@@ -74,7 +79,7 @@ func (s *script) eventTypes() {
 func (s *script) tables() {
 	for i := range s.Schema.Tables {
 		switch t := &s.Schema.Tables[i]; {
-		case t.Building:
+		case !t.Nameable():
 		case t.List():
 			s.valueList(t)
 		default:
@@ -124,7 +129,7 @@ func (s *script) segments() {
 			return
 		}
 		delete(unwritten, id)
-		for _, used := range seg.Uses {
+		for _, used := range slices.Concat(seg.Uses, s.guardValues(seg)) {
 			write(used)
 		}
 		s.segment(seg)
@@ -136,6 +141,7 @@ func (s *script) segments() {
 
 func (s *script) segment(seg *schema.Segment) {
 	s.noteRefusal("definition of "+name(seg.Name), s.segmentRefusal(seg))
+	s.noteOlderTimes(seg)
 	var with options
 	with.addText(ast.OptionDescription, seg.Description)
 	if len(seg.Labels) > 0 {
@@ -143,6 +149,8 @@ func (s *script) segment(seg *schema.Segment) {
 	}
 	with.addText(ast.OptionDisplayName, seg.DisplayName)
 	switch {
+	case seg.IsChannel():
+		s.channel(seg)
 	case seg.Value:
 		s.statement("CREATE ATTRIBUTE ", name(seg.Name), " AS ", seg.Text, with.clause())
 	case seg.Static():

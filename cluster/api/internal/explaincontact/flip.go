@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/formula"
+	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -184,6 +185,8 @@ func (t *times) expr(x ast.Expr, sch *schema.Schema) {
 		formula.Walk(x, func(part ast.Expr) { t.expr(part, sch) })
 	case *ast.InWindow:
 		t.window(x.Window)
+	case *ast.Reachable:
+		t.consent(x, sch)
 	case *ast.KnownFor:
 		t.duration(x.Duration)
 		t.attr("created_at", sch)
@@ -296,5 +299,19 @@ func (t *times) periods(e *ast.EachOf) {
 	const maxPeriods = 100
 	for i := 1; i <= int(min(e.N, maxPeriods)); i++ {
 		t.durations = append(t.durations, calendar.Duration{Months: d.Months * i, MS: d.MS * int64(i)})
+	}
+}
+
+// consent notes what the condition of a channel depends on.
+func (t *times) consent(x *ast.Reachable, sch *schema.Schema) {
+	ch, declared := sch.Channel(x.Channel.Name)
+	if !declared {
+		return
+	}
+	if condition, err := parse.Condition(ch.Text); err == nil {
+		ast.Walk(condition, func(part ast.Expr) bool {
+			t.expr(part, sch)
+			return true
+		})
 	}
 }

@@ -121,22 +121,14 @@ func (g *treeBuilder) expandSegment(n *node, x *ast.InSegment, depth int) {
 		}
 	}
 	cond, err := parse.Condition(seg.Text)
-	if err != nil || g.hasOlderMeaning(seg, cond) {
+	// The leaves are evaluated as a query, where times have their present meaning.
+	if err != nil || bind.HasOlderTimes(seg, g.sch) {
 		return
 	}
 	g.path = append(g.path, seg.ID)
 	n.kind = segment
 	n.parts = []*node{g.build(cond, depth+1)}
 	g.path = g.path[:len(g.path)-1]
-}
-
-// hasOlderMeaning says whether the condition of a segment would mean something else in a query, as its leaves are evaluated.
-func (g *treeBuilder) hasOlderMeaning(seg *schema.Segment, cond ast.Expr) bool {
-	if seg.LocalTimes {
-		return false
-	}
-	needs, err := bind.Stored(cond, g.sch, bind.Options{Clock: g.opt.Clock, Tables: g.opt.Tables})
-	return err == nil && needs.LocalTimes
 }
 
 // leaves returns the leaves, from left to right.

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -26,12 +27,12 @@ func (w lastWrite) compare(other lastWrite) int {
 }
 
 // attributes returns the changes that give the target the source's attributes and static segments, and create it if need be.
-func (m *merger) attributes(source, target *eval.Contact) []change.Part {
+func (m *merger) attributes(source, target *eval.Contact, outdated map[slot]bool) []change.Part {
 	// Values keep the times at which they were written, so a late message is decided as if there had been one contact all along. A part
 	// has one time and one position, so the values are grouped by them.
 	var untimed []assignment
 	byWrite := map[lastWrite][]assignment{}
-	for _, a := range m.assignments(source, target) {
+	for _, a := range replaceOutdated(m.assignments(source, target), target, outdated) {
 		if time, noted := source.Written[a.attr]; noted && a.attr != schema.AttrCreatedAt {
 			// Of two messages with the same time, the visitor's came before the login, and so must lose.
 			if m.newestWins {
@@ -73,11 +74,14 @@ func (m *merger) assignments(source, target *eval.Contact) (all []assignment) {
 		hasValue[a.ID] = true
 		_, timed := source.Written[a.ID]
 		attr, _ := m.sch.AttrByID(a.ID)
+		// A suppressed value must not reach another contact.
+		isSuppressed := func(text string) bool { return suppressions.Has(attr.Name, []byte(text)) }
+		a.Value.Set = slices.DeleteFunc(slices.Clone(a.Value.Set), isSuppressed)
 		op := change.OpFill
 		switch {
 		case a.ID == schema.AttrIDOf:
 			continue
-		case a.Value.Kind == schema.KindText && suppressions.Has(attr.Name, []byte(a.Value.S)): // a suppressed value must not reach another contact
+		case suppressions.Covers(attr.Name) && slices.ContainsFunc(node.TextsOf(a.Value), isSuppressed):
 			continue
 		case a.ID == schema.AttrCreatedAt:
 			op = change.OpSet

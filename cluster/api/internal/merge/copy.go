@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"fmt"
 	"slices"
 
 	"github.com/zeebo/xxh3"
@@ -32,19 +33,24 @@ func (m *merger) copyProfile(ctx context.Context, source *eval.Contact) error {
 	if err != nil {
 		return err
 	}
-	if _, err := m.write(ctx, node.Batch{}, m.attributes(source, &target)...); err != nil {
+	outdated, err := m.noteCopies(ctx, source, &target)
+	if err != nil {
 		return err
 	}
-	// The target keeps its own object where both have one with the same id. An object's id is its first property.
-	type object struct {
-		of schema.EventID
-		id string
-	}
-	has := map[object]bool{}
+	parts := m.attributes(source, &target, outdated)
+	// The target keeps its own object where both have one with the same id.
+	has := map[slot]bool{}
 	for _, o := range target.Objects {
-		has[object{o.Event, o.Props[0].Value.S}] = true
+		s := slotOfObject(o)
+		has[s] = !outdated[s]
+		if outdated[s] {
+			parts = append(parts, &change.Objects{Event: o.Event, Delete: true, IDs: oneID(m.target), Objects: oneID(s.name)})
+		}
 	}
-	lacking := slices.DeleteFunc(source.Objects, func(o eval.ContactEvent) bool { return has[object{o.Event, o.Props[0].Value.S}] })
+	if _, err := m.write(ctx, node.Batch{}, parts...); err != nil {
+		return err
+	}
+	lacking := slices.DeleteFunc(slices.Clone(source.Objects), func(o eval.ContactEvent) bool { return has[slotOfObject(o)] })
 	if len(lacking) > 0 {
 		_, err = m.write(ctx, node.Batch{}, m.parts(lacking)...)
 	}
@@ -54,31 +60,30 @@ func (m *merger) copyProfile(ctx context.Context, source *eval.Contact) error {
 // copyEvents copies the source's events that are not known to have reached the target.
 func (m *merger) copyEvents(ctx context.Context, newestFirst []eval.ContactEvent) error {
 	slices.Reverse(newestFirst)
-	last, fresh := byJournal(newestFirst, m.journal.Rounds)
+	last, fresh := m.byJournal(newestFirst, m.journal.Rounds)
+	resumed := len(m.journal.Rounds) > 0
 	// A round is in the journal before it is written, so the last one may be missing from the target. It is written again under its
 	// number, and the shard drops it if it has it. All earlier rounds have arrived.
 	if len(last) > 0 {
-		if _, err := m.write(ctx, m.batch("events", len(m.journal.Rounds)), m.parts(last)...); err != nil {
+		if err := m.writeRound(ctx, last, resumed); err != nil {
 			return err
 		}
 	}
 	for len(fresh) > 0 {
 		n := min(len(fresh), roundEvents)
-		parts := m.parts(fresh[:n])
-		for n > 1 && change.Size(&change.Change{Parts: parts}) > roundBytes {
+		for n > 1 && change.Size(&change.Change{Parts: m.parts(fresh[:n])}) > roundBytes {
 			n /= 2
-			parts = m.parts(fresh[:n])
 		}
 		round := make([]uint64, n)
 		for i := range round {
-			round[i] = fingerprint(&fresh[i])
+			round[i] = m.fingerprint(&fresh[i])
 		}
 		// The journal comes first. After a crash, the next call must put exactly these events into the round with this number.
 		if err := m.record(ctx, catalog.OpExtendMerge, round); err != nil {
 			return err
 		}
 		m.journal.Rounds = append(slices.Clip(m.journal.Rounds), round)
-		if _, err := m.write(ctx, m.batch("events", len(m.journal.Rounds)), parts...); err != nil {
+		if err := m.writeRound(ctx, fresh[:n], resumed); err != nil {
 			return err
 		}
 		fresh = fresh[n:]
@@ -86,22 +91,113 @@ func (m *merger) copyEvents(ctx context.Context, newestFirst []eval.ContactEvent
 	return nil
 }
 
-// fingerprint identifies an event in the journal, by its type and time. It leaves the properties out, because their types may change
-// between two calls. Events with the same fingerprint keep their order of arrival, which tells them apart.
-func fingerprint(e *eval.ContactEvent) uint64 {
+// writeRound writes the last round of the journal. If the merge was resumed, some events may be corrections of earlier copies.
+func (m *merger) writeRound(ctx context.Context, events []eval.ContactEvent, resumed bool) error {
+	var parts []change.Part
+	if resumed {
+		var err error
+		parts, events, err = m.corrections(ctx, events)
+		if err != nil {
+			return staleIfConflict(err)
+		}
+	}
+	_, err := m.write(ctx, m.batch("events", len(m.journal.Rounds)), append(parts, m.parts(events)...)...)
+	return err
+}
+
+// eventIdentity is what stays of an event through its corrections: its serial, or else its id. It is zero if the event has neither.
+type eventIdentity struct {
+	event      schema.EventID
+	serial, id uint64
+}
+
+func (m *merger) identityOf(e *eval.ContactEvent) eventIdentity {
+	if e.Serial != 0 {
+		return eventIdentity{event: e.Event, serial: e.Serial}
+	}
+	if typ, _ := m.sch.EventByID(e.Event); e.ID != 0 && typ.HasID && m.identities.Complete() {
+		return eventIdentity{event: e.Event, id: e.ID}
+	}
+	return eventIdentity{}
+}
+
+// corrections returns the parts by which events replace their earlier copies in the target, and the other events.
+func (m *merger) corrections(ctx context.Context, events []eval.ContactEvent) (parts []change.Part, others []eval.ContactEvent, _ error) {
+	ids := map[schema.EventID][]uint64{}
+	for _, e := range events {
+		if m.identityOf(&e) != (eventIdentity{}) {
+			ids[e.Event] = append(ids[e.Event], e.ID)
+		}
+	}
+	wasCopied := setOf(m.journal.Rounds[:len(m.journal.Rounds)-1]...)
+	removals := map[eventIdentity]change.Part{}
+	for event := range ids {
+		copies, err := m.store.EventsByID(ctx, m.sch, m.target, event, ids[event])
+		if err != nil {
+			return nil, nil, err
+		}
+		for i, c := range copies.Events {
+			// An event with the same id may also be the target's own, which stays.
+			if identity := m.identityOf(&c); identity.serial != 0 || identity.id != 0 && wasCopied[m.fingerprint(&c)] {
+				removals[identity] = &change.DeleteEvents{Event: event, IDs: oneID(m.target), Times: []int64{c.Time}, Hashes: copies.Hashes[i : i+1]}
+			}
+		}
+	}
+	for i, e := range events {
+		if removal := removals[m.identityOf(&e)]; removal != nil {
+			parts = append(parts, removal, m.parts(events[i : i+1])[0])
+		} else {
+			others = append(others, e)
+		}
+	}
+	return parts, others, nil
+}
+
+// fingerprint stands for an event in the journal. That of an event with an identity changes with each correction, so that it is copied again.
+func (m *merger) fingerprint(e *eval.ContactEvent) uint64 {
+	identity := m.identityOf(e)
+	if identity == (eventIdentity{}) {
+		return plainFingerprint(e)
+	}
+	return hashValues(plainFingerprint(e)^identity.serial^identity.id, e.Props...)
+}
+
+func hashValues(hash uint64, values ...eval.ContactProp) uint64 {
+	for _, p := range values {
+		v := p.Value
+		hash = xxh3.HashSeed(fmt.Appendf(nil, "%q %d %g %q %q", p.Name, v.I, v.F, v.S, slices.Sorted(slices.Values(v.Set))), hash)
+	}
+	return hash
+}
+
+// plainFingerprint is made of an event's type and time. It leaves the properties out, because their types may change between two calls.
+// Events with the same fingerprint keep their order of arrival, which tells them apart.
+func plainFingerprint(e *eval.ContactEvent) uint64 {
 	return xxh3.HashSeed(binary.LittleEndian.AppendUint64(nil, uint64(e.Time)), uint64(e.Event))
 }
 
 // byJournal returns the events of the journal's last round, and those that are in no round. All lists are oldest first.
-func byJournal(events []eval.ContactEvent, rounds [][]uint64) (last, fresh []eval.ContactEvent) {
+func (m *merger) byJournal(events []eval.ContactEvent, rounds [][]uint64) (last, fresh []eval.ContactEvent) {
 	roundsOf := map[uint64][]int{}
 	for i, round := range rounds {
 		for _, f := range round {
 			roundsOf[f] = append(roundsOf[f], i)
 		}
 	}
+	spare := map[uint64]int{} // entries, less the events that have their fingerprint
+	for f, rounds := range roundsOf {
+		spare[f] = len(rounds)
+	}
+	for i := range events {
+		spare[m.fingerprint(&events[i])]--
+	}
 	for _, e := range events {
-		f := fingerprint(&e)
+		f := m.fingerprint(&e)
+		// An upgrade may have given the event its identity after it was copied.
+		if plain := plainFingerprint(&e); len(roundsOf[f]) == 0 && spare[plain] > 0 {
+			spare[plain]--
+			f = plain
+		}
 		if len(roundsOf[f]) == 0 {
 			fresh = append(fresh, e)
 			continue
@@ -123,37 +219,9 @@ func (m *merger) parts(events []eval.ContactEvent) (parts []change.Part) {
 		for n < len(rest) && rest[n].Event == rest[0].Event {
 			n++
 		}
-		parts = append(parts, m.part(rest[:n]))
+		typ, _ := m.sch.EventByID(rest[0].Event) // they were read under this schema
+		parts = append(parts, node.CopyOfEvents(typ, m.target, rest[:n]))
 		rest = rest[n:]
 	}
 	return parts
-}
-
-// part returns the change that adds events or objects of one type to the target.
-func (m *merger) part(events []eval.ContactEvent) change.Part {
-	typ, _ := m.sch.EventByID(events[0].Event) // they were read under this schema
-	track := &change.Track{Event: typ.ID, IDs: oneID(m.target), Codes: make([]uint32, len(events))}
-	var rows change.Rows
-	var objects change.Strings
-	for _, e := range events {
-		if typ.Object {
-			objects.AppendString(e.Props[0].Value.S)
-			e.Props = e.Props[1:]
-		}
-		rows.Begin()
-		for _, p := range e.Props {
-			prop, _ := typ.Prop(p.Name)
-			rows.Put(uint32(prop.ID), prop.Type, change.OpSet, p.Value)
-		}
-		track.Times = append(track.Times, e.Time)
-		track.EventIDs = append(track.EventIDs, e.ID)
-	}
-	if typ.Object {
-		return &change.Objects{Event: typ.ID, IDs: track.IDs, Codes: track.Codes, Objects: objects, Props: rows.Columns()}
-	}
-	if slices.Max(track.EventIDs) == 0 {
-		track.EventIDs = nil
-	}
-	track.Props = rows.Columns()
-	return track
 }

@@ -7,11 +7,12 @@
 //  1. Open the source's journal, or find the one that an earlier call has left.
 //  2. Read the source, with a hash of its content.
 //  3. Copy attributes, static segments and objects. They only fill gaps of the target, except at a login, where the newer value of an
-//     attribute wins (attributes.go).
+//     attribute wins (attributes.go). Copies of an earlier pass follow the source (outdated.go).
 //  4. Copy the mails that the guards of triggers count, and hand the target what waits for triggers on events.
 //  5. Copy the events in rounds. Each round is entered in the journal, and then written as a batch that takes effect once (copy.go).
-//  6. Delete the source if its hash is unchanged. If it was written to meanwhile, begin another pass.
-//  7. End the operation, and remove the journal.
+//  6. Keep a no of the source on each channel (refusals.go), and enter the merge in the record of identities (record.go).
+//  7. Delete the source if its hash is unchanged. If it was written to meanwhile, begin another pass.
+//  8. End the operation, remove the journal, and give the target the source's aliases.
 //
 // Invariants:
 //
@@ -33,13 +34,17 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -55,8 +60,12 @@ type Store interface {
 	Catalog() *catalog.Catalog
 	CarryMailsAndEvents(ctx context.Context, sch *schema.Schema, source, target string, stored map[schema.EventID]bool) error
 	Contact(ctx context.Context, sch *schema.Schema, id string, clock int64, limit int) (eval.Contact, bool, error)
+	EventsByID(ctx context.Context, sch *schema.Schema, contact string, event schema.EventID, ids []uint64) (eval.IdentifiedEvents, error)
 	Write(ctx context.Context, sch *schema.Schema, ch *change.Change, batch node.Batch) (node.Written, error)
 	ChangeMerge(ctx context.Context, base schema.BaseID, op catalog.Op, ch *catalog.MergeChange) (catalog.Merge, error)
+	Clock(sch *schema.Schema) int64
+	ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error)
+	ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error)
 	EndOperation(ctx context.Context, sch *schema.Schema, id uint64, contacts ...string) (live.Moved, error)
 }
 
@@ -66,11 +75,13 @@ type Result struct {
 	Events     uint64 `json:"events"`
 	Duplicates uint64 `json:"duplicates"` // events whose id the target had
 	Objects    uint64 `json:"objects"`
+	Refusals   uint64 `json:"refusals,omitempty"` // channels on which the target has taken over a no of the source
 }
 
 // merger is the state of one call.
 type merger struct {
 	store          Store
+	identities     identity.Registry
 	sch            *schema.Schema
 	source, target string
 	newestWins     bool
@@ -91,14 +102,14 @@ func staleIfConflict(err error) error {
 
 // Contacts moves all that the source has to the target, which it creates if need be, and deletes the source. After an
 // error both may have some of the events, and the same call finishes the merge.
-func Contacts(ctx context.Context, store Store, sch *schema.Schema, source, target string) (Result, error) {
-	return (&merger{store: store, sch: sch, source: source, target: target}).run(ctx)
+func Contacts(ctx context.Context, store Store, identities identity.Registry, sch *schema.Schema, source, target string) (Result, error) {
+	return (&merger{store: store, identities: identities, sch: sch, source: source, target: target}).run(ctx)
 }
 
-// Visitor is Contacts for a visitor who has logged in. Both contacts are one person, so of two values of an attribute the one
+// Visitor is Contacts for a visitor who has logged in, and for a changed primary key. Of two values of an attribute the one
 // that was written later stays, as it would have had all messages come after the login.
-func Visitor(ctx context.Context, store Store, sch *schema.Schema, visitor, user string) (Result, error) {
-	return (&merger{store: store, sch: sch, source: visitor, target: user, newestWins: true}).run(ctx)
+func Visitor(ctx context.Context, store Store, identities identity.Registry, sch *schema.Schema, visitor, user string) (Result, error) {
+	return (&merger{store: store, identities: identities, sch: sch, source: visitor, target: user, newestWins: true}).run(ctx)
 }
 
 // run repeats passes until one ends with a result that is not stale.
@@ -112,10 +123,14 @@ func (m *merger) run(ctx context.Context) (Result, error) {
 	// A missing source is done with, unless it has a journal: then an earlier call has deleted it, and failed before its last step.
 	_, exists, err := m.read(ctx, m.source, 0)
 	if err == nil && !exists && !m.store.Catalog().Merging(m.key(m.source)) {
-		return Result{}, nil
+		return Result{}, m.recordMissing(ctx)
 	}
 	for range maxPasses {
-		if err := m.pass(ctx); !errors.Is(err, errStale) {
+		err = m.pass(ctx)
+		if err == nil {
+			return m.result, m.moveAliases(ctx)
+		}
+		if !errors.Is(err, errStale) {
 			return m.result, err
 		}
 		m.sch, err = m.store.Schema(sch.Name)
@@ -153,7 +168,7 @@ func (m *merger) pass(ctx context.Context) (err error) {
 	}
 	if err := m.copyProfile(ctx, &source); err != nil {
 		// No event was copied yet, so the merge can be given up. The source is then free to be merged elsewhere.
-		if len(m.journal.Rounds) == 0 {
+		if len(m.journal.Rounds) == 0 && !errors.Is(err, errStale) {
 			_ = m.removeJournal(ctx) // if this fails, the next call finds the journal
 		}
 		return err
@@ -163,6 +178,12 @@ func (m *merger) pass(ctx context.Context) (err error) {
 		return err
 	}
 	if err := m.copyEvents(ctx, source.Events); err != nil {
+		return err
+	}
+	if err := m.carryRefusals(ctx, &source); err != nil {
+		return err
+	}
+	if err := m.recordIdentity(ctx, &source); err != nil {
 		return err
 	}
 	// The deletion is conditional. If the source was written to since it was read, it fails, and the next pass copies the rest.
@@ -235,7 +256,7 @@ func (m *merger) operation() uint64 {
 func (m *merger) writeUnder(ctx context.Context, operation uint64, batch node.Batch, parts ...change.Part) (node.Written, error) {
 	ctx = node.WithOperation(ctx, live.Operation{ID: operation, Cause: transition.Merge})
 	done, err := m.store.Write(ctx, m.sch, &change.Change{Parts: parts}, batch)
-	m.result.Events += done.Events
+	m.result.Events += done.Events - min(done.Removed, done.Events)
 	m.result.Duplicates += done.Duplicates
 	m.result.Objects += done.Objects
 	if err == nil && len(done.Rejected) > 0 && done.Rejected[0].Suppressed {

@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/api/internal/merge"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
@@ -112,7 +113,7 @@ func (s *shop) isMerged(lateVisits int) {
 
 func (s *shop) merge(store merge.Store, source, target string) (merge.Result, error) {
 	sch, _ := s.node.Schema("shop")
-	return merge.Contacts(s.t.Context(), store, sch, s.fill(source), s.fill(target))
+	return merge.Contacts(s.t.Context(), store, identity.Of(s.node, sch), sch, s.fill(source), s.fill(target))
 }
 
 func (s *shop) mustMerge() merge.Result {
@@ -163,7 +164,7 @@ var errCrash = errors.New("crash")
 func crash() error { return errCrash }
 
 // afterFirstRound is the point at which the first events are written and the merge does not know it.
-const afterFirstRound = 11
+const afterFirstRound = 13
 
 func TestMerge(t *testing.T) {
 	s := newShop(t, "")
@@ -217,7 +218,7 @@ func TestDisturbedAtEveryPoint(t *testing.T) {
 					t.Errorf("point %d: %v", point, err)
 				}
 				if d.left >= 0 {
-					if point != 20 {
+					if point != 22 {
 						t.Errorf("a merge has %d points", point)
 					}
 					return

@@ -3,6 +3,7 @@ package policy
 import (
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
@@ -70,6 +71,10 @@ func (m *Mask) CheckSegment(id schema.SegmentID, at diag.Span) error {
 		return nil
 	}
 	seg, _ := m.sch.Definition(id)
+	if seg.IsChannel() {
+		return diag.New(diag.Forbidden, at, "the channel %s depends on a PERSONAL attribute, so this needs the role personal", phrase.Name(seg.Name)).
+			WithHint("ask an administrator for the role")
+	}
 	if seg.Value {
 		return m.CheckAttribute(seg.Name, at)
 	}
@@ -102,11 +107,25 @@ func (m *Mask) CheckTrigger(t *catalog.TriggerDefinition) error {
 	for _, name := range t.Fields {
 		c.note(m.CheckAttribute(name, diag.Span{}))
 	}
+	c.channel(ast.Ident{Name: t.Rules().Channel})
 	c.selectList(t.Select)
+	for _, condition := range t.StepConditions {
+		c.selectList(condition)
+	}
+	if t.Campaign != nil {
+		c.selectList(t.Campaign.Needs)
+	}
 	// Whether and when an event is sent reveals what the condition and the delay read.
 	if t.OnEvent != nil {
 		c.selectList(t.OnEvent.Needs)
 	}
+	return c.err
+}
+
+// CheckCampaign refuses a campaign whose definition reads what is hidden.
+func (m *Mask) CheckCampaign(d *catalog.CampaignDefinition) error {
+	c := checker{Mask: m}
+	c.selectList(d.Needs)
 	return c.err
 }
 
@@ -117,6 +136,9 @@ func (c *checker) selectList(l *catalog.SelectList) {
 	}
 	for _, name := range l.Attrs {
 		c.named(ast.KindAttribute, ast.Ident{Name: name})
+	}
+	for _, name := range l.Channels {
+		c.channel(ast.Ident{Name: name})
 	}
 	for _, name := range l.Segments {
 		c.named(ast.KindSegment, ast.Ident{Name: name})
@@ -193,6 +215,18 @@ func (c *checker) statement(stmt ast.Stmt) {
 		c.statement(s.On.Trigger())
 		c.statement(s.Set.Trigger())
 		c.statement(s.Add.Trigger())
+	case *ast.CreateChannel:
+		c.changedChannel(s.Name)
+	case *ast.AlterChannel:
+		c.changedChannel(s.Name)
+	case *ast.DropChannel:
+		c.changedChannel(s.Name)
+	case *ast.ShowRefusals:
+		c.channel(s.Channel)
+	case *ast.Report:
+		if s.Waterfall != nil {
+			c.named(ast.KindWaterfall, *s.Waterfall)
+		}
 	case *ast.ShowHistory:
 		c.named(ast.KindSegment, s.Segment)
 	case *ast.CreateSegment:
@@ -254,6 +288,8 @@ func (c *checker) expression(x ast.Expr) bool {
 	switch x := x.(type) {
 	case *ast.InSegment:
 		c.references(x.Names...)
+	case *ast.Reachable:
+		c.channel(x.Channel)
 	case *ast.Transition:
 		c.references(x.Segment)
 	case *ast.Call:
@@ -326,6 +362,9 @@ func (c *checker) increments(set []ast.Assign) {
 		if sum, ok := ast.Bare(a.X).(*ast.Binary); ok {
 			if n, ok := ast.Bare(sum.X).(*ast.Name); ok {
 				c.attributes(*n)
+				if strings.HasSuffix(ast.Dotted(n.Parts), "."+ast.Dotted(a.Name.Parts)) { // behind the table or its alias
+					c.attributes(a.Name)
+				}
 			}
 		}
 	}

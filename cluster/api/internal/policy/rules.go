@@ -19,6 +19,7 @@ package policy
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/ast"
@@ -104,7 +105,7 @@ func OfShow(s *ast.Show) Rule {
 		return Base(action, auth.Read)
 	case ast.ShowNodes, ast.ShowGroups:
 		return Monitor(action)
-	case ast.ShowStorage, ast.ShowTokens, ast.ShowUsers:
+	case ast.ShowStorage, ast.ShowUsage, ast.ShowTokens, ast.ShowUsers:
 		return Server(action)
 	}
 	return Rule{}
@@ -190,6 +191,14 @@ func OfRename(s *ast.Rename) Rule {
 		return Server("RENAME BASE")
 	}
 	return Base("RENAME", auth.Define)
+}
+
+// OfAlterBase returns the rule of ALTER BASE. A tenant cannot raise its own quota.
+func OfAlterBase(s *ast.AlterBase) Rule {
+	if slices.ContainsFunc(s.Options, func(o ast.Option) bool { return strings.EqualFold(o.Key.Name, "quota") }) {
+		return Server("ALTER BASE")
+	}
+	return Base("ALTER BASE", auth.Define)
 }
 
 // OfDrop returns the rule of DROP.

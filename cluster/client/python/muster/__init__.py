@@ -6,8 +6,9 @@
 
 from ._client import Client
 from ._errors import MusterError, Rejection, WriteError
-from ._query import Column, Result, quote_name
+from ._query import quote_name
 from ._report import Note, Totals
+from ._result import Column, Result
 from ._watch import WatchLine
 from ._writer import Writer
 

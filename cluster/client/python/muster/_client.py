@@ -6,8 +6,9 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 from ._errors import MusterError, Rejection
-from ._query import Params, Result, result_of, statement_request
+from ._query import Params, statement_request
 from ._report import Note
+from ._result import Result, result_of
 from ._script import run_script
 from ._servers import Server, authorization
 from ._transport import Request, Transport

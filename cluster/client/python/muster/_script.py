@@ -4,7 +4,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from ._errors import MusterError
-from ._query import Result, result_of, statement_request
+from ._query import statement_request
+from ._result import Result, result_of
 from ._transport import Request, Transport
 
 

@@ -1,5 +1,6 @@
 import type { MusterError } from "./errors.js";
-import { resultOf, statementRequest, type Copied, type Params, type Result } from "./query.js";
+import { statementRequest, type Params } from "./query.js";
+import { resultOf, type Copied, type Result } from "./result.js";
 import { runScript, type ScriptParams } from "./script.js";
 import { authorization, isExposed, parseAddress, sendTrusting, sendWithFetch } from "./servers.js";
 import { Transport } from "./transport.js";

@@ -1,4 +1,4 @@
-import type { Result } from "./query.js";
+import type { Result } from "./result.js";
 
 /** An error as the server writes it. */
 export interface Problem {

@@ -2,8 +2,9 @@
 
 export { Client, type ClientOptions } from "./client.js";
 export { MusterError, WriteError, type Rejection } from "./errors.js";
-export { quoteName, type Column, type Copied, type Params, type Result } from "./query.js";
+export { quoteName, type Params } from "./query.js";
 export type { Note, Totals } from "./report.js";
+export type { Column, Copied, Result } from "./result.js";
 export type { ScriptParams } from "./script.js";
 export { Decimal, type Input, type Value } from "./values.js";
 export type { Progress, Transition, WatchLine, WatchOptions } from "./watch.js";

@@ -1,7 +1,8 @@
 // Scripts, which the server splits and the client runs statement by statement.
 
 import { MusterError } from "./errors.js";
-import { resultOf, statementRequest, type Result } from "./query.js";
+import { statementRequest } from "./query.js";
+import { resultOf, type Result } from "./result.js";
 import type { Request, Transport } from "./transport.js";
 import type { Input } from "./values.js";
 

@@ -37,6 +37,9 @@ func (e *evaluation) aggregate(n *node, sc *scope) expr {
 	if n.filter != nil {
 		x = e.choice([]expr{e.expr(n.filter, &ofRow), x, e.constant(0, nil)})
 	}
+	if e.builder.ReadsOnlyOuter(groups.Input, x.plan, args[1].plan) { // in SQL, that is an aggregate of the outer SELECT
+		unsupported(n.at, "an aggregate in a subquery that reads only columns of the outer SELECT")
+	}
 	order := orderOf(n.order, func(key *node) expr { return e.expr(key, &ofRow) })
 	switch {
 	case n.name == "string_agg":

@@ -54,7 +54,7 @@ func lookUp(kind pgvalue.OID) function {
 var functions = map[string]function{}
 
 func init() {
-	for _, group := range []map[string]function{sessionFunctions(), catalogFunctions(), valueFunctions()} {
+	for _, group := range []map[string]function{sessionFunctions(), catalogFunctions(), keyFunctions(), valueFunctions()} {
 		for names, f := range group {
 			for name := range strings.FieldsSeq(names) {
 				functions[name] = f
@@ -94,7 +94,7 @@ func catalogFunctions() map[string]function {
 		"pg_type_is_visible pg_function_is_visible pg_has_role": always(boolean, true),
 		"pg_table_is_visible": {boolean, takes(oid), nil, func(e *evaluation, v []any) any {
 			r := e.relationWith(v[0].(int64))
-			return r != nil && r.namespace == publicSchema
+			return r != nil && r.namespace == publicSchema || e.ofKey(v[0].(int64), key.ownName) != nil
 		}},
 		"pg_get_viewdef": {text, takes(pgvalue.Regclass, text), []any{""}, func(e *evaluation, v []any) any { return e.relationWith(v[0].(int64)).definition() }},
 		"obj_description col_description shobj_description pg_get_expr pg_get_serial_sequence pg_size_pretty": always(text, nil),
@@ -143,7 +143,7 @@ func valueFunctions() map[string]function {
 
 // givesRows says whether a call is one whose array a select list or a FROM spreads over rows.
 func givesRows(n *node) bool {
-	return n.kind == callNode && slices.Contains([]string{"unnest", "generate_series", "generate_subscripts", "pg_get_keywords"}, n.name)
+	return n.kind == callNode && slices.Contains([]string{"unnest", "generate_series", "generate_subscripts", "pg_get_keywords", "_pg_expandarray"}, n.name)
 }
 
 var grantsReading = regexp.MustCompile(`(?i)select|usage|connect`)
@@ -153,11 +153,13 @@ func (e *evaluation) function(n *node, args []expr) expr {
 	switch {
 	case n.name == "concat" || n.name == "format" && len(args) > 0:
 		return e.formatted(n, args)
-	case strings.HasPrefix(n.name, "has_") && strings.HasSuffix(n.name, "_privilege") && len(args) > 0: // SQL's writes are never allowed
+	case strings.HasPrefix(n.name, "has_") && strings.HasSuffix(n.name, "_privilege") && len(args) > 0: // the catalog does not know who may write
 		return e.strict(boolean, []expr{e.as(args[len(args)-1], text)}, func(v []any) any {
 			e.spend(len(v[0].(string)))
 			return grantsReading.MatchString(v[0].(string))
 		})
+	case n.name == "generate_subscripts" && len(args) == 2 && countsFromZero(n.args[0]):
+		return e.strict(f.result, []expr{e.as(args[0], texts)}, func(v []any) any { return e.series(0, int64(len(v[0].([]any)))-1) })
 	case known && f.takes == nil:
 		return e.computed(f.result, nil, func([]any) any { return f.compute(e, nil) })
 	case !known || len(args) > len(f.takes) || len(args) < len(f.takes)-len(f.defaults):

@@ -170,10 +170,14 @@ func (p *parser) signed() *node {
 		case p.Take("::"):
 			x = p.castOf(x)
 		case p.Take("["):
-			x = call("subscript", x, p.expr())
+			position := p.expr()
+			if countsFromZero(x) {
+				position = call("+", position, whole(1))
+			}
+			x = call("subscript", x, position)
 			p.expect("]")
 		case p.Take("."):
-			x = call("."+p.name(), x) // a field of a record, which no table here has
+			x = fieldOfRecord(x, p.name())
 		case p.Take("collate"): // all texts compare by their bytes
 			p.nameOrCall()
 		default:

@@ -42,7 +42,8 @@ type Session struct {
 	Zone       *calendar.Zone
 	Logger     *slog.Logger
 
-	Schema   func(context.Context) (*schema.Schema, error) // nil without a base
+	Schema   func(context.Context) (*schema.Schema, error)   // nil without a base
+	KeyType  func(*schema.Schema, *schema.Table) schema.Type // of a look-up
 	Bases    func(context.Context) ([]string, error)
 	Settings func() map[string]string // by their names in lower case
 	Set      func(name, value string, local bool) error

@@ -96,7 +96,7 @@ func parsePlain(text string) (*ast.Select, error) {
 
 func planPlain(ctx context.Context, sel *ast.Select, zone *calendar.Zone) (*relational.Plan, error) {
 	empty := schema.New(0, "", schema.BaseOptions{TimeZone: zone.Name()})
-	tree, err := relational.New(ctx, relational.Refused{Select: sel}, empty, bind.Options{Clock: time.Now().UnixMilli(), Dialect: ast.PostgreSQL})
+	tree, err := relational.PlanSelect(ctx, sel, empty, bind.Options{Clock: time.Now().UnixMilli(), Dialect: ast.PostgreSQL})
 	if err == nil && len(tree.Pieces) > 0 {
 		return nil, errNotPlain
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -27,9 +28,11 @@ var namespaceOIDs = map[string]int64{systemSchema: 11, publicSchema: 2200, infor
 const (
 	ownerOID      int64 = 10
 	heapOID       int64 = 2
+	btreeOID      int64 = 403
 	tablespaceOID int64 = 1663
 	contactsOID   int64 = 20_000
 	firstEvent    int64 = 1_000_000
+	firstLookup   int64 = 500_000_000
 	firstSegment  int64 = 1_000_000_000
 	firstRoutine  int64 = 3_000
 	firstBase     int64 = 17_000
@@ -40,9 +43,17 @@ type relation struct {
 	oid             int64
 	namespace, name string
 	table           string // whose columns it has
+
+	primaryKey []string
+	hasContact bool     // its rows are events or objects
+	indexed    []string // the columns of an index, which only pg_class lists
 }
 
+func (r *relation) isIndex() bool { return r.indexed != nil }
+
 func (r *relation) isView() bool { return r.namespace == segmentSchema }
+
+func (r *relation) isLookup() bool { return r.oid >= firstLookup && r.oid < firstSegment }
 
 // definition returns the text of a view, else null. The relation may be nil.
 func (r *relation) definition() any {
@@ -59,6 +70,10 @@ type catalog struct {
 	columns   map[string][]pgvalue.Column
 }
 
+func newTable(number int64, name string, primaryKey ...string) *relation {
+	return &relation{oid: number, namespace: publicSchema, name: name, table: name, primaryKey: primaryKey}
+}
+
 func (e *evaluation) allRelations() []*relation {
 	if e.relations != nil {
 		return e.relations
@@ -69,13 +84,23 @@ func (e *evaluation) allRelations() []*relation {
 	if e.relations = []*relation{}; e.schema == nil {
 		return e.relations
 	}
-	e.relations = append(e.relations, &relation{contactsOID, publicSchema, bind.ContactsTable, bind.ContactsTable})
+	e.relations = append(e.relations, newTable(contactsOID, bind.ContactsTable, "id"))
 	for _, event := range e.schema.Events {
-		e.relations = append(e.relations, &relation{firstEvent + int64(event.ID), publicSchema, event.Name, event.Name})
+		r := newTable(firstEvent+int64(event.ID), event.Name)
+		r.hasContact = true
+		if event.Object {
+			r.primaryKey = []string{names.Contact, schema.ObjectID}
+		}
+		e.relations = append(e.relations, r)
+	}
+	for _, t := range e.schema.Tables {
+		if _, isHidden := e.schema.Event(t.Name); !isHidden && t.Name != bind.ContactsTable && !t.List() && !t.Building && !t.Refusals {
+			e.relations = append(e.relations, newTable(firstLookup+int64(t.ID), t.Name, t.Key))
+		}
 	}
 	for _, s := range e.schema.Segments {
 		if !s.Building && !s.Waterfall() {
-			e.relations = append(e.relations, &relation{firstSegment + int64(s.ID), segmentSchema, s.Name, bind.ContactsTable})
+			e.relations = append(e.relations, &relation{oid: firstSegment + int64(s.ID), namespace: segmentSchema, name: s.Name, table: bind.ContactsTable})
 		}
 	}
 	slices.SortFunc(e.relations, func(a, b *relation) int { return cmp.Compare(a.oid, b.oid) })
@@ -93,6 +118,9 @@ func (e *evaluation) columnsOf(r *relation) []pgvalue.Column {
 	if e.columns == nil {
 		e.columns = map[string][]pgvalue.Column{}
 	}
+	if e.columns[r.table] == nil && r.isLookup() {
+		e.columns[r.table] = e.columnsOfLookup(r.table)
+	}
 	if e.columns[r.table] == nil {
 		items := bind.AllColumns(r.table, e.schema)
 		e.allocate(64 * len(items))
@@ -103,10 +131,21 @@ func (e *evaluation) columnsOf(r *relation) []pgvalue.Column {
 	return e.columns[r.table]
 }
 
+func (e *evaluation) columnsOfLookup(name string) []pgvalue.Column {
+	t, _ := e.schema.Table(name, false)
+	e.allocate(64 * (1 + len(t.Columns)))
+	columns := []pgvalue.Column{pgvalue.ColumnOf(t.Key, e.KeyType(e.schema, t))}
+	for _, c := range t.Columns {
+		columns = append(columns, pgvalue.ColumnOf(c.Name, c.Type))
+	}
+	return columns
+}
+
 // attribute is a column of a relation.
 type attribute struct {
 	pgvalue.Column
 	number int64 // from 1
+	inKey  bool
 }
 
 // routines are the functions that read and write the types, each name once. pg_proc has nothing else.
@@ -158,8 +197,11 @@ func (e *evaluation) nameOfObject(number int64, kind pgvalue.OID) string {
 		return formatType(number, -1)
 	case kind == pgvalue.Regproc && number >= firstRoutine && number < firstRoutine+int64(len(routines)):
 		return routines[number-firstRoutine]
-	case kind != pgvalue.Regclass || e.relationWith(number) == nil:
+	case kind != pgvalue.Regclass:
 		return ""
+	case e.relationWith(number) == nil:
+		index, _ := e.ofKey(number, func(k key) any { return quoteName(k.name) }).(string)
+		return index
 	}
 	r := e.relationWith(number)
 	if r.isView() {

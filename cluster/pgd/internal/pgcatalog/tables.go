@@ -24,7 +24,7 @@ type same map[string]any
 // declaredTypes has the columns of system tables that hold texts under another type. A column's name means the same in all tables.
 var declaredTypes = func() map[string]pgvalue.OID {
 	const (
-		names = `amname attname datname nspname proname relname rolname spcname typname usename
+		names = `amname attname conname constraint_name datname nspname proname relname rolname spcname typname usename
 			schemaname tablename tableowner viewname viewowner
 			catalog_name column_name schema_name schema_owner table_catalog table_name table_schema udt_catalog udt_name udt_schema`
 		varchars = "data_type is_generated is_identity is_insertable_into is_nullable is_typed is_updatable table_type view_definition"
@@ -94,6 +94,10 @@ var systemTables = map[string]func(*evaluation) rowSet{
 	"pg_views": (*evaluation).pgViews, "pg_tablespace": (*evaluation).pgTablespace, "information_schema.schemata": (*evaluation).standardSchemata,
 	"information_schema.tables": (*evaluation).standardTables, "information_schema.views": (*evaluation).standardViews,
 	"information_schema.columns": (*evaluation).standardColumns,
+
+	"pg_constraint": (*evaluation).pgConstraint, "pg_index": (*evaluation).pgIndex, "pg_indexes": (*evaluation).pgIndexes,
+	"information_schema.table_constraints": (*evaluation).standardConstraints, "information_schema.referential_constraints": (*evaluation).standardReferences,
+	"information_schema.key_column_usage": (*evaluation).standardKeyColumns, "information_schema.constraint_column_usage": (*evaluation).standardConstraintColumns,
 }
 
 func (e *evaluation) systemTable(f *from, name string) rowSet {
@@ -118,19 +122,27 @@ func oidOf(r *relation) any       { return r.oid }
 func nameOf(r *relation) any      { return r.name }
 func namespaceOf(r *relation) any { return r.namespace }
 
-// pgClass says that no table has an index, so the hardest parts of tools' queries are never sent. It has no pages, or DuckDB would scan by them.
+// pgClass has no pages, or DuckDB would scan by them.
 func (e *evaluation) pgClass() rowSet {
-	return listed(e, e.allRelations, []field[*relation]{
+	return listed(e, e.relationsAndIndexes, []field[*relation]{
 		{"oid", oid, oidOf},
 		{"relname", text, nameOf},
 		{"relnamespace", oid, func(r *relation) any { return namespaceOIDs[r.namespace] }},
-		{"relkind", text, func(r *relation) any { return choose(r.isView(), "v", "r") }},
-		{"relam", oid, func(r *relation) any { return choose(r.isView(), zero, heapOID) }},
-		{"relnatts", integer, func(r *relation) any { return int64(len(e.columnsOf(r))) }},
+		{"relkind", text, func(r *relation) any { return choose(r.isView(), "v", choose(r.isIndex(), "i", "r")) }},
+		{"relam", oid, func(r *relation) any { return choose(r.isView(), zero, choose(r.isIndex(), btreeOID, heapOID)) }},
+		{"relnatts", integer, func(r *relation) any {
+			if r.isIndex() {
+				return int64(len(r.indexed))
+			}
+			return int64(len(e.columnsOf(r)))
+		}},
+		{"relhasindex", boolean, func(r *relation) any { return r.primaryKey != nil }},
+		// psql looks for foreign keys only if a table has triggers.
+		{"relhastriggers", boolean, func(r *relation) any { return r.hasContact || r.oid == contactsOID }},
 	}, same{
 		"relowner": ownerOID, "relpersistence": "p", "relreplident": "d", "reltuples": minusOne, "relispopulated": true,
-		"relchecks reloftype relpages reltablespace reltoastrelid reltype":                                                    zero,
-		"relforcerowsecurity relhasindex relhasrules relhassubclass relhastriggers relispartition relisshared relrowsecurity": false,
+		"relchecks reloftype relpages reltablespace reltoastrelid reltype":                         zero,
+		"relforcerowsecurity relhasrules relhassubclass relispartition relisshared relrowsecurity": false,
 	})
 }
 
@@ -140,8 +152,11 @@ func (e *evaluation) ofAttributes(ofRelation []field[*relation], fields []field[
 	relations := listed(e, e.allRelations, append(ofRelation, field[*relation]{"oid", oid, oidOf}), nil)
 	shown, key := relations.columns[:len(ofRelation)], relations.columns[len(ofRelation)]
 	open := func(args []any) (int, func(int) attribute) {
-		columns := e.columnsOf(e.relationWith(args[0].(int64)))
-		return len(columns), func(row int) attribute { return attribute{columns[row], int64(row + 1)} }
+		r := e.relationWith(args[0].(int64))
+		columns := e.columnsOf(r)
+		return len(columns), func(row int) attribute {
+			return attribute{columns[row], int64(row + 1), row < len(r.primaryKey) || row == 0 && r.hasContact}
+		}
 	}
 	attributes := define(e, []expr{key.expr}, open, fields, constants)
 	return rowSet{&relational.LateralJoin{Left: relations.op, Right: attributes.op}, slices.Concat(shown, attributes.columns)}
@@ -154,9 +169,10 @@ func (e *evaluation) pgAttribute() rowSet {
 		{"attlen", integer, func(a attribute) any { return int64(a.Type.Type().Size) }},
 		{"attnum", integer, func(a attribute) any { return a.number }},
 		{"atttypmod", integer, func(a attribute) any { return int64(a.Modifier) }},
+		{"attnotnull", boolean, func(a attribute) any { return a.inKey }},
 		{"attndims", integer, func(a attribute) any { return choose(a.Type == texts, int64(1), zero) }},
 	}, same{
-		"attcollation attinhcount": zero, "attstattarget": minusOne, "atthasdef attisdropped attnotnull": false, "attislocal": true,
+		"attcollation attinhcount": zero, "attstattarget": minusOne, "atthasdef attisdropped": false, "attislocal": true,
 		"attcompression attgenerated attidentity": "", "attstorage": "p",
 	})
 }
@@ -226,7 +242,11 @@ func (e *evaluation) pgUser() rowSet {
 }
 
 func (e *evaluation) pgAm() rowSet {
-	return listed(e, these("heap"), []field[string]{{"amname", text, itself}}, same{"oid": heapOID, "amtype": "t"})
+	return listed(e, these("heap", "btree"), []field[string]{
+		{"amname", text, itself},
+		{"amtype", text, func(name string) any { return choose(name == "heap", "t", "i") }},
+		{"oid", oid, func(name string) any { return choose(name == "heap", heapOID, btreeOID) }},
+	}, nil)
 }
 
 func (e *evaluation) pgTablespace() rowSet {
@@ -240,8 +260,9 @@ func (e *evaluation) relationsIn(namespace string) func() []*relation {
 }
 
 func (e *evaluation) pgTables() rowSet {
-	return listed(e, e.relationsIn(publicSchema), []field[*relation]{{"schemaname", text, namespaceOf}, {"tablename", text, nameOf}},
-		same{"tableowner": e.User, "hasindexes hasrules hastriggers rowsecurity": false})
+	return listed(e, e.relationsIn(publicSchema), []field[*relation]{
+		{"schemaname", text, namespaceOf}, {"tablename", text, nameOf}, {"hasindexes", boolean, func(r *relation) any { return r.primaryKey != nil }},
+	}, same{"tableowner": e.User, "hasrules hastriggers rowsecurity": false})
 }
 
 func (e *evaluation) pgViews() rowSet {
@@ -260,7 +281,8 @@ func (e *evaluation) standardTables() rowSet {
 		{"table_schema", text, namespaceOf},
 		{"table_name", text, nameOf},
 		{"table_type", text, func(r *relation) any { return choose(r.isView(), "VIEW", "BASE TABLE") }},
-	}, same{"is_insertable_into is_typed": "NO"})
+		{"is_insertable_into", text, func(r *relation) any { return choose(r.isView(), "NO", "YES") }},
+	}, same{"is_typed": "NO"})
 }
 
 func (e *evaluation) standardViews() rowSet {
@@ -292,5 +314,6 @@ func (e *evaluation) standardColumns() rowSet {
 		{"numeric_precision", integer, func(a attribute) any { precision, _, _ := digits(a); return precision }},
 		{"numeric_precision_radix", integer, func(a attribute) any { _, radix, _ := digits(a); return radix }},
 		{"numeric_scale", integer, func(a attribute) any { _, _, scale := digits(a); return scale }},
-	}, same{"is_nullable": "YES", "is_identity is_updatable": "NO", "is_generated": "NEVER", "udt_catalog": e.Base, "udt_schema": systemSchema})
+		{"is_nullable", text, func(a attribute) any { return choose(a.inKey, "NO", "YES") }},
+	}, same{"is_identity is_updatable": "NO", "is_generated": "NEVER", "udt_catalog": e.Base, "udt_schema": systemSchema})
 }

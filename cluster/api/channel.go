@@ -1,0 +1,248 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/api/internal/describe"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// channelChange is CREATE CHANNEL or ALTER CHANNEL, bound.
+type channelChange struct {
+	stmt       *ast.CreateChannel
+	definition *schema.Segment
+	channel    *catalog.Channel
+	old        *catalog.Channel // nil if it is not declared yet
+	newSecret  bool             // the server has made it, and only this answer shows it
+}
+
+func (x *execution) boundChannel(stmt *ast.CreateChannel, sch *schema.Schema, opt bind.Options) (*channelChange, error) {
+	definition, err := write.CreateChannel(stmt, sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	c := &channelChange{
+		stmt: stmt, definition: definition, channel: &catalog.Channel{Refusals: sch.Refusals(definition.Name)},
+		old: x.node.Catalog().Channel(sch.Base, definition.Name),
+	}
+	d := &c.channel.TriggerDefinition
+	delivery := stmt.Trigger()
+	delivery.Items = []ast.Item{{X: stmt.Consent}} // or its parameters would count as unused
+	d.URL, d.Secret, err = write.Receiver(delivery, opt)
+	if err != nil {
+		return nil, err
+	}
+	if err := x.bindReceiver(delivery, d, sch); err != nil {
+		return nil, err
+	}
+	d.Guards, err = guard.Bind(delivery, sch)
+	if err != nil {
+		return nil, err
+	}
+	if d.Guards != nil {
+		d.Guards.Channel = "" // which a cap implies for a trigger
+	}
+	switch {
+	case d.URL == "", d.Produces(), d.Secret != "":
+	case c.old != nil && c.old.Secret != "":
+		d.Secret = c.old.Secret
+	default:
+		d.Secret = webhook.NewSecret()
+		c.newSecret = true
+	}
+	mask := x.policy(sch).Mask
+	return c, cmp.Or(mask.CheckDefinition(definition), mask.CheckTrigger(d), x.checkGovernedTriggers(definition.Name, sch))
+}
+
+// checkGovernedTriggers refuses to change the channel of a hidden trigger, which could be redirected that way.
+func (x *execution) checkGovernedTriggers(channel string, sch *schema.Schema) (err error) {
+	for _, t := range x.node.Catalog().Triggers(sch.Base) {
+		if t.Rules().Channel == channel {
+			err = cmp.Or(err, x.policy(sch).Mask.CheckTrigger(&t.TriggerDefinition))
+		}
+	}
+	return err
+}
+
+// alteredChannel binds ALTER CHANNEL as a replacement of the stored definition, as boundAlteration does for a trigger.
+func (x *execution) alteredChannel(stmt *ast.AlterChannel, sch *schema.Schema, opt bind.Options) (*channelChange, error) {
+	definition, err := bind.Channel(stmt.Name, sch)
+	if err != nil {
+		return nil, err
+	}
+	old := x.node.Catalog().Channel(sch.Base, definition.Name)
+	if old == nil {
+		return nil, catalog.ErrStale
+	}
+	given := len(x.req.Text)
+	literal := func(_, value string) string { return lex.Quote(value, '\'') }
+	stored, err := parse.Statement(strings.Repeat(" ", given) + describe.ChannelText(definition, old, literal))
+	if err != nil { // which may quote a secret
+		return nil, diag.New(diag.Invalid, stmt.Name.At, "the channel's definition cannot be read back").WithHint("write it whole, with CREATE OR REPLACE CHANNEL")
+	}
+	replacement, err := write.AlteredChannel(stored.(*ast.CreateChannel), stmt, sch)
+	if err != nil {
+		return nil, err
+	}
+	replacement.Replace = true
+	c, err := x.boundChannel(replacement, sch, opt)
+	if known, ok := errors.AsType[*diag.Error](err); ok && known.Span.End > given {
+		moved := *known
+		moved.Span = stmt.Name.At
+		return nil, &moved
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c, x.checkKeptCredentials(stmt.Trigger(), sch, old.URL, &c.channel.TriggerDefinition)
+}
+
+func (x *execution) createChannel(ctx context.Context, stmt *ast.CreateChannel) error {
+	return x.putChannel(ctx, func(sch *schema.Schema) (*channelChange, error) { return x.boundChannel(stmt, sch, x.bindOptions(sch)) })
+}
+
+func (x *execution) alterChannel(ctx context.Context, stmt *ast.AlterChannel) error {
+	return x.putChannel(ctx, func(sch *schema.Schema) (*channelChange, error) {
+		return x.alteredChannel(stmt, sch, x.bindOptions(sch))
+	})
+}
+
+// putChannel stores a channel, or answers its dry run.
+func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (*channelChange, error)) error {
+	sch, err := x.schema()
+	if err := cmp.Or(err, x.node.NeedVersion(catalog.VersionOfChannels)); err != nil {
+		return err
+	}
+	c, err := bound(sch)
+	if err != nil {
+		return err
+	}
+	x.warnOfUnknownZones(ctx, sch, &c.channel.TriggerDefinition)
+	if c.stmt.DryRun {
+		return x.to.Message(x.channelAnswer(c, sch))
+	}
+	// The table and the marks come first. If the statement ends here, they do no harm.
+	sch, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
+		return write.WithRefusals(c.stmt.Name, now, x.node.Clock(now)), nil
+	})
+	if err != nil {
+		return err
+	}
+	if err := x.adoptRefusals(ctx, sch, c); err != nil {
+		return err
+	}
+	sch, err = x.markGuardValues(ctx, sch, &c.channel.TriggerDefinition)
+	if err != nil {
+		return err
+	}
+	defer x.unmarkGuardValues(ctx, sch)
+	// Another consent may move the contacts of live segments.
+	op, err := x.beginDefinition(nil)
+	if err != nil {
+		return err
+	}
+	_, err = x.node.PutChannel(op.countingContext(ctx), sch.Name, func(now *schema.Schema) (*schema.Segment, *catalog.Channel, error) {
+		c, err = bound(now)
+		if err != nil {
+			return nil, nil, err
+		}
+		return c.definition, c.channel, nil
+	})
+	got, err := op.end(ctx, err)
+	if err != nil {
+		return err
+	}
+	answer := x.channelAnswer(c, sch) + got.Text(false)
+	if c.newSecret {
+		answer += "; its secret" + protocol.SecretFollows + c.channel.Secret
+	}
+	return x.to.Message(answer)
+}
+
+// adoptRefusals gives a new channel the refusals that sources have stored as events. They write later ones into its table themselves.
+func (x *execution) adoptRefusals(ctx context.Context, sch *schema.Schema, c *channelChange) error {
+	if c.old != nil {
+		return nil
+	}
+	unread, err := x.sources.AdoptRefusals(ctx, sch, c.definition)
+	if len(unread) > 0 {
+		x.warnOf("earlier refusals in " + phrase.List(unread) + " could not be read, since a property of the preset has changed; UNSUBSCRIBE CONTACTS WHERE (…) adds them")
+	}
+	return err
+}
+
+// channelAnswer says what a statement has done, and names the triggers that the channel governs.
+func (x *execution) channelAnswer(c *channelChange, sch *schema.Schema) string {
+	did, governs := "created", "governs"
+	if c.old != nil {
+		did = "changed"
+	}
+	if c.stmt.DryRun {
+		did, governs = "would be "+did, "would govern"
+	}
+	answer := "channel " + c.definition.Name + " " + did
+	if governed := describe.TriggersOnChannel(x.knownTriggers(sch), c.definition.Name); len(governed) > 0 {
+		answer += fmt.Sprintf("; it %s %s: %s", governs, phrase.Counted(uint64(len(governed)), "trigger"), strings.Join(governed, ", "))
+	}
+	return answer
+}
+
+func (x *execution) dropChannel(ctx context.Context, stmt *ast.DropChannel) error {
+	sch, err := x.schema()
+	if err != nil {
+		return err
+	}
+	// The catalog's refusal would name the triggers, also hidden ones.
+	if err := x.checkGovernedTriggers(strings.ToLower(stmt.Name.Name), sch); err != nil {
+		return err
+	}
+	_, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) { return write.DropChannel(stmt, now) })
+	x.unmarkGuardValues(ctx, sch)
+	return x.confirm(err, "channel %s dropped; its refusals stay for a new channel of that name", stmt.Name.Name)
+}
+
+// checkSharedReceiver refuses a trigger without a receiver, unless its channel has one.
+func (x *execution) checkSharedReceiver(stmt *ast.CreateTrigger, sch *schema.Schema) error {
+	if stmt.URL != nil {
+		return nil
+	}
+	if stmt.Guards == nil || stmt.Guards.Channel == nil {
+		return diag.New(diag.Invalid, stmt.Name.At, "the trigger has no receiver").WithHint("write POST 'url', or name a channel that has one")
+	}
+	definition, err := bind.Channel(*stmt.Guards.Channel, sch)
+	if err != nil {
+		return err
+	}
+	if ch := x.node.Catalog().Channel(sch.Base, definition.Name); ch == nil || ch.URL == "" {
+		return diag.New(diag.Invalid, stmt.Guards.Channel.At, "the channel %s has no receiver", phrase.Name(definition.Name)).
+			WithHint("give it one with ALTER CHANNEL %s POST 'url'", phrase.Name(definition.Name))
+	}
+	return nil
+}
+
+// warnOfUncheckedChannel says that no consent is checked for a trigger, where its user may think so. old may be nil.
+func (x *execution) warnOfUncheckedChannel(sch *schema.Schema, old *catalog.Trigger, next *catalog.TriggerDefinition) {
+	name := next.Rules().Channel
+	switch _, declared := sch.Channel(name); {
+	case declared:
+	case old != nil && old.OnDeclaredChannel():
+		x.warnOf("the trigger leaves the channel " + phrase.Name(old.Guards.Channel) + ", so it checks neither consent nor refusals")
+	case name != "" && len(sch.Channels) > 0:
+		x.warnOf("the channel " + phrase.Name(name) + " is not declared, so the trigger checks neither consent nor refusals; SHOW CHANNELS lists those that are")
+	}
+}

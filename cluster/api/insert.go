@@ -1,0 +1,328 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+func ruleOfInsert(stmt *ast.Insert) policy.Rule {
+	if stmt.Query != nil || stmt.Returning != nil || write.ComputesUpdates(stmt.OnConflict) {
+		return policy.Base("INSERT", auth.Ingest|auth.Read)
+	}
+	return policy.Base("INSERT", auth.Ingest)
+}
+
+// insertion is one INSERT. All its values are checked before any is stored.
+type insertion struct {
+	*execution
+	bound     *write.InsertPlan
+	opt       bind.Options
+	conflict  *ast.OnConflict // may be nil
+	query     *writeQuery     // nil with VALUES
+	returning *returning      // may be nil
+
+	values [][]schema.Value // by row and column
+	rows   []keyedRow       // one for each of values
+}
+
+func (x *execution) boundInsert(stmt *ast.Insert, sch *schema.Schema, opt bind.Options) (*insertion, error) {
+	p, err := write.Insert(stmt, sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	in := &insertion{execution: x, bound: p, opt: opt, conflict: stmt.OnConflict}
+	in.returning, err = x.boundReturning(stmt, p.Target, opt)
+	if err != nil || stmt.Query == nil {
+		return in, err
+	}
+	written, err := x.planStoredQuery(stmt.Query, sch, opt)
+	if err == nil {
+		err = p.CheckWidth(stmt.Table.At, len(written.items))
+	}
+	if err == nil {
+		in.query, err = x.planStoredQuery(p.Query, sch, opt)
+	}
+	return in, err
+}
+
+// insert runs INSERT.
+func (x *execution) insert(ctx context.Context, stmt *ast.Insert) error {
+	sch, err := x.schema()
+	if err == nil && stmt.Query != nil {
+		err = x.node.SyncClock(ctx, sch)
+	}
+	if err != nil {
+		return err
+	}
+	in, err := x.boundInsert(stmt, sch, x.bindOptions(sch))
+	if err != nil {
+		return err
+	}
+	if err := in.evaluate(ctx); err != nil {
+		return err
+	}
+	if err := cmp.Or(checkKeyedRows(len(in.rows)), x.checkReturned(in.returning, len(in.rows))); err != nil {
+		return err
+	}
+	store := in.create
+	switch {
+	case write.ComputesUpdates(in.conflict):
+		store = in.createOrCompute
+	case in.conflict != nil && len(in.conflict.Set) > 0:
+		store = in.createOrOverwrite
+	}
+	stored, err := store(ctx)
+	if err == nil {
+		err = in.answer(ctx, stored)
+	}
+	return x.afterRows(err, "stored")
+}
+
+// evaluate computes values and rows.
+func (in *insertion) evaluate(ctx context.Context) (err error) {
+	p := in.bound
+	if in.query != nil {
+		in.values, err = in.allRows(ctx, in.query)
+		if err != nil {
+			return err
+		}
+	}
+	for range p.Rows {
+		in.values = append(in.values, make([]schema.Value, len(p.Columns)))
+	}
+	for i, values := range in.values {
+		for k, column := range p.Columns {
+			if in.query != nil {
+				values[k], err = in.converted(p.Target, column, values[k])
+			} else {
+				values[k], err = in.valueOf(p.Target, column, p.Rows[i][k])
+			}
+			if err != nil {
+				return err
+			}
+		}
+		row, err := in.newRow(p.RowSpan(i), values)
+		if err := cmp.Or(err, in.holdCells(row)); err != nil {
+			return err
+		}
+		in.rows = append(in.rows, row)
+	}
+	return nil
+}
+
+func (in *insertion) newRow(at diag.Span, values []schema.Value) (keyedRow, error) {
+	p := in.bound
+	key := p.Key()
+	row := keyedRow{time: schema.Value{Kind: schema.KindTimestamp, I: in.opt.Clock}}
+	for i, column := range p.Columns {
+		switch v, inKey := values[i], slices.Index(key, column.Name); {
+		case inKey >= 0:
+			if err := write.CheckKey(at, column, v.S); err != nil {
+				return row, err
+			}
+			row.key[inKey] = v.S
+		case p.HasEvents() && column.ID == uint32(schema.PropTime):
+			row.time = v
+		case p.HasEvents() && column.ID == uint32(schema.PropEventID):
+			row.eventID = v
+		case !v.Null():
+			row.cells = append(row.cells, cell{column: &p.Columns[i], op: change.OpSet, value: v})
+		}
+	}
+	if !p.HasEvents() {
+		return row, nil
+	}
+	err := in.completeEvent(at, &row, values)
+	return row, err
+}
+
+// completeEvent checks the time of an event, and gives it its id.
+func (in *insertion) completeEvent(at diag.Span, row *keyedRow, values []schema.Value) (err error) {
+	p := in.bound
+	if row.time.Null() {
+		return diag.New(diag.Invalid, at, "the time of an event is never null").WithHint("write now(), or leave the column out")
+	}
+	idColumn := p.EventIDColumn()
+	if idColumn != "event_id" && !row.eventID.Null() {
+		return diag.New(diag.Invalid, at, "event_id follows from %s", phrase.Name(idColumn)).WithHint("leave it out")
+	}
+	if i := p.Position(idColumn); i >= 0 && !values[i].Null() {
+		row.eventID, err = in.valueOf(p.Target, p.Columns[i], write.EventIDOf(values[i]))
+	}
+	if p.Event.HasID && !row.eventID.Null() {
+		row.key[1] = eventKey(row.eventID.I)
+	}
+	return cmp.Or(err, write.CheckEventTime(at, row.time.I, in.opt.Clock))
+}
+
+// create stores the rows whose keys are new, and returns them.
+func (in *insertion) create(ctx context.Context) (created []keyedRow, err error) {
+	t := in.bound.Target
+	// The shards skip known contacts and events, but only count them.
+	countSuffices := len(in.rows) == 1 || in.conflict != nil && in.returning == nil
+	taken := map[rowKey]bool{}
+	if t.UniqueKey() != nil && (!countSuffices || !t.IsContacts() && !t.HasEvents()) {
+		taken, err = in.storedKeys(ctx, t, in.rows)
+		if err != nil {
+			return nil, err
+		}
+	}
+	for i, row := range in.rows {
+		switch {
+		case !taken[row.key]:
+			created = append(created, row)
+			taken[row.key] = !t.HasEvents() || row.key[1] != ""
+		case in.conflict == nil:
+			return nil, duplicateKey(in.bound.RowSpan(i), "a stored or an earlier row has this key; nothing was stored")
+		case t.HasEvents():
+			in.written.Duplicates++
+		}
+	}
+	done, err := in.writeRows(ctx, t, rowWrites{created: created})
+	switch skipped := done.Duplicates + done.Skipped; {
+	case err != nil || skipped == 0:
+		return created, err
+	case in.conflict == nil:
+		return nil, duplicateKey(diag.Span{}, phrase.Counted(skipped, "row")+" had the key of a stored one")
+	case in.returning != nil && skipped < uint64(len(created)):
+		return nil, concurrentWrite()
+	}
+	return nil, nil
+}
+
+func duplicateKey(at diag.Span, what string) error {
+	return diag.New(diag.Exists, at, "%s", what).WithHint("give each key once, or add ON CONFLICT DO NOTHING").Because(diag.DuplicateKey)
+}
+
+// checkDistinctKeys refuses a DO UPDATE that would change one row twice.
+func (in *insertion) checkDistinctKeys() error {
+	seen := make(map[rowKey]bool, len(in.rows))
+	for i, row := range in.rows {
+		if seen[row.key] {
+			return duplicateKey(in.bound.RowSpan(i), "an earlier row has this key; nothing was stored")
+		}
+		seen[row.key] = true
+	}
+	return nil
+}
+
+// createOrOverwrite runs a DO UPDATE that reads no stored values.
+func (in *insertion) createOrOverwrite(ctx context.Context) ([]keyedRow, error) {
+	t := in.bound.Target
+	// A contact is sent both ways, and its shard takes the one that applies.
+	var exists map[rowKey]bool
+	err := in.checkDistinctKeys()
+	if err == nil && !t.IsContacts() {
+		exists, err = in.storedKeys(ctx, t, in.rows)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var w rowWrites
+	for i, row := range in.rows {
+		updated, err := in.updatedRow(t, row.key, in.bound.Overwrites, in.values[i])
+		if err := cmp.Or(err, in.holdCells(updated)); err != nil {
+			return nil, err
+		}
+		if t.IsContacts() || exists[row.key] {
+			w.updated = append(w.updated, updated)
+		}
+		if !exists[row.key] {
+			w.created = append(w.created, row)
+		}
+	}
+	_, err = in.writeRows(ctx, t, w)
+	return in.rows, err
+}
+
+// createOrCompute runs a DO UPDATE that reads stored values, and returns the rows that it has written.
+func (in *insertion) createOrCompute(ctx context.Context) ([]keyedRow, error) {
+	t := in.bound.Target
+	if err := in.checkDistinctKeys(); err != nil {
+		return nil, err
+	}
+	// The keys are read first. A row that appears after that is then not created, which is noticed.
+	exists, err := in.storedKeys(ctx, t, in.rows)
+	if err != nil {
+		return nil, err
+	}
+	updated, err := in.computeUpdates(ctx)
+	if err != nil {
+		return nil, err
+	}
+	isUpdated := map[rowKey]bool{}
+	for _, row := range updated {
+		isUpdated[row.key] = true
+	}
+	created := slices.DeleteFunc(slices.Clone(in.rows), func(row keyedRow) bool { return exists[row.key] || isUpdated[row.key] })
+	done, err := in.writeRows(ctx, t, rowWrites{updated: updated, created: created})
+	switch overtaken := done.Skipped+done.Missing > 0; {
+	case err != nil:
+		return nil, err
+	case overtaken && rowsChanged(&done.Result) == 0:
+		return in.createOrCompute(ctx)
+	case overtaken:
+		return nil, concurrentWrite()
+	}
+	return slices.DeleteFunc(slices.Clone(in.rows), func(row keyedRow) bool { return exists[row.key] && !isUpdated[row.key] }), nil
+}
+
+func (in *insertion) computeUpdates(ctx context.Context) ([]keyedRow, error) {
+	opt := in.bindOptions(in.bound.Schema)
+	opt.Params = map[string]schema.Value{}
+	maps.Copy(opt.Params, in.opt.Params)
+	values := in.values
+	if len(values) == 0 { // a row of nulls matches nothing, and has the clause checked all the same
+		values = [][]schema.Value{make([]schema.Value, len(in.bound.Columns))}
+	}
+	update, err := in.bound.ConflictUpdate(values, opt.Params)
+	if err != nil {
+		return nil, err
+	}
+	q, err := in.planStoredQuery(update.Rows, in.bound.Schema, opt)
+	if err != nil {
+		return nil, err
+	}
+	return in.findRows(ctx, in.bound.Target, q, update.Sets)
+}
+
+func (in *insertion) answer(ctx context.Context, stored []keyedRow) (err error) {
+	message := phrase.Counted(uint64(rowsChanged(&in.written)), "row") + " stored"
+	if n := in.written.Duplicates; n > 0 {
+		message += "; " + phrase.Counted(n, "event") + " had an id that was stored already"
+	}
+	if in.returning != nil && in.bound.HasEvents() {
+		return in.answerReturned(in.returning, returnedEvents(stored, in.bound.Returned), message)
+	}
+	shown, err := in.readReturned(ctx, in.returning, stored)
+	if err != nil {
+		return err
+	}
+	return in.answerReturned(in.returning, shown, message)
+}
+
+func returnedEvents(events []keyedRow, columns []string) [][]schema.Value {
+	shown := make([][]schema.Value, len(events))
+	for i, event := range events {
+		values := map[string]schema.Value{"contact": {Kind: schema.KindText, S: event.key[0]}, "time": event.time, "event_id": event.eventID}
+		for _, c := range event.cells {
+			values[c.column.Name] = c.value
+		}
+		for _, name := range columns {
+			shown[i] = append(shown[i], values[name])
+		}
+	}
+	return shown
+}

@@ -1,0 +1,3 @@
+package campaign
+
+import _ "github.com/musterdb/muster/storage/testnet"

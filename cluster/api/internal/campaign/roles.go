@@ -1,0 +1,169 @@
+package campaign
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/source/preset"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Events are the events of one type that have one role.
+type Events struct {
+	Type    *schema.EventType
+	Role    schema.Role // empty if they have none
+	Filter  string      // a condition on the event, or empty
+	Passive bool
+
+	CampaignBy schema.Property // zero if there is none, as AmountBy
+	AmountBy   schema.Property
+}
+
+// Where returns those of the events that also meet some conditions.
+func (e Events) Where(conditions ...string) Events {
+	e.Filter = AllOf(e.Filter, AllOf(conditions...))
+	return e
+}
+
+// String returns the events as a selector.
+func (e Events) String() string {
+	if e.Filter == "" {
+		return Name(e.Type.Name)
+	}
+	return Name(e.Type.Name) + "[" + e.Filter + "]"
+}
+
+// Has says whether the type has a property of a kind.
+func (e Events) Has(property string, kind schema.Kind) bool {
+	p, _ := e.Type.Prop(property)
+	return p.Type.Kind == kind
+}
+
+// Of returns those of the events that name a campaign.
+func (e Events) Of(campaign string) Events {
+	switch e.CampaignBy.Type.Kind {
+	case schema.KindText:
+		return e.Where(Name(e.CampaignBy.Name) + " = " + Text(campaign))
+	case schema.KindInt:
+		if n, err := strconv.ParseInt(campaign, 10, 64); err == nil {
+			return e.Where(fmt.Sprintf("%s = %d", Name(e.CampaignBy.Name), n))
+		}
+	}
+	return e.Where("FALSE")
+}
+
+// Unattributed returns those of the events that name no campaign.
+func (e Events) Unattributed() Events {
+	if e.CampaignBy.Name == "" {
+		return e
+	}
+	return e.Where(Name(e.CampaignBy.Name) + " IS NULL")
+}
+
+// IsPlan says whether the events are the recipients of campaigns: those of SEND CAMPAIGN, or of a TRACK planned with the same properties.
+func (e Events) IsPlan() bool {
+	return (e.Type.Name == PlanEvent || e.Type.Name == "planned") && e.Has("campaign", schema.KindText) && e.Has("held", schema.KindBool)
+}
+
+// Roles has at least one entry for each event type of a base.
+type Roles []Events
+
+// With returns the events that have one of some roles.
+func (r Roles) With(roles ...schema.Role) []Events {
+	return slices.DeleteFunc(slices.Clone(r), func(e Events) bool { return !slices.Contains(roles, e.Role) })
+}
+
+// Roles returns what each event type declares. One that declares no role has that of the preset or the trigger that writes it.
+func (b Base) Roles() (all Roles) {
+	implied := b.impliedMeanings()
+	for i := range b.Schema.Events {
+		ev := &b.Schema.Events[i]
+		if ev.Object {
+			continue
+		}
+		all = append(all, rolesOf(ev, meaningOf(ev, implied))...)
+	}
+	return all
+}
+
+func meaningOf(ev *schema.EventType, implied map[string]schema.Meaning) schema.Meaning {
+	m := ev.Meaning
+	if usual := implied[ev.Name]; m.Role == "" {
+		m.Role = usual.Role
+		m.RoleBy = usual.RoleBy
+		m.AmountBy = cmp.Or(m.AmountBy, usual.AmountBy)
+		m.IgnoreIf = cmp.Or(m.IgnoreIf, usual.IgnoreIf)
+	}
+	return m
+}
+
+func (b Base) impliedMeanings() map[string]schema.Meaning {
+	implied := map[string]schema.Meaning{}
+	d, _ := b.Node.Catalog().Definitions(b.Schema.Base)
+	for _, t := range d.Triggers {
+		implied[t.Rules().Record] = schema.Meaning{Role: string(schema.RoleSent)}
+		implied[t.Rules().RecordHoldout] = schema.Meaning{Role: string(schema.RoleHeldOut)}
+	}
+	charges := map[string]schema.Meaning{}
+	for _, src := range d.Sources {
+		switch p := preset.Named(src.Options["preset"]); {
+		case p == nil:
+		case p.Targets[0].IsPayment:
+			charges[src.Target] = p.Targets[0].Meaning
+		default:
+			implied[src.Target] = p.Targets[0].Meaning
+		}
+	}
+	hasOrders := slices.ContainsFunc(b.Schema.Events, func(ev schema.EventType) bool {
+		roles := Roles(rolesOf(&ev, meaningOf(&ev, implied)))
+		return len(roles.With(schema.RoleBought)) > 0
+	})
+	// Beside orders, charges would be the same money again.
+	if !hasOrders {
+		maps.Copy(implied, charges)
+	}
+	return implied
+}
+
+func rolesOf(ev *schema.EventType, m schema.Meaning) (all []Events) {
+	common := Events{Type: ev}
+	common.Passive = m.Passive || common.IsPlan()
+	if p, _ := ev.Prop(cmp.Or(m.CampaignBy, "campaign")); p.Type.Kind == schema.KindText || p.Type.Kind == schema.KindInt {
+		common.CampaignBy = p
+	}
+	if p, _ := ev.Prop(cmp.Or(m.AmountBy, "amount")); p.Type.Numeric() {
+		common.AmountBy = p
+	}
+	if common.Has(m.IgnoreIf, schema.KindBool) {
+		common.Filter = "NOT coalesce(" + Name(m.IgnoreIf) + ", FALSE)"
+	}
+	for _, r := range m.ByRole() {
+		if r.Role == schema.RoleNone || m.RoleBy != "" && !common.Has(m.RoleBy, schema.KindText) {
+			continue
+		}
+		e := common
+		e.Role = r.Role
+		e.Passive = e.Passive || r.Role == schema.RoleSent || r.Role == schema.RoleHeldOut
+		if m.RoleBy != "" {
+			e.Filter = AllOf(Among(Name(m.RoleBy), r.Values...), e.Filter)
+		}
+		all = append(all, e)
+	}
+	if all == nil {
+		return []Events{common}
+	}
+	return all
+}
+
+// Among writes the condition that a value is one of some texts.
+func Among(value string, texts ...string) string {
+	quoted := make([]string, len(texts))
+	for i, text := range texts {
+		quoted[i] = Text(text)
+	}
+	return value + " IN (" + strings.Join(quoted, ", ") + ")"
+}

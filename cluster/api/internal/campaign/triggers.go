@@ -1,0 +1,165 @@
+package campaign
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The triggers of a campaign are called by one of these and its name.
+const (
+	mainTrigger     = "campaign "
+	fallbackTrigger = "fallback of "  // for those whom the first channel cannot reach
+	followUpTrigger = "follow-up of " // for those who have not opened
+)
+
+// OfTrigger returns the campaign that a trigger of some name would belong to.
+func OfTrigger(trigger string) (campaign string, ok bool) {
+	for _, kind := range []string{mainTrigger, fallbackTrigger, followUpTrigger} {
+		if name, ok := strings.CutPrefix(trigger, kind); ok {
+			return name, true
+		}
+	}
+	return "", false
+}
+
+// FirstMails returns the condition for the recorded mails of a campaign, without those that follow one up.
+func FirstMails(campaign string) string {
+	return Among("trigger", mainTrigger+campaign, fallbackTrigger+campaign)
+}
+
+// mails returns the selector and the window of the mails that some of the campaign's triggers have recorded.
+func (p *Plan) mails(kinds ...string) string {
+	triggers := make([]string, len(kinds))
+	for i, kind := range kinds {
+		triggers[i] = kind + p.Campaign.Name
+	}
+	return Name(p.Record()) + "[" + Among("trigger", triggers...) + "]" + p.sinceSend(p.Record())
+}
+
+// sinceSend returns a window for the events of a type that name the campaign, so that no batch reads those of earlier years. It leaves a
+// day for wrong clocks. It is empty where it would begin before the type's retention.
+func (p *Plan) sinceSend(event string) string {
+	since := p.Campaign.SentAt - calendar.Day
+	if ev, exists := p.Schema.Event(event); exists && ev.Keep > 0 && since-calendar.Day < p.Options.Clock-ev.Keep.Milliseconds() {
+		return ""
+	}
+	return " SINCE " + Instant(since)
+}
+
+// Trigger is one that a plan needs.
+type Trigger struct {
+	Statement *ast.CreateTrigger
+	Of        catalog.OfCampaign
+}
+
+// Triggers returns those to be made with the plan. There are none if no channel of it has a receiver.
+func (p *Plan) Triggers() (all []Trigger, _ error) {
+	c := p.Campaign
+	kinds := []string{mainTrigger, fallbackTrigger}[:len(c.Channels)]
+	hasReceiver := func(name string) bool {
+		channel := p.Node.Catalog().Channel(c.Base, name)
+		return channel != nil && channel.URL != ""
+	}
+	if !slices.ContainsFunc(c.Channels, hasReceiver) {
+		return nil, nil
+	}
+	// That one is on the mails, so it outlasts a change of the time.
+	if p.options.Has("fallback_after") && c.Plan == 1 {
+		if len(p.Roles().With(schema.RoleOpened, schema.RoleClicked)) == 0 {
+			return nil, needsOpens("fallback_after")
+		}
+		kinds = append(kinds, followUpTrigger)
+	}
+	for _, kind := range kinds {
+		t, err := p.trigger(kind)
+		if err != nil {
+			return nil, Unplaced(err)
+		}
+		all = append(all, t)
+	}
+	return all, nil
+}
+
+func (p *Plan) trigger(kind string) (Trigger, error) {
+	c := p.Campaign
+	of := catalog.OfCampaign{Name: c.Name, Mailed: "DID " + p.mails(mainTrigger)}
+	channel, body := c.Channels[0], c.Options["body"]
+	if kind != mainTrigger {
+		of.Fallback = true
+		of.Mailed = "DID " + p.mails(fallbackTrigger, followUpTrigger)
+		channel, body = c.Channels[1], c.Options["fallback_body"]
+	}
+	on := p.onUnopened(of.Mailed)
+	if kind != followUpTrigger {
+		of.EventID = xxh3.HashString(p.eventID(c.Plan))
+		on = p.onPlanned(channel)
+	}
+	options := []string{"channel = " + Name(channel), "record = " + Name(p.Record()), "fields = (" + p.fields() + ")", "park_errors = TRUE"}
+	for _, option := range []string{"expires", "rate", "batch", "retry"} {
+		if value, given := c.Options[option]; given {
+			options = append(options, option+" = "+value)
+		}
+	}
+	if body != "" {
+		options = append(options, "body = "+body)
+	}
+	stmt, err := parse.Statement(fmt.Sprintf("CREATE OR REPLACE TRIGGER %s ON EVENT %s WITH (%s)", Name(kind+c.Name), on, strings.Join(options, ", ")))
+	if err != nil {
+		return Trigger{}, err
+	}
+	return Trigger{Statement: stmt.(*ast.CreateTrigger), Of: of}, nil
+}
+
+// onPlanned returns what follows ON EVENT for the recipients on a channel. One of them may have the mail already, from an earlier plan
+// or through a merge.
+func (p *Plan) onPlanned(channel string) string {
+	unmailed := "NOT DID " + p.mails(mainTrigger, fallbackTrigger)
+	own := "NOT this_mail.held AND this_mail.channel = " + Text(channel)
+	if p.Campaign.Plan > 1 {
+		own = AllOf(own, unmailed)
+	}
+	return fmt.Sprintf("%s AS this_mail AFTER CASE WHEN %s THEN this_mail.due END WHERE (%s)", PlanEvent, own, unmailed)
+}
+
+// onUnopened returns what follows ON EVENT for the mails that get no reaction in time.
+func (p *Plan) onUnopened(followedUp string) string {
+	c := p.Campaign
+	reasons := []string{followedUp}
+	for _, reactions := range p.Roles().With(schema.RoleOpened, schema.RoleClicked) {
+		reasons = append(reasons, "DID "+reactions.Of(c.Name).String()+p.sinceSend(reactions.Type.Name), "DID "+reactions.Unattributed().String()+" SINCE this_mail.time")
+	}
+	return fmt.Sprintf("%s AS this_mail AFTER CASE WHEN this_mail.trigger = %s THEN this_mail.time + %s END WHERE NOT %s",
+		Name(p.Record()), Text(mainTrigger+c.Name), c.Options["fallback_after"], AnyOf(reasons...))
+}
+
+// fields returns those of a mail. In a trigger a name is first the event's property, but the campaign's fields are of the contact.
+func (p *Plan) fields() string {
+	all := []string{Text(p.Campaign.Name) + " AS campaign", "this_mail.variant"}
+	items := p.options.given["fields"].Items
+	for i, called := range bind.FieldNames(items) {
+		all = append(all, "("+print.Expr(ast.Rewrite(items[i].X, p.ofContact))+") AS "+Name(called))
+	}
+	return strings.Join(all, ", ")
+}
+
+func (p *Plan) ofContact(x ast.Expr) ast.Expr {
+	if len(ast.Selectors(x)) > 0 { // its names are those of other events
+		return x
+	}
+	if name, isName := x.(*ast.Name); isName && p.Schema.Readable(ast.Dotted(name.Parts)) {
+		return &ast.Name{Parts: append([]ast.Ident{{Name: names.Contact}}, name.Parts...)}
+	}
+	return nil
+}

@@ -1,0 +1,157 @@
+package describe
+
+import (
+	"cmp"
+	"context"
+	"math/big"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/decimal128"
+
+	"github.com/musterdb/muster/cluster/api/internal/campaign"
+	"github.com/musterdb/muster/cluster/api/internal/report"
+	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The decimals of money, and of money for each mail.
+const (
+	moneyScale   = 2
+	perMailScale = 4
+)
+
+func decimalColumn(scale uint8) arrow.DataType {
+	return answer.ArrowType(plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: scale}})
+}
+
+var liftColumns = []column{{"lift", floatColumn}, {"p_value", floatColumn}, {"verdict", textColumn}}
+
+func reportColumns(stmt *ast.Report) []column {
+	all := slices.Concat(
+		columnsOf(textColumn, "name", "kind", "part"), columnsOf(timeColumn, "began"),
+		columnsOf(intColumn, "mails", "sent", "opened", "clicked", "bought", "unsubscribed"),
+		[]column{{"revenue", decimalColumn(moneyScale)}, {"revenue_per_mail", decimalColumn(perMailScale)}},
+		columnsOf(intColumn, "targeted", "targeted_bought", "held_out", "held_out_bought"), columnsOf(decimalColumn(moneyScale), "added_revenue"), liftColumns,
+	)
+	if stmt.By == ast.ByVariant {
+		all = append(all, columnsOf(floatColumn, "p_opened", "p_clicked", "p_bought")...)
+	}
+	if wantsConditions(stmt) {
+		all = append(all, columnsOf(textColumn, "sent_if", "opened_if", "clicked_if", "bought_if", "unsubscribed_if")...)
+	}
+	return all
+}
+
+func wantsConditions(stmt *ast.Report) bool {
+	return campaign.ReadOptions(stmt.Options, nil).Switch("conditions")
+}
+
+func (x *Statement) campaignBase(stmt ast.Stmt) (campaign.Base, error) {
+	sch, err := x.Schema()
+	if err != nil {
+		return campaign.Base{}, err
+	}
+	b := campaign.Base{Node: x.Node, Schema: sch, Options: x.options(sch), Bind: x.Bind}
+	return b, bind.CheckParameters(stmt, b.Options.Params)
+}
+
+func (x *Statement) report(ctx context.Context, stmt *ast.Report) error {
+	b, err := x.campaignBase(stmt)
+	if err != nil {
+		return err
+	}
+	found, err := report.Rows(ctx, b, stmt, x.Warn)
+	if err != nil {
+		return err
+	}
+	rows := make([][]any, len(found))
+	for i, r := range found {
+		rows[i] = reportRow(stmt, r)
+	}
+	return x.table(reportColumns(stmt), rows...)
+}
+
+func reportRow(stmt *ast.Report, r *report.Row) []any {
+	counted := append([]schema.Role{schema.RoleSent}, report.Reactions...)
+	var perMail *big.Rat
+	if r.Revenue != nil && r.Mails > 0 {
+		perMail = new(big.Rat).Quo(r.Revenue, big.NewRat(r.Mails, 1))
+	}
+	c := r.Comparison
+	groups := []any{c.Targeted, c.TargetedHits, c.HeldOut, c.HeldOutHits, decimalOrNil(r.AddedRevenue, moneyScale)}
+	if c.HeldOut == 0 {
+		clear(groups)
+	}
+	row := slices.Concat([]any{orNil(r.Name), r.Kind, orNil(r.Part), instantOrNil(r.Began), r.Mails}, cellsOf(r.Contacts, counted...),
+		[]any{decimalOrNil(r.Revenue, moneyScale), decimalOrNil(perMail, perMailScale)}, groups, liftCells(c, r.Verdict))
+	if stmt.By == ast.ByVariant {
+		row = append(row, cellsOf(r.AgainstOthers, schema.RoleOpened, schema.RoleClicked, schema.RoleBought)...)
+	}
+	if wantsConditions(stmt) {
+		row = append(row, cellsOf(r.Conditions, counted...)...)
+	}
+	return row
+}
+
+func cellsOf[T any](values map[schema.Role]T, roles ...schema.Role) []any {
+	cells := make([]any, len(roles))
+	for i, role := range roles {
+		if value, known := values[role]; known {
+			cells[i] = value
+		}
+	}
+	return cells
+}
+
+func liftCells(c report.Comparison, verdict string) []any {
+	if !c.Possible() {
+		return make([]any, len(liftColumns))
+	}
+	return []any{fourDigits(c.Lift()), fourDigits(c.P()), verdict}
+}
+
+func fourDigits(x float64) float64 {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(x, 'e', 3, 64), 64)
+	return rounded
+}
+
+// decimalOrNil rounds a number. It is nil for nil, and for a sum of FLOATs that no DECIMAL holds.
+func decimalOrNil(n *big.Rat, scale int) any {
+	if n == nil {
+		return nil
+	}
+	unscaled, err := strconv.ParseInt(strings.Replace(n.FloatString(scale), ".", "", 1), 10, 64)
+	if err != nil {
+		return nil
+	}
+	return decimal128.FromI64(unscaled)
+}
+
+func (x *Statement) reportLift(stmt *ast.ReportLift) error {
+	b, err := x.campaignBase(stmt)
+	o := campaign.ReadOptions(stmt.Options, b.Options.Params)
+	c, running := report.ReadComparison(o), o.Switch("running")
+	if err := cmp.Or(err, o.Err); err != nil {
+		return err
+	}
+	return x.table(liftColumns, liftCells(c, c.Verdict(running)))
+}
+
+func (x *Statement) showEventRoles(stmt *ast.ShowEventRoles) error {
+	b, err := x.campaignBase(stmt)
+	if err != nil {
+		return err
+	}
+	var rows [][]any
+	for _, e := range b.Roles() {
+		rows = append(rows, []any{e.Type.Name, orNil(string(e.Role)), e.Passive, e.String(), orNil(e.Filter), orNil(e.CampaignBy.Name), orNil(e.AmountBy.Name)})
+	}
+	return x.table(slices.Concat(columnsOf(textColumn, "event", "role"), columnsOf(arrow.FixedWidthTypes.Boolean, "passive"),
+		columnsOf(textColumn, "selector", "filter", "campaign_by", "amount_by")), rows...)
+}

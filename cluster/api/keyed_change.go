@@ -1,0 +1,231 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"reflect"
+
+	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// An UPDATE or a DELETE FROM runs in one of two ways. A plain one is a scan of the shards, which writes as it goes. Any other is keyed: a
+// query first finds all its rows, which are then written by their keys.
+
+// conditionalHandler is the handler of UPDATE or DELETE FROM. bindScan and scan are those of its plain form.
+func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*execution, S, *schema.Schema, bind.Options) (Plan, error), scan runFunc[S]) handler[S] {
+	check := func(x *execution, stmt S, sch *schema.Schema, opt bind.Options) error {
+		if isPlainChange(stmt, sch) {
+			if _, err := bindScan(x, stmt, sch, opt); !x.needsOperators(stmt, sch, err) {
+				return err
+			}
+		}
+		_, err := x.boundKeyedChange(stmt, sch, opt)
+		return err
+	}
+	run := func(x *execution, ctx context.Context, stmt S) error {
+		sch, err := x.schema()
+		if err != nil {
+			return err
+		}
+		if isPlainChange(stmt, sch) {
+			if err := scan(x, ctx, stmt); !x.needsOperators(stmt, sch, err) {
+				return err
+			}
+		}
+		c, err := x.boundKeyedChange(stmt, sch, x.bindOptions(sch))
+		if err != nil {
+			return err
+		}
+		c.scan = func(where ast.Expr) error { return runPart(x, ctx, write.WithCondition(stmt, where).(S), scan) }
+		return c.run(ctx)
+	}
+	return handler[S]{rule: rule, check: check, run: run, checkAtPrepare: true, readsFirst: true}
+}
+
+func isPlainChange(stmt ast.Stmt, sch *schema.Schema) bool {
+	table := write.ChangedRows(stmt).From.Name
+	_, updates := stmt.(*ast.Update)
+	_, isKeyed := sch.Table(table, false)
+	if event, ok := sch.Event(table); ok {
+		isKeyed = updates && event.Object
+	}
+	return (table == bind.ContactsTable || !isKeyed) && ast.JoinedTo(stmt) == nil && ast.ReturningOf(stmt) == nil
+}
+
+// needsOperators says whether a plain form was refused only for subqueries that a keyed change can run. Muster's dialect keeps the
+// refusal, which names a form without a limit of rows.
+func (x *execution) needsOperators(stmt ast.Stmt, sch *schema.Schema, refusal error) bool {
+	event, isEvent := sch.Event(write.ChangedRows(stmt).From.Name)
+	return bind.NeedsGeneralLayer(refusal) && x.req.Dialect == ast.PostgreSQL && (!isEvent || event.Object)
+}
+
+// runPart runs a statement that is made of parts of the caller's, and drops its message.
+func runPart[S ast.Stmt](x *execution, ctx context.Context, part S, run runFunc[S]) error {
+	params, sink := x.req.Params, x.to.Sink
+	defer func() { x.req.Params, x.to.Sink = params, sink }()
+	x.req.Params = bind.UsedParameters(part, params)
+	x.to.Sink = columnsSink{}
+	return run(x, ctx, part)
+}
+
+// keyedChange is an UPDATE or a DELETE FROM that is not plain.
+type keyedChange struct {
+	*execution
+	target    *write.Target
+	find      *writeQuery // its rows begin with the key
+	returning *returning  // may be nil
+	deletes   bool
+	sets      []write.KeyedSet // nil if scan makes the assignments
+	ofEvents  ast.Expr         // events have no key, so scan deletes them by this condition
+
+	scan func(where ast.Expr) error // runs the plain form with another condition
+}
+
+func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*keyedChange, error) {
+	t, err := write.TargetOf(stmt, sch, opt)
+	if err := cmp.Or(bind.CheckParameters(stmt, opt.Params), err); err != nil {
+		return nil, err
+	}
+	update, updates := stmt.(*ast.Update)
+	c := &keyedChange{execution: x, target: t, deletes: !updates}
+	c.returning, err = x.boundReturning(stmt, t, opt)
+	if err != nil {
+		return nil, err
+	}
+	changed := write.ChangedRows(stmt)
+	find := t.SelectKeys(ast.JoinedTo(stmt), changed.Where, nil)
+	switch {
+	case c.deletes && t.HasEvents():
+		c.ofEvents = write.SemiJoin(stmt.(*ast.DeleteEvents))
+		// Only the join notices a name that both tables have.
+		if _, err := x.planWriteQuery(find, sch, opt); err != nil {
+			return nil, err
+		}
+		c.find, err = x.planWriteQuery(t.SelectKeys(nil, c.ofEvents, changed.Items), sch, opt)
+		return c, err
+	case updates && !x.scanCanAssign(update, t, opt):
+		keyed, err := t.Update(update.Set, update.From, update.Where)
+		if err != nil {
+			return nil, err
+		}
+		find = keyed.Rows
+		c.sets = keyed.Sets
+	}
+	c.find, err = x.planStoredQuery(find, sch, opt)
+	return c, err
+}
+
+// scanCanAssign says whether the assignments of an UPDATE are those of a plain one.
+func (x *execution) scanCanAssign(stmt *ast.Update, t *write.Target, opt bind.Options) bool {
+	if !t.IsContacts() || stmt.From != nil {
+		return false
+	}
+	plain := write.WithCondition(stmt, t.Among(nil)).(*ast.Update)
+	opt.Params = bind.UsedParameters(plain, opt.Params)
+	_, err := write.Update(plain, t.Schema, opt)
+	return !bind.NeedsGeneralLayer(err)
+}
+
+func (c *keyedChange) run(ctx context.Context) error {
+	change, done := c.updateRows, "updated"
+	switch {
+	case c.ofEvents != nil:
+		change, done = c.deleteEventRows, "deleted"
+	case c.deletes:
+		change, done = c.deleteRows, "deleted"
+	}
+	shown, err := change(ctx)
+	changed := rowsChanged(&c.written)
+	switch {
+	case err != nil:
+		return err
+	case changed == 0:
+		shown = nil
+	case c.returning != nil && int64(len(shown)) != changed:
+		return c.afterRows(concurrentWrite(), done)
+	}
+	return c.answerReturned(c.returning, shown, phrase.Counted(uint64(changed), "row")+" "+done)
+}
+
+// afterRows adds to an error, which may be nil, how many rows the statement has changed.
+func (x *execution) afterRows(err error, how string) error {
+	if err == nil {
+		return nil
+	}
+	return partialError(err, uint64(rowsChanged(&x.written)), "row", how)
+}
+
+func (c *keyedChange) updateRows(ctx context.Context) (shown [][]schema.Value, _ error) {
+	rows, err := c.findRows(ctx, c.target, c.find, c.sets)
+	if err := cmp.Or(err, c.checkReturned(c.returning, len(rows))); err != nil {
+		return nil, err
+	}
+	if c.sets == nil {
+		err = c.scan(c.target.Among(firstKeys(rows)))
+	} else {
+		_, err = c.writeRows(ctx, c.target, rowWrites{updated: rows})
+		err = c.afterRows(err, "updated")
+	}
+	if err != nil {
+		return nil, err
+	}
+	shown, err = c.readReturned(ctx, c.returning, rows)
+	return shown, c.afterRows(err, "updated")
+}
+
+func (c *keyedChange) deleteRows(ctx context.Context) (shown [][]schema.Value, _ error) {
+	rows, err := c.findRows(ctx, c.target, c.find, nil)
+	if err := cmp.Or(err, c.checkReturned(c.returning, len(rows))); err != nil {
+		return nil, err
+	}
+	shown, err = c.readReturned(ctx, c.returning, rows)
+	if err != nil {
+		return nil, err
+	}
+	if c.target.IsContacts() {
+		return shown, c.scan(c.target.Among(firstKeys(rows)))
+	}
+	_, err = c.writeRows(ctx, c.target, rowWrites{deleted: rows})
+	return shown, c.afterRows(err, "deleted")
+}
+
+func (c *keyedChange) deleteEventRows(ctx context.Context) (shown [][]schema.Value, _ error) {
+	if c.returning != nil {
+		rows, err := c.allRows(ctx, c.find)
+		if err := cmp.Or(err, c.checkReturned(c.returning, len(rows))); err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			shown = append(shown, row[len(c.target.Key()):])
+		}
+	}
+	return shown, c.scan(c.ofEvents)
+}
+
+// findRows runs the query of a keyed change, and returns each row once, with its new values.
+func (x *execution) findRows(ctx context.Context, t *write.Target, q *writeQuery, sets []write.KeyedSet) (rows []keyedRow, err error) {
+	positions := map[rowKey]int{}
+	err = x.scanRows(ctx, q, func(values []schema.Value) error {
+		row, err := x.updatedRow(t, keyOfRow(t, values), sets, values)
+		i, seen := positions[row.key]
+		switch {
+		case err != nil:
+			return err
+		case seen && !reflect.DeepEqual(rows[i], row): // PostgreSQL would store any one of them
+			return diag.New(diag.Invalid, diag.Span{}, "the join gives one row several different values; nothing was changed").
+				WithHint("join a subselect that has one row for each key, by GROUP BY or DISTINCT ON")
+		case seen:
+			return nil
+		}
+		positions[row.key] = len(rows)
+		rows = append(rows, row)
+		return cmp.Or(checkKeyedRows(len(rows)), x.holdCells(row))
+	})
+	return rows, err
+}

@@ -1,0 +1,18 @@
+package httpd
+
+import (
+	"net/http"
+	"testing"
+)
+
+func TestDifferencesFromPostgreSQLAreWarnedOfAndCounted(t *testing.T) {
+	s := openObserved(t, false)
+	s.run("CREATE BASE shop WITH (spread = 1)")
+	s.send("POST /v1/bases/shop/contacts", "id,email,age\nc1,test_1,31\n", http.StatusOK)
+	const query, count = "POST /v1/query?base=shop", `COUNT email NOT LIKE 'test\_%' AND age / 10 > 3`
+	wantAll(t, s.send(query, count, http.StatusOK), "a backslash in the pattern", "keeps its decimals", "PostgreSQL differs")
+	s.send(query+"&dialect=muster", count, http.StatusOK)
+	s.send(query+"&dialect=postgresql", count, http.StatusBadRequest)
+	wantAll(t, s.send(query, "SELECT ltrim(email) FROM contacts", http.StatusNotFound), "muster.dialect")
+	wantAll(t, s.metrics(), `muster_dialect_warnings_total{base="shop",user=""} 1`+"\n")
+}
