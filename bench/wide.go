@@ -17,3 +17,18 @@ func Wide() []Question {
 		{Name: "describe event", Fuller: true, Text: func(*Constants) string { return "DESCRIBE EVENT order_line" }},
 	}
 }
+
+// Joins returns questions for the wide base that read its catalogue, or are joins and window functions in plain SQL.
+func Joins() []Question {
+	return []Question{
+		everyday("bought in a category", "COUNT DID order_line[product.category = 'bags_12']"),
+		everyday("sales by category", "SELECT p.category, sum(o.amount) FROM product p JOIN order_line o USING (sku) GROUP BY 1"),
+		everyday("sessions by lag", "SELECT count(*) FROM (SELECT time - lag(time) OVER (PARTITION BY contact ORDER BY time) AS gap FROM page_view) t "+
+			"WHERE gap IS NULL OR gap > 30m"),
+		everyday("opens by campaign", "SELECT s.campaign, count(o.time) FROM email_opened o RIGHT JOIN email_sent s USING (contact, message_id) GROUP BY 1"),
+		everyday("sales after a mail", "SELECT s.campaign, sum(o.amount) FROM email_sent s "+
+			"JOIN order_line o ON o.contact = s.contact AND o.time BETWEEN s.time AND s.time + 7d GROUP BY 1"),
+		everyday("views before an order", "SELECT count(v.sku) FROM order_line o, "+
+			"LATERAL (SELECT sku FROM product_viewed p WHERE p.contact = o.contact AND p.time < o.time ORDER BY p.time DESC LIMIT 2) v"),
+	}
+}

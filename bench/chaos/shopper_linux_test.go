@@ -71,7 +71,7 @@ type shopper struct {
 	// The mails that the truth demands, by their triggers.
 	mails                 map[string]int
 	subscribed, orderless bool
-	loginCut              bool // a kill has met one of the logins that merge
+	loginCut              bool // a kill or the server's time limit has met one of the logins that merge
 }
 
 func newShopper(shop *shopYear, number int, seed uint64) *shopper {
@@ -125,8 +125,8 @@ func (s *shopper) deliver(d delivery) {
 	s.subscribed, s.orderless = s.user.optIn, orderless
 }
 
-// leastMails returns how many mails of a trigger must have come. An erasure takes away those that were not yet sent. A login that a
-// kill has cut off holds its user's transitions back for a minute, which is most of this year: only the state at its end is mailed.
+// leastMails returns how many mails of a trigger must have come. An erasure takes away those that were not yet sent. A login that
+// was cut off holds its user's transitions back for a minute, which is most of this year: only the state at its end is mailed.
 func (s *shopper) leastMails(trigger string) int {
 	isMember := map[string]bool{"welcome": s.user.hasEmail && s.user.optIn, "subscribed": s.subscribed, "coupon": s.orderless}
 	switch {
@@ -229,6 +229,9 @@ func (s *shopper) order(d *shopDevice) {
 	}})
 }
 
+// sourcePatience is after how long the server answers a request, and leaves its merge to the background.
+const sourcePatience = 8 * time.Second
+
 // logIn is on the first device the first time, since that may have left the address.
 func (s *shopper) logIn(d *shopDevice) {
 	if !s.known {
@@ -236,8 +239,11 @@ func (s *shopper) logIn(d *shopDevice) {
 	}
 	wasLinked := d.linked
 	d.linked, s.known = true, true
-	kills := s.shop.kills.Load()
-	defer func() { s.loginCut = s.loginCut || !wasLinked && (kills%2 == 1 || kills != s.shop.kills.Load()) }()
+	kills, began := s.shop.kills.Load(), time.Now()
+	defer func() {
+		killed := kills%2 == 1 || kills != s.shop.kills.Load()
+		s.loginCut = s.loginCut || !wasLinked && (killed || time.Since(began) >= sourcePatience)
+	}()
 	s.deliver(delivery{s.fromDevice(d, s.now(), fmt.Sprintf(`"type":"identify","traits":{"email":%q}`, s.email())), func() {
 		s.user.hasEmail = true
 		if !wasLinked {
@@ -314,7 +320,7 @@ func (s *shopper) finish() {
 
 const shopperQuestion = `SELECT id, coalesce(opt_in, FALSE), count(product_viewed), count(order_completed), count(order_completed_products),
 	CAST(coalesce(sum(order_completed.revenue), 0) * 100 AS INT), coalesce(sum(refund.cents), 0), count(mail), IN SEGMENT left_cart
-	FROM contacts ORDER BY id`
+	FROM contacts WHERE email IS NULL OR NOT email ENDS WITH '.example'`
 
 // row returns the person's answer to shopperQuestion.
 func (s *shopper) row() string {

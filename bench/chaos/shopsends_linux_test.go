@@ -141,7 +141,7 @@ func (y *shopYear) send(campaign, offer string) {
 			want = append(want, "offer")
 		}
 		// The merge of a login that a kill has cut off may not have ended yet.
-		if !slices.Equal(got[s.id], want) && !s.loginCut {
+		if !slices.Equal(got[s.id], want) && !s.loginCut && !y.t.Failed() {
 			y.t.Errorf("%s plans %q for %s, and not %q", campaign, got[s.id], s.id, want)
 		}
 		for _, trigger := range got[s.id] {

@@ -15,17 +15,21 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
 )
 
 // A shop's year is one test of the whole product: people with several devices browse, buy, log in, change their minds and ask to be
 // erased. Their messages come repeated, late and from wrong clocks, beside live segments and triggers, through kills and a restore.
 // In the end the marketer's numbers must be those of the truth (shopper), no mail may have gone out that it forbids, and none may be
 // missing. A week lasts as long as its requests take. A feature that writes or mails should join it.
+//
+// The same base has the trade clients of an office, and buyers who come through providers. Their events change while mails wait (mailLedger).
 
 const (
 	shoppers     = 24
 	actsInAWeek  = 3
-	killEveryNth = 6 // week
+	killEveryNth = 5 // week
 )
 
 const shopDefinitions = `CREATE ATTRIBUTE email TEXT PERSONAL
@@ -59,7 +63,13 @@ type shopYear struct {
 	kills  atomic.Int64 // rises before nodes are killed, and again when they are dead
 	// knowsOrder is false for a release without SUPPRESS and the option time. The rest of the year shows what that gets wrong.
 	knowsOrder bool
-	sends      *shopSends // nil for a release without triggers on events
+
+	// These are nil for a release without triggers on events.
+	sends      *shopSends
+	ledger     *mailLedger
+	office     *office
+	households []*household
+	club       *club // nil for a release without campaigns
 }
 
 // untilTaken sends a request to any node, and again while none serves or the answer says so.
@@ -108,16 +118,22 @@ func (y *shopYear) everybody(do func(*shopper)) {
 
 func openShop(t *testing.T, nodes, weeks int) *shopYear {
 	y := &shopYear{t: t, keys: map[string]string{}, box: &mailbox{keys: map[string]bool{}}}
-	receiver := httptest.NewServer(http.HandlerFunc(y.receive))
+	routes := http.NewServeMux()
+	routes.HandleFunc("/", y.receive)
+	receiver := httptest.NewServer(routes)
 	t.Cleanup(receiver.Close)
-	y.c = newCluster(t, "--trigger-hosts", receiver.Listener.Addr().String())
+	kafka, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(2, tiersTopic, scansTopic))
+	must(t, err)
+	t.Cleanup(kafka.Close)
+	broker := kafka.ListenAddrs()[0]
+	y.c = newCluster(t, "--trigger-hosts", receiver.Listener.Addr().String()+","+broker)
 	first := y.c.add()
 	start(first)
 	if nodes > 1 {
 		y.c.form(nodes)
 	}
 	first.ask("CREATE BASE " + base + " WITH (spread = 4)")
-	_, err := first.query(t.Context(), "UNSUPPRESS (id = 'nobody')")
+	_, err = first.query(t.Context(), "UNSUPPRESS (id = 'nobody')")
 	y.knowsOrder = err == nil || os.Getenv("MUSTER_BINARY") == ""
 	for statement := range strings.Lines(strings.ReplaceAll(shopDefinitions, "$HOOK", receiver.URL)) {
 		first.ask(statement)
@@ -132,6 +148,16 @@ func openShop(t *testing.T, nodes, weeks int) *shopYear {
 	for number := range shoppers {
 		y.people = append(y.people, newShopper(y, number, seed))
 	}
+	if y.sends != nil {
+		y.ledger = &mailLedger{shop: y, url: receiver.URL + "/ledger", accounts: map[string]*account{}}
+		routes.Handle("/ledger", y.ledger)
+		y.office = openOffice(y, broker, y.c.random.Uint64())
+		y.openProviders(first)
+	}
+	if _, err := first.query(t.Context(), "SHOW CAMPAIGNS"); err == nil || os.Getenv("MUSTER_BINARY") == "" {
+		y.club = openClub(y, receiver.URL+"/club", y.c.random.Uint64())
+		routes.Handle("/club", y.club)
+	}
 	return y
 }
 
@@ -144,6 +170,7 @@ func (y *shopYear) createSource(p *process, name, definition string) {
 // week plans the newsletter, and lets everybody act while it goes out. In some weeks a node is killed meanwhile, or all are.
 func (y *shopYear) week(number int) {
 	var acting sync.WaitGroup
+	y.beginTrade(number, &acting)
 	planned := make(chan struct{})
 	acting.Go(func() {
 		y.send(fmt.Sprint("w", number), withOffers)
@@ -172,6 +199,28 @@ func (y *shopYear) week(number int) {
 	}
 	acting.Wait()
 	y.loadCustomers(number)
+}
+
+// beginTrade starts the week of the club, the office and the buyers.
+func (y *shopYear) beginTrade(week int, acting *sync.WaitGroup) {
+	if y.ledger == nil {
+		return
+	}
+	y.ledger.pause(week%weeksInAMonth < weeksInAMonth-1)
+	if week%13 == 6 {
+		y.households[week-2].erase()
+	}
+	if y.club != nil {
+		acting.Go(func() { y.club.week(week) })
+	}
+	acting.Go(func() { y.office.week(week) })
+	for _, h := range y.activeHouseholds() {
+		acting.Go(func() {
+			for range actsInAWeek {
+				h.act()
+			}
+		})
+	}
 }
 
 // loadCustomers is the nightly file. The shop's own database still has those who are suppressed.
@@ -205,6 +254,7 @@ func (y *shopYear) loseEverything() {
 	}
 	y.awaitMails()
 	y.noteDelayed()
+	y.club.settle()
 	store, plan := filepath.Join(y.c.dir, "backups"), filepath.Join(y.c.dir, "plan.json")
 	y.untilTaken("the backup", func(p *process) error {
 		_, err := p.run("admin", "backup", "--to", store)
@@ -216,6 +266,7 @@ func (y *shopYear) loseEverything() {
 		}
 	}
 	y.send("lost", withoutOffers)
+	y.club.sendAtOnce("club_lost")
 	y.awaitMails()
 	var members []string
 	for _, p := range y.c.nodes {
@@ -233,6 +284,7 @@ func (y *shopYear) loseEverything() {
 	}
 	start(y.c.nodes...)
 	y.send("lost", withoutOffers)
+	y.club.sendAtOnce("club_lost")
 	y.awaitMails() // the cap of the copy knows those letters only when they have gone out again
 }
 
@@ -262,7 +314,7 @@ func (y *shopYear) awaitMails() {
 	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
 		missing, _ := y.mailFaults()
 		missing = append(missing, y.missingOfSends()...)
-		if len(missing) == 0 {
+		if len(missing) == 0 || y.t.Failed() {
 			return
 		}
 		if time.Since(began) > 100*time.Second {
@@ -272,6 +324,38 @@ func (y *shopYear) awaitMails() {
 	}
 }
 
+// differences compares the rows of an answer with the truth, in any order.
+func (y *shopYear) differences(question string, want []string) []string {
+	surplus := map[string]int{}
+	for row := range strings.FieldsSeq(y.run(question)) {
+		surplus[row]++
+	}
+	for _, row := range want {
+		surplus[row]--
+	}
+	var faults []string
+	for row, n := range surplus {
+		if n > 0 {
+			faults = append(faults, row+" is wrong")
+		} else if n < 0 {
+			faults = append(faults, row+" is missing")
+		}
+	}
+	if faults == nil {
+		return nil
+	}
+	return append([]string{question}, firstFaults(faults)...)
+}
+
+func (y *shopYear) tradeFaults() []string {
+	if y.ledger == nil {
+		return nil
+	}
+	y.office.resumeScans()
+	return slices.Concat(y.office.faults(), y.buyerFaults(), y.ledger.faults(), y.club.faults())
+}
+
+// checkNumbers waits until all is as the truth has it. A load or a merge that a kill has cut off holds its mails back for a minute.
 func (y *shopYear) checkNumbers() {
 	var want []string
 	for _, s := range y.people {
@@ -279,16 +363,14 @@ func (y *shopYear) checkNumbers() {
 			want = append(want, s.row())
 		}
 	}
-	got := strings.Fields(y.run(shopperQuestion))
-	// The server finishes within seconds the merges that a kill has cut off.
-	for began := time.Now(); !slices.Equal(got, want) && time.Since(began) < 15*time.Second; time.Sleep(200 * time.Millisecond) {
-		got = strings.Fields(y.run(shopperQuestion))
-	}
-	if !slices.Equal(got, want) {
-		without := func(rows, others []string) string {
-			return strings.Join(slices.DeleteFunc(slices.Clone(rows), func(row string) bool { return slices.Contains(others, row) }), "\n")
+	for began := time.Now(); !y.t.Failed(); time.Sleep(300 * time.Millisecond) {
+		faults := append(y.differences(shopperQuestion, want), y.tradeFaults()...)
+		if len(faults) == 0 {
+			return
 		}
-		y.t.Errorf("%s\nhas\n%s\nin the place of\n%s", shopperQuestion, without(got, want), without(want, got))
+		if time.Since(began) > 100*time.Second {
+			y.t.Errorf("the year has not ended as its truth:\n%s", strings.Join(faults, "\n"))
+		}
 	}
 }
 
@@ -299,17 +381,21 @@ func shopsYear(t *testing.T, nodes, weeks int) {
 		if week%7 == 4 {
 			y.eraseSomebody()
 		}
-		if week == weeks/2 {
+		if week == weeks/2 && !t.Failed() {
 			y.loseEverything()
 		}
 	}
 	y.everybody((*shopper).finish)
+	if y.ledger != nil {
+		y.ledger.pause(false)
+	}
 	y.checkNumbers()
 	y.awaitMails()
 	time.Sleep(500 * time.Millisecond) // for mails that should not come
 	_, forbidden := y.mailFaults()
 	forbidden = append(forbidden, y.forbiddenOfSends()...)
-	if len(forbidden) > 0 {
+	forbidden = append(forbidden, y.tradeFaults()...)
+	if len(forbidden) > 0 && !t.Failed() { // after a failure no question is answered
 		t.Errorf("mails went out that the truth forbids:\n%s", strings.Join(forbidden, "\n"))
 	}
 	t.Logf("%d mails, %d fall-backs, and %d that came again under their keys", len(y.box.of(mailTriggers...)), len(y.box.of("sms")), y.box.repeats)

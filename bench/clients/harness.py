@@ -53,6 +53,7 @@ class Server:
     url: str
     ca: str  # the file
     token: str  # of the administrator
+    pid: int = 0
 
     def ask(self, statement: str) -> str:
         request = urllib.request.Request(f"{self.url}/v1/query?base=shop&format=csv", statement.encode(), {"Authorization": f"Bearer {self.token}"})
@@ -81,7 +82,7 @@ def serve(*flags: str) -> Iterator[Server]:
                 if process.poll() is not None:
                     raise RuntimeError(log.read_text())
                 time.sleep(0.05)
-            yield Server(serves[1], ca, token)
+            yield Server(serves[1], ca, token, process.pid)
         finally:
             process.kill()
             process.wait()

@@ -44,13 +44,17 @@ MUSTER_SCHEMA = [
     "CREATE ATTRIBUTE note TEXT",
     "CREATE EVENT purchase (amount DECIMAL(2), category TEXT)",
     "CREATE EVENT visit (pages INT, page TEXT)",
+    "CREATE OBJECT pet (kind TEXT)",
+    "CREATE LOOKUP product (cost DECIMAL(2)) KEY category",
     "CREATE SEGMENT big AS ltv > 500",
 ]
 POSTGRES_SCHEMA = """
     CREATE TABLE contacts (
-        id text, created_at timestamptz, country text, age int8, ltv numeric(38, 2), score float8, vip bool, born date, tags text[], note text);
-    CREATE TABLE purchase (contact text, time timestamptz, amount numeric(38, 2), category text);
-    CREATE TABLE visit (contact text, time timestamptz, pages int8, page text);
+        id text PRIMARY KEY, created_at timestamptz, country text, age int8, ltv numeric(38, 2), score float8, vip bool, born date, tags text[], note text);
+    CREATE TABLE purchase (contact text NOT NULL REFERENCES contacts ON DELETE CASCADE, time timestamptz, amount numeric(38, 2), category text);
+    CREATE TABLE visit (contact text NOT NULL REFERENCES contacts ON DELETE CASCADE, time timestamptz, pages int8, page text);
+    CREATE TABLE pet (contact text REFERENCES contacts ON DELETE CASCADE, id text, kind text, PRIMARY KEY (contact, id));
+    CREATE TABLE product (category text PRIMARY KEY, cost numeric(38, 2));
     CREATE SCHEMA segments;
     CREATE VIEW segments.big AS SELECT * FROM contacts WHERE ltv > 500;
     ALTER DATABASE shop SET timezone = 'Europe/Warsaw';"""
@@ -105,7 +109,7 @@ def muster() -> Iterator[Settings]:
         password = secrets.token_hex(12)
         users = [
             f"CREATE USER ann PASSWORD '{password}' ROLES export, ingest, erase ON shop",
-            f"CREATE USER tool PASSWORD '{password}' ROLES export ON shop WITH (dialect = postgresql)",
+            f"CREATE USER tool PASSWORD '{password}' ROLES export, ingest, erase ON shop WITH (dialect = postgresql)",
         ]
         for statement in [*MUSTER_SCHEMA, *users]:
             server.ask(statement)
@@ -153,8 +157,9 @@ def check_psql(settings: Settings) -> str:
         "rows": psql(settings, every_type),
         "tables": psql(settings, r"\d", r"\dt", r"\dv segments.*"),
         "schemas": re.sub(r"\|\w+", "", psql(settings, r"\dn")),
-        "columns": psql(settings, r"\d contacts", r"\d segments.big"),
-        "nothing": psql(settings, r"\di", r"\df", r"\ds"),
+        "columns": psql(settings, r"\d contacts", r"\d pet", r"\d segments.big"),
+        "indexes": psql(settings, r"\di"),
+        "nothing": psql(settings, r"\df", r"\ds"),
         "databases": psql(settings, r"\l+ shop").split("|")[0],
         "copy out": psql(settings, f"COPY ({every_type}) TO STDOUT", f"\\copy ({every_type}) TO STDOUT CSV HEADER"),
         "segment": psql(settings, "SELECT country, count(*), sum(ltv) FROM segments.big GROUP BY 1 ORDER BY 1"),
@@ -215,6 +220,10 @@ def check_python(driver: str, settings: Settings) -> str:
     return run(settings, python("python-postgres"), "python_drivers.py", driver)
 
 
+def check_writes(library: str, settings: Settings) -> str:
+    return run(settings, python("python-postgres"), "orms.py", *library.split())
+
+
 def as_tool(settings: Settings) -> Settings:
     """Returns the settings of a user who has the dialect postgresql."""
     return settings | {"PGUSER": "tool"} if "IS_MUSTER" in settings else settings
@@ -267,6 +276,9 @@ def check_fdw(host: Settings, settings: Settings) -> str:
         for name, text in (PUSHED_DOWN | COMPUTED_THERE).items():
             seen = psql(reader, text)
             checks[name] = f"FAILED {seen}" if "ERROR" in seen else seen
+        writes = ["INSERT INTO contacts (id, age, tags) VALUES ('w', 1, '{a,b}')", "UPDATE contacts SET age = age + 1 WHERE id = 'w'"]
+        writes += ["DELETE FROM contacts WHERE id = 'w' RETURNING id, age, tags"]
+        checks["writes"] = psql(reader, "SET client_min_messages = error", *writes)
         for name, text in PUSHED_DOWN.items():
             plan = psql(reader, f"EXPLAIN (COSTS OFF) {text}")
             if "Foreign Scan" not in plan or re.search(r"Filter|Aggregate¶|Hash|Merge|Nested Loop", plan):
@@ -290,6 +302,7 @@ def main() -> int:
     clients: dict[str, Callable[[Settings], str]] = {
         "psql": check_psql,
         **{driver: partial(check_python, driver) for driver in ["psycopg", "psycopg2", "SQLAlchemy", "asyncpg", "ADBC"]},
+        **{library: partial(check_writes, library) for library in ["Django", "ORM psycopg", "ORM psycopg2", "to_sql psycopg", "to_sql psycopg2"]},
         "node-postgres": check_node,
         "pgx": check_pgx,
         **{f"pgJDBC {version}": partial(check_jdbc, version) for version in (OLDEST_JDBC, NEWEST_JDBC)},

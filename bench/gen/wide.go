@@ -121,7 +121,7 @@ var (
 	}}
 )
 
-// wideDeclarations returns the statements that declare the event types.
+// wideDeclarations returns the statements that declare the event types and the catalogue.
 func wideDeclarations() (statements []string) {
 	for _, t := range wideTypes {
 		var props []string
@@ -130,7 +130,7 @@ func wideDeclarations() (statements []string) {
 		}
 		statements = append(statements, "CREATE EVENT "+t.name+" ("+strings.Join(props, ", ")+")")
 	}
-	return statements
+	return append(statements, catalogueDeclaration)
 }
 
 func wideSchema(t int) *arrow.Schema {

@@ -40,7 +40,7 @@ func script(base, text string) step {
 func statement(base, text string) step {
 	readOnly := strings.HasPrefix(text, "COUNT") || strings.HasPrefix(text, "SELECT")
 	return step{text: text, readOnly: readOnly, do: func(in *instance) (outcome, error) {
-		return in.request(http.MethodPost, "/v1/query?format=csv&base="+url.QueryEscape(base), nil, text)
+		return in.request(http.MethodPost, "/v1/query?format=csv&dialect=muster&base="+url.QueryEscape(base), nil, text)
 	}}
 }
 

@@ -4,9 +4,12 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,12 +28,13 @@ const (
 func main() {
 	contacts := flag.Int("contacts", 10_000_000, "contacts, of which every second gets the send")
 	weeks := flag.Int("weeks", 2, "sends; the later ones meet the ids of the earlier")
+	memory := flag.Int("memory", 6144, "the limit of the server, MiB")
 	flag.Parse()
 	if flag.NArg() != 1 || *contacts < 2*pages*pageRows {
 		fmt.Fprintf(os.Stderr, "usage: sends [options] PROGRAM, with at least %d contacts\n", 2*pages*pageRows)
 		os.Exit(2)
 	}
-	if err := measure(flag.Arg(0), *contacts, *weeks); err != nil {
+	if err := measure(flag.Arg(0), *contacts, *weeks, *memory); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -44,8 +48,10 @@ type run struct {
 	file     string // the Parquet file of the last send
 }
 
-func measure(program string, contacts, weeks int) (err error) {
-	server, err := served.Start(program)
+func measure(program string, contacts, weeks, memory int) (err error) {
+	receiver := httptest.NewServer(http.NotFoundHandler())
+	defer receiver.Close()
+	server, err := served.Start(program, "--trigger-hosts", receiver.Listener.Addr().String(), "--memory", fmt.Sprint(memory))
 	if err != nil {
 		return err
 	}
@@ -66,6 +72,42 @@ func measure(program string, contacts, weeks int) (err error) {
 			return err
 		}
 	}
+	return r.campaigns(receiver.URL)
+}
+
+// campaigns compares SEND CAMPAIGN with a send that a trigger is on. No mail is due for a day, so the receiver is never called.
+func (r *run) campaigns(url string) error {
+	receiver := " POST '" + url + "'"
+	const (
+		due      = "now() + 1d + best_hour * 1h"
+		campaign = " FOR opt_in WITH (channel = mail, variant = stage, holdout = 9, at = " + due + ")"
+	)
+	fmt.Println("\n| planned by | s | ratio |\n|---|--:|--:|")
+	var first time.Duration
+	for _, way := range []struct{ name, before, send, after string }{
+		{"a send with a trigger",
+			"CREATE EVENT by_hand (campaign TEXT, variant TEXT, held BOOL, due TIMESTAMP) ID event_id; CREATE TRIGGER t ON EVENT by_hand AFTER due WHERE NOT held" + receiver,
+			"TRACK by_hand FOR contacts WHERE opt_in AND email IS NOT NULL ID 'a' (campaign = 'a', variant = stage, held = bucket('a') < 900, due = " + due + ")",
+			"DROP TRIGGER t; DROP EVENT by_hand"},
+		{"SEND CAMPAIGN", "CREATE CHANNEL mail ADDRESS email CONSENT (opt_in)" + receiver + "; CREATE CAMPAIGN b" + campaign, "SEND CAMPAIGN b", "CANCEL CAMPAIGN b; DROP CAMPAIGN b; DROP EVENT campaign_plan"},
+		{"the same with if_recipients", "CREATE CAMPAIGN c" + campaign, fmt.Sprintf("SEND CAMPAIGN c WITH (if_recipients = %d, tolerance = 20)", r.audience), "CANCEL CAMPAIGN c"},
+	} {
+		if _, err := r.cost(way.before); err != nil {
+			return err
+		}
+		cost, err := r.cost(way.send)
+		// Each way begins with an empty event type.
+		for statement := range strings.SplitSeq(way.after, "; ") {
+			if err == nil {
+				_, err = r.Query(base, statement)
+			}
+		}
+		if err != nil {
+			return err
+		}
+		first = cmp.Or(first, cost)
+		fmt.Printf("| %s | %.2f | %.2f |\n", way.name, cost.Seconds(), cost.Seconds()/first.Seconds())
+	}
 	return nil
 }
 
@@ -81,10 +123,11 @@ func (r *run) createBase(contacts int) error {
 	const batch = 200_000
 	stages := []string{"new", "active", "dormant"}
 	for first := 0; first < contacts; first += batch {
-		rows := bytes.NewBufferString("id,opt_in,stage,best_hour\n")
+		rows := bytes.NewBufferString("id,email,opt_in,stage,best_hour\n")
 		for i := first; i < min(first+batch, contacts); i++ {
 			scattered := uint32(i) * 2654435761 // an odd factor gives every contact another id
-			fmt.Fprintf(rows, "c%d,%t,%s,%d\n", scattered, i%2 == 0, stages[scattered>>8%3], scattered>>16%24)
+			// The last hundredth has the addresses of the first.
+			fmt.Fprintf(rows, "c%d,person%d@example.com,%t,%s,%d\n", scattered, i%(contacts-contacts/100), i%2 == 0, stages[scattered>>8%3], scattered>>16%24)
 		}
 		if _, err := r.Post("/v1/bases/"+base+"/contacts", "text/csv", rows.Bytes()); err != nil {
 			return err

@@ -67,7 +67,7 @@ var Declarations = []string{
 	"CREATE EVENT unsubscribe (campaign TEXT)",
 	"CREATE EVENT held_out (campaign TEXT)",
 	"CREATE EVENT sms (campaign TEXT)",
-	"CREATE EVENT order_line (order_id KEY, product TEXT, category TEXT, quantity INT, amount DECIMAL(2))",
+	"CREATE EVENT order_line (order_id KEY, product TEXT, category TEXT, quantity INT, amount DECIMAL(2), article_id INT)",
 	"CREATE OBJECT subscription (plan TEXT, monthly DECIMAL(2), started DATE, ended DATE)",
 }
 
@@ -106,4 +106,21 @@ var Questions = []Question{
 		"SELECT id, first_name, country, sum(purchase.amount WITHIN 90d) AS spend FROM contacts WHERE DID purchase WITHIN 90d ORDER BY spend DESC LIMIT 5"},
 	{"How do sales go, month by month?",
 		"SELECT date_trunc('month', time) AS month, count(*) AS orders, sum(amount) AS sales FROM purchase GROUP BY 1 ORDER BY 1"},
+}
+
+// Campaigns are the statements that give the shop's events their roles, declare its channels, and draft a campaign. The channels have
+// no receivers, so nothing leaves the server until somebody names one.
+var Campaigns = []string{
+	"ALTER EVENT sent WITH (role = sent)",
+	"ALTER EVENT open WITH (role = opened)",
+	"ALTER EVENT click WITH (role = clicked)",
+	"ALTER EVENT purchase WITH (role = bought)",
+	"ALTER EVENT unsubscribe WITH (role = unsubscribed)",
+	"ALTER EVENT held_out WITH (role = held_out)",
+	"ALTER EVENT sms WITH (passive = TRUE)",
+	"CREATE ATTRIBUTE mobile AS CASE WHEN sms_opt_in THEN replace(id, 'c', '+999 ') END",
+	"CREATE CHANNEL mail ADDRESS email CONSENT (email_opt_in AND NEVER DID unsubscribe)",
+	"CREATE CHANNEL sms ADDRESS mobile CONSENT (sms_opt_in)",
+	"CREATE WATERFALL activity AS buyer: DID purchase WITHIN 30d, browser: DID visit WITHIN 30d, dormant",
+	"CREATE CAMPAIGN next_week FOR TRUE WITH (channel = mail, variant = activity, best_hour, holdout = 10, fallback = sms, fallback_after = 2d)",
 }

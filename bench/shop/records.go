@@ -89,7 +89,7 @@ var (
 	purchaseSchema = eventSchema(field("order_id", typeText), field("product", typeText), field("category", typeText), field("amount", typeMoney),
 		field("items", typeInt), field("coupon", typeBool))
 	lineSchema = eventSchema(field("order_id", typeText), field("product", typeText), field("category", typeText), field("quantity", typeInt),
-		field("amount", typeMoney))
+		field("amount", typeMoney), field("article_id", typeInt))
 	subscriptionSchema = arrow.NewSchema([]arrow.Field{
 		field("contact", typeText), field("id", typeText), field("plan", typeText), field("monthly", typeMoney), field("started", typeDate), field("ended", typeDate),
 	}, nil)
@@ -159,7 +159,7 @@ func orderLines(people []*contact, events []line, series string) Table {
 	for _, i := range order(events, func(e *line) int64 { return e.at }) {
 		e := &events[i]
 		b.text(people[e.who].id).second(e.at).text(series + "-" + strconv.Itoa(int(e.order))).text(productOf(e).name).
-			text(shelves[e.shelf].name).int(e.quantity).money(e.cents).end()
+			text(shelves[e.shelf].name).int(e.quantity).money(e.cents).int(articleOf(e)).end()
 	}
 	return Table{"order_line", true, b.record()}
 }

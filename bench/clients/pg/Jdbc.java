@@ -30,8 +30,9 @@ public class Jdbc {
     check("tables", () -> cells(meta.getTables(null, null, "%", new String[] {"TABLE", "VIEW"}), "TABLE_SCHEM", "TABLE_NAME", "TABLE_TYPE"));
     check("columns", () -> cells(meta.getColumns(null, "segments", "big", "%"),
         "COLUMN_NAME", "DATA_TYPE", "TYPE_NAME", "COLUMN_SIZE", "DECIMAL_DIGITS", "ORDINAL_POSITION", "IS_NULLABLE"));
-    check("keys", () -> List.of(cells(meta.getPrimaryKeys(null, "public", "contacts")), cells(meta.getImportedKeys(null, "public", "contacts"))));
-    check("indexes", () -> cells(meta.getIndexInfo(null, "public", "contacts", false, true)));
+    check("keys", () -> cells(meta.getPrimaryKeys(null, "public", "pet"), "COLUMN_NAME", "KEY_SEQ", "PK_NAME"));
+    check("foreign keys", () -> cells(meta.getImportedKeys(null, "public", "pet"), "PKTABLE_NAME", "PKCOLUMN_NAME", "FKCOLUMN_NAME", "DELETE_RULE", "FK_NAME"));
+    check("indexes", () -> cells(meta.getIndexInfo(null, "public", "pet", false, true), "INDEX_NAME", "NON_UNIQUE", "COLUMN_NAME", "ASC_OR_DESC"));
     check("routines", () -> List.of(cells(meta.getProcedures(null, "public", "%")), cells(meta.getFunctions(null, "public", "%"))));
     check("types", () -> cells(meta.getTypeInfo(), "TYPE_NAME").contains("timestamptz"));
     check("fetch size", () -> inPieces(db));

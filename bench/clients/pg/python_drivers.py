@@ -120,7 +120,8 @@ def with_sqlalchemy() -> None:
         check(f"{word} segment", lambda: shown(pandas.read_sql_table("big", engine, schema="segments")))
 
     def copy(table: Any, connection: Any, columns: list[str], rows: Any) -> None:
-        with connection.connection.cursor().copy(f"COPY {table.name} ({', '.join(columns)}) FROM STDIN (ROWS 'new')") as sent:
+        options = "(ROWS 'new')" if IS_MUSTER else ""
+        with connection.connection.cursor().copy(f"COPY {table.name} ({', '.join(columns)}) FROM STDIN {options}") as sent:
             for row in rows:
                 sent.write_row(row)
 

@@ -27,13 +27,13 @@ type Server struct {
 var announcement = regexp.MustCompile(`serves (http://[0-9.:]+)`)
 
 // Start starts a server, and returns when it serves.
-func Start(program string) (*Server, error) {
+func Start(program string, options ...string) (*Server, error) {
 	dir, err := os.MkdirTemp("", "muster-bench-")
 	if err != nil {
 		return nil, err
 	}
 	s := &Server{Dir: dir, client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 1024}}}
-	s.process = exec.Command(program, "serve", "--data", dir, "--http", "127.0.0.1:0", "--log", "error")
+	s.process = exec.Command(program, append([]string{"serve", "--data", dir, "--http", "127.0.0.1:0", "--log", "error"}, options...)...)
 	log, err := s.process.StderrPipe()
 	if err == nil {
 		err = s.process.Start()
