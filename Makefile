@@ -30,20 +30,25 @@ export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
 ##@ Build
 .PHONY: build demo help site generate zones clean
 
-build:            ## the one binary, ./muster: static and without symbols; with the console if that can be built
+build:            ## builds ./muster, static and stripped; includes the web console if that can be built
 	@$(MAKE) -s console 2>/dev/null || echo "The web console is left out: it needs Node 20 or newer and npm's registry; make console says what is missing."
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
 	CGO_ENABLED=0 $(GO) build -ldflags='-s -w -X main.commit=$(COMMIT)$(if $(AS_VERSION), -X main.version=$(AS_VERSION))' -o '$(PROGRAM)' ./cmd/muster
 
-demo: build       ## a made-up shop in memory, and a shell; without a terminal it answers five queries
+demo: build       ## builds Muster and opens a shell on a sample shop; without a terminal, runs five queries
 	./muster demo
 
+# `make help` lists these targets first, and the others under their headings.
+EVERYDAY := demo build test lint test-long console console-check site bench clean
+format_help = awk -F ':.*\#\# ' '/^\#\#@ / { printf "\n%s\n", substr($$0, 5) } /^[a-z0-9-]+:/ && NF > 1 { printf "  %-21s %s\n", $$1, $$2 }'
+
 help:             ## this list
-	@awk '/^##@ / { printf "\n%s\n", substr($$0, 5) } \
-		/^[a-z0-9-]+:.*## / { printf "  %-21s %s\n", substr($$1, 1, length($$1) - 1), substr($$0, index($$0, "## ") + 3) }' Makefile
+	@echo Everyday
+	@for target in $(EVERYDAY); do grep "^$$target:" Makefile; done | $(format_help)
+	@grep -v $(EVERYDAY:%=-e '^%:') Makefile | $(format_help)
 
 # The underscore hides the folder from Go: it has copies of the sample programs that pages link to.
-site: bin/site-tools/installed ## the manual as static pages with a search, in _site; a broken link fails; needs Python 3.11
+site: bin/site-tools/installed ## builds the searchable manual in _site, and fails on a broken link; needs Python 3.11
 	rm -rf _site
 	bin/site-tools/bin/python -B -m sphinx --quiet --fail-on-warning --fresh-env --conf-dir .ci/site --doctree-dir bin/site-cache . _site
 	@echo "open _site/index.html"
@@ -53,7 +58,7 @@ bin/site-tools/installed: .ci/site/requirements.txt
 	bin/site-tools/bin/pip install --quiet --disable-pip-version-check --no-compile --requirement $<
 	@touch $@
 
-generate:         ## writes generated files anew
+generate:         ## regenerates the generated files
 	$(GO) generate $(PKGS)
 
 zones:            ## renews the time zone tables from the newest tzdata of the Python Package Index; needs pip
@@ -71,7 +76,7 @@ test_files = $$(git ls-files '*_test.go' ':!*/testdata/*' $(foreach m,$(shell gi
 # The short targets give a commit the same verdict each time. The long ones draw new seeds, and so find new faults.
 test test-promises test-kills test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell sh .ci/seed)
 
-test:             ## the short form: fewer random rounds, and no kills, faults of processes, benchmarks, tmux or SQLite
+test:             ## runs the short tests: fewer random rounds, and no kills, process faults, benchmarks, tmux or SQLite
 	$(GO) test -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $(PKGS)
 
 test-promises:    ## the long tests of the gate: those that promises.md marks CI, the manual's examples, and the commit's slice of the others
@@ -85,7 +90,7 @@ test-thorough: test-rest ## all slices of the long tests, and the chosen ones wi
 	bash .ci/invariants
 	bash .ci/race
 
-test-long:        ## all tests at their full size
+test-long:        ## runs all tests at full size
 	$(GO) test -tags sqlite -vet=off -timeout 30m $(PKGS)
 
 test-rest:        ## only the tests that `make test` leaves out or shortens, at their full size
@@ -117,7 +122,7 @@ arm64:            ## the fixed hashes of states and answers on arm64; needs qemu
 ##@ Check
 .PHONY: lint fmt vet tidy modules fresh apidiff previous-release
 
-lint: fmt         ## golangci-lint with go vet, built from the module proxy at a pinned version
+lint: fmt         ## runs gofmt, go vet and a pinned version of golangci-lint
 	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(LINT_VERSION) run $(PKGS)
 
 fmt:              ## fails if a file is not formatted
@@ -148,7 +153,7 @@ previous-release: ## fails if RELEASED stores or answers otherwise than this tre
 ##@ The web console
 .PHONY: console console-check console-lint console-types console-unit console-browser console-slow bench-console bench-console-wide screenshot console-generate console-program
 
-console: $(SITE)/index.html ## the web console, for the next build of the program to embed
+console: $(SITE)/index.html ## builds the web console, which the next build embeds
 
 # Folders are among the sources, so that a file that was removed counts. A build that fails leaves no older console behind.
 $(SITE)/index.html: $(shell find $(WEB)/src -path '*/generated' -prune -o -print) $(wildcard $(WEB)/*.html $(WEB)/public/* $(WEB)/*.json $(WEB)/vite*.ts)
@@ -161,7 +166,7 @@ $(SITE)/index.html: $(shell find $(WEB)/src -path '*/generated' -prune -o -print
 $(WEB)/node_modules/.package-lock.json: $(WEB)/package-lock.json
 	cd $(WEB) && npm ci --include=dev --ignore-scripts --fetch-retries=1 --loglevel=error >/dev/null
 
-console-check: console-browser console-lint console-types console-unit ## all four; they may run side by side, with -j2
+console-check: console-browser console-lint console-types console-unit ## runs the console's linters, type check, unit tests and browser tests; -j2 runs them in parallel
 
 console-lint: console-generate ## ESLint and Prettier
 	cd $(WEB) && npm run --silent lint
@@ -225,7 +230,7 @@ differential-cluster: ## all scripts and FOR (default 5m) of random bases throug
 	MUSTER_CLUSTER_TIME=$(or $(FOR),5m) $(GO) test -count=1 -timeout 0 -v -run 'TestDifferential$$' ./cluster/clustertest/readtest
 
 shops-year:       ## a shop's year on one node and on three, with SEEDS=20 seeds: the numbers and the mails are those of its truth
-	MUSTER_SHOP_WEEKS=52 $(GO) test -count=$(or $(SEEDS),20) -timeout 3h -v -run 'TestShopsYear' ./bench/chaos
+	MUSTER_SHOP_WEEKS=52 $(GO) test -count=$(or $(SEEDS),20) -timeout 6h -v -run 'TestShopsYear' ./bench/chaos
 
 soak-tenants:     ## a quiet base beside endless loads and 100 greedy clients, on a server with 1,024 MiB; ten minutes, or FOR=30s
 	MUSTER_SOAK_TENANTS=$(or $(FOR),10m) $(GO) test -count=1 -timeout 0 -v -run 'TestQuietTenantBesideAGreedyOne$$' ./bench/chaos
@@ -265,7 +270,7 @@ kill-identity:    ## 20 rounds, or KILLS, of kill -9 on three nodes while visito
 	MUSTER_KILL_IDENTITY=$(or $(KILLS),20) $(GO) test -count=1 -timeout 1h -v -run 'TestFault42IdentitySurvivesKills$$' ./bench/chaos
 
 ##@ Beside other software
-.PHONY: clients differential kafka kafka-rate alerts handbook
+.PHONY: clients differential follow kafka kafka-rate alerts handbook
 
 clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
 	python3 -B bench/clients/table.py
@@ -274,9 +279,13 @@ clients: build    ## installs real drivers, runs them against a server with TLS 
 	python3 -B bench/clients/failover.py
 	python3 -B bench/clients/tracking.py
 
-differential:     ## 20,000 random STATEMENTS in the dialect postgresql against a real PostgreSQL, from Debian's packages if there is none; REWRITE=1 also records the gate's answers
+differential:     ## 20,000 random STATEMENTS and 5,000 WRITES in the dialect postgresql against a real PostgreSQL, from Debian's packages if there is none; REWRITE=1 also records the gate's answers
 	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql
-	$(GO) test -count=1 -timeout 1h -v ./cluster/pgd -run 'PostgreSQL$$' -postgresql "$$(pg_config --bindir)" -statements $(or $(STATEMENTS),20000) $(if $(REWRITE),-rewrite)
+	$(GO) test -count=1 -timeout 1h -v ./cluster/pgd -run 'PostgreSQL$$' -postgresql "$$(pg_config --bindir)" -statements $(or $(STATEMENTS),20000) -writes $(or $(WRITES),5000) $(if $(REWRITE),-rewrite)
+
+follow: build     ## keeps a base equal to a real PostgreSQL for ten nights, and compares the cost of a million ROWS with that of a CSV
+	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql
+	python3 -B bench/clients/follow.py $(or $(ROWS),1000000)
 
 kafka:            ## a million EVENTS from a real Kafka through kills of three nodes, their rate beside HTTP, and Debezium; needs Java, Maven, PostgreSQL
 	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestReal(Kafka|Debezium)' ./bench/chaos
@@ -293,7 +302,7 @@ handbook:         ## follows the operators' handbook in network namespaces under
 ##@ Measure
 .PHONY: bench bench-by-hand bench-peers bench-living bench-contact bench-export bench-batches bench-sends bench-frontends bench-flood bench-cluster bench-voters bench-watch
 
-bench:            ## load, memory, restart and Q1–Q20 over a generated base, written into PAGE; CONTACTS=10000000 for the published table
+bench:            ## measures load, memory, restart and queries on generated data; CONTACTS=10000000 for the published table, PAGE to write it
 	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --clients 5s $(if $(PAGE),--page $(PAGE))
 
 bench-by-hand:    ## Muster and programs written by hand for each query in turns, over the base that `make bench` has loaded

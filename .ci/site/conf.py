@@ -21,6 +21,7 @@ html_theme = "furo"  # it takes fonts from the system and has all its scripts wi
 html_copy_source = False
 html_show_copyright = False
 html_use_index = False
+html_search_scorer = str(ROOT / ".ci" / "site" / "scorer.js")
 
 
 def navigation():
