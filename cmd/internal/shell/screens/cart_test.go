@@ -89,7 +89,7 @@ func TestAbandonedCart(t *testing.T) {
 	}
 	var passed atomic.Int64
 	s := serveNode(t, node.Config{TriggerGuard: guard, Clock: func() int64 { return clock.UnixMilli() + passed.Load() }})
-	w := open(t, s, 160, 40)
+	w := open(t, s, 170, 40)
 	w.start()
 	w.clear()
 	shown, asOnPage := map[string]string{}, strings.NewReplacer(":7070", ":8080", r.host, "127.0.0.1:8080")
