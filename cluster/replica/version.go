@@ -39,6 +39,8 @@ var behaviours = []Behaviour{
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
 	// The identities of persons and of events, and a file for each shard.
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
+	// Bases that are frozen, or restored into a running cluster.
+	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.
