@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/musterdb/muster/cluster/transport/peer"
@@ -29,7 +30,19 @@ func (b Broadcast[Q, A]) AskOthers(ctx context.Context, n *Node, q Q) []Reply[A]
 	if n.Name() == "" {
 		return nil
 	}
-	others := n.member.Others()
+	return b.ask(ctx, n, n.member.Others(), q)
+}
+
+// AskThoseUp is AskOthers without the nodes that are known to be down, so that it does not wait for them.
+func (b Broadcast[Q, A]) AskThoseUp(ctx context.Context, n *Node, q Q) []Reply[A] {
+	if n.Name() == "" {
+		return nil
+	}
+	isDown := func(node string) bool { return !n.member.IsUp(node) }
+	return b.ask(ctx, n, slices.DeleteFunc(n.member.Others(), isDown), q)
+}
+
+func (b Broadcast[Q, A]) ask(ctx context.Context, n *Node, others []string, q Q) []Reply[A] {
 	replies := make([]Reply[A], len(others))
 	var wg sync.WaitGroup
 	for i, node := range others {

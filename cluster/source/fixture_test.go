@@ -17,9 +17,12 @@ type fixture struct {
 	writer  *source.Writer
 }
 
-func start(t *testing.T, statements ...string) *fixture {
+func start(t *testing.T, statements ...string) *fixture { return startNodes(t, 1, statements...) }
+
+// startNodes is start for a cluster. The source is written to on its first node.
+func startNodes(t *testing.T, nodes int, statements ...string) *fixture {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Nodes: 1})
+	c := clustertest.Start(t, clustertest.Options{Nodes: nodes})
 	c.Ask(0, "", "CREATE BASE shop WITH (spread = 4)")
 	f := &fixture{t, c, c.Service(0).Sources()}
 	for _, statement := range statements {

@@ -18,7 +18,12 @@ import (
 // and may be called again for a retry.
 func (w *Writer) FollowMerges(ctx context.Context, src *catalog.Source, senders []Sender, rows []Row) error {
 	var users []string
+	fenced := fencedIn(ctx)
 	for _, s := range senders {
+		// A login links its device before any row is written, so it must stop at the fence here.
+		if err := fenced.check(s.User); err != nil {
+			return err
+		}
 		// A message without a time counts as new, and is never redirected.
 		if s.User != "" && s.Earliest != Untimed && (users == nil || s.User != users[len(users)-1]) {
 			users = append(users, s.User)

@@ -98,6 +98,9 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 	for _, t := range p.tables {
 		d.parts = append(d.parts, p.parts(t)...)
 	}
+	if err := fencedIn(ctx).checkParts(d.parts); err != nil {
+		return err
+	}
 	// Only now is it known which messages have lost a value.
 	for _, i := range slices.Sorted(maps.Keys(p.reasons)) {
 		parked := m.Parked(i)
