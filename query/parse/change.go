@@ -42,7 +42,8 @@ func (p *parser) writtenTable(what string, nextClauses ...string) (t writtenTabl
 	if p.word == lex.As && clauseAfter(2) {
 		p.advance()
 	}
-	if p.nameHere() && !p.is(nextClauses[0]) && clauseAfter(1) {
+	usesTableWhere := p.is("USING") && p.wordAhead(1) == lex.Where && p.wordAhead(2) == lex.Where
+	if p.nameHere() && !p.is(nextClauses[0]) && clauseAfter(1) && !usesTableWhere {
 		t.alias = new(identOf(p.advance()))
 	}
 	return t, nil

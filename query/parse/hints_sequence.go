@@ -1,6 +1,8 @@
 package parse
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
@@ -15,6 +17,12 @@ const sequenceForm = "DID SEQUENCE (view THEN cart_add THEN NOT purchase WITHIN 
 func (p *parser) sequenceMeant() error {
 	next := p.ahead(1)
 	if p.word != lex.Sequence || next.Type != tokQuoted && (next.Type != tokIdent || wordOf(next) != lex.None) {
+		return nil
+	}
+	// The next word may also continue the statement, as REFRESH or UNION does. It is a step only if it goes on like one.
+	after := p.ahead(2)
+	isStep := slices.Contains([]lex.Word{lex.Then, lex.Within, lex.As}, wordOf(after)) || isPunct(after, "[") || isPunct(after, ",")
+	if !isStep || p.followsValue(1) {
 		return nil
 	}
 	p.advance()

@@ -124,6 +124,13 @@ func (p *parser) nthSelector() bool {
 	if value := p.ahead(2).Type; (value == tokText || value == tokParam) && (isWord(next, "ID") || isWord(next, "POST") || isWord(next, "PRODUCE")) {
 		return false
 	}
+	// These end the condition of a write, unless an event is called so.
+	if isWord(next, "RETURNING") || isWord(next, "NOW") {
+		defer p.back(p.at)
+		p.advance()
+		p.advance()
+		return p.punct("[") || p.perAhead(0) || p.windowAhead()
+	}
 	if next.Type == tokQuoted || next.Type == tokIdent && !ends && w != lex.Not && startsOperand(next) {
 		return true
 	}

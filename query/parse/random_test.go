@@ -47,6 +47,13 @@ func TestNamesThatLookLikeClauses(t *testing.T) {
 		"SELECT count(*) FROM contacts GROUP BY waterfall NOT IN (1, 2), waterfall NOT LIKE 'a', waterfall NOT BETWEEN 1 AND 2",
 		"TRACK planned FOR contacts WHERE HAS NO order ID 'w'",
 		"TRACK planned FOR contacts WHERE first ID $1",
+		"TRACK planned FOR contacts WHERE DID sequence ID 'w'",
+		"CREATE LIVE SEGMENT s AS NEVER DID sequence REFRESH EVERY 1h",
+		"SELECT id FROM contacts ORDER BY DID sequence DESC, id",
+		"DELETE FROM contacts WHERE first NOW",
+		"COUNT FIRST returning WITHIN 3d",
+		"UPDATE contacts SET a = 1 WHERE last RETURNING id",
+		"DELETE FROM visit USING where WHERE a",
 		"CREATE TRIGGER t ON EVENT e WHERE last POST 'url'",
 	} {
 		s, err := Statement(text)
