@@ -211,5 +211,10 @@ func rejectionError(r change.Rejection) error {
 }
 
 func (x *execution) alterBase(ctx context.Context, stmt *ast.AlterBase) error {
-	return editSchema(ctx, x, stmt, write.AlterBase, "base "+stmt.Name.Name+" changed")
+	message := "base " + stmt.Name.Name + " changed"
+	if !stmt.Sets("frozen") {
+		return editSchema(ctx, x, stmt, write.AlterBase, message)
+	}
+	err := x.node.ChangeFrozen(ctx, stmt.Name.Name, func(now *schema.Schema) (*schema.Schema, error) { return write.AlterBase(stmt, now) })
+	return x.confirm(err, "%s", message)
 }

@@ -125,12 +125,15 @@ func (c *Catalog) Campaign(base schema.BaseID, name string) (*Campaign, []*Trigg
 	return c.st.Campaigns[base][i], slices.DeleteFunc(slices.Clone(c.st.Triggers[base]), func(t *Trigger) bool { return !t.sends(name) })
 }
 
-// OpenCampaigns returns the campaigns of all bases that are under way or still have triggers, and a channel that is closed at the
+// OpenCampaigns returns the campaigns of all active bases that are under way or still have triggers, and a channel that is closed at the
 // next change of any campaign.
 func (c *Catalog) OpenCampaigns() (open []*Campaign, changed <-chan struct{}) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	for base, all := range c.st.Campaigns {
+		if !IsActive(c.baseByID(base)) {
+			continue
+		}
 		hasTriggers := map[string]bool{}
 		for _, t := range c.st.Triggers[base] {
 			if t.Campaign != nil {
@@ -191,9 +194,13 @@ func (c *Catalog) changeCampaign(index uint64, in *Command) error {
 	}
 	c.st.Campaigns[s.Base] = all
 	c.signalRevised()
+	c.signalCampaignsChanged()
+	return nil
+}
+
+func (c *Catalog) signalCampaignsChanged() {
 	close(c.campaignsChanged)
 	c.campaignsChanged = make(chan struct{})
-	return nil
 }
 
 // siblingShift makes distinct ids for the triggers that one command creates. No index of a log has such bits.

@@ -310,6 +310,9 @@ func (c *Catalog) read(cmd *command.Command) (*Command, error) {
 }
 
 func (c *Catalog) apply(index uint64, in *Command) (Result, error) {
+	if err := c.refuseFrozen(in); err != nil {
+		return Result{}, err
+	}
 	if in.Op == OpChangeRows {
 		return c.changeRows(index, in)
 	}
@@ -495,6 +498,9 @@ func (c *Catalog) setSchema(in *Command) (Result, error) {
 	}
 	c.keepNested(in.Schema)
 	c.keepSuppressions(now, in.Schema)
+	if in.Schema.Options.Frozen != now.Options.Frozen {
+		c.followFrozen(in.Schema)
+	}
 	c.st.Bases[in.Schema.Name] = in.Schema
 	return Result{Schema: in.Schema}, nil
 }

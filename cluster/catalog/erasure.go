@@ -43,12 +43,14 @@ func (c *Catalog) Erasing(base schema.BaseID) []string {
 	return c.st.Erasing[base]
 }
 
-// ErasingBases returns the bases of which Erasing has contacts.
+// ErasingBases returns the active bases of which Erasing has contacts.
 func (c *Catalog) ErasingBases() (bases []*schema.Schema) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	for base := range c.st.Erasing {
-		bases = append(bases, c.baseByID(base))
+		if sch := c.baseByID(base); IsActive(sch) {
+			bases = append(bases, sch)
+		}
 	}
 	return bases
 }

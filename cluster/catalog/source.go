@@ -104,7 +104,7 @@ type Source struct {
 	// Nested are the attributes that the source has taken from objects of traits.
 	Nested []NestedTrait `json:"nested,omitempty"`
 
-	// Moves counts the changes of Position and From, which say how far a topic is read. Only its reader knows the members of Position.
+	// Moves counts the changes of Position and From, which say how far a topic is read. Position belongs to its reader.
 	Moves    uint64          `json:"moves,omitempty"`
 	Position json.RawMessage `json:"position,omitempty"`
 	From     string          `json:"from,omitempty"` // FromStart or FromNow, until the reader has turned that into a Position
@@ -365,3 +365,11 @@ func (s *Source) keepLookupAttribute(now, next *schema.Schema) error {
 
 // CreatesByAddress says whether a source makes a contact of a value of FindsBy that nobody has.
 func (s *Source) CreatesByAddress() bool { return s.Options["unmatched"] == "create" }
+
+// HasOpenBlock says whether the shards may have a part of some records that the source will read from its topic again.
+func (s *Source) HasOpenBlock() bool {
+	var position struct {
+		Open json.RawMessage `json:"open"`
+	}
+	return json.Unmarshal(s.Position, &position) == nil && position.Open != nil
+}

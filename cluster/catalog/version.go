@@ -76,6 +76,9 @@ const VersionOfWakeUps = 10
 // VersionOfTenants is the first version of the cluster with quotas, erasures in bulk, and the purge of dropped bases.
 const VersionOfTenants = 10
 
+// VersionOfRestores is the first version of the cluster with frozen bases, and with backups and restores of one base.
+const VersionOfRestores = 11
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 
@@ -136,6 +139,8 @@ const VersionOfCopyDefaults = 9
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Schema != nil && c.Schema.Options.Frozen:
+		return VersionOfRestores
 	case c.Op == OpAddIdentities, c.Op == OpNoteMergeCopies, c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.ParkErrors:
 		return VersionOfIdentity
 	case c.Op == OpChangeCampaign, c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasMeaning):

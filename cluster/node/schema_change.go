@@ -43,6 +43,7 @@ type schemaChanger struct {
 func (sc *schemaChanger) serve() {
 	n := sc.node
 	changeSchemaCall.Handle(n.router, sc.changeSchemaHere)
+	propagateFrozenCall.Handle(n.router, n.propagateFrozenHere)
 	handleGroup(n, shardsCall, shardVersionsHere)
 	handleGroup(n, raiseCall, func(ctx context.Context, g *dataGroup, version uint64) (none, error) {
 		return none{}, g.Raise(ctx, version)
@@ -200,8 +201,8 @@ func explainCommitted(err error) error {
 		WithHint("do not repeat it: the group gets it when it is back").Because(diag.OutcomeUnknown)
 }
 
-// propagateSchema sends a schema to those of some groups that have a shard of its base. With live segments or a change of types it
-// goes to all of them. The caller holds ddl.
+// propagateSchema sends a schema to those of some groups that have a shard of its base. With live segments, a change of types or a
+// freeze it goes to all of them. The caller holds ddl.
 func (sc *schemaChanger) propagateSchema(ctx context.Context, groups []groupID, sch *schema.Schema, dropping bool) (res change.Result, err error) {
 	n := sc.node
 	req := writeRequest{Base: sch.Base, Converts: sch.Converting(), Drops: dropping}
@@ -209,7 +210,7 @@ func (sc *schemaChanger) propagateSchema(ctx context.Context, groups []groupID, 
 		res, err = n.live.propagateLive(ctx, groups, sch, req, nil)
 	} else {
 		n.live.bases.Delete(sch.Base)
-		req.IfHeld = !req.Converts
+		req.IfHeld = !req.Converts && !sch.Options.Frozen
 		res, err = n.everyGroup(ctx, groups, req, &change.Schema{To: sch})
 	}
 	// The loop of the catalog's leader tries again (lead.go).

@@ -158,7 +158,7 @@ func (n *Node) VisitDueSources(visit func(*schema.Schema) (next int64)) {
 	mustPoll := n.cat.ClusterVersion() < catalog.VersionOfWakeUps
 	n.due.sources.Visit(n.latestClock(), func(base schema.BaseID) int64 {
 		sch := n.cat.BaseByID(base)
-		if sch == nil || !n.cat.HadSource(base) {
+		if !catalog.IsActive(sch) || !n.cat.HadSource(base) {
 			return deadline.Never
 		}
 		return min(visit(sch), dueIf(mustPoll))

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/deadline"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/query/diag"
@@ -89,7 +90,7 @@ func (w *Writer) Tend(ctx context.Context) (err error) {
 	period := w.Now() / purgeTextsEvery.Milliseconds()
 	purgeTexts := w.lastPurgePeriod.Swap(period) != period
 	for _, base := range cat.Bases() {
-		if cat.HadSource(base.Base) {
+		if catalog.IsActive(base) && cat.HadSource(base.Base) {
 			_, failed := w.tendBase(ctx, base, purgeTexts)
 			err = errors.Join(err, failed)
 		}

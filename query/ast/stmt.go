@@ -1,6 +1,9 @@
 package ast
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Stmt is one statement. Each has a row in the table of statements.go.
 type Stmt interface{ stmt() }
@@ -201,6 +204,11 @@ type CreateBase struct {
 type AlterBase struct {
 	Name    Ident
 	Options []Option
+}
+
+// Sets says whether the statement names an option.
+func (s *AlterBase) Sets(option string) bool {
+	return slices.ContainsFunc(s.Options, func(o Option) bool { return strings.EqualFold(o.Key.Name, option) })
 }
 
 // Option is key = value of a WITH list.

@@ -18,6 +18,9 @@ const (
 // MemoryFull is a reason of Unavailable: delete data or add memory first.
 const MemoryFull Reason = "MEMORY_FULL"
 
+// Frozen is a reason of Unavailable: the base is read-only until an administrator thaws or replaces it.
+const Frozen Reason = "FROZEN"
+
 // QuotaExceeded is a reason of Unavailable: delete data of the base, or raise its quota first.
 const QuotaExceeded Reason = "QUOTA_EXCEEDED"
 
@@ -75,6 +78,7 @@ var reasons = map[Reason]Status{
 	Stopping:   {503, 14, "57P01"},
 	Busy:       {503, 14, "53000"},
 
+	Frozen:         {503, 14, "25006"},
 	QuotaExceeded:  {507, 8, "53401"},
 	NoLeader:       {503, 14, "57000"},
 	Overloaded:     {429, 8, "53300"},

@@ -32,6 +32,9 @@ func CreateBase(s *ast.CreateBase) (schema.BaseOptions, error) {
 		return opt, err
 	}
 	err := setBaseOptions(&opt, s.Options)
+	if err == nil && opt.Frozen {
+		err = diag.New(diag.Invalid, s.Name.At, "a new base cannot be frozen").WithHint("create and fill it, and then run ALTER BASE … WITH (frozen = true)")
+	}
 	return opt, err
 }
 
@@ -47,8 +50,12 @@ func AlterBase(s *ast.AlterBase, sch *schema.Schema) (*schema.Schema, error) {
 	for _, o := range s.Options {
 		key := strings.ToLower(o.Key.Name)
 		if why, fixed := fixedOptions[key]; fixed {
+			how := "create a base and copy the data into it"
+			if key == "spread" {
+				how = "freeze the base, back it up, and run muster admin backup restore --spread … --replace"
+			}
 			return nil, diag.New(diag.Invalid, o.Key.At, "the option %s of a base cannot be changed: %s", key, why).
-				WithHint("ALTER BASE sets widen_to_text and quota; for another %s create a base and copy the data into it", key)
+				WithHint("ALTER BASE sets widen_to_text, quota and frozen; for another %s %s", key, how)
 		}
 	}
 	out := edit(sch)
@@ -74,7 +81,7 @@ func setBaseOptions(opt *schema.BaseOptions, given []ast.Option) error {
 	return nil
 }
 
-var baseOptions = []string{"timezone", "schema", "spread", "widen_to_text", "quota"}
+var baseOptions = []string{"timezone", "schema", "spread", "widen_to_text", "quota", "frozen"}
 
 func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 	switch key {
@@ -97,16 +104,24 @@ func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 		opt.Spread = n
 		return nil
 	case "widen_to_text":
-		if opt.KeepKinds = strings.EqualFold(o.Value, "false"); !opt.KeepKinds && !strings.EqualFold(o.Value, "true") {
-			return diag.New(diag.Invalid, o.At, "widen_to_text is true or false, not %s", phrase.Text(o.Value))
-		}
-		return nil
+		opt.KeepKinds = strings.EqualFold(o.Value, "false")
+		return checkBoolOption(key, o)
+	case "frozen":
+		opt.Frozen = strings.EqualFold(o.Value, "true")
+		return checkBoolOption(key, o)
 	}
 	e := phrase.Unknown(o.Key.At, "option", o.Key.Name, baseOptions)
 	if e.Hint == "" {
-		e = e.WithHint("the options are timezone, schema, spread, widen_to_text and quota")
+		e = e.WithHint("the options are timezone, schema, spread, widen_to_text, quota and frozen")
 	}
 	return e
+}
+
+func checkBoolOption(key string, o ast.Option) error {
+	if !strings.EqualFold(o.Value, "true") && !strings.EqualFold(o.Value, "false") {
+		return diag.New(diag.Invalid, o.At, "%s is true or false, not %s", key, phrase.Text(o.Value))
+	}
+	return nil
 }
 
 // maxQuota is a PiB.

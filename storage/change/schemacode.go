@@ -6,6 +6,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// frozenFlag shares a byte with the mode.
+const frozenFlag = 2
+
 // EncodeSchema appends the bytes of a schema as they stand in a change.
 func EncodeSchema(dst []byte, s *schema.Schema) []byte {
 	e := encoder{dst}
@@ -46,7 +49,11 @@ func (e *encoder) schema(s *schema.Schema) {
 	e.uint(uint64(s.Base))
 	e.string(s.Name)
 	e.string(s.Options.TimeZone)
-	e.byte(byte(s.Options.Mode))
+	mode := byte(s.Options.Mode)
+	if s.Options.Frozen {
+		mode |= frozenFlag
+	}
+	e.byte(mode)
 	e.uint(uint64(s.Options.Spread | s.Options.First<<spreadBits))
 	e.uint(s.Version)
 	e.uint(uint64(s.NextAttr))
@@ -184,7 +191,9 @@ func (e *encoder) event(v *schema.EventType) {
 func (d *decoder) schema() *schema.Schema {
 	s := &schema.Schema{Base: schema.BaseID(d.uint32()), Name: d.string(schema.MaxNameBytes)}
 	s.Options.TimeZone = d.string(schema.MaxNameBytes)
-	s.Options.Mode = schema.Mode(d.byteBelow(2, "mode"))
+	mode := d.byteBelow(2*frozenFlag, "mode")
+	s.Options.Mode = schema.Mode(mode &^ frozenFlag)
+	s.Options.Frozen = mode&frozenFlag != 0
 	groups := int(d.uint32())
 	s.Options.Spread, s.Options.First = groups&(1<<spreadBits-1), groups>>spreadBits
 	s.Version = d.uint()

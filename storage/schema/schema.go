@@ -350,6 +350,8 @@ type BaseOptions struct {
 	KeepKinds bool `json:",omitempty"`
 	// Quota is how many bytes of memory the base's data may take; 0 is no limit. Shards are not told.
 	Quota int64 `json:",omitempty"`
+	// Frozen makes the base read-only.
+	Frozen bool `json:",omitempty"`
 }
 
 // Schema is one version of one base's names and types. A published Schema is never changed: a change

@@ -146,9 +146,10 @@ func (x *Statement) showUsage(ctx context.Context) error {
 		if s.Options.Quota != 0 {
 			quota = s.Options.Quota
 		}
-		rows = append(rows, []any{s.Name, int64(used.Contacts), int64(used.Events), used.Bytes, quota})
+		rows = append(rows, []any{s.Name, int64(used.Contacts), int64(used.Events), used.Bytes, quota, s.Options.Frozen})
 	}
-	return x.table(append(columnsOf(textColumn, "base"), columnsOf(intColumn, "contacts", "events", "bytes", "quota")...), rows...)
+	numbers := columnsOf(intColumn, "contacts", "events", "bytes", "quota")
+	return x.table(slices.Concat(columnsOf(textColumn, "base"), numbers, columnsOf(boolColumn, "frozen")), rows...)
 }
 
 // showStorage lists where the memory is: by base and part, then the process as the system sees it.

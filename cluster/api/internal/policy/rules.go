@@ -19,7 +19,6 @@ package policy
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/ast"
@@ -193,9 +192,9 @@ func OfRename(s *ast.Rename) Rule {
 	return Base("RENAME", auth.Define)
 }
 
-// OfAlterBase returns the rule of ALTER BASE. A tenant cannot raise its own quota.
+// OfAlterBase returns the rule of ALTER BASE. A tenant cannot raise its own quota, or thaw its base during a move.
 func OfAlterBase(s *ast.AlterBase) Rule {
-	if slices.ContainsFunc(s.Options, func(o ast.Option) bool { return strings.EqualFold(o.Key.Name, "quota") }) {
+	if s.Sets("quota") || s.Sets("frozen") {
 		return Server("ALTER BASE")
 	}
 	return Base("ALTER BASE", auth.Define)

@@ -158,3 +158,8 @@ func (d *Manager) ChangeTrigger(ctx context.Context, sch *schema.Schema, op cata
 	}
 	return d.host.ProposeCatalog(ctx, &catalog.Command{Op: op, Name: sch.Name, Base: sch.Base, Trigger: ch})
 }
+
+// AwaitSendersOfBase returns when only senders that know the present state of a base's triggers are left. It runs on the catalog's leader.
+func (d *Manager) AwaitSendersOfBase(ctx context.Context, base schema.BaseID) error {
+	return d.senders.AwaitSenders(ctx, d.cat.Triggers(base))
+}

@@ -28,6 +28,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica/command"
@@ -199,6 +200,9 @@ func (m *Machine) applyData(cmd *command.Command) (change.Result, error) {
 	if s == nil {
 		return change.Result{}, ErrBaseDropped
 	}
+	if isFrozen(s) && change.RowCount(ch) > 0 {
+		return change.Result{}, catalog.ErrFrozen
+	}
 	// Live segments must see every change of their shard, before and after it is committed.
 	if l := m.Live(base); l != nil {
 		if l.Definitions() != nil && change.RowCount(ch) >= BulkRows {
@@ -281,7 +285,7 @@ func (m *Machine) ApplyTogether(index uint64, cmds []command.Command) []any {
 		base, list[i] = d.base, d.change
 	}
 	s := m.Shard(base)
-	if s == nil {
+	if s == nil || isFrozen(s) {
 		return nil
 	}
 	apply := s.ApplyEvents
@@ -315,6 +319,8 @@ func eventOf(ch *change.Change) schema.EventID { return ch.Parts[0].(*change.Tra
 
 // ErrBaseDropped is what a command over a base that was dropped is refused with.
 var ErrBaseDropped = diag.New(diag.Name, diag.Span{}, "the base was dropped while the statement ran").WithHint("nothing was changed")
+
+func isFrozen(s *engine.Shard) bool { return s.OwnView().Schema().Options.Frozen }
 
 // isDrop says whether the change removes the whole shard.
 func isDrop(ch *change.Change) bool {

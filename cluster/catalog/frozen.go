@@ -1,0 +1,76 @@
+package catalog
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A frozen base is read-only, so that a backup of it stays complete until the base has moved. The catalog refuses changes of its
+// definitions and pauses its triggers and sources. Its shards refuse rows once they have the frozen schema.
+
+// ErrFrozen refuses a change of a frozen base.
+var ErrFrozen = diag.New(diag.Unavailable, diag.Span{}, "the base is frozen, so it takes no changes").
+	WithHint("try again later; an administrator thaws it with ALTER BASE … WITH (frozen = false)").Because(diag.Frozen)
+
+// PausedByFreeze is the Reason of the triggers and sources that a thaw resumes.
+const PausedByFreeze = "the base is frozen; ALTER BASE … WITH (frozen = false) thaws it"
+
+// opsWhileFrozen record what has happened before the freeze, or concern the base as a whole.
+var opsWhileFrozen = []Op{
+	OpAdvanceTrigger, OpAdvanceSource, OpEndMerge, OpSetStalls, OpEraseTransitions, OpDropVersions, OpDropBase, OpRenameBase, OpAdoptBase,
+}
+
+// refuseFrozen returns ErrFrozen for a command that would change a frozen base.
+func (c *Catalog) refuseFrozen(in *Command) error {
+	base := in.Base
+	if in.Op == OpSetSchema && in.Schema != nil {
+		base = in.Schema.Base
+	}
+	sch := c.BaseByID(base)
+	switch {
+	case sch == nil || !sch.Options.Frozen:
+	case slices.Contains(opsWhileFrozen, in.Op):
+	case in.Erasure != nil && len(in.Erasure.Begun) == 0:
+	case in.Op == OpSetSchema && in.Schema != nil && in.Schema.Options != sch.Options: // ALTER BASE
+	default:
+		return ErrFrozen
+	}
+	return nil
+}
+
+// followFrozen brings the system base, the triggers and the sources in line with a base that was just frozen or thawed.
+func (c *Catalog) followFrozen(sch *schema.Schema) {
+	frozen := sch.Options.Frozen
+	if c.st.Bases[annexName(sch.Base)] != nil {
+		c.nextAnnex(sch).Options.Frozen = frozen
+	}
+	// What was paused before the freeze stays so after the thaw.
+	follow := func(paused *bool, reason *string) {
+		if frozen && !*paused {
+			*paused, *reason = true, PausedByFreeze
+		} else if !frozen && *reason == PausedByFreeze {
+			*paused, *reason = false, ""
+		}
+	}
+	for i, t := range c.st.Triggers[sch.Base] {
+		next := *t
+		follow(&next.Paused, &next.Reason)
+		next.Resend = false
+		next.Revision++
+		c.st.Triggers[sch.Base][i] = &next
+	}
+	for i, s := range c.st.Sources[sch.Base] {
+		next := *s
+		follow(&next.Paused, &next.Reason)
+		next.Revision++
+		c.st.Sources[sch.Base][i] = &next
+	}
+	c.signalRevised()
+	c.signalSourcesRevised()
+	c.signalCampaignsChanged()
+}
+
+// IsActive says whether background work may write to a base, which may be nil.
+func IsActive(sch *schema.Schema) bool { return sch != nil && !sch.Options.Frozen }
