@@ -110,7 +110,19 @@ func (s *Shard) Apply(ch *change.Change, stamp int64) (change.Result, error) {
 		return change.Result{}, ErrShardClosed
 	}
 	setStamp(ch, stamp)
-	prepared, err := s.st.Prepare(ch)
+	return s.finish(s.st.Prepare(ch))
+}
+
+// Import is Apply for a piece of storage.Export.
+func (s *Shard) Import(piece []byte) (change.Result, error) {
+	if s.isClosed() {
+		return change.Result{}, ErrShardClosed
+	}
+	return s.finish(s.st.PrepareImport(piece))
+}
+
+// finish commits a change, or ends one that could not be prepared.
+func (s *Shard) finish(prepared *storage.Prepared, err error) (change.Result, error) {
 	if err != nil {
 		s.settle()
 		if errors.Is(err, storage.ErrContactChanged) {

@@ -150,7 +150,7 @@ func (p *Prepared) orderRows(part *change.Upsert, rows []uint32) *orderedRows {
 	if part.Messages.Times != nil || part.Messages.IDs != nil {
 		p.keepOrder(part.Stamp)
 	}
-	if p.order.since == 0 {
+	if p.order.since == 0 || p.verbatim {
 		return nil
 	}
 	o := &orderedRows{Prepared: p, part: part, rows: rows}

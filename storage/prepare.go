@@ -23,6 +23,7 @@ type Prepared struct {
 	pooled []trackStep // from trackSteps, or nil
 
 	maintained bool // has a Maintain
+	verbatim   bool // see PrepareImport
 
 	replaced []tile.Removed // what the last part has removed, if the next one replaces that row by row
 	serials  uint64         // how many the change has drawn
@@ -63,6 +64,12 @@ func (s *Shard) Prepare(ch *change.Change) (*Prepared, error) {
 
 // PrepareFew is Prepare that refuses events as soon as the contacts that they bring along are more than most.
 func (s *Shard) PrepareFew(ch *change.Change, most int) (*Prepared, error) {
+	p := s.begin(most)
+	return p.prepare(p.current(ch.Parts))
+}
+
+// begin returns a change without parts.
+func (s *Shard) begin(most int) *Prepared {
 	p := &Prepared{s: s, schema: s.schema, next: s.rows, most: most}
 	s.match.reset()
 	s.created = s.created[:0]
@@ -71,7 +78,11 @@ func (s *Shard) PrepareFew(ch *change.Change, most int) (*Prepared, error) {
 		p.tx.Record()
 	}
 	p.order.since = s.orderedSince
-	parts := p.current(ch.Parts)
+	return p
+}
+
+// prepare adds the parts and returns p, or aborts it.
+func (p *Prepared) prepare(parts []change.Part) (*Prepared, error) {
 	for i := 0; i < len(parts); {
 		tracks := tracksFrom(parts[i:])
 		var err error
@@ -441,7 +452,10 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 		st.stamp = c.Stamp
 		st.batch = tile.Batch{Event: event, Rows: spread(st.rows, c.Codes), Times: c.Times, IDs: c.EventIDs, NearIDs: c.NearIDs}
 		batches[i] = &st.batch
-		if !dropped {
+		if p.verbatim {
+			st.batch.Props = c.Props
+			st.batch.KeepDuplicates = true
+		} else if !dropped {
 			var err error
 			st.batch.Props = c.Props
 			if !c.Urgent {

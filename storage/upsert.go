@@ -90,6 +90,10 @@ func (p *Prepared) droppedAttr(id uint32) bool {
 // upsertColumn checks and resolves a column. ordered is nil unless the shard keeps order.
 func (p *Prepared) upsertColumn(c *change.Column, rows []uint32, ordered *orderedRows) (upsertColumn, error) {
 	a, ok := p.schema.AttrByID(schema.AttrID(c.ID))
+	if !ok && p.verbatim { // an import brings the hidden columns too
+		a.ID = schema.AttrID(c.ID)
+		a.Type, ok = p.s.typeOf(a.ID)
+	}
 	switch {
 	case !ok:
 		return upsertColumn{}, fmt.Errorf("the base has no attribute %d", c.ID)

@@ -60,6 +60,11 @@ func (w *watermarks) get(key uint64) (time int64, ok bool) {
 // raise enters a watermark. Neither the time nor the expiry of a key ever falls.
 func (w *watermarks) raise(m watermark) {
 	m.key = w.hashKey.Apply(m.key)
+	w.raiseKeyed(m)
+}
+
+// raiseKeyed is raise for a key to which hashKey was applied.
+func (w *watermarks) raiseKeyed(m watermark) {
 	if at, ok := w.index[m.key]; ok {
 		old := w.log[at]
 		m.time = max(m.time, old.time)
@@ -123,17 +128,21 @@ func (w *watermarks) sections() int {
 func (w *watermarks) write(out *section.Writer, e *section.Encoder) error {
 	for some := range slices.Chunk(w.log, watermarksPerSection) {
 		e.Reset()
-		e.Uint(uint64(len(some)))
-		for _, m := range some {
-			e.Uint(m.key)
-			e.Uint(uint64(m.time))
-			e.Uint(uint64(m.expires))
-		}
+		encodeWatermarks(e, some)
 		if err := out.Section(sectionWatermarks, e.B); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func encodeWatermarks(e *section.Encoder, some []watermark) {
+	e.Uint(uint64(len(some)))
+	for _, m := range some {
+		e.Uint(m.key)
+		e.Uint(uint64(m.time))
+		e.Uint(uint64(m.expires))
+	}
 }
 
 // readSection appends the entries of one section.
@@ -142,6 +151,11 @@ func (w *watermarks) readSection(r *section.Reader) error {
 	if err != nil {
 		return err
 	}
+	return w.decode(d)
+}
+
+// decode appends what encodeWatermarks has written.
+func (w *watermarks) decode(d *section.Decoder) error {
 	for n := d.Count(watermarksPerSection); n > 0 && d.Err() == nil; n-- {
 		w.append(watermark{key: d.Uint(), time: int64(d.Uint()), expires: int64(d.Uint())})
 	}

@@ -20,7 +20,9 @@ type Batch struct {
 	IDs   []uint64 // id hashes, 0 for none; nil if no event has one
 	// NearIDs says that an id repeats only one at most schema.NearIDs away; all batches of an Append that have ids say the same.
 	NearIDs bool
-	Props   []change.Column // as long as Rows; a cell that is not OpSet is null
+	// KeepDuplicates stores repeated ids too, such as those from before the type had its ID. That of the first batch counts.
+	KeepDuplicates bool
+	Props          []change.Column // as long as Rows; a cell that is not OpSet is null
 	// Lineage is nil, or has an element for each event. It is not stored, only handed on to Appended.
 	Lineage []Lineage
 
@@ -122,7 +124,7 @@ func (tx *Tx) Append(list ...*Batch) (duplicates int, err error) {
 		n := chunkRun(b.Rows, events, chunk)
 		d := tx.draft(t, int(chunk))
 		keep := events[:n]
-		if b.IDs != nil && !t.info.hasID {
+		if b.IDs != nil && (!t.info.hasID || list[0].KeepDuplicates) {
 			tx.s.dropIDs(d.key) // of when the type had an ID: from here on it would miss some
 		} else if b.IDs != nil {
 			keep = tx.unique(d, b, keep)
