@@ -3,6 +3,7 @@ package incremental
 import (
 	"github.com/musterdb/muster/engine/incremental/internal/held"
 	"github.com/musterdb/muster/engine/incremental/internal/membership"
+	"github.com/musterdb/muster/engine/incremental/internal/rowset"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
@@ -86,4 +87,22 @@ func (s *State) Encode(e *section.Encoder) {
 // DecodeState reads a state, for one call of ResumeTracker.
 func DecodeState(d *section.Decoder) *State {
 	return &State{held.Decode(d), membership.Decode(d), decodeKeptMembers(d)}
+}
+
+// NewState returns the state of a tracker without contacts.
+func NewState() *State { return &State{&held.Moves{}, membership.Logs{}, keptMembers{}} }
+
+// Absorb adds the state of the contacts that move in from a shard with the same rules and clock. rowOf gives their new rows, which keep
+// their order and follow those absorbed before.
+func (s *State) Absorb(from *State, rowOf func(row uint32) (_ uint32, moves bool)) {
+	s.held.Absorb(from.held, rowOf)
+	s.logs.Absorb(from.logs, rowOf)
+	for id, rows := range from.kept {
+		for row := range rows.Mapped(rowOf) {
+			if s.kept[id] == nil {
+				s.kept[id] = rowset.Set{}
+			}
+			s.kept[id].Add(row)
+		}
+	}
 }

@@ -44,7 +44,7 @@ func NewTracker(alloc *slab.Allocator, view *storage.View, rules *Rules, clock i
 // version 1.
 func ResumeTracker(alloc *slab.Allocator, view *storage.View, rules *Rules, clock int64, sink transition.Sink, state *State) *Tracker {
 	if state == nil {
-		state = &State{&held.Moves{}, membership.Logs{}, keptMembers{}}
+		state = NewState()
 	}
 	t := &Tracker{
 		alloc: alloc,

@@ -41,6 +41,9 @@ type Contact struct {
 	// of the shard's clock, from 1 on. The clock passes an instant once in an epoch, so the id, a move, its due instant and the epoch
 	// identify a transition, however late it was derived.
 	Epoch uint32
+	// KeyOffset is 0, unless a restore has renumbered the moves. Added to their numbers, it gives those that their idempotency keys are
+	// made of. Moves with an Epoch need none.
+	KeyOffset int64
 	// Event refers to a new event of the contact, if IsEvent. It is opaque here.
 	Event []byte
 }

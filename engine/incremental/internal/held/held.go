@@ -277,3 +277,20 @@ func (m *Moves) Clone() *Moves {
 	}
 	return c
 }
+
+// Absorb adds what waits for some contacts of another shard. A round that is under way there is given up, as at a change of leader.
+func (m *Moves) Absorb(from *Moves, rowOf rowset.Mapping) {
+	for _, o := range from.operations {
+		rows := m.Open(transition.Operation{ID: o.id, Cause: o.origin.Cause(), Silent: o.origin.Silent()}, o.stamp)
+		for row := range o.rows.Mapped(rowOf) {
+			rows.Add(row)
+		}
+	}
+	for _, lanes := range from.lanes {
+		for _, l := range lanes {
+			for row := range l.rows.Mapped(rowOf) {
+				m.lane(l.Kind).Add(row)
+			}
+		}
+	}
+}

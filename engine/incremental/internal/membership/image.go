@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -66,4 +67,26 @@ func Decode(d *section.Decoder) Logs {
 		}
 	}
 	return all
+}
+
+// Absorb adds the history of some contacts of another shard. Their new rows keep their order, and follow all that the logs have.
+func (all Logs) Absorb(from Logs, rowOf rowset.Mapping) {
+	for id, source := range from {
+		l := cmp.Or(all[id], New(source.Since))
+		all[id] = l
+		l.Since = max(l.Since, source.Since)
+		l.WholeSince = max(l.WholeSince, source.WholeSince)
+		for old := range uint32(len(source.pages) * pageRows) {
+			row, moves := rowOf(old)
+			if !moves {
+				continue
+			}
+			oldPage, newPage := source.page(old), l.page(row)
+			l.SetMember(row, oldPage.members[old%pageRows/64]>>(old%64)&1 != 0)
+			first, end := oldPage.span(old)
+			for _, m := range oldPage.marks[first:end] {
+				newPage.marks = append(newPage.marks, markOf(row, m.stamp(), m.entered()))
+			}
+		}
+	}
 }

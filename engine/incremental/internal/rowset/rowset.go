@@ -2,7 +2,9 @@
 package rowset
 
 import (
+	"iter"
 	"maps"
+	"math/bits"
 	"slices"
 
 	"github.com/musterdb/muster/storage/section"
@@ -53,4 +55,21 @@ func Decode(d *section.Decoder) Set {
 		s[word] = d.Fixed64()
 	}
 	return s
+}
+
+// Mapping gives the row that a contact has in another shard, and false if the contact is not there.
+type Mapping = func(row uint32) (uint32, bool)
+
+// Mapped yields the rows that the members have in another shard, in no order.
+func (s Set) Mapped(rowOf Mapping) iter.Seq[uint32] {
+	return func(yield func(uint32) bool) {
+		for word, rows := range s {
+			for ; rows != 0; rows &= rows - 1 {
+				row, moves := rowOf(word<<6 | uint32(bits.TrailingZeros64(rows)))
+				if moves && !yield(row) {
+					return
+				}
+			}
+		}
+	}
 }
