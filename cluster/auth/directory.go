@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // MaxPrincipals bounds the tokens and users together.
@@ -120,4 +121,21 @@ func (d *Directory) UnmarshalJSON(text []byte) error {
 		d.put(&p)
 	}
 	return nil
+}
+
+// MoveGrants passes all roles on a base to the one that replaces it, at an index of the log.
+func (d *Directory) MoveGrants(index uint64, from, to schema.BaseID) {
+	for _, old := range d.All() {
+		roles, granted := old.Grants[from]
+		if !granted {
+			continue
+		}
+		next := *old
+		next.Revision = index
+		next.Grants = maps.Clone(old.Grants)
+		next.Grants[to] = roles
+		delete(next.Grants, from)
+		d.put(&next)
+		next.lease = old.lease // it has lost nothing, so its connections stay
+	}
 }

@@ -16,8 +16,14 @@ import (
 // OpAddIdentities gives the command's base an annex with all attributes, unless it has one.
 const OpAddIdentities Op = "add_identities"
 
-// annexPrefix begins the name of an annex, which ends with the id of its base. No name of a user's has a control character.
-const annexPrefix = "\x01annex of "
+// annexPrefix begins the name of an annex, which ends with the id of its base.
+const annexPrefix = hiddenPrefix + "annex of "
+
+// hiddenPrefix begins the names that no request can use. No name of a user's has a control character.
+const hiddenPrefix = "\x01"
+
+// IsHidden says whether a name is that of an annex, or of a base whose restore is not finished.
+func IsHidden(name string) bool { return strings.HasPrefix(name, hiddenPrefix) }
 
 // The attributes, the event type and the properties of an annex.
 const (
@@ -81,10 +87,10 @@ const AnnexSuffix = " (sources)"
 func (c *Catalog) ShownName(sch *schema.Schema) string {
 	if IsAnnex(sch.Name) {
 		if of := c.BaseByID(AnnexOf(sch.Name)); of != nil {
-			return of.Name + AnnexSuffix
+			return c.ShownName(of) + AnnexSuffix
 		}
 	}
-	return sch.Name
+	return strings.TrimPrefix(sch.Name, hiddenPrefix)
 }
 
 var (
@@ -109,6 +115,7 @@ func (c *Catalog) nextAnnex(of *schema.Schema) *schema.Schema {
 			{ID: AnnexFormer, Name: "former", Type: annexText},
 		}
 		annex.NextAttr = AnnexFormer + 1
+		annex.Options.Lineage.Ledger = of.Options.Lineage.SystemLedger
 		c.st.NextBase++
 	}
 	c.addBase(annex)

@@ -38,6 +38,11 @@ func (c *Catalog) Backups() Backups {
 	return c.st.Backups
 }
 
+// HasRoomFor says whether a store can be remembered without forgetting another.
+func (b *Backups) HasRoomFor(store BackupStore) bool {
+	return len(b.Stores) < maxBackupStores || slices.ContainsFunc(b.Stores, store.same)
+}
+
 func (b *Backups) add(more Backups) {
 	b.Salt, b.Ledger = cmp.Or(b.Salt, more.Salt), append(b.Ledger, more.Ledger...)
 	stores := slices.Clone(b.Stores)
@@ -119,14 +124,12 @@ func (c *Catalog) KeepOnly(name string) (*schema.Schema, error) {
 	if kept == nil {
 		return nil, c.noBase(name)
 	}
-	for other := range c.st.Bases {
-		if other == name || IsAnnex(other) { // an annex goes with its base
-			continue
-		}
-		if _, err := c.dropBase(&Command{Name: other}); err != nil {
-			return nil, err
+	for _, other := range c.st.Bases {
+		if other != kept && !IsAnnex(other.Name) { // an annex goes with its base
+			c.forgetBase(other)
 		}
 	}
+	c.st.Restoring = nil
 	c.st.Backups = Backups{}
 	c.st.Unpurged = nil // nothing of the others reaches its disk
 	return kept, nil

@@ -60,6 +60,8 @@ type Campaign struct {
 	// MostRecipients is how many the review allows for; nil without a review.
 	MostRecipients *int64         `json:"most_recipients,omitempty"`
 	Counts         CampaignCounts `json:"counts,omitzero"`
+	// KeyBase is that of its triggers. The catalog sets it.
+	KeyBase schema.BaseID `json:"key_base,omitempty"`
 }
 
 // CampaignCounts are those of the moment at which a campaign was last planned, or lost its triggers.
@@ -171,7 +173,11 @@ func (c *Catalog) changeCampaign(index uint64, in *Command) error {
 	case ch.Next != nil && ch.Next.State == CampaignDraft && ch.Next.Missing(s) != "":
 		return ErrStale
 	}
-	triggers, err := c.withCampaignTriggers(index, s, ch)
+	keyBase := s.Options.Lineage.Ledger
+	if i >= 0 {
+		keyBase = all[i].KeyBase
+	}
+	triggers, err := c.withCampaignTriggers(index, s, ch, keyBase)
 	if err != nil {
 		return err
 	}
@@ -180,6 +186,7 @@ func (c *Catalog) changeCampaign(index uint64, in *Command) error {
 	}
 	if ch.Next != nil {
 		ch.Next.Revision = index
+		ch.Next.KeyBase = keyBase
 	}
 	switch {
 	case ch.Next == nil:
@@ -207,13 +214,14 @@ func (c *Catalog) signalCampaignsChanged() {
 const siblingShift = 50
 
 // withCampaignTriggers returns a copy of a base's triggers that has the new ones of a change.
-func (c *Catalog) withCampaignTriggers(index uint64, s *schema.Schema, ch *CampaignChange) ([]*Trigger, error) {
+func (c *Catalog) withCampaignTriggers(index uint64, s *schema.Schema, ch *CampaignChange, keyBase schema.BaseID) ([]*Trigger, error) {
 	all := slices.Clone(c.st.Triggers[s.Base])
 	if len(ch.Triggers) == 0 {
 		return all, nil
 	}
 	for n, put := range ch.Triggers {
 		t := &Trigger{ID: index | uint64(n)<<siblingShift, Base: s.Base, Name: put.Name, TriggerDefinition: *put.Definition, Position: put.Position}
+		t.KeyBase = keyBase
 		if err := c.followChannel(t); err != nil {
 			return nil, err
 		}

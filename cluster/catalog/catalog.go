@@ -79,7 +79,7 @@ const (
 var ops = slices.Concat([]Op{
 	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret, OpSetStalls, OpChangeStore,
 	OpChangeSuppressions, OpDropVersions, OpAddIdentities, OpNoteMergeCopies, OpChangeCampaign, OpNoteErasure,
-}, firstOps, sourceOps)
+}, firstOps, sourceOps, restoreOps)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
 // meaning does not: a field or an operation that an older program does not know stops it by itself.
@@ -126,6 +126,8 @@ type Command struct {
 	Operation *Operation `json:"operation,omitempty"`
 	// Erasure is for OpNoteErasure.
 	Erasure *ErasureChange `json:"erasure,omitempty"`
+	// Restore is for the restoreOps.
+	Restore *RestoreChange `json:"restore,omitempty"`
 
 	stamp int64 // of its entry in the log
 }
@@ -143,10 +145,11 @@ func (c *Command) Encode() []byte {
 
 // Result is what Apply answers: the base's schema after the change, the load's state, or what became of rows.
 type Result struct {
-	Schema *schema.Schema
-	Load   Load
-	Rows   tables.Done
-	Merge  Merge
+	Schema    *schema.Schema
+	Load      Load
+	Rows      tables.Done
+	Merge     Merge
+	Restoring *Restoring `json:",omitempty"`
 }
 
 // state is all that the catalog knows. Schemas in it are never changed, only replaced.
@@ -182,6 +185,8 @@ type state struct {
 	Unpurged []DroppedBase              `json:"unpurged,omitempty"`
 	Erasing  map[schema.BaseID][]string `json:"erasing,omitempty"`
 	Created  map[schema.BaseID]int64    `json:"created,omitempty"`
+	// Restoring has the bases that are being restored.
+	Restoring map[schema.BaseID]*Restoring `json:"restoring,omitempty"`
 	// Principals are the tokens and users.
 	Principals auth.Directory `json:"principals,omitzero"`
 }
@@ -269,6 +274,9 @@ func (c *Catalog) Apply(index uint64, cmd *command.Command) any {
 		c.notify(res.Schema.Base)
 	} else if in.Base != 0 {
 		c.notify(in.Base)
+	}
+	if in.Restore != nil && in.Restore.Replaces != 0 {
+		c.notify(in.Restore.Replaces)
 	}
 	return res
 }
@@ -380,6 +388,8 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return Result{}, nil
 	case OpSetPlacement:
 		return Result{}, c.setPlacement(in.Placement)
+	case OpBeginRestore, OpStageRestore, OpInstallRestore, OpPublishRestore, OpAbortRestore:
+		return c.changeRestore(index, in)
 	case OpAdoptBase:
 		return c.adoptBase(in)
 	case OpRaiseCluster:
@@ -405,7 +415,7 @@ func (c *Catalog) createBase(in *Command) (Result, error) {
 	case c.st.Bases[in.Name] != nil:
 		return Result{}, exists(in.Name)
 	case c.isFull():
-		return Result{}, diag.New(diag.Limit, diag.Span{}, "there are already %d bases, the most there can be", MaxBases)
+		return Result{}, errFull
 	}
 	s := schema.New(c.st.NextBase, in.Name, *in.Options)
 	c.st.NextBase++
@@ -416,12 +426,14 @@ func (c *Catalog) createBase(in *Command) (Result, error) {
 	return Result{Schema: s}, nil
 }
 
+var errFull = diag.New(diag.Limit, diag.Span{}, "there are already %d bases, the most there can be", MaxBases)
+
 // isFull says whether there are MaxBases bases. From VersionOfTenants on, system bases do not count.
 func (c *Catalog) isFull() bool {
 	bases := len(c.st.Bases)
 	if bases >= MaxBases && c.st.Cluster >= VersionOfTenants {
 		for name := range c.st.Bases {
-			if IsAnnex(name) {
+			if IsHidden(name) {
 				bases--
 			}
 		}
@@ -431,12 +443,20 @@ func (c *Catalog) isFull() bool {
 
 func (c *Catalog) dropBase(in *Command) (Result, error) {
 	s := c.st.Bases[in.Name]
-	if s == nil || IsAnnex(in.Name) || in.Base != 0 && in.Base != s.Base {
+	if s == nil || IsHidden(in.Name) || in.Base != 0 && in.Base != s.Base {
 		return Result{}, c.noBase(in.Name)
 	}
-	c.noteDropped(s)
+	c.noteDropped(s, false)
 	c.st.Backups.Ledger = append(c.st.Backups.Ledger, in.Backups.Ledger...)
-	c.removeBase(in.Name)
+	c.forgetBase(s)
+	return Result{Schema: s}, nil
+}
+
+// forgetBase removes a base with all that the catalog has of it.
+func (c *Catalog) forgetBase(s *schema.Schema) {
+	c.removeBase(s.Name)
+	delete(c.st.Erasing, s.Base)
+	delete(c.st.Created, s.Base)
 	delete(c.rows, s.Base)
 	maps.DeleteFunc(c.st.Merges, func(_ string, m Merge) bool { return m.Base == s.Base })
 	delete(c.st.Triggers, s.Base)
@@ -456,12 +476,11 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 			c.forget(l)
 		}
 	}
-	return Result{Schema: s}, nil
 }
 
 func (c *Catalog) renameBase(in *Command) (Result, error) {
 	s := c.st.Bases[in.Name]
-	if s == nil || IsAnnex(in.Name) {
+	if s == nil || IsHidden(in.Name) {
 		return Result{}, c.noBase(in.Name)
 	}
 	if c.st.Bases[in.NewName] != nil {
@@ -520,7 +539,7 @@ func exists(name string) error {
 
 // NoBase is the error of a base that does not exist.
 func NoBase(name string, have []string) *diag.Error {
-	have = slices.DeleteFunc(slices.Clone(have), IsAnnex)
+	have = slices.DeleteFunc(slices.Clone(have), IsHidden)
 	err := diag.New(diag.Name, diag.Span{}, "there is no base %q", name)
 	if near, ok := diag.Suggest(name, have); ok {
 		return err.WithHint("did you mean %q?", near)

@@ -27,6 +27,8 @@ type DroppedBase struct {
 	System schema.BaseID `json:"system,omitempty"` // its system base
 	First  int           `json:"first"`            // see schema.BaseOptions
 	Spread int           `json:"spread"`
+	// IsCopy says that a restore has left it behind. Its contacts may live on in another base, whose erasures must wait for its purge.
+	IsCopy bool `json:"is_copy,omitempty"`
 }
 
 // Unpurged returns the dropped bases whose data may still be on disk.
@@ -64,17 +66,15 @@ func (c *Catalog) CreatedAt(base schema.BaseID) int64 {
 }
 
 // noteDropped is called before a base is removed.
-func (c *Catalog) noteDropped(sch *schema.Schema) {
+func (c *Catalog) noteDropped(sch *schema.Schema, isCopy bool) {
 	if c.st.Cluster < VersionOfTenants {
 		return
 	}
-	dropped := DroppedBase{Base: sch.Base, First: sch.Options.First, Spread: sch.Options.Spread}
+	dropped := DroppedBase{Base: sch.Base, First: sch.Options.First, Spread: sch.Options.Spread, IsCopy: isCopy}
 	if system := c.st.Bases[annexName(sch.Base)]; system != nil {
 		dropped.System = system.Base
 	}
 	c.st.Unpurged = append(c.st.Unpurged, dropped)
-	delete(c.st.Erasing, sch.Base)
-	delete(c.st.Created, sch.Base)
 }
 
 func (c *Catalog) noteErasure(in *Command) error {

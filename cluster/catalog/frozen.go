@@ -33,6 +33,7 @@ func (c *Catalog) refuseFrozen(in *Command) error {
 	case sch == nil || !sch.Options.Frozen:
 	case slices.Contains(opsWhileFrozen, in.Op):
 	case in.Erasure != nil && len(in.Erasure.Begun) == 0:
+	case in.Suppression != nil && in.Suppression.Key != "": // a restore repeats them
 	case in.Op == OpSetSchema && in.Schema != nil && in.Schema.Options != sch.Options: // ALTER BASE
 	default:
 		return ErrFrozen
@@ -73,4 +74,6 @@ func (c *Catalog) followFrozen(sch *schema.Schema) {
 }
 
 // IsActive says whether background work may write to a base, which may be nil.
-func IsActive(sch *schema.Schema) bool { return sch != nil && !sch.Options.Frozen }
+func IsActive(sch *schema.Schema) bool {
+	return sch != nil && !sch.Options.Frozen && !IsHidden(sch.Name)
+}

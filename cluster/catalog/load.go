@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -24,11 +25,19 @@ type Load struct {
 	Rejected uint64        `json:"rejected"`         // of these, rows that were rejected
 	Done     bool          `json:"done"`
 	Content  uint64        `json:"content,omitempty"` // of a load that is done: the hash of its blocks' hashes; 0 is not known
+	// FirstProducer is 0, unless a restore has given the run another Producer. The groups know its blocks by the first.
+	FirstProducer uint64 `json:"first_producer,omitempty"`
 	// Trace is what a later run of the load needs to know of this one. The catalog does not read it.
 	Trace []byte `json:"trace,omitempty"`
 	// Traceable is set in the answer to a client, if the cluster keeps traces. It is never stored.
 	Traceable bool `json:"traceable,omitempty"`
 }
+
+// ProducerRandomBits is how many low bits of a Load.Producer are random. The others are the time at which its run began.
+const ProducerRandomBits = 10
+
+// ProducerTime returns that time, in ms.
+func ProducerTime(producer uint64) int64 { return int64(producer >> ProducerRandomBits) }
 
 // Blank says whether nothing was ever announced under the load's key.
 func (l *Load) Blank() bool { return !l.Done && len(l.Hashes) == 0 && len(l.Trace) == 0 }
@@ -112,6 +121,20 @@ func (c *Catalog) LoadOf(producer uint64) (Load, bool) {
 	return *l, true
 }
 
+// FirstProducer returns the producer with which the run of a load began.
+func (c *Catalog) FirstProducer(producer uint64) uint64 {
+	l, _ := c.LoadOf(producer)
+	return cmp.Or(l.FirstProducer, producer)
+}
+
+// NoteKey returns the key of the load that notes whom the rows of another one have named (cluster/intake/finder).
+func (c *Catalog) NoteKey(producer uint64) string {
+	if l, _ := c.LoadOf(producer); l.FirstProducer != 0 {
+		return fmt.Sprint(notePrefix, l.FirstProducer, noteInfix, l.Base)
+	}
+	return fmt.Sprint(notePrefix, producer)
+}
+
 func (c *Catalog) remember(l *Load) {
 	if old := c.st.Loads[l.Key]; old != nil {
 		c.forget(old)
@@ -170,6 +193,13 @@ func (c *Catalog) dropOldTraces() {
 // BatchPrefix begins the keys of loads that no COPY opened: their hashes say which rows of a batch with a key were
 // rejected. They are short-lived, and go before what says that a file was loaded.
 const BatchPrefix = "batch "
+
+// The other keys of loads. That of a COPY begins with the id of its base and a slash.
+const (
+	SendPrefix = "send " // and the id of the base
+	notePrefix = "found "
+	noteInfix  = " in "
+)
 
 // forgetOldLoads makes room for one more load: those opened first go first, but those of batches before finished ones
 // and these before others.

@@ -110,6 +110,15 @@ type Source struct {
 	From     string          `json:"from,omitempty"` // FromStart or FromNow, until the reader has turned that into a Position
 }
 
+// SourceRef identifies a source in its cluster. A restored base keeps the ids of its sources, which its data refers to.
+type SourceRef struct {
+	Base schema.BaseID
+	ID   uint64
+}
+
+// Ref returns that of the source.
+func (s *Source) Ref() SourceRef { return SourceRef{s.Base, s.ID} }
+
 // SourceChange is one change of a source of the command's base.
 type SourceChange struct {
 	Name       string            `json:"name"`
@@ -192,6 +201,9 @@ func (c *Catalog) SourceWithKey(hash string, now int64) *Source {
 func (c *Catalog) indexKeys() {
 	c.baseOfKey = map[string]schema.BaseID{}
 	for base, all := range c.st.Sources {
+		if c.st.Restoring[base] != nil {
+			continue
+		}
 		for _, s := range all {
 			if s.Key != "" {
 				c.baseOfKey[s.Key] = base
@@ -246,6 +258,10 @@ func (c *Catalog) addSource(index uint64, sch *schema.Schema, ch *SourceChange) 
 	}
 	c.addParked(sch)
 	s := &Source{ID: index, Base: sch.Base, Name: ch.Name, SourceDefinition: *ch.Definition, Key: ch.Key, Paused: ch.Paused}
+	// A restored source may have an index of another cluster's log.
+	for slices.ContainsFunc(c.st.Sources[sch.Base], func(other *Source) bool { return other.ID == s.ID }) {
+		s.ID += 1 << siblingShift
+	}
 	c.st.Sources[sch.Base] = append(c.st.Sources[sch.Base], s)
 	c.signalSourcesRevised()
 	return nil
@@ -302,7 +318,7 @@ func (s *Source) rotateKey(ch *SourceChange) error {
 	for hash, until := range s.OldKeys {
 		old[hash] = min(until, ch.Until)
 	}
-	maps.DeleteFunc(old, func(hash string, until int64) bool { return hash == ch.Key || until <= ch.At })
+	maps.DeleteFunc(old, func(hash string, until int64) bool { return hash == "" || hash == ch.Key || until <= ch.At })
 	if len(old) > maxOldKeys {
 		return diag.New(diag.Limit, diag.Span{}, "%d old keys of the source %q still work, and no more may", maxOldKeys, s.Name).
 			WithHint("wait until an overlap has ended, or end them all with OVERLAP 0s")

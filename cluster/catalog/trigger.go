@@ -89,7 +89,13 @@ type Trigger struct {
 
 	// OldSecrets sign beside Secret, each until its instant in ms.
 	OldSecrets map[string]int64 `json:"old_secrets,omitempty"`
+	// KeyID and KeyBase, unless they are 0, take the place of ID and Base in idempotency keys, which a restore must not change.
+	KeyID   uint64        `json:"key_id,omitempty"`
+	KeyBase schema.BaseID `json:"key_base,omitempty"`
 }
+
+// IDInKeys returns the id with which the trigger was created.
+func (t *Trigger) IDInKeys() uint64 { return cmp.Or(t.KeyID, t.ID) }
 
 // Transition is one that a trigger has yet to deliver.
 type Transition struct {

@@ -139,7 +139,7 @@ const VersionOfCopyDefaults = 9
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
-	case c.Schema != nil && c.Schema.Options.Frozen:
+	case c.Restore != nil, c.Schema != nil && c.Schema.Options.Frozen:
 		return VersionOfRestores
 	case c.Op == OpAddIdentities, c.Op == OpNoteMergeCopies, c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.ParkErrors:
 		return VersionOfIdentity

@@ -352,6 +352,8 @@ type BaseOptions struct {
 	Quota int64 `json:",omitempty"`
 	// Frozen makes the base read-only.
 	Frozen bool `json:",omitempty"`
+	// Lineage is zero unless the base was restored into a running cluster. Shards are not told.
+	Lineage Lineage `json:",omitzero"`
 }
 
 // Schema is one version of one base's names and types. A published Schema is never changed: a change

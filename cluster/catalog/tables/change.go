@@ -215,3 +215,9 @@ func (t *Table) merged(now Rows, r *Row) (row, error) {
 	}
 	return out, nil
 }
+
+// WithVersion returns the same rows under another version.
+func (t *Table) WithVersion(version uint64) *Table {
+	next, _, _ := t.Apply(&Change{}, version) // only rows can fail
+	return next
+}

@@ -92,3 +92,14 @@ func (t *Table) ApplyWords(c *Change, version uint64) (*Table, Done, error) {
 	}
 	return t.applyUpTo(schema.MaxRefusalRows, &later, version)
 }
+
+// Words returns all rows of a table of refusals, for ApplyWords of another.
+func (t *Table) Words() *Change {
+	words := &Change{}
+	t.EachRow(func(values []schema.Value) bool {
+		key, _ := strconv.ParseInt(values[0].S, 10, 64) // Word.Row has made it
+		words.Rows = append(words.Rows, wordOf(func(column int) schema.Value { return values[1+column] }).Row(key))
+		return true
+	})
+	return words
+}
