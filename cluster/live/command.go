@@ -28,6 +28,8 @@ const (
 	opSeed         = 9  // see Seed
 	opEnd          = 10 // the id of an operation (8 bytes)
 	opBranch       = 11 // nothing follows: the group was restored from a backup
+	// From catalog.VersionOfRestores on:
+	opImport = 12 // as opLastPiece, for a step of an import (import.go)
 )
 
 // NewestDerivation is the newest version of how transitions are derived. A program that would derive others from the same log needs a new one,
@@ -53,16 +55,20 @@ func Erase(ids [][]byte) []byte {
 }
 
 // Update returns the commands that bring a shard from its definitions to others and to their schema, both at once.
-func Update(from, to *Definitions, sch *schema.Schema) (commands [][]byte) {
+func Update(from, to *Definitions, sch *schema.Schema) [][]byte {
 	var e section.Encoder
 	appendDifference(&e, from, to)
-	whole := change.EncodeSchema(e.B, sch)
+	return inPieces(change.EncodeSchema(e.B, sch), opLastPiece)
+}
+
+// inPieces returns the commands that stage some bytes. The last one has the operation that uses them.
+func inPieces(whole []byte, op byte) (commands [][]byte) {
 	for at := 0; at < len(whole); at += pieceBytes {
 		piece := section.Encoder{B: []byte{opPiece}}
 		piece.Uint(uint64(at))
 		commands = append(commands, append(piece.B, whole[at:min(at+pieceBytes, len(whole))]...))
 	}
-	commands[len(commands)-1][0] = opLastPiece
+	commands[len(commands)-1][0] = op
 	return commands
 }
 

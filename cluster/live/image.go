@@ -75,12 +75,20 @@ func (img *Image) Encode() []byte {
 
 // ReadShard returns the shard of an image, given its data of the same moment. It cuts the feed's files back to that moment: the log
 // brings the rest again.
-func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err error) {
+func ReadShard(cfg Config, data *engine.Shard, image []byte) (*Shard, error) {
+	s := NewShard(cfg, data)
+	if err := s.read(image); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// read gives the state of an image to a shard without definitions. A shard that has a feed keeps it.
+func (s *Shard) read(image []byte) (err error) {
 	d := section.NewDecoder(image)
-	s = NewShard(cfg, data)
 	s.staged = bytes.Clone(d.Bytes(math.MaxInt32))
 	if !d.Bool() {
-		return s, d.End()
+		return d.End()
 	}
 	var definitions *Definitions
 	state := d.Bytes(math.MaxInt32)
@@ -88,9 +96,9 @@ func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err erro
 	s.hadBoundaries.Store(d.Bool())
 	if d.Bool() {
 		clock = d.Int()
-		definitions, err = cfg.Cache.readDifference(d, nil)
+		definitions, err = s.cfg.Cache.readDifference(d, nil)
 		if err != nil {
-			return nil, err
+			return err
 		}
 	}
 	var tracked *incremental.State
@@ -103,23 +111,23 @@ func ReadShard(cfg Config, data *engine.Shard, image []byte) (s *Shard, err erro
 	// The ledger is optional, and has no flag: it is whatever follows.
 	if d.Err() == nil && d.Left() > 0 {
 		if err := s.guards.Read(d); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := d.End(); err != nil {
-		return nil, err
+		return err
 	}
 	// Opening the feed truncates its files, so it waits until the whole image has proved readable.
-	if err := s.openFeed(data.OwnView().Schema(), bytes.Clone(state)); err != nil {
-		return nil, err
+	if err := s.openFeed(s.data.OwnView().Schema(), bytes.Clone(state)); err != nil {
+		return err
 	}
 	if definitions != nil {
 		s.configureFeed(definitions)
-		s.tracker = incremental.ResumeTracker(cfg.Alloc, data.OwnView(), definitions.rules, clock, epochSink{s}, tracked)
-		data.Observe(observer{s})
+		s.tracker = incremental.ResumeTracker(s.cfg.Alloc, s.data.OwnView(), definitions.rules, clock, epochSink{s}, tracked)
+		s.data.Observe(observer{s})
 		s.definitions.Store(definitions)
 		s.tracker.Replaying()
 	}
 	s.publish()
-	return s, nil
+	return nil
 }

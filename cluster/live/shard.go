@@ -198,11 +198,13 @@ func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err err
 		}
 	case opErase:
 		s.step(stamp, under, func() { err = s.erase(d) })
-	case opPiece, opLastPiece:
+	case opPiece, opLastPiece, opImport:
 		s.step(stamp, under, func() {
 			err = s.stage(d)
 			if err == nil && op == opLastPiece {
 				res, err = s.update(under, stamp)
+			} else if err == nil && op == opImport {
+				res, err = s.importStaged(stamp)
 			}
 		})
 	case opBeginRound, opEndRound:
@@ -265,10 +267,8 @@ func (s *Shard) update(op Operation, stamp int64) (res change.Result, err error)
 		return res, err
 	}
 	defer before.Release()
-	if s.Feed() == nil {
-		if err := s.openFeed(sch, nil); err != nil {
-			return res, err
-		}
+	if err := s.openFeed(sch, nil); err != nil {
+		return res, err
 	}
 	// The cause compares with the old schema's version, so it too is found before the change.
 	cause := s.causeOfUpdate(to, sch)
@@ -298,7 +298,11 @@ func (s *Shard) causeOfUpdate(to *Definitions, sch *schema.Schema) transition.Ca
 	return transition.Refresh
 }
 
+// openFeed opens the shard's feed, unless it has one.
 func (s *Shard) openFeed(sch *schema.Schema, state []byte) (err error) {
+	if s.Feed() != nil {
+		return nil
+	}
 	cfg := s.cfg.Feed
 	cfg.Zone, err = bind.Zone(sch)
 	if err != nil {

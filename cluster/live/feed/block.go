@@ -30,7 +30,7 @@ const (
 	causeBytes = 2
 	oneDue     = 1 << transition.OriginBits // a due instant follows the moves, that of them all
 	eachDue    = 2 * oneDue                 // one for each move follows
-	hasEpoch   = 4 * oneDue                 // the record ends with its transition.Contact.Epoch
+	hasEpoch   = 4 * oneDue                 // the record ends with its transition.Contact.Epoch, or with 0 and its KeyOffset
 )
 
 var errDamaged = errors.New("a block is damaged")
@@ -92,7 +92,7 @@ func (at *cursor) encode(records []byte, c *transition.Contact) []byte {
 	// The prefix with the cause is optional, unless the head would itself read as causeMark.
 	dues := duesOf(c)
 	cause := byte(transition.OriginOf(c.Cause, c.Silent)) | dues
-	if c.Epoch != 0 {
+	if c.Epoch != 0 || c.KeyOffset != 0 {
 		cause |= hasEpoch
 	}
 	if cause != 0 || head == causeMark {
@@ -120,6 +120,8 @@ func (at *cursor) encode(records []byte, c *transition.Contact) []byte {
 	}
 	if c.Epoch != 0 {
 		records = binary.AppendUvarint(records, uint64(c.Epoch))
+	} else if c.KeyOffset != 0 {
+		records = binary.AppendVarint(append(records, 0), c.KeyOffset)
 	}
 	if c.IsEvent() {
 		records = append(binary.AppendUvarint(records, uint64(len(c.Event))), c.Event...)
@@ -210,8 +212,12 @@ func (at *cursor) decode(records []byte, r *Record) error {
 		}
 	}
 	r.Epoch = 0
+	r.KeyOffset = 0
 	if cause&hasEpoch != 0 {
 		r.Epoch = uint32(in.next())
+		if r.Epoch == 0 {
+			r.KeyOffset = in.signed()
+		}
 	}
 	r.Event = nil
 	if r.IsEvent() {

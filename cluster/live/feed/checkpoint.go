@@ -15,7 +15,7 @@ import (
 
 const (
 	stateName    = "MUSTFED"
-	stateVersion = 2 // a feed without branches, and without thinned files in memory, still writes 1
+	stateVersion = 3 // a feed writes the oldest version that holds its state
 	// Bounds on what a state may claim.
 	maxRecordsBytes = 16 << 20
 	maxAddress      = 1 << 60
@@ -73,8 +73,10 @@ func (c *Checkpoint) Sync() error {
 // State returns what Open needs beside the files. It includes the blocks that are in no file, and has no checksum of its own.
 func (c *Checkpoint) State() []byte {
 	version := byte(1)
-	if len(c.thinned)+len(c.branches) > 0 {
+	if c.importedSince != nil {
 		version = stateVersion
+	} else if len(c.thinned)+len(c.branches) > 0 {
+		version = 2
 	}
 	e := &section.Encoder{B: append([]byte(stateName), '0'+version)}
 	e.Int(c.completeSince)
@@ -100,6 +102,9 @@ func (c *Checkpoint) State() []byte {
 			e.Bytes(content)
 		}
 	}
+	if version > 2 {
+		c.encodeImported(e)
+	}
 	return e.B
 }
 
@@ -116,6 +121,9 @@ func (f *Feed) restore(state []byte) (thinned []*thinFile, _ error) {
 		if version > 1 {
 			f.branches = decodeBranches(d)
 			thinned = decodeThinned(d)
+		}
+		if version > 2 {
+			f.decodeImported(d)
 		}
 		err = d.End()
 	}

@@ -81,6 +81,10 @@ type pastDays struct {
 	encoded []byte // appended to, never changed
 }
 
+func (d DayCount) append(dst []byte) []byte {
+	return binary.AppendUvarint(binary.AppendUvarint(binary.AppendVarint(dst, d.Day), d.Entered), d.Left)
+}
+
 func (v *varints) dayCount() DayCount { return DayCount{v.signed(), v.next(), v.next()} }
 
 func newCounts(zone *calendar.Zone) counts {
@@ -155,7 +159,7 @@ func (c *counts) endDay() {
 	for _, s := range c.moved() {
 		p := c.past[s]
 		d := c.current(s)
-		p.encoded = binary.AppendUvarint(binary.AppendUvarint(binary.AppendVarint(p.encoded, d.Day), d.Entered), d.Left)
+		p.encoded = d.append(p.encoded)
 		p.n++
 		if p.n > KeptDays {
 			oldest := varints{b: p.encoded}

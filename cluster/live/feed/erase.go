@@ -76,6 +76,7 @@ func (f *Feed) Clear() {
 	f.tail = block{file: f.tail.end(), address: f.tail.end(), first: f.end.number, hash: f.end.hash, newest: math.MinInt64}
 	f.end = f.tail.start()
 	f.completeSince = math.MinInt64
+	f.importedSince = nil
 	f.erasable = true // the next Erase makes sure that the files are gone
 	f.publish()
 }

@@ -90,6 +90,9 @@ type contents struct {
 	completeSince int64    // ms: the whole blocks have every transition from this instant on
 	branches      []branch // the restores from backups
 	erasable      bool     // a contact was ever deleted, or the feed cleared
+	// importedSince has, for each segment, the CompleteSince of the feeds that this one was imported from. It is nil unless the feed
+	// was imported, and is never changed.
+	importedSince map[schema.SegmentID]int64
 }
 
 // Open returns the feed as it was at the checkpoint whose State is given, and cuts the files back to that. With a nil state
@@ -115,17 +118,20 @@ func Open(cfg Config, state []byte) (*Feed, error) {
 }
 
 // Add appends the transitions of a contact. Readers see them after Flush at the latest.
-func (f *Feed) Add(c *transition.Contact) {
+func (f *Feed) Add(c *transition.Contact) { f.addCounting(c, c.Moves) }
+
+// addCounting is Add with the moves that the daily counts get.
+func (f *Feed) addCounting(c *transition.Contact, counted []transition.Move) {
 	if len(c.Moves) == 0 && !c.Deleted {
 		return
 	}
-	if backlog := f.add(c); backlog {
+	if backlog := f.add(c, counted); backlog {
 		f.clearBacklog()
 	}
 }
 
 // add appends a record under the lock. It returns true if thinning has fallen so far behind that the writer must wait for it.
-func (f *Feed) add(c *transition.Contact) (backlog bool) {
+func (f *Feed) add(c *transition.Contact, counted []transition.Move) (backlog bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
@@ -133,7 +139,7 @@ func (f *Feed) add(c *transition.Contact) (backlog bool) {
 	}
 	f.unflushed = true
 	f.erasable = f.erasable || c.Deleted
-	f.counts.add(c.Stamp, c.Moves)
+	f.counts.add(c.Stamp, counted)
 	f.tail.records = f.end.encode(f.tail.records, c)
 	f.recent.note(c.Moves, f.end.number)
 	f.tail.size = len(f.tail.records)

@@ -2,6 +2,8 @@ package feed
 
 import (
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -9,12 +11,17 @@ import (
 // expiryOf returns the point from which on all transitions of some segments are kept. Without segments, it is the point before which
 // nothing is kept.
 func (f *Feed) expiryOf(segments []schema.SegmentID) expiry {
-	if len(f.thinned) == 0 {
-		return expiry{f.block(0).first, f.completeSince}
+	e := expiry{f.block(0).first, f.completeSince}
+	if len(f.thinned) > 0 {
+		e = expiry{f.thinned[0].first, f.thinned[0].since}
+		for _, s := range segments {
+			e = later(e, f.expired[s])
+		}
 	}
-	e := expiry{f.thinned[0].first, f.thinned[0].since}
 	for _, s := range segments {
-		e = later(e, f.expired[s])
+		if since, imported := f.importedSince[s]; imported {
+			e.since = max(e.since, since)
+		}
 	}
 	return e
 }
@@ -38,7 +45,7 @@ func (f *Feed) CompleteSince(segments ...schema.SegmentID) int64 {
 func (f *Feed) Reach() (common int64, others map[schema.SegmentID]int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for s := range f.expired {
+	for _, s := range slices.AppendSeq(slices.Collect(maps.Keys(f.expired)), maps.Keys(f.importedSince)) {
 		if others == nil {
 			others = make(map[schema.SegmentID]int64, len(f.expired))
 		}

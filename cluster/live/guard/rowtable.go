@@ -60,3 +60,17 @@ func (t rowTable) dropBelow(floor uint64) {
 		}
 	}
 }
+
+// rows yields each row that has values, with a copy of them.
+func (t rowTable) rows(yield func(row uint32, values []uint64) bool) {
+	for i, page := range t {
+		for len(page) > 0 {
+			row := uint32(i<<pageBits) | uint32(page[0]>>valueBits)
+			values := t.values(row)
+			page = page[len(values):]
+			if !yield(row, values) {
+				return
+			}
+		}
+	}
+}

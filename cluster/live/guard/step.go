@@ -1,6 +1,8 @@
 package guard
 
 import (
+	"github.com/zeebo/xxh3"
+
 	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -61,6 +63,9 @@ type Step struct {
 	// since that is never offered. It needs Settings.ChecksSkipped.
 	BarredIfSkipped []Barred
 }
+
+// PageAt returns the Step.Page of the listed members that are saved with a position, under a Settings.Epoch. It is never 0.
+func PageAt(position string, epoch uint64) uint64 { return xxh3.HashStringSeed(position, epoch) | 1 }
 
 // Barred is an offer that must not be handed over.
 type Barred struct {

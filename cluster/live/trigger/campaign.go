@@ -22,7 +22,7 @@ import (
 
 // campaignKey returns the key of a campaign's mail, which is the same under every plan and trigger.
 func campaignKey(t *catalog.Trigger, contact string) string {
-	return digest(fmt.Appendf(nil, "campaign %d %q %t %s", t.Base, t.Campaign.Name, t.Campaign.Fallback, contact))
+	return digest(fmt.Appendf(nil, "campaign %d %q %t %s", cmp.Or(t.KeyBase, t.Base), t.Campaign.Name, t.Campaign.Fallback, contact))
 }
 
 // asSent returns a trigger as its sender must treat it.

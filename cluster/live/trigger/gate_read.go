@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/zeebo/xxh3"
-
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/query/calendar"
@@ -171,10 +169,7 @@ func outboxOf(arrivals []guard.Arrival) (outbox []catalog.Transition) {
 	return outbox
 }
 
-// pageAt returns the guard.Step.Page of the listed members that are saved with a position. It is never 0.
-func (g *gate) pageAt(position string) uint64 {
-	return xxh3.HashStringSeed(position, g.trigger.Rewound) | 1
-}
+func (g *gate) pageAt(position string) uint64 { return guard.PageAt(position, g.trigger.Rewound) }
 
 // admitOutbox puts into the ledgers what the previous sender has left in the outbox.
 func (g *gate) admitOutbox(ctx context.Context) error {

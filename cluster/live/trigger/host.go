@@ -124,18 +124,19 @@ type Position interface {
 
 // Transition is one contact entering or leaving.
 type Transition struct {
-	Contact string // empty if it was erased
-	Entered bool
-	Initial bool   // a member listed by FROM START
-	At      int64  // ms
-	Due     int64  // when it came true, ms
-	Epoch   uint32 // not 0 if the clock has caused it by passing Due; see transition.Contact.Epoch
-	Cause   transition.Cause
-	Silent  bool   // its user wanted no trigger to send it
-	Number  uint64 // in the feed of the contact's shard
-	Row     uint32 // of the contact in its shard
-	After   Position
-	Event   eventref.Ref // if it stands for a new event
-	NoDue   bool         // the AFTER of that event cannot be computed
-	Foreign bool         // see Due
+	Contact   string // empty if it was erased
+	Entered   bool
+	Initial   bool   // a member listed by FROM START
+	At        int64  // ms
+	Due       int64  // when it came true, ms
+	Epoch     uint32 // not 0 if the clock has caused it by passing Due; see transition.Contact.Epoch
+	Cause     transition.Cause
+	Silent    bool   // its user wanted no trigger to send it
+	Number    uint64 // in the feed of the contact's shard
+	KeyOffset int64  // see transition.Contact.KeyOffset
+	Row       uint32 // of the contact in its shard
+	After     Position
+	Event     eventref.Ref // if it stands for a new event
+	NoDue     bool         // the AFTER of that event cannot be computed
+	Foreign   bool         // see Due
 }

@@ -84,6 +84,7 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 		t.Cause = r.Cause
 		t.Silent = r.Silent
 		t.Epoch = r.Epoch
+		t.KeyOffset = r.KeyOffset
 		t.Event = eventref.Ref(r.Event)
 		b.bytes += len(r.Event)
 		if err := s.readContact(&t, r.ID, b); err != nil {

@@ -53,6 +53,26 @@ func (p Position) NumberIn(group int) (number uint64, reached bool) {
 	return p.numbers[group], true
 }
 
+// HasJustListed says whether a listing is in a group of the base, and has passed a row there.
+func (p Position) HasJustListed(group int, row uint32, segment schema.SegmentID) bool {
+	return p.Listing() && group == p.groups-1 && keyOfMember(row, segment) < p.listed
+}
+
+// Imported returns the position in a restored base that has some numbers, one for each group that it has reached. rowOf returns how
+// many of the contacts below a row the last of these groups has got, and whether it has got the one in that row.
+func (p Position) Imported(base schema.BaseID, numbers []uint64, rowOf func(uint32) (uint32, bool)) Position {
+	to := Position{base: base, liveSince: p.liveSince, listing: p.listing}
+	to.groups = copy(to.numbers[:], numbers)
+	if p.Listing() {
+		row, exists := rowOf(uint32(p.listed.row()))
+		to.listed = keyOfMember(row, 0)
+		if exists {
+			to.listed = keyOfMember(row, schema.SegmentID(p.listed))
+		}
+	}
+	return to
+}
+
 // String returns the position's text, which consists of letters, digits, - and _.
 func (p Position) String() string { return string(p.Append(nil)) }
 

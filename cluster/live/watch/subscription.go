@@ -33,11 +33,12 @@ type Transition struct {
 	Initial bool
 	At      int64 // ms
 	// Due is when it came true, ms. It lies before At where time is the cause, by as long as the server was stopped.
-	Due    int64
-	Cause  transition.Cause // unknown of a listed member, and of what older versions recorded
-	Silent bool             // no trigger sends it
-	Epoch  uint32           // see transition.Contact.Epoch
-	Event  eventref.Ref     // if it stands for a new event
+	Due       int64
+	Cause     transition.Cause // unknown of a listed member, and of what older versions recorded
+	Silent    bool             // no trigger sends it
+	Epoch     uint32           // see transition.Contact.Epoch
+	KeyOffset int64            // see transition.Contact.KeyOffset
+	Event     eventref.Ref     // if it stands for a new event
 	// Group, counted within the base, and Number identify the transition.
 	Group  int
 	Number uint64
