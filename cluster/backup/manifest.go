@@ -41,6 +41,8 @@ type Summary struct {
 	// Scheduled is a backup that a schedule made, and may drop.
 	Scheduled bool `json:"scheduled,omitempty"`
 	Encrypted bool `json:"encrypted,omitempty"`
+	// Base is the name of its only base. It is empty for a backup of the whole database.
+	Base string `json:"base,omitempty"`
 }
 
 // Manifest lists what a backup consists of. It is stored as its checksum, a line break, and JSON.
@@ -79,10 +81,15 @@ func (s *Store) IDs(ctx context.Context) ([]string, error) {
 	return slices.DeleteFunc(ids, func(id string) bool { return !plainName.MatchString(id) }), err
 }
 
-// Manifest returns the manifest of a backup. An empty id is the newest one, unless the store has backups of several databases.
-func (s *Store) Manifest(ctx context.Context, id string) (m *Manifest, err error) {
+// Manifest returns the manifest of a backup. An empty id is the newest one of a whole database, unless the store has backups of several.
+func (s *Store) Manifest(ctx context.Context, id string) (*Manifest, error) {
+	return s.ManifestWith(ctx, id, "")
+}
+
+// ManifestWith is Manifest for which the backups of one base count too.
+func (s *Store) ManifestWith(ctx context.Context, id, base string) (m *Manifest, err error) {
 	if id == "" {
-		if id, err = s.newestID(ctx); err != nil {
+		if id, err = s.newestID(ctx, base); err != nil {
 			return nil, err
 		}
 	}

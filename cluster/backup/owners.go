@@ -33,8 +33,8 @@ func (s *Store) newestOfEach(ctx context.Context) (map[string]string, error) {
 	return newest, err
 }
 
-// newestID refuses to choose between databases.
-func (s *Store) newestID(ctx context.Context) (string, error) {
+// newestID refuses to choose between databases. It passes over the backups of other bases alone.
+func (s *Store) newestID(ctx context.Context, base string) (string, error) {
 	databases, err := s.databases(ctx)
 	if err != nil {
 		return "", err
@@ -56,7 +56,12 @@ func (s *Store) newestID(ctx context.Context) (string, error) {
 	if len(ids) == 0 {
 		return "", fmt.Errorf("%s has no finished backup", s.location)
 	}
-	return ids[len(ids)-1], nil
+	for _, id := range slices.Backward(ids) {
+		if m, err := s.readManifest(ctx, id); err != nil || m.Base == "" || m.Base == base {
+			return id, err
+		}
+	}
+	return "", fmt.Errorf("%s has only backups of single bases; name one of those that muster admin backup list shows", s.location)
 }
 
 // Foreign returns the id of the newest backup of another database, if the store has backups of others only. The salt of a database
@@ -78,7 +83,7 @@ func (s *Store) Foreign(ctx context.Context, salt Salt) (id string, err error) {
 func (s *Store) Latest(ctx context.Context, salt Salt) (Summary, error) {
 	ids, err := s.IDs(ctx)
 	for _, id := range slices.Backward(ids) {
-		if m, err := s.readManifest(ctx, id); err == nil && m.Database() == s.databaseOf(salt) {
+		if m, err := s.readManifest(ctx, id); err == nil && m.Base == "" && m.Database() == s.databaseOf(salt) {
 			return m.Summary, nil
 		} else if err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, errNoBackup) {
 			return Summary{}, err

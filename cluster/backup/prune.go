@@ -45,10 +45,11 @@ func (s *Store) prune(ctx context.Context, keep Retention, concerns func(*Manife
 		if err != nil {
 			return nil, fmt.Errorf("nothing was dropped, because it is not known which blobs a backup needs (delete its manifest to give it up): %w", err)
 		}
-		if sieves[m.Database()] == nil {
-			sieves[m.Database()] = &sieve{left: keep}
+		series := m.Database() + "/" + m.Base // backups of one base must not push out those of all
+		if sieves[series] == nil {
+			sieves[series] = &sieve{left: keep}
 		}
-		if concerns(m) && !sieves[m.Database()].keeps(m.Time) {
+		if concerns(m) && !sieves[series].keeps(m.Time) {
 			dropped = append(dropped, m.ID)
 			continue
 		}

@@ -35,8 +35,9 @@ type Writer struct {
 
 // Options say how a backup is written.
 type Options struct {
-	Full      bool // also writes the blobs that the store has, which replaces damaged ones
-	Scheduled bool // see Summary
+	Full      bool   // also writes the blobs that the store has, which replaces damaged ones
+	Scheduled bool   // see Summary
+	Base      string // see Summary
 	// An encrypted store needs recipients, and the salt that Commit will get.
 	Recipients Recipients
 	Salt       Salt
@@ -58,6 +59,7 @@ func (s *Store) BeginWith(ctx context.Context, opt Options) (_ *Writer, err erro
 		w.naming = namingOf(opt.Salt, w.to.texts)
 	}
 	w.gear, w.manifest.Scheduled, w.manifest.Salt = gearOf(w.naming), opt.Scheduled, opt.Salt
+	w.manifest.Base = opt.Base
 	w.earlier = opt.Earlier
 	w.parts = &Parts{naming: w.naming.sum(nil), stored: map[replica.Part]storedPart{}}
 	if ctx, w.unlock, err = s.lock(ctx, lockBackup, lockPrune); err != nil {

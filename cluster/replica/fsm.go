@@ -347,11 +347,13 @@ func (m *machine) capture() (*pinned, error) {
 	return state, nil
 }
 
-func (m *machine) pinLocked() (*pinned, error) {
+func (m *machine) pinLocked() (*pinned, error) { return m.pinWith(m.sm.Snapshot, m.producers) }
+
+func (m *machine) pinWith(snapshot func() (Image, error), producers *producerTable) (*pinned, error) {
 	if p := m.halted.Load(); p != nil {
 		return nil, *p
 	}
-	image, err := m.sm.Snapshot()
+	image, err := snapshot()
 	if err != nil {
 		return nil, err
 	}
@@ -360,7 +362,7 @@ func (m *machine) pinLocked() (*pinned, error) {
 	}
 	version := m.version.Load()
 	return &pinned{
-		image: image, index: m.applied, stamp: m.stamp, head: m.appendHead(nil), term: m.term, config: m.configData, configIndex: m.config,
+		image: image, index: m.applied, stamp: m.stamp, head: m.appendHead(nil, producers), term: m.term, config: m.configData, configIndex: m.config,
 		version: version, origin: m.origin, inParts: m.behaviours[version-1].ImageParts,
 	}, nil
 }
@@ -373,9 +375,9 @@ const (
 	headVersion = 5
 )
 
-func (m *machine) appendHead(b []byte) []byte {
+func (m *machine) appendHead(b []byte, producers *producerTable) []byte {
 	version := byte(3)
-	shares := m.producers.hasShares()
+	shares := producers.hasShares()
 	if shares {
 		version = headVersion
 	} else if m.cut != 0 {
@@ -389,7 +391,7 @@ func (m *machine) appendHead(b []byte) []byte {
 	if version >= 4 {
 		b = binary.LittleEndian.AppendUint64(b, m.cut)
 	}
-	return m.producers.appendTo(b, shares)
+	return producers.appendTo(b, shares)
 }
 
 // pinned is a raft.FSMSnapshot.

@@ -41,7 +41,7 @@ func TestProducersHaveShares(t *testing.T) {
 		}
 	}
 	known(1, command.ForKey, quiet)
-	if flood(100); known(1, command.ForKey, quiet) || !bytes.HasPrefix(m.appendHead(nil), []byte("MUSTREP3")) {
+	if flood(100); known(1, command.ForKey, quiet) || !bytes.HasPrefix(m.appendHead(nil, m.producers), []byte("MUSTREP3")) {
 		t.Fatal("a group of the older version has shares")
 	}
 
@@ -53,9 +53,9 @@ func TestProducersHaveShares(t *testing.T) {
 		}
 	}
 	others()
-	head := m.appendHead(nil)
+	head := m.appendHead(nil, m.producers)
 	m = newMachine(cfg)
-	if err := m.restore(bytes.NewReader(head)); err != nil || !bytes.Equal(m.appendHead(nil), head) {
+	if err := m.restore(bytes.NewReader(head)); err != nil || !bytes.Equal(m.appendHead(nil, m.producers), head) {
 		t.Fatalf("the image is another when it is read back: %v", err)
 	}
 	if flood(120); others() != [...]bool{true, true, true, true, true} {
