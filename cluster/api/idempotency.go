@@ -31,12 +31,12 @@ func (x *execution) idempotentBatch(sch *schema.Schema) node.Batch {
 	}
 	// The text and the parameters are hashed with the key. So if a key is used for two different statements, neither is dropped.
 	h := sha256.New()
-	fmt.Fprintf(h, "statement %d %+q %+q", sch.Base, x.req.IdempotencyKey, x.req.Text)
+	fmt.Fprintf(h, "statement %d %+q %+q", sch.OriginID(), x.req.IdempotencyKey, x.req.Text)
 	for _, name := range slices.Sorted(maps.Keys(x.req.Params)) {
 		v := x.req.Params[name]
 		fmt.Fprintf(h, " %+q %d %d %d %x %+q %+q", name, v.Kind, v.Scale, v.I, v.F, v.S, v.Set)
 	}
-	return node.Batch{Producer: command.ProducerID(h.Sum(nil)), Purpose: command.ForKey}
+	return node.Batch{Producer: sch.Scoped(command.ProducerID(h.Sum(nil))), Purpose: command.ForKey}
 }
 
 // ReplayedMessage is the answer to a write whose idempotency key was used for it before.

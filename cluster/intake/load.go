@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,12 +40,12 @@ func (w *Writer) fenceRun(ctx context.Context, sch *schema.Schema, before, now *
 	if !before.CutOff() || before.Producer == now.Producer {
 		return nil
 	}
-	return w.node.Fence(ctx, sch, batchOf(sch, before.Producer, 0))
+	return w.node.Fence(ctx, sch, batchOf(sch, cmp.Or(before.FirstProducer, before.Producer), 0))
 }
 
 // batchOf returns what the groups know a block of a load by.
 func batchOf(sch *schema.Schema, producer, block uint64) node.Batch {
-	return node.Batch{Producer: producerOf("load", sch.Base, fmt.Sprint(producer)), Seq: block, Purpose: command.ForLoad}
+	return node.Batch{Producer: producerOf("load", sch, fmt.Sprint(producer)), Seq: block, Purpose: command.ForLoad}
 }
 
 // FindLoad is OpenLoad for a load that an earlier release may have recorded under another key: as long as nothing is recorded
@@ -232,7 +233,7 @@ func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block, allow 
 			WithHint("make it again, or leave it out of the mapping, and run the COPY again")
 	}
 	to.Change, to.Parts = ch, parts
-	to.Batch = batchOf(sch, b.Producer, b.Number)
+	to.Batch = batchOf(sch, w.node.Catalog().FirstProducer(b.Producer), b.Number)
 	return nil
 }
 

@@ -76,7 +76,7 @@ func (in *upload) producer(round int) command.ProducerID {
 	if round > 0 {
 		name += fmt.Sprintf("\x00mended %d", round)
 	}
-	return producerOf("batch", in.sch.Base, name)
+	return producerOf("batch", in.sch, name)
 }
 
 // claim makes sure that each round has the rows that it had before, and returns what is to be written.

@@ -380,13 +380,13 @@ func (in *upload) count(rows int64, rejected []tabular.RowError) {
 }
 
 // producerOf returns the producer of a key: a 128-bit hash, so that keys are as good as their names.
-func producerOf(kind string, base schema.BaseID, key string) command.ProducerID {
-	text := fmt.Sprintf("%s\x00%d\x00%s", kind, base, key)
+func producerOf(kind string, sch *schema.Schema, key string) command.ProducerID {
+	text := fmt.Sprintf("%s\x00%d\x00%s", kind, sch.OriginID(), key)
 	h := xxh3.HashString128(text)
 	var id command.ProducerID
 	binary.LittleEndian.PutUint64(id[:8], h.Lo)
 	binary.LittleEndian.PutUint64(id[8:], h.Hi|1) // never the zero id, which is none
-	return id
+	return sch.Scoped(id)
 }
 
 // refused counts rows that a shard rejected.

@@ -19,6 +19,10 @@ type (
 	StoreStats = backups.StoreStats
 	// RestorePlan says which backup becomes which cluster.
 	RestorePlan = backups.RestorePlan
+	// OnlineRestore describes the restore of one base into a running cluster.
+	OnlineRestore = backups.OnlineRestore
+	// RestoredBase is its result.
+	RestoredBase = backups.RestoredBase
 	// PlannedNode is a node of the cluster that a backup is restored into.
 	PlannedNode = backups.PlannedNode
 )
@@ -30,6 +34,7 @@ func (n *Node) openBackups() {
 		Marker:     &n.marker,
 		Member:     n.member,
 		Catalog:    n.cat,
+		Alloc:      n.alloc,
 		Logger:     n.cfg.Logger,
 		Elapsed:    n.cfg.Elapsed,
 		Running:    n.running,
@@ -54,6 +59,12 @@ func (n *Node) BackupToStore(ctx context.Context, location string, full bool) (b
 // BackupWith is BackupToStore with all options.
 func (n *Node) BackupWith(ctx context.Context, job StoreBackup) (backup.Summary, error) {
 	return n.backups.BackupToStore(ctx, job)
+}
+
+// RestoreOnline brings one base of a backup into the running cluster, whole or not at all. Its triggers and sources arrive paused, and
+// the contacts that were erased after the backup stay erased.
+func (n *Node) RestoreOnline(ctx context.Context, job OnlineRestore) (RestoredBase, error) {
+	return n.restorer.RestoreOnline(ctx, job)
 }
 
 // BackupStats returns the current figures.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/match"
@@ -79,6 +80,12 @@ func (n *Node) Fence(ctx context.Context, sch *schema.Schema, batch Batch) error
 	})
 }
 
-// errFenced is what a batch is refused with after Fence.
-var errFenced = diag.New(diag.Conflict, diag.Span{}, "this load was begun again by another COPY of the same file").
-	WithHint("let that one finish: every row counts once, whichever of the two brought it")
+// fencedError returns what a batch is refused with after Fence, or after a restore with another spread.
+func fencedError(p command.Producer) error {
+	if p.Purpose == command.ForKey {
+		return diag.New(diag.Conflict, diag.Span{}, "this idempotency key was used before the base got another spread, so some or all of its rows are stored").
+			WithHint("look which of them are missing, and send only those, under a new key")
+	}
+	return diag.New(diag.Conflict, diag.Span{}, "this load was begun again by another COPY of the same file").
+		WithHint("let that one finish: every row counts once, whichever of the two brought it")
+}

@@ -176,7 +176,7 @@ func (n *Node) noBase(name string) error {
 
 // Schema returns the newest schema of a base. It hides system bases, since the name comes from a user.
 func (n *Node) Schema(name string) (*schema.Schema, error) {
-	if s, ok := n.cat.Base(name); ok && !catalog.IsAnnex(name) {
+	if s, ok := n.cat.Base(name); ok && !catalog.IsHidden(name) {
 		return s, nil
 	}
 	return nil, n.noBase(name)
@@ -214,13 +214,11 @@ func (n *Node) OpenLoad(ctx context.Context, base schema.BaseID, key string, aga
 // its indexes are given out again, and the groups would drop the blocks of a new load as duplicates. The id stays below 2⁵³, so that
 // every JSON reader gets it exactly.
 func (n *Node) newProducer() uint64 {
-	return uint64(n.cfg.Clock())<<producerRandomBits | rand.Uint64N(1<<producerRandomBits)
+	return uint64(n.cfg.Clock())<<catalog.ProducerRandomBits | rand.Uint64N(1<<catalog.ProducerRandomBits)
 }
 
-const producerRandomBits = 10
-
 // ProducerTime returns when the run of a load with some producer id began, in ms.
-func ProducerTime(producer uint64) int64 { return int64(producer >> producerRandomBits) }
+func ProducerTime(producer uint64) int64 { return catalog.ProducerTime(producer) }
 
 // AdvanceLoad records which blocks of a load will come next and how many are in. After the last block the groups write images, so that
 // a restart need not replay the load, unless another load begins at once.

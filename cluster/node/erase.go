@@ -55,9 +55,9 @@ type erasure struct {
 	Reused       map[string]int64
 	InSystemBase bool
 	SystemRows   []string
-	// replayed marks an erasure that a restore repeats. IDs then lacks the contacts that were already deleted in the backup, so
+	// Replayed marks an erasure that a restore repeats. IDs then lacks the contacts that were already deleted in the backup, so
 	// any group may have bytes of theirs.
-	replayed bool
+	Replayed bool
 }
 
 // EraseNow makes deleted contacts vanish from the disks of all nodes: it finishes the sweep of their events, rids dictionaries of their
@@ -95,7 +95,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	// Once the ids are out of the feeds, no receiver can be told that these contacts have left.
 	n.delivery.DrainTriggers(ctx, sch)
 	held := groupsOfContacts(e.IDs, sch)
-	if e.replayed || e.InSystemBase || catalog.IsAnnex(sch.Name) { // in a system base, any row may have the id as a value
+	if e.Replayed || e.InSystemBase || catalog.IsAnnex(sch.Name) { // in a system base, any row may have the id as a value
 		held = groupsOfBase(sch)
 	}
 	purged := held
@@ -108,7 +108,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	if inGroups.HadBoundaries {
 		stale = n.eraseFromBoundaries(ctx, sch, e.IDs)
 	}
-	if stale != nil && e.replayed { // a restore goes on, or its node could never start
+	if stale != nil && e.Replayed { // a restore goes on, or its node could never start
 		n.cfg.Logger.Warn("the boundaries of live segments could not be renewed, and may still name erased contacts", "base", sch.Name, "err", stale)
 		stale = nil
 	}
@@ -121,7 +121,7 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	}
 	// From here on a step that fails does not keep the others from erasing what they can.
 	unrecorded := cmp.Or(n.delivery.EraseFromGuards(ctx, sch, e.IDs, held), n.keyTombstones(ctx, sch))
-	if !e.replayed {
+	if !e.Replayed {
 		unrecorded = cmp.Or(unrecorded, n.backups.RecordErasure(ctx, sch, e.IDs), n.eraseReused(ctx, sch, e.Reused))
 	}
 	// The catalog comes after the feeds: until they are clean, a sender could save the ids there again.
@@ -142,6 +142,11 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	}
 	// Any definition, list or look-up that is gone by now may have had the person too.
 	inCatalog = cmp.Or(inCatalog, n.purgeLog(ctx, n.meta))
+	unpurged = cmp.Or(unpurged, n.restorer.PurgeLeftovers(ctx))
+	// A base that has replaced this one meanwhile may have missed the entries of the ledger.
+	if n.cat.BaseByID(sch.Base) == nil && n.cat.Successor(sch.LedgerID()) != nil {
+		return diag.New(diag.Conflict, diag.Span{}, "the base was replaced from a backup during the erasure").WithHint("repeat the statement")
+	}
 	// No purge reaches the disk of a node that is down, or a diverged replica that was moved aside.
 	onDownNodes := n.notErasedFrom(n.member.NodesDown())
 	inDiverged := n.member.NotErasedAside(ctx, purged)

@@ -38,6 +38,7 @@ func (n *Node) EraseBase(ctx context.Context, name string) error {
 	if !dropped {
 		return unrecorded
 	}
+	unrecorded = cmp.Or(unrecorded, n.restorer.AbortAbandoned(ctx))
 	_, err = purgeDroppedCall.Call(ctx, n.router, none{})
 	err = cmp.Or(err, unrecorded, n.notErasedFrom(n.member.NodesDown()), n.member.NotErasedAside(ctx, groupsOfBase(sch)))
 	if err != nil {

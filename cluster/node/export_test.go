@@ -41,7 +41,7 @@ type CutContents struct {
 
 // ReadCut takes a cut in which one node is late. In a vector, each node pins by itself.
 func (n *Node) ReadCut(ctx context.Context, sch *schema.Schema, contacts []string, delay time.Duration, vector bool) (got CutContents, err error) {
-	c, groups := n.backups.Fragments()
+	c, groups := n.backups.Fragments(rpc.AllGroups[:])
 	defer c.Close()
 	if c[0] = (slowFragment{c[0], delay}); vector {
 		err = forGroups(rpc.AllGroups[:len(c)], func(i int, _ groupID) error { return c[i:i+1].Take(ctx, groups[i:], time.Minute) })

@@ -92,15 +92,55 @@ func (h host) AwaitLeader(ctx context.Context, id groupID) error {
 }
 
 func (h host) Write(ctx context.Context, sch *schema.Schema, part change.Part) error {
-	_, err := h.n.Write(ctx, sch, &change.Change{Parts: []change.Part{part}}, Batch{})
-	return err
+	ch := &change.Change{Parts: []change.Part{part}}
+	if !sch.Options.Frozen {
+		_, err := h.n.Write(ctx, sch, ch, Batch{})
+		return err
+	}
+	// A base that was frozen in the backup takes its erasures as housekeeping.
+	shares := splitByGroup(nil, sch, ch)
+	return forGroups(groupsOfBase(sch), func(i int, id groupID) error {
+		if shares[i] == nil {
+			return nil
+		}
+		return h.Propose(ctx, id, sch.Base, housekeeping(sch.Base, shares[i].Parts[0]))
+	})
 }
 
 func (h host) EraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
-	return h.n.eraseHere(ctx, erasure{Schema: refOf(sch), IDs: ids, replayed: true})
+	_, err := eraseCall.Call(ctx, h.n.router, erasure{Schema: refOf(sch), IDs: ids, Replayed: true})
+	return err
 }
 
-func (h host) PurgeDropped(ctx context.Context) error { return h.n.purgeDropped(ctx) }
+func (h host) PurgeDropped(ctx context.Context) error {
+	_, err := purgeDroppedCall.Call(ctx, h.n.router, none{})
+	return err
+}
+
+func (h host) Schema(name string) (*schema.Schema, error) { return h.n.Schema(name) }
+
+func (h host) BeginRestore(ctx context.Context, options schema.BaseOptions) (*catalog.Restoring, error) {
+	options.First = leastLoadedGroups(h.n.cat.GroupShares(), options.Spread)
+	change := &catalog.RestoreChange{Node: h.n.id}
+	res, err := h.n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpBeginRestore, Options: &options, Restore: change})
+	return res.Restoring, err
+}
+
+func (h host) Propose(ctx context.Context, id groupID, base schema.BaseID, commands ...replica.Proposal) error {
+	_, err := h.n.propose(ctx, id, writeRequest{Base: base, Commands: commands, OneEntry: len(commands) > 1})
+	return err
+}
+
+func (h host) CatchUpLive(ctx context.Context, sch *schema.Schema) error {
+	return h.n.CatchUpLive(ctx, sch)
+}
+
+func (h host) CheckMemory() error {
+	if h.n.limiters.memory.Full() {
+		return h.n.memoryFullError("the server")
+	}
+	return nil
+}
 
 // FinishCatalogWork drops every segment and list that is being built, however new: after a restore nobody goes on with it.
 func (h host) FinishCatalogWork(ctx context.Context) error {

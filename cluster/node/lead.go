@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -134,6 +135,9 @@ func (n *Node) finishPendingWork(ctx context.Context, abandonedBefore int64) err
 	if err := n.dropAbandoned(ctx, abandonedBefore); err != nil {
 		n.cfg.Logger.Warn("segments or lists whose building was cut off could not be dropped; the next CREATE of their names does", "err", err)
 	}
+	if err := n.restorer.AbortAbandoned(ctx); err != nil {
+		return err
+	}
 	n.delivery.SweepAllGuards(ctx)
 	// The groups come last, so that they get the schemas as the steps above have left them.
 	return errors.Join(forGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error {
@@ -151,6 +155,9 @@ func (n *Node) repairGroup(ctx context.Context, id groupID) error {
 		return err
 	}
 	nextBase := n.cat.NextBase() // before the bases: a catalog that is behind must not take a new base for a dropped one
+	for _, r := range n.cat.Restores() {
+		maps.DeleteFunc(versions, func(base schema.BaseID, _ uint64) bool { return r.Fills(base) })
+	}
 	for _, s := range n.cat.Bases() {
 		version, held := versions[s.Base]
 		delete(versions, s.Base)

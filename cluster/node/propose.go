@@ -218,7 +218,7 @@ func (n *Node) answerOf(g *dataGroup, req *writeRequest, results []replica.Resul
 		a.Index = max(a.Index, res.Index)
 		n.follow(g, req.Base, done)
 		if errors.Is(res.Err, replica.ErrProducerFenced) {
-			res.Err = errFenced
+			res.Err = fencedError(req.Commands[i].Producer)
 		}
 		if res.Err != nil && a.Refusal == nil {
 			a.Refusal = stateMachineRefusal(res.Err)

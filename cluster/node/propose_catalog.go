@@ -123,5 +123,5 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 	if cmd.Op == catalog.OpChangeRows {
 		return tables.Removes(cmd.Table.Rows)
 	}
-	return cmd.Op == catalog.OpDropBase || cmd.Op == catalog.OpDropSegment || cmd.Op == catalog.OpDropTable
+	return cmd.Op == catalog.OpDropBase || cmd.Op == catalog.OpAbortRestore || cmd.Op == catalog.OpDropSegment || cmd.Op == catalog.OpDropTable
 }

@@ -43,7 +43,7 @@ func (n *Node) BeginSend(ctx context.Context, base schema.BaseID, req SendReques
 	if err := n.needVersion(catalog.VersionOfSends); err != nil {
 		return Send{}, err
 	}
-	key := fmt.Sprintf("send %d %d %x", base, req.Event, xxh3.HashString(req.ID))
+	key := fmt.Sprintf("%s%d %d %x", catalog.SendPrefix, base, req.Event, xxh3.HashString(req.ID))
 	// Of two runs that begin at once, the catalog refuses the second, which then finds what the first has announced.
 	for {
 		send, err := n.tryBeginSend(ctx, base, key, req)

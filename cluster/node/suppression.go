@@ -56,7 +56,7 @@ func (n *Node) changeSuppressions(ctx context.Context, sch *schema.Schema, value
 	var entries backup.Ledger
 	for _, v := range values {
 		for _, hash := range known.AllHashes(v.Attribute, []byte(v.Value)) {
-			entry := backup.NewEntry(kind, uint32(sch.Base), hash, n.Clock(sch))
+			entry := backup.NewEntry(kind, uint32(sch.LedgerID()), hash, n.Clock(sch))
 			hashes = append(hashes, hash[:]...)
 			entries = append(entries, entry[:]...)
 		}

@@ -280,7 +280,7 @@ const leadAttempts = 8
 func (l *addressLinks) freeLeadID(ctx context.Context, address string) (string, error) {
 	ids := make([]string, leadAttempts)
 	for i := range ids {
-		ids[i] = identity.LeadID(l.base.Base, address, i)
+		ids[i] = identity.LeadID(l.base.OriginID(), address, i)
 	}
 	taken := make([]bool, len(ids))
 	err := l.node.Scalars(ctx, l.systemBase, ids, []schema.AttrID{attrOwner}, func(i int, v []node.Scalar) { taken[i] = v[0].S != "" })

@@ -75,7 +75,6 @@ const rateSeconds = 60
 
 // Meter counts what one source does on one node.
 type Meter struct {
-	base schema.BaseID
 	now  func() int64
 	rate rate.Bucket
 
@@ -90,10 +89,10 @@ type Meter struct {
 
 // Meter returns the meter of a source.
 func (w *Writer) Meter(src *catalog.Source) *Meter {
-	m, ok := w.meters.Load(src.ID)
+	m, ok := w.meters.Load(src.Ref())
 	if !ok {
 		w.forgetMeters()
-		m, _ = w.meters.LoadOrStore(src.ID, &Meter{base: src.Base, now: w.Now})
+		m, _ = w.meters.LoadOrStore(src.Ref(), &Meter{now: w.Now})
 	}
 	return m.(*Meter)
 }
@@ -234,9 +233,9 @@ func (w *Writer) Counts(ctx context.Context, base schema.BaseID, missing func(no
 
 // forgetMeters removes the meters of dropped sources.
 func (w *Writer) forgetMeters() {
-	w.meters.Range(func(id, m any) bool {
-		if w.node.Catalog().SourceByID(m.(*Meter).base, id.(uint64)) == nil {
-			w.meters.Delete(id)
+	w.meters.Range(func(key, _ any) bool {
+		if ref := key.(catalog.SourceRef); w.node.Catalog().SourceByID(ref.Base, ref.ID) == nil {
+			w.meters.Delete(ref)
 		}
 		return true
 	})

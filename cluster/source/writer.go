@@ -43,7 +43,7 @@ type Config struct {
 type Writer struct {
 	node            *node.Node
 	cfg             Config
-	meters          sync.Map // of *Meter, by the id of the source
+	meters          sync.Map // of *Meter, by catalog.SourceRef
 	unknownKeys     atomic.Uint64
 	lastPurgePeriod atomic.Int64 // the time of the last Tend, divided by purgeTextsEvery
 	keepingOrder    sync.Map     // the ids of the bases for which KeepOrder has succeeded on this node

@@ -43,7 +43,7 @@ func NewIDs(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.A
 	for attempt := 0; attempt < idAttempts && len(addresses) > 0; attempt++ {
 		ids := make([]string, len(addresses))
 		for i, address := range addresses {
-			sum := sha256.Sum256(fmt.Appendf(nil, "new/%d/%d/%s", sch.Base, attempt, address))
+			sum := sha256.Sum256(fmt.Appendf(nil, "new/%d/%d/%s", sch.OriginID(), attempt, address))
 			ids[i] = fmt.Sprintf("a%x", sum[:idBytes]) // the letter keeps spreadsheets from reading a number
 			free[address] = ids[i]
 		}

@@ -2,7 +2,6 @@ package finder
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -92,8 +91,8 @@ func (l *Loads) Find(ctx context.Context, base schema.BaseID, b Block, q Questio
 	if err != nil {
 		return nil, err
 	}
-	if note, _ := l.node.Catalog().Load(noteKey(b.Load)); b.Again && len(note.Hashes) == 1+len(found) && note.Hashes[0] == b.Number {
-		return found, f.restore(ctx, q, b.Load, note.Hashes[1:], found)
+	if note, _ := l.node.Catalog().Load(l.node.Catalog().NoteKey(b.Load)); b.Again && len(note.Hashes) == 1+len(found) && note.Hashes[0] == b.Number {
+		return found, f.restore(ctx, q, l.node.Catalog().FirstProducer(b.Load), note.Hashes[1:], found)
 	}
 	return found, l.note(ctx, base, b, found)
 }
@@ -101,14 +100,10 @@ func (l *Loads) Find(ctx context.Context, base schema.BaseID, b Block, q Questio
 // End forgets what was kept for a load that is done. A note that cannot be emptied does no harm, and goes as old loads do.
 func (l *Loads) End(ctx context.Context, load uint64) {
 	l.take(load).Close()
-	if note, ok := l.node.Catalog().Load(noteKey(load)); ok && !note.Done {
+	if note, ok := l.node.Catalog().Load(l.node.Catalog().NoteKey(load)); ok && !note.Done {
 		_, _ = l.node.AdvanceLoad(ctx, &catalog.LoadChange{Key: note.Key, Base: note.Base, Producer: note.Producer, From: uint64(len(note.Hashes)), Done: true})
 	}
 }
-
-// noteKey names the load of the catalog whose hashes are the note: the number of the block, and a word for each row. The
-// keys of clients begin with a digit.
-func noteKey(load uint64) string { return fmt.Sprint("found ", load) }
 
 // The words of rows without a contact.
 const (
@@ -126,12 +121,14 @@ func wordOf(load uint64, m ingest.Match) uint64 {
 	return xxh3.HashStringSeed(m.ID, load) | 2
 }
 
+// note stores the number of the block, and a word for each row, as the hashes of a load of its own.
 func (l *Loads) note(ctx context.Context, base schema.BaseID, b Block, found []ingest.Match) error {
 	words := append(make([]uint64, 0, 1+len(found)), b.Number)
+	seed := l.node.Catalog().FirstProducer(b.Load)
 	for _, m := range found {
-		words = append(words, wordOf(b.Load, m))
+		words = append(words, wordOf(seed, m))
 	}
-	note, err := l.node.OpenLoad(ctx, base, noteKey(b.Load), true)
+	note, err := l.node.OpenLoad(ctx, base, l.node.Catalog().NoteKey(b.Load), true)
 	if err == nil {
 		_, err = l.node.AdvanceLoad(ctx, &catalog.LoadChange{Key: note.Key, Base: base, Producer: note.Producer, Hashes: words})
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // The consumer takes each block of records through the four steps of the package comment: map it, announce it in the catalog, write it, and
@@ -39,6 +40,7 @@ var (
 type consumer struct {
 	*dispatcher
 	source          *catalog.Source
+	base            *schema.Schema // as of open; only its ids are used
 	meter           *source.Meter
 	reader          *broker.Reader
 	layout          *broker.Layout
@@ -104,6 +106,7 @@ func (c *consumer) open(ctx context.Context) error {
 		return err
 	}
 	c.source = src
+	c.base = sch
 	c.positionVersion = src.Moves
 	c.decoder, err = newDecoder(src, sch, c.node.AddressGuard())
 	if err != nil {
@@ -237,8 +240,8 @@ func (c *consumer) write(ctx context.Context, b *block, p position, ready func(c
 
 // batch returns the idempotency key for one of the two writes of a block. Each has its own producer id, since they share the number.
 func (c *consumer) batch(write string, seq uint64) node.Batch {
-	id := sha256.Sum256(fmt.Appendf(nil, "kafka %d %d %s", c.source.Base, c.source.ID, write))
-	return node.Batch{Producer: command.ProducerID(id[:]), Seq: seq, Purpose: command.ForLoad, Whole: true}
+	id := sha256.Sum256(fmt.Appendf(nil, "kafka %d %d %s", c.base.OriginID(), c.source.ID, write))
+	return node.Batch{Producer: c.base.Scoped(command.ProducerID(id[:])), Seq: seq, Purpose: command.ForLoad, Whole: true}
 }
 
 func (c *consumer) logger() *slog.Logger {

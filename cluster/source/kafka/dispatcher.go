@@ -48,7 +48,7 @@ func Run(ctx context.Context, n *node.Node, w *source.Writer) {
 
 func (d *dispatcher) run(ctx context.Context) {
 	var running sync.WaitGroup
-	var workers map[uint64]*worker
+	var workers map[catalog.SourceRef]*worker
 	for ctx.Err() == nil {
 		// Subscribe before reading the sources, so that no change is missed.
 		revised := d.node.Catalog().SourcesRevised()
@@ -66,18 +66,18 @@ func (d *dispatcher) run(ctx context.Context) {
 }
 
 // reconcile starts and stops workers, so that each Kafka source has one for its current revision. It returns them by the source's id.
-func (d *dispatcher) reconcile(ctx context.Context, before map[uint64]*worker, running *sync.WaitGroup) map[uint64]*worker {
-	workers := map[uint64]*worker{}
+func (d *dispatcher) reconcile(ctx context.Context, before map[catalog.SourceRef]*worker, running *sync.WaitGroup) map[catalog.SourceRef]*worker {
+	workers := map[catalog.SourceRef]*worker{}
 	for _, src := range d.node.Catalog().AllSources() {
-		switch old := before[src.ID]; {
+		switch old := before[src.Ref()]; {
 		case src.Kind != catalog.Kafka:
 		case old != nil && old.source.Revision == src.Revision:
-			workers[src.ID] = old
-			delete(before, src.ID)
+			workers[src.Ref()] = old
+			delete(before, src.Ref())
 		default:
 			ctx, cancel := context.WithCancel(ctx)
 			w := &worker{source: src, cancel: cancel, done: make(chan struct{})}
-			workers[src.ID] = w
+			workers[src.Ref()] = w
 			running.Go(func() {
 				defer close(w.done)
 				// Let the old worker finish its open block first. Under a new mapping the block could not be replayed.

@@ -44,7 +44,7 @@ var floors = [][]string{
 	{"cluster/internal/systembase"},
 	{"cluster/node"},
 	{"cluster/node/internal/backups", "cluster/node/internal/delivery", "cluster/node/internal/stall"},
-	{"cluster/node/internal/membership"},
+	{"cluster/node/internal/membership", "cluster/node/internal/reshard"},
 	{"cluster/node/internal/rpc", "cluster/node/internal/datadir", "cluster/node/internal/fsm", "cluster/live/watch"},
 	{"cluster/node/internal/listing"},
 	{"cluster/live", "cluster/live/contactsets", "cluster/live/fields"},

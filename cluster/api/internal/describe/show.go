@@ -132,7 +132,7 @@ func (x *Statement) showEvents(ctx context.Context, sch *schema.Schema, objects 
 func (x *Statement) showUsage(ctx context.Context) error {
 	var rows [][]any
 	for _, s := range x.Node.Catalog().Bases() {
-		if catalog.IsAnnex(s.Name) {
+		if catalog.IsHidden(s.Name) {
 			continue
 		}
 		used, err := x.Node.UsageOf(ctx, s)

@@ -301,14 +301,18 @@ func (m *merger) removeJournal(ctx context.Context) error {
 
 // key names a contact in the catalog, which must not keep the id of one who is erased.
 func (m *merger) key(id string) string {
-	hash := xxh3.HashString128(fmt.Sprintf("%d/%s", m.sch.Base, id)).Bytes()
+	hash := m.sch.Scoped(m.hashOf(id))
 	return hex.EncodeToString(hash[:])
+}
+
+func (m *merger) hashOf(id string) [16]byte {
+	return xxh3.HashString128(fmt.Sprintf("%d/%s", m.sch.OriginID(), id)).Bytes()
 }
 
 // batch returns the id under which a shard deduplicates one write of the merge.
 func (m *merger) batch(step string, round int) node.Batch {
-	name := fmt.Sprintf("merge/%s/%d/%s", m.key(m.source), m.journal.ID, step)
-	return node.Batch{Producer: xxh3.HashString128(name).Bytes(), Seq: uint64(round), Purpose: command.ForMerge}
+	name := fmt.Sprintf("merge/%x/%d/%s", m.hashOf(m.source), m.journal.ID, step)
+	return node.Batch{Producer: m.sch.Scoped(xxh3.HashString128(name).Bytes()), Seq: uint64(round), Purpose: command.ForMerge}
 }
 
 func oneID(id string) (ids change.Strings) {

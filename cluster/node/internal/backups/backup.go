@@ -60,7 +60,7 @@ func (k *Keeper) Backup(ctx context.Context, dir string) (err error) {
 		return err
 	}
 	folder.paced, folder.limits = true, k.cfg.Limits
-	_, format, err := k.copyPoint(ctx, folder.add)
+	_, format, err := k.copyPoint(ctx, "", folder.add)
 	if err == nil {
 		// The marker comes last, so that no node starts on a backup that was cut short.
 		err = folder.finish(format)
@@ -82,6 +82,8 @@ type StoreBackup struct {
 	Shared bool
 	// Recipients are public keys of age, for a node that has none in its configuration.
 	Recipients []string
+	// Base, unless it is empty, is the only base that is backed up.
+	Base string
 
 	scheduled bool
 	to        backup.Recipients // set by openStore
@@ -92,6 +94,10 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 	if err := checkStore(job.Location, k.cfg.Dir); err != nil {
 		return done, err
 	}
+	own := catalog.BackupStore{Node: k.id, Location: job.Location}
+	if err := k.checkBase(ctx, job.Base, own); err != nil {
+		return done, err
+	}
 	began := k.cfg.Elapsed()
 	end := k.begin(job.Location, job.scheduled)
 	defer func() { end(done, err) }()
@@ -100,7 +106,6 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 		return done, err
 	}
 	// The store is registered before the backup point. Every erasure is then either in the backup, or sent to the store.
-	own := catalog.BackupStore{Node: k.id, Location: job.Location}
 	if err := k.addToBackups(ctx, catalog.Backups{Salt: string(backup.NewSalt()), Stores: []catalog.BackupStore{own}}); err != nil {
 		return done, err
 	}
@@ -118,6 +123,9 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 	}
 	// The backup is committed. What follows is bookkeeping, whose failure does not fail it.
 	made := catalog.BackupMade{Time: done.Time.UnixMilli(), Millis: (k.cfg.Elapsed() - began).Milliseconds(), Bytes: done.Bytes, Added: done.Added}
+	if job.Base != "" { // schedules and alerts go by whole backups
+		made = catalog.BackupMade{}
+	}
 	unrecorded := errors.Join(k.noteStore(ctx, own, catalog.StoreState{Has: erasures, Last: made}),
 		k.sendErasures(ctx, ledgerTimeout, func(s catalog.BackupStore) bool { return s.Location == job.Location && s.Lacks() }))
 	if unrecorded != nil {
@@ -166,7 +174,7 @@ func (k *Keeper) writeToStore(ctx context.Context, store *backup.Store, job Stor
 }
 
 func (k *Keeper) writeOnce(ctx context.Context, store *backup.Store, job StoreBackup) (backup.Summary, error) {
-	opt := backup.Options{Full: job.Full, Scheduled: job.scheduled, Recipients: job.to, Salt: backup.Salt(k.cat.Backups().Salt)}
+	opt := backup.Options{Full: job.Full, Scheduled: job.scheduled, Base: job.Base, Recipients: job.to, Salt: backup.Salt(k.cat.Backups().Salt)}
 	if earlier, ok := k.parts.Load(job.Location); ok {
 		opt.Earlier = earlier.(*backup.Parts)
 	}
@@ -175,11 +183,13 @@ func (k *Keeper) writeOnce(ctx context.Context, store *backup.Store, job StoreBa
 		return backup.Summary{}, err
 	}
 	defer w.Close()
-	at, format, err := k.copyPoint(ctx, w.Add)
+	at, format, err := k.copyPoint(ctx, job.Base, w.Add)
 	if err != nil {
 		return backup.Summary{}, err
 	}
-	k.rememberParts(job.Location, w.Parts())
+	if job.Base == "" {
+		k.rememberParts(job.Location, w.Parts())
+	}
 	// The ledger is read after the copy, so that it has the erasures that happened during it.
 	known := k.cat.Backups()
 	return w.Commit(at, format, backup.Salt(known.Salt), known.Ledger)
@@ -197,8 +207,8 @@ func (k *Keeper) rememberParts(location string, parts *backup.Parts) {
 }
 
 // copyPoint takes a backup point and gives its files to a sink. It returns when the backup point was, and the format of the data.
-func (k *Keeper) copyPoint(ctx context.Context, to FileSink) (at time.Time, format int, err error) {
-	c, err := k.TakePoint(ctx)
+func (k *Keeper) copyPoint(ctx context.Context, base string, to FileSink) (at time.Time, format int, err error) {
+	c, err := k.takePointOf(ctx, base)
 	if err != nil {
 		return at, 0, err
 	}

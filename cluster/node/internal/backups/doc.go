@@ -16,6 +16,8 @@
 //  3. Repeat the erasures that the store's ledger has and the restored catalog lacks (replay.go).
 //  4. Delete the ledger's file. Only then do clients and triggers see the data.
 //
+// One base can also be backed up alone (backup_base.go), and restored into the running cluster (online.go).
+//
 // Invariants:
 //
 //   - A backup is causally consistent. It has every write that was acknowledged before it began. With any write it has all that

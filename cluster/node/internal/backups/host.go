@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/slab"
 )
 
 type (
@@ -49,13 +50,25 @@ type Host interface {
 
 	// Write applies one part of a change to a base, and returns when it is durable.
 	Write(ctx context.Context, sch *schema.Schema, part change.Part) error
-	// EraseAgain removes deleted contacts from all disks, and adds nothing to the ledger. It runs on the catalog's leader.
+	// EraseAgain removes deleted contacts from all disks, and adds nothing to the ledger.
 	EraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error
-	// PurgeDropped removes the dropped bases from all disks. It runs on the catalog's leader.
+	// PurgeDropped removes the dropped bases from all disks.
 	PurgeDropped(ctx context.Context) error
 	// FinishCatalogWork finishes or takes back all that was under way when the backup was made, and brings the groups to the
 	// catalog's version of the cluster. It runs on the catalog's leader.
 	FinishCatalogWork(ctx context.Context) error
+	// NeedVersion refuses what needs a later version of the cluster.
+	NeedVersion(version uint64) error
+	// Schema returns that of the base which a user has named.
+	Schema(name string) (*schema.Schema, error)
+	// BeginRestore chooses the groups of a new base, and reserves its ids.
+	BeginRestore(ctx context.Context, options schema.BaseOptions) (*catalog.Restoring, error)
+	// Propose applies commands of a base as one entry of a group's log, exactly once.
+	Propose(ctx context.Context, id rpc.GroupID, base schema.BaseID, commands ...replica.Proposal) error
+	// CatchUpLive returns when the shards of a base have the catalog's live segments.
+	CatchUpLive(ctx context.Context, sch *schema.Schema) error
+	// CheckMemory returns an error while this node's memory is full.
+	CheckMemory() error
 	// WarnOfRestoredTriggers is called once for each restore, before any trigger sends.
 	WarnOfRestoredTriggers()
 }
@@ -68,6 +81,7 @@ type Config struct {
 
 	Member  *membership.Member
 	Catalog *catalog.Catalog
+	Alloc   *slab.Allocator
 	Logger  *slog.Logger
 	// Elapsed is the time since some instant by a clock that never goes back.
 	Elapsed func() time.Duration

@@ -32,10 +32,10 @@ func (k *Keeper) RecordErasure(ctx context.Context, sch *schema.Schema, ids [][]
 	hasTombstones := k.knowsTombstones() && !catalog.IsAnnex(sch.Name)
 	return k.Record(ctx, func(salt backup.Salt) (entries backup.Ledger) {
 		for _, id := range ids {
-			entry := salt.NewErasure(uint32(sch.Base), id)
+			entry := salt.NewErasure(uint32(sch.LedgerID()), id)
 			entries = append(entries, entry[:]...)
 			if hasTombstones {
-				entry = salt.NewTombstone(uint32(sch.Base), change.TombstoneKey(id), k.host.Clock(sch))
+				entry = salt.NewTombstone(uint32(sch.LedgerID()), change.TombstoneKey(id), k.host.Clock(sch))
 				entries = append(entries, entry[:]...)
 			}
 		}
@@ -45,7 +45,7 @@ func (k *Keeper) RecordErasure(ctx context.Context, sch *schema.Schema, ids [][]
 
 // RecordReused is RecordErasure for ids that were an erased person's only until some times, in ms.
 func (k *Keeper) RecordReused(ctx context.Context, sch *schema.Schema, heldUntil map[string]int64) error {
-	base := uint32(sch.Base)
+	base := uint32(sch.LedgerID())
 	return k.Record(ctx, func(salt backup.Salt) (entries backup.Ledger) {
 		for id, until := range heldUntil {
 			erasure := backup.NewEntry(backup.ErasedEarlier, base, salt.Hash(base, []byte(id)), until)
@@ -60,7 +60,7 @@ func (k *Keeper) RecordReused(ctx context.Context, sch *schema.Schema, heldUntil
 // DropErased drops a base in the catalog and enters it into the ledger, in one step: a repetition could not name the base after the drop,
 // and an entry without the drop would erase a living base from its backups. dropped is false if nothing is known to have changed.
 func (k *Keeper) DropErased(ctx context.Context, sch *schema.Schema) (dropped bool, _ error) {
-	entry := backup.NewEntry(backup.ErasedBase, uint32(sch.Base), backup.ContactHash{}, k.cat.CreatedAt(sch.Base))
+	entry := backup.NewEntry(backup.ErasedBase, uint32(sch.LedgerID()), backup.ContactHash{}, k.cat.CreatedAt(sch.Base))
 	cmd := &catalog.Command{Op: catalog.OpDropBase, Name: sch.Name, Base: sch.Base, Backups: catalog.Backups{Ledger: entry[:]}}
 	if err := k.host.ProposeCatalog(ctx, cmd); err != nil {
 		return false, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -50,19 +51,22 @@ type Fragment interface {
 type HoldRequest struct {
 	Groups []groupID // ascending, so that two backup points do not wait for each other
 	Limit  time.Duration
+	Bases  []uint32 // to be pinned; nil for all
 }
 
 // Point is all groups, pinned at one moment. It must be closed.
 type Point []Fragment
 
 // TakePoint pins all groups. The backup point ends with ctx.
-func (k *Keeper) TakePoint(ctx context.Context) (_ Point, err error) {
+func (k *Keeper) TakePoint(ctx context.Context) (Point, error) { return k.takePoint(ctx, everything) }
+
+func (k *Keeper) takePoint(ctx context.Context, of scope) (_ Point, err error) {
 	if err := k.member.Outsider(); err != nil { // its backup would be taken for the cluster's newest
 		return nil, err
 	}
 	// Each attempt allows twice as long a hold as the one before.
 	for attempt := range pointAttempts {
-		err = rpc.ForGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error { // nobody is held for a backup point that cannot succeed
+		err = rpc.ForGroups(of.groups[:len(of.groups)-1], func(_ int, id groupID) error { // nobody is held for a backup point that cannot succeed
 			return k.host.AwaitLeader(ctx, id)
 		})
 		if err == nil {
@@ -72,8 +76,8 @@ func (k *Keeper) TakePoint(ctx context.Context) (_ Point, err error) {
 			break
 		}
 		limit := min(firstHold<<attempt, longestHold)
-		c, groups := k.Fragments()
-		err = c.Take(ctx, groups, limit)
+		c, groups := k.Fragments(of.groups)
+		err = c.Take(ctx, groups, limit, of.bases...)
 		if err == nil {
 			return c, nil
 		}
@@ -90,18 +94,18 @@ func (k *Keeper) TakePoint(ctx context.Context) (_ Point, err error) {
 }
 
 // Take does the two rounds, given the groups of each fragment.
-func (c Point) Take(ctx context.Context, groups [][]groupID, limit time.Duration) error {
-	if err := c.each(func(i int) error { return c[i].Hold(ctx, HoldRequest{groups[i], limit}) }); err != nil {
+func (c Point) Take(ctx context.Context, groups [][]groupID, limit time.Duration, bases ...uint32) error {
+	if err := c.each(func(i int) error { return c[i].Hold(ctx, HoldRequest{groups[i], limit, bases}) }); err != nil {
 		return err
 	}
 	// No group is pinned before all are held. Otherwise a write could be missing from one group, and a later write be in another.
 	return c.each(func(i int) error { return c[i].Pin(ctx) })
 }
 
-// Fragments returns a fragment for each node that leads, and its groups.
-func (k *Keeper) Fragments() (c Point, groups [][]groupID) {
+// Fragments returns a fragment for each node that leads one of some groups, and its groups.
+func (k *Keeper) Fragments(of []groupID) (c Point, groups [][]groupID) {
 	led := map[string][]groupID{}
-	for _, id := range rpc.AllGroups {
+	for _, id := range of {
 		leader := k.member.LeaderOf(id)
 		led[leader] = append(led[leader], id)
 	}
@@ -147,6 +151,7 @@ func (c Point) Close() {
 type LocalFragment struct {
 	node    *localNode
 	ids     []groupID
+	bases   []uint32 // see HoldRequest
 	groups  []*replica.Group
 	terms   []uint64
 	release func()
@@ -162,6 +167,7 @@ func (c *LocalFragment) ReleaseWrites() { c.release() }
 
 // Hold implements Fragment.
 func (c *LocalFragment) Hold(_ context.Context, q HoldRequest) error {
+	c.bases = q.Bases
 	// The terms are noted first, so that Pin can prove that this node has led without a break.
 	for _, id := range q.Groups {
 		g := c.node.host.Replica(id)
@@ -203,7 +209,7 @@ func (c *LocalFragment) Pin(ctx context.Context) error {
 		if err := g.WaitApplied(ctx, g.CommitIndex()); err != nil { // a follower may have applied more, and acted on it
 			return err
 		}
-		p, err := g.Pin()
+		p, err := c.pinGroup(g)
 		if err != nil {
 			return err
 		}
@@ -222,6 +228,13 @@ func (c *LocalFragment) Pin(ctx context.Context) error {
 	return c.checkTerms()
 }
 
+func (c *LocalFragment) pinGroup(g *replica.Group) (*replica.Pin, error) {
+	if c.bases == nil {
+		return g.Pin()
+	}
+	return g.PinOwners(c.bases)
+}
+
 // Copy implements Fragment. It begins with the feeds, whose oldest files expire as time passes.
 func (c *LocalFragment) Copy(ctx context.Context, to FileSink) error {
 	for i, id := range c.ids {
@@ -232,7 +245,7 @@ func (c *LocalFragment) Copy(ctx context.Context, to FileSink) error {
 		if g.Group != c.groups[i] {
 			return fmt.Errorf("group %s has moved: %w", id, replica.ErrClosed)
 		}
-		if err := copyFeeds(g, to); err != nil {
+		if err := c.copyFeeds(g, to); err != nil {
 			return fmt.Errorf("the transitions of group %s: %w", id, err)
 		}
 	}
@@ -251,8 +264,11 @@ func (c *LocalFragment) Copy(ctx context.Context, to FileSink) error {
 }
 
 // copyFeeds copies the kept transitions, after the group was pinned. A start cuts off what was added since.
-func copyFeeds(g fsm.Replica, to FileSink) error {
+func (c *LocalFragment) copyFeeds(g fsm.Replica, to FileSink) error {
 	for _, f := range g.State.FeedFiles() {
+		if c.bases != nil && !slices.Contains(c.bases, uint32(f.Base)) {
+			continue
+		}
 		content, err := g.State.ReadFeedFile(f)
 		if content != nil {
 			err = to(backup.File{Group: g.Name(), Base: uint32(f.Base), Feed: f.Name}, func(w io.Writer) error {

@@ -43,27 +43,10 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 	if err := rs.replayErasedBases(ctx, later); err != nil {
 		return err
 	}
-	// Sort the entries by base and kind.
-	hashes := map[schema.BaseID][]backup.ContactHash{}
-	tombstones := map[schema.BaseID][]backup.Erasure{}
-	for e := range later.All() {
-		base := schema.BaseID(e.Base())
-		if e.Kind() == backup.ErasedContact || e.Kind() == backup.ErasedEarlier {
-			hashes[base] = append(hashes[base], e.Contact())
-		} else if e.Kind() != backup.ErasedBase {
-			tombstones[base] = append(tombstones[base], e)
-		}
-	}
+	entries := byBase(later)
 	for _, sch := range rs.cat.Bases() {
-		// Tombstones go first, so that the deletions below find the original times in them.
-		if err := rs.replayTombstones(ctx, sch, salt, tombstones[sch.Base]); err != nil {
-			return fmt.Errorf("repeat the tombstones and suppressions that base %s got after the backup: %w", rs.cat.ShownName(sch), err)
-		}
-		if len(hashes[sch.Base]) == 0 {
-			continue
-		}
-		if err := rs.replayIn(ctx, sch, erasedQuery{sch.Base, salt, hashes[sch.Base]}); err != nil {
-			return fmt.Errorf("erase the contacts of base %s that were erased after the backup: %w", rs.cat.ShownName(sch), err)
+		if err := rs.replayEntries(ctx, sch, salt, entries[sch.LedgerID()]); err != nil {
+			return err
 		}
 	}
 	if stored.ForeignSalt != "" { // they are another database's
@@ -78,11 +61,48 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 	return nil
 }
 
+func byBase(ledger backup.Ledger) map[schema.BaseID][]backup.Erasure {
+	entries := map[schema.BaseID][]backup.Erasure{}
+	for e := range ledger.All() {
+		base := schema.BaseID(e.Base())
+		entries[base] = append(entries[base], e)
+	}
+	return entries
+}
+
+// replayEntries repeats in a base the entries that a ledger has under one id.
+func (rs *Restorer) replayEntries(ctx context.Context, sch *schema.Schema, salt backup.Salt, entries []backup.Erasure) error {
+	q := erasedQuery{Base: sch.Base, Salt: salt}
+	var tombstones []backup.Erasure
+	for _, e := range entries {
+		if e.Kind() == backup.ErasedContact || e.Kind() == backup.ErasedEarlier {
+			q.LedgerID = e.Base()
+			q.Hashes = append(q.Hashes, e.Contact())
+		} else if e.Kind() != backup.ErasedBase {
+			tombstones = append(tombstones, e)
+		}
+	}
+	// Tombstones go first, so that the deletions below find the original times in them.
+	if err := rs.replayTombstones(ctx, sch, salt, tombstones); err != nil {
+		return fmt.Errorf("repeat the tombstones and suppressions that base %s got after the backup: %w", rs.cat.ShownName(sch), err)
+	}
+	if len(q.Hashes) == 0 {
+		return nil
+	}
+	if err := rs.replayIn(ctx, sch, q); err != nil {
+		return fmt.Errorf("erase the contacts of base %s that were erased after the backup: %w", rs.cat.ShownName(sch), err)
+	}
+	return nil
+}
+
 // replayErasedBases drops the bases that were erased as a whole, and purges them.
 func (rs *Restorer) replayErasedBases(ctx context.Context, later backup.Ledger) error {
 	for e := range later.All() {
-		sch := rs.cat.BaseByID(schema.BaseID(e.Base()))
-		if e.Kind() != backup.ErasedBase || sch == nil || rs.cat.CreatedAt(sch.Base) != e.Time() {
+		if e.Kind() != backup.ErasedBase {
+			continue
+		}
+		sch := rs.cat.Successor(schema.BaseID(e.Base()))
+		if sch == nil || rs.cat.CreatedAt(sch.Base) != e.Time() {
 			continue
 		}
 		if rs.cat.ClusterVersion() < catalog.VersionOfTenants { // the database had finished its upgrade since the backup
@@ -194,9 +214,10 @@ func (rs *Restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]
 
 // erasedQuery selects the ids of a base that have one of some hashes.
 type erasedQuery struct {
-	Base   schema.BaseID
-	Salt   backup.Salt
-	Hashes []backup.ContactHash
+	Base     schema.BaseID
+	LedgerID uint32 // that the hashes were made with
+	Salt     backup.Salt
+	Hashes   []backup.ContactHash
 }
 
 func (q erasedQuery) wanted() map[backup.ContactHash]bool {
@@ -211,7 +232,7 @@ func (q erasedQuery) wanted() map[backup.ContactHash]bool {
 func (q erasedQuery) matches(each func(visit func(id []byte)) error) (ids [][]byte, _ error) {
 	wanted := q.wanted()
 	err := each(func(id []byte) {
-		if h := q.Salt.Hash(uint32(q.Base), id); wanted[h] {
+		if h := q.Salt.Hash(q.LedgerID, id); wanted[h] {
 			delete(wanted, h)
 			ids = append(ids, bytes.Clone(id))
 		}
@@ -277,7 +298,7 @@ func findAliasesHere(ctx context.Context, g fsm.Replica, q erasedQuery) (aliases
 		for row := range uint32(v.Rows()) {
 			namesErased := func(attr schema.AttrID) bool {
 				col, i := v.Cell(attr, row)
-				return col != nil && wanted[q.Salt.Hash(uint32(q.Base), col.TextIn(&buf, i))]
+				return col != nil && wanted[q.Salt.Hash(q.LedgerID, col.TextIn(&buf, i))]
 			}
 			if v.Alive(row) && slices.ContainsFunc(attrsWithIDs, namesErased) {
 				aliases = append(aliases, v.ID(row))

@@ -101,6 +101,9 @@ func (r *restoration) openCatalog(ctx context.Context) error {
 }
 
 func (r *restoration) write(ctx context.Context, dir string) error {
+	if r.from.Base != "" {
+		return fmt.Errorf("the backup %s has only the base %q, which makes no data folder; start a server, and restore it with --base instead of --data", r.from.ID, r.from.Base)
+	}
 	folder, err := newFolderWriter(dir)
 	if err != nil {
 		return err

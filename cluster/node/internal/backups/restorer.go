@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // What is restored must branch its feeds and repeat the erasures since the backup, before a client or a trigger sees it and before
@@ -41,17 +42,19 @@ const (
 	restoreRetry = 200 * time.Millisecond
 )
 
-// Restorer completes a restore, when a node starts on a folder that was made of a backup.
+// Restorer completes a restore, when a node starts on a folder that was made of a backup. It also restores single bases online.
 type Restorer struct {
 	*localNode
 	complete chan struct{}          // nil unless the node has started as a member with a restored folder
 	problem  atomic.Pointer[string] // why this node, as the catalog's leader, has last failed
+	online   onlineTurn
 }
 
 // NewRestorer returns a restorer and registers the handlers of its calls.
 func NewRestorer(cfg Config, host Host) *Restorer {
 	rs := &Restorer{localNode: newLocalNode(cfg, host)}
 	storedLedgerCall.Handle(rs.router, func(context.Context, none) (storedLedger, error) { return rs.readLedger() })
+	isRestoringCall.Handle(rs.router, func(_ context.Context, base schema.BaseID) (bool, error) { return rs.online.fills(base), nil })
 	rpc.HandleGroup(rs.router, branchCall, host.DataReplica, branchHere)
 	rpc.HandleGroup(rs.router, findErasedCall, host.DataReplica, findErasedHere)
 	rpc.HandleGroup(rs.router, findAliasesCall, host.DataReplica, findAliasesHere)
@@ -67,6 +70,11 @@ func (rs *Restorer) has(name string) bool {
 
 // Start completes the restore of a node that is alone, or begins to wait for that of its cluster.
 func (rs *Restorer) Start() error {
+	if rs.has(scratchName) {
+		if err := os.RemoveAll(rs.path(scratchName)); err != nil {
+			return err
+		}
+	}
 	switch {
 	case !rs.marker.InCluster():
 		return rs.completeAlone(rs.cfg.Running)

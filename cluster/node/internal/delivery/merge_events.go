@@ -40,8 +40,9 @@ type waitingEvents struct {
 	Read   []guard.Transition
 	Unread []guard.Transition // without keys and due instants
 
-	Pending  int // as in guard.Waiting
-	Identity bool
+	Pending    int // as in guard.Waiting
+	Identity   bool
+	KeyOffsets map[uint64]int64 // of Unread, by their numbers
 }
 
 // leaveCall applies a departure. It needs catalog.VersionOfIdentity.
@@ -119,7 +120,7 @@ func (m *eventMove) depart(ctx context.Context, t *catalog.Trigger) ([]guard.Tra
 	if err != nil {
 		return nil, err
 	}
-	unread, err := m.arrivalsOf(ctx, t, found.Unread)
+	unread, err := m.arrivalsOf(ctx, t, found)
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +169,8 @@ func (m *eventMove) waitingFor(ctx context.Context, t *catalog.Trigger) (waiting
 }
 
 // arrivalsOf returns unread events as the sender of a trigger would give them to their ledger.
-func (m *eventMove) arrivalsOf(ctx context.Context, t *catalog.Trigger, unread []guard.Transition) ([]guard.Arrival, error) {
+func (m *eventMove) arrivalsOf(ctx context.Context, t *catalog.Trigger, waiting waitingEvents) ([]guard.Arrival, error) {
+	unread := waiting.Unread
 	if len(unread) == 0 {
 		return nil, nil
 	}
@@ -184,7 +186,9 @@ func (m *eventMove) arrivalsOf(ctx context.Context, t *catalog.Trigger, unread [
 		}
 		a := guard.Arrival{Transition: unread[i]}
 		a.Due = due.At
-		a.Key = trigger.LedgerKeyOfEvent(t, &unread[i])
+		first := unread[i]
+		first.Number += uint64(waiting.KeyOffsets[first.Number])
+		a.Key = trigger.LedgerKeyOfEvent(t, &first)
 		a.Event = string(events[i].Ref.WithoutOrigin())
 		if due.Error != "" {
 			a.Kind = guard.NoDue
@@ -222,12 +226,14 @@ func waitingEventsHere(ctx context.Context, g fsm.Replica, q waitingEventsReques
 	found.Read = waiting.Events
 	found.Pending = waiting.Pending
 	found.Identity = waiting.Identity
+	found.KeyOffsets = map[uint64]int64{}
 	err = s.Feed().MovesOf(ctx, []byte(q.Contact), q.Feed, q.From, func(r *feed.Record, number uint64) {
 		// A search that begins again repeats records.
 		isNew := len(found.Unread) == 0 || number > found.Unread[len(found.Unread)-1].Number
 		if isNew && r.Row == row && !r.Silent && waiting.Unread(number) {
 			unread := guard.Transition{Contact: q.Contact, Row: row, Number: number, At: r.Stamp, Cause: r.Cause, Entered: true, Event: string(r.Event)}
 			found.Unread = append(found.Unread, unread)
+			found.KeyOffsets[number] = r.KeyOffset
 		}
 	})
 	if errors.Is(err, feed.ErrExpired) { // the trigger says itself that it has lost events

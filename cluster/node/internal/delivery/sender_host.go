@@ -88,7 +88,7 @@ func (s triggerStream) Poll(ctx context.Context, limit int) ([]trigger.Transitio
 	for i := range polled {
 		t := &polled[i]
 		out[i] = trigger.Transition{
-			Contact: t.Contact, Entered: t.Entered, Initial: t.Initial, At: t.At, Due: t.Due, Epoch: t.Epoch,
+			Contact: t.Contact, Entered: t.Entered, Initial: t.Initial, At: t.At, Due: t.Due, Epoch: t.Epoch, KeyOffset: t.KeyOffset,
 			Cause: t.Cause, Silent: t.Silent, Number: t.Number, Row: t.Row, After: t.Position, Event: t.Event,
 		}
 	}

@@ -220,7 +220,7 @@ func noEOF(err error) error {
 // damaged.
 func (m *Machine) Restore(r io.Reader) error {
 	fresh := New(m.cfg)
-	images, err := fresh.read(r)
+	images, err := fresh.read(r, func(schema.BaseID) bool { return true })
 	var received bool
 	if err == nil {
 		received, err = m.readAttachments(r)
@@ -277,8 +277,17 @@ func (m *Machine) takeFeeds(old *Machine, images map[schema.BaseID][]byte, recei
 	return nil
 }
 
-// read fills a new machine from an image, and returns the images of live segments.
-func (m *Machine) read(r io.Reader) (lives map[schema.BaseID][]byte, err error) {
+// read fills a new machine with the wanted bases of an image, and returns the images of their live segments.
+func (m *Machine) read(r io.Reader, wanted func(schema.BaseID) bool) (lives map[schema.BaseID][]byte, err error) {
+	readWanted := func(what string, read func(schema.BaseID) error) error {
+		return readBases(r, what, func(base schema.BaseID) error {
+			if wanted(base) {
+				return read(base)
+			}
+			_, err := io.Copy(io.Discard, &pieceReader{r: r})
+			return err
+		})
+	}
 	head := make([]byte, len(imageName)+1)
 	if _, err := io.ReadFull(r, head); err != nil {
 		return nil, noEOF(err)
@@ -292,11 +301,11 @@ func (m *Machine) read(r io.Reader) (lives map[schema.BaseID][]byte, err error) 
 		return nil
 	})
 	if err == nil {
-		err = readBases(r, "bases", func(base schema.BaseID) error { return m.readShard(r, base) })
+		err = readWanted("bases", func(base schema.BaseID) error { return m.readShard(r, base) })
 	}
 	if err == nil && version >= 2 {
 		lives = map[schema.BaseID][]byte{}
-		err = readBases(r, "bases with live segments", func(base schema.BaseID) (err error) {
+		err = readWanted("bases with live segments", func(base schema.BaseID) (err error) {
 			lives[base], err = io.ReadAll(&pieceReader{r: r})
 			return err
 		})

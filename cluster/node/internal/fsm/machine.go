@@ -200,7 +200,7 @@ func (m *Machine) applyData(cmd *command.Command) (change.Result, error) {
 	if s == nil {
 		return change.Result{}, ErrBaseDropped
 	}
-	if isFrozen(s) && change.RowCount(ch) > 0 {
+	if isFrozen(s) && change.RowCount(ch) > 0 && !repeatsErasure(cmd, ch) {
 		return change.Result{}, catalog.ErrFrozen
 	}
 	// Live segments must see every change of their shard, before and after it is committed.
@@ -244,6 +244,13 @@ func (m *Machine) applyLive(cmd *command.Command) (any, error) {
 	before := l.Definitions()
 	version := s.SchemaVersion()
 	res, err := l.Command(cmd.Payload[4:], cmd.Stamp)
+	if live.IsImport(cmd.Payload[4:]) && l.Feed() == nil { // l has only staged the pieces
+		s.DrawSerials(nil)
+		m.mu.Lock()
+		m.lives = maps.Clone(m.lives)
+		delete(m.lives, base)
+		m.mu.Unlock()
+	}
 	if l.Definitions() != before {
 		what := LiveDefined
 		if s.SchemaVersion() == version {
@@ -321,6 +328,12 @@ func eventOf(ch *change.Change) schema.EventID { return ch.Parts[0].(*change.Tra
 var ErrBaseDropped = diag.New(diag.Name, diag.Span{}, "the base was dropped while the statement ran").WithHint("nothing was changed")
 
 func isFrozen(s *engine.Shard) bool { return s.OwnView().Schema().Options.Frozen }
+
+// repeatsErasure says whether a change with rows comes from a restore. The deletions of users name the version of their schema.
+func repeatsErasure(cmd *command.Command, ch *change.Change) bool {
+	_, deletes := ch.Parts[0].(*change.Delete)
+	return deletes && cmd.SchemaVersion == 0
+}
 
 // isDrop says whether the change removes the whole shard.
 func isDrop(ch *change.Change) bool {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -61,4 +62,34 @@ func copySection(w io.Writer, r io.Reader, keep []schema.BaseID, what string) er
 		return err
 	}
 	return flush()
+}
+
+// SnapshotOf implements replica.Divisible.
+func (m *Machine) SnapshotOf(bases []uint32) (replica.Image, error) {
+	some := New(m.cfg)
+	some.lives = map[schema.BaseID]*live.Shard{}
+	for _, id := range bases {
+		base := schema.BaseID(id)
+		if s := m.Shard(base); s != nil {
+			some.shards[base] = s
+		}
+		if l := m.Live(base); l != nil {
+			some.lives[base] = l
+		}
+	}
+	return some.Snapshot()
+}
+
+// ReadBases returns a machine outside any group, with only some bases of an image. It must be closed.
+func ReadBases(cfg Config, r io.Reader, bases []uint32) (*Machine, error) {
+	m := New(cfg)
+	images, err := m.read(r, func(base schema.BaseID) bool { return slices.Contains(bases, uint32(base)) })
+	if err == nil {
+		err = m.takeFeeds(New(cfg), images, false)
+	}
+	if err != nil {
+		m.Close()
+		return nil, err
+	}
+	return m, nil
 }

@@ -1,0 +1,247 @@
+package backups
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// An online restore brings one base of a backup into the running cluster. The node that got the request takes these steps:
+//
+//  1. Reserve new ids in the catalog.
+//  2. Read the base's shards one by one, and fill new ones through the logs of their groups (online_shards.go).
+//  3. Install its definitions under a hidden name.
+//  4. Repeat the erasures since the backup (replay.go).
+//  5. Publish it under its name, in the place of the base that it replaces. If more was erased meanwhile, go back to step 4.
+//
+// Step 5 is one command, and nothing is visible before it. What a failure leaves behind is dropped and purged (online_abort.go).
+
+// OnlineRestore describes the restore of one base into a running cluster.
+type OnlineRestore struct {
+	Location string // of the store
+	Backup   string // empty for the newest that is of the base or of all
+	Identity string // the secret keys of an encrypted store
+	Base     string // its name in the backup
+	As       string // its new name; empty keeps it
+	Spread   int    // 0 keeps it
+	// Replace drops the base that has the name, which must be the one that was backed up, or have replaced that.
+	Replace bool
+}
+
+// RestoredBase is the result of an OnlineRestore.
+type RestoredBase struct {
+	Backup string
+	Base   string
+	Spread int
+	// Resume has the statements that start the triggers, campaigns and sources which were running in the backup.
+	Resume   []string
+	Warnings []string
+}
+
+// onlineRestore is one that is under way.
+type onlineRestore struct {
+	*Restorer
+	job          OnlineRestore
+	source       *restoration
+	sameDatabase bool           // the backup is of this database
+	original     *schema.Schema // what has become of the base in this database; nil if it is not here
+	replaces     schema.BaseID  // 0, or that of original
+	rebased      *catalog.Catalog
+	target       *schema.Schema // as rebased has it
+}
+
+// stagedPieceBytes fit into a command as base 64.
+const stagedPieceBytes = 512 << 10
+
+// RestoreOnline returns when the base serves. After an error there is none, unless the error says that the outcome is unknown.
+func (rs *Restorer) RestoreOnline(ctx context.Context, job OnlineRestore) (RestoredBase, error) {
+	if err := cmp.Or(rs.host.SyncCatalog(ctx), rs.host.NeedVersion(catalog.VersionOfRestores)); err != nil {
+		return RestoredBase{}, err
+	}
+	if err := rs.online.begin(); err != nil {
+		return RestoredBase{}, err
+	}
+	defer rs.online.end()
+	job.As = cmp.Or(job.As, job.Base)
+	o := &onlineRestore{Restorer: rs, job: job}
+	if err := o.run(ctx); err != nil {
+		if _, explained := errors.AsType[*diag.Error](err); !explained && ctx.Err() == nil {
+			err = diag.New(diag.Invalid, diag.Span{}, "%v", err)
+		}
+		return RestoredBase{}, err
+	}
+	rs.cfg.Logger.Info("a base was restored", "base", job.As, "backup", o.source.from.ID, "replaced", o.replaces != 0)
+	return o.result(), nil
+}
+
+func (o *onlineRestore) run(ctx context.Context) error {
+	if err := o.openBackup(ctx); err != nil {
+		return err
+	}
+	if err := cmp.Or(o.findOriginal(), o.checkSpread()); err != nil {
+		return err
+	}
+	begun, err := o.host.BeginRestore(context.WithoutCancel(ctx), o.options())
+	if err != nil {
+		return err
+	}
+	o.online.set(begun.Base)
+	defer o.cleanUp(begun.Base)
+	o.rebased = o.source.cat.Rebased(o.source.base, begun)
+	o.target = o.rebased.BaseByID(begun.Base)
+	if err := o.copyShards(ctx); err != nil {
+		return err
+	}
+	if err := o.install(ctx); err != nil {
+		return err
+	}
+	return o.publish(ctx)
+}
+
+func (o *onlineRestore) openBackup(ctx context.Context) error {
+	if err := checkStore(o.job.Location, o.cfg.Dir); err != nil {
+		return err
+	}
+	store, err := backup.Open(ctx, o.job.Location)
+	if err == nil && o.job.Identity != "" {
+		err = store.Unlock(strings.NewReader(o.job.Identity))
+	}
+	if err != nil {
+		return err
+	}
+	m, err := store.ManifestWith(ctx, o.job.Backup, o.job.Base)
+	if err != nil {
+		return err
+	}
+	o.source, err = newRestoration(ctx, store, m)
+	if err != nil {
+		return err
+	}
+	return o.source.findBase(ctx, o.job.Base)
+}
+
+// findOriginal goes by ids, never by the name, and checks that the new name is free or may be taken.
+func (o *onlineRestore) findOriginal() error {
+	from := o.source.base
+	o.sameDatabase = string(o.source.from.Salt) == o.cat.Backups().Salt
+	if sch := o.cat.Successor(from.LedgerID()); o.sameDatabase && sch != nil && o.cat.CreatedAt(sch.Base) == o.source.cat.CreatedAt(from.Base) {
+		o.original = sch
+	}
+	named, taken := o.cat.Base(o.job.As)
+	switch {
+	case !taken:
+	case !o.job.Replace:
+		return diag.New(diag.Exists, diag.Span{}, "there is already a base %q", o.job.As).
+			WithHint("--as restores a copy beside it; --replace drops it, with all that was written since the backup")
+	case o.original == nil || o.original.Base != named.Base:
+		return diag.New(diag.Conflict, diag.Span{}, "the base %q is not the one that the backup %s has, so it is not replaced", o.job.As, o.source.from.ID).
+			WithHint("its erasures and unsubscribes could not be kept; drop or rename it first, or choose another name with --as")
+	default:
+		o.replaces = named.Base
+	}
+	return nil
+}
+
+// options returns those of the new base.
+func (o *onlineRestore) options() schema.BaseOptions {
+	from := o.source.base
+	options := from.Options
+	options.Spread = cmp.Or(o.job.Spread, options.Spread)
+	options.Frozen = false
+	options.Lineage = schema.Lineage{Origin: from.OriginID()}
+	// A base that takes the place of its original, or of one that was dropped, goes on with its erasures. Those of a copy are its own.
+	wasDropped := o.sameDatabase && from.LedgerID() < o.cat.NextBase() && o.cat.Successor(from.LedgerID()) == nil
+	if o.replaces != 0 {
+		options.Lineage.Ledger = from.LedgerID()
+		options.Lineage.SystemLedger = systemLedgerID(o.cat, o.original)
+	} else if wasDropped {
+		options.Lineage.Ledger = from.LedgerID()
+		options.Lineage.SystemLedger = systemLedgerID(o.source.cat, from)
+	}
+	return options
+}
+
+func systemLedgerID(cat *catalog.Catalog, sch *schema.Schema) schema.BaseID {
+	if system := cat.Annex(sch.Base); system != nil {
+		return system.LedgerID()
+	}
+	return sch.Options.Lineage.SystemLedger
+}
+
+func (o *onlineRestore) propose(ctx context.Context, op catalog.Op, ch catalog.RestoreChange) error {
+	return o.host.ProposeCatalog(ctx, &catalog.Command{Op: op, Base: o.target.Base, NewName: o.job.As, Restore: &ch})
+}
+
+func (o *onlineRestore) install(ctx context.Context) error {
+	var image bytes.Buffer
+	if err := writeCatalog(&image, nil, o.rebased); err != nil {
+		return err
+	}
+	for piece := range slices.Chunk(image.Bytes(), stagedPieceBytes) {
+		if err := o.propose(ctx, catalog.OpStageRestore, catalog.RestoreChange{Piece: piece}); err != nil {
+			return err
+		}
+	}
+	if err := o.propose(ctx, catalog.OpInstallRestore, catalog.RestoreChange{}); err != nil {
+		return err
+	}
+	return o.host.CatchUpLive(ctx, o.target)
+}
+
+func (o *onlineRestore) publish(ctx context.Context) error {
+	// The store's ledger is read again, since the copy may have taken long.
+	later, err := o.source.store.Ledger(ctx, o.source.from.Salt)
+	if err != nil {
+		return err
+	}
+	for seen := 0; ; later = nil {
+		own := o.cat.Backups().Ledger
+		if o.sameDatabase { // the store may have missed some
+			later = append(later, own[seen:]...)
+		}
+		if seen == 0 { // later rounds must be quick, or other erasures would always come between
+			later = later.Without(o.source.cat.Backups().Ledger)
+		}
+		seen = len(own)
+		if err := o.replay(ctx, later.For(o.source.from)); err != nil {
+			return err
+		}
+		err := o.propose(ctx, catalog.OpPublishRestore, catalog.RestoreChange{Replaces: o.replaces, LedgerBytes: seen})
+		if !errors.Is(err, catalog.ErrStale) {
+			return err
+		}
+	}
+}
+
+func (o *onlineRestore) replay(ctx context.Context, later backup.Ledger) error {
+	if err := o.source.refuseErased(later); err != nil {
+		return err
+	}
+	entries := byBase(later)
+	for _, b := range o.bases() {
+		if err := o.replayEntries(ctx, b.to, o.source.from.Salt, entries[b.from.LedgerID()]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// basePair is a base in the backup and in this cluster.
+type basePair struct{ from, to *schema.Schema }
+
+// bases returns the base, and then its system base if it has one.
+func (o *onlineRestore) bases() []basePair {
+	all := []basePair{{o.source.base, o.target}}
+	if system := o.source.cat.Annex(o.source.base.Base); system != nil {
+		all = append(all, basePair{system, o.rebased.Annex(o.target.Base)})
+	}
+	return all
+}

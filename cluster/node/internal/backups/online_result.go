@@ -1,0 +1,65 @@
+package backups
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/watch"
+	"github.com/musterdb/muster/query/phrase"
+)
+
+// result tells the operator what is left to do.
+func (o *onlineRestore) result() RestoredBase {
+	done := RestoredBase{Backup: o.source.from.ID, Base: o.job.As, Spread: o.target.Options.Spread}
+	o.describeTriggers(&done)
+	o.describeSources(&done)
+	if o.original != nil && o.replaces == 0 {
+		done.warn("this is a copy of %s: erasures and unsubscribes there do not reach it, and its triggers would mail the same people", phrase.Name(o.original.Name))
+	}
+	if o.replaces != 0 && !o.isComplete() {
+		done.warn("all writes since the backup are undone, also those to attributes that hold consent; erasures and the unsubscribes of channels are kept")
+	}
+	return done
+}
+
+func (r *RestoredBase) warn(format string, args ...any) {
+	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
+}
+
+// isComplete says that the base has done nothing since its backup, as far as this cluster knows.
+func (o *onlineRestore) isComplete() bool {
+	return o.source.base.Options.Frozen && (o.original == nil || o.original.Version == o.source.base.Version)
+}
+
+func wasRunning(paused bool, reason string) bool { return !paused || reason == catalog.PausedByFreeze }
+
+func (o *onlineRestore) describeTriggers(done *RestoredBase) {
+	triggers := o.source.cat.Triggers(o.source.base.Base)
+	for _, t := range triggers {
+		statement := "RESUME TRIGGER " + phrase.WholeName(t.Name)
+		if t.Campaign != nil {
+			statement = "RESUME CAMPAIGN " + phrase.WholeName(t.Campaign.Name)
+		}
+		if wasRunning(t.Paused, t.Reason) && !slices.Contains(done.Resume, statement) {
+			done.Resume = append(done.Resume, statement)
+		}
+		if position, err := watch.ParsePosition(t.Position); err == nil && position.Listing() && !o.isComplete() {
+			done.warn("the trigger %s was listing its members, and would send the rest under new keys; RESUME … FROM NOW leaves them out", phrase.Name(t.Name))
+		}
+	}
+	if len(triggers) > 0 && !o.isComplete() {
+		done.warn("the triggers would send again what was sent since the backup; RESUME TRIGGER t SKIP BEFORE 'the time of the restore' leaves that out")
+	}
+}
+
+func (o *onlineRestore) describeSources(done *RestoredBase) {
+	for _, s := range o.source.cat.Sources(o.source.base.Base) {
+		if wasRunning(s.Paused, s.Reason) {
+			done.Resume = append(done.Resume, "RESUME SOURCE "+phrase.WholeName(s.Name))
+		}
+		if now := o.cat.SourceByID(o.target.Base, s.ID); now != nil && now.Key == "" && now.Kind != catalog.Kafka {
+			done.warn("the source %s has no key; ROTATE KEY OF SOURCE gives it one", phrase.Name(s.Name))
+		}
+	}
+}
