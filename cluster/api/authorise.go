@@ -98,7 +98,7 @@ func (s *Session) administers() bool { return s.rolesOn(auth.EveryBase).Has(auth
 func (s *Session) basesWith(roles auth.Roles) []*schema.Schema {
 	return slices.DeleteFunc(s.node.Catalog().Bases(), func(sch *schema.Schema) bool {
 		has := s.rolesOn(sch.Base)
-		return has == 0 || !has.Has(roles) || catalog.IsAnnex(sch.Name)
+		return has == 0 || !has.Has(roles) || catalog.IsHidden(sch.Name)
 	})
 }
 

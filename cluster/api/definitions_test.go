@@ -125,6 +125,8 @@ var noDefinitions = strings.Fields(`
 
 	Campaign.Base Campaign.Version Campaign.Revision Campaign.Error Campaign.CreatedAt Campaign.SentAt Campaign.EndedAt Campaign.Plan Campaign.PlanClock
 	Campaign.MostRecipients Campaign.Counts TriggerDefinition.Campaign
+
+	BaseOptions.Frozen BaseOptions.Lineage Trigger.KeyID Trigger.KeyBase Campaign.KeyBase
 `)
 
 // fieldComparison compares stored definitions field by field, and notes which fields have a value anywhere.
@@ -212,7 +214,7 @@ func TestDefinitionsForgetNothing(t *testing.T) {
 		}
 	}
 	state, _ := reflect.TypeFor[catalog.Catalog]().FieldByName("st")
-	known := strings.Fields("Bases Triggers Channels Campaigns Sources  Cluster NextBase Loads Merges Operations Backups Placement Suppressions Versions Stalls Principals Unpurged Erasing Created")
+	known := strings.Fields("Bases Triggers Channels Campaigns Sources  Cluster NextBase Loads Merges Operations Backups Placement Suppressions Versions Stalls Principals Unpurged Erasing Created Restoring")
 	for field := range state.Type.Fields() {
 		if !slices.Contains(known, field.Name) {
 			t.Errorf("the catalog has %s: if those are definitions, add them to catalog.Definitions; then list the name here", field.Name)

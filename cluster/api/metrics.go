@@ -110,7 +110,7 @@ type BaseTotals struct {
 // Totals returns what each base holds, by name, and the number of all bases. Of more than limit bases it takes the unhealthy ones first,
 // and then the largest.
 func (s *Service) Totals(limit int) (out []BaseTotals, all int) {
-	bases := slices.DeleteFunc(s.node.Catalog().Bases(), func(sch *schema.Schema) bool { return catalog.IsAnnex(sch.Name) })
+	bases := slices.DeleteFunc(s.node.Catalog().Bases(), func(sch *schema.Schema) bool { return catalog.IsHidden(sch.Name) })
 	for _, sch := range bases {
 		t := s.node.Totals(sch)
 		b := BaseTotals{Base: sch.Name, Contacts: int64(t.Contacts), Events: int64(t.Events), Bytes: t.Bytes, Lag: s.node.LocalLiveLag(sch)}
@@ -207,7 +207,7 @@ func (s *Service) TriggerTotals(limit int) (out []TriggerTotals) {
 	status, err := s.node.AllTriggerStatus(ctx)
 	for _, sch := range cat.Bases() {
 		triggers := cat.Triggers(sch.Base)
-		if len(triggers) == 0 {
+		if len(triggers) == 0 || catalog.IsHidden(sch.Name) {
 			continue
 		}
 		lag := s.node.LocalLiveLag(sch)

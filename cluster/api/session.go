@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -8,6 +9,9 @@ import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -57,6 +61,19 @@ func (s *Session) BackupToStore(ctx context.Context, location string, full bool)
 // BackupWith is BackupToStore with all options.
 func (s *Session) BackupWith(ctx context.Context, job node.StoreBackup) (backup.Summary, error) {
 	return guarded(ctx, s, policy.Server("backup").AuditedFirst(), "", func(ctx context.Context) (backup.Summary, error) { return s.node.BackupWith(ctx, job) })
+}
+
+// RestoreOnline brings one base of a backup into the running cluster.
+func (s *Session) RestoreOnline(ctx context.Context, job node.OnlineRestore) (node.RestoredBase, error) {
+	return guarded(ctx, s, policy.Server("restore").AuditedFirst(), "", func(ctx context.Context) (node.RestoredBase, error) {
+		if job.Base == "" {
+			return node.RestoredBase{}, diag.New(diag.Invalid, diag.Span{}, "a restore into a running server needs the name of a base")
+		}
+		if _, err := write.CreateBase(&ast.CreateBase{Name: ast.Ident{Name: cmp.Or(job.As, job.Base)}}); err != nil {
+			return node.RestoredBase{}, err
+		}
+		return s.node.RestoreOnline(ctx, job)
+	})
 }
 
 // ForgetStore ends the alarm about a store of backups that is gone.

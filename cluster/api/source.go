@@ -213,7 +213,7 @@ func (s *Service) SourceTotals(limit int) (out []SourceTotals) {
 	for _, sch := range cat.Bases() {
 		for _, src := range cat.Sources(sch.Base) {
 			counts := s.sources.Meter(src).Counts()
-			out = append(out, SourceTotals{sch.Name, src.Name, src.Kind, source.StateOf(src, counts, s.node.Wall()), counts})
+			out = append(out, SourceTotals{cat.ShownName(sch), src.Name, src.Kind, source.StateOf(src, counts, s.node.Wall()), counts})
 		}
 	}
 	return mostUrgent(out, limit, func(t SourceTotals) urgency {

@@ -11,6 +11,7 @@ type StoredBackup struct {
 	Bytes     int64  `json:"bytes"`
 	Added     int64  `json:"added_bytes"`
 	Encrypted bool   `json:"encrypted,omitempty"`
+	Base      string `json:"base,omitempty"`
 }
 
 // BackupToStore has the server write a backup of this moment to a folder of its machine, or to s3://BUCKET/PREFIX.
@@ -26,6 +27,8 @@ type StoreBackup struct {
 	Shared bool `json:"shared,omitempty"`
 	// Recipients are public keys of age that the backup is encrypted to.
 	Recipients []string `json:"recipients,omitempty"`
+	// Base, unless it is empty, is the only base that is backed up.
+	Base string `json:"base,omitempty"`
 }
 
 // BackupWith is BackupToStore with all options.
@@ -34,6 +37,36 @@ func (c *Client) BackupWith(ctx context.Context, job StoreBackup) (done StoredBa
 	if err == nil && len(job.Recipients) > 0 && !done.Encrypted {
 		err = fmt.Errorf("the server is of a release that cannot encrypt, and has written the backup %s to %s in the clear; delete it, and upgrade the server", done.ID, job.To)
 	}
+	if err == nil && done.Base != job.Base {
+		err = fmt.Errorf("the server is of a release that cannot back up one base, and has written all to %s as the backup %s; upgrade the server", job.To, done.ID)
+	}
+	return done, err
+}
+
+// OnlineRestore asks for one base of a backup to be restored into the running server.
+type OnlineRestore struct {
+	From     string `json:"from"`               // the store, as the server reaches it
+	Backup   string `json:"backup,omitempty"`   // empty for the newest
+	Identity string `json:"identity,omitempty"` // the secret keys of an encrypted store
+	Base     string `json:"base"`               // its name in the backup
+	As       string `json:"as,omitempty"`       // its new name
+	Spread   int    `json:"spread,omitempty"`
+	Replace  bool   `json:"replace,omitempty"` // drops the base that was backed up
+}
+
+// RestoredBase is the result of an OnlineRestore.
+type RestoredBase struct {
+	Backup string `json:"backup"`
+	Base   string `json:"base"`
+	Spread int    `json:"spread"`
+	// Resume has the statements that start the triggers, campaigns and sources which were running in the backup.
+	Resume   []string `json:"resume"`
+	Warnings []string `json:"warnings"`
+}
+
+// RestoreOnline returns when the base serves.
+func (c *Client) RestoreOnline(ctx context.Context, job OnlineRestore) (done RestoredBase, err error) {
+	err = c.post(ctx, "/v1/backups/restore", job, &done)
 	return done, err
 }
 

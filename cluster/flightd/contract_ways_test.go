@@ -63,7 +63,7 @@ const (
 // writeNoRows are the routes and the statements that put no rows into contacts, events, objects or look-ups.
 var writeNoRows = slices.Concat(
 	named("statement", "delete_contact delete_contacts delete_events delete_object delete_lookup subscription"),
-	named("route", "deleteContact login complete splitScript check prepare unprepare getMemberships setLogLevel operate backup backupToStore forgetStore"),
+	named("route", "deleteContact login complete splitScript check prepare unprepare getMemberships setLogLevel operate backup backupToStore restoreBase forgetStore"),
 	named("route", "fillList fillSegment"), // values of a list, and members that exist
 )
 

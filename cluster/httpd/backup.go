@@ -15,6 +15,10 @@ func init() {
 		body: storeBackupRequest{}, answer: storeBackupResult{},
 	})
 	register(route{
+		pattern: "POST /v1/backups/restore", name: "restoreBase", summary: "Restore one base from a store", handle: (*server).restoreBase,
+		body: restoreRequest{}, answer: restoreResult{},
+	})
+	register(route{
 		pattern: "POST /v1/backups/forget", name: "forgetStore", summary: "Forget a store of backups that is gone", handle: (*server).forgetStore,
 		body: forgottenStore{}, answer: forgottenStore{},
 	})
@@ -48,6 +52,7 @@ type storeBackupRequest struct {
 	Full       bool     `json:"full,omitempty"`
 	Shared     bool     `json:"shared,omitempty"`
 	Recipients []string `json:"recipients,omitempty"`
+	Base       string   `json:"base,omitempty"`
 }
 
 type storeBackupResult struct {
@@ -55,6 +60,7 @@ type storeBackupResult struct {
 	Bytes     int64   `json:"bytes"`
 	Added     int64   `json:"added_bytes"`
 	Encrypted bool    `json:"encrypted,omitempty"`
+	Base      string  `json:"base,omitempty"`
 	Seconds   float64 `json:"seconds"`
 }
 
@@ -65,12 +71,44 @@ func (s *server) backupToStore(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	begin := time.Now()
-	done, err := s.session(r).BackupWith(r.Context(), node.StoreBackup{Location: in.To, Full: in.Full, Shared: in.Shared, Recipients: in.Recipients})
+	done, err := s.session(r).BackupWith(r.Context(), node.StoreBackup{Location: in.To, Full: in.Full, Shared: in.Shared, Recipients: in.Recipients, Base: in.Base})
 	if err != nil {
 		fail(w, err)
 		return
 	}
-	writeJSON(w, http.StatusOK, storeBackupResult{done.ID, done.Bytes, done.Added, done.Encrypted, time.Since(begin).Seconds()})
+	writeJSON(w, http.StatusOK, storeBackupResult{done.ID, done.Bytes, done.Added, done.Encrypted, done.Base, time.Since(begin).Seconds()})
+}
+
+type restoreRequest struct {
+	Location string `json:"from"`
+	Backup   string `json:"backup,omitempty"`
+	Identity string `json:"identity,omitempty"`
+	Base     string `json:"base"`
+	As       string `json:"as,omitempty"`
+	Spread   int    `json:"spread,omitempty"`
+	Replace  bool   `json:"replace,omitempty"`
+}
+
+type restoreResult struct {
+	Backup   string   `json:"backup"`
+	Base     string   `json:"base"`
+	Spread   int      `json:"spread"`
+	Resume   []string `json:"resume,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// restoreBase answers once the base serves.
+func (s *server) restoreBase(w http.ResponseWriter, r *http.Request) {
+	var in restoreRequest
+	if !readBackupRequest(w, r, &in) {
+		return
+	}
+	done, err := s.session(r).RestoreOnline(r.Context(), node.OnlineRestore(in))
+	if err != nil {
+		fail(w, err)
+		return
+	}
+	writeJSON(w, http.StatusOK, restoreResult(done))
 }
 
 type forgottenStore struct {
@@ -92,7 +130,7 @@ func (s *server) forgetStore(w http.ResponseWriter, r *http.Request) {
 // readBackupRequest is readJSON that also refuses a base in the URL, where other routes take it.
 func readBackupRequest(w http.ResponseWriter, r *http.Request, into any) bool {
 	if r.URL.Query().Has("base") {
-		fail(w, diag.New(diag.Invalid, diag.Span{}, "a backup has all bases").WithHint("leave base out; muster restore --base takes one base from a backup"))
+		fail(w, diag.New(diag.Invalid, diag.Span{}, "this route takes no base in its URL").WithHint("POST /v1/backups and /v1/backups/restore take one in the field base"))
 		return false
 	}
 	return readJSON(w, r, into)

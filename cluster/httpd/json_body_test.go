@@ -15,7 +15,7 @@ func TestUnknownFieldsAreRefused(t *testing.T) {
 	store := t.TempDir()
 	to := fmt.Sprintf(`"to": %q`, store)
 	for _, c := range []struct{ path, known, unknown string }{
-		{"/v1/backups", to, "base"},
+		{"/v1/backups", to, "bases"},
 		{"/v1/backups", to, "recipient"},
 		{"/v1/backup", to, "recipients"},
 		{"/v1/backups/forget", `"store": "x"`, "dry_run"},
@@ -27,7 +27,7 @@ func TestUnknownFieldsAreRefused(t *testing.T) {
 	} {
 		d.says("POST "+c.path, fmt.Sprintf(`{%s, %q: true}`, c.known, c.unknown), 400, `unknown field \"`+c.unknown)
 	}
-	d.says("POST /v1/backups?base=shop", "{"+to+"}", 400, "all bases")
+	d.says("POST /v1/backups?base=shop", "{"+to+"}", 400, "no base in its URL")
 	d.is("SELECT id FROM contacts", "a")
 	if written, err := os.ReadDir(store); err != nil || len(written) > 0 {
 		t.Errorf("the store has %v, %v", written, err)

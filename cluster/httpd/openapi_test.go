@@ -93,7 +93,7 @@ func TestSchemasKeepTheirNames(t *testing.T) {
 		ProblemDetails SchemaForm SchemaInWords SchemaType SchemaWords StoreBackupRequest StoreBackupResult Table ThingsListResult
 		Taken ApiWhoami ApiBaseRoles Ticket CheckRequest CopyLine ProtocolCopyChoice ProtocolCopyProgress ProtocolCopied ProtocolCompared ProtocolCopiedColumn ProtocolRejection ProtocolRejectedRows
 		Warning WriteField IntakeRunning LoadEnded ProtocolEffects ProtocolRelease ProtocolTriggered ProtocolCutLink ProtocolStopAnswer ForgottenStore LogLevel
-		ProtocolSuppressionQuestion ProtocolSuppressionAnswer ProtocolSuppressedRow SplitScript ScriptStatement EnglishPhrase`
+		ProtocolSuppressionQuestion ProtocolSuppressionAnswer ProtocolSuppressedRow SplitScript ScriptStatement EnglishPhrase RestoreRequest RestoreResult`
 	schemas := openAPIDocument("test")["components"].(object)["schemas"].(components)
 	names := strings.Fields(released)
 	for _, name := range names {

@@ -15,13 +15,13 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 )
 
-// adminBackupCmd has the commands about a store of backups. Only create and forget need a server.
+// adminBackupCmd has the commands about a store of backups. Only create, forget and the online restore need a server.
 type adminBackupCmd struct {
-	Create  backupCreateCmd  `cmd:"" default:"withargs" help:"Take an online backup of the whole cluster (the default)."`
+	Create  backupCreateCmd  `cmd:"" default:"withargs" help:"Take an online backup of the whole cluster or of one base (the default)."`
 	List    backupListCmd    `cmd:"" help:"List the backups of a store."`
 	Verify  backupVerifyCmd  `cmd:"" help:"Read a backup and compare it with its checksums."`
 	Plan    backupPlanCmd    `cmd:"" help:"Plan the restore of a backup into several nodes."`
-	Restore backupRestoreCmd `cmd:"" help:"Restore a backup into a data folder."`
+	Restore backupRestoreCmd `cmd:"" help:"Restore a backup into a data folder, or one base into a running server."`
 	Prune   backupPruneCmd   `cmd:"" help:"Drop old backups."`
 	Keygen  backupKeygenCmd  `cmd:"" help:"Generate a key pair for encrypted backups."`
 	Forget  backupForgetCmd  `cmd:"" help:"Stop tracking a backup store that no longer exists."`
@@ -29,7 +29,8 @@ type adminBackupCmd struct {
 
 // Help is the example that --help shows.
 func (adminBackupCmd) Help() string {
-	return "Example:\n  muster admin backup --to /backups\n  muster admin backup restore --from /backups --data ./data\n\n" +
+	return "Example:\n  muster admin backup --to /backups\n  muster admin backup restore --from /backups --data ./data\n" +
+		"  muster admin backup restore --from /backups --base shop --as shop_yesterday\n\n" +
 		"A bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY or MUSTER_S3_CREDENTIALS=chain, and AWS_ENDPOINT_URL unless it is Amazon's.\n" +
 		"muster serve --backup-to makes backups by a schedule."
 }
@@ -39,6 +40,7 @@ type backupCreateCmd struct {
 	Full      bool     `help:"Take a full backup instead of an incremental one, which repairs the store."`
 	Shared    bool     `help:"Accept a store that has backups of another database."`
 	Recipient []string `help:"Encrypt the backup to these age public keys." placeholder:"KEY"`
+	Base      *string  `help:"Back up only this base." placeholder:"NAME"`
 
 	Server serverFlags `embed:""`
 }
@@ -56,7 +58,14 @@ func (c *backupCreateCmd) Run(ctx context.Context, io streams) error {
 	if err != nil {
 		return err
 	}
-	done, err := server.BackupWith(ctx, client.StoreBackup{To: to, Full: c.Full, Shared: c.Shared, Recipients: c.Recipient})
+	job := client.StoreBackup{To: to, Full: c.Full, Shared: c.Shared, Recipients: c.Recipient}
+	if c.Base != nil {
+		job.Base = *c.Base
+	}
+	if c.Base != nil && job.Base == "" { // as from a variable that is not set
+		return usagef("--base needs a name; leave it out to back up all bases")
+	}
+	done, err := server.BackupWith(ctx, job)
 	if err != nil {
 		return err
 	}
@@ -100,6 +109,9 @@ func (c *backupListCmd) Run(ctx context.Context, io streams) error {
 	}
 	for _, m := range whole {
 		line := m.ID + "  " + backupSizes(m.Bytes, m.Added)
+		if m.Base != "" {
+			line += ", only the base " + phrase.Name(m.Base)
+		}
 		if m.Scheduled {
 			line += ", scheduled"
 		}
@@ -126,21 +138,30 @@ func (c *backupChoice) open(ctx context.Context) (*backup.Store, *backup.Manifes
 	if err != nil {
 		return nil, nil, err
 	}
-	if strings.HasPrefix(c.Identity, "AGE-SECRET-KEY-") {
-		return nil, nil, usagef("--identity is the name of a file, not the key itself")
+	keys, err := c.secretKeys()
+	if err == nil && c.Identity != "" {
+		err = store.Unlock(strings.NewReader(keys))
 	}
-	if c.Identity != "" {
-		file, err := os.Open(c.Identity)
-		if err != nil {
-			return nil, nil, fmt.Errorf("--identity: %w", err)
-		}
-		defer file.Close()
-		if err := store.Unlock(file); err != nil {
-			return nil, nil, err
-		}
+	if err != nil {
+		return nil, nil, err
 	}
 	m, err := store.Manifest(ctx, c.ID)
 	return store, m, err
+}
+
+// secretKeys returns the text of the file of --identity, if that is given.
+func (c *backupChoice) secretKeys() (string, error) {
+	if c.Identity == "" {
+		return "", nil
+	}
+	if strings.HasPrefix(c.Identity, "AGE-SECRET-KEY-") {
+		return "", usagef("--identity is the name of a file, not the key itself")
+	}
+	keys, err := os.ReadFile(c.Identity)
+	if err != nil {
+		return "", fmt.Errorf("--identity: %w", err)
+	}
+	return string(keys), nil
 }
 
 type backupVerifyCmd struct{ backupChoice }
@@ -162,14 +183,23 @@ func (c *backupVerifyCmd) Run(ctx context.Context, io streams) error {
 
 type backupRestoreCmd struct {
 	backupChoice
-	Data string  `help:"Data folder to make, new or empty." required:"" placeholder:"DIR"`
+	Data string  `help:"Data folder to make, new or empty. Without it, --base is restored into a running server." placeholder:"DIR"`
 	Base *string `help:"Restore only this base." placeholder:"NAME"`
 	Plan *string `help:"File of muster admin backup plan: the folder gets only the groups of one node of a cluster." placeholder:"FILE"`
 	Name string  `help:"Node of the plan to restore." placeholder:"NODE"`
+
+	Online onlineRestoreFlags `embed:""`
+	Server serverFlags        `embed:""`
 }
 
-// Run writes the data folder.
+// Run writes the data folder, or has a server restore a base.
 func (c *backupRestoreCmd) Run(ctx context.Context, io streams) error {
+	if c.Data == "" {
+		return c.online(ctx, io)
+	}
+	if c.Online != (onlineRestoreFlags{}) {
+		return usagef("--as, --spread and --replace are for a restore into a running server; leave --data out")
+	}
 	if c.Plan != nil || c.Name != "" {
 		return c.byPlan(ctx, io)
 	}
