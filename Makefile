@@ -12,7 +12,7 @@ PYTHON    ?= python3
 LINT_VERSION := v2.15.0
 NFPM_VERSION := v2.48.0
 VULN_VERSION := v1.11.0
-RELEASED := 7d5444c1
+RELEASED := 7f30e746
 PROGRAM  := muster
 VERSION  := $(shell sed -n 's/^const release = "\(.*\)"$$/\1/p' cmd/muster/version.go)
 COMMIT   ?= $(shell test -e .git && git describe --always --abbrev=40 --exclude='*' --dirty=-modified)
