@@ -33,7 +33,7 @@ func (s *Store) newestOfEach(ctx context.Context) (map[string]string, error) {
 	return newest, err
 }
 
-// newestID refuses to choose between databases. It passes over the backups of other bases alone.
+// newestID refuses to choose between databases. It takes a backup of only another base last.
 func (s *Store) newestID(ctx context.Context, base string) (string, error) {
 	databases, err := s.databases(ctx)
 	if err != nil {
@@ -61,7 +61,7 @@ func (s *Store) newestID(ctx context.Context, base string) (string, error) {
 			return id, err
 		}
 	}
-	return "", fmt.Errorf("%s has only backups of single bases; name one of those that muster admin backup list shows", s.location)
+	return ids[len(ids)-1], nil
 }
 
 // Foreign returns the id of the newest backup of another database, if the store has backups of others only. The salt of a database
