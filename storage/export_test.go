@@ -49,7 +49,7 @@ func splitAndJoined(t *testing.T, s *Shard) *Shard {
 func TestExportEqualsTheModel(t *testing.T) {
 	seed := testseed.Draw(t)
 	w, z := newWorld(t, seed, 500), newZoo(t, seed)
-	w.apply(w.track(5*pieceRows))
+	w.apply(w.track(5 * pieceRows))
 	for range 40 {
 		w.step()
 		z.step(50, 30, 10)
