@@ -60,7 +60,7 @@ func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	if err != nil {
 		return nil, err
 	}
-	op, err := s.beginOperation(sch, req.OperationID(sch.Base), transition.Write, req.Effects)
+	op, err := s.beginOperation(sch, req.OperationID(sch.OriginID()), transition.Write, req.Effects)
 	if err != nil {
 		return nil, err
 	}

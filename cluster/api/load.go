@@ -47,7 +47,7 @@ func forBlocks[T any](ctx context.Context, s *Session, base string, silent, repl
 // KeepLoad is the heartbeat of a load. It keeps the operation open, also in the groups that get no rows for a while.
 func (s *Session) KeepLoad(ctx context.Context, base string, load intake.Running) error {
 	_, err := forLoad(ctx, s, base, load.Silent, func(ctx context.Context, sch *schema.Schema) (any, error) {
-		return nil, s.node.KeepOperation(ctx, sch, load.Operation(sch.Base))
+		return nil, s.node.KeepOperation(ctx, sch, load.Operation(sch.OriginID()))
 	})
 	return err
 }
@@ -55,7 +55,7 @@ func (s *Session) KeepLoad(ctx context.Context, base string, load intake.Running
 // EndLoad releases the transitions of a load, whether it has finished or not, and says which triggers get them.
 func (s *Session) EndLoad(ctx context.Context, base string, load intake.Running) (*protocol.Triggers, error) {
 	return forLoad(ctx, s, base, load.Silent, func(ctx context.Context, sch *schema.Schema) (*protocol.Triggers, error) {
-		moved, err := s.node.CloseOperation(ctx, sch, load.Operation(sch.Base).ID)
+		moved, err := s.node.CloseOperation(ctx, sch, load.Operation(sch.OriginID()).ID)
 		return s.triggered(sch, node.Foreseen{Moved: moved}, transition.Load, load.Silent), err
 	})
 }

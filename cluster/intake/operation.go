@@ -3,6 +3,7 @@ package intake
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/zeebo/xxh3"
 
@@ -20,28 +21,30 @@ type Running struct {
 	Silent bool   `json:"silent,omitempty"` // no trigger sends its transitions
 }
 
-// Operation returns that of the load in a base.
-func (r Running) Operation(base schema.BaseID) live.Operation {
-	return live.Operation{ID: operationID("load", base, r.Key), Cause: transition.Load, Silent: r.Silent}
+// Operation returns that of the load in a base, given its OriginID.
+func (r Running) Operation(origin schema.BaseID) live.Operation {
+	_, name, _ := strings.Cut(r.Key, "/")
+	firstKey := fmt.Sprintf("%d/%s", origin, name)
+	return live.Operation{ID: operationID("load", origin, firstKey), Cause: transition.Load, Silent: r.Silent}
 }
 
 // OperationID returns that of a batch with a key, which goes on in the same operation when it is sent again; else 0.
-func (req *Request) OperationID(base schema.BaseID) uint64 {
+func (req *Request) OperationID(origin schema.BaseID) uint64 {
 	if req.BatchKey == "" {
 		return 0
 	}
-	return operationID("batch", base, req.Target+"\x00"+req.BatchKey)
+	return operationID("batch", origin, req.Target+"\x00"+req.BatchKey)
 }
 
-// operationID is never 0.
-func operationID(kind string, base schema.BaseID, key string) uint64 {
-	return xxh3.HashString(fmt.Sprintf("%s\x00%d\x00%s", kind, base, key)) | 1
+// operationID is never 0. It is the same in a restored base, whose shards have the operations that were open in the backup.
+func operationID(kind string, origin schema.BaseID, key string) uint64 {
+	return xxh3.HashString(fmt.Sprintf("%s\x00%d\x00%s", kind, origin, key)) | 1
 }
 
 // withLoad returns the context in which a block is written.
 func (w *Writer) withLoad(ctx context.Context, sch *schema.Schema, b Block) context.Context {
 	l, _ := w.node.Catalog().LoadOf(b.Producer)
-	return node.WithOperation(ctx, Running{l.Key, b.Silent}.Operation(sch.Base))
+	return node.WithOperation(ctx, Running{l.Key, b.Silent}.Operation(sch.OriginID()))
 }
 
 // Through returns a writer that changes bases through another store, such as a rehearsal. Metrics are not told of what it does.

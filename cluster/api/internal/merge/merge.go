@@ -250,7 +250,10 @@ func (m *merger) write(ctx context.Context, batch node.Batch, parts ...change.Pa
 // operation returns the id of the merge's operation. It is derived from the two contacts and not from the journal's id, since a merge that
 // fails early gets a new journal.
 func (m *merger) operation() uint64 {
-	return xxh3.HashString("merge/"+m.key(m.source)+"/"+m.journal.Target) | 1
+	// A restore changes the keys, but not the ids of open operations. So the id is made of the hashes behind the keys.
+	var target [16]byte
+	_, _ = hex.Decode(target[:], []byte(m.journal.Target)) // key has made it
+	return xxh3.HashString(fmt.Sprintf("merge/%x/%x", m.hashOf(m.source), m.sch.Scoped(target))) | 1
 }
 
 func (m *merger) writeUnder(ctx context.Context, operation uint64, batch node.Batch, parts ...change.Part) (node.Written, error) {
