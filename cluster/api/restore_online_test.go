@@ -348,3 +348,11 @@ func TestRestoredBaseHasWhatExceedsOneCommand(t *testing.T) {
 	f.answers("SELECT length(note0) + length(note49) FROM contacts WHERE id = 'a'", "60000")
 	f.answers("SELECT sum(length(name)) FROM product", "1500000")
 }
+
+func TestRepeatedReshardDiscardsNoWrites(t *testing.T) {
+	f := newRestoring(t)
+	f.respread(16)
+	f.do("UPSERT CONTACT 'late' SET age = 1")
+	f.refusesRestore(node.OnlineRestore{Spread: 16, Replace: true}, "back in service")
+	f.answers("COUNT id = 'late'", "1")
+}

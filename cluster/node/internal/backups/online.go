@@ -86,7 +86,7 @@ func (o *onlineRestore) run(ctx context.Context) error {
 	if err := o.openBackup(ctx); err != nil {
 		return err
 	}
-	if err := cmp.Or(o.findOriginal(), o.checkSpread()); err != nil {
+	if err := cmp.Or(o.findOriginal(), o.checkSpread(), o.checkStillFrozen()); err != nil {
 		return err
 	}
 	begun, err := o.host.BeginRestore(context.WithoutCancel(ctx), o.options())
@@ -148,6 +148,16 @@ func (o *onlineRestore) findOriginal() error {
 		o.replaces = named.Base
 	}
 	return nil
+}
+
+// checkStillFrozen keeps a reshard that is repeated after a lost answer, or after a thaw, from discarding the writes since. Whoever
+// means to go back names the backup.
+func (o *onlineRestore) checkStillFrozen() error {
+	if o.replaces == 0 || o.job.Backup != "" || !o.source.base.Options.Frozen || o.isComplete() {
+		return nil
+	}
+	return diag.New(diag.Conflict, diag.Span{}, "the base %q was frozen for its newest backup, but has been changed or back in service since", o.job.As).
+		WithHint("an earlier restore may have succeeded; to discard all writes since the backup, give its id, %s", o.source.from.ID)
 }
 
 // options returns those of the new base.
