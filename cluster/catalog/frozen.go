@@ -28,6 +28,9 @@ func (c *Catalog) refuseFrozen(in *Command) error {
 	if in.Op == OpSetSchema && in.Schema != nil {
 		base = in.Schema.Base
 	}
+	if in.Op == OpOpenLoad && in.Load != nil { // its blocks would be in doubt, which rules out another spread
+		base = in.Load.Base
+	}
 	sch := c.BaseByID(base)
 	switch {
 	case sch == nil || !sch.Options.Frozen:

@@ -291,7 +291,9 @@ func (s *Source) revise(op Op, ch *SourceChange) error {
 	case OpNoteNested:
 		s.noteNested(ch.Nested)
 	case OpAdvanceSource:
-		if s.Moves != ch.Moves {
+		// A freeze goes ahead once no block is open, so a consumer that has not yet seen its pause must not open another.
+		overtaken := s.Reason == PausedByFreeze && !s.HasOpenBlock()
+		if s.Moves != ch.Moves || overtaken {
 			return ErrStale
 		}
 		if s.Moves, s.Position, s.From = s.Moves+1, ch.Position, ""; ch.Reason != "" {

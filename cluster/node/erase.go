@@ -81,7 +81,7 @@ type Person struct {
 func (n *Node) ErasePerson(ctx context.Context, sch *schema.Schema, p Person) error {
 	e := erasure{Schema: refOf(sch), IDs: p.IDs, Reused: p.Reused, InSystemBase: p.InSystemBase, SystemRows: p.SystemRows}
 	if _, err := eraseCall.Call(ctx, n.router, e); err != nil {
-		return refusal(err)
+		return n.explainReplaced(ctx, sch, refusal(err))
 	}
 	return nil
 }
@@ -144,8 +144,8 @@ func (n *Node) eraseHere(ctx context.Context, e erasure) error {
 	inCatalog = cmp.Or(inCatalog, n.purgeLog(ctx, n.meta))
 	unpurged = cmp.Or(unpurged, n.restorer.PurgeLeftovers(ctx))
 	// A base that has replaced this one meanwhile may have missed the entries of the ledger.
-	if n.cat.BaseByID(sch.Base) == nil && n.cat.Successor(sch.LedgerID()) != nil {
-		return diag.New(diag.Conflict, diag.Span{}, "the base was replaced from a backup during the erasure").WithHint("repeat the statement")
+	if n.wasReplaced(sch) {
+		return errReplaced
 	}
 	// No purge reaches the disk of a node that is down, or a diverged replica that was moved aside.
 	onDownNodes := n.notErasedFrom(n.member.NodesDown())

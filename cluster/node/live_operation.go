@@ -154,7 +154,8 @@ type openOperation struct {
 
 // followPending sees to the transitions that shards hold back. It asks for a refresh where they wait for one, and ends the operations that
 // have had no command for operationIdle. before has since when each has been idle, and the result is the same for the next call. Idle
-// time counts only while this node leads, not by stamps, so that a load has time to resume after a restart.
+// time counts only while this node leads, not by stamps, so that a load has time to resume after a restart. Nor does it count while
+// the base is frozen or being restored, when no load can go on.
 func (u *maintenance) followPending(before map[openOperation]time.Duration) map[openOperation]time.Duration {
 	idle := map[openOperation]time.Duration{}
 	now := u.n.cfg.Elapsed()
@@ -172,7 +173,7 @@ func (u *maintenance) followPending(before map[openOperation]time.Duration) map[
 				// The stamp is part of the key, so each new command starts the idle time again.
 				open := openOperation{s, id, stamp}
 				switch since, known := before[open]; {
-				case !known:
+				case !known, !catalog.IsActive(u.n.cat.BaseByID(base)):
 					idle[open] = now
 				case now-since < operationIdle:
 					idle[open] = since

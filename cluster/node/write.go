@@ -44,6 +44,10 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if err := n.checkKnown(ch); err != nil {
 		return Written{}, err
 	}
+	// The shards would refuse the rows too, but would keep the claim of their key. Under another spread, that refuses the retry.
+	if sch.Options.Frozen && change.RowCount(ch) > 0 {
+		return Written{}, catalog.ErrFrozen
+	}
 	if n.network != nil {
 		defer n.limiters.writes.Add(change.RowCount(ch))()
 	}
@@ -57,7 +61,8 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 		return w.leftOut, err
 	}
 	// During a change of types a write may wait at its shard for long, and must not hold up the others of a round.
-	return n.sendEncoded(ctx, w, !sch.Converting())
+	done, err := n.sendEncoded(ctx, w, !sch.Converting())
+	return done, n.explainReplaced(ctx, sch, err)
 }
 
 // checkKnown refuses a change that a node of the previous release could not apply.

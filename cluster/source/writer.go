@@ -177,8 +177,8 @@ func Patiently(ctx context.Context, attempt func() error) error {
 		if !transient || errors.As(err, new(permanentError)) {
 			return err
 		}
-		// A request that waited for memory would keep holding its own.
-		if known.Reason == diag.MemoryFull || known.Reason == diag.QuotaExceeded {
+		// A request that waited for memory would keep holding its own. A freeze outlasts its patience.
+		if known.Reason == diag.MemoryFull || known.Reason == diag.QuotaExceeded || known.Reason == diag.Frozen {
 			return err
 		}
 		if wait.For(ctx, backOff.After(failures)) != nil {
