@@ -60,6 +60,16 @@ func startCluster(t *testing.T, nodes int, flags ...string) *cluster {
 	return c
 }
 
+// startServers is startCluster, except that one node stays a single server.
+func startServers(t *testing.T, nodes int, flags ...string) *cluster {
+	if nodes > 1 {
+		return startCluster(t, nodes, flags...)
+	}
+	c := newCluster(t, flags...)
+	start(c.add())
+	return c
+}
+
 // add makes a node and does not start it.
 func (c *cluster) add() *process {
 	name := fmt.Sprint("n", len(c.nodes)+1)
@@ -106,6 +116,9 @@ func (c *cluster) form(nodes int) {
 }
 
 func (c *cluster) serving() []*process { return c.others(nil) }
+
+// anyNode is for the goroutine of the test.
+func (c *cluster) anyNode() *process { return c.nodes[c.random.IntN(len(c.nodes))] }
 
 // others returns the nodes that serve, but for one.
 func (c *cluster) others(but *process) []*process {

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/url"
@@ -172,6 +173,26 @@ func (o *office) serveGuest(week int) {
 	o.ledger.revise("invoice", v.no, v.content())
 	o.ledger.revise("scan", scan, v.contact)
 	o.scans[v.contact]++
+}
+
+// scanCard is a till's record of any client.
+func (o *office) scanCard(scan string) {
+	client, now := o.anyClient(), time.Now()
+	o.ledger.fire("scan", scan, client)
+	o.produce(scansTopic, client, now, fmt.Sprintf(`{"client":%q,"at":%q,"no":%q}`, client, iso(now), scan))
+	o.scans[client]++
+}
+
+// awaitScans returns when the source of the scans is past any block at which it might pause itself.
+func (o *office) awaitScans() {
+	o.scanCard("probe")
+	eventually(o.shop.t, "a scan to be read", func() error {
+		o.resumeScans()
+		if o.shop.run("COUNT DID scan[no = 'probe']") != "1" {
+			return errors.New(o.shop.run("SHOW SOURCES"))
+		}
+		return nil
+	})
 }
 
 // correctInvoices loads the latest invoices, of which some have changed.

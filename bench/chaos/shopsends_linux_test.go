@@ -100,7 +100,7 @@ func (y *shopYear) receive(w http.ResponseWriter, r *http.Request) {
 
 // report makes one attempt to post a record to a source.
 func (y *shopYear) report(source, record string) (taken bool) {
-	nodes := y.c.serving()
+	nodes := y.front.Load().serving()
 	if len(nodes) == 0 {
 		return false
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 // A shop's year is one test of the whole product: people with several devices browse, buy, log in, change their minds and ask to be
-// erased. Their messages come repeated, late and from wrong clocks, beside live segments and triggers, through kills and a restore.
+// erased. Their messages come repeated, late and from wrong clocks, beside live segments and triggers, through kills, a restore and a move.
 // In the end the marketer's numbers must be those of the truth (shopper), no mail may have gone out that it forbids, and none may be
 // missing. A week lasts as long as its requests take. A feature that writes or mails should join it.
 //
@@ -57,10 +57,11 @@ var shopSources = map[string]string{
 type shopYear struct {
 	t      *testing.T
 	c      *cluster
-	keys   map[string]string // of the sources
+	front  atomic.Pointer[cluster] // c, for those who send requests while the shop moves
+	keys   map[string]string       // of the sources
 	box    *mailbox
 	people []*shopper
-	kills  atomic.Int64 // rises before nodes are killed, and again when they are dead
+	kills  atomic.Int64 // rises before nodes are killed, and again when they are dead; likewise around a move
 	// knowsOrder is false for a release without SUPPRESS and the option time. The rest of the year shows what that gets wrong.
 	knowsOrder bool
 
@@ -76,14 +77,16 @@ type shopYear struct {
 func (y *shopYear) untilTaken(what string, send func(*process) error) {
 	for began := time.Now(); !y.t.Failed(); time.Sleep(50 * time.Millisecond) {
 		err := errors.New("no node serves")
-		if nodes := y.c.serving(); len(nodes) > 0 {
+		c := y.front.Load()
+		if nodes := c.serving(); len(nodes) > 0 {
 			err = send(nodes[rand.N(len(nodes))])
 		}
 		if err == nil {
 			return
 		}
 		r, refused := errors.AsType[*refusal](err)
-		if refused && r.status < http.StatusConflict || time.Since(began) > 2*time.Minute {
+		moved := c != y.front.Load()
+		if refused && r.status < http.StatusConflict && !moved || time.Since(began) > 2*time.Minute {
 			y.t.Errorf("%s: %v", what, err)
 		}
 	}
@@ -126,12 +129,9 @@ func openShop(t *testing.T, nodes, weeks int) *shopYear {
 	must(t, err)
 	t.Cleanup(kafka.Close)
 	broker := kafka.ListenAddrs()[0]
-	y.c = newCluster(t, "--trigger-hosts", receiver.Listener.Addr().String()+","+broker)
-	first := y.c.add()
-	start(first)
-	if nodes > 1 {
-		y.c.form(nodes)
-	}
+	y.c = startServers(t, nodes, "--trigger-hosts", receiver.Listener.Addr().String()+","+broker)
+	y.front.Store(y.c)
+	first := y.c.nodes[0]
 	first.ask("CREATE BASE " + base + " WITH (spread = 4)")
 	_, err = first.query(t.Context(), "UNSUPPRESS (id = 'nobody')")
 	y.knowsOrder = err == nil || os.Getenv("MUSTER_BINARY") == ""
@@ -214,6 +214,10 @@ func (y *shopYear) beginTrade(week int, acting *sync.WaitGroup) {
 		acting.Go(func() { y.club.week(week) })
 	}
 	acting.Go(func() { y.office.week(week) })
+	y.beginBuying(acting)
+}
+
+func (y *shopYear) beginBuying(acting *sync.WaitGroup) {
 	for _, h := range y.activeHouseholds() {
 		acting.Go(func() {
 			for range actsInAWeek {
@@ -374,6 +378,16 @@ func (y *shopYear) checkNumbers() {
 	}
 }
 
+// midyear has the restore and the move in any order, so that each meets what the other has left.
+func (y *shopYear) midyear() {
+	upheavals := []func(){y.loseEverything, y.move}
+	for _, i := range y.c.random.Perm(len(upheavals)) {
+		if !y.t.Failed() {
+			upheavals[i]()
+		}
+	}
+}
+
 func shopsYear(t *testing.T, nodes, weeks int) {
 	y := openShop(t, nodes, weeks)
 	for week := 0; week < weeks && !t.Failed(); week++ {
@@ -381,8 +395,8 @@ func shopsYear(t *testing.T, nodes, weeks int) {
 		if week%7 == 4 {
 			y.eraseSomebody()
 		}
-		if week == weeks/2 && !t.Failed() {
-			y.loseEverything()
+		if week == weeks/2 {
+			y.midyear()
 		}
 	}
 	y.everybody((*shopper).finish)
@@ -401,13 +415,15 @@ func shopsYear(t *testing.T, nodes, weeks int) {
 	t.Logf("%d mails, %d fall-backs, and %d that came again under their keys", len(y.box.of(mailTriggers...)), len(y.box.of("sms")), y.box.repeats)
 }
 
+func isShopInGate() bool { return os.Getenv("MUSTER_SHOP_WEEKS") == "" && !full }
+
 // TestShopsYearOnOneNode has ten weeks in the gate.
 func TestShopsYearOnOneNode(t *testing.T) {
 	shopsYear(t, 1, int(setting("MUSTER_SHOP_WEEKS", 52, 10)))
 }
 
 func TestShopsYearOnThreeNodes(t *testing.T) {
-	if os.Getenv("MUSTER_SHOP_WEEKS") == "" && !full {
+	if isShopInGate() {
 		t.Skip("make shops-year runs it")
 	}
 	shopsYear(t, 3, int(setting("MUSTER_SHOP_WEEKS", 52, 10)))
