@@ -103,7 +103,12 @@ func (o *onlineRestore) run(ctx context.Context) error {
 	if err := o.install(ctx); err != nil {
 		return err
 	}
-	return o.publish(ctx)
+	if err := o.publish(ctx); err != nil {
+		return err
+	}
+	// Publishing has changed the schema, and perhaps the unsubscribes that live segments read.
+	_ = o.host.CatchUpLive(ctx, o.target) // the base stands, and the catalog's leader makes up for a failure
+	return nil
 }
 
 func (o *onlineRestore) openBackup(ctx context.Context) error {
