@@ -1,21 +1,22 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strconv"
 	"sync"
-	"sync/atomic"
 
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/internal/durable"
 )
 
-// partSyncs is how many files of parts are synced at once, so that the file system can commit them together.
-const partSyncs = 16
+// partSyncs is how many files of parts are written before they are synced together. Neighbouring files share the blocks of their inodes and
+// their directory, which would be written again for each small part if creating, syncing and renaming took turns.
+const partSyncs = 64
 
 // sharing says how a new image may share the files of an earlier one.
 type sharing struct {
@@ -49,10 +50,16 @@ type partSink struct {
 	previous map[string]storedPart // of the earlier image, by name
 	present  map[string]bool       // names of files
 
-	temporary int // counts the files
-	slots     chan struct{}
-	syncing   sync.WaitGroup
-	failure   atomic.Pointer[error]
+	temporary     int // counts the files
+	unsynced      []writtenPart
+	unsyncedBytes uint64
+}
+
+// writtenPart is a complete file that is not yet durable.
+type writtenPart struct {
+	file          imageFile
+	temporaryPath string
+	path          string
 }
 
 // storeParts has the sink keep parts in files of their own.
@@ -64,7 +71,7 @@ func (k *imageSink) storeParts(how sharing) (err error) {
 	if err := MakeDir(files.dir); err != nil {
 		return err
 	}
-	s := &partSink{files: files, sharing: how, previous: map[string]storedPart{}, slots: make(chan struct{}, partSyncs)}
+	s := &partSink{files: files, sharing: how, previous: map[string]storedPart{}}
 	s.out = &pacedFile{rate: k.out.rate, stop: k.out.stop}
 	s.frame = &frameWriter{w: s, root: xxh3.New(), buf: make([]byte, frameHeaderSize, frameHeaderSize+maxFrame)}
 	if how.with != nil {
@@ -164,7 +171,7 @@ func (s *partSink) Write(frames []byte) (int, error) {
 	return s.out.Write(frames)
 }
 
-// commitFile ends the part at hand. In the background its file is synced, and then gets its name.
+// commitFile ends the part at hand. Its file gets the name when it has been synced.
 func (s *partSink) commitFile(name string) error {
 	if _, err := s.Write(nil); err != nil { // an empty part needs a file too
 		return err
@@ -172,19 +179,36 @@ func (s *partSink) commitFile(name string) error {
 	if err := s.frame.flush(); err != nil {
 		return err
 	}
-	file, path := s.out.file, s.temporaryPath()
+	s.unsynced = append(s.unsynced, writtenPart{s.out.file, s.temporaryPath(), s.files.path(name)})
 	s.out.file = nil
-	s.slots <- struct{}{}
-	s.syncing.Go(func() {
-		defer func() { <-s.slots }()
-		err := errors.Join(file.Sync(), file.Close())
-		if err == nil {
-			err = os.Rename(path, s.files.path(name))
+	// The bytes are limited too, or the log's next sync would wait for all of them.
+	s.unsyncedBytes += s.frame.written()
+	if len(s.unsynced) < partSyncs && s.unsyncedBytes < syncEvery {
+		return nil
+	}
+	return s.syncFiles()
+}
+
+// syncFiles makes the written files durable, and then gives them their names.
+func (s *partSink) syncFiles() error {
+	written := s.unsynced
+	s.unsynced = nil
+	s.unsyncedBytes = 0
+	failures := make([]error, len(written))
+	var syncing sync.WaitGroup
+	for i, p := range written {
+		syncing.Go(func() { failures[i] = errors.Join(p.file.Sync(), p.file.Close()) })
+	}
+	syncing.Wait()
+	if err := cmp.Or(failures...); err != nil {
+		return err
+	}
+	for _, p := range written {
+		if err := os.Rename(p.temporaryPath, p.path); err != nil {
+			return err
 		}
-		if err != nil {
-			s.failure.CompareAndSwap(nil, &err)
-		}
-	})
+		s.files.step()
+	}
 	return nil
 }
 
@@ -199,15 +223,17 @@ func (s *partSink) discardFile() error {
 
 // finish returns when all files are durable under their names.
 func (s *partSink) finish() error {
-	s.syncing.Wait()
-	if failure := s.failure.Load(); failure != nil {
-		return *failure
+	if err := s.syncFiles(); err != nil {
+		return err
 	}
-	s.files.step()
 	return durable.Sync(s.files.dir)
 }
 
 func (s *partSink) cancel() error {
-	s.syncing.Wait()
-	return s.discardFile()
+	err := s.discardFile()
+	for _, p := range s.unsynced {
+		err = errors.Join(err, p.file.Close(), os.Remove(p.temporaryPath))
+	}
+	s.unsynced = nil
+	return err
 }
