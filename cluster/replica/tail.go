@@ -13,6 +13,8 @@ import (
 	"github.com/hashicorp/raft-wal/metadb"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/musterdb/muster/cluster/internal/durable"
 )
 
 // raft-wal recovers its last segment by walking frames until one does not
@@ -251,4 +253,13 @@ func hasBatchAfter(data []byte, bad int64, next uint64) bool {
 		}
 	}
 	return false
+}
+
+// dropCachedTail is called after the recovery, which has read the whole last segment.
+func (l *logStore) dropCachedTail() {
+	if l.files == nil {
+		return
+	}
+	last, _ := l.LastIndex()
+	durable.DropCached(l.segmentOf(last + 1))
 }

@@ -76,13 +76,15 @@ func (f *folder) resume() (*Entry, error) {
 			return nil, err
 		}
 		if f.current == "" {
+			durable.DropCached(path)
 			f.current = path
 			f.size = int64(len(text))
 			first, _ := parse(text[:bytes.IndexByte(text, '\n')+1]) // without a time the file counts as old
 			f.begun = first.Time
 		}
-		if lines := slices.Collect(bytes.Lines(text)); len(lines) > 0 {
-			return &Entry{Number: firstOf(path) + uint64(len(lines)) - 1, Hash: hashOf(lines[len(lines)-1])}, nil
+		if lines := bytes.Count(text, []byte("\n")); lines > 0 {
+			last := text[bytes.LastIndexByte(text[:len(text)-1], '\n')+1:]
+			return &Entry{Number: firstOf(path) + uint64(lines) - 1, Hash: hashOf(last)}, nil
 		}
 	}
 	f.current = ""
