@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"runtime/debug"
 	"sync"
+
+	"golang.org/x/sys/unix"
 )
 
 // ballast is memory that is reserved and never touched, so that it takes nothing but addresses.
@@ -23,7 +25,7 @@ func TuneCollector() {
 	tuned.Do(func() {
 		if os.Getenv("GOGC") == "" {
 			debug.SetGCPercent(50)
-			ballast = make([]byte, ballastFor(debug.SetMemoryLimit(-1)))
+			ballast = reserveAddresses(ballastFor(debug.SetMemoryLimit(-1)))
 			runtime.KeepAlive(ballast)
 		}
 	})
@@ -34,3 +36,11 @@ var tuned sync.Once
 // ballastFor returns how much is reserved under a limit of the runtime's memory (GOMEMLIMIT), which the ballast counts
 // towards as if it were used: one that filled it would have the collector run all the time.
 func ballastFor(limit int64) int64 { return min(maxBallast, limit/16) }
+
+// reserveAddresses allocates memory on the Go heap that is not resident.
+func reserveAddresses(size int64) []byte {
+	reserved := make([]byte, size)
+	// If a single page of it was used before, the runtime has written zeros to all of them.
+	_ = unix.Madvise(reserved, unix.MADV_DONTNEED) // a refusal only costs memory
+	return reserved
+}
