@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"runtime/debug"
 	"syscall"
 	"time"
 
@@ -126,6 +125,7 @@ func (c *serveCmd) serve(ctx context.Context, s *serving) (err error) {
 	srv.Open()
 	c.announceStart(s.io, srv, time.Since(begin).Round(time.Millisecond))
 	s.supervisor.enter(answering, srv)
+	go releaseGarbageAtRest(ctx)
 	select {
 	case err = <-srv.Failed():
 	case <-ctx.Done():
@@ -153,8 +153,6 @@ func (c *serveCmd) start(ctx context.Context, s *serving) (*server.Server, error
 		cluster.Lobby = s.lobby
 	}
 	s.supervisor.enter(recovering, nil)
-	// Reading the snapshots leaves about as much garbage as there is on the heap, and an idle server would not collect it for minutes.
-	defer func() { go debug.FreeOSMemory() }()
 	return server.Start(s.cfg)
 }
 
