@@ -12,11 +12,16 @@ import (
 // plainTexts is a list of texts as they are. One writer appends while readers read the texts that they know to be there.
 // Nothing in it ever moves.
 type plainTexts struct {
-	pages atomic.Pointer[[][]byte] // the bytes of the texts
-	refs  [28]*textRef             // array k has firstRefs<<k of them: a small list takes little, and there are many
-	n     uint32
-	used  int // bytes of the last page
-	size  int // bytes of all texts
+	memory atomic.Pointer[textMemory] // nil while the list is empty
+	n      uint32
+	used   int // bytes of the last page
+	size   int // bytes of all texts
+}
+
+// textMemory lists the allocations of a plainTexts. The writer replaces it by one with longer lists, and readers keep the shorter ones.
+type textMemory struct {
+	pages [][]byte   // the bytes of the texts
+	refs  []*textRef // array k has firstRefs<<k of them: a small list takes little, and there are many
 }
 
 // textRef says where a text is: page<<32 | offset<<16 | length.
@@ -24,7 +29,8 @@ type textRef uint64
 
 const (
 	firstRefs = 16
-	// Pages double in size from firstPage to lastPage. A longer text has a page of its own, and wholePage as its length.
+	// A new page has half of the bytes so far, between firstPage and lastPage. A longer text has a page of its own, and wholePage as its
+	// length.
 	firstPage = 256
 	lastPage  = 16 << 10
 	wholePage = 0xffff
@@ -35,17 +41,18 @@ func refPlace(i uint32) (array, at int) {
 	return k, int(i) - firstRefs*(1<<k-1)
 }
 
-func (p *plainTexts) refArray(k int) []textRef { return unsafe.Slice(p.refs[k], firstRefs<<k) }
+func (m *textMemory) refArray(k int) []textRef { return unsafe.Slice(m.refs[k], firstRefs<<k) }
 
 // at returns text i, which aliases the list's memory.
 func (p *plainTexts) at(i uint32) []byte {
+	m := p.memory.Load()
 	k, at := refPlace(i)
-	ref := p.refArray(k)[at]
+	ref := m.refArray(k)[at]
 	length := int(uint16(ref))
 	if length == 0 {
 		return nil
 	}
-	page := (*p.pages.Load())[ref>>32]
+	page := m.pages[ref>>32]
 	if length == wholePage {
 		return page[:len(page):len(page)]
 	}
@@ -55,18 +62,18 @@ func (p *plainTexts) at(i uint32) []byte {
 
 // findPairs is kernel.FindPairs of the texts at codes[i] - first, which are at most 64. spans is scratch for so many.
 func (p *plainTexts) findPairs(spans []kernel.Span, codes []uint32, first uint32, pairs *kernel.Pairs) (found uint64) {
-	pages := p.pageList()
+	m := p.memory.Load()
 	var page []byte // of the texts from one on
 	var number textRef
 	from := 0
 	for i, code := range codes {
 		k, at := refPlace(code - first)
-		ref := p.refArray(k)[at]
+		ref := m.refArray(k)[at]
 		offset, length := uint32(uint16(ref>>16)), uint32(uint16(ref))
 		if length != 0 && (page == nil || ref>>32 != number) {
 			found |= kernel.FindPairs(page, spans[from:i], pairs) << from
 			number, from = ref>>32, i
-			page = pages[number]
+			page = m.pages[number]
 		}
 		if length == wholePage {
 			length = uint32(len(page))
@@ -78,48 +85,49 @@ func (p *plainTexts) findPairs(spans []kernel.Span, codes []uint32, first uint32
 
 // add appends a copy of a text, and returns how many bytes it had to allocate.
 func (p *plainTexts) add(a *slab.Arena, text []byte) (allocated int64) {
+	m := p.allocations()
 	k, at := refPlace(p.n)
 	if at == 0 {
 		refs := slab.Make[textRef](a, firstRefs<<k)
-		p.refs[k] = &refs[0]
+		m.refs = append(m.refs, &refs[0])
 		allocated = int64(len(slab.Bytes(refs)))
+	}
+	if len(text) > 0 && (len(m.pages) == 0 || len(m.pages[len(m.pages)-1])-p.used < len(text)) {
+		size := slab.Size(min(max(p.size/2, firstPage), lastPage))
+		page := a.Allocate(max(size, len(text)))
+		m.pages = append(m.pages, page)
+		p.used = 0
+		allocated += int64(cap(page))
+	}
+	if allocated > 0 {
+		p.memory.Store(new(m))
 	}
 	p.n++
 	p.size += len(text)
 	if len(text) == 0 {
 		return allocated
 	}
-
-	pages := p.pageList()
-	if len(pages) == 0 || len(pages[len(pages)-1])-p.used < len(text) {
-		size := min(firstPage<<min(len(pages), 8), lastPage)
-		page := a.Allocate(max(size, len(text)))
-		grown := append(pages, page) //nolint:gocritic // readers keep the shorter list
-		p.pages.Store(&grown)
-		pages = grown
-		p.used = 0
-		allocated += int64(cap(page))
-	}
-	last := len(pages) - 1
-	copy(pages[last][p.used:], text)
-	p.refArray(k)[at] = textRef(last)<<32 | textRef(p.used)<<16 | textRef(min(len(text), wholePage))
+	last := len(m.pages) - 1
+	copy(m.pages[last][p.used:], text)
+	m.refArray(k)[at] = textRef(last)<<32 | textRef(p.used)<<16 | textRef(min(len(text), wholePage))
 	p.used += len(text)
 	return allocated
 }
 
-func (p *plainTexts) pageList() [][]byte {
-	if pages := p.pages.Load(); pages != nil {
-		return *pages
+func (p *plainTexts) allocations() textMemory {
+	if m := p.memory.Load(); m != nil {
+		return *m
 	}
-	return nil
+	return textMemory{}
 }
 
 // eachAllocation calls f with all the memory of the list.
 func (p *plainTexts) eachAllocation(f func([]byte)) {
-	for _, page := range p.pageList() {
+	m := p.allocations()
+	for _, page := range m.pages {
 		f(page)
 	}
-	for k := 0; k < len(p.refs) && p.refs[k] != nil; k++ {
-		f(slab.Bytes(p.refArray(k))) // a power of two is a size class, so this is the whole allocation
+	for k := range m.refs {
+		f(slab.Bytes(m.refArray(k))) // a power of two is a size class, so this is the whole allocation
 	}
 }
