@@ -19,7 +19,7 @@ type Index struct {
 	view    *storage.View
 	layout  Layout
 	version version
-	older   [math.MaxUint8 + 1]*olderLayout // by version, until Warm has rewritten all records
+	older   map[version]*olderLayout // by version, until Warm has rewritten all records
 	clock   int64
 	chunks  []*chunk
 	bytes   int64
@@ -43,7 +43,7 @@ type chunk struct {
 
 // New returns an empty cache of a view's events.
 func New(alloc *slab.Allocator, view *storage.View) *Index {
-	return &Index{alloc: alloc, view: view, version: 1}
+	return &Index{alloc: alloc, view: view, version: 1, older: map[version]*olderLayout{}}
 }
 
 // Use says what is read from now on, at the clock or later. If records may lack some of that, Load and Warm complete them.
@@ -56,10 +56,8 @@ func (x *Index) Use(layout Layout, clock int64) {
 		if x.version = x.version%math.MaxUint8 + 1; x.older[x.version] != nil { // all numbers are taken
 			x.Free()
 		}
-		for _, o := range &x.older {
-			if o != nil {
-				o.match(layout)
-			}
+		for _, o := range x.older {
+			o.match(layout)
 		}
 		for _, c := range x.chunks {
 			c.warmed, c.misses = 0, 0
@@ -77,7 +75,7 @@ func (x *Index) Free() {
 	for len(x.chunks) > 0 {
 		x.freeLastChunk()
 	}
-	clear(x.older[:])
+	clear(x.older)
 }
 
 func (x *Index) freeLastChunk() {

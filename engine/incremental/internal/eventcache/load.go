@@ -80,7 +80,7 @@ func (x *Index) Warm(proceed func() bool) bool {
 			return true
 		}
 	}
-	clear(x.older[:])
+	clear(x.older)
 	x.misses = 0
 	if i := slices.IndexFunc(x.chunks, func(c *chunk) bool { return c.expiry <= x.clock }); i >= 0 {
 		if proceed() {
