@@ -14,6 +14,9 @@ import (
 const (
 	// horizon is how far ahead a chunk is searched for contacts that cross an edge, ms.
 	horizon = 300_000
+	// maxHorizons is how many times further a small chunk is searched. Each search needs a tick, which is an entry of the log, and a
+	// server may have thousands of small shards that are otherwise idle.
+	maxHorizons = 12
 	// searchPhases staggers the searches of a shard's chunks, so that no write waits for all of them.
 	searchPhases = 8
 	// maxDue limits the crossings in one chunk and step. Above it a sweep is faster.
@@ -168,13 +171,19 @@ func (s *schedule) extend(chunk int, clock, to int64) {
 				listed = clock - b.width()
 				l.first = never
 			}
-			l.until = to + horizon - (to+int64(chunk%searchPhases*horizon/searchPhases))%horizon
+			ahead := s.horizonOf(chunk)
+			l.until = to + ahead - (to+int64(chunk%searchPhases*horizon/searchPhases))%ahead
 			s.search(chunk, b.source, scan.Span{Lo: listed + 1 - b.after, Hi: l.until - b.after}, func(row int, instant int64) {
 				l.add(b, row, instant, clock)
 			})
 		}
 		q.due = min(q.due, l.due())
 	}
+}
+
+// horizonOf returns how far ahead a chunk is searched, in ms, so that its lists are about as long as those of a full chunk at most.
+func (s *schedule) horizonOf(chunk int) int64 {
+	return horizon * int64(min(schema.ChunkRows/max(s.view.ChunkLen(chunk), 1), maxHorizons))
 }
 
 // search calls found with the instants of a source that are in a span.

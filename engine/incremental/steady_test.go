@@ -213,3 +213,17 @@ func BenchmarkSteadyState(b *testing.B) {
 		})
 	}
 }
+
+func TestSmallIdleShardNeedsFewTicks(t *testing.T) {
+	const hours, hour = 24, 3_600_000
+	s := newShop(t, 100, "DID view WITHIN 24h")
+	s.track(view, 1)
+	entered := s.Clock()
+	ticks := 0
+	for ; s.moves < 2 && ticks <= 4*hours; ticks++ {
+		s.Advance(s.NextDue())
+	}
+	if stayed := s.Clock() - entered; s.moves != 2 || stayed < hours*hour || stayed > hours*hour+1 {
+		t.Errorf("%d ticks have brought %d transitions in %d ms", ticks, s.moves, stayed)
+	}
+}
