@@ -121,28 +121,29 @@ func (b bases) Collect(to chan<- prometheus.Metric) {
 	totals, all := b.svc.Totals(mostBases)
 	to <- prometheus.MustNewConstMetric(baseCount, prometheus.GaugeValue, float64(all))
 	for _, t := range totals {
-		to <- prometheus.MustNewConstMetric(baseContacts, prometheus.GaugeValue, float64(t.Contacts), t.Base)
-		to <- prometheus.MustNewConstMetric(baseEvents, prometheus.GaugeValue, float64(t.Events), t.Base)
-		to <- prometheus.MustNewConstMetric(baseBytes, prometheus.GaugeValue, float64(t.Bytes), t.Base)
+		base := series{to: to}.with("base", t.Base)
+		base.gauge(baseContacts, float64(t.Contacts))
+		base.gauge(baseEvents, float64(t.Events))
+		base.gauge(baseBytes, float64(t.Bytes))
 		if t.QuotaFill > 0 {
-			to <- prometheus.MustNewConstMetric(baseQuotaFill, prometheus.GaugeValue, t.QuotaFill, t.Base)
+			base.gauge(baseQuotaFill, t.QuotaFill)
 		}
 		if t.KeysFill > 0 {
-			to <- prometheus.MustNewConstMetric(baseKeyAge, prometheus.GaugeValue, t.OldestKey.Seconds(), t.Base)
-			to <- prometheus.MustNewConstMetric(baseKeysFill, prometheus.GaugeValue, t.KeysFill, t.Base)
+			base.gauge(baseKeyAge, t.OldestKey.Seconds())
+			base.gauge(baseKeysFill, t.KeysFill)
 		}
 		if t.LiveSegments == 0 && t.Transitions == 0 {
 			continue
 		}
-		to <- prometheus.MustNewConstMetric(liveSegments, prometheus.GaugeValue, float64(t.LiveSegments), t.Base)
-		to <- prometheus.MustNewConstMetric(liveTransitions, prometheus.CounterValue, float64(t.Transitions), t.Base)
-		to <- prometheus.MustNewConstMetric(liveFeedBytes, prometheus.GaugeValue, float64(t.FeedBytes), t.Base)
-		to <- prometheus.MustNewConstMetric(liveLag, prometheus.GaugeValue, t.Lag.Seconds(), t.Base)
-		to <- prometheus.MustNewConstMetric(liveStalled, prometheus.GaugeValue, float64(t.Stalled), t.Base)
-		to <- prometheus.MustNewConstMetric(liveWaiting, prometheus.GaugeValue, float64(t.Waiting), t.Base)
-		to <- prometheus.MustNewConstMetric(liveOldest, prometheus.GaugeValue, t.Oldest.Seconds(), t.Base)
+		base.gauge(liveSegments, float64(t.LiveSegments))
+		base.counter(liveTransitions, float64(t.Transitions))
+		base.gauge(liveFeedBytes, float64(t.FeedBytes))
+		base.gauge(liveLag, t.Lag.Seconds())
+		base.gauge(liveStalled, float64(t.Stalled))
+		base.gauge(liveWaiting, float64(t.Waiting))
+		base.gauge(liveOldest, t.Oldest.Seconds())
 		if t.Complete >= 0 {
-			to <- prometheus.MustNewConstMetric(liveComplete, prometheus.GaugeValue, t.Complete.Seconds(), t.Base)
+			base.gauge(liveComplete, t.Complete.Seconds())
 		}
 	}
 }

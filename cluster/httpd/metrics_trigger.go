@@ -38,29 +38,30 @@ func (triggerMetrics) Describe(to chan<- *prometheus.Desc) {
 // Collect leaves out what only the catalog's leader knows if that does not answer.
 func (m triggerMetrics) Collect(to chan<- prometheus.Metric) {
 	for _, t := range m.svc.TriggerTotals(mostTriggers) {
-		to <- prometheus.MustNewConstMetric(triggerParked, prometheus.GaugeValue, float64(t.Parked), t.Base, t.Trigger)
+		trigger := series{to: to}.with("base", t.Base).with("trigger", t.Trigger)
+		trigger.gauge(triggerParked, float64(t.Parked))
 		if t.Guarded {
-			collectHeld(to, t)
+			collectHeld(trigger, t)
 		}
 		if !t.Current {
 			continue
 		}
 		for _, state := range node.TriggerStates {
-			to <- prometheus.MustNewConstMetric(triggerState, prometheus.GaugeValue, oneIf(t.State == state), t.Base, t.Trigger, state)
+			trigger.with("state", state).gauge(triggerState, oneIf(t.State == state))
 		}
-		to <- prometheus.MustNewConstMetric(triggerLag, prometheus.GaugeValue, t.Lag.Seconds(), t.Base, t.Trigger)
-		to <- prometheus.MustNewConstMetric(triggerFailures, prometheus.CounterValue, float64(t.Failures), t.Base, t.Trigger)
-		to <- prometheus.MustNewConstMetric(triggerDelivered, prometheus.CounterValue, float64(t.Delivered), t.Base, t.Trigger)
+		trigger.gauge(triggerLag, t.Lag.Seconds())
+		trigger.counter(triggerFailures, float64(t.Failures))
+		trigger.counter(triggerDelivered, float64(t.Delivered))
 	}
 }
 
 // collectHeld leaves out the reasons for which nothing was ever held back: a trigger has few of all guards.
-func collectHeld(to chan<- prometheus.Metric, t api.TriggerTotals) {
+func collectHeld(trigger series, t api.TriggerTotals) {
 	for reason, n := range t.Held.All {
 		if count := float64(n); reason >= triggerguard.Delay && reason.Waits() {
-			to <- prometheus.MustNewConstMetric(triggerWaiting, prometheus.GaugeValue, count, t.Base, t.Trigger, reason.String())
+			trigger.with("reason", reason.String()).gauge(triggerWaiting, count)
 		} else if count > 0 {
-			to <- prometheus.MustNewConstMetric(triggerHeldBack, prometheus.CounterValue, count, t.Base, t.Trigger, reason.String())
+			trigger.with("reason", reason.String()).counter(triggerHeldBack, count)
 		}
 	}
 }
