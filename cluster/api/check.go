@@ -204,8 +204,8 @@ func checkRename(_ *execution, stmt *ast.Rename, sch *schema.Schema, _ bind.Opti
 
 // lint returns the warnings of a statement. They are cached with its syntax tree, for one schema at a time.
 func (x *execution) lint(t *parsed) (found lint.Found) {
-	sch, err := x.node.Schema(x.req.Base)
-	if err != nil {
+	sch, exists := x.node.FindSchema(x.req.Base)
+	if !exists {
 		return lint.Found{}
 	}
 	if l := t.linted.Load(); l != nil && l.schema == sch {

@@ -40,8 +40,8 @@ func (x *execution) unlessSatisfied(ctx context.Context, stmt ast.Stmt, run runF
 
 // filledByAnother says whether a CREATE … IF NOT EXISTS failed because a segment or list of its name is being filled.
 func (x *execution) filledByAnother(stmt ast.Stmt, failure error) bool {
-	sch, err := x.node.Schema(x.req.Base)
-	if known, ok := errors.AsType[*diag.Error](failure); err != nil || !ok || known.Code != diag.Conflict && known.Code != diag.Exists {
+	sch, found := x.node.FindSchema(x.req.Base)
+	if known, ok := errors.AsType[*diag.Error](failure); !found || !ok || known.Code != diag.Conflict && known.Code != diag.Exists {
 		return false
 	}
 	switch s := stmt.(type) {
@@ -72,8 +72,8 @@ func (x *execution) missing(stmt ast.Stmt) (what string, missing bool) {
 		_, exists := x.node.Catalog().Base(s.Name.Name)
 		return "base " + s.Name.Name, s.IfExists && !exists
 	}
-	sch, err := x.node.Schema(x.req.Base)
-	if err != nil {
+	sch, found := x.node.FindSchema(x.req.Base)
+	if !found {
 		return "", false
 	}
 	switch s := stmt.(type) {
@@ -108,11 +108,11 @@ func nameTaken(sch *schema.Schema, kind ast.ObjectKind, name string) (taken bool
 // existing says whether a statement has IF NOT EXISTS and its name is taken by something of its kind. what names that for the answer.
 func (x *execution) existing(stmt ast.Stmt) (what string, exists bool) {
 	if s, ok := stmt.(*ast.CreateBase); ok {
-		_, err := x.node.Schema(s.Name.Name)
-		return "base " + s.Name.Name, s.IfNotExists && err == nil
+		_, found := x.node.FindSchema(s.Name.Name)
+		return "base " + s.Name.Name, s.IfNotExists && found
 	}
-	sch, err := x.node.Schema(x.req.Base)
-	if err != nil {
+	sch, found := x.node.FindSchema(x.req.Base)
+	if !found {
 		return "", false
 	}
 	switch s := stmt.(type) {

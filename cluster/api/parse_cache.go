@@ -46,8 +46,8 @@ func (t *parsed) flat(sch *schema.Schema) ast.Stmt {
 
 // flat is parsed.flat under the current schema of the request's base.
 func (x *execution) flat(t *parsed) ast.Stmt {
-	sch, err := x.node.Schema(x.req.Base)
-	if err != nil {
+	sch, found := x.node.FindSchema(x.req.Base)
+	if !found {
 		return t.stmt
 	}
 	return t.flat(sch)

@@ -129,7 +129,7 @@ func (m *planMemory) add(bytes int64) error {
 func (m *planMemory) reserve(bytes int64) error {
 	if m.release == nil {
 		base := admission.NoBase
-		if sch, err := m.node.Schema(m.base); err == nil {
+		if sch, found := m.node.FindSchema(m.base); found {
 			base = sch.Base
 		}
 		m.account, m.release = m.node.NewAccountOf(base)

@@ -176,10 +176,18 @@ func (n *Node) noBase(name string) error {
 
 // Schema returns the newest schema of a base. It hides system bases, since the name comes from a user.
 func (n *Node) Schema(name string) (*schema.Schema, error) {
-	if s, ok := n.cat.Base(name); ok && !catalog.IsHidden(name) {
+	if s, ok := n.FindSchema(name); ok {
 		return s, nil
 	}
 	return nil, n.noBase(name)
+}
+
+// FindSchema is Schema for a caller who would not report the error, whose suggestion compares the names of all bases.
+func (n *Node) FindSchema(name string) (*schema.Schema, bool) {
+	if catalog.IsHidden(name) {
+		return nil, false
+	}
+	return n.cat.Base(name)
 }
 
 // everyGroup brings a change that adds no data to the shards of a base in several groups.
