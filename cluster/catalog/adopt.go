@@ -37,7 +37,7 @@ func (c *Catalog) adoptBase(in *Command) (Result, error) {
 	c.forgetLostChannels(next)
 	if all := c.st.Triggers[in.Base]; len(all) > 0 {
 		c.st.Triggers[in.Base] = slices.DeleteFunc(all, func(t *Trigger) bool { return !t.fits(next) })
-		c.signalRevised()
+		c.signalRevised(in.Base)
 	}
 	return Result{Schema: next}, nil
 }

@@ -200,7 +200,7 @@ func (c *Catalog) changeCampaign(index uint64, in *Command) error {
 		c.st.Campaigns = map[schema.BaseID][]*Campaign{}
 	}
 	c.st.Campaigns[s.Base] = all
-	c.signalRevised()
+	c.signalRevised(s.Base)
 	c.signalCampaignsChanged()
 	return nil
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/internal/deadline"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
@@ -208,6 +209,8 @@ type Catalog struct {
 	sourcesRevised chan struct{} // see SourcesRevised
 
 	campaignsChanged chan struct{} // see OpenCampaigns
+
+	revisedBases deadline.Queue[schema.BaseID] // see TakeRevisedBases
 
 	names   map[schema.BaseID]string // of all bases
 	applied uint64                   // the log index of the last command, 0 after a Restore
@@ -469,7 +472,7 @@ func (c *Catalog) forgetBase(s *schema.Schema) {
 	delete(c.st.Stalls, s.Base)
 	delete(c.st.Versions, s.Base)
 	delete(c.st.Operations, s.Base)
-	c.signalRevised()
+	c.signalRevised(s.Base)
 	c.signalSourcesRevised()
 	for _, l := range c.st.Loads {
 		if l.Base == s.Base {

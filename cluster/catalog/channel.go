@@ -179,7 +179,7 @@ func (c *Catalog) putChannel(s *schema.Schema, name string, ch *Channel) error {
 		c.st.Channels[s.Base] = map[string]*Channel{}
 	}
 	c.st.Channels[s.Base][name] = ch
-	c.signalRevised()
+	c.signalRevised(s.Base)
 	return nil
 }
 

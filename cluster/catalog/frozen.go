@@ -71,7 +71,7 @@ func (c *Catalog) followFrozen(sch *schema.Schema) {
 		next.Revision++
 		c.st.Sources[sch.Base][i] = &next
 	}
-	c.signalRevised()
+	c.signalRevised(sch.Base)
 	c.signalSourcesRevised()
 	c.signalCampaignsChanged()
 }

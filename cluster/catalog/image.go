@@ -151,6 +151,7 @@ func (c *Catalog) Restore(r io.Reader) error {
 	before := c.Bases()
 	c.replaceBy(fresh)
 	for _, sch := range slices.Concat(before, c.Bases()) {
+		c.signalRevised(sch.Base)
 		c.notify(sch.Base)
 	}
 	return nil

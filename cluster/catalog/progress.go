@@ -63,7 +63,7 @@ func (c *Catalog) advanceTrigger(in *Command) error {
 	if p.Pause != "" {
 		next.Paused, next.Reason, next.Resend = true, p.Pause, false
 		next.Revision++
-		c.signalRevised()
+		c.signalRevised(in.Base)
 	}
 	all[i] = &next
 	return nil

@@ -110,7 +110,7 @@ func (c *Catalog) installRestore(index uint64, r Restoring) error {
 	c.addShare(staged.shareOf(r.systemBase()))
 	r.Staged = nil
 	c.st.Restoring[r.Base] = &r
-	c.signalRevised()
+	c.signalRevised(r.Base)
 	return nil
 }
 
@@ -162,6 +162,7 @@ func (c *Catalog) publishRestore(index uint64, in *Command) error {
 	c.dropKeysInUse(sch.Base)
 	delete(c.st.Restoring, sch.Base)
 	c.indexKeys()
+	c.signalRevised(sch.Base)
 	c.signalSourcesRevised()
 	c.signalCampaignsChanged()
 	return nil

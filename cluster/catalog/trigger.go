@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog/guardrules"
+	"github.com/musterdb/muster/cluster/internal/deadline"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -202,7 +203,11 @@ func (c *Catalog) HadTriggers(base schema.BaseID) bool {
 // TriggersRevised has a value after a trigger was created, dropped or got a new Revision. It is for one reader.
 func (c *Catalog) TriggersRevised() <-chan struct{} { return c.revised }
 
-func (c *Catalog) signalRevised() {
+// TakeRevisedBases returns the bases for which TriggersRevised has got a value since the last call. Some may be dropped.
+func (c *Catalog) TakeRevisedBases() []schema.BaseID { return c.revisedBases.Take(deadline.Now) }
+
+func (c *Catalog) signalRevised(base schema.BaseID) {
+	c.revisedBases.Wake(base)
 	select {
 	case c.revised <- struct{}{}:
 	default:
@@ -227,7 +232,7 @@ func (c *Catalog) changeTrigger(index uint64, in *Command) error {
 			return err
 		}
 	}
-	defer c.signalRevised()
+	defer c.signalRevised(s.Base)
 	all, i := c.st.Triggers[s.Base], c.triggerAt(s.Base, ch.Name)
 	if i >= 0 {
 		if err := c.keepOwned(all[i], in.Op, ch); err != nil {

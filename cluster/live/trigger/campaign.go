@@ -70,15 +70,15 @@ func (c *claims) take(address int64, owner uint32) bool {
 	return true
 }
 
-// followCampaigns keeps the claims of some triggers, and forgets all others. The caller holds mu.
-func (d *Dispatcher) followCampaigns(triggers []*catalog.Trigger) {
-	before := d.claims
-	d.claims = map[campaignChannel]*claims{}
+// claimsOf returns the claims of some triggers, with those that they have had before.
+func claimsOf(triggers []*catalog.Trigger, before map[campaignChannel]*claims) map[campaignChannel]*claims {
+	all := map[campaignChannel]*claims{}
 	for _, t := range triggers {
 		if t.Campaign != nil {
-			d.claims[channelOf(t)] = cmp.Or(before[channelOf(t)], &claims{buckets: map[uint16][]claim{}})
+			all[channelOf(t)] = cmp.Or(before[channelOf(t)], &claims{buckets: map[uint16][]claim{}})
 		}
 	}
+	return all
 }
 
 // loadClaims gives the sender of a campaign its claims. That may take seconds, so it comes before the recipients are read.
@@ -87,7 +87,7 @@ func (s *sender) loadClaims(ctx context.Context) error {
 		return nil
 	}
 	s.mu.Lock()
-	c := s.claims[channelOf(s.trigger)]
+	c := s.bases[s.trigger.Base].claims[channelOf(s.trigger)]
 	s.mu.Unlock()
 	if c == nil {
 		return catalog.ErrRevised
@@ -128,7 +128,7 @@ func (d *Dispatcher) AwaitSenders(ctx context.Context, triggers []*catalog.Trigg
 func (d *Dispatcher) hasEarlierSender(t *catalog.Trigger) (has bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if w := d.workers[t.ID]; w != nil {
+	if w := d.bases[t.Base].workers[t.ID]; w != nil {
 		w.status.update(func(st *Status) { has = st.revision < t.Revision })
 	}
 	return has

@@ -25,14 +25,19 @@ type Dispatcher struct {
 
 	failing deadline.Queue[schema.BaseID] // the bases in which a trigger may be failing
 
-	mu      sync.Mutex
+	mu    sync.Mutex
+	bases map[schema.BaseID]baseSenders // that have triggers
+}
+
+// baseSenders is what the dispatcher has for the triggers of one base.
+type baseSenders struct {
 	workers map[uint64]*worker // by the trigger's id
 	claims  map[campaignChannel]*claims
 }
 
 // New returns a dispatcher that does nothing until Run.
 func New(c *catalog.Catalog, host Host, poster Poster, log *slog.Logger) *Dispatcher {
-	return &Dispatcher{catalog: c, host: host, poster: poster, log: log, minWaiting: defaultMinWaiting}
+	return &Dispatcher{catalog: c, host: host, poster: poster, log: log, minWaiting: defaultMinWaiting, bases: map[schema.BaseID]baseSenders{}}
 }
 
 // worker is the goroutine of one revision of a trigger.
@@ -53,28 +58,39 @@ type worker struct {
 func (d *Dispatcher) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
+	for _, sch := range d.catalog.Bases() {
+		d.follow(ctx, sch.Base, &running)
+	}
 	for {
-		d.follow(ctx, d.catalog.AllTriggers(), &running)
 		select {
 		case <-d.catalog.TriggersRevised():
+			for _, base := range d.catalog.TakeRevisedBases() {
+				d.follow(ctx, base, &running)
+			}
 		case <-ctx.Done():
-			d.follow(ctx, nil, &running)
+			d.mu.Lock()
+			clear(d.bases) // their workers end with ctx
+			d.mu.Unlock()
 			return
 		}
 	}
 }
 
-// follow starts and stops workers so that each trigger has one of its revision.
-func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, running *sync.WaitGroup) {
+// follow starts and stops workers so that each trigger of a base has one of its revision.
+func (d *Dispatcher) follow(ctx context.Context, base schema.BaseID, running *sync.WaitGroup) {
+	triggers := d.catalog.Triggers(base)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.followCampaigns(triggers)
-	before := d.workers
-	d.workers = make(map[uint64]*worker, len(triggers))
+	before := d.bases[base].workers
+	workers := make(map[uint64]*worker, len(triggers))
+	d.bases[base] = baseSenders{workers: workers, claims: claimsOf(triggers, d.bases[base].claims)}
+	if len(triggers) == 0 {
+		delete(d.bases, base)
+	}
 	for _, t := range triggers {
 		old := before[t.ID]
 		if old != nil && old.revision == t.Revision {
-			d.workers[t.ID] = old
+			workers[t.ID] = old
 			delete(before, t.ID)
 			continue
 		}
@@ -95,7 +111,7 @@ func (d *Dispatcher) follow(ctx context.Context, triggers []*catalog.Trigger, ru
 		} else {
 			w.requests, w.cutOff = context.WithCancel(ctx)
 		}
-		d.workers[t.ID] = w
+		workers[t.ID] = w
 		running.Go(func() {
 			defer close(w.done)
 			if old != nil {
@@ -194,7 +210,7 @@ func (s *status) update(change func(*Status)) {
 func (d *Dispatcher) Status(t *catalog.Trigger) (st Status) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if w := d.workers[t.ID]; w != nil {
+	if w := d.bases[t.Base].workers[t.ID]; w != nil {
 		w.status.update(func(s *Status) { st = *s })
 	}
 	st.Delivered = max(st.Delivered, t.Delivered)

@@ -44,10 +44,12 @@ func (g *gate) memoryIsShort() bool {
 func (d *Dispatcher) waitingBytesOfAll() (total int64, triggers int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, w := range d.workers {
-		if bytes := w.status.waitingBytes.Load(); bytes > 0 {
-			total += bytes
-			triggers++
+	for _, base := range d.bases {
+		for _, w := range base.workers {
+			if bytes := w.status.waitingBytes.Load(); bytes > 0 {
+				total += bytes
+				triggers++
+			}
 		}
 	}
 	return total, triggers
