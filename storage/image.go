@@ -179,6 +179,7 @@ func (s *Shard) read(r *section.Reader, in io.Reader) error {
 	if err := s.checkLists(r); err != nil {
 		return err
 	}
+	s.cols = make([]attrColumn, 0, min(head.columns, len(s.schema.Attrs)+1)) // created_at has one too
 	for range head.columns {
 		if err := s.readColumn(r, head.version); err != nil {
 			return err
@@ -228,7 +229,7 @@ func (s *Shard) readHead(r *section.Reader) (imageHead, error) {
 		d.Fail("schema: %w", err)
 		return imageHead{}, d.Err()
 	}
-	s.schema = sch
+	s.schema = sch.Interned()
 	s.rows = d.Count(schema.MaxRowsPerShard)
 	for _, list := range []*[]uint32{&s.free, &s.dead, &s.sweep.rows} {
 		*list = readRows(d, s.rows)

@@ -386,7 +386,7 @@ func (p *Prepared) setSchema(c *change.Schema) error {
 		}
 	}
 	p.identify(was)
-	p.steps = append(p.steps, schemaStep{c.To, p.types})
+	p.steps = append(p.steps, schemaStep{c.To.Interned(), p.types})
 	return nil
 }
 

@@ -23,6 +23,13 @@ func (c *Catalog) addBase(sch *schema.Schema) {
 	setEntry(&c.names, sch.Base, sch.Name)
 }
 
+// replaceSchema stores the next version of a base's schema, and returns what it has stored.
+func (c *Catalog) replaceSchema(next *schema.Schema) *schema.Schema {
+	next = next.Interned()
+	c.st.Bases[next.Name] = next
+	return next
+}
+
 func (c *Catalog) removeBase(name string) {
 	if sch := c.st.Bases[name]; sch != nil {
 		delete(c.names, sch.Base)

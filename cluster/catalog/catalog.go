@@ -523,8 +523,7 @@ func (c *Catalog) setSchema(in *Command) (Result, error) {
 	if in.Schema.Options.Frozen != now.Options.Frozen {
 		c.followFrozen(in.Schema)
 	}
-	c.st.Bases[in.Schema.Name] = in.Schema
-	return Result{Schema: in.Schema}, nil
+	return Result{Schema: c.replaceSchema(in.Schema)}, nil
 }
 
 // ErrStale is returned when a schema change began from a version that is no longer the newest: read the

@@ -86,7 +86,7 @@ func (st *state) split() (bases map[schema.BaseID]*baseState, rest state) {
 // join adds the share of a base.
 func (st *state) join(b *baseState) {
 	if b.Schema != nil {
-		setEntry(&st.Bases, b.Schema.Name, b.Schema.Clone()) // the decoder leaves lists with up to twice the capacity
+		setEntry(&st.Bases, b.Schema.Name, b.Schema.Clone().Interned()) // the decoder leaves lists with up to twice the capacity
 	}
 	for key, l := range b.Loads {
 		setEntry(&st.Loads, key, &l)

@@ -65,8 +65,7 @@ func (c *Catalog) changeSegment(in *Command) (Result, error) {
 		id = in.Change.Segment.ID
 	}
 	c.recordVersions(c.st.Bases[in.Name], next, id)
-	c.st.Bases[in.Name] = next
-	return Result{Schema: next}, nil
+	return Result{Schema: c.replaceSchema(next)}, nil
 }
 
 // putSegment stores a new segment, whose ids are the next to be given, or another state of one that is there.

@@ -107,8 +107,8 @@ func (c *Catalog) changeTable(index uint64, in *Command) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	c.st.Bases[in.Name], c.rows[next.Base] = next, rows
-	return Result{Schema: next}, nil
+	c.rows[next.Base] = rows
+	return Result{Schema: c.replaceSchema(next)}, nil
 }
 
 // putTable stores a new table, whose id is the next to be given, or gives one that is there another name.

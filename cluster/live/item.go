@@ -56,6 +56,7 @@ func decodeItem(of kind, encoded []byte) (it *item, err error) {
 	switch of {
 	case namesKind:
 		it.names, err = fromJSON[schema.Schema](encoded)
+		it.names = it.names.Interned()
 	case segmentKind:
 		it.segment, err = fromJSON[schema.Segment](encoded)
 	case tableKind:

@@ -206,7 +206,7 @@ func (d *decoder) schema() *schema.Schema {
 	for n := d.count(schema.MaxEventTypes, "event types"); n > 0 && d.err == nil; n-- {
 		s.Events = append(s.Events, d.event())
 	}
-	return s.Clone() // every shard keeps one, so its lists should have no spare capacity
+	return s
 }
 
 func (d *decoder) event() schema.EventType {

@@ -1,6 +1,6 @@
 // Package schema owns the names, types and ids that every other package speaks of: bases, attributes,
 // event types, properties, single values and the limits of a base. It is pure data: it does not store
-// rows (package storage), does not parse statements (package query) and holds no state of its own.
+// rows (package storage) and does not parse statements (package query).
 //
 // Ids are given once and never reused, and an id has one type for ever. A dropped name that is created again, and a
 // name that changes its type (Conversion), get a new id, so that old data can never be read under a new meaning.
