@@ -1,6 +1,7 @@
 package gen
 
 import (
+	"iter"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -118,6 +119,17 @@ func drawType(r *rand.Rand) int {
 		}
 	}
 	return 0
+}
+
+// EventBatches is EventRecords for a caller who can take each type in several records. Large ones are built only as they are taken.
+func (c Config) EventBatches(chunk int) (batches []iter.Seq[arrow.Record]) {
+	if c.Wide {
+		return c.wideBatches(chunk)
+	}
+	for _, record := range c.EventRecords(chunk) {
+		batches = append(batches, slices.Values([]arrow.Record{record}))
+	}
+	return batches
 }
 
 func (c Config) eventRecord(chunk, t int, events []Event) arrow.Record {

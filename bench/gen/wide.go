@@ -3,6 +3,7 @@ package gen
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -141,31 +142,58 @@ func wideSchema(t int) *arrow.Schema {
 	return arrow.NewSchema(fields, nil)
 }
 
-// wideRecords is EventRecords of the wide base.
-func (c Config) wideRecords(chunk int) []arrow.Record {
+// wideEvents returns the events of a chunk by type, in the order of their times.
+func (c Config) wideEvents(chunk int) [len(wideTypes)][]wideEvent {
 	var d wideDraw
 	d.r = c.rng(chunk, streamEvents)
 	for k := 0; k < c.ChunkLen(chunk) && !c.NoEvents; k++ {
 		d.contact(chunk*ChunkContacts + k)
 	}
-	clock := c.Clock.Truncate(time.Second).UnixMilli()
-	records := make([]arrow.Record, len(wideTypes))
-	for t, events := range d.byType {
+	for _, events := range d.byType {
 		slices.SortStableFunc(events, func(x, y wideEvent) int { return cmp.Compare(y.ago, x.ago) })
-		b := array.NewRecordBuilder(memory.DefaultAllocator, wideSchema(t))
-		b.Reserve(len(events))
-		for i := range events {
-			e := &events[i]
-			appendID(b.Field(0).(*array.StringBuilder), c.contactID(e.contact))
-			b.Field(1).(*array.TimestampBuilder).Append(arrow.Timestamp(clock - e.ago))
-			for k, p := range wideTypes[t].props {
-				p.append(b.Field(2+k), e)
-			}
-		}
-		records[t] = b.NewRecord()
-		b.Release()
+	}
+	return d.byType
+}
+
+// wideRecords is EventRecords of the wide base.
+func (c Config) wideRecords(chunk int) (records []arrow.Record) {
+	for t, events := range c.wideEvents(chunk) {
+		records = append(records, c.wideRecord(t, events))
 	}
 	return records
+}
+
+// wideBatchRows keeps a record at a few megabytes. The texts of a whole chunk take hundreds.
+const wideBatchRows = 8192
+
+// wideBatches is EventBatches of the wide base.
+func (c Config) wideBatches(chunk int) (batches []iter.Seq[arrow.Record]) {
+	for t, events := range c.wideEvents(chunk) {
+		batches = append(batches, func(yield func(arrow.Record) bool) {
+			for some := range slices.Chunk(events, wideBatchRows) {
+				if !yield(c.wideRecord(t, some)) {
+					return
+				}
+			}
+		})
+	}
+	return batches
+}
+
+func (c Config) wideRecord(t int, events []wideEvent) arrow.Record {
+	clock := c.Clock.Truncate(time.Second).UnixMilli()
+	b := array.NewRecordBuilder(memory.DefaultAllocator, wideSchema(t))
+	defer b.Release()
+	b.Reserve(len(events))
+	for i := range events {
+		e := &events[i]
+		appendID(b.Field(0).(*array.StringBuilder), c.contactID(e.contact))
+		b.Field(1).(*array.TimestampBuilder).Append(arrow.Timestamp(clock - e.ago))
+		for k, p := range wideTypes[t].props {
+			p.append(b.Field(2+k), e)
+		}
+	}
+	return b.NewRecord()
 }
 
 // wideDraw draws the events of a chunk.

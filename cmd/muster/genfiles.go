@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"iter"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -27,10 +29,10 @@ type chunkWriter struct {
 	progress *render.Progress
 }
 
-// madeChunk holds the records of a chunk, one for each file, once ready is closed.
+// madeChunk holds the records of a chunk, by file, once ready is closed.
 type madeChunk struct {
 	ready   chan struct{}
-	records []arrow.Record
+	records []iter.Seq[arrow.Record]
 	left    atomic.Int32 // files that have yet to write theirs
 }
 
@@ -38,7 +40,7 @@ type madeChunk struct {
 func writeChunks(ctx context.Context, cfg gen.Config, files outputs, progress *render.Progress) (int64, error) {
 	makers := runtime.GOMAXPROCS(0)
 	inFlight := 2 * makers
-	if cfg.Wide { // a chunk of its events takes hundreds of megabytes
+	if cfg.Wide { // its chunks are large, and the goroutines of the files do most of the work
 		inFlight = 2
 	}
 	w := &chunkWriter{cfg: cfg, files: files, chunks: make([]madeChunk, cfg.Chunks()), room: make(chan struct{}, inFlight), progress: progress}
@@ -76,7 +78,8 @@ func (w *chunkWriter) makeAll(ctx context.Context) {
 			return
 		}
 		c := &w.chunks[i]
-		c.records = append([]arrow.Record{w.cfg.ContactRecord(i)}, w.cfg.EventRecords(i)...)
+		contacts := slices.Values([]arrow.Record{w.cfg.ContactRecord(i)})
+		c.records = slices.Insert(w.cfg.EventBatches(i), 0, contacts)
 		close(c.ready)
 	}
 }
@@ -90,13 +93,16 @@ func (w *chunkWriter) writeFile(ctx context.Context, file int) error {
 		case <-ctx.Done():
 			return nil
 		}
-		rec := c.records[file]
-		if err := w.files[file].Write(rec); err != nil {
-			return err
+		var rows int64
+		for rec := range c.records[file] {
+			if err := w.files[file].Write(rec); err != nil {
+				return err
+			}
+			rows += rec.NumRows()
+			rec.Release()
 		}
-		w.wrote(rec.NumRows(), c.left.Add(-1) == 0)
 		c.records[file] = nil
-		rec.Release()
+		w.wrote(rows, c.left.Add(-1) == 0)
 	}
 	return nil
 }
