@@ -23,6 +23,8 @@ type Dispatcher struct {
 
 	minWaiting int // see defaultMinWaiting
 
+	openings chan struct{} // a token for each sender in proveNewest
+
 	failing deadline.Queue[schema.BaseID] // the bases in which a trigger may be failing
 
 	mu    sync.Mutex
@@ -37,7 +39,10 @@ type baseSenders struct {
 
 // New returns a dispatcher that does nothing until Run.
 func New(c *catalog.Catalog, host Host, poster Poster, log *slog.Logger) *Dispatcher {
-	return &Dispatcher{catalog: c, host: host, poster: poster, log: log, minWaiting: defaultMinWaiting, bases: map[schema.BaseID]baseSenders{}}
+	return &Dispatcher{
+		catalog: c, host: host, poster: poster, log: log, minWaiting: defaultMinWaiting,
+		openings: make(chan struct{}, maxOpenings), bases: map[schema.BaseID]baseSenders{},
+	}
 }
 
 // worker is the goroutine of one revision of a trigger.

@@ -60,6 +60,21 @@ type offerID struct {
 
 func offerOf(tr *catalog.Transition) offerID { return offerID{ledgerKey(tr), tr.Contact} }
 
+// maxOpenings is how many senders make their first save at once. A new leader starts all of them together. Thousands would use up their
+// saveTimeout in the catalog's queue, and their retries would keep it full.
+const maxOpenings = 32
+
+// proveNewest saves without progress, when it is the sender's turn.
+func (s *sender) proveNewest(ctx context.Context) error {
+	select {
+	case s.openings <- struct{}{}:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	defer func() { <-s.openings }()
+	return s.save(ctx, catalog.Progress{}, s.position)
+}
+
 // openGate takes the trigger over from the previous sender, in the ledgers of all shards.
 func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	t := s.trigger
@@ -80,7 +95,7 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	// Then prove that this is the newest sender: only the catalog's leader can save. In the other order, a sender that was deposed in
 	// between would read its successor's id, and take the trigger back from it.
 	if err == nil {
-		err = s.save(ctx, catalog.Progress{}, s.position)
+		err = s.proveNewest(ctx)
 	}
 	if err == nil && s.current(t) == nil {
 		err = catalog.ErrRevised
