@@ -216,6 +216,18 @@ func TestErasuresHoldThroughOnlineRestores(t *testing.T) {
 	f.refusesRestore(node.OnlineRestore{Backup: first}, "was erased")
 }
 
+func TestReplacingKeepsAnUnfinishedErasure(t *testing.T) {
+	f := newRestoring(t)
+	f.backUpBase("shop")
+	sch, _ := f.s.node.Schema("shop")
+	f.check(f.s.node.BeginErasure(t.Context(), sch, []string{"a", "b"}))
+	f.do("DELETE CONTACT 'b'")
+	for range 2 { // the second time, the journal is that of a restored base
+		f.restore(node.OnlineRestore{Replace: true})
+		f.reaches("a", "twin")
+	}
+}
+
 func TestReplacingKeepsUnsubscribesAndCredentials(t *testing.T) {
 	f := newRestoring(t)
 	f.do("CREATE SOURCE web TRACKING; CREATE SOURCE leaked TRACKING; CREATE TRIGGER t ON EVENT open" + f.to + " WITH (headers = ('X-Key' = 'old'))")

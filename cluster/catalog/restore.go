@@ -27,6 +27,8 @@ type RestoreChange struct {
 	Piece []byte `json:"piece,omitempty"` // OpStageRestore
 	// The rest is for OpPublishRestore.
 	Replaces schema.BaseID `json:"replaces,omitempty"` // the base that has the name, and is dropped
+	// FrozenAt, unless it is 0, is the version that its schema must still have, because the restore is meant to lose no write.
+	FrozenAt uint64 `json:"frozen_at,omitempty"`
 	// LedgerBytes is how much of the ledger of erasures was repeated. The command fails with ErrStale if there is more.
 	LedgerBytes int `json:"ledger_bytes,omitempty"`
 }
@@ -140,6 +142,9 @@ func (c *Catalog) publishRestore(index uint64, in *Command) error {
 	case c.st.Bases[in.NewName] != old || c.successor(hidden.LedgerID()) != old:
 		return diag.New(diag.Conflict, diag.Span{}, "the base %q was created, renamed or restored by somebody else meanwhile", in.NewName).
 			WithHint("nothing was changed; SHOW BASES lists those there are")
+	case old != nil && in.Restore.FrozenAt != 0 && old.Version != in.Restore.FrozenAt:
+		return diag.New(diag.Conflict, diag.Span{}, "the base %q was thawed or changed during the restore", in.NewName).
+			WithHint("nothing was changed; freeze it, and take another backup")
 	case old == nil && c.isFull():
 		return errFull
 	}

@@ -135,6 +135,14 @@ func (h host) CatchUpLive(ctx context.Context, sch *schema.Schema) error {
 	return h.n.CatchUpLive(ctx, sch)
 }
 
+func (h host) BeginErasure(ctx context.Context, sch *schema.Schema, ids []string) error {
+	return h.n.BeginErasure(ctx, sch, ids)
+}
+
+func (h host) UnfinishedErasures(ctx context.Context, sch *schema.Schema) ([]string, error) {
+	return h.n.UnfinishedErasures(ctx, sch)
+}
+
 func (h host) CheckMemory() error {
 	if h.n.limiters.memory.Full() {
 		return h.n.memoryFullError("the server")

@@ -67,6 +67,9 @@ type Host interface {
 	Propose(ctx context.Context, id rpc.GroupID, base schema.BaseID, commands ...replica.Proposal) error
 	// CatchUpLive returns when the shards of a base have the catalog's live segments.
 	CatchUpLive(ctx context.Context, sch *schema.Schema) error
+	// BeginErasure adds contacts to the journal of erasures. UnfinishedErasures returns those in it that are deleted.
+	BeginErasure(ctx context.Context, sch *schema.Schema, ids []string) error
+	UnfinishedErasures(ctx context.Context, sch *schema.Schema) ([]string, error)
 	// CheckMemory returns an error while this node's memory is full.
 	CheckMemory() error
 	// WarnOfRestoredTriggers is called once for each restore, before any trigger sends.

@@ -58,6 +58,9 @@ type onlineRestore struct {
 	target       *schema.Schema // as rebased has it
 }
 
+// publishAttempts is how often a restore catches up with the erasures that came meanwhile.
+const publishAttempts = 50
+
 // stagedPieceBytes fit into a command as base 64.
 const stagedPieceBytes = 512 << 10
 
@@ -217,7 +220,15 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for seen := 0; ; later = nil {
+	if err := o.adoptUnfinishedErasures(ctx); err != nil {
+		return err
+	}
+	change := catalog.RestoreChange{Replaces: o.replaces}
+	if o.replaces != 0 && o.isComplete() {
+		change.FrozenAt = o.original.Version
+	}
+	seen := 0
+	for range publishAttempts {
 		own := o.cat.Backups().Ledger
 		if o.sameDatabase { // the store may have missed some
 			later = append(later, own[seen:]...)
@@ -229,11 +240,34 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 		if err := o.replay(ctx, later.For(o.source.from)); err != nil {
 			return err
 		}
-		err := o.propose(ctx, catalog.OpPublishRestore, catalog.RestoreChange{Replaces: o.replaces, LedgerBytes: seen})
-		if !errors.Is(err, catalog.ErrStale) {
+		change.LedgerBytes = seen
+		if err := o.propose(ctx, catalog.OpPublishRestore, change); !errors.Is(err, catalog.ErrStale) {
 			return err
 		}
+		later = nil
 	}
+	return diag.New(diag.Conflict, diag.Span{}, "contacts are being erased faster than the restore can follow").
+		WithHint("nothing was changed; freeze the base, or wait until the erasures have ended")
+}
+
+// adoptUnfinishedErasures deletes the contacts whose erasure in the original was cut off before it reached the ledger. The journal
+// of the new base has the rest done in the background.
+func (o *onlineRestore) adoptUnfinishedErasures(ctx context.Context) error {
+	if o.original == nil {
+		return nil
+	}
+	contacts, err := o.host.UnfinishedErasures(ctx, o.original)
+	if err != nil || len(contacts) == 0 {
+		return err
+	}
+	ids := make([][]byte, len(contacts))
+	for i, id := range contacts {
+		ids[i] = []byte(id)
+	}
+	if err := o.eraseAgain(ctx, o.target, ids); err != nil {
+		return err
+	}
+	return o.host.BeginErasure(ctx, o.target, contacts)
 }
 
 func (o *onlineRestore) replay(ctx context.Context, later backup.Ledger) error {
