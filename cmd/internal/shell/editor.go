@@ -71,7 +71,24 @@ func newEditor(s *Shell) Editor {
 	e.lines.Completer = e.complete
 	e.lines.PasteTransformer = e.paste
 	e.lines.History.Add("history", &source{history: s.history, editor: e})
+	e.keepTypeAhead()
 	return e
+}
+
+// keepTypeAhead makes Ctrl-C work when further keys have already been read. The library's own command then swallows the next key,
+// and keeps the text that should have been dropped.
+func (e *lineEditor) keepTypeAhead() {
+	abort := e.lines.Keymap.Commands()["abort"]
+	statement := e.lines.Line()
+	e.lines.Keymap.Register(map[string]func(){"abort": func() {
+		// A search or a completion has a buffer of its own, and ending it reads no key.
+		if e.lines.Keys.Empty() || e.lines.Line() != statement {
+			abort()
+			return
+		}
+		e.lines.Display.AcceptLine()
+		e.lines.History.Accept(false, false, readline.ErrInterrupt)
+	}})
 }
 
 // draw colours the text, and decides on the marks before its lines, which the library draws next. It puts them on

@@ -112,9 +112,25 @@ func TestLongHistory(t *testing.T) {
 	w.wait("count(_")
 	w.keys("C-c")
 	w.keys("C-c")
-	w.waitFor("the prompt", func(s string) bool { return strings.HasSuffix(s, "shop>\n") })
+	w.wait("shop>\nshop>\n")
 	w.ask("COUNT;", "1 row in")
 	golden(t, "long-history.txt", w.log.String())
+}
+
+// On a slow connection, Ctrl-C arrives together with the keys that follow it.
+func TestInterruptBeforeTypeAhead(t *testing.T) {
+	w := open(t, serve(t), 80, 24)
+	w.start()
+	for _, typed := range []string{
+		"nonsense\x03COUNT;",
+		"nonsense\x03more\x03COUNT;",
+		"\x12nonsense\x03\x03COUNT;", // the first only ends the search of Ctrl-R
+	} {
+		w.clear()
+		w.write(typed)
+		w.wait("\nshop> COUNT;")
+		w.ask("", "1 row in")
+	}
 }
 
 // TestCompletion holds that Tab asks the server, and that what it says comes into the line.
