@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"unicode"
 
 	"github.com/reeflective/readline"
 
@@ -45,6 +46,8 @@ var editorOptions = map[string]any{
 	"completion-list-separator": " ",
 	"history-autosuggest":       true,
 	"keyseq-timeout":            50,
+	// Otherwise the letters of Latin-1, such as ö, are taken for keys that were pressed with Alt.
+	"convert-meta": false,
 	// The library asks the terminal where the cursor is before each key, and loses keys that come together
 	// with the answer. It need not ask if there is always room below the line: see reserve.
 	"cursor-position-probe": false,
@@ -72,7 +75,22 @@ func newEditor(s *Shell) Editor {
 	e.lines.PasteTransformer = e.paste
 	e.lines.History.Add("history", &source{history: s.history, editor: e})
 	e.keepTypeAhead()
+	e.insertWholeCharacters()
 	return e
+}
+
+// insertWholeCharacters inserts text outside ASCII as it was typed. The library would quote Latin-1, and drop combining marks.
+func (e *lineEditor) insertWholeCharacters() {
+	insert := e.lines.Keymap.Commands()["self-insert"]
+	e.lines.Keymap.Register(map[string]func(){"self-insert": func() {
+		character := e.lines.Keys.Caller()
+		if last := character[len(character)-1]; last <= unicode.MaxASCII || unicode.IsControl(last) {
+			insert()
+			return
+		}
+		e.lines.History.SkipSave()
+		e.lines.Cursor().InsertAt(character...)
+	}})
 }
 
 // keepTypeAhead makes Ctrl-C work when further keys have already been read. The library's own command then swallows the next key,

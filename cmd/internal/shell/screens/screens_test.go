@@ -133,6 +133,23 @@ func TestInterruptBeforeTypeAhead(t *testing.T) {
 	}
 }
 
+func TestTextOfAnyScriptReachesTheServer(t *testing.T) {
+	s := serve(t)
+	w := open(t, s, 100, 24)
+	w.start()
+	const text = "Köln ß é Łódź 東京 दिल्ली e\u0301 £"
+	for id, input := range map[string]func(string){"typed": w.write, "pasted": w.paste} {
+		w.clear()
+		w.write("UPSERT CONTACT '" + id + "' SET country = 'end';")
+		w.keys("Left", "Left", "M-b") // in the middle of a line, the cursor must follow characters of any width
+		input(text)
+		w.ask("", "created")
+		if got := s.answer(t, "SELECT country FROM contacts WHERE id = '"+id+"'"); !strings.Contains(got, "\n"+text+"end") {
+			t.Errorf("%s, the text arrives as %q", id, got)
+		}
+	}
+}
+
 // TestCompletion holds that Tab asks the server, and that what it says comes into the line.
 func TestCompletion(t *testing.T) {
 	s := serve(t)
