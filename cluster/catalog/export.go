@@ -146,7 +146,7 @@ func (s *share) rebaseJournals(from *schema.Schema) {
 	loads := map[string]Load{}
 	for _, l := range s.Loads {
 		if l.hasBlocksInDoubt() && from.Options.Spread != s.Schema.Options.Spread {
-			l.Hashes = make([]uint64, len(l.Hashes)) // a COPY then takes its file for changed, and compares it with what is stored
+			l.Resharded = true
 		}
 		l.Key = rebasedLoadKey(l.Key, from, s.Schema)
 		l.Base = s.Base

@@ -27,6 +27,8 @@ type Load struct {
 	Content  uint64        `json:"content,omitempty"` // of a load that is done: the hash of its blocks' hashes; 0 is not known
 	// FirstProducer is 0, unless a restore has given the run another Producer. The groups know its blocks by the first.
 	FirstProducer uint64 `json:"first_producer,omitempty"`
+	// Resharded says that the base has got another spread while blocks were in doubt. No group knows them now, so the run cannot go on.
+	Resharded bool `json:"resharded,omitempty"`
 	// Trace is what a later run of the load needs to know of this one. The catalog does not read it.
 	Trace []byte `json:"trace,omitempty"`
 	// Traceable is set in the answer to a client, if the cluster keeps traces. It is never stored.

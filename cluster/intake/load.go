@@ -241,11 +241,15 @@ func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block, allow 
 // since the load began has other attributes under the ids that the blocks were made with.
 func (w *Writer) checkLoad(sch *schema.Schema, producer uint64) error {
 	l, ok := w.node.Catalog().LoadOf(producer)
-	if ok && l.Base == sch.Base {
-		return nil
+	switch {
+	case !ok || l.Base != sch.Base:
+		return diag.New(diag.Conflict, diag.Span{}, "the load is not one of base %q: it was begun again, or the base was dropped and made anew while it ran", sch.Name).
+			WithHint("run the COPY once more")
+	case l.Resharded:
+		return diag.New(diag.Conflict, diag.Span{}, "this COPY was interrupted before base %q got another spread, and cannot resume: some rows from row %d on may be stored", sch.Name, l.Rows+1).
+			WithHint("load only the missing rows, or delete what it has stored and run it with AGAIN")
 	}
-	return diag.New(diag.Conflict, diag.Span{}, "the load is not one of base %q: it was begun again, or the base was dropped and made anew while it ran", sch.Name).
-		WithHint("run the COPY once more")
+	return nil
 }
 
 // missing says what a change holds values for that the schema does not have any more.

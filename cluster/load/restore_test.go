@@ -1,12 +1,14 @@
 package load
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/musterdb/muster/cluster/node"
 )
@@ -84,4 +86,40 @@ func TestCutOffCopyGoesOnAfterARestore(t *testing.T) {
 			other.is(released, fmt.Sprint(contacts))
 		})
 	}
+}
+
+func TestAbandonedCopyDoublesNothingUnderAnotherSpread(t *testing.T) {
+	t.Parallel()
+	const declaredNew = copyBuy + " WITH (rows = 'new')"
+	abandon := func(statement string) *shop {
+		s := newShop(t, "DROP BASE shop", "CREATE BASE shop WITH (spread = 4)", createBuy)
+		s.file("o.csv", head+numbered("c%d,2025-01-01,%[1]d\n", 200))
+		s.cutInBlock(statement)
+		s.intercept(func(w http.ResponseWriter, r *http.Request, handler http.Handler) { handler.ServeHTTP(w, r) })
+		s.later.Store((48 * time.Hour).Milliseconds())
+		// The way back to the first spread does not bring back what its groups knew.
+		if err := errors.Join(s.moveTo(s, 16), s.moveTo(s, 4)); err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+
+	s := abandon(copyBuy)
+	s.says(copyBuy)
+	s.is("COUNT count(buy) = 1", "200")
+
+	s = abandon(declaredNew)
+	for range 2 {
+		s.says(declaredNew, "error:", "another spread", "AGAIN")
+	}
+	s.is("COUNT count(buy) > 1", "0")
+	s.ask("DELETE FROM buy WHERE n >= 0")
+	s.says(copyBuy + " AGAIN")
+	s.is("COUNT count(buy) = 1", "200")
+
+	// The next export under the same name is another load.
+	s = abandon(declaredNew)
+	s.file("o.csv", head+numbered("c%d,2025-01-02,%[1]d\n", 200))
+	s.says(declaredNew)
+	s.is("SELECT count(*) FROM buy WHERE time >= '2025-01-02'", "200")
 }

@@ -38,6 +38,7 @@ type shop struct {
 	// dies makes the client seem killed at its next block: that arrives, and nothing after it.
 	dies, dead atomic.Bool
 	between    atomic.Pointer[interceptor]
+	later      atomic.Int64 // by how many ms the server's clock is ahead
 
 	node     *node.Node
 	receiver string      // the URL that triggers may post to
@@ -86,7 +87,7 @@ func newShop(t *testing.T, statements ...string) *shop {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n, err := node.Open(node.Config{TriggerGuard: guard})
+	n, err := node.Open(node.Config{TriggerGuard: guard, Clock: func() int64 { return time.Now().UnixMilli() + s.later.Load() }})
 	if err != nil {
 		t.Fatal(err)
 	}

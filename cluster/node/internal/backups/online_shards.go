@@ -34,7 +34,8 @@ const (
 	keepAll = 1 << 50
 	// producersPerEntry keeps an entry of the log small.
 	producersPerEntry = 2048
-	// abandonedLoadAge is the age from which a COPY that was cut off no longer keeps its base from getting another spread.
+	// abandonedLoadAge is the age from which a COPY that was cut off no longer keeps its base from getting another spread. It is then
+	// marked catalog.Load.Resharded.
 	abandonedLoadAge = 24 * time.Hour
 )
 
@@ -184,7 +185,7 @@ func (c *shardCopier) copyProducers(ctx context.Context, index int, to *schema.S
 		case p.Purpose == command.ForKey:
 			p.Epoch = math.MaxUint32 // a retry is refused
 		default:
-			continue // checkSpread has seen to it that no block comes again
+			continue // no block comes again: see checkSpread
 		}
 		p.ID = c.target.Scoped(from.Scoped(p.ID))
 		commands = append(commands, replica.Proposal{Kind: fsm.KindData, Payload: nothing, Producer: p})
