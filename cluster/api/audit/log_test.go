@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -105,5 +106,22 @@ func TestAFailingDiskBoundsMemoryAndLosesNoCount(t *testing.T) {
 	}
 	if lost != 100 || got[0].Number <= maxPending {
 		t.Errorf("%d events count as not recorded", lost)
+	}
+}
+
+func TestResumingDoesNotHoldTheFileInMemory(t *testing.T) {
+	dir, paths, _ := filled(t)
+	const copies = 30_000
+	damaged := append(make([]byte, 100<<10), '\n')
+	edit(paths[3], func(twoLines []byte) []byte { return append(bytes.Repeat(twoLines, copies), damaged...) })
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	last, err := (&folder{dir: dir}).resume()
+	runtime.ReadMemStats(&after)
+	if err != nil || last.Number != 7+2*copies || last.Hash != hashOf(damaged) {
+		t.Errorf("it goes on after %+v: %v", last, err)
+	}
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 2<<20 {
+		t.Errorf("%d bytes were allocated", allocated)
 	}
 }

@@ -1,11 +1,13 @@
 package audit
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"iter"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -63,6 +65,39 @@ func wholeLines(path string) ([]byte, error) {
 	return text[:bytes.LastIndexByte(text, '\n')+1], err
 }
 
+// fileSummary describes the whole lines of a file.
+type fileSummary struct {
+	lines       uint64
+	size        int64
+	first, last []byte
+}
+
+// summarise reads a file through a small buffer.
+func summarise(path string) (sum fileSummary, _ error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return sum, err
+	}
+	defer file.Close()
+	lines := bufio.NewScanner(file)
+	lines.Buffer(nil, math.MaxInt) // damage may have joined any number of lines
+	lines.Split(func(text []byte, _ bool) (int, []byte, error) {
+		if end := bytes.IndexByte(text, '\n') + 1; end > 0 {
+			return end, text[:end], nil
+		}
+		return 0, nil, nil
+	})
+	for lines.Scan() {
+		sum.last = append(sum.last[:0], lines.Bytes()...)
+		if sum.lines == 0 {
+			sum.first = bytes.Clone(sum.last)
+		}
+		sum.lines++
+		sum.size += int64(len(sum.last))
+	}
+	return sum, lines.Err()
+}
+
 // resume counts lines and does not parse them: a damaged one is for Verify to report, and must not stop the log.
 func (f *folder) resume() (*Entry, error) {
 	paths, err := files(f.dir)
@@ -71,20 +106,19 @@ func (f *folder) resume() (*Entry, error) {
 	}
 	// The newest file may be empty after a crash. Then the last line is in the file before it.
 	for _, path := range slices.Backward(paths) {
-		text, err := wholeLines(path)
+		file, err := summarise(path)
 		if err != nil {
 			return nil, err
 		}
 		if f.current == "" {
 			durable.DropCached(path)
 			f.current = path
-			f.size = int64(len(text))
-			first, _ := parse(text[:bytes.IndexByte(text, '\n')+1]) // without a time the file counts as old
+			f.size = file.size
+			first, _ := parse(file.first) // without a time the file counts as old
 			f.begun = first.Time
 		}
-		if lines := bytes.Count(text, []byte("\n")); lines > 0 {
-			last := text[bytes.LastIndexByte(text[:len(text)-1], '\n')+1:]
-			return &Entry{Number: firstOf(path) + uint64(lines) - 1, Hash: hashOf(last)}, nil
+		if file.lines > 0 {
+			return &Entry{Number: firstOf(path) + file.lines - 1, Hash: hashOf(file.last)}, nil
 		}
 	}
 	f.current = ""
