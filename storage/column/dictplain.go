@@ -28,10 +28,10 @@ type textMemory struct {
 type textRef uint64
 
 const (
-	firstRefs = 16
-	// A new page has half of the bytes so far, between firstPage and lastPage. A longer text has a page of its own, and wholePage as its
+	firstRefs = 8
+	// A new page has a quarter of the bytes so far, between firstPage and lastPage. A longer text has a page of its own, and wholePage as its
 	// length.
-	firstPage = 256
+	firstPage = 128
 	lastPage  = 16 << 10
 	wholePage = 0xffff
 )
@@ -93,7 +93,7 @@ func (p *plainTexts) add(a *slab.Arena, text []byte) (allocated int64) {
 		allocated = int64(len(slab.Bytes(refs)))
 	}
 	if len(text) > 0 && (len(m.pages) == 0 || len(m.pages[len(m.pages)-1])-p.used < len(text)) {
-		size := slab.Size(min(max(p.size/2, firstPage), lastPage))
+		size := slab.Size(min(max(p.size/4, firstPage), lastPage))
 		page := a.Allocate(max(size, len(text)))
 		m.pages = append(m.pages, page)
 		p.used = 0
