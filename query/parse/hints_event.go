@@ -267,7 +267,7 @@ func (p *parser) beforeObject() error {
 	switch {
 	case p.tok.Type == tokText, p.punct("(") && p.ahead(1).Type == tokText:
 		return p.expected(what).hint("a set stands before HAS: tags HAS 'vip', tags HAS ANY ('a', 'b')")
-	case (p.is("A") || p.is("AN")) && p.ahead(1).Type == tokIdent && wordOf(p.ahead(1)) == lex.None && !p.orderAhead():
+	case (p.is("A") || p.is("AN")) && p.ahead(1).Type == tokIdent && wordOf(p.ahead(1)) == lex.None && !p.conditionEndsAhead():
 		return p.expected(what).hint("write HAS %s", shorten(p.ahead(1).Value, maxShown))
 	case p.word == lex.Not:
 		return p.expected(what).hint("write HAS NO pet")
@@ -279,9 +279,9 @@ func (p *parser) beforeObject() error {
 	return nil
 }
 
-// orderAhead tells ORDER BY HAS a DESC, of an object called a, from HAS a pet.
-func (p *parser) orderAhead() bool {
-	return contains([]string{"ASC", "DESC", "NULLS"}, strings.ToUpper(p.ahead(1).Value)) || endsTable(p.ahead(1))
+// conditionEndsAhead tells ORDER BY HAS a DESC, of an object called a, from HAS a pet.
+func (p *parser) conditionEndsAhead() bool {
+	return contains([]string{"ASC", "DESC", "NULLS", "RETURNING", "NOW"}, strings.ToUpper(p.ahead(1).Value)) || endsTable(p.ahead(1)) || p.sendClauseAhead()
 }
 
 // afterObject reports what people write behind HAS object.

@@ -114,14 +114,22 @@ func (p *parser) bracketsThenFilter() bool {
 	return p.skipNames() && (p.punct("[") || p.perAhead(0))
 }
 
+// sendClauseAhead tells whether the next token begins a clause that ends the condition of a send, a trigger or a campaign.
+func (p *parser) sendClauseAhead() bool {
+	word, value := p.ahead(1), p.ahead(2)
+	if isPunct(value, "(") {
+		return isWord(word, "SET") || isWord(word, "UNSET")
+	}
+	return (value.Type == tokText || value.Type == tokParam) && (isWord(word, "ID") || isWord(word, "POST") || isWord(word, "PRODUCE"))
+}
+
 // nthSelector tells whether what follows FIRST begins a selector. After an attribute's name an operator
 // would come; an event that is called like one shows itself by the window behind it.
 func (p *parser) nthSelector() bool {
 	next := p.ahead(1)
 	w := wordOf(next)
 	ends := p.followsValue(1)
-	// These words end the condition of a send or a trigger.
-	if value := p.ahead(2).Type; (value == tokText || value == tokParam) && (isWord(next, "ID") || isWord(next, "POST") || isWord(next, "PRODUCE")) {
+	if p.sendClauseAhead() {
 		return false
 	}
 	// These end the condition of a write, unless an event is called so.

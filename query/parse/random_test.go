@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"reflect"
@@ -529,4 +530,22 @@ func (g *generator) inSegment(d int) *ast.InSegment {
 		x.For = g.duration()
 	}
 	return x
+}
+
+// Other seeds of TestRandomTrees have found these.
+func TestClauseEndsAConditionAfterAnAmbiguousName(t *testing.T) {
+	for _, condition := range []string{"first", "last", "HAS a"} {
+		for _, frame := range []string{
+			"ALTER CAMPAIGN c FOR %s UNSET (at)",
+			"ALTER CAMPAIGN c FOR %s SET (holdout = 5)",
+			"ALTER TRIGGER t ON EVENT e WHERE %s POST 'url'",
+			"DELETE FROM contacts WHERE %s RETURNING id",
+			"DELETE FROM contacts WHERE %s NOW",
+		} {
+			text := fmt.Sprintf(frame, condition)
+			if s, err := Statement(text); err != nil || print.Stmt(s) != text {
+				t.Errorf("%s: %v", text, err)
+			}
+		}
+	}
 }
