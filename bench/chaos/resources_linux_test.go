@@ -205,22 +205,30 @@ func TestFault31Overload(t *testing.T) {
 	w := c.newWorkload()
 	w.createWideBase(10, 8)
 	rows := wideContacts(0, 8)
-	for name, send := range map[string]request{
-		"counts": func(ctx context.Context, p *process) error {
-			_, err := p.query(ctx, "COUNT text < other", "base=wide")
+	query := func(statement string) request {
+		return func(ctx context.Context, p *process) error {
+			_, err := p.query(ctx, statement, "base=wide")
 			return err
-		},
-		"batches": func(ctx context.Context, p *process) error { return p.send(ctx, "wide/contacts", "", rows) },
+		}
+	}
+	for name, load := range map[string]struct {
+		send  request
+		times float64 // the peak
+		share float64 // of the peak that must be left
+	}{
+		"counts":   {query("COUNT text < other"), 10, 0.7},
+		"batches":  {func(ctx context.Context, p *process) error { return p.send(ctx, "wide/contacts", "", rows) }, 10, 0.7},
+		"contacts": {query("SHOW CONTACT 'c1'"), 3, 0.4}, // sending and refusing cost a good part of an answer
 	} {
 		before := w.settle()
 		w.startClients()
-		peak := closedLoop(t, w.nodes, 12, 4*time.Second, send)
-		goodput, shed := openLoop(t, w.nodes, 10*peak, max(5*time.Second, scaled(15*time.Second)), send)
+		peak := closedLoop(t, w.nodes, 12, 4*time.Second, load.send)
+		goodput, shed := openLoop(t, w.nodes, load.times*peak, max(5*time.Second, scaled(15*time.Second)), load.send)
 		w.stopClients()
 		elections := mostElections(before, w.settle())
-		t.Logf("%s: %.0f a second at the peak, %.0f under ten times as many; %d shed, %d elections", name, peak, goodput, shed, elections)
-		if goodput*slack(time.Second).Seconds() < 0.7*peak || shed == 0 || elections > 0 {
-			t.Error("want 70 % of the peak, 429 for the rest, and no election")
+		t.Logf("%s: %.0f a second at the peak, %.0f under %.0f times as many; %d shed, %d elections", name, peak, goodput, load.times, shed, elections)
+		if goodput*slack(time.Second).Seconds() < load.share*peak || shed == 0 || elections > 0 {
+			t.Errorf("want %.0f %% of the peak, 429 for the rest, and no election", 100*load.share)
 		}
 	}
 	w.check()

@@ -65,6 +65,16 @@ func (q *Queue) Enter(ctx context.Context, base schema.BaseID) (p *Place, err er
 	return nil, err
 }
 
+// TryEnter takes a place if one is free at once, and else returns nil.
+func (q *Queue) TryEnter(base schema.BaseID) *Place {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if !q.take(base) {
+		return nil
+	}
+	return &Place{queue: q, base: base}
+}
+
 func (q *Queue) arrive(base schema.BaseID) *Place {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -168,6 +168,8 @@ func bindsUnder[S ast.Stmt, Plan any](binder func(S, *schema.Schema) (Plan, erro
 }
 
 func describes[S ast.Stmt](x *execution, ctx context.Context, stmt S) error {
+	ctx, leave := x.node.QueueInspections(ctx)
+	defer leave()
 	return x.describe(ctx, stmt)
 }
 

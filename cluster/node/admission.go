@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/musterdb/muster/cluster/admission"
@@ -17,21 +18,73 @@ import (
 
 // How many requests a node of a cluster takes at once under an overload. A read keeps all nodes busy.
 const (
-	readsPerWorker  = 8
-	writesPerWorker = 16
+	readsPerWorker       = 8
+	inspectionsPerWorker = 16
+	writesPerWorker      = 16
 )
 
 // limiters refuse the work for which a node has no memory or no time.
 type limiters struct {
 	memory *admission.Memory
-	// Reads that need a leader have a queue of their own, because they fill it while there is none.
-	reads, localReads *admission.Queue
-	writes            *admission.Backlog
+	reads  readQueues
+	// A statement may run a query between its inspections, so the two must not wait for each other's places.
+	inspections readQueues
+	writes      *admission.Backlog
 }
 
 func newLimiters(cfg Config) limiters {
-	places := readsPerWorker * cfg.Workers
-	return limiters{admission.NewMemory(cfg.Memory, cfg.Resident), admission.NewQueue(places), admission.NewQueue(places), new(admission.Backlog)}
+	return limiters{
+		memory:      admission.NewMemory(cfg.Memory, cfg.Resident),
+		reads:       newReadQueues(readsPerWorker * cfg.Workers),
+		inspections: newReadQueues(inspectionsPerWorker * cfg.Workers),
+		writes:      new(admission.Backlog),
+	}
+}
+
+// readQueues keeps the reads that need a leader apart, because they fill their queue while there is none.
+type readQueues struct{ leader, local *admission.Queue }
+
+func newReadQueues(places int) readQueues {
+	return readQueues{admission.NewQueue(places), admission.NewQueue(places)}
+}
+
+func (q readQueues) of(level consistency.Level) *admission.Queue {
+	if level == consistency.Local {
+		return q.local
+	}
+	return q.leader
+}
+
+// inspectionPlace is the place that one statement has for all its inspections.
+type inspectionPlace struct {
+	enter sync.Once
+	place *admission.Place
+	err   error
+}
+
+type inspectionPlaceKey struct{}
+
+// QueueInspections returns the context for a statement that reads without a plan, such as SHOW CONTACT. Its first inspection waits for a
+// place, or is shed. The statement keeps that place until it calls leave, so that no work is lost halfway. Inspections under other contexts
+// are never shed, since they may be steps of a write.
+func (n *Node) QueueInspections(ctx context.Context) (_ context.Context, leave func()) {
+	if n.network == nil {
+		return ctx, func() {}
+	}
+	p := new(inspectionPlace)
+	return context.WithValue(ctx, inspectionPlaceKey{}, p), func() {
+		p.enter.Do(func() {}) // work that outlives the statement takes no place
+		p.place.Leave()
+	}
+}
+
+func (n *Node) admitInspection(ctx context.Context, base schema.BaseID, level consistency.Level) error {
+	p, queued := ctx.Value(inspectionPlaceKey{}).(*inspectionPlace)
+	if !queued {
+		return nil
+	}
+	p.enter.Do(func() { p.place, p.err = n.limiters.inspections.of(level).Enter(ctx, base) })
+	return p.err
 }
 
 // admitRead waits for a place in the queue of reads, and then evaluates a task. A statement that must be bound again with a later
@@ -41,10 +94,7 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 	if n.network == nil || t.op == opBoundaries {
 		return n.guardMemory(ctx, t, evaluate)
 	}
-	queue := n.limiters.reads
-	if t.demand.Level == consistency.Local {
-		queue = n.limiters.localReads
-	}
+	queue := n.limiters.reads.of(t.demand.Level)
 	check, _ := ctx.Value(clockCheckKey{}).(*ClockCheck)
 	arrived := time.Now()
 	// Take the place of the attempt before, if there was one.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/contactsets"
@@ -113,4 +114,14 @@ func (n *Node) SaveProgress(ctx context.Context, p *catalog.Progress) error {
 // StoredContactSets is ContactSets where a node is of the release before.
 func (n *Node) StoredContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock int64) ([]contactsets.Contact, error) {
 	return n.live.storedContactSets(ctx, sch, ids, clock)
+}
+
+// FillQueues takes all free places of a base, for reads and inspections that need a leader.
+func (n *Node) FillQueues(base schema.BaseID) (places []*admission.Place) {
+	for _, queue := range []*admission.Queue{n.limiters.reads.leader, n.limiters.inspections.leader} {
+		for p := queue.TryEnter(base); p != nil; p = queue.TryEnter(base) {
+			places = append(places, p)
+		}
+	}
+	return places
 }

@@ -63,6 +63,9 @@ func (c inspection[Q, A]) serve(n *Node) {
 // read runs the inspection on some groups, and returns one answer for each node that took part. After an error it returns none.
 func (c inspection[Q, A]) read(ctx context.Context, n *Node, ids []groupID, sch *schema.Schema, args Q) (answers []A, err error) {
 	demand := consistency.Of(ctx).Demand()
+	if err := n.admitInspection(ctx, sch.Base, demand.Level); err != nil {
+		return nil, err
+	}
 	var reached []progress
 	err = n.onFragments(ctx, ids, demand.Level, func(fragments []fragment) error {
 		answers = make([]A, len(fragments))

@@ -2,10 +2,12 @@ package node
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -79,11 +81,19 @@ func (in inspected) eachTexts(q TextsQuestion, f func(Texts) bool) error {
 // textsWait bounds EachTexts. Dictionaries give only warnings, for which no statement waits out an election.
 const textsWait = time.Second
 
+var errNoTimeForWarnings = errors.New("the queue of reads is full")
+
 // EachTexts calls f with the answer of each shard, until it returns false. The texts are valid during the call.
 func (n *Node) EachTexts(ctx context.Context, sch *schema.Schema, q TextsQuestion, f func(Texts) bool) error {
 	if n.network == nil { // every ORDER BY of a text calls this, so nothing is copied
 		return n.ownFragment(sch).eachTexts(q, f)
 	}
+	// Warnings are looked for before a statement is admitted. Under an overload, those that will be shed must not call other nodes.
+	place := n.limiters.reads.of(consistency.Of(ctx).Demand().Level).TryEnter(sch.Base)
+	if place == nil {
+		return errNoTimeForWarnings
+	}
+	defer place.Leave()
 	ctx, cancel := context.WithTimeout(ctx, textsWait)
 	defer cancel()
 	fragments, err := textsInspection.read(ctx, n, groupsOfBase(sch), sch, q)
