@@ -34,7 +34,7 @@ func (s *Session) Complete(ctx context.Context, base, text string, cursor int) c
 	for _, b := range s.basesWith(policy.AnyRole) {
 		names.Bases = append(names.Bases, b.Name)
 	}
-	if sch, err := s.node.Schema(base); err == nil {
+	if sch, found := s.node.FindSchema(base); found {
 		p := s.policy(sch)
 		names.Schema = p.Schema(sch)
 		// SHOW TRIGGERS needs the same role.
