@@ -30,6 +30,7 @@ func TestSkippedMailsAreThoseOfTheLostServer(t *testing.T) {
 			const recorded = "SELECT 'sent', contact, step, time FROM sent UNION ALL SELECT 'held', contact, step, time FROM held ORDER BY 1, 2, 3"
 			want := f.do(recorded)
 			f.pass(time.Hour)
+			f.cfg.PauseTriggers = true // or the copy would begin to send before RESUME tells it what to skip
 			restore()
 			f.takeKeys()
 			f.do("RESUME TRIGGER t SKIP BEFORE now()")
