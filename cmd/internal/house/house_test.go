@@ -90,7 +90,7 @@ var floors = [][]string{
 	{"query/print", "query/formula"},
 	{"query/lex", "query/plan", "query/calendar", "query/tree"},
 	{"query/ast"},
-	{"query/diag"},
+	{"query/diag", "query/fastpath"},
 	{"storage"},
 	{"storage/tile", "storage/member"},
 	{"storage/column", "storage/change", "storage/bitmap"},
