@@ -52,6 +52,9 @@ type Error struct {
 	Text   string // the whole statement, for line, column and caret
 	// RetryAfter is how long a caller who is RateLimited should wait, in whole seconds.
 	RetryAfter time.Duration
+	// SQLState is what PostgreSQL calls the same mistake, where that does not follow from Code and Reason. Only callers in the dialect
+	// postgresql get it.
+	SQLState string `json:",omitempty"`
 }
 
 // Warning is something legal that is rarely meant. Its place is in the statement's text.

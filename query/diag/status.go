@@ -105,6 +105,29 @@ func (e *Error) Because(why Reason) *Error {
 	return e
 }
 
+// The values of Error.SQLState, under PostgreSQL's names.
+const (
+	CardinalityViolation      = "21000"
+	NumericValueOutOfRange    = "22003"
+	InvalidDatetimeFormat     = "22007"
+	DatetimeFieldOverflow     = "22008"
+	DivisionByZero            = "22012"
+	InvalidTextRepresentation = "22P02"
+	NotNullViolation          = "23502"
+	SyntaxError               = "42601"
+	DuplicateColumn           = "42701"
+	AmbiguousColumn           = "42702"
+	UndefinedColumn           = "42703"
+	UndefinedFunction         = "42883"
+	InvalidColumnReference    = "42P10"
+)
+
+// WithSQLState returns the error with the SQLSTATE that it has in the dialect postgresql.
+func (e *Error) WithSQLState(state string) *Error {
+	e.SQLState = state
+	return e
+}
+
 // SaysTryAgain says whether programs take the error for a refusal that left nothing behind, and send the request again.
 func (e *Error) SaysTryAgain() bool {
 	full := e.Reason == DiskFull || e.Reason == MemoryFull || e.Reason == QuotaExceeded
