@@ -230,8 +230,9 @@ func (x *execution) parameterTypes(stmt ast.Stmt, types map[ast.Span]plan.Type) 
 func typeQualified(stmt ast.Stmt, types map[ast.Span]plan.Type) {
 	for _, x := range ast.Expressions(stmt) {
 		ast.Walk(x, func(x ast.Expr) bool {
-			if n, ok := x.(*ast.Name); ok && len(n.Parts) > 1 {
-				if t, bound := types[n.Parts[1].At.To(n.Span())]; bound {
+			n, isName := x.(*ast.Name)
+			for i := 1; isName && i < len(n.Parts); i++ {
+				if t, bound := types[n.Parts[i].At.To(n.Span())]; bound {
 					types[n.Span()] = t
 				}
 			}

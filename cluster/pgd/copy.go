@@ -23,6 +23,7 @@ type copyStatement struct {
 	in    bool
 	query string // of COPY TO
 
+	base    *ast.Ident // before the schema of the table; may be nil
 	table   string
 	columns []string // nil if it names none
 
@@ -62,10 +63,14 @@ func (st *copyStatement) formatCode() byte {
 func readCopy(text string) (*copyStatement, error) {
 	s := pglex.New(text)
 	s.Next()
-	st, namespace := &copyStatement{}, "public"
+	st := &copyStatement{}
+	namespace := ast.PublicSchema
 	if s.Token.Is("(") {
 		st.query = readBracketed(&s, text)
-	} else if namespace, st.table = readTable(&s); s.Take("(") {
+	} else {
+		st.base, namespace, st.table = readTable(&s)
+	}
+	if st.table != "" && s.Take("(") {
 		for more := true; more && s.Token.IsName() && len(st.columns) < maxCopyColumns; more = s.Take(",") {
 			st.columns = append(st.columns, readName(&s))
 		}
@@ -74,12 +79,12 @@ func readCopy(text string) (*copyStatement, error) {
 		}
 	}
 	switch st.in = st.table != "" && s.Take("from", "stdin"); {
-	case st.in && namespace != "public":
+	case st.in && namespace != ast.PublicSchema:
 		return nil, invalid("COPY FROM writes to a table of the schema public, not of %.64s", namespace)
 	case !st.in && !s.Take("to", "stdout"):
 		return nil, nil
 	case !st.in && st.table != "":
-		st.query = selectFrom(namespace, st.table, st.columns)
+		st.query = st.selectFrom(namespace)
 	}
 	head := strings.TrimSpace(text[:s.Token.At.Start])
 	options, err := readCopyOptions(&s, text)
@@ -214,22 +219,32 @@ func readName(s *pglex.Scanner) string {
 	return ""
 }
 
-func readTable(s *pglex.Scanner) (namespace, name string) {
-	if name = readName(s); s.Take(".") {
-		return name, readName(s)
+// readTable reads [ [ base "." ] schema "." ] name.
+func readTable(s *pglex.Scanner) (base *ast.Ident, namespace, name string) {
+	first := readName(s)
+	if !s.Take(".") {
+		return nil, ast.PublicSchema, first
 	}
-	return "public", name
+	second := readName(s)
+	if !s.Take(".") {
+		return nil, first, second
+	}
+	return &ast.Ident{Name: first}, second, readName(s)
 }
 
-func selectFrom(namespace, table string, columns []string) string {
-	list := make([]string, len(columns))
-	for i, name := range columns {
+func (st *copyStatement) selectFrom(namespace string) string {
+	list := make([]string, len(st.columns))
+	for i, name := range st.columns {
 		list[i] = lex.Quote(name, '"')
 	}
 	if len(list) == 0 {
 		list = []string{"*"}
 	}
-	return "SELECT " + strings.Join(list, ", ") + " FROM " + lex.Quote(namespace, '"') + "." + lex.Quote(table, '"')
+	table := lex.Quote(namespace, '"') + "." + lex.Quote(st.table, '"')
+	if st.base != nil {
+		table = lex.Quote(st.base.Name, '"') + "." + table
+	}
+	return "SELECT " + strings.Join(list, ", ") + " FROM " + table
 }
 
 // readCopyOptions reads them in brackets, or as they were written before PostgreSQL 9.

@@ -20,6 +20,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -33,6 +34,9 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	consistency.Of(ctx).Raise() // as for every write
 	sch, err := p.session.SchemaAsAsked(ctx, c.base)
 	if err != nil {
+		return "", err
+	}
+	if err := names.CheckBase(p.copy.base, sch.Name); err != nil {
 		return "", err
 	}
 	req, exists := intake.IntoTable(sch, p.copy.table)

@@ -103,6 +103,8 @@ func TestQualifiedIncrementIsMasked(t *testing.T) {
 	s.connect(s.token("app ROLES ingest, read ON shop")).script(
 		"UPDATE contacts SET salary = contacts.salary + 1 WHERE TRUE", "ERROR:42501… Z:I",
 		"UPDATE contacts c SET salary = c.salary + 1 WHERE TRUE", "ERROR:42501… Z:I",
+		"UPDATE contacts SET salary = public.contacts.salary + 1 WHERE TRUE", "ERROR:42501… Z:I",
+		"SELECT id FROM contacts WHERE shop.public.contacts.salary > 1", "ERROR:42501… Z:I",
 		"UPDATE contacts c SET age = c.age + 1 WHERE TRUE", "… UPDATE 2 Z:I",
 	)
 }

@@ -2,6 +2,7 @@ package ast
 
 // Insert is INSERT INTO table [AS alias] (column, …) VALUES (value, …), … | SELECT … [ON CONFLICT …] [RETURNING …].
 type Insert struct {
+	Base       *Ident `ast:"optional"` // of base.public.table
 	Table      Ident
 	As         *Ident `ast:"optional"`
 	Columns    []Ident
@@ -36,6 +37,21 @@ func ReturningOf(stmt Stmt) *Returning {
 		return s.Returning
 	case *DeleteEvents:
 		return s.Returning
+	}
+	return nil
+}
+
+// BaseOfWrite returns the base that stands before the table of an INSERT, an UPDATE or a DELETE FROM, or nil.
+func BaseOfWrite(stmt Stmt) *Ident {
+	switch s := stmt.(type) {
+	case *Insert:
+		return s.Base
+	case *Update:
+		return s.Base
+	case *DeleteContacts:
+		return s.Base
+	case *DeleteEvents:
+		return s.Base
 	}
 	return nil
 }

@@ -21,6 +21,19 @@ type Item struct {
 	Star  bool
 	Of    *Ident `ast:"optional"` // the table before the star: t.*
 	At    Span
+
+	OfSchema *Ident `ast:"optional"` // before Of
+	OfBase   *Ident `ast:"optional"` // before OfSchema
+}
+
+// StarTable returns the parts of the name before the star, if there is one.
+func (i Item) StarTable() (parts []Ident) {
+	for _, part := range []*Ident{i.OfBase, i.OfSchema, i.Of} {
+		if part != nil {
+			parts = append(parts, *part)
+		}
+	}
+	return parts
 }
 
 // OrderItem is one term of ORDER BY: an expression, an alias or a 1-based column number.
@@ -59,6 +72,7 @@ type Select struct {
 // Update is UPDATE contacts SET assignments WHERE condition. WHERE must be there, if only as WHERE TRUE,
 // which the binder says.
 type Update struct {
+	Base  *Ident `ast:"optional"` // of base.public.table
 	Table Ident
 	Set   []Assign
 	Where Expr   `ast:"optional"`
@@ -70,6 +84,7 @@ type Update struct {
 
 // DeleteEvents is DELETE FROM event WHERE condition over the event.
 type DeleteEvents struct {
+	Base  *Ident `ast:"optional"` // of base.public.table
 	From  Ident
 	Where Expr   `ast:"optional"`
 	As    *Ident `ast:"optional"` // the alias of the table
@@ -358,6 +373,7 @@ type Unsuppress struct{ Values []Assign }
 
 // DeleteContacts is DELETE FROM contacts WHERE condition [NOW [SUPPRESS (attribute, …)]].
 type DeleteContacts struct {
+	Base  *Ident `ast:"optional"` // of base.public.table
 	Where Expr
 	At    Span   // of the word contacts
 	As    *Ident `ast:"optional"` // the alias of the table

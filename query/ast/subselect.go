@@ -26,7 +26,17 @@ type Source struct {
 	Alias    *Ident      `ast:"optional"` // a join has none
 	Columns  []Ident     `ast:"optional"` // after the alias: new names for the first columns
 	At       Span
+	Base     *Ident `ast:"optional"` // before Schema
 }
+
+// The schemas of a base: that of its tables, and that of the views of its segments.
+const (
+	PublicSchema   = "public"
+	SegmentsSchema = "segments"
+)
+
+// IsSchema says whether a name is that of a schema.
+func IsSchema(name string) bool { return name == PublicSchema || name == SegmentsSchema }
 
 // ValuesRow is a row of VALUES.
 type ValuesRow struct{ Values []Expr }
@@ -42,7 +52,7 @@ func (s *Source) Operands() []Expr {
 
 // Members returns the condition on contacts that a table segments.name stands for, and nil for any other source.
 func (s *Source) Members() *InSegment {
-	if s.Schema == nil || s.Schema.Name != "segments" {
+	if s.Schema == nil || s.Schema.Name != SegmentsSchema {
 		return nil
 	}
 	return &InSegment{Names: []SegmentName{{Name: *s.Table}}, At: s.Table.At}

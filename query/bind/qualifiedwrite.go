@@ -11,6 +11,13 @@ import (
 // unqualifiedWrite removes the table name or alias from the columns of an UPDATE or DELETE FROM. It returns stmt itself if
 // there is none.
 func unqualifiedWrite(stmt ast.Stmt, sch *schema.Schema) (ast.Stmt, error) {
+	if ast.TraitsOf(stmt).Query {
+		return stmt, nil
+	}
+	stmt, err := names.ResolveQualified(stmt, sch)
+	if err != nil {
+		return nil, err
+	}
 	from := ast.Select{From: ast.Ident{Name: ContactsTable}}
 	switch s := stmt.(type) {
 	case *ast.Update:

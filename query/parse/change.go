@@ -19,20 +19,19 @@ type updateStmt struct {
 }
 
 func (s *updateStmt) node() (ast.Stmt, error) {
-	return &ast.Update{Table: s.Table.Ident, As: s.Table.alias, Set: s.Set.list(), From: s.From.X, Where: s.Where.value(), Returning: returningOf(s.Returning)}, nil
+	return &ast.Update{Base: s.Table.base, Table: s.Table.Ident, As: s.Table.alias, Set: s.Set.list(), From: s.From.X, Where: s.Where.value(), Returning: returningOf(s.Returning)}, nil
 }
 
 // writtenTable is the table that a statement changes.
 type writtenTable struct {
 	ast.Ident
-	alias *ast.Ident
+	base, alias *ast.Ident
 }
 
-// writtenTable reads [ public "." ] name [ [ AS ] alias ]. A word is an alias only before the next clause, so that a mistyped one is still
+// writtenTable reads table [ [ AS ] alias ]. A word is an alias only before the next clause, so that a mistyped one is still
 // told as such.
 func (p *parser) writtenTable(what string, nextClauses ...string) (t writtenTable, err error) {
-	p.skipPublicSchema()
-	t.Ident, err = p.ident(what)
+	t.base, t.Ident, err = p.writtenTableName(what)
 	if err != nil {
 		return t, err
 	}
@@ -47,12 +46,6 @@ func (p *parser) writtenTable(what string, nextClauses ...string) (t writtenTabl
 		t.alias = new(identOf(p.advance()))
 	}
 	return t, nil
-}
-
-func (p *parser) skipPublicSchema() {
-	if p.nameHere() && identOf(p.tok).Name == "public" && isPunct(p.ahead(1), ".") {
-		p.back(p.at + 2)
-	}
 }
 
 // updateTable is the table of UPDATE, which people leave out.
@@ -91,9 +84,9 @@ func (s *deleteEventsStmt) node() (ast.Stmt, error) {
 		return s.erasure()
 	}
 	if s.From.Name == "contacts" {
-		return &ast.DeleteContacts{Where: s.Where.value(), At: s.From.At, As: s.From.alias, Using: s.Using.X, Returning: returningOf(s.Returning)}, nil
+		return &ast.DeleteContacts{Base: s.From.base, Where: s.Where.value(), At: s.From.At, As: s.From.alias, Using: s.Using.X, Returning: returningOf(s.Returning)}, nil
 	}
-	return &ast.DeleteEvents{From: s.From.Ident, As: s.From.alias, Using: s.Using.X, Where: s.Where.value(), Returning: returningOf(s.Returning)}, nil
+	return &ast.DeleteEvents{Base: s.From.base, From: s.From.Ident, As: s.From.alias, Using: s.Using.X, Where: s.Where.value(), Returning: returningOf(s.Returning)}, nil
 }
 
 // erasure is node for a statement with NOW.
@@ -101,7 +94,7 @@ func (s *deleteEventsStmt) erasure() (ast.Stmt, error) {
 	if s.From.Name != "contacts" || s.Using.X != nil || returningOf(s.Returning) != nil {
 		return nil, syntax(s.From.At, "NOW erases whole contacts, and takes neither USING nor RETURNING").hint("leave NOW out, or write DELETE FROM contacts WHERE … NOW")
 	}
-	return &ast.DeleteContacts{Where: s.Where.value(), At: s.From.At, As: s.From.alias, Now: true, Suppress: s.Suppress.list()}, nil
+	return &ast.DeleteContacts{Base: s.From.base, Where: s.Where.value(), At: s.From.At, As: s.From.alias, Now: true, Suppress: s.Suppress.list()}, nil
 }
 
 // value returns the hook's condition, or nil.

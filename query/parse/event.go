@@ -97,12 +97,12 @@ func (p *parser) argument(a *ast.Aggregate) error {
 		a.Star = true
 		return nil
 	}
-	if p.postgres() && a.Fn.Name == "count" && p.nameHere() && isPunct(p.ahead(1), ".") && isPunct(p.ahead(2), "*") {
-		table := identOf(p.advance())
-		p.advance()
-		a.Sel = &ast.Selector{Events: []ast.Ident{table}, At: table.At}
-		a.Prop = []ast.Ident{{Name: ast.WholeRow, At: spanOf(p.advance())}}
-		return nil
+	if p.postgres() && a.Fn.Name == "count" {
+		table := p.tableStar()
+		if table != nil {
+			*a = *a.WithArgument(&ast.Name{Parts: append(table, ast.Ident{Name: ast.WholeRow, At: spanOf(p.prev())})})
+			return nil
+		}
 	}
 	if p.word == lex.Distinct && startsOperand(p.ahead(1)) && (a.Fn.Name == "count" || !isPunct(p.ahead(1), "(")) {
 		p.advance()

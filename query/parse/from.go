@@ -6,9 +6,7 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
-	"github.com/musterdb/muster/query/print"
 )
 
 // fromHook is what follows FROM: tables, subselects and their joins.
@@ -192,29 +190,13 @@ func (p *parser) bracketedTables() (*ast.Source, error) {
 	return s, p.close(")", open)
 }
 
-// table reads name, public.name or segments.name.
+// table reads a table of the base, or the name of a CTE.
 func (p *parser) table() (*ast.Source, error) {
 	if isPunct(p.ahead(1), "(") && p.is("UNNEST") || p.is("LATERAL") && isWord(p.ahead(1), "UNNEST") {
 		return nil, syntax(spanOf(p.tok), "there is no UNNEST in FROM").
 			hint("each value of a SET is a group in SELECT unnest(tags), count(*) FROM contacts GROUP BY 1")
 	}
-	first, err := p.ident("contacts or the name of an event")
-	if err != nil || !p.takePunct(".") {
-		return &ast.Source{Table: &first}, err
-	}
-	table, err := p.ident("a name after the point")
-	if err != nil {
-		return nil, err
-	}
-	if first.Name != "public" && first.Name != "segments" {
-		unknown := syntax(first.At, "there is no schema %s", print.Name(first)).
-			hint("write FROM %s; USE chooses the base, and SHOW EVENTS and DESCRIBE contacts say what it has", print.Name(table))
-		if p.postgres() {
-			unknown.err.Reason = diag.NoTable
-		}
-		return nil, unknown
-	}
-	return &ast.Source{Schema: &first, Table: &table}, nil
+	return p.tableName("contacts or the name of an event")
 }
 
 // clauseWords may follow a table, beside the reserved ones.

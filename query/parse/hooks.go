@@ -376,10 +376,11 @@ func (p *parser) order() (o ast.OrderItem, err error) {
 // item reads one column of a select list.
 func (p *parser) item() (i ast.Item, err error) {
 	start := spanOf(p.tok)
-	if p.nameHere() && isPunct(p.ahead(1), ".") && isPunct(p.ahead(2), "*") {
-		table := identOf(p.tok)
-		p.back(p.at + 3)
-		return ast.Item{Star: true, Of: &table, At: p.spanSince(start)}, nil
+	for _, part := range p.tableStar() {
+		i = ast.Item{Star: true, OfBase: i.OfSchema, OfSchema: i.Of, Of: &part, At: p.spanSince(start)}
+	}
+	if i.Star {
+		return i, nil
 	}
 	if p.punct("*") {
 		p.advance()

@@ -26,7 +26,7 @@ type insertStmt struct {
 
 func (s *insertStmt) node() (ast.Stmt, error) {
 	return &ast.Insert{
-		Table: s.Into.table, As: s.Into.alias, Columns: s.Into.columns, Rows: append(s.Rows.rows, s.Query.rows...), Query: s.Query.query,
+		Base: s.Into.base, Table: s.Into.table, As: s.Into.alias, Columns: s.Into.columns, Rows: append(s.Rows.rows, s.Query.rows...), Query: s.Query.query,
 		OnConflict: s.OnConflict.clause, Returning: returningOf(s.Returning),
 	}, nil
 }
@@ -63,6 +63,7 @@ func (h *insertedQueryHook) Parse(toks *lexer.PeekingLexer) error {
 
 // insertedTableHook is a table with a list of its columns.
 type insertedTableHook struct {
+	base    *ast.Ident
 	table   ast.Ident
 	alias   *ast.Ident
 	columns []ast.Ident
@@ -70,8 +71,7 @@ type insertedTableHook struct {
 
 func (h *insertedTableHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, h, func(p *parser) (into insertedTableHook, err error) {
-		p.skipPublicSchema()
-		into.table, err = p.ident("contacts or the name of an event")
+		into.base, into.table, err = p.writtenTableName("contacts or the name of an event")
 		if err == nil && p.takeWords("AS") {
 			into.alias = new(ast.Ident)
 			*into.alias, err = p.ident("a name after AS")

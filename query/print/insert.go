@@ -3,7 +3,7 @@ package print
 import "github.com/musterdb/muster/query/ast"
 
 func (p *printer) insert(s *ast.Insert) {
-	p.named("INSERT INTO ", s.Table)
+	p.writtenTable("INSERT INTO ", s.Base, s.Table)
 	p.aliasOfWrite(s.As)
 	p.columnNames(s.Columns)
 	if s.Query != nil {
@@ -52,4 +52,11 @@ func (p *printer) valuesRow(row ast.ValuesRow) {
 	p.WriteByte('(')
 	p.sums(row.Values)
 	p.WriteByte(')')
+}
+
+func (p *printer) writtenTable(verb string, base *ast.Ident, table ast.Ident) {
+	p.WriteString(verb)
+	p.base(base)
+	p.flag(base != nil, ast.PublicSchema+".")
+	p.name(table)
 }

@@ -106,6 +106,7 @@ func (p *printer) fromTable(s *ast.Source, asOf ast.Expr) {
 	case s.Query != nil:
 		p.subselect(s.Query)
 	case s.Schema != nil:
+		p.base(s.Base)
 		p.dotted([]ast.Ident{*s.Schema, *s.Table})
 	case lex.Lookup(s.Table.Name) == lex.Select || lex.Lookup(s.Table.Name) == lex.With: // behind a bracket these would begin a query
 		p.leading(*s.Table)
@@ -153,4 +154,12 @@ func (p *printer) subquery(x ast.Expr) {
 		p.WriteString(" IN ")
 	}
 	p.subselect(ast.QueryOf(x))
+}
+
+// base writes the base before a schema, unless it is nil.
+func (p *printer) base(base *ast.Ident) {
+	if base != nil {
+		p.leading(*base)
+		p.WriteByte('.')
+	}
 }

@@ -96,7 +96,7 @@ func (p *printer) change(s ast.Stmt) {
 	case *ast.Insert:
 		p.insert(s)
 	case *ast.Update:
-		p.named("UPDATE ", s.Table)
+		p.writtenTable("UPDATE ", s.Base, s.Table)
 		p.aliasOfWrite(s.As)
 		p.WriteString(" SET ")
 		list(p, s.Set, p.assign)
@@ -104,14 +104,14 @@ func (p *printer) change(s ast.Stmt) {
 		p.optional(" WHERE ", s.Where, levelOr)
 		p.returning(s.Returning)
 	case *ast.DeleteContacts:
-		p.WriteString("DELETE FROM contacts")
+		p.writtenTable("DELETE FROM ", s.Base, ast.Ident{Name: "contacts"})
 		p.aliasOfWrite(s.As)
 		p.joinedTo(" USING ", s.Using)
 		p.optional(" WHERE ", s.Where, levelOr)
 		p.returning(s.Returning)
 		p.erasure(s.Now, s.Suppress)
 	case *ast.DeleteEvents:
-		p.named("DELETE FROM ", s.From)
+		p.writtenTable("DELETE FROM ", s.Base, s.From)
 		p.aliasOfWrite(s.As)
 		p.joinedTo(" USING ", s.Using)
 		p.optional(" WHERE ", s.Where, levelOr)
@@ -168,8 +168,8 @@ func Items(items []ast.Item) string {
 }
 
 func (p *printer) item(i ast.Item) {
-	if i.Of != nil {
-		p.leading(*i.Of)
+	for _, part := range i.StarTable() {
+		p.leading(part)
 		p.WriteByte('.')
 	}
 	if i.Star {

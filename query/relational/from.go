@@ -47,11 +47,6 @@ func (p *planner) from(s *ast.Source, env environment) (r relation, err error) {
 	}
 	for i := range r.fields {
 		r.fields[i].table = nameOf(s)
-		if s.Alias == nil && s.Schema != nil {
-			r.fields[i].schema = s.Schema.Name
-		} else if s.Alias == nil && len(r.tables) > 0 {
-			r.fields[i].schema = "public"
-		}
 	}
 	err = rename(r.fields, s.Columns)
 	if p.countsRows {
@@ -113,9 +108,9 @@ func (p *planner) table(s *ast.Source, env environment) (relation, error) {
 		return p.namedTable(named)
 	}
 	all := &ast.Select{From: name, As: s.Alias, AsOf: p.asOf}
-	if s.Schema != nil && s.Schema.Name == "segments" {
+	if members := s.Members(); members != nil {
 		all.From.Name = bind.ContactsTable
-		all.Where = &ast.InSegment{Names: []ast.SegmentName{{Name: name}}, At: name.At}
+		all.Where = members
 	}
 	if _, isEvent := p.sch.Event(name.Name); !isEvent && all.From.Name != bind.ContactsTable {
 		for _, list := range []bool{false, true} {

@@ -158,7 +158,7 @@ func columnByKey(column, key field, at ast.Span) ast.Expr {
 	}
 	return &ast.Subquery{At: at, Query: &ast.Select{
 		Items:  []ast.Item{{X: name(again, column.name), At: at}},
-		Source: &ast.Source{Schema: ident("public"), Table: ident(key.keyOf), Alias: ident(again), At: at},
+		Source: &ast.Source{Schema: ident(ast.PublicSchema), Table: ident(key.keyOf), Alias: ident(again), At: at},
 		Where:  &ast.Binary{Op: ast.OpEq, X: name(again, key.name), Y: name(key.table, key.name), OpAt: at},
 	}}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/internal/unnest"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
@@ -96,7 +97,11 @@ func newPlan(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind.Op
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
-	s, err := bind.WithDurations(unnest.Lookups(s, sch), opt.Params)
+	s, err := names.ResolveQualified(s, sch)
+	if err != nil {
+		return nil, err
+	}
+	s, err = bind.WithDurations(unnest.Lookups(s, sch), opt.Params)
 	if err != nil {
 		return nil, err
 	}
@@ -117,14 +122,14 @@ func newPlan(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind.Op
 	if err != nil {
 		return nil, err
 	}
-	names := map[string]bool{}
+	taken := map[string]bool{}
 	for _, f := range r.fields {
 		// An answer in JSON finds its columns by their names.
-		if names[f.name] && opt.Dialect != ast.PostgreSQL {
+		if taken[f.name] && opt.Dialect != ast.PostgreSQL {
 			return nil, diag.New(diag.Invalid, diag.Span{}, "two columns are called %s", phrase.Name(f.name)).
 				WithHint("give one of them another name: … AS other_name")
 		}
-		names[f.name] = true
+		taken[f.name] = true
 		p.Answer = append(p.Answer, p.binder.Item(f.name, p.ref(f.column)))
 	}
 	return p.finish(r.op)

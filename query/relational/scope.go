@@ -15,9 +15,9 @@ import (
 
 // field is a column under the name that a SELECT knows it by.
 type field struct {
-	schema, table string // what may stand before the name; empty: nothing
-	name          string
-	column        ColumnID
+	table  string // what may stand before the name; empty: nothing
+	name   string
+	column ColumnID
 	// merged marks a column of USING. Without its table the name means the common column of both sides. The column that count(t.*)
 	// counts has this mark too, as it is also known only by its table.
 	merged bool
@@ -62,16 +62,12 @@ func (p *planner) newScope(r relation, env environment) (sc *scope, err error) {
 	return sc, err
 }
 
-// matches returns the fields of this scope that a name means, as column, table.column or schema.table.column. A column's own name may
-// have points too.
+// matches returns the fields of this scope that a name means, as column or table.column. A column's own name may have points too.
 func (sc *scope) matches(n *ast.Name) []field {
-	for qualifiers := range min(len(n.Parts), 3) {
+	for qualifiers := range min(len(n.Parts), 2) {
 		var found []field
 		for _, f := range sc.byName[ast.Dotted(n.Parts[qualifiers:])] {
-			switch {
-			case qualifiers == 0 && !f.merged,
-				qualifiers == 1 && f.table == n.Parts[0].Name,
-				qualifiers == 2 && f.schema == n.Parts[0].Name && f.table == n.Parts[1].Name:
+			if qualifiers == 0 && !f.merged || qualifiers == 1 && f.table == n.Parts[0].Name {
 				found = append(found, f)
 			}
 		}

@@ -33,6 +33,9 @@ func missing(v reflect.Value) string {
 	case ast.Selector:
 		return needsIf(!x.Any && len(x.Events) == 0, "events or any")
 	case ast.Item:
+		if x.OfBase != nil && x.OfSchema == nil || x.OfSchema != nil && x.Of == nil {
+			return "of if it has of_schema, and that if it has of_base"
+		}
 		return needsIf(!x.Star && (x.X == nil || x.Of != nil), "an x or star")
 	case ast.Select:
 		return missingInSelect(&x)
@@ -121,6 +124,8 @@ func missingInSource(s *ast.Source) string {
 		return "a query or values if it is lateral"
 	case s.Schema != nil && s.Table == nil:
 		return "a table if it has a schema"
+	case s.Base != nil && s.Schema == nil:
+		return "a schema if it has a base"
 	case s.Alias != nil && s.Join != nil:
 		return "no alias if it has a join"
 	}

@@ -88,10 +88,8 @@ func (p *InsertPlan) findReturned() error {
 			continue
 		case !isName:
 			return diag.New(diag.NotYet, item.At, "RETURNING shows only the columns of inserted events").WithHint("compute this in a SELECT afterwards")
-		case len(n.Parts) > 1 && n.Parts[0].Name == p.rowName():
-			n = &ast.Name{Parts: n.Parts[1:]}
 		}
-		column, err := p.column(*n)
+		column, err := p.column(*p.unqualified(n))
 		if err != nil {
 			return err
 		}

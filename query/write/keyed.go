@@ -89,9 +89,15 @@ func readsRows(x ast.Expr) (reads bool) {
 
 // isIncrement says whether an expression adds to a number of the contact, or takes from it.
 func (t *Target) isIncrement(column TargetColumn, x ast.Expr) bool {
-	_, _, plain := selfReference(ast.Assign{Name: *nameAt(column.At, column.Name), X: x})
-	_, _, qualified := selfReference(ast.Assign{Name: *nameAt(column.At, t.rowName(), column.Name), X: x})
-	return t.IsContacts() && column.Type.Numeric() && (plain || qualified)
+	sum, ok := ast.Bare(x).(*ast.Binary)
+	adds := ok && (sum.Op == ast.OpAdd || sum.Op == ast.OpSub)
+	return adds && t.IsContacts() && column.Type.Numeric() && t.isColumn(column.Name, sum.X)
+}
+
+// isColumn says whether an expression names a column of the table, however it is qualified.
+func (t *Target) isColumn(column string, x ast.Expr) bool {
+	n, isName := ast.Bare(x).(*ast.Name)
+	return isName && ast.Dotted(t.unqualified(n).Parts) == column
 }
 
 // WithCondition returns an UPDATE or a DELETE FROM with another WHERE, and without joined tables and RETURNING.

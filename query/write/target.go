@@ -36,6 +36,9 @@ type TargetColumn struct {
 
 // TargetOf finds the table of an INSERT, an UPDATE or a DELETE FROM.
 func TargetOf(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*Target, error) {
+	if err := names.CheckBase(ast.BaseOfWrite(stmt), sch.Name); err != nil {
+		return nil, err
+	}
 	b, err := constants(sch, opt)
 	if err != nil {
 		return nil, err
@@ -179,6 +182,16 @@ func nameAt(at diag.Span, parts ...string) *ast.Name {
 
 // rowName returns what stands before the columns of the table.
 func (t *Target) rowName() string { return cmp.Or(t.alias, &t.name).Name }
+
+// unqualified returns a name without the table, the schema and the base, if these are the Target's.
+func (t *Target) unqualified(n *ast.Name) *ast.Name {
+	q, err := names.ResolveQualified(&ast.Select{From: t.name, As: t.alias, Where: n}, t.Schema)
+	parts := q.Where.(*ast.Name).Parts
+	if err != nil || len(parts) == 1 || parts[0].Name != cmp.Or(q.As, &q.From).Name {
+		return n
+	}
+	return &ast.Name{Parts: parts[1:]}
+}
 
 // keyText returns a column of the Key as a TEXT. A query shows the key of a look-up as an INT if all keys are such.
 func (t *Target) keyText(column string) ast.Expr {

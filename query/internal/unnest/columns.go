@@ -1,8 +1,6 @@
 package unnest
 
 import (
-	"slices"
-
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"
@@ -121,10 +119,8 @@ func (c *columns) note(err error) {
 }
 
 func (c *columns) unqualified(n *ast.Name) *ast.Name {
-	for _, prefix := range c.prefixes {
-		if len(n.Parts) > len(prefix) && slices.EqualFunc(prefix, n.Parts[:len(prefix)], func(s string, part ast.Ident) bool { return s == part.Name }) {
-			return &ast.Name{Parts: n.Parts[len(prefix):]}
-		}
+	if len(n.Parts) > 1 && n.Parts[0].Name == c.prefix {
+		return &ast.Name{Parts: n.Parts[1:]}
 	}
 	return n
 }

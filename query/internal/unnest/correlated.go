@@ -20,8 +20,8 @@ type outerRows struct {
 func rowsOf(s source) *outerRows {
 	rows := &outerRows{selected: s.inner != nil}
 	rows.contacts = !rows.selected && s.table.Name == contactsTable
-	if len(s.prefixes) > 0 {
-		rows.name = s.prefixes[len(s.prefixes)-1][0]
+	if s.prefix != "" {
+		rows.name = s.prefix
 	} else if s.inner == nil {
 		rows.name = s.table.Name
 	}

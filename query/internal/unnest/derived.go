@@ -13,11 +13,12 @@ import (
 
 // source is the table of a FROM, with its name resolved.
 type source struct {
-	table    ast.Ident
-	alias    *ast.Ident  // of events, by which conditions over other events name the row
-	prefixes [][]string  // what may stand before the name of a column, the longest first
-	inner    *ast.Select // the flat subselect, or the members of a segment; nil without
-	at       ast.Span
+	table     ast.Ident
+	alias     *ast.Ident  // of events, by which conditions over other events name the row
+	prefix    string      // the name that is taken off its columns; empty if the binder knows it
+	hasSchema bool        // it is written schema.table, without an alias
+	inner     *ast.Select // the flat subselect, or the members of a segment; nil without
+	at        ast.Span
 }
 
 // flatSelect returns a SELECT as one over a table of the base.
@@ -140,12 +141,13 @@ func (f *flattener) source(written *ast.Source) (from source, err error) {
 	case written.Query != nil:
 		from.inner, err = f.subselect(written.Query, nil)
 	case written.Schema != nil:
-		from.prefixes = [][]string{{written.Schema.Name, written.Table.Name}, {written.Table.Name}}
+		from.prefix = written.Table.Name
+		from.hasSchema = written.Alias == nil
 		if members := written.Members(); members != nil {
 			from.inner = &ast.Select{Items: []ast.Item{{Star: true, At: members.At}}, From: ast.Ident{Name: contactsTable, At: members.At}, Where: members}
 		}
 	case f.named(written.Table.Name) != nil:
-		from.prefixes = [][]string{{written.Table.Name}}
+		from.prefix = written.Table.Name
 		from.inner, err = f.use(f.named(written.Table.Name))
 	}
 	if err == nil && len(written.Columns) > 0 {
@@ -155,7 +157,7 @@ func (f *flattener) source(written *ast.Source) (from source, err error) {
 		return from, err
 	}
 	if written.Alias != nil {
-		from.prefixes = [][]string{{written.Alias.Name}}
+		from.prefix = written.Alias.Name
 	}
 	if from.inner != nil {
 		from.table = from.inner.From
@@ -180,7 +182,7 @@ func (f *flattener) into(q *ast.Select, s source) (_ *ast.Select, err error) {
 	}
 	q.From = s.table
 	q.As = s.alias
-	if len(s.prefixes) == 0 && s.inner == nil || s.alias != nil && s.inner == nil && q.MixesEvents(s.alias.Name) {
+	if s.prefix == "" && s.inner == nil || s.alias != nil && s.inner == nil && q.MixesEvents(s.alias.Name) {
 		return q, nil
 	}
 	c := f.newColumns(s, q)
@@ -188,8 +190,8 @@ func (f *flattener) into(q *ast.Select, s source) (_ *ast.Select, err error) {
 		return nil, err
 	}
 	c.statement(q)
-	if c.err == nil && len(s.prefixes) == 1 && (s.alias == nil || s.inner != nil) {
-		return q, leftOver(q, s.prefixes[0][0])
+	if c.err == nil && s.prefix != "" && !s.hasSchema && (s.alias == nil || s.inner != nil) {
+		return q, leftOver(q, s.prefix)
 	}
 	return q, c.err
 }
@@ -241,7 +243,7 @@ func (f *flattener) fitted(from source, outer *ast.Select) (*ast.Select, error) 
 		return refuse("the contacts of a subselect can be aggregated again only if its window functions are ntile of a value that each of them has",
 			"leave out those without a value, as in HAVING sum(amount) IS NOT NULL, or order by coalesce(sum(amount), 0)")
 	}
-	return refuse("the groups of a subselect can be aggregated again only if it is GROUP BY contact, with count, sum, avg, min, max and ntile", f.regroupedHint(source{inner: inner, prefixes: from.prefixes}, outer))
+	return refuse("the groups of a subselect can be aggregated again only if it is GROUP BY contact, with count, sum, avg, min, max and ntile", f.regroupedHint(source{inner: inner, prefix: from.prefix}, outer))
 }
 
 const ungroupedHint = "a contact's aggregates nest, as in SELECT avg(sum(purchase.amount)) FROM contacts; " +

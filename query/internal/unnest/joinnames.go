@@ -167,9 +167,6 @@ func (j *join) columnAt(x ast.Expr) *joinedColumn {
 		return nil
 	}
 	parts := n.Parts
-	if len(parts) > 2 && (parts[0].Name == "public" || parts[0].Name == "segments") {
-		parts = parts[1:]
-	}
 	if t := j.table(parts[0].Name); t != nil && t.joined && len(parts) > 1 {
 		return t.byName[ast.Dotted(parts[1:])]
 	}

@@ -12,13 +12,17 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // Statement returns a statement without WITH, derived tables, joins, set operators, subqueries and the aliases of tables before
 // columns. It returns stmt itself if that has none. Errors are *diag.Error.
 func Statement(stmt ast.Stmt, sch *schema.Schema) (ast.Stmt, error) {
-	stmt = Lookups(stmt, sch)
+	stmt, err := names.ResolveQualified(Lookups(stmt, sch), sch)
+	if err != nil {
+		return nil, err
+	}
 	if !isNested(stmt) {
 		return stmt, nil
 	}
@@ -32,7 +36,15 @@ func Statement(stmt ast.Stmt, sch *schema.Schema) (ast.Stmt, error) {
 
 // Condition returns a condition on the rows of a table without its subqueries. It returns cond itself if that has none.
 func Condition(table string, cond ast.Expr, sch *schema.Schema) (ast.Expr, error) {
-	if hasSubquery(cond) && hasPlainAggregate(cond) {
+	if !hasSubquery(cond) {
+		return LookupsIn(cond, sch), nil
+	}
+	resolved, err := names.ResolveQualified(&ast.Count{Where: cond}, sch)
+	if err != nil {
+		return nil, err
+	}
+	cond = resolved.Where
+	if hasPlainAggregate(cond) {
 		cond = ast.Rewrite(cond, plainAggregate)
 	}
 	f := &flattener{sch: sch}
