@@ -113,6 +113,9 @@ func (in *insertion) evaluate(ctx context.Context) (err error) {
 				return err
 			}
 		}
+	}
+	p.NormaliseKeys(in.values)
+	for i, values := range in.values {
 		row, err := in.newRow(p.RowSpan(i), values)
 		if err := cmp.Or(err, in.holdCells(row)); err != nil {
 			return err

@@ -160,6 +160,12 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 		changed, err := x.node.ChangeRows(ctx, t.Schema.Base, t.Lookup.ID, &tables.Change{Delete: len(w.deleted) > 0, Rows: lookupRows(all)})
 		done.Result = change.Result{Created: changed.Created, Updated: changed.Updated, Deleted: changed.Deleted}
 		x.written.Add(&done.Result)
+		for _, row := range w.created {
+			if warning, widens := write.WidensKey(t.Lookup, row.key[0]); widens && err == nil {
+				x.warnOf(warning)
+				break
+			}
+		}
 		return done, err
 	case t.HasEvents():
 		parts = append(parts, trackOf(t.Event, all))

@@ -28,29 +28,6 @@ func smallCatalogue(t *testing.T) *Session {
 	return s
 }
 
-func TestKeyOfLookupHasTheTypeOfItsProperty(t *testing.T) {
-	t.Parallel()
-	converse(t, smallCatalogue(t), `SELECT max(p.sku) FROM line l JOIN product p ON p.sku = l.sku => 27
-		SELECT max(sku) FROM product => 100
-		SELECT p.sku, count(l.sku) FROM product p LEFT JOIN line l ON p.sku = l.sku GROUP BY 1 ORDER BY 1 => 9 | 2; 27 | 1; 100 | 0
-		SELECT count(*) FROM line WHERE sku IN (SELECT sku FROM product) => 3
-		SELECT count(*) FROM product p LEFT JOIN line l USING (sku) WHERE p.sku = '9' => 2
-		SELECT sku FROM product WHERE sku LIKE '2%' => 27
-		SELECT sku FROM product WHERE sku < '3' ORDER BY 1 => 100; 27
-		SELECT count(*) FROM (SELECT sku FROM product WHERE sku IN ('09', '27')) t => 1
-		SELECT count(*) FROM (SELECT sku AS k FROM product) t WHERE k < '3' => 2
-		WITH a (k) AS (SELECT sku FROM product), b AS (SELECT k AS m FROM a) SELECT count(*) FROM b WHERE m < '3' => 2
-		SELECT department FROM product GROUP BY 1 HAVING max(sku) < '3' => DELI
-		SELECT count(*) FROM (SELECT * FROM product) t (k) WHERE k < '3' => 2
-		SELECT max(length(sku)) FROM product => 3
-		SELECT count(*) FROM product p LEFT JOIN line l ON p.sku = l.sku::TEXT => 4
-		SELECT count(*) FROM product p LEFT JOIN line l ON TRY_CAST(p.sku AS DECIMAL(2)) = l.sku => 4
-		UPSERT LOOKUP product '009'
-		SELECT sku FROM product ORDER BY 1 => 009; 100; 27; 9
-		DELETE LOOKUP product '009'
-		SELECT sku FROM product ORDER BY 1 => 9; 27; 100`)
-}
-
 func TestValuesHasAnInteger(t *testing.T) {
 	t.Parallel()
 	s := smallCatalogue(t)

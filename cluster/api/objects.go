@@ -75,7 +75,7 @@ func (x *execution) deleteObject(ctx context.Context, b objects.Base, stmt *ast.
 }
 
 func (x *execution) upsertLookup(ctx context.Context, b objects.Base, stmt *ast.UpsertLookup) error {
-	done, err := x.objects.UpsertLookup(ctx, b, stmt)
+	done, err := x.objects.UpsertLookup(ctx, b, stmt, x.warnOf)
 	x.written.Add(&change.Result{Created: done.Created, Updated: done.Updated, Deleted: done.Deleted})
 	return x.confirm(err, "%s", rowsText(done))
 }

@@ -87,7 +87,8 @@ func openService(t testing.TB) *Session {
 // do carries out a statement over shop.
 func do(s *Session, text string) (*answers, error) {
 	to := &answers{}
-	_, err := s.Query(context.Background(), Request{Base: "shop", Text: text}, to)
+	dialect, _ := s.Dialect()
+	_, err := s.Query(context.Background(), Request{Base: "shop", Text: text, Dialect: dialect}, to)
 	return to, err
 }
 

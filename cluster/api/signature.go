@@ -72,10 +72,7 @@ func answersSecret(stmt ast.Stmt) bool {
 
 // KeyType returns the type that the key of a look-up has in SELECT *.
 func (s *Service) KeyType(sch *schema.Schema, lookup *schema.Table) schema.Type {
-	if bind.HasIntegerKey(lookup, sch, s.node.Tables(sch)) {
-		return schema.Type{Kind: schema.KindInt}
-	}
-	return schema.Type{Kind: schema.KindText}
+	return bind.KeyType(lookup, sch, s.node.Tables(sch))
 }
 
 // Signature is what SQL drivers want to know of a statement before it runs.

@@ -27,7 +27,7 @@ func (c *Catalog) adoptBase(in *Command) (Result, error) {
 		return Result{}, nil
 	}
 	now := c.baseByID(in.Base)
-	next := adopted(now, in.Schema)
+	next := c.withResolvedKeys(adopted(now, in.Schema))
 	if now != nil {
 		c.removeBase(now.Name)
 	}

@@ -25,7 +25,7 @@ func (c *Catalog) addBase(sch *schema.Schema) {
 
 // replaceSchema stores the next version of a base's schema, and returns what it has stored.
 func (c *Catalog) replaceSchema(next *schema.Schema) *schema.Schema {
-	next = next.Interned()
+	next = c.withResolvedKeys(next).Interned()
 	c.st.Bases[next.Name] = next
 	return next
 }

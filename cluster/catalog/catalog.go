@@ -396,7 +396,7 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 	case OpAdoptBase:
 		return c.adoptBase(in)
 	case OpRaiseCluster:
-		c.st.Cluster = max(c.st.Cluster, in.Cluster)
+		c.raiseCluster(in.Cluster)
 		return Result{}, nil
 	}
 	panic("an operation that read lets through")

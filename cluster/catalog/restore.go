@@ -108,6 +108,9 @@ func (c *Catalog) installRestore(index uint64, r Restoring) error {
 	for id, rows := range s.rows {
 		s.rows[id] = rows.WithVersion(index) // versions are indexes of this log
 	}
+	if c.st.Cluster >= VersionOfKeyTypes { // the upgrade may have become final during the restore
+		s.Schema = staged.withMigratedKeys(s.Schema)
+	}
 	c.addShare(s)
 	c.addShare(staged.shareOf(r.systemBase()))
 	r.Staged = nil

@@ -27,18 +27,25 @@ type Tables struct {
 	// catalog is nil for tables that somebody keeps apart.
 	catalog          *Catalog
 	exactBesideFloat bool
-	onlyTextElements bool
+	beforeIdentity   bool
 }
 
 // Tables returns the rows of a base's look-ups and lists as they are now.
 func (c *Catalog) Tables(sch *schema.Schema) Tables {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
+	return c.tablesOf(sch)
+}
+
+func (c *Catalog) tablesOf(sch *schema.Schema) Tables {
 	return Tables{c.rows[sch.Base], sch, c, c.st.Cluster < VersionOfRounding, c.st.Cluster < VersionOfIdentity}
 }
 
 // OnlyTextElements says that the tables are of a moment before VersionOfIdentity, from which on HAS takes an INT.
-func (t Tables) OnlyTextElements() bool { return t.onlyTextElements }
+func (t Tables) OnlyTextElements() bool { return t.beforeIdentity }
+
+// OnlyTextKeys says that the tables are of a moment before VersionOfIdentity, from which on the key of a look-up can be an INT.
+func (t Tables) OnlyTextKeys() bool { return t.beforeIdentity }
 
 // ExactBesideFloat says that the tables are of a moment before VersionOfRounding (bind.OlderRules).
 func (t Tables) ExactBesideFloat() bool { return t.exactBesideFloat }
@@ -130,7 +137,9 @@ func putTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema
 	if err := unusedTable(s, old); err != nil {
 		return err
 	}
-	s.Tables[i] = *t
+	renamed := *t
+	inheritKeyKind(&renamed, old)
+	s.Tables[i] = renamed
 	return nil
 }
 
@@ -201,6 +210,7 @@ func publishTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, id sc
 		return nil
 	}
 	built.ID = old.ID
+	inheritKeyKind(&built, old)
 	*old = built
 	rows[old.ID] = rows[id]
 	delete(rows, id)
@@ -244,6 +254,10 @@ func (c *Catalog) changeRows(index uint64, in *Command) (Result, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.rows[in.Base] = all
+	if widened := c.withResolvedKeys(sch); widened != sch {
+		c.replaceSchema(widened)
+		c.revision++
+	}
 	c.applied = index
 	c.noteOperation(in)
 	return Result{Rows: done}, nil

@@ -79,6 +79,9 @@ const VersionOfTenants = 10
 // VersionOfRestores is the first version of the cluster with frozen bases, and with backups and restores of one base.
 const VersionOfRestores = 11
 
+// VersionOfKeyTypes is the first version of the cluster under which a look-up stores the type of its key.
+const VersionOfKeyTypes = 12
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 
@@ -139,6 +142,8 @@ const VersionOfCopyDefaults = 9
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Table != nil && c.Table.Table != nil && c.Table.Table.KeyKind != schema.KindNull:
+		return VersionOfKeyTypes
 	case c.Restore != nil, c.Schema != nil && c.Schema.Options.Frozen:
 		return VersionOfRestores
 	case c.Op == OpAddIdentities, c.Op == OpNoteMergeCopies, c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.ParkErrors:

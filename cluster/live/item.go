@@ -99,6 +99,8 @@ func itemOf(of kind, value any, older *item) (*item, error) {
 
 // tableItem is itemOf for a table, whose rows are shared with the catalog.
 func tableItem(t schema.Table, rows *tables.Table, older *item) (*item, error) {
+	// No stored condition reads the key as a column, so its type must not make a live segment look redefined.
+	t.KeyKind = schema.KindNull
 	var encoded bytes.Buffer
 	if err := json.NewEncoder(&encoded).Encode(t); err != nil {
 		return nil, err

@@ -182,6 +182,7 @@ type loader struct {
 
 	newLookup *schema.Table // the target without its columns, if the run is to create it
 	repeated  repeatedKeys  // belongs to the goroutine that reads
+	widening  keyWidening   // likewise
 
 	room chan struct{} // holds a place for each roomUnit of the blocks between reading and their end
 
@@ -446,6 +447,7 @@ func (l *loader) run(ctx context.Context) error {
 // notice tells what the file may have been meant to say otherwise.
 func (l *loader) notice() {
 	l.repeated.tell(l.report)
+	l.widening.tell(l.report)
 	for _, name := range l.reader.Unfilled(l.mapping.options.Keys) {
 		l.report.notes = append(l.report.notes, "no row of the file has a value for "+phrase.Name(name))
 	}

@@ -18,6 +18,7 @@ import (
 
 // withLookup returns the schema under which a statement with lookup_key is mapped. If the base lacks the look-up, that has a draft of it.
 func (l *loader) withLookup(sch *schema.Schema, key *ast.Option) (*schema.Schema, error) {
+	l.widening.lookup, _ = sch.Table(l.Stmt.Target.Name, false)
 	if key == nil {
 		return sch, nil
 	}
@@ -87,5 +88,23 @@ func (r *repeatedKeys) add(rows *ingest.LookupRows) {
 func (r *repeatedKeys) tell(report *Report) {
 	if r.rows > 0 {
 		report.note(fmt.Sprintf("%s had the key of an earlier row, such as %s; a look-up keeps only the last row of each key", counted(r.rows, "row"), phrase.Text(r.example)))
+	}
+}
+
+// keyWidening finds the first key of a file that changes the type of an existing look-up's key.
+type keyWidening struct {
+	lookup  *schema.Table // nil for any other target
+	warning string
+}
+
+func (w *keyWidening) add(rows *ingest.LookupRows) {
+	for i := 0; w.lookup != nil && w.warning == "" && i < rows.Keys.Len(); i++ {
+		w.warning, _ = write.WidensKey(w.lookup, string(rows.Keys.At(i)))
+	}
+}
+
+func (w *keyWidening) tell(report *Report) {
+	if w.warning != "" {
+		report.note(w.warning)
 	}
 }

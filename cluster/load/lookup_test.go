@@ -42,6 +42,18 @@ func TestCopyCreatesLookup(t *testing.T) {
 	s.is("SELECT stock.units FROM line", "12")
 }
 
+func TestCopyKeepsEveryKey(t *testing.T) {
+	s := newShop(t)
+	s.file("p.csv", "sku,n\n9,1\n10,1\n")
+	s.file("lines.csv", "contact,time,sku\na,2026-01-01,9\n")
+	s.file("more.csv", "sku,n\n09,1\n")
+	s.says("COPY product FROM '@/p.csv' WITH (lookup_key = sku)", "2 rows created")
+	s.says("COPY line FROM '@/lines.csv'", "sku INT")
+	s.is("SELECT max(sku) FROM product", "10")
+	s.says("COPY product FROM '@/more.csv'", "from INT to TEXT, because '09'")
+	s.is("SELECT count(*), max(sku) FROM product", "3,9")
+}
+
 func TestMappingAsksLookup(t *testing.T) {
 	s := newShop(t, "CREATE LOOKUP campaign (starts DATE, kind TEXT, tags SET, code KEY, cost DECIMAL(2)) KEY campaign_id", "CREATE LOOKUP stoplist (why TEXT) KEY n",
 		"UPSERT LOOKUP campaign '7' (starts = '2026-01-05', kind = 'A', tags = set('x'), code = 'k', cost = 1.5)", "UPSERT LOOKUP stoplist '9' (why = 'old')")

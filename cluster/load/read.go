@@ -147,6 +147,7 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 	switch {
 	case mapped.Lookup != nil:
 		l.repeated.add(mapped.Lookup)
+		l.widening.add(mapped.Lookup)
 		next.parts = [][]byte{tables.FromFile(mapped.Lookup).Encode()}
 	case part != nil:
 		next.parts = l.mapping.deal(&change.Change{Parts: []change.Part{part}})

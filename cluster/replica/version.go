@@ -41,6 +41,8 @@ var behaviours = []Behaviour{
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
 	// Bases that are frozen, or restored into a running cluster.
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
+	// Look-ups store the types of their keys.
+	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.

@@ -35,8 +35,8 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	b.unquote(&l, &r)
 	b.warnOfArith(x, l, r)
 	b.coerceDays(x.Op, l, &r)
-	b.coerceFileNumber(&l)
-	b.coerceFileNumber(&r)
+	b.coerceToNumber(&l)
+	b.coerceToNumber(&r)
 	t, ok := typing.Arith(arithOp(x.Op), l.E, r.E)
 	if !ok {
 		return nil, typing.NoArith(x, l, r)

@@ -52,6 +52,7 @@ type Options struct {
 	// with their qualified forms.
 	ofContact map[*ast.Name]*ast.Name
 	sqlTypes  map[plan.Expr]plan.SQLType // see SharingTypes
+	keys      keyExprs                   // see SharingTypes
 }
 
 // Budget bounds the memory and the time of binding.
@@ -111,6 +112,7 @@ type binder struct {
 	unnesting *ast.Call // the call that is a whole GROUP BY term, and so may be unnest(…)
 
 	tables        Tables
+	keys          keyExprs
 	pastRetention bool
 	segment       *schema.Segment
 
@@ -160,6 +162,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		dialect:        opt.Dialect,
 		arrayTexts:     opt.ArrayTexts,
 		sqlTypes:       opt.sqlTypes,
+		keys:           opt.keys,
 		differs:        opt.Differs,
 		storedKeysOnly: opt.StoredKeysOnly,
 		unnamed:        opt.Unnamed,

@@ -227,6 +227,7 @@ func (b *binder) oneArgument(x *ast.Call, f typing.Function, o *operand) (plan.T
 	case typing.ASet:
 		want = schema.KindSet
 	default:
+		b.keys.toText(o)
 		if f.Fn != plan.FnLength && f.Fn != plan.FnLocalHour {
 			result = plan.Of(schema.KindText)
 		}
@@ -259,7 +260,7 @@ func (b *binder) argumentTypeError(x *ast.Call, f typing.Function, o operand, wa
 // numericArguments checks the arguments of a numeric function, and returns its result type.
 func (b *binder) numericArguments(x *ast.Call, f typing.Function, args []operand) (plan.Type, error) {
 	for i := range args {
-		b.coerceFileNumber(&args[i])
+		b.coerceToNumber(&args[i])
 		if f.Fn == plan.FnRound || f.Fn == plan.FnFloor || f.Fn == plan.FnCeil {
 			b.inDays(&args[i])
 		}
@@ -353,6 +354,7 @@ func (b *binder) versionSide(x ast.Expr) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	b.keys.toText(&o)
 	if k := o.E.Type().Kind; k != schema.KindText {
 		return nil, diag.New(diag.Type, arg.Span(), "a version is text; %s", o.Describe()).WithHint("write version(app) < '2.10.1'")
 	}
@@ -400,6 +402,8 @@ func (b *binder) match(x *ast.Binary) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	b.keys.toText(&l)
+	b.keys.toText(&r)
 	if k := l.E.Type().Kind; k != schema.KindText {
 		return nil, matchTypeError(x, l)
 	}
@@ -491,6 +495,7 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 	hasNull := false
 	var computed []plan.Expr
 	for _, v := range values {
+		b.keys.toText(&v)
 		if isValues(set.E) {
 			v.E = b.asElement(v.E)
 		}

@@ -66,8 +66,10 @@ func (b *binder) concatArgument(x *ast.Call, o *operand) error {
 func (b *binder) textOrIntArgument(x *ast.Call, o *operand, number bool) error {
 	want := schema.KindText
 	if number {
-		b.coerceFileNumber(o)
+		b.coerceToNumber(o)
 		want = schema.KindInt
+	} else {
+		b.keys.toText(o)
 	}
 	t := o.E.Type()
 	if t.Kind == want || t.Kind == schema.KindNull || number && t == typing.AnyNumber {
@@ -147,7 +149,9 @@ func (b *binder) addParseDefaults(x *plan.Call) {
 
 // setValues checks the values of a set.
 func (b *binder) setValues(args []operand) error {
-	for _, o := range args {
+	for i := range args {
+		o := &args[i]
+		b.keys.toText(o)
 		if k := o.E.Type().Kind; k != schema.KindText && k != schema.KindNull {
 			return diag.New(diag.Type, o.X.Span(), "a set holds texts; %s", o.Describe()).WithHint("%s", phrase.AsText(o.X))
 		}

@@ -50,7 +50,11 @@ func (b *binder) compareOperands(op ast.Op, l, r operand) (plan.Expr, error) {
 		return nil, diag.New(diag.Type, l.X.Span().To(r.X.Span()), "%s has no order", phrase.Type(t)).
 			WithHint("write = or <>")
 	}
-	return &plan.Cmp{Op: cmpOp(op), X: both[0].E, Y: both[1].E}, nil
+	compared := &plan.Cmp{Op: cmpOp(op), X: both[0].E, Y: both[1].E}
+	if asNumbers := b.keys.numericOrder(op, l.E, r.E); asNumbers != nil {
+		return callOf(plan.FnCoalesce, compared.Type(), asNumbers, compared), b.countCopies(l.X.Span(), 1, l.E, r.E)
+	}
+	return compared, nil
 }
 
 // isFileText reports whether e is an untyped text column of a file that is being loaded.
@@ -59,8 +63,9 @@ func isFileText(b *binder, e plan.Expr) bool {
 	return ok && b.scope.Kind == names.OfFile && b.scope.Columns[p.ByEvent[0]].Text
 }
 
-// coerceFileNumber casts a file's text column to a number, and leaves other operands unchanged.
-func (b *binder) coerceFileNumber(o *operand) {
+// coerceToNumber casts a file's text column or a look-up's TEXT key to a number, and leaves other operands unchanged.
+func (b *binder) coerceToNumber(o *operand) {
+	b.keys.toNumber(o)
 	if isFileText(b, o.E) {
 		o.E = &plan.Cast{X: o.E, T: typing.AnyNumber, Must: true}
 	}
@@ -68,6 +73,7 @@ func (b *binder) coerceFileNumber(o *operand) {
 
 // unify coerces operands to a common type, and returns it. in describes their position, for errors.
 func (b *binder) unify(operands []operand, in string) (plan.Type, error) {
+	b.keys.coerceAlternatives(operands)
 	b.coerceToReal(operands)
 	b.coerceToLocalTime(operands)
 	t := b.supertype(operands)
@@ -85,6 +91,7 @@ func (b *binder) unify(operands []operand, in string) (plan.Type, error) {
 // unifyComparison coerces the two sides of a comparison to a common type.
 func (b *binder) unifyComparison(operands []operand, op ast.Op) (plan.Type, error) {
 	b.unquote(&operands[0], &operands[1])
+	b.keys.coerceComparison(operands, op)
 	for i := range 2 {
 		if operands[1-i].E.Type().Numeric() {
 			b.inDays(&operands[i])

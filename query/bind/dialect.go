@@ -40,6 +40,7 @@ func (b *binder) typed(e plan.Expr, t plan.SQLType) plan.Expr {
 	}
 	node := reflect.New(reflect.TypeOf(e).Elem())
 	node.Elem().Set(reflect.ValueOf(e).Elem())
+	b.keys.inherit(node.Interface().(plan.Expr), e)
 	e = node.Interface().(plan.Expr)
 	b.noteType(e, t)
 	return e
@@ -208,6 +209,9 @@ func typeRule(name string, at ast.Span, arg ast.Expr) string {
 
 // typedAggregate gives a new aggregate node PostgreSQL's result type. arg is its argument before addend.
 func (b *binder) typedAggregate(result plan.Expr, name string, distinct bool, arg plan.Expr) plan.Expr {
+	if name == "min" || name == "max" || name == "median" {
+		b.keys.inherit(result, arg)
+	}
 	own := b.sqlType(arg)
 	kind := arg.Type().Kind
 	switch {

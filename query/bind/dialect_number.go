@@ -60,6 +60,8 @@ func (b *binder) postgresArith(x *ast.Binary) (plan.Expr, error) {
 	if (typing.IsTime(l.E) || typing.IsTime(r.E)) && x.Op <= ast.OpSub {
 		return b.timeArith(x, l, r)
 	}
+	b.keys.toNumber(&l)
+	b.keys.toNumber(&r)
 	b.unquote(&l, &r)
 	op := arithOp(x.Op)
 	t, ok := typing.Arith(op, l.E, r.E)
@@ -161,6 +163,7 @@ func (b *binder) postgresTrunc(x *ast.Call, args []operand) (plan.Expr, error) {
 }
 
 func (b *binder) postgresSign(x *ast.Call, args []operand) (plan.Expr, error) {
+	b.keys.toNumber(&args[0])
 	value := args[0].E
 	if !value.Type().Numeric() {
 		return nil, diag.New(diag.Type, args[0].X.Span(), "sign takes a number; %s", args[0].Describe())
@@ -230,6 +233,8 @@ func exactArguments(x *ast.Call, args []operand) error {
 
 // postgresDiv binds div, the quotient without its fraction.
 func (b *binder) postgresDiv(x *ast.Call, args []operand) (plan.Expr, error) {
+	b.keys.toNumber(&args[0])
+	b.keys.toNumber(&args[1])
 	if err := exactArguments(x, args); err != nil {
 		return nil, err
 	}
@@ -239,6 +244,7 @@ func (b *binder) postgresDiv(x *ast.Call, args []operand) (plan.Expr, error) {
 }
 
 func (b *binder) postgresWidthBucket(x *ast.Call, args []operand) (plan.Expr, error) {
+	b.keys.toNumber(&args[0])
 	for _, o := range args[:3] {
 		if !o.E.Type().Numeric() {
 			return nil, diag.New(diag.Type, o.X.Span(), "width_bucket takes a number here; %s", o.Describe())

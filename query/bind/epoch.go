@@ -14,7 +14,7 @@ import (
 
 // toTimestamp binds to_timestamp(seconds). A constant is folded, so that it can be a window bound or the time of AS OF.
 func (b *binder) toTimestamp(o *operand) (plan.Expr, error) {
-	b.coerceFileNumber(o)
+	b.coerceToNumber(o)
 	if t := o.E.Type(); !t.Numeric() && t.Kind != schema.KindNull {
 		return nil, secondsTypeError(o)
 	}

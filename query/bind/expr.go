@@ -1,6 +1,8 @@
 package bind
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -51,6 +53,9 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 	}
 	defer func() {
 		b.depth--
+		if err == nil {
+			b.keys.propagate(e, b.scope.group)
+		}
 		if b.sources != nil && err == nil {
 			b.sources[e] = x
 		}
@@ -208,7 +213,7 @@ func (b *binder) unary(x *ast.Unary) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.coerceFileNumber(&o)
+	b.coerceToNumber(&o)
 	t := o.E.Type()
 	if !t.Numeric() && t.Kind != schema.KindDuration && t.Kind != schema.KindNull {
 		return nil, diag.New(diag.Type, x.Span(), "- takes a number; %s", o.Describe())
@@ -309,6 +314,9 @@ func (b *binder) tryCast(x *ast.TryCast) (plan.Expr, error) {
 	o, err := b.operand(x.X)
 	if err != nil {
 		return nil, err
+	}
+	if slices.Contains([]string{"BOOL", "DATE", "TIMESTAMP", "SET"}, x.Type.Name) { // only a text can be cast to these
+		b.keys.toText(&o)
 	}
 	if x.Strict && b.postgres() {
 		return b.postgresCast(x, o)

@@ -2,7 +2,6 @@ package bind
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -68,11 +67,7 @@ func (b *binder) asElement(x plan.Expr) plan.Expr {
 	if rules, ok := b.tables.(textElements); ok && rules.OnlyTextElements() {
 		return x
 	}
-	text := plan.Of(schema.KindText)
-	if c, ok := plan.AsConst(x); ok {
-		return &plan.Const{Value: schema.Value{Kind: schema.KindText, S: strconv.FormatInt(c.Value.I, 10)}, T: text}
-	}
-	return &plan.Cast{X: x, T: text}
+	return digitsOf(x)
 }
 
 func isValues(e plan.Expr) bool {

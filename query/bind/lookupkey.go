@@ -18,25 +18,41 @@ type lookupGaps interface {
 	Gaps() (column int, keys []string)
 }
 
-// HasIntegerKey reports whether a look-up's key is an INT when it is read as a table. That requires all properties of that
-// name, and all its keys, to be integers. Otherwise the key is a TEXT.
+// textKeys is implemented by Tables that may be those of a cluster whose upgrade is not final.
+type textKeys interface {
+	// OnlyTextKeys says that the data format is one whose release showed every key as a TEXT.
+	OnlyTextKeys() bool
+}
+
+// KeyType returns the type of a look-up's key: INT or TEXT. tables may be nil.
+func KeyType(t *schema.Table, sch *schema.Schema, tables Tables) schema.Type {
+	if HasIntegerKey(t, sch, tables) {
+		return schema.Type{Kind: schema.KindInt}
+	}
+	return schema.Type{Kind: schema.KindText}
+}
+
+// HasIntegerKey reports whether a look-up's key is an INT. Otherwise it is a TEXT.
 func HasIntegerKey(t *schema.Table, sch *schema.Schema, tables Tables) bool {
-	if t.List() || t.Refusals {
-		return false
+	kind := t.KeyKind
+	if kind == schema.KindNull {
+		kind = unstoredKeyKind(t, sch, tables)
 	}
-	found := false
-	for i := range sch.Events {
-		p, ok := sch.Events[i].Prop(t.Key)
-		if ok && p.Type.Kind != schema.KindInt {
-			return false
-		}
-		found = found || ok
+	if kind != schema.KindInt || tables == nil {
+		return kind == schema.KindInt
 	}
-	if !found || tables == nil {
-		return found
-	}
+	// The rows may be newer than the schema, and hold the key that has widened the type.
 	rows, ok := tables.Lookup(t.ID).(interface{ AllKeysAreIntegers() bool })
 	return ok && rows.AllKeysAreIntegers()
+}
+
+// unstoredKeyKind serves until an upgrade to data format 16 is final. It agrees with the nodes of the older release.
+func unstoredKeyKind(t *schema.Table, sch *schema.Schema, tables Tables) schema.Kind {
+	format, ok := tables.(textKeys)
+	if t.List() || t.Refusals || ok && format.OnlyTextKeys() {
+		return schema.KindText
+	}
+	return sch.KeyKindFor(t.Key)
 }
 
 // lookupKey binds the key column of a look-up, such as products.sku: the event's property if that row exists, and otherwise
@@ -60,8 +76,12 @@ func (b *binder) lookupKey(x *ast.Name) (plan.Expr, error) {
 		return nil, diag.New(diag.Name, x.Span(), "a stored condition cannot ask whether the look-up %s has a row", phrase.Name(t.Name)).
 			WithHint("compare one of its other columns; the event's own property is %s", phrase.Name(t.Key))
 	}
+	var value plan.Expr = key
+	if t.KeyKind != schema.KindNull && t.KeyKind != key.T.Kind && key.T.Kind != schema.KindKey { // a KEY is a hash, and has no way back
+		value = &plan.Cast{X: key, T: plan.Of(t.KeyKind)}
+	}
 	if b.tables == nil { // the plan is only being validated
-		return key, nil
+		return b.keys.add(value), nil
 	}
 	rows := b.tables.Lookup(t.ID)
 	gaps, ok := rows.(lookupGaps)
@@ -74,7 +94,7 @@ func (b *binder) lookupKey(x *ast.Name) (plan.Expr, error) {
 		return nil, diag.New(diag.Limit, x.Span(), "too many rows of the look-up %s lack values to tell them from missing rows", phrase.Name(t.Name)).
 			WithHint("give it a column that every row has").Because(diag.NotOnePlan)
 	}
-	return nullUnless(HasLookupRow(t, rows, key), key), nil
+	return b.keys.add(nullUnless(HasLookupRow(t, rows, key), value)), nil
 }
 
 // HasLookupRow returns the condition that a look-up has a row with a key. It is nil if too many rows lack values to tell.
@@ -110,8 +130,12 @@ func nullLike(x plan.Expr) plan.Expr {
 	if !ok {
 		return x
 	}
+	property := key.Whens[0].Then
+	if converted, ok := property.(*plan.Cast); ok {
+		property = converted.X
+	}
 	if isNull, ok := hasValue.X.(*plan.IsNull); ok {
-		if look, ok := isNull.X.(*plan.Look); ok && look.Key == key.Whens[0].Then {
+		if look, ok := isNull.X.(*plan.Look); ok && look.Key == property {
 			return look
 		}
 	}

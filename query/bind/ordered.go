@@ -81,9 +81,11 @@ func (b *binder) stringAgg(x *ast.Call) (t plan.OrderedTotal, _ error) {
 	if err != nil {
 		return t, err
 	}
-	for i, o := range args {
+	for i := range args {
+		o := &args[i]
+		b.keys.toText(o)
 		if plan.Nothing(o.E) {
-			args[i].E = &plan.Cast{X: o.E, T: textType}
+			o.E = &plan.Cast{X: o.E, T: textType}
 		} else if o.E.Type().Kind != schema.KindText {
 			return t, diag.New(diag.Type, o.X.Span(), "string_agg takes TEXT; %s", o.Describe()).WithHint("write CAST(%s AS TEXT)", phrase.Expr(o.X))
 		}

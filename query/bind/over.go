@@ -82,6 +82,9 @@ func (b *binder) over(x *ast.Over) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.Fn == plan.OverSum || o.Fn == plan.OverAvg {
+		b.keys.toNumber(&args[0])
+	}
 	if err := b.overArguments(x, o, args); err != nil {
 		return nil, err
 	}
@@ -117,6 +120,7 @@ func (b *binder) over(x *ast.Over) (plan.Expr, error) {
 		b.noteType(ref, plan.SQLInt4)
 	case picksRow(o.Fn):
 		b.noteType(ref, b.commonType(o.T, o.X, o.Else))
+		b.keys.inherit(ref, o.X)
 	case len(args) > 0:
 		return b.typedAggregate(ref, x.Fn.Name, false, args[0].E), nil
 	}

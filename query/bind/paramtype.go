@@ -126,6 +126,10 @@ func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.T
 		ast.Walk(x, func(x ast.Expr) bool {
 			switch x := x.(type) {
 			case *ast.Binary:
+				if x.Op >= ast.OpLike && x.Op <= ast.OpContains && typeOf(x.X).Kind == schema.KindInt { // the key of a look-up
+					infer(textType.Type, x.Y)
+					break
+				}
 				for _, pair := range [][2]ast.Expr{{x.X, x.Y}, {x.Y, x.X}} {
 					_, ok := ast.Bare(pair[1]).(*ast.Param)
 					if ok && (x.Op < ast.OpAdd || bound[pair[0].Span()].Numeric()) {

@@ -78,14 +78,23 @@ func (r *Relation) Unify(values []typing.Operand, in string) (plan.Type, error) 
 	return r.b.unify(values, in)
 }
 
-// SharingTypes returns options with which all SELECTs of one statement share their table of PostgreSQL types.
+// SharingTypes returns options with which all SELECTs of one statement share their table of PostgreSQL types, and know the same
+// keys of look-ups.
 func (o Options) SharingTypes() Options {
 	o.sqlTypes = map[plan.Expr]plan.SQLType{}
+	o.keys = keyExprs{}
 	return o
 }
 
-// TypeLike gives a new column the PostgreSQL type of an item.
+// MarkLookupKey gives a column the implicit casts of a look-up's key.
+func (r *Relation) MarkLookupKey(column plan.Expr) { r.b.keys.add(column) }
+
+// CastLike gives a column the implicit casts of the expression whose values it holds.
+func (r *Relation) CastLike(column, x plan.Expr) { r.b.keys.inherit(column, x) }
+
+// TypeLike gives a new column the PostgreSQL type and the implicit casts of an item.
 func (r *Relation) TypeLike(column plan.Expr, item plan.Item) {
+	r.CastLike(column, item.X)
 	t := item.SQLType
 	if t == plainType && r.b.sqlType(item.X) != anyType {
 		t = r.b.sqlType(item.X)
@@ -103,6 +112,7 @@ func (r *Relation) TypeLikeAll(column plan.Expr, values []typing.Operand) {
 			onlyQuotients = false
 		}
 	}
+	r.b.keys.inherit(column, exprs...)
 	t := r.b.commonType(column.Type(), exprs...)
 	if onlyQuotients {
 		t = plan.SQLNumeric

@@ -142,6 +142,11 @@ func (b *binder) rowAggregate(x *ast.Aggregate) (plan.Expr, error) {
 	if err := checkCountOfCondition(x, t); err != nil && !b.postgres() {
 		return nil, err
 	}
+	if t.Fn == plan.TotalSum || t.Fn == plan.TotalAvg || x.Fn.Name == "stddev" {
+		addend := operand{X: arg, E: t.X}
+		b.keys.toNumber(&addend)
+		t.X = addend.E
+	}
 	t.X = countable(t.Fn, t.X)
 	written := t.X
 	t.X = b.addend(t, x.At)

@@ -181,6 +181,7 @@ func (b *binder) statisticNumber(x ast.Expr) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	b.keys.toNumber(&o)
 	if e := countable(plan.TotalSum, o.E); e.Type().Numeric() {
 		return e, nil
 	}

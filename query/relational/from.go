@@ -134,7 +134,7 @@ func (p *planner) table(s *ast.Source, env environment) (relation, error) {
 }
 
 func (p *planner) lookupOrList(t *schema.Table) relation {
-	scan := &TableScan{Table: t, IntegerKey: p.integerKeys && bind.HasIntegerKey(t, p.sch, p.opt.Tables)}
+	scan := &TableScan{Table: t, IntegerKey: bind.HasIntegerKey(t, p.sch, p.opt.Tables)}
 	key := schema.Column{Name: t.Key, Type: schema.Type{Kind: schema.KindText}}
 	if scan.IntegerKey {
 		key.Type.Kind = schema.KindInt
@@ -151,6 +151,9 @@ func (p *planner) lookupOrList(t *schema.Table) relation {
 		r.fields = append(r.fields, field{name: c.Name, column: id})
 	}
 	r.fields[0].keyOf = t.Name
+	if !t.List() {
+		p.binder.MarkLookupKey(p.ref(scan.Columns[0]))
+	}
 	return r
 }
 
@@ -266,6 +269,14 @@ func (sc *scope) joinUsing(names []ast.Ident, leftFields int) (relation, error) 
 			return r, err
 		}
 		join.Conditions = append(join.Conditions, equal)
+		// A look-up's key may be an INT beside a TEXT. The common column then has the type of the side from which it is read.
+		if isIntAndText(sides[0].E, sides[1].E) {
+			if !join.KeepRight {
+				sides[1] = sides[0]
+			} else if !join.KeepLeft {
+				sides[0] = sides[1]
+			}
+		}
 		t, err := sc.binder.Unify(sides, "the columns of USING")
 		if err != nil {
 			return r, err

@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // A join to a look-up by its key needs no Index: every node has the look-up, with an index that outlives the statement. Its columns become
@@ -35,8 +36,13 @@ func (p *planner) withLookupColumns(rows Operator, table *TableScan, condition p
 	if !isUniqueIn(table, key) {
 		key, probe = probe, key
 	}
+	// An INT finds the row of a TEXT key without being turned into its digits.
+	keyValue := probe
+	if digits, ok := probe.(*plan.Cast); ok && digits.T.Kind == schema.KindText && digits.X.Type().Kind == schema.KindInt {
+		probe = digits.X
+	}
 	probed, isColumn := ColumnOf(probe)
-	if !isUniqueIn(table, key) || !isColumn || !written(rows)[probed] || probe.Type() != p.ref(table.Columns[0]).Type() {
+	if !isUniqueIn(table, key) || !isColumn || !written(rows)[probed] || keyValue.Type() != p.ref(table.Columns[0]).Type() {
 		return nil
 	}
 	hasRow := bind.HasLookupRow(table.Table, table.Rows, probe)
@@ -46,10 +52,10 @@ func (p *planner) withLookupColumns(rows Operator, table *TableScan, condition p
 	p.Tables = append(p.Tables, table)
 	p.noteDistinct(probe, float64(table.Rows.Len()))
 	p.noteDistinct(key, float64(table.Rows.Len()))
-	joined := &Project{Input: filter(rows, []plan.Expr{hasRow}), Assignments: []Assignment{{table.Columns[0], probe}}}
+	joined := &Project{Input: filter(rows, []plan.Expr{hasRow}), Assignments: []Assignment{{table.Columns[0], keyValue}}}
 	if keepsAll {
 		joined.Input = rows
-		joined.Assignments[0].X = onlyIf(hasRow, probe)
+		joined.Assignments[0].X = onlyIf(hasRow, keyValue)
 	}
 	for i, id := range table.Columns[1:] {
 		look := &plan.Look{Key: probe, Lookup: table.Table.ID, Column: i, Rows: table.Rows, T: p.ref(id).Type()}
@@ -87,4 +93,9 @@ func isLookup(op Operator) bool {
 		return isLookup(Inputs(op)[0])
 	}
 	return false
+}
+
+func isIntAndText(x, y plan.Expr) bool {
+	kinds := []schema.Kind{x.Type().Kind, y.Type().Kind}
+	return slices.Contains(kinds, schema.KindInt) && slices.Contains(kinds, schema.KindText)
 }

@@ -39,8 +39,6 @@ type planner struct {
 	boundNodes int            // see maxBoundNodes
 	countsRows bool           // the statement has a count(t.*)
 
-	integerKeys bool // see PlanSelect
-
 	tableNames     map[string]int       // see countTableNames
 	shared         []*sharedSelect      // each after those that it reads
 	distinctValues map[ColumnID]float64 // at most so many, where that is known
@@ -93,7 +91,8 @@ func newPlanner(ctx context.Context, sch *schema.Schema, opt bind.Options) *plan
 	return p
 }
 
-func newPlan(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind.Options, integerKeys bool) (*Plan, error) {
+// PlanSelect plans a SELECT as a tree of operators. Errors are *diag.Error without the statement's text, unless ctx has ended.
+func PlanSelect(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind.Options) (*Plan, error) {
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
@@ -107,7 +106,6 @@ func newPlan(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind.Op
 	}
 	p := newPlanner(ctx, sch, opt.SharingTypes())
 	p.asOf = s.AsOf
-	p.integerKeys = integerKeys
 	p.tableNames = countTableNames(s)
 	for _, x := range ast.Expressions(s) {
 		ast.Walk(x, func(x ast.Expr) bool {

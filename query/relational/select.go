@@ -212,6 +212,7 @@ func (b *selectBuilder) build() (relation, error) {
 	b.orderAndLimit(columns)
 	r := relation{op: b.op}
 	for i, item := range b.Items[:b.Visible] {
+		b.binder.CastLike(b.ref(columns[i]), item.X)
 		constant, _ := plan.AsConst(item.X)
 		r.fields = append(r.fields, field{name: item.Name, column: columns[i], constant: constant})
 	}

@@ -65,7 +65,7 @@ func needsCast(value plan.Expr, to schema.Type) bool {
 func castTo(t schema.Type, x ast.Expr) ast.Expr {
 	name := ast.TypeName{Name: t.Kind.String(), At: x.Span()}
 	switch t.Kind {
-	case schema.KindSet, schema.KindKey:
+	case schema.KindNull, schema.KindSet, schema.KindKey:
 		return x
 	case schema.KindDecimal:
 		name.Args = []int{int(t.Scale)}

@@ -144,7 +144,7 @@ func (p *InsertPlan) castQuery() *ast.Select {
 	for i, column := range p.Columns {
 		name := nameAt(column.At, "inserted column "+strconv.Itoa(i+1))
 		rows.Columns = append(rows.Columns, name.Parts[0])
-		addItem(q, p.binder.selectedFor(column.Type, name))
+		addItem(q, p.binder.selectedFor(p.castType(column), name))
 	}
 	return q
 }

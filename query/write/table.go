@@ -81,6 +81,9 @@ func addColumn(t *schema.Table, f ast.Field) error {
 	if err != nil {
 		return err
 	}
+	if f.Name.Name == t.Key {
+		return declareKey(t, f, typ)
+	}
 	return addTypedColumn(t, f.Name, typ)
 }
 
@@ -90,7 +93,7 @@ func addTypedColumn(t *schema.Table, n ast.Ident, typ schema.Type) error {
 	}
 	switch {
 	case n.Name == t.Key:
-		return diag.New(diag.Invalid, n.At, "%s is the key, which every row has", phrase.Name(t.Key)).WithHint("leave it out of the brackets; it is TEXT")
+		return diag.New(diag.Invalid, n.At, "%s is the key, which every row has", phrase.Name(t.Key)).WithHint("give the column another name")
 	case columnAt(t, n.Name) >= 0:
 		return diag.New(diag.Exists, n.At, "there are two columns called %s", phrase.Name(n.Name)).WithHint("give one of them another name")
 	case len(t.Columns) >= schema.MaxProps:
@@ -165,7 +168,7 @@ func lookupRow(n ast.Ident, key ast.Expr, sch *schema.Schema, opt bind.Options) 
 	if err != nil {
 		return nil, nil, err
 	}
-	k, err := b.idText(key, "a look-up's key")
+	k, err := b.lookupKey(key)
 	return b, &LookupRow{Table: *t, Key: k}, err
 }
 

@@ -24,6 +24,8 @@ type Target struct {
 	name   ast.Ident
 	alias  *ast.Ident
 	binder *binder // of constants
+
+	integerKey bool // Lookup has one
 }
 
 // TargetColumn is a column of a Target.
@@ -53,6 +55,7 @@ func TargetOf(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*Target, err
 		t.Event = event
 	case isLookup:
 		t.Lookup = lookup
+		t.integerKey = bind.HasIntegerKey(lookup, sch, opt.Tables)
 	default:
 		return nil, bind.AsMissingTable(phrase.Unknown(t.name.At, "table", t.name.Name, append(names.Events(sch), bind.ContactsTable)), opt.Dialect)
 	}
@@ -150,16 +153,39 @@ func (t *Target) isStamp(column TargetColumn) bool {
 
 // constant binds a value that depends on no row.
 func (t *Target) constant(column TargetColumn, x ast.Expr) (plan.Expr, error) {
-	o, err := t.binder.operandFor(column.Type, t.isStamp(column), x)
+	o, err := t.binder.operandFor(t.castType(column), t.isStamp(column), x)
 	if err != nil {
 		return nil, err
+	}
+	return t.assigned(column, o)
+}
+
+// castType returns the type to which the dialect postgresql casts the values of a column. An INT key has none, because it takes
+// both numbers and texts.
+func (t *Target) castType(column TargetColumn) schema.Type {
+	if t.integerKey && t.isLookupKey(column) {
+		return schema.Type{}
+	}
+	return column.Type
+}
+
+func (t *Target) assigned(column TargetColumn, o typing.Operand) (plan.Expr, error) {
+	if t.isLookupKey(column) {
+		return t.keyAsText(column, o)
 	}
 	return t.binder.Assigned(column.Name, column.Type, o)
 }
 
 // Converted returns a value of a query as a constant expression of the column's type.
 func (t *Target) Converted(column TargetColumn, v schema.Value) (plan.Expr, error) {
-	return t.binder.Assigned(column.Name, column.Type, typing.Operand{X: nameAt(column.At, "the selected value"), E: constOf(v)})
+	// As in a plain UPDATE, a computed INT can be stored as its digits, and back. The key of a look-up may be either.
+	switch n, isInteger := plan.IntegerKey(v.S); {
+	case v.Kind == schema.KindInt && (column.Type.Kind == schema.KindText || column.Type.Kind == schema.KindKey):
+		v = schema.Value{Kind: schema.KindText, S: strconv.FormatInt(v.I, 10)}
+	case isInteger && column.Type.Numeric():
+		v = schema.Value{Kind: schema.KindInt, I: n}
+	}
+	return t.assigned(column, typing.Operand{X: nameAt(column.At, "the selected value"), E: constOf(v)})
 }
 
 // CheckKey says whether a text can be a value of a column of the Key.
@@ -193,7 +219,7 @@ func (t *Target) unqualified(n *ast.Name) *ast.Name {
 	return &ast.Name{Parts: parts[1:]}
 }
 
-// keyText returns a column of the Key as a TEXT. A query shows the key of a look-up as an INT if all keys are such.
+// keyText returns a column of the Key as a TEXT. That of a look-up may be an INT.
 func (t *Target) keyText(column string) ast.Expr {
 	x := nameAt(t.name.At, t.rowName(), column)
 	if t.Lookup != nil {

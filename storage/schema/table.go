@@ -3,7 +3,7 @@ package schema
 // TableID is the id of a look-up or a list within its base; 0 is none.
 type TableID uint32
 
-// Table is a look-up, whose rows a TEXT key names, or a list, which has keys only. The catalog holds the rows, each
+// Table is a look-up, whose rows a key names, or a list, which has keys only. The catalog holds the rows, each
 // node has all of them.
 type Table struct {
 	ID   TableID
@@ -16,6 +16,9 @@ type Table struct {
 	Created  int64 // ms
 	// Refusals marks the table of the channel called Name (channel.go).
 	Refusals bool `json:",omitempty"`
+	// KeyKind is the type that statements see of a look-up's key: KindInt or KindText. The rows hold every key as a text.
+	// It is KindNull until a property has the key's name, and in data formats before 16.
+	KeyKind Kind `json:",omitempty"`
 }
 
 // Column is a column of a look-up.
@@ -39,4 +42,21 @@ func (s *Schema) Table(name string, list bool) (*Table, bool) {
 		}
 	}
 	return nil, false
+}
+
+// KeyKindFor returns the type that a new look-up's key takes from the properties of its name: KindInt if all of them are INT,
+// KindNull if there is none, and otherwise KindText.
+func (s *Schema) KeyKindFor(property string) Kind {
+	kind := KindNull
+	for i := range s.Events {
+		p, ok := s.Events[i].Prop(property)
+		if !ok {
+			continue
+		}
+		if p.Type.Kind != KindInt {
+			return KindText
+		}
+		kind = KindInt
+	}
+	return kind
 }

@@ -110,7 +110,7 @@ func (l *lookupRows) column(x ast.Expr) string {
 }
 
 // hasRowWhere returns the condition that the event has a row that passes a filter, which may be nil. It returns nil if the filter reads
-// anything but the row's columns. That includes the key, which the filter may take for a TEXT.
+// anything but the row's columns. That includes the key, which the event may hold only as a hash.
 func (l *lookupRows) hasRowWhere(filter ast.Expr) ast.Expr {
 	named := func(column string, at ast.Span) ast.Expr {
 		return &ast.Name{Parts: []ast.Ident{{Name: l.Name, At: at}, {Name: column, At: at}}}

@@ -84,10 +84,19 @@ func (s *script) tables() {
 			s.valueList(t)
 		default:
 			s.comment("Its rows are data, and are not here.")
-			columns := list(t.Columns, func(c schema.Column) string { return name(c.Name) + " " + c.Type.String() })
+			columns := list(s.declaredColumns(t), func(c schema.Column) string { return name(c.Name) + " " + c.Type.String() })
 			s.statement("CREATE LOOKUP ", name(t.Name), " ", columns, " KEY ", name(t.Key))
 		}
 	}
+}
+
+// declaredColumns returns the columns of a look-up, after its key if the properties would give that another type.
+func (s *script) declaredColumns(t *schema.Table) []schema.Column {
+	implied := cmp.Or(s.Schema.KeyKindFor(t.Key), schema.KindText)
+	if t.KeyKind == schema.KindNull || t.KeyKind == implied {
+		return t.Columns
+	}
+	return append([]schema.Column{{Name: t.Key, Type: schema.Type{Kind: t.KeyKind}}}, t.Columns...)
 }
 
 // listBytesAtOnce is about how much of a list one statement has. With the shortest values that is below schema.MaxListValues.

@@ -81,7 +81,7 @@ func (k *Keeper) RenameTable(ctx context.Context, b Base, stmt *ast.Rename) erro
 }
 
 // UpsertLookup runs UPSERT LOOKUP.
-func (k *Keeper) UpsertLookup(ctx context.Context, b Base, stmt *ast.UpsertLookup) (tables.Done, error) {
+func (k *Keeper) UpsertLookup(ctx context.Context, b Base, stmt *ast.UpsertLookup, warn func(string)) (tables.Done, error) {
 	sch, opt, err := k.schema(b)
 	if err != nil {
 		return tables.Done{}, err
@@ -98,7 +98,11 @@ func (k *Keeper) UpsertLookup(ctx context.Context, b Base, stmt *ast.UpsertLooku
 		}
 		row.Cells = append(row.Cells, tables.Cell{Column: set.Column, Value: v})
 	}
-	return k.node.ChangeRows(ctx, sch.Base, p.Table.ID, &tables.Change{Rows: []tables.Row{row}})
+	done, err := k.node.ChangeRows(ctx, sch.Base, p.Table.ID, &tables.Change{Rows: []tables.Row{row}})
+	if warning, widens := write.WidensKey(&p.Table, p.Key); widens && err == nil {
+		warn(warning)
+	}
+	return done, err
 }
 
 // DeleteLookup runs DELETE LOOKUP.

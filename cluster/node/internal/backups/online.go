@@ -89,6 +89,10 @@ func (o *onlineRestore) run(ctx context.Context) error {
 	if err := o.openBackup(ctx); err != nil {
 		return err
 	}
+	// Nodes of the previous release could not read the definitions of a newer backup.
+	if err := o.host.NeedVersion(o.source.cat.ClusterVersion()); err != nil {
+		return err
+	}
 	if err := cmp.Or(o.findOriginal(), o.checkSpread(), o.checkStillFrozen()); err != nil {
 		return err
 	}
@@ -98,6 +102,9 @@ func (o *onlineRestore) run(ctx context.Context) error {
 	}
 	o.online.set(begun.Base)
 	defer o.cleanUp(begun.Base)
+	if o.cat.ClusterVersion() >= catalog.VersionOfKeyTypes {
+		o.source.cat.MigrateKeyTypes()
+	}
 	o.rebased = o.source.cat.Rebased(o.source.base, begun)
 	o.target = o.rebased.BaseByID(begun.Base)
 	if err := o.copyShards(ctx); err != nil {

@@ -1,0 +1,91 @@
+package catalog
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The type of a look-up's key is decided where the log is applied, so that every way to write a schema or a row keeps these invariants:
+//
+//   - A look-up has a type as soon as a property has the name of its key. Later properties do not change it.
+//   - Every key of an INT look-up is an integer. Any other key widens the type to TEXT, which is final.
+//
+// Storing a type leaves the version of the schema alone. Shards and stored conditions do not depend on the type, and a write of rows
+// must not make a concurrent change of the schema stale.
+
+// withKeyKinds returns a schema whose look-ups have the types that kindOf gives. It returns s itself if they have them already.
+func withKeyKinds(s *schema.Schema, kindOf func(*schema.Table) schema.Kind) *schema.Schema {
+	next := s
+	for i := range s.Tables {
+		t := &s.Tables[i]
+		if t.List() || t.Refusals {
+			continue
+		}
+		kind := kindOf(t)
+		if kind == t.KeyKind {
+			continue
+		}
+		if next == s {
+			next = new(*s)
+			next.Tables = slices.Clone(s.Tables)
+		}
+		next.Tables[i].KeyKind = kind
+	}
+	return next
+}
+
+// withResolvedKeys restores the invariants after a change of a base's schema or rows.
+func (c *Catalog) withResolvedKeys(s *schema.Schema) *schema.Schema {
+	if c.st.Cluster < VersionOfKeyTypes {
+		return s
+	}
+	return withKeyKinds(s, func(t *schema.Table) schema.Kind {
+		kind := t.KeyKind
+		if kind == schema.KindNull {
+			kind = s.KeyKindFor(t.Key)
+		}
+		if kind == schema.KindInt && !c.tablesOf(s).Table(t.ID).AllKeysAreIntegers() {
+			return schema.KindText
+		}
+		return kind
+	})
+}
+
+// withMigratedKeys returns the schema of a base with the types that its look-ups show under this catalog's version of the cluster.
+func (c *Catalog) withMigratedKeys(s *schema.Schema) *schema.Schema {
+	if c.st.Cluster >= VersionOfKeyTypes {
+		return s
+	}
+	return withKeyKinds(s, func(t *schema.Table) schema.Kind { return bind.KeyType(t, s, c.tablesOf(s)).Kind })
+}
+
+// MigrateKeyTypes stores the types that the look-ups of a backup's catalog show. A running catalog does that when its version rises.
+func (c *Catalog) MigrateKeyTypes() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.migrateKeyTypes()
+}
+
+func (c *Catalog) migrateKeyTypes() {
+	for name, s := range c.st.Bases {
+		c.st.Bases[name] = c.withMigratedKeys(s)
+	}
+}
+
+// raiseCluster raises the version of the cluster. The keys migrate first, because their types depend on the old version.
+func (c *Catalog) raiseCluster(version uint64) {
+	if version >= VersionOfKeyTypes {
+		c.migrateKeyTypes()
+	}
+	c.st.Cluster = max(c.st.Cluster, version)
+}
+
+// inheritKeyKind gives a look-up the type of the one that it replaces, so that a nightly rebuild changes no answer's type.
+func inheritKeyKind(next, old *schema.Table) {
+	if next.Key == old.Key {
+		next.KeyKind = cmp.Or(old.KeyKind, next.KeyKind)
+	}
+}
