@@ -12,11 +12,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 const (
 	module = "github.com/musterdb/muster"
 	page   = "docs/reference/go-packages.md"
+	// forTests is the package that the page exempts: a fast path that is deleted takes its switch with it.
+	forTests = "query/fastpath"
 )
 
 // accepted are the breaks that were made on purpose. The page tells users of each.
@@ -33,7 +36,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	breaks = slices.DeleteFunc(breaks, func(b string) bool { return slices.Contains(accepted, b) })
+	breaks = slices.DeleteFunc(breaks, func(b string) bool { return slices.Contains(accepted, b) || strings.HasPrefix(b, forTests+":") })
 	for _, b := range breaks {
 		fmt.Println(b)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/engine/exec/rows"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -148,7 +149,7 @@ func (s *Session) runPointQuery(ctx context.Context, req *Request, cached *point
 	begin := time.Now()
 	sch, err := s.node.Schema(req.Base)
 	// Any change of the schema invalidates the plan.
-	if err != nil || sch != cached.schema || ctx.Err() != nil {
+	if err != nil || sch != cached.schema || ctx.Err() != nil || !fastpath.On(fastpath.PointQuery) {
 		return stats, false, nil
 	}
 	// The plan may have been cached by another caller, so this caller's access is checked each time. The general path words the refusal,

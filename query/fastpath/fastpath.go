@@ -17,11 +17,48 @@ const (
 	Shipping      Path = "shipping"      // operators run in the shards
 	Broadcast     Path = "broadcast"     // a small input of a join is sent to the shards
 	SharedCTE     Path = "shared CTE"    // a CTE is computed once for all its references
+	LookupJoin    Path = "look-up join"  // a join by a look-up's key uses the look-up's own index
+	PointQuery    Path = "point query"   // a SELECT of one contact runs from a cached plan
+)
+
+// The fast paths of conditions and expressions.
+const (
+	Vectors              Path = "vectors"               // an expression is computed for many rows at once
+	StoredComparison     Path = "stored comparison"     // a column is compared with a constant in its stored form
+	AggregateComparison  Path = "aggregate comparison"  // a contact's aggregate is compared with a constant without being computed
+	SumComparison        Path = "sum comparison"        // a contact's sum is compared in machine integers
+	CommonSubexpressions Path = "common subexpressions" // a repeated condition on events is evaluated once
+	SharedProgram        Path = "shared program"        // a COUNT is compiled once for all shards
+	ResultCache          Path = "result cache"          // the matches of a frequent condition are kept
+	WindowPruning        Path = "window pruning"        // events outside the windows of all contacts are skipped
+	KeyRange             Path = "key range"             // events outside the range of the probing keys are skipped
+	AntiJoin             Path = "anti-join"             // WITHOUT takes two passes
+	BackwardMatcher      Path = "backward matcher"      // a sequence takes one pass for each step
+	LastNBitmask         Path = "last n bitmask"        // OF LAST keeps its keys as bits
+	DirectPer            Path = "direct PER"            // PER aggregates without sorting
+	FunnelByBlocks       Path = "funnel by blocks"      // a funnel takes one pass for each step
+)
+
+// The fast paths of grouping, sorting and joining.
+const (
+	DenseGroups      Path = "dense groups"       // arrays replace the hash table
+	Lanes            Path = "lanes"              // dense groups add all rows, and subtract the unselected ones
+	FilteredCount    Path = "filtered count"     // count(*) FILTER scans the stored form
+	GroupsPerContact Path = "groups per contact" // GROUP BY contact becomes a SELECT over contacts
+	GroupsByChunk    Path = "groups by chunk"    // groups that include the contact are finished with their chunk
+	TopGroups        Path = "top groups"         // only the texts that may pass LIMIT or HAVING are grouped
+	LocalDistinct    Path = "local distinct"     // each shard counts its own distinct codes
+	TopRows          Path = "top rows"           // rows beyond the LIMIT are dropped before they are copied
+	DirectIndex      Path = "direct index"       // operators find small keys in an array
+	RangeJoin        Path = "range join"         // a join searches its bounds instead of testing each pair
 )
 
 // All lists every fast path.
 var All = []Path{
-	Unnest, Decorrelation, Shipping, Broadcast, SharedCTE,
+	Unnest, Decorrelation, Shipping, Broadcast, SharedCTE, LookupJoin, PointQuery,
+	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, ResultCache,
+	WindowPruning, KeyRange, AntiJoin, BackwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
+	DenseGroups, Lanes, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin,
 }
 
 // pathSwitch is the state of one path during a call of Without.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -46,7 +47,7 @@ func (p *planner) withLookupColumns(rows Operator, table *TableScan, condition p
 		return nil
 	}
 	hasRow := bind.HasLookupRow(table.Table, table.Rows, probe)
-	if hasRow == nil {
+	if hasRow == nil || !fastpath.On(fastpath.LookupJoin) {
 		return nil
 	}
 	p.Tables = append(p.Tables, table)

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"unsafe"
 
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -36,7 +37,7 @@ func laneOf[C Code](code C, row int) int {
 // shouldUseLanes reports whether lanes are faster for these rows. The selected rows have codes below bound.
 func shouldUseLanes[C Code](codes []C, bound int, mask []uint64) bool {
 	fit := lanesOfCode[C]() > 1 || bound <= allLanes
-	return fit && len(codes) >= minLaneRows && (mask == nil || 4*kernel.Count(mask) > 3*len(codes))
+	return fit && len(codes) >= minLaneRows && (mask == nil || 4*kernel.Count(mask) > 3*len(codes)) && fastpath.On(fastpath.Lanes)
 }
 
 // unselectedRows yields the rows below n that are not in mask. A nil mask selects all rows.

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/engine/scalar/text"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -361,7 +362,7 @@ func (c *compiler) compare(x *plan.Cmp, in scope, negated bool) (node, error) {
 	if v.Null() {
 		return constNode(false), nil
 	}
-	if a, ok := left.(*plan.Agg); ok && in == contactScope {
+	if a, ok := left.(*plan.Agg); ok && in == contactScope && fastpath.On(fastpath.AggregateComparison) {
 		return c.compareAgg(op, a, v, x, negated)
 	}
 	return c.compareColumn(op, left, v, negated)
@@ -386,7 +387,7 @@ func (c *compiler) compareColumn(op plan.CmpOp, x plan.Expr, v scalar.Value, neg
 		return &eventIDLeaf{uint64(v.I), isNotEqual}, nil
 	}
 	col, ok := c.column(x)
-	if !ok || !scan.Testable(col.Type, v.Kind) {
+	if !ok || !scan.Testable(col.Type, v.Kind) || !fastpath.On(fastpath.StoredComparison) {
 		return nil, nil
 	}
 	switch k := col.Type.Kind; {

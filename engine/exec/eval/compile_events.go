@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -167,7 +168,7 @@ func (c *compiler) compareCount(op plan.CmpOp, a *plan.Agg, v exact.Number, nega
 
 func (c *compiler) compareSum(op plan.CmpOp, a *plan.Agg, v exact.Number, whole *plan.Cmp, negated bool) (node, error) {
 	prop, ok := c.column(a.Prop)
-	if !ok {
+	if !ok || !fastpath.On(fastpath.SumComparison) {
 		return nil, nil
 	}
 	sel, err := c.selector(a.Sel)

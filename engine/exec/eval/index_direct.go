@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/eventindex"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -33,7 +34,7 @@ func (m *summary) canAggregateDirectly() bool {
 func (m *summary) leadingDirectly(w *Worker, x *chunkIndex, chunk int, leading []uint64) error {
 	events := kernel.Count(x.taken)
 	bytes := eventindex.DirectGroupsBytes(events, len(m.aggregates))
-	if !m.canAggregateDirectly() || !w.hasRoomFor(bytes) {
+	if !m.canAggregateDirectly() || !w.hasRoomFor(bytes) || !fastpath.On(fastpath.DirectPer) {
 		return errNeedsSort
 	}
 	x.entryBytes = bytes

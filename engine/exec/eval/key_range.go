@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
@@ -23,7 +24,7 @@ type keyRange struct {
 func (k keyRange) narrow(w *Worker, sel *selector, chunk int, events []schema.EventID, win plan.Window) *selector {
 	probing := &selector{events: events}
 	always := plan.Window{From: plan.MinTime, To: math.MaxInt64}
-	if probing.estimateEvents(w, win, chunk) > sel.estimateEvents(w, always, chunk) || !k.comparable(w, sel.events, events) {
+	if probing.estimateEvents(w, win, chunk) > sel.estimateEvents(w, always, chunk) || !k.comparable(w, sel.events, events) || !fastpath.On(fastpath.KeyRange) {
 		return sel
 	}
 	span := scan.Span{Lo: math.MaxInt64, Hi: math.MinInt64}

@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/eval/internal/eventlist"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/internal/sequence"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -26,7 +27,7 @@ type antiJoin struct {
 // result from an empty one.
 func newAntiJoin(merge *eventMerge, x *plan.Did, l *link) mergeFastPath {
 	countsUnknown := x.Window.Own != nil && x.Min == 0 && x.Max > 0
-	if x.Days || countsUnknown || l.Steps != 0 && !merge.hasKeys {
+	if x.Days || countsUnknown || l.Steps != 0 && !merge.hasKeys || !fastpath.On(fastpath.AntiJoin) {
 		return nil
 	}
 	u := &antiJoin{eventMerge: merge, keyed: l.Steps != 0, exists: merge.parts[0].exists(), min: x.Min, max: x.Max}

@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/eval/internal/eventlist"
 	"github.com/musterdb/muster/engine/internal/sequence"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -74,6 +75,9 @@ func newBackwardMatcher(merge *eventMerge, x *plan.Sequence, links *sequence.Lin
 		}
 	}
 	if b.inexact && x.Spanning == nil && !slices.ContainsFunc(b.steps, func(s backwardStep) bool { return s.within.Bounded() || s.sameKey }) {
+		return nil
+	}
+	if !fastpath.On(fastpath.BackwardMatcher) {
 		return nil
 	}
 	return b

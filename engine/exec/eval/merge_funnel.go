@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/engine/internal/sequence"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -66,6 +67,8 @@ func (c *compiler) funnelOf(step *plan.FunnelStep) (*funnel, error) {
 	c.funnel = f
 	c.slow = true
 	c.viewSpecific = true
+
+	f.plain = f.plain && fastpath.On(fastpath.FunnelByBlocks)
 
 	// In a plain funnel, a contact reaches a step if the sequence up to that step matches.
 	for steps := 2; f.plain && f.furthest && steps <= len(x.Steps); steps++ {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/internal/sequence"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
@@ -33,7 +34,7 @@ func (a *lastNEvaluator) fastPath(merge *eventMerge) mergeFastPath {
 	if !merge.hasKeys || !merge.classesDiffer || len(of.sel.events) != 1 || a.x.N > maxBitmaskN {
 		return nil
 	}
-	if same.Prop.T.Kind != schema.KindText || same.Other.T.Kind != schema.KindText {
+	if same.Prop.T.Kind != schema.KindText || same.Other.T.Kind != schema.KindText || !fastpath.On(fastpath.LastNBitmask) {
 		return nil
 	}
 	q := &lastNBitmask{lastOf: a, merge: merge}

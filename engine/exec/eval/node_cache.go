@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
@@ -41,10 +42,16 @@ func (k *cacheFinder) find(x plan.Expr, negated bool) (*cache.Entry, []cache.Edg
 	if !ok {
 		return nil, nil
 	}
+	var entry *cache.Entry
 	if k.depth > 0 {
-		return k.set.Peek(q), q.Edges
+		entry = k.set.Peek(q)
+	} else {
+		entry = k.set.Find(q)
 	}
-	return k.set.Find(q), q.Edges
+	if entry == nil || !fastpath.On(fastpath.ResultCache) {
+		return nil, nil
+	}
+	return entry, q.Edges
 }
 
 // cachedCondition compiles a condition on contacts, using the result cache if the condition is frequent.

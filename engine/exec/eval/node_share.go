@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/musterdb/muster/engine/exec/cache"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -74,6 +75,9 @@ func findCommonSubexprs(p *Program) *commonSubexprs {
 		if key := s.key(x); key != "" {
 			s.occurrences[key]++
 		}
+	}
+	if s == nil || !fastpath.On(fastpath.CommonSubexpressions) {
+		return nil
 	}
 	return s
 }

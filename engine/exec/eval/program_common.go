@@ -3,6 +3,7 @@ package eval
 import (
 	"sync"
 
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -37,7 +38,7 @@ func (c *Common) Compile(v *storage.View) (*Program, error) {
 		return Compile(c.query, c.schema, v)
 	}
 	defer c.mu.Unlock()
-	if c.program == nil || c.program.viewSpecific {
+	if c.program == nil || c.program.viewSpecific || !fastpath.On(fastpath.SharedProgram) {
 		p, err := Compile(c.query, c.schema, v)
 		c.program = p
 		return p, err

@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
@@ -73,7 +74,7 @@ func (s *selector) narrow(w *Worker, win plan.Window, chunk int, wanted *[kernel
 		win.From = max(win.From, s.times.Lo)
 		win.To = min(win.To, s.times.Hi)
 	}
-	if s.pruner == nil {
+	if s.pruner == nil || !fastpath.On(fastpath.WindowPruning) {
 		return win
 	}
 	contacts := w.alive(chunk)

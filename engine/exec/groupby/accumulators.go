@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -36,7 +37,7 @@ func (d *denseGrouper) newAccumulator(f *aggregateInput) accumulator {
 		return &rowsAccumulator{base}
 	case f.isShared:
 		return &base
-	case f.counted != nil:
+	case f.counted != nil && fastpath.On(fastpath.FilteredCount):
 		return &filteredAccumulator{baseAccumulator: base, condition: f.counted, n: make([]uint64, d.codes)}
 	case f.encoder != nil && f.local == nil && d.g.bufsUsed < len(d.axes)+maxAccumulators: // limited, because each needs buffers as long as a source
 		if acc := d.newCodedAccumulator(base, f.rowExpr, t.Fn); acc != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -63,6 +64,9 @@ func (g *grouper) newDense() *denseGrouper {
 			return nil
 		}
 		d.axes[i].fold(g)
+	}
+	if !fastpath.On(fastpath.DenseGroups) {
+		return nil
 	}
 	d.slots = slices.Repeat([]int32{-1}, d.codes)
 	d.rows = make([]uint64, d.codes)

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 )
@@ -164,7 +165,7 @@ func (g *grouper) run() error {
 	if d := g.newDense(); d != nil {
 		return g.runDense(d)
 	}
-	if hasContactTerm(g.prog.Query()) {
+	if hasContactTerm(g.prog.Query()) && fastpath.On(fastpath.GroupsByChunk) {
 		return g.runByContact()
 	}
 	return g.runHashed()

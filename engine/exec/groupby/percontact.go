@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -57,7 +58,7 @@ func PerContact(q *plan.Query, sch *schema.Schema) *plan.Query {
 		out.Order = append(out.Order, plan.Order{Item: len(out.Items)})
 		out.Items = append(out.Items, plan.Item{X: x})
 	}
-	if out.Size(maxPerContact) >= maxPerContact {
+	if out.Size(maxPerContact) >= maxPerContact || !fastpath.On(fastpath.GroupsPerContact) {
 		return nil
 	}
 	return &out

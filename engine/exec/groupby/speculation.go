@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -68,7 +69,7 @@ func Speculate(q *plan.Query, shards int, sample func(schema.PropID) TextSample)
 		if t.Fn != plan.TotalDistinct {
 			continue
 		}
-		if s := sampleOf(t.X); s.Texts > 0 && s.Shared == 0 {
+		if s := sampleOf(t.X); s.Texts > 0 && s.Shared == 0 && fastpath.On(fastpath.LocalDistinct) {
 			local = append(local, i)
 		}
 	}

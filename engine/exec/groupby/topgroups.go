@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -76,7 +77,7 @@ func findTopGroups(q *plan.Query, sample func(plan.Expr) TextSample) *topGroups 
 		if x.Type().Kind != schema.KindText || slices.ContainsFunc(others, func(x plan.Expr) bool { return !isColumn(x) }) {
 			continue
 		}
-		if s := sample(column); s.Texts > 0 {
+		if s := sample(column); s.Texts > 0 && fastpath.On(fastpath.TopGroups) {
 			fn := q.Totals[top.aggIndex].Fn
 			top.term = i
 			top.byHash = isFunction || top.limit == 0 || 4*s.Shared <= s.Texts

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/storage/kernel"
@@ -52,7 +53,7 @@ func (e *execution) boundOf(condition *expression, left, right layout) *bound {
 // be tested, since that row may have no partner.
 func (ix *index) readBounds() error {
 	// To test a few pairs costs less than to sort and search them.
-	pays := len(ix.bounds) > 0 && !ix.clusters.areSmall()
+	pays := len(ix.bounds) > 0 && !ix.clusters.areSmall() && fastpath.On(fastpath.RangeJoin)
 	hasNulls := false
 	for _, b := range ix.bounds {
 		b.values.reset()

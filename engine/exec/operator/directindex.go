@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -52,7 +53,7 @@ func (t *keyTable) planDirect(rows int) {
 	d.leading = slices.Index(d.spans, widest)
 	texts := &t.columns[d.leading].texts
 	switch {
-	case widest == 0:
+	case widest == 0 || !fastpath.On(fastpath.DirectIndex):
 	case t.e.shard == nil && (texts.interned == nil || d.isComplete && len(t.columns) > 1):
 		// Here a table may be filled again for each outer row, with a few keys, and must not clear a long array each time.
 		d.limit = min(limit, 128*uint64(rows))

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/order"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -118,7 +119,7 @@ func (k *ranking) rank(ctx context.Context, s *eval.Source, rows []uint64) error
 		p.masks[i] = k.Words(s.Len())
 	}
 	for size := max(firstSample, min(limit, int64(s.Len()))); ; size *= 2 {
-		if last := k.sorter.Last(); last != nil {
+		if last := k.sorter.Last(); last != nil && fastpath.On(fastpath.TopRows) {
 			if err := p.prune(left, k.terms, last); err != nil {
 				return err
 			}

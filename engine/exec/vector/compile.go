@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/text"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -78,7 +79,15 @@ func isStoredSet(x plan.Expr) bool {
 
 // Compile prepares an expression; nil if it has no vector path. That is so for a SET, for a very large expression, and for
 // one that engine/scalar refuses.
-func Compile(x plan.Expr, env scalar.Env) *Expr { return newCompiler(x.Type(), env).whole(x) }
+func Compile(x plan.Expr, env scalar.Env) *Expr {
+	e := newCompiler(x.Type(), env).whole(x)
+	// Callers rely on the vector of a stored property, so that one has no switch.
+	_, isProperty := x.(*plan.Prop)
+	if e == nil || !isProperty && !fastpath.On(fastpath.Vectors) {
+		return nil
+	}
+	return e
+}
 
 func newCompiler(t plan.Type, env scalar.Env) *compiler {
 	c := &compiler{env: env, expr: &Expr{typ: t}, reads: map[plan.Expr]int{}, derived: map[plan.Expr]plan.Expr{}}
