@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/replay"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/random"
@@ -62,7 +63,7 @@ type differential struct {
 
 // base is a script.System.
 type base struct {
-	statements
+	replay.Writer
 	*differential
 	t *testing.T
 	// reordered says that something was deleted. The order of rows then depends on when each server has swept.
@@ -75,7 +76,7 @@ func (d *differential) newBase(t *testing.T, followClock bool) *base {
 		b.write(fmt.Sprint("DROP BASE b", d.bases), nil)
 	}
 	d.bases++
-	b.statements = statements{base: fmt.Sprint("b", d.bases), spread: []int{16, 16, 16, 4, 16, 16, 1}[d.bases%7], run: func(text string, params values, nowMS int64) {
+	b.Writer = replay.Writer{Base: fmt.Sprint("b", d.bases), Spread: []int{16, 16, 16, 4, 16, 16, 1}[d.bases%7], Run: func(text string, params replay.Params, nowMS int64) {
 		if followClock && nowMS != 0 {
 			d.setClock(nowMS)
 		}
@@ -85,13 +86,13 @@ func (d *differential) newBase(t *testing.T, followClock bool) *base {
 }
 
 // send asks two of five statements with the session token of all before them, which must give the same answers.
-func (b *base) send(text string, params values, counter *int) (want, got *result) {
+func (b *base) send(text string, params replay.Params, counter *int) (want, got *result) {
 	demand := consistency.Demand{Token: b.token}
 	if b.turn%5 < 2 {
 		demand.Level = consistency.Session
 	}
 	ctx, request := consistency.With(b.t.Context(), demand)
-	want, got = b.both(ctx, api.Request{Base: b.base, Text: text, Params: params})
+	want, got = b.both(ctx, api.Request{Base: b.Base, Text: text, Params: params})
 	if b.token = request.Token(); want.err != nil {
 		counter = &b.refused
 	}
@@ -99,7 +100,7 @@ func (b *base) send(text string, params values, counter *int) (want, got *result
 	return want, got
 }
 
-func (b *base) write(text string, params values) {
+func (b *base) write(text string, params replay.Params) {
 	b.reordered = b.reordered || strings.HasPrefix(text, "DELETE")
 	want, got := b.send(text, params, &b.writes)
 	b.compare(b.t, text, want, got)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/replay"
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle/random"
@@ -52,7 +53,7 @@ type tally struct{ pairs, members, open int }
 
 type setWalk struct {
 	*pair
-	statements
+	replay.Writer
 	t         *testing.T
 	rng       *rand.Rand
 	gen       *random.Walk
@@ -67,12 +68,12 @@ func newSetWalk(t *testing.T, seed uint64, cluster bool, sum *tally) *setWalk {
 	if w.pair = startAlone(t); cluster {
 		w.startCluster(t)
 	}
-	w.statements = statements{base: "shop", spread: 4, run: func(text string, params values, _ int64) { w.send(text, params) }}
+	w.Writer = replay.Writer{Base: "shop", Spread: 4, Run: func(text string, params replay.Params, _ int64) { w.send(text, params) }}
 	for time.UnixMilli(first.NowMS).UTC().Year() < 2026 { // a server does not believe an earlier clock
 		first.NowMS += 364 * calendar.Day
 	}
 	w.moveTo(first.NowMS)
-	first.Apply(&w.statements)
+	first.Apply(&w.Writer)
 	w.write(60)
 	for form := range gen.Forms() {
 		text, _ := gen.OfForm(form)
@@ -96,7 +97,7 @@ func (w *setWalk) moveTo(ms int64) {
 }
 
 // send returns the answer of the node that is alone, which the cluster must give too.
-func (w *setWalk) send(text string, params values) *result {
+func (w *setWalk) send(text string, params replay.Params) *result {
 	req := api.Request{Base: "shop", Text: text, Params: params}
 	if w.Cluster == nil {
 		return new(result).of(w.t.Context(), w.alone, req)
@@ -126,12 +127,12 @@ func (w *setWalk) hideRefreshedEntries(r *result) {
 
 func (w *setWalk) write(times int) {
 	for range times {
-		w.gen.Follow(w.schema, w.clock.Load())
+		w.gen.Follow(w.Schema(), w.clock.Load())
 		for _, op := range w.gen.Writes() {
-			op.Apply(&w.statements)
+			op.Apply(&w.Writer)
 		}
 	}
-	w.gen.Follow(w.schema, w.clock.Load())
+	w.gen.Follow(w.Schema(), w.clock.Load())
 }
 
 // addSegment makes or replaces a segment, which may be refused.
@@ -198,7 +199,7 @@ func (w *setWalk) check() {
 			}
 			w.refreshed = w.clock.Load()
 		}
-		shown := w.send("SHOW SEGMENTS OF CONTACTS $ids"+option, values{"ids": {Kind: schema.KindSet, Set: ids}})
+		shown := w.send("SHOW SEGMENTS OF CONTACTS $ids"+option, replay.Params{"ids": {Kind: schema.KindSet, Set: ids}})
 		if code := enginetest.CodeOf(shown.err); shown.err != nil && (codes[code] || code == diag.Overflow) {
 			continue
 		} else if shown.err != nil || shown.clock != w.clock.Load() {

@@ -1,4 +1,6 @@
-package readtest
+// Package replay turns the writes of the oracle's scripts and random runs into statements, for tests that compare servers with each other.
+// The statements need not do exactly what the oracle does, since all servers get the same ones.
+package replay
 
 import (
 	"fmt"
@@ -14,19 +16,21 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// statements turns the writes of scripts and random runs into statements. They need not do exactly what the oracle does, since the
-// cluster is compared with one node that gets the same ones.
-type statements struct {
-	run    func(text string, params values, nowMS int64)
-	base   string
-	spread int
+// Writer takes the writes to one base. Its methods return no errors: Run decides what a refusal means.
+type Writer struct {
+	Run    func(text string, params Params, nowMS int64)
+	Base   string
+	Spread int
 	schema *schema.Schema
 }
 
-// values are the parameters of a statement.
-type values map[string]schema.Value
+// Schema returns what SetSchema was last given.
+func (s *Writer) Schema() *schema.Schema { return s.schema }
 
-func (p values) of(v schema.Value) string {
+// Params are the parameters of a statement.
+type Params map[string]schema.Value
+
+func (p Params) of(v schema.Value) string {
 	if v.Kind == schema.KindKey { // its text is not known
 		v = schema.Value{Kind: schema.KindText, S: fmt.Sprint(v.I)}
 	}
@@ -35,7 +39,7 @@ func (p values) of(v schema.Value) string {
 	return "$" + name
 }
 
-func (p values) texts(texts ...string) string {
+func (p Params) texts(texts ...string) string {
 	return listed(texts, func(s string) string { return p.of(schema.Value{Kind: schema.KindText, S: s}) })
 }
 
@@ -60,12 +64,13 @@ func clause(format, text string) string {
 	return fmt.Sprintf(format, text)
 }
 
-func (s *statements) define(format string, args ...any) { s.run(fmt.Sprintf(format, args...), nil, 0) }
+func (s *Writer) define(format string, args ...any) { s.Run(fmt.Sprintf(format, args...), nil, 0) }
 
-func (s *statements) SetSchema(next *schema.Schema) error {
+// SetSchema creates the base, or changes its definitions to those of next.
+func (s *Writer) SetSchema(next *schema.Schema) error {
 	if s.schema == nil {
 		s.schema = &schema.Schema{}
-		s.define("CREATE BASE %s WITH (timezone = '%s', spread = %d)", s.base, next.ZoneName(), s.spread)
+		s.define("CREATE BASE %s WITH (timezone = '%s', spread = %d)", s.Base, next.ZoneName(), s.Spread)
 	}
 	for _, a := range s.schema.Attrs {
 		if _, kept := next.Attr(a.Name); !kept {
@@ -96,6 +101,8 @@ func (s *statements) SetSchema(next *schema.Schema) error {
 	for _, seg := range next.Segments {
 		switch old, had := s.schema.Segment(seg.Name); {
 		case had && reflect.DeepEqual(*old, seg):
+		case seg.Value:
+			s.define("CREATE OR REPLACE ATTRIBUTE %s AS %s", quoted(seg.Name), seg.Text)
 		case seg.Static():
 			s.define("CREATE OR REPLACE STATIC SEGMENT %s ()", quoted(seg.Name))
 		case len(seg.Parts) > 0:
@@ -112,7 +119,7 @@ func converts(s *schema.Schema, event schema.EventID, from uint32) bool {
 	return slices.ContainsFunc(s.Conversions, func(c schema.Conversion) bool { return c.Event == event && c.From == from })
 }
 
-func (s *statements) defineEvent(e *schema.EventType, next *schema.Schema) {
+func (s *Writer) defineEvent(e *schema.EventType, next *schema.Schema) {
 	what := strings.ToUpper(phrase.EventKind(e)) + " " + quoted(e.Name)
 	declared := func(p schema.Property) string {
 		if e.Object && p.Name == schema.ObjectID {
@@ -148,8 +155,9 @@ func (s *statements) defineEvent(e *schema.EventType, next *schema.Schema) {
 
 var operators = map[oracle.OpKind]string{oracle.OpAdd: "+", oracle.OpSetAdd: "+", oracle.OpSetRemove: "-"}
 
-func (s *statements) Upsert(id string, nowMS int64, set map[schema.AttrID]oracle.Op) error {
-	p := values{}
+// Upsert writes attributes of a contact.
+func (s *Writer) Upsert(id string, nowMS int64, set map[schema.AttrID]oracle.Op) error {
+	p := Params{}
 	assignments := listed(s.schema.Attrs, func(a schema.Attribute) string {
 		op, ok := set[a.ID]
 		if !ok {
@@ -157,11 +165,11 @@ func (s *statements) Upsert(id string, nowMS int64, set map[schema.AttrID]oracle
 		}
 		return quoted(a.Name) + " = " + clause(quoted(a.Name)+" %s ", operators[op.Kind]) + p.of(op.Value)
 	})
-	s.run("UPSERT CONTACT "+p.texts(id)+clause(" SET %s", assignments), p, nowMS)
+	s.Run("UPSERT CONTACT "+p.texts(id)+clause(" SET %s", assignments), p, nowMS)
 	return nil
 }
 
-func (s *statements) properties(p values, of string, set map[schema.PropID]schema.Value) string {
+func (s *Writer) properties(p Params, of string, set map[schema.PropID]schema.Value) string {
 	e, ok := s.schema.Event(of)
 	if !ok {
 		return ""
@@ -174,64 +182,74 @@ func (s *statements) properties(p values, of string, set map[schema.PropID]schem
 	}))
 }
 
-func (s *statements) Track(e oracle.Event, nowMS int64) error {
-	p := values{}
+// Track records an event.
+func (s *Writer) Track(e oracle.Event, nowMS int64) error {
+	p := Params{}
 	text := fmt.Sprintf("TRACK %s FOR %s AT %s", quoted(e.Type), p.texts(e.Contact), p.of(schema.Value{Kind: schema.KindTimestamp, I: e.TimeMS}))
 	if e.EventID != "" {
 		text += " ID " + p.texts(e.EventID)
 	}
-	s.run(text+s.properties(p, e.Type, e.Props), p, nowMS)
+	s.Run(text+s.properties(p, e.Type, e.Props), p, nowMS)
 	return nil
 }
 
-func (s *statements) Delete(id string, nowMS int64) error {
-	p := values{}
-	s.run("DELETE CONTACT "+p.texts(id), p, nowMS)
+// Delete deletes a contact.
+func (s *Writer) Delete(id string, nowMS int64) error {
+	p := Params{}
+	s.Run("DELETE CONTACT "+p.texts(id), p, nowMS)
 	return nil
 }
 
-func (s *statements) Retain(int64) error { return nil }
+// Retain does nothing, since a server removes expired events by itself.
+func (s *Writer) Retain(int64) error { return nil }
 
-func (s *statements) Change(stmt ast.Stmt, nowMS int64) (int, error) {
-	s.run(print.Stmt(stmt), nil, nowMS)
+// Change runs an UPDATE, a DELETE FROM or a send.
+func (s *Writer) Change(stmt ast.Stmt, nowMS int64) (int, error) {
+	s.Run(print.Stmt(stmt), nil, nowMS)
 	return 0, nil
 }
 
-func (s *statements) alter(what string, texts []string, add bool, nowMS int64) error {
-	p := values{}
-	s.run("ALTER "+what+map[bool]string{true: " ADD ", false: " REMOVE "}[add]+p.texts(texts...), p, nowMS)
+func (s *Writer) alter(what string, texts []string, add bool, nowMS int64) error {
+	p := Params{}
+	s.Run("ALTER "+what+map[bool]string{true: " ADD ", false: " REMOVE "}[add]+p.texts(texts...), p, nowMS)
 	return nil
 }
 
-func (s *statements) SetMembers(segment string, ids []string, add bool, nowMS int64) error {
+// SetMembers adds contacts to a static segment, or removes them.
+func (s *Writer) SetMembers(segment string, ids []string, add bool, nowMS int64) error {
 	return s.alter("SEGMENT "+quoted(segment), ids, add, nowMS)
 }
 
-func (s *statements) SetList(list string, texts []string, add bool, nowMS int64) error {
+// SetList adds texts to a list, or removes them.
+func (s *Writer) SetList(list string, texts []string, add bool, nowMS int64) error {
 	return s.alter("LIST "+quoted(list), texts, add, nowMS)
 }
 
-func (s *statements) PutObject(o oracle.Object, nowMS int64) error {
-	p := values{}
-	s.run(fmt.Sprintf("UPSERT OBJECT %s %s FOR %s%s", quoted(o.Type), p.texts(o.ID), p.texts(o.Contact), s.properties(p, o.Type, o.Set)), p, nowMS)
+// PutObject writes an object.
+func (s *Writer) PutObject(o oracle.Object, nowMS int64) error {
+	p := Params{}
+	s.Run(fmt.Sprintf("UPSERT OBJECT %s %s FOR %s%s", quoted(o.Type), p.texts(o.ID), p.texts(o.Contact), s.properties(p, o.Type, o.Set)), p, nowMS)
 	return nil
 }
 
-func (s *statements) DropObject(o oracle.Object, nowMS int64) error {
-	p := values{}
-	s.run(fmt.Sprintf("DELETE OBJECT %s %s FOR %s", quoted(o.Type), p.texts(o.ID), p.texts(o.Contact)), p, nowMS)
+// DropObject deletes an object.
+func (s *Writer) DropObject(o oracle.Object, nowMS int64) error {
+	p := Params{}
+	s.Run(fmt.Sprintf("DELETE OBJECT %s %s FOR %s", quoted(o.Type), p.texts(o.ID), p.texts(o.Contact)), p, nowMS)
 	return nil
 }
 
-func (s *statements) PutRow(lookup, key string, set map[string]schema.Value, nowMS int64) error {
-	p := values{}
+// PutRow writes a row of a look-up.
+func (s *Writer) PutRow(lookup, key string, set map[string]schema.Value, nowMS int64) error {
+	p := Params{}
 	columns := listed(slices.Sorted(maps.Keys(set)), func(name string) string { return quoted(name) + " = " + p.of(set[name]) })
-	s.run(fmt.Sprintf("UPSERT LOOKUP %s %s%s", quoted(lookup), p.texts(key), clause(" (%s)", columns)), p, nowMS)
+	s.Run(fmt.Sprintf("UPSERT LOOKUP %s %s%s", quoted(lookup), p.texts(key), clause(" (%s)", columns)), p, nowMS)
 	return nil
 }
 
-func (s *statements) DropRow(lookup, key string, nowMS int64) error {
-	p := values{}
-	s.run(fmt.Sprintf("DELETE LOOKUP %s %s", quoted(lookup), p.texts(key)), p, nowMS)
+// DropRow deletes a row of a look-up.
+func (s *Writer) DropRow(lookup, key string, nowMS int64) error {
+	p := Params{}
+	s.Run(fmt.Sprintf("DELETE LOOKUP %s %s", quoted(lookup), p.texts(key)), p, nowMS)
 	return nil
 }
