@@ -216,6 +216,45 @@ func TestErasuresHoldThroughOnlineRestores(t *testing.T) {
 	f.refusesRestore(node.OnlineRestore{Backup: first}, "was erased")
 }
 
+func TestCopyOfADroppedBaseLeavesItsBackupsAlone(t *testing.T) {
+	for _, order := range []string{"drop copy discard undo", "drop copy undo discard", "copy drop discard undo", "drop undo copy discard"} {
+		t.Run(order, func(t *testing.T) {
+			f := newRestoring(t)
+			f.do("CREATE SOURCE web TRACKING")
+			sourceKey := func() string {
+				sch, _ := f.s.node.Schema("shop")
+				return f.s.node.Catalog().Source(sch.Base, "web").Key
+			}
+			key := sourceKey()
+			whole := f.backUpBase("")
+			for step := range strings.FieldsSeq(order) {
+				switch step {
+				case "drop":
+					f.do("DROP BASE shop")
+				case "copy":
+					done := f.restore(node.OnlineRestore{As: "shop_before"})
+					if !strings.Contains(fmt.Sprint(done.Warnings), "do not reach the backups of shop") {
+						t.Errorf("the copy has the warnings %q", done.Warnings)
+					}
+				case "discard":
+					mustAsk(t, f.s, "shop_before", "DELETE CONTACT 'a' NOW")
+					mustAsk(t, f.s, "", "DROP BASE shop_before NOW")
+				case "undo":
+					f.restore(node.OnlineRestore{Replace: true})
+				}
+			}
+			if sourceKey() != key {
+				t.Error("the source has lost its key")
+			}
+			f.do("DELETE CONTACT 'b' NOW")
+			f.restore(node.OnlineRestore{Replace: true})
+			f.reaches("a", "twin")
+			f.restoreFolder(whole)
+			f.reaches("a", "twin")
+		})
+	}
+}
+
 func TestReplacingKeepsAnUnfinishedErasure(t *testing.T) {
 	f := newRestoring(t)
 	f.backUpBase("shop")

@@ -97,6 +97,15 @@ func (c *Catalog) Rebased(from *schema.Schema, r *Restoring) *Catalog {
 	return out
 }
 
+// DropSourceKeys leaves the sources of a base without keys. It bypasses the log, so it is only for a result of Rebased.
+func (c *Catalog) DropSourceKeys(base schema.BaseID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i, s := range c.st.Sources[base] {
+		c.st.Sources[base][i] = s.withKeysOf(&Source{})
+	}
+}
+
 func (s *share) rebase(base schema.BaseID, name string, options schema.BaseOptions) {
 	s.Base = base
 	s.Schema = s.Schema.Clone()

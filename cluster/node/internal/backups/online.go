@@ -32,9 +32,13 @@ type OnlineRestore struct {
 	Base     string // its name in the backup
 	As       string // its new name; empty keeps it
 	Spread   int    // 0 keeps it
-	// Replace drops the base that has the name, which must be the one that was backed up, or have replaced that.
+	// Replace drops the base that has the name, which must be the one that was backed up, or have replaced that. If that base was dropped,
+	// the new one takes its place under any name.
 	Replace bool
 }
+
+// asksForCopy says that the new base is a separate one, whatever has become of the original.
+func (job OnlineRestore) asksForCopy() bool { return job.As != job.Base && !job.Replace }
 
 // RestoredBase is the result of an OnlineRestore.
 type RestoredBase struct {
@@ -107,6 +111,9 @@ func (o *onlineRestore) run(ctx context.Context) error {
 	}
 	o.rebased = o.source.cat.Rebased(o.source.base, begun)
 	o.target = o.rebased.BaseByID(begun.Base)
+	if o.sameDatabase && o.job.asksForCopy() { // the original needs its keys, even if it is restored only later
+		o.rebased.DropSourceKeys(begun.Base)
+	}
 	if err := o.copyShards(ctx); err != nil {
 		return err
 	}
@@ -182,12 +189,13 @@ func (o *onlineRestore) options() schema.BaseOptions {
 	options.Spread = cmp.Or(o.job.Spread, options.Spread)
 	options.Frozen = false
 	options.Lineage = schema.Lineage{Origin: from.OriginID()}
-	// A base that takes the place of its original, or of one that was dropped, goes on with its erasures. Those of a copy are its own.
+	// A base that takes the place of its original, or of one that was dropped, goes on with its erasures. Those of a copy are its own,
+	// or DROP BASE … NOW of the copy would erase the original from all its backups.
 	wasDropped := o.sameDatabase && from.LedgerID() < o.cat.NextBase() && o.cat.Successor(from.LedgerID()) == nil
 	if o.replaces != 0 {
 		options.Lineage.Ledger = from.LedgerID()
 		options.Lineage.SystemLedger = systemLedgerID(o.cat, o.original)
-	} else if wasDropped {
+	} else if wasDropped && !o.job.asksForCopy() {
 		options.Lineage.Ledger = from.LedgerID()
 		options.Lineage.SystemLedger = systemLedgerID(o.source.cat, from)
 	}

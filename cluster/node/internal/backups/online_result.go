@@ -17,6 +17,9 @@ func (o *onlineRestore) result() RestoredBase {
 	if o.original != nil && o.replaces == 0 {
 		done.warn("this is a copy of %s: erasures and unsubscribes there do not reach it, and its triggers would mail the same people", phrase.Name(o.original.Name))
 	}
+	if o.sameDatabase && o.job.asksForCopy() {
+		done.warn("erasures in this copy do not reach the backups of %s, even if it is renamed; --replace restores the base itself", phrase.Name(o.job.Base))
+	}
 	if o.replaces != 0 && !o.isComplete() {
 		done.warn("all writes since the backup are undone, also those to attributes that hold consent; erasures and the unsubscribes of channels are kept")
 	}
