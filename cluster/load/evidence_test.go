@@ -227,7 +227,7 @@ func TestReplacementRemovesNothingByAccident(t *testing.T) {
 	const stores = "SELECT note, count(*) FROM buy GROUP BY 1 ORDER BY 2"
 	s.file("o.csv", head+orders(200, 203))
 	s.says(copyBuy)
-	s.file("o.csv", head+orders(0, 7))
+	s.file("o.csv", head+orders(0, 2)+orders(300, 305))
 	s.says(copyBuy + " (*, note = 'P')")
 	s.file("o.csv", head+orders(0, 100))
 	s.says(replace+")", "100 new")

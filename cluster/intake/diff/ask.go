@@ -137,6 +137,9 @@ func (p *pass) askUpTo(ctx context.Context, end int) error {
 	q.Lead = p.lead
 	for c := range q.Columns {
 		q.Columns[c].Aside = p.aside.Has(c)
+		if p.search != nil && p.search.candidates.Has(c) {
+			q.Columns[c].Scope = false
+		}
 	}
 	var numbers []int // of the question's blocks among the held ones
 	var span match.Span

@@ -34,22 +34,24 @@ type events struct {
 	part        *earlierParts // nil unless the COPY is one of several
 
 	// These grow while the file is read.
-	columns    []Column   // of all held rows, each with the type that it had last
-	ignored    []string   // their properties that are not compared
-	hasIDs     bool       // a held row has an event id
-	span       match.Span // of all rows
-	passed     int64      // rows that were not held
-	heldRows   int64
-	inExtent   int64 // held rows that may share a minute with a stored event
-	nearExtent int64 // those within probeReach of one
-	inRange    int64 // rows in the range that is replaced
-	expired    int64 // rows before keptSince
-	rejected   int64 // rows that do not fit
-	held       held
-	repeats    repeatFinder
+	columns     []Column   // of all held rows, each with the type that it had last
+	ignored     []string   // their properties that are not compared
+	hasIDs      bool       // a held row has an event id
+	span        match.Span // of all rows
+	passed      int64      // rows that were not held
+	heldRows    int64
+	inExtent    int64 // held rows that may share a minute with a stored event
+	overlapping int64 // those that do so by their own time, whatever their id or key
+	nearExtent  int64 // held rows within probeReach of one
+	inRange     int64 // rows in the range that is replaced
+	expired     int64 // rows before keptSince
+	rejected    int64 // rows that do not fit
+	held        held
+	repeats     repeatFinder
 
-	passes   []*pass  // the first begins while the file is read
-	profiled *profile // nil until it is needed
+	passes   []*pass         // the first begins while the file is read
+	profiled *profile        // nil until it is needed
+	labels   match.ColumnSet // the constants that have turned out to be batch labels
 	listing
 	tally Tally
 }
@@ -214,6 +216,9 @@ func (e *events) hold(block heldBlock, track *change.Track, lines []int64, anyTi
 		if near.Has(ms) {
 			e.nearExtent++
 		}
+		if extent.Has(ms) {
+			e.overlapping++
+		}
 		if anyTime || extent.Has(ms) {
 			inside = append(inside, uint32(row))
 		} else {
@@ -311,7 +316,11 @@ func (e *events) compare(ctx context.Context) (*pass, error) {
 	if err := e.passes[0].run(ctx); err != nil {
 		return nil, err
 	}
-	p, ruling, err := e.judge(ctx, e.passes[0])
+	first, err := e.withoutBatchLabels(ctx, e.passes[0])
+	if err != nil {
+		return nil, err
+	}
+	p, ruling, err := e.judge(ctx, first)
 	if d, isUnclear := errors.AsType[*doubt](err); isUnclear {
 		return nil, e.askUser(ctx, d)
 	}

@@ -12,6 +12,7 @@ import (
 // This file decides what pairs by contact and time mean. docs/how-to/load-every-night.md has the rule in users' words. Both storing
 // a paired row and leaving it out need evidence of their own, and a file that has neither ends in a doubt.
 
+func most(part, whole int64) bool      { return part > 0 && 2*part > whole }
 func nearlyAll(part, whole int64) bool { return part > 0 && 10*part >= 9*whole }
 func hardlyAny(part, whole int64) bool { return 10*part <= whole }
 
@@ -145,7 +146,11 @@ func (j *judgement) lacksOnlyConstants(how pattern) bool {
 func (j *judgement) followDeclaration() error {
 	roundedConflicts := j.conflicts(func(how pattern) bool { return how.flags.has(rounded) })
 	j.ruling.rounded = !j.followAtOneDelay() && (j.equalRounded.count > 0 || j.covers(roundedConflicts.count))
+	j.ruling.corrections = map[pattern]bool{}
 	if j.Options.rows == ast.RowsOverlap {
+		for how := range j.patterns {
+			j.ruling.corrections[how] = !how.flags.has(loose) && how.differing&^j.labels == 0
+		}
 		return nil
 	}
 	// A range alone does not say whether events without its constants are of its source.
@@ -154,7 +159,6 @@ func (j *judgement) followDeclaration() error {
 			return j.doubtAbout(relabelled)
 		}
 	}
-	j.ruling.corrections = map[pattern]bool{}
 	for how := range j.patterns {
 		j.ruling.corrections[how] = !how.flags.has(unlabelled) || j.lacksOnlyConstants(how)
 	}
@@ -233,7 +237,7 @@ func (j *judgement) goesOn() bool {
 	return beyond >= manyPairs || !hardlyAny(beyond, j.heldRows)
 }
 
-func (j *judgement) spansTime() bool { return j.span.To > j.span.From+1 }
+func (e *events) spansTime() bool { return e.span.To > e.span.From+1 }
 
 // equalByChance says whether a few equal pairs are what any part of this table would have. changing are the columns in which the
 // conflicts differ.

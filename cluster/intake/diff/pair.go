@@ -17,6 +17,8 @@ type pass struct {
 	lead  int64           // see match.Lookup
 	aside match.ColumnSet // the columns that are not compared
 	whole verdictTable    // with aside, the verdicts of the pass that compared all columns
+	// search is nil unless the pass looks for batch labels. It then only counts its pairs.
+	search *labelSearch
 
 	asking
 	evidence
@@ -143,7 +145,7 @@ func (p *pass) pairIdentified(rows, stored []entry) (err error) {
 		return err
 	}
 	rows, _, err = anyTimeRule.apply(rows, stored, nil, func(r rule, row, event *entry) error {
-		if sharing > 1 && p.wouldReplace(row, event) {
+		if sharing > 1 && p.search == nil && p.wouldReplace(row, event) {
 			return p.ambiguousID(row, sharing)
 		}
 		return p.pair(r, row, event)
@@ -172,6 +174,10 @@ func (p *pass) wouldReplace(row, event *entry) bool {
 
 // pair records that a rule has found a counterpart for a row.
 func (p *pass) pair(r rule, row, event *entry) error {
+	if p.search != nil {
+		p.search.add(row, event)
+		return nil
+	}
 	pair := *row
 	pair.time = event.time
 	pair.class = event.class

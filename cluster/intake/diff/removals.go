@@ -61,7 +61,7 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 	for c, column := range p.columns {
 		kind := file.firstValues[c].Kind
 		mayName := kind == schema.KindText || kind == schema.KindInt && p.heldRows > 1
-		if column.Scope || file.varying.Has(c) || !mayName {
+		if column.Scope || p.labels.Has(c) || file.varying.Has(c) || !mayName {
 			continue
 		}
 		alike, err := p.count(ctx, p.Options.scope.with(column.Name, file.firstValues[c]), p.Options.replaceRange)

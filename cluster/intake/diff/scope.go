@@ -16,7 +16,7 @@ import (
 )
 
 // scope is the constants of a statement, such as store = 'Paris'. They name the source of its rows: events with other values are
-// neither compared nor replaced.
+// neither compared nor replaced. Batch labels leave it (labels.go).
 type scope struct {
 	columns []Column
 	values  []schema.Value
@@ -48,6 +48,17 @@ func (e *events) scopeColumns() (set match.ColumnSet) {
 		}
 	}
 	return set
+}
+
+// scopeWithout returns the scope of the statement without some of the compared columns.
+func (e *events) scopeWithout(dropped match.ColumnSet) (rest scope) {
+	for i, constant := range e.Options.scope.columns {
+		c := slices.IndexFunc(e.columns, func(column Column) bool { return strings.EqualFold(column.Name, constant.Name) })
+		if c < 0 || !dropped.Has(c) {
+			rest = rest.with(constant.Name, e.Options.scope.values[i])
+		}
+	}
+	return rest
 }
 
 // constants computes the expressions of a statement that read no file.
