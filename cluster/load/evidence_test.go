@@ -253,6 +253,39 @@ func TestReplacementRemovesNothingByAccident(t *testing.T) {
 	s.is(stores, ",3\nP,7")
 }
 
+func TestReplacementRemovesAFewEvents(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	const header = "contact,time,cur,n\n"
+	const kept = "a,2026-01-05,EUR,1\nc,2026-01-07,EUR,3\n"
+	const replace = copyBuy + " WITH (" + replacesAll + ") ON ERROR SKIP"
+	for further, loads := range map[string]bool{
+		"d,2026-01-08,EUR,4":    true,
+		",2026-01-06,EUR,4":     true,
+		"d,2026-01-06,EUR,many": true,
+		"b,2026-01-06,USD,many": false,
+		"b,2026-01-06,USD,2,5":  false,
+	} {
+		s.ask("DROP EVENT IF EXISTS buy")
+		s.ask("CREATE EVENT buy (cur TEXT, n INT)")
+		s.file("o.csv", header+kept+"b,2026-01-06,USD,2")
+		s.says(copyBuy)
+		s.file("o.csv", header+kept+further)
+		if loads {
+			s.says(replace, "1 stored event removed")
+			s.is("SELECT contact FROM buy WHERE n < 4 ORDER BY 1", "a\nc")
+		} else {
+			s.asks(replace, "1 row was rejected")
+		}
+	}
+
+	named := header + kept + numbered("p%d,2026-01-05,EUR,1\n", 50)
+	s.file("o.csv", named+numbered("q%d,2026-01-06,EUR,1\n", 6))
+	s.says(replace)
+	s.file("o.csv", named+numbered(",2026-01-06,EUR,%d\n", 6))
+	s.asks(replace, "6 rows were rejected")
+}
+
 func TestWhereAndAMovingRange(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, createBuy)

@@ -137,6 +137,7 @@ type Result struct {
 	Rejected []tabular.RowError // rows that could not be read, and rows that do not fit, by row
 	Filtered []int64            // the numbers of the rows that WHERE has left out
 	Refused  int                // those of Rejected that fit, and were taken out by Reject
+	Remnants []Remnant          // of those rejected rows of events that tell whose they are, or that they are nobody's
 	Rounded  int                // numbers that were rounded, under Config.Rounds
 
 	misfits   []misfit // the numbers and times which did not fit, one for each type that would hold some
@@ -326,6 +327,7 @@ func (t *table) result(cols []change.Column) Result {
 	res := Result{Rows: t.b.Rows - len(t.bad), Rejected: t.rejected(), misfits: t.misfits, mended: t.mended, nullWords: t.nullWords}
 	res.Rounded = t.roundedValues
 	res.Filtered = t.filtered
+	res.Remnants = t.remnants()
 	if res.Rows == 0 {
 		return res
 	}

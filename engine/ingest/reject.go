@@ -43,3 +43,26 @@ func (r *Result) Kept(b *tabular.Batch) []int {
 	}
 	return kept
 }
+
+// Remnant is what is known of an event whose row was rejected.
+type Remnant struct {
+	Contact string // empty if the row names nobody, as the order of a guest does
+	Time    int64  // ms; only without a contact
+}
+
+// remnants returns them in no order.
+func (t *table) remnants() (remnants []Remnant) {
+	if event := t.m.plan.Event; event == nil || event.Object {
+		return nil
+	}
+	for i, bad := range t.bad {
+		switch {
+		case bad.filtered, t.m.plan.By != "" && t.m.matches[i].Several:
+		case t.ids.Op(i) == change.OpSet && len(t.ids.Text(i)) > 0:
+			remnants = append(remnants, Remnant{Contact: string(t.ids.Text(i))})
+		case t.times.Op(i) == change.OpSet:
+			remnants = append(remnants, Remnant{Time: t.times.Ints[i]})
+		}
+	}
+	return remnants
+}

@@ -40,12 +40,12 @@ type events struct {
 	span        match.Span // of all rows
 	passed      int64      // rows that were not held
 	heldRows    int64
-	inExtent    int64 // held rows that may share a minute with a stored event
-	overlapping int64 // those that do so by their own time, whatever their id or key
-	nearExtent  int64 // held rows within probeReach of one
-	inRange     int64 // rows in the range that is replaced
-	expired     int64 // rows before keptSince
-	rejected    int64 // rows that do not fit
+	inExtent    int64        // held rows that may share a minute with a stored event
+	overlapping int64        // those that do so by their own time, whatever their id or key
+	nearExtent  int64        // held rows within probeReach of one
+	inRange     int64        // rows in the range that is replaced
+	expired     int64        // rows before keptSince
+	rejected    rejectedRows // only if a range is replaced
 	held        held
 	repeats     repeatFinder
 

@@ -58,15 +58,18 @@ func Begin(ctx context.Context, cfg Config, sch *schema.Schema) (*Load, error) {
 	if !HasEvents(sch, cfg.Stmt.Target.Name) {
 		return &Load{records: &records{Config: cfg, memory: memory}}, nil
 	}
-	e := &events{Config: cfg, memory: memory}
+	e := &events{Config: cfg, memory: memory, rejected: newRejectedRows()}
 	return &Load{events: e}, e.begin(ctx, sch)
 }
 
 // Add takes what a batch was mapped to. It returns the rows that are to be written now, nil if there are none. Rows of a look-up
 // are only counted, and are all to be written.
 func (l *Load) Add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
-	if l.events != nil { // a suppressed contact has no events that a range could lose
-		l.events.rejected += int64(len(mapped.Rejected) - mapped.Refused)
+	if l.events != nil && !l.events.Options.replaceRange.Empty() {
+		if err := l.events.rejected.add(mapped, l.events.memory); err != nil {
+			l.failed = err
+			return nil, err
+		}
 	}
 	switch {
 	case mapped.Rows == 0:

@@ -29,8 +29,8 @@ func (p *pass) checkRemovals(ctx context.Context) error {
 	switch {
 	case p.part.overlaps(p.Options.replaceRange):
 		return refuse("an earlier COPY of the transaction has rows there", "send all rows of a range in one COPY")
-	case removed > 0 && p.rejected > 0:
-		return refuse(counted(p.rejected, "row was", "rows were")+" rejected, and may stand for them", "fix these rows, or leave them out with WHERE")
+	case removed > 0 && p.rejected.mayStandForRemovals():
+		return refuse(counted(p.rejected.count, "row was", "rows were")+" rejected, and may stand for them", "fix these rows, or leave them out with WHERE")
 	case p.inRange == 0: // allow_empty has said so
 		return nil
 	}
@@ -76,8 +76,10 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 		})
 		kept := corrected.count + min(p.identified, p.tally.Replaced)
 		lost := listed - alike.Count - nulls - kept
-		// If most such events are kept, the column names the run. One that was cut off may have left only its removals to do.
-		if 4*lost > kept && (lost > fewEvents || !p.afterCutOff) {
+		// A few may be cancelled orders with a rare value. A run that was cut off may have left only its removals to do.
+		areMany := lost > fewEvents || lost > 1 && 2*lost >= listed && !p.afterCutOff
+		namesRun := kept >= 4*lost
+		if areMany && !namesRun {
 			return phrase.Name(column.Name), nil
 		}
 	}

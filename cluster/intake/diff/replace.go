@@ -58,7 +58,10 @@ func (p *pass) pairRange(ctx context.Context) (err error) {
 		for i, event := range listed {
 			if i < len(claims) {
 				p.listedVerdicts.set(event.place, alreadyIn)
-			} else if !p.span.Has(event.time) {
+				continue
+			}
+			p.rejected.noteRemoval(&event)
+			if !p.span.Has(event.time) {
 				p.beyondFile++
 			}
 		}
