@@ -81,8 +81,15 @@ func (m *mapping) writePreset(ctx context.Context) error {
 		return nil
 	}
 	w.entities.Schema = m.sch
-	err := w.store(ctx)
-	return cmp.Or(err, w.entities.Unlock(ctx))
+	profiles, err := w.keepChangedFields(ctx)
+	if err != nil {
+		return err
+	}
+	err = w.store(ctx)
+	if err := cmp.Or(err, w.entities.Unlock(ctx)); err != nil {
+		return err
+	}
+	return w.confirmProfiles(ctx, profiles)
 }
 
 func (w *presetWrite) translate() {

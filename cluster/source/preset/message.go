@@ -7,6 +7,8 @@ type Message struct {
 	Person
 	Test bool // it is about an order or a payment that moves no real money
 	Rows []Row
+	// Profile has the fields of a row for the contacts. A provider sends all of them whenever anything about a customer changes.
+	Profile []ProfileField
 
 	// Entity is the order, checkout, charge or subscription that the rows belong to, if any.
 	Entity Entity

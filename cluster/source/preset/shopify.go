@@ -85,11 +85,20 @@ func shopify(t *translation, r value) error {
 func shopifyCustomer(t *translation, who Person, at time.Time, consent value, row keys) {
 	m := t.begin(Message{Person: who, Version: milliseconds(at)})
 	row[KeyContact] = who.Contact
+	m.Profile = profileOf(&shopifyTargets[shopifyCustomers], row)
 	row["email_consent"] = consent.at("state")
 	t.add(shopifyCustomers, at, row)
 	// Every record of a customer repeats the consent, so only its own time makes it a later word than a refusal elsewhere.
 	given := milliseconds(consent.at("consent_updated_at").instant())
-	switch state := consent.at("state").text(); {
+	state := consent.at("state").text()
+	field := ProfileField{Name: "email_consent", Value: state + "/" + strconv.FormatInt(given, 10)}
+	if state == unsubscribed { // a refusal counts however often it is repeated
+		field.Change = Changed
+	}
+	if consent.at("state").raw != absent {
+		m.Profile = append(m.Profile, field)
+	}
+	switch {
 	case state == subscribed && given != 0:
 		m.Word = Word{subscribed, given}
 	case state == unsubscribed:

@@ -106,13 +106,38 @@ func stripeCustomer(t *translation, r value, m Message, at time.Time) {
 		m.Notice = NoticeOfDeletion
 		t.begin(m)
 	case "customer.created", "customer.updated":
+		row := stripeCustomerFields(customer)
+		m.Profile = stripeProfile(row, r.at("data", "previous_attributes"))
+		row[KeyContact] = m.Contact
+		row["event"] = r.at("id") // it is not stored, and tells a repetition from a change back within one second
 		t.begin(m)
-		t.add(stripeCustomers, at, keys{
-			KeyContact: m.Contact, KeyEmail: customer.at("email"), "name": customer.at("name"), "phone": customer.at("phone"),
-			"country": customer.at("address", "country"),
-			"event":   r.at("id"), // it is not stored, and tells a repetition from a change back within one second
-		})
+		t.add(stripeCustomers, at, row)
 	}
+}
+
+func stripeCustomerFields(customer value) keys {
+	return keys{KeyEmail: customer.at("email"), "name": customer.at("name"), "phone": customer.at("phone"), "country": customer.at("address", "country")}
+}
+
+// stripeProfile describes the fields of a customer. In an update, previous has the former values of exactly those that have changed.
+func stripeProfile(row keys, previous value) []ProfileField {
+	_, listsChanges := previous.raw.(map[string]any)
+	formerRow := stripeCustomerFields(previous)
+	profile := profileOf(&stripeTargets[stripeCustomers], row)
+	for i := range profile {
+		field := &profile[i]
+		field.ForBilling = field.Name == KeyEmail || field.Name == "phone"
+		former := formerRow[field.Name].(value)
+		switch {
+		case !listsChanges:
+		case former.raw == absent, former.text() == field.Value:
+			field.Change = Unchanged
+		default:
+			field.Change = Changed
+			field.Former = former.text()
+		}
+	}
+	return profile
 }
 
 // The aspects of a charge, beside those of its disputes. They are stored.

@@ -1,0 +1,31 @@
+package preset
+
+// ProfileField is what a record says about one attribute of a customer.
+type ProfileField struct {
+	Name   string
+	Value  string // is only compared with that of other records
+	Change Change
+	// ForBilling says that the value is an address for receipts, which need not be the one at which the person is reached.
+	ForBilling bool
+	Former     string // what such an address was changed from, if the record says so
+}
+
+// Change says what a record itself tells about whether a field has changed.
+type Change uint8
+
+// The changes.
+const (
+	MayHaveChanged Change = iota
+	Changed
+	Unchanged
+)
+
+// profileOf returns the fields of a target that a row has, before the row is encoded.
+func profileOf(target *Target, row keys) (profile []ProfileField) {
+	for _, field := range target.Fields {
+		if v, ok := row[field.Name].(value); ok && v.raw != absent {
+			profile = append(profile, ProfileField{Name: field.Name, Value: v.text()})
+		}
+	}
+	return profile
+}
