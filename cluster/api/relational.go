@@ -43,7 +43,7 @@ func (s *Session) planQuery(ctx context.Context, stmt, flat ast.Stmt, sch *schem
 		masked, err = restrictTree(p, planned.Tree, sch, opt)
 	}
 	if err == nil && s.node.Catalog().ClusterVersion() >= catalog.VersionOfSubtrees {
-		planned.Distribute(opt)
+		planned.AllowShipping(opt)
 	}
 	return planned, masked, err
 }

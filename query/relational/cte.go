@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 )
 
@@ -67,7 +68,7 @@ func (p *planner) namedTable(named *namedSelect) (relation, error) {
 	if err == nil {
 		err = rename(r.fields, named.Columns)
 	}
-	if err != nil || p.tableNames[named.Name.Name] < 2 || !p.isWorthSharing(r.op) {
+	if err != nil || p.tableNames[named.Name.Name] < 2 || !p.isWorthSharing(r.op) || !fastpath.On(fastpath.SharedCTE) {
 		return r, err
 	}
 	cte := &CTE{Name: named.Name.Name, Input: p.pushDown(r.op, nil)}
@@ -108,9 +109,13 @@ func (p *planner) readCTE(shared *sharedSelect) relation {
 	return r
 }
 
+func (p *planner) sharedSelectOf(scan *CTEScan) *sharedSelect {
+	return p.shared[slices.IndexFunc(p.shared, func(s *sharedSelect) bool { return s.CTE == scan.CTE })]
+}
+
 // pruneCTEScan notes what a reader needs.
 func (p *planner) pruneCTEScan(scan *CTEScan, needed columnSet, ordered bool) {
-	shared := p.shared[slices.IndexFunc(p.shared, func(s *sharedSelect) bool { return s.CTE == scan.CTE })]
+	shared := p.sharedSelectOf(scan)
 	shared.readers = append(shared.readers, scan)
 	shared.ordered = shared.ordered || ordered
 	for i, id := range scan.Columns {
@@ -145,8 +150,8 @@ func (p *planner) addCTEColumns(columns columnSet) {
 
 // partitionCTE returns a reading of a CTE that is computed for each range of contacts, or nil.
 func (d *distributor) partitionCTE(scan *CTEScan, ordered bool) *partitioned {
-	shared := d.shared[slices.IndexFunc(d.shared, func(s *sharedSelect) bool { return s.CTE == scan.CTE })]
-	input := d.partition(shared.Input, shared.ordered)
+	shared := d.sharedSelectOf(scan)
+	input := d.partition(d.unplaced[&shared.Input], shared.ordered)
 	if input == nil {
 		return nil
 	}

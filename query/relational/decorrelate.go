@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -122,7 +123,7 @@ func (d *distributor) semiJoin(outer Operator, condition plan.Expr) *Join {
 func (d *distributor) joinPartners(outer, partners Operator) *Join {
 	switch op := partners.(type) {
 	case *Index:
-		if !op.Correlated {
+		if !op.Correlated && fastpath.On(fastpath.Decorrelation) {
 			return &Join{Left: outer, Right: &Index{Input: d.decorrelate(op.Input), Columns: op.Columns, IsOrdered: op.IsOrdered}, KeepsOrder: true}
 		}
 	case *Filter:

@@ -1,44 +1,84 @@
 package relational
 
 import (
-	"cmp"
 	"reflect"
 	"slices"
 
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 )
 
-// Distribute has the shards run the largest subtrees that are partitioned by contact (partition.go). It must come after the rules of access
-// have been applied to Pieces, since it copies their plans, and nothing looks at the copies.
+// Distribute is AllowShipping, and then Place by estimates alone.
 func (p *Plan) Distribute() {
-	d := &distributor{
-		planner: p.planner, decorrelated: map[Operator]Operator{}, placed: map[request]Operator{},
-		partitions: map[request]*partitioned{}, partitionedCTEs: map[*CTE]*CTE{},
-	}
-	// CTEs and subqueries are read by several operators, each of which must find them unplaced. So all are changed only at the end.
-	inputs := map[*Operator]Operator{}
+	p.AllowShipping()
+	_ = p.Place(nil) // only a Runner can fail
+}
+
+// AllowShipping turns correlated subqueries into joins, and lets Place send subtrees to the shards. It must come after the rules of access
+// have been applied to Pieces, since placing copies their plans, and nothing looks at the copies.
+func (p *Plan) AllowShipping() {
+	p.unplaced = map[*Operator]Operator{}
+	d := newDistributor(p, nil)
 	for _, shared := range d.shared {
-		shared.Input = d.decorrelate(shared.Input)
-		inputs[&shared.Input] = d.place(shared.Input, shared.ordered)
+		p.unplaced[&shared.Input] = d.decorrelate(shared.Input)
 	}
 	for _, column := range slices.Clone(p.Columns) {
 		if sub := column.Subquery; sub != nil {
-			inputs[&sub.Input] = d.place(d.decorrelate(sub.Input), false)
+			p.unplaced[&sub.Input] = d.decorrelate(sub.Input)
 		}
 	}
-	p.Root = d.place(d.decorrelate(p.Root), true)
-	for place, input := range inputs {
-		*place = input
+	p.unplaced[&p.Root] = d.decorrelate(p.Root)
+}
+
+// Runner computes what would travel with a subtree, so that Place decides by facts. It keeps the results for the run of the plan.
+type Runner interface {
+	// ComputeBroadcast computes the rows of a Broadcast, whose input is placed already. It returns their share of all that may travel with one
+	// subtree, which is more than 1 if they are too many.
+	ComputeBroadcast(*Broadcast) (share float64, err error)
+	// ComputeParameter computes an uncorrelated subquery. It has no value if it fails in a way that counts only where a row reads it.
+	ComputeParameter(ColumnID) (hasValue bool, err error)
+}
+
+// Place has the shards run the largest subtrees that are partitioned by contact (partition.go). It does nothing without AllowShipping.
+// With a nil runner it assumes that every input which is estimated to be small can travel. Such a plan can be shown, but not run.
+func (p *Plan) Place(runner Runner) error {
+	if p.unplaced == nil {
+		return nil
 	}
+	d := newDistributor(p, runner)
+	d.isPlacing = true
+	d.placeRoot(&p.Root, true)
+	return d.failed
 }
 
 // distributor decides where operators run. It changes none, so that a subtree can be tried in several ways.
 type distributor struct {
 	*planner
+	runner Runner // may be nil
+	failed error  // the first of runner
+	// isPlacing is false during decorrelation, which only asks what is partitioned, and must find all subqueries unplaced.
+	isPlacing bool
+
 	decorrelated    map[Operator]Operator
 	placed          map[request]Operator
 	partitions      map[request]*partitioned
 	partitionedCTEs map[*CTE]*CTE
+	broadcasts      map[*Index]*Broadcast
+	shares          map[*Broadcast]float64 // see Runner.ComputeBroadcast
+}
+
+func newDistributor(p *Plan, runner Runner) *distributor {
+	p.Broadcasts = nil
+	return &distributor{
+		planner:         p.planner,
+		runner:          runner,
+		decorrelated:    map[Operator]Operator{},
+		placed:          map[request]Operator{},
+		partitions:      map[request]*partitioned{},
+		partitionedCTEs: map[*CTE]*CTE{},
+		broadcasts:      map[*Index]*Broadcast{},
+		shares:          map[*Broadcast]float64{},
+	}
 }
 
 // request is an operator, and whether anybody sees the order of its rows.
@@ -82,26 +122,90 @@ func (o *Aggregate) joinsInOrder() bool {
 	return slices.ContainsFunc(o.Ordered, func(r OrderedResult) bool { return r.Fn.Joins() || r.Fn == plan.NthValue })
 }
 
-// place returns an operator for the node that was asked.
+// placeRoot places the operators of the statement, of a CTE or of a subquery.
+func (d *distributor) placeRoot(root *Operator, ordered bool) {
+	*root = d.place(d.unplaced[root], ordered)
+}
+
+// place returns an operator for the node that was asked. All subqueries and CTEs that it reads are placed too, so it can run at once.
 func (d *distributor) place(op Operator, ordered bool) Operator {
 	key := request{op, ordered}
-	if scan, ok := op.(*Scan); ok && d.placed[key] == nil && hasLargeWindows(scan.Query) {
-		d.placed[key] = d.place(d.liftWindows(scan, ordered), ordered)
-	}
 	if d.placed[key] == nil {
-		unshipped := withInputs(op, func(input Operator) Operator { return d.place(input, seesOrder(op, ordered)) })
-		d.placed[key] = cmp.Or(d.ship(op, ordered, unshipped), unshipped)
+		d.placed[key] = d.placeOnce(op, ordered)
 	}
 	return d.placed[key]
 }
 
+func (d *distributor) placeOnce(op Operator, ordered bool) Operator {
+	if scan, ok := op.(*Scan); ok && hasLargeWindows(scan.Query) {
+		return d.place(d.liftWindows(scan, ordered), ordered)
+	}
+	if shipped := d.ship(op, ordered); shipped != nil {
+		return shipped
+	}
+	for _, sub := range d.Subqueries(op) {
+		d.placeRoot(&sub.Input, false)
+	}
+	switch op := op.(type) {
+	case *CTEScan:
+		d.placeRoot(&op.CTE.Input, d.sharedSelectOf(op).ordered)
+	case *Index:
+		if computed := d.broadcasts[op]; computed != nil {
+			return withInputs(op, func(Operator) Operator { return computed })
+		}
+	}
+	return withInputs(op, func(input Operator) Operator { return d.place(input, seesOrder(op, ordered)) })
+}
+
+// broadcast returns the input of an index as rows that are computed beforehand. Its join reads them wherever it runs in the end.
+func (d *distributor) broadcast(index *Index) *Broadcast {
+	if known := d.broadcasts[index]; known != nil {
+		return known
+	}
+	b := &Broadcast{Columns: index.Columns}
+	d.broadcasts[index] = b
+	if !d.isPlacing {
+		return b
+	}
+	input := d.place(index.Input, index.IsOrdered)
+	b.Number = len(d.Broadcasts)
+	d.Broadcasts = append(d.Broadcasts, input)
+	if d.runner != nil && d.failed == nil {
+		d.shares[b], d.failed = d.runner.ComputeBroadcast(b)
+	}
+	return b
+}
+
+// canTravel says whether all that a subtree needs can be sent with it: the rows of its broadcasts, and the values of its parameters.
+func (d *distributor) canTravel(subtree Operator) bool {
+	var share float64
+	for _, b := range Leaves[*Broadcast](subtree) {
+		share += d.shares[b]
+	}
+	if share > 1 || !fastpath.On(fastpath.Shipping) {
+		return false
+	}
+	for _, id := range d.parametersOf(subtree) {
+		d.placeRoot(&d.Columns[id].Subquery.Input, false)
+		if d.runner == nil || d.failed != nil {
+			continue
+		}
+		var hasValue bool
+		hasValue, d.failed = d.runner.ComputeParameter(id)
+		if !hasValue {
+			return false
+		}
+	}
+	return true
+}
+
 // ship returns an operator of which the shards do all, or all but the merging. It is nil if they cannot, or need not.
-func (d *distributor) ship(op Operator, ordered bool, unshipped Operator) Operator {
+func (d *distributor) ship(op Operator, ordered bool) Operator {
 	if part := d.partition(op, ordered); part != nil {
-		if !part.pays {
+		if !part.pays || !d.canTravel(part.op) {
 			return nil
 		}
-		shipped := &Shipped{Input: part.op, Unshipped: unshipped}
+		shipped := &Shipped{Input: part.op}
 		if ordered {
 			shipped.Order = part.order
 		}
@@ -112,15 +216,15 @@ func (d *distributor) ship(op Operator, ordered bool, unshipped Operator) Operat
 	}
 	switch op := op.(type) {
 	case *Aggregate:
-		return d.shipPartially(op, unshipped)
+		return d.shipPartially(op)
 	case *Limit:
-		return d.shipFirstRows(op, unshipped.(*Limit))
+		return d.shipFirstRows(op)
 	}
 	return nil
 }
 
 // shipPartially has the shards make groups that several contacts may have.
-func (d *distributor) shipPartially(op *Aggregate, unshipped Operator) Operator {
+func (d *distributor) shipPartially(op *Aggregate) Operator {
 	input := d.partition(op.Input, false)
 	if input == nil || len(op.Ordered) > 0 || op.KeepsFirstRow {
 		return nil
@@ -133,16 +237,19 @@ func (d *distributor) shipPartially(op *Aggregate, unshipped Operator) Operator 
 			partial.ContactCounts = append(partial.ContactCounts, i)
 		}
 	}
-	return &Shipped{Input: &partial, Unshipped: unshipped}
+	if !d.canTravel(&partial) {
+		return nil
+	}
+	return &Shipped{Input: &partial}
 }
 
 // shipFirstRows has each range send only its first rows.
-func (d *distributor) shipFirstRows(op, unshipped *Limit) Operator {
+func (d *distributor) shipFirstRows(op *Limit) Operator {
 	input := d.partition(op.Input, true)
-	if input == nil || !input.pays || op.Count <= 0 {
+	if input == nil || !input.pays || op.Count <= 0 || !d.canTravel(input.op) {
 		return nil
 	}
-	shipped := &Shipped{Input: &Limit{Input: input.op, Count: op.Count}, Unshipped: unshipped.Input}
+	shipped := &Shipped{Input: &Limit{Input: input.op, Count: op.Count}}
 	if len(input.order) > 0 {
 		shipped.Input = &Sort{Input: input.op, Keys: input.order, Limit: op.Count}
 		shipped.Order = input.order

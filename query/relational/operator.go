@@ -21,7 +21,9 @@ type Plan struct {
 	// Broadcasts has the input of each Broadcast, by its number.
 	Broadcasts []Operator
 
-	planner *planner // that has made it, and goes on in Distribute
+	planner *planner // that has made it, and goes on in Place
+	// unplaced has Root, and the input of each CTE and subquery, as Place begins with them. It is nil without AllowShipping.
+	unplaced map[*Operator]Operator
 }
 
 // ColumnID is the number of a column in its statement.

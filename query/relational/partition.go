@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -224,7 +225,7 @@ func partitionAppend(left, right *partitioned, ordered bool) *partitioned {
 	return out
 }
 
-// maxBroadcastRows bounds the estimated rows of a Broadcast.
+// maxBroadcastRows bounds the estimated rows of a Broadcast. A larger input goes straight into its index on the node that was asked.
 const maxBroadcastRows = 200_000
 
 // partitionJoin changes op, which is a copy.
@@ -239,12 +240,10 @@ func (d *distributor) partitionJoin(op *Join, left *partitioned, original *Index
 	right := d.partition(index.Input, index.IsOrdered)
 	if !isOnContact(&index, left, right) {
 		// No range could tell that a broadcast row has no partner in any other.
-		if op.KeepRight || index.Correlated || d.estimateRows(index.Input) > maxBroadcastRows {
+		if op.KeepRight || index.Correlated || d.estimateRows(index.Input) > maxBroadcastRows || !fastpath.On(fastpath.Broadcast) {
 			return nil
 		}
-		rows := d.place(index.Input, index.IsOrdered)
-		index.Input = &Broadcast{Number: len(d.Broadcasts), Columns: index.Columns}
-		d.Broadcasts = append(d.Broadcasts, rows)
+		index.Input = d.broadcast(original)
 		return out
 	}
 	index.Input = right.op

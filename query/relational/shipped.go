@@ -12,11 +12,11 @@ type Shipped struct {
 	Input Operator // its leaves are Scans of single rows, and Broadcasts
 	// Order is that into which the node that was asked then brings the rows.
 	Order []plan.OverOrder
-	// Unshipped has the same rows in the same order. It runs in the place of Input if the broadcasts turn out to be too large.
+	// Deprecated: Unshipped is always nil. A subtree is shipped only after its broadcasts are known to fit.
 	Unshipped Operator
 }
 
-// Broadcast is rows that are computed before a subtree is shipped, and travel with it.
+// Broadcast is rows that are computed before their join is placed. They travel with it if it is shipped.
 type Broadcast struct {
 	Number  int // see Plan.Broadcasts
 	Columns []ColumnID
@@ -95,13 +95,18 @@ func (p *Plan) SubtreeOf(op *Shipped, columns []ColumnID) *Subtree {
 	for _, column := range p.Columns {
 		s.Types = append(s.Types, column.Ref.T)
 	}
+	s.Parameters = p.parametersOf(op.Input)
+	return s
+}
+
+// parametersOf returns the uncorrelated subqueries that a subtree reads.
+func (p *Plan) parametersOf(subtree Operator) []ColumnID {
 	var all []plan.Expr
-	walkShipped(op.Input, func(op Operator) {
+	walkShipped(subtree, func(op Operator) {
 		_, exprs, _ := op.parts()
 		all = append(all, exprs...)
 	})
-	s.Parameters = slices.DeleteFunc(p.Reads(all...), func(id ColumnID) bool { return !p.IsParameter(id) })
-	return s
+	return slices.DeleteFunc(p.Reads(all...), func(id ColumnID) bool { return !p.IsParameter(id) })
 }
 
 // Plan returns the subtree of a query as a plan of its own. Its parameters are columns of an outer row there.

@@ -56,8 +56,16 @@ func New(ctx context.Context, r Refused, sch *schema.Schema, opt bind.Options) (
 	return p, nil
 }
 
-// Distribute is Plan.Distribute. It also gives a Tree to a Query whose window functions may see many groups.
+// Distribute is AllowShipping, and then Plan.Place by estimates alone.
 func (s *Statement) Distribute(opt bind.Options) {
+	s.AllowShipping(opt)
+	if s.Tree != nil {
+		_ = s.Tree.Place(nil) // only a Runner can fail
+	}
+}
+
+// AllowShipping is Plan.AllowShipping. It also gives a Tree to a Query whose window functions may see many groups.
+func (s *Statement) AllowShipping(opt bind.Options) {
 	if s.Tree == nil && hasLargeWindows(s.Query) {
 		p := newPlanner(context.Background(), nil, opt)
 		p.Clock = s.Query.Clock
@@ -74,6 +82,6 @@ func (s *Statement) Distribute(opt bind.Options) {
 		s.Tree = p.Plan
 	}
 	if s.Tree != nil {
-		s.Tree.Distribute()
+		s.Tree.AllowShipping()
 	}
 }

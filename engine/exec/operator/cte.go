@@ -8,10 +8,11 @@ import (
 
 // materialised is the rows of a CTE. They are computed once, or in a shard once for each range of contacts.
 type materialised struct {
-	e     *execution
-	input producer
-	has   layout
-	rows  *rowStore
+	e    *execution
+	cte  *relational.CTE
+	idle []producer // compiled copies of its input that are not running
+	has  layout
+	rows *rowStore
 
 	isFilled bool
 	// isTooLarge says that the rows did not fit. Each reader then computes them again, which needs no memory.
@@ -21,9 +22,24 @@ type materialised struct {
 func (e *execution) materialise(cte *relational.CTE) *materialised {
 	if e.ctes[cte] == nil {
 		has := e.inputLayout(cte.Input, cte.Columns)
-		e.ctes[cte] = &materialised{e: e, input: e.compile(cte.Input, has.ids), has: has, rows: e.newStore(typesOf(e.refs(has.ids)))}
+		m := &materialised{e: e, cte: cte, has: has, rows: e.newStore(typesOf(e.refs(has.ids)))}
+		m.idle = []producer{e.compile(cte.Input, has.ids)}
+		e.ctes[cte] = m
+		e.preparations = append(e.preparations, m.fill)
 	}
 	return e.ctes[cte]
+}
+
+// compute runs the input. Where indexes are built on demand, a reader may begin while another is under way, and gets a copy of its own.
+func (m *materialised) compute(next consumer) error {
+	if len(m.idle) == 0 {
+		m.idle = append(m.idle, m.e.compile(m.cte.Input, m.has.ids))
+	}
+	last := len(m.idle) - 1
+	input := m.idle[last]
+	m.idle = m.idle[:last]
+	defer func() { m.idle = append(m.idle, input) }()
+	return input(next)
 }
 
 func (m *materialised) fill() error {
@@ -32,7 +48,7 @@ func (m *materialised) fill() error {
 	}
 	m.rows.reset()
 	tooLarge := newEnough()
-	err := m.input(func(b batch) error {
+	err := m.compute(func(b batch) error {
 		if m.rows.add(b) == nil && m.rows.bytes() <= m.e.Budget/8 {
 			return nil
 		}
@@ -52,26 +68,18 @@ func (e *execution) cteScan(op *relational.CTEScan, wanted []relational.ColumnID
 	for i, id := range wanted {
 		read[i] = op.CTE.Columns[slices.Index(op.Columns, id)]
 	}
-	var recomputed producer
-	prepare := func() error {
-		if err := m.fill(); err != nil || !m.isTooLarge || recomputed != nil {
-			return err
-		}
-		e.recomputed++
-		if e.recomputed > maxRecomputed {
-			return e.memory.tooLarge()
-		}
-		recomputed = e.evaluated(op.CTE.Input, e.refs(read))
-		return e.prepare()
-	}
-	e.preparations = append(e.preparations, prepare)
+	recompute := e.arranged(m.compute, m.has, read)
 	columns := make([]values, len(read))
 	return func(next consumer) error {
-		if err := prepare(); err != nil {
+		if err := m.fill(); err != nil {
 			return err
 		}
 		if m.isTooLarge {
-			return recomputed(next)
+			e.recomputed++
+			if e.recomputed > maxRecomputed {
+				return e.memory.tooLarge()
+			}
+			return recompute(next)
 		}
 		return e.inBatches(m.rows.rows, maxBatchRows, func(from, count int) error {
 			rows := e.rowsFrom(from, count)
@@ -83,5 +91,5 @@ func (e *execution) cteScan(op *relational.CTEScan, wanted []relational.ColumnID
 	}
 }
 
-// maxRecomputed bounds the copies of CTEs that are too large. In a chain of them each could double the operators of the one before.
+// maxRecomputed bounds the runs of CTEs that are too large. In a chain of them each could double the work of the one before.
 const maxRecomputed = 500

@@ -49,13 +49,17 @@ func AnswerSchema(p *relational.Plan) *arrow.Schema {
 	return answer.AnswerSchema(&plan.Query{Items: p.Answer, Visible: len(p.Answer)})
 }
 
-// Run hands the answer of a plan to emit. A record is valid during the call. The errors of the Source and of emit come back as they are.
+// Run places a plan, and hands its answer to emit. A record is valid during the call.
+// The errors of the Source and of emit come back as they are.
 func Run(ctx context.Context, p *relational.Plan, cfg Config, emit func(arrow.Record) error) error {
 	e, err := newExecution(ctx, p, cfg, &memory{budget: cfg.Budget, account: cfg.Account})
 	if err != nil {
 		return err
 	}
 	defer e.memory.releaseAll()
+	if err := p.Place(e); err != nil {
+		return err
+	}
 	columns := make([]relational.ColumnID, len(p.Answer))
 	for k, item := range p.Answer {
 		columns[k], _ = relational.ColumnOf(item.X)
@@ -94,7 +98,9 @@ type execution struct {
 
 	computedColumns map[relational.ColumnID]evaluator
 	ctes            map[*relational.CTE]*materialised
-	recursions      map[relational.ColumnID]*recursion // by their Round
+	recursions      map[relational.ColumnID]*recursion   // by their Round
+	broadcasts      map[int][]*rowStore                  // by their Number; see ComputeBroadcast
+	parameters      map[relational.ColumnID]scalar.Value // see ComputeParameter
 	// preparations compute what is needed only once. Each comes after those that it depends on.
 	preparations []func() error
 	joined       int64 // see Config.Joined
@@ -109,6 +115,8 @@ func newExecution(ctx context.Context, p *relational.Plan, cfg Config, m *memory
 		row: make([]scalar.Value, len(p.Columns)), computedColumns: map[relational.ColumnID]evaluator{}, recursions: map[relational.ColumnID]*recursion{},
 	}
 	e.ctes = map[*relational.CTE]*materialised{}
+	e.broadcasts = map[int][]*rowStore{}
+	e.parameters = map[relational.ColumnID]scalar.Value{}
 	e.batchTexts = e.newHolding()
 	return e, err
 }
@@ -116,11 +124,12 @@ func newExecution(ctx context.Context, p *relational.Plan, cfg Config, m *memory
 // maxBatchCells bounds the batches that are under way at once, whose memory is not counted.
 const maxBatchCells = 1 << 18
 
-// prepare ends compiling, and runs the preparations that this has added.
+// prepare ends compiling, and runs the preparations that this has added. No preparation or producer calls it.
 func (e *execution) prepare() error {
 	if e.failed != nil {
 		return answer.Failure(e.failed)
 	}
+	e.row = append(e.row, make([]scalar.Value, len(e.plan.Columns)-len(e.row))...) // placing adds columns
 	e.batchRows = max(1, min(maxBatchRows, maxBatchCells/(e.width+1)))
 	preparations := e.preparations
 	e.preparations = nil

@@ -116,6 +116,7 @@ func (f *Fragment) run(ctx context.Context, contacts Range, use func(*execution)
 	for _, cte := range e.ctes {
 		cte.isFilled = false
 	}
+	e.recomputed = 0
 	e.ctx = ctx
 	e.shard.contacts = contacts
 	err = answer.Failure(use(e))

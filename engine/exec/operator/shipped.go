@@ -1,8 +1,9 @@
 package operator
 
 import (
+	"cmp"
+
 	"github.com/musterdb/muster/engine/exec/aggregate"
-	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/storage/schema"
@@ -12,116 +13,29 @@ import (
 
 // shipment runs a Shipped.
 type shipment struct {
-	*relational.Shipped
-	e          *execution
-	subtree    *relational.Subtree
-	parameters []evaluator
-	broadcasts map[*relational.Broadcast]producer
-	produce    producer
+	e       *execution
+	subtree *relational.Subtree
 }
 
-// maxBroadcastBytes bounds the rows that travel with a subtree. Each worker builds an index of them.
-const maxBroadcastBytes = 16 << 20
-
-func (e *execution) shipped(op *relational.Shipped, wanted []relational.ColumnID) producer {
+func (e *execution) shipped(op *relational.Shipped, wanted []relational.ColumnID) (produce producer) {
 	exprs := e.refs(wanted)
 	order := e.newOrdering(op.Order, &exprs)
 	sent := e.inputLayout(op, wanted, exprs...)
-	s := &shipment{Shipped: op, e: e, subtree: e.plan.SubtreeOf(op, sent.ids), broadcasts: map[*relational.Broadcast]producer{}}
-	s.parameters = e.evaluators(e.refs(s.subtree.Parameters))
-	for _, b := range relational.Leaves[*relational.Broadcast](op.Input) {
-		s.broadcasts[b] = e.compile(e.plan.Broadcasts[b.Number], b.Columns)
-	}
+	s := &shipment{e: e, subtree: e.plan.SubtreeOf(op, sent.ids)}
+	e.failed = cmp.Or(e.failed, e.attachInputs(s.subtree))
 	if groups, ok := op.Input.(*relational.Aggregate); ok && groups.Partial {
-		s.produce = s.mergedGroups(groups, wanted)
+		produce = s.mergedGroups(groups, wanted)
 	} else {
-		s.produce = e.projected(s.rows(sent.ids), sent, exprs)
+		produce = e.projected(s.rows(sent.ids), sent, exprs)
 	}
 	if len(op.Order) > 0 {
 		limit := int64(-1)
 		if first, ok := op.Input.(*relational.Sort); ok {
 			limit = first.Limit
 		}
-		s.produce = e.sorted(s.produce, typesOf(exprs), len(wanted), order, limit)
+		produce = e.sorted(produce, typesOf(exprs), len(wanted), order, limit)
 	}
-	e.preparations = append(e.preparations, func() error {
-		canShip, err := s.encodeInputs()
-		if canShip || err != nil {
-			return err
-		}
-		s.produce = e.compile(op.Unshipped, wanted)
-		return e.prepare()
-	})
-	return func(next consumer) error { return s.produce(next) }
-}
-
-// encodeInputs gives the subtree the values of its parameters and the rows of its broadcasts. It is false if these are too many, or if a
-// parameter has an error, which counts only where a row asks for it.
-func (s *shipment) encodeInputs() (canShip bool, err error) {
-	e := s.e
-	for i, id := range s.subtree.Parameters {
-		v, failed := s.parameters[i]()
-		if failed != nil {
-			return false, e.ctx.Err()
-		}
-		e.row[id] = v
-	}
-	s.subtree.Arguments = string(e.encode(nil, s.subtree.Parameters))
-	left := min(maxBroadcastBytes, e.Budget/64)
-	tooMany := newEnough()
-	for broadcast, produce := range s.broadcasts {
-		rows := e.newStore(typesOf(e.refs(broadcast.Columns)))
-		for i := range rows.columns { // a borrowed dictionary could not travel
-			if c := &rows.columns[i]; c.typ.Kind == schema.KindText {
-				c.texts.interned = &internedTexts{}
-			}
-		}
-		err := produce(func(b batch) error {
-			if err := rows.add(b); err != nil || max(rows.bytes(), 8*int64(rows.rows)) <= left {
-				return err
-			}
-			return tooMany
-		})
-		if err != nil {
-			rows.reset()
-			return false, unlessEnough(err, tooMany)
-		}
-		left -= rows.bytes()
-		s.subtree.Broadcasts[broadcast.Number] = rows.broadcastRows()
-	}
-	return true, nil
-}
-
-// broadcastRows refers to the arrays of a store, which must not change any more.
-func (s *rowStore) broadcastRows() relational.BroadcastRows {
-	rows := relational.BroadcastRows{Count: s.rows}
-	for _, c := range s.columns {
-		column := relational.BroadcastColumn{Words: c.words, Nulls: c.nulls, Encoded: text.String(c.encoded)}
-		if texts := c.texts.interned; texts != nil {
-			column.Texts = text.String(texts.bytes)
-			column.TextEnds = texts.ends
-		}
-		rows.Columns = append(rows.Columns, column)
-	}
-	return rows
-}
-
-// broadcast hands out such rows in a shard. All workers read the same arrays.
-func (e *execution) broadcast(op *relational.Broadcast) producer {
-	sent := e.shard.subtree.Broadcasts[op.Number]
-	rows := e.newStore(typesOf(e.refs(op.Columns)))
-	rows.rows = sent.Count
-	for i, column := range sent.Columns {
-		c := &rows.columns[i]
-		c.words = column.Words
-		c.nulls = column.Nulls
-		c.encoded = text.Bytes(column.Encoded)
-		c.isBoxed = column.Encoded != ""
-		if c.typ.Kind == schema.KindText {
-			c.texts.interned = &internedTexts{bytes: text.Bytes(column.Texts), ends: column.TextEnds}
-		}
-	}
-	return rows.produce
+	return produce
 }
 
 // carrying returns a plan with the subtree as its input.

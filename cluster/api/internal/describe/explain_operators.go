@@ -39,6 +39,8 @@ func (x *Statement) explainOperators(ctx context.Context, s *ast.Explain, tree *
 			return err
 		}
 		last = join("total: "+rows(answered), took(time.Since(begin))+" by the clock")
+	} else if err := tree.Place(nil); err != nil {
+		return err
 	}
 	top := &branch{}
 	e.add(top, tree.Root, onThisNode)
@@ -69,6 +71,9 @@ func (e *operatorExplainer) add(b *branch, op relational.Operator, where string)
 	case *relational.Shipped:
 		where = inTheShards
 	case *relational.Broadcast:
+		if where == onThisNode {
+			text = where + "rows that could not be broadcast"
+		}
 		where = onThisNode
 		inputs = append(inputs, e.tree.Broadcasts[op.Number])
 	case *relational.CTEScan:
