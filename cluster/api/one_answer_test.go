@@ -30,3 +30,39 @@ func TestBroadcastIsPlacedByItsRealSize(t *testing.T) {
 		t.Errorf("%d bytes are still reserved", held)
 	}
 }
+
+// shopWithTies has purchases that arrived out of order, and a contact without any.
+func shopWithTies(t *testing.T) *Session {
+	t.Helper()
+	s := openService(t)
+	converse(t, s, `CREATE EVENT buy (amount INT, item TEXT)
+		TRACK buy FOR 'b' AT '2025-01-01' (amount = 250, item = 'x')
+		TRACK buy FOR 'a' AT '2025-03-01' (amount = 10, item = 'late')
+		TRACK buy FOR 'a' AT '2025-01-01' (amount = 10, item = 'early')
+		TRACK buy FOR 'a' AT '2025-01-01' (amount = 10, item = 'again')
+		UPSERT CONTACT 'c'`)
+	return s
+}
+
+func TestTiesGoByContactTimeAndArrival(t *testing.T) {
+	t.Parallel()
+	converse(t, shopWithTies(t), `SELECT item FROM buy ORDER BY amount > 0 => early; again; late; x
+		SELECT DISTINCT ON (contact) item FROM buy ORDER BY contact, amount DESC => early; x
+		SELECT item, count(*) OVER () FROM buy ORDER BY amount > 0 LIMIT 2 => early | 4; again | 4
+		SELECT item FROM buy WHERE item IN (SELECT item FROM buy) ORDER BY amount > 0 => early; again; late; x
+		SELECT b.item FROM buy b FULL JOIN contacts c ON c.id = b.contact ORDER BY amount > 0 => early; again; late; x; null
+		SELECT item, row_number() OVER (ORDER BY amount > 0) FROM buy ORDER BY 2 => early | 1; again | 2; late | 3; x | 4
+		SELECT lag(item) OVER (PARTITION BY contact ORDER BY amount) FROM buy ORDER BY item => early; null; again; null
+		SELECT (SELECT item FROM buy WHERE contact = c.id ORDER BY amount LIMIT 1) FROM contacts c ORDER BY id => early; x; null
+		SELECT string_agg(item, ',' ORDER BY amount > 0) FROM buy => early,again,late,x`)
+}
+
+func TestOrderOfASubselectBreaksTies(t *testing.T) {
+	t.Parallel()
+	const spenders = "(SELECT contact, sum(amount) FROM buy GROUP BY 1 ORDER BY 2 DESC) t"
+	converse(t, shopWithTies(t), `SELECT contact, row_number() OVER () FROM `+spenders+` => b | 1; a | 2
+		SELECT contact, lag(contact) OVER () FROM `+spenders+` => b | null; a | b
+		SELECT contact FROM `+spenders+` QUALIFY ntile(2) OVER () = 1 => b
+		SELECT id, row_number() OVER () FROM (SELECT id FROM contacts ORDER BY id DESC) t => c | 1; b | 2; a | 3
+		SELECT item FROM (SELECT * FROM buy ORDER BY item DESC) t ORDER BY amount => late; early; again; x`)
+}

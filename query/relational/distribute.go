@@ -119,8 +119,10 @@ func seesOrder(op Operator, ordered bool) bool {
 
 // joinsInOrder says whether the order of the input breaks the ties of an ordered aggregate.
 func (o *Aggregate) joinsInOrder() bool {
-	return slices.ContainsFunc(o.Ordered, func(r OrderedResult) bool { return r.Fn.Joins() || r.Fn == plan.NthValue })
+	return slices.ContainsFunc(o.Ordered, OrderedResult.showsOrder)
 }
+
+func (r OrderedResult) showsOrder() bool { return r.Fn.Joins() || r.Fn == plan.NthValue }
 
 // placeRoot places the operators of the statement, of a CTE or of a subquery.
 func (d *distributor) placeRoot(root *Operator, ordered bool) {

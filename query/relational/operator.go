@@ -244,7 +244,7 @@ type Window struct {
 	Ranges    map[int]*plan.RangeFrame // by the index of the function
 	Results   []ColumnID               // one for each function
 	Columns   []ColumnID               // those that are kept meanwhile
-	// Ties breaks ties before the order of the rows does. It stands for a Sort of the input that was left out.
+	// Ties breaks ties before the order of the rows does. It has the keys of ties.go, or those of a Sort that was left out.
 	Ties []plan.OverOrder
 }
 

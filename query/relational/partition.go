@@ -129,7 +129,7 @@ func (d *distributor) partitionOnce(op Operator, ordered bool) *partitioned {
 				return nil
 			}
 		}
-		op.Ties = input.order
+		op.Ties = slices.Concat(op.Ties, input.order)
 		out.pays = true
 	case *Aggregate:
 		return partitionGroups(op, input)

@@ -42,11 +42,13 @@ func (p *planner) pushDown(op Operator, conditions []plan.Expr) Operator {
 		op.Right = p.pushDown(op.Right, conditions)
 		return op
 	case *Sort:
+		ties := p.tieKeys(op.Input)
 		// A Sort with a limit lies directly below a Limit, which passes no condition on.
 		op.Input = p.pushDown(op.Input, conditions)
 		if scan, ok := op.Input.(*Scan); ok && p.sortInShards(scan, op) {
 			return scan
 		}
+		op.Keys = withTies(op.Keys, ties)
 		return op
 	case *Limit:
 		op.Input = p.pushDown(op.Input, nil)
@@ -59,6 +61,7 @@ func (p *planner) pushDown(op Operator, conditions []plan.Expr) Operator {
 			return filter(scan, conditions)
 		}
 	case *Window:
+		p.breakWindowTies(op)
 		below, above := p.divide(conditions, nil, op.varyingColumns())
 		op.Input = p.pushDown(op.Input, below)
 		return filter(op, above)
@@ -79,6 +82,7 @@ func (o *Window) varyingColumns() columnSet {
 }
 
 func (p *planner) pushDownAggregate(op *Aggregate, conditions []plan.Expr) Operator {
+	p.breakAggregateTies(op)
 	// A condition on the terms alone chooses whole groups. But the one group of an Aggregate without terms exists also without rows.
 	var below []plan.Expr
 	if len(op.Terms) > 0 {

@@ -21,6 +21,45 @@ func itemsOf(scan *Scan) map[ColumnID]plan.Expr {
 	return items
 }
 
+// rowScans returns the ungrouped pieces whose rows an operator passes on. Until prune, a column that is added to one of them can be read
+// above the operator.
+func rowScans(op Operator) (scans []*Scan) {
+	switch op := op.(type) {
+	case *Scan:
+		if !op.Query.Grouped && !op.Query.Count {
+			return []*Scan{op}
+		}
+	case *Filter, *Project, *Window, *Sort, *Limit, *Join, *LateralJoin:
+		for _, input := range Inputs(op) {
+			scans = append(scans, rowScans(input)...)
+		}
+	}
+	return scans
+}
+
+// exactColumn returns a column of an ungrouped piece that has the value of an item without rounding. It adds one if there is none.
+func (p *planner) exactColumn(scan *Scan, item plan.Item) plan.Expr {
+	for i, id := range scan.Columns {
+		x := scan.Query.Items[i].X
+		if (x == item.X || plan.SameColumn(x, item.X)) && p.ref(id).Type() == x.Type() {
+			return p.ref(id)
+		}
+	}
+	if prop, ok := item.X.(*plan.Prop); ok {
+		item.Name = prop.Name
+	}
+	id := p.newColumn(item.Name, item.X.Type())
+	scan.add(id, item)
+	return p.ref(id)
+}
+
+// add gives a piece that is not pruned yet one more column.
+func (o *Scan) add(id ColumnID, item plan.Item) {
+	o.Columns = append(o.Columns, id)
+	o.Query.Items = append(o.Query.Items, item)
+	o.Query.Visible = len(o.Query.Items)
+}
+
 // forShards returns an expression as the shards can evaluate it, or nil. It may read the items of the piece, and subqueries that
 // have one value for the whole statement.
 func (p *planner) forShards(x plan.Expr, items map[ColumnID]plan.Expr) plan.Expr {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // A piece that groups or sorts is complete only when the answers of all shards are merged. Within a shipped subtree its rows are needed
@@ -55,8 +54,8 @@ func (p *planner) unfold(piece *Scan, ordered bool) Operator {
 	if q.Grouped {
 		u.addGroups(q, ordered)
 		valueOf = u.resolve
-	} else if ordered { // rows that tie are in the order of their contacts
-		u.op = &Sort{Input: u.op, Keys: []plan.OverOrder{{X: u.read(contactOf(q))}}, Limit: -1}
+	} else if ordered {
+		u.op = &Sort{Input: u.op, Keys: p.tieKeys(u.rows), Limit: -1}
 	}
 	project := &Project{Input: u.op}
 	columns := slices.Clone(piece.Columns)
@@ -86,30 +85,8 @@ func makesSeveralGroups(term plan.Expr) bool {
 	return false
 }
 
-func contactOf(q *plan.Query) plan.Expr {
-	text := plan.Of(schema.KindText)
-	if q.From == 0 {
-		return &plan.Attr{ID: schema.AttrIDOf, T: text}
-	}
-	return &plan.Prop{Name: "contact", ByEvent: map[schema.EventID]schema.PropID{q.From: schema.PropContact}, T: text}
-}
-
-// read adds an expression of a row to the scan, with its exact value, and returns its column.
-func (u *unfolder) read(x plan.Expr) plan.Expr {
-	q := u.rows.Query
-	if i := slices.IndexFunc(q.Items, func(item plan.Item) bool { return plan.SameColumn(item.X, x) }); i >= 0 {
-		return u.ref(u.rows.Columns[i])
-	}
-	name := ""
-	if prop, ok := x.(*plan.Prop); ok {
-		name = prop.Name
-	}
-	id := u.newColumn(name, x.Type())
-	u.rows.Columns = append(u.rows.Columns, id)
-	q.Items = append(q.Items, plan.Item{Name: name, X: x})
-	q.Visible = len(q.Items)
-	return u.ref(id)
-}
+// read returns the column of an expression of a row.
+func (u *unfolder) read(x plan.Expr) plan.Expr { return u.exactColumn(u.rows, plan.Item{X: x}) }
 
 // addGroups adds GROUP BY, HAVING, the window functions and QUALIFY.
 func (u *unfolder) addGroups(q *plan.Query, ordered bool) {

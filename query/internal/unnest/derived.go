@@ -219,6 +219,8 @@ func (f *flattener) fitted(from source, outer *ast.Select) (*ast.Select, error) 
 	switch groups := len(inner.Group) > 0; {
 	case inner.Limit != nil && (makesGroups(outer) || hasWindows(outer) || outer.Where != nil || len(outer.Order) > 0 || outer.Limit != nil || outer.Offset != nil):
 		return refuse("of a subselect with LIMIT only columns can be chosen", "the best contacts are IN TOP 100 BY x; else this takes two statements")
+	case len(inner.Order) > 0 && slices.ContainsFunc(outer.Clauses(), seesRowOrder):
+		return refuse("a window function cannot follow the order of a subselect here", "write that order inside OVER (…)")
 	case inner.Distinct:
 		return refuse("a subselect cannot have DISTINCT beside * or aggregates", "write GROUP BY with the columns whose values are to differ")
 	case slices.ContainsFunc(inner.Group, namesColumns):
@@ -293,7 +295,7 @@ func overAll(x ast.Expr) ast.Expr {
 
 // takeClauses gives a statement, whose names are replaced already, the clauses of its subselect.
 func takeClauses(q, inner *ast.Select) {
-	keepsOrder := len(q.Order) == 0 && (len(inner.Group) > 0 || !makesGroups(q))
+	keepsOrder := len(inner.Group) > 0 || !makesGroups(q) // after an order of the statement, it breaks the ties
 	switch {
 	case len(inner.Group) == 0:
 		q.Where = both(inner.Where, q.Where)

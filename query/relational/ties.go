@@ -1,0 +1,96 @@
+package relational
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Rows that tie in an order are ordered by contact, time and arrival (rule 21.1). An ordered piece does that by itself. An operator gets
+// its rows in an order that depends on the spread and on where it runs, so it has the contact and the time as its last sort keys. Arrival
+// needs no key: scans return the events of one contact and time in that order, and all sorts are stable.
+
+// tieBreakers returns the expressions that order the tied rows of an ungrouped piece.
+func (p *planner) tieBreakers(q *plan.Query) []plan.Expr {
+	text := plan.Of(schema.KindText)
+	if q.From == 0 {
+		return []plan.Expr{&plan.Attr{ID: schema.AttrIDOf, T: text}}
+	}
+	property := func(name string, id schema.PropID, t plan.Type) plan.Expr {
+		return &plan.Prop{Name: name, ByEvent: map[schema.EventID]schema.PropID{q.From: id}, T: t}
+	}
+	keys := []plan.Expr{property("contact", schema.PropContact, text)}
+	if event, ok := p.sch.EventByID(q.From); ok && !event.Object {
+		keys = append(keys, property("time", schema.PropTime, plan.Of(schema.KindTimestamp)))
+	}
+	return keys
+}
+
+// tieKeys returns the sort keys that break ties among the rows of an operator, and has its pieces answer them. It must come before joins
+// are reordered, so that the tables count in the order of FROM. There are none if the rows have an order, which then breaks the ties.
+func (p *planner) tieKeys(op Operator) (keys []plan.OverOrder) {
+	switch op := op.(type) {
+	case *Filter, *Project, *Window, *Limit, *LateralJoin:
+		return p.tieKeys(Inputs(op)[0])
+	case *Sort:
+		return nil
+	case *Scan:
+		if len(op.Query.Order) > 0 {
+			return nil
+		}
+	}
+	for _, scan := range rowScans(op) {
+		for _, x := range p.tieBreakers(scan.Query) {
+			keys = append(keys, plan.OverOrder{X: p.exactColumn(scan, plan.Item{X: x})})
+		}
+	}
+	return keys
+}
+
+// withTies returns an order that ends with those of some keys that it lacks.
+func withTies(order, ties []plan.OverOrder) []plan.OverOrder {
+	order = slices.Clip(order)
+	for _, tie := range ties {
+		if !sortsBy(order, tie.X) {
+			order = append(order, tie)
+		}
+	}
+	return order
+}
+
+func sortsBy(order []plan.OverOrder, column plan.Expr) bool {
+	return slices.ContainsFunc(order, func(key plan.OverOrder) bool { return key.X == column })
+}
+
+// breakWindowTies sets the Ties that some function of a Window needs. A function without an order numbers the rows as they come.
+func (p *planner) breakWindowTies(op *Window) {
+	for _, tie := range p.tieKeys(op.Input) {
+		needsIt := func(f plan.Over) bool {
+			return len(f.Order) > 0 && tellsPeersApart(f) && !slices.Contains(f.Partition, tie.X) && !sortsBy(f.Order, tie.X)
+		}
+		if slices.ContainsFunc(op.Functions, needsIt) {
+			op.Ties = append(op.Ties, tie)
+		}
+	}
+}
+
+// tellsPeersApart says whether the values of a window function depend on the order of rows that tie.
+func tellsPeersApart(f plan.Over) bool {
+	switch f.Fn {
+	case plan.OverRank, plan.OverDenseRank:
+		return false
+	case plan.OverRowNumber, plan.OverNtile, plan.OverShift, plan.OverFirst, plan.OverLast, plan.OverNth:
+		return true
+	}
+	return !f.Peers
+}
+
+// breakAggregateTies completes the orders of string_agg and array_agg.
+func (p *planner) breakAggregateTies(op *Aggregate) {
+	for i := range op.Ordered {
+		if total := &op.Ordered[i]; total.showsOrder() && len(total.Order) > 0 && !total.Distinct {
+			total.Order = withTies(total.Order, p.tieKeys(op.Input))
+		}
+	}
+}
