@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/groupby"
+	"github.com/musterdb/muster/engine/exec/operator"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -201,6 +202,7 @@ func (j *resultMerger) reset() {
 func (j *resultMerger) groupMerger() *answer.GroupMerger {
 	if j.groups == nil {
 		j.groups = answer.NewGroupMerger(j.query, 1, j.emit)
+		j.groups.SetWindows(operator.Windows)
 		j.groups.ReserveFrom(j.account)
 		if j.lending != nil {
 			j.groups.Lend(j.lending)

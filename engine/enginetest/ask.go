@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/groupby"
+	"github.com/musterdb/muster/engine/exec/operator"
 	"github.com/musterdb/muster/engine/exec/population"
 	"github.com/musterdb/muster/engine/exec/rows"
 	"github.com/musterdb/muster/engine/exec/wire"
@@ -216,6 +217,7 @@ func (r *reading) rows(sch *schema.Schema, q *plan.Query) ([][]oracle.Cell, erro
 // nodes, and the rest are added to one table, as they are within a node.
 func (r *reading) groups(sch *schema.Schema, q *plan.Query, emit func(arrow.Record) error) error {
 	m := answer.NewGroupMerger(q, 1, emit)
+	m.SetWindows(operator.Windows)
 	m.Know(r.overall)
 	defer m.Close()
 	if r.final {

@@ -71,8 +71,6 @@ type FinishedRow interface {
 	GroupRow
 	// ExactTotal returns a count or a sum before it is rounded, as a new fraction; nil if a term was infinite.
 	ExactTotal(i int) *big.Rat
-	// Over returns the value of plan.Query.Overs[i].
-	Over(i int) Value
 }
 
 // ofFinished reads a value of a finished group. A row that is none has no such value.

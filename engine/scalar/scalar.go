@@ -301,8 +301,6 @@ func (c *compiler) expression(x plan.Expr) (eval, error) {
 		return ofGroup(func(r GroupRow) Value { return r.Group(x.Index) }), nil
 	case *plan.TotalRef:
 		return ofGroup(func(r GroupRow) Value { return r.Total(x.Index) }), nil
-	case *plan.OverRef:
-		return ofFinished(func(r FinishedRow) (Value, error) { return r.Over(x.Index), nil }), nil
 	case *plan.Statistic:
 		return ofFinished(func(r FinishedRow) (Value, error) { return statistic(x, r) }), nil
 	case *plan.Arith:

@@ -156,9 +156,12 @@ type Unnest struct{ X Expr }
 // Type returns TEXT.
 func (x *Unnest) Type() Type { return Of(schema.KindText) }
 
+// HasWindows says whether a grouped query has window functions or QUALIFY.
+func (q *Query) HasWindows() bool { return len(q.Overs) > 0 || q.Qualify != nil }
+
 // NeedsGroups says whether a grouped query has what only a table of groups can answer.
 func (q *Query) NeedsGroups() bool {
-	needs := len(q.Overs) > 0 || q.Qualify != nil
+	needs := q.HasWindows()
 	look := func(x Expr) {
 		switch x.(type) {
 		case *Statistic, *Unnest:

@@ -139,7 +139,7 @@ func (d *distributor) place(op Operator, ordered bool) Operator {
 }
 
 func (d *distributor) placeOnce(op Operator, ordered bool) Operator {
-	if scan, ok := op.(*Scan); ok && hasLargeWindows(scan.Query) {
+	if scan, ok := op.(*Scan); ok && hasWindowsOverContacts(scan.Query) {
 		return d.place(d.liftWindows(scan, ordered), ordered)
 	}
 	if shipped := d.ship(op, ordered); shipped != nil {

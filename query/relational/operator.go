@@ -82,7 +82,7 @@ type Subquery struct {
 
 func (s *Subquery) results() []ColumnID { return append([]ColumnID{s.Result}, s.MoreResults...) }
 
-// Operator produces rows. It is one of the pointer types of this file, cte.go and shipped.go.
+// Operator produces rows. It is one of the pointer types of this file, cte.go, shipped.go and groupwindows.go.
 type Operator interface {
 	// parts returns the places of its inputs, the expressions that it evaluates, and the columns that it writes.
 	parts() (inputs []*Operator, exprs []plan.Expr, writes []ColumnID)

@@ -85,7 +85,7 @@ func (p *planner) filterInShards(scan *Scan, conditions []plan.Expr) (left []pla
 			left = append(left, condition)
 		case !q.Grouped:
 			where = append(where, x)
-		case len(q.Overs) > 0 || q.Qualify != nil:
+		case q.HasWindows():
 			qualify = append(qualify, x)
 		default:
 			if ofRows := p.overTerms(q, x); ofRows != nil {

@@ -64,19 +64,10 @@ func (s *Statement) Distribute(opt bind.Options) {
 	}
 }
 
-// AllowShipping is Plan.AllowShipping. It also gives a Tree to a Query whose window functions may see many groups.
+// AllowShipping is Plan.AllowShipping. It also gives a Tree to a Query with window functions over groups by contact.
 func (s *Statement) AllowShipping(opt bind.Options) {
-	if s.Tree == nil && hasLargeWindows(s.Query) {
-		p := newPlanner(context.Background(), nil, opt)
-		p.Clock = s.Query.Clock
-		p.Zone = s.Query.Zone
-		piece := &Scan{Query: s.Query}
-		for _, item := range s.Query.Items[:s.Query.Visible] {
-			id := p.newColumn(item.Name, plan.Type{Type: item.X.Type().Type})
-			item.X = p.ref(id)
-			piece.Columns = append(piece.Columns, id)
-			p.Answer = append(p.Answer, item)
-		}
+	if s.Tree == nil && hasWindowsOverContacts(s.Query) {
+		p, piece := plannerOf(s.Query, opt)
 		p.Root = piece
 		p.Pieces = []*Scan{piece}
 		s.Tree = p.Plan

@@ -16,21 +16,19 @@ type unfolder struct {
 	rows *Scan
 }
 
+func newUnfolder(p *planner) *unfolder {
+	return &unfolder{selectBuilder: selectBuilder{planner: p, computed: map[string]ColumnID{}}}
+}
+
 // canUnfold says whether operators can do all that a piece does after its condition.
 func canUnfold(q *plan.Query) bool {
 	return len(q.Relatives) == 0 && q.Affinity == nil && q.Stacked == 0 && !slices.ContainsFunc(q.Group, makesSeveralGroups)
 }
 
-// hasLargeWindows says whether the window functions of a piece may see many groups. A piece computes them value by value, which will do
-// for days or classes, but not for contacts or products.
-func hasLargeWindows(q *plan.Query) bool {
-	return len(q.Overs) > 0 && canUnfold(q) && slices.ContainsFunc(q.Group, func(term plan.Expr) bool {
-		switch term.(type) {
-		case *plan.Prop, *plan.Look:
-			return true
-		}
-		return plan.IsContact(term)
-	})
+// hasWindowsOverContacts says whether a piece has window functions over groups by contact. Taken apart, its groups need no merging, and the
+// shards may compute its windows too. Any other piece hands its merged groups to the same operators (groupwindows.go).
+func hasWindowsOverContacts(q *plan.Query) bool {
+	return len(q.Overs) > 0 && canUnfold(q) && slices.ContainsFunc(q.Group, plan.IsContact)
 }
 
 // liftWindows returns a piece as operators over one that only makes its groups.
@@ -45,7 +43,7 @@ func (p *planner) liftWindows(piece *Scan, ordered bool) Operator {
 // unfold returns operators that have the rows of a piece before its limit, and its order if anybody sees that.
 func (p *planner) unfold(piece *Scan, ordered bool) Operator {
 	q := piece.Query
-	u := &unfolder{selectBuilder: selectBuilder{planner: p, computed: map[string]ColumnID{}}}
+	u := newUnfolder(p)
 	u.rows = &Scan{Query: &plan.Query{
 		Base: q.Base, Schema: q.Schema, Clock: q.Clock, Zone: q.Zone, From: q.From, KeepFrom: q.KeepFrom, Where: q.Where, Limit: -1, MaxBytes: q.MaxBytes,
 	}}
@@ -57,23 +55,29 @@ func (p *planner) unfold(piece *Scan, ordered bool) Operator {
 	} else if ordered {
 		u.op = &Sort{Input: u.op, Keys: p.tieKeys(u.rows), Limit: -1}
 	}
+	order := u.addItems(piece, valueOf)
+	u.rows.noteParameters(p.Plan)
+	if len(order) == 0 || !ordered {
+		return u.op
+	}
+	return &Sort{Input: u.op, Keys: order, Limit: -1}
+}
+
+// addItems computes the columns of a piece, and returns the keys of its order.
+func (u *unfolder) addItems(piece *Scan, valueOf func(plan.Expr) plan.Expr) (order []plan.OverOrder) {
 	project := &Project{Input: u.op}
 	columns := slices.Clone(piece.Columns)
-	for i, item := range q.Items {
+	for i, item := range piece.Query.Items {
 		if i == len(columns) {
-			columns = append(columns, p.newColumn(item.Name, plan.Type{Type: item.X.Type().Type}))
+			columns = append(columns, u.newColumn(item.Name, plan.Type{Type: item.X.Type().Type}))
 		}
 		project.Assignments = append(project.Assignments, Assignment{columns[i], valueOf(item.X)})
 	}
-	u.rows.noteParameters(p.Plan)
-	if len(q.Order) == 0 || !ordered {
-		return project
+	u.op = project
+	for _, o := range piece.Query.Order {
+		order = append(order, plan.OverOrder{X: u.ref(columns[o.Item]), Desc: o.Desc})
 	}
-	sort := &Sort{Input: project, Limit: -1}
-	for _, o := range q.Order {
-		sort.Keys = append(sort.Keys, plan.OverOrder{X: p.ref(columns[o.Item]), Desc: o.Desc})
-	}
-	return sort
+	return order
 }
 
 // makesSeveralGroups says whether a term puts one row into several groups.
@@ -104,6 +108,11 @@ func (u *unfolder) addGroups(q *plan.Query, ordered bool) {
 		u.op = u.inOrderOfTerms(u.groups)
 	}
 	u.op = filter(u.op, conjuncts(u.resolve(q.Having)))
+	u.addWindowsOf(q)
+}
+
+// addWindowsOf adds the window functions and QUALIFY.
+func (u *unfolder) addWindowsOf(q *plan.Query) {
 	u.Selection = bind.Selection{Query: &plan.Query{}}
 	for _, over := range q.Overs {
 		over.Partition = slices.Clone(over.Partition)

@@ -3,7 +3,6 @@ package answer
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
@@ -21,8 +20,7 @@ type finisher struct {
 	ctx     context.Context // a long select list over many groups takes time, so it is asked for each group
 	query   *plan.Query
 	row     GroupRow
-	having  *groupColumn // HAVING, and once the window functions are computed QUALIFY; nil: none
-	left    []bool       // by slot: what HAVING left for the window functions; nil before
+	having  *groupColumn // nil: none
 	items   []groupColumn
 	vectors groupVectors
 
@@ -41,18 +39,12 @@ func newFinisher(ctx context.Context, q *plan.Query, t *aggregate.Table, env sca
 			return nil, err
 		}
 	}
-	return f, f.setCondition(q.Having, env)
-}
-
-// setCondition says what a group must satisfy; nil: nothing.
-func (f *finisher) setCondition(x plan.Expr, env scalar.Env) error {
-	f.having = nil
-	if x == nil {
-		return nil
+	if q.Having == nil {
+		return f, nil
 	}
-	e, err := scalar.Compile(x, env)
-	f.having = &groupColumn{typ: x.Type(), expr: e, vector: f.vectors.compile(x, env), term: -1, total: -1}
-	return err
+	e, err := scalar.Compile(q.Having, env)
+	f.having = &groupColumn{typ: q.Having.Type(), expr: e, vector: f.vectors.compile(q.Having, env), term: -1, total: -1}
+	return f, err
 }
 
 // hold accounts for what is held, and for more bytes beside it.
@@ -146,9 +138,6 @@ func (f *finisher) allSatisfying() (all []int32, err error) {
 
 // satisfying keeps those of a stride of slots that satisfy the condition.
 func (f *finisher) satisfying(slots []int32) ([]int32, error) {
-	if f.left != nil {
-		slots = slices.DeleteFunc(slots, func(slot int32) bool { return !f.left[slot] })
-	}
 	if f.having == nil || len(slots) == 0 {
 		return slots, nil
 	}

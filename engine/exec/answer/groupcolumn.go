@@ -16,7 +16,6 @@ import (
 type GroupRow struct {
 	scalar.NoRow
 	Table *aggregate.Table
-	overs [][]scalar.Value // of each window function, by slot
 	Slot  int32
 	Err   error // the first that one of them gave, which was null then
 }
@@ -31,9 +30,6 @@ func (r *GroupRow) Total(i int) scalar.Value { return r.note(r.Table.Result(i, r
 
 // ExactTotal returns a total before it is rounded.
 func (r *GroupRow) ExactTotal(i int) *big.Rat { return r.Table.ExactResult(i, r.Slot) }
-
-// Over returns the value of a window function.
-func (r *GroupRow) Over(i int) scalar.Value { return r.overs[i][r.Slot] }
 
 func (r *GroupRow) note(v scalar.Value, err error) scalar.Value {
 	if err != nil {

@@ -17,12 +17,13 @@ import (
 // order in which they come in. It is used by one goroutine at a time, as Merger is; what it holds is bounded by
 // the budget, beyond which Add and Done return a diag.Limit.
 type GroupMerger struct {
-	query  *plan.Query
-	emit   func(arrow.Record) error
-	table  *aggregate.Table
-	left   int // parts that are not done
-	budget int64
-	known  []*scalar.Value
+	query   *plan.Query
+	emit    func(arrow.Record) error
+	table   *aggregate.Table
+	left    int // parts that are not done
+	budget  int64
+	known   []*scalar.Value
+	windows Windows
 
 	account reserve.Account
 	sorted  bool
@@ -109,15 +110,12 @@ func (m *GroupMerger) Sort(ctx context.Context) error {
 		return Failure(err)
 	}
 	env := scalar.Env{Clock: m.query.Clock, Zone: zone, Overall: m.known}
-	f, err := newFinisher(ctx, m.query, m.table, env, m.budget, m.account)
-	if err != nil {
-		return Failure(err)
-	}
-	if err := f.computeOvers(env); err != nil {
-		return Failure(err)
+	prepare := m.prepareRows
+	if m.query.HasWindows() {
+		prepare = m.prepareWindows
 	}
 	if m.query.Limit != 0 {
-		if err := m.prepareRows(f); err != nil {
+		if err := prepare(ctx, env); err != nil {
 			return Failure(err)
 		}
 	}
@@ -129,7 +127,11 @@ func (m *GroupMerger) Sort(ctx context.Context) error {
 }
 
 // prepareRows sets either answer or unsent.
-func (m *GroupMerger) prepareRows(f *finisher) error {
+func (m *GroupMerger) prepareRows(ctx context.Context, env scalar.Env) error {
+	f, err := newFinisher(ctx, m.query, m.table, env, m.budget, m.account)
+	if err != nil {
+		return err
+	}
 	slots, err := f.sortedSlots()
 	if err != nil {
 		return err

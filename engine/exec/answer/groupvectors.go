@@ -34,12 +34,10 @@ func (g *groupVectors) compile(x plan.Expr, env scalar.Env) *vector.Expr {
 	if g.table.Len() <= fewGroups {
 		return nil
 	}
-	needsRow := false // package vector does not know these nodes
+	needsRow := false // package vector does not know statistics
 	plan.Walk(x, func(x plan.Expr) {
-		switch x.(type) {
-		case *plan.OverRef, *plan.Statistic:
-			needsRow = true
-		}
+		_, isStatistic := x.(*plan.Statistic)
+		needsRow = needsRow || isStatistic
 	})
 	if needsRow {
 		return nil

@@ -4,85 +4,12 @@ import (
 	"cmp"
 	"context"
 	"math/big"
-	"slices"
-	"unsafe"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
-
-const valueBytes = int64(unsafe.Sizeof(scalar.Value{}))
-
-// computeOvers finds the groups that satisfy HAVING, and gives them the values of the window functions. From then on QUALIFY is
-// what a group must satisfy.
-func (f *finisher) computeOvers(env scalar.Env) (err error) {
-	if len(f.query.Overs) == 0 && f.query.Qualify == nil {
-		return nil
-	}
-	slots, err := f.slotsByTerms()
-	if err != nil {
-		return err
-	}
-	f.left = make([]bool, f.row.Table.Len())
-	for _, slot := range slots {
-		f.left[slot] = true
-	}
-	for i := range f.query.Overs {
-		values, err := f.over(&f.query.Overs[i], slices.Clone(slots), env)
-		if err != nil {
-			return err
-		}
-		f.row.overs = append(f.row.overs, values)
-	}
-	return f.setCondition(f.query.Qualify, env)
-}
-
-// slotsByTerms returns the groups that satisfy HAVING in the order of their terms, which does not depend on how they came in.
-func (f *finisher) slotsByTerms() (slots []int32, err error) {
-	if slots, err = f.allSatisfying(); err != nil {
-		return nil, err
-	}
-	defer func(held int64) { f.held = held + 5*int64(f.row.Table.Len()) }(f.held)
-	keys := make([]sortKey, len(f.query.Group))
-	for i, x := range f.query.Group {
-		if keys[i].values, err = f.evaluate(&plan.GroupRef{Index: i, T: x.Type()}, slots, scalar.Env{}); err != nil {
-			return nil, err
-		}
-	}
-	if err := f.hold(sortRowBytes * int64(len(slots))); err != nil {
-		return nil, err
-	}
-	return slots, sortRows(f.ctx, slots, keys)
-}
-
-// evaluate returns the values of an expression by slot, and counts them as held. Those of no expression are nil.
-func (f *finisher) evaluate(x plan.Expr, slots []int32, env scalar.Env) ([]scalar.Value, error) {
-	if x == nil {
-		return nil, nil
-	}
-	e, err := scalar.Compile(x, env)
-	if err != nil {
-		return nil, err
-	}
-	values, err := f.newValues()
-	for i := 0; i < len(slots) && err == nil; i++ {
-		f.row.Slot = slots[i]
-		v, failed := e.Value(&f.row)
-		values[slots[i]], f.held = v, f.held+int64(len(v.S))
-		err = cmp.Or(f.row.Err, failed, f.hold(0), f.ctx.Err())
-	}
-	return values, err
-}
-
-func (f *finisher) newValues() ([]scalar.Value, error) {
-	f.held += valueBytes * int64(f.row.Table.Len())
-	if err := f.hold(0); err != nil {
-		return nil, err
-	}
-	return make([]scalar.Value, f.row.Table.Len()), nil
-}
 
 // sortKey is what groups are sorted by. Nulls come last, up and down.
 type sortKey struct {
@@ -104,51 +31,16 @@ func comparer(keys []sortKey) func(a, b int32) int {
 	}
 }
 
-// over returns the values of a window function by slot. It sorts the slots.
-func (f *finisher) over(o *plan.Over, slots []int32, env scalar.Env) (_ []scalar.Value, err error) {
-	var w WindowValues
-	if w.Out, err = f.newValues(); err != nil {
-		return nil, err
-	}
-	if w.Of, err = f.evaluate(o.X, slots, env); err != nil {
-		return nil, err
-	}
-	if w.Else, err = f.evaluate(o.Else, slots, env); err != nil {
-		return nil, err
-	}
-	defer func(held int64) { f.held = held }(f.held) // the answer may share texts with what is held so far
-	for _, x := range WindowKeys(o) {
-		values, err := f.evaluate(x, slots, env)
-		if err != nil {
-			return nil, err
-		}
-		w.Keys = append(w.Keys, values)
-	}
-	if err := f.hold(sortRowBytes * int64(len(slots))); err != nil {
-		return nil, err
-	}
-	return w.Out, ComputeWindow(f.ctx, o, slots, w)
-}
-
 // WindowValues are the values of the expressions of a window function, and its own. Each slice is indexed by the number of a row.
 type WindowValues struct {
 	Of, Else []scalar.Value   // nil where the function has no such argument
-	Keys     [][]scalar.Value // of its WindowKeys
+	Keys     [][]scalar.Value // the terms of PARTITION BY, then those of ORDER BY
 	Out      []scalar.Value
 	Range    RangeValues
 }
 
 // RangeValues are those of a plan.RangeFrame. All are nil without one, and an unbounded end is nil.
 type RangeValues struct{ Key, First, Last []scalar.Value }
-
-// WindowKeys returns the terms of PARTITION BY, then those of ORDER BY.
-func WindowKeys(o *plan.Over) []plan.Expr {
-	keys := slices.Clone(o.Partition)
-	for _, term := range o.Order {
-		keys = append(keys, term.X)
-	}
-	return keys
-}
 
 // ComputeWindow sets w.Out for some rows, which it sorts. Rows that tie keep their order.
 func ComputeWindow(ctx context.Context, o *plan.Over, rows []int32, w WindowValues) (err error) {

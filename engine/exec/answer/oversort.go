@@ -11,9 +11,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// sortRowBytes is the most memory that sortRows takes for a row.
-const sortRowBytes = order.RowBytes + 12
-
 // sortRows sorts rows stably as comparer orders them. It reads each value once, where comparing would read it at each step.
 func sortRows(ctx context.Context, rows []int32, keys []sortKey) error {
 	_, err := order.ByColumns(ctx, rows, len(rows), len(keys), func(k int, rows []int32) (order.Column, error) {

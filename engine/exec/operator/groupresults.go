@@ -31,12 +31,31 @@ func (e *execution) newGroupResults(results []relational.Assignment) *groupResul
 	return r
 }
 
+// termsAndResults reads all columns of an Aggregate from a table that knows its groups by their values.
+func (e *execution) termsAndResults(op *relational.Aggregate) (*groupResults, layout) {
+	var assignments []relational.Assignment
+	for i, term := range op.Terms {
+		assignments = append(assignments, relational.Assignment{Column: term.Column, X: &plan.GroupRef{Index: i, T: term.X.Type()}})
+	}
+	assignments = append(assignments, op.Results...)
+	has := layoutOf()
+	for _, a := range assignments {
+		has.add(a.Column)
+	}
+	return e.newGroupResults(assignments), has
+}
+
 // produce appends the results to a batch of the groups from a slot on, and passes it on.
 func (r *groupResults) produce(table *aggregate.Table, from int, b batch, next consumer) error {
 	r.slots = r.slots[:0]
 	for i := range b.rows {
 		r.slots = append(r.slots, int32(from+i))
 	}
+	return r.produceSlots(table, b, next)
+}
+
+// produceSlots is produce for the groups that r.slots lists.
+func (r *groupResults) produceSlots(table *aggregate.Table, b batch, next consumer) error {
 	for i, result := range r.results {
 		t := result.X.Type()
 		if v, ok := r.readAtOnce(table, result.X); ok {

@@ -42,6 +42,8 @@ type Config struct {
 	// Spend, if it is not nil, is told of all work: a step for each row that an operator produces, and for each node of an expression
 	// that is evaluated. Its error ends the statement.
 	Spend func(steps int) error
+
+	merged answer.Groups // what a MergedGroups reads
 }
 
 // AnswerSchema returns the schema of a plan's answer.
@@ -114,6 +116,7 @@ func newExecution(ctx context.Context, p *relational.Plan, cfg Config, m *memory
 		Config: cfg, ctx: ctx, plan: p, env: scalar.Env{Clock: p.Clock, Zone: zone}, memory: m, lease: reserve.Lease{Account: m}, generation: 1,
 		row: make([]scalar.Value, len(p.Columns)), computedColumns: map[relational.ColumnID]evaluator{}, recursions: map[relational.ColumnID]*recursion{},
 	}
+	e.env.Overall = cfg.merged.Overall
 	e.ctes = map[*relational.CTE]*materialised{}
 	e.broadcasts = map[int][]*rowStore{}
 	e.parameters = map[relational.ColumnID]scalar.Value{}
@@ -159,6 +162,8 @@ func (e *execution) compile(op relational.Operator, wanted []relational.ColumnID
 		produce = e.shipped(op, wanted)
 	case *relational.Broadcast:
 		produce, has = e.broadcast(op), layoutOf(op.Columns)
+	case *relational.MergedGroups:
+		produce, has = e.mergedGroups(op)
 	case *relational.CTEScan:
 		produce = e.cteScan(op, wanted)
 	case *relational.Enumerate:

@@ -65,16 +65,7 @@ func (s *shipment) rows(wanted []relational.ColumnID) producer {
 
 func (s *shipment) mergedGroups(op *relational.Aggregate, wanted []relational.ColumnID) producer {
 	e := s.e
-	var assignments []relational.Assignment
-	for i, term := range op.Terms {
-		assignments = append(assignments, relational.Assignment{Column: term.Column, X: &plan.GroupRef{Index: i, T: term.X.Type()}})
-	}
-	assignments = append(assignments, op.Results...)
-	has := layoutOf()
-	for _, a := range assignments {
-		has.add(a.Column)
-	}
-	results := e.newGroupResults(assignments)
+	results, has := e.termsAndResults(op)
 	groups := e.newStore(typesOf(e.refs(has.ids)))
 	produce := func(next consumer) error {
 		defer groups.reset()
