@@ -66,3 +66,43 @@ func TestOrderOfASubselectBreaksTies(t *testing.T) {
 		SELECT id, row_number() OVER () FROM (SELECT id FROM contacts ORDER BY id DESC) t => c | 1; b | 2; a | 3
 		SELECT item FROM (SELECT * FROM buy ORDER BY item DESC) t ORDER BY amount => late; early; again; x`)
 }
+
+func TestConditionMeansTheSameInAJoin(t *testing.T) {
+	t.Parallel()
+	s := shopWithTies(t)
+	converse(t, s, `CREATE ATTRIBUTE late AS share(buy[item = 'late'])
+		CREATE ATTRIBUTE items AS values(buy.item)`)
+	for condition, want := range map[string]int{
+		"NOT values(buy.item) HAS 'x'":                    2,
+		"NOT items HAS 'x'":                               2,
+		"values(buy.item) SUBSET OF set('x')":             2,
+		"values(buy.amount) HAS 250":                      1,
+		"share(buy[item = 'late']) >= 1 / 3":              1,
+		"late * 3 = 1":                                    1,
+		"late >= 1 / 3 AND IN TOP 2 BY count(buy)":        1,
+		"POPULATION(avg, count(buy)) * 3 = 4 AND DID buy": 2,
+	} {
+		for _, form := range []string{
+			"COUNT %s",
+			"SELECT count(DISTINCT c.id) FROM contacts c FULL JOIN buy b ON b.contact = c.id WHERE %s",
+			"SELECT count(DISTINCT c.id) FROM contacts c FULL JOIN buy b ON b.item = c.id WHERE %s",
+			"SELECT count(DISTINCT c.id) FROM contacts c LEFT JOIN buy a ON a.contact = c.id LEFT JOIN buy b ON b.contact = c.id WHERE %s",
+			"SELECT count(DISTINCT c.id) FROM contacts c, buy b GROUP BY (%s) HAVING (%[1]s)",
+			"SELECT count(*) FROM (SELECT *, (%s) AS fits, row_number() OVER (ORDER BY id) AS n FROM contacts) t WHERE fits AND n > 0",
+		} {
+			converse(t, s, fmt.Sprint(fmt.Sprintf(form, condition), " => ", want))
+		}
+	}
+	converse(t, s, `SELECT late, late * 3 FROM contacts c FULL JOIN buy b ON b.item = c.id WHERE c.id = 'a' => 0.333333 | 1
+		SELECT count(*) FROM buy b FULL JOIN contacts c ON b.item = c.id WHERE NOT values(buy.item) HAS 'x' => 2`)
+}
+
+func TestSumsBelowOperatorsMayPass64Bits(t *testing.T) {
+	t.Parallel()
+	const sum, rows = "sum(amount * 900000000000000000)", " FROM buy WHERE amount = 10 GROUP BY 1"
+	converse(t, shopWithTies(t), `SELECT contact, `+sum+` > 0, rank() OVER (ORDER BY contact)`+rows+` => a | true | 1
+		SELECT contact, `+sum+` > 0, rank() OVER (PARTITION BY contact ORDER BY `+sum+`)`+rows+` => a | true | 1
+		SELECT amount, `+sum+` > 0, rank() OVER (ORDER BY `+sum+`)`+rows+` => 10 | true | 1
+		SELECT amount`+rows+` HAVING (`+sum+` > 0) IN (SELECT amount > 0 FROM buy) => 10
+		SELECT contact, `+sum+`, rank() OVER (ORDER BY contact)`+rows+` => OVERFLOW`)
+}

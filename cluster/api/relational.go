@@ -123,7 +123,9 @@ func (x *execution) runOperators(ctx context.Context, tree *relational.Plan, sch
 	var reservation *admission.Reservation
 	err := x.node.WithMemory(ctx, sch, func(ctx context.Context, account reserve.Account) error {
 		reservation, _ = account.(*admission.Reservation)
-		return operator.Run(ctx, tree, operator.Config{Source: source, Budget: budget, Account: account, Rows: rows, Joined: x.checkExport}, emit)
+		cfg := operator.Config{Source: source, Budget: budget, Account: account, Rows: rows, Joined: x.checkExport}
+		cfg.RoundsQuotients = x.node.Catalog().ClusterVersion() < catalog.VersionOfFractions
+		return operator.Run(ctx, tree, cfg, emit)
 	})
 	// A statement that has outgrown the node by itself would do so again, so its caller must not be told to retry.
 	if admission.IsRefusal(err) && reservation.Outgrown() {

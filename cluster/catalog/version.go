@@ -67,6 +67,9 @@ const VersionOfCampaigns = 10
 // VersionOfSubtrees is the first version of the cluster whose nodes know plan.Query.Input.
 const VersionOfSubtrees = 10
 
+// VersionOfFractions is the first version of the cluster whose nodes know plan.NamedFraction.
+const VersionOfFractions = 12
+
 // VersionOfParts is the first version of the cluster whose images have a part for each base.
 const VersionOfParts = 10
 

@@ -98,6 +98,7 @@ func constTruth(x *plan.Call, i int) bool {
 var namedFunctions = map[plan.Named]function{
 	plan.NamedFail:        func(a []Value) (Value, error) { return Value{}, &UndefinedError{a[0].S} },
 	plan.NamedFloatText:   func(a []Value) (Value, error) { return Text(string(AppendSQLFloat(nil, a[0].Num.Float64()))), nil },
+	plan.NamedFraction:    func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendCanonical(nil))), nil },
 	plan.NamedAddressKey:  addressKey,
 	plan.NamedAge:         age,
 	plan.NamedNumeric:     numeric(15), // the digits that a FLOAT always has right

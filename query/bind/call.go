@@ -466,7 +466,7 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 	if set.E.Type().Kind != schema.KindSet {
 		return nil, hasTypeError(set, x)
 	}
-	l := orEmpty(set.E)
+	l := orEmpty(set.E, b.relation)
 	list := x.Values
 	if x.Bracketed {
 		list, err = b.expandListParams(list, plan.Of(schema.KindText))
@@ -489,14 +489,15 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 		if c, ok := plan.AsConst(values[0].E); ok {
 			return &plan.SetHas{X: l, Mode: mode, Values: c.Value.Set}, nil
 		}
-		return &plan.SetCmp{Mode: mode, X: l, Y: orEmpty(values[0].E)}, nil
+		return &plan.SetCmp{Mode: mode, X: l, Y: orEmpty(values[0].E, b.relation)}, nil
 	}
 	out := &plan.SetHas{X: l, Mode: mode}
 	hasNull := false
 	var computed []plan.Expr
+	takesIntegers := isValues(definitionOf(set.E, b.relation))
 	for _, v := range values {
 		b.keys.toText(&v)
-		if isValues(set.E) {
+		if takesIntegers {
 			v.E = b.asElement(v.E)
 		}
 		c, ok := plan.AsConst(v.E)
@@ -569,5 +570,5 @@ func (b *binder) subsetOf(x *ast.SubsetOf) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &plan.SetCmp{Subset: true, X: orEmpty(l), Y: orEmpty(r)}, nil
+	return &plan.SetCmp{Subset: true, X: orEmpty(l, b.relation), Y: orEmpty(r, b.relation)}, nil
 }

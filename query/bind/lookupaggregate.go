@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
@@ -45,12 +46,26 @@ func valuesType(x *ast.Aggregate, t plan.Type) (plan.Type, error) {
 }
 
 // orEmpty turns a null values(…) into the empty set for HAS and SUBSET OF, because having no events is not unknown.
-func orEmpty(set plan.Expr) plan.Expr {
-	if !isValues(set) {
+// Above a join the scan does that, so the set stays null where an outer join has found no contact. rows may be nil.
+func orEmpty(set plan.Expr, rows Resolver) plan.Expr {
+	definition := definitionOf(set, rows)
+	if !isValues(definition) {
 		return set
 	}
 	empty := &plan.Const{Value: schema.Value{Kind: schema.KindSet}, T: set.Type()}
-	return &plan.Call{Fn: plan.FnCoalesce, Args: []plan.Expr{set, empty}, T: set.Type()}
+	filled := &plan.Call{Fn: plan.FnCoalesce, Args: []plan.Expr{definition, empty}, T: set.Type()}
+	if definition == set {
+		return filled
+	}
+	return rows.(ScanResolver).Beside(set, filled)
+}
+
+// definitionOf returns what a column of some rows, which may be nil, is in its table. Any other expression is its own definition.
+func definitionOf(x plan.Expr, rows Resolver) plan.Expr {
+	if scans, ok := rows.(ScanResolver); ok {
+		return cmp.Or(scans.Definition(x), x)
+	}
+	return x
 }
 
 // textElements is implemented by Tables that may be those of a cluster whose upgrade is not final.

@@ -29,6 +29,14 @@ type Resolver interface {
 	OfContact(x ast.Expr) (plan.Expr, error)
 }
 
+// ScanResolver is a Resolver that knows how the shards compute its columns. Some rules depend on that, and not on the type alone.
+type ScanResolver interface {
+	// Definition returns what a column is in the scan of its table, or nil.
+	Definition(column plan.Expr) plan.Expr
+	// Beside has the scan of such a column compute x too, and returns the column of x.
+	Beside(column, x plan.Expr) plan.Expr
+}
+
 // Relation binds expressions over the columns of a Resolver.
 type Relation struct{ b *binder }
 
@@ -245,7 +253,7 @@ func (b *binder) desugarForRelation(s *ast.Select) (*ast.Select, error) {
 func (b *binder) selection(out *Selection, s *ast.Select) error {
 	q := out.Query
 	for _, i := range s.Items {
-		if err := b.item(q, i); err != nil {
+		if _, err := b.item(q, i); err != nil {
 			return err
 		}
 		if err := checkWidth(len(q.Items), "the answer", i.At); err != nil {
@@ -366,13 +374,20 @@ func OpenTable(s *ast.Select, sch *schema.Schema, opt Options) (*Table, error) {
 }
 
 // Add binds an expression over the table's rows, and makes it the last column.
+//
+// Deprecated: Use AddValue.
 func (t *Table) Add(x ast.Expr) error {
-	if err := t.b.item(t.Query, ast.Item{X: x}); err != nil {
-		return err
-	}
+	_, err := t.AddValue(x)
+	return err
+}
+
+// AddValue binds an expression over the table's rows, and makes it the last column. It returns the value as a further expression would
+// read it, which the column may show in another form.
+func (t *Table) AddValue(x ast.Expr) (plan.Expr, error) {
+	value, err := t.b.item(t.Query, ast.Item{X: x})
 	t.Query.Visible = len(t.Query.Items)
 	t.Query.Relatives = slices.Clone(t.b.rels.list)
-	return nil
+	return value, err
 }
 
 // WithDurations returns a query in which the parameters that stand for durations are literals, as Relation and Table expect.

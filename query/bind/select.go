@@ -186,7 +186,7 @@ func (b *binder) items(q *plan.Query, items []ast.Item) error {
 	seen := make(map[string]bool, min(len(items), maxColumns))
 	for _, i := range items {
 		before := len(q.Items)
-		if err := b.item(q, i); err != nil {
+		if _, err := b.item(q, i); err != nil {
 			return err
 		}
 		for _, added := range q.Items[before:] {
@@ -203,28 +203,28 @@ func (b *binder) items(q *plan.Query, items []ast.Item) error {
 	return nil
 }
 
-// item adds the columns of one item of the list.
-func (b *binder) item(q *plan.Query, i ast.Item) error {
+// item adds the columns of one item of the list. Unless that is a star, it returns its value.
+func (b *binder) item(q *plan.Query, i ast.Item) (plan.Expr, error) {
 	if i.Star {
 		if b.scope.group != nil {
-			return starInGroups(i)
+			return nil, starInGroups(i)
 		}
-		return b.star(q, i.At)
+		return nil, b.star(q, i.At)
 	}
 	b.wholeColumn = i.X
 	e, err := b.expr(i.X)
 	b.wholeColumn = nil
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if _, written := ast.Bare(i.X).(*ast.Literal); written && plan.Nothing(e) {
 		e = &plan.Const{T: plan.Of(schema.KindText)}
 	} else if plan.Nothing(e) {
-		return diag.New(diag.Type, i.X.Span(), "a column of NULL has no type").WithHint("leave it out")
+		return nil, diag.New(diag.Type, i.X.Span(), "a column of NULL has no type").WithHint("leave it out")
 	}
 	q.Items = append(q.Items, b.column(itemName(i), b.asDay(i.X, e)))
 	b.markValue(q, i.X)
-	return nil
+	return e, nil
 }
 
 // asDay makes a result column of date_trunc to a day or longer a DATE. As a TIMESTAMP it would be printed in UTC, where 1

@@ -14,6 +14,8 @@ const (
 	NamedAddressKey Named = "address_key"
 	// NamedTry (x) is x, or null where x fails or does not fit into a column.
 	NamedTry Named = "try"
+	// NamedFraction (x) is a TEXT with the canonical bytes of an exact number, in which a quotient leaves a shard without rounding.
+	NamedFraction Named = "fraction"
 	// NamedISOText (t) is the TEXT of an instant by RFC 3339, with the offset of the base's zone.
 	NamedISOText Named = "iso_text"
 	// NamedInstantText (t, withOffset) and NamedFloatText (x) are the TEXT that PostgreSQL makes of a value.

@@ -129,7 +129,13 @@ func (p *planner) table(s *ast.Source, env environment) (relation, error) {
 			r.fields[i].keyOf = bind.ContactsTable
 		}
 	}
-	r.tables = []*baseTable{{name: nameOf(s), bound: bound, scan: r.op.(*Scan), added: map[string]ColumnID{}}}
+	t := &baseTable{name: nameOf(s), bound: bound, scan: r.op.(*Scan), added: map[string]ColumnID{}, unrounded: map[ColumnID]plan.Item{}}
+	for i, item := range bound.Query.Items {
+		if item.X.Type().Quotient { // a named value
+			t.unrounded[t.scan.Columns[i]] = item
+		}
+	}
+	r.tables = []*baseTable{t}
 	return r, nil
 }
 

@@ -39,9 +39,10 @@ type planner struct {
 	boundNodes int            // see maxBoundNodes
 	countsRows bool           // the statement has a count(t.*)
 
-	tableNames     map[string]int       // see countTableNames
-	shared         []*sharedSelect      // each after those that it reads
-	distinctValues map[ColumnID]float64 // at most so many, where that is known
+	tableNames     map[string]int          // see countTableNames
+	shared         []*sharedSelect         // each after those that it reads
+	distinctValues map[ColumnID]float64    // at most so many, where that is known
+	shown          map[plan.Expr]plan.Expr // by an exact column; see asShown
 }
 
 // relation is the rows of a table, a join or a SELECT, with the names of their columns.
@@ -86,7 +87,7 @@ func betterError(refusal, err error) error {
 }
 
 func newPlanner(ctx context.Context, sch *schema.Schema, opt bind.Options) *planner {
-	p := &planner{ctx: ctx, sch: sch, opt: opt, distinctValues: map[ColumnID]float64{}}
+	p := &planner{ctx: ctx, sch: sch, opt: opt, distinctValues: map[ColumnID]float64{}, shown: map[plan.Expr]plan.Expr{}}
 	p.Plan = &Plan{planner: p}
 	return p
 }

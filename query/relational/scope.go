@@ -33,6 +33,8 @@ type baseTable struct {
 	bound *bind.Table
 	scan  *Scan
 	added map[string]ColumnID // the columns that were added, by their text
+	// unrounded has, for a column that shows a value in another form than expressions read it, an item with that value.
+	unrounded map[ColumnID]plan.Item
 }
 
 // scope is the names that the expressions of one SELECT, or of one ON, can use. It is their bind.Resolver.
@@ -92,7 +94,7 @@ func (sc *scope) Has(n *ast.Name) bool {
 func (sc *scope) Column(n *ast.Name) (_ plan.Expr, outer bool, _ error) {
 	ref, in := sc.find(n)
 	if ref != nil {
-		return sc.binder.Value(ref), in != sc, nil
+		return in.valueOf(ref), in != sc, nil
 	}
 	if found := in.matches(n); len(found) > 1 {
 		return nil, false, ambiguous(n, found)
@@ -155,13 +157,17 @@ func (p *planner) addColumn(t *baseTable, x ast.Expr) (plan.Expr, error) {
 	if id, ok := t.added[text]; ok {
 		return p.ref(id), nil
 	}
-	if err := t.bound.Add(x); err != nil {
+	value, err := t.bound.AddValue(x)
+	if err != nil {
 		return nil, err
 	}
 	item := t.scan.Query.Items[len(t.scan.Columns)]
 	id := p.columnFor(item)
 	t.scan.Columns = append(t.scan.Columns, id)
 	t.added[text] = id
+	if value.Type() != p.ref(id).Type() {
+		t.unrounded[id] = plan.Item{Name: item.Name, X: value, Value: item.Value}
+	}
 	return p.ref(id), nil
 }
 
@@ -256,5 +262,5 @@ func (sc *scope) OfContact(x ast.Expr) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return sc.binder.Value(ref), nil
+	return sc.valueOf(ref), nil
 }

@@ -346,6 +346,10 @@ func (b *selectBuilder) project(values []plan.Expr, items []plan.Item) []ColumnI
 	project := &Project{Input: b.op}
 	columns := make([]ColumnID, len(values))
 	for i, x := range values {
+		// Groups do not have the shown column, nor do the rows of a subquery if it is one of the outer row.
+		if id, ok := ColumnOf(b.asShown(x)); ok && own[id] && !b.Grouped {
+			x = b.asShown(x)
+		}
 		id, plain := ColumnOf(x)
 		// A cast in the dialect postgresql may change nothing but the type, and a term of groups has its type only as an item.
 		sameType := plain && x == b.ref(id) && b.binder.Item("", x).SQLType == items[i].SQLType

@@ -182,7 +182,8 @@ func (x *expression) evaluateAtOnce(b batch, rounded *plan.Type) (v values, ok b
 	e := x.e
 	if _, isColumn := relational.ColumnOf(x.x); isColumn && !x.runsPlans && len(x.reads) == 1 {
 		v = b.columns[x.reads[0].place]
-		if rounded == nil || !rounded.Numeric() && !x.x.Type().Quotient {
+		// An INT that is only passed on may have more than 64 bits, until an answer shows it.
+		if rounded == nil || *rounded == intType && x.x.Type() == intType || !rounded.Numeric() && !x.x.Type().Quotient {
 			return v, true
 		}
 	} else if x.readInputs(b) {

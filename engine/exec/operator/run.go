@@ -34,6 +34,8 @@ type Config struct {
 	// Budget is the bytes that all operators may hold together. They also reserve them from Account, unless that is nil.
 	Budget  int64
 	Account reserve.Account
+	// RoundsQuotients says that some node does not know plan.NamedFraction yet.
+	RoundsQuotients bool
 	// Rows, if it is not nil, gets how many rows each operator has produced.
 	Rows map[relational.Operator]*int64
 	// Joined, if it is not nil, is told how many texts all string_agg and array_agg have joined so far, before these are passed on. Its error ends the

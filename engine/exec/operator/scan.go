@@ -27,7 +27,7 @@ func (e *execution) scan(op *relational.Scan) producer {
 		if err != nil {
 			return err
 		}
-		return e.readPiece(q, types, next)
+		return e.readPiece(e.withExactItems(q, types), types, next)
 	}
 }
 
@@ -56,7 +56,11 @@ func (e *execution) readPiece(q *plan.Query, types []plan.Type, next consumer) e
 	err := e.Source.Piece(e.ctx, q, func(rec arrow.Record) error {
 		above = e.inBatches(int(rec.NumRows()), maxBatchRows, func(from, rows int) (err error) {
 			for i, t := range types {
-				columns[i], err = e.ofArray(t, rec.Column(i), from, rows)
+				read := e.ofArray
+				if t.Quotient && isFraction(q.Items[i]) {
+					read = e.ofFractions
+				}
+				columns[i], err = read(t, rec.Column(i), from, rows)
 				if err != nil {
 					return err
 				}
