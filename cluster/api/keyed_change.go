@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -19,13 +20,31 @@ import (
 
 // conditionalHandler is the handler of UPDATE or DELETE FROM. bindScan and scan are those of its plain form.
 func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*execution, S, *schema.Schema, bind.Options) (Plan, error), scan runFunc[S]) handler[S] {
-	check := func(x *execution, stmt S, sch *schema.Schema, opt bind.Options) error {
+	// choose returns nil for a statement that runs as a scan.
+	choose := func(x *execution, stmt S, sch *schema.Schema, opt bind.Options) (_ *keyedChange, err error) {
+		var choice relational.Choice
 		if isPlainChange(stmt, sch) {
-			if _, err := bindScan(x, stmt, sch, opt); !x.needsOperators(stmt, sch, err) {
-				return err
+			changed := write.ChangedRows(stmt)
+			// The scan refuses a statement without WHERE, whatever its subqueries are.
+			if len(ast.Selects(stmt)) == 0 || changed.Where == nil {
+				return nil, nil
+			}
+			_, choice, err = relational.Choose(stmt, func() (Plan, error) { return bindScan(x, stmt, sch, opt) })
+			if !choice.NeedsOperators() {
+				return nil, err
+			}
+			if opt.Dialect == ast.Muster {
+				opt.ChangedTable = cmp.Or(changed.As, &changed.From).Name
 			}
 		}
-		_, err := x.boundKeyedChange(stmt, sch, opt)
+		c, err := x.boundKeyedChange(stmt, sch, opt)
+		return c, choice.Reword(err)
+	}
+	check := func(x *execution, stmt S, sch *schema.Schema, opt bind.Options) error {
+		c, err := choose(x, stmt, sch, opt)
+		if c == nil && err == nil {
+			_, err = bindScan(x, stmt, sch, opt)
+		}
 		return err
 	}
 	run := func(x *execution, ctx context.Context, stmt S) error {
@@ -33,14 +52,12 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 		if err != nil {
 			return err
 		}
-		if isPlainChange(stmt, sch) {
-			if err := scan(x, ctx, stmt); !x.needsOperators(stmt, sch, err) {
-				return err
-			}
-		}
-		c, err := x.boundKeyedChange(stmt, sch, x.bindOptions(sch))
+		c, err := choose(x, stmt, sch, x.bindOptions(sch))
 		if err != nil {
 			return err
+		}
+		if c == nil {
+			return scan(x, ctx, stmt)
 		}
 		c.scan = func(where ast.Expr) error { return runPart(x, ctx, write.WithCondition(stmt, where).(S), scan) }
 		return c.run(ctx)
@@ -58,13 +75,6 @@ func isPlainChange(stmt ast.Stmt, sch *schema.Schema) bool {
 	return (table == bind.ContactsTable || !isKeyed) && ast.JoinedTo(stmt) == nil && ast.ReturningOf(stmt) == nil
 }
 
-// needsOperators says whether a plain form was refused only for subqueries that a keyed change can run. Muster's dialect keeps the
-// refusal, which names a form without a limit of rows.
-func (x *execution) needsOperators(stmt ast.Stmt, sch *schema.Schema, refusal error) bool {
-	event, isEvent := sch.Event(write.ChangedRows(stmt).From.Name)
-	return bind.NeedsGeneralLayer(refusal) && x.req.Dialect == ast.PostgreSQL && (!isEvent || event.Object)
-}
-
 // runPart runs a statement that is made of parts of the caller's, and drops its message.
 func runPart[S ast.Stmt](x *execution, ctx context.Context, part S, run runFunc[S]) error {
 	params, sink := x.req.Params, x.to.Sink
@@ -77,12 +87,13 @@ func runPart[S ast.Stmt](x *execution, ctx context.Context, part S, run runFunc[
 // keyedChange is an UPDATE or a DELETE FROM that is not plain.
 type keyedChange struct {
 	*execution
-	target    *write.Target
-	find      *writeQuery // its rows begin with the key
-	returning *returning  // may be nil
-	deletes   bool
-	sets      []write.KeyedSet // nil if scan makes the assignments
-	ofEvents  ast.Expr         // events have no key, so scan deletes them by this condition
+	target     *write.Target
+	find       *writeQuery // its rows begin with the key
+	returning  *returning  // may be nil
+	deletes    bool
+	sets       []write.KeyedSet         // nil if scan makes the assignments
+	ofEvents   ast.Expr                 // events have no key, so scan deletes them by this condition
+	subqueries map[ast.Expr]*writeQuery // those of ofEvents that run first; see delete_subqueries.go
 
 	scan func(where ast.Expr) error // runs the plain form with another condition
 }
@@ -108,8 +119,18 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 			return nil, err
 		}
 		c.find, err = x.planWriteQuery(t.SelectKeys(nil, c.ofEvents, changed.Items), sch, opt)
-		return c, err
-	case updates && !x.scanCanAssign(update, t, opt):
+		if err != nil {
+			return nil, err
+		}
+		return c, c.planSubqueries(stmt, opt)
+	case updates:
+		byScan, err := scanCanAssign(update, t, opt)
+		if err != nil {
+			return nil, err
+		}
+		if byScan {
+			break
+		}
 		keyed, err := t.Update(update.Set, update.From, update.Where)
 		if err != nil {
 			return nil, err
@@ -122,14 +143,14 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 }
 
 // scanCanAssign says whether the assignments of an UPDATE are those of a plain one.
-func (x *execution) scanCanAssign(stmt *ast.Update, t *write.Target, opt bind.Options) bool {
+func scanCanAssign(stmt *ast.Update, t *write.Target, opt bind.Options) (bool, error) {
 	if !t.IsContacts() || stmt.From != nil {
-		return false
+		return false, nil
 	}
 	plain := write.WithCondition(stmt, t.Among(nil)).(*ast.Update)
 	opt.Params = bind.UsedParameters(plain, opt.Params)
-	_, err := write.Update(plain, t.Schema, opt)
-	return !bind.NeedsGeneralLayer(err)
+	_, choice, err := relational.Choose(plain, func() (*write.UpdatePlan, error) { return write.Update(plain, t.Schema, opt) })
+	return !choice.NeedsOperators(), err
 }
 
 func (c *keyedChange) run(ctx context.Context) error {
@@ -205,7 +226,7 @@ func (c *keyedChange) deleteEventRows(ctx context.Context) (shown [][]schema.Val
 			shown = append(shown, row[len(c.target.Key()):])
 		}
 	}
-	return shown, c.scan(c.ofEvents)
+	return shown, c.scanWithAnswers(ctx)
 }
 
 // findRows runs the query of a keyed change, and returns each row once, with its new values.

@@ -106,3 +106,33 @@ func TestSumsBelowOperatorsMayPass64Bits(t *testing.T) {
 		SELECT amount`+rows+` HAVING (`+sum+` > 0) IN (SELECT amount > 0 FROM buy) => 10
 		SELECT contact, `+sum+`, rank() OVER (ORDER BY contact)`+rows+` => OVERFLOW`)
 }
+
+func TestWritesTakeTheSubqueriesOfReads(t *testing.T) {
+	t.Parallel()
+	const samePlan = "(SELECT a.id FROM contacts a JOIN contacts b ON a.plan = b.plan AND a.id <> b.id)"
+	const pairs = " FROM buy a JOIN buy b ON a.contact = b.contact AND a.time < b.time"
+	s := shopToJoin(t)
+	converse(t, s, `UPDATE contacts SET score = 1 WHERE id IN `+samePlan+`
+		SELECT id FROM contacts WHERE score = 1 ORDER BY id => a; d
+		UPDATE contacts SET age = (SELECT count(*) FROM products) WHERE id = 'b'
+		UPDATE contacts SET age = (SELECT count(*) FROM products) => SYNTAX
+		UPDATE contacts SET age = set('x') WHERE id IN `+samePlan+` => TYPE_MISMATCH
+		DELETE FROM contacts WHERE id IN (SELECT id FROM buy) => UNKNOWN_NAME
+		SELECT age FROM contacts ORDER BY id => 36; 2; 20; 20
+		DELETE FROM contacts WHERE id IN `+samePlan+`
+		SELECT id FROM contacts ORDER BY id => b; c`)
+	for condition, left := range map[string]string{
+		"amount IN (SELECT b.amount" + pairs + ")":                                                 "3 | 15",
+		"coupon IN (SELECT a.coupon" + pairs + ")":                                                 "3 | 25",
+		"time IN (SELECT a.time" + pairs + ")":                                                     "3 | 25",
+		"amount NOT IN (SELECT b.amount" + pairs + ")":                                             "2 | 20",
+		"amount NOT IN (SELECT b.amount" + pairs + " WHERE FALSE)":                                 "0 | null",
+		"amount NOT IN (SELECT a.amount + 1 FROM buy a, buy b)":                                    "4 | 35",
+		"amount > (SELECT avg(amount) FROM buy) AND EXISTS (SELECT 1" + pairs + ")":                "3 | 15",
+		"sku IN (SELECT value FROM banned) OR contact IN (SELECT id FROM contacts WHERE age = 20)": "2 | 10",
+	} {
+		converse(t, shopToJoin(t), "DELETE FROM buy WHERE "+condition+"\nSELECT count(*), sum(amount) FROM buy => "+left)
+	}
+	converse(t, shopToJoin(t), `DELETE FROM buy WHERE EXISTS (SELECT 1`+pairs+` WHERE b.sku = buy.sku) => SYNTAX
+		SELECT count(*) FROM buy => 4`)
+}

@@ -44,6 +44,9 @@ type Options struct {
 	Unnamed func(value string) bool
 	// Rows, if it is not nil, estimates the rows of an event type, or with 0 the contacts. It only decides the order of joins.
 	Rows func(schema.EventID) (rows int64, known bool)
+	// ChangedTable, unless it is empty, is the name of the rows that a write selects. A subquery must put it before their columns. By the
+	// rules of SQL a mistaken name, as in id IN (SELECT id FROM purchase), would silently select all rows.
+	ChangedTable string
 	// Budget is optional. It is charged as the plan grows.
 	Budget Budget
 

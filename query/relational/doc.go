@@ -4,7 +4,7 @@
 //
 // Planning takes these steps:
 //
-//  1. Each SELECT of the statement, the outer ones first, is offered to bind.Query. One that binds is a piece (select.go).
+//  1. Each SELECT of the statement, the outer ones first, becomes a piece if one plan applies to it (choice.go, select.go).
 //  2. Any other is translated clause by clause. A table in its FROM begins as a piece with all rows and columns (from.go, scope.go).
 //  3. Conditions move down the tree, and into the pieces. So do computed columns, groups, orders and limits that directly follow a
 //     piece (pushdown.go, scan.go). Joins are put in order, and their smaller side gets a hash index (join.go).

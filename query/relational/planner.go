@@ -3,7 +3,6 @@ package relational
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 
 	"github.com/musterdb/muster/query/ast"
@@ -67,23 +66,6 @@ type namedSelect struct {
 	// lastRound is what the name means within its own recursive SELECT, and nil elsewhere.
 	lastRound func() (relation, error)
 	shared    *sharedSelect // once its first use has made a CTE of it
-}
-
-func isMistake(err error) bool {
-	e, ok := errors.AsType[*diag.Error](err)
-	return ok && (e.Code == diag.Name || e.Code == diag.Type || e.Code == diag.Invalid || e.Code == diag.Syntax)
-}
-
-// betterError chooses between the binder's refusal of a SELECT and the planner's error. If both have found a mistake, the binder knows
-// better what was meant.
-func betterError(refusal, err error) error {
-	if missing, ok := errors.AsType[*diag.Error](err); ok && missing.Reason == diag.NoTable { // the binder may have taken it for an event
-		return err
-	}
-	if isMistake(err) && isMistake(refusal) && !bind.NeedsGeneralLayer(refusal) {
-		return refusal
-	}
-	return err
 }
 
 func newPlanner(ctx context.Context, sch *schema.Schema, opt bind.Options) *planner {

@@ -93,6 +93,10 @@ func (sc *scope) Has(n *ast.Name) bool {
 // Column binds a name.
 func (sc *scope) Column(n *ast.Name) (_ plan.Expr, outer bool, _ error) {
 	ref, in := sc.find(n)
+	if changed := sc.p.opt.ChangedTable; changed != "" && in != sc && len(n.Parts) == 1 && in.hasTable(changed) {
+		return nil, false, diag.New(diag.Name, n.Span(), "the tables of the subselect have no column %s", phrase.Expr(n)).
+			WithHint("if that of the changed row is meant, write %s.%s", phrase.Name(changed), phrase.Expr(n))
+	}
 	if ref != nil {
 		return in.valueOf(ref), in != sc, nil
 	}

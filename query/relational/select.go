@@ -31,16 +31,19 @@ func (p *planner) subselect(s *ast.Select, env environment) (relation, error) {
 	}
 	opt := p.opt
 	opt.Params = bind.UsedParameters(&alone, opt.Params)
-	q, refusal := bind.Query(&alone, p.sch, opt)
-	if refusal == nil {
+	q, choice, err := Choose(&alone, func() (*plan.Query, error) { return bind.Query(&alone, p.sch, opt) })
+	if q != nil {
 		return p.piece(q), nil
 	}
-	r, err := p.translate(s, env)
-	// In a subquery the binder may only have lacked the outer row.
-	if err != nil && env.outer == nil {
-		return r, betterError(refusal, err)
+	// A subselect may do what a statement may not: read the outer row, or have two columns of one name.
+	if err != nil {
+		choice = Choice{obstacle: err}
 	}
-	return r, err
+	r, err := p.translate(s, env)
+	if env.outer != nil {
+		return r, err
+	}
+	return r, choice.Reword(err)
 }
 
 // namesOuterTable says whether a SELECT has a name such as buy.amount, where buy is a table of an outer SELECT. Bound alone, that

@@ -17,19 +17,24 @@ type Statement struct {
 
 // PlanStatement plans any query. flat is what bind.Flatten has made of it, or the query itself. Errors are those of PlanSelect.
 func PlanStatement(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, opt bind.Options) (Statement, error) {
-	q, refusal := bind.Query(flat, sch, opt)
-	refused, ok := MayPlan(stmt, refusal)
-	if !ok {
-		return Statement{Query: q}, refusal
+	bindOnePlan := func() (*plan.Query, error) { return bind.Query(flat, sch, opt) }
+	s, isSelect := stmt.(*ast.Select)
+	if !isSelect {
+		q, err := bindOnePlan()
+		return Statement{Query: q}, err
 	}
-	tree, err := New(ctx, refused, sch, opt)
-	return Statement{Tree: tree}, err
+	q, choice, err := Choose(s, bindOnePlan)
+	if !choice.NeedsOperators() {
+		return Statement{Query: q}, err
+	}
+	tree, err := PlanSelect(ctx, s, sch, opt)
+	return Statement{Tree: tree}, choice.Reword(err)
 }
 
 // Refused is a SELECT that bind.Query has refused, and that may be legal all the same.
 type Refused struct {
-	Select  *ast.Select
-	refusal error
+	Select *ast.Select
+	choice Choice
 }
 
 // MayPlan says whether a statement is worth planning after bind.Query has returned an error for it, which may be nil.
@@ -40,9 +45,7 @@ func MayPlan(stmt ast.Stmt, refusal error) (Refused, bool) {
 	if !ok || refusal == nil {
 		return Refused{}, false
 	}
-	// The binder rewrites subselects and joins before it looks at names and types, so a mistake may be one of the rewriting.
-	rewritten := len(ast.Selects(s)) > 1 || s.Source != nil && s.Source.Join != nil
-	return Refused{s, refusal}, bind.NeedsGeneralLayer(refusal) || rewritten && isMistake(refusal)
+	return Refused{s, Choice{refusal}}, isObstacle(s, refusal)
 }
 
 // New is PlanSelect that fails with the binder's refusal where that is the better error.
@@ -51,7 +54,7 @@ func MayPlan(stmt ast.Stmt, refusal error) (Refused, bool) {
 func New(ctx context.Context, r Refused, sch *schema.Schema, opt bind.Options) (*Plan, error) {
 	p, err := PlanSelect(ctx, r.Select, sch, opt)
 	if err != nil {
-		return nil, betterError(r.refusal, err)
+		return nil, r.choice.Reword(err)
 	}
 	return p, nil
 }

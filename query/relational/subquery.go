@@ -2,8 +2,11 @@ package relational
 
 import (
 	"cmp"
+	"context"
+	"slices"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
@@ -141,4 +144,15 @@ func (p *planner) keepUncorrelated(op Operator) Operator {
 		*input = p.keepUncorrelated(*input)
 	}
 	return op
+}
+
+// IsCorrelated says whether a subquery reads the rows of the table of another SELECT.
+func IsCorrelated(ctx context.Context, subquery, outer *ast.Select, sch *schema.Schema, opt bind.Options) (bool, error) {
+	probe := &ast.Select{Items: []ast.Item{{X: &ast.Exists{Query: subquery}}}, From: outer.From, As: outer.As}
+	opt.Params = bind.UsedParameters(probe, opt.Params)
+	p, err := PlanSelect(ctx, probe, sch, opt)
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(p.Subqueries(p.Root), func(sub *Subquery) bool { return len(sub.Outer) > 0 }), nil
 }
