@@ -136,3 +136,14 @@ func TestWritesTakeTheSubqueriesOfReads(t *testing.T) {
 	converse(t, shopToJoin(t), `DELETE FROM buy WHERE EXISTS (SELECT 1`+pairs+` WHERE b.sku = buy.sku) => SYNTAX
 		SELECT count(*) FROM buy => 4`)
 }
+
+func TestRightJoinRunsAsItsMirror(t *testing.T) {
+	t.Parallel()
+	s := shopToJoin(t)
+	const byPlan = "SELECT c.plan, sum(b.amount) FROM buy b RIGHT JOIN contacts c ON c.id = b.contact GROUP BY 1"
+	converse(t, s, byPlan+` => free | 5; pro | 30; null | null
+		SELECT * FROM products NATURAL RIGHT JOIN (SELECT amount, sku FROM buy WHERE amount > 5) b ORDER BY amount => p | 10 | 10; q | null | 20`)
+	if got := mustDo(t, s, "EXPLAIN "+byPlan); strings.Contains(got, "hash join") {
+		t.Errorf("want one plan, got\n%s", got)
+	}
+}

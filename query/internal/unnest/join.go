@@ -22,12 +22,13 @@ const maxJoined = 16
 // join is a FROM whose tables are being merged.
 type join struct {
 	*flattener
-	written []*ast.Join // from the left; the nth joins the table n+1
-	tables  []*joinedTable
-	visible []*joinedColumn // those that * lists, and that a name without a table finds
-	base    *joinedTable    // the events that are the rows; nil if the rows are contacts
-	where   ast.Expr        // what the inner joins ask of a row
-	rowName *ast.Ident      // of the base
+	written    []*ast.Join // from the left; the nth joins the table n+1
+	tables     []*joinedTable
+	visible    []*joinedColumn // those that * lists, and that a name without a table finds
+	base       *joinedTable    // the events that are the rows; nil if the rows are contacts
+	where      ast.Expr        // what the inner joins ask of a row
+	isMirrored bool            // the first join was written as the RIGHT JOIN of its tables in the other order
+	rowName    *ast.Ident      // of the base
 
 	answered map[string]ast.Expr // the columns of the answer by their names, once they are rewritten
 	err      error               // the first mistake or refusal
@@ -77,8 +78,13 @@ func asksOtherEvents(x ast.Expr) bool {
 // newJoin resolves the tables of a join that leans to the left, and chooses the base.
 func (f *flattener) newJoin(source *ast.Source) (*join, error) {
 	j := &join{flattener: f}
-	for ; source.Join != nil; source = source.Join.Left {
+	for source.Join != nil {
 		step := source.Join
+		if step.Kind == ast.JoinRight && step.Left.Join == nil && step.Right.Join == nil {
+			step = mirrored(step)
+			j.isMirrored = true
+		}
+		source = step.Left
 		if step.Kind == ast.JoinRight || step.Kind == ast.JoinFull || step.Right.Join != nil || hasSubquery(step.On) || len(j.written)+1 == maxJoined {
 			return nil, f.noJoin(step)
 		}
@@ -94,6 +100,14 @@ func (f *flattener) newJoin(source *ast.Source) (*join, error) {
 		}
 	}
 	return j, nil
+}
+
+// mirrored returns a RIGHT JOIN as the LEFT JOIN with the same rows.
+func mirrored(right *ast.Join) *ast.Join {
+	left := *right
+	left.Kind = ast.JoinLeft
+	left.Left, left.Right = right.Right, right.Left
+	return &left
 }
 
 func (j *join) note(err error) {
@@ -165,10 +179,14 @@ func areKeys(x, y *joinedColumn) bool {
 // addColumns makes the columns of a table visible, and returns the pairs that USING or NATURAL compare. Of such a pair the left one
 // stays visible, and comes first.
 func (j *join) addColumns(t *joinedTable, step *ast.Join) (pairs [][2]*joinedColumn) {
+	before, after := j.visible, t.columns // as they are written
+	if j.isMirrored && step == j.written[0] {
+		before, after = after, before
+	}
 	using := step.Using
 	if step.Natural {
-		for _, c := range j.visible {
-			if t.byName[c.name] != nil {
+		for _, c := range before {
+			if slices.ContainsFunc(after, func(other *joinedColumn) bool { return other.name == c.name }) {
 				using = append(using, ast.Ident{Name: c.name, At: step.At})
 			}
 		}
@@ -187,7 +205,7 @@ func (j *join) addColumns(t *joinedTable, step *ast.Join) (pairs [][2]*joinedCol
 		paired[right] = true
 		right.merged = true
 	}
-	others := slices.DeleteFunc(slices.Concat(j.visible, t.columns), func(c *joinedColumn) bool { return paired[c] })
+	others := slices.DeleteFunc(slices.Concat(before, after), func(c *joinedColumn) bool { return paired[c] })
 	j.visible = slices.Concat(merged, others)
 	return pairs
 }
