@@ -147,3 +147,21 @@ func TestRightJoinRunsAsItsMirror(t *testing.T) {
 		t.Errorf("want one plan, got\n%s", got)
 	}
 }
+
+func TestRepeatedNamesOfAJoinAreQualified(t *testing.T) {
+	t.Parallel()
+	s := shopWithTies(t)
+	for text, want := range map[string]string{
+		"SELECT * FROM buy a JOIN buy b ON a.contact = b.contact":    "a.contact a.time a.amount a.item b.contact b.time b.amount b.item",
+		"SELECT * FROM buy a JOIN buy b USING (contact, time, item)": "contact time item a.amount b.amount",
+		"SELECT * FROM contacts c JOIN contacts d ON c.id = d.id":    "c.id c.created_at d.id d.created_at",
+		"SELECT a.item, b.item, b.amount FROM buy a, buy b":          "a.item b.item amount",
+		"SELECT * FROM (SELECT a.item, b.item FROM buy a, buy b) t":  "t.a.item t.b.item",
+	} {
+		got, err := do(s, text)
+		if err != nil || strings.Join(got.names, " ") != want {
+			t.Errorf("%s: got %v, %v, want %s", text, got.names, err, want)
+		}
+	}
+	converse(t, s, "SELECT a.item AS x, b.item AS x FROM buy a, buy b => INVALID")
+}

@@ -76,7 +76,7 @@ func TestSelectsOverSeveralPieces(t *testing.T) {
 		SELECT (SELECT sku FROM products) FROM banned => INVALID
 		SELECT (SELECT sku, price FROM products) FROM banned => INVALID
 		SELECT sku FROM buy a JOIN buy b ON a.amount = b.amount => INVALID
-		SELECT a.sku, b.sku FROM buy a JOIN buy b ON a.amount = b.amount => INVALID
+		SELECT a.sku, a.sku FROM buy a JOIN buy b ON a.amount = b.amount => INVALID
 		SELECT 1 FROM products, products => INVALID
 		SELECT p.nothing FROM products p => UNKNOWN_NAME
 		SELECT price, count(*) FROM products GROUP BY sku => INVALID

@@ -10,7 +10,6 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/internal/unnest"
 	"github.com/musterdb/muster/query/names"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
@@ -103,14 +102,13 @@ func PlanSelect(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind
 	if err != nil {
 		return nil, err
 	}
-	taken := map[string]bool{}
-	for _, f := range r.fields {
-		// An answer in JSON finds its columns by their names.
-		if taken[f.name] && opt.Dialect != ast.PostgreSQL {
-			return nil, diag.New(diag.Invalid, diag.Span{}, "two columns are called %s", phrase.Name(f.name)).
-				WithHint("give one of them another name: … AS other_name")
+	// An answer in JSON finds its columns by their names.
+	if opt.Dialect != ast.PostgreSQL {
+		if err := qualifyRepeatedNames(r.fields); err != nil {
+			return nil, err
 		}
-		taken[f.name] = true
+	}
+	for _, f := range r.fields {
 		p.Answer = append(p.Answer, p.binder.Item(f.name, p.ref(f.column)))
 	}
 	return p.finish(r.op)

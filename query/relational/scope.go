@@ -18,6 +18,8 @@ type field struct {
 	table  string // what may stand before the name; empty: nothing
 	name   string
 	column ColumnID
+	// origins are the tables through which a select list has passed the column on without an alias, the last first.
+	origins []string
 	// merged marks a column of USING. Without its table the name means the common column of both sides. The column that count(t.*)
 	// counts has this mark too, as it is also known only by its table.
 	merged bool
@@ -202,12 +204,16 @@ func (sc *scope) unknown(n *ast.Name) error {
 	return e.WithHint("the columns are %s", phrase.List(known))
 }
 
+// listedBy returns the fields of * or t.*.
+func (sc *scope) listedBy(star ast.Item) []field {
+	return slices.DeleteFunc(slices.Clone(sc.fields), func(f field) bool {
+		return f.merged && (star.Of == nil || f.name == ast.WholeRow) || star.Of != nil && star.Of.Name != f.table
+	})
+}
+
 // Star returns the columns of * or t.*.
 func (sc *scope) Star(star ast.Item) (items []ast.Item, _ error) {
-	for _, f := range sc.fields {
-		if f.merged && (star.Of == nil || f.name == ast.WholeRow) || star.Of != nil && star.Of.Name != f.table {
-			continue
-		}
+	for _, f := range sc.listedBy(star) {
 		alias := ast.Ident{Name: f.name, At: star.At}
 		n := &ast.Name{Parts: []ast.Ident{alias}}
 		if f.table != "" {

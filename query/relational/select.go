@@ -134,7 +134,9 @@ func (p *planner) bindClauses(s *ast.Select, env environment) (_ *selectBuilder,
 	if err != nil {
 		return nil, err
 	}
-	return &selectBuilder{planner: p, Selection: bound, op: r.op, ordered: sc.ordered, groupings: sc.groupings, computed: map[string]ColumnID{}}, nil
+	b := &selectBuilder{planner: p, Selection: bound, op: r.op, ordered: sc.ordered, groupings: sc.groupings, computed: map[string]ColumnID{}}
+	b.origins = sc.originsOf(s.Items)
+	return b, nil
 }
 
 // withColumnNames returns the clauses of a SELECT that are about its own rows, with the alias plan for a column that is written c.plan.
@@ -165,7 +167,8 @@ func (sc *scope) withColumnNames(s *ast.Select) *ast.Select {
 type selectBuilder struct {
 	*planner
 	bind.Selection
-	op Operator // the topmost so far
+	op      Operator   // the topmost so far
+	origins [][]string // by visible item; see field
 
 	ordered  []OrderedResult
 	groups   *Aggregate          // nil without groups
@@ -217,7 +220,7 @@ func (b *selectBuilder) build() (relation, error) {
 	for i, item := range b.Items[:b.Visible] {
 		b.binder.CastLike(b.ref(columns[i]), item.X)
 		constant, _ := plan.AsConst(item.X)
-		r.fields = append(r.fields, field{name: item.Name, column: columns[i], constant: constant})
+		r.fields = append(r.fields, field{name: item.Name, column: columns[i], origins: b.origins[i], constant: constant})
 	}
 	return r, nil
 }
