@@ -125,6 +125,7 @@ var errBufferFull = errors.New("the rows of a range do not fit into its buffer")
 func (s *subtreeStream) streamRanges(ranges []operator.Range) error {
 	records := make([][]arrow.Record, len(ranges))
 	failed := make([]error, len(ranges))
+	isFull := make([]bool, len(ranges)) // the operators reword errBufferFull
 	leases := slices.Repeat([]reserve.Lease{{Account: reserve.From(s.ctx)}}, len(ranges))
 	defer func() {
 		for i := range leases {
@@ -134,6 +135,7 @@ func (s *subtreeStream) streamRanges(ranges []operator.Range) error {
 	err := s.pool.Each(s.ctx, len(ranges), func(ctx context.Context, i int) error {
 		failed[i] = s.fragment.Records(ctx, ranges[i], func(rec arrow.Record) error {
 			if len(records[i]) == maxBufferedRecords || leases[i].Cover(int64(len(records[i]))*answer.MaxBatchBytes) != nil {
+				isFull[i] = true
 				return errBufferFull
 			}
 			rec.Retain() // its memory is the collector's
@@ -144,7 +146,7 @@ func (s *subtreeStream) streamRanges(ranges []operator.Range) error {
 	})
 	for i := 0; err == nil && i < len(ranges); i++ {
 		// A join may multiply rows without bounds. Such a range is run again here, at the pace of the reader.
-		if errors.Is(failed[i], errBufferFull) {
+		if isFull[i] {
 			records[i] = nil
 			leases[i].Release()
 			failed[i] = s.fragment.Records(s.ctx, ranges[i], s.use)

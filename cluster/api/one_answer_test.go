@@ -165,3 +165,16 @@ func TestRepeatedNamesOfAJoinAreQualified(t *testing.T) {
 	}
 	converse(t, s, "SELECT a.item AS x, b.item AS x FROM buy a, buy b => INVALID")
 }
+
+// The one contact's pairs take 40 MB, which is more than a worker buffers.
+func TestRangeWithManyRowsIsStreamed(t *testing.T) {
+	t.Parallel()
+	pairs := "SELECT concat(a.n, b.n, '" + strings.Repeat("x", 4000) + "') AS t FROM buy a JOIN buy b USING (contact)"
+	s := openService(t)
+	converse(t, s, `CREATE EVENT buy (n INT)
+		INSERT INTO buy (contact, n) SELECT 'a', i FROM generate_series(1, 100) g(i)`)
+	got, err := do(s, pairs)
+	if err != nil || len(got.rows) != 10_000 {
+		t.Errorf("%d rows, %v", len(got.rows), err)
+	}
+}
