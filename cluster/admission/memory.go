@@ -28,9 +28,10 @@ const (
 
 // Memory guards the resident memory of the process. A nil Memory guards nothing.
 type Memory struct {
-	limit    int64 // bytes
-	resident func() int64
-	collect  func()
+	limit        int64 // bytes
+	resident     func() int64
+	collect      func()
+	setHeapLimit func(bytes int64) // of the Go runtime
 
 	reclaiming sync.Mutex    // taken before mu
 	retrying   chan struct{} // the turn of Retry
@@ -44,6 +45,7 @@ type Memory struct {
 	statements         list.List // of guarded
 	shares             shares
 	watching           bool
+	boundsGarbage      bool // see garbage.go
 }
 
 // guarded is a statement under Run.
@@ -57,10 +59,13 @@ func NewMemory(limit int64, resident func() int64) *Memory {
 	if limit <= 0 {
 		return nil
 	}
+	m := &Memory{limit: limit, resident: resident, collect: debug.FreeOSMemory, retrying: make(chan struct{}, 1), shares: newShares()}
+	m.setHeapLimit = func(int64) {} // the caller's own measure need not be one of this process
 	if resident == nil {
-		resident = residentBytes
+		m.resident = residentBytes
+		m.setHeapLimit = func(bytes int64) { debug.SetMemoryLimit(bytes) }
 	}
-	return &Memory{limit: limit, resident: resident, collect: debug.FreeOSMemory, retrying: make(chan struct{}, 1), shares: newShares()}
+	return m
 }
 
 // Full says whether writes that need memory should be refused.
@@ -154,7 +159,10 @@ func (m *Memory) leave(statement *list.Element) {
 func (m *Memory) watch() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.watching = m.statements.Len() > 0; !m.watching {
+	m.watching = m.statements.Len() > 0
+	m.sample()
+	m.boundGarbage()
+	if !m.watching {
 		return
 	}
 	time.AfterFunc(sampleEvery, m.watch)

@@ -131,11 +131,19 @@ func (m *Memory) pool() int64 {
 	return m.watermark(statementWatermark) - m.used
 }
 
+// statement returns the reservation of the whole statement on this node, which is r unless r is a part.
+func (r *Reservation) statement() *Reservation {
+	if r.whole != nil && r.whole.memory == r.memory {
+		return r.whole
+	}
+	return r
+}
+
 // add changes the reservation. Under memory.mu.
 func (r *Reservation) add(bytes int64) {
 	r.bytes += bytes
-	if r.whole != nil && r.whole.memory == r.memory {
-		r.whole.ofParts += bytes
+	if whole := r.statement(); whole != r {
+		whole.ofParts += bytes
 	}
 	r.memory.reserved.Add(bytes)
 	r.memory.shares.add(r.base, bytes)
@@ -145,9 +153,10 @@ func (r *Reservation) take(bytes int64) error {
 	m := r.memory
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	own := r.bytes + r.ofParts
+	statement := r.statement()
+	own := statement.bytes + statement.ofParts
 	pool, needed, ofOthers := m.pool(), own+bytes, m.reserved.Load()-own+m.shares.keptFrom(r.base)
-	r.outgrown = needed > pool/4 && needed >= 8*ofOthers
+	statement.outgrown = needed > pool/4 && needed >= 8*ofOthers
 	if needed+ofOthers <= pool || m.fitsBeside(r.base, bytes) {
 		r.add(bytes)
 		return nil
@@ -161,15 +170,15 @@ func (r *Reservation) take(bytes int64) error {
 	return tryLater(message, max(1, needed>>20), m.used>>20, m.limit>>20, 100-statementWatermark, ofOthers>>20).WithHint("%s", hint)
 }
 
-// Outgrown says whether the reservation, which may be nil, last asked for much of the pool while all others had next to nothing. If its
-// statement is then refused or ended for lack of memory, waiting for other statements would not help it.
+// Outgrown says whether the statement of a reservation, which may be nil, last asked for much of the pool while all others had next to
+// nothing. If it is then refused or ended for lack of memory, waiting for other statements would not help it.
 func (r *Reservation) Outgrown() bool {
 	if r == nil {
 		return false
 	}
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
-	return r.outgrown
+	return r.statement().outgrown
 }
 
 // Release gives bytes back, at most what the reservation has.

@@ -129,7 +129,7 @@ func (x *execution) runOperators(ctx context.Context, tree *relational.Plan, sch
 	})
 	// A statement that has outgrown the node by itself would do so again, so its caller must not be told to retry.
 	if admission.IsRefusal(err) && reservation.Outgrown() {
-		return operator.TooLarge("what the node has free of its memory (serve --memory)")
+		return operator.TooLargeForNode()
 	}
 	return err
 }

@@ -185,6 +185,8 @@ func TestJoinBeyondTheMemoryOfTheNode(t *testing.T) {
 		t.Errorf("got %v, want a limit that names the form that scales", err)
 	}
 
+	converse(t, s, "SELECT median((a.n * 1000 + b.n) * 9000 + c.n) FROM contacts a, contacts b, contacts c WHERE c.n < 9 => LIMIT") // in the shards
+
 	// One that would fit by itself is worth another attempt.
 	fits := fmt.Sprintf(pairs, " WHERE b.n < 60")
 	sch, _ := n.Schema("shop")

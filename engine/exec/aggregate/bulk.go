@@ -42,7 +42,7 @@ func (t *Table) AddWords(i int, slots []int32, words []int64, rows []uint32) err
 		growth = wordLogOf(y).addWords(slots, words, rows)
 	default:
 		if m, ok := y.(*percentile); ok && m.isWordType && !m.sharesInput {
-			return t.chargeAggregate(i, m.addWords(slots, words, rows))
+			return t.addPercentileWords(i, slots, words, rows)
 		}
 		for _, row := range rows {
 			growth += y.add(slots[row], wordValue(words[row], t.query.Totals[i].X.Type()))
@@ -66,7 +66,7 @@ func (t *Table) AddFloats(i int, slots []int32, floats []float64, rows []uint32,
 			scratch[row] = exact.RankFloat(floats[row])
 		}
 		if !y.sharesInput {
-			growth = y.addWords(slots, scratch, rows)
+			return t.addPercentileWords(i, slots, scratch, rows)
 		}
 	case *wordDistinct, *computedDistinct:
 		for _, row := range rows {

@@ -61,6 +61,17 @@ func (p *histogram) add(w int64) int64 {
 	return p.bytes() - before
 }
 
+// minReservedOutliers is the length from which a list of outliers is reserved before it grows.
+const minReservedOutliers = 1 << 16
+
+// largeGrowth returns the bytes that the next add may allocate, if they are many, and otherwise 0.
+func (p *histogram) largeGrowth() int64 {
+	if len(p.outliers) < max(minReservedOutliers, cap(p.outliers)) {
+		return 0
+	}
+	return 8 * int64(cap(p.outliers))
+}
+
 // put counts a value in the window, or appends it to the outliers.
 func (p *histogram) put(w int64) {
 	at := uint64(w - p.lo)

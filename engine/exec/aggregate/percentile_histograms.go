@@ -21,20 +21,28 @@ func (m *distributions) growHistograms() int64 {
 	return growth
 }
 
-// addWords adds words[row] to slots[row] for each of the rows, and returns the growth in bytes.
-func (m *distributions) addWords(slots []int32, words []int64, rows []uint32) int64 {
+// addPercentileWords adds words[row] to the percentile aggregate i of slots[row], for each of the rows.
+func (t *Table) addPercentileWords(i int, slots []int32, words []int64, rows []uint32) error {
+	m := t.aggregators[i].(*percentile)
 	growth := m.growHistograms()
 	histograms := m.histograms
 	more := int64(0)
 	for _, row := range rows {
 		p := &histograms[slots[row]]
 		w := words[row]
-		if !p.increment(w) {
-			more += p.add(w)
+		if p.increment(w) {
+			continue
 		}
+		// A join may give one group most of the node's memory, and to charge it only after it has doubled would be too late.
+		if ahead := p.largeGrowth(); ahead > 0 {
+			if err := t.lease.Cover(t.used + more + ahead); err != nil {
+				return err
+			}
+		}
+		more += p.add(w)
 	}
 	m.histogramBytes += more
-	return growth + more
+	return t.chargeAggregate(i, growth+more)
 }
 
 // AddPercentileByCode adds base + values[row] to the percentile aggregate i of slots[codes[row]], for each row in mask (nil
@@ -110,6 +118,15 @@ func (m *distributions) flushHistogram(slot int32) (growth int64) {
 	*p = histogram{}
 	m.histogramBytes = m.histogramBytes - freed
 	return valueCountBytes*int64(cap(b.entries)+cap(m.scratch)-before) - freed
+}
+
+// bytesToFlush returns what flushHistograms needs for a moment: a copy of the longest list of outliers, and as much again to sort it.
+func (m *distributions) bytesToFlush() int64 {
+	longest := 0
+	for i := range m.histograms {
+		longest = max(longest, len(m.histograms[i].outliers))
+	}
+	return 2 * valueCountBytes * int64(longest)
 }
 
 // flushHistograms flushes and frees all histograms.

@@ -158,13 +158,18 @@ func (t *Table) reserveSlots(slots int) error {
 }
 
 // shrinkHistograms flushes histograms that take over a quarter of the budget, or all of them if the budget is exceeded.
-func (t *Table) shrinkHistograms() {
+func (t *Table) shrinkHistograms() error {
 	for _, agg := range t.aggregators {
 		m, ok := agg.(*percentile)
 		if ok && (m.histogramBytes > t.budget/4 || m.histogramBytes > 0 && t.used > t.budget) {
+			if err := t.lease.Cover(t.used + m.bytesToFlush()); err != nil {
+				return err
+			}
 			t.used += m.flushHistograms()
+			t.lease.Shrink(t.used)
 		}
 	}
+	return nil
 }
 
 // charge adds bytes to the table's memory use, and reserves them.
@@ -178,7 +183,9 @@ func (t *Table) charge(bytes int64) error {
 
 func (t *Table) checkBudget() error {
 	if t.used > t.budget {
-		t.shrinkHistograms()
+		if err := t.shrinkHistograms(); err != nil {
+			return err
+		}
 	}
 	if t.used > t.budget {
 		return diag.New(diag.Limit, diag.Span{}, "too many groups: %d of them need more than the statement's %d MiB of memory", t.Len(), t.budget>>20).
@@ -296,7 +303,9 @@ func (t *Table) Add(i int, slot int32, v scalar.Value) error {
 
 // checkAggregateBudget is like checkBudget, but its error names aggregate i as the cause.
 func (t *Table) checkAggregateBudget(i int) error {
-	t.shrinkHistograms()
+	if err := t.shrinkHistograms(); err != nil {
+		return err
+	}
 	if t.used <= t.budget {
 		return t.lease.Cover(t.used)
 	}

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"unsafe"
@@ -15,6 +16,37 @@ type memory struct {
 	budget  int64
 	used    atomic.Int64
 	account reserve.Account // nil: the node sets no limit
+}
+
+func newMemory(budget int64, account reserve.Account) *memory {
+	if pooled, ok := account.(pooledAccount); ok {
+		account = nodeAccount{pooled}
+	}
+	return &memory{budget: budget, account: account}
+}
+
+// pooledAccount draws on a pool that all statements of a node share.
+type pooledAccount interface {
+	reserve.Account
+	// Outgrown says that the statement would be refused even if it ran alone.
+	Outgrown() bool
+}
+
+// nodeAccount makes a refusal final where another attempt would not help. Only the node that refuses can tell.
+type nodeAccount struct{ pooledAccount }
+
+// Reserve is part of reserve.Account.
+func (a nodeAccount) Reserve(bytes int64) error {
+	err := a.pooledAccount.Reserve(bytes)
+	if refusal, ok := errors.AsType[*diag.Error](err); ok && refusal.Reason == diag.Overloaded && a.Outgrown() {
+		return TooLargeForNode()
+	}
+	return err
+}
+
+// TooLargeForNode is TooLarge for the free memory of a node.
+func TooLargeForNode() error {
+	return TooLarge("what the node has free of its memory (serve --memory)")
 }
 
 // TooLarge returns the error of a statement whose operators need more than some memory. It names the form that scales.

@@ -56,7 +56,7 @@ func AnswerSchema(p *relational.Plan) *arrow.Schema {
 // Run places a plan, and hands its answer to emit. A record is valid during the call.
 // The errors of the Source and of emit come back as they are.
 func Run(ctx context.Context, p *relational.Plan, cfg Config, emit func(arrow.Record) error) error {
-	e, err := newExecution(ctx, p, cfg, &memory{budget: cfg.Budget, account: cfg.Account})
+	e, err := newExecution(ctx, p, cfg, newMemory(cfg.Budget, cfg.Account))
 	if err != nil {
 		return err
 	}

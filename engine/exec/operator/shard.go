@@ -49,7 +49,7 @@ func NewFragment(ctx context.Context, q *plan.Query) (*Fragment, error) {
 		return nil, fmt.Errorf("a plan cannot read its rows from a %T", q.Input)
 	}
 	f := &Fragment{query: q, subtree: subtree, plan: subtree.Plan(q), scans: map[*relational.Scan]*plan.Query{}}
-	f.memory = &memory{budget: answer.GroupBudgetOf(q), account: reserve.From(ctx)}
+	f.memory = newMemory(answer.GroupBudgetOf(q), reserve.From(ctx))
 	e, err := f.newExecution(ctx)
 	if err != nil {
 		return nil, err
