@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -50,6 +51,28 @@ func without(lines, others []string) (rest []string) {
 	return rest
 }
 
+// The reason of a difference begins with its kind.
+const (
+	kindCorrects = "Corrects: " // the wrong result of the release follows
+	kindAdds     = "Adds: "     // a field, a note or a statement that was refused; nothing of the release is lost
+	kindOpen     = "Open: "     // the release was right, and the fault is not mended yet
+	// kindSuperseded is for a break that a later release has made. No tree can agree with both, and the later one counts.
+	kindSuperseded = "Superseded: "
+)
+
+// checkReason refuses a reason that cannot justify some aspects.
+func checkReason(reason string, aspects []string) error {
+	switch {
+	case strings.HasPrefix(reason, kindCorrects), strings.HasPrefix(reason, kindOpen), strings.HasPrefix(reason, kindSuperseded):
+		return nil
+	case !strings.HasPrefix(reason, kindAdds):
+		return fmt.Errorf("begin its reason with %q and the release's wrong result, or with %q or %q", kindCorrects, kindAdds, kindOpen)
+	case slices.Contains(aspects, aspectLost):
+		return fmt.Errorf("an addition loses no rows; name the wrong result after %q", kindCorrects)
+	}
+	return nil
+}
+
 // intent is a line of the file of intended differences.
 type intent struct {
 	pattern string
@@ -71,7 +94,7 @@ func parseIntents(text string) (intents []intent, err error) {
 			return nil, fmt.Errorf("line %d: below a reason, write a pattern of steps and some of %s", i+1, strings.Join(aspects, ", "))
 		}
 		steps, err := regexp.Compile("^(?:" + words[0] + ")$")
-		if err != nil {
+		if err := cmp.Or(err, checkReason(reason, words[1:])); err != nil {
 			return nil, fmt.Errorf("line %d: %w", i+1, err)
 		}
 		intents = append(intents, intent{words[0], steps, words[1:], reason})

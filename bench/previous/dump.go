@@ -65,7 +65,7 @@ var listings = []struct {
 	{"SHOW EVENTS", []string{"event", "property", "type"}, "SELECT * FROM "},
 	{"SHOW OBJECTS", []string{"object", "property", "type"}, "SELECT * FROM "},
 	{"SHOW SEGMENTS", []string{"segment", "kind"}, "SELECT id FROM contacts WHERE IN SEGMENT "},
-	{"SHOW LOOKUPS", []string{"lookup", "columns", "rows"}, ""},
+	{"SHOW LOOKUPS", []string{"lookup", "columns", "rows"}, "SELECT * FROM "},
 	{"SHOW LISTS", []string{"list", "values"}, ""},
 }
 
@@ -98,12 +98,16 @@ var inQuotes = strings.NewReplacer(`"`, `""`, ".", `"."`)
 func (in *instance) dumpBase(base string) (lines []string, err error) {
 	contents := map[string]string{"SELECT * FROM contacts": "contacts"}
 	clocked := []string{"created_at"} // attributes that may follow the clock
+	keys := map[string]string{}       // of the look-ups
 	for _, listing := range listings {
 		rows, err := in.records(base, listing.show)
 		if err != nil {
 			return nil, err
 		}
 		for _, row := range rows {
+			if lookup := row.text("lookup"); lookup != "" {
+				keys[lookup] = row.text("key")
+			}
 			if row.text("expression") != "" {
 				clocked = append(clocked, row.text("attribute"))
 			}
@@ -122,6 +126,9 @@ func (in *instance) dumpBase(base string) (lines []string, err error) {
 		for _, row := range rows {
 			if name == "contacts" {
 				maps.DeleteFunc(row, func(column string, _ json.RawMessage) bool { return slices.Contains(clocked, column) })
+			}
+			if key := keys[name]; row[key] != nil { // 9 and "9" name one row; the queries compare the type
+				row[key] = json.RawMessage(row.text(key))
 			}
 			lines = append(lines, name+": "+row.line())
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -28,6 +29,9 @@ type instance struct {
 	dir      string
 	server   *exec.Cmd
 	address  string // on loopback
+
+	endpoint *httptest.Server // of received
+	received receiver
 
 	broker    *kfake.Cluster
 	produced  int    // records
@@ -67,6 +71,11 @@ func (in *instance) serve() (err error) {
 		}
 		args = append(args, "--trigger-hosts", in.broker.ListenAddrs()[0])
 	}
+	if in.scenario.posts {
+		in.received.mails = map[string]string{}
+		in.endpoint = httptest.NewServer(&in.received)
+		args = append(args, "--trigger-hosts", in.endpoint.Listener.Addr().String())
+	}
 	in.server = in.command(append(args, "--http", "127.0.0.1:0")...)
 	log, err := in.server.StderrPipe()
 	if err != nil {
@@ -94,6 +103,9 @@ func (in *instance) stop() {
 	}
 	if in.broker != nil {
 		in.broker.Close()
+	}
+	if in.endpoint != nil {
+		in.endpoint.Close()
 	}
 	_ = os.RemoveAll(in.dir)
 }

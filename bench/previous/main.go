@@ -82,6 +82,16 @@ func run(cfg config) (err error) {
 	return broken
 }
 
+const grammarFile = "docs/reference/grammar.ebnf"
+
+// ownScenarios returns all but the examples.
+func ownScenarios(seed uint64) []scenario {
+	return slices.Concat(
+		loadScenarios(seed), nightlyScenarios(seed), formatScenarios(seed), sourceScenarios(seed), statementScenarios(seed),
+		lookupScenarios(), channelScenarios(), triggerScenarios(),
+	)
+}
+
 func chooseScenarios(cfg config) ([]scenario, error) {
 	only, err := regexp.Compile(cfg.only)
 	if err != nil {
@@ -91,8 +101,13 @@ func chooseScenarios(cfg config) ([]scenario, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", cfg.source, err)
 	}
-	all := slices.Concat(loadScenarios(cfg.seed), formatScenarios(cfg.seed), sourceScenarios(cfg.seed), statementScenarios(cfg.seed), examples)
-	all = slices.DeleteFunc(all, func(s scenario) bool { return !only.MatchString(s.name) })
+	grammar, err := os.ReadFile(filepath.Join(cfg.source, grammarFile))
+	if err != nil {
+		return nil, err
+	}
+	all := slices.DeleteFunc(append(ownScenarios(cfg.seed), examples...), func(s scenario) bool {
+		return !only.MatchString(s.name) || s.isTooNewFor(string(grammar))
+	})
 	if len(all) == 0 {
 		return nil, fmt.Errorf("no scenario matches %q", cfg.only)
 	}

@@ -18,6 +18,8 @@ var (
 	}, "|"))
 	// clockTime matches a time of day with parts of a second. Examples write none, so it comes from the clock.
 	clockTime = regexp.MustCompile(`\d\d:\d\d:\d\d\.\d+`)
+	// demoTime matches any time of day. The history of the demo ends at the second in which its server starts.
+	demoTime = regexp.MustCompile(`\d\d:\d\d:\d\d(\.\d+)?`)
 )
 
 // mask returns a text without what differs between two runs of one program.
@@ -29,6 +31,9 @@ func (in *instance) mask(text string) string {
 func (in *instance) maskClock(text string) string {
 	if !in.scenario.clocked {
 		return text
+	}
+	if in.scenario.demo {
+		return demoTime.ReplaceAllString(text, "…")
 	}
 	return clockTime.ReplaceAllString(text, "…")
 }

@@ -3,7 +3,10 @@ package main
 import (
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -49,7 +52,7 @@ func TestDifferencesOfExamplesMustRecur(t *testing.T) {
 }
 
 func TestOnlyWhatIsListedIsIntended(t *testing.T) {
-	intents, err := parseIntents("Parts are stored whole.\n  load/dealt/.*/3|load/paged/2 gained message\n")
+	intents, err := parseIntents("Corrects: rows of parts were dropped.\n  load/dealt/.*/3|load/paged/2 gained message\n")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,9 +70,48 @@ func TestOnlyWhatIsListedIsIntended(t *testing.T) {
 			t.Errorf("%v: %d", c, got)
 		}
 	}
-	for _, text := range []string{"  a lost", "Why.\n\n  a lost", "Why.\n  a", "Why.\n  a rows", "Why.\n  ( lost"} {
+	for _, text := range []string{"  a lost", "Open: x\n\n  a lost", "Open: x\n  a", "Open: x\n  a rows", "Open: x\n  ( lost", "Why.\n  a lost", "Adds: x\n  a lost"} {
 		if _, err := parseIntents(text); err == nil {
 			t.Errorf("%q is accepted", text)
+		}
+	}
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestEveryReleaseStaysListed(t *testing.T) {
+	line := regexp.MustCompile(`(?m)^RELEASED := (.*)`).FindStringSubmatch(readFile(t, "../../Makefile"))
+	releases := strings.Fields(line[1])
+	var sections []string
+	for _, heading := range regexp.MustCompile(`(?m)^## .*\(([0-9a-f]{8})\)$`).FindAllStringSubmatch(readFile(t, "../../docs/CHANGELOG.md"), -1) {
+		sections = slices.Insert(sections, 0, heading[1])
+	}
+	if !slices.Equal(releases, sections) {
+		t.Errorf("RELEASED has %v, and the changelog has sections for %v", releases, sections)
+	}
+	newest := releases[len(releases)-1]
+	if strings.Contains(readFile(t, filepath.Join("intended", newest+".txt")), kindSuperseded) {
+		t.Errorf("no release has superseded %s", newest)
+	}
+	for _, release := range releases {
+		if _, err := parseIntents(readFile(t, filepath.Join("intended", release+".txt"))); err != nil {
+			t.Errorf("%s: %v", release, err)
+		}
+	}
+}
+
+func TestNoScenarioIsTooNewForThisTree(t *testing.T) {
+	grammar := readFile(t, "../../"+grammarFile)
+	for _, s := range ownScenarios(1) {
+		if s.isTooNewFor(grammar) {
+			t.Errorf("%s would never run: the grammar has no %q", s.name, s.keyword)
 		}
 	}
 }

@@ -10,9 +10,9 @@ import (
 // shownLines is how many lines of each program a difference shows.
 const shownLines = 4
 
-// report lists all differences, and returns how many of them are not intended.
+// report lists all differences, and returns how many of them are not listed.
 func report(w io.Writer, results []result, intents []intent, verbose bool) (unintended int) {
-	var steps, intended, refused, skipped int
+	var steps, intended, open, refused, skipped int
 	used := make([]bool, len(intents))
 	for _, r := range results {
 		if r.err != nil {
@@ -24,13 +24,18 @@ func report(w io.Writer, results []result, intents []intent, verbose bool) (unin
 		skipped += len(r.skipped)
 		for _, d := range r.differences {
 			i := slices.IndexFunc(intents, func(in intent) bool { return in.covers(d) })
-			if i < 0 {
+			switch {
+			case i < 0:
 				unintended++
 				fmt.Fprintf(w, "DIFFERS %s %s\n", d.step, d.aspect)
-			} else {
+			case strings.HasPrefix(intents[i].reason, kindOpen):
+				open++
+			default:
 				intended++
+			}
+			if i >= 0 {
 				used[i] = true
-				fmt.Fprintf(w, "intended %s %s: %s\n", d.step, d.aspect, intents[i].reason)
+				fmt.Fprintf(w, "listed %s %s. %s\n", d.step, d.aspect, intents[i].reason)
 			}
 			if i < 0 || verbose {
 				fmt.Fprintf(w, "  %.300s\n", strings.Join(strings.Fields(d.text), " "))
@@ -45,11 +50,11 @@ func report(w io.Writer, results []result, intents []intent, verbose bool) (unin
 	}
 	for i, in := range intents {
 		if !used[i] {
-			fmt.Fprintf(w, "intended, but not seen: %s\n", in.pattern)
+			fmt.Fprintf(w, "listed, but not seen: %s\n", in.pattern)
 		}
 	}
 	fmt.Fprintf(w, "%d scenarios with %d steps, of which both programs refuse %d; %d examples skipped\n", len(results), steps, refused, skipped)
-	fmt.Fprintf(w, "differences: %d intended, %d not intended\n", intended, unintended)
+	fmt.Fprintf(w, "differences: %d intended, %d open, %d not listed\n", intended, open, unintended)
 	return unintended
 }
 

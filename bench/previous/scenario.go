@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 )
 
@@ -14,10 +15,16 @@ type scenario struct {
 	steps   []step
 	files   map[string]string // that its folder has at the start
 	skipped []string          // examples that are not run
+	keyword string            // if the grammar of a release lacks it, the scenario is too new for that release
 
+	posts   bool // it needs a receiver
 	kafka   bool // it needs a broker
 	demo    bool // it runs on the made-up shop, whose rows depend on the clock and are not compared
 	clocked bool // its answers have times that follow from the clock
+}
+
+func (s scenario) isTooNewFor(grammar string) bool {
+	return s.keyword != "" && !strings.Contains(grammar, strconv.Quote(s.keyword))
 }
 
 // step is one thing that a user does.
@@ -49,13 +56,14 @@ type result struct {
 
 func (s scenario) compare(programs [2]string) result {
 	r := s.compareOnce(programs)
-	if !s.clocked || len(r.differences) == 0 {
-		return r
-	}
 	// A minute may have ended between the two programs, or a time may have had no milliseconds to be masked by.
-	second := s.compareOnce(programs)
-	second.differences = recurring(r.differences, second.differences)
-	return second
+	const mostRuns = 3
+	for run := 1; s.clocked && len(r.differences) > 0 && run < mostRuns; run++ {
+		earlier := r.differences
+		r = s.compareOnce(programs)
+		r.differences = recurring(earlier, r.differences)
+	}
+	return r
 }
 
 // recurring returns the differences of a second run whose step and aspect differed in the first too.

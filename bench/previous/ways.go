@@ -48,6 +48,9 @@ func statement(base, text string) step {
 func setUp(statements string) step {
 	return step{text: statements, do: func(in *instance) (outcome, error) {
 		for _, text := range strings.FieldsFunc("CREATE BASE shop;"+statements, func(r rune) bool { return r == ';' }) {
+			if in.endpoint != nil {
+				text = strings.ReplaceAll(text, receiverPlaceholder, in.endpoint.URL)
+			}
 			o, err := statement(shopBase, text).do(in)
 			if err != nil || o.status != succeeded {
 				return o, cmp.Or(err, errors.New(o.message))

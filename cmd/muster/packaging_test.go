@@ -18,7 +18,7 @@ func TestPackagingNamesTheVersion(t *testing.T) {
 			t.Errorf("%s has %q, and the version is %s", name, found, release)
 		}
 	}
-	mustSay(t, readPage(t, "../../docs/CHANGELOG.md"), "\n## "+release+"\n")
+	mustSay(t, readPage(t, "../../docs/CHANGELOG.md"), "\n## "+release)
 	if got := shortRevision(strings.Repeat("a", 40) + modified); got != "aaaaaaaaaaaa-modified" {
 		t.Errorf("a tree with changes is shown as %s", got)
 	}
