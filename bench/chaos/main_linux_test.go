@@ -6,16 +6,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 )
 
-// Commits of releases.
-const (
-	previousRelease = "fb3ffcf"
-	singleRelease   = "b20e896" // the last that knows no cluster
-)
+// singleRelease is the commit of the last release that knows no cluster.
+const singleRelease = "b20e896"
 
 var (
 	full     = os.Getenv("MUSTER_CHAOS") != ""
@@ -101,6 +99,13 @@ func thisTree() string { return filepath.Join("..", "..") }
 func currentBinary(t *testing.T) string { return build(t, "MUSTER_BINARY", "", thisTree) }
 
 func nextBinary(t *testing.T) string { return build(t, "MUSTER_BINARY_NEXT", "nextrelease", thisTree) }
+
+// newestRelease returns the last commit of the Makefile's RELEASED.
+func newestRelease(t *testing.T) string {
+	out, err := exec.Command("make", "--silent", "--no-print-directory", "-C", thisTree(), "newest-release").Output()
+	must(t, err)
+	return strings.TrimSpace(string(out))
+}
 
 func releasedBinary(t *testing.T, variable, commit string) string {
 	return build(t, variable, "", func() string {
