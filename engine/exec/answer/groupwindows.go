@@ -33,9 +33,7 @@ func (m *GroupMerger) prepareWindows(ctx context.Context, env scalar.Env) error 
 	if m.windows == nil {
 		return errors.New("the merger of groups has no operator for window functions")
 	}
-	q := m.query
-	onlyGroups := &plan.Query{Grouped: true, Group: q.Group, Totals: q.Totals, Having: q.Having, Limit: -1}
-	f, err := newFinisher(ctx, onlyGroups, m.table, env, m.budget, m.account)
+	f, err := newFinisher(ctx, m.query, m.table, env, m.budget, m.account)
 	if err != nil {
 		return err
 	}
@@ -43,7 +41,7 @@ func (m *GroupMerger) prepareWindows(ctx context.Context, env scalar.Env) error 
 	if err != nil {
 		return err
 	}
-	groups := Groups{Query: q, Table: m.table, Slots: slots, Overall: m.known, Budget: m.budget, Account: m.account}
+	groups := Groups{Query: m.query, Table: m.table, Slots: slots, Overall: m.known, Budget: m.budget, Account: m.account}
 	return m.windows(ctx, groups, func(rec arrow.Record) error {
 		rec.Retain()
 		m.answer = append(m.answer, rec)

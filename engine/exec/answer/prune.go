@@ -92,7 +92,7 @@ func Candidates(ctx context.Context, q *plan.Query, t *aggregate.Table, env scal
 // limitPrunes says whether it pays to drop those of so many groups that are beyond the limit, and whether that is allowed: a window
 // function looks at all groups that satisfy HAVING.
 func limitPrunes(q *plan.Query, groups int) bool {
-	return q.Limit > 0 && int64(groups)/2 > q.Limit && len(q.Overs) == 0 && q.Qualify == nil
+	return q.Limit > 0 && int64(groups)/2 > q.Limit && !q.HasWindows()
 }
 
 // canRankByFirstColumn says whether the table has all that it takes to drop groups by the first column of ORDER BY. That includes the
