@@ -178,3 +178,11 @@ func TestRangeWithManyRowsIsStreamed(t *testing.T) {
 		t.Errorf("%d rows, %v", len(got.rows), err)
 	}
 }
+
+func TestDistinctCountsOfValuesWithoutAWord(t *testing.T) {
+	t.Parallel()
+	converse(t, shopWithTies(t), `CREATE ATTRIBUTE seventh AS sum(buy.amount) / 7
+		SELECT count(DISTINCT c.seventh) FROM contacts c FULL JOIN buy b ON b.item = c.id => 2
+		SELECT count(DISTINCT c.seventh) FROM contacts c FULL JOIN buy b ON b.contact = c.id => 2
+		SELECT count(DISTINCT s) FROM (SELECT sum(amount * 9000000000000000.01) AS s FROM buy GROUP BY contact, time) t => 3`)
+}

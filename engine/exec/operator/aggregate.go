@@ -55,8 +55,15 @@ var intType = plan.Of(schema.KindInt)
 func tableQuery(op *relational.Aggregate) *plan.Query {
 	q := &plan.Query{Grouped: true, Totals: slices.Clone(op.Totals), Limit: -1}
 	for i, t := range q.Totals {
-		if t.Fn == plan.TotalDistinct && !t.X.Type().Quotient && (!op.Partial || slices.Contains(op.ContactCounts, i)) {
+		if t.Fn != plan.TotalDistinct {
+			continue
+		}
+		switch of := t.X.Type(); {
+		case !of.Quotient && (!op.Partial || slices.Contains(op.ContactCounts, i)):
 			q.Totals[i].Fn = plan.TotalCount
+		case of.Quotient || of.Kind == schema.KindInt || of.Kind == schema.KindDecimal:
+			// The table would take a column for a stored property, all of whose values fit 64 bits.
+			q.Totals[i].X = &plan.Cast{X: t.X, T: of}
 		}
 	}
 	for i := 0; i < len(op.Terms) && op.Partial; i++ {
