@@ -186,3 +186,15 @@ func TestDistinctCountsOfValuesWithoutAWord(t *testing.T) {
 		SELECT count(DISTINCT c.seventh) FROM contacts c FULL JOIN buy b ON b.contact = c.id => 2
 		SELECT count(DISTINCT s) FROM (SELECT sum(amount * 9000000000000000.01) AS s FROM buy GROUP BY contact, time) t => 3`)
 }
+
+func TestQuotientEqualsItselfInASubselect(t *testing.T) {
+	t.Parallel()
+	converse(t, shopWithTies(t), `CREATE ATTRIBUTE seventh AS sum(buy.amount) / 7
+		UPSERT CONTACT 'a' SET stored = 4.285714
+		SELECT count(*) FROM contacts WHERE seventh IN (SELECT seventh FROM contacts) => 2
+		SELECT id FROM contacts c JOIN (SELECT max(seventh) AS most FROM contacts) t ON c.seventh = t.most => b
+		SELECT item FROM buy GROUP BY 1 HAVING sum(amount) / 7 = (SELECT max(seventh) FROM contacts) => x
+		SELECT count(*) FROM (SELECT seventh FROM contacts) t WHERE seventh >= 30 / 7 => 2
+		SELECT count(*) FROM (SELECT seventh FROM contacts LIMIT 9) t WHERE seventh >= 30 / 7 => 2
+		SELECT count(*) FROM (SELECT stored FROM contacts LIMIT 9) t WHERE stored >= 30 / 7 => 0`)
+}

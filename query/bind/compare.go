@@ -97,6 +97,7 @@ func (b *binder) unifyComparison(operands []operand, op ast.Op) (plan.Type, erro
 			b.inDays(&operands[i])
 		}
 	}
+	roundBesideSubselect(operands, b.relation)
 	b.roundBesideFloat(operands)
 	b.coerceToLocalTime(operands)
 	t := b.supertype(operands)

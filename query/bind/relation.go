@@ -35,6 +35,8 @@ type ScanResolver interface {
 	Definition(column plan.Expr) plan.Expr
 	// Beside has the scan of such a column compute x too, and returns the column of x.
 	Beside(column, x plan.Expr) plan.Expr
+	// MayBeRounded reports whether an expression is a column in which a subselect may have rounded a quotient.
+	MayBeRounded(column plan.Expr) bool
 }
 
 // Relation binds expressions over the columns of a Resolver.

@@ -104,6 +104,7 @@ func (p *planner) readCTE(shared *sharedSelect) relation {
 	for i, f := range r.fields {
 		r.fields[i].column = p.newColumn(f.name, p.ref(f.column).Type())
 		p.binder.TypeLike(p.ref(r.fields[i].column), p.binder.Item(f.name, p.ref(f.column)))
+		p.neverRounded[r.fields[i].column] = p.neverRounded[f.column]
 		scan.Columns = append(scan.Columns, r.fields[i].column)
 	}
 	return r

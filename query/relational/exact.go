@@ -82,3 +82,9 @@ func (sc *scope) Beside(column, x plan.Expr) plan.Expr {
 	}
 	return sc.p.exactColumn(scan, item)
 }
+
+// MayBeRounded is part of bind.ScanResolver.
+func (sc *scope) MayBeRounded(column plan.Expr) bool {
+	id, isColumn := ColumnOf(column)
+	return isColumn && !sc.p.neverRounded[id]
+}

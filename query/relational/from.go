@@ -153,6 +153,7 @@ func (p *planner) lookupOrList(t *schema.Table) relation {
 	r := relation{op: scan}
 	for _, c := range append([]schema.Column{key}, t.Columns...) {
 		id := p.newColumn(c.Name, plan.Type{Type: c.Type})
+		p.neverRounded[id] = true
 		scan.Columns = append(scan.Columns, id)
 		r.fields = append(r.fields, field{name: c.Name, column: id})
 	}

@@ -41,6 +41,7 @@ type planner struct {
 	shared         []*sharedSelect         // each after those that it reads
 	distinctValues map[ColumnID]float64    // at most so many, where that is known
 	shown          map[plan.Expr]plan.Expr // by an exact column; see asShown
+	neverRounded   columnSet               // the columns of tables and pieces that are known to hold no rounded quotient
 }
 
 // relation is the rows of a table, a join or a SELECT, with the names of their columns.
@@ -69,6 +70,7 @@ type namedSelect struct {
 
 func newPlanner(ctx context.Context, sch *schema.Schema, opt bind.Options) *planner {
 	p := &planner{ctx: ctx, sch: sch, opt: opt, distinctValues: map[ColumnID]float64{}, shown: map[plan.Expr]plan.Expr{}}
+	p.neverRounded = columnSet{}
 	p.Plan = &Plan{planner: p}
 	return p
 }
@@ -156,6 +158,14 @@ func (p *planner) columnForAll(name string, values []typing.Operand, in string) 
 func (p *planner) columnFor(item plan.Item) ColumnID {
 	id := p.newColumn(item.Name, plan.Type{Type: item.X.Type().Type})
 	p.binder.TypeLike(p.ref(id), item)
+	return id
+}
+
+// columnOfPiece is columnFor for an item that the shards compute.
+func (p *planner) columnOfPiece(item plan.Item) ColumnID {
+	id := p.columnFor(item)
+	isFloatQuotient := item.X.Type().Kind == schema.KindFloat && item.SQLType == plan.SQLNumeric
+	p.neverRounded[id] = !item.X.Type().Quotient && !isFloatQuotient
 	return id
 }
 

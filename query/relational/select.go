@@ -81,7 +81,7 @@ func (p *planner) piece(q *plan.Query) relation {
 		return r
 	}
 	for i, item := range q.Items {
-		id := p.columnFor(item)
+		id := p.columnOfPiece(item)
 		scan.Columns = append(scan.Columns, id)
 		if i < q.Visible {
 			constant, _ := plan.AsConst(item.X)

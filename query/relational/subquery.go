@@ -102,6 +102,7 @@ func (p *planner) subqueryColumn(sub *Subquery) plan.Expr {
 	p.optimise(sub)
 	id := p.newColumn("the subquery", t)
 	p.Columns[id].Subquery = sub
+	p.neverRounded[id] = p.neverRounded[sub.Result]
 	return p.ref(id)
 }
 
