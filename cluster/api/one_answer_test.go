@@ -60,7 +60,12 @@ func TestTiesGoByContactTimeAndArrival(t *testing.T) {
 func TestOrderOfASubselectBreaksTies(t *testing.T) {
 	t.Parallel()
 	const spenders = "(SELECT contact, sum(amount) FROM buy GROUP BY 1 ORDER BY 2 DESC) t"
-	converse(t, shopWithTies(t), `SELECT contact, row_number() OVER () FROM `+spenders+` => b | 1; a | 2
+	s := shopWithTies(t)
+	got, err := do(s, "SELECT row_number() OVER (ORDER BY n) FROM (SELECT item, count(*) AS n FROM buy GROUP BY 1 ORDER BY 1 DESC) t")
+	if err != nil || got.names[0] != "row_number() OVER (ORDER BY count(*))" || got.rows[0] != "1" {
+		t.Errorf("got %v: %v, %v", got.names, got.rows, err)
+	}
+	converse(t, s, `SELECT contact, row_number() OVER () FROM `+spenders+` => b | 1; a | 2
 		SELECT contact, lag(contact) OVER () FROM `+spenders+` => b | null; a | b
 		SELECT contact FROM `+spenders+` QUALIFY ntile(2) OVER () = 1 => b
 		SELECT id, row_number() OVER () FROM (SELECT id FROM contacts ORDER BY id DESC) t => c | 1; b | 2; a | 3

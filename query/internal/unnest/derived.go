@@ -219,7 +219,7 @@ func (f *flattener) fitted(from source, outer *ast.Select) (*ast.Select, error) 
 	switch groups := len(inner.Group) > 0; {
 	case inner.Limit != nil && (makesGroups(outer) || hasWindows(outer) || outer.Where != nil || len(outer.Order) > 0 || outer.Limit != nil || outer.Offset != nil):
 		return refuse("of a subselect with LIMIT only columns can be chosen", "the best contacts are IN TOP 100 BY x; else this takes two statements")
-	case len(inner.Order) > 0 && slices.ContainsFunc(outer.Clauses(), seesRowOrder):
+	case len(inner.Order) > 0 && !makesGroups(outer) && slices.ContainsFunc(outer.Clauses(), picksAmongPeers):
 		return refuse("a window function cannot follow the order of a subselect here", "write that order inside OVER (…)")
 	case inner.Distinct:
 		return refuse("a subselect cannot have DISTINCT beside * or aggregates", "write GROUP BY with the columns whose values are to differ")
@@ -295,7 +295,7 @@ func overAll(x ast.Expr) ast.Expr {
 
 // takeClauses gives a statement, whose names are replaced already, the clauses of its subselect.
 func takeClauses(q, inner *ast.Select) {
-	keepsOrder := len(inner.Group) > 0 || !makesGroups(q) // after an order of the statement, it breaks the ties
+	keepsOrder := len(inner.Group) > 0 || !makesGroups(q)
 	switch {
 	case len(inner.Group) == 0:
 		q.Where = both(inner.Where, q.Where)
@@ -309,10 +309,8 @@ func takeClauses(q, inner *ast.Select) {
 		q.Where = inner.Where
 		q.Group = inner.Group
 	}
-	for i := 0; keepsOrder && i < len(inner.Order); i++ {
-		o := inner.Order[i]
-		o.X = &ast.Paren{X: o.X, At: o.X.Span()} // which names no column of the answer
-		q.Order = append(q.Order, o)
+	if keepsOrder && len(inner.Order) > 0 {
+		takeOrder(q, inner)
 	}
 	q.Limit = cmp.Or(q.Limit, inner.Limit)
 }

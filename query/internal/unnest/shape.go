@@ -50,16 +50,6 @@ func hasWindows(s *ast.Select) bool {
 	})
 }
 
-var positionalWindows = []string{"row_number", "ntile", "lag", "lead", "first_value", "last_value", "nth_value"}
-
-// seesRowOrder tells whether an expression has a window function that depends on the order of the rows which tie in its own order.
-func seesRowOrder(x ast.Expr) bool {
-	return contains(x, func(x ast.Expr) bool {
-		over, ok := x.(*ast.Over)
-		return ok && (over.Rows != nil || slices.Contains(positionalWindows, over.Fn.Name))
-	})
-}
-
 // finds tells whether a part of the columns or of the order of a statement passes a test.
 func finds(s *ast.Select, test func(ast.Expr) bool) bool {
 	listed := &ast.Select{Items: s.Items, Order: s.Order}
