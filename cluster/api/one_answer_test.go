@@ -147,6 +147,8 @@ func TestRightJoinRunsAsItsMirror(t *testing.T) {
 	s := shopToJoin(t)
 	const byPlan = "SELECT c.plan, sum(b.amount) FROM buy b RIGHT JOIN contacts c ON c.id = b.contact GROUP BY 1"
 	converse(t, s, byPlan+` => free | 5; pro | 30; null | null
+		SELECT count(*) FROM contacts c RIGHT JOIN buy b ON c.id = b.contact AND c.plan = 'pro' WHERE IN SEGMENT young => 0
+		SELECT count(*) FROM buy b LEFT JOIN contacts c ON c.id = b.contact AND c.plan = 'pro' WHERE IN SEGMENT young => 0
 		SELECT * FROM products NATURAL RIGHT JOIN (SELECT amount, sku FROM buy WHERE amount > 5) b ORDER BY amount => p | 10 | 10; q | null | 20`)
 	if got := mustDo(t, s, "EXPLAIN "+byPlan); strings.Contains(got, "hash join") {
 		t.Errorf("want one plan, got\n%s", got)

@@ -299,16 +299,11 @@ func (b *binder) viaResolver(x ast.Expr) (e plan.Expr, ok bool, err error) {
 		default:
 			e, err = b.rowAggregate(x)
 		}
-	case *ast.Call:
-		if x.Fn.Name != ast.WaterfallFn && typing.Functions[x.Fn.Name].Takes != typing.ASalt {
+	default:
+		if !typing.AsksContact(x) {
 			return nil, false, nil
 		}
 		e, err = b.relation.OfContact(x)
-	case *ast.Did, *ast.Nth, *ast.KnownFor, *ast.Sequence, *ast.LastOf, *ast.HasObject, *ast.InSegment, *ast.Reachable,
-		*ast.InTop, *ast.Ntile, *ast.Population, *ast.Same, *ast.Transition:
-		e, err = b.relation.OfContact(x)
-	default:
-		return nil, false, nil
 	}
 	return e, true, err
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/typing"
 )
 
 // A join is one plan if each row of one table, the base, has at most one partner in each of the others:
@@ -60,6 +61,10 @@ func (f *flattener) joined(s *ast.Select) (*ast.Select, error) {
 	for i, step := range j.written {
 		q.Where = j.link(j.tables[i+1], step, q.Where)
 	}
+	// One table would ask the contact of the row even where the join has found none.
+	if j.mayLackContact() && slices.ContainsFunc(s.Clauses(), func(x ast.Expr) bool { return contains(x, typing.AsksContact) }) {
+		return nil, f.noJoin(s.Source.Join)
+	}
 	j.statement(q)
 	if j.err != nil {
 		return nil, j.err
@@ -68,6 +73,16 @@ func (f *flattener) joined(s *ast.Select) (*ast.Select, error) {
 		return nil, err
 	}
 	return f.finished(q, s.DistinctOn)
+}
+
+// mayLackContact tells whether the only table of contacts, of which IN SEGMENT and its like are asked, may have no row for an event.
+func (j *join) mayLackContact() bool {
+	contacts := slices.DeleteFunc(slices.Clone(j.tables), func(t *joinedTable) bool { return t.kind != ofContacts || t.isSubselect })
+	if len(contacts) != 1 || contacts[0].matched == nil {
+		return false
+	}
+	// A segment after LEFT JOIN only marks its members, and the event's contact is still asked.
+	return contacts[0].filter == nil || j.isMirrored
 }
 
 // asksOtherEvents tells whether an expression has Muster's own words for a contact's events, into which the names of a join do not reach.

@@ -31,10 +31,11 @@ type joinedTable struct {
 	columns []*joinedColumn
 	byName  map[string]*joinedColumn
 
-	optional  bool     // it stands after LEFT JOIN
-	unmatched bool     // of optional events: the statement takes only the contacts without one
-	joined    bool     // its name is in scope
-	matched   ast.Expr // of an optional table: when the row has a partner in it, in the words of the row; nil: always
+	isSubselect bool     // as opposed to a table of the base or a segment
+	optional    bool     // it stands after LEFT JOIN
+	unmatched   bool     // of optional events: the statement takes only the contacts without one
+	joined      bool     // its name is in scope
+	matched     ast.Expr // of an optional table: when the row has a partner in it, in the words of the row; nil: always
 }
 
 // joinedColumn is a column of a joined table.
@@ -59,6 +60,7 @@ func (j *join) addTable(written *ast.Source, step *ast.Join, optional bool) erro
 		return err
 	}
 	t := &joinedTable{name: rowsOf(from).name, step: step, optional: optional, joined: len(j.tables) == 0, byName: map[string]*joinedColumn{}}
+	t.isSubselect = from.inner != nil && written.Members() == nil
 	rows, err := j.plainRows(from)
 	if err != nil {
 		return err
