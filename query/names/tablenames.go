@@ -69,9 +69,10 @@ func columnParts(x ast.Expr) []ast.Ident {
 
 // tableInScope is a table of a FROM, or the one that a statement writes.
 type tableInScope struct {
-	name   string // its alias, if it has one
-	schema string // empty if it has an alias, or is no table of the base
-	joined bool
+	name    string // its alias, if it has one
+	schema  string // empty if it has an alias, or is no table of the base
+	aliased string // schema.table, if it has an alias
+	joined  bool
 
 	alias      **ast.Ident  // the field of the tree
 	references []*ast.Ident // where columns name it
@@ -179,6 +180,7 @@ func (r *qualifierResolver) source(s *ast.Source, outer int, joined bool) {
 
 func (r *qualifierResolver) enter(t *tableInScope) {
 	if alias := *t.alias; alias != nil {
+		t.aliased = t.schema + "." + t.name
 		t.name = alias.Name
 		t.schema = ""
 	}
@@ -265,8 +267,21 @@ func (r *qualifierResolver) column(parts []ast.Ident) []ast.Ident {
 	}
 	if namesakes := r.tablesNamed(parts[0].Name); len(namesakes) > 0 {
 		namesakes[0].references = append(namesakes[0].references, &parts[0])
+	} else if len(parts) > 2 {
+		r.refuseAliased(parts[:2])
 	}
 	return parts
+}
+
+// refuseAliased refuses schema.table where the table has an alias. Rewriting may drop the alias, and the name would then be found.
+func (r *qualifierResolver) refuseAliased(table []ast.Ident) {
+	name := ast.Dotted(table)
+	for _, t := range r.tables {
+		if t.aliased == name && r.err == nil {
+			r.err = diag.New(diag.Name, table[0].At.To(table[1].At), "the table %s has an alias here", phrase.Short(name)).
+				WithHint("write %s before the column", phrase.Name(t.name))
+		}
+	}
 }
 
 // tablesNamed returns the tables in scope that have a name, the innermost first.

@@ -3,7 +3,9 @@ package pgcatalog
 import (
 	"cmp"
 
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/storage/schema"
@@ -74,6 +76,9 @@ func (e *evaluation) namedTable(f *from, sc *scope) rowSet {
 	name, namespace := f.table[len(f.table)-1], ""
 	if len(f.table) > 1 {
 		namespace = f.table[len(f.table)-2]
+	}
+	if len(f.table) > 2 {
+		must(names.CheckBase(&ast.Ident{Name: f.table[0], At: f.at}, e.Base))
 	}
 	for in := sc; in != nil && namespace == ""; in = in.outer {
 		e.spend(1)

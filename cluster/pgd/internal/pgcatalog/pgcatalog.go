@@ -114,13 +114,25 @@ func tablesOf(text string) (system, none bool) {
 			for ahead.Next(); ahead.Take("("); {
 			}
 			name := ahead.Next()
-			if isSystem(name.Text) {
+			if isSystem(withoutBase(name, ahead).Text) {
 				return true, false
 			}
 			ofBase = ofBase || !ahead.Token.Is("(") && !name.Is("select") && !name.Is("lateral") && !slices.Contains(named, name.Text)
 		}
 	}
 	return false, !ofBase && s.Token.Kind == pglex.End
+}
+
+// withoutBase returns the first part of a table's name, or the second of base.schema.table.
+func withoutBase(first pglex.Token, rest pglex.Scanner) pglex.Token {
+	if !rest.Take(".") {
+		return first
+	}
+	second := rest.Next()
+	if rest.Token.Is(".") {
+		return second
+	}
+	return first
 }
 
 func isSystem(name string) bool { return strings.HasPrefix(name, "pg_") || name == informationSchema }
