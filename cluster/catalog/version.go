@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -85,6 +87,9 @@ const VersionOfRestores = 11
 // VersionOfKeyTypes is the first version of the cluster under which a look-up stores the type of its key.
 const VersionOfKeyTypes = 12
 
+// VersionOfTimeSpellings is the first version of the cluster whose statements read times as files do.
+const VersionOfTimeSpellings = 12
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 
@@ -147,6 +152,8 @@ func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.Table != nil && c.Table.Table != nil && c.Table.Table.KeyKind != schema.KindNull:
 		return VersionOfKeyTypes
+	case c.storesText(hasNewTimeSpelling):
+		return VersionOfTimeSpellings
 	case c.Restore != nil, c.Schema != nil && c.Schema.Options.Frozen:
 		return VersionOfRestores
 	case c.Op == OpAddIdentities, c.Op == OpNoteMergeCopies, c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.ParkErrors:
@@ -167,7 +174,7 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfDialects
 	case c.Trigger != nil && c.Trigger.isOfAlterTrigger():
 		return VersionOfAlterTrigger
-	case c.hasDigests():
+	case c.storesText(digests.MatchString):
 		return VersionOfDigests
 	case c.needsValues():
 		return VersionOfValues
@@ -257,18 +264,30 @@ func (ch *TriggerChange) isOfAlterTrigger() bool {
 
 var digests = regexp.MustCompile(`(?i)\b(sha256|md5)\(`)
 
-// hasDigests says whether a command stores a text that calls sha256 or md5.
-func (c *Command) hasDigests() bool {
+var quotedTimes = regexp.MustCompile(`'\d{4}-?\d\d-?\d\d[^']*'`)
+
+// hasNewTimeSpelling says whether a stored text has a constant that older programs cannot read as a time.
+func hasNewTimeSpelling(text string) bool {
+	return slices.ContainsFunc(quotedTimes.FindAllString(text, -1), func(quoted string) bool {
+		constant := strings.Trim(quoted, "'")
+		_, plain := calendar.PlainForm(constant)
+		_, _, err := calendar.UTC.ParseInstant(constant)
+		return err == nil && !plain
+	})
+}
+
+// storesText says whether a command stores expressions whose text matches.
+func (c *Command) storesText(matches func(string) bool) bool {
 	switch {
 	case c.Change != nil && c.Change.Segment != nil:
 		seg := c.Change.Segment
-		return digests.MatchString(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return digests.MatchString(p.Text) })
+		return matches(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return matches(p.Text) })
 	case c.Trigger != nil && c.Trigger.Definition != nil:
-		return c.Trigger.Definition.Select != nil && digests.MatchString(c.Trigger.Definition.Select.Text)
+		return c.Trigger.Definition.Select != nil && matches(c.Trigger.Definition.Select.Text)
 	case c.Source != nil && c.Source.Definition != nil:
 		// A source has expressions in its mapping, its WHERE and an option.
 		definition, _ := json.Marshal(c.Source.Definition)
-		return digests.Match(definition)
+		return matches(string(definition))
 	}
 	return false
 }

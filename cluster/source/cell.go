@@ -151,7 +151,7 @@ func textOrTime(text string) schema.Type {
 	if !isISO(text) {
 		return textType
 	}
-	if _, err := scalar.ParseInstant(text, calendar.UTC); err != nil {
+	if _, plain := calendar.PlainForm(strings.TrimRight(text, " \t\r\n")); !plain {
 		return textType
 	}
 	if len(text) == len("2006-01-02") {

@@ -125,32 +125,17 @@ func numberError(text string, err error) error {
 
 // ParseDay reads a DATE. A text with a time of day is a DATE only at midnight on its own clock; a text
 // with a month only is none.
-func ParseDay(text string, zone *calendar.Zone) (int64, error) {
-	s := trim(text)
-	day, p, err := calendar.ParseDate(s)
-	if err == nil && p == calendar.ToDay {
-		return day, nil
-	}
-	if err == nil {
-		return 0, fmt.Errorf("%s is a month, not a day", Quote(text))
-	}
-	if _, p, err2 := zone.ParseInstant(s); err2 != nil || p < calendar.ToMinute || len(s) < 10 {
+func ParseDay(text string, _ *calendar.Zone) (int64, error) {
+	day, ofDay, p, err := calendar.ParseWallClock(trim(text))
+	switch {
+	case err != nil:
 		return 0, dateError(text, err)
-	}
-	// The first ten characters are the day; the clock as written must show midnight.
-	if strings.Trim(clock(s[10:]), "T :.0") != "" {
+	case p == calendar.ToMonth:
+		return 0, fmt.Errorf("%s is a month, not a day", Quote(text))
+	case ofDay != 0:
 		return 0, fmt.Errorf("%s has a time of day, which a DATE does not", Quote(text))
 	}
-	day, _, err = calendar.ParseDate(s[:10])
-	return day, err
-}
-
-// clock cuts the zone off a written time of day.
-func clock(s string) string {
-	if i := strings.IndexAny(s, "Z+-"); i >= 0 {
-		return s[:i]
-	}
-	return s
+	return day, nil
 }
 
 // ParseInstant reads a TIMESTAMP in ms: without Z or an offset by the local clock of the zone; a day is

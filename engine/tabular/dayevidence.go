@@ -44,7 +44,7 @@ func (d *dayEvidence) cell(e *Evidence, text string) bool {
 			d.clock, d.noSerial = true, true
 			return true
 		}
-		if _, p, err := calendar.UTC.ParseInstant(text); err == nil {
+		if p, plain := calendar.PlainForm(text); plain {
 			d.clock, d.noSerial = d.clock || p > calendar.ToDay, true
 			return true
 		}

@@ -61,6 +61,6 @@ func isPlainTime(text string) bool {
 	if _, plain := plainInstant(text, calendar.UTC); plain {
 		return true
 	}
-	_, _, err := calendar.UTC.ParseInstant(text)
-	return err == nil && yearFirst(text)
+	_, plain := calendar.PlainForm(text)
+	return plain && yearFirst(text)
 }

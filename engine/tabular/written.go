@@ -344,7 +344,7 @@ func (f *Form) dateError(text string, strict, written error) error {
 	if _, _, number := plainNumber(text); number {
 		return fmt.Errorf("%s is no date; if it counts from 1970, say dates = 'seconds' or dates = 'milliseconds'", scalar.Quote(text))
 	}
-	if _, _, err := calendar.UTC.ParseInstant(text); err == nil || errors.Is(written, calendar.ErrForm) {
+	if _, plain := calendar.PlainForm(text); plain || errors.Is(written, calendar.ErrForm) {
 		return strict
 	}
 	return fmt.Errorf("%s: %w", scalar.Quote(text), written)

@@ -182,9 +182,8 @@ func (b *binder) coerceText(o *operand, s string, kind schema.Kind) error {
 	case schema.KindDate:
 		v, _, err = calendar.ParseDate(s)
 		// PostgreSQL cuts the time off, whatever its zone is.
-		day := len("2026-04-01")
-		if err != nil && b.postgres() && len(s) > day && b.isInstant(s) {
-			v, _, err = calendar.ParseDate(s[:day])
+		if err != nil && b.postgres() {
+			v, _, _, err = calendar.ParseWallClock(s)
 		}
 	default:
 		v, err = b.readInstant(s)
@@ -195,11 +194,6 @@ func (b *binder) coerceText(o *operand, s string, kind schema.Kind) error {
 	o.E = plan.IntConst(kind, v)
 	b.noteType(o.E, anyType)
 	return nil
-}
-
-func (b *binder) isInstant(text string) bool {
-	_, err := b.readInstant(text)
-	return err == nil
 }
 
 // betweenValues binds x BETWEEN lo AND hi as x >= lo AND x <= hi.

@@ -243,9 +243,6 @@ func hasDurationLiteral(x ast.Expr) (found bool) {
 	return found
 }
 
-// writtenOffset finds the zone after the time of day in the text of an instant.
-var writtenOffset = regexp.MustCompile(`(:\d\d(?:\.\d+)?) ?(?:[Zz]|[+-][\d:]+)$`)
-
 // coerceToLocalTime reads text literals as timestamps without time zone, if that is the common type of the values.
 func (b *binder) coerceToLocalTime(values []operand) {
 	hasLocal := false
@@ -269,21 +266,21 @@ func (b *binder) coerceToLocalTime(values []operand) {
 
 // readInstant parses a TIMESTAMP. For an ambiguous local time, PostgreSQL takes the later instant.
 func (b *binder) readInstant(text string) (ms int64, err error) {
-	ms, _, err = b.zone.ParseInstant(text)
-	if err == nil && b.postgres() && !writtenOffset.MatchString(text) {
-		ms, _ = b.zone.LaterInstant(b.zone.Local(ms))
+	if b.postgres() {
+		return b.zone.ParseLaterInstant(text)
 	}
+	ms, _, err = b.zone.ParseInstant(text)
 	return ms, err
 }
 
 // localTimestampOfText reads a constant text as a timestamp without time zone, which ignores the zone in it.
 func (b *binder) localTimestampOfText(o operand) (plan.Expr, error) {
 	text := o.E.(*plan.Const).Value.S
-	clock, _, err := calendar.UTC.ParseInstant(writtenOffset.ReplaceAllString(text, "$1"))
+	day, ofDay, _, err := calendar.ParseWallClock(text)
 	if err != nil {
 		return nil, period.NoDate(o.X.Span(), text, err)
 	}
-	return b.localTimestamp(plan.IntConst(schema.KindTimestamp, clock), calendar.UTC), nil
+	return b.localTimestamp(plan.IntConst(schema.KindTimestamp, day*calendar.Day+ofDay), calendar.UTC), nil
 }
 
 // asLocalTimestamp binds a cast to timestamp without time zone.

@@ -141,11 +141,11 @@ func (b *binder) strictCast(x *ast.TryCast, o operand) (plan.Expr, error) {
 
 // constantTime parses a text as a DATE or TIMESTAMP. For a DATE, a time of day is dropped.
 func (b *binder) constantTime(o operand, text string, kind schema.Kind) (plan.Expr, error) {
-	err := b.coerceText(&o, text, kind)
-	day := len("2026-04-01")
-	if err != nil && kind == schema.KindDate && b.coerceText(&o, text, schema.KindTimestamp) == nil && len(text) > day {
-		err = b.coerceText(&o, text[:day], kind)
+	day, _, _, err := calendar.ParseWallClock(text)
+	if err == nil && kind == schema.KindDate {
+		text = calendar.FormatDate(day)
 	}
+	err = b.coerceText(&o, text, kind)
 	return o.E, err
 }
 

@@ -1,9 +1,11 @@
 package calendar
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 )
 
 // Precision is how much of an instant a text gives.
@@ -52,6 +54,40 @@ func (z *Zone) ParseInstant(s string) (ms int64, p Precision, err error) {
 		return 0, m.precision, err
 	}
 	return z.at(m), m.precision, nil
+}
+
+// ParseLaterInstant is ParseInstant as PostgreSQL has it: a local time that the clocks show twice is the later instant.
+func (z *Zone) ParseLaterInstant(s string) (ms int64, err error) {
+	m, err := parse(s)
+	if err != nil {
+		return 0, err
+	}
+	ms = z.at(m)
+	if !m.zoned {
+		clock := cmp.Or(m.zone, z)
+		ms, _ = clock.LaterInstant(clock.Local(ms))
+	}
+	return ms, nil
+}
+
+// ParseWallClock returns the day and the ms since midnight as a text writes them, whatever its zone is.
+func ParseWallClock(s string) (day, ofDay int64, p Precision, err error) {
+	m, err := parse(s)
+	return m.day, m.ofDay, m.precision, err
+}
+
+// PlainForm says whether a text is a date in one of the Forms, perhaps with a T. Only those make an untyped text a DATE or a
+// TIMESTAMP: 20260401 is as likely an id.
+func PlainForm(s string) (_ Precision, ok bool) {
+	m, err := parse(s)
+	if err != nil || s[len("2026")] != '-' {
+		return 0, false
+	}
+	if m.precision <= ToDay {
+		return m.precision, true
+	}
+	clock := strings.TrimSuffix(s[len("2026-04-01T"):], "Z")
+	return m.precision, clock[len("10")] == ':' && strings.Trim(clock, "0123456789:.+-") == ""
 }
 
 // at returns the instant of a moment.
@@ -104,29 +140,38 @@ func (p *scanner) take(c byte) bool {
 	return true
 }
 
-func parse(s string) (m moment, err error) {
+// parse reads an ISO 8601 date, with hyphens or without, and perhaps a time. That is read as in files, by written.clock.
+func parse(s string) (moment, error) {
 	p := scanner{s: s}
+	var w written
 	year := p.digits(4)
-	p.skip('-')
-	month, day := p.digits(2), int64(1)
-	if m.precision = ToMonth; p.take('-') {
-		day, m.precision = p.digits(2), ToDay
-		if p.take(' ') || p.take('T') {
-			p.timeOfDay(&m)
-		}
+	hyphens := p.take('-')
+	month := p.digits(2)
+	day := int64(1)
+	if !hyphens || p.take('-') {
+		day = p.digits(2)
+		w.precision = ToDay
 	}
-	if p.failed || p.s != "" {
-		return m, ErrForm
+	if !p.failed && p.s != "" && w.precision == ToDay {
+		w.clock(&p)
 	}
-	if year < 1 || month < 1 || month > 12 || day < 1 || int(day) > DaysIn(year, int(month)) {
-		return m, noSuchDate(year, month, day)
+	switch {
+	case p.failed || p.s != "":
+		return w.moment, ErrForm
+	case year < 1 || month < 1 || month > 12 || day < 1 || int(day) > DaysIn(year, int(month)):
+		return w.moment, noSuchDate(year, month, day)
+	case w.ofDay >= Day:
+		return w.moment, errTimeOfDay
+	case w.shared != "":
+		return w.moment, errShared(w.shared)
+	case w.offsetAfterUTC && w.offset != 0:
+		return w.moment, errOffsetAfterUTC
 	}
-	if m.ofDay >= Day {
-		return m, errTimeOfDay
-	}
-	m.day = DayOfDate(year, int(month), int(day))
-	return m, nil
+	w.day = DayOfDate(year, int(month), int(day))
+	return w.moment, nil
 }
+
+var errOffsetAfterUTC = errors.New("an offset after GMT or UTC counts to the west in SQL and to the east elsewhere; write it alone, as in +02:00")
 
 func noSuchDate(year, month, day int64) error {
 	if year < 1 {
@@ -136,21 +181,6 @@ func noSuchDate(year, month, day int64) error {
 		return fmt.Errorf("there is no month %d; a date is year-month-day", month)
 	}
 	return fmt.Errorf("%04d-%02d has %d days, not %d", year, month, DaysIn(year, int(month)), day)
-}
-
-func (p *scanner) timeOfDay(m *moment) {
-	h := p.digits(2)
-	p.skip(':')
-	minute, sec, milli := p.digits(2), int64(0), int64(0)
-	if m.precision = ToMinute; p.take(':') {
-		if sec, m.precision = p.digits(2), ToSecond; p.take('.') {
-			milli, m.precision = p.fraction(), ToMilli
-		}
-	}
-	p.zone(m)
-	if m.ofDay = h*Hour + minute*Minute + sec*Second + milli; h > 23 || minute > 59 || sec > 59 {
-		m.ofDay = Day // no such time
-	}
 }
 
 // fraction reads one to nine digits and returns the milliseconds.
@@ -166,28 +196,6 @@ func (p *scanner) fraction() (ms int64) {
 	}
 	p.s = p.s[n:]
 	return ms
-}
-
-// zone reads Z, +02:00, +0200 or +02, the forms that other programs write.
-func (p *scanner) zone(m *moment) {
-	if p.take('Z') {
-		m.zoned = true
-		return
-	}
-	sign := int64(1)
-	if !p.take('+') {
-		if sign = -1; !p.take('-') {
-			return
-		}
-	}
-	h, minute := p.digits(2), int64(0)
-	if p.take(':') || p.s != "" {
-		minute = p.digits(2)
-	}
-	if h > 18 || minute > 59 {
-		p.failed = true
-	}
-	m.zoned, m.offset = true, sign*(h*Hour+minute*Minute)
 }
 
 // AppendDate appends a day as 2026-04-01.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 )
 
 // Order is a set of orders in which the numbers of a written date may stand.
@@ -39,6 +40,8 @@ type written struct {
 	short     bool   // the year has two digits
 	compacted bool   // nothing separates the numbers
 	midnight  bool   // no time of day but 00:00 is written
+
+	offsetAfterUTC bool // as in GMT+1
 }
 
 // Spelling is how a date is written.
@@ -350,7 +353,11 @@ func (p *scanner) separator() byte {
 }
 
 // blanks passes over blanks. Newer spreadsheets put a narrow no-break space before AM and PM.
-func (p *scanner) blanks() { p.s = strings.TrimLeft(p.s, " \u202f\u00a0") }
+func (p *scanner) blanks() {
+	if p.s != "" && (p.s[0] == ' ' || p.s[0] >= utf8.RuneSelf) {
+		p.s = strings.TrimLeft(p.s, " \u202f\u00a0")
+	}
+}
 
 // half reads AM or PM and returns 'a', 'p' or 0.
 func (p *scanner) half() byte {

@@ -46,11 +46,12 @@ func (w *written) zoneBehind(p *scanner) {
 		w.offset, w.zoned = p.offset(false), true
 	case strings.HasPrefix(p.s[len(word):], "/"):
 		w.zoneNamed(p, p.zoneName())
-	case word == "UTC", word == "GMT", word == "UT", word == "Z":
+	case word == "UTC", word == "GMT", word == "UT", word == "Z", word == "z":
 		p.s, w.zoned = p.s[len(word):], true
 		if rest := strings.TrimPrefix(p.s, " "); beginsWithSign(rest) {
 			p.s = rest
 			w.offset = p.offset(true)
+			w.offsetAfterUTC = true
 		}
 	case known:
 		p.s, w.offset, w.zoned = p.s[len(word):], offset, true

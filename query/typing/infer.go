@@ -24,11 +24,11 @@ func Infer(v schema.Value) (schema.Type, bool) {
 }
 
 func inferText(s string) schema.Type {
-	_, p, err := calendar.UTC.ParseInstant(s)
+	p, plain := calendar.PlainForm(s)
 	switch {
-	case err == nil && p == calendar.ToDay:
+	case plain && p == calendar.ToDay:
 		return schema.Type{Kind: schema.KindDate}
-	case err == nil && p > calendar.ToDay:
+	case plain && p > calendar.ToDay:
 		return schema.Type{Kind: schema.KindTimestamp}
 	}
 	return schema.Type{Kind: schema.KindText}
