@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -84,10 +85,11 @@ func setSheet(sheet *rowtext.Sheet, o ast.Option) error {
 	}
 	switch o.Key.Name {
 	case ast.OptionExcel:
-		if o.Value != "true" && o.Value != "false" {
+		on, err := strconv.ParseBool(o.Value)
+		if err != nil {
 			return diag.New(diag.Invalid, o.At, "excel is true or false, not %q", o.Value)
 		}
-		sheet.Excel = o.Value == "true"
+		sheet.Excel = on
 	case "delimiter":
 		if strings.IndexByte(",;|\t", one) < 0 || one == 0 {
 			return diag.New(diag.Invalid, o.At, "fields are separated by ',', ';', '|' or a tab, not by %q", o.Value)

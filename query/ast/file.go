@@ -88,11 +88,12 @@ const OptionExcel = "excel"
 // ExportOptions are the options that WITH has where a statement writes a CSV.
 var ExportOptions = []string{OptionExcel, "delimiter", "decimal", "sets"}
 
-// IsSwitch says whether an option is true or false, and true where its name stands alone.
+// IsSwitch says whether an option, of whichever statement, is true or false, and true where its name stands alone.
 func IsSwitch(option string) bool {
 	switch option {
 	case optionHeader, optionMultiline, OptionDryRun, OptionTriggers, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionReplaceByID,
-		OptionInferred, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets, OptionAllowRemoval, OptionReuseIDs:
+		OptionInferred, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets, OptionAllowRemoval, OptionReuseIDs, OptionPassive,
+		"widen_to_text", "frozen", "paused", "once", "park_errors", "tls", "best_hour", "next_day", "conditions", "running":
 		return true
 	}
 	return false

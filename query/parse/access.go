@@ -153,7 +153,8 @@ func (p *parser) principalOption() (o ast.Option, err error) {
 	if o.Key, err = p.wordAmong("an option", ast.PrincipalOptions); err != nil {
 		return o, err
 	}
-	if err = p.needPunct("=", " after the option's name"); err != nil {
+	_, err = p.afterOptionName(o.Key)
+	if err != nil {
 		return o, err
 	}
 	switch p.tok.Type {

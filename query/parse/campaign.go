@@ -191,7 +191,11 @@ func (p *parser) optionAmong(known []string) (ast.Ident, error) {
 
 func (p *parser) campaignOption(known []string) (o ast.CampaignOption, err error) {
 	o.Name, err = p.optionAmong(known)
-	if err != nil || !p.takePunct("=") {
+	if err != nil {
+		return o, err
+	}
+	alone, err := p.afterOptionName(o.Name)
+	if err != nil || alone {
 		return o, err
 	}
 	switch o.Name.Name {

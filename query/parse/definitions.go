@@ -95,7 +95,8 @@ func (p *parser) labels() (ast.Option, error) {
 // listOption reads name = ( [ element { , element } ] ). One element needs no parentheses.
 func (p *parser) listOption(element func(*parser) (ast.Expr, error)) (o ast.Option, err error) {
 	o.Key = identOf(p.advance())
-	if err := p.needPunct("=", " after the option's name"); err != nil {
+	_, err = p.afterOptionName(o.Key)
+	if err != nil {
 		return o, err
 	}
 	o.List = &ast.OptionList{}

@@ -132,11 +132,6 @@ func (p *parser) fileOption(known []string) (ast.Option, error) {
 			return ast.Option{}, err
 		}
 	}
-	if next := p.ahead(1); ast.IsSwitch(strings.ToLower(word.Value)) && !isPunct(next, "=") {
-		key := identOf(p.advance())
-		key.Name = strings.ToLower(key.Name)
-		return ast.Option{Key: key, Value: "true", At: key.At}, nil
-	}
 	readOption := p.option
 	switch name := strings.ToLower(identOf(word).Name); {
 	case name == ast.OptionLabels && word.Type != tokText:

@@ -16,8 +16,8 @@ type showHeldStmt struct {
 func (s *showHeldStmt) node() (ast.Stmt, error) { return &ast.ShowHeld{Trigger: s.Name.Ident}, nil }
 
 // guard reads the value of one of the options that ast.Guards has.
-func (p *parser) guard(option string, g *ast.Guards) (err error) {
-	switch option {
+func (p *parser) guard(option ast.Ident, alone bool, g *ast.Guards) (err error) {
+	switch option.Name {
 	case "causes":
 		g.Causes, err = p.causes()
 	case "after":
@@ -27,7 +27,7 @@ func (p *parser) guard(option string, g *ast.Guards) (err error) {
 	case "every":
 		g.Every, err = p.duration("a duration such as 7d")
 	case "once":
-		g.Once, err = p.trueOrFalse("write once = TRUE, or every = 7d for once in a period")
+		g.Once, err = p.switchValue(option, alone)
 	case "hours":
 		if p.tok.Type != tokText {
 			return p.expected("hours in single quotes").hint("write hours = '09:00-20:00'")
@@ -144,11 +144,4 @@ func (p *parser) countOfAttribute(q *ast.Quota) (err error) {
 		return err
 	}
 	return p.needPunct(")", " after the number")
-}
-
-func (p *parser) trueOrFalse(hint string) (*ast.Literal, error) {
-	if p.word != lex.True && p.word != lex.False {
-		return nil, p.expected("TRUE or FALSE").hint("%s", hint)
-	}
-	return p.constant(ast.LitBool).(*ast.Literal), nil
 }

@@ -420,8 +420,12 @@ func (p *parser) option() (o ast.Option, err error) {
 	if o.Key, err = p.ident("the name of an option"); err != nil {
 		return o, err
 	}
-	if err = p.needPunct("=", " after the option's name"); err != nil {
+	alone, err := p.afterOptionName(o.Key)
+	if err != nil {
 		return o, err
+	}
+	if alone {
+		return ast.Option{Key: o.Key, Value: "true", At: o.Key.At}, nil
 	}
 	switch kind := p.tok.Type; {
 	case kind == tokText, kind == tokQuoted:

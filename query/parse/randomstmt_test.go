@@ -547,6 +547,9 @@ func (g *generator) campaign() ast.Stmt {
 				o.Shares = g.assigns(1)
 			default:
 				o.X = g.maybe()
+				if o.X == nil && !ast.IsSwitch(o.Name.Name) {
+					o.X = g.name()
+				}
 			}
 			return o
 		})

@@ -144,10 +144,12 @@ func (p *parser) settings() (all []ast.Setting, err error) {
 		if len(all) == maxSettings {
 			return nil, syntax(name.At, "there are more than %d options", maxSettings).hint("no source has that many")
 		}
-		if p.advance(); !p.takePunct("=") {
-			return nil, syntax(spanOf(p.tok), "expected = after the option's name").hint("write WITH (option = value, …)")
+		p.advance()
+		alone, err := p.afterOptionName(name)
+		if err != nil {
+			return nil, err
 		}
-		s, err := p.setting(name)
+		s, err := p.setting(name, alone)
 		if err != nil {
 			return nil, err
 		}
@@ -159,8 +161,11 @@ func (p *parser) settings() (all []ast.Setting, err error) {
 // maxSettings bounds the search for an option that is given twice.
 const maxSettings = 64
 
-// setting reads what stands behind name =.
-func (p *parser) setting(name ast.Ident) (s ast.Setting, err error) {
+// setting reads the value of an option, unless that stands alone.
+func (p *parser) setting(name ast.Ident, alone bool) (s ast.Setting, err error) {
+	if alone {
+		return ast.Setting{Name: name, Values: []ast.Expr{&ast.Literal{Kind: ast.LitText, Text: "true", At: name.At}}}, nil
+	}
 	if name.Name == ast.SettingTime {
 		x, err := p.sum()
 		return ast.Setting{Name: name, Values: []ast.Expr{x}}, err

@@ -177,7 +177,7 @@ var misplacedOptions = map[string]string{
 }
 
 // triggerOptions reads a list of the known options.
-func (p *parser) triggerOptions(known []string) (n ast.CreateTrigger, err error) {
+func (p *parser) triggerOptions(known []string) (n ast.CreateTrigger, _ error) {
 	seen := map[string]bool{}
 	for {
 		option := strings.ToLower(p.tok.Value)
@@ -193,17 +193,16 @@ func (p *parser) triggerOptions(known []string) (n ast.CreateTrigger, err error)
 		}
 		seen[option] = true
 		name := ast.Ident{Name: option, At: spanOf(p.advance())}
-		if option != ast.OptionDryRun {
-			if err = p.needPunct("=", " after the option's name"); err != nil {
-				return n, err
-			}
+		alone, err := p.afterOptionName(name)
+		if err != nil {
+			return n, err
 		}
 		switch option {
 		case ast.OptionDryRun:
-			n.DryRun, err = p.dryRunValue()
+			n.DryRun, err = p.switchIsOn(name, alone)
 		case "method", "path", "body", "accept", "left_method", "left_path", "left_body", "left_accept":
 			var s ast.Setting
-			s, err = p.setting(name)
+			s, err = p.setting(name, alone)
 			n.Request = append(n.Request, s)
 		case "fields":
 			var f sentFields
@@ -216,20 +215,20 @@ func (p *parser) triggerOptions(known []string) (n ast.CreateTrigger, err error)
 		case "retry":
 			n.Retry, err = p.duration("a duration such as 1h")
 		case "park_errors":
-			n.ParkErrors, err = p.trueOrFalse("write park_errors = TRUE")
+			n.ParkErrors, err = p.switchValue(name, alone)
 		case "paused":
-			n.Paused, err = p.trueOrFalse("write paused = TRUE")
+			n.Paused, err = p.switchValue(name, alone)
 		case ast.OptionIfVersion:
 			n.IfVersion, err = p.textOrParameter("the version in single quotes", "SHOW TRIGGERS has it")
 		case "secret":
 			n.Secret, err = p.textOrParameter("the secret in single quotes", "write secret = 'whsec_…'")
 		case "tls", "ca", "sasl", "user", "password":
 			var s ast.Setting
-			s, err = p.setting(name)
+			s, err = p.setting(name, alone)
 			n.Settings = append(n.Settings, s)
 		default:
 			n.Guards = cmp.Or(n.Guards, &ast.Guards{})
-			err = p.guard(option, n.Guards)
+			err = p.guard(name, alone, n.Guards)
 		}
 		if err != nil || !p.takePunct(",") {
 			return n, err

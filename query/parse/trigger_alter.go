@@ -147,20 +147,11 @@ func (h *dryRunHook) Parse(toks *lexer.PeekingLexer) error {
 		if p.tok.Type != tokIdent || !strings.EqualFold(p.tok.Value, ast.OptionDryRun) {
 			return false, syntax(spanOf(p.tok), "expected dry_run").hint("a trigger's options are changed by ALTER TRIGGER name SET (option = value, …)")
 		}
-		p.advance()
-		return p.dryRunValue()
+		name := identOf(p.advance())
+		alone, err := p.afterOptionName(name)
+		if err != nil {
+			return false, err
+		}
+		return p.switchIsOn(name, alone)
 	})
-}
-
-// dryRunValue reads what follows the word dry_run: nothing, = TRUE or = FALSE.
-func (p *parser) dryRunValue() (bool, error) {
-	if !p.takePunct("=") {
-		return true, nil
-	}
-	if p.word != lex.True && p.word != lex.False {
-		return false, p.expected("TRUE or FALSE").hint("write dry_run alone")
-	}
-	on := p.word == lex.True
-	p.advance()
-	return on, nil
 }
