@@ -149,11 +149,16 @@ func readSet(s *pglex.Scanner) *command {
 	if s.Take("default") || name == "timezone" && s.Take("local") || name == "role" && s.Take("none") {
 		return tagged("SET", func(c *conn) error { return c.reset(name, local) })
 	}
+	if name == "timezone" && s.Take("interval") {
+		return readZoneInterval(s, local)
+	}
 	var parts []string
 	for more := true; more && len(parts) <= maxSettingBytes; more = s.Take(",") {
 		sign := ""
 		if s.Take("-") {
 			sign = "-"
+		} else {
+			s.Take("+")
 		}
 		if !s.Token.IsValue() {
 			return nil

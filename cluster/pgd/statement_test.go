@@ -366,3 +366,12 @@ func TestASelectWithoutATableThatIsTooLargeIsNotWorthAnotherAttempt(t *testing.T
 		"SELECT g FROM generate_series(1, 1000000000) g ORDER BY repeat('x', 1000) || g",
 		"ERROR:54000@0(the SELECT without a table takes too much memory… Z:I")
 }
+
+func TestCatalogTakesAnEmptySelectList(t *testing.T) {
+	newServer(t, Config{}).connect().script(
+		"SELECT EXISTS (SELECT FROM pg_attrdef), EXISTS (SELECT FROM pg_class), EXISTS (SELECT WHERE TRUE)", `… ["f" "t" "t"] SELECT 1 Z:I`,
+		"SELECT count(*) FROM (SELECT FROM pg_class LIMIT 2) c", `… ["2"] SELECT 1 Z:I`,
+		"SELECT (SELECT FROM pg_class), 1 IN (SELECT FROM pg_class)", "… SELECT 1 Z:I",
+		"SELECT FROM pg_class LIMIT 2", "ERROR:42601… Z:I",
+	)
+}

@@ -7,9 +7,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
+	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // The setting TimeZone. Queries, INSERT, UPDATE and DELETE FROM are asked in it, and instants are written in it. All else keeps the base's zone.
@@ -36,6 +39,40 @@ func zoneNamed(value string) *calendar.Zone {
 		return zone
 	}
 	return nil
+}
+
+// readZoneInterval reads what follows SET TIME ZONE INTERVAL. Unlike an offset in quotes, an interval counts to the east.
+func readZoneInterval(s *pglex.Scanner, local bool) *command {
+	if !s.Token.IsValue() {
+		return nil
+	}
+	text := s.Next().Text
+	precision := int64(1)
+	unit := " seconds"
+	switch {
+	case s.Take("hour", "to", "minute"):
+		precision = calendar.Minute
+		unit = " minutes"
+	case s.Take("hour"):
+		precision = calendar.Hour
+		unit = " hours"
+	}
+	if _, err := strconv.Atoi(text); err == nil {
+		text += unit
+	}
+	return tagged("SET", func(c *conn) error {
+		interval, err := pgvalue.Format{Type: pgvalue.Interval}.Decode([]byte(text))
+		west := -interval.I / precision * precision
+		if err != nil || interval.Kind != schema.KindDuration || west%calendar.Minute != 0 {
+			return invalid("the interval %.64q is no offset of a time zone", text).WithHint("write INTERVAL '+02:00' HOUR TO MINUTE")
+		}
+		sign := "+"
+		if west < 0 {
+			sign = "-"
+		}
+		minutes := max(west, -west) / calendar.Minute
+		return c.set("timezone", fmt.Sprintf("GMT%s%02d:%02d", sign, minutes/60, minutes%60), local)
+	})
 }
 
 func acceptZone(c *conn, value string) (string, error) {

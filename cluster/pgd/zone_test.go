@@ -60,3 +60,16 @@ func TestSegmentsKeepTheBasesZone(t *testing.T) {
 		"COUNT IN SEGMENT early", `… ["0"] …`,
 	)
 }
+
+func TestZoneAsAnIntervalCountsToTheEast(t *testing.T) {
+	c := newServer(t, Config{}).connectInDialect()
+	for zone, want := range map[string]string{
+		"INTERVAL '+00:00' HOUR TO MINUTE": "12:00:00+00", "INTERVAL '+05:30' HOUR TO MINUTE": "17:30:00+05:30", "INTERVAL '-00:30'": "11:30:00-00:30",
+		"INTERVAL '-8' HOUR": "04:00:00-08", "INTERVAL '02:30' HOUR": "14:00:00+02", "INTERVAL '3 hours'": "15:00:00+03", "+4": "16:00:00+04",
+	} {
+		c.script("SET TIME ZONE "+zone, "…SET… Z:I", "SELECT '2025-01-01 12:00Z'::timestamptz", `… ["2025-01-01 `+want+`"] …`)
+	}
+	for _, wrong := range []string{"soon", "1 month", "00:00:01", "99:00"} {
+		c.script("SET TIME ZONE INTERVAL '"+wrong+"'", "ERROR:22023… Z:I")
+	}
+}

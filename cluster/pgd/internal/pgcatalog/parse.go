@@ -215,7 +215,9 @@ func (p *parser) operand() *query {
 		s.distinct = false
 		s.distinctOn = inBrackets(p, p.exprs)
 	}
-	s.items = commaList(p, func() item { return item{p.expr(), p.alias()} })
+	if !p.at("from", "where", ")") {
+		s.items = commaList(p, func() item { return item{p.expr(), p.alias()} })
+	}
 	if p.Take("from") {
 		for s.from = p.joined(); p.Take(","); {
 			s.from = &from{left: s.from, right: p.joined()}

@@ -166,6 +166,13 @@ func parse(text string) (_ *query, params int) {
 	if p.Token.Kind != pglex.End {
 		p.expected("the end of the statement")
 	}
+	first := tree
+	for first.left != nil {
+		first = first.left
+	}
+	if first.selection != nil && len(first.selection.items) == 0 {
+		fail(diag.New(diag.Syntax, diag.Span{}, "only a subquery may select no columns").WithHint("name one after SELECT"))
+	}
 	return tree, p.params
 }
 

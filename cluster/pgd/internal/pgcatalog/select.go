@@ -103,7 +103,7 @@ func title(n *node) string {
 	switch {
 	case n.kind == castNode:
 		return cmp.Or(title(n.args[0]), n.typ.Type().Name, n.name)
-	case n.kind == queryNode && n.name == "" && n.query.selection != nil:
+	case n.kind == queryNode && n.name == "" && n.query.selection != nil && len(n.query.selection.items) > 0:
 		first := n.query.selection.items[0]
 		return cmp.Or(first.alias, title(first.x))
 	case n.kind == nameNode, n.kind == queryNode, n.kind == callNode && (n.parts != nil || n.args == nil || n.name == "case" || n.name == "array"):
