@@ -108,3 +108,13 @@ func TestQualifiedIncrementIsMasked(t *testing.T) {
 		"UPDATE contacts c SET age = c.age + 1 WHERE TRUE", "… UPDATE 2 Z:I",
 	)
 }
+
+func TestReturningObeysTheRowLimit(t *testing.T) {
+	c := newServer(t, Config{}).connectInDialect()
+	two := &pgproto3.Execute{MaxRows: 2}
+	c.expect(`["c"] ["d"] PortalSuspended ["e"] INSERT 0 1 INSERT 0 0 Z:I`,
+		&pgproto3.Parse{Query: "INSERT INTO contacts (id) VALUES ('c'), ('d'), ('e') RETURNING id"}, &pgproto3.Bind{}, two, two, two, &pgproto3.Sync{})
+	c.expect(`["1"] ["1"] PortalSuspended Z:I`,
+		&pgproto3.Parse{Query: "UPDATE contacts SET age = 1 WHERE TRUE RETURNING age"}, &pgproto3.Bind{}, two, &pgproto3.Sync{})
+	c.script("COUNT age = 1", `… ["5"] …`)
+}

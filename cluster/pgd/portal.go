@@ -79,21 +79,74 @@ func (c *conn) execute(p *portal, limit int64) error {
 		return c.fetch(p, limit)
 	}
 	defer cancel(nil)
-	defer func() { c.seen.Join(consistency.Of(ctx).Token()) }()
-	defer c.running(cancel, !p.changes())()
-	c.warnOfZone(p)
+	if limit > 0 && p.outline.Returning {
+		if err := c.writeIntoFeed(ctx, cancel, p); err != nil {
+			return err
+		}
+		return c.fetch(p, limit)
+	}
+	defer c.executing(ctx, cancel, p)()
 	if p.copiesIn() {
 		return c.complete(c.copyIn(ctx, p))
 	}
-	stats, err := c.answer(ctx, p, c.sinkOf(p, func(e event) error { return c.deliver(p, e) }), c.hurry)
+	stats, err := c.answerWhole(ctx, p, func(e event) error { return c.deliver(p, e) })
 	if err != nil {
-		c.tx.brokenOff = p.changes() && (stats.ChangedRows() > 0 || outcomeUnknown(err))
 		return err
 	}
-	if p.changes() {
+	return c.completeAnswer(p, stats)
+}
+
+// executing is running for a portal that runs to its end at once.
+func (c *conn) executing(ctx context.Context, cancel context.CancelCauseFunc, p *portal) (done func()) {
+	stop := c.running(cancel, !p.changes())
+	c.warnOfZone(p)
+	return func() {
+		stop()
+		c.seen.Join(consistency.Of(ctx).Token())
+	}
+}
+
+// answerWhole runs a statement to its end, and notes in the transaction what it has written.
+func (c *conn) answerWhole(ctx context.Context, p *portal, emit func(event) error) (api.Stats, error) {
+	stats, err := c.answer(ctx, p, c.sinkOf(p, emit), c.hurry)
+	switch {
+	case err != nil:
+		c.tx.brokenOff = p.changes() && (stats.ChangedRows() > 0 || outcomeUnknown(err))
+	case p.changes():
 		c.wrote()
 	}
-	return c.completeAnswer(p, stats)
+	return stats, err
+}
+
+// writeIntoFeed runs a write, and keeps what it returns in a feed. As in PostgreSQL, the write is whole however few rows are fetched.
+func (c *conn) writeIntoFeed(ctx context.Context, cancel context.CancelCauseFunc, p *portal) error {
+	defer c.executing(ctx, cancel, p)()
+	f := &feed{ctx: ctx, cancel: cancel}
+	var pieces []event
+	_, err := c.answerWhole(ctx, p, func(e event) error {
+		if e.piece.rows == 0 {
+			return c.deliver(p, e)
+		}
+		size := int64(len(e.piece.messages))
+		if err := c.hold(size); err != nil {
+			return err
+		}
+		f.buffered += size
+		e.piece.messages = slices.Clone(e.piece.messages)
+		pieces = append(pieces, e)
+		return nil
+	})
+	if err != nil {
+		c.release(f.buffered)
+		return err
+	}
+	f.events = make(chan event, len(pieces))
+	for _, e := range pieces {
+		f.events <- e
+	}
+	close(f.events)
+	p.feed = f
+	return nil
 }
 
 func outcomeUnknown(err error) bool {
@@ -169,7 +222,9 @@ func (c *conn) completeAnswer(p *portal, stats api.Stats) error {
 	case p.copy != nil:
 		c.endCopyOut(p)
 		return c.complete("COPY "+strconv.FormatInt(p.sent, 10), nil)
-	case p.hasRows() && !p.outline.Returning:
+	case p.outline.Returning:
+		return c.complete(p.tag(p.sent), nil)
+	case p.hasRows():
 		return c.complete("SELECT "+strconv.FormatInt(p.sent, 10), nil)
 	}
 	return c.complete(p.tag(stats.ChangedRows()), nil)
@@ -191,9 +246,10 @@ type feed struct {
 	events chan event // closed when the query has ended
 	err    error      // is set by then
 
-	pending piece // has left the query, and was not asked for yet
-	largest int64 // bytes of a piece so far
-	held    int64 // bytes that are counted for its pieces
+	pending  piece // has left the query, and was not asked for yet
+	largest  int64 // bytes of a piece so far
+	held     int64 // bytes that are counted for its pieces
+	buffered int64 // bytes that are counted for the rows of a write, which are all in events
 
 	cursor *api.Cursor // counts what the query reserves; nil if the service does not answer it
 }
@@ -282,6 +338,9 @@ func (c *conn) takeRows(p *portal, limit int64, discards bool) (more bool, _ err
 
 // suspend counts all that the query has reserved, the piece that is pending, and the next one, with which the query waits.
 func (c *conn) suspend(f *feed) error {
+	if f.buffered > 0 {
+		return nil
+	}
 	if f.cursor != nil {
 		if err := f.cursor.Suspend(); err != nil {
 			return err
@@ -304,5 +363,5 @@ func (c *conn) endFeed(p *portal) {
 	for range f.events {
 	}
 	p.feed = nil
-	c.release(f.held)
+	c.release(f.held + f.buffered)
 }
