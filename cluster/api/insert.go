@@ -131,6 +131,8 @@ func (in *insertion) newRow(at diag.Span, values []schema.Value) (keyedRow, erro
 	row := keyedRow{time: schema.Value{Kind: schema.KindTimestamp, I: in.opt.Clock}}
 	for i, column := range p.Columns {
 		switch v, inKey := values[i], slices.Index(key, column.Name); {
+		case inKey >= 0 && v.Null():
+			return row, nullKey(at, column)
 		case inKey >= 0:
 			if err := write.CheckKey(at, column, v.S); err != nil {
 				return row, err
@@ -155,7 +157,8 @@ func (in *insertion) newRow(at diag.Span, values []schema.Value) (keyedRow, erro
 func (in *insertion) completeEvent(at diag.Span, row *keyedRow, values []schema.Value) (err error) {
 	p := in.bound
 	if row.time.Null() {
-		return diag.New(diag.Invalid, at, "the time of an event is never null").WithHint("write now(), or leave the column out")
+		return diag.New(diag.Invalid, at, "the time of an event is never null").
+			WithSQLState(diag.NotNullViolation).WithHint("write now(), or leave the column out")
 	}
 	idColumn := p.EventIDColumn()
 	if idColumn != "event_id" && !row.eventID.Null() {
@@ -205,7 +208,11 @@ func (in *insertion) create(ctx context.Context) (created []keyedRow, err error)
 	return nil, nil
 }
 
-func duplicateKey(at diag.Span, what string) error {
+func nullKey(at diag.Span, column write.TargetColumn) error {
+	return diag.New(diag.Invalid, at, "the column %s must not be empty", phrase.Name(column.Name)).WithSQLState(diag.NotNullViolation)
+}
+
+func duplicateKey(at diag.Span, what string) *diag.Error {
 	return diag.New(diag.Exists, at, "%s", what).WithHint("give each key once, or add ON CONFLICT DO NOTHING").Because(diag.DuplicateKey)
 }
 
@@ -214,7 +221,7 @@ func (in *insertion) checkDistinctKeys() error {
 	seen := make(map[rowKey]bool, len(in.rows))
 	for i, row := range in.rows {
 		if seen[row.key] {
-			return duplicateKey(in.bound.RowSpan(i), "an earlier row has this key; nothing was stored")
+			return duplicateKey(in.bound.RowSpan(i), "an earlier row has this key; nothing was stored").WithSQLState(diag.CardinalityViolation)
 		}
 		seen[row.key] = true
 	}

@@ -112,7 +112,7 @@ func (x *execution) valueOf(t *write.Target, column write.TargetColumn, e plan.E
 	}
 	v, err := x.constant(t.Schema, e)
 	if known, ok := errors.AsType[*diag.Error](answer.Failure(err)); ok {
-		return v, diag.New(known.Code, column.At, "%s is %s: %s", phrase.Name(column.Name), column.Type, known.Msg)
+		return v, diag.New(known.Code, column.At, "%s is %s: %s", phrase.Name(column.Name), column.Type, known.Msg).WithSQLState(known.SQLState)
 	}
 	return v, err
 }

@@ -20,8 +20,8 @@ func TestUpdateMeansWhatItDoesInPostgreSQL(t *testing.T) {
 	s.local("UPSERT CONTACT 'a' SET optIn = TRUE, n = 5")
 	const tags = "SELECT tags, cardinality(tags) FROM contacts WHERE id = 'a'"
 	s.connectInDialect().script(
-		"UPDATE contacts SET optIn = false WHERE id = 'a'", "ERROR:42704…optin… Z:I",
-		"UPDATE contacts SET agee = agee + 1 WHERE id = 'a'", "ERROR:42704… Z:I",
+		"UPDATE contacts SET optIn = false WHERE id = 'a'", "ERROR:42703…optin… Z:I",
+		"UPDATE contacts SET agee = agee + 1 WHERE id = 'a'", "ERROR:42703… Z:I",
 		`UPDATE contacts SET "optIn" = false, n = n - 1, ltv = ltv + 0.01, age = age + NULL WHERE TRUE`, "UPDATE 2 Z:I",
 		`SELECT "optIn", n, ltv, age FROM contacts ORDER BY id`, `… ["f" "4" "20.00" ""] ["f" "" "" ""] …`,
 		"UPDATE contacts SET tags = '{news,vip}' WHERE id = 'a'", "UPDATE 1 Z:I", tags, `… ["{news,vip}" "2"] …`,
@@ -89,7 +89,7 @@ func TestWritesNameTheirTableAsORMsDo(t *testing.T) {
 	s.connectInDialect().script(
 		`UPDATE "contacts" SET "age" = ("contacts"."age" + 1) WHERE "contacts"."id" = 'b'`, "UPDATE 1 Z:I",
 		"UPDATE public.contacts AS c SET age = c.age * 2 WHERE c.age > 0 AND EXISTS (SELECT 1 FROM buy b WHERE b.contact = c.id)", "UPDATE 1 Z:I",
-		"UPDATE contacts c SET age = 0 WHERE d.age > 0", "ERROR:42704… Z:I",
+		"UPDATE contacts c SET age = 0 WHERE d.age > 0", "ERROR:42703… Z:I",
 		"DELETE FROM public.buy b WHERE b.n = 1", "DELETE 1 Z:I",
 		"DELETE FROM contacts WHERE contacts.id IN ('c')", "DELETE 1 Z:I",
 		"DELETE FROM contacts c WHERE c.id IN (SELECT u.contact FROM buy u WHERE u.n = 4)", "DELETE 1 Z:I",

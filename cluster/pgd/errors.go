@@ -79,8 +79,8 @@ func hasCode(err error, code diag.Code) bool {
 	return ok && known.Code == code
 }
 
-// classify returns an error as Muster has it, and its SQLSTATE.
-func classify(err error) (_ *diag.Error, state string) {
+// classify returns an error as Muster has it, and its SQLSTATE in the connection's dialect.
+func (c *conn) classify(err error) (_ *diag.Error, state string) {
 	if stated, ok := errors.AsType[stateError](err); ok {
 		return stated.cause, stated.state
 	}
@@ -93,13 +93,16 @@ func classify(err error) (_ *diag.Error, state string) {
 	case !ok:
 		known = diag.New(diag.Internal, diag.Span{}, "%v", err)
 	}
+	if known.SQLState != "" && c.settings.dialect == ast.PostgreSQL {
+		return known, known.SQLState
+	}
 	return known, diag.StatusOf(known.Code, known.Reason).SQLState
 }
 
 // namingDialect adds a hint to the refusal of a statement that the dialect postgresql accepts. The service does so only for one
 // that it has run.
 func (c *conn) namingDialect(err error) error {
-	known, state := classify(err)
+	known, state := c.classify(err)
 	if strings.HasSuffix(known.Hint, api.DialectAdvice) {
 		return err
 	}
@@ -127,7 +130,7 @@ func field(text string) string {
 }
 
 func (c *conn) sendError(severity string, err error) {
-	known, state := classify(err)
+	known, state := c.classify(err)
 	m := &pgproto3.ErrorResponse{
 		Severity: severity, SeverityUnlocalized: severity, Code: state, Message: field(known.Msg), Hint: field(known.Hint), Position: c.position(known.Text, known.Span),
 	}
@@ -168,7 +171,7 @@ func (c *conn) observe(ctx context.Context, route string, err error) {
 	state := stateSuccess
 	if err != nil {
 		var known *diag.Error
-		known, state = classify(err)
+		known, state = c.classify(err)
 		failure := telemetry.Failure{Code: known.Code, Reason: known.Reason}
 		c.service.Traffic().Failures.Add(failure, 1)
 		if failure.OfServer() || known.Code == diag.RateLimited {

@@ -53,7 +53,7 @@ func (c *compiler) cast(x *plan.Cast) (eval, error) {
 			return Value{}, &CastError{To: x.T, Reason: err.Error(), Value: got}
 		}
 		if out = Rounded(got, x.T.Type); out.Null() && x.Strict {
-			return out, &MisfitError{To: x.T}
+			return out, &MisfitError{To: x.T, OfText: got.Kind == schema.KindText}
 		}
 		return out, nil
 	}, nil

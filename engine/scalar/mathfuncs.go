@@ -58,7 +58,10 @@ func ofFloats(f func(x, y float64) float64) function {
 }
 
 // MisfitError is the error of CAST, which fails the statement. It has no value in it, since who may count rows may not see them.
-type MisfitError struct{ To plan.Type }
+type MisfitError struct {
+	To     plan.Type
+	OfText bool // the value is a text
+}
 
 // Error says what does not fit.
 func (e *MisfitError) Error() string { return fmt.Sprintf("CAST met a value that is no %s", e.To) }

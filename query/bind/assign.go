@@ -126,7 +126,8 @@ func (b *binder) setFromText(name string, o operand, s string) (plan.Expr, error
 func setOfArray(name string, o operand, s string) (plan.Expr, error) {
 	values, ok := parse.TextArray(s)
 	if !ok {
-		return nil, diag.New(diag.Type, o.X.Span(), "%s is SET, and takes an array of one dimension without nulls", phrase.Name(name)).WithHint(`write '{a,"b c"}'`)
+		return nil, diag.New(diag.Type, o.X.Span(), "%s is SET, and takes an array of one dimension without nulls", phrase.Name(name)).
+			WithSQLState(diag.InvalidTextRepresentation).WithHint(`write '{a,"b c"}'`)
 	}
 	c := setConst(values)
 	return c, checkSet(name, o, c.Value.Set)

@@ -148,7 +148,7 @@ func (b *binder) unknownFunctionError(x *ast.Call) error {
 	if x.Fn.Name == anniversary {
 		return misplacedAnniversaryError(x, x.At)
 	}
-	e := diag.New(diag.Name, x.Fn.At, "there is no function %s", phrase.Name(x.Fn.Name))
+	e := diag.New(diag.Name, x.Fn.At, "there is no function %s", phrase.Name(x.Fn.Name)).WithSQLState(diag.UndefinedFunction)
 	f, hasFormula := typing.Formulas[x.Fn.Name]
 	hasFormula = hasFormula && formula.Of(x) == nil // if the formula applies, the dialect lacks the function
 	if hasFormula {

@@ -173,7 +173,7 @@ func constantAs(o operand, text string, t plan.Type) (plan.Expr, error) {
 		return plan.IntConst(schema.KindBool, int64(truth%2)), nil
 	}
 	if !t.Numeric() || !typing.IsNumber(text) {
-		return nil, diag.New(diag.Type, o.X.Span(), "%s is no %s", phrase.Text(text), t.Kind)
+		return nil, diag.New(diag.Type, o.X.Span(), "%s is no %s", phrase.Text(text), t.Kind).WithSQLState(diag.InvalidTextRepresentation)
 	}
 	digits, minus := strings.CutPrefix(text, "-")
 	return typing.Literal(&ast.Literal{Kind: numberKind(digits), Text: digits, At: o.X.Span()}, map[bool]string{true: "-"}[minus])

@@ -315,7 +315,7 @@ func (s Scope) step(name string) (Step, bool) {
 func (s Scope) unknownQualified(x *ast.Name) error {
 	first, rest := x.Parts[0].Name, ast.Dotted(x.Parts[1:])
 	if first == Contact {
-		return phrase.Unknown(x.Span(), "attribute", rest, Attributes(s.Schema))
+		return phrase.Unknown(x.Span(), "attribute", rest, Attributes(s.Schema)).WithSQLState(diag.UndefinedColumn)
 	}
 	if st, ok := s.step(first); ok && (st.Kind != StepLater || len(s.Events) != 1 || s.Events[0].Name != first) {
 		return noStep(x, st)
@@ -420,7 +420,7 @@ func noColumn(at diag.Span, t *schema.Table, column, ofKey string) *diag.Error {
 	for _, c := range t.Columns {
 		columns = append(columns, c.Name)
 	}
-	e := phrase.Unknown(at, "column", column, columns)
+	e := phrase.Unknown(at, "column", column, columns).WithSQLState(diag.UndefinedColumn)
 	e.Msg += " in the look-up " + phrase.Name(t.Name)
 	switch {
 	case e.Hint != "":

@@ -104,7 +104,7 @@ func UnknownAttribute(sch *schema.Schema, x *ast.Name) *diag.Error {
 		return diag.New(diag.Name, at, "%s is a named value, which is computed, and this takes a stored attribute", phrase.Name(name)).
 			WithHint("store it in one: UPDATE contacts SET other_name = %s WHERE TRUE", phrase.Name(name))
 	}
-	e := diag.New(diag.Name, at, "there is no attribute %s", phrase.Name(name))
+	e := diag.New(diag.Name, at, "there is no attribute %s", phrase.Name(name)).WithSQLState(diag.UndefinedColumn)
 	first := x.Parts[0]
 	if len(x.Parts) > 1 {
 		if first.Name == "contact" {
@@ -231,7 +231,7 @@ func (s Scope) inside(event string) string {
 // noProperty says that none of the events has a property.
 func noProperty(at diag.Span, events []*schema.EventType, name string) *diag.Error {
 	what := "property"
-	e := phrase.Unknown(at, what, name, Props(events))
+	e := phrase.Unknown(at, what, name, Props(events)).WithSQLState(diag.UndefinedColumn)
 	switch {
 	case len(events) == 1 && events[0].Object:
 		e.Msg += " of the objects " + phrase.Name(events[0].Name)

@@ -290,9 +290,10 @@ func (c Clock) parse(s string, at diag.Span) (Moment, error) {
 
 // NoDate is the error of a text that is no date.
 func NoDate(at diag.Span, s string, err error) error {
-	e := diag.New(diag.Type, at, "%s is not a date", phrase.Text(s))
+	e := diag.New(diag.Type, at, "%s is not a date", phrase.Text(s)).WithSQLState(diag.InvalidDatetimeFormat)
 	if err != nil && !errors.Is(err, calendar.ErrForm) {
 		e.Msg += ": " + err.Error()
+		e.SQLState = diag.DatetimeFieldOverflow
 	}
 	if year, err := strconv.Atoi(s); err == nil && len(s) == len("2026") {
 		return e.WithHint("the first day of the year is '%d-01-01', the whole of it DURING '%[1]d-01' TO '%[1]d-12'", year)

@@ -178,7 +178,7 @@ func (p *planner) addColumn(t *baseTable, x ast.Expr) (plan.Expr, error) {
 }
 
 func ambiguous(n *ast.Name, found []field) error {
-	e := diag.New(diag.Invalid, n.Span(), "several columns are called %s", phrase.Expr(n))
+	e := diag.New(diag.Invalid, n.Span(), "several columns are called %s", phrase.Expr(n)).WithSQLState(diag.AmbiguousColumn)
 	if found[0].table == found[1].table || found[0].table == "" {
 		return e.WithHint("give them different names with AS")
 	}
@@ -194,7 +194,7 @@ func (sc *scope) unknown(n *ast.Name) error {
 			known = append(known, f.name)
 		}
 	}
-	e := phrase.Unknown(n.Span(), "column", ast.Dotted(n.Parts), known)
+	e := phrase.Unknown(n.Span(), "column", ast.Dotted(n.Parts), known).WithSQLState(diag.UndefinedColumn)
 	switch {
 	case e.Hint != "":
 		return e

@@ -40,6 +40,11 @@ func Mirrored(op ast.Op) ast.Op {
 // Mismatch is the error of a comparison between types that do not compare.
 func Mismatch(op ast.Op, l, r Operand) error {
 	e := diag.New(diag.Type, l.X.Span().To(r.X.Span()), "these do not compare: %s, %s", l.Describe(), r.Describe())
+	// PostgreSQL reads a quoted constant as a value of the other type, and else has no such operator.
+	e.SQLState = diag.UndefinedFunction
+	if IsText(l.E) || IsText(r.E) {
+		e.SQLState = diag.InvalidTextRepresentation
+	}
 	if hint := mismatchHint(op, l, r); hint != "" {
 		e.Hint = hint
 	} else if hint := mismatchHint(Mirrored(op), r, l); hint != "" {

@@ -62,13 +62,14 @@ func (p *InsertPlan) findColumns() error {
 			return err
 		}
 		if p.Position(n.Name) >= 0 {
-			return diag.New(diag.Invalid, n.At, "%s is named twice", phrase.Name(n.Name))
+			return diag.New(diag.Invalid, n.At, "%s is named twice", phrase.Name(n.Name)).WithSQLState(diag.DuplicateColumn)
 		}
 		p.Columns = append(p.Columns, column)
 	}
 	for _, name := range p.Key() {
 		if p.Position(name) < 0 {
-			return diag.New(diag.Invalid, p.name.At, "each row needs the column %s", phrase.Name(name)).WithHint("give it; Muster generates no ids")
+			return diag.New(diag.Invalid, p.name.At, "each row needs the column %s", phrase.Name(name)).
+				WithSQLState(diag.NotNullViolation).WithHint("give it; Muster generates no ids")
 		}
 	}
 	return nil
@@ -124,7 +125,8 @@ func (p *InsertPlan) CheckWidth(at diag.Span, values int) error {
 	if values == len(p.Columns) {
 		return nil
 	}
-	return diag.New(diag.Invalid, at, "a row has %s for %s", phrase.Counted(uint64(values), "value"), phrase.Counted(uint64(len(p.Columns)), "column"))
+	return diag.New(diag.Invalid, at, "a row has %s for %s", phrase.Counted(uint64(values), "value"), phrase.Counted(uint64(len(p.Columns)), "column")).
+		WithSQLState(diag.SyntaxError)
 }
 
 func (p *InsertPlan) inserted(column TargetColumn, x ast.Expr) (plan.Expr, error) {

@@ -55,7 +55,7 @@ func twice(assigns []ast.Assign) error {
 	for _, a := range assigns {
 		name := ast.Dotted(a.Name.Parts)
 		if seen[name] {
-			return diag.New(diag.Invalid, a.Name.Span(), "%s is assigned twice", phrase.Name(name))
+			return diag.New(diag.Invalid, a.Name.Span(), "%s is assigned twice", phrase.Name(name)).WithSQLState(diag.SyntaxError)
 		}
 		seen[name] = true
 	}

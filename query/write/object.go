@@ -94,7 +94,7 @@ func noField(at diag.Span, ev *schema.EventType, name string) *diag.Error {
 	if !ev.Object {
 		return names.NoProperty(at, []*schema.EventType{ev}, name)
 	}
-	e := phrase.Unknown(at, "property", name, fields(ev))
+	e := phrase.Unknown(at, "property", name, fields(ev)).WithSQLState(diag.UndefinedColumn)
 	e.Msg += " of the object " + phrase.Name(ev.Name)
 	if e.Hint == "" {
 		e = e.WithHint("the properties are %s", phrase.List(fields(ev)))

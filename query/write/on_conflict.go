@@ -91,7 +91,8 @@ func (p *InsertPlan) checkConflictKey(c *ast.OnConflict) error {
 	slices.Sort(named)
 	slices.Sort(unique)
 	if named != nil && !slices.Equal(named, unique) {
-		return diag.New(diag.Invalid, c.Key[0].At, "these columns are no unique key of %s", phrase.Name(p.name.Name)).WithHint("%s", hint)
+		return diag.New(diag.Invalid, c.Key[0].At, "these columns are no unique key of %s", phrase.Name(p.name.Name)).
+			WithSQLState(diag.InvalidColumnReference).WithHint("%s", hint)
 	}
 	return nil
 }

@@ -202,7 +202,7 @@ func lookupColumn(t *schema.Table, n ast.Name, key string) (int, error) {
 	if i := columnAt(t, name); i >= 0 {
 		return i, nil
 	}
-	e := phrase.Unknown(n.Span(), "column", name, columnNames(t))
+	e := phrase.Unknown(n.Span(), "column", name, columnNames(t)).WithSQLState(diag.UndefinedColumn)
 	e.Msg += " of the look-up " + phrase.Name(t.Name)
 	if e.Hint == "" {
 		e = e.WithHint("its columns are %s", phrase.List(columnNames(t)))

@@ -92,7 +92,7 @@ func (b *binder) upsertValue(out *UpsertPlan, attr schema.Attribute, op SetOp, o
 	}
 	if plan.Nothing(v) {
 		if attr.ID == schema.AttrCreatedAt {
-			return diag.New(diag.Invalid, o.X.Span(), "created_at is never null")
+			return diag.New(diag.Invalid, o.X.Span(), "created_at is never null").WithSQLState(diag.NotNullViolation)
 		}
 		op, v = OpNull, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // DefaultBudget is the memory in bytes that a statement may hold in one place, a shard or a merger, beyond its scratch,
@@ -65,10 +66,11 @@ func Failure(err error) error {
 	case errors.Is(err, context.DeadlineExceeded):
 		return diag.New(diag.Limit, diag.Span{}, "the statement ran out of time")
 	case errors.As(err, &misfit):
-		return diag.New(diag.Type, diag.Span{}, "%v", misfit).
+		return diag.New(diag.Type, diag.Span{}, "%v", misfit).WithSQLState(stateOfMisfit(misfit)).
 			WithHint("TRY_CAST makes null of such a value; x IS NOT NULL AND TRY_CAST(x AS %s) IS NULL finds it", misfit.To)
 	case errors.As(err, &undefined):
-		return diag.New(diag.Invalid, diag.Span{}, "%v", undefined).WithHint("keep such values out with WHERE, CASE or nullif")
+		return diag.New(diag.Invalid, diag.Span{}, "%v", undefined).
+			WithSQLState(stateOfUndefined(undefined)).WithHint("keep such values out with WHERE, CASE or nullif")
 	case errors.Is(err, exact.ErrOverflow):
 		return diag.New(diag.Overflow, diag.Span{}, "%v", err)
 	}
@@ -77,6 +79,24 @@ func Failure(err error) error {
 		return err
 	}
 	return diag.New(diag.Invalid, diag.Span{}, "%v", err)
+}
+
+func stateOfMisfit(e *scalar.MisfitError) string {
+	switch {
+	case !e.OfText:
+		return diag.NumericValueOutOfRange
+	case e.To.Kind == schema.KindDate, e.To.Kind == schema.KindTimestamp:
+		return diag.InvalidDatetimeFormat
+	}
+	return diag.InvalidTextRepresentation
+}
+
+// stateOfUndefined has only the reason to go by, since that is all that a plan says of a failure.
+func stateOfUndefined(e *scalar.UndefinedError) string {
+	if e.Reason == exact.ErrDivision.Error() {
+		return diag.DivisionByZero
+	}
+	return ""
 }
 
 // PanicError is a panic of evaluation, which is always a bug of Muster.

@@ -148,7 +148,8 @@ func (c *columns) in(x ast.Expr) ast.Expr {
 }
 
 func (c *columns) noColumn(written, column *ast.Name) error {
-	e := diag.New(diag.Name, written.Span(), "the subselect has no column %s", print.Expr(column)).WithHint("add it to the columns of the subselect")
+	e := diag.New(diag.Name, written.Span(), "the subselect has no column %s", print.Expr(column)).
+		WithSQLState(diag.UndefinedColumn).WithHint("add it to the columns of the subselect")
 	if len(c.around) > 0 && written == column { // it may be a column of a row around
 		return e.Because(diag.NotOnePlan)
 	}

@@ -141,7 +141,7 @@ func (j *join) value(n *ast.Name) ast.Expr {
 	}
 	if ast.ClockFunction(n) == "" && !j.namesRowAround(n) {
 		// It may be a name that only Muster has, or one of a row around.
-		j.note(diag.New(diag.Name, n.Span(), "no table of the join has a column %s", print.Expr(n)).
+		j.note(diag.New(diag.Name, n.Span(), "no table of the join has a column %s", print.Expr(n)).WithSQLState(diag.UndefinedColumn).
 			WithHint("DESCRIBE shows the columns of a table; a subselect has only those that it lists").Because(diag.NotOnePlan))
 	}
 	return n
@@ -182,6 +182,7 @@ func (j *join) unqualified(name string, at ast.Span) (found *joinedColumn) {
 		}
 		if found != nil {
 			j.note(diag.New(diag.Invalid, at, "two tables of the join have a column %s", print.Name(ast.Ident{Name: name})).
+				WithSQLState(diag.AmbiguousColumn).
 				WithHint("write the name of its table before it"))
 		}
 		found = c
