@@ -72,6 +72,9 @@ func isPlainChange(stmt ast.Stmt, sch *schema.Schema) bool {
 	if event, ok := sch.Event(table); ok {
 		isKeyed = updates && event.Object
 	}
+	if write.AssignsContactID(stmt) {
+		return false
+	}
 	return (table == bind.ContactsTable || !isKeyed) && ast.JoinedTo(stmt) == nil && ast.ReturningOf(stmt) == nil
 }
 
@@ -144,7 +147,7 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 
 // scanCanAssign says whether the assignments of an UPDATE are those of a plain one.
 func scanCanAssign(stmt *ast.Update, t *write.Target, opt bind.Options) (bool, error) {
-	if !t.IsContacts() || stmt.From != nil {
+	if !t.IsContacts() || stmt.From != nil || write.AssignsContactID(stmt) {
 		return false, nil
 	}
 	plain := write.WithCondition(stmt, t.Among(nil)).(*ast.Update)

@@ -120,6 +120,7 @@ func (x *execution) valueOf(t *write.Target, column write.TargetColumn, e plan.E
 // updatedRow evaluates some assignments for the values of one row.
 func (x *execution) updatedRow(t *write.Target, key rowKey, sets []write.KeyedSet, values []schema.Value) (row keyedRow, err error) {
 	row.key = key
+	keyColumns := t.Key()
 	for i, set := range sets {
 		c := cell{column: &sets[i].Column, op: change.OpSet}
 		if set.Constant != nil {
@@ -127,9 +128,23 @@ func (x *execution) updatedRow(t *write.Target, key rowKey, sets []write.KeyedSe
 		} else {
 			c.value, err = x.converted(t, set.Column, values[set.Item])
 		}
-		switch {
+		switch inKey := slices.Index(keyColumns, set.Column.Name); {
 		case err != nil:
 			return row, err
+		case inKey >= 0:
+			if err := write.CheckKeyStays(set.Column, key[inKey], c.value); err != nil {
+				return row, err
+			}
+			continue
+		case set.Edit != write.OpSet && c.value.Null():
+			continue
+		case set.Edit != write.OpSet && t.IsContacts():
+			c.op = operations[set.Edit]
+		case set.Edit != write.OpSet:
+			c.value, err = x.converted(t, set.Column, editedSet(values[set.Old].Set, set.Edit, c.value.Set))
+			if err != nil {
+				return row, err
+			}
 		case c.value.Null() && t.IsContacts() && set.Column.ID == uint32(schema.AttrCreatedAt):
 			continue
 		case c.value.Null():
@@ -141,6 +156,16 @@ func (x *execution) updatedRow(t *write.Target, key rowKey, sets []write.KeyedSe
 		row.cells = append(row.cells, c)
 	}
 	return row, nil
+}
+
+// editedSet returns a SET with some elements added or removed. Shards do that themselves only for contacts.
+func editedSet(old []string, edit write.SetOp, elements []string) schema.Value {
+	set := slices.DeleteFunc(slices.Clone(old), func(s string) bool { return slices.Contains(elements, s) })
+	if edit == write.OpAdd {
+		set = append(set, elements...)
+	}
+	slices.Sort(set)
+	return schema.Value{Kind: schema.KindSet, Set: set}
 }
 
 // rowWrites are written as one batch, which is atomic only within a group. Contacts and events are deleted by a condition instead.

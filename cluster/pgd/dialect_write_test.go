@@ -118,3 +118,75 @@ func TestReturningObeysTheRowLimit(t *testing.T) {
 		&pgproto3.Parse{Query: "UPDATE contacts SET age = 1 WHERE TRUE RETURNING age"}, &pgproto3.Bind{}, two, &pgproto3.Sync{})
 	c.script("COUNT age = 1", `… ["5"] …`)
 }
+
+func TestKeyMayBeAssignedItsOwnValue(t *testing.T) {
+	shopWithEachKindOfTable(t).connectInDialect().script(
+		"INSERT INTO pet (contact, id) VALUES ('a', 'rex'), ('b', 'tom')", "INSERT 0 2 Z:I",
+		"UPDATE pet SET contact = 'a', kind = 'dog' WHERE pet.id = 'rex'", "UPDATE 1 Z:I",
+		"UPDATE pet SET id = id WHERE TRUE", "UPDATE 2 Z:I",
+		"UPDATE pet SET contact = 'a', kind = 'cat' WHERE TRUE", "ERROR:22023…does not change… Z:I",
+		"UPDATE pet SET contact = NULL WHERE TRUE", "ERROR:23502… Z:I",
+		"SELECT * FROM pet ORDER BY id", `… ["a" "rex" "dog"] ["b" "tom" ""] SELECT 2 Z:I`,
+		"INSERT INTO product (sku) VALUES ('s') ON CONFLICT (sku) DO UPDATE SET sku = 's'", "INSERT 0 1 Z:I",
+		"UPDATE product SET sku = 's', cost = 2 WHERE TRUE RETURNING *", `… ["s" "2"] UPDATE 1 Z:I`,
+		"UPDATE product SET sku = 's' WHERE TRUE RETURNING *", `… ["s" "2"] UPDATE 1 Z:I`,
+		"UPDATE contacts SET id = 'a', age = age + 1 WHERE id = 'a'", "UPDATE 1 Z:I",
+		"UPDATE contacts SET id = 'a', age = 0 WHERE TRUE", "ERROR:22023…does not change… Z:I",
+		"UPDATE contacts SET id = id WHERE id = 'a' RETURNING age", `… ["32"] UPDATE 1 Z:I`,
+	)
+}
+
+func TestFunctionsOfArraysEditASet(t *testing.T) {
+	s := newServer(t, Config{})
+	s.local("CREATE OBJECT pet (tags SET)")
+	s.local("UPSERT OBJECT pet 'a' FOR 'a'")
+	c := s.connectInDialect()
+	for _, way := range []struct{ table, write string }{
+		{"contacts", "UPDATE contacts SET tags = %s WHERE id = 'a'"},
+		{"contacts", "INSERT INTO contacts (id) VALUES ('a') ON CONFLICT (id) DO UPDATE SET tags = %s"},
+		{"pet", "UPDATE pet SET tags = %s WHERE id = 'a'"},
+	} {
+		c.script(fmt.Sprintf(way.write, "NULL"), "… 1 Z:I")
+		for _, step := range [][]string{ // the value, the SET after it, and parameters
+			{"array_append(@, 'b')", "{b}"},
+			{"@ || $1", "{b,c,d}", "{c,d}"},
+			{"array_prepend($1, @)", "{a,b,c,d}", "a"},
+			{"array_remove(@, 'c'::varchar)", "{a,b,d}"},
+			{"array_cat(coalesce(@, '{}'), ARRAY['e', 'a']::text[])", "{a,b,d,e}"},
+			{"'{f}' || @", "{a,b,d,e,f}"},
+			{"@ || 'g'::text", "{a,b,d,e,f,g}"},
+			{"@ || NULL", "{a,b,d,e,f,g}"},
+		} {
+			text := fmt.Sprintf(way.write, strings.ReplaceAll(step[0], "@", "public."+way.table+".tags"))
+			c.expect("… 1 Z:I", withTexts(text, step[2:]...)...)
+			c.script("SELECT tags FROM "+way.table+" WHERE id = 'a'", `… ["`+step[1]+`"] …`)
+		}
+	}
+	c.script(
+		"INSERT INTO contacts (id, tags) VALUES ('a', '{h}') ON CONFLICT (id) DO UPDATE SET tags = contacts.tags || excluded.tags RETURNING tags",
+		`… ["{a,b,d,e,f,g,h}"] …`,
+		"UPDATE contacts SET tags = array_append(tags, '{x}') WHERE id = 'b' RETURNING tags HAS '{x}'", `… ["t"] …`,
+		"UPDATE contacts SET tags = array_append(tags, note) WHERE TRUE", "ERROR:… Z:I",
+	)
+}
+
+func TestUUIDAndJSONAreStoredAsPostgreSQLPrintsThem(t *testing.T) {
+	c := newServer(t, Config{}).connectInDialect()
+	const id = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
+	for value, want := range map[string]string{
+		"'A0EEBC999C0B4EF8BB6D6BB9BD380A11'::uuid":                          id,
+		"(CASE WHEN age > 0 THEN '{" + id + "}'::uuid ELSE NULL END)::uuid": id,
+		`'{"b":1,  "a":2}'::json`:                                           `{"b":1,  "a":2}`,
+		`'{"aa":[1.50,1e3,15e-3,null],"b":0,"b":"\u00eb<\n\u0001"}'::jsonb`: `{"b": "ë<\n\u0001", "aa": [1.50, 1000, 0.015, null]}`,
+	} {
+		c.script("UPDATE contacts SET note = "+value+" WHERE id = 'a'", "UPDATE 1 Z:I",
+			"SELECT note FROM contacts WHERE note = "+value, fmt.Sprintf("… [%q] SELECT 1 Z:I", want))
+	}
+	c.expect(`["`+id+`" "[1, 2]"] INSERT 0 1 Z:I`,
+		withTexts("INSERT INTO contacts (id, note) VALUES ($1::uuid, $2::jsonb) RETURNING id, note", strings.ToUpper(id), "[1,2]")...)
+	for value, state := range map[string]string{
+		"'a0ee'::uuid": "22P02", "'{'::json": "22P02", "'1e999999999'::jsonb": "22P02", "note::jsonb": "22023", "note || '{}'::jsonb": "42601",
+	} {
+		c.script("UPDATE contacts SET note = "+value+" WHERE TRUE", "ERROR:"+state+"… Z:I")
+	}
+}

@@ -37,4 +37,7 @@ const (
 	TypeVarchar        = "VARCHAR" // with a length, Muster's dialect has it too
 	TypeInterval       = "INTERVAL"
 	TypeLocalTimestamp = "TIMESTAMP WITHOUT TIME ZONE"
+	TypeUUID           = "UUID"
+	TypeJSON           = "JSON"
+	TypeJSONB          = "JSONB"
 )

@@ -201,6 +201,11 @@ func (b *binder) postgresCast(x *ast.TryCast, o operand) (e plan.Expr, err error
 	switch x.Type.Name {
 	case ast.TypeInterval:
 		return b.asInterval(x, o)
+	case ast.TypeUUID:
+		e, err = castToTextType(x, o)
+	case ast.TypeJSON, ast.TypeJSONB:
+		own = plan.SQLJSON
+		e, err = castToTextType(x, o)
 	case ast.TypeLocalTimestamp:
 		return b.asLocalTimestamp(x, o)
 	case "TEXT":

@@ -182,6 +182,9 @@ func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.T
 		if sum, ok := a.X.(*ast.Binary); ok && (plan.Type{Type: t}).Numeric() {
 			infer(t, sum.X, sum.Y)
 		}
+		if call, ok := ast.Bare(a.X).(*ast.Call); ok && t.Kind == schema.KindSet && (call.Fn.Name == "textcat" || call.Fn.Name == "array_cat") {
+			infer(t, call.Args...)
+		}
 	}
 	return out
 }

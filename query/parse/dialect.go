@@ -108,6 +108,7 @@ var postgresTypes = map[string]postgresType{
 	"bool": {"BOOL", "bool"}, "boolean": {"BOOL", "bool"}, "date": {"DATE", "date"}, "interval": {ast.TypeInterval, "interval"},
 	"timestamptz": {"TIMESTAMP", "timestamptz"}, "timestamp with time zone": {"TIMESTAMP", "timestamptz"},
 	"timestamp": {ast.TypeLocalTimestamp, "timestamp"}, "timestamp without time zone": {ast.TypeLocalTimestamp, "timestamp"},
+	"uuid": {ast.TypeUUID, "uuid"}, "json": {ast.TypeJSON, "json"}, "jsonb": {ast.TypeJSONB, "jsonb"},
 }
 
 // postgresTypeAhead returns the type that the next tokens name, and how many they are; 0 if they name none.
@@ -147,6 +148,11 @@ func (p *parser) postgresCast(x *ast.TryCast) (ast.Expr, error) {
 		return p.arrayCast(x)
 	}
 	return x, err
+}
+
+func isJSONB(x ast.Expr) bool {
+	cast, ok := ast.Bare(x).(*ast.TryCast)
+	return ok && cast.Type.Name == ast.TypeJSONB
 }
 
 // postgresConstant reads a type before a text, as in DATE '2026-04-01' and INTERVAL '30' DAY; nil if something else comes next.

@@ -109,6 +109,9 @@ func (p *parser) infixAfter(left ast.Expr, min int) (ast.Expr, error) {
 		if err := p.link(before, at); err != nil {
 			return nil, err
 		}
+		if op == joins && (isJSONB(left) || isJSONB(right)) {
+			return nil, syntax(at, "JSON is a text here, so || would not merge it").hint("write the whole new value")
+		}
 		if op == joins {
 			p.joins = true
 			left = p.joined(left, right, at)

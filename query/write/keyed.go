@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
@@ -23,6 +24,9 @@ type KeyedSet struct {
 	Item     int // if Constant is nil
 	// Adds marks n = n + x. The next item has the old n, and the shard adds the difference, so concurrent statements lose nothing.
 	Adds bool
+	// Edit is OpAdd or OpRemove if the value has elements for a SET to gain or lose. The item Old then has the stored SET.
+	Edit SetOp
+	Old  int
 }
 
 // Update binds the clauses of an UPDATE. joined may be nil.
@@ -32,12 +36,15 @@ func (t *Target) Update(set []ast.Assign, joined *ast.Source, where ast.Expr) (*
 	}
 	out := &KeyedUpdate{Rows: t.SelectKeys(joined, where, nil)}
 	for _, a := range set {
-		column, err := t.updatedColumn(a.Name)
+		column, err := t.column(a.Name)
 		if err != nil {
 			return nil, err
 		}
 		s := KeyedSet{Column: column}
+		edit, edits := t.binder.setEditOf(column.Type, a.X, func(x ast.Expr) bool { return t.isColumn(column.Name, x) })
 		switch {
+		case edits:
+			s, err = t.keyedEdit(out.Rows, column, edit)
 		case t.isConstant(a.X):
 			s.Constant, err = t.constant(column, a.X)
 		case t.isIncrement(column, a.X):
@@ -60,12 +67,34 @@ func (t *Target) Update(set []ast.Assign, joined *ast.Source, where ast.Expr) (*
 	return out, twice(set)
 }
 
-func (t *Target) updatedColumn(n ast.Name) (TargetColumn, error) {
-	column, err := t.column(n)
-	if err == nil && slices.Contains(t.Key(), column.Name) {
-		err = diag.New(diag.Invalid, n.Span(), "%s identifies the row, and does not change", phrase.Name(column.Name)).WithHint("leave it out")
+// keyedEdit adds what an edit of a SET needs to the query of its rows.
+func (t *Target) keyedEdit(rows *ast.Select, column TargetColumn, edit setEdit) (s KeyedSet, err error) {
+	s = KeyedSet{Column: column, Edit: edit.op}
+	s.Old = addItem(rows, nameAt(column.At, t.rowName(), column.Name))
+	if t.isConstant(edit.elements) {
+		s.Constant, err = t.constant(column, edit.elements)
+	} else {
+		s.Item = addItem(rows, edit.elements)
 	}
-	return column, err
+	return s, err
+}
+
+// CheckKeyStays refuses an assignment to a column of the Key, unless it has the row's own value. ORMs assign all columns.
+func CheckKeyStays(column TargetColumn, stored string, assigned schema.Value) error {
+	if assigned.S == stored {
+		return nil
+	}
+	e := diag.New(diag.Invalid, column.At, "%s identifies the row, and does not change", phrase.Name(column.Name)).WithHint("leave it out")
+	if assigned.Null() {
+		e.SQLState = diag.NotNullViolation
+	}
+	return e
+}
+
+// AssignsContactID says whether a statement is an UPDATE of contacts that sets id. Only a KeyedUpdate checks all rows before it writes.
+func AssignsContactID(stmt ast.Stmt) bool {
+	s, ok := stmt.(*ast.Update)
+	return ok && s.Table.Name == bind.ContactsTable && slices.ContainsFunc(s.Set, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == "id" })
 }
 
 func (t *Target) isConstant(x ast.Expr) bool {

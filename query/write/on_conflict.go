@@ -58,7 +58,7 @@ func (p *InsertPlan) bindOnConflict() error {
 		return nil
 	}
 	for _, a := range p.conflictSets() {
-		column, err := p.updatedColumn(a.Name)
+		column, err := p.column(a.Name)
 		set := KeyedSet{Column: column, Item: p.Position(column.Name)}
 		switch {
 		case err != nil:

@@ -108,6 +108,13 @@ func (u *updater) assign(a ast.Assign) error {
 	if isNew && u.dialect == ast.PostgreSQL {
 		return unknownColumn(u.sch, a.Name)
 	}
+	isAssigned := func(x ast.Expr) bool {
+		n, isName := ast.Bare(x).(*ast.Name)
+		return isName && ast.Dotted(n.Parts) == attr.Name
+	}
+	if edit, ok := u.setEditOf(attr.Type, a.X, isAssigned); ok {
+		return u.editSet(attr, edit)
+	}
 	if x, op, ok := selfReference(a); ok {
 		if done, err := u.change(attr, isNew, op, x); done || err != nil {
 			return err

@@ -35,10 +35,18 @@ func (f Format) Decode(data []byte) (v Value, err error) {
 	return v, err
 }
 
+// A parameter of the type jsonb is a text. Its binary form has a version before that.
+const (
+	jsonb        OID = 3802
+	jsonbVersion     = 1
+)
+
 func (f Format) scalar(data []byte) (schema.Value, error) {
 	switch t := f.Type.Type(); {
 	case t.Category == 'S', f.Type == Char, f.Type == Unknown, f.Type == JSON:
 		return textOf(data)
+	case f.Type == jsonb && f.Binary && len(data) > 0 && data[0] == jsonbVersion:
+		return textOf(data[1:])
 	case t.OID == 0 && f.Binary:
 		return schema.Value{}, fmt.Errorf("has the type with the OID %d, which is not known in binary form", f.Type)
 	case !f.Binary:
