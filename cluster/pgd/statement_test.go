@@ -375,3 +375,8 @@ func TestCatalogTakesAnEmptySelectList(t *testing.T) {
 		"SELECT FROM pg_class LIMIT 2", "ERROR:42601… Z:I",
 	)
 }
+
+func TestSchemaIsFoundByItsName(t *testing.T) {
+	newServer(t, Config{}).connect().expect(`["contacts_pkey" "public"] SELECT 1 Z:I`,
+		withTexts("SELECT conname, connamespace::regnamespace FROM pg_constraint WHERE connamespace = $1::regnamespace", "public")...)
+}

@@ -172,6 +172,10 @@ func (e *evaluation) objectNamed(written string, kind pgvalue.OID) any {
 	}
 	namespace, name := lastName(written)
 	switch kind {
+	case pgvalue.Regnamespace:
+		if number, ok := namespaceOIDs[name]; ok {
+			return number
+		}
 	case pgvalue.Regproc:
 		return routineNamed(name)
 	case pgvalue.Regtype:
@@ -190,13 +194,20 @@ func (e *evaluation) objectNamed(written string, kind pgvalue.OID) any {
 	return nil
 }
 
-// nameOfObject returns how a number of the type regclass, regtype or regproc is written, or "".
+// nameOfObject returns how a number of a type such as regclass is written, or "".
 func (e *evaluation) nameOfObject(number int64, kind pgvalue.OID) string {
 	switch {
 	case kind == pgvalue.Regtype:
 		return formatType(number, -1)
 	case kind == pgvalue.Regproc && number >= firstRoutine && number < firstRoutine+int64(len(routines)):
 		return routines[number-firstRoutine]
+	case kind == pgvalue.Regnamespace:
+		for name, own := range namespaceOIDs {
+			if own == number {
+				return name
+			}
+		}
+		return ""
 	case kind != pgvalue.Regclass:
 		return ""
 	case e.relationWith(number) == nil:

@@ -22,7 +22,7 @@ const (
 	boolean = pgvalue.Bool        // bool
 	integer = pgvalue.Int4        // int64, as the next four
 	bigint  = pgvalue.Int8        //
-	oid     = pgvalue.ObjectID    // regclass, regtype and regproc are oids that are written as names
+	oid     = pgvalue.ObjectID    // regclass and its like are oids that are written as names
 	date    = pgvalue.Date        // days
 	instant = pgvalue.Timestamptz // ms
 	float   = pgvalue.Float8      // float64
@@ -34,7 +34,7 @@ const (
 // held returns the type in which values of a type are held.
 func held(t pgvalue.OID) pgvalue.OID {
 	switch t {
-	case 0, untyped, boolean, integer, bigint, oid, date, instant, float, pgvalue.Regclass, pgvalue.Regtype, pgvalue.Regproc:
+	case 0, untyped, boolean, integer, bigint, oid, date, instant, float, pgvalue.Regclass, pgvalue.Regtype, pgvalue.Regproc, pgvalue.Regnamespace:
 		return t
 	case pgvalue.Int2:
 		return integer
@@ -54,7 +54,7 @@ func elementOf(t pgvalue.OID) pgvalue.OID { return t.Type().Element }
 func arrayOf(t pgvalue.OID) pgvalue.OID { return cmp.Or(t.Type().Array, texts) }
 
 // numbers has a type behind those that it can stand for.
-var numbers = []pgvalue.OID{pgvalue.Regproc, pgvalue.Regtype, pgvalue.Regclass, integer, oid, bigint, float}
+var numbers = []pgvalue.OID{pgvalue.Regnamespace, pgvalue.Regproc, pgvalue.Regtype, pgvalue.Regclass, integer, oid, bigint, float}
 
 func isWhole(t pgvalue.OID) bool { return t != float && slices.Contains(numbers, t) }
 
@@ -125,7 +125,8 @@ func (e *evaluation) newValues(n int) []any {
 
 // read returns the value of a type that a text stands for.
 func (e *evaluation) read(written string, to pgvalue.OID) any {
-	if e.allocate(len(written)); to == pgvalue.Regclass || to == pgvalue.Regtype || to == pgvalue.Regproc {
+	e.allocate(len(written))
+	if to == pgvalue.Regnamespace || to == pgvalue.Regclass || to == pgvalue.Regtype || to == pgvalue.Regproc {
 		if found := e.objectNamed(written, to); found != nil || e.tolerant { // tools name system tables, which have no numbers here
 			return found
 		}

@@ -17,29 +17,30 @@ type OID uint32
 
 // The types that are known, beside their arrays.
 const (
-	Bool        OID = 16
-	Char        OID = 18
-	Name        OID = 19
-	Int8        OID = 20
-	Int2        OID = 21
-	Int4        OID = 23
-	Regproc     OID = 24
-	Text        OID = 25
-	ObjectID    OID = 26
-	JSON        OID = 114
-	Float4      OID = 700
-	Float8      OID = 701
-	Unknown     OID = 705
-	Bpchar      OID = 1042
-	Varchar     OID = 1043
-	Date        OID = 1082
-	Timestamp   OID = 1114
-	Timestamptz OID = 1184
-	Interval    OID = 1186
-	Numeric     OID = 1700
-	Regclass    OID = 2205
-	Regtype     OID = 2206
-	UUID        OID = 2950
+	Bool         OID = 16
+	Char         OID = 18
+	Name         OID = 19
+	Int8         OID = 20
+	Int2         OID = 21
+	Int4         OID = 23
+	Regproc      OID = 24
+	Text         OID = 25
+	ObjectID     OID = 26
+	JSON         OID = 114
+	Float4       OID = 700
+	Float8       OID = 701
+	Unknown      OID = 705
+	Bpchar       OID = 1042
+	Varchar      OID = 1043
+	Date         OID = 1082
+	Timestamp    OID = 1114
+	Timestamptz  OID = 1184
+	Interval     OID = 1186
+	Numeric      OID = 1700
+	Regclass     OID = 2205
+	Regtype      OID = 2206
+	UUID         OID = 2950
+	Regnamespace OID = 4089
 
 	TextArray OID = 1009
 )
@@ -78,6 +79,7 @@ var Types = withArrays([]Type{
 	{Regclass, 2210, 0, "regclass", "regclass", 4, 'N', "regclass"},
 	{Regtype, 2211, 0, "regtype", "regtype", 4, 'N', "regtype"},
 	{UUID, 2951, 0, "uuid", "uuid", 16, 'U', "uuid_"},
+	{Regnamespace, 4090, 0, "regnamespace", "regnamespace", 4, 'N', "regnamespace"},
 })
 
 func withArrays(types []Type) []Type {
