@@ -6,6 +6,7 @@ must be equal on both servers, but for the checks of ONLY_MUSTER. Arguments choo
 
 import csv
 import io
+import json
 import os
 import re
 import secrets
@@ -25,6 +26,7 @@ from harness import CACHE, HERE, Skipped, install, serve, tool
 CLIENTS = HERE / "pg"
 OLDEST_JDBC, NEWEST_JDBC = "42.2.29", "42.7.15"
 NODE_PACKAGES = ["pg@8.23.1", "playwright-core@1.64.1"]
+NODE_ORMS = ["pg@8.23.1", "prisma@7.10.1", "@prisma/client@7.10.1", "@prisma/adapter-pg@7.10.1", "sequelize@6.37.8"]
 TIMEOUT = 900  # seconds for one client; Superset takes minutes to set itself up
 CONTACTS = 500
 Settings = dict[str, str]
@@ -233,6 +235,37 @@ def check_frames(library: str, settings: Settings) -> str:
     return run(as_tool(settings), python("python-frames"), "frames.py", library)
 
 
+@cache
+def node_orms() -> Settings:
+    """Installs them, generates Prisma's client, and returns the variable by which Node finds them."""
+    folder = CACHE / "node-orms"
+    install(tool("npm"), "install", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline", "--prefix", folder.name, *NODE_ORMS)
+    shutil.copy(CLIENTS / "schema.prisma", folder)
+    # Prisma would report its use, and download an engine that only migrations need.
+    offline = {"CHECKPOINT_DISABLE": "1", "PRISMA_SCHEMA_ENGINE_BINARY": tool("false"), "PRISMA_ENGINES_MIRROR": "http://127.0.0.1:0"}
+    subprocess.run(["node_modules/.bin/prisma", "generate", "--no-hints"], cwd=folder, env=environment(offline), check=True, stdout=subprocess.DEVNULL)
+    return {"NODE_PATH": str(folder / "node_modules")}
+
+
+def check_node_orm(library: str, settings: Settings) -> str:
+    return run(as_tool(settings) | node_orms() | {"NODE_EXTRA_CA_CERTS": settings.get("PGSSLROOTCERT", "")}, tool("node"), "orms.cjs", library)
+
+
+def check_dbt(settings: Settings) -> str:
+    with TemporaryDirectory(prefix="muster-dbt-") as folder:
+        shutil.copytree(CLIENTS / "dbt", folder, dirs_exist_ok=True)
+        own = as_tool(settings) | {"DBT_PROJECT_DIR": folder, "DBT_PROFILES_DIR": folder, "DO_NOT_TRACK": "1"}
+        dbt = partial(run, own, str(Path(python("dbt")).with_name("dbt")), "--quiet")
+        said = dbt("test")
+        report = Path(folder, "target", "run_results.json")
+        results = json.loads(report.read_text())["results"] if report.exists() else []
+        if not results or any(result["failures"] is None for result in results):
+            return f"test: FAILED {said!r}\n"
+        found = sorted((result["unique_id"], result["failures"]) for result in results)
+        shown = dbt("show", "--output", "json", "--inline", "select * from {{ source('segments', 'big') }} order by id")
+    return f"test: {found}\nshow: {'' if shown.startswith('{') else 'FAILED '}{shown!r}\n"
+
+
 # What PostgreSQL asks of foreign tables. It must send each of PUSHED_DOWN whole, and leave itself nothing to filter, join or add.
 PUSHED_DOWN = {
     "rows": "SELECT * FROM contacts ORDER BY id LIMIT 6",
@@ -304,6 +337,8 @@ def main() -> int:
         **{driver: partial(check_python, driver) for driver in ["psycopg", "psycopg2", "SQLAlchemy", "asyncpg", "ADBC"]},
         **{library: partial(check_writes, library) for library in ["Django", "ORM psycopg", "ORM psycopg2", "to_sql psycopg", "to_sql psycopg2"]},
         "node-postgres": check_node,
+        **{library: partial(check_node_orm, library) for library in ["Prisma", "Sequelize"]},
+        "dbt": check_dbt,
         "pgx": check_pgx,
         **{f"pgJDBC {version}": partial(check_jdbc, version) for version in (OLDEST_JDBC, NEWEST_JDBC)},
         **{library: partial(check_frames, library) for library in ["connectorx", "Ibis"]},

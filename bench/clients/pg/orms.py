@@ -6,6 +6,7 @@ from collections.abc import Callable
 from datetime import UTC, date, datetime
 from decimal import Decimal
 from typing import Any
+from uuid import UUID
 
 import psycopg
 from python_drivers import check
@@ -44,8 +45,9 @@ def with_django() -> None:
     from django.db.models import Count, F, OuterRef, Subquery, Value
     from django.db.models.functions import Concat, Now
 
-    def model(table: str, **fields: object) -> Any:
-        return type(table, (models.Model,), {"__module__": __name__, "Meta": type("Meta", (), {"app_label": "postgres", "db_table": table}), **fields})
+    def model(table: str, name: str = "", **fields: object) -> Any:
+        meta = type("Meta", (), {"app_label": "postgres", "db_table": table})
+        return type(name or table, (models.Model,), {"__module__": __name__, "Meta": meta, **fields})
 
     def money() -> object:
         return models.DecimalField(max_digits=18, decimal_places=2, null=True)
@@ -64,6 +66,8 @@ def with_django() -> None:
     )
     Pet = model("pet", pk=models.CompositePrimaryKey("contact", "id"), contact=owner(), id=models.TextField(), kind=models.TextField())
     Product = model("product", category=models.TextField(primary_key=True), cost=money())
+    PetByID = model("pet", "pet_by_id", id=models.TextField(primary_key=True), contact=models.TextField(), kind=models.TextField())
+    Typed = model("contacts", "typed", id=models.TextField(primary_key=True), country=models.UUIDField(), note=models.JSONField())
     contacts = Contact.objects
     ours = contacts.filter(id__startswith="w")
 
@@ -91,6 +95,10 @@ def with_django() -> None:
     writes("update by a subquery", lambda: ours.update(ltv=Subquery(latest)))
     check("annotate", lambda: [(c.id, c.tags, c.n) for c in ours.annotate(n=Count("purchase__time")).order_by("id")])
     writes("object", lambda: saved(Pet.objects.create(contact_id="w1", id="rex", kind="cat"), kind="dog"))
+    writes("object by its id", lambda: saved(PetByID.objects.get(id="rex"), kind="fox"))
+    document = {"name": FIELDS["note"], "b": [1.5, 1e22, None], "aa": {}}
+    writes("uuid and json", lambda: saved(Typed.objects.create(id="w9", country=UUID(int=0xABC), note=[]), note=document))
+    check("read json", lambda: Typed.objects.get(id="w9").note)
     writes("lookup", lambda: saved(Product.objects.create(category="hats", cost=1), cost=2))
     writes("delete lookup", lambda: Product.objects.get(category="hats").delete())
     writes("delete event", lambda: Purchase.objects.get(contact_id="w4").delete())
