@@ -272,7 +272,7 @@ func TestCampaignRefusals(t *testing.T) {
 	f := newCampaigning(t)
 	for options, why := range map[string]string{
 		"channel = post": "no channel", "holdout = 101": "percentage", "holdout = -1": "cannot be", "holdout = 1, holdout = 2": "twice",
-		"split = (a = 60, b = 60)": "at most 100", "split = (a = 1, a = 1)": "different", "split": "different", "variant = n": "TEXT",
+		"split = (a = 60, b = 60)": "at most 100", "split = (a = 1, a = 1)": "different", "split": "needs a value", "variant = n": "TEXT",
 		"variant = 'a', split = (a = 1)": "draws", "at = 'soon'": "soon", "at": "needs a value", "batches = 3": "batch_gap",
 		"channel = mail, fallback = mail": "own channel", "fields = (nothing)": "nothing", "rate = 5": "period", "if_version = 1": "dropped",
 		"variant = max(phone)": "max",
