@@ -54,6 +54,7 @@ func TestLookupsGetHelp(t *testing.T) {
 	for text, want := range map[string]string{
 		"COUNT DID line[product.":                         "department",
 		"COUNT DID line[prod":                             "product.department",
+		"SELECT 1 FROM product WHERE dep":                 "department",
 		"COUNT last(line).product.":                       "partner",
 		"COUNT mode(line.product.":                        "department",
 		"COUNT DID line[product.department = 'P":          "'PRODUCE'",
@@ -123,4 +124,36 @@ func TestSubselectsOfLookups(t *testing.T) {
 		SELECT count(*) FROM line l WHERE EXISTS (SELECT 1 FROM product p WHERE p.sku <> l.sku) => 4
 		WITH product AS (SELECT sku FROM line WHERE sku = 5) SELECT count(*) FROM line WHERE sku IN (SELECT sku FROM product) => 1
 		SELECT id FROM contacts WHERE id IN (SELECT contact FROM line WHERE sku IN (SELECT sku FROM product WHERE partner = 9)) => c0`)
+}
+
+func TestEveryTableIsSuggestedAndCompleted(t *testing.T) {
+	t.Parallel()
+	s := smallCatalogue(t)
+	converse(t, s, "CREATE OBJECT vehicle (n INT)\nCREATE LIST blocked ('a')")
+	const updatable = "contacts vehicle product"
+	const writable, all = updatable + " line", updatable + " line blocked"
+	for statement, tables := range map[string]string{
+		"SELECT 1 FROM @":                                             all,
+		"SELECT 1 FROM line l JOIN @ t ON TRUE":                       all,
+		"SELECT (SELECT count(*) FROM @) FROM contacts":               all,
+		"SELECT id FROM contacts WHERE id IN (SELECT contact FROM @)": all,
+		"UPDATE contacts SET n = (SELECT count(*) FROM @) WHERE TRUE": all,
+		"DESCRIBE @":                    all,
+		"INSERT INTO @ (n) VALUES (1)":  writable,
+		"DELETE FROM @ WHERE TRUE":      writable,
+		"UPDATE @ SET n = 1 WHERE TRUE": updatable,
+	} {
+		before, after, _ := strings.Cut(statement, "@")
+		for table := range strings.FieldsSeq(tables) {
+			_, err := do(s, before+table+"x"+after)
+			if known, ok := errors.AsType[*diag.Error](err); !ok || known.Hint != "did you mean "+table+"?" {
+				t.Errorf("%s with %sx: %v", statement, table, err)
+			}
+			typed := before + table[:2]
+			offered := s.Complete(t.Context(), "shop", typed, len(typed)).Candidates
+			if !strings.Contains(before, "(") && !slices.ContainsFunc(offered, func(c complete.Candidate) bool { return c.Text == table }) {
+				t.Errorf("%s: %v, want %s", typed, offered, table)
+			}
+		}
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -73,6 +74,11 @@ func answersSecret(stmt ast.Stmt) bool {
 // KeyType returns the type that the key of a look-up has in SELECT *.
 func (s *Service) KeyType(sch *schema.Schema, lookup *schema.Table) schema.Type {
 	return bind.KeyType(lookup, sch, s.node.Tables(sch))
+}
+
+// TableColumns returns the columns of SELECT * FROM a table.
+func (s *Service) TableColumns(sch *schema.Schema, table names.Relation) []schema.Column {
+	return bind.RelationColumns(table, sch, s.node.Tables(sch))
 }
 
 // Signature is what SQL drivers want to know of a statement before it runs.

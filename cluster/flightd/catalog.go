@@ -13,12 +13,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A base is a catalog with one schema, which has no name. Its tables are contacts, the event types and the types of objects.
+// A base is a catalog with one schema, which has no name. Its tables are contacts, the event types, the types of objects and the look-ups.
 const tableType = "TABLE"
 
 // sendCatalog answers the commands that ask what there is.
@@ -40,7 +40,7 @@ func (c *call) sendCatalog(cmd proto.Message) (err error) {
 	case *pb.CommandGetTableTypes:
 		columns, rows = schema_ref.TableTypes, [][]any{{tableType}}
 	case *pb.CommandGetPrimaryKeys:
-		if columns = schema_ref.PrimaryKeys; cmd.Table == bind.ContactsTable {
+		if columns = schema_ref.PrimaryKeys; cmd.Table == names.ContactsTable {
 			err = c.eachBase(cmd.Catalog, cmd.DbSchema, func(sch *schema.Schema) { rows = append(rows, []any{sch.Name, "", cmd.Table, "id", int32(1)}) })
 		}
 	case *pb.CommandGetImportedKeys, *pb.CommandGetExportedKeys, *pb.CommandGetCrossReference: // a tool would write joins for them
@@ -94,7 +94,7 @@ func (c *call) tableRows(cmd *pb.CommandGetTables) (rows [][]any, err error) {
 			}
 			row := []any{sch.Name, "", name, tableType}
 			if cmd.IncludeSchema {
-				row = append(row, schemaBytes(tableSchema(sch, name)))
+				row = append(row, schemaBytes(c.tableSchema(sch, name)))
 			}
 			rows = append(rows, row)
 		}
@@ -105,11 +105,12 @@ func (c *call) tableRows(cmd *pb.CommandGetTables) (rows [][]any, err error) {
 // ListFlights lists the tables by their paths.
 func (*service) ListFlights(_ *flight.Criteria, stream flight.FlightService_ListFlightsServer) error {
 	var failed error
-	err := callOf(stream.Context()).eachBase(nil, nil, func(sch *schema.Schema) {
+	c := callOf(stream.Context())
+	err := c.eachBase(nil, nil, func(sch *schema.Schema) {
 		for _, name := range tableNames(sch) {
 			failed = cmp.Or(failed, stream.Send(&flight.FlightInfo{
 				FlightDescriptor: &flight.FlightDescriptor{Type: flight.DescriptorPATH, Path: []string{sch.Name, name}},
-				Schema:           schemaBytes(tableSchema(sch, name)), TotalRecords: -1, TotalBytes: -1,
+				Schema:           schemaBytes(c.tableSchema(sch, name)), TotalRecords: -1, TotalBytes: -1,
 			}))
 		}
 	})
@@ -117,18 +118,14 @@ func (*service) ListFlights(_ *flight.Criteria, stream flight.FlightService_List
 }
 
 func tableNames(sch *schema.Schema) []string {
-	names := []string{bind.ContactsTable}
-	for i := range sch.Events {
-		names = append(names, sch.Events[i].Name)
-	}
-	slices.Sort(names)
-	return names
+	return slices.Sorted(slices.Values(names.RelationNames(names.WritableRelations(sch))))
 }
 
-func tableSchema(sch *schema.Schema, table string) *arrow.Schema {
+func (c *call) tableSchema(sch *schema.Schema, name string) *arrow.Schema {
+	table, _ := names.FindRelation(sch, name)
 	var fields []arrow.Field
-	for _, item := range bind.AllColumns(table, sch) {
-		fields = append(fields, column(item.Name, item.X.Type().Type))
+	for _, each := range c.session.TableColumns(sch, table) {
+		fields = append(fields, column(each.Name, each.Type))
 	}
 	return arrow.NewSchema(fields, nil)
 }

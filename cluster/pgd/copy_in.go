@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
@@ -41,7 +42,8 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	}
 	req, exists := intake.IntoTable(sch, p.copy.table)
 	if !exists {
-		return "", diag.New(diag.Name, diag.Span{}, "there is no table %s", phrase.Name(p.copy.table)).WithHint("CREATE EVENT makes one for events")
+		missing := names.UnknownTarget(sch, ast.Ident{Name: p.copy.table})
+		return "", missing.WithHint("%s", phrase.JoinHints(missing.Hint, "CREATE EVENT makes one for events"))
 	}
 	stream := &copyStream{c: c, ctx: ctx}
 	rows, err := newCopyReader(stream, p.copy, tableColumns(sch, p.copy.table), c.baseZone)

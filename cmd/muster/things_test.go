@@ -146,3 +146,11 @@ func TestKillDuringThings(t *testing.T) {
 	}
 	p.kill(t)
 }
+
+func TestShellListsEveryTable(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.run(exitOK, "CREATE LOOKUP store (n INT) KEY k; UPSERT LOOKUP store 'a'; CREATE LIST store ('a', 'b', 'c'); CREATE LIST told ('a', 'b')")
+	out := muster(t, exitOK, "shell", "--url", s.url, "--base", "shop", "-c", `\dt`)
+	mustSay(t, strings.Join(strings.Fields(out), " "), "store 1 rows told 2 values")
+}

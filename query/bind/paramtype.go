@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
@@ -191,9 +192,8 @@ func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.T
 
 // columnType is Schema.TypeOf for a table that may be a look-up.
 func columnType(sch *schema.Schema, table, name string) schema.Type {
-	_, isEvent := sch.Event(table)
-	if lookup, ok := sch.Table(table, false); ok && !isEvent && table != ContactsTable {
-		for _, column := range lookup.Columns {
+	if r, _ := names.FindRelation(sch, table); r.Kind == names.LookupRelation {
+		for _, column := range r.Table.Columns {
 			if column.Name == name {
 				return column.Type
 			}

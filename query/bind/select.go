@@ -17,7 +17,7 @@ import (
 )
 
 // ContactsTable is the name of the table of contacts.
-const ContactsTable = "contacts"
+const ContactsTable = names.ContactsTable
 
 // selectQuery binds a SELECT over one table as a plain count, a grouped statement or a list of rows.
 func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
@@ -126,49 +126,19 @@ func columnsOf(q *plan.Query, s *ast.Select) columnIndex {
 
 // from finds the table: contacts, or an event type.
 func (b *binder) from(q *plan.Query, n ast.Ident) error {
-	if n.Name == ContactsTable {
-		return nil
+	r, ok := names.FindRelation(b.sch, n.Name)
+	switch {
+	case !ok:
+		return AsMissingTable(names.UnknownRelation(b.sch, n), b.dialect)
+	case r.Table != nil: // package relational selects from these
+		return names.NotInShards(b.sch, n)
+	case r.Event != nil:
+		q.From = r.Event.ID
+		q.KeepFrom = b.keptFrom(r.Event)
+		b.scope = b.eventScope([]*schema.EventType{r.Event}, true)
+		b.scope.Row = &names.Row{Name: r.Name, Event: r.Event}
 	}
-	if ev, ok := b.sch.Event(n.Name); ok {
-		q.From = ev.ID
-		q.KeepFrom = b.keptFrom(ev)
-		b.scope = b.eventScope([]*schema.EventType{ev}, true)
-		b.scope.Row = &names.Row{Name: ev.Name, Event: ev}
-		return nil
-	}
-	return b.unknownTableError(n)
-}
-
-// unknownTableError reports a missing table, with a hint if another kind of object has the name.
-func (b *binder) unknownTableError(n ast.Ident) error {
-	e := AsMissingTable(phrase.Unknown(n.At, "table", n.Name, append(names.Events(b.sch), ContactsTable)), b.dialect)
-	_, isLookup := b.sch.Table(n.Name, false)
-	_, isList := b.sch.Table(n.Name, true)
-	if isLookup || isList { // package relational selects from these
-		e = e.Because(diag.NotOnePlan)
-	}
-	if e.Hint != "" {
-		return e
-	}
-	name := phrase.Name(n.Name)
-	if s, ok := b.sch.Segment(n.Name); ok && s.Waterfall() {
-		return e.WithHint("%s is a waterfall; write SELECT segment, count(*) FROM contacts GROUP BY WATERFALL %[1]s", name)
-	} else if ok {
-		return e.WithHint("%s is a segment; write FROM contacts WHERE IN SEGMENT %[1]s", name)
-	}
-	if isLookup {
-		return e.WithHint("%s is a look-up, whose columns stand in queries about events; DESCRIBE LOOKUP %[1]s shows what is in it", name)
-	}
-	if isList {
-		return e.WithHint("%s is a list; DESCRIBE LIST %[1]s shows what is in it", name)
-	}
-	if objects := names.Objects(b.sch); len(objects) > 0 {
-		return e.WithHint("write FROM contacts, or FROM one of the events or objects: %s", phrase.List(append(names.Events(b.sch), objects...)))
-	}
-	if len(b.sch.Events) == 0 {
-		return e.WithHint("write FROM contacts; the base has no events yet")
-	}
-	return e.WithHint("write FROM contacts, or FROM one of the events: %s", phrase.List(names.Events(b.sch)))
+	return nil
 }
 
 // countOnly reports whether a statement is SELECT count(*) FROM contacts [WHERE …] and nothing else, which

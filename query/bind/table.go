@@ -105,6 +105,20 @@ func (b *binder) contactCondition(x *ast.In, sc scope, e plan.Expr, err error) (
 	return negated(x.Not, &plan.IsTrue{X: e}), true, nil
 }
 
+// RelationColumns returns the columns of SELECT * FROM any table. tables may be nil.
+func RelationColumns(r names.Relation, sch *schema.Schema, tables Tables) (columns []schema.Column) {
+	switch r.Kind {
+	case names.ListRelation:
+		return []schema.Column{{Name: names.ListColumn, Type: textType.Type}}
+	case names.LookupRelation:
+		return append([]schema.Column{{Name: r.Table.Key, Type: KeyType(r.Table, sch, tables)}}, r.Table.Columns...)
+	}
+	for _, item := range AllColumns(r.Name, sch) {
+		columns = append(columns, schema.Column{Name: item.Name, Type: item.X.Type().Type})
+	}
+	return columns
+}
+
 // AllColumns returns the items of SELECT * FROM a table, none if there is no such table. Those of named values have only their types.
 func AllColumns(table string, sch *schema.Schema) []plan.Item {
 	items := StoredColumns(table, sch)

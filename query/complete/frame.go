@@ -170,7 +170,7 @@ func (m *machine) baseFrame(s slot) frame {
 		f.role, f.phase = roleValue, pOperand
 	case slotInstant:
 		f.role, f.phase, f.cmp = roleValue, pOperand, &ref{kind: schema.KindTimestamp}
-	case slotTable, slotContacts:
+	case slotTable, slotUpdatedTable:
 		f.phase = pTable
 	case slotEvent, slotAttribute, slotSegment, slotBase, slotProperty, slotDescribe, slotObject, slotLookup, slotList, slotWaterfall, slotTrigger, slotChannel:
 		f.phase = pName

@@ -3,6 +3,7 @@ package complete
 import (
 	"slices"
 
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -115,21 +116,28 @@ func (m *machine) tableCalled(alias string) string {
 	return ""
 }
 
-// columnsOfTable offers the columns of a table of FROM. A type of events hides a look-up of its name, and that hides a list.
+// columnsOfTable offers the columns of a table of FROM.
 func (o *offers) columnsOfTable(name string) {
-	lookup, isLookup := o.sch.Table(name, false)
-	_, isList := o.sch.Table(name, true)
-	switch {
-	case name == "contacts":
+	switch r, _ := names.FindRelation(o.sch, name); r.Kind {
+	case names.ContactsRelation:
 		o.attributes(false, append(slices.Clone(o.sch.Attrs), schema.SystemAttributes()...))
-	case o.event(name) != nil:
-		o.properties([]*schema.EventType{o.event(name)}, false)
-	case isLookup:
-		o.named(KindProperty, lookup.Key, false, "the key")
-		for _, c := range lookup.Columns {
+	case names.EventRelation, names.ObjectRelation:
+		o.properties([]*schema.EventType{r.Event}, false)
+	case names.LookupRelation:
+		o.named(KindProperty, r.Table.Key, false, "the key")
+		for _, c := range r.Table.Columns {
 			o.named(KindProperty, c.Name, false, c.Type.String())
 		}
-	case isList:
-		o.named(KindProperty, "value", false, "TEXT")
+	case names.ListRelation:
+		o.named(KindProperty, names.ListColumn, false, "TEXT")
 	}
+}
+
+// readsOnlyLookup says whether the one table of the statement is a look-up or a list.
+func (m *machine) readsOnlyLookup() bool {
+	if len(m.fromTables) != 1 {
+		return false
+	}
+	r, _ := names.FindRelation(m.sch, m.fromTables[0].name)
+	return r.Table != nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -484,14 +485,28 @@ func (o *offers) option(f *frame) {
 	}
 }
 
+// tables offers the tables that the statement can take at the cursor.
 func (o *offers) tables(f *frame) {
-	o.add(KindKeyword, "contacts", "one row for each contact")
-	if f.slot == slotTable {
-		o.eventNames()
+	for _, r := range names.Relations(o.sch) {
+		switch {
+		case f.slot == slotUpdatedTable && !r.Updatable(), !r.Writable() && !o.inFrom():
+		case r.Table != nil && o.shape[0].words == "CREATE SOURCE":
+		default:
+			o.relation(r)
+		}
 	}
-	if o.inFrom() {
-		o.things(slotLookup)
-		o.things(slotList)
+}
+
+func (o *offers) relation(r names.Relation) {
+	switch r.Kind {
+	case names.ContactsRelation:
+		o.add(KindKeyword, r.Name, "one row for each contact")
+	case names.EventRelation:
+		o.named(KindEvent, r.Name, false, firstProps(r.Event))
+	case names.ObjectRelation:
+		o.named(KindObject, r.Name, false, firstProps(r.Event))
+	default:
+		o.lookupOrList(r.Table)
 	}
 }
 
@@ -521,7 +536,9 @@ func (o *offers) namesOf(s slot) {
 		}
 	case slotDescribe:
 		o.add(KindKeyword, "contacts", "all attributes")
-		o.eventNames()
+		for _, r := range names.Relations(o.sch)[1:] {
+			o.relation(r)
+		}
 		o.segmentNames()
 		o.attributes(false, slices.Concat(o.sch.Attrs, schema.SystemAttributes()))
 	}

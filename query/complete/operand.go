@@ -174,6 +174,10 @@ func (o *offers) scopeNames(f *frame) {
 		o.contactNames()
 		return
 	}
+	if o.readsOnlyLookup() && (o.shape[0].words == "SELECT" || o.shape[0].words == "DELETE FROM") {
+		o.columnsOfTable(o.fromTables[0].name)
+		return
+	}
 	if o.inAggregate() {
 		o.eventNames()
 	}

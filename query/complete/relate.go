@@ -2,6 +2,7 @@ package complete
 
 import (
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // relate reads what stands in sequences, in clauses about the last events, in conditions that compare a contact
@@ -259,13 +260,16 @@ func (o *offers) things(s slot) {
 
 func (o *offers) tablesNamed(list bool) {
 	for i := range o.sch.Tables {
-		t := &o.sch.Tables[i]
-		switch {
-		case !t.Nameable() || t.List() != list:
-		case list:
-			o.named(KindList, t.Name, false, "list of values")
-		default:
-			o.named(KindLookup, t.Name, false, "by "+t.Key)
+		if t := &o.sch.Tables[i]; t.Nameable() && t.List() == list {
+			o.lookupOrList(t)
 		}
+	}
+}
+
+func (o *offers) lookupOrList(t *schema.Table) {
+	if t.List() {
+		o.named(KindList, t.Name, false, "list of values")
+	} else {
+		o.named(KindLookup, t.Name, false, "by "+t.Key)
 	}
 }

@@ -22,7 +22,7 @@ const (
 	slotInstant
 	slotNumber
 	slotTable
-	slotContacts
+	slotUpdatedTable
 	slotEvent
 	slotAttribute
 	slotSegment
@@ -124,7 +124,7 @@ func slotOf(p part) slot {
 var hookSlots = map[string]slot{
 	"condHook": slotCondition, "needHook": slotCondition, "storedHook": slotCondition, "sumHook": slotInstant,
 	"itemsHook": slotItems, "groupHook": slotGroup, "orderHook": slotOrder, "limitHook": slotNumber, "numberHook": slotNumber,
-	"tableName": slotTable, "fromHook": slotTable, "offsetHook": slotNumber, "updateTable": slotContacts, "writtenTableHook": slotTable, "insertedTableHook": slotTable, "insertedRowsHook": slotNew, "insertedQueryHook": slotNew, "onConflictHook": slotNew, "eventName": slotEvent, "baseName": slotBase, "segmentName": slotSegment,
+	"tableName": slotTable, "fromHook": slotTable, "offsetHook": slotNumber, "updateTable": slotUpdatedTable, "writtenTableHook": slotTable, "insertedTableHook": slotTable, "insertedRowsHook": slotNew, "insertedQueryHook": slotNew, "onConflictHook": slotNew, "eventName": slotEvent, "baseName": slotBase, "segmentName": slotSegment,
 	"anyName": slotNew, "rowName": slotNew, "propertyName": slotNew, "principalName": slotNew, "scopeHook": slotNew, "describedHook": slotDescribe,
 	"keyHook": slotID, "urlHook": slotID, "topicHook": slotID, "sourceName": slotNew, "channelName": slotChannel, "addressHook": slotAttribute, "reasonHook": slotID, "suppressedHook": slotAttribute, "settingsHook": slotNew, "secretHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
 	"fileHook": slotFile, "fieldsHook": slotFields, "assignsHook": slotAssign, "durationHook": slotDuration,
@@ -147,7 +147,7 @@ var kindSlots = map[string]slot{
 
 // slotAfter are the words that say more about their slot than its hook does.
 var slotAfter = map[string]slot{
-	"HAVING": slotHaving, "QUALIFY": slotHaving, "DROP": slotProperty, "DELETE FROM": slotEvent, "CREATE OR REPLACE TRIGGER": slotTrigger,
+	"HAVING": slotHaving, "QUALIFY": slotHaving, "DROP": slotProperty, "CREATE OR REPLACE TRIGGER": slotTrigger,
 }
 
 // narrowed are the later clauses of the statements for which the grammar does not tell them: its production takes more

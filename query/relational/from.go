@@ -7,14 +7,12 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
-
-// listColumn is the name of the one column of a list.
-const listColumn = "value"
 
 // from translates what follows FROM, which may be nil.
 func (p *planner) from(s *ast.Source, env environment) (r relation, err error) {
@@ -112,12 +110,8 @@ func (p *planner) table(s *ast.Source, env environment) (relation, error) {
 		all.From.Name = bind.ContactsTable
 		all.Where = members
 	}
-	if _, isEvent := p.sch.Event(name.Name); !isEvent && all.From.Name != bind.ContactsTable {
-		for _, list := range []bool{false, true} {
-			if t, ok := p.sch.Table(name.Name, list); ok {
-				return p.lookupOrList(t), nil
-			}
-		}
+	if found, _ := names.FindRelation(p.sch, all.From.Name); found.Table != nil {
+		return p.lookupOrList(found), nil
 	}
 	bound, err := bind.OpenTable(all, p.sch, p.opt)
 	if err != nil {
@@ -139,19 +133,14 @@ func (p *planner) table(s *ast.Source, env environment) (relation, error) {
 	return r, nil
 }
 
-func (p *planner) lookupOrList(t *schema.Table) relation {
+func (p *planner) lookupOrList(found names.Relation) relation {
+	t := found.Table
 	scan := &TableScan{Table: t, IntegerKey: bind.HasIntegerKey(t, p.sch, p.opt.Tables)}
-	key := schema.Column{Name: t.Key, Type: schema.Type{Kind: schema.KindText}}
-	if scan.IntegerKey {
-		key.Type.Kind = schema.KindInt
-	}
-	if t.List() {
-		key.Name = listColumn
-	} else if p.opt.Tables != nil {
+	if !t.List() && p.opt.Tables != nil {
 		scan.Rows = p.opt.Tables.Lookup(t.ID)
 	}
 	r := relation{op: scan}
-	for _, c := range append([]schema.Column{key}, t.Columns...) {
+	for _, c := range bind.RelationColumns(found, p.sch, p.opt.Tables) {
 		id := p.newColumn(c.Name, plan.Type{Type: c.Type})
 		p.neverRounded[id] = true
 		scan.Columns = append(scan.Columns, id)

@@ -197,7 +197,7 @@ func (m *mapper) unknownTable(n ast.Ident) error {
 	}
 	known := append(append(names.Events(m.sch), bind.ContactsTable), names.Tables(m.sch, false)...)
 	if m.sch.Options.Mode == schema.Strict {
-		e := phrase.Unknown(n.At, "event", n.Name, known)
+		e := phrase.Unknown(n.At, "event", n.Name, names.RelationNames(names.WritableRelations(m.sch)))
 		e.Msg += "; the base is strict"
 		e.Hint = phrase.JoinHints(e.Hint, "create it with CREATE EVENT "+phrase.Name(n.Name)+" (…)")
 		return e

@@ -47,18 +47,13 @@ func TargetOf(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*Target, err
 	}
 	rows := ChangedRows(stmt)
 	t := &Target{Schema: sch, name: rows.From, alias: rows.As, binder: b}
-	event, isEvent := sch.Event(t.name.Name)
-	lookup, isLookup := sch.Table(t.name.Name, false)
-	switch {
-	case t.name.Name == bind.ContactsTable:
-	case isEvent:
-		t.Event = event
-	case isLookup:
-		t.Lookup = lookup
-		t.integerKey = bind.HasIntegerKey(lookup, sch, opt.Tables)
-	default:
-		return nil, bind.AsMissingTable(phrase.Unknown(t.name.At, "table", t.name.Name, append(names.Events(sch), bind.ContactsTable)), opt.Dialect)
+	r, ok := names.FindRelation(sch, t.name.Name)
+	if !ok || !r.Writable() {
+		return nil, bind.AsMissingTable(names.UnknownTarget(sch, t.name), opt.Dialect)
 	}
+	t.Event = r.Event
+	t.Lookup = r.Table
+	t.integerKey = t.Lookup != nil && bind.HasIntegerKey(t.Lookup, sch, opt.Tables)
 	return t, nil
 }
 

@@ -81,11 +81,7 @@ func updatable(s *ast.Update, sch *schema.Schema, dialect ast.Dialect) error {
 			return diag.New(diag.Invalid, n.At, "%s is an event; events that happened are not updated", phrase.Name(n.Name)).
 				WithHint("remove them with DELETE FROM %s WHERE …, and TRACK or COPY what is right", phrase.Name(n.Name))
 		}
-		e := phrase.Unknown(n.At, "table", n.Name, []string{bind.ContactsTable})
-		if e.Hint == "" {
-			e = e.WithHint("write UPDATE contacts SET …")
-		}
-		return bind.AsMissingTable(e, dialect)
+		return bind.AsMissingTable(names.UnknownTarget(sch, n), dialect)
 	}
 	if s.Where == nil {
 		return diag.New(diag.Invalid, n.At, "UPDATE without WHERE would change every contact").
@@ -251,7 +247,7 @@ func DeleteEvents(s *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*p
 			return nil, diag.New(diag.Invalid, n.At, "%s is a look-up, whose rows are deleted one by one", phrase.Name(n.Name)).
 				WithHint("write DELETE LOOKUP %s 'key'", phrase.Name(n.Name))
 		}
-		return nil, bind.AsMissingTable(names.UnknownEvent(sch, n), opt.Dialect)
+		return nil, bind.AsMissingTable(names.UnknownTarget(sch, n), opt.Dialect)
 	}
 	if s.Where == nil {
 		return nil, diag.New(diag.Invalid, n.At, "DELETE FROM %s without WHERE would remove every %s", phrase.Name(n.Name), eventWord(ev)).

@@ -32,7 +32,7 @@ func init() {
 	groups = []group{
 		{"Look around", []command{
 			{[]string{"d", "describe"}, "[name]", "the base, or one attribute, event type or segment", (*Shell).describe, -1},
-			{[]string{"dt", "tables"}, "", "what SELECT can ask: contacts and the event types", (*Shell).tables, 0},
+			{[]string{"dt", "tables"}, "", "contacts, events, objects, look-ups and lists", (*Shell).tables, 0},
 			{[]string{"ds", "segments"}, "", "the segments", (*Shell).segments, 0},
 			{[]string{"l", "bases"}, "", "the bases of the server", (*Shell).bases, 0},
 			{[]string{"c", "connect", "use"}, "base", "go to another base", (*Shell).connect, 1},

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -101,9 +103,9 @@ func isKind(word string) bool {
 // eventCounts returns how many events, or objects, there are of each type.
 func (s *Shell) eventCounts(ctx context.Context) (map[string]string, error) {
 	counts := map[string]string{}
-	err := s.addCounts(ctx, counts, eventKind)
+	err := s.addCounts(ctx, counts, eventKind, "events")
 	if err == nil {
-		err = s.addCounts(ctx, counts, objectKind)
+		err = s.addCounts(ctx, counts, objectKind, "objects")
 	}
 	return counts, err
 }
@@ -121,14 +123,14 @@ func kindOf(e *schema.EventType) string {
 	return eventKind
 }
 
-// addCounts puts in how many there are of each type of a kind.
-func (s *Shell) addCounts(ctx context.Context, counts map[string]string, kind string) error {
+// addCounts puts in how many there are of each table of a kind. unit is the column of its SHOW that has the number.
+func (s *Shell) addCounts(ctx context.Context, counts map[string]string, kind, unit string) error {
 	t, err := s.ask(ctx, "SHOW "+kind+"s")
 	if err != nil {
 		return err
 	}
 	defer t.Release()
-	name, number := column(t, kind), column(t, kind+"s")
+	name, number := column(t, kind), column(t, unit)
 	if name < 0 || number < 0 {
 		return nil
 	}
@@ -308,26 +310,47 @@ func unpainted(text string) string {
 	}
 }
 
-// tables lists what SELECT can ask.
+// tableKinds has, for the kinds of tables but contacts, their word in SHOW and what their rows are called.
+var tableKinds = map[names.RelationKind]struct{ word, unit string }{
+	names.EventRelation:  {eventKind, "events"},
+	names.ObjectRelation: {objectKind, "objects"},
+	names.LookupRelation: {"lookup", "rows"},
+	names.ListRelation:   {"list", "values"},
+}
+
+// tables lists what SELECT can read.
 func (s *Shell) tables(ctx context.Context, _ []string) error {
 	if err := s.needBase(); err != nil {
 		return err
 	}
-	sch, contacts, counts, err := s.inventory(ctx)
+	sch, err := s.cfg.Client.Schema(ctx, s.session.Base)
 	if err != nil {
 		return err
 	}
-	names, rows, units := []string{"contacts"}, []string{contacts}, []string{"contact"}
-	for _, e := range sch.Events {
-		names, rows = append(names, s.style.Harmless(print.Name(ast.Ident{Name: e.Name}), 0)), append(rows, counts[e.Name])
-		units = append(units, kindOf(&e))
+	contacts, err := s.count(ctx)
+	if err != nil {
+		return err
 	}
-	wide, long := 0, 0
-	for i := range names {
-		wide, long = max(wide, render.Width(names[i])), max(long, len(rows[i]))
+	counts := map[names.RelationKind]map[string]string{names.ContactsRelation: {names.ContactsTable: contacts}}
+	type line struct{ name, rows, unit string }
+	var lines []line
+	nameWidth, rowsWidth := 0, 0
+	for _, r := range names.Relations(sch) {
+		kind := tableKinds[r.Kind]
+		if counts[r.Kind] == nil {
+			counts[r.Kind] = map[string]string{}
+			if err := s.addCounts(ctx, counts[r.Kind], kind.word, kind.unit); err != nil {
+				return err
+			}
+		}
+		l := line{s.style.Harmless(print.Name(ast.Ident{Name: r.Name}), 0), counts[r.Kind][r.Name], cmp.Or(kind.unit, "contacts")}
+		lines = append(lines, l)
+		nameWidth = max(nameWidth, render.Width(l.name))
+		rowsWidth = max(rowsWidth, len(l.rows))
 	}
-	for i := range names {
-		fmt.Fprintf(s.out, "%s%s  %*s%s\n", names[i], strings.Repeat(" ", wide-render.Width(names[i])), long, rows[i], s.style.Paint(render.Dim, " "+units[i]+"s"))
+	for _, l := range lines {
+		fill := strings.Repeat(" ", nameWidth-render.Width(l.name))
+		fmt.Fprintf(s.out, "%s%s  %*s%s\n", l.name, fill, rowsWidth, l.rows, s.style.Paint(render.Dim, " "+l.unit))
 	}
 	return nil
 }

@@ -28,6 +28,9 @@ func Statement(stmt ast.Stmt, sch *schema.Schema) (ast.Stmt, error) {
 	}
 	f := &flattener{sch: sch}
 	flat, err := f.statement(withPlainAggregates(stmt))
+	if err == nil {
+		err = checkSelectors(stmt, flat, sch)
+	}
 	if err != nil {
 		return nil, err
 	}

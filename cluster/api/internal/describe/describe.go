@@ -175,14 +175,9 @@ func notDescribed(stmt *ast.Describe, sch *schema.Schema) error {
 	if stmt.Kind == ast.DescribeEvent {
 		return names.UnknownEvent(sch, first)
 	}
-	all := slices.Concat(names.Events(sch), names.Attributes(sch), []string{bind.ContactsTable})
+	all := slices.Concat(names.RelationNames(names.Relations(sch)), names.Attributes(sch))
 	for i := range sch.Segments {
 		all = append(all, sch.Segments[i].Name)
-	}
-	for i := range sch.Tables {
-		if !sch.Tables[i].Refusals {
-			all = append(all, sch.Tables[i].Name)
-		}
 	}
 	name := ast.Dotted(stmt.Name.Parts)
 	e := diag.New(diag.Name, stmt.Name.Span(), "there is no attribute, event, segment or base %s", phrase.Name(name))

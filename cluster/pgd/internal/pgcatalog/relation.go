@@ -84,19 +84,8 @@ func (e *evaluation) allRelations() []*relation {
 	if e.relations = []*relation{}; e.schema == nil {
 		return e.relations
 	}
-	e.relations = append(e.relations, newTable(contactsOID, bind.ContactsTable, "id"))
-	for _, event := range e.schema.Events {
-		r := newTable(firstEvent+int64(event.ID), event.Name)
-		r.hasContact = true
-		if event.Object {
-			r.primaryKey = []string{names.Contact, schema.ObjectID}
-		}
-		e.relations = append(e.relations, r)
-	}
-	for _, t := range e.schema.Tables {
-		if _, isHidden := e.schema.Event(t.Name); !isHidden && t.Name != bind.ContactsTable && !t.List() && !t.Building && !t.Refusals {
-			e.relations = append(e.relations, newTable(firstLookup+int64(t.ID), t.Name, t.Key))
-		}
+	for _, table := range names.WritableRelations(e.schema) {
+		e.relations = append(e.relations, relationOf(table))
 	}
 	for _, s := range e.schema.Segments {
 		if !s.Building && !s.Waterfall() {
@@ -105,6 +94,21 @@ func (e *evaluation) allRelations() []*relation {
 	}
 	slices.SortFunc(e.relations, func(a, b *relation) int { return cmp.Compare(a.oid, b.oid) })
 	return e.relations
+}
+
+func relationOf(table names.Relation) *relation {
+	switch table.Kind {
+	case names.ContactsRelation:
+		return newTable(contactsOID, table.Name, "id")
+	case names.LookupRelation:
+		return newTable(firstLookup+int64(table.Table.ID), table.Name, table.Table.Key)
+	}
+	r := newTable(firstEvent+int64(table.Event.ID), table.Name)
+	r.hasContact = true
+	if table.Kind == names.ObjectRelation {
+		r.primaryKey = []string{names.Contact, schema.ObjectID}
+	}
+	return r
 }
 
 func (e *evaluation) relationWith(number int64) *relation {

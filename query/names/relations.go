@@ -1,0 +1,137 @@
+package names
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// This file has the one list of a base's tables, for resolving names, hints, completion, the catalogs of drivers and the shell.
+
+const (
+	// ContactsTable is the name of the table of contacts.
+	ContactsTable = "contacts"
+	// ListColumn is the name of the one column of a list.
+	ListColumn = "value"
+)
+
+// RelationKind says what the rows of a table are.
+type RelationKind uint8
+
+// The kinds. Where names collide, an earlier one hides a later one.
+const (
+	ContactsRelation RelationKind = iota + 1
+	EventRelation
+	ObjectRelation
+	LookupRelation
+	ListRelation
+)
+
+// Relation is a table that FROM can name. Its pointers are into the schema.
+type Relation struct {
+	Name  string
+	Kind  RelationKind
+	Event *schema.EventType // of events or objects
+	Table *schema.Table     // of a look-up or a list
+}
+
+// Writable says whether INSERT, DELETE FROM and COPY take the table. A list is changed by ALTER LIST.
+func (r Relation) Writable() bool { return r.Kind != ListRelation }
+
+// Updatable says whether UPDATE takes the table.
+func (r Relation) Updatable() bool { return r.Writable() && r.Kind != EventRelation }
+
+// FindRelation returns the table that a name means.
+func FindRelation(sch *schema.Schema, name string) (Relation, bool) {
+	if name == ContactsTable {
+		return Relation{Name: name, Kind: ContactsRelation}, true
+	}
+	if ev, ok := sch.Event(name); ok {
+		return eventRelation(ev), true
+	}
+	if t, ok := sch.Table(name, false); ok {
+		return Relation{Name: name, Kind: LookupRelation, Table: t}, true
+	}
+	if t, ok := sch.Table(name, true); ok {
+		return Relation{Name: name, Kind: ListRelation, Table: t}, true
+	}
+	return Relation{}, false
+}
+
+func eventRelation(ev *schema.EventType) Relation {
+	if ev.Object {
+		return Relation{Name: ev.Name, Kind: ObjectRelation, Event: ev}
+	}
+	return Relation{Name: ev.Name, Kind: EventRelation, Event: ev}
+}
+
+// Relations returns all tables that FindRelation finds: contacts, then events and objects, then look-ups and lists.
+func Relations(sch *schema.Schema) []Relation {
+	all := []Relation{{Name: ContactsTable, Kind: ContactsRelation}}
+	for i := range sch.Events {
+		all = append(all, eventRelation(&sch.Events[i]))
+	}
+	for i := range sch.Tables {
+		if r, _ := FindRelation(sch, sch.Tables[i].Name); r.Table == &sch.Tables[i] {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// WritableRelations returns the Relations that are Writable.
+func WritableRelations(sch *schema.Schema) []Relation {
+	return slices.DeleteFunc(Relations(sch), func(r Relation) bool { return !r.Writable() })
+}
+
+// RelationNames returns the names of some tables.
+func RelationNames(relations []Relation) []string {
+	out := make([]string, len(relations))
+	for i, r := range relations {
+		out[i] = r.Name
+	}
+	return out
+}
+
+// UnknownRelation is the error of a table that does not exist, with what may have been meant.
+func UnknownRelation(sch *schema.Schema, n ast.Ident) *diag.Error {
+	return unknownAmong(Relations(sch), sch, n)
+}
+
+// NotInShards is the error of a FROM that names neither contacts nor events or objects, where one plan of the shards is to read it.
+func NotInShards(sch *schema.Schema, n ast.Ident) *diag.Error {
+	if _, exists := FindRelation(sch, n.Name); !exists {
+		return UnknownRelation(sch, n)
+	}
+	return diag.New(diag.Name, n.At, "a look-up or a list cannot be read as a table here").
+		WithHint("read %s in a SELECT of its own", phrase.Name(n.Name)).Because(diag.NotOnePlan)
+}
+
+// UnknownTarget is UnknownRelation for the table of a write.
+func UnknownTarget(sch *schema.Schema, n ast.Ident) *diag.Error {
+	if _, isList := sch.Table(n.Name, true); isList {
+		return diag.New(diag.Name, n.At, "%s is a list, which can only be read as a table", phrase.Name(n.Name)).
+			WithHint("write ALTER LIST %s ADD … or REMOVE …", phrase.Name(n.Name))
+	}
+	return unknownAmong(WritableRelations(sch), sch, n)
+}
+
+func unknownAmong(relations []Relation, sch *schema.Schema, n ast.Ident) *diag.Error {
+	all := RelationNames(relations)
+	e := phrase.Unknown(n.At, "table", n.Name, all)
+	name := phrase.Name(n.Name)
+	switch s, isSegment := sch.Segment(n.Name); {
+	case isSegment && s.Waterfall():
+		return e.WithHint("%s is a waterfall; write SELECT segment, count(*) FROM contacts GROUP BY WATERFALL %[1]s", name)
+	case isSegment:
+		return e.WithHint("%s is a segment; write FROM contacts WHERE IN SEGMENT %[1]s", name)
+	case e.Hint != "":
+		return e
+	case len(all) == 1:
+		return e.WithHint("the only table is contacts; the base has no events yet")
+	}
+	return e.WithHint("the tables are %s", phrase.List(all))
+}
