@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
@@ -46,7 +47,7 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 		return "", missing.WithHint("%s", phrase.JoinHints(missing.Hint, "CREATE EVENT makes one for events"))
 	}
 	stream := &copyStream{c: c, ctx: ctx}
-	rows, err := newCopyReader(stream, p.copy, tableColumns(sch, p.copy.table), c.baseZone)
+	rows, err := newCopyReader(stream, p.copy, tableColumns(p.session, sch, p.copy.table), c.baseZone)
 	if err != nil {
 		return "", err
 	}
@@ -84,12 +85,12 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 }
 
 // tableColumns returns the stored ones of SELECT *, or of a look-up its key and its columns.
-func tableColumns(sch *schema.Schema, table string) (columns []pgvalue.Column) {
+func tableColumns(session *api.Session, sch *schema.Schema, table string) (columns []pgvalue.Column) {
 	for _, item := range bind.StoredColumns(table, sch) {
 		columns = append(columns, pgvalue.ColumnOf(item.Name, item.X.Type().Type))
 	}
 	if lookup, ok := sch.Table(table, false); ok && columns == nil {
-		columns = append(columns, pgvalue.ColumnOf(lookup.Key, schema.Type{Kind: schema.KindText}))
+		columns = append(columns, pgvalue.ColumnOf(lookup.Key, session.KeyType(sch, lookup)))
 		for _, column := range lookup.Columns {
 			columns = append(columns, pgvalue.ColumnOf(column.Name, column.Type))
 		}

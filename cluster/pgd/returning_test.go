@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/jackc/pgx/v5"
 )
 
 func TestReturning(t *testing.T) {
@@ -138,4 +140,19 @@ func TestMissingTable(t *testing.T) {
 	} {
 		c.script(text, "ERROR:42P01… Z:I")
 	}
+}
+
+func TestBinaryCopyOfIntegerKeys(t *testing.T) {
+	s := newServer(t, Config{})
+	s.local("CREATE EVENT buy (sku INT)")
+	s.local("CREATE LOOKUP product (stock INT) KEY sku")
+	s.local("TRACK seen FOR 'a' (sku = 'x')")
+	conn := connectTo(t, "postgres://ann@"+s.addr+"/shop?sslmode=disable")
+	if _, err := conn.CopyFrom(t.Context(), pgx.Identifier{"product"}, []string{"sku"}, pgx.CopyFromRows([][]any{{10}, {9}})); err != nil {
+		t.Fatal(err)
+	}
+	s.connectInDialect().script(
+		"SELECT sku FROM product ORDER BY 1", `<sku:20> ["9"] ["10"] …`,
+		"SELECT data_type FROM information_schema.columns WHERE table_name = 'product' AND column_name = 'sku'", `… ["bigint"] …`,
+	)
 }
