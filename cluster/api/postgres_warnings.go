@@ -59,16 +59,16 @@ func (x *execution) countDialectWarning() {
 // namingAcceptingDialect adds a hint to the refusal, which may be nil, of a statement that only the dialect postgresql accepts.
 func (x *execution) namingAcceptingDialect(err error) error {
 	known, ok := errors.AsType[*diag.Error](err)
-	if !ok || !x.req.WarnOfDifferences || x.req.Dialect == ast.PostgreSQL || len(x.req.Text) > maxCachedTextBytes {
+	if !ok || x.req.Dialect == ast.PostgreSQL || len(x.req.Text) > maxCachedTextBytes {
 		return err
 	}
-	isOfText := slices.Contains([]diag.Code{diag.Syntax, diag.Name, diag.Type, diag.Invalid}, known.Code)
+	isOfText := slices.Contains([]diag.Code{diag.Syntax, diag.Name, diag.Type, diag.Invalid, diag.NotYet}, known.Code)
 	if !isOfText || !x.bindsIn(ast.PostgreSQL) || x.bindsIn(ast.Muster) {
 		return err
 	}
 	advice := DialectAdvice
-	if x.req.DialectIsFixed {
-		advice += " over PostgreSQL's protocol"
+	if canSetDialect := x.req.WarnOfDifferences && !x.req.DialectIsFixed; !canSetDialect {
+		advice = "use the dialect postgresql, which accepts this form: " + diag.ChoosingDialect
 	}
 	return new(*known).WithHint("%s", phrase.JoinHints(known.Hint, advice))
 }

@@ -109,7 +109,7 @@ func knowsDialect(r *http.Request) (bool, error) {
 	name := r.URL.Query().Get("dialect")
 	if name != "" && name != "muster" {
 		return false, diag.New(diag.Invalid, diag.Span{}, "HTTP has only the dialect muster").
-			WithHint("connect with a driver for PostgreSQL, and SET muster.dialect = 'postgresql'")
+			WithHint("%s", diag.ChoosingDialect)
 	}
 	return name != "", nil
 }

@@ -7,8 +7,24 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 )
+
+// dialectWords lead to aboutDialects: its names, and the keywords that only the dialect postgresql has.
+const dialectWords = "dialect dialects muster.dialect postgresql postgres psql rollup cube grouping sets recursive"
+
+const aboutDialects = `Dialects
+  The shell, HTTP and Flight SQL always use the dialect muster. The dialect
+  postgresql gives PostgreSQL's results, and adds ROLLUP, CUBE, GROUPING SETS,
+  WITH RECURSIVE, RANGE frames and more functions. It needs psql or a driver
+  for PostgreSQL, which by default connect to the same port as the shell:
+    psql postgresql://HOST:PORT/BASE
+  Choose it for
+    a connection:     SET muster.dialect = 'postgresql'
+    a token or user:  CREATE TOKEN … WITH (dialect = postgresql)
+    all connections:  muster serve --dialect postgresql
+`
 
 // Topic returns, as plain text, the statements, operators and functions that have all words of the topic in their name,
 // in any case. If there are none, it returns the statements that have them among their keywords, such as LIVE or HAVING, or nothing.
@@ -34,6 +50,9 @@ func Topic(topic string) string {
 			}
 		}
 	}
+	if matches(dialectWords) && len(parts) == 0 {
+		return aboutDialects
+	}
 	if len(parts) == 0 {
 		for _, s := range statementShapes() {
 			if matches(keywordsOf(s)) {
@@ -52,6 +71,7 @@ func TopicWords() (words []string) {
 	for _, e := range slices.Concat(Operators, Functions) {
 		words = append(words, nameWords(strings.Join(e.Names(), " "))...)
 	}
+	words = append(words, nameWords(dialectWords)...)
 	slices.Sort(words)
 	return slices.Compact(words)
 }
@@ -70,7 +90,7 @@ func nameWords(name string) []string {
 func describeEntry(e Entry, dialect ast.Dialect) string {
 	description := e.fullDescription()
 	if dialect == ast.PostgreSQL {
-		description += " Requires the postgresql dialect."
+		description += " Requires the postgresql dialect: " + diag.ChoosingDialect + "."
 	}
 	if e.Types != "" {
 		description += fmt.Sprintf("\n  types:   %s\n  null:    %s", e.Types, e.Nulls)

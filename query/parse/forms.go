@@ -70,6 +70,9 @@ func dispatch(p *parser) (*form, error) {
 // unknownStatement reports a first word that begins nothing.
 func unknownStatement(p *parser) error {
 	f := p.expected("a statement")
+	if namesDialectSetting(p) {
+		return f.hint("%s", dialectHint)
+	}
 	if hint := strangeStatements[strings.ToUpper(p.tok.Value)]; hint != "" {
 		return f.hint("%s", hint)
 	}

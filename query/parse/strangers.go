@@ -6,6 +6,7 @@ import (
 
 	"github.com/alecthomas/participle/v2/lexer"
 
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 )
 
@@ -64,9 +65,25 @@ var strangeSeconds = map[string]string{
 	"ALTER LOOKUP":   "columns are fixed: DROP LOOKUP and CREATE it anew", "DELETE SEGMENT": "write DROP SEGMENT name", "DELETE EVENT": "write DROP EVENT name, or DELETE FROM name WHERE … for some of its events",
 }
 
+const dialectHint = "the shell, HTTP and Flight SQL always use the dialect muster; for the other, " + diag.ChoosingDialect
+
+// namesDialectSetting says whether the next tokens are like SET [SESSION] muster.dialect, which only PostgreSQL's protocol runs.
+func namesDialectSetting(p *parser) bool {
+	const longestForm = 5
+	for i := range longestForm {
+		if isWord(p.ahead(i), "DIALECT") {
+			return true
+		}
+	}
+	return false
+}
+
 // wrongSecond reports a second word that makes no statement. The first has been passed over.
 func wrongSecond(p *parser, first string, seconds []string) error {
 	f := p.expected(oneOf(seconds) + " after " + first)
+	if first == "SHOW" && namesDialectSetting(p) {
+		return f.hint("%s", dialectHint)
+	}
 	if hint := strangeSeconds[first+" "+strings.ToUpper(p.tok.Value)]; hint != "" {
 		return f.hint("%s", hint)
 	}

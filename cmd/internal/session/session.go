@@ -51,7 +51,7 @@ func (s *Session) Script(ctx context.Context, text string) error {
 	}
 	for part := range parse.Script(text) {
 		if part.Err != nil {
-			return part.Err
+			return NamingDialect(part.Text, part.Err)
 		}
 		if err := s.Statement(ctx, part.Text, part.Stmt); err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cmd/internal/render"
+	"github.com/musterdb/muster/cmd/internal/session"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
@@ -29,7 +30,7 @@ func (s *Shell) statement(ctx context.Context, text string) error {
 	}
 	stmt, err := parse.Statement(text)
 	if err != nil {
-		return err
+		return session.NamingDialect(text, err)
 	}
 	s.asked = text
 	if err := s.carryOut(ctx, text, stmt); err != nil {
