@@ -83,33 +83,27 @@ func TestPiles(t *testing.T) {
 						t.Fatalf("%s: percentile %d of %d words is %d (%v), want %d", name, total.Percent, n, got, err, want)
 					}
 				}
-				checkFrequencies(t, table, words)
+				checkCounts(t, table, words)
 			}
 		}
 	}
 }
 
-func checkFrequencies(t *testing.T, table *Table, sorted []int64) {
+// checkCounts holds that the first percentile has counted each word exactly as often as it was added.
+func checkCounts(t *testing.T, table *Table, words []int64) {
 	t.Helper()
-	times := map[int64]int64{}
-	for _, w := range sorted {
-		times[w]++
+	want, got := map[int64]uint64{}, map[int64]uint64{}
+	for _, w := range words {
+		want[w]++
 	}
-	top := slices.SortedFunc(maps.Keys(times), func(a, b int64) int { return cmp.Or(cmp.Compare(times[b], times[a]), cmp.Compare(a, b)) })
-	want := []int64{int64(len(times)), sorted[0], sorted[len(sorted)-1]}
-	for _, w := range top[:min(5, len(top))] {
-		want = append(want, w, times[w])
+	m := table.aggregators[0].(*percentile)
+	m.flushHistogram(0)
+	m.multisets[0].sort(&m.scratch)
+	for _, entry := range m.multisets[0].entries {
+		got[entry.value] = entry.count
 	}
-	f, err := table.MedianFrequencies(0, 0, 5)
-	least, _ := f.Min.Num.Fits(0)
-	greatest, _ := f.Max.Num.Fits(0)
-	got := []int64{f.Distinct, least, greatest}
-	for _, x := range f.Top {
-		w, _ := x.Value.Num.Fits(0)
-		got = append(got, w, int64(x.Rows))
-	}
-	if err != nil || !slices.Equal(got, want) {
-		t.Fatalf("frequencies are %d (%v), want %d", got, err, want)
+	if !maps.Equal(got, want) {
+		t.Fatalf("the counts of %d words differ", len(words))
 	}
 }
 
@@ -140,7 +134,7 @@ func TestPileCountersCarry(t *testing.T) {
 					t.Errorf("%d copies of %d: percentile %d is %s, want %s", copies, n, q.Totals[i].Percent, v.Append(nil), want)
 				}
 			}
-			checkFrequencies(t, table, slices.Sorted(slices.Values(slices.Repeat(words, copies))))
+			checkCounts(t, table, slices.Sorted(slices.Values(slices.Repeat(words, copies))))
 		}
 	}
 }

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"sort"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
-	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
@@ -106,7 +106,7 @@ const (
 	maxElements = 200_000
 )
 
-// profileAll fills in all statistics of some columns, except their averages and, for the contacts of events, the frequent values.
+// profileAll fills in all statistics of some columns, except their averages and perhaps the frequent values.
 func (p *profiler) profileAll(ctx context.Context, cols []*profiled) error {
 	rows, err := p.count(ctx, nil, nil)
 	if err != nil {
@@ -132,19 +132,17 @@ func (p *profiler) profile(ctx context.Context, col *profiled, rows int64) error
 	case col.typ.Kind == schema.KindSet:
 		return p.frequentElements(ctx, col)
 	case plan.IsContact(col.x): // contacts are counted chunk by chunk, without memory for each
-		col.values = rows
 		return p.byAggregates(ctx, col)
 	}
-	// One pass that counts the rows of each value gives all statistics.
-	col.hasTop = true
-	err := p.byFrequencies(ctx, col)
-	if !isLimit(err) {
-		return err
-	}
-	// That has exceeded the memory. Plain aggregates need less, and give all but the frequent values.
-	col.values, err = p.count(ctx, col, notNull(col))
+	skipsGroups, err := p.prefersAggregates(ctx, col)
 	if err != nil {
 		return err
+	}
+	if !skipsGroups {
+		// If the groups exceed the memory, plain aggregates still give all but the frequent values.
+		if err := p.byGroups(ctx, col); !isLimit(err) {
+			return err
+		}
 	}
 	return p.byAggregates(ctx, col)
 }
@@ -173,7 +171,7 @@ func (p *profiler) count(ctx context.Context, col *profiled, where plan.Expr) (i
 	return n, err
 }
 
-// byAggregates computes the bounds and the distinct count of a column. It leaves the latter out if it exceeds the memory.
+// byAggregates computes the count, the bounds and the distinct count of a column. It leaves the last out if it exceeds the memory.
 func (p *profiler) byAggregates(ctx context.Context, col *profiled) error {
 	err := p.queryAggregates(ctx, col, true)
 	if isLimit(err) {
@@ -182,46 +180,48 @@ func (p *profiler) byAggregates(ctx context.Context, col *profiled) error {
 	return err
 }
 
-// byFrequencies counts the rows of each value of a column, and takes all statistics from these counts.
-func (p *profiler) byFrequencies(ctx context.Context, col *profiled) error {
-	byMedian, err := p.prefersMedian(ctx, col)
-	if err != nil {
-		return err
-	}
+// byGroups takes all statistics from SELECT x, count(*) … GROUP BY x, whose rows come in the order of x.
+func (p *profiler) byGroups(ctx context.Context, col *profiled) error {
 	q := p.groups(col)
-	read := func(t *aggregate.Table) (aggregate.Frequencies, error) { return t.GroupFrequencies(0, p.top) }
-	if byMedian {
-		q = p.base(col)
-		q.Totals = []plan.Total{{Fn: plan.TotalMedian, Percent: 50, X: col.x, T: col.x.Type()}}
-		read = func(t *aggregate.Table) (aggregate.Frequencies, error) { return t.MedianFrequencies(0, 0, p.top) }
-	}
 	if err := p.permit(q); err != nil {
 		return err
 	}
-	var f aggregate.Frequencies
-	err = p.Node.Groups(ctx, q, p.sch, func(t *aggregate.Table) (err error) {
-		f, err = read(t)
-		return err
+	col.hasTop = true
+	distinct := int64(0)
+	err := p.Node.SelectLent(ctx, q, p.sch, func(rec arrow.Record) error {
+		values, counts := rec.Column(0), rec.Column(1).(*array.Int64).Int64Values()
+		if len(counts) > 0 && col.typ.Kind != schema.KindKey {
+			col.min = cmp.Or(col.min, cellText(answer.CellAt(values, 0)))
+			col.max = cellText(answer.CellAt(values, len(counts)-1))
+		}
+		distinct += int64(len(counts))
+		for i, count := range counts {
+			col.values += count
+			if len(col.top) < p.top || count > col.top[p.top-1].count {
+				col.insertTop(answer.CellAt(values, i), count, p.top)
+			}
+		}
+		return nil
 	})
 	if err != nil {
+		col.top = nil
 		return err
 	}
-	col.values = int64(f.Rows)
-	col.distinct = f.Distinct
-	if f.Distinct > 0 && col.typ.Kind != schema.KindKey {
-		col.min = string(f.Min.Append(nil))
-		col.max = string(f.Max.Append(nil))
-	}
-	for _, x := range f.Top {
-		col.top = append(col.top, topValue{string(x.Value.Append(nil)), int64(x.Rows)})
-	}
+	col.distinct = distinct
 	return nil
 }
 
-// prefersMedian says whether a column may have many different numbers or times. A median counts those in an array where they lie
-// close together, and sorts the others, which is faster than a table of groups.
-func (p *profiler) prefersMedian(ctx context.Context, col *profiled) (bool, error) {
-	if kind := col.typ.Kind; kind == schema.KindText || kind == schema.KindKey || kind == schema.KindBool {
+// insertTop puts a value after those that are at least as frequent, and keeps the first limit of them.
+func (c *profiled) insertTop(v scalar.Value, count int64, limit int) {
+	at := sort.Search(len(c.top), func(i int) bool { return c.top[i].count < count })
+	c.top = slices.Insert(c.top, at, topValue{string(v.Append(nil)), count})
+	c.top = c.top[:min(limit, len(c.top))]
+}
+
+// prefersAggregates says whether a column of an overview may have many different numbers or times. Its frequent values are then not
+// shown, and count(DISTINCT …) is faster than GROUP BY.
+func (p *profiler) prefersAggregates(ctx context.Context, col *profiled) (bool, error) {
+	if kind := col.typ.Kind; p.top == topOfOne || kind == schema.KindText || kind == schema.KindKey || kind == schema.KindBool {
 		return false, nil
 	}
 	a, ok := col.x.(*plan.Attr)
@@ -252,11 +252,8 @@ func (p *profiler) query(ctx context.Context, q *plan.Query, use func(arrow.Reco
 // addGroups adds values with their counts.
 func (c *profiled) addGroups(rec arrow.Record) error {
 	for i := range int(rec.NumRows()) {
-		v, err := answer.ValueAt(rec.Column(0), i, c.typ)
-		if err != nil {
-			return err
-		}
-		c.top = append(c.top, topValue{string(scalar.AppendText(nil, v)), rec.Column(1).(*array.Int64).Value(i)})
+		value := answer.CellAt(rec.Column(0), i)
+		c.top = append(c.top, topValue{string(value.Append(nil)), rec.Column(1).(*array.Int64).Value(i)})
 	}
 	return nil
 }
@@ -266,49 +263,39 @@ func isLimit(err error) bool {
 	return errors.As(err, &known) && known.Code == diag.Limit
 }
 
-// queryAggregates runs one query without GROUP BY for the minimum and the maximum of a column, and if distinct is set for its distinct
-// count.
+// queryAggregates runs one query without GROUP BY for the count and the bounds of a column, and if distinct is set for its distinct count.
 func (p *profiler) queryAggregates(ctx context.Context, col *profiled, distinct bool) error {
 	q := p.base(col)
-	var take []func(scalarCell)
-	add := func(t plan.Total, f func(scalarCell)) {
-		q.Items = append(q.Items, plan.Item{X: &plan.TotalRef{Index: len(q.Totals), T: t.T}})
-		q.Totals = append(q.Totals, t)
-		take = append(take, f)
+	var readers []func(arrow.Array)
+	add := func(fn plan.TotalFn, t plan.Type, read func(arrow.Array)) {
+		q.Items = append(q.Items, plan.Item{X: &plan.TotalRef{Index: len(q.Totals), T: t}})
+		q.Totals = append(q.Totals, plan.Total{Fn: fn, X: col.x, T: t})
+		readers = append(readers, read)
 	}
+	count := plan.Of(schema.KindInt)
+	add(plan.TotalCount, count, func(a arrow.Array) { col.values = a.(*array.Int64).Value(0) })
 	if distinct {
-		add(plan.Total{Fn: plan.TotalDistinct, X: col.x, T: plan.Of(schema.KindInt)}, func(c scalarCell) { col.distinct = c.value.I })
+		add(plan.TotalDistinct, count, func(a arrow.Array) { col.distinct = a.(*array.Int64).Value(0) })
 	}
 	if col.typ.Kind != schema.KindKey {
-		t := plan.Type{Type: col.typ}
-		add(plan.Total{Fn: plan.TotalMin, X: col.x, T: t}, func(c scalarCell) { col.min = c.text() })
-		add(plan.Total{Fn: plan.TotalMax, X: col.x, T: t}, func(c scalarCell) { col.max = c.text() })
+		add(plan.TotalMin, col.x.Type(), func(a arrow.Array) { col.min = cellText(answer.CellAt(a, 0)) })
+		add(plan.TotalMax, col.x.Type(), func(a arrow.Array) { col.max = cellText(answer.CellAt(a, 0)) })
 	}
 	q.Visible = len(q.Items)
-	if q.Visible == 0 {
-		return nil
-	}
 	return p.query(ctx, q, func(rec arrow.Record) error {
-		for i, f := range take {
-			v, err := answer.ValueAt(rec.Column(i), 0, q.Items[i].X.Type().Type)
-			if err != nil {
-				return err
-			}
-			f(scalarCell{v})
+		for i, read := range readers {
+			read(rec.Column(i))
 		}
 		return nil
 	})
 }
 
-// scalarCell is one cell of an answer.
-type scalarCell struct{ value schema.Value }
-
-// text returns the cell as it is shown, nil for null.
-func (c scalarCell) text() any {
-	if c.value.Null() {
+// cellText returns a cell as it is shown, nil for null.
+func cellText(v scalar.Value) any {
+	if v.Null() {
 		return nil
 	}
-	return string(scalar.AppendText(nil, c.value))
+	return string(v.Append(nil))
 }
 
 // average fills in the average of a number.
@@ -325,13 +312,8 @@ func (p *profiler) average(ctx context.Context, col *profiled) error {
 	q.Items = []plan.Item{{X: &plan.TotalRef{T: t}}}
 	q.Visible = 1
 	return p.query(ctx, q, func(rec arrow.Record) error {
-		if a, ok := rec.Column(0).(*array.Decimal128); ok && !a.IsNull(0) {
-			col.avg = a.Value(0).ToString(int32(t.Scale))
-			return nil
-		}
-		v, err := answer.ValueAt(rec.Column(0), 0, t.Type)
-		col.avg = scalarCell{v}.text()
-		return err
+		col.avg = cellText(answer.CellAt(rec.Column(0), 0))
+		return nil
 	})
 }
 
@@ -344,7 +326,7 @@ func (p *profiler) frequent(ctx context.Context, col *profiled, limit int) error
 	q := p.groups(col)
 	q.Order = []plan.Order{{Item: 1, Desc: true}, {Item: 0}}
 	q.Limit = int64(limit)
-	err := p.query(ctx, q, func(rec arrow.Record) error { return col.addGroups(rec) })
+	err := p.query(ctx, q, col.addGroups)
 	if isLimit(err) {
 		return nil // too many groups
 	}
@@ -358,7 +340,7 @@ func (p *profiler) groups(col *profiled) *plan.Query {
 	q.Where = notNull(col)
 	q.Group = []plan.Expr{col.x}
 	q.Totals = []plan.Total{{Fn: plan.TotalRows, T: count}}
-	q.Items = []plan.Item{{X: &plan.GroupRef{T: plan.Type{Type: col.typ}}}, {X: &plan.TotalRef{T: count}}}
+	q.Items = []plan.Item{{X: &plan.GroupRef{T: col.x.Type()}}, {X: &plan.TotalRef{T: count}}}
 	q.Visible = 2
 	return q
 }
