@@ -47,6 +47,7 @@ func TestLookupKeyServesAsNumberAndText(t *testing.T) {
 				"k = 10", "k = '10'", "k IN (10, 11)", "k IN ('10', 'x')", "k BETWEEN 10 AND 11", "k = 10.0", "k LIKE '_0'", "length(k) = 2",
 				"k + 1 = 11", "-k = -10", "abs(k) = 10", "k || 'x' = '10x'", "replace(k, '1', '') = '0'", "right(k, 2) = '10'",
 				"coalesce(k, 'none') = '10'", "coalesce(k, 0) = 10", "length(nullif(k, '')) = 2", "k = lower('10')", "set('10') HAS k",
+				"greatest(k, 5) = 10", "coalesce(k, 0.5) = 10", "k::DECIMAL = 10",
 				"k IS NOT DISTINCT FROM 10", "k IN (SELECT max(sku) FROM buy)", "k IN (SELECT sku FROM seen WHERE sku <> '9')",
 			} {
 				for _, rows := range []string{
@@ -64,6 +65,8 @@ func TestLookupKeyServesAsNumberAndText(t *testing.T) {
 				}
 			}
 			converse(t, s, `SELECT sum(sku) FROM product => 121
+				SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY sku) FROM product => 9.5
+				SELECT length(percentile_disc(0.5) WITHIN GROUP (ORDER BY sku)) FROM product WHERE sku = 10 => 2
 				SELECT string_agg(sku, ',' ORDER BY sku + 0) FROM product => 2,9,10,100
 				SELECT max(sku) FROM buy JOIN product USING (sku) => 10
 				SELECT max(sku) FROM (SELECT sku FROM buy LIMIT 9) b JOIN product USING (sku) => 10

@@ -184,6 +184,9 @@ func firstText(x *ast.Call) (*ast.Literal, bool) {
 func (b *binder) arguments(x *ast.Call, f typing.Function, args []operand) (plan.Type, error) {
 	switch f.Takes {
 	case typing.AnyValues:
+		if f.Fn != plan.FnCoalesce { // least and greatest compare as < does
+			b.keys.besideNumbers(args)
+		}
 		t, err := b.unify(args, "the arguments of "+x.Fn.Name)
 		if err == nil && f.Fn != plan.FnCoalesce && !typing.Ordered(t.Kind) {
 			err = diag.New(diag.Type, x.At, "%s has no order, so there is no %s", phrase.Type(t), x.Fn.Name)

@@ -209,7 +209,9 @@ func typeRule(name string, at ast.Span, arg ast.Expr) string {
 
 // typedAggregate gives a new aggregate node PostgreSQL's result type. arg is its argument before addend.
 func (b *binder) typedAggregate(result plan.Expr, name string, distinct bool, arg plan.Expr) plan.Expr {
-	if name == "min" || name == "max" || name == "median" {
+	// The formula of percentile_cont computes with percentiles, which must not be those of numbers in the order of texts.
+	percent, _ := typing.Percentile(name)
+	if name == "min" || name == "max" || percent > 0 && arg.Type().Kind == schema.KindInt {
 		b.keys.inherit(result, arg)
 	}
 	own := b.sqlType(arg)

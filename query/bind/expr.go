@@ -317,6 +317,8 @@ func (b *binder) tryCast(x *ast.TryCast) (plan.Expr, error) {
 	}
 	if slices.Contains([]string{"BOOL", "DATE", "TIMESTAMP", "SET"}, x.Type.Name) { // only a text can be cast to these
 		b.keys.toText(&o)
+	} else if x.Type.Name == "DECIMAL" && len(x.Type.Args) == 0 { // only a number has a scale to keep
+		b.keys.toNumber(&o)
 	}
 	if x.Strict && b.postgres() {
 		return b.postgresCast(x, o)

@@ -112,6 +112,9 @@ func (k keyExprs) coerceAlternatives(values []operand) {
 	if !slices.ContainsFunc(values, func(o operand) bool { return k[o.E] }) {
 		return
 	}
+	if slices.ContainsFunc(values, func(o operand) bool { return o.E.Type().Numeric() && o.E.Type().Kind != schema.KindInt }) {
+		k.besideNumbers(values)
+	}
 	needsText := slices.ContainsFunc(values, func(o operand) bool {
 		return o.E.Type().Kind == schema.KindText && quotedInteger(o.E) == nil
 	})
@@ -122,6 +125,15 @@ func (k keyExprs) coerceAlternatives(values []operand) {
 			k.inherit(values[i].E, o.E)
 		case !needsText && kind == schema.KindText:
 			values[i].E = quotedInteger(o.E)
+		}
+	}
+}
+
+// besideNumbers casts the TEXT keys among some values to INT, if one of the values is a number.
+func (k keyExprs) besideNumbers(values []operand) {
+	if slices.ContainsFunc(values, func(o operand) bool { return o.E.Type().Numeric() }) {
+		for i := range values {
+			k.toNumber(&values[i])
 		}
 	}
 }

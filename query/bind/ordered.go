@@ -65,8 +65,13 @@ func (b *binder) orderedAggregate(x *ast.Call) (plan.Expr, error) {
 	if t.Fn.KeepsNulls() {
 		t.Argument = nullUnless(b.scope.filter, t.Argument)
 	}
+	picksKey := b.keys.has(t.X) && t.Fn != plan.StringAgg
 	t.X = nullUnless(b.scope.filter, t.X)
-	return b.typed(rows.OrderedTotal(t), own), nil
+	result := b.typed(rows.OrderedTotal(t), own)
+	if picksKey {
+		b.keys.add(result)
+	}
+	return result, nil
 }
 
 func wrongArguments(x *ast.Call) error {
@@ -171,6 +176,7 @@ func (b *binder) percentile(x *ast.Call) (t plan.OrderedTotal, _ error) {
 	t = plan.OrderedTotal{Fn: plan.PercentileDisc, X: value.E, Argument: part}
 	if strings.HasSuffix(x.Fn.Name, "_cont") {
 		t.Fn = plan.PercentileCont
+		b.keys.toNumber(&value)
 		if value.E.Type().Numeric() {
 			t.X = asFloat(value.E)
 		} else if value.E.Type().Kind != schema.KindDuration {

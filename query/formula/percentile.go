@@ -25,7 +25,7 @@ func (f builder) percentile(x *ast.Call, inFloats bool) ast.Expr {
 	case percent == 50: // the mean of the two in the middle, which are one if their number is odd
 		lower := f.call("p50", order.X)
 		if inFloats {
-			lower = f.cast(lower, "FLOAT")
+			lower = f.cast(f.minus(lower, f.number(0)), "FLOAT") // the subtraction refuses a text, which the cast would take
 		}
 		return f.over(f.minus(lower, f.call("p50", f.minus(f.number(0), order.X))), f.number(2))
 	}
