@@ -101,14 +101,17 @@ func (s *Writer) SetSchema(next *schema.Schema) error {
 	for _, seg := range next.Segments {
 		switch old, had := s.schema.Segment(seg.Name); {
 		case had && reflect.DeepEqual(*old, seg):
-		case seg.Value:
-			s.define("CREATE OR REPLACE ATTRIBUTE %s AS %s", quoted(seg.Name), seg.Text)
 		case seg.Static():
 			s.define("CREATE OR REPLACE STATIC SEGMENT %s ()", quoted(seg.Name))
 		case len(seg.Parts) > 0:
 			s.define("CREATE OR REPLACE WATERFALL %s AS %s", quoted(seg.Name), listed(seg.Parts, func(p schema.Part) string { return quoted(p.Name) + clause(": %s", p.Text) }))
 		default:
 			s.define("CREATE OR REPLACE SEGMENT %s AS %s", quoted(seg.Name), seg.Text)
+		}
+	}
+	for _, value := range next.Values {
+		if old, had := s.schema.Value(value.Name); !had || old.Text != value.Text {
+			s.define("CREATE OR REPLACE ATTRIBUTE %s AS %s", quoted(value.Name), value.Text)
 		}
 	}
 	s.schema = next.Clone()
@@ -147,6 +150,8 @@ func (s *Writer) defineEvent(e *schema.EventType, next *schema.Schema) {
 	what += clause(" (%s)", listed(e.Props, declared))
 	if p, ok := e.PropByID(e.IDProp); ok && !e.Object {
 		what += " ID " + quoted(p.Name) // without KEEP: an id is free once its event is removed, and each server has its own moment for that
+	} else if e.HasID && !e.Object {
+		what += " ID event_id"
 	} else if e.Keep > 0 {
 		what += fmt.Sprintf(" KEEP %.0fd", e.Keep.Hours()/24)
 	}
