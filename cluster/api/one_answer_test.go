@@ -83,6 +83,8 @@ func TestConditionMeansTheSameInAJoin(t *testing.T) {
 		"values(buy.item) SUBSET OF set('x')":             2,
 		"values(buy.amount) HAS 250":                      1,
 		"share(buy[item = 'late']) >= 1 / 3":              1,
+		"sum(buy.amount * 2) = 500":                       1,
+		"max(length(buy[amount = 10].item)) = 5":          1,
 		"late * 3 = 1":                                    1,
 		"late >= 1 / 3 AND IN TOP 2 BY count(buy)":        1,
 		"POPULATION(avg, count(buy)) * 3 = 4 AND DID buy": 2,
@@ -99,6 +101,8 @@ func TestConditionMeansTheSameInAJoin(t *testing.T) {
 		}
 	}
 	converse(t, s, `SELECT late, late * 3 FROM contacts c FULL JOIN buy b ON b.item = c.id WHERE c.id = 'a' => 0.333333 | 1
+		SELECT sum(buy.amount * 2) FROM contacts c FULL JOIN buy ON item = c.id => 560
+		SELECT sum(buy.amout * 2) FROM buy FULL JOIN buy b USING (item) => UNKNOWN_NAME
 		SELECT count(*) FROM buy b FULL JOIN contacts c ON b.item = c.id WHERE NOT values(buy.item) HAS 'x' => 2`)
 }
 

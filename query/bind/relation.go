@@ -331,7 +331,8 @@ func (b *binder) columnOfRelation(n *ast.Name) (_ plan.Expr, ok bool, err error)
 // isRelationAggregate is isRowAggregate for the rows of a Resolver, whose columns shadow event types.
 func (b *binder) isRelationAggregate(x *ast.Aggregate) bool {
 	if x.Star || x.Sel == nil {
-		return x.Window == nil
+		props := b.eventPropsIn(x.Arg)
+		return x.Window == nil && (len(props) == 0 || slices.ContainsFunc(props, func(p *ast.EventProp) bool { return isColumnOf(b.relation, p) }))
 	}
 	name, simple := x.Argument().(*ast.Name)
 	if !simple || len(x.Pick) > 0 {
@@ -339,6 +340,16 @@ func (b *binder) isRelationAggregate(x *ast.Aggregate) bool {
 	}
 	_, isEvent := b.sch.Event(name.Parts[0].Name)
 	return !isEvent || b.relation.Has(name)
+}
+
+// isColumnOf reports whether event.property is table.column among the rows of a Resolver.
+func isColumnOf(r Resolver, p *ast.EventProp) bool {
+	if len(p.Sel.Events) != 1 || p.Sel.Filter != nil || p.Sel.Per != nil {
+		return false
+	}
+	// A table in FROM hides the event type even if it lacks the column, so that a mistyped column is reported as one.
+	_, noTable := r.Star(ast.Item{Star: true, Of: &p.Sel.Events[0]})
+	return noTable == nil || r.Has(&ast.Name{Parts: slices.Concat(p.Sel.Events, p.Prop)})
 }
 
 // Table is SELECT * of a table of the base, to which columns may be added.
