@@ -289,9 +289,9 @@ clients: build    ## installs real drivers, runs them against a server with TLS 
 	python3 -B bench/clients/failover.py
 	python3 -B bench/clients/tracking.py
 
-differential:     ## 20,000 random STATEMENTS and 5,000 WRITES in the dialect postgresql against a real PostgreSQL, from Debian's packages if there is none; REWRITE=1 also records the gate's answers
+differential:     ## 20,000 random STATEMENTS in every way that they can run, and these and 5,000 WRITES against a real PostgreSQL, from Debian's packages if there is none; REWRITE=1 also records the gate's answers
 	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql
-	$(GO) test -count=1 -timeout 1h -v ./cluster/pgd -run 'PostgreSQL$$' -postgresql "$$(pg_config --bindir)" -statements $(or $(STATEMENTS),20000) -writes $(or $(WRITES),5000) $(if $(REWRITE),-rewrite)
+	$(GO) test -count=1 -timeout 1h -v ./cluster/pgd -run 'PostgreSQL$$|EveryWay' -postgresql "$$(pg_config --bindir)" -statements $(or $(STATEMENTS),20000) -writes $(or $(WRITES),5000) $(if $(REWRITE),-rewrite)
 
 follow: build     ## keeps a base equal to a real PostgreSQL for ten nights, and compares the cost of a million ROWS with that of a CSV
 	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql

@@ -26,7 +26,6 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/testseed"
 )
@@ -35,7 +34,7 @@ import (
 
 var (
 	postgresPrograms = flag.String("postgresql", "", "the folder of PostgreSQL's initdb and postgres")
-	statementCount   = flag.Int("statements", 3000, "how many random statements are compared with PostgreSQL")
+	statementCount   = flag.Int("statements", 600, "how many random SQL statements are compared")
 	rewrite          = flag.Bool("rewrite", false, "record PostgreSQL's answers anew; needs -postgresql")
 )
 
@@ -123,28 +122,6 @@ func TestArraysAreOnlyShown(t *testing.T) {
 	}
 }
 
-// The base's zone and the connection's. The second pair has a connection in another zone than its base.
-var comparedZones = [][2]string{{"Europe/Berlin", "Europe/Berlin"}, {"Asia/Tokyo", "America/New_York"}, {"UTC", "UTC"}}
-
-func TestAgainstPostgreSQL(t *testing.T) {
-	address, seed := startPostgres(t), testseed.Draw(t)
-	c := newComparison(t, seed)
-	for i, zones := range comparedZones {
-		rows := seed + uint64(i)
-		var ours *pgx.Conn
-		if i == 1 { // the groups have different leaders, so plans and rows must travel
-			cluster := clustertest.Start(t, clustertest.Options{Nodes: 3})
-			ours = emptyShopOf(t, Config{}, cluster.Service(0), "spread = 4, timezone = '"+zones[0]+"'").inDialect(t, "")
-			load(t, ours, rows)
-		} else {
-			ours = loadedMuster(t, zones[0], rows)
-		}
-		execAll(t, ours, "SET TIME ZONE '"+zones[1]+"'")
-		c.run(zones[1], ours, loadedPostgres(t, address, zones[1], rows), (*statementCount+len(comparedZones)-1)/len(comparedZones))
-	}
-	c.report(95)
-}
-
 // postgres_fdw sends conditions, aggregates, joins and orders in words of its own, and its user cannot choose others.
 func TestForeignTablesOfPostgreSQL(t *testing.T) {
 	address, seed := startPostgres(t), testseed.Draw(t)
@@ -185,33 +162,40 @@ func newComparison(t *testing.T, seed uint64) *comparison {
 func (c *comparison) run(where string, ours, theirs *pgx.Conn, count int) {
 	for count > 0 {
 		kind, text := randomSQL(c.random)
-		want, theirError := answerOf(theirs, text, false)
-		got, ourError := answerOf(ours, text, count%2 == 0)
-		refusal, _ := errors.AsType[*pgconn.PgError](ourError)
-		if ourError != nil && (refusal == nil || refusal.Code == "XX000") {
-			c.Errorf("in %s: %s\n %v", where, text, ourError)
+		if c.compare(where, ours, theirs, kind, text) {
 			count--
-			continue
-		}
-		if theirError != nil {
-			// Muster takes more types and larger integers, and either may skip a value that the answer does not need.
-			if ourError == nil {
-				c.onlyTheyFail++
-				c.Logf("only PostgreSQL fails, with %v: %s", theirError, text)
-			}
-			continue
-		}
-		count--
-		c.valid[kind]++
-		if ourError != nil {
-			c.noteRefusal(fmt.Sprintf("%.70s", refusal.Message), cmp.Or(refusal.Where, text)) // postgres_fdw tells there what it has sent
-			continue
-		}
-		c.ran[kind]++
-		if !sameAnswer(text, got, want) {
-			c.Errorf("in %s: %s\n     Muster: %s\n PostgreSQL: %s", where, text, got, want)
 		}
 	}
+}
+
+// compare asks both for one statement. It returns false if the statement does not count, because PostgreSQL fails.
+func (c *comparison) compare(where string, ours, theirs *pgx.Conn, kind, text string) bool {
+	text, explicit := tieBreakers(text)
+	want, theirError := answerOf(theirs, explicit, false)
+	got, ourError := answerOf(ours, text, c.valid[kind]%2 == 0)
+	refusal, _ := errors.AsType[*pgconn.PgError](ourError)
+	if ourError != nil && (refusal == nil || refusal.Code == "XX000") {
+		c.Errorf("in %s: %s\n %v", where, text, ourError)
+		return true
+	}
+	if theirError != nil {
+		// Muster takes more types and larger integers, and either may skip a value that the answer does not need.
+		if ourError == nil {
+			c.onlyTheyFail++
+			c.Logf("only PostgreSQL fails, with %v: %s", theirError, text)
+		}
+		return false
+	}
+	c.valid[kind]++
+	if ourError != nil {
+		c.noteRefusal(fmt.Sprintf("%.70s", refusal.Message), cmp.Or(refusal.Where, text)) // postgres_fdw tells there what it has sent
+		return true
+	}
+	c.ran[kind]++
+	if !sameAnswer(text, got, want) {
+		c.Errorf("in %s: %s\n     Muster: %s\n PostgreSQL: %s", where, text, got, want)
+	}
+	return true
 }
 
 func (c *comparison) noteRefusal(reason, text string) {

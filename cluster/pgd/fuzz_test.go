@@ -15,18 +15,18 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 )
 
-// replay is a connection whose client has sent some bytes and reads nothing back.
-type replay struct {
+// replayedConn is a connection whose client has sent some bytes and reads nothing back.
+type replayedConn struct {
 	net.Conn
 	sent io.Reader
 }
 
-func (r replay) Read(p []byte) (int, error)     { return r.sent.Read(p) }
-func (replay) Write(p []byte) (int, error)      { return len(p), nil }
-func (replay) Close() error                     { return nil }
-func (replay) RemoteAddr() net.Addr             { return &net.TCPAddr{} }
-func (replay) SetReadDeadline(time.Time) error  { return nil }
-func (replay) SetWriteDeadline(time.Time) error { return nil }
+func (r replayedConn) Read(p []byte) (int, error)     { return r.sent.Read(p) }
+func (replayedConn) Write(p []byte) (int, error)      { return len(p), nil }
+func (replayedConn) Close() error                     { return nil }
+func (replayedConn) RemoteAddr() net.Addr             { return &net.TCPAddr{} }
+func (replayedConn) SetReadDeadline(time.Time) error  { return nil }
+func (replayedConn) SetWriteDeadline(time.Time) error { return nil }
 
 func encoded(messages ...pgproto3.FrontendMessage) (wire []byte) {
 	for _, m := range messages {
@@ -41,7 +41,7 @@ func fuzzServer(f *testing.F) (serve func(*testing.T, []byte), login []byte) {
 	s := newServer(f, Config{Login: true, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	return func(t *testing.T, sent []byte) {
 		log.Reset()
-		newConn(s.Server, replay{sent: bytes.NewReader(sent)}, 1).serve()
+		newConn(s.Server, replayedConn{sent: bytes.NewReader(sent)}, 1).serve()
 		if strings.Contains(log.String(), "panicked") || s.svc.ReservedMemory() != 0 {
 			t.Fatalf("%d bytes are held: %s", s.svc.ReservedMemory(), &log)
 		}

@@ -146,8 +146,10 @@ type sqlWriter struct {
 	kept  map[string]string
 }
 
-func randomSQL(r *rand.Rand) (kind, text string) {
-	form := oneOf(r, sqlForms)
+func randomSQL(r *rand.Rand) (kind, text string) { return randomOf(r, sqlForms) }
+
+func randomOf(r *rand.Rand, forms []sqlForm) (kind, text string) {
+	form := oneOf(r, forms)
 	w := sqlWriter{r, oneOf(r, form.tables), map[string]string{}}
 	return form.kind, w.expand(oneOf(r, form.texts), 3+r.IntN(3))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/musterdb/muster/cluster/clustertest"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -214,18 +215,15 @@ func outcomeOf(t *testing.T, conn *pgx.Conn, text string, prepared bool) (string
 func TestWritesAgainstPostgreSQL(t *testing.T) {
 	address := startPostgres(t)
 	c := newComparison(t, testseed.Draw(t))
-	for nodes, count := range []int{1: *writeCount - *writeCount/5, 3: *writeCount / 5} {
-		if count == 0 {
-			continue
-		}
-		s := serve(t, Config{}, clustertest.Start(t, clustertest.Options{Nodes: nodes}).Service(0))
-		s.local("CREATE BASE shop WITH (spread = 4, timezone = 'Europe/Berlin')")
+	for _, on := range []struct{ nodes, spread, fifths int }{{1, 1, 3}, {1, 16, 1}, {3, 4, 1}} {
+		s := serve(t, Config{}, clustertest.Start(t, clustertest.Options{Nodes: on.nodes}).Service(0))
+		s.local(fmt.Sprintf("CREATE BASE shop WITH (spread = %d, timezone = 'Europe/Berlin')", on.spread))
 		for _, definition := range writtenInMuster {
 			s.local("CREATE " + definition)
 		}
 		theirs := connectTo(t, "postgres://ann@"+address+"/postgres?sslmode=disable")
 		execAll(t, theirs, "SET timezone = 'Europe/Berlin'", "SET jit = off", writtenInPostgres)
-		c.write(s.inDialect(t, ""), theirs, count)
+		c.write(s.inDialect(t, ""), theirs, *writeCount*on.fifths/5)
 	}
 	c.report(97)
 }
@@ -236,7 +234,12 @@ func (c *comparison) write(ours, theirs *pgx.Conn, count int) {
 		kind, text := randomWrite(c.random)
 		execAll(c.T, theirs, "BEGIN")
 		want, theirError := outcomeOf(c.T, theirs, text, false)
-		got, ourError := outcomeOf(c.T, ours, text, count%2 == 0)
+		// A write runs only once, so each takes its own choice of fast paths.
+		off := slices.DeleteFunc(slices.Clone(fastpath.All), func(fastpath.Path) bool { return c.random.IntN(4) > 0 })
+		var got string
+		var ourError error
+		fastpath.Without(off, func() { got, ourError = outcomeOf(c.T, ours, text, count%2 == 0) })
+		text += fmt.Sprintf(" -- without %q", off)
 		refusal, _ := errors.AsType[*pgconn.PgError](ourError)
 		end := "ROLLBACK"
 		switch {

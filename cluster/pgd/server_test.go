@@ -396,7 +396,7 @@ func TestLimitsRefuseAtOnce(t *testing.T) {
 
 // halfClosing notes that its sending side was closed, as that of TLS is with an alert.
 type halfClosing struct {
-	replay
+	replayedConn
 	closed bool
 }
 
@@ -406,7 +406,7 @@ func (h *halfClosing) CloseWrite() error {
 }
 
 func TestTLSEndsInOrder(t *testing.T) {
-	socket := &halfClosing{replay: replay{sent: bytes.NewReader(encoded(&pgproto3.CancelRequest{ProcessID: 7, SecretKey: []byte("abcd")}))}}
+	socket := &halfClosing{replayedConn: replayedConn{sent: bytes.NewReader(encoded(&pgproto3.CancelRequest{ProcessID: 7, SecretKey: []byte("abcd")}))}}
 	if newConn(New(Config{}), socket, 1).serve(); !socket.closed {
 		t.Error("libpq takes this request to cancel for one that has failed")
 	}
