@@ -82,7 +82,7 @@ func TestSelectsOverSeveralPieces(t *testing.T) {
 		SELECT price, count(*) FROM products GROUP BY sku => INVALID
 		SELECT (SELECT count(*) FROM buy WHERE amount = price) FROM products GROUP BY sku => INVALID
 		SELECT DISTINCT sku FROM products ORDER BY price => INVALID
-		SELECT sku FROM products UNION SELECT price FROM products => TYPE_MISMATCH
+		SELECT sku FROM buy UNION SELECT price FROM products => TYPE_MISMATCH
 		SELECT sku FROM products UNION SELECT * FROM products => INVALID
 		SELECT 1 FROM buy a, buy b WHERE DID buy => INVALID`)
 }

@@ -76,8 +76,9 @@ func (b *binder) lookupKey(x *ast.Name) (plan.Expr, error) {
 		return nil, diag.New(diag.Name, x.Span(), "a stored condition cannot ask whether the look-up %s has a row", phrase.Name(t.Name)).
 			WithHint("compare one of its other columns; the event's own property is %s", phrase.Name(t.Key))
 	}
+	// Programs know the key of an INT property as a number here, even if the look-up stores a TEXT.
 	var value plan.Expr = key
-	if t.KeyKind != schema.KindNull && t.KeyKind != key.T.Kind && key.T.Kind != schema.KindKey { // a KEY is a hash, and has no way back
+	if t.KeyKind == schema.KindInt && key.T.Kind == schema.KindText {
 		value = &plan.Cast{X: key, T: plan.Of(t.KeyKind)}
 	}
 	if b.tables == nil { // the plan is only being validated
