@@ -224,7 +224,7 @@ var OperatorSections = []Section{
 			),
 			entry(
 				"CTE", "WITH name AS (SELECT …) SELECT …",
-				"A common table expression (CTE). Each reference runs its query again.",
+				"A common table expression (CTE). It may be read several times.",
 				"WITH big AS (SELECT * FROM purchase WHERE amount > 30) SELECT count(*) FROM big", "2",
 			),
 			entry(
