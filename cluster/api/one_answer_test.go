@@ -204,6 +204,10 @@ func TestQuotientEqualsItselfInASubselect(t *testing.T) {
 		UPSERT CONTACT 'a' SET stored = 4.285714
 		SELECT count(*) FROM contacts WHERE seventh IN (SELECT seventh FROM contacts) => 2
 		SELECT id FROM contacts c JOIN (SELECT max(seventh) AS most FROM contacts) t ON c.seventh = t.most => b
+		SELECT id FROM contacts, (SELECT max(seventh) AS m FROM contacts) t WHERE seventh = coalesce(m, 0) AND seventh - m = 0 AND seventh / m = 1 => b
+		SELECT id FROM contacts, (SELECT max(seventh) AS m FROM contacts) t GROUP BY id, seventh HAVING seventh = max(m) => b
+		SELECT concat(id, seventh) FROM contacts WHERE id = 'a' => a4.285714
+		SELECT concat(id, seventh) FROM contacts c FULL JOIN buy b ON b.item = c.id WHERE id = 'a' => a4.285714
 		SELECT item FROM buy GROUP BY 1 HAVING sum(amount) / 7 = (SELECT max(seventh) FROM contacts) => x
 		SELECT count(*) FROM (SELECT seventh FROM contacts) t WHERE seventh >= 30 / 7 => 2
 		SELECT count(*) FROM (SELECT seventh FROM contacts LIMIT 9) t WHERE seventh >= 30 / 7 => 2

@@ -97,7 +97,7 @@ func (b *binder) unifyComparison(operands []operand, op ast.Op) (plan.Type, erro
 			b.inDays(&operands[i])
 		}
 	}
-	roundBesideSubselect(operands, b.relation)
+	roundingOf(b).compared(&operands[0], &operands[1])
 	b.roundBesideFloat(operands)
 	b.coerceToLocalTime(operands)
 	t := b.supertype(operands)

@@ -19,6 +19,9 @@ var textType = plan.Of(schema.KindText)
 
 // postgresText returns the text that a cast makes of a value.
 func (b *binder) postgresText(o operand) (plan.Expr, error) {
+	if roundingOf(b).isQuotientOfTable(o.E) {
+		o.E = typing.Rounded(o.E)
+	}
 	switch t := o.E.Type(); {
 	case t.Kind == schema.KindText:
 		return o.E, nil

@@ -6,25 +6,84 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// roundBesideSubselect rounds a quotient that is compared with a column of a subselect, as that column is rounded. Otherwise a third would
-// not equal a third, and x = (SELECT max(x) …) would find no row. rows may be nil.
-func roundBesideSubselect(operands []operand, rows Resolver) {
-	scans, ok := rows.(ScanResolver)
-	if !ok {
+// A subselect passes a quotient on as it would show it. A quotient that meets such a column is rounded likewise. Otherwise a third would
+// not equal a third, and x = (SELECT max(x) …) would find no row.
+
+// rounding applies that rule. Without scans it does nothing.
+type rounding struct {
+	scans ScanResolver
+	group *grouping // may be nil
+}
+
+func roundingOf(b *binder) rounding {
+	scans, _ := b.relation.(ScanResolver)
+	return rounding{scans, b.scope.group}
+}
+
+// compared rounds any quotient that is compared with such a column itself.
+func (r rounding) compared(x, y *operand) {
+	x.E, y.E = r.like(x.E, y.E), r.like(y.E, x.E)
+	r.combined(x, y)
+}
+
+// combined rounds a quotient of a table, such as a named average, if the other operand reads such a column anywhere.
+func (r rounding) combined(x, y *operand) {
+	for _, pair := range [2][2]*operand{{x, y}, {y, x}} {
+		own, other := pair[0], pair[1]
+		if r.isQuotientOfTable(own.E) {
+			r.walk(other.E, func(part plan.Expr) { own.E = r.like(own.E, part) })
+		}
+	}
+}
+
+// like returns a value, which is rounded if it is a quotient and the other expression is such a column.
+func (r rounding) like(value, other plan.Expr) plan.Expr {
+	if r.scans == nil || !isDecimalQuotient(value) || floatOfNumeric(value) != nil {
+		return value
+	}
+	switch t := other.Type(); {
+	case r.scans.MayBeRounded(floatOfNumeric(other)): // the dialect postgresql passes 15 digits on
+		return asNumeric(asFloat(value))
+	case t.Kind == schema.KindDecimal && !t.Quotient && t.Scale >= typing.QuotientDecimals && r.scans.MayBeRounded(other):
+		return callOf(plan.FnRound, t, value, plan.IntConst(schema.KindInt, int64(t.Scale)))
+	}
+	return value
+}
+
+// isQuotientOfTable reports whether a quotient is computed from one that a scan has left exact.
+func (r rounding) isQuotientOfTable(value plan.Expr) (found bool) {
+	if r.scans != nil && isDecimalQuotient(value) && floatOfNumeric(value) == nil {
+		r.walk(value, func(part plan.Expr) { found = found || part.Type().Quotient && r.scans.Definition(part) != nil })
+	}
+	return found
+}
+
+// maxRoundingNodes bounds the operands that are searched, which would otherwise take quadratic time in a long sum.
+const maxRoundingNodes = 1000
+
+// walk is plan.Walk that also enters the terms and the aggregates of groups.
+func (r rounding) walk(x plan.Expr, visit func(plan.Expr)) {
+	if plan.Size(x, maxRoundingNodes) >= maxRoundingNodes {
 		return
 	}
-	for i := range 2 {
-		quotient, other := operands[i].E, operands[1-i].E
-		if !quotient.Type().Quotient || quotient.Type().Kind != schema.KindDecimal || floatOfNumeric(quotient) != nil {
-			continue
+	plan.Walk(x, func(part plan.Expr) {
+		visit(part)
+		if r.group == nil {
+			return
 		}
-		switch t := other.Type(); {
-		case scans.MayBeRounded(floatOfNumeric(other)): // the dialect postgresql passes 15 digits on
-			operands[i].E = asNumeric(asFloat(quotient))
-		case t.Kind == schema.KindDecimal && !t.Quotient && t.Scale >= typing.QuotientDecimals && scans.MayBeRounded(other):
-			operands[i].E = callOf(plan.FnRound, t, quotient, plan.IntConst(schema.KindInt, int64(t.Scale)))
+		switch part := part.(type) {
+		case *plan.GroupRef:
+			r.walk(r.group.q.Group[part.Index], visit)
+		case *plan.TotalRef:
+			if argument := r.group.q.Totals[part.Index].X; argument != nil {
+				r.walk(argument, visit)
+			}
 		}
-	}
+	})
+}
+
+func isDecimalQuotient(x plan.Expr) bool {
+	return x.Type().Quotient && x.Type().Kind == schema.KindDecimal
 }
 
 // floatOfNumeric returns the argument of asNumeric, or nil for any other expression.

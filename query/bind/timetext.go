@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -36,6 +37,9 @@ func (b *binder) asText(e plan.Expr) plan.Expr {
 	text := plan.Of(schema.KindText)
 	if e.Type().Kind == schema.KindTimestamp && b.localTimes() {
 		return plan.NamedISOText.Call(text, e)
+	}
+	if isDecimalQuotient(e) { // it is written as it is shown, and not as a fraction
+		e = typing.Rounded(e)
 	}
 	return &plan.Cast{X: e, T: text}
 }
