@@ -66,6 +66,7 @@ func TestOrderOfASubselectBreaksTies(t *testing.T) {
 		t.Errorf("got %v: %v, %v", got.names, got.rows, err)
 	}
 	converse(t, s, `SELECT contact, row_number() OVER () FROM `+spenders+` => b | 1; a | 2
+		SELECT DISTINCT ON (t.contact) t.item FROM (SELECT * FROM buy ORDER BY time DESC) t JOIN buy b USING (contact) ORDER BY t.contact => late; x
 		SELECT contact, lag(contact) OVER () FROM `+spenders+` => b | null; a | b
 		SELECT contact FROM `+spenders+` QUALIFY ntile(2) OVER () = 1 => b
 		SELECT id, row_number() OVER () FROM (SELECT id FROM contacts ORDER BY id DESC) t => c | 1; b | 2; a | 3

@@ -39,10 +39,29 @@ func (p *planner) tieKeys(op Operator) (keys []plan.OverOrder) {
 		if len(op.Query.Order) > 0 {
 			return nil
 		}
+	case *Join:
+		keys = p.ordersBelow(op)
 	}
 	for _, scan := range rowScans(op) {
 		for _, x := range p.tieBreakers(scan.Query) {
 			keys = append(keys, plan.OverOrder{X: p.exactColumn(scan, plan.Item{X: x})})
+		}
+	}
+	return keys
+}
+
+// ordersBelow returns the sort keys of the subselects that a join reads. A join does not keep their order by itself.
+func (p *planner) ordersBelow(op Operator) (keys []plan.OverOrder) {
+	switch op := op.(type) {
+	case *Scan:
+		for _, o := range op.Query.Order {
+			keys = append(keys, plan.OverOrder{X: p.ref(op.Columns[o.Item]), Desc: o.Desc})
+		}
+	case *Sort:
+		keys = slices.Concat(op.Keys, p.ordersBelow(op.Input))
+	case *Filter, *Project, *Window, *Limit, *Join, *LateralJoin:
+		for _, input := range Inputs(op) {
+			keys = append(keys, p.ordersBelow(input)...)
 		}
 	}
 	return keys
