@@ -155,6 +155,9 @@ func TestRightJoinRunsAsItsMirror(t *testing.T) {
 		SELECT count(*) FROM contacts c RIGHT JOIN buy b ON c.id = b.contact AND c.plan = 'pro' WHERE IN SEGMENT young => 0
 		SELECT count(*) FROM buy b LEFT JOIN contacts c ON c.id = b.contact AND c.plan = 'pro' WHERE IN SEGMENT young => 0
 		SELECT * FROM products NATURAL RIGHT JOIN (SELECT amount, sku FROM buy WHERE amount > 5) b ORDER BY amount => p | 10 | 10; q | null | 20`)
+	mustDo(t, s, "ALTER ATTRIBUTE email PERSONAL")
+	converse(t, withToken(t, s, "masked ROLES read ON shop"),
+		"SELECT c.email FROM contacts c RIGHT JOIN buy b ON c.id = b.contact AND c.age = 36 WHERE b.amount = 10 => null")
 	if got := mustDo(t, s, "EXPLAIN "+byPlan); strings.Contains(got, "hash join") {
 		t.Errorf("want one plan, got\n%s", got)
 	}

@@ -65,6 +65,9 @@ func (f *flattener) joined(s *ast.Select) (*ast.Select, error) {
 	if j.mayLackContact() && slices.ContainsFunc(s.Clauses(), func(x ast.Expr) bool { return contains(x, typing.AsksContact) }) {
 		return nil, f.noJoin(s.Source.Join)
 	}
+	if j.isMirrored && j.tables[1].guardsAttributes() {
+		return nil, f.noJoin(s.Source.Join)
+	}
 	j.statement(q)
 	if j.err != nil {
 		return nil, j.err
@@ -78,11 +81,14 @@ func (f *flattener) joined(s *ast.Select) (*ast.Select, error) {
 // mayLackContact tells whether the only table of contacts, of which IN SEGMENT and its like are asked, may have no row for an event.
 func (j *join) mayLackContact() bool {
 	contacts := slices.DeleteFunc(slices.Clone(j.tables), func(t *joinedTable) bool { return t.kind != ofContacts || t.isSubselect })
-	if len(contacts) != 1 || contacts[0].matched == nil {
-		return false
-	}
 	// A segment after LEFT JOIN only marks its members, and the event's contact is still asked.
-	return contacts[0].filter == nil || j.isMirrored
+	return len(contacts) == 1 && contacts[0].matched != nil && contacts[0].filter == nil
+}
+
+// guardsAttributes tells whether attributes of a table stand in a CASE. A mask refuses that, where operators would pass its null on.
+func (t *joinedTable) guardsAttributes() bool {
+	isAttribute := func(c *joinedColumn) bool { return columnName(ast.Item{X: c.x}) != "" && !c.isContact() }
+	return t.kind == ofContacts && t.matched != nil && slices.ContainsFunc(t.columns, isAttribute)
 }
 
 // asksOtherEvents tells whether an expression has Muster's own words for a contact's events, into which the names of a join do not reach.
