@@ -4,92 +4,117 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
+	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Events have no key, so only a scan can delete them. A subquery that the scan cannot evaluate runs first, and its answer takes its place
-// in the condition. That needs one answer for all events, so the scan refuses such a subquery if it is correlated.
+// Events have no key, so only a scan can delete them. A test with a subquery that the scan cannot evaluate is decided by a query first.
+// If it reads one column of the event, that query finds the column's values that pass, and the scan deletes by those. So the test means
+// exactly what it does in a SELECT. The scan refuses any other such test.
 
-// planSubqueries sets subqueries.
-func (c *keyedChange) planSubqueries(stmt ast.Stmt, opt bind.Options) (err error) {
-	c.subqueries = map[ast.Expr]*writeQuery{}
-	ast.WalkOwn(c.ofEvents, func(x ast.Expr) bool {
-		if ast.QueryOf(x) != nil && err == nil {
-			c.subqueries[x], err = c.planSubquery(stmt, x, opt)
-		}
-		return err == nil
-	})
+// decidedTest is a test that a query decides.
+type decidedTest struct {
+	column  ast.Expr    // TRUE if it reads none
+	passing *writeQuery // the distinct values of column, among the events that are to be deleted
+}
+
+// planTests adds to tests those operands of the ANDs and ORs of a condition that need a query.
+func (c *keyedChange) planTests(stmt ast.Stmt, condition ast.Expr, opt bind.Options) error {
+	if both, ok := ast.Bare(condition).(*ast.Binary); ok && (both.Op == ast.OpAnd || both.Op == ast.OpOr) {
+		return cmp.Or(c.planTests(stmt, both.X, opt), c.planTests(stmt, both.Y, opt))
+	}
+	sch, at := c.target.Schema, condition.Span()
+	alone := write.WithCondition(stmt, condition).(*ast.DeleteEvents)
+	own := opt
+	own.Params = bind.UsedParameters(alone, opt.Params)
+	_, choice, err := relational.Choose(alone, func() (*plan.Query, error) { return write.DeleteEvents(alone, sch, own) })
+	if !choice.NeedsOperators() {
+		return err
+	}
+	rows := write.ChangedRows(alone)
+	column, err := c.onlyColumn(rows, opt)
+	if column == nil || err != nil {
+		return err
+	}
+	rows.Distinct = true
+	rows.Items = []ast.Item{{X: column, At: at}}
+	if condition != c.ofEvents {
+		rows.Where = &ast.Binary{Op: ast.OpAnd, X: &ast.Paren{X: c.ofEvents, At: at}, Y: &ast.Paren{X: condition, At: at}, OpAt: at}
+	}
+	passing, err := c.planStoredQuery(rows, sch, opt)
+	c.tests[condition] = decidedTest{column, passing}
 	return err
 }
 
-// planSubquery returns the query for the values that replace a subquery, or nil if it is left to the scan.
-func (c *keyedChange) planSubquery(stmt ast.Stmt, x ast.Expr, opt bind.Options) (*writeQuery, error) {
-	sch, at := c.target.Schema, x.Span()
-	alone := write.WithCondition(stmt, &ast.IsNull{X: x, At: at}).(*ast.DeleteEvents)
-	opt.Params = bind.UsedParameters(alone, opt.Params)
-	_, choice, err := relational.Choose(alone, func() (*plan.Query, error) { return write.DeleteEvents(alone, sch, opt) })
-	if !choice.NeedsOperators() {
-		return nil, err
+// onlyColumn returns the stored column on which the condition of some rows depends, TRUE if there is none, or nil if it depends on more.
+func (c *keyedChange) onlyColumn(rows *ast.Select, opt bind.Options) (column ast.Expr, failed error) {
+	sch, table := c.target.Schema, cmp.Or(rows.As, &rows.From).Name
+	stored := bind.StoredColumns(rows.From.Name, sch)
+	column = &ast.Literal{Kind: ast.LitBool, Text: "TRUE", At: rows.Where.Span()}
+	read := map[string]bool{}
+	readsMore := false
+	ast.WalkOwn(rows.Where, func(x ast.Expr) bool {
+		if n, ok := x.(*ast.Name); ok {
+			name := strings.TrimPrefix(ast.Dotted(n.Parts), table+".")
+			if slices.ContainsFunc(stored, func(item plan.Item) bool { return item.Name == name }) {
+				column = n
+				read[name] = true
+			} else if ast.ClockFunction(n) == "" {
+				readsMore = true
+			}
+		}
+		if subquery := ast.QueryOf(x); subquery != nil {
+			isCorrelated, err := relational.IsCorrelated(c.planning, subquery, rows, sch, opt)
+			failed = cmp.Or(failed, err)
+			readsMore = readsMore || isCorrelated
+		}
+		readsMore = readsMore || typing.AsksContact(x) || len(ast.Selectors(x)) > 0
+		return !readsMore
+	})
+	if readsMore || len(read) > 1 {
+		return nil, failed
 	}
-	isCorrelated, err := relational.IsCorrelated(c.planning, ast.QueryOf(x), write.ChangedRows(stmt), sch, opt)
-	if isCorrelated || err != nil {
-		return nil, err
-	}
-	in, isIn := x.(*ast.InSubquery)
-	if !isIn {
-		return c.planStoredQuery(&ast.Select{Items: []ast.Item{{X: x, At: at}}}, sch, opt)
-	}
-	if in.Compare != "" || ast.CallOf(in.X, ast.RowConstructor) != nil {
-		return nil, nil
-	}
-	values := &ast.Select{Distinct: true, Items: []ast.Item{{Star: true, At: at}}}
-	values.SetInput(&ast.Source{Query: in.Query, At: at})
-	return c.planStoredQuery(values, sch, opt)
+	return column, failed
 }
 
-// scanWithAnswers runs the subqueries, and then deletes the events. The answers become parameters, so they keep their types.
-func (c *keyedChange) scanWithAnswers(ctx context.Context) (failed error) {
+// scanDecided runs the queries of the tests, and then deletes the events. The values become parameters, so they keep their types.
+func (c *keyedChange) scanDecided(ctx context.Context) error {
 	params := map[string]schema.Value{}
 	maps.Copy(params, c.req.Params)
-	var withAnswer func(ast.Expr) ast.Expr
-	withAnswer = func(x ast.Expr) ast.Expr {
-		if c.subqueries[x] == nil {
-			return nil
+	decided := map[ast.Expr]ast.Expr{}
+	for condition, test := range c.tests {
+		rows, err := c.allRows(ctx, test.passing)
+		if err != nil {
+			return err
 		}
-		rows, err := c.allRows(ctx, c.subqueries[x])
-		failed = cmp.Or(failed, err)
-		var values []ast.Expr
+		at := condition.Span()
+		var passes ast.Expr = &ast.Literal{Kind: ast.LitBool, Text: "FALSE", At: at}
+		among := &ast.In{X: test.column, At: at}
 		for _, row := range rows {
-			name := "subquery value " + strconv.Itoa(len(params))
+			if row[0].Null() {
+				passes = &ast.IsNull{X: test.column, At: at}
+				continue
+			}
+			name := "passing value " + strconv.Itoa(len(params))
 			params[name] = row[0]
-			values = append(values, &ast.Param{Name: name, At: x.Span()})
+			among.Values = append(among.Values, &ast.Param{Name: name, At: at})
 		}
-		in, isIn := x.(*ast.InSubquery)
-		switch {
-		case failed != nil:
-			return x
-		case !isIn:
-			return values[0] // a SELECT without FROM has one row
-		case len(values) > 0:
-			return &ast.In{X: ast.RewriteOwn(in.X, withAnswer), Values: values, Not: in.Not, At: in.At}
-		case in.Not:
-			return &ast.Literal{Kind: ast.LitBool, Text: "TRUE", At: in.At}
+		if len(among.Values) > 0 {
+			passes = &ast.Binary{Op: ast.OpOr, X: among, Y: passes, OpAt: at}
 		}
-		return &ast.Literal{Kind: ast.LitBool, Text: "FALSE", At: in.At}
-	}
-	where := ast.RewriteOwn(c.ofEvents, withAnswer)
-	if failed != nil {
-		return failed
+		decided[condition] = &ast.Paren{X: passes, At: at}
 	}
 	given := c.req.Params
 	defer func() { c.req.Params = given }()
 	c.req.Params = params
-	return c.scan(where)
+	return c.scan(ast.RewriteOwn(c.ofEvents, func(x ast.Expr) ast.Expr { return decided[x] }))
 }

@@ -90,13 +90,13 @@ func runPart[S ast.Stmt](x *execution, ctx context.Context, part S, run runFunc[
 // keyedChange is an UPDATE or a DELETE FROM that is not plain.
 type keyedChange struct {
 	*execution
-	target     *write.Target
-	find       *writeQuery // its rows begin with the key
-	returning  *returning  // may be nil
-	deletes    bool
-	sets       []write.KeyedSet         // nil if scan makes the assignments
-	ofEvents   ast.Expr                 // events have no key, so scan deletes them by this condition
-	subqueries map[ast.Expr]*writeQuery // those of ofEvents that run first; see delete_subqueries.go
+	target    *write.Target
+	find      *writeQuery // its rows begin with the key
+	returning *returning  // may be nil
+	deletes   bool
+	sets      []write.KeyedSet         // nil if scan makes the assignments
+	ofEvents  ast.Expr                 // events have no key, so scan deletes them by this condition
+	tests     map[ast.Expr]decidedTest // the parts of ofEvents that a query decides
 
 	scan func(where ast.Expr) error // runs the plain form with another condition
 }
@@ -125,7 +125,8 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 		if err != nil {
 			return nil, err
 		}
-		return c, c.planSubqueries(stmt, opt)
+		c.tests = map[ast.Expr]decidedTest{}
+		return c, c.planTests(stmt, c.ofEvents, opt)
 	case updates:
 		byScan, err := scanCanAssign(update, t, opt)
 		if err != nil {
@@ -229,7 +230,7 @@ func (c *keyedChange) deleteEventRows(ctx context.Context) (shown [][]schema.Val
 			shown = append(shown, row[len(c.target.Key()):])
 		}
 	}
-	return shown, c.scanWithAnswers(ctx)
+	return shown, c.scanDecided(ctx)
 }
 
 // findRows runs the query of a keyed change, and returns each row once, with its new values.

@@ -134,6 +134,8 @@ func TestWritesTakeTheSubqueriesOfReads(t *testing.T) {
 	for condition, left := range map[string]string{
 		"amount IN (SELECT b.amount" + pairs + ")":                                                 "3 | 15",
 		"coupon IN (SELECT a.coupon" + pairs + ")":                                                 "3 | 25",
+		"amount / 3 > (SELECT max(a.amount / 3)" + pairs + ")":                                     "3 | 15",
+		"coalesce(amount, 20) IN (SELECT b.amount" + pairs + ")":                                   "2 | 15",
 		"time IN (SELECT a.time" + pairs + ")":                                                     "3 | 25",
 		"amount NOT IN (SELECT b.amount" + pairs + ")":                                             "2 | 20",
 		"amount NOT IN (SELECT b.amount" + pairs + " WHERE FALSE)":                                 "0 | null",
@@ -144,6 +146,7 @@ func TestWritesTakeTheSubqueriesOfReads(t *testing.T) {
 		converse(t, shopToJoin(t), "DELETE FROM buy WHERE "+condition+"\nSELECT count(*), sum(amount) FROM buy => "+left)
 	}
 	converse(t, shopToJoin(t), `DELETE FROM buy WHERE EXISTS (SELECT 1`+pairs+` WHERE b.sku = buy.sku) => SYNTAX
+		DELETE FROM buy WHERE amount + paid IN (SELECT b.amount * 2`+pairs+`) => SYNTAX
 		SELECT count(*) FROM buy => 4`)
 }
 
