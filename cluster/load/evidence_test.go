@@ -286,6 +286,25 @@ func TestReplacementRemovesAFewEvents(t *testing.T) {
 	s.asks(replace, "6 rows were rejected")
 }
 
+func TestRejectedRowProtectsItsMergeTarget(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE EVENT buy (no INT)", "UPSERT CONTACT 'y'", "UPSERT CONTACT 'z'")
+	const kept = "contact,time,no\na,2026-01-05,1\nc,2026-01-07,3\n"
+	const replace = copyBuy + " WITH (" + replacesAll + ") ON ERROR SKIP"
+	s.file("o.csv", kept+"b,2026-01-06,2\nd,2026-01-06,4")
+	s.says(copyBuy)
+	for _, merge := range []string{"'b' INTO 'y'", "'y' INTO 'z'"} {
+		s.ask("MERGE CONTACT " + merge)
+		for _, rejected := range []string{"b,2026-01-06,oops", "b,never,2"} {
+			s.file("o.csv", kept+"d,2026-01-06,4\n"+rejected)
+			s.asks(replace, "1 row was rejected")
+		}
+	}
+	s.file("o.csv", kept+"b,2026-01-06,2\nb,2026-01-07,oops")
+	s.says(replace, "1 stored event removed")
+	s.is("SELECT contact FROM buy ORDER BY 1", "a\nc\nz")
+}
+
 func TestWhereAndAMovingRange(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, createBuy)

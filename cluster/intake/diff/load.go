@@ -66,7 +66,7 @@ func Begin(ctx context.Context, cfg Config, sch *schema.Schema) (*Load, error) {
 // are only counted, and are all to be written.
 func (l *Load) Add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
 	if l.events != nil && !l.events.Options.replaceRange.Empty() {
-		if err := l.events.rejected.add(mapped, l.events.memory); err != nil {
+		if err := l.events.noteRejected(ctx, mapped); err != nil {
 			l.failed = err
 			return nil, err
 		}

@@ -144,12 +144,16 @@ func (o *OldIDs) pastsOf(ctx context.Context, part change.Part) (map[string]iden
 	if doubtful.IDs.Len() == 0 {
 		return nil, nil
 	}
-	answer, err := o.ask(ctx, &Question{Kind: AskPasts, Target: o.target, Blocks: []Block{{Change: encode(nil, doubtful)}}})
+	answer, err := o.ask(ctx, pastsQuestion(o.target, doubtful))
 	if err != nil {
 		return nil, err
 	}
 	o.off = answer.Withheld
 	return answer.Pasts, nil
+}
+
+func pastsQuestion(target string, ids *change.Delete) *Question {
+	return &Question{Kind: AskPasts, Target: target, Blocks: []Block{{Change: encode(nil, ids)}}}
 }
 
 // Notes returns what the answer of the COPY says of the rows that have followed a merge.

@@ -1,17 +1,21 @@
 package diff
 
 import (
+	"context"
+	"unicode/utf8"
+
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/ingest"
-	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // rejectedRows tells whether an event that a replacement would remove may be that of a row which did not fit.
 type rejectedRows struct {
 	count      int64
 	unreadable int64           // they may stand for any event
-	contacts   map[uint64]bool // hashes of the ids that rows name
+	contacts   map[uint64]bool // hashes of the ids that rows name, and of their merge targets
 	instants   map[int64]bool  // of the rows that name nobody
 
 	// These count the events that would be removed.
@@ -23,7 +27,43 @@ func newRejectedRows() rejectedRows {
 	return rejectedRows{contacts: map[uint64]bool{}, instants: map[int64]bool{}}
 }
 
-func (r *rejectedRows) add(mapped *ingest.Result, memory *reserve.Budget) error {
+func (e *events) noteRejected(ctx context.Context, mapped *ingest.Result) error {
+	targets, err := e.mergeTargetsOf(ctx, mapped.Remnants)
+	if err != nil {
+		return err
+	}
+	e.rejected.add(mapped, targets)
+	const bytesPerKey = 32
+	return e.memory.Take((len(mapped.Remnants) + len(targets)) * bytesPerKey)
+}
+
+// mergeTargetsOf returns all who may have the events of rejected rows by now. Without the time of a row, any merge of its id may apply.
+func (e *events) mergeTargetsOf(ctx context.Context, remnants []ingest.Remnant) (targets []string, _ error) {
+	named := &change.Delete{}
+	for _, remnant := range remnants {
+		if id := remnant.Contact; id != "" && len(id) <= schema.MaxIDBytes && utf8.ValidString(id) {
+			named.IDs.Append([]byte(id))
+		}
+	}
+	if named.IDs.Len() == 0 {
+		return nil, nil
+	}
+	answer, err := e.Ask(ctx, pastsQuestion(e.Stmt.Target.Name, named))
+	if err != nil {
+		return nil, err
+	}
+	for _, past := range answer.Pasts {
+		if past.Owner != "" {
+			targets = append(targets, past.Owner)
+		}
+		for _, merge := range past.Merges {
+			targets = append(targets, merge.Into)
+		}
+	}
+	return targets, nil
+}
+
+func (r *rejectedRows) add(mapped *ingest.Result, mergeTargets []string) {
 	count := len(mapped.Rejected) - mapped.Refused // a suppressed contact has no events that a range could lose
 	r.count += int64(count)
 	r.unreadable += int64(max(0, count-len(mapped.Remnants)))
@@ -34,8 +74,9 @@ func (r *rejectedRows) add(mapped *ingest.Result, memory *reserve.Budget) error 
 			r.contacts[xxh3.HashString(remnant.Contact)] = true
 		}
 	}
-	const bytesPerKey = 32
-	return memory.Take(len(mapped.Remnants) * bytesPerKey)
+	for _, id := range mergeTargets {
+		r.contacts[xxh3.HashString(id)] = true
+	}
 }
 
 func (r *rejectedRows) noteRemoval(event *entry) {
