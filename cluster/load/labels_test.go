@@ -7,22 +7,27 @@ import (
 	"time"
 )
 
-const replacesAll = "replace_since = '2020-01-01'"
+const (
+	replacesAll = "replace_since = '2020-01-01'"
+	byKey       = "rows = 'corrected', key = (no)"
+)
 
 func TestConstantNamesABatchOrASource(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	const byKey = "rows = 'corrected', key = (no)"
 	for _, c := range []struct{ name, columns, first, second, options, want string }{
 		{"a replaced event", ",no", "a,05,1", "a,05,1", replacesAll, "two,1"},
 		{"a cancelled order", ",no", "a,05,1 b,06,2 c,07,3", "a,05,1 c,07,3 d,08,4", replacesAll, "two,3"},
 		{"events without values", "", "a,05 b,06", "a,05 b,06 c,07", replacesAll, "two,3"},
 		{"a key", ",no", "a,05,1", "a,05,1", byKey, "two,1"},
 		{"a key alone", ",no", "a,05,1", "a,05,1", "key = (no)", "one,1"},
-		{"a corrected amount", ",no,eur", "a,05,1,10 b,05,2,7", "a,05,1,20", byKey, "one,1 two,1"},
-		{"a corrected time", ",no,eur", "a,05,1,10", "a,06,1,10", byKey, "two,1"},
+		{"a corrected amount and a new order", ",no,eur", "a,05,1,10 b,05,2,7", "a,05,1,20 c,06,3,5", byKey, "one,1 two,2"},
+		{"a corrected amount and an equal order", ",no,eur", "a,05,1,10 b,05,2,7", "a,05,1,20 b,05,2,7", byKey, "two,2"},
+		{"a corrected time", ",no", "a,05,1 b,05,2 c,05,3", "a,06,1 b,05,2 c,05,3", byKey, "two,3"},
 		{"an overlap", ",no", "a,05,1 b,06,2", "b,06,2 c,07,3", "rows = 'overlap'", "one,2 two,1"},
 
+		{"a fee", ",no,eur", "a,05,1,10 b,05,2,7", "a,05,1,20", byKey, "one,2 two,1"},
+		{"a refund", ",no,eur", "a,05,1,10", "a,06,1,10", byKey, "one,1 two,1"},
 		{"stores with one equal sale", ",no", "a,05,1 b,06,2", "a,05,1 c,06,3", replacesAll, "one,2 two,2"},
 		{"stores that number alike", ",no,eur", "a,05,1,10 b,06,2,7", "a,05,1,20 b,06,2,8", replacesAll, "one,2 two,2"},
 		{"stores that share a key", ",no,eur", "a,05,1,10", "a,06,1,20", byKey, "one,1 two,1"},
@@ -42,6 +47,72 @@ func TestConstantNamesABatchOrASource(t *testing.T) {
 			s.says(copyBuy + " (*, tag = 'two') WITH (" + c.options + ")")
 			s.is("SELECT tag, count(*) FROM buy GROUP BY 1 ORDER BY 1", asLines.Replace(c.want))
 		})
+	}
+}
+
+func TestBatchLabelNeedsStrongEvidence(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	rows := func(from, to int, row func(int) string) string {
+		var text strings.Builder
+		for i := from; i < to; i++ {
+			text.WriteString(row(i) + "\n")
+		}
+		return text.String()
+	}
+	mail := func(i int) string { return fmt.Sprintf("c%d,2026-01-05,m%[1]d@example.com", i) }
+	sale := func(i int) string { return fmt.Sprintf("c%d,2026-01-05T10:%02[1]d:07,%[1]d,%d", i, 3*i+5) }
+	refund := func(i int) string { return strings.Replace(sale(i), "05T10", "09T11", 1) }
+	shipping := func(i int) string { return fmt.Sprintf("c%d,2026-01-05T10:%02[1]d:07,%[1]d,2", i) }
+	someShipping := func(i int) string { return shipping(2 * i) }
+	oneDay := func(i int) string { return fmt.Sprintf("c%d,2026-01-05,%d", i, i%3) }
+	daily := func(i, qty int) string { return fmt.Sprintf("c%d,2026-01-%02d,%d", i%40, 5+i/40, qty) }
+	usage := func(i int) string { return daily(i, i%3) }
+	otherUsage := func(i int) string { return daily(i, i/3%3) }
+	restated := func(i int) string {
+		if i%7 == 0 {
+			return daily(i, 5)
+		}
+		return usage(i)
+	}
+	const twoOrders = "a,2026-01-05,1,10\nb,2026-01-06,2,20"
+	const source, label = "of tag, which counts as the name of a source", "of tag, so it counts as the label"
+	for _, c := range []struct{ name, columns, first, second, options, note, want string }{
+		{"campaigns, replaced", "email", rows(0, 100, mail), rows(10, 110, mail), replacesAll, source, "100\n100"},
+		{"campaigns, overlapping", "email", rows(0, 100, mail), rows(10, 110, mail), "rows = 'overlap'", source, "100\n100"},
+		{"campaigns, repeated", "email", rows(0, 100, mail), rows(10, 110, mail), "rows = 'repeat'", source, "100\n100"},
+		{"campaigns with one audience", "email", rows(0, 100, mail), rows(0, 100, mail), replacesAll, source, "100\n100"},
+		{"campaigns in the key", "email", rows(0, 100, mail), rows(10, 110, mail), replacesAll + ", key = (tag, email)", "100 new", "100\n100"},
+		{"refunds", "no,eur", rows(0, 50, sale), rows(0, 3, refund), byKey, source, "50\n3"},
+		{"shipping", "no,eur", rows(0, 50, sale), rows(0, 50, shipping), byKey, source, "50\n50"},
+		{"shipping that is exported later", "no,eur", rows(0, 50, sale), rows(0, 52, shipping), byKey, source, "50\n52"},
+		{"goods after some shipping", "no,eur", rows(0, 25, someShipping), rows(0, 50, sale), replacesAll, source, "25\n50"},
+		{"another meter", "qty", rows(0, 120, usage), rows(0, 160, otherUsage), replacesAll, source, "120\n160"},
+		{"restated days", "qty", rows(0, 120, usage), rows(0, 160, restated), replacesAll, label, "160"},
+		{"an overlap", "no,eur", rows(0, 30, sale), rows(10, 50, sale), "rows = 'overlap'", label, "30\n20"},
+
+		// These may be batches, but two sources would look the same.
+		{"one of two orders kept", "no,eur", twoOrders, "a,2026-01-05,1,10\nc,2026-01-07,3,30", replacesAll, source, "2\n2"},
+		{"all amounts changed", "no,eur", twoOrders, "a,2026-01-05,1,11\nb,2026-01-06,2,21", replacesAll, source, "2\n2"},
+		{"one day again", "qty", rows(0, 100, oneDay), rows(0, 100, oneDay), replacesAll, source, "100\n100"},
+	} {
+		s.ask("DROP EVENT IF EXISTS buy")
+		s.file("o.csv", "contact,time,"+c.columns+"\n"+c.first)
+		s.says(copyBuy + " (*, tag = 'A') WITH (" + c.options + ")")
+		s.file("o.csv", "contact,time,"+c.columns+"\n"+c.second)
+		t.Log(c.name)
+		report, err := s.copy(t.Context(), copyBuy+" (*, tag = 'B') WITH ("+c.options+")")
+		said := fmt.Sprintf("%+v", report)
+		if err != nil || !strings.Contains(said, c.note) || strings.Contains(said, "WITH ("+c.options+")") {
+			t.Errorf("want %q and no advice to write the same options: %s, %v", c.note, said, err)
+		}
+		s.is("SELECT count(*) FROM buy GROUP BY tag ORDER BY tag", c.want)
+	}
+
+	t.Log("the advice for a batch undoes the doubling, and holds from then on")
+	for _, options := range []string{replacesAll + ", allow_removal", replacesAll} {
+		s.says(copyBuy + " (*, loaded = now()) WITH (" + options + ")")
+		s.is("SELECT count(*) FROM buy", "100")
 	}
 }
 

@@ -49,9 +49,10 @@ type events struct {
 	held        held
 	repeats     repeatFinder
 
-	passes   []*pass         // the first begins while the file is read
-	profiled *profile        // nil until it is needed
-	labels   match.ColumnSet // the constants that have turned out to be batch labels
+	passes         []*pass         // the first begins while the file is read
+	profiled       *profile        // nil until it is needed
+	labels         match.ColumnSet // the constants that have turned out to be batch labels
+	possibleLabels match.ColumnSet // those for which the evidence falls short
 	listing
 	tally Tally
 }

@@ -14,6 +14,7 @@ import (
 // the scope, and is compared as a column of the file is.
 //
 // Only a load that declares a range, a key or its rows has labels, and a constant that is a part of the key is never one.
+// To take a source for a batch loses events, so in doubt a constant names a source, and a note says so.
 
 // labelSearch counts the pairs of a pass whose scope lacks some constants.
 type labelSearch struct {
@@ -27,11 +28,12 @@ type labelSearch struct {
 
 // crossPairs counts the pairs of a row and an event with other constants.
 type crossPairs struct {
-	all       int64
-	latest    int64 // the time of the last row, in ms
-	equal     int64 // they have the same instant and values
-	corrected int64 // they have the same instant, and the same key or identifying values
-	confirmed int64 // they share more than the key, which two sources may each have given out
+	all         int64
+	latest      int64 // the time of the last row, in ms
+	sameInstant int64 // only these are evidence: a refund has the key and the values of its sale
+	timeOfDay   int64 // that instant is too exact to be shared by chance
+	equal       int64 // they have the same instant and values
+	corrected   int64 // they have the same instant, and the same key or identifying values
 }
 
 // withoutBatchLabels returns the first pass, or if the statement has labels a new one whose scope lacks them.
@@ -40,8 +42,12 @@ func (e *events) withoutBatchLabels(ctx context.Context, first *pass) (*pass, er
 		return first, nil
 	}
 	labels, err := e.findBatchLabels(ctx)
-	if err != nil || labels == 0 {
-		return first, err
+	if err != nil {
+		return nil, err
+	}
+	if labels == 0 {
+		e.notePossibleLabels()
+		return first, nil
 	}
 	e.labels = labels
 	e.Options.scope = e.scopeWithout(labels)
@@ -49,11 +55,25 @@ func (e *events) withoutBatchLabels(ctx context.Context, first *pass) (*pass, er
 		if column := &e.columns[c]; column.Scope && labels.Has(c) {
 			column.Scope = false
 			e.tally.note("the rows repeat stored events with another value of " + phrase.Name(column.Name) +
-				", so it counts as the label of a batch; if it names a source, add it to key = (…)")
+				", so it counts as the label of a batch; " + adviceForSource(column.Name))
 		}
 	}
 	next := e.newPass()
 	return next, next.run(ctx)
+}
+
+func (e *events) notePossibleLabels() {
+	for c, column := range e.columns {
+		if column.Scope && e.possibleLabels.Has(c) {
+			e.tally.note("the rows resemble stored events with another value of " + phrase.Name(column.Name) +
+				", which counts as the name of a source, so both are kept; if it labels a batch, leave it out or write loaded = now() in its place; " +
+				adviceForSource(column.Name))
+		}
+	}
+}
+
+func adviceForSource(constant string) string {
+	return "if it names a source, write key = (" + phrase.Name(constant) + ", …) with the columns that identify an event"
 }
 
 // metOtherConstants says whether a row has the minute, the key or the id of an event outside the scope.
@@ -115,11 +135,22 @@ func (e *events) labelsAmong(ctx context.Context, candidates match.ColumnSet) (_
 	if labels == 0 {
 		return 0, nil
 	}
-	repeats, err := s.repeatsOtherBatch(ctx, labels)
-	if !repeats {
+	pairs := s.pairs[labels]
+	others, err := s.countOthers(ctx, labels)
+	if err != nil {
 		return 0, err
 	}
-	return labels, nil
+	later, err := e.countRowsAfter(pairs.latest)
+	if err != nil {
+		return 0, err
+	}
+	if s.repeatsOtherBatch(pairs, others, later) {
+		return labels, nil
+	}
+	if 2*pairs.all >= min(others, e.overlapping) {
+		e.possibleLabels |= labels
+	}
+	return 0, nil
 }
 
 func (s *labelSearch) add(row, event *entry) {
@@ -131,21 +162,20 @@ func (s *labelSearch) add(row, event *entry) {
 	if o := &s.Options; o.rows == "" && !o.HasKey() && !o.replaceRange.Has(row.time) && s.heldRows < manyPairs {
 		return
 	}
-	sameInstant := row.time == event.time
-	sameValues := row.differing == constants
 	pairs := s.pairs[constants]
 	pairs.all++
 	pairs.latest = max(pairs.latest, row.time)
-	switch {
-	case sameInstant && sameValues:
-		pairs.equal++
-	case sameInstant && (s.keyIdentifies() || s.file.singlesOut(row.differing|s.scopeColumns())):
-		pairs.corrected++
-	}
-	hasTimeOfDay := row.time%zoneStep != 0
-	hasOtherValues := s.file.agreeing(s.key|s.scopeColumns()) != 0
-	if sameInstant && hasTimeOfDay || sameValues && !s.timeInKey && (sameInstant || hasOtherValues) {
-		pairs.confirmed++
+	if row.time == event.time {
+		pairs.sameInstant++
+		if row.time%zoneStep != 0 {
+			pairs.timeOfDay++
+		}
+		switch {
+		case row.differing == constants:
+			pairs.equal++
+		case s.keyIdentifies(), s.file.singlesOut(row.differing | s.scopeColumns()):
+			pairs.corrected++
+		}
 	}
 	s.pairs[constants] = pairs
 }
@@ -165,38 +195,72 @@ func (s *labelSearch) commonestDifference() (commonest match.ColumnSet) {
 	return commonest
 }
 
-// repeatsOtherBatch says whether the file repeats most of what it overlaps under other values of some constants.
-func (s *labelSearch) repeatsOtherBatch(ctx context.Context, constants match.ColumnSet) (bool, error) {
-	pairs := s.pairs[constants]
-	if s.keyIdentifies() && most(pairs.confirmed, pairs.all) {
-		return true, nil
-	}
+// countOthers counts the events in the time of the file and its range that have other values of some constants.
+func (s *labelSearch) countOthers(ctx context.Context, constants match.ColumnSet) (int64, error) {
 	span := s.span.Union(s.Options.replaceRange)
 	own, err := s.count(ctx, s.Options.scope, span)
 	if err != nil {
-		return false, err
+		return 0, err
 	}
 	all, err := s.count(ctx, s.scopeWithout(constants), span)
 	if err != nil {
-		return false, err
+		return 0, err
 	}
-	others := all.Count - own.Count - (own.Unlabelled - all.Unlabelled)
+	return all.Count - own.Count - (own.Unlabelled - all.Unlabelled), nil
+}
 
-	// Two sources may number their events alike. Unlike the next batch, they then agree in nothing else, and end together.
-	goesOn := pairs.corrected > 1 && pairs.latest < s.span.To-1
-	repeated := pairs.equal
-	if s.keyIdentifies() || !hardlyAny(pairs.equal, pairs.corrected) || goesOn {
-		repeated += pairs.corrected
+func (e *events) countRowsAfter(ms int64) (rows int64, _ error) {
+	for number, block := range e.held.blocks {
+		if block.earlier || block.span.To <= ms+1 {
+			continue
+		}
+		track, err := e.held.track(number)
+		if err != nil {
+			return 0, err
+		}
+		for _, at := range track.Times {
+			if at > ms {
+				rows++
+			}
+		}
 	}
+	return rows, nil
+}
+
+// repeatsOtherBatch says whether the file repeats most of what it overlaps. others is from countOthers, and later counts the rows after
+// the last pair.
+func (s *labelSearch) repeatsOtherBatch(pairs crossPairs, others, later int64) bool {
+	byKey := s.keyIdentifies()
+	hasIdentity := byKey || s.file.singlesOut(s.scopeColumns())
+	// Two campaigns may have one audience, and a value that singles out a row may be its contact's address. One event is no audience.
+	if !byKey && !s.spansTime() {
+		return hasIdentity && pairs.equal == 1 && s.heldRows == 1 && others == 1
+	}
+
+	// The goods and the shipping of an order share its number and its time. Unlike two batches, they are never equal and end together.
+	goesOn := !hardlyAny(later, s.heldRows) && (byKey || pairs.sameInstant > 1)
+	if !goesOn && hardlyAny(pairs.equal, pairs.corrected) {
+		return false
+	}
+	if byKey && most(pairs.timeOfDay, pairs.all) {
+		return true
+	}
+
+	repeated := pairs.equal + pairs.corrected
 	suffices := most
-	if !s.keyIdentifies() && !s.file.singlesOut(s.scopeColumns()) {
-		if !s.spansTime() { // two campaigns may have one audience
-			return false, nil
-		}
-		if !s.file.identifies(0) { // such rows are often equal by chance
-			suffices = nearlyAll
+	if !hasIdentity && !s.file.identifies(0) { // such rows are often equal by chance
+		suffices = nearlyAll
+		if goesOn && s.agreeBeyondChance(pairs) {
+			repeated = pairs.sameInstant
 		}
 	}
-	isNoAccident := repeated >= manyPairs || s.keyIdentifies()
-	return suffices(repeated, others) || isNoAccident && suffices(repeated, s.overlapping), nil
+	isNoAccident := repeated >= manyPairs || byKey
+	return suffices(repeated, others) || isNoAccident && suffices(repeated, s.overlapping)
+}
+
+// agreeBeyondChance says whether most of the pairs that would differ between two sources are equal.
+func (s *labelSearch) agreeBeyondChance(pairs crossPairs) bool {
+	byChance := int64(float64(pairs.sameInstant) * s.file.chanceOfEqual(s.file.varying))
+	beyond := pairs.equal - byChance
+	return beyond >= manyPairs && most(beyond, pairs.sameInstant-byChance)
 }

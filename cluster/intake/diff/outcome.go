@@ -105,7 +105,7 @@ func (p *pass) noteLeftOut(rows occurrences) error {
 	p.tally.FirstDiffering = lines[first.place.row()]
 	way := "WITH (rows = 'corrected') replaces such events, and WITH (rows = 'overlap') stores such rows as further events"
 	switch {
-	case len(p.Options.key) > 0:
+	case p.Options.HasKey(), p.Options.rows == ast.RowsOverlap && first.kind != rowByID:
 		way = "WITH (rows = 'corrected') replaces such events"
 	case first.kind == rowByID:
 		way = "WITH (replace_by_id) replaces such events"
