@@ -87,6 +87,10 @@ func (x *execution) bindsIn(dialect ast.Dialect) bool {
 	if err != nil || !takesDialect(t.stmt) {
 		return false
 	}
+	// Outside of PostgreSQL's protocol, whoever writes COUNT does not mean its SQL.
+	if _, isCount := t.stmt.(*ast.Count); isCount && !x.req.WarnOfDifferences {
+		return false
+	}
 	trial := &execution{Session: x.Session, planning: planning, tree: t, req: Request{Base: x.req.Base, Text: x.req.Text, Params: x.req.Params, Dialect: dialect}}
 	if trial.admit(t.stmt) != nil {
 		return false
