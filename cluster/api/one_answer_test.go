@@ -220,3 +220,12 @@ func TestQuotientEqualsItselfInASubselect(t *testing.T) {
 		SELECT count(*) FROM (SELECT seventh FROM contacts LIMIT 9) t WHERE seventh >= 30 / 7 => 2
 		SELECT count(*) FROM (SELECT stored FROM contacts LIMIT 9) t WHERE stored >= 30 / 7 => 0`)
 }
+
+func TestDifferenceOfDatesStaysDaysInASubselect(t *testing.T) {
+	t.Parallel()
+	const days = "date(time) - CAST('2025-01-01' AS DATE)"
+	converse(t, shopWithTies(t), `SELECT count(*) FROM (SELECT `+days+` AS v FROM buy) t WHERE v / 2 > 1 => 1
+		SELECT count(*) FROM (SELECT `+days+` AS v FROM buy LIMIT 9) t WHERE v / 2 > 1 => 1
+		SELECT count(*) FROM (SELECT max(`+days+`) AS v FROM buy GROUP BY item) t WHERE v = 59 => 1
+		SELECT count(*) FROM (SELECT time - time AS v FROM buy LIMIT 9) t WHERE v > 1 => TYPE_MISMATCH`)
+}

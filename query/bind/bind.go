@@ -56,6 +56,7 @@ type Options struct {
 	ofContact map[*ast.Name]*ast.Name
 	sqlTypes  map[plan.Expr]plan.SQLType // see SharingTypes
 	keys      keyExprs                   // see SharingTypes
+	days      map[plan.Expr]bool         // see SharingTypes and noteDays
 }
 
 // Budget bounds the memory and the time of binding.
@@ -116,6 +117,7 @@ type binder struct {
 
 	tables        Tables
 	keys          keyExprs
+	days          map[plan.Expr]bool // see noteDays; may be nil
 	pastRetention bool
 	segment       *schema.Segment
 
@@ -166,6 +168,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		arrayTexts:     opt.ArrayTexts,
 		sqlTypes:       opt.sqlTypes,
 		keys:           opt.keys,
+		days:           opt.days,
 		differs:        opt.Differs,
 		storedKeysOnly: opt.StoredKeysOnly,
 		unnamed:        opt.Unnamed,

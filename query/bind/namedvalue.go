@@ -135,6 +135,7 @@ func (b *binder) starOfValues(q *plan.Query, at diag.Span) error {
 			return err
 		}
 		q.Items = append(q.Items, plan.Item{Name: v.Name, X: e, Value: v.ID})
+		noteDays(b, e)
 	}
 	return nil
 }

@@ -93,6 +93,7 @@ func (r *Relation) Unify(values []typing.Operand, in string) (plan.Type, error) 
 func (o Options) SharingTypes() Options {
 	o.sqlTypes = map[plan.Expr]plan.SQLType{}
 	o.keys = keyExprs{}
+	o.days = map[plan.Expr]bool{}
 	return o
 }
 
@@ -100,7 +101,12 @@ func (o Options) SharingTypes() Options {
 func (r *Relation) MarkLookupKey(column plan.Expr) { r.b.keys.add(column) }
 
 // CastLike gives a column the implicit casts of the expression whose values it holds.
-func (r *Relation) CastLike(column, x plan.Expr) { r.b.keys.inherit(column, x) }
+func (r *Relation) CastLike(column, x plan.Expr) {
+	r.b.keys.inherit(column, x)
+	if r.b.days[x] {
+		r.b.days[column] = true
+	}
+}
 
 // TypeLike gives a new column the PostgreSQL type and the implicit casts of an item.
 func (r *Relation) TypeLike(column plan.Expr, item plan.Item) {

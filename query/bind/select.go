@@ -194,6 +194,7 @@ func (b *binder) item(q *plan.Query, i ast.Item) (plan.Expr, error) {
 	}
 	q.Items = append(q.Items, b.column(itemName(i), b.asDay(i.X, e)))
 	b.markValue(q, i.X)
+	noteDays(b, e)
 	return e, nil
 }
 

@@ -226,5 +226,12 @@ func (b *binder) isDays(e plan.Expr) bool {
 		t := b.scope.group.q.Totals[e.Index]
 		return (t.Fn == plan.TotalAvg || t.Fn == plan.TotalMin || t.Fn == plan.TotalMax) && b.isDays(t.X)
 	}
-	return false
+	return b.days[e]
+}
+
+// noteDays remembers an item that satisfies isDays, so that its column still does outside of the subselect.
+func noteDays(b *binder, item plan.Expr) {
+	if b.days != nil && item.Type().Kind == schema.KindDuration && b.isDays(item) {
+		b.days[item] = true
+	}
 }
