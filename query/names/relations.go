@@ -9,7 +9,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// This file has the one list of a base's tables, for resolving names, hints, completion, the catalogs of drivers and the shell.
+// This file has the one list of a base's tables, for resolving names, hints, completion, what drivers list, and the shell.
 
 const (
 	// ContactsTable is the name of the table of contacts.

@@ -36,10 +36,9 @@ func (f Format) Decode(data []byte) (v Value, err error) {
 }
 
 // A parameter of the type jsonb is a text. Its binary form has a version before that.
-const (
-	jsonb        OID = 3802
-	jsonbVersion     = 1
-)
+const jsonb OID = 3802
+
+const jsonbVersion = 1
 
 func (f Format) scalar(data []byte) (schema.Value, error) {
 	switch t := f.Type.Type(); {
