@@ -3,6 +3,7 @@ package node
 import (
 	"sync"
 
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -13,7 +14,7 @@ type baseLocks struct {
 }
 
 type baseLock struct {
-	sync.Mutex
+	wait.Mutex
 	users int // guarded by baseLocks.mu
 }
 

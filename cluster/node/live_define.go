@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/cluster/live/history"
@@ -91,7 +92,7 @@ func (ls *liveSegments) serve() {
 
 // liveBase is the catalog leader's record of the definitions of one base, and of which groups have them.
 type liveBase struct {
-	mu          sync.Mutex // held while definitions are propagated
+	mu          wait.Mutex // held while definitions are propagated
 	term        uint64     // of the catalog's group: in another term another node may have updated the groups
 	definitions *live.Definitions
 	schema      *schema.Schema            // that the definitions were drafted from; nil if they were taken from a group

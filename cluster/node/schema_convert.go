@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/change"
@@ -25,9 +25,9 @@ import (
 
 // gates keep a change of types from beginning in a shard while rows are on their way into its log. Rows hold the read lock, and the
 // conversion takes the write lock. Several bases share a gate, which costs one of them a wait now and then.
-type gates [64]sync.RWMutex
+type gates [64]wait.Mutex
 
-func (g *gates) of(base schema.BaseID) *sync.RWMutex { return &g[int(base)%len(g)] }
+func (g *gates) of(base schema.BaseID) *wait.Mutex { return &g[int(base)%len(g)] }
 
 // MisfitError is returned by ChangeSchema when values do not fit their new type. Nothing was changed then.
 type MisfitError struct {

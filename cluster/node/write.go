@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
@@ -324,7 +325,7 @@ func (n *Node) enterRows(ctx context.Context, g *dataGroup, ref schemaRef) (leav
 }
 
 // tryEnterRows is enterRows where that need not wait, and else nil. It returns the gate, of which the caller has a read lock.
-func (n *Node) tryEnterRows(g *dataGroup, ref schemaRef) *sync.RWMutex {
+func (n *Node) tryEnterRows(g *dataGroup, ref schemaRef) *wait.Mutex {
 	sch := n.schemaAtHand(ref)
 	gate := g.gates.of(ref.Base)
 	if sch == nil || !gate.TryRLock() {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/replica/command"
 )
 
@@ -32,7 +33,7 @@ type Group struct {
 	hashes    hashes
 	recovered uint64 // the index that Open came to
 
-	proposeMu  sync.Mutex
+	proposeMu  wait.Mutex
 	lastStamp  int64
 	budget     *budget
 	dispatcher dispatcher

@@ -1,4 +1,5 @@
 // Package wait lets time pass, unless a context ends first, and says how much of it between two attempts.
+// It also has the lock that may be held meanwhile.
 package wait
 
 import (

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/musterdb/muster/cluster/internal/wait"
 )
 
 const (
@@ -42,7 +44,7 @@ type link struct {
 	guest    bool
 	reusable bool // it waits in the pool between calls
 
-	writing writeLock
+	writing wait.Mutex
 	silence atomic.Int32 // intervals since the last byte
 
 	mu        sync.Mutex
@@ -53,24 +55,8 @@ type link struct {
 	failed    bool
 }
 
-// writeLock is a mutex made of a channel. It is held while the network blocks, and waiting for a sync.Mutex would
-// stop the clock of a simulation.
-type writeLock chan struct{}
-
-func (w writeLock) Lock()   { w <- struct{}{} }
-func (w writeLock) Unlock() { <-w }
-
-func (w writeLock) TryLock() bool {
-	select {
-	case w <- struct{}{}:
-		return true
-	default:
-		return false
-	}
-}
-
 func newLink(s *socket, node, service string) *link {
-	return &link{network: s.network, socket: s, node: node, guest: service == guestService, writing: make(writeLock, 1)}
+	return &link{network: s.network, socket: s, node: node, guest: service == guestService}
 }
 
 // Read takes every byte as a sign of life, because one message may take longer than Config.Silence.

@@ -6,6 +6,8 @@ import (
 	"context"
 	"encoding/binary"
 	"sync"
+
+	"github.com/musterdb/muster/cluster/internal/wait"
 )
 
 // window is how many bytes of messages may wait for Recv before Send blocks. The last message may go beyond it.
@@ -17,7 +19,7 @@ type Stream struct {
 	link  *link
 	codec *codec
 
-	sending   sync.Mutex
+	sending   wait.Mutex
 	encodeErr error // gob cannot go on after one
 
 	// Under link.mu:

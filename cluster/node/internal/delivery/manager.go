@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/webhook"
@@ -25,7 +26,7 @@ type Manager struct {
 	serving chan struct{}
 	open    context.Context // ends with Stop
 	close   context.CancelFunc
-	running sync.Mutex // held by Lead, so that the senders of two terms never overlap
+	running wait.Mutex // held by Lead, so that the senders of two terms never overlap
 	pauses  chan deliveryPause
 	terms   chan context.Context // hands the current term to every receiver, for as long as it lasts
 

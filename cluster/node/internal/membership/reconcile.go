@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
@@ -37,7 +38,7 @@ const (
 // placer is the part of a Member that moves replicas and leaders.
 type placer struct {
 	node      *Member
-	placing   sync.Mutex  // on the catalog's leader: one edit of the placement at a time
+	placing   wait.Mutex  // on the catalog's leader: one edit of the placement at a time
 	unsettled atomic.Bool // the reconciler has more to do
 }
 
