@@ -1,4 +1,5 @@
-// Package clustertest runs the nodes of a cluster in the process of a test, connected over loopback.
+// Package clustertest runs the nodes of a cluster in the process of a test, connected over loopback, or in memory under
+// fixture.InVirtualTime.
 package clustertest
 
 import (
@@ -16,9 +17,10 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
+	"testing/synctest"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -28,6 +30,10 @@ type Options struct {
 	Voters int // default 3
 	// OnDisk gives the nodes data folders. Without them a node that was stopped cannot be started again.
 	OnDisk bool
+	// Alone leaves the only node a single server, which has joined no cluster.
+	Alone bool
+	// Receiver, if not nil, is where triggers may post.
+	Receiver *fixture.Receiver
 	// Configure may change the configuration of node i before each of its starts.
 	Configure func(i int, cfg *node.Config)
 }
@@ -62,12 +68,22 @@ func Start(t testing.TB, opt Options) *Cluster {
 	c := &Cluster{t: t, opt: opt, dir: t.TempDir()}
 	t.Cleanup(c.KillAll)
 	c.Add()
+	if opt.Alone {
+		return c
+	}
 	c.Operate(node.Operation{Op: "init", Voters: opt.Voters})
 	for range opt.Nodes - 1 {
 		c.Add()
 	}
 	c.Settle()
 	return c
+}
+
+func (c *Cluster) must(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
 }
 
 func (c *Cluster) member(i int) member {
@@ -124,19 +140,26 @@ func (c *Cluster) Restart(i int) {
 
 // TryRestart is Restart for a start that may be refused.
 func (c *Cluster) TryRestart(i int) error {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := fixture.NetworkOf(c.t).Listen()
 	if err != nil {
 		return err
 	}
 	c.change(i, func(m *member) { m.socket, m.isolated = l.Addr().String(), false })
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), fixture.Patience)
 	defer cancel()
 	cfg := node.Config{Leaves: 16 << 20, Cluster: &node.ClusterConfig{
-		Listener: l, Name: Name(i), Address: Name(i), GiveUp: ctx.Done(), LeaderWait: patience / 3,
+		Listener: l, Name: Name(i), Address: Name(i), GiveUp: ctx.Done(), LeaderWait: fixture.Patience / 3,
 		Dial: func(ctx context.Context, address string) (net.Conn, error) { return c.dial(ctx, i, address) },
 	}}
 	for _, other := range c.Running() {
 		cfg.Cluster.Join = append(cfg.Cluster.Join, Name(other))
+	}
+	if c.opt.Alone {
+		cfg.Cluster = nil
+		l.Close()
+	}
+	if c.opt.Receiver != nil {
+		cfg.TriggerGuard = c.opt.Receiver.Guard
 	}
 	if c.opt.OnDisk {
 		cfg.Dir, cfg.Limits.SegmentSize = c.Dir(i), 256<<10
@@ -160,7 +183,7 @@ func (c *Cluster) dial(ctx context.Context, from int, address string) (net.Conn,
 	if to < 0 || c.member(to).socket == "" {
 		return nil, syscall.ECONNREFUSED
 	}
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", c.member(to).socket)
+	conn, err := fixture.NetworkOf(c.t).DialContext(ctx, "tcp", c.member(to).socket)
 	if err != nil {
 		return nil, err
 	}
@@ -204,6 +227,18 @@ func (c *Cluster) Kill(i int) {
 	c.stop(ctx, i)
 }
 
+// Crash is Kill as kill -9 does it: the folder keeps nothing that the node writes while it stops. It needs virtual time, in
+// which all of the node's goroutines can be brought to rest. Only one goroutine may call it at a time.
+func (c *Cluster) Crash(i int) {
+	c.t.Helper()
+	atCrash := c.Dir(i) + ".crashed"
+	synctest.Wait()
+	c.must(os.CopyFS(atCrash, os.DirFS(c.Dir(i))))
+	c.Kill(i)
+	c.must(os.RemoveAll(c.Dir(i)))
+	c.must(os.Rename(atCrash, c.Dir(i)))
+}
+
 // KillAll kills all nodes at once.
 func (c *Cluster) KillAll() {
 	var wg sync.WaitGroup
@@ -226,18 +261,16 @@ func (c *Cluster) stop(ctx context.Context, i int) {
 	c.change(i, func(m *member) { m.socket = "" })
 }
 
-// patience is how long a test waits for what takes a few seconds on an idle machine.
-const patience = 90 * time.Second
-
 // Await returns once a condition holds for the status of a node that is ready.
 func (c *Cluster) Await(what string, holds func(node.Status) bool) (st node.Status) {
 	c.t.Helper()
-	for began := time.Now(); time.Since(began) < patience; time.Sleep(50 * time.Millisecond) {
-		if st = c.ready().FreshStatus(context.Background()); holds(st) {
-			return st
-		}
+	held := fixture.Eventually(func() bool {
+		st = c.ready().FreshStatus(context.Background())
+		return holds(st)
+	})
+	if !held {
+		c.t.Fatalf("waited %s until %s: %+v", fixture.Patience, what, st)
 	}
-	c.t.Fatalf("waited %s until %s: %+v", patience, what, st)
 	return st
 }
 

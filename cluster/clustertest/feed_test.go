@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
 )
@@ -201,7 +202,7 @@ func TestWatchWithoutMajority(t *testing.T) {
 	if _, caughtUp := sub.CaughtUp(); caughtUp {
 		t.Error("a leader without a majority says that there is nothing more")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience/3)
+	ctx, cancel := context.WithTimeout(t.Context(), fixture.Patience/3)
 	defer cancel()
 	_, err := sub.Next(ctx, 1)
 	for _, err := range []error{err, <-resumed} {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -95,7 +96,7 @@ func TestEmptyVolume(t *testing.T) {
 	c.wantError(c.TryRestart(0), `the caller to "another"`)
 	c.wipe(0)
 	edit = func(_ int, cfg *node.Config) {
-		cfg.Cluster.Join, cfg.Cluster.Replace, cfg.Cluster.Listen = nil, true, patience
+		cfg.Cluster.Join, cfg.Cluster.Replace, cfg.Cluster.Listen = nil, true, fixture.Patience
 	}
 	c.Restart(0)
 	c.Await("n1 is replaced", func(st node.Status) bool { return st.Settled && len(st.Nodes) == 3 && st.Nodes[2].Replicas == 16 })

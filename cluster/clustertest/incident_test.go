@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/transport/certs"
@@ -34,7 +35,7 @@ func (l *sharedLog) String() string {
 func (l *sharedLog) await(t *testing.T, pattern string) {
 	t.Helper()
 	for line, began := regexp.MustCompile(pattern), time.Now(); !line.MatchString(l.String()); time.Sleep(20 * time.Millisecond) {
-		if time.Since(began) > patience {
+		if time.Since(began) > fixture.Patience {
 			t.Fatalf("no %s in\n%s", pattern, l)
 		}
 	}

@@ -28,21 +28,12 @@ func planCluster(t *testing.T, location string, base *string, nodes int) *planne
 	t.Helper()
 	p := &planned{Cluster: &Cluster{t: t, opt: Options{OnDisk: true}, dir: t.TempDir()}}
 	t.Cleanup(p.KillAll)
-	var all []node.PlannedNode
-	for i := range nodes {
-		all, p.members = append(all, node.PlannedNode{Name: Name(i), Address: Name(i)}), append(p.members, &member{})
+	for range nodes {
+		p.members = append(p.members, &member{})
 	}
-	var m *backup.Manifest
-	var err error
-	if p.store, err = backup.Open(t.Context(), location); err == nil {
-		m, err = p.store.Manifest(t.Context(), "")
-	}
-	if err == nil {
-		p.plan, err = node.PlanRestore(m, base, 3, all)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	store, manifest := newestBackup(t, location)
+	p.store = store
+	p.plan = p.planRestore(manifest, base)
 	return p
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
@@ -96,11 +97,11 @@ func TestNodeThatCannotDialIsNotReady(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for elections")
 	}
-	c := startShop(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.Cluster.LeaderWait = patience }})
+	c := startShop(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.Cluster.LeaderWait = fixture.Patience }})
 	began := time.Now()
 	c.Cut(1, 0)
 	c.Cut(1, 2)
-	if c.wantWrites(began, "mute", 0, 2); time.Since(began) > patience {
+	if c.wantWrites(began, "mute", 0, 2); time.Since(began) > fixture.Patience {
 		t.Error("a write has waited on the node that had lost its groups")
 	}
 	c.Await("n2 says what it lacks", func(node.Status) bool { return strings.Contains(fmt.Sprint(c.Node(1).Ready()), "reaches no leader") })

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/storage/schema"
@@ -62,7 +63,7 @@ func (y *tally) snapshot(onlyMembers bool) map[string]int {
 func (y *tally) await(want *tally, onlyMembers bool) {
 	y.t.Helper()
 	for began := time.Now(); !maps.Equal(y.snapshot(onlyMembers), want.snapshot(onlyMembers)); time.Sleep(10 * time.Millisecond) {
-		if time.Since(began) > patience || y.t.Failed() {
+		if time.Since(began) > fixture.Patience || y.t.Failed() {
 			y.t.Fatalf("%s has %.300s, want %.300s", y.name, fmt.Sprint(y.snapshot(onlyMembers)), fmt.Sprint(want.snapshot(onlyMembers)))
 		}
 	}

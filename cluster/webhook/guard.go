@@ -45,6 +45,12 @@ func NewGuard(hosts []string) (Guard, error) {
 	return g, nil
 }
 
+// WithDialer returns a guard that connects by dial, after the same checks.
+func (g Guard) WithDialer(dial func(ctx context.Context, network, address string) (net.Conn, error)) Guard {
+	g.connect = dial
+	return g
+}
+
 func validHost(u *url.URL) bool {
 	port, err := strconv.ParseUint(portOf(u), 10, 16)
 	return err == nil && port > 0 && u.Hostname() != "" && !strings.Contains(u.Host, "*")

@@ -41,7 +41,7 @@ var floors = [][]string{
 	{"cluster/api/internal/policy", "cluster/api/audit"},
 	{"cluster/api/internal/objects", "cluster/api/internal/merge", "cluster/intake/finder"},
 	{"cluster/identity"},
-	{"cluster/internal/systembase"},
+	{"cluster/internal/systembase", "cluster/clustertest/fixture"},
 	{"cluster/node"},
 	{"cluster/node/internal/backups", "cluster/node/internal/delivery", "cluster/node/internal/stall"},
 	{"cluster/node/internal/membership", "cluster/node/internal/reshard"},
