@@ -4,13 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 // TestAlertsFire gives promtool what real servers publish under real faults. A few faults take too long or need other hardware: for
@@ -48,10 +49,9 @@ func startAlone(t *testing.T, flags ...string) *process {
 
 // faultsOfOneServer returns its scrape from before the faults.
 func faultsOfOneServer(t *testing.T, rules *alertRules) scrape {
-	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) }))
-	defer receiver.Close()
+	receiver := fixture.NewReceiver(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
 	store := filepath.Join(t.TempDir(), "store")
-	p := startAlone(t, "--backup-to", store, "--trigger-hosts", receiver.Listener.Addr().String())
+	p := startAlone(t, "--backup-to", store, "--trigger-hosts", receiver.Address)
 	defer p.kill()
 	for _, statement := range []string{
 		"CREATE BASE " + base + " WITH (spread = 1)", "CREATE ATTRIBUTE age INT", "CREATE LIVE SEGMENT adults AS age >= 18",

@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 // In each round a cohort of new contacts enters a segment three times. The odd ones then leave it, and every second pair lives where
@@ -150,9 +151,8 @@ func (c *cluster) victims(round int) []*process {
 func TestFault41GuardsSurviveKills(t *testing.T) {
 	rounds := int(setting("MUSTER_KILL_GUARDS", float64(scaled(100)), 2))
 	box := &mailbox{keys: map[string]bool{}, trapped: make(chan chan struct{})}
-	receiver := httptest.NewServer(box)
-	t.Cleanup(receiver.Close)
-	c := startCluster(t, 3, "--trigger-hosts", receiver.Listener.Addr().String())
+	receiver := fixture.NewReceiver(t, box.ServeHTTP)
+	c := startCluster(t, 3, "--trigger-hosts", receiver.Address)
 	createGuardedTriggers(c.nodes[0], receiver.URL)
 	cohorts, began := make([]cohort, rounds), time.Now()
 	var writers sync.WaitGroup

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -17,6 +16,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 // A shop's year is one test of the whole product: people with several devices browse, buy, log in, change their minds and ask to be
@@ -123,13 +124,12 @@ func openShop(t *testing.T, nodes, weeks int) *shopYear {
 	y := &shopYear{t: t, keys: map[string]string{}, box: &mailbox{keys: map[string]bool{}}}
 	routes := http.NewServeMux()
 	routes.HandleFunc("/", y.receive)
-	receiver := httptest.NewServer(routes)
-	t.Cleanup(receiver.Close)
+	receiver := fixture.NewReceiver(t, routes.ServeHTTP)
 	kafka, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(2, tiersTopic, scansTopic))
 	must(t, err)
 	t.Cleanup(kafka.Close)
 	broker := kafka.ListenAddrs()[0]
-	y.c = startServers(t, nodes, "--trigger-hosts", receiver.Listener.Addr().String()+","+broker)
+	y.c = startServers(t, nodes, "--trigger-hosts", receiver.Address+","+broker)
 	y.front.Store(y.c)
 	first := y.c.nodes[0]
 	first.ask("CREATE BASE " + base + " WITH (spread = 4)")

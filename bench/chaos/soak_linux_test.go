@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"math"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +16,8 @@ import (
 	"testing"
 	"text/tabwriter"
 	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 const (
@@ -34,13 +35,12 @@ func TestSoakLevelsOff(t *testing.T) {
 		t.Skip("make soak-cluster runs it")
 	}
 	deliveries := &activity{name: "requests of the trigger"}
-	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	receiver := fixture.NewReceiver(t, func(_ http.ResponseWriter, r *http.Request) {
 		io.Copy(io.Discard, r.Body)
 		deliveries.done.Add(1)
-	}))
-	t.Cleanup(receiver.Close)
+	})
 	store := filepath.Join(t.TempDir(), "store")
-	c := newCluster(t, "--trigger-hosts", receiver.Listener.Addr().String(), "--transitions", "1", "--cache", "1", "--audit-size", "1",
+	c := newCluster(t, "--trigger-hosts", receiver.Address, "--transitions", "1", "--cache", "1", "--audit-size", "1",
 		"--election-timeout", "3s", "--peer-timeout", "8s", // for a busy machine
 		"--backup-to", store, "--backup-every", "1m", "--backup-keep", "2", "--backup-keep-days", "0", "--backup-keep-weeks", "0", "--backup-keep-months", "0")
 	c.direct = true

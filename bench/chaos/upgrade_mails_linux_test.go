@@ -2,10 +2,11 @@ package chaos
 
 import (
 	"fmt"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 // The releases whose waiting mails know their events by hashes.
@@ -24,9 +25,8 @@ func TestWaitingMailsOutlastAnUpgrade(t *testing.T) {
 func upgradeWithMails(t *testing.T, released string, nodes int) {
 	const contacts = 20
 	box := &mailbox{keys: map[string]bool{}}
-	receiver := httptest.NewServer(box)
-	defer receiver.Close()
-	c := newCluster(t, "--trigger-hosts", receiver.Listener.Addr().String())
+	receiver := fixture.NewReceiver(t, box.ServeHTTP)
+	c := newCluster(t, "--trigger-hosts", receiver.Address)
 	c.binary = released
 	start(c.add())
 	if nodes > 1 {

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"regexp"
 	"strconv"
@@ -12,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 // TestMillionsOfWaitingMails lets every contact enter a segment whose trigger waits for a day. The server stays below its memory, also
@@ -24,9 +25,8 @@ func TestMillionsOfWaitingMails(t *testing.T) {
 	}
 	const limit, unsubscribes, sent = 512, 50, 400_000 // the limit in MiB
 	box := &mailCounts{of: make([]uint8, contacts)}
-	receiver := httptest.NewServer(box)
-	defer receiver.Close()
-	p := newCluster(t, "--trigger-hosts", receiver.Listener.Addr().String(), "--memory", fmt.Sprint(limit)).add()
+	receiver := fixture.NewReceiver(t, box.ServeHTTP)
+	p := newCluster(t, "--trigger-hosts", receiver.Address, "--memory", fmt.Sprint(limit)).add()
 	start(p)
 	p.loadSubscribers(contacts)
 	p.ask("CREATE LIVE SEGMENT due AS wave = 1 AND subscribed")
@@ -88,9 +88,8 @@ func TestMillionsOfWaitingEvents(t *testing.T) {
 	}
 	const limit, unsubscribes = 768, 50 // the limit in MiB
 	box := &mailCounts{of: make([]uint8, contacts)}
-	receiver := httptest.NewServer(box)
-	defer receiver.Close()
-	p := newCluster(t, "--trigger-hosts", receiver.Listener.Addr().String(), "--memory", fmt.Sprint(limit)).add()
+	receiver := fixture.NewReceiver(t, box.ServeHTTP)
+	p := newCluster(t, "--trigger-hosts", receiver.Address, "--memory", fmt.Sprint(limit)).add()
 	start(p)
 	p.loadSubscribers(contacts)
 	p.ask("CREATE EVENT planned (campaign TEXT, hours INT) ID event_id")

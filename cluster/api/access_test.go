@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
@@ -421,11 +422,7 @@ func TestWithoutAnAuditLogAccessOnlyShrinks(t *testing.T) {
 
 // BenchmarkCountWithToken gives what a login, the policy and the audit log add to a count, without any protocol.
 func BenchmarkCountWithToken(b *testing.B) {
-	n, err := node.Open(node.Config{})
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	n := fixture.Node(b, node.Config{})
 	svc := New(n, Config{AuditDir: b.TempDir()})
 	defer svc.Close()
 	var said *answers

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -13,10 +14,7 @@ import (
 func TestNamesAgain(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	n, err := node.Open(node.Config{Dir: dir})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := fixture.OpenNode(t, node.Config{Dir: dir})
 	s := New(n, Config{}).Local()
 	must(t, s, "", "CREATE BASE shop WITH (spread = 1)")
 	must(t, s, "shop", "CREATE EVENT buy (what TEXT, n INT)")
@@ -45,9 +43,7 @@ func TestNamesAgain(t *testing.T) {
 		if err := n.Close(context.Background()); err != nil {
 			t.Fatal(err)
 		}
-		if n, err = node.Open(node.Config{Dir: dir}); err != nil {
-			t.Fatal(err)
-		}
+		n = fixture.OpenNode(t, node.Config{Dir: dir})
 		s = New(n, Config{}).Local()
 	}
 	reopen()

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
@@ -69,10 +70,8 @@ func (f campaigning) says(statement, want string) {
 }
 
 func (f campaigning) awaitNoTriggers() {
-	for end := time.Now().Add(30 * time.Second); len(f.s.node.Catalog().AllTriggers()) > 0; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			f.Fatal("the triggers outlive their campaign")
-		}
+	if !fixture.Eventually(func() bool { return len(f.s.node.Catalog().AllTriggers()) == 0 }) {
+		f.Fatal("the triggers outlive their campaign")
 	}
 }
 

@@ -1,31 +1,20 @@
 package api
 
 import (
-	"context"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/diag"
 )
 
 func TestCheckAndCompletionKnowWhatIsHidden(t *testing.T) {
 	t.Parallel()
-	receiver := httptest.NewServer(http.NotFoundHandler())
-	defer receiver.Close()
-	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := node.Open(node.Config{TriggerGuard: guard})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	receiver := fixture.NewReceiver(t, http.NotFound)
+	n := fixture.Node(t, node.Config{TriggerGuard: receiver.Guard})
 	root := New(n, Config{}).Local()
 	converse(t, root, `CREATE BASE shop WITH (spread = 1)
 		UPSERT CONTACT 'c' SET email = 'a@b.c', country = 'PL'

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -68,9 +69,6 @@ func reopen(t *testing.T, n *node.Node, cfg node.Config) (*node.Node, *Session) 
 			t.Fatal(err)
 		}
 	}
-	n, err := node.Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n = fixture.OpenNode(t, cfg)
 	return n, New(n, Config{}).Local()
 }

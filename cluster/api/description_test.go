@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -35,10 +36,7 @@ func wantVersions(t *testing.T, s *Session, of, want string) {
 
 func openConfigured(t *testing.T, cfg node.Config) (s *Session, stop func()) {
 	t.Helper()
-	n, err := node.Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := fixture.OpenNode(t, cfg)
 	return New(n, Config{}).Local(), func() {
 		if err := n.Close(context.Background()); err != nil {
 			t.Error(err)

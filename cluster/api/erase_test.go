@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 )
@@ -41,10 +42,7 @@ func TestEraseNow(t *testing.T) {
 	}
 	t.Parallel()
 	dir := t.TempDir()
-	n, err := node.Open(node.Config{Dir: dir})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := fixture.OpenNode(t, node.Config{Dir: dir})
 	s := New(n, Config{}).Local()
 	must(t, s, "", "CREATE BASE shop WITH (spread = 1)")
 	must(t, s, "shop", "CREATE ATTRIBUTE tags SET")
@@ -95,10 +93,7 @@ func TestEraseNow(t *testing.T) {
 	if err := n.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if n, err = node.Open(node.Config{Dir: dir}); err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(t.Context())
+	n = fixture.Node(t, node.Config{Dir: dir})
 	s = New(n, Config{}).Local()
 	for i, got := range ask() {
 		if got != want[i] {

@@ -2,30 +2,23 @@ package api
 
 import (
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
 )
 
 // newTriggeredShop is a recordedShop with the contacts a to d, whose n is 1 to 4. POST @ in its statements names a receiver on loopback.
 func newTriggeredShop(t *testing.T, statements ...string) *recordedShop {
-	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	t.Cleanup(receiver.Close)
-	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := newRecordedShop(t, node.Config{TriggerGuard: guard})
+	receiver := fixture.NewReceiver(t, nil)
+	s := newRecordedShop(t, node.Config{TriggerGuard: receiver.Guard})
 	s.upload(intake.Request{Target: "contacts"}, "id,n\na,1\nb,2\nc,3\nd,4\n")
 	for _, text := range statements {
 		s.run(strings.Replace(text, "POST @", "POST '"+receiver.URL+"'", 1))

@@ -1,13 +1,13 @@
 package api
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 )
@@ -18,11 +18,7 @@ func TestSameTextAgain(t *testing.T) {
 	t.Parallel()
 	var clock atomic.Int64
 	clock.Store(time.Date(2026, 11, 22, 10, 0, 0, 0, time.UTC).UnixMilli())
-	n, err := node.Open(node.Config{Clock: clock.Load})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	n := fixture.Node(t, node.Config{Clock: clock.Load})
 	s := New(n, Config{}).Local()
 	for _, text := range []string{
 		"CREATE BASE shop", "CREATE ATTRIBUTE n INT", "CREATE EVENT seen (k INT)", "UPSERT CONTACT 'c1' SET n = 5", "UPSERT CONTACT 'c2' SET n = 7",

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"runtime"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/admission"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -96,11 +96,7 @@ func (h *heapSink) Record(rec arrow.Record) error {
 }
 
 func TestWideRowsStayWithinTheirMemory(t *testing.T) {
-	n, err := node.Open(node.Config{Memory: 100 << 20, Resident: func() int64 { return 20 << 20 }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	n := fixture.Node(t, node.Config{Memory: 100 << 20, Resident: func() int64 { return 20 << 20 }})
 	root := New(n, Config{}).Local()
 	mustDo(t, root, "CREATE BASE shop WITH (spread = 1)")
 	for i := range 120 {
@@ -121,7 +117,7 @@ func TestWideRowsStayWithinTheirMemory(t *testing.T) {
 			t.Errorf("a row of 40 MiB%s: %.200v", rest, err)
 		}
 	}
-	_, err = do(root, "SELECT "+numbered(100, "n + #", ",")+" FROM contacts")
+	_, err := do(root, "SELECT "+numbered(100, "n + #", ",")+" FROM contacts")
 	if !admission.IsRefusal(err) || root.ReservedMemory() != 0 {
 		t.Errorf("a list that is too wide for the pool: %.200v, and %d bytes stay reserved", err, root.ReservedMemory())
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -20,10 +21,7 @@ type folder struct {
 // with starts the folder, carries out statements over a base, each of which must succeed, and stops it.
 func (f folder) with(recover bool, base string, statements ...string) (answers []string) {
 	f.t.Helper()
-	n, err := node.Open(node.Config{Dir: f.dir, Recover: recover})
-	if err != nil {
-		f.t.Fatal(err)
-	}
+	n := fixture.OpenNode(f.t, node.Config{Dir: f.dir, Recover: recover})
 	s := New(n, Config{}).Local()
 	for _, text := range statements {
 		answers = append(answers, mustAsk(f.t, s, base, text))

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
@@ -171,16 +172,12 @@ func TestOperatorsStayWithinTheirMemory(t *testing.T) {
 
 func TestJoinBeyondTheMemoryOfTheNode(t *testing.T) {
 	t.Parallel()
-	n, err := node.Open(node.Config{Memory: 40 << 20, Resident: func() int64 { return 20 << 20 }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	n := fixture.Node(t, node.Config{Memory: 40 << 20, Resident: func() int64 { return 20 << 20 }})
 	s := New(n, Config{}).Local()
 	mustDo(t, s, "CREATE BASE shop WITH (spread = 1)")
 	manyContacts(t, s, 1000)
 	const pairs = "SELECT max(r) FROM (SELECT row_number() OVER (ORDER BY a.n + b.n) AS r FROM contacts a, contacts b%s) t"
-	_, err = do(s, fmt.Sprintf(pairs, ""))
+	_, err := do(s, fmt.Sprintf(pairs, ""))
 	if !hasCode(err, diag.Limit) || !strings.Contains(err.Error(), "group or filter each table in a subselect") {
 		t.Errorf("got %v, want a limit that names the form that scales", err)
 	}

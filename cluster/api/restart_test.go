@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/write"
@@ -17,10 +18,7 @@ func TestSegmentsSurviveRestart(t *testing.T) {
 	ctx := context.Background()
 	dir := t.TempDir()
 	open := func() (*node.Node, *Session) {
-		n, err := node.Open(node.Config{Dir: dir})
-		if err != nil {
-			t.Fatal(err)
-		}
+		n := fixture.OpenNode(t, node.Config{Dir: dir})
 		return n, New(n, Config{}).Local()
 	}
 	n, s := open()

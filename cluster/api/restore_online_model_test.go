@@ -6,13 +6,13 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/storage/testseed"
@@ -149,9 +149,8 @@ func (f *twinShops) awaitEqualDeliveries(keysUntil int64) {
 
 func TestRestoredBaseGoesOnLikeItsOriginal(t *testing.T) {
 	f := &twinShops{newRestoring(t), rand.New(rand.NewPCG(testseed.Draw(t), 0)), &mailbox{mails: map[string]map[string]receivedMail{"shop": {}}}}
-	receiver := httptest.NewServer(f.box)
-	defer receiver.Close()
-	f.cfg.TriggerGuard, _ = webhook.NewGuard([]string{receiver.Listener.Addr().String()})
+	receiver := fixture.NewReceiver(t, f.box.ServeHTTP)
+	f.cfg.TriggerGuard, _ = webhook.NewGuard([]string{receiver.Address})
 	f.restart()
 	f.do("CREATE EVENT buy (amount INT, sku TEXT); CREATE OBJECT pet (age INT); CREATE ATTRIBUTE tags SET")
 	f.do("CREATE LOOKUP product (price INT) KEY sku; UPSERT LOOKUP product 's1' (price = 5); UPSERT LOOKUP product 's2' (price = 7)")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
@@ -68,15 +69,7 @@ func (a *answers) String() string {
 // openService returns a service of an ephemeral node with the base shop.
 func openService(t testing.TB) *Session {
 	t.Helper()
-	n, err := node.Open(node.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := n.Close(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
+	n := fixture.Node(t, node.Config{})
 	s := New(n, Config{}).Local()
 	if _, err := do(s, "CREATE BASE shop"); err != nil {
 		t.Fatal(err)

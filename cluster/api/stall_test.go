@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/bind"
 )
@@ -18,10 +19,8 @@ const overflows, tooLarge = "n * n * n > 0", "n = 9000000000000000000"
 func (s *recordedShop) awaits(statement, text string) {
 	s.t.Helper()
 	text, lacks := strings.CutPrefix(text, "-")
-	for end := time.Now().Add(time.Minute); strings.Contains(s.answer(statement), text) == lacks; time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			s.t.Fatalf("%s, waiting for %q:\n%s", statement, text, s.answer(statement))
-		}
+	if !fixture.Eventually(func() bool { return strings.Contains(s.answer(statement), text) != lacks }) {
+		s.t.Fatalf("%s, waiting for %q:\n%s", statement, text, s.answer(statement))
 	}
 }
 

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"runtime"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -22,11 +22,7 @@ import (
 func benchService(b *testing.B) (s *Session, base string) {
 	b.Helper()
 	dir := os.Getenv("MUSTER_DATA")
-	n, err := node.Open(node.Config{Dir: dir})
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() { _ = n.Close(context.Background()) })
+	n := fixture.Node(b, node.Config{Dir: dir})
 	s = New(n, Config{}).Local()
 	if dir != "" {
 		return s, "bench"

@@ -15,6 +15,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
@@ -65,15 +66,7 @@ func must(t testing.TB, s *Session, base, text string) string {
 
 func serve(t testing.TB, cfg node.Config) *Session {
 	t.Helper()
-	n, err := node.Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := n.Close(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
+	n := fixture.Node(t, cfg)
 	return New(n, Config{}).Local()
 }
 
@@ -207,10 +200,7 @@ func TestSchemaChangesAtOnce(t *testing.T) {
 
 // TestStopUnderStatements stops the node while statements run.
 func TestStopUnderStatements(t *testing.T) {
-	n, err := node.Open(node.Config{Dir: t.TempDir(), Leaves: 1 << 20})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := fixture.OpenNode(t, node.Config{Dir: t.TempDir(), Leaves: 1 << 20})
 	s := New(n, Config{}).Local()
 	must(t, s, "", "CREATE BASE shop")
 	must(t, s, "shop", "UPSERT CONTACT 'c1' SET city = 'Oslo'")
@@ -291,10 +281,7 @@ func wantConflict(t *testing.T, when string, f func() error) {
 func TestWriteAfterDrop(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	n, err := node.Open(node.Config{Dir: dir})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := fixture.OpenNode(t, node.Config{Dir: dir})
 	s := New(n, Config{}).Local()
 	must(t, s, "", "CREATE BASE shop")
 	must(t, s, "shop", "UPSERT CONTACT 'c1' SET city = 'Oslo'")
@@ -315,10 +302,7 @@ func TestWriteAfterDrop(t *testing.T) {
 	if err := n.Close(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	if n, err = node.Open(node.Config{Dir: dir}); err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	n = fixture.Node(t, node.Config{Dir: dir})
 	if err := write(n); err == nil {
 		t.Error("after a restart the write is taken")
 	}

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
@@ -9,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -18,11 +18,7 @@ import (
 // liveShop opens a node. Unless it has the base shop, that is made, with contacts c0 … and the live segments low, high and third.
 func liveShop(t *testing.T, cfg node.Config, spread, contacts int) *Session {
 	t.Helper()
-	n, err := node.Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Close(context.Background()) })
+	n := fixture.Node(t, cfg)
 	s := New(n, Config{}).Local()
 	if _, err := s.Schema("shop"); err != nil {
 		mustDo(t, s, fmt.Sprintf("CREATE BASE shop WITH (spread = %d)", spread))

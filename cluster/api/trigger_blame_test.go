@@ -4,12 +4,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/webhook"
 )
 
@@ -26,16 +25,15 @@ type judged struct {
 func newJudged(t *testing.T, options string, members int, failing string, status int) *judged {
 	t.Parallel()
 	f := &judged{clocked: newClocked(t)}
-	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	receiver := fixture.NewReceiver(t, func(w http.ResponseWriter, r *http.Request) {
 		f.requests.Add(1)
 		body, _ := io.ReadAll(r.Body)
 		if !f.mended.Load() && strings.Contains(string(body), failing) {
 			w.WriteHeader(status)
 			fmt.Fprintf(w, `{"type": "x", "detail": "%s (ann@x.example) may not use token", "title": "Refused"}`, failing)
 		}
-	}))
-	t.Cleanup(receiver.Close)
-	f.cfg.TriggerGuard, _ = webhook.NewGuard([]string{receiver.Listener.Addr().String()})
+	})
+	f.cfg.TriggerGuard, _ = webhook.NewGuard([]string{receiver.Address})
 	f.restart()
 	f.do("CREATE TRIGGER t ON SEGMENT adult POST '" + receiver.URL + "/token' WITH (paused = TRUE, " + options + ")")
 	for i := range members {
@@ -80,10 +78,8 @@ func TestBadReceiverCostsNoMember(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(status), func(t *testing.T) {
 			f := newJudged(t, options, 30, "", status)
-			for end := time.Now().Add(time.Minute); f.requests.Load() < 18; time.Sleep(10 * time.Millisecond) {
-				if time.Now().After(end) {
-					t.Fatal("the trigger does not go on to other contacts")
-				}
+			if !fixture.Eventually(func() bool { return f.requests.Load() >= 18 }) {
+				t.Fatal("the trigger does not go on to other contacts")
 			}
 			f.mended.Store(true)
 			f.shows("active | 30 | 0 |")

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 )
 
@@ -90,10 +91,8 @@ func TestTriggersReadLittleWhileMemoryIsLow(t *testing.T) {
 		f.do("CREATE TRIGGER " + name + f.entered + " WITH (" + options + ")")
 	}
 	f.do("UPDATE contacts SET age = 20 WHERE age = 1")
-	for end := time.Now().Add(time.Minute); strings.Count(f.do("SHOW TRIGGERS"), "memory is short") < 2; time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("not both triggers stop reading:\n%s", f.do("SHOW TRIGGERS"))
-		}
+	if !fixture.Eventually(func() bool { return strings.Count(f.do("SHOW TRIGGERS"), "memory is short") >= 2 }) {
+		t.Fatalf("not both triggers stop reading:\n%s", f.do("SHOW TRIGGERS"))
 	}
 	if checks, slow := f.storageOf("checks"), f.storageOf("slow"); max(checks, slow) > twoPages {
 		t.Errorf("the triggers hold %d and %d bytes; want at most %d each", checks, slow, twoPages)

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -39,14 +39,13 @@ func (r request) signedBy(secrets ...string) bool {
 func TestTriggerHeadersAndRotation(t *testing.T) {
 	t.Parallel()
 	requests := make(chan request, 10)
-	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	receiver := fixture.NewReceiver(t, func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		requests <- request{r.Header, body}
-	}))
-	defer receiver.Close()
+	})
 	f := newTriggered(t)
 	f.close()
-	f.cfg.TriggerGuard, _ = webhook.NewGuard([]string{receiver.Listener.Addr().String()})
+	f.cfg.TriggerGuard, _ = webhook.NewGuard([]string{receiver.Address})
 	f.open()
 	sent := 0
 	next := func() (r request) {

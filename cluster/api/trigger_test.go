@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/complete"
@@ -37,13 +37,8 @@ type triggered struct {
 
 func newTriggered(t *testing.T) *triggered {
 	f := &triggered{T: t}
-	receiver := httptest.NewServer(f)
-	t.Cleanup(receiver.Close)
-	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.cfg, f.post = node.Config{Dir: t.TempDir(), TriggerGuard: guard}, " ON SEGMENT adult POST '"+receiver.URL+"/token'"
+	receiver := fixture.NewReceiver(t, f.ServeHTTP)
+	f.cfg, f.post = node.Config{Dir: t.TempDir(), TriggerGuard: receiver.Guard}, " ON SEGMENT adult POST '"+receiver.URL+"/token'"
 	f.open()
 	t.Cleanup(f.close)
 	f.do("CREATE BASE shop WITH (spread = 4); UPSERT CONTACT 'old' SET age = 70, score = 1; CREATE LIVE SEGMENT adult AS age >= 18")
@@ -51,10 +46,7 @@ func newTriggered(t *testing.T) *triggered {
 }
 
 func (f *triggered) open() {
-	n, err := node.Open(f.cfg)
-	if err != nil {
-		f.Fatal(err)
-	}
+	n := fixture.OpenNode(f, f.cfg)
 	f.s = New(n, Config{}).Local()
 }
 

@@ -5,15 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"net/http/httptest"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // TestCampaignOutlivesItsLeader: the node that sends is killed in the middle, and each statement goes through another node.
@@ -27,7 +26,7 @@ func TestCampaignOutlivesItsLeader(t *testing.T) {
 	keys := map[string]string{}
 	halfway, killed := make(chan struct{}), make(chan struct{})
 	reachedHalf := sync.OnceFunc(func() { close(halfway) })
-	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	receiver := fixture.NewReceiver(t, func(_ http.ResponseWriter, r *http.Request) {
 		var mail [2]string
 		if json.NewDecoder(r.Body).Decode(&mail) != nil {
 			return
@@ -42,10 +41,8 @@ func TestCampaignOutlivesItsLeader(t *testing.T) {
 			case <-t.Context().Done():
 			}
 		}
-	}))
-	t.Cleanup(receiver.Close)
-	guard, _ := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	c := Start(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }})
+	})
+	c := Start(t, Options{Nodes: 3, Receiver: receiver})
 	c.createLiveShop(4)
 	for n := range addresses + 5 {
 		c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET email = 'home%d'", n, n%addresses))

@@ -2,13 +2,11 @@ package clustertest
 
 import (
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // TestChannelAndFlowOutlastACrash: a refusal through any node stops the next step, also after all nodes were killed.
@@ -17,10 +15,8 @@ func TestChannelAndFlowOutlastACrash(t *testing.T) {
 		t.Skip("it takes several seconds")
 	}
 	t.Parallel()
-	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	defer receiver.Close()
-	allowed, _ := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	c := Start(t, Options{Nodes: 3, OnDisk: true, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard = allowed }})
+	receiver := fixture.NewReceiver(t, nil)
+	c := Start(t, Options{Nodes: 3, OnDisk: true, Receiver: receiver})
 	c.createLiveShop(4)
 	c.Ask(0, "shop", "CREATE ATTRIBUTE address TEXT")
 	c.Ask(0, "shop", "CREATE EVENT sent (step INT)")

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"maps"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,7 +16,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // filesHolding returns the files below a directory that have a text.
@@ -118,10 +116,8 @@ func TestImagesBringThinnedFeeds(t *testing.T) {
 // TestWatchThroughNodeWithoutData: of two nodes the second has no replica of a data group.
 func TestWatchThroughNodeWithoutData(t *testing.T) {
 	t.Parallel()
-	refusing := httptest.NewServer(http.NotFoundHandler())
-	defer refusing.Close()
-	guard, _ := webhook.NewGuard([]string{refusing.Listener.Addr().String()})
-	c := Start(t, Options{Nodes: 2, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }})
+	refusing := fixture.NewReceiver(t, http.NotFound)
+	c := Start(t, Options{Nodes: 2, Receiver: refusing})
 	c.createLiveShop(4)
 	c.Ask(1, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+refusing.URL+"'")
 	sub, want := c.subscribe(1, node.SubscribeOptions{}), newTally(t, "the writer")

@@ -3,14 +3,13 @@ package clustertest
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // TestTriggerAfterAPausedStart: one node's option pauses the triggers of the cluster, and fields come from the nodes that have the contacts.
@@ -20,14 +19,12 @@ func TestTriggerAfterAPausedStart(t *testing.T) {
 	}
 	t.Parallel()
 	bodies := make(chan string, 100)
-	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	receiver := fixture.NewReceiver(t, func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		bodies <- string(body)
-	}))
-	defer receiver.Close()
-	guard, _ := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
+	})
 	var pause atomic.Bool
-	c := Start(t, Options{Nodes: 3, OnDisk: true, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard, cfg.PauseTriggers = guard, pause.Load() }})
+	c := Start(t, Options{Nodes: 3, OnDisk: true, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard, cfg.PauseTriggers = receiver.Guard, pause.Load() }})
 	c.createLiveShop(4)
 	c.Ask(0, "shop", "TRACK cart FOR 'first' (sku = 'z')")
 	c.Ask(1, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+receiver.URL+"' WITH (fields = (values(cart.sku WITHIN 1h) AS skus))")

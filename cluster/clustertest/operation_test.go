@@ -4,17 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -22,14 +20,9 @@ import (
 
 // startListed returns a cluster with the contacts c0 to c9, and a trigger on those whose n is in a list.
 func startListed(t *testing.T, nodes int, configure func(*node.Config)) *Cluster {
-	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	t.Cleanup(receiver.Close)
-	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	receiver := fixture.NewReceiver(t, nil)
 	c := Start(t, Options{Nodes: nodes, Configure: func(_ int, cfg *node.Config) {
-		cfg.TriggerGuard = guard
+		cfg.TriggerGuard = receiver.Guard
 		configure(cfg)
 	}})
 	c.Ask(0, "", "CREATE BASE shop WITH (spread = 4)")

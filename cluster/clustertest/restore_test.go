@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // planned is a cluster whose folders are restored by a plan. No node of it runs at first.
@@ -61,7 +60,7 @@ func TestRestoreIntoSeveralNodes(t *testing.T) {
 	}
 	t.Parallel()
 	var accepting, leaked, delivered atomic.Bool
-	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	receiver := fixture.NewReceiver(t, func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		switch {
 		case !accepting.Load():
@@ -71,13 +70,8 @@ func TestRestoreIntoSeveralNodes(t *testing.T) {
 		case bytes.Contains(body, []byte("unsent")):
 			delivered.Store(true)
 		}
-	}))
-	t.Cleanup(receiver.Close)
-	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	allow := func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }
+	})
+	allow := func(_ int, cfg *node.Config) { cfg.TriggerGuard = receiver.Guard }
 	c, store := Start(t, Options{Nodes: 1, OnDisk: true, Configure: allow}), t.TempDir()
 	c.createLiveShop(16)
 	c.Ask(0, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+receiver.URL+"'")

@@ -2,12 +2,11 @@ package clustertest
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 func TestStallsShowOnAllNodes(t *testing.T) {
@@ -15,10 +14,8 @@ func TestStallsShowOnAllNodes(t *testing.T) {
 		t.Skip("it waits for refreshes and an election")
 	}
 	t.Parallel()
-	refusing := httptest.NewServer(http.NotFoundHandler())
-	defer refusing.Close()
-	guard, _ := webhook.NewGuard([]string{refusing.Listener.Addr().String()})
-	c := Start(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }})
+	refusing := fixture.NewReceiver(t, http.NotFound)
+	c := Start(t, Options{Nodes: 3, Receiver: refusing})
 	c.createLiveShop(4)
 	c.Ask(0, "shop", "CREATE LIVE SEGMENT top AS IN TOP 1 BY n AMONG n * n * n > 0 REFRESH EVERY 1s")
 	c.Ask(0, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+refusing.URL+"'")

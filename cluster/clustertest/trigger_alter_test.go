@@ -3,13 +3,12 @@ package clustertest
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // TestAlterTriggerThroughEveryNode: each node tests the trigger, and counts what a change would release in the groups of all.
@@ -19,13 +18,11 @@ func TestAlterTriggerThroughEveryNode(t *testing.T) {
 	}
 	t.Parallel()
 	requests := make(chan string, 100)
-	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	receiver := fixture.NewReceiver(t, func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		requests <- r.Method + " " + r.URL.Path + " " + string(body)
-	}))
-	defer receiver.Close()
-	guard, _ := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	c := Start(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }})
+	})
+	c := Start(t, Options{Nodes: 3, Receiver: receiver})
 	c.createLiveShop(4)
 	c.Ask(0, "shop", "CREATE ATTRIBUTE most INT")
 	c.Ask(1, "shop", "CREATE TRIGGER hook ON SEGMENT big ENTERED POST '"+receiver.URL+"' WITH (after = 1d, method = 'PUT', path = '/{contact}', body = '{test}')")

@@ -4,13 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // TestEventTriggersOutliveTheirSender kills the node that sends while a request waits for its answer.
@@ -23,7 +22,7 @@ func TestEventTriggersOutliveTheirSender(t *testing.T) {
 	var first sync.Once
 	mails := map[string]string{} // the trigger and the contact, by the key
 	inFlight := make(chan struct{})
-	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	receiver := fixture.NewReceiver(t, func(_ http.ResponseWriter, r *http.Request) {
 		var body struct {
 			Data struct {
 				Trigger     string
@@ -40,11 +39,8 @@ func TestEventTriggersOutliveTheirSender(t *testing.T) {
 			close(inFlight)
 			<-r.Context().Done()
 		})
-	}))
-	defer receiver.Close()
-	defer receiver.CloseClientConnections()
-	guard, _ := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	c := Start(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }})
+	})
+	c := Start(t, Options{Nodes: 3, Receiver: receiver})
 	c.Ask(0, "", "CREATE BASE shop WITH (spread = 4)")
 	c.Ask(0, "shop", "CREATE EVENT planned (campaign TEXT) ID event_id")
 	c.Ask(0, "shop", "CREATE EVENT sent (campaign TEXT)")

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -186,7 +185,7 @@ func startReceiver(t *testing.T) (y *tally, url string, guard webhook.Guard, rep
 	y, repeated = newTally(t, "the receiver"), new(atomic.Int64)
 	var mu sync.Mutex
 	seen := map[string]bool{}
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	server := fixture.NewReceiver(t, func(_ http.ResponseWriter, r *http.Request) {
 		var body struct {
 			Data struct {
 				Transitions []struct {
@@ -206,13 +205,8 @@ func startReceiver(t *testing.T) (y *tally, url string, guard webhook.Guard, rep
 			seen[tr.Key] = true
 			y.add(tr.Contact, tr.Fields.Tag, tr.Transition == "entered")
 		}
-	}))
-	t.Cleanup(server.Close)
-	guard, err := webhook.NewGuard([]string{server.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return y, server.URL, guard, repeated
+	})
+	return y, server.URL, server.Guard, repeated
 }
 
 // disturb causes a fault of a kind, and spares node 0.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -21,7 +22,7 @@ func TestARefusalForTheRateMeansThatNothingHappened(t *testing.T) {
 	d.must(err)
 
 	stored := 1
-	d.eventually("a write is refused", func() bool {
+	fixture.Await(t, "a write is refused", func() bool {
 		info, err := app.Execute(app.ctx, "TRACK buy FOR 'a'")
 		if err != nil {
 			d.want("…RATE_LIMITED…", err)
@@ -36,7 +37,7 @@ func TestARefusalForTheRateMeansThatNothingHappened(t *testing.T) {
 	_, err = app.CloseSession(app.ctx, &flight.CloseSessionRequest{})
 	d.must(err)
 	d.want(fmt.Sprint(stored), d.local("SELECT count(*) FROM buy"))
-	d.eventually("preparing counts", func() bool {
+	fixture.Await(t, "preparing counts", func() bool {
 		_, err := app.Prepare(app.ctx, "COUNT")
 		return err != nil && strings.Contains(err.Error(), "RATE_LIMITED")
 	})

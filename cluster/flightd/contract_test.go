@@ -1,7 +1,6 @@
 package flightd
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -21,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/source/kafka"
@@ -89,11 +89,7 @@ func newContract(t *testing.T) *contract {
 	t.Cleanup(brokers.Close)
 	guard, _ := webhook.NewGuard(brokers.ListenAddrs())
 	logger := slog.New(slog.DiscardHandler)
-	n, err := node.Open(node.Config{Logger: logger, TriggerGuard: guard, Memory: contractMemory, Resident: func() int64 { return 0 }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Close(context.Background()) })
+	n := fixture.Node(t, node.Config{Logger: logger, TriggerGuard: guard, Memory: contractMemory, Resident: func() int64 { return 0 }})
 	svc := api.New(n, api.Config{RequireLogin: true, Logger: logger})
 	c := &contract{node: n, brokers: brokers}
 	c.matrix = &matrix{frontend: frontendTo(t, svc, Config{Logger: logger}), web: httptest.NewServer(httpd.New(svc, httpd.Config{Logger: logger}))}

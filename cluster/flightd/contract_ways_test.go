@@ -16,7 +16,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -29,6 +28,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/load"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
@@ -497,10 +497,8 @@ func (c *contract) produce(rows []row) string {
 	return c.counted(func() string {
 		before := c.figures()["received"]
 		c.must(producer.ProduceSync(c.ctx, &kgo.Record{Topic: string(c.table), Value: []byte(c.whole(rows)[0].json())}).FirstErr())
-		for end := time.Now().Add(time.Minute); c.figures()["received"] == before; time.Sleep(5 * time.Millisecond) {
-			if time.Now().After(end) {
-				return fmt.Sprint(failed, ": the record is not read: ", c.figures())
-			}
+		if !fixture.Eventually(func() bool { return c.figures()["received"] != before }) {
+			return fmt.Sprint(failed, ": the record is not read: ", c.figures())
 		}
 		return ""
 	})

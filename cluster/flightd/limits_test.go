@@ -27,6 +27,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/listener"
 )
 
@@ -68,16 +69,16 @@ func TestLongAnswers(t *testing.T) {
 	leaving.ctx, cancel = context.WithCancel(d.ctx)
 	leaving.open("SELECT note FROM contacts")
 	cancel()
-	d.eventually("a cancelled call ends", d.idle)
+	fixture.Await(t, "a cancelled call ends", d.idle)
 
 	d.open("SELECT note FROM contacts")
-	d.eventually("the server waits for the reader", waitsForReader)
+	fixture.Await(t, "the server waits for the reader", waitsForReader)
 	d.local("KILL " + d.local("SHOW QUERIES"))
-	d.eventually("a killed statement ends though nobody reads", d.idle)
+	fixture.Await(t, "a killed statement ends though nobody reads", d.idle)
 
 	impatient := frontendTo(t, d.svc, Config{Stall: time.Second})
 	_, r := impatient.open("SELECT note FROM contacts")
-	d.eventually("a reader that stalls is given up", impatient.idle)
+	fixture.Await(t, "a reader that stalls is given up", impatient.idle)
 	d.ask("SELECT upper(note) FROM contacts") // not into the piece that gRPC has yet to send
 	for r.Next() {
 		if strings.Contains(strings.Join(rowTexts(r.Record()), ""), "X") {
@@ -111,15 +112,15 @@ func TestOneTokenLeavesCallsToOthers(t *testing.T) {
 			d.must(err)
 		}
 	}
-	d.eventually("the token has all its calls", func() bool {
+	fixture.Await(t, "the token has all its calls", func() bool {
 		d.server.callers.mu.Lock()
 		defer d.server.callers.mu.Unlock()
 		return slices.Contains(slices.Collect(maps.Values(d.server.callers.calls)), maxCallerCalls)
 	})
 	d.want("…too many calls…", greedy.ask("COUNT"))
-	d.eventually("another is served", func() bool { return other.ask("COUNT") == "2" })
+	fixture.Await(t, "another is served", func() bool { return other.ask("COUNT") == "2" })
 	cancel()
-	d.eventually("the token is served again", func() bool { return greedy.ask("COUNT") == "2" })
+	fixture.Await(t, "the token is served again", func() bool { return greedy.ask("COUNT") == "2" })
 }
 
 func TestUploadBudget(t *testing.T) {
@@ -129,7 +130,7 @@ func TestUploadBudget(t *testing.T) {
 	if got := d.ask("COUNT" + strings.Repeat(" ", 3<<20)); !strings.Contains(got, "Unavailable") || strings.Contains(got, "too many") {
 		t.Errorf("a long message: %s", got)
 	}
-	d.eventually("the server answers again", func() bool { return d.ask("COUNT") == "2" })
+	fixture.Await(t, "the server answers again", func() bool { return d.ask("COUNT") == "2" })
 }
 
 func TestLongRequests(t *testing.T) {

@@ -1,7 +1,6 @@
 package flightd
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"net/http/httptest"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
@@ -155,11 +155,7 @@ func TestMatrix(t *testing.T) {
 	defer logFile.Close()
 	logger := slog.New(slog.NewTextHandler(logFile, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	loopback, _ := webhook.NewGuard([]string{"127.0.0.1"})
-	n, err := node.Open(node.Config{Logger: logger, TriggerGuard: loopback})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	n := fixture.Node(t, node.Config{Logger: logger, TriggerGuard: loopback})
 	svc := api.New(n, api.Config{RequireLogin: true, Logger: logger, AuditDir: dir})
 	m := &matrix{frontend: frontendTo(t, svc, Config{Logger: logger}), web: httptest.NewServer(httpd.New(svc, httpd.Config{Logger: logger, Slow: time.Nanosecond}))}
 	defer m.web.Close()

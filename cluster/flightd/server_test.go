@@ -25,6 +25,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -39,11 +40,7 @@ type frontend struct {
 }
 
 func newFrontend(t testing.TB, login bool, cfg Config) *frontend {
-	n, err := node.Open(node.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Close(context.Background()) })
+	n := fixture.Node(t, node.Config{})
 	d := frontendTo(t, api.New(n, api.Config{RequireLogin: login, ProgressEvery: 50 * time.Millisecond}), cfg)
 	d.local("CREATE BASE shop")
 	d.local("UPSERT CONTACT 'a' SET country = 'PL', age = 30, ltv = 19.99, born = '1990-05-01', tags = ('x', 'y')")
@@ -139,15 +136,6 @@ func (d *frontend) want(pattern string, got ...any) {
 	text := strings.TrimSpace(fmt.Sprintln(got...))
 	if !regexp.MustCompile("(?s)^" + strings.ReplaceAll(regexp.QuoteMeta(pattern), "…", ".*") + "$").MatchString(text) {
 		d.Errorf("\n got %.500s\nwant %s", text, pattern)
-	}
-}
-
-func (d *frontend) eventually(what string, holds func() bool) {
-	d.Helper()
-	for end := time.Now().Add(20 * time.Second); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			d.Fatalf("not after 20 s: %s", what)
-		}
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/flight"
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 func TestStatements(t *testing.T) {
@@ -180,7 +182,7 @@ func TestWatch(t *testing.T) {
 	d.want("CANCEL_STATUS_NOT_CANCELLABLE <nil>", result.GetStatus(), err)
 	result, err = d.CancelFlightInfo(d.ctx, &flight.CancelFlightInfoRequest{Info: info})
 	d.want("CANCEL_STATUS_CANCELLED <nil> …CANCEL…", result.GetStatus(), err, next(r))
-	d.eventually("the watch ends", d.idle)
+	fixture.Await(t, "the watch ends", d.idle)
 
 	_, r = d.open("WATCH SEGMENT s FROM '" + position + "' WITH (fields = (age / 4, set(country), now() - now(), age * 9000000000000000000 AS big))")
 	d.want(`s,a,entered,…,12.5…PL…(null),{"big":"…"},write,…`, next(r))

@@ -1,7 +1,6 @@
 package httpd
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -10,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -29,11 +29,7 @@ func (w *hookedWriter) Write(p []byte) (int, error) {
 
 func TestLongAnswersAndAccess(t *testing.T) {
 	t.Parallel()
-	n, err := node.Open(node.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	n := fixture.Node(t, node.Config{})
 	handler := New(api.New(n, api.Config{}), Config{})
 	srv := httptest.NewServer(handler)
 	defer srv.Close()

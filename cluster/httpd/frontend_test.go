@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 )
@@ -35,10 +36,7 @@ func configured(t *testing.T, dir string, cfg Config) (*frontend, func()) {
 
 func frontendOfNode(t *testing.T, of node.Config, cfg Config) (*frontend, func()) {
 	t.Helper()
-	n, err := node.Open(of)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := fixture.OpenNode(t, of)
 	srv := httptest.NewServer(New(api.New(n, api.Config{}), cfg))
 	closed := false
 	stop := func() {

@@ -1,24 +1,17 @@
 package httpd
 
 import (
-	"net/http"
-	"net/http/httptest"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 func TestRowsSayWhatTriggersGet(t *testing.T) {
 	t.Parallel()
-	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	defer receiver.Close()
-	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	d, stop := frontendOfNode(t, node.Config{TriggerGuard: guard}, Config{})
+	receiver := fixture.NewReceiver(t, nil)
+	d, stop := frontendOfNode(t, node.Config{TriggerGuard: receiver.Guard}, Config{})
 	defer stop()
 	d.must("", "CREATE BASE shop WITH (spread = 1)")
 	for _, text := range []string{"UPSERT CONTACT 'a' SET n = 0", "CREATE LIST l (1)", "CREATE STATIC SEGMENT p ()",

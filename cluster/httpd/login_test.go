@@ -1,7 +1,6 @@
 package httpd
 
 import (
-	"context"
 	"encoding/base64"
 	"encoding/json"
 	"net/http"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
@@ -20,11 +20,7 @@ import (
 
 // lockedHandler requires a login. It returns the Authorization of the administrator.
 func lockedHandler(t testing.TB, cfg Config) (http.Handler, string) {
-	n, err := node.Open(node.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Close(context.Background()) })
+	n := fixture.Node(t, node.Config{})
 	svc := api.New(n, api.Config{RequireLogin: true})
 	token, err := svc.FirstAdmin(t.Context(), "")
 	if err != nil {

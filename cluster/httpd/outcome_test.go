@@ -1,7 +1,6 @@
 package httpd
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/transport/certs"
 )
@@ -34,12 +34,9 @@ func openObserved(t *testing.T, login bool, configure ...func(*node.Config)) *ob
 	for _, change := range configure {
 		change(&cfg)
 	}
-	n, err := node.Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Close(context.Background()) })
+	n := fixture.Node(t, cfg)
 	s.svc = api.New(n, api.Config{RequireLogin: login, Logger: logger, LogLevel: &s.level})
+	var err error
 	if login {
 		if s.token, err = s.svc.FirstAdmin(t.Context(), ""); err != nil {
 			t.Fatal(err)
@@ -147,10 +144,8 @@ func TestMetricsOfTransitionsThatWait(t *testing.T) {
 		"CREATE TRIGGER t ON SEGMENT big ENTERED POST 'https://receiver.invalid/' WITH (after = 1d)", "UPSERT CONTACT 'a' SET n = 6", "UPSERT CONTACT 'b' SET n = 6")
 	await := func(line string) {
 		t.Helper()
-		for began := time.Now(); !strings.Contains(s.metrics(), line); time.Sleep(10 * time.Millisecond) {
-			if time.Since(began) > time.Minute {
-				t.Fatalf("no %s in\n%s", line, s.metrics())
-			}
+		if !fixture.Eventually(func() bool { return strings.Contains(s.metrics(), line) }) {
+			t.Fatalf("no %s in\n%s", line, s.metrics())
 		}
 	}
 	await(`muster_trigger_waiting{base="shop",reason="after",trigger="t"} 2`)

@@ -10,20 +10,15 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/diag"
 )
 
 func TestSecretsAreInNoHeader(t *testing.T) {
 	t.Parallel()
-	receiver := httptest.NewServer(http.NotFoundHandler())
-	defer receiver.Close()
-	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	d, _ := frontendOfNode(t, node.Config{TriggerGuard: guard}, Config{})
+	receiver := fixture.NewReceiver(t, http.NotFound)
+	d, _ := frontendOfNode(t, node.Config{TriggerGuard: receiver.Guard}, Config{})
 	d.must("", "CREATE BASE shop WITH (spread = 1)")
 	d.must("shop", "CREATE LIVE SEGMENT nobody AS FALSE")
 	for _, c := range [][2]string{

@@ -3,12 +3,11 @@ package httpd
 import (
 	"encoding/json"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 func TestAnonymousEventIsOneMailAcrossTheLogin(t *testing.T) {
@@ -20,14 +19,12 @@ func TestAnonymousEventIsOneMailAcrossTheLogin(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			keys := make(chan string, 10)
-			receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			receiver := fixture.NewReceiver(t, func(_ http.ResponseWriter, r *http.Request) {
 				var key string
 				_ = json.NewDecoder(r.Body).Decode(&key)
 				keys <- key
-			}))
-			defer receiver.Close()
-			guard, _ := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-			served, stop := frontendOfNode(t, node.Config{TriggerGuard: guard}, Config{})
+			})
+			served, stop := frontendOfNode(t, node.Config{TriggerGuard: receiver.Guard}, Config{})
 			defer stop()
 			d := &sourceFrontend{frontend: served}
 			d.must("", "CREATE BASE shop WITH (spread = 1)")

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 // dial returns a connection of its own.
@@ -41,16 +43,6 @@ func (d *frontend) running() string {
 	return number
 }
 
-// eventually waits until something is so.
-func (d *frontend) eventually(what string, is func() bool) {
-	d.t.Helper()
-	for end := time.Now().Add(30 * time.Second); !is(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			d.t.Fatalf("%s does not come to pass", what)
-		}
-	}
-}
-
 // TestKillOfStalledReader: KILL ends an export whose client does not read, and lets the shards go.
 func TestKillOfStalledReader(t *testing.T) {
 	if testing.Short() {
@@ -67,7 +59,7 @@ func TestKillOfStalledReader(t *testing.T) {
 	for _, format := range []string{"json", "ndjson", "csv", "arrow", "markdown"} {         // Parquet would hold the text once
 		d.connect("POST /v1/query?base=shop&format="+format, fmt.Sprintf("Content-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s", len(wide), wide))
 		rows := "0"
-		d.eventually("that "+format+" stalls", func() bool {
+		fixture.Await(t, "that "+format+" stalls", func() bool {
 			before := rows
 			time.Sleep(200 * time.Millisecond)
 			if f := strings.Split(d.must("", "SHOW QUERIES"), ","); len(f) > 2 {
@@ -76,7 +68,7 @@ func TestKillOfStalledReader(t *testing.T) {
 			return rows != "0" && rows == before
 		})
 		d.must("", "KILL "+d.running())
-		d.eventually("the end of "+format, func() bool { return d.running() == "" })
+		fixture.Await(t, "the end of "+format, func() bool { return d.running() == "" })
 	}
 	if got := d.must("shop", "SHOW STORAGE"); !strings.Contains(got, `shop,kept by pins,"",0`) {
 		t.Errorf("pins are left over:\n%s", got)
@@ -92,7 +84,7 @@ func TestKillOfStalledSender(t *testing.T) {
 	d := seven(t)
 	for _, sent := range []string{"", "id\n", "id\nc1\nc2\n", "id\n" + strings.Repeat("c1\n", 100_000)} {
 		c := d.connect("POST /v1/bases/shop/segments/list", "Content-Type: text/csv\r\nContent-Length: 10000000\r\n\r\n"+sent)
-		d.eventually("the begin", func() bool { return d.running() != "" })
+		fixture.Await(t, "the begin", func() bool { return d.running() != "" })
 		d.must("", "KILL "+d.running())
 		if err := c.SetReadDeadline(time.Now().Add(30 * time.Second)); err != nil {
 			t.Fatal(err)
@@ -106,7 +98,7 @@ func TestKillOfStalledSender(t *testing.T) {
 			t.Errorf("after %d bytes it answers %d %s, close %v", len(sent), res.StatusCode, body, res.Close)
 		}
 		_ = res.Body.Close()
-		d.eventually("the end", func() bool { return d.running() == "" })
+		fixture.Await(t, "the end", func() bool { return d.running() == "" })
 		if got := d.must("shop", "SHOW SEGMENTS"); got != "" {
 			t.Errorf("a segment is left over: %s", got)
 		}
@@ -144,7 +136,7 @@ func TestStalledUploads(t *testing.T) {
 		stalled = append(stalled, send(fmt.Sprintf("Content-Length: %d", size), "id\nc1\n"))
 	}
 	stalled = append(stalled, send("Transfer-Encoding: chunked", "6\r\nid\nc1\n\r\n"), d.connect("POST /v1/query?base=shop", "Content-Length: 100\r\n\r\nCOUNT"))
-	d.eventually("that others go on", func() bool {
+	fixture.Await(t, "that others go on", func() bool {
 		return d.post("/v1/bases/shop/contacts", "text/csv", []byte("id\nc2\n")).status == http.StatusOK
 	})
 	for i, c := range stalled {

@@ -2,7 +2,6 @@ package httpd
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/incremental/transition"
 )
@@ -21,11 +21,7 @@ import (
 // watchedShop returns two frontends to a base whose live segment vip has anna: one as usual, and one with limits for watching.
 func watchedShop(t *testing.T, limits api.Config, cfg Config) (writing, watching *frontend, svc *api.Service) {
 	t.Helper()
-	n, err := node.Open(node.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Close(context.Background()) })
+	n := fixture.Node(t, node.Config{})
 	serve := func(h http.Handler) *frontend {
 		srv := httptest.NewServer(h)
 		t.Cleanup(srv.Close)
@@ -154,7 +150,7 @@ func TestWatchOutlastsTimeLimit(t *testing.T) {
 func TestWatchEnds(t *testing.T) {
 	_, d, svc := watchedShop(t, api.Config{ProgressEvery: time.Hour, MaxWatches: 1}, Config{})
 	begin := func() *watcher {
-		d.eventually("that no watch runs", func() bool { return d.running() == "" })
+		fixture.Await(t, "that no watch runs", func() bool { return d.running() == "" })
 		w := d.watch("WATCH SEGMENT vip")
 		w.expect(firstMark, caughtUpMark)
 		return w
@@ -182,7 +178,7 @@ func TestSlowWatcherIsToldToResume(t *testing.T) {
 	d.post("/v1/bases/shop/contacts", "text/csv", rows).result(t)
 	w := slow.watch("?segment=vip&field=note")
 	d.must("shop", "UPDATE contacts SET ltv = 600, note = '"+strings.Repeat("x", 16_000)+"' WHERE ltv = 1")
-	d.eventually("that the watch ends", func() bool { return svc.Metrics().Watches.Load() == 0 })
+	fixture.Await(t, "that the watch ends", func() bool { return svc.Metrics().Watches.Load() == 0 })
 	text, err := io.ReadAll(w.lines)
 	told := regexp.MustCompile(`"UNAVAILABLE".*go on with FROM '([\w-]+)'`).FindSubmatch(text[max(len(text)-1000, 0):])
 	if err != nil || told == nil {

@@ -1,11 +1,11 @@
 package intake_test
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
@@ -35,11 +35,7 @@ func told(r *intake.Result) string {
 
 // TestBatches sends one batch after the other to the same base.
 func TestBatches(t *testing.T) {
-	n, err := node.Open(node.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	n := fixture.Node(t, node.Config{})
 	if _, err := n.CreateBase(t.Context(), "shop", schema.BaseOptions{Spread: 1}); err != nil {
 		t.Fatal(err)
 	}

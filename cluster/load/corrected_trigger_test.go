@@ -3,7 +3,8 @@ package load
 import (
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 func TestCorrectedEventsKeepTheirMails(t *testing.T) {
@@ -28,10 +29,8 @@ func TestCorrectedEventsKeepTheirMails(t *testing.T) {
 			load("a,DAY,B,shipped\na,DAY,A,packed\n")
 			load("a,DAY,A,delivered\na,DAY,B,shipped\nb,DAY,C,paid\n")
 			s.ask("RESUME TRIGGER t")
-			for end := time.Now().Add(time.Minute); !strings.Contains(s.ask("SHOW TRIGGERS"), ",0,,0,,3,"); time.Sleep(10 * time.Millisecond) {
-				if time.Now().After(end) {
-					t.Fatalf("want three that have fired, and none that waits or is held back:\n%s", s.ask("SHOW TRIGGERS"))
-				}
+			if !fixture.Eventually(func() bool { return strings.Contains(s.ask("SHOW TRIGGERS"), ",0,,0,,3,") }) {
+				t.Fatalf("want three that have fired, and none that waits or is held back:\n%s", s.ask("SHOW TRIGGERS"))
 			}
 			s.is("SELECT no, status FROM sent ORDER BY no", "A,delivered\nB,shipped\nC,paid")
 		})

@@ -18,10 +18,10 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
-	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
@@ -81,16 +81,8 @@ func (s *shop) posts(want string) {
 func newShop(t *testing.T, statements ...string) *shop {
 	t.Helper()
 	s := &shop{t: t, dir: t.TempDir(), posted: make(chan string, 100)}
-	receiver := httptest.NewServer(s)
-	t.Cleanup(receiver.Close)
-	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := node.Open(node.Config{TriggerGuard: guard, Clock: func() int64 { return time.Now().UnixMilli() + s.later.Load() }})
-	if err != nil {
-		t.Fatal(err)
-	}
+	receiver := fixture.NewReceiver(t, s.ServeHTTP)
+	n := fixture.OpenNode(t, node.Config{TriggerGuard: receiver.Guard, Clock: func() int64 { return time.Now().UnixMilli() + s.later.Load() }})
 	s.node, s.receiver = n, receiver.URL
 	handler := NewHandler(n)
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -112,6 +104,7 @@ func newShop(t *testing.T, statements ...string) *shop {
 		srv.Close()
 		_ = n.Close(context.Background())
 	})
+	var err error
 	if s.client, err = client.New(srv.URL); err != nil {
 		t.Fatal(err)
 	}

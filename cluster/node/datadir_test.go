@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -13,10 +14,7 @@ import (
 func TestLostGroupIsNoticedInAnyFolder(t *testing.T) {
 	cfg := node.Config{Dir: filepath.Join(t.TempDir(), `data[prod]`, `a\b*`)}
 	cfg.Limits.SegmentSize = 64 << 10
-	n, err := node.Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := fixture.OpenNode(t, cfg)
 	if err := n.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}

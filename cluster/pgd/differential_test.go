@@ -26,6 +26,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/testseed"
 )
@@ -330,11 +331,7 @@ func load(t *testing.T, conn *pgx.Conn, seed uint64) {
 
 // emptyShop returns a server whose base has the tables of the random statements, and rows only in its look-up.
 func emptyShop(t *testing.T, cfg Config, options string) *testServer {
-	n, err := node.Open(node.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Close(context.Background()) })
+	n := fixture.Node(t, node.Config{})
 	return emptyShopOf(t, cfg, api.New(n, api.Config{RequireLogin: cfg.Login}), options)
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -31,11 +32,7 @@ func newServer(t testing.TB, cfg Config) *testServer {
 }
 
 func newServerWith(t testing.TB, cfg Config, resident func() int64) *testServer {
-	n, err := node.Open(node.Config{Memory: testMemory, Resident: resident})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Close(context.Background()) })
+	n := fixture.Node(t, node.Config{Memory: testMemory, Resident: resident})
 	s := serve(t, cfg, api.New(n, api.Config{RequireLogin: cfg.Login}))
 	s.local("CREATE BASE shop WITH (spread = 1, timezone = 'Europe/Warsaw')")
 	s.local("CREATE ATTRIBUTE ltv DECIMAL(2)")

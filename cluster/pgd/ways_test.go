@@ -2,7 +2,6 @@ package pgd
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -16,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/clustertest"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
@@ -153,11 +153,7 @@ func startWays(t *testing.T, counts *tally, seed uint64, clockMS int64, fill fun
 	clock := func() int64 { return clockMS }
 	w := &ways{T: t, tally: counts, random: rand.New(rand.NewPCG(seed, 2))}
 	for _, spread := range []int{1, 16} {
-		n, err := node.Open(node.Config{Clock: clock})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { n.Close(context.Background()) })
+		n := fixture.Node(t, node.Config{Clock: clock})
 		w.deployments = append(w.deployments, &deployment{name: fmt.Sprint("spread ", spread), spread: spread, service: api.New(n, api.Config{})})
 	}
 	if !testing.Short() { // the groups have different leaders, so plans and rows must travel

@@ -16,8 +16,8 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // TestBackupToBucket runs the commands against a bucket on loopback.
@@ -115,13 +115,8 @@ func TestBackupToBucket(t *testing.T) {
 }
 
 func TestRestoreTellsOfTriggers(t *testing.T) {
-	receiver := httptest.NewServer(nil)
-	defer receiver.Close()
-	allowed, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("MUSTER_URL", configuredServer(t, node.Config{TriggerGuard: allowed}, func(*api.Service) error { return nil }))
+	receiver := fixture.NewReceiver(t, http.NotFound)
+	t.Setenv("MUSTER_URL", configuredServer(t, node.Config{TriggerGuard: receiver.Guard}, func(*api.Service) error { return nil }))
 	store, plan := filepath.Join(t.TempDir(), "store"), filepath.Join(t.TempDir(), "plan")
 	command := func(args ...string) string {
 		t.Helper()

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/bench"
 	"github.com/musterdb/muster/bench/gen"
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/cmd/internal/synthetic"
@@ -39,10 +40,7 @@ func TestThousandBases(t *testing.T) {
 	node.TuneCollector()
 	t.Cleanup(func() { debug.SetGCPercent(100) })
 	dir := t.TempDir()
-	n, err := node.Open(node.Config{Dir: dir})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := fixture.OpenNode(t, node.Config{Dir: dir})
 	svc := api.New(n, api.Config{})
 	begin := time.Now()
 	for i := range bases {
@@ -69,9 +67,7 @@ func TestThousandBases(t *testing.T) {
 	}
 	debug.FreeOSMemory() // a restart is another process, which does not find this one's heap
 	begin = time.Now()
-	if n, err = node.Open(node.Config{Dir: dir}); err != nil {
-		t.Fatal(err)
-	}
+	n = fixture.OpenNode(t, node.Config{Dir: dir})
 	t.Logf("restart in %s, resident %d MiB", time.Since(begin).Round(time.Millisecond), resident()>>20)
 	if r := resident(); r > limit {
 		t.Errorf("after a restart %d bases take %d MiB, more than %d", bases, r>>20, limit>>20)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"net/http/httptest"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -17,8 +16,8 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // provider stands for the mail and SMS providers of run-a-platform.md.
@@ -75,16 +74,11 @@ func TestDocsPlatform(t *testing.T) {
 	t.Setenv("PYTHONDONTWRITEBYTECODE", "1")
 	t.Setenv("no_proxy", "*")
 	providers := &provider{taken: map[string]map[string]string{"/mail/send": {}, "/sms/send": {}}}
-	receiver := httptest.NewServer(providers)
-	defer receiver.Close()
-	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	receiver := fixture.NewReceiver(t, providers.ServeHTTP)
 	var ahead atomic.Int64
 	ahead.Store(time.Until(time.Date(2026, 12, 14, 8, 0, 0, 0, time.UTC)).Milliseconds()) // a Monday, nine o'clock in Warsaw
 	clock := func() int64 { return time.Now().UnixMilli() + ahead.Load() }
-	p := &page{t: t, url: configuredServer(t, node.Config{Clock: clock, TriggerGuard: guard}, func(*api.Service) error { return nil }), dir: t.TempDir()}
+	p := &page{t: t, url: configuredServer(t, node.Config{Clock: clock, TriggerGuard: receiver.Guard}, func(*api.Service) error { return nil }), dir: t.TempDir()}
 	contacts := func(where string) []string {
 		ids := muster(t, exitOK, "query", "--url", p.url, "--base", "acme", "--format", "csv", "-c", "SELECT id FROM contacts WHERE "+where+" ORDER BY id")
 		return strings.Fields(ids)[1:]

@@ -3,24 +3,18 @@ package main
 import (
 	"bytes"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 func TestDumpRunsOnlyWithItsSecrets(t *testing.T) {
 	t.Parallel()
-	receiver := httptest.NewServer(http.NotFoundHandler())
-	defer receiver.Close()
-	guard, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	url := configuredServer(t, node.Config{TriggerGuard: guard}, func(*api.Service) error { return nil })
+	receiver := fixture.NewReceiver(t, http.NotFound)
+	url := configuredServer(t, node.Config{TriggerGuard: receiver.Guard}, func(*api.Service) error { return nil })
 	muster := func(want int, args ...string) string {
 		t.Helper()
 		var out, notes bytes.Buffer

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"math"
 	"os"
 	"runtime"
@@ -12,6 +11,7 @@ import (
 	"github.com/musterdb/muster/bench"
 	"github.com/musterdb/muster/bench/gen"
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/synthetic"
@@ -52,11 +52,7 @@ func (quietly) Update(int64, int64, int64) {}
 // benchService returns a service in this process that has a generated base, and an asker of it.
 func benchService(t *testing.T, base gen.Config) (*api.Service, *bench.Process) {
 	t.Helper()
-	n, err := node.Open(node.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Close(context.Background()) })
+	n := fixture.Node(t, node.Config{})
 	svc := api.New(n, api.Config{})
 	if err := synthetic.LoadBench(t.Context(), svc, bench.Base, base, quietly{}); err != nil {
 		t.Fatal(err)

@@ -12,15 +12,15 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 )
 
 // mailedShop is a server whose triggers may post to a receiver, and the contacts that this gets.
 func mailedShop(t *testing.T) (s *shopBase, receiver string, mailed <-chan string) {
 	contacts := make(chan string, 10_000)
-	mailer := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	mailer := fixture.NewReceiver(t, func(_ http.ResponseWriter, r *http.Request) {
 		var body struct {
 			Data struct{ Transitions []struct{ Contact string } }
 		}
@@ -28,16 +28,8 @@ func mailedShop(t *testing.T) (s *shopBase, receiver string, mailed <-chan strin
 		for _, tr := range body.Data.Transitions {
 			contacts <- tr.Contact
 		}
-	}))
-	t.Cleanup(mailer.Close)
-	guard, err := webhook.NewGuard([]string{mailer.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := node.Open(node.Config{TriggerGuard: guard})
-	if err != nil {
-		t.Fatal(err)
-	}
+	})
+	n := fixture.OpenNode(t, node.Config{TriggerGuard: mailer.Guard})
 	srv := httptest.NewServer(httpd.New(api.New(n, api.Config{}), httpd.Config{}))
 	t.Cleanup(func() {
 		srv.Close()

@@ -17,6 +17,7 @@ import (
 
 	"github.com/musterdb/muster/bench/shop"
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/render"
@@ -45,10 +46,7 @@ func filledServer(t *testing.T, fill func(*api.Service) error) string {
 
 func configuredServer(t *testing.T, cfg node.Config, fill func(*api.Service) error) string {
 	t.Helper()
-	n, err := node.Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := fixture.OpenNode(t, cfg)
 	svc := api.New(n, api.Config{})
 	if err := fill(svc); err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
@@ -25,11 +26,7 @@ func TestSteadyMemory(t *testing.T) {
 		contacts, rounds = 100_000, 3000
 	}
 	dir := t.TempDir()
-	n, err := node.Open(node.Config{Dir: dir})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(t.Context())
+	n := fixture.Node(t, node.Config{Dir: dir})
 	svc := api.New(n, api.Config{})
 	if _, _, err := ask(t.Context(), svc, "", "CREATE BASE shop", false); err != nil {
 		t.Fatal(err)

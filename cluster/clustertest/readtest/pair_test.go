@@ -16,6 +16,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/enginetest"
 )
@@ -43,11 +44,7 @@ func startPair(t *testing.T) *pair {
 func startAlone(t *testing.T) *pair {
 	p := &pair{}
 	p.clock.Store(time.Date(2026, 4, 1, 12, 0, 0, 0, time.UTC).UnixMilli())
-	n, err := node.Open(node.Config{Clock: p.clock.Load})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Close(context.Background()) })
+	n := fixture.Node(t, node.Config{Clock: p.clock.Load})
 	p.alone, p.aloneNode = api.New(n, api.Config{}), n
 	return p
 }

@@ -1,7 +1,6 @@
 package diff_test
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -11,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/intake/diff"
@@ -82,11 +82,7 @@ func rangeByID(stored, rows []event) []event {
 
 func TestDeclaredLoadsAgainstModel(t *testing.T) {
 	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
-	n, err := node.Open(node.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	n := fixture.Node(t, node.Config{})
 	service := api.New(n, api.Config{})
 	routes := httpd.New(service, httpd.Config{})
 	ask := func(text string) []string {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/bench/shop"
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/render"
 )
@@ -29,11 +30,7 @@ func (c *firstCell) Record(r arrow.Record) error {
 
 // TestLivePurchasesRaiseTheTotals lets several turns happen in one second, so that their times do not tell them apart.
 func TestLivePurchasesRaiseTheTotals(t *testing.T) {
-	n, err := node.Open(node.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	n := fixture.Node(t, node.Config{})
 	svc := api.New(n, api.Config{})
 	now := time.Now().UTC()
 	cfg := shop.Config{Seed: 1, Contacts: 50, Clock: now.Add(-48 * time.Hour)}
@@ -75,10 +72,7 @@ func TestLivePurchasesRaiseTheTotals(t *testing.T) {
 // BenchmarkLoadShop is what the demo does before its first screen.
 func BenchmarkLoadShop(b *testing.B) {
 	for b.Loop() {
-		n, err := node.Open(node.Config{})
-		if err != nil {
-			b.Fatal(err)
-		}
+		n := fixture.OpenNode(b, node.Config{})
 		cfg := shop.Config{Seed: 1, Contacts: 200_000, Clock: time.Now().UTC()}
 		if err := LoadShop(b.Context(), api.New(n, api.Config{}), "demo", cfg, render.NewProgress(io.Discard, false)); err != nil {
 			b.Fatal(err)

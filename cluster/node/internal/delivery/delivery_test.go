@@ -4,16 +4,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/cluster/clustertest"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/webhook"
 	_ "github.com/musterdb/muster/storage/testnet"
 )
 
@@ -37,14 +35,9 @@ type shop struct {
 func newShop(t *testing.T, options string) *shop {
 	t.Parallel()
 	s := &shop{t: t}
-	receiver := httptest.NewServer(http.HandlerFunc(s.receive))
-	t.Cleanup(receiver.Close)
-	allowed, err := webhook.NewGuard([]string{receiver.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	receiver := fixture.NewReceiver(t, s.receive)
 	s.Cluster = clustertest.Start(t, clustertest.Options{Nodes: 1, OnDisk: true, Configure: func(_ int, cfg *node.Config) {
-		cfg.TriggerGuard = allowed
+		cfg.TriggerGuard = receiver.Guard
 		cfg.PauseTriggers = s.startsPaused
 	}})
 	s.do("CREATE BASE shop WITH (spread = 4)")
@@ -79,10 +72,8 @@ func (s *shop) received() []mail {
 
 func (s *shop) await(what string, holds func() bool) {
 	s.t.Helper()
-	for begin := time.Now(); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Since(begin) > time.Minute {
-			s.t.Fatalf("waiting for %s; the receiver has %v", what, s.received())
-		}
+	if !fixture.Eventually(func() bool { return holds() }) {
+		s.t.Fatalf("waiting for %s; the receiver has %v", what, s.received())
 	}
 }
 

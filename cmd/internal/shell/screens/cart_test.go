@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
 )
@@ -103,10 +104,8 @@ func TestAbandonedCart(t *testing.T) {
 	}
 	// The trigger works beside the shell, and the clock must not move before it has seen what the page says.
 	awaits := func(reasons string) {
-		for end := time.Now().Add(time.Minute); !strings.Contains(s.answer(t, "SHOW TRIGGERS"), reasons); time.Sleep(10 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatalf("the trigger never comes to %s:\n%s", reasons, s.answer(t, "SHOW TRIGGERS"))
-			}
+		if !fixture.Eventually(func() bool { return strings.Contains(s.answer(t, "SHOW TRIGGERS"), reasons) }) {
+			t.Fatalf("the trigger never comes to %s:\n%s", reasons, s.answer(t, "SHOW TRIGGERS"))
 		}
 	}
 	w.ask("CREATE ATTRIBUTE tz TEXT;", "created")

@@ -1,7 +1,6 @@
 package screens
 
 import (
-	"context"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/shell"
@@ -16,11 +16,7 @@ import (
 
 func TestHistoryHasAChart(t *testing.T) {
 	var day atomic.Int64
-	n, err := node.Open(node.Config{Clock: func() int64 { return clock.AddDate(0, 0, int(day.Load())).UnixMilli() }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close(context.Background())
+	n := fixture.Node(t, node.Config{Clock: func() int64 { return clock.AddDate(0, 0, int(day.Load())).UnixMilli() }})
 	server := httptest.NewServer(httpd.New(api.New(n, api.Config{}), httpd.Config{}))
 	defer server.Close()
 	c, _ := client.New(server.URL)

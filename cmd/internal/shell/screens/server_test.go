@@ -19,6 +19,7 @@ import (
 	"github.com/musterdb/muster/bench/shop"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/session"
@@ -86,10 +87,7 @@ func serve(t *testing.T) *server {
 
 func serveNode(t *testing.T, config node.Config) *server {
 	t.Helper()
-	n, err := node.Open(config)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := fixture.OpenNode(t, config)
 	svc := api.New(n, api.Config{})
 	cfg := shop.Config{Seed: 1, Contacts: 2000, Clock: clock}
 	if err := synthetic.LoadShop(context.Background(), svc, "shop", cfg, silent{}); err != nil {
