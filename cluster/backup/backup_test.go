@@ -133,7 +133,7 @@ func TestVerifyFindsDamage(t *testing.T) {
 		manifest, _ := s.read(ctx, manifestPrefix+m.ID)
 		blob := blobName(m.Files[0].Blobs[0])
 		for name, wrong := range map[string][]byte{
-			blob:                                     compressor().EncodeAll(noise(2, 1000), nil),
+			blob:                                     newCompressor().EncodeAll(noise(2, 1000), nil),
 			manifestPrefix + m.ID:                    bytes.Replace(manifest, []byte("d00"), []byte("d01"), 1),
 			s.ledgerPrefix(testSalt) + checksum(nil): make([]byte, len(Erasure{})),
 		} {

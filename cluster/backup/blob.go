@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"encoding/binary"
-	"sync"
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/zeebo/xxh3"
@@ -45,15 +44,21 @@ func (g *gear) blobLength(content []byte) int {
 
 func blobName(sum string) string { return blobPrefix + sum[:2] + "/" + sum }
 
-var compressor = sync.OnceValue(func() *zstd.Encoder {
+// newCompressor returns the encoder of one backup. A global one would keep its buffers for good, and its channels cannot be
+// shared between simulations.
+func newCompressor() *zstd.Encoder {
 	e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1)) // only wrong options fail
 	return e
-})
+}
 
-var decompressor = sync.OnceValue(func() *zstd.Decoder {
-	d, _ := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(2*maxBlobBytes)) // likewise
-	return d
-})
+func decompress(blob []byte) ([]byte, error) {
+	d, err := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(2*maxBlobBytes), zstd.WithDecoderConcurrency(1))
+	if err != nil {
+		return nil, err
+	}
+	defer d.Close()
+	return d.DecodeAll(blob, nil)
+}
 
 // readBlob returns the verified content of a blob.
 func (s *Store) readBlob(ctx context.Context, key naming, sum string) ([]byte, error) {
@@ -65,7 +70,7 @@ func (s *Store) readBlob(ctx context.Context, key naming, sum string) ([]byte, e
 		content, err = s.decrypt(content)
 	}
 	if err == nil {
-		content, err = decompressor().DecodeAll(content, nil)
+		content, err = decompress(content)
 	}
 	if err != nil || key.sum(content) != sum {
 		return nil, s.damaged(blobName(sum))

@@ -82,7 +82,7 @@ func TestEncryptedStore(t *testing.T) {
 
 	m, err := server.Manifest(ctx, "")
 	check(t, err)
-	forged, _ := to.encrypt(compressor().EncodeAll(noise(2, 1000), nil))
+	forged, _ := to.encrypt(newCompressor().EncodeAll(noise(2, 1000), nil))
 	check(t, server.put(ctx, blobName(m.Files[0].Blobs[0]), forged))
 	refused(t, read(key, ""), "damaged")
 	m.Files[0].Blobs = nil

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/klauspost/compress/zstd"
+
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -17,18 +19,19 @@ const uploads = 8
 
 // Writer writes one backup, for one goroutine. It must be closed.
 type Writer struct {
-	store    *Store
-	ctx      context.Context // ends with the first upload that fails
-	fail     context.CancelCauseFunc
-	unlock   func()
-	stored   map[string]bool // names of blobs
-	manifest Manifest
-	to       Recipients
-	naming   naming
-	gear     *gear
-	pending  []byte // of the last file, in no blob yet
-	slots    chan struct{}
-	running  sync.WaitGroup
+	compressor *zstd.Encoder
+	store      *Store
+	ctx        context.Context // ends with the first upload that fails
+	fail       context.CancelCauseFunc
+	unlock     func()
+	stored     map[string]bool // names of blobs
+	manifest   Manifest
+	to         Recipients
+	naming     naming
+	gear       *gear
+	pending    []byte // of the last file, in no blob yet
+	slots      chan struct{}
+	running    sync.WaitGroup
 
 	earlier, parts *Parts
 }
@@ -54,7 +57,7 @@ func (s *Store) BeginWith(ctx context.Context, opt Options) (_ *Writer, err erro
 	if err := s.checkRecipients(opt.Recipients); err != nil {
 		return nil, err
 	}
-	w := &Writer{store: s, to: opt.Recipients, stored: map[string]bool{}, slots: make(chan struct{}, uploads)}
+	w := &Writer{compressor: newCompressor(), store: s, to: opt.Recipients, stored: map[string]bool{}, slots: make(chan struct{}, uploads)}
 	if s.encrypted {
 		w.naming = namingOf(opt.Salt, w.to.texts)
 	}
@@ -122,7 +125,7 @@ func (w *Writer) cutBlob() {
 	w.manifest.Bytes += int64(len(content))
 	if name := blobName(sum); !w.stored[name] {
 		w.stored[name] = true
-		compressed := compressor().EncodeAll(content, nil)
+		compressed := w.compressor.EncodeAll(content, nil)
 		w.manifest.Added += int64(len(compressed))
 		w.slots <- struct{}{}
 		w.running.Go(func() {
